@@ -47,6 +47,8 @@ export type MachineAction = {
 export type LimitStore = {
   /** The limit that is reached, with a sentence. Undefined if the action may run. */
   findLimit(action: MachineAction): { rule: string; reason: string } | undefined
+  /** For each limit, the count of the last hour where it is highest: on one node, target or tool. */
+  usage(): Limits
   /** Counts a started action. Returns its id for `failed`. */
   started(action: MachineAction): number
   failed(id: number): void
@@ -78,6 +80,13 @@ export const createLimits = ({ db, clock, limits = () => LIMITS, onTrip }: Optio
       },
     )?.n ?? 0
 
+  const highest = (groups: string, where = 'true') =>
+    db.first<{ n: number }>(
+      `select count(*) as n from machine_actions where at > ? and ${where}
+       group by ${groups} order by n desc limit 1`,
+      [clock.now() - HOUR_MS],
+    )?.n ?? 0
+
   const trip = (reason: string) => {
     const { changes } = db.run(
       'insert into safety_breaker (id, tripped_at, reason) values (1, ?, ?) on conflict do nothing',
@@ -96,6 +105,14 @@ export const createLimits = ({ db, clock, limits = () => LIMITS, onTrip }: Optio
       if (action.tier === 'GREEN') return undefined
       return findReachedLimit(action, limits(), count)
     },
+    usage: () => ({
+      yellowPerNode: highest('node', "node is not null and tier = 'YELLOW'"),
+      redPerNode: highest('node', "node is not null and tier = 'RED'"),
+      perTarget: highest('target'),
+      nodeActions: count("target like 'node/%'", {}),
+      perTool: highest('caller, tool'),
+      sameActions: highest('tool, target'),
+    }),
     started: (action) => insert(action, keyOf(action.targets[0]), nodeOf(action.targets[0])),
     failed(id) {
       db.run('update machine_actions set failed = 1 where id = ?', [id])

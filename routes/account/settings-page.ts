@@ -59,7 +59,7 @@ export const showSettings = (
   const model: SettingsPage = { ...settingsOf(c, app), ...more }
   varies(c)
   if (formOf(c) !== 'html') return sendJson(c, settingsJson(model))
-  return sendPage(c, app, { ...settingsPage(model), assets: model.fresh && ['copy.js'], status })
+  return sendPage(c, app, { ...settingsPage(model), status })
 }
 
 /** People who are no admins see their own sessions, and no keys. */

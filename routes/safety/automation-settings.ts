@@ -297,6 +297,7 @@ const modelOf = (c: Ctx, app: AppContext, more: Partial<MachinesPage> = {}) => {
     readOnly,
     night,
     limits,
+    usage: safety.limits.usage(),
     usual: LIMITS,
     overrides: overrides.map((r) => ({ ...r, id: idOf(r), words: overrideText(r) })),
     exceptions: exceptions.map((e) => ({ ...e, id: exceptionId(e) })),

@@ -29,8 +29,9 @@ const known: Record<string, string> = {
 
 export const secretsPage = (m: SecretsPage): PageBody => ({
   title: 'Settings: Secrets',
+  assets: ['settings.css'],
   body: html`${settingsTop('secrets', m.done)}
-<div class="columns aside">
+<div class="columns stacked">
 <div>${block(
     'secrets',
     'Secrets',
@@ -53,7 +54,7 @@ const row = ({ name, stored, source, lastUse }: SecretInfo, m: SecretsPage) =>
 <td>${source ? html`from <code>${shown(source)}</code>` : ''}${source && stored ? ', which wins over the one ' : ''}${
     stored ? html`set ${moment(stored.setAt, m)} by ${shown(stored.setBy)}` : ''
   }${source || stored ? '' : html`missing; the configuration needs it`}</td>
-<td>${lastUse ? html`${moment(lastUse.at, m)}, ${shown(lastUse.usedFor)}` : 'never'}</td>
+<td data-label="Last used">${lastUse ? html`${moment(lastUse.at, m)}, ${shown(lastUse.usedFor)}` : 'never'}</td>
 <td class="right">${stored ? ending(paths.secret(name), 'Remove', name) : ''}</td></tr>
 `
 

@@ -1,7 +1,7 @@
 /** The settings, one tab each: profile, API tokens, wall keys, appearance. */
 import { html } from 'hono/html'
 import { paths } from '../../lib/base/urls.ts'
-import { head, type PageBody } from '../cluster/page-header.ts'
+import { type PageBody, subject } from '../cluster/page-header.ts'
 import { button } from '../components/button.ts'
 import { glyph } from '../components/icons.ts'
 import { shown } from '../components/safe-text.ts'
@@ -74,6 +74,7 @@ export const tabs: Record<AnyTab, { text: string; href: string }> = {
 
 export const settingsPage = (m: SettingsPage): PageBody => ({
   title: m.tab === 'profile' ? 'Settings' : `Settings: ${tabs[m.tab].text}`,
+  assets: ['settings.css', ...(m.fresh ? ['copy.js'] : [])],
   body: html`${settingsTop(m.tab, m.done, m.isAdmin)}
 ${m.fresh ? freshKey(m.fresh) : ''}${m.leftKeys?.length ? leftKeys(m, m.leftKeys) : ''}
 ${tabOf(m)}`,
@@ -82,24 +83,41 @@ ${tabOf(m)}`,
 /** Tabs for everybody; the others need the role admin. */
 const forAll: ReadonlySet<string> = new Set(['profile', 'appearance'] satisfies AnyTab[])
 
+const GROUPS: Record<string, readonly AnyTab[]> = {
+  Jarvis: ['machines', 'models', 'alerts', 'schedule'],
+  You: ['profile', 'login', 'appearance'],
+  Others: ['users', 'tokens', 'wall-keys'],
+}
+
+const groupOf = (tab: AnyTab): string =>
+  Object.keys(GROUPS).find((group) => GROUPS[group]!.includes(tab)) ?? 'System'
+
+/** A list at the side; on narrow screens a row of tabs without the headings. */
+const tabList = (current: AnyTab, isAdmin: boolean): Html => {
+  const allowed = (Object.keys(tabs) as AnyTab[]).filter((tab) => isAdmin || forAll.has(tab))
+  const link = (tab: AnyTab) =>
+    html`<li><a href="${tabs[tab].href}"${tab === current ? html` aria-current="page"` : ''}>${tabs[tab].text}</a></li>`
+  return html`<nav class="tabs settings-list" aria-label="Settings"><ul>${[
+    ...new Set(allowed.map(groupOf)),
+  ].map(
+    (group) =>
+      html`<li class="heading">${group}</li>${allowed.filter((tab) => groupOf(tab) === group).map(link)}`,
+  )}</ul></nav>`
+}
+
 /** The head of every tab; `done` = the result of the last form. */
 export const settingsTop = (
   tab: AnyTab,
   done: string | undefined,
   isAdmin = true,
-): Html => html`${head([{ text: 'Settings' }], { title: 'Settings' })}
-<nav class="tabs" aria-label="Settings"><ul>${Object.entries(tabs)
-  .filter(([name]) => isAdmin || forAll.has(name))
-  .map(
-    ([name, { text, href }]) =>
-      html`<li><a href="${href}"${name === tab ? html` aria-current="page"` : ''}>${text}</a></li>`,
-  )}</ul></nav>
+): Html => html`${subject({ title: tabs[tab].text, facts: ['Settings'] })}
+${tabList(tab, isAdmin)}
 ${done ? html`<p class="done" role="status">${glyph('proven')} ${done}</p>` : ''}`
 
 const tabOf = (m: SettingsPage): Html => {
   if (m.tab === 'appearance') return appearanceTab(m.appearance)
   if (m.tab === 'tokens' || m.tab === 'wall-keys') return keysTab(m, m.tab)
-  return html`<div class="columns aside">
+  return html`<div class="columns stacked">
 <div>${sessions(m)}</div>
 <div>${m.account === undefined ? '' : password(m)}${leave(m)}</div>
 </div>`
@@ -119,7 +137,7 @@ ${m.sessions.map(
   (
     s,
   ) => html`<tr id="session-${s.id}"><th scope="row">${shown(s.browser)}${s.isThis ? ' (this one)' : ''}</th>
-<td>${shown(s.address)}</td><td>${moment(s.openedAt, m)}</td><td>${moment(s.usedAt, m)}</td>
+<td>${shown(s.address)}</td><td data-label="Opened">${moment(s.openedAt, m)}</td><td data-label="Last used">${moment(s.usedAt, m)}</td>
 <td class="right">${m.account === undefined ? '' : endButton(s)}</td></tr>
 `,
 )}</tbody>
@@ -162,7 +180,7 @@ const password = (m: SettingsPage) =>
 <input type="hidden" name="username" value="${m.account ?? ''}" autocomplete="username">
 <div class="field mono"><label for="current">Current password</label><input id="current" name="current" type="password"
   autocomplete="current-password" required></div>
-<div class="field mono"><label for="next">New password</label><input id="next" name="next" type="password"
+<div class="field mono"><label for="new-password">New password</label><input id="new-password" name="next" type="password"
   autocomplete="new-password" minlength="${m.minLength}" required></div>
 <div class="field mono"><label for="again">Repeat new password</label><input id="again" name="again" type="password"
   autocomplete="new-password" minlength="${m.minLength}" required></div>

@@ -62,7 +62,7 @@ export const keysTab = (m: SettingsPage, tab: 'tokens' | 'wall-keys'): Html => {
   const keys = isToken ? m.tokens : m.wallKeys
   const path = isToken ? paths.token : paths.wallKey
   const none = isToken ? 'No tokens.' : 'No wall keys.'
-  return html`<div class="columns aside">
+  return html`<div class="columns stacked">
 <div>${block(
     tab,
     isToken ? 'Tokens' : 'Wall keys',
@@ -133,8 +133,8 @@ const keyRow = (m: SettingsPage, k: KeyRow, path: (id: string) => string) => {
         : html`${moment(k.expiresAt, m)}${isOver ? ' (expired)' : ''}`
   const isGood = k.revokedAt === null && !isOver
   return html`<tr id="key-${k.id}" data-state="${isGood ? 'good' : 'over'}"><th scope="row">${shown(k.name)}</th>
-<td>${k.scope}</td><td>${moment(k.madeAt, m)} by ${makerOf(k)}</td>
-<td>${k.usedAt === null ? 'never' : html`${moment(k.usedAt, m)} from ${shown(k.usedFrom)}`}</td><td>${end}</td>
+<td data-label="Access">${k.scope}</td><td data-label="Created">${moment(k.madeAt, m)} by ${makerOf(k)}</td>
+<td data-label="Last used">${k.usedAt === null ? 'never' : html`${moment(k.usedAt, m)} from ${shown(k.usedFrom)}`}</td><td data-label="Expires">${end}</td>
 <td class="right">${isGood ? ending(path(k.id), 'Revoke', k.name) : ''}</td></tr>
 `
 }

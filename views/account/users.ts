@@ -55,10 +55,11 @@ export const roleWords: Record<Role, string> = {
 
 export const usersPage = (m: UsersPage): PageBody => ({
   title: 'Settings: Users',
+  assets: ['settings.css'],
   body: html`${settingsTop('users', m.done)}
 ${m.fresh ? freshLink(m, m.fresh) : ''}
 ${m.unconfirmed.map((login) => waiting(m, login))}
-<div class="columns aside">
+<div class="columns stacked">
 <div>${block('users', 'Users', userTable(m))}</div>
 <div>${m.viewer === undefined ? '' : block('invite', 'Invite somebody', inviteForm(m, m.viewer))}${
     m.invitations.length === 0 ? '' : block('invitations', 'Open invitations', invitationTable(m))
@@ -101,8 +102,8 @@ ${m.users.length === 1 ? html`<p class="note">Only one person has an account. An
 const userRow = (m: UsersPage, u: UserRow): Html => {
   const seen = u.usedAt === undefined ? 'not logged in' : moment(u.usedAt, m)
   return html`<tr id="user-${u.id}"><th scope="row">${shown(u.name)}${u.name === m.viewer ? ' (you)' : ''}</th>
-<td>${u.role}</td><td>${moment(u.createdAt, m)}${u.madeBy ? html` by ${shown(u.madeBy)}` : ''}</td>
-<td>${seen}${u.sessions > 1 ? `, ${u.sessions} sessions` : ''}</td>
+<td data-label="Role">${u.role}</td><td data-label="Made">${moment(u.createdAt, m)}${u.madeBy ? html` by ${shown(u.madeBy)}` : ''}</td>
+<td data-label="Last seen">${seen}${u.sessions > 1 ? `, ${u.sessions} sessions` : ''}</td>
 <td class="what">${m.viewer === undefined ? '' : changeForm(m, u, m.viewer)}</td></tr>
 `
 }
@@ -141,7 +142,7 @@ const invitationTable = (m: UsersPage): Html => html`<table class="plain long">
 ${m.invitations.map(
   (
     i,
-  ) => html`<tr><th scope="row">${i.role}</th><td>${moment(i.madeAt, m)} by ${shown(i.madeBy)}</td><td>${moment(i.expiresAt, m)}</td>
+  ) => html`<tr><th scope="row">${i.role}</th><td data-label="Made">${moment(i.madeAt, m)} by ${shown(i.madeBy)}</td><td data-label="Expires">${moment(i.expiresAt, m)}</td>
 <td class="right">${m.viewer === undefined ? '' : ending(paths.withdrawInvitation(i.id), 'Withdraw', `the invitation for ${i.role}`)}</td></tr>
 `,
 )}</tbody>

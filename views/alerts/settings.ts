@@ -15,6 +15,7 @@ import { field } from '../components/field.ts'
 import { glyph } from '../components/icons.ts'
 import { shown } from '../components/safe-text.ts'
 import type { Html } from '../layout.ts'
+import { quietBar } from './quiet-bar.ts'
 import { deviceForm, type ThisDevice } from './this-device.ts'
 
 export type AlertsPage = {
@@ -56,6 +57,7 @@ const sentenceOf = ({ channels }: AlertsPage): string => {
 
 export const alertsPage = (m: AlertsPage): PageBody => ({
   title: 'Settings: Alerts',
+  assets: ['settings.css'],
   body: html`${settingsTop('alerts', m.done)}
 <div class="columns aside">
 <div>${waysBlock(m)}${m.channels.length === 0 ? '' : topicsBlock(m)}</div>
@@ -79,7 +81,7 @@ const channelRow = (c: Channel, m: AlertsPage): Html => {
   const isEditable = c.kind !== 'push'
   const fails = c.failingSince !== undefined
   return html`<details class="way" id="${form}"${isOpen ? ' open' : ''}><summary>${glyph(fails ? 'failed' : 'proven', fails ? 'fails' : 'set up')}<b>${shown(c.name)}</b>
-<span>${shown(c.settings.to ?? c.settings.topic ?? c.settings.chat ?? type.title)}</span><span class="btn">Test and edit</span></summary>
+<span>${shown(c.settings.to ?? c.settings.topic ?? c.settings.chat ?? type.title)}${fails ? html` <strong class="crit">fails</strong>` : ''}</span><span class="btn">Test and edit</span></summary>
 ${fails ? html`<p class="mistake">Fails since ${moment(c.failingSince!, m)}: ${shown(c.error)}</p>` : ''}${faultOf(m, form)}
 <div class="steps"><form method="post" action="${paths.alertTest(c.id)}">${button({ text: 'Send a test', kind: 'primary' })}</form></div>
 <form class="fields" method="post" action="${paths.alertChannel(c.id)}">${isEditable ? fieldsOf(c.kind, type, form, c.settings, m.withSecret.has(c.id)) : ''}
@@ -187,7 +189,7 @@ const quietBlock = (m: AlertsPage): Html =>
   block(
     'quiet-hours',
     'Quiet hours',
-    html`${faultOf(m, 'quiet')}<form class="fields" method="post" action="${paths.alertQuiet()}">
+    html`${faultOf(m, 'quiet')}${m.quiet ? quietBar(m.quiet, m) : ''}<form class="fields" method="post" action="${paths.alertQuiet()}">
 ${field({ id: 'quiet-from', name: 'from', label: 'From', value: m.quiet ? minuteText(m.quiet.from) : '', hint: 'For example 22:00. Empty: never quiet.' })}
 ${field({ id: 'quiet-until', name: 'until', label: 'Until', value: m.quiet ? minuteText(m.quiet.until) : '' })}
 <p class="note">What comes in these hours waits for their end, except what is down or lost and approvals.</p>

@@ -12,6 +12,7 @@ import type { PageBody } from '../cluster/page-header.ts'
 import { button, linkButton } from '../components/button.ts'
 import { field } from '../components/field.ts'
 import { glyph } from '../components/icons.ts'
+import { meter } from '../components/meter.ts'
 import { shown } from '../components/safe-text.ts'
 import { exceptionsBlock } from './exceptions.ts'
 import { hourField, nightWords } from './hours.ts'
@@ -46,6 +47,8 @@ export type MachinesPage = {
   readOnly: boolean
   night?: readonly [from: number, until: number] | undefined
   limits: Limits
+  /** The highest count of the last hour for each limit. */
+  usage: Limits
   /** Default values. */
   usual: Limits
   overrides: OverrideRow[]
@@ -77,12 +80,13 @@ export const limitNames = Object.keys(limitWords) as (keyof Limits)[]
 
 export const machinesPage = (m: MachinesPage): PageBody => ({
   title: 'Settings: What Jarvis may do',
+  assets: ['settings.css'],
   body: html`${settingsTop('machines', m.done)}
 ${m.may ? '' : html`<p class="note">Log in to change this. Tokens can only read it.</p>`}
 ${m.wanted === undefined ? '' : agreement(m, m.wanted)}
 <div class="columns aside">
 <div>${levelBlock(m)}${abilitiesBlock(m)}${exceptionsBlock(m)}${limitsBlock(m)}${overridesBlock(m)}</div>
-<div>${breakerBlock(m)}${weekBlock(m)}${readingBlock(m)}${nightBlock(m)}</div>
+<div>${breakerBlock(m)}${usageBlock(m)}${weekBlock(m)}${readingBlock(m)}${nightBlock(m)}</div>
 </div>`,
 })
 
@@ -171,6 +175,17 @@ ${hourField('night-until', 'until', 'Until', m.night?.[1] ?? 7)}
 </form>`
     : ''
 }`,
+  )
+
+const usageBlock = ({ usage, limits }: MachinesPage) =>
+  block(
+    'limit-use',
+    'Used in the last hour',
+    html`<ul>${limitNames.map(
+      (name) =>
+        html`<li><p>${limitWords[name]} <span class="fig">${usage[name]} of ${limits[name]}</span></p>${meter({ value: limits[name] === 0 ? 1 : usage[name] / limits[name], limit: 1 })}</li>`,
+    )}</ul>
+<div class="steps">${linkButton({ text: 'Change the limits', href: '#limits-title' })}<span class="reason">Shows the busiest node or target.</span></div>`,
   )
 
 const limitsBlock = (m: MachinesPage) =>

@@ -53,6 +53,7 @@ export const sourceWords: Record<Source, string> = {
 
 export const protectionPage = (m: ProtectionPage): PageBody => ({
   title: 'Settings: Protection',
+  assets: ['settings.css'],
   body: html`${settingsTop('protection', m.done)}
 ${faultOf(m, 'unmark')}${m.known ? graphPanel(m, m.known) : unknownBlock(m)}
 <div class="columns aside">
@@ -162,7 +163,7 @@ const protectedRow = (m: ProtectionPage, s: ProtectedRow) =>
   html`<tr id="protected-${s.key.replace(/[^A-Za-z0-9-]/g, '-')}"><th scope="row"><span
   class="kind">${s.key.slice(0, s.key.indexOf('/'))}</span> ${linked(s.key, s.label)}${s.vital ? html` <span class="tag">vital</span>` : ''}</th>
 <td class="what"><ul class="reasons">${s.why.map((why) => html`<li>${shown(why)}</li>`)}</ul></td>
-<td>${[...new Set(s.sources)].map((x) => sourceWords[x]).join(', ')}</td><td class="right">${
+<td data-label="Source">${[...new Set(s.sources)].map((x) => sourceWords[x]).join(', ')}</td><td class="right">${
     s.fixed
       ? html`<span class="reason">${s.fixed}</span>`
       : m.may

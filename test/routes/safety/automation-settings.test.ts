@@ -95,6 +95,30 @@ machines(
   },
 )
 
+machines('each limit shows its use on the busiest node or target', async ({ jarvis }) => {
+  const starts = [
+    ['100', 'pve'],
+    ['100', 'pve'],
+    ['101', 'pve'],
+    ['303', 'agent1'],
+  ] as const
+  for (const [id, node] of starts)
+    jarvis.safety.limits.started({
+      caller: 'ci',
+      tool: 'guest_start',
+      tier: 'YELLOW',
+      targets: [{ kind: 'guest', id, node }],
+    })
+  assert.equal((await page(jarvis)).match(/(?<=class="fig">)\d+ of \d+/g), [
+    '3 of 6',
+    '0 of 2',
+    '2 of 3',
+    '0 of 1',
+    '4 of 20',
+    '2 of 2',
+  ])
+})
+
 machines('read-only mode also applies to people', async (t) => {
   const { jarvis } = t
   await set(jarvis, 'reading', { readOnly: 'on' })

@@ -50,6 +50,7 @@ export type LoginSettingsPage = {
 
 export const loginSettingsPage = (m: LoginSettingsPage): PageBody => ({
   title: 'Settings: Login',
+  assets: ['settings.css'],
   body: html`${settingsTop('login', m.done)}
 ${
   m.provider && !m.provider.hasPassword
@@ -146,8 +147,8 @@ ${m.isUnlocked ? html`<th scope="col" class="right">Remove</th>` : ''}</tr></the
 ${m.passkeys.map(
   (
     p,
-  ) => html`<tr><th scope="row">${shown(p.name)}</th><td>${p.host}</td><td>${moment(p.madeAt, m)}</td>
-<td>${p.usedAt === null ? 'never' : moment(p.usedAt, m)}</td>
+  ) => html`<tr><th scope="row">${shown(p.name)}</th><td data-label="Works at">${p.host}</td><td data-label="Created">${moment(p.madeAt, m)}</td>
+<td data-label="Last used">${p.usedAt === null ? 'never' : moment(p.usedAt, m)}</td>
 ${m.isUnlocked ? html`<td class="right">${ending(paths.passkey(p.id), 'Remove', `the passkey ${p.name}`)}</td>` : ''}</tr>
 `,
 )}</tbody>
