@@ -1,14 +1,14 @@
 /**
- * Builds the test files once, runs each in a process of its own, three at a time, the longest first, and
+ * Builds the test files once, runs each in a process of its own, several at a time, the longest first, and
  * closes with `N passed, N failed[, N skipped]`. A file that ran nothing, or never ended, is one failure:
  * uvu by itself exits 0 for a file without `.run()` and hangs on an open handle.
  */
 import { spawn, spawnSync } from 'node:child_process'
 import { mkdirSync, mkdtempSync, readdirSync, rmSync } from 'node:fs'
-import { availableParallelism } from 'node:os'
 import { join, relative } from 'node:path'
-import { buildTests } from './support/build.ts'
+import { buildTests, withSourcePositions } from './support/build.ts'
 import { openDurations } from './support/durations.ts'
+import { inLanes } from './support/lanes.ts'
 import { prepareMachine } from './support/packages.ts'
 import { BUILT, outputOf, programs } from './support/programs.ts'
 
@@ -64,7 +64,7 @@ const count = (text: string, label: string) =>
 const runFile = (file: string, built: string) =>
   new Promise<Outcome>((resolve) => {
     const started = performance.now()
-    const child = spawn(process.execPath, ['--enable-source-maps', join(built, outputOf(file))], {
+    const child = spawn(process.execPath, [join(built, outputOf(file))], {
       cwd: root,
       env: { ...process.env, NO_COLOR: '1', FORCE_COLOR: '0', [BUILT]: built },
       stdio: ['ignore', 'pipe', 'pipe'],
@@ -97,23 +97,18 @@ const report = (o: Outcome) => {
   console.log(`${mark} ${o.file}  ${o.passed} passed${skipped}, ${(o.ms / 1000).toFixed(1)} s`)
   // Lines that a test prints on purpose: counts and figures worth keeping in the record.
   for (const line of o.text.match(/^(?:COUNT|SKIPPED) .*$/gm) ?? []) console.log(`     ${line}`)
-  if (o.failed) console.log(o.text.trimEnd())
+  if (o.failed) console.log(withSourcePositions(o.text.trimEnd()))
 }
 
 await prepareMachine(files)
 const built = await buildAll()
 if (files.some((file) => file.startsWith('test/cli/'))) buildProgram()
 const outcomes: Outcome[] = []
-const queue = [...files]
-// One more than two cores, because tests wait for a third of their time.
-const lanes = Array.from({ length: Math.min(3, availableParallelism() + 1) }, async () => {
-  for (let file = queue.shift(); file; file = queue.shift()) {
-    const outcome = await runFile(file, built)
-    report(outcome)
-    outcomes.push(outcome)
-  }
+await inLanes(files, async (file) => {
+  const outcome = await runFile(file, built)
+  report(outcome)
+  outcomes.push(outcome)
 })
-await Promise.all(lanes)
 durations.save(Object.fromEntries(outcomes.map((o) => [o.file, Math.round(o.ms / 100) / 10])))
 
 // Side by side on a busy machine, a browser or a real sshd may be too late for a test that is right. What

@@ -8,8 +8,6 @@ import type { ProviderSettings } from '../../lib/auth/provider/provider.ts'
 import { createBus, type News } from '../../lib/base/event-bus.ts'
 import { silentLog } from '../../lib/base/log.ts'
 import type { Certificates } from '../../lib/certificates/certificates.ts'
-import { openDb } from '../../lib/db/db.ts'
-import { migrate, readMigrations } from '../../lib/db/migrate.ts'
 import type { Events } from '../../lib/events/types.ts'
 import { createAccount, showWelcome } from '../../routes/account/first-account.ts'
 import { acceptInvitation, showInvitation } from '../../routes/account/invitation.ts'
@@ -24,6 +22,7 @@ import { type GuardOptions, guard } from '../../routes/http/guard.ts'
 import { bindRoutes, type Route, route } from '../../routes/http/route.ts'
 import { alice, desk, firefox } from './cast.ts'
 import { type FakeClock, fakeClock } from './clock.ts'
+import { openTestDb } from './database.ts'
 
 const root = join(import.meta.dirname ?? '.', '../..')
 
@@ -38,9 +37,8 @@ type AuthSettings = {
 }
 
 export const openAuth = async (options: AuthSettings = {}) => {
-  const { file = ':memory:', clock = fakeClock(), provider } = options
-  const db = await openDb(file)
-  migrate(db, readMigrations(join(root, 'migrations')))
+  const { file, clock = fakeClock(), provider } = options
+  const db = await openTestDb(file)
   const news: News<Events>[] = []
   const bus = createBus<Events>((_, error) => {
     throw error

@@ -1,9 +1,10 @@
 /**
- * Builds all test files at once, so that Node runs plain JavaScript. Compiled in each of 190 processes
+ * Builds all test files at once, so that Node runs plain JavaScript. Compiled in each process
  * anew, the same sources take 0.7 to 2 s of processor time a file.
  */
-import { readFileSync } from 'node:fs'
-import { dirname } from 'node:path'
+import { existsSync, readFileSync } from 'node:fs'
+import { SourceMap } from 'node:module'
+import { dirname, resolve } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { build, type Plugin, transform } from 'esbuild'
 
@@ -23,12 +24,42 @@ export const buildTests = async (root: string, files: string[], folder: string):
     format: 'esm',
     platform: 'node',
     target: 'node20',
-    packages: 'external',
+    banner: {
+      js: "import { createRequire as $createRequire } from 'node:module'; const require = $createRequire(import.meta.url);",
+    },
     sourcemap: true,
     sourcesContent: false,
     logLevel: 'warning',
-    plugins: [sourceLocation],
+    plugins: [sourceLocation, otherPackages],
   })
+}
+
+/**
+ * Replaces the positions in built files by those in their sources. Node's own source maps would slow
+ * down every test, also those that pass.
+ */
+export const withSourcePositions = (text: string): string =>
+  text.replace(/(?:file:\/\/)?(\/\S+\.js):(\d+):(\d+)/g, (position, file, line, column) => {
+    if (!existsSync(`${file}.map`)) return position
+    const map = new SourceMap(JSON.parse(readFileSync(`${file}.map`, 'utf8')))
+    const entry = map.findEntry(line - 1, column - 1)
+    if (!('originalSource' in entry)) return position
+    return `${resolve(dirname(file), entry.originalSource)}:${entry.originalLine + 1}:${entry.originalColumn + 1}`
+  })
+
+/** Packages of dozens or hundreds of files, which most tests load. */
+const BUNDLED =
+  /^(hono|@hono|zod|yaml|markdown-it|unbash|parse5|openai|@anthropic-ai|@modelcontextprotocol)(\/|$)/
+
+const otherPackages: Plugin = {
+  name: 'other-packages',
+  setup({ onResolve }) {
+    onResolve({ filter: /^[^./]/ }, ({ path, importer, kind }) => {
+      const isBundled =
+        kind === 'entry-point' || importer.includes('node_modules') || BUNDLED.test(path)
+      return isBundled ? undefined : { external: true }
+    })
+  },
 }
 
 /** Sources find fixtures, migrations and packages by `import.meta`: it has to name the source. */

@@ -10,8 +10,6 @@ import { createAuditLog } from '../../lib/audit/audit-log.ts'
 import { type Clock, systemClock as clock } from '../../lib/base/clock.ts'
 import { createBus } from '../../lib/base/event-bus.ts'
 import { createLog } from '../../lib/base/log.ts'
-import { openDb } from '../../lib/db/db.ts'
-import { migrate, readMigrations } from '../../lib/db/migrate.ts'
 import { environmentHosts, userOf } from '../../lib/environments/build/hosts.ts'
 import { createEnvironmentStore } from '../../lib/environments/build/store.ts'
 import { createEnvironments } from '../../lib/environments/environments.ts'
@@ -23,8 +21,7 @@ import { createProxmox } from '../../lib/proxmox/client.ts'
 import { createKillSwitch } from '../../lib/safety/kill-switch.ts'
 import { createIdentity } from '../../lib/ssh/identity.ts'
 import { createSsh } from '../../lib/ssh/ssh.ts'
-
-const root = join(import.meta.dirname ?? '.', '../..')
+import { openTestDb } from './database.ts'
 
 export const alice: JobRequester = { kind: 'person', name: 'alice', scope: 'admin', from: '' }
 
@@ -81,8 +78,7 @@ export const openEnvironments = async ({
   writeFileSync(keyFile, lab.ssh!.key, { mode: 0o600 })
   const lines: string[] = []
   const log = createLog(clock, { write: (line) => void lines.push(line) })
-  const db = await openDb(join(data, 'jarvis.db'))
-  migrate(db, readMigrations(join(root, 'migrations')))
+  const db = await openTestDb(join(data, 'jarvis.db'))
   const bus = createBus<Events>((kind, error) => lines.push(`${kind}: ${error}`))
   const stop = createKillSwitch({ db, clock, log, bus })
   const jobs = createJobs({ db, clock, log, bus, auditLog: createAuditLog({ db, clock }), stop })

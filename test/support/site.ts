@@ -11,8 +11,6 @@ import { createLog } from '../../lib/base/log.ts'
 import type { Cluster } from '../../lib/cluster/cluster.ts'
 import type { ClusterSnapshot } from '../../lib/cluster/state/types.ts'
 import { loadConfig } from '../../lib/config/config.ts'
-import { openDb } from '../../lib/db/db.ts'
-import { migrate, readMigrations } from '../../lib/db/migrate.ts'
 import { createWriteBuffer } from '../../lib/db/write-buffer.ts'
 import { createEnvironmentFiles } from '../../lib/environments/files/environment-files.ts'
 import { createEvents } from '../../lib/events/events.ts'
@@ -31,6 +29,7 @@ import { createSite } from '../../routes/index.ts'
 import { createLive } from '../../routes/live/live.ts'
 import { messageMail } from '../../views/alerts/mail.ts'
 import { fakeClock } from './clock.ts'
+import { openTestDb } from './database.ts'
 import { presentIn, probed } from './incidents.ts'
 import { createTestSafety } from './safety.ts'
 import { calmEvening } from './snapshots.ts'
@@ -81,8 +80,7 @@ export const openSite = async ({ lab = true, llm }: SiteOptions = {}) => {
   const clock = fakeClock()
   const lines: string[] = []
   const log = createLog(clock, { write: (line) => void lines.push(line) })
-  const db = await openDb(':memory:')
-  migrate(db, readMigrations(join(root, 'migrations')))
+  const db = await openTestDb()
   const bus = createBus<Events>((kind, error) => lines.push(`${kind}: ${error}`))
   const buffer = createWriteBuffer(db, { clock })
   const events = createEvents({ db, bus, clock, buffer })

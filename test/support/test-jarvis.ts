@@ -26,6 +26,7 @@ import type { Machines } from '../../lib/wiring/machines.ts'
 import { createWebsite } from '../../routes/website.ts'
 import { CHEAP } from './auth-site.ts'
 import { alice, firefox } from './cast.ts'
+import { prepareDb } from './database.ts'
 import type { LocalShell } from './local-shell.ts'
 
 const root = join(import.meta.dirname ?? '.', '../..')
@@ -53,6 +54,8 @@ export type Given = {
   withoutMacs?: boolean
   /** Adds a token that may delete guests. */
   destroy?: boolean
+  /** The past of graphs and forecasts is read from the cluster. */
+  history?: boolean
   /** Problems are mended by themselves. Most tests want them to last. */
   repairs?: boolean
   /** The nodes and the Docker host of the lab answer SSH, and their host keys are accepted. */
@@ -68,13 +71,14 @@ type Ask = {
 }
 
 export const openTestJarvis = async (given: Given = {}) => {
-  const lab = given.lab ?? (await startLab({ pace: 0.05, ssh: given.ssh }))
+  const lab = given.lab ?? (await startLab({ pace: 0.05, ssh: given.ssh, keepsConnections: true }))
   const folder = given.folder ?? mkdtempSync(join(tmpdir(), 'jarvis-test-'))
   const lines: string[] = []
   const news: News<Events>[] = []
   const log = createLog(clock, { write: (line) => void lines.push(line) })
   const cleanup = createCleanup(log)
   const config = configFor(folder, given)
+  await prepareDb(join(folder, 'jarvis.db'))
   const storage = await openStorage(
     { config, log, version: '0.1.0', clock, passwordCost: CHEAP },
     cleanup.add,
@@ -99,6 +103,7 @@ export const openTestJarvis = async (given: Given = {}) => {
   }
   subscribe('http.client.request.start', seen)
   cluster.start()
+  if (!given.history) cluster.history.stop()
   await cluster.refresh()
   // Before any request, because an account decides only about later ones.
   if (!auth.accounts.find(alice.name)) await auth.accounts.create(alice)

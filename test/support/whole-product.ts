@@ -15,10 +15,10 @@ import { paths } from '../../lib/base/urls.ts'
 import { type Config, loadConfig } from '../../lib/config/config.ts'
 import type { SshConfig } from '../../lib/config/ssh.ts'
 import { openDb } from '../../lib/db/db.ts'
-import { migrate, readMigrations } from '../../lib/db/migrate.ts'
 import type { LlmConfig } from '../../lib/llm/llm.ts'
 import type { GivenSecret } from '../../lib/secrets/secrets.ts'
 import { alice } from './cast.ts'
+import { openTestDb, prepareDb } from './database.ts'
 
 const root = join(import.meta.dirname ?? '.', '../..')
 const PACE = 10
@@ -96,7 +96,12 @@ export const openTestJarvis = async (options: TestJarvisOptions = {}): Promise<T
     ...size
   } = options
   const data = mkdtempSync(join(tmpdir(), 'jarvis-browser-'))
-  const lab = await startLab({ random: seeded(7), clock: quick(clock.now()), ...size })
+  const lab = await startLab({
+    random: seeded(7),
+    clock: quick(clock.now()),
+    keepsConnections: true,
+    ...size,
+  })
   const base = loadConfig({ root, env: { JARVIS_LAB: '1' } })
   const { audit, operate, manage, destroy } = lab.tokens
   const config: Config = {
@@ -123,6 +128,7 @@ export const openTestJarvis = async (options: TestJarvisOptions = {}): Promise<T
     poll: { ...base.poll, seconds: pollSeconds, fastSeconds: 1, storageSeconds: 5 },
     server: { ...base.server, host: '127.0.0.1', port: 0, ...server },
   }
+  await prepareDb(join(data, 'jarvis.db'))
   if (ssh) await trust(data, ssh.fingerprints)
   const start = (port: number) =>
     startJarvis({
@@ -164,8 +170,7 @@ export const openTestJarvis = async (options: TestJarvisOptions = {}): Promise<T
 
 /** Accepts the host keys as the operator would. */
 export const trust = async (data: string, fingerprints: Record<string, string>) => {
-  const db = await openDb(join(data, 'jarvis.db'))
-  migrate(db, readMigrations(join(root, 'migrations')))
+  const db = await openTestDb(join(data, 'jarvis.db'))
   for (const [host, fingerprint] of Object.entries(fingerprints))
     db.run('insert into ssh_host_keys values (?, ?, ?, 0, ?)', [
       host,

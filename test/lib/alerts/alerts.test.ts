@@ -1,7 +1,6 @@
 /** Alerts over a real HTTP server and a real SMTP server: what is sent, when, and that nothing is lost. */
 import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
-import { join } from 'node:path'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { type Alerts, createAlerts } from '../../../lib/alerts/alerts.ts'
@@ -10,17 +9,15 @@ import { afterQuietHours } from '../../../lib/alerts/quiet-hours.ts'
 import { days, hours, minutes, seconds } from '../../../lib/base/clock.ts'
 import { type Bus, createBus } from '../../../lib/base/event-bus.ts'
 import { createLog } from '../../../lib/base/log.ts'
-import { type Db, openDb } from '../../../lib/db/db.ts'
-import { migrate, readMigrations } from '../../../lib/db/migrate.ts'
+import type { Db } from '../../../lib/db/db.ts'
 import type { Events } from '../../../lib/events/types.ts'
 import { createIncidentStore, type IncidentStore } from '../../../lib/incidents/store.ts'
 import type { Problem } from '../../../lib/incidents/types.ts'
 import { messageMail } from '../../../views/alerts/mail.ts'
 import { type FakeClock, fakeClock } from '../../support/clock.ts'
+import { openTestDb } from '../../support/database.ts'
 import { openMailbox } from '../../support/mailbox.ts'
 import { until } from '../../support/test-jarvis.ts'
-
-const root = join(import.meta.dirname ?? '.', '../../..')
 
 type World = {
   db: Db
@@ -52,8 +49,7 @@ const open = (t: Pick<World, 'db' | 'clock' | 'bus' | 'store' | 'url'>): Alerts 
 
 alerting.before.each(async (t) => {
   const clock = fakeClock()
-  const db = await openDb(':memory:')
-  migrate(db, readMigrations(join(root, 'migrations')))
+  const db = await openTestDb()
   const got: World['got'] = []
   const answer = { status: 200 }
   const server = createServer((request, response) => {

@@ -1,5 +1,3 @@
-/** When Jarvis must be silent, and when it must not: from a made-up snapshot to a real mail server. */
-import { join } from 'node:path'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { createAlerts } from '../../../lib/alerts/alerts.ts'
@@ -8,26 +6,23 @@ import { hours, minutes, seconds } from '../../../lib/base/clock.ts'
 import { createBus } from '../../../lib/base/event-bus.ts'
 import { silentLog } from '../../../lib/base/log.ts'
 import type { GuestState, TaskState } from '../../../lib/cluster/state/types.ts'
-import { openDb } from '../../../lib/db/db.ts'
-import { migrate, readMigrations } from '../../../lib/db/migrate.ts'
 import type { Events } from '../../../lib/events/types.ts'
 import { createGuestEnds } from '../../../lib/incidents/guest-ends.ts'
 import { createIncidents } from '../../../lib/incidents/incidents.ts'
 import { messageMail } from '../../../views/alerts/mail.ts'
 import { fakeClock } from '../../support/clock.ts'
+import { openTestDb } from '../../support/database.ts'
 import { probed } from '../../support/incidents.ts'
 import { openMailbox } from '../../support/mailbox.ts'
 import { calmEvening } from '../../support/snapshots.ts'
 import { until } from '../../support/test-jarvis.ts'
 
-const root = join(import.meta.dirname ?? '.', '../../..')
 const POLL_MS = seconds(30)
 const CRASHED = '303 homeassistant ran out of memory and crashed'
 
 const openHome = async () => {
   const clock = fakeClock()
-  const db = await openDb(':memory:')
-  migrate(db, readMigrations(join(root, 'migrations')))
+  const db = await openTestDb()
   const bus = createBus<Events>(() => {})
   const mailbox = await openMailbox()
   const cluster = { ...calmEvening(), tasks: [] as TaskState[], storages: [], backups: [] }

@@ -2,6 +2,7 @@
  * A simulated week with the defaults of the product: rules, incidents, alerts and the daily report, over a
  * real HTTP server. Only the snapshots and the time are made up.
  */
+
 import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { join } from 'node:path'
@@ -16,8 +17,6 @@ import { createBus } from '../../../lib/base/event-bus.ts'
 import { createLog } from '../../../lib/base/log.ts'
 import type { ClusterSnapshot, GuestState, NodeState } from '../../../lib/cluster/state/types.ts'
 import { loadConfig } from '../../../lib/config/config.ts'
-import { openDb } from '../../../lib/db/db.ts'
-import { migrate, readMigrations } from '../../../lib/db/migrate.ts'
 import type { Events } from '../../../lib/events/types.ts'
 import { createGuestEnds } from '../../../lib/incidents/guest-ends.ts'
 import { createIncidents } from '../../../lib/incidents/incidents.ts'
@@ -25,10 +24,11 @@ import { createSchedule } from '../../../lib/schedule/schedule.ts'
 import { type ReportContext, sendReport } from '../../../routes/report/report.ts'
 import { messageMail } from '../../../views/alerts/mail.ts'
 import { fakeClock } from '../../support/clock.ts'
+import { openTestDb } from '../../support/database.ts'
 import { probed } from '../../support/incidents.ts'
 import { calmEvening } from '../../support/snapshots.ts'
 
-const root = join(import.meta.dirname ?? '.', '../../..')
+const root = join(import.meta.dirname, '../../..')
 const MONDAY = Date.parse('2026-11-16T00:00:00Z')
 /** Between two polls: short ones near a change, because more of them would only make the test longer. */
 const FINE = seconds(20)
@@ -117,8 +117,7 @@ const receive = async (now: () => number) => {
 const playWeek = async (changes: readonly Change[]) => {
   const clock = fakeClock(MONDAY)
   const hook = await receive(clock.now)
-  const db = await openDb(':memory:')
-  migrate(db, readMigrations(join(root, 'migrations')))
+  const db = await openTestDb()
   const bus = createBus<Events>((kind, error) => assert.unreachable(`${kind}: ${error}`))
   const log = createLog(clock, { write() {} })
   let current = clusterAt(clock.now(), changes)

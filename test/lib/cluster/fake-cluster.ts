@@ -10,8 +10,7 @@ import { createBus, type News } from '../../../lib/base/event-bus.ts'
 import { silentLog } from '../../../lib/base/log.ts'
 import { type Cluster, createCluster } from '../../../lib/cluster/cluster.ts'
 import type { ProxmoxSource } from '../../../lib/cluster/poll/proxmox-source.ts'
-import { type Db, openDb } from '../../../lib/db/db.ts'
-import { migrate, readMigrations } from '../../../lib/db/migrate.ts'
+import type { Db } from '../../../lib/db/db.ts'
 import { createWriteBuffer } from '../../../lib/db/write-buffer.ts'
 import { createEvents } from '../../../lib/events/events.ts'
 import type { Events } from '../../../lib/events/types.ts'
@@ -27,6 +26,7 @@ import type {
   TaskRow,
 } from '../../../lib/proxmox/types.ts'
 import { type FakeClock, fakeClock, NOON } from '../../support/clock.ts'
+import { openTestDb } from '../../support/database.ts'
 
 export const GiB = 1024 ** 3
 
@@ -208,8 +208,7 @@ export const nodeGoes = (w: World, name: string, online: boolean) => {
 
 export const freshDb = async (): Promise<{ db: Db; drop(): void }> => {
   const folder = mkdtempSync(join(tmpdir(), 'jarvis-'))
-  const db = await openDb(join(folder, 'jarvis.db'))
-  migrate(db, readMigrations(join(import.meta.dirname, '../../../migrations')))
+  const db = await openTestDb(join(folder, 'jarvis.db'))
   return {
     db,
     drop() {

@@ -12,10 +12,9 @@ import type { SshAccess } from '../../../lib/cluster/probes/command.ts'
 import { createScheduler } from '../../../lib/cluster/probes/scheduler.ts'
 import { temperatureProbe } from '../../../lib/cluster/probes/temperatures.ts'
 import { emptyLastKnown } from '../../../lib/cluster/state/last-known.ts'
-import { openDb } from '../../../lib/db/db.ts'
-import { migrate, readMigrations } from '../../../lib/db/migrate.ts'
 import { temperatures as panel } from '../../../views/panels/temperatures.ts'
 import { fakeClock, NOON } from '../../support/clock.ts'
+import { openTestDb } from '../../support/database.ts'
 import { calmEvening } from '../../support/snapshots.ts'
 
 const heat = suite('temperatures')
@@ -127,8 +126,7 @@ heat('the output of an interrupted command is not used', async () => {
 
 heat('history stored by an older version has gaps where temperatures are missing', async () => {
   const dir = mkdtempSync(join(tmpdir(), 'jarvis-heat-'))
-  const db = await openDb(join(dir, 'jarvis.db'))
-  migrate(db, readMigrations(join(import.meta.dirname ?? '.', '../../../migrations')))
+  const db = await openTestDb(join(dir, 'jarvis.db'))
   const clock = fakeClock()
   const start = NOON - (NOON % 3_600_000)
   db.run('insert into samples (subject, step, start, data) values (?, 60, ?, ?)', [

@@ -1,5 +1,3 @@
-/** Jobs: order of steps, cancel, STOP, time limits, retries, and restarts at any moment. */
-import { join } from 'node:path'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { createAuditLog } from '../../../lib/audit/audit-log.ts'
@@ -7,17 +5,16 @@ import { minutes, seconds } from '../../../lib/base/clock.ts'
 import { AppError } from '../../../lib/base/errors.ts'
 import { createBus, type News } from '../../../lib/base/event-bus.ts'
 import { silentLog } from '../../../lib/base/log.ts'
-import { type Db, openDb } from '../../../lib/db/db.ts'
-import { migrate, readMigrations } from '../../../lib/db/migrate.ts'
+import type { Db } from '../../../lib/db/db.ts'
 import type { Events } from '../../../lib/events/types.ts'
 import { MAX_LOG } from '../../../lib/jobs/job-log.ts'
 import { createJobs, type Jobs } from '../../../lib/jobs/jobs.ts'
 import { defineJob, type JobKind, type JobStep } from '../../../lib/jobs/types.ts'
 import { createKillSwitch } from '../../../lib/safety/kill-switch.ts'
 import { fakeClock } from '../../support/clock.ts'
+import { openTestDb } from '../../support/database.ts'
 
 const alice = { kind: 'person', name: 'alice', scope: 'admin', from: '10.0.0.7' } as const
-const root = join(import.meta.dirname ?? '.', '../../..')
 
 type Input = { guest: number }
 type Step = JobStep<Input>
@@ -49,8 +46,7 @@ const killable = (db: Db) => {
 
 const open = async () => {
   const clock = fakeClock()
-  const db = await openDb(':memory:')
-  migrate(db, readMigrations(join(root, 'migrations')))
+  const db = await openTestDb()
   const heard: News<Events>[] = []
   const bus = createBus<Events>((_, error) => {
     throw error

@@ -1,9 +1,5 @@
-/** Costs and price list: days in the configured time zone, sums, forecast. */
-import { join } from 'node:path'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import { openDb } from '../../../lib/db/db.ts'
-import { migrate, readMigrations } from '../../../lib/db/migrate.ts'
 import { dayStart, daysOfMonth, monthStart, nextDay, nextMonth } from '../../../lib/llm/calendar.ts'
 import { createBreakers } from '../../../lib/llm/circuit-breaker.ts'
 import { type CallRecord, type CostStore, createCostStore } from '../../../lib/llm/cost-store.ts'
@@ -11,8 +7,8 @@ import { costsOf } from '../../../lib/llm/costs.ts'
 import { readPrices } from '../../../lib/llm/prices.ts'
 import type { Usage } from '../../../lib/llm/types.ts'
 import { type FakeClock, fakeClock } from '../../support/clock.ts'
+import { openTestDb } from '../../support/database.ts'
 
-const root = join(import.meta.dirname ?? '.', '../../..')
 const costs = suite<{ clock: FakeClock; costStore: CostStore }>('llm: costs')
 
 const used = (more: Partial<Usage> = {}): Usage => ({
@@ -35,8 +31,7 @@ const booking = (usd: number | null, more: Partial<CallRecord> = {}): CallRecord
 
 costs.before.each(async (t) => {
   t.clock = fakeClock(Date.parse('2026-11-20T12:00:00Z'))
-  const db = await openDb(':memory:')
-  migrate(db, readMigrations(join(root, 'migrations')))
+  const db = await openTestDb()
   t.costStore = createCostStore({ db, clock: t.clock })
 })
 

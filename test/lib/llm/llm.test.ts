@@ -7,12 +7,12 @@ import { type LlmLab, startLlmLab } from '../../../lab/llm/server.ts'
 import { AppError } from '../../../lib/base/errors.ts'
 import { createBus } from '../../../lib/base/event-bus.ts'
 import { createLog } from '../../../lib/base/log.ts'
-import { type Db, openDb } from '../../../lib/db/db.ts'
-import { migrate, readMigrations } from '../../../lib/db/migrate.ts'
+import type { Db } from '../../../lib/db/db.ts'
 import type { Events } from '../../../lib/events/types.ts'
 import { createLlm, type Llm, type LlmConfig } from '../../../lib/llm/llm.ts'
 import type { LlmRequest } from '../../../lib/llm/types.ts'
 import { type FakeClock, fakeClock } from '../../support/clock.ts'
+import { openTestDb } from '../../support/database.ts'
 import { guestStart, heard, question, streamOf, until } from '../../support/llm.ts'
 
 const root = join(import.meta.dirname ?? '.', '../../..')
@@ -57,8 +57,7 @@ const open = (t: TestJarvis, change: Partial<LlmConfig> = {}) => {
 room.before.each(async (t) => {
   t.lab = await startLlmLab()
   t.clock = fakeClock()
-  t.db = await openDb(':memory:')
-  migrate(t.db, readMigrations(join(root, 'migrations')))
+  t.db = await openTestDb()
   open(t)
 })
 room.after.each(async (t) => {

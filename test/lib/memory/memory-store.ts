@@ -4,14 +4,12 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { AppError } from '../../../lib/base/errors.ts'
 import { createLog } from '../../../lib/base/log.ts'
-import { type Db, openDb } from '../../../lib/db/db.ts'
-import { migrate, readMigrations } from '../../../lib/db/migrate.ts'
+import type { Db } from '../../../lib/db/db.ts'
 import type { Summarise } from '../../../lib/memory/consolidate.ts'
 import type { Editor, NewEntry } from '../../../lib/memory/entry.ts'
 import { createMemory, type Memory } from '../../../lib/memory/memory.ts'
 import { type FakeClock, fakeClock } from '../../support/clock.ts'
-
-const root = join(import.meta.dirname ?? '.', '../../..')
+import { openTestDb } from '../../support/database.ts'
 
 export const alice: Editor = { name: 'alice', kind: 'person' }
 /** The model in a conversation. */
@@ -32,8 +30,7 @@ export type Stage = {
 export const openStage = async (): Promise<Stage> => {
   const folder = mkdtempSync(join(tmpdir(), 'jarvis-memory-'))
   const file = join(folder, 'jarvis.db')
-  const db = await openDb(file)
-  migrate(db, readMigrations(join(root, 'migrations')))
+  const db = await openTestDb(file)
   const clock = fakeClock()
   const lines: string[] = []
   const log = createLog(clock, { write: (line) => void lines.push(line) })

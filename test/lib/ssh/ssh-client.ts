@@ -6,11 +6,11 @@ import { join } from 'node:path'
 import { type Clock, systemClock } from '../../../lib/base/clock.ts'
 import { AppError } from '../../../lib/base/errors.ts'
 import { silentLog } from '../../../lib/base/log.ts'
-import { type Db, openDb } from '../../../lib/db/db.ts'
-import { migrate, readMigrations } from '../../../lib/db/migrate.ts'
+import type { Db } from '../../../lib/db/db.ts'
 import type { SshHost } from '../../../lib/ssh/hosts.ts'
 import { createIdentity, type IdentityConfig } from '../../../lib/ssh/identity.ts'
 import { createSsh, type Ssh, type SshLimits } from '../../../lib/ssh/ssh.ts'
+import { openTestDb } from '../../support/database.ts'
 
 type HostAddress = { address: string; port: number; fingerprint?: string }
 
@@ -26,8 +26,7 @@ export type StageOptions = {
 
 export const stage = async ({ hosts, identity, limits, clock }: StageOptions): Promise<Stage> => {
   const dir = mkdtempSync(join(tmpdir(), 'jarvis-ssh-'))
-  const db = await openDb(join(dir, 'jarvis.db'))
-  migrate(db, readMigrations(join(import.meta.dirname ?? '.', '../../../migrations')))
+  const db = await openTestDb(join(dir, 'jarvis.db'))
   const all: SshHost[] = Object.entries(hosts).map(([name, { address, port, user, aliases }]) => ({
     name,
     address,

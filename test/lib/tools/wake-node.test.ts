@@ -1,13 +1,9 @@
-/** Waking a node with a simulated clock: time-out, restart, STOP, and an unreachable cluster. */
-import { join } from 'node:path'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { createAuditLog } from '../../../lib/audit/audit-log.ts'
 import { AppError } from '../../../lib/base/errors.ts'
 import { createBus } from '../../../lib/base/event-bus.ts'
 import { silentLog } from '../../../lib/base/log.ts'
-import { openDb } from '../../../lib/db/db.ts'
-import { migrate, readMigrations } from '../../../lib/db/migrate.ts'
 import type { Events } from '../../../lib/events/types.ts'
 import { createKillSwitch } from '../../../lib/safety/kill-switch.ts'
 import { createToolExecutor } from '../../../lib/tools/execute.ts'
@@ -16,12 +12,12 @@ import { wakeOptions } from '../../../lib/wake-on-lan/mac-addresses.ts'
 import type { WakeOptions, WakeTarget } from '../../../lib/wake-on-lan/magic-packet.ts'
 import { createWaker } from '../../../lib/wake-on-lan/wake.ts'
 import { fakeClock } from '../../support/clock.ts'
+import { openTestDb } from '../../support/database.ts'
 import { probed } from '../../support/incidents.ts'
 import { createTestSafety } from '../../support/safety.ts'
 import { noPast } from '../../support/site.ts'
 import { calmEvening } from '../../support/snapshots.ts'
 
-const root = join(import.meta.dirname ?? '.', '../../..')
 const mac = 'bc:24:11:2e:5f:01'
 const alice = { kind: 'person', name: 'alice', scope: 'admin', from: '' } as const
 
@@ -32,8 +28,7 @@ const askNode = async () => {
 
 const open = async () => {
   const clock = fakeClock()
-  const db = await openDb(':memory:')
-  migrate(db, readMigrations(join(root, 'migrations')))
+  const db = await openTestDb()
   const bus = createBus<Events>((_, error) => {
     throw error
   })
