@@ -3,19 +3,18 @@
  * goes on where it was.
  */
 import type { AuditLog } from '../audit/audit-log.ts'
-import { type Clock, days, minutes, seconds, sleep } from '../base/clock.ts'
+import { type Clock, days, seconds } from '../base/clock.ts'
 import { AppError, errorText, messageOf, toAppError } from '../base/errors.ts'
 import type { Bus } from '../base/event-bus.ts'
 import type { Log } from '../base/log.ts'
 import { byOf } from '../base/requester.ts'
-import { disarmed } from '../base/sanitize.ts'
 import type { Db } from '../db/db.ts'
 import type { Events } from '../events/types.ts'
 import type { KillSwitch } from '../safety/kill-switch.ts'
 import { createJobLogs, type JobLogs } from './job-log.ts'
-import { runStep } from './run-step.ts'
+import { createStepRunner } from './steps.ts'
 import { createJobStore, type JobQuery, type JobStore } from './store.ts'
-import type { Job, JobKind, JobRequester, JobState, JobStep, StepContext } from './types.ts'
+import type { Job, JobKind, JobRequester, JobState, JobStep } from './types.ts'
 
 export type Jobs = {
   /** Adds a kind of job. Call it before `recover`. */
@@ -61,9 +60,6 @@ export type JobsOptions = {
 }
 
 const KEEP_MS = days(90)
-/** After a restart, the cluster may not answer yet. */
-const RECOVER_MS = minutes(2)
-const RECOVER_EVERY_MS = seconds(3)
 const WRITE_RETRY_MS = seconds(5)
 
 type Running = { controller: AbortController; over: Promise<void> }
@@ -84,6 +80,14 @@ export const createJobs = (options: JobsOptions): Jobs => {
   }
   const logs = createJobLogs({ db, clock, log, onGrow: changed })
   let isClosing = false
+  const runSteps = createStepRunner({
+    store,
+    logs,
+    kinds,
+    clock,
+    changed,
+    isClosing: () => isClosing,
+  })
 
   const audit = (what: string, job: Job, by: JobRequester, more: { reason?: string } = {}) =>
     auditLog.write({
@@ -131,88 +135,6 @@ export const createJobs = (options: JobsOptions): Jobs => {
       if (error.kind === 'broken')
         log.error('jobs: a step failed', { job: job.id, reason: messageOf(error.cause ?? error) })
       finish(job.id, signal.aborted ? 'cancelled' : 'failed', errorText(error))
-    }
-  }
-
-  /** Returns the text of the last step. */
-  const runSteps = async (job: Job, signal: AbortSignal): Promise<string | undefined> => {
-    const kind = kinds.get(job.kind)
-    if (!kind) throw new AppError('failed', 'This version of Jarvis has no such job.')
-    const steps = new Map(kind.steps(job.input).map((step) => [step.name, step]))
-    let text: string | undefined
-    for (const { name, state } of job.steps) {
-      if (state === 'done' || state === 'skipped') continue
-      const step = steps.get(name)
-      if (!step) throw new AppError('failed', `This version of Jarvis has no step "${name}".`)
-      signal.throwIfAborted()
-      text = (await perform(job, step, signal)) ?? text
-    }
-    return text
-  }
-
-  const perform = async (job: Job, step: JobStep<unknown>, signal: AbortSignal) => {
-    const { id } = job
-    const row = store.find(id)!.steps.find((s) => s.name === step.name)!
-    const context = contextOf(job, step.name, row.attempt + 1)
-    const endStep = (state: 'done' | 'failed', text: string | undefined) => {
-      logs.flush(id)
-      store.endStep(id, step.name, { state, text, now: clock.now() })
-      changed(id)
-    }
-    try {
-      if (row.attempt > 0 && (await hadEffect(step, { ...context, signal }, row.state))) {
-        endStep('done', 'was done already')
-        return undefined
-      }
-      store.startStep(id, step.name, clock.now())
-      logs.add(id, `== ${step.name}\n`)
-      changed(id)
-      const text = await runStep(step, context, { clock, ended: signal })
-      endStep('done', text)
-      return text
-    } catch (error) {
-      if (!isClosing) endStep('failed', errorText(toAppError(error)))
-      throw error
-    }
-  }
-
-  const contextOf = (job: Job, step: string, attempt: number) => ({
-    job: job.id,
-    input: job.input,
-    by: job.by,
-    attempt,
-    get saved() {
-      return store.saved(job.id, step)
-    },
-    save: (data: unknown) => store.save(job.id, step, data),
-    savedBy: (other: string) => store.saved(job.id, other),
-    log: (text: string) => logs.add(job.id, text.endsWith('\n') ? text : `${text}\n`),
-    report(text: string) {
-      store.report(job.id, step, disarmed(text).slice(0, 500))
-      changed(job.id)
-    },
-  })
-
-  /** Reads the state first. It may take a moment until the cluster answers after a restart. */
-  const hadEffect = async (
-    step: JobStep<unknown>,
-    context: StepContext<unknown>,
-    state: string,
-  ): Promise<boolean> => {
-    if (!step.isDone) {
-      if (state !== 'running') return false
-      throw new AppError('conflict', `The server stopped during "${step.name}".`, {
-        next: 'Check the target, then try this step again or leave it out.',
-      })
-    }
-    const until = clock.now() + RECOVER_MS
-    for (;;) {
-      try {
-        return await step.isDone(context)
-      } catch (error) {
-        if (state !== 'running' || clock.now() >= until) throw error
-        await sleep(clock, RECOVER_EVERY_MS, context.signal)
-      }
     }
   }
 

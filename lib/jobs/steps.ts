@@ -1,0 +1,115 @@
+import { type Clock, minutes, seconds, sleep } from '../base/clock.ts'
+import { AppError, errorText, toAppError } from '../base/errors.ts'
+import { disarmed } from '../base/sanitize.ts'
+import type { JobLogs } from './job-log.ts'
+import { runStep } from './run-step.ts'
+import type { JobStore } from './store.ts'
+import type { Job, JobKind, JobStep, StepContext } from './types.ts'
+
+/** After a restart, the cluster may not answer yet. */
+const RECOVER_MS = minutes(2)
+const RECOVER_EVERY_MS = seconds(3)
+
+type StepsOptions = {
+  store: JobStore
+  logs: JobLogs
+  kinds: ReadonlyMap<string, JobKind<unknown>>
+  clock: Clock
+  changed(id: number): void
+  /** The server stops: a step that breaks off is not marked as failed. */
+  isClosing(): boolean
+}
+
+/** The returned function runs the open steps and gives the text of the last. It throws what a step throws. */
+export const createStepRunner = ({
+  store,
+  logs,
+  kinds,
+  clock,
+  changed,
+  isClosing,
+}: StepsOptions) => {
+  const runSteps = async (job: Job, signal: AbortSignal): Promise<string | undefined> => {
+    const kind = kinds.get(job.kind)
+    if (!kind) throw new AppError('failed', 'This version of Jarvis has no such job.')
+    const steps = new Map(kind.steps(job.input).map((step) => [step.name, step]))
+    let text: string | undefined
+    for (const { name, state } of job.steps) {
+      if (state === 'done' || state === 'skipped') continue
+      const step = steps.get(name)
+      if (!step) throw new AppError('failed', `This version of Jarvis has no step "${name}".`)
+      signal.throwIfAborted()
+      text = (await perform(job, step, signal)) ?? text
+    }
+    return text
+  }
+
+  const perform = async (job: Job, step: JobStep<unknown>, signal: AbortSignal) => {
+    const { id } = job
+    const row = store.find(id)!.steps.find((s) => s.name === step.name)!
+    const context = contextOf(job, step.name, row.attempt + 1)
+    const endStep = (state: 'done' | 'failed', text: string | undefined) => {
+      logs.flush(id)
+      store.endStep(id, step.name, { state, text, now: clock.now() })
+      changed(id)
+    }
+    try {
+      if (row.attempt > 0 && (await hadEffect(step, { ...context, signal }, row.state, clock))) {
+        endStep('done', 'was done already')
+        return undefined
+      }
+      store.startStep(id, step.name, clock.now())
+      logs.add(id, `== ${step.name}\n`)
+      changed(id)
+      const text = await runStep(step, context, { clock, ended: signal })
+      endStep('done', text)
+      return text
+    } catch (error) {
+      if (!isClosing()) endStep('failed', errorText(toAppError(error)))
+      throw error
+    }
+  }
+
+  const contextOf = (job: Job, step: string, attempt: number) => ({
+    job: job.id,
+    input: job.input,
+    by: job.by,
+    attempt,
+    get saved() {
+      return store.saved(job.id, step)
+    },
+    save: (data: unknown) => store.save(job.id, step, data),
+    savedBy: (other: string) => store.saved(job.id, other),
+    log: (text: string) => logs.add(job.id, text.endsWith('\n') ? text : `${text}\n`),
+    report(text: string) {
+      store.report(job.id, step, disarmed(text).slice(0, 500))
+      changed(job.id)
+    },
+  })
+
+  return runSteps
+}
+
+/** Reads the state first. It may take a moment until the cluster answers after a restart. */
+const hadEffect = async (
+  step: JobStep<unknown>,
+  context: StepContext<unknown>,
+  state: string,
+  clock: Clock,
+): Promise<boolean> => {
+  if (!step.isDone) {
+    if (state !== 'running') return false
+    throw new AppError('conflict', `The server stopped during "${step.name}".`, {
+      next: 'Check the target, then try this step again or leave it out.',
+    })
+  }
+  const until = clock.now() + RECOVER_MS
+  for (;;) {
+    try {
+      return await step.isDone(context)
+    } catch (error) {
+      if (state !== 'running' || clock.now() >= until) throw error
+      await sleep(clock, RECOVER_EVERY_MS, context.signal)
+    }
+  }
+}
