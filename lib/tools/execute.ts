@@ -8,14 +8,15 @@ import { clean } from '../base/log.ts'
 import type { Decision } from '../safety/policy.ts'
 import type { Safety } from '../safety/safety.ts'
 import { taintOfResult, taintOfWords } from '../safety/taint-sources.ts'
-import { type Action, auditEntry, createActionStore, type Requester } from './action-store.ts'
+import { auditEntry, createActionStore, type Requester } from './action-store.ts'
 import { createApprovalFlow, type GrantedApproval } from './approval-flow.ts'
+import { createClaims } from './claim.ts'
 import type {
   ActionTool,
   OnBehalfOf,
-  PreparedAction,
   ReadOnlyTool,
   ReadResult,
+  ToolContext,
 } from './define-tool.ts'
 import { decide, limitedAs, taintContextOf } from './policy-input.ts'
 import {
@@ -45,25 +46,10 @@ export const createToolExecutor = (options: ToolExecutorOptions): ToolExecutor =
   const { proxmox, stop, clock, auditLog, safety } = options
   const { limits } = safety
   const actions = createActionStore(options)
-  /** Running actions of machines, by action id, so that a failure counts against their limits. */
-  const limitIds = new Map<number, number>()
-  const runner = createRunner({
-    ...options,
-    actions,
-    onEnd(action, state) {
-      const limitId = limitIds.get(action)
-      limitIds.delete(action)
-      if (limitId !== undefined && state === 'failed') limits.failed(limitId)
-    },
-  })
+  const { claim, onEnd } = createClaims({ ...options, actions })
+  const runner = createRunner({ ...options, actions, onEnd })
   const { context } = runner
   const approvalFlow = createApprovalFlow({ ...options, actions, context })
-
-  /** Taints a machine with what it reads, before it gets it. People read as they like. */
-  const taintReader = (reader: Reader, source: string | undefined): void => {
-    if (source !== undefined && reader.caller.kind === 'machine')
-      safety.taint.taint(taintContextOf(reader), source)
-  }
 
   const execute = async (request: ToolRequest, approval?: GrantedApproval): Promise<Result> => {
     const since = clock.now()
@@ -120,7 +106,7 @@ export const createToolExecutor = (options: ToolExecutorOptions): ToolExecutor =
     if (before) return before
     const onBehalf = onBehalfOf(safety, request, approval)
     const prepared = await tool.prepare(context, args, onBehalf)
-    taintReader(request, taintOfWords(prepared.label))
+    taintReader(safety, request, taintOfWords(prepared.label))
     const input = {
       tool: tool.name,
       args,
@@ -171,93 +157,13 @@ export const createToolExecutor = (options: ToolExecutorOptions): ToolExecutor =
     return await runner.runAction(tool, action, prepared, waitMs)
   }
 
-  /** Writes the action and its audit entry before anything runs. If that fails, nothing runs. */
-  const claim = (tool: ActionTool, claimed: Claim): Action => {
-    const { args, key, prepared, request, verdict, approval } = claimed
-    const { caller } = request
-    const action = requireRecorded(() =>
-      options.db.tx(() => {
-        if (
-          approval &&
-          !safety.approvals.redeem(approval.id, { tool: tool.name, args, target: key })
-        )
-          throw approvalUsed()
-        const begun = actions.begin({
-          tool: tool.name,
-          args,
-          target: key,
-          label: prepared.label,
-          caller,
-          tier: verdict.tier,
-          rule: verdict.rule,
-          before: prepared.plan.before,
-          approval: approval?.id,
-          askedBy: approval?.askedBy,
-        })
-        if (begun && approval) safety.approvals.linkAction(approval.id, begun.id)
-        if (begun && caller.kind === 'machine') countForLimits(tool, begun, claimed)
-        return begun
-      }),
-    )
-    if (action) return action
-    requireNoRunningAction(tool, actions.runningOn(key), clock.now())
-    throw new AppError('conflict', `Not done: another action was running on ${prepared.label}.`, {
-      next: 'It has ended now. Try again.',
-    })
-  }
-
-  /** Runs in the transaction of the claim, so that simultaneous calls see each other's counts. */
-  const countForLimits = (
-    { name: tool }: ActionTool,
-    { id }: Action,
-    { request, verdict: { tier }, prepared: { targets } }: Claim,
-  ): void => {
-    const caller = limitedAs(request.caller)
-    limitIds.set(id, limits.started({ caller, tool, tier, targets }))
-  }
-
   return {
     async call(request) {
       const result = await execute(request)
-      taintReader(request, taintOfResult(request.tool, result))
+      taintReader(safety, request, taintOfResult(request.tool, result))
       return result
     },
-    async dryRun({ tool: name, args: raw, caller, context: taintContext }) {
-      const tool = requireTool(name)
-      const { args } = tool.parse(raw)
-      requireScope(tool, caller)
-      const prepared =
-        tool.kind === 'action'
-          ? await tool.prepare(
-              context,
-              args,
-              onBehalfOf(safety, { tool: name, args: raw, caller, context: taintContext }),
-            )
-          : undefined
-      taintReader(
-        { caller, context: taintContext },
-        taintOfWords([prepared?.label, prepared?.plan]),
-      )
-      const stopped = tool.kind === 'action' && stop.state().pressed
-      const targets = prepared?.targets ?? []
-      const input = {
-        tool: tool.name,
-        args,
-        targets,
-        minimum: prepared?.minimum,
-        caller,
-        context: taintContext,
-        stopped,
-        quorate: true,
-      }
-      return {
-        tool: tool.name,
-        label: prepared?.label ?? tool.title,
-        plan: prepared?.plan,
-        whyNot: prepared?.whyNot,
-        verdict: decide(safety, input),
-      }
-    },
+    dryRun: (request) => dryRun({ safety, stop, context }, request),
     open: (id, person) => safety.approvals.open(id, person, approvalFlow.recheck),
     async confirm(id, who, answer) {
       const { tool, args, approval } = await approvalFlow.confirm(id, who, answer)
@@ -271,7 +177,7 @@ export const createToolExecutor = (options: ToolExecutorOptions): ToolExecutor =
     action(id, reader) {
       const action = actions.find(id)
       if (!action || !reader) return action
-      taintReader(reader, taintOfResult(action.tool, action))
+      taintReader(safety, reader, taintOfResult(action.tool, action))
       return visibleTo(reader.caller, action)
     },
     last: actions.latestOn,
@@ -281,6 +187,62 @@ export const createToolExecutor = (options: ToolExecutorOptions): ToolExecutor =
     sweep: actions.deleteOld,
     close: runner.close,
   }
+}
+
+/** Says what a call would do and how it would be judged; runs nothing. */
+const dryRun = async (
+  {
+    safety,
+    stop,
+    context,
+  }: Pick<ToolExecutorOptions, 'safety' | 'stop'> & { context: ToolContext },
+  { tool: name, args: raw, caller, context: taintContext }: ToolRequest,
+) => {
+  const tool = requireTool(name)
+  const { args } = tool.parse(raw)
+  requireScope(tool, caller)
+  const prepared =
+    tool.kind === 'action'
+      ? await tool.prepare(
+          context,
+          args,
+          onBehalfOf(safety, { tool: name, args: raw, caller, context: taintContext }),
+        )
+      : undefined
+  taintReader(
+    safety,
+    { caller, context: taintContext },
+    taintOfWords([prepared?.label, prepared?.plan]),
+  )
+  const stopped = tool.kind === 'action' && stop.state().pressed
+  const targets = prepared?.targets ?? []
+  const input = {
+    tool: tool.name,
+    args,
+    targets,
+    minimum: prepared?.minimum,
+    caller,
+    context: taintContext,
+    stopped,
+    quorate: true,
+  }
+  return {
+    tool: tool.name,
+    label: prepared?.label ?? tool.title,
+    plan: prepared?.plan,
+    whyNot: prepared?.whyNot,
+    verdict: decide(safety, input),
+  }
+}
+
+/** Taints a machine with what it reads, before it gets it. People read as they like. */
+const taintReader = (
+  safety: Pick<Safety, 'taint'>,
+  reader: Reader,
+  source: string | undefined,
+): void => {
+  if (source !== undefined && reader.caller.kind === 'machine')
+    safety.taint.taint(taintContextOf(reader), source)
 }
 
 type ReadCall = {
@@ -297,34 +259,6 @@ type ActionCall = {
   approval: GrantedApproval | undefined
   details: RequestDetails
   since: number
-}
-
-type Claim = Pick<ActionCall, 'args' | 'key' | 'approval' | 'request'> & {
-  prepared: PreparedAction
-  verdict: Decision
-}
-
-const approvalUsed = () =>
-  new AppError('conflict', 'Not done: this approval was already used or has expired.', {
-    next: 'Request a new approval.',
-    details: { rule: 'approval' },
-  })
-
-const requireRecorded = <T>(work: () => T): T => {
-  try {
-    return work()
-  } catch (cause) {
-    if (cause instanceof AppError && cause.details?.rule === 'approval') throw cause
-    throw new AppError(
-      'halted',
-      `${messageOf(cause)} Nothing was changed, because the action could not be recorded.`,
-      {
-        cause,
-        next: toAppError(cause).next ?? 'See the server log.',
-        details: { rule: 'record' },
-      },
-    )
-  }
 }
 
 /**

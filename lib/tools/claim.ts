@@ -1,0 +1,104 @@
+/** Claims a target for an action: its row, its approval and the limits of machines in one transaction. */
+import { AppError, messageOf, toAppError } from '../base/errors.ts'
+import type { Decision } from '../safety/policy.ts'
+import type { Action, ActionStore } from './action-store.ts'
+import type { GrantedApproval } from './approval-flow.ts'
+import type { ActionTool, PreparedAction } from './define-tool.ts'
+import { limitedAs } from './policy-input.ts'
+import { requireNoRunningAction } from './preconditions.ts'
+import type { ToolExecutorOptions, ToolRequest } from './types.ts'
+
+type Claim = {
+  args: Record<string, unknown>
+  /** The target. */
+  key: string
+  request: ToolRequest
+  approval: GrantedApproval | undefined
+  prepared: PreparedAction
+  verdict: Decision
+}
+
+type ClaimsOptions = Pick<ToolExecutorOptions, 'db' | 'clock' | 'safety'> & { actions: ActionStore }
+
+/** `claim` throws `conflict` if the target is taken or the approval used, `halted` if nothing can be stored. */
+export const createClaims = ({ db, clock, safety, actions }: ClaimsOptions) => {
+  const { limits } = safety
+  /** Running actions of machines, by action id, so that a failure counts against their limits. */
+  const limitIds = new Map<number, number>()
+
+  /** Writes the action and its audit entry before anything runs. If that fails, nothing runs. */
+  const claim = (tool: ActionTool, claimed: Claim): Action => {
+    const { args, key, prepared, request, verdict, approval } = claimed
+    const { caller } = request
+    const action = requireRecorded(() =>
+      db.tx(() => {
+        if (
+          approval &&
+          !safety.approvals.redeem(approval.id, { tool: tool.name, args, target: key })
+        )
+          throw approvalUsed()
+        const begun = actions.begin({
+          tool: tool.name,
+          args,
+          target: key,
+          label: prepared.label,
+          caller,
+          tier: verdict.tier,
+          rule: verdict.rule,
+          before: prepared.plan.before,
+          approval: approval?.id,
+          askedBy: approval?.askedBy,
+        })
+        if (begun && approval) safety.approvals.linkAction(approval.id, begun.id)
+        if (begun && caller.kind === 'machine') countForLimits(tool, begun, claimed)
+        return begun
+      }),
+    )
+    if (action) return action
+    requireNoRunningAction(tool, actions.runningOn(key), clock.now())
+    throw new AppError('conflict', `Not done: another action was running on ${prepared.label}.`, {
+      next: 'It has ended now. Try again.',
+    })
+  }
+
+  /** Runs in the transaction of the claim, so that simultaneous calls see each other's counts. */
+  const countForLimits = (
+    { name: tool }: ActionTool,
+    { id }: Action,
+    { request, verdict: { tier }, prepared: { targets } }: Claim,
+  ): void => {
+    const caller = limitedAs(request.caller)
+    limitIds.set(id, limits.started({ caller, tool, tier, targets }))
+  }
+
+  const onEnd = (action: number, state: Action['state']): void => {
+    const limitId = limitIds.get(action)
+    limitIds.delete(action)
+    if (limitId !== undefined && state === 'failed') limits.failed(limitId)
+  }
+
+  return { claim, onEnd }
+}
+
+const approvalUsed = () =>
+  new AppError('conflict', 'Not done: this approval was already used or has expired.', {
+    next: 'Request a new approval.',
+    details: { rule: 'approval' },
+  })
+
+const requireRecorded = <T>(work: () => T): T => {
+  try {
+    return work()
+  } catch (cause) {
+    if (cause instanceof AppError && cause.details?.rule === 'approval') throw cause
+    throw new AppError(
+      'halted',
+      `${messageOf(cause)} Nothing was changed, because the action could not be recorded.`,
+      {
+        cause,
+        next: toAppError(cause).next ?? 'See the server log.',
+        details: { rule: 'record' },
+      },
+    )
+  }
+}
