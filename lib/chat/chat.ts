@@ -3,7 +3,7 @@
  * server restarts, and pauses while an approval is pending. Changes go through the tool executor.
  */
 
-import { days, minutes } from '../base/clock.ts'
+import { days } from '../base/clock.ts'
 import { AppError, messageOf, toAppError } from '../base/errors.ts'
 import type { Bus } from '../base/event-bus.ts'
 import { clean, type Log } from '../base/log.ts'
@@ -16,6 +16,7 @@ import type { Requester } from '../tools/action-store.ts'
 import { taintContextOf } from '../tools/policy-input.ts'
 import type { ToolExecutor } from '../tools/types.ts'
 import type { IntentAnswer } from './intents.ts'
+import { createLiveTurns, type TurnNews } from './live-turns.ts'
 import { createRequests } from './model-request.ts'
 import { createOrderTurns } from './order-turn.ts'
 import type { PlanOptions } from './planned-orders.ts'
@@ -32,7 +33,8 @@ import {
 import { checkQuestion, ftsQuery, isPasted, markdownOf, withoutDocuments } from './text.ts'
 import { outcomeOf, recoverStep } from './tool-outcome.ts'
 import { runTurn } from './turn.ts'
-import { type Ending, SERVER_CLOSING, type TurnEvent } from './turn-events.ts'
+import { type Ending, SERVER_CLOSING } from './turn-events.ts'
+import { watchWaitingSteps } from './waiting-steps.ts'
 
 export type ChatOptions = PlanOptions & {
   log: Log
@@ -107,10 +109,7 @@ export type Chat = {
   /** The conversation as Markdown. */
   asMarkdown(id: number, caller: Owner): string
   /** Calls `listener` for every event of a turn. Returns a function that unsubscribes. */
-  follow(
-    turn: number,
-    listener: (news: TurnEvent | { type: 'end'; turn: Turn }) => void,
-  ): () => void
+  follow(turn: number, listener: (news: TurnNews) => void): () => void
   /** Continues unfinished turns after a restart. */
   recover(): void
   sweep(): number
@@ -118,35 +117,20 @@ export type Chat = {
 }
 
 const OPENAI_RETENTION_MS = days(30)
-/** Approvals that expire send no event, so waiting turns are also checked on a timer. */
-const CHECK_INTERVAL_MS = minutes(5)
 
 export const createChat = (options: ChatOptions): Chat => {
   const { clock, log, bus, executor, memory } = options
-  const { approvals, taint: taintStore } = options.safety
+  const { taint: taintStore } = options.safety
   const store = createChatStore(options)
   const { ownConversation, createTurn } = createQuestions({ store, taintStore })
   const requests = createRequests({ ...options, store })
   const running = new Map<number, AbortController>()
-  const listeners = new Map<number, Set<(news: TurnEvent | { type: 'end'; turn: Turn }) => void>>()
-  const live = new Map<number, { saying: string; status?: string }>()
+  const live = createLiveTurns(store, bus)
+  const { show, viewOf } = live
   let isClosed = false
 
   const taint = ({ conversation }: Pick<Turn, 'conversation'>, source: string) =>
     taintStore.taint(`conversation/${conversation}`, source)
-  const notify = (turn: number, news: TurnEvent | { type: 'end'; turn: Turn }) => {
-    for (const listener of listeners.get(turn) ?? []) listener(news)
-  }
-  const show = (turn: Turn, news: TurnEvent) => {
-    const state = live.get(turn.id) ?? { saying: '' }
-    if (news.type === 'text') state.saying += news.text
-    if (news.type === 'again' || news.type === 'step') state.saying = ''
-    if (news.type === 'status') state.status = news.text
-    live.set(turn.id, state)
-    notify(turn.id, news)
-    bus.emit('chat.changed', { conversation: turn.conversation, turn: turn.id })
-  }
-
   const orders = createOrderTurns({ ...options, store, show }, (id) => {
     try {
       const turn = store.turn(id)
@@ -157,7 +141,7 @@ export const createChat = (options: ChatOptions): Chat => {
   })
 
   const finish = (turn: Turn, { state, why }: Ending) => {
-    live.delete(turn.id)
+    live.forget(turn.id)
     if (state !== 'waiting') orders.end(turn, { state, why })
     const { caller } = turn
     if (caller.token)
@@ -165,7 +149,7 @@ export const createChat = (options: ChatOptions): Chat => {
     if (state === 'waiting') store.setState(turn.id, 'waiting')
     else if (store.end(turn.id, state, why)) saveToMemory(turn)
     const ended = store.turn(turn.id)
-    if (ended) notify(turn.id, { type: 'end', turn: ended })
+    if (ended) live.notify(turn.id, { type: 'end', turn: ended })
     bus.emit('chat.changed', { conversation: turn.conversation, turn: turn.id })
     startNext(turn.conversation)
   }
@@ -251,33 +235,8 @@ export const createChat = (options: ChatOptions): Chat => {
     show(turn, { type: 'step' })
     run(turn)
   }
-  const checkWaiting = () => {
-    for (const step of store.waiting()) resumeAfter(step)
-  }
-  const scheduleCheck = () =>
-    clock.after(CHECK_INTERVAL_MS, () => {
-      checkWaiting()
-      cancelCheck = scheduleCheck()
-    })
-  let cancelCheck = scheduleCheck()
-  const unsubscribe = [
-    bus.on('approval.ended', ({ id }) => {
-      for (const step of store.waiting()) if (step.approval === id) resumeAfter(step)
-    }),
-    bus.on('action.finished', ({ id }) => {
-      for (const step of store.waiting()) {
-        const { action, approval } = step
-        if (action === id || (approval && approvals.find(approval)?.action === id))
-          resumeAfter(step)
-      }
-    }),
-  ]
+  const waiting = watchWaitingSteps({ ...options, store }, resumeAfter)
 
-  const viewOf = (turn: Turn): LiveTurn => ({
-    ...turn,
-    steps: store.steps(turn.id),
-    ...live.get(turn.id),
-  })
   return {
     ask(given) {
       const question = checkQuestion(given.text)
@@ -330,15 +289,7 @@ export const createChat = (options: ChatOptions): Chat => {
       const conversation = ownConversation(id, caller)
       return markdownOf(conversation, store.turns(id, 2000).map(viewOf))
     },
-    follow(turn, listener) {
-      const all = listeners.get(turn) ?? new Set()
-      listeners.set(turn, all)
-      all.add(listener)
-      return () => {
-        all.delete(listener)
-        if (all.size === 0) listeners.delete(turn)
-      }
-    },
+    follow: live.follow,
     recover() {
       for (const turn of store.openTurns()) {
         if (turn.state !== 'running') continue
@@ -348,15 +299,14 @@ export const createChat = (options: ChatOptions): Chat => {
       }
       for (const turn of store.openTurns())
         if (turn.state === 'queued') startNext(turn.conversation)
-      checkWaiting()
+      waiting.check()
       orders.recover()
     },
     sweep: () => store.sweep(clock.now() - OPENAI_RETENTION_MS),
     close() {
       isClosed = true
-      cancelCheck()
+      waiting.close()
       orders.close()
-      for (const stop of unsubscribe) stop()
       for (const controller of running.values()) controller.abort(SERVER_CLOSING)
     },
   }
