@@ -52,6 +52,7 @@ import * as environments from './environments/environments.ts'
 import * as environmentFiles from './environments/files.ts'
 import { openService } from './environments/services.ts'
 import { showLegend } from './help/legend.ts'
+import { createMore } from './help/more.ts'
 import { createSearch } from './help/search.ts'
 import { createFailures } from './http/errors.ts'
 import { guard } from './http/guard.ts'
@@ -169,6 +170,7 @@ export const site: readonly Route[] = [
 
   // Search and help
   createSearch(() => site),
+  createMore(() => site),
   showLegend,
 
   // Actions

@@ -109,7 +109,7 @@ ${isLogin ? '' : topBar(around)}
 ${warnings(around)}${tourStrip(around.here, around.tourStep)}${
   whole || isLogin ? body : html`<main id="main" class="place" tabindex="-1">\n${body}\n</main>`
 }
-${isLogin ? corner(around) : ''}${around.who === undefined || isLogin ? '' : footBar(...thumb(around))}<div id="toasts" class="toasts"></div>
+${isLogin ? corner(around) : ''}${around.who === undefined || isLogin ? '' : footBar(thumb(around))}<div id="toasts" class="toasts"></div>
 <p id="say" class="unseen" role="status"></p><p id="alarm" class="unseen" role="alert"></p>
 ${around.who === undefined || around.mode === 'setup' ? '' : feed(['sentence', ...(live ?? [])], since)}
 </body>
@@ -202,10 +202,14 @@ const seldom: readonly string[] = [
 const isHere = (href: string, here: string) =>
   href === paths.hud() ? here === href : here === href || here.startsWith(`${href}/`)
 
-/** The foot bar of a phone, and the rest behind "More". */
-const thumb = (around: Surroundings): [Place[], Place[]] => {
+/** The foot bar of a phone. The other places are on the page "More". */
+const thumb = (around: Surroundings): Place[] => {
   const places = placesOf(around)
-  return [places.filter((p) => p.icon), places.filter((p) => !p.icon)]
+  if (around.mode === 'setup') return places
+  return [
+    ...places.filter((p) => p.icon),
+    { text: 'More', href: paths.more(), icon: 'more', here: around.here === paths.more() },
+  ]
 }
 
 const freshness = ({ heard, now }: Surroundings) => {

@@ -157,6 +157,7 @@ export const paths = {
   powerStatus: (as: 'txt' | 'json') => `/power/status.${as}`,
   search: (q?: string) => asked('/search', { q }),
   help: () => '/help',
+  more: () => '/more',
   tour: (step = 1, page = '/') => asked(page, { tour: step }),
   costs: () => '/costs',
   wakeNode: (name: string) => `/power/wake/${part(name)}`,

@@ -13,7 +13,7 @@ import {
 } from '../../views/help/search-entries.ts'
 import { extraOf } from '../cluster/panel-data.ts'
 import type { AppContext } from '../context.ts'
-import { mayUse } from '../http/guard.ts'
+import { mayOpen } from '../http/guard.ts'
 import { pageTypes, type Route, route } from '../http/route.ts'
 
 const MAX_RESULTS = 40
@@ -67,9 +67,7 @@ export const createSearch = (site: () => readonly Route[]): Route =>
   )
 
 const pagesFor = (caller: Caller, { config }: AppContext, site: readonly Route[]) =>
-  pageEntries(config.mode).filter(({ href }) =>
-    site.some((one) => one.method === 'get' && one.path === href && mayUse(caller, one)),
-  )
+  pageEntries(config.mode).filter(({ href }) => mayOpen(caller, href, site))
 
 const objectsFor = (caller: Caller, app: AppContext) =>
   clusterEntries(app.cluster.snapshot(), extraOf(app, false, caller)).filter(

@@ -117,8 +117,9 @@ const createAccessCheck =
     return failures.answer(c, error)
   }
 
-/** Whether the rights of a caller suffice for a route. */
-export const mayUse = (caller: Caller, access: Access): boolean => !whyNot(caller, access)
+/** Whether one of these routes is a page at `path` that the caller may open. */
+export const mayOpen = (caller: Caller, path: string, site: readonly Route[]): boolean =>
+  site.some((one) => one.method === 'get' && one.path === path && !whyNot(caller, one))
 
 const whyNot = (caller: Caller, { scope, anyRole, person, runs }: Access): AppError | undefined => {
   if (isRunToken(caller.token) && !runs)

@@ -48,9 +48,9 @@ hud('without JavaScript a reload shows the same', async (t) => {
   await watcher.page.context().close()
 })
 
-/** The links of the menu "More" that cannot be tapped, also after scrolling within the menu. */
-const unreachable = `[...document.querySelectorAll('.foot .more a')].filter((link) => {
-  link.scrollIntoView({ block: 'nearest' })
+/** The links of the menu "More" that cannot be tapped, also after scrolling. */
+const unreachable = `[...document.querySelectorAll('.tiles a')].filter((link) => {
+  link.scrollIntoView({ block: 'center' })
   const { x, y, width, height } = link.getBoundingClientRect()
   return !link.contains(document.elementFromPoint(x + width / 2, y + height / 2))
 }).map((link) => link.textContent)`
@@ -58,8 +58,9 @@ const unreachable = `[...document.querySelectorAll('.foot .more a')].filter((lin
 hud('on phones and tablets every link in the menu "More" can be tapped', async (t) => {
   const { page, said } = await sitDown(t.browser, t.jarvis, '/settings', { hasTouch: true })
   await page.setViewportSize({ width: 360, height: 800 })
-  await page.tap('.foot .more summary')
-  const places = page.locator('.foot .more a')
+  await page.tap('.foot a[href="/more"]')
+  await page.waitForURL('**/more')
+  const places = page.locator('.tiles a')
   assert.ok((await places.count()) > 5)
   for (const [width, height] of [
     [360, 800],

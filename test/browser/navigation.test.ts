@@ -65,10 +65,11 @@ navigation('in landscape the menu is beside the page', async ({ browser, jarvis 
   const { page } = await sitDown(browser, jarvis, paths.hud(), { viewport, hasTouch: true })
   const menu = (await page.locator('nav.foot').boundingBox())!
   assert.ok(menu.x + menu.width <= (await page.locator('main').boundingBox())!.x)
-  await page.tap('.foot summary')
+  await page.tap('.foot a[href="/more"]')
+  await page.waitForURL('**/more')
   assert.is(await page.evaluate('document.documentElement.scrollWidth'), viewport.width)
-  await page.tap('.foot a[href="/search"]')
-  await page.waitForURL('**/search')
+  await page.tap('.tiles a[href="/help"]')
+  await page.waitForURL('**/help')
   await page.context().close()
 })
 

@@ -96,13 +96,9 @@ export const modeSwitch = (action: string, chosen: Mode): Html =>
     chosen,
   )}</form>`
 
-/** `more` are the places that do not fit into the bar. */
-export const footBar = (places: readonly Place[], more: readonly Place[] = []): Html =>
-  html`<nav class="foot" aria-label="Places, short">${places.map(place)}${
-    more.length === 0
-      ? ''
-      : html`<details class="more"><summary>${icon('more')}More</summary><ul>${more.map((p) => html`<li>${place(p)}</li>`)}</ul></details>`
-  }</nav>
+/** The navigation of phones and tablets. */
+export const footBar = (places: readonly Place[]): Html =>
+  html`<nav class="foot" aria-label="Places, short">${places.map(place)}</nav>
 `
 
 /** What the headline begins with: the name of the worst problem. */

@@ -1,0 +1,32 @@
+import { paths } from '../../lib/base/urls.ts'
+import { morePage } from '../../views/help/more.ts'
+import { placesOf } from '../../views/layout.ts'
+import { lookOf } from '../account/appearance.ts'
+import { extraOf } from '../cluster/panel-data.ts'
+import { mayOpen } from '../http/guard.ts'
+import { sendPage } from '../http/respond.ts'
+import { type Route, route } from '../http/route.ts'
+
+/** `site` gives all routes, whose declarations say which pages a caller may open. */
+export const createMore = (site: () => readonly Route[]): Route =>
+  route(
+    {
+      method: 'get',
+      path: paths.more(),
+      scope: 'view',
+      taints: false,
+      summary: 'The menu of phones: the other pages, with their status.',
+      types: ['text/html'],
+    },
+    ({ c, caller }, app) => {
+      const places = placesOf({ mode: app.config.mode, here: paths.more() })
+      const page = morePage({
+        places: places.filter(({ href }) => mayOpen(caller, href, site())),
+        snapshot: app.cluster.snapshot(),
+        extra: extraOf(app, false, caller),
+        look: lookOf(c) ?? 'hud',
+        who: caller.name,
+      })
+      return sendPage(c, app, page)
+    },
+  )

@@ -1,0 +1,81 @@
+/** The menu of phones: a search field, a tile with its status for each page, theme and logout. */
+import { html } from 'hono/html'
+import { paths } from '../../lib/base/urls.ts'
+import type { ClusterSnapshot } from '../../lib/cluster/state/types.ts'
+import type { PageBody } from '../cluster/page-header.ts'
+import { button } from '../components/button.ts'
+import { glyph, type Icon, icon } from '../components/icons.ts'
+import { type Mode, modeSwitch, type Place } from '../components/navigation.ts'
+import type { Frame } from '../components/panel-state.ts'
+import { shown } from '../components/safe-text.ts'
+import type { Html } from '../layout.ts'
+import { costs } from '../panels/costs.ts'
+import { environments } from '../panels/environments.ts'
+import { incidents } from '../panels/incidents.ts'
+import { nodes } from '../panels/nodes.ts'
+import { power } from '../panels/power.ts'
+import { signOfProblem, worstOf } from '../panels/problem-signs.ts'
+import { storage } from '../panels/storage.ts'
+import { tasks } from '../panels/tasks.ts'
+import type { PanelData } from '../panels/types.ts'
+import { MAX_QUERY, SEARCH_LABEL } from './palette.ts'
+
+export type MorePage = {
+  /** The pages that the viewer may open. */
+  places: readonly Place[]
+  snapshot: ClusterSnapshot
+  extra: PanelData
+  look: Mode
+  who: string
+}
+
+type Tile = {
+  icon: Icon
+  /** Its summary is the status of the tile. */
+  panel?: { model(snapshot: ClusterSnapshot, extra: PanelData): { frame: Frame } }
+  /** The objects whose problems mark the tile. */
+  objects?: RegExp
+}
+
+const tiles: Record<string, Tile> = {
+  [paths.incidents()]: { icon: 'eye', panel: incidents, objects: /./ },
+  [paths.environments()]: { icon: 'grid', panel: environments },
+  [paths.nodes()]: { icon: 'rack', panel: nodes, objects: /^node\// },
+  [paths.storages()]: { icon: 'box', panel: storage, objects: /^storage\// },
+  [paths.tasks()]: { icon: 'clock', panel: tasks },
+  [paths.power()]: { icon: 'power', panel: power },
+  [paths.costs()]: { icon: 'arrows', panel: costs },
+  [paths.eventLog()]: { icon: 'record' },
+  [paths.terminals()]: { icon: 'terminal' },
+  [paths.runbooks()]: { icon: 'restart' },
+  [paths.claude()]: { icon: 'speech' },
+  [paths.report()]: { icon: 'letter' },
+  [paths.memory()]: { icon: 'record' },
+  [paths.audit()]: { icon: 'lock' },
+  [paths.settings()]: { icon: 'key' },
+  [paths.lab()]: { icon: 'play' },
+}
+
+export const morePage = (m: MorePage): PageBody => ({
+  title: 'More',
+  assets: ['more.css'],
+  body: html`<h1 class="unseen">More</h1>
+<form method="get" action="${paths.search()}" role="search"><input class="input" name="q" type="search" maxlength="${MAX_QUERY}"
+  aria-label="${SEARCH_LABEL}" placeholder="${SEARCH_LABEL}" autocomplete="off" autocapitalize="off" spellcheck="false"></form>
+<ul class="tiles">${m.places.filter(needsTile).map((place) => tileOf(place, m))}</ul>
+<div class="device"><b>Look</b>${modeSwitch(paths.look(), m.look)}</div>
+<form class="device" method="post" action="${paths.logout()}"><p>Logged in as <b>${shown(m.who)}</b></p>${button({ text: 'Log out' })}</form>`,
+})
+
+/** Places with an icon are in the foot bar. */
+const needsTile = (place: Place) => !place.icon && place.href !== paths.search()
+
+const tileOf = ({ href, text }: Place, { snapshot, extra }: MorePage): Html => {
+  const tile = tiles[href] ?? { icon: 'next' }
+  const problem = [...worstOf(extra.problems).values()].find((p) => tile.objects?.test(p.object))
+  const sign = problem ? glyph(signOfProblem(problem), 'needs attention') : icon(tile.icon)
+  const status = tile.panel && statusOf(tile.panel.model(snapshot, extra).frame)
+  return html`<li><a href="${href}">${sign}<span><b>${text}</b> ${status ? html`<small>${status}</small>` : ''}</span></a></li>`
+}
+
+const statusOf = ({ state, count }: Frame) => (state === 'fresh' ? count : 'no current reading')
