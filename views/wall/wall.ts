@@ -28,7 +28,7 @@ import { isSilent, tilesOf } from './tiles.ts'
 
 const MOST_NAMES = 6
 /** What fits into a line at 34 px beside the clock, and across the page. */
-const REST_COLUMNS = 54
+const REST_COLUMNS = 52
 const NEWS_COLUMNS = 72
 
 export const wallOf = (snapshot: ClusterSnapshot, extra: PanelData): Wall => {
@@ -130,7 +130,9 @@ const chosen = (all: WallName[], room: number): WallName[] => {
   const unwell = left.filter((n) => ranks[n.sign] < ranks.well)
   // The count is of those that the sign is true of.
   const of = unwell.length > 0 ? unwell : left
-  return [...sorted.slice(0, room - 1), { text: `${of.length} more`, sign: of[0]!.sign }]
+  const off = of.filter((n) => n.sign === 'off').length
+  const text = `${of.length} more${off > 0 && off < of.length ? `, ${off} off` : ''}`
+  return [...sorted.slice(0, room - 1), { text, sign: of[0]!.sign }]
 }
 
 /** The storage that matters most: one that is gone, else the fullest. */
