@@ -74,7 +74,7 @@ export const createCommands = ({ panelText }: CommandsOptions): Commands => ({
     const argument = clean(rest).trim().slice(0, MAX_ARGUMENT_LENGTH)
     if (!isCommand(name)) return { command: 'unknown', form: 'words', text: unknownCommand(name) }
     if (name === 'summary') return { command: name, form: 'words', text: SUMMARY }
-    if (name === 'help') return { command: name, form: 'table', text: help() }
+    if (name === 'help') return { command: name, form: 'words', text: help() }
     if (name === 'clear')
       return { command: name, form: 'words', text: 'New conversation.', clears: true }
     const { takes } = definitionOf(name)
@@ -96,10 +96,9 @@ const usage = (name: CommandName): string => {
   return `/${name}${takes ? ` ${takes.replace('!', '')}` : ''}`
 }
 
-const help = (): string => {
-  const widest = Math.max(...names.map((name) => usage(name).length))
-  return `${names.map((name) => `${usage(name).padEnd(widest)}  ${definitionOf(name).summary}`).join('\n')}\n`
-}
+/** A list wraps on a phone; a table would be cut off. */
+const help = (): string =>
+  names.map((name) => `- \`${usage(name)}\`: ${definitionOf(name).summary}`).join('\n')
 
 /** `name` contains only letters, so it is safe to show. */
 const unknownCommand = (name: string): string => {

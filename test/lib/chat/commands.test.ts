@@ -30,7 +30,7 @@ test('missing arguments are asked for, and unknown names are reported', () => {
 
 test('help lists all, clear begins anew, and a slip is told', () => {
   const { text } = run('/help')!
-  for (const name of Object.keys(commands)) assert.match(text, new RegExp(`^/${name}\\b`, 'm'))
+  for (const name of Object.keys(commands)) assert.match(text, new RegExp(`^- ./${name}\\b`, 'm'))
   assert.is(run('/clear')?.clears, true)
   assert.match(run('/nodse')!.text, /Unknown command \/nodse\. Did you mean \/nodes\?/)
   assert.match(run('/constructor')!.text, /Unknown command \/constructor\. \/help/)

@@ -182,4 +182,8 @@ orders('a call that a model only quotes is text', async (t) => {
   }
 })
 
+orders('a greeting before a question changes nothing', async (t) => {
+  assert.match(said(await converse(await open(t), 'hello, what can you do?')), 'restart')
+})
+
 orders.run()

@@ -3,7 +3,7 @@ import type { Language } from './language.ts'
 
 const words = {
   /** Fillers without a meaning. */
-  fill: 'the a an of in my our me give tell please do does we there for right now currently still jarvis hi hey with to',
+  fill: 'the a an of in my our me give tell please do does we there for right now currently still jarvis hello hi hey with to',
   is: 'is are',
   was: 'was were did',
   been: 'been',
