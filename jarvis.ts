@@ -2,6 +2,7 @@
  * The composition root: openStorage → connectCluster → createServices → serve. Each step returns what the
  * next one takes and registers how to undo itself. lib/wiring/ has the details of single services.
  */
+
 import { hostname, networkInterfaces } from 'node:os'
 import { join } from 'node:path'
 import { listenControl } from './cli/control.ts'
@@ -39,6 +40,7 @@ import { createAdmin } from './lib/setup/admin.ts'
 import { createTerminals } from './lib/terminals/terminals.ts'
 import { connectQuestions } from './lib/tools/claude/question-approvals.ts'
 import { createToolExecutor } from './lib/tools/execute.ts'
+import { withdrawFulfilled } from './lib/tools/fulfilled-approvals.ts'
 import { createMacs } from './lib/wake-on-lan/mac-addresses.ts'
 import { createClaudeFor } from './lib/wiring/claude.ts'
 import { openEnvironments, scheduleEnvironments } from './lib/wiring/environments.ts'
@@ -53,6 +55,7 @@ import { createRules } from './routes/chat/rule-answers.ts'
 import type { Env } from './routes/context.ts'
 import { createGateway } from './routes/environments/gateway/gateway.ts'
 import { listen } from './routes/http/listen.ts'
+import { networkUrl } from './routes/http/public-url.ts'
 import { createLocal, isLocal } from './routes/local/control-api.ts'
 import { scheduleReports } from './routes/report/schedule.ts'
 import { createWebsite, type Surroundings } from './routes/website.ts'
@@ -72,6 +75,8 @@ export type StartOptions = {
 export type Jarvis = {
   /** The address to open, as people type it. */
   url: string
+  /** The address for other devices; undefined if there is none. */
+  networkUrl: string | undefined
   fetch: (request: Request, env?: Env['Bindings']) => Response | Promise<Response>
   /** The one-time code of a server without an account. */
   welcomeCode: string | undefined
@@ -118,6 +123,7 @@ export const startJarvis = async (options: StartOptions): Promise<Jarvis> => {
   let running = await start(options.config)
   return {
     url: running.url,
+    networkUrl: running.networkUrl,
     fetch: (request, env) => running.fetch(request, env),
     welcomeCode: running.welcomeCode,
     viewToken: running.viewToken,
@@ -150,6 +156,7 @@ const startOnce = async (options: Options, onStop: OnStop, restart: (() => void)
   const server = await serve(services, { restart, lab: simulated?.control }, onStop)
   return {
     ...server,
+    networkUrl: networkUrl(server.url, server.port, options.config, machines.networkCards()),
     welcomeCode: storage.auth.welcome.code(),
     viewToken: lab?.giveAway(storage.auth),
   }
@@ -293,6 +300,7 @@ export const createServices = (connected: Connected, onStop: OnStop) => {
     tell: ({ kind, payload }) => wordsOf(kind, payload),
   })
   onStop(connectQuestions({ claude, tools, approvals: safety.approvals, bus, log }))
+  onStop(withdrawFulfilled({ approvals: safety.approvals, bus }))
   const terminals = createTerminals({ ...connected, clusterState: () => cluster.snapshot() })
   const repairs = openRepairs({ ...core, tools }, onStop)
   const macOf = (node: string) => connected.macs.of(node)?.mac

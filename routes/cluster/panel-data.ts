@@ -99,6 +99,7 @@ export const lineOf = (a: Approval): PendingApproval => ({
   target: a.target,
   label: a.label,
   tier: a.tier,
+  plan: { goes: a.plan.goes, expected: a.plan.expected },
   by: a.askedBy,
   kind: a.askedKind,
   since: a.askedAt,

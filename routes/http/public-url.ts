@@ -1,7 +1,9 @@
 /** The public URL of Jarvis, for links that are used outside the browser. */
 
 import { isIPv6 } from 'node:net'
+import type { networkInterfaces } from 'node:os'
 import { isPrivateAddress } from '../../lib/certificates/names.ts'
+import type { Config } from '../../lib/config/config.ts'
 import type { AppContext } from '../context.ts'
 import type { Ctx } from './respond.ts'
 
@@ -15,12 +17,23 @@ export const baseOf = (c: Ctx, { config, address }: AppContext): string => {
 
 /** As `baseOf`, with this machine's address in the network in place of localhost; undefined if it has none. */
 export const baseForOtherDevices = (c: Ctx, app: AppContext): string | undefined => {
-  const base = baseOf(c, app)
-  const { protocol, hostname } = new URL(base)
-  if (!LOOPBACK.test(hostname)) return base
-  const host = networkHost(app)
   // Through an SSH tunnel, the port in the browser is not the one of the server.
   const port = c.env?.incoming?.socket?.localPort ?? app.config.server.port
+  return networkUrl(baseOf(c, app), port, app.config, app.machines?.networkCards() ?? {})
+}
+
+type Cards = ReturnType<typeof networkInterfaces>
+
+/** `base` as other devices reach it; undefined if they cannot. */
+export const networkUrl = (
+  base: string,
+  port: number,
+  config: Config,
+  cards: Cards,
+): string | undefined => {
+  const { protocol, hostname } = new URL(base)
+  if (!LOOPBACK.test(hostname)) return base
+  const host = networkHost(config, cards)
   return host && `${protocol}//${isIPv6(host) ? `[${host}]` : host}:${port}`
 }
 
@@ -28,11 +41,11 @@ const LOOPBACK = /^((.+\.)?localhost|127\.[\d.]+|\[?::1\]?)$/
 /** Bridges of container engines and tunnels, which a device in the home network does not reach. */
 const VIRTUAL_CARD = /^(docker|br-|veth|virbr|podman|cni|lx[cd]br|tailscale|wg|u?tun|zt)/
 
-const networkHost = ({ config, machines }: AppContext): string | undefined => {
+const networkHost = (config: Config, cards: Cards): string | undefined => {
   const { host } = config.server
   if (LOOPBACK.test(host) || config.isContainer) return undefined
   if (host !== '0.0.0.0' && host !== '::') return host
-  return Object.entries(machines?.networkCards() ?? {})
+  return Object.entries(cards)
     .flatMap(([name, card = []]) => (VIRTUAL_CARD.test(name) ? [] : card))
     .filter(({ family, internal }) => family === 'IPv4' && !internal)
     .map(({ address }) => address)

@@ -17,8 +17,8 @@ export type ApprovalContext = Pick<AppContext, 'safety' | 'clock' | 'cluster' | 
 
 export const factsOf = (app: ApprovalContext, a: Approval): CardFacts => {
   const plan = a.plan as Partial<Plan>
-  const goes = said(plan.goes) ?? `nothing for good; ${asClause(plan.expected)}`
-  const stays = said(plan.stays) ?? 'all that it holds'
+  const goes = said(plan.goes) ?? `nothing permanently; ${asClause(plan.expected)}`
+  const stays = said(plan.stays) ?? 'its data'
   return {
     id: a.id,
     tier: a.tier as TierName,

@@ -2,6 +2,7 @@
  * Approvals over HTTP. All callers can read them, but only a person with a session can open one, by
  * a POST. The form that confirms it is only in the response to that POST.
  */
+
 import * as z from 'zod'
 import { seconds } from '../../lib/base/clock.ts'
 import { AppError, errorText, toAppError } from '../../lib/base/errors.ts'
@@ -36,6 +37,7 @@ import { statusOf } from '../http/errors.ts'
 import { approverIn, callerIn, idFrom, isPerson } from '../http/request.ts'
 import { type Ctx, formOf, sendJson, sendPage, sendText } from '../http/respond.ts'
 import { pageTypes, route } from '../http/route.ts'
+import { evidenceOf } from './approval-evidence.ts'
 import { factsOf } from './approval-facts.ts'
 import * as schemas from './schemas.ts'
 
@@ -303,7 +305,9 @@ const pageOf = (c: Ctx, app: AppContext, approval: Approval): ApprovalPage => {
     rule: a.rule,
     until: dateTime(a.expiresAt, config.timeZone),
     may: isPerson(c),
-    ...(!isOpen && { outcome: outcomeOf(c, app, a) }),
+    ...(isOpen
+      ? { evidence: evidenceOf(app, a.target, callerIn(c)) }
+      : { outcome: outcomeOf(c, app, a) }),
     ended: a.endedAt === undefined ? undefined : { by: a.endedBy, at: a.endedAt },
     others: safety.approvals
       .waiting()

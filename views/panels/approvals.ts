@@ -16,6 +16,7 @@ import type { Drawn, Model, Panel, PanelData, PendingApproval } from './types.ts
 export type WaitingRow = {
   id: string
   action: string
+  effect: string
   by: string
   since: string
   until: string
@@ -47,6 +48,7 @@ const model = (_: ClusterSnapshot, extra: PanelData): Model<WaitingRow> => {
 const rowOf = (w: PendingApproval, extra: PanelData): WaitingRow => ({
   id: domId('approval', w.id),
   action: actionWords(w),
+  effect: cut(shown(effectOf(w), ''), 160),
   by: shown(w.by),
   since: moment(w.since, extra),
   until: dateTime(w.expires, extra.timeZone),
@@ -55,6 +57,11 @@ const rowOf = (w: PendingApproval, extra: PanelData): WaitingRow => ({
   iso: iso(w.since),
   source: w,
 })
+
+const effectOf = ({ plan: { goes, expected } = {} }: PendingApproval): string => {
+  if (goes) return `At stake: ${goes}`
+  return expected ? `Afterwards: ${expected}` : ''
+}
 
 /** Oldest first; what shares a card stays together. */
 const grouped = (rows: WaitingRow[]): WaitingRow[] => {
@@ -69,7 +76,7 @@ const waitingRow = (r: Drawn<WaitingRow>): Html => {
   const asks = html`<span class="asks">${named(r.by)} asks, since ${since}</span>`
   const open = paths.approvalOpen(r.number)
   const decide = html`<form method="post" action="${open}"><button class="btn">Decide<span class="unseen">: ${r.action}</span></button><button class="btn refuse" formaction="${paths.approvalDeny(r.number)}">Refuse<span class="unseen">: ${r.action}</span></button></form>`
-  return html`<div id="${r.id}" class="waiting" data-tier="${r.tier}">${tier}<strong class="name">${name}</strong>${asks}${decide}</div>
+  return html`<div id="${r.id}" class="waiting" data-tier="${r.tier}">${tier}<strong class="name">${name}</strong><span class="effect">${r.effect}</span>${asks}${decide}</div>
 `
 }
 

@@ -107,7 +107,7 @@ export const eventWords: Words = {
   'approval.requested': (e) =>
     `${shown(e.by)} asks for the ${actionWords(e)}: it waits for your approval.`,
   'approval.ended': (e) =>
-    `The request for the ${actionWords(e)} is ${shown(e.state)} (${shown(e.by)}).`,
+    `The request for the ${actionWords(e)} is ${e.state === 'void' ? 'withdrawn' : shown(e.state)} (${shown(e.by)}).`,
   'safety.tripped': (e) => `Machines can only read from now on: ${shown(e.text)}.`,
   'safety.changed': (e) => `${shown(e.by)} changed what machines may do (${shown(e.key)}).`,
   'safety.elsewhere': (e) =>

@@ -50,6 +50,8 @@ export type PendingApproval = {
   target: string
   label: string
   tier: string
+  /** What is lost, and the expected result. */
+  plan?: { goes?: unknown; expected?: unknown }
   by: string
   kind: string
   since: number

@@ -1,7 +1,10 @@
 /** The page of an approval: its card, its outcome, and requests of the same card. */
+
 import { html } from 'hono/html'
 import { paths } from '../../lib/base/urls.ts'
+import { graphAssets } from '../cluster/graphs.ts'
 import { head, type PageBody } from '../cluster/page-header.ts'
+import { sideBySide } from '../cluster/panel-page.ts'
 import { whenOf } from '../cluster/time-range.ts'
 import {
   type Arming,
@@ -17,6 +20,7 @@ import { shown } from '../components/safe-text.ts'
 import type { Html } from '../layout.ts'
 import { waitingJson } from '../panels/approvals.ts'
 import type { PendingApproval } from '../panels/types.ts'
+import { type Evidence, evidencePanels } from './approval-evidence.ts'
 
 /** The outcome of a request. */
 export type Outcome = {
@@ -41,6 +45,7 @@ export type ApprovalPage = {
   /** Set when the request is decided. */
   outcome?: Outcome | undefined
   ended?: { by: string | undefined; at: number | undefined } | undefined
+  evidence?: Evidence | undefined
   arming?: Arming | undefined
   fault?: { message: string; typed?: string | undefined } | undefined
   /** Other pending requests of the same card. */
@@ -51,17 +56,18 @@ export type ApprovalPage = {
 const LOOK_AGAIN_S = 3
 
 export const approvalPage = (m: ApprovalPage): PageBody => {
-  const { facts: f, arming } = m
+  const { facts: f, arming, evidence } = m
+  const card = html`<div class="decide">${cardOf(m)}${othersOf(m)}</div>`
   return {
     title: f.action,
+    assets: [...(evidence ? graphAssets : []), 'approval-pages.css'],
     onward: arming
       ? { seconds: Math.ceil((arming.until - m.now) / 1000) + 1, href: paths.approval(f.id) }
       : m.outcome?.is === 'running'
         ? { seconds: LOOK_AGAIN_S, href: paths.approval(f.id) }
         : undefined,
     body: html`${head([{ text: 'Approvals', href: paths.approvals() }, { text: String(f.id) }], { title: titleOf(m) })}
-<div class="decide">${cardOf(m)}
-${othersOf(m)}</div>`,
+${evidence ? sideBySide([card, evidencePanels(evidence, m)]) : card}`,
   }
 }
 

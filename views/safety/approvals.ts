@@ -1,9 +1,11 @@
 /** The approvals page: pending requests, oldest first, and decided ones. */
+
 import { html } from 'hono/html'
 import { paths } from '../../lib/base/urls.ts'
 import { formLinks } from '../cluster/filters.ts'
 import { nothing } from '../cluster/loaded.ts'
 import { head, type PageBody } from '../cluster/page-header.ts'
+import { sideBySide } from '../cluster/panel-page.ts'
 import { whenOf } from '../cluster/time-range.ts'
 import { actionWords } from '../components/action-labels.ts'
 import { glyph, type State } from '../components/icons.ts'
@@ -34,10 +36,10 @@ export type ApprovalsPage = {
 
 export const approvalsPage = (m: ApprovalsPage): PageBody => ({
   title: 'Approvals',
+  assets: ['approval-pages.css'],
   live: ['approvals'],
   body: html`${head([{ text: 'Approvals' }], { title: 'Approvals', facts: ['Requests that need a person.'] })}
-${m.panel.html()}
-${endedPanel(m)}
+${sideBySide([m.panel.html(), endedPanel(m)])}
 ${formLinks([
   { text: 'text', href: paths.approvalsAs('txt') },
   { text: 'JSON', href: paths.approvalsAs('json') },

@@ -177,7 +177,7 @@ approvals('tokens and the control socket can read approvals, but not decide', as
   const plain = await (await jarvis.get('/approvals', 'view', 'text/plain')).text()
   assert.match(plain, /RED +Shut down 302 adguard +butler/)
   const card = await (await jarvis.get(`/approvals/${id}`, 'view', 'text/plain')).text()
-  assert.match(card, 'Goes     nothing for good')
+  assert.match(card, 'Goes     nothing permanently')
   assert.is((await jarvis.get('/approvals/99')).status, 404)
 })
 
@@ -357,6 +357,30 @@ approvals('hostile names and reasons are text on the card', async (t) => {
       assert.not.match(text, /<script>alert|<form action="https:/)
     assert.not.match(text, /[\u001b\u202e]/)
   }
+})
+
+approvals('the load of the target is beside a card until it is decided', async (t) => {
+  const jarvis = await open(t)
+  const id = await ask(jarvis)
+  const browser = await browserOf(jarvis)
+  const read = async (path: string) => (await browser.get(path)).text()
+  assert.match(await read('/approvals'), /class="effect">[^<]*302 adguard/)
+  assert.match(await read(`/approvals/${id}`), 'CPU of 302 adguard')
+  await browser.post(`/approvals/${id}/deny`)
+  assert.not.match(await read(`/approvals/${id}`), 'CPU of')
+})
+
+approvals('a request ends by itself when its result has come about', async (t) => {
+  const jarvis = await open(t)
+  const shutdown = await ask(jarvis)
+  const other = await jarvis.tools.call({ tool: 'guest_stop', args: { vmid: 303 }, caller: butler })
+  jarvis.lab.scenarios.on('guest-crashed', '302', { settled: true })
+  await jarvis.cluster.refresh()
+  const stateOf = (id: number) => jarvis.safety.approvals.find(id)?.state
+  await until(() => stateOf(shutdown) === 'void')
+  assert.is(stateOf(other.approval!.id), 'open')
+  const page = await (await browserOf(jarvis)).get('/approvals')
+  assert.match(await page.text(), 'Withdrawn: the guest has stopped meanwhile')
 })
 
 approvals.run()

@@ -1,0 +1,31 @@
+import type { Caller } from '../../lib/auth/auth.ts'
+import { isFresh } from '../../lib/base/clock.ts'
+import { keyOf } from '../../lib/base/keys.ts'
+import type { Evidence } from '../../views/safety/approval-evidence.ts'
+import { pastOf } from '../cluster/graph-data.ts'
+import type { AppContext } from '../context.ts'
+
+const SHOWN_EVENTS = 5
+
+/**
+ * The last hour of a guest or node, from stored samples: a card must not wait for a slow node.
+ * Undefined for other targets.
+ */
+export const evidenceOf = (
+  app: AppContext,
+  subject: string,
+  viewer: Caller,
+): Evidence | undefined => {
+  const { guests, nodes, parts } = app.cluster.snapshot()
+  const guest = guests.find(({ vmid }) => keyOf('guest', vmid) === subject)
+  const node = nodes.find(({ name }) => keyOf('node', name) === subject)
+  const name = guest ? `${guest.vmid} ${guest.name}` : node?.name
+  if (!name) return undefined
+  const isSeen = guest ? guest.condition !== 'unknown' : node?.reach === 'online'
+  const isNow = isSeen && isFresh(parts.resources, app.clock.now())
+  return {
+    name,
+    past: pastOf(app, { subject, range: 'hour', own: ['cpu', 'netin', 'netout'], isNow }),
+    events: app.events.query({ subject, limit: SHOWN_EVENTS, openOnly: viewer.scope === 'view' }),
+  }
+}
