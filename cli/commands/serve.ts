@@ -88,7 +88,9 @@ export const close = async (
   return end === 'impatient' ? exit.failure : code
 }
 
-const readyOf = ({ url, welcomeCode, viewToken }: Jarvis) => ({
+type Addresses = Pick<Jarvis, 'url' | 'networkUrl' | 'welcomeCode' | 'viewToken'>
+
+const readyOf = ({ url, welcomeCode, viewToken }: Addresses) => ({
   ready: true,
   url,
   welcome: welcomeCode ? url + paths.welcome(welcomeCode) : null,
@@ -102,11 +104,13 @@ const states: Record<Config['mode'], string> = {
 }
 
 /** One line, so that a search in the journal finds everything at once. */
-const readyLine = (jarvis: Jarvis, mode: Config['mode']): string => {
+export const readyLine = (jarvis: Addresses, mode: Config['mode']): string => {
   const { url, welcome, token } = readyOf(jarvis)
+  const remote = readyOf({ ...jarvis, url: jarvis.networkUrl ?? url })
   return [
     `Jarvis is ready${states[mode]}: ${url}`,
     ...(welcome ? [`first visit: ${welcome}`] : []),
+    ...(remote.url === url ? [] : [`from other devices: ${remote.welcome ?? remote.url}`]),
     ...(token
       ? [`try: curl -H 'Authorization: Bearer ${token}' ${url}${paths.panel('guests')}`]
       : []),

@@ -42,8 +42,11 @@ const showFragment = route(
 )
 
 /** A fragment has no style sheet, so a browser that opens its URL gets the page with the panel. */
-const isPageVisit = (c: Ctx) =>
-  c.req.header('sec-fetch-mode') === 'navigate' && c.get('caller')?.kind !== 'wall'
+const isPageVisit = (c: Ctx) => isNavigation(c) && c.get('caller')?.kind !== 'wall'
+
+/** Over plain http, browsers send no Sec-Fetch headers; only navigations offer the upgrade. */
+const isNavigation = ({ req }: Ctx) =>
+  req.header('sec-fetch-mode') === 'navigate' || req.header('upgrade-insecure-requests') === '1'
 
 const pages: Partial<Record<PanelName, string>> = {
   nodes: paths.nodes(),

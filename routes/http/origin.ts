@@ -13,11 +13,18 @@ import type { Client } from './client.ts'
 
 type Server = Pick<Config['server'], 'hosts' | 'url'>
 
+/**
+ * Domains of home routers that do not exist in the public DNS, so no website can have a name in them.
+ * `fritz.box` is not among them: `.box` is a public top-level domain.
+ */
+const HOME_DOMAINS = ['local', 'lan', 'home', 'home.arpa', 'internal', 'localdomain']
+
 /** Whether a Host header is accepted. Addresses always are, because DNS rebinding needs a name. */
 export const createHostRule = ({ hosts, url }: Server, machine: string = hostname()) => {
   const short = machine.split('.')[0]!
+  const atHome = HOME_DOMAINS.map((domain) => `${short}.${domain}`)
   const known = new Set(
-    ['localhost', machine, short, `${short}.local`, ...hosts, ...(url ? [new URL(url).host] : [])]
+    ['localhost', machine, short, ...atHome, ...hosts, ...(url ? [new URL(url).host] : [])]
       .map(bareName)
       .filter((name) => name !== ''),
   )
@@ -39,7 +46,7 @@ const bareName = (host: string) =>
 export const hostRefused = (host: string): AppError => {
   const name = clean(bareName(host)).slice(0, 100)
   return new AppError('forbidden', `I do not answer to the name ${JSON.stringify(name)}.`, {
-    next: `If it is mine, add it to the configuration: server: { hosts: [${JSON.stringify(name)}] }`,
+    next: `Use my IP address instead, or add the name to jarvis.yaml: server: { hosts: [${JSON.stringify(name)}] }`,
   })
 }
 

@@ -4,7 +4,7 @@ import { createServer } from 'node:net'
 import { join } from 'node:path'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import { close, listenForStop } from '../../cli/commands/serve.ts'
+import { close, listenForStop, readyLine } from '../../cli/commands/serve.ts'
 import { silentLog } from '../../lib/base/log.ts'
 import { fakeClock } from '../support/clock.ts'
 import { missing, skipping } from '../support/requirements.ts'
@@ -38,6 +38,13 @@ serve('it prints one ready line with the address, the one-time link, and a worki
     assert.equal(await child.ended, { code: 0, signal: null })
   }),
 )
+
+serve('the ready line has a link for other devices, if they can reach the server', () => {
+  const local = { url: 'http://localhost:4000', welcomeCode: 'abc', viewToken: undefined }
+  const line = readyLine({ ...local, networkUrl: 'http://192.168.1.5:4000' }, 'lab')
+  assert.match(line, 'from other devices: http://192.168.1.5:4000/welcome?code=abc')
+  assert.not.match(readyLine({ ...local, networkUrl: undefined }, 'lab'), 'other devices')
+})
 
 serve('SIGTERM saves everything, exits with 0 within 3 s, and unlocks the folder', () =>
   withFolder(async (folder) => {

@@ -111,8 +111,11 @@ routes('events come from the event log, newest first', async ({ site }) => {
 })
 routes('a browser that opens the URL of a panel gets its page', async ({ site }) => {
   const visit = { ...browser, 'sec-fetch-mode': 'navigate' }
-  const open = (path: string, headers = visit) => site.ask(path, { headers, redirect: 'manual' })
+  const open = (path: string, headers: Record<string, string> = visit) =>
+    site.ask(path, { headers, redirect: 'manual' })
   assert.is((await open('/f/guests')).headers.get('location'), '/guests')
+  const overHttp = { ...browser, 'upgrade-insecure-requests': '1' }
+  assert.is((await open('/f/guests', overHttp)).headers.get('location'), '/guests')
   assert.is((await open('/f/quorum')).headers.get('location'), '/')
   assert.is((await open('/f/guests.json')).status, 200)
   assert.is((await open('/f/none')).status, 404)

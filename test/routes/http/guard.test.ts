@@ -279,6 +279,8 @@ guarded('IP addresses and configured host names are accepted', async () => {
     'butler',
     'butler.local',
     'butler.local.',
+    'butler.lan',
+    'butler.home.arpa',
     'jarvis.home:8443',
     'j2.home',
     'jarvis-proxy.home',
@@ -287,6 +289,9 @@ guarded('IP addresses and configured host names are accepted', async () => {
     assert.is((await t.ask('/healthz', { headers: { host } })).status, 200, host)
   const others = [
     'butler.evil.example',
+    'butler.lan.evil.example',
+    'butler.fritz.box',
+    'evil.lan',
     'xjarvis.home',
     '127.0.0.1.nip.io',
     '127.0.0.1@evil.example',
