@@ -59,7 +59,7 @@ export type LabControl = {
 export type ClusterReads = {
   nodes: Pick<
     Proxmox['nodes'],
-    'status' | 'rrd' | 'services' | 'disks' | 'tasks' | 'storageContent'
+    'status' | 'rrd' | 'services' | 'disks' | 'tasks' | 'storageContent' | 'storageRrd'
   >
   guests: Pick<Proxmox['guests'], 'config' | 'interfaces' | 'snapshots' | 'rrd'>
   tasks: Pick<Proxmox['tasks'], 'status' | 'log'>

@@ -36,7 +36,7 @@ document.addEventListener('alpine:init', () => {
         event.preventDefault()
         const field = document.getElementById('ask-text')
         if (field) field.focus()
-        else this.linkOf('j')?.click()
+        else if (this.linkOf('j')) location.assign(`${this.linkOf('j').href}#ask-text`)
       }
     },
     /** Terminals and editors that use Ctrl+K themselves keep it. */

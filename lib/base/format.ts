@@ -14,7 +14,8 @@ export const bytesParts = (n: number | null | undefined): Figure => {
   if (n === null || n === undefined || !Number.isFinite(n)) return { figure: DASH, unit: '' }
   let value = Math.abs(n)
   let step = 0
-  while (value >= 1024 && step < units.length - 1) {
+  // At most three digits: 1000 KiB is shown as 1 MiB.
+  while (Math.round(value) >= 1000 && step < units.length - 1) {
     value /= 1024
     step += 1
   }

@@ -15,12 +15,12 @@ export const showCosts = route(
     response: schemas.costs,
     types: pageTypes,
   },
-  ({ send }, app) => {
+  ({ caller, send }, app) => {
     const snapshot = app.cluster.snapshot()
     const extra = extraOf(app, false)
     const { costs } = extra
     return send({
-      html: () => costsPage({ snapshot, extra, costs }),
+      html: () => costsPage({ snapshot, extra, costs, mayConnect: caller.scope === 'admin' }),
       text: () => costsText(snapshot, extra, costs),
       json: () => costsJson(costs),
     })

@@ -47,6 +47,7 @@ const panelRoute = (name: 'nodes' | 'storage', path: string, summary: string) =>
             panel.title,
             sideBySide(live.map((one) => shownPanels[one].html(snapshot, extra))),
           ),
+          assets: ['lists.css'],
           live,
           since,
         }),

@@ -5,7 +5,7 @@
 import { isFresh } from '../../lib/base/clock.ts'
 import { AppError } from '../../lib/base/errors.ts'
 import { keyOf } from '../../lib/base/keys.ts'
-import type { ClusterSnapshot, StorageState } from '../../lib/cluster/state/types.ts'
+import type { StorageState } from '../../lib/cluster/state/types.ts'
 import type { StorageContent } from '../../lib/proxmox/types.ts'
 import type { Got } from '../../views/cluster/loaded.ts'
 import {
@@ -75,7 +75,14 @@ const formsOf = (page: StoragePage) => ({
 const pageOf = async (app: AppContext, id: string, range: RangeName): Promise<StoragePage> => {
   const snapshot = app.cluster.snapshot()
   const storage = storageIn(snapshot, id)
-  const asked = await ask(app, createReader(app), storage, snapshot)
+  const read = createReader(app)
+  const node = storage.nodes.find((name) =>
+    snapshot.nodes.some((n) => n.name === name && n.reach === 'online'),
+  )
+  const [asked, samples] = await Promise.all([
+    ask(app, read, storage, node),
+    node ? read((o) => app.proxmox.nodes.storageRrd(node, storage.storage, range, o)) : undefined,
+  ])
   const now = app.clock.now()
   const subject = keyOf('storage', storage.id)
   return {
@@ -87,6 +94,8 @@ const pageOf = async (app: AppContext, id: string, range: RangeName): Promise<St
       subject,
       range,
       own: ['used'],
+      rrd: { used: 'used' },
+      samples,
       isNow: storage.condition === 'available' && isFresh(snapshot.parts.resources, now),
     }),
     ...asked,
@@ -102,9 +111,8 @@ const ask = async (
   { proxmox }: AppContext,
   read: Read,
   s: StorageState,
-  { nodes }: ClusterSnapshot,
+  node: string | undefined,
 ): Promise<{ content: Got<StorageContent[]>; narrow?: string | undefined }> => {
-  const node = s.nodes.find((name) => nodes.find((n) => n.name === name)?.reach === 'online')
   if (node === undefined)
     return { content: notAsked(`No node that has ${shown(s.storage)} answers now.`) }
   if (s.condition === 'inactive')

@@ -60,6 +60,18 @@ navigation('tour and search work without JavaScript', async ({ browser, jarvis }
   await page.context().close()
 })
 
+navigation('a phone folds unused filters, and / leads into the message field', async (t) => {
+  const viewport = { width: 360, height: 800 }
+  const { page } = await sitDown(t.browser, t.jarvis, paths.tasks(), { viewport })
+  assert.not.ok(await page.isVisible('#filter-type'))
+  await page.click('.tally a:text("Backup")')
+  await page.waitForURL('**/tasks?type=vzdump')
+  assert.ok(await page.isVisible('#filter-type'))
+  await page.keyboard.press('/')
+  await page.waitForSelector('#ask-text:focus')
+  await page.context().close()
+})
+
 navigation('in landscape the menu is beside the page', async ({ browser, jarvis }) => {
   const viewport = { width: 667, height: 375 }
   const { page } = await sitDown(browser, jarvis, paths.hud(), { viewport, hasTouch: true })

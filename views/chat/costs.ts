@@ -7,17 +7,25 @@ import type { Costs } from '../../lib/llm/costs.ts'
 import { formLinks } from '../cluster/filters.ts'
 import { head, type PageBody } from '../cluster/page-header.ts'
 import { bars, roundTop } from '../components/bar-chart.ts'
-import { panel } from '../components/panel.ts'
+import { linkButton } from '../components/button.ts'
+import { panel, says } from '../components/panel.ts'
 import type { Html } from '../layout.ts'
 import { shownPanels } from '../panels/index.ts'
 import type { PanelData } from '../panels/types.ts'
 import { callsPanel } from './costs-calls.ts'
 import { modelsTable } from './costs-models.ts'
 
-export type CostsPage = { snapshot: ClusterSnapshot; extra: PanelData; costs: Costs | undefined }
+export type CostsPage = {
+  snapshot: ClusterSnapshot
+  extra: PanelData
+  costs: Costs | undefined
+  /** The viewer may connect a model. */
+  mayConnect?: boolean
+}
 
-export const costsPage = ({ snapshot, extra, costs }: CostsPage): PageBody => ({
+export const costsPage = ({ snapshot, extra, costs, mayConnect }: CostsPage): PageBody => ({
   title: 'Costs',
+  assets: ['lists.css'],
   live: ['costs'],
   body: html`${head([{ text: 'Costs' }], { title: 'Costs', facts: costs ? factsOf(costs) : [] })}
 ${
@@ -27,13 +35,22 @@ ${
 <div>${dayPanel(costs, extra)}${monthPanel(costs, extra)}</div>
 </div>
 ${callsPanel(costs, extra)}`
-    : shownPanels.costs.html(snapshot, extra)
+    : html`<div class="reading">${shownPanels.costs.html(snapshot, extra)}${costs?.hasModel ? '' : modelOffer(mayConnect)}</div>`
 }
 ${formLinks([
   { text: 'text', href: `${paths.costs()}?as=text` },
   { text: 'JSON', href: `${paths.costs()}?as=json` },
 ])}`,
 })
+
+const modelOffer = (mayConnect = false): Html =>
+  says({
+    first: 'A model answers open questions and looks for the cause of incidents.',
+    rest: 'A local model is free of charge. For a paid one, this page shows each call and a forecast for the month.',
+    step: mayConnect
+      ? linkButton({ text: 'Connect a model', href: paths.modelSettings() })
+      : undefined,
+  })
 
 const factsOf = ({ atHome, pricesOf }: Costs): string[] => [
   ...(atHome > 0 ? [`${count(atHome, 'call')} to local models this month, free of charge`] : []),

@@ -28,8 +28,9 @@ const frame = { state: 'fresh', limit: Number.POSITIVE_INFINITY } as const
 
 export const chatPage = (m: ChatPage): PageBody => ({
   title: 'Conversations',
+  assets: ['lists.css'],
   body: html`${head([{ text: 'Conversations' }], { title: 'Conversations', facts: [count(m.conversations.length, 'conversation')] })}
-${panel({ ...frame, id: 'new-conversation', title: 'New conversation', now: m.now, body: askForm({ action: paths.chat(), ...m.fault }) })}
+<div class="reading">${panel({ ...frame, id: 'new-conversation', title: 'New conversation', now: m.now, body: askForm({ action: paths.chat(), ...m.fault }) })}
 ${filterForm(paths.chat(), [{ name: 'q', label: 'Search', text: m.q, example: 'adguard backup' }], m.q !== undefined)}
 ${panel({
   ...frame,
@@ -38,7 +39,7 @@ ${panel({
   count: m.q === undefined ? 'newest first' : `for “${cut(shown(m.q, ''), 60)}”`,
   now: m.now,
   body: m.conversations.length > 0 ? listOf(m) : nothing(m),
-})}`,
+})}</div>`,
 })
 
 const nothing = ({ q, empty }: ChatPage): Html =>

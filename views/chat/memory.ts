@@ -53,8 +53,9 @@ export const memoryPage = (m: MemoryPage): PageBody => {
   const { q, tier } = m.request
   return {
     title: 'Memory',
+    assets: ['lists.css'],
     body: html`${head([{ text: 'Memory' }], { title: 'Memory', facts: [count(m.total, 'entry', 'entries')] })}
-${filterForm(paths.memory(), filtersOf(m), Boolean(q || tier))}
+${m.total > 0 || q || tier ? filterForm(paths.memory(), filtersOf(m), Boolean(q || tier)) : ''}
 <div class="columns aside">
 <div>${m.forgotten.length > 0 ? forgottenPanel(m) : ''}${m.found ? foundPanel(m, m.found) : shelvesOf(m)}</div>
 <div>${m.may ? tellForm(m.fault) : ''}</div>
@@ -80,7 +81,7 @@ const shelvesOf = (m: MemoryPage): Html =>
     ? panel({
         ...frame,
         id: 'memory',
-        title: 'Memory',
+        title: 'Entries',
         state: 'empty',
         now: m.now,
         body: emptyWords(m),

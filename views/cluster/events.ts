@@ -1,4 +1,5 @@
 /** The event log, newest first, filtered by kind, severity, subject and time. */
+
 import { html } from 'hono/html'
 import { count, dateTime } from '../../lib/base/format.ts'
 import { paths, type Query } from '../../lib/base/urls.ts'
@@ -14,6 +15,7 @@ import { eventJson } from '../panels/events.ts'
 import type { EventLine } from '../panels/types.ts'
 import { signOf } from './event-list.ts'
 import { filterForm, formLinks } from './filters.ts'
+import { listLayout, tally } from './list-layout.ts'
 import { PAGE_LIMIT_MS } from './loaded.ts'
 import { head, type PageBody } from './page-header.ts'
 import { whenOf } from './time-range.ts'
@@ -43,32 +45,9 @@ export const eventsPage = (m: EventsPage): PageBody => {
   const query: Query = { ...request }
   return {
     title: 'Event log',
+    assets: ['lists.css'],
     body: html`${head([{ text: 'Event log' }], { title: 'Event log', facts: [countWords(m)] })}
-${filterForm(
-  paths.eventLog(),
-  [
-    { name: 'kind', label: 'Kind', choices: m.kinds, chosen: request.kind },
-    {
-      name: 'severity',
-      label: 'At least',
-      choices: Object.keys(severityWords),
-      chosen: request.severity,
-    },
-    { name: 'subject', label: 'About', text: request.subject, example: 'guest/303' },
-    { name: 'since', label: 'Since', text: request.since, example: '2026-11-20' },
-  ],
-  Object.values(request).some(Boolean),
-)}
-${listPanel(m)}
-<nav class="pager" aria-label="Pages of the event log">${
-      request.before
-        ? html`<a href="${paths.eventLog({ ...query, before: undefined })}">newest</a>`
-        : ''
-    }${
-      m.next === undefined
-        ? ''
-        : html`<a href="${paths.eventLog({ ...query, before: m.next })}">older</a>`
-    }</nav>
+${listLayout({ filters: filtersOf(m), isFiltered: isFiltered(request), list: html`${listPanel(m)}${pagerOf(m)}`, aside: talliesOf(m) })}
 ${formLinks([
   { text: 'CSV', href: paths.eventLog({ ...query, as: 'csv' }) },
   { text: 'text', href: paths.eventLog({ ...query, as: 'text' }) },
@@ -77,13 +56,54 @@ ${formLinks([
   }
 }
 
+const isFiltered = (request: EventsPage['request']) => Object.values(request).some(Boolean)
+
+const filtersOf = ({ request, kinds }: EventsPage) =>
+  filterForm(
+    paths.eventLog(),
+    [
+      { name: 'kind', label: 'Kind', choices: kinds, chosen: request.kind },
+      {
+        name: 'severity',
+        label: 'At least',
+        choices: Object.keys(severityWords),
+        chosen: request.severity,
+        words: (severity) => severityWords[severity as Severity],
+      },
+      { name: 'subject', label: 'About', text: request.subject, example: 'guest/303' },
+      { name: 'since', label: 'Since', text: request.since, example: '2026-11-20' },
+    ],
+    isFiltered(request),
+  )
+
+const pagerOf = ({ request, next }: EventsPage) =>
+  html`<nav class="pager" aria-label="Pages of the event log">${
+    request.before
+      ? html`<a href="${paths.eventLog({ ...request, before: undefined })}">newest</a>`
+      : ''
+  }${
+    next === undefined
+      ? ''
+      : html`<a href="${paths.eventLog({ ...request, before: next })}">older</a>`
+  }</nav>`
+
+const talliesOf = ({ events, request }: EventsPage) =>
+  tally(
+    'By subject',
+    events.flatMap(({ subject }) => subject ?? []),
+    (subject) => ({
+      text: shown(subject).replace('/', ' '),
+      href: paths.eventLog({ ...request, subject }),
+    }),
+  )
+
 const countWords = ({ events, next }: EventsPage) =>
   `${count(events.length, 'event')}${next === undefined ? '' : ', more on the next page'}`
 
 const listPanel = (m: EventsPage): Html =>
   panel({
     id: 'event-log',
-    title: 'Events',
+    title: 'Newest first',
     state: m.events.length === 0 ? 'empty' : 'fresh',
     at: m.now,
     now: m.now,
@@ -113,7 +133,12 @@ const tableOf = (m: EventsPage) =>
         text: (e) => e.severity,
         html: (e) => html`${signOf(e.severity, e.kind)} ${severityWords[e.severity]}`,
       },
-      { key: 'subject', head: 'About', text: (e) => shown(e.subject, ''), html: false },
+      {
+        key: 'subject',
+        head: 'About',
+        text: (e) => shown(e.subject, ''),
+        html: (e) => aboutOf(e.subject ?? ''),
+      },
       {
         key: 'what',
         head: 'What',
@@ -121,7 +146,6 @@ const tableOf = (m: EventsPage) =>
         text: (e) => wordsOf(e.kind, e.payload),
         most: 200,
       },
-      { key: 'about', head: 'About', html: (e) => aboutOf(e.subject ?? '') },
     ],
   })
 

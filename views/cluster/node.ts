@@ -132,7 +132,7 @@ export const machinePairs = (s: NodeStatus): [string, string][] => [
     'Cores',
     `${s.cpuinfo.cores} in ${count(s.cpuinfo.sockets, 'socket')}, ${s.cpuinfo.cpus} threads`,
   ],
-  ['Load', s.loadavg.map((l) => l.toFixed(2)).join('  ')],
+  ['Load over 1, 5, 15 min', s.loadavg.map((l) => l.toFixed(2)).join(', ')],
   ['Memory', use(s.memory)],
   ['Swap', s.swap ? use(s.swap) : 'none'],
   ['Root', `${use(s.rootfs)}, ${percent(part(s.rootfs))}`],

@@ -1,6 +1,6 @@
 /** The head of a page: its path, its title, and a line of facts. */
 import { html } from 'hono/html'
-import { type LiveName, paths } from '../../lib/base/urls.ts'
+import type { LiveName } from '../../lib/base/urls.ts'
 import { glyph, type State } from '../components/icons.ts'
 import type { Html } from '../layout.ts'
 
@@ -26,9 +26,9 @@ export const subject = ({ sign, number, title, facts = [], right }: Subject): Ht
     number ? html`<span class="fig">${number}</span> ` : ''
   }${title}</h1>${facts.map((f) => html`<span>${f}</span>`)}${right ? html`<div class="right">${right}</div>` : ''}</div>`
 
-/** The path and the title of a page. */
+/** The title of a page, and its path if it is below another page. */
 export const head = (path: readonly Crumb[], what: Subject): Html =>
-  html`<div class="head">${crumbs(path.length > 1 ? path : [{ text: 'HUD', href: paths.hud() }, ...path])}${subject(what)}</div>`
+  html`<div class="head">${path.length > 1 ? crumbs(path) : ''}${subject(what)}</div>`
 
 export type Pair = [what: string, is: Html | string]
 

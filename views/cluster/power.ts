@@ -9,6 +9,7 @@ import { head, type PageBody } from './page-header.ts'
 
 export const powerPage = (snapshot: ClusterSnapshot, extra: PanelData): PageBody => ({
   title: 'Power',
+  assets: ['lists.css'],
   live: ['power', 'temperatures'],
   body: html`${head([{ text: 'Power' }], { title: 'Power' })}
 <div class="columns"><div>${shownPanels.power.html(snapshot, extra)}</div>

@@ -178,7 +178,7 @@ const groupOf = ({ kind, rows, size }: Group, m: StoragePage): Html =>
 <th scope="col">Size</th></tr></thead><tbody>
 ${rows.slice(0, MOST_ROWS).map(
   (r) =>
-    html`<tr><th scope="row" title="${shown(r.volid)}">${shown(nameOf(r))}</th>
+    html`<tr><th scope="row" class="volume" title="${shown(r.volid)}">${shown(nameOf(r))}</th>
 <td>${r.vmid ? html`<a href="${paths.guest(r.vmid)}">${r.vmid}</a>` : ''}</td>
 <td>${r.ctime === undefined ? '' : html`<time datetime="${iso(r.ctime * 1000)}">${whenOf(r.ctime * 1000, m)}</time>`}</td>
 <td class="n">${bytes(r.size)}</td></tr>

@@ -32,6 +32,7 @@ export const taskPage = (m: TaskPage): PageBody => {
   const about = t.object ? `${taskTypeWords(t.type)} of ${shown(t.object)}` : taskTypeWords(t.type)
   return {
     title: about,
+    assets: ['lists.css'],
     body: html`${head(
       [
         { text: 'Tasks', href: paths.tasks() },

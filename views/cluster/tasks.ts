@@ -1,4 +1,5 @@
 /** The tasks of the cluster, filtered by node, type and outcome; each links to its log. */
+
 import { html } from 'hono/html'
 import { count, duration } from '../../lib/base/format.ts'
 import { paths, type Query } from '../../lib/base/urls.ts'
@@ -12,6 +13,7 @@ import { taskTypeName, taskTypeWords } from '../components/task-types.ts'
 import type { Html } from '../layout.ts'
 import { taskJson } from '../panels/tasks.ts'
 import { filterForm, formLinks } from './filters.ts'
+import { listLayout, tally } from './list-layout.ts'
 import { PAGE_LIMIT_MS } from './loaded.ts'
 import { head, type PageBody } from './page-header.ts'
 import { whenOf } from './time-range.ts'
@@ -45,24 +47,9 @@ const isFiltered = (w: TaskRequest) => Object.values(w).some((v) => v !== undefi
 
 export const tasksPage = (m: TasksPage): PageBody => ({
   title: 'Tasks',
+  assets: ['lists.css'],
   body: html`${head([{ text: 'Tasks' }], { title: 'Tasks', facts: [countWords(m)] })}
-${filterForm(
-  paths.tasks(),
-  [
-    { name: 'node', label: 'Node', choices: m.nodes, chosen: m.request.node },
-    {
-      name: 'type',
-      label: 'Type',
-      choices: m.types,
-      chosen: m.request.type,
-      words: taskTypeWords,
-    },
-    { name: 'outcome', label: 'Outcome', choices: outcomes, chosen: m.request.outcome },
-    { name: 'object', label: 'About', text: m.request.object, example: '303' },
-  ],
-  isFiltered(m.request),
-)}
-${listPanel(m)}
+${listLayout({ filters: filtersOf(m), isFiltered: isFiltered(m.request), list: listPanel(m), aside: talliesOf(m) })}
 ${formLinks(
   (['text', 'json'] as const).map((as) => ({
     text: as === 'text' ? 'text' : 'JSON',
@@ -70,6 +57,34 @@ ${formLinks(
   })),
 )}`,
 })
+
+const filtersOf = (m: TasksPage) =>
+  filterForm(
+    paths.tasks(),
+    [
+      { name: 'node', label: 'Node', choices: m.nodes, chosen: m.request.node },
+      {
+        name: 'type',
+        label: 'Type',
+        choices: m.types,
+        chosen: m.request.type,
+        words: taskTypeWords,
+      },
+      { name: 'outcome', label: 'Outcome', choices: outcomes, chosen: m.request.outcome },
+      { name: 'object', label: 'About', text: m.request.object, example: '303' },
+    ],
+    isFiltered(m.request),
+  )
+
+const talliesOf = ({ tasks, request }: TasksPage): Html => {
+  const by = (key: 'type' | 'node' | 'outcome', words: (value: string) => string) =>
+    tally(
+      `By ${key}`,
+      tasks.map((task) => task[key]),
+      (value) => ({ text: words(value), href: paths.tasks({ ...request, [key]: value }) }),
+    )
+  return html`${by('outcome', shown)}${by('type', taskTypeWords)}${by('node', shown)}`
+}
 
 const countWords = ({ tasks }: TasksPage): string => {
   const failed = tasks.filter((t) => t.outcome === 'failed').length
@@ -84,7 +99,7 @@ const countWords = ({ tasks }: TasksPage): string => {
 const listPanel = (m: TasksPage): Html =>
   panel({
     id: 'task-list',
-    title: 'Tasks',
+    title: 'Newest first',
     state: m.at === undefined ? 'loading' : m.tasks.length === 0 ? 'empty' : 'fresh',
     at: m.at,
     now: m.now,
@@ -153,6 +168,7 @@ const tableOf = (m: TasksPage) =>
       {
         key: 'begun',
         head: 'Start',
+        class: 'begun',
         html: (t) => html`<time datetime="${iso(t.start)}">${whenOf(t.start, m)}</time>`,
       },
       {

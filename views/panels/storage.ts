@@ -15,6 +15,7 @@ import type { Drawn, Model, Panel, PanelData } from './types.ts'
 export type StorageRow = {
   id: string
   name: string
+  href: string
   where: string
   plugin: string
   content: string
@@ -54,6 +55,7 @@ const rowOf = (s: StorageState): StorageRow => {
   return {
     id: domId('storage', s.id),
     name: shown(s.storage),
+    href: paths.storage(s.id),
     where: s.shared
       ? `shared, ${count(s.nodes.length, 'node')}`
       : listed(s.nodes.map((n) => shown(n))),
@@ -94,7 +96,7 @@ const table = createTable<StorageRow>({
       isRowHead: true,
       text: (r) => r.name,
       html: (r) =>
-        html`<a href="${paths.storages()}">${named(r.name)}</a> <span class="where">${named(r.where)}</span>`,
+        html`<a href="${r.href}">${named(r.name)}</a> <span class="where" data-type="${r.plugin}">${named(r.where)}</span>`,
     },
     { key: 'where', head: 'Where', text: (r) => r.where, html: false },
     { key: 'type', head: 'Type', text: (r) => r.plugin, html: false },

@@ -26,10 +26,14 @@ export type TemperatureRow = {
 export const heatOf = ({ celsius, warn, crit, isUnjudged }: Sensor): Heat =>
   isUnjudged ? 'unknown' : celsius >= crit ? 'critical' : celsius >= warn ? 'warm' : 'well'
 
+const urgency: Record<Heat, number> = { critical: 2, warm: 1, well: 0, unknown: 0 }
+
 const degrees = (celsius: number) => `${Math.round(celsius)}\u2009°C`
 
 const model = (snapshot: ClusterSnapshot, extra: PanelData): Model<TemperatureRow> => {
-  const rows = snapshot.nodes.flatMap((node) => rowsOf(node, extra))
+  const rows = snapshot.nodes
+    .flatMap((node) => rowsOf(node, extra))
+    .sort((a, b) => urgency[b.is] - urgency[a.is])
   const hot = rows.filter((r) => r.is === 'warm' || r.is === 'critical').length
   const sensors = rows.filter((r) => r.source.sensor).length
   return {

@@ -1,9 +1,11 @@
 /** The audit log: who did what, with which permission and outcome; filters, and the state of its chain. */
+
 import { html } from 'hono/html'
 import type { AuditAction, AuditActions, Check } from '../../lib/audit/audit-log.ts'
 import type { Anchor } from '../../lib/audit/chain.ts'
 import { paths, type Query } from '../../lib/base/urls.ts'
 import { filterForm, formLinks } from '../cluster/filters.ts'
+import { listLayout } from '../cluster/list-layout.ts'
 import { PAGE_LIMIT_MS } from '../cluster/loaded.ts'
 import { head, type PageBody } from '../cluster/page-header.ts'
 import { button } from '../components/button.ts'
@@ -35,36 +37,14 @@ export type Choices = Record<string, string[]>
 export const auditPage = (m: AuditPage, choices: Choices): PageBody => {
   const query: Query = { ...m.query }
   const { before: _, ...filters } = m.query
+  const isFiltered = Object.keys(filters).length > 0
+  const isBroken = chainWords(m.check, m).state === 'broken'
   return {
     title: 'Audit log',
+    assets: ['lists.css', 'audit.css'],
     body: html`${head([{ text: 'Audit log' }], { title: 'Audit log', facts: [actionsText(m)] })}
-${chainPanel(m)}
-${filterForm(
-  paths.audit(),
-  [
-    ...(['who', 'what', 'verdict', 'outcome', 'tier'] as const).map((name) => ({
-      name,
-      label: labels[name],
-      choices: withChosen(choices[name] ?? [], m.query[name]),
-      chosen: m.query[name],
-    })),
-    { name: 'target', label: 'Target', text: m.query.target, example: 'guest/303' },
-    { name: 'text', label: 'Words', text: m.query.text, example: 'nginx' },
-    { name: 'since', label: 'Since', text: m.query.since, example: '2026-11-20' },
-    { name: 'until', label: 'Until', text: m.query.until, example: '2026-11-21T14:00' },
-  ],
-  Object.keys(m.query).length > 0,
-)}
-${listPanel(m, Object.keys(filters).length > 0)}
-<nav class="pager" aria-label="Pages of the audit log">${
-      m.query.before
-        ? html`<a href="${paths.audit({ ...query, before: undefined })}">newest</a>`
-        : ''
-    }${
-      m.next === undefined
-        ? ''
-        : html`<a href="${paths.audit({ ...query, before: m.next })}">${m.isIncomplete ? 'search older rows' : 'older'}</a>`
-    }</nav>
+${isBroken ? chainPanel(m) : ''}
+${listLayout({ filters: filtersOf(m, choices), isFiltered, list: html`${listPanel(m, isFiltered)}${pagerOf(m)}`, aside: isBroken ? '' : chainPanel(m) })}
 ${formLinks([
   { text: 'text', href: paths.auditAs('txt', query) },
   { text: 'JSON', href: paths.auditAs('json', query) },
@@ -73,6 +53,35 @@ ${formLinks([
 ])}`,
   }
 }
+
+const filtersOf = (m: AuditPage, choices: Choices) =>
+  filterForm(
+    paths.audit(),
+    [
+      ...(['who', 'what', 'verdict', 'outcome', 'tier'] as const).map((name) => ({
+        name,
+        label: labels[name],
+        choices: withChosen(choices[name] ?? [], m.query[name]),
+        chosen: m.query[name],
+      })),
+      { name: 'target', label: 'Target', text: m.query.target, example: 'guest/303' },
+      { name: 'text', label: 'Words', text: m.query.text, example: 'nginx' },
+      { name: 'since', label: 'Since', text: m.query.since, example: '2026-11-20' },
+      { name: 'until', label: 'Until', text: m.query.until, example: '2026-11-21T14:00' },
+    ],
+    Object.keys(m.query).length > 0,
+  )
+
+const pagerOf = (m: AuditPage) =>
+  html`<nav class="pager" aria-label="Pages of the audit log">${
+    m.query.before
+      ? html`<a href="${paths.audit({ ...m.query, before: undefined })}">newest</a>`
+      : ''
+  }${
+    m.next === undefined
+      ? ''
+      : html`<a href="${paths.audit({ ...m.query, before: m.next })}">${m.isIncomplete ? 'search older rows' : 'older'}</a>`
+  }</nav>`
 
 const labels = {
   who: 'Who',

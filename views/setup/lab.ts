@@ -26,7 +26,7 @@ const one = (s: Switch) => {
   const id = domId('target', s.name)
   return html`<li data-is="${s.on ? 'on' : 'off'}"><form method="post" action="${paths.labScenario(s.name)}">
 <h2>${glyph(s.on ? 'attention' : 'off')} ${s.title}</h2>
-<p><code>${s.name}</code> is ${s.on ? 'on' : 'off'}${s.on && s.target ? ` for ${s.target}` : ''}.</p>
+<p>The fault <code>${s.name}</code> is ${s.on ? 'active' : 'not active'}${s.on && s.target ? ` for ${s.target}` : ''}.</p>
 <div class="steps">${
     s.on || s.targets.length === 0
       ? ''

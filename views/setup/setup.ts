@@ -59,7 +59,11 @@ ${back(m)}
 
 const order = Object.keys(titles) as Stage[]
 
-const stepList = ({ stage, reached }: SetupPage) => html`<ol class="steps" aria-label="Steps">
+const stepList = ({
+  stage,
+  reached,
+}: SetupPage) => html`<p class="note">Step ${order.indexOf(stage) + 1} of ${order.length}</p>
+<ol class="steps" aria-label="Steps">
 ${order.map(
   (s) =>
     html`<li>${

@@ -43,7 +43,7 @@ export const terminalPage = (m: TerminalPage): PageBody => {
     body: html`${head(crumbs(t), {
       title: shown(t.name),
       facts: [
-        shown(t.label),
+        ...(t.label === t.name ? [] : [shown(t.label)]),
         html`<span id="way">${wayWords(t)}</span>`,
         'Ctrl+Shift+Esc leaves the terminal',
       ],

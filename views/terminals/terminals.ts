@@ -31,8 +31,9 @@ export const wayWords = ({ way }: Pick<TerminalWithViewers, 'way'>): string =>
 
 export const terminalsPage = (m: TerminalsPage): PageBody => ({
   title: 'Terminals',
+  assets: ['lists.css'],
   body: html`${head([{ text: 'Terminals' }], { title: 'Terminals' })}
-<div class="columns aside">
+<div class="columns">
 <div>${panel({
     id: 'terminals',
     title: 'Open',
@@ -77,7 +78,9 @@ const places = ({ targets, may, at }: TerminalsPage): Html => {
     })
   const first = targets.filter((t) => t.key === at)
   const rest = targets.filter((t) => t.key !== at)
-  return html`<ul class="terminals">${[...first, ...rest].map((t) => place(t))}</ul>`
+  return html`<ul class="targets">${[...first, ...rest].map((t) => place(t))}</ul>
+<p class="note">A VM is listed once it is in <code>ssh.hosts</code> of jarvis.yaml. Without SSH, open the console on the page of the
+  <a href="${paths.guests()}">guest</a>.</p>`
 }
 
 const place = (t: Target): Html => {

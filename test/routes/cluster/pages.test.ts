@@ -71,7 +71,7 @@ for (const { path, html, text, json } of [
     assert.is(page.r.status, 200, page.text.slice(0, 500))
     assert.is(type(page.r), 'text/html')
     assert.match(page.text, html)
-    assert.match(page.text, /<ol class="crumbs">/)
+    assert.is(page.text.includes('<ol class="crumbs">'), path.lastIndexOf('/') > 0)
     assert.not.match(page.text, / style=/)
     assert.match(page.r.headers.get('vary') ?? '', 'Accept')
     const plain = await read(jarvis, path, 'text/plain')
@@ -323,6 +323,10 @@ pages('a mistyped address is offered each page once', async ({ jarvis }) => {
     near.filter((href: string) => href.endsWith('/nodes')),
     ['/nodes'],
   )
+})
+
+pages('each storage in the list links to its own page', async ({ jarvis }) => {
+  assert.match((await read(jarvis, '/storage')).text, 'href="/storage/Home/local"')
 })
 
 pages.run()
