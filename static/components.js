@@ -58,16 +58,25 @@ document.addEventListener('alpine:init', () => {
     },
   }))
 
+  /** Asking throws where the browser forbids storage. */
+  const withStorage = (use) => {
+    try {
+      return use(sessionStorage)
+    } catch {
+      return undefined
+    }
+  }
+
   /** The form that asks Jarvis. It sends without leaving the page and keeps a draft for the session. */
   data('ask', () => ({
     draft: `ask ${location.pathname}`,
     init() {
-      this.$refs.field.value ||= sessionStorage.getItem(this.draft) ?? ''
+      this.$refs.field.value ||= withStorage((storage) => storage.getItem(this.draft)) ?? ''
     },
     keep() {
       const { value } = this.$refs.field
       // A pasted log can be larger than the storage.
-      sessionStorage.setItem(this.draft, value.length < 100_000 ? value : '')
+      withStorage((storage) => storage.setItem(this.draft, value.length < 100_000 ? value : ''))
     },
     enter(event) {
       if (event.shiftKey || event.isComposing) return

@@ -16,7 +16,8 @@
   const CROWDED = 20000
   const SPEAK = 10000
 
-  const state = { open: false, heardAt: performance.now(), leaving: false, tries: 0 }
+  // Not performance.now(), which stops while the device sleeps.
+  const state = { open: false, heardAt: Date.now(), leaving: false, tries: 0 }
   let beat
 
   // The stream
@@ -37,7 +38,7 @@
   }
 
   const heard = () => {
-    state.heardAt = performance.now()
+    state.heardAt = Date.now()
     if (state.open) return
     state.open = true
     showLife()
@@ -83,7 +84,8 @@
 
   const words = (ms) => {
     const s = Math.round(ms / 1000)
-    return s < 120 ? `${s}\u2009s` : `${Math.floor(s / 60)}\u2009min`
+    const [size, unit] = s < 120 ? [1, 's'] : s < 7200 ? [60, 'min'] : [3600, 'h']
+    return `${Math.floor(s / size)}\u2009${unit}`
   }
   const put = (element, text) => {
     if (element && element.textContent !== text) element.textContent = text
@@ -96,7 +98,7 @@
   /** The bar shows whether Jarvis or the cluster stopped answering. */
   const showLife = () => {
     if (!live) return
-    const silence = performance.now() - state.heardAt
+    const silence = Date.now() - state.heardAt
     if (silence > (state.open ? QUIET : LOST)) {
       live.removeAttribute('data-limit')
       live.dataset.lost = ''
@@ -117,7 +119,6 @@
   const serverNow = () => Date.now() - Number(root.dataset.lead)
 
   feed.addEventListener('beat', ({ detail }) => {
-    const before = beat
     beat = JSON.parse(detail.data)
     root.dataset.lead = Date.now() - beat.now
     root.dataset.live = 'open'
@@ -126,18 +127,25 @@
       if (block && at) block.dataset.at = at
     }
     showLife()
-    // The server was updated. This page may not match the new version.
-    if (
-      before &&
-      before.version !== beat.version &&
-      !document.activeElement?.matches('input, textarea')
-    )
-      location.reload()
+    if (beat.version !== root.dataset.version) followUpdate()
   })
+
+  document.addEventListener('input', () => {
+    state.edited = true
+  })
+
+  /** The server was updated. Reloading would lose what was typed, or a secret that is shown once. */
+  const followUpdate = () => {
+    root.dataset.version = beat.version
+    if (!state.edited && !('posted' in root.dataset)) return location.reload()
+    const textContent = 'Jarvis was updated. Load the page again when you are done here.'
+    const banner = { className: 'banner', role: 'status', textContent }
+    document.getElementById('warnings').after(Object.assign(document.createElement('p'), banner))
+  }
 
   /** While polls succeed and the stream is open, silence means that a poll found nothing new. */
   const countOn = () => {
-    if (!beat?.good || !state.open || performance.now() - state.heardAt > QUIET) return
+    if (!beat?.good || !state.open || Date.now() - state.heardAt > QUIET) return
     const now = serverNow()
     for (const block of document.querySelectorAll('[data-at][data-limit]')) {
       const at = Number(block.dataset.at)
@@ -151,14 +159,15 @@
     countOn()
     showLife()
     const open = connection()
-    if (!open || performance.now() - state.heardAt < DEAD) return
+    if (!open || Date.now() - state.heardAt < DEAD) return
     // htmx reconnects after a cancelled reader; a request that hangs has to be aborted.
     if (open.reader) open.reader.cancel()
     else if (state.open) open.abortController?.abort()
   }, TICK)
 
   document.addEventListener('visibilitychange', () => {
-    if (!document.hidden) state.heardAt = performance.now()
+    if (document.hidden) state.open = false
+    else state.heardAt = Date.now()
   })
 
   // Updates wait while their block is in use
@@ -334,6 +343,14 @@
       action: `${redirect}/open`,
     })
     document.body.appendChild(form).submit()
+  })
+
+  // A form in a row that is answered with a redirect leads to that page, which is no row.
+  document.addEventListener('htmx:before:response', (event) => {
+    const { sourceElement, response } = event.detail.ctx
+    if (!response.raw.redirected || !rowOf(sourceElement)) return
+    event.preventDefault()
+    location.assign(response.raw.url)
   })
 
   // Announcements

@@ -18,13 +18,16 @@
 
   /** The lit part of the edge shrinks with the age; past its limit the block is stale. */
   const shrinkEdge = (block, share) => {
-    if (!/^(fresh|empty)$/.test(block.dataset.state)) return
+    // The feed sends only changes, so the page has to take back what it has marked itself.
+    const state = (block.dataset.state === 'stale' && block.dataset.was) || block.dataset.state
+    if (!/^(fresh|empty)$/.test(state)) return
     const lit = block.querySelector(':scope > .edge > .lit')
     const width = share > 1 ? 100 : 100 - 100 * Math.max(0, share)
     lit?.setAttribute('x2', `${Math.round(width * 10) / 10}%`)
-    if (share <= 1) return
-    block.dataset.state = 'stale'
-    lit?.classList.add('old')
+    if (share <= 1 && !block.dataset.was) return
+    block.dataset.state = share > 1 ? 'stale' : state
+    block.dataset.was = share > 1 ? state : ''
+    lit?.classList.toggle('old', share > 1)
   }
 
   const updateAge = (block, now) => {
@@ -39,7 +42,8 @@
   const updateAges = () => {
     if (document.hidden) return
     requestAnimationFrame(() => {
-      const now = Date.now() - lead
+      // Each heartbeat measures the lead again.
+      const now = Date.now() - Number(root.dataset.lead ?? lead)
       for (const block of document.querySelectorAll('[data-at][data-limit]')) updateAge(block, now)
       for (const element of document.querySelectorAll('[data-since]'))
         write(element, age(now - Number(element.dataset.since)))

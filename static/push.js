@@ -19,7 +19,7 @@
     return pushManager.subscribe({ userVisibleOnly: true, applicationServerKey })
   }
 
-  if (!navigator.serviceWorker || !window.PushManager) {
+  if (!('serviceWorker' in navigator) || !window.PushManager) {
     form.hidden = true
     form.nextElementSibling.hidden = false
     return

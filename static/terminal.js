@@ -177,14 +177,14 @@ const start = (block) => {
     return all
   }
   const send = (type, bytes) => {
-    if (socket?.readyState === WebSocket.OPEN) socket.send(frame(type, bytes))
+    if (socket && socket.readyState === socket.OPEN) socket.send(frame(type, bytes))
   }
   const control = (asked) => send(4, encoder.encode(JSON.stringify(asked)))
 
   /** Sends long pastes in pieces, at the speed of the network. */
   const pump = () => {
     if (pumping) return
-    while (outbox.length > 0 && socket?.readyState === WebSocket.OPEN) {
+    while (outbox.length > 0 && socket && socket.readyState === socket.OPEN) {
       if (socket.bufferedAmount > MOST_ON_ITS_WAY) {
         pumping = true
         setTimeout(() => {
@@ -377,6 +377,7 @@ const start = (block) => {
     clearTimeout(timer)
     waits = false
     if (socket || !id) return
+    if (!window.WebSocket) return say('The terminal needs a browser with WebSockets.')
     const turn = ++generation
     again.hidden = true
     say('Opening…')

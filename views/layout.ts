@@ -29,6 +29,10 @@ export type Surroundings = {
   now: number
   /** The path of the page, for the place that is marked. */
   here: string
+  /** Of the server; by it an open page notices an update. */
+  version?: string | undefined
+  /** The page answers a form, which a reload would send again. */
+  isPosted?: boolean
   /** The step of the tour that the URL asks for, from 1. */
   tourStep?: number | undefined
   /** The theme of this device; undefined = none was chosen. */
@@ -90,7 +94,7 @@ export const page = ({
   since,
   onward,
 }: Page): Html => html`<!doctype html>
-<html lang="en"${around.look ? html` data-mode="${around.look}"` : ''}${around.dense ? html` data-density="dense"` : ''}${around.isSecure ? html` data-secure` : ''} data-now="${around.now}">
+<html lang="en"${around.look ? html` data-mode="${around.look}"` : ''}${around.dense ? html` data-density="dense"` : ''}${around.isSecure ? html` data-secure` : ''} data-now="${around.now}"${around.version ? html` data-version="${around.version}"` : ''}${around.isPosted ? html` data-posted` : ''}>
 <head>
 <meta charset="utf-8">
 <meta name="viewport" content="width=device-width, initial-scale=1">

@@ -80,6 +80,8 @@ export const around = (c: Ctx, app: AppContext): Surroundings => {
     mode: config.mode,
     now: clock.now(),
     here: c.req.path,
+    version: caller && app.version,
+    isPosted: c.req.method === 'POST',
     tourStep: Number(c.req.query('tour')) || undefined,
     look: lookOf(c),
     dense: isDense(c),
