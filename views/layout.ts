@@ -29,7 +29,7 @@ export type Surroundings = {
   now: number
   /** The path of the page, for the place that is marked. */
   here: string
-  /** Of the server; by it an open page notices an update. */
+  /** Of the server; by it an open page detects an update. */
   version?: string | undefined
   /** The page answers a form, which a reload would send again. */
   isPosted?: boolean

@@ -9,11 +9,15 @@ const STANDARD = ['wcag2a', 'wcag2aa', 'wcag21aa', 'wcag22aa']
 
 type Violation = { id: string; nodes: { target: unknown[]; failureSummary?: string }[] }
 
-/** Lists violations of the standard, or of one axe rule: rule, element and reason. `within`: a selector. */
-export const violations = async (page: Page, rule?: string, within?: string): Promise<string[]> => {
+/** Lists violations of the standard, or of some axe rules: rule, element and reason. `within`: a selector. */
+export const violations = async (
+  page: Page,
+  rules?: string | string[],
+  within?: string,
+): Promise<string[]> => {
   // Evaluated from here, not through a script element, so that the security policy stays in force.
   if (!(await page.evaluate('Boolean(window.axe)'))) await page.evaluate(axe)
-  const runOnly = rule ? { type: 'rule', values: [rule] } : STANDARD
+  const runOnly = rules ? { type: 'rule', values: [rules].flat() } : STANDARD
   // Only violations are described: describing what passes takes most of the time.
   const options = { runOnly, resultTypes: ['violations'] }
   const found = await page.evaluate<{ violations: Violation[] }>(

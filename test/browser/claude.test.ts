@@ -2,14 +2,13 @@
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import type { Browser, Page } from 'playwright-core'
+import type { Browser } from 'playwright-core'
 import * as assert from 'uvu/assert'
 import { type Jarvis, startJarvis } from '../../jarvis.ts'
 import { silentLog as log } from '../../lib/base/log.ts'
 import { paths } from '../../lib/base/urls.ts'
 import { loadConfig } from '../../lib/config/config.ts'
 import { becomeAlice } from '../support/whole-product.ts'
-import { violations } from './accessibility.ts'
 import { browserSuite, openChromium, openPage } from './browser.ts'
 
 const PHONE = { width: 360, height: 800 }
@@ -27,11 +26,6 @@ phone.after(async ({ browser, jarvis, data }) => {
   await jarvis.stop()
   rmSync(data, { recursive: true, force: true })
 })
-
-const checkPage = async (page: Page) => {
-  assert.is(await page.evaluate('document.documentElement.scrollWidth'), PHONE.width, page.url())
-  assert.equal(await violations(page), [])
-}
 
 phone(
   'dispatch, question, allow, refuse with Enter, done, diff, commit',
@@ -58,7 +52,6 @@ phone(
     await follow('claude-dev')
     await page.waitForURL(url + paths.environment('claude-dev'))
     await page.getByText('May I run this?').waitFor()
-    await checkPage(page)
     await press('Allow')
     await page.getByText('May I change this file?').waitFor()
     await page.getByLabel('Or tell Claude').fill('Leave the page alone.')
@@ -66,19 +59,16 @@ phone(
     await page.getByText('refused by alice').waitFor()
     await page.getByLabel('Tell Claude what to do next').waitFor()
     assert.is(await page.locator('.claude-cost strong').textContent(), '$0.08')
-    await checkPage(page)
 
     await follow('Comment, commit or discard')
     await follow('Side by side')
     await page.locator('.cm-merge-b .cm-lineNumbers').getByText('10').last().click()
     assert.is(await page.getByLabel('Comment on this file').inputValue(), 'New line 10: ')
-    await checkPage(page)
     await press('Commit on this branch')
     await page.getByText('0 files, +0 −0, on jarvis/run-1').waitFor()
     await page.getByText('Committed on jarvis/run-1 in claude-dev.').waitFor()
     await page.goto(url + paths.claude({ state: 'done', days: 1 }))
     assert.is(await page.locator('#runs tbody tr').count(), 1)
-    await checkPage(page)
     assert.equal(said, [])
   },
 )

@@ -3,12 +3,9 @@ import type { Browser, Page } from 'playwright-core'
 import * as assert from 'uvu/assert'
 import { type LlmLab, type Reply, startLlmLab } from '../../lab/llm/server.ts'
 import { paths } from '../../lib/base/urls.ts'
-import { modes } from '../../views/components/navigation.ts'
 import { modelsAt } from '../support/chat.ts'
 import { openTestJarvis, type TestJarvis } from '../support/whole-product.ts'
-import { violations } from './accessibility.ts'
 import { browserSuite, holds, isLive, openChromium, openPage, pause, sitDown } from './browser.ts'
-import { tableFaults } from './table-faults.ts'
 
 const conversation = browserSuite<{ browser: Browser; jarvis: TestJarvis; llm: LlmLab }>(
   'conversation in a browser',
@@ -189,52 +186,6 @@ conversation('a hostile answer runs no script, loads nothing, has no unsafe link
     "[...document.querySelectorAll('.turn:last-child .prose a')].map((a) => a.protocol + a.rel)",
   )
   for (const link of links) assert.match(link, /^https?:noopener noreferrer nofollow$/)
-  assert.equal(said, [])
-  await page.context().close()
-})
-
-/** Six columns, wider than a phone. */
-const GUESTS = `| VMID | Name | Node | State | Memory | Tool |
-|-|-|-|-|-|-|
-| 303 | homeassistant | agent1 | running | 2.0 GiB | \`guest_status\` |`
-
-conversation('accessible in each mode, no horizontal scrolling, no console output', async (t) => {
-  const { browser, jarvis, llm } = t
-  const { page, said } = await sitDown(browser, jarvis, paths.lastConversation())
-  await isLive(page)
-  llm.play({
-    llama: [
-      {
-        text: `I look.\n\n${GUESTS}`,
-        calls: [
-          { name: 'guest_status', args: { vmid: 100 } },
-          { name: 'guest_stop', args: { vmid: 302 } },
-        ],
-      },
-      {
-        text: `| a | b |\n|-|-|\n| ${'plum'.repeat(80)} | c |\n\n\`\`\`\n${'wide '.repeat(80)}\n\`\`\`\n\n[far](https://example.com/) ${'plum'.repeat(90)}`,
-      },
-    ],
-  })
-  await ask(page, `please look ${'plum'.repeat(90)}`)
-  await holds(page, lastTurn('waiting'))
-  for (const path of [paths.hud(), paths.lastConversation(), paths.chat()])
-    for (const mode of modes) {
-      await page.context().addCookies([{ name: 'mode', value: mode, url: jarvis.url }])
-      await page.setViewportSize({ width: 1920, height: 1080 })
-      await page.goto(jarvis.url + path)
-      await page.evaluate(
-        "for (const d of document.querySelectorAll('details.call')) d.open = true",
-      )
-      assert.equal(await violations(page), [], `${path} ${mode}`)
-      for (const width of [1024, 768, 360, 320]) {
-        await page.setViewportSize({ width, height: 800 })
-        const needed = await page.evaluate<number>('document.documentElement.scrollWidth')
-        assert.ok(needed <= width, `${path} at ${width} needs ${needed}`)
-        assert.equal(await tableFaults(page), [], `${path} at ${width}`)
-      }
-      if (path !== paths.hud()) assert.equal(await violations(page), [], `${path} ${mode} 320`)
-    }
   assert.equal(said, [])
   await page.context().close()
 })

@@ -68,18 +68,4 @@ environments('without JavaScript the same file is written in a text area', async
   await page.context().close()
 })
 
-environments('no page is wider than its window, and each is accessible', async (t) => {
-  for (const path of [paths.environments(), paths.environmentFile('docker-host')]) {
-    const { page, said } = await sitDown(t.browser, t.jarvis, path)
-    for (const width of [1920, 1366, 360]) {
-      await page.setViewportSize({ width, height: width > 360 ? 900 : 800 })
-      const needed = await page.evaluate<number>('document.documentElement.scrollWidth')
-      assert.ok(needed <= width, `${path} at ${width} needs ${needed}`)
-      assert.equal(await violations(page), [], `${path} at ${width}`)
-    }
-    assert.equal(said, [])
-    await page.context().close()
-  }
-})
-
 environments.run()

@@ -1,10 +1,8 @@
 /** The HUD in a browser, over the lab: changes in the cluster appear without a reload. */
 import type { Browser } from 'playwright-core'
 import * as assert from 'uvu/assert'
-import { paths } from '../../lib/base/urls.ts'
 import { openTestJarvis, type TestJarvis } from '../support/whole-product.ts'
 import { browserSuite, holds, isLive, openChromium, sitDown } from './browser.ts'
-import { tableFaults } from './table-faults.ts'
 
 const hud = browserSuite<{ browser: Browser; jarvis: TestJarvis }>('the HUD in a browser')
 
@@ -75,19 +73,6 @@ hud('on phones and tablets every link in the menu "More" can be tapped', async (
   await places.first().tap()
   await page.waitForURL(`**${first}`)
   assert.equal(said, [])
-  await page.context().close()
-})
-
-hud('the tables of the set-up are readable on phones and tablets', async ({ browser, jarvis }) => {
-  const { page } = await sitDown(browser, jarvis, paths.setup())
-  for (const path of [paths.setup(), paths.setup('checks')]) {
-    await page.goto(jarvis.url + path)
-    for (const width of [768, 360]) {
-      await page.setViewportSize({ width, height: 800 })
-      assert.equal(await tableFaults(page), [], `${path} ${width}`)
-      assert.is(await page.evaluate('document.documentElement.scrollWidth'), width, path)
-    }
-  }
   await page.context().close()
 })
 

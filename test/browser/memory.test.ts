@@ -1,10 +1,8 @@
-/** The memory in a real browser: without JavaScript, and accessible in every mode. */
+/** The memory in a real browser, without JavaScript. */
 import type { Browser, Page } from 'playwright-core'
 import * as assert from 'uvu/assert'
 import { paths } from '../../lib/base/urls.ts'
-import { modes } from '../../views/components/navigation.ts'
 import { openTestJarvis, type TestJarvis } from '../support/whole-product.ts'
-import { violations } from './accessibility.ts'
 import { browserSuite, openChromium, sitDown } from './browser.ts'
 
 const memory = browserSuite<{ browser: Browser; jarvis: TestJarvis }>('memory in a browser')
@@ -61,27 +59,5 @@ memory(
     await page.context().close()
   },
 )
-memory('accessible in each mode, no horizontal scrolling, no console messages', async (t) => {
-  const { page, said } = await sitDown(t.browser, t.jarvis, paths.memory())
-  await tell(page, { text: `A long word: ${'plum'.repeat(200)}`, about: 'guest/303' })
-  await tell(page, { text: 'gone' })
-  await page.locator('li', { hasText: 'gone' }).locator('text="Forget"').click()
-  const entry = (await page.locator('.memories a').first().getAttribute('href'))!
-  for (const path of [paths.memory(), entry, paths.memory({ q: 'plum' })])
-    for (const mode of modes) {
-      await page.context().addCookies([{ name: 'mode', value: mode, url: t.jarvis.url }])
-      await page.setViewportSize({ width: 1920, height: 1080 })
-      await page.goto(t.jarvis.url + path)
-      assert.equal(await violations(page), [], `${path} ${mode}`)
-      for (const width of [1280, 768, 360, 320]) {
-        await page.setViewportSize({ width, height: 800 })
-        const needed = await page.evaluate<number>('document.documentElement.scrollWidth')
-        assert.ok(needed <= width, `${path} at ${width} needs ${needed}`)
-      }
-      assert.equal(await violations(page), [], `${path} ${mode} 320`)
-    }
-  assert.equal(said, [])
-  await page.context().close()
-})
 
 memory.run()

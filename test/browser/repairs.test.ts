@@ -14,7 +14,6 @@ import { modelsAt } from '../support/chat.ts'
 import { stateIn, until } from '../support/test-jarvis.ts'
 import { openTestJarvis, type TestJarvis } from '../support/whole-product.ts'
 import { browserSuite, holds, isLive, openChromium, sitDown } from './browser.ts'
-import { check } from './page-check.ts'
 
 type Context = {
   browser: Browser
@@ -111,7 +110,6 @@ repairs('a diagnosis links to its evidence, and has one conversation', async (t)
   await page.getByRole('link', { name: '[1]' }).click()
   await page.locator('#reading-1').waitFor()
   const incident = new URL(page.url()).pathname
-  await check(t, incident, 'hud')
   t.models.play({ llama: [{ text: 'Old backups.' }] })
   for (const question of ['Are you sure of that?', 'And what then?']) {
     await page.goto(t.jarvis.url + incident)

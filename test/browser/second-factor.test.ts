@@ -1,24 +1,13 @@
-/** An authenticator app is set up and used with the keyboard alone; every page on the way is accessible and fits. */
+/** An authenticator app is set up and used with the keyboard alone. */
 import type { Page } from 'playwright-core'
 import * as assert from 'uvu/assert'
 import { paths } from '../../lib/base/urls.ts'
 import { alice } from '../support/cast.ts'
 import { codeOf, fromBase32 } from '../support/factors.ts'
-import { violations } from './accessibility.ts'
 import { sitDown } from './browser.ts'
 import { pagesSuite } from './page-check.ts'
 
 const pages = pagesSuite('second factor')
-
-const fits = async (page: Page, name: string) => {
-  for (const width of [1920, 768, 360]) {
-    await page.setViewportSize({ width, height: 900 })
-    const needed = await page.evaluate<number>('document.documentElement.scrollWidth')
-    assert.ok(needed <= width, `${name} at ${width} needs ${needed}`)
-    assert.equal(await violations(page), [], `${name} ${width}`)
-  }
-  await page.setViewportSize({ width: 1366, height: 900 })
-}
 
 /** Presses Tab until a link, button or field with this text has the focus. */
 const tabTo = async (page: Page, text: string) => {
@@ -45,17 +34,13 @@ const press = async (page: Page, text: string) => {
 
 pages('with the keyboard, from the settings to the next login', async (t) => {
   const { page, said } = await sitDown(t.browser, t.jarvis, paths.loginSettings())
-  await fits(page, 'settings before the password')
   await type(page, 'Your password', alice.password)
   await page.waitForSelector('text=Set up an authenticator app')
-  await fits(page, 'settings')
   await press(page, 'Set up an authenticator app')
   await page.waitForSelector('.qr')
-  await fits(page, 'set-up of the app')
   const secret = fromBase32((await page.innerText('.secret')).replace(/\s/g, ''))
   await type(page, 'Code', codeOf(secret, Date.now()))
   await page.waitForSelector('.recovery-codes')
-  await fits(page, 'recovery codes')
   const [code = ''] = await page.$$eval('.recovery-codes code', (all) =>
     all.map((one) => one.textContent ?? ''),
   )
@@ -65,7 +50,6 @@ pages('with the keyboard, from the settings to the next login', async (t) => {
   await page.keyboard.type(alice.password)
   await page.keyboard.press('Enter')
   await page.waitForSelector('text=Use a recovery code')
-  await fits(page, 'second step')
   await page.keyboard.type('000000')
   await page.keyboard.press('Enter')
   await page.waitForSelector('text=The code is wrong')

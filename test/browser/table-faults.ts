@@ -30,7 +30,8 @@ export const tableFaults = (page: Page): Promise<string[]> =>
         .filter(({ 0: word, index }) => word.length <= ${LONGEST_WORD} && linesOf(text, index, word.length) > 1)
         .map(([word]) => 'broken: ' + word))
   const isCut = (cell) =>
-    cell.clientWidth > 1 && cell.clientWidth < ${NARROWEST} && cell.scrollWidth > cell.clientWidth + 1
+    cell.clientWidth > 1 && cell.clientWidth < ${NARROWEST} && cell.scrollWidth > cell.clientWidth + 1 &&
+    getComputedStyle(cell).overflowX !== 'visible'
   const hasGap = (row) => {
     const before = row.previousElementSibling?.getBoundingClientRect()
     return before?.height > 0 && row.getBoundingClientRect().top - before.bottom > 1

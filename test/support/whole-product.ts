@@ -52,7 +52,7 @@ export type TestJarvis = {
   /** The audit log, newest first. */
   auditLog(): Promise<AuditRow[]>
   /** Ends the server and starts it again on the same port and data, `away` milliseconds later. */
-  restart(away?: number): Promise<void>
+  restart(away?: number, version?: string): Promise<void>
   stop(): Promise<void>
   close(): Promise<void>
 }
@@ -130,11 +130,11 @@ export const openTestJarvis = async (options: TestJarvisOptions = {}): Promise<T
   }
   await prepareDb(join(data, 'jarvis.db'))
   if (ssh) await trust(data, ssh.fingerprints)
-  const start = (port: number) =>
+  const start = (port: number, version = '0.1.0') =>
     startJarvis({
       config: { ...config, server: { ...config.server, port } },
       log: silentLog,
-      version: '0.1.0',
+      version,
       clock,
     })
   let jarvis = await start(0)
@@ -154,10 +154,10 @@ export const openTestJarvis = async (options: TestJarvisOptions = {}): Promise<T
       db.close()
       return rows
     },
-    async restart(away = 0) {
+    async restart(away = 0, version) {
       await jarvis.stop()
       await new Promise<void>((done) => setTimeout(done, away))
-      jarvis = await start(port)
+      jarvis = await start(port, version)
     },
     stop: () => jarvis.stop(),
     async close() {

@@ -8,11 +8,14 @@ const hud = hudSuite('accessibility of the HUD')
 
 for (const mode of modes)
   hud(`in ${mode} it passes the accessibility check, on a desktop and on a phone`, async (t) => {
-    for (const options of [DESK, PHONE])
-      for (const scene of ['calm', 'node off'] as const)
-        await opened(t, scenes[scene](), mode, options, async (page) =>
-          assert.equal(await violations(page), [], `${scene} ${options.viewport?.width}`),
-        )
+    const [first, second] = mode === 'hud' ? [DESK, PHONE] : [PHONE, DESK]
+    for (const [scene, options] of [
+      ['calm', first],
+      ['node off', second],
+    ] as const)
+      await opened(t, scenes[scene](), mode, options, async (page) =>
+        assert.equal(await violations(page), [], `${scene} ${options.viewport?.width}`),
+      )
   })
 
 hud('every other state passes the check too', async (t) => {

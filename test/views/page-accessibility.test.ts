@@ -1,23 +1,24 @@
 /** The rendered pages pass the accessibility check in each mode, with enough contrast on every background. */
 import * as assert from 'uvu/assert'
-import { modes } from '../../views/components/navigation.ts'
 import { violations } from '../browser/accessibility.ts'
 import { drawn, drawnSuite, opened } from './drawn-pages.ts'
 
 const looks = drawnSuite('accessibility of the drawn pages')
 
+// The colours of the two dark modes on a desktop are the subject of the last test.
 for (const name of Object.keys(drawn))
-  for (const mode of modes)
-    looks(`${name} in ${mode} passes the accessibility check`, async (t) => {
-      // Narrow pages differ in their layout, not in their colours: one mode is enough.
-      for (const width of mode === 'hud' ? [1920, 360] : [1920])
-        await opened(
-          t,
-          `/${name}/${mode}`,
-          { viewport: { width, height: 1080 }, hasTouch: width === 360 },
-          async (page) => assert.equal(await violations(page), [], `${name} ${mode} ${width}`),
-        )
-    })
+  looks(`${name} passes the accessibility check`, async (t) => {
+    for (const [mode, width] of [
+      ['calm', 1920],
+      ['hud', 360],
+    ] as const)
+      await opened(
+        t,
+        `/${name}/${mode}`,
+        { viewport: { width, height: 1080 }, hasTouch: width === 360 },
+        async (page) => assert.equal(await violations(page), [], `${name} ${mode} ${width}`),
+      )
+  })
 
 looks(
   'text is readable on the brightest background, with a contrast of 7:1 in the contrast mode',

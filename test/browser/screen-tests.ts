@@ -1,0 +1,40 @@
+/** Every page once, size and mode rotating, and on a phone. `npm run looks` tries all combinations. */
+import type { Browser } from 'playwright-core'
+import * as assert from 'uvu/assert'
+import { modes } from '../../views/components/navigation.ts'
+import { PHONE, sizes, type View } from '../looks/inspect.ts'
+import { type OpenScene, openScene, type Scene } from '../looks/scene.ts'
+import { scenes } from '../looks/screens.ts'
+import { browserSuite, openChromium } from './browser.ts'
+
+const viewsOf = (turn: number): View[] => {
+  const [size, mode] = [sizes[turn % sizes.length]!, modes[turn % modes.length]!]
+  return [...new Set([size, PHONE])].map((size) => ({ size, mode }))
+}
+
+/** Runs a test for each screen of the scenes on these servers. */
+export const testScreens = (...servers: Scene['server'][]): void => {
+  const pages = browserSuite<{ browser: Browser }>('every page')
+  let scene: OpenScene | undefined
+  pages.before(async (t) => {
+    t.browser = await openChromium()
+  })
+  pages.after(async (t) => {
+    await scene?.close()
+    await t.browser.close()
+  })
+
+  const all = scenes.flatMap(({ screens }) => screens)
+  for (const { server, screens } of scenes.filter(({ server }) => servers.includes(server)))
+    for (const screen of screens)
+      pages(screen.name, async ({ browser }) => {
+        if (screen === screens[0]) {
+          await scene?.close()
+          scene = await openScene(browser, server)
+        }
+        await scene!.show(screen)
+        assert.equal(await scene!.inspect(viewsOf(all.indexOf(screen))), [])
+      })
+
+  pages.run()
+}

@@ -1,0 +1,20 @@
+import { test } from 'uvu'
+import * as assert from 'uvu/assert'
+import { site } from '../../routes/index.ts'
+import { notPages, scenes } from './screens.ts'
+
+const screens = scenes.flatMap((scene) => scene.screens)
+
+test('every route that answers a page is in the list of screens, and no other', () => {
+  const declared = site
+    .filter(({ method, types }) => [method].flat().includes('get') && types?.includes('text/html'))
+    .map(({ path }) => path)
+  const listed = new Set([...screens.flatMap(({ route }) => route ?? []), ...notPages])
+  assert.equal([...listed].sort(), declared.sort())
+})
+
+test('each screen has a name of its own', () => {
+  assert.is(new Set(screens.map(({ name }) => name)).size, screens.length)
+})
+
+test.run()

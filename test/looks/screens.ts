@@ -1,0 +1,210 @@
+/** Every page of Jarvis, with the steps that fill it. A test fails if a route is missing here. */
+import { LAB_PASSWORD } from '../../lab/proxmox/access.ts'
+import { alice } from '../support/cast.ts'
+import { go, type Scene, type Screen } from './scene.ts'
+import {
+  confirmApp,
+  converse,
+  enter,
+  follow,
+  LONG_WORD,
+  logOut,
+  openInvitation,
+  openStopLink,
+  post,
+  press,
+  saveDrill,
+  see,
+  steps,
+  submit,
+  wizardStep,
+  writeRunbook,
+} from './steps.ts'
+
+/** Routes that answer HTML, but no page that a person stays on. */
+export const notPages = [
+  '/f/:panel',
+  '/login/provider/answer',
+  '/environments/:name/services/:service',
+]
+
+const screen = (name: string, route: string, open: Screen['open'] = route): Screen => ({
+  name,
+  route,
+  open,
+})
+const plain = (...routes: string[]) =>
+  routes.map((route) => screen(route.slice(1).replaceAll('/', '-'), route))
+
+const cluster: Screen[] = [
+  screen(
+    'lab',
+    '/lab',
+    steps(post('/lab/scenarios/guest-crashed', { on: '1', target: '302' }), '/lab'),
+  ),
+  ...plain('/guests', '/nodes', '/storage', '/tasks', '/power', '/help'),
+  screen('guest', '/guests/:vmid', '/guests/303'),
+  screen('guest-stopped', '/guests/:vmid', '/guests/100?span=month'),
+  screen('guests-compared', '/guests/:vmid/compare', '/guests/303/compare?with=103'),
+  screen('node', '/nodes/:node', '/nodes/pve'),
+  screen('storage-shared', '/storage/:storage', '/storage/cluster-backup'),
+  screen('storage-local', '/storage/:node/:storage', '/storage/Home/local?span=week'),
+  screen('task', '/tasks/:upid', steps('/tasks', follow('/tasks/UPID'))),
+  screen('search', '/search', '/search?q=home'),
+  screen(
+    'console-vm',
+    '/guests/:vmid/console',
+    steps('/guests/103/console', see('#console[data-state=open]')),
+  ),
+  screen(
+    'console-container',
+    '/guests/:vmid/console',
+    steps('/guests/303/console', see('#console[data-state=open]')),
+  ),
+  screen(
+    'terminal',
+    '/terminals/:id',
+    steps(submit('/terminals', { target: 'node/pve' }), see('.xterm-rows')),
+  ),
+  screen('terminal-screen', '/terminals/:id/screen', ({ page }) =>
+    go(page, `${page.url()}/screen`),
+  ),
+  screen('hud', '/'),
+  ...plain('/terminals', '/incidents', '/events', '/report', '/wall'),
+  screen('wall-panel', '/wall/:panel', '/wall/guests'),
+  { name: 'no-such-guest', open: ({ page }) => page.goto('/guests/999') },
+  { name: 'no-such-page', open: ({ page }) => page.goto('/nothing/here') },
+]
+
+const environments: Screen[] = [
+  screen('claude-empty', '/claude'),
+  screen(
+    'environment',
+    '/environments/:name',
+    steps(
+      '/claude',
+      press('Create claude-dev'),
+      press('Go on to claude-dev'),
+      see('text=Give Claude a task'),
+    ),
+  ),
+  screen(
+    'claude-question',
+    '/claude/:id',
+    steps(
+      press('Give Claude a task'),
+      press('thumbnails'),
+      ({ page }) => page.waitForURL(/saved=/),
+      press('Start'),
+      see('text=May I run this?'),
+    ),
+  ),
+  screen(
+    'claude-done',
+    '/claude/:id',
+    steps(
+      press('Allow'),
+      see('text=May I change this file?'),
+      press('Allow'),
+      see('text=Tell Claude what to do next'),
+    ),
+  ),
+  screen(
+    'claude-changes',
+    '/claude/:id/changes',
+    steps('/claude/1/changes', press('Side by side'), see('.cm-merge-b')),
+  ),
+  screen('claude-login', '/claude/login', '/claude/login?environment=claude-dev'),
+  ...plain('/claude', '/environments', '/jobs'),
+  screen('job', '/jobs/:id', '/jobs/1'),
+  screen(
+    'environment-file',
+    '/environments/:name/file',
+    steps('/environments/docker-host/file', see('.cm-content')),
+  ),
+]
+
+const assistant: Screen[] = [
+  screen(
+    'incident',
+    '/incidents/:id',
+    steps('/', follow('/incidents/'), press('Find out why'), press('[1]'), see('#reading-1')),
+  ),
+  screen('conversation', '/chat/:id', converse),
+  screen('hud-conversation', '/'),
+  { name: 'approval-armed', open: submit('/guests/100/delete') },
+  screen('approval', '/approvals/:id', '/approvals/1'),
+  screen(
+    'memory',
+    '/memory',
+    steps(
+      post('/memory', { tier: 'fact', text: `A plum: ${LONG_WORD}`, about: 'guest/303' }),
+      post('/memory', { tier: 'fact', text: 'gone' }),
+      '/memory',
+      ({ page }) => page.click('li:has-text("gone") >> text="Forget"'),
+      see('text="Restore"'),
+    ),
+  ),
+  screen('memory-entry', '/memory/:id', follow('/memory/')),
+  screen('memory-search', '/memory', '/memory?q=plum'),
+  screen('runbook', '/runbooks/:name', steps(writeRunbook, '/runbooks/media')),
+  screen('drills', '/drills', steps(saveDrill, '/drills')),
+  ...plain('/runbooks', '/approvals', '/chat', '/costs', '/audit'),
+]
+
+const tabs =
+  'tokens wall-keys appearance users models secrets https schedule alerts automation protection login'
+
+const settings: Screen[] = [
+  ...plain('/settings', ...tabs.split(' ').map((tab) => `/settings/${tab}`), '/trust', '/setup'),
+  screen('setup-checks', '/setup/:stage', '/setup/checks'),
+  screen(
+    'settings-factors',
+    '/settings/login',
+    steps(
+      '/settings/login',
+      enter('[name=password]', alice.password),
+      see('text=Set up an authenticator app'),
+    ),
+  ),
+  screen('settings-app', '/settings/login/app', press('Set up an authenticator app')),
+  { name: 'recovery-codes', open: confirmApp },
+  screen('invitation', '/invitation', openInvitation),
+  screen('login', '/login', steps(logOut, '/login')),
+  screen('login-second', '/login/second', enter('[name=password]', alice.password)),
+  screen('stop-link', '/stop/link', openStopLink),
+]
+
+const setup: Screen[] = [
+  screen('welcome', '/welcome', ({ page, welcomeCode }) =>
+    go(page, `/welcome?code=${welcomeCode}`),
+  ),
+  screen('setup-address', '/setup/:stage', (visit) =>
+    steps(post('/welcome', { code: visit.welcomeCode!, ...alice }), '/setup/address')(visit),
+  ),
+  wizardStep('address', 'certificate', ({ lab }) => ({ address: lab!.nodes[0]!.address })),
+  wizardStep('certificate', 'access', ({ lab }) => ({
+    fingerprint: lab!.fingerprints[lab!.nodes[0]!.name]!,
+    agree: 'yes',
+  })),
+  wizardStep('access', 'plan', () => ({
+    'role.operate': 'yes',
+    way: 'password',
+    user: 'root@pam',
+    password: LAB_PASSWORD,
+  })),
+  wizardStep('plan', 'check', () => ({ way: 'do' })),
+  wizardStep('check', 'nodes', () => ({ way: 'on' })),
+  wizardStep('nodes', 'ssh', ({ lab }) =>
+    Object.fromEntries(lab!.nodes.map(({ name, address }) => [`address.${name}`, address])),
+  ),
+  wizardStep('ssh', 'write', () => ({ way: 'none' })),
+]
+
+export const scenes: Scene[] = [
+  { server: 'demo', screens: cluster },
+  { server: 'demo', screens: environments },
+  { server: 'connected', screens: assistant },
+  { server: 'connected', screens: settings },
+  { server: 'fresh', screens: setup },
+]
