@@ -32,7 +32,12 @@ export const suggestExamples = (message: string, { snapshot }: IntentContext): I
 
 /** "what can you do?": the orders of the language, and questions as buttons. */
 export const describeAbilities = (question: string): IntentAnswer | undefined => {
-  const asked = vocabularies.find(({ wordsOf }) => wordsOf(question).join() === 'askabilities')
+  const asked = vocabularies.find(
+    ({ wordsOf, meanings }) =>
+      wordsOf(question)
+        .filter((word) => !meanings(word, false).includes('fill'))
+        .join() === 'askabilities',
+  )
   if (!asked) return undefined
   const { language } = asked
   const forms = Object.values(language.orders.forms).map(
