@@ -59,6 +59,8 @@ export type Claude = {
   commit(run: number, options: Parameters<ChangeTools['commit']>[1]): Promise<void>
   discard(run: number): Promise<void>
   output: RunStore['lines']
+  charges: RunStore['charges']
+  chargesSince: RunStore['chargesSince']
   questions: RunStore['questions']
   openQuestions: RunStore['openQuestions']
   answer: Questions['answer']
@@ -114,7 +116,7 @@ export const createClaude = (options: ClaudeOptions): Claude => {
     (path) => (server?.url ?? '').replace(/\/+$/, '') + path,
   )
   const login = createClaudeLogin({ ...options, onExpiry: alerts.loginEnds })
-  const limits = createLimits(options, { store, findTarget, onWarning: alerts.nearLimit })
+  const limits = createLimits(options, { store, clock, findTarget, onWarning: alerts.nearLimit })
   const relay = createRelay(options, { store, limits })
   const questionListeners = new Set<(question: Question) => void>()
   const questions = createQuestions({
@@ -218,6 +220,8 @@ export const createClaude = (options: ClaudeOptions): Claude => {
     run: find,
     list: store.list,
     output: store.lines,
+    charges: store.charges,
+    chargesSince: store.chargesSince,
     questions: store.questions,
     openQuestions: store.openQuestions,
     answer: questions.answer,

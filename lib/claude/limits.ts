@@ -1,5 +1,5 @@
 /** Limits of a run: its own budget, that of its environment for the day, and that of all models. */
-import { hours } from '../base/clock.ts'
+import { type Clock, hours } from '../base/clock.ts'
 import { AppError } from '../base/errors.ts'
 import type { ModelUsage } from './protocol.ts'
 import type { RunStore } from './store.ts'
@@ -40,12 +40,13 @@ export type LimitsOptions = {
 
 type Parts = {
   store: RunStore
+  clock: Clock
   findTarget(name: string): ClaudeTarget | undefined
   onWarning(run: Run, text: string): void
 }
 
 export const createLimits = (options: LimitsOptions, parts: Parts): Limits => {
-  const { store, findTarget } = parts
+  const { store, clock, findTarget } = parts
   const today: Limits['today'] = ({ name, settings }) => ({
     spent: store.spentSince(name, options.dayStart()),
     limit: dailyLimitOf(settings),
@@ -76,7 +77,7 @@ export const createLimits = (options: LimitsOptions, parts: Parts): Limits => {
 
   const charge: Limits['charge'] = (id, charge) =>
     store.tx(() => {
-      store.addCosts(id, charge.usd)
+      store.addCosts(id, { at: clock.now(), usd: charge.usd })
       const run = store.find(id)!
       options.recordCosts(run, charge)
       for (const warning of warningsOf(run, charge.usd)) {

@@ -2,10 +2,13 @@
 import { type Choice, choicesOf, readEvents } from './protocol.ts'
 import type { Question } from './types.ts'
 
+/** Times (ms) say when Jarvis read the output, which is later after a lost connection. */
 export type Step =
-  | { kind: 'said'; text: string }
+  | { kind: 'said'; text: string; at?: number | undefined }
   | {
       kind: 'tool'
+      at?: number | undefined
+      endedAt?: number | undefined
       /** `Run`, `Read`, `Edit` … */
       verb: string
       /** The command, file or address. */
@@ -31,21 +34,23 @@ const VERBS: Record<string, string> = {
 type ToolStep = Extract<Step, { kind: 'tool' }>
 
 export const stepsOf = (
-  lines: readonly { line: string }[],
+  lines: readonly { line: string; at?: number | null }[],
   questions: readonly Question[] = [],
 ): Step[] => {
   const steps: Step[] = []
   const tools = new Map<string, ToolStep>()
-  for (const { line } of lines) {
+  for (const { line, at: readAt } of lines) {
+    const at = readAt ?? undefined
     const leftOut = /^\{"type":"left-out","bytes":(\d+)\}$/.exec(line)
     if (leftOut) steps.push({ kind: 'left-out', bytes: Number(leftOut[1]) })
     for (const event of readEvents(line)) {
-      if (event.type === 'text') steps.push({ kind: 'said', text: event.text })
+      if (event.type === 'text') steps.push({ kind: 'said', text: event.text, at })
       if (event.type === 'tool') {
         const { name, input } = event
         const asked = questions.find((q) => q.tool === name && isSame(q.input, input))
         const step: ToolStep = {
           kind: 'tool',
+          at,
           verb: VERBS[name] ?? name,
           target: targetOf(input),
           state: 'running',
@@ -58,6 +63,7 @@ export const stepsOf = (
       const step = event.type === 'tool-result' ? tools.get(event.id) : undefined
       if (step && event.type === 'tool-result') {
         step.state = event.isError ? 'failed' : 'done'
+        step.endedAt = at
         step.result = event.text
       }
     }

@@ -3,7 +3,7 @@ import { AppError } from '../base/errors.ts'
 import type { Db } from '../db/db.ts'
 import type { Line } from './lines.ts'
 import type { Answer } from './protocol.ts'
-import type { Question, Run, RunOptions, RunState } from './types.ts'
+import type { Question, Run, RunOptions, RunState, Spending } from './types.ts'
 
 export type RunQuery = {
   environment?: string | undefined
@@ -69,8 +69,20 @@ export const createRunStore = (db: Db) => ({
     findRun(db, 'ended_at is null and token = ?', token),
   setToken: (id: number, token: string | undefined): void =>
     void db.run('update claude_runs set token = ? where id = ?', [token, id]),
-  addCosts: (id: number, usd: number): void =>
-    void db.run('update claude_runs set usd = usd + ? where id = ?', [usd, id]),
+  /** Call it in a transaction. */
+  addCosts(id: number, { at, usd }: Spending): void {
+    db.run('update claude_runs set usd = usd + ? where id = ?', [usd, id])
+    db.run('insert into claude_charges (run, at, usd) values (?, ?, ?)', [id, at, usd])
+  },
+  /** The oldest first. */
+  charges: (run: number): Spending[] =>
+    db.all('select at, usd from claude_charges where run = ? order by at', [run]),
+  /** Of all runs, added up by quarters of an hour, which lie within one day in every time zone. */
+  chargesSince: (since: number): Spending[] =>
+    db.all(
+      'select min(at) as at, sum(usd) as usd from claude_charges where at >= ? group by at / 900000',
+      [since],
+    ),
   addWarning: (id: number, text: string): void =>
     void db.run(
       `update claude_runs set warning = coalesce(warning || ' ', '') || :text
@@ -110,16 +122,21 @@ export const createRunStore = (db: Db) => ({
   remove: (id: number): void => void db.run('delete from claude_runs where id = ?', [id]),
 
   /** Call it in the transaction that handles what the line says. */
-  addLine(run: number, { start, end }: Line, text: string): void {
-    db.run('insert into claude_output (run, start, line) values (?, ?, ?)', [run, start, text])
+  addLine(run: number, { start, end }: Line, text: string, now: number): void {
+    db.run('insert into claude_output (run, start, line, at) values (?, ?, ?, ?)', [
+      run,
+      start,
+      text,
+      now,
+    ])
     db.run('update claude_runs set read_bytes = ? where id = ?', [end, run])
   },
   /** Lines from an offset (bytes) on. */
-  lines: (run: number, from = 0): { start: number; line: string }[] =>
-    db.all('select start, line from claude_output where run = ? and start >= ? order by start', [
-      run,
-      from,
-    ]),
+  lines: (run: number, from = 0): { start: number; line: string; at: number | null }[] =>
+    db.all(
+      'select start, line, at from claude_output where run = ? and start >= ? order by start',
+      [run, from],
+    ),
 
   addQuestion: (question: Omit<Question, 'answer'>): void =>
     void db.run(

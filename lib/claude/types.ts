@@ -64,6 +64,9 @@ export type Run = {
   endedAt?: number | undefined
 }
 
+/** US dollars that were counted at a moment. */
+export type Spending = { at: number; usd: number }
+
 export type Question = {
   run: number
   request: string

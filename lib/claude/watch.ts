@@ -191,7 +191,7 @@ const createState = (watcher: Watcher, run: Run, ref: ProcessRef) => {
       const text = line.text === undefined ? tooLong(line) : mask(line.text)
       const events = readEvents(text)
       store.tx(() => {
-        store.addLine(run.id, line, text)
+        store.addLine(run.id, line, text, clock.now())
         for (const event of events) record(event)
       })
       if (remember(events))

@@ -175,7 +175,7 @@ export const createJobs = (options: JobsOptions): Jobs => {
       const target = kind.target(input)
       const { session: _, ...requester } = by as JobRequester & { session?: unknown }
       const job = db.tx(() => {
-        const steps = kind.steps(input).map((step) => step.name)
+        const steps = kind.steps(input)
         const fields = { kind: kind.kind, target, title: kind.title(input), input, by: requester }
         const made = store.insert({ ...fields, steps }, clock.now())
         if (made) audit('start', made, by)

@@ -19,13 +19,18 @@ type StepData = {
   name: string
   state: string
   attempt: number
+  phase: string | null
+  log_start: number | null
+  log_end: number | null
   saved: string | null
   text: string | null
   started_at: number | null
   ended_at: number | null
 }
 
-export type NewJob = Pick<Job, 'kind' | 'target' | 'title' | 'input' | 'by'> & { steps: string[] }
+export type NewJob = Pick<Job, 'kind' | 'target' | 'title' | 'input' | 'by'> & {
+  steps: Pick<StepRow, 'name' | 'phase'>[]
+}
 
 export type JobQuery = {
   kind?: string | undefined
@@ -37,6 +42,8 @@ export type JobQuery = {
 }
 
 export type JobStore = ReturnType<typeof createJobStore>
+
+const LOG_SIZE = '(select log_size from jobs where id = job_steps.job)'
 
 export const createJobStore = (db: Db) => {
   const stepsOf = (id: number) =>
@@ -85,12 +92,11 @@ export const createJobStore = (db: Db) => {
           },
         )
         if (changes !== 1) return undefined
-        for (const [position, name] of job.steps.entries())
-          db.run("insert into job_steps (job, position, name, state) values (?, ?, ?, 'waiting')", [
-            id,
-            position,
-            name,
-          ])
+        for (const [position, { name, phase }] of job.steps.entries())
+          db.run(
+            "insert into job_steps (job, position, name, phase, state) values (?, ?, ?, ?, 'waiting')",
+            [id, position, name, phase],
+          )
         return find(id)
       }),
     /** Opens an ended job again. False if it runs, or if its target has another open job. */
@@ -111,7 +117,7 @@ export const createJobStore = (db: Db) => {
     startStep: (job: number, name: string, now: number) =>
       void db.run(
         `update job_steps set state = 'running', attempt = attempt + 1, text = null, ended_at = null,
-           started_at = ? where job = ? and name = ?`,
+           started_at = ?, log_start = ${LOG_SIZE}, log_end = null where job = ? and name = ?`,
         [now, job, name],
       ),
     endStep: (
@@ -120,7 +126,8 @@ export const createJobStore = (db: Db) => {
       { state, text, now }: { state: StepState; text: string | undefined; now: number },
     ) =>
       void db.run(
-        'update job_steps set state = ?, text = ?, ended_at = ? where job = ? and name = ?',
+        `update job_steps set state = ?, text = ?, ended_at = ?, log_end = coalesce(log_end, ${LOG_SIZE})
+         where job = ? and name = ?`,
         [state, text, now, job, name],
       ),
     /** The step and all after it run again. What they had saved is forgotten. */
@@ -169,6 +176,8 @@ const decodeJob = (row: JobData, steps: StepRow[]): Job => ({
 
 const decodeStep = (row: StepData): StepRow => ({
   name: row.name,
+  phase: row.phase ?? undefined,
+  log: row.log_start === null ? undefined : { from: row.log_start, to: row.log_end ?? undefined },
   state: row.state as StepState,
   attempt: row.attempt,
   text: row.text ?? undefined,

@@ -12,6 +12,9 @@ export type JobRequester = Omit<Requester, 'session'>
 
 export type StepRow = {
   name: string
+  phase?: string | undefined
+  /** Its last attempt in the log of the job, in characters; no `to` while it runs. */
+  log?: { from: number; to: number | undefined } | undefined
   state: StepState
   /** 0 = never started. */
   attempt: number
@@ -63,6 +66,8 @@ export type StepContext<Input> = {
 export type JobStep<Input> = {
   /** Unique within the job, and shown: `Start the guest`. */
   name: string
+  /** A heading under which it is shown with its neighbours: `Container`. */
+  phase?: string | undefined
   /** A text that it returns says how it ended, in a few words. Throws if it failed. */
   run(context: StepContext<Input>): Promise<unknown>
   /**

@@ -1,7 +1,8 @@
 /** What mails need to know: where they come from, and the incident that a message is about. */
 import type { Message } from '../../lib/alerts/types.ts'
+import { days } from '../../lib/base/clock.ts'
 import { dayName } from '../../lib/base/format.ts'
-import { incidentMail } from '../../views/alerts/incident-mail.ts'
+import { incidentMail, RECENT_DAYS } from '../../views/alerts/incident-mail.ts'
 import { type MailPlace, messageMail } from '../../views/alerts/mail.ts'
 import { shown } from '../../views/components/safe-text.ts'
 import type { AppContext } from '../context.ts'
@@ -22,11 +23,14 @@ export const mailPlace = (
 export const createMailHtml =
   (app: MailContext) =>
   (message: Message, base: string | undefined): string => {
-    const { incidents, config } = app
+    const { incidents, clock, config } = app
     const place = mailPlace(app, base)
     const incident = message.incident === undefined ? undefined : incidents.find(message.incident)
     if (!incident) return messageMail(message, place)
     const entries = incidents.entries(incident.id)
+    const repeats = incidents
+      .ended({ object: incident.object, endedSince: clock.now() - days(RECENT_DAYS) })
+      .filter(({ id, kind }) => kind === incident.kind && id !== incident.id).length
     const { stopUrl } = message
-    return incidentMail({ incident, entries, place, stopUrl, timeZone: config.timeZone })
+    return incidentMail({ incident, entries, repeats, place, stopUrl, timeZone: config.timeZone })
   }

@@ -57,6 +57,7 @@ const pageOf = (c: Ctx, app: AppContext, run: Run): RunPage => {
     timeZone: app.config.timeZone,
     run,
     steps: stepsOf(claude.output(run.id), questions),
+    charges: claude.charges(run.id),
     questions: questions.map(describeQuestion),
     environment: target && { ...target, today: claude.spentToday(target) },
     mayAct: mayAct(c),

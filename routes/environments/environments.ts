@@ -4,6 +4,7 @@ import { covers } from '../../lib/auth/auth.ts'
 import { AppError } from '../../lib/base/errors.ts'
 import { type EnvironmentAction, environmentActions, paths } from '../../lib/base/urls.ts'
 import { describeQuestion } from '../../lib/claude/steps.ts'
+import { CLEAN_STATE } from '../../lib/environments/build/clean-state.ts'
 import { hostNameOf } from '../../lib/environments/build/services.ts'
 import type { Environment } from '../../lib/environments/build/store.ts'
 import type { Environments } from '../../lib/environments/environments.ts'
@@ -19,6 +20,7 @@ import { serviceJson } from '../../views/environments/services.ts'
 import { environmentJson } from '../../views/environments/state.ts'
 import { jobJson } from '../../views/jobs/job.ts'
 import { actionOutcomes, answerAction, patienceFor } from '../cluster/actions.ts'
+import { createReader } from '../cluster/live-reads.ts'
 import * as actionSchemas from '../cluster/schemas.ts'
 import type { AppContext } from '../context.ts'
 import { maybe } from '../http/fields.ts'
@@ -26,14 +28,12 @@ import { formIn } from '../http/page-formats.ts'
 import type { Ctx } from '../http/respond.ts'
 import { pageTypes, type Route, route } from '../http/route.ts'
 import { assetsOf } from '../http/static-files.ts'
-import { viewOf } from '../jobs/jobs.ts'
+import { logOf, logQuery, viewOf } from '../jobs/jobs.ts'
 import { terminalFiles } from '../terminals/terminals.ts'
-import { panelOf, rowOf, runsIn } from './rows.ts'
+import { panelOf, rowOf, runsIn, usageOf } from './rows.ts'
 import * as schemas from './schemas.ts'
 import { serviceRows } from './services.ts'
 
-/** Characters of the log on the page. */
-const LOG_ON_PAGE = 64_000
 const SHOWN_JOBS = 20
 const SHOWN_RUNS = 5
 
@@ -51,20 +51,24 @@ export const show = route(
     scope: 'view',
     summary: 'An environment with the steps of its last job. Without one, browsers get its file.',
     params,
+    query: logQuery,
     response: schemas.environment,
     types: pageTypes,
     outcomes: { 404: 'There is no such environment; the response suggests the most similar.' },
   },
-  async ({ c, params: { name }, send }, app) => {
+  async ({ c, params: { name }, query, send }, app) => {
     const exists = app.environments?.list().some((one) => one.name === name)
     const hasFile = app.environmentFiles.list().some((file) => file.name === name)
     if (!exists && hasFile && formIn(c) === 'html')
       return c.redirect(paths.environmentFile(name), 303)
     await environmentsOf(app).services.check(environmentsOf(app).named(name))
-    const page = pageOf(c, app, environmentsOf(app).named(name))
+    const page = pageOf(c, app, environmentsOf(app).named(name), query.step)
     const { row } = page
+    // Updates by htmx take only the part about Claude Code.
+    const isWholePage = formIn(c) === 'html' && !c.req.header('hx-request')
+    const snapshots = isWholePage ? await snapshotsOf(app, page) : undefined
     return send({
-      html: () => environmentPage(page),
+      html: () => environmentPage({ ...page, snapshots }),
       text: () => environmentText(page),
       json: () => ({
         ...environmentJson(row),
@@ -76,7 +80,24 @@ export const show = route(
   },
 )
 
-const pageOf = (c: Ctx, app: AppContext, environment: Environment): EnvironmentPage => {
+/** Undefined while a job works on it, and without a container. */
+const snapshotsOf = (app: AppContext, { row: { environment, state, job } }: EnvironmentPage) => {
+  const guest = app.cluster.snapshot().guests.find(({ vmid }) => vmid === environment.vmid)
+  const isAtRest = (state === 'running' || state === 'stopped') && job?.state !== 'running'
+  if (!guest || !isAtRest) return undefined
+  return createReader(app)(async (options) =>
+    (await app.proxmox.guests.snapshots(guest, options))
+      .map(({ name, at }) => ({ name, at: at && at * 1000, isClean: name === CLEAN_STATE }))
+      .reverse(),
+  )
+}
+
+const pageOf = (
+  c: Ctx,
+  app: AppContext,
+  environment: Environment,
+  step: string | undefined,
+): EnvironmentPage => {
   const { clock, config, jobs } = app
   const row = rowOf(app, environmentsOf(app), environment)
   const { job } = row
@@ -86,7 +107,9 @@ const pageOf = (c: Ctx, app: AppContext, environment: Environment): EnvironmentP
     now: clock.now(),
     timeZone: config.timeZone,
     row,
-    log: job ? jobs.log(job.id, Math.max(0, job.logSize - LOG_ON_PAGE)).text : '',
+    ...(job ? logOf(app, job, step) : { log: '' }),
+    isLogChosen: step !== undefined,
+    usage: usageOf(app),
     canSkip: job ? viewOf(app, job).canSkip : false,
     jobs: job
       ? jobs

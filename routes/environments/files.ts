@@ -30,7 +30,7 @@ import { maybe, maybeWhole, noFields, text } from '../http/fields.ts'
 import { type Ctx, formOf, sendJson, sendPage, varies } from '../http/respond.ts'
 import { pageTypes, route } from '../http/route.ts'
 import { assetsOf } from '../http/static-files.ts'
-import { lastWorkedIn, panelOf } from './rows.ts'
+import { lastWorkedIn, panelOf, usageOf } from './rows.ts'
 import * as schemas from './schemas.ts'
 
 const mayAct = (c: Ctx) => covers(c.get('caller')?.scope ?? 'view', 'operate')
@@ -45,6 +45,7 @@ const listOf = (c: Ctx, app: AppContext): EnvironmentsPage => {
   return {
     ...all.frame.moment,
     all,
+    usage: usageOf(app),
     files: app.environmentFiles.list(),
     runs: app.claude?.list({ limit: SHOWN_RUNS }) ?? [],
     lastTerminal: c.get('caller')?.scope === 'admin' ? lastWorkedIn(app, running) : undefined,

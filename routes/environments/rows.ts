@@ -1,4 +1,6 @@
 /** What the pages and the panel tell of each environment. */
+
+import { days } from '../../lib/base/clock.ts'
 import type { Run } from '../../lib/claude/types.ts'
 import { hostNameOf } from '../../lib/environments/build/services.ts'
 import type { Environment } from '../../lib/environments/build/store.ts'
@@ -6,6 +8,7 @@ import type { Environments } from '../../lib/environments/environments.ts'
 import { servicesOf } from '../../lib/environments/services/hosted-services.ts'
 import { describeLease, stateOf } from '../../lib/environments/state.ts'
 import type { EnvironmentRow } from '../../views/environments/state.ts'
+import { CHART_DAYS, type Usage } from '../../views/environments/usage.ts'
 import { environments as panel } from '../../views/panels/environments.ts'
 import type { AppContext } from '../context.ts'
 
@@ -46,6 +49,17 @@ export const rowOf = (
 export const rowsOf = (app: Context): EnvironmentRow[] => {
   const { environments } = app
   return environments?.list().map((one) => rowOf(app, environments, one)) ?? []
+}
+
+export const usageOf = ({ environments, cluster, claude, clock }: Context): Usage => {
+  const vmids = new Set(environments?.list().map(({ vmid }) => vmid))
+  const guests = cluster.snapshot().guests.filter(({ vmid }) => vmids.has(vmid))
+  const running = guests.filter(({ condition }) => condition === 'running')
+  return {
+    charges: claude?.chargesSince(clock.now() - days(CHART_DAYS + 1)) ?? [],
+    memory: running.reduce((sum, { memory }) => sum + (memory?.total ?? 0), 0),
+    disk: guests.reduce((sum, { disk }) => sum + (disk?.total ?? 0), 0),
+  }
 }
 
 /** The model of the live list. */

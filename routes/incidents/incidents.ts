@@ -1,7 +1,7 @@
 /** `/incidents`: what is wrong, what was, and what a person says about it. */
 import * as z from 'zod'
 import { covers } from '../../lib/auth/auth.ts'
-import { days, hours, minutes } from '../../lib/base/clock.ts'
+import { days, hours } from '../../lib/base/clock.ts'
 import { AppError } from '../../lib/base/errors.ts'
 import { paths } from '../../lib/base/urls.ts'
 import type { Incident } from '../../lib/incidents/store.ts'
@@ -17,12 +17,13 @@ import {
   incidentsPage,
   incidentsText,
 } from '../../views/incidents/incidents.ts'
-import { pastOf } from '../cluster/graph-data.ts'
 import type { AppContext } from '../context.ts'
 import { text, whole } from '../http/fields.ts'
 import { idFrom, isPerson } from '../http/request.ts'
 import type { Ctx } from '../http/respond.ts'
 import { pageTypes, route } from '../http/route.ts'
+import { runbookRow } from '../runbooks/runbooks.ts'
+import { readingsFor } from './readings.ts'
 import * as schemas from './schemas.ts'
 
 export const list = route(
@@ -46,15 +47,22 @@ export const list = route(
 
 export const mayAct = (c: Ctx) => covers(c.get('caller')?.scope ?? 'view', 'operate')
 
-export const listOf = (c: Ctx, { incidents, clock, config }: AppContext): IncidentsPage => ({
-  now: clock.now(),
-  timeZone: config.timeZone,
-  open: incidents.active(),
-  ended: incidents.ended({ endedSince: clock.now() - days(7), limit: 100 }),
-  log: incidents.entries,
-  holds: incidents.holds.list(),
-  mayAct: mayAct(c),
-})
+export const listOf = (c: Ctx, app: AppContext): IncidentsPage => {
+  const { incidents, runbooks, clock, config } = app
+  const open = incidents.active()
+  const ended = incidents.ended({ endedSince: clock.now() - days(7), limit: 100 })
+  return {
+    now: clock.now(),
+    timeZone: config.timeZone,
+    open,
+    ended,
+    log: incidents.entries,
+    readings: (incident) => readingsFor(app, incident),
+    runbooks: runbooks.all().map((runbook) => runbookRow(runbook, [...open, ...ended])),
+    holds: incidents.holds.list(),
+    mayAct: mayAct(c),
+  }
+}
 
 const id = { id: 'The number of the incident.' }
 
@@ -84,7 +92,7 @@ const pageOf = (c: Ctx, app: AppContext, incident: Incident): IncidentPage => {
     now: clock.now(),
     timeZone: config.timeZone,
     incident,
-    past: pastAround(app, incident),
+    readings: readingsFor(app, incident),
     log: incidents.entries(incident.id),
     hold: holdsOn(app, incident.object)[0],
     earlier: incidents
@@ -110,14 +118,6 @@ const repairOf = ({ incidents, runbooks, jobs }: AppContext, { id, object }: Inc
     repair: problem && !isAtWork ? runbooks.planFor(problem)?.runbook.title : undefined,
     job: runbooks.jobOf(id, object),
   }
-}
-
-/** The readings that Jarvis keeps of the object; undefined if the incident is older than a day. */
-const pastAround = (app: AppContext, { object, seenSince }: Incident) => {
-  const age = app.clock.now() - seenSince
-  if (age > days(1) || !/^(?:guest|node|storage)\//.test(object)) return undefined
-  const range = age < minutes(50) ? 'hour' : 'day'
-  return pastOf(app, { subject: object, range, own: ['cpu', 'memory', 'used'], isNow: true })
 }
 
 const find = ({ incidents }: AppContext, given: string): Incident => {

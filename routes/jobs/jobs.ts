@@ -4,8 +4,9 @@ import { covers } from '../../lib/auth/auth.ts'
 import { AppError } from '../../lib/base/errors.ts'
 import { paths } from '../../lib/base/urls.ts'
 import type { Job } from '../../lib/jobs/types.ts'
-import { type JobPage, type JobView, jobJson, jobPage, jobText } from '../../views/jobs/job.ts'
+import { jobJson, jobPage, jobText, type ShownLog } from '../../views/jobs/job.ts'
 import { jobsJson, jobsPage, jobsText } from '../../views/jobs/jobs.ts'
+import type { JobView } from '../../views/jobs/steps.ts'
 import type { AppContext } from '../context.ts'
 import { idFrom } from '../http/request.ts'
 import { type Ctx, sendJson, sendText } from '../http/respond.ts'
@@ -39,6 +40,11 @@ export const list = route(
 
 const id = { id: 'The number of the job; `12.txt` and `12.json` choose the format.' }
 
+export const logQuery = () =>
+  z.object({
+    step: z.string().optional().meta({ description: 'Only the log of this step, from 1' }),
+  })
+
 export const show = route(
   {
     method: 'get',
@@ -46,13 +52,15 @@ export const show = route(
     scope: 'view',
     summary: 'A job with its steps and the end of its log.',
     params: id,
+    query: logQuery,
     response: schemas.job,
     types: pageTypes,
     outcomes: { 404: 'There is no such job.' },
   },
-  ({ c, params, send }, app) => {
+  ({ c, params, query, send }, app) => {
     const [number = '', format] = params.id.split('.')
-    const page = pageOf(app, find(app, number), mayAct(c))
+    const job = find(app, number)
+    const page = { ...viewOf(app, job), ...logOf(app, job, query.step), mayAct: mayAct(c) }
     const text = () => `${jobText(page)}\n${page.log}`
     if (format === 'txt') return sendText(c, text())
     if (format === 'json') return sendJson(c, jobJson(page))
@@ -77,11 +85,13 @@ export const viewOf = ({ jobs, clock, config }: Shown, job: Job): JobView => ({
   canSkip: jobs.canSkip(job),
 })
 
-const pageOf = (app: Shown, job: Job, may: boolean): JobPage => ({
-  ...viewOf(app, job),
-  mayAct: may,
-  log: app.jobs.log(job.id, Math.max(0, job.logSize - LOG_ON_PAGE)).text,
-})
+/** The end of the log: of the step with this number if it has begun, else of the whole job. */
+export const logOf = ({ jobs }: Shown, job: Job, number: string | undefined): ShownLog => {
+  const step = job.steps[Number(number) - 1]
+  const { from = 0, to } = step?.log ?? {}
+  const start = Math.max(from, (to ?? job.logSize) - LOG_ON_PAGE)
+  return { log: jobs.log(job.id, start, to).text, step: step?.log && step.name }
+}
 
 const change = (action: 'cancel' | 'retry' | 'skip') =>
   ({

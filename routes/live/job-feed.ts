@@ -6,14 +6,8 @@ import { liveBlock } from '../../lib/live/list.ts'
 import { liveLog } from '../../lib/live/log.ts'
 import { createTopics, type Topic } from '../../lib/live/topics.ts'
 import { shownLines } from '../../views/components/safe-text.ts'
-import {
-  type JobView,
-  jobJson,
-  jobSteps,
-  jobText,
-  logFrame,
-  stepsId,
-} from '../../views/jobs/job.ts'
+import { jobJson, jobText, logFrame } from '../../views/jobs/job.ts'
+import { type JobView, jobSteps, stepsId } from '../../views/jobs/steps.ts'
 import { idFrom } from '../http/request.ts'
 import type { Ctx } from '../http/respond.ts'
 import { viewOf } from '../jobs/jobs.ts'

@@ -112,14 +112,15 @@ const pageOf = (app: AppContext): RunbooksPage => {
     timeZone: config.timeZone,
     level: safety.policyContext().level,
     levels,
-    runbooks: runbooks.all().map((runbook) => rowOf(runbook, week)),
+    runbooks: runbooks.all().map((runbook) => runbookRow(runbook, week)),
     own: runbooks.own(),
     lastWeek: lastWeekOf(app),
     runs: jobs.list({ kind: 'runbook', limit: RUNS }),
   }
 }
 
-const rowOf = (runbook: Runbook, week: readonly Incident[]): RunbookRow => ({
+/** `week`: the incidents of the last seven days. */
+export const runbookRow = (runbook: Runbook, week: readonly Incident[]): RunbookRow => ({
   ...runbook,
   tier: runbook.tools
     .map((tool) => tiers[tool]?.tier ?? 'RED')

@@ -23,16 +23,20 @@ export type IncidentMail = {
   incident: Incident
   /** The oldest first. */
   entries: readonly LogEntry[]
+  /** Other incidents of this kind on the object within `RECENT_DAYS`. */
+  repeats?: number
   place: MailPlace
   timeZone: string
   stopUrl?: string | undefined
 }
 
 const MOST_ENTRIES = 8
+export const RECENT_DAYS = 14
 
 export const incidentMail = ({
   incident,
   entries,
+  repeats = 0,
   place,
   timeZone,
   stopUrl,
@@ -57,6 +61,7 @@ ${isOver ? phases(incident, entries, time) : ''}
 ${evidence.length > 0 ? html`${mailHeading('What shows it')}${mailTable(evidence.map((e) => html`${mailCell(shown(e.label), { tone: 'quiet', style: 'width:150px' })}${mailCell(shown(e.value))}`))}` : ''}
 ${mailHeading('What happened', incident.times > 1 ? `it came back ${count(incident.times - 1, 'time')}` : '')}
 ${mailTable(entries.slice(-MOST_ENTRIES).map((e) => html`${mailCell(time(e.at), { tone: 'quiet', style: `${MONO};width:80px` })}${mailCell(entryText(e))}`))}
+${repeats > 0 ? html`${mailHeading('Not the first time')}<p style="margin:0">This happened ${repeats + 1} times in ${RECENT_DAYS} days.</p>` : ''}
 ${link ? mailButton('See the incident', link) : ''}`,
   )
 }

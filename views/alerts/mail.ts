@@ -14,6 +14,7 @@ export type MailPlace = { cluster: string; date: string; base: string | undefine
 const INK = '#17212b'
 const QUIET = '#55636f'
 const LINE = '#d5dde2'
+export const RULE = `1px solid ${LINE}`
 const LINK = '#00658f'
 export const tones = { info: LINK, warn: '#8a5300', crit: '#b3261e', good: '#17703f' } as const
 export type Tone = keyof typeof tones

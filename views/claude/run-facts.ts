@@ -4,6 +4,7 @@ import { paths } from '../../lib/base/urls.ts'
 import { type Pair, pairs } from '../cluster/page-header.ts'
 import { whenOf } from '../cluster/time-range.ts'
 import { glyph, icon } from '../components/icons.ts'
+import { graph } from '../components/line-chart.ts'
 import { meter } from '../components/meter.ts'
 import { panel } from '../components/panel.ts'
 import { shown } from '../components/safe-text.ts'
@@ -14,7 +15,34 @@ import { actionForm, costOf, isCostKnown, MODES, stored, usd } from './state.ts'
 export const factPanels = (m: RunPage): Html =>
   html`${costPanel(m)}${rightsPanel(m)}${aboutPanel(m)}`
 
-const costPanel = ({ run, environment, now }: RunPage): Html => {
+const CURVE_POINTS = 60
+
+/** The sum over time, under the limit. Without the relay, costs are known only at the end. */
+const costCurve = (m: RunPage): Html | '' => {
+  const { run, charges } = m
+  const last = charges.at(-1)
+  if (!last || !run.options.isRelayed) return ''
+  const { budgetUsd } = run.options
+  const end = Math.max(run.endedAt ?? m.now, last.at)
+  const spentBy = (moment: number) =>
+    charges.reduce((sum, { at, usd }) => (at <= moment ? sum + usd : sum), 0)
+  const top = Math.max(budgetUsd, run.usd)
+  return graph({
+    label: `Cost over time: ${usd(run.usd)} of ${usd(budgetUsd)}.`,
+    scale: ['0', usd(top)],
+    times: [whenOf(run.startedAt, m), '', whenOf(end, m)],
+    top,
+    limit: budgetUsd,
+    series: [
+      Array.from({ length: CURVE_POINTS + 1 }, (_, i) =>
+        spentBy(run.startedAt + ((end - run.startedAt) * i) / CURVE_POINTS),
+      ),
+    ],
+  })
+}
+
+const costPanel = (m: RunPage): Html => {
+  const { run, environment, now } = m
   const { budgetUsd, maxTurns, isRelayed, inTerminal, model } = run.options
   const rows: Pair[] = [
     [
@@ -41,7 +69,7 @@ const costPanel = ({ run, environment, now }: RunPage): Html => {
     title: 'Cost',
     now,
     body: html`<p class="claude-cost"><strong>${costOf(run)}</strong> ${limit}</p>
-${meter({ value: isCostKnown(run) ? run.usd / budgetUsd : undefined, limit: 0.8, crit: 1 })}
+${meter({ value: isCostKnown(run) ? run.usd / budgetUsd : undefined, limit: 0.8, crit: 1 })}${costCurve(m)}
 ${run.warning ? html`<p class="claude-line">${glyph('attention', 'warning')}<span>${shown(run.warning)}</span></p>` : ''}${pairs(rows)}`,
   })
 }

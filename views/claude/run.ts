@@ -1,10 +1,10 @@
 /** One run of Claude Code: what it does, what it asks, what it costs, and what comes next. */
 import { html } from 'hono/html'
-import { bytes, count, duration } from '../../lib/base/format.ts'
+import { bytes, count, duration, timeOfDay } from '../../lib/base/format.ts'
 import { paths } from '../../lib/base/urls.ts'
 import type { Changes } from '../../lib/claude/changes.ts'
 import type { AskedQuestion, Step } from '../../lib/claude/steps.ts'
-import type { Run } from '../../lib/claude/types.ts'
+import type { Run, Spending } from '../../lib/claude/types.ts'
 import { nothing } from '../cluster/loaded.ts'
 import { head, type PageBody } from '../cluster/page-header.ts'
 import { button } from '../components/button.ts'
@@ -12,6 +12,7 @@ import { field } from '../components/field.ts'
 import { glyph, type State } from '../components/icons.ts'
 import { markdown } from '../components/markdown.ts'
 import { panel } from '../components/panel.ts'
+import { iso } from '../components/panel-frame.ts'
 import { shown, shownLines } from '../components/safe-text.ts'
 import type { Html } from '../layout.ts'
 import { changesPanel } from './changes.ts'
@@ -37,6 +38,7 @@ export type RunPage = {
   timeZone: string
   run: Run
   steps: readonly Step[]
+  charges: readonly Spending[]
   questions: readonly AskedQuestion[]
   /** Undefined if it was deleted. */
   environment: ShownTarget | undefined
@@ -56,13 +58,14 @@ export const runPage = (m: RunPage, changes: Changes | string): PageBody => {
   const newer = `${paths.claudeRun(run.id)}?seen=${versionOf(run, m.questions, m.now)}`
   return {
     title: titleOf(run),
+    assets: ['claude-run.css'],
     body: html`${head(path, {
       sign: { state, label },
       title: titleOf(run),
       facts: [`${label}, ${took}, ${costOf(run)} of ${usd(run.options.budgetUsd)}`],
       right: mainAction(m),
     })}
-<div class="columns claude-run" id="run"><div>${openOf(m).map((q) => questionCard(q, m))}${stepsPanel(m)}</div><div>${changesPanel(run, changes, m.now)}</div><div>${factPanels(m)}</div></div>
+<div class="columns claude-run" id="run"><div>${recap(m)}${openOf(m).map((q) => questionCard(q, m))}${stepsPanel(m)}</div><div>${changesPanel(run, changes, m.now)}</div><div>${factPanels(m)}</div></div>
 ${run.endedAt === undefined ? html`${updating(newer)}<noscript><p><a href="${paths.claudeRun(run.id)}">Update this page</a></p></noscript>` : ''}`,
   }
 }
@@ -86,7 +89,8 @@ const outcomeOf = (run: Run, last: Step | undefined): Html | '' => {
   return html`<p class="claude-line" role="status">${glyph(...signOf(run))}<span>${isRepeated ? signOf(run)[1] : shown(run.text)}</span></p>`
 }
 
-const stepsPanel = ({ steps, run, now, mayAct }: RunPage): Html => {
+const stepsPanel = (m: RunPage): Html => {
+  const { steps, run, now, mayAct } = m
   const left = Math.max(0, steps.length - SHOWN_STEPS)
   return panel({
     ...stored,
@@ -94,8 +98,8 @@ const stepsPanel = ({ steps, run, now, mayAct }: RunPage): Html => {
     title: 'What it does',
     now,
     count: steps.length > 0 ? count(steps.length, 'step') : undefined,
-    body: html`<div class="claude-follow" tabindex="0" role="group" aria-label="Steps"><ol class="claude-steps"><li class="claude-said claude-you"><span class="note">${shown(run.startedBy)}</span><p>${shownLines(run.options.prompt).slice(0, 4000)}</p></li>
-${left > 0 ? html`<li class="note">${left} earlier steps are in <a href="${paths.claudeRun(run.id, 'text')}">the text</a>.</li>` : ''}${steps.slice(left).map((step) => stepItem(step, run))}</ol></div>
+    body: html`<div class="claude-follow" tabindex="0" role="group" aria-label="Steps"><ol class="claude-steps"><li class="claude-said claude-you">${timeOf(run.startedAt, m)}<span class="note">${shown(run.startedBy)}</span><p>${shownLines(run.options.prompt).slice(0, 4000)}</p></li>
+${left > 0 ? html`<li class="note">${left} earlier steps are in <a href="${paths.claudeRun(run.id, 'text')}">the text</a>.</li>` : ''}${steps.slice(left).map((step) => stepItem(step, m))}</ol></div>
 ${outcomeOf(run, steps.at(-1))}${mayAct && run.endedAt !== undefined ? nextForm(run) : ''}`,
   })
 }
@@ -106,18 +110,46 @@ const stepSigns: Record<'running' | 'done' | 'failed', [State, string]> = {
   failed: ['failed', 'failed'],
 }
 
+const timeOf = (at: number | undefined, { timeZone }: RunPage): Html | '' =>
+  at === undefined
+    ? ''
+    : html`<time class="fig" datetime="${iso(at)}">${timeOfDay(at, timeZone)}</time>`
+
+/** Without the wait for a person; empty under a second. */
+const tookOf = ({ at, endedAt, decision }: Extract<Step, { kind: 'tool' }>): string => {
+  if (at === undefined || endedAt === undefined) return ''
+  const seconds = (endedAt - Math.max(at, decision?.at ?? at)) / 1000
+  return seconds < 1 ? '' : duration(seconds)
+}
+
+const STEPS_BEFORE_QUESTION = 3
+
+/** On a phone the steps are out of sight below a question, so the last ones stand above it. */
+const recap = (m: RunPage): Html | '' => {
+  const ended = m.steps
+    .filter((step) => step.kind === 'tool')
+    .filter(({ state }) => state !== 'running')
+  if (openOf(m).length === 0 || ended.length === 0) return ''
+  return html`<ul class="claude-recap" aria-label="Last steps">${ended
+    .slice(-STEPS_BEFORE_QUESTION)
+    .map(
+      ({ state, verb, target }) =>
+        html`<li class="claude-line">${glyph(...stepSigns[state])}<span>${shown(verb)} <code>${shown(target).slice(0, 80)}</code></span></li>`,
+    )}</ul>`
+}
+
 /** Output is open only for what failed. */
-const stepItem = (step: Step, { endedAt }: Run): Html => {
+const stepItem = (step: Step, m: RunPage): Html => {
   if (step.kind === 'said')
-    return html`<li class="claude-said"><div class="prose">${markdown(step.text)}</div></li>\n`
+    return html`<li class="claude-said">${timeOf(step.at, m)}<div class="prose">${markdown(step.text)}</div></li>\n`
   if (step.kind === 'left-out')
     return html`<li class="note">An output of ${bytes(step.bytes)} is too long to be shown.</li>\n`
   const { verb, target, state, result, decision } = step
   const sign: [State, string] =
-    endedAt && state === 'running' ? ['off', 'not finished'] : stepSigns[state]
+    m.run.endedAt && state === 'running' ? ['off', 'not finished'] : stepSigns[state]
   const output = shownLines(result).slice(0, 8000)
   const isShort = output.length <= 40 && !output.includes('\n')
-  return html`<li class="claude-tool" data-state="${state}">${glyph(...sign)}<strong>${shown(verb)}</strong> <code>${shown(target).slice(0, 300)}</code>${isShort ? html` <span class="note">${output}</span>` : ''}${
+  return html`<li class="claude-tool" data-state="${state}">${timeOf(step.at, m)}${glyph(...sign)}<strong>${shown(verb)}</strong> <code>${shown(target).slice(0, 300)}</code> <span class="note">${[isShort && output, tookOf(step)].filter(Boolean).join(', ')}</span>${
     decision
       ? html`<p class="claude-decided">${decision.allowed ? 'allowed' : 'refused'} by ${shown(decision.by)}</p>`
       : ''

@@ -87,12 +87,14 @@ export const curvePanel = (past: Past, c: Curve, marks: readonly Mark[], m: Mome
         rest: past.failure ? shown(past.failure) : `None in ${ranges[past.range].words}.`,
       }),
     })
-  return panel({ ...shape, at: m.now, state: 'fresh', body: drawn(past, c, all, marks, m) })
+  return panel({ ...shape, at: m.now, state: 'fresh', body: curveBody(past, c, marks, m) })
 }
 
 type Moment = { now: number; timeZone: string }
 
-const drawn = (past: Past, c: Curve, all: Points[], marks: readonly Mark[], m: Moment): Html => {
+/** The figure and the graph without a panel around them. */
+export const curveBody = (past: Past, c: Curve, marks: readonly Mark[], m: Moment): Html => {
+  const all = c.series.map(({ key }) => past.series[key] ?? [])
   const top = topOf(c, all)
   const gaps = gapsOf(
     past,

@@ -12,20 +12,24 @@ import { block } from '../account/block.ts'
 import { questionCard } from '../claude/question.ts'
 import { updating } from '../claude/state.ts'
 import { formLinks } from '../cluster/filters.ts'
+import type { Got } from '../cluster/loaded.ts'
 import { head, type PageBody, type Pair, pairLines, pairs } from '../cluster/page-header.ts'
 import { whenOf } from '../cluster/time-range.ts'
 import { type ButtonKind, button, linkButton } from '../components/button.ts'
 import { glyph } from '../components/icons.ts'
 import { shown } from '../components/safe-text.ts'
 import { type TerminalFiles, terminalStrip } from '../components/terminal-strip.ts'
-import { jobActions, jobSteps, logPanel, signOf } from '../jobs/job.ts'
+import { jobActions, logPanel } from '../jobs/job.ts'
+import { jobSteps, signOf } from '../jobs/steps.ts'
 import type { Html } from '../layout.ts'
 import { type EnvironmentList, environments as listPanel } from '../panels/environments.ts'
 import { filesBlock } from './list.ts'
 import { differenceList } from './plan.ts'
 import { runLine, runsBlock } from './runs.ts'
 import { type ServiceRow, serviceLine, servicesBlock } from './services.ts'
+import { type SnapshotRow, snapshotsPanel } from './snapshots.ts'
 import { describePlace, describeState, type EnvironmentRow, environmentSign } from './state.ts'
+import { type Usage, usageBlock } from './usage.ts'
 
 export type EnvironmentPage = {
   now: number
@@ -33,6 +37,13 @@ export type EnvironmentPage = {
   row: EnvironmentRow
   /** The end of the log of its newest job. */
   log: string
+  /** The step whose log was asked for. */
+  step?: string | undefined
+  /** A person has chosen a log, so it is not folded. */
+  isLogChosen: boolean
+  /** The newest first; undefined if they were not read. */
+  snapshots?: Got<SnapshotRow[]> | undefined
+  usage: Usage
   canSkip: boolean
   /** Seconds that the last job of the same kind and name took. */
   tookBefore: number | undefined
@@ -62,9 +73,9 @@ export const environmentPage = (m: EnvironmentPage): PageBody => {
   const isWorking = job?.state === 'running'
   return {
     title: name,
-    ...(isWorking && { onward: { seconds: 5, href: paths.environment(name) } }),
+    ...(isWorking && !m.step && { onward: { seconds: 5, href: paths.environment(name) } }),
     live: job
-      ? [`job-${job.id}`, ...(isWorking ? [`job-log-${job.id}` as const] : [])]
+      ? [`job-${job.id}`, ...(isWorking && !m.step ? [`job-log-${job.id}` as const] : [])]
       : ['environments'],
     body: html`${head([{ text: 'Environments', href: paths.environments() }, { text: name }], {
       sign: { state, label },
@@ -98,7 +109,7 @@ const atWork = (m: EnvironmentPage, job: Job): Html =>
 
 const atRest = (m: EnvironmentPage): Html => {
   const { job, environment } = m.row
-  return html`<div class="columns environment job"><div class="which">${listPanel.html(m.all)}${filesBlock(m)}</div>
+  return html`<div class="columns environment job"><div class="which">${listPanel.html(m.all)}${filesBlock(m)}${usageBlock(m)}</div>
 <div>${m.row.state === 'gone' ? goneBlock(m) : ''}${terminalPart(m)}${environment.settings.claude ? claudePart(m) : ''}${job ? lastJob(m, job) : ''}</div>
 <div>${sidePart(m)}</div></div>
 <script type="module" src="${m.script}"></script>`
@@ -129,10 +140,10 @@ const retryForm = ({ environment }: EnvironmentRow, { kind, state, steps }: Job)
 }
 
 const lastJob = (m: EnvironmentPage, job: Job): Html =>
-  html`<details class="last-job"${(m.terminal?.open || m.runs.length > 0) && job.state === 'done' ? '' : html` open`}><summary>${shown(job.title)}: ${job.state}</summary>${jobSteps({ ...m, job })}${logPart(m, job)}</details>`
+  html`<details class="last-job"${(m.terminal?.open || m.runs.length > 0) && job.state === 'done' && !m.isLogChosen ? '' : html` open`}><summary>${shown(job.title)}: ${job.state}</summary>${jobSteps({ ...m, job })}${logPart(m, job)}</details>`
 
 const sidePart = (m: EnvironmentPage): Html =>
-  html`${m.services.length > 0 ? servicesBlock(m.services, m.mayAct) : ''}${m.mayAct ? actionsBlock(m.row) : ''}${aboutBlock(m)}${jobsBlock(m)}`
+  html`${m.services.length > 0 ? servicesBlock(m.services, m.mayAct) : ''}${m.mayAct ? actionsBlock(m.row) : ''}${m.snapshots ? snapshotsPanel(m.snapshots, m.row.environment, m) : ''}${aboutBlock(m)}${jobsBlock(m)}`
 
 /** Shown once the job has ended, because only its steps are live. */
 const whenEnded = ({ environment }: EnvironmentRow): Html =>

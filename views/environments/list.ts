@@ -20,9 +20,11 @@ import type { Html } from '../layout.ts'
 import { type EnvironmentList, environments as panel } from '../panels/environments.ts'
 import { runLine, runsBlock } from './runs.ts'
 import { environmentJson } from './state.ts'
+import { type Usage, usageBlock } from './usage.ts'
 
 export type EnvironmentsPage = Moment & {
   all: EnvironmentList
+  usage: Usage
   runs: readonly Run[]
   /** The running environment whose terminal was used last. */
   lastTerminal: string | undefined
@@ -42,7 +44,7 @@ export const environmentsPage = (m: EnvironmentsPage): PageBody => ({
     facts: ['Containers that Jarvis makes from a file.'],
     right: shortcuts(m),
   })}
-<div class="columns three"><div>${panel.html(m.all)}</div>
+<div class="columns three"><div>${panel.html(m.all)}${usageBlock(m)}</div>
 <div>${filesBlock(m)}${runsBlock(m)}</div>
 <div>${m.mayAct ? newBlock(m) : ''}</div></div>
 ${formLinks([

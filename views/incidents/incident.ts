@@ -5,9 +5,10 @@ import { duration } from '../../lib/base/format.ts'
 import { paths } from '../../lib/base/urls.ts'
 import type { Hold } from '../../lib/incidents/holds.ts'
 import type { Incident, LogEntry } from '../../lib/incidents/store.ts'
+import type { Job } from '../../lib/jobs/types.ts'
 import type { Investigation } from '../../lib/runbooks/investigations/investigations.ts'
 import { formLinks } from '../cluster/filters.ts'
-import { type Curve, curvePanel, type Past } from '../cluster/graphs.ts'
+import { curvePanel } from '../cluster/graphs.ts'
 import { nothing } from '../cluster/loaded.ts'
 import { head, type PageBody, type Pair, pairs } from '../cluster/page-header.ts'
 import { whenOf } from '../cluster/time-range.ts'
@@ -15,8 +16,10 @@ import { button } from '../components/button.ts'
 import { panel } from '../components/panel.ts'
 import { iso } from '../components/panel-frame.ts'
 import { shown } from '../components/safe-text.ts'
+import { jobSteps } from '../jobs/steps.ts'
 import type { Html } from '../layout.ts'
 import { incidentJson, objectPage, signOf, stateOf } from '../panels/incidents.ts'
+import { curvesFor, incidentAssets, marksFor, type Readings } from './curves.ts'
 import { diagnosisBlock } from './diagnosis.ts'
 import { offForm, quietHours, speakAgainForm } from './object-problems.ts'
 import { remedyFor } from './remedy.ts'
@@ -30,7 +33,7 @@ export type IncidentPage = {
   /** Earlier incidents of the same object, the newest first. */
   earlier: readonly Incident[]
   /** Readings of the object around the time; undefined = none are kept. */
-  past?: Past | undefined
+  readings?: Readings | undefined
   /** The silence that a person has asked for its object. */
   hold?: Hold | undefined
   mayAct: boolean
@@ -40,7 +43,7 @@ export type IncidentPage = {
   canAsk: boolean
   investigation?: Investigation | undefined
   /** The newest job that worked on it. */
-  job?: { id: number; title: string } | undefined
+  job?: Job | undefined
 }
 
 export const incidentPage = (m: IncidentPage): PageBody => {
@@ -48,15 +51,16 @@ export const incidentPage = (m: IncidentPage): PageBody => {
   const [state, label] = signOf(i)
   return {
     title: `${shown(i.name)} ${shown(i.says)}`,
+    assets: incidentAssets,
     body: html`${head([{ text: 'Incidents', href: paths.incidents() }, { text: `#${i.id}` }], {
       sign: { state, label },
       title: `${shown(i.name)} ${shown(i.says)}`,
       facts: [factsOf(m)],
     })}
 ${linePanel(m)}
-<div class="columns three"><div>${evidencePanel(m)}${m.past ? curvesOf(m, m.past) : ''}</div>
+<div class="columns three"><div>${evidencePanel(m)}${m.readings ? curvePanels(m, m.readings) : ''}</div>
 <div>${m.investigation ? diagnosisBlock(m, m.investigation) : ''}${logPanel(m)}</div>
-<div>${i.endedAt === undefined ? nextPanel(m) : ''}${earlierPanel(m)}</div></div>
+<div>${i.endedAt === undefined ? nextPanel(m) : ''}${m.job ? jobSteps({ ...m, job: m.job, canSkip: false, href: paths.job(m.job.id) }) : ''}${earlierPanel(m)}</div></div>
 ${formLinks([
   { text: 'text', href: `${paths.incident(i.id)}?as=text` },
   { text: 'JSON', href: `${paths.incident(i.id)}?as=json` },
@@ -111,17 +115,12 @@ const repairForm = ({ incident: i, repair }: IncidentPage): Html =>
       : ''
   }`
 
-const curves: Curve[] = [
-  { id: 'cpu', title: 'CPU', kind: 'percent', series: [{ key: 'cpu', words: 'used' }] },
-  { id: 'memory', title: 'Memory', kind: 'bytes', series: [{ key: 'memory', words: 'used' }] },
-  { id: 'used', title: 'Used', kind: 'bytes', series: [{ key: 'used', words: 'used' }] },
-]
+const MOST_CURVES = 2
 
-const curvesOf = (m: IncidentPage, past: Past): Html[] => {
-  const marks = [{ at: m.incident.seenSince, text: 'seen' }]
-  const isKept = ({ series }: Curve) => past.series[series[0]!.key]?.some((v) => v !== null)
-  return curves.filter(isKept).map((curve) => curvePanel(past, curve, marks, m))
-}
+const curvePanels = (m: IncidentPage, readings: Readings): Html[] =>
+  curvesFor(m.incident, readings)
+    .slice(0, MOST_CURVES)
+    .map((curve) => curvePanel(readings.past, curve, marksFor(m.incident, m.log), m))
 
 const nextPanel = (m: IncidentPage): Html => {
   const { incident: i, now } = m

@@ -5,6 +5,7 @@ import { paths } from '../../lib/base/urls.ts'
 import type { Hold } from '../../lib/incidents/holds.ts'
 import type { Incident, LogEntry } from '../../lib/incidents/store.ts'
 import { formLinks } from '../cluster/filters.ts'
+import { curveBody } from '../cluster/graphs.ts'
 import { nothing } from '../cluster/loaded.ts'
 import { head, type PageBody } from '../cluster/page-header.ts'
 import { whenOf } from '../cluster/time-range.ts'
@@ -15,6 +16,8 @@ import { shown } from '../components/safe-text.ts'
 import { createTable } from '../components/table.ts'
 import type { Html } from '../layout.ts'
 import { incidentJson, objectPage, signOf, stateOf } from '../panels/incidents.ts'
+import type { RunbookRow } from '../runbooks/runbooks.ts'
+import { curvesFor, incidentAssets, isShownByCurve, marksFor, type Readings } from './curves.ts'
 import { windowText } from './maintenance.ts'
 import { offForm } from './object-problems.ts'
 import { remedyFor } from './remedy.ts'
@@ -30,6 +33,8 @@ export type IncidentsPage = {
   ended: readonly Incident[]
   /** What happened during an incident. */
   log(incident: number): readonly LogEntry[]
+  readings(incident: Incident): Readings | undefined
+  runbooks: readonly RunbookRow[]
   /** Objects about which nothing is said now. */
   holds: readonly Hold[]
   /** The viewer may act. */
@@ -41,10 +46,11 @@ export const incidentsPage = (m: IncidentsPage): PageBody => {
   const notes = m.open.filter((i) => i.severity === 'info')
   return {
     title: 'Incidents',
+    assets: incidentAssets,
     live: ['incidents'],
     body: html`${head([{ text: 'Incidents' }], { title: 'Incidents', facts: [factsOf(m)] })}
 <div class="columns aside"><div>${openPanel(urgent, m)}${notes.length > 0 ? notesPanel(notes, m) : ''}${endedPanel(m)}</div>
-<div>${weekPanel(m)}${quietPanel(m)}</div></div>
+<div>${weekPanel(m)}${quietPanel(m)}${runbooksPanel(m)}</div></div>
 ${formLinks([
   { text: 'text', href: `${paths.incidents()}?as=text` },
   { text: 'JSON', href: `${paths.incidents()}?as=json` },
@@ -70,7 +76,7 @@ const openPanel = (open: readonly Incident[], m: IncidentsPage): Html =>
     body:
       open.length === 0
         ? nothing('Nothing is wrong. I look after every reading of the cluster.')
-        : html`<ul class="problems">${open.map((i) => openIncident(i, m))}</ul>`,
+        : html`<ul class="problems">${open.map((i, place) => openIncident(i, m, place < MOST_CURVES ? evidenceCurve(i, m) : ''))}</ul>`,
   })
 
 const notesPanel = (notes: readonly Incident[], m: IncidentsPage): Html =>
@@ -84,14 +90,26 @@ const notesPanel = (notes: readonly Incident[], m: IncidentsPage): Html =>
     body: html`<ul class="problems">${notes.map((i) => openIncident(i, m))}</ul>`,
   })
 
-const openIncident = (i: Incident, m: IncidentsPage): Html => {
+/** An outage can open hundreds of incidents; only the most urgent get a graph. */
+const MOST_CURVES = 5
+
+const evidenceCurve = (i: Incident, m: IncidentsPage): Html | '' => {
+  const readings = isShownByCurve(i) && m.readings(i)
+  if (!readings) return ''
+  const [curve] = curvesFor(i, readings)
+  return curve
+    ? html`<div class="evidence-curve">${curveBody(readings.past, curve, marksFor(i, m.log(i.id)), m)}</div>`
+    : ''
+}
+
+const openIncident = (i: Incident, m: IncidentsPage, curve: Html | '' = ''): Html => {
   const [state, label] = i.severity === 'info' ? (['off', 'worth knowing'] as const) : signOf(i)
   const about = [stateOf(i), ...i.evidence.map((e) => `${shown(e.label)}: ${shown(e.value)}`)]
   return html`<li id="incident-${i.id}" data-severity="${i.severity}">${glyph(state, label)}
 <div><h3><a href="${paths.incident(i.id)}">${shown(i.name)} ${shown(i.says)}</a></h3>
 <p class="note">Since <time datetime="${iso(i.seenSince)}">${whenOf(i.seenSince, m)}</time>. ${about.filter(Boolean).join(' · ')}</p>
 ${i.nextStep ? html`<p>${shown(i.nextStep)}</p>` : ''}${doneSoFar(i, m)}</div>
-${m.mayAct ? html`<div class="steps">${remedyFor(i)}${offForm(i)}</div>` : ''}</li>
+${m.mayAct ? html`<div class="steps">${remedyFor(i)}${offForm(i)}</div>` : ''}${curve}</li>
 `
 }
 
@@ -102,6 +120,26 @@ const doneSoFar = (i: Incident, m: IncidentsPage): Html | '' => {
   const log = i.severity === 'info' ? [] : m.log(i.id).filter(({ what }) => what !== 'opened')
   return log.length === 0 ? '' : steps(log.slice(-MOST_STEPS), m)
 }
+
+const MOST_RUNBOOKS = 6
+
+/** Those that fit the most incidents of the week come first. */
+const runbooksPanel = ({ runbooks, now }: IncidentsPage): Html =>
+  panel({
+    ...own,
+    id: 'runbooks',
+    title: 'Runbooks',
+    now,
+    state: 'fresh',
+    action: html`<a href="${paths.runbooks()}">all ${runbooks.length}</a>`,
+    body: html`<ul class="report">${runbooks
+      .toSorted((a, b) => b.lastWeek - a.lastWeek)
+      .slice(0, MOST_RUNBOOKS)
+      .map(
+        ({ title, when, tier }) =>
+          html`<li><strong>${shown(title)}</strong> <span class="note">${tier === 'RED' ? 'always asks' : 'by level'}</span><p class="note">${shown(when)}</p></li>`,
+      )}</ul>`,
+  })
 
 const quietPanel = (m: IncidentsPage): Html | '' =>
   m.holds.length === 0

@@ -3,6 +3,7 @@ import { html } from 'hono/html'
 import { days } from '../../lib/base/clock.ts'
 import { timeOfDay } from '../../lib/base/format.ts'
 import type { Incident } from '../../lib/incidents/store.ts'
+import { shares } from '../components/meter.ts'
 import { panel } from '../components/panel.ts'
 import type { Html } from '../layout.ts'
 
@@ -21,13 +22,15 @@ export const weekPanel = (m: Week): Html => {
     ['over by themselves', alone],
     ['after an action', m.ended.length - alone],
   ]
+  const total = open.length + m.ended.length
   return panel({
     id: 'week',
     title: 'This week',
     now: m.now,
     limit: Number.POSITIVE_INFINITY,
     state: 'fresh',
-    body: html`<dl class="pairs">${rows.map(([what, n]) => html`<div><dt>${what}</dt><dd class="fig">${n}</dd></div>`)}</dl>
+    body: html`<p class="graph-head"><span><span class="fig">${total}</span> ${total === 1 ? 'incident' : 'incidents'}</span></p>
+${total > 0 ? shares(rows.map(([, n]) => n)) : ''}<dl class="pairs">${rows.map(([what, n]) => html`<div><dt>${what}</dt><dd class="fig">${n}</dd></div>`)}</dl>
 ${hours([...open, ...m.ended], m)}`,
   })
 }

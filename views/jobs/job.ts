@@ -1,92 +1,37 @@
 /** One job: its steps with their state, what a person can do, and its log. */
 import { html } from 'hono/html'
-import { duration } from '../../lib/base/format.ts'
 import { paths } from '../../lib/base/urls.ts'
-import type { Job, StepRow } from '../../lib/jobs/types.ts'
 import { head, type PageBody, type Pair, pairs } from '../cluster/page-header.ts'
 import { whenOf } from '../cluster/time-range.ts'
 import { button } from '../components/button.ts'
-import { glyph, type State } from '../components/icons.ts'
-import { meter } from '../components/meter.ts'
 import { panel } from '../components/panel.ts'
 import { iso, isoOr } from '../components/panel-frame.ts'
 import { shown, shownLines } from '../components/safe-text.ts'
 import type { Html } from '../layout.ts'
 import { objectPage } from '../panels/incidents.ts'
+import { type JobView, jobSteps, stepSigns } from './steps.ts'
 
-export type JobView = {
-  now: number
-  timeZone: string
-  job: Job
-  /** The failed step may be left out. */
-  canSkip: boolean
-}
+/** The end of a log. `step`: the name of the step, if only its part is shown. */
+export type ShownLog = { log: string; step?: string | undefined }
 
-export type JobPage = JobView & {
-  log: string
-  /** The viewer may act. */
-  mayAct: boolean
-}
-
-const signs: Record<Job['state'], [State, string]> = {
-  running: ['working', 'running'],
-  done: ['proven', 'done'],
-  failed: ['failed', 'failed'],
-  cancelled: ['off', 'cancelled'],
-}
-const stepSigns: Record<StepRow['state'], [State, string]> = {
-  waiting: ['off', 'not yet'],
-  running: ['working', 'running'],
-  done: ['proven', 'done'],
-  failed: ['failed', 'failed'],
-  skipped: ['unknown', 'left out'],
-}
-export const signOf = ({ state }: Pick<Job, 'state'>) => signs[state]
-
-export const stepsId = (id: number) => `job-${id}`
+export type JobPage = JobView &
+  ShownLog & {
+    /** The viewer may act. */
+    mayAct: boolean
+  }
 
 export const jobPage = (m: JobPage): PageBody => {
   const { job } = m
   const title = shown(job.title)
   return {
     title,
-    live: [`job-${job.id}`, ...(job.state === 'running' ? [`job-log-${job.id}` as const] : [])],
+    live: [
+      `job-${job.id}`,
+      ...(job.state === 'running' && !m.step ? [`job-log-${job.id}` as const] : []),
+    ],
     body: html`${head([{ text: 'Jobs', href: paths.jobs() }, { text: `#${job.id}` }], { title })}
 <div class="columns aside job"><div>${jobSteps(m)}${logPanel(m)}</div><div>${aboutPanel(m)}${m.mayAct ? jobActions(job.id) : ''}</div></div>`,
   }
-}
-
-/** The part that is sent again whenever a step changes. */
-export const jobSteps = (m: JobView): Html => {
-  const { job, now, canSkip } = m
-  const [sign, word] = signs[job.state]
-  const done = job.steps.filter((s) => s.state === 'done').length
-  return panel({
-    id: stepsId(job.id),
-    title: 'Steps',
-    now,
-    limit: Number.POSITIVE_INFINITY,
-    state: 'fresh',
-    count: `${done} of ${job.steps.length}`,
-    body: html`<p class="job-end" data-job="${job.state}"${canSkip ? ' data-skip' : ''}>${glyph(sign, word)} ${job.state === 'running' ? `Running for ${duration((now - job.startedAt) / 1000)}` : endOf(job)}</p>
-${job.state === 'running' ? meter({ value: done / job.steps.length }) : ''}<ol class="job-steps">${job.steps.map((step) => stepItem(step, now))}</ol>`,
-  })
-}
-
-/** The text of a job that is done repeats that of a step. */
-const endOf = ({ state, text, startedAt, endedAt = startedAt }: Job): string =>
-  state === 'done' ? `Done in ${duration((endedAt - startedAt) / 1000)}` : shown(text, state)
-
-const stepItem = (step: StepRow, now: number): Html => {
-  const [sign, word] = stepSigns[step.state]
-  const took =
-    step.startedAt === undefined || step.state === 'skipped'
-      ? ''
-      : duration(((step.endedAt ?? now) - step.startedAt) / 1000)
-  return html`<li data-state="${step.state}">${glyph(sign, word)}<div><strong>${shown(step.name)}</strong>${
-    step.text ? html`<p>${shown(step.text)}</p>` : ''
-  }</div><span class="fig">${took}</span></li>
-`
 }
 
 /** All that can be done with a job. The style sheet shows what its live state allows. */
@@ -103,10 +48,11 @@ export const logFrame = {
     `<pre id="job-log-${id}" class="log" tabindex="0" aria-label="Log of the job">${inside}</pre>`,
 }
 
-export const logPanel = ({ job, log, now }: Pick<JobPage, 'job' | 'log' | 'now'>): Html =>
+export const logPanel = ({ job, log, step, now }: JobView & ShownLog): Html =>
   panel({
     id: 'output',
     title: 'Log',
+    ...(step && { count: shown(step), action: html`<a href="?step=all#output">all steps</a>` }),
     now,
     limit: Number.POSITIVE_INFINITY,
     state: 'fresh',

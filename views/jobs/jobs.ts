@@ -11,7 +11,8 @@ import { panel } from '../components/panel.ts'
 import { iso } from '../components/panel-frame.ts'
 import { shown } from '../components/safe-text.ts'
 import { createTable } from '../components/table.ts'
-import { jobJson, signOf } from './job.ts'
+import { jobJson } from './job.ts'
+import { signOf } from './steps.ts'
 
 export type JobsPage = { now: number; timeZone: string; jobs: readonly Job[] }
 

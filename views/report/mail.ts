@@ -12,6 +12,7 @@ import {
   mailLead,
   mailLink,
   mailTable,
+  RULE,
 } from '../alerts/mail.ts'
 import type { Html } from '../layout.ts'
 import type { NodeLine, Report } from './daily.ts'
@@ -35,11 +36,11 @@ ${place.base ? mailButton('Open the overview', place.base) : ''}`,
 /** The numbers of the cluster side by side. */
 export const figures = ({ figures: all }: Pick<Report, 'figures'>): Html =>
   mailTable([
-    html`${all.map(([figure, words]) => mailCell(html`<b style="font-size:22px">${figure}</b><br><span class="quiet" style="font-size:13px;color:#55636f">${words}</span>`, { style: 'width:25%' }))}`,
+    html`${all.map(([figure, words], i) => mailCell(html`<b style="font-size:22px">${figure}</b><br><span class="quiet" style="font-size:13px;color:#55636f">${words}</span>`, { style: `width:25%;border-bottom:${RULE};${i > 0 ? `border-left:${RULE};padding-left:12px` : ''}` }))}`,
   ])
 
 const lookAt = ({ text, next, incident }: Report['lookAt'][number], { base }: MailPlace): Html =>
-  html`${mailCell(html`<b>${text}</b>${next ? html`<br><span class="quiet" style="color:#55636f">${next}</span>` : ''}`)}${mailCell(
+  html`${mailCell('■', { tone: 'warn', style: 'width:14px' })}${mailCell(html`<b>${text}</b>${next ? html`<br><span class="quiet" style="color:#55636f">${next}</span>` : ''}`)}${mailCell(
     base && incident ? mailLink('See it', `${base}${paths.incident(incident)}`) : '',
     { align: 'right', style: 'white-space:nowrap' },
   )}`

@@ -15,7 +15,7 @@ import { glyph } from '../components/icons.ts'
 import { panel } from '../components/panel.ts'
 import { shown } from '../components/safe-text.ts'
 import { createTable } from '../components/table.ts'
-import { signOf } from '../jobs/job.ts'
+import { signOf } from '../jobs/steps.ts'
 import type { Html } from '../layout.ts'
 import { type LevelWeek, weekBlock, weekText } from '../safety/levels.ts'
 

@@ -26,8 +26,8 @@ type Context = StepContext<BuildInput>
 const PLAN = 'Plan'
 export const LOG_IN = 'Log in'
 
-export const buildSteps = (services: BuildServices, { settings }: BuildInput): Step[] => {
-  return [
+export const buildSteps = (services: BuildServices, { settings }: BuildInput): Step[] => [
+  ...inPhase('Container', [
     planStep(services),
     createStep(services),
     markStep(services),
@@ -35,11 +35,18 @@ export const buildSteps = (services: BuildServices, { settings }: BuildInput): S
     startStep(services),
     addressStep(services),
     loginStep(services),
-    ...provisionSteps(settings).map((s) => scriptStep(services, s)),
+  ]),
+  ...inPhase(
+    'Tools',
+    provisionSteps(settings).map((s) => scriptStep(services, s)),
+  ),
+  ...inPhase('Finish', [
     snapshotStep(services),
     ...scriptsAtStart(settings).map((s) => scriptStep(services, s)),
-  ]
-}
+  ]),
+]
+
+const inPhase = (phase: string, steps: Step[]): Step[] => steps.map((step) => ({ ...step, phase }))
 
 const planStep = (services: BuildServices): Step => ({
   name: PLAN,

@@ -75,6 +75,8 @@ settings('topics and quiet hours are kept, mistakes are explained', async ({ jar
     303,
   )
   assert.equal(jarvis.alerts.quietHours(), { from: 1320, until: 420 })
+  const page = await (await jarvis.get('/settings/alerts', 'alice', 'text/html')).text()
+  assert.match(page, /class="value" x="29\.\d+%" width="62\.5%"/, 'lit from 07:00 for 15 hours')
 })
 
 settings(

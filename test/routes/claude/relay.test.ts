@@ -62,6 +62,21 @@ relay(
   },
 )
 
+relay('each answer adds to the curve of its run and to the costs of the day', async ({ t }) => {
+  const pageAt = async (path: string) => (await t.jarvis.get(path, 'alice', 'text/html')).text()
+  t.anthropic.play({ claude: [{ text: 'Hi', usage: { in: 0, out: 5000 } }] })
+  const { id, headers } = await t.begin({ budgetUsd: 0.2 })
+  assert.not.match(await pageAt(paths.claudeRun(id)), 'Cost over time')
+  for (let i = 0; i < 2; i++) await (await ask(t, headers)).text()
+  assert.match(
+    await pageAt(paths.claudeRun(id)),
+    /Cost over time.*class="line" d="[^"]*L1000 121"/s,
+    'ends at half the height',
+  )
+  const total = t.claude.list().reduce((sum, run) => sum + run.usd, 0)
+  assert.match(await pageAt(paths.environments()), `Last 14 days</dt><dd>$${total.toFixed(2)}`)
+})
+
 relay('refuses unknown prices and other tokens; an error of Anthropic is free', async ({ t }) => {
   t.anthropic.play({ claude: [{ status: 529, headers: { 'retry-after': '7' } }] })
   const { id, headers } = await t.begin()

@@ -99,7 +99,7 @@ environments(
 
 environments('the page of a failed build goes back to an earlier step', async ({ jarvis }) => {
   const text =
-    'platform: { template: debian-12 }\nprovision: { scripts: [{ name: app, run: exit 3 }] }'
+    'platform: { template: debian-12 }\nprovision: { scripts: [{ name: app, run: echo no disk; exit 3 }] }'
   await jarvis.post('/environments', { json: { name: 'broken', text } })
   await jarvis.post('/environments/broken/build', { as: 'alice', form: {} })
   const { id } = await jarvis.jobs.ended(jarvis.environments!.job({ name: 'broken' })!.id)
@@ -109,6 +109,29 @@ environments('the page of a failed build goes back to an earlier step', async ({
   await jarvis.post('/environments/broken/retry', { as: 'alice', form: { from } })
   const { steps } = await jarvis.jobs.ended(id)
   assert.is(steps.find(({ name }) => name === from)?.attempt, 2)
+})
+
+environments('steps stand under their phase, each with its own last log', async ({ jarvis }) => {
+  const pageAt = async (query: string) =>
+    (await jarvis.get(`/environments/broken${query}`, 'alice', 'text/html')).text()
+  const logAt = async (query: string) =>
+    /Log of the job">(.*?)<\/pre>/s.exec(await pageAt(query))![1]!.trim()
+  const page = await pageAt('')
+  assert.equal(page.match(/(?<=class="job-phase">)\w+/g), ['Container', 'Tools', 'Finish'])
+  const link = /href="(\?step=\d+)#output"><strong>Run app/.exec(page)![1]!
+  assert.is(await logAt(link), '== Run app\nno disk')
+  assert.is(await logAt('?step=1'), '== Plan')
+  assert.is(await logAt('?step=99'), await logAt(''))
+})
+
+environments('going back to a snapshot opens an approval', async ({ jarvis }) => {
+  const page = await (await jarvis.get('/environments/web', 'alice', 'text/html')).text()
+  const action = /clean, as built.*?action="(.*?)"/.exec(page)![1]!
+  const answer = await jarvis.post(action, { as: 'alice', form: {} })
+  assert.match(answer.headers.get('location')!, /^\/approvals\/\d+\/open$/)
+  const seen = await (await jarvis.get('/environments/web', 'view', 'text/html')).text()
+  assert.match(seen, 'clean, as built')
+  assert.not.match(seen, action)
 })
 
 environments('deleting opens an approval', async ({ jarvis }) => {

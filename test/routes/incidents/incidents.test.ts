@@ -39,6 +39,18 @@ pages('the headline leads to the incident, the page offers what helps', async ({
   )
 })
 
+pages(
+  'an open incident has the curve that shows it, where there is one',
+  async ({ jarvis, id }) => {
+    const page = await textOf(jarvis.get('/incidents', 'view', 'text/html'))
+    const itemOf = (incident: number) =>
+      page.split('<li id="incident-').find((item) => item.startsWith(`${incident}"`))!
+    assert.match(itemOf(id), 'CPU over the last hour')
+    const unsaved = jarvis.incidents.active().find(({ kind }) => kind === 'guest.no-backup')!
+    assert.not.match(itemOf(unsaved.id), 'class="graph"')
+  },
+)
+
 pages('the page of an incident shows its hold, and ends it', async ({ jarvis, id }) => {
   const pageAfter = async (hours: string) => {
     await jarvis.post(`/incidents/${id}/hold`, { as: 'alice', form: { hours } })

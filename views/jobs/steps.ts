@@ -1,0 +1,94 @@
+/** The steps of a job, grouped by phase, each with a link to its part of the log. */
+import { html } from 'hono/html'
+import { duration } from '../../lib/base/format.ts'
+import type { Job, StepRow } from '../../lib/jobs/types.ts'
+import { glyph, type State } from '../components/icons.ts'
+import { meter } from '../components/meter.ts'
+import { panel } from '../components/panel.ts'
+import { shown } from '../components/safe-text.ts'
+import type { Html } from '../layout.ts'
+
+export type JobView = {
+  now: number
+  timeZone: string
+  job: Job
+  /** The failed step may be left out. */
+  canSkip: boolean
+  /** The page with its log, if that is another one. */
+  href?: string
+}
+
+const signs: Record<Job['state'], [State, string]> = {
+  running: ['working', 'running'],
+  done: ['proven', 'done'],
+  failed: ['failed', 'failed'],
+  cancelled: ['off', 'cancelled'],
+}
+export const stepSigns: Record<StepRow['state'], [State, string]> = {
+  waiting: ['off', 'not yet'],
+  running: ['working', 'running'],
+  done: ['proven', 'done'],
+  failed: ['failed', 'failed'],
+  skipped: ['unknown', 'left out'],
+}
+export const signOf = ({ state }: Pick<Job, 'state'>) => signs[state]
+
+export const stepsId = (id: number) => `job-${id}`
+
+/** The part that is sent again whenever a step changes. */
+export const jobSteps = (m: JobView): Html => {
+  const { job, now, canSkip } = m
+  const [sign, word] = signs[job.state]
+  const done = job.steps.filter((s) => s.state === 'done').length
+  return panel({
+    id: stepsId(job.id),
+    title: 'Steps',
+    now,
+    limit: Number.POSITIVE_INFINITY,
+    state: 'fresh',
+    count: `${done} of ${job.steps.length}`,
+    body: html`<p class="job-end" data-job="${job.state}"${canSkip ? ' data-skip' : ''}>${glyph(sign, word)} ${job.state === 'running' ? `Running for ${duration((now - job.startedAt) / 1000)}` : endOf(job)}</p>
+${job.state === 'running' ? meter({ value: done / job.steps.length }) : ''}${phasesOf(job.steps).map((steps) => phaseList(steps, m))}`,
+  })
+}
+
+/** The text of a job that is done repeats that of a step. */
+const endOf = ({ state, text, startedAt, endedAt = startedAt }: Job): string =>
+  state === 'done' ? `Done in ${duration((endedAt - startedAt) / 1000)}` : shown(text, state)
+
+/** Neighbours of the same phase together. */
+const phasesOf = (steps: readonly StepRow[]): StepRow[][] => {
+  const starts = steps.flatMap(({ phase }, i) =>
+    i === 0 || phase !== steps[i - 1]!.phase ? [i] : [],
+  )
+  return starts.map((start, i) => steps.slice(start, starts[i + 1]))
+}
+
+/** Empty if none of them has run. */
+const timeOf = (steps: readonly StepRow[], now: number): string => {
+  const times = steps.flatMap(({ state, startedAt, endedAt = now }) =>
+    startedAt === undefined || state === 'skipped' || state === 'waiting'
+      ? []
+      : [endedAt - startedAt],
+  )
+  return times.length === 0 ? '' : duration(times.reduce((sum, ms) => sum + ms) / 1000)
+}
+
+const phaseList = (steps: readonly StepRow[], m: JobView): Html => {
+  const { phase } = steps[0]!
+  const done = steps.filter(({ state }) => state === 'done').length
+  return html`${
+    phase
+      ? html`<h3 class="job-phase">${phase} <span class="note">${done} of ${steps.length}</span> <span class="fig">${timeOf(steps, m.now)}</span></h3>`
+      : ''
+  }<ol class="job-steps">${steps.map((step) => stepItem(step, m))}</ol>`
+}
+
+const stepItem = (step: StepRow, { job, now, href = '' }: JobView): Html => {
+  const name = html`<strong>${shown(step.name)}</strong>`
+  const hasLog = step.log?.to !== undefined && step.state !== 'waiting'
+  return html`<li data-state="${step.state}">${glyph(...stepSigns[step.state])}<div>${
+    hasLog ? html`<a href="${href}?step=${job.steps.indexOf(step) + 1}#output">${name}</a>` : name
+  }${step.text ? html`<p>${shown(step.text)}</p>` : ''}</div><span class="fig">${timeOf([step], now)}</span></li>
+`
+}
