@@ -111,7 +111,11 @@ export const createIncidentStore = (db: Db) => {
         )
         .map((entry) => ({ ...entry, who: entry.who ?? undefined })),
     /** Opens an incident, or the last one of the same problem if it ended after `recent` (ms). */
-    open({ problem, since }: Tracked, now: number, recent: number): Incident {
+    open(
+      { problem, since }: Pick<Tracked, 'problem' | 'since'>,
+      now: number,
+      recent: number,
+    ): Incident {
       const last = db.first<{ id: number }>(
         'select id from incidents where problem = ? and ended_at >= ? order by id desc limit 1',
         [problem.id, recent],

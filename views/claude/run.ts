@@ -160,7 +160,7 @@ const stepItem = (step: Step, m: RunPage): Html => {
 const nextForm = (run: Run): Html => {
   const { isRaised, value } = nextBudgetOf(run)
   return html`<form method="post" action="${paths.claudeAction(run.id, 'resume')}" class="claude-new">
-<div class="field"><label for="next">Tell Claude what to do next</label><textarea id="next" name="prompt" class="input" rows="2"></textarea></div>
+<div class="field"><label for="next-prompt">Tell Claude what to do next</label><textarea id="next-prompt" name="prompt" class="input" rows="2"></textarea></div>
 <div class="claude-limits">${field({ id: 'budget', name: 'budgetUsd', label: 'US dollars more', value, mono: true })}${field({ id: 'turns', name: 'maxTurns', label: 'Turns more', value: String(run.options.maxTurns), mono: true })}</div>
 <div class="steps">${button({ text: isRaised || run.state === 'turns' ? 'Raise and resume' : 'Go on', kind: 'primary' })}${run.options.inTerminal ? '' : button({ text: 'Start again', name: 'again', value: 'yes' })}</div></form>`
 }

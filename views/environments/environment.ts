@@ -140,7 +140,7 @@ const retryForm = ({ environment }: EnvironmentRow, { kind, state, steps }: Job)
 }
 
 const lastJob = (m: EnvironmentPage, job: Job): Html =>
-  html`<details class="last-job"${(m.terminal?.open || m.runs.length > 0) && job.state === 'done' && !m.isLogChosen ? '' : html` open`}><summary>${shown(job.title)}: ${job.state}</summary>${jobSteps({ ...m, job })}${logPart(m, job)}</details>`
+  html`<details class="last-job"${m.terminal?.open && job.state === 'done' && !m.isLogChosen ? '' : html` open`}><summary>${shown(job.title)}: ${job.state}</summary>${jobSteps({ ...m, job })}${logPart(m, job)}</details>`
 
 const sidePart = (m: EnvironmentPage): Html =>
   html`${m.services.length > 0 ? servicesBlock(m.services, m.mayAct) : ''}${m.mayAct ? actionsBlock(m.row) : ''}${m.snapshots ? snapshotsPanel(m.snapshots, m.row.environment, m) : ''}${aboutBlock(m)}${jobsBlock(m)}`

@@ -21,6 +21,7 @@ import type { Html } from '../layout.ts'
 import { incidentJson, objectPage, signOf, stateOf } from '../panels/incidents.ts'
 import { curvesFor, incidentAssets, marksFor, type Readings } from './curves.ts'
 import { diagnosisBlock } from './diagnosis.ts'
+import { repairLanes } from './lanes.ts'
 import { offForm, quietHours, speakAgainForm } from './object-problems.ts'
 import { remedyFor } from './remedy.ts'
 import { entryText, steps, storyLine } from './story.ts'
@@ -88,7 +89,7 @@ const linePanel = (m: IncidentPage): Html =>
     title: 'Timeline',
     now: m.now,
     count: lastedWords(m),
-    body: storyLine(m.incident, m.log, m),
+    body: m.job ? repairLanes(m.incident, m.job, m.now) : storyLine(m.incident, m.log, m),
   })
 
 const lastedWords = ({ incident: { seenSince, endedAt }, now }: IncidentPage): string =>

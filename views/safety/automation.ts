@@ -83,10 +83,10 @@ export const machinesPage = (m: MachinesPage): PageBody => ({
   assets: ['settings.css'],
   body: html`${settingsTop('machines', m.done)}
 ${m.may ? '' : html`<p class="note">Log in to change this. Tokens can only read it.</p>`}
-${m.wanted === undefined ? '' : agreement(m, m.wanted)}
+${m.breaker ? breakerBlock(m) : ''}${m.wanted === undefined ? '' : agreement(m, m.wanted)}
 <div class="columns aside">
 <div>${levelBlock(m)}${abilitiesBlock(m)}${exceptionsBlock(m)}${limitsBlock(m)}${overridesBlock(m)}</div>
-<div>${breakerBlock(m)}${usageBlock(m)}${weekBlock(m)}${readingBlock(m)}${nightBlock(m)}</div>
+<div>${m.breaker ? '' : breakerBlock(m)}${usageBlock(m)}${weekBlock(m)}${readingBlock(m)}${nightBlock(m)}</div>
 </div>`,
 })
 

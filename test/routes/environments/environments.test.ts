@@ -1,6 +1,7 @@
 /** Environments over HTTP: the plan of a file, its build, and what a person can do with the result. */
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
+import { paths } from '../../../lib/base/urls.ts'
 import { environment, environmentFile } from '../../../routes/environments/schemas.ts'
 import { call } from '../../support/actions.ts'
 import { alice } from '../../support/environments.ts'
@@ -99,7 +100,7 @@ environments(
 
 environments('the page of a failed build goes back to an earlier step', async ({ jarvis }) => {
   const text =
-    'platform: { template: debian-12 }\nprovision: { scripts: [{ name: app, run: echo no disk; exit 3 }] }'
+    'platform: { template: debian-12 }\nprovision: { scripts: [{ name: app, run: "echo no disk\\nexit 3" }] }'
   await jarvis.post('/environments', { json: { name: 'broken', text } })
   await jarvis.post('/environments/broken/build', { as: 'alice', form: {} })
   const { id } = await jarvis.jobs.ended(jarvis.environments!.job({ name: 'broken' })!.id)
@@ -133,6 +134,22 @@ environments('going back to a snapshot opens an approval', async ({ jarvis }) =>
   assert.match(seen, 'clean, as built')
   assert.not.match(seen, action)
 })
+
+environments(
+  'a snapshot of a person is listed first, and rolled back by name',
+  async ({ jarvis }) => {
+    const { vmid } = jarvis.environments!.named('web')
+    await call(jarvis, 'guest_snapshot', { vmid, name: 'before-update' })
+    const page = await (await jarvis.get('/environments/web', 'alice', 'text/html')).text()
+    const [, action, snapshot] = /id="snapshots".*?action="(.*?)".*?value="(.*?)"/s.exec(page)!
+    assert.equal([action, snapshot], [paths.guestAction(vmid!, 'rollback'), 'before-update'])
+    const answer = await jarvis.post(action!, {
+      as: 'alice',
+      form: { snapshot: snapshot!, next: '/environments/web' },
+    })
+    assert.match(answer.headers.get('location')!, /^\/approvals\/\d+\/open/)
+  },
+)
 
 environments('deleting opens an approval', async ({ jarvis }) => {
   const answer = await jarvis.post('/environments/web/destroy', { as: 'alice', form: {} })

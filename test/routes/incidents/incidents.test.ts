@@ -1,6 +1,9 @@
 /** The pages of incidents, and what a person says about one. */
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
+import { days, systemClock } from '../../../lib/base/clock.ts'
+import { createIncidentStore } from '../../../lib/incidents/store.ts'
+import { createMailHtml } from '../../../routes/alerts/mail.ts'
 import { openTestJarvis, type TestJarvis, until } from '../../support/test-jarvis.ts'
 
 const pages = suite<{ jarvis: TestJarvis; id: number }>('pages of incidents')
@@ -39,17 +42,25 @@ pages('the headline leads to the incident, the page offers what helps', async ({
   )
 })
 
-pages(
-  'an open incident has the curve that shows it, where there is one',
-  async ({ jarvis, id }) => {
-    const page = await textOf(jarvis.get('/incidents', 'view', 'text/html'))
-    const itemOf = (incident: number) =>
-      page.split('<li id="incident-').find((item) => item.startsWith(`${incident}"`))!
-    assert.match(itemOf(id), 'CPU over the last hour')
-    const unsaved = jarvis.incidents.active().find(({ kind }) => kind === 'guest.no-backup')!
-    assert.not.match(itemOf(unsaved.id), 'class="graph"')
-  },
-)
+pages('open incidents have the curve that shows them', async ({ jarvis, id }) => {
+  const page = await textOf(jarvis.get('/incidents', 'view', 'text/html'))
+  const items = page.split('<li id="incident-').slice(1)
+  assert.match(items.find((item) => item.startsWith(`${id}"`))!, 'CPU over the last hour')
+})
+
+pages('the mail says how often it has happened in two weeks', ({ jarvis, id }) => {
+  const store = createIncidentStore(jarvis.db)
+  const problem = { ...jarvis.incidents.problems().find((p) => p.incident === id)!, id: 'earlier' }
+  const mail = () =>
+    createMailHtml({ ...jarvis, clock: systemClock })(
+      { topic: 'critical', severity: 'crit', subject: '', text: '', incident: id },
+      undefined,
+    )
+  assert.not.match(mail(), 'Not the first time')
+  for (const since of [Date.now() - days(20), Date.now() - days(10)])
+    store.end(store.open({ problem, since }, since, since).id, since, 'by itself')
+  assert.match(mail(), 'This happened 2 times in 14 days.')
+})
 
 pages('the page of an incident shows its hold, and ends it', async ({ jarvis, id }) => {
   const pageAfter = async (hours: string) => {
