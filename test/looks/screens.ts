@@ -42,7 +42,7 @@ const cluster: Screen[] = [
     '/lab',
     steps(post('/lab/scenarios/guest-crashed', { on: '1', target: '302' }), '/lab'),
   ),
-  ...plain('/guests', '/nodes', '/storage', '/tasks', '/power', '/help'),
+  ...plain('/guests', '/nodes', '/storage', '/tasks', '/power', '/help', '/more'),
   screen('guest', '/guests/:vmid', '/guests/303'),
   screen('guest-stopped', '/guests/:vmid', '/guests/100?span=month'),
   screen('guests-compared', '/guests/:vmid/compare', '/guests/303/compare?with=103'),
