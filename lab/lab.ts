@@ -63,7 +63,7 @@ export type Lab = {
   scenarios: LabScenarios
   world: World
   /** Tasks with their logs, which tests can change. */
-  tasks: Pick<ReturnType<typeof createTasks>, 'on' | 'find' | 'kill'>
+  tasks: Pick<ReturnType<typeof createTasks>, 'on' | 'find' | 'kill' | 'start'>
   /** Receives a magic packet for this MAC address; returns whether a node wakes up. */
   wake: (mac: string) => boolean
   /** Hosts and the private key for them; undefined without `ssh`. */

@@ -70,3 +70,8 @@ const words: Record<string, string> = {
 /** The name of a type; undefined for a type that is not in the list. */
 export const taskTypeIn = (type: string): string | undefined =>
   Object.hasOwn(words, type) ? words[type] : undefined
+
+const CONSOLES = new Set(['vncproxy', 'termproxy', 'spiceproxy', 'vncshell', 'spiceshell'])
+
+/** Such a task runs as long as a console is open. It holds no lock, and often fails when a tab closes. */
+export const isConsoleTask = ({ type }: { type: string }): boolean => CONSOLES.has(type)

@@ -126,6 +126,13 @@ const cases: Case[] = [
     'attention',
   ],
   [
+    'a console that timed out is no failure',
+    quiet(() => ({ tasks: cast.calmEvening().tasks.map((t) => ({ ...t, type: 'vncproxy' })) })),
+    'Four nodes up. Nothing waits for you.',
+    '4 of 5 guests are running.',
+    'well',
+  ],
+  [
     'a task that somebody stopped is no failure',
     quiet(() => ({
       tasks: cast.calmEvening().tasks.map((t) => ({

@@ -6,6 +6,7 @@
 
 import { isFresh } from '../../base/clock.ts'
 import type { Bus } from '../../base/event-bus.ts'
+import { isConsoleTask } from '../../base/task-types.ts'
 import type { Events } from '../../events/types.ts'
 import { type LastKnown, rememberTask } from './last-known.ts'
 import type { ClusterSnapshot, GuestState, StorageState, TaskState } from './types.ts'
@@ -145,7 +146,8 @@ const storageEvents = (
  */
 const tasks = (comparison: Comparison) => {
   const { memory, snapshot } = comparison
-  for (const task of [...snapshot.tasks].reverse()) taskEvents(comparison, task)
+  for (const task of [...snapshot.tasks].reverse())
+    if (!isConsoleTask(task)) taskEvents(comparison, task)
   const newest = snapshot.tasks.reduce((end, t) => Math.max(end, t.end ?? 0), 0)
   if (newest >= (memory.tasksUntil?.end ?? 0))
     memory.tasksUntil = {

@@ -1,6 +1,8 @@
 /** Finds the container of an environment, and refuses every other one. */
+
 import { sleep } from '../../base/clock.ts'
 import { AppError, toAppError } from '../../base/errors.ts'
+import { isConsoleTask } from '../../base/task-types.ts'
 import type { GuestConfig } from '../../proxmox/guest-decode.ts'
 import type { GuestRef } from '../../proxmox/guests.ts'
 import { idInNotes, requireOwn } from './ownership.ts'
@@ -50,7 +52,9 @@ export const lookUpUnlocked = async (
     const found = environment && (await lookUp(services, environment))
     if (!found?.config.lock) return found
     const { node, vmid } = found.ref
-    const tasks = await proxmox.nodes.tasks(node, { source: 'active' })
+    const tasks = (await proxmox.nodes.tasks(node, { source: 'active' })).filter(
+      (t) => !isConsoleTask(t),
+    )
     // The task of a clone names its source, and that of a backup job names no guest.
     if (tasks.some((t) => t.id === String(vmid) || /^vz(clone|dump)$/.test(t.type))) looks = 0
     if (looks === LOOKS_WITHOUT_TASK)

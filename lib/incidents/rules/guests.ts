@@ -1,6 +1,8 @@
 /** Guests: crashed, frozen, locked, out of disk or memory. */
+
 import { percent } from '../../base/format.ts'
 import { nameOf } from '../../base/sanitize.ts'
+import { isConsoleTask } from '../../base/task-types.ts'
 import type { GuestState } from '../../cluster/state/types.ts'
 import { nodeFactRule } from '../fact-rules.ts'
 import type { GuestEnd } from '../guest-ends.ts'
@@ -112,7 +114,9 @@ const haError = guestRule('guest.ha-error', ({ ha }) =>
 /** A lock without a running task is what a job leaves behind that died. */
 const locked = guestRule('guest.locked', ({ vmid, lock }, { snapshot }) => {
   if (!lock) return undefined
-  const isWorking = snapshot.tasks.some((t) => t.outcome === 'running' && t.object === `${vmid}`)
+  const isWorking = snapshot.tasks.some(
+    (t) => t.outcome === 'running' && t.object === `${vmid}` && !isConsoleTask(t),
+  )
   if (isWorking) return undefined
   return {
     says: `is locked (${nameOf(lock)}) although no task works on it`,

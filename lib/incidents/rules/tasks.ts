@@ -1,8 +1,9 @@
 /** Tasks of Proxmox that failed in the last hour. */
+
 import { hours, isFresh } from '../../base/clock.ts'
 import { keyOf } from '../../base/keys.ts'
 import { harmless, nameOf } from '../../base/sanitize.ts'
-import { taskTypeIn } from '../../base/task-types.ts'
+import { isConsoleTask, taskTypeIn } from '../../base/task-types.ts'
 import type { TaskState } from '../../cluster/state/types.ts'
 import { guestName } from '../scene.ts'
 import type { Rule, Scene } from '../types.ts'
@@ -26,6 +27,7 @@ const failed: Rule = {
     return (
       tasks
         .filter((t) => t.outcome === 'failed' && scene.now - (t.end ?? t.start) < SHOWN_MS)
+        .filter((t) => !isConsoleTask(t))
         // Failed backups are a problem of their own, which lasts longer.
         .filter((t) => t.type !== 'vzdump' && !isRepeated(t, tasks))
         .map((task) => ({

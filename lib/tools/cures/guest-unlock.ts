@@ -2,10 +2,12 @@
  * Removes the lock that a dead job has left on a guest. A lock of a living job protects its disks, so
  * tasks and processes are read when the request is planned and again right before it runs.
  */
+
 import * as z from 'zod'
 import { seconds } from '../../base/clock.ts'
 import { keyOf } from '../../base/keys.ts'
 import { clean } from '../../base/log.ts'
+import { isConsoleTask } from '../../base/task-types.ts'
 import { defineActionTool, type PreparedAction, type ToolContext } from '../define-tool.ts'
 import { type GuestTarget, guestTarget, vmidInput } from '../guests/target.ts'
 import { readUntilExpected } from '../verify.ts'
@@ -75,7 +77,9 @@ const whyStillLocked = async (
   { ref, label }: GuestTarget,
 ): Promise<string | undefined> => {
   const tasks = await context.proxmox.cluster.tasks()
-  const isAtWork = tasks.some((t) => t.id === String(ref.vmid) && t.endtime === undefined)
+  const isAtWork = tasks.some(
+    (t) => t.id === String(ref.vmid) && t.endtime === undefined && !isConsoleTask(t),
+  )
   if (isAtWork) return `A task still works on ${label}.`
   const ssh = requireSsh(context)
   const found = await ssh.exec(ssh.host(ref.node).name, WORKERS, { timeoutMs: seconds(20) })

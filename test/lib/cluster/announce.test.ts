@@ -75,6 +75,19 @@ news('a task is told exactly once, over a restart too', async () => {
   await s.end()
 })
 
+news('opening and closing a console makes no event', async () => {
+  const s = await stage()
+  const noon = fakeClock().now() / 1000
+  s.w.tasks.push(
+    taskRow(noon + 1, { type: 'vncproxy', endtime: undefined, status: undefined }),
+    taskRow(noon + 2, { type: 'termproxy', status: 'connection timed out' }),
+    taskRow(noon + 3),
+  )
+  await s.clock.advance(10_000)
+  assert.equal([s.told('task.started').length, s.told('task.finished').length], [0, 1])
+  await s.end()
+})
+
 news('after a crash no event is repeated, and only unsaved ones are lost', async () => {
   const w = world()
   const noon = fakeClock().now() / 1000

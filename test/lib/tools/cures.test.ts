@@ -7,7 +7,7 @@ import { LIMITS } from '../../../lib/safety/limits.ts'
 import { certificateRestore } from '../../../lib/tools/cures/certificates.ts'
 import type { ToolContext } from '../../../lib/tools/define-tool.ts'
 import { callAllowed, person } from '../../support/actions.ts'
-import { openTestJarvis, type TestJarvis } from '../../support/test-jarvis.ts'
+import { openTestJarvis, type TestJarvis, until } from '../../support/test-jarvis.ts'
 
 const cures = suite<{ jarvis: TestJarvis }>('cures')
 cures.before(async (t) => {
@@ -46,6 +46,12 @@ for (const [ailment, tool, more] of onNode)
 cures('a lock is removed only when no task works on the guest', async ({ jarvis }) => {
   const { world, scenarios } = jarvis.lab
   scenarios.on('stale-lock', '303')
+  const openConsole = { node: 'agent1', type: 'vncproxy', id: '303', authid: 'root@pam' }
+  jarvis.lab.tasks.start({ ...openConsole, run: ({ take }) => take(3_600_000) })
+  await until(() => {
+    void jarvis.cluster.refresh()
+    return jarvis.cluster.snapshot().tasks.some((t) => t.type === 'vncproxy')
+  })
   const upid = jarvis.proxmox.guests.backup(
     { node: 'agent1', kind: 'lxc', vmid: 302 },
     { storage: 'cluster-backup' },
