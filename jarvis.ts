@@ -20,6 +20,7 @@ import { createSessions } from './lib/chat/sessions.ts'
 import { createCluster } from './lib/cluster/cluster.ts'
 import { createGuestAddresses } from './lib/cluster/guest-addresses.ts'
 import { createInventory } from './lib/cluster/guest-inventory.ts'
+import { createGuestUpdates } from './lib/cluster/guest-updates.ts'
 import { createSelf } from './lib/cluster/own-location.ts'
 import type { Config } from './lib/config/config.ts'
 import { openDb } from './lib/db/db.ts'
@@ -256,6 +257,7 @@ export const connectCluster = (storage: Storage, machines: Machines, onStop: OnS
   onStop(() => inventory.close())
   const guestAddresses = createGuestAddresses({ ...known, inventory, source: proxmox.guests })
   onStop(() => guestAddresses.close())
+  const guestUpdates = hasSshKey ? createGuestUpdates({ ...known, ssh }) : undefined
   const self = createSelf({
     interfaces: machines.networkCards,
     inventory,
@@ -264,7 +266,7 @@ export const connectCluster = (storage: Storage, machines: Machines, onStop: OnS
     bus,
   })
   const connected = { ...storage, ...clients, machines, cluster, macs, inventory, guestAddresses }
-  return { ...connected, self, incidents: watchForIncidents(connected, onStop) }
+  return { ...connected, self, guestUpdates, incidents: watchForIncidents(connected, onStop) }
 }
 
 export type Connected = ReturnType<typeof connectCluster>

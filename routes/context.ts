@@ -14,6 +14,7 @@ import type { Sessions } from '../lib/chat/sessions.ts'
 import type { Claude } from '../lib/claude/claude.ts'
 import type { Cluster } from '../lib/cluster/cluster.ts'
 import type { GuestAddresses } from '../lib/cluster/guest-addresses.ts'
+import type { GuestUpdates } from '../lib/cluster/guest-updates.ts'
 import type { Self } from '../lib/cluster/own-location.ts'
 import type { Config } from '../lib/config/config.ts'
 import type { Consoles } from '../lib/consoles/consoles.ts'
@@ -108,6 +109,8 @@ export type AppContext = {
   machines?: Pick<Machines, 'networkCards'> | undefined
   /** Absent in some tests. */
   guestAddresses?: GuestAddresses | undefined
+  /** Absent without an SSH key. */
+  guestUpdates?: GuestUpdates | undefined
   /** The MAC address that wakes a node. */
   macOf?: ((node: string) => string | undefined) | undefined
   lab?: LabControl | undefined

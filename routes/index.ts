@@ -37,7 +37,7 @@ import * as actions from './cluster/actions.ts'
 import { showEventLog } from './cluster/events.ts'
 import { compareGuests, showGuest } from './cluster/guest.ts'
 import { showGuests, showNodes, showStorages } from './cluster/guests.ts'
-import { actOnGuests } from './cluster/guests-bulk.ts'
+import { actOnGuests, reviewGuests } from './cluster/guests-bulk.ts'
 import { showHome } from './cluster/hud.ts'
 import { showNode } from './cluster/node.ts'
 import { panelRoutes } from './cluster/panels.ts'
@@ -174,6 +174,7 @@ export const site: readonly Route[] = [
   showLegend,
 
   // Actions
+  reviewGuests,
   actOnGuests,
   ...actions.onGuest,
   ...actions.onNode,

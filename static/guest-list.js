@@ -1,88 +1,177 @@
 /**
- * Searches, filters and sorts the guests in the browser, again after each update of the feed. Without it the
- * same form and links ask the server.
+ * The list of guests: fetches its page again when the query or the cluster changes, and keeps the
+ * selection across updates, searches and pages. Without it the same form and links load a new page.
  */
 ;(() => {
-  // The address holds the choice, so that a reload or a shared link shows the same.
-  const address = new URL(location.href)
-  const chosen = address.searchParams
+  const TYPING_MS = 150
+  const TIMEOUT_MS = 15000
+  const PARTS = ['panel-guests', 'list-filters', 'pane']
 
-  const textOf = (row, cell) => row.querySelector(cell)?.textContent.trim().toLowerCase() ?? ''
-  /** `19 %`, `6.1 / 8 GiB`: the largest first, unknown ones last. */
-  const figureOf = (row, cell) => {
-    const [, figure, unit] = /([\d.]+)[^kmgt]*([kmgt]?)/.exec(textOf(row, cell)) ?? []
-    return figure === undefined ? 1 : -figure * 1024 ** ' kmgt'.indexOf(unit || ' ')
-  }
-  const keys = {
-    id: (row) => Number(textOf(row, 'td.id')),
-    name: (row) => textOf(row, 'th a'),
-    node: (row) => textOf(row, 'td.node').split(' ').at(-1),
-    cpu: (row) => figureOf(row, 'td.cpu .fig'),
-    memory: (row) => figureOf(row, 'td.memory .fig'),
-    state: (row) => row.dataset.is,
+  const byId = (id) => document.getElementById(id)
+  const all = (selector) => [...document.querySelectorAll(selector)]
+  const rows = () => all('.guests tbody tr')
+  const vmidOf = (row) => row.id.replace('guest-', '')
+  const guestInPane = () => byId('pane').firstElementChild?.dataset.vmid
+
+  // The selection
+
+  const bar = byId('selection')
+  const selected = new Map()
+  const boxes = () => all('.pick input')
+
+  const select = (box, isSelected) => {
+    if (!isSelected) return selected.delete(box.value)
+    const name = box.closest('tr').querySelector('th a').textContent
+    selected.set(box.value, { name, verbs: box.dataset.verbs.split(' ') })
   }
 
-  /** As in views/panels/guest-filters.ts. */
-  const passes = (row, filter) => {
-    if (filter === 'no-backup') return row.querySelector('.saved.warn') !== null
-    return filter === 'all' || filter === row.dataset.is || filter === textOf(row, '.kind')
-  }
-  const updateChips = (rows, only) => {
-    for (const chip of document.querySelectorAll('[data-only]')) {
-      const { length } = rows.filter((row) => passes(row, chip.dataset.only))
-      const isChosen = chip.dataset.only === only
-      if (textOf(chip, '.fig') !== String(length)) chip.querySelector('.fig').textContent = length
-      chip.setAttribute('aria-current', isChosen)
-      chip.hidden = length === 0 && !isChosen
+  const showSelection = () => {
+    if (!bar) return
+    for (const box of boxes()) {
+      box.checked = selected.has(box.value)
+      select(box, box.checked)
     }
-  }
-  const hasWords = (row, words) => {
-    if (words.length === 0) return true
-    const cells = [...row.querySelectorAll('th, td:not(.acts)')]
-    const text = cells.map((cell) => cell.textContent.toLowerCase()).join(' ')
-    return words.every((word) => text.includes(word))
-  }
-
-  const sort = (table, rows, name) => {
-    const keyed = rows.map((row) => ({ row, key: keys[name](row), id: keys.id(row) }))
-    keyed.sort((a, b) => (a.key < b.key ? -1 : a.key > b.key ? 1 : a.id - b.id))
-    // Only when the order differs, because a row that moves loses the focus.
-    if (keyed.some(({ row }, i) => row !== rows[i]))
-      table.tBodies[0].append(...keyed.map(({ row }) => row))
-    for (const link of table.tHead.querySelectorAll('a[data-sort]'))
-      if (link.dataset.sort !== name) link.parentElement.removeAttribute('aria-sort')
-      else link.parentElement.ariaSort = /cpu|memory/.test(name) ? 'descending' : 'ascending'
+    const guests = [...selected.values()]
+    const isTooMany = guests.length > Number(bar.dataset.most)
+    const names = guests.map(({ name }) => name).join(', ')
+    const text = `${guests.length} selected: ${isTooMany ? `at most ${bar.dataset.most} at once` : names}`
+    const status = bar.querySelector('[role=status]')
+    if (status.textContent !== text) status.textContent = text
+    bar.toggleAttribute('data-open', guests.length > 0)
+    for (const button of bar.elements.verb)
+      button.disabled = isTooMany || !guests.some(({ verbs }) => verbs.includes(button.value))
   }
 
-  const show = () => {
-    const table = document.querySelector('#panel-guests table.guests')
-    if (!table) return
-    const rows = [...table.querySelectorAll('tbody tr[id]')]
-    const isSorted = Object.hasOwn(keys, chosen.get('sort') ?? '')
-    if (isSorted) sort(table, rows, chosen.get('sort'))
-    const words = (chosen.get('q') ?? '').toLowerCase().match(/\S+/g) ?? []
-    const only = chosen.get('only') ?? 'all'
-    for (const row of rows) row.hidden = !passes(row, only) || !hasWords(row, words)
-    updateChips(rows, only)
-    for (const group of table.querySelectorAll('tr.group'))
-      group.hidden = isSorted || !group.parentElement.querySelector('tr[id]:not([hidden])')
+  const selectEach = (some, isSelected) => {
+    for (const box of some) select(box, isSelected)
+    showSelection()
   }
 
-  const choose = (name, value) => {
-    chosen.set(name, value)
-    if (!value) chosen.delete(name)
+  if (bar) {
+    byId('select-page').hidden = false
+    byId('select-page').addEventListener('click', () => selectEach(boxes(), true))
+    bar.addEventListener('reset', () => {
+      selected.clear()
+      showSelection()
+    })
+    // Selected guests of other pages have no checkbox here.
+    bar.addEventListener('formdata', ({ formData }) => {
+      formData.delete('vmid')
+      for (const vmid of selected.keys()) formData.append('vmid', vmid)
+    })
+    document.addEventListener('change', ({ target }) => {
+      if (target.matches('.pick input')) selectEach([target], target.checked)
+    })
+    // Going back restores the checkboxes without an event.
+    addEventListener('pageshow', () => selectEach(all('.pick :checked'), true))
+  }
+
+  // Updates
+
+  let revision = byId('guests-revision').textContent
+  let isLoading = false
+  let isOutdated = false
+  let isNewQuery = false
+
+  const markShownRow = () => {
+    for (const row of rows()) row.toggleAttribute('data-shown', vmidOf(row) === guestInPane())
+  }
+  const isPointedAt = () =>
+    document.querySelector('.guests details[open]') ||
+    (matchMedia('(hover: hover)').matches && document.querySelector('.guests tbody:hover'))
+
+  /** An update must not put the buttons of another guest under the pointer. */
+  const addressToLoad = () => {
+    const address = new URL(location.href)
+    if (isNewQuery) return address
+    const query = address.searchParams
+    if (isPointedAt()) query.set('keep', rows().map(vmidOf))
+    if (!query.has('show')) query.set('show', guestInPane() ?? '')
+    return address
+  }
+
+  const load = async () => {
+    const { search } = location
+    const response = await fetch(addressToLoad(), {
+      headers: { accept: 'text/html' },
+      signal: AbortSignal.timeout(TIMEOUT_MS),
+    })
+    if (!response.ok) throw new Error(response.statusText)
+    const page = new DOMParser().parseFromString(await response.text(), 'text/html')
+    if (search !== location.search) return
+    isNewQuery = false
+    for (const target of PARTS.map(byId)) {
+      const text = page.getElementById(target.id).outerHTML
+      await window.htmx.swap({ sourceElement: target, target, swap: 'outerMorph', text })
+      markShownRow()
+    }
+    showSelection()
+  }
+
+  /** One request at a time; calls during it cause one more. */
+  const refresh = async () => {
+    isOutdated = isLoading
+    if (isLoading) return
+    isLoading = true
+    byId('list-failure').hidden = await load().then(
+      () => true,
+      () => false,
+    )
+    isLoading = false
+    if (isOutdated) refresh()
+  }
+
+  document.addEventListener('htmx:after:swap', () => {
+    const latest = byId('guests-revision').textContent
+    if (latest === revision) return
+    revision = latest
+    refresh()
+  })
+
+  // The button of a row is answered with a row of the overview, which has other columns.
+  document.addEventListener('htmx:before:swap', (event) => {
+    if (!event.detail.tasks.some(({ target }) => target?.matches?.('.guests tr'))) return
+    event.preventDefault()
+    refresh()
+  })
+
+  // The address holds the query, so that a reload or a shared link shows the same
+
+  const go = (changes) => {
+    const address = new URL(location.href)
+    for (const [name, value] of Object.entries(changes))
+      if (value) address.searchParams.set(name, value)
+      else address.searchParams.delete(name)
     history.replaceState(history.state, '', address)
-    show()
+    refresh()
   }
-  const isSearch = ({ target }) => target.closest?.('#panel-guests .find')
-  document.addEventListener('input', (event) => isSearch(event) && choose('q', event.target.value))
-  document.addEventListener('submit', (event) => isSearch(event) && event.preventDefault())
+  const changeQuery = (changes) => {
+    isNewQuery = true
+    go({ page: '', show: '', ...changes })
+  }
+
+  const form = document.querySelector('.list-tools .find')
+  let typing
+  form.addEventListener('submit', (event) => event.preventDefault())
+  form.addEventListener('input', ({ target }) => {
+    clearTimeout(typing)
+    typing = setTimeout(() => changeQuery({ q: target.value }), TYPING_MS)
+  })
+
   document.addEventListener('click', (event) => {
-    const link = event.target.closest?.('#panel-guests thead a[data-sort], a[data-only]')
+    const link = event.target.closest('a[data-sort], a[data-only], a[data-page]')
     if (!link || event.ctrlKey || event.metaKey || event.shiftKey) return
     event.preventDefault()
-    const name = link.dataset.only ? 'only' : 'sort'
-    choose(name, link.dataset[name])
+    changeQuery(link.dataset)
+    if (link.dataset.page) scrollTo(0, 0)
   })
-  document.addEventListener('htmx:after:swap', show)
+
+  const showInPane = ({ target }) => {
+    const row = target.closest('.guests tbody tr')
+    const hasPane = byId('pane').offsetWidth > 0
+    if (row && hasPane && vmidOf(row) !== guestInPane()) go({ show: vmidOf(row) })
+  }
+  document.addEventListener('click', (event) => event.target.closest('a') || showInPane(event))
+  document.addEventListener('keyup', (event) => event.key === 'Tab' && showInPane(event))
+  markShownRow()
 })()

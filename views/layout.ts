@@ -55,6 +55,8 @@ export type Surroundings = {
   stop: { pressed?: { by: string; at: number } | undefined; may: boolean }
   /** The caller may only read. */
   isViewer?: boolean
+  /** The caller may act, but opens neither terminals nor consoles. */
+  isOperator?: boolean
   /** What Jarvis may do; undefined where it is not shown. */
   safety?: Safety | undefined
   /** Addresses with their hash. */
@@ -107,7 +109,7 @@ ${onward ? html`<noscript><meta http-equiv="refresh" content="${`${onward.second
 ${around.fonts.map((href) => html`<link rel="preload" href="${href}" as="font" type="font/woff2" crossorigin>\n`)}<link rel="stylesheet" href="${around.css}">
 <link rel="stylesheet" href="${paths.asset('landscape.css')}" media="(min-width: 41.5em) and (max-width: 63.99em) and (max-height: 30em)">
 ${around.scripts.map((src) => html`<script src="${src}" defer></script>\n`)}${assets.map(assetTag)}</head>
-<body${around.isViewer ? html` data-viewer` : ''}>
+<body${around.isViewer ? html` data-viewer` : ''}${around.isOperator ? html` data-operator` : ''}>
 ${sprite()}<a class="skip" href="#main">Skip to content</a>
 ${isLogin ? '' : topBar(around)}
 ${warnings(around)}${tourStrip(around.here, around.tourStep)}${

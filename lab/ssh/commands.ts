@@ -78,10 +78,23 @@ const common: Record<string, Command> = {
     lines(`This shell knows: ${Object.keys(commandsOf(place)).sort().join(' ')} exit sleep`),
 }
 
+const OUTDATED = ['openssl', 'libssl3t64', 'curl']
+
+/** The number of a guest decides how many of its packages are outdated. */
+const apt: Command = (words, { guest }) => {
+  if (words.join(' ') !== 'list --upgradable')
+    return failure('E: This apt knows only: list --upgradable', 100)
+  const names = OUTDATED.slice(0, (guest?.vmid ?? 0) % (OUTDATED.length + 1))
+  return lines(
+    'Listing...',
+    ...names.map((name) => `${name}/stable 1.1 amd64 [upgradable from: 1.0]`),
+  )
+}
+
 /** Docker runs in the management VM, Proxmox's tools on the nodes. */
 const commandsOf = ({ guest }: Place): Record<string, Command> => {
   if (!guest) return { ...common, ...pveCommands(guestAnswer), ...cureCommands }
-  return guest.vmid === DOCKER_IN ? { ...common, ...dockerCommands } : common
+  return { ...common, apt, ...(guest.vmid === DOCKER_IN && dockerCommands) }
 }
 export const DOCKER_IN = 103
 

@@ -36,6 +36,7 @@ export type PanelName = (typeof panels)[number]
 export type LiveName =
   | PanelName
   | HudBlock
+  | 'guests-revision'
   | 'conversation'
   | `conversation-${number}`
   | `job-${number}`
@@ -152,6 +153,7 @@ export const paths = {
   power: () => '/power',
   guestComparison: (vmid: number | string, query: { with?: string; span?: string } = {}) =>
     asked(`/guests/${part(String(vmid))}/compare`, query),
+  guestsTogetherReview: () => '/guests/bulk/review',
   guestsTogether: () => '/guests/bulk',
   nodeAction: (name: string, verb: 'reboot' | 'shutdown') => `/nodes/${part(name)}/${verb}`,
   powerStatus: (as: 'txt' | 'json') => `/power/status.${as}`,

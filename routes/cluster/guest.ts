@@ -1,9 +1,11 @@
 /** `GET /guests/:vmid`: one guest, with details that are read from its node in parallel. */
 
 import * as z from 'zod'
+import type { Caller } from '../../lib/auth/auth.ts'
 import { isFresh } from '../../lib/base/clock.ts'
 import { keyOf } from '../../lib/base/keys.ts'
 import { paths } from '../../lib/base/urls.ts'
+import { hardwareOf } from '../../lib/cluster/guest-inventory.ts'
 import type { GuestState, NodeState } from '../../lib/cluster/state/types.ts'
 import type { GuestRef } from '../../lib/proxmox/guests.ts'
 import type { Sample, Snapshot } from '../../lib/proxmox/types.ts'
@@ -55,6 +57,7 @@ export const showGuest = route(
     const asked = await ask(app, read, guest, node, range)
     const now = app.clock.now()
     const subject = keyOf('guest', guest.vmid)
+    const hardware = asked.config.error ? undefined : hardwareOf(guest.kind, asked.config.value.all)
     const page: GuestPage = {
       now,
       timeZone: app.config.timeZone,
@@ -62,18 +65,17 @@ export const showGuest = route(
       node,
       at: snapshot.parts.resources.at,
       guests: snapshot.guests,
+      storages:
+        hardware &&
+        snapshot.storages.filter(
+          (s) => hardware.storages.includes(s.storage) && s.nodes.includes(guest.node),
+        ),
       hasTerminal:
         caller.scope === 'admin' && app.terminals?.targets().some(({ key }) => key === subject),
       past: historyOf(app, guest, { range, now, samples: asked.samples }),
       actions: {
         vmid: guest.vmid,
-        ...availableActions(guest, {
-          snapshot,
-          stop: app.stop.state(),
-          running: app.tools.running(),
-          caller,
-          isProtected: protectedNow(app),
-        }),
+        ...actionsFor(app, guest, caller),
         nodes: snapshot.nodes
           .filter((n) => n.reach === 'online' && n.name !== guest.node)
           .map((n) => n.name),
@@ -167,6 +169,16 @@ const historyOf = (
 /** Newest first; undefined = could not be read. */
 const namesOf = ({ value }: Got<Snapshot[]>): string[] | undefined =>
   value && [...value].sort((a, b) => (b.at ?? 0) - (a.at ?? 0)).map((s) => s.name)
+
+/** The actions of a guest with their tiers, and why some are not possible now. */
+export const actionsFor = (app: AppContext, guest: GuestState, caller: Caller) =>
+  availableActions(guest, {
+    snapshot: app.cluster.snapshot(),
+    stop: app.stop.state(),
+    running: app.tools.running(),
+    caller,
+    isProtected: protectedNow(app),
+  })
 
 /**
  * If the protection cannot be determined, the guest counts as protected, as in the safety checks.

@@ -2,20 +2,26 @@
  * `POST /guests/bulk`: one action for several guests. Each is a separate call. Those that need an
  * approval are listed together, but each is confirmed separately.
  */
+
 import { randomBytes } from 'node:crypto'
 import * as z from 'zod'
 import { paths } from '../../lib/base/urls.ts'
 import type { Result } from '../../lib/tools/types.ts'
-import { type TogetherResult, together, togetherPage } from '../../views/cluster/guests-bulk.ts'
+import {
+  MOST_TOGETHER,
+  type Planned,
+  reviewPage,
+  type TogetherResult,
+  together,
+  togetherPage,
+} from '../../views/cluster/guests-bulk.ts'
 import { shown } from '../../views/components/safe-text.ts'
 import type { AppContext } from '../context.ts'
 import { formOf, sendJson, sendPage, sendText, varies } from '../http/respond.ts'
 import { route } from '../http/route.ts'
 import { patienceFor } from './actions.ts'
+import { actionsFor } from './guest.ts'
 import * as schemas from './schemas.ts'
-
-/** Most guests in one request. */
-const MOST = 50
 
 const asked = () =>
   z.strictObject({
@@ -23,10 +29,33 @@ const asked = () =>
     vmid: z
       .preprocess(
         (one) => (Array.isArray(one) ? one : [one]),
-        z.array(z.coerce.number().int().min(100).max(999_999_999)).min(1).max(MOST),
+        z.array(z.coerce.number().int().min(100).max(999_999_999)).min(1).max(MOST_TOGETHER),
       )
-      .meta({ description: `Repeated in a form; ${MOST} at most` }),
+      .meta({ description: `Repeated in a form; ${MOST_TOGETHER} at most` }),
   })
+
+export const reviewGuests = route(
+  {
+    method: 'post',
+    path: paths.guestsTogetherReview(),
+    scope: 'operate',
+    taints: 'names',
+    summary:
+      'One card that says what an action would mean for each of several guests. Runs nothing.',
+    body: asked,
+    types: ['text/html'],
+  },
+  ({ c, caller, body: { verb, vmid: vmids } }, app) => {
+    const planFor = (vmid: number): Planned => {
+      const guest = app.cluster.snapshot().guests.find((g) => g.vmid === vmid)
+      if (!guest) return { vmid, label: String(vmid), whyNot: 'There is no such guest.' }
+      const offer = actionsFor(app, guest, caller).offers.find((o) => o.verb === verb)
+      const label = `${vmid} ${shown(guest.name, '')}`
+      return { vmid, label, whyNot: offer?.whyNot, needsApproval: offer?.tier === 'RED' }
+    }
+    return sendPage(c, app, reviewPage(verb, [...new Set(vmids)].map(planFor), app.clock.now()))
+  },
+)
 
 export const actOnGuests = route(
   {

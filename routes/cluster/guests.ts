@@ -1,14 +1,19 @@
 /** Pages around one panel: `/guests`, `/nodes`, `/storage`. */
-import { html } from 'hono/html'
+
 import * as z from 'zod'
+import type { Caller } from '../../lib/auth/auth.ts'
+import { keyOf } from '../../lib/base/keys.ts'
 import { paths } from '../../lib/base/urls.ts'
-import { togetherForm } from '../../views/cluster/guests-bulk.ts'
+import { guestList, guestListPage } from '../../views/cluster/guest-list.ts'
+import { guestPane } from '../../views/cluster/guest-pane.ts'
 import { panelPage, sideBySide } from '../../views/cluster/panel-page.ts'
-import { filterChips, filterNames } from '../../views/panels/guest-filters.ts'
+import { filterNames } from '../../views/panels/guest-filters.ts'
+import type { GuestRow } from '../../views/panels/guest-row.ts'
 import { createRows } from '../../views/panels/guest-row.ts'
-import { guests } from '../../views/panels/guests.ts'
 import { shownPanels } from '../../views/panels/index.ts'
+import type { AppContext } from '../context.ts'
 import { pageTypes, route } from '../http/route.ts'
+import { lastHourOf } from './load-history.ts'
 import { askedOf, extraOf, lastUpdate } from './panel-data.ts'
 import * as schemas from './schemas.ts'
 
@@ -73,27 +78,57 @@ export const showGuests = route(
           .enum(filterNames)
           .optional()
           .meta({ description: 'Only guests of this state or kind.' }),
+        page: z.coerce
+          .number()
+          .int()
+          .min(1)
+          .default(1)
+          .meta({ description: 'HTML only: the page, of 50 guests each.' }),
+        show: z.string().optional().meta({ description: 'HTML only: the guest beside the list.' }),
+        keep: z
+          .string()
+          .max(500)
+          .default('')
+          .meta({ description: 'HTML only: guests to list first, comma-separated.' }),
       }),
     response: () => schemas.panelShapes().guests,
     types: pageTypes,
   },
-  ({ c, caller, send }, app) => {
+  ({ c, caller, query: { page, show, keep }, send }, app) => {
     void app.guestAddresses?.watch()
-    const since = lastUpdate(c, app, ['guests'])
+    if (caller.session) void app.guestUpdates?.readDue()
     const snapshot = app.cluster.snapshot()
     const extra = { ...extraOf(app, false), asked: askedOf(c) }
-    const together = caller.scope === 'view' ? '' : togetherForm(snapshot.guests, extra.now)
-    const chips = () =>
-      filterChips(snapshot.guests.map(createRows(snapshot, extra, true)), extra.asked)
-    const panel = () => guests.html(guests.model(snapshot, extra))
     return send({
-      html: () => ({
-        ...panelPage('guests', guests.title, html`${chips()}${panel()}${together}`),
-        assets: ['guest-list.css', 'guest-list.js'],
-        since,
-      }),
+      html() {
+        const list = guestList(snapshot, extra, { ...extra.asked, page, keep: keep.split(',') })
+        const first = list.rows.find((r) => r.is !== 'stopped') ?? list.rows[0]
+        const guest = (list.all.find((r) => r.vmid === show) ?? first)?.source
+        const pane = guest ? paneOf(app, createRows(snapshot, extra, false)(guest), caller) : ''
+        return guestListPage(list, { pane, mayAct: caller.scope !== 'view' })
+      },
       text: () => shownPanels.guests.text(snapshot, extra),
       json: () => shownPanels.guests.json(snapshot, extra),
     })
   },
 )
+
+const PANE_EVENTS = 6
+
+const paneOf = (app: AppContext, row: GuestRow, { scope, session }: Caller) => {
+  const now = app.clock.now()
+  const subject = keyOf('guest', row.vmid)
+  return guestPane({
+    row,
+    now,
+    timeZone: app.config.timeZone,
+    hour: lastHourOf(app.cluster.history, row.source, now),
+    problem: app.incidents.active().find(({ object }) => object === subject),
+    // Events hold free text, and this route does not taint the token that reads it.
+    events: session
+      ? app.events.query({ subject, limit: PANE_EVENTS, openOnly: scope === 'view' })
+      : [],
+    mayAct: scope !== 'view',
+    mayOpenConsole: scope === 'admin' && !row.source.template,
+  })
+}

@@ -3,7 +3,7 @@
 import { hours, minutes } from '../../lib/base/clock.ts'
 import { keyOf } from '../../lib/base/keys.ts'
 import type { Cluster } from '../../lib/cluster/cluster.ts'
-import type { ClusterSnapshot } from '../../lib/cluster/state/types.ts'
+import type { ClusterSnapshot, GuestState } from '../../lib/cluster/state/types.ts'
 import type { Curve, Past } from '../../views/panels/types.ts'
 import { midnightOf } from './today.ts'
 
@@ -46,8 +46,24 @@ const read = (
   const midnight = midnightOf(now, timeZone)
   return {
     nodes: new Map(nodes.map(({ name }) => [name, cpu(keyOf('node', name))])),
-    guests: new Map(few.map(({ vmid }) => [vmid, cpu(keyOf('guest', vmid)).slice(-GUEST_POINTS)])),
+    guests: new Map(few.map((g) => [g.vmid, lastHourOf(history, g, now).cpu.slice(-GUEST_POINTS)])),
     day: dayOf(history, nodes, midnight, now),
+  }
+}
+
+/** CPU and memory of a guest, 0 to 1. Minutes without used memory are gaps: the guest was off. */
+export const lastHourOf = (
+  history: Cluster['history'],
+  { vmid, memory }: GuestState,
+  now: number,
+): { cpu: Curve; memory: Curve } => {
+  const hour = { from: now - hours(1), to: now, step: 60 }
+  const series = (metric: 'cpu' | 'memory') =>
+    whole(history.series(keyOf('guest', vmid), metric, hour).values)
+  const used = series('memory')
+  return {
+    cpu: series('cpu').map((load, i) => (used[i] === 0 ? null : load)),
+    memory: used.map((bytes) => (bytes && memory?.total ? bytes / memory.total : null)),
   }
 }
 

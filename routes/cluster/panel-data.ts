@@ -41,6 +41,7 @@ export type PanelContext = Pick<
   | 'failure'
   | 'macOf'
   | 'guestAddresses'
+  | 'guestUpdates'
   | 'llm'
   | 'claude'
   | 'environments'
@@ -77,6 +78,7 @@ export const extraOf = (
     safety: safetyNow(app),
     whyProtected: whyProtected(safety.protection()),
     addressOf: app.guestAddresses?.of,
+    updatesOf: app.guestUpdates?.of,
     wakes: wakesOf(app, snapshot),
     failure: app.failure(),
     whyNot: refusals(snapshot, state.pressed),

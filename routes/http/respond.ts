@@ -93,6 +93,7 @@ export const around = (c: Ctx, app: AppContext): Surroundings => {
     heard: snapshot?.parts.resources,
     waiting: caller && caller.kind !== 'wall' ? waitingIn(app) : undefined,
     stop: stopFor(c, app),
+    isOperator: c.get('caller')?.scope === 'operate',
     isViewer: c.get('caller')?.scope === 'view',
     safety: caller && safetyFor(app),
     css: assets.url('hud.css'),

@@ -2,11 +2,13 @@
  * Compares the panels 100 ms after an event and sends changed rows to all viewers. Skips panels
  * without viewers.
  */
+
 import { messageOf } from '../../lib/base/errors.ts'
 import { hideCommand } from '../../lib/base/hidden-commands.ts'
 import type { HudBlock, PanelName } from '../../lib/base/urls.ts'
 import { isOpenEvent } from '../../lib/events/open-events.ts'
 import { createHub, type Hub } from '../../lib/live/hub.ts'
+import { listRevision } from '../../views/cluster/guest-list.ts'
 import { headlineOf } from '../../views/cluster/headline.ts'
 import { headline } from '../../views/components/navigation.ts'
 import { approvals } from '../../views/panels/approvals.ts'
@@ -70,7 +72,10 @@ const forEverybody = (name: PanelName, { look, ...source }: LiveSource): LiveSou
     }),
 })
 
-const sourcesOf = (): Record<PanelName | HudBlock | 'sentence' | `open-${string}`, LiveSource> => ({
+const sourcesOf = (): Record<
+  PanelName | HudBlock | 'sentence' | 'guests-revision' | `open-${string}`,
+  LiveSource
+> => ({
   'open-events': forEverybody('events', livePanel(events)),
   'open-approvals': forEverybody('approvals', livePanel(approvals)),
   'open-jarvis': forEverybody('jarvis', livePanel(jarvis)),
@@ -83,6 +88,7 @@ const sourcesOf = (): Record<PanelName | HudBlock | 'sentence' | `open-${string}
     text: noticedText(extra),
   })),
   'hud-guests': livePanel(hudGuests),
+  'guests-revision': liveWords('guests-revision', listRevision),
   nodes: livePanel(nodes),
   guests: livePanel(guests),
   storage: livePanel(storage),

@@ -30,6 +30,7 @@ pages('on a phone each chip shows as many guests as the server counted', async (
   await isLive(page)
   for (const [i, chip] of chips.entries()) {
     await chip.click()
+    await chip.and(page.locator('[aria-current=true] .fig')).waitFor()
     assert.is(await page.locator('.guests tr[id]:visible').count(), Number(counts[i]))
   }
   assert.not.ok(await page.isVisible('[data-only="unknown"]'))
@@ -67,6 +68,15 @@ pages('the button in the row of a protected guest leads to the open card', async
   await isLive(page)
   await page.click('#guest-302 button[aria-label^="Restart"]')
   await page.waitForSelector('#approval[data-until]')
+  assert.equal(said, [])
+})
+
+pages('a row keeps its checkbox through its own action', async (t) => {
+  const { page, said } = await sitDown(t.browser, t.jarvis, paths.guests())
+  await isLive(page)
+  await page.check('#guest-100 .pick input')
+  await page.click('#guest-100 button[aria-label^="Start"]')
+  await page.waitForSelector('#guest-100[data-is=running] :checked')
   assert.equal(said, [])
 })
 

@@ -1,6 +1,8 @@
 /** The HUD and the list of guests under hard conditions: 800 guests, hostile names, no fonts, 320 pixels, no mouse. */
+
 import type { Browser, Page } from 'playwright-core'
 import * as assert from 'uvu/assert'
+import { isRunning } from '../../lab/world/types.ts'
 import { paths } from '../../lib/base/urls.ts'
 import { HOSTILE } from '../support/snapshots.ts'
 import { openTestJarvis, type TestJarvis } from '../support/whole-product.ts'
@@ -27,9 +29,9 @@ many.after(async (t) => {
 const firstOf = ({ lab }: TestJarvis) => lab.world.guests[0]!
 
 many('800 guests are updated live, and no name becomes markup', async ({ browser, jarvis }) => {
-  const { page, said } = await sitDown(browser, jarvis, paths.guests())
+  const { page, said } = await sitDown(browser, jarvis, `${paths.guests()}?sort=id`)
   await isLive(page)
-  assert.is(await page.locator('[id^="guest-"]').count(), 800)
+  assert.is(await page.locator('[id^="guest-"]').count(), 50)
   const { vmid } = firstOf(jarvis)
   const was = await page.getAttribute(`#guest-${vmid}`, 'data-is')
   jarvis.lab.world.become(firstOf(jarvis), was === 'running' ? 'stopped' : 'running')
@@ -43,7 +45,7 @@ many('a search stays in effect while the stream redraws rows', async ({ browser,
   const { page } = await sitDown(browser, jarvis, paths.guests())
   await isLive(page)
   const guest = jarvis.lab.world.guests[700]!
-  await page.fill('#panel-guests .find input', String(guest.vmid))
+  await page.fill('.find input[name=q]', String(guest.vmid))
   const was = await page.getAttribute(`#guest-${guest.vmid}`, 'data-is')
   const next = was === 'running' ? 'stopped' : 'running'
   jarvis.lab.world.become(guest, next)
@@ -54,6 +56,39 @@ many('a search stays in effect while the stream redraws rows', async ({ browser,
   ])
   await page.context().close()
 })
+
+many(
+  'a selection survives updates and pages, and leads to one card',
+  async ({ browser, jarvis }) => {
+    const { page, said } = await sitDown(browser, jarvis, `${paths.guests()}?sort=id`, {
+      viewport: { width: 1920, height: 1080 },
+    })
+    await isLive(page)
+    const checkLastRunning = async () => {
+      const box = page.locator('[data-is=running] .pick input').last()
+      await box.check()
+      const vmid = Number(await box.getAttribute('value'))
+      await page.waitForSelector(`#pane [data-vmid="${vmid}"]`)
+      return jarvis.lab.world.guests.find((g) => g.vmid === vmid)!
+    }
+    const stopped = await checkLastRunning()
+    jarvis.lab.world.become(stopped, 'stopped')
+    await page.waitForSelector(`#guest-${stopped.vmid}:not([data-is=running]) :checked`)
+    await page.click('[rel=next]')
+    await page.waitForSelector('text=51 to 100 of 800')
+    const running = await checkLastRunning()
+    await page.click('#selection [value=shutdown]')
+    assert.match(
+      await page.innerText('#review dl'),
+      new RegExp(`^${stopped.vmid}.*Left out.*${running.vmid}.*At once$`, 's'),
+    )
+    assert.ok(isRunning(running))
+    await page.click('#review button')
+    assert.is(await page.innerText('#results tbody th'), `${running.vmid} ${running.name}`)
+    assert.equal(said, [])
+    await page.context().close()
+  },
+)
 
 many('the overview of 800 guests is one screen', async ({ browser, jarvis }) => {
   const { page, said } = await sitDown(browser, jarvis)

@@ -146,6 +146,7 @@ export const openTestJarvis = async (given: Given = {}) => {
     chat,
     tools,
     mcp,
+    guestUpdates: services.guestUpdates,
     terminals: services.terminals,
     environments: services.environments,
     incidents: services.incidents,

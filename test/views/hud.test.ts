@@ -1,7 +1,6 @@
 /** The HUD in a browser: it fits its window in every state, and tables and menus work by key and pointer. */
 import type { Page } from 'playwright-core'
 import * as assert from 'uvu/assert'
-import { paths } from '../../lib/base/urls.ts'
 import { modes } from '../../views/components/navigation.ts'
 import { violations } from '../browser/accessibility.ts'
 import * as cast from '../support/snapshots.ts'
@@ -27,40 +26,6 @@ hud('the overview is one screen of 1920 × 1080, with 5 guests and with 60', asy
     assert.is(await page.evaluate('document.documentElement.scrollHeight'), 1080)
   for (const mode of modes) await opened(t, cast.calmEvening(), mode, DESK, isOneScreen)
   await opened(t, scenes.large(), 'hud', DESK, isOneScreen)
-})
-
-hud('guests are searched and sorted in place, also after rows are updated', async (t) => {
-  const look = async (page: Page) => {
-    const seen = () =>
-      page.evaluate<string[]>(
-        `[...document.querySelectorAll('.guests tbody tr[id]')].filter((r) => !r.hidden).map((r) => r.id)`,
-      )
-    const drawn = () =>
-      page.evaluate(
-        'new Promise((done) => requestAnimationFrame(() => requestAnimationFrame(done)))',
-      )
-    await page.fill('.find input[type=search]', 'node3 guest-1')
-    await drawn()
-    assert.is((await seen()).length, 7)
-    await page.click('.guests thead a[data-sort=cpu]')
-    assert.is((await seen())[0], 'guest-1195')
-    await page.evaluate(`{
-      const row = document.getElementById('guest-1019')
-      const copy = row.cloneNode(true)
-      copy.hidden = false
-      copy.querySelector('td.cpu .fig').textContent = '99 %'
-      row.replaceWith(copy)
-      document.dispatchEvent(new Event('htmx:after:swap'))
-    }`)
-    await drawn()
-    assert.is((await seen())[0], 'guest-1019')
-    assert.is((await seen()).length, 7)
-    assert.is(
-      await page.getAttribute('.guests thead th:has([data-sort=cpu])', 'aria-sort'),
-      'descending',
-    )
-  }
-  await opened(t, cast.eightHundred(), 'hud', DESK, look, paths.guests())
 })
 
 hud('a menu opens by key, lists the actions, and closes on Escape', async (t) => {

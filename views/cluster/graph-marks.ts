@@ -14,7 +14,8 @@ export const gapsOf = ({ step }: Past, points: Points): Gap[] => {
     const missing = i < points.length && (points[i] === null || points[i] === undefined)
     if (missing && from < 0) from = i
     if (missing || from < 0) continue
-    if (!(i === points.length && i - from <= 2))
+    // The first step begins before the span, and so before the oldest sample of Proxmox.
+    if (i > 1 && !(i === points.length && i - from <= 2))
       found.push({ from: from / points.length, to: i / points.length, ms: (i - from) * step })
     from = -1
   }

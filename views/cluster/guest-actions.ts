@@ -113,8 +113,8 @@ const action = (
   const kind = danger ? 'danger' : 'plain'
   return against === undefined
     ? html`<li><form id="${id}" method="post" action="${paths.guestAction(d.vmid, verb)}"><input type="hidden" name="next"
-  value="${paths.guest(d.vmid)}">${button({ text, icon: name, kind })}</form>${tierBadge(tier)}<span>${fieldOf(d, verb, m)}${words}</span></li>`
-    : html`<li><button class="btn" id="${id}" disabled aria-describedby="${id}-why">${icon(name)}${text}</button>${tierBadge(tier)}<span
+  value="${paths.guest(d.vmid)}">${button({ text, icon: name, kind })}</form><span>${fieldOf(d, verb, m)}${tier === 'YELLOW' ? '' : tierBadge(tier)}${words}</span></li>`
+    : html`<li><button class="btn" id="${id}" disabled aria-describedby="${id}-why">${icon(name)}${text}</button><span
   id="${id}-why">${shown(against)}</span></li>`
 }
 

@@ -57,6 +57,9 @@ const graphsOf = ({ sides: [first, second] }: Comparison) =>
     },
   }))
 
+/** Among more guests, the number is typed. */
+const MOST_OPTIONS = 200
+
 /** The choice of a second guest; nothing if there is none. */
 export const compareForm = (
   vmid: number,
@@ -71,8 +74,12 @@ export const compareForm = (
         html`<option value="${g.vmid}"${g.vmid === chosen ? ' selected' : ''}>${nameOf(g)}</option>`,
     )
   if (options.length === 0) return ''
+  const choice =
+    options.length > MOST_OPTIONS
+      ? html`<input class="input" name="with" value="${chosen}" size="9" inputmode="numeric" required placeholder="Guest ID" aria-label="Guest to compare with">`
+      : html`<select name="with" aria-label="Guest to compare with">${options}</select>`
   return html`<form class="compare" method="get" action="${paths.guestComparison(vmid)}"><input type="hidden" name="span" value="${range}">
-<div class="field"><select name="with" aria-label="Guest to compare with">${options}</select></div>${button({ text: 'Compare' })}</form>`
+<div class="field">${choice}</div>${button({ text: 'Compare' })}</form>`
 }
 
 export const comparisonPage = (m: Comparison): PageBody => {

@@ -1,9 +1,15 @@
 /** The page of a guest: state, graphs, actions, settings, snapshots and backups. */
+
 import { html } from 'hono/html'
 import { age, bytes, count, duration } from '../../lib/base/format.ts'
 import { keyOf } from '../../lib/base/keys.ts'
 import { paths } from '../../lib/base/urls.ts'
-import type { BackupState, GuestState, NodeState } from '../../lib/cluster/state/types.ts'
+import type {
+  BackupState,
+  GuestState,
+  NodeState,
+  StorageState,
+} from '../../lib/cluster/state/types.ts'
 import type { GuestConfig } from '../../lib/proxmox/guest-decode.ts'
 import type { NetworkAddress, Snapshot, StorageContent } from '../../lib/proxmox/types.ts'
 import { tag } from '../components/badge.ts'
@@ -21,6 +27,7 @@ import { type Curve, curvePanel, graphAssets, type Past } from './graphs.ts'
 import { type ActionStore, actionsPanel } from './guest-actions.ts'
 import { compareForm } from './guest-comparison.ts'
 import { configPairs } from './guest-config.ts'
+import { dependenciesPanel } from './guest-dependencies.ts'
 import { type Got, gotPanel, nothing, PAGE_LIMIT_MS } from './loaded.ts'
 import { head, type PageBody, type Pair, pairs } from './page-header.ts'
 import { type Guarded, guardedFact } from './protected-badge.ts'
@@ -39,6 +46,8 @@ export type GuestPage = {
   node: NodeState | undefined
   /** Time of the last good reading; undefined = none yet. */
   at: number | undefined
+  /** Those of its disks; undefined = not known. */
+  storages?: readonly StorageState[] | undefined
   past: Past
   actions: ActionStore
   config: Got<GuestConfig>
@@ -94,7 +103,7 @@ export const guestPage = (m: GuestPage): PageBody => {
   const [cpu, memory, disk, network] = guestCurves(m).map((c) => curvePanel(past, c, marks, m))
   return {
     title: `${g.vmid} ${name}`,
-    assets: graphAssets,
+    assets: [...graphAssets, 'guest.css'],
     body: html`${head(
       [
         { text: 'Guests', href: paths.guests() },
@@ -110,9 +119,9 @@ export const guestPage = (m: GuestPage): PageBody => {
       },
     )}
 <div class="columns three">
-<div>${cpu}${disk}${eventsPanel(m)}</div>
-<div>${memory}${network}${snapshotsPanel(m)}</div>
-<div>${problemsPanel(m.problems, m)}${actionsPanel(m.actions, m)}${settingsPanel(m)}${backupsPanel(m)}</div>
+<div>${cpu}${disk}${dependenciesPanel(m)}${eventsPanel(m)}</div>
+<div>${memory}${network}${snapshotsPanel(m)}${backupsPanel(m)}</div>
+<div>${problemsPanel(m.problems, m)}${actionsPanel(m.actions, m)}${settingsPanel(m)}</div>
 </div>`,
   }
 }

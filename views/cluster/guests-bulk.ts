@@ -1,51 +1,59 @@
-/** One action for several guests: the form with check boxes, and the list of results. */
+/** One action for several guests: the bar under the list, the card that asks, and the results. */
 import { html } from 'hono/html'
+import { count } from '../../lib/base/format.ts'
 import { paths } from '../../lib/base/urls.ts'
-import type { GuestState } from '../../lib/cluster/state/types.ts'
-import { check } from '../components/field.ts'
-import { glyph, type State } from '../components/icons.ts'
-import { guestWords } from '../components/labels.ts'
+import { button, linkButton } from '../components/button.ts'
+import { glyph, icon, type State } from '../components/icons.ts'
 import { panel } from '../components/panel.ts'
-import { shown } from '../components/safe-text.ts'
+import { cut, shown } from '../components/safe-text.ts'
 import type { Html } from '../layout.ts'
-import { head, type PageBody } from './page-header.ts'
+import { verbLabels } from '../panels/guest-menu.ts'
+import { head, type PageBody, pairs } from './page-header.ts'
 
 export const together = ['start', 'shutdown', 'reboot', 'backup', 'stop'] as const
 export type Together = (typeof together)[number]
 
-const verbs: Record<Together, string> = {
-  start: 'Start',
-  shutdown: 'Shut down',
-  reboot: 'Restart',
-  backup: 'Back up',
-  stop: 'Stop hard',
+/** Most guests in one request. */
+export const MOST_TOGETHER = 50
+
+/** The form of the checkboxes in the rows. */
+export const selectionBar = (): Html =>
+  html`<form id="selection" method="post" action="${paths.guestsTogetherReview()}" data-most="${MOST_TOGETHER}">
+<p role="status">Selected guests</p>${together.map(verbButton)}
+<button type="button" class="btn" id="select-page" hidden>Select page</button><button type="reset" class="btn">Clear</button></form>`
+
+const verbButton = (verb: Together) =>
+  html`<button class="btn${verb === 'stop' ? ' danger' : ''}" name="verb" value="${verb}">${icon(verbLabels[verb].icon)}${verbLabels[verb].text}</button>`
+
+/** What the action would mean for one guest; `whyNot` leaves the guest out. */
+export type Planned = {
+  vmid: number
+  label: string
+  whyNot?: string | undefined
+  needsApproval?: boolean
 }
 
-export const togetherForm = (guests: readonly GuestState[], now: number): Html | '' =>
-  guests.length < 2
-    ? ''
-    : panel({
-        id: 'together',
-        title: 'Several guests',
-        state: 'fresh',
-        now,
-        limit: Number.POSITIVE_INFINITY,
-        body: html`<form class="fields together-form" method="post"
-  action="${paths.guestsTogether()}"><details><summary>Choose guests</summary><fieldset class="choices"><legend class="unseen">Guests</legend>${guests
-    .filter((g) => !g.template)
-    .map((g) =>
-      check({
-        id: `choose-${g.vmid}`,
-        name: 'vmid',
-        value: String(g.vmid),
-        label: `${g.vmid} ${shown(g.name, '')}, ${guestWords(g)}`,
-      }),
-    )}</fieldset><div class="steps">${together.map(
-    (verb) =>
-      html`<button class="btn${verb === 'stop' ? ' danger' : ''}" name="verb" value="${verb}">${verbs[verb]}</button>`,
-  )}</div>
-<p class="note">Each guest is checked separately. Requests that need approval share one card.</p></details></form>`,
-      })
+const planWords = ({ whyNot, needsApproval }: Planned) => {
+  if (whyNot) return `Left out: ${shown(whyNot)}`
+  return needsApproval ? 'After its own approval' : 'At once'
+}
+
+/** One card for all selected guests. Nothing has run yet. */
+export const reviewPage = (verb: Together, plan: readonly Planned[], now: number): PageBody => {
+  const { text } = verbLabels[verb]
+  const included = plan.filter(({ whyNot }) => !whyNot)
+  const title = `${text}: ${count(included.length, 'guest')}`
+  const body = html`<form class="stack" method="post" action="${paths.guestsTogether()}"><input type="hidden" name="verb" value="${verb}">
+${included.map(({ vmid }) => html`<input type="hidden" name="vmid" value="${vmid}">`)}
+${pairs(plan.map((one) => [cut(one.label, 24), planWords(one)]))}
+<div class="steps">${included.length > 0 ? button({ text: title, kind: verb === 'stop' ? 'danger' : 'primary' }) : ''}
+${linkButton({ text: 'Cancel', href: paths.guests() })}</div></form>`
+  return {
+    title,
+    body: html`${head([{ text: 'Guests', href: paths.guests() }, { text }], { title })}
+<div class="columns"><div>${panel({ id: 'review', title: 'Your decision', state: 'fresh', now, limit: Infinity, body })}</div></div>`,
+  }
+}
 
 export type TogetherResult = {
   vmid: number
@@ -69,9 +77,9 @@ export const togetherPage = (
   results: readonly TogetherResult[],
   now: number,
 ): PageBody => ({
-  title: verbs[verb],
+  title: verbLabels[verb].text,
   live: ['approvals'],
-  body: html`${head([{ text: 'Guests', href: paths.guests() }, { text: verbs[verb] }], { title: `${verbs[verb]}: ${results.length} guests` })}
+  body: html`${head([{ text: 'Guests', href: paths.guests() }, { text: verbLabels[verb].text }], { title: `${verbLabels[verb].text}: ${count(results.length, 'guest')}` })}
 ${panel({
   id: 'results',
   title: 'Results',

@@ -1,4 +1,4 @@
-/** The chips above the list of guests. static/guest-list.js has the same filters for rows on the page. */
+/** The chips above the list of guests. */
 import { html } from 'hono/html'
 import type { Html } from '../layout.ts'
 import type { GuestRow } from './guest-row.ts'
@@ -13,6 +13,7 @@ const filters: { name: string; text: string; has(row: GuestRow): boolean }[] = [
   { name: 'vm', text: 'VMs', has: (r) => r.kind === 'vm' },
   { name: 'ct', text: 'Containers', has: (r) => r.kind === 'ct' },
   { name: 'no-backup', text: 'No recent backup', has: (r) => r.needsBackup },
+  { name: 'updates', text: 'Updates', has: (r) => Boolean(r.updates) },
 ]
 
 /** The values of `?only=`. */
@@ -26,7 +27,7 @@ export const filtered = (rows: GuestRow[], only: string | undefined): GuestRow[]
 
 /** Links with their counts among `all` guests. A chip without guests is hidden, unless it is chosen. */
 export const filterChips = (all: GuestRow[], { q, sort, only = 'all' }: GuestQuery): Html =>
-  html`<nav class="guest-filters" aria-label="Filter guests">${filters.map(
+  html`<nav id="list-filters" class="guest-filters" aria-label="Filter guests">${filters.map(
     ({ name, text, has }) => {
       const { length } = all.filter(has)
       const query = new URLSearchParams({ ...(q && { q }), ...(sort && { sort }), only: name })

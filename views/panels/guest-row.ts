@@ -32,6 +32,8 @@ export type GuestRow = {
   backup: string
   /** It has no backup, or only an old one. */
   needsBackup: boolean
+  /** Packages that wait for an upgrade; undefined = not known. */
+  updates: number | undefined
   is: GuestCondition
   /** The sign of its worst problem, or of its state, with the meaning. */
   sign: readonly [State, string]
@@ -120,6 +122,7 @@ const rowOf = (
     address: extra.addressOf?.(g.vmid) ?? DASH,
     backup: backup.text,
     needsBackup: backup.isDue,
+    updates: extra.updatesOf?.(g.vmid),
     is,
     sign: problem ? [signOfProblem(problem), `${state}: ${shown(problem.says)}`] : signs[is],
     state,

@@ -1,4 +1,4 @@
-/** The search for guests: by query string, or by script over the rows of the page. */
+/** The search for guests. */
 import { html } from 'hono/html'
 import type { Html } from '../layout.ts'
 import type { GuestRow } from './guest-row.ts'
@@ -20,13 +20,13 @@ export const chosen = (rows: GuestRow[], q: string): GuestRow[] => {
   })
 }
 
-/** The search; without a script it asks the server. */
-export const guestTools = ({ q, sort, only }: GuestQuery, total: number): Html | undefined =>
-  total < SEARCHED && !q
-    ? undefined
-    : html`<form class="find" method="get" role="search" data-find="guests">${
-        sort ? html`<input type="hidden" name="sort" value="${sort}">` : ''
-      }${only ? html`<input type="hidden" name="only" value="${only}">` : ''}${searchField(q)}</form>`
+export const guestTools = (query: GuestQuery, total: number): Html | undefined =>
+  total < SEARCHED && !query.q ? undefined : searchForm(query)
+
+export const searchForm = ({ q, sort, only }: GuestQuery): Html =>
+  html`<form class="find" method="get" role="search" data-find="guests">${
+    sort ? html`<input type="hidden" name="sort" value="${sort}">` : ''
+  }${only ? html`<input type="hidden" name="only" value="${only}">` : ''}${searchField(q)}</form>`
 
 const searchField = (q: string): Html =>
-  html`<input class="input" name="q" type="search" value="${q}" aria-label="Find guests" placeholder="Find" autocomplete="off" spellcheck="false">`
+  html`<input class="input" name="q" type="search" value="${q}" aria-label="Find guests" placeholder="Name, ID, address, tag" autocomplete="off" spellcheck="false">`

@@ -84,6 +84,8 @@ export type PanelData = Moment & {
   whyProtected?: ((key: string) => string | undefined) | undefined
   /** The IP address of a guest. */
   addressOf?: ((vmid: number) => string | undefined) | undefined
+  /** How many packages of a guest wait for an upgrade. */
+  updatesOf?: ((vmid: number) => number | undefined) | undefined
   /** By name of the node. */
   wakes?: ReadonlyMap<string, Wake> | undefined
   failure?: string | undefined

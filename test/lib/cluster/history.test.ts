@@ -3,6 +3,7 @@ import * as assert from 'uvu/assert'
 import { silentLog } from '../../../lib/base/log.ts'
 import { createHistory } from '../../../lib/cluster/history/history.ts'
 import type { Sample } from '../../../lib/proxmox/types.ts'
+import { curvesOf } from '../../../routes/cluster/load-history.ts'
 import { fakeClock, NOON } from '../../support/clock.ts'
 import {
   appError,
@@ -36,6 +37,15 @@ history('a sample per minute is the mean of its readings', async () => {
   assert.equal(times, [NOON])
   // Polls at 0 s (0.1), 5-30 s (6 of 0.2) and 35-55 s (5 of 0.4).
   assert.ok(Math.abs(values[0]! - (0.1 + 6 * 0.2 + 5 * 0.4) / 12) < 1e-6)
+  await s.end()
+})
+
+history('the sparkline of a guest has a gap while it is off, but not while it idles', async () => {
+  const s = await stage()
+  s.w.resources.guests[0]!.cpu = 0
+  await s.clock.advance(3 * MINUTE)
+  const { guests } = curvesOf(s.cluster, s.cluster.snapshot(), s.clock.now(), 'UTC')
+  assert.equal([guests.get(100)!.at(-1), guests.get(303)!.at(-1)], [0, null])
   await s.end()
 })
 

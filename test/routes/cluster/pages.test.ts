@@ -131,6 +131,17 @@ pages(
   },
 )
 
+pages(
+  'the page of a guest names the node and the storage that it depends on',
+  async ({ jarvis }) => {
+    const { text } = await read(jarvis, '/guests/303')
+    assert.equal(text.match(/(?<=>)(Node|Storage) [\w-]+(?=<\/a>)/g), [
+      'Node agent1',
+      'Storage nvme1',
+    ])
+  },
+)
+
 pages('a comparison draws the readings of each guest in the same graph', async ({ jarvis }) => {
   const { text } = await read(jarvis, '/guests/303/compare?with=302&span=year')
   const lines = /<section id="memory".*?<\/section>/s.exec(text)![0].match(/class="line" d="[^"]+/g)
@@ -269,13 +280,18 @@ pages(
 )
 
 pages(
-  'with SSH a container has a terminal for admins, and a node a temperature graph',
+  'with SSH a container has a terminal for admins and a count of updates, and a node a temperature graph',
   async ({ jarvis: without }) => {
     const jarvis = await openTestJarvis({ ssh: true })
     try {
       const link = 'href="/terminals?at=guest'
       assert.match(await (await jarvis.get('/guests/303', 'alice', 'text/html')).text(), link)
       assert.not.match((await read(jarvis, '/guests/303')).text, link)
+      const list = async () =>
+        (await jarvis.get('/guests?only=updates', 'alice', 'text/html')).text()
+      await list()
+      await until(() => jarvis.guestUpdates?.of(303) !== undefined)
+      assert.equal((await list()).match(/(?<=class="n updates">)\d+/g)?.sort(), ['2', '3'])
       await until(() => jarvis.cluster.node('pve')?.temperatures?.hottest !== undefined)
       assert.match((await read(jarvis, '/nodes/pve')).text, '<section id="temperature"')
       assert.not.match((await read(without, '/nodes/pve')).text, '<section id="temperature"')

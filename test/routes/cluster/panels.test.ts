@@ -165,6 +165,13 @@ routes('guests can be searched and sorted without JavaScript', async ({ site }) 
   assert.match(none, 'No guest matches.')
   assert.match(none, 'value="&lt;b&gt;"')
   assert.is((await rows('/f/guests?sort=constructor')).length, 800)
+  const byLoad = await rows('/f/guests?sort=cpu')
+  assert.equal(await rows('/guests?sort=cpu&page=2'), byLoad.slice(50, 100))
+  assert.equal(await rows('/guests?sort=cpu&page=99'), byLoad.slice(750))
+  assert.equal(await rows('/guests?sort=cpu&keep=1001,7'), [
+    'id="guest-1001"',
+    ...byLoad.slice(0, 49),
+  ])
 })
 routes('a full disk is reported on every page', async ({ site }) => {
   site.world.failure = 'The disk is full. <b>'

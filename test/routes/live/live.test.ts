@@ -67,8 +67,8 @@ live('each panel is sent whole first, then only the rows that changed', async (t
 })
 
 live('the stream of a page begins with the changes since the page was rendered', async (t) => {
-  const page = await (await t.site.ask('/guests', { headers: { accept: 'text/html' } })).text()
-  const query = /hx-sse:connect="\/live(\?[^"]+)"/.exec(page)![1]!.replaceAll('&amp;', '&')
+  const page = await (await t.site.ask('/', { headers: { accept: 'text/html' } })).text()
+  const query = `?panels=hud-guests&${/hx-sse:connect="[^"]+(since=[^"&]+)/.exec(page)![1]}`
   const same = await read(t, query)
   await same.sees('event: beat')
   assert.not.match(same.text(), 'hx-partial')
@@ -80,7 +80,7 @@ live('the stream of a page begins with the changes since the page was rendered',
   assert.match(later.text(), 'hx-target="#guest-302"')
   assert.not.match(later.text(), 'hx-target="#panel-guests"')
   later.leave()
-  const sorted = await t.site.ask('/guests?sort=cpu', { headers: { accept: 'text/html' } })
+  const sorted = await t.site.ask('/nodes?sort=cpu', { headers: { accept: 'text/html' } })
   assert.not.match(await sorted.text(), 'since=')
 })
 

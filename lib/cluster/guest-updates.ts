@@ -1,0 +1,76 @@
+/** Counts the packages that apt could upgrade in each container, from the container's own lists. */
+import { type Clock, days, hours, isWithin, seconds } from '../base/clock.ts'
+import { messageOf } from '../base/errors.ts'
+import type { Log } from '../base/log.ts'
+import type { Vmid } from '../proxmox/types.ts'
+import { matches, runOnNode, type SshAccess } from './probes/command.ts'
+import type { ClusterSnapshot, GuestState } from './state/types.ts'
+
+export type GuestUpdates = {
+  /** Undefined = not known: a VM, a container without apt, or no count of the last day. */
+  of(vmid: Vmid): number | undefined
+  /** Asks a few containers whose count is oldest, one at a time. Never rejects. */
+  readDue(): Promise<void>
+}
+
+type Options = {
+  clock: Pick<Clock, 'now'>
+  log: Pick<Log, 'debug'>
+  ssh: SshAccess
+  snapshot(): Pick<ClusterSnapshot, 'guests'>
+}
+
+const REFRESH_MS = hours(1)
+const PER_ROUND = 3
+/** apt loads its package lists into memory, which must not push a service out of a small container. */
+const LEAST_FREE_BYTES = 200 * 2 ** 20
+
+const canBeAsked = ({ kind, condition, lock, memory }: GuestState): boolean =>
+  kind === 'lxc' &&
+  condition === 'running' &&
+  !lock &&
+  !!memory &&
+  memory.total - memory.used >= LEAST_FREE_BYTES
+
+export const createGuestUpdates = ({ clock, log, ssh, snapshot }: Options): GuestUpdates => {
+  const counts = new Map<Vmid, { at: number; waiting?: number }>()
+  let round: Promise<void> | undefined
+
+  const askedAt = ({ vmid }: GuestState) => counts.get(vmid)?.at ?? 0
+  const isDue = (g: GuestState) => canBeAsked(g) && !isWithin(askedAt(g), REFRESH_MS, clock.now())
+  const ask = async ({ vmid, node }: GuestState) => {
+    const at = clock.now()
+    try {
+      const output = await runOnNode(
+        ssh,
+        node,
+        `pct exec ${vmid} -- apt list --upgradable`,
+        seconds(30),
+      )
+      counts.set(vmid, { at, waiting: matches(output, /^([^\s/]+)\/\S+ /gm).length })
+    } catch (error) {
+      counts.set(vmid, { at })
+      log.debug('updates: a container did not answer', { vmid, reason: messageOf(error) })
+    }
+  }
+  const askDue = async () => {
+    const { guests } = snapshot()
+    const present = new Set(guests.map((g) => g.vmid))
+    for (const vmid of counts.keys()) if (!present.has(vmid)) counts.delete(vmid)
+    const due = guests.filter(isDue).sort((a, b) => askedAt(a) - askedAt(b))
+    for (const guest of due.slice(0, PER_ROUND)) await ask(guest)
+  }
+
+  return {
+    of(vmid) {
+      const known = counts.get(vmid)
+      return known && isWithin(known.at, days(1), clock.now()) ? known.waiting : undefined
+    },
+    readDue() {
+      round ??= askDue().finally(() => {
+        round = undefined
+      })
+      return round
+    },
+  }
+}
