@@ -3,12 +3,18 @@
  * screen. The protocol is in lib/consoles/relay.ts.
  */
 const RETRY_MS = 3000
+const FACTS_MS = 5000
 const LOGGED_OUT = 4401
 
 const block = document.querySelector('#console')
 const host = block.querySelector('.console-screen')
 const files = JSON.parse(block.dataset.files)
 let screen
+
+const refreshFacts = () => {
+  if (!document.hidden) block.querySelector('#console-facts').dispatchEvent(new Event('refresh'))
+}
+setInterval(refreshFacts, FACTS_MS)
 
 const show = ({ state, message = '' }) => {
   block.dataset.state = state
@@ -63,6 +69,7 @@ const follow = (address) => {
 
 const onReady = () => {
   show({ state: 'open' })
+  refreshFacts()
   // What is being typed into a field must not go to the guest.
   if (!document.activeElement?.matches('input, textarea')) screen.focus()
 }

@@ -19,6 +19,9 @@ type Options = {
 }
 type Visit = { guest: GuestRef; who: string; from: string; socket: WebSocket }
 
+/** `from`: the address of the browser; `since`: milliseconds since 1970. */
+export type ConsoleViewer = { vmid: number; who: string; from: string; since: number }
+
 export type Consoles = ReturnType<typeof createConsoles>
 
 /** Each console is a process on a node. */
@@ -27,7 +30,7 @@ const OPEN_MS = seconds(20)
 
 export const createConsoles = (options: Options) => {
   const tickets = createTickets(options)
-  const visits = new Set<(end: ConsoleEnd) => void>()
+  const visits = new Map<(end: ConsoleEnd) => void, ConsoleViewer>()
 
   /** Connects a browser to a guest. Never rejects: the browser is told why its console has ended. */
   const attach = async (visit: Visit): Promise<void> => {
@@ -40,7 +43,8 @@ export const createConsoles = (options: Options) => {
       sendStatus(visit.socket, end)
       visit.socket.close(1000)
     }
-    visits.add(finish)
+    const { guest, who, from } = visit
+    visits.set(finish, { vmid: guest.vmid, who, from, since: options.clock.now() })
     visit.socket.once('close', () => finish({ state: 'closed', message: 'The browser has left.' }))
     try {
       if (visits.size > MAX_CONSOLES)
@@ -48,9 +52,7 @@ export const createConsoles = (options: Options) => {
       auditEnd = auditVisit(options, visit)
       const end = await serve(options, visit, connection).catch(failure)
       if (!visits.has(finish)) return
-      finish(
-        (await isOff(options, visit.guest)) ? { state: 'off', message: 'The guest is off.' } : end,
-      )
+      finish((await isOff(options, guest)) ? { state: 'off', message: 'The guest is off.' } : end)
     } catch (error) {
       finish(failure(error))
     }
@@ -58,6 +60,8 @@ export const createConsoles = (options: Options) => {
 
   return {
     attach,
+    /** Who has the console of this guest open through Jarvis, the earliest first. */
+    viewers: (vmid: number) => [...visits.values()].filter((viewer) => viewer.vmid === vmid),
     /** Whether a token has the role `manage`. */
     isConfigured: () => options.proxmox.tokenId('manage') !== undefined,
     /** Valid once, for 30 s, for this guest and browser session. */
@@ -66,7 +70,8 @@ export const createConsoles = (options: Options) => {
     redeemTicket: (code: string, vmid: number, session: string) =>
       tickets.redeem(code, String(vmid), session) !== undefined,
     close() {
-      for (const finish of visits) finish({ state: 'closed', message: 'Jarvis is shutting down.' })
+      for (const finish of visits.keys())
+        finish({ state: 'closed', message: 'Jarvis is shutting down.' })
     },
   }
 }

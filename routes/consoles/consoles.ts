@@ -1,4 +1,5 @@
 /** The console of a guest: page, ticket and WebSocket. Like terminals, only for admins in person. */
+
 import { upgradeWebSocket } from '@hono/node-server'
 import type { WSContext } from 'hono/ws'
 import type { WebSocket } from 'ws'
@@ -7,6 +8,9 @@ import { AppError } from '../../lib/base/errors.ts'
 import { paths } from '../../lib/base/urls.ts'
 import type { Consoles } from '../../lib/consoles/consoles.ts'
 import { consolePage } from '../../views/consoles/console.ts'
+import { createRows } from '../../views/panels/guest-row.ts'
+import { lastHourOf } from '../cluster/load-history.ts'
+import { extraOf } from '../cluster/panel-data.ts'
 import { neverCompress } from '../compress.ts'
 import type { AppContext } from '../context.ts'
 import { NOVNC } from '../http/browser-modules.ts'
@@ -44,10 +48,18 @@ export const show = route(
   },
   ({ c, params }, app) => {
     const { url } = assetsOf(app.config.root)
-    const guest = guestIn(app.cluster.snapshot(), params.vmid)
+    const snapshot = app.cluster.snapshot()
+    const guest = guestIn(snapshot, params.vmid)
+    const now = app.clock.now()
     const page = consolePage({
       guest,
-      now: app.clock.now(),
+      now,
+      figures: {
+        row: createRows(snapshot, extraOf(app, false), true)(guest),
+        hour: lastHourOf(app.cluster.history, guest, now),
+      },
+      readAt: snapshot.parts.guests.at,
+      viewers: app.consoles?.viewers(guest.vmid) ?? [],
       isConfigured: app.consoles?.isConfigured() ?? false,
       script: url('console.js'),
       css: url('console.css'),

@@ -1,8 +1,13 @@
 /** The page of a console: the screen, keys that a browser keeps for itself, and power buttons. */
+
 import { html } from 'hono/html'
+import { age } from '../../lib/base/format.ts'
 import { type GuestAction, paths } from '../../lib/base/urls.ts'
 import type { GuestState } from '../../lib/cluster/state/types.ts'
-import { head, type PageBody } from '../cluster/page-header.ts'
+import type { ConsoleViewer } from '../../lib/consoles/consoles.ts'
+import { type GuestFigures, guestFigures } from '../cluster/guest-figures.ts'
+import { PAGE_LIMIT_MS } from '../cluster/loaded.ts'
+import { head, type PageBody, pairs } from '../cluster/page-header.ts'
 import { type Button, button } from '../components/button.ts'
 import { panel, says } from '../components/panel.ts'
 import { shown } from '../components/safe-text.ts'
@@ -11,6 +16,10 @@ import type { Html } from '../layout.ts'
 export type ConsolePage = {
   guest: GuestState
   now: number
+  figures: GuestFigures
+  /** When the figures were read. */
+  readAt: number | undefined
+  viewers: readonly ConsoleViewer[]
   /** A token has the role `manage`. */
   isConfigured: boolean
   script: string
@@ -60,9 +69,33 @@ ${powerForm(m, 'start', { text: 'Start', icon: 'play', kind: 'primary' })}</div>
 <span class="note">Shift+Esc leaves the screen</span>
 <button type="button" class="btn" data-do="fullscreen">Full screen</button></div>
 </section>
-<div class="console-side">${typingPanel(m)}${powerPanel(m)}</div>
+<div class="console-side">${typingPanel(m)}${facts(m)}${powerPanel(m)}</div>
 </div>
 <script type="module" src="${m.script}"></script>`
+
+const facts = (m: ConsolePage) =>
+  html`<div id="console-facts" class="console-side" hx-get="${paths.console(m.guest.vmid)}" hx-trigger="refresh"
+  hx-select="#console-facts" hx-swap="outerMorph" hx-status:4xx="swap:none" hx-status:5xx="swap:none">${figuresPanel(m)}${viewersPanel(m)}</div>`
+
+const figuresPanel = ({ figures, readAt: at, now }: ConsolePage) =>
+  panel({
+    id: 'console-figures',
+    title: 'The guest',
+    state: 'fresh',
+    at,
+    now,
+    limit: PAGE_LIMIT_MS,
+    body: guestFigures(figures),
+  })
+
+const viewersPanel = (m: ConsolePage) =>
+  plainPanel(
+    m,
+    'console-viewers',
+    'Who looks',
+    html`${m.viewers.length === 0 ? html`<p>Nobody is connected.</p>` : pairs(m.viewers.map((v) => [shown(v.who), `from ${shown(v.from)}, for ${age(v.since, m.now)}`]))}
+<p class="note">Everybody listed can type. Consoles opened in Proxmox itself are not listed.</p>`,
+  )
 
 const key = (name: string, text = name) =>
   html`<button type="button" class="btn" data-key="${name}">${text}</button>`

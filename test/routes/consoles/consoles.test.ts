@@ -65,6 +65,17 @@ consoles(
   },
 )
 
+consoles('the page lists who has this console open', async ({ jarvis }) => {
+  const headers = { ...socketHeaders(jarvis), accept: 'text/html' }
+  const pageOf = async (vmid: number) =>
+    (await fetch(jarvis.url + paths.console(vmid), { headers })).text()
+  const { receives, close } = await connect(jarvis, VM)
+  await receives('RFB')
+  assert.match(await pageOf(VM), /Who looks.*from 127\.0\.0\.1, for/s)
+  assert.match(await pageOf(CONTAINER), 'Nobody is connected.')
+  await close()
+})
+
 consoles('of the secrets of Proxmox, a browser gets only the VNC password', async ({ jarvis }) => {
   const { receives, close } = await connect(jarvis, VM)
   assert.match(await receives('RFB'), /^{"state":"open","password":".{8}"}RFB 003.008\n$/)
