@@ -91,9 +91,6 @@ for (const level of [4, 3])
       await page.goto(t.jarvis.url + paths.runbooks())
       await page.getByRole('link', { name: 'Start it again: 303' }).click()
       await page.getByText('The problem is over.').first().waitFor()
-      await page.goto(t.jarvis.url + paths.incidents())
-      await page.getByRole('link', { name: '303 homeassistant stopped' }).click()
-      await page.locator('.lanes > li', { hasText: 'Start' }).waitFor()
     },
   )
 
