@@ -25,8 +25,10 @@ import type { OwnFailure, Problem, Scene } from './types.ts'
 export type Incidents = {
   /** What is wrong now, the most urgent first, without what is on hold or dismissed. */
   problems(): readonly PresentProblem[]
-  /** Incidents that are not over, the most urgent first. */
+  /** Incidents whose problem is there, the most urgent first. */
   active(): Incident[]
+  /** Incidents whose problem is gone; they end if it stays away. */
+  clearing(): Incident[]
   find(id: number): Incident | undefined
   ended: IncidentStore['ended']
   entries: IncidentStore['entries']
@@ -133,6 +135,8 @@ export const createIncidents = (options: IncidentsOptions): Incidents => {
           isUncertain: phase === 'uncertain',
         })),
     active: () => presentProblems(tracked).flatMap(({ problem }) => active().get(problem.id) ?? []),
+    clearing: () =>
+      [...active().values()].filter(({ problem }) => tracked.get(problem)?.phase === 'clearing'),
     find: store.find,
     ended: store.ended,
     entries: store.entries,

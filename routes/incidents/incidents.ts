@@ -55,6 +55,7 @@ export const listOf = (c: Ctx, app: AppContext): IncidentsPage => {
     now: clock.now(),
     timeZone: config.timeZone,
     open,
+    clearing: incidents.clearing(),
     ended,
     log: incidents.entries,
     readings: (incident) => readingsFor(app, incident),

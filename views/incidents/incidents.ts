@@ -29,6 +29,8 @@ export type IncidentsPage = {
   timeZone: string
   /** The most urgent first; with those that are only worth knowing. */
   open: readonly Incident[]
+  /** Their problem is gone, but not for long yet. */
+  clearing: readonly Incident[]
   /** Of the last seven days, the newest first. */
   ended: readonly Incident[]
   /** What happened during an incident. */
@@ -49,7 +51,7 @@ export const incidentsPage = (m: IncidentsPage): PageBody => {
     assets: incidentAssets,
     live: ['incidents'],
     body: html`${head([{ text: 'Incidents' }], { title: 'Incidents', facts: [factsOf(m)] })}
-<div class="columns aside"><div>${openPanel(urgent, m)}${notes.length > 0 ? notesPanel(notes, m) : ''}${endedPanel(m)}</div>
+<div class="columns aside"><div>${openPanel(urgent, m)}${clearingPanel(m)}${notes.length > 0 ? notesPanel(notes, m) : ''}${endedPanel(m)}</div>
 <div>${weekPanel(m)}${quietPanel(m)}${runbooksPanel(m)}</div></div>
 ${formLinks([
   { text: 'text', href: `${paths.incidents()}?as=text` },
@@ -78,6 +80,18 @@ const openPanel = (open: readonly Incident[], m: IncidentsPage): Html =>
         ? nothing('Nothing is wrong. I look after every reading of the cluster.')
         : html`<ul class="problems">${open.map((i, place) => openIncident(i, m, place < MOST_CURVES ? evidenceCurve(i, m) : ''))}</ul>`,
   })
+
+const clearingPanel = ({ clearing, now }: IncidentsPage): Html | '' =>
+  clearing.length === 0
+    ? ''
+    : panel({
+        ...own,
+        id: 'clearing',
+        title: 'Back to normal',
+        now,
+        state: 'fresh',
+        body: html`<ul class="problems">${clearing.map((i) => html`<li id="incident-${i.id}">${glyph('proven', 'back to normal')}<div><h3><a href="${paths.incident(i.id)}">${shown(i.name)} ${shown(i.says)}</a></h3><p class="note">The problem is gone. It is watched a little longer before the incident ends.</p></div></li>`)}</ul>`,
+      })
 
 const notesPanel = (notes: readonly Incident[], m: IncidentsPage): Html =>
   panel({

@@ -172,4 +172,14 @@ pages('machines read incidents by the tool', async ({ jarvis }) => {
   assert.match(await answer.text(), 'agent is lost')
 })
 
+pages('an incident stays on the list between its repair and its end', async ({ jarvis, id }) => {
+  jarvis.lab.scenarios.off('node-down')
+  await until(() => {
+    void jarvis.cluster.refresh()
+    return !jarvis.incidents.active().some((incident) => incident.id === id)
+  })
+  const page = await textOf(jarvis.get('/incidents', 'view', 'text/html'))
+  assert.match(page, new RegExp(`id="incident-${id}".*agent is lost.*watched`))
+})
+
 pages.run()
