@@ -68,6 +68,12 @@ export const createInspector = async (page: Page) => {
   const measure = (checks: string) =>
     page.evaluate<string[]>(`${geometry}; ${SETTLED}.then(() => [${checks}].flat())`)
 
+  /** In a window as high as the page, so that the foot bar covers nothing. */
+  const photograph = async (size: Size, path: string) => {
+    await resize({ ...size, height: await page.evaluate('document.documentElement.scrollHeight') })
+    await page.screenshot({ path, caret: 'initial' })
+  }
+
   /** Sideways scrolling, text over text, small targets and unreadable cells. */
   const layoutFaults = async (size: Size): Promise<string[]> => {
     await resize(size)
@@ -90,12 +96,7 @@ export const createInspector = async (page: Page) => {
       await page.evaluate(`document.documentElement.dataset.mode = '${view.mode}'`)
       note(name, await layoutFaults(view.size))
       note(name, await violations(page, before && rulesAfter(before, view)))
-      if (screenshots)
-        await page.screenshot({
-          path: `${screenshots}-${name}.png`,
-          fullPage: true,
-          caret: 'initial',
-        })
+      if (screenshots) await photograph(view.size, `${screenshots}-${name}.png`)
     }
     await resize(ZOOMED)
     note('zoom 400 %', await measure('geometry.sidewaysScroll()'))
