@@ -103,18 +103,18 @@ export const startJarvis = async (options: StartOptions): Promise<Jarvis> => {
     }
   }
   /** Restarts in this process and on the same port: a container that exits would start in set-up mode again. */
-  const restart = async () => {
-    const config = reload!()
+  const restart = async (config: Config) => {
     await cleanup.run()
     if (stopping) return
     running = await start({ ...config, server: { ...config.server, port: running.port } })
     log.info('serve: restarted', { mode: config.mode, url: running.url })
   }
-  /** Waits 300 ms, so that the response to the request that asked for it is sent. */
+  /** Waits 300 ms, so that the response is sent. Throws, and runs on, if the file has mistakes. */
   const restartSoon = () => {
     if (restarting || stopping) return
+    const config = reload!()
     restarting = sleep(clock, 300)
-      .then(restart)
+      .then(() => restart(config))
       .catch((error) => options.onFatal?.(error))
       .finally(() => {
         restarting = undefined

@@ -63,7 +63,7 @@ export const setUpSsh = async (
   for (const node of nodes) {
     const pinned = agreed.get(node.name)
     if (!pinned) continue
-    const failure = await testLogin(hostOf(node, address), pinned, key.keyFile, io.clock)
+    const failure = await testLogin(hostOf(node, address), pinned, key, io.clock)
     entered.set(node.name, failure)
     io.err(`  ${clean(node.name)}: ${failure || `login as ${address.user} works.`}`)
   }

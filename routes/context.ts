@@ -34,6 +34,7 @@ import type { Safety } from '../lib/safety/safety.ts'
 import type { Schedule } from '../lib/schedule/schedule.ts'
 import type { Secrets } from '../lib/secrets/secrets.ts'
 import type { WizardLock } from '../lib/setup/wizard/session-lock.ts'
+import type { Ssh } from '../lib/ssh/ssh.ts'
 import type { Terminals } from '../lib/terminals/terminals.ts'
 import type { ToolExecutor } from '../lib/tools/types.ts'
 import type { Machines } from '../lib/wiring/machines.ts'
@@ -106,7 +107,10 @@ export type AppContext = {
   /** Where Jarvis itself runs; absent in some tests. */
   self?: Pick<Self, 'found' | 'told'> | undefined
   /** Absent in some tests. */
-  machines?: Pick<Machines, 'networkCards'> | undefined
+  machines?: Pick<Machines, 'networkCards' | 'cluster' | 'ssh'> | undefined
+  /** Hosts and their keys; commands run only through `tools`. Absent in some tests. */
+  ssh?: Pick<Ssh, 'host' | 'state' | 'accept'> | undefined
+  hasSshKey?: boolean | undefined
   /** Absent in some tests. */
   guestAddresses?: GuestAddresses | undefined
   /** Absent without an SSH key. */

@@ -77,6 +77,7 @@ import { showStopLink, useStopLink } from './safety/stop-link.ts'
 import { taintReaders } from './safety/taint-token.ts'
 import { showLab, switchScenario } from './setup/lab.ts'
 import { onlySetup, showSetup, showStage, takeStep } from './setup/setup.ts'
+import * as sshSettings from './setup/ssh-settings.ts'
 import { socket } from './terminals/socket.ts'
 import * as terminals from './terminals/terminals.ts'
 
@@ -124,6 +125,9 @@ export const site: readonly Route[] = [
   users.refuse,
   users.invite,
   users.withdraw,
+  sshSettings.show,
+  sshSettings.test,
+  sshSettings.connect,
   models.show,
   models.test,
   models.connect,

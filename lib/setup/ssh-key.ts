@@ -15,7 +15,7 @@ import { connect, readHostKey } from '../ssh/connect.ts'
 import { generateKey } from '../ssh/generate-key.ts'
 import type { HostKey } from '../ssh/host-keys.ts'
 import type { SshHost } from '../ssh/hosts.ts'
-import { createIdentity } from '../ssh/identity.ts'
+import { createIdentity, type IdentityConfig } from '../ssh/identity.ts'
 import type { FoundNode } from './nodes.ts'
 
 /** User and port for all nodes. */
@@ -106,28 +106,28 @@ export const readHostKeys = (
   login: SshLogin,
   clock: Clock,
 ): Promise<HostKeyResult[]> =>
-  Promise.all(
-    nodes.map(async (node): Promise<HostKeyResult> => {
-      try {
-        const host = hostOf(node, login)
-        const key = await readHostKey({ host, pinned: () => undefined, clock, limits: LIMITS })
-        return { node: node.name, key }
-      } catch (error) {
-        return { node: node.name, failure: toAppError(error).message }
-      }
-    }),
-  )
+  Promise.all(nodes.map((node) => tryHostKey(hostOf(node, login), clock)))
+
+/** Reads a host key without logging in. Never throws. */
+export const tryHostKey = async (host: SshHost, clock: Clock): Promise<HostKeyResult> => {
+  try {
+    const key = await readHostKey({ host, pinned: () => undefined, clock, limits: LIMITS })
+    return { node: host.name, key }
+  } catch (error) {
+    return { node: host.name, failure: toAppError(error).message }
+  }
+}
 
 /** Tests the login with a confirmed host key. Returns '' if it works, else the error. */
 export const testLogin = async (
   host: SshHost,
   key: HostKey,
-  keyFile: string,
+  login: IdentityConfig,
   clock: Clock,
 ): Promise<string> => {
   try {
     const pinned = () => ({ ...key, host: host.name, acceptedAt: 0, acceptedBy: '' })
-    const identity = createIdentity({ keyFile })
+    const identity = createIdentity(login)
     const client = await connect({ host, identity, pinned, clock, limits: LIMITS })
     client.end()
     return ''

@@ -4,7 +4,7 @@ import { type Caller, covers } from '../../lib/auth/auth.ts'
 import { days } from '../../lib/base/clock.ts'
 import { paths } from '../../lib/base/urls.ts'
 import { hudBlocks, hudPage, hudText } from '../../views/cluster/hud.ts'
-import type { MissingPart } from '../../views/cluster/still-to-connect.ts'
+import { type MissingPart, sshToConnect } from '../../views/cluster/still-to-connect.ts'
 import { terminalStrip } from '../../views/components/terminal-strip.ts'
 import { stateOf } from '../api/state.ts'
 import { conversationOf } from '../chat/latest.ts'
@@ -83,9 +83,10 @@ const conversationFor = (c: Ctx, app: AppContext) => {
  * The terminals below the panels, for people who can open one. No terminal opens before a tab is
  * chosen.
  */
-const stripFor = (c: Ctx, { terminals, config }: AppContext) => {
+const stripFor = (c: Ctx, { terminals, config, hasSshKey }: AppContext) => {
   const caller = c.get('caller')
   if (caller?.kind !== 'person' || !covers(caller.scope, 'admin')) return
+  if (hasSshKey === false) return sshToConnect
   if (!terminals || terminals.targets().length === 0) return
   return terminalStrip({ files: terminalFiles(config.root), tabs: terminals.list() })
 }

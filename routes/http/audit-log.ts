@@ -41,6 +41,8 @@ export type Action =
   | 'password.change'
   | 'secret.remove'
   | 'model.test'
+  | 'ssh.connect'
+  | 'ssh.test'
   | 'model.connect'
   | 'model.disconnect'
   | 'secret.set'

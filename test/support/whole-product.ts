@@ -65,6 +65,8 @@ type TestJarvisOptions = LabOptions & {
   server?: Partial<Config['server']>
   mode?: Config['mode']
   pollSeconds?: number
+  /** The lab reports, and Jarvis polls, as often as in a real installation. */
+  isRealTime?: boolean
   /** Adds a token that may delete guests. */
   mayDestroy?: boolean
   /** Adds a token that may open consoles. */
@@ -86,6 +88,7 @@ export const openTestJarvis = async (options: TestJarvisOptions = {}): Promise<T
     server,
     mode = 'real',
     pollSeconds = 1,
+    isRealTime,
     ssh,
     mayDestroy,
     mayManage,
@@ -98,7 +101,7 @@ export const openTestJarvis = async (options: TestJarvisOptions = {}): Promise<T
   const data = mkdtempSync(join(tmpdir(), 'jarvis-browser-'))
   const lab = await startLab({
     random: seeded(7),
-    clock: quick(clock.now()),
+    clock: isRealTime ? clock : quick(clock.now()),
     keepsConnections: true,
     ...size,
   })
@@ -125,7 +128,9 @@ export const openTestJarvis = async (options: TestJarvisOptions = {}): Promise<T
     ...(secrets && { secrets: { given: secrets, needed: [] } }),
     // Faults last until a test ends them.
     repairs: { ...base.repairs, off: repairs ? [] : ['all'] },
-    poll: { ...base.poll, seconds: pollSeconds, fastSeconds: 1, storageSeconds: 5 },
+    poll: isRealTime
+      ? base.poll
+      : { ...base.poll, seconds: pollSeconds, fastSeconds: 1, storageSeconds: 5 },
     server: { ...base.server, host: '127.0.0.1', port: 0, ...server },
   }
   await prepareDb(join(data, 'jarvis.db'))

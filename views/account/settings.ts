@@ -48,6 +48,7 @@ export type AnyTab =
   | Tab
   | 'login'
   | 'users'
+  | 'ssh'
   | 'machines'
   | 'protection'
   | 'alerts'
@@ -62,6 +63,7 @@ export const tabs: Record<AnyTab, { text: string; href: string }> = {
   users: { text: 'Users', href: paths.users() },
   machines: { text: 'What Jarvis may do', href: paths.machines() },
   protection: { text: 'Protection', href: paths.protection() },
+  ssh: { text: 'SSH', href: paths.sshSettings() },
   models: { text: 'Models', href: paths.modelSettings() },
   alerts: { text: 'Alerts', href: paths.alerts() },
   schedule: { text: 'Schedule', href: paths.schedule() },

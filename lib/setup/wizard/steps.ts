@@ -228,7 +228,7 @@ export const sshSteps = (state: WizardState) => {
           .filter(({ name }) => agreed.has(name))
           .map(async (node): Promise<[string, string]> => {
             const key = agreed.get(node.name)!
-            return [node.name, await testLogin(hostOf(node, ssh), key, ssh.keyFile, clock)]
+            return [node.name, await testLogin(hostOf(node, ssh), key, ssh, clock)]
           }),
       )
       state.update({

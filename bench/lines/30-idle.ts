@@ -1,0 +1,56 @@
+import type { Browser } from 'playwright-core'
+import { paths } from '../../lib/base/urls.ts'
+import { isLive, sitDown } from '../../test/browser/browser.ts'
+import type { TestJarvis } from '../../test/support/whole-product.ts'
+import { DESK, withBrowser } from '../browser.ts'
+import { atMost, type Line, moment, pause } from '../frame.ts'
+
+/** Proxmox has new figures every 10 s, so this covers two updates of every row. */
+const WINDOW_MS = 20_000
+/** Chromium compiles scripts and collects garbage for some seconds after a page has loaded. */
+const SETTLE_MS = 10_000
+
+/** CPU time of all processes of the browser during `ms`, in percent of one core. */
+const loadOf = async (browser: Browser, ms: number): Promise<number> => {
+  const session = await browser.newBrowserCDPSession()
+  const read = async () => (await session.send('SystemInfo.getProcessInfo')).processInfo
+  const before = new Map((await read()).map(({ id, cpuTime }) => [id, cpuTime]))
+  const began = moment()
+  await pause(ms)
+  const seconds = (await read()).reduce((sum, p) => sum + p.cpuTime - (before.get(p.id) ?? 0), 0)
+  return (100 * seconds) / ((moment() - began) / 1000)
+}
+
+/** What an open HUD costs while only loads change. Chromium draws without a GPU here. */
+export const line: Line = {
+  id: 30,
+  name: 'idle HUD',
+  run: ({ quick }) =>
+    withBrowser(async ({ browser, serve }) => {
+      const scale = quick ? 0.1 : 1
+      const hudLoad = async (jarvis: TestJarvis) => {
+        const { page } = await sitDown(browser, jarvis, paths.hud(), DESK)
+        await isLive(page)
+        await pause(SETTLE_MS * scale)
+        const load = await loadOf(browser, WINDOW_MS * scale)
+        await page.context().close()
+        return load
+      }
+      const blankPage = await browser.newPage(DESK)
+      const [small, large] = [await serve(5), await serve(800)]
+      await pause((SETTLE_MS * scale) / 2)
+      const blank = await loadOf(browser, (WINDOW_MS * scale) / 2)
+      await blankPage.close()
+      const claim = (id: string, guests: number, load: number) => ({
+        id,
+        what: `CPU of an idle HUD with ${guests} guests, above a blank page`,
+        value: load - blank,
+        unit: '%',
+        note: `${load.toFixed(2)} % of a core, blank ${blank.toFixed(2)} %`,
+      })
+      return [
+        atMost(1, claim('30', 5, await hudLoad(small))),
+        atMost(2, claim('30b', 800, await hudLoad(large))),
+      ]
+    }),
+}

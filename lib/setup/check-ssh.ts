@@ -1,0 +1,37 @@
+/** Tests SSH to the nodes of a running installation. Stores nothing. */
+import type { Clock } from '../base/clock.ts'
+import type { HostKey } from '../ssh/host-keys.ts'
+import type { SshHost } from '../ssh/hosts.ts'
+import type { IdentityConfig } from '../ssh/identity.ts'
+import { testLogin, tryHostKey } from './ssh-key.ts'
+
+export type SshCheck = {
+  node: string
+  /** `changed`: the host key differs from the pinned one. `refused`: the login failed. */
+  state: 'unreachable' | 'unconfirmed' | 'changed' | 'refused' | 'works'
+  key?: HostKey | undefined
+  isPinned?: boolean
+  failure?: string | undefined
+}
+
+type Options = {
+  identity: IdentityConfig
+  clock: Clock
+  /** The stored fingerprint. It outranks `confirmed`. */
+  pinned: string | undefined
+  /** The fingerprint that a person has just compared. */
+  confirmed: unknown
+}
+
+/** Logs in only if the host shows the expected key. Never throws. */
+export const checkSsh = async (
+  host: SshHost,
+  { identity, clock, pinned, confirmed }: Options,
+): Promise<SshCheck> => {
+  const found = await tryHostKey(host, clock)
+  if (!found.key) return { ...found, state: 'unreachable' }
+  if (found.key.fingerprint !== (pinned ?? confirmed))
+    return { ...found, state: pinned ? 'changed' : 'unconfirmed' }
+  const failure = await testLogin(host, found.key, identity, clock)
+  return { ...found, isPinned: Boolean(pinned), failure, state: failure ? 'refused' : 'works' }
+}
