@@ -8,7 +8,7 @@ import { atMost, type Line, moment, pause } from '../frame.ts'
 /** Proxmox has new figures every 10 s, so this covers two updates of every row. */
 const WINDOW_MS = 20_000
 /** Chromium compiles scripts and collects garbage for some seconds after a page has loaded. */
-const SETTLE_MS = 10_000
+const SETTLE_MS = 15_000
 
 /** CPU time of all processes of the browser during `ms`, in percent of one core. */
 const loadOf = async (browser: Browser, ms: number): Promise<number> => {
@@ -38,7 +38,7 @@ export const line: Line = {
       }
       const blankPage = await browser.newPage(DESK)
       const [small, large] = [await serve(5), await serve(800)]
-      await pause((SETTLE_MS * scale) / 2)
+      await pause((SETTLE_MS * scale) / 3)
       const blank = await loadOf(browser, (WINDOW_MS * scale) / 2)
       await blankPage.close()
       const claim = (id: string, guests: number, load: number) => ({
