@@ -1,5 +1,5 @@
 /**
- * The screenshots of the README: the product over the lab at a fixed moment. They are taken in each run
+ * The screenshots of the README: demo mode at a fixed moment. They are taken in each run
  * and written to docs/screens when SCREENS=1, so that a run of the tests leaves no trace.
  */
 import { mkdirSync, writeFileSync } from 'node:fs'
@@ -13,8 +13,10 @@ import { modelsAt } from '../support/chat.ts'
 import { playDay, player } from '../support/played-models.ts'
 import { openTestJarvis, type TestJarvis } from '../support/whole-product.ts'
 import { browserSuite, holds, isLive, openChromium, sitDown } from './browser.ts'
+import { ask, crashGuest, hasCurves, isRepaired, terminalShows, typeOn } from './demo.ts'
 
 const folder = join(import.meta.dirname ?? '.', '..', '..', 'docs', 'screens')
+const isKept = process.env.SCREENS === '1'
 const EVENING = Date.parse('2026-11-20T14:32:00Z')
 
 const desk: BrowserContextOptions = { viewport: { width: 1920, height: 1080 } }
@@ -46,25 +48,28 @@ const evening = () => {
 
 screens.before(async (t) => {
   t.browser = await openChromium()
-  t.jarvis = await openTestJarvis({ clock: evening() })
-  await hasPast(t.jarvis)
+  t.jarvis = await openTestJarvis({ clock: evening(), mode: 'lab', repairs: true })
+  await useDemo(t.browser, t.jarvis)
 })
 screens.after(async (t) => {
   await t.browser.close()
   await t.jarvis.close()
 })
 
-/** History is read with two calls a second; an earlier screenshot would have no curves. */
-const hasPast = async ({ url, token }: TestJarvis) => {
-  const headers = { authorization: `Bearer ${token}`, accept: 'text/html' }
-  const lines = async (panel: 'guests' | 'nodes') => {
-    const answer = await fetch(new URL(paths.panel(panel), url), { headers })
-    return (await answer.text()).match(/class="line" d="[^"]{120}/g)?.length ?? 0
+const useDemo = async (browser: Browser, jarvis: TestJarvis) => {
+  const { page } = await sitDown(browser, jarvis, paths.hud(), desk)
+  // These take real time, so only pictures that are kept wait for them.
+  if (isKept) {
+    await hasCurves(page)
+    await crashGuest(page)
+    await isRepaired(page)
   }
-  for (let i = 0; i < 150; i++) {
-    if ((await lines('guests')) >= 4 && (await lines('nodes')) >= 4) return
-    await new Promise((done) => setTimeout(done, 100))
-  }
+  await typeOn(page, 'pve', ['pct list', 'uptime'])
+  for (const question of ['How is homeassistant?', 'Which node is the hottest?'])
+    await ask(page, question)
+  await page.click('#guest-302 form[action$="/reboot"] button')
+  await page.waitForURL(/approvals/)
+  await page.context().close()
 }
 
 const inMode = async (page: Page, jarvis: TestJarvis, mode: string | undefined) => {
@@ -78,6 +83,7 @@ for (const [name, { path, options, mode, live }] of Object.entries(shots))
     const { page, said } = await sitDown(browser, jarvis, path, options)
     await inMode(page, jarvis, mode)
     if (live) await isLive(page)
+    if (path === paths.hud() && options === desk) await terminalShows(page, 'adguard')
     await taken(name, page)
     assert.equal(said, [])
     await page.context().close()
@@ -87,7 +93,7 @@ const taken = async (name: string, page: Page) => {
   await holds(page, 'document.fonts.status === "loaded"')
   const snapshot = await page.screenshot()
   assert.ok(snapshot.length > 10_000)
-  if (process.env.SCREENS !== '1') return
+  if (!isKept) return
   mkdirSync(folder, { recursive: true })
   writeFileSync(join(folder, `${name}.png`), snapshot)
 }

@@ -1,0 +1,49 @@
+/** What a visitor does in demo mode, for the pictures of the README. */
+import type { Page } from 'playwright-core'
+import * as assert from 'uvu/assert'
+import { paths } from '../../lib/base/urls.ts'
+import { holds, isLive } from './browser.ts'
+
+/** Sends a form without leaving the page. */
+export const post = async (page: Page, path: string, form: Record<string, string> = {}) => {
+  const { origin } = new URL(page.url())
+  const answer = await page.request.post(origin + path, { form, headers: { origin } })
+  assert.ok(answer.ok(), await answer.text())
+}
+
+/** Asks on the HUD, and waits for the answer. */
+export const ask = async (page: Page, question: string) => {
+  await page.fill('#ask-text', question)
+  await page.press('#ask-text', 'Enter')
+  await page
+    .locator('.turn[data-is="done"]', { hasText: question })
+    .waitFor()
+}
+
+/** Waits until the terminal of the HUD shows `text`. */
+export const terminalShows = (page: Page, text: string) =>
+  page.locator('.xterm-rows', { hasText: text }).waitFor()
+
+/** Opens a terminal on the HUD and types commands into it. */
+export const typeOn = async (page: Page, node: string, commands: string[]) => {
+  await post(page, paths.terminals(), { target: `node/${node}` })
+  await page.reload()
+  await isLive(page)
+  await terminalShows(page, `root@${node}`)
+  await page.click('.xterm')
+  for (const command of commands) await page.keyboard.type(`${command}\n`)
+}
+
+/** History is read with two calls a second; an earlier picture would have no curves. */
+export const hasCurves = (page: Page) =>
+  holds(
+    page,
+    `[...document.querySelectorAll('.sparkline .line')].filter((line) => line.getAttribute('d').length > 120).length >= 8`,
+  )
+
+export const crashGuest = (page: Page) =>
+  post(page, paths.labScenario('guest-crashed'), { on: '1', target: '303' })
+
+/** Demo mode runs in real time, so this takes most of a minute. */
+export const isRepaired = (page: Page) =>
+  page.waitForSelector('#panel-incidents .timeline .proven', { timeout: 180_000 })
