@@ -149,7 +149,7 @@
     const now = serverNow()
     for (const block of document.querySelectorAll('[data-at][data-limit]')) {
       const at = Number(block.dataset.at)
-      if (Number(block.dataset.limit) > beat.limit || now - at < beat.every * 1.5) continue
+      if (Number(block.dataset.limit) > beat.limit || now - at < beat.every * 1.2) continue
       block.dataset.at = at + Math.floor((now - at) / beat.every) * beat.every
     }
   }

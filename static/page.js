@@ -16,18 +16,22 @@
     if (element && element.textContent !== text) element.textContent = text
   }
 
-  /** The lit part of the edge shrinks with the age; past its limit the block is stale. */
+  // A reading is on time for this share of its limit. Its panel stands still for that long:
+  // counting seconds on every panel would repaint the whole screen.
+  const ON_TIME = 2 / 3
+
+  /** The lit part of the edge shrinks while a reading is late; past its limit the block is stale. */
   const shrinkEdge = (block, share) => {
     // The feed sends only changes, so the page has to take back what it has marked itself.
     const state = (block.dataset.state === 'stale' && block.dataset.was) || block.dataset.state
     if (!/^(fresh|empty)$/.test(state)) return
     const lit = block.querySelector(':scope > .edge > .lit')
-    const width = share > 1 ? 100 : 100 - 100 * Math.max(0, share)
-    lit?.setAttribute('x2', `${Math.round(width * 10) / 10}%`)
-    if (share <= 1 && !block.dataset.was) return
-    block.dataset.state = share > 1 ? 'stale' : state
-    block.dataset.was = share > 1 ? state : ''
-    lit?.classList.toggle('old', share > 1)
+    const width = share > 1 ? 100 : 100 * Math.min(1, (1 - share) / (1 - ON_TIME))
+    const end = `${Math.round(width)}%`
+    if (lit && lit.getAttribute('x2') !== end) lit.setAttribute('x2', end)
+    if (share <= 1) return
+    block.dataset.state = 'stale'
+    lit?.classList.add('old')
   }
 
   const updateAge = (block, now) => {
@@ -36,18 +40,17 @@
     for (const part of [block, ...block.querySelectorAll(':scope > .body > .instrument')])
       shrinkEdge(part, ms / Number(block.dataset.limit))
     const time = block.querySelector(':scope > .age, :scope > header > .age > time')
-    write(time, block.dataset.state === 'stale' ? `stale, ${age(ms)}` : age(ms))
+    const due = Math.min(60000, ON_TIME * Number(block.dataset.limit))
+    if (block.dataset.state === 'stale') write(time, `stale, ${age(ms)}`)
+    else write(time, ms < due ? `<\u2009${age(due)}` : age(ms))
   }
 
   const updateAges = () => {
     if (document.hidden) return
-    requestAnimationFrame(() => {
-      // Each heartbeat measures the lead again.
-      const now = Date.now() - Number(root.dataset.lead ?? lead)
-      for (const block of document.querySelectorAll('[data-at][data-limit]')) updateAge(block, now)
-      for (const element of document.querySelectorAll('[data-since]'))
-        write(element, age(now - Number(element.dataset.since)))
-    })
+    const now = Date.now() - lead
+    for (const block of document.querySelectorAll('[data-at][data-limit]')) updateAge(block, now)
+    for (const element of document.querySelectorAll('[data-since]'))
+      write(element, age(now - Number(element.dataset.since)))
   }
 
   // A quarter turn each half second: an endless CSS animation takes 6 to 8 % of a core.
@@ -82,6 +85,7 @@
   setInterval(updateAges, 3000)
   setInterval(turnSigns, 500)
   document.addEventListener('visibilitychange', updateAges)
+  document.addEventListener('htmx:after:swap', updateAges)
   document.addEventListener('click', ({ target }) => closeMenus(target))
   document.addEventListener('keydown', ({ key, target }) => {
     if (key !== 'Escape') return

@@ -45,7 +45,7 @@ export const createIdentity = (config: IdentityConfig): Identity => {
     if (keyFile) return fromFile(keyFile)
     if (agent) return { agent }
     throw new AppError('unauthorized', 'Commands, terminals and temperatures need an SSH key.', {
-      next: 'Add one to jarvis.yaml: ssh: { keyFile: secrets/ssh_key }',
+      next: 'Connect SSH at /settings/ssh, or add a key to jarvis.yaml: ssh: { keyFile: secrets/ssh_key }',
     })
   }
   return {

@@ -43,10 +43,7 @@ export const conversationOf = (
 }
 
 /** Not shown as an error: without a model, the other pages and the built-in answers still work. */
-export const emptyConversation = (
-  first = 'Ask a question, or say what to fix.',
-  isAlone = false,
-): Html =>
+export const emptyConversation = (first = 'At your service.', isAlone = false): Html =>
   html`${says({
     first,
     ...(isAlone && {

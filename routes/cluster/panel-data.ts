@@ -42,6 +42,7 @@ export type PanelContext = Pick<
   | 'macOf'
   | 'guestAddresses'
   | 'guestUpdates'
+  | 'hasSshKey'
   | 'llm'
   | 'claude'
   | 'environments'
@@ -67,6 +68,8 @@ export const extraOf = (
       open: app.incidents.active(),
       ended: app.incidents.ended({ endedSince: now - days(1), limit: SHOWN_ENDED }),
     },
+    incidentLog: app.incidents.entries,
+    hasSshKey: app.hasSshKey,
     past: curvesOf(cluster, snapshot, now, config.timeZone),
     underWay: tools.running().map(({ tool, target, who, startedAt }) => ({
       tool,

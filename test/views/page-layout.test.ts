@@ -55,7 +55,11 @@ looks('edges shrink, and a panel without updates says so by itself', async (t) =
       await page.evaluate('new Promise((done) => requestAnimationFrame(done))')
     }
     await after(1000)
-    assert.is(await edge(), '75%')
+    assert.is(await edge(), '100%')
+    assert.is(await page.textContent('#panel-guests > header > .age'), '<\u20098\u2009s')
+    await after(8000)
+    assert.is(await edge(), '50%')
+    assert.is(await page.textContent('#panel-guests > header > .age'), '10\u2009s')
     await after(30_000)
     assert.is(await page.getAttribute('#panel-guests', 'data-state'), 'stale')
     assert.is(await page.textContent('#panel-guests > header > .age'), 'stale, 32\u2009s')

@@ -34,7 +34,7 @@ const marks: Row[] = [
     tag({ text: 'protected', icon: 'lock' }),
     'Others depend on it, so interrupting it has a higher tier.',
   ],
-  ['Lit edge', 'The line on top of a panel shrinks as its figures get older.'],
+  ['Lit edge', 'The line on top of a panel shrinks when its next reading is late.'],
   ['Level 1 to 5', 'What Jarvis may do unasked: from only looking to repairing at night too.'],
   ['vm, ct', 'Virtual machine, container.'],
   ['STOP', 'Halts running actions and refuses new ones until a person releases it.'],

@@ -1,5 +1,6 @@
 /** What happened during an incident: as steps with their times, and as a line from down to proven. */
 import { html } from 'hono/html'
+import { duration } from '../../lib/base/format.ts'
 import type { Incident, LogEntry } from '../../lib/incidents/store.ts'
 import { whenOf } from '../cluster/time-range.ts'
 import { glyph, type State } from '../components/icons.ts'
@@ -68,8 +69,16 @@ const pointsOf = (i: Incident, log: readonly LogEntry[], now: number): Point[] =
   ]
 }
 
+export type Story = { moments: Moment[]; label: string }
+
 /** `isSmall`: without words, for a row. */
 export const storyLine = (i: Incident, log: readonly LogEntry[], m: Now, isSmall = false): Html => {
+  const { moments, label } = storyOf(i, log, m)
+  return timeline(isSmall ? moments.map((one) => ({ ...one, text: undefined })) : moments, label)
+}
+
+/** The first moment has the time of day, the others the time since then. */
+export const storyOf = (i: Incident, log: readonly LogEntry[], m: Now): Story => {
   const points = pointsOf(i, log, m.now)
   const span = Math.max(1, points.at(-1)!.at - points[0]!.at)
   let at = 0
@@ -77,9 +86,9 @@ export const storyLine = (i: Incident, log: readonly LogEntry[], m: Now, isSmall
     const share = n === 0 ? 0 : (point.at - points[n - 1]!.at) / span
     at += n === 0 ? 0 : Math.max(LEAST_GAP, share)
     const { way, proven = false } = point
-    if (isSmall) return { at, way, proven }
-    return { at, way, proven, text: point.text, time: whenOf(point.at, m) }
+    const time = n === 0 ? whenOf(point.at, m) : duration((point.at - i.seenSince) / 1000)
+    return { at, way, proven, text: point.text, time }
   })
   const label = points.map((point) => `${point.text} ${whenOf(point.at, m)}`).join(', ')
-  return timeline(moments, label)
+  return { moments, label }
 }

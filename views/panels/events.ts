@@ -38,7 +38,8 @@ const model = (_: ClusterSnapshot, extra: PanelData): Model<EventRow> => ({
     kind: e.kind,
     source: e,
     when: whenOf(e.at, extra),
-    who: whoOf(e.payload),
+    // The end of an incident names its cause in the sentence.
+    who: e.kind === 'incident.ended' ? '' : whoOf(e.payload),
   })),
   frame: frameOf({
     name: 'events',

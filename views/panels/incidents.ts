@@ -10,6 +10,8 @@ import { iso, isoOr, jsonOf, section, textOf } from '../components/panel-frame.t
 import { frameOf } from '../components/panel-state.ts'
 import { cut, shown } from '../components/safe-text.ts'
 import { createTable } from '../components/table.ts'
+import { timeline } from '../components/timeline.ts'
+import { type Story, storyOf } from '../incidents/story.ts'
 import type { Html } from '../layout.ts'
 import type { Drawn, Model, Panel, PanelData } from './types.ts'
 
@@ -24,6 +26,7 @@ export type IncidentRow = {
   state: string
   /** What to do about it; empty once it is over. */
   nextStep: string
+  story?: Story | undefined
   at: string
   iso: string
   source: Incident
@@ -32,7 +35,11 @@ export type IncidentRow = {
 const model = (_: ClusterSnapshot, extra: PanelData): Model<IncidentRow> => {
   const { open, ended } = extra.incidents ?? { open: [], ended: [] }
   const urgent = open.filter(({ severity }) => severity !== 'info')
-  const rows = [...urgent, ...ended].map((incident) => rowOf(incident, extra))
+  const told = urgent.find(({ state }) => state === 'acting' || state === 'verifying') ?? ended[0]
+  const rows = [...urgent, ...ended].map((incident) => ({
+    ...rowOf(incident, extra),
+    story: incident === told ? repairOf(incident, extra) : undefined,
+  }))
   return {
     rows,
     frame: frameOf({
@@ -46,6 +53,12 @@ const model = (_: ClusterSnapshot, extra: PanelData): Model<IncidentRow> => {
       empty: 'Nothing is wrong. I keep looking.',
     }),
   }
+}
+
+/** The timeline of an incident that somebody acted on. */
+const repairOf = (incident: Incident, extra: PanelData): Story | undefined => {
+  const log = extra.incidentLog?.(incident.id) ?? []
+  return log.some(({ what }) => what === 'action') ? storyOf(incident, log, extra) : undefined
 }
 
 const rowOf = (incident: Incident, extra: PanelData): IncidentRow => {
@@ -96,8 +109,20 @@ const endings = ['th', 'st', 'nd', 'rd']
 const ordinal = (n: number): string =>
   `${n}${(n % 100 > 10 && n % 100 < 14 ? undefined : endings[n % 10]) ?? 'th'}`
 
-const sentenceCell = ({ incident, name, says, nextStep }: Drawn<IncidentRow>): Html =>
-  html`<a href="${paths.incident(incident)}"><strong>${name}</strong> ${cut(says, 90)}</a>${nextStep ? html`<p class="note advice">${nextStep}</p>` : ''}`
+const sentenceCell = ({
+  incident,
+  name,
+  says,
+  nextStep,
+  state,
+  story,
+}: Drawn<IncidentRow>): Html => {
+  const note = story ? state : nextStep
+  return html`<a href="${paths.incident(incident)}"><strong>${name}</strong> ${cut(says, 90)}</a>${note ? html`<p class="note advice">${note}</p>` : ''}`
+}
+
+const stateCell = ({ state, story }: Drawn<IncidentRow>): Html =>
+  html`${story ? timeline(story.moments, story.label) : ''}<span>${state}</span>`
 
 const table = createTable<IncidentRow>({
   class: 'plain incidents',
@@ -113,7 +138,7 @@ const table = createTable<IncidentRow>({
       most: 90,
       html: sentenceCell,
     },
-    { key: 'state', head: 'Now', class: 'note', text: (r) => r.state, most: 50 },
+    { key: 'state', head: 'Now', class: 'note', text: (r) => r.state, most: 50, html: stateCell },
     {
       key: 'at',
       head: 'When',

@@ -1,6 +1,6 @@
-/** Jarvis himself: the day as a dial, his level, his actions, and what he watches. */
+/** Jarvis himself: the day as a dial, his level, his actions, and his costs. */
 import { html } from 'hono/html'
-import { count, percent, timeOfDay } from '../../lib/base/format.ts'
+import { count, dollars, percent, timeOfDay } from '../../lib/base/format.ts'
 import type { ClusterSnapshot } from '../../lib/cluster/state/types.ts'
 import type { Events } from '../../lib/events/types.ts'
 import { levelWords, type Safety } from '../components/automation-badge.ts'
@@ -23,10 +23,10 @@ export type JarvisModel = Model<JarvisRow> & {
   safety: Safety | undefined
 }
 
-const model = (snapshot: ClusterSnapshot, extra: PanelData): JarvisModel => {
+const model = (_: ClusterSnapshot, extra: PanelData): JarvisModel => {
   const { underWay = [], stopped, today, past } = extra
   const day = past?.day ?? []
-  const rows = rowsOf(snapshot, extra, day)
+  const rows = rowsOf(extra, day)
   return {
     rows,
     now: nowWords(extra),
@@ -53,12 +53,8 @@ const nowWords = ({ stopped, underWay = [] }: PanelData) => {
   return underWay.length > 0 ? 'acting' : 'watching, no action running'
 }
 
-const rowsOf = (
-  { nodes, guests, storages }: ClusterSnapshot,
-  extra: PanelData,
-  day: Curve,
-): JarvisRow[] => {
-  const { today, stopped, safety } = extra
+const rowsOf = (extra: PanelData, day: Curve): JarvisRow[] => {
+  const { today, stopped, safety, costs } = extra
   const row = (id: string, what: string, is: string | undefined): JarvisRow[] =>
     is === undefined ? [] : [{ id: `jarvis-${id}`, what, is }]
   return [
@@ -73,11 +69,7 @@ const rowsOf = (
     ...row('last', 'Last action', today && lastAction(today, extra)),
     ...row('loud', 'Warnings', today && notedOf(today)),
     ...row('load', 'Load', loadOf(day)),
-    ...row(
-      'watches',
-      'Watches',
-      `${count(nodes.length, 'node')}, ${count(guests.length, 'guest')}, ${count(storages.length, 'storage')}`,
-    ),
+    ...row('spent', 'Models', costs?.month.calls ? `${dollars(costs.today.usd)} today` : undefined),
   ]
 }
 

@@ -92,7 +92,7 @@ const instrumentOf = (n: NodeState, m: PanelData, frame: Frame): Instrument => {
     says: hasFigures ? undefined : saysOf(n, m),
     uptime: hasFigures && n.uptime !== undefined ? `up ${upFor(n.uptime)}` : undefined,
     cpu: { value: wholePercent(n.cpu), peak: wholePercent(peakOf(hour)) },
-    meters: hasFigures ? metersOf(n) : undefined,
+    meters: hasFigures ? metersOf(n, m) : undefined,
     hour,
     net: n.net && { down: rateParts(n.net.in), up: rateParts(n.net.out) },
   }
@@ -175,13 +175,16 @@ const rateParts = (n: number): Figure => {
 }
 
 // High memory use is normal, a nearly full root disk is not: different limits.
-const metersOf = (n: NodeState): NodeMeter[] => [
+const metersOf = (n: NodeState, { hasSshKey = true }: PanelData): NodeMeter[] => [
   space('RAM', n.memory, 0.9),
   space('Root', n.root, 0.85),
-  warmth(n),
+  // Without SSH there are no temperatures.
+  ...(hasSshKey ? [warmth(n)] : swapOf(n)),
 ]
 
-const space = (label: string, of: NodeState['memory'], limit: number): NodeMeter => {
+const swapOf = ({ swap }: NodeState): NodeMeter[] => (swap ? [space('Swap', swap)] : [])
+
+const space = (label: string, of: NodeState['memory'], limit?: number): NodeMeter => {
   const { used, rest } = usedOf(of)
   const value = wholePart(of)
   return {
@@ -191,7 +194,7 @@ const space = (label: string, of: NodeState['memory'], limit: number): NodeMeter
     value,
     limit,
     brief: percentFigure(value),
-    over: value !== undefined && value >= limit,
+    over: value !== undefined && limit !== undefined && value >= limit,
   }
 }
 

@@ -116,6 +116,7 @@ const table = createTable<TaskRow>({
       html: (r) =>
         html`<time class="fig" datetime="${r.iso}" title="since ${r.at} on ${r.node}">${r.took}</time>`,
     },
+    { key: 'when', head: 'When', class: 'right note', html: (r) => html`${r.at}` },
     { key: 'outcome', head: 'Outcome', text: (r) => r.outcome, most: 100, html: false },
   ],
 })

@@ -4,7 +4,7 @@ import type { PanelName } from '../../lib/base/urls.ts'
 import type { ClusterSnapshot, GuestState } from '../../lib/cluster/state/types.ts'
 import type { EventKind, Severity } from '../../lib/events/types.ts'
 import type { PresentProblem } from '../../lib/incidents/incidents.ts'
-import type { Incident } from '../../lib/incidents/store.ts'
+import type { Incident, LogEntry } from '../../lib/incidents/store.ts'
 import type { Costs } from '../../lib/llm/costs.ts'
 import type { Safety } from '../components/automation-badge.ts'
 import type { Frame, Moment } from '../components/panel-state.ts'
@@ -75,6 +75,8 @@ export type PanelData = Moment & {
   problems?: readonly PresentProblem[] | undefined
   /** Incidents that are open, and those that ended today. */
   incidents?: { open: readonly Incident[]; ended: readonly Incident[] } | undefined
+  incidentLog?: ((id: number) => readonly LogEntry[]) | undefined
+  hasSshKey?: boolean | undefined
   past?: Past | undefined
   underWay?: readonly ActiveAction[] | undefined
   stopped?: { by: string; at: number } | undefined

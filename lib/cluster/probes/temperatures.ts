@@ -13,7 +13,7 @@ import type { Probe } from './scheduler.ts'
 /** The failure of every node when there is no SSH key. */
 export const noSshError = () =>
   new AppError('forbidden', 'Temperatures, logs and services of the nodes need an SSH key.', {
-    next: 'Add one to jarvis.yaml: ssh: { keyFile: secrets/ssh_key }',
+    next: 'Connect SSH at /settings/ssh, or add a key to jarvis.yaml: ssh: { keyFile: secrets/ssh_key }',
   })
 
 export type TemperatureOptions = {

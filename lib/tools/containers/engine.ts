@@ -49,7 +49,7 @@ export const requireSsh = ({ ssh }: Pick<ToolContext, 'ssh'>): Ssh => {
     'ssh',
     'conflict',
     'No SSH key is configured, so containers cannot be reached.',
-    'Add one to jarvis.yaml: ssh: { keyFile: secrets/ssh_key }.',
+    'Connect SSH at /settings/ssh, or add a key to jarvis.yaml: ssh: { keyFile: secrets/ssh_key }.',
   )
 }
 
