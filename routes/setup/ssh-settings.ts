@@ -37,7 +37,7 @@ const showForm = (c: Ctx, app: AppContext, more: Partial<SshPage>, error?: AppEr
     ...more,
   })
   const status = error ? (statusOf[error.kind] as 422) : 200
-  return sendPage(c, app, { ...page, assets: ['copy.js'], status })
+  return sendPage(c, app, { ...page, status })
 }
 
 const inPerson = {

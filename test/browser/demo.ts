@@ -15,9 +15,7 @@ export const post = async (page: Page, path: string, form: Record<string, string
 export const ask = async (page: Page, question: string) => {
   await page.fill('#ask-text', question)
   await page.press('#ask-text', 'Enter')
-  await page
-    .locator('.turn[data-is="done"]', { hasText: question })
-    .waitFor()
+  await page.locator('.turn[data-is="done"]', { hasText: question }).waitFor()
 }
 
 /** Waits until the terminal of the HUD shows `text`. */

@@ -35,7 +35,7 @@ export type IncidentRow = {
 const model = (_: ClusterSnapshot, extra: PanelData): Model<IncidentRow> => {
   const { open, ended } = extra.incidents ?? { open: [], ended: [] }
   const urgent = open.filter(({ severity }) => severity !== 'info')
-  const told = urgent.find(({ state }) => state === 'acting' || state === 'verifying') ?? ended[0]
+  const told = urgent.find(({ state }) => state !== 'open' && state !== 'dismissed') ?? ended[0]
   const rows = [...urgent, ...ended].map((incident) => ({
     ...rowOf(incident, extra),
     story: incident === told ? repairOf(incident, extra) : undefined,
@@ -117,12 +117,12 @@ const sentenceCell = ({
   state,
   story,
 }: Drawn<IncidentRow>): Html => {
-  const note = story ? state : nextStep
+  const note = story ? [state, nextStep].filter(Boolean).join('. ') : nextStep
   return html`<a href="${paths.incident(incident)}"><strong>${name}</strong> ${cut(says, 90)}</a>${note ? html`<p class="note advice">${note}</p>` : ''}`
 }
 
 const stateCell = ({ state, story }: Drawn<IncidentRow>): Html =>
-  html`${story ? timeline(story.moments, story.label) : ''}<span>${state}</span>`
+  story ? timeline(story.moments, story.label) : html`${state}`
 
 const table = createTable<IncidentRow>({
   class: 'plain incidents',

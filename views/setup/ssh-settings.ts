@@ -26,6 +26,7 @@ const title = 'Settings: SSH'
 
 export const sshPage = (m: SshPage): PageBody => ({
   title,
+  assets: ['settings.css', 'copy.js'],
   body: html`${settingsTop('ssh', undefined)}
 <div class="columns aside">
 <div>${block('connect-ssh', m.hasKey ? 'Test SSH' : 'Connect SSH', form(m))}</div>
@@ -105,6 +106,7 @@ const savedMessages = {
 
 export const sshSavedPage = (outcome: keyof typeof savedMessages): PageBody => ({
   title,
+  assets: ['settings.css'],
   body: html`${settingsTop('ssh', savedMessages[outcome])}
 <p>${linkButton({ text: 'Open the overview', href: paths.hud() })}</p>`,
 })
