@@ -189,6 +189,7 @@ export const placesOf = ({
 
 /** Rarely used pages, behind "More" in the bar. */
 const seldom: readonly string[] = [
+  'Nodes',
   'Storage',
   'Tasks',
   'Event log',
