@@ -35,10 +35,14 @@ export type IncidentRow = {
 const model = (_: ClusterSnapshot, extra: PanelData): Model<IncidentRow> => {
   const { open, ended } = extra.incidents ?? { open: [], ended: [] }
   const urgent = open.filter(({ severity }) => severity !== 'info')
-  const told = urgent.find(({ state }) => state !== 'open' && state !== 'dismissed') ?? ended[0]
+  const logOf = ({ id }: Incident) => extra.incidentLog?.(id) ?? []
+  // One timeline: that of the first incident that somebody acted on.
+  const told = [...urgent.filter(isHandled), ...ended].find((incident) =>
+    logOf(incident).some(({ what }) => what === 'action'),
+  )
   const rows = [...urgent, ...ended].map((incident) => ({
     ...rowOf(incident, extra),
-    story: incident === told ? repairOf(incident, extra) : undefined,
+    story: incident === told ? storyOf(incident, logOf(incident), extra) : undefined,
   }))
   return {
     rows,
@@ -55,11 +59,7 @@ const model = (_: ClusterSnapshot, extra: PanelData): Model<IncidentRow> => {
   }
 }
 
-/** The timeline of an incident that somebody acted on. */
-const repairOf = (incident: Incident, extra: PanelData): Story | undefined => {
-  const log = extra.incidentLog?.(incident.id) ?? []
-  return log.some(({ what }) => what === 'action') ? storyOf(incident, log, extra) : undefined
-}
+const isHandled = ({ state }: Incident) => state !== 'open' && state !== 'dismissed'
 
 const rowOf = (incident: Incident, extra: PanelData): IncidentRow => {
   const at = incident.endedAt ?? incident.seenSince
