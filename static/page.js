@@ -29,9 +29,10 @@
     const width = share > 1 ? 100 : 100 * Math.min(1, (1 - share) / (1 - ON_TIME))
     const end = `${Math.round(width)}%`
     if (lit && lit.getAttribute('x2') !== end) lit.setAttribute('x2', end)
-    if (share <= 1) return
-    block.dataset.state = 'stale'
-    lit?.classList.add('old')
+    if (share <= 1 && !block.dataset.was) return
+    block.dataset.state = share > 1 ? 'stale' : state
+    block.dataset.was = share > 1 ? state : ''
+    lit?.classList.toggle('old', share > 1)
   }
 
   const updateAge = (block, now) => {
@@ -47,7 +48,8 @@
 
   const updateAges = () => {
     if (document.hidden) return
-    const now = Date.now() - lead
+    // Each heartbeat measures the lead again.
+    const now = Date.now() - Number(root.dataset.lead ?? lead)
     for (const block of document.querySelectorAll('[data-at][data-limit]')) updateAge(block, now)
     for (const element of document.querySelectorAll('[data-since]'))
       write(element, age(now - Number(element.dataset.since)))
