@@ -68,6 +68,7 @@ export const extraOf = (
       open: app.incidents.active(),
       ended: app.incidents.ended({ endedSince: now - days(1), limit: SHOWN_ENDED }),
     },
+    clearing: app.incidents.clearing(),
     incidentLog: app.incidents.entries,
     hasSshKey: app.hasSshKey,
     past: curvesOf(cluster, snapshot, now, config.timeZone),

@@ -35,12 +35,13 @@ export type IncidentRow = {
 const model = (_: ClusterSnapshot, extra: PanelData): Model<IncidentRow> => {
   const { open, ended } = extra.incidents ?? { open: [], ended: [] }
   const urgent = open.filter(({ severity }) => severity !== 'info')
+  const past = [...(extra.clearing ?? []).filter(isHandled), ...ended]
   const logOf = ({ id }: Incident) => extra.incidentLog?.(id) ?? []
   // One timeline: that of the first incident that somebody acted on.
-  const told = [...urgent.filter(isHandled), ...ended].find((incident) =>
+  const told = [...urgent.filter(isHandled), ...past].find((incident) =>
     logOf(incident).some(({ what }) => what === 'action'),
   )
-  const rows = [...urgent, ...ended].map((incident) => ({
+  const rows = [...urgent, ...past].map((incident) => ({
     ...rowOf(incident, extra),
     story: incident === told ? storyOf(incident, logOf(incident), extra) : undefined,
   }))
@@ -63,7 +64,8 @@ const isHandled = ({ state }: Incident) => state !== 'open' && state !== 'dismis
 
 const rowOf = (incident: Incident, extra: PanelData): IncidentRow => {
   const at = incident.endedAt ?? incident.seenSince
-  const [sign, signText] = signOf(incident)
+  const isClearing = extra.clearing?.includes(incident)
+  const [sign, signText]: [State, string] = isClearing ? ['working', 'recovers'] : signOf(incident)
   return {
     id: `incident-${incident.id}`,
     incident: incident.id,
@@ -72,7 +74,7 @@ const rowOf = (incident: Incident, extra: PanelData): IncidentRow => {
     name: shown(incident.name),
     says: shown(incident.says),
     state: stateOf(incident),
-    nextStep: incident.endedAt === undefined ? shown(incident.nextStep, '') : '',
+    nextStep: incident.endedAt === undefined && !isClearing ? shown(incident.nextStep, '') : '',
     at: moment(at, extra),
     iso: iso(at),
     source: incident,

@@ -75,6 +75,7 @@ export type PanelData = Moment & {
   problems?: readonly PresentProblem[] | undefined
   /** Incidents that are open, and those that ended today. */
   incidents?: { open: readonly Incident[]; ended: readonly Incident[] } | undefined
+  clearing?: readonly Incident[] | undefined
   incidentLog?: ((id: number) => readonly LogEntry[]) | undefined
   hasSshKey?: boolean | undefined
   past?: Past | undefined
