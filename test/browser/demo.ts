@@ -1,4 +1,4 @@
-/** What a visitor does in demo mode, for the pictures of the README. */
+/** What a visitor does in demo mode, for the screenshots of the README. */
 import type { Page } from 'playwright-core'
 import * as assert from 'uvu/assert'
 import { paths } from '../../lib/base/urls.ts'
@@ -32,7 +32,7 @@ export const typeOn = async (page: Page, node: string, commands: string[]) => {
   for (const command of commands) await page.keyboard.type(`${command}\n`)
 }
 
-/** History is read with two calls a second; an earlier picture would have no curves. */
+/** History is read with two calls a second; an earlier screenshot would have no curves. */
 export const hasCurves = (page: Page) =>
   holds(
     page,

@@ -58,7 +58,7 @@ screens.after(async (t) => {
 
 const useDemo = async (browser: Browser, jarvis: TestJarvis) => {
   const { page } = await sitDown(browser, jarvis, paths.hud(), desk)
-  // These take real time, so only pictures that are kept wait for them.
+  // These take real time, so only screenshots that are kept wait for them.
   if (isKept) {
     await hasCurves(page)
     await crashGuest(page)
