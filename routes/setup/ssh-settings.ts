@@ -52,8 +52,10 @@ const again = ({ c, error, typed: { user = '', port = '' } }: Mistake, app: AppC
 /** The key in use, or else a new one with the changes that the configuration needs for it. */
 const accessFor = async (app: AppContext, form: SshForm) => {
   const { identity } = servicesOf(app)
-  if (app.hasSshKey)
-    return { identity, line: (await createIdentity(identity).publicKeys()).join('\n') }
+  if (app.hasSshKey) {
+    const keys = await createIdentity(identity).publicKeys()
+    return { identity, line: keys.map((key) => `restrict,pty ${key}`).join('\n') }
+  }
   const { file } = app.config
   if (!file) throw new AppError('conflict', 'This server has no configuration file.')
   const login = loginFrom(form.user ?? 'root', form.port ?? '22')
