@@ -4,6 +4,7 @@ import { AppError, errorText } from '../../lib/base/errors.ts'
 import { paths } from '../../lib/base/urls.ts'
 import { type Changes, editConfigFile } from '../../lib/config/edit-file.ts'
 import { withStoredKeys } from '../../lib/secrets/model-keys.ts'
+import type { Secrets } from '../../lib/secrets/secrets.ts'
 import { type ModelsPage, modelsPage, modelsText } from '../../views/chat/models.ts'
 import { demandPassword } from '../account/demand-password.ts'
 import { done as doneSchema } from '../account/schemas.ts'
@@ -121,6 +122,15 @@ const save = ({ config: { file } }: AppContext, changes: Changes) => {
   if (file && Object.keys(changes).length > 0) editConfigFile(file, changes)
 }
 
+/** A key from a variable or the file wins over a typed one, and would be sent in its place. */
+const refuseOutsideKey = (secrets: Secrets, secret: string) => {
+  const source = secrets.list().find(({ name }) => name === secret)?.source
+  if (source)
+    throw new AppError('invalid', `The key comes from ${source}, which this form cannot replace.`, {
+      next: `Remove ${source} and restart Jarvis, or change the model in jarvis.yaml.`,
+    })
+}
+
 export const connect = route(
   {
     ...changing,
@@ -135,6 +145,7 @@ export const connect = route(
     const { llm, secrets } = servicesOf(app)
     await demandPassword(c, app, body.password)
     const { settings, changes, secret, key, isNewAddress } = readForm(app, body)
+    if (key || isNewAddress) refuseOutsideKey(secrets, secret)
     if (isNewAddress && !key && secrets.has(secret))
       throw new AppError('invalid', 'The stored key is not sent to a new address.', {
         next: `Enter the key of this server, or remove ${secret} at ${paths.secrets()}.`,

@@ -46,6 +46,8 @@ export type Given = {
   models?: LlmConfig
   /** The configuration file that pages change. It is not read. */
   file?: string
+  /** Environment variables of the server. */
+  env?: Record<string, string>
   /** The network cards of this machine. */
   networkCards?: Machines['networkCards']
   /** The neighbour table of this machine. */
@@ -211,8 +213,8 @@ export const openTestJarvis = async (given: Given = {}) => {
 }
 
 /** The defaults of the product for a real cluster; models only if a test adds them. */
-const configFor = (folder: string, { file, models, repairs, server }: Given): Config => {
-  const base = loadConfig({ root, env: { JARVIS_LAB: '1' } })
+const configFor = (folder: string, { env, file, models, repairs, server }: Given): Config => {
+  const base = loadConfig({ root, env: { JARVIS_LAB: '1', ...env } })
   const poll = { seconds: 5, fastSeconds: 1, storageSeconds: 60, backupMinutes: 60 }
   const own = {
     mode: 'real',

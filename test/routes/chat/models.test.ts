@@ -47,6 +47,20 @@ models('no stored key is sent to a new address', async (t) => {
   t.jarvis.secrets.remove('local-key')
 })
 
+models('a typed key does not take a key of the environment to a new address', async ({ file }) => {
+  const env = { JARVIS_LOCAL_KEY: KEY }
+  const t = { file, jarvis: await openConversation({ file, env, llmConfig: { local: undefined } }) }
+  try {
+    const answer = await post(t, '', { ...local(t), password, key: 'anything' })
+    await post(t, '/test', local(t))
+    assert.not.match(t.jarvis.llm.asked.map(({ headers }) => headers.authorization).join(), KEY)
+    assert.match(await answer.text(), 'Remove JARVIS_LOCAL_KEY')
+    assert.is(readFileSync(file, 'utf8'), example)
+  } finally {
+    await t.jarvis.shut()
+  }
+})
+
 models('a wrong password, address or price and a damaged file change nothing', async (t) => {
   assert.is((await post(t, '', { ...local(t), password: 'wrong' })).status, 401)
   assert.is((await post(t, '', { ...local(t), password, url: 'file:///etc' })).status, 422)
