@@ -5,7 +5,7 @@ import type { Caller } from '../../lib/auth/auth.ts'
 import { keyOf } from '../../lib/base/keys.ts'
 import { paths } from '../../lib/base/urls.ts'
 import { guestList, guestListPage } from '../../views/cluster/guest-list.ts'
-import { guestPane } from '../../views/cluster/guest-pane.ts'
+import { guestPane, missingPane } from '../../views/cluster/guest-pane.ts'
 import { panelPage, sideBySide } from '../../views/cluster/panel-page.ts'
 import { filterNames } from '../../views/panels/guest-filters.ts'
 import type { GuestRow } from '../../views/panels/guest-row.ts'
@@ -96,16 +96,20 @@ export const showGuests = route(
   },
   ({ c, caller, query: { page, show, keep }, send }, app) => {
     void app.guestAddresses?.watch()
-    if (caller.session) void app.guestUpdates?.readDue()
+    const mayAct = caller.scope !== 'view'
+    // Counting runs a program of the container as root.
+    if (caller.session && mayAct && !app.stop.state().pressed) void app.guestUpdates?.readDue()
     const snapshot = app.cluster.snapshot()
     const extra = { ...extraOf(app, false), asked: askedOf(c) }
     return send({
       html() {
         const list = guestList(snapshot, extra, { ...extra.asked, page, keep: keep.split(',') })
         const first = list.rows.find((r) => r.is !== 'stopped') ?? list.rows[0]
-        const guest = (list.all.find((r) => r.vmid === show) ?? first)?.source
-        const pane = guest ? paneOf(app, createRows(snapshot, extra, false)(guest), caller) : ''
-        return guestListPage(list, { pane, mayAct: caller.scope !== 'view' })
+        const guest = (show ? list.all.find((r) => r.vmid === show) : first)?.source
+        const pane = guest
+          ? paneOf(app, createRows(snapshot, extra, false)(guest), caller)
+          : missingPane(show)
+        return guestListPage(list, { pane, mayAct })
       },
       text: () => shownPanels.guests.text(snapshot, extra),
       json: () => shownPanels.guests.json(snapshot, extra),

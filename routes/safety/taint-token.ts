@@ -14,7 +14,7 @@ export const taintReaders =
   (app: AppContext): MiddlewareHandler<Env> =>
   async (c, next) => {
     const caller = c.get('caller')
-    if (caller?.kind === 'machine' && caller.scope !== 'view' && isSafe(c.req.method)) {
+    if (caller?.kind === 'machine' && caller.scope !== 'view' && isReading(c)) {
       const { taint } = app.safety
       const source = sourceOf(c, app)
       const reader = taintContextOf({ caller })
@@ -28,6 +28,9 @@ export const taintReaders =
 export const taintOfConversation = (c: Ctx): TaintSource => ({
   conversation: Number(/^\/chat\/(\d+)/.exec(c.req.path)?.[1] ?? 0),
 })
+
+/** A POST counts if its route declares what the answer holds; the tool executor judges actions. */
+const isReading = (c: Ctx) => isSafe(c.req.method) || c.get('route')?.taints !== undefined
 
 const sourceOf = (c: Ctx, app: AppContext): TaintSource | undefined => {
   const route = c.get('route')

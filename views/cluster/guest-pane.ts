@@ -35,6 +35,12 @@ ${guestFigures(m, factsOf(row))}
 ${m.events.length > 0 ? html`<h3>Latest events</h3>${feedOf(m.events, m)}` : ''}</div></section>`
 }
 
+/** Keeps the place of a guest that is gone, so that no button of another one moves under the pointer. */
+export const missingPane = (vmid: string | undefined): Html | '' =>
+  vmid
+    ? html`<section class="panel" data-vmid="${shown(vmid)}"><div class="body"><p class="note">This guest no longer exists. Choose another row.</p></div></section>`
+    : ''
+
 const problemLine = ({ id, name, says, nextStep, severity }: Incident) =>
   html`<p class="pane-problem" data-severity="${severity}"><a href="${paths.incident(id)}">${shown(name)} ${shown(says)}.</a> ${shown(nextStep, '')}</p>`
 
