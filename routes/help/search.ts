@@ -6,6 +6,7 @@ import { MAX_QUERY } from '../../views/help/palette.ts'
 import { searchPage, searchText } from '../../views/help/search.ts'
 import {
   clusterEntries,
+  consoleEntries,
   type Entry,
   entryKinds,
   findEntries,
@@ -69,10 +70,13 @@ export const createSearch = (site: () => readonly Route[]): Route =>
 const pagesFor = (caller: Caller, { config }: AppContext, site: readonly Route[]) =>
   pageEntries(config.mode).filter(({ href }) => mayOpen(caller, href, site))
 
-const objectsFor = (caller: Caller, app: AppContext) =>
-  clusterEntries(app.cluster.snapshot(), extraOf(app, false, caller)).filter(
+const objectsFor = (caller: Caller, app: AppContext) => {
+  const snapshot = app.cluster.snapshot()
+  const consoles = covers(caller.scope, 'admin') ? consoleEntries(snapshot) : []
+  return [...clusterEntries(snapshot, extraOf(app, false, caller)), ...consoles].filter(
     ({ action }) => !action || covers(caller.scope, 'operate'),
   )
+}
 
 const entryJson = ({ kind, title, detail, href, action }: Entry) => ({
   kind,

@@ -5,6 +5,8 @@ import { paths } from '../../lib/base/urls.ts'
 import { openTestJarvis, type TestJarvis } from '../support/whole-product.ts'
 import { browserSuite, isLive, openChromium, sitDown } from './browser.ts'
 
+const PHONE = { width: 360, height: 800 }
+
 const pages = browserSuite<{ browser: Browser; jarvis: TestJarvis }>('scripts of single pages')
 
 pages.before(async (t) => {
@@ -20,9 +22,7 @@ pages.after(async (t) => {
 })
 
 pages('on a phone each chip shows as many guests as the server counted', async (t) => {
-  const { page, said } = await sitDown(t.browser, t.jarvis, paths.guests(), {
-    viewport: { width: 360, height: 800 },
-  })
+  const { page, said } = await sitDown(t.browser, t.jarvis, paths.guests(), { viewport: PHONE })
   const chips = ['vm', 'ct', 'running', 'all'].map((name) =>
     page.locator(`[data-only="${name}"] .fig`),
   )
@@ -35,6 +35,38 @@ pages('on a phone each chip shows as many guests as the server counted', async (
   }
   assert.not.ok(await page.isVisible('[data-only="unknown"]'))
   assert.equal(said, [])
+})
+
+pages('on a phone a stopped guest has Start in sight, and its gap is not filled', async (t) => {
+  const { page } = await sitDown(t.browser, t.jarvis, paths.guest(100), { viewport: PHONE })
+  const start = await page.getByRole('button', { name: /^Start/ }).boundingBox()
+  assert.ok(start!.y + start!.height < PHONE.height)
+  assert.is(await page.evaluate('getComputedStyle(document.querySelector(".gap")).fill'), 'none')
+})
+
+pages('on a phone the chip for backups shows their age', async (t) => {
+  const { page } = await sitDown(t.browser, t.jarvis, paths.guests(), { viewport: PHONE })
+  await page.click('[data-only="no-backup"]')
+  assert.is(await page.innerText('#guest-303 .saved:visible'), 'never')
+})
+
+pages('on a phone the results for a selection fit the screen', async (t) => {
+  const { page } = await sitDown(t.browser, t.jarvis, paths.guests(), { viewport: PHONE })
+  await page.check('#guest-300 .pick input')
+  await page.click('#selection [value=shutdown]')
+  await page.click('#review button')
+  const decide = await page.locator('#results button').boundingBox()
+  assert.ok(decide!.x + decide!.width < PHONE.width)
+})
+
+pages('a guest is found by its address, and compared with a running one', async (t) => {
+  const { page } = await sitDown(t.browser, t.jarvis, paths.guests())
+  const address = await page.innerText('#guest-303 .ip:has-text(".")')
+  await page.goto(t.jarvis.url + paths.search(`restart ${address}`))
+  assert.is(await page.locator('main .results li').count(), 0)
+  await page.goto(t.jarvis.url + paths.search(address))
+  await page.click('main .results >> text=homeassistant')
+  assert.is(await page.inputValue('[name=with]'), '103')
 })
 
 pages('pointer and keys move one cursor over all graphs', async (t) => {

@@ -84,7 +84,7 @@ many(
     )
     assert.ok(isRunning(running))
     await page.click('#review button')
-    assert.is(await page.innerText('#results tbody th'), `${running.vmid} ${running.name}`)
+    assert.is(await page.innerText('#results li a'), `${running.vmid} ${running.name}`)
     assert.equal(said, [])
     await page.context().close()
   },

@@ -60,7 +60,7 @@ const graphsOf = ({ sides: [first, second] }: Comparison) =>
 /** Among more guests, the number is typed. */
 const MOST_OPTIONS = 200
 
-/** The choice of a second guest; nothing if there is none. */
+/** The choice of a second guest, running ones first; nothing if there is none. */
 export const compareForm = (
   vmid: number,
   guests: readonly GuestState[],
@@ -69,6 +69,7 @@ export const compareForm = (
 ): Html | '' => {
   const options = guests
     .filter((g) => g.vmid !== vmid && !g.template)
+    .sort((a, b) => Number(b.condition === 'running') - Number(a.condition === 'running'))
     .map(
       (g) =>
         html`<option value="${g.vmid}"${g.vmid === chosen ? ' selected' : ''}>${nameOf(g)}</option>`,

@@ -118,7 +118,7 @@ export const guestPage = (m: GuestPage): PageBody => {
         right: html`${terminalLink(m)}${consoleLink(m)}${compareForm(g.vmid, m.guests ?? [], past.range)}${rangeSwitch(past.range, (range) => paths.guest(g.vmid, range))}`,
       },
     )}
-<div class="columns three">
+<div class="columns three${g.condition === 'stopped' ? ' stopped-guest' : ''}">
 <div>${cpu}${disk}${dependenciesPanel(m)}${eventsPanel(m)}</div>
 <div>${memory}${network}${snapshotsPanel(m)}${backupsPanel(m)}</div>
 <div>${problemsPanel(m.problems, m)}${actionsPanel(m.actions, m)}${settingsPanel(m)}</div>

@@ -79,6 +79,7 @@ export const togetherPage = (
 ): PageBody => ({
   title: verbLabels[verb].text,
   live: ['approvals'],
+  assets: ['guest-list.css'],
   body: html`${head([{ text: 'Guests', href: paths.guests() }, { text: verbLabels[verb].text }], { title: `${verbLabels[verb].text}: ${count(results.length, 'guest')}` })}
 ${panel({
   id: 'results',
@@ -86,20 +87,17 @@ ${panel({
   state: 'fresh',
   now,
   limit: Number.POSITIVE_INFINITY,
-  body: html`<table class="plain"><thead class="unseen"><tr><th scope="col">How</th><th scope="col">Guest</th>
-<th scope="col">What</th><th scope="col">Next</th></tr></thead><tbody>
-${results.map(resultRow)}</tbody></table>`,
+  body: html`<ul>${results.map(resultItem)}</ul>`,
 })}
 <p><a href="${paths.guests()}">Back to the guests</a></p>`,
 })
 
-const resultRow = (r: TogetherResult): Html =>
-  html`<tr><td class="sign">${glyph(signs[r.state] ?? 'failed')}</td><th scope="row"><a href="${paths.guest(r.vmid)}">${r.label}</a></th>
-<td>${r.text}${r.next ? html` <span class="note">${r.next}</span>` : ''}</td>
-<td class="right">${
+const resultItem = (r: TogetherResult): Html =>
+  html`<li>${glyph(signs[r.state] ?? 'failed')} <a href="${paths.guest(r.vmid)}">${r.label}</a>
+<p>${r.text}${r.next && r.approval === undefined ? html` <span class="note">${r.next}</span>` : ''}</p>${
     r.approval === undefined
       ? ''
       : html`<form method="post" action="${paths.approvalOpen(r.approval)}"><button
   class="btn">Decide<span class="unseen">: ${r.label}</span></button></form>`
-  }</td></tr>
+  }</li>
 `

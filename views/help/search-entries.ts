@@ -18,14 +18,16 @@ export type Entry = {
   href: string
   /** Further words that find it. */
   keywords?: string | undefined
-  /** It is found only by one of its `verbs`. `url` takes a POST; `whyNot` disables it. */
-  action?: { verbs: string; url: string; whyNot?: string | undefined }
+  /** If set, a query must hold the start of one of these words. */
+  triggers?: string
+  /** `url` takes a POST; `whyNot` disables it. */
+  action?: { url: string; whyNot?: string | undefined }
 }
 
 /** Words that people try for a page, by its path. */
 const pageKeywords: Record<string, string> = {
   [paths.hud()]: 'overview dashboard',
-  [paths.guests()]: 'virtual machines containers lxc',
+  [paths.guests()]: 'virtual machines vms containers lxc backups updates',
   [paths.lastConversation()]: 'chat conversation',
   [paths.incidents()]: 'problems',
   [paths.runbooks()]: 'runbooks',
@@ -34,7 +36,8 @@ const pageKeywords: Record<string, string> = {
   [paths.settings()]: 'profile password sessions logout',
   [paths.loginSettings()]: 'passkeys 2fa totp',
   [paths.machines()]: 'automation level',
-  [paths.alerts()]: 'notifications mail ntfy telegram',
+  [paths.alerts()]: 'notifications mail ntfy telegram discord slack webhook push',
+  [paths.wallKeys()]: 'tablet kiosk qr',
   [paths.https()]: 'certificate tls',
   [paths.appearance()]: 'theme dark light',
   [paths.help()]: 'legend signs tour shortcuts',
@@ -82,8 +85,24 @@ const guestEntries = (row: GuestRow): Entry[] => {
       whyNot,
     }),
   )
-  return [guest, ...actions]
+  // No address for actions: "stop 103" must not offer the guest at 10.0.0.103.
+  return [{ ...guest, keywords: `${guest.keywords} ${row.address}` }, ...actions]
 }
+
+const CONSOLE_WORDS = 'console vnc terminal'
+
+/** The console of each guest; a template has none. */
+export const consoleEntries = ({ guests }: ClusterSnapshot): Entry[] =>
+  guests
+    .filter(({ template }) => !template)
+    .map(({ vmid, name, node }) => ({
+      kind: 'page',
+      title: `Console of ${vmid} ${shown(name, '')}`,
+      detail: `on ${shown(node)}`,
+      href: paths.console(vmid),
+      keywords: CONSOLE_WORDS,
+      triggers: CONSOLE_WORDS,
+    }))
 
 const nodeEntries = ({ name, aliases, address, reach }: NodeState): Entry[] => {
   const node: Entry = {
@@ -106,15 +125,16 @@ const actionOn = (
   kind: 'action',
   title: `${label} ${target.title}`,
   keywords: `${target.keywords} ${verb}`,
-  action: { ...action, verbs: `${label} ${verb}` },
+  triggers: `${label} ${verb}`,
+  action,
 })
 
-/** The entries that contain every word: best first, and actions last. */
+/** The entries that contain every word: best first, consoles and actions last. */
 export const findEntries = (entries: readonly Entry[], query: string): Entry[] => {
   const words = wordsOf(query)
   return entries
     .filter((entry) => isMatch(entry, words))
-    .map((entry) => ({ entry, group: entry.action ? 1 : 0, score: scoreOf(entry, words) }))
+    .map((entry) => ({ entry, group: entry.triggers ? 1 : 0, score: scoreOf(entry, words) }))
     .sort((a, b) => a.group - b.group || b.score - a.score)
     .map(({ entry }) => entry)
 }
@@ -123,9 +143,9 @@ const wordsOf = (text: string) => text.toLowerCase().split(/\s+/).filter(Boolean
 
 const startsWord = (text: string, start: string) => wordsOf(text).some((w) => w.startsWith(start))
 
-const isMatch = ({ title, detail, keywords = '', action }: Entry, words: string[]) => {
+const isMatch = ({ title, detail, keywords = '', triggers }: Entry, words: string[]) => {
   // By the start of the verb, so that "start" never offers "Restart".
-  if (action && !words.some((word) => startsWord(action.verbs, word))) return false
+  if (triggers && !words.some((word) => startsWord(triggers, word))) return false
   const text = `${title} ${detail} ${keywords}`.toLowerCase()
   return words.every((word) => text.includes(word))
 }

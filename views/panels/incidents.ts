@@ -54,7 +54,7 @@ const model = (_: ClusterSnapshot, extra: PanelData): Model<IncidentRow> => {
       part: { at: extra.now, limit: Number.POSITIVE_INFINITY },
       moment: extra,
       rows: rows.length,
-      count: `${urgent.length} open, ${ended.length} over today`,
+      count: `${urgent.length} open, ${ended.length} ended today`,
       empty: 'Nothing is wrong. I keep looking.',
     }),
   }

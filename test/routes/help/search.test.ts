@@ -30,6 +30,11 @@ search('a whole name comes before a part of one, and pages have synonyms', async
   assert.equal(await urls(t, 'theme'), [paths.appearance()])
 })
 
+search('an admin finds the console of a guest, and a viewer does not', async (t) => {
+  assert.equal(await urls(t, 'console 103'), [paths.console(103)])
+  assert.equal(await urls(t, 'console 103', t.tokens.view), [])
+})
+
 search('an action needs its verb and must fit the state', async (t) => {
   assert.equal(await urls(t, '303'), ['/guests/303'])
   assert.equal(await urls(t, 'restart homeas'), ['/guests/303/reboot'])
