@@ -9,7 +9,7 @@ import { page as drawn, type Html, type Page, type Surroundings } from '../../vi
 import { isDense, lookOf } from '../account/appearance.ts'
 import type { AppContext, Env } from '../context.ts'
 import { safetyNow } from '../safety/status.ts'
-import { assetsOf, pageScripts } from './static-files.ts'
+import { assetsOf, buildOf, pageScripts } from './static-files.ts'
 
 export type Form = 'html' | 'text' | 'json'
 export type Ctx = Context<Env>
@@ -80,7 +80,7 @@ export const around = (c: Ctx, app: AppContext): Surroundings => {
     mode: config.mode,
     now: clock.now(),
     here: c.req.path,
-    version: caller && app.version,
+    version: caller && buildOf(app),
     isPosted: c.req.method === 'POST',
     tourStep: Number(c.req.query('tour')) || undefined,
     look: lookOf(c),

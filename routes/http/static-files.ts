@@ -108,5 +108,17 @@ export const assetsOf = (root: string): Assets => {
   return assets
 }
 
+/** Changes with the version, and with the style and scripts of pages: `git pull` may keep the version. */
+export const buildOf = ({
+  version,
+  config,
+}: {
+  version: string
+  config: { root: string }
+}): string => {
+  const { find } = assetsOf(config.root)
+  return `${version}+${['hud.css', ...pageScripts].map((name) => find(name)?.hash.slice(0, 3)).join('')}`
+}
+
 const hashed = (name: string, hash: string | undefined) =>
   hash ? name.replace(/(\.\w+)$/, `.${hash}$1`) : name

@@ -30,6 +30,7 @@ import { temperatures } from '../../views/panels/temperatures.ts'
 import { extraOf } from '../cluster/panel-data.ts'
 import { wallSources } from '../cluster/wall.ts'
 import type { AppContext } from '../context.ts'
+import { buildOf } from '../http/static-files.ts'
 import { announcement } from './announcements.ts'
 import { type LiveSource, livePanel, liveWords } from './panel-source.ts'
 import { isWallKey } from './streams.ts'
@@ -185,13 +186,13 @@ export const createFeed = (app: LiveContext): Feed => {
  * the browser counts the ages up by itself.
  */
 const beatOf = (app: LiveContext, sources: readonly LiveSource[]): string => {
-  const { clock, cluster, config, version } = app
+  const { clock, cluster, config } = app
   const { resources } = cluster.snapshot().parts
   const read = sources.flatMap((source) => source.readAt?.() ?? [])
   const at = Object.fromEntries(read.filter((r) => r.at > 0).map((r) => [r.id, r.at]))
   return JSON.stringify({
     now: clock.now(),
-    version,
+    version: buildOf(app),
     good: isGood(app),
     every: config.poll.seconds * 1000,
     limit: resources.limit,
