@@ -3,6 +3,7 @@
  * problem whose object cannot be seen stays as it was. Pure.
  */
 
+import { isKeyOf } from '../base/keys.ts'
 import { kindInfo } from './problem-kinds.ts'
 import { byUrgency, type Look } from './problems.ts'
 import type { Problem } from './types.ts'
@@ -85,4 +86,8 @@ const whenMissing = (before: Tracked, isOver: boolean, now: number): Tracked | u
 export const presentProblems = (tracked: ReadonlyMap<string, Tracked>): Tracked[] =>
   [...tracked.values()]
     .filter(({ phase }) => phase === 'present' || phase === 'uncertain')
-    .sort((a, b) => byUrgency(a.problem, b.problem) || a.since - b.since)
+    .sort((a, b) => byUrgency(a.problem, b.problem) || reachOf(b) - reachOf(a) || a.since - b.since)
+
+/** Among critical problems, that of one guest comes after those that concern many. */
+const reachOf = ({ problem }: Tracked): number =>
+  Number(problem.severity === 'crit' && !isKeyOf('guest', problem.object))

@@ -6,6 +6,7 @@ import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { wallPanels as panels, type WallPanel } from '../../lib/base/urls.ts'
 import type { ClusterSnapshot } from '../../lib/cluster/state/types.ts'
+import type { Incident } from '../../lib/incidents/store.ts'
 import { isNight, step, wall, wallList, wallPage } from '../../views/components/wall-screen.ts'
 import type { EventLine, PanelData } from '../../views/panels/types.ts'
 import { wallListOf, wallListText } from '../../views/wall/list.ts'
@@ -283,6 +284,20 @@ walls('a terminal gets the same in a dozen lines', () => {
     wallListText(wallListOf('guests', quiet(), extra)),
     /^All is well[\s\S]*\nGuests [\s\S]*● {2}management/,
   )
+})
+
+walls('rails follow the repair of the problem in the headline, and of no other', () => {
+  const snapshot = many(4, (i) => i === 0)
+  const problems = presentIn(snapshot).map((problem, i) => ({ ...problem, incident: i + 1 }))
+  const pageWith = (id: number, state: Incident['state']) => {
+    const open = [{ id, state, seenSince: NOON } as Incident]
+    return pageOf(snapshot, { problems, incidents: { open, ended: [] } })
+  }
+  assert.match(pageWith(1, 'acting'), '<p>repairing</p>')
+  assert.match(pageWith(1, 'verifying'), '<p>does it work?</p>')
+  assert.equal(mistakesOf(pageWith(1, 'acting')), [])
+  for (const page of [pageWith(1, 'escalated'), pageWith(2, 'acting')])
+    assert.not.match(page, 'stage')
 })
 
 walls.run()

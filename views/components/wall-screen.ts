@@ -43,7 +43,12 @@ export type Wall = WallHead & {
   /** At most six. */
   names: readonly WallName[]
   news: readonly string[]
+  /** The stages of a repair; they replace the news. */
+  rails?: readonly WallRail[] | undefined
 }
+
+/** `share`: 0 = to come, 0.5 = under way, 1 = over. */
+export type WallRail = { text: string; share: number }
 
 export type WallRow = { sign: WallSign; name: string; words: string; figures: readonly string[] }
 
@@ -82,9 +87,16 @@ ${
     : html`<table class="names"
   role="presentation"><tbody>\n${rowsOf(w.names, 3).map((row) => html`<tr>${row.map(nameCell)}</tr>\n`)}</tbody>
 </table>\n`
-}<div class="news">${w.news.map((line, i) => (i === 0 ? html`<p>${plain(line)}</p>` : html`<p class="then">${plain(line)}</p>`))}</div>
+}<div class="news">${w.rails ? w.rails.map(rail) : w.news.map(newsLine)}</div>
 </div>
 `
+
+const newsLine = (line: string, i: number) =>
+  i === 0 ? html`<p>${plain(line)}</p>` : html`<p class="then">${plain(line)}</p>`
+
+const rail = ({ text, share }: WallRail, i: number) =>
+  html`<div class="${i === 0 ? 'stage down' : 'stage'}"><div class="rail"><div class="${step(share)}"></div></div>
+<p${share === 0.5 ? '' : html` class="then"`}>${plain(text)}</p></div>`
 
 export const wallList = (w: WallList, m: WallMoment): Html => html`${open(w, m, false)}
 <h2 class="title">${w.title} <span class="count">${w.count}</span></h2>
@@ -136,9 +148,11 @@ const foot = ({ since, foot: f }: WallNode, now: number) => {
   return f ? html`<p class="line foot">${f.word} <span class="n">${f.figure}</span></p>` : ''
 }
 
+const nameClasses: { [sign in WallSign]?: string } = { unknown: 'unseen', failed: 'down' }
+
 const nameCell = (n: WallName, i: number) =>
-  html`<td class="${i === 0 ? 'sign first' : 'sign'}">${sign(n.sign)}</td>
-<td${n.sign === 'unknown' ? html` class="unseen"` : ''}><div>${n.text}${n.figure === undefined ? '' : html` <span class="n">${n.figure}</span>`}</div></td>`
+  html`<td class="${i === 0 ? 'sign first' : 'sign'}${n.sign === 'failed' ? ' down' : ''}">${sign(n.sign)}</td>
+<td${nameClasses[n.sign] ? html` class="${nameClasses[n.sign]}"` : ''}><div>${n.text}${n.figure === undefined ? '' : html` <span class="n">${n.figure}</span>`}</div></td>`
 
 const listRow = (r: WallRow) =>
   html`<tr${r.sign === 'unknown' ? html` class="unseen"` : ''}><td class="sign">${sign(r.sign)}</td>

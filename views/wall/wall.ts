@@ -24,6 +24,7 @@ import { letterOf } from '../components/wall-screen.ts'
 import { wordsOf } from '../panels/event-sentences.ts'
 import { type Signs, signFor, signsOf } from '../panels/problem-signs.ts'
 import type { EventLine, PanelData } from '../panels/types.ts'
+import { railsOf } from './repair.ts'
 import { isSilent, tilesOf } from './tiles.ts'
 
 const MOST_NAMES = 6
@@ -39,6 +40,7 @@ export const wallOf = (snapshot: ClusterSnapshot, extra: PanelData): Wall => {
     nodes: tilesOf(snapshot, extra.now, signs),
     names: namesOf(snapshot, extra.now, signs),
     news: newsOf(snapshot, extra, head.band),
+    rails: railsOf(extra),
   }
 }
 
@@ -109,9 +111,12 @@ const namesOf = (snapshot: ClusterSnapshot, now: number, signs: Signs): WallName
     }))
   const storage = fullest(snapshot, silent, signs)
   const room = MOST_NAMES - (storage ? 1 : 0)
-  const fitted = guests.length <= room ? guests : [...chosen(guests, room)]
+  const fitted = guests.length <= room ? failedFirst(guests) : [...chosen(guests, room)]
   return storage ? [...fitted, storage] : fitted
 }
+
+const failedFirst = (names: WallName[]): WallName[] =>
+  names.toSorted((a, b) => Number(b.sign === 'failed') - Number(a.sign === 'failed'))
 
 const guestSign = (g: GuestState, silent: boolean, signs: Signs): WallSign => {
   if (silent || g.condition === 'unknown') return 'unknown'
