@@ -129,6 +129,18 @@ repairs:
 report:
   at: "14:00" # or off
 
+# The registry of projects. Nodes, running containers, environments and `ssh.hosts` are searched over SSH, read-only.
+projects:
+  everyHours: 6 # 0 = only on request
+  roots: [/root, /home, /opt, /srv, /var/www]
+  hosts: {} # other roots by name or VMID; an empty list skips the host: { pve: [/opt, /mnt/pve/nas/code], adguard: [] }
+  exclude: [] # names or paths of folders, besides node_modules and the like: [downloads, /srv/media]
+  backedUp: [] # folders that something other than Proxmox backs up: ["pve:/opt"]
+  depth: 5 # how many folders below a root a project may begin
+  maxFiles: 500000 # for each root
+  maxMinutes: 15 # for each host
+  cpuPercent: 4 # of one core of the node
+
 # Language models (optional). docs/models.md explains how to start a local one, and what Claude costs.
 # Enter keys at /settings/secrets, or keep them in files: apiKeyFile, JARVIS_CLAUDE_KEY_FILE or JARVIS_LOCAL_KEY_FILE. The variables JARVIS_CLAUDE_KEY and
 # JARVIS_LOCAL_KEY work too. For a local model without a key, JARVIS_LOCAL_URL is enough.

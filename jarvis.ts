@@ -48,6 +48,7 @@ import { openEnvironments, scheduleEnvironments } from './lib/wiring/environment
 import { watchForIncidents } from './lib/wiring/incidents.ts'
 import { configuredMachines, type Machines, openClients } from './lib/wiring/machines.ts'
 import { openModels } from './lib/wiring/models.ts'
+import { openProjects } from './lib/wiring/projects.ts'
 import { openRepairs } from './lib/wiring/runbooks.ts'
 import { openSafety } from './lib/wiring/safety.ts'
 import { machineAccess } from './lib/wiring/tools.ts'
@@ -289,7 +290,8 @@ export const createServices = (connected: Connected, onStop: OnStop) => {
   onStop(() => alerts.close())
   const jobs = createJobs({ db, clock, log, bus, auditLog, stop })
   onStop(() => jobs.close())
-  const core = { ...connected, stop, safety, llm, memory, alerts, jobs }
+  const projects = openProjects({ ...connected, jobs })
+  const core = { ...connected, projects, stop, safety, llm, memory, alerts, jobs }
   const claude = createClaudeFor(core)
   onStop(() => claude.close())
   const environments = openEnvironments(core, onStop)

@@ -59,6 +59,7 @@ export type Config = {
   report: FileShape['report']
   /** Runbooks that never start by themselves; `all`: none does. */
   repairs: FileShape['repairs']
+  projects: FileShape['projects']
   llm: LlmConfig
   /** In our image, whose network addresses are usually not those of its host. */
   isContainer: boolean
@@ -110,6 +111,7 @@ export const loadConfig = (options: LoadOptions): Config => {
     wall: shape.wall,
     report: shape.report,
     repairs: shape.repairs,
+    projects: shape.projects,
     llm: llmOf(reading, env, mistakes),
     secrets: { given: secretsOf(reading, file, env, mistakes), needed: neededSecrets(reading) },
   }

@@ -277,6 +277,34 @@ const report = z.strictObject({
     .meta({ example: '"07:00", or off' }),
 })
 
+const folders = z
+  .array(text.regex(/^\/[^\0\n]*$/, 'expected an absolute path'), {
+    error: 'expected a list of paths',
+  })
+  .meta({ example: '[/opt, /srv]' })
+
+const projects = z.strictObject({
+  /** 0 = only on request. */
+  everyHours: whole(0, 24 * 30).default(6),
+  roots: folders.default(['/root', '/home', '/opt', '/srv', '/var/www']),
+  hosts: z
+    .record(text, folders, { error: 'expected names, each with a list of paths' })
+    .default({})
+    .meta({ example: '{ pve: [/opt, /mnt/pve/nas/code], adguard: [] }' }),
+  exclude: z
+    .array(text, { error: 'expected a list of names or paths' })
+    .default([])
+    .meta({ example: '[downloads, /srv/media]' }),
+  backedUp: z
+    .array(text.regex(/^[\w.-]+:\//, 'expected HOST:/PATH'), { error: 'expected a list' })
+    .default([])
+    .meta({ example: '["pve:/opt"]' }),
+  depth: whole(1, 12).default(5),
+  maxFiles: whole(100, 10_000_000).default(500_000),
+  maxMinutes: whole(1, 120).default(15),
+  cpuPercent: whole(1, 100).default(4),
+})
+
 const address = z.url({ protocol: /^https?$/, error: 'expected an http or https address' })
 const usd = z.union([z.literal('off'), z.number().min(0)], {
   error: 'expected US dollars, or "off"',
@@ -370,6 +398,7 @@ export const fileShape = z.strictObject(
     wall: wall.prefault({}),
     report: report.prefault({}),
     repairs: repairs.prefault({}),
+    projects: projects.prefault({}),
     llm: llm.prefault({}),
   },
   { error: 'expected settings, one a line' },
