@@ -4,8 +4,11 @@ import * as z from 'zod'
 import type { Caller } from '../../lib/auth/auth.ts'
 import { keyOf } from '../../lib/base/keys.ts'
 import { paths } from '../../lib/base/urls.ts'
+import type { NodeState } from '../../lib/cluster/state/types.ts'
+import { graphAssets } from '../../views/cluster/graphs.ts'
 import { guestList, guestListPage } from '../../views/cluster/guest-list.ts'
 import { guestPane, missingPane } from '../../views/cluster/guest-pane.ts'
+import { nodeGraphs } from '../../views/cluster/node-graphs.ts'
 import { panelPage, sideBySide } from '../../views/cluster/panel-page.ts'
 import { filterNames } from '../../views/panels/guest-filters.ts'
 import type { GuestRow } from '../../views/panels/guest-row.ts'
@@ -13,6 +16,7 @@ import { createRows } from '../../views/panels/guest-row.ts'
 import { shownPanels } from '../../views/panels/index.ts'
 import type { AppContext } from '../context.ts'
 import { pageTypes, route } from '../http/route.ts'
+import { pastOf } from './graph-data.ts'
 import { lastHourOf } from './load-history.ts'
 import { askedOf, extraOf, lastUpdate } from './panel-data.ts'
 import * as schemas from './schemas.ts'
@@ -26,6 +30,14 @@ const search = () =>
 
 /** The panel at the side of the main one. */
 const beside = { nodes: 'power', storage: 'backups' } as const
+
+const lastDayOf = (app: AppContext, { name, reach }: NodeState) =>
+  pastOf(app, {
+    subject: keyOf('node', name),
+    range: 'day',
+    own: ['cpu', 'memory'],
+    isNow: reach === 'online',
+  })
 
 const panelRoute = (name: 'nodes' | 'storage', path: string, summary: string) =>
   route(
@@ -51,8 +63,11 @@ const panelRoute = (name: 'nodes' | 'storage', path: string, summary: string) =>
             name,
             panel.title,
             sideBySide(live.map((one) => shownPanels[one].html(snapshot, extra))),
+            name === 'nodes'
+              ? nodeGraphs(snapshot.nodes, (node) => lastDayOf(app, node), extra)
+              : '',
           ),
-          assets: ['lists.css'],
+          assets: ['lists.css', ...(name === 'nodes' ? graphAssets : [])],
           live,
           since,
         }),

@@ -4,11 +4,16 @@ import type { PanelName } from '../../lib/base/urls.ts'
 import type { Html } from '../layout.ts'
 import { head, type PageBody } from './page-header.ts'
 
-export const panelPage = (name: PanelName, title: string, panel: Html): PageBody => ({
+export const panelPage = (
+  name: PanelName,
+  title: string,
+  panel: Html,
+  below: Html | '' = '',
+): PageBody => ({
   title,
   live: [name],
   body: html`${head([{ text: title }], { title })}
-${panel}`,
+${panel}${below}`,
 })
 
 /** Columns on wide screens, so that no table is stretched over the whole width. */

@@ -113,10 +113,11 @@ const containerKeys = () => html`${key('Interrupt', 'Ctrl+C')}${commonKeys()}`
 const modifier = ([code, text]: [string, string]) =>
   html`<button type="button" class="btn" data-hold="${code}" aria-pressed="false">${text}</button>`
 
-const vmKeys = () => html`${key('ControlLeft+AltLeft+Delete', 'Ctrl+Alt+Del')}
+const vmKeys =
+  () => html`<button type="button" class="btn" data-do="zoom" aria-pressed="false">Actual size</button>
+${key('ControlLeft+AltLeft+Delete', 'Ctrl+Alt+Del')}
 ${Object.entries({ ControlLeft: 'Ctrl', AltLeft: 'Alt', MetaLeft: 'Super' }).map(modifier)}${commonKeys()}
 <details><summary class="btn">F1 to F12</summary><div>${Array.from({ length: 12 }, (_, i) => key(`F${i + 1}`))}</div></details>
-<button type="button" class="btn" data-do="zoom" aria-pressed="false">Actual size</button>
 <button type="button" class="btn" data-do="screenshot">Screenshot</button>`
 
 const typingPanel = (m: ConsolePage) =>

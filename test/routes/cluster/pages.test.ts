@@ -62,7 +62,7 @@ for (const { path, html, text, json } of [
     json: 'events',
   },
   { path: '/guests', html: /id="panel-guests"/, text: /^GUESTS/, json: 'rows' },
-  { path: '/nodes', html: /id="panel-nodes"/, text: /^NODES/, json: 'rows' },
+  { path: '/nodes', html: /id="panel-nodes".*pve, last day/s, text: /^NODES/, json: 'rows' },
   { path: '/storage', html: /id="panel-storage"/, text: /^STORAGE/, json: 'rows' },
   { path: '/power', html: /id="panel-power"/, text: /^POWER/, json: 'rows' },
 ] as const)
