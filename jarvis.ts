@@ -68,6 +68,8 @@ export type StartOptions = {
   log: Log
   version: string
   clock?: Clock
+  /** scrypt parameters; tests use cheaper ones. */
+  passwordCost?: Parameters<typeof createAuth>[0]['cost']
   /** Reads the configuration again after the set-up wizard has written it. */
   reload?: () => Config
   /** Called when the server cannot continue and has to be stopped from outside. */
@@ -137,14 +139,7 @@ export const startJarvis = async (options: StartOptions): Promise<Jarvis> => {
   }
 }
 
-type Options = {
-  config: Config
-  log: Log
-  version: string
-  clock: Clock
-  /** scrypt parameters; tests use cheaper ones. */
-  passwordCost?: Parameters<typeof createAuth>[0]['cost']
-}
+type Options = Omit<StartOptions, 'reload' | 'onFatal'> & { clock: Clock }
 
 const startOnce = async (options: Options, onStop: OnStop, restart: (() => void) | undefined) => {
   const storage = await openStorage(options, onStop)

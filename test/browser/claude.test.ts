@@ -8,6 +8,7 @@ import { type Jarvis, startJarvis } from '../../jarvis.ts'
 import { silentLog as log } from '../../lib/base/log.ts'
 import { paths } from '../../lib/base/urls.ts'
 import { loadConfig } from '../../lib/config/config.ts'
+import { CHEAP } from '../support/auth-site.ts'
 import { becomeAlice } from '../support/whole-product.ts'
 import { browserSuite, openChromium, openPage } from './browser.ts'
 
@@ -18,7 +19,7 @@ phone.before(async (t) => {
   t.data = mkdtempSync(join(tmpdir(), 'jarvis-claude-'))
   const env = { JARVIS_LAB: '1', JARVIS_DATA: t.data, JARVIS_HOST: '127.0.0.1', JARVIS_PORT: '0' }
   const config = loadConfig({ root: join(import.meta.dirname, '../..'), env })
-  t.jarvis = await startJarvis({ config, log, version: '0.1.0' })
+  t.jarvis = await startJarvis({ passwordCost: CHEAP, config, log, version: '0.1.0' })
   t.browser = await openChromium()
 })
 phone.after(async ({ browser, jarvis, data }) => {

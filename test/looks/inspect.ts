@@ -54,7 +54,9 @@ export const createInspector = async (page: Page) => {
   page.on('pageerror', (error) => messages.push(`console: ${error}`))
   page.on('console', (message) => {
     const isOwnStatus = /status of 4/.test(message.text()) && message.location().url === page.url()
-    if (/error|warning/.test(message.type()) && !isOwnStatus)
+    // xterm.js says this on a busy machine.
+    const isAboutSpeed = message.text().startsWith('task queue exceeded')
+    if (/error|warning/.test(message.type()) && !isOwnStatus && !isAboutSpeed)
       messages.push(`console: ${message.text()}`)
   })
 

@@ -11,6 +11,7 @@ import { type LlmLab, startLlmLab } from '../../lab/llm/server.ts'
 import { createCleanup, type OnStop } from '../../lib/base/cleanup.ts'
 import { silentLog as log } from '../../lib/base/log.ts'
 import { loadConfig } from '../../lib/config/config.ts'
+import { CHEAP } from '../support/auth-site.ts'
 import { modelsAt } from '../support/chat.ts'
 import { becomeAlice, openTestJarvis } from '../support/whole-product.ts'
 import { createInspector, LAPTOP } from './inspect.ts'
@@ -41,7 +42,12 @@ const startWith = async (mode: Record<string, string>, onStop: OnStop): Promise<
   const file = mode.JARVIS_SETUP ? { JARVIS_CONFIG: join(data, 'jarvis.yaml') } : {}
   const env = { ...mode, ...file, JARVIS_DATA: data, JARVIS_HOST: '127.0.0.1', JARVIS_PORT: '0' }
   const config = loadConfig({ root: join(import.meta.dirname, '../..'), env })
-  const { url, welcomeCode, stop } = await startJarvis({ config, log, version: '0.1.0' })
+  const { url, welcomeCode, stop } = await startJarvis({
+    passwordCost: CHEAP,
+    config,
+    log,
+    version: '0.1.0',
+  })
   onStop(stop)
   return { url, welcomeCode, data: config.data }
 }

@@ -17,6 +17,7 @@ import type { SshConfig } from '../../lib/config/ssh.ts'
 import { openDb } from '../../lib/db/db.ts'
 import type { LlmConfig } from '../../lib/llm/llm.ts'
 import type { GivenSecret } from '../../lib/secrets/secrets.ts'
+import { CHEAP } from './auth-site.ts'
 import { alice } from './cast.ts'
 import { openTestDb, prepareDb } from './database.ts'
 
@@ -137,6 +138,7 @@ export const openTestJarvis = async (options: TestJarvisOptions = {}): Promise<T
   if (ssh) await trust(data, ssh.fingerprints)
   const start = (port: number, version = '0.1.0') =>
     startJarvis({
+      passwordCost: CHEAP,
       config: { ...config, server: { ...config.server, port } },
       log: silentLog,
       version,

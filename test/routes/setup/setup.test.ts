@@ -13,6 +13,7 @@ import { loadConfig } from '../../../lib/config/config.ts'
 import { openDb } from '../../../lib/db/db.ts'
 import { demandNode } from '../../../lib/setup/address.ts'
 import { launch, root, withFolder } from '../../cli/driver.ts'
+import { CHEAP } from '../../support/auth-site.ts'
 import { alice, bob } from '../../support/cast.ts'
 import { openSite } from '../../support/site.ts'
 
@@ -61,7 +62,13 @@ const withSetup = (
     const lines: string[] = []
     const log = createLog(systemClock, { least: 'debug', write: (line) => void lines.push(line) })
     const reload = () => loadConfig({ root, env })
-    const jarvis = await startJarvis({ config: reload(), log, version: '0', reload })
+    const jarvis = await startJarvis({
+      passwordCost: CHEAP,
+      config: reload(),
+      log,
+      version: '0',
+      reload,
+    })
     try {
       const alices = browser(jarvis.url)
       await welcome(alices, jarvis.welcomeCode!)

@@ -9,6 +9,7 @@ import { type Jarvis, startJarvis } from '../../../jarvis.ts'
 import { type Lab, startLab } from '../../../lab/lab.ts'
 import { silentLog } from '../../../lib/base/log.ts'
 import { loadConfig } from '../../../lib/config/config.ts'
+import { CHEAP } from '../../support/auth-site.ts'
 import { alice } from '../../support/cast.ts'
 import { becomeAlice } from '../../support/whole-product.ts'
 
@@ -39,7 +40,13 @@ ssh.before(async (t) => {
   writeFileSync(file, `# The rack in the cellar\n${stringify({ cluster })}`, { mode: 0o600 })
   const server = { JARVIS_HOST: '127.0.0.1', JARVIS_PORT: '0', JARVIS_DATA: join(folder, 'data') }
   const reload = () => loadConfig({ root, env: { ...server, JARVIS_CONFIG: file } })
-  t.jarvis = await startJarvis({ config: reload(), reload, log, version: '0.1.0' })
+  t.jarvis = await startJarvis({
+    passwordCost: CHEAP,
+    config: reload(),
+    reload,
+    log,
+    version: '0.1.0',
+  })
   t.cookie = `jv_session=${await becomeAlice(t.jarvis.url, t.jarvis.welcomeCode!)}`
 })
 ssh.after(async ({ jarvis, lab }) => {
