@@ -20,7 +20,7 @@ export const recoveryCodesPage = ({ account, codes }: RecoveryCodesPage): PageBo
   )}
 <div class="narrow">${block(
     'fresh',
-    'Print this page, or write the codes down',
+    'Print them or write them down',
     html`<p>They are shown only once. If you lose your phone, each of them replaces the second factor for one login.</p>
 <ol class="recovery-codes">${codes.map((code) => html`<li><code>${code}</code></li>`)}</ol>
 <div class="steps acts">${linkButton({ text: 'I have them', href: paths.loginSettings() })}</div>`,
