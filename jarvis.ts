@@ -278,6 +278,7 @@ export const createServices = (connected: Connected, onStop: OnStop) => {
     ...connected,
     timeZone,
     findIncident: connected.incidents.find,
+    notesAbout: connected.incidents.keptNotes.about,
     isOnHold: connected.incidents.isOnHold,
     secret: (name, usedBy) => secrets.read(name, { usedBy }),
     mailHtml: createMailHtml(connected),

@@ -202,6 +202,8 @@ export const site: readonly Route[] = [
   objects.maintenance,
   incidents.dismiss,
   incidents.note,
+  incidents.keepNote,
+  objects.deleteNote,
   incidents.hold,
   incidents.repair,
   investigations.start,

@@ -19,7 +19,7 @@ import { createPush, type PushKeys, type PushOptions } from './channels/push.ts'
 import { telegram } from './channels/telegram.ts'
 import { webhook } from './channels/webhook.ts'
 import { createDelivery } from './deliver.ts'
-import { createIncidentAlerts, type Queue } from './incident-alerts.ts'
+import { createIncidentAlerts, type IncidentAlertsOptions, type Queue } from './incident-alerts.ts'
 import { missedOrderMessage } from './order-alert.ts'
 import { type Alert, createOutbox } from './outbox.ts'
 import { afterQuietHours, type QuietHours } from './quiet-hours.ts'
@@ -68,6 +68,7 @@ export type AlertsOptions = {
   bus: Pick<Bus<Events>, 'on'>
   timeZone: string
   findIncident(id: number): Incident | undefined
+  notesAbout?: IncidentAlertsOptions['notesAbout']
   isOnHold?(incident: Incident): boolean
   secret(name: string, usedBy: string): string | undefined
   /** A message as an HTML mail. `base`: the address of Jarvis, for links. */
@@ -87,7 +88,7 @@ export const PUSH_KEYS = 'push-keys'
 export const secretNameOf = ({ id }: Pick<Channel, 'id'>): string => `alert-${id}`
 
 export const createAlerts = (options: AlertsOptions): Alerts => {
-  const { db, clock, bus, timeZone, findIncident } = options
+  const { db, clock, bus, timeZone, findIncident, notesAbout } = options
   let base: string | undefined
   const link = (path: string) => (base === undefined ? undefined : `${base}${path}`)
   const pushKeys = () => {
@@ -143,7 +144,7 @@ export const createAlerts = (options: AlertsOptions): Alerts => {
     return to.length
   }
 
-  const incidentAlerts = createIncidentAlerts({ outbox, wanting, queue, link })
+  const incidentAlerts = createIncidentAlerts({ outbox, wanting, queue, link, notesAbout })
 
   let toldFullAt = Number.NEGATIVE_INFINITY
   /** Past the outbox, which takes nothing now. */

@@ -4,6 +4,7 @@ import { minutes, seconds } from '../base/clock.ts'
 import { harmless } from '../base/sanitize.ts'
 import { paths } from '../base/urls.ts'
 import type { Events } from '../events/types.ts'
+import type { KeptNote } from '../incidents/kept-notes.ts'
 import type { Incident } from '../incidents/store.ts'
 import type { Channel } from './channel-store.ts'
 import type { NewAlert, Outbox } from './outbox.ts'
@@ -23,6 +24,7 @@ export type IncidentAlertsOptions = {
   outbox: Pick<Outbox, 'settle' | 'takeBackEnd' | 'lastTopic'>
   wanting(topic: Topic): readonly Channel[]
   queue: Queue
+  notesAbout?: ((incident: Incident) => readonly KeptNote[]) | undefined
   /** The address of a page. */
   link(path: string): string | undefined
 }
@@ -44,7 +46,8 @@ export const createIncidentAlerts = (options: IncidentAlertsOptions) => {
   const tell = (incident: Incident, delay: number, knowing: ReadonlySet<number> = new Set()) => {
     if (incident.severity === 'info') return
     const topic = topicOf(incident)
-    const message = incidentMessage(incident, topic, link(paths.incident(incident.id)))
+    const notes = options.notesAbout?.(incident) ?? []
+    const message = incidentMessage(incident, notes, link(paths.incident(incident.id)))
     const to = wanting(topic).filter(({ id }) => !knowing.has(id))
     queue(message, { incident: incident.id, onlyWhile: 'present', delay, to })
     if (topic !== 'critical') return
@@ -88,13 +91,18 @@ export const createIncidentAlerts = (options: IncidentAlertsOptions) => {
   }
 }
 
-const incidentMessage = (incident: Incident, topic: Topic, url: string | undefined): Message => ({
-  topic,
+const incidentMessage = (
+  incident: Incident,
+  notes: readonly KeptNote[],
+  url: string | undefined,
+): Message => ({
+  topic: topicOf(incident),
   severity: incident.severity,
   subject: `${incident.name} ${incident.says}`,
   text: [
     ...incident.evidence.map(({ label, value }) => `${label}: ${value}`),
     ...(incident.nextStep ? [incident.nextStep] : []),
+    ...notes.map(({ text, madeBy }) => `Note by ${madeBy}: ${text}`),
   ].join('\n'),
   url,
 })

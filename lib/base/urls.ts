@@ -129,8 +129,9 @@ export const paths = {
     id: Id,
     action: 'answer' | 'resume' | 'stop' | 'remove' | 'commit' | 'discard' | 'terminal',
   ) => `/claude/${id}/${action}`,
-  incidentAction: (id: Id, action: 'dismiss' | 'note' | 'hold' | 'off' | 'repair') =>
+  incidentAction: (id: Id, action: 'dismiss' | 'note' | 'keep' | 'hold' | 'off' | 'repair') =>
     `/incidents/${id}/${action}`,
+  deleteKeptNote: (id: Id) => `/incidents/notes/${id}/delete`,
   report: () => '/report',
   investigation: (id: Id, action?: 'plan' | 'conversation') =>
     `/incidents/${id}/investigation${action ? `/${action}` : ''}`,

@@ -15,6 +15,7 @@ import type { Db } from '../db/db.ts'
 import type { Events } from '../events/types.ts'
 import type { GuestEnds } from './guest-ends.ts'
 import { createHolds, type Holds } from './holds.ts'
+import { createKeptNotes, type KeptNotes } from './kept-notes.ts'
 import { lookForProblems } from './problems.ts'
 import { createRecorder } from './recorder.ts'
 import { createIncidentStore, type Incident, type IncidentStore } from './store.ts'
@@ -41,6 +42,7 @@ export type Incidents = {
   /** Adds a line to the timeline. */
   note(id: number, text: string, by: string): void
   setState: IncidentStore['setState']
+  keptNotes: KeptNotes
   holds: Holds
   /** Whether a hold covers the problem: one of its object, or of the node that this is on. */
   isOnHold(problem: Pick<Problem, 'kind' | 'object'>): boolean
@@ -165,6 +167,7 @@ export const createIncidents = (options: IncidentsOptions): Incidents => {
       store.setState(id, state)
       reload()
     },
+    keptNotes: createKeptNotes(options),
     holds,
     isOnHold,
     watchOwn: (failures) => void ownParts.push(failures),

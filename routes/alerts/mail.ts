@@ -31,6 +31,15 @@ export const createMailHtml =
     const repeats = incidents
       .ended({ object: incident.object, endedSince: clock.now() - days(RECENT_DAYS) })
       .filter(({ id, kind }) => kind === incident.kind && id !== incident.id).length
+    const notes = incidents.keptNotes.about(incident)
     const { stopUrl } = message
-    return incidentMail({ incident, entries, repeats, place, stopUrl, timeZone: config.timeZone })
+    return incidentMail({
+      incident,
+      entries,
+      repeats,
+      notes,
+      place,
+      stopUrl,
+      timeZone: config.timeZone,
+    })
   }

@@ -95,6 +95,7 @@ const pageOf = (c: Ctx, app: AppContext, incident: Incident): IncidentPage => {
     incident,
     readings: readingsFor(app, incident),
     log: incidents.entries(incident.id),
+    notes: mayAct(c) ? incidents.keptNotes.about(incident) : [],
     hold: holdsOn(app, incident.object)[0],
     earlier: incidents
       .ended({ object: incident.object, limit: 6 })
@@ -133,7 +134,7 @@ const find = ({ incidents }: AppContext, given: string): Incident => {
   )
 }
 
-const change = (action: 'dismiss' | 'note' | 'hold' | 'off' | 'repair') =>
+const change = (action: 'dismiss' | 'note' | 'keep' | 'hold' | 'off' | 'repair') =>
   ({
     method: 'post',
     path: paths.incidentAction(':id', action),
@@ -194,15 +195,30 @@ export const acceptNoticed = route(
   },
 )
 
+const noteBody = () =>
+  z.strictObject({ text: text(500).pipe(z.string().trim().min(1, 'Write something.')) })
+
 export const note = route(
   {
     ...change('note'),
     summary: 'Adds a line to the incident.',
-    body: () =>
-      z.strictObject({ text: text(500).pipe(z.string().trim().min(1, 'Write something.')) }),
+    body: noteBody,
   },
   ({ c, params, body, done }, app) => {
     app.incidents.note(find(app, params.id).id, body.text, nameOf(c))
+    return done(...changed(c, app, params.id))
+  },
+)
+
+export const keepNote = route(
+  {
+    ...change('keep'),
+    summary: 'Keeps a note on the object, to be shown when the same problem happens there again.',
+    body: noteBody,
+    outcomes: { 404: 'There is no such incident.', 409: 'The problem has too many notes.' },
+  },
+  ({ c, params, body, done }, app) => {
+    app.incidents.keptNotes.keep(find(app, params.id), body.text, nameOf(c))
     return done(...changed(c, app, params.id))
   },
 )

@@ -11,6 +11,7 @@ import type { ObjectProblems } from '../../views/incidents/object-problems.ts'
 import { objectPage } from '../../views/panels/incidents.ts'
 import type { AppContext } from '../context.ts'
 import { maybe, maybeWhole, text, whole } from '../http/fields.ts'
+import { idFrom } from '../http/request.ts'
 import type { Ctx } from '../http/respond.ts'
 import { route } from '../http/route.ts'
 import { listOf, mayAct, nameOf } from './incidents.ts'
@@ -27,6 +28,7 @@ export const problemsOf = (
   hold: incidents.holds
     .list()
     .find((hold) => hold.object === object && !hold.kind && !hold.repeats),
+  notes: mayAct(c) ? incidents.keptNotes.on(object) : [],
   maintenance: maintenanceOf(incidents, object)?.repeats,
   limits: incidents.thresholds.of(ALL),
   own: ownLimits(incidents, object),
@@ -137,6 +139,22 @@ export const limits = route(
     }
     app.incidents.check()
     return done(...changed(c, app, object))
+  },
+)
+
+export const deleteNote = route(
+  {
+    ...change,
+    path: paths.deleteKeptNote(':id'),
+    summary: 'Deletes a note that was kept on an object.',
+    params: { id: 'The number of the note.' },
+    body: () => z.strictObject({ incident: maybeWhole(1, 2 ** 31) }),
+    outcomes: { 404: 'There is no such note.' },
+  },
+  ({ c, params, body, done }, app) => {
+    const { object } = app.incidents.keptNotes.remove(idFrom(params.id))
+    const [page, formats] = changed(c, app, object)
+    return done(body.incident ? paths.incident(body.incident) : page, formats)
   },
 )
 

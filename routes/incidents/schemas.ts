@@ -26,6 +26,9 @@ export const incidents = () =>
 
 export const incidentDetail = () =>
   incident().extend({
+    notes: z
+      .array(z.strictObject({ id: z.number(), text: z.string(), by: z.string(), at: moment() }))
+      .meta({ description: 'Kept for this problem on this object; empty with the scope view' }),
     log: z.array(
       z.strictObject({
         at: moment(),

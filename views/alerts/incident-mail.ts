@@ -2,6 +2,7 @@
 import { html } from 'hono/html'
 import { count, dateTime, duration } from '../../lib/base/format.ts'
 import { paths } from '../../lib/base/urls.ts'
+import type { KeptNote } from '../../lib/incidents/kept-notes.ts'
 import type { Incident, LogEntry } from '../../lib/incidents/store.ts'
 import { shown } from '../components/safe-text.ts'
 import type { Html } from '../layout.ts'
@@ -25,6 +26,7 @@ export type IncidentMail = {
   entries: readonly LogEntry[]
   /** Other incidents of this kind on the object within `RECENT_DAYS`. */
   repeats?: number
+  notes?: readonly KeptNote[]
   place: MailPlace
   timeZone: string
   stopUrl?: string | undefined
@@ -37,6 +39,7 @@ export const incidentMail = ({
   incident,
   entries,
   repeats = 0,
+  notes = [],
   place,
   timeZone,
   stopUrl,
@@ -58,6 +61,7 @@ export const incidentMail = ({
     },
     html`${mailLead(isOver ? `${sentence}. ${endedWords(incident)}` : shown(nextStep, `Since ${time(seenSince)}.`))}
 ${isOver ? phases(incident, entries, time) : ''}
+${notes.length > 0 ? html`${mailHeading('What was learnt')}${mailTable(notes.map(({ text, madeBy }) => mailCell(`${shown(madeBy)}: ${text}`)))}` : ''}
 ${evidence.length > 0 ? html`${mailHeading('What shows it')}${mailTable(evidence.map((e) => html`${mailCell(shown(e.label), { tone: 'quiet', style: 'width:150px' })}${mailCell(shown(e.value))}`))}` : ''}
 ${mailHeading('What happened', incident.times > 1 ? `it came back ${count(incident.times - 1, 'time')}` : '')}
 ${mailTable(entries.slice(-MOST_ENTRIES).map((e) => html`${mailCell(time(e.at), { tone: 'quiet', style: `${MONO};width:80px` })}${mailCell(entryText(e))}`))}

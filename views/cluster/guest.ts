@@ -19,6 +19,7 @@ import { guestWords, reachWords } from '../components/labels.ts'
 import { panel } from '../components/panel.ts'
 import { iso } from '../components/panel-frame.ts'
 import { shown } from '../components/safe-text.ts'
+import { keptNotesPanel } from '../incidents/kept-notes.ts'
 import { type ObjectProblems, problemsPanel, worstSign } from '../incidents/object-problems.ts'
 import type { Html } from '../layout.ts'
 import type { EventLine } from '../panels/types.ts'
@@ -121,7 +122,7 @@ export const guestPage = (m: GuestPage): PageBody => {
 <div class="columns three${g.condition === 'stopped' ? ' stopped-guest' : ''}">
 <div>${cpu}${disk}${dependenciesPanel(m)}${eventsPanel(m)}</div>
 <div>${memory}${network}${snapshotsPanel(m)}${backupsPanel(m)}</div>
-<div>${problemsPanel(m.problems, m)}${actionsPanel(m.actions, m)}${settingsPanel(m)}</div>
+<div>${problemsPanel(m.problems, m)}${keptNotesPanel(m.problems.notes, m)}${actionsPanel(m.actions, m)}${settingsPanel(m)}</div>
 </div>`,
   }
 }

@@ -13,6 +13,7 @@ import { glyph, type State } from '../components/icons.ts'
 import { guestWords, part, reachWords, use } from '../components/labels.ts'
 import { panel } from '../components/panel.ts'
 import { shown } from '../components/safe-text.ts'
+import { keptNotesPanel } from '../incidents/kept-notes.ts'
 import { type ObjectProblems, problemsPanel, worstSign } from '../incidents/object-problems.ts'
 import type { Html } from '../layout.ts'
 import type { EventLine } from '../panels/types.ts'
@@ -98,7 +99,7 @@ export const nodePage = (m: NodePage): PageBody => {
 <div class="columns three">
 <div>${cpu}${load}${heat}${eventsPanel(m)}</div>
 <div>${memory}${network}${guestsPanel(m)}</div>
-<div>${problemsPanel(m.problems, m)}${m.actions ? nodeActionsPanel(m, m.actions) : ''}${machinePanel(m)}${storagesPanel(m)}${servicesPanel(m)}${disksPanel(m)}</div>
+<div>${problemsPanel(m.problems, m)}${keptNotesPanel(m.problems.notes, m)}${m.actions ? nodeActionsPanel(m, m.actions) : ''}${machinePanel(m)}${storagesPanel(m)}${servicesPanel(m)}${disksPanel(m)}</div>
 </div>`,
   }
 }

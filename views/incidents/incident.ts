@@ -4,6 +4,7 @@ import { html } from 'hono/html'
 import { duration } from '../../lib/base/format.ts'
 import { paths } from '../../lib/base/urls.ts'
 import type { Hold } from '../../lib/incidents/holds.ts'
+import type { KeptNote } from '../../lib/incidents/kept-notes.ts'
 import type { Incident, LogEntry } from '../../lib/incidents/store.ts'
 import type { Job } from '../../lib/jobs/types.ts'
 import type { Investigation } from '../../lib/runbooks/investigations/investigations.ts'
@@ -21,6 +22,7 @@ import type { Html } from '../layout.ts'
 import { incidentJson, objectPage, signOf, stateOf } from '../panels/incidents.ts'
 import { curvesFor, incidentAssets, marksFor, type Readings } from './curves.ts'
 import { diagnosisBlock } from './diagnosis.ts'
+import { keptNotesPanel } from './kept-notes.ts'
 import { repairLanes } from './lanes.ts'
 import { offForm, quietHours, speakAgainForm } from './object-problems.ts'
 import { remedyFor } from './remedy.ts'
@@ -31,6 +33,8 @@ export type IncidentPage = {
   timeZone: string
   incident: Incident
   log: readonly LogEntry[]
+  /** Empty for those who may only look: a note may hold a command. */
+  notes: readonly KeptNote[]
   /** Earlier incidents of the same object, the newest first. */
   earlier: readonly Incident[]
   /** Readings of the object around the time; undefined = none are kept. */
@@ -59,8 +63,8 @@ export const incidentPage = (m: IncidentPage): PageBody => {
       facts: [factsOf(m)],
     })}
 ${linePanel(m)}
-<div class="columns three"><div>${evidencePanel(m)}${m.readings ? curvePanels(m, m.readings) : ''}</div>
-<div>${m.investigation ? diagnosisBlock(m, m.investigation) : ''}${logPanel(m)}</div>
+<div class="columns three"><div>${m.notes.length > 0 ? keptNotesPanel(m.notes, m) : ''}${evidencePanel(m)}${m.readings ? curvePanels(m, m.readings) : ''}</div>
+<div>${m.investigation ? diagnosisBlock(m, m.investigation) : ''}${logPanel(m)}${m.mayAct && m.notes.length === 0 ? keptNotesPanel([], m) : ''}</div>
 <div>${i.endedAt === undefined ? nextPanel(m) : ''}${m.job ? jobSteps({ ...m, job: m.job, canSkip: false, href: paths.job(m.job.id) }) : ''}${earlierPanel(m)}</div></div>
 ${formLinks([
   { text: 'text', href: `${paths.incident(i.id)}?as=text` },
@@ -184,12 +188,14 @@ export const incidentText = (m: IncidentPage): string =>
     factsOf(m),
     ...m.incident.evidence.map((e) => `  ${shown(e.label)}: ${shown(e.value)}`),
     ...(m.incident.nextStep ? [shown(m.incident.nextStep)] : []),
+    ...m.notes.map(({ text, madeBy }) => `Note by ${shown(madeBy)}: ${text}`),
     '',
     ...m.log.map((e) => `${whenOf(e.at, m)}  ${entryText(e)}${e.who ? ` (${shown(e.who)})` : ''}`),
   ].join('\n')
 
 export const incidentDetailJson = (m: IncidentPage) => ({
   ...incidentJson(m.incident),
+  notes: m.notes.map(({ id, text, madeBy, madeAt }) => ({ id, text, by: madeBy, at: iso(madeAt) })),
   log: m.log.map(({ at, what, text, who }) => ({
     at: iso(at),
     what,

@@ -3,6 +3,7 @@ import { html } from 'hono/html'
 import { parseKey } from '../../lib/base/keys.ts'
 import { paths } from '../../lib/base/urls.ts'
 import type { Hold } from '../../lib/incidents/holds.ts'
+import type { KeptNote } from '../../lib/incidents/kept-notes.ts'
 import type { Incident } from '../../lib/incidents/store.ts'
 import type { Thresholds } from '../../lib/incidents/types.ts'
 import { nothing } from '../cluster/loaded.ts'
@@ -23,6 +24,7 @@ export type ObjectProblems = {
   object: string
   /** What is wrong with it now, the most urgent first. */
   open: readonly Incident[]
+  notes: readonly KeptNote[]
   hold: Hold | undefined
   maintenance?: Hold['repeats']
   /** Limits for all objects, and those of its own. */

@@ -1,8 +1,12 @@
 /** The pages of incidents, and what a person says about one. */
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
+import { createIncidentAlerts } from '../../../lib/alerts/incident-alerts.ts'
+import { createOutbox } from '../../../lib/alerts/outbox.ts'
+import type { Message } from '../../../lib/alerts/types.ts'
 import { days, systemClock } from '../../../lib/base/clock.ts'
 import { createIncidentStore } from '../../../lib/incidents/store.ts'
+import type { Problem } from '../../../lib/incidents/types.ts'
 import { createMailHtml } from '../../../routes/alerts/mail.ts'
 import { openTestJarvis, type TestJarvis, until } from '../../support/test-jarvis.ts'
 
@@ -60,6 +64,60 @@ pages('the mail says how often it has happened in two weeks', ({ jarvis, id }) =
   for (const since of [Date.now() - days(20), Date.now() - days(10)])
     store.end(store.open({ problem, since }, since, since).id, since, 'by itself')
   assert.match(mail(), 'This happened 2 times in 14 days.')
+})
+
+/** An incident of last month that is like the present one. */
+const pastIncident = (jarvis: TestJarvis, id: number, differences: Partial<Problem> = {}) => {
+  const store = createIncidentStore(jarvis.db)
+  const present = jarvis.incidents.problems().find((p) => p.incident === id)!
+  const since = Date.now() - days(30)
+  const past = store.open(
+    { problem: { ...present, id: 'past', ...differences }, since },
+    since,
+    since,
+  )
+  store.end(past.id, since, 'by itself')
+  return past.id
+}
+const keep = (jarvis: TestJarvis, id: number, text: string) =>
+  jarvis.post(`/incidents/${id}/keep`, { as: 'alice', form: { text } })
+
+pages('a kept note outlives its incident and is shown the next time', async ({ jarvis, id }) => {
+  await keep(jarvis, pastIncident(jarvis, id), 'Reseat the <red> cable')
+  await keep(jarvis, pastIncident(jarvis, id, { kind: 'node.swap' }), 'Unrelated kind')
+  await keep(jarvis, pastIncident(jarvis, id, { object: 'node/pve' }), 'Unrelated node')
+  createIncidentStore(jarvis.db).sweep(Date.now() - days(25))
+  for (const path of [`/incidents/${id}`, '/nodes/agent']) {
+    assert.match(await textOf(jarvis.get(path, 'alice', 'text/html')), 'Reseat the &lt;red&gt;')
+    assert.not.match(await textOf(jarvis.get(path, 'view', 'text/html')), 'Reseat')
+  }
+  assert.not.match(await textOf(jarvis.get(`/incidents/${id}`, 'alice')), 'Unrelated')
+})
+
+pages('the alert and its mail have the kept note', ({ jarvis, id }) => {
+  const queued: Message[] = []
+  createIncidentAlerts({
+    outbox: createOutbox({ db: jarvis.db, clock: systemClock, isOnHold: () => false }),
+    wanting: () => [],
+    queue: (message) => queued.push(message),
+    link: () => undefined,
+    notesAbout: jarvis.incidents.keptNotes.about,
+  }).opened(jarvis.incidents.find(id)!)
+  assert.match(queued[0]!.text, 'Note by alice: Reseat the <red> cable')
+  const mailHtml = createMailHtml({ ...jarvis, clock: systemClock })
+  assert.match(mailHtml({ ...queued[0]!, incident: id }, undefined), 'Reseat the &lt;red&gt;')
+})
+
+pages('only a person keeps and deletes notes, five at most', async ({ jarvis, id }) => {
+  for (const text of ['b', 'c', 'c', 'd', 'e'])
+    assert.is((await keep(jarvis, id, text)).status, 303)
+  assert.is((await keep(jarvis, id, 'f')).status, 409)
+  const remove = `/incidents/notes/${jarvis.incidents.keptNotes.on('node/agent')[0]!.id}/delete`
+  for (const path of [remove, `/incidents/${id}/keep`])
+    assert.is((await jarvis.post(path, { as: 'admin', json: { text: 'x' } })).status, 403)
+  const removed = await jarvis.post(remove, { as: 'alice', form: { incident: String(id) } })
+  assert.is(removed.headers.get('location'), `/incidents/${id}`)
+  assert.is((await jarvis.post(remove, { as: 'alice', form: {} })).status, 404)
 })
 
 pages('the page of an incident shows its hold, and ends it', async ({ jarvis, id }) => {
