@@ -136,6 +136,8 @@ projects:
   hosts: {} # other roots by name or VMID; an empty list skips the host: { pve: [/opt, /mnt/pve/nas/code], adguard: [] }
   exclude: [] # names or paths of folders, besides node_modules and the like: [downloads, /srv/media]
   backedUp: [] # folders that something other than Proxmox backs up: ["pve:/opt"]
+  contextFiles: [] # for agents, see docs/context-files.md: [{ hosts: [pve], path: /root/CLAUDE.md, text: Ask before you reboot. }]
+  placement: [] # advice on where projects belong: [{ languages: [Python], belongsOn: [agent1], reason: It has the GPU. }]
   depth: 5 # how many folders below a root a project may begin
   maxFiles: 500000 # for each root
   maxMinutes: 15 # for each host

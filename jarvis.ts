@@ -44,6 +44,7 @@ import { createToolExecutor } from './lib/tools/execute.ts'
 import { withdrawFulfilled } from './lib/tools/fulfilled-approvals.ts'
 import { createMacs } from './lib/wake-on-lan/mac-addresses.ts'
 import { createClaudeFor } from './lib/wiring/claude.ts'
+import { openContextFiles } from './lib/wiring/context-files.ts'
 import { openEnvironments, scheduleEnvironments } from './lib/wiring/environments.ts'
 import { watchForIncidents } from './lib/wiring/incidents.ts'
 import { configuredMachines, type Machines, openClients } from './lib/wiring/machines.ts'
@@ -287,7 +288,8 @@ export const createServices = (connected: Connected, onStop: OnStop) => {
   const jobs = createJobs({ db, clock, log, bus, auditLog, stop })
   onStop(() => jobs.close())
   const projects = openProjects({ ...connected, jobs })
-  const core = { ...connected, projects, stop, safety, llm, memory, alerts, jobs }
+  const contextFiles = openContextFiles(connected, projects)
+  const core = { ...connected, projects, contextFiles, stop, safety, llm, memory, alerts, jobs }
   const claude = createClaudeFor(core)
   onStop(() => claude.close())
   const environments = openEnvironments(core, onStop)

@@ -10,13 +10,14 @@ export const topics = [
   'login',
   'report',
   'session',
+  'projects',
 ] as const
 export type Topic = (typeof topics)[number]
 
 /** What a new channel gets. Warnings are in the daily report; summaries are long, so they go by mail. */
 export const firstTopics = (kind: ChannelKind): Topic[] => [
   ...(['critical', 'over', 'approval', 'report'] as const),
-  ...(kind === 'mail' ? (['session'] as const) : []),
+  ...(kind === 'mail' ? (['session', 'projects'] as const) : []),
 ]
 
 /** Texts may contain names from the cluster: untrusted, without control characters. */

@@ -55,6 +55,7 @@ const words: Record<string, Words> = {
   environment_forget: plain('Forget'),
   environment_expire: plain('End the lease of', 'End it'),
   forget: plain('Forget'),
+  publish_context: plain('Write', 'Write them'),
   guest_resume: plain('Resume'),
   guest_reset: plain('Reset'),
   guest_unlock: plain('Unlock'),

@@ -283,6 +283,27 @@ const folders = z
   })
   .meta({ example: '[/opt, /srv]' })
 
+const names = z.array(z.union([text, z.int().transform(String)], { error: 'expected a name' }), {
+  error: 'expected a list of names',
+})
+
+const contextFile = z.strictObject({
+  hosts: names.min(1, 'expected at least one host').meta({ example: '[pve, agent1]' }),
+  path: text
+    .regex(/^(?:\/(?!\.\.?\/)[\w.-]+)+\.md$/, 'expected the absolute path of a .md file')
+    .meta({ example: '/root/CLAUDE.md' }),
+  text: text.max(20_000, 'must be at most 20,000 characters').optional(),
+})
+
+const placementRule = z.strictObject({
+  languages: names.default([]).meta({ example: '[Python]' }),
+  markers: names.default([]).meta({ example: '[compose.yaml]' }),
+  nameContains: names.default([]).meta({ example: '[llm, whisper]' }),
+  overGiB: z.number({ error: 'expected a number' }).positive('must be above 0').optional(),
+  belongsOn: names.min(1, 'expected at least one host').meta({ example: '[agent1]' }),
+  reason: text.max(200, 'must be at most 200 characters').meta({ example: 'It has the GPU.' }),
+})
+
 const projects = z.strictObject({
   /** 0 = only on request. */
   everyHours: whole(0, 24 * 30).default(6),
@@ -299,6 +320,8 @@ const projects = z.strictObject({
     .array(text.regex(/^[\w.-]+:\//, 'expected HOST:/PATH'), { error: 'expected a list' })
     .default([])
     .meta({ example: '["pve:/opt"]' }),
+  contextFiles: z.array(contextFile, { error: 'expected a list' }).default([]),
+  placement: z.array(placementRule, { error: 'expected a list' }).default([]),
   depth: whole(1, 12).default(5),
   maxFiles: whole(100, 10_000_000).default(500_000),
   maxMinutes: whole(1, 120).default(15),

@@ -45,6 +45,9 @@ export const readsLikeInstruction = (name: string): boolean => {
   return parts.some((part) => CONTEXT.has(part) || /^[1-9]\d{2,8}$/.test(part))
 }
 
+/** Whether a word in lower case is a verb of an order, such as `delete`. */
+export const isOrderWord = (word: string): boolean => ORDERS.has(word)
+
 /** The name of a tool, or a path; names in the cluster have no slash. */
 const isOurs = (word: string) => Object.hasOwn(tiers, word) || word.startsWith('/')
 

@@ -12,6 +12,8 @@ import type { Environments } from '../environments/environments.ts'
 import type { EventRow, EventStore } from '../events/events.ts'
 import type { Incidents, PresentProblem } from '../incidents/incidents.ts'
 import type { Memory } from '../memory/memory.ts'
+import type { ContextFiles } from '../projects/context/context-files.ts'
+import type { ProjectStore } from '../projects/store.ts'
 import type { Proxmox } from '../proxmox/client.ts'
 import type { Outcome, TokenRole, Write } from '../proxmox/types.ts'
 import type { CommandPolicy } from '../safety/commands/command-policy.ts'
@@ -64,6 +66,9 @@ export type ToolContext = {
     | undefined
   /** Undefined without an SSH key. */
   environments?: Environments | undefined
+  projects?: Pick<ProjectStore, 'search' | 'scans'> | undefined
+  /** Undefined without an SSH key. */
+  contextFiles?: ContextFiles | undefined
   /** Wake-on-LAN. Undefined if it is not available. */
   wake?: Waker | undefined
   /** A node is about to go down because of an action, so that this causes no alarm. */

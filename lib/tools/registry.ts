@@ -71,6 +71,8 @@ import { runCommand } from './nodes/run-command.ts'
 import { nodeStatus } from './nodes/status.ts'
 import { temperatures } from './nodes/temperatures.ts'
 import { wakeNode } from './nodes/wake.ts'
+import { publishContext } from './projects/publish-context.ts'
+import { projectSearch } from './projects/search.ts'
 import { backupStatus } from './storage/backups.ts'
 import { storageScan } from './storage/scan.ts'
 import { storageStatus } from './storage/status.ts'
@@ -100,6 +102,7 @@ export const tools: readonly Tool[] = [
   dockerLogs,
   composePs,
   memorySearch,
+  projectSearch,
   claudeStatus,
   environmentList,
   environmentPlan,
@@ -138,6 +141,7 @@ export const tools: readonly Tool[] = [
   environmentExpire,
   remember,
   sendMail,
+  publishContext,
   forget,
   guestResume,
   guestReset,

@@ -52,6 +52,8 @@ export const createRunner = (options: Options) => {
     memory: options.memory,
     claude: options.claude,
     environments: options.environments,
+    projects: options.projects,
+    contextFiles: options.contextFiles,
     mail: options.mail,
     describeEvent: options.tell ?? (({ kind }) => kind),
     expectDown: (node, command) => cluster.expectDown?.(node, command),

@@ -120,6 +120,8 @@ export type ToolExecutorOptions = {
   tell?: ToolContext['describeEvent'] | undefined
   memory?: ToolContext['memory']
   claude?: ToolContext['claude']
+  projects?: ToolContext['projects']
+  contextFiles?: ToolContext['contextFiles']
   mail?: ToolContext['mail']
   environments?: ToolContext['environments']
   /** Wake-on-LAN. Without it, no node can be woken. */

@@ -13,7 +13,7 @@ import * as schemas from './schemas.ts'
 
 export type ReportContext = Pick<
   AppContext,
-  'cluster' | 'incidents' | 'safety' | 'events' | 'llm' | 'clock' | 'config'
+  'cluster' | 'incidents' | 'safety' | 'events' | 'llm' | 'clock' | 'config' | 'projects'
 >
 
 const CHANGES: EventKind[] = [
@@ -35,6 +35,7 @@ export const reportNow = (app: ReportContext): Report => {
     changes: events
       .query({ since, kinds: CHANGES, limit: 1000 })
       .map(({ kind, payload }) => wordsOf(kind, payload)),
+    projectChanges: app.projects?.changesSince(since),
     waiting: safety.approvals.waiting().length,
     actions: events.query({ since, kinds: ['action.finished'], limit: 1000 }).length,
     spent: llm?.costs().today.usd,

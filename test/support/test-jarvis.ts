@@ -38,6 +38,8 @@ export type Given = {
   folder?: string
   /** Further settings of the server, such as host names. */
   server?: Partial<Config['server']>
+  /** Context files and placement rules. */
+  context?: Partial<Pick<Config['projects'], 'contextFiles' | 'placement'>>
   /** Marks on protected objects; by default only names protect. */
   marks?: ProtectionSettings
   /** By default level 4, and 302 is not protected by its name. */
@@ -79,7 +81,8 @@ export const openTestJarvis = async (given: Given = {}) => {
   const news: News<Events>[] = []
   const log = createLog(clock, { write: (line) => void lines.push(line) })
   const cleanup = createCleanup(log)
-  const config = configFor(folder, given)
+  const usual = configFor(folder, given)
+  const config = { ...usual, projects: { ...usual.projects, ...given.context } }
   await prepareDb(join(folder, 'jarvis.db'))
   const storage = await openStorage(
     { config, log, version: '0.1.0', clock, passwordCost: CHEAP },
@@ -148,6 +151,7 @@ export const openTestJarvis = async (given: Given = {}) => {
     chat,
     tools,
     mcp,
+    services,
     guestUpdates: services.guestUpdates,
     terminals: services.terminals,
     environments: services.environments,

@@ -43,6 +43,7 @@ const topicWords: Record<Topic, string> = {
   login: 'Somebody logged in, or changed a way to log in',
   report: 'The daily report',
   session: 'A summary after a conversation that changed something',
+  projects: 'Projects that are new, gone or no longer backed up',
 }
 
 const topics = Object.keys(topicWords) as Topic[]

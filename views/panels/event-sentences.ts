@@ -37,6 +37,7 @@ const actions: Record<string, string> = {
   cancel_task: 'end of',
   remember: 'remembering of',
   send_mail: 'mail',
+  publish_context: 'update',
   environment_create: 'creation of',
   environment_retry: 'continuation of',
   environment_start: 'start of',

@@ -7,9 +7,11 @@ import { keyOf } from '../../lib/base/keys.ts'
 import type { ClusterSnapshot, NodeState } from '../../lib/cluster/state/types.ts'
 import type { PresentProblem } from '../../lib/incidents/incidents.ts'
 import type { Incident } from '../../lib/incidents/store.ts'
+import type { ProjectChange } from '../../lib/projects/types.ts'
 import { part } from '../components/labels.ts'
 import { shown } from '../components/safe-text.ts'
 import { columns, type TextColumn } from '../components/text-table.ts'
+import { projectLines } from './projects.ts'
 
 export type ReportInput = {
   snapshot: ClusterSnapshot
@@ -19,6 +21,8 @@ export type ReportInput = {
   ended: readonly Incident[]
   /** Guests and nodes that came, went, moved or were renamed within the last day, as sentences. */
   changes?: readonly string[]
+  /** Of the last day. */
+  projectChanges?: readonly ProjectChange[] | undefined
   /** Approvals that wait. */
   waiting: number
   /** Actions of the last day. */
@@ -95,13 +99,16 @@ const forecastOf = ({ kind, object }: PresentProblem, { storages }: ClusterSnaps
     : ''
 }
 
-const happenedLines = ({ ended, changes = [] }: ReportInput): string[] => {
+const happenedLines = ({ ended, changes = [], projectChanges = [] }: ReportInput): string[] => {
   const more = changes.length - MOST_CHANGES
   const named = [
     ...changes.slice(0, MOST_CHANGES),
     ...(more > 0 ? [`${more} more in Events.`] : []),
   ]
-  const changed = named.length > 0 ? [`Changed: ${named.join(' ')}`] : []
+  const changed = [
+    ...(named.length > 0 ? [`Changed: ${named.join(' ')}`] : []),
+    ...projectLines(projectChanges),
+  ]
   const most = MOST_HAPPENED - changed.length
   return [...linesOf(ended, most, endedLine, (rest) => `Also over: ${rest}`), ...changed]
 }

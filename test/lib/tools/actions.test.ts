@@ -53,6 +53,7 @@ const ARGS: Record<string, Record<string, unknown>> = {
   compose_up: { host: 'docker', project: 'monitoring' },
   storage_scan: { storage: 'cluster-backup' },
   tmux_install: { node: 'agent1' },
+  publish_context: {},
   guest_resume: { vmid: 103 },
   guest_reset: { vmid: 103 },
   guest_unlock: { vmid: 303 },
