@@ -16,7 +16,9 @@ export const createPlayedClaude = (clock: Clock) => {
   let branch = 'main'
 
   const handlers: Record<string, Handler> = {
-    version: () => `${VERSION} (Claude Code)\n`,
+    // Only Claude Code is simulated.
+    version: ({ script }) =>
+      script.includes('claude --version') ? `${VERSION} (Claude Code)\n` : 'not simulated\n',
     status: () => '{"loggedIn":true}\n',
     'write-start': ({ name, input }) => void startScripts.set(name, input),
     start: ({ name }) =>

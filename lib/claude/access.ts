@@ -1,5 +1,6 @@
 /** What a run may reach: its login at Anthropic, its MCP servers, and Jarvis itself. */
 import type { Keys } from '../auth/tokens.ts'
+import { agentOf } from '../base/agents.ts'
 import { AppError } from '../base/errors.ts'
 import { runFamilyOf } from '../base/requester.ts'
 import { paths } from '../base/urls.ts'
@@ -56,9 +57,13 @@ export const createAccess = (options: Options): Access => {
     if (auth === 'login' || (auth === 'relay' && options.canRelay())) return {}
     const stored = auth === 'env' && storedLogin(target)
     if (stored) return stored
-    throw new AppError('unauthorized', `Claude Code has no login in ${target.name}.`, {
-      next: WITHOUT_LOGIN[auth],
-    })
+    throw new AppError(
+      'unauthorized',
+      `${agentOf(target.settings).name} has no login in ${target.name}.`,
+      {
+        next: WITHOUT_LOGIN[auth],
+      },
+    )
   }
   /** Value by value, because a secret may contain quotes. */
   const fillServers = ({ settings }: ClaudeTarget, from: Parameters<typeof fillSecrets>[1]) =>
@@ -69,7 +74,7 @@ export const createAccess = (options: Options): Access => {
     const family = runFamilyOf(name)
     taint.taint(family, `the files of ${name}`)
     return tokens.create({
-      name: `Claude Code, run ${run.id}`,
+      name: `${agentOf(settings).name}, run ${run.id}`,
       scope: settings.jarvis === 'operate' ? 'operate' : 'view',
       by: 'Jarvis',
       byKind: 'jarvis',

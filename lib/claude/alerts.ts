@@ -1,5 +1,6 @@
 /** Tells people about runs and logins. No text of the environment goes into an alert. */
 import type { Message } from '../alerts/types.ts'
+import { agentOf } from '../base/agents.ts'
 import { duration } from '../base/format.ts'
 import { paths } from '../base/urls.ts'
 import type { Run, RunState } from './types.ts'
@@ -22,7 +23,7 @@ export const createRunAlerts = (
   const about = (run: Run, what: string, message: Pick<Message, 'topic' | 'severity' | 'text'>) =>
     void tell({
       ...message,
-      subject: `Claude Code in ${run.environment} ${what}`,
+      subject: `${agentOf(run.options).name} in ${run.environment} ${what}`,
       url: link(paths.claudeRun(run.id)),
     })
   return {

@@ -4,18 +4,19 @@
  */
 import { randomUUID } from 'node:crypto'
 import type { Message } from '../alerts/types.ts'
+import { agentOf } from '../base/agents.ts'
 import { days } from '../base/clock.ts'
 import { AppError, messageOf } from '../base/errors.ts'
 import type { Db } from '../db/db.ts'
 import type { JobRequester } from '../jobs/types.ts'
 import type { CommandPolicy } from '../safety/commands/command-policy.ts'
+import { driverOf, requireSupport } from './agents/driver.ts'
 import { createRunAlerts } from './alerts.ts'
 import { type Changes, type ChangeTools, createChangeTools } from './changes.ts'
 import { createRunJobs, type RunJobsOptions } from './job.ts'
 import { createLimits, type Limits, type LimitsOptions, requireRest } from './limits.ts'
 import { type ClaudeLogin, createClaudeLogin } from './login.ts'
 import { createMask } from './mask.ts'
-import { readEvents } from './protocol.ts'
 import { createQuestions, type Questions } from './questions.ts'
 import { createRelay, type Relay, type RelayOptions } from './relay.ts'
 import { createRunner } from './runner.ts'
@@ -107,7 +108,12 @@ export const createClaude = (options: ClaudeOptions): Claude => {
   const refOf = (id: number) => ({ host: targetOf(id).host, name: String(id) })
   const place = (id: number) => ({ host: targetOf(id).host, folder: find(id).options.folder })
   const secretsOf = (id: number) => options.access.secretsOf(targetOf(id))
-  const eventsOf = (id: number) => store.lines(id).flatMap(({ line }) => readEvents(line))
+  const eventsOf = (id: number) => {
+    const { readEvents } = driverOf(find(id).options)
+    return store.lines(id).flatMap(({ line }) => readEvents(line))
+  }
+  const agentSessionOf = ({ id, options }: Run) =>
+    options.agentSession ?? eventsOf(id).find((event) => event.type === 'session')?.id
 
   const runner = createRunner(ssh)
   const changeTools = createChangeTools(ssh)
@@ -158,24 +164,29 @@ export const createClaude = (options: ClaudeOptions): Claude => {
     const { budgetUsd, warning } = limits.budgetFor(target, wanted.budgetUsd ?? settings.budget_usd)
     const session = earlier?.session ?? randomUUID()
     const ownCopy = earlier?.options.ownCopy ?? wanted.ownCopy ?? false
+    const agent = agentOf(earlier?.options ?? settings)
+    const mode = wanted.mode ?? settings.permission_mode
     const run = {
       environment: wanted.environment,
       session,
       startedBy: by.name,
       startedAt: clock.now(),
       options: {
+        agent: agent.id,
         prompt: checkedPrompt(wanted.prompt),
         folder: earlier?.options.folder ?? (ownCopy ? copyOf(session) : settings.workdir),
         ownCopy,
         model: wanted.model ?? settings.model,
-        mode: wanted.mode ?? settings.permission_mode,
+        mode: mode === 'manual' && !agent.isInteractive ? 'dontAsk' : mode,
         budgetUsd,
         maxTurns: wanted.maxTurns ?? settings.max_turns,
         resumes: earlier?.id,
+        agentSession: earlier && agentSessionOf(earlier),
         isRelayed: settings.auth === 'relay',
         inTerminal: wanted.inTerminal,
       },
     }
+    requireSupport(run.options, target)
     requireRoom(run)
     return db.tx(() => {
       const id = store.insert(run)
@@ -210,7 +221,7 @@ export const createClaude = (options: ClaudeOptions): Claude => {
       const { model, mode, maxTurns, ownCopy } = before
       const hasSession = before.resumes !== undefined || eventsOf(id).length > 0
       if (!hasSession && wanted.inTerminal)
-        throw new AppError('conflict', 'This run ended before Claude Code began a session.')
+        throw new AppError('conflict', 'This run ended before it began a session.')
       // A new session has not read the task yet.
       const prompt = `${hasSession ? '' : before.prompt}\n\n${wanted.prompt || 'Go on.'}`
       const budgetUsd = wanted.budgetUsd ?? requireRest(earlier)

@@ -1,4 +1,6 @@
 /** The life of a run as a job: check, start, follow, end. */
+
+import { agentOf } from '../base/agents.ts'
 import { type Clock, seconds } from '../base/clock.ts'
 import { AppError, messageOf } from '../base/errors.ts'
 import { keyOf } from '../base/keys.ts'
@@ -7,8 +9,9 @@ import type { Jobs } from '../jobs/jobs.ts'
 import { defineJob, type JobRequester, type StepContext } from '../jobs/types.ts'
 import type { Ssh } from '../ssh/ssh.ts'
 import type { Access } from './access.ts'
+import { driverOf, requireSupport } from './agents/driver.ts'
 import { createChangeTools } from './changes.ts'
-import { checkVersion, launchOf, ownAddressIn } from './launch.ts'
+import { checkVersion, ownAddressIn } from './launch.ts'
 import { type Limits, LONGEST_RUN_MS } from './limits.ts'
 import { type ClaudeLogin, loginWarning } from './login.ts'
 import { createMask } from './mask.ts'
@@ -139,11 +142,12 @@ export const createRunJobs = (options: RunJobsOptions, parts: Parts) => {
         { host: target.host, folder: workdir },
         { folder: run.options.folder, branch: `jarvis/${run.session.slice(0, 8)}` },
       )
-    return `Claude Code ${version}`
+    return `${agentOf(run.options).name} ${version}`
   }
   const launch = async (step: Step) => {
     const { run, target } = requireOpen(step)
     if (step.attempt > 1 && (await runner.hasStarted(refOf(run.id)))) return
+    requireSupport(run.options, target)
     const url = parts.urlFor(await ownAddressIn(ssh, target))
     step.signal.throwIfAborted()
     const grant = store.tx(() => {
@@ -153,7 +157,7 @@ export const createRunJobs = (options: RunJobsOptions, parts: Parts) => {
       return granted
     })
     if (stopping.has(run.id)) endAccess(run.id)
-    await runner.start(refOf(run.id), launchOf(run, target, grant))
+    await runner.start(refOf(run.id), driverOf(run.options).launch(run, target, grant))
     if (run.options.inTerminal) store.change(run.id, { state: 'working' })
   }
   const work = async (step: Step) => {
@@ -163,12 +167,13 @@ export const createRunJobs = (options: RunJobsOptions, parts: Parts) => {
     return requireDone(end)
   }
 
+  const agentIn = (run: number) => agentOf(store.find(run)?.options)
   const kind = defineJob<Input>({
     kind: 'claude',
     target: ({ run }) => targetOf(store.require(run)),
-    title: ({ run }) => `Claude in ${store.require(run).environment}`,
-    steps: () => [
-      { name: 'Check Claude Code', run: prepare, isDone: () => false },
+    title: ({ run }) => `${agentIn(run).shortName} in ${store.require(run).environment}`,
+    steps: ({ run }) => [
+      { name: `Check ${agentIn(run).name}`, run: prepare, isDone: () => false },
       { name: 'Start', run: launch, isDone: () => false },
       { name: 'Work', run: work, isDone: () => false, timeoutMs: LONGEST_RUN_MS },
     ],

@@ -1,54 +1,11 @@
-/** How Claude Code is started: arguments, environment and first messages. */
+/** What Jarvis asks an environment before it starts an agent there. */
 import { isIP } from 'node:net'
+import { agentOf } from '../base/agents.ts'
 import { AppError } from '../base/errors.ts'
 import type { Ssh } from '../ssh/ssh.ts'
-import type { Grant } from './access.ts'
-import { initializeMessage, promptMessage, TESTED_VERSIONS } from './protocol.ts'
-import { type Launch, labelled } from './runner.ts'
-import { holderOf } from './take-over.ts'
-import type { ClaudeTarget, Run } from './types.ts'
-
-/** Projects bring settings that could allow tools and run commands, so only those of the user count. */
-const SOURCES = ['--setting-sources', 'user']
-const READ_INSTRUCTIONS =
-  'If the working directory has a CLAUDE.md, read it first and follow what it says about the project.'
-
-export const launchOf = (run: Run, target: ClaudeTarget, { env, servers }: Grant): Launch => {
-  const { prompt, folder, inTerminal } = run.options
-  const shared = ['claude', ...sessionArgs(run, target)]
-  return {
-    folder,
-    input: initializeMessage('start') + promptMessage(prompt),
-    env: { CLAUDE_CODE_DISABLE_NONESSENTIAL_TRAFFIC: '1', DISABLE_AUTOUPDATER: '1', ...env },
-    args: inTerminal ? holderOf(shared) : [...shared, ...headlessArgs(run)],
-    ...(Object.keys(servers).length > 0 && { mcp: JSON.stringify({ mcpServers: servers }) }),
-  }
-}
-
-const sessionArgs = ({ session, options }: Run, { settings }: ClaudeTarget): string[] => {
-  const { model, mode, resumes } = options
-  // Jarvis decides about its own tools when they are called; a question before that would be a second one.
-  const allowed = [
-    ...settings.allowed_tools,
-    ...(settings.jarvis === 'none' ? [] : ['mcp__jarvis']),
-  ]
-  return [
-    ...SOURCES,
-    ...['--append-system-prompt', `${READ_INSTRUCTIONS} ${settings.instructions ?? ''}`.trim()],
-    ...[resumes === undefined ? '--session-id' : '--resume', session],
-    ...['--permission-mode', mode],
-    ...(model ? [`--model=${model}`] : []),
-    // With "=", no entry can pass for an option.
-    ...allowed.map((tool) => `--allowedTools=${tool}`),
-    '--strict-mcp-config',
-  ]
-}
-
-const headlessArgs = ({ options }: Run): string[] => [
-  ...['-p', '--input-format', 'stream-json', '--output-format', 'stream-json'],
-  ...['--verbose', '--permission-prompt-tool', 'stdio'],
-  ...['--max-budget-usd', String(options.budgetUsd), '--max-turns', String(options.maxTurns)],
-]
+import { driverOf } from './agents/driver.ts'
+import { labelled } from './runner.ts'
+import type { ClaudeTarget } from './types.ts'
 
 /** The IP address from which an environment sees Jarvis connect; it is right behind Docker's NAT, too. */
 export const ownAddressIn = async (
@@ -68,19 +25,20 @@ export const checkVersion = async (
   ssh: Pick<Ssh, 'exec'>,
   { name, host, settings }: ClaudeTarget,
 ): Promise<{ version: string; warning?: string | undefined }> => {
+  const agent = agentOf(settings)
   const { stdout } = await ssh.exec(
     host,
-    labelled('version', 'PATH="$HOME/.local/bin:$PATH"; claude --version'),
+    labelled('version', `PATH="$HOME/.local/bin:$PATH"; ${agent.id} --version`),
   )
   const version = /\d+\.\d+\.\d+/.exec(stdout)?.[0]
   if (!version)
-    throw new AppError('conflict', `Claude Code is not installed in ${name}.`, {
+    throw new AppError('conflict', `${agent.name} is not installed in ${name}.`, {
       next: 'Build the environment again: that installs it.',
     })
   const wanted = settings.version
   if (wanted && wanted !== version)
-    return { version, warning: `Claude Code is ${version} here, the file says ${wanted}.` }
-  return TESTED_VERSIONS.includes(version)
+    return { version, warning: `${agent.name} is ${version} here, the file says ${wanted}.` }
+  return driverOf(settings).testedVersions.includes(version)
     ? { version }
-    : { version, warning: `Jarvis was not tested with Claude Code ${version}.` }
+    : { version, warning: `Jarvis was not tested with ${agent.name} ${version}.` }
 }

@@ -2,6 +2,7 @@
  * The stream-json protocol of Claude Code: reads its events and writes its messages. It is not
  * documented, so nothing else knows its format. Recorded with the versions in `TESTED_VERSIONS`.
  */
+import { type Fields, fields, number, parseObject, text } from './json-fields.ts'
 
 /** Other versions may work; pages show a warning for them. */
 export const TESTED_VERSIONS = ['2.1.328']
@@ -25,6 +26,12 @@ export type TurnOutcome = 'done' | 'failed' | 'login' | 'budget' | 'turns' | 'in
 
 export type ClaudeEvent =
   | { type: 'start'; session: string; model: string; version: string; folder: string }
+  /** From agents that name their sessions themselves. */
+  | { type: 'session'; id: string }
+  /** An answer of the model, from agents that leave the limit of turns to Jarvis. */
+  | { type: 'turn'; isLast: boolean }
+  /** From agents that write no `result`. */
+  | { type: 'failure'; outcome: TurnOutcome; text: string }
   /** A finished paragraph. */
   | { type: 'text'; text: string }
   /** Part of a paragraph that is being written. */
@@ -54,8 +61,6 @@ export type ClaudeEvent =
       /** US dollars of the whole session, also of its earlier processes. */
       sessionUsd: number
     }
-
-type Fields = Record<string, unknown>
 
 /**
  * Reads one line of output. Unknown events, unknown fields and lines that are no JSON give no events,
@@ -198,20 +203,6 @@ const contentOf = (event: Fields): Fields[] => {
   const { content } = fields(event.message)
   return Array.isArray(content) ? content.map(fields) : []
 }
-
-const parseObject = (line: string): Fields => {
-  try {
-    return fields(JSON.parse(line))
-  } catch {
-    return {}
-  }
-}
-
-const fields = (value: unknown): Fields =>
-  typeof value === 'object' && value !== null && !Array.isArray(value) ? (value as Fields) : {}
-const text = (value: unknown): string => (typeof value === 'string' ? value : '')
-const number = (value: unknown): number =>
-  typeof value === 'number' && Number.isFinite(value) && value > 0 ? value : 0
 
 /*
  * Messages to Claude Code, each one line with its line feed. JSON.stringify escapes line feeds in

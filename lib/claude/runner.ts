@@ -1,5 +1,5 @@
 /**
- * Runs Claude Code in an environment, detached from SSH: when the connection or this server is gone, it
+ * Runs an agent in an environment, detached from SSH: when the connection or this server is gone, it
  * goes on, and its output waits in a file. Each function is one short command over SSH; all can be
  * repeated.
  */

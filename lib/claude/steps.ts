@@ -1,6 +1,8 @@
 /** What a run did, step by step, from its output: what Claude said, and the tools that it used. */
-import { type Choice, choicesOf, readEvents } from './protocol.ts'
-import type { Question } from './types.ts'
+
+import { driverOf } from './agents/driver.ts'
+import { type Choice, choicesOf } from './protocol.ts'
+import type { Question, Run } from './types.ts'
 
 /** Times (ms) say when Jarvis read the output, which is later after a lost connection. */
 export type Step =
@@ -34,6 +36,7 @@ const VERBS: Record<string, string> = {
 type ToolStep = Extract<Step, { kind: 'tool' }>
 
 export const stepsOf = (
+  { options }: Run,
   lines: readonly { line: string; at?: number | null }[],
   questions: readonly Question[] = [],
 ): Step[] => {
@@ -43,7 +46,7 @@ export const stepsOf = (
     const at = readAt ?? undefined
     const leftOut = /^\{"type":"left-out","bytes":(\d+)\}$/.exec(line)
     if (leftOut) steps.push({ kind: 'left-out', bytes: Number(leftOut[1]) })
-    for (const event of readEvents(line)) {
+    for (const event of driverOf(options).readEvents(line)) {
       if (event.type === 'text') steps.push({ kind: 'said', text: event.text, at })
       if (event.type === 'tool') {
         const { name, input } = event
@@ -75,8 +78,8 @@ const isSame = (a: object, b: object) => JSON.stringify(a) === JSON.stringify(b)
 
 /** What a tool works on, as people say it: a command, a path, a pattern or an address. */
 export const targetOf = (input: Record<string, unknown>): string => {
-  const { command, file_path, notebook_path, pattern, url, query, description } = input
-  const named = [command, file_path, notebook_path, pattern, url, query, description]
+  const { command, file_path, filePath, notebook_path, pattern, url, query, description } = input
+  const named = [command, file_path, filePath, notebook_path, pattern, url, query, description]
   const found = named.find((value): value is string => typeof value === 'string')
   return found ?? (Object.keys(input).length > 0 ? JSON.stringify(input) : '')
 }

@@ -1,4 +1,6 @@
 /** Runs of Claude Code, and what they need to know about environments. Times in ms since 1970. */
+
+import type { WithAgent } from '../base/agents.ts'
 import type { EnvironmentSettings } from '../environments/files/schema.ts'
 import type { TurnOutcome } from './protocol.ts'
 
@@ -19,7 +21,7 @@ export type ClaudeTargets = {
   named(name: string): ClaudeTarget
 }
 
-export type RunOptions = {
+export type RunOptions = WithAgent & {
   prompt: string
   /** Where it works. */
   folder: string
@@ -32,6 +34,8 @@ export type RunOptions = {
   maxTurns: number
   /** It goes on with the session of an earlier run. */
   resumes?: number | undefined
+  /** The id of that session, if the agent has chosen it. */
+  agentSession?: string | undefined
   /** Its requests go through Jarvis, which counts them. */
   isRelayed?: boolean | undefined
   /** A person leads the session in a terminal. */

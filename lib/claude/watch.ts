@@ -3,11 +3,13 @@
  * restart neither loses nor repeats anything. The state comes from events only; silence means nothing.
  */
 import { setImmediate } from 'node:timers/promises'
+import { agentOf } from '../base/agents.ts'
 import { type Clock, seconds, sleep } from '../base/clock.ts'
 import { AppError, toAppError } from '../base/errors.ts'
+import { driverOf } from './agents/driver.ts'
 import { createLineReader, type Line } from './lines.ts'
 import { createLoopDetector, MAX_REPEATS } from './loops.ts'
-import { type ClaudeEvent, type ModelUsage, readEvents, type TurnOutcome } from './protocol.ts'
+import type { ClaudeEvent, ModelUsage, TurnOutcome } from './protocol.ts'
 import type { ProcessEnd, ProcessRef, Runner } from './runner.ts'
 import type { Progress, RunStore } from './store.ts'
 import type { Question, Run } from './types.ts'
@@ -50,7 +52,7 @@ export const watchRun = async (
   const countOutput = createOutputLimit()
   for (const { line } of store.lines(run.id)) {
     countOutput(line)
-    state.remember(readEvents(line))
+    state.remember(driverOf(run.options).readEvents(line))
   }
   if (state.result) state.closeInput()
   for (;;) {
@@ -66,7 +68,9 @@ export const watchRun = async (
     }
     if (reader.isTooLong()) reader.skip(await runner.restOfLine(ref, reader.position()))
     if (end !== undefined)
-      return state.result ?? noResult(run, end, watcher.mask(await runner.errors(ref)))
+      return (
+        state.result ?? noResult(store.require(run.id), end, watcher.mask(await runner.errors(ref)))
+      )
     // On a full disk its output is lost, and it would work and spend unseen.
     if (bytes.length === 0 && DISK_FULL.test(await runner.errors(ref).catch(() => '')))
       state.stop('failed', diskFull(run))
@@ -130,16 +134,27 @@ const noResult = (run: Run, end: ProcessEnd, errors: string): WatchEnd => {
     }
   if (run.options.inTerminal && end.code === 0)
     return { outcome: 'done', text: 'Claude Code in the terminal has ended.' }
+  if (driverOf(run.options).success === 'exit' && end.code === 0 && run.turns > 0)
+    return { outcome: 'done', text: `${agentOf(run.options).name} is done.` }
   const said = errors.split('\n').at(-1)
   // 129, 137, 143: ended by a signal, which leaves no result.
   return end.code > 128
-    ? { outcome: 'interrupted', text: 'It was ended before it could say what it cost.' }
-    : { outcome: 'failed', text: said || `Claude Code ended with exit code ${end.code}.` }
+    ? {
+        outcome: 'interrupted',
+        text: run.options.isRelayed
+          ? 'It was stopped.'
+          : 'It was ended before it could say what it cost.',
+      }
+    : {
+        outcome: 'failed',
+        text: said || `${agentOf(run.options).name} ended with exit code ${end.code}.`,
+      }
 }
 
 const createState = (watcher: Watcher, run: Run, ref: ProcessRef) => {
   const { store, runner, clock, mask } = watcher
   const isLoop = createLoopDetector()
+  let turns = 0
   let result: WatchEnd | undefined
   let stoppedFor: WatchEnd | undefined
 
@@ -151,14 +166,16 @@ const createState = (watcher: Watcher, run: Run, ref: ProcessRef) => {
   }
 
   const closeInput = () =>
-    void runner.closeInput(ref).catch(() => watcher.report('Claude Code could not be ended.'))
+    void runner.closeInput(ref).catch(() => watcher.report('The run could not be ended.'))
 
   /** Facts that later events need. Has no effects, so that it can be repeated after a restart. */
   const remember = (events: readonly ClaudeEvent[]): boolean => {
     let repeats = false
     for (const event of events) {
       if (event.type === 'tool') repeats = isLoop(event.name, event.input)
-      if (event.type === 'result') result = { outcome: event.outcome, text: event.text }
+      if (event.type === 'turn') turns++
+      if (event.type === 'result' || event.type === 'failure')
+        result = { outcome: event.outcome, text: event.text }
     }
     return repeats
   }
@@ -176,6 +193,7 @@ const createState = (watcher: Watcher, run: Run, ref: ProcessRef) => {
       store.answer({ run: run.id, request: event.request }, gone, 'Claude', clock.now())
     }
     if (event.type === 'result') watcher.onCosts(usageOf(event))
+    if (event.type === 'turn') store.change(run.id, { turns: turns + 1 })
     const progress = progressOf(event, store, store.require(run.id))
     if (progress) store.change(run.id, progress)
   }
@@ -189,7 +207,7 @@ const createState = (watcher: Watcher, run: Run, ref: ProcessRef) => {
     stop,
     take(line: Line) {
       const text = line.text === undefined ? tooLong(line) : mask(line.text)
-      const events = readEvents(text)
+      const events = driverOf(run.options).readEvents(text)
       store.tx(() => {
         store.addLine(run.id, line, text, clock.now())
         for (const event of events) record(event)
@@ -200,7 +218,9 @@ const createState = (watcher: Watcher, run: Run, ref: ProcessRef) => {
         if (event.type === 'question') watcher.onQuestion(store.question(run.id, event.request)!)
         if (event.type === 'retry' && event.status === 401)
           stop('login', 'Anthropic refuses the key or the login of this environment.')
-        if (event.type === 'result') closeInput()
+        if (event.type === 'turn' && !event.isLast && turns >= run.options.maxTurns)
+          stop('turns', 'Stopped: it has used up its turns.')
+        if (event.type === 'result' || event.type === 'failure') closeInput()
         if (event.type === 'withdrawn') watcher.onWithdrawn({ run: run.id, request: event.request })
       }
     },
@@ -227,6 +247,7 @@ const progressOf = (event: ClaudeEvent, store: RunStore, run: Run): Progress | u
     case 'tool-result':
       return { state: activeState(store, run), text: '', turns: run.turns + 1 }
     case 'start':
+    case 'session':
     case 'text':
     case 'tool':
       return { state: activeState(store, run), text: '' }
@@ -238,7 +259,7 @@ const progressOf = (event: ClaudeEvent, store: RunStore, run: Run): Progress | u
 /** Throws if the run has not done what it was asked for, so that its job fails, too. */
 export const requireDone = ({ outcome, text }: WatchEnd): string => {
   if (outcome === 'done') return 'done'
-  throw new AppError('failed', text || 'Claude Code ended without a reason.', {
+  throw new AppError('failed', text || 'The run ended without a reason.', {
     next: NEXT[outcome],
   })
 }

@@ -56,7 +56,7 @@ const pageOf = (c: Ctx, app: AppContext, run: Run): RunPage => {
     now: app.clock.now(),
     timeZone: app.config.timeZone,
     run,
-    steps: stepsOf(claude.output(run.id), questions),
+    steps: stepsOf(run, claude.output(run.id), questions),
     charges: claude.charges(run.id),
     questions: questions.map(describeQuestion),
     environment: target && { ...target, today: claude.spentToday(target) },

@@ -1,5 +1,6 @@
 /** JSON responses of the routes for Claude Code. */
 import * as z from 'zod'
+import { AGENT_IDS } from '../../lib/base/agents.ts'
 import { loginEvents } from '../../lib/claude/login-history.ts'
 import { moment } from '../http/schemas.ts'
 
@@ -35,6 +36,7 @@ export const run = () =>
   z.strictObject({
     id: z.number(),
     environment: z.string(),
+    agent: z.enum(AGENT_IDS),
     state: z.enum(states),
     text: z.string().nullable().meta({ description: 'How it ended' }),
     warning: z.string().nullable(),

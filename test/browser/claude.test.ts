@@ -46,7 +46,7 @@ phone(
     await page.goBack()
     await press('Create claude-dev')
     await follow('Go on to claude-dev')
-    await follow('Give Claude a task')
+    await follow('Start a task')
     await follow('thumbnails')
     await page.waitForURL(/saved=/)
     await press('Start')

@@ -1,5 +1,4 @@
 /** The real Claude Code, started by run.ts. `npm run claude -- WORD` runs the tests with that word. */
-import { execFileSync } from 'node:child_process'
 import { once } from 'node:events'
 import { join } from 'node:path'
 import { suite } from 'uvu'
@@ -8,7 +7,7 @@ import { WebSocket } from 'ws'
 import type { Reply } from '../../lab/llm/server.ts'
 import { paths } from '../../lib/base/urls.ts'
 import { type Db, openDb } from '../../lib/db/db.ts'
-import { KEY, openStage, type Stage, URL, waitFor } from './stage.ts'
+import { counted, inBox, KEY, lastRequest, openStage, type Stage, URL, waitFor } from './stage.ts'
 
 type Context = { s: Stage; db: Db }
 const real = suite<Context>('the real Claude Code')
@@ -28,21 +27,11 @@ real.after(async ({ s, db }) => {
 const bash = (command: string): Reply => ({ calls: [{ name: 'Bash', args: { command } }] })
 const DONE = { text: 'All done.' }
 
-/** Runs a command as root of the container. Its cable is named after its first process. */
-const inBox = ({ lab }: Stage, script: string) => {
-  const { ip } = lab.world.guests.find(({ name }) => name === 'box')!.net
-  const pid = /dev jv(\d+)/.exec(execFileSync('ip', ['route', 'get', ip]).toString())![1]!
-  return execFileSync('nsenter', ['-t', pid, '-m', '-p', 'sh', '-c', script]).toString()
-}
 const waiting = (s: Stage, id: number) => s.until(id, (run) => run.state === 'waiting')
 const answer = async (s: Stage, id: number, given: object = { answer: 'allow' }) => {
   const question = (await waiting(s, id)).questions.find((one) => !one.answer)!.id
   await s.api(paths.claudeAction(id, 'answer'), { question, ...given })
 }
-const counted = (db: Db) =>
-  db.first(`select sum(tokens_in) as "in", sum(tokens_out) as out, sum(cache_read) as cacheRead,
-    sum(cache_write) as cacheWrite from llm_calls`)
-const lastRequest = ({ anthropic }: Stage) => JSON.stringify(anthropic.asked.at(-1)!.body.messages)
 
 test('the server is killed in the middle: the output joins, and every token is counted', async ({
   s,

@@ -1,5 +1,5 @@
 /** Jarvis as a process of its own, over real containers and a simulated Anthropic. */
-import { spawn } from 'node:child_process'
+import { execFileSync, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -12,6 +12,7 @@ import { type ModelRequest, type Reply, startLlmLab } from '../../lab/llm/server
 import { sleep, systemClock } from '../../lib/base/clock.ts'
 import { paths } from '../../lib/base/urls.ts'
 import { TESTED_VERSIONS } from '../../lib/claude/protocol.ts'
+import type { Db } from '../../lib/db/db.ts'
 import type { runDetail } from '../../routes/claude/schemas.ts'
 import { becomeAlice } from '../support/whole-product.ts'
 
@@ -90,7 +91,7 @@ const startAnthropic = async () => {
   const play = (replies: Reply[]) => {
     const turns = new Map<unknown, number>()
     const claude = ({ headers }: ModelRequest): Reply => {
-      const session = headers['x-claude-code-session-id']
+      const session = headers['x-claude-code-session-id'] ?? headers['x-opencode-session-id']
       const turn = turns.get(session) ?? 0
       turns.set(session, turn + 1)
       const reply = replies[turn] ?? replies.at(-1)!
@@ -151,9 +152,12 @@ export const openStage = async () => {
   return {
     ...{ data, lab, anthropic, headers, api, until, newest },
     ended: (id: number) => until(id, (run) => run.ended),
-    async build(name: string) {
+    async build(name: string, settings: object = {}) {
       mkdirSync(join(data, 'environments'), { recursive: true })
-      writeFileSync(join(data, 'environments', `${name}.yaml`), stringify(ENVIRONMENT))
+      writeFileSync(
+        join(data, 'environments', `${name}.yaml`),
+        stringify({ ...ENVIRONMENT, ...settings }),
+      )
       await api(paths.environmentAction(name, 'build'), {})
       await waitFor(async () => {
         const found = await api<{ state: string }>(paths.environment(name))
@@ -187,3 +191,15 @@ export const openStage = async () => {
 }
 
 export type Stage = Awaited<ReturnType<typeof openStage>>
+
+/** Runs a command as root of the container. Its cable is named after its first process. */
+export const inBox = ({ lab }: Stage, script: string) => {
+  const { ip } = lab.world.guests.find(({ name }) => name === 'box')!.net
+  const pid = /dev jv(\d+)/.exec(execFileSync('ip', ['route', 'get', ip]).toString())![1]!
+  return execFileSync('nsenter', ['-t', pid, '-m', '-p', 'sh', '-c', script]).toString()
+}
+export const counted = (db: Db) =>
+  db.first(`select sum(tokens_in) as "in", sum(tokens_out) as out, sum(cache_read) as cacheRead,
+    sum(cache_write) as cacheWrite from llm_calls`)
+export const lastRequest = ({ anthropic }: Stage) =>
+  JSON.stringify(anthropic.asked.at(-1)!.body.messages)

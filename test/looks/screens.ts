@@ -85,14 +85,14 @@ const environments: Screen[] = [
       '/claude',
       press('Create claude-dev'),
       press('Go on to claude-dev'),
-      see('text=Give Claude a task'),
+      see('text=Start a task'),
     ),
   ),
   screen(
     'claude-question',
     '/claude/:id',
     steps(
-      press('Give Claude a task'),
+      press('Start a task'),
       press('thumbnails'),
       ({ page }) => page.waitForURL(/saved=/),
       press('Start'),

@@ -1,5 +1,6 @@
 /** What a run has changed: each file with its lines, and what to do with it. */
 import { html } from 'hono/html'
+import { agentOf } from '../../lib/base/agents.ts'
 import { count } from '../../lib/base/format.ts'
 import { paths } from '../../lib/base/urls.ts'
 import type { Changes } from '../../lib/claude/changes.ts'
@@ -25,7 +26,7 @@ export const changesPage = (
 ): PageBody => {
   const { files, isCut, branch } = changes
   const path = [
-    { text: 'Claude Code', href: paths.claude() },
+    { text: agentOf(run.options).name, href: paths.claude() },
     { text: titleOf(run), href: paths.claudeRun(run.id) },
     { text: 'Changes' },
   ]
@@ -50,7 +51,7 @@ const reviewColumns = (run: Run, { files, branch }: Changes, mayAct: boolean): H
   const diffs = html`<form method="post" action="${paths.claudeAction(run.id, 'resume')}" class="claude-new">${files.map((file, i) => fileOf(file, i, files.length, mayFinish))}${mayFinish ? sendComments(run) : ''}</form>`
   const next = mayFinish
     ? endings(run, branch)
-    : html`<p class="note">${mayAct ? 'When Claude is done, you' : 'A person with the role operate'} can commit or discard them here.</p>`
+    : html`<p class="note">${mayAct ? `When ${agentOf(run.options).shortName} is done, you` : 'A person with the role operate'} can commit or discard them here.</p>`
   return html`<div class="columns aside"><div>${block('diffs', 'Files', diffs)}</div><div>${block('endings', 'Commit or discard', next)}</div></div>`
 }
 

@@ -1,5 +1,6 @@
 /** The panels beside a run: what it costs, what it may do, and where it works. */
 import { html } from 'hono/html'
+import { agentOf } from '../../lib/base/agents.ts'
 import { paths } from '../../lib/base/urls.ts'
 import { type Pair, pairs } from '../cluster/page-header.ts'
 import { whenOf } from '../cluster/time-range.ts'
@@ -53,7 +54,7 @@ const costPanel = (m: RunPage): Html => {
           ? 'not in a terminal'
           : 'by Claude Code, at the end',
     ],
-    ['Model', shown(model, 'as Claude Code chooses')],
+    ['Model', shown(model, `the default for ${agentOf(run.options).name}`)],
   ]
   if (!inTerminal) rows.push(['Turns', `${run.turns} of ${maxTurns}`])
   if (environment)
@@ -78,6 +79,9 @@ const rightsPanel = ({ run, environment, now }: RunPage): Html | '' => {
   if (!environment || run.options.inTerminal) return ''
   const { allowed_tools, jarvis } = environment.settings
   const { mode } = run.options
+  const { name, isInteractive } = agentOf(run.options)
+  const tools = mode === 'plan' && !isInteractive ? [] : allowed_tools
+  const asked = mode === 'dontAsk' ? 'nothing' : 'other commands and changes'
   const free = [
     mode === 'acceptEdits' ? 'read and edit its folder' : 'read its folder',
     ...(jarvis === 'none' ? [] : ['read the cluster']),
@@ -87,8 +91,8 @@ const rightsPanel = ({ run, environment, now }: RunPage): Html | '' => {
     id: 'rights',
     title: 'It may',
     now,
-    body: html`<dl class="claude-rights"><dt>${icon('check')}By itself</dt><dd>${free.join(', ')}${allowed_tools.map((tool) => html`, <code>${shown(tool)}</code>`)}</dd>
-<dt>${icon('hand')}After asking</dt><dd>${mode === 'dontAsk' ? 'nothing' : 'other commands and changes'}</dd>
+    body: html`<dl class="claude-rights"><dt>${icon('check')}By itself</dt><dd>${free.join(', ')}${tools.map((tool) => html`, <code>${shown(tool)}</code>`)}</dd>
+<dt>${icon('hand')}After asking</dt><dd>${isInteractive ? asked : `nothing: ${name} cannot ask, so the rest is refused`}</dd>
 <dt>${icon('cross')}Never</dt><dd>change the cluster without an approval${run.options.isRelayed ? ', see your key' : ''}</dd></dl>`,
   })
 }
@@ -96,6 +100,7 @@ const rightsPanel = ({ run, environment, now }: RunPage): Html | '' => {
 const aboutPanel = (m: RunPage): Html => {
   const { environment, options, startedAt, startedBy, endedAt } = m.run
   const rows: Pair[] = [
+    ['Agent', agentOf(options).name],
     ['Environment', html`<a href="${paths.environment(environment)}">${shown(environment)}</a>`],
     ['Folder', html`<code>${shown(options.folder)}</code>`],
     ['Mode', MODES[options.mode]],

@@ -1,5 +1,6 @@
 /** One run of Claude Code: what it does, what it asks, what it costs, and what comes next. */
 import { html } from 'hono/html'
+import { agentOf } from '../../lib/base/agents.ts'
 import { bytes, count, duration, timeOfDay } from '../../lib/base/format.ts'
 import { paths } from '../../lib/base/urls.ts'
 import type { Changes } from '../../lib/claude/changes.ts'
@@ -54,7 +55,10 @@ export const runPage = (m: RunPage, changes: Changes | string): PageBody => {
   const { run } = m
   const [state, label] = signOf(run)
   const took = duration(((run.endedAt ?? m.now) - run.startedAt) / 1000)
-  const path = [{ text: 'Claude Code', href: paths.claude() }, { text: shown(run.environment) }]
+  const path = [
+    { text: agentOf(run.options).name, href: paths.claude() },
+    { text: shown(run.environment) },
+  ]
   const newer = `${paths.claudeRun(run.id)}?seen=${versionOf(run, m.questions, m.now)}`
   return {
     title: titleOf(run),
@@ -74,8 +78,10 @@ const openOf = ({ questions }: RunPage) => questions.filter((q) => q.answer === 
 
 const mainAction = ({ run, mayAct, mayTakeOver, environment }: RunPage): Html | undefined => {
   if (run.endedAt === undefined)
-    return mayAct ? actionForm(run, 'stop', { text: 'Stop Claude', kind: 'danger' }) : undefined
-  return mayTakeOver && environment
+    return mayAct
+      ? actionForm(run, 'stop', { text: `Stop ${agentOf(run.options).shortName}`, kind: 'danger' })
+      : undefined
+  return mayTakeOver && environment && agentOf(run.options).isInteractive
     ? actionForm(run, 'terminal', { text: 'Take over in a terminal' })
     : undefined
 }
@@ -160,7 +166,7 @@ const stepItem = (step: Step, m: RunPage): Html => {
 const nextForm = (run: Run): Html => {
   const { isRaised, value } = nextBudgetOf(run)
   return html`<form method="post" action="${paths.claudeAction(run.id, 'resume')}" class="claude-new">
-<div class="field"><label for="next-prompt">Tell Claude what to do next</label><textarea id="next-prompt" name="prompt" class="input" rows="2"></textarea></div>
+<div class="field"><label for="next-prompt">Tell ${agentOf(run.options).shortName} what to do next</label><textarea id="next-prompt" name="prompt" class="input" rows="2"></textarea></div>
 <div class="claude-limits">${field({ id: 'budget', name: 'budgetUsd', label: 'US dollars more', value, mono: true })}${field({ id: 'turns', name: 'maxTurns', label: 'Turns more', value: String(run.options.maxTurns), mono: true })}</div>
 <div class="steps">${button({ text: isRaised || run.state === 'turns' ? 'Raise and resume' : 'Go on', kind: 'primary' })}${run.options.inTerminal ? '' : button({ text: 'Start again', name: 'again', value: 'yes' })}</div></form>`
 }

@@ -1,5 +1,6 @@
 /** `/claude`: what waits for an answer, a form for a new task, and all runs in all environments. */
 import { html } from 'hono/html'
+import { agentOf, type WithAgent } from '../../lib/base/agents.ts'
 import { days } from '../../lib/base/clock.ts'
 import { count, duration } from '../../lib/base/format.ts'
 import { paths } from '../../lib/base/urls.ts'
@@ -68,6 +69,12 @@ ${formLinks([
 ])}`,
 })
 
+/** The heading names Claude Code, so only other agents are added. */
+const placeOf = (environment: string, settings: WithAgent): string => {
+  const { id, name } = agentOf(settings)
+  return id === 'claude' ? shown(environment) : `${shown(environment)} (${name})`
+}
+
 const whereOf = (q: AskedQuestion, { runs }: RunsPage) =>
   shown(runs.find((run) => run.id === q.run)?.environment ?? `run ${q.run}`)
 
@@ -106,15 +113,16 @@ const newForm = (m: RunsPage): Html => {
   const { targets, typed = {}, chosen } = m
   const name = typed.environment ?? chosen.environment
   const target = targets.find((t) => t.name === name) ?? targets[0]!
+  const agents = new Set(targets.map(({ settings }) => agentOf(settings).shortName))
   const saved = new Map(Object.entries(target.settings.prompts))
   const prompt = typed.prompt ?? saved.get(chosen.saved ?? '') ?? ''
   return html`<form method="post" action="${paths.claude()}" class="claude-new" hx-morph-skip>
 ${m.mistake ? html`<p class="mistake" role="alert">${glyph('attention')}${m.mistake}</p>` : ''}
 <div class="field"><label for="environment">Environment</label><select id="environment" name="environment">${targets.map(
     (t) =>
-      html`<option value="${t.name}"${t === target ? html` selected` : ''}>${shown(t.name)}</option>`,
+      html`<option value="${t.name}"${t === target ? html` selected` : ''}>${placeOf(t.name, t.settings)}</option>`,
   )}</select></div>
-<div class="field"><label for="prompt">What should Claude do?</label><textarea id="prompt" name="prompt" class="input" rows="3" required>${prompt}</textarea></div>
+<div class="field"><label for="prompt">What should ${agents.size > 1 ? 'the agent' : [...agents]} do?</label><textarea id="prompt" name="prompt" class="input" rows="3" required>${prompt}</textarea></div>
 ${savedLinks(target)}
 <details${m.mistake ? html` open` : ''}><summary>Limits, model and mode</summary><p class="note">What you leave empty comes from the file of the environment.</p><div class="claude-limits">
 ${field({ id: 'budget', name: 'budgetUsd', label: 'US dollars at most', value: typed.budgetUsd, mono: true })}
@@ -194,8 +202,10 @@ const environmentsPanel = ({ targets, now }: RunsPage): Html =>
 
 const environmentItem = (target: Listed, now: number): Html => {
   const { name, today, settings } = target
+  const agent = agentOf(settings)
   return html`<div class="claude-environment"><a href="${paths.claude({ environment: name })}">${shown(name)}</a>
 <p class="claude-line">${settings.auth === 'login' ? subscriptionOf(target, now) : LOGINS[settings.auth]}</p>
+${agent.isInteractive ? '' : html`<p class="note">${agent.name} works here. It cannot ask: what its file and mode do not allow is refused.</p>`}
 <p class="note">${usd(today.spent)} of ${usd(today.limit)} today; ${usd(settings.budget_usd)} and ${settings.max_turns} turns a run</p></div>`
 }
 
@@ -227,7 +237,12 @@ const table = (m: Pick<RunsPage, 'now' | 'timeZone'>) =>
         html: (r) => html`<a href="${paths.claudeRun(r.id)}">${titleOf(r)}</a>`,
         most: 60,
       },
-      { key: 'environment', head: 'Environment', text: (r) => shown(r.environment), most: 30 },
+      {
+        key: 'environment',
+        head: 'Environment',
+        text: (r) => placeOf(r.environment, r.options),
+        most: 40,
+      },
       { key: 'cost', head: 'Cost', align: 'right', text: (r) => costOf(r) },
       {
         key: 'took',

@@ -1,5 +1,6 @@
 /** Signs and words for the state of a run, and its JSON. */
 import { html } from 'hono/html'
+import { agentOf } from '../../lib/base/agents.ts'
 import { DASH } from '../../lib/base/format.ts'
 import { paths } from '../../lib/base/urls.ts'
 import type { ClaudeTarget, Question, Run } from '../../lib/claude/types.ts'
@@ -88,6 +89,7 @@ export const questionJson = (q: Question) => ({
 export const runJson = (run: Run) => ({
   id: run.id,
   environment: shown(run.environment),
+  agent: agentOf(run.options).id,
   state: run.state,
   text: run.text ? shown(run.text) : null,
   warning: run.warning ? shown(run.warning) : null,

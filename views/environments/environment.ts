@@ -214,7 +214,7 @@ const factsOf = (m: EnvironmentPage): [string, string][] => {
     ['Container', describePlace(environment)],
     ['Size', `${platform.cores} cores, ${platform.memory} MiB, ${platform.disk} GiB`],
     ['User', access.user],
-    ...(m.row.usd ? [['Claude Code', `$${m.row.usd.toFixed(2)}`] satisfies [string, string]] : []),
+    ...(m.row.usd ? [['Cost of runs', `$${m.row.usd.toFixed(2)}`] satisfies [string, string]] : []),
   ]
 }
 

@@ -1,5 +1,6 @@
-/** The last runs of Claude Code, in one environment or in all. */
+/** The last runs of agents, in one environment or in all. */
 import { html } from 'hono/html'
+import { agentOf } from '../../lib/base/agents.ts'
 import { paths } from '../../lib/base/urls.ts'
 import type { Run } from '../../lib/claude/types.ts'
 import { block } from '../account/block.ts'
@@ -17,17 +18,17 @@ type Runs = Moment & { runs: readonly Run[]; mayAct: boolean }
 export const runsBlock = (m: Runs, environment?: string): Html =>
   block(
     'last-runs',
-    'Last runs of Claude Code',
+    'Last runs',
     html`${
       m.runs.length === 0
         ? html`<p class="note">None yet.</p>`
         : html`<ol class="environment-files">${m.runs.map((run) => runItem(run, m))}</ol>`
-    }${m.mayAct ? html`<div class="steps">${linkButton({ text: 'Give Claude a task', href: paths.claude({ environment }) })}</div>` : ''}`,
+    }${m.mayAct ? html`<div class="steps">${linkButton({ text: 'Start a task', href: paths.claude({ environment }) })}</div>` : ''}`,
   )
 
 const runItem = (run: Run, moment: Moment): Html =>
   html`<li>${glyph(...signOf(run))}<div><a href="${paths.claudeRun(run.id)}">${titleOf(run)}</a>
-<p class="note">${shown(run.environment)}, ${whenOf(run.startedAt, moment)}</p></div><span class="fig">${usd(run.usd)}</span></li>
+<p class="note">${agentOf(run.options).name} in ${shown(run.environment)}, ${whenOf(run.startedAt, moment)}</p></div><span class="fig">${usd(run.usd)}</span></li>
 `
 
 export const runLine = (run: Run): string =>

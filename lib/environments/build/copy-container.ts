@@ -32,7 +32,8 @@ const LINKING = ['lvmthin', 'zfspool', 'btrfs', 'rbd']
 const contentOf = (settings: ResolvedEnvironment): string => {
   const { platform, network, access, provision, claude } = settings
   const container = [platform.template, platform.disk, platform.features, network.dns]
-  return JSON.stringify([container, access, provision, claude && [claude.version]])
+  const agent = claude && [claude.version, ...(claude.agent ? [claude.agent] : [])]
+  return JSON.stringify([container, access, provision, agent])
 }
 
 /** Why each environment of these settings is built anew; undefined if it can be a clone. */

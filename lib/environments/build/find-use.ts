@@ -17,6 +17,7 @@ export type Use = {
 const LOOK = `# jarvis: look for use
 pgrep -af '^sshd.*@pts/' | sed 's/^[0-9]* [^:]*: /now terminal of /'
 pgrep -x claude >/dev/null && echo 'now a run of Claude'
+pgrep -x 'opencode(.exe)?' >/dev/null && echo 'now a run of OpenCode'
 ss -Htn state established '( not sport = :22 and not dport = :22 )' 2>/dev/null |
   awk '$3 !~ /^(127\\.|\\[::1)/ { print "now a connection to " $3 }' | sort -u | head -20
 find / \\( -path /proc -o -path /sys -o -name node_modules \\) -prune -o -name .git -prune -print 2>/dev/null |

@@ -1,5 +1,6 @@
 /** The scripts that turn a fresh Debian container into an environment, in their order. */
 import { createHash } from 'node:crypto'
+import { agentOf } from '../../base/agents.ts'
 import { minutes } from '../../base/clock.ts'
 import { parseDuration } from '../../base/duration.ts'
 import { quote } from '../../ssh/command.ts'
@@ -36,7 +37,14 @@ export const provisionSteps = (settings: ResolvedEnvironment): ProvisionStep[] =
       : []),
     ...(settings.helper_script ? [helperStep(settings.helper_script)] : []),
     ...(settings.claude
-      ? [step('Install Claude Code', 'claude', () => installClaude(settings), minutes(15))]
+      ? [
+          step(
+            `Install ${agentOf(settings.claude).name}`,
+            'claude',
+            () => installAgent(settings),
+            minutes(15),
+          ),
+        ]
       : []),
     ...provision.scripts.map((script) =>
       ownStep(`Run ${script.name}`, `run-${script.name}`, script),
@@ -115,14 +123,15 @@ ${APT} -o Dpkg::Options::=--force-confold install ${[...packages].map(quote).joi
 }
 
 /** The package is a native program; npm only fetches it. Without a version, the newest one. */
-const installClaude = ({ claude }: ResolvedEnvironment): string => {
+const installAgent = ({ claude }: ResolvedEnvironment): string => {
+  const { id, npmPackage } = agentOf(claude)
   const version = claude?.version ?? 'latest'
   return `set -e
 export DEBIAN_FRONTEND=noninteractive
-! claude --version 2>/dev/null | grep ${quote(`^${version} `)} || exit 0
+! ${id} --version 2>/dev/null | grep -E ${quote(`^${version}( |$)`)} || exit 0
 command -v npm >/dev/null || ${APT} install npm
-npm install --global --no-audit --no-fund ${quote(`@anthropic-ai/claude-code@${version}`)}
-claude --version`
+npm install --global --no-audit --no-fund ${quote(`${npmPackage}@${version}`)}
+${id} --version`
 }
 
 const createUser = ({ access }: ResolvedEnvironment, keys: readonly string[]): string => {

@@ -1,6 +1,7 @@
 /** Mistakes that concern several settings of an environment at once. */
 import { BlockList, isIPv4 } from 'node:net'
 import { parseNetwork } from '../../base/address.ts'
+import { unsupportedSettings } from '../../base/agents.ts'
 import type { Mistake, Path, YamlText } from '../../base/yaml/parse-yaml.ts'
 import { identities } from './merge.ts'
 import type { EnvironmentSettings } from './schema.ts'
@@ -9,7 +10,9 @@ type Found = { path: Path; text: string; good?: string }
 
 /** `yaml`: the file itself, for the lines; `raw`: what it says. */
 export const checkSettings = (settings: EnvironmentSettings, yaml: YamlText): Mistake[] =>
-  [...leaseMistakes(settings), ...networkMistakes(settings)].map((found) => at(found, yaml))
+  [...leaseMistakes(settings), ...networkMistakes(settings), ...agentMistakes(settings)].map(
+    (found) => at(found, yaml),
+  )
 
 /** Elements with the same name would merge into one without a word. */
 export const findDuplicates = (raw: unknown, yaml: YamlText): Mistake[] =>
@@ -47,6 +50,12 @@ const leaseMistakes = ({ at_end, lifetime }: EnvironmentSettings): Found[] =>
   at_end === 'delete' && !lifetime
     ? [{ path: ['at_end'], text: 'delete needs a lifetime', good: 'lifetime: 7d' }]
     : []
+
+const agentMistakes = ({ claude }: EnvironmentSettings): Found[] =>
+  (claude ? unsupportedSettings(claude) : []).map(({ key, reason }) => ({
+    path: ['claude', key],
+    text: reason,
+  }))
 
 const networkMistakes = ({ network }: EnvironmentSettings): Found[] => {
   const { ipv4, gateway } = network

@@ -5,6 +5,7 @@
 import { isIP } from 'node:net'
 import * as z from 'zod'
 import { isUserName } from '../../base/address.ts'
+import { AGENT_IDS } from '../../base/agents.ts'
 import { parseDuration } from '../../base/duration.ts'
 
 const text = z.string({ error: 'expected text' }).min(1, 'must not be empty')
@@ -189,6 +190,8 @@ const dollars = z
   .max(1000, 'must be at most 1000')
 
 const claude = section({
+  /** By default Claude Code. */
+  agent: oneOf(AGENT_IDS).optional().meta({ example: 'opencode' }),
   version: text
     .regex(/^\d+\.\d+\.\d+$/, 'not a version')
     .optional()

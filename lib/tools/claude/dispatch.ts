@@ -1,6 +1,7 @@
 /** Starts Claude Code in an environment, or goes on with an earlier run. */
 import { createHash } from 'node:crypto'
 import * as z from 'zod'
+import { agentOf } from '../../base/agents.ts'
 import { AppError } from '../../base/errors.ts'
 import { keyOf } from '../../base/keys.ts'
 import { quoted } from '../../base/sanitize.ts'
@@ -39,6 +40,7 @@ export const claudeDispatch = defineActionTool({
   prepare: async (context, { resume, ...wanted }, { by }) => {
     const claude = requireClaude(context)
     const { name, settings } = claude.target(wanted.environment)
+    const agent = agentOf(settings)
     const earlier = resume === undefined ? undefined : claude.run(resume)
     if (earlier && earlier.environment !== name)
       throw new AppError('invalid', `Run ${resume} belongs to ${earlier.environment}.`)
@@ -48,7 +50,7 @@ export const claudeDispatch = defineActionTool({
     const requester = { kind: by.kind, name: by.name, scope: 'operate', from: '' } as const
     return claudeAction({
       about: `${name}/${createHash('sha256').update(wanted.prompt).digest('hex')}`,
-      label: `Claude Code in ${name}`,
+      label: `${agent.name} in ${name}`,
       fingerprint: JSON.stringify([settings, resume]),
       minimum: excess
         ? { tier: 'RED', reason: `${excess} goes beyond the file of ${name}` }
@@ -56,10 +58,10 @@ export const claudeDispatch = defineActionTool({
       plan: {
         before: resume ? `Run ${resume} has ended.` : 'This task is not being worked on.',
         calls: [
-          `claude in the mode ${effective.mode ?? settings.permission_mode}, for at most $${budget}:`,
+          `${agent.id} in the mode ${effective.mode ?? settings.permission_mode}, for at most $${budget}:`,
           ...excerptOf(wanted.prompt),
         ],
-        expected: 'Claude Code works, and asks before it does what the file does not allow.',
+        expected: `${agent.name} works, and ${agent.isInteractive ? 'asks before it does' : 'is refused'} what the file does not allow.`,
         undo: 'stop it, and discard its changes',
       },
       run() {

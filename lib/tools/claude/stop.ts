@@ -1,5 +1,6 @@
 /** Ends a run of Claude Code; what it has changed stays. */
 import * as z from 'zod'
+import { agentOf } from '../../base/agents.ts'
 import { keyOf } from '../../base/keys.ts'
 import { defineActionTool } from '../define-tool.ts'
 import { claudeAction, requireClaude, runLabel, runNumber } from './action.ts'
@@ -25,14 +26,14 @@ export const claudeStop = defineActionTool({
       fingerprint: String(run.endedAt ?? 'open'),
       whyNot: run.endedAt ? 'it has ended already' : undefined,
       plan: {
-        before: 'Claude Code works.',
+        before: `${agentOf(run.options).name} works.`,
         calls: [`interrupt ${label}`],
         expected: 'It ends within 15 s.',
         undo: 'resume the run',
       },
       async run() {
         await claude.stop(id)
-        return { text: `Claude Code in ${run.environment} ends.` }
+        return { text: `${agentOf(run.options).name} in ${run.environment} ends.` }
       },
     })
   },

@@ -136,7 +136,15 @@ environments('a mistake can be mended by replacing what it is about', ({ files }
 })
 
 environments('the shipped files are right, and appear only in a new folder', ({ data, files }) => {
-  const names = ['base', 'claude-dev', 'dev-web', 'docker-host', 'scratch', 'ubuntu-dev']
+  const names = [
+    'base',
+    'claude-dev',
+    'dev-web',
+    'docker-host',
+    'opencode-dev',
+    'scratch',
+    'ubuntu-dev',
+  ]
   const list = files.list()
   assert.equal(
     list.map(({ name, mistakes }) => ({ name, mistakes })),
@@ -149,6 +157,18 @@ environments('the shipped files are right, and appear only in a new folder', ({ 
       .list()
       .some((file) => file.name === 'scratch'),
   )
+})
+
+environments('a setting that OpenCode cannot keep to is a mistake', ({ files }) => {
+  const settings =
+    '{ auth: env, jarvis: view, mcp: { docs: { type: http } }, allowed_tools: ["Bash(ls *)"] }'
+  const { mistakes } = files.check('x', `extends: opencode-dev\nclaude: ${settings}`)
+  assert.equal(mistakes.map(({ path }) => path).sort(), [
+    'claude.allowed_tools',
+    'claude.auth',
+    'claude.jarvis',
+    'claude.mcp',
+  ])
 })
 
 environments('parents merge from left to right, and the file itself last', ({ files }) => {
