@@ -49,7 +49,7 @@ import { openEnvironments, scheduleEnvironments } from './lib/wiring/environment
 import { watchForIncidents } from './lib/wiring/incidents.ts'
 import { configuredMachines, type Machines, openClients } from './lib/wiring/machines.ts'
 import { openModels } from './lib/wiring/models.ts'
-import { openProjects } from './lib/wiring/projects.ts'
+import { openProjects, scheduleProjects } from './lib/wiring/projects.ts'
 import { openRepairs } from './lib/wiring/runbooks.ts'
 import { openSafety } from './lib/wiring/safety.ts'
 import { machineAccess } from './lib/wiring/tools.ts'
@@ -348,6 +348,7 @@ export const serve = async (services: Services, around: Surroundings, onStop: On
   scheduleTasks(services.schedule, config.timeZone, { ...services, history: cluster.history })
   scheduleReports(services, (config.server.url ?? server.url).replace(/\/+$/, ''))
   scheduleEnvironments(services)
+  scheduleProjects(services, onStop)
   services.schedule.start()
   onStop(() => services.schedule.stop())
   bus.emit('server.started', { version: services.version, mode: config.mode })

@@ -24,6 +24,10 @@ export const commands: Record<string, Entry> = {
     summary: 'list what is wrong now, and what was within the last seven days',
     load: () => import('./commands/incidents.ts'),
   },
+  projects: {
+    summary: 'list, search and scan the projects on nodes and in containers',
+    load: () => import('./commands/projects.ts'),
+  },
   report: {
     summary: 'print the daily report: how the cluster is, what happened, what to look at',
     load: () => import('./commands/report.ts'),

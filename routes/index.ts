@@ -64,6 +64,7 @@ import * as investigations from './incidents/investigations.ts'
 import * as objects from './incidents/objects.ts'
 import * as jobs from './jobs/jobs.ts'
 import * as live from './live/routes.ts'
+import * as projects from './projects/projects.ts'
 import * as report from './report/report.ts'
 import { send as sendSummary } from './report/session.ts'
 import * as drills from './runbooks/drills.ts'
@@ -234,6 +235,13 @@ export const site: readonly Route[] = [
   report.show,
   sendSummary,
   showSchedule,
+
+  // Projects
+  projects.list,
+  projects.registry,
+  projects.scan,
+  projects.show,
+  projects.openInEnvironment,
 
   // Jobs
   jobs.list,

@@ -7,6 +7,7 @@ import { inGuest, type Place } from '../world/place.ts'
 import type { World } from '../world/world.ts'
 import { answerToAll, sensorsOf } from './commands.ts'
 import { answerToProbe } from './probe-commands.ts'
+import { answerToScan } from './projects.ts'
 import { pipelines, quoted, simpleCommands, withoutSandbox } from './shell-words.ts'
 
 export type Scene = {
@@ -94,7 +95,7 @@ const finish = (channel: Channel, code: Code) => {
 
 const run = async (channel: Channel, scene: Scene, script: string, pid: number): Promise<Code> => {
   const { place, world } = scene
-  const probed = answerToProbe(script, place, world)
+  const probed = answerToScan(script, place, world) ?? answerToProbe(script, place, world)
   if (probed !== undefined) {
     channel.write(probed)
     return 0

@@ -1,8 +1,10 @@
 import type { Clock } from '../base/clock.ts'
 import type { Db } from '../db/db.ts'
 import { changesBetween, risksOf } from './changes.ts'
+import { isInFolder } from './paths.ts'
 import type {
   ChangeKind,
+  Coverage,
   FoundProject,
   HostScan,
   Project,
@@ -51,6 +53,8 @@ export const createProjectStore = ({ db, clock }: { db: Db; clock: Clock }) => {
 
   const save = ({ identity, readme, ...found }: FoundProject): number => {
     const [before] = select('identity = ?', [identity])
+    // A guest can claim to see any storage, so only nodes update what another host has found.
+    if (before && isElsewhere(before, found) && found.host.kind !== 'node') return before.id
     const facts = keepFirstHost(before, found)
     const stored = db.run(
       `insert into projects (identity, host_id, facts, readme, search_text, first_seen, last_seen)
@@ -88,9 +92,12 @@ export const createProjectStore = ({ db, clock }: { db: Db; clock: Clock }) => {
      * Projects with every word in their path, host, languages, markers, description or README.
      * Matches in the name come first. `gone` searches those that no longer exist.
      */
-    search(query: string, { gone = false } = {}): Project[] {
+    search(query: string, { gone = false, inReadmes = true } = {}): Project[] {
       const words = query.toLowerCase().split(/\s+/).filter(Boolean).slice(0, MAX_SEARCH_WORDS)
-      const matches = words.map(() => ' and instr(search_text, ?)').join('')
+      const text = inReadmes
+        ? 'search_text'
+        : 'substr(search_text, 1, instr(search_text, char(10)))'
+      const matches = words.map(() => ` and instr(${text}, ?)`).join('')
       const rank = ({ name }: Project) => words.filter((w) => name.toLowerCase().includes(w)).length
       return select(`gone_at is ${gone ? 'not null' : 'null'}${matches}`, words).sort(
         (a, b) => rank(b) - rank(a),
@@ -107,16 +114,17 @@ export const createProjectStore = ({ db, clock }: { db: Db; clock: Clock }) => {
         .map(({ scan }) => JSON.parse(scan)),
     /**
      * Stores the scan of one host. What a complete scan has not found is gone, unless it is on a
-     * network storage that is missing from `shares`, the sources that were mounted.
+     * network storage that was not mounted, or in a folder that could not be read.
      */
-    record: (scan: HostScan, found: FoundProject[], shares: string[] = []): void =>
+    record: (
+      scan: HostScan,
+      found: FoundProject[],
+      coverage: Coverage = { shares: [], unread: [] },
+    ): void =>
       db.tx(() => {
         const seen = new Set(found.map(save))
         if (scan.outcome === 'complete')
-          markGone(
-            scan.host.id,
-            ({ id, share }) => !seen.has(id) && (!share || shares.includes(share)),
-          )
+          markGone(scan.host.id, (p) => !seen.has(p.id) && isCovered(p, coverage))
         db.run('insert or replace into project_scans (host_id, scan) values (?, ?)', [
           scan.host.id,
           JSON.stringify(scan),
@@ -137,16 +145,24 @@ export const createProjectStore = ({ db, clock }: { db: Db; clock: Clock }) => {
   }
 }
 
-/** A project on a shared storage stays with the host that saw it first. */
+const isElsewhere = (before: Project, found: ProjectFacts) =>
+  before.goneAt === undefined && before.host.id !== found.host.id
+
+/** A project on a shared storage stays with the node that saw it first. */
 const keepFirstHost = (before: Project | undefined, found: ProjectFacts): ProjectFacts =>
-  before && before.goneAt === undefined && before.host.id !== found.host.id
+  before?.host.kind === 'node' && isElsewhere(before, found)
     ? { ...found, host: before.host, path: before.path, share: before.share, backup: before.backup }
     : found
 
+const isCovered = ({ share, path }: Project, { shares, unread }: Coverage) =>
+  (!share || shares.includes(share)) && !unread.some((folder) => isInFolder(path, folder))
+
+/** One line of facts, then the README. */
 const searchText = (
   { path, host, languages, markers, description }: ProjectFacts,
   readme: string,
-) => [path, host.name, ...languages, ...markers, description, readme].join('\n').toLowerCase()
+) =>
+  `${[path, host.name, ...languages, ...markers, description].join(' ')}\n${readme}`.toLowerCase()
 
 const toProject = (row: Row): Project => {
   const facts: ProjectFacts = JSON.parse(row.facts)

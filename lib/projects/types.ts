@@ -42,7 +42,7 @@ export type ProjectFacts = {
   /** Size and number of its files, without `.git` and excluded folders. */
   bytes: number
   files: number
-  /** When its newest file was changed. */
+  /** When its newest source file was changed. */
   modifiedAt: number
   git?: GitState | undefined
   backup: 'yes' | 'no' | 'unknown'
@@ -77,3 +77,6 @@ export type HostScan = {
   files: number
   tookMs: number
 }
+
+/** The network storages that were mounted during a scan, and the folders that it could not read. */
+export type Coverage = { shares: string[]; unread: string[] }

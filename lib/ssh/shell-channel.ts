@@ -146,7 +146,7 @@ export const createHostConnection = ({
           timeoutMs,
           signal,
           input,
-          maxBytes: limits.capBytes,
+          maxBytes: options.maxBytes ?? limits.capBytes,
         })
       } catch (error) {
         const cancelled = signal?.aborted === true

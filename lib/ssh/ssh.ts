@@ -21,6 +21,8 @@ import { createHostConnection, type HostConnection, type HostLimits } from './sh
 export type ExecOptions = {
   /** From the start of the command, in ms; default 30 s. */
   timeoutMs?: number
+  /** Limit of the output; default 256 KiB. */
+  maxBytes?: number
   signal?: AbortSignal
   /** Written to standard input, which is then closed. Use it for secrets. */
   input?: string | Uint8Array

@@ -1,6 +1,50 @@
-import type { Connected } from '../../jarvis.ts'
+import type { Connected, Services } from '../../jarvis.ts'
+import type { OnStop } from '../base/cleanup.ts'
+import { AppError, messageOf } from '../base/errors.ts'
+import { createEnvironmentStore } from '../environments/build/store.ts'
 import type { Jobs } from '../jobs/jobs.ts'
 import { createProjects } from '../projects/projects.ts'
 
+const scheduler = {
+  kind: 'machine',
+  name: 'schedule',
+  scope: 'operate',
+  from: '',
+  via: 'job',
+  asked: false,
+} as const
+
+/** After the first readings of the simulated cluster. */
+const DEMO_SCAN_MS = 3000
+
 /** The registry of projects. */
-export const openProjects = (connected: Connected & { jobs: Jobs }) => createProjects(connected)
+export const openProjects = (connected: Connected & { jobs: Jobs }) => {
+  const { config, cluster, ssh, db } = connected
+  const inventory = async () => {
+    await cluster.refresh()
+    const snapshot = cluster.snapshot()
+    if (snapshot.nodes.length === 0)
+      throw new AppError('unreachable', 'The cluster has not answered yet.', { next: 'Try again.' })
+    return { snapshot, sshHosts: ssh.hosts(), environments: createEnvironmentStore(db).list() }
+  }
+  return createProjects({ ...connected, settings: config.projects, inventory })
+}
+
+/** Scans every `projects.everyHours`; demo mode also fills an empty registry at its start. */
+export const scheduleProjects = (services: Services, onStop: OnStop) => {
+  const { config, schedule, projects, hasSshKey } = services
+  const seconds = config.projects.everyHours * 3600
+  if (!hasSshKey || seconds === 0) return
+  schedule.every('projects: start a scan', { seconds }, () => projects.scan(scheduler))
+  if (config.mode === 'lab' && projects.scans().length === 0) fillDemo(services, onStop)
+}
+
+const fillDemo = ({ projects, clock, log }: Services, onStop: OnStop) => {
+  const stopped = new AbortController()
+  const fill = () =>
+    projects
+      .refresh({ signal: stopped.signal, log: log.debug })
+      .catch((error) => log.debug('projects: the first scan failed', { reason: messageOf(error) }))
+  onStop(clock.after(DEMO_SCAN_MS, fill))
+  onStop(() => stopped.abort())
+}

@@ -116,6 +116,8 @@ const environments: Screen[] = [
   ),
   screen('claude-login', '/claude/login', '/claude/login?environment=claude-dev'),
   ...plain('/claude', '/environments', '/jobs'),
+  ...plain('/projects'),
+  screen('project', '/projects/:id', '/projects/1'),
   screen('job', '/jobs/:id', '/jobs/1'),
   screen(
     'environment-file',

@@ -49,6 +49,7 @@ const tiles: Record<string, Tile> = {
   [paths.terminals()]: { icon: 'terminal' },
   [paths.runbooks()]: { icon: 'restart' },
   [paths.claude()]: { icon: 'speech' },
+  [paths.projects()]: { icon: 'box' },
   [paths.report()]: { icon: 'letter' },
   [paths.memory()]: { icon: 'record' },
   [paths.audit()]: { icon: 'lock' },

@@ -1,0 +1,167 @@
+/** `/projects`: the registry, its scan, and environments for projects. */
+import * as z from 'zod'
+import { covers } from '../../lib/auth/auth.ts'
+import { AppError } from '../../lib/base/errors.ts'
+import { paths } from '../../lib/base/urls.ts'
+import { jobJson } from '../../views/jobs/job.ts'
+import { changeJson, projectJson, registryJson } from '../../views/projects/json.ts'
+import { projectPage, projectText } from '../../views/projects/project.ts'
+import {
+  PROJECT_FILTERS,
+  type ProjectsPage,
+  projectsPage,
+  projectsText,
+} from '../../views/projects/projects.ts'
+import type { AppContext } from '../context.ts'
+import { record } from '../http/audit-log.ts'
+import { noFields } from '../http/fields.ts'
+import { idFrom } from '../http/request.ts'
+import { type Ctx, sendJson } from '../http/respond.ts'
+import { pageTypes, route } from '../http/route.ts'
+import { viewOf } from '../jobs/jobs.ts'
+import { job } from '../jobs/schemas.ts'
+import * as schemas from './schemas.ts'
+
+const RECENT_CHANGES = 12
+
+/** READMEs often hold commands and logins, so they need the same right as actions. */
+const mayAct = (c: Ctx) => covers(c.get('caller')?.scope ?? 'view', 'operate')
+
+const pageOf = (c: Ctx, app: AppContext, query: ProjectsPage['query']): ProjectsPage => {
+  const { q = '', only } = query
+  const gone = only === 'gone'
+  const found = app.projects?.search(q, { gone, inReadmes: mayAct(c) }) ?? []
+  return {
+    now: app.clock.now(),
+    timeZone: app.config.timeZone,
+    query,
+    projects: found.filter(({ risks }) => !only || gone || risks.some((risk) => risk === only)),
+    changes: app.projects?.changesSince(0, RECENT_CHANGES) ?? [],
+    scans: app.projects?.scans() ?? [],
+    job: app.projects?.runningScan()?.id,
+    hasSsh: app.hasSshKey === true,
+    mayAct: mayAct(c),
+  }
+}
+
+export const list = route(
+  {
+    method: 'get',
+    path: paths.projects(),
+    scope: 'view',
+    summary: 'The projects on nodes, in containers and in environments.',
+    query: () =>
+      z.object({
+        q: z
+          .string()
+          .max(200)
+          .optional()
+          .meta({ description: 'Words in name, path, host, languages or README' }),
+        only: z
+          .enum(['', ...PROJECT_FILTERS])
+          .optional()
+          .meta({ description: 'Only projects in this state' }),
+      }),
+    response: schemas.registry,
+    types: pageTypes,
+  },
+  ({ c, query, send }, app) => {
+    const page = pageOf(c, app, query)
+    return send({
+      html: () => projectsPage(page),
+      text: () => projectsText(page),
+      json: () => registryJson(page),
+    })
+  },
+)
+
+export const registry = route(
+  {
+    method: 'get',
+    path: paths.projectRegistry(),
+    scope: 'view',
+    summary: 'All projects, recent changes and the last scan of each host.',
+    response: schemas.registry,
+  },
+  ({ c }, app) => sendJson(c, registryJson(pageOf(c, app, {}))),
+)
+
+const projectsOf = ({ projects }: AppContext) => {
+  if (projects) return projects
+  throw new AppError('not-found', 'This server keeps no registry of projects.')
+}
+
+export const scan = route(
+  {
+    method: 'post',
+    path: paths.projectScan(),
+    scope: 'operate',
+    summary: 'Starts a scan, unless one is running, and answers with its job.',
+    body: () =>
+      z.strictObject({
+        scanOnly: z.boolean().default(false).meta({ description: 'Only update the registry' }),
+      }),
+    response: job,
+    outcomes: { 409: 'SSH is not set up.', 503: 'STOP is pressed.' },
+  },
+  ({ caller, body, done }, app) => {
+    const started = projectsOf(app).scan(caller, { isScanOnly: body.scanOnly })
+    return done(paths.job(started.id), { json: () => jobJson(viewOf(app, started)) })
+  },
+)
+
+const params = { id: 'The number of the project.' }
+const NOT_FOUND = 'There is no such project.'
+
+const find = (app: AppContext, id: string) => {
+  const project = projectsOf(app).find(idFrom(id))
+  if (project) return project
+  throw new AppError('not-found', NOT_FOUND, { next: `All projects: ${paths.projects()}` })
+}
+
+export const show = route(
+  {
+    method: 'get',
+    path: paths.project(':id'),
+    scope: 'view',
+    summary: 'A project with its history. Its README needs the scope operate.',
+    params,
+    response: schemas.details,
+    types: pageTypes,
+    outcomes: { 404: NOT_FOUND },
+  },
+  ({ c, params: { id }, send }, app) => {
+    const project = find(app, id)
+    const history = projectsOf(app).history(project.id)
+    const readme = mayAct(c) ? projectsOf(app).readme(project.id) : ''
+    const page = { timeZone: app.config.timeZone, project, history, readme, mayAct: mayAct(c) }
+    return send({
+      html: () => projectPage(page),
+      text: () => projectText(page),
+      json: () => ({ ...projectJson(project), readme, history: history.map(changeJson) }),
+    })
+  },
+)
+
+export const openInEnvironment = route(
+  {
+    method: 'post',
+    path: paths.projectEnvironment(':id'),
+    scope: 'operate',
+    summary: 'Writes the file of an environment that clones the project. Nothing is built.',
+    params,
+    body: noFields,
+    response: schemas.environmentFile,
+    outcomes: { 404: NOT_FOUND, 409: 'The project has no remote.' },
+  },
+  async ({ c, params: { id }, done }, app) => {
+    const { environmentFileFor } = await import('../../lib/projects/environment-file.ts')
+    const { name, text } = environmentFileFor(find(app, id))
+    const url = paths.environmentFile(name)
+    const answer = { json: () => ({ name, url }) }
+    if (app.environmentFiles.list().some((file) => file.name === name)) return done(url, answer)
+    app.environmentFiles.write(name, text)
+    record(c, app, 'environment-file.write', 'done', { name })
+    return done(`${url}?done=added`, answer)
+  },
+)

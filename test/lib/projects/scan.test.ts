@@ -1,0 +1,196 @@
+/** The scan script on real files and repositories. */
+import { execSync } from 'node:child_process'
+import { chmodSync, readdirSync } from 'node:fs'
+import { suite } from 'uvu'
+import * as assert from 'uvu/assert'
+import { AppError } from '../../../lib/base/errors.ts'
+import { defaults } from '../../../lib/config/schema.ts'
+import { parseRemote } from '../../../lib/projects/scan/remote.ts'
+import { scanHost } from '../../../lib/projects/scan/scan.ts'
+import type { ScanSettings } from '../../../lib/projects/scan/script.ts'
+import { createProjectStore } from '../../../lib/projects/store.ts'
+import type { ProjectHost } from '../../../lib/projects/types.ts'
+import type { Ssh } from '../../../lib/ssh/ssh.ts'
+import { fakeClock } from '../../support/clock.ts'
+import { openTestDb } from '../../support/database.ts'
+import { createLocalShell } from '../../support/local-shell.ts'
+
+const pve: ProjectHost = { id: 'node/pve', kind: 'node', name: 'pve' }
+const agent: ProjectHost = { id: 'node/agent', kind: 'node', name: 'agent' }
+const adguard: ProjectHost = { id: 'guest/302', kind: 'container', name: 'adguard', vmid: 302 }
+
+const HELPERS = `set -e
+commit() { git add -A; git -c user.name=Alice -c user.email=a@example.com commit -qm work; }
+repo() { git init -qb main --template= "$1"; cd "$1"; echo 1 > app.py; commit; }
+package() { mkdir -p -- "$1"; echo '{}' > "$1/package.json"; }
+`
+
+type Given = Partial<ScanSettings> & { exec?: Ssh['exec']; host?: ProjectHost }
+
+const openStage = async () => {
+  const [shell, db, clock] = [createLocalShell(), await openTestDb(), fakeClock()]
+  const { home } = shell
+  const store = createProjectStore({ db, clock })
+  const env = { HOME: home, PATH: '/usr/bin:/bin' }
+  return {
+    shell,
+    db,
+    store,
+    sh: (script: string) =>
+      execSync(HELPERS + script, { cwd: home, env, stdio: 'pipe' }).toString(),
+    names: () => store.list().map(({ name }) => name),
+    answer:
+      (stdout: string): Ssh['exec'] =>
+      async () => ({ ...(await shell.exec('', ['true'])), stdout }),
+    scan: ({ exec = shell.exec, host = pve, ...settings }: Given = {}) =>
+      scanHost(
+        { host, via: host.name, roots: [home, `${home}/missing`], backupOf: () => 'yes' },
+        {
+          store,
+          clock,
+          ssh: { exec },
+          settings: { ...defaults().projects, cpuPercent: 100, ...settings },
+          signal: new AbortController().signal,
+          log() {},
+        },
+      ),
+  }
+}
+
+const test = suite<Awaited<ReturnType<typeof openStage>>>('scan for projects')
+test.before.each(async (t) => void Object.assign(t, await openStage()))
+test.after.each(({ shell, db }) => {
+  shell.close()
+  db.close()
+})
+
+test('finds projects, but not their parts, dependencies or excluded folders', async (t) => {
+  t.sh(`for p in shop shop/web node_modules/left .nvm old a/b/c/d/e/deep; do package $p; done
+    echo '{"description": "Sells honey"}' > shop/package.json; touch shop/web/a.ts
+    echo 'Für die BIENEN' > shop/README.md; repo shop/theme`)
+  const scan = await t.scan({ exclude: ['old'] })
+  assert.is(scan.outcome, 'complete', scan.reason)
+  assert.equal(t.names(), ['shop', 'theme'])
+  const { description, languages, files } = t.store.search('FÜR bienen typescript')[0]!
+  assert.equal([description, languages, files], ['Sells honey', ['TypeScript', 'JavaScript'], 4])
+})
+
+test('records new, changed, uncommitted, unpushed and gone, each once', async (t) => {
+  t.sh('repo shop; git update-ref refs/remotes/origin/main HEAD')
+  await t.scan()
+  assert.equal(t.store.list()[0]!.risks, [])
+  t.sh('cd shop; echo 2 > app.py; commit; echo 33 > app.py; touch new.py')
+  await t.scan()
+  await t.scan()
+  const { id, git } = t.store.list()[0]!
+  assert.equal([git?.branch, git?.uncommitted, git?.unpushed], ['main', 2, 1])
+  t.sh('rm -r shop')
+  await t.scan()
+  assert.is(
+    t.store
+      .history(id)
+      .map(({ kind }) => kind)
+      .join(),
+    'gone,unpushed,uncommitted,changed,new',
+  )
+})
+
+test('reads worktrees, empty repositories and those of other users', async (t) => {
+  chmodSync(t.shell.home, 0o755)
+  t.sh(`git init -q empty; repo shop; git worktree add -q ../topic; touch ../topic/new.py
+    [ $(id -u) != 0 ] || chown -R 1234:1234 .`)
+  await t.scan()
+  assert.equal(
+    t.store.list().map(({ name, git }) => `${name} ${git?.uncommitted} ${git?.unpushed}`),
+    ['empty 0 0', 'shop 0 1', 'topic 1 1'],
+  )
+})
+
+test('a hostile repository executes nothing and is not changed', async (t) => {
+  t.sh(`mkdir ran; repo evil; (repo module); echo '*.py filter=x' > .gitattributes; commit
+    git -C module config core.fsmonitor 'touch ${t.shell.home}/ran/submodule; false'
+    git config core.fsmonitor 'touch ../ran/fsmonitor; false'
+    git config -f .git/more filter.x.clean 'touch ../ran/filter; cat'; git config include.path more
+    mkdir .git/hooks; printf '#!/bin/sh\\ntouch ../ran/hook' > .git/hooks/post-index-change
+    chmod +x .git/hooks/*; touch -d 2020-01-01 app.py`)
+  const files = () => t.sh('find evil -printf "%p %C@\\n"')
+  const ran = () => readdirSync(`${t.shell.home}/ran`).sort()
+  const before = files()
+  await t.scan()
+  assert.equal(ran(), [])
+  assert.is(files(), before)
+  assert.is(t.store.list()[0]!.git?.uncommitted, 0)
+  t.sh('git -C evil status')
+  assert.equal(ran(), ['filter', 'fsmonitor', 'hook', 'submodule'], 'plain git runs all of them')
+})
+
+test('stores no credentials, and reads no README through a link', async (t) => {
+  t.sh(`echo hunter2 > key; package link; ln -s ../key link/README.md; repo shop
+    git remote add origin https://alice:hunter2@git.example.com/shop.git; echo 'password: hunter2' > README`)
+  await t.scan()
+  assert.is(t.store.list()[1]!.git?.remote?.url, 'https://git.example.com/shop.git')
+  assert.not.match(JSON.stringify(t.db.all('select * from projects')), 'hunter2')
+})
+
+test('keeps only scheme, host and path of a remote', () => {
+  for (const [written, kept] of [
+    ['https://token@git.home/a', 'https://git.home/a'],
+    ['https://alice:p@s/s@git.home:3000/a?token=x', 'https://git.home:3000/a'],
+    ['git@git.home:alice/a.git', 'git.home:alice/a.git'],
+    ['https://alice:12/3#4@git.home/a', undefined],
+    ["https://git.home/a';reboot'", undefined],
+    ['ext::sh -c reboot', undefined],
+  ])
+    assert.is(parseRemote(written!)?.url, kept)
+})
+
+test('copes with link loops, pipes, odd names and a file of 10 GB', async (t) => {
+  t.sh(`package 'a\nend files=1'; package 'a\tend files=1'; package "$(printf 'b\\377')"; package 'c&path=$(id)'
+    ln -s . loop; ln -s self self; repo video; mkfifo README.md package.json; truncate -s 10G app.py`)
+  assert.is((await t.scan()).outcome, 'complete')
+  assert.equal(t.names(), ['a?end files=1', 'a?end files=1', 'b\ufffd', 'c&path=$(id)', 'video'])
+  const video = t.store.list().at(-1)!
+  assert.equal([video.bytes, video.git?.uncommitted], [10 * 2 ** 30, 1])
+})
+
+test('a huge folder is cut off; its neighbours are found, and nothing is gone', async (t) => {
+  t.sh('package old')
+  await t.scan()
+  t.sh('rm -r old; package shop; mkdir photos; cd photos; seq 300 | xargs touch')
+  const { outcome, reason, files } = await t.scan({ maxFiles: 100 })
+  assert.equal([outcome, t.names()], ['partial', ['old', 'shop']])
+  assert.match(reason!, 'photos has too many files')
+  assert.ok(files < 100)
+})
+
+test('a node that is lost, unreachable or unreadable keeps its projects', async (t) => {
+  t.sh('package blog; package shop')
+  await t.scan()
+  const lost: Ssh['exec'] = async (...args) => {
+    const result = await t.shell.exec(...args)
+    return { ...result, stdout: result.stdout.slice(0, -40), code: null, lost: true }
+  }
+  assert.match((await t.scan({ exec: lost })).reason!, 'connection was lost')
+  await t.scan({ exec: () => Promise.reject(new AppError('unreachable', 'No route.')) })
+  await t.scan({ exec: t.answer('') })
+  await t.scan({ exec: t.answer(`unread path=${t.shell.home}\nend files=0\n`) })
+  assert.equal(t.names(), ['blog', 'shop'])
+  assert.is(t.store.changesSince(0).length, 2)
+})
+
+test('a project on a shared storage is found once, and stays while that is not mounted', async (t) => {
+  const wiki = (mount: string, more = '') =>
+    t.answer(`project path=${mount}/wiki&mount=${mount}&inner=/&share=nas:/code${more}\nend \n`)
+  await t.scan({ exec: wiki('/mnt/pve/nas') })
+  await t.scan({ exec: wiki('/srv'), host: agent })
+  await t.scan({ exec: wiki('/srv', '&description=forged'), host: adguard })
+  await t.scan({ exec: t.answer('end \n') })
+  assert.equal(
+    t.store.list().map((p) => [p.host.name, p.path, p.description]),
+    [['pve', '/mnt/pve/nas/wiki', '']],
+  )
+  await t.scan({ exec: t.answer('share source=nas:/code\nend \n') })
+  assert.equal(t.names(), [])
+})
+
+test.run()

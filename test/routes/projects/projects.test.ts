@@ -1,0 +1,80 @@
+/** The pages of projects, over the simulated cluster. */
+import { suite } from 'uvu'
+import * as assert from 'uvu/assert'
+import * as schemas from '../../../routes/projects/schemas.ts'
+import { openTestJarvis, type TestJarvis } from '../../support/test-jarvis.ts'
+
+const scan = async (jarvis: TestJarvis) => {
+  const answer = await jarvis.post('/projects/scan', { as: 'alice', form: {} })
+  return jarvis.jobs.ended(Number(answer.headers.get('location')?.split('/').at(-1)))
+}
+const registry = async (
+  jarvis: TestJarvis,
+  rest = '/registry.json',
+  as: 'view' | 'operate' = 'operate',
+) => schemas.registry().parse(await (await jarvis.get(`/projects${rest}`, as)).json())
+const names = async (...args: Parameters<typeof registry>) =>
+  (await registry(...args)).projects.map(({ name }) => name)
+const idOf = async (jarvis: TestJarvis, name: string) =>
+  (await registry(jarvis, `?q=${name}`)).projects[0]!.id
+
+const test = suite<{ jarvis: TestJarvis }>('pages of projects')
+test.before(async (t) => {
+  t.jarvis = await openTestJarvis({ ssh: true })
+  await scan(t.jarvis)
+})
+test.after(({ jarvis }) => jarvis.close())
+
+test('a scan finds projects on nodes, in containers and on SSH hosts', async ({ jarvis }) => {
+  const { projects } = await registry(jarvis)
+  assert.equal([...new Set(projects.map(({ host }) => host.kind))].sort(), [
+    'container',
+    'host',
+    'node',
+  ])
+  assert.match((await scan(jarvis)).text!, /^7 projects/)
+  const page = await (await jarvis.get('/projects', 'alice', 'text/html')).text()
+  assert.match(page, '3 uncommitted changes, 2 unpushed commits, not in any backup')
+})
+
+test('searches names, languages and states', async ({ jarvis }) => {
+  assert.equal(await names(jarvis, '?q=wiki&only='), ['family-wiki'])
+  assert.equal(await names(jarvis, '?q=python+zigbee'), ['heating-rules'])
+  assert.equal(await names(jarvis, '?only=unpushed'), ['cluster-scripts', 'photo-gallery'])
+  assert.equal(await names(jarvis, '?q=%25'), [])
+})
+
+test('a viewer neither reads nor searches READMEs', async ({ jarvis }) => {
+  assert.equal(await names(jarvis, '?q=wiki+installation'), ['family-wiki'])
+  assert.equal(await names(jarvis, '?q=wiki+installation', 'view'), [])
+  assert.equal(await names(jarvis, '?q=wiki', 'view'), ['family-wiki'])
+  const readme = async (as: 'view' | 'operate') =>
+    schemas.details().parse(await (await jarvis.get('/projects/1', as)).json()).readme
+  assert.match(await readme('operate'), 'installation')
+  assert.is(await readme('view'), '')
+})
+
+test('"Open in an environment" writes one file that clones the remote', async ({ jarvis }) => {
+  const open = async (name: string) =>
+    jarvis.post(`/projects/${await idOf(jarvis, name)}/environment`, { as: 'alice', form: {} })
+  assert.match((await open('photo-gallery')).headers.get('location')!, 'file?done=added')
+  const file = await (
+    await jarvis.get((await open('photo-gallery')).headers.get('location')!)
+  ).text()
+  assert.match(file, "git clone -- 'https://git.example.com/home/photo-gallery.git' ~/app")
+  assert.match(file, 'nodejs')
+  assert.is((await open('fan-control')).status, 409)
+})
+
+test('the projects of a deleted container are gone', async ({ jarvis }) => {
+  const { guests } = jarvis.lab.world
+  guests.splice(
+    guests.findIndex(({ vmid }) => vmid === 303),
+    1,
+  )
+  await jarvis.cluster.refresh()
+  await scan(jarvis)
+  assert.equal(await names(jarvis, '?only=gone'), ['heating-rules'])
+})
+
+test.run()

@@ -1,0 +1,30 @@
+/** Projects as JSON, with ISO dates. What is not known is left out. */
+import type { HostScan, Project, ProjectChange } from '../../lib/projects/types.ts'
+
+const dateOf = (at: number | undefined) =>
+  at === undefined ? undefined : new Date(at).toISOString()
+
+export const projectJson = (project: Project) => ({
+  ...project,
+  git: project.git && { ...project.git, committedAt: dateOf(project.git.committedAt) },
+  modifiedAt: dateOf(project.modifiedAt),
+  firstSeen: dateOf(project.firstSeen),
+  lastSeen: dateOf(project.lastSeen),
+  goneAt: dateOf(project.goneAt),
+})
+
+export const changeJson = ({ at, kind, project }: ProjectChange) => ({
+  at: dateOf(at),
+  kind,
+  project: project.id,
+})
+
+export const registryJson = (m: {
+  projects: Project[]
+  changes: ProjectChange[]
+  scans: HostScan[]
+}) => ({
+  projects: m.projects.map(projectJson),
+  changes: m.changes.map(changeJson),
+  scans: m.scans.map((scan) => ({ ...scan, at: dateOf(scan.at) })),
+})
