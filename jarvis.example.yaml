@@ -115,6 +115,15 @@ safety:
 containers:
   hosts: []
 
+# Spoken questions, answers read aloud, and alerts on /wall?voice=on (docs/voice.md). Without servers the browser does the
+# work, and its recognition may send your voice to its maker.
+voice:
+  enabled: false
+  language: en-GB
+  timeoutSeconds: 15
+  # speech: { url: "http://192.168.1.60:8880", model: kokoro, voice: bm_george }
+  # transcription: { url: "http://192.168.1.60:8081", model: whisper-1 }
+
 # The status page /wall is dimmed to a third of its brightness during these hours. A single screen can override
 # them in its URL: /wall?night=21:00-07:00 or /wall?night=off
 wall:

@@ -38,6 +38,7 @@ import type { WizardLock } from '../lib/setup/wizard/session-lock.ts'
 import type { Ssh } from '../lib/ssh/ssh.ts'
 import type { Terminals } from '../lib/terminals/terminals.ts'
 import type { ToolExecutor } from '../lib/tools/types.ts'
+import type { Voice } from '../lib/voice/voice.ts'
 import type { Machines } from '../lib/wiring/machines.ts'
 import type { McpEndpoint } from './chat/mcp.ts'
 import type { Client } from './http/client.ts'
@@ -133,6 +134,8 @@ export type AppContext = {
   llm?: Llm | undefined
   /** Absent during set-up. */
   chat?: Chat | undefined
+  /** Absent while voice is off. */
+  voice?: Voice | undefined
   /** Which conversations need a summary; absent during set-up. */
   sessions?: Sessions | undefined
   /** Absent during set-up. */

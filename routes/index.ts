@@ -81,6 +81,7 @@ import { onlySetup, showSetup, showStage, takeStep } from './setup/setup.ts'
 import * as sshSettings from './setup/ssh-settings.ts'
 import { socket } from './terminals/socket.ts'
 import * as terminals from './terminals/terminals.ts'
+import * as voice from './voice/voice.ts'
 
 const showDescription = route(
   {
@@ -323,6 +324,11 @@ export const site: readonly Route[] = [
   chat.stop,
   live.conversationStream,
   showCosts,
+
+  // Voice
+  voice.speak,
+  voice.transcribe,
+  voice.speakHeadline,
 
   // Memory
   memory.list,

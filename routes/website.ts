@@ -2,6 +2,7 @@ import type { Services } from '../jarvis.ts'
 import type { OnStop } from '../lib/base/cleanup.ts'
 import { createConsoles } from '../lib/consoles/consoles.ts'
 import { createWizardLock } from '../lib/setup/wizard/session-lock.ts'
+import { createVoice } from '../lib/voice/voice.ts'
 import { createMcpEndpoint } from './chat/mcp.ts'
 import type { AppContext, LabControl } from './context.ts'
 import { createRefusalLog } from './http/refusals.ts'
@@ -38,11 +39,14 @@ export const createWebsite = (services: Services, around: Surroundings, onStop: 
   // Clients get a last word: a call that still runs is answered "running", streams end with an event.
   for (const part of [live, mcp, consoles, services.terminals, services.tools])
     onStop(() => part.close())
+  const voice = config.voice.enabled ? createVoice(services) : undefined
+  onStop(() => voice?.close())
   const site = createSite({
     ...context,
     live,
     mcp,
     consoles,
+    voice,
     setup,
     restart: around.restart,
     lab: around.lab,

@@ -19,6 +19,7 @@ const arrows: Record<string, string[]> = {
   audit: ['base', 'db'],
   certificates: ['base'],
   secrets: ['base'],
+  voice: ['base'],
   auth: ['base', 'db'],
   memory: ['base', 'db'],
   safety: ['base', 'db'],

@@ -180,6 +180,7 @@ export const paths = {
   conversationFile: (id: Id) => `/chat/${id}/conversation.md`,
   conversationLive: (id: Id, as?: 'text' | 'json' | 'html') => asked(`/chat/${id}/live`, { as }),
   turnStop: (id: Id, turn: number | ':turn') => `/chat/${id}/turns/${turn}/stop`,
+  voice: (part: 'speech' | 'transcript' | 'headline') => `/voice/${part}`,
   memory: (query?: Query) => asked('/memory', query),
   memoryFile: (as: 'md' | 'txt' | 'json', query?: Query) => asked(`/memory.${as}`, query),
   memoryEntry: (id: Id) => `/memory/${id}`,

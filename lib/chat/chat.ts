@@ -84,6 +84,8 @@ export type Question = {
    * is asked.
    */
   tainted?: string | undefined
+  /** The text comes from speech recognition, in whole or in part. */
+  isSpoken?: boolean | undefined
 }
 
 /**
@@ -313,11 +315,18 @@ export const createChat = (options: ChatOptions): Chat => {
 }
 
 /**
- * What a person types is that person's own click. Pasted or piped text, and orders that come through
- * a token, the command line or another program, are requests of a machine.
+ * What a person types is that person's own click. Spoken, pasted or piped text, and orders that come
+ * through a token, the command line or another program, are requests of a machine.
  */
-const orderCallerOf = ({ caller, origin, tainted, text }: Question, turn: Turn): Requester =>
-  caller.kind === 'person' && origin === 'web' && tainted === undefined && !isPasted(text)
+const orderCallerOf = (
+  { caller, origin, tainted, isSpoken, text }: Question,
+  turn: Turn,
+): Requester =>
+  caller.kind === 'person' &&
+  origin === 'web' &&
+  tainted === undefined &&
+  !isSpoken &&
+  !isPasted(text)
     ? caller
     : turn.caller
 

@@ -108,4 +108,4 @@ export const createOrderTurns = (
 /** An order that runs an hour after it was typed is a surprise. */
 const TOO_LATE = 'The server restarted before this order ran. Nothing was changed.'
 const ONLY_PEOPLE =
-  'Nothing was changed. Only a person who may operate can give an order with a time, on the page of Jarvis.'
+  'Nothing was changed. Only a person who may operate can give an order with a time, typed on the page of Jarvis.'

@@ -56,6 +56,7 @@ export type Config = {
   safety: FileShape['safety']
   containers: FileShape['containers']
   wall: FileShape['wall']
+  voice: FileShape['voice']
   report: FileShape['report']
   /** Runbooks that never start by themselves; `all`: none does. */
   repairs: FileShape['repairs']
@@ -109,6 +110,7 @@ export const loadConfig = (options: LoadOptions): Config => {
     safety: shape.safety,
     containers: shape.containers,
     wall: shape.wall,
+    voice: { ...shape.voice, enabled: shape.voice.enabled || env.JARVIS_VOICE === '1' },
     report: shape.report,
     repairs: shape.repairs,
     projects: shape.projects,

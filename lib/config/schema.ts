@@ -388,6 +388,20 @@ const llm = z.strictObject({
     .meta({ example: 'local' }),
 })
 
+/** The longest that a speech server may be given for one request. */
+export const MAX_VOICE_SECONDS = 120
+
+const speechServer = address.meta({ example: 'http://192.168.1.60:8880' })
+const voice = z.strictObject({
+  enabled: z.boolean({ error: 'expected true or false' }).default(false),
+  language: text.regex(/^[a-z]{2,3}(-[A-Z]{2})?$/, 'not a language tag').default('en-GB'),
+  timeoutSeconds: whole(1, MAX_VOICE_SECONDS).default(15),
+  speech: z
+    .strictObject({ url: speechServer, model: text.default('tts-1'), voice: text.default('fable') })
+    .optional(),
+  transcription: z.strictObject({ url: speechServer, model: text.default('whisper-1') }).optional(),
+})
+
 const groups = z
   .array(text, { error: 'expected a list of groups' })
   .default([])
@@ -419,6 +433,7 @@ export const fileShape = z.strictObject(
     safety: safety.prefault({}),
     containers: containers.prefault({}),
     wall: wall.prefault({}),
+    voice: voice.prefault({}),
     report: report.prefault({}),
     repairs: repairs.prefault({}),
     projects: projects.prefault({}),

@@ -22,6 +22,7 @@ import { callerIn, idFrom } from '../http/request.ts'
 import { type Ctx, formOf, sendFile, sendPage } from '../http/respond.ts'
 import { type Done, type Mistake, pageTypes, route } from '../http/route.ts'
 import { taintOfConversation } from '../safety/taint-token.ts'
+import { withVoice } from '../voice/with-voice.ts'
 import { chatOf, emptyConversation } from './latest.ts'
 import * as schemas from './schemas.ts'
 import { turnView } from './turn-view.ts'
@@ -50,7 +51,7 @@ export const list = route(
   ({ c, send }, app) => {
     const page = chatPageOf(c, app)
     return send({
-      html: () => chatPage(page),
+      html: () => withVoice(app, chatPage(page)),
       text: () => chatText(page),
       json: () => chatJson(page),
     })
@@ -105,7 +106,7 @@ export const show = route(
   ({ c, params, query, send }, app) => {
     const page = conversationPageOf(c, app, idFrom(params.id), query)
     return send({
-      html: () => conversationPage(page),
+      html: () => withVoice(app, conversationPage(page)),
       text: () => conversationText(page),
       json: () => conversationJson(page),
     })
@@ -163,6 +164,11 @@ export const download = route(
 
 const question = () =>
   text(MAX_QUESTION_BYTES).default('').meta({ description: 'The question. A long log is cut.' })
+const input = () =>
+  z
+    .enum(['typed', 'spoken'])
+    .default('typed')
+    .meta({ description: 'A spoken order is the request of a machine.' })
 const asking = {
   limits: { bytes: MAX_QUESTION_BYTES },
   response: schemas.asked,
@@ -182,6 +188,7 @@ export const ask = route(
     body: () =>
       z.strictObject({
         text: question(),
+        input: input(),
         conversation: maybeWhole(1, Number.MAX_SAFE_INTEGER, 'expected its number').meta({
           description: 'The conversation that it belongs to; empty: a new one',
         }),
@@ -200,7 +207,7 @@ export const askInConversation = route(
     scope: 'operate',
     summary: 'Asks in this conversation.',
     params: id,
-    body: () => z.strictObject({ text: question() }),
+    body: () => z.strictObject({ text: question(), input: input() }),
     ...asking,
     again: ({ c, error, typed, params }, app) => {
       const page = (fault: Fault) => conversationPageOf(c, app, idFrom(params.id), { fault })
@@ -212,13 +219,14 @@ export const askInConversation = route(
 )
 
 type Finish = (next: string, answer: Done) => Response
-type Asked = { text: string; conversation?: number | undefined }
+type Asked = { text: string; input: 'typed' | 'spoken'; conversation?: number | undefined }
 
-const begin = (c: Ctx, app: AppContext, done: Finish, { text, conversation }: Asked) => {
+const begin = (c: Ctx, app: AppContext, done: Finish, { text, input, conversation }: Asked) => {
   // `/clear` is not sent to the model. It opens an empty page, where the next question begins a new
   // conversation.
   if (/^\s*\/clear\s*$/i.test(text) && formOf(c) === 'html') return c.redirect(paths.chat(), 303)
-  const turn = chatOf(app).ask({ conversation, text, caller: callerIn(c), origin: 'web' })
+  const isSpoken = input === 'spoken'
+  const turn = chatOf(app).ask({ conversation, text, isSpoken, caller: callerIn(c), origin: 'web' })
   return done(...asked(turn, 201))
 }
 

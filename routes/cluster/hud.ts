@@ -13,6 +13,7 @@ import { formIn } from '../http/page-formats.ts'
 import { type Ctx, sendJson, sendPage, sendText, varies } from '../http/respond.ts'
 import { pageTypes, route } from '../http/route.ts'
 import { terminalFiles } from '../terminals/terminals.ts'
+import { withVoice } from '../voice/with-voice.ts'
 import { extraOf, lastUpdate } from './panel-data.ts'
 import * as schemas from './schemas.ts'
 
@@ -49,13 +50,8 @@ export const showHome = route(
       { terminal: stripFor(c, app), conversation, missing: missingFor(caller, app) },
     )
     const live = conversation ? [...hudBlocks, 'conversation' as const] : hudBlocks
-    return sendPage(c, app, {
-      title: 'Jarvis',
-      body,
-      whole: true,
-      live,
-      since: isBroken ? undefined : since,
-    })
+    const page = { title: 'Jarvis', body, whole: true, live, since: isBroken ? undefined : since }
+    return sendPage(c, app, conversation ? withVoice(app, page) : page)
   },
 )
 

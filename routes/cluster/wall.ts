@@ -48,6 +48,7 @@ const described = {
       night: z.string().optional().meta({
         description: 'Night hours of this screen: 22:30-06:30, or off.',
       }),
+      voice: z.string().optional().meta({ description: 'on: reads new problems aloud.' }),
       key: z.string().optional().meta({ description: 'A wall key, which becomes a cookie.' }),
     }),
   response: schemas.wallScreen,
@@ -100,6 +101,7 @@ const answer = (c: Ctx, app: AppContext, name: WallPanel | undefined) => {
       refreshS: REFRESH_S,
       body,
       device: deviceOf(c, app),
+      voice: voiceOf(c, app),
       live: {
         script: assets.url('wall.js'),
         stream: paths.wallStream(name),
@@ -108,6 +110,15 @@ const answer = (c: Ctx, app: AppContext, name: WallPanel | undefined) => {
     }),
   )
 }
+
+/** Each screen asks for sound in its own address. */
+const voiceOf = (c: Ctx, { config: { voice, root } }: AppContext) =>
+  voice.enabled && c.req.query('voice') === 'on'
+    ? {
+        script: assetsOf(root).url('wall-voice.js'),
+        headline: voice.speech && paths.voice('headline'),
+      }
+    : undefined
 
 /** Visitors can read a wall screen, so it does not show approvals, logins, tokens and commands. */
 export const forHall = (extra: PanelData): PanelData => ({

@@ -78,7 +78,8 @@ export const guard = (app: AppContext, options: GuardOptions = {}): MiddlewareHa
       await timed(c, () => limited(c, next))
     }
     const mayKeep = !refused && route?.isFile === true && c.res.status < 400
-    setHeaders(c, { hsts: mayDemandHttps(client, app), requestId, mayKeep })
+    const microphone = app.voice !== undefined && !isWall(c.req.path)
+    setHeaders(c, { hsts: mayDemandHttps(client, app), requestId, mayKeep, microphone })
   }
 }
 

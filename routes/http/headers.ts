@@ -32,7 +32,6 @@ const ALWAYS: [string, string][] = [
   ['X-Frame-Options', 'DENY'],
   ['Cross-Origin-Opener-Policy', 'same-origin'],
   ['Cross-Origin-Resource-Policy', 'same-origin'],
-  ['Permissions-Policy', 'camera=(), geolocation=(), microphone=(), payment=(), usb=()'],
 ]
 
 /** A year. Without subdomains, which are other machines at home. */
@@ -49,11 +48,16 @@ export const mayDemandHttps = (
 ): boolean =>
   https && !/:\d+$/.test(host) && !(certificates?.kind === 'own' && certificates.current())
 
-type HeaderOptions = { hsts: boolean; requestId: string }
+type HeaderOptions = { hsts: boolean; requestId: string; microphone?: boolean }
 
 /** The headers as an object, for responses that are written without Hono. */
-export const jarvisHeaders = ({ hsts, requestId }: HeaderOptions): Record<string, string> => ({
+export const jarvisHeaders = ({
+  hsts,
+  requestId,
+  microphone,
+}: HeaderOptions): Record<string, string> => ({
   ...Object.fromEntries(ALWAYS),
+  'Permissions-Policy': `camera=(), geolocation=(), microphone=(${microphone ? 'self' : ''}), payment=(), usb=()`,
   ...(hsts ? { 'Strict-Transport-Security': HSTS } : {}),
   'X-Request-Id': requestId,
 })

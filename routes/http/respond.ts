@@ -70,6 +70,10 @@ export const sendFile = (c: Ctx, text: string, type: string, name?: string) =>
 export const sendJson = (c: Ctx, value: unknown, status: Status = 200) =>
   c.body(safeJson(value), status, { 'Content-Type': 'application/json; charset=utf-8' })
 
+/** Always labelled as MP3, so that a speech server cannot serve a page from this origin. */
+export const sendSound = (c: Ctx, sound: Uint8Array<ArrayBuffer>) =>
+  c.body(sound, 200, { 'Content-Type': 'audio/mpeg' })
+
 /** The common parts of every page: mode, appearance, banner, user. */
 export const around = (c: Ctx, app: AppContext): Surroundings => {
   const { config, clock } = app

@@ -22,6 +22,7 @@ export type MediaType =
   | 'text/x-diff'
   | 'text/event-stream'
   | 'application/jsonl'
+  | 'audio/mpeg'
 
 /** Pages that exist as text too; `?as=` chooses. */
 export const pageTypes: readonly MediaType[] = ['text/html', 'text/plain']

@@ -46,6 +46,7 @@ export type Given = {
   safety?: Partial<SafetySettings>
   /** Models, simulated by lab/llm/server.ts; without them there is no conversation. */
   models?: LlmConfig
+  voice?: Config['voice']
   /** The configuration file that pages change. It is not read. */
   file?: string
   /** Environment variables of the server. */
@@ -217,7 +218,10 @@ export const openTestJarvis = async (given: Given = {}) => {
 }
 
 /** The defaults of the product for a real cluster; models only if a test adds them. */
-const configFor = (folder: string, { env, file, models, repairs, server }: Given): Config => {
+const configFor = (
+  folder: string,
+  { env, file, models, repairs, server, voice }: Given,
+): Config => {
   const base = loadConfig({ root, env: { JARVIS_LAB: '1', ...env } })
   const poll = { seconds: 5, fastSeconds: 1, storageSeconds: 60, backupMinutes: 60 }
   const own = {
@@ -233,6 +237,7 @@ const configFor = (folder: string, { env, file, models, repairs, server }: Given
     ...own,
     repairs: { ...base.repairs, off: repairs ? [] : ['all'] },
     llm: models ?? base.llm,
+    voice: voice ?? base.voice,
   }
 }
 

@@ -74,6 +74,7 @@ type TestJarvisOptions = LabOptions & {
   mayManage?: boolean
   /** Models, simulated by lab/llm/server.ts; by default there is none. */
   llm?: LlmConfig
+  voice?: Config['voice']
   /** An OpenID Connect provider. */
   login?: Config['login']
   secrets?: GivenSecret[]
@@ -94,6 +95,7 @@ export const openTestJarvis = async (options: TestJarvisOptions = {}): Promise<T
     mayDestroy,
     mayManage,
     llm,
+    voice,
     login,
     secrets,
     repairs = false,
@@ -125,6 +127,7 @@ export const openTestJarvis = async (options: TestJarvisOptions = {}): Promise<T
     },
     ...(ssh && { ssh }),
     ...(llm && { llm }),
+    ...(voice && { voice }),
     ...(login && { login }),
     ...(secrets && { secrets: { given: secrets, needed: [] } }),
     // Faults last until a test ends them.

@@ -25,6 +25,8 @@ export type SecretsPage = {
 const known: Record<string, string> = {
   'claude-key': 'API key of Claude',
   'local-key': 'API key of the local model',
+  'speech-key': 'API key of the server that reads aloud',
+  'transcription-key': 'API key of the server that transcribes',
 }
 
 export const secretsPage = (m: SecretsPage): PageBody => ({

@@ -199,6 +199,8 @@ export type WallPage = {
   refreshS: number
   /** What the script needs; a page without one (a refusal) has none. */
   live?: { script: string; stream: string; part: string } | undefined
+  /** For a screen that reads problems aloud. `headline`: its URL as sound, if a server makes it. */
+  voice?: { script: string; headline: string | undefined } | undefined
 }
 
 /** What belongs to one screen, not to the frame that all of them share. */
@@ -235,9 +237,12 @@ ${p.live ? html`<noscript>${refresh}</noscript>` : p.refreshS > 0 ? refresh : ''
 <body>
 <div id="page" class="${pageClass(p.device)}"${data}>
 ${p.body}</div>
-${p.live ? html`<script src="${p.live.script}"></script>\n` : ''}</body></html>
+${p.live ? html`<script src="${p.live.script}"></script>\n` : ''}${p.voice ? soundButton(p.voice) : ''}</body></html>
 `
 }
+
+const soundButton = ({ script, headline = '' }: NonNullable<WallPage['voice']>) =>
+  html`<button id="sound" data-headline="${headline}"></button><script src="${script}"></script>\n`
 
 /** The frame of a refusal or a fault: the band, and in place of the nodes what to do. */
 export const wallSays = (h: WallHead, lines: readonly (string | Html)[]): Html =>
