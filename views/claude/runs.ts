@@ -114,6 +114,7 @@ const newForm = (m: RunsPage): Html => {
   const name = typed.environment ?? chosen.environment
   const target = targets.find((t) => t.name === name) ?? targets[0]!
   const agents = new Set(targets.map(({ settings }) => agentOf(settings).shortName))
+  const hasOtherAgent = targets.some(({ settings }) => agentOf(settings).id !== 'claude')
   const saved = new Map(Object.entries(target.settings.prompts))
   const prompt = typed.prompt ?? saved.get(chosen.saved ?? '') ?? ''
   return html`<form method="post" action="${paths.claude()}" class="claude-new" hx-morph-skip>
@@ -123,7 +124,7 @@ ${m.mistake ? html`<p class="mistake" role="alert">${glyph('attention')}${m.mist
       html`<option value="${t.name}"${t === target ? html` selected` : ''}>${placeOf(t.name, t.settings)}</option>`,
   )}</select></div>
 <div class="field"><label for="prompt">What should ${agents.size > 1 ? 'the agent' : [...agents]} do?</label><textarea id="prompt" name="prompt" class="input" rows="3" required>${prompt}</textarea></div>
-${savedLinks(target)}
+${savedLinks(target)}${m.isDemo && hasOtherAgent ? html`<p class="note">Demo mode simulates only Claude Code. A task for another agent fails here.</p>` : ''}
 <details${m.mistake ? html` open` : ''}><summary>Limits, model and mode</summary><p class="note">What you leave empty comes from the file of the environment.</p><div class="claude-limits">
 ${field({ id: 'budget', name: 'budgetUsd', label: 'US dollars at most', value: typed.budgetUsd, mono: true })}
 ${field({ id: 'turns', name: 'maxTurns', label: 'Turns at most', value: typed.maxTurns, mono: true })}
