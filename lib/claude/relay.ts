@@ -9,6 +9,7 @@ import type { Log } from '../base/log.ts'
 import type { Prices } from '../llm/prices.ts'
 import type { Limits } from './limits.ts'
 import { BUDGET_REFUSAL } from './protocol.ts'
+import { createRequestQuota, QuotaError } from './request-quota.ts'
 import type { RunStore } from './store.ts'
 import type { Run } from './types.ts'
 import { CHARACTERS_PER_TOKEN, createUsageMeter } from './usage-meter.ts'
@@ -35,14 +36,10 @@ export type RelayOptions = {
 type Call = { run: number; mostUsd: number; controller: AbortController; ended: Promise<void> }
 type Parts = { store: RunStore; limits: Limits }
 
-/** Of one run. Each keeps its body in memory; Claude Code repeats what is refused with 429. */
-const MOST_REQUESTS = 20
-
 export const createRelay = (options: RelayOptions, { store, limits }: Parts): Relay => {
   const { clock, log, prices } = options
   const calls = new Set<Call>()
-  /** Requests that are being read, or wait for their turn. */
-  const arriving = new Set<{ run: number }>()
+  const quota = createRequestQuota()
   /** Runs whose costs could not be stored, as on a full disk: they spend no more. */
   const uncounted = new Set<number>()
 
@@ -92,22 +89,22 @@ export const createRelay = (options: RelayOptions, { store, limits }: Parts): Re
   }
 
   const receive = async (run: Run, request: Request) => {
-    const arrival = { run: run.id }
-    arriving.add(arrival)
+    const share = quota.reserve(run.id)
     try {
       const upstream = await options.upstream(run)
-      const body = await request.text()
+      const body = await share.read(request)
       const { model, mostUsd } = estimate(body, prices)
-      return { upstream, body, model, call: await admit(run.token, mostUsd) }
-    } finally {
-      arriving.delete(arrival)
+      const call = await admit(run.token, mostUsd)
+      onAbort(call.controller.signal, share.release)
+      return { upstream, body, model, call }
+    } catch (error) {
+      share.release()
+      throw error
     }
   }
 
   const forward: Relay['forward'] = async (token, endpoint, request) => {
     const run = requireRun(token)
-    if ([...arriving, ...calls].filter((other) => other.run === run.id).length >= MOST_REQUESTS)
-      return apiError(429, 'This run sends too many requests at once.')
     const { upstream, body, model, call } = await receive(run, request)
     const end = () => call.controller.abort()
     const meter = startMeter(call, model, body.length)
@@ -121,6 +118,7 @@ export const createRelay = (options: RelayOptions, { store, limits }: Parts): Re
   return {
     forward: (...args) =>
       forward(...args).catch((thrown) => {
+        if (thrown instanceof QuotaError) return apiError(thrown.status, thrown.message)
         const error = toAppError(thrown)
         // Claude Code shows a 400 and ends; it would repeat most other requests for minutes.
         return apiError(error.kind === 'forbidden' ? 403 : 400, errorText(error))
@@ -226,6 +224,7 @@ const passOn = (answer: Response, onPiece: (piece: Uint8Array) => void, end: () 
 const ERROR_TYPES = {
   400: 'invalid_request_error',
   403: 'permission_error',
+  413: 'request_too_large',
   429: 'rate_limit_error',
   502: 'api_error',
 }

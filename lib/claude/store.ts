@@ -72,7 +72,11 @@ export const createRunStore = (db: Db) => ({
   /** Call it in a transaction. */
   addCosts(id: number, { at, usd }: Spending): void {
     db.run('update claude_runs set usd = usd + ? where id = ?', [usd, id])
-    db.run('insert into claude_charges (run, at, usd) values (?, ?, ?)', [id, at, usd])
+    db.run(
+      `insert into claude_charges (run, environment, at, usd)
+       select id, environment, ?, ? from claude_runs where id = ?`,
+      [at, usd, id],
+    )
   },
   /** The oldest first. */
   charges: (run: number): Spending[] =>
@@ -102,11 +106,10 @@ export const createRunStore = (db: Db) => ({
       .map(decodeRun),
   open: (): Run[] =>
     db.all<RunData>('select * from claude_runs where ended_at is null order by id').map(decodeRun),
-  /** US dollars of the runs that were at work since a moment. */
+  /** US dollars that were charged since a moment, also to runs that are deleted. */
   spentSince: (environment: string, since: number): number =>
     db.first<{ usd: number | null }>(
-      `select sum(usd) as usd from claude_runs
-       where environment = ? and (ended_at is null or ended_at >= ?)`,
+      'select sum(usd) as usd from claude_charges where environment = ? and at >= ?',
       [environment, since],
     )?.usd ?? 0,
   change(id: number, changes: Progress): void {
@@ -198,7 +201,11 @@ export const createRunStore = (db: Db) => ({
     ),
   /** Deletes runs that ended before `until` (ms). */
   sweep: (until: number): number =>
-    db.run('delete from claude_runs where ended_at < ?', [until]).changes,
+    db.tx(() => {
+      const { changes } = db.run('delete from claude_runs where ended_at < ?', [until])
+      db.run('delete from claude_charges where run is null and at < ?', [until])
+      return changes
+    }),
 })
 
 const findRun = (db: Db, condition: string, value: number | string | undefined) => {

@@ -12,14 +12,15 @@ const relayed = (endpoint: Endpoint, summary: string) =>
       path: paths.claudeRelay(endpoint),
       scope: 'view',
       runs: true,
-      // Those of the API itself.
-      limits: { bytes: 32 * 1024 ** 2, ms: minutes(10) },
+      // The relay counts the bytes of a run together. The time is that of the API.
+      limits: { bytes: 'handler', ms: minutes(10) },
       summary,
       types: ['text/event-stream'],
       outcomes: {
         400: 'A limit is reached, or the price of the model is unknown.',
         403: 'This is not the token of a run that uses the relay.',
-        429: 'The run sends too many requests at once.',
+        413: 'The request has more than 32 MB.',
+        429: 'The run sends too many requests or bytes at once.',
         502: 'Anthropic does not answer.',
       },
     },
@@ -27,6 +28,6 @@ const relayed = (endpoint: Endpoint, summary: string) =>
   )
 
 export const claudeRelay = [
-  relayed('/v1/messages', 'Passes a request of Claude Code to Anthropic, and charges its run.'),
+  relayed('/v1/messages', 'Passes a request of an agent to Anthropic, and charges its run.'),
   relayed('/v1/messages/count_tokens', 'Lets Anthropic count tokens, which is free.'),
 ]

@@ -192,6 +192,7 @@ const limitBody = (failures: Failures) => {
   const isForm = (type: string) => /^(application\/x-www-form-urlencoded|multipart\/)/i.test(type)
   return (c: Ctx, next: () => Promise<void>) => {
     const own = c.get('route')?.limits?.bytes
+    if (own === 'handler') return next()
     if (own) return limit(own)(c, next)
     return (isForm(c.req.header('content-type') ?? '') ? forms : others)(c, next)
   }

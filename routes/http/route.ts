@@ -37,8 +37,11 @@ export type Access = {
   wall?: boolean
   /** The token of a run of Claude Code may use it; it opens no other route. */
   runs?: true
-  /** In place of the usual limits: bytes of the body, and ms until the answer begins. */
-  limits?: { bytes?: number; ms?: number }
+  /**
+   * In place of the usual limits: bytes of the body, and ms until the answer begins. `handler`: it gets
+   * the body unread, and must limit it.
+   */
+  limits?: { bytes?: number | 'handler'; ms?: number }
   /** Only a person who has logged in with a browser, never a token; a text says so for this route. */
   person?: true | string | { message: string; next: string }
   /** Requests of other sites are refused even if they carry a token. */

@@ -63,6 +63,43 @@ hostile('the relay takes only so many requests of a run at once', async ({ t }) 
   assert.ok((await relay(t, id)).ok)
 })
 
+hostile('the requests of a run share 32 MB, also those that never end', async ({ t }) => {
+  const { id, headers } = await t.begin()
+  const upload = (megabytes: number) => {
+    const { readable, writable } = new TransformStream()
+    const writer = writable.getWriter()
+    const init = { method: 'POST', headers, body: readable, duplex: 'half' } as const
+    const answer = t.jarvis.app.request(paths.claudeRelay('/v1/messages'), init)
+    return {
+      isRead: writer.write(new Uint8Array(megabytes * 1024 ** 2)),
+      end: async () => (await Promise.all([answer, writer.close()]))[0].status,
+    }
+  }
+  const first = upload(20)
+  await first.isRead
+  assert.equal([await upload(20).end(), await first.end()], [429, 400])
+  assert.equal([await upload(20).end(), await upload(33).end()], [400, 413])
+
+  const sized = (megabytes: number) => ({ system: 'x'.repeat(megabytes * 1024 ** 2) })
+  let meanwhile: Promise<Response> | undefined
+  t.anthropic.play({
+    claude() {
+      meanwhile ??= relay(t, id, sized(31))
+      return { text: 'Hi', usage: { in: 1 } }
+    },
+  })
+  await (await relay(t, id, sized(2))).text()
+  assert.is((await meanwhile)?.status, 429, 'a request counts until its answer has ended')
+})
+
+hostile('deleting a run frees nothing of the daily limit', async ({ t }) => {
+  const { spent } = t.claude.spentToday(t.claude.target('dev-web'))
+  t.configure({ auth: 'env', daily_usd: spent + 1 })
+  const { id } = await t.ended(t.dispatch([ends({}, 1)]))
+  await t.claude.remove(id)
+  assert.throws(() => t.dispatch([]), /daily limit of dev-web/)
+})
+
 hostile('an approval hides no part of what it allows', async ({ t }) => {
   const id = t.dispatch([
     asks('q1', 'Bash', { command: 'echo \u001b]; npm publish' }),
