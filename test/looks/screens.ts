@@ -132,6 +132,10 @@ const assistant: Screen[] = [
     '/incidents/:id',
     steps('/', follow('/incidents/'), press('Find out why'), press('[1]'), see('#reading-1')),
   ),
+  {
+    name: 'incident-note',
+    open: steps('/', follow('/incidents/'), ({ page }) => page.fill('#kept-note', `The lists were too long: ${LONG_WORD}`), press('Keep for next time'), see('.kept-note')),
+  },
   screen('conversation', '/chat/:id', converse),
   screen('hud-conversation', '/'),
   { name: 'approval-armed', open: submit('/guests/100/delete') },
