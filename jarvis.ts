@@ -44,7 +44,7 @@ import { createToolExecutor } from './lib/tools/execute.ts'
 import { withdrawFulfilled } from './lib/tools/fulfilled-approvals.ts'
 import { createMacs } from './lib/wake-on-lan/mac-addresses.ts'
 import { createClaudeFor } from './lib/wiring/claude.ts'
-import { openContextFiles } from './lib/wiring/context-files.ts'
+import { openContextFiles, publishAfterScans } from './lib/wiring/context-files.ts'
 import { openEnvironments, scheduleEnvironments } from './lib/wiring/environments.ts'
 import { watchForIncidents } from './lib/wiring/incidents.ts'
 import { configuredMachines, type Machines, openClients } from './lib/wiring/machines.ts'
@@ -60,6 +60,7 @@ import { createGateway } from './routes/environments/gateway/gateway.ts'
 import { listen } from './routes/http/listen.ts'
 import { networkUrl } from './routes/http/public-url.ts'
 import { createLocal, isLocal } from './routes/local/control-api.ts'
+import { reportScans } from './routes/report/projects.ts'
 import { scheduleReports } from './routes/report/schedule.ts'
 import { createWebsite, type Surroundings } from './routes/website.ts'
 import { wordsOf } from './views/panels/event-sentences.ts'
@@ -303,6 +304,8 @@ export const createServices = (connected: Connected, onStop: OnStop) => {
   })
   onStop(connectQuestions({ claude, tools, approvals: safety.approvals, bus, log }))
   onStop(withdrawFulfilled({ approvals: safety.approvals, bus }))
+  reportScans(core)
+  publishAfterScans({ ...core, tools })
   const terminals = createTerminals({ ...connected, clusterState: () => cluster.snapshot() })
   const repairs = openRepairs({ ...core, tools }, onStop)
   const macOf = (node: string) => connected.macs.of(node)?.mac

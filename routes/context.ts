@@ -26,6 +26,7 @@ import type { Incidents } from '../lib/incidents/incidents.ts'
 import type { Jobs } from '../lib/jobs/jobs.ts'
 import type { Llm } from '../lib/llm/llm.ts'
 import type { Memory } from '../lib/memory/memory.ts'
+import type { ContextFiles } from '../lib/projects/context/context-files.ts'
 import type { Projects } from '../lib/projects/projects.ts'
 import type { Proxmox } from '../lib/proxmox/client.ts'
 import type { Investigations } from '../lib/runbooks/investigations/investigations.ts'
@@ -128,6 +129,8 @@ export type AppContext = {
   consoles?: Consoles | undefined
   /** The registry of projects; absent in some tests. */
   projects?: Projects | undefined
+  /** Absent without an SSH key. */
+  contextFiles?: Pick<ContextFiles, 'check' | 'lastSeen'> | undefined
   /** Runs of Claude Code; absent without environments. */
   claude?: Claude | undefined
   /** Models and their costs; absent during set-up. */

@@ -64,6 +64,7 @@ import * as investigations from './incidents/investigations.ts'
 import * as objects from './incidents/objects.ts'
 import * as jobs from './jobs/jobs.ts'
 import * as live from './live/routes.ts'
+import * as contextFiles from './projects/context-files.ts'
 import * as projects from './projects/projects.ts'
 import * as report from './report/report.ts'
 import { send as sendSummary } from './report/session.ts'
@@ -241,6 +242,7 @@ export const site: readonly Route[] = [
   projects.list,
   projects.registry,
   projects.scan,
+  contextFiles.update,
   projects.show,
   projects.openInEnvironment,
 

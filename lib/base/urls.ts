@@ -144,6 +144,7 @@ export const paths = {
   jobAction: (id: Id, action: 'cancel' | 'retry' | 'skip') => `/jobs/${id}/${action}`,
   projects: (query?: Query) => asked('/projects', query),
   projectRegistry: () => '/projects/registry.json',
+  contextFiles: () => '/projects/context',
   projectScan: () => '/projects/scan',
   project: (id: Id) => `/projects/${id}`,
   projectEnvironment: (id: Id) => `/projects/${id}/environment`,

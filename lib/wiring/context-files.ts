@@ -1,9 +1,26 @@
-import type { Connected } from '../../jarvis.ts'
+import type { Connected, Services } from '../../jarvis.ts'
+import { AppError } from '../base/errors.ts'
 import { createContextFiles } from '../projects/context/context-files.ts'
 import type { ProjectStore } from '../projects/store.ts'
+import { updateContext } from '../tools/projects/update-context.ts'
 
 /** Undefined without an SSH key. */
 export const openContextFiles = (
   { config, ssh, hasSshKey }: Connected,
   projects: Pick<ProjectStore, 'list' | 'scans'>,
 ) => (hasSshKey ? createContextFiles({ settings: config.projects, projects, ssh }) : undefined)
+
+/** Ends each scan with an update of the context files, with the rights of its requester. */
+export const publishAfterScans = (
+  services: Pick<Services, 'config' | 'projects' | 'contextFiles' | 'tools'>,
+): void => {
+  const { config, projects } = services
+  if (config.projects.contextFiles.length === 0) return
+  projects.onScanned(async ({ isScanOnly, by, log }) => {
+    const job = projects.runningScan()
+    if (isScanOnly || !job) return
+    const { state, text } = await updateContext(services, { caller: by, context: `job/${job.id}` })
+    log(`Context files: ${text}\n`)
+    if (state === 'failed') throw new AppError('failed', text)
+  })
+}

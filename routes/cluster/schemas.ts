@@ -309,7 +309,7 @@ export const actionDone = () =>
     success: z.literal(true),
     state: z.enum(['done', 'warnings']),
     result: z.strictObject({
-      id: z.number(),
+      id: z.number().optional().meta({ description: 'Absent if the call only read' }),
       text: z.string(),
       data: orNull(z.record(z.string(), z.unknown())),
       tookS: seconds(),

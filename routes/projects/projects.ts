@@ -3,6 +3,9 @@ import * as z from 'zod'
 import { covers } from '../../lib/auth/auth.ts'
 import { AppError } from '../../lib/base/errors.ts'
 import { paths } from '../../lib/base/urls.ts'
+import { adviceText, findAdvice, ruleText } from '../../lib/projects/placement.ts'
+import type { Project } from '../../lib/projects/types.ts'
+import { taintContextOf } from '../../lib/tools/policy-input.ts'
 import { jobJson } from '../../views/jobs/job.ts'
 import { changeJson, projectJson, registryJson } from '../../views/projects/json.ts'
 import { projectPage, projectText } from '../../views/projects/project.ts'
@@ -27,6 +30,11 @@ const RECENT_CHANGES = 12
 /** READMEs often hold commands and logins, so they need the same right as actions. */
 const mayAct = (c: Ctx) => covers(c.get('caller')?.scope ?? 'view', 'operate')
 
+const adviceFor = ({ config }: AppContext, project: Project): string | undefined => {
+  const rule = findAdvice(config.projects.placement, project)
+  return rule && project.goneAt === undefined ? adviceText(rule) : undefined
+}
+
 const pageOf = (c: Ctx, app: AppContext, query: ProjectsPage['query']): ProjectsPage => {
   const { q = '', only } = query
   const gone = only === 'gone'
@@ -39,6 +47,10 @@ const pageOf = (c: Ctx, app: AppContext, query: ProjectsPage['query']): Projects
     changes: app.projects?.changesSince(0, RECENT_CHANGES) ?? [],
     scans: app.projects?.scans() ?? [],
     job: app.projects?.runningScan()?.id,
+    rules: app.config.projects.placement.map(ruleText),
+    adviceFor: (project) => adviceFor(app, project),
+    contextFiles:
+      app.config.projects.contextFiles.length > 0 ? app.contextFiles?.lastSeen() : undefined,
     hasSsh: app.hasSshKey === true,
     mayAct: mayAct(c),
   }
@@ -106,6 +118,8 @@ export const scan = route(
   },
   ({ caller, body, done }, app) => {
     const started = projectsOf(app).scan(caller, { isScanOnly: body.scanOnly })
+    // The job may write context files. What its requester has read until now counts for that.
+    app.safety.taint.copy(taintContextOf({ caller }), `job/${started.id}`)
     return done(paths.job(started.id), { json: () => jobJson(viewOf(app, started)) })
   },
 )
@@ -134,11 +148,19 @@ export const show = route(
     const project = find(app, id)
     const history = projectsOf(app).history(project.id)
     const readme = mayAct(c) ? projectsOf(app).readme(project.id) : ''
-    const page = { timeZone: app.config.timeZone, project, history, readme, mayAct: mayAct(c) }
+    const advice = adviceFor(app, project)
+    const page = {
+      timeZone: app.config.timeZone,
+      project,
+      advice,
+      history,
+      readme,
+      mayAct: mayAct(c),
+    }
     return send({
       html: () => projectPage(page),
       text: () => projectText(page),
-      json: () => ({ ...projectJson(project), readme, history: history.map(changeJson) }),
+      json: () => ({ ...projectJson(project), advice, readme, history: history.map(changeJson) }),
     })
   },
 )

@@ -39,6 +39,7 @@ const project = () =>
     git: git().partial().optional().meta({ description: 'What is not known is left out' }),
     backup: z.enum(['yes', 'no', 'unknown']),
     risks: z.array(z.enum(RISKS)),
+    advice: z.string().optional().meta({ description: 'Where it belongs instead, and why' }),
     firstSeen: moment(),
     lastSeen: moment(),
     goneAt: moment().optional(),

@@ -23,8 +23,12 @@ export const registryJson = (m: {
   projects: Project[]
   changes: ProjectChange[]
   scans: HostScan[]
+  adviceFor(project: Project): string | undefined
 }) => ({
-  projects: m.projects.map(projectJson),
+  projects: m.projects.map((project) => ({
+    ...projectJson(project),
+    advice: m.adviceFor(project),
+  })),
   changes: m.changes.map(changeJson),
   scans: m.scans.map((scan) => ({ ...scan, at: dateOf(scan.at) })),
 })

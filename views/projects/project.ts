@@ -12,6 +12,7 @@ import { section } from './projects.ts'
 export type ProjectPage = {
   timeZone: string
   project: Project
+  advice: string | undefined
   /** Empty for people who may only view. */
   readme: string
   history: ProjectChange[]
@@ -49,10 +50,11 @@ const openButton = ({
   return html`<form method="post" action="${paths.projectEnvironment(id)}">${button({ text, icon: 'box', kind: 'primary' })}</form>`
 }
 
-const factsOf = ({ project: p, timeZone }: ProjectPage): Row[] =>
+const factsOf = ({ project: p, advice, timeZone }: ProjectPage): Row[] =>
   Object.entries({
     Description: p.description,
     Host: hostLabel(p.host),
+    Advice: advice,
     Path: p.path,
     'Network storage': p.share,
     Languages: p.languages.join(', '),

@@ -2,6 +2,7 @@
 import { html } from 'hono/html'
 import { age, bytes, count } from '../../lib/base/format.ts'
 import { paths } from '../../lib/base/urls.ts'
+import type { CheckedFile } from '../../lib/projects/context/context-files.ts'
 import type { ChangeKind, HostScan, Project, ProjectChange } from '../../lib/projects/types.ts'
 import { type Filter, filterForm, formLinks } from '../cluster/filters.ts'
 import { nothing } from '../cluster/loaded.ts'
@@ -11,6 +12,7 @@ import { button, linkButton, reasoned } from '../components/button.ts'
 import { panel } from '../components/panel.ts'
 import { columns } from '../components/text-table.ts'
 import type { Html } from '../layout.ts'
+import { contextFileList, ruleList } from './context.ts'
 import { changeLabels, hostLabel, warningsOf } from './labels.ts'
 
 export const PROJECT_FILTERS = ['uncommitted', 'unpushed', 'no-backup', 'gone'] as const
@@ -24,6 +26,11 @@ export type ProjectsPage = {
   scans: HostScan[]
   /** The job of a running scan. */
   job: number | undefined
+  /** The placement rules as sentences. */
+  rules: string[]
+  /** Where a project belongs instead, and why. */
+  adviceFor(project: Project): string | undefined
+  contextFiles: CheckedFile[] | undefined
   hasSsh: boolean
   mayAct: boolean
 }
@@ -42,6 +49,8 @@ ${m.scans.length > 0 ? filterForm(paths.projects(), filtersOf(m), isFiltered(m))
 <div class="columns aside">
 <div>${section('projects', count(m.projects.length, 'project'), listOf(m))}</div>
 <div>${m.scans.length > 0 ? section('project-hosts', 'Last scan', hostsOf(m)) : ''}
+${section('project-rules', 'Where projects belong', ruleList(m.rules))}
+${section('context-files', 'Context files', contextFileList(m.contextFiles, m.mayAct))}
 ${m.changes.length > 0 ? section('project-changes', 'Recent changes', changesOf(m)) : ''}</div>
 </div>
 ${formLinks([
@@ -86,14 +95,15 @@ const emptyText = (m: ProjectsPage): string => {
 const listOf = (m: ProjectsPage): Html => {
   if (m.projects.length === 0) return nothing(emptyText(m))
   const more = m.projects.length - MAX_ROWS
-  return html`<ul class="project-list">${m.projects.slice(0, MAX_ROWS).map((p) => rowOf(p, m.now))}</ul>
+  return html`<ul class="project-list">${m.projects.slice(0, MAX_ROWS).map((p) => rowOf(p, m.now, m.adviceFor(p)))}</ul>
 ${more > 0 ? nothing(`${more} more. Search to find them.`) : ''}`
 }
 
-const rowOf = (p: Project, now: number): Html =>
+const rowOf = (p: Project, now: number, advice: string | undefined): Html =>
   html`<li><div><a href="${paths.project(p.id)}">${p.name}</a>
 <p>${p.description}</p>
-<p class="dim">${hostLabel(p.host)} <span class="fig">${p.path}</span></p></div>
+<p class="dim">${hostLabel(p.host)} <span class="fig">${p.path}</span></p>
+${advice ? html`<p><b>Advice:</b> ${advice}</p>` : ''}</div>
 <div><p>${p.languages.join(', ')}</p>
 <p class="dim">${bytes(p.bytes)}, changed ${age(p.modifiedAt, now)} ago</p>
 <p class="${p.risks.length > 0 ? 'at-risk' : 'dim'}">${warningsOf(p).join(', ')}</p></div></li>`
@@ -132,6 +142,7 @@ export const projectsText = (m: ProjectsPage): string => {
   return [
     `PROJECTS  ${lastScan(m)}`,
     ...(m.projects.length > 0 ? table : [emptyText(m)]),
+    ...m.projects.filter(m.adviceFor).map((p) => `${p.name}: ${m.adviceFor(p)}`),
     ...notes,
     '',
   ].join('\n')
