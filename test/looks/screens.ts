@@ -134,7 +134,13 @@ const assistant: Screen[] = [
   ),
   {
     name: 'incident-note',
-    open: steps('/', follow('/incidents/'), ({ page }) => page.fill('#kept-note', `The lists were too long: ${LONG_WORD}`), press('Keep for next time'), see('.kept-note')),
+    open: steps(
+      '/',
+      follow('/incidents/'),
+      ({ page }) => page.fill('#kept-note', `The lists were too long: ${LONG_WORD}`),
+      press('Keep for next time'),
+      see('.kept-note'),
+    ),
   },
   screen('conversation', '/chat/:id', converse),
   screen('hud-conversation', '/'),
