@@ -24,6 +24,8 @@ type ChangeRow = Row & { change_id: number; kind: ChangeKind; at: number }
 const COLUMNS = 'projects.id, facts, first_seen, last_seen, gone_at'
 const MAX_SEARCH_WORDS = 8
 const MAX_CHANGES = 5000
+/** A host that reports other projects in every scan must not fill the disk. */
+const MAX_PER_HOST = 2000
 const KEEP_MS = 365 * 86_400_000
 
 export type ProjectStore = ReturnType<typeof createProjectStore>
@@ -136,10 +138,16 @@ export const createProjectStore = ({ db, clock }: { db: Db; clock: Clock }) => {
         markGone(hostId, () => true)
         db.run('delete from project_scans where host_id = ?', [hostId])
       }),
-    /** Deletes changes and gone projects after a year. */
+    /** Deletes changes and gone projects after a year, and the oldest projects of a host with too many. */
     sweep: (): void =>
       db.tx(() => {
         db.run('delete from projects where gone_at < ?', [clock.now() - KEEP_MS])
+        db.run(
+          `delete from projects where id in (select id from (
+             select id, row_number() over (partition by host_id order by last_seen desc) as position
+             from projects) where position > ?)`,
+          [MAX_PER_HOST],
+        )
         db.run('delete from project_changes where at < ?', [clock.now() - KEEP_MS])
       }),
   }

@@ -54,7 +54,7 @@ const fieldsOf = (line: string): Fields =>
 const limitText = ({ limit, path }: Fields): string => {
   if (limit === 'time') return 'The time ran out. Exclude folders or raise projects.maxMinutes.'
   if (limit === 'projects') return `It has more than ${MAX_PROJECTS} projects. Exclude folders.`
-  return `${harmless(pathOf(path))} has too many files. Exclude it or raise projects.maxFiles.`
+  return `${harmless(pathOf(path))} has too many files or folders. See projects.exclude and projects.maxFiles.`
 }
 
 const projectOf = (fields: Fields, { host, backupOf }: ScanTarget): FoundProject => {

@@ -77,6 +77,8 @@ sub pace {
 `
 
 const WALK = String.raw`
+# Folders that wait to be read; each takes memory, and containers may have little.
+my $MAX_WAITING = 20000;
 my (%mounts, %is_root, %visited, @projects, $files);
 
 sub read_mounts {
@@ -115,10 +117,14 @@ sub read_folder {
   unless (opendir $listing, $path) { report "unread", path => $path if $! != POSIX::ENOENT(); return }
   return if $visited{join ":", (stat $listing)[0, 1]}++;
   my ($folder, $last) = ({ path => $path, folders => [] }, $files + $max_files / 5);
+  local $! = 0;
   while (defined(my $name = readdir $listing)) {
     next if $name eq "." || $name eq "..";
     if (++$files % 256 == 0) { pace(); $last = 0 if now() > $until }
-    if ($files > $last) { report "cut", limit => $last ? "files" : "time", path => $path; last }
+    if ($files > $last || @{$folder->{folders}} > $MAX_WAITING / 2) {
+      report "cut", limit => $last ? "files" : "time", path => $path;
+      last;
+    }
     my $entry = $path eq "/" ? "/$name" : "$path/$name";
     # Before lstat, which would hang on a network storage that does not answer.
     next if $mounts{$entry} && !$mounts{$entry}{is_local};
@@ -131,6 +137,7 @@ sub read_folder {
       push @{$folder->{folders}}, $entry;
     }
   }
+  report "unread", path => $path if $! == POSIX::EIO() || $! == POSIX::ESTALE();
   $folder;
 }
 
@@ -153,7 +160,8 @@ sub walk {
   my ($last, @queue) = ($files + $max_files, [$root, 0]);
   while (my $next = shift @queue) {
     my ($path, $level, $project) = @$next;
-    my $limit = $files > $last ? "files" : now() > $until ? "time" : @projects >= $max_projects && "projects";
+    my $limit = $files > $last || @queue > $MAX_WAITING ? "files"
+      : now() > $until ? "time" : @projects >= $max_projects && "projects";
     return report "cut", limit => $limit, path => $root if $limit;
     pace();
     my $folder = read_folder($path, $until) or next;

@@ -193,4 +193,14 @@ test('a project on a shared storage is found once, and stays while that is not m
   assert.equal(t.names(), [])
 })
 
+test('a host that invents projects in every scan cannot fill the database', async (t) => {
+  for (const round of [1, 2, 3]) {
+    const lines = Array.from({ length: 1100 }, (_, i) => `project path=/${round}/${i}\n`)
+    await t.scan({ exec: t.answer(lines.join('')), host: adguard })
+  }
+  assert.is(t.names().length, 3000)
+  t.store.sweep()
+  assert.is(t.names().length, 2000)
+})
+
 test.run()
