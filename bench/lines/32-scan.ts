@@ -39,7 +39,14 @@ const measure = async (ssh: Ssh, name: string, store: ProjectStore) => {
   const before = Number(await run(ssh, name, CPU_MS))
   const { reason, tookMs } = await scanHost(
     { host: { id: name, kind: 'node', name }, via: name, roots: ['/home'], backupOf: () => 'no' },
-    { ssh, store, clock, settings: defaults().projects, signal: new AbortController().signal, log() {} },
+    {
+      ssh,
+      store,
+      clock,
+      settings: defaults().projects,
+      signal: new AbortController().signal,
+      log() {},
+    },
   )
   if (reason) throw new Error(reason)
   return { tookMs, cpuMs: Number(await run(ssh, name, CPU_MS)) - before }
@@ -56,27 +63,38 @@ export const line: Line = {
     const store = createProjectStore({ db, clock })
     const nodes = await Promise.all(NODES.map(startNode))
     try {
-      for (const { client, name } of nodes) await run(client.ssh, name, fill(quick ? 1000 : 100_000))
+      for (const { client, name } of nodes)
+        await run(client.ssh, name, fill(quick ? 1000 : 100_000))
       const before = process.memoryUsage.rss()
       let most = before
       const sample = () => {
         most = Math.max(most, process.memoryUsage.rss())
       }
       const timer = setInterval(sample, 50).unref()
-      const scans = await Promise.all(nodes.map(({ client, name }) => measure(client.ssh, name, store)))
+      const scans = await Promise.all(
+        nodes.map(({ client, name }) => measure(client.ssh, name, store)),
+      )
       clearInterval(timer)
       sample()
       const read = store.list().filter(({ git }) => git?.uncommitted === 0).length
-      if (read !== NODES.length * REPOSITORIES) throw new Error(`only ${read} repositories were read`)
+      if (read !== NODES.length * REPOSITORIES)
+        throw new Error(`only ${read} repositories were read`)
       return [
         atMost(5, {
           id: '32',
           what: 'load of a scan for projects on the busiest of 4 nodes, of one core',
           value: Math.max(...scans.map(({ cpuMs, tookMs }) => (100 * cpuMs) / tookMs)),
           unit: '%',
-          note: scans.map(({ cpuMs, tookMs }) => `${cpuMs} ms in ${Math.round(tookMs / 1000)} s`).join(', '),
+          note: scans
+            .map(({ cpuMs, tookMs }) => `${cpuMs} ms in ${Math.round(tookMs / 1000)} s`)
+            .join(', '),
         }),
-        atMost(20, { id: '32m', what: 'memory that the scan adds to the server', value: (most - before) / 1e6, unit: 'MB' }),
+        atMost(20, {
+          id: '32m',
+          what: 'memory that the scan adds to the scanning process',
+          value: (most - before) / 1e6,
+          unit: 'MB',
+        }),
       ]
     } finally {
       for (const { client } of nodes) client.close()

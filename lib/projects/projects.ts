@@ -15,7 +15,7 @@ type Options = Pick<ScanOptions, 'ssh' | 'settings'> & {
   clock: Clock
   jobs: Pick<Jobs, 'register' | 'start' | 'openOn'>
   hasSshKey: boolean
-  inventory(): Promise<Inventory>
+  inventory(signal: AbortSignal): Promise<Inventory>
 }
 
 /** `since`: when the scan began (ms). `isScanOnly`: nothing is to be generated from it. */
@@ -32,7 +32,7 @@ export const createProjects = (options: Options) => {
 
   const refresh = async ({ signal, log }: Pick<ScanOptions, 'signal' | 'log'>) => {
     const { scanCluster } = await import('./scan/scan.ts')
-    await scanCluster(await options.inventory(), { ...options, store, signal, log })
+    await scanCluster(await options.inventory(signal), { ...options, store, signal, log })
     store.sweep()
   }
   const run = async ({ input, by, signal, log }: StepContext<ScanInput>) => {

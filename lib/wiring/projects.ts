@@ -1,5 +1,6 @@
 import type { Connected, Services } from '../../jarvis.ts'
 import type { OnStop } from '../base/cleanup.ts'
+import { sleep } from '../base/clock.ts'
 import { AppError, messageOf } from '../base/errors.ts'
 import { createEnvironmentStore } from '../environments/build/store.ts'
 import type { Jobs } from '../jobs/jobs.ts'
@@ -14,20 +15,32 @@ const scheduler = {
   asked: false,
 } as const
 
+const BACKUPS_WAIT_MS = 30_000
 /** After the first readings of the simulated cluster. */
 const DEMO_SCAN_MS = 3000
 
 /** The registry of projects. */
 export const openProjects = (connected: Connected & { jobs: Jobs }) => {
   const { config, cluster, ssh, db } = connected
-  const inventory = async () => {
+  const inventory = async (signal: AbortSignal) => {
     await cluster.refresh()
+    await waitForBackups(connected, signal)
     const snapshot = cluster.snapshot()
     if (snapshot.nodes.length === 0)
       throw new AppError('unreachable', 'The cluster has not answered yet.', { next: 'Try again.' })
     return { snapshot, sshHosts: ssh.hosts(), environments: createEnvironmentStore(db).list() }
   }
   return createProjects({ ...connected, settings: config.projects, inventory })
+}
+
+/** Backups are read after the first poll. A scan before that would know nothing of them. */
+const waitForBackups = async ({ cluster, clock }: Connected, signal: AbortSignal) => {
+  const isPending = () => {
+    const { at, failure } = cluster.snapshot().parts.backups
+    return at === undefined && !failure
+  }
+  const until = clock.now() + BACKUPS_WAIT_MS
+  while (isPending() && clock.now() < until) await sleep(clock, 250, signal)
 }
 
 /** Scans every `projects.everyHours`; demo mode also fills an empty registry at its start. */

@@ -75,7 +75,7 @@ const scanButton = ({ job, mayAct, hasSsh }: ProjectsPage): Html | undefined => 
 }
 
 const filtersOf = ({ query }: ProjectsPage): Filter[] => [
-  { name: 'q', label: 'Search', text: query.q, example: 'name, language, README' },
+  { name: 'q', label: 'Search', text: query.q, example: 'python zigbee' },
   {
     name: 'only',
     label: 'State',

@@ -50,12 +50,13 @@ sub git {
   return if now() > $deadline;
   $git_pid = open(my $pipe, "-|") // return;
   if (!$git_pid) { exec_git(@_); POSIX::_exit(127) }
-  my ($output, $worked_at, $has_ended) = ("", now());
+  my ($output, $worked_at, $ticks, $has_ended) = ("", now());
   vec(my $watched = "", fileno $pipe, 1) = 1;
   until ($has_ended || now() > $deadline || now() > $worked_at + $GIT_IDLE_S || length $output > 1e6) {
     $has_ended = !sysread $pipe, $output, 65536, length $output
       if select(my $ready = $watched, undef, undef, 0.02) > 0;
-    $worked_at = now() if pace($git_pid);
+    pace($git_pid);
+    ($worked_at, $ticks) = (now(), ticks_of($git_pid)) if ticks_of($git_pid) > $ticks;
   }
   kill "KILL", $git_pid unless $has_ended;
   my $is_ok = close $pipe;

@@ -52,19 +52,24 @@ sub head_of {
   $text // "";
 }
 
+sub ticks_of {
+  my ($user, $system) = (split " ", head_of("/proc/$_[0]/stat"))[13, 14];
+  $user + $system;
+}
+
 sub cpu_seconds {
   my ($child) = @_;
-  my $ticks = 0;
-  $ticks += $_ for (POSIX::times())[1 .. 4], $child ? (split " ", head_of("/proc/$child/stat"))[13, 14] : ();
+  my $ticks = $child ? ticks_of($child) : 0;
+  $ticks += $_ for (POSIX::times())[1 .. 4];
   $ticks / $TICKS;
 }
 
-# Sleeps, with the child stopped, until the CPU time used is the allowed share. True if work was done.
+# Sleeps, with the child stopped, until the CPU time used is the allowed share.
 my ($paced_cpu, $paced_at) = (0, now());
 sub pace {
   my ($child) = @_;
   my $cpu = cpu_seconds($child);
-  return 0 if $cpu <= $paced_cpu;
+  return if $cpu <= $paced_cpu;
   my $pause = ($cpu - $paced_cpu) / $cpu_share - (now() - $paced_at);
   if ($pause > 0) {
     kill "STOP", $child if $child;
@@ -72,7 +77,6 @@ sub pace {
     kill "CONT", $child if $child;
   }
   ($paced_cpu, $paced_at) = ($cpu, now());
-  $pause > 0;
 }
 `
 

@@ -18,7 +18,7 @@ export type ScanTarget = {
 }
 
 export type Inventory = {
-  snapshot: Pick<ClusterSnapshot, 'nodes' | 'guests' | 'backups' | 'parts'>
+  snapshot: Pick<ClusterSnapshot, 'nodes' | 'guests' | 'backups' | 'storages' | 'parts'>
   sshHosts: readonly SshHost[]
   environments: readonly { name: string; vmid: number | undefined }[]
 }
@@ -79,5 +79,8 @@ const backupInProxmox = ({ snapshot }: Inventory, host: ProjectHost, location: L
   const backups = snapshot.backups.find(({ vmid }) => vmid === host.vmid)
   if (backups?.last) return location.isOnRootDisk ? 'yes' : 'unknown'
   const { at, failure } = snapshot.parts.backups
-  return backups && at !== undefined && !failure ? 'no' : 'unknown'
+  const isStorageAway = snapshot.storages.some(
+    ({ content, condition }) => content.includes('backup') && condition !== 'available',
+  )
+  return backups && at !== undefined && !failure && !isStorageAway ? 'no' : 'unknown'
 }

@@ -1,6 +1,7 @@
 /** The pages of projects, over the simulated cluster. */
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
+import { targetsOf } from '../../../lib/projects/scan/targets.ts'
 import * as schemas from '../../../routes/projects/schemas.ts'
 import { openTestJarvis, type TestJarvis } from '../../support/test-jarvis.ts'
 
@@ -32,9 +33,26 @@ test('a scan finds projects on nodes, in containers and on SSH hosts', async ({ 
     'host',
     'node',
   ])
+  assert.is(projects.find(({ host }) => host.vmid === 303)?.backup, 'no')
   assert.match((await scan(jarvis)).text!, /^7 projects/)
   const page = await (await jarvis.get('/projects', 'alice', 'text/html')).text()
   assert.match(page, '3 uncommitted changes, 2 unpushed commits, not in any backup')
+})
+
+test('only root disks of guests with a backup, and listed folders, count as backed up', ({
+  jarvis,
+}) => {
+  const settings = { ...jarvis.config.projects, backedUp: ['pve:/opt'], hosts: { 300: [] } }
+  const backupOf = (id: string, path: string, snapshot = jarvis.cluster.snapshot()) =>
+    targetsOf({ snapshot, sshHosts: [], environments: [] }, settings)
+      .find(({ host }) => host.id === id)
+      ?.backupOf({ path, isShared: false, isOnRootDisk: path !== '/data' })
+  assert.equal([backupOf('node/pve', '/opt/a'), backupOf('node/pve', '/optics')], ['yes', 'no'])
+  assert.equal([backupOf('guest/302', '/opt'), backupOf('guest/302', '/data')], ['yes', 'unknown'])
+  assert.is(backupOf('guest/300', '/opt'), undefined, 'a host without roots is not scanned')
+  const snapshot = jarvis.cluster.snapshot()
+  const storages = snapshot.storages.map((one) => ({ ...one, condition: 'inactive' as const }))
+  assert.is(backupOf('guest/303', '/opt', { ...snapshot, storages }), 'unknown')
 })
 
 test('searches names, languages and states', async ({ jarvis }) => {
