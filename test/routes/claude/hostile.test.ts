@@ -22,6 +22,36 @@ const relay = ({ claude }: Runs, run: number, more = {}, signal: AbortSignal | n
 const approvalsOf = ({ jarvis }: Runs, tool: string) =>
   jarvis.safety.approvals.waiting().filter((approval) => approval.tool === tool)
 
+// First, so that no idle connection to the model can time out during the large uploads.
+hostile('the requests of a run share 32 MB, also those that never end', async ({ t }) => {
+  const { id, headers } = await t.begin()
+  const upload = (megabytes: number) => {
+    const { readable, writable } = new TransformStream()
+    const writer = writable.getWriter()
+    const init = { method: 'POST', headers, body: readable, duplex: 'half' } as const
+    const answer = t.jarvis.app.request(paths.claudeRelay('/v1/messages'), init)
+    return {
+      isRead: writer.write(new Uint8Array(megabytes * 1024 ** 2)),
+      end: async () => (await Promise.all([answer, writer.close()]))[0].status,
+    }
+  }
+  const first = upload(20)
+  await first.isRead
+  assert.equal([await upload(20).end(), await first.end()], [429, 400])
+  assert.equal([await upload(20).end(), await upload(33).end()], [400, 413])
+
+  const sized = (megabytes: number) => ({ system: 'x'.repeat(megabytes * 1024 ** 2) })
+  let meanwhile: Promise<Response> | undefined
+  t.anthropic.play({
+    claude() {
+      meanwhile ??= relay(t, id, sized(31))
+      return { text: 'Hi', usage: { in: 1 } }
+    },
+  })
+  await (await relay(t, id, sized(2))).text()
+  assert.is((await meanwhile)?.status, 429, 'a request counts until its answer has ended')
+})
+
 hostile('a stopped run loses its token, even if its process goes on', async ({ t }) => {
   const { id, headers } = await t.begin()
   await t.shell.exec('', `mv .jarvis/runs/${id}/pid pid`)
@@ -61,35 +91,6 @@ hostile('the relay takes only so many requests of a run at once', async ({ t }) 
   assert.is(answers.filter(({ status }) => status === 429).length, 10)
   await Promise.all(answers.map((answer) => answer.text()))
   assert.ok((await relay(t, id)).ok)
-})
-
-hostile('the requests of a run share 32 MB, also those that never end', async ({ t }) => {
-  const { id, headers } = await t.begin()
-  const upload = (megabytes: number) => {
-    const { readable, writable } = new TransformStream()
-    const writer = writable.getWriter()
-    const init = { method: 'POST', headers, body: readable, duplex: 'half' } as const
-    const answer = t.jarvis.app.request(paths.claudeRelay('/v1/messages'), init)
-    return {
-      isRead: writer.write(new Uint8Array(megabytes * 1024 ** 2)),
-      end: async () => (await Promise.all([answer, writer.close()]))[0].status,
-    }
-  }
-  const first = upload(20)
-  await first.isRead
-  assert.equal([await upload(20).end(), await first.end()], [429, 400])
-  assert.equal([await upload(20).end(), await upload(33).end()], [400, 413])
-
-  const sized = (megabytes: number) => ({ system: 'x'.repeat(megabytes * 1024 ** 2) })
-  let meanwhile: Promise<Response> | undefined
-  t.anthropic.play({
-    claude() {
-      meanwhile ??= relay(t, id, sized(31))
-      return { text: 'Hi', usage: { in: 1 } }
-    },
-  })
-  await (await relay(t, id, sized(2))).text()
-  assert.is((await meanwhile)?.status, 429, 'a request counts until its answer has ended')
 })
 
 hostile('deleting a run frees nothing of the daily limit', async ({ t }) => {
