@@ -8,6 +8,7 @@
 export const GIT_SCRIPT = String.raw`
 my @GIT_DATA = qw(objects refs packed-refs shallow info);
 my ($GIT_CPU_S, $GIT_IDLE_S, $GIT_MEMORY_KIB, $MAX_COUNT) = (2, 10, 262144, 10000);
+my $NO_GROUP = 65534;
 my ($view, $git_pid);
 
 sub remove_view {
@@ -36,7 +37,6 @@ sub exec_git {
     $) = "$gid $gid";
     POSIX::setgid($gid) && POSIX::setuid($uid) or return;
   }
-  chdir $project->{path} or return;
   open STDIN, "<", "/dev/null";
   open STDERR, ">", "/dev/null";
   %ENV = (PATH => $ENV{PATH}, GIT_DIR => $view, GIT_WORK_TREE => ".",
@@ -77,12 +77,29 @@ sub remote_in {
   $urls{origin} // $urls{(sort keys %urls)[0]};
 }
 
-sub git_facts {
-  my ($project) = @_;
-  my $path = $project->{path};
+# The owner of the folder can replace a .git of root. A chown often leaves the group of root behind.
+sub owner {
+  my ($owner) = grep { $_->[0] } map { [(lstat)[4, 5]] } ".git", ".";
+  $owner ? [$owner->[0], $owner->[1] || $NO_GROUP] : [0, 0];
+}
+
+# With the rights of the owner, who can point these files at any repository of the host.
+sub read_repository {
+  my ($path, $uid, $gid) = @_;
+  my $is_root = $> == 0;
+  local $) = "$gid $gid" if $is_root;
+  local $> = $uid if $is_root;
+  return if $is_root && $> != $uid;
   my $own = named_folder($path, head_of("$path/.git")) // "$path/.git";
   my $common = named_folder($own, head_of("$own/commondir")) // $own;
-  my ($head, $config) = (head_of("$own/HEAD"), head_of("$common/config"));
+  ($own, $common, head_of("$own/HEAD"), head_of("$common/config"));
+}
+
+# Of the project in the current folder.
+sub git_facts {
+  my ($project) = @_;
+  $project->{owner} = owner();
+  my ($own, $common, $head, $config) = read_repository($project->{path}, @{$project->{owner}}) or return;
   my %facts = (remote => remote_in($config));
   return %facts if $config =~ /= *(sha256|reftable)$/m;
   ($facts{branch}) = $head =~ m{^ref: refs/heads/(.+)};

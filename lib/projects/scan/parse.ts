@@ -75,7 +75,7 @@ const projectOf = (fields: Fields, { host, backupOf }: ScanTarget): FoundProject
       markers,
       endings.map(([, ending, files]) => [ending!, Number(files)]),
     ),
-    description: harmless(proseOf(fields.description) || /^\p{L}.*/mu.exec(readme)?.[0]),
+    description: harmless(proseOf(fields.description) || introductionOf(readme)),
     readme,
     bytes: countOf(fields.bytes) ?? 0,
     files: countOf(fields.files) ?? 0,
@@ -83,6 +83,12 @@ const projectOf = (fields: Fields, { host, backupOf }: ScanTarget): FoundProject
     git: markers.includes('.git') ? gitOf(fields) : undefined,
     backup: backupOf({ path, isShared: Boolean(share), isOnRootDisk: fields.mount === '/' }),
   }
+}
+
+/** The first line of prose before any code or section: those hold commands and logins, and viewers see this. */
+const introductionOf = (readme: string) => {
+  const [opening = ''] = readme.trimStart().split(/```|~~~|<pre|<!--|\n##/, 1)
+  return /^\p{L}.*/mu.exec(opening)?.[0]
 }
 
 /** The path on the file server, wherever a host has mounted it. */

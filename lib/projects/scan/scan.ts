@@ -82,9 +82,14 @@ const runScript = async (
   }
 }
 
-/** `pct exec` runs the same program, but first loads the Proxmox libraries without any CPU limit. */
+/**
+ * `pct exec` runs the same program, but first loads the Proxmox libraries without any CPU limit.
+ * The variables of root on the node may hold passwords, and `perl` is the container's own program.
+ */
 const enter = ({ host: { kind, vmid } }: ScanTarget): string[] =>
-  kind === 'container' || kind === 'environment' ? ['lxc-attach', '-n', String(vmid), '--'] : []
+  kind === 'container' || kind === 'environment'
+    ? ['lxc-attach', '-n', String(vmid), '--clear-env', '--']
+    : []
 
 const endingOf = (result: ExecResult, { hasEnded, cut }: ScanOutput): Ending => {
   if (hasEnded && result.code === 0) return { outcome: cut ? 'partial' : 'complete', reason: cut }

@@ -102,6 +102,15 @@ sub mount_of {
   $path || "/";
 }
 
+# Fails if a link has replaced a part of the path since it was listed. Relative names are safe afterwards.
+sub enter {
+  my ($path) = @_;
+  local $! = 0;
+  return 1 if chdir $path and Cwd::getcwd() eq $path;
+  report "unread", path => $path if $! != POSIX::ENOENT();
+  0;
+}
+
 sub count_file {
   my ($folder, $name, $bytes, $modified) = @_;
   my ($ending) = $name =~ /\.(\w+)\z/;
@@ -117,8 +126,9 @@ sub count_file {
 # Reads at most a fifth of the allowed files, so that one huge folder does not hide its neighbours.
 sub read_folder {
   my ($path, $until) = @_;
+  enter($path) or return;
   my $listing;
-  unless (opendir $listing, $path) { report "unread", path => $path if $! != POSIX::ENOENT(); return }
+  unless (opendir $listing, ".") { report "unread", path => $path; return }
   return if $visited{join ":", (stat $listing)[0, 1]}++;
   my ($folder, $last) = ({ path => $path, folders => [] }, $files + $max_files / 5);
   local $! = 0;
@@ -132,10 +142,10 @@ sub read_folder {
     my $entry = $path eq "/" ? "/$name" : "$path/$name";
     # Before lstat, which would hang on a network storage that does not answer.
     next if $mounts{$entry} && !$mounts{$entry}{is_local};
-    my @stat = lstat $entry;
+    my @stat = lstat $name;
     unless (@stat) { next if $! == POSIX::ENOENT(); report "unread", path => $path; return }
     push @{$folder->{markers}}, $name if $is_marker{$name};
-    $folder->{owner} = [@stat[4, 5]] if $name eq ".git";
+    $folder->{has_git} = 1 if $name eq ".git";
     if (-f _) { count_file($folder, $name, @stat[7, 9]) }
     elsif (-d _ && $name !~ /^\./ && $entry !~ /(?:$excluded)\z/o && !$is_root{$entry}) {
       push @{$folder->{folders}}, $entry;
@@ -155,7 +165,7 @@ sub add_to {
 # A stray package.json in a root or a home folder must not swallow the projects below it.
 sub owns_subfolders {
   my ($project) = @_;
-  $project->{path} !~ m{^/(root|home/[^/]+)\z} && ($project->{owner} || !$is_root{$project->{path}});
+  $project->{path} !~ m{^/(root|home/[^/]+)\z} && ($project->{has_git} || !$is_root{$project->{path}});
 }
 
 # Breadth first: a scan that is cut off has found the projects near the root.
@@ -169,7 +179,7 @@ sub walk {
     return report "cut", limit => $limit, path => $root if $limit;
     pace();
     my $folder = read_folder($path, $until) or next;
-    if ($folder->{markers} && $level <= $depth && (!$project || $folder->{owner})) {
+    if ($folder->{markers} && $level <= $depth && (!$project || $folder->{has_git})) {
       push @projects, $folder;
       $project = owns_subfolders($folder) && $folder;
     } elsif ($project) { add_to($project, $folder) }
@@ -178,9 +188,8 @@ sub walk {
   }
 }
 
-sub description_in {
-  my ($path) = @_;
-  head_of("$path/$_") =~ /\bdescription"? *[:=] *"((?:[^"\\\n]|\\.)*)"/ and return $1
+sub description {
+  head_of($_) =~ /\bdescription"? *[:=] *"((?:[^"\\\n]|\\.)*)"/ and return $1
     for qw(package.json pyproject.toml Cargo.toml composer.json);
   "";
 }
@@ -188,15 +197,16 @@ sub description_in {
 sub report_project {
   my ($project) = @_;
   my $path = $project->{path};
+  enter($path) or return;
   my $mount = mount_of($path);
   report "project", %$project{qw(path files bytes)}, %{$mounts{$mount} || {}}{qw(share inner)},
     mount => $mount,
     modified => $project->{modified} // (lstat $path)[9] // 0,
     markers => join(" ", sort @{$project->{markers}}),
     endings => join(" ", map { "$_:$project->{endings}{$_}" } keys %{$project->{endings}}),
-    description => description_in($path),
-    readme => $project->{readme} && head_of("$path/$project->{readme}"),
-    $project->{owner} ? git_facts($project) : ();
+    description => description(),
+    readme => $project->{readme} && head_of($project->{readme}),
+    $project->{has_git} ? git_facts($project) : ();
 }
 
 read_mounts();

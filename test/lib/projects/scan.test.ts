@@ -132,6 +132,61 @@ test('stores no credentials, and reads no README through a link', async (t) => {
   assert.not.match(JSON.stringify(t.db.all('select * from projects')), 'hunter2')
 })
 
+test('a repository cannot point the scan at one that its owner may not read', async (t) => {
+  chmodSync(t.shell.home, 0o755)
+  t.sh(`(repo .private; git checkout -qb hunter2; git remote add origin https://git.home/hunter2)
+    mkdir -p link file common/.git; ln -s ../.private/.git link/.git
+    echo 'gitdir: ../.private/.git' > file/.git; echo ../../.private/.git > common/.git/commondir
+    chmod 070 .private; [ $(id -u) != 0 ] || chown -hR 1234 link file common; repo own; chmod 700 .`)
+  await t.scan()
+  t.sh('chmod 700 .private')
+  assert.equal(t.names(), ['common', 'file', 'link', 'own'])
+  assert.is(t.store.list()[3]!.git?.unpushed, 1, 'the scan has its own rights again')
+  assert.not.match(JSON.stringify(t.store.list()), 'hunter2')
+})
+
+for (const step of ['read_folder', 'report_project'])
+  test(`a folder that becomes a link before ${step} is not followed`, async (t) => {
+    t.sh('package shop; touch shop/README; package .private; echo hunter2 > .private/README')
+    const shop = `"${t.shell.home}/shop"`
+    const swap = `rename ${shop}, ${shop} . 2 and symlink ".private", ${shop} if ref $_[0] || $_[0] eq ${shop};`
+    const racing = (word: string) => word.replace(`sub ${step} {`, (head) => head + swap)
+    await t.scan({ exec: (host, words) => t.shell.exec(host, [...words].map(racing)) })
+    assert.is(t.sh('readlink shop'), '.private\n')
+    assert.equal(t.names(), [])
+  })
+
+test('a container does not get the environment of root on its node', async (t) => {
+  let start = ''
+  const exec: Ssh['exec'] = (host, words) => {
+    start = [...words].slice(0, 6).join(' ')
+    return t.answer('')(host, words)
+  }
+  await t.scan({ exec, host: adguard })
+  assert.is(start, 'lxc-attach -n 302 --clear-env -- perl')
+})
+
+test('the description, which viewers see, comes only from the introduction of a README', async (t) => {
+  const readmes = [
+    '# Shop\n\nSells honey\n',
+    '# Shop\n```sh\nssh alice@shop\n```',
+    '# Shop\n## Login\nalice / hunter2',
+  ]
+  const lines = readmes.map((text, i) => `project path=/${i}&readme=${encodeURIComponent(text)}\n`)
+  await t.scan({ exec: t.answer(lines.join('')) })
+  assert.equal(
+    t.store.list().map(({ description }) => description),
+    ['Sells honey', '', ''],
+  )
+})
+
+test('forged output with raw control characters is stored like any other', async (t) => {
+  const exec = t.answer('project path=/a\0b&readme=%00%ED%A0&description=\0&__proto__=1\nend \n')
+  await t.scan({ exec })
+  await t.scan({ exec })
+  assert.equal(t.names(), ['a?b'])
+})
+
 test('keeps only scheme, host and path of a remote', () => {
   for (const [written, kept] of [
     ['https://token@git.home/a', 'https://git.home/a'],
