@@ -39,7 +39,7 @@
    */
   const trackDraft = () => {
     const name = `draft ${location.pathname}`
-    let hasHeard = flag(name)
+    let hasHeard = flag(name) || element('voice-spoken').value === 'spoken'
     const mark = (isSpoken) => {
       element('voice-spoken').value = isSpoken ? 'spoken' : 'typed'
       flag(name, isSpoken)

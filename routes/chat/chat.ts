@@ -236,11 +236,12 @@ const again = (
   app: AppContext,
   error: Mistake['error'],
   page: (fault: Fault) => ReturnType<typeof chatPage>,
-  { text = '' }: Mistake['typed'],
+  { text = '', input }: Mistake['typed'],
 ) => {
   if (error.kind === 'not-found') throw error
   const fault = { text, mistake: error.message }
-  return sendPage(c, app, { ...page(fault), status: statusOf[error.kind] as 422 })
+  const shown = withVoice(app, page(fault), { isDraftSpoken: input === 'spoken' })
+  return sendPage(c, app, { ...shown, status: statusOf[error.kind] as 422 })
 }
 
 const asked = ({ conversation, id }: Turn, status: 200 | 201): [string, Done] => {

@@ -107,6 +107,18 @@ voice('the script for walls is ES5', async ({ jarvis }) => {
   parse(await (await jarvis.get('/static/wall-voice.js')).text(), { ecmaVersion: 5 })
 })
 
+voice('a spoken draft that comes back with an error is still spoken', async ({ jarvis }) => {
+  for (const input of ['spoken', 'typed']) {
+    const form = { text: 'Shut down 303.', input, conversation: 'none' }
+    const page = await jarvis.post('/chat', {
+      as: 'alice',
+      form,
+      headers: { ...headers, accept: 'text/html' },
+    })
+    assert.match(await page.text(), new RegExp(`Shut down 303.*name="input" value="${input}"`, 's'))
+  }
+})
+
 voice('a misheard name is offered, not acted on', async (t) => {
   const { steps, conversation } = await order(t, 'Shut down home assistent.')
   assert.equal(
