@@ -26,6 +26,8 @@ type Ending = Pick<HostScan, 'outcome' | 'reason'>
 const MAX_OUTPUT_BYTES = 8 * 2 ** 20
 const NODES_AT_ONCE = 4
 const COMMAND_NOT_FOUND = 127
+/** `lxc-attach` passes on the locale of the node, which many containers lack. */
+const LOCALE_WARNING = /^perl: warning: Setting locale failed.{0,2000}?Falling back[^\n]*/s
 
 /**
  * Scans all hosts; those of one node in turn, so that they share its CPU limit. A host that fails
@@ -102,5 +104,5 @@ const failureOf = ({ timedOut, truncated, lost, stderr }: ExecResult): string =>
   if (timedOut) return 'The scan did not end in time. Check the storages of its roots.'
   if (truncated) return 'The answer is too long. Exclude folders.'
   if (lost) return 'The connection was lost during the scan.'
-  return `The scan ended early. ${harmless(stderr)}`.trim()
+  return `The scan ended early. ${harmless(stderr.replace(LOCALE_WARNING, ''))}`.trim()
 }

@@ -258,4 +258,10 @@ test('a host that invents projects in every scan cannot fill the database', asyn
   assert.is(t.names().length, 2000)
 })
 
+test('a locale that the container lacks does not hide why its scan failed', async (t) => {
+  const exec = () =>
+    t.shell.exec('', ['env', 'LC_ALL=xx_XX.UTF-8', 'perl', '-e', 'die "No memory.\\n"'])
+  assert.is((await t.scan({ exec, host: adguard })).reason, 'The scan ended early. No memory.')
+})
+
 test.run()
