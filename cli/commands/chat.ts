@@ -21,7 +21,7 @@ export const command: Command = {
     conversation: { type: 'string', value: 'ID', help: 'continue this conversation' },
     new: { type: 'boolean', help: 'start a new conversation' },
   },
-  words: 1,
+  words: Number.POSITIVE_INFINITY,
   notes: [
     'Without a question you get a prompt. nodes, guests, help and similar words need no model; clear',
     'starts again, exit or Ctrl-D leaves, Ctrl-C stops the answer. On a terminal a question continues',
@@ -32,7 +32,7 @@ export const command: Command = {
     'Exit code: 0 answered · 1 failed, refused or stopped · 2 wrong arguments · 3 no server.',
   ].join('\n'),
   async run(args, io) {
-    const [question] = args.words
+    const question = args.words.length > 0 ? args.words.join(' ') : undefined
     const id = numberOf(args, 'conversation', 1, Number.MAX_SAFE_INTEGER)
     if (id !== undefined && args.values.new)
       throw new AppError('invalid', 'Use either --conversation or --new, not both.')

@@ -4,8 +4,10 @@ import type { Scope } from '../../lib/auth/auth.ts'
 import { hours } from '../../lib/base/clock.ts'
 import type { Rules } from '../../lib/chat/chat.ts'
 import { createCommands } from '../../lib/chat/commands.ts'
+import { listProjects } from '../../lib/chat/intents/projects.ts'
 import { plainText, type Topic } from '../../lib/chat/intents/saying.ts'
 import { createIntents } from '../../lib/chat/intents.ts'
+import type { Risk } from '../../lib/projects/types.ts'
 import { levels } from '../../lib/safety/levels.ts'
 import { brief, briefText } from '../../views/cluster/brief.ts'
 import { whenOf } from '../../views/cluster/time-range.ts'
@@ -57,6 +59,7 @@ export const createRules = (app: AppContext): Rules => {
   }
   const world = (scope: Scope) => ({
     describe: (topic: Topic) => describe(topic, scope),
+    listProjects: (risk?: Risk) => app.projects && listProjects(app.projects, clock.now(), risk),
     snapshot: cluster.snapshot(),
     problems: app.incidents.problems(),
     events: recent(scope),

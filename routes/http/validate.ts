@@ -83,7 +83,8 @@ const describe = (issue: z.core.$ZodRawIssue): string | undefined => {
   if (issue.code === 'too_big') return `expected at most ${issue.maximum}${unit}`
   if (issue.code === 'too_small')
     return issue.input === '' ? 'missing' : `expected at least ${issue.minimum}${unit}`
-  if (issue.code === 'invalid_value') return `expected ${(issue.values as string[]).join(', ')}`
+  if (issue.code === 'invalid_value')
+    return `expected ${(issue.values as string[]).filter((value) => value !== '').join(', ')}`
   if (issue.code === 'invalid_type') return `expected ${issue.expected}`
   return undefined
 }

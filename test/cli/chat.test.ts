@@ -145,6 +145,13 @@ chat('a piped question is accepted and tainted; an empty one is a usage error', 
   assert.is((await run(['chat', 'x', '--new', '--conversation', '1'], { env })).code, 2)
 })
 
+chat('a question needs no quotes', async (t) => {
+  const { env } = await open(t)
+  const { code, out } = await run(['chat', 'how', 'is', 'the', 'cluster'], { env })
+  assert.is(code, 0)
+  assert.match(out, 'nodes are online')
+})
+
 chat('interactive: a conversation continues, /clear starts anew, Ctrl-D leaves', async (t) => {
   const { jarvis, env } = await open(t, {
     script: { llama: (_, n) => ({ text: [`answer `, `${n}`] }) },

@@ -7,6 +7,7 @@ import { age, bytes, percent } from '../../base/format.ts'
 import { clean } from '../../base/log.ts'
 import type { ClusterSnapshot, Part, Use } from '../../cluster/state/types.ts'
 import type { PresentProblem } from '../../incidents/incidents.ts'
+import type { Risk } from '../../projects/types.ts'
 import type { EnvironmentChoice } from './environment-orders.ts'
 
 /** An event as a sentence. `at` in milliseconds since 1970. */
@@ -18,6 +19,8 @@ export type Topic = 'costs' | 'power' | 'approvals' | 'stop' | 'level' | 'enviro
 export type IntentContext = {
   /** As Markdown. Undefined if the caller may not see it. */
   describe?(topic: Topic): string | undefined
+  /** As Markdown: all projects, or those with this risk. */
+  listProjects?(risk?: Risk): string | undefined
   snapshot: ClusterSnapshot
   /** What is wrong now, the most urgent first. */
   problems?: readonly PresentProblem[] | undefined
@@ -30,11 +33,11 @@ export type IntentContext = {
 
 const MAX_LENGTH = 200
 
-/** Puts text written by others into one line, without Markdown. */
+/** Puts text written by others into one line, without Markdown. Parentheses alone form no link. */
 export const plainText = (text: string): string =>
   clean(text)
     .replace(/\p{Cs}/gu, '')
-    .replace(/[[\]<>`*()!|\\]+/g, ' ')
+    .replace(/[[\]<>`*!|\\]+/g, ' ')
     .replace(/(\p{M}{3})\p{M}+/gu, '$1')
     .replace(/\s+/g, ' ')
     .trim()

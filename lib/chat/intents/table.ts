@@ -3,6 +3,7 @@
  * word means that the rule does not apply.
  */
 import type { GuestState, NodeState, StorageState } from '../../cluster/state/types.ts'
+import type { Risk } from '../../projects/types.ts'
 import * as guests from './guests.ts'
 import type { Tag } from './languages/en.ts'
 import type { Subject } from './names.ts'
@@ -46,6 +47,12 @@ const all = (
   words: Words,
   answer: (world: IntentContext, kind: Kind | undefined) => AnswerText,
 ) => rule(intent, '', words, (world, _, kind) => answer(world, kind))
+const projects = (required: string, risk?: Risk) =>
+  all(
+    `projects-${risk ?? 'all'}`,
+    { required, optional: 'project list which what where many any all is have', tainted: true },
+    (world) => world.listProjects?.(risk),
+  )
 const node = (
   intent: string,
   words: Words,
@@ -400,6 +407,10 @@ export const rules: IntentRule[] = [
     { required: 'repair', optional: 'what which any list was have you last today', tainted: true },
     (w) => w.describe?.('repairs'),
   ),
+  projects('project'),
+  projects('unpushed', 'unpushed'),
+  projects('uncommitted', 'uncommitted'),
+  projects('project no backup|backups', 'no-backup'),
   all('stop', { required: 'stopped' }, (w) => w.describe?.('stop')),
   all('level', { required: 'allowed' }, (w) => w.describe?.('level')),
 ]

@@ -2,6 +2,7 @@
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { createIntents } from '../../../lib/chat/intents.ts'
+import type { PresentProblem } from '../../../lib/incidents/incidents.ts'
 import {
   eightHundred,
   emptyCluster,
@@ -142,6 +143,16 @@ test('answers with untrusted text are marked as tainted, and the text is harmles
     )
   }
   for (const name of HOSTILE) answer(`is ${name} up?`, scene)
+})
+
+test('a problem keeps its parentheses, but cannot form a link', () => {
+  const about = (says: string) =>
+    answer('how is the cluster', {
+      ...household(),
+      problems: [{ name: 'Updates', says } as PresentProblem],
+    })!.text
+  assert.match(about('wait on Home (1), pve (2)'), 'Updates wait on Home (1), pve (2).')
+  assert.match(about('wait ![here](/stop)'), 'Updates wait here (/stop).')
 })
 
 test('every input is answered in a short time', () => {

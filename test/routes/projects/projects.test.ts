@@ -1,8 +1,12 @@
 /** The pages of projects, over the simulated cluster. */
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
+import { listProjects } from '../../../lib/chat/intents/projects.ts'
+import { createIntents } from '../../../lib/chat/intents.ts'
 import { targetsOf } from '../../../lib/projects/scan/targets.ts'
+import { createProjectStore } from '../../../lib/projects/store.ts'
 import * as schemas from '../../../routes/projects/schemas.ts'
+import { fakeClock } from '../../support/clock.ts'
 import { openTestJarvis, type TestJarvis } from '../../support/test-jarvis.ts'
 
 const scan = async (jarvis: TestJarvis) => {
@@ -60,6 +64,32 @@ test('searches names, languages and states', async ({ jarvis }) => {
   assert.equal(await names(jarvis, '?q=python+zigbee'), ['heating-rules'])
   assert.equal(await names(jarvis, '?only=unpushed'), ['cluster-scripts', 'photo-gallery'])
   assert.equal(await names(jarvis, '?q=%25'), [])
+})
+
+test('an unknown state is answered with the known ones', async ({ jarvis }) => {
+  const answer = await jarvis.get('/projects?only=lost', 'view')
+  assert.match(await answer.text(), 'expected uncommitted, unpushed')
+})
+
+test('the chat lists projects without a model, as text of others', ({ jarvis }) => {
+  const ask = (question: string) =>
+    createIntents().answer(question, {
+      snapshot: jarvis.cluster.snapshot(),
+      timeZone: 'UTC',
+      listProjects: (risk) =>
+        listProjects(
+          createProjectStore({ db: jarvis.db, clock: fakeClock() }),
+          jarvis.cluster.snapshot().now,
+          risk,
+        ),
+    })
+  assert.match(ask('list my projects')!.text, 'family-wiki on Home')
+  const { text, tainted } = ask('which projects have unpushed commits?')!
+  assert.equal(text.match(/(?<=^- )\S+/gm), ['cluster-scripts', 'photo-gallery'])
+  assert.ok(tainted)
+  assert.match(ask('any uncommitted work?')!.text, '1 project with uncommitted work')
+  assert.match(ask('which projects have no backup?')!.text, 'Not known for 3 projects')
+  assert.not.ok(ask('which projects have no unpushed commits?'))
 })
 
 test('a viewer neither reads nor searches READMEs', async ({ jarvis }) => {
