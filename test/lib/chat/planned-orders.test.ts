@@ -109,6 +109,7 @@ planned('a guest that is stopped for ten minutes is started again, even late', a
 planned('what may lose data still waits for its approval, and machines plan nothing', async (t) => {
   const turn = await after(t, minutes(5), await converse(t, 'kill 303 in 5 minutes'))
   assert.ok(calls(turn)[0]!.approval)
+  t.chat.cancel(turn.id, desk)
   const script = await converse(t, 'stop 302 for 5 minutes', {
     caller: { ...desk, kind: 'machine' },
   })

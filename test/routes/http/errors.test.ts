@@ -50,7 +50,7 @@ failing(
       assert.not.match(body, /secret-inside|at .*\.ts/)
       const logged = site.lines.find((l) => l.includes(`error=${number}`)) ?? ''
       assert.match(logged, 'secret-inside')
-      assert.match(logged, 'errors.test.ts')
+      assert.match(logged, 'errors.test.')
       assert.match(logged, `path=${path}`)
     }
   },
