@@ -4,6 +4,7 @@
 import * as z from 'zod'
 import type { Clock } from '../base/clock.ts'
 import { AppError, type AppErrorKind } from '../base/errors.ts'
+import { lazy } from '../base/lazy.ts'
 import { clean } from '../base/log.ts'
 import type { Claude } from '../claude/claude.ts'
 import type { Cluster } from '../cluster/cluster.ts'
@@ -230,7 +231,8 @@ export type ActionTool = Common & {
 
 export type Tool = ReadOnlyTool | ActionTool
 
-type Shape<Args> = { input: z.ZodType<Args> }
+/** A function, because making the schemas of all tools would slow down the start. */
+type Shape<Args> = { input(): z.ZodType<Args> }
 type Definition<Args extends Record<string, unknown>> = Shape<Args> &
   Omit<ActionTool, 'kind' | 'schema' | 'parse' | 'prepare'> & {
     key(args: Args): string
@@ -245,8 +247,9 @@ type ReadOnlyDefinition<Args extends Record<string, unknown>> = Shape<Args> &
 export const defineActionTool = <Args extends Record<string, unknown>>(
   definition: Definition<Args>,
 ): ActionTool => {
-  const { input, key, prepare, ...rest } = definition
-  const schema = schemaOf(input)
+  const { input: makeInput, key, prepare, ...rest } = definition
+  const input = lazy(makeInput)
+  const schema = lazy(() => schemaOf(input()))
   return {
     ...rest,
     kind: 'action',
@@ -254,7 +257,7 @@ export const defineActionTool = <Args extends Record<string, unknown>>(
       return schema()
     },
     parse(raw) {
-      const args = validate(rest.name, input, raw)
+      const args = validate(rest.name, input(), raw)
       return { args, key: key(args) }
     },
     prepare: (context, args, onBehalfOf = UNKNOWN_REQUESTER) =>
@@ -266,31 +269,24 @@ export const defineActionTool = <Args extends Record<string, unknown>>(
 export const defineReadOnlyTool = <Args extends Record<string, unknown>>(
   definition: ReadOnlyDefinition<Args>,
 ): ReadOnlyTool => {
-  const { input, read, ...rest } = definition
-  const schema = schemaOf(input)
+  const { input: makeInput, read, ...rest } = definition
+  const input = lazy(makeInput)
+  const schema = lazy(() => schemaOf(input()))
   return {
     ...rest,
     kind: 'read',
     get schema() {
       return schema()
     },
-    parse: (raw) => ({ args: validate(rest.name, input, raw), key: '' }),
+    parse: (raw) => ({ args: validate(rest.name, input(), raw), key: '' }),
     read: (context, args) => read(context, args as Args),
   }
 }
 
-/**
- * Omits `$schema`, which would cost 20 tokens per tool. Built on first use: all schemas together
- * took 10 % of the start time.
- */
-const schemaOf = (input: z.ZodType): (() => object) => {
-  let schema: object | undefined
-  return () => {
-    if (schema) return schema
-    const { $schema: _, ...withoutDialect } = z.toJSONSchema(input)
-    schema = withoutDialect
-    return schema
-  }
+/** Omits `$schema`, which would cost 20 tokens per tool. */
+const schemaOf = (input: z.ZodType): object => {
+  const { $schema: _, ...withoutDialect } = z.toJSONSchema(input)
+  return withoutDialect
 }
 
 const validate = <Args>(name: string, input: z.ZodType<Args>, raw: unknown): Args => {

@@ -116,9 +116,10 @@ export const defineFindTools = (all: () => readonly Tool[]) =>
     description:
       'Finds more tools by English words: backup, snapshot, migrate, docker, wake, network, health, history, config, memory, mail. They can be called afterwards.',
     topic: 'jarvis',
-    input: z.strictObject({
-      words: z.string().min(1).max(200).meta({ description: 'Such as "migrate guest".' }),
-    }),
+    input: () =>
+      z.strictObject({
+        words: z.string().min(1).max(200).meta({ description: 'Such as "migrate guest".' }),
+      }),
     read: async (_context, { words }) => {
       const found = searchTools(
         all().filter((tool) => !tool.hidden && !isCore(tool)),

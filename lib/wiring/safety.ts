@@ -3,6 +3,7 @@ import type { Connected } from '../../jarvis.ts'
 import type { AuditLog } from '../audit/audit-log.ts'
 import { canonical, type Json } from '../audit/canonical.ts'
 import type { OnStop } from '../base/cleanup.ts'
+import { lazy } from '../base/lazy.ts'
 import { freshState } from '../cluster/fresh-state.ts'
 import { createKillSwitch, type StopChange } from '../safety/kill-switch.ts'
 import { createSafety } from '../safety/safety.ts'
@@ -51,8 +52,10 @@ const createSafetyFor = ({
 
 /** Returns the local hour (0-23) of a moment. */
 const hourIn = (timeZone: string) => {
-  const format = new Intl.DateTimeFormat('en-GB', { timeZone, hour: '2-digit', hourCycle: 'h23' })
-  return (at: number) => Number(format.format(at))
+  const format = lazy(
+    () => new Intl.DateTimeFormat('en-GB', { timeZone, hour: '2-digit', hourCycle: 'h23' }),
+  )
+  return (at: number) => Number(format().format(at))
 }
 
 const auditStop = (auditLog: AuditLog, { state, by, from, reason }: StopChange) =>

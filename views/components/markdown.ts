@@ -4,11 +4,15 @@
  */
 import { html } from 'hono/html'
 import MarkdownIt from 'markdown-it'
+import { lazy } from '../../lib/base/lazy.ts'
 import type { Html } from '../layout.ts'
 import { shownLines } from './safe-text.ts'
 
-const md = new MarkdownIt('default', { html: false, linkify: false, maxNesting: 20 })
-md.validateLink = (address) => webAddress(address) !== undefined
+const parser = lazy(() => {
+  const md = new MarkdownIt('default', { html: false, linkify: false, maxNesting: 20 })
+  md.validateLink = (address) => webAddress(address) !== undefined
+  return md
+})
 
 /** Above this length, text that consists mostly of markup takes the parser too long. */
 const LONG = 16_000
@@ -21,13 +25,13 @@ const isProse = (text: string) =>
 export const markdown = (text: string): Html => {
   const safe = shownLines(text)
   if (!isProse(safe)) return plain(safe)
-  return html`${drawn(treeOf(md.parse(safe, {})))}`
+  return html`${drawn(treeOf(parser().parse(safe, {})))}`
 }
 
 /** Plain text, line by line. */
 export const plain = (text: string): Html => html`<p class="plain">${shownLines(text)}</p>`
 
-type Token = ReturnType<typeof md.parse>[number]
+type Token = ReturnType<ReturnType<typeof parser>['parse']>[number]
 type Part = { token: Token; inside: Part[] }
 
 const treeOf = (tokens: readonly Token[]): Part[] => {

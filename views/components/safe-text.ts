@@ -3,6 +3,7 @@
  * direction, no halves of characters; and its width in the columns of a terminal.
  */
 import { withoutInvisible } from '../../lib/base/invisible.ts'
+import { lazy } from '../../lib/base/lazy.ts'
 import { clean } from '../../lib/base/log.ts'
 
 /** Many combining marks on one letter would cover the lines above. */
@@ -43,11 +44,11 @@ const NO_WIDTH = /^[\p{Mn}\p{Me}\p{Cf}]/u
 const WIDE =
   /^(?:[\u1100-\u115f\u2e80-\u303e\u3041-\ua4cf\ua960-\ua97f\uac00-\ud7a3\uf900-\ufaff\ufe30-\ufe6f\uff00-\uff60\uffe0-\uffe6]|[\u{1f1e6}-\u{1f1ff}]|[\u{20000}-\u{3fffd}]|\p{Emoji_Presentation}|.\ufe0f)/u
 
-const graphemes = new Intl.Segmenter('en', { granularity: 'grapheme' })
+const graphemes = lazy(() => new Intl.Segmenter('en', { granularity: 'grapheme' }))
 
 /** One visible character; a tower of combining marks is cut to what a line can carry. */
 const pieces = (text: string): string[] =>
-  Array.from(graphemes.segment(text), ({ segment }) => Array.from(segment).slice(0, 8).join(''))
+  Array.from(graphemes().segment(text), ({ segment }) => Array.from(segment).slice(0, 8).join(''))
 
 const widthOf = (piece: string) => (WIDE.test(piece) ? 2 : NO_WIDTH.test(piece) ? 0 : 1)
 

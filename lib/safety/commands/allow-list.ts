@@ -1,4 +1,6 @@
 /** The allow-list of commands: all rules, indexed by program. */
+
+import { lazy } from '../../base/lazy.ts'
 import { rankOf } from '../tiers.ts'
 import { changes } from './allowed/changes.ts'
 import { containers } from './allowed/containers.ts'
@@ -50,6 +52,20 @@ export type AllowList = {
 }
 
 export const createAllowList = (all: readonly Rule[] = rules): AllowList => {
+  const byProgram = lazy(() => compileByProgram(all))
+  return {
+    size: all.length,
+    find(program, args) {
+      for (const { rule, parse } of byProgram().get(program) ?? []) {
+        const given = parse(args)
+        if (given) return { rule, given }
+      }
+      return undefined
+    },
+  }
+}
+
+const compileByProgram = (all: readonly Rule[]) => {
   const byProgram = new Map<string, CompiledRule[]>()
   for (const rule of all) {
     const compiled = compileRule(rule)
@@ -58,14 +74,5 @@ export const createAllowList = (all: readonly Rule[] = rules): AllowList => {
   }
   for (const list of byProgram.values())
     list.sort((a, b) => rankOf(a.rule.tier) - rankOf(b.rule.tier) || b.sub.length - a.sub.length)
-  return {
-    size: all.length,
-    find(program, args) {
-      for (const { rule, parse } of byProgram.get(program) ?? []) {
-        const given = parse(args)
-        if (given) return { rule, given }
-      }
-      return undefined
-    },
-  }
+  return byProgram
 }

@@ -22,17 +22,22 @@ export const claudeAnswer = defineActionTool({
   words: { noun: 'Answer', doing: 'being sent', afterFailure: 'See /claude.' },
   tasks: [],
   withoutQuorum: true,
-  input: z.strictObject({
-    run: runNumber,
-    question: z.string().min(1).max(100).meta({ description: 'Its id from claude_status.' }),
-    answer: z.enum(['allow', 'refuse', 'choose']),
-    text: z.string().max(4000).optional().meta({ description: 'Why not, or what to do instead.' }),
-    choices: z
-      .array(z.string().max(1000))
-      .max(10)
-      .optional()
-      .meta({ description: 'One label or text for each question.' }),
-  }),
+  input: () =>
+    z.strictObject({
+      run: runNumber,
+      question: z.string().min(1).max(100).meta({ description: 'Its id from claude_status.' }),
+      answer: z.enum(['allow', 'refuse', 'choose']),
+      text: z
+        .string()
+        .max(4000)
+        .optional()
+        .meta({ description: 'Why not, or what to do instead.' }),
+      choices: z
+        .array(z.string().max(1000))
+        .max(10)
+        .optional()
+        .meta({ description: 'One label or text for each question.' }),
+    }),
   key: ({ run, question }) => keyOf('claude', run, question),
   prepare: async (context, { run: id, question: request, ...given }, { by }) => {
     const claude = requireClaude(context)

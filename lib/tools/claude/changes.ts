@@ -18,11 +18,12 @@ export const claudeCommit = defineActionTool({
   description: 'Commits what a run has changed on a branch in its environment. Pushes nothing.',
   proof: 'git has committed it',
   words: { noun: 'Commit', doing: 'being committed', afterFailure: 'See /claude.' },
-  input: z.strictObject({
-    run: runNumber,
-    branch: z.string().refine(isBranch, 'not a name of a branch'),
-    message: z.string().trim().min(1).max(5000),
-  }),
+  input: () =>
+    z.strictObject({
+      run: runNumber,
+      branch: z.string().refine(isBranch, 'not a name of a branch'),
+      message: z.string().trim().min(1).max(5000),
+    }),
   key: ({ run }) => keyOf('claude', run),
   prepare: async (context, { run: id, branch, message }, { by }) => {
     const claude = requireClaude(context)
@@ -55,7 +56,7 @@ export const claudeDiscard = defineActionTool({
     'Returns the repository of a run to its last commit. Changes without a commit are lost, also those of people.',
   proof: 'git has no changes left',
   words: { noun: 'Discard', doing: 'being discarded', afterFailure: 'See /claude.' },
-  input: z.strictObject({ run: runNumber }),
+  input: () => z.strictObject({ run: runNumber }),
   key: ({ run }) => keyOf('claude', run),
   prepare: async (context, { run: id }) => {
     const claude = requireClaude(context)

@@ -20,22 +20,23 @@ export const claudeDispatch = defineActionTool({
   words: { noun: 'Claude', doing: 'being started', afterFailure: 'See /claude.' },
   tasks: [],
   withoutQuorum: true,
-  input: z.strictObject({
-    environment: z.string().min(1).max(60),
-    prompt: z.string().min(1).max(1_000_000).meta({ description: 'The task, complete.' }),
-    resume: runNumber.optional().meta({ description: 'Go on with this run.' }),
-    model: z
-      .string()
-      .regex(/^[\w.:-]{1,100}$/)
-      .optional(),
-    mode: z.enum(['manual', 'plan', 'acceptEdits', 'dontAsk']).optional(),
-    budgetUsd: z.number().min(0.01).max(1000).optional().meta({ description: 'US dollars.' }),
-    maxTurns: z.int().min(1).max(1000).optional(),
-    ownCopy: z
-      .boolean()
-      .optional()
-      .meta({ description: 'Work in a copy of the repository, on a branch.' }),
-  }),
+  input: () =>
+    z.strictObject({
+      environment: z.string().min(1).max(60),
+      prompt: z.string().min(1).max(1_000_000).meta({ description: 'The task, complete.' }),
+      resume: runNumber.optional().meta({ description: 'Go on with this run.' }),
+      model: z
+        .string()
+        .regex(/^[\w.:-]{1,100}$/)
+        .optional(),
+      mode: z.enum(['manual', 'plan', 'acceptEdits', 'dontAsk']).optional(),
+      budgetUsd: z.number().min(0.01).max(1000).optional().meta({ description: 'US dollars.' }),
+      maxTurns: z.int().min(1).max(1000).optional(),
+      ownCopy: z
+        .boolean()
+        .optional()
+        .meta({ description: 'Work in a copy of the repository, on a branch.' }),
+    }),
   key: ({ environment }) => keyOf('claude', environment),
   prepare: async (context, { resume, ...wanted }, { by }) => {
     const claude = requireClaude(context)

@@ -13,7 +13,7 @@ export const claudeStatus = defineReadOnlyTool({
     'Lists runs of Claude Code with state, cost and open questions. With a number: the end of what that run said.',
   topic: 'jarvis',
   scope: 'operate',
-  input: z.strictObject({ run: runNumber.optional() }),
+  input: () => z.strictObject({ run: runNumber.optional() }),
   read: async (context, { run: id }) => {
     const claude = requireClaude(context)
     const runs = id === undefined ? claude.list({ limit: 10 }) : [claude.run(id)]

@@ -14,7 +14,7 @@ export const claudeStop = defineActionTool({
   words: { noun: 'End', doing: 'being stopped', afterFailure: 'See /claude.' },
   tasks: [],
   withoutQuorum: true,
-  input: z.strictObject({ run: runNumber }),
+  input: () => z.strictObject({ run: runNumber }),
   key: ({ run }) => keyOf('claude', run),
   prepare: async (context, { run: id }) => {
     const claude = requireClaude(context)

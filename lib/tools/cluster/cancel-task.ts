@@ -23,13 +23,14 @@ export const cancelTask = defineActionTool({
   idempotent: true,
   words: { noun: 'Cancellation', doing: 'being cancelled' },
   tasks: [],
-  input: z.strictObject({
-    upid: z
-      .string()
-      .max(300)
-      .refine(isUpid, 'expected the UPID of a task: UPID:…')
-      .meta({ description: 'UPID of the task, UPID:…' }),
-  }),
+  input: () =>
+    z.strictObject({
+      upid: z
+        .string()
+        .max(300)
+        .refine(isUpid, 'expected the UPID of a task: UPID:…')
+        .meta({ description: 'UPID of the task, UPID:…' }),
+    }),
   key: ({ upid }) => keyOf('task', upid),
   prepare: async (context, { upid }): Promise<PreparedAction> => {
     const own = ownerOf(upid) === context.ownToken()

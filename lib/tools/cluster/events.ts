@@ -12,19 +12,20 @@ export const queryEvents = defineReadOnlyTool({
   description:
     'Lists events of the cluster, newest last: lost nodes, migrated guests, failed tasks, actions. Filters: severity, subject, time.',
   topic: 'jarvis',
-  input: z.strictObject({
-    since: sinceInput.optional(),
-    severity: z
-      .enum(['info', 'good', 'warn', 'crit'])
-      .optional()
-      .meta({ description: 'Minimum severity.' }),
-    subject: z
-      .string()
-      .regex(/^[\w.:@%+/-]{1,120}$/, 'expected a subject such as guest/303')
-      .optional()
-      .meta({ description: 'guest/303, node/pve, storage/Home/local, cluster, jarvis' }),
-    limit: z.int().min(1).max(100).optional().meta({ description: 'Default: 20.' }),
-  }),
+  input: () =>
+    z.strictObject({
+      since: sinceInput.optional(),
+      severity: z
+        .enum(['info', 'good', 'warn', 'crit'])
+        .optional()
+        .meta({ description: 'Minimum severity.' }),
+      subject: z
+        .string()
+        .regex(/^[\w.:@%+/-]{1,120}$/, 'expected a subject such as guest/303')
+        .optional()
+        .meta({ description: 'guest/303, node/pve, storage/Home/local, cluster, jarvis' }),
+      limit: z.int().min(1).max(100).optional().meta({ description: 'Default: 20.' }),
+    }),
   read: async (
     { events, describeEvent: tell, clock },
     { since, severity, subject, limit = 20 },

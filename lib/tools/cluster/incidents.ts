@@ -14,14 +14,15 @@ export const incidentList = defineReadOnlyTool({
   title: 'Incidents',
   description: 'What is wrong now, and what was: since when, evidence, what ended it.',
   topic: 'cluster',
-  input: z.strictObject({
-    days: z
-      .int()
-      .min(1)
-      .max(MAX_DAYS)
-      .optional()
-      .meta({ description: 'Also those that ended in these days; default 1.' }),
-  }),
+  input: () =>
+    z.strictObject({
+      days: z
+        .int()
+        .min(1)
+        .max(MAX_DAYS)
+        .optional()
+        .meta({ description: 'Also those that ended in these days; default 1.' }),
+    }),
   read: async ({ incidents, clock }, { days: back = 1 }) => {
     const now = clock.now()
     const open = incidents?.active() ?? []

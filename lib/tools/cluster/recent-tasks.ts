@@ -17,12 +17,13 @@ export const recentTasks = defineReadOnlyTool({
   description:
     'Lists recent Proxmox tasks with outcome, age and UPID; task_log shows the output of one.',
   topic: 'tasks',
-  input: z.strictObject({
-    limit: z.int().min(1).max(50).optional().meta({ description: 'Default: 15.' }),
-    outcome: z.enum(['failed', 'running', 'warnings', 'stopped', 'ok']).optional(),
-    node: nodeInput.optional(),
-    vmid: vmidInput.optional(),
-  }),
+  input: () =>
+    z.strictObject({
+      limit: z.int().min(1).max(50).optional().meta({ description: 'Default: 15.' }),
+      outcome: z.enum(['failed', 'running', 'warnings', 'stopped', 'ok']).optional(),
+      node: nodeInput.optional(),
+      vmid: vmidInput.optional(),
+    }),
   read: async (context, { limit = 15, outcome, node: wanted, vmid }) => {
     const now = context.clock.now()
     const snapshot = context.snapshot()

@@ -15,10 +15,11 @@ export const sendMail = defineActionTool({
   words: { noun: 'Mail', doing: 'being sent', afterFailure: 'See Settings, Alerts.' },
   tasks: [],
   withoutQuorum: true,
-  input: z.strictObject({
-    subject: z.string().min(1).max(150),
-    text: z.string().min(1).max(MAX_TEXT),
-  }),
+  input: () =>
+    z.strictObject({
+      subject: z.string().min(1).max(150),
+      text: z.string().min(1).max(MAX_TEXT),
+    }),
   key: () => 'jarvis',
   prepare: async ({ mail }, { subject, text }, { askedBy, by }): Promise<PreparedAction> => {
     const recipients = mail?.recipients() ?? []

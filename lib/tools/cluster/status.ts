@@ -14,7 +14,7 @@ export const clusterStatus = defineReadOnlyTool({
   description:
     'Summary of the cluster: what is wrong now, quorum, nodes, guests, fullest storages, and the age of the data.',
   topic: 'cluster',
-  input: z.strictObject({}),
+  input: () => z.strictObject({}),
   read: async ({ snapshot, problems, clock }) => {
     const now = clock.now()
     const p = snapshot()

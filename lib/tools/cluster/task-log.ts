@@ -15,14 +15,15 @@ export const taskLog = defineReadOnlyTool({
   description:
     'Last lines of the output of a Proxmox task, with its outcome. recent_tasks lists the UPIDs.',
   topic: 'tasks',
-  input: z.strictObject({
-    upid: z
-      .string()
-      .max(300)
-      .refine(isUpid, 'expected the UPID of a task: UPID:…')
-      .meta({ description: 'UPID:…' }),
-    lines: linesInput.optional(),
-  }),
+  input: () =>
+    z.strictObject({
+      upid: z
+        .string()
+        .max(300)
+        .refine(isUpid, 'expected the UPID of a task: UPID:…')
+        .meta({ description: 'UPID:…' }),
+      lines: linesInput.optional(),
+    }),
   read: async (context, { upid, lines = DEFAULT_LINES }) => {
     const now = context.clock.now()
     const { tasks } = context.proxmox

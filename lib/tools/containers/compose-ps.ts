@@ -12,14 +12,15 @@ export const composePs = defineReadOnlyTool({
   description:
     'Lists the compose projects of a host: each service with its container, state, image and ports.',
   topic: 'containers',
-  input: z.strictObject({
-    host: hostInput,
-    project: z
-      .string()
-      .regex(/^[a-z0-9][a-z0-9_-]{0,63}$/, 'expected the name of a compose project')
-      .optional()
-      .meta({ description: 'Only this project.' }),
-  }),
+  input: () =>
+    z.strictObject({
+      host: hostInput,
+      project: z
+        .string()
+        .regex(/^[a-z0-9][a-z0-9_-]{0,63}$/, 'expected the name of a compose project')
+        .optional()
+        .meta({ description: 'Only this project.' }),
+    }),
   read: async (context, { host: wanted, project }) => {
     const host = findHost(context, wanted)
     const all = (await containersOn(context, host)).filter((c) => c.project !== undefined)

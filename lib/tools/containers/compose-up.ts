@@ -45,7 +45,7 @@ export const composeUp = defineActionTool({
     afterFailure: 'See compose_ps.',
   },
   tasks: [],
-  input: z.strictObject({ host: hostInput, project: projectInput }),
+  input: () => z.strictObject({ host: hostInput, project: projectInput }),
   key: ({ host, project }) => `compose/${host.toLowerCase()}/${project}`,
   async prepare(context, { host: wanted, project }): Promise<PreparedAction> {
     const host = findHost(context, wanted)

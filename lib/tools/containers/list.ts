@@ -19,7 +19,7 @@ export const dockerList = defineReadOnlyTool({
   description:
     'Lists Docker or Podman containers on the configured hosts with state, uptime, health, image and ports. All hosts, or one.',
   topic: 'containers',
-  input: z.strictObject({ host: hostInput.optional() }),
+  input: () => z.strictObject({ host: hostInput.optional() }),
   read: async (context, { host: wanted }) => {
     requireSsh(context)
     const hosts = wanted === undefined ? requireHosts(context) : [findHost(context, wanted)]

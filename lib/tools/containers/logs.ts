@@ -19,11 +19,12 @@ export const dockerLogs = defineReadOnlyTool({
   title: 'Log of a container',
   description: 'Reads the newest log lines of a container on a configured Docker host.',
   topic: 'containers',
-  input: z.strictObject({
-    host: hostInput,
-    container: containerInput,
-    lines: linesInput.optional(),
-  }),
+  input: () =>
+    z.strictObject({
+      host: hostInput,
+      container: containerInput,
+      lines: linesInput.optional(),
+    }),
   read: async (context, { host: wanted, container, lines = DEFAULT_LINES }) => {
     const host = findHost(context, wanted)
     const found = await findContainer(context, host, container)

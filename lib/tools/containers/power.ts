@@ -54,7 +54,7 @@ const containerPowerTool = ({
     topic: 'containers',
     scope: 'operate',
     tasks: [],
-    input: z.strictObject({ host: hostInput, container: containerInput }),
+    input: () => z.strictObject({ host: hostInput, container: containerInput }),
     key: ({ host, container }) => keyOf('container', host.toLowerCase(), container),
     async prepare(context, { host: wanted, container }): Promise<PreparedAction> {
       const host = findHost(context, wanted)

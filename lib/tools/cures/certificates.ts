@@ -44,7 +44,7 @@ export const certificateRenew = nodeCure({
     'Orders a new certificate for the web page and API of a node, with the ACME settings of Proxmox.',
   proof: 'the new certificate lasts longer than 30 days',
   words: { noun: 'Renewal', doing: 'being renewed' },
-  input: z.strictObject({ node: nodeInput }),
+  input: () => z.strictObject({ node: nodeInput }),
   part: () => 'certificate',
   expected: 'The node answers with a new certificate.',
   undo: 'none; the old certificate has the same names',
@@ -67,13 +67,14 @@ export const certificateRestore = nodeCure({
     'Goes back to the certificate of the cluster: removes an uploaded one whose key cannot be read, or signs a new one. Browsers may ask again whether to trust it.',
   proof: 'the certificate of the cluster is valid, and its key can be read',
   words: { noun: 'New certificate', doing: 'being made' },
-  input: z.strictObject({
-    node: nodeInput,
-    broken: z
-      .enum(['cluster', 'uploaded'])
-      .default('cluster')
-      .meta({ description: 'Which certificate is broken. The other one stays.' }),
-  }),
+  input: () =>
+    z.strictObject({
+      node: nodeInput,
+      broken: z
+        .enum(['cluster', 'uploaded'])
+        .default('cluster')
+        .meta({ description: 'Which certificate is broken. The other one stays.' }),
+    }),
   part: () => 'certificate',
   expected: 'The node answers with a valid certificate of the cluster.',
   undo: 'upload the former certificate again, under System > Certificates',

@@ -12,13 +12,14 @@ export const usbReset = nodeCure({
     'Disconnects a USB disk that has no device, and connects it again. Refuses disks that are in use.',
   proof: 'the disk has a device',
   words: { noun: 'Reset', doing: 'being reset' },
-  input: z.strictObject({
-    node: nodeInput,
-    port: z
-      .string()
-      .regex(/^\d{1,3}-\d{1,3}(?:\.\d{1,3}){0,5}$/, 'expected a USB port')
-      .meta({ description: 'Port of the disk, such as 2-1.' }),
-  }),
+  input: () =>
+    z.strictObject({
+      node: nodeInput,
+      port: z
+        .string()
+        .regex(/^\d{1,3}-\d{1,3}(?:\.\d{1,3}){0,5}$/, 'expected a USB port')
+        .meta({ description: 'Port of the disk, such as 2-1.' }),
+    }),
   part: ({ port }) => `USB ${port}`,
   expected: 'The disk has a device.',
   undo: 'none; it is connected as before',
@@ -42,13 +43,14 @@ export const shareRelease = nodeCure({
     'Removes the mount of a network share that hangs, as soon as nothing uses it. Programs that use it get errors.',
   proof: 'the share is no longer mounted',
   words: { noun: 'Release', doing: 'being released' },
-  input: z.strictObject({
-    node: nodeInput,
-    path: z
-      .string()
-      .regex(/^\/(?:mnt|media|srv)(?:\/[\w.-]{1,64}){1,8}$/, 'expected a folder below /mnt')
-      .meta({ description: 'Where the share is mounted, such as /mnt/share.' }),
-  }),
+  input: () =>
+    z.strictObject({
+      node: nodeInput,
+      path: z
+        .string()
+        .regex(/^\/(?:mnt|media|srv)(?:\/[\w.-]{1,64}){1,8}$/, 'expected a folder below /mnt')
+        .meta({ description: 'Where the share is mounted, such as /mnt/share.' }),
+    }),
   part: ({ path }) => path,
   expected: 'The share is no longer mounted.',
   undo: 'mount PATH',

@@ -20,7 +20,7 @@ export const guestResume = defineActionTool({
   idempotent: true,
   words: { noun: 'Resume', doing: 'being resumed' },
   tasks: ['qmresume'],
-  input: z.strictObject({ vmid: vmidInput }),
+  input: () => z.strictObject({ vmid: vmidInput }),
   key: ({ vmid }) => keyOf('guest', vmid),
   async prepare(context, { vmid }): Promise<PreparedAction> {
     const target = await guestTarget(context, vmid)
@@ -67,7 +67,7 @@ export const guestReset = defineActionTool({
   proof: 'the guest is running',
   words: { noun: 'Reset', doing: 'being reset' },
   tasks: ['qmreset'],
-  input: z.strictObject({ vmid: vmidInput }),
+  input: () => z.strictObject({ vmid: vmidInput }),
   key: ({ vmid }) => keyOf('guest', vmid),
   async prepare(context, { vmid }): Promise<PreparedAction> {
     const target = await guestTarget(context, vmid)

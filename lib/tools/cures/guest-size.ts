@@ -77,7 +77,7 @@ export const guestMemoryRaise = defineActionTool({
   proof: 'the configuration of the guest has the new size',
   words: { noun: 'More memory', doing: 'being given more memory' },
   tasks: [],
-  input: z.strictObject({ vmid: vmidInput }),
+  input: () => z.strictObject({ vmid: vmidInput }),
   key: ({ vmid }) => keyOf('guest', vmid),
   async prepare(context, { vmid }) {
     const target = await guestTarget(context, vmid)
@@ -113,7 +113,7 @@ export const guestDiskGrow = defineActionTool({
   proof: 'the configuration of the guest has the new size',
   words: { noun: 'Larger disk', doing: 'being given a larger disk' },
   tasks: ['resize'],
-  input: z.strictObject({ vmid: vmidInput }),
+  input: () => z.strictObject({ vmid: vmidInput }),
   key: ({ vmid }) => keyOf('guest', vmid),
   async prepare(context, { vmid }) {
     const target = await guestTarget(context, vmid)

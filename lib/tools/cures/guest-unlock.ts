@@ -24,7 +24,7 @@ export const guestUnlock = defineActionTool({
   idempotent: true,
   words: { noun: 'Unlocking', doing: 'being unlocked' },
   tasks: [],
-  input: z.strictObject({ vmid: vmidInput }),
+  input: () => z.strictObject({ vmid: vmidInput }),
   key: ({ vmid }) => keyOf('guest', vmid),
   async prepare(context, { vmid }): Promise<PreparedAction> {
     const ssh = requireSsh(context)

@@ -16,7 +16,7 @@ export const journalTrim = nodeCure({
     'Deletes the oldest entries of the system log of a node until it takes up 500 MiB. The log deletes them by itself later.',
   proof: 'the log takes up less than 600 MiB',
   words: { noun: 'Trim', doing: 'being trimmed' },
-  input: z.strictObject({ node: nodeInput }),
+  input: () => z.strictObject({ node: nodeInput }),
   part: () => 'log',
   expected: 'The log takes up 500 MiB or less.',
   undo: 'none; old entries are gone',

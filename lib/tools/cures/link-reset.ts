@@ -43,7 +43,7 @@ export const linkReset = nodeCure({
     'Takes the link of a hung network card down and up again. Refuses unless Jarvis reaches the node through another card.',
   proof: 'the card sends packets',
   words: { noun: 'Reset', doing: 'being reset' },
-  input: z.strictObject({ node: nodeInput, card: cardInput }),
+  input: () => z.strictObject({ node: nodeInput, card: cardInput }),
   part: ({ card }) => card,
   expected: 'The card sends packets again.',
   undo: 'none; the link comes up by itself',

@@ -16,7 +16,7 @@ export const offloadOff = nodeCure({
     'Lets the processor cut packets instead of a network card that hangs (e1000e). The connection stays up. Lasts until the node restarts.',
   proof: 'the card reports the setting as off',
   words: { noun: 'Setting', doing: 'being set' },
-  input: z.strictObject({ node: nodeInput, card: cardInput }),
+  input: () => z.strictObject({ node: nodeInput, card: cardInput }),
   part: ({ card }) => card,
   expected: 'The card no longer cuts packets.',
   undo: 'ethtool -K CARD tso on gso on',
@@ -44,14 +44,15 @@ export const bridgeAllow = nodeCure({
     'Adds a rule that accepts packets between the guests of a bridge, which Docker on the node blocks. Lasts until Docker restarts.',
   proof: 'Docker no longer blocks bridged packets',
   words: { noun: 'Rule', doing: 'being added' },
-  input: z.strictObject({
-    node: nodeInput,
-    bridge: z
-      .string()
-      .regex(/^vmbr\d{1,4}$/, 'expected the name of a bridge')
-      .default('vmbr0')
-      .meta({ description: 'Name of the bridge, such as vmbr0.' }),
-  }),
+  input: () =>
+    z.strictObject({
+      node: nodeInput,
+      bridge: z
+        .string()
+        .regex(/^vmbr\d{1,4}$/, 'expected the name of a bridge')
+        .default('vmbr0')
+        .meta({ description: 'Name of the bridge, such as vmbr0.' }),
+    }),
   part: ({ bridge }) => bridge,
   expected: 'The guests of the bridge reach each other.',
   undo: 'iptables -D DOCKER-USER -i BRIDGE -o BRIDGE -j ACCEPT',

@@ -42,7 +42,7 @@ type NodeCure<Args extends { node: string }> = Pick<
   'name' | 'title' | 'description' | 'words' | 'proof'
 > &
   Pick<Plan, 'undo' | 'goes' | 'stays'> & {
-    input: z.ZodType<Args>
+    input(): z.ZodType<Args>
     /** The part of the node that it works on, for limits and for one action at a time. */
     part(args: Args): string
     look(read: ReadOnNode, args: Args): Promise<Reading>

@@ -9,13 +9,14 @@ export const replicationRun = nodeCure({
     'Copies the disks of a guest to the other node again, now instead of at the next try.',
   proof: 'the job has no failed tries',
   words: { noun: 'Replication', doing: 'being replicated' },
-  input: z.strictObject({
-    node: nodeInput,
-    job: z
-      .string()
-      .regex(/^[1-9]\d{2,8}-\d{1,5}$/, 'expected the id of a job')
-      .meta({ description: 'Id of the replication job, such as 303-0.' }),
-  }),
+  input: () =>
+    z.strictObject({
+      node: nodeInput,
+      job: z
+        .string()
+        .regex(/^[1-9]\d{2,8}-\d{1,5}$/, 'expected the id of a job')
+        .meta({ description: 'Id of the replication job, such as 303-0.' }),
+    }),
   part: ({ job }) => `replication ${job}`,
   expected: 'The copy on the other node is up to date.',
   undo: 'none; the copy is replaced by the next run anyway',

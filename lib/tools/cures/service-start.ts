@@ -15,7 +15,7 @@ export const serviceStart = nodeCure({
     'Starts a service that has failed, is stopped or is masked, over SSH. Works also while the API of the node does not answer. Never touches the cluster services.',
   proof: 'systemd reports the service as active',
   words: { noun: 'Start', doing: 'being started' },
-  input: z.strictObject({ node: nodeInput, service: unitInput }),
+  input: () => z.strictObject({ node: nodeInput, service: unitInput }),
   part: ({ service }) => unitName(service),
   minimum: ({ service }) => serviceTier(service),
   expected: 'The service runs.',

@@ -11,7 +11,7 @@ export const timeSync = nodeCure({
   description: 'Sets the clock of a node at once to the time of its time servers (chrony).',
   proof: 'the clock differs by less than a second',
   words: { noun: 'Setting', doing: 'being set' },
-  input: z.strictObject({ node: nodeInput }),
+  input: () => z.strictObject({ node: nodeInput }),
   part: () => 'clock',
   expected: 'The clock differs by less than a second.',
   undo: 'none; the time servers keep it right',

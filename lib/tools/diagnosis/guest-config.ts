@@ -17,7 +17,7 @@ export const guestConfig = defineReadOnlyTool({
   description:
     'Settings of one guest as Proxmox names them: cores, memory, disks, network cards, boot order, features, devices. Without notes, passwords and keys.',
   topic: 'guests',
-  input: z.strictObject({ vmid: vmidInput }),
+  input: () => z.strictObject({ vmid: vmidInput }),
   read: async (context, { vmid }) => {
     const { ref, label, status } = await guestTarget(context, vmid)
     if (!status)

@@ -29,11 +29,12 @@ export const loadHistory = defineReadOnlyTool({
   description:
     'CPU, memory, network traffic and temperature of a node or a guest over time, to see since when it is slow or hot. Default: 2h; at most 30d.',
   topic: 'nodes',
-  input: z.strictObject({
-    node: nodeInput.optional(),
-    vmid: vmidInput.optional(),
-    since: sinceInput.optional(),
-  }),
+  input: () =>
+    z.strictObject({
+      node: nodeInput.optional(),
+      vmid: vmidInput.optional(),
+      since: sinceInput.optional(),
+    }),
   read: async ({ snapshot, history, clock }, { node, vmid, since = '2h' }) => {
     const { key, label } = findSubject(snapshot(), node, vmid)
     const to = clock.now()

@@ -24,16 +24,17 @@ export const networkCheck = defineReadOnlyTool({
     'Tests DNS, route, ping and a TCP port from a node to the internet, its gateway, another node or a guest, and HTTP of the services of an environment.',
   topic: 'nodes',
   scope: 'operate',
-  input: z.strictObject({
-    node: nodeInput,
-    to: nodeInput.meta({ description: 'internet, gateway, the name of a node, or a VMID.' }),
-    port: z
-      .int()
-      .min(1)
-      .max(65_535)
-      .optional()
-      .meta({ description: 'TCP port; not for internet.' }),
-  }),
+  input: () =>
+    z.strictObject({
+      node: nodeInput,
+      to: nodeInput.meta({ description: 'internet, gateway, the name of a node, or a VMID.' }),
+      port: z
+        .int()
+        .min(1)
+        .max(65_535)
+        .optional()
+        .meta({ description: 'TCP port; not for internet.' }),
+    }),
   read: async (context, { node, to, port: wanted }) => {
     const { ssh, snapshot, clock } = context
     if (!ssh)

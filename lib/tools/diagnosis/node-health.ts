@@ -17,7 +17,7 @@ export const nodeHealth = defineReadOnlyTool({
   description:
     'Disks with SMART, ZFS, RAID and thin pools, waiting updates, certificates, failed services, replication and clock of one node.',
   topic: 'nodes',
-  input: z.strictObject({ node: nodeInput }),
+  input: () => z.strictObject({ node: nodeInput }),
   read: async ({ snapshot, probes, clock }, { node }) => {
     const { name, reach } = findNode(snapshot(), node)
     const found = facts.map((read) => read(probes, name, clock.now()))

@@ -20,7 +20,7 @@ export const environmentAdopt = defineActionTool({
   idempotent: true,
   words: { noun: 'Adoption', doing: 'being adopted' },
   tasks: [],
-  input: z.strictObject({ vmid: vmidInput, name: nameInput }),
+  input: () => z.strictObject({ vmid: vmidInput, name: nameInput }),
   key: ({ name }) => keyOfEnvironment(name),
   async prepare(context, { vmid, name }, { by }): Promise<PreparedAction> {
     const environments = environmentsOf(context)

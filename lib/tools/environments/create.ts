@@ -55,7 +55,7 @@ export const environmentCreate = defineActionTool({
     'the build runs as a job, which proves an SSH login before the environment counts as running',
   words: { noun: 'Creation', doing: 'being created', afterFailure: 'See its build.' },
   tasks: [],
-  input: z.strictObject({ file: fileInput, ...changesInput }),
+  input: () => z.strictObject({ file: fileInput, ...changesInput }),
   key: ({ file, name = file }) => keyOfEnvironment(name),
   prepare: async (context, args, onBehalfOf) =>
     prepareBuild(context, wantedFrom(environmentsOf(context), args), onBehalfOf),
@@ -74,7 +74,7 @@ export const environmentPrepare = defineActionTool({
   proof: 'the build runs as a job, which ends when Proxmox lists the container as a template',
   words: { noun: 'Preparation', doing: 'being prepared', afterFailure: 'See its build.' },
   tasks: [],
-  input: z.strictObject({ file: fileInput, name: changesInput.name }),
+  input: () => z.strictObject({ file: fileInput, name: changesInput.name }),
   key: ({ file, name = templateNameOf(file) }) => keyOfEnvironment(name),
   async prepare(context, { file, name = templateNameOf(file) }, onBehalfOf) {
     const settings = templateSettingsOf(wantedFrom(environmentsOf(context), { file, name }))

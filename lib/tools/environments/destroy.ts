@@ -31,7 +31,7 @@ export const environmentReset = defineActionTool({
   proof: 'a command runs in it over SSH after the rollback',
   words: { noun: 'Reset', doing: 'being reset' },
   tasks: [],
-  input: z.strictObject({ name: nameInput }),
+  input: () => z.strictObject({ name: nameInput }),
   key: ({ name }) => keyOfEnvironment(name),
   async prepare(context, { name }, onBehalfOf): Promise<PreparedAction> {
     const environments = environmentsOf(context)
@@ -71,10 +71,11 @@ export const environmentDestroy = defineActionTool({
   idempotent: true,
   words: { noun: 'Deletion', doing: 'being deleted' },
   tasks: [],
-  input: z.strictObject({
-    name: nameInput,
-    backups: z.enum(['keep', 'delete']).optional().meta({ description: 'Default: keep.' }),
-  }),
+  input: () =>
+    z.strictObject({
+      name: nameInput,
+      backups: z.enum(['keep', 'delete']).optional().meta({ description: 'Default: keep.' }),
+    }),
   key: ({ name }) => keyOfEnvironment(name),
   async prepare(context, { name, backups: choice }, onBehalfOf): Promise<PreparedAction> {
     const environments = environmentsOf(context)
@@ -173,7 +174,7 @@ export const environmentForget = defineActionTool({
   words: { noun: 'Removal from the list', doing: 'being forgotten' },
   tasks: [],
   withoutQuorum: true,
-  input: z.strictObject({ name: nameInput }),
+  input: () => z.strictObject({ name: nameInput }),
   key: ({ name }) => keyOfEnvironment(name),
   async prepare(context, { name }): Promise<PreparedAction> {
     const environments = environmentsOf(context)

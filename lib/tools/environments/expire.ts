@@ -22,7 +22,7 @@ export const environmentExpire = defineActionTool({
   proof: 'its container is stopped, or the cluster lists neither it nor its disks',
   words: { noun: 'End of the lease', doing: 'at the end of its lease' },
   tasks: [],
-  input: z.strictObject({ name: nameInput }),
+  input: () => z.strictObject({ name: nameInput }),
   key: ({ name }) => keyOfEnvironment(name),
   async prepare(context, { name }, onBehalfOf): Promise<PreparedAction> {
     const environments = environmentsOf(context)

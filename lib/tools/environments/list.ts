@@ -10,7 +10,7 @@ export const environmentList = defineReadOnlyTool({
   description:
     'Lists the environments (containers that Jarvis made from files) with state, address and end of their lease, and the files from which more can be made.',
   topic: 'environments',
-  input: z.strictObject({}),
+  input: () => z.strictObject({}),
   read: async (context) => {
     const environments = environmentsOf(context)
     const { guests } = context.snapshot()

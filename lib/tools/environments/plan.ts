@@ -9,7 +9,7 @@ export const environmentPlan = defineReadOnlyTool({
   description:
     'Tells on which node an environment would be made from a file, with the exact calls and the scripts that would run. Changes nothing.',
   topic: 'environments',
-  input: z.strictObject({ file: fileInput, ...changesInput }),
+  input: () => z.strictObject({ file: fileInput, ...changesInput }),
   read: async (context, args) => {
     const environments = environmentsOf(context)
     const settings = wantedFrom(environments, args)

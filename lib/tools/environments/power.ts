@@ -27,7 +27,7 @@ export const environmentStart = defineActionTool({
   idempotent: true,
   words: { noun: 'Start', doing: 'being started' },
   tasks: [],
-  input: z.strictObject({ name: nameInput }),
+  input: () => z.strictObject({ name: nameInput }),
   key: ({ name }) => keyOfEnvironment(name),
   async prepare(context, { name }, onBehalfOf): Promise<PreparedAction> {
     const environments = environmentsOf(context)
@@ -68,7 +68,7 @@ export const environmentStop = defineActionTool({
   idempotent: true,
   words: { noun: 'Stop', doing: 'being stopped' },
   tasks: [],
-  input: z.strictObject({ name: nameInput }),
+  input: () => z.strictObject({ name: nameInput }),
   key: ({ name }) => keyOfEnvironment(name),
   async prepare(context, { name }, onBehalfOf): Promise<PreparedAction> {
     const environments = environmentsOf(context)
@@ -101,10 +101,11 @@ export const environmentRetry = defineActionTool({
   proof: 'the job runs again',
   words: { noun: 'Continuation', doing: 'being continued', afterFailure: 'See its job.' },
   tasks: [],
-  input: z.strictObject({
-    name: nameInput,
-    from: z.string().min(1).max(100).optional().meta({ description: 'Name of a step.' }),
-  }),
+  input: () =>
+    z.strictObject({
+      name: nameInput,
+      from: z.string().min(1).max(100).optional().meta({ description: 'Name of a step.' }),
+    }),
   key: ({ name }) => keyOfEnvironment(name),
   async prepare(context, { name, from }, onBehalfOf): Promise<PreparedAction> {
     const environments = environmentsOf(context)
@@ -150,10 +151,11 @@ export const environmentExtend = defineActionTool({
   words: { noun: 'Extension', doing: 'being extended' },
   tasks: [],
   withoutQuorum: true,
-  input: z.strictObject({
-    name: nameInput,
-    lifetime: lifetimeInput.meta({ description: 'How much longer: 2h, 1d.' }),
-  }),
+  input: () =>
+    z.strictObject({
+      name: nameInput,
+      lifetime: lifetimeInput.meta({ description: 'How much longer: 2h, 1d.' }),
+    }),
   key: ({ name }) => keyOfEnvironment(name),
   async prepare(context, { name, lifetime }): Promise<PreparedAction> {
     const environments = environmentsOf(context)

@@ -31,12 +31,13 @@ export const guestBackup = defineActionTool({
   proof: 'the storage lists a new backup of the guest',
   words: { noun: 'Backup', doing: 'being backed up' },
   tasks: ['vzdump'],
-  input: z.strictObject({
-    vmid: vmidInput,
-    storage: storageInput
-      .optional()
-      .meta({ description: 'Name of the storage, such as cluster-backup.' }),
-  }),
+  input: () =>
+    z.strictObject({
+      vmid: vmidInput,
+      storage: storageInput
+        .optional()
+        .meta({ description: 'Name of the storage, such as cluster-backup.' }),
+    }),
   key: ({ vmid }) => keyOf('guest', vmid),
   async prepare(context, { vmid, storage: wanted }): Promise<PreparedAction> {
     const { proxmox, clock } = context

@@ -33,7 +33,7 @@ export const guestDelete = defineActionTool({
   proof: 'the node no longer has the guest, and its storages no longer list its disks',
   words: { noun: 'Deletion', doing: 'being deleted' },
   tasks: ['vzdestroy', 'qmdestroy'],
-  input: z.strictObject({ vmid: vmidInput }),
+  input: () => z.strictObject({ vmid: vmidInput }),
   key: ({ vmid }) => keyOf('guest', vmid),
   async prepare(context, { vmid }): Promise<PreparedAction> {
     requireDestroyRole(context)

@@ -12,16 +12,17 @@ export const guestList = defineReadOnlyTool({
   description:
     'Lists containers and virtual machines with state, node, CPU, memory and tags. Can be filtered.',
   topic: 'guests',
-  input: z.strictObject({
-    state: z.enum(['running', 'stopped', 'paused', 'unknown', 'other']).optional(),
-    node: nodeInput.optional(),
-    text: z
-      .string()
-      .min(1)
-      .max(64)
-      .optional()
-      .meta({ description: 'Part of the name or a tag, or the VMID.' }),
-  }),
+  input: () =>
+    z.strictObject({
+      state: z.enum(['running', 'stopped', 'paused', 'unknown', 'other']).optional(),
+      node: nodeInput.optional(),
+      text: z
+        .string()
+        .min(1)
+        .max(64)
+        .optional()
+        .meta({ description: 'Part of the name or a tag, or the VMID.' }),
+    }),
   read: async (context, { state, node: wanted, text: word }) => {
     const snapshot = context.snapshot()
     const node = wanted === undefined ? undefined : findNode(snapshot, wanted).name

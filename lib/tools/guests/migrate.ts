@@ -27,10 +27,11 @@ export const guestMigrate = defineActionTool({
     afterFailure: 'See the task log. The guest should still be on its old node.',
   },
   tasks: ['vzmigrate', 'qmigrate'],
-  input: z.strictObject({
-    vmid: vmidInput,
-    target: nodeInput.meta({ description: 'Name of the target node, such as pve.' }),
-  }),
+  input: () =>
+    z.strictObject({
+      vmid: vmidInput,
+      target: nodeInput.meta({ description: 'Name of the target node, such as pve.' }),
+    }),
   key: ({ vmid }) => keyOf('guest', vmid),
   async prepare(context, { vmid, target: to }): Promise<PreparedAction> {
     const { proxmox } = context

@@ -32,7 +32,7 @@ const guestPowerTool = ({ verb, expected, undo, card, run, isExpected, ...tool }
   defineActionTool({
     ...tool,
     topic: 'guests',
-    input: z.strictObject({ vmid: vmidInput }),
+    input: () => z.strictObject({ vmid: vmidInput }),
     key: ({ vmid }) => keyOf('guest', vmid),
     async prepare(context, { vmid }) {
       const target = await guestTarget(context, vmid)

@@ -27,7 +27,7 @@ export const guestRollback = defineActionTool({
   proof: 'the guest is based on that snapshot, and runs if it ran before',
   words: { noun: 'Rollback', doing: 'being rolled back' },
   tasks: ['vzrollback', 'qmrollback'],
-  input: z.strictObject({ vmid: vmidInput, snapshot: snapshotName }),
+  input: () => z.strictObject({ vmid: vmidInput, snapshot: snapshotName }),
   key: ({ vmid }) => keyOf('guest', vmid),
   async prepare(context, { vmid, snapshot: name }): Promise<PreparedAction> {
     const { proxmox, clock } = context

@@ -31,7 +31,7 @@ export const guestCommand = defineActionTool({
     afterFailure: 'Check its output and what it was meant to change.',
   },
   tasks: [],
-  input: z.strictObject({ vmid: vmidInput, command: commandInput }),
+  input: () => z.strictObject({ vmid: vmidInput, command: commandInput }),
   key: ({ vmid }) => keyOf('guest', vmid),
   async prepare(context, { vmid, command }): Promise<PreparedAction> {
     const target = await guestTarget(context, vmid)

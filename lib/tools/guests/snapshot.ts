@@ -23,15 +23,16 @@ export const guestSnapshot = defineActionTool({
   proof: 'the guest lists the snapshot',
   words: { noun: 'Snapshot', doing: 'getting a snapshot' },
   tasks: ['vzsnapshot', 'qmsnapshot'],
-  input: z.strictObject({
-    vmid: vmidInput,
-    name: snapshotName,
-    description: z
-      .string()
-      .max(500)
-      .optional()
-      .meta({ description: 'What it is for, in one sentence.' }),
-  }),
+  input: () =>
+    z.strictObject({
+      vmid: vmidInput,
+      name: snapshotName,
+      description: z
+        .string()
+        .max(500)
+        .optional()
+        .meta({ description: 'What it is for, in one sentence.' }),
+    }),
   key: ({ vmid }) => keyOf('guest', vmid),
   async prepare(context, { vmid, name, description }): Promise<PreparedAction> {
     const { proxmox, clock } = context

@@ -24,7 +24,7 @@ export const guestStatus = defineReadOnlyTool({
   description:
     'State of one container or VM: node, CPU, memory, disks, tags, lock, snapshots, last backup, protection.',
   topic: 'guests',
-  input: z.strictObject({ vmid: vmidInput }),
+  input: () => z.strictObject({ vmid: vmidInput }),
   read: async (context, { vmid }) => {
     const now = context.clock.now()
     const { ref, state, row, status } = await guestTarget(context, vmid)

@@ -22,7 +22,7 @@ export const forget = defineActionTool({
   words: { noun: 'Deletion', doing: 'being deleted', afterFailure: 'See /memory.' },
   tasks: [],
   withoutQuorum: true,
-  input: z.strictObject({ id: z.int().min(1).meta({ description: 'Number of the entry.' }) }),
+  input: () => z.strictObject({ id: z.int().min(1).meta({ description: 'Number of the entry.' }) }),
   key: ({ id }) => keyOf('memory', id),
   prepare: async (context, { id }, { by }): Promise<PreparedAction> => {
     const memory = requireMemory(context)

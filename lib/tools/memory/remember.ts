@@ -21,20 +21,21 @@ export const remember = defineActionTool({
   words: { noun: 'Entry', doing: 'being stored', afterFailure: 'See /memory.' },
   tasks: [],
   withoutQuorum: true,
-  input: z.strictObject({
-    text: z.string().min(1).max(1000),
-    kind: z.enum(rememberable),
-    about: z
-      .string()
-      .regex(NAME, 'expected a subject such as guest/303')
-      .optional()
-      .meta({ description: 'guest/303, node/pve …' }),
-    key: z
-      .string()
-      .regex(NAME, 'expected a short word such as ip')
-      .optional()
-      .meta({ description: 'Property of the subject, such as ip.' }),
-  }),
+  input: () =>
+    z.strictObject({
+      text: z.string().min(1).max(1000),
+      kind: z.enum(rememberable),
+      about: z
+        .string()
+        .regex(NAME, 'expected a subject such as guest/303')
+        .optional()
+        .meta({ description: 'guest/303, node/pve …' }),
+      key: z
+        .string()
+        .regex(NAME, 'expected a short word such as ip')
+        .optional()
+        .meta({ description: 'Property of the subject, such as ip.' }),
+    }),
   key: () => 'memory/new',
   prepare: async (
     context,

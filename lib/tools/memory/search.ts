@@ -13,10 +13,11 @@ export const memorySearch = defineReadOnlyTool({
     'Finds memory entries about a question: facts, preferences and outcomes, with number, source and age.',
   topic: 'jarvis',
   scope: 'operate',
-  input: z.strictObject({
-    question: z.string().min(1).max(500),
-    limit: z.int().min(1).max(20).optional().meta({ description: 'Default: 8.' }),
-  }),
+  input: () =>
+    z.strictObject({
+      question: z.string().min(1).max(500),
+      limit: z.int().min(1).max(20).optional().meta({ description: 'Default: 8.' }),
+    }),
   read: async (context, { question, limit = 8 }) => {
     const now = context.clock.now()
     const found = requireMemory(context).search(question, limit)

@@ -38,9 +38,10 @@ export const tmuxInstall = defineActionTool({
     afterFailure: 'Install it manually: apt-get install tmux.',
   },
   tasks: [],
-  input: z.strictObject({
-    node: z.string().min(1).max(100).meta({ description: 'Name of the node.' }),
-  }),
+  input: () =>
+    z.strictObject({
+      node: z.string().min(1).max(100).meta({ description: 'Name of the node.' }),
+    }),
   key: ({ node }) => keyOf('node', node),
   prepare: async ({ ssh }, { node }): Promise<PreparedAction> => {
     if (!ssh)

@@ -25,16 +25,17 @@ export const readLog = defineReadOnlyTool({
   title: 'Log of a node',
   description: 'Newest journal lines of a node. Filters: unit, time.',
   topic: 'nodes',
-  input: z.strictObject({
-    node: nodeInput,
-    lines: linesInput.optional(),
-    unit: z
-      .string()
-      .regex(/^[\w@][\w@.:-]{0,79}$/, 'expected the name of a systemd unit')
-      .optional()
-      .meta({ description: 'Such as pvedaemon or ssh.service.' }),
-    since: sinceInput.optional(),
-  }),
+  input: () =>
+    z.strictObject({
+      node: nodeInput,
+      lines: linesInput.optional(),
+      unit: z
+        .string()
+        .regex(/^[\w@][\w@.:-]{0,79}$/, 'expected the name of a systemd unit')
+        .optional()
+        .meta({ description: 'Such as pvedaemon or ssh.service.' }),
+      since: sinceInput.optional(),
+    }),
   read: async (
     { proxmox, snapshot, clock },
     { node: wanted, lines = DEFAULT_LINES, unit, since },

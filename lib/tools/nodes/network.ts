@@ -16,7 +16,7 @@ export const networkStatus = defineReadOnlyTool({
   description:
     'Network traffic of all nodes. With node: its interfaces, bridges and addresses. With vmid: addresses and traffic of the guest.',
   topic: 'nodes',
-  input: z.strictObject({ node: nodeInput.optional(), vmid: vmidInput.optional() }),
+  input: () => z.strictObject({ node: nodeInput.optional(), vmid: vmidInput.optional() }),
   read: async (context, { node, vmid }) => {
     if (node !== undefined && vmid !== undefined)
       throw refusal('arguments', 'invalid', 'Give a node or a guest, not both.', 'Make two calls.')

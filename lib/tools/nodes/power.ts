@@ -41,7 +41,7 @@ const nodePowerTool = ({ command, byHand, undo, ...tool }: NodePowerTool) =>
     ...tool,
     topic: 'nodes',
     tasks: [],
-    input: z.strictObject({ node: nodeInput }),
+    input: () => z.strictObject({ node: nodeInput }),
     key: ({ node }) => keyOf('node', node),
     async prepare(context, { node: wanted }): Promise<PreparedAction> {
       const { name: node } = findNode(context.snapshot(), wanted)

@@ -36,13 +36,14 @@ export const serviceRestart = defineActionTool({
   idempotent: true,
   words: { noun: 'Restart', doing: 'being restarted' },
   tasks: ['srvrestart', 'srvreload'],
-  input: z.strictObject({
-    node: nodeInput,
-    service: z
-      .string()
-      .regex(/^[a-zA-Z][\w@.-]{0,60}$/, 'expected the name of a service')
-      .meta({ description: 'Name of the service, such as pveproxy.' }),
-  }),
+  input: () =>
+    z.strictObject({
+      node: nodeInput,
+      service: z
+        .string()
+        .regex(/^[a-zA-Z][\w@.-]{0,60}$/, 'expected the name of a service')
+        .meta({ description: 'Name of the service, such as pveproxy.' }),
+    }),
   key: ({ node, service }) => keyOf('service', node, unitName(service)),
   async prepare(context, { node: wanted, service: given }): Promise<PreparedAction> {
     const { proxmox, snapshot, clock } = context

@@ -23,7 +23,7 @@ export const runCommand = defineActionTool({
     afterFailure: 'Check its output and what it was meant to change.',
   },
   tasks: [],
-  input: z.strictObject({ node: nodeInput, command: commandInput }),
+  input: () => z.strictObject({ node: nodeInput, command: commandInput }),
   key: ({ node }) => keyOf('node', node),
   async prepare(
     { ssh, shell, sandboxes, snapshot, clock, proxmox },

@@ -22,7 +22,7 @@ export const nodeStatus = defineReadOnlyTool({
   description:
     'State of one node: problems with what to do, load, memory, root disk, uptime, versions, temperature and guests, or since when it is offline.',
   topic: 'nodes',
-  input: z.strictObject({ node: nodeInput }),
+  input: () => z.strictObject({ node: nodeInput }),
   read: async (context, { node: wanted }) => {
     const now = context.clock.now()
     const snapshot = context.snapshot()

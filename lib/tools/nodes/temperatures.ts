@@ -11,7 +11,7 @@ export const temperatures = defineReadOnlyTool({
   description:
     'Sensors of the nodes in °C, hottest first, with their warning levels. All nodes, or one.',
   topic: 'nodes',
-  input: z.strictObject({ node: nodeInput.optional() }),
+  input: () => z.strictObject({ node: nodeInput.optional() }),
   read: async (context, { node: wanted }) => {
     const now = context.clock.now()
     const snapshot = context.snapshot()

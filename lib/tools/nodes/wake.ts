@@ -41,9 +41,10 @@ export const wakeNode = defineActionTool({
   },
   tasks: [],
   withoutQuorum: true,
-  input: z.strictObject({
-    node: nodeInput,
-  }),
+  input: () =>
+    z.strictObject({
+      node: nodeInput,
+    }),
   key: ({ node }) => keyOf('node', node),
   prepare: async (context, { node }) => prepareWake(context, requireWaker(context), node),
 })

@@ -16,7 +16,7 @@ export const publishContext = defineActionTool({
   idempotent: true,
   words: { noun: 'Update', doing: 'being written', afterFailure: 'See docs/context-files.md.' },
   tasks: [],
-  input: z.strictObject({}),
+  input: () => z.strictObject({}),
   key: () => 'context-files',
   prepare: async ({ contextFiles }): Promise<PreparedAction> => {
     if (!contextFiles) throw refusal('ssh', 'conflict', 'No SSH key is configured.')

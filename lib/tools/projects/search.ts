@@ -14,10 +14,11 @@ export const projectSearch = defineReadOnlyTool({
   description: 'Finds code projects and git repositories by name, host, language or README.',
   topic: 'environments',
   scope: 'operate',
-  input: z.strictObject({
-    words: z.string().max(200).optional(),
-    risk: z.enum(['uncommitted', 'unpushed', 'no-backup']).optional(),
-  }),
+  input: () =>
+    z.strictObject({
+      words: z.string().max(200).optional(),
+      risk: z.enum(['uncommitted', 'unpushed', 'no-backup']).optional(),
+    }),
   read: async ({ projects, clock }, { words = '', risk }) => {
     const found = (projects?.search(words) ?? []).filter((p) => !risk || p.risks.includes(risk))
     const best = found.slice(0, MAX_PROJECTS)

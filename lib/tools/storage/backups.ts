@@ -13,7 +13,7 @@ export const backupStatus = defineReadOnlyTool({
   description:
     'Newest backup of each guest with age, storage and size, and whether a backup job covers it. Guests without a backup come first.',
   topic: 'storage',
-  input: z.strictObject({ vmid: vmidInput.optional() }),
+  input: () => z.strictObject({ vmid: vmidInput.optional() }),
   read: async (context, { vmid }) => {
     const now = context.clock.now()
     const { backups, parts } = context.snapshot()

@@ -34,12 +34,13 @@ export const storageScan = defineActionTool({
   idempotent: true,
   words: { noun: 'Scan', doing: 'being scanned' },
   tasks: [],
-  input: z.strictObject({
-    storage: storageInput.meta({ description: 'Name of the storage, such as local.' }),
-    node: nodeInput
-      .optional()
-      .meta({ description: 'Name of the node, for storages that are not shared.' }),
-  }),
+  input: () =>
+    z.strictObject({
+      storage: storageInput.meta({ description: 'Name of the storage, such as local.' }),
+      node: nodeInput
+        .optional()
+        .meta({ description: 'Name of the node, for storages that are not shared.' }),
+    }),
   key: ({ storage, node }) => keyOf('storage', ...(node === undefined ? [] : [node]), storage),
   async prepare(context, { storage: wanted, node }): Promise<PreparedAction> {
     const place = findStorage(context, wanted, node)

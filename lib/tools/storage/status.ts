@@ -10,14 +10,15 @@ export const storageStatus = defineReadOnlyTool({
   title: 'State of storages',
   description: 'Lists storages with used and total space, days until full, state and nodes.',
   topic: 'storage',
-  input: z.strictObject({
-    storage: z
-      .string()
-      .min(1)
-      .max(100)
-      .optional()
-      .meta({ description: 'Name such as local, or Home/local for one node.' }),
-  }),
+  input: () =>
+    z.strictObject({
+      storage: z
+        .string()
+        .min(1)
+        .max(100)
+        .optional()
+        .meta({ description: 'Name such as local, or Home/local for one node.' }),
+    }),
   read: async (context, { storage: wanted }) => {
     const snapshot = context.snapshot()
     const found = wanted === undefined ? snapshot.storages : findStorages(snapshot, wanted)
