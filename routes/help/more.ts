@@ -5,10 +5,10 @@ import { lookOf } from '../account/appearance.ts'
 import { extraOf } from '../cluster/panel-data.ts'
 import { mayOpen } from '../http/guard.ts'
 import { sendPage } from '../http/respond.ts'
-import { type Route, route } from '../http/route.ts'
+import { type AllRoutes, type Route, route } from '../http/route.ts'
 
 /** `site` gives all routes, whose declarations say which pages a caller may open. */
-export const createMore = (site: () => readonly Route[]): Route =>
+export const createMore = (site: AllRoutes): Route =>
   route(
     {
       method: 'get',
@@ -18,10 +18,11 @@ export const createMore = (site: () => readonly Route[]): Route =>
       summary: 'The menu of phones: the other pages, with their status.',
       types: ['text/html'],
     },
-    ({ c, caller }, app) => {
+    async ({ c, caller }, app) => {
+      const routes = await site()
       const places = placesOf({ mode: app.config.mode, here: paths.more() })
       const page = morePage({
-        places: places.filter(({ href }) => mayOpen(caller, href, site())),
+        places: places.filter(({ href }) => mayOpen(caller, href, routes)),
         snapshot: app.cluster.snapshot(),
         extra: extraOf(app, false, caller),
         look: lookOf(c) ?? 'hud',

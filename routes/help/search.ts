@@ -15,7 +15,7 @@ import {
 import { extraOf } from '../cluster/panel-data.ts'
 import type { AppContext } from '../context.ts'
 import { mayOpen } from '../http/guard.ts'
-import { pageTypes, type Route, route } from '../http/route.ts'
+import { type AllRoutes, pageTypes, type Route, route } from '../http/route.ts'
 
 const MAX_RESULTS = 40
 
@@ -43,7 +43,7 @@ export const searchResults = () =>
   })
 
 /** `site` gives all routes, whose declarations say which pages a caller may open. */
-export const createSearch = (site: () => readonly Route[]): Route =>
+export const createSearch = (site: AllRoutes): Route =>
   route(
     {
       method: 'get',
@@ -55,8 +55,8 @@ export const createSearch = (site: () => readonly Route[]): Route =>
       response: searchResults,
       types: pageTypes,
     },
-    ({ caller, query: { q }, send }, app) => {
-      const pages = pagesFor(caller, app, site())
+    async ({ caller, query: { q }, send }, app) => {
+      const pages = pagesFor(caller, app, await site())
       const matches = q ? findEntries([...pages, ...objectsFor(caller, app)], q) : pages
       const search = { query: q, results: matches.slice(0, MAX_RESULTS), total: matches.length }
       return send({

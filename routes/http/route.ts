@@ -121,6 +121,9 @@ export type Route = Description & {
   run(c: Ctx, app: AppContext): Promise<Response>
 }
 
+/** Loads every route of the site. */
+export type AllRoutes = () => Promise<readonly Route[]>
+
 /** Declares a route. Nothing is bound before `bindRoutes`. */
 export const route = <Body = undefined, Query = undefined, Param extends string = never>(
   declaration: Declaration<Body, Query, Param>,

@@ -5,6 +5,7 @@
 import { createHash } from 'node:crypto'
 import { existsSync, readdirSync, readFileSync } from 'node:fs'
 import { extname, join } from 'node:path'
+import { lazy } from '../../lib/base/lazy.ts'
 import { paths } from '../../lib/base/urls.ts'
 import { fonts, hudSheets, joined } from '../../views/components/stylesheets.ts'
 import type { Encoding } from '../compress.ts'
@@ -60,52 +61,59 @@ const known = new Map<string, Assets>()
 
 /** The files below `<root>/static`, the joined style sheet and the files from node_modules. */
 export const assetsOf = (root: string): Assets => {
-  const before = known.get(root)
-  if (before) return before
-  const files = new Map<string, Asset>()
-  const url = (name: string) => paths.asset(hashed(name, files.get(name)?.hash))
-  const take = (name: string, content: string | Buffer) => {
+  if (!known.has(root)) known.set(root, createAssets(root))
+  return known.get(root)!
+}
+
+/** A file is read when it is first asked for: most pages need neither editor nor terminal. */
+const createAssets = (root: string): Assets => {
+  const files = new Map<string, () => Asset>()
+  const add = (name: string, read: () => string | Buffer) => {
     const type = types[extname(name)]
-    if (!type) return
-    const body = new Uint8Array(Buffer.from(content))
-    const hash = createHash('sha256').update(body).digest('hex').slice(0, 12)
-    files.set(name, { body, hash, type, packed: new Map() })
+    if (type)
+      files.set(
+        name,
+        lazy(() => assetOf(type, read())),
+      )
   }
   const modules = (file: string) => readFileSync(join(root, 'node_modules', file))
-  for (const [name, file] of Object.entries(fonts)) take(name, modules(file))
-  for (const [name, parts] of Object.entries(vendored))
-    take(name, parts.map((file) => modules(file).toString()).join('\n;'))
-  for (const [name, file] of Object.entries(editorPackages))
-    take(servedName(name), withAddresses(modules(join(name, file)).toString(), url))
-  const folder = join(root, 'static')
-  const text = (...path: string[]) => readFileSync(join(folder, ...path), 'utf8')
-  const own = existsSync(folder) ? readdirSync(folder) : []
-  for (const name of own) {
-    const type = extname(name)
-    if (type === '.css') take(name, joined([text(name)], url))
-    else if (type === '.js') take(name, withAddresses(text(name), url))
-    else if (type) take(name, readFileSync(join(folder, name)))
-  }
-  if (own.includes('hud'))
-    take(
-      'hud.css',
-      joined(
-        hudSheets.map((name) => text('hud', name)),
-        url,
-      ),
-    )
+  const url = (name: string) => paths.asset(hashed(name, files.get(name)?.().hash))
   const find = (name: string) => {
-    // About 50 files that only consoles need.
+    // The names of its 50 files are known only from their imports.
     if (isNovnc(name) && !files.has(NOVNC))
       addNovnc(modules, (part, code) => {
-        take(part, code)
+        add(part, () => code)
         return url(part)
       })
-    return files.get(name)
+    return files.get(name)?.()
   }
-  const assets: Assets = { url: (name) => paths.asset(hashed(name, find(name)?.hash)), find }
-  known.set(root, assets)
-  return assets
+
+  for (const [name, file] of Object.entries(fonts)) add(name, () => modules(file))
+  for (const [name, parts] of Object.entries(vendored))
+    add(name, () => parts.map(modules).join('\n;'))
+  for (const [name, file] of Object.entries(editorPackages))
+    add(servedName(name), () => withAddresses(String(modules(join(name, file))), url))
+  const folder = join(root, 'static')
+  const text = (...path: string[]) => readFileSync(join(folder, ...path), 'utf8')
+  for (const name of existsSync(folder) ? readdirSync(folder) : []) {
+    if (name === 'hud')
+      add('hud.css', () =>
+        joined(
+          hudSheets.map((sheet) => text('hud', sheet)),
+          url,
+        ),
+      )
+    else if (name.endsWith('.css')) add(name, () => joined([text(name)], url))
+    else if (name.endsWith('.js')) add(name, () => withAddresses(text(name), url))
+    else add(name, () => readFileSync(join(folder, name)))
+  }
+  return { url: (name) => paths.asset(hashed(name, find(name)?.hash)), find }
+}
+
+const assetOf = (type: string, content: string | Buffer): Asset => {
+  const body = new Uint8Array(Buffer.from(content))
+  const hash = createHash('sha256').update(body).digest('hex').slice(0, 12)
+  return { body, hash, type, packed: new Map() }
 }
 
 /** Changes with the version, and with the style and scripts of pages: `git pull` may keep the version. */

@@ -1,8 +1,3 @@
-/**
- * The set-up wizard in the browser: one page per step, plain forms, all entries kept on the server.
- * Only a person who has logged in can use it. Pages and URLs contain no secrets.
- */
-import type { MiddlewareHandler } from 'hono'
 import * as z from 'zod'
 import { AppError, toAppError } from '../../lib/base/errors.ts'
 import { paths } from '../../lib/base/urls.ts'
@@ -13,26 +8,15 @@ import type { Wizard } from '../../lib/setup/wizard/wizard.ts'
 import { setupPage, writtenPage } from '../../views/setup/setup.ts'
 import { connectPage } from '../../views/setup/status.ts'
 import { neverCompress } from '../compress.ts'
-import type { Env, AppContext as Options } from '../context.ts'
+import type { AppContext as Options } from '../context.ts'
 import { record } from '../http/audit-log.ts'
 import { statusOf } from '../http/errors.ts'
 import { text } from '../http/fields.ts'
-import { isSafe } from '../http/origin.ts'
 import { personIn } from '../http/request.ts'
 import { type Ctx, sendPage } from '../http/respond.ts'
 import { route } from '../http/route.ts'
 import type { Fields } from '../http/validate.ts'
 import { showChecks, showConnection } from './status.ts'
-
-/** Without a cluster, only login, set-up and STOP are available. */
-export const onlySetup = (): MiddlewareHandler<Env> => async (c, next) => {
-  const route = c.get('route')
-  if (route && (route.scope === 'none' || route.duringSetup)) return next()
-  if (isSafe(c.req.method)) return c.redirect(paths.setup(), 303)
-  throw new AppError('conflict', 'There is no cluster yet.', {
-    next: `Set it up first: ${paths.setup()}`,
-  })
-}
 
 export const showSetup = route(
   {

@@ -1,7 +1,9 @@
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
-import { site } from '../../routes/index.ts'
+import { allRoutes } from '../../routes/index.ts'
 import { notPages, scenes } from './screens.ts'
+
+const site = await allRoutes()
 
 const screens = scenes.flatMap((scene) => scene.screens)
 

@@ -1,9 +1,11 @@
 /** Every route of the site, asked by everybody who may not use it. */
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import { site } from '../../routes/index.ts'
+import { allRoutes } from '../../routes/index.ts'
 import { bob } from '../support/cast.ts'
 import { openTestJarvis, type TestJarvis } from '../support/test-jarvis.ts'
+
+const site = await allRoutes()
 
 type World = { jarvis: TestJarvis; callers: Record<string, Record<string, string>> }
 const access = suite<World>('who may use which route')

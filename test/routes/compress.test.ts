@@ -3,8 +3,11 @@ import { createServer, get, type IncomingMessage, type Server } from 'node:http'
 import { text } from 'node:stream/consumers'
 import { brotliDecompressSync, gunzipSync } from 'node:zlib'
 import { createAdaptorServer } from '@hono/node-server'
+import { Hono } from 'hono'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
+import { compress } from '../../routes/compress.ts'
+import type { Env } from '../../routes/context.ts'
 import { openSite, type Site } from '../support/site.ts'
 
 const compressing = suite<{ site: Site }>('compression')
@@ -46,12 +49,13 @@ compressing('a short answer is not compressed', async ({ site }) => {
   assert.is(await answer.text(), await (await site.ask('/healthz')).text())
 })
 
-compressing('all cookies of a compressed page arrive', async ({ site }) => {
-  site.app.get('/test/cookies', (c) => {
+compressing('all cookies of a compressed page arrive', async () => {
+  const app = new Hono<Env>().use(compress()).get('/', (c) => {
+    c.set('client', { https: false } as Env['Variables']['client'])
     for (const name of ['one', 'two']) c.header('Set-Cookie', `${name}=1`, { append: true })
     return c.html('<p>'.repeat(1000))
   })
-  const answer = await site.ask('/test/cookies', { headers: both })
+  const answer = await app.request('/', { headers: both })
   assert.is(encodingOf(answer), 'br')
   assert.equal(answer.headers.getSetCookie(), ['one=1', 'two=1'])
 })

@@ -5,9 +5,11 @@ import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { type LlmLab, startLlmLab } from '../../../lab/llm/server.ts'
 import { backup } from '../../../lib/db/backup.ts'
-import { site } from '../../../routes/index.ts'
+import { allRoutes } from '../../../routes/index.ts'
 import { converse, modelsAt, said } from '../../support/chat.ts'
 import { openTestJarvis, type TestJarvis } from '../../support/test-jarvis.ts'
+
+const site = await allRoutes()
 
 const KEY = 'sk-ant-PLANTED-0123456789abcdef'
 type Bed = { jarvis: TestJarvis & { chat: NonNullable<TestJarvis['chat']> }; llm: LlmLab }

@@ -3,8 +3,10 @@ import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { panels } from '../../../lib/base/urls.ts'
 import { failure } from '../../../routes/http/schemas.ts'
-import { site as routes } from '../../../routes/index.ts'
+import { allRoutes, routesFor } from '../../../routes/index.ts'
 import { openSite, type Site } from '../../support/site.ts'
+
+const routes = await allRoutes()
 
 const described = suite<{ site: Site }>('openapi')
 described.before.each(async (t) => {
@@ -23,14 +25,21 @@ const read = async (site: Site) => (await (await site.ask('/api/openapi.json')).
 
 described('every route of the site is in the description, and no other', async ({ site }) => {
   const { paths } = await read(site)
-  const bound = site.app.routes
-    .filter((r) => r.method !== 'ALL')
-    .map((r) => `${r.method.toLowerCase()} ${r.path.replace(/:(\w+)/g, '{$1}')}`)
+  const bound = routes.flatMap(({ method, path }) =>
+    [method].flat().map((one) => `${one} ${path.replace(/:(\w+)/g, '{$1}')}`),
+  )
   const written = Object.entries(paths).flatMap(([path, methods]) =>
     Object.keys(methods).map((method) => `${method} ${path}`),
   )
   assert.equal([...new Set(bound)].sort(), written.sort())
   console.log(`COUNT routes described: ${written.length}`)
+})
+described('a request for a path loads the area that declares it', async () => {
+  for (const { path, summary } of routes)
+    assert.ok(
+      (await routesFor(path)).some((one) => one.path === path && one.summary === summary),
+      path,
+    )
 })
 described('each operation has its own id and names the scope it needs', async ({ site }) => {
   const all = Object.values((await read(site)).paths).flatMap((methods) => Object.values(methods))

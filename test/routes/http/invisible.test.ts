@@ -7,10 +7,12 @@ import * as assert from 'uvu/assert'
 import { addTemplates } from '../../../lab/bring-up.ts'
 import { panels } from '../../../lib/base/urls.ts'
 import { tools } from '../../../lib/tools/registry.ts'
-import { site } from '../../../routes/index.ts'
+import { allRoutes } from '../../../routes/index.ts'
 import { converse, openConversation } from '../../support/chat.ts'
 import { HIDDEN, INVISIBLE, plantInvisible } from '../../support/invisible.ts'
 import { clientOf } from '../../support/mcp.ts'
+
+const site = await allRoutes()
 
 type TestJarvis = Awaited<ReturnType<typeof openConversation>>
 

@@ -10,9 +10,11 @@ import { maybeWhole, text } from '../../../routes/http/fields.ts'
 import { createRefusalLog } from '../../../routes/http/refusals.ts'
 import { type Route, route } from '../../../routes/http/route.ts'
 import { failure } from '../../../routes/http/schemas.ts'
-import { site as routes } from '../../../routes/index.ts'
+import { allRoutes } from '../../../routes/index.ts'
 import { type Ask, type AuthSite, openAuthSite } from '../../support/auth-site.ts'
 import { openSite, type Site } from '../../support/site.ts'
+
+const routes = await allRoutes()
 
 const attacks = suite<{ site: Site }>('spellings of paths')
 attacks.before(async (t) => {

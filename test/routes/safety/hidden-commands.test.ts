@@ -2,9 +2,11 @@
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { panels } from '../../../lib/base/urls.ts'
-import { site } from '../../../routes/index.ts'
+import { allRoutes } from '../../../routes/index.ts'
 import { allow } from '../../support/actions.ts'
 import { openTestJarvis, type TestJarvis } from '../../support/test-jarvis.ts'
+
+const site = await allRoutes()
 
 const MARK = 'hunter2'
 const script = { kind: 'machine', name: 'script', scope: 'operate', from: '' } as const

@@ -1,0 +1,21 @@
+import * as actions from '../cluster/actions.ts'
+import { actOnGuests, reviewGuests } from '../cluster/guests-bulk.ts'
+import * as power from '../cluster/power.ts'
+import type { Route } from '../http/route.ts'
+
+/** Actions. */
+export const routes = (): Route[] => [
+  reviewGuests,
+  actOnGuests,
+  ...actions.onGuest,
+  ...actions.onNode,
+  power.show,
+  power.statusText,
+  power.statusJson,
+  power.wakeAll,
+  power.wakeOne,
+  actions.listTools,
+  actions.execute,
+  actions.plan,
+  actions.show,
+]

@@ -1,0 +1,11 @@
+import { showLegend } from '../help/legend.ts'
+import { createMore } from '../help/more.ts'
+import { createSearch } from '../help/search.ts'
+import type { AllRoutes, Route } from '../http/route.ts'
+
+/** Search and help. */
+export const routes = (site: AllRoutes): Route[] => [
+  createSearch(site),
+  createMore(site),
+  showLegend,
+]

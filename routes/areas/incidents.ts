@@ -1,0 +1,29 @@
+import type { Route } from '../http/route.ts'
+import * as incidents from '../incidents/incidents.ts'
+import * as investigations from '../incidents/investigations.ts'
+import * as objects from '../incidents/objects.ts'
+import * as drills from '../runbooks/drills.ts'
+import * as runbooks from '../runbooks/runbooks.ts'
+
+/** Incidents. */
+export const routes = (): Route[] => [
+  incidents.list,
+  incidents.show,
+  incidents.acceptNoticed,
+  incidents.acceptOff,
+  objects.quiet,
+  objects.limits,
+  objects.maintenance,
+  incidents.dismiss,
+  incidents.note,
+  incidents.keepNote,
+  objects.deleteNote,
+  incidents.hold,
+  incidents.repair,
+  investigations.start,
+  investigations.runPlan,
+  investigations.converse,
+  drills.show,
+  runbooks.list,
+  runbooks.show,
+]

@@ -1,0 +1,86 @@
+import * as factors from '../account/factors/change-settings.ts'
+import * as passkeys from '../account/factors/passkeys.ts'
+import * as loginSettings from '../account/factors/settings.ts'
+import { keys } from '../account/keys.ts'
+import { removeSecret, setSecret, showSecrets } from '../account/secrets.ts'
+import * as settings from '../account/settings.ts'
+import * as users from '../account/users.ts'
+import * as alerts from '../alerts/settings.ts'
+import * as https from '../certificates/https-settings.ts'
+import { authorityFiles, checkTrust, showTrust } from '../certificates/trust.ts'
+import * as models from '../chat/models.ts'
+import type { Route } from '../http/route.ts'
+import * as automation from '../safety/automation-settings.ts'
+import * as protection from '../safety/protection.ts'
+import * as sshSettings from '../setup/ssh-settings.ts'
+
+/** Accounts, keys and connections. Alerts. What machines may do. */
+export const routes = (): Route[] => [
+  // Accounts, keys and connections
+  ...settings.tabs,
+  settings.endOtherSessions,
+  settings.endSession,
+  settings.changePassword,
+  settings.changeAppearance,
+  ...keys,
+  users.show,
+  users.changeRole,
+  users.remove,
+  users.confirm,
+  users.refuse,
+  users.invite,
+  users.withdraw,
+  sshSettings.show,
+  sshSettings.test,
+  sshSettings.connect,
+  models.show,
+  models.test,
+  models.connect,
+  models.disconnect,
+  showSecrets,
+  setSecret,
+  removeSecret,
+  https.showHttps,
+  https.switchHttps,
+  https.replaceAuthority,
+  https.renewCertificate,
+  showTrust,
+  checkTrust,
+  ...authorityFiles,
+  loginSettings.show,
+  factors.enterPassword,
+  factors.changeApp,
+  factors.showApp,
+  factors.confirmApp,
+  factors.askForPasskey,
+  factors.makeCodes,
+  passkeys.optionsForNew,
+  passkeys.add,
+  passkeys.remove,
+  passkeys.changeProvider,
+
+  // Alerts
+  alerts.show,
+  alerts.add,
+  alerts.quiet,
+  alerts.chooseTopics,
+  alerts.save,
+  alerts.test,
+  alerts.remove,
+
+  // What machines may do
+  automation.show,
+  automation.setLevel,
+  automation.setReading,
+  automation.setNight,
+  automation.setLimits,
+  automation.addOverride,
+  automation.removeOverride,
+  automation.addException,
+  automation.removeException,
+  automation.mend,
+  protection.show,
+  protection.mark,
+  protection.unmark,
+  protection.again,
+]

@@ -1,0 +1,6 @@
+import type { Route } from '../http/route.ts'
+import { showLab, switchScenario } from '../setup/lab.ts'
+import { showSetup, showStage, takeStep } from '../setup/setup.ts'
+
+/** Set-up and the simulated cluster. */
+export const routes = (): Route[] => [showSetup, showStage, takeStep, showLab, switchScenario]
