@@ -45,5 +45,5 @@ USER 1000:1000
 VOLUME /data
 EXPOSE 4000
 STOPSIGNAL SIGTERM
-HEALTHCHECK --interval=30s --timeout=5s --start-period=20s CMD ["node", "/app/jarvis", "status", "--alive"]
+HEALTHCHECK --interval=30s --timeout=5s --start-period=20s CMD ["node", "/app/dist/jarvis.js", "status", "--alive"]
 CMD ["node", "/app/jarvis", "serve"]

@@ -66,7 +66,8 @@ const copyDataFiles = () => {
 /** Loads every part but the one that would run a command. */
 const compile = (parts: OutputFile[]) => {
   const loader = createLoader(folder)
-  for (const name of parts.map(({ path }) => `./${basename(path)}`)) if (name !== MAIN) loader.load(name)
+  for (const name of parts.map(({ path }) => `./${basename(path)}`))
+    if (name !== MAIN) loader.load(name)
   loader.writeCaches()
 }
 
@@ -93,4 +94,6 @@ writeFileSync(inFolder('LICENCES.txt'), collectLicences(root, Object.keys(metafi
 compile(parts)
 await writeEntry()
 const kB = Math.round(parts.reduce((sum, { contents }) => sum + contents.length, 0) / 1000)
-console.log(`${outfile}: ${kB} kB in ${parts.length} parts, in ${Math.round(performance.now() - started)} ms`)
+console.log(
+  `${outfile}: ${kB} kB in ${parts.length} parts, in ${Math.round(performance.now() - started)} ms`,
+)

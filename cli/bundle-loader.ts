@@ -2,11 +2,15 @@
  * Loads the parts of the bundle with the code that V8 compiled during the build. Node 20 has no compile
  * cache of its own, and none that a read-only installation could bring along.
  */
-import { readFileSync, writeFileSync } from 'node:fs'
 import { createRequire } from 'node:module'
 import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { Script } from 'node:vm'
+
+// An import would also load the streams and promises of node:fs, which slows down every command.
+const { readFileSync, writeFileSync }: typeof import('node:fs') = createRequire(import.meta.url)(
+  'node:fs',
+)
 
 /** The part that runs the command line. */
 export const MAIN = './part-main.js'
@@ -36,7 +40,10 @@ export const createLoader = (folder: string) => {
     const known = parts.get(name)
     if (known) return known.exports
     const filename = join(folder, name)
-    const script = new Script(readFileSync(filename, 'utf8'), { filename, cachedData: cacheOf(filename) })
+    const script = new Script(readFileSync(filename, 'utf8'), {
+      filename,
+      cachedData: cacheOf(filename),
+    })
     const part = { script, exports: {} }
     script.runInThisContext()(part, load, folder, url)
     parts.set(name, part)

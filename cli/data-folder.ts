@@ -1,5 +1,5 @@
-import { loadConfig } from '../lib/config/config.ts'
+import { locate } from '../lib/config/locate.ts'
 import type { Io } from './io.ts'
 
-/** The data folder that `serve` would use here. Throws if the configuration is invalid. */
-export const dataFolder = ({ root, env, cwd }: Io): string => loadConfig({ root, env, cwd }).data
+/** The data folder that `serve` would use here. Throws if a configuration is named but missing. */
+export const dataFolder = (io: Io): string => locate(io).data

@@ -1,24 +1,24 @@
 /** `Io` of the real process. */
 import { readFileSync } from 'node:fs'
-import { createInterface } from 'node:readline/promises'
 import { Writable } from 'node:stream'
+import { isatty } from 'node:tty'
 import { fileURLToPath } from 'node:url'
 import { systemClock } from '../lib/base/clock.ts'
 import { AppError, toAppError } from '../lib/base/errors.ts'
+import { lazy } from '../lib/base/lazy.ts'
 import type { Io } from './io.ts'
-import { createPrompter } from './prompter.ts'
 
 // Both cli/terminal.ts and the bundle dist/jarvis.js lie one folder below the root.
 const root = fileURLToPath(new URL('..', import.meta.url))
 
 export const terminal = (): Io => {
-  const isTTY = Boolean(process.stdin.isTTY && process.stderr.isTTY)
-  const prompter = createPrompter()
+  const isTTY = isatty(0) && isatty(2)
+  const prompter = lazy(async () => (await import('./prompter.ts')).createPrompter())
   return {
     write: (text) => void process.stdout.write(text),
-    shows: { out: Boolean(process.stdout.isTTY), err: Boolean(process.stderr.isTTY) },
-    nextLine: prompter.next,
-    isPiped: !process.stdin.isTTY,
+    shows: { out: isatty(1), err: isatty(2) },
+    nextLine: async (prompt) => (await prompter()).next(prompt),
+    isPiped: !isatty(0),
     out: (text) => void process.stdout.write(`${text}\n`),
     err: (text) => void process.stderr.write(`${text}\n`),
     input: () => (process.stdin.isTTY ? Promise.resolve('') : readAll()),
@@ -73,6 +73,7 @@ const prompt = async (question: string, isTTY: boolean, hidden: boolean): Promis
     throw new AppError('invalid', `There is no terminal to ask on: ${question.trim()}`, {
       next: 'Pass the answer as an option, see --help.',
     })
+  const { createInterface } = await import('node:readline/promises')
   const silent = new Writable({ write: (_chunk, _encoding, done) => done() })
   const readline = createInterface({
     input: process.stdin,

@@ -16,7 +16,7 @@ export const line: Line = {
         id: '19',
         what: 'start to the first answer, bundle, to bare node:http',
         value: ratio(ms(product), ms(http)),
-        note: told(ms, 'ms'),
+        note: `${told(ms, 'ms')}; the first page takes ${median(product.map((one) => one.pageMs)).toFixed(0)} ms more`,
       }),
       atMost(1, {
         id: '19b',

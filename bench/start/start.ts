@@ -4,10 +4,11 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { get } from 'node:http'
 import { type AddressInfo, createServer } from 'node:net'
 import { tmpdir } from 'node:os'
-import { dirname, join } from 'node:path'
+import { join } from 'node:path'
 import { alternate, bareEnv, here, moment, pause, root } from '../frame.ts'
 
-export type Started = { ms: number; mb: number }
+/** `ms`: until `/healthz` answers. `pageMs`: what the first page takes after that. */
+export type Started = { ms: number; mb: number; pageMs: number }
 export type Sides = Record<'product' | 'http' | 'express', Started[]>
 
 const LIMIT_MS = 20_000
@@ -20,12 +21,15 @@ const freePort = () =>
     })
   })
 
-const answers = (port: number) =>
+const answers = (port: number, path = '/healthz') =>
   new Promise<boolean>((done) => {
-    const request = get({ host: '127.0.0.1', port, path: '/healthz', agent: false }, (res) => {
-      res.resume()
-      res.once('end', () => done(true))
-    })
+    const request = get(
+      { host: '127.0.0.1', port, path, headers: { accept: 'text/html' }, agent: false },
+      (res) => {
+        res.resume()
+        res.once('end', () => done(true))
+      },
+    )
     request.once('error', () => done(false))
   })
 
@@ -36,6 +40,7 @@ const residentMb = (pid: number) =>
 const start = async (
   args: (port: number) => string[],
   env: NodeJS.ProcessEnv,
+  meanwhile?: () => Promise<void>,
 ): Promise<Started> => {
   const port = await freePort()
   const started = moment()
@@ -57,7 +62,12 @@ const start = async (
     }
     const ms = moment() - started
     await pause(300)
-    return { ms, mb: residentMb(child.pid!) }
+    const mb = residentMb(child.pid!)
+    const asked = moment()
+    await answers(port, '/welcome')
+    const pageMs = moment() - asked
+    await meanwhile?.()
+    return { ms, mb, pageMs }
   } finally {
     child.kill('SIGKILL')
     await gone
@@ -76,37 +86,45 @@ const CONFIG = `cluster:
       roles: [audit]
 `
 
-/** Runs all three sides alternately. The product is bundled from the current sources. */
-export const starts = async (rounds: number): Promise<Sides> => {
-  // As deep as dist/, because the program finds its files relative to the parent folder.
-  const bundle = join(root, 'dist-bench', 'jarvis.js')
-  const built = spawnSync(
-    process.execPath,
-    ['--import', 'tsx', join(root, 'cli', 'build.ts'), '--outfile', bundle],
-    { cwd: root, env: bareEnv(), encoding: 'utf8' },
-  )
+/** Builds the bundle as `npm ci` does, and gives `work` the environment of a new installation. */
+export const withInstallation = async <T>(
+  work: (env: NodeJS.ProcessEnv) => Promise<T>,
+): Promise<T> => {
+  const built = spawnSync(process.execPath, ['--import', 'tsx', join(root, 'cli', 'build.ts')], {
+    cwd: root,
+    env: bareEnv(),
+    encoding: 'utf8',
+  })
   if (built.status !== 0) throw new Error(`The bundle could not be built: ${built.stderr}`)
   const folder = mkdtempSync(join(tmpdir(), 'jarvis-bench-'))
   try {
     const config = join(folder, 'jarvis.yaml')
     writeFileSync(config, CONFIG, { mode: 0o600 })
-    const env = {
+    return await work({
       JARVIS_CONFIG: config,
       JARVIS_DATA: join(folder, 'data'),
       JARVIS_HOST: '127.0.0.1',
-    }
+    })
+  } finally {
+    rmSync(folder, { recursive: true, force: true })
+  }
+}
+
+/** Runs what `npm start` runs. `meanwhile` is called before the server is ended. */
+export const startProduct = (env: NodeJS.ProcessEnv, meanwhile?: () => Promise<void>) =>
+  start(() => ['jarvis', 'serve'], env, meanwhile)
+
+/** Runs all three sides alternately. */
+export const starts = (rounds: number): Promise<Sides> =>
+  withInstallation(async (env) => {
     const peerAt = (file: string) => () =>
       start((port) => [join(here, 'start', file), String(port)], {})
     const sides = {
-      product: () => start(() => [bundle, 'serve'], env),
+      product: () => startProduct(env),
       http: peerAt('http.mjs'),
       express: peerAt('express.mjs'),
     }
     // The first start creates the database and fills the disk cache.
     await alternate(sides, 1)
-    return await alternate(sides, rounds)
-  } finally {
-    rmSync(folder, { recursive: true, force: true })
-    rmSync(dirname(bundle), { recursive: true, force: true })
-  }
-}
+    return alternate(sides, rounds)
+  })

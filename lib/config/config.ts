@@ -1,10 +1,4 @@
-/**
- * Loads the configuration from the YAML file, the environment and secret files into one frozen
- * object. Everything is checked at start, and all mistakes are reported at once with their lines. A
- * named but missing file never starts demo mode.
- */
-import { lstatSync } from 'node:fs'
-import { dirname, join, resolve } from 'node:path'
+import { dirname } from 'node:path'
 import { AppError } from '../base/errors.ts'
 import type { Mistake } from '../base/yaml/parse-yaml.ts'
 import type { LlmConfig } from '../llm/llm.ts'
@@ -12,6 +6,7 @@ import type { GivenSecret } from '../secrets/secrets.ts'
 import { type AcmeConfig, acmeOf } from './acme.ts'
 import { type ClusterConfig, clusterOf } from './cluster.ts'
 import { llmOf } from './llm.ts'
+import { exists, inContainer, locate } from './locate.ts'
 import { type LoginConfig, loginOf } from './login.ts'
 import { defaults, type FileShape } from './schema.ts'
 import { neededSecrets, secretsOf } from './secrets.ts'
@@ -77,27 +72,23 @@ export type LoadOptions = { root: string; env: Environment; cwd?: string }
 
 /** Throws `invalid` with all mistakes, one per line. */
 export const loadConfig = (options: LoadOptions): Config => {
-  const { root, env, cwd = root } = options
-  const pathFrom = (value: string | undefined, fallback: string) =>
-    value ? resolve(cwd, value) : join(root, fallback)
-  const path = pathFrom(env.JARVIS_CONFIG, 'jarvis.yaml')
-  if (env.JARVIS_SETUP === '1' && exists(path)) {
+  const { root, env } = options
+  const { mode, file, data } = locate(options)
+  if (mode === 'setup' && exists(file!)) {
     const existing = validConfig(options)
     if (existing) return existing
   }
-  const { mode, file } = chooseMode(env, path)
   const reading = file && mode === 'real' ? readConfigFile(file) : undefined
   const mistakes: Mistake[] = reading?.mistakes ?? []
   const cluster = reading && clusterOf(reading, file!, env)
   const ssh = reading ? sshOf(reading, file!, env, cluster) : { identity: {}, hosts: [] }
   const shape = reading?.shape ?? defaults()
-  const data = pathFrom(env.JARVIS_DATA, 'data')
   const config: Config = {
     mode,
     file,
     root,
     isContainer: inContainer(env),
-    data: mode === 'lab' ? join(data, 'lab') : data,
+    data,
     server: serverOf(shape.server, env, reading && dirname(file!), mistakes),
     cluster,
     poll: shape.poll,
@@ -136,29 +127,6 @@ const validConfig = ({ env, ...options }: LoadOptions): Config | undefined => {
     throw error
   }
 }
-
-/** Decides between a real cluster, demo mode and set-up. */
-const chooseMode = (env: Environment, file: string): { mode: Config['mode']; file?: string } => {
-  if (env.JARVIS_SETUP === '1') return { mode: 'setup', file }
-  if (env.JARVIS_LAB === '1') return { mode: 'lab' }
-  if (exists(file)) return { mode: 'real', file }
-  if (env.JARVIS_CONFIG || inContainer(env))
-    throw new AppError('invalid', `There is no configuration at ${file}.`, {
-      next: 'Create one with ./jarvis setup, or in the browser with JARVIS_SETUP=1. To try a simulated cluster first, use JARVIS_LAB=1.',
-    })
-  return { mode: 'lab' }
-}
-
-/**
- * A broken link counts as existing: somebody wanted a configuration, so demo mode would be wrong.
- */
-const exists = (file: string) => lstatSync(file, { throwIfNoEntry: false }) !== undefined
-
-/**
- * Set by our image (Containerfile). Other signs such as `/.dockerenv` also exist in development
- * containers, where demo mode is right.
- */
-const inContainer = (env: Environment) => env.JARVIS_CONTAINER === '1'
 
 const serverOf = (
   shape: FileShape['server'],

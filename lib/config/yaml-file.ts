@@ -20,7 +20,8 @@ export const readConfigFile = (file: string): FileReading => {
   const yaml = parseYaml(textOf(file))
   if (yaml.mistakes.length > 0) throw configError(file, yaml.mistakes)
   const { raw, where } = yaml
-  const checked = fileShape.safeParse(raw)
+  // Generating a faster parser does not pay for one file.
+  const checked = fileShape.safeParse(raw, { jitless: true })
   return checked.success
     ? { shape: checked.data, raw, where, mistakes: [] }
     : {
