@@ -6,11 +6,8 @@ import { createRequire } from 'node:module'
 import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { Script } from 'node:vm'
+import { readFileSync, writeFileSync } from 'node:fs'
 
-// An import would also load the streams and promises of node:fs, which slows down every command.
-const { readFileSync, writeFileSync }: typeof import('node:fs') = createRequire(import.meta.url)(
-  'node:fs',
-)
 
 /** The part that runs the command line. */
 export const MAIN = './part-main.js'
