@@ -2,12 +2,12 @@
  * Loads the parts of the bundle with the code that V8 compiled during the build. Node 20 has no compile
  * cache of its own, and none that a read-only installation could bring along.
  */
+
+import { readFileSync, writeFileSync } from 'node:fs'
 import { createRequire } from 'node:module'
 import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { Script } from 'node:vm'
-import { readFileSync, writeFileSync } from 'node:fs'
-
 
 /** The part that runs the command line. */
 export const MAIN = './part-main.js'

@@ -14,6 +14,8 @@ import { BUILT, outputOf, programs } from './support/programs.ts'
 
 /** A slow machine takes 180 s for what takes 60 s on a quiet one. */
 const LIMIT_MS = 300_000
+/** A test file ends before optimised code pays off, and no core is free for V8's threads: 10 % less CPU. */
+const V8_FLAGS = ['--no-opt', '--single-threaded-gc', '--min-semi-space-size=16']
 const here = import.meta.dirname ?? new URL('.', import.meta.url).pathname
 const root = join(here, '..')
 /** Below the root, where Node finds the packages. */
@@ -64,7 +66,7 @@ const count = (text: string, label: string) =>
 const runFile = (file: string, built: string) =>
   new Promise<Outcome>((resolve) => {
     const started = performance.now()
-    const child = spawn(process.execPath, [join(built, outputOf(file))], {
+    const child = spawn(process.execPath, [...V8_FLAGS, join(built, outputOf(file))], {
       cwd: root,
       env: { ...process.env, NO_COLOR: '1', FORCE_COLOR: '0', [BUILT]: built },
       stdio: ['ignore', 'pipe', 'pipe'],

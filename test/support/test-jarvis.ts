@@ -89,6 +89,7 @@ export const openTestJarvis = async (given: Given = {}) => {
     { config, log, version: '0.1.0', clock, passwordCost: CHEAP },
     cleanup.add,
   )
+  storage.db.exec('pragma synchronous = off')
   storage.bus.onAny((n) => void news.push(n))
   const packets: string[] = []
   const connected = connectCluster(storage, machinesOf(lab, folder, given, packets), cleanup.add)
