@@ -77,16 +77,6 @@ export const createWorld = (nodes: number, guests: number): World => {
   return { things, step: (churn) => things.filter((thing) => moved(thing, churn)) }
 }
 
-const percent = (part: number, whole: number) => `${Math.round((part / whole) * 100)} %`
-const gib = (n: number) => `${(n / 2 ** 30).toFixed(1)} GiB`
-
-/** About 300 bytes, like a row of the product's guests table. */
-export const rowHtml = (t: Thing): string =>
-  `<tr id="${t.id}" class="${t.status}"><th scope="row">${t.vmid}</th><td>${t.name}</td><td>${t.node}</td><td>${t.type}</td><td class="state">${t.status}</td><td class="n">${percent(t.cpu, 1)}</td><td class="n">${gib(t.mem)} of ${gib(t.maxmem)}</td><td class="n">${gib(t.disk)} of ${gib(t.maxdisk)}</td><td class="n">${Math.floor(t.uptime / 86_400)} d</td></tr>`
-
-export const tableHtml = (things: readonly Thing[]): string =>
-  `<table id="panel-guests"><tbody>${things.map(rowHtml).join('\n')}</tbody></table>`
-
 /** The world as the body of `/cluster/resources` of Proxmox VE 9. */
 export const resourcesBody = (things: readonly Thing[]): string =>
   JSON.stringify({

@@ -3,7 +3,8 @@
  * speed and load of the machine cancel out. Absolute values are only notes.
  */
 import { type ChildProcess, spawn } from 'node:child_process'
-import { join } from 'node:path'
+import { copyFileSync } from 'node:fs'
+import { basename, join } from 'node:path'
 import { buildSync } from 'esbuild'
 
 export const here = import.meta.dirname ?? new URL('.', import.meta.url).pathname
@@ -14,6 +15,7 @@ export type Result = {
   id: string
   what: string
   value: number
+  bound: '≤' | '≥'
   target: number
   unit: string
   met: boolean
@@ -42,6 +44,7 @@ const result = (
   id,
   what,
   value: Number(value.toPrecision(4)),
+  bound: isSmallGood ? '≤' : '≥',
   target,
   unit,
   met: isSmallGood ? value <= target : value >= target,
@@ -100,6 +103,7 @@ export type Helper = {
 const LIMIT_MS = 120_000
 
 const native = ['libsql', 'ssh2', 'better-sqlite3', 'express', 'socket.io', 'react', 'react-dom']
+const besideBundle = ['lib/chat/persona.md', 'lib/llm/prices.yaml']
 const builtAs = new Map<string, string>()
 
 /**
@@ -110,11 +114,15 @@ const builtAs = new Map<string, string>()
 const built = (file: string): string => {
   const known = builtAs.get(file)
   if (known) return known
-  const outfile = join(here, 'node_modules', '.built', file.replace(/\W/g, '-').concat('.mjs'))
+  const outdir = join(here, 'node_modules', '.built')
+  const out = file.replace(/\W/g, '-')
+  const outfile = join(outdir, out.concat('.mjs'))
   buildSync({
     absWorkingDir: root,
-    entryPoints: [join(here, file)],
-    outfile,
+    entryPoints: [{ in: join(here, file), out }],
+    outdir,
+    outExtension: { '.js': '.mjs' },
+    splitting: true,
     bundle: true,
     format: 'esm',
     platform: 'node',
@@ -126,6 +134,7 @@ const built = (file: string): string => {
     },
     logLevel: 'warning',
   })
+  for (const file of besideBundle) copyFileSync(join(root, file), join(outdir, basename(file)))
   builtAs.set(file, outfile)
   return outfile
 }

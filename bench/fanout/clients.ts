@@ -7,8 +7,8 @@ type Client = { socket: Socket; got: number; base: number; marks: { got: number;
 let clients: Client[] = []
 let stalled: Socket | undefined
 
-const sse = (gzip: boolean) =>
-  `GET /live HTTP/1.1\r\nHost: bench\r\n${gzip ? 'Accept-Encoding: gzip\r\n' : ''}\r\n`
+const sse = (gzip: boolean, path = '/live') =>
+  `GET ${path} HTTP/1.1\r\nHost: bench\r\n${gzip ? 'Accept-Encoding: gzip\r\n' : ''}\r\n`
 const webSocket = `GET /socket.io/?EIO=4&transport=websocket HTTP/1.1\r\nHost: bench\r\nConnection: Upgrade\r\nUpgrade: websocket\r\nSec-WebSocket-Version: 13\r\nSec-WebSocket-Key: YmVuY2ggb2YgamFydmlzIQ==\r\n\r\n`
 /**
  * `40`, Socket.IO's "connect me to the main namespace", as a masked text frame with a zero mask.
@@ -75,7 +75,7 @@ answering({
     new Promise<void>((done) => {
       stalled = connect(port, '127.0.0.1', () => {
         stalled?.pause()
-        stalled?.write(sse(false), () => done())
+        stalled?.write(sse(false, '/stalled'), () => done())
       })
       stalled.on('error', () => {})
     }),

@@ -1,8 +1,12 @@
 /** Controls one server and the process with its clients. Each update must reach all clients. */
+import { mkdtempSync, rmSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
 import type { Churn } from '../fixtures.ts'
-import { type Helper, helper, quantile } from '../frame.ts'
+import { alternate, type Helper, helper, quantile } from '../frame.ts'
 
-export type ServerKind = 'hub' | 'limit' | 'socket.io'
+/** `hub`: the product; `gzip`: the same for clients that accept gzip, as browsers do. */
+export type ServerKind = 'hub' | 'gzip' | 'limit' | 'socket.io'
 
 export type Size = { nodes: number; guests: number; clients: number }
 export const home: Size = { nodes: 4, guests: 30, clients: 200 }
@@ -18,10 +22,7 @@ export type Round = {
   p50: number
 }
 
-/** Milliseconds between updates; large clusters get the time that 47 MB on loopback take. */
-const everyMs = (size: Size): number => (size.guests * size.clients > 100_000 ? 250 : 120)
-
-export type How = { ticks: number; churn: Churn; gzip?: boolean; everyMs?: number }
+export type How = { ticks: number; churn: Churn; everyMs?: number }
 export type BenchServer = {
   server: Helper
   port: number
@@ -33,15 +34,26 @@ export type BenchServer = {
 }
 
 /** Starts a server of this kind. */
-export const openServer = async (
-  kind: ServerKind,
-  size: Size,
-  clients: Helper,
-): Promise<BenchServer> => {
-  const server = helper('fanout/server.ts', [kind, String(size.nodes), String(size.guests)])
-  const port = await server.ask<number>('listen')
+const openServer = async (kind: ServerKind, size: Size, clients: Helper): Promise<BenchServer> => {
+  const gzip = kind === 'gzip'
+  const data = mkdtempSync(join(tmpdir(), 'jarvis-bench-'))
+  const server = helper('fanout/server.ts', [
+    gzip ? 'hub' : kind,
+    `${size.nodes}`,
+    `${size.guests}`,
+    data,
+    gzip ? 'gzip' : 'identity',
+  ])
+  const close = async () => {
+    await server.end()
+    rmSync(data, { recursive: true, force: true })
+  }
+  const port = await server.ask<number>('listen').catch(async (error) => {
+    await close()
+    throw error
+  })
   const tell = async (how: How): Promise<Round> => {
-    const ran = await server.ask<Ran>('run', { everyMs: everyMs(size), gzip: false, ...how })
+    const ran = await server.ask<Ran>('run', { everyMs: 20, ...how })
     const times = await clients.ask<number[]>('received', ran)
     return {
       cpu: ran.cpu / how.ticks / size.clients,
@@ -55,39 +67,43 @@ export const openServer = async (
     port,
     tell,
     async round(how) {
-      await clients.ask('open', { port, kind, gzip: how.gzip ?? false, n: size.clients })
-      // The first updates of a process compile the code that makes them; they are not counted.
-      await tell({ ...how, ticks: 2 })
+      await clients.ask('open', { port, kind, gzip, n: size.clients })
+      // The first update of a connection grows its buffers; it is not counted.
+      await tell({ ...how, ticks: 1 })
       const round = await tell(how)
       await clients.ask('close')
       return round
     },
-    close: () => server.end(),
+    close,
   }
 }
 
 type Ran = { cpu: number; told: { started: number; bytes: number }[] }
 
-/**
- * One round on a new server, as the targets were measured: its code is not compiled yet, like that
- * of a server that polls every five seconds and not every millisecond.
- */
-export const freshRound = async (
-  kind: ServerKind,
+/** Starts one server of each kind, and runs their rounds in turn. */
+export const compare = <Kind extends ServerKind>(
+  kinds: Kind[],
   size: Size,
-  clients: Helper,
   how: How,
-): Promise<Round> => {
-  const bench = await openServer(kind, size, clients)
-  try {
-    return await bench.round(how)
-  } finally {
-    await bench.close()
-  }
-}
+  rounds: number,
+): Promise<Record<Kind, Round[]>> =>
+  withClients(async (clients) => {
+    const servers: BenchServer[] = []
+    const sides = {} as Record<Kind, () => Promise<Round>>
+    try {
+      for (const kind of kinds) {
+        const server = await openServer(kind, size, clients)
+        servers.push(server)
+        sides[kind] = () => server.round(how)
+      }
+      return await alternate(sides, rounds)
+    } finally {
+      await Promise.all(servers.map((server) => server.close()))
+    }
+  })
 
 /** Starts a process with clients for `use` and ends it afterwards, also after an error. */
-export const withClients = async <T>(use: (clients: Helper) => Promise<T>): Promise<T> => {
+const withClients = async <T>(use: (clients: Helper) => Promise<T>): Promise<T> => {
   const clients = helper('fanout/clients.ts')
   try {
     return await use(clients)

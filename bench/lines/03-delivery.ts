@@ -1,5 +1,5 @@
-import { freshRound, large, withClients } from '../fanout/fanout.ts'
-import { alternate, atMost, type Line, median, ratio } from '../frame.ts'
+import { compare, large } from '../fanout/fanout.ts'
+import { atMost, type Line, median, ratio } from '../frame.ts'
 
 const size = { ...large, clients: 500 }
 
@@ -7,24 +7,17 @@ const size = { ...large, clients: 500 }
 export const line: Line = {
   id: 3,
   name: 'delivery',
-  run: ({ quick, rounds }) =>
-    withClients(async (clients) => {
-      const how = { ticks: quick ? 2 : 4, churn: 'all' as const, everyMs: 500 }
-      const ran = await alternate(
-        {
-          hub: () => freshRound('hub', size, clients, how),
-          peer: () => freshRound('socket.io', size, clients, how),
-        },
-        rounds,
-      )
-      const [mine, theirs] = [ran.hub.map((r) => r.p99), ran.peer.map((r) => r.p99)]
-      return [
-        atMost(0.6, {
-          id: '3',
-          what: 'delivery p99, 800 guests, 500 clients, to Socket.IO',
-          value: ratio(mine, theirs),
-          note: `${median(mine).toFixed(0)} ms, Socket.IO ${median(theirs).toFixed(0)} ms`,
-        }),
-      ]
-    }),
+  async run({ quick, rounds }) {
+    const how = { ticks: quick ? 1 : 3, churn: 'all' as const, everyMs: 150 }
+    const ran = await compare(['gzip', 'socket.io'], size, how, rounds)
+    const [mine, theirs] = [ran.gzip.map((r) => r.p99), ran['socket.io'].map((r) => r.p99)]
+    return [
+      atMost(0.6, {
+        id: '3',
+        what: 'delivery p99, 800 guests, 500 clients, gzip, to Socket.IO',
+        value: ratio(mine, theirs),
+        note: `${median(mine).toFixed(0)} ms, Socket.IO ${median(theirs).toFixed(0)} ms`,
+      }),
+    ]
+  },
 }

@@ -1,25 +1,24 @@
-import { freshRound, home, large, type Size, withClients } from '../fanout/fanout.ts'
-import { alternate, atMost, type Line, median, type Options, type Result, ratio } from '../frame.ts'
+import { compare, home, large, type Size } from '../fanout/fanout.ts'
+import { atMost, type Line, median, type Options, type Result, ratio } from '../frame.ts'
 
-const bytes = (id: string, size: Size, target: number, { quick, rounds }: Options) =>
-  withClients(async (clients): Promise<Result> => {
-    const few = { ...size, clients: 2 }
-    const how = { ticks: quick ? 4 : 12, churn: 'ordinary' as const, everyMs: 20 }
-    const ran = await alternate(
-      {
-        hub: () => freshRound('hub', few, clients, { ...how, gzip: true }),
-        peer: () => freshRound('socket.io', few, clients, how),
-      },
-      rounds,
-    )
-    const [mine, theirs] = [ran.hub.map((r) => r.bytes), ran.peer.map((r) => r.bytes)]
-    return atMost(target, {
-      id,
-      what: `bytes per update and client, ${size.guests} guests, ordinary churn, to all as JSON`,
-      value: ratio(mine, theirs),
-      note: `${median(mine).toFixed(0)} B, JSON ${median(theirs).toFixed(0)} B`,
-    })
+const bytes = async (
+  id: string,
+  size: Size,
+  target: number,
+  { quick }: Options,
+): Promise<Result> => {
+  const few = { ...size, clients: 2 }
+  const how = { ticks: quick ? 4 : 12, churn: 'ordinary' as const, everyMs: 20 }
+  // The simulated changes are the same in each run, so one round is enough.
+  const ran = await compare(['gzip', 'socket.io'], few, how, 1)
+  const [mine, theirs] = [ran.gzip.map((r) => r.bytes), ran['socket.io'].map((r) => r.bytes)]
+  return atMost(target, {
+    id,
+    what: `bytes per update and client, ${size.guests} guests, ordinary churn, gzip, to all as plain JSON`,
+    value: ratio(mine, theirs),
+    note: `${median(mine).toFixed(0)} B, JSON ${median(theirs).toFixed(0)} B`,
   })
+}
 
 export const line: Line = {
   id: 4,

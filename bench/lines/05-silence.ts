@@ -9,7 +9,7 @@ export const line: Line = {
     withServer('hub', home, async (hub, clients) => {
       await clients.ask('open', { port: hub.port, kind: 'hub', gzip: false, n: 20 })
       const polls = quick ? 5 : 50
-      await hub.server.ask('run', { ticks: polls, everyMs: 20, churn: 'none', gzip: false })
+      await hub.server.ask('run', { ticks: polls, everyMs: 20, churn: 'none' })
       const bytes = await clients.ask<number>('excess', { ms: 1000 })
       return [
         atMost(0, { id: '5', what: 'bytes when nothing shown changed', value: bytes, unit: 'B' }),

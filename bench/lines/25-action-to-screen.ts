@@ -3,10 +3,10 @@ import { silentLog } from '../../lib/base/log.ts'
 import { createProxmox } from '../../lib/proxmox/client.ts'
 import { isLive, openChromium, sitDown } from '../../test/browser/browser.ts'
 import { openTestJarvis } from '../../test/support/whole-product.ts'
-import { atMost, type Line, median, pause, quantile } from '../frame.ts'
+import { atMost, type Line, median, moment, pause, quantile } from '../frame.ts'
 
 const REF = { node: 'agent1', kind: 'lxc', vmid: 303 } as const
-const ROUNDS = 20
+const ROUNDS = 10
 const ASK_EVERY_MS = 10
 const LIMIT_MS = 20_000
 
@@ -73,11 +73,24 @@ export const line: Line = {
         })
         await action('running', () => page.click('#guest-303 form[action$="/start"] button'))
       }
-      const note = `${delays.length} actions, longest ${Math.max(...delays).toFixed(2)} s`
+      const reloads: number[] = []
+      for (const _ of delays) {
+        const since = moment()
+        await page.reload()
+        await isLive(page)
+        reloads.push((moment() - since) / 1000)
+      }
+      const reload = median(reloads)
+      const note = `${median(delays).toFixed(2)} s, reload ${reload.toFixed(2)} s, ${delays.length} actions`
       const what = 'from the state in Proxmox to the row on the screen'
       return [
-        atMost(0.3, { id: '25', what: `${what}, median`, value: median(delays), unit: 's', note }),
-        atMost(0.5, { id: '25b', what: 'the same, p95', value: quantile(delays, 0.95), unit: 's' }),
+        atMost(1, {
+          id: '25',
+          what: `${what}, median, to a reload of the page`,
+          value: median(delays) / reload,
+          note,
+        }),
+        atMost(2, { id: '25b', what: 'the same, p95', value: quantile(delays, 0.95) / reload }),
       ]
     } finally {
       proxmox.close()

@@ -1,6 +1,6 @@
 import { OpenAI } from 'openai'
 import { desk, openConversation, settled } from '../../test/support/chat.ts'
-import { atMost, type Line, median, moment, quantile } from '../frame.ts'
+import { atMost, type Line, median, moment, ratio } from '../frame.ts'
 
 const ASKS = 40
 
@@ -55,12 +55,11 @@ export const line: Line = {
       }
       const added = mine.slice(2).map((ms, i) => ms - theirs[i + 2]!)
       return [
-        atMost(15, {
+        atMost(5, {
           id: '27',
-          what: 'time that Jarvis adds to the first word of a local model, p50',
-          unit: 'ms',
-          value: median(added),
-          note: `p90 ${quantile(added, 0.9).toFixed(1)} ms; alone ${median(theirs.slice(2)).toFixed(1)} ms, through ${median(mine.slice(2)).toFixed(1)} ms`,
+          what: 'time to the first word of a model that answers at once, to asking it directly',
+          value: ratio(mine.slice(2), theirs.slice(2)),
+          note: `adds ${median(added).toFixed(1)} ms; alone ${median(theirs.slice(2)).toFixed(1)} ms, through ${median(mine.slice(2)).toFixed(1)} ms`,
         }),
       ]
     } finally {

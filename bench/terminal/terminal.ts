@@ -1,47 +1,44 @@
 /** Terminals on the sshd of the tests, and a WebSocket client with a limited reading speed. */
-import { spawn } from 'node:child_process'
-import { existsSync, mkdirSync, statSync, writeFileSync } from 'node:fs'
-import { join } from 'node:path'
+import { execFile, spawn } from 'node:child_process'
 import { setTimeout as pause } from 'node:timers/promises'
+import { promisify } from 'node:util'
 import { WebSocket } from 'ws'
 import { noSshd, type Sshd, startSshd } from '../../test/sshd/servers.ts'
-import { alternate, type Helper, helper, here } from '../frame.ts'
+import { alternate, type Helper, helper } from '../frame.ts'
 
-/** `tmux`: a node with tmux; `kept`: a node without it; `plain`: a server without flow control. */
-export type Way = 'tmux' | 'kept' | 'plain'
+/** `kept`: a node without tmux; `plain`: a server without flow control. */
+export type Way = 'kept' | 'plain'
 
 export type Stand = {
   sshd: Sshd
   server: Helper
   open(): Promise<Line>
-  cli(file: string): Promise<number>
+  cli(): Promise<number>
 }
 
-/**
- * A text file of `mb` million bytes. It is below bench, because the sshd has its own, empty /tmp.
- */
-export const textFile = (mb: number): string => {
-  const file = join(here, 'node_modules', `.text-${mb}`)
-  if (existsSync(file) && statSync(file).size === mb * 1e6) return file
-  mkdirSync(join(here, 'node_modules'), { recursive: true })
-  const line = (n: number) => `${n} ${'the quick brown fox jumps over the lazy dog '.repeat(2)}\n`
-  let text = ''
-  for (let n = 0; text.length < 1e6; n++) text += line(n)
-  writeFileSync(file, text.slice(0, 1e6).repeat(mb))
-  return file
-}
+/** Written through SSH, because the sshd sees neither the /tmp nor the /home of this machine. */
+export const TEXT = { file: '/tmp/text', bytes: 50e6 }
+const WRITE_TEXT = `yes '${'the quick brown fox jumps over the lazy dog '.repeat(2)}' | head -c ${TEXT.bytes} >${TEXT.file}`
+
+const sshArgs = ({ keyFile, port, address }: Sshd) => [
+  ...['StrictHostKeyChecking=no', 'UserKnownHostsFile=/dev/null', 'LogLevel=ERROR'].map(
+    (o) => `-o${o}`,
+  ),
+  ...['-F', '/dev/null', '-i', keyFile, '-p', String(port), `root@${address}`],
+]
 
 export const withStand = async <T>(way: Way, work: (stand: Stand) => Promise<T>): Promise<T> => {
   const why = noSshd()
   if (why) throw new Error(`no sshd to measure with: ${why}`)
-  const sshd = await startSshd(way === 'tmux' ? {} : { without: ['tmux'] })
+  const sshd = await startSshd({ without: ['tmux'] })
   const server = helper('terminal/server.ts')
   try {
+    await promisify(execFile)('ssh', [...sshArgs(sshd), WRITE_TEXT])
     const { address, port, keyFile, fingerprint } = sshd
     const host = { address, port, keyFile, fingerprint }
     const at = await server.ask<number>('start', { host, plain: way === 'plain' })
     const open = () => connect(`ws://127.0.0.1:${at}/`)
-    return await work({ sshd, server, open, cli: (file) => cli(sshd, file) })
+    return await work({ sshd, server, open, cli: () => cli(sshd) })
   } finally {
     await server.end()
     await sshd.stop()
@@ -49,19 +46,16 @@ export const withStand = async <T>(way: Way, work: (stand: Stand) => Promise<T>)
 }
 
 /** MB/s of `ssh -tt host cat FILE` into /dev/null, without the time of the connection. */
-const cli = async (sshd: Sshd, file: string): Promise<number> => {
+const cli = async (sshd: Sshd): Promise<number> => {
   const run = (command: string) =>
     new Promise<number>((done) => {
       const from = performance.now()
-      const options = ['StrictHostKeyChecking=no', 'UserKnownHostsFile=/dev/null', 'LogLevel=ERROR']
-      const words = options.flatMap((o) => ['-o', o])
-      const where = ['-i', sshd.keyFile, '-p', String(sshd.port), `root@${sshd.address}`]
-      spawn('ssh', ['-F', '/dev/null', '-tt', ...words, ...where, command], {
+      spawn('ssh', ['-tt', ...sshArgs(sshd), command], {
         stdio: ['ignore', 'ignore', 'ignore'],
       }).once('close', () => done(performance.now() - from))
     })
   const bare = await run('true')
-  return statSync(file).size / 1e3 / ((await run(`cat ${file}`)) - bare)
+  return TEXT.bytes / 1e3 / ((await run(`cat ${TEXT.file}`)) - bare)
 }
 
 export type Line = Awaited<ReturnType<typeof connect>>
@@ -142,15 +136,16 @@ const connect = async (url: string) => {
 }
 
 /** MB/s of a file through a terminal, from the key press to the marker after the file. */
-export const flood = async (stand: Stand, file: string): Promise<number> => {
+export const flood = async (stand: Stand): Promise<number> => {
   const line = await stand.open()
   line.forget()
   const from = performance.now()
-  line.type(`cat ${file}; echo en""ded\n`)
+  line.type(`cat ${TEXT.file}; echo en""ded\n`)
   await line.says('ended')
   const took = performance.now() - from
   line.close()
-  return statSync(file).size / 1e3 / took
+  if (line.bytes() < TEXT.bytes) throw new Error(`Only ${line.bytes()} bytes of the text arrived.`)
+  return TEXT.bytes / 1e3 / took
 }
 
 export type Slow = {
@@ -167,13 +162,13 @@ const SLOW_READER = 2e6
 const FLOOD_MS = 4500
 
 /** A browser that reads 2 MB/s while its terminal floods, and typing in another terminal. */
-export const besideSlow = (way: Way, file: string, floodMs = FLOOD_MS): Promise<Slow> =>
+export const besideSlow = (way: Way, floodMs = FLOOD_MS): Promise<Slow> =>
   withStand(way, async ({ open, server }) => {
     const [slow, other] = [await open(), await open()]
     const calm = await echoes(other, 800)
     const before = await server.ask<number>('rss')
     slow.slowDown(SLOW_READER)
-    slow.type(`while :; do cat ${file}; done\n`)
+    slow.type(`while :; do cat ${TEXT.file}; done\n`)
     const beside = await echoes(other, floodMs)
     const mb = ((await server.ask<number>('rss')) - before) / 2 ** 20
     slow.slowDown(undefined)
@@ -205,8 +200,7 @@ const echoes = async (line: Line, forMs: number): Promise<number[]> => {
 /** Both sides in turn. Runs once, because three lines use the result. */
 let rounds: Promise<{ kept: Slow[]; plain: Slow[] }> | undefined
 export const slowReads = ({ rounds: n, quick }: { rounds: number; quick: boolean }) => {
-  const file = textFile(100)
-  const side = (way: Way) => () => besideSlow(way, file, quick ? 1500 : FLOOD_MS)
+  const side = (way: Way) => () => besideSlow(way, quick ? 1500 : FLOOD_MS)
   rounds ??= alternate({ kept: side('kept'), plain: side('plain') }, n)
   return rounds
 }

@@ -3,14 +3,14 @@
  * node-pty, which includes a build for Linux; the original one is compiled during installation.
  */
 import { spawn } from 'node:child_process'
-import { statSync } from 'node:fs'
 import { join } from 'node:path'
 import { setTimeout as pause } from 'node:timers/promises'
 import { freePort, type Sshd } from '../../test/sshd/servers.ts'
 import { here } from '../frame.ts'
 import { peer } from '../peers.ts'
+import { TEXT } from './terminal.ts'
 
-export type Wetty = { flood(file: string): Promise<number>; stop(): Promise<void> }
+export type Wetty = { flood(): Promise<number>; stop(): Promise<void> }
 
 type Socket = {
   on(event: string, hear: (data: string) => void): void
@@ -37,7 +37,7 @@ export const startWetty = async ({ address, port, keyFile }: Sshd): Promise<Wett
     await pause(50)
   }
   return {
-    flood: (file) => floodOf(url, file),
+    flood: () => floodOf(url),
     stop: () =>
       new Promise((done) => {
         child.once('exit', () => done())
@@ -47,7 +47,7 @@ export const startWetty = async ({ address, port, keyFile }: Sshd): Promise<Wett
 }
 
 /** MB/s of a file, from the key press to the marker after the file. */
-const floodOf = async (url: string, file: string): Promise<number> => {
+const floodOf = async (url: string): Promise<number> => {
   const { io } = await peer<Client>('socket.io-client')
   const socket = io(url, { path: '/socket.io', transports: ['websocket'], forceNew: true })
   let tail = ''
@@ -73,9 +73,9 @@ const floodOf = async (url: string, file: string): Promise<number> => {
   await says('ready')
   tail = ''
   const from = performance.now()
-  socket.emit('input', `cat ${file}; echo en""ded\n`)
+  socket.emit('input', `cat ${TEXT.file}; echo en""ded\n`)
   await says('ended')
   const took = performance.now() - from
   socket.close()
-  return statSync(file).size / 1e3 / took
+  return TEXT.bytes / 1e3 / took
 }
