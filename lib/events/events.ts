@@ -4,7 +4,7 @@ import { type Clock, days } from '../base/clock.ts'
 import type { Bus, News } from '../base/event-bus.ts'
 import type { Db } from '../db/db.ts'
 import type { WriteBuffer } from '../db/write-buffer.ts'
-import { isOpenEvent } from './open-events.ts'
+import { isOpenEvent, isOpenKind } from './open-events.ts'
 import { severityOf, subjectOf } from './severity.ts'
 import { type EventKind, type Events, passing, type Severity } from './types.ts'
 
@@ -90,13 +90,15 @@ export const createEvents = ({ db, bus, clock, buffer, keep }: EventStoreOptions
     buffer.flush()
     if (!wanted.openOnly) return select(db, wanted).map(decoded)
     const found: EventRow[] = []
-    let { before } = wanted
+    let { before, kinds } = wanted
     for (;;) {
-      const page = select(db, { ...wanted, before }).map(decoded)
+      const page = select(db, { ...wanted, before, kinds }).map(decoded)
       found.push(...page.filter(isOpenEvent))
       if (found.length >= wanted.limit || page.length < wanted.limit)
         return found.slice(0, wanted.limit)
       before = page.at(-1)!.id
+      // A flood of failed logins is skipped, not read page by page.
+      kinds = (kinds ?? (kindsStored(db) as EventKind[])).filter(isOpenKind)
     }
   }
   return {
@@ -149,14 +151,16 @@ const select = (db: Db, wanted: EventQuery): Stored[] => {
     const among = kinds ? ` and kind in (${kinds.map(() => '?').join(', ')})` : ''
     return search(`subject = ? and severity >= ?${among}`, [subject, least, ...(kinds ?? [])])
   }
+  // SQLite uses a partial index only if the query repeats its condition.
+  const notable = least > 0 ? ' and severity > 0' : ''
   if (kinds)
     return newest(
-      kinds.map((kind) => search('kind = ? and severity >= ?', [kind, least])),
+      kinds.map((kind) => search(`kind = ? and severity >= ?${notable}`, [kind, least])),
       limit,
     )
-  if (least >= 2)
+  if (least > 0)
     return newest(
-      [2, 3].filter((s) => s >= least).map((s) => search(`severity = ${s}`, [])),
+      [1, 2, 3].filter((s) => s >= least).map((s) => search(`severity = ?${notable}`, [s])),
       limit,
     )
   return search('severity >= ?', [least])

@@ -6,7 +6,10 @@ import { COMMANDS } from '../base/hidden-commands.ts'
  */
 const OPEN = /^(cluster|quorum|node|guest|storage|task|incident|action|stop|disk|server|llm)\./
 
+/** Whether events of this kind can be open at all. */
+export const isOpenKind = (kind: string): boolean => OPEN.test(kind)
+
 export const isOpenEvent = ({ kind, payload }: { kind: string; payload: unknown }): boolean =>
-  OPEN.test(kind) && !COMMANDS.has(toolIn(payload))
+  isOpenKind(kind) && !COMMANDS.has(toolIn(payload))
 
 const toolIn = (payload: unknown) => String((payload as { tool?: unknown } | null)?.tool)

@@ -172,4 +172,43 @@ events('asks no question that walks the whole table', (t) => {
   }
 })
 
+/** A store that records its queries and the number of rows that each read. */
+const recorded = ({ db, clock }: Context) => {
+  const reads: { sql: string; rows: number }[] = []
+  const all = <Row>(...[sql, params]: Parameters<Db['all']>) => {
+    const rows = db.all(sql, params) as Row[]
+    reads.push({ sql, rows: rows.length })
+    return rows
+  }
+  const bus = createBus<Events>(() => {})
+  const buffer = createWriteBuffer(db, { clock })
+  return { reads, store: createEvents({ db: { ...db, all }, bus, clock, buffer }) }
+}
+
+events('an open event is found behind a flood of hidden ones without reading them', (t) => {
+  t.db.run(`with recursive n(i) as (select 1 union all select i + 1 from n where i < 1000)
+    insert into events (at, kind, severity, subject, payload)
+    select i, iif(i = 1, 'node.lost', 'login.failed'), 2, 'jarvis', '{}' from n`)
+  const { store, reads } = recorded(t)
+  assert.equal(
+    store.latest(10, { openOnly: true }).map(({ kind }) => kind),
+    ['node.lost'],
+  )
+  assert.is(
+    reads.reduce((sum, { rows }) => sum + rows, 0),
+    11,
+  )
+})
+
+events('a search by severity does not read the events of the severity info', (t) => {
+  const { store, reads } = recorded(t)
+  store.query({ limit: 1, severity: 'good' })
+  store.query({ limit: 1, severity: 'warn', kinds: ['node.lost'] })
+  assert.is(reads.length, 4)
+  for (const { sql } of reads) {
+    const holes = [...sql.matchAll(/\?/g)].map(() => 1)
+    assert.match(JSON.stringify(t.db.all(`explain query plan ${sql}`, holes)), 'events_notable')
+  }
+})
+
 events.run()
