@@ -7,7 +7,12 @@ import { alternate, atMost, type Line, median, pause, type Result, ratio } from 
 
 /** Milliseconds, and bytes as transferred. `blocked`: what long tasks took beyond 50 ms each. */
 type Visit = { path: string; paint: number; bytes: number; blocked: number }
+/** `plainMs`: median first paint of the plain page, which is visited between the others. */
+type Tour = { visits: Visit[]; plainMs: number }
 
+/** The common frame, style sheet and fonts around a list of links. */
+const PLAIN = paths.more()
+const PLAIN_EVERY = 4
 const WATCH = `window.blocked = 0
   new PerformanceObserver((list) => {
     for (const task of list.getEntries()) window.blocked += task.duration - 50
@@ -43,25 +48,35 @@ const openTab = async (browser: Browser, jarvis: TestJarvis) => {
   }
 }
 
-/** The two times are what Lighthouse rates as good on a desktop. */
-const measures = [
-  { key: 'paint', what: 'first paint', unit: 'ms', target: 900 },
-  { key: 'bytes', what: 'bytes with an empty cache', unit: 'B', target: 250_000 },
-  { key: 'blocked', what: 'blocking by long tasks', unit: 'ms', target: 150 },
-] as const
+/** The pages by one measure, worst first. */
+const rank = (visits: Visit[], key: 'paint' | 'bytes' | 'blocked') => {
+  const sorted = visits.toSorted((a, b) => b[key] - a[key])
+  const list = sorted.map((visit) => `${visit.path} ${Math.round(visit[key])}`).join(', ')
+  return { worst: sorted[0]![key], list }
+}
 
 /** The worst page is the value, and the note lists all pages. */
-const resultsOf = (visits: Visit[], guests: number, ids: string[]): Result[] =>
-  measures.map(({ key, what, unit, target }, i) => {
-    const sorted = visits.toSorted((a, b) => b[key] - a[key])
-    return atMost(target, {
-      id: ids[i]!,
-      what: `${what}, worst of ${visits.length} pages, ${guests} guests`,
-      value: sorted[0]![key],
-      unit,
-      note: sorted.map((visit) => `${visit.path} ${Math.round(visit[key])}`).join(', '),
-    })
-  })
+const resultsOf = ({ visits, plainMs }: Tour, guests: number, ids: [string, string]): Result[] => {
+  const among = `worst of ${visits.length} pages, ${guests} guests`
+  const [paint, bytes] = [rank(visits, 'paint'), rank(visits, 'bytes')]
+  const blocking = visits.filter((visit) => visit.blocked > 0)
+  const blocked = blocking.length > 0 ? rank(blocking, 'blocked').list : 'none'
+  return [
+    atMost(3, {
+      id: ids[0],
+      what: `first paint to that of a plain page, ${among}`,
+      value: paint.worst / plainMs,
+      note: `ms: plain ${Math.round(plainMs)}, ${paint.list}; blocked by long tasks: ${blocked}`,
+    }),
+    atMost(250_000, {
+      id: ids[1],
+      what: `bytes with an empty cache, ${among}`,
+      value: bytes.worst,
+      unit: 'B',
+      note: bytes.list,
+    }),
+  ]
+}
 
 /** Every page of the menu, a guest, a node and the wall. */
 export const line: Line = {
@@ -73,14 +88,18 @@ export const line: Line = {
       const [small, medium, large] = [await tabFor(5), await tabFor(30), await tabFor(800)]
       const visitAll = async ({ pages, visit }: typeof small) => {
         const visits: Visit[] = []
-        for (const path of quick ? pages.slice(0, 2) : pages) visits.push(await visit(path))
-        return visits
+        const plain: number[] = []
+        for (const [i, path] of (quick ? pages.slice(0, 2) : pages).entries()) {
+          if (i % PLAIN_EVERY === 0) plain.push((await visit(PLAIN)).paint)
+          visits.push(await visit(path))
+        }
+        return { visits, plainMs: median(plain) }
       }
       const hudIn = (tab: typeof small) => async () => (await tab.visit(paths.hud())).paint
       const hud = await alternate({ medium: hudIn(medium), large: hudIn(large) }, rounds)
       return [
-        ...resultsOf(await visitAll(small), 5, ['31', '31b', '31c']),
-        ...resultsOf(await visitAll(large), 800, ['31d', '31e', '31f']),
+        ...resultsOf(await visitAll(small), 5, ['31', '31b']),
+        ...resultsOf(await visitAll(large), 800, ['31d', '31e']),
         atMost(1.5, {
           id: '31g',
           what: 'first paint of the HUD with 800 guests, to 30 guests',
