@@ -91,6 +91,8 @@
     if (element && element.textContent !== text) element.textContent = text
   }
   const sign = (name) => {
+    // Setting the same `href` again would rebuild the sign and cost a frame.
+    if (live.querySelector(`.g-${name}`)) return
     live.querySelector('.glyph')?.setAttribute('class', `glyph g-${name}`)
     live.querySelector('use')?.setAttribute('href', `#g-${name}`)
   }

@@ -40,12 +40,15 @@ export const checkedId = (id: string): string => {
 const partial = (target: string, swap: string, html: string) =>
   `<hx-partial hx-target="#${target}" hx-swap="${swap}">${html}</hx-partial>`
 
+/** White space around the element would be added to the page with each update, and never removed. */
+const morph = (target: string, html: string) => partial(target, 'outerMorph', html.trim())
+
 const htmlPiece = (target: string, delta: Delta<string>): string => {
-  if ('whole' in delta) return partial(target, 'outerMorph', delta.whole)
+  if ('whole' in delta) return morph(target, delta.whole)
   if ('added' in delta) return partial(target, 'beforeend', delta.added)
   let html = ''
   for (const { id, value, after } of delta.rows)
-    html += after ? partial(after, 'afterend', value) : partial(id, 'outerMorph', value)
+    html += after ? partial(after, 'afterend', value) : morph(id, value)
   for (const id of delta.removed) html += partial(id, 'delete', '')
   return html
 }

@@ -32,6 +32,20 @@ hud('a crashed guest appears without a reload and is announced', async ({ browse
   await page.context().close()
 })
 
+hud('updates leave no nodes behind and do not redraw the sign of life', async (t) => {
+  const { page } = await sitDown(t.browser, t.jarvis)
+  await isLive(page)
+  await page.evaluate(`window.seen = { updates: 0, needless: 0 }
+    const node = document.querySelector('#panel-nodes .instrument')
+    new MutationObserver(() => seen.updates++).observe(node, { attributes: true, subtree: true })
+    const needless = new MutationObserver(() => seen.needless++)
+    needless.observe(node.parentNode, { childList: true })
+    needless.observe(document.querySelector('#live use'), { attributes: true })`)
+  await holds(page, 'seen.updates > 6')
+  assert.is(await page.evaluate('seen.needless'), 0)
+  await page.context().close()
+})
+
 hud('without JavaScript a reload shows the same', async (t) => {
   const { browser, jarvis } = t
   const { page } = await sitDown(browser, jarvis, '/', { javaScriptEnabled: false })

@@ -6,6 +6,7 @@ import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { createCertificates } from '../../../lab/proxmox/certificates.ts'
 import type { GuestState } from '../../../lib/cluster/state/types.ts'
+import { hudBlocks } from '../../../views/cluster/hud.ts'
 import { type Reader, reader, until } from '../../lib/live/live-server.ts'
 import { openSite, type Site } from '../../support/site.ts'
 import { hostileNames, staleEvening } from '../../support/snapshots.ts'
@@ -82,6 +83,22 @@ live('the stream of a page begins with the changes since the page was rendered',
   later.leave()
   const sorted = await t.site.ask('/nodes?sort=cpu', { headers: { accept: 'text/html' } })
   assert.not.match(await sorted.text(), 'since=')
+})
+
+live('no panel of the HUD is sent again right after the page was rendered', async (t) => {
+  const { secret } = t.site.needs.auth.tokens.create({
+    name: 'HUD',
+    scope: 'operate',
+    by: 'the test',
+  })
+  const page = await (await t.site.ask('/', { headers: { accept: 'text/html' } })).text()
+  const since = /hx-sse:connect="[^"]+(since=[^"&]+)/.exec(page)![1]
+  const stream = await read(t, `?panels=${hudBlocks.join()}&${since}`, {
+    authorization: `Bearer ${secret}`,
+  })
+  await stream.sees('event: beat')
+  assert.equal(stream.text().match(/hx-target="[^"]+"/g), null)
+  stream.leave()
 })
 
 live('a guest that appears or goes causes an update of the whole panel', async (t) => {
