@@ -23,6 +23,7 @@ const main = join(root, 'cli/main.ts')
 const runtimes: [name: string, command: string, args: string[]][] = [
   [`Node ${process.versions.node}, this one`, process.execPath, [launcher, 'serve']],
   ['Node 26, type stripping', bin.node26, [main, 'serve']],
+  ['Node 26, bundle', bin.node26, [launcher, 'serve']],
   ['Deno 2', bin.deno, ['run', '-A', '--node-modules-dir=manual', main, 'serve']],
   ['Bun 1', bin.bun, ['run', main, 'serve']],
 ]
