@@ -31,6 +31,8 @@ cluster:
 server:
   host: 0.0.0.0
   port: 4000
+  # How many pages, wall screens and scripts may follow live updates at once
+  # viewers: 3000
   # The address that people use, if it differs from host and port
   # url: https://jarvis.home
   # Further host names of Jarvis. It refuses requests for unknown names (protection against DNS rebinding).

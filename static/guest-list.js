@@ -93,7 +93,7 @@
   const load = async () => {
     const { search } = location
     const response = await fetch(addressToLoad(), {
-      headers: { accept: 'text/html' },
+      headers: { accept: 'text/html', 'cache-control': 'max-age=1' },
       signal: AbortSignal.timeout(TIMEOUT_MS),
     })
     if (!response.ok) throw new Error(response.statusText)

@@ -1,36 +1,54 @@
-/** CPU time of one poll, from the response to the updated rows, compared with only parsing it. */
-import { livePanel } from '../../routes/live/panel-source.ts'
-import { guests } from '../../views/panels/guests.ts'
-import { createReader, momentOf } from '../cluster.ts'
+/** All services of the server with one viewer of the HUD; polls on request. */
+import { connectCluster, createServices, openStorage } from '../../jarvis.ts'
+import { createLog } from '../../lib/base/log.ts'
+import { loadConfig } from '../../lib/config/config.ts'
+import { configuredMachines } from '../../lib/wiring/machines.ts'
+import { listen } from '../../routes/http/listen.ts'
+import { createWebsite } from '../../routes/website.ts'
 import { createWorld, resourcesBody } from '../fixtures.ts'
-import { answering, collectGarbage, cpuOf } from '../frame.ts'
+import { answering, cpuOf, median, root } from '../frame.ts'
+import { createShiftedClock } from '../load/shifted-clock.ts'
+import { createViewers, HUD_STREAM } from '../load/viewers.ts'
 
-const [, , nodes = '16', count = '800'] = process.argv
-const world = createWorld(Number(nodes), Number(count))
-const bodies = Array.from({ length: 12 }, () => {
-  world.step('ordinary')
-  return resourcesBody(world.things)
+const config = loadConfig({ root, cwd: root, env: JSON.parse(process.argv[2]!) })
+const clock = createShiftedClock()
+const log = createLog(clock, { write: console.error, least: 'error' })
+const onStop = () => {}
+const storage = await openStorage({ config, clock, log, version: 'bench' }, onStop)
+const connected = connectCluster(storage, configuredMachines(config, clock), onStop)
+const { site, live } = createWebsite(createServices(connected, onStop), {}, onStop)
+const { cluster, auth } = connected
+
+const { secret } = auth.tokens.create({
+  name: 'bench',
+  scope: 'view',
+  by: 'bench',
+  byKind: 'jarvis',
 })
-
-const read = createReader()
-const source = livePanel(guests)
-let shown = 0
-
-const cycle = (body: string) => {
-  const snapshot = read(body)
-  const change = source.look(snapshot, momentOf(snapshot))
-  const { html } = source.panel
-  if (change?.whole) shown += html!.whole().length
-  else for (const row of html!.rows(change?.rows ?? []).values()) shown += row.length
-}
-
-const variants = { cycle, parse: (body: string) => void JSON.parse(body) }
+const { url } = await listen(config, site.fetch)
+const isOpen = await createViewers(url, secret).follow(HUD_STREAM, 'event: beat')
+if (!isOpen()) throw new Error('The stream was refused.')
+// Once an hour it reads each guest in the background, which would be counted as the first polls.
+connected.inventory.close()
+cluster.start()
+await cluster.refresh()
 
 answering({
-  /** CPU milliseconds per poll, over all bodies in turn. */
-  run({ variant }: { variant: keyof typeof variants }) {
-    collectGarbage()
-    return cpuOf(() => bodies.forEach(variants[variant])) / bodies.length
+  /** CPU milliseconds from the requests to the update of the viewer. */
+  async poll() {
+    clock.skipToNextPoll()
+    const before = process.cpuUsage()
+    await cluster.refresh()
+    live.flush()
+    const { user, system } = process.cpuUsage(before)
+    const { failure } = cluster.snapshot().parts.resources
+    if (failure) throw new Error(`The poll failed: ${JSON.stringify(failure)}`)
+    return (user + system) / 1000
   },
-  size: () => ({ body: bodies[0]!.length, shown }),
+  /** CPU milliseconds to parse a list of as many guests. */
+  parse() {
+    const { nodes, guests } = cluster.snapshot()
+    const body = resourcesBody(createWorld(nodes.length, guests.length).things)
+    return median(Array.from({ length: 15 }, () => cpuOf(() => JSON.parse(body))))
+  },
 })

@@ -1,33 +1,47 @@
-import { alternate, atMost, helper, type Line, median, type Result, ratio } from '../frame.ts'
+import { atMost, helper, type Line, median } from '../frame.ts'
+import { withInstallation } from '../load/installation.ts'
+import { createShiftedClock } from '../load/shifted-clock.ts'
 
-const poll = async (
-  id: string,
-  guests: number,
-  target: number,
-  rounds: number,
-): Promise<Result> => {
-  const child = helper('inside/poll.ts', ['16', String(guests)])
-  try {
-    const run = (variant: string) => () => child.ask<number>('run', { variant })
-    const sides = { cycle: run('cycle'), parse: run('parse') }
-    await alternate(sides, 10)
-    const ran = await alternate(sides, rounds)
-    return atMost(target, {
-      id,
-      what: `poll cycle (parse, snapshot, compare, render changed rows) to JSON.parse, ${guests} guests`,
-      value: ratio(ran.cycle, ran.parse),
-      note: `${median(ran.cycle).toFixed(2)} ms, parse ${median(ran.parse).toFixed(2)} ms`,
-    })
-  } finally {
-    await child.end()
-  }
+/** CPU milliseconds. The first half of the polls warms up. */
+const measure = (nodes: number, guests: number, polls: number) => {
+  const clock = createShiftedClock()
+  return withInstallation({ nodes, guests, clock }, async ({ env, onStop }) => {
+    const server = helper('inside/poll.ts', [JSON.stringify(env)])
+    onStop(server.end)
+    const costs: number[] = []
+    while (costs.length < polls) {
+      clock.skipToNextPoll()
+      costs.push(await server.ask('poll'))
+    }
+    return {
+      guests,
+      poll: median(costs.slice(polls / 2)),
+      parse: await server.ask<number>('parse'),
+    }
+  })
 }
+
+const claim = (id: string, { guests, poll, parse }: Awaited<ReturnType<typeof measure>>) => ({
+  id,
+  what: `whole poll (TLS, snapshot, incidents, runbooks, HUD) to JSON.parse, ${guests} guests`,
+  value: poll / parse,
+  note: `${poll.toFixed(1)} ms, parse ${parse.toFixed(2)} ms`,
+})
 
 export const line: Line = {
   id: 10,
   name: 'poll cycle',
-  run: async ({ rounds }) => [
-    await poll('10', 800, 1.5, rounds),
-    await poll('10b', 10_000, 1.7, rounds),
-  ],
+  async run({ quick }) {
+    const polls = quick ? 2 : 20
+    const [small, large] = [await measure(16, 800, polls), await measure(32, 5000, polls)]
+    return [
+      atMost(1.5, claim('10', small)),
+      atMost(1.7, claim('10b', large)),
+      atMost(1, {
+        id: '10c',
+        what: 'cost of a poll per guest, 5,000 guests to 800',
+        value: large.poll / large.guests / (small.poll / small.guests),
+      }),
+    ]
+  },
 }

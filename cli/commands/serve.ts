@@ -6,6 +6,7 @@ import { paths } from '../../lib/base/urls.ts'
 import { type Config, loadConfig } from '../../lib/config/config.ts'
 import type { Command } from '../command.ts'
 import { exit, type Io } from '../io.ts'
+import { keepHeapSmall } from '../small-heap.ts'
 
 /**
  * Time to flush pending writes. systemd and Docker wait longer (10 s and more) before they kill.
@@ -37,6 +38,7 @@ export const command: Command = {
     const jarvis = await Promise.race([start, stopped.again])
     if (!jarvis) return exit.failure
     io.out(args.values.json ? JSON.stringify(readyOf(jarvis)) : readyLine(jarvis, config.mode))
+    keepHeapSmall()
     const why = await stopped.asked
     return close(jarvis, why, stopped.again, io, log)
   },

@@ -28,6 +28,7 @@ import { snapshotReads } from './probes/snapshot-reads.ts'
 import { noSshError, temperatureProbe } from './probes/temperatures.ts'
 import { emitEvents } from './state/announce.ts'
 import { emptySnapshot, readSnapshot } from './state/build.ts'
+import { findGuest } from './state/find-guest.ts'
 import { createLastKnownWriter, expectDown, loadLastKnown } from './state/last-known.ts'
 import type { ClusterSnapshot, GuestState, NodeState, PlannedDown } from './state/types.ts'
 
@@ -211,7 +212,7 @@ export const createCluster = (options: ClusterOptions): Cluster => {
       readAgain()
     },
     expectDown: (node, command) => expectDown(memory, node, command, clock.now()),
-    guest: (vmid) => current.guests.find((g) => g.vmid === vmid),
+    guest: (vmid) => findGuest(current, vmid),
     node: (name) => findNode(current.nodes, name),
     history,
     probes: results,

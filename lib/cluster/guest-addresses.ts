@@ -8,6 +8,7 @@ import type { Events } from '../events/types.ts'
 import type { Proxmox } from '../proxmox/client.ts'
 import type { NetworkAddress, Vmid } from '../proxmox/types.ts'
 import type { Inventory } from './guest-inventory.ts'
+import { findGuest } from './state/find-guest.ts'
 import type { ClusterSnapshot, GuestState } from './state/types.ts'
 
 export type GuestAddresses = {
@@ -51,9 +52,13 @@ export const createGuestAddresses = (options: Options): GuestAddresses => {
     reported.set(vmid, { at: clock.now(), address: addressIn(cards, inventory.of(vmid)?.macs) })
   }
   const running = () => snapshot().guests.filter((g) => g.condition === 'running')
-  /** Chooses anew each time, so that no request goes through a node that was lost meanwhile. */
+  /** Looks each guest up again, so that no request goes through a node that was lost meanwhile. */
   const askDue = async () => {
-    for (let g = running().find(isDue); g && !isClosed; g = running().find(isDue)) await ask(g)
+    while (!isClosed && running().some(isDue))
+      for (const { vmid } of running().filter(isDue)) {
+        const guest = findGuest(snapshot(), vmid)
+        if (!isClosed && guest?.condition === 'running') await ask(guest)
+      }
   }
   const refresh = () => {
     const present = new Set(running().map((g) => g.vmid))

@@ -63,8 +63,9 @@ export const findOwnLocation = (
     by: OwnLocation['by'],
     is: (h: { macs: string[]; addresses: string[] }) => boolean,
   ) => {
-    const match = [...guests].find(([, hardware]) => is(hardware))
-    return match && { key: keyOf('guest', match[0]), by }
+    for (const [vmid, hardware] of guests)
+      if (is(hardware)) return { key: keyOf('guest', vmid), by }
+    return undefined
   }
   const node = nodes.find((n) => n.address && addresses.has(hostOf(n.address).toLowerCase()))
   return (

@@ -25,6 +25,8 @@ export type Config = {
   server: {
     host: string
     port: number
+    /** Most open live streams; 3,000 by default. */
+    viewers?: number | undefined
     /** The address that people use, if it differs from host and port. */
     url?: string | undefined
     /** Host names under which the server answers; others are refused (DNS rebinding). */
@@ -137,10 +139,11 @@ const serverOf = (
   const port = env.JARVIS_PORT ? Number(env.JARVIS_PORT) : shape.port
   if (!Number.isInteger(port) || port < 0 || port > 65535)
     mistakes.push({ path: 'JARVIS_PORT', text: `"${env.JARVIS_PORT}" is not a port`, good: '4000' })
-  const { url, hosts, proxies, serviceDomain, tls, https } = shape
+  const { viewers, url, hosts, proxies, serviceDomain, tls, https } = shape
   return {
     host: env.JARVIS_HOST || shape.host,
     port,
+    viewers,
     url,
     hosts,
     proxies,

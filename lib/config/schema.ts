@@ -125,6 +125,7 @@ const proxy = text
 const server = z.strictObject({
   host: text.default('0.0.0.0'),
   port: whole(0, 65535).default(4000),
+  viewers: whole(1, 100_000).optional().meta({ example: '3000' }),
   url: z
     .url({ protocol: /^https?$/, error: 'expected an http or https address' })
     .optional()

@@ -10,6 +10,7 @@ import { COMMANDS } from '../base/hidden-commands.ts'
 import { keyOf, parseKey } from '../base/keys.ts'
 import type { Log } from '../base/log.ts'
 import type { ProbeResults } from '../cluster/probes/results.ts'
+import { findGuest } from '../cluster/state/find-guest.ts'
 import type { ClusterSnapshot } from '../cluster/state/types.ts'
 import type { Db } from '../db/db.ts'
 import type { Events } from '../events/types.ts'
@@ -197,7 +198,7 @@ const nodeOf = ({ guests, storages }: ClusterSnapshot, object: string): string |
   const { kind, ref } = parseKey(object)
   const node =
     kind === 'guest'
-      ? guests.find((g) => g.vmid === Number(ref))?.node
+      ? findGuest({ guests }, Number(ref))?.node
       : kind === 'storage'
         ? storages.find((s) => s.id === ref && !s.shared)?.nodes[0]
         : undefined

@@ -3,6 +3,7 @@ import { isFresh } from '../base/clock.ts'
 import { bytes } from '../base/format.ts'
 import { keyOf, parseKey } from '../base/keys.ts'
 import { nameOf } from '../base/sanitize.ts'
+import { findGuest } from '../cluster/state/find-guest.ts'
 import type { GuestState, NodeState, StorageState, Use } from '../cluster/state/types.ts'
 import type { Scene } from './types.ts'
 
@@ -20,7 +21,7 @@ const hasLists = ({ snapshot: { parts }, now }: Scene) =>
 /** A guest whose state is known, or that no longer exists. */
 export const seesGuest = (scene: Scene, object: string): boolean => {
   if (!hasLists(scene)) return false
-  const guest = scene.snapshot.guests.find((g) => String(g.vmid) === parseKey(object).ref)
+  const guest = findGuest(scene.snapshot, Number(parseKey(object).ref))
   return guest ? guest.condition !== 'unknown' : !scene.snapshot.parts.guests.failure
 }
 

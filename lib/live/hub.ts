@@ -17,7 +17,7 @@ import {
 } from './messages.ts'
 import { createDraw, drawnOnce, type LivePanel, wholeMark } from './render.ts'
 import { createRecent, type Mark, type Marks, newMark } from './replay.ts'
-import { type Parcel, parcel } from './shared-buffer.ts'
+import { type Parcel, parcel, storedPacket } from './shared-buffer.ts'
 import { createViewer, type Sink, type Viewer } from './viewer.ts'
 
 /** A change of a panel. A changed row that no longer exists counts as removed. */
@@ -96,7 +96,7 @@ export type HubOptions = {
   /** How long changes are collected before they are sent, milliseconds. */
   beatMs?: number
   /** Most open streams. */
-  most?: number
+  most?: number | undefined
   graceMs?: number
 }
 
@@ -107,7 +107,7 @@ export type HubOptions = {
 const WHOLE_MS = 1000
 
 export const createHub = (options: HubOptions): Hub => {
-  const { clock, log, heartbeatMs = 15_000, beatMs = 100, most = 1000, graceMs = 1000 } = options
+  const { clock, log, heartbeatMs = 15_000, beatMs = 100, most = 3000, graceMs = 1000 } = options
   const { capBytes = 1 << 20, dropAfterMs = 60_000, beat } = options
   const panels = new Map<string, LivePanel>()
   const groups = createGroups(panels)
@@ -300,9 +300,9 @@ export const createHub = (options: HubOptions): Hub => {
       const viewer = viewerFor(group, want, sink)
       groups.enter(group, viewer)
       sink.onClose(() => gone(group, viewer))
-      viewer.send(parcel(greetingOf(want.form)))
+      viewer.send(parcel(greetingOf(want.form), storedPacket))
       viewer.send(firstFrame(group, want.lastEventId))
-      if (beat && want.form !== 'text') viewer.send(parcel(heartbeatOf(want.form, beat())))
+      if (beat && want.form !== 'text') viewer.send(parcel(heartbeatOf(want.form, beat()), storedPacket))
       cancelHeartbeat ??= clock.after(heartbeatMs, heartbeat)
     },
 

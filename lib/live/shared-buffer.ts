@@ -32,6 +32,21 @@ export const gzipPacket = (text: string): Packet => {
   return framed(bytes.length, (into, at) => into.set(bytes, at))
 }
 
+/**
+ * An uncompressed block of a gzip stream (RFC 1951, 3.2.4), for a short text to one viewer: zlib
+ * allocates 256 kB for each call.
+ */
+export const storedPacket = (text: string): Packet => {
+  const size = Buffer.byteLength(text)
+  if (size > 0xffff) return gzipPacket(text)
+  return framed(5 + size, (into, at) => {
+    into.writeUInt8(0, at)
+    into.writeUInt16LE(size, at + 1)
+    into.writeUInt16LE(size ^ 0xffff, at + 3)
+    into.write(text, at + 5)
+  })
+}
+
 /** The gzip header: deflate, no name, no time, unknown system. */
 export const gzipHead: Packet = framed(10, (into, at) =>
   into.set([0x1f, 0x8b, 8, 0, 0, 0, 0, 0, 0, 0xff], at),
@@ -51,7 +66,7 @@ export type Parcel = {
   gzip(): Packet
 }
 
-export const parcel = (text: string): Parcel => {
+export const parcel = (text: string, toGzip = gzipPacket): Parcel => {
   let plain: Packet | undefined
   let gzip: Packet | undefined
   return {
@@ -61,7 +76,7 @@ export const parcel = (text: string): Parcel => {
       return plain
     },
     gzip() {
-      gzip ??= gzipPacket(text)
+      gzip ??= toGzip(text)
       return gzip
     },
   }

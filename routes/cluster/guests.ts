@@ -15,7 +15,9 @@ import type { GuestRow } from '../../views/panels/guest-row.ts'
 import { createRows } from '../../views/panels/guest-row.ts'
 import { shownPanels } from '../../views/panels/index.ts'
 import type { AppContext } from '../context.ts'
+import type { Ctx } from '../http/respond.ts'
 import { pageTypes, route } from '../http/route.ts'
+import type { Share } from '../live/refetch-cache.ts'
 import { pastOf } from './graph-data.ts'
 import { lastHourOf } from './load-history.ts'
 import { askedOf, extraOf, lastUpdate } from './panel-data.ts'
@@ -115,22 +117,29 @@ export const showGuests = route(
     // Counting runs a program of the container as root.
     if (caller.session && mayAct && !app.stop.state().pressed) void app.guestUpdates?.readDue()
     const snapshot = app.cluster.snapshot()
-    const extra = { ...extraOf(app, false), asked: askedOf(c) }
+    const share = shareFor(c, app)
+    const extra = { ...share('panel data', () => extraOf(app, false)), asked: askedOf(c) }
+    const view = [caller.scope, Boolean(caller.session), extra.asked, page, show, keep]
+    const render = () => {
+      const list = guestList(snapshot, extra, { ...extra.asked, page, keep: keep.split(',') })
+      const first = list.rows.find((r) => r.is !== 'stopped') ?? list.rows[0]
+      const guest = (show ? list.all.find((r) => r.vmid === show) : first)?.source
+      const pane = guest
+        ? paneOf(app, createRows(snapshot, extra, false)(guest), caller)
+        : missingPane(show)
+      return guestListPage(list, { pane, mayAct })
+    }
     return send({
-      html() {
-        const list = guestList(snapshot, extra, { ...extra.asked, page, keep: keep.split(',') })
-        const first = list.rows.find((r) => r.is !== 'stopped') ?? list.rows[0]
-        const guest = (show ? list.all.find((r) => r.vmid === show) : first)?.source
-        const pane = guest
-          ? paneOf(app, createRows(snapshot, extra, false)(guest), caller)
-          : missingPane(show)
-        return guestListPage(list, { pane, mayAct })
-      },
+      html: () => share(`guests ${JSON.stringify(view)}`, render),
       text: () => shownPanels.guests.text(snapshot, extra),
       json: () => shownPanels.guests.json(snapshot, extra),
     })
   },
 )
+
+/** Only for requests that accept an answer of a second ago, as static/guest-list.js does. */
+const shareFor = (c: Ctx, { live }: AppContext): Share =>
+  live && c.req.header('cache-control') === 'max-age=1' ? live.share : (_, make) => make()
 
 const PANE_EVENTS = 6
 

@@ -118,7 +118,8 @@ const limitsOf = ({ headers, request, lookEvery }: Patience) => ({
 const bound = (server: Server, { host, port }: Config['server']) =>
   new Promise<void>((done, fail) => {
     server.once('error', (error) => fail(whyNot(error as NodeJS.ErrnoException, host, port)))
-    server.listen(port, host, () => done())
+    // After a restart all viewers connect at once; Node's default lets only 511 wait.
+    server.listen({ port, host, backlog: 4096 }, () => done())
   })
 
 const whyNot = (error: NodeJS.ErrnoException, host: string, port: number) => {

@@ -15,6 +15,7 @@ import type { Ctx } from '../http/respond.ts'
 import { createConversationPanels, isConversation } from './chat-feed.ts'
 import { createJobPanels, isJob } from './job-feed.ts'
 import { createFeed, type LiveContext, OPEN_PANELS } from './panel-feed.ts'
+import { createRefetchCache, type Share } from './refetch-cache.ts'
 import { createStreams } from './streams.ts'
 import { createScreens } from './terminal-screens.ts'
 
@@ -41,6 +42,7 @@ export type Live = {
    * snapshot needs only later updates.
    */
   upTo(panels: readonly string[]): string
+  share: Share
   counts(): Counts
   /** Ends every stream; resolves when all are closed, after 1 s at most. */
   close(): Promise<void>
@@ -53,6 +55,7 @@ export const createLive = (app: LiveContext): Live => {
   const screens = createScreens(app)
   const conversations = createConversationPanels(app, hub)
   const jobs = createJobPanels(app, hub)
+  const refetches = createRefetchCache(app)
   const checks = new Set([streams.check, screens.check])
   const recheckAll = () => {
     for (const check of checks) check()
@@ -104,9 +107,11 @@ export const createLive = (app: LiveContext): Live => {
       feed.prepare(names)
       return hub.lastId()
     },
+    share: refetches.share,
     counts: hub.counts,
     async close() {
       stopListening?.()
+      refetches.close?.()
       streams.close()
       conversations.close()
       jobs.close()

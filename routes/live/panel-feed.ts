@@ -109,7 +109,12 @@ const sourcesOf = (): Record<
 export const createFeed = (app: LiveContext): Feed => {
   const { clock, log, cluster, bus } = app
   const sources: Sources = { ...sourcesOf(), ...wallSources(app.version) }
-  const hub = createHub({ clock, log, beat: () => beatOf(app, watched()) })
+  const hub = createHub({
+    clock,
+    log,
+    most: app.config.server.viewers,
+    beat: () => beatOf(app, watched()),
+  })
   for (const [name, { panel }] of Object.entries(sources)) hub.panel(name, panel)
   const watched = () =>
     Object.entries(sources).flatMap(([name, source]) => (hub.isWatched(name) ? source : []))

@@ -78,9 +78,12 @@ const marksOf = (
   { nodes, guests: all }: ClusterSnapshot,
   isOf: (g: GuestState) => GuestCondition,
 ): MarkGroup[] => {
-  const names = new Set([...nodes.map((n) => n.name), ...all.map((g) => g.node)])
-  return [...names].flatMap((node) => {
-    const theirs = all.filter((g) => g.node === node).map((g) => marks[isOf(g)])
+  const byNode = new Map<string, State[]>(nodes.map(({ name }) => [name, []]))
+  for (const guest of all) {
+    if (!byNode.has(guest.node)) byNode.set(guest.node, [])
+    byNode.get(guest.node)!.push(marks[isOf(guest)])
+  }
+  return [...byNode].flatMap(([node, theirs]) => {
     const running = theirs.filter((mark) => mark === 'well').length
     const off = theirs.length - running
     const drawn = all.length > MOST_MARKS ? [] : theirs

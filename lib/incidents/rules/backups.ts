@@ -1,8 +1,9 @@
 /** Backups and copies of guests: missing, old, failed. Templates are not counted. */
 import { days, isFresh } from '../../base/clock.ts'
 import { age } from '../../base/format.ts'
-import { isKeyOf, keyOf } from '../../base/keys.ts'
+import { isKeyOf, keyOf, parseKey } from '../../base/keys.ts'
 import { harmless, nameOf } from '../../base/sanitize.ts'
+import { findGuest } from '../../cluster/state/find-guest.ts'
 import type { BackupState, NodeState } from '../../cluster/state/types.ts'
 import type { BackupRun } from '../../proxmox/health.ts'
 import type { Vmid } from '../../proxmox/types.ts'
@@ -64,7 +65,7 @@ const old: Rule = {
 }
 
 const nameIn = ({ snapshot }: Scene, vmid: Vmid): string => {
-  const guest = snapshot.guests.find((g) => g.vmid === vmid)
+  const guest = findGuest(snapshot, vmid)
   return guest ? guestName(guest) : String(vmid)
 }
 
@@ -73,7 +74,7 @@ const seesOnNodeOf =
   (topic: 'backups' | 'replication'): Rule['sees'] =>
   (scene, object) => {
     if (isKeyOf('node', object)) return seesNode(scene, object) && isKnownOn(scene, topic, object)
-    const guest = scene.snapshot.guests.find((g) => guestKey(g) === object)
+    const guest = findGuest(scene.snapshot, Number(parseKey(object).ref))
     return seesGuest(scene, object) && (!guest || scene.probes.node(topic, guest.node).isKnown)
   }
 

@@ -4,6 +4,7 @@ import { hours, isFresh } from '../../base/clock.ts'
 import { keyOf } from '../../base/keys.ts'
 import { harmless, nameOf } from '../../base/sanitize.ts'
 import { isConsoleTask, taskTypeIn } from '../../base/task-types.ts'
+import { findGuest } from '../../cluster/state/find-guest.ts'
 import type { TaskState } from '../../cluster/state/types.ts'
 import { guestName } from '../scene.ts'
 import type { Rule, Scene } from '../types.ts'
@@ -47,7 +48,7 @@ const failed: Rule = {
 /** `Backup of 303 homeassistant`, `Package lists on pve` */
 const objectOf = ({ snapshot }: Scene, { type, object, node }: TaskState) => {
   const what = taskTypeIn(type) ?? nameOf(type)
-  const guest = snapshot.guests.find((g) => String(g.vmid) === object)
+  const guest = findGuest(snapshot, Number(object))
   return guest
     ? { object: keyOf('guest', guest.vmid), name: `${what} of ${guestName(guest)}` }
     : { object: keyOf('node', node), name: `${what} on ${nameOf(node)}` }

@@ -118,8 +118,8 @@ export const createInvestigations = (options: Options): Investigations => {
     if (isWithin(lookedAt, LOOK_EVERY_MS, clock.now())) return
     lookedAt = clock.now()
     if (perDay === 0 || options.isStopped() || options.level() === 1) return
-    const problem = incidents.problems().find(needsModel)
-    if (problem && hasModel() && hasBudget()) start(problem.incident, RUNBOOK_CALLER)
+    const problem = hasModel() && hasBudget() && incidents.problems().find(needsModel)
+    if (problem) start(problem.incident, RUNBOOK_CALLER)
   }
 
   return {

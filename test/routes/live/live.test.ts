@@ -67,6 +67,31 @@ live('each panel is sent whole first, then only the rows that changed', async (t
   stream.leave()
 })
 
+live(
+  'refetches of the guests share a page until the next poll, but not across scopes',
+  async (t) => {
+    const refetch = async (headers = {}) => {
+      const all = { accept: 'text/html', 'cache-control': 'max-age=1', ...headers }
+      return (await t.site.ask('/guests', { headers: all })).text()
+    }
+    const { secret } = t.site.needs.auth.tokens.create({
+      name: 'ada',
+      scope: 'admin',
+      by: 'the test',
+    })
+    assert.match(await refetch({ authorization: `Bearer ${secret}` }), 'name="vmid"')
+    const viewer = { authorization: `Bearer ${t.token}` }
+    assert.not.match(await refetch(viewer), 'name="vmid"')
+    const { snapshot } = t.site.world
+    const guests = snapshot.guests.map((guest) => ({ ...guest, name: 'renamed' }))
+    t.site.world.snapshot = { ...snapshot, guests }
+    assert.not.match(await refetch(viewer), 'renamed')
+    assert.match(await refetch({ ...viewer, 'cache-control': 'max-age=0' }), 'renamed')
+    await polled(t.site)
+    assert.match(await refetch(viewer), 'renamed')
+  },
+)
+
 live('the stream of a page begins with the changes since the page was rendered', async (t) => {
   const page = await (await t.site.ask('/', { headers: { accept: 'text/html' } })).text()
   const query = `?panels=hud-guests&${/hx-sse:connect="[^"]+(since=[^"&]+)/.exec(page)![1]}`

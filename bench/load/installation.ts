@@ -1,0 +1,78 @@
+/** An installation of Jarvis over a simulated cluster, which runs in the process of the benchmark. */
+import { execFileSync, spawn } from 'node:child_process'
+import { once } from 'node:events'
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { type Lab, type LabOptions, startLab } from '../../lab/lab.ts'
+import { createCleanup, type OnStop } from '../../lib/base/cleanup.ts'
+import { silentLog } from '../../lib/base/log.ts'
+import { bareEnv, root } from '../frame.ts'
+
+export type Installation = { lab: Lab; env: NodeJS.ProcessEnv; onStop: OnStop }
+
+/** Removes the installation after `work`, and ends what was started in it. */
+export const withInstallation = async <T>(
+  options: LabOptions,
+  work: (installation: Installation) => Promise<T>,
+): Promise<T> => {
+  const cleanup = createCleanup(silentLog)
+  try {
+    const folder = mkdtempSync(join(tmpdir(), 'jarvis-bench-'))
+    cleanup.add(() => rmSync(folder, { recursive: true, force: true }))
+    const lab = await startLab(options)
+    cleanup.add(lab.stop)
+    const file = join(folder, 'jarvis.yaml')
+    writeFileSync(file, JSON.stringify(configFor(lab)), { mode: 0o600 })
+    const env = { ...bareEnv(), JARVIS_CONFIG: file, JARVIS_DATA: join(folder, 'data') }
+    return await work({ lab, env, onStop: cleanup.add })
+  } finally {
+    await cleanup.run()
+  }
+}
+
+const configFor = ({ nodes, fingerprints, tokens: { audit } }: Lab) => ({
+  server: { host: '127.0.0.1', port: 0 },
+  cluster: {
+    nodes: nodes.map(({ name, address }) => ({ name, address, fingerprint: fingerprints[name] })),
+    tokens: [{ id: audit.id, secret: audit.secret, roles: ['audit'] }],
+  },
+})
+
+/** Builds the bundle, as `npm ci` does. */
+export const buildBundle = (): void =>
+  void execFileSync(process.execPath, ['--import', 'tsx', 'cli/build.ts'], { cwd: root })
+
+/** Returns the secret of a new token that may view. */
+export const createToken = ({ env }: Installation): string => {
+  const args = ['jarvis', 'token', 'create', '--name', 'bench', '--scope', 'view', '--json']
+  return JSON.parse(execFileSync(process.execPath, args, { cwd: root, env }).toString()).token
+}
+
+/** Starts what `npm start` starts. Its figures come from /proc (Linux only). */
+export const startServer = async ({ env, onStop }: Installation) => {
+  const child = spawn(process.execPath, ['jarvis', 'serve', '--json'], {
+    cwd: root,
+    env,
+    stdio: ['ignore', 'pipe', 'ignore'],
+  })
+  const ended = once(child, 'exit')
+  const stop = async () => {
+    child.kill()
+    await ended
+  }
+  onStop(stop)
+  const [ready] = await Promise.race([once(child.stdout, 'data'), ended])
+  if (!Buffer.isBuffer(ready)) throw new Error(`The server ended with ${ready}.`)
+  const read = (file: string) => readFileSync(`/proc/${child.pid}/${file}`, 'utf8')
+  return {
+    url: JSON.parse(ready.toString()).url as string,
+    /** The highest resident memory since the start. */
+    peakMb: () => Number(/VmHWM:\s+(\d+)/.exec(read('status'))?.[1]) / 1024,
+    cpuMs() {
+      const [user, system] = read('stat').split(' ').slice(13, 15)
+      return 10 * (Number(user) + Number(system))
+    },
+    stop,
+  }
+}

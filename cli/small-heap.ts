@@ -1,0 +1,13 @@
+import { setFlagsFromString } from 'node:v8'
+
+/**
+ * V8 sizes its heap for the machine: it lets garbage grow to four times the live data, plus 32 MB or
+ * more for new objects. A server that mostly waits can afford to collect earlier. Sets no limit.
+ * Call it after the start: code that was cached under other flags is compiled again.
+ */
+export const keepHeapSmall = (): void => {
+  if (process.versions.bun || process.versions.deno) return
+  setFlagsFromString('--heap-growing-percent=30')
+  setFlagsFromString('--semi-space-growth-factor=1')
+  setFlagsFromString('--optimize-for-size')
+}
