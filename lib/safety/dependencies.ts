@@ -102,7 +102,7 @@ export const buildProtection = (
   marks: ProtectionSettings = {},
 ): Protection | undefined => {
   if (!world || world.nodes.length === 0) return undefined
-  const edges = edgesOf(world, marks)
+  const edges = edgesOf({ ...world, guests: neededGuests(world, marks) }, marks)
   const protectedObjects = new Map<string, ProtectedObject>()
   const labels = labelsOf(world)
   const protect: Protect = (key, why, source, vital = false) => {
@@ -126,7 +126,9 @@ export const buildProtection = (
   return {
     of: (target) => protectedObjects.get(`${target.kind}/${target.id}`),
     protectedObjects: sorted,
-    edges,
+    get edges() {
+      return edgesOf(world, marks)
+    },
   }
 }
 
@@ -150,6 +152,12 @@ const labelsOf = (world: ClusterObjects): Labels =>
 const ownLocations = ({ self, found }: ProtectionSettings) => [
   ...new Set([self, found].filter((key): key is string => key !== undefined)),
 ]
+
+/** Only these pass protection on to their node and storages. */
+const neededGuests = ({ guests }: ClusterObjects, marks: ProtectionSettings) => {
+  const keys = [...ownLocations(marks), ...Object.values(marks.roles ?? {}).flat()]
+  return guests.filter(({ vmid }) => keys.includes(keyOf('guest', vmid)))
+}
 
 const edgesOf = (world: ClusterObjects, marks: ProtectionSettings): Edge[] => [
   ...ownLocations(marks).map((to) => ({ from: 'jarvis', to, what: 'runs in' })),

@@ -192,7 +192,8 @@ const limitBody = (failures: Failures) => {
   const isForm = (type: string) => /^(application\/x-www-form-urlencoded|multipart\/)/i.test(type)
   return (c: Ctx, next: () => Promise<void>) => {
     const own = c.get('route')?.limits?.bytes
-    if (own === 'handler') return next()
+    // A GET has no body, and asking for it builds a web Request, which a stream would keep.
+    if (own === 'handler' || c.req.method === 'GET') return next()
     if (own) return limit(own)(c, next)
     return (isForm(c.req.header('content-type') ?? '') ? forms : others)(c, next)
   }

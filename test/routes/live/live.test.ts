@@ -70,25 +70,19 @@ live('each panel is sent whole first, then only the rows that changed', async (t
 live(
   'refetches of the guests share a page until the next poll, but not across scopes',
   async (t) => {
-    const refetch = async (headers = {}) => {
-      const all = { accept: 'text/html', 'cache-control': 'max-age=1', ...headers }
-      return (await t.site.ask('/guests', { headers: all })).text()
+    const refetch = async (as: 'view' | 'admin', age = 1) => {
+      const headers = { accept: 'text/html', 'cache-control': `max-age=${age}` }
+      return (await t.site.ask('/guests', { as, headers })).text()
     }
-    const { secret } = t.site.needs.auth.tokens.create({
-      name: 'ada',
-      scope: 'admin',
-      by: 'the test',
-    })
-    assert.match(await refetch({ authorization: `Bearer ${secret}` }), 'name="vmid"')
-    const viewer = { authorization: `Bearer ${t.token}` }
-    assert.not.match(await refetch(viewer), 'name="vmid"')
+    assert.match(await refetch('admin'), 'name="vmid"')
+    assert.not.match(await refetch('view'), 'name="vmid"')
     const { snapshot } = t.site.world
     const guests = snapshot.guests.map((guest) => ({ ...guest, name: 'renamed' }))
     t.site.world.snapshot = { ...snapshot, guests }
-    assert.not.match(await refetch(viewer), 'renamed')
-    assert.match(await refetch({ ...viewer, 'cache-control': 'max-age=0' }), 'renamed')
+    assert.not.match(await refetch('view'), 'renamed')
+    assert.match(await refetch('view', 0), 'renamed')
     await polled(t.site)
-    assert.match(await refetch(viewer), 'renamed')
+    assert.match(await refetch('view'), 'renamed')
   },
 )
 
