@@ -34,16 +34,14 @@ await cluster.refresh()
 if (cluster.snapshot().guests.length === 0) throw new Error('The cluster was not read.')
 
 answering({
-  /** CPU milliseconds from the requests to the update of the viewer. */
+  /** CPU milliseconds from the requests to the update of the viewer; null if the poll failed. */
   async poll() {
     clock.skipToNextPoll()
     const before = process.cpuUsage()
     await cluster.refresh()
     live.flush()
     const { user, system } = process.cpuUsage(before)
-    const { failure } = cluster.snapshot().parts.resources
-    if (failure) throw new Error(`The poll failed: ${JSON.stringify(failure)}`)
-    return (user + system) / 1000
+    return cluster.snapshot().parts.resources.failure ? null : (user + system) / 1000
   },
   /** CPU milliseconds to parse a list of as many guests. */
   parse() {

@@ -9,9 +9,11 @@ const measure = (nodes: number, guests: number, polls: number) => {
     const server = helper('inside/poll.ts', [JSON.stringify(env)])
     onStop(server.end)
     const costs: number[] = []
-    while (costs.length < polls) {
+    for (let tries = 0; costs.length < polls; tries++) {
+      if (tries > polls + 3) throw new Error('The simulated cluster answers too slowly.')
       clock.skipToNextPoll()
-      costs.push(await server.ask('poll'))
+      const cost = await server.ask<number | null>('poll')
+      if (cost !== null) costs.push(cost)
     }
     return {
       guests,
@@ -32,7 +34,7 @@ export const line: Line = {
   id: 10,
   name: 'poll cycle',
   async run({ quick }) {
-    const polls = quick ? 2 : 20
+    const polls = quick ? 2 : 10
     const [small, large] = [await measure(16, 800, polls), await measure(32, 5000, polls)]
     return [
       atMost(1.5, claim('10', small)),

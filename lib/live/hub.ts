@@ -302,7 +302,8 @@ export const createHub = (options: HubOptions): Hub => {
       sink.onClose(() => gone(group, viewer))
       viewer.send(parcel(greetingOf(want.form), storedPacket))
       viewer.send(firstFrame(group, want.lastEventId))
-      if (beat && want.form !== 'text') viewer.send(parcel(heartbeatOf(want.form, beat()), storedPacket))
+      if (beat && want.form !== 'text')
+        viewer.send(parcel(heartbeatOf(want.form, beat()), storedPacket))
       cancelHeartbeat ??= clock.after(heartbeatMs, heartbeat)
     },
 
