@@ -1,6 +1,5 @@
 /** Runbooks for backups, replication and storages. */
 import { isKeyOf, parseKey } from '../../base/keys.ts'
-import { findGuest } from '../../cluster/state/find-guest.ts'
 import type { Runbook } from '../types.ts'
 
 export const retryBackup: Runbook = {
@@ -22,7 +21,7 @@ export const runReplication: Runbook = {
   kinds: ['replication.failed'],
   tools: ['replication_run'],
   steps: ({ object, detail }, { snapshot }) => {
-    const guest = findGuest(snapshot, Number(parseKey(object).ref))
+    const guest = snapshot.guests.find((g) => String(g.vmid) === parseKey(object).ref)
     return guest && detail
       ? [{ tool: 'replication_run', args: { node: guest.node, job: detail } }]
       : undefined

@@ -1,7 +1,6 @@
 /** Runbooks for guests. */
 import { minutes } from '../../base/clock.ts'
 import { parseKey } from '../../base/keys.ts'
-import { findGuest } from '../../cluster/state/find-guest.ts'
 import type { PresentProblem } from '../../incidents/incidents.ts'
 import type { Runbook, RunbookScene } from '../types.ts'
 
@@ -83,7 +82,7 @@ export const growDisk: Runbook = {
   tools: ['guest_disk_grow'],
   steps: (problem, { snapshot }) => {
     const vmid = vmidOf(problem)
-    const isContainer = findGuest(snapshot, vmid)?.kind === 'lxc'
+    const isContainer = snapshot.guests.find((g) => g.vmid === vmid)?.kind === 'lxc'
     return isContainer ? [{ tool: 'guest_disk_grow', args: { vmid } }] : undefined
   },
 }
