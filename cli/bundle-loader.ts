@@ -8,6 +8,7 @@ import { createRequire } from 'node:module'
 import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { Script } from 'node:vm'
+import zlib from 'node:zlib'
 
 /** The part that runs the command line. */
 export const MAIN = './part-main.js'
@@ -16,11 +17,23 @@ export const MAIN = './part-main.js'
 export const asPart = (code: string): string =>
   `(function(module,require,__dirname,$url){"use strict";${code}\n})`
 
-/** V8 itself rejects a cache of another version or with other flags, and compiles the source. */
+// Node has crc32 since 20.15.
+const canCache = !process.versions.bun && !process.versions.deno && 'crc32' in zlib
+const CHECKSUM_BYTES = 4
+
+const withChecksum = (code: Buffer): Buffer => {
+  const stored = Buffer.concat([code], code.length + CHECKSUM_BYTES)
+  stored.writeUInt32LE(zlib.crc32(code), code.length)
+  return stored
+}
+
+/** V8 itself rejects a cache of another version or with other flags, but would run a damaged one. */
 const cacheOf = (file: string): Buffer | undefined => {
-  if (process.versions.bun || process.versions.deno) return undefined
+  if (!canCache) return undefined
   try {
-    return readFileSync(`${file}.cache`)
+    const stored = readFileSync(`${file}.cache`)
+    const code = stored.subarray(0, -CHECKSUM_BYTES)
+    return zlib.crc32(code) === stored.readUInt32LE(code.length) ? code : undefined
   } catch {
     return undefined
   }
@@ -51,8 +64,9 @@ export const createLoader = (folder: string) => {
     load,
     /** Stores the code of the loaded parts, with every function that has run so far. */
     writeCaches() {
+      if (!canCache) return
       for (const [name, { script }] of parts)
-        writeFileSync(join(folder, `${name}.cache`), script.createCachedData())
+        writeFileSync(join(folder, `${name}.cache`), withChecksum(script.createCachedData()))
     },
   }
 }
