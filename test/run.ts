@@ -14,8 +14,13 @@ import { BUILT, outputOf, programs } from './support/programs.ts'
 
 /** A slow machine takes 180 s for what takes 60 s on a quiet one. */
 const LIMIT_MS = 300_000
-/** A test file ends before optimised code pays off, and no core is free for V8's threads: 10 % less CPU. */
-const V8_FLAGS = ['--no-opt', '--single-threaded-gc', '--min-semi-space-size=16']
+/** Most files end before optimised code pays off, and no core is free for V8's threads: 10 % less CPU. */
+const V8_FLAGS = [
+  '--single-threaded-gc',
+  '--min-semi-space-size=16',
+  // Later versions of V8 lack this flag.
+  ...(process.version.startsWith('v20.') ? ['--interrupt-budget=2000000'] : []),
+]
 const here = import.meta.dirname ?? new URL('.', import.meta.url).pathname
 const root = join(here, '..')
 /** Below the root, where Node finds the packages. */
