@@ -289,7 +289,7 @@ export const createChat = (options: ChatOptions): Chat => {
     },
     asMarkdown(id, caller) {
       const conversation = ownConversation(id, caller)
-      return markdownOf(conversation, store.turns(id, 2000).map(viewOf))
+      return markdownOf(conversation, store.turns(id, Number.MAX_SAFE_INTEGER).map(viewOf))
     },
     follow: live.follow,
     recover() {

@@ -134,4 +134,14 @@ kept('the model does not tell one person what another has said', async (t) => {
   assert.not.match(heard(), 'attic')
 })
 
+kept('the download of a very long conversation begins with its first question', async (t) => {
+  const jarvis = await open(t)
+  const { conversation } = await converse(jarvis, '/nodes')
+  jarvis.db.exec(
+    `create temp table later as select * from turns; update later set id = null, question = 'More.'`,
+  )
+  for (let i = 0; i < 2000; i++) jarvis.db.run('insert into turns select * from later')
+  assert.match(jarvis.chat.asMarkdown(conversation, desk), /\/nodes.*\/nodes/s)
+})
+
 kept.run()
