@@ -41,6 +41,18 @@ many('800 guests are updated live, and no name becomes markup', async ({ browser
   await page.context().close()
 })
 
+many('/incidents lists thirty minor problems and counts the rest', async ({ browser, jarvis }) => {
+  const { page } = await sitDown(browser, jarvis, paths.incidents())
+  for (
+    let tries = 0;
+    tries < 50 && (await page.getByText('See all as text').count()) === 0;
+    tries++
+  )
+    await page.reload()
+  assert.is(await page.locator('.problems > [data-severity=info]').count(), 30)
+  await page.context().close()
+})
+
 many('a search stays in effect while the stream redraws rows', async ({ browser, jarvis }) => {
   const { page } = await sitDown(browser, jarvis, paths.guests())
   await isLive(page)

@@ -93,6 +93,14 @@ const clearingPanel = ({ clearing, now }: IncidentsPage): Html | '' =>
         body: html`<ul class="problems">${clearing.map((i) => html`<li id="incident-${i.id}">${glyph('proven', 'back to normal')}<div><h3><a href="${paths.incident(i.id)}">${shown(i.name)} ${shown(i.says)}</a></h3><p class="note">The problem is gone. It is watched a little longer before the incident ends.</p></div></li>`)}</ul>`,
       })
 
+/** A large cluster has hundreds of them, such as one for each guest without a backup. */
+const MOST_NOTES = 30
+
+const restOf = ({ length }: readonly Incident[]): Html | '' =>
+  length > MOST_NOTES
+    ? html`<p class="note">And ${length - MOST_NOTES} more. <a href="${paths.incidents()}?as=text">See all as text</a></p>`
+    : ''
+
 const notesPanel = (notes: readonly Incident[], m: IncidentsPage): Html =>
   panel({
     ...own,
@@ -101,7 +109,7 @@ const notesPanel = (notes: readonly Incident[], m: IncidentsPage): Html =>
     now: m.now,
     state: 'fresh',
     count: `${notes.length}, nothing urgent`,
-    body: html`<ul class="problems">${notes.map((i) => openIncident(i, m))}</ul>`,
+    body: html`<ul class="problems">${notes.slice(0, MOST_NOTES).map((i) => openIncident(i, m))}</ul>${restOf(notes)}`,
   })
 
 /** An outage can open hundreds of incidents; only the most urgent get a graph. */
