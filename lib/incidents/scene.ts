@@ -54,3 +54,21 @@ export const usage = (label: string, { used, total }: Use) => ({
   label,
   value: `${bytes(used)} of ${bytes(total)}`,
 })
+
+const grouped = new WeakMap<readonly GuestState[], Map<string, GuestState[]>>()
+
+/** The guests of a node, without templates. All are grouped once per snapshot. */
+export const realGuestsOn = (scene: Scene, node: string): readonly GuestState[] => {
+  const { guests } = scene.snapshot
+  if (!grouped.has(guests)) grouped.set(guests, byNode(realGuests(scene)))
+  return grouped.get(guests)!.get(node) ?? []
+}
+
+const byNode = (guests: readonly GuestState[]) => {
+  const groups = new Map<string, GuestState[]>()
+  for (const guest of guests) {
+    if (!groups.has(guest.node)) groups.set(guest.node, [])
+    groups.get(guest.node)!.push(guest)
+  }
+  return groups
+}

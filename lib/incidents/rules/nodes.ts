@@ -4,7 +4,7 @@ import { count, percent } from '../../base/format.ts'
 import { nameOf } from '../../base/sanitize.ts'
 import type { NodeState, Sensor } from '../../cluster/state/types.ts'
 import { about, judgeNodes } from '../fact-rules.ts'
-import { nodeKey, onlineNodes, seesNode, shareOf, usage } from '../scene.ts'
+import { nodeKey, onlineNodes, realGuestsOn, seesNode, shareOf, usage } from '../scene.ts'
 import type { Rule, Scene } from '../types.ts'
 
 const titleOf = (node: NodeState) => ({ object: nodeKey(node), name: nameOf(node.name) })
@@ -68,17 +68,17 @@ const isSilent = ({ reach, permitted, cpu, memory }: NodeState): boolean =>
 const MOST_NAMED = 12
 
 /** The node may run on without its network, so only HA, which fences it, starts its guests elsewhere. */
-const waitingGuests = ({ snapshot }: Scene, node: NodeState) => {
-  const names = snapshot.guests
-    .filter((g) => g.node === node.name && !g.template && !g.ha)
+const waitingGuests = (scene: Scene, node: NodeState) => {
+  const names = realGuestsOn(scene, node.name)
+    .filter((g) => !g.ha)
     .map((g) => `${g.vmid} ${nameOf(g.name)}`.trim())
   if (names.length === 0) return []
   const more = names.length > MOST_NAMED ? ` and ${names.length - MOST_NAMED} more` : ''
   return [{ label: 'Guests that wait for it', value: names.slice(0, MOST_NAMED).join(', ') + more }]
 }
 
-const guestsOn = ({ snapshot }: Scene, node: NodeState) => {
-  const n = snapshot.guests.filter((g) => g.node === node.name && !g.template).length
+const guestsOn = (scene: Scene, node: NodeState) => {
+  const n = realGuestsOn(scene, node.name).length
   return n > 0 ? `, with ${count(n, 'guest')}` : ''
 }
 

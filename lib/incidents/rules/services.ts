@@ -4,7 +4,7 @@ import { duration } from '../../base/format.ts'
 import { keyOf } from '../../base/keys.ts'
 import { nameOf } from '../../base/sanitize.ts'
 import { about, isKnownOn, nodeFactRule } from '../fact-rules.ts'
-import { onlineNodes, realGuests, seesNode } from '../scene.ts'
+import { onlineNodes, realGuestsOn, seesNode } from '../scene.ts'
 import type { Rule, Scene } from '../types.ts'
 
 /** Commands tell of every unit; without SSH the API tells at least of those that Proxmox needs. */
@@ -51,7 +51,7 @@ const dockerBridges = nodeFactRule('docker.blocks', 'dockerBlocksGuests', (block
     ? [
         {
           says: 'runs Docker, which blocks the network of its guests',
-          severity: realGuests(scene).some((g) => g.node === node.name) ? 'crit' : 'warn',
+          severity: realGuestsOn(scene, node.name).length > 0 ? 'crit' : 'warn',
           evidence: [{ label: 'Policy for forwarded packets', value: 'DROP' }],
           nextStep:
             'Let them through: iptables -I DOCKER-USER -i vmbr0 -o vmbr0 -j ACCEPT. Better: run Docker in a virtual machine.',
