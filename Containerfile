@@ -1,4 +1,4 @@
-# Jarvis in a container: the one-file bundle, the one native package, one volume, no root.
+# Jarvis in a container: the bundle, the one native package, one volume, no root.
 #   podman build -t jarvis .          (docker build -f Containerfile -t jarvis .)
 #   podman run -d --name jarvis -p 4000:4000 -v jarvis:/data jarvis
 # The base is an argument, so that a mirror or a pinned digest can stand in.

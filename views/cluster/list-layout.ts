@@ -5,7 +5,7 @@ import type { Html } from '../layout.ts'
 
 type ListLayout = { filters: Html; isFiltered: boolean; list: Html; aside: Html | '' }
 
-/** Narrow screens fold the filters while none is set, so that the first rows are in view. */
+/** Narrow screens fold the filters while no filter is set, so that the first rows are in view. */
 export const listLayout = ({ filters, isFiltered, list, aside }: ListLayout): Html =>
   html`<div class="list-layout">
 <details class="filter-box"${isFiltered ? ' open' : ''}><summary>Filters</summary>${filters}</details>
