@@ -71,6 +71,17 @@ export type Curve = {
   limit?: number | undefined
 }
 
+/** The traffic of a guest or node. */
+export const networkCurve: Curve = {
+  id: 'network',
+  title: 'Network',
+  kind: 'rate',
+  series: [
+    { key: 'netin', words: 'in' },
+    { key: 'netout', words: 'out' },
+  ],
+}
+
 /** What a page with graphs loads. */
 export const graphAssets = ['graphs.css', 'graph-cursor.js'] as const
 

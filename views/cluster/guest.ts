@@ -24,7 +24,7 @@ import { type ObjectProblems, problemsPanel, worstSign } from '../incidents/obje
 import type { Html } from '../layout.ts'
 import type { EventLine } from '../panels/types.ts'
 import { feedOf, marksOf } from './event-list.ts'
-import { type Curve, curvePanel, graphAssets, type Past } from './graphs.ts'
+import { type Curve, curvePanel, graphAssets, networkCurve, type Past } from './graphs.ts'
 import { type ActionStore, actionsPanel } from './guest-actions.ts'
 import { compareForm } from './guest-comparison.ts'
 import { configPairs } from './guest-config.ts'
@@ -86,15 +86,7 @@ export const guestCurves = ({ guest: g }: GuestPage): Curve[] => [
       { key: 'diskwrite', words: 'written' },
     ],
   },
-  {
-    id: 'network',
-    title: 'Network',
-    kind: 'rate',
-    series: [
-      { key: 'netin', words: 'in' },
-      { key: 'netout', words: 'out' },
-    ],
-  },
+  networkCurve,
 ]
 
 export const guestPage = (m: GuestPage): PageBody => {

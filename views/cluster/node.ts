@@ -18,7 +18,7 @@ import { type ObjectProblems, problemsPanel, worstSign } from '../incidents/obje
 import type { Html } from '../layout.ts'
 import type { EventLine } from '../panels/types.ts'
 import { marksOf } from './event-list.ts'
-import { type Curve, curvePanel, graphAssets, type Past } from './graphs.ts'
+import { type Curve, curvePanel, graphAssets, networkCurve, type Past } from './graphs.ts'
 import { eventsPanel } from './guest.ts'
 import { type Got, gotPanel, nothing, PAGE_LIMIT_MS } from './loaded.ts'
 import { head, type PageBody, type Pair, pairs } from './page-header.ts'
@@ -68,15 +68,7 @@ export const nodeCurves = ({ node: n, past }: NodePage): Curve[] => [
     limit: n.memory && n.memory.total * 0.9,
   },
   { id: 'load', title: 'Load', kind: 'number', series: [{ key: 'load', words: 'processes' }] },
-  {
-    id: 'network',
-    title: 'Network',
-    kind: 'rate',
-    series: [
-      { key: 'netin', words: 'in' },
-      { key: 'netout', words: 'out' },
-    ],
-  },
+  networkCurve,
   ...(n.temperatures?.hottest || past.series.temperature?.some(Boolean) ? [temperature] : []),
 ]
 

@@ -1,7 +1,7 @@
 /** Beside a pending approval: how busy its target is, and what has happened to it. */
 import { html } from 'hono/html'
 import { feedOf } from '../cluster/event-list.ts'
-import { type Curve, curvePanel, type Past } from '../cluster/graphs.ts'
+import { type Curve, curvePanel, networkCurve, type Past } from '../cluster/graphs.ts'
 import { panel } from '../components/panel.ts'
 import type { Moment } from '../components/panel-state.ts'
 import { cut, shown } from '../components/safe-text.ts'
@@ -20,15 +20,7 @@ const curvesOf = (name: string): Curve[] => [
     kind: 'percent',
     series: [{ key: 'cpu', words: 'used' }],
   },
-  {
-    id: 'network',
-    title: 'Network',
-    kind: 'rate',
-    series: [
-      { key: 'netin', words: 'in' },
-      { key: 'netout', words: 'out' },
-    ],
-  },
+  networkCurve,
 ]
 
 const eventsPanel = (events: readonly EventLine[], m: Moment) =>
