@@ -1,3 +1,3 @@
-import { testScreens } from './screen-tests.ts'
+import { screenSuite } from './screen-tests.ts'
 
-testScreens('connected', 'fresh')
+screenSuite('connected', 'fresh').run()

@@ -12,8 +12,8 @@ const viewsOf = (turn: number): View[] => {
   return [...new Set([size, PHONE])].map((size) => ({ size, mode }))
 }
 
-/** Runs a test for each screen of the scenes on these servers. */
-export const testScreens = (...servers: Scene['server'][]): void => {
+/** A suite with a test for each screen of the scenes on these servers. */
+export const screenSuite = (...servers: Scene['server'][]) => {
   const pages = browserSuite<{ browser: Browser }>('every page')
   let scene: OpenScene | undefined
   pages.before(async (t) => {
@@ -36,5 +36,5 @@ export const testScreens = (...servers: Scene['server'][]): void => {
         assert.equal(await scene!.inspect(viewsOf(all.indexOf(screen))), [])
       })
 
-  pages.run()
+  return pages
 }
