@@ -63,8 +63,9 @@ export const line: Line = {
     const store = createProjectStore({ db, clock })
     const nodes = await Promise.all(NODES.map(startNode))
     try {
-      for (const { client, name } of nodes)
-        await run(client.ssh, name, fill(quick ? 1000 : 100_000))
+      await Promise.all(
+        nodes.map(({ client, name }) => run(client.ssh, name, fill(quick ? 1000 : 100_000))),
+      )
       const before = process.memoryUsage.rss()
       let most = before
       const sample = () => {

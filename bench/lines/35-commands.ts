@@ -10,7 +10,7 @@ import {
   ratio,
   root,
 } from '../frame.ts'
-import { startProduct, withInstallation } from '../start/start.ts'
+import { startProduct, withoutCluster } from '../start/start.ts'
 
 /** Milliseconds of a whole process. Throws unless it exits with `code`. */
 const timed =
@@ -57,7 +57,7 @@ export const line: Line = {
   name: 'commands',
   async run({ rounds }) {
     let results: Result[] = []
-    await withInstallation((env) =>
+    await withoutCluster((env) =>
       startProduct(env, async () => {
         results = await measure(env, rounds * 2)
       }),

@@ -6,6 +6,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { type Lab, type LabOptions, startLab } from '../../lab/lab.ts'
 import { createCleanup, type OnStop } from '../../lib/base/cleanup.ts'
+import { lazy } from '../../lib/base/lazy.ts'
 import { silentLog } from '../../lib/base/log.ts'
 import { bareEnv, root } from '../frame.ts'
 
@@ -39,9 +40,13 @@ const configFor = ({ nodes, fingerprints, tokens: { audit } }: Lab) => ({
   },
 })
 
-/** Builds the bundle, as `npm ci` does. */
-export const buildBundle = (): void =>
-  void execFileSync(process.execPath, ['--import', 'tsx', 'cli/build.ts'], { cwd: root })
+/** Builds the bundle as `npm ci` does, once in a process. */
+export const buildBundle = lazy(() =>
+  execFileSync(process.execPath, ['--import', 'tsx', 'cli/build.ts'], {
+    cwd: root,
+    env: bareEnv(),
+  }),
+)
 
 /** Returns the secret of a new token that may view. */
 export const createToken = ({ env }: Installation): string => {

@@ -1,11 +1,11 @@
 /** Starts a server, waits for its first response, reads its memory use and ends it. */
-import { spawn, spawnSync } from 'node:child_process'
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { spawn } from 'node:child_process'
+import { readFileSync } from 'node:fs'
 import { get } from 'node:http'
 import { type AddressInfo, createServer } from 'node:net'
-import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { alternate, bareEnv, here, moment, pause, root } from '../frame.ts'
+import { buildBundle, withInstallation } from '../load/installation.ts'
 
 /** `ms`: until `/healthz` answers. `pageMs`: what the first page takes after that. */
 export type Started = { ms: number; mb: number; pageMs: number }
@@ -74,41 +74,13 @@ const start = async (
   }
 }
 
-/** A cluster that does not answer: polls fail, but the server runs. */
-const CONFIG = `cluster:
-  nodes:
-    - name: pve
-      address: 127.0.0.1:9
-      fingerprint: "${Array(32).fill('00').join(':')}"
-  tokens:
-    - id: "jarvis@pve!audit"
-      secret: 00000000-0000-0000-0000-000000000000
-      roles: [audit]
-`
-
-/** Builds the bundle as `npm ci` does, and gives `work` the environment of a new installation. */
-export const withInstallation = async <T>(
-  work: (env: NodeJS.ProcessEnv) => Promise<T>,
-): Promise<T> => {
-  const built = spawnSync(process.execPath, ['--import', 'tsx', join(root, 'cli', 'build.ts')], {
-    cwd: root,
-    env: bareEnv(),
-    encoding: 'utf8',
+/** An installation whose cluster does not answer: polls fail, but the server runs. */
+export const withoutCluster = <T>(work: (env: NodeJS.ProcessEnv) => Promise<T>): Promise<T> =>
+  withInstallation({ nodes: 1 }, async ({ lab, env }) => {
+    buildBundle()
+    await lab.stop()
+    return work(env)
   })
-  if (built.status !== 0) throw new Error(`The bundle could not be built: ${built.stderr}`)
-  const folder = mkdtempSync(join(tmpdir(), 'jarvis-bench-'))
-  try {
-    const config = join(folder, 'jarvis.yaml')
-    writeFileSync(config, CONFIG, { mode: 0o600 })
-    return await work({
-      JARVIS_CONFIG: config,
-      JARVIS_DATA: join(folder, 'data'),
-      JARVIS_HOST: '127.0.0.1',
-    })
-  } finally {
-    rmSync(folder, { recursive: true, force: true })
-  }
-}
 
 /** Runs what `npm start` runs. `meanwhile` is called before the server is ended. */
 export const startProduct = (env: NodeJS.ProcessEnv, meanwhile?: () => Promise<void>) =>
@@ -116,7 +88,7 @@ export const startProduct = (env: NodeJS.ProcessEnv, meanwhile?: () => Promise<v
 
 /** Runs all three sides alternately. */
 export const starts = (rounds: number): Promise<Sides> =>
-  withInstallation(async (env) => {
+  withoutCluster(async (env) => {
     const peerAt = (file: string) => () =>
       start((port) => [join(here, 'start', file), String(port)], {})
     const sides = {
