@@ -13,6 +13,7 @@ import { createCleanup, type OnStop } from './lib/base/cleanup.ts'
 import { type Clock, sleep, systemClock } from './lib/base/clock.ts'
 import { messageOf } from './lib/base/errors.ts'
 import { createBus } from './lib/base/event-bus.ts'
+import { lazy } from './lib/base/lazy.ts'
 import type { Log } from './lib/base/log.ts'
 import { createCertificates } from './lib/certificates/certificates.ts'
 import { createChat } from './lib/chat/chat.ts'
@@ -335,11 +336,13 @@ export const serve = async (services: Services, around: Surroundings, onStop: On
   server = await listen(config, site.fetch, { hosts: createGateway({ ...services, address }) })
   server.secureWith(certificates.current())
   certificates.onChange(server.secureWith)
-  const admin = createAdmin(services)
-  const local = createLocal({ ...services, address, admin, startedAt: clock.now() })
+  const startedAt = clock.now()
+  const local = lazy(() =>
+    createLocal({ ...services, address, admin: createAdmin(services), startedAt }),
+  )
   const control = await listenControl({
     data: config.data,
-    fetch: (request, env) => (isLocal(request) ? local : site).fetch(request, env),
+    fetch: (request, env) => (isLocal(request) ? local() : site).fetch(request, env),
   })
   onStop(() => control.close())
   services.alerts.start(config.server.url ?? server.url)

@@ -18,7 +18,8 @@ export const parsePlace = (address: string): Place | undefined => {
     .trim()
     .replace(/^https:\/\//i, '')
     .replace(/[/?#].*$/, '')
-  if (isIP(bare) === 6) return { host: bare, port: PORT }
+  // Node needs 5 ms to compile its pattern for IPv6.
+  if (/:.*:/.test(bare) && isIP(bare) === 6) return { host: bare, port: PORT }
   const found = /^(?:\[([^\]\s]+)\]|([\w.-]+))(?::(\d{1,5}))?$/.exec(bare)
   if (!found || (found[1] !== undefined && isIP(found[1]) !== 6)) return undefined
   const port = Number(found[3] ?? PORT)

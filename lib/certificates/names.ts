@@ -70,7 +70,7 @@ export const domainsOf = (names: readonly string[]): string[] => {
 const privateNetworks = new BlockList()
 for (const network of PRIVATE_NETWORKS) {
   const [address = '', bits] = network.split('/')
-  privateNetworks.addSubnet(address, Number(bits), isIP(address) === 6 ? 'ipv6' : 'ipv4')
+  privateNetworks.addSubnet(address, Number(bits), address.includes(':') ? 'ipv6' : 'ipv4')
 }
 
 /** Whether a text is an address in one of `PRIVATE_NETWORKS`. */

@@ -7,6 +7,7 @@ import { join } from 'node:path'
 import * as z from 'zod'
 import { minutes } from '../base/clock.ts'
 import { messageOf, toAppError } from '../base/errors.ts'
+import { lazy } from '../base/lazy.ts'
 import { nearest } from '../base/suggest.ts'
 import { type Mistake, type Path, parseYaml, type YamlText } from '../base/yaml/parse-yaml.ts'
 import { mistakesOf } from '../base/yaml/schema-mistakes.ts'
@@ -35,33 +36,35 @@ const FROM_LOGS: ReadonlySet<ProblemKind> = new Set([
   'samba.errors',
 ])
 
-const shape = z.strictObject({
-  title: z.string().trim().min(1).max(80).meta({ example: 'Restart the media server' }),
-  problem: z.enum(kinds).meta({ example: 'service.failed' }),
-  object: z
-    .string()
-    .regex(/^[a-z]+(?:\/[\w.-]+){1,2}$/, 'expected an object')
-    .optional()
-    .meta({ example: 'node/pve' }),
-  contains: z.string().min(1).max(80).optional().meta({ example: 'smbd' }),
-  overWithin: z.number().min(0).max(60).optional().meta({ example: '5, in minutes' }),
-  steps: z
-    .array(
-      z.strictObject({
-        tool: z.string().meta({ example: 'service_start' }),
-        args: z.record(z.string(), z.unknown()).default({}),
-      }),
-    )
-    .min(1)
-    .max(10),
-})
+const shape = lazy(() =>
+  z.strictObject({
+    title: z.string().trim().min(1).max(80).meta({ example: 'Restart the media server' }),
+    problem: z.enum(kinds).meta({ example: 'service.failed' }),
+    object: z
+      .string()
+      .regex(/^[a-z]+(?:\/[\w.-]+){1,2}$/, 'expected an object')
+      .optional()
+      .meta({ example: 'node/pve' }),
+    contains: z.string().min(1).max(80).optional().meta({ example: 'smbd' }),
+    overWithin: z.number().min(0).max(60).optional().meta({ example: '5, in minutes' }),
+    steps: z
+      .array(
+        z.strictObject({
+          tool: z.string().meta({ example: 'service_start' }),
+          args: z.record(z.string(), z.unknown()).default({}),
+        }),
+      )
+      .min(1)
+      .max(10),
+  }),
+)
 
 export const readOwnRunbook = (name: string, text: string): OwnRunbook => {
   const yaml = parseYaml(text)
   if (yaml.mistakes.length > 0) return { name, mistakes: yaml.mistakes }
-  const checked = shape.safeParse(yaml.raw)
+  const checked = shape().safeParse(yaml.raw)
   if (!checked.success)
-    return { name, mistakes: checked.error.issues.flatMap((i) => mistakesOf(i, yaml, shape)) }
+    return { name, mistakes: checked.error.issues.flatMap((i) => mistakesOf(i, yaml, shape())) }
   const { title, problem, object, contains, overWithin, steps } = checked.data
   const mistakes = steps.flatMap((step, i) => mistakeIn(step, ['steps', i], yaml))
   if (mistakes.length > 0) return { name, mistakes }

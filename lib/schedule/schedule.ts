@@ -5,6 +5,7 @@
 import { Cron } from 'croner'
 import type { Clock } from '../base/clock.ts'
 import { AppError, messageOf } from '../base/errors.ts'
+import { dateTime } from '../base/format.ts'
 import type { Log } from '../base/log.ts'
 import type { Db } from '../db/db.ts'
 
@@ -38,6 +39,7 @@ export type Schedule = {
 }
 
 type ScheduledTask = ScheduledTaskState & {
+  nextAfter(at: number): number | undefined
   work: () => unknown
   cancel?: (() => void) | undefined
   current?: Promise<void> | undefined
@@ -100,19 +102,19 @@ export const createSchedule = ({
     job.cancel = clock.after(Math.min(MAX_WAIT_MS, nextRun - waitingSince), () => {
       const now = clock.now()
       // The clock was set back, so the planned time may be far in the future: plan again.
-      if (now < waitingSince) job.nextRun = nextOf(job.interval, now)
+      if (now < waitingSince) job.nextRun = job.nextAfter(now)
       if (now < nextRun) return wait(job)
       if (job.running) log.warn(`schedule: ${job.name} is still running and is not started again`)
       else job.current = run(job)
-      job.nextRun = nextOf(job.interval, clock.now())
+      job.nextRun = job.nextAfter(clock.now())
       wait(job)
     })
   }
 
   const plan = (job: ScheduledTask) => {
     const now = clock.now()
-    const { interval, lastRun = now } = job
-    const next = nextOf(interval, Math.min(lastRun, now))
+    const { lastRun = now } = job
+    const next = job.nextAfter(Math.min(lastRun, now))
     job.nextRun = next && Math.max(next, now + START_DELAY_MS)
     wait(job)
   }
@@ -120,8 +122,15 @@ export const createSchedule = ({
   return {
     every(name, interval, work) {
       if (jobs.has(name)) throw new AppError('broken', `The task ${name} is already scheduled.`)
-      nextOf(interval, clock.now())
-      const job: ScheduledTask = { name, interval, work, running: false, ...lastOf(db, name) }
+      const nextAfter = timesOf(interval)
+      const job: ScheduledTask = {
+        name,
+        interval,
+        nextAfter,
+        work,
+        running: false,
+        ...lastOf(db, name),
+      }
       jobs.set(name, job)
       if (started) plan(job)
     },
@@ -151,16 +160,17 @@ export const createSchedule = ({
   }
 }
 
-const nextOf = (interval: Interval, now: number): number | undefined => {
+const timesOf = (interval: Interval): ScheduledTask['nextAfter'] => {
   if ('seconds' in interval) {
-    if (interval.seconds > 0) return now + interval.seconds * 1000
+    if (interval.seconds > 0) return (at) => at + interval.seconds * 1000
     throw new AppError('invalid', `Each ${interval.seconds} seconds is not a valid interval.`)
   }
   try {
+    // Throws for an unknown zone, which Croner would find only at the first date.
+    dateTime(0, interval.timeZone)
     // Croner only calculates the date; with a callback it would start its own timers.
-    return new Cron(interval.cron, { timezone: interval.timeZone })
-      .nextRun(new Date(now))
-      ?.getTime()
+    const cron = new Cron(interval.cron, { timezone: interval.timeZone })
+    return (at) => cron.nextRun(new Date(at))?.getTime()
   } catch (cause) {
     throw new AppError(
       'invalid',

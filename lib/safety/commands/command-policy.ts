@@ -5,6 +5,7 @@
  */
 import { parse } from 'unbash'
 import { AppError } from '../../base/errors.ts'
+import { lazy } from '../../base/lazy.ts'
 import { higher, rankOf, type Tier } from '../tiers.ts'
 import { type AllowList, createAllowList, type MatchedRule, rules } from './allow-list.ts'
 import type { DestroyedGuest } from './destroys-guest.ts'
@@ -49,18 +50,20 @@ export type CommandPolicy = {
 }
 
 /** `check` takes about 0.3 s right after the start, so it is a separate call. */
-export const createCommandPolicy = (all: readonly Rule[] = rules): CommandPolicy => {
-  const allowList = createAllowList(all)
+export const createCommandPolicy = (given?: readonly Rule[]): CommandPolicy => {
+  const allowList = lazy(() => createAllowList(given ?? rules))
   let wrong: AppError | undefined
   const judge = (text: string) =>
     wrong
       ? refused('RED', 'table', wrong.message, wrong.next!)
-      : decideLine(allowList, String(text))
+      : decideLine(allowList(), String(text))
   return {
     judge,
-    size: allowList.size,
+    get size() {
+      return allowList().size
+    },
     check() {
-      wrong = contradictions(all, judge)
+      wrong = contradictions(given ?? rules, judge)
       if (wrong) throw wrong
     },
   }
