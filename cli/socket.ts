@@ -1,5 +1,6 @@
 /** Calls the server that runs on a data folder, over its control socket. */
 import { request } from 'node:http'
+import { connect } from 'node:net'
 import { Readable } from 'node:stream'
 import { AppError, type AppErrorKind } from '../lib/base/errors.ts'
 import { socketPath } from './control-path.ts'
@@ -28,9 +29,8 @@ const send = (data: string, method: string, path: string, body: unknown) =>
     const text = body === undefined ? undefined : JSON.stringify(body)
     const call = request(
       {
-        socketPath: socketPath(data),
-        // A kept connection would break when the server has restarted meanwhile.
-        agent: false,
+        // No agent: a kept connection would break when the server has restarted meanwhile.
+        createConnection: () => connect({ path: socketPath(data), timeout: TIMEOUT_MS }),
         method,
         path,
         headers: {

@@ -5,6 +5,8 @@ import { AppError } from '../lib/base/errors.ts'
 import { nearest } from '../lib/base/suggest.ts'
 import type { Tool } from '../lib/tools/define-tool.ts'
 
+export type Signature = Pick<Tool, 'name' | 'schema'>
+
 type Property = {
   type?: string
   description?: string
@@ -19,7 +21,7 @@ type Schema = { properties?: Record<string, Property>; required?: string[] }
  * suggests the nearest name.
  */
 export const argsFor = (
-  tool: Tool,
+  tool: Signature,
   options: Record<string, string | true>,
 ): Record<string, unknown> => {
   const { properties = {} } = tool.schema as Schema
@@ -32,7 +34,7 @@ export const argsFor = (
   )
 }
 
-const unknownArgument = ({ name: tool }: Tool, name: string, names: string[]): AppError => {
+const unknownArgument = ({ name: tool }: Signature, name: string, names: string[]): AppError => {
   const suggestion = nearest(name, names)
   return new AppError('invalid', `${tool} has no argument --${name}.`, {
     next: suggestion

@@ -12,7 +12,7 @@ import { type Args, type Command, textOf } from '../command.ts'
 import { dataFolder } from '../data-folder.ts'
 import { exit, type Io } from '../io.ts'
 import { callServer } from '../socket.ts'
-import { argsFor, argsHelp } from '../tool-args.ts'
+import { argsFor, argsHelp, type Signature } from '../tool-args.ts'
 
 export const command: Command = {
   usage: ['', 'NAME [--ARGUMENT=VALUE …] [--dry-run] [--as-operator [--account NAME]]'],
@@ -38,7 +38,7 @@ export const command: Command = {
   async run(args, io) {
     const [name] = args.words
     if (name === undefined) return list(args, io)
-    const tool = demandTool(name)
+    const tool = await signatureOf(name, io)
     const request = { tool: name, args: argsFor(tool, args.extra ?? {}) }
     const server = args.values['as-operator'] ? await asOperator(args, io) : asMachine(io)
     try {
@@ -64,6 +64,12 @@ const withDetails = (error: AppError, tool: string): AppError => {
     },
   )
 }
+
+/** Asking the server is faster than loading all tools. Without an answer, mistakes are still explained. */
+const signatureOf = (name: string, io: Io): Promise<Signature> =>
+  callServer<Signature>(dataFolder(io), 'GET', `/local/tools/${encodeURIComponent(name)}`).catch(
+    () => demandTool(name),
+  )
 
 const demandTool = (name: string): Tool => {
   const tool = toolNamed(name)

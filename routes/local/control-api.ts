@@ -12,6 +12,7 @@ import { unconfirmedLogin } from '../../lib/auth/login.ts'
 import { AppError, toAppError } from '../../lib/base/errors.ts'
 import type { Admin } from '../../lib/setup/admin.ts'
 import { requireDecider, whyNotApprove } from '../../lib/tools/approvers.ts'
+import { toolNamed } from '../../lib/tools/registry.ts'
 import { brief } from '../../views/cluster/brief.ts'
 import { asFailure, planJson, resultJson, statusFor } from '../cluster/actions.ts'
 import type { App, AppContext, Env } from '../context.ts'
@@ -145,6 +146,11 @@ export const createLocal = ({ admin, ...app }: LocalContext): App => {
     requireDecider(person)
     app.stop.release({ by: person.name, from: 'local', kind: 'person' })
     return sendJson(c, stopJson(app.stop.state()))
+  })
+
+  router.get('/local/tools/:name', (c) => {
+    const tool = toolNamed(c.req.param('name'))
+    return tool ? sendJson(c, { name: tool.name, schema: tool.schema }) : c.notFound()
   })
 
   // With a password, the tool runs on behalf of that person.
