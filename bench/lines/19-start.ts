@@ -6,11 +6,11 @@ export const line: Line = {
   id: 19,
   name: 'start and memory after it',
   async run({ quick, rounds }) {
-    const { product, http, express } = await starts(quick ? 2 : rounds + 4)
+    const { product, http, express, foundation } = await starts(quick ? 2 : rounds + 4)
     const ms = (side: { ms: number }[]) => side.map((one) => one.ms)
     const mb = (side: { mb: number }[]) => side.map((one) => one.mb)
     const told = (of: (side: typeof product) => number[], unit: string) =>
-      `${median(of(product)).toFixed(0)} ${unit}, node:http ${median(of(http)).toFixed(0)}, Express + Socket.IO ${median(of(express)).toFixed(0)}`
+      `${median(of(product)).toFixed(0)} ${unit}, node:http ${median(of(http)).toFixed(0)}, Express + Socket.IO ${median(of(express)).toFixed(0)}, an empty server on Hono and libSQL ${median(of(foundation)).toFixed(0)}`
     return [
       atMost(1.6, {
         id: '19',

@@ -9,7 +9,7 @@ import { buildBundle, withInstallation } from '../load/installation.ts'
 
 /** `ms`: until `/healthz` answers. `pageMs`: what the first page takes after that. */
 export type Started = { ms: number; mb: number; pageMs: number }
-export type Sides = Record<'product' | 'http' | 'express', Started[]>
+export type Sides = Record<'product' | 'http' | 'express' | 'foundation', Started[]>
 
 const LIMIT_MS = 20_000
 
@@ -86,7 +86,7 @@ export const withoutCluster = <T>(work: (env: NodeJS.ProcessEnv) => Promise<T>):
 export const startProduct = (env: NodeJS.ProcessEnv, meanwhile?: () => Promise<void>) =>
   start(() => ['jarvis', 'serve'], env, meanwhile)
 
-/** Runs all three sides alternately. */
+/** Runs all sides alternately. */
 export const starts = (rounds: number): Promise<Sides> =>
   withoutCluster(async (env) => {
     const peerAt = (file: string) => () =>
@@ -95,6 +95,7 @@ export const starts = (rounds: number): Promise<Sides> =>
       product: () => startProduct(env),
       http: peerAt('http.mjs'),
       express: peerAt('express.mjs'),
+      foundation: peerAt('foundation.mjs'),
     }
     // The first start creates the database and fills the disk cache.
     await alternate(sides, 1)
