@@ -1,99 +1,83 @@
-/**
- * `npm run build`: bundles the program and its packages, except libsql (native code). Whatever the
- * sources load with `import()` becomes a part of its own, and each part gets its compiled code.
- */
-import { copyFileSync, cpSync, mkdirSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
+/** `npm run build`: bundles the program and its packages, with their compiled code (docs/decisions/0033). */
+import { cpSync, mkdirSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
 import { basename, dirname, join, resolve } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { parseArgs } from 'node:util'
-import { build, type OutputFile, transform } from 'esbuild'
-import { asPart, createLoader, MAIN } from './bundle-loader.ts'
-import { collectLicences } from './licences.ts'
+import { build } from 'esbuild'
+import { messageOf } from '../lib/base/errors.ts'
+import { canCache, type Part, writeArchive } from './bundle/archive.ts'
+import { collectLicences } from './bundle/licences.ts'
+import { forNode } from './bundle/link.ts'
+import { createLoader } from './bundle/loader.ts'
+import { sourceLists } from './bundle/source-lists.ts'
+import { split } from './bundle/split.ts'
+import type * as WarmUp from './bundle/warm-up.ts'
+
+const ENTRIES = ['cli/main.ts', 'cli/bundle/warm-up.ts']
+const [MAIN, WARM_UP] = [0, 1]
+const SHIPPED = 'lib/environments/files/shipped'
+/** Files that modules expect beside themselves. */
+const DATA = ['lib/llm/prices.yaml', 'lib/chat/persona.md', SHIPPED]
 
 const root = fileURLToPath(new URL('..', import.meta.url))
 const { values } = parseArgs({ options: { outfile: { type: 'string' } } })
 const outfile = resolve(values.outfile ?? `${root}dist/jarvis.js`)
 const folder = dirname(outfile)
 const inFolder = (name: string) => join(folder, name)
-const forNode = { platform: 'node', target: 'node20', logLevel: 'warning' } as const
 
-const removeOldBundle = () => {
+/** Without its entry, a bundle whose build has failed is not started. */
+const removeOldEntry = () => {
   mkdirSync(folder, { recursive: true })
-  // First the entry: after a failed build the launcher would start it without its parts.
   rmSync(outfile, { force: true })
-  for (const name of readdirSync(folder)) if (name.startsWith('part-')) rmSync(inFolder(name))
-}
-
-const bundle = () =>
-  build({
-    ...forNode,
-    absWorkingDir: root,
-    entryPoints: [{ in: 'cli/main.ts', out: basename(MAIN, '.js') }],
-    outdir: folder,
-    chunkNames: 'part-[hash]',
-    splitting: true,
-    bundle: true,
-    format: 'esm',
-    // ssh2's native addons are optional and missing beside the bundle.
-    external: ['libsql', 'cpu-features', '*.node'],
-    define: { 'import.meta.url': '$url', 'import.meta.dirname': '__dirname' },
-    // Identifiers are not minified, so that stack traces in the log stay readable.
-    minifyWhitespace: true,
-    minifySyntax: true,
-    legalComments: 'eof',
-    metafile: true,
-    write: false,
-  })
-
-/** esbuild splits only ES modules, and Node 20 takes compiled code only for scripts. */
-const writePart = async ({ path, text }: OutputFile) => {
-  const { code } = await transform(text, {
-    ...forNode,
-    format: 'cjs',
-    supported: { 'dynamic-import': false },
-    minifyWhitespace: true,
-    logLevel: 'error',
-  })
-  writeFileSync(path, asPart(code))
 }
 
 const copyDataFiles = () => {
-  copyFileSync(join(root, 'lib/llm/prices.yaml'), inFolder('prices.yaml'))
-  copyFileSync(join(root, 'lib/chat/persona.md'), inFolder('persona.md'))
-  cpSync(join(root, 'lib/environments/files/shipped'), inFolder('shipped'), { recursive: true })
+  for (const path of DATA) cpSync(join(root, path), inFolder(basename(path)), { recursive: true })
 }
 
-/** Loads every part but the one that would run a command. */
-const compile = (parts: OutputFile[]) => {
-  const loader = createLoader(folder)
-  for (const name of parts.map(({ path }) => `./${basename(path)}`))
-    if (name !== MAIN) loader.load(name)
-  loader.writeCaches()
+const writeSourceLists = (imports: Map<string, string[]>) => {
+  const shipped = readdirSync(join(root, SHIPPED)).map((name) => `${SHIPPED}/${name}`)
+  mkdirSync(inFolder('sources'), { recursive: true })
+  for (const [command, paths] of sourceLists(imports, ['package-lock.json', ...DATA, ...shipped]))
+    writeFileSync(inFolder(`sources/${command}`), paths.join('\n'))
 }
 
-const writeEntry = () =>
-  build({
+/** Runs every part but the one that would run a command, and adds what V8 has compiled. */
+const compiled = async (parts: Part[]): Promise<Part[]> => {
+  const { load, cacheOf } = createLoader((id) => parts[id]!, outfile)
+  await (load(WARM_UP) as typeof WarmUp).warmUp().catch((error) => {
+    console.error(`The trial start failed, so less code is compiled ahead: ${messageOf(error)}`)
+  })
+  // Taken now: what the other parts compile in them would only slow down the start.
+  const ofStart = parts.map((_, id) => cacheOf(id))
+  return parts.map((part, id) => {
+    if (id !== MAIN) load(id)
+    return { ...part, cache: ofStart[id] ?? cacheOf(id) }
+  })
+}
+
+const writeEntry = () => {
+  writeFileSync(inFolder('package.json'), '{ "type": "commonjs" }\n')
+  const entryPoints = [join(root, 'cli/bundle/entry.ts')]
+  return build({
     ...forNode,
-    stdin: {
-      contents: `import { fileURLToPath } from 'node:url'
-import { createLoader, MAIN } from './cli/bundle-loader.ts'
-createLoader(fileURLToPath(new URL('.', import.meta.url))).load(MAIN)`,
-      resolveDir: root,
-    },
+    entryPoints,
     bundle: true,
-    format: 'esm',
+    format: 'cjs',
+    minifyWhitespace: false,
     outfile,
   })
+}
 
 const started = performance.now()
-removeOldBundle()
-const { metafile, outputFiles: parts } = await bundle()
-await Promise.all(parts.map(writePart))
+removeOldEntry()
+const { parts, imports, inputs } = await split(root, ENTRIES)
 copyDataFiles()
-writeFileSync(inFolder('LICENCES.txt'), collectLicences(root, Object.keys(metafile.inputs)))
-compile(parts)
+writeSourceLists(imports)
+writeFileSync(inFolder('LICENCES.txt'), collectLicences(root, inputs))
+writeArchive(inFolder('jarvis.parts'), canCache ? await compiled(parts) : parts)
 await writeEntry()
-const kB = Math.round(parts.reduce((sum, { contents }) => sum + contents.length, 0) / 1000)
+const kB = Math.round(parts.reduce((sum, { source }) => sum + source.length, 0) / 1000)
 console.log(
   `${outfile}: ${kB} kB in ${parts.length} parts, in ${Math.round(performance.now() - started)} ms`,
 )

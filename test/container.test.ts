@@ -51,13 +51,6 @@ container.after((t) => rmSync(t.dir, { recursive: true, force: true }))
 const assemble = (dir: string) => {
   const app = join(dir, 'app')
   mkdirSync(app)
-  const bundle = join(app, 'dist/jarvis.js')
-  const built = spawnSync(
-    process.execPath,
-    ['--import', 'tsx', 'cli/build.ts', '--outfile', bundle],
-    { cwd: root, encoding: 'utf8' },
-  )
-  assert.is(built.status, 0, built.stderr)
   for (const { from, to } of copies)
     for (const path of from) {
       if (path === 'dist') continue
@@ -67,6 +60,13 @@ const assemble = (dir: string) => {
         dereference: true,
       })
     }
+  const bundle = join(app, 'dist/jarvis.js')
+  const built = spawnSync(
+    process.execPath,
+    ['--import', 'tsx', 'cli/build.ts', '--outfile', bundle],
+    { cwd: root, encoding: 'utf8' },
+  )
+  assert.is(built.status, 0, built.stderr)
   mkdirSync(join(dir, 'data'), { mode: 0o700 })
   mkdirSync(join(dir, 'tmp'), { mode: 0o1777 })
   if (isRoot) {
