@@ -6,6 +6,8 @@ import { createServer as createHttpServer, type IncomingMessage, type Server } f
 import { createServer as createHttpsServer, type Server as HttpsServer } from 'node:https'
 import { type AddressInfo, isIPv6, type Socket } from 'node:net'
 import { hostname } from 'node:os'
+// Must run before the adaptor replaces the global Response, or live streams are answered twice.
+import '@hono/node-server/utils/response'
 import { createAdaptorServer } from '@hono/node-server'
 import { AppError } from '../../lib/base/errors.ts'
 import type { Config } from '../../lib/config/config.ts'
