@@ -3,6 +3,7 @@
  * empty root, with its environment, its user and its command.
  */
 import { type ChildProcess, spawn, spawnSync } from 'node:child_process'
+import { once } from 'node:events'
 import {
   chmodSync,
   chownSync,
@@ -130,6 +131,18 @@ const alive = async (port: number, child: ChildProcess) => {
   return undefined
 }
 
+/** Reads the live stream with the token of the demo, up to `word` or to its end. */
+const liveUntil = async (word: string, port: number, readyLine: string) => {
+  const headers = { authorization: /Bearer [^']+/.exec(readyLine)![0] }
+  const { body } = await fetch(`http://127.0.0.1:${port}/live?panels=nodes`, { headers })
+  let read = ''
+  for await (const piece of body!.pipeThrough(new TextDecoderStream())) {
+    read += piece
+    if (read.includes(word)) break
+  }
+  return read
+}
+
 container('the Containerfile names files that exist', () => {
   assert.ok(copies.length > 3)
   for (const path of copies.flatMap((c) => c.from))
@@ -146,22 +159,28 @@ container(
   },
 )
 
-container('it serves, is found healthy, and stops on SIGTERM with exit 0', async ({ dir }) => {
-  const port = await freePort()
-  const child = inside(dir, command, { JARVIS_LAB: '1', JARVIS_PORT: String(port) })
-  const end = ended(child)
-  try {
-    const answer = (await alive(port, child)) ?? (await end)
-    if (!(answer instanceof Response)) throw new Error(answer.text)
-    assert.is(answer.status, 200)
-    const check = JSON.parse(/HEALTHCHECK.* CMD (\[.*\])/.exec(last)![1]!) as string[]
-    const verdict = await ended(inside(dir, check, { JARVIS_LAB: '1' }))
-    assert.is(verdict.code, 0, verdict.text)
-  } finally {
-    child.kill('SIGTERM')
-  }
-  const { code, text } = await end
-  assert.is(code, 0, text)
-})
+container(
+  'it serves, streams, is found healthy, and stops on SIGTERM with exit 0',
+  async ({ dir }) => {
+    const port = await freePort()
+    const child = inside(dir, command, { JARVIS_LAB: '1', JARVIS_PORT: String(port) })
+    const end = ended(child)
+    const readyLine = once(child.stdout!, 'data')
+    try {
+      const answer = (await alive(port, child)) ?? (await end)
+      if (!(answer instanceof Response)) throw new Error(answer.text)
+      assert.is(answer.status, 200)
+      assert.match(await liveUntil('pve', port, String(await readyLine)), 'pve')
+      const check = JSON.parse(/HEALTHCHECK.* CMD (\[.*\])/.exec(last)![1]!) as string[]
+      const verdict = await ended(inside(dir, check, { JARVIS_LAB: '1' }))
+      assert.is(verdict.code, 0, verdict.text)
+    } finally {
+      child.kill('SIGTERM')
+    }
+    const { code, text } = await end
+    assert.is(code, 0, text)
+    assert.not.match(text, 'ERR_')
+  },
+)
 
 container.run()
