@@ -27,6 +27,8 @@ import type { OwnFailure, Problem, Scene } from './types.ts'
 export type Incidents = {
   /** What is wrong now, the most urgent first, without what is on hold or dismissed. */
   problems(): readonly PresentProblem[]
+  /** The same for one object, such as `guest/303`. Cheap enough to call for each problem. */
+  problemsOf(object: string): readonly PresentProblem[]
   /** Incidents whose problem is there, the most urgent first. */
   active(): Incident[]
   /** Incidents whose problem is gone; they end if it stays away. */
@@ -86,6 +88,7 @@ export const createIncidents = (options: IncidentsOptions): Incidents => {
   const recorder = createRecorder({ ...options, store })
   const { active, reload } = recorder
   let tracked = new Map([...active()].map(([id, incident]) => [id, trackedOf(incident)]))
+  let present = indexOf(tracked)
   let broken = ''
   const ownParts = [options.own]
 
@@ -108,6 +111,7 @@ export const createIncidents = (options: IncidentsOptions): Incidents => {
     if (why && why !== broken) log.error('incidents: a rule failed', { why })
     broken = why
     tracked = track(tracked, look, clock.now()).tracked
+    present = indexOf(tracked)
     recorder.record(tracked)
   }
 
@@ -116,6 +120,17 @@ export const createIncidents = (options: IncidentsOptions): Incidents => {
     holds.covering(problem, nodeOf(snapshot(), problem.object)) !== undefined
   const isQuiet = ({ problem }: Tracked): boolean =>
     active().get(problem.id)?.state === 'dismissed' || isOnHold(problem)
+
+  const problemsIn = (entries: readonly Tracked[] = []): PresentProblem[] =>
+    entries
+      .filter((entry) => !isQuiet(entry))
+      .map(({ problem, since, phase }) => ({
+        // Not after the spread: Node 20 is four times slower if a literal starts with one and adds keys.
+        incident: active().get(problem.id)?.id ?? 0,
+        isUncertain: phase === 'uncertain',
+        ...problem,
+        since: problem.since ?? since,
+      }))
 
   const stopListening = [
     bus.on('cluster.polled', check),
@@ -128,16 +143,9 @@ export const createIncidents = (options: IncidentsOptions): Incidents => {
   ]
 
   return {
-    problems: () =>
-      presentProblems(tracked)
-        .filter((entry) => !isQuiet(entry))
-        .map(({ problem, since, phase }) => ({
-          ...problem,
-          since: problem.since ?? since,
-          incident: active().get(problem.id)?.id ?? 0,
-          isUncertain: phase === 'uncertain',
-        })),
-    active: () => presentProblems(tracked).flatMap(({ problem }) => active().get(problem.id) ?? []),
+    problems: () => problemsIn(present.all),
+    problemsOf: (object) => problemsIn(present.byObject.get(object)),
+    active: () => present.all.flatMap(({ problem }) => active().get(problem.id) ?? []),
     clearing: () =>
       [...active().values()].filter(({ problem }) => tracked.get(problem)?.phase === 'clearing'),
     find: store.find,
@@ -181,6 +189,16 @@ export const createIncidents = (options: IncidentsOptions): Incidents => {
       for (const stop of stopListening) stop()
     },
   }
+}
+
+const indexOf = (tracked: ReadonlyMap<string, Tracked>) => {
+  const all = presentProblems(tracked)
+  const byObject = new Map<string, Tracked[]>()
+  for (const entry of all) {
+    const { object } = entry.problem
+    byObject.set(object, [...(byObject.get(object) ?? []), entry])
+  }
+  return { all, byObject }
 }
 
 const trackedOf = (incident: Incident): Tracked => {

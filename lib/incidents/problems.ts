@@ -76,11 +76,11 @@ export const lookForProblems = (scene: Scene, all: readonly Rule[] = rules): Loo
 const plain = (text: string) => text.replaceAll('\u2009', ' ')
 
 const problemOf = (kind: ProblemKind, finding: Finding): Problem => ({
+  id: `${kind} ${finding.object}${finding.detail ? ` ${finding.detail}` : ''}`,
+  kind,
   ...finding,
   says: plain(finding.says),
   evidence: finding.evidence.map(({ label, value }) => ({ label, value: plain(value) })),
-  kind,
-  id: [kind, finding.object, ...(finding.detail ? [finding.detail] : [])].join(' '),
 })
 
 const urgency: Record<ProblemSeverity, number> = { crit: 0, warn: 1, info: 2 }

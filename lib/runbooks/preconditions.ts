@@ -4,6 +4,7 @@
  */
 import { type Clock, minutes, seconds } from '../base/clock.ts'
 import { messageOf } from '../base/errors.ts'
+import type { PresentProblem } from '../incidents/incidents.ts'
 import { NOTHING_TO_MEND } from '../tools/cures/node-cure.ts'
 import type { ToolExecutor } from '../tools/types.ts'
 import { RUNBOOK_CALLER } from './tool-step.ts'
@@ -13,9 +14,19 @@ type Options = { tools: Pick<ToolExecutor, 'dryRun'>; clock: Pick<Clock, 'monoto
 
 const FIRST_PAUSE_MS = seconds(5)
 const LONGEST_PAUSE_MS = minutes(2)
+/**
+ * Checks at a time for one kind of problem. Each reads the list of all guests; hundreds at once would
+ * keep the poll from reaching Proxmox.
+ */
+const MOST_CHECKS = 3
 
 export const createPreconditions = ({ tools, clock }: Options) => {
   const waiting = new Map<number, { checks: number; nextAt: number }>()
+  const running = new Set<PresentProblem>()
+
+  const nextAt = ({ incident }: PresentProblem) => waiting.get(incident)?.nextAt ?? 0
+  const hasRoom = ({ kind }: PresentProblem) =>
+    [...running].filter((other) => other.kind === kind).length < MOST_CHECKS
 
   const findObstacle = async (incident: number, step: ToolStep): Promise<string | undefined> => {
     const request = { ...step, caller: RUNBOOK_CALLER, context: `incident/${incident}` }
@@ -25,13 +36,18 @@ export const createPreconditions = ({ tools, clock }: Options) => {
   }
 
   return {
-    /** False while a check runs, and for a growing time after one that found an obstacle. */
-    isDue: (incident: number) => (waiting.get(incident)?.nextAt ?? 0) <= clock.monotonic(),
+    /** False while its check or too many others run, and for a growing time after an obstacle. */
+    isDue: (problem: PresentProblem) => nextAt(problem) <= clock.monotonic() && hasRoom(problem),
+    /** Sorts problems that were never checked first, then those that have been due the longest. */
+    byTurn: (a: PresentProblem, b: PresentProblem) => nextAt(a) - nextAt(b) || 0,
     /** Undefined if the step can run or ask. `isNew`: the check before found no obstacle. */
-    async check(incident: number, step: ToolStep) {
+    async check(problem: PresentProblem, step: ToolStep) {
+      const { incident } = problem
       const checks = waiting.get(incident)?.checks ?? 0
       waiting.set(incident, { checks, nextAt: Number.POSITIVE_INFINITY })
+      running.add(problem)
       const why = await findObstacle(incident, step).catch(messageOf)
+      running.delete(problem)
       waiting.delete(incident)
       if (why === undefined) return undefined
       const pause = Math.min(FIRST_PAUSE_MS * 2 ** checks, LONGEST_PAUSE_MS)

@@ -45,7 +45,7 @@ export type Runbooks = {
 
 export type RunbooksOptions = ToolStepOptions & {
   jobs: Jobs
-  incidents: Pick<Incidents, 'active' | 'find' | 'setState' | 'note'>
+  incidents: Pick<Incidents, 'problems' | 'active' | 'find' | 'setState' | 'note'>
   tools: Pick<ToolExecutor, 'dryRun' | 'last'>
   log: Log
   bus: Pick<Bus<Events>, 'on' | 'emit'>
@@ -112,15 +112,9 @@ export const createRunbooks = (options: RunbooksOptions): Runbooks => {
     ...allRunbooks,
   ]
 
-  const planFor = (problem: PresentProblem): RunbookPlan | undefined => {
-    const scene = {
-      snapshot: snapshot(),
-      // On demand: every poll plans for each of hundreds of problems, and few runbooks ask.
-      get problems() {
-        return incidents.problems()
-      },
-    }
-    for (const runbook of candidates()) {
+  const planFor = (problem: PresentProblem, runbooks = candidates()): RunbookPlan | undefined => {
+    const scene = { snapshot: snapshot(), problems: incidents.problemsOf(problem.object) }
+    for (const runbook of runbooks) {
       const steps = runbook.kinds.includes(problem.kind) ? runbook.steps(problem, scene) : undefined
       if (steps) return { runbook, steps }
     }
@@ -153,13 +147,14 @@ export const createRunbooks = (options: RunbooksOptions): Runbooks => {
   const startsByItself = ({ runbook: { name, needsClick } }: RunbookPlan) =>
     !needsClick && !options.off.includes(name) && !options.off.includes('all')
 
+  const mayRepair = () => !options.isStopped() && options.level() > 1
+
   /** The plan that may start by itself now. */
-  const duePlan = (problem: PresentProblem): RunbookPlan | undefined => {
-    if (isClosed || options.isStopped() || problem.isUncertain) return undefined
-    const plan = planFor(problem)
+  const duePlan = (problem: PresentProblem, runbooks?: Runbook[]): RunbookPlan | undefined => {
+    if (isClosed || problem.isUncertain) return undefined
+    const plan = planFor(problem, runbooks)
     const incident = plan && startsByItself(plan) ? incidents.find(problem.incident) : undefined
-    if (!plan || !incident || incident.state === 'escalated' || options.level() === 1)
-      return undefined
+    if (!plan || !incident || incident.state === 'escalated' || !mayRepair()) return undefined
     if (jobs.openOn(problem.object) || isWithPerson(problem.object)) return undefined
     const attempts = attemptsOf(problem.object, plan.runbook.name)
     return isAwaitingReading(attempts, incident) || isExhausted(attempts, clock.now())
@@ -167,13 +162,13 @@ export const createRunbooks = (options: RunbooksOptions): Runbooks => {
       : plan
   }
 
-  const consider = async (problem: PresentProblem) => {
-    const { incident, id } = problem
-    const first = preconditions.isDue(incident) && duePlan(problem)?.steps[0]
+  const consider = async (problem: PresentProblem, runbooks: Runbook[]) => {
+    const { incident, id, object } = problem
+    const first = preconditions.isDue(problem) && duePlan(problem, runbooks)?.steps[0]
     if (!first) return
-    const obstacle = await preconditions.check(incident, first)
+    const obstacle = await preconditions.check(problem, first)
     // Anything may have changed during the check.
-    const present = !isClosed && incidents.problems().find((p) => p.id === id)
+    const present = !isClosed && incidents.problemsOf(object).find((p) => p.id === id)
     const plan = present && duePlan(present)
     if (!plan) return
     if (!obstacle) run(present, plan, RUNBOOK_CALLER)
@@ -182,9 +177,12 @@ export const createRunbooks = (options: RunbooksOptions): Runbooks => {
   }
 
   const look = () => {
-    const kinds = new Set(candidates().flatMap((runbook) => runbook.kinds))
-    for (const problem of incidents.problems().filter((p) => kinds.has(p.kind)))
-      consider(problem).catch((error) =>
+    if (!mayRepair()) return
+    const runbooks = candidates()
+    const kinds = new Set(runbooks.flatMap((runbook) => runbook.kinds))
+    const problems = incidents.problems().filter((p) => kinds.has(p.kind))
+    for (const problem of problems.sort(preconditions.byTurn))
+      consider(problem, runbooks).catch((error) =>
         log.warn('runbooks: not started', { problem: problem.id, reason: messageOf(error) }),
       )
   }
@@ -197,7 +195,7 @@ export const createRunbooks = (options: RunbooksOptions): Runbooks => {
   return {
     all: () => allRunbooks,
     own: options.own.all,
-    planFor,
+    planFor: (problem) => planFor(problem),
     start(incident, by, given) {
       const problem = incidents.problems().find((p) => p.incident === incident)
       const plan = problem && (given ?? planFor(problem))

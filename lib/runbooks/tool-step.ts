@@ -16,7 +16,7 @@ import type { RunbookInput, ToolStep } from './types.ts'
 export type ToolStepOptions = {
   tools: Pick<ToolExecutor, 'call' | 'action' | 'since'>
   approvals: Pick<Approvals, 'find' | 'withdraw' | 'markReported'>
-  incidents: Pick<Incidents, 'problems'>
+  incidents: Pick<Incidents, 'problemsOf'>
   bus: Pick<Bus<Events>, 'emit'>
   clock: Clock
 }
@@ -55,7 +55,7 @@ const callerOf = (by: JobRequester): Requester =>
 export const createToolSteps = ({ tools, approvals, incidents, bus, clock }: ToolStepOptions) => {
   /** A runbook that has changed something goes on to its end: a stop may need its start. */
   const isNeeded = ({ input, savedBy }: Context): boolean =>
-    incidents.problems().some((p) => p.id === input.problem) ||
+    incidents.problemsOf(input.object).some((p) => p.id === input.problem) ||
     input.steps.some((step, i) => (savedBy(stepName(step, i)) as Begun | undefined)?.action)
 
   const call = async (step: ToolStep, context: Context): Promise<Begun> => {

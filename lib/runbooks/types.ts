@@ -8,7 +8,7 @@ export type ToolStep = { tool: string; args: Record<string, unknown> }
 /** What a runbook may look at besides its problem. */
 export type RunbookScene = {
   snapshot: ClusterSnapshot
-  /** Everything that is wrong now. */
+  /** Everything that is wrong now with the same object. */
   problems: readonly PresentProblem[]
 }
 

@@ -8,7 +8,7 @@ import { nodeFactRule } from '../fact-rules.ts'
 import type { GuestEnd } from '../guest-ends.ts'
 import type { ProblemKind } from '../problem-kinds.ts'
 import { guestKey, guestName, realGuests, seesGuest, shareOf } from '../scene.ts'
-import type { Assessment, Rule, Scene } from '../types.ts'
+import type { Assessment, Finding, Rule, Scene } from '../types.ts'
 
 const titleOf = (guest: GuestState) => ({ object: guestKey(guest), name: guestName(guest) })
 
@@ -18,12 +18,14 @@ const guestRule = (
   judge: (guest: GuestState, scene: Scene) => Assessment | undefined,
 ): Rule => ({
   kind,
-  find: (scene) =>
-    realGuests(scene).flatMap((guest) => {
-      const found = judge(guest, scene)
-      if (!found) return []
-      return [{ ...titleOf(guest), severity: 'warn' as const, ...found }]
-    }),
+  find(scene) {
+    const findings: Finding[] = []
+    for (const guest of scene.snapshot.guests) {
+      const found = !guest.template && judge(guest, scene)
+      if (found) findings.push({ severity: 'warn', ...titleOf(guest), ...found })
+    }
+    return findings
+  },
   sees: seesGuest,
 })
 
