@@ -4,15 +4,18 @@
  */
 const INVISIBLE = /[\p{Cf}\p{Default_Ignorable_Code_Point}]/gu
 
-/** Most texts are plain ASCII; the search for properties would take 7 ms per megabyte. */
-const ASCII = /^[\x00-\x7f]*$/
+/**
+ * All but visible Latin-1 and the signs that pages are full of: thin space, dashes, quotes, arrows.
+ * The search for properties would take 7 ms per megabyte.
+ */
+const UNUSUAL = /[^\x00-\xac\xae-\xff\u2009\u2010-\u2027\u2190-\u21ff]/
 
 /**
  * The text without invisible characters. Every text passes here on its way to a page, an answer, a
  * stream or a prompt; JSON may be cleaned as a whole.
  */
 export const withoutInvisible = (text: string): string =>
-  ASCII.test(text) ? text : text.replace(INVISIBLE, '')
+  UNUSUAL.test(text) ? text.replace(INVISIBLE, '') : text
 
 /** The same for all strings in a value that can be written as JSON. */
 export const valueWithoutInvisible = <T>(value: T): T =>

@@ -17,7 +17,7 @@ export type KeyKind =
 
 /** Joins the kind and the ref: `keyOf('guest', 303)` is `guest/303`. */
 export const keyOf = (kind: KeyKind, ...ref: readonly (string | number)[]): string =>
-  [kind, ...ref].join('/')
+  ref.length === 1 ? `${kind}/${ref[0]}` : [kind, ...ref].join('/')
 
 /** Takes a key apart at its first slash; the ref is empty if there is none. */
 export const parseKey = (key: string): { kind: string; ref: string } => {

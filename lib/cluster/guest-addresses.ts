@@ -72,7 +72,8 @@ export const createGuestAddresses = (options: Options): GuestAddresses => {
   return {
     of: (vmid) => preferred(inventory.of(vmid)?.addresses ?? []) ?? reported.get(vmid)?.address,
     watch() {
-      stopListening ??= options.bus.on('cluster.polled', () => void refresh())
+      if (stopListening) return round ?? Promise.resolve()
+      stopListening = options.bus.on('cluster.polled', () => void refresh())
       return refresh()
     },
     close() {

@@ -9,11 +9,12 @@ export const samples = (data: unknown): Sample[] =>
     rows(data).flatMap((r) => {
       const time = number(r.time)
       if (time === undefined) return []
-      const values = Object.entries(r).flatMap(([key, v]) => {
-        const n = number(v)
-        return n === undefined ? [] : [[key, n] as const]
-      })
-      return [{ ...Object.fromEntries(values), time }]
+      const sample: Sample = { time }
+      for (const key in r) {
+        const value = number(r[key])
+        if (value !== undefined) sample[key] = value
+      }
+      return [sample]
     }),
     (s) => s.time,
   )

@@ -3,7 +3,7 @@
  * from the cluster and the configuration. Data from the cluster can add protection but never remove
  * it.
  */
-import { keyOf } from '../base/keys.ts'
+import { keyOf, parseKey } from '../base/keys.ts'
 import { clean } from '../base/log.ts'
 import type { Target } from './tiers.ts'
 
@@ -67,6 +67,12 @@ const ROLE_PATTERNS: [Role, RegExp][] = [
   ['proxy', /traefik|nginx-?proxy|\bnpm\b|caddy|haproxy/i],
 ]
 
+/** Most names match no role; one search finds that out. */
+const ANY_ROLE = new RegExp(ROLE_PATTERNS.map(([, { source }]) => source).join('|'), 'i')
+
+const roleOf = (name: string): Role | undefined =>
+  ANY_ROLE.test(name) ? ROLE_PATTERNS.find(([, pattern]) => pattern.test(name))?.[0] : undefined
+
 const PROTECTING_TAG =
   /^(?:protected?|critical|vital|infra(?:structure)?|do-?not-?touch|jarvis-protected)$/i
 
@@ -104,20 +110,20 @@ export const buildProtection = (
   if (!world || world.nodes.length === 0) return undefined
   const edges = edgesOf({ ...world, guests: neededGuests(world, marks) }, marks)
   const protectedObjects = new Map<string, ProtectedObject>()
-  const labels = labelsOf(world)
+  const labelOf = labelsIn(world)
   const protect: Protect = (key, why, source, vital = false) => {
     const old = protectedObjects.get(key)
     const isNew = !old?.why.includes(why)
     protectedObjects.set(key, {
       key,
-      label: labels.get(key) ?? clean(key),
+      label: labelOf(key) ?? clean(key),
       why: [...(old?.why ?? []), ...(isNew ? [why] : [])],
       sources: [...(old?.sources ?? []), ...(isNew ? [source] : [])],
       vital: vital || (old?.vital ?? false),
     })
   }
-  for (const self of ownLocations(marks)) protectSelf(self, edges, labels, protect)
-  protectByRole(marks, edges, labels, protect)
+  for (const self of ownLocations(marks)) protectSelf(self, edges, labelOf, protect)
+  protectByRole(marks, edges, labelOf, protect)
   protectByGuest(world, marks, protect)
   protectByVotes(world, protect)
   for (const [key, why] of Object.entries(marks.marked ?? {}))
@@ -140,14 +146,22 @@ export const isRemovable = ({ sources }: ProtectedObject): boolean =>
   sources.every((source) => REMOVABLE.includes(source))
 
 type Protect = (key: string, why: string, source: Source, vital?: boolean) => void
-type Labels = Map<string, string>
+type LabelOf = (key: string) => string | undefined
 
-const labelsOf = (world: ClusterObjects): Labels =>
-  new Map([
-    ...world.guests.map((g) => [keyOf('guest', g.vmid), clean(`${g.vmid} ${g.name}`)] as const),
-    ...world.nodes.map((n) => [keyOf('node', n.name), n.name] as const),
-    ...world.storages.map((s) => [keyOf('storage', s.storage), s.storage] as const),
+/** Few of thousands of guests are protected, so labels are made on demand. */
+const labelsIn = ({ guests, nodes, storages }: ClusterObjects): LabelOf => {
+  const names = new Map<number, string>()
+  for (const { vmid, name } of guests) names.set(vmid, name)
+  const others = new Map([
+    ...nodes.map((n) => [keyOf('node', n.name), n.name] as const),
+    ...storages.map((s) => [keyOf('storage', s.storage), s.storage] as const),
   ])
+  return (key) => {
+    const { kind, ref } = parseKey(key)
+    const name = kind === 'guest' ? names.get(Number(ref)) : undefined
+    return name === undefined ? others.get(key) : clean(`${ref} ${name}`)
+  }
+}
 
 const ownLocations = ({ self, found }: ProtectionSettings) => [
   ...new Set([self, found].filter((key): key is string => key !== undefined)),
@@ -175,26 +189,26 @@ const edgesOf = (world: ClusterObjects, marks: ProtectionSettings): Edge[] => [
 ]
 
 /** Protects everything that Jarvis depends on, directly or indirectly. */
-const protectSelf = (self: string, edges: Edge[], labels: Labels, protect: Protect) => {
+const protectSelf = (self: string, edges: Edge[], labelOf: LabelOf, protect: Protect) => {
   const walk = (key: string, chain: string, seen: ReadonlySet<string>) => {
     protect(key, chain, 'self', true)
     for (const { to, what } of edges.filter((e) => e.from === key && !seen.has(e.to)))
-      walk(to, `${chain}, which ${what} ${labels.get(to) ?? to}`, new Set([...seen, to]))
+      walk(to, `${chain}, which ${what} ${labelOf(to) ?? to}`, new Set([...seen, to]))
   }
-  walk(self, `Jarvis runs in ${labels.get(self) ?? self}`, new Set([self]))
+  walk(self, `Jarvis runs in ${labelOf(self) ?? self}`, new Set([self]))
 }
 
 const protectByRole = (
   { roles = {} }: ProtectionSettings,
   edges: Edge[],
-  labels: Labels,
+  labelOf: LabelOf,
   protect: Protect,
 ) => {
   for (const [role, keys] of Object.entries(roles))
     for (const key of keys) {
       protect(key, `it is ${ROLE_TEXTS[role as Role]}`, 'role')
       for (const { to, what } of edges.filter((e) => e.from === key))
-        protect(to, `${labels.get(key) ?? key}, ${ROLE_TEXTS[role as Role]}, ${what} it`, 'role')
+        protect(to, `${labelOf(key) ?? key}, ${ROLE_TEXTS[role as Role]}, ${what} it`, 'role')
     }
 }
 
@@ -207,7 +221,7 @@ const protectByGuest = (
     const key = keyOf('guest', guest.vmid)
     if (guest.ha) protect(key, `it is managed by HA (${clean(guest.ha)})`, 'ha')
     if (unmarked.includes(key)) continue
-    const role = ROLE_PATTERNS.find(([, pattern]) => pattern.test(guest.name))?.[0]
+    const role = roleOf(guest.name)
     if (role) protect(key, `its name suggests that it is ${ROLE_TEXTS[role]}`, 'name')
     const tag = guest.tags.find((t) => PROTECTING_TAG.test(t))
     if (tag) protect(key, `it has the tag ${clean(tag)}`, 'tag')

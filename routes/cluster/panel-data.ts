@@ -4,11 +4,11 @@ import type { Caller } from '../../lib/auth/auth.ts'
 import { days } from '../../lib/base/clock.ts'
 import { hideCommand } from '../../lib/base/hidden-commands.ts'
 import { keyOf } from '../../lib/base/keys.ts'
+import { lazy } from '../../lib/base/lazy.ts'
 import type { LiveName } from '../../lib/base/urls.ts'
 import type { ClusterSnapshot, GuestState } from '../../lib/cluster/state/types.ts'
 import { whyNot } from '../../lib/proxmox/guest-actions.ts'
 import type { Approval } from '../../lib/safety/approvals.ts'
-import type { Protection } from '../../lib/safety/dependencies.ts'
 import type { Safety } from '../../lib/safety/safety.ts'
 import type {
   GuestQuery,
@@ -80,7 +80,7 @@ export const extraOf = (
     })),
     stopped: state.pressed ? { by: state.by, at: state.at } : undefined,
     safety: safetyNow(app),
-    whyProtected: whyProtected(safety.protection()),
+    whyProtected: whyProtected(safety),
     addressOf: app.guestAddresses?.of,
     updatesOf: app.guestUpdates?.of,
     wakes: wakesOf(app, snapshot),
@@ -112,9 +112,10 @@ export const lineOf = (a: Approval): PendingApproval => ({
   expires: a.expiresAt,
 })
 
-const whyProtected = (protection: Protection | undefined) => {
-  const by = new Map(protection?.protectedObjects.map((s) => [s.key, s.why[0]]))
-  return (key: string) => by.get(key)
+/** Builds the graph when the first row asks: most panels show no guests. */
+const whyProtected = (safety: Pick<Safety, 'protection'>) => {
+  const by = lazy(() => new Map(safety.protection()?.protectedObjects.map((s) => [s.key, s.why[0]])))
+  return (key: string) => by().get(key)
 }
 
 /** The last wake-up attempt of each node that is not online. */

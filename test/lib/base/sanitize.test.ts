@@ -64,4 +64,12 @@ untrusted('lines are prefixed with bars; of too many the newest are kept', () =>
   assert.ok(lines[0]!.length <= 400)
 })
 
+untrusted('no invisible character is mistaken for a usual one', () => {
+  const invisible = /[\p{Cf}\p{Default_Ignorable_Code_Point}]/u
+  for (let code = 0; code <= 0xe0fff; code++) {
+    const character = String.fromCodePoint(code)
+    if (invisible.test(character)) assert.is(withoutInvisible(`5\u2009%${character}`), '5\u2009%')
+  }
+})
+
 untrusted.run()

@@ -11,10 +11,16 @@ const mac = 'BC:24:11:00:00:01'
 const open = async () => {
   const guest = { vmid: 303, condition: 'running', uptime: 9000 } as GuestState
   const world = { now: 0, lease: '192.168.1.9/24' }
+  let polled = () => {}
   const addresses = createGuestAddresses({
     clock: { now: () => world.now },
     log: { debug() {} },
-    bus: { on: () => () => {} },
+    bus: {
+      on(_, listener) {
+        polled = listener as () => void
+        return () => {}
+      },
+    },
     inventory: { of: () => hardwareOf('lxc', { net0: `hwaddr=${mac},ip=dhcp` }) },
     snapshot: () => ({ guests: [guest] }),
     source: {
@@ -29,6 +35,7 @@ const open = async () => {
   })
   const after = async (passed: number) => {
     world.now += minutes(passed)
+    polled()
     await addresses.watch()
     return addresses.of(303)
   }
