@@ -1,4 +1,5 @@
 /** Reads from the log of a node how a guest ended. */
+import { findGuest } from '../cluster/state/find-guest.ts'
 import type { ClusterSnapshot } from '../cluster/state/types.ts'
 import type { Vmid } from '../proxmox/types.ts'
 import type { EndSign } from './guest-ends.ts'
@@ -10,13 +11,20 @@ export type SignReaderOptions = {
 }
 
 /** Returns a function that reads the sign of a guest's end; `since` in ms since 1970. */
-export const createSignReader =
-  ({ snapshot, journal }: SignReaderOptions) =>
-  async (vmid: Vmid, since: number): Promise<EndSign | undefined> => {
-    const guest = snapshot().guests.find((g) => g.vmid === vmid)
-    if (!guest) return undefined
-    return signIn(await journal(guest.node, { since: Math.floor(since / 1000) }), vmid)
+export const createSignReader = ({ snapshot, journal }: SignReaderOptions) => {
+  const reads = new Map<string, Promise<string[]>>()
+  /** Guests that one poll found stopped share a read of their node; later ones need newer lines. */
+  const linesOf = (node: string, since: number) => {
+    const key = `${node} ${since}`
+    if (reads.size === 0) queueMicrotask(() => reads.clear())
+    if (!reads.has(key)) reads.set(key, journal(node, { since }))
+    return reads.get(key)!
   }
+  return async (vmid: Vmid, since: number): Promise<EndSign | undefined> => {
+    const guest = findGuest(snapshot(), vmid)
+    return guest && signIn(await linesOf(guest.node, Math.floor(since / 1000)), vmid)
+  }
+}
 
 /**
  * systemd runs a container as `pve-container@303.service` and a virtual machine in `303.scope`, and
