@@ -87,7 +87,7 @@ export const createTasks = (calls: Calls, clock: Clock, closing: AbortSignal): T
         heard = clock.now()
         await progress.more()
         const halfWritten = task.exitstatus === 'unexpected status' && looks++ < 2
-        if (!task.running && !halfWritten) return outcomeOf(upid, task, await progress.warnings())
+        if (!task.running && !halfWritten) return outcomeOf(upid, task, progress.warnings)
       } catch (thrown) {
         const error = toAppError(thrown)
         if (signal.aborted) return unknown(upid, 'The task is no longer followed, but goes on.')
@@ -153,11 +153,19 @@ const createProgress = (
   }
 }
 
-const outcomeOf = (upid: Upid, task: TaskStatus, warned: string[]): Outcome => {
+const outcomeOf = async (
+  upid: Upid,
+  task: TaskStatus,
+  readWarnings: () => Promise<string[]>,
+): Promise<Outcome> => {
   const exit = clean(task.exitstatus ?? '').trim()
   if (exit === 'OK') return { result: 'ok', upid }
   if (/^WARNINGS: \d+$/.test(exit))
-    return { result: 'warnings', upid, text: [exit, ...warned.slice(0, 20)].join('; ') }
+    return {
+      result: 'warnings',
+      upid,
+      text: [exit, ...(await readWarnings()).slice(0, 20)].join('; '),
+    }
   return { result: 'failed', upid, text: exit || 'The task ended without a status.' }
 }
 
