@@ -187,11 +187,19 @@
     if (target.closest('.log')) return undefined
     const lines = target.closest('[data-calm], #panel-events')
     if (lines) return isBusy(lines) ? lines : undefined
+    // A cell waits behind its row, which would otherwise bring back an older figure.
+    const row = target.matches('td') && target.parentElement
+    if (row) return waiting.has(row) || row.querySelector('details[open]') ? row : undefined
     if (target.matches('section') || !target.querySelector('details[open]')) return undefined
     // A change of state is shown at once.
     const is = fragment.firstElementChild?.dataset.is
     return is === target.dataset.is ? target : undefined
   }
+
+  const selectorOf = ({ id, parentElement, cellIndex }) =>
+    cellIndex === undefined
+      ? `#${CSS.escape(id)}`
+      : `${selectorOf(parentElement)} td:nth-child(${cellIndex + 1})`
 
   const hold = (block, { target, fragment, swapSpec }) => {
     const box = document.createElement('template')
@@ -199,8 +207,8 @@
     const held = waiting.get(block) ?? new Map()
     if (target === block) held.clear()
     held.set(
-      target.id,
-      `<hx-partial hx-target="#${CSS.escape(target.id)}" hx-swap="${swapSpec.style}">${box.innerHTML}</hx-partial>`,
+      selectorOf(target),
+      `<hx-partial hx-target="${selectorOf(target)}" hx-swap="${swapSpec.style}">${box.innerHTML}</hx-partial>`,
     )
     waiting.set(block, held)
     block.dataset.waiting = ''
@@ -210,7 +218,7 @@
   const forget = (target) => {
     if (!(target instanceof Element)) return
     for (const [block, held] of waiting) {
-      held.delete(target.id)
+      held.delete(selectorOf(target))
       if (held.size > 0 && !target.contains(block)) continue
       waiting.delete(block)
       delete block.dataset.waiting

@@ -6,7 +6,9 @@ import type { ClusterSnapshot, GuestState, Part } from './state/types.ts'
 const isFresh = ({ at, limit }: Part, now: number) => at !== undefined && now - at <= limit
 
 export type FreshState = Omit<ClusterSnapshot, 'guests'> & {
-  guests: (Pick<GuestState, 'vmid' | 'name' | 'node' | 'tags' | 'ha'> & { storages: readonly string[] | undefined })[]
+  guests: (Pick<GuestState, 'vmid' | 'name' | 'node' | 'tags' | 'ha'> & {
+    storages: readonly string[] | undefined
+  })[]
 }
 
 /**
@@ -22,6 +24,13 @@ export const freshState = (
   if (!isKnown) return undefined
   return {
     ...snapshot,
-    guests: guests.map(({ vmid, name, node, tags, ha }) => ({ vmid, name, node, tags, ha, storages: hardware(vmid)?.storages })),
+    guests: guests.map(({ vmid, name, node, tags, ha }) => ({
+      vmid,
+      name,
+      node,
+      tags,
+      ha,
+      storages: hardware(vmid)?.storages,
+    })),
   }
 }

@@ -2,23 +2,16 @@
  * The live hub: panels report changed rows, which are rendered, framed and compressed once and sent
  * to all viewers. It sends only changes and does not wait for slow readers.
  */
-import { type Clock, isWithin } from '../base/clock.ts'
+import type { Clock } from '../base/clock.ts'
 import { AppError } from '../base/errors.ts'
 import type { Log } from '../base/log.ts'
 import { createGroups, type Group, type Counts as GroupCounts } from './audiences.ts'
-import {
-  checkedId,
-  eventOf,
-  type Form,
-  forms,
-  greetingOf,
-  heartbeatOf,
-  messageOf,
-} from './messages.ts'
-import { createDraw, drawnOnce, type LivePanel, wholeMark } from './render.ts'
-import { createRecent, type Mark, type Marks, newMark } from './replay.ts'
-import { type Parcel, parcel, storedPacket } from './shared-buffer.ts'
-import { createViewer, type Sink, type Viewer } from './viewer.ts'
+import { checkedId, type Form, greetingOf, heartbeatOf, type Patch } from './messages.ts'
+import { createNamedEvents } from './named-events.ts'
+import type { LivePanel } from './render.ts'
+import { parcel, storedPacket } from './shared-buffer.ts'
+import { createUpdates } from './updates.ts'
+import { createViewer, type Sink, sendAll, type Viewer } from './viewer.ts'
 
 /** A change of a panel. A changed row that no longer exists counts as removed. */
 export type Change = {
@@ -29,6 +22,8 @@ export type Change = {
   whole?: boolean
   /** Of a log: the offset of the first new character. */
   from?: number
+  /** Renders the same change in fewer bytes, for pages that show the state just before it. */
+  patch?: (() => Patch) | undefined
 }
 
 /** A request for a stream. */
@@ -100,62 +95,18 @@ export type HubOptions = {
   graceMs?: number
 }
 
-/**
- * How long a complete frame is cached while nothing changes, for many viewers that reconnect at
- * once.
- */
-const WHOLE_MS = 1000
-
 export const createHub = (options: HubOptions): Hub => {
   const { clock, log, heartbeatMs = 15_000, beatMs = 100, most = 3000, graceMs = 1000 } = options
   const { capBytes = 1 << 20, dropAfterMs = 60_000, beat } = options
   const panels = new Map<string, LivePanel>()
   const groups = createGroups(panels)
-  const recent = createRecent()
-  const draw = createDraw(panels, log, (name) => {
-    markOf(name).whole = true
-  })
-  // Makes ids differ from those of the previous run, because `seq` starts at 0 again.
-  const epoch = clock.now().toString(36)
-  let seq = 0
-  let pending: Marks = new Map()
-  let cancelBeat: (() => void) | undefined
+  const updates = createUpdates({ panels, groups, clock, log, beatMs })
+  const events = createNamedEvents(groups)
   let cancelHeartbeat: (() => void) | undefined
   let dropped = 0
   let joined = 0
   let isClosing = false
   let closed = () => {}
-
-  const id = () => `${epoch}-${seq}`
-
-  const markOf = (name: string): Mark => {
-    const mark = pending.get(name) ?? newMark()
-    pending.set(name, mark)
-    return mark
-  }
-
-  const flush = () => {
-    cancelBeat?.()
-    cancelBeat = undefined
-    if (pending.size === 0 || isClosing) return
-    const marks = pending
-    pending = new Map()
-    seq += 1
-    recent.push(seq, marks)
-    const drawn = drawnOnce(draw, marks)
-    for (const group of groups.all()) {
-      const { form, names, viewers } = group
-      const pieces = names.filter((name) => marks.has(name)).map((name) => drawn(name, form))
-      const text = messageOf(form, pieces, id())
-      if (text) sendAll(viewers, text)
-      if (text) group.isMidLine = !text.endsWith('\n')
-    }
-  }
-
-  const sendAll = (viewers: Iterable<Viewer>, text: string) => {
-    const shared = parcel(text)
-    for (const viewer of viewers) viewer.send(shared)
-  }
 
   const heartbeat = () => {
     cancelHeartbeat = undefined
@@ -163,25 +114,6 @@ export const createHub = (options: HubOptions): Hub => {
     for (const { form, viewers, isMidLine } of groups.all())
       if (form !== 'text' || !isMidLine) sendAll(viewers, heartbeatOf(form, words))
     if (groups.size() > 0 && !isClosing) cancelHeartbeat = clock.after(heartbeatMs, heartbeat)
-  }
-
-  const wholeOf = (group: Group): Parcel => {
-    const now = clock.now()
-    if (group.whole && isWithin(group.whole.at, WHOLE_MS, now)) return group.whole.parcel
-    const pieces = group.names.map((name) => draw(name, group.form, wholeMark))
-    const text = messageOf(group.form, pieces, id())
-    if (text) group.isMidLine = !text.endsWith('\n')
-    group.whole = { at: now, parcel: parcel(text) }
-    return group.whole.parcel
-  }
-
-  /** The rows since the last update that the viewer received, or the complete frame. */
-  const firstFrame = (group: Group, lastEventId = ''): Parcel => {
-    const [, theirs, number] = /^(\w+)-(\d{1,15})$/.exec(lastEventId) ?? []
-    const marks = theirs === epoch ? recent.since(Number(number), group.names) : undefined
-    if (!marks) return wholeOf(group)
-    const pieces = [...marks].map(([name, mark]) => draw(name, group.form, mark))
-    return parcel(messageOf(group.form, pieces, id()))
   }
 
   const viewerFor = (group: Group, want: Want, sink: Sink) =>
@@ -194,31 +126,12 @@ export const createHub = (options: HubOptions): Hub => {
       gzip: want.gzip,
       owner: want.owner,
       since: ++joined,
-      whole: () => wholeOf(group),
+      whole: () => updates.wholeOf(group),
       onDrop() {
         dropped += 1
         log.info('live: disconnected a client that does not read', { form: want.form })
       },
     })
-
-  const owned = (owner: string) => groups.viewers().filter((viewer) => viewer.owner === owner)
-
-  const dismissed = (viewers: Viewer[], event: string, data: string) => {
-    for (const viewer of viewers) {
-      const isMidLine = [...groups.all()].some((g) => g.isMidLine && g.viewers.has(viewer))
-      const start = viewer.form === 'text' && isMidLine ? '\n' : ''
-      viewer.send(parcel(`${start}${eventOf(viewer.form, event, data)}`))
-      viewer.end()
-    }
-    return viewers.length
-  }
-
-  /** Browsers open six connections per server, and pages need some of them for other requests. */
-  const makeRoom = ({ owner, mostOfOwner }: Want) => {
-    if (owner === undefined || mostOfOwner === undefined) return
-    const theirs = owned(owner).sort((a, b) => a.since - b.since)
-    dismissed(theirs.slice(0, Math.max(0, theirs.length - mostOfOwner + 1)), 'crowded', '')
-  }
 
   const gone = (group: Group, viewer: Viewer) => {
     groups.leave(group, viewer)
@@ -234,45 +147,15 @@ export const createHub = (options: HubOptions): Hub => {
       panels.set(name, { ...panel, target: checkedId(panel.target) })
     },
 
-    changed(name, { rows = [], added = [], removed = [], whole = false, from }) {
-      if (!panels.has(name)) throw new AppError('broken', `The panel ${name} is not registered.`)
-      const touched = rows.length + added.length + removed.length
-      if (!whole && from === undefined && touched === 0) return
-      const mark = markOf(name)
-      mark.whole ||= whole
-      mark.from ??= from
-      for (const id of rows) if (!mark.rows.has(id)) mark.rows.set(checkedId(id), 'changed')
-      for (const id of removed) mark.rows.set(checkedId(id), 'removed')
-      for (const { id, after } of added) {
-        // Removed and added again within one update: the position of its old element is unknown.
-        if (mark.rows.has(id)) mark.whole = true
-        mark.rows.set(checkedId(id), { after: checkedId(after) })
-      }
-      for (const group of groups.all()) if (group.names.includes(name)) group.whole = undefined
-      if (!isClosing) cancelBeat ??= clock.after(beatMs, flush)
-    },
-
-    flush,
-
-    tell(event, data, { owner, form: only, except } = {}) {
-      const theirs = groups
-        .viewers()
-        .filter((v) => (owner === undefined || v.owner === owner) && !except?.(v.owner))
-      for (const form of only ? [only] : forms)
-        sendAll(
-          theirs.filter((v) => v.form === form),
-          eventOf(form, event, data),
-        )
-    },
-
-    dismiss: (owner, event, data = '') => dismissed(owned(owner), event, data),
+    changed: updates.changed,
+    flush: updates.flush,
+    lastId: updates.lastId,
+    tell: events.tell,
+    dismiss: events.dismiss,
 
     drop(name, event) {
-      flush()
-      const theirs = [...groups.all()].filter(({ names }) => names.includes(name))
-      for (const viewer of theirs.flatMap(({ viewers }) => [...viewers]))
-        if (viewer.form === 'text') viewer.end()
-        else dismissed([viewer], event, '')
+      updates.flush()
+      events.dismissFrom(name, event)
       panels.delete(name)
     },
 
@@ -280,8 +163,6 @@ export const createHub = (options: HubOptions): Hub => {
       name === undefined
         ? groups.size() > 0
         : [...groups.all()].some(({ names }) => names.includes(name)),
-
-    lastId: id,
 
     owners: () => [...new Set(groups.viewers().flatMap(({ owner }) => owner ?? []))],
 
@@ -292,27 +173,27 @@ export const createHub = (options: HubOptions): Hub => {
           next: 'Close some pages, or poll a panel instead.',
         })
       const group = groups.of(want)
-      makeRoom(want)
+      events.makeRoom(want)
       // Sends pending changes first, because the first frame of the new viewer already includes
       // them.
-      flush()
+      updates.flush()
       const sink = open()
       const viewer = viewerFor(group, want, sink)
       groups.enter(group, viewer)
       sink.onClose(() => gone(group, viewer))
       viewer.send(parcel(greetingOf(want.form), storedPacket))
-      viewer.send(firstFrame(group, want.lastEventId))
+      viewer.send(updates.firstFrame(group, want.lastEventId))
       if (beat && want.form !== 'text')
         viewer.send(parcel(heartbeatOf(want.form, beat()), storedPacket))
       cancelHeartbeat ??= clock.after(heartbeatMs, heartbeat)
     },
 
-    counts: () => ({ ...groups.counts(), updates: seq, dropped }),
+    counts: () => ({ ...groups.counts(), updates: updates.count(), dropped }),
 
     close: () =>
       new Promise((resolve) => {
         isClosing = true
-        cancelBeat?.()
+        updates.close()
         if (groups.size() === 0) return resolve()
         const cancelGrace = clock.after(graceMs, () => {
           for (const viewer of groups.viewers()) viewer.destroy()

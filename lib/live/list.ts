@@ -15,11 +15,18 @@
  * `topics.ts` does the last three lines for lists that exist only while they have viewers.
  */
 import type { Change } from './hub.ts'
-import type { Face } from './messages.ts'
+import { checkedId, type Face, type Patch } from './messages.ts'
 import type { LivePanel } from './render.ts'
 
 /** How a list is rendered in one format. */
 export type ListForm<Model, Row, T> = { whole(model: Model): T; row(row: Row, model: Model): T }
+
+/** An element inside a row that can be sent alone. Nothing else in the row's HTML may read its `fields`. */
+export type RowPart<Row> = {
+  selector: string
+  fields: readonly string[]
+  html(row: Row): { toString(): string }
+}
 
 export type ListOptions<Row extends object, Model extends { rows: readonly Row[] }> = {
   target: string
@@ -31,6 +38,10 @@ export type ListOptions<Row extends object, Model extends { rows: readonly Row[]
    * What is shown besides the rows (headers, counts, notes). If it changes, the whole list is sent.
    */
   around?(model: Model): unknown
+  /** Pages get these instead of their row, if nothing else in it changed. */
+  parts?: readonly RowPart<Row>[] | undefined
+  /** An element outside of the rows and of `around` that pages can get alone, such as a count. */
+  summary?: ((model: Model) => Patch[number]) | undefined
   html?: ListForm<Model, Row, string>
   wall?: ListForm<Model, Row, string>
   text?: ListForm<Model, Row, string>
@@ -46,11 +57,12 @@ export type LiveList<Model> = {
 export const liveList = <Row extends object, Model extends { rows: readonly Row[] }>(
   options: ListOptions<Row, Model>,
 ): LiveList<Model> => {
-  const { target, key, around, html, wall, text, json } = options
+  const { target, key, around, parts, summary, html, wall, text, json } = options
   const ignored = new Set<string>(options.ignored)
   let model: Model | undefined
   let rows = new Map<string, Row>()
   let surroundings: unknown
+  const patchRow = html && parts && createRowPatcher(parts, ignored)
 
   const face = <T>(form: ListForm<Model, Row, T>): Face<T> => ({
     whole: () => form.whole(model!),
@@ -73,14 +85,36 @@ export const liveList = <Row extends object, Model extends { rows: readonly Row[
       ...(json && { json: face(json) }),
     },
     show(next) {
-      const isFirst = model === undefined
-      const [rowsBefore, surroundingsBefore] = [rows, surroundings]
+      const before = { model, rows, surroundings }
+      surroundings = around?.(next)
       model = next
       rows = new Map(next.rows.map((row) => [key(row), row]))
-      surroundings = around?.(next)
-      if (isFirst || !isSame(surroundingsBefore, surroundings)) return { whole: true }
-      return changeBetween(rowsBefore, rows, (a, b) => isSame(a, b, ignored))
+      if (!before.model || !isSame(before.surroundings, surroundings)) return { whole: true }
+      const ofRows = changeBetween(before.rows, rows, (a, b) => isSame(a, b, ignored))
+      const head = summary && !isSame(summary(before.model), summary(next)) ? [summary(next)] : []
+      const change = head.length > 0 ? { whole: true } : ofRows
+      if (!change || !patchRow || hasOtherRows(ofRows)) return change
+      const patchOf = (id: string) => {
+        const [target, row] = [checkedId(id), rows.get(id)!]
+        return patchRow(target, before.rows.get(id)!, row) ?? { target, html: html.row(row, next) }
+      }
+      return { ...change, patch: () => head.concat(ofRows?.rows?.flatMap(patchOf) ?? []) }
     },
+  }
+}
+
+const hasOtherRows = ({ whole, added, removed }: Change = {}) =>
+  Boolean(whole || added?.length || removed?.length)
+
+/** Returns a function that gives the changed parts of a row; undefined = more than parts changed. */
+const createRowPatcher = <Row>(parts: readonly RowPart<Row>[], ignored: ReadonlySet<string>) => {
+  const inParts = new Set([...ignored, ...parts.flatMap(({ fields }) => fields)])
+  return (id: string, before: Row, now: Row): Patch | undefined => {
+    if (!isSame(before, now, inParts)) return undefined
+    const differs = (field: string) => !isSame(before[field as keyof Row], now[field as keyof Row])
+    return parts
+      .filter(({ fields }) => fields.some(differs))
+      .map(({ selector, html }) => ({ target: `${id} ${selector}`, html: html(now).toString() }))
   }
 }
 
@@ -167,7 +201,8 @@ export const isSame = (a: unknown, b: unknown, ignored = NONE): boolean => {
     return true
   }
   const [one, other] = [a as Record<string, unknown>, b as Record<string, unknown>]
-  for (const key in other) if (!ignored.has(key) && !isSame(one[key], other[key])) return false
+  for (const key in other)
+    if (one[key] !== other[key] && !ignored.has(key) && !isSame(one[key], other[key])) return false
   // Fields that only the old value has count as a change unless they were undefined.
   for (const key in one)
     if (one[key] !== undefined && !(key in other) && !ignored.has(key)) return false

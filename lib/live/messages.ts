@@ -29,6 +29,9 @@ export type Delta<T> =
       removed: string[]
     }
 
+/** Elements to replace. `target` is an id, which a selector may follow: `guest-303 .cpu`. */
+export type Patch = { target: string; html: string }[]
+
 const ID = /^[A-Za-z][\w-]*$/
 
 /** Throws for ids that are not safe in selectors and event lines. */
@@ -42,6 +45,9 @@ const partial = (target: string, swap: string, html: string) =>
 
 /** White space around the element would be added to the page with each update, and never removed. */
 const morph = (target: string, html: string) => partial(target, 'outerMorph', html.trim())
+
+export const patchPiece = (patch: Patch): string =>
+  patch.map(({ target, html }) => morph(target, html)).join('')
 
 const htmlPiece = (target: string, delta: Delta<string>): string => {
   if ('whole' in delta) return morph(target, delta.whole)

@@ -4,7 +4,7 @@
  */
 import { messageOf as errorText } from '../base/errors.ts'
 import type { Log } from '../base/log.ts'
-import { type Delta, type Face, type Form, pieceOf } from './messages.ts'
+import { type Delta, type Face, type Form, patchPiece, pieceOf } from './messages.ts'
 import { type Mark, newMark } from './replay.ts'
 
 /** A panel with a renderer per format; `target` is the id of its element. */
@@ -34,6 +34,7 @@ export const createDraw =
     if (!panel || !face) return ''
     const target = form === 'wall' ? (panel.wallTarget ?? panel.target) : panel.target
     try {
+      if (form === 'html' && mark.patch) return patchPiece(mark.patch())
       return pieceOf(form, { panel: panel.shownAs ?? name, target }, deltaOf(face, form, mark))
     } catch (error) {
       log.error('live: a panel could not be drawn', { panel: name, form, why: errorText(error) })

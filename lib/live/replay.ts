@@ -2,6 +2,7 @@
  * Remembers which rows the last updates changed, so that a viewer who reconnects gets only these
  * rows. Stores ids, not content.
  */
+import type { Patch } from './messages.ts'
 
 /** Pending changes of one panel: the whole panel, or single rows. */
 export type Mark = {
@@ -9,6 +10,7 @@ export type Mark = {
   rows: Map<string, RowMark>
   /** Of a log: the offset of the first new character. */
   from?: number | undefined
+  patch?: (() => Patch) | undefined
 }
 /** `after` is the id of the row before an added one. */
 export type RowMark = 'changed' | 'removed' | { after: string }

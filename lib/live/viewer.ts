@@ -5,7 +5,7 @@
  */
 import type { Clock } from '../base/clock.ts'
 import type { Form } from './messages.ts'
-import { gzipHead, type Packet, type Parcel } from './shared-buffer.ts'
+import { gzipHead, type Packet, type Parcel, parcel } from './shared-buffer.ts'
 
 /** Receives the bytes of a stream; `stream.ts` creates one for each kind of host. */
 export type Sink = {
@@ -45,6 +45,12 @@ export type ViewerOptions = {
   /** Renders the complete current frame. */
   whole: () => Parcel
   onDrop: () => void
+}
+
+/** Frames and compresses the text once for all. */
+export const sendAll = (viewers: Iterable<Viewer>, text: string): void => {
+  const shared = parcel(text)
+  for (const viewer of viewers) viewer.send(shared)
 }
 
 export const createViewer = (options: ViewerOptions): Viewer => {

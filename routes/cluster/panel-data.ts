@@ -114,7 +114,9 @@ export const lineOf = (a: Approval): PendingApproval => ({
 
 /** Builds the graph when the first row asks: most panels show no guests. */
 const whyProtected = (safety: Pick<Safety, 'protection'>) => {
-  const by = lazy(() => new Map(safety.protection()?.protectedObjects.map((s) => [s.key, s.why[0]])))
+  const by = lazy(
+    () => new Map(safety.protection()?.protectedObjects.map((s) => [s.key, s.why[0]])),
+  )
   return (key: string) => by().get(key)
 }
 

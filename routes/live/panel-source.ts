@@ -3,6 +3,7 @@ import type { ClusterSnapshot } from '../../lib/cluster/state/types.ts'
 import type { Change } from '../../lib/live/hub.ts'
 import { liveBlock, liveList } from '../../lib/live/list.ts'
 import type { LivePanel } from '../../lib/live/render.ts'
+import { countLine } from '../../views/components/panel.ts'
 import type { Html } from '../../views/layout.ts'
 import type { Model, Panel, PanelData, PanelRow } from '../../views/panels/types.ts'
 
@@ -17,12 +18,19 @@ export type LiveSource = {
 export const livePanel = <M extends Model<PanelRow>>(panel: Panel<M>): LiveSource => {
   const target = `panel-${panel.name}`
   let at = 0
-  const list = liveList({
+  const list = liveList<M['rows'][number], M>({
     target,
     key: (row: M['rows'][number]) => row.id,
     ignored: ['source'],
     // Includes the ids of the rows, because headers, groups and cards depend on them.
-    around: (model: M) => [String(panel.html(withoutRows(model))), model.rows.map(({ id }) => id)],
+    around: (model: M) => [
+      String(panel.html(withoutRows(panel, model))),
+      model.rows.map(({ id }) => id),
+    ],
+    parts: panel.parts,
+    summary:
+      panel.parts &&
+      (({ frame }) => ({ target: `${target}-title+.count`, html: String(countLine(frame.count)) })),
     html: { whole: (model) => String(panel.html(model)), row: (row) => String(panel.row(row)) },
     text: { whole: panel.text, row: (row, model) => lineOf(panel, { ...model, rows: [row] }) },
     json: {
@@ -62,9 +70,11 @@ export const liveWords = (
 }
 
 /** The panel without its rows and its age, which the browser counts up by itself. */
-const withoutRows = <M extends Model<PanelRow>>(model: M): M => {
+const withoutRows = <M extends Model<PanelRow>>(panel: Panel<M>, whole: M): M => {
+  const model = panel.compared?.(whole) ?? whole
   const { frame } = model
-  const still = { ...frame, heard: '', moment: { ...frame.moment, now: 0 } }
+  const count = panel.parts && frame.count ? 'sent alone' : frame.count
+  const still = { ...frame, count, heard: '', moment: { ...frame.moment, now: 0 } }
   return { ...model, rows: [], frame: { ...still, at: frame.at === undefined ? undefined : 0 } }
 }
 

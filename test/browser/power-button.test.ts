@@ -65,6 +65,33 @@ updates('a row with an open menu shows that its update waits for the menu', asyn
   await page.context().close()
 })
 
+updates('parts of rows and the count arrive in their places', async ({ browser, jarvis }) => {
+  const { page, said } = await sitDown(browser, jarvis)
+  await isLive(page)
+  const parts = `[...document.querySelectorAll('#guest-303 > td.cpu, #node-agent1 .dials > svg.ring, #panel-guests .count')]`
+  await page.evaluate(`for (const part of ${parts}) part.replaceChildren()`)
+  jarvis.lab.scenarios.on('guest-crashed', '302')
+  await holds(page, `${parts}.filter((part) => /\\d/.test(part.textContent)).length === 3`)
+  jarvis.lab.scenarios.off('guest-crashed')
+  assert.equal(said, [])
+  await page.context().close()
+})
+
+updates('the clock of the dial runs without the stream', async ({ browser, jarvis }) => {
+  const { page } = await sitDown(browser, jarvis, '/settings')
+  await page.route('**/live?*', (route) => route.abort())
+  await page.clock.install()
+  await page.goto(jarvis.url)
+  const before = await page.textContent('.day-dial .time')
+  await page.clock.fastForward(120_000)
+  const time = (await page.textContent('.day-dial .time'))!
+  assert.is.not(time, before)
+  assert.match((await page.getAttribute('.day-dial', 'aria-label'))!, time)
+  const degrees = Number(time.slice(0, 2)) * 15 + Number(time.slice(3)) / 4
+  assert.is(await page.getAttribute('.day-dial .hand', 'transform'), `rotate(${degrees} 120 120)`)
+  await page.context().close()
+})
+
 updates('a change of state appears although the menu is open, and leaves it open', async (t) => {
   const { browser, jarvis } = t
   const { page } = await sitDown(browser, jarvis)

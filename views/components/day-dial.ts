@@ -11,6 +11,8 @@ export type DayEvent = { minute: number; kind: 'event' | 'open' | 'closed' }
 export type DayDial = {
   /** Minute of the day now. */
   minute: number
+  /** When the day began (ms). With it, static/page.js keeps time and hand current. */
+  midnight?: number
   /** Load 0-1 per quarter of an hour since midnight; null = no reading. */
   loads: readonly (number | null)[]
   events?: readonly DayEvent[]
@@ -33,11 +35,12 @@ const middle = (quarter: number) => at(quarter * 15 + 7.5)
 export const dayDial = (d: DayDial): Html => {
   const now = Math.min(QUARTERS - 1, Math.floor(d.minute / 15))
   const past = d.loads.slice(0, now)
-  return html`<svg class="day-dial" viewBox="0 0 240 240" role="img" aria-label="${d.label}">
-<circle class="rim" cx="120" cy="120" r="108"/><path class="hours" d="${hours(false)}"/><path class="hours quarter" d="${hours(true)}"/>
+  const midnight = d.midnight === undefined ? '' : html` data-midnight="${d.midnight}"`
+  return html`<svg class="day-dial" viewBox="0 0 240 240" role="img" aria-label="${d.label}"${midnight}>
+<circle class="rim" cx="120" cy="120" r="108"/><path class="hours" d="${HOURS}"/><path class="hours quarter" d="${MAIN_HOURS}"/>
 <path class="bars" d="${past.map(bar).join('')}"/><path class="bars latest" d="${bar(d.loads[now] ?? null, now)}"/><path class="future" d="${future(now + 1)}"/>
 ${d.level === undefined ? '' : levels(d.level)}
-<path class="hand" d="${spoke(CENTRE, 70, 113, at(d.minute))}"/>
+<path class="hand" d="${spoke(CENTRE, 70, 113, at(0))}" transform="rotate(${d.minute / 4} 120 120)"/>
 ${(d.events ?? []).map(mark)}
 <text class="hour" x="120" y="8">00</text><text class="hour" x="232" y="124">06</text><text class="hour" x="120" y="240">12</text>
 <text class="hour" x="8" y="124">18</text>
@@ -53,17 +56,16 @@ const bar = (load: number | null, quarter: number): string =>
     ? ''
     : spoke(CENTRE, 73, 73 + 33 * Math.min(1, Math.max(0.03, load)), middle(quarter))
 
-const future = (from: number) =>
-  Array.from(
-    { length: QUARTERS - from },
-    (_, i) => `M${pointAt(CENTRE, 74, middle(from + i))}h0`,
-  ).join('')
+const DOTS = Array.from({ length: QUARTERS }, (_, i) => `M${pointAt(CENTRE, 74, middle(i))}h0`)
+const future = (from: number) => DOTS.slice(from).join('')
 
 const hours = (quarters: boolean) =>
   Array.from({ length: 24 }, (_, h) => h)
     .filter((h) => (h % 6 === 0) === quarters)
     .map((h) => spoke(CENTRE, 66, 69, at(h * 60)))
     .join('')
+
+const [HOURS, MAIN_HOURS] = [hours(false), hours(true)]
 
 /** Five arcs of 38.4 degrees with gaps of 4.8, symmetric about noon's opposite. */
 const levels = (level: number) =>

@@ -51,18 +51,24 @@ ${n.says ? says(n.says) : figures(n)}
 </article>
 `
 
-const figures = (
-  n: NodeInstrument,
-) => html`<div class="dials">${ring({ caption: 'CPU', value: n.cpu?.value, peak: n.cpu?.peak })}
-<dl class="meters">${n.meters?.map(
-  (m) =>
-    html`<div${m.over ? html` class="over"` : ''}><dt>${m.label}</dt><dd>${meter(m)}</dd><dd class="full">${figure(m.figure, m.rest)}</dd>
+const figures = (n: NodeInstrument) =>
+  html`<div class="dials">${cpuRing(n)}\n${meterList(n)}\n${lastHour(n)}</div>`
+
+export const cpuRing = ({ cpu }: Pick<NodeInstrument, 'cpu'>): Html =>
+  ring({ caption: 'CPU', value: cpu?.value, peak: cpu?.peak })
+
+export const meterList = (n: Pick<NodeInstrument, 'meters'>): Html =>
+  html`<dl class="meters">${n.meters?.map(
+    (m) =>
+      html`<div${m.over ? html` class="over"` : ''}><dt>${m.label}</dt><dd>${meter(m)}</dd><dd class="full">${figure(m.figure, m.rest)}</dd>
 <dd class="brief" aria-hidden="true">${figure(m.brief)}</dd></div>`,
-)}</dl>
-<div class="hour">${n.hour ? sparkline({ points: n.hour, limit: 0.8 }) : ''}${
-  n.net
-    ? html`<p class="net"><span><span
+  )}</dl>`
+
+export const lastHour = (n: Pick<NodeInstrument, 'hour' | 'net'>): Html =>
+  html`<div class="hour">${n.hour ? sparkline({ points: n.hour, limit: 0.8 }) : ''}${
+    n.net
+      ? html`<p class="net"><span><span
   class="unseen">in </span><span aria-hidden="true">↓</span> ${figure(n.net.down)}</span> <span><span class="unseen">out </span><span
   aria-hidden="true">↑</span> ${figure(n.net.up)}</span></p>`
-    : ''
-}</div></div>`
+      : ''
+  }</div>`

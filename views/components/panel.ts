@@ -22,11 +22,14 @@ export type PanelShape = Reading & {
 export const panel = (p: PanelShape): Html =>
   html`<section id="${p.id}" class="panel${p.bare ? ' bare' : ''}" data-state="${p.state}"${readAt(p)} aria-labelledby="${p.id}-title">
 ${p.bare ? '' : edge(p.state, p)}<header><h2 id="${p.id}-title">${p.title}</h2>${
-    p.count ? html`<p class="count">${p.count}</p>` : ''
+    p.count ? countLine(p.count) : ''
   }${p.tools ?? ''}${p.action ? html`<div class="action">${p.action}</div>` : ageOf(p.state, p)}</header>
 <div class="body">${p.body}</div>
 </section>
 `
+
+/** Stands right after the title. */
+export const countLine = (count: string): Html => html`<p class="count">${count}</p>`
 
 /** `2 s`, `stale, 12 s`, or why there is no age. */
 export const ageOf = (state: PanelState, { at, now, limit }: Reading): Html | '' => {

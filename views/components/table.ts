@@ -54,6 +54,8 @@ export type Table<Row> = {
   /** The heads; with `asked`, those of sortable columns are links. */
   head(asked?: Asked): Html
   row(row: Drawn<Row>, isSmall?: boolean): Html
+  /** Returns the function that renders the cells of a column. */
+  cell(key: string): (row: Drawn<Row>, isSmall: boolean) => string
   html(rows: readonly Row[]): Html
   text(rows: readonly Row[]): string[]
   columns: readonly Column<Row>[]
@@ -96,6 +98,7 @@ export const createTable = <Row extends object>(options: TableOptions<Row>): Tab
     span: shown.length,
     head,
     row,
+    cell: (key) => drawer(columns.find((c) => c.key === key)!).draw,
     html: (rows) =>
       html`<table${options.class ? html` class="${options.class}"` : ''}><thead${options.isHeadHidden ? html` class="unseen"` : ''}>${head()}</thead><tbody>
 ${rows.map((r) => row(r))}</tbody></table>

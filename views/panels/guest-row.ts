@@ -40,8 +40,11 @@ export type GuestRow = {
   state: string
   cpu: string
   memory: string
-  /** Not in a table of many guests. */
-  figures: GuestFigures | undefined
+  /** 0 to 1. This and the next three are rounded as the page shows them, and absent among many guests. */
+  load: number | undefined
+  usage: { used: string; rest: string; share: number | undefined } | undefined
+  hour: Curve | undefined
+  labels: { lock: string | undefined; tags: { short: string; all: string } | undefined } | undefined
   source: GuestState
   /** `up 13 min`, `stopped 42 d`: the state in few words, for the page. */
   brief: string
@@ -54,15 +57,6 @@ export type GuestRow = {
   small: boolean
   /** A request about it waits for approval. */
   isWaiting: boolean
-}
-/** Rounded as the page shows them, so that a row changes only with what is seen of it. */
-type GuestFigures = {
-  /** 0 to 1. */
-  load: number | undefined
-  memory: { used: string; rest: string; share: number | undefined } | undefined
-  hour: Curve | undefined
-  lock: string | undefined
-  tags: { short: string; all: string } | undefined
 }
 
 /** `problem`: its most urgent one. */
@@ -128,7 +122,10 @@ const rowOf = (
     state,
     cpu: live ? percent(g.cpu) : DASH,
     memory: live ? use(g.memory) : DASH,
-    figures: small ? undefined : figuresOf(g, extra),
+    load: small ? undefined : wholePercent(g.cpu),
+    usage: small ? undefined : usageOf(g),
+    hour: small ? undefined : extra.past?.guests.get(g.vmid),
+    labels: small ? undefined : labelsOf(g),
     source: g,
     brief:
       is === 'crashed' && problem
@@ -154,16 +151,15 @@ const backupOf = (state: BackupState | undefined, now: number, sure: boolean): B
   return { text, isDue: is === 'old' }
 }
 
-const figuresOf = (g: GuestState, { past }: PanelData): GuestFigures => {
-  const { used, rest } = usedOf(g.memory)
-  return {
-    load: wholePercent(g.cpu),
-    memory: g.memory && { used: used.figure, rest, share: wholePart(g.memory) },
-    hour: past?.guests.get(g.vmid),
-    lock: g.lock && cut(shown(g.lock), 24),
-    tags: g.tags.length > 0 ? { short: tagWords(g.tags), all: tagsOf(g) } : undefined,
-  }
+const usageOf = ({ memory }: GuestState): GuestRow['usage'] => {
+  const { used, rest } = usedOf(memory)
+  return memory && { used: used.figure, rest, share: wholePart(memory) }
 }
+
+const labelsOf = (g: GuestState): GuestRow['labels'] => ({
+  lock: g.lock && cut(shown(g.lock), 24),
+  tags: g.tags.length > 0 ? { short: tagWords(g.tags), all: tagsOf(g) } : undefined,
+})
 
 export const tagsOf = ({ tags }: GuestState) => tags.map((t) => shown(t)).join(' ')
 

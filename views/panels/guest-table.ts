@@ -32,15 +32,13 @@ const nameCell = (r: Cell, marks: Html | string): Html =>
 
 const isOff = (is: GuestCondition) => is === 'stopped' || is === 'crashed'
 
-const loadCell = ({ is, figures }: Cell): Html | string => {
-  const load = figures?.load
+const loadCell = ({ is, load }: Cell): Html | string => {
   if (isOff(is) || load === undefined) return DASH
   const percents = { figure: String(Math.round(load * 100)), unit: '%' }
   return html`${meter({ value: load, size: 'small' })}${figure(percents)}`
 }
 
-const memoryCell = ({ is, figures }: Cell): Html | string => {
-  const memory = figures?.memory
+const memoryCell = ({ is, usage: memory }: Cell): Html | string => {
   const total = memory?.rest.slice(1).trim()
   if (isOff(is)) return total ? `${total} set` : DASH
   if (!memory) return DASH
@@ -50,8 +48,8 @@ const memoryCell = ({ is, figures }: Cell): Html | string => {
   return html`${meter({ value: share, size: 'small' })}<span class="fig">${used}${units}</span>`
 }
 
-const hourCell = ({ is, figures }: Cell): Html | string =>
-  figures?.hour && !isOff(is) ? sparkline({ points: figures.hour, top: 0.45, size: 'row' }) : ''
+const hourCell = ({ is, hour }: Cell): Html | string =>
+  hour && !isOff(is) ? sparkline({ points: hour, top: 0.45, size: 'row' }) : ''
 
 const seen = (r: GuestRow) => !isOff(r.is)
 
@@ -170,6 +168,19 @@ export const guestHead = (): Html => guestTable.head()
 /** The row of the table. */
 export const guestRow = (r: Cell): Html => guestTable.row(r, r.small)
 
+const part = (column: string, selector: string, fields: (keyof Cell)[]) => {
+  const cell = guestTable.cell(column)
+  return { selector, fields, html: (r: Cell) => cell(r, r.small) }
+}
+
+/** The cells that change while a guest just runs. */
+export const guestParts = [
+  part('cpu', '.cpu', ['cpu', 'load']),
+  part('memory', '.memory', ['memory', 'usage']),
+  part('hour', '.hour', ['hour']),
+  part('state', '.is', ['brief']),
+]
+
 const doings: Record<string, string> = {
   guest_start: 'starting',
   guest_shutdown: 'shutting down',
@@ -183,11 +194,11 @@ const doings: Record<string, string> = {
 }
 
 /** One tag at most: a running action, else the lock, else the guest's own tags. */
-const tagOf = ({ doing, isWaiting, figures }: Cell) => {
+const tagOf = ({ doing, isWaiting, labels }: Cell) => {
   if (doing)
     return tag({ text: doings[doing.tool] ?? shown(doing.tool), icon: 'clock', waits: true })
   if (isWaiting) return tag({ text: 'approval waits', icon: 'hand', waits: true })
-  if (figures?.lock) return tag({ text: figures.lock, icon: 'lock' })
-  const tags = figures?.tags
+  if (labels?.lock) return tag({ text: labels.lock, icon: 'lock' })
+  const tags = labels?.tags
   return tags ? html`<span class="tag" title="${tags.all}">${tags.short}</span>` : ''
 }

@@ -10,7 +10,7 @@ import { shown } from '../components/safe-text.ts'
 import type { Html } from '../layout.ts'
 import { filtered } from './guest-filters.ts'
 import { createRows, type GuestCondition, type GuestRow } from './guest-row.ts'
-import { guestRow, guestTable } from './guest-table.ts'
+import { guestParts, guestRow, guestTable } from './guest-table.ts'
 import { chosen, guestTools, MANY } from './guests-search.ts'
 import type { GuestQuery, Model, Panel, PanelData } from './types.ts'
 
@@ -136,6 +136,7 @@ export const guests: Panel<GuestsModel> = {
   model,
   html: (m) => section(m.frame, tableOf(m), { tools: guestTools(m.asked, m.total) }),
   row: guestRow,
+  parts: guestParts,
   text: (m) => textOf(m.frame, guestTable.columns, m.rows),
   json: (m) =>
     jsonOf(

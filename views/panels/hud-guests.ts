@@ -9,7 +9,7 @@ import { named, section } from '../components/panel-frame.ts'
 import { shown } from '../components/safe-text.ts'
 import type { Html } from '../layout.ts'
 import { conditionOf, createRows, type GuestCondition, type GuestRow } from './guest-row.ts'
-import { guestHead, guestRow } from './guest-table.ts'
+import { guestHead, guestParts, guestRow } from './guest-table.ts'
 import { countWords, guests, guestsFrame } from './guests.ts'
 import { worstOf } from './problem-signs.ts'
 import type { Curve, Model, Panel, PanelData } from './types.ts'
@@ -59,7 +59,8 @@ const mostUrgent = (all: readonly GuestState[], extra: PanelData): GuestState[] 
 }
 
 /** The mean of the last hour in steps of 10 %, so that rows seldom change places; below 1. */
-const loadOf = (hour: Curve = []): number => {
+const loadOf = (hour: Curve | undefined): number => {
+  if (!hour) return 0
   const seen = hour.filter((value): value is number => value !== null)
   const mean = seen.reduce((sum, value) => sum + value, 0) / (seen.length || 1)
   return Math.min(9, Math.round(mean * 10)) / 10
@@ -105,7 +106,10 @@ const groupOf = ({ node, marks: drawn, running, off }: MarkGroup): Html =>
   }</span> `
 
 export const hudGuests: Panel<HudGuestsModel> = {
-  ...guests,
+  name: guests.name,
+  title: guests.title,
+  row: guestRow,
+  parts: guestParts,
   model,
   html: (m) =>
     section(

@@ -111,6 +111,7 @@ const dialOf = ({ day, today, time, stopped, safety, rows }: JarvisModel): Html 
   today
     ? dayDial({
         minute: today.minute,
+        midnight: today.midnight,
         loads: day,
         events: marksOf(today),
         date: today.date,
@@ -165,6 +166,12 @@ export const jarvis: Panel<JarvisModel> = {
       { action: html`${m.now}` },
     ),
   row: jarvisRow,
+  // The browser runs the clock; the bars move on each quarter of an hour.
+  compared: (m) => ({
+    ...m,
+    time: '',
+    today: m.today && { ...m.today, minute: m.today.minute - (m.today.minute % 15) },
+  }),
   text: (m) => textOf(m.frame, columns, m.rows),
   json: (m) => ({
     ...jsonOf(

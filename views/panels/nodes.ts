@@ -23,7 +23,13 @@ import {
   wholePart,
   wholePercent,
 } from '../components/labels.ts'
-import { type NodeMeter, nodeInstrument } from '../components/node-instrument.ts'
+import {
+  cpuRing,
+  lastHour,
+  meterList,
+  type NodeMeter,
+  nodeInstrument,
+} from '../components/node-instrument.ts'
 import type { Says } from '../components/panel.ts'
 import { isoOr, jsonOf, named, section, textOf } from '../components/panel-frame.ts'
 import { type Frame, frameOf, type Moment } from '../components/panel-state.ts'
@@ -32,12 +38,11 @@ import type { TextColumn } from '../components/text-table.ts'
 import type { Html } from '../layout.ts'
 import type { Curve, Drawn, Model, Panel, PanelData } from './types.ts'
 
-export type NodeRow = {
+export type NodeRow = Instrument & {
   id: string
   name: string
   is: 'online' | 'lost' | 'unknown'
   state: string
-  instrument: Instrument
   source: NodeState
 }
 
@@ -47,9 +52,11 @@ type Instrument = {
   node: string
   role: string
   look: PanelState
+  sign: State
+  signLabel: string
   says: Says | undefined
   uptime: string | undefined
-  cpu: { value: number | undefined; peak: number | undefined }
+  cpu: { value: number | undefined; peak: number | undefined } | undefined
   meters: NodeMeter[] | undefined
   hour: Curve | undefined
   net: { down: Figure; up: Figure } | undefined
@@ -76,7 +83,7 @@ const rowOf = (n: NodeState, m: PanelData, frame: Frame): NodeRow => {
     name: shown(n.name),
     is: on ? 'online' : n.reach === 'offline' ? 'lost' : 'unknown',
     state: on && !n.permitted ? 'online, figures not permitted' : reachWords(n.reach, n.since, m),
-    instrument: instrumentOf(n, m, frame),
+    ...instrumentOf(n, m, frame),
     source: { ...n, mac: n.mac ?? m.wakes?.get(n.name)?.mac },
   }
 }
@@ -84,17 +91,19 @@ const rowOf = (n: NodeState, m: PanelData, frame: Frame): NodeRow => {
 const instrumentOf = (n: NodeState, m: PanelData, frame: Frame): Instrument => {
   const look = lookOf(n, frame)
   const hasFigures = look === 'fresh' || look === 'stale'
-  const hour = m.past?.nodes.get(n.name)
+  const hour = hasFigures ? m.past?.nodes.get(n.name) : undefined
+  const meters = hasFigures ? metersOf(n, m) : undefined
   return {
     node: n.name,
     role: roleOf(n),
     look,
+    ...signOf(look, meters),
     says: hasFigures ? undefined : saysOf(n, m),
     uptime: hasFigures && n.uptime !== undefined ? `up ${upFor(n.uptime)}` : undefined,
-    cpu: { value: wholePercent(n.cpu), peak: wholePercent(peakOf(hour)) },
-    meters: hasFigures ? metersOf(n, m) : undefined,
+    cpu: hasFigures ? { value: wholePercent(n.cpu), peak: wholePercent(peakOf(hour)) } : undefined,
+    meters,
     hour,
-    net: n.net && { down: rateParts(n.net.in), up: rateParts(n.net.out) },
+    net: hasFigures ? n.net && { down: rateParts(n.net.in), up: rateParts(n.net.out) } : undefined,
   }
 }
 
@@ -135,15 +144,21 @@ const notesOf = (nodes: NodeState[]) =>
     .map((n) => `I may not see it: ${lackOf(n)} ${shown(n.grant ?? '')}`.trimEnd())
 
 /** The whole instrument. It has no age of its own: the panel around it is dated. */
-const nodeRow = ({ id, name, instrument }: Drawn<NodeRow>): Html => {
-  const { node, look, meters, ...shownOf } = instrument
+const nodeRow = (row: Drawn<NodeRow>): Html => {
+  const { id, role, sign, signLabel, says, uptime, cpu, meters, hour, net } = row
   return nodeInstrument({
-    ...shownOf,
     id,
-    name: html`<a href="${paths.node(node)}">${named(name)}</a>`,
-    state: look,
-    ...signOf(look, meters),
+    role,
+    sign,
+    signLabel,
+    says,
+    uptime,
+    cpu,
     meters,
+    hour,
+    net,
+    name: html`<a href="${paths.node(row.node)}">${named(row.name)}</a>`,
+    state: row.look,
     at: undefined,
     now: 0,
     limit: 0,
@@ -279,6 +294,11 @@ export const nodes: Panel<Model<NodeRow>> = {
     return section({ ...m.frame, notes }, html`${m.rows.map(nodeRow)}`, { bare: true })
   },
   row: nodeRow,
+  parts: [
+    { selector: '.ring', fields: ['cpu'], html: cpuRing },
+    { selector: '.meters', fields: ['meters'], html: meterList },
+    { selector: '.hour', fields: ['hour', 'net'], html: lastHour },
+  ],
   text: (m) => textOf(m.frame, columns, m.rows),
   json: (m) =>
     jsonOf(

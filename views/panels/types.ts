@@ -5,6 +5,7 @@ import type { ClusterSnapshot, GuestState } from '../../lib/cluster/state/types.
 import type { EventKind, Severity } from '../../lib/events/types.ts'
 import type { PresentProblem } from '../../lib/incidents/incidents.ts'
 import type { Incident, LogEntry } from '../../lib/incidents/store.ts'
+import type { RowPart } from '../../lib/live/list.ts'
 import type { Costs } from '../../lib/llm/costs.ts'
 import type { Safety } from '../components/automation-badge.ts'
 import type { Frame, Moment } from '../components/panel-state.ts'
@@ -135,6 +136,10 @@ export type Panel<M extends Model<PanelRow>> = {
   html(model: M): Html
   /** One row, whose element has the row's id. */
   row: (row: Drawn<M['rows'][number]>) => Html
+  /** What changes often in a row. With them, the count in the head is sent alone too. */
+  parts?: readonly RowPart<Drawn<M['rows'][number]>>[]
+  /** The model without what the browser keeps current by itself. */
+  compared?(model: M): M
   /** Aligned columns, ends with a newline. */
   text(model: M): string
   /** Stable keys; bytes, fractions 0-1, seconds, ISO 8601. */

@@ -168,4 +168,27 @@ live('a topic is read once for all news, and forgotten when nobody follows it', 
   topics.close()
 })
 
+live('a page gets a part of a row only if it has every earlier change', ({ hub }) => {
+  const gauges = liveList({
+    target: 'gauges',
+    key: (_: { name: string; load: number }) => 'gauge',
+    parts: [{ selector: 'b', fields: ['load'], html: ({ load }) => `<b>${load}</b>` }],
+    html: { whole: () => 'all', row: ({ name, load }) => `<p>${name}<b>${load}</b></p>` },
+  })
+  hub.panel('gauges', gauges.panel)
+  const show = (name: string, load: number) =>
+    hub.changed('gauges', gauges.show({ rows: [{ name, load }] })!)
+  show('pve', 1)
+  const page = follow(hub, 'gauges', { form: 'html' })
+  const lastEventId = hub.lastId()
+  show('agent', 1)
+  show('agent', 2)
+  hub.flush()
+  assert.match(page.take(), '<p>agent<b>2</b></p>')
+  show('agent', 3)
+  hub.flush()
+  assert.match(page.take(), '"#gauge b" hx-swap="outerMorph"><b>3</b>')
+  assert.match(follow(hub, 'gauges', { form: 'html', lastEventId }).take(), '<p>agent<b>3</b></p>')
+})
+
 live.run()

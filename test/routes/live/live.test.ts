@@ -53,14 +53,14 @@ const polled = async (site: Site) => {
 }
 const events = (text: string) => text.split('\n\n').filter((e) => /^(data|id|event):/m.test(e))
 
-live('each panel is sent whole first, then only the rows that changed', async (t) => {
+live('each panel is sent whole first, then only the cells that changed', async (t) => {
   const stream = await read(t, '?panels=guests,nodes')
   await stream.sees('event: beat')
   assert.match(stream.text(), '<hx-partial hx-target="#panel-guests" hx-swap="outerMorph">')
   assert.match(stream.text(), 'id="panel-nodes"')
   const before = stream.text().length
   await change(t, 302, { cpu: 0.77 })
-  await stream.sees('hx-target="#guest-302"')
+  await stream.sees('guest-302 .cpu')
   const news = stream.text().slice(before)
   assert.is(events(news).length, 1)
   assert.not.match(news, 'guest-303')

@@ -8,6 +8,7 @@ import { backups } from '../../../views/panels/backups.ts'
 import { costs } from '../../../views/panels/costs.ts'
 import { events } from '../../../views/panels/events.ts'
 import { guests } from '../../../views/panels/guests.ts'
+import { jarvis } from '../../../views/panels/jarvis.ts'
 import { nodes } from '../../../views/panels/nodes.ts'
 import { power } from '../../../views/panels/power.ts'
 import { quorum } from '../../../views/panels/quorum.ts'
@@ -92,5 +93,48 @@ for (const [name, { model, row }] of Object.entries(all))
         assert.match(String(row(guarded as never)), one.id)
       }
   })
+
+for (const { name, model, row, parts = [] } of [guests, nodes])
+  source(`${name}: replacing a part gives the same HTML as rendering the row again`, () => {
+    for (const snapshot of [cast.calmEvening(), cast.eightHundred()]) {
+      const [first, ...others] = model(snapshot, extra).rows.slice(0, 8) as never[]
+      for (const other of others)
+        for (const { fields, html } of parts) {
+          const changes = Object.fromEntries(fields.map((field) => [field, other[field]]))
+          const next = Object.assign({}, first, changes) as never
+          const patched = String(row(first!)).replace(String(html(first!)), String(html(next)))
+          assert.is(patched, String(row(next)))
+        }
+    }
+  })
+
+source(
+  'of a guest that stops, pages get the count and its row, and scripts the whole panel',
+  () => {
+    const live = livePanel(guests)
+    const before = cast.calmEvening()
+    live.look(before, extra)
+    const after = before.guests.map((g) =>
+      g.vmid === 303 ? { ...g, condition: 'stopped' as const } : g,
+    )
+    const change = live.look({ ...before, guests: after }, extra)
+    assert.ok(change?.whole)
+    assert.equal(
+      change.patch?.().map(({ target }) => target),
+      ['panel-guests-title+.count', 'guest-303'],
+    )
+  },
+)
+
+source('the dial is sent again each quarter of an hour, not each minute', () => {
+  const live = livePanel(jarvis)
+  const after = (minutes: number) =>
+    live.look(cast.calmEvening(), {
+      ...extra,
+      now: NOON + minutes * 60_000,
+      today: { minute: 720 + minutes, midnight: 0, date: 'FRI 20 NOV', actions: 0, events: [] },
+    })
+  assert.equal([0, 1, 14, 15].filter(after), [0, 15])
+})
 
 source.run()
