@@ -87,6 +87,9 @@ export type Approvals = {
   latest(request: Pick<Approval, 'tool' | 'args' | 'target'>, by: string): Approval | undefined
   /** Open requests, oldest first. */
   waiting(): Approval[]
+  countWaiting(): number
+  /** Requests that are no longer open, the last one to end first. */
+  ended(limit: number): Approval[]
   list(limit: number): Approval[]
   /** Opens the card. Throws `not-found`, or `conflict` with the reason. */
   open(id: number, person: Person, recheck: Recheck): Promise<OpenedCard>
@@ -227,6 +230,18 @@ export const createApprovals = ({ db, clock, canonical }: Options): Approvals =>
         .all<Row>("select * from approvals where state = 'open' and expires_at > ? order by id", [
           clock.now(),
         ])
+        .map(decodeApproval),
+    countWaiting: () =>
+      db.first<{ n: number }>(
+        "select count(*) as n from approvals where state = 'open' and expires_at > ?",
+        [clock.now()],
+      )!.n,
+    ended: (limit) =>
+      db
+        .all<Row>(
+          "select * from approvals where state != 'open' order by ended_at desc, id desc limit ?",
+          [limit],
+        )
         .map(decodeApproval),
     list: (limit) =>
       db.all<Row>('select * from approvals order by id desc limit ?', [limit]).map(decodeApproval),

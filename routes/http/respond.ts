@@ -143,7 +143,7 @@ const unconfirmedFor = (caller: Caller | undefined, { auth }: AppContext) => {
 
 const waitingIn = ({ safety }: AppContext): number => {
   try {
-    return safety.approvals.waiting().length
+    return safety.approvals.countWaiting()
   } catch {
     return 0
   }

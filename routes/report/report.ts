@@ -36,7 +36,7 @@ export const reportNow = (app: ReportContext): Report => {
       .query({ since, kinds: CHANGES, limit: 1000 })
       .map(({ kind, payload }) => wordsOf(kind, payload)),
     projectChanges: app.projects?.changesSince(since),
-    waiting: safety.approvals.waiting().length,
+    waiting: safety.approvals.countWaiting(),
     actions: events.query({ since, kinds: ['action.finished'], limit: 1000 }).length,
     spent: llm?.costs().today.usd,
   })

@@ -15,7 +15,7 @@ import type { Result } from '../../lib/tools/types.ts'
 import { actionWords } from '../../views/components/action-labels.ts'
 import { stillThere } from '../../views/components/approval-card.ts'
 import { shown } from '../../views/components/safe-text.ts'
-import { approvals as panel } from '../../views/panels/approvals.ts'
+import { nearestPage, approvals as panel } from '../../views/panels/approvals.ts'
 import {
   type ApprovalPage,
   approvalJson,
@@ -52,11 +52,20 @@ export const list = route(
     path: paths.approvals(),
     scope: 'view',
     summary: 'Pending approvals, oldest first, and the results of earlier ones.',
+    query: () =>
+      z.object({
+        page: z.coerce
+          .number()
+          .int()
+          .min(1)
+          .default(1)
+          .meta({ description: 'HTML only: the page, of 20 approvals each.' }),
+      }),
     response: schemas.approvals,
     types: pageTypes,
   },
-  ({ c, send }, app) => {
-    const page = listOf(c, app)
+  ({ c, query, send }, app) => {
+    const page = listOf(c, app, query.page)
     return send({
       html: () => approvalsPage(page),
       text: () => approvalsText(page),
@@ -87,18 +96,20 @@ export const listJson = route(
   ({ c }, app) => sendJson(c, approvalsJson(listOf(c, app))),
 )
 
-const listOf = (c: Ctx, app: AppContext): ApprovalsPage => {
+const listOf = (c: Ctx, app: AppContext, wantedPage = 1): ApprovalsPage => {
   const { safety, clock, config } = app
   const caller = callerIn(c)
+  const waiting = waitingOf(safety).map((a) => visibleTo(caller, a))
+  const page = nearestPage(wantedPage, waiting.length)
   const model = () => panel.model(app.cluster.snapshot(), extraOf(app, false, caller))
   return {
     now: clock.now(),
     timeZone: config.timeZone,
-    panel: { html: () => panel.html(model()), text: () => panel.text(model()) },
-    waiting: waitingOf(safety).map((a) => visibleTo(caller, a)),
+    panel: { html: () => panel.html({ ...model(), page }), text: () => panel.text(model()) },
+    page,
+    waiting,
     ended: safety.approvals
-      .list(SHOWN_ENDED)
-      .filter((a) => a.state !== 'open')
+      .ended(SHOWN_ENDED)
       .map((a) => visibleTo(caller, a))
       .map((a) => ({
         ...lineOf(a),

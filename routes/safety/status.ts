@@ -17,7 +17,7 @@ export const safetyNow = ({ safety }: Pick<AppContext, 'safety'>): Safety => {
     set,
     breaker,
     readOnly,
-    waiting: safety.approvals.waiting().length,
+    waiting: safety.approvals.countWaiting(),
   }
 }
 

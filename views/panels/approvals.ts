@@ -28,10 +28,20 @@ export type WaitingRow = {
   source: PendingApproval
 }
 
-const model = (_: ClusterSnapshot, extra: PanelData): Model<WaitingRow> => {
+/** HTML shows one `page` of the rows, from 1. Text and JSON have all. */
+type ApprovalsModel = Model<WaitingRow> & { page: number }
+
+const PAGE_SIZE = 20
+
+/** The page that exists and is nearest to `wanted`: the list shrinks while people read it. */
+export const nearestPage = (wanted: number, total: number): number =>
+  Math.max(1, Math.min(wanted, Math.ceil(total / PAGE_SIZE)))
+
+const model = (_: ClusterSnapshot, extra: PanelData): ApprovalsModel => {
   const rows = (extra.waiting ?? []).map((w) => rowOf(w, extra))
   return {
-    rows: grouped(rows),
+    rows: [...byCard(rows).values()].flat(),
+    page: 1,
     frame: frameOf({
       name: 'approvals',
       title: 'Approvals',
@@ -64,9 +74,10 @@ const effectOf = ({ plan: { goes, expected } = {} }: PendingApproval): string =>
 }
 
 /** Oldest first; what shares a card stays together. */
-const grouped = (rows: WaitingRow[]): WaitingRow[] => {
-  const cards = [...new Set(rows.map((r) => r.source.card))]
-  return cards.flatMap((card) => rows.filter((r) => r.source.card === card))
+const byCard = (rows: WaitingRow[]): Map<string, WaitingRow[]> => {
+  const cards = new Map(rows.map((row) => [row.source.card, [] as WaitingRow[]]))
+  for (const row of rows) cards.get(row.source.card)!.push(row)
+  return cards
 }
 
 const waitingRow = (r: Drawn<WaitingRow>): Html => {
@@ -80,16 +91,33 @@ const waitingRow = (r: Drawn<WaitingRow>): Html => {
 `
 }
 
-const listOf = (rows: WaitingRow[]): Html => {
-  const cards = [...new Set(rows.map((r) => r.source.card))]
-  return html`<div class="waitings">${cards.map((card) => cardOf(rows.filter((r) => r.source.card === card)))}</div>`
+const listOf = ({ rows, page }: ApprovalsModel): Html => {
+  const all = byCard(rows)
+  const onPage = byCard(rows.slice((page - 1) * PAGE_SIZE, page * PAGE_SIZE))
+  const cards = [...onPage].map(([card, part]) => cardOf(part, all.get(card)!.length))
+  return html`<div class="waitings">${cards}</div>${pagerOf(page, rows.length)}`
+}
+
+const pagerOf = (page: number, total: number): Html | '' => {
+  if (total <= PAGE_SIZE) return ''
+  const link = (to: number, text: string) =>
+    to !== page && to === nearestPage(to, total)
+      ? html`<a href="${paths.approvals({ page: to })}">${text}</a>`
+      : ''
+  const range = `${(page - 1) * PAGE_SIZE + 1} to ${Math.min(page * PAGE_SIZE, total)} of ${total}`
+  const links = [
+    link(page - 1, 'older'),
+    link(page + 1, 'newer'),
+    link(nearestPage(total, total), 'newest'),
+  ]
+  return html`<nav class="pager" aria-label="Pages of approvals"><span>${range}</span>${links}</nav>`
 }
 
 /** Each action needs its own approval: there is no "approve all". */
-const cardOf = (rows: WaitingRow[]): Html =>
-  rows.length === 1
+const cardOf = (rows: WaitingRow[], total: number): Html =>
+  total === 1
     ? waitingRow(rows[0]!)
-    : html`<fieldset class="together"><legend>Requested together: ${rows.length} actions, each with its own approval</legend>
+    : html`<fieldset class="together"><legend>Requested together: ${total} actions, each with its own approval${rows.length < total ? ` (${rows.length} on this page)` : ''}</legend>
 ${rows.map(waitingRow)}</fieldset>
 `
 
@@ -118,11 +146,11 @@ const columns: TextColumn<WaitingRow>[] = [
   { head: 'Until', text: (r) => r.until },
 ]
 
-export const approvals: Panel<Model<WaitingRow>> = {
+export const approvals: Panel<ApprovalsModel> = {
   name: 'approvals',
   title: 'Approvals',
   model,
-  html: (m) => section(m.frame, listOf(m.rows)),
+  html: (m) => section(m.frame, listOf(m)),
   row: waitingRow,
   text: (m) => textOf(m.frame, columns, m.rows),
   json: (m) =>

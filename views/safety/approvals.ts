@@ -28,7 +28,8 @@ export type EndedApproval = PendingApproval & {
 export type ApprovalsPage = {
   now: number
   timeZone: string
-  /** The panel, which updates live. */
+  /** From 1. Only the first page updates live, because all viewers share the stream. */
+  page: number
   panel: { html(): Html; text(): string }
   waiting: readonly PendingApproval[]
   ended: readonly EndedApproval[]
@@ -37,7 +38,7 @@ export type ApprovalsPage = {
 export const approvalsPage = (m: ApprovalsPage): PageBody => ({
   title: 'Approvals',
   assets: ['approval-pages.css'],
-  live: ['approvals'],
+  live: m.page === 1 ? ['approvals'] : [],
   body: html`${head([{ text: 'Approvals' }], { title: 'Approvals', facts: ['Requests that need a person.'] })}
 ${sideBySide([m.panel.html(), endedPanel(m)])}
 ${formLinks([

@@ -383,4 +383,38 @@ approvals('a request ends by itself when its result has come about', async (t) =
   assert.match(await page.text(), 'Withdrawn: the guest has stopped meanwhile')
 })
 
+approvals('a long list has pages, and each button belongs to one request on them', async (t) => {
+  const jarvis = await open(t)
+  const { approvals: store } = jarvis.safety
+  const first = store.find(await ask(jarvis, { card: 'night' }))!
+  for (let i = 1; i < 61; i++)
+    store.request({ ...first, targetState: '', by: { ...butler, name: `butler ${i}` } })
+  const desk = await browserOf(jarvis)
+  const read = async (path: string) => (await desk.get(path)).text()
+  const deniable = (page: string) =>
+    [...page.matchAll(/\/(\d+)\/deny"/g)].map(([, id]) => Number(id))
+
+  const pages: number[][] = []
+  for (let path: string | undefined = '/'; path; ) {
+    const page = await read(path)
+    pages.push(deniable(page))
+    path = /href="([^"]+)">newer</.exec(page)?.[1]
+  }
+  assert.equal(
+    pages.map((ids) => ids.length),
+    [20, 20, 20, 1],
+  )
+  assert.equal(
+    pages.flat(),
+    store.waiting().map(({ id }) => id),
+  )
+  const last = await read('/approvals?page=9')
+  assert.match(last, '61 actions, each with its own approval (1 on this page)')
+  assert.not.match(last, /panels=[^"]*approvals/, 'the stream would put the first page here')
+
+  await desk.post(`/approvals/${first.id}/deny`)
+  const { waiting, ended } = JSON.parse(await read('/approvals.json'))
+  assert.equal([waiting.length, ended.length], [60, 1])
+})
+
 approvals.run()
