@@ -25,8 +25,10 @@ import { shown } from '../../views/components/safe-text.ts'
 import type { AppContext } from '../context.ts'
 import { guestIn, protectedObjectOf } from '../http/find-or-404.ts'
 import { formIn, spanQuery } from '../http/page-formats.ts'
+import type { Ctx } from '../http/respond.ts'
 import { pageTypes, route } from '../http/route.ts'
 import { problemsOf } from '../incidents/objects.ts'
+import { deferring, deferringQuery } from './deferred-reads.ts'
 import { pastOf } from './graph-data.ts'
 import { createReader, notAsked, type Read } from './live-reads.ts'
 
@@ -41,7 +43,7 @@ export const showGuest = route(
     scope: 'view',
     summary: 'One guest: state, load history, settings, snapshots, backups, events.',
     params: { vmid: 'Its number.' },
-    query: spanQuery(),
+    query: deferringQuery(),
     types: pageTypes,
     outcomes: {
       404: 'There is no such guest; the response suggests the most similar.',
@@ -49,12 +51,11 @@ export const showGuest = route(
     },
   },
   async ({ c, caller, params, query: { span: range }, send }, app) => {
-    const read = createReader(app)
     const snapshot = app.cluster.snapshot()
     const guest = guestIn(snapshot, params.vmid)
     formIn(c)
     const node = snapshot.nodes.find((n) => n.name === guest.node)
-    const asked = await ask(app, read, guest, node, range)
+    const asked = await ask(c, app, guest, node, range)
     const now = app.clock.now()
     const subject = keyOf('guest', guest.vmid)
     const hardware = asked.config.error ? undefined : hardwareOf(guest.kind, asked.config.value.all)
@@ -190,8 +191,8 @@ const protectedNow = ({ safety }: AppContext) => {
 
 /** Skips requests to a node that is off, because they would only time out. */
 const ask = async (
+  c: Ctx,
   app: AppContext,
-  read: Read,
   guest: GuestState,
   node: NodeState | undefined,
   range: keyof typeof ranges,
@@ -199,14 +200,16 @@ const ask = async (
   const { guests } = app.proxmox
   const ref: GuestRef = { node: guest.node, kind: guest.kind, vmid: guest.vmid }
   const why = whyNotAsked(app, guest, node)
-  const backups = backupsOf(app, read, guest.vmid)
+  const read = createReader(app)
+  const readSlow = deferring(c, read)
+  const backups = backupsOf(app, readSlow, guest.vmid)
   if (why !== undefined) {
     const not = notAsked(why)
     return { config: not, addresses: not, snapshots: not, samples: not, backups: await backups }
   }
   const [config, addresses, snapshots, samples] = await Promise.all([
     read((o) => guests.config(ref, o)),
-    guest.condition === 'running' ? read((o) => guests.interfaces(ref, o)) : { value: [] },
+    guest.condition === 'running' ? readSlow((o) => guests.interfaces(ref, o)) : { value: [] },
     read((o) => guests.snapshots(ref, o)),
     read((o) => guests.rrd(ref, range, o)),
   ])
@@ -249,6 +252,6 @@ const backupsOf = async (app: AppContext, read: Read, vmid: number): Promise<Got
   )
   const files = lists.flatMap((list) => list.value ?? [])
   const failure = lists.find((list) => list.error)
-  if (files.length === 0 && failure?.error) return { error: failure.error }
+  if (files.length === 0 && failure?.error) return failure
   return { value: files.sort((a, b) => (b.ctime ?? 0) - (a.ctime ?? 0)) }
 }

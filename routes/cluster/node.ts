@@ -11,12 +11,13 @@ import { reachWords } from '../../views/components/labels.ts'
 import { shown } from '../../views/components/safe-text.ts'
 import type { AppContext } from '../context.ts'
 import { nodeIn, protectedObjectOf, wakeable } from '../http/find-or-404.ts'
-import { formIn, spanQuery } from '../http/page-formats.ts'
+import { formIn } from '../http/page-formats.ts'
 import type { Ctx } from '../http/respond.ts'
 import { pageTypes, route } from '../http/route.ts'
 import { problemsOf } from '../incidents/objects.ts'
+import { deferring, deferringQuery } from './deferred-reads.ts'
 import { pastOf } from './graph-data.ts'
-import { createReader, notAsked, type Read } from './live-reads.ts'
+import { createReader, notAsked } from './live-reads.ts'
 
 const SHOWN_EVENTS = 12
 
@@ -27,7 +28,7 @@ export const showNode = route(
     scope: 'view',
     summary: 'One node: state, load history, services, disks, guests, storages, events.',
     params: { node: 'Its name or alias.' },
-    query: spanQuery(),
+    query: deferringQuery(),
     types: pageTypes,
     outcomes: {
       404: 'There is no such node; the response suggests the most similar.',
@@ -35,11 +36,10 @@ export const showNode = route(
     },
   },
   async ({ c, params, query: { span: range }, send }, app) => {
-    const read = createReader(app)
     const snapshot = app.cluster.snapshot()
     const node = wakeable(app, nodeIn(snapshot, params.node))
     formIn(c)
-    const { samples, ...asked } = await ask(app, read, node, range)
+    const { samples, ...asked } = await ask(c, app, node, range)
     const now = app.clock.now()
     const subject = keyOf('node', node.name)
     const page: NodePage = {
@@ -86,17 +86,19 @@ const whyNotDown = (c: Ctx, { stop, cluster }: AppContext, node: NodeState): str
   return cluster.snapshot().cluster.quorate === false ? 'The cluster has no quorum.' : undefined
 }
 
-const ask = async (app: AppContext, read: Read, node: NodeState, range: RangeName) => {
+const ask = async (c: Ctx, app: AppContext, node: NodeState, range: RangeName) => {
   if (node.reach === 'offline') {
     const moment = { now: app.clock.now(), timeZone: app.config.timeZone }
     const not = notAsked(`${shown(node.name)} is ${reachWords(node.reach, node.since, moment)}.`)
     return { status: not, services: not, disks: not, samples: not }
   }
   const { nodes } = app.proxmox
+  const read = createReader(app)
+  const readSlow = deferring(c, read)
   const [status, services, disks, samples] = await Promise.all([
     read((o) => nodes.status(node.name, o)),
-    read((o) => nodes.services(node.name, o)),
-    read((o) => nodes.disks(node.name, o)),
+    readSlow((o) => nodes.services(node.name, o)),
+    readSlow((o) => nodes.disks(node.name, o)),
     read((o) => nodes.rrd(node.name, range, o)),
   ])
   return { status, services, disks, samples }

@@ -6,7 +6,7 @@ import { taintOfPanel } from '../../lib/safety/taint-sources.ts'
 import { shown } from '../../views/components/safe-text.ts'
 import { shownPanels } from '../../views/panels/index.ts'
 import type { AppContext } from '../context.ts'
-import { callerIn } from '../http/request.ts'
+import { callerIn, isNavigation } from '../http/request.ts'
 import {
   type Ctx,
   type Form,
@@ -43,10 +43,6 @@ const showFragment = route(
 
 /** A fragment has no style sheet, so a browser that opens its URL gets the page with the panel. */
 const isPageVisit = (c: Ctx) => isNavigation(c) && c.get('caller')?.kind !== 'wall'
-
-/** Over plain http, browsers send no Sec-Fetch headers; only navigations offer the upgrade. */
-const isNavigation = ({ req }: Ctx) =>
-  req.header('sec-fetch-mode') === 'navigate' || req.header('upgrade-insecure-requests') === '1'
 
 const pages: Partial<Record<PanelName, string>> = {
   nodes: paths.nodes(),

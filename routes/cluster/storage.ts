@@ -19,8 +19,10 @@ import { type RangeName, ranges } from '../../views/cluster/time-range.ts'
 import { shown } from '../../views/components/safe-text.ts'
 import type { AppContext } from '../context.ts'
 import { storageIn } from '../http/find-or-404.ts'
-import { formIn, spanQuery } from '../http/page-formats.ts'
+import { formIn } from '../http/page-formats.ts'
+import type { Ctx } from '../http/respond.ts'
 import { pageTypes, route } from '../http/route.ts'
+import { deferring, deferringQuery } from './deferred-reads.ts'
 import { pastOf } from './graph-data.ts'
 import { createReader, notAsked, type Read } from './live-reads.ts'
 
@@ -30,7 +32,7 @@ const none: Got<StorageContent[]> = { value: [] }
 const described = {
   method: 'get',
   scope: 'view',
-  query: spanQuery(storageRanges),
+  query: deferringQuery(storageRanges),
   types: pageTypes,
   outcomes: {
     404: 'There is no such storage; the response suggests the most similar.',
@@ -47,7 +49,7 @@ export const showShared = route(
   },
   async ({ c, params, query, send }, app) => {
     formIn(c)
-    const page = await pageOf(app, params.storage, query.span)
+    const page = await pageOf(c, app, params.storage, query.span)
     return send(formsOf(page))
   },
 )
@@ -61,7 +63,7 @@ export const showOfNode = route(
   },
   async ({ c, params, query, send }, app) => {
     formIn(c)
-    const page = await pageOf(app, `${params.node}/${params.storage}`, query.span)
+    const page = await pageOf(c, app, `${params.node}/${params.storage}`, query.span)
     return send(formsOf(page))
   },
 )
@@ -72,7 +74,12 @@ const formsOf = (page: StoragePage) => ({
   json: () => storagePageJson(page),
 })
 
-const pageOf = async (app: AppContext, id: string, range: RangeName): Promise<StoragePage> => {
+const pageOf = async (
+  c: Ctx,
+  app: AppContext,
+  id: string,
+  range: RangeName,
+): Promise<StoragePage> => {
   const snapshot = app.cluster.snapshot()
   const storage = storageIn(snapshot, id)
   const read = createReader(app)
@@ -80,7 +87,7 @@ const pageOf = async (app: AppContext, id: string, range: RangeName): Promise<St
     snapshot.nodes.some((n) => n.name === name && n.reach === 'online'),
   )
   const [asked, samples] = await Promise.all([
-    ask(app, read, storage, node),
+    ask(app, deferring(c, read), storage, node),
     node ? read((o) => app.proxmox.nodes.storageRrd(node, storage.storage, range, o)) : undefined,
   ])
   const now = app.clock.now()

@@ -46,3 +46,7 @@ export const backTo = (c: Ctx, next: string | undefined): string => {
   const { host, pathname, search } = new URL(referer)
   return (host === c.get('client').host && safeNext(pathname + search)) || paths.hud()
 }
+
+/** Over plain http, browsers send no Sec-Fetch headers; only navigations offer the upgrade. */
+export const isNavigation = ({ req }: Ctx) =>
+  req.header('sec-fetch-mode') === 'navigate' || req.header('upgrade-insecure-requests') === '1'

@@ -112,4 +112,23 @@ pages('a row keeps its checkbox through its own action', async (t) => {
   assert.equal(said, [])
 })
 
+pages('a page comes before its slow readings, which follow even without JavaScript', async (t) => {
+  const slow = [
+    [paths.node('pve', 'week'), '#services summary'],
+    [paths.guest(302), '#settings :text("eth0 ")'],
+    [paths.storage('pve/local'), '#content[data-state=fresh]'],
+  ] as const
+  for (const javaScriptEnabled of [true, false]) {
+    const { page, said } = await sitDown(t.browser, t.jarvis, paths.more(), { javaScriptEnabled })
+    for (const [path, reading] of slow) {
+      const first = await page.goto(t.jarvis.url + path, { waitUntil: 'commit' })
+      if (javaScriptEnabled) assert.match(await first!.text(), 'Asking Proxmox')
+      await page.waitForSelector(reading)
+      await page.waitForSelector('main:not(:has-text("Asking Proxmox"))')
+      assert.match(page.url(), path)
+    }
+    assert.equal(said, [])
+  }
+})
+
 pages.run()

@@ -29,7 +29,7 @@ import { type ActionStore, actionsPanel } from './guest-actions.ts'
 import { compareForm } from './guest-comparison.ts'
 import { configPairs } from './guest-config.ts'
 import { dependenciesPanel } from './guest-dependencies.ts'
-import { type Got, gotPanel, nothing, PAGE_LIMIT_MS } from './loaded.ts'
+import { type Got, gotPanel, nothing, PAGE_LIMIT_MS, withDeferred } from './loaded.ts'
 import { head, type PageBody, type Pair, pairs } from './page-header.ts'
 import { type Guarded, guardedFact } from './protected-badge.ts'
 import { rangeSwitch, whenOf } from './time-range.ts'
@@ -94,7 +94,7 @@ export const guestPage = (m: GuestPage): PageBody => {
   const name = shown(g.name, String(g.vmid))
   const marks = marksOf(m.events, m.timeZone)
   const [cpu, memory, disk, network] = guestCurves(m).map((c) => curvePanel(past, c, marks, m))
-  return {
+  const page = {
     title: `${g.vmid} ${name}`,
     assets: [...graphAssets, 'guest.css'],
     body: html`${head(
@@ -117,6 +117,7 @@ export const guestPage = (m: GuestPage): PageBody => {
 <div>${problemsPanel(m.problems, m)}${keptNotesPanel(m.problems.notes, m)}${actionsPanel(m.actions, m)}${settingsPanel(m)}</div>
 </div>`,
   }
+  return withDeferred(page, { backups: m.backups, settings: m.addresses })
 }
 
 const consoleLink = ({ guest, mayOpenConsole }: GuestPage) =>

@@ -5,8 +5,12 @@ import type { PanelState } from '../components/freshness-edge.ts'
 import { panel, says } from '../components/panel.ts'
 import { shown } from '../components/safe-text.ts'
 import type { Html } from '../layout.ts'
+import type { PageBody } from './page-header.ts'
 
-export type Got<T> = { value: T; error?: undefined } | { value?: undefined; error: AppError }
+/** `deferredTo`: it was not requested yet; the page at this address has it. */
+export type Got<T> =
+  | { value: T; error?: undefined; deferredTo?: undefined }
+  | { value?: undefined; error: AppError; deferredTo?: string }
 
 /** Age in milliseconds at which the data of a page counts as stale. */
 export const PAGE_LIMIT_MS = 300_000
@@ -31,8 +35,10 @@ export const gotPanel = <T>(
         title,
         now,
         limit: PAGE_LIMIT_MS,
-        state: stateOf[got.error.kind] ?? 'error',
-        body: errorBody(got.error),
+        state: got.deferredTo ? 'loading' : (stateOf[got.error.kind] ?? 'error'),
+        body: got.deferredTo
+          ? html`<p class="empty">${got.error.message} <a href="${got.deferredTo}">Ask again</a></p>`
+          : errorBody(got.error),
       })
     : panel({
         id,
@@ -45,6 +51,19 @@ export const gotPanel = <T>(
         action,
         body: body(got.value),
       })
+
+/** Makes a page fetch its deferred panels, given by id. Without JavaScript it moves on to the whole page. */
+export const withDeferred = (page: PageBody, panels: Record<string, Got<unknown>>): PageBody => {
+  const deferred = Object.entries(panels).filter(([, got]) => got.deferredTo)
+  const href = deferred[0]?.[1].deferredTo
+  if (!href) return page
+  const ids = deferred.map(([id]) => `#${id}`).join()
+  return {
+    ...page,
+    onward: { seconds: 0, href },
+    body: html`${page.body}<div hidden hx-get="${href}" hx-trigger="load" hx-swap="none" hx-select-oob="${ids}"></div>`,
+  }
+}
 
 const stateOf: Partial<Record<AppErrorKind, PanelState>> = {
   forbidden: 'forbidden',

@@ -20,7 +20,7 @@ import type { EventLine } from '../panels/types.ts'
 import { marksOf } from './event-list.ts'
 import { type Curve, curvePanel, graphAssets, networkCurve, type Past } from './graphs.ts'
 import { eventsPanel } from './guest.ts'
-import { type Got, gotPanel, nothing, PAGE_LIMIT_MS } from './loaded.ts'
+import { type Got, gotPanel, nothing, PAGE_LIMIT_MS, withDeferred } from './loaded.ts'
 import { head, type PageBody, type Pair, pairs } from './page-header.ts'
 import { type Guarded, guardedFact } from './protected-badge.ts'
 import { rangeSwitch } from './time-range.ts'
@@ -76,7 +76,7 @@ export const nodePage = (m: NodePage): PageBody => {
   const { node: n, past } = m
   const marks = marksOf(m.events, m.timeZone)
   const [cpu, memory, load, network, heat] = nodeCurves(m).map((c) => curvePanel(past, c, marks, m))
-  return {
+  const page = {
     title: shown(n.name),
     assets: graphAssets,
     body: html`${head([{ text: 'Nodes', href: paths.nodes() }, { text: shown(n.name) }], {
@@ -94,6 +94,7 @@ export const nodePage = (m: NodePage): PageBody => {
 <div>${problemsPanel(m.problems, m)}${keptNotesPanel(m.problems.notes, m)}${m.actions ? nodeActionsPanel(m, m.actions) : ''}${machinePanel(m)}${storagesPanel(m)}${servicesPanel(m)}${disksPanel(m)}</div>
 </div>`,
   }
+  return withDeferred(page, { services: m.services, disks: m.disks })
 }
 
 const signOf = (n: NodeState): { state: State; label: string } =>

@@ -18,7 +18,15 @@ import type { EventLine } from '../panels/types.ts'
 import { feedLines, marksOf } from './event-list.ts'
 import { type Curve, curveLines, curvePanel, graphAssets, type Past, pastJson } from './graphs.ts'
 import { eventsPanel } from './guest.ts'
-import { block, type Got, gotJson, gotPanel, nothing, PAGE_LIMIT_MS } from './loaded.ts'
+import {
+  block,
+  type Got,
+  gotJson,
+  gotPanel,
+  nothing,
+  PAGE_LIMIT_MS,
+  withDeferred,
+} from './loaded.ts'
 import { head, type PageBody, pairLines, pairs } from './page-header.ts'
 import { type RangeName, rangeSwitch, ranges, whenOf } from './time-range.ts'
 
@@ -51,7 +59,7 @@ const curveOf = ({ storage: s }: StoragePage): Curve => ({
 
 export const storagePage = (m: StoragePage): PageBody => {
   const { storage: s, past } = m
-  return {
+  const page = {
     title: `Storage ${shown(s.id)}`,
     assets: graphAssets,
     body: html`${head(
@@ -72,6 +80,7 @@ export const storagePage = (m: StoragePage): PageBody => {
 <div>${contentPanel(m)}</div>
 </div>`,
   }
+  return withDeferred(page, { content: m.content })
 }
 
 const signOf = (s: StorageState): { state: State; label: string } => {

@@ -155,6 +155,14 @@ const table = createTable<BackupRow>({
   ],
 })
 
+/** Rows of the HTML. Text and JSON have all. */
+const MOST_ROWS = 50
+
+const restOf = (total: number) =>
+  total > MOST_ROWS
+    ? html`<p class="note">The ${MOST_ROWS} most urgent of ${total}. See all in the <a href="${paths.guests()}">list of guests</a> or <a href="${paths.panel('backups', 'txt')}">as text</a>.</p>`
+    : ''
+
 export const backupJson = (b: BackupState) => ({
   vmid: b.vmid,
   name: b.name,
@@ -171,7 +179,8 @@ export const backups: Panel<BackupsModel> = {
   // On the page the rows and the headline already say it.
   html: (m) => {
     const notes = m.frame.notes.filter((n) => n !== m.mention)
-    return section({ ...m.frame, notes }, table.html(m.rows), {
+    const body = html`${table.html(m.rows.slice(0, MOST_ROWS))}${restOf(m.rows.length)}`
+    return section({ ...m.frame, notes }, body, {
       tools: further(m.rows.length, paths.guests(), 'guests'),
     })
   },
