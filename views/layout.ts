@@ -63,8 +63,6 @@ export type Surroundings = {
   css: string
   icon: string
   scripts: string[]
-  /** Fonts to preload. */
-  fonts: string[]
 }
 
 export type Page = {
@@ -85,6 +83,7 @@ export type Page = {
   onward?: { seconds: number; href: string } | undefined
 }
 
+/** Scripts come last and fonts are not preloaded: on a slow line they would hold up the style sheet. */
 export const page = ({
   title,
   body,
@@ -106,9 +105,9 @@ ${onward ? html`<noscript><meta http-equiv="refresh" content="${`${onward.second
 <link rel="icon" href="${around.icon}">
 <link rel="apple-touch-icon" href="${paths.asset('icon-192.png')}">
 <link rel="manifest" href="${paths.asset('app.webmanifest')}" crossorigin="use-credentials">
-${around.fonts.map((href) => html`<link rel="preload" href="${href}" as="font" type="font/woff2" crossorigin>\n`)}<link rel="stylesheet" href="${around.css}">
+<link rel="stylesheet" href="${around.css}">
 <link rel="stylesheet" href="${paths.asset('landscape.css')}" media="(min-width: 41.5em) and (max-width: 63.99em) and (max-height: 30em)">
-${around.scripts.map((src) => html`<script src="${src}" defer></script>\n`)}${assets.map(assetTag)}</head>
+${assets.filter(isSheet).map(sheetTag)}</head>
 <body${around.isViewer ? html` data-viewer` : ''}${around.isOperator ? html` data-operator` : ''}>
 ${sprite()}<a class="skip" href="#main">Skip to content</a>
 ${isLogin ? '' : topBar(around)}
@@ -118,14 +117,13 @@ ${warnings(around)}${tourStrip(around.here, around.tourStep)}${
 ${isLogin ? corner(around) : ''}${around.who === undefined || isLogin ? '' : footBar(thumb(around))}<div id="toasts" class="toasts"></div>
 <p id="say" class="unseen" role="status"></p><p id="alarm" class="unseen" role="alert"></p>
 ${around.who === undefined || around.mode === 'setup' ? '' : feed(['sentence', ...(live ?? [])], since)}
-</body>
+${[...around.scripts, ...assets.filter((url) => !isSheet(url))].map(scriptTag)}</body>
 </html>
 `
 
-const assetTag = (url: string) =>
-  url.endsWith('.css')
-    ? html`<link rel="stylesheet" href="${url}">\n`
-    : html`<script src="${url}" defer></script>\n`
+const isSheet = (url: string) => url.endsWith('.css')
+const sheetTag = (url: string) => html`<link rel="stylesheet" href="${url}">\n`
+const scriptTag = (url: string) => html`<script src="${url}" defer></script>\n`
 
 /** The live feed replaces it when a warning comes or goes. */
 const warnings = ({ banner, unconfirmed = [] }: Surroundings) =>

@@ -4,7 +4,6 @@ import type { Caller } from '../../lib/auth/auth.ts'
 import { withoutInvisible } from '../../lib/base/invisible.ts'
 import { paths } from '../../lib/base/urls.ts'
 import { safeJson, shown } from '../../views/components/safe-text.ts'
-import { preloaded } from '../../views/components/stylesheets.ts'
 import { page as drawn, type Html, type Page, type Surroundings } from '../../views/layout.ts'
 import { isDense, lookOf } from '../account/appearance.ts'
 import type { AppContext, Env } from '../context.ts'
@@ -103,7 +102,6 @@ export const around = (c: Ctx, app: AppContext): Surroundings => {
     css: assets.url('hud.css'),
     icon: assets.url('icon.svg'),
     scripts: pageScripts.map(assets.url),
-    fonts: preloaded.map(assets.url),
   }
 }
 

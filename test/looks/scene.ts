@@ -77,6 +77,7 @@ const servers = {
 /** Opens an address, which has to answer with a page of its own and not with an error. */
 export const go = async (page: Page, path: string): Promise<void> => {
   assert.is((await page.goto(path))?.status(), 200, `${path} is no page`)
+  await page.waitForSelector('text=Asking Proxmox…', { state: 'detached' })
 }
 
 export type OpenScene = Awaited<ReturnType<typeof openScene>>

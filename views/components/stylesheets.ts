@@ -41,9 +41,6 @@ export const fonts: Record<string, string> = {
   'mono-500.woff': '@fontsource/jetbrains-mono/files/jetbrains-mono-latin-500-normal.woff',
 }
 
-/** Fonts that a page preloads. */
-export const preloaded = ['saira-400.woff2', 'mono-400.woff2'] as const
-
 /** The joined sheet without comments; `url` gives a file its address with its hash, or leaves the plain one. */
 export const joined = (texts: readonly string[], url: (file: string) => string): string =>
   texts

@@ -235,4 +235,30 @@ failure('a request without an answer is given up after five seconds, alone', asy
   assert.ok(aborted)
 })
 
+failure('on a slow line no script or font is requested before the content', async ({ site }) => {
+  const [top, end] = (await look(site, '/guests')).text.split('</main>')
+  assert.not.match(top!, /<script|rel="preload"/)
+  assert.match(end!, /htmx\.\w+\.js.*guest-list\.\w+\.js/s)
+})
+
+failure(
+  'a page lists 50 of 800 backups, the most urgent first; the text lists all',
+  async ({ site }) => {
+    const { snapshot } = site.world
+    const kept = snapshot.backups.find(({ last }) => last)!
+    const backups = Array.from({ length: 800 }, (_, i) => ({
+      ...kept,
+      vmid: 1000 + i,
+      last: i === 799 ? undefined : kept.last,
+    }))
+    site.world.snapshot = { ...snapshot, backups }
+    const { text } = await look(site, '/storage')
+    const rows = text.match(/id="backup-\d+/g)!
+    assert.equal([rows.length, rows[0]], [50, 'id="backup-1799'])
+    assert.match(text, 'href="/f/backups.txt"')
+    const all = await look(site, '/f/backups.txt', { ...browser, 'sec-fetch-mode': 'navigate' })
+    assert.match(all.text, '1798')
+  },
+)
+
 failure.run()

@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import { brotliCompressSync } from 'node:zlib'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import { fonts, hudSheets, joined, preloaded } from '../../../views/components/stylesheets.ts'
+import { fonts, hudSheets, joined } from '../../../views/components/stylesheets.ts'
 
 const root = join(import.meta.dirname ?? '.', '..', '..', '..')
 const read = (...path: string[]) => readFileSync(join(root, 'static', ...path), 'utf8')
@@ -80,7 +80,6 @@ sheets('every font in a style sheet is served, and exists', () => {
   assert.equal([...new Set(named)].sort(), Object.keys(fonts).sort())
   for (const file of Object.values(fonts))
     assert.ok(existsSync(join(root, 'node_modules', file)), file)
-  for (const name of preloaded) assert.ok(name in fonts)
 })
 
 sheets('joining style sheets replaces the addresses of fonts', () => {
