@@ -10,6 +10,7 @@ import { createWriteBuffer } from '../../lib/db/write-buffer.ts'
 import { announcedTasks, createEvents, type EventStore } from '../../lib/events/events.ts'
 import type { Events } from '../../lib/events/types.ts'
 import { answering, cpuOf, moment, root } from '../frame.ts'
+import { seedEvents } from '../load/seed-events.ts'
 import { peer } from '../peers.ts'
 
 type Bare = {
@@ -91,16 +92,6 @@ const writers = {
 }
 const ready: Partial<Record<keyof typeof writers, (rows: number) => void>> = {}
 
-const FILL = `with recursive n(i) as (select 1 union all select i + 1 from n where i < ?)
-  insert into events (at, kind, severity, subject, payload)
-  select ? + i * 1000,
-    case i % 50 when 0 then 'node.lost' when 1 then 'quorum.lost' when 2 then 'storage.lost'
-      when 3 then 'task.finished' else 'guest.condition' end,
-    case i % 50 when 0 then 3 when 1 then 3 when 2 then 2 else 0 end,
-    case when i % 50 = 0 then 'node/pve' || (i / 50 % 16) else 'guest/' || (i % 800) end,
-    json_object('vmid', i % 800, 'node', 'pve' || (i % 16), 'name', 'service-' || (i % 800), 'from', 'stopped', 'to', 'running')
-  from n`
-
 let large: { db: Db; store: EventStore; bare: { all(...p: unknown[]): unknown[] } } | undefined
 const SUBJECT = 'node/pve3'
 
@@ -134,7 +125,7 @@ answering({
   },
   async fill({ rows }: { rows: number }) {
     const plain = await opened('large.db')
-    plain.run(FILL, [rows, systemClock.now() - rows * 1000])
+    seedEvents(plain, rows)
     const db = watched(plain)
     const file = await bareDb(join(folder, 'large.db'))
     const bare = file.prepare(

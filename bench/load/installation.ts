@@ -54,9 +54,10 @@ export const createToken = ({ env }: Installation): string => {
   return JSON.parse(execFileSync(process.execPath, args, { cwd: root, env }).toString()).token
 }
 
-/** Starts what `npm start` starts. Its figures come from /proc (Linux only). */
-export const startServer = async ({ env, onStop }: Installation) => {
-  const child = spawn(process.execPath, ['jarvis', 'serve', '--json'], {
+/** Starts what `npm start` starts, optionally `under` a command that execs it. Its figures come from /proc (Linux only). */
+export const startServer = async ({ env, onStop }: Installation, under: readonly string[] = []) => {
+  const [program, ...args] = [...under, process.execPath, 'jarvis', 'serve', '--json']
+  const child = spawn(program!, args, {
     cwd: root,
     env,
     stdio: ['ignore', 'pipe', 'ignore'],
@@ -72,6 +73,8 @@ export const startServer = async ({ env, onStop }: Installation) => {
   const read = (file: string) => readFileSync(`/proc/${child.pid}/${file}`, 'utf8')
   return {
     url: JSON.parse(ready.toString()).url as string,
+    /** The link for the first account. */
+    welcome: JSON.parse(ready.toString()).welcome as string,
     /** The highest resident memory since the start. */
     peakMb: () => Number(/VmHWM:\s+(\d+)/.exec(read('status'))?.[1]) / 1024,
     cpuMs() {
