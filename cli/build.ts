@@ -69,6 +69,9 @@ const writeEntry = () => {
   })
 }
 
+// A soft limit for esbuild, whose garbage would otherwise overfill a machine with 512 MB.
+process.env.GOMEMLIMIT ??= '160MiB'
+
 const started = performance.now()
 removeOldEntry()
 const { parts, imports, inputs } = await split(root, ENTRIES)
