@@ -33,7 +33,9 @@ const vendored: Record<string, string[]> = {
 }
 
 /** Scripts of every page, in this order: components.js and live.js listen for the start of htmx. */
-export const pageScripts: string[] = ['page.js', 'components.js', 'alpine.js', 'live.js', 'htmx.js']
+export const pageScripts: string[] = ['hud.js', 'htmx.js']
+/** The parts of hud.js. On a slow line, each download would take an equal share from the style sheet. */
+const hudScripts = ['page.js', 'components.js', 'alpine.js', 'live.js']
 
 const types: Record<string, string> = {
   '.css': 'text/css; charset=utf-8',
@@ -107,6 +109,7 @@ const createAssets = (root: string): Assets => {
     else if (name.endsWith('.js')) add(name, () => withAddresses(text(name), url))
     else add(name, () => readFileSync(join(folder, name)))
   }
+  add('hud.js', () => hudScripts.map((name) => Buffer.from(find(name)?.body ?? [])).join('\n;'))
   return { url: (name) => paths.asset(hashed(name, find(name)?.hash)), find }
 }
 
