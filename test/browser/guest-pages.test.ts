@@ -1,7 +1,10 @@
 /** Scripts of single pages: filter chips, the cursor of graphs, the copy button, the way to a card. */
+import { join } from 'node:path'
 import type { Browser } from 'playwright-core'
 import * as assert from 'uvu/assert'
 import { paths } from '../../lib/base/urls.ts'
+import { openTestDb } from '../support/database.ts'
+import { seedApprovals } from '../support/many-approvals.ts'
 import { openTestJarvis, type TestJarvis } from '../support/whole-product.ts'
 import { browserSuite, isLive, openChromium, sitDown } from './browser.ts'
 
@@ -128,6 +131,19 @@ pages('a page comes before its slow readings, which follow even without JavaScri
       assert.match(page.url(), path)
     }
     assert.equal(said, [])
+  }
+})
+
+pages('among many approvals on the HUD, no button lies over another card', async (t) => {
+  const db = await openTestDb(join(t.jarvis.data, 'jarvis.db'))
+  seedApprovals(db, 21)
+  db.close()
+  const { page } = await sitDown(t.browser, t.jarvis)
+  for (const width of [360, 768, 1920]) {
+    await page.setViewportSize({ width, height: 1080 })
+    const button = await page.locator('.waiting .refuse').first().boundingBox()
+    const nextCard = await page.locator('.waiting').nth(1).boundingBox()
+    assert.ok(button!.y + button!.height <= nextCard!.y, `at ${width}`)
   }
 })
 

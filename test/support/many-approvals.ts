@@ -1,0 +1,21 @@
+import { canonical } from '../../lib/audit/canonical.ts'
+import { systemClock as clock } from '../../lib/base/clock.ts'
+import type { Db } from '../../lib/db/db.ts'
+import { createApprovals } from '../../lib/safety/approvals.ts'
+
+/** Stores open requests, each from another script. */
+export const seedApprovals = (db: Db, count: number): void => {
+  const store = createApprovals({ db, clock, canonical: canonical as (value: unknown) => string })
+  for (let i = 0; i < count; i++)
+    store.request({
+      tool: 'guest_reboot',
+      args: { vmid: 303 },
+      target: 'guest/303',
+      targetState: '',
+      label: '303 homeassistant',
+      plan: {},
+      tier: 'YELLOW',
+      rule: 'level',
+      by: { name: `script ${i}`, kind: 'machine', from: '127.0.0.1' },
+    })
+}
