@@ -1,12 +1,11 @@
 /** Very many guests, events, messages, approvals and terminals. */
-import { canonical } from '../../lib/audit/canonical.ts'
 import { systemClock as clock } from '../../lib/base/clock.ts'
 import { paths } from '../../lib/base/urls.ts'
 import { ownerOf } from '../../lib/chat/questions.ts'
 import { createChatStore } from '../../lib/chat/store.ts'
 import type { Db } from '../../lib/db/db.ts'
-import { createApprovals } from '../../lib/safety/approvals.ts'
 import { alice } from '../../test/support/cast.ts'
+import { seedApprovals } from '../../test/support/many-approvals.ts'
 import { connect, open, openTerminals } from '../../test/support/terminals.ts'
 import { moment } from '../frame.ts'
 import { seedEvents } from '../load/seed-events.ts'
@@ -55,24 +54,8 @@ export const messages = () =>
     console.log(`  sent to the model: ${JSON.stringify(site.model.asked.at(-1)!.body).length} B`)
   })
 
-export const seedApprovals = (db: Db) => {
-  const store = createApprovals({ db, clock, canonical: canonical as (value: unknown) => string })
-  for (let i = 0; i < 500; i++)
-    store.request({
-      tool: 'guest_reboot',
-      args: { vmid: 303 },
-      target: 'guest/303',
-      targetState: '',
-      label: '303 homeassistant',
-      plan: {},
-      tier: 'YELLOW',
-      rule: 'level',
-      by: { name: `script ${i}`, kind: 'machine', from: caller.from },
-    })
-}
-
 export const approvals = () =>
-  withSite({ seed: seedApprovals }, async (site) => {
+  withSite({ seed: (db) => seedApprovals(db, 500) }, async (site) => {
     await visitPages(site, [paths.approvals({ page: 25 }), paths.approval(500)])
     await site.read(paths.approvalDeny(500), {})
     await site.until(paths.approvals({ page: 25 }), '481 to 499 of 499')

@@ -1,5 +1,6 @@
 /** The HUD with 800 guests at 100 kbit/s, throttled by Chromium. */
 import type { Page } from 'playwright-core'
+import { paths } from '../../lib/base/urls.ts'
 import { holds, isLive, openChromium } from '../../test/browser/browser.ts'
 import { DESK } from '../browser.ts'
 import { moment, pause } from '../frame.ts'
@@ -23,7 +24,7 @@ const visit = async (page: Page, url: string) => {
 }
 
 export const slowLine = () =>
-  withSite({}, async ({ url, cookie, lab, onStop }) => {
+  withSite({}, async ({ url, cookie, lab, until, onStop }) => {
     const browser = await openChromium()
     onStop(() => browser.close())
     const page = await browser.newPage(DESK)
@@ -35,11 +36,6 @@ export const slowLine = () =>
     await network.send('Network.clearBrowserCache')
     await network.send('Network.emulateNetworkConditions', LINE)
     console.log(`  empty cache: ${await visit(page, url)}`)
-    console.log(
-      await page.evaluate(
-        `performance.getEntries().filter(e=>e.transferSize).map(e=>[e.name.slice(22,45),e.transferSize,e.requestStart|0,e.responseEnd|0].join(' '))`,
-      ),
-    ) //DBG
     console.log(`  from the cache: ${await visit(page, url)}`)
 
     let bytes = 0
@@ -48,8 +44,11 @@ export const slowLine = () =>
     })
     await pause(WATCH_MS)
     console.log(`  updates: ${((8 * bytes) / WATCH_MS).toFixed(0)} kbit/s`)
-    const began = moment()
     lab.scenarios.on('guest-crashed', '303')
-    await page.waitForSelector('#guest-303[data-is=stopped]', { state: 'attached' })
-    console.log(`  a crash shows after ${inSeconds(moment() - began)}`)
+    await until(paths.hud(), 'data-is="crashed"')
+    const began = moment()
+    await page.waitForSelector('#guest-303[data-is=crashed]', { state: 'attached' })
+    console.log(
+      `  a crash shows ${inSeconds(moment() - began)} later than on a fast line that reloads each second`,
+    )
   })
