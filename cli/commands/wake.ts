@@ -94,6 +94,8 @@ const wake = async (io: Io, { node, power, waking }: Row): Promise<WakeResult> =
   } catch (thrown) {
     const error = toAppError(thrown)
     if (error.kind === 'unreachable') throw error
+    // The tool asks the cluster itself, and so may know more than the last poll.
+    if (error.details?.rule === 'state') return { node, state: 'on', text: `${node} is on.` }
     return { node, state: 'failed', text: errorText(error) }
   }
 }

@@ -1,10 +1,14 @@
 /** Waking nodes from the command line, in the lab. */
+import { mkdirSync } from 'node:fs'
+import { join } from 'node:path'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
+import { listenControl } from '../../cli/control.ts'
 import { startJarvis } from '../../jarvis.ts'
 import { type Clock, systemClock as clock, sleep } from '../../lib/base/clock.ts'
 import { silentLog } from '../../lib/base/log.ts'
 import { loadConfig } from '../../lib/config/config.ts'
+import { openTestJarvis } from '../support/test-jarvis.ts'
 import { root, run, withFolder } from './driver.ts'
 
 const wake = suite('wake')
@@ -61,7 +65,7 @@ wake('status lists every node; a node without power is woken, and the command wa
       const woken = await run(['wake', 'AGENT1', '--wait'], { env })
       assert.is(woken.code, 0, woken.err)
       assert.is(woken.out, 'agent1 is on.')
-      assert.is((await status()).code, 0)
+      assert.is((await until((rows) => rows.every((r) => r.power === 'on'))).code, 0)
       assert.is((await run(['wake', 'all', '--json'], { env })).code, 0)
     } finally {
       await jarvis.stop()
@@ -87,5 +91,21 @@ wake('a wrong name is answered with the nearest; a missing name is a usage error
     }
   }),
 )
+
+wake('a node that is on, while the last poll is too old to say so, is no failure', async () => {
+  const jarvis = await openTestJarvis()
+  const stale = { rows: [{ node: 'pve', aliases: [], power: 'unknown' }] }
+  const data = join(jarvis.folder, 'lab')
+  mkdirSync(data)
+  const control = await listenControl({
+    data,
+    fetch: async (request, env) =>
+      request.method === 'GET' ? Response.json(stale) : jarvis.app.fetch(request, env),
+  })
+  const told = await run(['wake', 'pve'], { env: { JARVIS_DATA: jarvis.folder, JARVIS_LAB: '1' } })
+  await control.close()
+  await jarvis.close()
+  assert.equal([told.code, told.out], [0, 'pve is on.'], told.err)
+})
 
 wake.run()
