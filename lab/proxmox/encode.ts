@@ -6,17 +6,19 @@ import { type Random, shuffled } from '../world/random.ts'
 
 export const encode = (value: unknown, random: Random, ordered = false): string => {
   const turn = Math.floor(random() * 1000)
-  const write = (v: unknown, depth: number): string => {
+  const reordered = (v: unknown, depth: number): unknown => {
+    if (typeof v !== 'object' || v === null) return v
     if (Array.isArray(v)) {
       const rows = !ordered && depth === 1 ? shuffled(v, random) : v
-      return `[${rows.map((row) => write(row, depth + 1)).join(',')}]`
+      return rows.map((row) => reordered(row, depth + 1))
     }
-    if (typeof v !== 'object' || v === null) return JSON.stringify(v) ?? 'null'
-    const entries = Object.entries(v).filter(([, inner]) => inner !== undefined)
-    const first = entries.length ? turn % entries.length : 0
-    return `{${[...entries.slice(first), ...entries.slice(0, first)]
-      .map(([key, inner]) => `${JSON.stringify(key)}:${write(inner, depth + 1)}`)
-      .join(',')}}`
+    const keys = Object.keys(v)
+    const turned: Record<string, unknown> = {}
+    for (let i = 0; i < keys.length; i++) {
+      const key = keys[(turn + i) % keys.length]!
+      turned[key] = reordered((v as typeof turned)[key], depth + 1)
+    }
+    return turned
   }
-  return write(value, 0)
+  return JSON.stringify(reordered(value, 0)) ?? 'null'
 }
