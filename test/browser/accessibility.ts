@@ -20,10 +20,10 @@ export const violations = async (
   const runOnly = rules ? { type: 'rule', values: [rules].flat() } : STANDARD
   // Only violations are described: describing what passes takes most of the time.
   const options = { runOnly, resultTypes: ['violations'] }
-  const found = await page.evaluate<{ violations: Violation[] }>(
-    `axe.run(${within ? JSON.stringify(within) : 'document'}, ${JSON.stringify(options)})`,
+  const found = await page.evaluate<Violation[]>(
+    `axe.run(${within ? JSON.stringify(within) : 'document'}, ${JSON.stringify(options)}).then((all) => all.violations)`,
   )
-  return found.violations.flatMap(({ id, nodes }) =>
+  return found.flatMap(({ id, nodes }) =>
     nodes.map((n) => `${id}: ${n.target.join(' ')} ${n.failureSummary?.split('\n')[1] ?? ''}`),
   )
 }
