@@ -1,16 +1,17 @@
 /**
- * Builds the test files once, runs each in a process of its own, several at a time, the longest first, and
+ * Builds the test files once, runs them in several worker processes, the longest first, and
  * closes with `N passed, N failed[, N skipped]`. A file that ran nothing, or never ended, is one failure:
  * uvu by itself exits 0 for a file without `.run()` and hangs on an open handle.
  */
-import { spawn, spawnSync } from 'node:child_process'
-import { mkdirSync, mkdtempSync, readdirSync, rmSync } from 'node:fs'
+import { spawnSync } from 'node:child_process'
+import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs'
 import { join, relative } from 'node:path'
 import { buildTests, withSourcePositions } from './support/build.ts'
 import { openDurations } from './support/durations.ts'
 import { inLanes } from './support/lanes.ts'
 import { prepareMachine } from './support/packages.ts'
 import { BUILT, outputOf, programs } from './support/programs.ts'
+import { createWorkers } from './support/workers.ts'
 
 /** A slow machine takes 180 s for what takes 60 s on a quiet one. */
 const LIMIT_MS = 300_000
@@ -68,35 +69,25 @@ const count = (text: string, label: string) =>
     0,
   )
 
-const runFile = (file: string, built: string) =>
-  new Promise<Outcome>((resolve) => {
-    const started = performance.now()
-    const child = spawn(process.execPath, [...V8_FLAGS, join(built, outputOf(file))], {
-      cwd: root,
-      env: { ...process.env, NO_COLOR: '1', FORCE_COLOR: '0', [BUILT]: built },
-      stdio: ['ignore', 'pipe', 'pipe'],
-    })
-    let text = ''
-    let late = false
-    child.stdout.on('data', (chunk) => (text += chunk))
-    child.stderr.on('data', (chunk) => (text += chunk))
-    const timer = setTimeout(() => {
-      late = true
-      child.kill('SIGKILL')
-    }, LIMIT_MS)
-    child.on('close', (code) => {
-      clearTimeout(timer)
-      const total = count(text, 'Total')
-      const passed = count(text, 'Passed')
-      const skipped = count(text, 'Skipped')
-      let failed = total - passed
-      const ranNothing = total + skipped === 0
-      if (ranNothing || late || (code !== 0 && failed === 0)) failed += 1
-      if (late) text += `\n${file}: not ended after ${LIMIT_MS / 1000} s, killed\n`
-      if (ranNothing) text += `\n${file}: ran no test (is .run() missing?)\n`
-      resolve({ file, passed, failed, skipped, text, ms: performance.now() - started })
-    })
-  })
+/** A file that changes or measures its process cannot share it. */
+const needsOwnProcess = (file: string): boolean =>
+  /process\.(env\.\w+ = |memoryUsage|getActiveResourcesInfo)/.test(
+    readFileSync(join(root, file), 'utf8'),
+  )
+
+const runFile = async (file: string, isAlone = needsOwnProcess(file)): Promise<Outcome> => {
+  const started = performance.now()
+  let { text, code, isLate } = await workers.run(join(built, outputOf(file)), { isAlone })
+  const total = count(text, 'Total')
+  const passed = count(text, 'Passed')
+  const skipped = count(text, 'Skipped')
+  let failed = total - passed
+  const ranNothing = total + skipped === 0
+  if (ranNothing || isLate || (code !== 0 && failed === 0)) failed += 1
+  if (isLate) text += `\n${file}: not ended after ${LIMIT_MS / 1000} s, killed\n`
+  if (ranNothing) text += `\n${file}: ran no test (is .run() missing?)\n`
+  return { file, passed, failed, skipped, text, ms: performance.now() - started }
+}
 
 const report = (o: Outcome) => {
   const mark = o.failed ? 'FAIL' : 'ok  '
@@ -110,12 +101,26 @@ const report = (o: Outcome) => {
 await prepareMachine(files)
 const built = await buildAll()
 if (files.some((file) => file.startsWith('test/cli/'))) buildProgram()
+const workers = createWorkers({
+  args: [...V8_FLAGS, join(built, outputOf('test/support/worker.ts'))],
+  cwd: root,
+  env: {
+    ...process.env,
+    NO_COLOR: '1',
+    FORCE_COLOR: '0',
+    // No test leaves this machine, and each start of Node would parse them.
+    NODE_EXTRA_CA_CERTS: undefined,
+    [BUILT]: built,
+  },
+  limitMs: LIMIT_MS,
+})
 const outcomes: Outcome[] = []
 await inLanes(files, async (file) => {
-  const outcome = await runFile(file, built)
+  const outcome = await runFile(file)
   report(outcome)
   outcomes.push(outcome)
 })
+await workers.close()
 durations.save(Object.fromEntries(outcomes.map((o) => [o.file, Math.round(o.ms / 100) / 10])))
 
 // Side by side on a busy machine, a browser or a real sshd may be too late for a test that is right. What
@@ -124,7 +129,7 @@ const MOST_AGAIN = 5
 const failures = outcomes.filter((o) => o.failed)
 if (wanted.length === 0 && failures.length <= MOST_AGAIN)
   for (const first of failures) {
-    const second = await runFile(first.file, built)
+    const second = await runFile(first.file, true)
     console.log(`AGAIN, alone: ${first.file} failed ${first.failed} the first time`)
     report(second)
     outcomes[outcomes.indexOf(first)] = second

@@ -1,7 +1,11 @@
 /** Programs that tests start in processes of their own. */
 import { join } from 'node:path'
 
-export const programs = ['test/cli/writer.ts', 'test/lib/memory/consolidation.ts'] as const
+export const programs = [
+  'test/cli/writer.ts',
+  'test/lib/memory/consolidation.ts',
+  'test/support/worker.ts',
+] as const
 
 /** Names the folder of the built tests to them; absent when a test file is run by hand. */
 export const BUILT = 'JARVIS_TEST_BUILT'

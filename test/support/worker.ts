@@ -1,0 +1,36 @@
+/**
+ * Runs the built test files that its parent names, one after the other. A file has ended when a
+ * process of its own would end: with nothing left to wait for. A failure ends the worker too.
+ */
+import { once } from 'node:events'
+import { pathToFileURL } from 'node:url'
+import { READY } from './workers.ts'
+
+/** Bytes. Node never unloads a module, nor what its suites hold. */
+const MAX_RSS = 700e6
+
+/** @hono/node-server replaces both when a server starts. */
+const { Request, Response } = globalThis
+
+const passes = async (file: string): Promise<boolean> => {
+  Object.defineProperties(globalThis, {
+    Request: { value: Request },
+    Response: { value: Response },
+  })
+  // uvu would run the earlier suites again. It sets the exit code after the last test.
+  Object.assign(globalThis, { UVU_QUEUE: [[null]] })
+  process.exitCode = undefined
+  await import(pathToFileURL(file).href)
+  await once(process, 'beforeExit')
+  return process.exitCode === 0
+}
+
+/** The channel keeps the process alive only while it has a listener. */
+const takeNext = () =>
+  process.once('message', async (file: string) => {
+    if (!(await passes(file)) || process.memoryUsage.rss() > MAX_RSS) return
+    takeNext()
+    process.stdout.write(READY)
+  })
+
+takeNext()
