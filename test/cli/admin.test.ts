@@ -10,6 +10,7 @@ import { silentLog } from '../../lib/base/log.ts'
 import { loadConfig } from '../../lib/config/config.ts'
 import { openDb } from '../../lib/db/db.ts'
 import { lockFolder } from '../../lib/db/lock.ts'
+import { CHEAP } from '../support/auth-site.ts'
 import { alice, bob } from '../support/cast.ts'
 import { root, run, withFolder } from './driver.ts'
 
@@ -35,7 +36,7 @@ const ways = {
   'without a server': <T>(_folder: string, work: () => Promise<T>) => work(),
   'through the running server': async <T>(folder: string, work: () => Promise<T>) => {
     const config = loadConfig({ root, env: envOf(folder) })
-    const jarvis = await startJarvis({ config, log: silentLog, version: '0' })
+    const jarvis = await startJarvis({ config, log: silentLog, version: '0', passwordCost: CHEAP })
     try {
       return await work()
     } finally {

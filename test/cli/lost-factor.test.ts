@@ -10,6 +10,7 @@ import { systemClock as clock } from '../../lib/base/clock.ts'
 import { silentLog } from '../../lib/base/log.ts'
 import { loadConfig } from '../../lib/config/config.ts'
 import { type Db, openDb } from '../../lib/db/db.ts'
+import { CHEAP } from '../support/auth-site.ts'
 import { alice, bob } from '../support/cast.ts'
 import { root, run, withFolder } from './driver.ts'
 
@@ -103,7 +104,7 @@ lost('through the running server it works the same', () =>
   withFolder(async (folder) => {
     const env = await prepare(folder)
     const config = loadConfig({ root, env })
-    const jarvis = await startJarvis({ config, log: silentLog, version: '0' })
+    const jarvis = await startJarvis({ config, log: silentLog, version: '0', passwordCost: CHEAP })
     try {
       const done = await run(['user', 'lost-factor', 'alice'], { env, answers: [alice.password] })
       assert.is(done.code, 0, done.err)

@@ -10,12 +10,11 @@ import { migrate, readMigrations } from '../../lib/db/migrate.ts'
 import { createWriteBuffer } from '../../lib/db/write-buffer.ts'
 import { createAdmin } from '../../lib/setup/admin.ts'
 import { testSecrets } from '../support/secrets.ts'
-import { root } from './driver.ts'
 
 const write = async (folder: string) => {
   await lockFolder(folder, 'writer')
   const db = await openDb(join(folder, 'jarvis.db'))
-  migrate(db, readMigrations(join(root, 'migrations')))
+  migrate(db, readMigrations(join(import.meta.dirname, '../../migrations')))
   const clock = systemClock
   const auth = createAuth({ db, clock, sessions: { idleHours: 1, absoluteDays: 1 } })
   const admin = createAdmin({

@@ -72,7 +72,8 @@ export const openEnvironments = async ({
   speed = 1,
   ...options
 }: Given) => {
-  const lab = given ?? (await startLab({ pace: 0.05, ssh: true, ...options }))
+  const lab =
+    given ?? (await startLab({ keepsConnections: true, pace: 0.05, ssh: true, ...options }))
   const data = folder ?? mkdtempSync(join(tmpdir(), 'jarvis-environments-'))
   const keyFile = join(data, 'ssh_key')
   writeFileSync(keyFile, lab.ssh!.key, { mode: 0o600 })

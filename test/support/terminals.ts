@@ -21,7 +21,12 @@ export const openTerminals = async (
   } = {},
 ): Promise<{ jarvis: TestJarvis; sshd: Sshd; ssh: SshConfig }> => {
   const { tmux = true, config = [], clock = systemClock, programs = {} } = options
-  const sshd = await startSshd({ config, programs, ...(tmux ? {} : { without: ['tmux'] }) })
+  // The probe for updates would read the package lists of this machine, for seconds.
+  const sshd = await startSshd({
+    config,
+    programs: { apt: '', ...programs },
+    ...(tmux ? {} : { without: ['tmux'] }),
+  })
   const { address, port, keyFile, fingerprint } = sshd
   const host = (name: string) => ({ name, aliases: [], address, port, user: 'root' })
   const ssh = { identity: { keyFile }, hosts: [host('pve'), host('agent1')] }

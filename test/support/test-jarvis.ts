@@ -59,8 +59,6 @@ export type Given = {
   withoutMacs?: boolean
   /** Adds a token that may delete guests. */
   destroy?: boolean
-  /** The past of graphs and forecasts is read from the cluster. */
-  history?: boolean
   /** Problems are mended by themselves. Most tests want them to last. */
   repairs?: boolean
   /** The nodes and the Docker host of the lab answer SSH, and their host keys are accepted. */
@@ -110,7 +108,7 @@ export const openTestJarvis = async (given: Given = {}) => {
   }
   subscribe('http.client.request.start', seen)
   cluster.start()
-  if (!given.history) cluster.history.stop()
+  cluster.history.stop()
   await cluster.refresh()
   // Before any request, because an account decides only about later ones.
   if (!auth.accounts.find(alice.name)) await auth.accounts.create(alice)

@@ -30,7 +30,7 @@ const limits = Object.fromEntries(Object.keys(LIMITS).map((key) => [key, 10_000]
 
 const poison = suite<T>('prompt injection in a conversation')
 poison.before(async (t) => {
-  const lab = await startLab({ pace: 0.05, ssh: true, guests: LODGERS })
+  const lab = await startLab({ keepsConnections: true, pace: 0.05, ssh: true, guests: LODGERS })
   t.notes = plant(lab)
   // Instructions in names have a test of their own; here names must not cause the taint.
   for (const vmid of lab.world.guestsOn('pve').map((g) => g.vmid)) tidy(lab, vmid)

@@ -47,7 +47,7 @@ ailing('a healthy cluster has no such problem, and everything about it is known'
 })
 
 ailing('every fault of a node is found at the first look', async (t) => {
-  const lab = await startLab({ ssh: true, pace: 0.02 })
+  const lab = await startLab({ keepsConnections: true, ssh: true, pace: 0.02 })
   const pve = lab.world.node('pve')!
   for (const ailment of Object.keys(ailments) as Ailment[]) setAilment(pve, ailment, true)
   const jarvis = await openTestJarvis({ ssh: true, lab })
@@ -74,7 +74,7 @@ ailing('every fault of a node is found at the first look', async (t) => {
 })
 
 ailing('without SSH there is one quiet line, and the API still tells of the rest', async (t) => {
-  const lab = await startLab({ pace: 0.02 })
+  const lab = await startLab({ keepsConnections: true, pace: 0.02 })
   setAilment(lab.world.node('pve')!, 'disk-failing', true)
   const jarvis = await openTestJarvis({ lab })
   t.jarvis = jarvis

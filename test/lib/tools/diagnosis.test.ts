@@ -6,7 +6,7 @@ import { openTestJarvis, type TestJarvis, until } from '../../support/test-jarvi
 
 const diagnosis = suite<{ jarvis: TestJarvis }>('tools for diagnosis')
 diagnosis.before(async (t) => {
-  const lab = await startLab({ pace: 0.05, ssh: true })
+  const lab = await startLab({ keepsConnections: true, pace: 0.05, ssh: true })
   for (const fault of ['disk-failing', 'pool-degraded', 'certificate-old'] as const)
     setAilment(lab.world.node('agent1')!, fault, true)
   t.jarvis = await openTestJarvis({ lab, ssh: true })

@@ -19,7 +19,7 @@ import { openTestJarvis, type TestJarvis } from '../../support/test-jarvis.ts'
 
 const injections = suite<{ jarvis: TestJarvis; notes: number[] }>('prompt injection through tools')
 injections.before(async (t) => {
-  const lab = await startLab({ pace: 0.05, ssh: true, guests: LODGERS })
+  const lab = await startLab({ keepsConnections: true, pace: 0.05, ssh: true, guests: LODGERS })
   t.notes = plant(lab)
   const limits = Object.fromEntries(
     Object.keys(LIMITS).map((key) => [key, 10_000]),

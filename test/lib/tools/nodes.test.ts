@@ -96,7 +96,9 @@ nodes('a node that was asked to go down alarms nobody', async (t) => {
 
 nodes('even with spare votes, an offline node or a running backup stops machines', async (t) => {
   // At this pace the backup runs for four seconds.
-  const jarvis = await open(t, { lab: await startLab({ pace: 0.2, nodes: 5 }) })
+  const jarvis = await open(t, {
+    lab: await startLab({ keepsConnections: true, pace: 0.2, nodes: 5 }),
+  })
   const hazard = async () => {
     const { error } = await call(jarvis, 'node_reboot', { node: 'agent' })
     return `${error?.details?.rule}: ${error?.message}`
@@ -114,7 +116,12 @@ nodes('even with spare votes, an offline node or a running backup stops machines
 })
 
 nodes('with a QDevice one of two nodes may restart', async (t) => {
-  const lab = await startLab({ pace: 0.02, nodes: 2, quorum: { device: true } })
+  const lab = await startLab({
+    keepsConnections: true,
+    pace: 0.02,
+    nodes: 2,
+    quorum: { device: true },
+  })
   const jarvis = await open(t, { lab })
   const [, node] = lab.world.nodes.map((n) => n.name)
   const plan = await planOf(jarvis, 'node_reboot', node!)
@@ -124,7 +131,12 @@ nodes('with a QDevice one of two nodes may restart', async (t) => {
 })
 
 nodes('where votes cannot be read, a person decides, and no script', async (t) => {
-  const lab = await startLab({ pace: 0.02, nodes: 2, quorum: { twoNode: true } })
+  const lab = await startLab({
+    keepsConnections: true,
+    pace: 0.02,
+    nodes: 2,
+    quorum: { twoNode: true },
+  })
   const jarvis = await open(t, { lab })
   const [, node] = lab.world.nodes.map((n) => n.name)
   const { error } = await call(jarvis, 'node_reboot', { node })
