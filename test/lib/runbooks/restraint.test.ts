@@ -191,28 +191,25 @@ restraint('nobody repeats a repair with the name and rights of another person', 
   await waitFor(stage, () => jobsOf(stage)[0]?.state === 'done')
 })
 
-restraint(
-  'guests that crash together start three at a time',
-  async () => {
-    const stage = await open()
-    const { world } = stage
-    const node = world.node('pve')!
-    const guests = world.guests.filter((g) => g.vmid >= VM).slice(0, 5)
-    for (const guest of guests) world.move(guest, node)
-    await stage.pass(seconds(15))
-    const checks = { now: 0, most: 0 }
-    const { dryRun } = stage.tools
-    stage.tools.dryRun = (request) => {
-      checks.most = Math.max(checks.most, ++checks.now)
-      return dryRun(request).finally(() => checks.now--)
-    }
-    for (const guest of guests) {
-      world.note(node, 'systemd[1]', `${guest.vmid}.scope: Failed with result 'signal'.`)
-      world.kill(guest)
-    }
-    await waitFor(stage, () => jobsOf(stage).length === 5)
-    assert.is(checks.most, 3)
-  },
-)
+restraint('guests that crash together start three at a time', async () => {
+  const stage = await open()
+  const { world } = stage
+  const node = world.node('pve')!
+  const guests = world.guests.filter((g) => g.vmid >= VM).slice(0, 5)
+  for (const guest of guests) world.move(guest, node)
+  await stage.pass(seconds(15))
+  const checks = { now: 0, most: 0 }
+  const { dryRun } = stage.tools
+  stage.tools.dryRun = (request) => {
+    checks.most = Math.max(checks.most, ++checks.now)
+    return dryRun(request).finally(() => checks.now--)
+  }
+  for (const guest of guests) {
+    world.note(node, 'systemd[1]', `${guest.vmid}.scope: Failed with result 'signal'.`)
+    world.kill(guest)
+  }
+  await waitFor(stage, () => jobsOf(stage).length === 5)
+  assert.is(checks.most, 3)
+})
 
 restraint.run()
