@@ -159,7 +159,7 @@ export const createIncidents = (options: IncidentsOptions): Incidents => {
         store.setState(id, 'dismissed')
         store.log(id, { at: clock.now(), what: 'state', text: 'dismissed', who: by })
       })
-      reload()
+      reload(id)
       bus.emit('incident.changed', { incident: id, target: incident.object, text: 'dismissed' })
       return true
     },
@@ -174,7 +174,7 @@ export const createIncidents = (options: IncidentsOptions): Incidents => {
     note: (id, text, by) => void store.log(id, { at: clock.now(), what: 'note', text, who: by }),
     setState(id, state) {
       store.setState(id, state)
-      reload()
+      reload(id)
     },
     keptNotes: createKeptNotes(options),
     holds,

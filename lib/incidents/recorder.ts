@@ -19,8 +19,8 @@ export type Recorder = {
   record(tracked: ReadonlyMap<string, Tracked>): void
   /** Adds an action on an object to its incidents, and their new state. */
   follow(target: string, what: string, by: string, state: 'acting' | 'verifying'): void
-  /** Reads the active incidents again, after a change of one. */
-  reload(): void
+  /** Reads an incident again after a change. */
+  reload(id: number): void
 }
 
 type Options = {
@@ -37,14 +37,14 @@ const RETURN_MS = minutes(30)
 /** An action has not helped if the problem is still there after this time. */
 const VERIFY_MS = minutes(5)
 
-type Changes = { opened: string[]; changed: { id: string; isWorse: boolean }[]; ended: Incident[] }
+type Changes = { opened: Incident[]; changed: { incident: Incident; isWorse: boolean }[]; ended: Incident[] }
 
 export const createRecorder = ({ db, clock, log, bus, store }: Options): Recorder => {
-  let active = new Map<string, Incident>()
-  const reload = () => {
-    active = new Map(store.active().map((incident) => [incident.problem, incident]))
+  const active = new Map(store.active().map((incident) => [incident.problem, incident]))
+  const reload = (id: number) => {
+    const incident = store.find(id)
+    if (incident && incident.endedAt === undefined) active.set(incident.problem, incident)
   }
-  reload()
 
   const hasOutlastedAction = ({ id, state }: Incident, { phase }: Tracked): boolean =>
     state === 'verifying' &&
@@ -60,8 +60,7 @@ export const createRecorder = ({ db, clock, log, bus, store }: Options): Recorde
       if (entry.phase === 'pending') continue
       const incident = active.get(id)
       if (!incident) {
-        store.open(entry, now, now - RETURN_MS)
-        changes.opened.push(id)
+        changes.opened.push(store.open(entry, now, now - RETURN_MS))
         continue
       }
       const isWorse = byUrgency(entry.problem, incident) < 0
@@ -73,7 +72,7 @@ export const createRecorder = ({ db, clock, log, bus, store }: Options): Recorde
       if (isOpenAgain) store.setState(incident.id, 'open')
       if (isOpenAgain && isWorse)
         store.log(incident.id, { at: now, what: 'worse', text: entry.problem.says })
-      changes.changed.push({ id, isWorse })
+      changes.changed.push({ incident: store.find(incident.id)!, isWorse })
     }
     for (const [id, incident] of active) {
       if (tracked.has(id)) continue
@@ -83,13 +82,17 @@ export const createRecorder = ({ db, clock, log, bus, store }: Options): Recorde
     return changes
   }
 
+  const remember = ({ opened, changed, ended }: Changes) => {
+    for (const incident of opened) active.set(incident.problem, incident)
+    for (const { incident } of changed) active.set(incident.problem, incident)
+    for (const { problem } of ended) active.delete(problem)
+  }
+
   const emit = ({ opened, changed, ended }: Changes) => {
-    for (const id of opened) {
-      const incident = active.get(id)!
+    for (const incident of opened)
       bus.emit('incident.opened', { ...about(incident), severity: incident.severity })
-    }
-    for (const { id, isWorse } of changed)
-      bus.emit('incident.changed', { ...about(active.get(id)!), isWorse })
+    for (const { incident, isWorse } of changed)
+      bus.emit('incident.changed', { ...about(incident), isWorse })
     for (const incident of ended)
       bus.emit('incident.ended', { ...about(incident), by: store.find(incident.id)?.endedBy ?? '' })
   }
@@ -99,8 +102,7 @@ export const createRecorder = ({ db, clock, log, bus, store }: Options): Recorde
     record(tracked) {
       try {
         const changes = db.tx(() => save(tracked))
-        if (changes.opened.length + changes.changed.length + changes.ended.length === 0) return
-        reload()
+        remember(changes)
         emit(changes)
       } catch (error) {
         log.error('incidents: changes could not be stored', { why: messageOf(error) })
@@ -112,8 +114,8 @@ export const createRecorder = ({ db, clock, log, bus, store }: Options): Recorde
         store.log(id, { at: clock.now(), what: 'action', text: what, who: by })
         // The end of an action does not take an incident back from the person who has it now.
         if (now !== 'escalated') store.setState(id, state)
+        reload(id)
       }
-      reload()
     },
     reload,
   }

@@ -52,12 +52,12 @@ type Row = Omit<Incident, 'evidence' | 'nextStep' | 'endedAt' | 'endedBy'> & {
 const COLUMNS = `id, problem, kind, object, name, says, severity, evidence, next_step as nextStep, state,
   phase, seen_since as seenSince, opened_at as openedAt, ended_at as endedAt, ended_by as endedBy, times`
 
-const incidentOf = ({ evidence, nextStep, endedAt, endedBy, ...row }: Row): Incident => ({
+const incidentOf = (row: Row): Incident => ({
   ...row,
-  evidence: JSON.parse(evidence) as Evidence[],
-  nextStep: nextStep ?? undefined,
-  endedAt: endedAt ?? undefined,
-  endedBy: endedBy ?? undefined,
+  evidence: JSON.parse(row.evidence) as Evidence[],
+  nextStep: row.nextStep ?? undefined,
+  endedAt: row.endedAt ?? undefined,
+  endedBy: row.endedBy ?? undefined,
 })
 
 export type IncidentQuery = {

@@ -54,7 +54,7 @@ const linesOf = (found: readonly PresentProblem[]): Html[] => {
   return [...kinds].flatMap((kind) => {
     const same = found.filter((p) => p.kind === kind)
     const words = together[kind]
-    return words && same.length > 2 ? [groupLine(same, words)] : same.map(lineOf)
+    return words && same.length > 2 ? [groupLine(same, words)] : same.slice(0, MOST).map(lineOf)
   })
 }
 
