@@ -35,13 +35,16 @@ export const curvesOf = (
   return past
 }
 
+/** Includes `now`, so that a curve has the same length on the full minute. */
+const hourUpTo = (now: number) => ({ from: now - hours(1), to: now + 1, step: 60 })
+
 const read = (
   history: Cluster['history'],
   nodes: ClusterSnapshot['nodes'],
   few: ClusterSnapshot['guests'],
   { now, timeZone }: { now: number; timeZone: string },
 ): Past => {
-  const hour = { from: now - hours(1), to: now, step: 60 }
+  const hour = hourUpTo(now)
   const cpu = (subject: string): Curve => whole(history.series(subject, 'cpu', hour).values)
   const midnight = midnightOf(now, timeZone)
   return {
@@ -57,7 +60,7 @@ export const lastHourOf = (
   { vmid, memory }: GuestState,
   now: number,
 ): { cpu: Curve; memory: Curve } => {
-  const hour = { from: now - hours(1), to: now, step: 60 }
+  const hour = hourUpTo(now)
   const series = (metric: 'cpu' | 'memory') =>
     whole(history.series(keyOf('guest', vmid), metric, hour).values)
   const used = series('memory')
