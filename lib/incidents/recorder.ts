@@ -37,7 +37,11 @@ const RETURN_MS = minutes(30)
 /** An action has not helped if the problem is still there after this time. */
 const VERIFY_MS = minutes(5)
 
-type Changes = { opened: Incident[]; changed: { incident: Incident; isWorse: boolean }[]; ended: Incident[] }
+type Changes = {
+  opened: Incident[]
+  changed: { incident: Incident; isWorse: boolean }[]
+  ended: Incident[]
+}
 
 export const createRecorder = ({ db, clock, log, bus, store }: Options): Recorder => {
   const active = new Map(store.active().map((incident) => [incident.problem, incident]))

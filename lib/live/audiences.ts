@@ -31,6 +31,8 @@ export type Groups = {
   all(): Iterable<Group>
   /** A copy, so that streams can end while it is iterated. */
   viewers(): Viewer[]
+  /** Whether this panel, or any panel, has viewers. */
+  isWatched(name?: string): boolean
   size(): number
   counts(): Counts
 }
@@ -39,6 +41,7 @@ export const createGroups = (panels: ReadonlyMap<string, LivePanel>): Groups => 
   const groups = new Map<string, Group>()
   const viewers = () => [...groups.values()].flatMap((group) => [...group.viewers])
   let size = 0
+  let watched = new Set<string>()
 
   return {
     of({ panels: wished, form }) {
@@ -54,14 +57,18 @@ export const createGroups = (panels: ReadonlyMap<string, LivePanel>): Groups => 
     enter(group, viewer) {
       groups.set(group.key, group)
       group.viewers.add(viewer)
+      for (const name of group.names) watched.add(name)
       size += 1
     },
     leave(group, viewer) {
       if (group.viewers.delete(viewer)) size -= 1
-      if (group.viewers.size === 0 && groups.get(group.key) === group) groups.delete(group.key)
+      if (group.viewers.size > 0 || groups.get(group.key) !== group) return
+      groups.delete(group.key)
+      watched = new Set([...groups.values()].flatMap(({ names }) => names))
     },
     all: () => groups.values(),
     viewers,
+    isWatched: (name) => (name === undefined ? size > 0 : watched.has(name)),
     size: () => size,
     counts() {
       const byForm: Counts['byForm'] = { html: 0, wall: 0, json: 0, text: 0 }
@@ -70,7 +77,7 @@ export const createGroups = (panels: ReadonlyMap<string, LivePanel>): Groups => 
         byForm[form] += here.size
         for (const name of names) byPanel[name] = (byPanel[name] ?? 0) + here.size
       }
-      const stalled = viewers().filter((viewer) => viewer.isStale).length
+      const stalled = viewers().filter((viewer) => viewer.isStale()).length
       return { viewers: size, stalled, byForm, byPanel }
     },
   }

@@ -150,6 +150,7 @@ export const createHub = (options: HubOptions): Hub => {
     changed: updates.changed,
     flush: updates.flush,
     lastId: updates.lastId,
+    isWatched: groups.isWatched,
     tell: events.tell,
     dismiss: events.dismiss,
 
@@ -158,11 +159,6 @@ export const createHub = (options: HubOptions): Hub => {
       events.dismissFrom(name, event)
       panels.delete(name)
     },
-
-    isWatched: (name) =>
-      name === undefined
-        ? groups.size() > 0
-        : [...groups.all()].some(({ names }) => names.includes(name)),
 
     owners: () => [...new Set(groups.viewers().flatMap(({ owner }) => owner ?? []))],
 

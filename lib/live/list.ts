@@ -94,11 +94,16 @@ export const liveList = <Row extends object, Model extends { rows: readonly Row[
       const head = summary && !isSame(summary(before.model), summary(next)) ? [summary(next)] : []
       const change = head.length > 0 ? { whole: true } : ofRows
       if (!change || !patchRow || hasOtherRows(ofRows)) return change
-      const patchOf = (id: string) => {
-        const [target, row] = [checkedId(id), rows.get(id)!]
-        return patchRow(target, before.rows.get(id)!, row) ?? { target, html: html.row(row, next) }
+      const patch = () => {
+        const elements = [...head]
+        for (const id of ofRows?.rows ?? []) {
+          const [target, row] = [checkedId(id), rows.get(id)!]
+          const changed = patchRow(target, before.rows.get(id)!, row)
+          elements.push(...(changed ?? [{ target, html: html.row(row, next) }]))
+        }
+        return elements
       }
-      return { ...change, patch: () => head.concat(ofRows?.rows?.flatMap(patchOf) ?? []) }
+      return { patch, ...change }
     },
   }
 }

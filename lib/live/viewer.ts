@@ -26,7 +26,7 @@ export type Viewer = {
   /** A number that grows with each new viewer. */
   readonly since: number
   readonly gzip: boolean
-  readonly isStale: boolean
+  isStale(): boolean
   send(parcel: Parcel): void
   /** Ends the stream: cleanly if the client reads, else at once. */
   end(): void
@@ -91,9 +91,7 @@ export const createViewer = (options: ViewerOptions): Viewer => {
     owner,
     since: options.since,
     gzip,
-    get isStale() {
-      return stale
-    },
+    isStale: () => stale,
     send,
     end() {
       ended = true

@@ -116,8 +116,8 @@ export const createFeed = (app: LiveContext): Feed => {
     beat: () => beatOf(app, watched()),
   })
   for (const [name, { panel }] of Object.entries(sources)) hub.panel(name, panel)
-  const watched = () =>
-    Object.entries(sources).flatMap(([name, source]) => (hub.isWatched(name) ? source : []))
+  const all = Object.keys(sources)
+  const watched = () => all.filter(hub.isWatched).map((name) => sources[name]!)
   let cancel: (() => void) | undefined
   let wasGood = true
   let waited = 0
@@ -193,15 +193,18 @@ export const createFeed = (app: LiveContext): Feed => {
 const beatOf = (app: LiveContext, sources: readonly LiveSource[]): string => {
   const { clock, cluster, config } = app
   const { resources } = cluster.snapshot().parts
-  const read = sources.flatMap((source) => source.readAt?.() ?? [])
-  const at = Object.fromEntries(read.filter((r) => r.at > 0).map((r) => [r.id, r.at]))
+  const at: Record<string, number | undefined> = { live: resources.at }
+  for (const source of sources) {
+    const read = source.readAt?.()
+    if (read?.at) at[read.id] = read.at
+  }
   return JSON.stringify({
     now: clock.now(),
     version: buildOf(app),
     good: isGood(app),
     every: config.poll.seconds * 1000,
     limit: resources.limit,
-    at: { live: resources.at, ...at },
+    at,
   })
 }
 

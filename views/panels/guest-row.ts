@@ -13,7 +13,7 @@ import {
   wholePart,
   wholePercent,
 } from '../components/labels.ts'
-import { cut, domId, shown } from '../components/safe-text.ts'
+import { cut, shown } from '../components/safe-text.ts'
 import { backupCondition, hasAllBackups } from './backups.ts'
 import { signOfProblem, worstOf } from './problem-signs.ts'
 import type { ActiveAction, Curve, GuestVerb, PanelData } from './types.ts'
@@ -108,7 +108,7 @@ const rowOf = (
   const is = conditionOf(g, problem)
   const state = is === 'crashed' ? is : guestWords(g)
   return {
-    id: domId('guest', g.vmid),
+    id: `guest-${g.vmid}`,
     vmid: String(g.vmid),
     name: shown(g.name, String(g.vmid)),
     kind: kindWords[g.kind],

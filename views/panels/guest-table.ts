@@ -1,6 +1,7 @@
 /** The columns of the table of guests. */
 import { html } from 'hono/html'
 import { DASH, duration, rate } from '../../lib/base/format.ts'
+import { lazy } from '../../lib/base/lazy.ts'
 import { paths } from '../../lib/base/urls.ts'
 import { tag } from '../components/badge.ts'
 import { glyph, icon } from '../components/icons.ts'
@@ -163,7 +164,7 @@ function netWords(r: GuestRow): string {
 }
 
 /** Heads without links for sorting. */
-export const guestHead = (): Html => guestTable.head()
+export const guestHead = lazy((): Html => guestTable.head())
 
 /** The row of the table. */
 export const guestRow = (r: Cell): Html => guestTable.row(r, r.small)
