@@ -19,7 +19,8 @@ export const line: Line = {
   id: 8,
   name: 'stalled reader',
   async run({ quick, rounds }) {
-    const updates = quick ? 4 : 30
+    // Enough that a server which kept them all for the stalled reader would miss the target.
+    const updates = quick ? 4 : 120
     const ran = await alternate({ with: run(updates, true), without: run(updates, false) }, rounds)
     const [with99, without99] = [ran.with.map((r) => r.p99), ran.without.map((r) => r.p99)]
     return [
