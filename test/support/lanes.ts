@@ -4,7 +4,8 @@ import { setTimeout as pause } from 'node:timers/promises'
 
 const ALWAYS = Math.min(3, availableParallelism() + 1)
 const AT_MOST = 6
-const SAMPLE_MS = 400
+/** Short, because the end of any file cuts a sample off. */
+const SAMPLE_MS = 200
 /** Cores. */
 const ROOM_FOR_ANOTHER = 0.35
 
