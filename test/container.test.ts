@@ -134,7 +134,10 @@ const alive = async (port: number, child: ChildProcess) => {
 /** Reads the live stream with the token of the demo, up to `word` or to its end. */
 const liveUntil = async (word: string, port: number, readyLine: string) => {
   const headers = { authorization: /Bearer [^']+/.exec(readyLine)![0] }
-  const { body } = await fetch(`http://127.0.0.1:${port}/live?panels=nodes`, { headers })
+  const { body } = await fetch(`http://127.0.0.1:${port}/live?panels=nodes`, {
+    headers,
+    signal: AbortSignal.timeout(60_000),
+  })
   let read = ''
   for await (const piece of body!.pipeThrough(new TextDecoderStream())) {
     read += piece
