@@ -3,7 +3,7 @@ import { cpSync, mkdirSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
 import { basename, dirname, join, resolve } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { parseArgs } from 'node:util'
-import { build } from 'esbuild'
+import { build, stop } from 'esbuild'
 import { messageOf } from '../lib/base/errors.ts'
 import { canCache, type Part, writeArchive } from './bundle/archive.ts'
 import { collectLicences } from './bundle/licences.ts'
@@ -75,6 +75,8 @@ process.env.GOMEMLIMIT ??= '160MiB'
 const started = performance.now()
 removeOldEntry()
 const { parts, imports, inputs } = await split(root, ENTRIES)
+// Frees its memory for the next steps; it starts again for the entry.
+await stop()
 copyDataFiles()
 writeSourceLists(imports)
 writeFileSync(inFolder('LICENCES.txt'), collectLicences(root, inputs))
