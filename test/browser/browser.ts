@@ -9,7 +9,7 @@ import {
 import type { Test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { paths } from '../../lib/base/urls.ts'
-import { CHROMIUM, HEADLESS_SHELL, missing, suiteNeeding } from '../support/requirements.ts'
+import { CHROMIUM, missing, suiteNeeding } from '../support/requirements.ts'
 import type { TestJarvis } from '../support/whole-product.ts'
 
 /** Real time, only where a person or a heartbeat would really wait. */
@@ -32,7 +32,7 @@ const DISABLED_FEATURES = [
 
 export const openChromium = ({ args = [], ...more }: LaunchOptions = {}): Promise<Browser> =>
   chromium.launch({
-    executablePath: missing(HEADLESS_SHELL) ? CHROMIUM : HEADLESS_SHELL,
+    executablePath: CHROMIUM,
     args: [
       '--no-sandbox',
       '--disable-gpu',

@@ -58,11 +58,7 @@ https.after(async (t) => {
 const args = ['--host-resolver-rules=MAP * 127.0.0.1']
 
 const within = async (t: Bed, work: (browser: Browser) => Promise<void>) => {
-  const browser = await openChromium({
-    executablePath: CHROMIUM,
-    env: { ...process.env, HOME: t.home },
-    args,
-  })
+  const browser = await openChromium({ env: { ...process.env, HOME: t.home }, args })
   await work(browser).finally(() => browser.close())
 }
 

@@ -1,7 +1,6 @@
 /** Voice in Chromium, with its fake microphone and a simulated speech server. */
 import type { Browser, Page } from 'playwright-core'
 import * as assert from 'uvu/assert'
-import { CHROMIUM } from '../support/requirements.ts'
 import { type SpeechServer, silence, startSpeechServer } from '../support/speech-server.ts'
 import { openTestJarvis, type TestJarvis } from '../support/whole-product.ts'
 import { browserSuite, holds, isLive, openChromium, openPage } from './browser.ts'
@@ -9,11 +8,7 @@ import { browserSuite, holds, isLive, openChromium, openPage } from './browser.t
 type World = { browser: Browser; jarvis: TestJarvis; server: SpeechServer }
 const voice = browserSuite<World>('voice in a browser')
 voice.before(async (t) => {
-  // The headless shell grants no microphone.
-  t.browser = await openChromium({
-    executablePath: CHROMIUM,
-    args: ['--use-fake-device-for-media-stream'],
-  })
+  t.browser = await openChromium({ args: ['--use-fake-device-for-media-stream'] })
   t.server = await startSpeechServer()
   t.jarvis = await openTestJarvis({ voice: t.server.settings })
 })

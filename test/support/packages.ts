@@ -16,11 +16,6 @@ type Need = { path: string; pack: string; wantedBy: RegExp; after?: string }
 const needs: Need[] = [
   { path: '/usr/bin/chromium', pack: 'chromium', wantedBy: /test\/(browser|views)\// },
   {
-    path: '/usr/bin/chromium-headless-shell',
-    pack: 'chromium-headless-shell',
-    wantedBy: /test\/(browser|views)\//,
-  },
-  {
     path: '/usr/lib/python3/dist-packages/proxmoxer',
     pack: 'python3-proxmoxer',
     wantedBy: /test\/lab\/foreign/,

@@ -4,8 +4,6 @@ import { delimiter, join } from 'node:path'
 import { suite, type Test } from 'uvu'
 
 export const CHROMIUM = '/usr/bin/chromium'
-/** The same engine without the browser around it, which saves a quarter of its processor time. */
-export const HEADLESS_SHELL = '/usr/bin/chromium-headless-shell'
 
 /** Why a program or file, by its path or by its name in PATH, cannot be used; undefined if it is there. */
 export const missing = (program: string): string | undefined => {
