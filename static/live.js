@@ -395,7 +395,7 @@
 
   // The STOP control and the warnings depend on the user's rights, so each page requests its own
 
-  feed.addEventListener('frame', async () => {
+  const renewFrame = async () => {
     const answer = await fetch(location.href, { headers: { Accept: 'text/html' } })
     if (!answer.ok) return
     const page = new DOMParser().parseFromString(await answer.text(), 'text/html')
@@ -403,6 +403,11 @@
       const [mine, theirs] = [document, page].map((d) => d.querySelector(part))
       if (mine && theirs) mine.replaceWith(document.adoptNode(theirs))
     }
+  }
+  feed.addEventListener('frame', renewFrame)
+  // A page misses that event while it has no stream, as in the background.
+  feed.addEventListener('beat', () => {
+    if (document.querySelector('.bar .stop')?.matches('.pressed') === !beat.stopped) renewFrame()
   })
 
   if (!root.dataset.lead)

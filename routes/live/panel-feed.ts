@@ -201,6 +201,7 @@ const beatOf = (app: LiveContext, sources: readonly LiveSource[]): string => {
   return JSON.stringify({
     now: clock.now(),
     version: buildOf(app),
+    stopped: app.stop.state().pressed,
     good: isGood(app),
     every: config.poll.seconds * 1000,
     limit: resources.limit,

@@ -197,4 +197,18 @@ updates('STOP pressed by somebody else appears on every page', async ({ browser,
   await other.page.context().close()
 })
 
+updates('STOP pressed while a page has no stream appears with it', async ({ browser, jarvis }) => {
+  const { page } = await sitDown(browser, jarvis)
+  await page.route('**/live?*', (route) => route.abort())
+  await page.reload()
+  const other = await sitDown(browser, jarvis, '/settings')
+  await other.page.click('.bar form.stop button')
+  await other.page.locator('.bar .stop.pressed').waitFor()
+  await page.unrouteAll()
+  await page.click('.bar .stop.pressed button')
+  await page.locator('.bar .stop:not(.pressed)').waitFor()
+  await page.context().close()
+  await other.page.context().close()
+})
+
 updates.run()
