@@ -144,7 +144,7 @@ const playWeek = async (changes: readonly Change[]) => {
   const config = { ...loadConfig({ root, env: { JARVIS_LAB: '1' } }), timeZone: 'UTC' }
   const context = {
     ...{ clock, config, incidents, alerts, cluster: { snapshot } },
-    safety: { approvals: { waiting: () => [] } },
+    safety: { approvals: { countWaiting: () => 0 } },
     events: { query: () => [] },
   } as unknown as ReportContext & { alerts: typeof alerts }
   const schedule = createSchedule({ clock, log, db })
