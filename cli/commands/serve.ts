@@ -12,8 +12,6 @@ import { keepHeapSmall } from '../small-heap.ts'
  * Time to flush pending writes. systemd and Docker wait longer (10 s and more) before they kill.
  */
 const STOP_WITHIN_MS = 2500
-/** Until then the first poll and the first requests load their compiled code. */
-const STARTED_AFTER_MS = 1000
 
 export const command: Command = {
   usage: ['[--watch]'],
@@ -40,9 +38,8 @@ export const command: Command = {
     const jarvis = await Promise.race([start, stopped.again])
     if (!jarvis) return exit.failure
     io.out(args.values.json ? JSON.stringify(readyOf(jarvis)) : readyLine(jarvis, config.mode))
-    const cancel = clock.after(STARTED_AFTER_MS, keepHeapSmall)
+    keepHeapSmall()
     const why = await stopped.asked
-    cancel()
     return close(jarvis, why, stopped.again, io, log)
   },
 }
