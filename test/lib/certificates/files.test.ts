@@ -15,6 +15,7 @@ import {
 import { type Certificates, createCertificates } from '../../../lib/certificates/certificates.ts'
 import { coversHost, problemsOf } from '../../../lib/certificates/inspect.ts'
 import { type FakeClock, fakeClock } from '../../support/clock.ts'
+import { argumentsOf } from '../../support/programs.ts'
 
 type Bed = { folder: string; clock: FakeClock; certificates: Certificates; authority: Pair }
 const files = suite<Bed>('certificate files')
@@ -119,6 +120,11 @@ files('names cover hosts as browsers see it', () => {
     assert.ok(coversHost(names, host), host)
   for (const host of ['home', 'a.b.home', 'x.jarvis.lan', '192.168.1.8', '[fd00::8]'])
     assert.not.ok(coversHost(names, host), host)
+})
+
+files('a certificate can be made after a passkey was used', () => {
+  const args = argumentsOf('test/lib/certificates/after-passkey.ts')
+  assert.match(execFileSync(process.execPath, args, { encoding: 'utf8' }), 'BEGIN CERTIFICATE')
 })
 
 files.run()
