@@ -301,7 +301,18 @@
     return head
   }
 
+  /**
+   * Rows of guests that wait for an answer, and whether the stream has replaced them meanwhile. The
+   * answer may then be older, and would stay: later updates bring only figures.
+   */
+  const overtaken = new Map()
+  const overtake = ({ target }) => {
+    for (const row of overtaken.keys()) if (target?.contains?.(row)) overtaken.set(row, true)
+  }
+
   document.addEventListener('htmx:before:swap', ({ target, detail }) => {
+    if (target === feed) detail.tasks.forEach(overtake)
+    else if (overtaken.get(detail.tasks[0]?.target)) detail.tasks.shift()
     for (let i = detail.tasks.length - 1; i >= 0; i--) {
       const task = detail.tasks[i]
       const block = target === feed && holder(task)
@@ -331,6 +342,7 @@
       menu.open = false
       menu.querySelector('summary').focus()
     }
+    if (row.closest('#panel-guests')) overtaken.set(row, false)
     try {
       await window.htmx.ajax('POST', form.action, {
         source: form,
@@ -339,6 +351,7 @@
         values,
       })
     } finally {
+      overtaken.delete(row)
       submitter?.removeAttribute('aria-busy')
     }
   })

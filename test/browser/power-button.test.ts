@@ -108,6 +108,27 @@ updates('a change of state appears although the menu is open, and leaves it open
   await page.context().close()
 })
 
+updates('a late answer to an action does not bring back an older row', async (t) => {
+  const { page } = await sitDown(t.browser, t.jarvis)
+  await isLive(page)
+  const guest = guestIn(t.jarvis, 303)
+  const { name } = guest
+  const body = await page.locator('#guest-303').evaluate((row) => row.outerHTML)
+  await page.route('**/303/reboot', async (route) => {
+    guest.name = 'newer'
+    await page.waitForSelector('#guest-303 th :text("newer")')
+    await route.fulfill({ body, contentType: 'text/html' })
+  })
+  await page.evaluate(`document.addEventListener('htmx:finally:request', ({ detail }) => {
+    if (detail.ctx.request.method === 'POST') window.shown = document.querySelector('#guest-303 th a').text
+  })`)
+  await page.click('#guest-303 button[aria-label^="Restart"]')
+  await holds(page, 'window.shown')
+  guest.name = name
+  assert.is(await page.evaluate('window.shown'), 'newer')
+  await page.context().close()
+})
+
 updates('a guest appears, is renamed, moves and vanishes while its row has focus', async (t) => {
   const { browser, jarvis } = t
   const { page, said } = await sitDown(browser, jarvis)
