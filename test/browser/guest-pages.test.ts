@@ -134,6 +134,15 @@ pages('a page comes before its slow readings, which follow even without JavaScri
   }
 })
 
+pages('the address of a guest follows into the head of its page', async (t) => {
+  const { net } = t.jarvis.lab.world.guests.find(({ vmid }) => vmid === 302)!
+  // The head leaves out the loopback addresses of the lab, unless they are written like this.
+  net.ip = `::ffff:${net.ip}`
+  const { page } = await sitDown(t.browser, t.jarvis, paths.guest(302))
+  await page.waitForSelector('main:not(:has-text("Asking Proxmox"))')
+  assert.match(await page.innerText('.subject'), net.ip)
+})
+
 pages('among many approvals on the HUD, no button lies over another card', async (t) => {
   const db = await openTestDb(join(t.jarvis.data, 'jarvis.db'))
   seedApprovals(db, 21)

@@ -8,7 +8,7 @@ import { guestJson } from '../panels/guests.ts'
 import { incidentJson } from '../panels/incidents.ts'
 import { feedLines } from './event-list.ts'
 import { curveLines, pastJson } from './graphs.ts'
-import { factWords, type GuestPage, guestCurves, neverWords } from './guest.ts'
+import { addressWords, factWords, type GuestPage, guestCurves, neverWords } from './guest.ts'
 import { actionLines } from './guest-actions.ts'
 import { configPairs } from './guest-config.ts'
 import { block, gotJson } from './loaded.ts'
@@ -19,7 +19,7 @@ import { ranges, whenOf } from './time-range.ts'
 export const guestText = (m: GuestPage): string => {
   const { guest: g } = m
   return [
-    `${g.vmid} ${shown(g.name, '')}  ${[...factWords(m), ...guardedWords(m.protectedObject)].join('  ')}`.replace(
+    `${g.vmid} ${shown(g.name, '')}  ${[...factWords(m), ...addressWords(m.addresses), ...guardedWords(m.protectedObject)].join('  ')}`.replace(
       /\u2009/g,
       ' ',
     ),

@@ -117,7 +117,7 @@ export const guestPage = (m: GuestPage): PageBody => {
 <div>${problemsPanel(m.problems, m)}${keptNotesPanel(m.problems.notes, m)}${actionsPanel(m.actions, m)}${settingsPanel(m)}</div>
 </div>`,
   }
-  return withDeferred(page, { backups: m.backups, settings: m.addresses })
+  return withDeferred(page, { backups: m.backups, settings: m.addresses, addresses: m.addresses })
 }
 
 const consoleLink = ({ guest, mayOpenConsole }: GuestPage) =>
@@ -132,7 +132,7 @@ const signOf = (g: GuestState): { state: State; label: string } => {
 }
 
 /** Safe to show; the same in the head of the page and on a terminal. */
-export const factWords = ({ guest: g, node, addresses, ...m }: GuestPage): string[] => {
+export const factWords = ({ guest: g, node, ...m }: GuestPage): string[] => {
   const kind = `${g.kind === 'lxc' ? 'container' : 'virtual machine'} on ${shown(g.node)}`
   const off = node && node.reach !== 'online' ? ` (${reachWords(node.reach, node.since, m)})` : ''
   const state =
@@ -145,7 +145,7 @@ export const factWords = ({ guest: g, node, addresses, ...m }: GuestPage): strin
       : m.now - m.at > 30_000
         ? [`last heard ${age(m.at, m.now)} ago`]
         : []
-  return [kind + off, state, ...heard, ...addressWords(addresses)]
+  return [kind + off, state, ...heard]
 }
 
 const terminalLink = ({ guest, hasTerminal }: GuestPage) =>
@@ -159,12 +159,13 @@ const terminalLink = ({ guest, hasTerminal }: GuestPage) =>
 
 const factsOf = (m: GuestPage): (Html | string)[] => [
   ...factWords(m),
+  html`<span id="addresses">${addressWords(m.addresses).join(', ')}</span>`,
   ...guardedFact(m.protectedObject),
   ...m.guest.tags.slice(0, 6).map((t) => tag({ text: shown(t) })),
 ]
 
 /** Addresses that others can reach: neither loopback nor link-local. */
-const addressWords = (got: Got<NetworkAddress[]>): string[] =>
+export const addressWords = (got: Got<NetworkAddress[]>): string[] =>
   (got.value ?? [])
     .flatMap((n) => n.addresses)
     .map((a) => shown(a.replace(/\/\d+$/, '')))
