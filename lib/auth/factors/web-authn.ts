@@ -2,10 +2,6 @@
  * The protocol of passkeys (WebAuthn, level 3): what a browser is asked, and whether its answer is genuine.
  * Everything here is loaded with the first passkey, because the package is large.
  */
-import 'reflect-metadata'
-// The next package has an older copy of this one. Both register their algorithms in one list, where the
-// first wins; with the older ones, lib/certificates could make no certificate until a restart.
-import '@peculiar/x509'
 import {
   type AuthenticationResponseJSON,
   generateAuthenticationOptions,
