@@ -36,7 +36,6 @@ export const openChromium = ({ args = [], ...more }: LaunchOptions = {}): Promis
     args: [
       '--no-sandbox',
       '--disable-gpu',
-      '--in-process-gpu',
       '--disable-quic',
       '--no-first-run',
       `--disable-features=${DISABLED_FEATURES.join()}`,
