@@ -1,9 +1,18 @@
 /** `npm run build`: bundles the program and its packages, with their compiled code (docs/decisions/0033). */
-import { cpSync, mkdirSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
+import {
+  cpSync,
+  existsSync,
+  mkdirSync,
+  readdirSync,
+  rmSync,
+  utimesSync,
+  writeFileSync,
+} from 'node:fs'
 import { basename, dirname, join, resolve } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { parseArgs } from 'node:util'
 import { build, stop } from 'esbuild'
+import { minutes } from '../lib/base/clock.ts'
 import { messageOf } from '../lib/base/errors.ts'
 import { canCache, type Part, writeArchive } from './bundle/archive.ts'
 import { collectLicences } from './bundle/licences.ts'
@@ -57,7 +66,8 @@ const compiled = async (parts: Part[]): Promise<Part[]> => {
 }
 
 const writeEntry = () => {
-  writeFileSync(inFolder('package.json'), '{ "type": "commonjs" }\n')
+  if (!existsSync(inFolder('package.json')))
+    writeFileSync(inFolder('package.json'), '{ "type": "commonjs" }\n')
   const entryPoints = [join(root, 'cli/bundle/entry.ts')]
   return build({
     ...forNode,
@@ -72,7 +82,12 @@ const writeEntry = () => {
 // A soft limit for esbuild, whose garbage would otherwise overfill a machine with 512 MB.
 process.env.GOMEMLIMIT ??= '160MiB'
 
-const started = performance.now()
+// A trial start that hangs must not hold up `npm ci`.
+setTimeout(() => {
+  throw new Error('The build has not ended after ten minutes.')
+}, minutes(10)).unref()
+
+const started = new Date()
 removeOldEntry()
 const { parts, imports, inputs } = await split(root, ENTRIES)
 // Frees its memory for the next steps; it starts again for the entry.
@@ -82,7 +97,9 @@ writeSourceLists(imports)
 writeFileSync(inFolder('LICENCES.txt'), collectLicences(root, inputs))
 writeArchive(inFolder('jarvis.parts'), canCache ? await compiled(parts) : parts)
 await writeEntry()
+// A source that was saved during the build is newer than the bundle.
+utimesSync(outfile, started, started)
 const kB = Math.round(parts.reduce((sum, { source }) => sum + source.length, 0) / 1000)
 console.log(
-  `${outfile}: ${kB} kB in ${parts.length} parts, in ${Math.round(performance.now() - started)} ms`,
+  `${outfile}: ${kB} kB in ${parts.length} parts, in ${Date.now() - started.getTime()} ms`,
 )

@@ -43,7 +43,7 @@ const areas: readonly Area[] = [
   { under: ['terminals', 'ws', 'guests'], load: () => import('./areas/terminals.ts') },
   { under: ['setup', 'lab'], load: () => import('./areas/setup.ts') },
   { under: ['api', 'v1', 'mcp'], load: () => import('./areas/clients.ts') },
-  // Loaded at the start: STOP has to work even while an update replaces the files of the program.
+  // Loaded at the start: without a bundle, too, STOP has to work while an update replaces the sources.
   {
     under: ['stop', 'api', 'healthz', 'readyz', 'metrics', 'static'],
     load: async () => essentials,
