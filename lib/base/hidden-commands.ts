@@ -7,8 +7,10 @@ export const COMMANDS: ReadonlySet<string> = new Set([
   'claude_answer',
 ])
 
+export const HIDDEN_LABEL = 'a hidden command'
+
 const HIDDEN = {
-  label: 'a hidden command',
+  label: HIDDEN_LABEL,
   args: {},
   plan: {},
   reason: undefined,

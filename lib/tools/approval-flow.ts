@@ -77,7 +77,7 @@ export const createApprovalFlow = (options: Options) => {
     throw refusal(
       'rate',
       'busy',
-      `${count} requests by ${clean(name)} are already waiting for approval.`,
+      `${count} requests by ${clean(name)}${caller.token ? ' and related tokens' : ''} are already waiting for approval.`,
       'Wait until some of them are approved or denied.',
     )
   }

@@ -268,7 +268,7 @@ ${[...list]
 const summaryOf = (list: Service[]): string => {
   const bad = list.filter(isFailing)
   return bad.length === 0
-    ? 'All services are running.'
+    ? 'No service has failed.'
     : `${bad.map((s) => shown(s.service)).join(', ')} ${bad.length === 1 ? 'is' : 'are'} not running.`
 }
 

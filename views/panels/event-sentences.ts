@@ -2,6 +2,7 @@
 
 import { actionName } from '../../lib/base/action-names.ts'
 import { bytes, dollars, duration } from '../../lib/base/format.ts'
+import { HIDDEN_LABEL } from '../../lib/base/hidden-commands.ts'
 import type { EventKind, Events } from '../../lib/events/types.ts'
 import { shown } from '../components/safe-text.ts'
 import { taskTypeWords } from '../components/task-types.ts'
@@ -57,10 +58,12 @@ const actions: Record<string, string> = {
   claude_discard: 'discard of the changes of',
 }
 /** `reboot of 303 homeassistant` */
-export const actionWords = (d: { tool: string; label: string }): string =>
-  Object.hasOwn(actions, d.tool)
+export const actionWords = (d: { tool: string; label: string }): string => {
+  if (d.label === HIDDEN_LABEL) return 'hidden command'
+  return Object.hasOwn(actions, d.tool)
     ? `${actions[d.tool]} ${shown(d.label)}`
     : `action “${shown(actionName(d))}”`
+}
 const conditionWords = (is: string) => (is === 'other' ? 'in an unusual state' : is)
 const endings = { failed: 'failed', stopped: 'was stopped', warnings: 'done with warnings' }
 

@@ -152,8 +152,7 @@ export const checkPort = async (
   { server: { host, port } }: Config,
   server: { pid: number } | undefined,
 ): Promise<Finding> => {
-  if (server)
-    return ok('port', `Port ${port} is used by the running server (process ${server.pid}).`)
+  if (server) return ok('port', `The server is running and has its port (process ${server.pid}).`)
   const code = await tryPort(host, port)
   if (!code) return ok('port', `Port ${port} is free.`)
   if (code === 'EADDRINUSE')
