@@ -74,6 +74,8 @@ export type Events = {
   'incident.changed': { incident: number; target: string; text: string; isWorse?: boolean }
   /** A runbook has mended it by itself, and proven it. */
   'incident.repaired': { incident: number; target: string; before: string; after: string }
+  /** Its runbook has given up, and the problem is still there. `text`: why. */
+  'incident.escalated': { incident: number; target: string; text: string }
   'incident.ended': { incident: number; target: string; text: string; by: string }
   'approval.requested': {
     id: number
@@ -138,6 +140,7 @@ export const severities: Partial<Record<EventKind, Severity>> = {
   'cluster.stale': 'warn',
   'cluster.back': 'good',
   'incident.repaired': 'good',
+  'incident.escalated': 'warn',
   'quorum.lost': 'crit',
   'quorum.back': 'good',
   'node.lost': 'crit',

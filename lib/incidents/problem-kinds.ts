@@ -7,6 +7,8 @@ type KindInfo = {
   opensAfter: number
   /** How long it must be gone before it is over, in ms. */
   closesAfter: number
+  /** It tells of a past event and expires: there is no recovery to report, and no reminder. */
+  isOneOff?: true
 }
 
 /** States are reported at once; Proxmox itself sees them late. */

@@ -17,6 +17,8 @@ export type RunbookJobOptions = ToolStepOptions & {
   /** Reads the cluster again now. */
   refresh(): Promise<void>
   onEnd(job: Job): void
+  /** Receives the approval that each job waits for, by job. */
+  awaited: Map<number, number>
 }
 
 const REFRESH_EVERY_MS = seconds(5)
@@ -25,7 +27,7 @@ export const createRunbookJob = (options: RunbookJobOptions): JobKind<RunbookInp
   const { clock, incidents } = options
   // A problem that was dismissed or put on hold is still there.
   const isOver = (problem: string) => !incidents.active().some((i) => i.problem === problem)
-  const toolStep = createToolSteps(options)
+  const toolStep = createToolSteps(options, options.awaited)
 
   const proof: JobStep<RunbookInput> = {
     name: PROOF,
@@ -47,7 +49,7 @@ export const createRunbookJob = (options: RunbookJobOptions): JobKind<RunbookInp
 
   return defineJob<RunbookInput>({
     kind: RUNBOOK_JOB,
-    target: ({ object }) => object,
+    target: ({ object, problem, isBeside }) => (isBeside ? problem : object),
     title: ({ title, text }) => `${title}: ${text.replace(/\.$/, '')}`,
     steps: (input) => [
       ...input.steps.map((step, i) => toolStep(step, i)),

@@ -20,8 +20,11 @@ const LONGEST_PAUSE_MS = minutes(2)
  */
 const MOST_CHECKS = 3
 
+/** Ages and sizes change from check to check, while the obstacle stays the same. */
+const withoutFigures = (text: string): string => text.replace(/[\d.]+\s?\w*/g, '')
+
 export const createPreconditions = ({ tools, clock }: Options) => {
-  const waiting = new Map<number, { checks: number; nextAt: number }>()
+  const waiting = new Map<number, { checks: number; nextAt: number; why?: string | undefined }>()
   const running = new Set<PresentProblem>()
 
   const nextAt = ({ incident }: PresentProblem) => waiting.get(incident)?.nextAt ?? 0
@@ -40,20 +43,22 @@ export const createPreconditions = ({ tools, clock }: Options) => {
     isDue: (problem: PresentProblem) => nextAt(problem) <= clock.monotonic() && hasRoom(problem),
     /** Sorts problems that were never checked first, then those that have been due the longest. */
     byTurn: (a: PresentProblem, b: PresentProblem) => nextAt(a) - nextAt(b) || 0,
-    /** Undefined if the step can run or ask. `isNew`: the check before found no obstacle. */
+    /** Undefined if the step can run or ask. `isNew`: the check before found another obstacle or none. */
     async check(problem: PresentProblem, step: ToolStep) {
       const { incident } = problem
-      const checks = waiting.get(incident)?.checks ?? 0
-      waiting.set(incident, { checks, nextAt: Number.POSITIVE_INFINITY })
+      const { checks = 0, why: before } = waiting.get(incident) ?? {}
+      waiting.set(incident, { checks, nextAt: Number.POSITIVE_INFINITY, why: before })
       running.add(problem)
       const why = await findObstacle(incident, step).catch(messageOf)
       running.delete(problem)
       waiting.delete(incident)
       if (why === undefined) return undefined
       const pause = Math.min(FIRST_PAUSE_MS * 2 ** checks, LONGEST_PAUSE_MS)
-      waiting.set(incident, { checks: checks + 1, nextAt: clock.monotonic() + pause })
-      return { why, isNew: checks === 0 }
+      waiting.set(incident, { checks: checks + 1, nextAt: clock.monotonic() + pause, why })
+      return { why, isNew: withoutFigures(why) !== withoutFigures(before ?? '') }
     },
+    /** What the last check found in the way. */
+    obstacleOf: (incident: number): string | undefined => waiting.get(incident)?.why,
     forget: (incident: number) => void waiting.delete(incident),
   }
 }

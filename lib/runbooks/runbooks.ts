@@ -27,6 +27,12 @@ export type RunbookPlan = {
   steps: ToolStep[]
 }
 
+/** `repairing`: a repair is being checked or runs. `blocked`: it cannot run; `why` is a sentence. */
+export type RepairStatus =
+  | { is: 'repairing' }
+  | { is: 'approval'; approval: number }
+  | { is: 'blocked'; why: string }
+
 export type Runbooks = {
   all(): readonly Runbook[]
   /** Those that the owner has written, also with mistakes. */
@@ -40,12 +46,14 @@ export type Runbooks = {
   start(incident: number, by: JobRequester, plan?: RunbookPlan): Job
   /** The newest job that worked on an incident. */
   jobOf(incident: number, object: string): Job | undefined
+  /** What runbooks do about an incident now; undefined = nothing. */
+  statusOf(incident: number): RepairStatus | undefined
   close(): void
 }
 
 export type RunbooksOptions = ToolStepOptions & {
   jobs: Jobs
-  incidents: Pick<Incidents, 'problems' | 'active' | 'find' | 'setState' | 'note'>
+  incidents: Pick<Incidents, 'problems' | 'problemsOf' | 'active' | 'find' | 'setState' | 'note'>
   tools: Pick<ToolExecutor, 'dryRun' | 'last'>
   log: Log
   bus: Pick<Bus<Events>, 'on' | 'emit'>
@@ -54,6 +62,8 @@ export type RunbooksOptions = ToolStepOptions & {
   /** The level that holds now; 1 while the circuit breaker is open. */
   level(): Level
   isStopped(): boolean
+  /** Without the operate token Jarvis changes nothing. */
+  canOperate(): boolean
   /** Names of runbooks that never start by themselves, or `all`. */
   off: readonly string[]
   own: OwnRunbooks
@@ -62,6 +72,8 @@ export type RunbooksOptions = ToolStepOptions & {
 /** While a person acts on an object, runbooks leave it alone. */
 const PERSON_MS = minutes(5)
 
+const NO_TOKEN = 'Jarvis has no operate token, so it cannot repair this. Run: jarvis setup'
+
 export const createRunbooks = (options: RunbooksOptions): Runbooks => {
   const { jobs, incidents, tools, clock, log, bus, snapshot } = options
 
@@ -69,9 +81,32 @@ export const createRunbooks = (options: RunbooksOptions): Runbooks => {
   let isClosed = false
 
   /** The newest first. */
-  const jobsOn = (object: string) => jobs.list({ kind: RUNBOOK_JOB, target: object, limit: 20 })
-  const attemptsOf = (object: string, runbook: string) =>
-    jobsOn(object).filter((job) => inputOf(job).runbook === runbook)
+  const jobsFor = (problem: string, object: string): Job[] =>
+    [object, problem]
+      .flatMap((target) => jobs.list({ kind: RUNBOOK_JOB, target, limit: 20 }))
+      .sort((a, b) => b.id - a.id)
+  /** Three failed units of a node are three problems, each with attempts of its own. */
+  const attemptsOf = (problem: string, object: string, runbook: string): Job[] =>
+    jobsFor(problem, object).filter(
+      (job) => inputOf(job).runbook === runbook && inputOf(job).problem === problem,
+    )
+  const jobOf: Runbooks['jobOf'] = (incident, object) =>
+    jobsFor(incidents.find(incident)?.problem ?? '', object).find(
+      (job) => inputOf(job).incident === incident,
+    )
+
+  const awaited = new Map<number, number>()
+  /** A job that only waits for an approval does not hold up the other problems of its object. */
+  const isTaken = ({ id, object }: PresentProblem): boolean => {
+    const open = jobs.openOn(id) ?? jobs.openOn(object)
+    return open !== undefined && (!awaited.has(open.id) || inputOf(open).problem === id)
+  }
+
+  const escalate = (incident: number, target: string, text: string): void => {
+    incidents.setState(incident, 'escalated')
+    bus.emit('incident.changed', { incident, target, text })
+    bus.emit('incident.escalated', { incident, target, text })
+  }
 
   const reportRepair = (job: Job) => {
     const { incident, object, text } = inputOf(job)
@@ -88,14 +123,14 @@ export const createRunbooks = (options: RunbooksOptions): Runbooks => {
     state === 'cancelled' ? !options.isStopped() : text?.startsWith(NOT_APPROVED)
 
   const reportFailure = (job: Job) => {
-    const { incident, object, title, runbook } = inputOf(job)
+    const { incident, problem, object, title, runbook } = inputOf(job)
     const state = incidents.find(incident)?.state
     if (state === undefined || state === 'resolved' || state === 'dismissed') return
     const text = `${title}: ${job.text ?? job.state} (job ${job.id})`
-    const givesUp = isVetoed(job) || isExhausted(attemptsOf(object, runbook), clock.now())
     incidents.note(incident, text, RUNBOOK_CALLER.name)
-    incidents.setState(incident, givesUp ? 'escalated' : 'open')
-    if (givesUp) bus.emit('incident.changed', { incident, target: object, text })
+    if (isVetoed(job) || isExhausted(attemptsOf(problem, object, runbook), clock.now()))
+      escalate(incident, object, text)
+    else incidents.setState(incident, 'open')
   }
   const onEnd = (job: Job) => (job.state === 'done' ? reportRepair(job) : reportFailure(job))
 
@@ -103,7 +138,7 @@ export const createRunbooks = (options: RunbooksOptions): Runbooks => {
     if (name !== 'all' && !allRunbooks.some((runbook) => runbook.name === name))
       log.warn('runbooks: repairs.off names one that does not exist', { name })
 
-  const kind = createRunbookJob({ ...options, onEnd })
+  const kind = createRunbookJob({ ...options, onEnd, awaited })
   jobs.register(kind)
 
   // The owner knows best, so what they wrote comes first.
@@ -137,6 +172,7 @@ export const createRunbooks = (options: RunbooksOptions): Runbooks => {
         times: incidents.find(problem.incident)?.times,
         problem: problem.id,
         object: problem.object,
+        isBeside: (!isTaken(problem) && jobs.openOn(problem.object) !== undefined) || undefined,
         text: sentenceOf(problem),
         steps,
         overWithinMs: runbook.overWithinMs,
@@ -155,17 +191,38 @@ export const createRunbooks = (options: RunbooksOptions): Runbooks => {
     const plan = planFor(problem, runbooks)
     const incident = plan && startsByItself(plan) ? incidents.find(problem.incident) : undefined
     if (!plan || !incident || incident.state === 'escalated' || !mayRepair()) return undefined
-    if (jobs.openOn(problem.object) || isWithPerson(problem.object)) return undefined
-    const attempts = attemptsOf(problem.object, plan.runbook.name)
-    return isAwaitingReading(attempts, incident) || isExhausted(attempts, clock.now())
-      ? undefined
-      : plan
+    if (isTaken(problem) || isWithPerson(problem.object)) return undefined
+    const attempts = attemptsOf(problem.id, problem.object, plan.runbook.name)
+    return isAwaitingReading(attempts, incident) ? undefined : plan
+  }
+
+  const hasNoAttemptLeft = ({ id, object }: PresentProblem, { runbook }: RunbookPlan): boolean =>
+    isExhausted(attemptsOf(id, object, runbook.name), clock.now())
+
+  const statusOf: Runbooks['statusOf'] = (incident) => {
+    const object = incidents.find(incident)?.object ?? ''
+    const job = jobOf(incident, object)
+    if (job?.state === 'running') {
+      const approval = awaited.get(job.id)
+      return approval === undefined ? { is: 'repairing' } : { is: 'approval', approval }
+    }
+    const problem = incidents.problemsOf(object).find((p) => p.incident === incident)
+    const plan = problem && duePlan(problem)
+    if (!plan || hasNoAttemptLeft(problem, plan)) return undefined
+    const why = options.canOperate() ? preconditions.obstacleOf(incident) : NO_TOKEN
+    return why === undefined ? { is: 'repairing' } : { is: 'blocked', why }
   }
 
   const consider = async (problem: PresentProblem, runbooks: Runbook[]) => {
     const { incident, id, object } = problem
-    const first = preconditions.isDue(problem) && duePlan(problem, runbooks)?.steps[0]
+    const due = preconditions.isDue(problem) && duePlan(problem, runbooks)
+    const first = due && due.steps[0]
     if (!first) return
+    if (hasNoAttemptLeft(problem, due)) {
+      const text = `${due.runbook.title}: the problem is back after all attempts of this hour.`
+      incidents.note(incident, text, RUNBOOK_CALLER.name)
+      return escalate(incident, object, text)
+    }
     const obstacle = await preconditions.check(problem, first)
     // Anything may have changed during the check.
     const present = !isClosed && incidents.problemsOf(object).find((p) => p.id === id)
@@ -177,7 +234,7 @@ export const createRunbooks = (options: RunbooksOptions): Runbooks => {
   }
 
   const look = () => {
-    if (!mayRepair()) return
+    if (!mayRepair() || !options.canOperate()) return
     const runbooks = candidates()
     const kinds = new Set(runbooks.flatMap((runbook) => runbook.kinds))
     const problems = incidents.problems().filter((p) => kinds.has(p.kind))
@@ -202,7 +259,8 @@ export const createRunbooks = (options: RunbooksOptions): Runbooks => {
       if (!plan) throw new AppError('conflict', 'There is no runbook for this problem.')
       return run(problem, plan, by)
     },
-    jobOf: (incident, object) => jobsOn(object).find((job) => inputOf(job).incident === incident),
+    jobOf,
+    statusOf,
     close() {
       isClosed = true
       for (const stop of stopListening) stop()

@@ -52,7 +52,10 @@ const callerOf = (by: JobRequester): Requester =>
   by.kind === 'person' ? { ...by, via: 'job' } : RUNBOOK_CALLER
 
 /** Returns a function that makes the job step for the tool call at an index. */
-export const createToolSteps = ({ tools, approvals, incidents, bus, clock }: ToolStepOptions) => {
+export const createToolSteps = (
+  { tools, approvals, incidents, bus, clock }: ToolStepOptions,
+  awaited: Map<number, number>,
+) => {
   /** A runbook that has changed something goes on to its end: a stop may need its start. */
   const isNeeded = ({ input, savedBy }: Context): boolean =>
     incidents.problemsOf(input.object).some((p) => p.id === input.problem) ||
@@ -131,7 +134,11 @@ export const createToolSteps = ({ tools, approvals, incidents, bus, clock }: Too
       const begun = begunBeforeRestart(step, context) ?? (await call(step, context))
       context.save(begun)
       const { approval } = begun
-      const action = begun.action ?? (approval && (await waitForApproval(approval, context)))
+      let { action } = begun
+      if (!action && approval) {
+        awaited.set(context.job, approval)
+        action = await waitForApproval(approval, context).finally(() => awaited.delete(context.job))
+      }
       if (!action) return NOT_NEEDED
       context.save({ ...begun, action } satisfies Begun)
       return follow(action, context.signal)

@@ -46,6 +46,8 @@ export type RunbookInput = {
   /** Id of the problem, and key of its object. */
   problem: string
   object: string
+  /** The job runs beside one that waits for an approval on the same object. */
+  isBeside?: boolean | undefined
   /** The problem as a sentence. */
   text: string
   steps: ToolStep[]

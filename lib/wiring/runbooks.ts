@@ -28,6 +28,7 @@ export const openRepairs = (services: ForRunbooks, onStop: OnStop) => {
     approvals: safety.approvals,
     snapshot: () => cluster.snapshot(),
     refresh: () => cluster.refresh(),
+    canOperate: () => services.proxmox.tokenId('operate') !== undefined,
     off,
     own: createOwnRunbooks(join(config.data, 'runbooks')),
   })

@@ -66,6 +66,7 @@ const noRunbooks: AppContext['runbooks'] = {
   own: () => [],
   planFor: () => undefined,
   jobOf: () => undefined,
+  statusOf: () => undefined,
   start() {
     throw new AppError('conflict', 'There is no runbook for this problem.')
   },

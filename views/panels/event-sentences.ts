@@ -106,6 +106,7 @@ export const eventWords: Words = {
     `${shown(e.text)} Asked by ${shown(e.by)}, ended after ${duration(e.tookS)}.`,
   'incident.opened': (e) => shown(e.text),
   'incident.repaired': (e) => `Repaired: ${shown(e.before)} ${shown(e.after)}`,
+  'incident.escalated': (e) => `Repair gave up: ${shown(e.text)}`,
   'incident.changed': (e) => `Still a problem: ${shown(e.text)}`,
   'incident.ended': (e) => `Over: ${shown(e.text)} (${shown(e.by)})`,
   'approval.requested': (e) =>
