@@ -34,6 +34,7 @@ import { createEvents } from './lib/events/events.ts'
 import type { Events } from './lib/events/types.ts'
 import { modelFailures } from './lib/incidents/own-health.ts'
 import { createJobs } from './lib/jobs/jobs.ts'
+import type { RepairStatus } from './lib/runbooks/runbooks.ts'
 import { createSchedule } from './lib/schedule/schedule.ts'
 import { scheduleTasks } from './lib/schedule/tasks.ts'
 import { withClientSecret } from './lib/secrets/client-secret.ts'
@@ -281,6 +282,8 @@ export const createServices = (connected: Connected, onStop: OnStop) => {
     ...connected,
     timeZone,
     findIncident: connected.incidents.find,
+    activeIncidents: connected.incidents.active,
+    repairStatus: (incident): RepairStatus | undefined => repairs.runbooks.statusOf(incident),
     notesAbout: connected.incidents.keptNotes.about,
     isOnHold: connected.incidents.isOnHold,
     secret: (name, usedBy) => secrets.read(name, { usedBy }),
@@ -345,14 +348,15 @@ export const serve = async (services: Services, around: Surroundings, onStop: On
     fetch: (request, env) => (isLocal(request) ? local() : site).fetch(request, env),
   })
   onStop(() => control.close())
-  services.alerts.start(config.server.url ?? server.url)
+  const guessed = networkUrl(address(), server.port, config, services.machines.networkCards())
+  services.alerts.start(config.server.url ?? guessed ?? address(), { isGuess: !config.server.url })
   if (config.mode !== 'setup') cluster.start()
   tools.recover().catch((error) => log.error('tools: recovery broke', { reason: messageOf(error) }))
   chat.recover()
   services.claude.recover({ url: config.server.url ?? address(), port: server.port })
   services.jobs.recover()
   scheduleTasks(services.schedule, config.timeZone, { ...services, history: cluster.history })
-  scheduleReports(services, (config.server.url ?? server.url).replace(/\/+$/, ''))
+  scheduleReports(services)
   scheduleEnvironments(services)
   scheduleProjects(services, onStop)
   services.schedule.start()

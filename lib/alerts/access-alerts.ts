@@ -5,19 +5,22 @@ import type { Bus } from '../base/event-bus.ts'
 import { harmless } from '../base/sanitize.ts'
 import { paths } from '../base/urls.ts'
 import type { Events } from '../events/types.ts'
-import type { IncidentAlertsOptions } from './incident-alerts.ts'
+import { type IncidentAlertsOptions, PAIRING_MS } from './incident-alerts.ts'
 import type { Outbox } from './outbox.ts'
 
 type Options = Pick<IncidentAlertsOptions, 'queue' | 'link'> & {
   bus: Pick<Bus<Events>, 'on'>
   outbox: Pick<Outbox, 'cancelApproval'>
+  /** Called with each request of Jarvis itself, which may belong to an incident. */
+  onOwnRequest(approval: number, action: string): void
 }
 
 /** A person who clicked has the card on the screen, and needs no message unless it stays open. */
 const OWN_REQUEST_MS = minutes(2)
 
 /** Returns the functions that stop listening. */
-export const listenForAccess = ({ bus, outbox, queue, link }: Options): (() => void)[] => {
+export const listenForAccess = (options: Options): (() => void)[] => {
+  const { bus, outbox, queue, link } = options
   /** Somebody who has the password could add a way in, or remove the second factor. */
   const tellFactor = (change: string) => (e: Events['factor.added']) => {
     queue({
@@ -43,16 +46,19 @@ export const listenForAccess = ({ bus, outbox, queue, link }: Options): (() => v
 
   return [
     bus.on('approval.requested', ({ id, label, tool, by, isByPerson }) => {
+      const action = harmless(actionName({ tool, label }))
+      const isOwn = by === 'Jarvis' && !isByPerson
       queue(
         {
           topic: 'approval',
           severity: 'warn',
-          subject: `An approval waits: ${harmless(actionName({ tool, label }))}`,
-          text: `${harmless(by)} asks for it. Decide on the page; this message changes nothing.`,
+          subject: tool === 'claude_answer' ? claudeRequest(label) : `Approval required: ${action}`,
+          text: `Requested by ${harmless(by)}. Open the link to approve or deny it.`,
           url: link(paths.approval(id)),
         },
-        { delay: isByPerson ? OWN_REQUEST_MS : 0 },
+        { delay: isByPerson ? OWN_REQUEST_MS : isOwn ? PAIRING_MS : 0 },
       )
+      if (isOwn) options.onOwnRequest(id, action)
     }),
     bus.on('approval.ended', ({ id }) => outbox.cancelApproval(link(paths.approval(id)) ?? '')),
     bus.on('account.created', tellUnconfirmed),
@@ -69,4 +75,20 @@ export const listenForAccess = ({ bus, outbox, queue, link }: Options): (() => v
     bus.on('factor.added', tellFactor('new')),
     bus.on('factor.removed', tellFactor('removed')),
   ]
+}
+
+const FILE_VERBS = new Map([
+  ['Edit', 'edit'],
+  ['MultiEdit', 'edit'],
+  ['Write', 'write'],
+  ['Read', 'read'],
+])
+
+/** `label`: the tool and its input, which may be cut off. A command may hold a secret, so it stays out. */
+const claudeRequest = (label: string): string => {
+  const [tool = ''] = label.split(' ')
+  const verb = FILE_VERBS.get(tool)
+  const file = /"file_path":"([^"]+)"/.exec(label)?.[1]
+  if (verb) return `Claude wants to ${verb} ${harmless(file ?? 'a file', 80)}`
+  return `Claude wants to ${tool === 'Bash' ? 'run a command' : `use ${harmless(tool, 40)}`}`
 }

@@ -9,6 +9,7 @@ import type { Log } from '../base/log.ts'
 import { harmless } from '../base/sanitize.ts'
 import { paths } from '../base/urls.ts'
 import type { Db } from '../db/db.ts'
+import { unlessFull } from '../db/disk-full.ts'
 import type { Events } from '../events/types.ts'
 import type { Incident } from '../incidents/store.ts'
 import { listenForAccess } from './access-alerts.ts'
@@ -48,28 +49,30 @@ export type Alerts = {
   tell(message: Message): number
   /** The full address of a page, for a message; undefined if the server does not know its own. */
   link(path: string): string | undefined
-  /** The same for the daily report: what it names and what can wait is not sent as well. */
+  /** As `tell`, for the daily report. */
   tellReport(message: Message): number
   /** Codes of links in messages that press STOP without a login. */
   stopLinks: StopLinks
   quietHours(): QuietHours
   setQuietHours(quiet: QuietHours): void
   latest(limit: number): Alert[]
-  /** `base`: the address under which people reach Jarvis, for links. */
-  start(base: string): void
+  /** Stores the address under which an admin has reached Jarvis, for links. */
+  rememberAddress(base: string): void
+  /** `base`: the address for links. If it is only a guess, a remembered one is preferred. */
+  start(base: string, options?: { isGuess: boolean }): void
   sweep(): number
   close(): Promise<void>
 }
 
-export type AlertsOptions = {
+export type AlertsOptions = Pick<
+  IncidentAlertsOptions,
+  'findIncident' | 'activeIncidents' | 'repairStatus' | 'notesAbout' | 'isOnHold'
+> & {
   db: Db
   clock: Clock
   log: Log
   bus: Pick<Bus<Events>, 'on'>
   timeZone: string
-  findIncident(id: number): Incident | undefined
-  notesAbout?: IncidentAlertsOptions['notesAbout']
-  isOnHold?(incident: Incident): boolean
   secret(name: string, usedBy: string): string | undefined
   /** A message as an HTML mail. `base`: the address of Jarvis, for links. */
   mailHtml(message: Message, base: string | undefined): string
@@ -78,7 +81,7 @@ export type AlertsOptions = {
 }
 
 /** So long after a start, the poll has told which incidents are over. */
-const START_MS = seconds(60)
+const START_MS = seconds(15)
 const KEEP_MS = days(90)
 
 /** The name of the key pair for push messages in the secret store: `PushKeys` as JSON. */
@@ -88,26 +91,30 @@ export const PUSH_KEYS = 'push-keys'
 export const secretNameOf = ({ id }: Pick<Channel, 'id'>): string => `alert-${id}`
 
 export const createAlerts = (options: AlertsOptions): Alerts => {
-  const { db, clock, bus, timeZone, findIncident, notesAbout } = options
+  const { db, clock, bus, timeZone, findIncident } = options
   let base: string | undefined
+  let isGuess = false
   const link = (path: string) => (base === undefined ? undefined : `${base}${path}`)
   const pushKeys = () => {
     const stored = options.secret(PUSH_KEYS, 'alert: notifications')
     return stored === undefined ? undefined : (JSON.parse(stored) as PushKeys)
   }
   const types = {
-    push: createPush({ keys: pushKeys, base: () => base, agent: options.pushAgent }),
+    push: createPush({ keys: pushKeys, agent: options.pushAgent }),
     mail: createMail((message) => options.mailHtml(message, base)),
     ntfy,
     telegram,
     webhook,
   }
   const store = createChannelStore(options)
-  const isOnHold = (id: number) => {
+  /** No alarm leaves while its problem is gone: either it returns, or the recovery is sent. */
+  const mustWait = (id: number, topic: Topic) => {
     const incident = findIncident(id)
-    return incident !== undefined && options.isOnHold?.(incident) === true
+    if (!incident) return false
+    const isGone = incident.phase === 'clearing' && incident.endedAt === undefined
+    return (isGone && topic !== 'over') || options.isOnHold?.(incident) === true
   }
-  const outbox = createOutbox({ db, clock, isOnHold })
+  const outbox = createOutbox({ db, clock, mustWait })
   const secretOf = (channel: Pick<Channel, 'id' | 'name'>) =>
     options.secret(secretNameOf(channel), `alert: ${channel.name}`)
   const stopLinks = createStopLinks(options)
@@ -119,32 +126,47 @@ export const createAlerts = (options: AlertsOptions): Alerts => {
     types,
     secretOf,
     stopUrl,
+    aboutIncident(id) {
+      const { kind, object } = findIncident(id) ?? {}
+      return { kind, object }
+    },
   })
 
-  const quietHours = (): QuietHours => {
-    const row = db.first<{ value: string }>("select value from alert_settings where name = 'quiet'")
-    return row ? ((JSON.parse(row.value) as QuietHours | null) ?? undefined) : undefined
+  const setting = <T>(name: string): T | undefined => {
+    const row = db.first<{ value: string }>('select value from alert_settings where name = ?', [
+      name,
+    ])
+    return row ? ((JSON.parse(row.value) as T | null) ?? undefined) : undefined
   }
+  const saveSetting = (name: string, value: unknown) =>
+    void db.run('insert or replace into alert_settings values (?, ?)', [
+      name,
+      JSON.stringify(value ?? null),
+    ])
+  const quietHours = () => setting<QuietHours>('quiet')
   const mailChannels = () => store.list().filter((c) => c.kind === 'mail')
-  /** Critical messages are sent at night too. */
-  const dueAt = ({ topic }: Message, at: number) =>
-    topic === 'critical' || topic === 'approval' ? at : afterQuietHours(at, quietHours(), timeZone)
   const wanting = (topic: Topic) => store.list().filter((c) => c.topics.includes(topic))
 
   const queue: Queue = (message, more = {}) => {
-    const { delay = 0, to = wanting(message.topic), ...about } = more
-    for (const { id } of to)
-      outbox.add({
-        ...message,
-        ...about,
-        channel: id,
-        dueAt: dueAt(message, clock.now() + delay),
-      })
+    const { delay = 0, to = wanting(message.topic), isUrgent, ...about } = more
+    const isSentAtNight = isUrgent || message.topic === 'critical' || message.topic === 'approval'
+    const dueAt = afterQuietHours(
+      clock.now() + delay,
+      isSentAtNight ? undefined : quietHours(),
+      timeZone,
+    )
+    for (const { id } of to) outbox.add({ ...message, ...about, channel: id, dueAt })
     if (to.length > 0) delivery.wake()
     return to.length
   }
 
-  const incidentAlerts = createIncidentAlerts({ outbox, wanting, queue, link, notesAbout })
+  const incidentAlerts = createIncidentAlerts({
+    ...options,
+    outbox,
+    channels: store.list,
+    queue,
+    link,
+  })
 
   let toldFullAt = Number.NEGATIVE_INFINITY
   /** Past the outbox, which takes nothing now. */
@@ -159,19 +181,29 @@ export const createAlerts = (options: AlertsOptions): Alerts => {
         )
   }
 
+  /** One transaction, so that a crash cannot cancel a message without storing the one that replaces it. */
+  const onIncident = <Kind extends keyof Events & `incident.${string}`>(
+    kind: Kind,
+    tell: (incident: Incident, event: Events[Kind]) => void,
+  ) =>
+    bus.on(kind, (event) => {
+      const incident = findIncident(event.incident)
+      if (incident) db.tx(() => tell(incident, event))
+      delivery.wake()
+    })
+
   const listen = () => [
-    ...(['opened', 'changed', 'ended'] as const).map((what) =>
-      bus.on(`incident.${what}`, (event) => {
-        const found = findIncident(event.incident)
-        if (found) incidentAlerts[what](found, 'isWorse' in event && event.isWorse)
-      }),
-    ),
-    bus.on('incident.repaired', incidentAlerts.repaired),
+    onIncident('incident.opened', incidentAlerts.opened),
+    onIncident('incident.changed', (found, { isWorse }) => incidentAlerts.changed(found, isWorse)),
+    onIncident('incident.escalated', (found, { text }) => incidentAlerts.escalated(found, text)),
+    onIncident('incident.repaired', (found, { after }) => incidentAlerts.repaired(found, after)),
+    onIncident('incident.ended', incidentAlerts.ended),
+    incidentAlerts.close,
     bus.on('disk.full', tellFullDisk),
     bus.on('order.missed', (event) => {
       queue(missedOrderMessage(event, link(paths.conversation(event.conversation))))
     }),
-    ...listenForAccess({ bus, outbox, queue, link }),
+    ...listenForAccess({ bus, outbox, queue, link, onOwnRequest: incidentAlerts.requested }),
   ]
   let stopListening: (() => void)[] = []
 
@@ -225,22 +257,24 @@ export const createAlerts = (options: AlertsOptions): Alerts => {
     },
     tell: (message) => queue(message),
     link,
-    tellReport(message) {
-      for (const { id } of wanting('report')) outbox.coverByReport(id)
-      return queue(message)
-    },
+    tellReport: (message) => queue(message),
     stopLinks,
     quietHours,
-    setQuietHours(quiet) {
-      db.run("insert or replace into alert_settings values ('quiet', ?)", [
-        JSON.stringify(quiet ?? null),
-      ])
-    },
+    setQuietHours: (quiet) => saveSetting('quiet', quiet),
     latest: outbox.latest,
-    start(address) {
-      base = address.replace(/\/+$/, '')
+    rememberAddress(address) {
+      if (!isGuess || address === setting('address')) return
+      saveSetting('address', address)
+      base = address
+    },
+    start(address, given) {
+      isGuess = given?.isGuess ?? false
+      base = ((isGuess && setting<string>('address')) || address).replace(/\/+$/, '')
       stopListening = listen()
-      outbox.waitForNews(clock.now() + START_MS)
+      unlessFull(
+        () => outbox.resume(clock.now() + START_MS),
+        () => undefined,
+      )
       delivery.wake()
     },
     sweep: () => outbox.sweep(clock.now() - KEEP_MS),

@@ -2,8 +2,9 @@
 import { type Clock, hours, minutes, seconds } from '../base/clock.ts'
 import { messageOf } from '../base/errors.ts'
 import type { Log } from '../base/log.ts'
+import { type Bundle, bundlesOf } from './bundles.ts'
 import type { Channel, ChannelStore } from './channel-store.ts'
-import { type Alert, isDocument, type Outbox } from './outbox.ts'
+import type { Alert, Outbox } from './outbox.ts'
 import {
   type ChannelKind,
   type ChannelType,
@@ -21,11 +22,10 @@ export type DeliverOptions = {
   secretOf(channel: Pick<Channel, 'id' | 'name'>): string | undefined
   /** A new link that presses STOP. */
   stopUrl(): string | undefined
+  /** The kind and the object of an incident. */
+  aboutIncident(id: number): Pick<Message, 'kind' | 'object'>
 }
 
-/** From this many on, the messages that wait for a channel are sent as one. */
-const DIGEST_FROM = 3
-const DIGEST_LINES = 30
 /** Wait after each failed attempt; the last one repeats for a week. */
 const RETRIES_MS = [seconds(30), minutes(2), minutes(10), minutes(30), hours(1)]
 const GIVE_UP_MS = hours(24 * 7)
@@ -33,7 +33,7 @@ const GIVE_UP_MS = hours(24 * 7)
 const MAX_WAIT_MS = minutes(1)
 
 export type Delivery = {
-  /** Looks now for what is due. */
+  /** Looks for what is due as soon as the caller has queued all that it has. */
   wake(): void
   /** Sends one message, past the outbox. Throws `DeliveryError`. */
   sendNow(channel: Channel, message: Message): Promise<void>
@@ -45,6 +45,7 @@ export const createDelivery = (options: DeliverOptions): Delivery => {
   const busy = new Map<number, Promise<void>>()
   let cancel: (() => void) | undefined
   let stopped = false
+  let isWoken = false
 
   const sendNow = async (channel: Channel, message: Message) => {
     const type = types[channel.kind]
@@ -53,11 +54,10 @@ export const createDelivery = (options: DeliverOptions): Delivery => {
     await type.send(sent, channel.settings, secretOf(channel))
   }
 
-  const deliver = async (channel: Channel, alerts: readonly Alert[]) => {
+  const deliver = async (channel: Channel, { message, alerts }: Bundle) => {
     const ids = alerts.map((a) => a.id)
     try {
-      const news = withoutRepeats(alerts)
-      await sendNow(channel, news.length < DIGEST_FROM ? joined(news) : digestOf(news))
+      await sendNow(channel, message)
       outbox.sent(ids)
       channels.works(channel.id)
     } catch (error) {
@@ -82,9 +82,10 @@ export const createDelivery = (options: DeliverOptions): Delivery => {
   }
 
   const deliverAll = async (channel: Channel, due: readonly Alert[]) => {
-    const others = due.filter((alert) => !isDocument(alert))
-    if (others.length > 0) await deliver(channel, others)
-    for (const document of due.filter(isDocument)) await deliver(channel, [document])
+    const described = due.map((alert) =>
+      alert.incident === undefined ? alert : { ...alert, ...options.aboutIncident(alert.incident) },
+    )
+    for (const bundle of bundlesOf(described)) await deliver(channel, bundle)
   }
 
   /** Returns when to look again (ms). */
@@ -117,7 +118,14 @@ export const createDelivery = (options: DeliverOptions): Delivery => {
   }
 
   return {
-    wake: look,
+    wake() {
+      if (isWoken) return
+      isWoken = true
+      queueMicrotask(() => {
+        isWoken = false
+        look()
+      })
+    },
     sendNow,
     async stop() {
       stopped = true
@@ -128,39 +136,3 @@ export const createDelivery = (options: DeliverOptions): Delivery => {
 }
 
 const waitAfter = (tries: number) => RETRIES_MS[Math.min(tries, RETRIES_MS.length) - 1]!
-
-/** The last word about each incident: after a day without mail, that it is over says enough. */
-const withoutRepeats = (alerts: readonly Alert[]): Alert[] => {
-  const last = new Map(alerts.map(({ id, incident }) => [incident, id]))
-  return alerts.filter(({ id, incident }) => incident === undefined || last.get(incident) === id)
-}
-
-/** One or two messages as they are, so that nothing is lost in a summary. */
-const joined = (alerts: readonly Alert[]): Message => {
-  const [first] = alerts
-  if (alerts.length === 1) return first!
-  return {
-    ...mostUrgent(alerts),
-    ...{ html: undefined, incident: undefined },
-    subject: alerts.map((a) => a.subject).join('; '),
-    text: alerts.map((a) => [a.subject, a.text, a.url].filter(Boolean).join('\n')).join('\n\n'),
-  }
-}
-
-const order = { crit: 0, warn: 1, info: 2 }
-const urgentFirst = (alerts: readonly Alert[]): Alert[] =>
-  [...alerts].sort((a, b) => order[a.severity] - order[b.severity])
-const mostUrgent = (alerts: readonly Alert[]): Alert => urgentFirst(alerts)[0]!
-
-const digestOf = (alerts: readonly Alert[]): Message => {
-  const more = alerts.length - DIGEST_LINES
-  const lines = urgentFirst(alerts)
-    .slice(0, DIGEST_LINES)
-    .map((a) => `- ${a.subject}`)
-  return {
-    ...mostUrgent(alerts),
-    ...{ html: undefined, incident: undefined },
-    subject: `${alerts.length} messages: ${mostUrgent(alerts).subject}`,
-    text: [...lines, ...(more > 0 ? [`and ${more} more`] : [])].join('\n'),
-  }
-}

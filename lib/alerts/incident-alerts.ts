@@ -1,12 +1,21 @@
-/** What people hear of an incident, and when: that it lasts, that nobody answers, that it is over. */
+/** What people hear of an incident, and when: one message for its cause, then one for the recovery. */
 
-import { minutes, seconds } from '../base/clock.ts'
-import { harmless } from '../base/sanitize.ts'
+import { type Clock, minutes, seconds } from '../base/clock.ts'
 import { paths } from '../base/urls.ts'
-import type { Events } from '../events/types.ts'
+import type { Db } from '../db/db.ts'
 import type { KeptNote } from '../incidents/kept-notes.ts'
+import { kindInfo } from '../incidents/problem-kinds.ts'
 import type { Incident } from '../incidents/store.ts'
+import type { RepairStatus } from '../runbooks/runbooks.ts'
+import { topicsOf } from './audience.ts'
 import type { Channel } from './channel-store.ts'
+import {
+  alarmMessage,
+  escalationMessage,
+  isEndedByAction,
+  recoveryMessage,
+  withApproval,
+} from './incident-messages.ts'
 import type { NewAlert, Outbox } from './outbox.ts'
 import type { Message, Topic } from './types.ts'
 
@@ -17,100 +26,222 @@ export type Queue = (
     /** In ms. */
     delay?: number
     to?: readonly Channel[]
+    /** It is sent in the quiet hours too, as critical messages and approvals always are. */
+    isUrgent?: boolean
   },
 ) => number
 
 export type IncidentAlertsOptions = {
-  outbox: Pick<Outbox, 'settle' | 'takeBackEnd' | 'lastTopic'>
-  wanting(topic: Topic): readonly Channel[]
+  db: Pick<Db, 'tx'>
+  clock: Clock
+  outbox: Pick<Outbox, 'withdraw' | 'lastSent' | 'lastTopic' | 'cancelApproval'>
+  channels(): readonly Channel[]
   queue: Queue
+  findIncident(id: number): Incident | undefined
+  activeIncidents?: (() => readonly Incident[]) | undefined
+  repairStatus?: ((incident: number) => RepairStatus | undefined) | undefined
+  isOnHold?(incident: Incident): boolean
   notesAbout?: ((incident: Incident) => readonly KeptNote[]) | undefined
   /** The address of a page. */
   link(path: string): string | undefined
 }
 
-/** What ends within this time needs no message. */
-const GRACE_MS = seconds(60)
+/** How long a message waits for a running repair, so that it arrives within 30 seconds. */
+const REPAIR_MS = seconds(28)
+/** How long a request waits until its runbook has recorded it, so that it can be sent with its cause. */
+export const PAIRING_MS = seconds(3)
+/** Runbooks emit no event when their status changes. */
+const WATCH_MS = 500
 /** Reminders while nobody answers. */
 const REMINDERS_MS = [minutes(10), minutes(30)]
 /**
- * How long an incident must stay away before people hear that it is over, by how often it came. A problem
- * that returns within 30 minutes is the same incident, so one that flaps is told once.
+ * A problem that comes and goes by itself this often flaps. Its recovery is sent only when it has stayed
+ * away for longer than the 30 minutes within which a return is the same incident.
  */
-const OVER_MS = [minutes(5), minutes(20), minutes(31)]
+const FLAPS_FROM = 3
+const FLAP_MS = minutes(31)
 
-const topicOf = ({ severity }: Incident): Topic => (severity === 'crit' ? 'critical' : 'warning')
+type Send = { to: readonly Channel[]; delay?: number; url?: string | undefined }
 
 export const createIncidentAlerts = (options: IncidentAlertsOptions) => {
-  const { outbox, wanting, queue, link } = options
-  const tell = (incident: Incident, delay: number, knowing: ReadonlySet<number> = new Set()) => {
-    if (incident.severity === 'info') return
-    const topic = topicOf(incident)
-    const notes = options.notesAbout?.(incident) ?? []
-    const message = incidentMessage(incident, notes, link(paths.incident(incident.id)))
-    const to = wanting(topic).filter(({ id }) => !knowing.has(id))
-    queue(message, { incident: incident.id, onlyWhile: 'present', delay, to })
-    if (topic !== 'critical') return
+  const { clock, outbox, channels, queue, link, findIncident } = options
+  const statusOf = (id: number) => options.repairStatus?.(id)
+  /** Incidents whose alarm waits for a repair, and until when (monotonic ms). */
+  const held = new Map<number, number>()
+  /** Requests that may be those of a runbook, by the number of the approval. */
+  const requests = new Map<number, { action: string; until: number }>()
+  /** What a runbook did about incidents that have not ended yet. */
+  const repairs = new Map<number, string>()
+  let cancelWatch: (() => void) | undefined
+
+  const wanting = (topics: readonly Topic[]) =>
+    channels().filter((channel) => topics.some((topic) => channel.topics.includes(topic)))
+  const alarmOf = (incident: Incident, status?: RepairStatus) =>
+    alarmMessage(incident, options.notesAbout?.(incident) ?? [], status)
+
+  /** Queues an alarm and its reminders. */
+  const send = (incident: Incident, message: Message, { to, delay = 0, url }: Send) => {
+    const { id, kind, severity } = incident
+    const page = link(paths.incident(id))
+    const { isOneOff } = kindInfo(kind)
+    // News of a past event is worth sending after its incident has ended, unless it is muted.
+    const onlyWhile = isOneOff && !options.isOnHold?.(incident) ? undefined : 'present'
+    queue({ ...message, url: url ?? page }, { incident: id, onlyWhile, delay, to })
+    if (severity !== 'crit' || isOneOff) return
+    const alarm = alarmOf(incident)
     for (const later of REMINDERS_MS)
       queue(
-        { ...message, subject: `Still: ${message.subject}` },
-        { incident: incident.id, onlyWhile: 'unanswered', delay: later },
+        { ...alarm, subject: `Ongoing: ${alarm.subject}`, url: page },
+        { incident: id, onlyWhile: 'unanswered', delay: later },
       )
   }
 
+  /** Cancels what waits; returns the channels that were still to get an alarm, or a recovery. */
+  const withdraw = (id: number) => {
+    held.delete(id)
+    const waiting = outbox.withdraw(id)
+    const channelsOf = (rows: typeof waiting) => new Set(rows.map(({ channel }) => channel))
+    return {
+      alarm: channelsOf(
+        waiting.filter((row) => row.topic !== 'over' && row.onlyWhile !== 'unanswered'),
+      ),
+      undelivered: channelsOf(waiting.filter(({ tries }) => tries > 0)),
+      recovery: channelsOf(waiting.filter(({ topic }) => topic === 'over')),
+    }
+  }
+
+  const alarm = (incident: Incident, isWorse = false) => {
+    const { id } = incident
+    if (incident.severity === 'info') return
+    const { recovery } = withdraw(id)
+    const last = outbox.lastSent(id)
+    // A channel that has not got the recovery yet still knows that the problem is there.
+    const knows = (channel: Channel) =>
+      !isWorse && recovery.has(channel.id) && (last.get(channel.id) ?? 'over') !== 'over'
+    const status = statusOf(id)
+    const delay = status?.is === 'repairing' ? REPAIR_MS : 0
+    const to = wanting(topicsOf(incident)).filter((channel) => !knows(channel))
+    send(incident, alarmOf(incident, status), { to, delay })
+    if (delay === 0 || to.length === 0) return
+    held.set(id, clock.monotonic() + delay)
+    watchSoon()
+  }
+
+  /** The repair cannot run, so there is nothing to wait for. */
+  const release = (incident: Incident, status: RepairStatus | undefined) => {
+    const { alarm: waiting } = withdraw(incident.id)
+    send(incident, alarmOf(incident, status), { to: channels().filter((c) => waiting.has(c.id)) })
+  }
+
+  const askForApproval = (incident: Incident, approval: number, action: string) => {
+    const url = link(paths.approval(approval))
+    const { alarm: waiting } = withdraw(incident.id)
+    outbox.cancelApproval(url ?? '')
+    const to = channels().filter(({ id, topics }) => waiting.has(id) || topics.includes('approval'))
+    send(incident, withApproval(alarmOf(incident), action), { to, url })
+  }
+
+  const pairRequests = () => {
+    for (const incident of options.activeIncidents?.() ?? []) {
+      const status = statusOf(incident.id)
+      const request = status?.is === 'approval' && requests.get(status.approval)
+      if (!request) continue
+      requests.delete(status.approval)
+      askForApproval(incident, status.approval, request.action)
+    }
+    for (const [id, { until }] of requests) if (until <= clock.monotonic()) requests.delete(id)
+  }
+
+  const watch = () => {
+    cancelWatch = undefined
+    if (requests.size > 0) pairRequests()
+    for (const [id, until] of held) {
+      const [incident, status] = [findIncident(id), statusOf(id)]
+      if (!incident || until <= clock.monotonic()) held.delete(id)
+      // After a repair, the next reading decides between alarm and recovery.
+      else if (status?.is !== 'repairing' && !repairs.has(id) && incident.phase !== 'clearing')
+        release(incident, status)
+    }
+    if (held.size + requests.size > 0) watchSoon()
+  }
+  const watchSoon = () => {
+    cancelWatch ??= clock.after(WATCH_MS, () => {
+      try {
+        options.db.tx(watch)
+      } catch {
+        // A full disk: the stored messages leave when their wait is over.
+        held.clear()
+        requests.clear()
+      }
+    })
+  }
+
+  const resolve = (incident: Incident, delay = 0) => {
+    const { id, severity } = incident
+    if (kindInfo(incident.kind).isOneOff) return
+    const repair = repairs.get(id)
+    const waiting = withdraw(id)
+    const last = outbox.lastSent(id)
+    const isAlarmed = (channel: Channel) => (last.get(channel.id) ?? 'over') !== 'over'
+    const isWorthTelling = repair || (severity === 'crit' && !options.isOnHold?.(incident))
+    const isTold = (channel: Channel) => {
+      if (waiting.recovery.has(channel.id) || waiting.undelivered.has(channel.id)) return true
+      // The recovery takes the place of an alarm that has not left.
+      if (waiting.alarm.has(channel.id) && isWorthTelling) return true
+      // People hear of what Jarvis did by itself, also without an alarm.
+      const isNews = isAlarmed(channel) || (repair !== undefined && !last.has(channel.id))
+      return isNews && channel.topics.includes('over')
+    }
+    const message = { ...recoveryMessage(incident, repair), url: link(paths.incident(id)) }
+    for (const channel of channels().filter(isTold)) {
+      // Whoever was woken by the alarm does not wait until the morning for the recovery.
+      const isUrgent = last.get(channel.id) === 'critical'
+      queue(message, { incident: id, delay, to: [channel], isUrgent })
+    }
+  }
+
+  const recoveryDelay = (incident: Incident): number => {
+    if (repairs.has(incident.id)) return 0
+    // The runbook is about to report what it did.
+    if (statusOf(incident.id)?.is === 'repairing') return REPAIR_MS
+    if (incident.endedBy?.startsWith('Jarvis:')) return PAIRING_MS
+    return incident.times >= FLAPS_FROM && !isEndedByAction(incident) ? FLAP_MS : 0
+  }
+
   return {
-    opened: (incident: Incident) =>
-      tell(incident, incident.times > 1 ? 0 : GRACE_MS, outbox.takeBackEnd(incident.id)),
-    /** A warning can become critical: the storage is full now. */
+    opened(incident: Incident) {
+      repairs.delete(incident.id)
+      alarm(incident)
+    },
     changed(incident: Incident, isWorse = false) {
-      if (incident.state === 'dismissed') return
-      const last = outbox.lastTopic(incident.id)
-      const isNews = incident.severity === 'crit' ? last !== 'critical' : isWorse && !last
-      if (isNews) tell(incident, 0)
+      const { id, phase, severity, state } = incident
+      const last = outbox.lastTopic(id)
+      if (phase === 'clearing' && repairs.has(id) && last !== 'over') resolve(incident)
+      if (phase !== 'present' || state === 'dismissed') return
+      // It is back although its repair was reported.
+      if (last === 'over' && repairs.delete(id)) alarm(incident)
+      else if (severity === 'crit' ? last !== 'critical' : isWorse && !last) alarm(incident, true)
     },
-    /** People hear of what Jarvis did by itself, however short the incident was. */
-    repaired({ incident, before, after }: Events['incident.repaired']) {
-      queue({
-        topic: 'over',
-        severity: 'info',
-        subject: `Repaired: ${harmless(before).replace(/\.$/, '')}`,
-        text: `Before: ${harmless(before)}\nAfter: ${harmless(after, 600)}`,
-        url: link(paths.incident(incident)),
-      })
+    /** A runbook may ask for an approval. If one has, it is sent with its incident. */
+    requested(approval: number, action: string) {
+      requests.set(approval, { action, until: clock.monotonic() + PAIRING_MS })
+      watchSoon()
     },
-    /** Only channels that heard of the incident hear that it is over. */
+    escalated(incident: Incident, why: string) {
+      withdraw(incident.id)
+      const to = wanting(['critical', 'failure', ...topicsOf(incident)])
+      send(incident, escalationMessage(alarmOf(incident), why), { to })
+    },
+    repaired(incident: Incident, repair: string) {
+      const hasEnded = incident.endedAt !== undefined
+      repairs.set(incident.id, repair)
+      if (hasEnded || incident.phase === 'clearing') resolve(incident)
+      if (hasEnded) repairs.delete(incident.id)
+    },
     ended(incident: Incident) {
-      const told = outbox.settle(incident.id)
-      const delay = OVER_MS[Math.min(incident.times, OVER_MS.length) - 1]!
-      queue(endMessage(incident, link(paths.incident(incident.id))), {
-        incident: incident.id,
-        delay,
-        to: wanting('over').filter(({ id }) => told.has(id)),
-      })
+      if (outbox.lastTopic(incident.id) !== 'over') resolve(incident, recoveryDelay(incident))
+      repairs.delete(incident.id)
     },
+    close: () => cancelWatch?.(),
   }
 }
-
-const incidentMessage = (
-  incident: Incident,
-  notes: readonly KeptNote[],
-  url: string | undefined,
-): Message => ({
-  topic: topicOf(incident),
-  severity: incident.severity,
-  subject: `${incident.name} ${incident.says}`,
-  text: [
-    ...incident.evidence.map(({ label, value }) => `${label}: ${value}`),
-    ...(incident.nextStep ? [incident.nextStep] : []),
-    ...notes.map(({ text, madeBy }) => `Note by ${madeBy}: ${text}`),
-  ].join('\n'),
-  url,
-})
-
-const endMessage = (incident: Incident, url: string | undefined): Message => ({
-  topic: 'over',
-  severity: 'info',
-  subject: `Over: ${incident.name} ${incident.says}`,
-  text: `Ended ${incident.endedBy ?? 'by itself'}. Nothing for you to do.`,
-  url,
-})

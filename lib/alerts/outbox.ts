@@ -1,9 +1,9 @@
 /**
  * Messages that wait to be sent. They are stored before anybody says that they will arrive, and each is
  * claimed by one update, so that a restart loses none. A crash in the middle of sending can send one
- * twice.
+ * twice, with the same id.
  */
-import { type Clock, days, hours, minutes } from '../base/clock.ts'
+import { type Clock, minutes } from '../base/clock.ts'
 import type { Db } from '../db/db.ts'
 import type { Message, Topic } from './types.ts'
 
@@ -51,31 +51,21 @@ const alertOf = ({ incident, url, html, endedAt, error, ...row }: Row): Alert =>
   error: error ?? undefined,
 })
 
-/** A report or summary is a mail of its own, never a line in a digest. */
-export const isDocument = ({ html }: Pick<Message, 'html'>): boolean => Boolean(html)
-
-/** A message that was being sent when Jarvis ended is tried again after this time. */
+/** A message whose delivery could not be recorded is tried again after this time. */
 const CLAIM_MS = minutes(5)
 
-/**
- * Messages that can wait. They travel with an urgent one, or alone if none of them was sent for this
- * time, so that a bad day is not a stream of messages.
- */
-const PAUSES_MS: Partial<Record<Topic, number>> = { warning: hours(4), over: days(1) }
-const CALM = Object.keys(PAUSES_MS)
-  .map((topic) => `'${topic}'`)
-  .join(', ')
+type Withdrawn = Pick<Alert, 'channel' | 'topic' | 'tries'> & { onlyWhile: string | null }
 
 export type Outbox = ReturnType<typeof createOutbox>
 
 type OutboxOptions = {
   db: Db
   clock: Pick<Clock, 'now'>
-  /** News of such an incident waits. */
-  isOnHold(incident: number): boolean
+  /** Whether a message about an incident has to wait although it is due. */
+  mustWait(incident: number, topic: Topic): boolean
 }
 
-export const createOutbox = ({ db, clock, isOnHold }: OutboxOptions) => {
+export const createOutbox = ({ db, clock, mustWait }: OutboxOptions) => {
   const end = (ids: readonly number[], state: AlertState, error?: string) => {
     for (const id of ids)
       db.run('update alerts set state = ?, ended_at = ?, error = ? where id = ?', [
@@ -116,23 +106,14 @@ export const createOutbox = ({ db, clock, isOnHold }: OutboxOptions) => {
        order by id`,
         { channel, now },
       )
-      .filter(({ incident }) => incident === null || !isOnHold(incident))
-    const due = rows.some(({ dueAt }) => dueAt <= now) ? rows : []
-    const pause = Math.min(...due.map(({ topic }) => PAUSES_MS[topic] ?? 0))
-    // They stay due, so that the next urgent message takes them along.
-    return pause === 0 || lastCalm(channel, now) + pause <= now ? due : []
+      .filter(({ incident, topic }) => incident === null || !mustWait(incident, topic))
+    return rows.some(({ dueAt }) => dueAt <= now) ? rows : []
   }
-  const lastCalm = (channel: number, now: number): number =>
-    db.first<{ at: number | null }>(
-      `select max(ended_at) as at from alerts
-       where channel = ? and state = 'sent' and topic in (${CALM}) and ended_at <= ?`,
-      [channel, now],
-    )?.at ?? Number.NEGATIVE_INFINITY
 
   const cancelWaiting = (where: string, values: Record<string, number | string>, why: string) =>
-    db.all<{ channel: number }>(
+    db.all<Withdrawn>(
       `update alerts set state = 'cancelled', ended_at = :now, error = :why
-       where state = 'waiting' and ${where} returning channel`,
+       where state = 'waiting' and ${where} returning channel, topic, tries, only_while as onlyWhile`,
       { ...values, now: clock.now(), why },
     )
 
@@ -196,52 +177,47 @@ export const createOutbox = ({ db, clock, isOnHold }: OutboxOptions) => {
       )
       return row?.at == null ? undefined : Math.min(row.at, now + most)
     },
-    /**
-     * Cancels what nobody needs to hear of an incident that is over; returns the channels that know of
-     * it, or will once they work again.
-     */
-    settle: (incident: number): Set<number> =>
-      db.tx(() => {
-        cancelWaiting(
-          `incident = :incident and (tries = 0 or only_while = 'unanswered')`,
-          { incident },
-          'over',
-        )
-        const told = db.all<{ channel: number }>(
-          `select distinct channel from alerts where incident = ? and state in ('sent', 'sending', 'waiting')`,
-          [incident],
-        )
-        return new Set(told.map((row) => row.channel))
-      }),
-    /** Cancels the news that an incident is over; returns the channels that still think it lasts. */
-    takeBackEnd: (incident: number): Set<number> =>
-      new Set(
-        cancelWaiting(`incident = :incident and topic = 'over'`, { incident }, 'returned').map(
-          (row) => row.channel,
-        ),
+    /** Cancels the messages that wait about an incident, because newer ones take their place. */
+    withdraw: (incident: number): Withdrawn[] =>
+      cancelWaiting('incident = :incident', { incident }, 'replaced'),
+    /** By channel: what the last message about an incident that has left was about. */
+    lastSent: (incident: number): Map<number, Topic> =>
+      new Map(
+        db
+          .all<Pick<Alert, 'channel' | 'topic'>>(
+            `select channel, topic from alerts
+             where incident = ? and state in ('sent', 'sending') order by id`,
+            [incident],
+          )
+          .map(({ channel, topic }) => [channel, topic]),
       ),
     /** Cancels the messages about a decided approval, by the address of its page. */
     cancelApproval: (url: string) =>
-      void cancelWaiting(`topic = 'approval' and url = :url`, { url }, 'decided'),
+      void cancelWaiting(
+        `topic = 'approval' and incident is null and url = :url`,
+        { url },
+        'decided',
+      ),
     /** What the last message about an incident was about. */
     lastTopic: (incident: number): Topic | undefined =>
       db.first<{ topic: Topic }>(
         `select topic from alerts where incident = ? and state != 'cancelled' order by id desc limit 1`,
         [incident],
       )?.topic,
-    /** Cancels what can wait, because the daily report of the channel says it. */
-    coverByReport: (channel: number) =>
-      void cancelWaiting(
-        `channel = :channel and topic in (${CALM})`,
-        { channel },
-        'in the daily report',
-      ),
-    /** After a start nobody knows which incidents are over; news of them waits until `at` (ms). */
-    waitForNews: (at: number) =>
-      void db.run(
-        `update alerts set due_at = max(due_at, ?) where state = 'waiting' and only_while is not null`,
-        [at],
-      ),
+    /**
+     * After a start: what was being sent is due at once. Other alarms wait until `at` (ms), because nobody
+     * knows yet which incidents are over.
+     */
+    resume: (at: number) =>
+      db.tx(() => {
+        db.run(
+          `update alerts set due_at = max(due_at, ?) where state = 'waiting' and only_while is not null`,
+          [at],
+        )
+        db.run(`update alerts set state = 'waiting', due_at = ? where state = 'sending'`, [
+          clock.now(),
+        ])
+      }),
     latest: (limit: number): Alert[] =>
       db
         .all<Row>(

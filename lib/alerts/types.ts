@@ -1,7 +1,10 @@
 /** Messages to people outside of the pages, and where they go. Times in ms since 1970. */
 import type { ProblemSeverity } from '../incidents/types.ts'
 
-/** What a message is about. People choose topics for each channel. */
+/**
+ * What a message is about. People choose topics for each channel. `failure` is a choice only: the
+ * warnings that tell of something that has failed.
+ */
 export const topics = [
   'critical',
   'warning',
@@ -11,12 +14,13 @@ export const topics = [
   'report',
   'session',
   'projects',
+  'failure',
 ] as const
 export type Topic = (typeof topics)[number]
 
-/** What a new channel gets. Warnings are in the daily report; summaries are long, so they go by mail. */
+/** What a new channel gets. Other warnings are in the daily report; summaries are long, so they go by mail. */
 export const firstTopics = (kind: ChannelKind): Topic[] => [
-  ...(['critical', 'over', 'approval', 'report'] as const),
+  ...(['critical', 'failure', 'over', 'approval', 'report'] as const),
   ...(kind === 'mail' ? (['session', 'projects'] as const) : []),
 ]
 
@@ -34,6 +38,13 @@ export type Message = {
   stopUrl?: string | undefined
   /** The one that it is about. */
   incident?: number | undefined
+  /** The kind of its problem and the key of its object: `guest.crashed`, `guest/303`. */
+  kind?: string | undefined
+  object?: string | undefined
+  /** The same for every attempt to deliver it. */
+  messageId?: string | undefined
+  /** The messages in a digest. */
+  parts?: readonly Message[] | undefined
 }
 
 export const channelKinds = ['push', 'mail', 'ntfy', 'telegram', 'webhook'] as const

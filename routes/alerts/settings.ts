@@ -17,6 +17,7 @@ import type { AppContext } from '../context.ts'
 import { record } from '../http/audit-log.ts'
 import { statusOf } from '../http/errors.ts'
 import { maybe, noFields, text } from '../http/fields.ts'
+import { baseForOtherDevices, baseOf } from '../http/public-url.ts'
 import { idFrom } from '../http/request.ts'
 import { type Ctx, sendPage } from '../http/respond.ts'
 import { type Done, type Mistake, pageTypes, route } from '../http/route.ts'
@@ -103,6 +104,10 @@ const again =
       status: statusOf[error.kind] as 401 | 409 | 422,
     })
 
+/** The server cannot know its address in a container or behind a proxy, but the admin has just used it. */
+const rememberAddress = (c: Ctx, app: AppContext) =>
+  app.alerts.rememberAddress(baseForOtherDevices(c, app) ?? baseOf(c, app))
+
 const ownForm = (path: string) => `channel-${path.split('/').at(3)}`
 
 /** The fields of every kind of channel; each takes its own. */
@@ -130,7 +135,7 @@ export const add = route(
   {
     ...change,
     path: paths.alerts(),
-    summary: 'Adds a channel. Critical problems and approvals are sent there at first.',
+    summary: 'Adds a channel. Critical problems, failures and approvals are sent there at first.',
     body: () => z.strictObject({ ...channelFields, name: text(60).pipe(z.string().trim().min(1)) }),
     again: again(() => 'new'),
   },
@@ -142,6 +147,7 @@ export const add = route(
     const settings = settingsIn(app, kind, body)
     const channel = app.alerts.add({ kind, name, settings, topics: firstTopics(kind) }, caller.name)
     if (secret) app.secrets?.set(secretNameOf(channel), secret, caller.name)
+    rememberAddress(c, app)
     record(c, app, 'alert-channel.add', 'done', { name, kind, ...settings })
     return done(...(await redirectBack(c, app, 'added')))
   },
@@ -231,6 +237,7 @@ export const test = route(
     again: again(ownForm),
   },
   async ({ c, params, done }, app) => {
+    rememberAddress(c, app)
     const took = await app.alerts.test(channelIn(app, params.id).id)
     return done(...(await redirectBack(c, app, `test-${took}`)))
   },

@@ -2,10 +2,11 @@ import type { Services } from '../../jarvis.ts'
 import { sendReport } from './report.ts'
 import { sendSummaries } from './session.ts'
 
-/** Schedules the daily report and the summaries of sessions. Their links begin with `base`. */
-export const scheduleReports = (services: Services, base: string) => {
+/** Schedules the daily report and the summaries of sessions. */
+export const scheduleReports = (services: Services) => {
+  const base = () => services.alerts.link('') ?? ''
   services.schedule.every('chat: send summaries of sessions', { seconds: 60 }, () =>
-    sendSummaries(services, base),
+    sendSummaries(services, base()),
   )
   const { report, timeZone } = services.config
   const [hour, minute] = report.at.split(':').map(Number)
@@ -13,6 +14,6 @@ export const scheduleReports = (services: Services, base: string) => {
   services.schedule.every(
     'report: send the daily report',
     { cron: `${minute} ${hour} * * *`, timeZone },
-    () => sendReport(services, base),
+    () => sendReport(services, base()),
   )
 }

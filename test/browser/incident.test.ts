@@ -101,7 +101,8 @@ incident('a crash is told in the same words everywhere, and so is its end', asyn
   await holds(page, `document.body.textContent.includes('Over: ${SENTENCE}')`, seconds(60))
   clock.skip(minutes(5))
   // No poll ran in the skipped minutes, which the mail may mention too.
-  const isOver = () => mailbox.mails.some(({ subject }) => subject?.includes(`Over: ${SENTENCE}`))
+  const isOver = () =>
+    mailbox.mails.some(({ subject }) => subject?.includes(`Resolved: ${SENTENCE}`))
   await until(isOver)
   assert.ok(isOver())
 })

@@ -36,10 +36,11 @@ export type AlertsPage = {
 }
 
 const topicWords: Record<Topic, string> = {
-  critical: 'Something is down or lost',
-  warning: 'Warnings: storage fills up, a backup failed',
-  over: 'A problem that was sent is over',
-  approval: 'An approval waits',
+  critical: 'Critical: something is down, or a repair gave up',
+  failure: 'Failures: a backup, task or service failed',
+  warning: 'All warnings: failures, storage filling up, high load',
+  over: 'A problem is resolved',
+  approval: 'Approval required',
   login: 'Somebody logged in, or changed a way to log in',
   report: 'The daily report',
   session: 'A summary after a conversation that changed something',
@@ -69,7 +70,7 @@ export const alertsPage = (m: AlertsPage): PageBody => ({
 const waysBlock = (m: AlertsPage): Html =>
   block(
     'ways',
-    'Ways to reach you',
+    'Notification channels',
     html`<p class="note">${sentenceOf(m)}</p>
 ${m.channels.map((c) => channelRow(c, m))}
 ${(Object.keys(m.types) as ChannelKind[]).map((kind) => newRow(kind, m))}`,
@@ -138,10 +139,10 @@ ${passwordField('topics')}<div class="steps">${button({ text: 'Save' })}</div></
 const answerBlock = (m: AlertsPage): Html =>
   block(
     'if-nobody-answers',
-    'If nobody answers',
-    html`<dl class="pairs"><div><dt>after 1 min</dt><dd>the first message, if it still is down</dd></div>
+    'Reminders',
+    html`<dl class="pairs"><div><dt>at once</dt><dd>the alert; within 30 s if a repair is running</dd></div>
 <div><dt>10 min</dt><dd>again</dd></div><div><dt>30 min</dt><dd>again, for the last time</dd></div></dl>
-<p class="note">Only for what is down. An action on it, or “accept” on the page of the incident, ends it.${m.quiet ? ' It comes in quiet hours too.' : ''}</p>`,
+<p class="note">Only critical incidents have reminders. They end when you act on the object or acknowledge the incident.${m.quiet ? ' They are sent in quiet hours too.' : ''}</p>`,
   )
 
 const fieldsOf = (

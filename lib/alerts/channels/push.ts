@@ -6,6 +6,7 @@ import type { RequestOptions } from 'web-push'
 import * as z from 'zod'
 import { hours, seconds } from '../../base/clock.ts'
 import { messageOf } from '../../base/errors.ts'
+import { harmless } from '../../base/sanitize.ts'
 import { type ChannelType, DeliveryError, type Message } from '../types.ts'
 
 /** The key pair with which browsers recognise this server (RFC 8292). */
@@ -13,8 +14,6 @@ export type PushKeys = { publicKey: string; privateKey: string }
 
 export type PushOptions = {
   keys(): PushKeys | undefined
-  /** The address of Jarvis, which push services may use to complain. */
-  base(): string | undefined
   /** For push services with their own authority. */
   agent?: RequestOptions['agent']
 }
@@ -38,7 +37,7 @@ const MAX_TEXT_BYTES = 2500
 /** How long a push service keeps a message for a device that is off. */
 const KEEP_S = hours(24) / 1000
 
-export const createPush = ({ keys, base, agent }: PushOptions): ChannelType => ({
+export const createPush = ({ keys, agent }: PushOptions): ChannelType => ({
   title: 'This device',
   isPrivate: true,
   fields: [],
@@ -52,11 +51,10 @@ export const createPush = ({ keys, base, agent }: PushOptions): ChannelType => (
     if (!to || !pair) throw new DeliveryError('The device must be added again.', true)
     const { sendNotification } = await import('web-push')
     await sendNotification(to, payloadOf(message), {
-      vapidDetails: { subject: subjectOf(base()), ...pair },
+      vapidDetails: { subject: SUBJECT, ...pair },
       TTL: KEEP_S,
       urgency: message.severity === 'crit' ? 'high' : 'normal',
       timeout: seconds(10),
-      ...(message.incident !== undefined && { topic: `incident-${message.incident}` }),
       ...(agent && { agent }),
     }).catch((cause: PushError) => {
       throw deliveryError(cause)
@@ -64,7 +62,10 @@ export const createPush = ({ keys, base, agent }: PushOptions): ChannelType => (
   },
 })
 
-/** A later message about an incident takes the place of the one before. */
+/**
+ * By its tag, a later message about an incident takes the place of the one before. The header `Topic`
+ * would do the same at the push service, but Apple refuses messages because of it.
+ */
 const payloadOf = ({ subject, text, url, stopUrl, incident }: Message): string =>
   JSON.stringify({
     title: subject.slice(0, 200),
@@ -74,24 +75,29 @@ const payloadOf = ({ subject, text, url, stopUrl, incident }: Message): string =
     tag: incident === undefined ? undefined : `incident-${incident}`,
   })
 
-/** Some push services refuse addresses at home. */
-const subjectOf = (base: string | undefined): string =>
-  base?.startsWith('https://') ? base : 'mailto:jarvis@example.org'
+/** Apple refuses a subject whose domain is not public, such as `jarvis.local`. */
+const SUBJECT = 'mailto:jarvis@example.org'
 
-type PushError = Error & { statusCode?: number; headers?: Record<string, string | undefined> }
+type PushError = Error & {
+  statusCode?: number
+  body?: string
+  headers?: Record<string, string | undefined>
+}
 
 /** The browser has withdrawn its subscription. */
 const GONE = new Set([404, 410])
 
 const deliveryError = (cause: PushError): DeliveryError => {
-  const { statusCode, headers } = cause
+  const { statusCode, headers, body = '' } = cause
   if (statusCode === undefined) return new DeliveryError(messageOf(cause), false)
   if (GONE.has(statusCode))
     return new DeliveryError('The browser takes no messages any more. Add the device again.', true)
   const wait = Number(headers?.['retry-after'])
   const isFinal = statusCode < 500 && statusCode !== 429
+  // Apple answers JSON with a `reason`, others plain text.
+  const reason = harmless(/"reason":\s*"([^"]*)"/.exec(body)?.[1] ?? body, 120).trim()
   return new DeliveryError(
-    `The push service answered ${statusCode}.`,
+    `The push service answered ${statusCode}${reason ? `: ${reason}` : '.'}`,
     isFinal,
     wait > 0 ? seconds(wait) : undefined,
   )

@@ -1,4 +1,5 @@
 /** A webhook: Discord and Slack get their own form, every other address gets all fields as JSON. */
+import { randomUUID } from 'node:crypto'
 import type { ChannelType, Message } from '../types.ts'
 import { postJson, urlMistake } from './http.ts'
 
@@ -20,11 +21,18 @@ const MAX_LENGTH = 1900
 
 /** `allowed_mentions`: a guest may be called @everyone. */
 const bodyFor = (host: string, message: Message): object => {
-  const { subject, text, url, topic, severity } = message
+  const { subject, text, url, parts } = message
   const lines = [subject, text, url].filter(Boolean).join('\n').slice(0, MAX_LENGTH)
   if (/(^|\.)discord(app)?\.com$/.test(host))
     return { content: lines, allowed_mentions: { parse: [] } }
   if (/(^|\.)slack\.com$/.test(host))
     return { text: lines.replace(/&/g, '&amp;').replace(/</g, '&lt;').replace(/>/g, '&gt;') }
-  return { source: 'jarvis', topic, severity, subject, text, url }
+  return { source: 'jarvis', ...fieldsOf(message), parts: parts?.map(fieldsOf) }
+}
+
+/** A message that is not stored is sent only once, so that any id will do. */
+const fieldsOf = (message: Message): object => {
+  const { messageId: id = randomUUID(), topic, severity, subject, text, url } = message
+  const { incident, kind, object } = message
+  return { id, topic, severity, subject, text, url, incident, kind, object }
 }

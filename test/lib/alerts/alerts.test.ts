@@ -139,7 +139,7 @@ const pass = async ({ clock }: World, ms: number, so: () => boolean = () => fals
   }
 }
 
-alerting('a critical incident is told within two minutes, once, and when it is over', async (t) => {
+alerting('a critical incident is told once, and when it is over', async (t) => {
   addHook(t)
   const id = begin(t, 303)
   await pass(t, minutes(2), () => t.got.length > 0)
@@ -149,18 +149,9 @@ alerting('a critical incident is told within two minutes, once, and when it is o
   assert.is(t.got[0]!.url, `http://jarvis.home/incidents/${id}`)
   end(t, id)
   await pass(t, minutes(60), () => t.got.length > 1)
-  assert.is(t.got[1]!.subject, 'Over: 303 web crashed')
+  assert.is(t.got[1]!.subject, 'Resolved: 303 web crashed')
   await pass(t, hours(2))
   assert.is(t.got.length, 2, 'no reminder after the end')
-})
-
-alerting('what is over within a minute is not worth a message', async (t) => {
-  addHook(t)
-  const id = begin(t, 303)
-  await t.clock.advance(seconds(14))
-  end(t, id)
-  await pass(t, hours(2))
-  assert.equal(t.got, [])
 })
 
 alerting('nobody answers: two reminders, then silence; an answer ends them', async (t) => {
@@ -169,7 +160,7 @@ alerting('nobody answers: two reminders, then silence; an answer ends them', asy
   await pass(t, hours(3))
   assert.equal(
     t.got.map((m) => m.subject),
-    ['303 web crashed', 'Still: 303 web crashed', 'Still: 303 web crashed'],
+    ['303 web crashed', 'Ongoing: 303 web crashed', 'Ongoing: 303 web crashed'],
   )
   const other = begin(t, 304)
   await pass(t, minutes(2), () => t.got.length > 3)
@@ -206,7 +197,7 @@ alerting('a channel that fails for a day loses nothing, also over a restart', as
 })
 
 alerting(
-  'a mail server that is down for a day loses no incident, and one digest tells all',
+  'a mail server that is down for a day loses no incident, and each gets its last word',
   async (t) => {
     addHook(t)
     t.answer.status = 503
@@ -218,14 +209,16 @@ alerting(
     t.answer.status = 200
     await pass(t, hours(3), () => t.got.length > 0)
     await pass(t, hours(12))
-    assert.is(t.got.length, 1, JSON.stringify(t.got))
-    for (const n of [303, 304, 305]) assert.match(t.got[0]!.text, `Over: ${n} web crashed`)
-    assert.match(t.got[0]!.text, '306 web crashed')
+    assert.equal(
+      t.got.map((m) => m.subject),
+      ['306 web crashed', ...[303, 304, 305].map((n) => `Resolved: ${n} web crashed`)],
+    )
   },
 )
 
-alerting('a sensor that flaps for hours is told twice, not twenty times', async (t) => {
+alerting('a sensor that flaps for hours is told three times, not twenty times', async (t) => {
   addHook(t)
+  const [alarm, recovery] = ['303 web crashed', 'Resolved: 303 web crashed']
   for (let n = 0; n < 20; n++) {
     const id = begin(t, 303)
     await pass(t, minutes(6))
@@ -234,10 +227,10 @@ alerting('a sensor that flaps for hours is told twice, not twenty times', async 
   }
   assert.equal(
     t.got.map((m) => m.subject),
-    ['303 web crashed', 'Over: 303 web crashed', '303 web crashed'],
+    [alarm, recovery, alarm, recovery, alarm],
   )
-  await pass(t, days(2), () => t.got.length > 3)
-  assert.is(t.got[3]?.subject, 'Over: 303 web crashed')
+  await pass(t, hours(1), () => t.got.length > 5)
+  assert.is(t.got[5]?.subject, recovery)
 })
 
 alerting('a clock that jumps a year in either direction delays and repeats nothing', async (t) => {
@@ -252,23 +245,21 @@ alerting('a clock that jumps a year in either direction delays and repeats nothi
   assert.is(t.got[1]?.subject, '304 web crashed')
 })
 
-alerting(
-  'what waited while Jarvis was off for a day is told only if it still matters',
-  async (t) => {
-    addHook(t)
-    const [over, lasts] = [begin(t, 303), begin(t, 304)]
-    await t.alerts.close()
-    await t.clock.advance(days(1))
-    t.alerts = open(t)
-    end(t, over)
-    await pass(t, minutes(3), () => t.got.length > 0)
-    await pass(t, minutes(3))
-    assert.equal(
-      t.got.map((m) => m.url),
-      [`http://jarvis.home/incidents/${lasts}`],
-    )
-  },
-)
+alerting('what waited while Jarvis was off for a day is told as it stands now', async (t) => {
+  addHook(t)
+  const over = begin(t, 303)
+  begin(t, 304)
+  await t.alerts.close()
+  await t.clock.advance(days(1))
+  t.alerts = open(t)
+  end(t, over)
+  await pass(t, minutes(3), () => t.got.length > 0)
+  await pass(t, minutes(3))
+  assert.equal(
+    t.got.map((m) => m.subject),
+    ['Resolved: 303 web crashed', '304 web crashed'],
+  )
+})
 
 alerting('quiet hours hold back everything but what is down', async (t) => {
   addHook(t)
@@ -291,6 +282,13 @@ alerting('quiet hours over midnight', () => {
   assert.is(afterQuietHours(at('23:00'), quiet, 'UTC'), at('23:00') + hours(8))
   assert.is(afterQuietHours(at('06:30'), quiet, 'UTC'), at('07:00'))
   assert.is(afterQuietHours(at('06:30'), undefined, 'UTC'), at('06:30'))
+})
+
+alerting('quiet hours end by the clock on the wall when it is changed', () => {
+  const end = (at: string) =>
+    new Date(afterQuietHours(Date.parse(at), { from: 22 * 60, until: 4 * 60 }, 'Europe/Berlin'))
+  assert.is(end('2026-10-25T00:24Z').toISOString(), '2026-10-25T03:00:00.000Z')
+  assert.is(end('2026-03-29T00:24Z').toISOString(), '2026-03-29T02:00:00.000Z')
 })
 
 alerting('mail arrives as text and HTML, and names cannot become markup', async (t) => {
@@ -337,15 +335,6 @@ alerting('ntfy and Telegram get a message in their own form', async (t) => {
       link_preview_options: { is_disabled: true },
     },
   ])
-})
-
-alerting('a digest names what is critical first', async (t) => {
-  addHook(t)
-  for (let n = 0; n < 40; n++) begin(t, 1000 + n, 'warn')
-  begin(t, 303)
-  await t.clock.advance(minutes(1))
-  await until(() => t.got.length > 0)
-  assert.match(t.got[0]!.text, /^- 303 web crashed/)
 })
 
 alerting('settings that cannot work are refused with the reason', (t) => {

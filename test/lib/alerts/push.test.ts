@@ -36,7 +36,7 @@ pushing(
       const parts: Buffer[] = []
       for await (const part of request) parts.push(part as Buffer)
       got.push({ path: request.url!, headers: request.headers, body: Buffer.concat(parts) })
-      response.writeHead(status).end()
+      response.writeHead(status).end(status === 403 ? '{"reason":"BadJwtToken"}' : '')
     })
     await new Promise<void>((done) => server.listen(0, '127.0.0.1', done))
     const { port } = server.address() as AddressInfo
@@ -51,14 +51,16 @@ pushing(
     })
     const keys = generateVAPIDKeys()
     const agent = new Agent({ ca })
-    const push = createPush({ keys: () => keys, base: () => 'https://jarvis.home', agent })
+    const push = createPush({ keys: () => keys, agent })
 
     assert.ok(push.checkSecret!('{"endpoint":"http://127.0.0.1/x"}'))
     assert.is(push.checkSecret!(subscription), undefined)
     await push.send(message, {}, subscription)
     const [first] = got
     assert.is(first!.path, '/send/abc')
-    assert.is(first!.headers.topic, 'incident-12')
+    assert.is(first!.headers.topic, undefined, 'Apple refuses some topics')
+    const claims = /t=[^.]+\.([^.]+)/.exec(first!.headers.authorization as string)![1]!
+    assert.match(Buffer.from(claims, 'base64url').toString(), '"sub":"mailto:jarvis@example.org"')
     assert.is(first!.headers.urgency, 'high')
     const plain = decrypt(first!.body, {
       version: 'aes128gcm',
@@ -70,6 +72,12 @@ pushing(
     assert.is(shown.tag, 'incident-12')
     assert.is(shown.url, message.url)
     assert.ok(first!.body.length <= 4096, `${first!.body.length} bytes`)
+
+    status = 403
+    assert.match(
+      String(await push.send(message, {}, subscription).catch(String)),
+      '403: BadJwtToken',
+    )
 
     status = 410
     const gone = await push.send(message, {}, subscription).catch((error: DeliveryError) => error)

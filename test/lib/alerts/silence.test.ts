@@ -100,7 +100,7 @@ silence('a hold of the node keeps its guests out of the mail until it ends', asy
   t.incidents.holds.add({ ...hold, until: t.clock.now() + hours(1) })
   turn(t, 'stopped')
   assert.equal(await pass(t, minutes(59)), [])
-  assert.equal(await pass(t, minutes(5)), [`Still: ${CRASHED}`])
+  assert.equal(await pass(t, minutes(5)), [`Ongoing: ${CRASHED}`])
 })
 
 silence('a weekly maintenance window lasts over midnight, and only on its day', async (t) => {
@@ -161,7 +161,7 @@ silence('an action that did not help ends no reminders, and all are one thread',
   await pass(t, minutes(2))
   const action = { id: 1, tool: 'guest_start', target: 'guest/303', label: 'Start', by: 'a script' }
   t.bus.emit('action.finished', { ...action, state: 'failed', text: '', tookS: 1 })
-  assert.equal(await pass(t, minutes(10)), [CRASHED, `Still: ${CRASHED}`])
+  assert.equal(await pass(t, minutes(10)), [CRASHED, `Ongoing: ${CRASHED}`])
   const [first, second] = t.mailbox.mails
   assert.ok(first!.references)
   assert.is(second!.references, first!.references)
@@ -194,7 +194,7 @@ silence('a person who confirms the own request gets no mail about it', async (t)
   t.bus.emit('approval.requested', { ...request, id: 2, label: '303 homeassistant' })
   await pass(t, seconds(30))
   t.bus.emit('approval.ended', { ...request, id: 1, label: 'confirmed', state: 'used' })
-  assert.equal(await pass(t, minutes(3)), ['An approval waits: Stop 303 homeassistant hard'])
+  assert.equal(await pass(t, minutes(3)), ['Approval required: Stop 303 homeassistant hard'])
 })
 
 silence('a login that was made without a password is told while it can be refused', async (t) => {
@@ -213,14 +213,24 @@ silence('one wrong address does not make the others get a mail every hour', asyn
 })
 
 silence('a full disk is told past the outbox, and what waits leaves afterwards', async (t) => {
-  turn(t, 'stopped')
+  t.bus.emit('approval.requested', {
+    id: 1,
+    tool: 'guest_start',
+    target: 'guest/303',
+    label: '303',
+    by: 'alice',
+    isByPerson: true,
+  })
   await pass(t, POLL_MS)
   t.db.run('pragma query_only = on')
   for (let i = 0; i < 2; i++) t.bus.emit('disk.full', { text: 'The disk is full.' })
   await pass(t, minutes(3))
   await until(() => t.mailbox.mails.length > 0)
   t.db.run('pragma query_only = off')
-  assert.equal(await pass(t, minutes(2)), ['Jarvis cannot save anything', CRASHED])
+  assert.equal(await pass(t, minutes(2)), [
+    'Jarvis cannot save anything',
+    'Approval required: Start 303',
+  ])
 })
 
 silence('an order with a time that did not run is told', async (t) => {

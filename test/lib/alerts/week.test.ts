@@ -223,25 +223,28 @@ const badDay = (day: number): Change[] => {
   ]
 }
 
-week('five incidents a day bring at most three alerts a day, and none is left out', async () => {
-  const bad = Array.from({ length: 7 }, (_, day) => badDay(day)).flat()
-  const { got, incidents, memory } = await playWeek([...ordinary, ...bad])
-  const told = incidents.filter((incident) => incident.severity !== 'info')
-  assert.is(told.length, 35, JSON.stringify(told.map((i) => `${i.name} ${i.says}`)))
-  for (let day = 0; day < 7; day++) {
-    const alerts = got.filter((message) => dayOf(message) === day && !isReport(message))
-    assert.ok(alerts.length <= 3, JSON.stringify(alerts))
-  }
-  for (const { name, says, severity, seenSince, openedAt } of told) {
-    const since = Math.min(seenSince, openedAt) - MONDAY
-    const soon = severity === 'crit' ? minutes(2) : days(1) + minutes(1)
-    const message = got.find(
-      ({ at, subject, text }) =>
-        at >= since && at <= since + soon && `${subject}\n${text}`.includes(`${name} ${says}`),
-    )
-    if (since + soon < days(7)) assert.ok(message, `${name} ${says} at ${since / hours(1)} h`)
-  }
-  assert.ok(mib(memory[6]! - memory[1]!) < 2, `MiB after each day: ${memory.map(mib)}`)
-})
+week(
+  'five incidents a day bring an alert and a recovery for the critical two; none is left out',
+  async () => {
+    const bad = Array.from({ length: 7 }, (_, day) => badDay(day)).flat()
+    const { got, incidents, memory } = await playWeek([...ordinary, ...bad])
+    const told = incidents.filter((incident) => incident.severity !== 'info')
+    assert.is(told.length, 35, JSON.stringify(told.map((i) => `${i.name} ${i.says}`)))
+    for (let day = 0; day < 7; day++) {
+      const alerts = got.filter((message) => dayOf(message) === day && !isReport(message))
+      assert.ok(alerts.length <= 4, JSON.stringify(alerts))
+    }
+    for (const { name, says, severity, seenSince, openedAt } of told) {
+      const since = Math.min(seenSince, openedAt) - MONDAY
+      const soon = severity === 'crit' ? minutes(2) : days(1) + minutes(1)
+      const message = got.find(
+        ({ at, subject, text }) =>
+          at >= since && at <= since + soon && `${subject}\n${text}`.includes(`${name} ${says}`),
+      )
+      if (since + soon < days(7)) assert.ok(message, `${name} ${says} at ${since / hours(1)} h`)
+    }
+    assert.ok(mib(memory[6]! - memory[1]!) < 2, `MiB after each day: ${memory.map(mib)}`)
+  },
+)
 
 week.run()

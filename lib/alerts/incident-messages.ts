@@ -1,0 +1,68 @@
+/** The texts of the messages about an incident. Pure. */
+import { harmless } from '../base/sanitize.ts'
+import type { KeptNote } from '../incidents/kept-notes.ts'
+import type { Incident } from '../incidents/store.ts'
+import type { RepairStatus } from '../runbooks/runbooks.ts'
+import type { Message } from './types.ts'
+
+const LONGEST_REASON = 600
+
+const causeOf = ({ name, says }: Incident): string => `${name} ${says}`
+const evidenceOf = ({ evidence }: Incident): string[] =>
+  evidence.map(({ label, value }) => `${label}: ${value}`)
+const linesOf = (...lines: (string | undefined)[]): string => lines.filter(Boolean).join('\n')
+
+const statusLine = (status: RepairStatus | undefined): string | undefined => {
+  if (status?.is === 'repairing') return 'An automatic repair is running.'
+  if (status?.is === 'approval') return `The repair needs approval #${status.approval}.`
+  return status && `No automatic repair: ${harmless(status.why, LONGEST_REASON)}`
+}
+
+export const alarmMessage = (
+  incident: Incident,
+  notes: readonly KeptNote[],
+  status?: RepairStatus,
+): Message => ({
+  topic: incident.severity === 'crit' ? 'critical' : 'warning',
+  severity: incident.severity,
+  subject: causeOf(incident),
+  text: linesOf(
+    ...evidenceOf(incident),
+    statusLine(status),
+    incident.nextStep,
+    ...notes.map(({ text, madeBy }) => `Note by ${madeBy}: ${text}`),
+  ),
+})
+
+/** An alarm and the request of its runbook as one message. `action`: `Reset 103 web`. */
+export const withApproval = (alarm: Message, action: string): Message => ({
+  topic: alarm.topic === 'critical' ? 'critical' : 'approval',
+  severity: alarm.severity === 'crit' ? 'crit' : 'warn',
+  subject: `${alarm.subject}. Approval required: ${action}`,
+  text: linesOf(alarm.text, 'Open the link to approve or deny the repair.'),
+})
+
+export const escalationMessage = (alarm: Message, why: string): Message => ({
+  topic: 'critical',
+  severity: alarm.severity === 'crit' ? 'crit' : 'warn',
+  subject: `Not repaired: ${alarm.subject}`,
+  text: linesOf(harmless(why, LONGEST_REASON), 'Jarvis does not try again.', alarm.text),
+})
+
+/** It names the cause too, because it may be the only message. `repair`: what a runbook did. */
+export const recoveryMessage = (incident: Incident, repair: string | undefined): Message => ({
+  topic: 'over',
+  severity: 'info',
+  subject: `Resolved: ${causeOf(incident)}`,
+  text: linesOf(resolutionOf(incident, repair), ...evidenceOf(incident)),
+})
+
+const resolutionOf = (incident: Incident, repair: string | undefined): string => {
+  if (repair) return `Repaired by Jarvis: ${harmless(repair, LONGEST_REASON)}`
+  return isEndedByAction(incident)
+    ? `Resolved by ${incident.endedBy}.`
+    : 'Resolved without a repair.'
+}
+
+export const isEndedByAction = ({ endedBy = 'by itself' }: Incident): boolean =>
+  endedBy !== 'by itself'
