@@ -29,7 +29,7 @@ const arrows: Record<string, string[]> = {
   setup: ['base', 'db', 'proxmox', 'ssh', 'auth', 'secrets', 'certificates'],
   cluster: ['base', 'db', 'events', 'proxmox', 'ssh'],
   incidents: ['base', 'db', 'cluster', 'events'],
-  alerts: ['base', 'db'],
+  alerts: ['base', 'db', 'incidents'],
   terminals: ['base', 'db', 'ssh', 'cluster', 'audit'],
   consoles: ['base', 'proxmox', 'terminals'],
   tools: [

@@ -32,14 +32,13 @@ export const createMailHtml =
       .ended({ object: incident.object, endedSince: clock.now() - days(RECENT_DAYS) })
       .filter(({ id, kind }) => kind === incident.kind && id !== incident.id).length
     const notes = incidents.keptNotes.about(incident)
-    const { stopUrl } = message
     return incidentMail({
+      message,
       incident,
       entries,
       repeats,
       notes,
       place,
-      stopUrl,
       timeZone: config.timeZone,
     })
   }

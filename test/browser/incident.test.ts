@@ -3,7 +3,7 @@ import { symlinkSync } from 'node:fs'
 import { join } from 'node:path'
 import type { Browser } from 'playwright-core'
 import * as assert from 'uvu/assert'
-import { type Clock, minutes, seconds, systemClock } from '../../lib/base/clock.ts'
+import { type Clock, seconds, systemClock } from '../../lib/base/clock.ts'
 import { paths } from '../../lib/base/urls.ts'
 import { run } from '../cli/driver.ts'
 import { alice } from '../support/cast.ts'
@@ -89,7 +89,6 @@ incident('a crash is told in the same words everywhere, and so is its end', asyn
   for (const [place, text] of await places()) assert.match(text, SENTENCE, `${place}: ${text}`)
   assert.match(await print('report'), SENTENCE)
   assert.match(await print('incidents'), 'ran out of memory and crashed')
-  clock.skip(minutes(1))
   await until(() => mailbox.mails.length > 0)
   assert.is(mailbox.mails[0]?.subject, SENTENCE)
 
@@ -99,8 +98,6 @@ incident('a crash is told in the same words everywhere, and so is its end', asyn
   clock.skip(seconds(20))
   // If the jump falls into a poll, its reading counts as old, and the wait begins again.
   await holds(page, `document.body.textContent.includes('Over: ${SENTENCE}')`, seconds(60))
-  clock.skip(minutes(5))
-  // No poll ran in the skipped minutes, which the mail may mention too.
   const isOver = () =>
     mailbox.mails.some(({ subject }) => subject?.includes(`Resolved: ${SENTENCE}`))
   await until(isOver)

@@ -1,9 +1,6 @@
 /** Repairs as the owner sees them: a crash at each level, a diagnosis, and the results of drills. */
 
-import type { AddressInfo } from 'node:net'
-import { text } from 'node:stream/consumers'
 import type { Browser } from 'playwright-core'
-import { SMTPServer } from 'smtp-server'
 import * as assert from 'uvu/assert'
 import { scriptedModel } from '../../cli/drills/menders.ts'
 import { type LlmLab, startLlmLab } from '../../lab/llm/server.ts'
@@ -11,6 +8,7 @@ import { paths } from '../../lib/base/urls.ts'
 import { saveReport } from '../../lib/runbooks/drill-report.ts'
 import { alice } from '../support/cast.ts'
 import { modelsAt } from '../support/chat.ts'
+import { openMailbox } from '../support/mailbox.ts'
 import { stateIn, until } from '../support/test-jarvis.ts'
 import { openTestJarvis, type TestJarvis } from '../support/whole-product.ts'
 import { browserSuite, holds, isLive, openChromium, sitDown } from './browser.ts'
@@ -18,43 +16,34 @@ import { browserSuite, holds, isLive, openChromium, sitDown } from './browser.ts
 type Context = {
   browser: Browser
   jarvis: TestJarvis
-  smtp: SMTPServer
+  mailbox: Awaited<ReturnType<typeof openMailbox>>
   models: LlmLab
-  mails: string[]
 }
 
 const repairs = browserSuite<Context>('repairs in a browser')
 repairs.before(async (t) => {
   t.browser = await openChromium()
   t.models = await startLlmLab({ llama: scriptedModel })
-  t.smtp = new SMTPServer({
-    authOptional: true,
-    disabledCommands: ['STARTTLS'],
-    async onData(stream, _, done) {
-      t.mails.push(await text(stream))
-      done()
-    },
-  })
-  await new Promise<void>((done) => t.smtp.listen(0, '127.0.0.1', done))
+  t.mailbox = await openMailbox()
 })
 repairs.before.each(async (t) => {
-  t.mails = []
+  t.mailbox.mails.length = 0
   t.jarvis = await openTestJarvis({ repairs: true, llm: modelsAt(t.models) })
 })
 repairs.after.each(async ({ browser, jarvis }) => {
   for (const context of browser.contexts()) await context.close()
   await jarvis.close()
 })
-repairs.after(async ({ browser, models, smtp }) => {
+repairs.after(async ({ browser, models, mailbox }) => {
   await browser.close()
   await models.close()
-  await new Promise<void>((done) => smtp.close(done))
+  await mailbox.close()
 })
 
 const row = (is: string) => `document.querySelector('#guest-303[data-is="${is}"]')`
 
 /** Sets the level and a mail channel, opens the overview, and lets guest 303 crash. */
-const crashAt = async (level: number, { browser, jarvis, smtp }: Context) => {
+const crashAt = async (level: number, { browser, jarvis, mailbox }: Context) => {
   const { page } = await sitDown(browser, jarvis)
   const post = async (path: string, form: Record<string, string | number>) => {
     const answer = await page.request.post(jarvis.url + path, {
@@ -63,14 +52,11 @@ const crashAt = async (level: number, { browser, jarvis, smtp }: Context) => {
     })
     assert.ok(answer.ok(), await answer.text())
   }
-  const server = `127.0.0.1:${(smtp.server.address() as AddressInfo).port}`
   await post(paths.machinesAction('level'), { level, agreed: level })
   await post(paths.alerts(), {
     kind: 'mail',
     name: 'mail',
-    server,
-    from: 'jarvis@example.org',
-    to: 'alice@example.org',
+    ...mailbox.settings,
     password: alice.password,
   })
   await isLive(page)
@@ -86,9 +72,10 @@ for (const level of [4, 3])
       await holds(page, `!${row('running')}`)
       await holds(page, row('running'))
       await page.locator('#panel-incidents .timeline', { hasText: /seen.*Start.*done/ }).waitFor()
-      const report = () => t.mails.find((mail) => mail.includes('Resolved: 303'))
+      const report = () => t.mailbox.mails.find(({ subject }) => subject?.includes('Resolved: 303'))
       await until(() => report() !== undefined)
-      assert.match(report() ?? '', /Before: 303 homeassistant[\s\S]*After: .*running/)
+      assert.match(String(report()?.html), /Repaired by Jarvis: .*running/)
+      assert.is(t.mailbox.mails.length, 1)
       await page.goto(t.jarvis.url + paths.runbooks())
       await page.getByRole('link', { name: 'Start it again: 303' }).click()
       await page.getByText('The problem is over.').first().waitFor()
@@ -99,8 +86,10 @@ repairs('at level 2 the start is proposed, and waits', async (t) => {
   const page = await crashAt(2, t)
   await holds(page, `document.querySelector('[action^="/approvals/1"], [href^="/approvals/1"]')`)
   await holds(page, row('crashed'))
-  await until(() => t.mails.length > 0)
-  assert.match(t.mails.join(), 'Approval required: Start 303')
+  const { mails } = t.mailbox
+  await until(() => mails.length > 0)
+  assert.match(mails[0]!.subject!, /^303 homeassistant .*crashed\. Approval required: Start 303/)
+  assert.match(String(mails[0]!.html), '/approvals/1')
   assert.is(stateIn(t.jarvis.lab, 303), 'stopped')
 })
 

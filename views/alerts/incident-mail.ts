@@ -1,12 +1,12 @@
 /** The mail about one incident: what is wrong or was, what happened when, and what to do. */
 import { html } from 'hono/html'
-import { count, dateTime, duration } from '../../lib/base/format.ts'
+import type { Message } from '../../lib/alerts/types.ts'
+import { count, dateTime } from '../../lib/base/format.ts'
 import { paths } from '../../lib/base/urls.ts'
 import type { KeptNote } from '../../lib/incidents/kept-notes.ts'
 import type { Incident, LogEntry } from '../../lib/incidents/store.ts'
 import { shown } from '../components/safe-text.ts'
 import type { Html } from '../layout.ts'
-import { endedWords } from '../report/daily.ts'
 import {
   type MailPlace,
   MONO,
@@ -18,9 +18,11 @@ import {
   mailTable,
   type Tone,
   tones,
+  WHY,
 } from './mail.ts'
 
 export type IncidentMail = {
+  message: Pick<Message, 'topic' | 'subject' | 'text' | 'url' | 'stopUrl'>
   incident: Incident
   /** The oldest first. */
   entries: readonly LogEntry[]
@@ -29,58 +31,60 @@ export type IncidentMail = {
   notes?: readonly KeptNote[]
   place: MailPlace
   timeZone: string
-  stopUrl?: string | undefined
 }
 
 const MOST_ENTRIES = 8
 export const RECENT_DAYS = 14
 
 export const incidentMail = ({
+  message,
   incident,
   entries,
   repeats = 0,
   notes = [],
   place,
   timeZone,
-  stopUrl,
 }: IncidentMail): string => {
-  const { endedAt, seenSince, name, says, nextStep, evidence, severity } = incident
-  const sentence = `${shown(name)} ${shown(says)}`
+  const { endedAt, seenSince, evidence, severity } = incident
   const time = (at: number) => dateTime(at, timeZone).slice(11)
-  const isOver = endedAt !== undefined
-  const link = place.base && `${place.base}${paths.incident(incident.id)}`
+  const isOver = message.topic === 'over'
+  const page = paths.incident(incident.id)
+  const link = message.url ?? (place.base && `${place.base}${page}`)
+  // Evidence and notes have tables of their own.
+  const inTables = ['Note by ', ...evidence.map(({ label }) => `${label}: `)]
+  const lead = message.text
+    .split('\n')
+    .filter((line) => !inTables.some((start) => line.startsWith(start)))
   return mailFrame(
     {
       tone: isOver ? 'good' : severity,
-      first: isOver
-        ? `Over after ${duration((endedAt - seenSince) / 1000)}. Nothing for you to do.`
-        : `${sentence}.`,
+      first: `${shown(message.subject)}.`,
       place,
-      stopUrl,
-      why: isOver ? 'You were told of this problem, so you hear of its end.' : WHY_OPEN[severity],
+      stopUrl: message.stopUrl,
+      why: isOver ? WHY : WHY_OPEN[severity],
     },
-    html`${mailLead(isOver ? `${sentence}. ${endedWords(incident)}` : shown(nextStep, `Since ${time(seenSince)}.`))}
-${isOver ? phases(incident, entries, time) : ''}
+    html`${mailLead(shown(lead.join(' '), '') || `Since ${time(seenSince)}.`)}
+${isOver && endedAt !== undefined ? phases(incident, entries, time) : ''}
 ${notes.length > 0 ? html`${mailHeading('What was learnt')}${mailTable(notes.map(({ text, madeBy }) => mailCell(`${shown(madeBy)}: ${text}`)))}` : ''}
 ${evidence.length > 0 ? html`${mailHeading('What shows it')}${mailTable(evidence.map((e) => html`${mailCell(shown(e.label), { tone: 'quiet', style: 'width:150px' })}${mailCell(shown(e.value))}`))}` : ''}
 ${mailHeading('What happened', incident.times > 1 ? `it came back ${count(incident.times - 1, 'time')}` : '')}
 ${mailTable(entries.slice(-MOST_ENTRIES).map((e) => html`${mailCell(time(e.at), { tone: 'quiet', style: `${MONO};width:80px` })}${mailCell(entryText(e))}`))}
 ${repeats > 0 ? html`${mailHeading('Not the first time')}<p style="margin:0">This happened ${repeats + 1} times in ${RECENT_DAYS} days.</p>` : ''}
-${link ? mailButton('See the incident', link) : ''}`,
+${link ? mailButton(link.endsWith(page) ? 'See the incident' : 'Review the approval', link) : ''}`,
   )
 }
 
 const WHY_OPEN = {
   info: '',
-  warn: 'You get this because this channel wants warnings.',
+  warn: WHY,
   crit: 'You get this because something is down. It comes again until somebody answers.',
 }
 
 const entryWords: Partial<Record<LogEntry['what'], string>> = {
-  opened: 'Seen',
-  returned: 'It came back',
+  opened: 'Detected',
+  returned: 'Reopened',
   worse: 'Changed',
-  ended: 'Over',
+  ended: 'Resolved',
 }
 
 const entryText = ({ what, text, who }: LogEntry): string => {

@@ -211,7 +211,7 @@ alerting(
     await pass(t, hours(12))
     assert.equal(
       t.got.map((m) => m.subject),
-      ['306 web crashed', ...[303, 304, 305].map((n) => `Resolved: ${n} web crashed`)],
+      ['Ongoing: 306 web crashed', ...[303, 304, 305].map((n) => `Resolved: ${n} web crashed`)],
     )
   },
 )
@@ -257,7 +257,7 @@ alerting('what waited while Jarvis was off for a day is told as it stands now', 
   await pass(t, minutes(3))
   assert.equal(
     t.got.map((m) => m.subject),
-    ['Resolved: 303 web crashed', '304 web crashed'],
+    ['Resolved: 303 web crashed', 'Ongoing: 304 web crashed'],
   )
 })
 

@@ -1,9 +1,7 @@
 /** The pages of incidents, and what a person says about one. */
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import { createIncidentAlerts } from '../../../lib/alerts/incident-alerts.ts'
-import { createOutbox } from '../../../lib/alerts/outbox.ts'
-import type { Message } from '../../../lib/alerts/types.ts'
+import { alarmMessage } from '../../../lib/alerts/incident-messages.ts'
 import { days, systemClock } from '../../../lib/base/clock.ts'
 import { createIncidentStore } from '../../../lib/incidents/store.ts'
 import type { Problem } from '../../../lib/incidents/types.ts'
@@ -95,17 +93,11 @@ pages('a kept note outlives its incident and is shown the next time', async ({ j
 })
 
 pages('the alert and its mail have the kept note', ({ jarvis, id }) => {
-  const queued: Message[] = []
-  createIncidentAlerts({
-    outbox: createOutbox({ db: jarvis.db, clock: systemClock, isOnHold: () => false }),
-    wanting: () => [],
-    queue: (message) => queued.push(message),
-    link: () => undefined,
-    notesAbout: jarvis.incidents.keptNotes.about,
-  }).opened(jarvis.incidents.find(id)!)
-  assert.match(queued[0]!.text, 'Note by alice: Reseat the <red> cable')
+  const incident = jarvis.incidents.find(id)!
+  const alarm = alarmMessage(incident, jarvis.incidents.keptNotes.about(incident))
+  assert.match(alarm.text, 'Note by alice: Reseat the <red> cable')
   const mailHtml = createMailHtml({ ...jarvis, clock: systemClock })
-  assert.match(mailHtml({ ...queued[0]!, incident: id }, undefined), 'Reseat the &lt;red&gt;')
+  assert.match(mailHtml({ ...alarm, incident: id }, undefined), 'Reseat the &lt;red&gt;')
 })
 
 pages('only a person keeps and deletes notes, five at most', async ({ jarvis, id }) => {
