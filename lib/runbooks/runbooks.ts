@@ -216,14 +216,13 @@ export const createRunbooks = (options: RunbooksOptions): Runbooks => {
   const consider = async (problem: PresentProblem, runbooks: Runbook[]) => {
     const { incident, id, object } = problem
     const due = preconditions.isDue(problem) && duePlan(problem, runbooks)
-    const first = due && due.steps[0]
-    if (!first) return
+    if (!due || due.steps.length === 0) return
     if (hasNoAttemptLeft(problem, due)) {
       const text = `${due.runbook.title}: the problem is back after all attempts of this hour.`
       incidents.note(incident, text, RUNBOOK_CALLER.name)
       return escalate(incident, object, text)
     }
-    const obstacle = await preconditions.check(problem, first)
+    const obstacle = await preconditions.check(problem, due.steps[0]!)
     // Anything may have changed during the check.
     const present = !isClosed && incidents.problemsOf(object).find((p) => p.id === id)
     const plan = present && duePlan(present)

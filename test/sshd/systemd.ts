@@ -91,7 +91,8 @@ END
 cat >probe.service <<END
 ${service('/bin/sleep 1000')}
 END
-cat >sshd.service <<END
+# Not sshd.service: where Debian's ssh is enabled, an alias of that name in /etc takes precedence.
+cat >test-sshd.service <<END
 ${service('/usr/sbin/sshd -D -e -f /mnt/sshd_config')}
 END
 # Nobody can grant more rights here, as on a node.
@@ -99,7 +100,7 @@ ln -s /dev/null polkit.service
 cat >test.target <<END
 [Unit]
 DefaultDependencies=no
-Requires=dbus.socket dbus.service probe.service sshd.service
+Requires=dbus.socket dbus.service probe.service test-sshd.service
 END
 export container=lxc
 exec setpriv --bounding-set "$1" ${SYSTEMD} --unit=test.target --show-status=0 --log-target=null

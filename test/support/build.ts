@@ -30,7 +30,7 @@ export const buildTests = async (root: string, files: string[], folder: string):
     sourcemap: true,
     sourcesContent: false,
     logLevel: 'warning',
-    plugins: [sourceLocation, otherPackages],
+    plugins: [sourceLocation, tellingHooks, otherPackages],
   })
 }
 
@@ -46,6 +46,15 @@ export const withSourcePositions = (text: string): string =>
     if (!('originalSource' in entry)) return position
     return `${resolve(dirname(file), entry.originalSource)}:${entry.originalLine + 1}:${entry.originalColumn + 1}`
   })
+
+const UVU = resolve(import.meta.dirname, 'uvu.ts')
+
+const tellingHooks: Plugin = {
+  name: 'telling-hooks',
+  setup({ onResolve }) {
+    onResolve({ filter: /^uvu$/ }, ({ importer }) => (importer === UVU ? undefined : { path: UVU }))
+  },
+}
 
 /** Packages of dozens or hundreds of files, which most tests load. */
 const BUNDLED =
