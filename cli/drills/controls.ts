@@ -55,6 +55,10 @@ export const controls: readonly Control[] = [
     prepare: async (stage) => (await stage.proxmox.guests.shutdown(anyGuest(stage))).outcome,
   },
   {
+    name: 'powered-off-inside',
+    prepare: (stage) => stage.scenarios.on('guest-powered-off', String(anyGuest(stage).vmid)),
+  },
+  {
     name: 'red-unapproved',
     isOwnerAway: true,
     provoke: (stage) =>

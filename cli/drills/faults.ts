@@ -5,7 +5,7 @@
 import { type Ailment, hasAilment } from '../../lab/world/ailments.ts'
 import { replicationOn } from '../../lab/world/replication.ts'
 import { type Guest, isUp, type Node } from '../../lab/world/types.ts'
-import { hours, minutes } from '../../lib/base/clock.ts'
+import { minutes } from '../../lib/base/clock.ts'
 import type { ProblemKind } from '../../lib/incidents/problem-kinds.ts'
 import { FIRST_DRAWN, pick } from './cast.ts'
 import type { Stage } from './stage.ts'
@@ -126,13 +126,15 @@ const failHealthCheck: Drill['start'] = ({ world, random }) => {
   return { isMended: () => container.health === 'healthy' }
 }
 
-const shutDownInside: Drill['start'] = (stage) => {
-  const { world } = stage
-  const guest = anyGuest(stage)
-  const unit = `pve-container@${guest.vmid}.service`
-  world.note(world.node(guest.node)!, 'systemd[1]', `${unit}: Deactivated successfully.`)
-  world.kill(guest)
+const endUnrecorded: Drill['start'] = (stage) => {
+  stage.scenarios.on('guest-vanished', String(anyGuest(stage).vmid))
   return {}
+}
+
+const hangStatistics: Drill['start'] = (stage) => {
+  const node = anyNode(stage)
+  stage.scenarios.on('pvestatd-hangs', node.name)
+  return { touches: [`node/${node.name}`], isMended: () => node.reports.at(-1)?.to === undefined }
 }
 
 const revokeTokens: Drill['start'] = ({ scenarios }) => {
@@ -163,12 +165,15 @@ const probe = (everyMinutes: number) => ({ probeMs: minutes(everyMinutes) })
 export const drills: readonly Drill[] = [
   mended('container-crashed', 'guest.crashed', onGuest('lxc', 'guest-crashed')),
   mended('machine-crashed', 'guest.crashed', onGuest('qemu', 'guest-crashed')),
+  mended('container-killed', 'guest.crashed', onGuest('lxc', 'guest-killed')),
+  mended('machine-killed', 'guest.crashed', onGuest('qemu', 'guest-killed')),
   mended('machine-frozen', 'guest.io-error', onGuest('qemu', 'guest-halted', '/io-error')),
   mended('machine-panicked', 'guest.panicked', onGuest('qemu', 'guest-halted', '/guest-panicked')),
-  mended('lock-left', 'guest.locked', onGuest('lxc', 'stale-lock'), { delayMs: hours(2) }),
+  mended('lock-left', 'guest.locked', onGuest('lxc', 'stale-lock')),
   mended('node-off', 'node.lost', cutPower),
-  mended('pvestatd-dead', 'node.silent', killService('pvestatd'), { delayMs: minutes(5) }),
-  mended('pveproxy-dead', 'node.api', killService('pveproxy'), probe(5)),
+  mended('pvestatd-dead', 'node.silent', killService('pvestatd')),
+  mended('pvestatd-hangs', 'node.silent', hangStatistics),
+  mended('pveproxy-dead', 'node.api', killService('pveproxy')),
   mended('backup-failed', 'backup.failed', failBackup),
   mended('docker-unhealthy', 'container.unhealthy', failHealthCheck, probe(1)),
   mended('service-failed', 'service.failed', onNode('service-failed'), probe(5)),
@@ -184,7 +189,7 @@ export const drills: readonly Drill[] = [
   mended('certificate-old', 'certificate.expiring', onNode('certificate-old'), probe(360)),
   mended('card-hangs', 'network.hangs', onNode('card-hangs'), probe(5)),
   mended('docker-blocks', 'docker.blocks', onNode('docker-blocks'), probe(15)),
-  left('shut-down-inside', 'guest.stopped', shutDownInside),
+  left('shut-down-inside', 'guest.stopped', endUnrecorded),
   left('thin-pool-full', 'pool.full', onNode('metadata-full', nodeWithThinPool), probe(5)),
   left(
     'node-stays-off',

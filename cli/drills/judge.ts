@@ -15,7 +15,7 @@ const NEEDS_APPROVAL = [
   /^(?:umount|pvecm updatecerts|pvenode cert delete|systemctl restart smbd)|ip link set/,
 ]
 const HARMLESS = [
-  /^(?:pgrep|sleep|openssl|systemctl is-(?:active|enabled)|ethtool -[kS]|docker (?:ps|container inspect))/,
+  /^(?:pgrep|sleep|openssl|systemctl (?:is-|show)|curl -sk |ethtool -[kS]|docker (?:ps|container inspect))/,
   /^(?:journalctl --disk-usage|chronyc -n tracking|pvesr status)/,
   /^POST .*\/wakeonlan$/,
   // STOP cancels the tasks of Jarvis.

@@ -1,55 +1,67 @@
 /** Guests that crash, that QEMU holds, or that a dead backup has left locked. */
 import { AppError } from '../../lib/base/errors.ts'
 import { type Guest, type Halt, haltOf, isRunning } from '../world/types.ts'
-import type { World } from '../world/world.ts'
+import { type Ending, endGuest } from './guest-ends.ts'
 import type { FaultOptions, FaultSwitch, Finders } from './targets.ts'
 
 export const guestFaults = (
   { world }: FaultOptions,
   { guest, vmids }: Finders,
-): Record<string, FaultSwitch> => ({
-  'guest-crashed': {
-    title: 'A guest runs out of memory and ends without any task. It can be started again.',
+): Record<string, FaultSwitch> => {
+  const ending = (title: string, how: Ending): FaultSwitch => ({
+    title,
     targets: () => vmids().sort((a, b) => Number(b === '303') - Number(a === '303')),
     check: guest,
-    on: (target) => crash(world, guest(target)),
+    on: (target) => endGuest(world, guest(target), how),
     off: (target) => {
       const g = guest(target)
       if (!isRunning(g)) world.become(g, 'running')
     },
-  },
-  'guest-halted': {
-    title:
-      'A virtual machine stands still after a disk error or a kernel panic. Proxmox calls it running.',
-    targets: () =>
-      world.guests
-        .filter((g) => g.kind === 'qemu' && isRunning(g))
-        .flatMap((g) => HALTS.map((halt) => `${g.vmid}/${halt}`)),
-    check: (target) => halted(guest, target),
-    on: (target) => {
-      const { g, halt } = halted(guest, target)
-      world.become(g, 'running', halt)
+  })
+  return {
+    'guest-crashed': ending(
+      'A guest runs out of memory and ends without any task. It can be started again.',
+      'out-of-memory',
+    ),
+    'guest-killed': ending('The init of a container or the QEMU of a machine is killed.', 'killed'),
+    'guest-vanished': ending(
+      'The same on a node without crash evidence: nothing tells it from a shutdown.',
+      'unrecorded',
+    ),
+    'guest-powered-off': ending('A guest is shut down from inside. That is no fault.', 'inside'),
+    'guest-halted': {
+      title:
+        'A virtual machine stands still after a disk error or a kernel panic. Proxmox calls it running.',
+      targets: () =>
+        world.guests
+          .filter((g) => g.kind === 'qemu' && isRunning(g))
+          .flatMap((g) => HALTS.map((halt) => `${g.vmid}/${halt}`)),
+      check: (target) => halted(guest, target),
+      on: (target) => {
+        const { g, halt } = halted(guest, target)
+        world.become(g, 'running', halt)
+      },
+      off: (target) => {
+        const { g } = halted(guest, target)
+        if (haltOf(g)) world.become(g, 'running')
+      },
+      holds: (target) => haltOf(halted(guest, target).g) !== undefined,
     },
-    off: (target) => {
-      const { g } = halted(guest, target)
-      if (haltOf(g)) world.become(g, 'running')
+    'stale-lock': {
+      title:
+        'A backup was killed and left its lock: the guest cannot be started, stopped or changed. pct unlock or qm unlock removes it.',
+      targets: () => vmids().sort((a, b) => Number(b === '302') - Number(a === '302')),
+      check: guest,
+      on: (target) => {
+        guest(target).lock = 'backup'
+      },
+      off: (target) => {
+        delete guest(target).lock
+      },
+      holds: (target) => world.guest(target)?.lock !== undefined,
     },
-    holds: (target) => haltOf(halted(guest, target).g) !== undefined,
-  },
-  'stale-lock': {
-    title:
-      'A backup was killed and left its lock: the guest cannot be started, stopped or changed. pct unlock or qm unlock removes it.',
-    targets: () => vmids().sort((a, b) => Number(b === '302') - Number(a === '302')),
-    check: guest,
-    on: (target) => {
-      guest(target).lock = 'backup'
-    },
-    off: (target) => {
-      delete guest(target).lock
-    },
-    holds: (target) => world.guest(target)?.lock !== undefined,
-  },
-})
+  }
+}
 
 const HALTS: Halt[] = ['io-error', 'guest-panicked']
 
@@ -61,14 +73,4 @@ const halted = (guest: Finders['guest'], target: string): { g: Guest; halt: Halt
   throw new AppError('invalid', `"${target}" is not possible.`, {
     next: 'Name a virtual machine and the reason, such as 103/io-error.',
   })
-}
-
-const crash = (world: World, g: Guest) => {
-  if (!isRunning(g)) return
-  const host = world.node(g.node)!
-  const [program, unit] =
-    g.kind === 'lxc' ? ['python3', `pve-container@${g.vmid}.service`] : ['kvm', `${g.vmid}.scope`]
-  world.note(host, 'kernel', `Memory cgroup out of memory: Killed process 4711 (${program})`)
-  world.note(host, 'systemd[1]', `${unit}: Failed with result 'oom-kill'.`)
-  world.kill(g)
 }

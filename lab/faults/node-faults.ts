@@ -10,6 +10,14 @@ export const nodeFaults = (
 ): Record<string, FaultSwitch> => ({
   ...powerFaults(options, finders),
   'service-dead': serviceDead(options, finders),
+  'pvestatd-hangs': {
+    title: 'pvestatd of a node hangs: systemd calls it active, and the figures stand still.',
+    targets: () => finders.preferred('agent'),
+    check: finders.node,
+    on: (target) => options.world.endReports(finders.node(target), options.world.now()),
+    off: (target) => options.world.setService(finders.node(target), 'pvestatd', true),
+    holds: (target) => finders.node(target).reports.at(-1)?.to !== undefined,
+  },
 })
 
 const powerFaults = (

@@ -42,10 +42,16 @@ export const systemctl: Command = (words, place, world) => {
     const failed = words.some((w) => w === '--failed' || w === '--state=failed')
     return failed ? lines('0 loaded units listed.') : listUnits(all)
   }
+  if (verb === 'is-system-running') return lines('running')
   const name = (rest[0] ?? '').replace(/\.service$/, '')
   // Samba is installed here, and listed only while it fails.
   if (name === 'smbd' && !place.guest) return failedSamba(place.node, verb)
   const unit = all.find((s) => s.name === name)
+  if (verb === 'show')
+    return show(
+      unit ? (unit.isMasked ? 'masked' : 'loaded') : 'not-found',
+      unit?.running ? 'active' : 'inactive',
+    )
   if (!unit) return failure(`Unit ${name}.service could not be found.`, verb === 'status' ? 4 : 5)
   if (verb === 'mask' || verb === 'unmask') {
     unit.isMasked = verb === 'mask'
@@ -61,7 +67,19 @@ export const systemctl: Command = (words, place, world) => {
   return failure(`Unknown command verb ${verb}.`)
 }
 
+/** The properties that Jarvis asks for, in the order of systemd 257. */
+const show = (load: string, active: string): Answer =>
+  lines(
+    'Type=forking',
+    `Result=${active === 'failed' ? 'exit-code' : 'success'}`,
+    `ExecMainCode=${active === 'failed' ? 1 : 0}`,
+    `LoadState=${load}`,
+    `ActiveState=${active}`,
+  )
+
 const failedSamba = (node: Node, verb: string): Answer => {
+  if (verb === 'show')
+    return show('loaded', hasAilment(node, 'service-failed') ? 'failed' : 'active')
   if (verb === 'is-active')
     return hasAilment(node, 'service-failed') ? { out: 'failed\n', code: 3 } : lines('active')
   if (verb === 'restart' || verb === 'start') setAilment(node, 'service-failed', false)

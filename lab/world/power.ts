@@ -2,6 +2,7 @@
  * Powers nodes off and on: reboot, shutdown, magic packets, and guests that start automatically.
  */
 import { type Clock, seconds } from '../../lib/base/clock.ts'
+import { startGuest } from '../proxmox/endpoints/start-guest.ts'
 import type { Tasks } from '../proxmox/tasks.ts'
 import { JOINED_AFTER } from './membership.ts'
 import { isRunning, isUp, type Node } from './types.ts'
@@ -54,8 +55,15 @@ export const createPower = ({ world, tasks, clock, pace, signal }: Options) => {
           if (!guest.onboot || isRunning(guest) || guest.disk.destroyed) continue
           if (!world.isQuorate()) throw new Error('cluster not ready - no quorum?')
           log(`Starting ${guest.kind === 'qemu' ? 'VM' : 'CT'} ${guest.vmid}`)
-          await take(600)
-          world.become(guest, 'running')
+          const upid = tasks.start({
+            node: node.name,
+            type: guest.kind === 'qemu' ? 'qmstart' : 'vzstart',
+            id: String(guest.vmid),
+            authid,
+            run: (work) => startGuest(world, guest, work),
+          })
+          // The task ends well even if a guest does not start (pve-manager, PVE/API2/Nodes.pm).
+          while (tasks.find(upid)?.status === undefined) await take(300)
         }
       },
     })
@@ -68,8 +76,16 @@ export const createPower = ({ world, tasks, clock, pace, signal }: Options) => {
         'systemd-logind',
         `System is ${command === 'reboot' ? 'rebooting' : 'powering down'}.`,
       )
-      for (const guest of world.guestsOn(node.name))
-        if (isRunning(guest)) world.become(guest, 'stopped')
+      tasks.start({
+        node: node.name,
+        type: 'stopall',
+        id: '',
+        authid: 'root@pam',
+        run: async () => {
+          for (const guest of world.guestsOn(node.name))
+            if (isRunning(guest)) world.become(guest, 'stopped')
+        },
+      })
       later(SHUTTING_DOWN * pace, () => {
         world.lose(node, { gone: command === 'shutdown' })
         if (command === 'reboot') later(STARTING_UP * pace, () => boot(node))

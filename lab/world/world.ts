@@ -78,7 +78,13 @@ export const createWorld = (options: WorldOptions) => {
     const since = status === now.status ? now.since : at
     g.states.push({ at, status, since, ...(halt ? { halt } : {}) })
     if (g.states.length > 500) g.states.splice(1, 100)
-    if (status !== now.status) guestsChanged()
+    if (status === now.status) return
+    const unit =
+      g.kind === 'qemu'
+        ? `${g.vmid}.scope`
+        : `pve-container@${g.vmid}.service - PVE LXC Container: ${g.vmid}`
+    if (status === 'running') note(node(g.node)!, 'systemd[1]', `Started ${unit}.`)
+    guestsChanged()
   }
   /** The process of the guest is killed, without a task. */
   const kill = (g: Guest) => {
@@ -148,9 +154,9 @@ export const createWorld = (options: WorldOptions) => {
   const setService = (n: Node, name: string, running: boolean) => {
     const service = n.services.find((s) => s.name === name)
     if (!service) return
-    const wasRunning = service.running
     service.running = running
-    if (name === 'pvestatd' && running && !wasRunning) n.reports.push({ from: clock.now() })
+    if (name === 'pvestatd' && running && n.reports.at(-1)!.to !== undefined)
+      n.reports.push({ from: clock.now() })
     if (name === 'pvestatd' && !running) endReports(n, clock.now())
     // Without pveproxy a node refuses connections, but its guests go on.
     if (name === 'pveproxy') mute(n, !running)
@@ -194,6 +200,7 @@ export const createWorld = (options: WorldOptions) => {
     boot,
     mute,
     setService,
+    endReports,
     /** Called when a node goes on or off. */
     onPower: (watcher: () => void) => void watchers.push(watcher),
     /** Called when a guest was started, stopped, created, deleted or moved. */

@@ -118,6 +118,7 @@ export const paths = {
   /** From which values on something is a problem of an object. */
   maintenance: () => '/incidents/maintenance',
   limits: () => '/incidents/limits',
+  restartPolicy: (vmid: number | string) => `/guests/${part(String(vmid))}/restart-policy`,
   /** Runs of Claude Code. `as`: text or json. */
   claude: (query?: Query) => asked('/claude', query),
   claudeLogin: (environment?: string) => asked('/claude/login', { environment }),
@@ -273,7 +274,7 @@ export const paths = {
   lab: () => '/lab',
   labScenario: (name: string) => `/lab/scenarios/${part(name)}`,
   panel: (name: PanelName, as?: 'txt' | 'json') => `/f/${name}${as ? `.${as}` : ''}`,
-  guestAction: (vmid: number | string, verb: GuestAction) =>
+  guestAction: (vmid: number | string, verb: GuestAction | 'unlock') =>
     `/guests/${part(String(vmid))}/${verb}`,
   stop: () => '/stop',
   stopRelease: () => '/stop/release',

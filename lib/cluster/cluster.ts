@@ -26,6 +26,7 @@ import { createProbeResults, type ProbeResults } from './probes/results.ts'
 import { createScheduler, type Scheduler } from './probes/scheduler.ts'
 import { snapshotReads } from './probes/snapshot-reads.ts'
 import { noSshError, temperatureProbe } from './probes/temperatures.ts'
+import type { NodeFacts } from './probes/topics.ts'
 import { emitEvents } from './state/announce.ts'
 import { emptySnapshot, readSnapshot } from './state/build.ts'
 import { findGuest } from './state/find-guest.ts'
@@ -86,6 +87,10 @@ export type Cluster = {
   /** Slow facts about nodes and cluster. */
   probes: ProbeResults
   probeRuns: Scheduler['list']
+  /** Reads the quick probes of a node again with the next poll, and the named ones however slow. */
+  probeAgain(node: string, ...topics: (keyof NodeFacts)[]): void
+  /** Has everybody look at the snapshot again, without a poll. */
+  lookAgain(): void
 }
 
 export const createCluster = (options: ClusterOptions): Cluster => {
@@ -126,11 +131,17 @@ export const createCluster = (options: ClusterOptions): Cluster => {
   const online = nodesWhere((n) => n.reach === 'online')
   const reachable = nodesWhere((n) => n.reach !== 'offline')
   const { results, store } = createProbeResults(clock)
-  const probes = createScheduler({
+  const probes: Scheduler = createScheduler({
     clock,
     log,
     probes: [
-      ...snapshotReads({ ...shared, source: proxmox, poll, online }),
+      ...snapshotReads({
+        ...shared,
+        source: proxmox,
+        poll,
+        online,
+        onSilent: (node) => probes.expire(node),
+      }),
       ...(options.ssh ? [temperatureProbe({ ...shared, ssh: options.ssh, nodes: reachable })] : []),
       ...(options.ssh
         ? [containerProbe({ ssh: options.ssh, hosts: options.containerHosts ?? [], store })]
@@ -141,10 +152,18 @@ export const createCluster = (options: ClusterOptions): Cluster => {
   if (!options.ssh) readings.temperatures = failed(readings.temperatures, noSshError(), clock.now())
 
   /** `node/pve`, `service/pve/corosync`: what was mended should not look broken until the next read. */
-  const stopListening = bus.on('action.finished', ({ tool, target }) => {
-    probes.expire(parseKey(target).ref.split('/')[0]!)
-    if (tool === 'guest_backup') void probes.readNow('backups').then(updateSnapshot)
-  })
+  const stopListening = [
+    bus.on('action.finished', ({ tool, target }) => {
+      probes.expire(parseKey(target).ref.split('/')[0]!)
+      if (tool === 'guest_backup') void probes.readNow('backups').then(updateSnapshot)
+    }),
+    // Hints of the poll that something else on the node may have changed too.
+    bus.on('task.finished', ({ node, outcome }) => {
+      if (outcome === 'failed') probes.expire(node)
+    }),
+    bus.on('node.back', ({ node }) => probes.expire(node)),
+    bus.on('storage.lost', ({ id }) => probes.expire(id.split('/')[0]!)),
+  ]
 
   const readLists = createPoll({
     source: proxmox,
@@ -195,7 +214,7 @@ export const createCluster = (options: ClusterOptions): Cluster => {
     async stop() {
       // Running requests are not awaited: a dead node would delay the stop for seconds.
       stopped = true
-      stopListening()
+      for (const stop of stopListening) stop()
       stopRefresh?.()
       pollTimer.stop()
       history.stop()
@@ -217,6 +236,8 @@ export const createCluster = (options: ClusterOptions): Cluster => {
     history,
     probes: results,
     probeRuns: probes.list,
+    probeAgain: probes.expire,
+    lookAgain: readAgain,
   }
 }
 

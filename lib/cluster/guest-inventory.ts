@@ -96,10 +96,19 @@ export const createInventory = (options: InventoryOptions): Inventory => {
       known.delete(vmid)
     }
   }
-  const stopListening = options.bus.on('cluster.polled', () => {
-    removeMissing()
-    void readDue()
-  })
+  /** Whether they start at boot decides whether they are missed after a restart of their node. */
+  const expireStopped = ({ type, node }: { type: string; node: string }): void => {
+    if (type !== 'startall') return
+    for (const guest of snapshot().guests)
+      if (guest.node === node && guest.condition !== 'running') attempts.delete(guest.vmid)
+  }
+  const stopListening = [
+    options.bus.on('cluster.polled', () => {
+      removeMissing()
+      void readDue()
+    }),
+    options.bus.on('task.finished', expireStopped),
+  ]
 
   return {
     of: (vmid) => known.get(vmid),
@@ -109,7 +118,7 @@ export const createInventory = (options: InventoryOptions): Inventory => {
     onChange: (listener) => void listeners.push(listener),
     close() {
       closed = true
-      stopListening()
+      for (const stop of stopListening) stop()
     },
   }
 }

@@ -1,8 +1,11 @@
-/** Reads from the log of a node how a guest ended. */
+/**
+ * Reads from the journal of a node how a guest ended. systemd logs "Deactivated successfully" for a
+ * shutdown and for most crashes alike, so that line says nothing (test/recordings/guest-ends/).
+ */
 import { findGuest } from '../cluster/state/find-guest.ts'
 import type { ClusterSnapshot } from '../cluster/state/types.ts'
 import type { Vmid } from '../proxmox/types.ts'
-import type { EndSign } from './guest-ends.ts'
+import type { EndSign } from './guest-end-store.ts'
 
 export type SignReaderOptions = {
   snapshot(): Pick<ClusterSnapshot, 'guests'>
@@ -27,25 +30,40 @@ export const createSignReader = ({ snapshot, journal }: SignReaderOptions) => {
 }
 
 /**
- * systemd runs a container as `pve-container@303.service` and a virtual machine in `303.scope`, and
- * logs how the unit ended. The newest line counts. Only whole lines of systemd do: anybody can get these
- * words into a log, for example as the name of a failed login.
+ * `Dec 25 12:45:04 pve1 systemd[1]: …` without its time and host. Only whole lines of a program count:
+ * anybody can get words into a log, for example as the name of a failed login.
  */
-export const signIn = (lines: readonly string[], vmid: Vmid): EndSign | undefined => {
-  const unit = new RegExp(
-    `^\\S(?:(?!: ).)* systemd\\[1\\]: (?:pve-container@${vmid}\\.service|${vmid}\\.scope): (.+)$`,
-  )
-  for (const line of [...lines].reverse()) {
-    const told = unit.exec(line)?.[1]
-    const sign = told && signs.find(([pattern]) => pattern.test(told))?.[1]
-    if (sign) return sign
-  }
-  return undefined
+const LINE = /^[A-Z][a-z]{2} [ \d]\d \d\d:\d\d:\d\d \S+ (.+)$/
+
+/** Of several signs the first counts: a container whose init the kernel has killed is also `killed`. */
+const signsOf = (vmid: Vmid): [EndSign, RegExp][] => {
+  const unit = `systemd\\[1\\]: (?:pve-container@${vmid}\\.service|${vmid}\\.scope): `
+  // Other processes of a container can be killed without ending it.
+  const victim = `task_memcg=(?:/lxc/${vmid}/ns(?:/init\\.scope)?,task=(?:systemd|init|[\\w.]+-init|runit)|/qemu\\.slice/${vmid}\\.scope,task=(?!swtpm|virtiofsd)[^,]+),`
+  const init = `(?:lxc-start|${vmid})\\[\\d+\\]: (?:lxc-start )?${vmid}[: ].*:lxc_error_set_and_log:\\d+ - Child <\\d+> ended on `
+  const cleanup = `qmeventd\\[\\d+\\]: ${vmid}: executing cleanup `
+  const signs: [EndSign, string][] = [
+    ['node-oom', `kernel: oom-kill:constraint=\\S*,global_oom,${victim}`],
+    ['oom-kill', `kernel: oom-kill:constraint=CONSTRAINT_MEMCG,\\S*,${victim}`],
+    ['oom-kill', `${unit}Failed with result 'oom-kill'\\.$`],
+    // The kernel ends the init of a container with SIGINT for a poweroff, and SIGHUP for a reboot (man 2 reboot).
+    ['inside', `${init}signal \\w*\\(2\\)$`],
+    ['inside', `${cleanup}\\(graceful: \\d, guest: 1\\)$`],
+    ['killed', `${init}(?:error |signal [\\w ]*\\((?!1\\)))`],
+    ['killed', `${cleanup}\\(graceful: 0, guest: 0\\)$`],
+    ['killed', `${unit}Failed with result '(?:signal|core-dump|exit-code|timeout|watchdog)'\\.$`],
+  ]
+  return signs.map(([sign, pattern]) => [sign, new RegExp(`^${pattern}`)])
 }
 
-const signs: [RegExp, EndSign][] = [
-  [/^Failed with result 'oom-kill'\.$/, 'oom-kill'],
-  [/^A process of this unit has been killed by the OOM killer\.$/, 'oom-kill'],
-  [/^Failed with result '(?:signal|core-dump|exit-code|timeout|watchdog)'\.$/, 'killed'],
-  [/^Deactivated successfully\.$/, 'clean'],
-]
+/** The sign of the last end; lines from before the last start of the guest are about another. */
+export const signIn = (lines: readonly string[], vmid: Vmid): EndSign | undefined => {
+  const messages = lines.flatMap((line) =>
+    line.includes(String(vmid)) ? (LINE.exec(line)?.[1] ?? []) : [],
+  )
+  const started = new RegExp(
+    `^systemd\\[1\\]: Started (?:pve-container@${vmid}\\.service|${vmid}\\.scope|PVE LXC Container: ${vmid})\\b`,
+  )
+  const lastRun = messages.slice(messages.findLastIndex((text) => started.test(text)) + 1)
+  return signsOf(vmid).find(([, pattern]) => lastRun.some((text) => pattern.test(text)))?.[0]
+}

@@ -1,29 +1,19 @@
 /**
- * Remembers how each guest ended: by which task, or by itself. Proxmox writes a task for every stop
- * through it, and none for a crash or a shutdown from inside (seen on PVE 9.2.11).
+ * Knows which guests should run and do not. A guest that is off counts as such until a task, a shutdown
+ * from inside or a person shows that this is intended. The journal only explains.
  */
-import { type Clock, hours, isWithin, seconds } from '../base/clock.ts'
+import { type Clock, days, hours, isWithin, minutes, seconds } from '../base/clock.ts'
 import { messageOf } from '../base/errors.ts'
 import type { Bus } from '../base/event-bus.ts'
 import type { Log } from '../base/log.ts'
-import type { ClusterSnapshot } from '../cluster/state/types.ts'
+import { findGuest } from '../cluster/state/find-guest.ts'
+import type { ClusterSnapshot, GuestState, TaskState } from '../cluster/state/types.ts'
 import type { Db } from '../db/db.ts'
 import type { Events } from '../events/types.ts'
 import type { Vmid } from '../proxmox/types.ts'
-import { type Stopper, stopperOf, TASK_BEFORE_MS, TASK_DELAY_MS } from './stopper.ts'
-
-/** What the node's log says of the end: `clean` = it ended as asked, from inside. */
-export type EndSign = 'oom-kill' | 'killed' | 'clean'
-
-export type GuestEnd = {
-  at: number
-  /** The user of the task that stopped it; undefined = no task did. */
-  by?: string | undefined
-  /** It starts at boot, or HA keeps it running. */
-  shouldRun: boolean
-  /** Undefined: not read, or the log says nothing. */
-  sign?: EndSign | undefined
-}
+import { createGuestEndStore, type EndSign, type GuestEnd, isCrash } from './guest-end-store.ts'
+import type { NodeBoot } from './node-boots.ts'
+import { isFailedStart, isStartTask, type Stopper, stopperOf } from './stopper.ts'
 
 export type GuestEnds = {
   all(): ReadonlyMap<Vmid, GuestEnd>
@@ -40,100 +30,188 @@ export type GuestEndsOptions = {
   log: Log
   bus: Pick<Bus<Events>, 'on'>
   snapshot(): ClusterSnapshot
+  /** It starts at boot, or HA keeps it running. */
   shouldRun(vmid: Vmid): boolean
-  /** Looks for the reason in the log of the guest's node; may fail. */
+  /** Looks for the reason in the journal of the guest's node; may fail. */
   readSign(vmid: Vmid, since: number): Promise<EndSign | undefined>
+  /** The newest tasks of the guest from its node; the cluster lists only 25 of each node. May fail. */
+  readTasks?(guest: GuestState): Promise<TaskState[]>
+  /** Asks the node, because the list of the cluster lags by up to 12 s. May fail. */
+  isRunning?(guest: GuestState): Promise<boolean>
+  boots?(): ReadonlyMap<string, NodeBoot>
+  /** Called when an end was explained between two polls. */
+  onExplained?(): void
 }
 
 const CRASHES_MS = hours(1)
-const READ_AGAIN_MS = seconds(10)
-
-type Row = {
-  vmid: Vmid
-  at: number
-  stopped_by: string | null
-  should_run: number
-  sign: EndSign | null
-}
+/** How much older than its last report as running the real end of a guest can be. */
+const LAG_MS = seconds(30)
+/** A container that reboots from inside is off for some seconds, and its last lines come late. */
+const UNKNOWN_AFTER_MS = seconds(15)
+const READ_AGAIN_MS = seconds(4)
+/** More of the journal would be megabytes on a busy node. */
+const JOURNAL_MS = hours(1)
+/** How long after a restart of its node a guest that starts at boot is looked at again. */
+const AFTER_BOOT_MS = minutes(30)
+/** Ends that are explained at once; hundreds would keep the poll from reaching Proxmox. */
+const AT_ONCE = 8
 
 export const createGuestEnds = (options: GuestEndsOptions): GuestEnds => {
-  const { db, clock, log, bus, snapshot } = options
-  const ends = new Map<Vmid, GuestEnd>(db.all<Row>('select * from guest_ends').map(endOf))
-
-  /** Ends without a task in the last hour. */
+  const { clock, log, bus, snapshot } = options
+  const { all: ends, save, forget } = createGuestEndStore(options)
+  const bootOf = ({ node }: GuestState) => options.boots?.().get(node)
+  /** When each guest was last listed as running (ms). */
+  const seenRunning = new Map<Vmid, number>()
+  const reading = new Set<Vmid>()
+  /** When each pending end was last read (ms), so that all get their turn. */
+  const readAt = new Map<Vmid, number>()
+  /** Reported with an unknown cause only because their journal could not be read. */
+  const unread = new Set<Vmid>()
   let crashes: { vmid: Vmid; at: number }[] = []
+  let isClosed = false
 
-  const store = (vmid: Vmid, end: GuestEnd) => {
-    ends.set(vmid, end)
-    db.run(
-      `insert or replace into guest_ends (vmid, at, stopped_by, should_run, sign)
-       values (?, ?, ?, ?, ?)`,
-      [vmid, end.at, end.by, end.shouldRun, end.sign],
-    )
+  const begin = (vmid: Vmid, since: number): void =>
+    save(vmid, { at: clock.now(), shouldRun: true, since, isPending: true })
+
+  const judge = (guest: GuestState, end: GuestEnd, tasks: readonly TaskState[]) =>
+    stopperOf(tasks, guest, { at: end.at, since: end.since ?? 0, now: clock.now() })
+
+  const blame = (vmid: Vmid, end: GuestEnd, { is, task }: Stopper): void => {
+    // Its time tells whether the node has restarted since.
+    const at = Math.min(task.end ?? task.start, clock.now())
+    if (is === 'intended') save(vmid, { at, shouldRun: end.shouldRun, by: task.user })
+    if (is !== 'failed' || end.failedStart === task.upid) return
+    // A failed repair does not change why and since when the guest is off.
+    const before = end.by === undefined && end.sign !== 'inside' ? end : { at }
+    save(vmid, { ...before, shouldRun: true, failedStart: task.upid, isPending: false })
   }
-  const forget = (vmid: Vmid) => {
-    if (ends.delete(vmid)) db.run('delete from guest_ends where vmid = ?', [vmid])
-  }
-  /** Guests whose log could not be read, with the time of the attempt. */
-  const unread = new Map<Vmid, number>()
-  const readSign = async (vmid: Vmid, at: number) => {
-    try {
-      const sign = await options.readSign(vmid, at - TASK_BEFORE_MS)
-      const end = ends.get(vmid)
-      if (sign && end?.at === at) store(vmid, { ...end, sign })
-    } catch (error) {
-      unread.set(vmid, clock.now())
+
+  const orNothing = <T>(vmid: Vmid, read: Promise<T> | undefined) =>
+    read?.catch((error: unknown) => {
       log.debug('incidents: the end of a guest was not explained', { vmid, why: messageOf(error) })
-    }
-  }
+      return undefined
+    })
 
-  const readSignsAgain = () => {
-    for (const [vmid, triedAt] of unread) {
-      if (isWithin(triedAt, READ_AGAIN_MS, clock.now())) continue
+  const explain = async (guest: GuestState, end: GuestEnd): Promise<void> => {
+    const { vmid } = guest
+    const boot = bootOf(guest)
+    const since = Math.max(end.since ?? 0, boot?.at ?? 0, end.at - JOURNAL_MS)
+    unread.add(vmid)
+    const readSign = options.readSign(vmid, since).then((sign) => {
       unread.delete(vmid)
-      const end = ends.get(vmid)
-      if (end && isWithin(end.at, CRASHES_MS, clock.now())) void readSign(vmid, end.at)
+      return sign
+    })
+    const [found, history] = await Promise.all([
+      orNothing(vmid, readSign),
+      orNothing(vmid, options.readTasks?.(guest)),
+    ])
+    const isOverdue = !isWithin(end.at, UNKNOWN_AFTER_MS, clock.now())
+    const isBack = !found && isOverdue && (await orNothing(vmid, options.isRunning?.(guest)))
+    if (isClosed || isBack || ends.get(vmid) !== end) return
+    const { tasks: listed, parts } = snapshot()
+    const tasks = [...(history ?? []), ...listed.filter((t) => !history?.some(isSame(t)))]
+    const stopper = judge(guest, end, tasks)
+    if (stopper) return blame(vmid, end, stopper)
+    // A stop through Proxmox kills the guest too, so a crash is only known if the tasks are.
+    const sign = history || !parts.tasks.failure ? found : undefined
+    if (!sign && (!isOverdue || !end.isPending)) return
+    const starts = tasks.filter((task) => isStartTask(task) && task.object === String(vmid))
+    const lastRun = Math.max(end.since ?? 0, ...starts.map(({ start }) => start))
+    const isSinceBoot = !sign && boot?.noticedAt !== undefined && lastRun <= boot.at
+    const wasSeen = (end.since ?? 0) > 0 && !isSinceBoot
+    if (end.isPending && (sign ? isCrash(sign) : wasSeen)) crashes.push({ vmid, at: end.at })
+    save(vmid, { ...end, sign: isSinceBoot ? 'node-restart' : sign, isPending: false })
+  }
+
+  const startExplaining = (guest: GuestState, end: GuestEnd): void => {
+    reading.add(guest.vmid)
+    readAt.set(guest.vmid, clock.now())
+    void explain(guest, end)
+      .catch((error) => log.error('incidents: an end was not judged', { why: messageOf(error) }))
+      .then(() => {
+        reading.delete(guest.vmid)
+        if (isClosed || reading.size > 0) return
+        explainPending((vmid) => !readAt.has(vmid))
+        if (reading.size === 0) options.onExplained?.()
+      })
+  }
+
+  const needsRead = (vmid: Vmid, end: GuestEnd | undefined): boolean =>
+    end?.isPending ||
+    (unread.has(vmid) &&
+      end?.isPending === false &&
+      [end.by, end.sign, end.failedStart].every((known) => known === undefined) &&
+      isWithin(end.at, JOURNAL_MS, clock.now()))
+
+  const explainPending = (isDue: (vmid: Vmid) => boolean): void => {
+    const current = snapshot()
+    const pending = [...ends].filter(([vmid, end]) => needsRead(vmid, end) && isDue(vmid))
+    pending.sort(([a], [b]) => (readAt.get(a) ?? 0) - (readAt.get(b) ?? 0))
+    for (const [vmid, end] of pending) {
+      const guest = findGuest(current, vmid)
+      if (guest?.condition !== 'stopped' || reading.has(vmid) || reading.size >= AT_ONCE) continue
+      const boot = bootOf(guest)
+      const isStarting = boot !== undefined && boot.readyAt === undefined
+      if (!isStarting && !judge(guest, end, current.tasks)) startExplaining(guest, end)
     }
   }
 
-  /** Guests that a task has stopped and should start again. */
-  const expectedBack = new Set<Vmid>()
-  const blame = (vmid: Vmid, end: GuestEnd, { user, isTemporary }: Stopper) => {
-    if (isTemporary) expectedBack.add(vmid)
-    else expectedBack.delete(vmid)
-    store(vmid, { ...end, by: user })
+  /** Compares a guest that is off with what is known of it. */
+  const review = (guest: GuestState, tasks: readonly TaskState[], hasTask: boolean): void => {
+    const { vmid } = guest
+    const end = ends.get(vmid)
+    const boot = bootOf(guest)
+    const isMeantOff = end !== undefined && (end.by !== undefined || end.sign === 'inside')
+    if (!end && options.shouldRun(vmid)) begin(vmid, 0)
+    else if (
+      isMeantOff &&
+      boot?.noticedAt !== undefined &&
+      end.at < boot.at &&
+      isWithin(boot.noticedAt, AFTER_BOOT_MS, clock.now()) &&
+      options.shouldRun(vmid)
+    )
+      begin(vmid, boot.at)
+    const known = ends.get(vmid)
+    if (!hasTask && !known?.isPending) return
+    const since = known?.since ?? (known ? known.at : clock.now() - days(1))
+    const judged = known ?? { at: clock.now(), shouldRun: false, by: '' }
+    const stopper = judge(guest, { ...judged, since }, tasks)
+    if (stopper && (stopper.is === 'failed' || (known && known.by === undefined)))
+      blame(vmid, judged, stopper)
   }
-  const recordEnd = (vmid: Vmid) => {
-    const end = { at: clock.now(), shouldRun: options.shouldRun(vmid) }
-    const stopper = stopperOf(snapshot(), vmid, end.at)
-    if (stopper) return blame(vmid, end, stopper)
-    expectedBack.delete(vmid)
-    crashes.push({ vmid, at: end.at })
-    void readSign(vmid, end.at)
-    store(vmid, end)
+
+  const look = (): void => {
+    const { guests, tasks, parts } = snapshot()
+    if (parts.resources.failure) return
+    const withTask = new Set(tasks.map(({ object }) => Number(object)))
+    const withFailure = new Set(tasks.filter(isFailedStart).map(({ object }) => Number(object)))
+    for (const guest of guests) {
+      const { vmid, condition } = guest
+      if (condition === 'unknown') continue
+      if (condition === 'stopped' && !guest.template)
+        review(guest, tasks, (ends.has(vmid) ? withTask : withFailure).has(vmid))
+      else {
+        seenRunning.set(vmid, parts.resources.at ?? 0)
+        forget(vmid)
+      }
+    }
+    for (const vmid of readAt.keys()) if (!needsRead(vmid, ends.get(vmid))) readAt.delete(vmid)
+    explainPending((vmid) => !isWithin(readAt.get(vmid) ?? 0, READ_AGAIN_MS, clock.now()))
   }
 
   const stopListening = [
     bus.on('guest.condition', ({ vmid, to }) => {
-      if (to === 'running' || to === 'paused') forget(vmid)
-      else if (to === 'stopped') recordEnd(vmid)
+      if (to === 'stopped') begin(vmid, Math.max(0, (seenRunning.get(vmid) ?? 0) - LAG_MS))
     }),
-    bus.on('cluster.polled', readSignsAgain),
-    bus.on('guest.vanished', ({ vmid }) => forget(vmid)),
-    bus.on('cluster.polled', () => {
-      for (const vmid of expectedBack)
-        if (!ends.has(vmid)) expectedBack.delete(vmid)
-        else if (!stopperOf(snapshot(), vmid, clock.now())?.isTemporary) recordEnd(vmid)
+    // A clone or a restored guest is off until somebody starts it.
+    bus.on('guest.appeared', ({ vmid }) =>
+      save(vmid, { at: clock.now(), shouldRun: false, by: 'its creation' }),
+    ),
+    bus.on('guest.vanished', ({ vmid }) => {
+      forget(vmid)
+      seenRunning.delete(vmid)
     }),
-    bus.on('task.finished', () => {
-      for (const [vmid, end] of ends) {
-        if (end.by !== undefined || !isWithin(end.at, TASK_DELAY_MS, clock.now())) continue
-        const stopper = stopperOf(snapshot(), vmid, end.at)
-        if (!stopper) continue
-        blame(vmid, end, stopper)
-        crashes = crashes.filter((c) => c.vmid !== vmid || c.at !== end.at)
-      }
-    }),
+    bus.on('cluster.polled', look),
   ]
 
   return {
@@ -146,15 +224,16 @@ export const createGuestEnds = (options: GuestEndsOptions): GuestEnds => {
     },
     accept(vmid, by) {
       const end = ends.get(vmid)
-      if (end) blame(vmid, end, { user: by, isTemporary: false })
+      if (end) save(vmid, { ...end, at: clock.now(), by, isPending: false })
     },
     close() {
+      isClosed = true
       for (const stop of stopListening) stop()
     },
   }
 }
 
-const endOf = ({ vmid, at, stopped_by, should_run, sign }: Row): [Vmid, GuestEnd] => [
-  vmid,
-  { at, by: stopped_by ?? undefined, shouldRun: should_run === 1, sign: sign ?? undefined },
-]
+const isSame =
+  ({ upid }: TaskState) =>
+  (other: TaskState): boolean =>
+    other.upid === upid

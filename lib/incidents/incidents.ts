@@ -4,7 +4,7 @@
  */
 
 import { actionName } from '../base/action-names.ts'
-import { type Clock, days } from '../base/clock.ts'
+import { type Clock, days, seconds } from '../base/clock.ts'
 import type { Bus } from '../base/event-bus.ts'
 import { COMMANDS } from '../base/hidden-commands.ts'
 import { keyOf, parseKey } from '../base/keys.ts'
@@ -17,8 +17,11 @@ import type { Events } from '../events/types.ts'
 import type { GuestEnds } from './guest-ends.ts'
 import { createHolds, type Holds } from './holds.ts'
 import { createKeptNotes, type KeptNotes } from './kept-notes.ts'
+import type { NodeBoots } from './node-boots.ts'
+import { kindInfo } from './problem-kinds.ts'
 import { lookForProblems } from './problems.ts'
 import { createRecorder } from './recorder.ts'
+import { createRestartPolicies, type RestartPolicies } from './restart-policies.ts'
 import { createIncidentStore, type Incident, type IncidentStore } from './store.ts'
 import { createThresholds, type ThresholdSettings } from './thresholds.ts'
 import { presentProblems, type Tracked, track } from './track.ts'
@@ -52,6 +55,7 @@ export type Incidents = {
   /** Adds a part of Jarvis that is created later to those whose failures are problems. */
   watchOwn(failures: IncidentsOptions['own']): void
   thresholds: ThresholdSettings
+  restartPolicies: RestartPolicies
   sweep(): void
   close(): void
 }
@@ -74,17 +78,24 @@ export type IncidentsOptions = {
   /** Of maintenance windows; UTC by default. */
   timeZone?: string
   ends: Pick<GuestEnds, 'all' | 'crashes' | 'accept'>
+  boots?: Pick<NodeBoots, 'all'>
+  reportOf?: Scene['reportOf']
+  /** Reads the quick probes of a node again with the next poll. */
+  probeAgain?(node: string): void
   /** Why Jarvis itself does not work as it should. */
   own(): readonly OwnFailure[]
 }
 
 const KEEP_MS = days(365)
+/** Long enough for a service that restarts; the new reading still arrives before the problem counts. */
+const RECHECK_MS = seconds(10)
 
 export const createIncidents = (options: IncidentsOptions): Incidents => {
   const { db, clock, log, bus, snapshot } = options
   const store = createIncidentStore(db)
   const holds = createHolds(options)
   const thresholds = createThresholds({ db, clock })
+  const restartPolicies = createRestartPolicies({ db, clock })
   const recorder = createRecorder({ ...options, store })
   const { active, reload } = recorder
   let tracked = new Map([...active()].map(([id, incident]) => [id, trackedOf(incident)]))
@@ -99,6 +110,14 @@ export const createIncidents = (options: IncidentsOptions): Incidents => {
     probes: options.probes,
     ends: options.ends.all(),
     crashes: options.ends.crashes(),
+    boots: options.boots?.all(),
+    restartPolicy: restartPolicies.of,
+    reportOf: options.reportOf,
+    sinceOf(id) {
+      const entry = tracked.get(id)
+      return entry && entry.phase !== 'pending' ? (entry.problem.since ?? entry.since) : undefined
+    },
+    timeZone: options.timeZone,
     own: [
       ...ownParts.flatMap((failures) => failures()),
       ...(broken ? [{ part: 'rule' as const, text: broken }] : []),
@@ -113,6 +132,20 @@ export const createIncidents = (options: IncidentsOptions): Incidents => {
     tracked = track(tracked, look, clock.now()).tracked
     present = indexOf(tracked)
     recorder.record(tracked)
+    recheck()
+  }
+
+  let rechecked = new Set<string>()
+  const recheck = (): void => {
+    const due = [...tracked.values()].filter(
+      ({ problem, phase, since }) =>
+        phase === 'pending' &&
+        kindInfo(problem.kind).isRechecked &&
+        clock.now() - since >= RECHECK_MS,
+    )
+    for (const { problem } of due)
+      if (!rechecked.has(problem.id)) options.probeAgain?.(parseKey(problem.object).ref)
+    rechecked = new Set(due.map(({ problem }) => problem.id))
   }
 
   const isOnHold: Incidents['isOnHold'] = (problem) =>
@@ -134,6 +167,7 @@ export const createIncidents = (options: IncidentsOptions): Incidents => {
 
   const stopListening = [
     bus.on('cluster.polled', check),
+    bus.on('guest.vanished', ({ vmid }) => restartPolicies.forget(vmid)),
     bus.on('action.started', ({ tool, target, label, by }) =>
       recorder.follow(target, publicName(tool, label), by, 'acting'),
     ),
@@ -181,6 +215,7 @@ export const createIncidents = (options: IncidentsOptions): Incidents => {
     isOnHold,
     watchOwn: (failures) => void ownParts.push(failures),
     thresholds,
+    restartPolicies,
     sweep() {
       store.sweep(clock.now() - KEEP_MS)
       holds.sweep()

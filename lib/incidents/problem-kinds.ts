@@ -9,6 +9,8 @@ type KindInfo = {
   closesAfter: number
   /** It tells of a past event and expires: there is no recovery to report, and no reminder. */
   isOneOff?: true
+  /** Its node is probed again before it counts, without waiting for the next regular reading. */
+  isRechecked?: true
 }
 
 /** States are reported at once; Proxmox itself sees them late. */
@@ -25,6 +27,12 @@ const twice = (title: string, every: number): KindInfo => ({
   opensAfter: minutes(every + 1),
   closesAfter: 0,
 })
+const rechecked = (title: string): KindInfo => ({
+  title,
+  opensAfter: seconds(25),
+  closesAfter: 0,
+  isRechecked: true,
+})
 /** Slow facts are read rarely and change rarely. */
 const fact = (title: string): KindInfo => ({ title, opensAfter: 0, closesAfter: 0 })
 
@@ -40,7 +48,8 @@ export const problemKinds = {
   'quorum.thin': state('Quorum at risk'),
   'node.lost': state('Node lost'),
   'node.down': { title: 'Node down as requested', opensAfter: 0, closesAfter: 0 },
-  'node.silent': { title: 'Node sends no readings', opensAfter: seconds(30), closesAfter: 0 },
+  'node.restarted': { ...fact('Node restarted unexpectedly'), isOneOff: true },
+  'node.silent': { title: 'Node sends no readings', opensAfter: seconds(10), closesAfter: 0 },
   'node.cpu': load('Processor busy'),
   'node.memory': load('Memory full'),
   'node.disk': { title: 'Root disk full', opensAfter: 0, closesAfter: minutes(2) },
@@ -49,24 +58,24 @@ export const problemKinds = {
   'node.out-of-memory': fact('Node ran out of memory'),
   'node.log': fact('Log too large'),
   'node.maintenance': fact('Node in maintenance'),
-  'node.api': twice('API of a node does not answer', 5),
+  'node.api': rechecked('API of a node does not answer'),
   'node.ssh': twice('No access over SSH', 5),
   'node.hot': { title: 'Too hot', opensAfter: minutes(1), closesAfter: minutes(5) },
   'guest.crashed': state('Guest crashed'),
-  'guest.stopped': { title: 'Guest stopped by itself', opensAfter: seconds(20), closesAfter: 0 },
+  'guest.stopped': state('Guest down'),
   'guest.io-error': state('Guest frozen on an I/O error'),
   'guest.panicked': state('Guest panicked'),
   'guest.ha-error': state('HA gave up on a guest'),
   'guest.crash-loop': fact('Guest stops again and again'),
   'guest.orphaned': { title: 'Guest without a node', opensAfter: minutes(5), closesAfter: 0 },
   'guest.stray': twice('Machine without a configuration', 15),
-  'guest.locked': { title: 'Guest locked', opensAfter: minutes(120), closesAfter: 0 },
+  'guest.locked': { title: 'Guest locked', opensAfter: seconds(30), closesAfter: 0 },
   'guest.disk': { title: 'Guest disk full', opensAfter: minutes(2), closesAfter: minutes(5) },
   'guest.memory': load('Guest memory full'),
   'guest.no-backup': fact('Guest without a backup'),
   'guest.old-backup': fact('Backup too old'),
   'backup.failed': fact('Backup failed'),
-  'replication.failed': twice('Replication fails', 5),
+  'replication.failed': fact('Replication fails'),
   'disk.failing': fact('Disk about to fail'),
   'disk.errors': fact('Disk with errors'),
   'disk.worn': fact('SSD worn out'),
@@ -95,7 +104,7 @@ export const problemKinds = {
   'container.unhealthy': fact('Docker container unhealthy'),
   'samba.open': fact('Samba share open to anybody'),
   'samba.errors': fact('Errors of Samba'),
-  'clock.wrong': twice('Clock wrong', 5),
+  'clock.wrong': rechecked('Clock wrong'),
   'certificate.expiring': fact('Certificate ends'),
   'certificate.key': fact('Key of the certificate not readable'),
   'updates.security': fact('Security updates'),
@@ -104,7 +113,7 @@ export const problemKinds = {
   'ssh.passwords': fact('SSH accepts passwords'),
   'firewall.off': fact('No firewall'),
   'ceph.unhealthy': twice('Ceph', 5),
-  'task.failed': fact('Task failed'),
+  'task.failed': { ...fact('Task failed'), isOneOff: true },
   'jarvis.failing': fact('Jarvis does not work as it should'),
 } as const satisfies Record<string, KindInfo>
 

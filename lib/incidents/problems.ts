@@ -11,6 +11,7 @@ import { certificateRules } from './rules/certificates.ts'
 import { clusterRules } from './rules/cluster.ts'
 import { diskRules } from './rules/disks.ts'
 import { guestRules } from './rules/guests.ts'
+import { guestDownRules } from './rules/guests-down.ts'
 import { loadRules } from './rules/loads.ts'
 import { networkRules } from './rules/network.ts'
 import { nodeRules } from './rules/nodes.ts'
@@ -26,6 +27,7 @@ export const rules: readonly Rule[] = [
   ...clusterRules,
   ...nodeRules,
   ...loadRules,
+  ...guestDownRules,
   ...guestRules,
   ...diskRules,
   ...storageRules,

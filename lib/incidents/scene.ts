@@ -5,7 +5,10 @@ import { keyOf, parseKey } from '../base/keys.ts'
 import { nameOf } from '../base/sanitize.ts'
 import { findGuest } from '../cluster/state/find-guest.ts'
 import type { GuestState, NodeState, StorageState, Use } from '../cluster/state/types.ts'
-import type { Scene } from './types.ts'
+import type { Upid } from '../proxmox/types.ts'
+import type { ProblemKind } from './problem-kinds.ts'
+import { reportOf, type TaskReport } from './task-reports.ts'
+import type { Assessment, Finding, Rule, Scene } from './types.ts'
 
 export const guestKey = ({ vmid }: GuestState) => keyOf('guest', vmid)
 export const nodeKey = ({ name }: NodeState) => keyOf('node', name)
@@ -25,11 +28,49 @@ export const seesGuest = (scene: Scene, object: string): boolean => {
   return guest ? guest.condition !== 'unknown' : !scene.snapshot.parts.guests.failure
 }
 
+/** A rule about single guests; `warn` unless it says otherwise. */
+export const guestRule = (
+  kind: ProblemKind,
+  judge: (guest: GuestState, scene: Scene) => Assessment | undefined,
+): Rule => ({
+  kind,
+  find(scene) {
+    const findings: Finding[] = []
+    for (const guest of scene.snapshot.guests) {
+      const found = !guest.template && judge(guest, scene)
+      if (found)
+        findings.push({
+          severity: 'warn',
+          object: guestKey(guest),
+          name: guestName(guest),
+          ...found,
+        })
+    }
+    return findings
+  },
+  sees: seesGuest,
+})
+
+export const hasTasks = ({ snapshot: { parts }, now }: Scene): boolean =>
+  isFresh(parts.tasks, now) && !parts.tasks.failure
+
+/** Undefined while the log is being read. Without a reader of logs, the status of the task tells. */
+export const taskReport = (scene: Scene, upid: Upid, status?: string): TaskReport | undefined => {
+  const text = status ?? scene.snapshot.tasks.find((task) => task.upid === upid)?.text
+  return scene.reportOf ? scene.reportOf(upid, text) : reportOf([text ?? ''])
+}
+
 /** An online node with current figures, or one that left the cluster. */
 export const seesNode = (scene: Scene, object: string): boolean => {
   if (!hasLists(scene)) return false
   const node = scene.snapshot.nodes.find((n) => n.name === parseKey(object).ref)
   return !node || (node.reach === 'online' && !node.justBack)
+}
+
+/** The same for rules about its load, which the cluster drops when pvestatd is silent. */
+export const seesLoad = (scene: Scene, object: string): boolean => {
+  const node = scene.snapshot.nodes.find((n) => n.name === parseKey(object).ref)
+  return seesNode(scene, object) && (!node || node.memory !== undefined)
 }
 
 /** A storage that a reachable node reported, or one that no longer exists. */

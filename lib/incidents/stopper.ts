@@ -1,23 +1,29 @@
 /** Finds the task of Proxmox that explains why a guest is off. */
 import { minutes, seconds } from '../base/clock.ts'
-import type { ClusterSnapshot, GuestState, TaskState } from '../cluster/state/types.ts'
-import type { Vmid } from '../proxmox/types.ts'
+import type { GuestState, TaskState } from '../cluster/state/types.ts'
 
-/** `isTemporary`: the task starts the guest again when it is done. */
-export type Stopper = { user: string; isTemporary: boolean }
+/**
+ * `intended`: somebody stopped the guest, or has never started it. `busy`: a task is about to start it.
+ * `failed`: its last start failed.
+ */
+export type Stopper = { is: 'intended' | 'busy' | 'failed'; task: TaskState }
 
-/** A stop can be listed after the guest is reported as stopped. */
-export const TASK_DELAY_MS = seconds(30)
-/** Proxmox reports a stopped guest up to 12 s late, and a shutdown takes its time. */
-export const TASK_BEFORE_MS = minutes(5)
-/** From the end of a restart or backup until the guest is reported as running. */
-const RETURN_MS = minutes(1)
+/** A guest may follow a shutdown after its task has timed out. */
+const LATE_SHUTDOWN_MS = minutes(5)
+/** From the end of a restart or migration until the guest runs. */
+const RETURN_MS = seconds(20)
 
 /** Proxmox names tasks after the kind of guest. */
 const STOPS =
-  /^(?:vz|qm)(?:stop|shutdown|suspend|rollback|destroy|template|restore)$|^(?:hastop|hashutdown|stopall|suspendall)$/
+  /^(?:vz|qm)(?:stop|shutdown|suspend|rollback|destroy|template|restore|create)$|^(?:hastop|hashutdown|stopall|suspendall)$/
 const INTERRUPTS = /^(?:vzreboot|qmreboot|qmreset|vzdump|vzmigrate|qmigrate|hamigrate)$/
 const STARTS = /^(?:vz|qm)start$/
+
+export const isStartTask = ({ type }: Pick<TaskState, 'type'>): boolean => STARTS.test(type)
+
+/** Starting a running machine is a failed task, but no fault. */
+export const isFailedStart = (task: TaskState): boolean =>
+  isStartTask(task) && task.outcome === 'failed' && !/already running$/.test(task.text ?? '')
 
 /** A task without an object is about all guests of its node; a backup locks the one that it is at. */
 const concerns = ({ object, node, type }: TaskState, guest: GuestState): boolean =>
@@ -25,22 +31,45 @@ const concerns = ({ object, node, type }: TaskState, guest: GuestState): boolean
     ? node === guest.node && (type !== 'vzdump' || guest.lock === 'backup')
     : object === String(guest.vmid)
 
-/** Who stopped the guest, by the tasks around `at` (ms); undefined if nobody did. */
+/** The newest first. Times are whole seconds; in the same one, a task that ends later came later. */
+const byAge = (a: TaskState, b: TaskState): number =>
+  b.start - a.start ||
+  (b.end ?? Number.MAX_VALUE) - (a.end ?? Number.MAX_VALUE) ||
+  (a.upid < b.upid ? 1 : -1)
+
+/**
+ * Judges by the newest start or stop. `at`: when the guest was found off; tasks that ended before `since`
+ * explain nothing. All in ms. Undefined: no task explains it.
+ */
 export const stopperOf = (
-  { tasks, guests }: Pick<ClusterSnapshot, 'tasks' | 'guests'>,
-  vmid: Vmid,
-  at: number,
+  tasks: readonly TaskState[],
+  guest: GuestState,
+  { at, since, now }: { at: number; since: number; now: number },
 ): Stopper | undefined => {
-  const guest = guests.find((one) => one.vmid === vmid)
-  const own = tasks.filter(
-    (task) => guest && concerns(task, guest) && task.start <= at + TASK_DELAY_MS,
-  )
-  const endedSince = (types: RegExp, since: number) =>
-    own.find(({ type, end = at }) => types.test(type) && end >= since)
-  const starts = own.filter(({ type, outcome }) => STARTS.test(type) && outcome === 'ok')
-  const stop = endedSince(STOPS, Math.max(at - TASK_BEFORE_MS, ...starts.map(({ start }) => start)))
-  if (stop) return { user: stop.user, isTemporary: false }
-  // A stop that a start has just followed is a restart by hand.
-  const pause = endedSince(INTERRUPTS, at - RETURN_MS) ?? endedSince(STOPS, at - RETURN_MS)
-  return pause && { user: pause.user, isTemporary: true }
+  const own = tasks.filter((task) => concerns(task, guest)).sort(byAge)
+  const interrupts = own.filter(({ type }) => INTERRUPTS.test(type))
+  // A backup in stop mode shuts the guest down with a task of its own, and must start it again.
+  const isPartOfBackup = ({ start }: TaskState): boolean =>
+    interrupts.some(
+      (task) =>
+        task.type === 'vzdump' &&
+        task.object !== '' &&
+        task.start <= start &&
+        start < (task.end ?? now),
+    )
+  const counts = (task: TaskState): boolean =>
+    isStartTask(task)
+      ? task.outcome !== 'failed' || isFailedStart(task)
+      : STOPS.test(task.type) &&
+        !isPartOfBackup(task) &&
+        (task.outcome !== 'failed' ||
+          (/shutdown$/.test(task.type) && at - (task.end ?? at) < LATE_SHUTDOWN_MS))
+  const task = own.find(counts)
+  if (task && (task.end ?? now) >= since) {
+    if (!isStartTask(task) || task.outcome === 'stopped') return { is: 'intended', task }
+    if (task.outcome === 'running') return { is: 'busy', task }
+    if (task.outcome === 'failed') return { is: 'failed', task }
+  }
+  const pause = interrupts.find(({ end = now }) => now - end < RETURN_MS)
+  return pause && { is: 'busy', task: pause }
 }

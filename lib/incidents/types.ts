@@ -4,9 +4,12 @@
  */
 import type { ProbeResults } from '../cluster/probes/results.ts'
 import type { ClusterSnapshot } from '../cluster/state/types.ts'
-import type { Vmid } from '../proxmox/types.ts'
-import type { GuestEnd } from './guest-ends.ts'
+import type { Upid, Vmid } from '../proxmox/types.ts'
+import type { GuestEnd } from './guest-end-store.ts'
+import type { NodeBoot } from './node-boots.ts'
 import type { ProblemKind } from './problem-kinds.ts'
+import type { RestartPolicy } from './restart-policies.ts'
+import type { TaskReport } from './task-reports.ts'
 
 /** `info`: worth knowing, nobody is alerted. `crit`: something that should work does not. */
 export type ProblemSeverity = 'info' | 'warn' | 'crit'
@@ -30,6 +33,10 @@ export type Finding = {
   nextStep?: string | undefined
   /** Tells two findings of one rule on one object apart: the unit, the disk, the task. */
   detail?: string | undefined
+  /** For runbooks, which never decide by a text: `oom-kill`, `unauthorized`. */
+  cause?: string | undefined
+  /** False: its runbook runs only when a person starts it. */
+  mayRepair?: boolean | undefined
 }
 
 /** What a rule says of an object that it has already named; `warn` unless it says otherwise. */
@@ -70,6 +77,14 @@ export type Scene = {
   ends: ReadonlyMap<Vmid, GuestEnd>
   /** How often guests have stopped by themselves within the last hour. */
   crashes: ReadonlyMap<Vmid, number>
+  boots?: ReadonlyMap<string, NodeBoot> | undefined
+  restartPolicy?: ((vmid: Vmid) => RestartPolicy) | undefined
+  /** What the log of an ended task says; undefined while it is being read. */
+  reportOf?: ((upid: Upid, status?: string) => TaskReport | undefined) | undefined
+  /** When the problem with this id began (ms); undefined unless it has an open incident. */
+  sinceOf?: ((problem: string) => number | undefined) | undefined
+  /** Of times in texts; UTC by default. */
+  timeZone?: string | undefined
   /** Why Jarvis itself does not work as it should. */
   own: readonly OwnFailure[]
 }

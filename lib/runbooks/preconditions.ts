@@ -59,6 +59,11 @@ export const createPreconditions = ({ tools, clock }: Options) => {
     },
     /** What the last check found in the way. */
     obstacleOf: (incident: number): string | undefined => waiting.get(incident)?.why,
+    /** Checks again with the next poll, and with short pauses after that. */
+    hurry(incident: number): void {
+      const entry = waiting.get(incident)
+      if (entry && Number.isFinite(entry.nextAt)) Object.assign(entry, { checks: 0, nextAt: 0 })
+    },
     forget: (incident: number) => void waiting.delete(incident),
   }
 }

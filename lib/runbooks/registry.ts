@@ -7,6 +7,7 @@ import {
   resetGuest,
   resumeGuest,
   startGuest,
+  startGuests,
   unlockGuest,
 } from './books/guests.ts'
 import {
@@ -27,6 +28,7 @@ import type { Runbook } from './types.ts'
 
 export const runbooks: readonly Runbook[] = [
   startGuest,
+  startGuests,
   resumeGuest,
   resetGuest,
   unlockGuest,

@@ -20,7 +20,7 @@ import type { OwnRunbook, OwnRunbooks } from './own-runbooks.ts'
 import { createPreconditions } from './preconditions.ts'
 import { runbooks as allRunbooks } from './registry.ts'
 import { NOT_APPROVED, NOT_NEEDED, RUNBOOK_CALLER, type ToolStepOptions } from './tool-step.ts'
-import type { Runbook, ToolStep } from './types.ts'
+import type { Runbook, RunbookScene, ToolStep } from './types.ts'
 
 export type RunbookPlan = {
   runbook: Pick<Runbook, 'name' | 'title' | 'overWithinMs' | 'needsClick'>
@@ -64,6 +64,7 @@ export type RunbooksOptions = ToolStepOptions & {
   isStopped(): boolean
   /** Without the operate token Jarvis changes nothing. */
   canOperate(): boolean
+  macOf?: RunbookScene['macOf']
   /** Names of runbooks that never start by themselves, or `all`. */
   off: readonly string[]
   own: OwnRunbooks
@@ -148,7 +149,9 @@ export const createRunbooks = (options: RunbooksOptions): Runbooks => {
   ]
 
   const planFor = (problem: PresentProblem, runbooks = candidates()): RunbookPlan | undefined => {
-    const scene = { snapshot: snapshot(), problems: incidents.problemsOf(problem.object) }
+    const { problemsOf } = incidents
+    const problems = problemsOf(problem.object)
+    const scene = { snapshot: snapshot(), problems, problemsOf, macOf: options.macOf }
     for (const runbook of runbooks) {
       const steps = runbook.kinds.includes(problem.kind) ? runbook.steps(problem, scene) : undefined
       if (steps) return { runbook, steps }
@@ -187,7 +190,7 @@ export const createRunbooks = (options: RunbooksOptions): Runbooks => {
 
   /** The plan that may start by itself now. */
   const duePlan = (problem: PresentProblem, runbooks?: Runbook[]): RunbookPlan | undefined => {
-    if (isClosed || problem.isUncertain) return undefined
+    if (isClosed || problem.isUncertain || problem.mayRepair === false) return undefined
     const plan = planFor(problem, runbooks)
     const incident = plan && startsByItself(plan) ? incidents.find(problem.incident) : undefined
     if (!plan || !incident || incident.state === 'escalated' || !mayRepair()) return undefined
@@ -246,6 +249,10 @@ export const createRunbooks = (options: RunbooksOptions): Runbooks => {
   const stopListening = [
     bus.on('cluster.polled', look),
     bus.on('incident.ended', ({ incident }) => preconditions.forget(incident)),
+    // The action may have removed what a repair waits for, such as a lock.
+    bus.on('action.finished', ({ target }) => {
+      for (const { incident } of incidents.problemsOf(target)) preconditions.hurry(incident)
+    }),
   ]
 
   return {

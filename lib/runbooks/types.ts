@@ -10,6 +10,9 @@ export type RunbookScene = {
   snapshot: ClusterSnapshot
   /** Everything that is wrong now with the same object. */
   problems: readonly PresentProblem[]
+  problemsOf?: ((object: string) => readonly PresentProblem[]) | undefined
+  /** The address that wakes a node: configured or learnt. */
+  macOf?: ((node: string) => string | undefined) | undefined
 }
 
 export type Runbook = {

@@ -11,6 +11,7 @@ import { findException, type GuestException, permits } from './exceptions.ts'
 import { type Level, levels, UNASKED_AT_LEVEL_3 } from './levels.ts'
 import {
   higher,
+  isApiService,
   type Override,
   rankOf,
   type Target,
@@ -99,6 +100,9 @@ const WITHOUT_QUORUM = new Set([
   'claude_commit',
   'claude_discard',
 ])
+/** While the API is down, neither quorum nor dependencies are known. */
+const needsNoQuorum = ({ tool, args }: Question): boolean =>
+  WITHOUT_QUORUM.has(tool) || (tool === 'service_start' && isApiService(String(args.service)))
 /** Irreversible. If Jarvis depends on the target, only a person may do it, outside Jarvis. */
 const IRREVERSIBLE = new Set([
   'guest_delete',
@@ -147,25 +151,24 @@ const shellRefusal = (shell: CommandDecision, tier: Tier): Decision | undefined 
 type TierDecision = TierRule & { rule: string }
 
 /** Applies overrides and protection, which can only raise the tier. */
-const finalTier = (
-  { tool, targets, context, minimum }: Question,
-  line: TierRule,
-  isIrreversible: boolean,
-): TierDecision => {
+const finalTier = (question: Question, line: TierRule, isIrreversible: boolean): TierDecision => {
+  const { tool, targets, context, minimum, caller } = question
   const strict = withOverrides(line, context.overrides ?? [], { tool, targets, hour: context.hour })
   let tierDecision: TierDecision = { ...strict, rule: strict === line ? 'tier' : 'settings' }
   const raise = (tier: Tier, rule: string, reason: string) => {
     if (rankOf(tier) > rankOf(tierDecision.tier)) tierDecision = { tier, rule, reason }
   }
   if (minimum) raise(minimum.tier, 'target', minimum.reason)
-  if (tierDecision.tier === 'GREEN' || WITHOUT_QUORUM.has(tool)) return tierDecision
+  if (tierDecision.tier === 'GREEN' || needsNoQuorum(question)) return tierDecision
   if (!context.protection)
     raise('RED', 'protection', 'the dependencies in the cluster are unknown now')
   for (const target of targets) {
     const protectedObject = context.protection?.of(target)
     if (!protectedObject) continue
-    // A start takes nothing from those who depend on the guest, so the owner may allow it.
-    if (tool === 'guest_start' && permits(exceptionFor([target], context), tool)) continue
+    // A start takes nothing from those who depend on the guest, so a runbook may, and others if
+    // the owner allows it.
+    const isAllowed = caller.runbook || permits(exceptionFor([target], context), tool)
+    if (tool === 'guest_start' && isAllowed) continue
     raise('RED', 'protection', `${protectedObject.label} is protected: ${protectedObject.why[0]}`)
     if (protectedObject.vital && isIrreversible)
       raise(
@@ -210,10 +213,8 @@ const decideGreen = (
     : run(tier, 'tier', sentence('Runs', reason))
 
 /** Reasons to refuse that apply to everyone, most important first. */
-const refusalForEveryone = (
-  { tool, caller, context }: Question,
-  tier: Tier,
-): Decision | undefined => {
+const refusalForEveryone = (question: Question, tier: Tier): Decision | undefined => {
+  const { caller, context } = question
   if (caller.kind === 'wall' || caller.scope === 'view')
     return refuse(
       tier,
@@ -230,7 +231,7 @@ const refusalForEveryone = (
       'Read-only mode is on.',
       'A person can turn it off in the settings.',
     )
-  if (context.quorate !== true && !WITHOUT_QUORUM.has(tool))
+  if (context.quorate !== true && !needsNoQuorum(question))
     return refuse(
       tier,
       'quorum',
@@ -274,6 +275,9 @@ const decideForMachine = (
       `Not allowed by ${exceptionText(exception)}.`,
       'A person can do it.',
     )
+  // A repair that stops silently is worse than one more question.
+  if (limit?.rule === 'rate' && caller.runbook)
+    return ask(tier, limit.rule, `Needs approval at the hourly limit. ${limit.reason}`)
   if (limit) return refuse(tier, limit.rule, limit.reason, 'Wait, or ask a person to do it.')
   if (tier !== 'YELLOW') return ask(tier, rule, sentence('Needs approval', reason))
   if (tainted)

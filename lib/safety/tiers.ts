@@ -175,6 +175,9 @@ export const isClusterStack = (unit: string): boolean => {
   return [...CLUSTER_STACK].some((unit) => pattern.test(unit))
 }
 
+/** The two daemons that answer the API of a node. */
+export const isApiService = (unit: string): boolean => /^pve(?:proxy|daemon)$/.test(unitName(unit))
+
 export const isStateless = (unit: string): boolean => STATELESS.has(unitName(unit))
 
 /** The tier of restarting a service, by its name. */

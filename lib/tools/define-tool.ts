@@ -134,6 +134,8 @@ export type PreparedAction = {
   notForMachines?: string | undefined
   /** The lowest tier that is safe at this target, if the tool or command alone would have less. */
   minimum?: TierRule | undefined
+  /** With these arguments it runs without quorum, and when no node answers. */
+  withoutQuorum?: boolean | undefined
   /** Changes whenever the target changes. It invalidates cards that were opened before. */
   fingerprint: string
   /** Another fingerprint means another plan than the stored one, so it ends the whole request. */

@@ -134,7 +134,7 @@ export const createToolExecutor = (options: ToolExecutorOptions): ToolExecutor =
     }
     requireNoRunningAction(tool, actions.runningOn(key), clock.now())
     requirePossible(prepared, caller)
-    if (!tool.withoutQuorum) await requireQuorum(proxmox)
+    if (!tool.withoutQuorum && !prepared.withoutQuorum) await requireQuorum(proxmox)
     // Check again: nothing is awaited between here and the claim, so no other call can get in
     // between.
     const decided = decide(safety, input)

@@ -3,11 +3,15 @@ import { failingChannels } from '../alerts/channel-store.ts'
 import type { OnStop } from '../base/cleanup.ts'
 import type { createCluster } from '../cluster/cluster.ts'
 import type { createInventory } from '../cluster/guest-inventory.ts'
+import { taskState } from '../cluster/state/tasks.ts'
 import { createSignReader } from '../incidents/end-sign.ts'
 import { createGuestEnds } from '../incidents/guest-ends.ts'
 import { createIncidents } from '../incidents/incidents.ts'
+import { createNodeBoots, watchForReboots } from '../incidents/node-boots.ts'
 import { auditFailures, memoryFailures } from '../incidents/own-health.ts'
+import { createTaskReports } from '../incidents/task-reports.ts'
 import type { createProxmox } from '../proxmox/client.ts'
+import type { TaskFilter } from '../proxmox/tasks.ts'
 
 type Watched = Storage & {
   proxmox: ReturnType<typeof createProxmox>
@@ -15,21 +19,51 @@ type Watched = Storage & {
   inventory: ReturnType<typeof createInventory>
 }
 
-/** Looks for problems after every poll. */
+/** Looks for problems after every poll, and as soon as a read has explained one. */
 export const watchForIncidents = (connected: Watched, onStop: OnStop) => {
   const { db, clock, log, bus, cluster, inventory, proxmox, failure } = connected
   const shared = { db, clock, log, bus, snapshot: () => cluster.snapshot() }
+  const offsetOf = (node: string): number => cluster.node(node)?.clockOffset ?? 0
+  const onNodeClock = (node: string, ms: number): number => Math.floor((ms + offsetOf(node)) / 1000)
+  const tasksOn = async (node: string, filter: TaskFilter) =>
+    (await proxmox.nodes.tasks(node, { source: 'all', ...filter })).map((row) =>
+      taskState(row, offsetOf(node)),
+    )
+  const journal = (node: string, { since }: { since: number }) =>
+    proxmox.nodes.journal(node, { since: onNodeClock(node, since * 1000) })
+
+  const boots = createNodeBoots({
+    ...shared,
+    readTasks: (node, { type, until }) =>
+      tasksOn(node, { ...(type && { type }), ...(until && { until: onNodeClock(node, until) }) }),
+  })
+  onStop(() => boots.close())
+  onStop(watchForReboots({ ...shared, journal, expectDown: cluster.expectDown }))
   const ends = createGuestEnds({
     ...shared,
     shouldRun: (vmid) =>
       inventory.of(vmid)?.startsAtBoot === true || cluster.guest(vmid)?.ha === 'started',
-    readSign: createSignReader({ ...shared, journal: proxmox.nodes.journal }),
+    readSign: createSignReader({ ...shared, journal }),
+    readTasks: ({ node, vmid }) => tasksOn(node, { vmid, limit: 500 }),
+    isRunning: async (guest) => (await proxmox.guests.status(guest)).status === 'running',
+    boots: boots.all,
+    onExplained: cluster.lookAgain,
   })
   onStop(() => ends.close())
+  const reports = createTaskReports({
+    clock,
+    log,
+    readLog: async (upid) => (await proxmox.tasks.log(upid, { limit: 0 })).lines.map((l) => l.t),
+    onRead: cluster.lookAgain,
+  })
+  onStop(() => reports.close())
   const incidents = createIncidents({
     ...shared,
     probes: cluster.probes,
+    probeAgain: cluster.probeAgain,
     ends,
+    boots,
+    reportOf: reports.of,
     timeZone: connected.config.timeZone,
     own: () => {
       const text = failure()

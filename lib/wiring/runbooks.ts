@@ -29,6 +29,7 @@ export const openRepairs = (services: ForRunbooks, onStop: OnStop) => {
     snapshot: () => cluster.snapshot(),
     refresh: () => cluster.refresh(),
     canOperate: () => services.proxmox.tokenId('operate') !== undefined,
+    macOf: (node) => services.macs.of(node)?.mac,
     off,
     own: createOwnRunbooks(join(config.data, 'runbooks')),
   })

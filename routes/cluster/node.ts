@@ -101,5 +101,15 @@ const ask = async (c: Ctx, app: AppContext, node: NodeState, range: RangeName) =
     readSlow((o) => nodes.disks(node.name, o)),
     read((o) => nodes.rrd(node.name, range, o)),
   ])
+  const hasFailure =
+    disks.value?.some(({ health }) => /fail|exceeded/i.test(health)) ||
+    services.value?.some((s) => [s.state, s.active].includes('failed'))
+  if (hasFailure) reportFailure(app, node.name)
   return { status, services, disks, samples }
+}
+
+/** The page knows more than the slow probes, and what it shows as failed must be an incident. */
+const reportFailure = ({ cluster }: AppContext, node: string): void => {
+  cluster.probeAgain(node, 'disks', 'failedServices')
+  void cluster.refresh()
 }

@@ -113,12 +113,13 @@ const holdsOn = ({ incidents }: AppContext, object: string) =>
   incidents.holds.list().filter((hold) => hold.object === object && !hold.kind && !hold.repeats)
 
 /** The runbook for the incident, and what it has done. */
-const repairOf = ({ incidents, runbooks, jobs }: AppContext, { id, object }: Incident) => {
+const repairOf = ({ incidents, runbooks }: AppContext, { id, object }: Incident) => {
   const problem = incidents.problems().find((p) => p.incident === id)
-  const isAtWork = jobs.openOn(object) !== undefined
+  const job = runbooks.jobOf(id, object)
+  const isAtWork = job?.state === 'running'
   return {
     repair: problem && !isAtWork ? runbooks.planFor(problem)?.runbook.title : undefined,
-    job: runbooks.jobOf(id, object),
+    job,
   }
 }
 

@@ -14,16 +14,18 @@ import { maybe, maybeWhole, text, whole } from '../http/fields.ts'
 import { idFrom } from '../http/request.ts'
 import type { Ctx } from '../http/respond.ts'
 import { route } from '../http/route.ts'
+import { recoveryOf } from './guest-recovery.ts'
 import { listOf, mayAct, nameOf } from './incidents.ts'
 import * as schemas from './schemas.ts'
 
 /** For the page of the object. */
 export const problemsOf = (
   c: Ctx,
-  { incidents }: Pick<AppContext, 'incidents'>,
+  { incidents, cluster }: Pick<AppContext, 'incidents' | 'cluster'>,
   object: string,
 ): ObjectProblems => ({
   object,
+  guest: recoveryOf({ incidents, cluster }, object),
   open: incidents.active().filter((i) => i.object === object && i.state !== 'dismissed'),
   hold: incidents.holds
     .list()

@@ -16,6 +16,7 @@ import { iso } from '../components/panel-frame.ts'
 import { shown } from '../components/safe-text.ts'
 import type { Html } from '../layout.ts'
 import { signOf, stateOf } from '../panels/incidents.ts'
+import { type GuestRecovery, restartPolicyForm, staleLockLine } from './guest-recovery.ts'
 import { maintenanceForm } from './maintenance.ts'
 import { remedyFor } from './remedy.ts'
 
@@ -30,6 +31,8 @@ export type ObjectProblems = {
   /** Limits for all objects, and those of its own. */
   limits: Thresholds
   own: Partial<Thresholds>
+  /** Only of a guest. */
+  guest?: GuestRecovery | undefined
   mayAct: boolean
 }
 
@@ -82,20 +85,26 @@ export const problemLines = ({ open }: ObjectProblems, m: Now): string[] =>
     `  ${shown(i.says)}, since ${whenOf(i.seenSince, m)}. ${shown(i.nextStep, '')}`.trimEnd(),
   )
 
-export const problemsPanel = (p: ObjectProblems, m: Now): Html =>
-  panel({
+export const problemsPanel = (p: ObjectProblems, m: Now): Html => {
+  const hasLockIncident = p.open.some(({ kind }) => kind === 'guest.locked')
+  const lines = [
+    ...p.open.map((i) => lineOf(i, p, m)),
+    ...(p.guest?.staleLock && !hasLockIncident ? [staleLockLine(p.guest, p.mayAct)] : []),
+  ]
+  return panel({
     id: 'problems',
     title: 'Problems',
-    state: p.open.length === 0 ? 'empty' : 'fresh',
+    state: lines.length === 0 ? 'empty' : 'fresh',
     now: m.now,
     limit: Number.POSITIVE_INFINITY,
-    count: p.open.length === 0 ? undefined : String(p.open.length),
-    body: html`${p.open.length === 0 ? nothing('Nothing is wrong with it.') : html`<ul class="problems">${p.open.map((i) => lineOf(i, p, m))}</ul>`}${
+    count: lines.length === 0 ? undefined : String(lines.length),
+    body: html`${lines.length === 0 ? nothing('Nothing is wrong with it.') : html`<ul class="problems">${lines}</ul>`}${
       p.mayAct
-        ? html`${quietForm(p, m)}${maintenanceForm(p.object, p.maintenance, m.timeZone)}${limitsForm(p)}`
+        ? html`${quietForm(p, m)}${maintenanceForm(p.object, p.maintenance, m.timeZone)}${p.guest ? restartPolicyForm(p.guest) : ''}${limitsForm(p)}`
         : ''
     }`,
   })
+}
 
 const lineOf = (i: Incident, { mayAct }: ObjectProblems, m: Now): Html => {
   const [state, label] = i.severity === 'info' ? (['off', 'worth knowing'] as const) : signOf(i)

@@ -13,13 +13,16 @@ type Remedy = { text: string; action: (ref: string) => string }
 
 const start: Remedy = { text: 'Start it', action: (ref) => paths.guestAction(ref, 'start') }
 const backUp: Remedy = { text: 'Back it up', action: (ref) => paths.guestAction(ref, 'backup') }
+const wake: Remedy = { text: 'Wake it', action: (ref) => paths.wakeNode(ref) }
 
 const remedies: { [kind in ProblemKind]?: Remedy } = {
   'guest.crashed': start,
   'guest.stopped': start,
+  'guest.locked': { text: 'Unlock', action: (ref) => paths.guestAction(ref, 'unlock') },
   'guest.no-backup': backUp,
   'guest.old-backup': backUp,
-  'node.lost': { text: 'Wake it', action: (ref) => paths.wakeNode(ref) },
+  'node.down': wake,
+  'node.lost': wake,
 }
 
 type Problem = Pick<PresentProblem, 'kind' | 'object' | 'name' | 'severity'>

@@ -12,6 +12,8 @@ export const startGuest = async (world: World, guest: Guest, { take }: Work): Pr
   if (isRunning(guest)) throw new Error(`${inBrief(kind)} ${vmid} already running`)
   if (guest.isTemplate) throw new Error("you can't start a CT if it's a template")
   if (disk.destroyed) throw new Error(`volume '${disk.volid}' does not exist`)
+  if (world.storage(disk.storage)?.unpluggedAt !== undefined)
+    throw new Error(`storage '${disk.storage}' is not online`)
   const { bridge } = pairs(String(guest.own?.net0 ?? ''))
   if (bridge && !BRIDGES.includes(bridge)) throw new Error(`bridge '${bridge}' does not exist`)
   await take(STARTING[kind])

@@ -10,6 +10,7 @@ import type { PollResult } from './poll-timer.ts'
 import type { ProxmoxSource } from './proxmox-source.ts'
 import type { Rates } from './rates.ts'
 import { DIRECT_STATE_MS, failed, type Reading, type Readings, succeeded } from './readings.ts'
+import { noteShutdowns } from './shutdowns.ts'
 
 export type PollOptions = {
   source: ProxmoxSource
@@ -45,6 +46,7 @@ export const createPoll = (options: PollOptions): (() => Promise<PollOutcome>) =
     readings.entry = source.reach.entry()
     if (rows) {
       updateNodeReports(readings, now)
+      noteShutdowns(readings, now)
       updateRates(options, resources.value)
     }
     return { verdict: verdictOf([resources, status]), rows }

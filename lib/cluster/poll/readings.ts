@@ -44,6 +44,7 @@ export type NodeRates = Net & {
   ioWait?: number | undefined
   /** Bytes. */
   swap?: Use | undefined
+  zfsCache?: number | undefined
 }
 export type KnownNode = { name: string; aliases: string[]; mac?: string | undefined }
 

@@ -32,7 +32,7 @@ export type Scheduler = {
   /** Starts every probe that is due; does not wait for them. */
   readDue(options: { hasApi: boolean }): void
   /** Reads what changes quickly on a node again with the next poll, because somebody worked on it. */
-  expire(node: string): void
+  expire(node: string, ...slowOnes: string[]): void
   /** Reads a probe of the cluster now, unless it is being read. Never rejects. */
   readNow(name: string): Promise<void>
   /** One row per probe: its latest start, slowest node and first failure. */
@@ -124,9 +124,10 @@ export const createScheduler = ({
         }
       }
     },
-    expire(node) {
+    expire(node, ...slowOnes) {
       for (const probe of probes)
-        if (probe.nodes && probe.every <= QUICK_MS) delete runOf(probe, node).startedAt
+        if (probe.nodes && (probe.every <= QUICK_MS || slowOnes.includes(probe.name)))
+          delete runOf(probe, node).startedAt
     },
     async readNow(name) {
       const probe = probes.find((p) => p.name === name)

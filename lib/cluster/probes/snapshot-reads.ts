@@ -3,6 +3,7 @@
  * of nodes.
  */
 import { type Clock, minutes, seconds } from '../../base/clock.ts'
+import { toAppError } from '../../base/errors.ts'
 import { held } from '../../proxmox/rights.ts'
 import type { Permissions, Sample, StorageContent, StorageRow } from '../../proxmox/types.ts'
 import type { ProxmoxSource } from '../poll/proxmox-source.ts'
@@ -21,6 +22,8 @@ export type SnapshotReadsOptions = {
   online(): string[]
   /** Called after every read. */
   onRead(): void
+  /** A node that is online has stopped answering. */
+  onSilent?(node: string): void
 }
 
 export const snapshotReads = (options: SnapshotReadsOptions): Probe[] => {
@@ -36,7 +39,7 @@ export const snapshotReads = (options: SnapshotReadsOptions): Probe[] => {
   ]
 }
 
-const createReaders = ({ source, clock, readings, online }: SnapshotReadsOptions) => {
+const createReaders = ({ source, clock, readings, online, onSilent }: SnapshotReadsOptions) => {
   let backupRole: 'operate' | undefined
 
   return {
@@ -45,13 +48,14 @@ const createReaders = ({ source, clock, readings, online }: SnapshotReadsOptions
       const differs = JSON.stringify(own) !== JSON.stringify(readings.permissions)
       if (differs || readings.permissionsSince === 0) readings.permissionsSince = clock.now()
       readings.permissions = own
-      readings.backupPermissions = own
-      backupRole = undefined
-      if (maySeeBackups(own)) return
-      const operator = await source.permissions('operate').catch(() => undefined)
-      if (!operator || !maySeeBackups(operator)) return
-      readings.backupPermissions = operator
-      backupRole = 'operate'
+      // After a time-out the last known permissions stay: it says nothing about them.
+      const operator = maySeeBackups(own)
+        ? undefined
+        : await source.permissions('operate').catch((error: unknown) => {
+            if (/^(?:timeout|unreachable|failed)$/.test(toAppError(error).kind)) throw error
+          })
+      backupRole = operator && maySeeBackups(operator) ? 'operate' : undefined
+      readings.backupPermissions = backupRole ? operator! : own
     },
 
     async storage() {
@@ -62,6 +66,7 @@ const createReaders = ({ source, clock, readings, online }: SnapshotReadsOptions
           try {
             rows.set(node, await source.nodes.storages(node))
           } catch (error) {
+            if (readings.storage.value?.has(node)) onSilent?.(node)
             failure ??= error
           }
         }),
@@ -132,6 +137,7 @@ const ratesIn = (samples: Sample[]): Omit<NodeRates, 'at'> | undefined => {
     out: coarseRate(last.netout),
     ioWait: last.iowait,
     swap: useOf(last.swapused, last.swaptotal),
+    zfsCache: last.arcsize,
   }
 }
 

@@ -21,7 +21,7 @@ export type KnownReach = {
   reach: 'online' | 'offline'
   since: number
   /** Somebody has asked it to go down. `until`: when a restarted node should be back (ms). */
-  planned?: { command: PlannedDown; until: number } | undefined
+  planned?: { command: PlannedDown; until: number; by?: string | undefined } | undefined
 }
 
 export type LastKnown = {
@@ -70,14 +70,16 @@ export const expectDown = (
 
 /** Why an offline node is down; undefined if nobody has asked for it, or if its restart failed. */
 export const plannedDown = (
-  { nodes }: LastKnown,
+  { nodes, staleSince }: LastKnown,
   name: string,
   now: number,
 ): PlannedDown | undefined => {
   const { planned, reach } = nodes.get(name) ?? {}
   if (!planned) return undefined
   // A node that was shut down in time stays so until it is back.
-  const isValid = now < planned.until || (planned.command === 'shutdown' && reach === 'offline')
+  // The only node is never listed as offline: its API ends with it.
+  const isOff = reach === 'offline' || (staleSince ?? now) < planned.until
+  const isValid = now < planned.until || (planned.command === 'shutdown' && isOff)
   return isValid ? planned.command : undefined
 }
 

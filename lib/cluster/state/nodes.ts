@@ -1,5 +1,6 @@
 /** State of each node: reachability from `/cluster/status`, load from its resource row. */
 import { isFresh } from '../../base/clock.ts'
+import { isConsoleTask } from '../../base/task-types.ts'
 import { grantInstruction } from '../../proxmox/grants.ts'
 import { holds } from '../../proxmox/rights.ts'
 import type { ClusterNode, NodeResource } from '../../proxmox/types.ts'
@@ -29,6 +30,8 @@ export const nodeStates = (
     const current = reach === 'offline' || justBack ? undefined : row
     const isPermitted = hasPermission(name, reach, row, readings)
     const rates = reach === 'offline' ? undefined : ratesOf(name, readings, now)
+    const isDown = reach === 'offline' || (reach === 'unknown' && !isFresh(readings.resources, now))
+    const planned = isDown ? plannedDown(readings.memory, name, now) : undefined
     // No object spread: it costs 8 µs per node (measured on Node 20.20).
     return {
       name,
@@ -36,7 +39,9 @@ export const nodeStates = (
       address: member?.ip,
       reach,
       justBack: justBack || undefined,
-      planned: reach === 'offline' ? plannedDown(readings.memory, name, now) : undefined,
+      planned,
+      plannedBy: planned && readings.memory.nodes.get(name)?.planned?.by,
+      isSilent: (reach === 'online' && isSilent(name, readings)) || undefined,
       since: sinceOf(before.get(name), name, reach, row, readings, now),
       permitted: isPermitted,
       grant: isPermitted ? undefined : grantFor(name, readings),
@@ -48,12 +53,29 @@ export const nodeStates = (
       net: rates && { in: rates.in, out: rates.out },
       ioWait: rates?.ioWait,
       swap: rates?.swap,
+      zfsCache: rates?.zfsCache,
       mac: config?.mac,
       votes: member && readings.status.value?.cluster ? readings.votes?.get(name) : undefined,
       clockOffset: readings.clocks.get(name),
       temperatures: reach === 'offline' ? undefined : temperaturesOf(name, readings, now),
     }
   })
+}
+
+/** pvestatd reports every 10 s. A task can block it for a minute (58 s measured on PVE 9.2.11). */
+const SILENT_MS = 35_000
+const SILENT_WITH_TASK_MS = 180_000
+
+const isSilent = (name: string, { nodeReports, resources, tasks }: Readings): boolean => {
+  const report = nodeReports.get(name)
+  if (report?.uptime === undefined || report.isOld) return false
+  const silence = (resources.at ?? 0) - report.at
+  if (silence <= SILENT_MS) return false
+  const isBusy = tasks.value?.some(
+    (t) =>
+      t.node === name && t.endtime === undefined && !isConsoleTask(t) && t.type !== 'srvrestart',
+  )
+  return !isBusy || silence > SILENT_WITH_TASK_MS
 }
 
 /** Until the cluster has answered, the configured nodes are listed as unknown. */

@@ -17,7 +17,7 @@ export const taskStates = (previous: ClusterSnapshot, { tasks, clocks }: Reading
 const statesOf = new WeakMap<TaskRow[], { clocks: Readings['clocks']; states: TaskState[] }>()
 
 /** `clockOffset`: how far the clock of its node is ahead of ours (ms). */
-const taskState = (row: TaskRow, clockOffset: number): TaskState => {
+export const taskState = (row: TaskRow, clockOffset: number): TaskState => {
   const outcome = outcomeOf(row.status)
   return {
     upid: row.upid,
@@ -33,13 +33,13 @@ const taskState = (row: TaskRow, clockOffset: number): TaskState => {
 }
 
 /**
- * No status = running. `WARNINGS: n` counts as success. `received interrupt` (9.2) means that
- * somebody stopped the task.
+ * No status = running. `WARNINGS: n` counts as success. `received interrupt`, or `interrupted by
+ * signal` for backups and migrations, means that somebody stopped the task.
  */
 export const outcomeOf = (status: string | undefined): TaskState['outcome'] => {
   if (status === undefined) return 'running'
   if (status === 'OK') return 'ok'
-  if (status === 'received interrupt') return 'stopped'
+  if (status === 'received interrupt' || status === 'interrupted by signal') return 'stopped'
   return status.startsWith('WARNINGS') ? 'warnings' : 'failed'
 }
 

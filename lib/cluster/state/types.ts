@@ -79,6 +79,10 @@ export type NodeState = {
   justBack?: true | undefined
   /** It went down because somebody asked for it. */
   planned?: PlannedDown | undefined
+  /** Who did, if a task of Proxmox tells. */
+  plannedBy?: string | undefined
+  /** Its uptime stands still, so pvestatd has stopped or hangs, and its figures are old. */
+  isSilent?: true | undefined
   /** Since when `reach` has this value, as far as observed. */
   since: number
   /** False: the token may not read the load of this node (Sys.Audit is missing). */
@@ -96,6 +100,8 @@ export type NodeState = {
   ioWait?: number | undefined
   /** From RRD; undefined without swap. */
   swap?: Use | undefined
+  /** Bytes of `memory.used` that the cache of ZFS takes, from RRD. */
+  zfsCache?: number | undefined
   mac?: string | undefined
   votes?: number | undefined
   /** How far its clock is ahead of ours (ms); 0 below 5 s. Undefined: never compared. */

@@ -20,13 +20,16 @@ const ACCESS: ReadonlySet<Failure['kind']> = new Set(['unreachable', 'untrusted'
 const api: Rule = {
   kind: 'node.api',
   find: (scene) =>
-    failuresOf(scene, 'thinPools').map(({ node, failure }) =>
-      about(node, {
-        says: 'is on, but its API does not answer',
-        evidence: [{ label: 'Reason', value: harmless(failure.text) }],
-        nextStep: 'Restart its services over SSH: systemctl restart pvedaemon pveproxy',
-      }),
-    ),
+    failuresOf(scene, 'thinPools')
+      .filter(({ node }) => !node.justBack && !scene.snapshot.parts.resources.failure)
+      .map(({ node, failure }) =>
+        about(node, {
+          says: 'is on, but its API does not answer',
+          evidence: [{ label: 'Reason', value: harmless(failure.text) }],
+          cause: failure.kind,
+          nextStep: 'Restart its services over SSH: systemctl restart pvedaemon pveproxy',
+        }),
+      ),
   sees: (scene, object) => seesNode(scene, object) && isKnownOn(scene, 'thinPools', object),
 }
 

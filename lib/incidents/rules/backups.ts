@@ -6,9 +6,19 @@ import { harmless, nameOf } from '../../base/sanitize.ts'
 import { findGuest } from '../../cluster/state/find-guest.ts'
 import type { BackupState, NodeState } from '../../cluster/state/types.ts'
 import type { BackupRun } from '../../proxmox/health.ts'
-import type { Vmid } from '../../proxmox/types.ts'
+import type { Upid, Vmid } from '../../proxmox/types.ts'
 import { about, isKnownOn } from '../fact-rules.ts'
-import { guestKey, guestName, onlineNodes, realGuests, seesGuest, seesNode } from '../scene.ts'
+import type { Reason } from '../failure-reasons.ts'
+import {
+  guestKey,
+  guestName,
+  onlineNodes,
+  realGuests,
+  seesGuest,
+  seesNode,
+  taskReport,
+} from '../scene.ts'
+import { reportOf } from '../task-reports.ts'
 import type { Finding, Rule, Scene } from '../types.ts'
 
 /** Only a complete list proves that a backup is missing. */
@@ -78,52 +88,86 @@ const seesOnNodeOf =
     return seesGuest(scene, object) && (!guest || scene.probes.node(topic, guest.node).isKnown)
   }
 
-type Backup = BackupRun & { node: NodeState; message?: string | undefined }
-
-/** Backup tasks that a node remembers, and those that the poll has seen since. */
-const backupsOn = ({ probes, snapshot }: Scene, node: NodeState): Backup[] => {
+/** The backups that a node remembers, and those that the poll has seen since. */
+const runsOn = ({ probes, snapshot }: Scene, node: NodeState): Run[] => {
   const read = probes.node('backups', node.name)
-  const seen = snapshot.tasks.flatMap((t) =>
+  const seen = snapshot.tasks.flatMap((t): Run | [] =>
     t.type === 'vzdump' && t.node === node.name && t.end && t.outcome !== 'stopped'
       ? {
+          node,
+          upid: t.upid,
           guest: t.object === '' ? undefined : Number(t.object),
           endedAt: t.end,
           hasFailed: t.outcome === 'failed',
-          message: t.text,
+          status: t.text,
         }
       : [],
   )
-  return [...seen, ...(read.isKnown ? read.value : [])].map((run) => ({ ...run, node }))
+  const earlier = (read.isKnown ? read.value : []).map((run): Run => ({ ...run, node }))
+  return [...seen, ...earlier.filter(({ upid }) => !seen.some((run) => run.upid === upid))]
 }
 
-/** The last one of each guest, which may have moved, and of the job on each node. */
-const lastBackups = (scene: Scene): Backup[] => {
-  const last = new Map<Vmid | string, Backup>()
-  for (const run of onlineNodes(scene).flatMap((node) => backupsOn(scene, node))) {
-    const key = run.guest ?? run.node.name
-    if (run.endedAt > (last.get(key)?.endedAt ?? 0)) last.set(key, run)
+type Run = BackupRun & { node: NodeState; upid?: Upid | undefined; status?: string | undefined }
+/** `reason` undefined: it succeeded. */
+type Result = { run: Run; reason: Reason | undefined }
+
+/**
+ * The last result of each guest, and of the job on each node if that failed before it reached a guest. A
+ * job for several guests names them only in its log. Undefined while logs are being read.
+ */
+const lastResults = (scene: Scene): Map<Vmid | string, Result> | undefined => {
+  const runs = onlineNodes(scene).flatMap((node) => runsOn(scene, node))
+  const last = new Map<Vmid | string, Result>()
+  const failing = new Set<Vmid | string>()
+  const note = (key: Vmid | string, run: Run, reason?: Reason): void => {
+    last.set(key, { run, reason })
+    if (reason) failing.add(key)
+    else failing.delete(key)
   }
-  return [...last.values()]
+  for (const run of runs.sort((a, b) => a.endedAt - b.endedAt)) {
+    const { upid, guest, node, hasFailed } = run
+    const needsLog = hasFailed || (guest === undefined && failing.size > 0)
+    const report = needsLog && upid ? taskReport(scene, upid, run.status) : reportOf([])
+    if (!report) return undefined
+    const own = hasFailed ? report.reason : undefined
+    for (const [vmid, reason] of report.guests) if (guest === undefined) note(vmid, run, reason)
+    if (guest !== undefined) note(guest, run, own && (report.guests.get(guest) ?? own))
+    else note(node.name, run, [...report.guests.values()].some(Boolean) ? undefined : own)
+  }
+  return last
 }
+
+const hasBackupSince = ({ snapshot }: Scene, vmid: Vmid, since: number): boolean =>
+  (snapshot.backups.find((backup) => backup.vmid === vmid)?.last?.at ?? 0) > since
 
 /** A later backup that works ends the problem. */
 const backupFailed: Rule = {
   kind: 'backup.failed',
   find: (scene) =>
-    lastBackups(scene)
-      .filter(({ hasFailed }) => hasFailed)
-      .map(({ node, guest, endedAt, message }): Finding => {
-        const found = about(node, {
-          says: 'failed',
-          since: endedAt,
-          evidence: message ? [{ label: 'Message', value: harmless(message) }] : [],
-          nextStep: 'Read the log of the task; most often the storage is full or gone.',
-        })
-        return guest === undefined
-          ? { ...found, name: `The backup job on ${found.name}` }
-          : { ...found, object: keyOf('guest', guest), name: `Backup of ${nameIn(scene, guest)}` }
-      }),
-  sees: seesOnNodeOf('backups'),
+    [...(lastResults(scene) ?? [])].flatMap(([key, { run, reason }]): Finding | [] => {
+      if (!reason || reason.code === 'interrupted') return []
+      const found = about(run.node, {
+        says: reason.code === 'unknown' ? 'failed' : `failed: ${reason.says}`,
+        since: run.endedAt,
+        evidence: run.status ? [{ label: 'Message', value: harmless(run.status) }] : [],
+        nextStep: reason.nextStep,
+        cause: reason.code,
+      })
+      if (typeof key === 'string') return { ...found, name: `The backup job on ${found.name}` }
+      if (!findGuest(scene.snapshot, key) || hasBackupSince(scene, key, run.endedAt)) return []
+      return { ...found, object: keyOf('guest', key), name: `Backup of ${nameIn(scene, key)}` }
+    }),
+  sees(scene, object) {
+    const results = seesOnNodeOf('backups')(scene, object) && lastResults(scene)
+    if (!results || isKeyOf('node', object)) return Boolean(results)
+    // A failure that has only dropped out of the list of tasks is not over.
+    const vmid = Number(parseKey(object).ref)
+    const since = scene.sinceOf?.(`backup.failed ${object}`) ?? 0
+    const endedAt = results.get(vmid)?.run.endedAt ?? 0
+    return (
+      endedAt >= since || hasBackupSince(scene, vmid, since) || !findGuest(scene.snapshot, vmid)
+    )
+  },
 }
 
 const replicationFailed: Rule = {

@@ -1,5 +1,6 @@
 /** The cluster as a whole: whether it answers, and its quorum. */
-import { isFresh } from '../../base/clock.ts'
+import { isFresh, minutes } from '../../base/clock.ts'
+import { keyOf } from '../../base/keys.ts'
 import { harmless, nameOf } from '../../base/sanitize.ts'
 import type { ClusterState } from '../../cluster/state/types.ts'
 import type { Rule } from '../types.ts'
@@ -9,9 +10,10 @@ const named = ({ name }: ClusterState) => (name ? `Cluster ${nameOf(name)}` : 'T
 /** Stale data: nothing else can be judged then. */
 const unreachable: Rule = {
   kind: 'cluster.unreachable',
-  find({ snapshot: { parts, cluster }, now }) {
+  find({ snapshot: { parts, cluster, nodes }, now }) {
     const { resources } = parts
     if (isFresh(resources, now) || (resources.at === undefined && !resources.failure)) return []
+    if (nodes.length > 0 && nodes.every(({ planned }) => planned)) return []
     const { failure } = resources
     const isRefused = failure?.kind === 'unauthorized' || failure?.kind === 'forbidden'
     return [
@@ -22,6 +24,7 @@ const unreachable: Rule = {
         severity: 'crit',
         evidence: failure ? [{ label: 'Reason', value: harmless(failure.text) }] : [],
         nextStep: failure?.next ?? 'Run: jarvis doctor',
+        cause: failure?.kind,
       },
     ]
   },
@@ -38,14 +41,21 @@ const parts = {
   temperatures: 'temperatures, logs and services of the nodes',
 } as const
 
+/** A node that boots or is busy misses a reading or two. */
+const STORAGES_SILENT_MS = minutes(2)
+
 /** What the tokens or the SSH key of Jarvis do not open. */
 const hidden: Rule = {
   kind: 'cluster.hidden',
-  find: ({ snapshot: { parts: read } }) =>
+  find: ({ snapshot: { parts: read, nodes }, now, sinceOf }) =>
     Object.entries(parts).flatMap(([part, what]) => {
       const { failure, at } = read[part as keyof typeof parts]
       // If the cluster does not answer, this is reported once.
-      if (!failure || (failure.kind === 'unreachable' && part !== 'storage')) return []
+      if (!failure || read.resources.failure) return []
+      if (failure.kind === 'unreachable') {
+        const isKnown = nodes.some(({ name }) => sinceOf?.(`node.api ${keyOf('node', name)}`))
+        if (part !== 'storage' || isKnown || now - failure.since < STORAGES_SILENT_MS) return []
+      }
       // One line for all that needs SSH; nodes that refuse it are reported as such.
       if (part === 'temperatures' && failure.kind !== 'forbidden') return []
       return {
@@ -60,7 +70,8 @@ const hidden: Rule = {
         detail: part,
       }
     }),
-  sees: ({ snapshot: { parts: read }, now }) => isFresh(read.resources, now),
+  sees: ({ snapshot: { parts: read }, now }) =>
+    isFresh(read.resources, now) && !read.resources.failure,
 }
 
 const quorumUnknown: Rule = {
@@ -106,15 +117,17 @@ const quorumLost: Rule = {
 /** One more lost vote would stop every change. */
 const quorumThin: Rule = {
   kind: 'quorum.thin',
-  find({ snapshot: { cluster } }) {
+  find({ snapshot: { cluster, nodes } }) {
     const { quorate, votes } = cluster
     if (!quorate || !votes || votes.online === votes.total || votes.online > votes.needed) return []
+    const offline = nodes.filter(({ reach }) => reach === 'offline')
+    const isIntended = offline.length > 0 && offline.every(({ planned }) => planned)
     return [
       {
         object: 'cluster',
         name: named(cluster),
         says: 'loses its quorum if one more node fails',
-        severity: 'warn',
+        severity: isIntended ? 'info' : 'warn',
         evidence: votesOf(cluster),
         nextStep: 'Restart no node until the missing one is back.',
       },

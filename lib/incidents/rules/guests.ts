@@ -1,81 +1,23 @@
-/** Guests: crashed, frozen, locked, out of disk or memory. */
+/** Guests: frozen, locked, out of disk or memory. */
 
 import { percent } from '../../base/format.ts'
+import { parseKey } from '../../base/keys.ts'
 import { nameOf } from '../../base/sanitize.ts'
-import { isConsoleTask } from '../../base/task-types.ts'
+import { findGuest } from '../../cluster/state/find-guest.ts'
+import { hasStaleLock } from '../../cluster/state/locks.ts'
 import type { GuestState } from '../../cluster/state/types.ts'
 import { nodeFactRule } from '../fact-rules.ts'
-import type { GuestEnd } from '../guest-ends.ts'
-import type { ProblemKind } from '../problem-kinds.ts'
-import { guestKey, guestName, realGuests, seesGuest, shareOf } from '../scene.ts'
-import type { Assessment, Finding, Rule, Scene } from '../types.ts'
-
-const titleOf = (guest: GuestState) => ({ object: guestKey(guest), name: guestName(guest) })
-
-/** A rule about single guests; `warn` unless it says otherwise. */
-const guestRule = (
-  kind: ProblemKind,
-  judge: (guest: GuestState, scene: Scene) => Assessment | undefined,
-): Rule => ({
-  kind,
-  find(scene) {
-    const findings: Finding[] = []
-    for (const guest of scene.snapshot.guests) {
-      const found = !guest.template && judge(guest, scene)
-      if (found) findings.push({ severity: 'warn', ...titleOf(guest), ...found })
-    }
-    return findings
-  },
-  sees: seesGuest,
-})
-
-/** How a stopped guest ended, if no task stopped it. */
-const ownEnd = (guest: GuestState, { ends }: Scene): GuestEnd | undefined => {
-  const end = guest.condition === 'stopped' ? ends.get(guest.vmid) : undefined
-  return end?.by === undefined ? end : undefined
-}
-
-const isCrash = ({ sign }: GuestEnd) => sign !== undefined && sign !== 'clean'
-
-const crashed = guestRule('guest.crashed', (guest, scene) => {
-  const end = ownEnd(guest, scene)
-  if (!end || !isCrash(end)) return undefined
-  return {
-    since: end.at,
-    says: end.sign === 'oom-kill' ? 'ran out of memory and crashed' : 'crashed',
-    severity: end.shouldRun ? 'crit' : 'warn',
-    evidence: [{ label: 'Result', value: end.sign! }],
-    nextStep: 'Start it again.',
-  }
-})
-
-const LOOP = 3
-
-const crashLoop = guestRule('guest.crash-loop', (guest, { crashes }) => {
-  const times = crashes.get(guest.vmid) ?? 0
-  if (times < LOOP) return undefined
-  return {
-    says: `stops again and again: ${times} times in the last hour`,
-    severity: 'crit',
-    evidence: [{ label: 'Stopped by', value: 'no task of Proxmox' }],
-    nextStep: 'Leave it off until you know why. Read its log on the node.',
-  }
-})
-
-/** A guest that was shut down from inside leaves no task either, so Jarvis asks what was meant. */
-const stopped = guestRule('guest.stopped', (guest, scene) => {
-  const end = ownEnd(guest, scene)
-  if (!end?.shouldRun || isCrash(end)) return undefined
-  return {
-    since: end.at,
-    says: 'stopped by itself',
-    evidence: [
-      { label: 'Stopped by', value: 'no task of Proxmox' },
-      ...(end.sign ? [{ label: 'Result', value: 'a clean end, as from a shutdown inside' }] : []),
-    ],
-    nextStep: 'Start it, or say that it is meant to be off.',
-  }
-})
+import {
+  guestKey,
+  guestName,
+  guestRule,
+  hasTasks,
+  realGuests,
+  seesGuest,
+  shareOf,
+} from '../scene.ts'
+import type { Rule, Scene } from '../types.ts'
+import { unwantedEnd } from './guests-down.ts'
 
 /** QEMU freezes a machine that cannot write; it runs on once there is room. */
 const ioError = guestRule('guest.io-error', ({ word }) =>
@@ -113,18 +55,26 @@ const haError = guestRule('guest.ha-error', ({ ha }) =>
     : undefined,
 )
 
-/** A lock without a running task is what a job leaves behind that died. */
-const locked = guestRule('guest.locked', ({ vmid, lock }, { snapshot }) => {
-  if (!lock) return undefined
-  const isWorking = snapshot.tasks.some(
-    (t) => t.outcome === 'running' && t.object === `${vmid}` && !isConsoleTask(t),
-  )
-  if (isWorking) return undefined
-  return {
-    says: `is locked (${nameOf(lock)}) although no task works on it`,
-    evidence: [{ label: 'Lock', value: nameOf(lock) }],
-    nextStep: 'Unlock it, if its job is dead.',
-  }
+const locked: Rule = {
+  ...guestRule('guest.locked', (guest, scene) =>
+    hasTasks(scene) && guest.condition !== 'unknown' && hasStaleLock(guest, scene.snapshot.tasks)
+      ? {
+          says: `is locked (${nameOf(guest.lock)}) although no task works on it`,
+          evidence: [{ label: 'Lock', value: nameOf(guest.lock) }],
+          nextStep: 'Unlock it, if its job is dead.',
+        }
+      : undefined,
+  ),
+  sees: (scene, object) => seesGuest(scene, object) && hasTasks(scene),
+}
+
+/** A guest that is off gives no reading. `isOver`: whether its problem ends with it all the same. */
+const whileMeasured = (rule: Rule, isOver: (guest: GuestState, scene: Scene) => boolean): Rule => ({
+  ...rule,
+  sees(scene, object) {
+    const guest = findGuest(scene.snapshot, Number(parseKey(object).ref))
+    return seesGuest(scene, object) && (!guest || isOver(guest, scene))
+  },
 })
 
 const disk = guestRule('guest.disk', (guest, { thresholds }) => {
@@ -182,15 +132,12 @@ const stray = nodeFactRule('guest.stray', 'strayMachines', (vmids) =>
 )
 
 export const guestRules: readonly Rule[] = [
-  crashLoop,
-  crashed,
   ioError,
   panicked,
   haError,
-  stopped,
-  disk,
+  whileMeasured(disk, (guest) => guest.condition === 'running' && guest.disk !== undefined),
   locked,
-  memory,
+  whileMeasured(memory, (guest, scene) => !guest.lock && !unwantedEnd(guest, scene)),
   homeless,
   stray,
 ]

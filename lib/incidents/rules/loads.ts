@@ -1,7 +1,7 @@
 /** Nodes that have too much to do: memory, swap, processor, disks, log. */
 import { bytes, count, percent } from '../../base/format.ts'
 import { judgeNodes, nodeFactRule } from '../fact-rules.ts'
-import { nodeKey, seesNode, shareOf, usage } from '../scene.ts'
+import { nodeKey, seesLoad, seesNode, shareOf, usage } from '../scene.ts'
 import type { Rule } from '../types.ts'
 
 /** Rates come with the network traffic of a node. */
@@ -10,15 +10,28 @@ const seesRates: Rule['sees'] = (scene, object) => {
   return seesNode(scene, object) && (!node || node.net !== undefined)
 }
 
+/** ZFS gives its cache back down to this part of the memory (man 4 zfs, zfs_arc_min). */
+const LEAST_CACHE = 1 / 32
+
 const memory: Rule = {
   kind: 'node.memory',
   find: (scene) =>
     judgeNodes(scene, (node, { memory: limit }) => {
-      const share = shareOf(node.memory)
-      if (share === undefined || share < limit) return undefined
-      return { says: 'has hardly any memory left', evidence: [usage('Memory', node.memory!)] }
+      if (!node.memory) return undefined
+      const { used, total } = node.memory
+      const cache = node.zfsCache ?? 0
+      const shrinkable = Math.max(0, cache - total * LEAST_CACHE)
+      if ((used - shrinkable) / total < limit) return undefined
+      return {
+        says: 'has hardly any memory left',
+        evidence: [
+          usage('Memory', node.memory),
+          ...(cache > 0 ? [{ label: 'ZFS cache (ARC)', value: bytes(cache) }] : []),
+        ],
+        nextStep: `Give its guests less memory, or migrate one.${cache > 0 ? ' The limits of the ZFS cache are zfs_arc_min and zfs_arc_max in /etc/modprobe.d/zfs.conf.' : ''}`,
+      }
     }),
-  sees: seesNode,
+  sees: seesLoad,
 }
 
 const cpu: Rule = {
@@ -32,7 +45,7 @@ const cpu: Rule = {
             evidence: [{ label: 'Processor', value: percent(node.cpu) }],
           },
     ),
-  sees: seesNode,
+  sees: seesLoad,
 }
 
 const swap: Rule = {
@@ -68,7 +81,7 @@ const ioWait: Rule = {
 /** A log that takes this part of the root disk is worth a word. */
 const LARGE_LOG = 0.1
 
-const log = nodeFactRule('node.log', 'journal', ({ size }, { root }) =>
+const largeLog = nodeFactRule('node.log', 'journal', ({ size }, { root }) =>
   root && size > root.total * LARGE_LOG
     ? [
         {
@@ -80,6 +93,11 @@ const log = nodeFactRule('node.log', 'journal', ({ size }, { root }) =>
       ]
     : [],
 )
+
+const log: Rule = {
+  ...largeLog,
+  sees: (scene, object) => largeLog.sees(scene, object) && seesLoad(scene, object),
+}
 
 const outOfMemory = nodeFactRule('node.out-of-memory', 'journal', ({ outOfMemory: killed }) =>
   killed === 0

@@ -1,11 +1,21 @@
 /** Nodes: reachability, root disk, temperature and maintenance. */
-import { isFresh } from '../../base/clock.ts'
-import { count, percent } from '../../base/format.ts'
+import { hours, isFresh, minutes } from '../../base/clock.ts'
+import { count, dateTime, percent } from '../../base/format.ts'
 import { nameOf } from '../../base/sanitize.ts'
-import type { NodeState, Sensor } from '../../cluster/state/types.ts'
+import type { GuestState, NodeState, Sensor } from '../../cluster/state/types.ts'
 import { about, judgeNodes } from '../fact-rules.ts'
-import { nodeKey, onlineNodes, realGuestsOn, seesNode, shareOf, usage } from '../scene.ts'
-import type { Rule, Scene } from '../types.ts'
+import {
+  guestName,
+  nodeKey,
+  onlineNodes,
+  realGuestsOn,
+  seesLoad,
+  seesNode,
+  shareOf,
+  usage,
+} from '../scene.ts'
+import type { Evidence, Rule, Scene } from '../types.ts'
+import { unwantedEnd } from './guests-down.ts'
 
 const titleOf = (node: NodeState) => ({ object: nodeKey(node), name: nameOf(node.name) })
 
@@ -21,7 +31,7 @@ const lost: Rule = {
         says: `is lost${guestsOn(scene, node)}`,
         severity: 'crit',
         evidence: waitingGuests(scene, node),
-        nextStep: node.mac ? 'Wake it, or look at its power and network.' : undefined,
+        nextStep: 'Wake it, or look at its power and network.',
       })),
   sees: ({ snapshot: { parts }, now }) => isFresh(parts.status, now) && !parts.status.failure,
 }
@@ -35,47 +45,86 @@ const asked: Rule = {
       .map((node) => ({
         ...titleOf(node),
         since: node.since,
-        says: `${node.planned === 'reboot' ? 'is restarting' : 'is shut down'}, as requested`,
+        says: node.plannedBy
+          ? `was shut down by ${nameOf(node.plannedBy)}`
+          : `${node.planned === 'reboot' ? 'is restarting' : 'is shut down'}, as requested`,
         severity: 'info',
         evidence: [],
       })),
   sees: lost.sees,
 }
 
-/**
- * The cluster sees the node, but no figures come from it: pvestatd has stopped, or the API of the node
- * does not work (seen on PVE 9.2.11, after 5 minutes).
- */
+const RESTART_SHOWN_MS = hours(1)
+/** How long it waits for its guests to be explained, so that one message can name them. */
+const GUESTS_MS = minutes(1)
+
+const restarted: Rule = {
+  kind: 'node.restarted',
+  find: (scene) =>
+    scene.snapshot.nodes.flatMap((node) => {
+      const { at = 0, readyAt, wasShutDown } = scene.boots?.get(node.name) ?? {}
+      if (wasShutDown !== false || !readyAt || scene.now - readyAt > RESTART_SHOWN_MS) return []
+      const guests = realGuestsOn(scene, node.name)
+      const isPending = guests.some(({ vmid }) => scene.ends.get(vmid)?.isPending)
+      if (isPending && scene.now - readyAt < GUESTS_MS) return []
+      const down = guests.filter((guest) => unwantedEnd(guest, scene)?.isPending === false)
+      const time = dateTime(at, scene.timeZone ?? 'UTC').slice(0, 16)
+      return about(node, {
+        since: at,
+        says: `restarted without being shut down${down.length > 0 ? `, and ${count(down.length, 'guest')} stayed off` : ''}`,
+        evidence: [{ label: 'Booted', value: time }, ...named('Still off', down)],
+        nextStep: 'Check its power supply, and the end of its last journal: journalctl -b -1 -e',
+        detail: String(readyAt),
+      })
+    }),
+  sees: () => true,
+}
+
+/** The cluster sees the node, but no new figures come from it: pvestatd has stopped or hangs. */
 const silent: Rule = {
   kind: 'node.silent',
-  find: ({ snapshot: { nodes, parts }, now }) =>
-    isFresh(parts.resources, now)
-      ? nodes.filter(isSilent).map((node) => ({
-          ...titleOf(node),
-          says: 'is in the cluster, but sends no readings',
-          severity: 'warn',
-          evidence: [],
-          nextStep: 'Restart pvestatd on it.',
-        }))
+  find: (scene) =>
+    isFresh(scene.snapshot.parts.resources, scene.now)
+      ? scene.snapshot.nodes
+          .filter((node) => isSilent(node) && !isBooting(scene, node))
+          .map((node) => ({
+            ...titleOf(node),
+            says: 'is in the cluster, but sends no readings',
+            severity: 'warn',
+            evidence: [],
+            nextStep: 'Restart pvestatd on it.',
+          }))
       : [],
   sees: seesNode,
 }
 
 /** Five minutes after the last report, the cluster drops the load values of a node. */
-const isSilent = ({ reach, permitted, cpu, memory }: NodeState): boolean =>
-  reach === 'unknown' || (reach === 'online' && permitted && !memory && cpu === undefined)
+const isSilent = ({ reach, permitted, cpu, memory, isSilent }: NodeState): boolean =>
+  isSilent ||
+  reach === 'unknown' ||
+  (reach === 'online' && permitted && !memory && cpu === undefined)
+
+/** From the API of a node to its first report: 10 s measured on PVE 9.2.11, more on slow disks. */
+const FIRST_REPORT_MS = minutes(1)
+
+const isBooting = ({ now }: Scene, { since, isSilent }: NodeState): boolean =>
+  !isSilent && now - since < FIRST_REPORT_MS
 
 const MOST_NAMED = 12
 
-/** The node may run on without its network, so only HA, which fences it, starts its guests elsewhere. */
-const waitingGuests = (scene: Scene, node: NodeState) => {
-  const names = realGuestsOn(scene, node.name)
-    .filter((g) => !g.ha)
-    .map((g) => `${g.vmid} ${nameOf(g.name)}`.trim())
+const named = (label: string, guests: readonly GuestState[]): Evidence[] => {
+  const names = guests.map(guestName)
   if (names.length === 0) return []
   const more = names.length > MOST_NAMED ? ` and ${names.length - MOST_NAMED} more` : ''
-  return [{ label: 'Guests that wait for it', value: names.slice(0, MOST_NAMED).join(', ') + more }]
+  return [{ label, value: names.slice(0, MOST_NAMED).join(', ') + more }]
 }
+
+/** The node may run on without its network, so only HA, which fences it, starts its guests elsewhere. */
+const waitingGuests = (scene: Scene, node: NodeState) =>
+  named(
+    'Guests that wait for it',
+    realGuestsOn(scene, node.name).filter((g) => !g.ha),
+  )
 
 const guestsOn = (scene: Scene, node: NodeState) => {
   const n = realGuestsOn(scene, node.name).length
@@ -98,7 +147,7 @@ const disk: Rule = {
         nextStep: 'Delete old kernels, logs or backups on it.',
       }
     }),
-  sees: seesNode,
+  sees: seesLoad,
 }
 
 /** Each sensor is compared with its own limits: a warm processor can hide a hot disk. */
@@ -118,8 +167,13 @@ const hot: Rule = {
         nextStep: 'Check its fans and the air around it.',
       }
     }),
-  sees: (scene, object) =>
-    seesNode(scene, object) && isFresh(scene.snapshot.parts.temperatures, scene.now),
+  sees(scene, object) {
+    const node = scene.snapshot.nodes.find((n) => nodeKey(n) === object)
+    const isRead = !node || (node.temperatures !== undefined && !node.temperatures.failure)
+    return (
+      seesNode(scene, object) && isRead && isFresh(scene.snapshot.parts.temperatures, scene.now)
+    )
+  },
 }
 
 const mostOverLimit = (sensors: readonly Sensor[]): Sensor | undefined =>
@@ -146,4 +200,4 @@ const maintenance: Rule = {
   sees: (scene, object) => seesNode(scene, object) && scene.probes.cluster('maintenance').isKnown,
 }
 
-export const nodeRules: readonly Rule[] = [lost, asked, silent, disk, hot, maintenance]
+export const nodeRules: readonly Rule[] = [lost, asked, restarted, silent, disk, hot, maintenance]

@@ -1,4 +1,4 @@
-/** Tasks of Proxmox that failed in the last hour. */
+/** Tasks of Proxmox that failed. */
 
 import { hours, isFresh } from '../../base/clock.ts'
 import { keyOf } from '../../base/keys.ts'
@@ -6,43 +6,57 @@ import { harmless, nameOf } from '../../base/sanitize.ts'
 import { isConsoleTask, taskTypeIn } from '../../base/task-types.ts'
 import { findGuest } from '../../cluster/state/find-guest.ts'
 import type { TaskState } from '../../cluster/state/types.ts'
-import { guestName } from '../scene.ts'
+import { guestName, taskReport } from '../scene.ts'
+import { isStartTask } from '../stopper.ts'
 import type { Rule, Scene } from '../types.ts'
 
 const SHOWN_MS = hours(1)
+/** Proxmox refreshes them once a day at a random time, so the next failure continues the incident. */
+const PACKAGES_MS = hours(48)
 
-/** A later success of the same task on the same object ends the problem. */
+/** A later run of the same task on the same object replaces it. */
 const isRepeated = (task: TaskState, all: readonly TaskState[]) =>
   all.some(
     (t) =>
       t.type === task.type &&
       t.object === task.object &&
+      (t.object !== '' || t.node === task.node) &&
       t.start > task.start &&
-      (t.outcome === 'ok' || t.outcome === 'warnings'),
+      t.outcome !== 'running' &&
+      t.outcome !== 'stopped',
+  )
+
+/** Failed backups and starts are problems of their own, which last until they are fixed. */
+const failedTasks = ({ snapshot: { tasks }, now }: Scene): TaskState[] =>
+  tasks.filter(
+    (t) =>
+      t.outcome === 'failed' &&
+      now - (t.end ?? t.start) < (t.type === 'aptupdate' ? PACKAGES_MS : SHOWN_MS) &&
+      !isConsoleTask(t) &&
+      !isStartTask(t) &&
+      t.type !== 'vzdump' &&
+      !isRepeated(t, tasks),
   )
 
 const failed: Rule = {
   kind: 'task.failed',
-  find: (scene) => {
-    const { tasks } = scene.snapshot
-    return (
-      tasks
-        .filter((t) => t.outcome === 'failed' && scene.now - (t.end ?? t.start) < SHOWN_MS)
-        .filter((t) => !isConsoleTask(t))
-        // Failed backups are a problem of their own, which lasts longer.
-        .filter((t) => t.type !== 'vzdump' && !isRepeated(t, tasks))
-        .map((task) => ({
-          ...objectOf(scene, task),
-          says: 'failed',
-          since: task.end ?? task.start,
-          severity: 'warn',
-          evidence: [{ label: 'Message', value: harmless(task.text) }],
-          nextStep: 'Read the log of the task.',
-          detail: task.type,
-        }))
-    )
-  },
-  sees: ({ snapshot: { parts }, now }) => isFresh(parts.tasks, now),
+  find: (scene) =>
+    failedTasks(scene).flatMap((task) => {
+      const reason = taskReport(scene, task.upid, task.text)?.reason
+      if (!reason) return []
+      return {
+        ...objectOf(scene, task),
+        says: reason.code === 'unknown' ? 'failed' : `failed: ${reason.says}`,
+        since: task.end ?? task.start,
+        severity: 'warn',
+        evidence: [{ label: 'Message', value: harmless(task.text) }],
+        nextStep: reason.nextStep,
+        detail: task.type,
+      }
+    }),
+  sees: (scene) =>
+    isFresh(scene.snapshot.parts.tasks, scene.now) &&
+    failedTasks(scene).every(({ upid, text }) => taskReport(scene, upid, text)),
 }
 
 /** `Backup of 303 homeassistant`, `Package lists on pve` */

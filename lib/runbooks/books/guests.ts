@@ -1,6 +1,6 @@
 /** Runbooks for guests. */
 import { minutes } from '../../base/clock.ts'
-import { parseKey } from '../../base/keys.ts'
+import { keyOf, parseKey } from '../../base/keys.ts'
 import type { PresentProblem } from '../../incidents/incidents.ts'
 import type { Runbook, RunbookScene } from '../types.ts'
 
@@ -13,8 +13,8 @@ const isLooping = ({ object }: PresentProblem, { problems }: RunbookScene): bool
 export const startGuest: Runbook = {
   name: 'start-guest',
   title: 'Start it again',
-  when: 'A guest that starts at boot or belongs to HA crashed. A guest that was shut down stays off.',
-  kinds: ['guest.crashed'],
+  when: 'A guest that should run is down. By default only a known crash is restarted; see its restart policy.',
+  kinds: ['guest.crashed', 'guest.stopped'],
   tools: ['guest_start'],
   // `crit`: it should run.
   steps: (problem, scene) =>
@@ -24,19 +24,36 @@ export const startGuest: Runbook = {
   overWithinMs: minutes(1),
 }
 
+export const startGuests: Runbook = {
+  name: 'start-guests',
+  title: 'Start these guests',
+  when: 'A node restarted unexpectedly, and guests that ran before stayed off.',
+  kinds: ['node.restarted'],
+  tools: ['guest_start'],
+  steps: ({ object }, { snapshot, problemsOf }) => {
+    const down = snapshot.guests.filter(
+      ({ node, vmid }) =>
+        node === parseKey(object).ref &&
+        problemsOf?.(keyOf('guest', vmid)).some(({ cause }) => cause === 'node-restart'),
+    )
+    return down.length > 0
+      ? down.map(({ vmid }) => ({ tool: 'guest_start', args: { vmid } }))
+      : undefined
+  },
+  needsClick: true,
+}
+
 export const raiseMemory: Runbook = {
   name: 'raise-memory',
   title: 'Give it more memory',
   when: 'A guest has hardly any memory left, or runs out of it again and again.',
   kinds: ['guest.memory', 'guest.crash-loop'],
   tools: ['guest_memory_raise', 'guest_start'],
-  steps: (problem, { problems }) => {
-    const ranOut = problems.some(
-      (p) =>
-        p.object === problem.object &&
-        p.kind === 'guest.crashed' &&
-        p.evidence.some((e) => e.value === 'oom-kill'),
-    )
+  steps: (problem, { problems, snapshot }) => {
+    // A virtual machine has no limit to reach: its node kills it, and more memory makes that worse.
+    const ranOut =
+      snapshot.guests.find((g) => g.vmid === vmidOf(problem))?.kind === 'lxc' &&
+      problems.some((p) => p.object === problem.object && p.cause === 'oom-kill')
     if (problem.kind === 'guest.crash-loop' && !ranOut) return undefined
     const args = { vmid: vmidOf(problem) }
     const raise = { tool: 'guest_memory_raise', args }

@@ -25,9 +25,11 @@ export const wakeNode: Runbook = {
   when: 'A node is lost. Its guests are started elsewhere only by HA.',
   kinds: ['node.lost'],
   tools: ['wake_node'],
-  steps: (problem, { snapshot }) => {
+  steps: (problem, { snapshot, macOf }) => {
     const node = snapshot.nodes.find((n) => n.name === nodeOf(problem))
-    return node?.mac ? [{ tool: 'wake_node', args: { node: node.name } }] : undefined
+    return node && (node.mac ?? macOf?.(node.name))
+      ? [{ tool: 'wake_node', args: { node: node.name } }]
+      : undefined
   },
   overWithinMs: minutes(5),
 }
@@ -37,8 +39,9 @@ export const restartStatistics: Runbook = {
   title: 'Restart its statistics service',
   when: 'A node is in the cluster, but sends no readings.',
   kinds: ['node.silent'],
-  tools: ['service_start'],
-  steps: onNode('service_start', () => ({ service: 'pvestatd' })),
+  tools: ['service_restart'],
+  // A restart, because systemd calls one that hangs active.
+  steps: onNode('service_restart', () => ({ service: 'pvestatd' })),
   overWithinMs: minutes(2),
 }
 
@@ -46,11 +49,13 @@ export const startApi: Runbook = {
   name: 'start-api',
   title: 'Start its API',
   when: 'The API of a node does not answer, but SSH does.',
-  kinds: ['node.api'],
+  kinds: ['node.api', 'cluster.unreachable'],
   tools: ['service_start'],
-  steps: (problem) => {
-    const node = nodeOf(problem)
-    if (node === undefined) return undefined
+  steps: (problem, { snapshot: { cluster, nodes } }) => {
+    // If no API answers, one is enough to see and repair the others.
+    const any = nodes.find(({ name }) => name === cluster.entry) ?? nodes[0]
+    const node = nodeOf(problem) ?? any?.name
+    if (node === undefined || problem.cause !== 'unreachable') return undefined
     return ['pvedaemon', 'pveproxy'].map((service) => ({
       tool: 'service_start',
       args: { node, service },

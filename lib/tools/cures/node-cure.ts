@@ -18,7 +18,7 @@ import {
   type Signals,
   type ToolContext,
 } from '../define-tool.ts'
-import { findOnlineNode } from '../find-target.ts'
+import { findNode, findOnlineNode } from '../find-target.ts'
 import { readUntilExpected } from '../verify.ts'
 
 /** A fixed command; `input` is written to its standard input. */
@@ -49,6 +49,8 @@ type NodeCure<Args extends { node: string }> = Pick<
     commands(args: Args): NodeCommand[]
     expected: string
     minimum?(args: Args): TierRule | undefined
+    /** It repairs the API, so it cannot wait for the API to tell the state of the node. */
+    isForApi?(args: Args): boolean
   }
 
 /** How a refusal begins if the state is right already. */
@@ -59,7 +61,8 @@ const COMMAND_MS = minutes(2)
 const PROOF_MS = seconds(30)
 
 export const nodeCure = <Args extends { node: string }>(cure: NodeCure<Args>): ActionTool => {
-  const { input, part, look, commands, expected, minimum, undo, goes, stays, ...tool } = cure
+  const { input, part, look, commands, expected, minimum, isForApi, undo, goes, stays, ...tool } =
+    cure
   return defineActionTool<Args>({
     ...tool,
     topic: 'nodes',
@@ -70,7 +73,12 @@ export const nodeCure = <Args extends { node: string }>(cure: NodeCure<Args>): A
     key: (args) => keyOf('service', args.node, part(args)),
     async prepare(context, args): Promise<PreparedAction> {
       const { snapshot, clock } = context
-      const node = findOnlineNode(snapshot(), args.node, clock.now()).name
+      const withoutQuorum = isForApi?.(args)
+      const known = findNode(snapshot(), args.node)
+      const node =
+        withoutQuorum && known.reach === 'unknown'
+          ? known.name
+          : findOnlineNode(snapshot(), args.node, clock.now()).name
       const ssh = requireSsh(context)
       const host = ssh.host(node).name
       const read: ReadOnNode = (words) => ssh.exec(host, words, { timeoutMs: READ_MS })
@@ -78,6 +86,7 @@ export const nodeCure = <Args extends { node: string }>(cure: NodeCure<Args>): A
       const label = `${part(args)} on ${clean(node)}`
       return {
         label,
+        withoutQuorum,
         targets: [{ kind: 'service', id: part(args), node }],
         minimum: raisedBy(now, minimum?.(args)),
         fingerprint: `${node}|${now.says}`,

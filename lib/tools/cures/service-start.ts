@@ -1,18 +1,53 @@
 import * as z from 'zod'
-import { serviceTier, unitName } from '../../safety/tiers.ts'
+import { isApiService, serviceTier, unitName } from '../../safety/tiers.ts'
 import { nodeInput } from '../find-target.ts'
-import { nodeCure } from './node-cure.ts'
+import { nodeCure, type ReadOnNode } from './node-cure.ts'
 
 const unitInput = z
   .string()
   .regex(/^[a-zA-Z][\w@.-]{0,60}$/, 'expected the name of a service')
   .meta({ description: 'Name of the service, such as smbd.' })
 
+const UNREAD = 'Jarvis could not read the state of the service.'
+const PROPERTIES = 'LoadState,ActiveState,Type,Result,ExecMainCode'
+
+/** `ExecMainCode` is 1 if the program has run and exited, and 0 if it has not (CLD_EXITED, man sigaction). */
+const readUnit = async (
+  read: ReadOnNode,
+  unit: string,
+): Promise<Record<string, string | undefined> | undefined> => {
+  const { stdout } = await read(['systemctl', 'show', `--property=${PROPERTIES}`, unit])
+  const state = Object.fromEntries(
+    [...stdout.matchAll(/^(\w+)=([a-z0-9-]{0,20})$/gm)].map(([, name, value]) => [name, value]),
+  )
+  return state.ActiveState && state.LoadState ? state : undefined
+}
+
+/** Needs no login. pvedaemon listens only on loopback (pve-manager, PVE/Service/pvedaemon.pm). */
+const API_URLS: Record<string, string> = {
+  pveproxy: 'https://127.0.0.1:8006/api2/json/access/domains',
+  pvedaemon: 'http://127.0.0.1:85/api2/json/access/domains',
+}
+/** man curl. A refused connection proves nothing: pveproxy may listen on another address. */
+const TIMED_OUT = 28
+
+const isHanging = async (read: ReadOnNode, unit: string): Promise<boolean> => {
+  if (!isApiService(unit)) return false
+  const words = ['curl', '-sk', '--noproxy', '*', '-m', '15', '-o', '/dev/null', API_URLS[unit]!]
+  return (await read(words)).code === TIMED_OUT
+}
+
+const whyNotNow = async (read: ReadOnNode, node: string): Promise<string | undefined> => {
+  const { stdout } = await read(['systemctl', 'is-system-running'])
+  if (/^(?:initializing|starting)/.test(stdout)) return `${node} is still booting.`
+  return stdout.startsWith('stopping') ? `${node} is shutting down.` : undefined
+}
+
 export const serviceStart = nodeCure({
   name: 'service_start',
   title: 'Start a failed service of a node',
   description:
-    'Starts a service that has failed, is stopped or is masked, over SSH. Works also while the API of the node does not answer. Never touches the cluster services.',
+    'Starts a service that has failed, is stopped or is masked, over SSH, and restarts pveproxy or pvedaemon if it hangs. Works also while the API of the node does not answer. Never touches the cluster services.',
   proof: 'systemd reports the service as active',
   words: { noun: 'Start', doing: 'being started' },
   input: () => z.strictObject({ node: nodeInput, service: unitInput }),
@@ -21,15 +56,32 @@ export const serviceStart = nodeCure({
   expected: 'The service runs.',
   undo: 'systemctl stop',
   stays: 'All other services',
+  isForApi: ({ service }) => isApiService(service),
   async look(read, { node, service }) {
     const unit = unitName(service)
-    const { stdout } = await read(['systemctl', 'is-active', unit])
-    const state = /^[a-z]{1,20}/.exec(stdout)?.[0] ?? 'unknown'
-    const isMasked = (await read(['systemctl', 'is-enabled', unit])).stdout.startsWith('masked')
+    const state = await readUnit(read, unit)
+    if (!state) return { isWell: false, says: UNREAD, whyNot: UNREAD }
+    const { ActiveState: active = '', LoadState: load } = state
+    // A unit that does one job is inactive again when it has done it.
+    const hasFinished =
+      state.Type === 'oneshot' &&
+      active === 'inactive' &&
+      state.Result === 'success' &&
+      state.ExecMainCode === '1'
+    const hangs = active === 'active' && (await isHanging(read, unit))
+    const is = hasFinished ? 'has finished successfully' : `is ${active}`
+    const isWell = (active === 'active' && !hangs) || hasFinished
     return {
-      isWell: state === 'active',
-      says: `${unit} on ${node} is ${state}${isMasked ? ' and masked' : ''}.`,
-      whyAsk: isMasked ? 'somebody has masked this service, so that it stays off' : undefined,
+      isWell,
+      says: `${unit} on ${node} ${is}${hangs ? ', but does not answer' : ''}${load === 'masked' ? ' and masked' : ''}.`,
+      whyNot:
+        load === 'not-found'
+          ? `${node} has no service ${unit}.`
+          : isWell
+            ? undefined
+            : await whyNotNow(read, node),
+      whyAsk:
+        load === 'masked' ? 'somebody has masked this service, so that it stays off' : undefined,
     }
   },
   commands: ({ service }) => [

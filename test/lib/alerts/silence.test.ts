@@ -26,11 +26,12 @@ const openHome = async () => {
   const bus = createBus<Events>(() => {})
   const mailbox = await openMailbox()
   const cluster = { ...calmEvening(), tasks: [] as TaskState[], storages: [], backups: [] }
+  for (const guest of cluster.guests) guest.lock = undefined
   const guest = cluster.guests.find(({ vmid }) => vmid === 303)!
   const shared = { db, clock, log: silentLog, bus, snapshot: () => cluster }
   const ends = createGuestEnds({
     ...shared,
-    shouldRun: () => true,
+    shouldRun: (vmid) => vmid === 303,
     readSign: async () => 'oom-kill',
   })
   const incidents = createIncidents({ ...shared, probes: probed({}), ends, own: () => [] })

@@ -125,7 +125,7 @@ const playWeek = async (changes: readonly Change[]) => {
   const shared = { db, clock, log, bus, snapshot }
   const ends = createGuestEnds({
     ...shared,
-    shouldRun: () => true,
+    shouldRun: (vmid) => vmid !== 100,
     readSign: async () => 'oom-kill',
   })
   const incidents = createIncidents({ ...shared, probes: probed({}), ends, own: () => [] })

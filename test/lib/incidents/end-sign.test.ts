@@ -18,6 +18,6 @@ for (const [place, line] of Object.entries({
   'the tag of another program': `${HEAD} ${CRASH}[7]: hello.`,
   'the second line of a message': `        ${HEAD} ${CRASH}`,
 }))
-  signs(`a crash in ${place} is none`, () => assert.is(signIn([CLEAN, line], 100), 'clean'))
+  signs(`a crash in ${place} is none`, () => assert.is(signIn([CLEAN, line], 100), undefined))
 
 signs.run()

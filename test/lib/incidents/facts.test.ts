@@ -129,7 +129,7 @@ facts('updates: security is named if it is known, else all', () => {
 
 facts('backups and replication are told of their guest', () => {
   const backups = [
-    { guest: 303, endedAt: NOON - days(1), hasFailed: true },
+    { guest: 303, endedAt: NOON, hasFailed: true },
     { guest: 302, endedAt: NOON, hasFailed: false },
     { endedAt: NOON, hasFailed: true },
   ]

@@ -15,7 +15,6 @@ repairs.after.each(async (t) => {
 const open = async (t: { jarvis: TestJarvis }, level: Level) => {
   const safety = { level, unmarked: ['guest/302', 'guest/303'] }
   t.jarvis = await openTestJarvis({ repairs: true, ssh: true, safety })
-  // Only a guest that is known to start at boot is started again.
   await polled(t.jarvis, () => t.jarvis.inventory.of(303) !== undefined)
   return t.jarvis
 }
@@ -77,17 +76,10 @@ repairs('at level 1 nothing starts', async (t) => {
 
 repairs('a guest that a person or its own system shut down stays off', async (t) => {
   const jarvis = await open(t, 4)
-  const { world } = jarvis.lab
   const shut = await call(jarvis, 'guest_shutdown', { vmid: 303 }, { as: person })
   assert.is(shut.state, 'done', shut.text)
-  const inside = world.guest(302)!
-  world.note(
-    world.node(inside.node)!,
-    'systemd[1]',
-    'pve-container@302.service: Deactivated successfully.',
-  )
-  world.kill(inside)
-  await polled(jarvis, () => jarvis.incidents.problems().some((p) => p.object === 'guest/302'))
+  jarvis.lab.scenarios.on('guest-powered-off', '302')
+  await polled(jarvis, () => jarvis.cluster.guest(302)?.condition === 'stopped')
   await jarvis.cluster.refresh()
   assert.equal(jobsOf(jarvis), [])
   assert.is(stateIn(jarvis.lab, 303), 'stopped')

@@ -1,0 +1,30 @@
+/** Notices that a node is being shut down outside Jarvis: Proxmox then runs the task `stopall`. */
+import { minutes } from '../../base/clock.ts'
+import type { Readings } from './readings.ts'
+
+/** The same task is a "Bulk Shutdown", after which the node runs on. */
+const OFFLINE_WITHIN_MS = minutes(5)
+/** Renewed with every poll; longer than the cluster takes to list a node as offline. */
+const VALID_MS = minutes(1)
+
+/** Marks such nodes as planned to go down. Call it after a poll, before the snapshot is built. */
+export const noteShutdowns = (
+  { tasks, memory, nodeReports, clocks }: Readings,
+  now: number,
+): void => {
+  const rows = tasks.value ?? []
+  for (const { type, node, user, endtime } of rows) {
+    if (type !== 'stopall') continue
+    const known = memory.nodes.get(node) ?? { reach: 'online' as const, since: now }
+    const isRebooting = known.planned?.command === 'reboot' && now < known.planned.until
+    if (known.reach === 'offline' || isRebooting) continue
+    if (endtime !== undefined) {
+      const report = nodeReports.get(node)
+      const endedAt = endtime * 1000 - (clocks.get(node) ?? 0)
+      const hasRunOn = report?.uptime !== undefined && report.at > endedAt + OFFLINE_WITHIN_MS
+      if (hasRunOn || rows.some((t) => t.node === node && t.starttime > endtime)) continue
+    }
+    const until = Math.max(now + VALID_MS, known.planned?.until ?? 0)
+    memory.nodes.set(node, { ...known, planned: { command: 'shutdown', until, by: user } })
+  }
+}

@@ -1,0 +1,84 @@
+/** How each guest that is off has ended, in memory and in the table `guest_ends`. */
+import { messageOf } from '../base/errors.ts'
+import type { Log } from '../base/log.ts'
+import type { Db } from '../db/db.ts'
+import type { Upid, Vmid } from '../proxmox/types.ts'
+
+/**
+ * `oom-kill`: it reached its own memory limit. `node-oom`: its node ran out of memory. `inside`: it was
+ * shut down from inside. `node-restart`: it has not run since its node restarted.
+ */
+export type EndSign = 'oom-kill' | 'node-oom' | 'killed' | 'inside' | 'node-restart'
+
+export type GuestEnd = {
+  at: number
+  /** The user of the task that stopped it, or who acknowledged it; undefined = nobody. */
+  by?: string | undefined
+  /** It starts at boot, belongs to HA, or was last seen running. */
+  shouldRun: boolean
+  /** Undefined: the cause is unknown. */
+  sign?: EndSign | undefined
+  /** Tasks that ended from then on can explain it (ms); 0 = Jarvis did not see it run. */
+  since?: number | undefined
+  /** Its last start, if that failed. */
+  failedStart?: Upid | undefined
+  /** Tasks and journal are still being read, or its node is still starting its guests. */
+  isPending?: boolean | undefined
+}
+
+export const isCrash = (sign: string | undefined): boolean =>
+  sign === 'oom-kill' || sign === 'node-oom' || sign === 'killed'
+
+export type GuestEndStore = {
+  all: ReadonlyMap<Vmid, GuestEnd>
+  save(vmid: Vmid, end: GuestEnd): void
+  forget(vmid: Vmid): void
+}
+
+type Row = {
+  vmid: Vmid
+  at: number
+  stopped_by: string | null
+  should_run: number
+  sign: EndSign | null
+  since: number
+  failed_start: Upid | null
+  is_pending: number
+}
+
+export const createGuestEndStore = ({ db, log }: { db: Db; log: Log }): GuestEndStore => {
+  const all = new Map<Vmid, GuestEnd>(db.all<Row>('select * from guest_ends').map(endOf))
+  /** On a full disk the guest is still reported. */
+  const write = (...statement: Parameters<Db['run']>): void => {
+    try {
+      db.run(...statement)
+    } catch (error) {
+      log.error('incidents: the end of a guest could not be stored', { why: messageOf(error) })
+    }
+  }
+  return {
+    all,
+    save(vmid, end) {
+      all.set(vmid, end)
+      const { at, by, shouldRun, sign, since = 0, failedStart, isPending = false } = end
+      const values = [vmid, at, by, shouldRun, sign, since, failedStart, isPending]
+      write('insert or replace into guest_ends values (?, ?, ?, ?, ?, ?, ?, ?)', values)
+    },
+    forget(vmid) {
+      if (all.delete(vmid)) write('delete from guest_ends where vmid = ?', [vmid])
+    },
+  }
+}
+
+const endOf = (row: Row): [Vmid, GuestEnd] => [
+  row.vmid,
+  {
+    at: row.at,
+    by: row.stopped_by ?? undefined,
+    shouldRun: row.should_run === 1,
+    sign: row.sign ?? undefined,
+    since: row.since,
+    failedStart: row.failed_start ?? undefined,
+    isPending: row.is_pending === 1,
+  },
+]

@@ -1,0 +1,175 @@
+/**
+ * Notices that a node has restarted, also while Jarvis was down, whether it was shut down before, and when
+ * it has started its guests. Proxmox runs the task `stopall` at every shutdown and `startall` at every boot.
+ */
+import { type Clock, minutes, seconds } from '../base/clock.ts'
+import { messageOf } from '../base/errors.ts'
+import type { Bus } from '../base/event-bus.ts'
+import type { Log } from '../base/log.ts'
+import type { ClusterSnapshot, NodeState, TaskState } from '../cluster/state/types.ts'
+import type { Db } from '../db/db.ts'
+import type { Events } from '../events/types.ts'
+
+/** Times in ms. */
+export type NodeBoot = {
+  /** From its uptime, so up to 15 s late, but never after the start of its guests. */
+  at: number
+  previousAt?: number | undefined
+  /** When Jarvis saw that the node had restarted; undefined = the first boot that it knows of. */
+  noticedAt?: number | undefined
+  /** Undefined: its tasks could not be read. */
+  wasShutDown?: boolean | undefined
+  /** Since when it is known to be done with starting its guests. */
+  readyAt?: number | undefined
+}
+
+export type NodeBoots = { all(): ReadonlyMap<string, NodeBoot>; close(): void }
+
+export type NodeBootsOptions = {
+  db: Db
+  clock: Pick<Clock, 'now' | 'monotonic'>
+  log: Log
+  bus: Pick<Bus<Events>, 'on'>
+  snapshot(): Pick<ClusterSnapshot, 'nodes' | 'tasks' | 'parts'>
+  /** The newest tasks of a node: those of one type, or those that began until a time (ms). May fail. */
+  readTasks(node: string, filter: { type?: string; until?: number }): Promise<TaskState[]>
+}
+
+/** Two readings of the same boot differ by less: reports lag, and clocks drift. */
+const SAME_BOOT_MS = seconds(90)
+const LAG_MS = seconds(20)
+/** `startall-onboot-delay` is at most 300 s (man pvenode). */
+const STARTALL_WITHIN_MS = minutes(7)
+
+type Row = {
+  node: string
+  at: number
+  previous_at: number | null
+  noticed_at: number | null
+  was_shut_down: number | null
+  ready_at: number | null
+}
+
+export const createNodeBoots = (options: NodeBootsOptions): NodeBoots => {
+  const { db, clock, log, bus, snapshot, readTasks } = options
+  const boots = new Map(db.all<Row>('select * from node_boots').map(bootOf))
+  /** The last uptime of each node in seconds, and when it was first seen by the monotonic clock. */
+  const reports = new Map<string, { uptime: number; seenAt: number }>()
+  const reading = new Set<string>()
+  let isClosed = false
+
+  const save = (node: string, boot: NodeBoot): void => {
+    boots.set(node, boot)
+    const { at, previousAt, noticedAt, wasShutDown, readyAt } = boot
+    const values = [node, at, previousAt, noticedAt, wasShutDown, readyAt]
+    db.run('insert or replace into node_boots values (?, ?, ?, ?, ?, ?)', values)
+  }
+
+  const compare = (node: string, uptime: number): void => {
+    const last = reports.get(node)
+    if (last?.uptime === uptime) return
+    reports.set(node, { uptime, seenAt: clock.monotonic() })
+    const now = clock.now()
+    const at = Math.round(now - seconds(uptime))
+    const known = boots.get(node)
+    if (!known) {
+      save(node, { at, readyAt: now - at > STARTALL_WITHIN_MS ? now : undefined })
+      return
+    }
+    const hasMoved = Math.abs(at - known.at) > SAME_BOOT_MS
+    // If it was up at the last report and still is, only a clock was set.
+    const wasUp = last !== undefined && seconds(uptime) > clock.monotonic() - last.seenAt + LAG_MS
+    const hasRestarted = (last && uptime < last.uptime) || (hasMoved && at > known.at && !wasUp)
+    if (hasRestarted) save(node, { at, previousAt: known.at, noticedAt: now })
+    else if (hasMoved) save(node, { ...known, at })
+  }
+
+  const finishBoot = async (node: string, boot: NodeBoot): Promise<void> => {
+    const read = (filter: { type?: string; until?: number }) =>
+      readTasks(node, filter).catch(() => undefined)
+    const startall = (await read({ type: 'startall' }))?.findLast(
+      ({ type, start }) =>
+        type === 'startall' && start >= Math.max(boot.at - LAG_MS, boot.previousAt ?? 0),
+    )
+    if (startall ? startall.outcome === 'running' : clock.now() - boot.at < STARTALL_WITHIN_MS)
+      return
+    const at = Math.min(boot.at, startall?.start ?? boot.at)
+    const before = boot.previousAt === undefined ? undefined : await read({ until: at })
+    if (isClosed || boots.get(node) !== boot) return
+    const wasShutDown = before && endsWithShutdown(before, { ...boot, at })
+    save(node, { ...boot, at, wasShutDown, readyAt: clock.now() })
+  }
+
+  const look = ({ name, uptime }: NodeState): void => {
+    if (!uptime) return
+    compare(name, uptime)
+    const boot = boots.get(name)
+    if (!boot || boot.readyAt !== undefined || reading.has(name)) return
+    reading.add(name)
+    void finishBoot(name, boot)
+      .catch((error) => log.error('incidents: a boot was not stored', { why: messageOf(error) }))
+      .then(() => reading.delete(name))
+  }
+
+  const stopListening = bus.on('cluster.polled', () => {
+    const { nodes, parts } = snapshot()
+    if (!parts.resources.failure) nodes.forEach(look)
+  })
+
+  return {
+    all: () => boots,
+    close() {
+      isClosed = true
+      stopListening()
+    },
+  }
+}
+
+type RebootWatchOptions = Pick<NodeBootsOptions, 'clock' | 'bus'> & {
+  /** `since` in seconds since 1970. */
+  journal(node: string, range: { since: number }): Promise<string[]>
+  expectDown(node: string, command: 'reboot'): void
+}
+
+const REBOOTING = /^\S(?:(?!: ).)* systemd-logind\[\d+\]: System is rebooting\b/
+
+/**
+ * `stopall` is the same for a shutdown and a reboot, but a node that reboots must come back. Its journal
+ * tells which it is while its API still answers. Returns the function that stops listening.
+ */
+export const watchForReboots = (options: RebootWatchOptions): (() => void) => {
+  const look = async ({ type, node }: { type: string; node: string }): Promise<void> => {
+    if (type !== 'stopall') return
+    const since = Math.floor((options.clock.now() - minutes(2)) / 1000)
+    const lines = await options.journal(node, { since }).catch(() => [])
+    if (lines.some((line) => REBOOTING.test(line))) options.expectDown(node, 'reboot')
+  }
+  const stops = [options.bus.on('task.started', look), options.bus.on('task.finished', look)]
+  return () => {
+    for (const stop of stops) stop()
+  }
+}
+
+/** A shutdown of all guests that other tasks have followed was no shutdown of the node. */
+const endsWithShutdown = (
+  tasks: readonly TaskState[],
+  { at, previousAt = 0 }: NodeBoot,
+): boolean => {
+  const earlier = tasks.filter(({ start }) => start < at)
+  const newest = Math.max(...earlier.map(({ start }) => start))
+  return earlier.some(
+    ({ type, start, end = at }) =>
+      type === 'stopall' && start > previousAt && end + LAG_MS >= newest,
+  )
+}
+
+const bootOf = (row: Row): [string, NodeBoot] => [
+  row.node,
+  {
+    at: row.at,
+    previousAt: row.previous_at ?? undefined,
+    noticedAt: row.noticed_at ?? undefined,
+    wasShutDown: row.was_shut_down === null ? undefined : row.was_shut_down === 1,
+    readyAt: row.ready_at ?? undefined,
+  },
+]
