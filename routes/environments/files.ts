@@ -8,6 +8,7 @@ import { newFileText } from '../../lib/environments/files/new-file.ts'
 import { redPartsOf } from '../../lib/environments/files/red-parts.ts'
 import type { Reading } from '../../lib/environments/files/resolve.ts'
 import { secretsOf } from '../../lib/environments/files/secret-references.ts'
+import { taintOfWords } from '../../lib/safety/taint-sources.ts'
 import {
   checkJson,
   type FileCheck,
@@ -53,6 +54,10 @@ const listOf = (c: Ctx, app: AppContext): EnvironmentsPage => {
   }
 }
 
+/** Names and states do not taint, as in `environment_list`. The title of a run is free text. */
+const taintOfList = (page: EnvironmentsPage): string | undefined =>
+  page.runs.length > 0 ? 'the titles of runs' : taintOfWords(environmentsJson(page))
+
 export const list = route(
   {
     method: 'get',
@@ -60,6 +65,7 @@ export const list = route(
     scope: 'view',
     summary: 'The environments, the files that they are made from, and the last runs in them.',
     response: schemas.environments,
+    taints: (c, app) => taintOfList(listOf(c, app)),
     types: pageTypes,
   },
   ({ c, send }, app) => {

@@ -1,11 +1,13 @@
 /** The snapshot after a build, to which an environment can return. */
+import { minutes } from '../../base/clock.ts'
 import { toAppError } from '../../base/errors.ts'
-import type { JobStep } from '../../jobs/types.ts'
+import type { JobStep, StepContext } from '../../jobs/types.ts'
 import type { GuestRef } from '../../proxmox/guests.ts'
 import type { Upid } from '../../proxmox/types.ts'
 import { findTask, requireSuccess } from './create-container.ts'
 import { findContainer, lookUpUnlocked } from './find-container.ts'
 import type { BuildServices } from './services.ts'
+import { shutDown } from './shut-down.ts'
 import type { BuildInput } from './steps.ts'
 
 export const CLEAN_STATE = 'jarvis-provisioned'
@@ -14,16 +16,50 @@ export const SAVE_CLEAN_STATE = 'Save the clean state'
 /** Stored before the request, so that its task is found after a restart. */
 type Snapshot = { since: number; upid?: Upid | undefined }
 
-/** Directories cannot take snapshots; the environment works without one. */
-export const snapshotStep = (services: BuildServices): JobStep<BuildInput> => {
+type Context = StepContext<BuildInput>
+
+/**
+ * The container is stopped for the snapshot: an ext4 that was saved while mounted waits some 40 s for its
+ * multi-mount protection after each reset. `bringUp` starts it again. Directories cannot take snapshots;
+ * the environment works without one.
+ */
+export const snapshotStep = (
+  services: BuildServices,
+  bringUp: (context: Context) => Promise<void>,
+): JobStep<BuildInput> => {
   const { proxmox, store, clock } = services
   const exists = async (ref: GuestRef) =>
     (await proxmox.guests.snapshots(ref)).some((s) => s.name === CLEAN_STATE)
   const refOf = async ({ id }: BuildInput) => (await findContainer(services, store.find(id))).ref
+  const take = async ({ input, save, signal, attempt }: Context): Promise<string | undefined> => {
+    if (attempt > 1) await lookUpUnlocked(services, input.id, signal)
+    const ref = await refOf(input)
+    const role = 'environments'
+    if (await exists(ref)) {
+      const removal = await proxmox.guests.deleteSnapshot(ref, CLEAN_STATE, { role })
+      requireSuccess(await removal.outcome)
+    }
+    await shutDown(services, ref, signal)
+    const since = clock.now()
+    save({ since })
+    const what = { name: CLEAN_STATE, description: 'The state after its build, for a reset' }
+    try {
+      const { upid, outcome } = await proxmox.guests.snapshot(ref, what, { role })
+      save({ since, upid })
+      requireSuccess(await outcome)
+    } catch (thrown) {
+      if (!/snapshot feature is not available/.test(toAppError(thrown).message)) throw thrown
+      return 'not possible on this storage, so it cannot be reset'
+    }
+    store.change(input.id, { hasSnapshot: true })
+    return undefined
+  }
   return {
     name: SAVE_CLEAN_STATE,
     canSkip: true,
-    async isDone({ input, saved, signal }) {
+    timeoutMs: minutes(15),
+    async isDone(context) {
+      const { input, saved, signal } = context
       const snapshot = saved as Snapshot | undefined
       // Nothing is saved if a person repeats steps before this one: the old state is outdated.
       if (!snapshot) return false
@@ -34,29 +70,17 @@ export const snapshotStep = (services: BuildServices): JobStep<BuildInput> => {
       if (upid) await proxmox.tasks.follow(upid, { role: 'environments', signal })
       const hasSnapshot = await exists(ref)
       store.change(input.id, { hasSnapshot })
+      if (hasSnapshot) await bringUp(context)
       return hasSnapshot
     },
-    async run({ input, save, signal, attempt }) {
-      if (attempt > 1) await lookUpUnlocked(services, input.id, signal)
-      const ref = await refOf(input)
-      const role = 'environments'
-      if (await exists(ref)) {
-        const removal = await proxmox.guests.deleteSnapshot(ref, CLEAN_STATE, { role })
-        requireSuccess(await removal.outcome)
-      }
-      const since = clock.now()
-      save({ since })
-      const what = { name: CLEAN_STATE, description: 'The state after its build, for a reset' }
-      try {
-        const { upid, outcome } = await proxmox.guests.snapshot(ref, what, { role })
-        save({ since, upid })
-        requireSuccess(await outcome)
-      } catch (thrown) {
-        if (!/snapshot feature is not available/.test(toAppError(thrown).message)) throw thrown
-        return 'not possible on this storage, so it cannot be reset'
-      }
-      store.change(input.id, { hasSnapshot: true })
-      return undefined
+    async run(context) {
+      const text = await take(context).catch(async (thrown) => {
+        // The step can be skipped, and later ones need a running container.
+        if (!context.signal.aborted) await bringUp(context).catch(() => undefined)
+        throw thrown
+      })
+      await bringUp(context)
+      return text
     },
   }
 }

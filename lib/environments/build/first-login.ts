@@ -22,18 +22,37 @@ export const findAddress = async (
   signal: AbortSignal,
 ): Promise<string> => {
   const until = clock.now() + ADDRESS_MS
+  let hasAnswered = false
   for (;;) {
     // The call fails or hangs now and then while the container starts.
-    const networks = await proxmox.guests.interfaces(ref, { signal }).catch(() => [])
-    const address = usableAddress(networks)
+    const networks = await proxmox.guests.interfaces(ref, { signal }).catch(toAppError)
+    const hasFailed = networks instanceof AppError
+    const address = hasFailed ? undefined : usableAddress(networks)
     if (address) return address
+    hasAnswered ||= !hasFailed
     if (clock.now() >= until)
-      throw new AppError('timeout', `Container ${ref.vmid} has no address after 60 s.`, {
-        next: 'Check that its bridge has a DHCP server, or set network: ipv4 in the file.',
-      })
+      throw hasFailed && !hasAnswered ? unreadable(ref, networks) : noAddress(ref)
     await sleep(clock, EVERY_MS, signal)
   }
 }
+
+/** Source of the versions: debian/changelog of pve-container. */
+const VERSIONS = 'This needs pve-container 5.0.6, and 5.2.0 if Jarvis asks through another node.'
+
+const unreadable = ({ vmid }: GuestRef, cause: AppError): AppError =>
+  new AppError(
+    'timeout',
+    `Proxmox does not tell the address of container ${vmid}: ${cause.message}`,
+    {
+      next: `${VERSIONS} Check with: pveversion -v`,
+      cause,
+    },
+  )
+
+const noAddress = ({ vmid }: GuestRef): AppError =>
+  new AppError('timeout', `Container ${vmid} has no address after 60 s.`, {
+    next: 'Check that its bridge has a DHCP server, or set network: ipv4 in the file. With several nodes, all need pve-container 5.2.0 or later.',
+  })
 
 /** IPv4 first. Not those of Docker, of the container itself, or of a link without a router. */
 export const usableAddress = (networks: readonly NetworkAddress[]): string | undefined => {

@@ -5,6 +5,7 @@ import { CLEAN_STATE } from './clean-state.ts'
 import { finishOrCancel, requireSuccess } from './create-container.ts'
 import { findContainer } from './find-container.ts'
 import type { BuildServices } from './services.ts'
+import { shutDown } from './shut-down.ts'
 import { type BuildInput, startSteps } from './steps.ts'
 
 type Step = JobStep<BuildInput>
@@ -15,13 +16,8 @@ export const stopSteps = (services: BuildServices): Step[] => [
     timeoutMs: minutes(5),
     isDone: async ({ input }) => (await statusOf(services, input)) === 'stopped',
     async run({ input, signal }) {
-      const { proxmox, store } = services
-      if ((await statusOf(services, input)) === 'stopped') return 'it was stopped already'
-      const { ref } = await findContainer(services, store.find(input.id))
-      const write = await proxmox.guests.shutdown(ref, { thenStop: true, role: 'environments' })
-      requireSuccess(await finishOrCancel(services, write, signal))
-      services.reportStatus?.({ vmid: ref.vmid, status: 'stopped' })
-      return undefined
+      const { ref } = await findContainer(services, services.store.find(input.id))
+      return (await shutDown(services, ref, signal)) ? undefined : 'it was stopped already'
     },
   },
 ]

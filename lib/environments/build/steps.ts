@@ -17,6 +17,7 @@ import { OWN_TAG } from './ownership.ts'
 import type { Placement } from './placement.ts'
 import { placeBuild } from './plan.ts'
 import { type ProvisionStep, provisionSteps, scriptsAtStart } from './provision-scripts.ts'
+import { scriptFailure, TAIL_LENGTH } from './script-failure.ts'
 import { type BuildServices, hostNameOf } from './services.ts'
 
 export type BuildInput = { id: string; settings: ResolvedEnvironment }
@@ -41,7 +42,7 @@ export const buildSteps = (services: BuildServices, { settings }: BuildInput): S
     provisionSteps(settings).map((s) => scriptStep(services, s)),
   ),
   ...inPhase('Finish', [
-    snapshotStep(services),
+    snapshotStep(services, (context) => bringUp(services, context)),
     ...scriptsAtStart(settings).map((s) => scriptStep(services, s)),
   ]),
 ]
@@ -140,14 +141,19 @@ const startStep = (services: BuildServices): Step => ({
 
 /** A step is often repeated because its node was lost; the container is off then. */
 const restartIfOff = async (services: BuildServices, context: Context): Promise<void> => {
-  const start = startStep(services)
-  if (context.attempt === 1 || (await start.isDone?.(context))) return
+  if (context.attempt === 1 || (await startStep(services).isDone?.(context))) return
   context.log('The container is off and is started again.')
-  await start.run(context)
+  await bringUp(services, context)
+}
+
+/** Starts the container unless it runs, and waits until it takes commands. */
+const bringUp = async (services: BuildServices, context: Context): Promise<void> => {
+  await startStep(services).run(context)
   const ref = await refOf(services, context)
   const { input, signal } = context
   services.store.change(input.id, { address: await findAddress(services, ref, signal) })
   await logIn(services, hostOf(context), ref, { signal })
+  services.reportStatus?.({ vmid: ref.vmid, status: 'running' })
 }
 
 const addressStep = (services: BuildServices): Step => ({
@@ -212,23 +218,21 @@ const scriptStep = (services: BuildServices, { title, script }: ProvisionStep): 
       const isCopied = context.attempt === 1 && placementOf(context)?.source !== undefined
       if (isCopied && (await hasSucceeded(shell, host, made))) return 'copied'
       const mask = createMask(secrets, context.log)
-      const options = { shell, host, clock, signal: context.signal, onOutput: mask.add }
+      let tail = ''
+      const onOutput = (text: string) => {
+        tail = (tail + text).slice(-TAIL_LENGTH)
+        mask.add(text)
+      }
+      const options = { shell, host, clock, signal: context.signal, onOutput }
       const code = await runScript(made, options).catch(async (thrown) => {
         if (context.signal.reason instanceof AppError)
           await cancelScript(shell, host, made.name).catch(() => undefined)
         throw thrown
       })
       mask.end()
-      if (code !== 0) throw scriptFailure(title, code, made.timeoutMs)
+      if (code !== 0) throw scriptFailure({ title, code, limitMs: made.timeoutMs, tail })
       return undefined
     },
     canSkip: true,
   }
 }
-
-const scriptFailure = (title: string, code: number, limitMs: number): AppError =>
-  code === 124
-    ? new AppError('timeout', `"${title}" took longer than ${limitMs / 60_000} min.`, {
-        next: 'Perhaps it waits for an answer. See the log.',
-      })
-    : new AppError('failed', `"${title}" ended with exit code ${code}.`, { next: 'See the log.' })

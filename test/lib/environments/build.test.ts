@@ -51,6 +51,16 @@ builds('a file becomes a container, which is deleted without a trace', async ({ 
   assert.equal(environments.list(), [])
 })
 
+builds('the clean state is that of a stopped container, which runs afterwards', async ({ t }) => {
+  const { vmid, node } = await build(t)
+  const newestFirst = t.lab.tasks.on(node!).filter(({ id }) => id === String(vmid))
+  assert.equal(newestFirst.map(({ type }) => type).slice(0, 3), [
+    'vzstart',
+    'vzsnapshot',
+    'vzshutdown',
+  ])
+})
+
 builds('ten builds at once are linked clones of a prepared template', async ({ t }) => {
   const { environments, lab } = t
   await succeed(t, environments.create(templateSettingsOf(web), alice, { isTemplate: true }))

@@ -45,6 +45,15 @@ first('without a DHCP server, the build says so after a minute', async () => {
   assert.match((error as AppError).next!, /DHCP server/)
 })
 
+first('a Proxmox that cannot list addresses is not taken for missing DHCP', async () => {
+  const interfaces = () => Promise.reject(new AppError('failed', 'Method not implemented.'))
+  const { clock, services } = servicesWith({ proxmox: { guests: { interfaces } } })
+  const { message, next } = (await settle(clock, findAddress(services, ref, signal))) as AppError
+  assert.match(message, 'Method not implemented.')
+  assert.match(next!, /pve-container 5\.0\.6.*5\.2\.0/)
+  assert.not.match(next!, 'DHCP')
+})
+
 first('an SSH server that never answers ends the wait with its reason', async () => {
   const readHostKey = async () => {
     throw new AppError('unreachable', 'box does not answer on port 22.')
