@@ -17,8 +17,9 @@ export type ApprovalContext = Pick<AppContext, 'safety' | 'clock' | 'cluster' | 
 
 export const factsOf = (app: ApprovalContext, a: Approval): CardFacts => {
   const plan = a.plan as Partial<Plan>
-  const goes = said(plan.goes) ?? `nothing permanently; ${asClause(plan.expected)}`
-  const stays = said(plan.stays) ?? 'its data'
+  // What a plan does not say is not promised.
+  const goes = said(plan.goes) ?? asClause(plan.expected)
+  const stays = said(plan.stays) ?? ''
   return {
     id: a.id,
     tier: a.tier as TierName,

@@ -20,6 +20,7 @@ export type CardFacts = {
   verb: string
   label: string
   goes: string
+  /** Empty if the plan does not say. */
   stays: string
   checked: string[]
   /** The tool with its arguments, exactly. */
@@ -134,8 +135,8 @@ const headOf = (f: CardFacts, right: Html | ''): Html =>
 
 const rowsOf = (f: CardFacts): Html =>
   html`${f.typed === undefined ? '' : html`<p class="grave">This cannot be undone. You have to confirm it yourself.</p>`}<dl>${[
-    ['Goes', f.goes],
-    ['Stays', f.stays],
+    ['Impact', f.goes],
+    ...(f.stays ? [['Keeps', f.stays]] : []),
     ['Checked', f.checked.join('; ')],
   ].map(
     ([what, is]) => html`<div><dt>${what}</dt><dd>${is}</dd></div>`,
@@ -163,8 +164,8 @@ const clock = (seconds: number) =>
 export const cardLines = (f: CardFacts): string[] => [
   `${f.tier}  ${f.action}`,
   ...(f.typed === undefined ? [] : ['  This cannot be undone. You have to confirm it yourself.']),
-  `  Goes     ${f.goes}`,
-  `  Stays    ${f.stays}`,
+  `  Impact   ${f.goes}`,
+  ...(f.stays ? [`  Keeps    ${f.stays}`] : []),
   `  Checked  ${f.checked.join('; ')}`,
   ...f.calls.map((call) => `  Runs     ${call}`),
   ...(f.undo ? [`  Undo     ${f.undo}`] : []),

@@ -150,8 +150,8 @@ const waitingCard = ({ decision: d }: CallView): Html | '' =>
     : ''
 
 const rowsOf = ({ goes, stays, checked }: Decision): [string, string][] => [
-  ['Goes', goes],
-  ['Stays', stays],
+  ['Impact', goes],
+  ...(stays ? [['Keeps', stays] as [string, string]] : []),
   ['Checked', checked.join('; ')],
 ]
 

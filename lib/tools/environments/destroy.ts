@@ -52,6 +52,7 @@ export const environmentReset = defineActionTool({
         expected: `${label} is as it was after its build.`,
         undo: 'none',
         goes: 'Everything written in it since its build',
+        stays: 'What its build installed',
       },
       whyNot: environment.hasSnapshot
         ? undefined

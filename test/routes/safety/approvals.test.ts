@@ -177,7 +177,8 @@ approvals('tokens and the control socket can read approvals, but not decide', as
   const plain = await (await jarvis.get('/approvals', 'view', 'text/plain')).text()
   assert.match(plain, /RED +Shut down 302 adguard +butler/)
   const card = await (await jarvis.get(`/approvals/${id}`, 'view', 'text/plain')).text()
-  assert.match(card, 'Goes     nothing permanently')
+  assert.match(card, 'Impact   afterwards')
+  assert.not.match(card, /Keeps|its data|nothing permanently/)
   assert.is((await jarvis.get('/approvals/99')).status, 404)
 })
 
