@@ -4,7 +4,7 @@
  */
 
 import { isKeyOf } from '../base/keys.ts'
-import { kindInfo } from './problem-kinds.ts'
+import { kindInfo, type ProblemKind } from './problem-kinds.ts'
 import { byUrgency, type Look } from './problems.ts'
 import type { Problem } from './types.ts'
 
@@ -86,8 +86,19 @@ const whenMissing = (before: Tracked, isOver: boolean, now: number): Tracked | u
 export const presentProblems = (tracked: ReadonlyMap<string, Tracked>): Tracked[] =>
   [...tracked.values()]
     .filter(({ phase }) => phase === 'present' || phase === 'uncertain')
-    .sort((a, b) => byUrgency(a.problem, b.problem) || reachOf(b) - reachOf(a) || a.since - b.since)
+    .sort((a, b) => byUrgency(a.problem, b.problem) || rankOf(a) - rankOf(b) || a.since - b.since)
 
-/** Among critical problems, that of one guest comes after those that concern many. */
-const reachOf = ({ problem }: Tracked): number =>
-  Number(problem.severity === 'crit' && !isKeyOf('guest', problem.object))
+/** What is down and takes much with it, the worst first. */
+const OUTAGES: readonly ProblemKind[] = [
+  'cluster.unreachable',
+  'quorum.lost',
+  'node.lost',
+  'storage.away',
+]
+
+/** Among critical problems: outages, then others that concern many guests, then those of one guest. */
+const rankOf = ({ problem: { severity, kind, object } }: Tracked): number => {
+  if (severity !== 'crit') return 0
+  const outage = OUTAGES.indexOf(kind)
+  return outage >= 0 ? outage : OUTAGES.length + Number(isKeyOf('guest', object))
+}

@@ -170,7 +170,8 @@ view('a node that is off has dashes for figures, and so have its guests, which a
   const nodes = forms('nodes', cast.oneNodeOff())
   assert.match(line(nodes.text, 'agent1'), /lost since 11:27\s+–\s+8\s+–\s+–\s+–\s+–$/)
   assert.match(row(nodes.html, 'node-agent1'), 'data-state="unknown"')
-  assert.match(words(nodes.html), 'Lost since 11:27.')
+  assert.match(words(nodes.html), 'Offline since 11:27.')
+  assert.match(row(nodes.html, 'node-agent1'), 'data-is="failed"')
   assert.not.match(
     nodes.html.slice(nodes.html.indexOf('node-agent1')),
     /agent1[\s\S]*class="ring[\s\S]*id="node-agent"/,

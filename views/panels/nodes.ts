@@ -97,7 +97,7 @@ const instrumentOf = (n: NodeState, m: PanelData, frame: Frame): Instrument => {
     node: n.name,
     role: roleOf(n),
     look,
-    ...signOf(look, meters),
+    ...signOf(n, look, meters),
     says: hasFigures ? undefined : saysOf(n, m),
     uptime: hasFigures && n.uptime !== undefined ? `up ${upFor(n.uptime)}` : undefined,
     cpu: hasFigures ? { value: wholePercent(n.cpu), peak: wholePercent(peakOf(hour)) } : undefined,
@@ -118,8 +118,10 @@ const saysOf = (n: NodeState, m: Moment): Says | undefined => {
   const closer = linkButton({ text: 'Details', href: paths.node(n.name) })
   if (n.reach === 'offline')
     return {
-      first: `Lost since ${moment(n.since, m)}.`,
-      rest: 'It does not answer and does not count for the quorum. I cannot tell why.',
+      first: `Offline since ${moment(n.since, m)}.`,
+      rest: n.planned
+        ? `It ${n.planned === 'reboot' ? 'is restarting' : 'was shut down'}, as requested.`
+        : 'It is not responding and does not count for the quorum.',
       step: closer,
     }
   if (n.reach === 'unknown')
@@ -171,8 +173,13 @@ const roleOf = ({ aliases, address }: NodeState) => {
   return [aliases.map((a) => shown(a)).join(', '), octet].filter(Boolean).join(' · ')
 }
 
-const signOf = (look: PanelState, meters: NodeMeter[] = []): { sign: State; signLabel: string } => {
+const signOf = (
+  n: NodeState,
+  look: PanelState,
+  meters: NodeMeter[] = [],
+): { sign: State; signLabel: string } => {
   if (look === 'stale') return { sign: 'old', signLabel: 'an old reading' }
+  if (n.reach === 'offline') return { sign: n.planned ? 'off' : 'failed', signLabel: 'offline' }
   if (look !== 'fresh') return { sign: 'unknown', signLabel: 'unknown' }
   return meters.some((m) => m.over)
     ? { sign: 'attention', signLabel: 'needs attention' }

@@ -2,6 +2,7 @@
  * The daily report: how the cluster is, what happened, what waits. Made by rules alone, at most twelve
  * lines before the figures.
  */
+import { isFresh } from '../../lib/base/clock.ts'
 import { count, dollars, duration, percent } from '../../lib/base/format.ts'
 import { keyOf } from '../../lib/base/keys.ts'
 import type { ClusterSnapshot, NodeState } from '../../lib/cluster/state/types.ts'
@@ -62,16 +63,23 @@ const MOST_HAPPENED = 4
 const MOST_CHANGES = 5
 const MOST_NAMED = 12
 
+/** `3 of 4 nodes up`, `nodes up: unknown` */
+export const figureText = ([figure, words]: Report['figures'][number]): string =>
+  figure === 'unknown' ? `${words}: unknown` : `${figure} ${words}`
+
 export const reportOf = (input: ReportInput): Report => {
   const { snapshot, problems, ended } = input
   const down = problems.filter((p) => p.severity === 'crit')
   const others = problems.filter((p) => p.severity !== 'crit')
   const name = shown(snapshot.cluster.name, 'Cluster')
-  const state = down.length === 0 ? 'nothing is down' : `${count(down.length, 'thing')} down`
+  const [calm, calmSentence] = isKnown(snapshot)
+    ? ['nothing is down', 'Nothing is down.']
+    : ['state unknown', 'The state of the cluster is unknown.']
+  const state = down.length === 0 ? calm : `${count(down.length, 'thing')} down`
   const look = others.length === 0 ? '' : `, ${count(others.length, 'thing')} to look at`
   return {
     subject: `${name}: ${state}${look}`,
-    first: down.length === 0 ? 'Nothing is down.' : down.slice(0, 3).map(sentenceOf).join(' '),
+    first: down.length === 0 ? calmSentence : down.slice(0, 3).map(sentenceOf).join(' '),
     isDown: down.length > 0,
     lead: leadOf(others.length, ended.length),
     figures: figuresOf(snapshot, ended),
@@ -110,12 +118,12 @@ const happenedLines = ({ ended, changes = [], projectChanges = [] }: ReportInput
     ...projectLines(projectChanges),
   ]
   const most = MOST_HAPPENED - changed.length
-  return [...linesOf(ended, most, endedLine, (rest) => `Also over: ${rest}`), ...changed]
+  return [...linesOf(ended, most, endedLine, (rest) => `Also resolved: ${rest}`), ...changed]
 }
 
 const leadOf = (others: number, ended: number): string =>
   [
-    ended === 0 ? '' : `${count(ended, 'problem')} ${ended === 1 ? 'is' : 'are'} over.`,
+    ended === 0 ? '' : `${count(ended, 'problem')} ${ended === 1 ? 'is' : 'are'} resolved.`,
     others === 0 ? '' : `${count(others, 'thing')} to look at when you have time.`,
   ]
     .filter(Boolean)
@@ -140,19 +148,24 @@ export const linesOf = <T extends Named, R>(
   return [...all.slice(0, most - 1).map(lineOf), restOf(sentences.join(' '))]
 }
 
-const figuresOf = (
-  { nodes, guests, backups }: ClusterSnapshot,
-  ended: readonly Incident[],
-): Report['figures'] => {
+/** False without a current reading, as after the token was revoked. */
+const isKnown = ({ parts, nodes, now }: ClusterSnapshot): boolean =>
+  isFresh(parts.resources, now) && nodes.some(({ reach }) => reach !== 'unknown')
+
+const figuresOf = (snapshot: ClusterSnapshot, ended: readonly Incident[]): Report['figures'] => {
+  const { nodes, guests, backups, parts } = snapshot
   const real = guests.filter((g) => !g.template)
   const up = real.filter((g) => g.condition === 'running').length
   const numbers = new Set(real.map((g) => g.vmid))
   const kept = backups.filter((b) => numbers.has(b.vmid) && b.last).length
+  const isSeen = isKnown(snapshot)
+  const share = (isRead: boolean, some: number, all: number) =>
+    isRead ? `${some} of ${all}` : 'unknown'
   return [
-    [`${nodes.filter((n) => n.reach === 'online').length} of ${nodes.length}`, 'nodes up'],
-    [`${up} of ${real.length}`, 'guests running'],
-    [`${kept} of ${real.length}`, 'backed up'],
-    [String(ended.length), ended.length === 1 ? 'incident over' : 'incidents over'],
+    [share(isSeen, nodes.filter((n) => n.reach === 'online').length, nodes.length), 'nodes up'],
+    [share(isSeen, up, real.length), 'guests running'],
+    [share(parts.backups.at !== undefined, kept, real.length), 'backed up'],
+    [String(ended.length), ended.length === 1 ? 'incident resolved' : 'incidents resolved'],
   ]
 }
 
@@ -182,7 +195,7 @@ const nodeLine = (n: NodeState): NodeLine => {
   const heat = n.temperatures?.hottest
   return {
     name: shown(n.name),
-    cpu: n.reach === 'online' ? percent(n.cpu) : 'lost',
+    cpu: n.reach === 'online' ? percent(n.cpu) : n.reach,
     memory: percent(part(n.memory)),
     disk: percent(part(n.root)),
     hottest: heat ? `${Math.round(heat.celsius)}\u2009°C` : '–',
@@ -201,7 +214,7 @@ const nodeColumns: TextColumn<NodeLine>[] = [
 export const reportText = (r: Report): string =>
   [
     r.first,
-    r.figures.map(([figure, words]) => `${figure} ${words}`).join(', '),
+    r.figures.map(figureText).join(', '),
     ...r.lookAt.map(({ text, next }) => `- ${[text, next].filter(Boolean).join(' ')}`),
     ...r.happened,
     r.jarvis,

@@ -6,7 +6,7 @@ import { head, type PageBody } from '../cluster/page-header.ts'
 import { panel } from '../components/panel.ts'
 import { createTable } from '../components/table.ts'
 import type { Html } from '../layout.ts'
-import type { NodeLine, Report } from './daily.ts'
+import { figureText, type NodeLine, type Report } from './daily.ts'
 
 const table = createTable<NodeLine>({
   class: 'plain',
@@ -27,7 +27,7 @@ export const reportPage = (
     panel({ id, title, body, now, limit: Number.POSITIVE_INFINITY, state: 'fresh' })
   return {
     title: 'Report',
-    body: html`${head([{ text: 'Report' }], { title: r.first, facts: r.figures.map(([figure, words]) => `${figure} ${words}`) })}
+    body: html`${head([{ text: 'Report' }], { title: r.first, facts: r.figures.map(figureText) })}
 <div class="columns"><div>${block(
       'look-at',
       'To look at',

@@ -18,7 +18,7 @@ import {
 } from '../alerts/mail.ts'
 import { cut, shown } from '../components/safe-text.ts'
 import { actionWords } from '../panels/event-sentences.ts'
-import { endedLine, linesOf, type Report, sentenceOf } from './daily.ts'
+import { endedLine, figureText, linesOf, type Report, sentenceOf } from './daily.ts'
 import { figures } from './mail.ts'
 
 export type SessionInput = {
@@ -115,7 +115,7 @@ const textOf = (parts: Parts, report: Report): string => {
       parts.actions.map(({ time, text, proof }) => `${time} ${text}. ${proof}`.trim()),
       'None.',
     ),
-    ...block('The cluster now', [report.first, ...report.figures.map((f) => f.join(' '))], ''),
+    ...block('The cluster now', [report.first, ...report.figures.map(figureText)], ''),
     ...block('Pending', parts.pending, 'Nothing.'),
     ...block('Recommended', parts.recommended, 'Nothing.'),
   ].join('\n')

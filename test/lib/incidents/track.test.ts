@@ -119,4 +119,22 @@ tracking('only problems that count are shown, the most urgent first', () => {
   )
 })
 
+tracking('an outage leads, however old the other critical problems are', () => {
+  const kinds: ProblemKind[] = [
+    'guest.crashed',
+    'storage.full',
+    'storage.away',
+    'node.lost',
+    'quorum.lost',
+  ]
+  const all = kinds.map((kind, since): [string, Tracked] => {
+    const object = kind === 'guest.crashed' ? 'guest/303' : 'cluster'
+    return [kind, { problem: { ...problem(kind), object }, phase: 'present', since, phaseSince: 0 }]
+  })
+  assert.equal(
+    presentProblems(new Map(all)).map((t) => t.problem.kind),
+    kinds.toReversed(),
+  )
+})
+
 tracking.run()

@@ -38,6 +38,19 @@ reports('says what is down first, and has at most twelve lines before the figure
   assert.ok(text.split('\n\n')[0]!.split('\n').length <= 12, text)
 })
 
+reports('calls figures unknown without a current reading', () => {
+  const calm = calmEvening()
+  const nodes = calm.nodes.map((node) => ({ ...node, reach: 'unknown' as const }))
+  for (const snapshot of [
+    { ...calm, nodes },
+    { ...calm, now: calm.now + hours(1) },
+  ]) {
+    const report = reportOf({ ...input(snapshot), problems: [] })
+    assert.match(reportText(report), 'nodes up: unknown, guests running: unknown')
+    assert.is(report.subject, 'HomeCluster: state unknown')
+  }
+})
+
 reports('says what changed since the last one, also before midnight', async ({ site }) => {
   site.bus.emit('guest.moved', { vmid: 303, name: 'homeassistant', from: 'pve', to: 'agent' })
   await site.clock.advance(hours(23))
