@@ -282,11 +282,12 @@ export const createServices = (connected: Connected, onStop: OnStop) => {
     ...connected,
     timeZone,
     findIncident: connected.incidents.find,
+    problems: connected.incidents.problems,
     activeIncidents: connected.incidents.active,
     repairStatus: (incident): RepairStatus | undefined => repairs.runbooks.statusOf(incident),
     notesAbout: connected.incidents.keptNotes.about,
     isOnHold: connected.incidents.isOnHold,
-    secret: (name, usedBy) => secrets.read(name, { usedBy }),
+    secret: (name, usedBy) => secrets.read(name, { usedBy, isUrgent: true }),
     mailHtml: createMailHtml(connected),
   })
   onStop(() => alerts.close())

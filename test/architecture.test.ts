@@ -18,7 +18,7 @@ const arrows: Record<string, string[]> = {
   llm: ['base', 'db'],
   audit: ['base', 'db'],
   certificates: ['base'],
-  secrets: ['base'],
+  secrets: ['base', 'db'],
   voice: ['base'],
   auth: ['base', 'db'],
   memory: ['base', 'db'],

@@ -2,11 +2,10 @@
  * Tells people outside of the pages what needs them: one message for each incident, one when it is over,
  * and reminders until somebody answers. Messages only link to pages; opening a link changes nothing.
  */
-import { type Clock, days, isWithin, seconds } from '../base/clock.ts'
+import { type Clock, days, seconds } from '../base/clock.ts'
 import { AppError, messageOf } from '../base/errors.ts'
 import type { Bus } from '../base/event-bus.ts'
 import type { Log } from '../base/log.ts'
-import { harmless } from '../base/sanitize.ts'
 import { paths } from '../base/urls.ts'
 import type { Db } from '../db/db.ts'
 import { unlessFull } from '../db/disk-full.ts'
@@ -20,6 +19,7 @@ import { createPush, type PushKeys, type PushOptions } from './channels/push.ts'
 import { telegram } from './channels/telegram.ts'
 import { webhook } from './channels/webhook.ts'
 import { createDelivery } from './deliver.ts'
+import { type FullDiskOptions, listenForFullDisk } from './full-disk.ts'
 import { createIncidentAlerts, type IncidentAlertsOptions, type Queue } from './incident-alerts.ts'
 import { missedOrderMessage } from './order-alert.ts'
 import { type Alert, createOutbox } from './outbox.ts'
@@ -73,6 +73,7 @@ export type AlertsOptions = Pick<
   log: Log
   bus: Pick<Bus<Events>, 'on'>
   timeZone: string
+  problems?: FullDiskOptions['problems']
   secret(name: string, usedBy: string): string | undefined
   /** A message as an HTML mail. `base`: the address of Jarvis, for links. */
   mailHtml(message: Message, base: string | undefined): string
@@ -118,7 +119,11 @@ export const createAlerts = (options: AlertsOptions): Alerts => {
   const secretOf = (channel: Pick<Channel, 'id' | 'name'>) =>
     options.secret(secretNameOf(channel), `alert: ${channel.name}`)
   const stopLinks = createStopLinks(options)
-  const stopUrl = () => link(paths.stopLink(stopLinks.create()))
+  const stopUrl = () =>
+    unlessFull(
+      () => link(paths.stopLink(stopLinks.create())),
+      () => undefined,
+    )
   const delivery = createDelivery({
     ...options,
     channels: store,
@@ -168,16 +173,12 @@ export const createAlerts = (options: AlertsOptions): Alerts => {
     link,
   })
 
-  let toldFullAt = Number.NEGATIVE_INFINITY
-  /** Past the outbox, which takes nothing now. */
-  const tellFullDisk = ({ text }: Events['disk.full']) => {
-    if (isWithin(toldFullAt, days(1), clock.now())) return
-    toldFullAt = clock.now()
+  const sendPastOutbox = (message: Message) => {
     for (const channel of wanting('critical'))
       delivery
-        .sendNow(channel, fullDiskMessage(text, link(paths.hud())))
+        .sendNow(channel, message)
         .catch((error) =>
-          options.log.warn('alerts: the full disk was not told', { why: messageOf(error) }),
+          options.log.warn('alerts: a message was not delivered', { why: messageOf(error) }),
         )
   }
 
@@ -199,7 +200,7 @@ export const createAlerts = (options: AlertsOptions): Alerts => {
     onIncident('incident.repaired', (found, { after }) => incidentAlerts.repaired(found, after)),
     onIncident('incident.ended', incidentAlerts.ended),
     incidentAlerts.close,
-    bus.on('disk.full', tellFullDisk),
+    ...listenForFullDisk({ ...options, link, send: sendPastOutbox }),
     bus.on('order.missed', (event) => {
       queue(missedOrderMessage(event, link(paths.conversation(event.conversation))))
     }),
@@ -284,15 +285,6 @@ export const createAlerts = (options: AlertsOptions): Alerts => {
     },
   }
 }
-
-/** Not of the topic `critical`, whose link to STOP would have to be stored. */
-const fullDiskMessage = (why: string, url: string | undefined): Message => ({
-  topic: 'warning',
-  severity: 'crit',
-  subject: 'Jarvis cannot save anything',
-  text: `${harmless(why)}\nNo other alert is sent until there is room on the disk with its data folder.`,
-  url,
-})
 
 const testMessage = (url: string | undefined): Message => ({
   topic: 'report',

@@ -6,6 +6,7 @@
  */
 import type Database from 'libsql'
 import { AppError } from '../base/errors.ts'
+import { diskFullError } from './disk-full.ts'
 
 export type Value = string | number | bigint | boolean | null | undefined | Date | ArrayBufferView
 export type Params = readonly Value[] | Readonly<Record<string, Value>>
@@ -166,11 +167,7 @@ export const toDbError = (cause: unknown, file: string): AppError => {
   if (/BUSY|LOCKED/.test(code) || /database is locked/.test(text))
     return new AppError('busy', `The database ${file} is locked by another program.`, { cause })
   if (/FULL/.test(code) || /database or disk is full|No space left/i.test(text))
-    return new AppError('broken', 'The disk is full, so nothing can be stored.', {
-      cause,
-      next: `Free some space on the disk of ${file}.`,
-      details: { disk: 'full' },
-    })
+    return diskFullError(file, cause)
   if (/NOTADB|CORRUPT/.test(code) || /not a database|malformed/.test(text))
     return new AppError('broken', `The file ${file} is not a valid database.`, {
       cause,

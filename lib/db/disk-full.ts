@@ -1,6 +1,6 @@
 /** Reports that the database refuses writes, until a write succeeds again. Reading still works. */
 
-import { AppError, errorText, messageOf, toAppError } from '../base/errors.ts'
+import { AppError, errorText, messageOf } from '../base/errors.ts'
 import type { Bus } from '../base/event-bus.ts'
 import type { Log } from '../base/log.ts'
 import type { Events } from '../events/types.ts'
@@ -51,7 +51,23 @@ export const unlessFull = <T>(write: () => T, instead: () => T): T => {
   try {
     return write()
   } catch (thrown) {
-    if (toAppError(thrown).details?.disk !== 'full') throw thrown
+    if (!isDiskFull(thrown)) throw thrown
     return instead()
   }
 }
+
+/** Whether a write to the database or to a file has failed for lack of room. */
+export const isDiskFull = (thrown: unknown): boolean => {
+  if (!(thrown instanceof Error)) return false
+  if (thrown instanceof AppError && thrown.details?.disk === 'full') return true
+  const { code = '' } = thrown as NodeJS.ErrnoException
+  return ['ENOSPC', 'EDQUOT', 'SQLITE_FULL'].includes(code) || isDiskFull(thrown.cause)
+}
+
+/** `where`: a file or folder on that disk. */
+export const diskFullError = (where: string, cause: unknown): AppError =>
+  new AppError('broken', 'The disk is full, so nothing can be stored.', {
+    cause,
+    next: `Free some space on the disk of ${where}.`,
+    details: { disk: 'full' },
+  })

@@ -16,6 +16,7 @@ import { hostname, userInfo } from 'node:os'
 import { join } from 'node:path'
 import type Database from 'libsql'
 import { AppError, messageOf } from '../base/errors.ts'
+import { diskFullError, isDiskFull, unlessFull } from './disk-full.ts'
 
 export type Lock = { release(): void }
 
@@ -26,7 +27,11 @@ export type Lock = { release(): void }
 export const lockFolder = async (folder: string, who: string): Promise<Lock> => {
   const pidFile = join(folder, 'jarvis.pid')
   const held = await openLock(folder, pidFile)
-  writeFileSync(pidFile, `${process.pid} ${hostname()} ${who}\n`)
+  // The file only improves a message, so a full disk does not stop a backup or a start.
+  unlessFull(
+    () => writeFileSync(pidFile, `${process.pid} ${hostname()} ${who}\n`),
+    () => undefined,
+  )
   return {
     release() {
       rmSync(pidFile, { force: true })
@@ -73,6 +78,7 @@ const openLock = async (folder: string, pidFile: string) => {
     return held
   } catch (cause) {
     held?.close()
+    if (isDiskFull(cause)) throw diskFullError(folder, cause)
     if (!isBusy(cause)) throw permissionError(folder, cause)
     throw new AppError('conflict', `The data folder ${folder} is in use by ${holder(pidFile)}.`, {
       cause,

@@ -29,9 +29,9 @@ export type Secrets = {
   /**
    * The value, or undefined if there is none. `usedBy` says what needs it (`model: chat`) and is written
    * into the audit log. Throws `conflict` if the file is damaged. Never pass the value to a model, a page
-   * or a log.
+   * or a log. `isUrgent`: on a full disk it is given out all the same, and the use is recorded later.
    */
-  read(name: string, use: { usedBy: string }): string | undefined
+  read(name: string, use: { usedBy: string; isUrgent?: boolean }): string | undefined
   /** Whether there is a value; not a use. False if the file is damaged. */
   has(name: string): boolean
   /** Also those that are needed and missing, by name. Throws `conflict` if the file is damaged. */
@@ -77,9 +77,9 @@ export const createSecrets = ({ data, given, needed, ...options }: SecretsOption
   }
 
   return {
-    read(name, { usedBy }) {
+    read(name, { usedBy, isUrgent }) {
       const value = outside(name)?.value ?? ownValue(stored.read(), name)?.value
-      if (value !== undefined) uses.add(name, usedBy)
+      if (value !== undefined) uses.add(name, usedBy, isUrgent)
       return value
     },
     has(name) {

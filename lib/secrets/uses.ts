@@ -3,13 +3,17 @@ import type { AuditLog } from '../audit/audit-log.ts'
 import { type Clock, hours } from '../base/clock.ts'
 import { messageOf } from '../base/errors.ts'
 import type { Log } from '../base/log.ts'
+import { isDiskFull } from '../db/disk-full.ts'
 
 /** `at`: milliseconds since 1970. */
 export type LastUse = { at: number; usedFor: string }
 
 export type SecretUses = {
-  /** Throws if the first use of an hour cannot be recorded: a secret is not given away unseen. */
-  add(name: string, usedFor: string): void
+  /**
+   * Throws if the first use of an hour cannot be recorded: a secret is not given away unseen. Only an
+   * urgent use on a full disk is recorded later.
+   */
+  add(name: string, usedFor: string, isUrgent?: boolean): void
   last(name: string): LastUse | undefined
   /** Writes what was counted since the last row. */
   close(): void
@@ -41,28 +45,36 @@ export const createSecretUses = ({ clock, log, auditLog }: Options): SecretUses 
       verdict: 'run',
       outcome: 'done',
     })
-  const finish = (key: string) => {
-    const { name, usedFor, more, at, end } = counted.get(key)!
+  const finishLater = (key: string) => clock.after(COUNT_FOR_MS, () => finish(key, true))
+  const finish = (key: string, mayRetry = false): void => {
+    const use = counted.get(key)!
+    const { name, usedFor, more, at, end } = use
     counted.delete(key)
     end()
     if (more === 0) return
     try {
       write(name, { usedFor, uses: more, lastAt: at })
     } catch (error) {
+      if (mayRetry && isDiskFull(error)) counted.set(key, { ...use, end: finishLater(key) })
       log.error('secrets: uses are not in the audit log', { name, more, reason: messageOf(error) })
     }
   }
 
   return {
-    add(name, usedFor) {
+    add(name, usedFor, isUrgent) {
       const key = `${name} ${usedFor}`
       const use = { at: clock.now(), usedFor }
       const known = counted.get(key)
       if (known) Object.assign(known, { at: use.at, more: known.more + 1 })
       else {
-        write(name, { usedFor })
-        const end = clock.after(COUNT_FOR_MS, () => finish(key))
-        counted.set(key, { ...use, name, more: 0, end })
+        let more = 0
+        try {
+          write(name, { usedFor })
+        } catch (error) {
+          if (!isUrgent || !isDiskFull(error)) throw error
+          more = 1
+        }
+        counted.set(key, { ...use, name, more, end: finishLater(key) })
       }
       latest.set(name, use)
     },

@@ -5,6 +5,7 @@
 import { randomBytes } from 'node:crypto'
 import { HTTPException } from 'hono/http-exception'
 import { AppError, type AppErrorKind, errorText, toAppError } from '../../lib/base/errors.ts'
+import { diskFullError, isDiskFull } from '../../lib/db/disk-full.ts'
 import { shown } from '../../views/components/safe-text.ts'
 import { failurePage, type NearLink } from '../../views/error.ts'
 import { openAiError } from '../chat/openai-error.ts'
@@ -36,7 +37,7 @@ export type Failures = {
   /** For `app.notFound`. */
   missing(c: Ctx): Response | Promise<Response>
   /** The response to an error, for middleware. `status` overrides the status of the kind. */
-  answer(c: Ctx, appError: AppError, status?: 413): Response | Promise<Response>
+  answer(c: Ctx, appError: AppError, status?: 413 | 507): Response | Promise<Response>
 }
 
 export const createFailures = (
@@ -69,6 +70,7 @@ export const createFailures = (
       const appError = thrown instanceof HTTPException ? ofFramework(thrown) : toAppError(thrown)
       if (appError.kind !== 'broken')
         return answer(c, appError, thrown instanceof HTTPException ? tooLarge(thrown) : undefined)
+      if (isDiskFull(appError)) return answer(c, diskFullError('the data folder', appError), 507)
       const error = number()
       const cause = appError.cause instanceof Error ? appError.cause : appError
       app.log.error('site: a request broke', {

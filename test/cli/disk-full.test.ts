@@ -1,6 +1,10 @@
 import { spawnSync } from 'node:child_process'
-import { closeSync, openSync, rmSync, writeSync } from 'node:fs'
+import { once } from 'node:events'
+import { closeSync, existsSync, openSync, rmSync, writeSync } from 'node:fs'
+import { createServer } from 'node:http'
+import type { AddressInfo } from 'node:net'
 import { join } from 'node:path'
+import { json } from 'node:stream/consumers'
 import * as assert from 'uvu/assert'
 import { alice } from '../support/cast.ts'
 import { suiteNeeding } from '../support/requirements.ts'
@@ -98,41 +102,92 @@ full('a full disk: a banner appears, reads work, writes are refused, and it reco
   }),
 )
 
-full('people can log in on a full disk, to see what is wrong', () =>
+type Served = { url: string; folder: string; env: Record<string, string>; stop(): Promise<unknown> }
+
+/** Runs the demo on a small disk, with an account for Alice. */
+const withServer = (work: (served: Served) => Promise<void>) =>
   withFolder(async (folder) => {
     assert.ok(mount(folder))
-    const env = {
-      JARVIS_DATA: folder,
-      JARVIS_LAB: '1',
-      JARVIS_HOST: '127.0.0.1',
-      JARVIS_PORT: '0',
-    }
+    const env = { JARVIS_DATA: folder, JARVIS_LAB: '1', JARVIS_HOST: '127.0.0.1', JARVIS_PORT: '0' }
     const child = launch(['serve', '--json'], env)
+    const end = (signal: NodeJS.Signals) => {
+      child.process.kill(signal)
+      return child.ended
+    }
     try {
       const { url } = JSON.parse(await child.said(/^\{.*\}$/m))
       await run(['user', 'add', alice.name], { env, piped: alice.password })
-      fill(join(folder, 'ballast'))
-      for (const password of ['a wrong one', alice.password, alice.password]) {
-        const login = await fetch(`${url}/login`, {
-          method: 'POST',
-          body: new URLSearchParams({ password }),
-          headers: { origin: url },
-          redirect: 'manual',
-        })
-        const isRight = password === alice.password
-        assert.is(login.status, isRight ? 303 : 401)
-        const [cookie = ''] = (login.headers.getSetCookie()[0] ?? '').split(';')
-        if (isRight)
-          assert.match(
-            await (await fetch(`${url}/settings`, { headers: { cookie } })).text(),
-            'alice',
-          )
-      }
+      await work({ url, folder, env, stop: () => end('SIGTERM') })
     } finally {
-      child.process.kill('SIGKILL')
-      await child.ended
+      await end('SIGKILL')
       unmount(folder)
     }
+  })
+
+const post = (url: string, path: string, form: Record<string, string>, cookie = '') =>
+  fetch(url + path, {
+    method: 'POST',
+    body: new URLSearchParams(form),
+    headers: { origin: url, cookie, accept: 'text/html' },
+    redirect: 'manual',
+  })
+const cookieOf = (login: Response) => (login.headers.getSetCookie()[0] ?? '').split(';')[0]!
+
+full('people can log in on a full disk, to see what is wrong', () =>
+  withServer(async ({ url, folder }) => {
+    fill(join(folder, 'ballast'))
+    for (const password of ['a wrong one', alice.password, alice.password]) {
+      const login = await post(url, '/login', { password })
+      const isRight = password === alice.password
+      assert.is(login.status, isRight ? 303 : 401)
+      const headers = { cookie: cookieOf(login) }
+      if (isRight) assert.match(await (await fetch(`${url}/settings`, { headers })).text(), 'alice')
+    }
+  }),
+)
+
+full('on a full disk alerts leave, refusals name it, and a backup elsewhere succeeds', () =>
+  withServer(async ({ url, folder, env, stop }) => {
+    const subjects: string[] = []
+    const hook = createServer(async (request, response) => {
+      subjects.push(((await json(request)) as { subject: string }).subject)
+      response.writeHead(200, { connection: 'close' }).end()
+      hook.emit('message')
+    })
+    await once(hook.listen(0, '127.0.0.1').unref(), 'listening')
+    const { password } = alice
+    const cookie = cookieOf(await post(url, '/login', { password }))
+    const send = (path: string, form: Record<string, string>) => post(url, path, form, cookie)
+    const secret = `http://127.0.0.1:${(hook.address() as AddressInfo).port}/`
+    await send('/settings/alerts', { kind: 'webhook', name: 'hook', secret, password })
+    await send('/lab/scenarios/node-down', { on: '1', target: 'agent1' })
+
+    fill(join(folder, 'ballast'))
+    for (const [path, form] of [
+      ['/environments', { name: 'blog', extends: 'dev-web' }],
+      ['/chat', { text: 'status' }],
+    ] as const) {
+      const refused = await send(path, form)
+      assert.is(refused.status, 507, path)
+      assert.match(await refused.text(), 'The disk is full')
+    }
+    while (subjects.length < 2) await once(hook, 'message', { signal: AbortSignal.timeout(60_000) })
+    assert.is(subjects[0], 'Jarvis cannot save anything')
+    assert.match(subjects[1]!, /^agent1 /)
+
+    await withFolder(async (elsewhere) => {
+      const file = join(elsewhere, 'copy.db')
+      const backup = await run(['backup', file], { env })
+      assert.is(backup.code, 0, backup.err)
+      assert.ok(existsSync(file))
+    })
+    await stop()
+    fill(join(folder, 'more ballast'))
+    const again = launch(['serve'], env)
+    await again.ended
+    assert.match(again.err(), 'The disk is full', again.err())
+    assert.not.match(again.err(), 'chown')
+    hook.close()
   }),
 )
 

@@ -7,7 +7,9 @@ import * as assert from 'uvu/assert'
 import { createAuditLog } from '../../../lib/audit/audit-log.ts'
 import { hours, minutes } from '../../../lib/base/clock.ts'
 import type { AppError } from '../../../lib/base/errors.ts'
-import type { Secrets } from '../../../lib/secrets/secrets.ts'
+import { silentLog } from '../../../lib/base/log.ts'
+import { diskFullError } from '../../../lib/db/disk-full.ts'
+import { createSecrets, type Secrets } from '../../../lib/secrets/secrets.ts'
 import { openAuth } from '../../support/auth-site.ts'
 import { NOON } from '../../support/clock.ts'
 import { testSecrets } from '../../support/secrets.ts'
@@ -40,6 +42,26 @@ const uses = (t: Bed) =>
     .filter((row) => row.what === 'secret.use')
     .map(({ target, args }) => ({ target, ...args }))
     .reverse()
+
+store('on a full disk only an urgent use gets the secret, and is recorded later', async (t) => {
+  t.secrets.set('alert-1', 'hunter2', 'alice')
+  const auditLog = createAuditLog(t)
+  let isFull = true
+  const write: typeof auditLog.write = (row) => {
+    if (isFull) throw diskFullError(t.folder, undefined)
+    return auditLog.write(row)
+  }
+  const secrets = createSecrets({
+    ...{ data: t.folder, given: [], needed: [], clock: t.clock, log: silentLog },
+    auditLog: { ...auditLog, write },
+  })
+  assert.match(refused(() => secrets.read('alert-1', { usedBy: 'model' })).message, 'disk is full')
+  assert.is(secrets.read('alert-1', { usedBy: 'alert', isUrgent: true }), 'hunter2')
+  await t.clock.advance(hours(1))
+  isFull = false
+  await t.clock.advance(hours(1))
+  assert.equal(uses(t), [{ target: 'secret/alert-1', usedFor: 'alert', uses: 1, lastAt: NOON }])
+})
 
 store('a secret is on disk when set returns, and only its owner can read the file', (t) => {
   t.secrets.set('mail-password', ' hunter2 \n', 'alice')
