@@ -28,6 +28,7 @@ type Status =
   | 502
   | 503
   | 504
+  | 507
 
 /** Clients that print responses on a terminal. */
 const TERMINAL = /^(curl|wget|httpie)\b/i

@@ -237,6 +237,13 @@ timing('a channel for critical alerts hears when the repair of a warning gives u
   assert.match(t.got[0]!.text, 'The restart did not help.')
 })
 
+timing('a past event is one message, without reminders or a recovery', async (t) => {
+  const id = t.open(other('node.restarted', 'restarted unexpectedly', 'crit'))
+  await t.pass(minutes(40))
+  t.end(id)
+  assert.equal(await t.pass(minutes(40)), ['0 pve restarted unexpectedly'])
+})
+
 timing('an offline node has its own message, ahead of all digests', async (t) => {
   for (let vmid = 100; vmid < 140; vmid++) {
     t.open(crash(vmid))
