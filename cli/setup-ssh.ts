@@ -2,6 +2,7 @@
 import { resolve } from 'node:path'
 import { AppError } from '../lib/base/errors.ts'
 import { clean } from '../lib/base/log.ts'
+import { CRASH_EVIDENCE_OFFER } from '../lib/base/offers.ts'
 import { loadConfig } from '../lib/config/config.ts'
 import { type FoundCluster, usableNodes } from '../lib/setup/nodes.ts'
 import {
@@ -32,6 +33,10 @@ export const sshOptions: Command['options'] = {
     multiple: true,
     help: 'accept this host key without asking',
   },
+  'crash-evidence': {
+    type: 'boolean',
+    help: 'let the nodes log whether a guest crashed or was shut down',
+  },
 }
 
 /** Sets up SSH before the configuration is written; undefined = without SSH. */
@@ -42,6 +47,7 @@ export const setUpSsh = async (
   cluster: FoundCluster,
 ): Promise<SshSetup | undefined> => {
   const choice = await wantedKey(args, io)
+  if (!choice && args.values['crash-evidence']) io.err('Crash evidence needs SSH: --ssh-key new')
   if (!choice) return undefined
   const address = loginFrom(textOf(args, 'ssh-user') ?? 'root', textOf(args, 'ssh-port') ?? '22')
   const named = choice === 'new' ? undefined : resolve(io.cwd, choice)
@@ -67,7 +73,23 @@ export const setUpSsh = async (
     entered.set(node.name, failure)
     io.err(`  ${clean(node.name)}: ${failure || `login as ${address.user} works.`}`)
   }
-  return { ...address, ...key, hostKeys: shown, confirmed: agreed, loginErrors: entered }
+  const crashEvidence = await wantsCrashEvidence(args, io)
+  return {
+    ...address,
+    ...key,
+    hostKeys: shown,
+    confirmed: agreed,
+    loginErrors: entered,
+    crashEvidence,
+  }
+}
+
+const wantsCrashEvidence = async (args: Args, io: Io): Promise<boolean> => {
+  if (args.values['crash-evidence']) return true
+  io.err(CRASH_EVIDENCE_OFFER)
+  if (io.isTTY) return /^y(es)?$/i.test(await io.ask('Switch crash evidence on? (yes/no)', 'yes'))
+  io.err('Left off. To switch it on: --crash-evidence, or later on the page of a node.')
+  return false
 }
 
 const wantedKey = async (args: Args, io: Io): Promise<string | undefined> => {

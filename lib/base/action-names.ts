@@ -63,6 +63,7 @@ const words: Record<string, Words> = {
   guest_disk_grow: plain('Enlarge the disk of', 'Enlarge it'),
   service_start: plain('Start'),
   journal_trim: plain('Trim the'),
+  crash_evidence: plain('Switch'),
   time_sync: plain('Set the'),
   replication_run: plain('Run'),
   certificate_renew: plain('Renew the'),

@@ -268,6 +268,7 @@ const repairs = z.strictObject({
   off: z
     .array(z.string().regex(/^[a-z]+(?:-[a-z]+)*$/, 'expected the name of a runbook'))
     .default([]),
+  crashEvidence: z.boolean().default(false),
   investigationsPerDay: z.int().min(0).max(100).default(5).meta({ example: '5' }),
 })
 

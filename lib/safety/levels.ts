@@ -72,6 +72,8 @@ export const UNASKED_AT_LEVEL_3: ReadonlySet<string> = new Set([
   'docker_start',
   'docker_restart',
   'storage_scan',
+  // Its runbook starts by itself only if the owner has agreed in the set-up.
+  'crash_evidence',
   'environment_start',
   'environment_expire',
 ])

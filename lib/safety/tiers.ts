@@ -95,6 +95,7 @@ export const tiers: Readonly<Record<string, TierRule>> = {
   guest_unlock: undoable('no job needs the lock any more'),
   service_start: undoable('a started service can be stopped again'),
   journal_trim: undoable('deletes only old entries, which the log drops by itself'),
+  crash_evidence: undoable('two files that only add lines to the journal can be removed again'),
   time_sync: undoable('the time servers of the node keep its clock right'),
   replication_run: undoable('replaces a copy that the next run replaces anyway'),
   certificate_renew: undoable('the new certificate has the same names'),

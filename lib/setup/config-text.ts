@@ -9,7 +9,7 @@ export type Draft = {
   port?: number | undefined
   timeZone?: string | undefined
   /** Path of the key as written in the file. Without it, SSH is not used. */
-  ssh?: { keyFile: string; user: string; port: number } | undefined
+  ssh?: { keyFile: string; user: string; port: number; crashEvidence?: boolean } | undefined
 }
 
 /**
@@ -27,6 +27,7 @@ export const draftConfig = (draft: Draft): string => {
     '# Nodes can have other names that you use for them: aliases: [master].',
     section({ cluster: clusterOf(draft) }),
     ...(ssh ? [section({ ssh: sshOf(ssh) })] : []),
+    ...(ssh?.crashEvidence ? [section({ repairs: { crashEvidence: true } })] : []),
   ]
   return `${parts.join('\n')}`
 }
@@ -44,6 +45,7 @@ export const amendConfig = (before: string, draft: Draft): string | undefined =>
     const before = doc.get('ssh')
     if (!isMap(before)) doc.set('ssh', sshOf(draft.ssh))
     else for (const [key, value] of Object.entries(sshOf(draft.ssh))) before.set(key, value)
+    if (draft.ssh.crashEvidence) doc.setIn(['repairs', 'crashEvidence'], true)
   }
   return doc.toString({ lineWidth: 0 })
 }

@@ -37,6 +37,7 @@ export type SshSetup = SshLogin & {
   confirmed: Map<string, HostKey>
   /** Login test by node: '' = it works, else the error. */
   loginErrors: Map<string, string>
+  crashEvidence?: boolean
 }
 
 const LIMITS = { connectMs: seconds(8), keepaliveMs: 0, keepaliveCount: 1 }

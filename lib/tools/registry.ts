@@ -20,6 +20,7 @@ import { dockerList } from './containers/list.ts'
 import { dockerLogs } from './containers/logs.ts'
 import { dockerRestart, dockerStart, dockerStop } from './containers/power.ts'
 import { certificateRenew, certificateRestore } from './cures/certificates.ts'
+import { crashEvidenceSet } from './cures/crash-evidence.ts'
 import { shareRelease, usbReset } from './cures/devices.ts'
 import { guestReset, guestResume } from './cures/guest-revive.ts'
 import { guestDiskGrow, guestMemoryRaise } from './cures/guest-size.ts'
@@ -150,6 +151,7 @@ export const tools: readonly Tool[] = [
   guestDiskGrow,
   serviceStart,
   journalTrim,
+  crashEvidenceSet,
   timeSync,
   replicationRun,
   certificateRenew,

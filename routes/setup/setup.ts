@@ -210,7 +210,8 @@ const actions: Record<Stage, Action> = {
   async ssh({ wizard, fields }) {
     const { way, keyFile = '', user = 'root', port = '22' } = fields
     if (way === 'none') wizard.withoutSsh()
-    else if (way === 'agree') await wizard.confirmHostKeys(ticked(fields))
+    else if (way === 'agree')
+      await wizard.confirmHostKeys(ticked(fields), Boolean(fields.crashEvidence))
     else {
       if (way === 'file' && keyFile.trim() === '')
         throw new AppError('invalid', 'Which file?', {

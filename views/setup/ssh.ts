@@ -1,5 +1,6 @@
 /** The SSH step of the set-up wizard: Jarvis' key, and the host keys of the nodes. */
 import { html } from 'hono/html'
+import { CRASH_EVIDENCE_OFFER } from '../../lib/base/offers.ts'
 import { paths } from '../../lib/base/urls.ts'
 import type { HostKeyResult, SshSetup } from '../../lib/setup/ssh-key.ts'
 import { button } from '../components/button.ts'
@@ -43,6 +44,8 @@ The nodes of a cluster share root’s file.</p>
 <ul>
 ${ssh.hostKeys.map((s) => nodeKey(s, ssh))}
 </ul>
+<p><label><input type="checkbox" name="crashEvidence" value="1" checked> Switch crash evidence on</label></p>
+<p class="hint">${CRASH_EVIDENCE_OFFER}</p>
 <p>${button({ text: 'Accept the selected keys and continue', kind: 'primary', name: 'way', value: 'agree' })}</p>
 </form>`
 

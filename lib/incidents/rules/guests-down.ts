@@ -60,7 +60,7 @@ const wordsFor = ({ node }: GuestState, { sign, since }: GuestEnd): Words => {
           'unknown: no task stopped it, and the journal shows no crash or shutdown',
         ),
         nextStep:
-          'Start it, or say that it is meant to be off. To tell crashes from shutdowns in future, run: jarvis setup --crash-evidence',
+          'Start it, or say that it is meant to be off. Crash evidence, which the page of its node offers, tells crashes from shutdowns.',
       }
   }
 }

@@ -208,7 +208,7 @@ export const sshSteps = (state: WizardState) => {
       state.replace({ ...before, ssh })
     },
     /** Confirms host keys by node and fingerprint, and tests the login to those nodes. */
-    async confirmHostKeys(fingerprints: ReadonlyMap<string, string>) {
+    async confirmHostKeys(fingerprints: ReadonlyMap<string, string>, crashEvidence = false) {
       const ssh = state.require('ssh')
       const agreed: SshSetup['confirmed'] = new Map()
       for (const [node, fingerprint] of fingerprints) {
@@ -232,7 +232,7 @@ export const sshSteps = (state: WizardState) => {
           }),
       )
       state.update({
-        ssh: { ...ssh, confirmed: agreed, loginErrors: new Map(entered) },
+        ssh: { ...ssh, confirmed: agreed, loginErrors: new Map(entered), crashEvidence },
         sshDone: true,
       })
     },

@@ -61,6 +61,7 @@ const ARGS: Record<string, Record<string, unknown>> = {
   guest_disk_grow: { vmid: 303 },
   service_start: { node: 'agent1', service: 'smbd' },
   journal_trim: { node: 'agent1' },
+  crash_evidence: { node: 'agent1' },
   time_sync: { node: 'agent1' },
   replication_run: { node: 'agent1', job: '303-0' },
   certificate_renew: { node: 'agent1' },

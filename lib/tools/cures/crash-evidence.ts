@@ -1,0 +1,40 @@
+import * as z from 'zod'
+import { crashEvidence, LXC_FILE, QEMU_FILE } from '../../cluster/probes/crash-evidence.ts'
+import { nodeInput } from '../find-target.ts'
+import { type NodeCommand, nodeCure } from './node-cure.ts'
+
+const FILES = [LXC_FILE, QEMU_FILE]
+
+const write = ({ path, text }: (typeof FILES)[number]): NodeCommand => ({
+  words: ['install', '-D', '-m', '644', '/dev/stdin', path],
+  input: text,
+})
+
+export const crashEvidenceSet = nodeCure({
+  name: 'crash_evidence',
+  title: 'Switch crash evidence on or off',
+  description:
+    'Adds or removes two small files on a node that make LXC and qmeventd log whether a guest crashed or was shut down from inside. Containers use it from their next start.',
+  proof: 'both files are there and qmeventd logs, or both are gone',
+  words: { noun: 'Change', doing: 'being changed' },
+  input: () =>
+    z.strictObject({
+      node: nodeInput,
+      state: z.enum(['on', 'off']).default('on').meta({ description: 'Default: on.' }),
+    }),
+  part: () => 'crash-evidence',
+  expected: 'The journal tells crashes from shutdowns, or no longer does.',
+  undo: 'the same tool with the other state',
+  stays: 'All guests keep running',
+  async look(read, { node, state }) {
+    const now = crashEvidence.parse((await read(crashEvidence.script)).stdout)
+    return { isWell: now === state, says: `Crash evidence on ${node} is ${now}.` }
+  },
+  commands: ({ state }) => [
+    ...(state === 'on'
+      ? FILES.map(write)
+      : [{ words: ['rm', '-f', ...FILES.map(({ path }) => path)] }]),
+    { words: ['systemctl', 'daemon-reload'] },
+    { words: ['systemctl', 'restart', 'qmeventd'] },
+  ],
+})
