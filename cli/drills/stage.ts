@@ -5,6 +5,7 @@ import { join } from 'node:path'
 import { type Connected, connectCluster, createServices, openStorage } from '../../jarvis.ts'
 import { bringUpLab } from '../../lab/bring-up.ts'
 import { type Script, startLlmLab } from '../../lab/llm/server.ts'
+import type { Cast } from '../../lab/world/default-cluster.ts'
 import { seeded } from '../../lab/world/random.ts'
 import type { World } from '../../lab/world/world.ts'
 import { createCleanup, type OnStop } from '../../lib/base/cleanup.ts'
@@ -23,6 +24,8 @@ export type StageOptions = {
   root: string
   seed: number
   safety?: Partial<SafetySettings>
+  /** Another cluster than the one that the seed draws. */
+  cast?: (now: number) => Cast
   /** Jarvis only watches. */
   isIdle?: boolean
   /** The commands of cures go through a real sshd. */
@@ -50,7 +53,7 @@ const buildStage = async (options: StageOptions, onStop: OnStop) => {
   const clock = createScenarioClock(systemClock.now() - hours(1))
   const { config, models } = await configure(options, onStop)
   const storage = await openStorage({ config, log, version: '', clock }, onStop)
-  const cast = (now: number) => drawCast(random, now)
+  const cast = options.cast ?? ((now: number) => drawCast(random, now))
   const machines = await bringUpLab({
     data: config.data,
     clock,

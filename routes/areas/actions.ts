@@ -2,6 +2,7 @@ import * as actions from '../cluster/actions.ts'
 import { actOnGuests, reviewGuests } from '../cluster/guests-bulk.ts'
 import * as power from '../cluster/power.ts'
 import type { Route } from '../http/route.ts'
+import * as recovery from '../incidents/guest-recovery.ts'
 
 /** Actions. */
 export const routes = (): Route[] => [
@@ -9,6 +10,9 @@ export const routes = (): Route[] => [
   actOnGuests,
   ...actions.onGuest,
   ...actions.onNode,
+  recovery.showPolicy,
+  recovery.setPolicy,
+  recovery.unlock,
   power.show,
   power.statusText,
   power.statusJson,

@@ -1,5 +1,4 @@
 import type { Route } from '../http/route.ts'
-import * as recovery from '../incidents/guest-recovery.ts'
 import * as incidents from '../incidents/incidents.ts'
 import * as investigations from '../incidents/investigations.ts'
 import * as objects from '../incidents/objects.ts'
@@ -15,9 +14,6 @@ export const routes = (): Route[] => [
   objects.quiet,
   objects.limits,
   objects.maintenance,
-  recovery.showPolicy,
-  recovery.setPolicy,
-  recovery.unlock,
   incidents.dismiss,
   incidents.note,
   incidents.keepNote,

@@ -104,7 +104,12 @@ const runsOn = ({ probes, snapshot }: Scene, node: NodeState): Run[] => {
       : [],
   )
   const earlier = (read.isKnown ? read.value : []).map((run): Run => ({ ...run, node }))
-  return [...seen, ...earlier.filter(({ upid }) => !seen.some((run) => run.upid === upid))]
+  return [
+    ...seen,
+    ...earlier.filter(
+      ({ upid, endedAt }) => !seen.some((run) => run.upid === upid || run.endedAt === endedAt),
+    ),
+  ]
 }
 
 type Run = BackupRun & { node: NodeState; upid?: Upid | undefined; status?: string | undefined }

@@ -333,6 +333,13 @@ poll('backups are listed with the token that may see them', async () => {
   assert.ok(w.calls.includes('content Home cluster-backup operate'))
   assert.is(s.cluster.snapshot().backups[0]?.count, 1)
   assert.is(s.cluster.snapshot().parts.backups.failure, undefined)
+  Object.defineProperty(w.permissionsOf, 'operate', {
+    get() {
+      throw appError('timeout', 'No answer within 10 s.')
+    },
+  })
+  await s.clock.advance(11 * 60_000)
+  assert.is(s.cluster.snapshot().parts.backups.failure, undefined, 'a time-out takes no permission')
   await s.end()
 })
 

@@ -157,6 +157,30 @@ facts('a guest that stops again and again should stay off', () => {
   assert.equal(loop(3), ['303 homeassistant stops again and again: 3 times in the last hour.'])
 })
 
+facts('the cache of ZFS is no shortage of memory, and is named where memory is short', () => {
+  const found = (zfsCache: number) => {
+    const snapshot = calmEvening()
+    Object.assign(snapshot.nodes[0]!, { memory: { used: 97, total: 100 }, zfsCache })
+    return problemsIn(snapshot).filter((p) => p.kind === 'node.memory')
+  }
+  assert.equal(found(75), [])
+  assert.match(found(4)[0]!.nextStep!, 'zfs_arc_max')
+})
+
+facts('a reading that has vanished resolves nothing', () => {
+  const snapshot = calmEvening()
+  Object.assign(snapshot.nodes[0]!, { memory: undefined, cpu: undefined, root: undefined })
+  Object.assign(snapshot.guests.find((g) => g.vmid === 303)!, {
+    condition: 'stopped',
+    disk: undefined,
+  })
+  const { isOver } = lookForProblems(sceneOf(snapshot))
+  const object = `node/${snapshot.nodes[0]!.name}`
+  for (const kind of ['node.memory', 'node.cpu', 'node.disk'] as const)
+    assert.not.ok(isOver({ kind, object }), kind)
+  assert.not.ok(isOver({ kind: 'guest.disk', object: 'guest/303' }))
+})
+
 facts('swap and waiting for disks', () => {
   const snapshot = calmEvening()
   Object.assign(snapshot.nodes[0]!, { swap: { used: 9, total: 10 }, ioWait: 0.5 })

@@ -1,0 +1,71 @@
+/** Backups that fail, hang on or leave a lock: each guest by itself, with the reason from the log. */
+import * as assert from 'uvu/assert'
+import type { Stage } from '../../../cli/drills/stage.ts'
+import { hours, minutes, seconds } from '../../../lib/base/clock.ts'
+import { hasStaleLock } from '../../../lib/cluster/state/locks.ts'
+import { outcomeOf } from '../../../lib/cluster/state/tasks.ts'
+import { stageSuite } from '../../support/stage.ts'
+
+const { test, open } = stageSuite('backups')
+
+const said = ({ incidents }: Stage, kind: string) =>
+  incidents.problems().flatMap((p) => (p.kind === kind ? `${p.name} ${p.says}` : []))
+
+/** One job for several guests of pve, as the scheduler of Proxmox runs it. */
+const runJob = async (stage: Stage, vmid: string) => {
+  const guest = { node: 'pve', kind: 'lxc', vmid } as never
+  const task = await stage.during(stage.proxmox.guests.backup(guest, { storage: 'cluster-backup' }))
+  await stage.during(task.outcome)
+  await stage.pass(seconds(10))
+}
+
+test('a job names the guest that failed, until that guest is saved', async () => {
+  const stage = await open({ isIdle: true })
+  const failed = ['Backup of 302 adguard failed: another task held its lock']
+  stage.world.guest(302)!.lock = 'snapshot'
+  await runJob(stage, '300,302,103')
+  delete stage.world.guest(302)!.lock
+  assert.equal(said(stage, 'backup.failed'), failed)
+  const problem = stage.incidents.problems().find((p) => p.kind === 'backup.failed')!
+  assert.equal(stage.runbooks.planFor(problem)?.steps, [
+    { tool: 'guest_backup', args: { vmid: 302 } },
+  ])
+  await runJob(stage, '300,103')
+  await stage.skip(hours(2))
+  assert.equal(said(stage, 'backup.failed'), failed, 'another job proves nothing about it')
+  await runJob(stage, '300,302')
+  assert.equal(said(stage, 'backup.failed'), [])
+})
+
+test('a lock that a killed backup has left is an incident within a minute, and is removed', async () => {
+  const stage = await open()
+  stage.scenarios.on('stale-lock', '303')
+  assert.ok(await stage.pass(minutes(1), () => !stage.world.guest(303)!.lock))
+  await stage.pass(seconds(15))
+  assert.is(stage.incidents.ended({ object: 'guest/303', limit: 1 })[0]?.kind, 'guest.locked')
+})
+
+const task = (type: string, object: string, node = 'pve') =>
+  ({ type, object, node, outcome: 'running' }) as const
+const locks = [
+  ['a job for several guests', 'backup', [task('vzdump', '')], false],
+  ['a job on another node', 'backup', [task('vzdump', '', 'agent')], true],
+  ['a backup of another guest', 'backup', [task('vzdump', '104')], true],
+  ['a job, for the lock of a snapshot', 'snapshot', [task('vzdump', '')], true],
+  ['a clone, which names its source', 'clone', [task('qmclone', '9000', 'agent')], false],
+  ['an open console', 'backup', [task('vncproxy', '103')], true],
+  ['hibernation', 'suspended', [], false],
+  ['pct mount', 'mounted', [], false],
+] as const
+for (const [what, lock, tasks, isStale] of locks)
+  test(`the lock is ${isStale ? 'stale' : 'in use'} with ${what}`, () =>
+    assert.is(hasStaleLock({ vmid: 103, node: 'pve', lock }, tasks), isStale))
+
+test('a backup that somebody stopped has not failed', () => {
+  assert.equal(['interrupted by signal', 'received interrupt'].map(outcomeOf), [
+    'stopped',
+    'stopped',
+  ])
+})
+
+test.run()

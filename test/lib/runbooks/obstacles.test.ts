@@ -1,0 +1,80 @@
+/** A repair that cannot run says why, and holds up no other. */
+import * as assert from 'uvu/assert'
+import { changesIn } from '../../../cli/drills/judge.ts'
+import type { Stage } from '../../../cli/drills/stage.ts'
+import { createCast } from '../../../lab/world/default-cluster.ts'
+import { minutes, seconds } from '../../../lib/base/clock.ts'
+import { LIMITS } from '../../../lib/safety/limits.ts'
+import { butler } from '../../support/actions.ts'
+import { incidentOf, stageSuite } from '../../support/stage.ts'
+
+const { test, open } = stageSuite('obstacles of repairs')
+
+const waitFor = async (stage: Stage, so: () => unknown, ms = minutes(3)) =>
+  assert.ok(await stage.pass(ms, () => Boolean(so())), `never: ${so}`)
+const runs = ({ world }: Stage, vmid: number) =>
+  world.guest(vmid)!.states.at(-1)!.status === 'running'
+
+test('at the hourly limit a repair asks for approval', async () => {
+  const stage = await open({ safety: { limits: { ...LIMITS, yellowPerNode: 1 } } })
+  const snapshot = { tool: 'guest_snapshot', args: { vmid: 303, name: 'a1' }, caller: butler }
+  assert.is((await stage.during(stage.tools.call(snapshot))).state, 'done')
+  stage.scenarios.on('guest-killed', '303')
+  await waitFor(stage, () => stage.safety.approvals.waiting()[0])
+  const status = stage.runbooks.statusOf(incidentOf(stage, 'guest.crashed')!.id)
+  assert.equal(status, { is: 'approval', approval: stage.safety.approvals.waiting()[0]!.id })
+})
+
+test('a guest is restarted while the approval for its larger disk waits', async () => {
+  const stage = await open()
+  const guest = stage.world.guest(303)!
+  guest.disk.used = guest.disk.size * 0.94
+  await waitFor(stage, () => stage.safety.approvals.waiting()[0], minutes(4))
+  stage.scenarios.on('guest-killed', '303')
+  await stage.pass(seconds(45))
+  assert.ok(runs(stage, 303))
+  assert.is(stage.safety.approvals.waiting()[0]?.tool, 'guest_disk_grow')
+})
+
+test('without an operate token nothing is tried, and the status says what is missing', async () => {
+  const stage = await open()
+  stage.proxmox.tokenId = (role) => (role === 'operate' ? undefined : 'jarvis@pve!audit')
+  stage.scenarios.on('guest-killed', '303')
+  await stage.pass(minutes(1))
+  const status = stage.runbooks.statusOf(incidentOf(stage, 'guest.crashed')!.id)
+  assert.match(status?.is === 'blocked' ? status.why : '', 'no operate token')
+  assert.equal([stage.jobs.list(), changesIn(stage.sent)], [[], []])
+})
+
+test('the API of the only node is started over SSH', async () => {
+  const cast = (now: number) => createCast({ nodes: 1, guests: 5, now, seed: 1 })
+  const stage = await open({ cast, safety: { level: 3 } })
+  const [node] = stage.world.nodes
+  stage.scenarios.on('service-dead', `${node!.name}/pveproxy`)
+  await waitFor(stage, () => !node!.mute, minutes(1))
+  assert.equal(changesIn(stage.sent), ['systemctl unmask pveproxy', 'systemctl restart pveproxy'])
+  await waitFor(stage, () => !incidentOf(stage, 'cluster.unreachable'))
+})
+
+test('a revoked token is one incident, and no reason to restart anything', async () => {
+  const stage = await open()
+  const known = new Set(stage.incidents.active().map(({ id }) => id))
+  stage.scenarios.on('token-revoked', 'all')
+  await stage.pass(minutes(2))
+  await stage.skip(minutes(10))
+  const opened = stage.incidents.active().filter((i) => !known.has(i.id) && i.kind !== 'node.hot')
+  assert.equal([opened.map((i) => i.kind), changesIn(stage.sent)], [['cluster.unreachable'], []])
+})
+
+test('a node that stays off is told as a repair that gave up', async () => {
+  const stage = await open()
+  const texts: string[] = []
+  stage.bus.on('incident.escalated', ({ target }) => texts.push(target))
+  const node = stage.world.node('agent')!
+  node.mac = '00:00:00:00:00:00'
+  stage.world.lose(node)
+  await waitFor(stage, () => texts[0], minutes(8))
+  assert.equal(texts, ['node/agent'])
+})
+
+test.run()
