@@ -15,8 +15,8 @@ const containerLines = (vmid: number, ending: Ending): Line[] => {
       `oom-kill:constraint=CONSTRAINT_MEMCG,nodemask=(null),cpuset=ns,mems_allowed=0,oom_memcg=/lxc/${vmid},task_memcg=/lxc/${vmid}/ns/init.scope,task=systemd,pid=4711,uid=100000`,
     ],
     [
-      'lxc-start[4690]',
-      `${vmid}: ../src/lxc/error.c:lxc_error_set_and_log:34 - Child <4711> ended on signal ${signal}`,
+      'lxc[4690]',
+      `${vmid}: error - ../src/lxc/error.c:lxc_error_set_and_log:34 - Child <4711> ended on signal ${signal}`,
     ],
     ['systemd[1]', `pve-container@${vmid}.service: Deactivated successfully.`],
   ]

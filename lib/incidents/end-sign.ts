@@ -40,7 +40,7 @@ const signsOf = (vmid: Vmid): [EndSign, RegExp][] => {
   const unit = `systemd\\[1\\]: (?:pve-container@${vmid}\\.service|${vmid}\\.scope): `
   // Other processes of a container can be killed without ending it.
   const victim = `task_memcg=(?:/lxc/${vmid}/ns(?:/init\\.scope)?,task=(?:systemd|init|[\\w.]+-init|runit)|/qemu\\.slice/${vmid}\\.scope,task=(?!swtpm|virtiofsd)[^,]+),`
-  const init = `(?:lxc-start|${vmid})\\[\\d+\\]: (?:lxc-start )?${vmid}[: ].*:lxc_error_set_and_log:\\d+ - Child <\\d+> ended on `
+  const init = `lxc(?:-start)?\\[\\d+\\]: ${vmid}: error - \\S+:lxc_error_set_and_log:\\d+ - Child <\\d+> ended on `
   const cleanup = `qmeventd\\[\\d+\\]: ${vmid}: executing cleanup `
   const signs: [EndSign, string][] = [
     ['node-oom', `kernel: oom-kill:constraint=\\S*,global_oom,${victim}`],

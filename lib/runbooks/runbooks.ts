@@ -19,7 +19,13 @@ import { createRunbookJob, PROOF, RUNBOOK_JOB } from './job.ts'
 import type { OwnRunbook, OwnRunbooks } from './own-runbooks.ts'
 import { createPreconditions } from './preconditions.ts'
 import { runbooks as allRunbooks } from './registry.ts'
-import { NOT_APPROVED, NOT_NEEDED, RUNBOOK_CALLER, type ToolStepOptions } from './tool-step.ts'
+import {
+  NOT_APPROVED,
+  NOT_NEEDED,
+  RUNBOOK_CALLER,
+  type ToolStepOptions,
+  UNANSWERED,
+} from './tool-step.ts'
 import type { Runbook, RunbookScene, ToolStep } from './types.ts'
 
 export type RunbookPlan = {
@@ -103,10 +109,11 @@ export const createRunbooks = (options: RunbooksOptions): Runbooks => {
     return open !== undefined && (!awaited.has(open.id) || inputOf(open).problem === id)
   }
 
-  const escalate = (incident: number, target: string, text: string): void => {
+  /** `isVeto`: a person has said no, and needs no alert about it. */
+  const escalate = (incident: number, target: string, text: string, isVeto = false): void => {
     incidents.setState(incident, 'escalated')
     bus.emit('incident.changed', { incident, target, text })
-    bus.emit('incident.escalated', { incident, target, text })
+    if (!isVeto) bus.emit('incident.escalated', { incident, target, text })
   }
 
   const reportRepair = (job: Job) => {
@@ -130,7 +137,7 @@ export const createRunbooks = (options: RunbooksOptions): Runbooks => {
     const text = `${title}: ${job.text ?? job.state} (job ${job.id})`
     incidents.note(incident, text, RUNBOOK_CALLER.name)
     if (isVetoed(job) || isExhausted(attemptsOf(problem, object, runbook), clock.now()))
-      escalate(incident, object, text)
+      escalate(incident, object, text, isVetoed(job) && !job.text?.endsWith(UNANSWERED))
     else incidents.setState(incident, 'open')
   }
   const onEnd = (job: Job) => (job.state === 'done' ? reportRepair(job) : reportFailure(job))

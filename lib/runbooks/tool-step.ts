@@ -36,6 +36,8 @@ export const RUNBOOK_CALLER: Requester = {
 export const NOT_NEEDED = 'not needed'
 /** How the text of a job begins whose request was denied or has expired. */
 export const NOT_APPROVED = 'Not approved'
+/** How that text ends if it has expired. */
+export const UNANSWERED = 'nobody answered.'
 export const LOOK_EVERY_MS = 500
 /** An approval is open for a day. */
 const STEP_MS = hours(25)
@@ -149,6 +151,6 @@ export const createToolSteps = (
 const endOf = (approval: Approval | undefined): AppError => {
   if (approval?.state === 'void')
     return new AppError('conflict', `The request has ended: ${approval.endedWhy}`)
-  const why = approval?.state === 'denied' ? `${approval.endedBy} refused it` : 'nobody answered'
-  return new AppError('conflict', `${NOT_APPROVED}: ${why}.`)
+  const why = approval?.state === 'denied' ? `${approval.endedBy} refused it.` : UNANSWERED
+  return new AppError('conflict', `${NOT_APPROVED}: ${why}`)
 }

@@ -35,10 +35,10 @@ export const sceneOf = (snapshot: ClusterSnapshot, more: Partial<Scene> = {}): S
 export const problemsIn = (snapshot: ClusterSnapshot, more: Partial<Scene> = {}): Problem[] =>
   lookForProblems(sceneOf(snapshot, more)).problems
 
-/** Problems as pages get them: those that count within 10 minutes count at once. */
+/** Problems as pages get them: those that count within 10 minutes count at once, except the lock of 103. */
 export const presentIn = (snapshot: ClusterSnapshot, more: Partial<Scene> = {}): PresentProblem[] =>
   problemsIn(snapshot, more)
-    .filter(({ kind }) => kindInfo(kind).opensAfter <= minutes(10))
+    .filter(({ kind }) => kindInfo(kind).opensAfter <= minutes(10) && kind !== 'guest.locked')
     .map((problem, i) => ({
       ...problem,
       incident: i + 1,
