@@ -206,6 +206,12 @@ export const createTasks = ({ world, clock, pace, signal, taskError }: Options) 
 
   return {
     start,
+    /** Starts a task after a time (ms, multiplied by the lab's pace). */
+    later: (ms: number, request: () => ToolRequest): void =>
+      void sleep(clock, ms * pace, signal).then(
+        () => start(request()),
+        () => undefined,
+      ),
     record,
     kill,
     loseNode,

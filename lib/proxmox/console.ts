@@ -91,6 +91,6 @@ const logIn = async (stream: Duplex, credentials: string, signal: AbortSignal) =
   if (String(stream.read(2)) === 'OK') return
   stream.destroy()
   throw new AppError('failed', 'Proxmox refused the console of this container.', {
-    next: 'It needs Proxmox VE 9.1 or later. On older releases, open a terminal over SSH.',
+    next: 'It needs pve-container 6.1.3 (Proxmox VE 9) or 5.3.4 (Proxmox VE 8). Update the node, or open a terminal over SSH.',
   })
 }

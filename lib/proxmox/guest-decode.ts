@@ -75,6 +75,7 @@ export const snapshots = (data: unknown): Snapshot[] =>
           at: number(r.snaptime),
           parent: filled(r.parent),
           vmstate: flag(r.vmstate),
+          ...(filled(r.snapstate) && { isIncomplete: true as const }),
         },
       ]
     }),

@@ -6,6 +6,7 @@ import { type Clock, sleep } from '../base/clock.ts'
 import { type AppError, errorText, toAppError } from '../base/errors.ts'
 import { clean } from '../base/log.ts'
 import { filled, number, row, rows, sorted, text } from './decode.ts'
+import { followHaRequest, isHaRequest } from './ha-requests.ts'
 import { path } from './path.ts'
 import type { Calls } from './request.ts'
 import type { LogLine, Outcome, TaskRow, TaskStatus, Upid, WriteOptions } from './types.ts'
@@ -41,7 +42,7 @@ export type Tasks = {
    * Sys.Modify.
    */
   stop(upid: Upid, options?: Reading): Promise<void>
-  /** Follows a task to its end; always resolves. */
+  /** Follows a task to its end, and after a request to HA the tasks of HA; always resolves. */
   follow(upid: Upid, options?: WriteOptions): Promise<Outcome>
 }
 
@@ -74,6 +75,18 @@ export const createTasks = (calls: Calls, clock: Clock, closing: AbortSignal): T
     if (!isUpid(upid))
       return { result: 'failed', text: 'Proxmox returned no task to follow.', unknown: true }
     const signal = options.signal ? AbortSignal.any([options.signal, closing]) : closing
+    const outcome = await followOne(upid, options, signal)
+    if (outcome.result === 'failed' || !isHaRequest(upid)) return outcome
+    // Only the audit token sees the tasks of other users.
+    return followHaRequest(upid, {
+      clock,
+      signal,
+      list: async () => taskRows(await calls.read('/cluster/tasks', {}, { signal })),
+      follow: (task) => followOne(task, { ...options, role: 'audit' }, signal),
+    })
+  }
+
+  const followOne = async (upid: Upid, options: WriteOptions, signal: AbortSignal) => {
     const reading = { signal, role: options.role }
     const progress = createProgress((start) => log(upid, { start, limit: 500 }, reading), options)
     const since = clock.now()

@@ -188,6 +188,8 @@ export type Snapshot = {
   at?: number | undefined
   parent?: string | undefined
   vmstate: boolean
+  /** Its creation or deletion has not ended, so nothing can be rolled back to it. */
+  isIncomplete?: true
 }
 
 export type StorageRow = {

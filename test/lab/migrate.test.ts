@@ -35,7 +35,11 @@ moves('a running container migrates only with a restart, and starts on the targe
     "500 can't migrate running container without --online or --restart",
   )
   const form = { target: 'Home', restart: '1', 'target-storage': 'local' }
-  const accepted = await t.post(at, form, { token: t.lab.tokens.operate })
+  assert.is(
+    words(await t.post(at, form, { token: t.lab.tokens.operate })),
+    '403 Permission check failed (/vms/303, VM.Config.Disk)',
+  )
+  const accepted = await t.post(at, form)
   assert.match(String(accepted.data), /:vzmigrate:303:/)
   assert.is(await outcome(t.lab, accepted), 'OK')
   const log = await logOf(t.lab, accepted)

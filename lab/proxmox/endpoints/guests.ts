@@ -1,5 +1,7 @@
 /** Lists, state, configuration and addresses of guests. */
+
 import { createHash } from 'node:crypto'
+import { isHaManaged } from '../../world/ha.ts'
 import { configPath, type Guest, inBrief, isRunning, type Kind, MiB } from '../../world/types.ts'
 import {
   boolean,
@@ -15,6 +17,7 @@ import {
 } from '../parameters.ts'
 import { died, noSuchGuest } from '../response.ts'
 import { type Call, type Kit, type Route, route } from '../routing.ts'
+import { haStateOf } from './ha.ts'
 import { liveRow, tagsOf } from './rows.ts'
 
 /** The guest in the path. A wrong node or kind causes a 500 that names a file. */
@@ -114,7 +117,7 @@ export const guestRoutes = (kit: Kit, kind: Kind): Route[] => {
     const guest = guestIn(kit, kind, call)
     return {
       ...liveRow(kit, guest, true),
-      ha: { managed: 0 },
+      ha: isHaManaged(guest) ? { managed: 1, state: haStateOf(guest) } : { managed: 0 },
       ...(guest.agent ? { agent: 1 } : {}),
     }
   }

@@ -5,6 +5,7 @@
  */
 import { seconds } from '../../../lib/base/clock.ts'
 import { messageOf } from '../../../lib/base/errors.ts'
+import { isHaManaged } from '../../world/ha.ts'
 import {
   type Guest,
   inBrief,
@@ -29,12 +30,29 @@ import { died, forbidden, noQuorum, wrongParameters } from '../response.ts'
 import { type Call, type Kit, type Route, route } from '../routing.ts'
 import type { Work } from '../tasks.ts'
 import { guestIn } from './guests.ts'
+import { type HaStep, requestOfHa } from './ha.ts'
+import { startGuest } from './start-guest.ts'
 
 type Move = { guest: Guest; from: Node; to: Node; wanted: string | undefined; withDisks: boolean }
 
 export const migrateRoutes = (kit: Kit, kind: Kind): Route[] => {
   const { world, access, tasks } = kit
   const contentOf = kind === 'lxc' ? 'rootdir' : 'images'
+
+  const type = kind === 'lxc' ? 'vzmigrate' : 'qmigrate'
+
+  /** HA knows no target storage, and moves a running container in three tasks. */
+  const stepsOfHa = (asked: Move): HaStep[] => {
+    const { guest } = asked
+    const move = { ...asked, wanted: undefined, withDisks: true }
+    const moving: HaStep = { type, run: (work) => migrate(move, kind === 'qemu', work) }
+    if (kind === 'qemu' || !isRunning(guest)) return [moving]
+    return [
+      { type: 'vzshutdown', run: async () => void world.become(guest, 'stopped') },
+      moving,
+      { type: 'vzstart', run: (work) => startGuest(world, guest, work) },
+    ]
+  }
 
   const begin = (call: Call) => {
     const { values, node, caller } = call
@@ -46,6 +64,8 @@ export const migrateRoutes = (kit: Kit, kind: Kind): Route[] => {
     refuseRunning(guest, values)
     const wanted = mappedTo(guest, values['target-storage'] ?? values.targetstorage)
     if (wanted !== undefined) {
+      if (!access.can(caller, `/vms/${guest.vmid}`, ['VM.Config.Disk']))
+        throw forbidden(`/vms/${guest.vmid}`, ['VM.Config.Disk'])
       const storage = storageOn(world, wanted, to)
       if (!access.can(caller, `/storage/${wanted}`, ['Datastore.AllocateSpace']))
         throw forbidden(`/storage/${wanted}`, ['Datastore.AllocateSpace'])
@@ -55,9 +75,10 @@ export const migrateRoutes = (kit: Kit, kind: Kind): Route[] => {
         )
     }
     const move = { guest, from: node, to, wanted, withDisks: values['with-local-disks'] === '1' }
+    if (isHaManaged(guest)) return requestOfHa(kit, call, guest, 'hamigrate', stepsOfHa(move))
     return tasks.start({
       node: node.name,
-      type: kind === 'lxc' ? 'vzmigrate' : 'qmigrate',
+      type,
       id: String(guest.vmid),
       authid: caller.authid,
       run: (work) => migrate(move, values.online === '1', work),

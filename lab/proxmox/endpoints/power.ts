@@ -4,11 +4,21 @@
  * not.
  */
 import { seconds } from '../../../lib/base/clock.ts'
-import { configPath, type Guest, haltOf, inBrief, isRunning, type Kind } from '../../world/types.ts'
+import { isHaManaged } from '../../world/ha.ts'
+import {
+  configPath,
+  type Guest,
+  type Halt,
+  haltOf,
+  inBrief,
+  isRunning,
+  type Kind,
+} from '../../world/types.ts'
 import { boolean, integer, type Rules, storageId, text } from '../parameters.ts'
 import { died, noQuorum, wrongParameters } from '../response.ts'
 import { type Call, type Kit, type Route, route } from '../routing.ts'
 import type { Work } from '../tasks.ts'
+import { requestOfHa } from './ha.ts'
 import { notRunning, startGuest } from './start-guest.ts'
 
 const DOWN: Record<Kind, number> = { lxc: 2500, qemu: 4000 }
@@ -16,6 +26,8 @@ const DOWN: Record<Kind, number> = { lxc: 2500, qemu: 4000 }
 type Verb = {
   name: string
   type: Record<Kind, string>
+  /** Its task for a guest under HA. */
+  request?: 'hastart' | 'hastop'
   rules: Record<Kind, Rules>
   /** Checks before the task starts; the guest is undefined if it does not exist. */
   before?: (kit: Kit, kind: Kind, call: Call, guest: Guest | undefined) => void
@@ -39,6 +51,7 @@ const verbs: Verb[] = [
   {
     name: 'start',
     type: vz('start'),
+    request: 'hastart',
     rules: {
       lxc: { ...skiplock, debug: boolean },
       qemu: { ...skiplock, timeout: integer(0), machine: text(), 'force-cpu': text() },
@@ -53,6 +66,7 @@ const verbs: Verb[] = [
   {
     name: 'stop',
     type: vz('stop'),
+    request: 'hastop',
     rules: {
       lxc: { ...skiplock, 'overrule-shutdown': boolean },
       qemu: { ...skiplock, 'overrule-shutdown': boolean, timeout: integer(0), keepActive: boolean },
@@ -69,6 +83,7 @@ const verbs: Verb[] = [
   {
     name: 'shutdown',
     type: vz('shutdown'),
+    request: 'hastop',
     rules: {
       lxc: { forceStop: boolean, timeout: integer(0) },
       qemu: { ...skiplock, forceStop: boolean, timeout: integer(0), keepActive: boolean },
@@ -120,9 +135,7 @@ const verbs: Verb[] = [
       await take(300)
       // The task ends well, but nothing has changed (recorded on PVE 9.2.11).
       const cause = haltOf(guest)
-      const remains =
-        cause === 'guest-panicked' ||
-        (cause === 'io-error' && world.storage(guest.disk.storage)?.full)
+      const remains = cause === 'io-error' && world.storage(guest.disk.storage)?.full
       world.become(guest, 'running', remains ? cause : undefined)
     },
   },
@@ -133,7 +146,9 @@ const verbs: Verb[] = [
     before: mustRun,
     run: async ({ world }, guest, _, { take }) => {
       await take(300)
-      world.restart(guest)
+      // A machine that stood still waits for a resume (recorded with QEMU 10.0).
+      if (haltOf(guest)) world.become(guest, 'running', 'prelaunch' as Halt)
+      else world.restart(guest)
     },
   },
 ]
@@ -172,21 +187,19 @@ const begin = (kit: Kit, kind: Kind, verb: Verb, call: Call): string => {
     throw wrongParameters({ skiplock: 'Only root may use this option.' })
   const guest = kit.world.guestOn(kind, node.name, values.vmid!)
   verb.before?.(kit, kind, call, guest)
-  return kit.tasks.start({
-    node: node.name,
-    type: verb.type[kind],
-    id: values.vmid!,
-    authid: caller.authid,
-    run: async (work) => {
-      if (!guest)
-        throw new Error(
-          `Configuration file '${configPath(kind, node.name, values.vmid!)}' does not exist`,
-        )
-      await work.locked(guest, async () => {
-        if (guest.lock && !(kind === 'lxc' && verb.ignoresLock))
-          throw new Error(`${inBrief(kind)} is locked (${guest.lock})`)
-        await verb.run(kit, guest, call, work)
-      })
-    },
-  })
+  const type = verb.type[kind]
+  const run = async (work: Work) => {
+    if (!guest)
+      throw new Error(
+        `Configuration file '${configPath(kind, node.name, values.vmid!)}' does not exist`,
+      )
+    await work.locked(guest, async () => {
+      if (guest.lock && !(kind === 'lxc' && verb.ignoresLock))
+        throw new Error(`${inBrief(kind)} is locked (${guest.lock})`)
+      await verb.run(kit, guest, call, work)
+    })
+  }
+  if (guest && verb.request && isHaManaged(guest))
+    return requestOfHa(kit, call, guest, verb.request, [{ type, run }])
+  return kit.tasks.start({ node: node.name, type, id: values.vmid!, authid: caller.authid, run })
 }

@@ -1,10 +1,12 @@
 /** Rows that several responses share: nodes, guests and storages as last reported by pvestatd. */
 
+import { isHaManaged } from '../../world/ha.ts'
 import { shuffled } from '../../world/random.ts'
 import { isKept } from '../../world/reports.ts'
 import { GiB, type Guest, MiB, type Node, type Storage, stateAt } from '../../world/types.ts'
 import type { Caller } from '../access.ts'
 import type { Kit } from '../routing.ts'
+import { haStateOf } from './ha.ts'
 
 type Row = Record<string, unknown>
 
@@ -36,6 +38,7 @@ const guestBase = (guest: Guest): Row => ({
   ...(guest.tags.length ? { tags: tagsOf(guest) } : {}),
   ...(guest.pool ? { pool: guest.pool } : {}),
   ...(guest.lock ? { lock: guest.lock } : {}),
+  ...(isHaManaged(guest) ? { hastate: haStateOf(guest) } : {}),
 })
 
 export const tagsOf = (guest: Guest): string => [...guest.tags].sort().join(';')

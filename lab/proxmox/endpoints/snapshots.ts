@@ -17,6 +17,9 @@ import { type Call, type Kit, type Route, route } from '../routing.ts'
 import type { Work } from '../tasks.ts'
 import { canSnapshot, configOf, guestIn } from './guests.ts'
 
+/** Snapshots whose task has not reached its end; one that is killed leaves them so. */
+const incomplete = new WeakSet<Snapshot>()
+
 export const snapshotRoutes = (kit: Kit, kind: Kind): Route[] => {
   const { world, tasks, writeFile } = kit
   const base = `/nodes/{node}/${kind}/{vmid}/snapshot`
@@ -30,6 +33,7 @@ export const snapshotRoutes = (kit: Kit, kind: Kind): Route[] => {
       description: s.description,
       snaptime: Math.floor(s.at / 1000),
       ...(s.parent ? { parent: s.parent } : {}),
+      ...(incomplete.has(s) ? { snapstate: 'prepare' } : {}),
       ...(kind === 'qemu' ? { vmstate: s.vmstate ? 1 : 0 } : {}),
     }))
     const current = {
@@ -78,16 +82,19 @@ export const snapshotRoutes = (kit: Kit, kind: Kind): Route[] => {
         throw new Error(`snapshot name '${name}' already used`)
       if (world.storage(guest.disk.storage)?.full)
         throw new Error(`cannot create snapshot of '${guest.disk.volid}': out of space`)
-      await take(1500)
-      log(`snapshotting 'drive-scsi0' (${guest.disk.volid})`)
-      await kit.disks().copy(guest, { vmid: guest.vmid, snapshot: name })
-      guest.snapshots.push({
+      const snapshot = {
         name,
         description: values.description ? `${values.description}\n` : '',
         at: world.now(),
         vmstate: values.vmstate === '1',
         ...(guest.parent ? { parent: guest.parent } : {}),
-      })
+      }
+      guest.snapshots.push(snapshot)
+      incomplete.add(snapshot)
+      await take(1500)
+      log(`snapshotting 'drive-scsi0' (${guest.disk.volid})`)
+      await kit.disks().copy(guest, { vmid: guest.vmid, snapshot: name })
+      incomplete.delete(snapshot)
       guest.parent = name
     },
   )

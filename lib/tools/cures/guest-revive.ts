@@ -1,10 +1,23 @@
 /** Brings back virtual machines that stand still: frozen on an I/O error, or after a kernel panic. */
 import * as z from 'zod'
+import { messageOf } from '../../base/errors.ts'
 import { bytes } from '../../base/format.ts'
 import { keyOf } from '../../base/keys.ts'
 import { clean } from '../../base/log.ts'
-import { defineActionTool, type PreparedAction, type ToolContext } from '../define-tool.ts'
-import { type GuestTarget, guestTarget, readGuestBack, vmidInput } from '../guests/target.ts'
+import type { Outcome } from '../../proxmox/types.ts'
+import {
+  defineActionTool,
+  type PreparedAction,
+  type Signals,
+  type ToolContext,
+} from '../define-tool.ts'
+import {
+  type GuestTarget,
+  guestTarget,
+  readGuestBack,
+  requireOperateRole,
+  vmidInput,
+} from '../guests/target.ts'
 
 /** A storage with less free space freezes its machines again at once. */
 const ROOM = 256 * 1024 ** 2
@@ -23,9 +36,12 @@ export const guestResume = defineActionTool({
   input: () => z.strictObject({ vmid: vmidInput }),
   key: ({ vmid }) => keyOf('guest', vmid),
   async prepare(context, { vmid }): Promise<PreparedAction> {
+    requireOperateRole(context)
     const target = await guestTarget(context, vmid)
     const { ref, label, guest, state } = target
-    const isHeld = state === 'paused' || guest.qmp === 'io-error'
+    // With a lock, `prelaunch` is a stopped machine during its backup.
+    const wasReset = guest.qmp === 'prelaunch' && !guest.lock
+    const isHeld = state === 'paused' || guest.qmp === 'io-error' || wasReset
     return {
       label,
       targets: target.targets,
@@ -70,6 +86,7 @@ export const guestReset = defineActionTool({
   input: () => z.strictObject({ vmid: vmidInput }),
   key: ({ vmid }) => keyOf('guest', vmid),
   async prepare(context, { vmid }): Promise<PreparedAction> {
+    requireOperateRole(context)
     const target = await guestTarget(context, vmid)
     const { ref, label, guest, state } = target
     const isKind = ref.kind === 'qemu'
@@ -79,7 +96,9 @@ export const guestReset = defineActionTool({
       fingerprint: target.fingerprint,
       plan: {
         before: `${label} is ${clean(guest.qmp ?? guest.status)} on ${ref.node}.`,
-        calls: [`POST /nodes/${ref.node}/${ref.kind}/${vmid}/status/reset`],
+        calls: (state === 'running' ? ['reset'] : ['reset', 'resume']).map(
+          (verb) => `POST /nodes/${ref.node}/${ref.kind}/${vmid}/status/${verb}`,
+        ),
         expected: `${label} is running.`,
         undo: 'none; unsaved data stays lost',
         goes: 'Data in memory that was not saved',
@@ -89,9 +108,33 @@ export const guestReset = defineActionTool({
         isKind && state !== 'stopped' && state !== 'unknown'
           ? undefined
           : `${label} is ${isKind ? state : 'a container'}.`,
-      run: ({ closing }) => context.proxmox.guests.reset(ref, { signal: closing }),
+      async run(signals) {
+        const { upid, outcome } = await context.proxmox.guests.reset(ref, {
+          signal: signals.closing,
+        })
+        if (state === 'running') return { upid, outcome }
+        return {
+          upid,
+          outcome: outcome.then((reset) => resumeAfter(reset, context, target, signals)),
+        }
+      },
       readBack: (since, retry) =>
         readGuestBack(context, target, { state: 'running' }, since, retry),
     }
   },
 })
+
+/** A machine that stood still waits in the state `prelaunch` after its reset (QEMU system/runstate.c). */
+const resumeAfter = async (
+  reset: Outcome,
+  { proxmox }: ToolContext,
+  { ref }: GuestTarget,
+  { stopped, closing }: Signals,
+): Promise<Outcome> => {
+  if (reset.result === 'failed') return reset
+  if (stopped.aborted) return { result: 'failed', text: 'STOP was pressed' }
+  return proxmox.guests.resume(ref, { signal: closing }).then(
+    ({ outcome }) => outcome,
+    (error) => ({ result: 'failed', text: messageOf(error) }),
+  )
+}

@@ -21,29 +21,37 @@ type Growth = {
   whyNot?: string | undefined
   /** Reads the size from the configuration, in bytes. */
   read(config: GuestConfig): number
+  /** Why the guest gets nothing from the new size. */
+  whyUnused?(): Promise<string | undefined>
 }
 
 /** Half as much again, in steps of 256 MiB. */
 const moreMemory = (config: GuestConfig): number =>
   Math.ceil((memoryIn(config) * 1.5) / (256 * MiB)) * 256 * MiB
 
-const memoryIn = (config: GuestConfig) => Number(config.all.memory ?? 512) * MiB
+/** `2048`, or `current=2048` for a virtual machine; in MiB. */
+const memoryIn = ({ all: { memory = '512' } }: GuestConfig): number =>
+  Number(/^(?:current=)?(\d+)(?:,|$)/.exec(memory)?.[1]) * MiB
 
-/** `local-lvm:vm-103-disk-0,size=8G` */
+/** `local-lvm:vm-103-disk-0,size=8G`; a size without a unit is in bytes (PVE/JSONSchema.pm). */
 const diskIn = (config: GuestConfig): number => {
-  const [, size = '0', unit = 'G'] = /\bsize=(\d+)([MGT])/.exec(config.all.rootfs ?? '') ?? []
-  return Number(size) * { M: MiB, G: GiB, T: 1024 * GiB }[unit as 'M' | 'G' | 'T']
+  const [, size, unit = ''] = /\bsize=([\d.]+)([KMGT]?)(?:,|$)/.exec(config.all.rootfs ?? '') ?? []
+  return Number(size) * 1024 ** ['', 'K', 'M', 'G', 'T'].indexOf(unit)
 }
 
 const growth = async (
   context: ToolContext,
-  target: GuestTarget,
-  plan: (config: GuestConfig) => Growth,
+  vmid: number,
+  plan: (config: GuestConfig, target: GuestTarget) => Growth,
 ): Promise<PreparedAction> => {
   const ssh = requireSsh(context)
   const { proxmox, clock } = context
+  const target = await guestTarget(context, vmid)
   const { ref, label } = target
-  const { what, from, to, words, undo, whyNot, read } = plan(await proxmox.guests.config(ref))
+  const { what, from, to, words, undo, whyNot, read, whyUnused } = plan(
+    await proxmox.guests.config(ref),
+    target,
+  )
   const host = ssh.host(ref.node).name
   const says = (size: number) => `${what} of ${label}: ${bytes(size)}.`
   return {
@@ -57,12 +65,13 @@ const growth = async (
       undo,
       stays: 'The guest keeps running, with all of its data',
     },
-    whyNot,
+    whyNot: whyNot ?? (from > 0 ? undefined : `${what} of ${label}: the size cannot be read.`),
     run: async (signals) => ({ outcome: runAll(ssh, host, [{ words }], signals) }),
     readBack: (_since, retry) =>
       readUntilExpected({ clock, label, retry }, async () => {
         const now = read(await proxmox.guests.config(ref))
-        return { asExpected: now >= to, text: says(now) }
+        const unused = now >= to ? await whyUnused?.() : undefined
+        return { asExpected: now >= to && !unused, text: unused ?? says(now) }
       }),
   }
 }
@@ -79,11 +88,9 @@ export const guestMemoryRaise = defineActionTool({
   tasks: [],
   input: () => z.strictObject({ vmid: vmidInput }),
   key: ({ vmid }) => keyOf('guest', vmid),
-  async prepare(context, { vmid }) {
-    const target = await guestTarget(context, vmid)
-    const { ref, label } = target
-    const node = context.snapshot().nodes.find((n) => n.name === ref.node)
-    return growth(context, target, (config) => {
+  prepare(context, { vmid }) {
+    return growth(context, vmid, (config, { ref, label }) => {
+      const node = context.snapshot().nodes.find((n) => n.name === ref.node)
       const [from, to] = [memoryIn(config), moreMemory(config)]
       const free = (node?.memory?.total ?? 0) - (node?.memory?.used ?? 0)
       const size = String(to / MiB)
@@ -110,14 +117,13 @@ export const guestDiskGrow = defineActionTool({
     'Makes the root disk of a container larger by a quarter, at least 2 GiB, with its file system. It cannot be made smaller again. Requires approval by a person.',
   topic: 'guests',
   hidden: true,
-  proof: 'the configuration of the guest has the new size',
+  proof: 'the disk has the new size, and the file system of a running container has grown',
   words: { noun: 'Larger disk', doing: 'being given a larger disk' },
   tasks: ['resize'],
   input: () => z.strictObject({ vmid: vmidInput }),
   key: ({ vmid }) => keyOf('guest', vmid),
-  async prepare(context, { vmid }) {
-    const target = await guestTarget(context, vmid)
-    return growth(context, target, (config) => {
+  prepare(context, { vmid }) {
+    return growth(context, vmid, (config, target) => {
       const from = diskIn(config)
       const more = Math.max(2, Math.ceil(from / 4 / GiB))
       return {
@@ -131,6 +137,14 @@ export const guestDiskGrow = defineActionTool({
             ? `${target.label} is a virtual machine; its file system has to be enlarged inside.`
             : undefined,
         read: diskIn,
+        // `pct resize` only warns if the file system does not follow (PVE/API2/LXC.pm).
+        async whyUnused() {
+          if (target.state !== 'running') return undefined
+          const { maxdisk = 0 } = await context.proxmox.guests.status(target.ref)
+          return maxdisk > (target.status?.maxdisk ?? 0)
+            ? undefined
+            : `The disk of ${target.label} is larger, but its file system is not.`
+        },
       }
     })
   },

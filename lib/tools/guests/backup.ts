@@ -13,7 +13,7 @@ import {
 } from '../define-tool.ts'
 import { readUntilExpected } from '../verify.ts'
 import { type Backups, backupsOf, describeBackups, freeSpace } from './impact.ts'
-import { guestTarget, vmidInput } from './target.ts'
+import { guestTarget, requireOperateRole, vmidInput } from './target.ts'
 
 export const storageInput = z
   .string()
@@ -40,6 +40,7 @@ export const guestBackup = defineActionTool({
     }),
   key: ({ vmid }) => keyOf('guest', vmid),
   async prepare(context, { vmid, storage: wanted }): Promise<PreparedAction> {
+    requireOperateRole(context)
     const { proxmox, clock } = context
     const target = await guestTarget(context, vmid)
     const { ref, label, state, guest, row } = target

@@ -2,6 +2,7 @@ import * as z from 'zod'
 import { keyOf } from '../../base/keys.ts'
 import { stateOf, whyNot } from '../../proxmox/guest-actions.ts'
 import type { Migrate } from '../../proxmox/guests.ts'
+import { holds } from '../../proxmox/rights.ts'
 import type { ClusterNode, GuestStatus } from '../../proxmox/types.ts'
 import {
   defineActionTool,
@@ -12,7 +13,7 @@ import {
 import { joinNames, nodeInput, unknownName } from '../find-target.ts'
 import { readUntilExpected } from '../verify.ts'
 import { disksOf } from './impact.ts'
-import { type GuestTarget, guestTarget, vmidInput } from './target.ts'
+import { type GuestTarget, guestTarget, requireOperateRole, vmidInput } from './target.ts'
 
 export const guestMigrate = defineActionTool({
   name: 'guest_migrate',
@@ -26,7 +27,7 @@ export const guestMigrate = defineActionTool({
     doing: 'being migrated',
     afterFailure: 'See the task log. The guest should still be on its old node.',
   },
-  tasks: ['vzmigrate', 'qmigrate'],
+  tasks: ['vzmigrate', 'qmigrate', 'hamigrate'],
   input: () =>
     z.strictObject({
       vmid: vmidInput,
@@ -34,6 +35,7 @@ export const guestMigrate = defineActionTool({
     }),
   key: ({ vmid }) => keyOf('guest', vmid),
   async prepare(context, { vmid, target: to }): Promise<PreparedAction> {
+    requireOperateRole(context)
     const { proxmox } = context
     const guest = await guestTarget(context, vmid)
     const { ref, label, state } = guest
@@ -90,10 +92,12 @@ type TargetStorage = { storage?: string | undefined; whyNot?: string | undefined
  * space.
  */
 const targetStorageFor = async (
-  { proxmox }: ToolContext,
-  { ref, label }: GuestTarget,
+  context: ToolContext,
+  guest: GuestTarget,
   to: string,
 ): Promise<TargetStorage> => {
+  const { proxmox } = context
+  const { ref, label } = guest
   const [config, stores] = await Promise.all([
     proxmox.guests.config(ref),
     proxmox.nodes.storages(to),
@@ -106,8 +110,21 @@ const targetStorageFor = async (
     .filter((s) => s.content.includes(kind))
     .sort((a, b) => (b.avail ?? 0) - (a.avail ?? 0))
   return largest
-    ? { storage: largest.storage }
+    ? { storage: largest.storage, whyNot: await whyNoOtherStorage(context, guest, to) }
     : { whyNot: `${to} has no storage for the disks of ${label}.` }
+}
+
+/** `migrate_vm` in PVE/API2/Qemu.pm and LXC.pm; its request to HA names no storage. */
+const whyNoOtherStorage = async (
+  { proxmox, ownToken }: ToolContext,
+  { ref, label, status }: GuestTarget,
+  to: string,
+): Promise<string | undefined> => {
+  const lacks = `${to} lacks a storage that ${label} uses`
+  if (status?.ha?.managed) return `${lacks}, and HA cannot move disks to another one.`
+  const rights = await proxmox.permissions('operate')
+  if (holds(rights, `/vms/${ref.vmid}`, 'VM.Config.Disk')) return undefined
+  return `${lacks}. To move its disks to another one, the token ${ownToken()} needs VM.Config.Disk on /vms/${ref.vmid}, which also allows removing disks. Grant it, or migrate the guest in Proxmox.`
 }
 
 /** Asks both nodes, because the lists of the cluster lag behind. */

@@ -6,10 +6,13 @@ import { type GuestVerb, whyNot } from '../../proxmox/guest-actions.ts'
 import type { GuestRef } from '../../proxmox/guests.ts'
 import type { GuestStatus, Write, WriteOptions } from '../../proxmox/types.ts'
 import { type ActionTool, defineActionTool, type Plan, type ToolContext } from '../define-tool.ts'
-import { guestTarget, readGuestBack, vmidInput } from './target.ts'
+import { guestTarget, readGuestBack, requireOperateRole, vmidInput } from './target.ts'
 
 /** Allowed difference between a node's clock and ours, in seconds. */
 const MAX_CLOCK_DIFFERENCE_S = 3
+
+/** pve-ha-manager PVE/HA/Resources/PVEVM.pm sets `forceStop`. */
+const FORCED_BY_HA = { goes: 'Unsaved data, if it still runs after 60 s: HA then forces it off' }
 
 type GuestPowerTool = Pick<
   ActionTool,
@@ -35,6 +38,7 @@ const guestPowerTool = ({ verb, expected, undo, card, run, isExpected, ...tool }
     input: () => z.strictObject({ vmid: vmidInput }),
     key: ({ vmid }) => keyOf('guest', vmid),
     async prepare(context, { vmid }) {
+      requireOperateRole(context)
       const target = await guestTarget(context, vmid)
       const { ref, label, state, guest } = target
       return {
@@ -47,6 +51,10 @@ const guestPowerTool = ({ verb, expected, undo, card, run, isExpected, ...tool }
           expected: `${label} is ${expected}.`,
           undo,
           ...card,
+          ...(verb === 'shutdown' &&
+            ref.kind === 'qemu' &&
+            target.status?.ha?.managed &&
+            FORCED_BY_HA),
         },
         whyNot: whyNot(verb, guest),
         run: ({ closing }) => run(context.proxmox.guests, ref, { signal: closing }),
@@ -65,7 +73,7 @@ export const guestStart = guestPowerTool({
   proof: 'the guest is running',
   idempotent: true,
   words: { noun: 'Start', doing: 'being started' },
-  tasks: ['vzstart', 'qmstart'],
+  tasks: ['vzstart', 'qmstart', 'hastart'],
   expected: 'running',
   undo: 'guest_shutdown',
   run: (guests, ref, options) => guests.start(ref, options),
@@ -74,12 +82,13 @@ export const guestStart = guestPowerTool({
 export const guestShutdown = guestPowerTool({
   name: 'guest_shutdown',
   title: 'Shut a guest down',
-  description: 'Shuts down a container or VM cleanly and waits until it is off. Never forces it.',
+  description:
+    'Shuts down a container or VM cleanly and waits until it is off. Only HA forces it, after 60 s.',
   verb: 'shutdown',
   proof: 'the guest is stopped',
   idempotent: true,
   words: { noun: 'Shutdown', doing: 'being shut down' },
-  tasks: ['vzshutdown', 'qmshutdown'],
+  tasks: ['vzshutdown', 'qmshutdown', 'hastop'],
   expected: 'stopped',
   undo: 'guest_start',
   run: (guests, ref, options) => guests.shutdown(ref, options),
@@ -109,7 +118,7 @@ export const guestStop = guestPowerTool({
   proof: 'the guest is stopped',
   idempotent: true,
   words: { noun: 'Forced stop', doing: 'being forced off' },
-  tasks: ['vzstop', 'qmstop'],
+  tasks: ['vzstop', 'qmstop', 'hastop'],
   expected: 'stopped',
   undo: 'guest_start; unsaved data stays lost',
   card: { goes: 'Data in memory that was not saved', stays: 'Its disks' },

@@ -4,7 +4,6 @@ import { keyOf } from '../../base/keys.ts'
 import { clean } from '../../base/log.ts'
 import { nearest } from '../../base/suggest.ts'
 import { stateOf, whyNot } from '../../proxmox/guest-actions.ts'
-import type { GuestRef } from '../../proxmox/guests.ts'
 import type { Snapshot } from '../../proxmox/types.ts'
 import {
   defineActionTool,
@@ -16,7 +15,13 @@ import {
 import { readUntilExpected } from '../verify.ts'
 import { backupsOf, describeBackups, describeDependants } from './impact.ts'
 import { snapshotName } from './snapshot.ts'
-import { type GuestTarget, guestTarget, vmidInput } from './target.ts'
+import {
+  type GuestTarget,
+  guestTarget,
+  isStarting,
+  requireOperateRole,
+  vmidInput,
+} from './target.ts'
 
 export const guestRollback = defineActionTool({
   name: 'guest_rollback',
@@ -30,6 +35,7 @@ export const guestRollback = defineActionTool({
   input: () => z.strictObject({ vmid: vmidInput, snapshot: snapshotName }),
   key: ({ vmid }) => keyOf('guest', vmid),
   async prepare(context, { vmid, snapshot: name }): Promise<PreparedAction> {
+    requireOperateRole(context)
     const { proxmox, clock } = context
     const target = await guestTarget(context, vmid)
     const { ref, label, state, guest } = target
@@ -58,9 +64,11 @@ export const guestRollback = defineActionTool({
           describeDependants(context, keyOf('guest', vmid)),
         ]),
       },
-      whyNot: whyNot('rollback', guest),
+      whyNot: snapshot.isIncomplete
+        ? `The snapshot ${name} of ${label} is incomplete.`
+        : whyNot('rollback', guest),
       run: ({ closing }) => proxmox.guests.rollback(ref, name, { start: runs, signal: closing }),
-      readBack: (_since, retry) => readBack(context, { ref, label, name, after }, retry),
+      readBack: (_since, retry) => readBack(context, { ...target, name, after }, retry),
     }
   },
 })
@@ -80,14 +88,17 @@ const checked = ({ label }: GuestTarget, all: Snapshot[], one: Snapshot, more: s
   ]
 }
 
-type RollbackTarget = { ref: GuestRef; label: string; name: string; after: string }
+type RollbackTarget = GuestTarget & { name: string; after: string }
 
 const readBack = (
-  { proxmox, clock, updateGuestStatus }: ToolContext,
-  { ref, label, name, after }: RollbackTarget,
+  context: ToolContext,
+  target: RollbackTarget,
   retry: boolean,
-): Promise<ReadBack> =>
-  readUntilExpected({ clock, label, retry }, async () => {
+): Promise<ReadBack> => {
+  const { proxmox, clock, updateGuestStatus } = context
+  const { ref, label, name, after } = target
+  const isUnderWay = () => isStarting(context, target)
+  return readUntilExpected({ clock, label, retry, isUnderWay }, async () => {
     const [config, status] = await Promise.all([
       proxmox.guests.config(ref),
       proxmox.guests.status(ref),
@@ -103,6 +114,7 @@ const readBack = (
       data: { vmid: ref.vmid, snapshot: name, state },
     }
   })
+}
 
 const unknownSnapshot = (label: string, name: string, all: Snapshot[]) => {
   const names = all.map((s) => s.name)

@@ -2,9 +2,9 @@ import * as z from 'zod'
 import { keyOf } from '../../base/keys.ts'
 import { clean } from '../../base/log.ts'
 import { whyNot } from '../../proxmox/guest-actions.ts'
-import { defineActionTool, type PreparedAction } from '../define-tool.ts'
+import { defineActionTool, type PreparedAction, type ToolContext } from '../define-tool.ts'
 import { readUntilExpected } from '../verify.ts'
-import { guestTarget, vmidInput } from './target.ts'
+import { type GuestTarget, guestTarget, requireOperateRole, vmidInput } from './target.ts'
 
 /**
  * The format of Proxmox (pve-configid, 40 characters). `current` is reserved for the live state.
@@ -35,6 +35,7 @@ export const guestSnapshot = defineActionTool({
     }),
   key: ({ vmid }) => keyOf('guest', vmid),
   async prepare(context, { vmid, name, description }): Promise<PreparedAction> {
+    requireOperateRole(context)
     const { proxmox, clock } = context
     const target = await guestTarget(context, vmid)
     const { ref, label, guest } = target
@@ -62,6 +63,8 @@ export const guestSnapshot = defineActionTool({
       readBack: (_since, retry) =>
         readUntilExpected({ clock, label, retry }, async () => {
           const made = (await proxmox.guests.snapshots(ref)).find((s) => s.name === name)
+          if (made?.isIncomplete)
+            return { asExpected: false, text: await describeIncomplete(context, target, name) }
           return made
             ? {
                 asExpected: true,
@@ -73,3 +76,16 @@ export const guestSnapshot = defineActionTool({
     }
   },
 })
+
+/** A failed snapshot stays in the list, and often leaves its lock (recorded on PVE 9.2.11). */
+const describeIncomplete = async (
+  { proxmox }: ToolContext,
+  { ref, label }: GuestTarget,
+  name: string,
+): Promise<string> => {
+  const { lock } = await proxmox.guests.config(ref)
+  const program = ref.kind === 'lxc' ? 'pct' : 'qm'
+  const locked = lock ? `, and the guest is locked (${clean(lock)})` : ''
+  const unlock = lock ? `${program} unlock ${ref.vmid}; ` : ''
+  return `The snapshot ${name} of ${label} is incomplete${locked}. Remove it on ${ref.node}: ${unlock}${program} delsnapshot ${ref.vmid} ${name} --force`
+}

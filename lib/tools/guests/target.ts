@@ -1,7 +1,5 @@
 /** Finds a guest on its current node, with its real state. */
 import * as z from 'zod'
-import { sleep } from '../../base/clock.ts'
-import { toAppError } from '../../base/errors.ts'
 import { harmless } from '../../base/sanitize.ts'
 import { nearest } from '../../base/suggest.ts'
 import { type Guest, type GuestState, stateOf } from '../../proxmox/guest-actions.ts'
@@ -9,6 +7,7 @@ import type { GuestRef } from '../../proxmox/guests.ts'
 import type { GuestResource, GuestStatus } from '../../proxmox/types.ts'
 import type { Target } from '../../safety/tiers.ts'
 import { type ReadBack, refusal, type ToolContext } from '../define-tool.ts'
+import { readUntilExpected } from '../verify.ts'
 
 export const vmidInput = z
   .int()
@@ -61,9 +60,29 @@ export const guestTarget = async ({ proxmox }: ToolContext, vmid: number): Promi
   return { ref, label, guest, state, row, status, targets, fingerprint }
 }
 
-// `status/current` can lag behind the end of a task by up to 1.3 s (measured on PVE 9.2.11).
-const READ_BACK_MS = 5000
-const READ_EVERY_MS = 250
+/** Throws `forbidden` without a token for actions. Reads nothing, so call it first. */
+export const requireOperateRole = ({ hasRole }: Pick<ToolContext, 'hasRole'>): void => {
+  if (hasRole('operate')) return
+  throw refusal(
+    'role',
+    'forbidden',
+    'This needs an API token with the role operate, and Jarvis has none.',
+    'Create one: ./jarvis setup --add operate',
+  )
+}
+
+/**
+ * Whether a start is still to come. After the reboot of a VM and after a rollback, Proxmox starts the
+ * guest in a task of its own, or leaves that to HA.
+ */
+export const isStarting = async (
+  { proxmox }: ToolContext,
+  { ref, status }: Pick<GuestTarget, 'ref' | 'status'>,
+): Promise<boolean> => {
+  if (status?.ha?.managed) return true
+  const tasks = await proxmox.nodes.tasks(ref.node, { source: 'active', vmid: ref.vmid })
+  return tasks.some(({ type, endtime }) => /^(?:qm|vz)start$/.test(type) && endtime === undefined)
+}
 
 export type Expected = {
   state: GuestState
@@ -79,35 +98,33 @@ export type Expected = {
  * snapshot.
  */
 export const readGuestBack = async (
-  { proxmox, clock, updateGuestStatus }: ToolContext,
-  { ref, label }: Pick<GuestTarget, 'ref' | 'label'>,
+  context: ToolContext,
+  target: Pick<GuestTarget, 'ref' | 'label' | 'status'>,
   expected: Expected,
   since: number,
   retry: boolean,
 ): Promise<ReadBack> => {
-  const until = clock.now() + (retry ? READ_BACK_MS : 0)
-  for (;;) {
-    let status: GuestStatus
-    try {
-      status = await proxmox.guests.status(ref)
-    } catch (thrown) {
-      if (clock.now() < until) {
-        await sleep(clock, READ_EVERY_MS)
-        continue
-      }
-      const text = `Cannot read the state of ${label}: ${toAppError(thrown).message}`
-      return { asExpected: false, text }
-    }
+  const { proxmox, clock, updateGuestStatus } = context
+  const { vmid } = target.ref
+  const { label } = target
+  // HA may have chosen another node.
+  const { ref } = target.status?.ha?.managed
+    ? await guestTarget(context, vmid).catch(() => target)
+    : target
+  const isUnderWay = expected.state === 'running' ? () => isStarting(context, target) : undefined
+  let status: GuestStatus | undefined
+  const back = await readUntilExpected({ clock, label, retry, isUnderWay }, async () => {
+    status = await proxmox.guests.status(ref)
     const state = stateOf({ ...status, nodeOnline: true })
     const seconds = (clock.now() - since) / 1000
-    const asExpected = state === expected.state && (expected.shows?.(status, seconds) ?? true)
-    if (asExpected || clock.now() >= until) {
-      updateGuestStatus({ vmid: ref.vmid, status: status.status, qmp: status.qmp })
-      const data = { vmid: ref.vmid, node: ref.node, state, uptimeS: status.uptime }
-      return { asExpected, text: `${label} is ${state}.`, data }
+    return {
+      asExpected: state === expected.state && (expected.shows?.(status, seconds) ?? true),
+      text: `${label} is ${state}.`,
+      data: { vmid, node: ref.node, state, uptimeS: status.uptime },
     }
-    await sleep(clock, READ_EVERY_MS)
-  }
+  })
+  if (status && back.data) updateGuestStatus({ vmid, status: status.status, qmp: status.qmp })
+  return back
 }
 
 const unknownGuest = (vmid: number, guests: GuestResource[]) => {

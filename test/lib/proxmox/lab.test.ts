@@ -176,32 +176,37 @@ inLab('a snapshot is created, listed, rolled back to and deleted', async ({ px, 
   root.close()
 })
 
-inLab('a container is migrated with a restart, backed up, cloned, and deleted', async ({ px }) => {
-  const done = async (write: Promise<{ outcome: Promise<{ result: string }> }>) =>
-    (await (await write).outcome).result
-  const how = { target: 'Home', running: true, targetStorage: 'local' }
-  assert.is(await done(px.guests.migrate(ct, how)), 'ok')
-  const there = { ...ct, node: 'Home' }
-  assert.is((await px.guests.status(there)).status, 'running')
-  const backup = { storage: 'cluster-backup', notes: 'by hand', protected: true }
-  assert.is(await done(px.guests.backup(there, backup)), 'ok')
-  // The audit token may not list backups.
-  const list = px.nodes.storageContent('Home', 'cluster-backup', 'backup', { role: 'operate' })
-  const made = (await list).filter((v) => v.vmid === ct.vmid)
-  assert.equal(
-    made.map((v) => [v.notes, v.protected]),
-    [['by hand', true]],
-  )
-  const { volid } = made[0]!
-  // Accepted, and refused in the task.
-  assert.is(await done(px.nodes.deleteVolume('Home', 'cluster-backup', volid)), 'failed')
-  await px.nodes.describeVolume('Home', 'cluster-backup', volid, { protected: false })
-  assert.is(await done(px.nodes.deleteVolume('Home', 'cluster-backup', volid)), 'ok')
-  assert.is((await errorOf(px.guests.destroy(there))).kind, 'conflict')
-  assert.is(await done(px.guests.stop(there)), 'ok')
-  assert.is(await done(px.guests.destroy(there)), 'ok')
-  assert.is((await errorOf(px.guests.status(there))).kind, 'not-found')
-})
+inLab(
+  'a container is migrated with a restart, backed up, cloned, and deleted',
+  async ({ lab, px }) => {
+    const done = async (write: Promise<{ outcome: Promise<{ result: string }> }>) =>
+      (await (await write).outcome).result
+    const how = { target: 'Home', running: true, targetStorage: 'local' }
+    const root = clientOf(lab, only(lab.tokens.root))
+    assert.is(await done(root.guests.migrate(ct, how)), 'ok')
+    root.close()
+    const there = { ...ct, node: 'Home' }
+    assert.is((await px.guests.status(there)).status, 'running')
+    const backup = { storage: 'cluster-backup', notes: 'by hand', protected: true }
+    assert.is(await done(px.guests.backup(there, backup)), 'ok')
+    // The audit token may not list backups.
+    const list = px.nodes.storageContent('Home', 'cluster-backup', 'backup', { role: 'operate' })
+    const made = (await list).filter((v) => v.vmid === ct.vmid)
+    assert.equal(
+      made.map((v) => [v.notes, v.protected]),
+      [['by hand', true]],
+    )
+    const { volid } = made[0]!
+    // Accepted, and refused in the task.
+    assert.is(await done(px.nodes.deleteVolume('Home', 'cluster-backup', volid)), 'failed')
+    await px.nodes.describeVolume('Home', 'cluster-backup', volid, { protected: false })
+    assert.is(await done(px.nodes.deleteVolume('Home', 'cluster-backup', volid)), 'ok')
+    assert.is((await errorOf(px.guests.destroy(there))).kind, 'conflict')
+    assert.is(await done(px.guests.stop(there)), 'ok')
+    assert.is(await done(px.guests.destroy(there)), 'ok')
+    assert.is((await errorOf(px.guests.status(there))).kind, 'not-found')
+  },
+)
 
 inLab(
   'a backup on the wrong node is reported as failed, although Proxmox says OK',

@@ -104,7 +104,7 @@ const addEnvironments = async ({ db, environments, jobs, lab, folder }: TestJarv
 }
 
 acts('without quorum every action is refused, and nothing reaches the cluster', async (t) => {
-  const jarvis = await open(t, { ssh: true, destroy: true })
+  const jarvis = await open(t, { ssh: true, destroy: true, operate: (lab) => lab.tokens.root })
   await addEnvironments(jarvis)
   const { guests } = jarvis.proxmox
   jarvis.lab.world.guest(303)!.ignoresShutdown = true

@@ -17,10 +17,11 @@ const open = async (t: { jarvis: TestJarvis }, given: Given = {}) => {
   t.jarvis = await openTestJarvis(given)
   return t.jarvis
 }
+const mayMoveDisks: Given = { operate: (lab) => lab.tokens.root }
 const guest = ({ lab }: TestJarvis, vmid: number) => lab.world.guest(vmid)!
 
 faults('a failed task is reported with its error and the current state of the guest', async (t) => {
-  const jarvis = await open(t)
+  const jarvis = await open(t, mayMoveDisks)
   jarvis.lab.scenarios.on('task-fails', '303')
   const tries = [
     ['guest_snapshot', { vmid: 303, name: 'good' }, /303 homeassistant has no snapshot good/],
@@ -35,7 +36,7 @@ faults('a failed task is reported with its error and the current state of the gu
 })
 
 faults('STOP during a migration cancels the task and reports where the guest is', async (t) => {
-  const jarvis = await open(t)
+  const jarvis = await open(t, mayMoveDisks)
   guest(jarvis, 303).disk.used = 10 * 1024 ** 3
   const moving = call(jarvis, 'guest_migrate', { vmid: 303, target: 'pve' })
   await until(() => actionRow(jarvis.db, 1)?.upid != null)

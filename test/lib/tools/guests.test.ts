@@ -1,8 +1,15 @@
 /** Actions on guests other than start and stop: what each does and reads back. */
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
+import { addToHa } from '../../../lab/world/ha.ts'
 import { call, callAllowed, person } from '../../support/actions.ts'
-import { type Given, openTestJarvis, stateIn, type TestJarvis } from '../../support/test-jarvis.ts'
+import {
+  type Given,
+  openTestJarvis,
+  stateIn,
+  type TestJarvis,
+  until,
+} from '../../support/test-jarvis.ts'
 
 const actions = suite<{ jarvis: TestJarvis }>('actions on guests')
 actions.after.each((t) => t.jarvis?.close())
@@ -103,8 +110,75 @@ actions('an impossible backup is refused before anything is sent', async (t) => 
   assert.is(other.data?.storage, 'local', other.text)
 })
 
-actions('a container migrates by a restart, and is found on its new node', async (t) => {
+const mayMoveDisks: Given = { operate: (lab) => lab.tokens.root }
+
+actions(
+  'the token of the set-up cannot migrate to another storage, and the plan says so',
+  async (t) => {
+    const jarvis = await open(t)
+    const { state, text } = await call(jarvis, 'guest_migrate', { vmid: 303, target: 'pve' })
+    assert.equal([state, jarvis.writes], ['refused', []])
+    assert.match(text, 'the token ops@pve!operate needs VM.Config.Disk on /vms/303')
+  },
+)
+
+actions('an action on a guest under HA ends with the task of HA', async (t) => {
   const jarvis = await open(t)
+  addToHa(guest(jarvis, 303))
+  for (const [tool, request, work] of [
+    ['guest_shutdown', 'hastop', 'vzshutdown'],
+    ['guest_start', 'hastart', 'vzstart'],
+  ]) {
+    const done = await callAllowed(jarvis, tool!, { vmid: 303 })
+    assert.is(done.state, 'done', done.text)
+    const [last, first] = jarvis.lab.tasks.on('agent1')
+    assert.equal([first?.type, last?.type, last?.authid], [request, work, 'root@pam'])
+  }
+})
+
+actions('a task of HA that fails is the failure of the action', async (t) => {
+  const jarvis = await open(t)
+  addToHa(guest(jarvis, 303))
+  jarvis.lab.scenarios.on('task-fails', 'vzshutdown')
+  const { state, text } = await callAllowed(jarvis, 'guest_shutdown', { vmid: 303 })
+  assert.is(state, 'failed', text)
+})
+
+actions('HA migrates a container in three tasks, and never to another storage', async (t) => {
+  const jarvis = await open(t, mayMoveDisks)
+  addToHa(guest(jarvis, 303))
+  const args = { vmid: 303, target: 'pve' }
+  const { whyNot } = await jarvis.tools.dryRun({ tool: 'guest_migrate', args, caller: person })
+  assert.match(whyNot ?? '', 'HA cannot move disks')
+  Object.assign(guest(jarvis, 303).disk, {
+    storage: 'local',
+    volid: 'local:303/vm-303-disk-0.raw',
+    used: 1,
+  })
+  const done = await callAllowed(jarvis, 'guest_migrate', args)
+  assert.is(done.text, 'Migration done: 303 homeassistant is running on pve.')
+})
+
+actions('a snapshot whose task dies is called incomplete, and is no way back', async (t) => {
+  const jarvis = await open(t)
+  const taking = call(jarvis, 'guest_snapshot', { vmid: 303, name: 'before' })
+  await until(() => guest(jarvis, 303).snapshots.length > 0)
+  jarvis.lab.tasks.kill(jarvis.lab.tasks.on('agent1').find((task) => task.type === 'vzsnapshot')!)
+  const { state, text } = await taking
+  assert.is(state, 'failed')
+  assert.match(text, 'is incomplete, and the guest is locked (snapshot)')
+  assert.match(text, 'pct unlock 303; pct delsnapshot 303 before --force')
+  const back = await call(
+    jarvis,
+    'guest_rollback',
+    { vmid: 303, snapshot: 'before' },
+    { as: person },
+  )
+  assert.match(back.text, 'The snapshot before of 303 homeassistant is incomplete.')
+})
+
+actions('a container migrates by a restart, and is found on its new node', async (t) => {
+  const jarvis = await open(t, mayMoveDisks)
   const plan = await planOf(jarvis, 'guest_migrate', { vmid: 303, target: 'pve' })
   assert.match(plan.goes!, /shut down, moved and started again/)
   assert.match(plan.stays!, /to local-lvm/)
@@ -115,7 +189,7 @@ actions('a container migrates by a restart, and is found on its new node', async
 })
 
 actions('a virtual machine migrates live', async (t) => {
-  const jarvis = await open(t)
+  const jarvis = await open(t, mayMoveDisks)
   const plan = await planOf(jarvis, 'guest_migrate', { vmid: 103, target: 'agent1' })
   assert.match(plan.goes!, /keeps running/)
   const done = await callAllowed(jarvis, 'guest_migrate', { vmid: 103, target: 'agent1' })
