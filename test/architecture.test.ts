@@ -26,7 +26,7 @@ const arrows: Record<string, string[]> = {
   events: ['base', 'db'],
   schedule: ['base', 'db'],
   jobs: ['base', 'db'],
-  setup: ['base', 'db', 'proxmox', 'ssh', 'auth', 'secrets', 'certificates'],
+  setup: ['base', 'db', 'proxmox', 'ssh', 'cluster', 'auth', 'secrets', 'certificates'],
   cluster: ['base', 'db', 'events', 'proxmox', 'ssh'],
   incidents: ['base', 'db', 'cluster', 'events'],
   alerts: ['base', 'db', 'incidents'],

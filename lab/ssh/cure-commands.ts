@@ -1,6 +1,6 @@
 /** Commands that mend what ails a simulated node. Each ends the fault that the real one would end. */
 import { hasAilment, setAilment } from '../world/ailments.ts'
-import { type Command, failure, lines } from '../world/place.ts'
+import { type Command, columns, failure, lines } from '../world/place.ts'
 import { replicationOn } from '../world/replication.ts'
 import type { Guest, Node } from '../world/types.ts'
 
@@ -18,14 +18,6 @@ const chronyc: Command = (words, { node }) => {
     `System time     : ${Math.abs(ahead).toFixed(9)} seconds ${ahead < 0 ? 'slow' : 'fast'} of NTP time`,
     'Leap status     : Normal',
   )
-}
-
-const openssl: Command = (words, { node }) => {
-  const isKey = words[0] === 'pkey'
-  const isUploaded = words.some((word) => word.endsWith('/pveproxy-ssl.key'))
-  if (isUploaded && hasAilment(node, 'key-unreadable')) return failure('Could not find private key')
-  if (!isKey && hasAilment(node, 'certificate-old')) return failure('Certificate will expire')
-  return lines(isKey ? '' : 'Certificate will not expire')
 }
 
 const pvenode: Command = (words, { node }) => {
@@ -85,16 +77,29 @@ const umount: Command = (_, { node }) => {
   return {}
 }
 
+/** The columns of PVE/CLI/pvesr.pm; the last one is the whole error. */
 const pvesr: Command = ([verb], { node }, world) => {
-  if (verb === 'run') {
+  if (verb === 'schedule-now') {
     setAilment(node, 'replication-fails', false)
     return { takes: 900 }
   }
   const job = replicationOn(node, world)
+  const row = (...cells: (string | number)[]) => columns(cells, [10, 10, 20, -20, -20, -10, -10])
   return lines(
-    'JobID      Enabled    Target                           LastSync             NextSync   Duration  FailCount State',
+    row('JobID', 'Enabled', 'Target', 'LastSync', 'NextSync', 'Duration', 'FailCount', 'State'),
     ...(job
-      ? [`${job.id}      Yes        local/${job.target}  -  pending  3.2  ${job.fail_count} error`]
+      ? [
+          row(
+            job.id,
+            'Yes',
+            `local/${job.target}`,
+            '-',
+            'pending',
+            job.duration,
+            job.fail_count,
+            job.error ?? 'OK',
+          ),
+        ]
       : []),
   )
 }
@@ -110,7 +115,8 @@ export const changeSize = (guest: Guest, verb: string, words: readonly string[])
 
 export const cureCommands: Record<string, Command> = {
   chronyc,
-  openssl,
+  // The key of the cluster's certificate is always readable.
+  openssl: () => ({}),
   pvenode,
   ethtool,
   iptables,

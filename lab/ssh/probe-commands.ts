@@ -30,11 +30,14 @@ const journal: Answer = (node) =>
     hasAilment(node, 'out-of-memory') && 'Out of memory: Killed process 4711 (kvm)',
     hasAilment(node, 'key-unreadable') &&
       '/etc/pve/local/pveproxy-ssl.key: failed to load local private key (key_file or key)',
-    `Archived and active journals take up ${hasAilment(node, 'log-large') ? '13.1G' : '96.0M'} in the file system.\n`,
+    `Archived and active journals take up ${hasAilment(node, 'log-large') ? '13.1G' : '96M'} in the file system.\n`,
   ]
     .filter(Boolean)
     .join('\n')
 
+const failedUnit =
+  '[{"unit":"smbd.service","load":"loaded","active":"failed","sub":"failed","description":"Samba SMB Daemon"}]\n'
+const usb = 'devices/2-1:1.0/bInterfaceClass\n'
 const nfsd = '/proc/2041/status:Name:\tnfsd\n/proc/2041/status:voluntary_ctxt_switches:\t7\n'
 const array = (disks: string) =>
   `Personalities : [raid1] \nmd0 : active raid1 sdb1[1] sda1[0]\n      976630464 blocks super 1.2 ${disks}\n\nunused devices: <none>\n`
@@ -49,7 +52,7 @@ const mounts: Answer = (node, world) =>
     '',
   ].join('\n')
 
-const samba = `/usr/bin/testparm
+const samba = `# Global parameters
 [global]
 
 [media]
@@ -71,19 +74,31 @@ const machines: Answer = (node, world) => {
   ].join('\n')
 }
 
+const uploaded: Answer = (node) => {
+  if (hasAilment(node, 'key-unreadable')) return 'broken\nsilent\n'
+  return ownCertificate(node)
+}
+const ownCertificate = (node: Node) =>
+  `${hasAilment(node, 'certificate-old') ? 'ending' : 'valid'}\nanswers\n`
+
 const answers: [part: string, answer: Answer][] = [
-  [
-    'systemctl list-units --state=failed',
-    either('service-failed', 'smbd.service loaded failed failed Samba SMB Daemon\n'),
-  ],
+  ['systemctl list-units --state=failed', either('service-failed', failedUnit, '[]\n')],
   ['journalctl --disk-usage', journal],
   ['voluntary_ctxt_switches', either('nfs-stuck', `${nfsd}==\n${nfsd}`, '==\n')],
   ['/proc/mdstat', either('raid-degraded', array('[2/1] [U_]'))],
   ['/proc/mounts', mounts],
-  ['pgrep -x dockerd', either('docker-blocks', '812\n1\n-P FORWARD DROP\n')],
+  [
+    'pgrep -x dockerd',
+    either('docker-blocks', '1\n-P FORWARD DROP\n-A FORWARD -j DOCKER-USER\n-N DOCKER-USER\n'),
+  ],
   ['ip -o route get', () => 'eno1\n'],
+  ['[ ! -e pveproxy-ssl.pem ]', uploaded],
+  ['[ ! -e pve-ssl.pem ]', ownCertificate],
   ['ps -C kvm', machines],
-  ['cd /sys/bus/usb', either('usb-hidden', 'devices/2-1:1.0/bInterfaceClass\n')],
+  [
+    'cd /sys/bus/usb',
+    either('usb-hidden', usb, `${usb}devices/2-1:1.0/host2/target2:0:0/2:0:0:0/block/sdb\n`),
+  ],
   ['testparm -s', either('samba-open', samba)],
   [
     'apt list --upgradable',
@@ -95,6 +110,7 @@ const answers: [part: string, answer: Answer][] = [
   ],
   [
     'sshd -T',
-    either('ssh-passwords', 'passwordauthentication yes\n', 'passwordauthentication no\n'),
+    (node) =>
+      `passwordauthentication ${hasAilment(node, 'ssh-passwords') ? 'yes' : 'no'}\nkbdinteractiveauthentication no\n`,
   ],
 ]

@@ -95,6 +95,12 @@ const finish = (channel: Channel, code: Code) => {
 
 const run = async (channel: Channel, scene: Scene, script: string, pid: number): Promise<Code> => {
   const { place, world } = scene
+  const [, probe, end] = /^export LC_ALL=C; \(\n(.*)\n\) && echo '(.*)'$/s.exec(script) ?? []
+  if (probe !== undefined) {
+    const code = await run(channel, scene, probe, pid)
+    if (code === 0) channel.write(`${end}\n`)
+    return code
+  }
   const probed = answerToScan(script, place, world) ?? answerToProbe(script, place, world)
   if (probed !== undefined) {
     channel.write(probed)

@@ -16,7 +16,12 @@ export const replicationOn = (node: Node, world: World) => {
     type: 'local',
     source: node.name,
     target,
+    vmtype: guest.kind,
+    last_try: Math.floor(world.now() / 1000) - 1,
+    duration: 3.051,
     fail_count: fails ? 3 : 0,
-    ...(fails && { error: 'command failed: exit code 255' }),
+    ...(fails && {
+      error: `command '/usr/bin/ssh -e none -o 'BatchMode=yes' -o 'HostKeyAlias=${target}' root@${target} -- pvesr prepare-local-job ${guest.vmid}-0 --last_sync 0' failed: exit code 255`,
+    }),
   }
 }

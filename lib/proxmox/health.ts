@@ -4,7 +4,7 @@
  */
 import type { Clock } from '../base/clock.ts'
 import { AppError, toAppError } from '../base/errors.ts'
-import { filled, flag, number, present, row, rows, text } from './decode.ts'
+import { filled, flag, number, present, type Row, row, text } from './decode.ts'
 import { path } from './path.ts'
 import type { CallOptions, Calls } from './request.ts'
 import { type StorageConfig, storageConfigs } from './storage.ts'
@@ -30,6 +30,13 @@ export type Certificate = {
   isAcme: boolean
 }
 export type ReplicationJob = { id: string; guest: Vmid; failures: number }
+export type ReplicationState = ReplicationJob & {
+  target: string
+  isDisabled: boolean
+  isRunning: boolean
+  /** Start of its last run in seconds since 1970; 0 before the first, and after `schedule-now`. */
+  lastTry: number
+}
 /** The newest backup task for a guest, or for several (`guest` undefined). Times in ms. */
 export type BackupRun = { guest?: Vmid | undefined; endedAt: number; hasFailed: boolean }
 export type CephHealth = { state: 'ok' | 'warning' | 'error'; osds: number }
@@ -96,11 +103,11 @@ const nodeHealth = ({ read, clock }: Options): NodeHealth => {
     },
     failedServices: async (node, o) => failedServices(await get(path`/nodes/${node}/services`, o)),
     updates: async (node, o) =>
-      rows(await get(path`/nodes/${node}/apt/update`, { role: 'operate', ...o })).length,
+      listOf(await get(path`/nodes/${node}/apt/update`, { role: 'operate', ...o })).length,
     async lacksSubscription(node, o) {
       if (!usesEnterprise(await get(path`/nodes/${node}/apt/repositories`, o))) return false
-      const { status } = row(await get(path`/nodes/${node}/subscription`, o))
-      return text(status)?.toLowerCase() !== 'active'
+      const { status } = objectOf(await get(path`/nodes/${node}/subscription`, o))
+      return needed(text(status), 'status').toLowerCase() !== 'active'
     },
   }
 }
@@ -109,15 +116,21 @@ const clusterHealth = ({ read }: Options): ClusterHealth => ({
   maintenance: async (o) => maintenance(await read('/cluster/ha/status/current', {}, o)),
   ceph: (o) =>
     unlessMissing(NO_CEPH, undefined, async () => ceph(await read('/cluster/ceph/status', {}, o))),
-  storageConfigs: async (o) => storageConfigs(await read('/storage', {}, o)),
-  hasFirewall: async (o) => flag(row(await read('/cluster/firewall/options', {}, o)).enable),
+  storageConfigs: async (o) => storageConfigs(listOf(await read('/storage', {}, o))),
+  hasFirewall: async (o) => flag(objectOf(await read('/cluster/firewall/options', {}, o)).enable),
 })
 
 /** A missing value must not pass for a good one. */
 const needed = <T>(value: T | undefined, name: string): T => {
   if (value !== undefined) return value
-  throw new AppError('failed', `The answer of Proxmox has no ${name}.`)
+  throw new AppError('failed', `Could not read the answer of Proxmox: it has no ${name}.`)
 }
+
+const objectOf = (data: unknown): Row =>
+  needed(row(data) === data ? row(data) : undefined, 'object')
+
+const listOf = (data: unknown): Row[] =>
+  needed(Array.isArray(data) ? data : undefined, 'list').map(objectOf)
 
 /** The certificate that replaces the one of the cluster's own CA. */
 const CUSTOM = 'pveproxy-ssl.pem'
@@ -137,11 +150,11 @@ const unlessMissing = async <T>(missing: RegExp, value: T, call: () => Promise<T
 }
 
 export const diskHealth = (data: unknown): DiskHealth[] =>
-  rows(data).map((r) => {
+  listOf(data).map((r) => {
     const health = text(r.health) ?? ''
     const left = number(r.wearout)
     return {
-      name: (text(r.devpath) ?? '').replace(/^\/dev\//, ''),
+      name: needed(text(r.devpath), 'device').replace(/^\/dev\//, ''),
       // ATA and NVMe: `PASSED`, `FAILED!`; SCSI: `OK`, `FAILURE PREDICTION THRESHOLD EXCEEDED` (smartctl).
       state: /fail|exceeded/i.test(health)
         ? 'failing'
@@ -153,22 +166,26 @@ export const diskHealth = (data: unknown): DiskHealth[] =>
   })
 
 export const thinPools = (data: unknown): ThinPool[] =>
-  rows(data).map((r) => ({
-    name: `${text(r.vg) ?? ''}/${text(r.lv) ?? ''}`,
+  listOf(data).map((r) => ({
+    name: `${text(r.vg) ?? ''}/${needed(text(r.lv), 'volume')}`,
     data: share(r.used, r.lv_size),
     metadata: share(r.metadata_used, r.metadata_size),
   }))
 
-const share = (used: unknown, size: unknown) => (number(used) ?? 0) / (number(size) || 1)
+const share = (used: unknown, size: unknown) =>
+  needed(number(used), 'usage') / (needed(number(size), 'size') || 1)
 
 export const zfsPools = (data: unknown): ZfsPool[] =>
-  rows(data).map((r) => ({ name: text(r.name) ?? '', health: text(r.health) ?? '' }))
+  listOf(data).map((r) => ({
+    name: needed(filled(r.name), 'name'),
+    health: needed(filled(r.health), 'health'),
+  }))
 
 export const certificates = (data: unknown): Certificate[] =>
   present(
-    rows(data).map((r) => {
-      const [file, end] = [filled(r.filename), number(r.notafter)]
-      return file && end ? { file, expiresAt: end * 1000, isAcme: false } : undefined
+    listOf(data).map((r) => {
+      const [file, end] = [needed(filled(r.filename), 'file'), number(r.notafter)]
+      return end ? { file, expiresAt: end * 1000, isAcme: false } : undefined
     }),
   )
 
@@ -176,28 +193,45 @@ export const certificates = (data: unknown): Certificate[] =>
 const usesAcme = (config: unknown) => Object.keys(row(config)).some((key) => key.startsWith('acme'))
 
 const usesEnterprise = (repositories: unknown) =>
-  rows(row(repositories)['standard-repos']).some((r) => r.handle === 'enterprise' && flag(r.status))
+  listOf(row(repositories)['standard-repos']).some(
+    (r) => r.handle === 'enterprise' && flag(r.status),
+  )
 
 export const failedServices = (data: unknown): string[] =>
   present(
-    rows(data).map((r) =>
-      r['active-state'] === 'failed' || r.state === 'failed' ? filled(r.service) : undefined,
+    listOf(data).map((r) =>
+      [needed(r.state, 'state'), r['active-state']].includes('failed')
+        ? filled(r.service)
+        : undefined,
     ),
   )
 
 export const replication = (data: unknown): ReplicationJob[] =>
-  rows(data).map((r) => ({
-    id: text(r.id) ?? '',
-    guest: number(r.guest) ?? 0,
-    failures: number(r.fail_count) ?? 0,
+  listOf(data).map((r) => ({
+    id: needed(text(r.id), 'job'),
+    guest: needed(number(r.guest), 'guest'),
+    failures: needed(number(r.fail_count), 'fail count'),
   }))
+
+export const replicationStates = (data: unknown): ReplicationState[] =>
+  listOf(data).map((r) => ({
+    ...replication([r])[0]!,
+    target: text(r.target) ?? '',
+    isDisabled: flag(r.disable),
+    isRunning: r.pid !== undefined,
+    lastTry: number(r.last_try) ?? 0,
+  }))
+
+/** Stopped by a person: during the backup of a guest, or between two. */
+const STOPPED = /^(?:received interrupt|interrupted by signal)$/
 
 /** The newest run for each guest; Proxmox lists the newest first. */
 export const backupRuns = (data: unknown): BackupRun[] => {
   const newest = new Map<string, BackupRun>()
-  for (const r of rows(data)) {
+  for (const r of listOf(data)) {
     const [id, status, end] = [text(r.id) ?? '', text(r.status), number(r.endtime)]
-    if (!status || end === undefined || newest.has(id) || status === 'received interrupt') continue
+    needed(text(r.type), 'type')
+    if (!status || end === undefined || newest.has(id) || STOPPED.test(status)) continue
     const hasFailed = status !== 'OK' && !status.startsWith('WARNINGS')
     newest.set(id, { guest: number(id), endedAt: end * 1000, hasFailed })
   }
@@ -207,8 +241,8 @@ export const backupRuns = (data: unknown): BackupRun[] => {
 /** `pve1 (maintenance mode, Fri Nov 20 …)` (PVE/API2/HA/Status.pm). */
 export const maintenance = (data: unknown): string[] =>
   present(
-    rows(data).map((r) =>
-      r.type === 'lrm' && /\(maintenance mode,/.test(text(r.status) ?? '')
+    listOf(data).map((r) =>
+      needed(r.type, 'type') === 'lrm' && /\(maintenance mode,/.test(text(r.status) ?? '')
         ? filled(r.node)
         : undefined,
     ),

@@ -5,6 +5,7 @@
 
 import { filled, flag, number, row, rows, sorted, text } from './decode.ts'
 import type { Failover } from './failover.ts'
+import { type ReplicationState, replicationStates } from './health.ts'
 import { path } from './path.ts'
 import type { CallOptions, Calls } from './request.ts'
 import { nodeRows } from './resources.ts'
@@ -69,6 +70,7 @@ export type Nodes = Storages & {
   power(node: string, command: 'reboot' | 'shutdown', options?: WriteOptions): Promise<Write>
   network(node: string, options?: CallOptions): Promise<Interface[]>
   tasks(node: string, filter?: TaskFilter, options?: CallOptions): Promise<TaskRow[]>
+  replication(node: string, options?: CallOptions): Promise<ReplicationState[]>
   certificates(node: string, options?: CallOptions): Promise<CertificateInfo[]>
   /**
    * Lets another node send the magic packet; returns the MAC address. Does not mean that the node
@@ -119,6 +121,8 @@ export const createNodes = (
       interfaces(await read(path`/nodes/${node}/network`, {}, options)),
     tasks: async (node, filter = {}, options) =>
       taskRows(await read(path`/nodes/${node}/tasks`, taskQuery(filter), options)),
+    replication: async (node, options) =>
+      replicationStates(await read(path`/nodes/${node}/replication`, {}, options)),
     certificates: async (node, options) =>
       certificates(await read(path`/nodes/${node}/certificates/info`, {}, options)),
     async wake(node, options) {

@@ -7,8 +7,39 @@ import { AppError } from '../../base/errors.ts'
 export type ProbeCommand<T> = {
   /** A script for `sh`. Ends with an error if the answer would be incomplete. */
   script: string
+  /** Throws `failed` if the output is incomplete or unknown. */
   parse(output: string): T
 }
+
+/** The last line of every probe. Without it, no output and "nothing is wrong" would look the same. */
+export const END = '== end\n'
+
+export const unreadable = (program: string): AppError =>
+  new AppError('failed', `Could not read the output of ${program}.`)
+
+type Definition<T> = ProbeCommand<T> & {
+  /** For errors: `mdstat`, `apt`. */
+  program: string
+  /** Every line that is not empty must match. Leave it out if `parse` checks the format. */
+  lines?: RegExp
+}
+
+/** Runs the script in the C locale, and parses only output that is complete and known. */
+export const probeCommand = <T>({
+  program,
+  script,
+  lines,
+  parse,
+}: Definition<T>): ProbeCommand<T> => ({
+  script: `export LC_ALL=C; (\n${script}\n) && echo '${END.trim()}'`,
+  parse(output) {
+    if (!`\n${output}`.endsWith(`\n${END}`)) throw unreadable(program)
+    const body = output.slice(0, -END.length)
+    if (lines && !body.split('\n').every((line) => line === '' || lines.test(line)))
+      throw unreadable(program)
+    return parse(body)
+  },
+})
 
 /** The part of `Ssh` that probes need. */
 export type SshAccess = {

@@ -3,6 +3,7 @@
  * temperatures are in °C.
  */
 import type { Sensor } from '../state/types.ts'
+import { type ProbeCommand, probeCommand } from './command.ts'
 
 /**
  * A single `grep` reads all files; one process per file would be about 60. Skips the kernel's disk
@@ -25,6 +26,14 @@ const DRIVES = `command -v smartctl >/dev/null && for disk in /sys/block/sd*; do
   timeout 5 smartctl -n standby -A "/dev/\${disk##*/}" 2>/dev/null </dev/null | grep -E '^(19[04] |Current Drive Temperature|Current Temperature)'
 done
 `
+
+export const sensorProbe = (options: { drives: boolean }): ProbeCommand<Sensor[]> =>
+  probeCommand({
+    program: '/sys/class/hwmon',
+    script: sensorCommand(options),
+    lines: /^(?:(?:hwmon|thermal)\/[\w/]+:|drive:|19[04] |Current )/,
+    parse: parseSensors,
+  })
 
 /** Limits for sensors without their own. */
 const DEFAULT_LIMITS = { warn: 80, crit: 90 }

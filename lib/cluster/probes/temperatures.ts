@@ -7,7 +7,7 @@ import { AppError, toAppError } from '../../base/errors.ts'
 import { failed, type Readings, succeeded } from '../poll/readings.ts'
 import type { Sensor, Temperatures } from '../state/types.ts'
 import { runOnNode, type SshAccess } from './command.ts'
-import { isDrive, nearestToLimit, parseSensors, sensorCommand } from './parse-sensors.ts'
+import { isDrive, nearestToLimit, sensorProbe } from './parse-sensors.ts'
 import type { Probe } from './scheduler.ts'
 
 /** The failure of every node when there is no SSH key. */
@@ -40,8 +40,8 @@ export const temperatureProbe = (options: TemperatureOptions): Probe => {
   const read = async (name: string): Promise<Temperatures> => {
     const known = drives.get(name)
     const withDrives = !known || !isWithin(known.at, DRIVES_INTERVAL_MS, clock.now())
-    const command = sensorCommand({ drives: withDrives })
-    const all = parseSensors(await runOnNode(ssh, name, command, TIMEOUT_MS))
+    const { script, parse } = sensorProbe({ drives: withDrives })
+    const all = parse(await runOnNode(ssh, name, script, TIMEOUT_MS))
     if (withDrives) drives.set(name, { at: clock.now(), sensors: all.filter(isDrive) })
     const sensors = [...all.filter((s) => !isDrive(s)), ...(drives.get(name)?.sensors ?? [])]
     sensors.sort((a, b) => b.celsius - a.celsius)

@@ -51,7 +51,7 @@ const key = nodeFactRule('certificate.key', 'journal', ({ unreadableKey }) =>
           nextStep:
             unreadableKey === 'pveproxy-ssl.key'
               ? 'It must be in PEM format and without a password. Back to the certificate of the cluster: pvenode cert delete 1'
-              : 'Make a new one: pvecm updatecerts --force, then systemctl restart pveproxy',
+              : 'Make a new one: rm /etc/pve/local/pve-ssl.key, then pvecm updatecerts --force, then systemctl restart pveproxy',
         },
       ],
 )

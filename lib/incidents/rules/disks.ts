@@ -37,7 +37,7 @@ const broken = nodeFactRule('disk.errors', 'journal', ({ brokenDisks }) =>
   brokenDisks.map((name) => ({
     says: `could not read or write a disk in the last hour (${name})`,
     severity: 'crit',
-    evidence: [{ label: 'Log of the kernel', value: `I/O error, dev ${name}` }],
+    evidence: [{ label: 'Log of the kernel', value: `Read or write error on ${name}` }],
     nextStep: `Check its cable. ${COPY_AND_REPLACE}`,
     detail: name,
   })),

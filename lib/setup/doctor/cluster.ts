@@ -12,6 +12,7 @@ import { loginByToken, type Session, type SessionOptions } from '../first-connec
 import { checkToken } from '../verify-token.ts'
 import { checkEnvironments } from './environments.ts'
 import { bad, checked, type Finding, ok, warn } from './finding.ts'
+import { checkApiProbes } from './probes.ts'
 
 /**
  * Seconds. Tickets and tokens expire by the clock of the node, and ages on the pages depend on it.
@@ -80,6 +81,7 @@ const checkNode = (
     return [
       ok(name, `Answers with ${certificate}, Proxmox VE ${version}.`),
       ...(await checkClock(name, options.clock, session)),
+      ...(await checkApiProbes(session, options.clock, name)),
     ]
   })
 
@@ -140,6 +142,7 @@ const checkState = async (
     [
       ...(await checked('quorum', () => quorum(session))),
       ...(await checked('storages', () => storages(session))),
+      ...(await checkApiProbes(session, reachable.clock)),
     ].map(withoutPermissionError),
   ).catch((error) => [bad('cluster', toAppError(error).message)])
 

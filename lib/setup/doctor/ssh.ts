@@ -11,6 +11,7 @@ import type { HostKey, PinnedKey } from '../../ssh/host-keys.ts'
 import { createIdentity } from '../../ssh/identity.ts'
 import { createSsh, type Ssh } from '../../ssh/ssh.ts'
 import { bad, checked, type Finding, ok, warn } from './finding.ts'
+import { checkCommandProbes } from './probes.ts'
 
 export const checkSsh = async (config: Config, clock: Clock): Promise<Finding[]> => {
   const { hosts, identity } = config.ssh
@@ -27,16 +28,21 @@ export const checkSsh = async (config: Config, clock: Clock): Promise<Finding[]>
     return [ok('ssh', 'Not checked: there is no database yet. The first start creates it.')]
   return withSsh(config, clock, async (ssh) => {
     const all = await Promise.all(
-      hosts.map(({ name }) => checked(`${name} ssh`, () => checkHost(name, ssh))),
+      hosts.map(({ name }) => checked(`${name} ssh`, () => checkHost(name, ssh, config))),
     )
     return all.flat()
   })
 }
 
-const checkHost = async (name: string, ssh: Ssh): Promise<Finding> => {
+const checkHost = async (name: string, ssh: Ssh, config: Config): Promise<Finding | Finding[]> => {
   try {
     const { code, stderr } = await ssh.exec(name, ['true'])
-    if (code === 0) return await checkSandbox(name, ssh)
+    const roles = {
+      isNode: config.cluster?.nodes.some((node) => node.name === name) ?? false,
+      hasContainers: config.containers.hosts.some((h) => h.toLowerCase() === name.toLowerCase()),
+    }
+    if (code === 0)
+      return [await checkSandbox(name, ssh), ...(await checkCommandProbes(ssh, name, roles))]
     return bad(`${name} ssh`, `Login works, but commands fail: ${stderr.trim() || 'no shell'}.`)
   } catch (error) {
     const { kind, message, next } = toAppError(error)

@@ -132,8 +132,15 @@ export const containersOn = async (
   if (done.code !== 0) throw engineError(host, done)
   return done.stdout
     .split('\n')
-    .flatMap((line) => parseContainer(line) ?? [])
+    .filter((line) => line.trim() !== '')
+    .map((line) => parseContainer(line) ?? throwUnreadable(host))
     .sort((a, b) => (a.name < b.name ? -1 : 1))
+}
+
+export const throwUnreadable = (host: string): never => {
+  throw new AppError('failed', `Could not read the output of the container engine on ${host}.`, {
+    next: `Try it on ${host}: docker ps`,
+  })
 }
 
 /** Finds a container by name. Throws `not-found` with a similar name. */
@@ -167,7 +174,7 @@ export const forEachHost = <T>(hosts: readonly string[], work: (host: string) =>
 type Json = Record<string, unknown>
 
 /** Reads a line of `ps --format json`: Docker returns strings, Podman lists and objects. */
-const parseContainer = (line: string): ContainerState | undefined => {
+export const parseContainer = (line: string): ContainerState | undefined => {
   if (!line.startsWith('{')) return undefined
   let row: Json
   try {
@@ -177,15 +184,17 @@ const parseContainer = (line: string): ContainerState | undefined => {
   }
   const status = textOf(row.Status)
   const labels = labelsOf(row.Labels)
-  const [, code] = /^Exited \((\d{1,3})\)/.exec(status) ?? []
+  const [, code] = /^(?:Exited|Restarting) \((\d{1,3})\)/.exec(status) ?? []
   const [, health] = /\((?:health: )?(healthy|unhealthy|starting)\)/.exec(status) ?? []
   const name = textOf(Array.isArray(row.Names) ? row.Names[0] : row.Names).split(',')[0]
   const exit = code ?? (row.Exited === true ? textOf(row.ExitCode) : undefined)
+  const state = nameOf(textOf(row.State), 20).toLowerCase() || stateIn(status)
+  if (!name || !state) return undefined
   return {
     id: nameOf(textOf(row.ID ?? row.Id), 80).slice(0, 12),
     name: nameOf(name, 128),
     image: nameOf(textOf(row.Image), 100),
-    state: nameOf(textOf(row.State), 20).toLowerCase() || 'unknown',
+    state,
     since: /^(?:Up|Exited \(\d{1,3}\)) ([\w ]{1,40}?)(?: ago)?(?: \(|$)/.exec(status)?.[1] ?? '',
     exitCode: exit === undefined ? undefined : Number(exit),
     health: health as ContainerState['health'],
@@ -193,6 +202,13 @@ const parseContainer = (line: string): ContainerState | undefined => {
     project: nameOr(labels['com.docker.compose.project'] ?? labels['io.podman.compose.project']),
     service: nameOr(labels['com.docker.compose.service']),
   }
+}
+
+/** Docker before 20.10 lists no `State`, only these words (moby container/state.go). */
+const stateIn = (status: string): string | undefined => {
+  if (status.startsWith('Up ')) return status.endsWith('(Paused)') ? 'paused' : 'running'
+  if (status === 'Removal In Progress') return 'removing'
+  return /^(?:Exited|Restarting|Created|Dead)\b/.exec(status)?.[0].toLowerCase()
 }
 
 const textOf = (value: unknown): string =>

@@ -21,6 +21,7 @@ import {
   outcomeAfterRestart,
   outcomeOf,
   runEngine,
+  throwUnreadable,
 } from './engine.ts'
 
 type ContainerPowerTool = Pick<
@@ -39,7 +40,8 @@ type Inspected = { state: string; startedAt: string; id: string }
 
 /** Docker waits 10 s for a container to stop, and a database may take a minute to start. */
 const TIME_LIMIT_MS = minutes(2)
-const STATE = '{{.State.Status}} {{.State.StartedAt}} {{.Id}}'
+/** The time comes last, because Podman writes it with spaces. */
+const STATE = '{{.State.Status}} {{.Id}} {{.State.StartedAt}}'
 
 const containerPowerTool = ({
   verb,
@@ -101,12 +103,9 @@ const inspect = async (
     container,
   ])
   if (done.code !== 0) throw engineError(host, done)
-  const [state = '', startedAt = '', id = ''] = done.stdout.trim().split(' ')
-  return {
-    state: /^[a-z]{1,20}$/.test(state) ? state : 'unknown',
-    startedAt: startedAt.slice(0, 40),
-    id: id.slice(0, 12),
-  }
+  const [, state = '', id = '', startedAt = ''] =
+    /^([a-z]{1,20}) (\w{12})\w* (\d{4}-.{1,60})$/.exec(done.stdout.trim()) ?? throwUnreadable(host)
+  return { state, id, startedAt }
 }
 
 type PowerTarget = Pick<ContainerPowerTool, 'isExpected'> & {
@@ -159,7 +158,7 @@ export const dockerStop = containerPowerTool({
   goes: 'Its service, until it is started again',
   whyNot: (state, label) =>
     ALIVE.includes(state) ? undefined : `${label} is not running; it is ${state}.`,
-  isExpected: ({ state }) => !ALIVE.includes(state) && state !== 'unknown',
+  isExpected: ({ state }) => !ALIVE.includes(state),
 })
 
 export const dockerRestart = containerPowerTool({

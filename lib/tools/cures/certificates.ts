@@ -1,40 +1,60 @@
 /** Renews the certificates with which the nodes answer. */
 import * as z from 'zod'
 import { clean } from '../../base/log.ts'
+import { probeCommand, unreadable } from '../../cluster/probes/command.ts'
 import { nodeInput } from '../find-target.ts'
-import { nodeCure, type ReadOnNode } from './node-cure.ts'
+import { nodeCure, type Reading, type ReadOnNode } from './node-cure.ts'
+import { readProbe } from './reading.ts'
 
 const DAYS_LEFT = 30
 const DAY_S = 86_400
 
-const checkKey = (file: string) => [
-  'openssl',
-  'pkey',
-  '-in',
-  `${file}.key`,
-  '-noout',
-  '-passin',
-  'pass:',
-]
+const FOLDER = '/etc/pve/local'
 
-/** Whether the certificate in a file of the node lasts long enough, and its key can be read. */
-const lookAt = async (read: ReadOnNode, node: string, name: string) => {
-  const file = `/etc/pve/nodes/${node}/${name}`
-  const lasts = await read([
-    'openssl',
-    'x509',
-    '-in',
-    `${file}.pem`,
-    '-noout',
-    '-checkend',
-    String(DAYS_LEFT * DAY_S),
-  ])
-  const key = await read(checkKey(file))
-  const what = `The certificate of ${clean(node)}`
-  if (key.code !== 0) return { isWell: false, says: `${what} has no readable key.` }
-  return lasts.code === 0
-    ? { isWell: true, says: `${what} lasts longer than ${DAYS_LEFT} days.` }
-    : { isWell: false, says: `${what} ends within ${DAYS_LEFT} days.` }
+type Files = 'missing' | 'broken' | 'ending' | 'valid'
+
+/**
+ * The state of a certificate with its key, and whether pveproxy completes a handshake. A key that belongs
+ * to another certificate is as broken as one that cannot be read.
+ */
+export const certificateProbe = (name: 'pve-ssl' | 'pveproxy-ssl') =>
+  probeCommand<{ files: Files; answers: boolean }>({
+    program: 'openssl',
+    script: `cd ${FOLDER} && openssl version >/dev/null || exit 3
+if [ ! -e ${name}.pem ]; then echo missing
+elif ! key=$(openssl pkey -in ${name}.key -pubout -passin pass:) ||
+  [ "$key" != "$(openssl x509 -in ${name}.pem -noout -pubkey)" ]; then echo broken
+elif openssl x509 -in ${name}.pem -noout -checkend ${DAYS_LEFT * DAY_S} >/dev/null; then echo valid
+else echo ending; fi
+curl -sk --noproxy '*' -m 10 -o /dev/null https://localhost:8006/ && echo answers || echo silent`,
+    parse(output) {
+      const [, files, api] =
+        /^(missing|broken|ending|valid)\n(answers|silent)\n$/.exec(output) ?? []
+      if (!files) throw unreadable('openssl')
+      return { files: files as Files, answers: api === 'answers' }
+    },
+  })
+
+const STATES: Record<Files, string> = {
+  missing: 'is missing',
+  broken: 'has no readable key that fits it',
+  ending: `ends within ${DAYS_LEFT} days`,
+  valid: `lasts longer than ${DAYS_LEFT} days`,
+}
+
+/** `good`: the states that need no repair. A silent pveproxy alone is no reason to replace files. */
+const lookAt = async (
+  read: ReadOnNode,
+  node: string,
+  name: 'pve-ssl' | 'pveproxy-ssl',
+  good: Files[],
+): Promise<Reading> => {
+  const { files, answers } = await readProbe(read, certificateProbe(name))
+  const state = `The certificate ${name}.pem of ${clean(node)} ${STATES[files]}`
+  if (!good.includes(files)) return { isWell: false, says: `${state}.` }
+  if (answers) return { isWell: true, says: `${state}, and pveproxy answers.` }
+  const says = `${state}, but pveproxy does not answer.`
+  return { isWell: false, says, whyNot: says }
 }
 
 export const certificateRenew = nodeCure({
@@ -49,23 +69,19 @@ export const certificateRenew = nodeCure({
   expected: 'The node answers with a new certificate.',
   undo: 'none; the old certificate has the same names',
   stays: 'Names and settings of ACME',
-  look: (read, { node }) => lookAt(read, node, 'pveproxy-ssl'),
+  look: (read, { node }) => lookAt(read, node, 'pveproxy-ssl', ['valid']),
   commands: () => [{ words: ['pvenode', 'acme', 'cert', 'renew'] }],
 })
 
-const lookAtUploaded = async (read: ReadOnNode, node: string) => {
-  const { code, stderr } = await read(checkKey(`/etc/pve/nodes/${node}/pveproxy-ssl`))
-  const isWell = code === 0 || stderr.includes('No such file')
-  const says = `${clean(node)} has ${isWell ? 'no' : 'an'} uploaded key that cannot be read.`
-  return { isWell, says }
-}
+/** `pvecm updatecerts` keeps any key file that exists (pve-cluster PVE/Cluster/Setup.pm). */
+const REMOVE_BROKEN_KEY = `openssl pkey -in ${FOLDER}/pve-ssl.key -noout -passin pass: || rm -f ${FOLDER}/pve-ssl.key`
 
 export const certificateRestore = nodeCure({
   name: 'certificate_restore',
   title: 'Make a new cluster certificate for a node',
   description:
     'Goes back to the certificate of the cluster: removes an uploaded one whose key cannot be read, or signs a new one. Browsers may ask again whether to trust it.',
-  proof: 'the certificate of the cluster is valid, and its key can be read',
+  proof: 'the certificate of the cluster is valid, its key fits, and pveproxy answers',
   words: { noun: 'New certificate', doing: 'being made' },
   input: () =>
     z.strictObject({
@@ -81,12 +97,16 @@ export const certificateRestore = nodeCure({
   goes: 'The broken certificate',
   stays: 'All guests and logins',
   look: (read, { node, broken }) =>
-    broken === 'uploaded' ? lookAtUploaded(read, node) : lookAt(read, node, 'pve-ssl'),
+    broken === 'uploaded'
+      ? lookAt(read, node, 'pveproxy-ssl', ['missing', 'ending', 'valid'])
+      : lookAt(read, node, 'pve-ssl', ['valid']),
   commands: ({ broken }) => [
-    {
-      words:
-        broken === 'uploaded' ? ['pvenode', 'cert', 'delete'] : ['pvecm', 'updatecerts', '--force'],
-    },
+    ...(broken === 'uploaded'
+      ? [{ words: ['pvenode', 'cert', 'delete'] }]
+      : [
+          { words: ['sh', '-c', REMOVE_BROKEN_KEY] },
+          { words: ['pvecm', 'updatecerts', '--force'] },
+        ]),
     { words: ['systemctl', 'restart', 'pveproxy'] },
   ],
 })

@@ -1,9 +1,10 @@
 /** USB disks that are not recognised, and shares that do not answer. */
 import * as z from 'zod'
 import { networkMounts } from '../../cluster/probes/commands/network-mounts.ts'
-import { hiddenUsbDisks } from '../../cluster/probes/commands/usb-disks.ts'
+import { usbDisks } from '../../cluster/probes/commands/usb-disks.ts'
 import { nodeInput } from '../find-target.ts'
 import { nodeCure } from './node-cure.ts'
+import { readProbe } from './reading.ts'
 
 export const usbReset = nodeCure({
   name: 'usb_reset',
@@ -25,8 +26,10 @@ export const usbReset = nodeCure({
   undo: 'none; it is connected as before',
   stays: 'All other disks',
   async look(read, { node, port }) {
-    const hidden = hiddenUsbDisks.parse((await read(hiddenUsbDisks.script)).stdout)
-    const isWell = !hidden.includes(port)
+    const disks = (await readProbe(read, usbDisks)).filter((disk) => disk.port === port)
+    const gone = `No disk is plugged in at USB ${port} on ${node}.`
+    if (disks.length === 0) return { isWell: false, says: gone, whyNot: gone }
+    const isWell = !disks.some((disk) => disk.isHidden)
     return { isWell, says: `USB ${port} on ${node} has ${isWell ? 'a' : 'no'} device.` }
   },
   commands: ({ port }) =>
@@ -57,7 +60,7 @@ export const shareRelease = nodeCure({
   goes: 'What programs have not written to the share yet',
   stays: 'The files of the share',
   async look(read, { node, path }) {
-    const mounts = networkMounts.parse((await read(networkMounts.script)).stdout)
+    const mounts = await readProbe(read, networkMounts)
     const mount = mounts.find((m) => m.path === path)
     if (!mount) return { isWell: true, says: `${path} on ${node} is not mounted.` }
     const whyNot = mount.state === 'ok' ? `${path} on ${node} answers.` : undefined

@@ -3,6 +3,7 @@ import { bytes } from '../../base/format.ts'
 import { journal } from '../../cluster/probes/commands/journal.ts'
 import { nodeInput } from '../find-target.ts'
 import { nodeCure } from './node-cure.ts'
+import { readProbe } from './reading.ts'
 
 /** Enough for weeks of a calm node. */
 const KEEP = 500 * 1024 ** 2
@@ -23,7 +24,7 @@ export const journalTrim = nodeCure({
   goes: 'The oldest entries of the log',
   stays: 'Entries of the last days, and all other files',
   async look(read, { node }) {
-    const { size } = journal.parse((await read(['journalctl', '--disk-usage'])).stdout)
+    const { size } = await readProbe(read, journal)
     return { isWell: size <= ENOUGH, says: `The log of ${node} takes up ${bytes(size)}.` }
   },
   commands: () => [

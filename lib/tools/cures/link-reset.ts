@@ -1,7 +1,7 @@
 /** Resets the link of a network card that sends nothing, unless Jarvis reaches the node through it. */
 import * as z from 'zod'
 import { nodeInput } from '../find-target.ts'
-import { cardInput } from './network.ts'
+import { cardInput, readCounters } from './network.ts'
 import { nodeCure, type ReadOnNode } from './node-cure.ts'
 
 /** Prints the cards that this SSH session may use, also below a VLAN, bridge or bond. */
@@ -14,13 +14,6 @@ const RESET = `trap '' HUP INT TERM PIPE; ip link set dev "$1" down; sleep 1; ip
 
 /** In a session of its own, so that neither STOP nor a lost connection leaves the link down. */
 export const resetCommand = (card: string) => ['setsid', '-fw', 'sh', '-c', RESET, 'sh', card]
-
-const readCounters = async (read: ReadOnNode, card: string) => {
-  const { stdout } = await read(['ethtool', '-S', card])
-  const counter = (name: string) =>
-    Number(new RegExp(`^\\s*${name}: (\\d+)`, 'm').exec(stdout)?.[1])
-  return { sent: counter('tx_packets'), hangs: counter('tx_timeout_count') }
-}
 
 const isStuck = async (read: ReadOnNode, card: string): Promise<boolean> => {
   const { sent, hangs } = await readCounters(read, card)

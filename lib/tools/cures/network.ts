@@ -2,12 +2,20 @@
 import * as z from 'zod'
 import { dockerBlocksGuests } from '../../cluster/probes/commands/bridge-filter.ts'
 import { nodeInput } from '../find-target.ts'
-import { nodeCure } from './node-cure.ts'
+import { nodeCure, type ReadOnNode } from './node-cure.ts'
+import { readMatch, readProbe } from './reading.ts'
 
 export const cardInput = z
   .string()
   .regex(/^[a-zA-Z][\w.]{0,14}$/, 'expected the name of a network card')
   .meta({ description: 'Name of the card, such as eno1.' })
+
+/** Packets sent and hangs, as the drivers of Intel count them. */
+export const readCounters = async (read: ReadOnNode, card: string) => {
+  const counters = /^\s*tx_packets: (\d+)$.*^\s*tx_timeout_count: (\d+)$/ms
+  const [, sent, hangs] = await readMatch(read, ['ethtool', '-S', card], counters)
+  return { sent: Number(sent), hangs: Number(hangs) }
+}
 
 export const offloadOff = nodeCure({
   name: 'offload_off',
@@ -22,12 +30,15 @@ export const offloadOff = nodeCure({
   undo: 'ethtool -K CARD tso on gso on',
   stays: 'The connection',
   async look(read, { node, card }) {
-    const settings = (await read(['ethtool', '-k', card])).stdout
-    if (/^tcp-segmentation-offload: off/m.test(settings))
+    const [, offload] = await readMatch(
+      read,
+      ['ethtool', '-k', card],
+      /^tcp-segmentation-offload: (on|off)/m,
+    )
+    if (offload === 'off')
       return { isWell: true, says: `The offloading of ${card} on ${node} is off.` }
     // Anybody with a login can write a line into the log, but not into the counter of the card.
-    const counters = (await read(['ethtool', '-S', card])).stdout
-    const hangs = Number(/^\s*tx_timeout_count: (\d+)/m.exec(counters)?.[1] ?? 0)
+    const { hangs } = await readCounters(read, card)
     return {
       isWell: false,
       says: `The offloading of ${card} on ${node} is on; the card has hung ${hangs} times.`,
@@ -58,7 +69,7 @@ export const bridgeAllow = nodeCure({
   undo: 'iptables -D DOCKER-USER -i BRIDGE -o BRIDGE -j ACCEPT',
   stays: 'The rules of Docker for its own containers',
   async look(read, { node, bridge }) {
-    const isBlocked = dockerBlocksGuests.parse((await read(dockerBlocksGuests.script)).stdout)
+    const isBlocked = await readProbe(read, dockerBlocksGuests)
     return {
       isWell: !isBlocked,
       says: `Docker on ${node} ${isBlocked ? 'blocks' : 'does not block'} the guests of ${bridge}.`,

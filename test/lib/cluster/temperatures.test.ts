@@ -8,7 +8,7 @@ import { AppError } from '../../../lib/base/errors.ts'
 import { silentLog } from '../../../lib/base/log.ts'
 import { createSamples } from '../../../lib/cluster/history/samples.ts'
 import { emptyReadings } from '../../../lib/cluster/poll/readings.ts'
-import type { SshAccess } from '../../../lib/cluster/probes/command.ts'
+import { END, type SshAccess } from '../../../lib/cluster/probes/command.ts'
 import { createScheduler } from '../../../lib/cluster/probes/scheduler.ts'
 import { temperatureProbe } from '../../../lib/cluster/probes/temperatures.ts'
 import { emptyLastKnown } from '../../../lib/cluster/state/last-known.ts'
@@ -21,7 +21,7 @@ const heat = suite('temperatures')
 
 const chip = (celsius: number) =>
   `hwmon/hwmon0/name:coretemp\nhwmon/hwmon0/temp1_input:${celsius * 1000}\nhwmon/hwmon0/temp1_crit:100000\n`
-const good = (stdout: string) => ({ stdout, code: 0, lost: false, timedOut: false })
+const good = (stdout: string) => ({ stdout: stdout + END, code: 0, lost: false, timedOut: false })
 
 const scene = (answer: SshAccess['exec'], online = ['Home', 'pve']) => {
   const clock = fakeClock()

@@ -3,9 +3,11 @@ import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import type { Ailment } from '../../../lab/world/ailments.ts'
 import { systemClock } from '../../../lib/base/clock.ts'
+import { messageOf } from '../../../lib/base/errors.ts'
 import { LIMITS } from '../../../lib/safety/limits.ts'
 import { certificateRestore } from '../../../lib/tools/cures/certificates.ts'
-import type { ToolContext } from '../../../lib/tools/define-tool.ts'
+import type { ActionTool, ToolContext } from '../../../lib/tools/define-tool.ts'
+import { toolNamed } from '../../../lib/tools/registry.ts'
 import { callAllowed, person } from '../../support/actions.ts'
 import { openTestJarvis, type TestJarvis, until } from '../../support/test-jarvis.ts'
 
@@ -78,6 +80,10 @@ cures('a panicked machine is reset only with an approval', async ({ jarvis }) =>
   jarvis.lab.scenarios.on('guest-halted', '103/guest-panicked')
   const asked = await callAllowed(jarvis, 'guest_reset', { vmid: 103 })
   assert.is(asked.state, 'done', asked.text)
+  assert.equal(
+    jarvis.writes.slice(-2).map((write) => write.split('/').at(-1)),
+    ['reset', 'resume'],
+  )
 })
 
 cures('memory and disk grow with an approval', async ({ jarvis }) => {
@@ -107,6 +113,33 @@ cures('a check without an answer does not count as a broken key', async ({ jarvi
     .catch((error) => error)
   assert.is(outcome.kind, 'unreachable')
 })
+
+cures(
+  'without the key or token that it needs, a tool says so before it reads anything',
+  async () => {
+    const context = { hasRole: () => false, clock: systemClock } as unknown as ToolContext
+    const needs = {
+      SSH: ['guest_memory_raise', 'guest_disk_grow', 'replication_run'],
+      'role operate': [
+        'start',
+        'shutdown',
+        'reboot',
+        'stop',
+        'snapshot',
+        'rollback',
+        'backup',
+        'migrate',
+        'resume',
+        'reset',
+      ].map((verb) => `guest_${verb}`),
+    }
+    for (const [what, names] of Object.entries(needs))
+      for (const name of names) {
+        const tool = toolNamed(name) as ActionTool
+        assert.match(await tool.prepare(context, { vmid: 303 }).then(String, messageOf), what, name)
+      }
+  },
+)
 
 cures('a masked service starts only after an approval', async ({ jarvis }) => {
   const cron = jarvis.lab.world.node('Home')!.services.find(({ name }) => name === 'cron')!

@@ -1,10 +1,21 @@
-import { matches, type ProbeCommand, plainName } from '../command.ts'
+import { plainName, probeCommand, unreadable } from '../command.ts'
 
 /** Names of systemd units that have failed. The end of a guest is judged elsewhere. */
-export const failedUnits: ProbeCommand<string[]> = {
-  script: 'systemctl list-units --state=failed --plain --no-legend --no-pager',
+export const failedUnits = probeCommand<string[]>({
+  program: 'systemctl',
+  script: 'systemctl list-units --state=failed --output=json --no-pager',
   parse: (output) =>
-    matches(output, /^\s*(\S+\.[a-z]+)\s+\S+\s+failed\s/gm)
-      .filter((name) => !/^(?:pve-container@\d+\.service|\d+\.scope)$/.test(name))
+    unitsIn(output)
+      .filter((name) => !/^(?:pve-container(?:-debug)?@\d+\.service|\d+\.scope)$/.test(name))
       .map(plainName),
+})
+
+const unitsIn = (output: string): string[] => {
+  try {
+    const names = (JSON.parse(output) as { unit?: unknown }[]).map(({ unit }) => unit)
+    if (names.every((name) => typeof name === 'string')) return names
+  } catch {
+    // Not a list in JSON, as before systemd 246.
+  }
+  throw unreadable('systemctl')
 }

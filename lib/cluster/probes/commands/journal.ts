@@ -1,5 +1,5 @@
 /** Known messages of the last hour in the log of a node, and the size of the log. */
-import { matches, type ProbeCommand, plainName } from '../command.ts'
+import { matches, plainName, probeCommand, unreadable } from '../command.ts'
 
 export type Journal = {
   /** Bytes. */
@@ -15,16 +15,22 @@ export type Journal = {
 }
 
 const HANG = /e1000e \S+ ([\w.-]+): Detected Hardware Unit Hang/g
-const OUT_OF_MEMORY = /^(Out of memory): Killed process/gm
-const IO_ERROR = /I\/O error, dev (\w+)/g
+const OUT_OF_MEMORY = /^(Out of memory)(?: \(\w+\))?: Killed process/gm
+/**
+ * Errors of block/blk-core.c that lose data, on devices that can be replaced: no optical or floppy drive,
+ * nothing virtual. Disks that lack an optional command, such as DISCARD, log it as an error too.
+ */
+const IO_ERROR =
+  /(?:I\/O|critical medium|critical target|protection|timeout|device offline) error, dev ((?:sd|x?vd)[a-z]+|nvme\d+(?:c\d+)?n\d+|mmcblk\d+),(?!.*\((?:DISCARD|WRITE_ZEROES|WRITE_SAME)\))/g
 const KEY = /\/([\w.-]+\.key): failed to load local private key/g
 
 /**
  * `--grep` ends with 1 if nothing matches, so the size comes last: it proves that the log can be read.
  * 2000 lines are more than an hour of the most frequent message.
  */
-export const journal: ProbeCommand<Journal> = {
-  script: `journalctl --since=-1h -n 2000 -q --no-pager -o cat --grep='Detected Hardware Unit Hang|^Out of memory: Killed|I/O error, dev |failed to load local private key' _TRANSPORT=kernel + _SYSTEMD_UNIT=pveproxy.service; journalctl --disk-usage`,
+export const journal = probeCommand<Journal>({
+  program: 'journalctl',
+  script: `journalctl --since=-1h -n 2000 -q --no-pager -o cat --grep='Detected Hardware Unit Hang|^Out of memory.*: Killed| error, dev |failed to load local private key' _TRANSPORT=kernel + _SYSTEMD_UNIT=pveproxy.service; journalctl --disk-usage`,
   parse: (output) => ({
     size: sizeIn(output),
     hungCards: unique(matches(output, HANG)),
@@ -32,7 +38,7 @@ export const journal: ProbeCommand<Journal> = {
     brokenDisks: unique(matches(output, IO_ERROR)),
     unreadableKey: matches(output, KEY)[0],
   }),
-}
+})
 
 const unique = (names: string[]) => [...new Set(names.map(plainName))].sort()
 
@@ -40,6 +46,8 @@ const units = ['B', 'K', 'M', 'G', 'T']
 
 /** `Archived and active journals take up 1.2G in the file system.` */
 const sizeIn = (output: string): number => {
-  const [, figure, unit = 'B'] = /take up ([\d.]+)([BKMGT]?)/.exec(output) ?? []
-  return Number(figure ?? 0) * 1024 ** units.indexOf(unit)
+  const [, figure, unit = 'B'] =
+    /take up (\d+(?:\.\d+)?)([BKMGT]) in the file system\.\n$/.exec(output) ?? []
+  if (figure === undefined) throw unreadable('journalctl')
+  return Number(figure) * 1024 ** units.indexOf(unit)
 }

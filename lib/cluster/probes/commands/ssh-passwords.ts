@@ -1,7 +1,12 @@
-import type { ProbeCommand } from '../command.ts'
+import { probeCommand, unreadable } from '../command.ts'
 
 /** Whether the SSH server of the node accepts passwords. */
-export const acceptsPasswords: ProbeCommand<boolean> = {
+export const acceptsPasswords = probeCommand<boolean>({
+  program: 'sshd',
+  lines: /^\w+authentication (?:yes|no)$/,
   script: "/usr/sbin/sshd -T | grep -E '^(passwordauthentication|kbdinteractiveauthentication) '",
-  parse: (output) => /^\w+authentication yes$/m.test(output),
-}
+  parse(output) {
+    if (!/^passwordauthentication /m.test(output)) throw unreadable('sshd')
+    return / yes$/m.test(output)
+  },
+})

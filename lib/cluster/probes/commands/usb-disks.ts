@@ -1,10 +1,12 @@
-import { matches, type ProbeCommand, plainName } from '../command.ts'
+import { matches, type ProbeCommand, plainName, probeCommand } from '../command.ts'
 
 /**
- * USB disks that are plugged in but have no device: interfaces of class 08 (mass storage) without a block
- * device below them. Those that are passed through to a guest belong to the driver usbfs.
+ * The USB disks that are plugged in: interfaces of class 08 (mass storage). A hidden one has no block
+ * device below it. Those that are passed through to a guest belong to the driver usbfs.
  */
-export const hiddenUsbDisks: ProbeCommand<string[]> = {
+export const usbDisks = probeCommand<{ port: string; isHidden: boolean }[]>({
+  program: '/sys/bus/usb',
+  lines: /^(?:devices|drivers\/usbfs)\/\S+$/,
   script: `cd /sys/bus/usb || exit 0
 grep -lx 08 devices/*/bInterfaceClass
 ls -d devices/*/host*/target*/*/block/* drivers/usbfs/*:*
@@ -14,8 +16,16 @@ exit 0`,
       ...matches(output, /^devices\/([^/]+)\/host.*\/block\//gm),
       ...matches(output, /^drivers\/usbfs\/(\S+)$/gm),
     ])
-    return matches(output, /^devices\/([^/]+)\/bInterfaceClass$/gm)
-      .filter((name) => !seen.has(name))
-      .map((name) => plainName(name.split(':')[0]!))
+    return matches(output, /^devices\/([^/]+)\/bInterfaceClass$/gm).map((name) => ({
+      port: plainName(name.split(':')[0]!),
+      isHidden: !seen.has(name),
+    }))
   },
+})
+
+/** The ports of USB disks that have no device. */
+export const hiddenUsbDisks: ProbeCommand<string[]> = {
+  script: usbDisks.script,
+  parse: (output) =>
+    usbDisks.parse(output).flatMap(({ port, isHidden }) => (isHidden ? [port] : [])),
 }
