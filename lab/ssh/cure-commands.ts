@@ -12,6 +12,13 @@ const chronyc: Command = (words, { node }) => {
     setAilment(node, 'clock-wrong', false)
     return lines('200 OK')
   }
+  if (words.includes('sources'))
+    return lines(
+      'MS Name/IP address         Stratum Poll Reach LastRx Last sample               ',
+      '='.repeat(79),
+      '^* 192.168.1.1                   3   6   377     4  +4864ns[  +21us] +/-   97us',
+    )
+  if (!words.includes('tracking')) return lines('200 OK')
   const ahead = (node.clockOff ?? 0) / 1000
   return lines(
     'Reference ID    : C0A80101 (192.168.1.1)',
