@@ -68,7 +68,7 @@ const machines: Answer = (node, world) => {
   const running = own.filter(isRunning).map((g) => g.vmid)
   const strays = hasAilment(node, 'machine-stray') ? [999] : []
   return [
-    ...[...running, ...strays].map((vmid) => `-id ${vmid} `),
+    ...[...running, ...strays].map((vmid) => `qemu-server/${vmid}.pid`),
     ...own.map((g) => `${g.vmid}.conf`),
     '',
   ].join('\n')
@@ -94,7 +94,7 @@ const answers: [part: string, answer: Answer][] = [
   ['ip -o route get', () => 'eno1\n'],
   ['[ ! -e pveproxy-ssl.pem ]', uploaded],
   ['[ ! -e pve-ssl.pem ]', ownCertificate],
-  ['ps -C kvm', machines],
+  ['ps -eww -o args=', machines],
   [
     'cd /sys/bus/usb',
     either('usb-hidden', usb, `${usb}devices/2-1:1.0/host2/target2:0:0/2:0:0:0/block/sdb\n`),

@@ -103,7 +103,9 @@ const nodeHealth = ({ read, clock }: Options): NodeHealth => {
     },
     failedServices: async (node, o) => failedServices(await get(path`/nodes/${node}/services`, o)),
     updates: async (node, o) =>
-      listOf(await get(path`/nodes/${node}/apt/update`, { role: 'operate', ...o })).length,
+      listOf(await get(path`/nodes/${node}/apt/update`, { role: 'operate', ...o })).map((r) =>
+        needed(r.Package, 'package'),
+      ).length,
     async lacksSubscription(node, o) {
       if (!usesEnterprise(await get(path`/nodes/${node}/apt/repositories`, o))) return false
       const { status } = objectOf(await get(path`/nodes/${node}/subscription`, o))
@@ -116,7 +118,10 @@ const clusterHealth = ({ read }: Options): ClusterHealth => ({
   maintenance: async (o) => maintenance(await read('/cluster/ha/status/current', {}, o)),
   ceph: (o) =>
     unlessMissing(NO_CEPH, undefined, async () => ceph(await read('/cluster/ceph/status', {}, o))),
-  storageConfigs: async (o) => storageConfigs(listOf(await read('/storage', {}, o))),
+  storageConfigs: async (o) =>
+    storageConfigs(
+      listOf(await read('/storage', {}, o)).filter((r) => needed(r.storage, 'storage')),
+    ),
   hasFirewall: async (o) => flag(objectOf(await read('/cluster/firewall/options', {}, o)).enable),
 })
 

@@ -7,6 +7,7 @@ import { type Lab, startLab } from '../../lab/lab.ts'
 import { openDb } from '../../lib/db/db.ts'
 import { migrate, readMigrations } from '../../lib/db/migrate.ts'
 import type { Finding } from '../../lib/setup/doctor/finding.ts'
+import { checkCommandProbes } from '../../lib/setup/doctor/probes.ts'
 import { root, run, withFolder } from './driver.ts'
 
 const doctor = suite<{ lab: Lab }>('doctor and SSH')
@@ -77,9 +78,25 @@ doctor('a host key is shown, and stored after consent', (t) =>
       state: 'ok',
       text: 'Login as root works. Read-only commands run isolated.',
     })
+    assert.equal(
+      (await findings(env)).filter((f) => f.name === 'pve probes').map((f) => f.text),
+      ['Every probe through the API can be read.', 'Every probe over SSH can be read.'],
+    )
     assert.match((await ask(['pve'], [])).out, /already/)
   }),
 )
+
+doctor('a probe whose output is unknown is a warning that names it', async () => {
+  const exec = async () => ({
+    stdout: 'Usage: docker [OPTIONS]\n== end\n',
+    code: 0,
+    lost: false,
+    timedOut: false,
+  })
+  const [found] = await checkCommandProbes({ exec }, 'nas', { isNode: false, hasContainers: true })
+  assert.equal([found?.name, found?.state], ['nas probes', 'warn'])
+  assert.match(found!.text, 'Could not read "unhealthy containers" over SSH')
+})
 
 doctor('a changed host key is an error that shows both keys', (t) =>
   withFolder(async (folder) => {

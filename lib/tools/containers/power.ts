@@ -12,6 +12,7 @@ import {
 } from '../define-tool.ts'
 import { readUntilExpected } from '../verify.ts'
 import {
+  type ContainerState,
   containerInput,
   describeState,
   engineError,
@@ -63,8 +64,9 @@ const containerPowerTool = ({
       const row = await findContainer(context, host, container)
       const before = await inspect(context, host, container)
       const label = `${container} on ${host}`
+      const mustRecover = verb === 'restart' && row.health === 'unhealthy'
       const back = (retry: boolean) =>
-        readBack(context, { host, container, label, before, isExpected }, retry)
+        readBack(context, { host, container, label, before, isExpected, mustRecover }, retry)
       return {
         label,
         targets: [{ kind: 'container', id: `${host}/${container}` }],
@@ -113,21 +115,27 @@ type PowerTarget = Pick<ContainerPowerTool, 'isExpected'> & {
   container: string
   label: string
   before: Inspected
+  /** It was unhealthy, so running is no proof: its health check has to pass. */
+  mustRecover: boolean
 }
 
 const readBack = (
   context: ToolContext,
-  { host, container, label, before, isExpected }: PowerTarget,
+  { host, container, label, before, isExpected, mustRecover }: PowerTarget,
   retry: boolean,
-): Promise<ReadBack> =>
-  readUntilExpected({ clock: context.clock, label, retry }, async () => {
+): Promise<ReadBack> => {
+  let health: ContainerState['health']
+  const waiting = mustRecover && { everyMs: 1000, isUnderWay: async () => health === 'starting' }
+  return readUntilExpected({ clock: context.clock, label, retry, ...waiting }, async () => {
     const now = await inspect(context, host, container)
+    if (mustRecover) health = (await findContainer(context, host, container)).health
     return {
-      asExpected: isExpected(now, before),
-      text: `${label} is ${now.state}.`,
+      asExpected: isExpected(now, before) && (!mustRecover || health === 'healthy'),
+      text: `${label} is ${now.state}${health ? `, ${health}` : ''}.`,
       data: { host, container, state: now.state },
     }
   })
+}
 
 const ALIVE = ['running', 'paused', 'restarting']
 
@@ -166,7 +174,8 @@ export const dockerRestart = containerPowerTool({
   title: 'Restart a container',
   description: 'Stops a Docker or Podman container on a host and starts it again.',
   verb: 'restart',
-  proof: 'the container is running, with a new start time',
+  proof:
+    'the container is running, with a new start time; an unhealthy one passes its health check',
   words: { noun: 'Restart', doing: 'being restarted', afterFailure: 'See docker_logs.' },
   undo: 'none; it runs as before',
   goes: 'Its connections, for a moment',

@@ -112,6 +112,7 @@ decoding('backups: the newest run for each guest; stopped by a person is no fail
     backupRuns([
       run('303', undefined, 9),
       run('303', 'received interrupt', 8),
+      run('303', 'interrupted by signal', 8),
       run('303', 'job errors', 7),
       run('303', 'OK', 6),
       run('', 'WARNINGS: 1', 5),

@@ -48,6 +48,7 @@ const units = ['B', 'K', 'M', 'G', 'T']
 const sizeIn = (output: string): number => {
   const [, figure, unit = 'B'] =
     /take up (\d+(?:\.\d+)?)([BKMGT]) in the file system\.\n$/.exec(output) ?? []
-  if (figure === undefined) throw unreadable('journalctl')
+  // `0B`: there are no files that it may read, so it has found no messages either.
+  if (!Number(figure)) throw unreadable('journalctl')
   return Number(figure) * 1024 ** units.indexOf(unit)
 }

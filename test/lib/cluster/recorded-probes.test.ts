@@ -1,0 +1,136 @@
+/** Every probe against recordings of its real program, and against output that it must not trust. */
+import { suite } from 'uvu'
+import * as assert from 'uvu/assert'
+import { systemClock } from '../../../lib/base/clock.ts'
+import { END } from '../../../lib/cluster/probes/command.ts'
+import { unhealthyContainers } from '../../../lib/cluster/probes/containers.ts'
+import { sensorProbe } from '../../../lib/cluster/probes/parse-sensors.ts'
+import { commandTopics } from '../../../lib/cluster/probes/topics.ts'
+import { createHealth } from '../../../lib/proxmox/health.ts'
+import { certificateProbe } from '../../../lib/tools/cures/certificates.ts'
+import { recorded } from '../../support/recordings.ts'
+
+const commands = {
+  ...commandTopics,
+  unhealthyContainers: { command: unhealthyContainers },
+  temperatures: { command: sensorProbe({ drives: true }) },
+  certificate: { command: certificateProbe('pve-ssl') },
+}
+
+const calm = { hungCards: [], outOfMemory: 0, brokenDisks: [], unreadableKey: undefined }
+const MiB = 1024 ** 2
+const share = { server: '10.77.0.12', path: '/mnt/share' }
+
+/** For each probe: its recordings, and what was true on the machine. */
+const cases: Record<keyof typeof commands, Record<string, unknown>> = {
+  failedUnits: {
+    'systemctl/none': [],
+    'systemctl/failed': ['backup@tank.service', 'media.service'],
+  },
+  journal: {
+    'journalctl/calm': { ...calm, size: 8 * MiB },
+    'journalctl/disk-errors': { ...calm, size: 1.5 * MiB, outOfMemory: 1, brokenDisks: ['sdb'] },
+  },
+  degradedArrays: {
+    'mdstat/no-arrays': [],
+    'mdstat/healthy': [],
+    'mdstat/firmware-raid': [],
+    'mdstat/degraded': ['md0'],
+    'mdstat/inactive': ['md0'],
+  },
+  stuckProcesses: { 'proc/none-stuck': {}, 'proc/frozen-disk': { tar: 1, other: 1 } },
+  networkMounts: {
+    'nfs/answers': [{ state: 'ok', ...share }],
+    'nfs/server-gone': [{ state: 'hangs', ...share }],
+  },
+  dockerBlocksGuests: { 'iptables/docker-blocks': true, 'iptables/bridge-allowed': false },
+  strayMachines: { 'ps/known-machine': [], 'ps/stray-machine': [201] },
+  hiddenUsbDisks: { 'usb/disk': [], 'usb/hidden-disk': ['2-1'] },
+  samba: {
+    'samba/default': { openShares: [], errors: 0 },
+    'samba/open-share': { openShares: ['media_files'], errors: 2 },
+  },
+  securityUpdates: { 'apt/current': 0, 'apt/security-update': 1 },
+  acceptsPasswords: { 'sshd/passwords': true, 'sshd/keys-only': false },
+  unhealthyContainers: { 'docker/none-unhealthy': [], 'docker/unhealthy': ['sick'] },
+  temperatures: {
+    'sensors/none': [],
+    'sensors/drives': [
+      { name: 'nvme Composite (QEMU NVMe Ctrl)', celsius: 49.9, warn: 69.9, crit: 99.9 },
+      { name: 'sdb scsi_debug', celsius: 38, warn: 55, crit: 65 },
+    ],
+  },
+  certificate: {
+    'openssl/valid': { files: 'valid', answers: true },
+    'openssl/missing': { files: 'missing', answers: true },
+  },
+}
+
+const probes = suite('probes and real programs')
+
+for (const [topic, { command }] of Object.entries(commands)) {
+  const recordings = Object.entries(cases[topic as keyof typeof commands])
+
+  probes(`${topic} reads its recordings`, () => {
+    for (const [name, truth] of recordings) assert.equal(command.parse(recorded(name)), truth, name)
+  })
+
+  probes(`${topic} cannot read output that is empty, cut off or foreign`, () => {
+    const foreign = [
+      'Auflistung… Fertig\n',
+      'Archivierte und aktive Journale belegen 1,2G im Dateisystem.\n',
+      'smbd.service loaded failed failed Samba SMB Daemon\n',
+      '{"error":"unknown option"}\n',
+      'This account is currently not available.\n',
+    ]
+    const cutOff = recordings.flatMap(([name]) => {
+      const whole = recorded(name)
+      return Array.from(whole, (_, length) => whole.slice(0, length))
+    })
+    for (const output of [...cutOff, ...foreign, ...foreign.map((text) => text + END)])
+      assert.throws(() => command.parse(output), /^Could not read the output of/, output)
+  })
+}
+
+probes('a log without files is not a calm one', () => {
+  assert.throws(
+    () => commandTopics.journal.command.parse(recorded('journalctl/no-files')),
+    /Could not read/,
+  )
+})
+
+const healthWith = (answer: (path: string) => unknown) =>
+  createHealth({ read: async (path) => answer(path), clock: systemClock })
+
+probes('answers of Proxmox: a thin pool, and a job whose error has spaces', async () => {
+  const { node } = healthWith(
+    (path) =>
+      JSON.parse(
+        recorded(path.endsWith('lvmthin') ? 'proxmox/lvmthin' : 'proxmox/replication-failed'),
+      ).data,
+  )
+  const [pool] = await node.thinPools('pve2')
+  assert.equal(
+    [pool?.name, pool?.data.toFixed(4), pool?.metadata.toFixed(4)],
+    ['pve/data', '0.0072', '0.1068'],
+  )
+  assert.equal(await node.replication('pve2'), [{ id: '101-0', guest: 101, failures: 1 }])
+})
+
+probes('no probe of the API takes an answer of another shape for health', async () => {
+  for (const answer of [null, '', 'OK', 0, ['text'], [{ other: 1 }]]) {
+    const { node, cluster } = healthWith(() => answer)
+    const reads = [
+      ...Object.entries(node).map(([topic, read]) => [topic, () => read('pve')] as const),
+      ...Object.entries(cluster),
+    ]
+    for (const [topic, read] of reads)
+      assert.match(
+        await read().then(JSON.stringify, String),
+        'Could not read the answer of Proxmox',
+        `${topic}: ${JSON.stringify(answer)}`,
+      )
+  }
+})
+
+probes.run()
