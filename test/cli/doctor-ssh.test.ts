@@ -80,7 +80,10 @@ doctor('a host key is shown, and stored after consent', (t) =>
     })
     assert.equal(
       (await findings(env)).filter((f) => f.name === 'pve probes').map((f) => f.text),
-      ['Every probe through the API can be read.', 'Every probe over SSH can be read.'],
+      [
+        'Every permitted probe through the API can be read.',
+        'Every permitted probe over SSH can be read.',
+      ],
     )
     assert.match((await ask(['pve'], [])).out, /already/)
   }),

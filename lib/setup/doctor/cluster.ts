@@ -29,6 +29,7 @@ export const checkCluster = async ({ cluster }: Config, clock: Clock): Promise<F
       const options = optionsFor(cluster, node, clock)
       const findings = await checked(node.name, () => checkNode(node.name, options, audit))
       return {
+        name: node.name,
         needs: options,
         findings,
         isReachable: findings.some((f) => f.name === node.name && f.state === 'ok'),
@@ -36,6 +37,7 @@ export const checkCluster = async ({ cluster }: Config, clock: Clock): Promise<F
     }),
   )
   const findings = nodes.flatMap((n) => n.findings)
+  const answering = nodes.filter((n) => n.isReachable).map((n) => n.name)
   const reachable = nodes.find((n) => n.isReachable)?.needs
   if (!reachable)
     return [
@@ -50,6 +52,7 @@ export const checkCluster = async ({ cluster }: Config, clock: Clock): Promise<F
     ...findings,
     ...(await checkRights(cluster, reachable)),
     ...(await checkState(reachable, audit)),
+    ...(await checked('probes', () => checkApiProbes(cluster, answering, clock))),
     ...(await checked('environments', () => checkEnvironments(cluster, reachable))),
   ]
 }
@@ -81,7 +84,6 @@ const checkNode = (
     return [
       ok(name, `Answers with ${certificate}, Proxmox VE ${version}.`),
       ...(await checkClock(name, options.clock, session)),
-      ...(await checkApiProbes(session, options.clock, name)),
     ]
   })
 
@@ -142,7 +144,6 @@ const checkState = async (
     [
       ...(await checked('quorum', () => quorum(session))),
       ...(await checked('storages', () => storages(session))),
-      ...(await checkApiProbes(session, reachable.clock)),
     ].map(withoutPermissionError),
   ).catch((error) => [bad('cluster', toAppError(error).message)])
 

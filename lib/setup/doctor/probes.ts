@@ -1,12 +1,13 @@
-/** Runs every probe once. Jarvis notices no problem of a kind whose probe it cannot read. */
+/** Runs every probe once. Jarvis finds no problem of a kind whose probe it cannot read. */
 import type { Clock } from '../../base/clock.ts'
 import { toAppError } from '../../base/errors.ts'
+import { silentLog } from '../../base/log.ts'
 import { runOnNode, type SshAccess } from '../../cluster/probes/command.ts'
 import { unhealthyContainers } from '../../cluster/probes/containers.ts'
 import { sensorProbe } from '../../cluster/probes/parse-sensors.ts'
 import { commandTopics } from '../../cluster/probes/topics.ts'
-import { createHealth } from '../../proxmox/health.ts'
-import type { Params, Session } from '../first-connection.ts'
+import { type ClusterConfig, tokenFor } from '../../config/cluster.ts'
+import { createProxmox } from '../../proxmox/client.ts'
 import { type Finding, ok, warn } from './finding.ts'
 
 type Reads = [topic: string, read: () => Promise<unknown>][]
@@ -33,22 +34,28 @@ export const checkCommandProbes = (
   )
 }
 
-/** The probes of a node, or without one those of the cluster. */
-export const checkApiProbes = (
-  session: Session,
+/** `nodes`: those that answer. */
+export const checkApiProbes = async (
+  cluster: ClusterConfig,
+  nodes: string[],
   clock: Clock,
-  node?: string,
 ): Promise<Finding[]> => {
-  const health = createHealth({
-    read: (path, params) => session.call('GET', path, params as Params),
+  const { health, close } = createProxmox({
+    nodes: cluster.nodes.filter(({ name }) => nodes.includes(name)),
+    ca: cluster.ca,
+    token: (role) => tokenFor(cluster, role),
     clock,
+    log: silentLog,
+    timeouts: { read: LIMIT_MS },
   })
-  // `updates` needs another token than this session has.
-  const { updates: _, ...ofNode } = health.node
-  const reads: Reads = node
-    ? Object.entries(ofNode).map(([topic, read]) => [topic, () => read(node)])
-    : Object.entries(health.cluster)
-  return checkAll(`${node ?? 'cluster'} probes`, 'through the API', reads)
+  const ofNode = (node: string): Reads =>
+    Object.entries(health.node).map(([topic, read]) => [topic, () => read(node)])
+  const all = await Promise.all([
+    ...nodes.map((node) => checkAll(`${node} probes`, 'through the API', ofNode(node))),
+    checkAll('cluster probes', 'through the API', Object.entries(health.cluster)),
+  ])
+  close()
+  return all.flat()
 }
 
 /** One after the other, so that the node stays free for the running server. */
@@ -59,10 +66,10 @@ const checkAll = async (name: string, how: string, reads: Reads): Promise<Findin
     if (!error) continue
     const what = topic.replace(/[A-Z]/g, ' $&').toLowerCase()
     // The check of the token names missing privileges.
-    if (error.kind === 'forbidden') return [warn(name, `Not all probes ${how} are permitted.`)]
+    if (error.kind === 'forbidden') continue
     failed.push(warn(name, `Could not read "${what}" ${how}. ${error.message}`, error.next))
     if (error.kind === 'unreachable') break
   }
   if (failed.length > 0 || reads.length === 0) return failed
-  return [ok(name, `Every probe ${how} can be read.`)]
+  return [ok(name, `Every permitted probe ${how} can be read.`)]
 }

@@ -26,7 +26,10 @@ elif ! key=$(openssl pkey -in ${name}.key -pubout -passin pass:) ||
   [ "$key" != "$(openssl x509 -in ${name}.pem -noout -pubkey)" ]; then echo broken
 elif openssl x509 -in ${name}.pem -noout -checkend ${DAYS_LEFT * DAY_S} >/dev/null; then echo valid
 else echo ending; fi
-curl -sk --noproxy '*' -m 10 -o /dev/null https://localhost:8006/ && echo answers || echo silent`,
+for host in localhost "$(hostname)"; do
+  curl -sk --noproxy '*' -m 8 -o /dev/null "https://$host:8006/" && echo answers && exit
+done
+echo silent`,
     parse(output) {
       const [, files, api] =
         /^(missing|broken|ending|valid)\n(answers|silent)\n$/.exec(output) ?? []
@@ -36,7 +39,7 @@ curl -sk --noproxy '*' -m 10 -o /dev/null https://localhost:8006/ && echo answer
   })
 
 const STATES: Record<Files, string> = {
-  missing: 'is missing',
+  missing: 'does not exist',
   broken: 'has no readable key that fits it',
   ending: `ends within ${DAYS_LEFT} days`,
   valid: `lasts longer than ${DAYS_LEFT} days`,
@@ -95,6 +98,7 @@ export const certificateRestore = nodeCure({
   expected: 'The node answers with a valid certificate of the cluster.',
   undo: 'upload the former certificate again, under System > Certificates',
   goes: 'The broken certificate',
+  isForApi: () => true,
   stays: 'All guests and logins',
   look: (read, { node, broken }) =>
     broken === 'uploaded'

@@ -62,6 +62,9 @@ const cases: Record<keyof typeof commands, Record<string, unknown>> = {
   },
   certificate: {
     'openssl/valid': { files: 'valid', answers: true },
+    'openssl/ending': { files: 'ending', answers: true },
+    'openssl/broken-key': { files: 'broken', answers: true },
+    'openssl/foreign-key': { files: 'broken', answers: true },
     'openssl/missing': { files: 'missing', answers: true },
   },
 }

@@ -125,7 +125,10 @@ programs('a scheduled replication is watched until it has run, or for three minu
     const context = {
       clock,
       snapshot: calmEvening,
-      ssh: { host: (name: string) => ({ name }), exec: answering({ 'schedule-now': '' }) },
+      ssh: {
+        host: (name: string) => ({ name }),
+        exec: async () => ({ code: 0, stdout: '', stderr: '' }),
+      },
       proxmox: {
         nodes: { replication: async () => (answers.length > 1 ? answers.shift() : answers[0]) },
       },
