@@ -121,7 +121,7 @@ const cases: Case[] = [
   [
     'a task failed',
     quiet(() => ({ tasks: cast.calmEvening().tasks })),
-    'Backup of 303 homeassistant failed.',
+    'Backup of 303 homeassistant failed: there is no space left.',
     'Four nodes up. 4 of 5 guests are running.',
     'attention',
   ],

@@ -129,7 +129,9 @@ const lastResults = (scene: Scene): Map<Vmid | string, Result> | undefined => {
     if (reason) failing.add(key)
     else failing.delete(key)
   }
-  for (const run of runs.sort((a, b) => a.endedAt - b.endedAt)) {
+  // Times are whole seconds; in the same one, a failure counts.
+  runs.sort((a, b) => a.endedAt - b.endedAt || Number(a.hasFailed) - Number(b.hasFailed))
+  for (const run of runs) {
     const { upid, guest, node, hasFailed } = run
     const needsLog = hasFailed || (guest === undefined && failing.size > 0)
     const report = needsLog && upid ? taskReport(scene, upid, run.status) : reportOf([])
