@@ -72,7 +72,6 @@ const show = (load: string, active: string): Answer =>
   lines(
     'Type=forking',
     `Result=${active === 'failed' ? 'exit-code' : 'success'}`,
-    `ExecMainCode=${active === 'failed' ? 1 : 0}`,
     `LoadState=${load}`,
     `ActiveState=${active}`,
   )

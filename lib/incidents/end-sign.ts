@@ -7,6 +7,9 @@ import type { ClusterSnapshot } from '../cluster/state/types.ts'
 import type { Vmid } from '../proxmox/types.ts'
 import type { EndSign } from './guest-end-store.ts'
 
+/** `starting`: the guest is rebooting from inside, or is being started. */
+export type JournalSign = EndSign | 'starting'
+
 export type SignReaderOptions = {
   snapshot(): Pick<ClusterSnapshot, 'guests'>
   /** Lines of a node's journal; `since` in seconds since 1970. */
@@ -23,7 +26,7 @@ export const createSignReader = ({ snapshot, journal }: SignReaderOptions) => {
     if (!reads.has(key)) reads.set(key, journal(node, { since }))
     return reads.get(key)!
   }
-  return async (vmid: Vmid, since: number): Promise<EndSign | undefined> => {
+  return async (vmid: Vmid, since: number): Promise<JournalSign | undefined> => {
     const guest = findGuest(snapshot(), vmid)
     return guest && signIn(await linesOf(guest.node, Math.floor(since / 1000)), vmid)
   }
@@ -36,13 +39,13 @@ export const createSignReader = ({ snapshot, journal }: SignReaderOptions) => {
 const LINE = /^[A-Z][a-z]{2} [ \d]\d \d\d:\d\d:\d\d \S+ (.+)$/
 
 /** Of several signs the first counts: a container whose init the kernel has killed is also `killed`. */
-const signsOf = (vmid: Vmid): [EndSign, RegExp][] => {
+const signsOf = (vmid: Vmid): [JournalSign, RegExp][] => {
   const unit = `systemd\\[1\\]: (?:pve-container@${vmid}\\.service|${vmid}\\.scope): `
   // Other processes of a container can be killed without ending it.
   const victim = `task_memcg=(?:/lxc/${vmid}/ns(?:/init\\.scope)?,task=(?:systemd|init|[\\w.]+-init|runit)|/qemu\\.slice/${vmid}\\.scope,task=(?!swtpm|virtiofsd)[^,]+),`
   const init = `lxc(?:-start)?\\[\\d+\\]: ${vmid}: error - \\S+:lxc_error_set_and_log:\\d+ - Child <\\d+> ended on `
   const cleanup = `qmeventd\\[\\d+\\]: ${vmid}: executing cleanup `
-  const signs: [EndSign, string][] = [
+  const signs: [JournalSign, string][] = [
     ['node-oom', `kernel: oom-kill:constraint=\\S*,global_oom,${victim}`],
     ['oom-kill', `kernel: oom-kill:constraint=CONSTRAINT_MEMCG,\\S*,${victim}`],
     ['oom-kill', `${unit}Failed with result 'oom-kill'\\.$`],
@@ -52,18 +55,24 @@ const signsOf = (vmid: Vmid): [EndSign, RegExp][] => {
     ['killed', `${init}(?:error |signal [\\w ]*\\((?!1\\)))`],
     ['killed', `${cleanup}\\(graceful: 0, guest: 0\\)$`],
     ['killed', `${unit}Failed with result '(?:signal|core-dump|exit-code|timeout|watchdog)'\\.$`],
+    ['starting', `${init}signal \\w*\\(1\\)$`],
   ]
   return signs.map(([sign, pattern]) => [sign, new RegExp(`^${pattern}`)])
 }
 
 /** The sign of the last end; lines from before the last start of the guest are about another. */
-export const signIn = (lines: readonly string[], vmid: Vmid): EndSign | undefined => {
+export const signIn = (lines: readonly string[], vmid: Vmid): JournalSign | undefined => {
   const messages = lines.flatMap((line) =>
     line.includes(String(vmid)) ? (LINE.exec(line)?.[1] ?? []) : [],
   )
   const started = new RegExp(
     `^systemd\\[1\\]: Started (?:pve-container@${vmid}\\.service|${vmid}\\.scope|PVE LXC Container: ${vmid})\\b`,
   )
-  const lastRun = messages.slice(messages.findLastIndex((text) => started.test(text)) + 1)
-  return signsOf(vmid).find(([, pattern]) => lastRun.some((text) => pattern.test(text)))?.[0]
+  const startedAt = messages.findLastIndex((text) => started.test(text))
+  const lastRun = messages.slice(startedAt + 1)
+  const sign = signsOf(vmid).find(([, pattern]) => lastRun.some((text) => pattern.test(text)))?.[0]
+  const hasEnded = lastRun.some((text) => ENDED.test(text))
+  return sign ?? (startedAt >= 0 && !hasEnded ? 'starting' : undefined)
 }
+
+const ENDED = /^systemd\[1\]: \S+: (?:Deactivated successfully|Succeeded)\.$/

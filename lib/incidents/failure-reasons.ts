@@ -28,7 +28,7 @@ const reasons = {
     'Enable the storage, or choose another.',
   ],
   'storage-full': [
-    /No space left on device|Disk quota exceeded|out of space|free space in thin pool|Insufficient free space/i,
+    /No space left on device|Wrote only \d+ of \d+ bytes|Disk quota exceeded|out of space|free space in thin pool|Insufficient free space/i,
     'there is no space left',
     'Free space on the storage that it writes to, or keep fewer backups.',
   ],
@@ -124,7 +124,7 @@ const reasons = {
     'Check its DNS server under System, DNS.',
   ],
   unreachable: [
-    /No route to host|Network is unreachable|Connection (?:refused|timed out)|Could not connect to|Can't connect to|command '[^']*\bssh .*exit code 255/,
+    /No route to host|Network is unreachable|Connection (?:refused|timed out)|(?:Could not|Unable to) connect to|Can't connect to|command '[^']*\bssh .*exit code 255/,
     'the other side cannot be reached',
     'Check that it is online, and the network to it.',
   ],

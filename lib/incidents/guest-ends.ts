@@ -11,7 +11,8 @@ import type { ClusterSnapshot, GuestState, TaskState } from '../cluster/state/ty
 import type { Db } from '../db/db.ts'
 import type { Events } from '../events/types.ts'
 import type { Vmid } from '../proxmox/types.ts'
-import { createGuestEndStore, type EndSign, type GuestEnd, isCrash } from './guest-end-store.ts'
+import type { JournalSign } from './end-sign.ts'
+import { createGuestEndStore, type GuestEnd, isCrash } from './guest-end-store.ts'
 import type { NodeBoot } from './node-boots.ts'
 import { isFailedStart, isStartTask, type Stopper, stopperOf } from './stopper.ts'
 
@@ -33,7 +34,7 @@ export type GuestEndsOptions = {
   /** It starts at boot, or HA keeps it running. */
   shouldRun(vmid: Vmid): boolean
   /** Looks for the reason in the journal of the guest's node; may fail. */
-  readSign(vmid: Vmid, since: number): Promise<EndSign | undefined>
+  readSign(vmid: Vmid, since: number): Promise<JournalSign | undefined>
   /** The newest tasks of the guest from its node; the cluster lists only 25 of each node. May fail. */
   readTasks?(guest: GuestState): Promise<TaskState[]>
   /** Asks the node, because the list of the cluster lags by up to 12 s. May fail. */
@@ -48,6 +49,8 @@ const CRASHES_MS = hours(1)
 const LAG_MS = seconds(30)
 /** A container that reboots from inside is off for some seconds, and its last lines come late. */
 const UNKNOWN_AFTER_MS = seconds(15)
+/** Once the journal shows that it does: 30 s measured on a slow node. */
+const REBOOT_MS = seconds(90)
 const READ_AGAIN_MS = seconds(4)
 /** More of the journal would be megabytes on a busy node. */
 const JOURNAL_MS = hours(1)
@@ -101,11 +104,13 @@ export const createGuestEnds = (options: GuestEndsOptions): GuestEnds => {
       unread.delete(vmid)
       return sign
     })
-    const [found, history] = await Promise.all([
+    const [told, history] = await Promise.all([
       orNothing(vmid, readSign),
       orNothing(vmid, options.readTasks?.(guest)),
     ])
-    const isOverdue = !isWithin(end.at, UNKNOWN_AFTER_MS, clock.now())
+    const found = told === 'starting' ? undefined : told
+    const patience = told === 'starting' ? REBOOT_MS : UNKNOWN_AFTER_MS
+    const isOverdue = !isWithin(end.at, patience, clock.now())
     const isBack = !found && isOverdue && (await orNothing(vmid, options.isRunning?.(guest)))
     if (isClosed || isBack || ends.get(vmid) !== end) return
     const { tasks: listed, parts } = snapshot()

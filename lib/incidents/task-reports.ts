@@ -7,6 +7,8 @@ import { backupResultsIn, type Reason, reasonIn } from './failure-reasons.ts'
 
 export type TaskReport = {
   reason: Reason
+  /** apt fetched nothing from a repository. That is only a warning for it, so the task ends with OK. */
+  isIncomplete: boolean
   /** Of a backup: each guest that it reached, with the reason if it failed. */
   guests: ReadonlyMap<Vmid, Reason | undefined>
 }
@@ -31,6 +33,7 @@ const MOST_KEPT = 2000
 
 export const reportOf = (lines: readonly string[]): TaskReport => ({
   reason: reasonIn(lines),
+  isIncomplete: lines.some((line) => line.startsWith('W: Some index files failed to download')),
   guests: backupResultsIn(lines),
 })
 

@@ -125,6 +125,7 @@ const lastResults = (scene: Scene): Map<Vmid | string, Result> | undefined => {
   const last = new Map<Vmid | string, Result>()
   const failing = new Set<Vmid | string>()
   const note = (key: Vmid | string, run: Run, reason?: Reason): void => {
+    if (reason?.code === 'interrupted') return
     last.set(key, { run, reason })
     if (reason) failing.add(key)
     else failing.delete(key)
@@ -152,7 +153,7 @@ const backupFailed: Rule = {
   kind: 'backup.failed',
   find: (scene) =>
     [...(lastResults(scene) ?? [])].flatMap(([key, { run, reason }]): Finding | [] => {
-      if (!reason || reason.code === 'interrupted') return []
+      if (!reason) return []
       const found = about(run.node, {
         says: reason.code === 'unknown' ? 'failed' : `failed: ${reason.says}`,
         since: run.endedAt,

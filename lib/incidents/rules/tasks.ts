@@ -27,10 +27,10 @@ const isRepeated = (task: TaskState, all: readonly TaskState[]) =>
   )
 
 /** Failed backups and starts are problems of their own, which last until they are fixed. */
-const failedTasks = ({ snapshot: { tasks }, now }: Scene): TaskState[] =>
+const suspects = ({ snapshot: { tasks }, now }: Scene): TaskState[] =>
   tasks.filter(
     (t) =>
-      t.outcome === 'failed' &&
+      (t.outcome === 'failed' || (t.type === 'aptupdate' && t.outcome === 'ok')) &&
       now - (t.end ?? t.start) < (t.type === 'aptupdate' ? PACKAGES_MS : SHOWN_MS) &&
       !isConsoleTask(t) &&
       !isStartTask(t) &&
@@ -41,22 +41,22 @@ const failedTasks = ({ snapshot: { tasks }, now }: Scene): TaskState[] =>
 const failed: Rule = {
   kind: 'task.failed',
   find: (scene) =>
-    failedTasks(scene).flatMap((task) => {
-      const reason = taskReport(scene, task.upid, task.text)?.reason
-      if (!reason) return []
+    suspects(scene).flatMap((task) => {
+      const { reason, isIncomplete } = taskReport(scene, task.upid, task.text) ?? {}
+      if (!reason || (task.outcome === 'ok' && !isIncomplete)) return []
       return {
         ...objectOf(scene, task),
         says: reason.code === 'unknown' ? 'failed' : `failed: ${reason.says}`,
         since: task.end ?? task.start,
         severity: 'warn',
-        evidence: [{ label: 'Message', value: harmless(task.text) }],
+        evidence: task.text ? [{ label: 'Message', value: harmless(task.text) }] : [],
         nextStep: reason.nextStep,
         detail: task.type,
       }
     }),
   sees: (scene) =>
     isFresh(scene.snapshot.parts.tasks, scene.now) &&
-    failedTasks(scene).every(({ upid, text }) => taskReport(scene, upid, text)),
+    suspects(scene).every(({ upid, text }) => taskReport(scene, upid, text)),
 }
 
 /** `Backup of 303 homeassistant`, `Package lists on pve` */

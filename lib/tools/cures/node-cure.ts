@@ -45,7 +45,8 @@ type NodeCure<Args extends { node: string }> = Pick<
     input(): z.ZodType<Args>
     /** The part of the node that it works on, for limits and for one action at a time. */
     part(args: Args): string
-    look(read: ReadOnNode, args: Args): Promise<Reading>
+    /** `hasRun`: the commands have just ended well. */
+    look(read: ReadOnNode, args: Args, hasRun?: boolean): Promise<Reading>
     commands(args: Args): NodeCommand[]
     expected: string
     minimum?(args: Args): TierRule | undefined
@@ -106,7 +107,7 @@ export const nodeCure = <Args extends { node: string }>(cure: NodeCure<Args>): A
           readUntilExpected(
             { clock, label, retry, timeoutMs: PROOF_MS, everyMs: 1000 },
             async () => {
-              const { isWell, says } = await look(read, args)
+              const { isWell, says } = await look(read, args, true)
               return { asExpected: isWell, text: says }
             },
           ),

@@ -9,9 +9,8 @@ const unitInput = z
   .meta({ description: 'Name of the service, such as smbd.' })
 
 const UNREAD = 'Jarvis could not read the state of the service.'
-const PROPERTIES = 'LoadState,ActiveState,Type,Result,ExecMainCode'
+const PROPERTIES = 'LoadState,ActiveState,Type,Result'
 
-/** `ExecMainCode` is 1 if the program has run and exited, and 0 if it has not (CLD_EXITED, man sigaction). */
 const readUnit = async (
   read: ReadOnNode,
   unit: string,
@@ -57,17 +56,17 @@ export const serviceStart = nodeCure({
   undo: 'systemctl stop',
   stays: 'All other services',
   isForApi: ({ service }) => isApiService(service),
-  async look(read, { node, service }) {
+  async look(read, { node, service }, hasRun) {
     const unit = unitName(service)
     const state = await readUnit(read, unit)
     if (!state) return { isWell: false, says: UNREAD, whyNot: UNREAD }
     const { ActiveState: active = '', LoadState: load } = state
-    // A unit that does one job is inactive again when it has done it.
+    // A one-shot unit that has done its job looks like one that never ran (systemd 257).
     const hasFinished =
+      hasRun === true &&
       state.Type === 'oneshot' &&
       active === 'inactive' &&
-      state.Result === 'success' &&
-      state.ExecMainCode === '1'
+      state.Result === 'success'
     const hangs = active === 'active' && (await isHanging(read, unit))
     const is = hasFinished ? 'has finished successfully' : `is ${active}`
     const isWell = (active === 'active' && !hangs) || hasFinished
