@@ -29,6 +29,7 @@ const cases: Record<keyof typeof commands, Record<string, unknown>> = {
   },
   journal: {
     'journalctl/calm': { ...calm, size: 8 * MiB },
+    'journalctl/broken-key': { ...calm, size: 492.1 * MiB, unreadableKey: 'pveproxy-ssl.key' },
     'journalctl/disk-errors': { ...calm, size: 1.5 * MiB, outOfMemory: 1, brokenDisks: ['sdb'] },
   },
   degradedArrays: {
@@ -65,6 +66,7 @@ const cases: Record<keyof typeof commands, Record<string, unknown>> = {
     'openssl/ending': { files: 'ending', answers: true },
     'openssl/broken-key': { files: 'broken', answers: true },
     'openssl/foreign-key': { files: 'broken', answers: true },
+    'openssl/broken-upload': { files: 'broken', answers: false },
     'openssl/missing': { files: 'missing', answers: true },
   },
 }

@@ -6,6 +6,7 @@
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { days } from '../../../lib/base/clock.ts'
+import { END, type ProbeCommand } from '../../../lib/cluster/probes/command.ts'
 import { dockerBlocksGuests } from '../../../lib/cluster/probes/commands/bridge-filter.ts'
 import { journal } from '../../../lib/cluster/probes/commands/journal.ts'
 import { networkMounts } from '../../../lib/cluster/probes/commands/network-mounts.ts'
@@ -35,6 +36,8 @@ const oneNode = (root = 0.2): ClusterSnapshot => {
   }
 }
 
+const read = <T>({ parse }: ProbeCommand<T>, output: string): T => parse(output + END)
+
 const SIZE = 'Archived and active journals take up 8.0M in the file system.\n'
 const certificate = (daysLeft: number, isAcme = true) => ({
   certificates: [{ file: 'pveproxy-ssl.pem', expiresAt: NOON + days(daysLeft) + 1, isAcme }],
@@ -43,10 +46,11 @@ const pool = { vg: 'pve', lv: 'data', lv_size: 100, used: 1, metadata_size: 100,
 const localLvm = { storage: 'local-lvm', type: 'lvmthin', vgname: 'pve', thinpool: 'data' }
 const process = (name: string, switches: number) =>
   `/proc/7/status:Name:\t${name}\n/proc/7/status:voluntary_ctxt_switches:\t${switches}\n`
-const share = (access: string) => `[global]\n\n[media]\n\tguest ok = Yes\n\tpath = /srv${access}`
+const share = (access: string) =>
+  `[global]\n\n[media]\n\tguest ok = Yes\n\tpath = /srv${access}== 2026/11/20\n`
 const sambaLog = (level: number) =>
   `== 2026/11/20\n[2026/11/20 09:00:00.000000,  ${level}] ../../source3/smbd/service.c:168(x)\n  failed\n`
-const docker = (policy: string) => `77\n1\n-P FORWARD ${policy}\n`
+const docker = (policy: string) => `1\n-P FORWARD ${policy}\n`
 
 type Issue = {
   issue: string
@@ -72,9 +76,9 @@ const issues: Issue[] = [
     issue: 'network card e1000e hangs',
     kind: 'network.hangs',
     sick: {
-      journal: journal.parse(`e1000e 0000:00:1f.6 eno1: Detected Hardware Unit Hang:\n${SIZE}`),
+      journal: read(journal, `e1000e 0000:00:1f.6 eno1: Detected Hardware Unit Hang:\n${SIZE}`),
     },
-    well: { journal: journal.parse(SIZE) },
+    well: { journal: read(journal, SIZE) },
     says: 'Home has a network card that hangs again and again (eno1).',
     next: /ethtool -K eno1 tso off gso off/,
   },
@@ -82,11 +86,12 @@ const issues: Issue[] = [
     issue: 'pveproxy cannot read its key',
     kind: 'certificate.key',
     sick: {
-      journal: journal.parse(
+      journal: read(
+        journal,
         `/etc/pve/local/pveproxy-ssl.key: failed to load local private key (key_file or key) at x line 1.\n${SIZE}`,
       ),
     },
-    well: { journal: journal.parse(SIZE) },
+    well: { journal: read(journal, SIZE) },
     says: 'Home cannot read the key of its certificate, so its web page and API do not start.',
     next: /PEM format.*pvenode cert delete 1/,
   },
@@ -130,12 +135,14 @@ const issues: Issue[] = [
     issue: 'security updates wait',
     kind: 'updates.security',
     sick: {
-      securityUpdates: securityUpdates.parse(
+      securityUpdates: read(
+        securityUpdates,
         'Listing...\napt/oldstable-security 2.6.2 amd64 [upgradable from: 2.6.1]\n',
       ),
     },
     well: {
-      securityUpdates: securityUpdates.parse(
+      securityUpdates: read(
+        securityUpdates,
         'Listing...\nappstream/oldstable 0.16.1-2+b1 amd64 [upgradable from: 0.16.1-2]\n',
       ),
     },
@@ -145,9 +152,10 @@ const issues: Issue[] = [
   {
     issue: 'USB disks are invisible',
     kind: 'disk.hidden',
-    sick: { hiddenUsbDisks: hiddenUsbDisks.parse('devices/2-1:1.0/bInterfaceClass\n') },
+    sick: { hiddenUsbDisks: read(hiddenUsbDisks, 'devices/2-1:1.0/bInterfaceClass\n') },
     well: {
-      hiddenUsbDisks: hiddenUsbDisks.parse(
+      hiddenUsbDisks: read(
+        hiddenUsbDisks,
         'devices/2-1:1.0/bInterfaceClass\ndevices/2-1:1.0/host6/target6:0:0/6:0:0:0/block/sdb\n',
       ),
     },
@@ -157,16 +165,16 @@ const issues: Issue[] = [
   {
     issue: 'guests may write to a Samba share',
     kind: 'samba.open',
-    sick: { samba: samba.parse(share('\n\tread only = No\n')) },
-    well: { samba: samba.parse(share('\n')) },
+    sick: { samba: read(samba, share('\n\tread only = No\n')) },
+    well: { samba: read(samba, share('\n')) },
     says: 'Home lets anybody in the network write to a Samba share (media).',
     next: /guest ok = no/,
   },
   {
     issue: 'SSH accepts passwords',
     kind: 'ssh.passwords',
-    sick: { acceptsPasswords: acceptsPasswords.parse('passwordauthentication yes\n') },
-    well: { acceptsPasswords: acceptsPasswords.parse('passwordauthentication no\n') },
+    sick: { acceptsPasswords: read(acceptsPasswords, 'passwordauthentication yes\n') },
+    well: { acceptsPasswords: read(acceptsPasswords, 'passwordauthentication no\n') },
     says: 'SSH on Home accepts passwords, which can be guessed.',
     next: /PasswordAuthentication no/,
   },
@@ -181,24 +189,24 @@ const issues: Issue[] = [
   {
     issue: 'a node mounts its own NFS share, and it is broken',
     kind: 'share.silent',
-    sick: { networkMounts: networkMounts.parse('hangs 10.0.0.1:/export/tank /mnt/pve/tank\n') },
-    well: { networkMounts: networkMounts.parse('ok 10.0.0.1:/export/tank /mnt/pve/tank\n') },
+    sick: { networkMounts: read(networkMounts, 'hangs 10.0.0.1:/export/tank /mnt/pve/tank\n') },
+    well: { networkMounts: read(networkMounts, 'ok 10.0.0.1:/export/tank /mnt/pve/tank\n') },
     says: 'Home mounts a folder of its own over the network, and it does not answer (/mnt/pve/tank).',
     next: /Use the folder itself/,
   },
   {
     issue: 'a virtual machine without a configuration',
     kind: 'guest.stray',
-    sick: { strayMachines: strayMachines.parse('-id 203 \n201.conf\n') },
-    well: { strayMachines: strayMachines.parse('-id 201 \n201.conf\n') },
+    sick: { strayMachines: read(strayMachines, 'qemu-server/203.pid\n201.conf\n') },
+    well: { strayMachines: read(strayMachines, 'qemu-server/201.pid\n201.conf\n') },
     says: 'Home runs a virtual machine that Proxmox does not know (203).',
     next: /Restore its configuration/,
   },
   {
     issue: 'errors of Samba',
     kind: 'samba.errors',
-    sick: { samba: samba.parse(`[global]\n${sambaLog(0)}`) },
-    well: { samba: samba.parse(`[global]\n${sambaLog(1)}`) },
+    sick: { samba: read(samba, `[global]\n${sambaLog(0)}`) },
+    well: { samba: read(samba, `[global]\n${sambaLog(1)}`) },
     says: 'Home has errors of Samba in its log.',
     next: /log\.smbd/,
   },
@@ -206,10 +214,10 @@ const issues: Issue[] = [
     issue: 'nfsd is stuck',
     kind: 'process.stuck',
     sick: {
-      stuckProcesses: stuckProcesses.parse(`${process('nfsd', 5)}==\n${process('nfsd', 5)}`),
+      stuckProcesses: read(stuckProcesses, `${process('nfsd', 5)}==\n${process('nfsd', 5)}`),
     },
     well: {
-      stuckProcesses: stuckProcesses.parse(`${process('nfsd', 5)}==\n${process('nfsd', 9)}`),
+      stuckProcesses: read(stuckProcesses, `${process('nfsd', 5)}==\n${process('nfsd', 9)}`),
     },
     says: 'Home has an NFS server that is stuck: its clients wait.',
     next: /Check its disks and shares/,
@@ -217,8 +225,8 @@ const issues: Issue[] = [
   {
     issue: 'Docker blocks bridged guests',
     kind: 'docker.blocks',
-    sick: { dockerBlocksGuests: dockerBlocksGuests.parse(docker('DROP')) },
-    well: { dockerBlocksGuests: dockerBlocksGuests.parse(docker('ACCEPT')) },
+    sick: { dockerBlocksGuests: read(dockerBlocksGuests, docker('DROP')) },
+    well: { dockerBlocksGuests: read(dockerBlocksGuests, docker('ACCEPT')) },
     says: 'Home runs Docker, which blocks the network of its guests.',
     next: /iptables -I DOCKER-USER/,
   },

@@ -32,10 +32,10 @@ const both = (act: (ref: GuestRef) => Promise<unknown>) => async () => {
   await act(vm)
 }
 
-/** The empty answers of the stub lack a time and a health. */
+/** The empty answers of the stub cannot be read. */
 const whatever = (call: Promise<unknown>) =>
   call.catch((error) => {
-    if (!/^The answer of Proxmox has no/.test(error.message)) throw error
+    if (!/Could not read the answer/.test(error.message)) throw error
   })
 
 function healthReads(): Record<string, (px: Proxmox) => Promise<unknown>> {
@@ -71,6 +71,7 @@ const reads: Record<string, (px: Proxmox) => Promise<unknown>> = {
   'nodes.services': (px) => px.nodes.services('pve1'),
   'nodes.serviceState': (px) => px.nodes.serviceState('pve1', 'pveproxy'),
   'nodes.network': (px) => px.nodes.network('pve1'),
+  'nodes.replication': (px) => whatever(px.nodes.replication('pve1')),
   'nodes.tasks': (px) =>
     px.nodes.tasks('pve1', {
       vmid: 101,
