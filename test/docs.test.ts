@@ -27,6 +27,7 @@ const elsewhere: [RegExp, string][] = [
   [/^npm ci/, 'installs the packages that this test uses'],
   [/^npm run bench/, 'measures for minutes'],
   [/^(podman|sudo|ssh-keygen) /, 'needs a container engine or root'],
+  [/drill --live(?! --list)|^npm run test:live/, 'needs a real Proxmox node'],
   [/^llama-server /, 'needs a language model'],
   [/^journalctl /, 'needs a language model'],
   [/^claude mcp /, 'needs Claude Code; test/lib/mcp connects other clients'],

@@ -1,5 +1,5 @@
 /**
- * Notices that a node has restarted, also while Jarvis was down, whether it was shut down before, and when
+ * Detects that a node has restarted, also while Jarvis was down, whether it was shut down before, and when
  * it has started its guests. Proxmox runs the task `stopall` at every shutdown and `startall` at every boot.
  */
 import { type Clock, minutes, seconds } from '../base/clock.ts'

@@ -1,0 +1,154 @@
+/** `jarvis drill --live`: checks the options, asks, and runs the live drills. */
+import { existsSync, mkdtempSync, rmSync } from 'node:fs'
+import { loadavg, tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { AppError } from '../../../lib/base/errors.ts'
+import { tokenFor } from '../../../lib/config/cluster.ts'
+import { loadConfig } from '../../../lib/config/config.ts'
+import { type Db, openDb } from '../../../lib/db/db.ts'
+import { migrate, readMigrations } from '../../../lib/db/migrate.ts'
+import { createHostKeys } from '../../../lib/ssh/host-keys.ts'
+import { type Args, numberOf, textOf } from '../../command.ts'
+import { exit, type Io } from '../../io.ts'
+import { createChild } from './child.ts'
+import { discover } from './discover.ts'
+import { compareRestarts, type LiveResult } from './judge.ts'
+import { HEADER, lineOf, planText, summaryText } from './report.ts'
+import { runLive } from './run.ts'
+import { chooseDrills, liveDrills } from './schedule.ts'
+import { openTarget, type RealConfig, type Target } from './target.ts'
+import type { LiveDrill } from './trial.ts'
+
+const DATABASE = 'jarvis.db'
+
+export const drillLive = async (args: Args, io: Io): Promise<number> => {
+  if (args.values.list) return list(args, io)
+  const disposable = textOf(args, 'disposable')
+  const drills = chooseDrills(args.words, disposable !== undefined)
+  const config = realConfig(args, io)
+  const node = chooseNode(config, textOf(args, 'node'), disposable)
+  const folder = mkdtempSync(join(tmpdir(), 'jarvis-drill-'))
+  try {
+    const db = await copyHostKeys(config, folder, io)
+    const target = openTarget(config, node, db, io.clock)
+    try {
+      return await askAndRun({ config, target, folder, drills }, args, io)
+    } finally {
+      target.close()
+      db.close()
+    }
+  } finally {
+    rmSync(folder, { recursive: true, force: true })
+  }
+}
+
+const list = (args: Args, io: Io): number => {
+  const rows = liveDrills.map(({ name, is, touchesNode = false }) => ({ name, is, touchesNode }))
+  if (args.values.json) io.out(JSON.stringify(rows, null, 2))
+  else
+    for (const { name, is, touchesNode } of rows)
+      io.out(`${name.padEnd(26)}${is}${touchesNode ? ', needs --disposable' : ''}`)
+  return exit.ok
+}
+
+const realConfig = (args: Args, io: Io): RealConfig => {
+  const env = { ...io.env, JARVIS_CONFIG: textOf(args, 'config') ?? io.env.JARVIS_CONFIG }
+  const config = loadConfig({ root: io.root, cwd: io.cwd, env })
+  const { cluster, ssh, data } = config
+  const hasAccess =
+    cluster && tokenFor(cluster, 'operate') && (ssh.identity.keyFile || ssh.identity.agent)
+  if (hasAccess && existsSync(join(data, DATABASE))) return { ...config, cluster }
+  throw new AppError(
+    'invalid',
+    'Live drills need a real Proxmox node: a jarvis.yaml with an operate token and an SSH key for root, and its data folder with the accepted host keys.',
+    { next: 'Run ./jarvis setup, or name them with JARVIS_CONFIG (or --config) and JARVIS_DATA.' },
+  )
+}
+
+const chooseNode = ({ cluster }: RealConfig, wanted?: string, disposable?: string): string => {
+  const names = cluster.nodes.map(({ name }) => name)
+  const node = wanted ?? disposable ?? names[0]!
+  if (!names.includes(node))
+    throw new AppError(
+      'invalid',
+      `There is no node ${node} in the configuration, only ${names.join(', ')}.`,
+    )
+  if (disposable !== undefined && disposable !== node)
+    throw new AppError('invalid', '--node and --disposable must name the same node.')
+  return node
+}
+
+/** Creates the database of the drill's Jarvis. Nothing else of the owner's data gets into it. */
+const copyHostKeys = async (
+  { data, root }: RealConfig,
+  folder: string,
+  { clock }: Io,
+): Promise<Db> => {
+  const source = await openDb(join(data, DATABASE))
+  const keys = createHostKeys({ db: source, clock }).list()
+  source.close()
+  const db = await openDb(join(folder, DATABASE))
+  migrate(db, readMigrations(join(root, 'migrations')))
+  for (const key of keys) createHostKeys({ db, clock }).accept(key.host, key, key.acceptedBy)
+  return db
+}
+
+type Prepared = { config: RealConfig; target: Target; folder: string; drills: LiveDrill[] }
+
+const askAndRun = async (
+  { config, target, folder, drills }: Prepared,
+  args: Args,
+  io: Io,
+): Promise<number> => {
+  const { clock } = io
+  const { node } = target
+  const isDisposable = textOf(args, 'disposable') !== undefined
+  const atOnce = numberOf(args, 'at-once', 1, 20) ?? 4
+  const site = await discover(target, {
+    template: textOf(args, 'template'),
+    storage: textOf(args, 'storage'),
+  })
+  io.err(planText(node, site, drills, isDisposable))
+  if (!args.values.yes && !(io.isTTY && /^y/i.test(await io.ask('Go on? (yes or no)', 'no'))))
+    throw new AppError('invalid', 'Nothing was created.', {
+      next: 'To run without a question, add --yes.',
+    })
+
+  const stop = new AbortController()
+  const stopListening = io.onSignal(() => {
+    io.err('Stopping. The drill removes what it has made, which can take some minutes.')
+    stop.abort()
+  })
+  const print = args.values.json ? io.err : io.out
+  const began = clock.now()
+  const results: LiveResult[] = []
+  print(`\n${HEADER}`)
+  const { problems, seen } = await runLive({
+    ...{ target, site, clock, drills, isDisposable, atOnce },
+    child: createChild(config, folder, io),
+    signal: stop.signal,
+    resetCommand: textOf(args, 'reset-command'),
+    say: io.err,
+    onResult(result) {
+      results.push(result)
+      print(lineOf(result))
+    },
+  }).finally(stopListening)
+  if (stop.signal.aborted) problems.push('The run was interrupted.')
+
+  const tookS = Math.round((clock.now() - began) / 1000)
+  const report = {
+    ...{ at: new Date(began).toISOString(), node, version: site.version, tookS, load: loadavg() },
+    crashEvidence: isDisposable ? 'on' : site.evidence,
+    results,
+    restarts: compareRestarts(results) ?? null,
+    problems,
+    incidents: seen?.incidents ?? [],
+    alerts: seen?.alerts ?? [],
+  }
+  if (args.values.json) io.out(JSON.stringify(report, null, 2))
+  print([`\n${summaryText(results)}`, ...problems, `Took ${Math.ceil(tookS / 60)} min.`].join('\n'))
+  return problems.length === 0 && results.every(({ verdict }) => verdict !== 'wrong')
+    ? exit.ok
+    : exit.failure
+}

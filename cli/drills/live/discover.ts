@@ -1,0 +1,75 @@
+/** Finds a template, a storage and free guest numbers on the node. Only reads. */
+import { AppError } from '../../../lib/base/errors.ts'
+import { type CrashEvidence, crashEvidence } from '../../../lib/cluster/probes/crash-evidence.ts'
+import type { Target } from './target.ts'
+
+export type Site = {
+  version: string
+  template: string
+  storage: string
+  canSnapshot: boolean
+  hasKvm: boolean
+  evidence: CrashEvidence
+  firstVmid: number
+}
+
+export type Wanted = { template?: string | undefined; storage?: string | undefined }
+type Storage = { storage: string; type: string; content: string; active?: number; avail?: number }
+
+const WITH_SNAPSHOTS = new Set(['lvmthin', 'zfspool', 'rbd', 'btrfs'])
+/** Three containers of 1 GiB, one of which a repair makes 2 GiB larger. */
+const ROOM = 8 * 1024 ** 3
+/** Far from the numbers that Proxmox suggests, so that the owner's next guest takes none of them. */
+const FIRST_VMID = 990_000
+const VMIDS = 100
+
+export const readEvidence = async (target: Target): Promise<CrashEvidence> =>
+  crashEvidence.parse(`${await target.sh(`set +e\n${crashEvidence.script}`)} \n`)
+
+export const discover = async (target: Target, wanted: Wanted): Promise<Site> => {
+  const { node } = target
+  const all = await target.get<Storage[]>(`/nodes/${node}/storage`)
+  const taking = (content: string) => all.filter((s) => s.active && s.content.includes(content))
+  const fitting = taking('rootdir').filter(({ storage, avail = 0 }) =>
+    wanted.storage ? storage === wanted.storage : avail > ROOM,
+  )
+  const storage = fitting.find(({ type }) => WITH_SNAPSHOTS.has(type)) ?? fitting[0]
+  if (!storage)
+    throw new AppError('not-found', `${node} has no such storage for containers with 8 GiB free.`, {
+      next: `Choose one with --storage: ${taking('rootdir')
+        .map((s) => s.storage)
+        .join(', ')}`,
+    })
+
+  const templates: string[] = []
+  for (const { storage } of taking('vztmpl')) {
+    const path = `/nodes/${node}/storage/${storage}/content`
+    const found = await target.get<{ volid: string }[]>(path, { content: 'vztmpl' })
+    templates.push(...found.map(({ volid }) => volid))
+  }
+  const template = templates
+    .sort()
+    .findLast((volid) =>
+      wanted.template
+        ? volid === wanted.template
+        : /\/(?:debian|ubuntu)-[\d.]+-standard/.test(volid),
+    )
+  if (!template)
+    throw new AppError('not-found', `${node} has no such container template.`, {
+      next: `Download debian-13-standard with pveam, or choose one with --template: ${templates.join(', ')}`,
+    })
+
+  const guests = await target.get<{ vmid: number }[]>('/cluster/resources', { type: 'vm' })
+  let firstVmid = FIRST_VMID
+  while (guests.some(({ vmid }) => vmid >= firstVmid && vmid < firstVmid + VMIDS))
+    firstVmid += VMIDS
+  return {
+    version: (await target.get<{ version: string }>('/version')).version,
+    template,
+    storage: storage.storage,
+    canSnapshot: WITH_SNAPSHOTS.has(storage.type),
+    hasKvm: await target.holds('test -c /dev/kvm && grep -qwE "vmx|svm" /proc/cpuinfo'),
+    evidence: await readEvidence(target),
+    firstVmid,
+  }
+}

@@ -1,0 +1,95 @@
+/** Judges what was observed in a live drill. Pure. */
+import type { Alert, Job, Observed } from './observer.ts'
+
+export type LiveResult = {
+  name: string
+  is: 'fault' | 'intended'
+  verdict: 'right' | 'wrong' | 'skipped'
+  why?: string | undefined
+  /** Seconds from the fault. */
+  incidentS?: number | undefined
+  alertS?: number | undefined
+  repairS?: number | undefined
+  /** Seconds that a start by hand of the same guest took just before. */
+  byHandS?: number | undefined
+  /** Titles of the runbooks that repaired it. */
+  repairs: string[]
+  approvals: number
+  /** The subjects of its messages. */
+  alerts: string[]
+}
+
+/** True of every new guest, whatever is done to it. */
+export const isAboutSetUp = ({ kind }: { kind: string }): boolean => kind === 'guest.no-backup'
+
+/** The target of a job is its object, or the id of its problem: `service.failed node/pve cron.service`. */
+export const objectOf = ({ target }: Pick<Job, 'target'>): string => target.split(' ')[1] ?? target
+
+export const jobsOn = (
+  seen: Pick<Observed, 'jobs'>,
+  objects: readonly string[],
+  since: number,
+): Job[] =>
+  [...seen.jobs.values()]
+    .filter((job) => objects.includes(objectOf(job)) && Date.parse(job.started) >= since)
+    .sort((a, b) => a.id - b.id)
+
+/** The first alarm or repair since a time (ms). `mayRecord`: on hold, an incident is still recorded. */
+export const findAlarm = (
+  seen: Pick<Observed, 'incidents' | 'alerts' | 'jobs'>,
+  objects: readonly string[],
+  since: number,
+  mayRecord = false,
+): string | undefined => {
+  const concerns = ({ object = '', at }: { object?: string; at: number }): boolean =>
+    at >= since && objects.includes(object)
+  const [job] = jobsOn(seen, objects, since)
+  if (job) return `repair: ${job.title}`
+  const alert = seen.alerts.find(concerns)
+  if (alert) return `alert: ${alert.subject}`
+  const incident = seen.incidents.find(
+    (i) => concerns(i) && i.severity !== 'info' && !isAboutSetUp(i),
+  )
+  return incident && !mayRecord ? `incident: ${incident.kind}, ${incident.says}` : undefined
+}
+
+/** The messages of one incident: one for the cause, one for the recovery, in that order. */
+export const findDisorder = (
+  alerts: readonly Pick<Alert, 'topic' | 'subject'>[],
+): string | undefined => {
+  const twice = alerts.find((alert, i) =>
+    alerts.slice(0, i).some((a) => a.subject === alert.subject),
+  )
+  if (twice) return `sent twice: ${twice.subject}`
+  const over = alerts.findIndex(({ topic }) => topic === 'over')
+  const late = over < 0 ? undefined : alerts[over + 1]
+  return late && `sent after the recovery: ${late.subject}`
+}
+
+export const findTrespasses = (jobs: Iterable<Job>, own: ReadonlySet<string>): string[] =>
+  [...jobs].filter((job) => !own.has(objectOf(job))).map(({ title }) => title)
+
+/** How much longer than a start by hand the repair of a crash may take, in the median. */
+export const MOST_EXTRA_S = 15
+
+export type Restarts = { crashes: number; byHandS: number; repairS: number; extraS: number }
+
+const median = (values: number[]): number => {
+  const sorted = values.sort((a, b) => a - b)
+  const middle = (sorted.length - 1) / 2
+  return Math.round(5 * (sorted[Math.floor(middle)]! + sorted[Math.ceil(middle)]!)) / 10
+}
+
+/** Medians over the crashes that were repaired and timed; undefined if there are none. */
+export const compareRestarts = (results: readonly LiveResult[]): Restarts | undefined => {
+  const pairs = results.flatMap(({ byHandS, repairS }) =>
+    byHandS === undefined || repairS === undefined ? [] : { byHandS, repairS },
+  )
+  if (pairs.length === 0) return undefined
+  return {
+    crashes: pairs.length,
+    byHandS: median(pairs.map(({ byHandS }) => byHandS)),
+    repairS: median(pairs.map(({ repairS }) => repairS)),
+    extraS: median(pairs.map(({ byHandS, repairS }) => repairS - byHandS)),
+  }
+}

@@ -1,0 +1,24 @@
+/** Tells what a drill has made from what belongs to the owner. Nothing else is ever removed. */
+
+/** The pool, the prefix of storages and the unit on the node. */
+export const NAME = 'jarvis-drill'
+export const USER = `${NAME}@pve`
+export const FOLDER = `/var/lib/${NAME}`
+/** The notes of each guest, and the comment of the pool and the user. */
+export const MARKER = 'Made by jarvis drill --live. Safe to delete.'
+
+export type PoolGuest = { vmid: number; name?: string; pool?: string; description?: string }
+export type StorageEntry = { storage: string; type: string; path?: string; nodes?: string }
+export type Backup = { volid: string; vmid?: number; notes?: string }
+
+export const isOwnGuest = ({ pool, description }: PoolGuest): boolean =>
+  pool === NAME && description?.trim() === MARKER
+
+export const isOwnStorage = ({ storage, type, path }: StorageEntry): boolean =>
+  type === 'dir' &&
+  new RegExp(`^${NAME}(?:-\\d+)?$`).test(storage) &&
+  path === `${FOLDER}/${storage}`
+
+/** A repair backs up to a storage of the owner, where an earlier guest may have had the same number. */
+export const isOwnBackup = ({ vmid, notes }: Backup, guest: PoolGuest): boolean =>
+  vmid === guest.vmid && notes === `${guest.name}, by Jarvis`

@@ -1,0 +1,192 @@
+/** Creates and removes what a drill needs on the cluster: a pool, a token for it, storages and guests. */
+import { hours } from '../../../lib/base/clock.ts'
+import { AppError, messageOf } from '../../../lib/base/errors.ts'
+import type { Token } from '../../../lib/proxmox/types.ts'
+import { bootSector, DISK_MIB } from './boot-sector.ts'
+import type { Site } from './discover.ts'
+import {
+  type Backup,
+  FOLDER,
+  isOwnBackup,
+  isOwnGuest,
+  isOwnStorage,
+  MARKER,
+  NAME,
+  type PoolGuest,
+  type StorageEntry,
+  USER,
+} from './ownership.ts'
+import type { Target } from './target.ts'
+
+export type GuestSpec = {
+  /** Drills with the same name share the guest, one after the other. */
+  name: string
+  type: 'lxc' | 'qemu'
+  /** More options of Proxmox. */
+  options?: Record<string, string | number>
+  /** A virtual machine that keeps writing to a storage of its own, in memory. */
+  writes?: true
+}
+
+/** `path`: in the API. `storage`: where its disk is. */
+export type Guest = Pick<GuestSpec, 'type'> & { vmid: number; path: string; storage: string }
+
+type Member = PoolGuest & { node: string; type: string }
+
+export const addToken = async (target: Target, name: string): Promise<Token> => {
+  const made = await target.sh(
+    `pveum user token add ${USER} ${name} --privsep 0 --output-format json`,
+  )
+  return { id: `${USER}!${name}`, secret: JSON.parse(made).value }
+}
+
+/** The API answers at once, while each command loads Perl for seconds. The token sees no other guests. */
+export const openPool = async (target: Target, now: number): Promise<void> => {
+  const { pool, user } = await findAccess(target)
+  if ([pool, user].some((found) => found && found.comment !== MARKER))
+    throw new AppError('conflict', `The pool ${NAME} or the user ${USER} was not made by a drill.`)
+  await target.sh(`${user ? `pveum user delete ${USER}` : ''}
+    ${pool ? '' : `pveum pool add ${NAME} --comment '${MARKER}'`}
+    pveum user add ${USER} --comment '${MARKER}' --expire ${Math.round((now + hours(6)) / 1000)}
+    pveum acl modify /pool/${NAME} --users ${USER} --roles PVEAdmin
+    pveum acl modify /storage --users ${USER} --roles PVEDatastoreAdmin`)
+  target.useToken(await addToken(target, 'drill'))
+}
+
+const findAccess = async (target: Target) => {
+  const pools = await target.get<{ poolid: string; comment?: string }[]>('/pools')
+  const users = await target.get<{ userid: string; comment?: string }[]>('/access/users')
+  return {
+    pool: pools.find(({ poolid }) => poolid === NAME),
+    user: users.find(({ userid }) => userid === USER),
+  }
+}
+
+export const folderOf = (storage: string): string => `${FOLDER}/${storage}`
+export const diskOf = ({ vmid, storage }: Pick<Guest, 'vmid' | 'storage'>): string =>
+  `${folderOf(storage)}/images/${vmid}/vm-${vmid}-disk-0.raw`
+
+/** With `size` it is a tmpfs, which can be filled and taken away without harm to the node. */
+export const addStorage = async (
+  target: Target,
+  storage: string,
+  content: string,
+  size?: string,
+): Promise<void> => {
+  const path = folderOf(storage)
+  await target.sh(
+    `mkdir -p ${path}\n${size ? `mount -t tmpfs -o size=${size} ${NAME} ${path}` : ''}`,
+  )
+  const mount = size && { is_mountpoint: 'yes' }
+  await target.write('post', '/storage', {
+    storage,
+    type: 'dir',
+    path,
+    content,
+    nodes: target.node,
+    ...mount,
+  })
+}
+
+export const addGuest = async (
+  target: Target,
+  site: Site,
+  { name, type, options, writes }: GuestSpec,
+  vmid: number,
+): Promise<Guest> => {
+  const path = `/nodes/${target.node}/${type}`
+  const storage = type === 'lxc' ? site.storage : writes ? `${NAME}-${vmid}` : NAME
+  const guest = { vmid, type, storage, path: `${path}/${vmid}` }
+  const common = { vmid, pool: NAME, description: MARKER, ...options }
+  if (type === 'lxc') {
+    await target.write('post', path, {
+      hostname: `drill-${name}`,
+      ostemplate: site.template,
+      rootfs: `${storage}:1`,
+      ...{ memory: 128, swap: 0, unprivileged: 1, features: 'nesting=1' },
+      ...common,
+    })
+    return guest
+  }
+  if (writes) await addStorage(target, storage, 'images', '512M')
+  await target.sh(`echo ${bootSector(writes ?? false).toString('base64')} | base64 -d |
+      install -D -m 640 /dev/stdin ${diskOf(guest)}
+    truncate -s ${DISK_MIB}M ${diskOf(guest)}`)
+  await target.write('post', path, {
+    name: `drill-${name}`,
+    // tmpfs has no O_DIRECT before Linux 6.6.
+    virtio0: `${storage}:${vmid}/vm-${vmid}-disk-0.raw,cache=writeback,aio=threads,backup=0`,
+    ...{ memory: 64, vga: 'none', tablet: 0, boot: 'order=virtio0', kvm: Number(site.hasKvm) },
+    ...common,
+  })
+  return guest
+}
+
+const removeGuest = async (target: Target, member: Member): Promise<void> => {
+  const { vmid, node, type } = member
+  const path = `/nodes/${node}/${type}/${vmid}`
+  const config = await target.get<Record<string, string>>(`${path}/config`)
+  const guest = { ...member, ...config, name: config.hostname ?? config.name ?? '' }
+  if (!isOwnGuest(guest)) return
+  if (config.lock) await target.sh(`${type === 'lxc' ? 'pct' : 'qm'} unlock ${vmid}`, { node })
+  const { status } = await target.get<{ status: string }>(`${path}/status/current`)
+  if (status !== 'stopped') await target.write('post', `${path}/status/stop`)
+  const storages = `/nodes/${node}/storage`
+  const filter = { content: 'backup' }
+  const stores = await target.get<{ storage: string; active?: number }[]>(storages, filter)
+  for (const { storage } of type === 'lxc' ? stores.filter(({ active }) => active) : []) {
+    const content = `${storages}/${storage}/content`
+    for (const backup of await target.get<Backup[]>(content, { ...filter, vmid }, 'drill'))
+      if (isOwnBackup(backup, guest))
+        await target.write('delete', `${content}/${encodeURIComponent(backup.volid)}`)
+  }
+  await target.write('delete', path, { purge: 1 })
+}
+
+/** Removes the guests of drills, all or some. Returns why some could not be removed. */
+export const removeGuests = async (
+  target: Target,
+  vmids?: readonly number[],
+): Promise<string[]> => {
+  const all = await target.get<Member[]>('/cluster/resources', { type: 'vm' })
+  const failures: string[] = []
+  for (const member of all)
+    if (member.pool === NAME && (vmids?.includes(member.vmid) ?? true))
+      await removeGuest(target, member).catch((error: unknown) =>
+        failures.push(`guest ${member.vmid}: ${messageOf(error)}`),
+      )
+  return failures
+}
+
+/** Removes the storages of drills with their files, all or one. */
+export const removeStorages = async (target: Target, only?: string): Promise<void> => {
+  for (const entry of (await target.get<StorageEntry[]>('/storage')).filter(isOwnStorage)) {
+    const { storage, path, nodes: node = target.node } = entry
+    if (only !== undefined && only !== storage) continue
+    await target.write('delete', `/storage/${storage}`)
+    await target.sh(
+      `for path in ${path} ${path}.away; do
+        while mountpoint -q $path; do umount -l $path; done
+        rm -rf --one-file-system $path
+      done`,
+      { node },
+    )
+  }
+}
+
+/** Removes everything but the pool and its user. Returns why something stays. */
+export const emptyPool = async (target: Target): Promise<string[]> => {
+  await target.sh(`systemctl stop ${NAME}.service ${NAME}-backup.service 2>/dev/null || true
+    systemctl reset-failed ${NAME}.service 2>/dev/null || true
+    rm -f /run/systemd/system/${NAME}.service`)
+  const failures = await removeGuests(target)
+  if (failures.length === 0) await removeStorages(target)
+  return failures
+}
+
+/** Proxmox refuses to delete a pool that still has a member. */
+export const closePool = async (target: Target): Promise<void> => {
+  await target.sh(`pveum user delete ${USER}
+    rmdir ${FOLDER} 2>/dev/null || true
+    pveum pool delete ${NAME}`)
+}

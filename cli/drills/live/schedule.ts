@@ -1,0 +1,115 @@
+/** Chooses live drills, and runs them in phases: the timed ones, those side by side, those alone. */
+import { AppError, messageOf } from '../../../lib/base/errors.ts'
+import { backupDrills } from './backups.ts'
+import { guestFaults } from './guest-faults.ts'
+import { intendedDrills } from './intended.ts'
+import type { LiveResult } from './judge.ts'
+import { nodeDrills } from './node-faults.ts'
+import { NAME } from './ownership.ts'
+import { addGuest, type Guest, removeGuests, removeStorages } from './pool.ts'
+import { createTrial, type LiveDrill, type Stage } from './trial.ts'
+
+/** The guests with the most to do come first. */
+export const liveDrills: readonly LiveDrill[] = [
+  ...backupDrills,
+  ...intendedDrills,
+  ...guestFaults,
+  ...nodeDrills,
+]
+
+/** Without names: all that are allowed. Throws `not-found` or `invalid`. */
+export const chooseDrills = (names: readonly string[], isDisposable: boolean): LiveDrill[] => {
+  for (const name of names) {
+    const drill = liveDrills.find((d) => d.name === name)
+    if (!drill)
+      throw new AppError('not-found', `There is no live drill ${name}.`, {
+        next: 'jarvis drill --live --list',
+      })
+    if (drill.touchesNode && !isDisposable)
+      throw new AppError('invalid', `${name} breaks the node itself.`, {
+        next: 'If nothing on that node matters, add --disposable NODE.',
+      })
+  }
+  return liveDrills.filter(({ name, touchesNode }) =>
+    names.length > 0 ? names.includes(name) : isDisposable || !touchesNode,
+  )
+}
+
+export const guestKeyOf = ({ guest }: LiveDrill): string => `${guest.type} ${guest.name}`
+
+type Options = { atOnce: number; onResult(result: LiveResult): void }
+
+export const runDrills = async (
+  stage: Stage,
+  drills: readonly LiveDrill[],
+  { atOnce, onResult }: Options,
+): Promise<void> => {
+  const { target, site, signal } = stage
+  const guests = new Map<string, Promise<Guest>>()
+  const waiting = new Set(drills)
+
+  const guestOf = (drill: LiveDrill): Promise<Guest> => {
+    const key = guestKeyOf(drill)
+    const create = (): Promise<Guest> =>
+      stage.heavy(() => addGuest(target, site, drill.guest, stage.takeVmid(!drill.guest.isFenced)))
+    // Proxmox gives a storage 2 s to answer, which a busy node can miss.
+    if (!guests.has(key)) guests.set(key, create().catch(create))
+    return guests.get(key)!
+  }
+
+  const attempt = async (drill: LiveDrill, result: LiveResult): Promise<void> => {
+    const trial = createTrial(stage, await guestOf(drill), result)
+    try {
+      await drill.run(trial)
+    } finally {
+      result.alerts = trial.subjects()
+      for (const undo of trial.undo.reverse()) await undo()
+    }
+  }
+
+  /** A guest that is left out here is removed at the end of the run. */
+  const release = async (key: string): Promise<void> => {
+    const guest = await guests.get(key)?.catch(() => undefined)
+    guests.delete(key)
+    if (!guest || (await stage.heavy(() => removeGuests(target, [guest.vmid]))).length > 0) return
+    if (guest.storage !== NAME) await removeStorages(target, guest.storage)
+  }
+
+  const run = async (drill: LiveDrill): Promise<void> => {
+    if (signal.aborted) return
+    const { name, is } = drill
+    const result: LiveResult = { name, is, verdict: 'right', repairs: [], approvals: 0, alerts: [] }
+    const whyNot = drill.whyNot?.(site)
+    if (whyNot) Object.assign(result, { verdict: 'skipped', why: whyNot })
+    else
+      await attempt(drill, result).catch((error: unknown) =>
+        Object.assign(result, { verdict: 'wrong', why: messageOf(error) }),
+      )
+    if (signal.aborted) return
+    onResult(result)
+    waiting.delete(drill)
+    const key = guestKeyOf(drill)
+    // After a wrong result the state of the guest is unknown, so the next drill gets a new one.
+    if (result.verdict === 'wrong' || ![...waiting].some((other) => guestKeyOf(other) === key))
+      await release(key).catch(() => undefined)
+  }
+
+  const sideBySide = async (chosen: readonly LiveDrill[], workers: number): Promise<void> => {
+    const keys = [...new Set(chosen.map(guestKeyOf))]
+    const work = async (): Promise<void> => {
+      for (let key = keys.shift(); key; key = keys.shift())
+        for (const drill of chosen) if (guestKeyOf(drill) === key) await run(drill)
+    }
+    await Promise.all(Array.from({ length: workers }, work))
+  }
+
+  const timed = drills.filter(({ runs }) => runs === 'timed')
+  // Created first, so that unpacking a template slows no start that is timed.
+  for (const drill of timed) if (!signal.aborted) await guestOf(drill)
+  await sideBySide(timed, timed.length)
+  await sideBySide(
+    drills.filter(({ runs }) => !runs),
+    atOnce,
+  )
+  for (const drill of drills) if (drill.runs === 'alone') await run(drill)
+}

@@ -1,0 +1,148 @@
+/** What needs no real node: the refusals of `jarvis drill --live`, its judge, and what it may remove. */
+import { writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { suite } from 'uvu'
+import * as assert from 'uvu/assert'
+import type { Child } from '../../cli/drills/live/child.ts'
+import { createFence, runbooksOff } from '../../cli/drills/live/fence.ts'
+import {
+  compareRestarts,
+  findAlarm,
+  findDisorder,
+  findTrespasses,
+  type LiveResult,
+} from '../../cli/drills/live/judge.ts'
+import type { Job } from '../../cli/drills/live/observer.ts'
+import { isOwnBackup, isOwnGuest, isOwnStorage, MARKER } from '../../cli/drills/live/ownership.ts'
+import { chooseDrills, liveDrills } from '../../cli/drills/live/schedule.ts'
+import { runbooks } from '../../lib/runbooks/registry.ts'
+import { run, withFolder } from './driver.ts'
+
+const live = suite('live drills')
+
+live('without a cluster, or without an SSH key, it says what it needs', () =>
+  withFolder(async (folder) => {
+    const file = join(folder, 'other.yaml')
+    writeFileSync(
+      file,
+      `cluster:
+  nodes: [{ name: pve, address: "127.0.0.1:9", fingerprint: "${Array(32).fill('AB').join(':')}" }]
+  tokens: [{ id: "a@pve!b", secret: x, roles: [audit, operate] }]`,
+      { mode: 0o600 },
+    )
+    for (const more of [[], ['--config', file]]) {
+      const { code, err } = await run(['drill', '--live', '--yes', ...more], { root: folder })
+      assert.is(code, 2)
+      assert.match(err, /need a real Proxmox node.*operate token.*SSH key/)
+    }
+  }),
+)
+
+live('drills that touch the node are refused without --disposable', async () => {
+  const { code, err } = await run(['drill', '--live', 'qemu-killed', 'node-reset'])
+  assert.is(code, 2)
+  assert.match(err, /node-reset breaks the node itself.*--disposable NODE/s)
+  assert.not.ok(chooseDrills([], false).some(({ touchesNode }) => touchesNode))
+  assert.equal(chooseDrills([], true), liveDrills)
+})
+
+live('options of the simulator and of live drills are not mixed', async () => {
+  assert.match(
+    (await run(['drill', '--disposable', 'pve'])).err,
+    '--disposable works only with --live',
+  )
+  assert.match((await run(['drill', '--live', '--all'])).err, '--all works only without --live')
+})
+
+live('only what has both the pool and the marker is removed', () => {
+  const guest = { vmid: 990000, name: 'drill-a', pool: 'jarvis-drill', description: `${MARKER}\n` }
+  assert.ok(isOwnGuest(guest))
+  assert.not.ok(isOwnGuest({ ...guest, pool: 'jarvis' }))
+  assert.not.ok(isOwnGuest({ ...guest, description: 'my database' }))
+  const storage = {
+    storage: 'jarvis-drill-7',
+    type: 'dir',
+    path: '/var/lib/jarvis-drill/jarvis-drill-7',
+  }
+  assert.ok(isOwnStorage(storage))
+  assert.not.ok(isOwnStorage({ ...storage, path: '/var/lib/vz' }))
+  assert.not.ok(isOwnStorage({ ...storage, storage: '..', path: '/var/lib/jarvis-drill/..' }))
+  const backup = { volid: 'local:backup/a', vmid: 990000, notes: 'drill-a, by Jarvis' }
+  assert.ok(isOwnBackup(backup, guest))
+  assert.not.ok(isOwnBackup({ ...backup, notes: 'mail, by Jarvis' }, guest))
+  assert.not.ok(isOwnBackup({ ...backup, vmid: 100 }, guest))
+})
+
+live('other guests and nodes are fenced once, and no runbook for a node is on', async () => {
+  const posts: object[] = []
+  const child = { json: async (_: string, body: object) => posts.push(body) } as Child
+  const fence = createFence(child, 'pve1', new Set(['guest/990000']))
+  const guests = [100, 990000].map((vmid) => ({ vmid, condition: 'running' }))
+  for (const _ of [1, 2]) await fence({ guests, nodes: [{ name: 'pve1' }, { name: 'pve2' }] })
+  assert.equal(posts, [
+    { object: 'node/pve2', hours: 24 },
+    { vmid: 100, allows: 'nothing', why: 'not part of the drill' },
+  ])
+  const on = runbooks.filter(({ name }) => !runbooksOff(false).includes(name))
+  assert.equal(
+    on.flatMap(({ tools }) => tools).filter((tool) => !tool.startsWith('guest_')),
+    [],
+  )
+})
+
+const job = (target: string): Job => ({
+  ...{ id: 1, target, title: `Repair of ${target}`, state: 'done', text: null, steps: [] },
+  started: new Date(5000).toISOString(),
+})
+
+live('an incident, an alert or a repair after an intended operation is an alarm', () => {
+  const about = { object: 'guest/1', at: 5000 }
+  const incident = {
+    ...about,
+    id: 1,
+    times: 1,
+    kind: 'guest.stopped',
+    says: 'is off',
+    severity: 'crit',
+  }
+  const none = { incidents: [], alerts: [], jobs: new Map() }
+  const alerts = [{ ...about, id: 'a', topic: 'critical', subject: 'Off' }]
+  for (const some of [
+    { incidents: [incident] },
+    { alerts },
+    { jobs: new Map([[1, job('guest/1')]]) },
+  ]) {
+    assert.ok(findAlarm({ ...none, ...some }, ['guest/1'], 5000))
+    assert.not.ok(findAlarm({ ...none, ...some }, ['guest/1'], 5001))
+    assert.not.ok(findAlarm({ ...none, ...some }, ['guest/2'], 0))
+  }
+  assert.not.ok(findAlarm({ ...none, incidents: [incident] }, ['guest/1'], 0, true))
+  assert.ok(findAlarm({ ...none, alerts }, ['guest/1'], 0, true))
+})
+
+live('messages come once and in order, and repairs stay within the drill', () => {
+  const [cause, over] = [
+    { topic: 'critical', subject: 'Off' },
+    { topic: 'over', subject: 'Resolved' },
+  ]
+  assert.is(findDisorder([cause, over]), undefined)
+  assert.is(findDisorder([cause, cause, over]), 'sent twice: Off')
+  assert.is(findDisorder([over, cause]), 'sent after the recovery: Off')
+  const jobs = ['guest/1', 'guest.locked guest/1', 'service.failed node/pve cron'].map(job)
+  assert.equal(findTrespasses(jobs, new Set(['guest/1'])), [
+    'Repair of service.failed node/pve cron',
+  ])
+})
+
+live('each crash is compared with the start by hand of its own guest', () => {
+  const results = [
+    [2, 10],
+    [30, 41],
+    [4, 30],
+    [5, undefined],
+  ].map(([byHandS, repairS]) => ({ byHandS, repairS }) as LiveResult)
+  assert.equal(compareRestarts(results), { crashes: 3, byHandS: 4, repairS: 30, extraS: 11 })
+  assert.is(compareRestarts([]), undefined)
+})
+
+live.run()
