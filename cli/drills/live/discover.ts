@@ -60,9 +60,11 @@ export const discover = async (target: Target, wanted: Wanted): Promise<Site> =>
     })
 
   const guests = await target.get<{ vmid: number }[]>('/cluster/resources', { type: 'vm' })
+  // The failed tasks of an earlier guest would count for a new one with its number.
+  const tasks = await target.get<{ id?: string }[]>(`/nodes/${node}/tasks`, { limit: 500 })
+  const used = [...guests.map(({ vmid }) => vmid), ...tasks.map(({ id }) => Number(id))]
   let firstVmid = FIRST_VMID
-  while (guests.some(({ vmid }) => vmid >= firstVmid && vmid < firstVmid + VMIDS))
-    firstVmid += VMIDS
+  while (used.some((vmid) => vmid >= firstVmid && vmid < firstVmid + VMIDS)) firstVmid += VMIDS
   return {
     version: (await target.get<{ version: string }>('/version')).version,
     template,

@@ -35,7 +35,7 @@ export type Job = {
   started: string
   steps: { name: string; state: string; text: string | null; ended: string | null }[]
 }
-export type Approval = { id: number; target: string; tool: string }
+export type Approval = { id: number; tool: string }
 
 export type Observed = {
   /** Each incident again when it comes back or says something else. */

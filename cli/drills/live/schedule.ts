@@ -1,4 +1,4 @@
-/** Chooses live drills, and runs them in phases: the timed ones, those side by side, those alone. */
+/** Chooses live drills, and runs them in phases: those side by side, the timed ones, those alone. */
 import { AppError, messageOf } from '../../../lib/base/errors.ts'
 import { backupDrills } from './backups.ts'
 import { guestFaults } from './guest-faults.ts'
@@ -103,13 +103,13 @@ export const runDrills = async (
     await Promise.all(Array.from({ length: workers }, work))
   }
 
-  const timed = drills.filter(({ runs }) => runs === 'timed')
-  // Created first, so that unpacking a template slows no start that is timed.
-  for (const drill of timed) if (!signal.aborted) await guestOf(drill)
-  await sideBySide(timed, timed.length)
   await sideBySide(
     drills.filter(({ runs }) => !runs),
     atOnce,
   )
+  const timed = drills.filter(({ runs }) => runs === 'timed')
+  // Created first, so that unpacking a template slows no start that is timed.
+  for (const drill of timed) await guestOf(drill).catch(() => undefined)
+  await sideBySide(timed, timed.length)
   for (const drill of drills) if (drill.runs === 'alone') await run(drill)
 }

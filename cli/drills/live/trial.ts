@@ -34,7 +34,7 @@ export type LiveDrill = {
   is: LiveResult['is']
   guest: GuestSpec & { isFenced?: true }
   /**
-   * `timed`: first, on a quiet node. `alone`: beside no other drill, because it stops Jarvis or Proxmox.
+   * `timed`: on a quiet node. `alone`: beside no other drill, because it stops Jarvis or Proxmox.
    * Otherwise beside the drills of other guests.
    */
   runs?: 'timed' | 'alone'
@@ -170,11 +170,14 @@ export const createTrial = (stage: Stage, guest: Guest, result: LiveResult) => {
       { mayAsk = false, on = [object], title = /./ } = {},
     ): Promise<void> {
       const job = await until('repair', async () => {
-        const asked = seen.approvals.find((a) => on.includes(a.target) && !approved.has(a.id))
-        demand(!asked || mayAsk, `${asked?.tool} waits for an approval`)
-        if (asked) await child.approve(asked.id).then(() => approved.add(asked.id))
-        result.approvals = approved.size
         const job = jobsOn(seen, on, since).find((j) => j.id > usedJob && title.test(j.title))
+        const running = job?.steps.find(({ state }) => state === 'running')
+        const asked = seen.approvals.find(({ id }) => running?.text === `waits for approval #${id}`)
+        demand(!asked || mayAsk, `${asked?.tool} waits for an approval`)
+        if (asked && !approved.has(asked.id)) {
+          result.approvals = approved.add(asked.id).size
+          await child.approve(asked.id)
+        }
         demand(job?.state !== 'failed', `${job?.title}: ${job?.text}`)
         const steps = job?.steps.filter(({ name }) => /^\d/.test(name)) ?? []
         return steps.every(({ state }) => state === 'done') && job && { ...job, steps }
