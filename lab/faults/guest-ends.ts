@@ -1,4 +1,5 @@
 /** Ends a guest without a task, with the lines that a node logs then (test/recordings/guest-ends/). */
+import { hasAilment } from '../world/ailments.ts'
 import { type Guest, isRunning } from '../world/types.ts'
 import type { World } from '../world/world.ts'
 
@@ -44,7 +45,10 @@ const machineLines = (vmid: number, ending: Ending): Line[] => {
 
 export const endGuest = (world: World, guest: Guest, ending: Ending): void => {
   if (!isRunning(guest)) return
+  const node = world.node(guest.node)!
   const lines = (guest.kind === 'lxc' ? containerLines : machineLines)(guest.vmid, ending)
-  for (const [tag, text] of lines) world.note(world.node(guest.node)!, tag, text)
+  for (const [tag, text] of lines)
+    if (!hasAilment(node, 'no-evidence') || !/^(?:lxc|qmeventd)/.test(tag))
+      world.note(node, tag, text)
   world.kill(guest)
 }

@@ -120,7 +120,18 @@ export const changeSize = (guest: Guest, verb: string, words: readonly string[])
   return {}
 }
 
+/** `install` and `rm`, only for the files of crash evidence. */
+const changeEvidence =
+  (isRemoved: boolean): Command =>
+  (words, { node }) => {
+    if (!words.at(-1)?.endsWith('jarvis.conf')) return failure('Read-only file system')
+    setAilment(node, 'no-evidence', isRemoved)
+    return {}
+  }
+
 export const cureCommands: Record<string, Command> = {
+  install: changeEvidence(false),
+  rm: changeEvidence(true),
   chronyc,
   // The key of the cluster's certificate is always readable.
   openssl: () => ({}),

@@ -88,6 +88,14 @@ const answers: [part: string, answer: Answer][] = [
   ['/proc/mdstat', either('raid-degraded', array('[2/1] [U_]'))],
   ['/proc/mounts', mounts],
   [
+    'ps -C qmeventd',
+    either(
+      'no-evidence',
+      'qmeventd: /usr/sbin/qmeventd /var/run/qmeventd.sock\n',
+      '/etc/systemd/system/qmeventd.service.d/jarvis.conf\n/usr/share/lxc/config/common.conf.d/90-jarvis.conf\nqmeventd: /usr/sbin/qmeventd -f -v /var/run/qmeventd.sock\n',
+    ),
+  ],
+  [
     'pgrep -x dockerd',
     either('docker-blocks', '1\n-P FORWARD DROP\n-A FORWARD -j DOCKER-USER\n-N DOCKER-USER\n'),
   ],

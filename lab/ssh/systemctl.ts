@@ -43,6 +43,7 @@ export const systemctl: Command = (words, place, world) => {
     return failed ? lines('0 loaded units listed.') : listUnits(all)
   }
   if (verb === 'is-system-running') return lines('running')
+  if (verb === 'daemon-reload') return {}
   const name = (rest[0] ?? '').replace(/\.service$/, '')
   // Samba is installed here, and listed only while it fails.
   if (name === 'smbd' && !place.guest) return failedSamba(place.node, verb)

@@ -25,6 +25,7 @@ export const ailments = {
   'machine-stray': 'runs a virtual machine without a configuration',
   'updates-waiting': 'has security updates waiting',
   'ssh-passwords': 'accepts passwords over SSH',
+  'no-evidence': 'does not log whether a guest crashed or was shut down',
   'firewall-off': 'is in a cluster without a firewall',
   'ceph-empty': 'is in a cluster with Ceph but without disks for it',
 } as const

@@ -44,7 +44,7 @@ export type Node = {
 }
 
 /** Why QEMU holds a virtual machine although its process runs. */
-export type Halt = 'paused' | 'io-error' | 'guest-panicked'
+export type Halt = 'paused' | 'io-error' | 'guest-panicked' | 'prelaunch'
 
 export type GuestState = {
   at: number

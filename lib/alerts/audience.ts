@@ -14,6 +14,7 @@ const ADVICE: ReadonlySet<ProblemKind> = new Set([
   'node.io-wait',
   'node.log',
   'node.maintenance',
+  'node.no-evidence',
   'guest.disk',
   'guest.memory',
   'guest.no-backup',

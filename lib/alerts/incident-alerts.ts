@@ -194,7 +194,7 @@ export const createIncidentAlerts = (options: IncidentAlertsOptions) => {
     }
     const message = { ...recoveryMessage(incident, repair), url: link(paths.incident(id)) }
     for (const channel of channels().filter(isTold)) {
-      // Whoever was woken by the alarm does not wait until the morning for the recovery.
+      // A channel that got the alarm at night gets the recovery at night too.
       const isUrgent = last.get(channel.id) === 'critical'
       queue(message, { incident: id, delay, to: [channel], isUrgent })
     }

@@ -140,13 +140,13 @@ export const createCluster = (options: ClusterOptions): Cluster => {
         source: proxmox,
         poll,
         online,
-        onSilent: (node) => probes.expire(node),
+        onSilent: (node) => probes.expireOne('thinPools', node),
       }),
       ...(options.ssh ? [temperatureProbe({ ...shared, ssh: options.ssh, nodes: reachable })] : []),
       ...(options.ssh
         ? [containerProbe({ ssh: options.ssh, hosts: options.containerHosts ?? [], store })]
         : []),
-      ...factProbes({ health: proxmox.health, ssh: options.ssh, store, online }),
+      ...factProbes({ health: proxmox.health, ssh: options.ssh, store, results, online }),
     ],
   })
   if (!options.ssh) readings.temperatures = failed(readings.temperatures, noSshError(), clock.now())
@@ -154,7 +154,8 @@ export const createCluster = (options: ClusterOptions): Cluster => {
   /** `node/pve`, `service/pve/corosync`: what was mended should not look broken until the next read. */
   const stopListening = [
     bus.on('action.finished', ({ tool, target }) => {
-      probes.expire(parseKey(target).ref.split('/')[0]!)
+      const node = parseKey(target).ref.split('/')[0]!
+      probes.expire(node, ...(tool === 'crash_evidence' ? ['crashEvidence'] : []))
       if (tool === 'guest_backup') void probes.readNow('backups').then(updateSnapshot)
     }),
     // Hints of the poll that something else on the node may have changed too.

@@ -57,6 +57,7 @@ export const problemKinds = {
   'node.io-wait': load('Disks too slow'),
   'node.out-of-memory': fact('Node ran out of memory'),
   'node.log': fact('Log too large'),
+  'node.no-evidence': fact('Crash evidence off'),
   'node.maintenance': fact('Node in maintenance'),
   'node.api': rechecked('API of a node does not answer'),
   'node.ssh': twice('No access over SSH', 5),

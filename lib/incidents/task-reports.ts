@@ -1,9 +1,9 @@
 /** Reads the log of an ended task once, and keeps only what it says: why it failed, and for which guests. */
 import { type Clock, isWithin, minutes } from '../base/clock.ts'
 import { messageOf } from '../base/errors.ts'
+import { backupResultsIn, type Reason, reasonIn } from '../base/failure-reasons.ts'
 import type { Log } from '../base/log.ts'
 import type { Upid, Vmid } from '../proxmox/types.ts'
-import { backupResultsIn, type Reason, reasonIn } from './failure-reasons.ts'
 
 export type TaskReport = {
   reason: Reason

@@ -4,11 +4,12 @@
  */
 import type { Clock } from '../base/clock.ts'
 import { AppError, toAppError } from '../base/errors.ts'
+import { type Reason, reasonIn } from '../base/failure-reasons.ts'
 import { filled, flag, number, present, type Row, row, text } from './decode.ts'
 import { path } from './path.ts'
 import type { CallOptions, Calls } from './request.ts'
 import { type StorageConfig, storageConfigs } from './storage.ts'
-import type { Vmid } from './types.ts'
+import type { Upid, Vmid } from './types.ts'
 
 export type DiskHealth = {
   /** `sda`, `nvme0n1`. */
@@ -29,7 +30,15 @@ export type Certificate = {
   /** Proxmox renews it through ACME, for example at Let's Encrypt. */
   isAcme: boolean
 }
-export type ReplicationJob = { id: string; guest: Vmid; failures: number }
+/** Only a job that fails has the optional fields. */
+export type ReplicationJob = {
+  id: string
+  guest: Vmid
+  failures: number
+  target?: string
+  isDisabled?: boolean
+  reason?: Reason
+}
 export type ReplicationState = ReplicationJob & {
   target: string
   isDisabled: boolean
@@ -37,8 +46,13 @@ export type ReplicationState = ReplicationJob & {
   /** Start of its last run in seconds since 1970; 0 before the first, and after `schedule-now`. */
   lastTry: number
 }
-/** The newest backup task for a guest, or for several (`guest` undefined). Times in ms. */
-export type BackupRun = { guest?: Vmid | undefined; endedAt: number; hasFailed: boolean }
+/** A backup task for a guest, or for several (`guest` undefined). Times in ms. */
+export type BackupRun = {
+  upid?: Upid | undefined
+  guest?: Vmid | undefined
+  endedAt: number
+  hasFailed: boolean
+}
 export type CephHealth = { state: 'ok' | 'warning' | 'error'; osds: number }
 
 type NodeCall<T> = (node: string, options?: CallOptions) => Promise<T>
@@ -216,6 +230,11 @@ export const replication = (data: unknown): ReplicationJob[] =>
     id: needed(text(r.id), 'job'),
     guest: needed(number(r.guest), 'guest'),
     failures: needed(number(r.fail_count), 'fail count'),
+    ...(Boolean(number(r.fail_count)) && {
+      target: text(r.target) ?? '',
+      isDisabled: flag(r.disable),
+      reason: reasonIn([text(r.error) ?? '']),
+    }),
   }))
 
 export const replicationStates = (data: unknown): ReplicationState[] =>
@@ -230,17 +249,21 @@ export const replicationStates = (data: unknown): ReplicationState[] =>
 /** Stopped by a person: during the backup of a guest, or between two. */
 const STOPPED = /^(?:received interrupt|interrupted by signal)$/
 
-/** The newest run for each guest; Proxmox lists the newest first. */
+/** Jobs have no name in the list, and a node may have several. */
+const MOST_JOBS = 10
+
+/** The newest run for each guest, and the newest jobs for several; Proxmox lists the newest first. */
 export const backupRuns = (data: unknown): BackupRun[] => {
-  const newest = new Map<string, BackupRun>()
+  const runs: BackupRun[] = []
   for (const r of listOf(data)) {
-    const [id, status, end] = [text(r.id) ?? '', text(r.status), number(r.endtime)]
+    const [guest, status, end] = [number(text(r.id) ?? ''), text(r.status), number(r.endtime)]
     needed(text(r.type), 'type')
-    if (!status || end === undefined || newest.has(id) || STOPPED.test(status)) continue
+    if (!status || end === undefined || STOPPED.test(status)) continue
+    if (runs.filter((run) => run.guest === guest).length >= (guest ? 1 : MOST_JOBS)) continue
     const hasFailed = status !== 'OK' && !status.startsWith('WARNINGS')
-    newest.set(id, { guest: number(id), endedAt: end * 1000, hasFailed })
+    runs.push({ upid: text(r.upid), guest, endedAt: end * 1000, hasFailed })
   }
-  return [...newest.values()]
+  return runs
 }
 
 /** `pve1 (maintenance mode, Fri Nov 20 …)` (PVE/API2/HA/Status.pm). */

@@ -1,6 +1,7 @@
 /** All runbooks. The first whose steps fit a problem mends it. */
 import { restartContainer } from './books/containers.ts'
 import { retryBackup, runReplication, scanStorage } from './books/copies.ts'
+import { addCrashEvidence } from './books/evidence.ts'
 import {
   growDisk,
   raiseMemory,
@@ -50,4 +51,5 @@ export const runbooks: readonly Runbook[] = [
   retryBackup,
   runReplication,
   scanStorage,
+  addCrashEvidence,
 ]

@@ -158,7 +158,7 @@ export const createApprovalFlow = (options: Options) => {
     const tool = requireTool(name)
     if (tool.kind === 'read') throw new AppError('not-found', `${name} needs no approval.`)
     const prepared = await tool.prepare(context, tool.parse(args).args)
-    if (!tool.withoutQuorum) await requireQuorum(options.proxmox)
+    if (!tool.withoutQuorum && !prepared.withoutQuorum) await requireQuorum(options.proxmox)
     const verdict = safety.judge({
       tool: name,
       args,

@@ -3,6 +3,7 @@ import type { Connected } from '../../jarvis.ts'
 import type { OnStop } from '../base/cleanup.ts'
 import type { Jobs } from '../jobs/jobs.ts'
 import type { Llm } from '../llm/llm.ts'
+import { addCrashEvidence } from '../runbooks/books/evidence.ts'
 import { createInvestigations } from '../runbooks/investigations/investigations.ts'
 import { createOwnRunbooks } from '../runbooks/own-runbooks.ts'
 import { createRunbooks } from '../runbooks/runbooks.ts'
@@ -30,7 +31,8 @@ export const openRepairs = (services: ForRunbooks, onStop: OnStop) => {
     refresh: () => cluster.refresh(),
     canOperate: () => services.proxmox.tokenId('operate') !== undefined,
     macOf: (node) => services.macs.of(node)?.mac,
-    off,
+    // Nothing is installed on a node without the consent of its owner.
+    off: config.repairs.crashEvidence ? off : [...off, addCrashEvidence.name],
     own: createOwnRunbooks(join(config.data, 'runbooks')),
   })
   onStop(() => runbooks.close())

@@ -24,7 +24,7 @@ const FIRST_VMID = 990_000
 const VMIDS = 100
 
 export const readEvidence = async (target: Target): Promise<CrashEvidence> =>
-  crashEvidence.parse(`${await target.sh(`set +e\n${crashEvidence.script}`)} \n`)
+  crashEvidence.parse(`${(await target.sh(`set +e\n${crashEvidence.script}`)).trimEnd()}\n`)
 
 export const discover = async (target: Target, wanted: Wanted): Promise<Site> => {
   const { node } = target

@@ -5,15 +5,7 @@
  */
 import { seconds } from '../../../lib/base/clock.ts'
 import { isHaManaged } from '../../world/ha.ts'
-import {
-  configPath,
-  type Guest,
-  type Halt,
-  haltOf,
-  inBrief,
-  isRunning,
-  type Kind,
-} from '../../world/types.ts'
+import { configPath, type Guest, haltOf, inBrief, isRunning, type Kind } from '../../world/types.ts'
 import { boolean, integer, type Rules, storageId, text } from '../parameters.ts'
 import { died, noQuorum, wrongParameters } from '../response.ts'
 import { type Call, type Kit, type Route, route } from '../routing.ts'
@@ -147,7 +139,7 @@ const verbs: Verb[] = [
     run: async ({ world }, guest, _, { take }) => {
       await take(300)
       // A machine that stood still waits for a resume (recorded with QEMU 10.0).
-      if (haltOf(guest)) world.become(guest, 'running', 'prelaunch' as Halt)
+      if (haltOf(guest)) world.become(guest, 'running', 'prelaunch')
       else world.restart(guest)
     },
   },

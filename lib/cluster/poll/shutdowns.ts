@@ -1,4 +1,4 @@
-/** Notices that a node is being shut down outside Jarvis: Proxmox then runs the task `stopall`. */
+/** Detects that a node is being shut down outside Jarvis: Proxmox then runs the task `stopall`. */
 import { minutes } from '../../base/clock.ts'
 import type { Readings } from './readings.ts'
 
@@ -16,15 +16,16 @@ export const noteShutdowns = (
   for (const { type, node, user, endtime } of rows) {
     if (type !== 'stopall') continue
     const known = memory.nodes.get(node) ?? { reach: 'online' as const, since: now }
-    const isRebooting = known.planned?.command === 'reboot' && now < known.planned.until
-    if (known.reach === 'offline' || isRebooting) continue
+    // Jarvis has asked for it, or knows that it is a reboot.
+    const isExpected = known.planned && !known.planned.by && now < known.planned.until
+    if (known.reach === 'offline' || isExpected) continue
     if (endtime !== undefined) {
       const report = nodeReports.get(node)
       const endedAt = endtime * 1000 - (clocks.get(node) ?? 0)
       const hasRunOn = report?.uptime !== undefined && report.at > endedAt + OFFLINE_WITHIN_MS
       if (hasRunOn || rows.some((t) => t.node === node && t.starttime > endtime)) continue
     }
-    const until = Math.max(now + VALID_MS, known.planned?.until ?? 0)
+    const until = now + VALID_MS
     memory.nodes.set(node, { ...known, planned: { command: 'shutdown', until, by: user } })
   }
 }

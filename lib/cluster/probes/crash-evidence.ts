@@ -2,8 +2,7 @@
  * Two files that make a node log whether a guest crashed or was shut down from inside. By default its
  * journal has the same lines for both.
  */
-import { AppError } from '../../base/errors.ts'
-import type { ProbeCommand } from './command.ts'
+import { probeCommand, unreadable } from './command.ts'
 
 const HEAD =
   '# Written by Jarvis, so that the journal tells a crash from a shutdown. Safe to delete.\n'
@@ -23,12 +22,14 @@ export const QEMU_FILE = {
 /** `partial`: one file is missing, or qmeventd does not run with it. */
 export type CrashEvidence = 'on' | 'partial' | 'off'
 
-export const crashEvidence: ProbeCommand<CrashEvidence> = {
+export const crashEvidence = probeCommand<CrashEvidence>({
+  program: 'ls and ps',
+  lines: /^(?:\/\S+jarvis\.conf|qmeventd: .*)$/,
   script: `ls ${LXC_FILE.path} ${QEMU_FILE.path} 2>/dev/null
 echo "qmeventd: $(ps -C qmeventd -o args= | head -n 1)"`,
   parse(output) {
     const command = /^qmeventd: (.*)\n$/m.exec(output)?.[1]
-    if (command === undefined) throw new AppError('failed', 'Jarvis could not read the answer.')
+    if (command === undefined) throw unreadable('ls and ps')
     const found = [
       output.includes(`${LXC_FILE.path}\n`),
       output.includes(`${QEMU_FILE.path}\n`),
@@ -37,4 +38,4 @@ echo "qmeventd: $(ps -C qmeventd -o args= | head -n 1)"`,
     if (found.every(Boolean)) return 'on'
     return found[0] || found[1] ? 'partial' : 'off'
   },
-}
+})

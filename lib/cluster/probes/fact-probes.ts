@@ -1,7 +1,7 @@
 /** Makes a probe of every topic. */
 import type { Health } from '../../proxmox/health.ts'
 import { runOnNode, type SshAccess } from './command.ts'
-import type { createProbeResults } from './results.ts'
+import type { createProbeResults, ProbeResults } from './results.ts'
 import type { Probe } from './scheduler.ts'
 import { clusterTopics, commandTopics, nodeTopics, type Timing } from './topics.ts'
 
@@ -10,11 +10,16 @@ export type FactProbesOptions = {
   /** Without it, nothing is read by commands. */
   ssh?: SshAccess | undefined
   store: ReturnType<typeof createProbeResults>['store']
+  results?: ProbeResults | undefined
   /** Names of the nodes that are on. */
   online(): string[]
 }
 
-export const factProbes = ({ health, ssh, store, online }: FactProbesOptions): Probe[] => {
+/** The services that the API lists (pve-manager, PVE/API2/Services.pm). */
+const OF_PROXMOX =
+  /^((?:pve|proxmox-)[\w-]+|chrony|corosync|cron|ksmtuned|lxcfs|postfix|qmeventd|spiceproxy|sshd?|systemd-(?:journald|timesyncd))(?:\.service)?$/
+
+export const factProbes = ({ health, ssh, store, results, online }: FactProbesOptions): Probe[] => {
   const probe = (
     [name, { every }]: [string, Timing],
     more: Pick<Probe, 'needsApi' | 'nodes' | 'lane'>,
@@ -24,14 +29,28 @@ export const factProbes = ({ health, ssh, store, online }: FactProbesOptions): P
   // Each node answers three calls at a time, and the poll needs them (measured on PVE 9.2.11).
   const byApi = { needsApi: true, lane: () => 'api' }
   const bySsh = { needsApi: false, nodes: online, lane: (node: string) => `ssh ${node}` }
+  /** The API starts a process for each service, which stalls a slow node for 20 s. SSH tells the same. */
+  const failedServices = (timing: Timing): Probe => {
+    const unitsOn = (node: string) => ssh && results?.node('failedUnits', node)
+    const isAwaited = (units: ReturnType<typeof unitsOn>) =>
+      units && !units.isKnown && !units.failure
+    const nodes = () => online().filter((node) => !isAwaited(unitsOn(node)))
+    return probe(['failedServices', timing], { ...byApi, nodes }, async (node) => {
+      const units = unitsOn(node)
+      if (!units?.isKnown) return health.node.failedServices(node, { timeout: timing.limit })
+      return units.value.flatMap((unit) => OF_PROXMOX.exec(unit)?.[1] ?? [])
+    })
+  }
   return [
     ...entriesOf(clusterTopics).map(([name, timing]) =>
       probe([name, timing], byApi, () => health.cluster[name]({ timeout: timing.limit })),
     ),
     ...entriesOf(nodeTopics).map(([name, timing]) =>
-      probe([name, timing], { ...byApi, nodes: online }, (node) =>
-        health.node[name](node, { timeout: timing.limit }),
-      ),
+      name === 'failedServices'
+        ? failedServices(timing)
+        : probe([name, timing], { ...byApi, nodes: online }, (node) =>
+            health.node[name](node, { timeout: timing.limit }),
+          ),
     ),
     ...(ssh ? entriesOf(commandTopics) : []).map(([name, { command, ...timing }]) =>
       probe([name, timing], bySsh, async (node) =>

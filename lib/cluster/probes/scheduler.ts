@@ -33,6 +33,8 @@ export type Scheduler = {
   readDue(options: { hasApi: boolean }): void
   /** Reads what changes quickly on a node again with the next poll, because somebody worked on it. */
   expire(node: string, ...slowOnes: string[]): void
+  /** The same for one probe, on a node that may be overloaded. */
+  expireOne(name: string, node: string): void
   /** Reads a probe of the cluster now, unless it is being read. Never rejects. */
   readNow(name: string): Promise<void>
   /** One row per probe: its latest start, slowest node and first failure. */
@@ -129,6 +131,7 @@ export const createScheduler = ({
         if (probe.nodes && (probe.every <= QUICK_MS || slowOnes.includes(probe.name)))
           delete runOf(probe, node).startedAt
     },
+    expireOne: (name, node) => void delete runs.get(`${name} ${node}`)?.startedAt,
     async readNow(name) {
       const probe = probes.find((p) => p.name === name)
       const run = probe && runOf(probe, '')

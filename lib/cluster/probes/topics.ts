@@ -18,6 +18,7 @@ import { strayMachines } from './commands/stray-machines.ts'
 import { stuckProcesses } from './commands/stuck-processes.ts'
 import { hiddenUsbDisks } from './commands/usb-disks.ts'
 import type { UnhealthyContainers } from './containers.ts'
+import { crashEvidence } from './crash-evidence.ts'
 
 export type Timing = { every: number; limit: number }
 
@@ -65,6 +66,7 @@ export const commandTopics = {
   // Half a second of processor time.
   securityUpdates: run(securityUpdates, hours(1), seconds(60)),
   acceptsPasswords: run(acceptsPasswords, hours(6)),
+  crashEvidence: run(crashEvidence, hours(6)),
 }
 
 type Answers<T> = {

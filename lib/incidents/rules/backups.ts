@@ -1,14 +1,14 @@
 /** Backups and copies of guests: missing, old, failed. Templates are not counted. */
 import { days, isFresh } from '../../base/clock.ts'
+import type { Reason } from '../../base/failure-reasons.ts'
 import { age } from '../../base/format.ts'
 import { isKeyOf, keyOf, parseKey } from '../../base/keys.ts'
 import { harmless, nameOf } from '../../base/sanitize.ts'
 import { findGuest } from '../../cluster/state/find-guest.ts'
 import type { BackupState, NodeState } from '../../cluster/state/types.ts'
 import type { BackupRun } from '../../proxmox/health.ts'
-import type { Upid, Vmid } from '../../proxmox/types.ts'
+import type { Vmid } from '../../proxmox/types.ts'
 import { about, isKnownOn } from '../fact-rules.ts'
-import type { Reason } from '../failure-reasons.ts'
 import {
   guestKey,
   guestName,
@@ -104,15 +104,10 @@ const runsOn = ({ probes, snapshot }: Scene, node: NodeState): Run[] => {
       : [],
   )
   const earlier = (read.isKnown ? read.value : []).map((run): Run => ({ ...run, node }))
-  return [
-    ...seen,
-    ...earlier.filter(
-      ({ upid, endedAt }) => !seen.some((run) => run.upid === upid || run.endedAt === endedAt),
-    ),
-  ]
+  return [...seen, ...earlier.filter(({ upid }) => !seen.some((run) => run.upid === upid))]
 }
 
-type Run = BackupRun & { node: NodeState; upid?: Upid | undefined; status?: string | undefined }
+type Run = BackupRun & { node: NodeState; status?: string | undefined }
 /** `reason` undefined: it succeeded. */
 type Result = { run: Run; reason: Reason | undefined }
 
@@ -184,13 +179,20 @@ const replicationFailed: Rule = {
     onlineNodes(scene).flatMap((node) => {
       const jobs = scene.probes.node('replication', node.name)
       return (jobs.isKnown ? jobs.value : [])
-        .filter(({ failures }) => failures > 0)
-        .map(({ id, guest, failures }) =>
+        .filter(({ failures, isDisabled }) => failures > 0 && !isDisabled)
+        .map(({ id, guest, failures, target, reason }) =>
           Object.assign(
             about(node, {
-              says: 'fails, so its copy gets old',
+              says: `fails, so its copy gets old${reason && reason.code !== 'unknown' ? `: ${reason.says}` : ''}`,
+              // It follows from a shutdown that somebody has asked for.
+              severity: scene.snapshot.nodes.some((n) => n.name === target && n.planned)
+                ? 'info'
+                : 'warn',
               evidence: [{ label: 'Failed tries', value: String(failures) }],
-              nextStep: `Read the log of job ${nameOf(id)} under Replication.`,
+              nextStep:
+                reason && reason.code !== 'unknown'
+                  ? reason.nextStep
+                  : `Read the log of job ${nameOf(id)} under Replication.`,
               detail: nameOf(id),
             }),
             { object: keyOf('guest', guest), name: `Replication of ${nameIn(scene, guest)}` },

@@ -1,9 +1,10 @@
 /** Guests that should run and do not. */
+
+import type { Reason } from '../../base/failure-reasons.ts'
 import { parseKey } from '../../base/keys.ts'
 import { nameOf } from '../../base/sanitize.ts'
 import { findGuest } from '../../cluster/state/find-guest.ts'
 import type { GuestState } from '../../cluster/state/types.ts'
-import type { Reason } from '../failure-reasons.ts'
 import { type GuestEnd, isCrash } from '../guest-end-store.ts'
 import { DEFAULT_POLICY } from '../restart-policies.ts'
 import { guestKey, guestName, guestRule, seesGuest, taskReport } from '../scene.ts'
@@ -24,7 +25,9 @@ type Words = Pick<Assessment, 'says' | 'nextStep' | 'evidence'>
 
 const causeIs = (value: string) => [{ label: 'Cause', value }]
 
-const wordsFor = ({ node }: GuestState, { sign, since }: GuestEnd): Words => {
+const wordsFor = ({ node }: GuestState, { sign, since }: GuestEnd, { probes }: Scene): Words => {
+  const evidence = probes.node('crashEvidence', node)
+  const hasEvidence = evidence.isKnown && evidence.value === 'on'
   const result = [{ label: 'Result', value: sign ?? '' }]
   switch (sign) {
     case 'oom-kill':
@@ -59,8 +62,7 @@ const wordsFor = ({ node }: GuestState, { sign, since }: GuestEnd): Words => {
         evidence: causeIs(
           'unknown: no task stopped it, and the journal shows no crash or shutdown',
         ),
-        nextStep:
-          'Start it, or say that it is meant to be off. Crash evidence, which the page of its node offers, tells crashes from shutdowns.',
+        nextStep: `Start it, or say that it is meant to be off.${hasEvidence ? '' : ` To tell crashes from shutdowns, switch crash evidence on: see the page of ${nameOf(node)}; it needs SSH.`}`,
       }
   }
 }
@@ -121,7 +123,7 @@ const assess = (guest: GuestState, end: GuestEnd, scene: Scene): Finding | undef
     severity: end.shouldRun ? 'crit' : 'warn',
     cause: end.sign,
     mayRepair: mayRestart(guest, end, scene, reason || undefined),
-    ...(reason ? failedStartWords(guest, end, reason, scene) : wordsFor(guest, end)),
+    ...(reason ? failedStartWords(guest, end, reason, scene) : wordsFor(guest, end, scene)),
   }
 }
 

@@ -3,7 +3,7 @@ import { hours, isFresh, minutes } from '../../base/clock.ts'
 import { count, dateTime, percent } from '../../base/format.ts'
 import { nameOf } from '../../base/sanitize.ts'
 import type { GuestState, NodeState, Sensor } from '../../cluster/state/types.ts'
-import { about, judgeNodes } from '../fact-rules.ts'
+import { about, judgeNodes, nodeFactRule } from '../fact-rules.ts'
 import {
   guestName,
   nodeKey,
@@ -200,4 +200,27 @@ const maintenance: Rule = {
   sees: (scene, object) => seesNode(scene, object) && scene.probes.cluster('maintenance').isKnown,
 }
 
-export const nodeRules: readonly Rule[] = [lost, asked, restarted, silent, disk, hot, maintenance]
+const noEvidence = nodeFactRule('node.no-evidence', 'crashEvidence', (state) =>
+  state === 'on'
+    ? []
+    : [
+        {
+          says: 'does not log whether a guest crashed or was shut down from inside',
+          severity: 'info',
+          evidence: [{ label: 'Crash evidence', value: state }],
+          nextStep:
+            'Switch crash evidence on, so that crashed guests are restarted: two small files on the node.',
+        },
+      ],
+)
+
+export const nodeRules: readonly Rule[] = [
+  lost,
+  asked,
+  restarted,
+  silent,
+  disk,
+  hot,
+  maintenance,
+  noEvidence,
+]

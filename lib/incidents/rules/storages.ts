@@ -13,6 +13,12 @@ const titleOf = (storage: StorageState) => ({
   name: `Storage ${nameOf(storage.id)}`,
 })
 
+/** A storage that has gone offline is as full as it was. One that was disabled no longer matters. */
+const seesUse: Rule['sees'] = (scene, object) => {
+  const storage = scene.snapshot.storages.find((s) => storageKey(s) === object)
+  return seesStorage(scene, object) && storage?.why !== 'not active'
+}
+
 const full: Rule = {
   kind: 'storage.full',
   find: ({ snapshot, thresholds }) =>
@@ -28,7 +34,7 @@ const full: Rule = {
         nextStep: 'Delete what is no longer needed: old backups, images, unused disks.',
       }
     }),
-  sees: seesStorage,
+  sees: seesUse,
 }
 
 /** By the trend of the last days; a storage that is full already is reported as such. */
@@ -49,7 +55,7 @@ const filling: Rule = {
         nextStep: 'Make room, or move disks to another storage.',
       }
     }),
-  sees: seesStorage,
+  sees: seesUse,
 }
 
 /** Enabled storages that their online nodes cannot use. */

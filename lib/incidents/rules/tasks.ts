@@ -14,11 +14,14 @@ const SHOWN_MS = hours(1)
 /** Proxmox refreshes them once a day at a random time, so the next failure continues the incident. */
 const PACKAGES_MS = hours(48)
 
-/** A later run of the same task on the same object replaces it. */
+const CREATES = /^(?:vz|qm)(?:create|restore)$/
+const DESTROYS = /^(?:vz|qm)destroy$/
+
+/** A later run of the same task on the same object replaces it, and so does another guest with that number. */
 const isRepeated = (task: TaskState, all: readonly TaskState[]) =>
   all.some(
     (t) =>
-      t.type === task.type &&
+      (t.type === task.type || CREATES.test(t.type) || DESTROYS.test(t.type)) &&
       t.object === task.object &&
       (t.object !== '' || t.node === task.node) &&
       t.start > task.start &&
@@ -62,6 +65,9 @@ const failed: Rule = {
 /** `Backup of 303 homeassistant`, `Package lists on pve` */
 const objectOf = ({ snapshot }: Scene, { type, object, node }: TaskState) => {
   const what = taskTypeIn(type) ?? nameOf(type)
+  // The guest of a failed creation comes and goes.
+  if (CREATES.test(type))
+    return { object: keyOf('node', node), name: `${what} of ${nameOf(object)} on ${nameOf(node)}` }
   const guest = findGuest(snapshot, Number(object))
   return guest
     ? { object: keyOf('guest', guest.vmid), name: `${what} of ${guestName(guest)}` }

@@ -24,6 +24,8 @@ export const checkEnvironments = async (
     const rights = flagsOf(await session.call('GET', '/access/permissions'))
     const read = await Promise.allSettled(cluster.nodes.map(({ name }) => readNode(session, name)))
     // Nodes that do not answer have findings of their own.
+    if (read.every(({ status }) => status === 'rejected'))
+      return warn(NAME, 'Could not read the storages of any node.')
     const nodes = read
       .flatMap((result) => (result.status === 'fulfilled' ? [result.value] : []))
       .filter(({ disks }) =>

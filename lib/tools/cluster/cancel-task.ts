@@ -11,6 +11,7 @@ import {
   type ReadBack,
   type ToolContext,
 } from '../define-tool.ts'
+import { requireOperateRole } from '../guests/target.ts'
 import { readUntilExpected } from '../verify.ts'
 
 export const cancelTask = defineActionTool({
@@ -33,6 +34,7 @@ export const cancelTask = defineActionTool({
     }),
   key: ({ upid }) => keyOf('task', upid),
   prepare: async (context, { upid }): Promise<PreparedAction> => {
+    requireOperateRole(context)
     const own = ownerOf(upid) === context.ownToken()
     // A token sees its own tasks; those of others only with Sys.Audit.
     const role = own ? 'operate' : 'audit'

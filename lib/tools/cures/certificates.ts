@@ -114,5 +114,3 @@ export const certificateRestore = nodeCure({
     { words: ['systemctl', 'restart', 'pveproxy'] },
   ],
 })
-// Its approval must not ask the API for quorum either. Without quorum, no file in /etc/pve changes.
-certificateRestore.withoutQuorum = true

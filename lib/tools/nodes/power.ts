@@ -15,6 +15,7 @@ import {
   type ToolContext,
 } from '../define-tool.ts'
 import { findNode, nodeInput } from '../find-target.ts'
+import { requireOperateRole } from '../guests/target.ts'
 import {
   describeMargin,
   describeRunningGuests,
@@ -44,6 +45,7 @@ const nodePowerTool = ({ command, byHand, undo, ...tool }: NodePowerTool) =>
     input: () => z.strictObject({ node: nodeInput }),
     key: ({ node }) => keyOf('node', node),
     async prepare(context, { node: wanted }): Promise<PreparedAction> {
+      requireOperateRole(context)
       const { name: node } = findNode(context.snapshot(), wanted)
       const votes = await readVotes(context, node)
       requireQuorumWithout(votes, node, byHand)

@@ -19,6 +19,7 @@ import {
   type ToolContext,
 } from '../define-tool.ts'
 import { findOnlineNode, joinNames, nodeInput, unknownName } from '../find-target.ts'
+import { requireOperateRole } from '../guests/target.ts'
 import { readUntilExpected } from '../verify.ts'
 
 /** The API proxy of a node needs some seconds until it answers again. */
@@ -46,6 +47,7 @@ export const serviceRestart = defineActionTool({
     }),
   key: ({ node, service }) => keyOf('service', node, unitName(service)),
   async prepare(context, { node: wanted, service: given }): Promise<PreparedAction> {
+    requireOperateRole(context)
     const { proxmox, snapshot, clock } = context
     const node = findOnlineNode(snapshot(), wanted, clock.now()).name
     const unit = unitName(given)

@@ -52,6 +52,7 @@ const cases: Record<keyof typeof commands, Record<string, unknown>> = {
     'samba/open-share': { openShares: ['media_files'], errors: 2 },
   },
   securityUpdates: { 'apt/current': 0, 'apt/security-update': 1 },
+  crashEvidence: { 'ps/evidence-on': 'on', 'ps/evidence-off': 'off' },
   acceptsPasswords: { 'sshd/passwords': true, 'sshd/keys-only': false },
   unhealthyContainers: { 'docker/none-unhealthy': [], 'docker/unhealthy': ['sick'] },
   temperatures: {
@@ -119,7 +120,11 @@ probes('answers of Proxmox: a thin pool, and a job whose error has spaces', asyn
     [pool?.name, pool?.data.toFixed(4), pool?.metadata.toFixed(4)],
     ['pve/data', '0.0072', '0.1068'],
   )
-  assert.equal(await node.replication('pve2'), [{ id: '101-0', guest: 101, failures: 1 }])
+  const [job] = await node.replication('pve2')
+  assert.equal(
+    [job!.id, job!.guest, job!.failures, job!.reason?.code],
+    ['101-0', 101, 1, 'no-snapshot'],
+  )
 })
 
 probes('no probe of the API takes an answer of another shape for health', async () => {

@@ -174,7 +174,9 @@ facts('a reading that has vanished resolves nothing', () => {
     condition: 'stopped',
     disk: undefined,
   })
+  Object.assign(snapshot.storages[0]!, { condition: 'inactive', why: 'not active', use: undefined })
   const { isOver } = lookForProblems(sceneOf(snapshot))
+  assert.not.ok(isOver({ kind: 'storage.full', object: `storage/${snapshot.storages[0]!.id}` }))
   const object = `node/${snapshot.nodes[0]!.name}`
   for (const kind of ['node.memory', 'node.cpu', 'node.disk'] as const)
     assert.not.ok(isOver({ kind, object }), kind)

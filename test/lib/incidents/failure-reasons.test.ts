@@ -4,8 +4,8 @@ import { join } from 'node:path'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { minutes } from '../../../lib/base/clock.ts'
+import { reasonIn } from '../../../lib/base/failure-reasons.ts'
 import type { TaskState } from '../../../lib/cluster/state/types.ts'
-import { reasonIn } from '../../../lib/incidents/failure-reasons.ts'
 import { sentenceOf } from '../../../lib/incidents/problems.ts'
 import { reportOf } from '../../../lib/incidents/task-reports.ts'
 import { NOON } from '../../support/clock.ts'
@@ -63,6 +63,18 @@ reasons('a backup that somebody stopped is no failure, and hides no earlier one'
   assert.equal(after('vzdump', '101', 'storage-full.vzdump', 'interrupted.vzdump'), [
     'Backup of 101 web failed: there is no space left.',
   ])
+})
+
+reasons('a failed creation belongs to its node, and not to a later guest with that number', () => {
+  const task = (type: string, outcome: string, start: number) =>
+    ({ upid: type, node: 'pve', type, object: '303', start, end: start, outcome }) as TaskState
+  const found = (...tasks: TaskState[]) =>
+    problemsIn({ ...calmEvening(), tasks }).flatMap((p) =>
+      p.kind === 'task.failed' ? p.object : [],
+    )
+  const failed = task('vzcreate', 'failed', NOON - minutes(9))
+  assert.equal(found(failed), ['node/pve'])
+  assert.equal(found(failed, task('qmcreate', 'ok', NOON - minutes(5))), [])
 })
 
 reasons.run()

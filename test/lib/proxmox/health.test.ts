@@ -4,6 +4,7 @@
  */
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
+import { UNKNOWN_REASON } from '../../../lib/base/failure-reasons.ts'
 import {
   backupRuns,
   ceph,
@@ -98,32 +99,38 @@ decoding('services: recorded; the failed one from source (PVE/API2/Services.pm)'
 
 decoding('replication: source (PVE/API2/Replication.pm); its messages are left out', () => {
   const job = { id: '303-0', guest: 303, target: 'pve', last_sync: 1, fail_count: 2, error: 'no\n' }
-  assert.equal(replication([job]), [{ id: '303-0', guest: 303, failures: 2 }])
+  const failing = { target: 'pve', isDisabled: false, reason: UNKNOWN_REASON }
+  assert.equal(replication([job]), [{ id: '303-0', guest: 303, failures: 2, ...failing }])
 })
 
-decoding('backups: the newest run for each guest; stopped by a person is no failure', () => {
-  const run = (id: string, status: string | undefined, endtime: number) => ({
-    type: 'vzdump',
-    id,
-    status,
-    endtime,
-  })
-  assert.equal(
-    backupRuns([
-      run('303', undefined, 9),
-      run('303', 'received interrupt', 8),
-      run('303', 'interrupted by signal', 8),
-      run('303', 'job errors', 7),
-      run('303', 'OK', 6),
-      run('', 'WARNINGS: 1', 5),
-      run('', 'job errors', 4),
-    ]),
-    [
-      { guest: 303, endedAt: 7000, hasFailed: true },
-      { guest: undefined, endedAt: 5000, hasFailed: false },
-    ],
-  )
-})
+decoding(
+  'backups: the newest run for each guest, and every job; stopped by a person is no failure',
+  () => {
+    const run = (id: string, status: string | undefined, endtime: number) => ({
+      type: 'vzdump',
+      upid: `U${endtime}`,
+      id,
+      status,
+      endtime,
+    })
+    assert.equal(
+      backupRuns([
+        run('303', undefined, 9),
+        run('303', 'received interrupt', 8),
+        run('303', 'interrupted by signal', 8),
+        run('303', 'job errors', 7),
+        run('303', 'OK', 6),
+        run('', 'WARNINGS: 1', 5),
+        run('', 'job errors', 4),
+      ]),
+      [
+        { upid: 'U7', guest: 303, endedAt: 7000, hasFailed: true },
+        { upid: 'U5', guest: undefined, endedAt: 5000, hasFailed: false },
+        { upid: 'U4', guest: undefined, endedAt: 4000, hasFailed: true },
+      ],
+    )
+  },
+)
 
 decoding('maintenance: recorded without, source with (PVE/API2/HA/Status.pm)', () => {
   const quorum = { type: 'quorum', node: 'pve1', status: 'OK', id: 'quorum', quorate: 1 }

@@ -5,7 +5,7 @@ import type { Stage } from '../../../cli/drills/stage.ts'
 import { createCast } from '../../../lab/world/default-cluster.ts'
 import { minutes, seconds } from '../../../lib/base/clock.ts'
 import { LIMITS } from '../../../lib/safety/limits.ts'
-import { butler } from '../../support/actions.ts'
+import { butler, person } from '../../support/actions.ts'
 import { incidentOf, stageSuite } from '../../support/stage.ts'
 
 const { test, open } = stageSuite('obstacles of repairs')
@@ -54,6 +54,16 @@ test('the API of the only node is started over SSH', async () => {
   await waitFor(stage, () => !node!.mute, minutes(1))
   assert.equal(changesIn(stage.sent), ['systemctl unmask pveproxy', 'systemctl restart pveproxy'])
   await waitFor(stage, () => !incidentOf(stage, 'cluster.unreachable'))
+})
+
+test('crash evidence is offered, and added only on a click', async () => {
+  const stage = await open({ safety: { level: 5 } })
+  stage.scenarios.on('node-ails', 'agent1/no-evidence')
+  stage.cluster.probeAgain('agent1', 'crashEvidence')
+  await stage.pass(seconds(30))
+  assert.equal(changesIn(stage.sent), [])
+  stage.runbooks.start(incidentOf(stage, 'node.no-evidence')!.id, person)
+  await waitFor(stage, () => !incidentOf(stage, 'node.no-evidence'), seconds(30))
 })
 
 test('a revoked token is one incident, and no reason to restart anything', async () => {

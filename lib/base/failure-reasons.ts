@@ -2,8 +2,7 @@
  * Names the reason of a failed start, backup, replication or package refresh in fixed words. Of the log,
  * which guests and strangers can write into, only the checked name of a storage or bridge is passed on.
  */
-import { nameOf } from '../base/sanitize.ts'
-import type { Vmid } from '../proxmox/types.ts'
+import { nameOf } from './sanitize.ts'
 
 export type Reason = {
   code: ReasonCode | 'unknown'
@@ -189,9 +188,9 @@ export const reasonIn = (lines: readonly string[]): Reason => {
 }
 
 /** Each guest in the log of a backup, with the reason if it failed (pve-manager, PVE/VZDump.pm). */
-export const backupResultsIn = (lines: readonly string[]): Map<Vmid, Reason | undefined> => {
-  const sections = new Map<Vmid, string[]>()
-  const saved = new Set<Vmid>()
+export const backupResultsIn = (lines: readonly string[]): Map<number, Reason | undefined> => {
+  const sections = new Map<number, string[]>()
+  const saved = new Set<number>()
   let section: string[] | undefined
   for (const line of lines) {
     const [, what, id] =
