@@ -85,10 +85,10 @@ export const intendedDrills: LiveDrill[] = [
       await t.cause(async () => {
         const spec = { ...machine('new'), options: { onboot: 1 } }
         const { path } = await addGuest(t.target, t.site, spec, vmids[0])
+        // Copying a disk needs the QEMU of Proxmox, and tells Jarvis nothing more.
+        await t.target.write('put', `${path}/config`, { delete: 'virtio0' })
         await t.target.write('post', `${path}/clone`, { newid: vmids[1], pool: NAME })
         await t.pause(seconds(45))
-        await t.target.write('post', `${path}/status/start`)
-        await t.pause(seconds(15))
         await removeGuests(t.target, vmids)
       })
       const isGone = vmids.map((vmid) => `! test -e /etc/pve/qemu-server/${vmid}.conf`).join(' && ')
