@@ -3,7 +3,7 @@
  * from inside or a person shows that this is intended. The journal only explains.
  */
 import { type Clock, days, hours, isWithin, minutes, seconds } from '../base/clock.ts'
-import { messageOf } from '../base/errors.ts'
+import { messageOf, toAppError } from '../base/errors.ts'
 import type { Bus } from '../base/event-bus.ts'
 import type { Log } from '../base/log.ts'
 import { findGuest } from '../cluster/state/find-guest.ts'
@@ -51,6 +51,8 @@ const LAG_MS = seconds(30)
 const UNKNOWN_AFTER_MS = seconds(15)
 /** Once the journal shows that it does: 30 s measured on a slow node. */
 const REBOOT_MS = seconds(90)
+/** A node that is busy with that reboot may not deliver its journal in time: 25 s measured. */
+const SLOW_JOURNAL_MS = seconds(60)
 const READ_AGAIN_MS = seconds(4)
 /** More of the journal would be megabytes on a busy node. */
 const JOURNAL_MS = hours(1)
@@ -100,16 +102,23 @@ export const createGuestEnds = (options: GuestEndsOptions): GuestEnds => {
     const boot = bootOf(guest)
     const since = Math.max(end.since ?? 0, boot?.at ?? 0, end.at - JOURNAL_MS)
     unread.add(vmid)
-    const readSign = options.readSign(vmid, since).then((sign) => {
-      unread.delete(vmid)
-      return sign
-    })
+    let isSlow = false
+    const readSign = options.readSign(vmid, since).then(
+      (sign) => {
+        unread.delete(vmid)
+        return sign
+      },
+      (error: unknown) => {
+        isSlow = toAppError(error).kind === 'timeout'
+        throw error
+      },
+    )
     const [told, history] = await Promise.all([
       orNothing(vmid, readSign),
       orNothing(vmid, options.readTasks?.(guest)),
     ])
     const found = told === 'starting' ? undefined : told
-    const patience = told === 'starting' ? REBOOT_MS : UNKNOWN_AFTER_MS
+    const patience = told === 'starting' ? REBOOT_MS : isSlow ? SLOW_JOURNAL_MS : UNKNOWN_AFTER_MS
     const isOverdue = !isWithin(end.at, patience, clock.now())
     const isBack = !found && isOverdue && (await orNothing(vmid, options.isRunning?.(guest)))
     if (isClosed || isBack || ends.get(vmid) !== end) return

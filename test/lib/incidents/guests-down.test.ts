@@ -3,6 +3,7 @@ import * as assert from 'uvu/assert'
 import { changesIn } from '../../../cli/drills/judge.ts'
 import type { Stage } from '../../../cli/drills/stage.ts'
 import { minutes, seconds } from '../../../lib/base/clock.ts'
+import { AppError } from '../../../lib/base/errors.ts'
 import { stageSuite } from '../../support/stage.ts'
 
 const { test, open } = stageSuite('guests that are down')
@@ -36,6 +37,22 @@ test('an end without evidence is critical, is called unknown, and waits for a pe
   assert.ok(stage.incidents.acceptOff(problem!.incident, 'alice'))
   await stage.pass(seconds(30))
   assert.is(stage.incidents.find(problem!.incident)!.state, 'resolved')
+})
+
+test('a journal that is slow to answer is waited for, but not for ever', async () => {
+  const stage = await open()
+  const texts = opened(stage)
+  const { journal } = stage.proxmox.nodes
+  const timeOut = () => Promise.reject(new AppError('timeout', 'no answer in 5 s'))
+  stage.proxmox.nodes.journal = timeOut
+  stage.scenarios.on('guest-powered-off', '1001')
+  await stage.pass(seconds(50))
+  stage.proxmox.nodes.journal = journal
+  await stage.pass(seconds(30))
+  assert.equal(texts, [])
+  stage.proxmox.nodes.journal = timeOut
+  stage.scenarios.on('guest-killed', '1002')
+  await waitFor(stage, () => alarms(stage, 'guest/1002')[0], seconds(90))
 })
 
 const restarted = {
