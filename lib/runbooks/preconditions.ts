@@ -3,7 +3,7 @@
  * up no attempt: a frozen machine is resumed once somebody has made room.
  */
 import { type Clock, minutes, seconds } from '../base/clock.ts'
-import { messageOf } from '../base/errors.ts'
+import { messageOf, toAppError } from '../base/errors.ts'
 import type { PresentProblem } from '../incidents/incidents.ts'
 import { NOTHING_TO_MEND } from '../tools/cures/node-cure.ts'
 import type { ToolExecutor } from '../tools/types.ts'
@@ -14,6 +14,8 @@ type Options = { tools: Pick<ToolExecutor, 'dryRun'>; clock: Pick<Clock, 'monoto
 
 const FIRST_PAUSE_MS = seconds(5)
 const LONGEST_PAUSE_MS = minutes(2)
+/** A busy node answers the next request, or the one after it. */
+const AFTER_TIME_OUT_MS = seconds(10)
 /**
  * Checks at a time for one kind of problem. Each reads the list of all guests; hundreds at once would
  * keep the poll from reaching Proxmox.
@@ -49,11 +51,15 @@ export const createPreconditions = ({ tools, clock }: Options) => {
       const { checks = 0, why: before } = waiting.get(incident) ?? {}
       waiting.set(incident, { checks, nextAt: Number.POSITIVE_INFINITY, why: before })
       running.add(problem)
-      const why = await findObstacle(incident, step).catch(messageOf)
+      let longest = LONGEST_PAUSE_MS
+      const why = await findObstacle(incident, step).catch((error: unknown) => {
+        if (toAppError(error).kind === 'timeout') longest = AFTER_TIME_OUT_MS
+        return messageOf(error)
+      })
       running.delete(problem)
       waiting.delete(incident)
       if (why === undefined) return undefined
-      const pause = Math.min(FIRST_PAUSE_MS * 2 ** checks, LONGEST_PAUSE_MS)
+      const pause = Math.min(FIRST_PAUSE_MS * 2 ** checks, longest)
       waiting.set(incident, { checks: checks + 1, nextAt: clock.monotonic() + pause, why })
       return { why, isNew: withoutFigures(why) !== withoutFigures(before ?? '') }
     },

@@ -4,6 +4,7 @@ import { changesIn } from '../../../cli/drills/judge.ts'
 import type { Stage } from '../../../cli/drills/stage.ts'
 import { createCast } from '../../../lab/world/default-cluster.ts'
 import { minutes, seconds } from '../../../lib/base/clock.ts'
+import { AppError } from '../../../lib/base/errors.ts'
 import { LIMITS } from '../../../lib/safety/limits.ts'
 import { butler, person } from '../../support/actions.ts'
 import { incidentOf, stageSuite } from '../../support/stage.ts'
@@ -34,6 +35,17 @@ test('a guest is restarted while the approval for its larger disk waits', async 
   await stage.pass(seconds(45))
   assert.ok(runs(stage, 303))
   assert.is(stage.safety.approvals.waiting()[0]?.tool, 'guest_disk_grow')
+})
+
+test('a node that was too slow to answer delays a repair by seconds, not minutes', async () => {
+  const stage = await open()
+  const { status } = stage.proxmox.guests
+  stage.proxmox.guests.status = () => Promise.reject(new AppError('timeout', 'no answer in 5 s'))
+  stage.scenarios.on('guest-killed', '303')
+  await stage.pass(seconds(120))
+  assert.not.ok(runs(stage, 303))
+  stage.proxmox.guests.status = status
+  await waitFor(stage, () => runs(stage, 303), seconds(25))
 })
 
 test('without an operate token nothing is tried, and the status says what is missing', async () => {
