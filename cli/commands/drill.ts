@@ -31,7 +31,7 @@ const liveOptions: Command['options'] = {
     help: 'live: container template (Debian or Ubuntu)',
   },
   storage: { type: 'string', value: 'NAME', help: 'live: storage for the disks of containers' },
-  'at-once': { type: 'string', value: 'N', help: 'live: drills side by side (4)' },
+  'at-once': { type: 'string', value: 'N', help: 'live: drills side by side (3)' },
   disposable: {
     type: 'string',
     value: 'NODE',

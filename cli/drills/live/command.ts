@@ -103,7 +103,7 @@ const askAndRun = async (
   const { clock } = io
   const { node } = target
   const isDisposable = textOf(args, 'disposable') !== undefined
-  const atOnce = numberOf(args, 'at-once', 1, 20) ?? 4
+  const atOnce = numberOf(args, 'at-once', 1, 20) ?? 3
   const site = await discover(target, {
     template: textOf(args, 'template'),
     storage: textOf(args, 'storage'),

@@ -110,7 +110,17 @@ export const createTrial = (stage: Stage, guest: Guest, result: LiveResult) => {
         if (type === 'lxc') await untilNode('the container boots', hasBooted)
         return tookS
       }
-      const tookS = (await target.holds(isRunning)) ? undefined : await stage.heavy(start)
+      // Proxmox gives a storage 2 s to answer. Jarvis rightly reports a start that fails for that.
+      const again = async (): Promise<number> => {
+        await pause(seconds(15))
+        const tookS = await stage.heavy(start)
+        await untilShown('running')
+        await pause(seconds(30))
+        return tookS
+      }
+      const tookS = (await target.holds(isRunning))
+        ? undefined
+        : await stage.heavy(start).catch(again)
       if (type === 'lxc') await untilNode('the container boots', hasBooted)
       await untilShown('running')
       return tookS
