@@ -61,7 +61,12 @@ export const settingRule = <K extends keyof NodeFacts>(
     return [{ object: 'cluster', severity: 'info', evidence: [], ...describe(list(nodes), scene) }]
   },
   // A node that is off keeps its settings.
-  sees: (scene) => scene.snapshot.nodes.every(({ name }) => scene.probes.node(topic, name).isKnown),
+  sees: (scene) =>
+    scene.snapshot.nodes.length > 0 &&
+    scene.snapshot.nodes.every(({ name }) => {
+      const read = scene.probes.node(topic, name)
+      return read.isKnown && !isMeant(read.value, name, scene)
+    }),
 })
 
 /** `Home, pve and agent` */

@@ -2,6 +2,7 @@
  * What is wrong with the cluster at a moment. The headline, the wall, `jarvis status`, answers,
  * metrics, alerts and runbooks all draw from this list.
  */
+import { isFresh } from '../base/clock.ts'
 import { messageOf } from '../base/errors.ts'
 import type { ProblemKind } from './problem-kinds.ts'
 import { accessRules } from './rules/access.ts'
@@ -69,7 +70,10 @@ export const lookForProblems = (scene: Scene, all: readonly Rule[] = rules): Loo
   }
   return {
     problems: problems.sort(byUrgency),
-    isOver: ({ kind, object }) => working.get(kind)?.sees(scene, object) ?? false,
+    // Without the list of nodes, most rules find nothing.
+    isOver: ({ kind, object }) =>
+      (object === 'jarvis' || isFresh(scene.snapshot.parts.resources, scene.now)) &&
+      (working.get(kind)?.sees(scene, object) ?? false),
     broken,
   }
 }

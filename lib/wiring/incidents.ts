@@ -1,6 +1,7 @@
 import type { Storage } from '../../jarvis.ts'
 import { failingChannels } from '../alerts/channel-store.ts'
 import type { OnStop } from '../base/cleanup.ts'
+import { seconds } from '../base/clock.ts'
 import type { createCluster } from '../cluster/cluster.ts'
 import type { createInventory } from '../cluster/guest-inventory.ts'
 import { taskState } from '../cluster/state/tasks.ts'
@@ -19,6 +20,9 @@ type Watched = Storage & {
   inventory: ReturnType<typeof createInventory>
 }
 
+/** A node is busy when its guests start and stop, and goes on with a read that Jarvis has given up. */
+const PATIENT = { timeout: seconds(30) }
+
 /** Looks for problems after every poll, and as soon as a read has explained one. */
 export const watchForIncidents = (connected: Watched, onStop: OnStop) => {
   const { db, clock, log, bus, cluster, inventory, proxmox, failure } = connected
@@ -26,11 +30,11 @@ export const watchForIncidents = (connected: Watched, onStop: OnStop) => {
   const offsetOf = (node: string): number => cluster.node(node)?.clockOffset ?? 0
   const onNodeClock = (node: string, ms: number): number => Math.floor((ms + offsetOf(node)) / 1000)
   const tasksOn = async (node: string, filter: TaskFilter) =>
-    (await proxmox.nodes.tasks(node, { source: 'all', ...filter })).map((row) =>
+    (await proxmox.nodes.tasks(node, { source: 'all', ...filter }, PATIENT)).map((row) =>
       taskState(row, offsetOf(node)),
     )
   const journal = (node: string, { since }: { since: number }) =>
-    proxmox.nodes.journal(node, { since: onNodeClock(node, since * 1000) })
+    proxmox.nodes.journal(node, { since: onNodeClock(node, since * 1000) }, PATIENT)
 
   const boots = createNodeBoots({
     ...shared,
@@ -53,7 +57,8 @@ export const watchForIncidents = (connected: Watched, onStop: OnStop) => {
   const reports = createTaskReports({
     clock,
     log,
-    readLog: async (upid) => (await proxmox.tasks.log(upid, { limit: 0 })).lines.map((l) => l.t),
+    readLog: async (upid) =>
+      (await proxmox.tasks.log(upid, { limit: 0 }, PATIENT)).lines.map((l) => l.t),
     onRead: cluster.lookAgain,
   })
   onStop(() => reports.close())

@@ -15,6 +15,9 @@ const unreachable: Rule = {
     if (isFresh(resources, now) || (resources.at === undefined && !resources.failure)) return []
     if (nodes.length > 0 && nodes.every(({ planned }) => planned)) return []
     const { failure } = resources
+    // One slow answer after the start of Jarvis is no outage.
+    const isFirstTry = resources.at === undefined && failure?.kind === 'unreachable'
+    if (isFirstTry && now - failure.since < resources.limit) return []
     const isRefused = failure?.kind === 'unauthorized' || failure?.kind === 'forbidden'
     return [
       {

@@ -59,9 +59,7 @@ const wordsFor = ({ node }: GuestState, { sign, since }: GuestEnd, { probes }: S
     default:
       return {
         says: since === 0 ? 'should run but is down, cause unknown' : 'stopped, cause unknown',
-        evidence: causeIs(
-          'unknown: no task stopped it, and the journal shows no crash or shutdown',
-        ),
+        evidence: causeIs('unknown: Jarvis found no task, crash or shutdown that explains it'),
         nextStep: `Start it, or say that it is meant to be off.${hasEvidence ? '' : ` To tell crashes from shutdowns, switch crash evidence on: see the page of ${nameOf(node)}; it needs SSH.`}`,
       }
   }

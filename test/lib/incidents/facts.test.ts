@@ -183,6 +183,22 @@ facts('a reading that has vanished resolves nothing', () => {
   assert.not.ok(isOver({ kind: 'guest.disk', object: 'guest/303' }))
 })
 
+facts(
+  'a cluster that does not answer resolves nothing, and one slow first poll is no outage',
+  () => {
+    const snapshot = calmEvening()
+    const failure = { kind: 'unreachable', text: 'No answer', since: NOON - 5000 } as const
+    snapshot.parts.resources = { limit: 15_000, failure }
+    for (const node of snapshot.nodes) node.reach = 'unknown'
+    const look = (now: number) =>
+      lookForProblems(sceneOf(snapshot, { now, probes: probed({ acceptsPasswords: true }) }))
+    assert.not.ok(look(NOON).isOver({ kind: 'ssh.passwords', object: 'cluster' }))
+    const isOutage = (now: number) =>
+      look(now).problems.some((p) => p.kind === 'cluster.unreachable')
+    assert.equal([isOutage(NOON), isOutage(NOON + 15_000)], [false, true])
+  },
+)
+
 facts('swap and waiting for disks', () => {
   const snapshot = calmEvening()
   Object.assign(snapshot.nodes[0]!, { swap: { used: 9, total: 10 }, ioWait: 0.5 })
