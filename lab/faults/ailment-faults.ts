@@ -21,7 +21,7 @@ export const ailmentFaults = ({ node, preferred }: Finders): Record<string, Faul
   return {
     'node-ails': {
       title:
-        'Something is wrong on a node that Jarvis finds within minutes: a disk, a service, a setting.',
+        'Something is wrong on a node that only a probe finds: a service within minutes, a disk or a setting within hours.',
       targets: () => preferred('pve').flatMap((name) => names.map((n) => `${name}/${n}`)),
       check: parse,
       on: (target) => set(target, true),

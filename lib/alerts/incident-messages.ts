@@ -54,7 +54,11 @@ export const recoveryMessage = (incident: Incident, repair: string | undefined):
   topic: 'over',
   severity: 'info',
   subject: `Resolved: ${causeOf(incident)}`,
-  text: linesOf(resolutionOf(incident, repair), ...evidenceOf(incident)),
+  text: linesOf(
+    resolutionOf(incident, repair),
+    ...(incident.evidence.length > 0 ? ['While it lasted:'] : []),
+    ...evidenceOf(incident),
+  ),
 })
 
 const resolutionOf = (incident: Incident, repair: string | undefined): string => {

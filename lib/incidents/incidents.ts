@@ -167,6 +167,10 @@ export const createIncidents = (options: IncidentsOptions): Incidents => {
 
   const stopListening = [
     bus.on('cluster.polled', check),
+    // The action of a repair may have another target than its incident: a service of the node.
+    bus.on('incident.repaired', ({ incident, after }) =>
+      store.credit(incident, `Jarvis: ${after}`),
+    ),
     bus.on('guest.vanished', ({ vmid }) => restartPolicies.forget(vmid)),
     bus.on('action.started', ({ tool, target, label, by }) =>
       recorder.follow(target, publicName(tool, label), by, 'acting'),
@@ -200,8 +204,11 @@ export const createIncidents = (options: IncidentsOptions): Incidents => {
     acceptOff(id, by) {
       const { kind, ref } = parseKey(store.find(id)?.object ?? '')
       if (kind !== 'guest' || !options.ends.all().has(Number(ref))) return false
-      store.log(id, { at: clock.now(), what: 'note', text: 'It is meant to be off.', who: by })
+      store.log(id, { at: clock.now(), what: 'action', text: 'Leave it off: done', who: by })
       options.ends.accept(Number(ref), by)
+      // Nothing is left to watch, so it ends at once.
+      for (const down of ['guest.crashed', 'guest.stopped'])
+        tracked.delete(`${down} ${keyOf('guest', ref)}`)
       check()
       return true
     },

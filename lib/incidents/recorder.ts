@@ -136,10 +136,11 @@ const about = ({ id, object, name, says }: Incident) => ({
   text: sentenceOf({ name, says }),
 })
 
-/** The last action on the object that went well, or nobody. */
+/** The last action on the object that went well since the problem came, or nobody. */
 const endedBy = (store: IncidentStore, incident: Incident): string => {
-  const last = store
-    .entries(incident.id)
+  const entries = store.entries(incident.id)
+  const last = entries
+    .slice(entries.findLastIndex(({ what }) => what === 'returned') + 1)
     .findLast(({ what, text }) => what === 'action' && / done$/.test(text))
   return last ? `${last.who}: ${last.text.replace(/: done$/, '')}` : 'by itself'
 }

@@ -142,6 +142,15 @@ export const createIncidentStore = (db: Db) => {
       )
       log(id, { at: now, what: 'ended', text: by })
     },
+    /** Names who ended it, if that was not known at its end. */
+    credit(id: number, by: string) {
+      const sql = "update incidents set ended_by = ? where id = ? and ended_by = 'by itself'"
+      if (db.run(sql, [by, id]).changes === 0) return
+      db.run(
+        "update incident_log set text = ? where id = (select max(id) from incident_log where incident = ? and what = 'ended')",
+        [by, id],
+      )
+    },
     /** Deletes incidents that ended before `until` (ms), with their log. */
     sweep: (until: number): number =>
       db.run('delete from incidents where ended_at < ?', [until]).changes,

@@ -34,7 +34,7 @@ export const recoveryOf = (
 
 const params = { vmid: 'The number of the guest.' }
 const policy = () =>
-  z.enum(restartPolicies, { error: `Choose one of ${restartPolicies.join(', ')}.` })
+  z.enum(restartPolicies, { error: `expected one of ${restartPolicies.join(', ')}` })
 const policyRoute = {
   path: paths.restartPolicy(':vmid'),
   params,

@@ -91,7 +91,7 @@ export const signOf = ({ severity, endedAt, state, phase }: Incident): [State, s
 
 const states: Record<Incident['state'], string> = {
   open: '',
-  acting: 'something runs on it',
+  acting: 'action running',
   verifying: 'checking whether it is over',
   escalated: 'needs you',
   dismissed: 'dismissed',

@@ -21,6 +21,9 @@ export const unwantedEnd = (guest: GuestState, scene: Scene): GuestEnd | undefin
   return end.sign !== 'inside' || scene.restartPolicy?.(guest.vmid) === 'always' ? end : undefined
 }
 
+const LOOP = 3
+const LEAVE_OFF = 'Leave it off until you know why. Read its log on the node.'
+
 type Words = Pick<Assessment, 'says' | 'nextStep' | 'evidence'>
 
 const causeIs = (value: string) => [{ label: 'Cause', value }]
@@ -59,7 +62,7 @@ const wordsFor = ({ node }: GuestState, { sign, since }: GuestEnd, { probes }: S
     default:
       return {
         says: since === 0 ? 'should run but is down, cause unknown' : 'stopped, cause unknown',
-        evidence: causeIs('unknown: Jarvis found no task, crash or shutdown that explains it'),
+        evidence: causeIs('Jarvis found no task, crash or shutdown that explains it'),
         nextStep: `Start it, or say that it is meant to be off.${hasEvidence ? '' : ` To tell crashes from shutdowns, switch crash evidence on: see the page of ${nameOf(node)}; it needs SSH.`}`,
       }
   }
@@ -122,6 +125,7 @@ const assess = (guest: GuestState, end: GuestEnd, scene: Scene): Finding | undef
     cause: end.sign,
     mayRepair: mayRestart(guest, end, scene, reason || undefined),
     ...(reason ? failedStartWords(guest, end, reason, scene) : wordsFor(guest, end, scene)),
+    ...((scene.crashes.get(guest.vmid) ?? 0) >= LOOP && { nextStep: LEAVE_OFF }),
   }
 }
 
@@ -147,8 +151,6 @@ const downRule = (kind: DownKind): Rule => ({
   },
 })
 
-const LOOP = 3
-
 const crashLoop = guestRule('guest.crash-loop', (guest, { crashes }) => {
   const times = crashes.get(guest.vmid) ?? 0
   if (times < LOOP) return undefined
@@ -156,7 +158,7 @@ const crashLoop = guestRule('guest.crash-loop', (guest, { crashes }) => {
     says: `stops again and again: ${times} times in the last hour`,
     severity: 'crit',
     evidence: [{ label: 'Stopped by', value: 'no task of Proxmox' }],
-    nextStep: 'Leave it off until you know why. Read its log on the node.',
+    nextStep: LEAVE_OFF,
   }
 })
 

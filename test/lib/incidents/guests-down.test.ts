@@ -35,8 +35,9 @@ test('an end without evidence is critical, is called unknown, and waits for a pe
   await stage.skip(minutes(90))
   assert.equal([said(stage, 'guest/303'), changesIn(stage.sent)], [['stopped, cause unknown'], []])
   assert.ok(stage.incidents.acceptOff(problem!.incident, 'alice'))
+  assert.is(stage.incidents.find(problem!.incident)!.endedBy, 'alice: Leave it off')
   await stage.pass(seconds(30))
-  assert.is(stage.incidents.find(problem!.incident)!.state, 'resolved')
+  assert.equal(said(stage, 'guest/303'), [])
 })
 
 test('a journal that is slow to answer is waited for, but not for ever', async () => {

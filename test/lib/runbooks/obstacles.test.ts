@@ -78,6 +78,14 @@ test('crash evidence is offered, and added only on a click', async () => {
   await waitFor(stage, () => !incidentOf(stage, 'node.no-evidence'), seconds(30))
 })
 
+test('a hung pvestatd is restarted, and its incident names the repair', async () => {
+  const stage = await open({ safety: { level: 3 } })
+  stage.scenarios.on('pvestatd-hangs', 'agent')
+  await waitFor(stage, () => stage.jobs.list()[0]?.state === 'done', seconds(90))
+  const [ended] = stage.incidents.ended({ object: 'node/agent', limit: 1 })
+  assert.match(ended?.endedBy ?? '', /^Jarvis: Restart done/)
+})
+
 test('a revoked token is one incident, and no reason to restart anything', async () => {
   const stage = await open()
   const known = new Set(stage.incidents.active().map(({ id }) => id))
