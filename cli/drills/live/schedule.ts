@@ -69,8 +69,9 @@ export const runDrills = async (
 
   /** A guest that is left out here is removed at the end of the run. */
   const release = async (key: string): Promise<void> => {
-    const guest = await guests.get(key)?.catch(() => undefined)
+    const created = guests.get(key)
     guests.delete(key)
+    const guest = await created?.catch(() => undefined)
     if (!guest || (await stage.heavy(() => removeGuests(target, [guest.vmid]))).length > 0) return
     if (guest.storage !== NAME) await removeStorages(target, guest.storage)
   }
@@ -88,10 +89,16 @@ export const runDrills = async (
     if (signal.aborted) return
     onResult(result)
     waiting.delete(drill)
-    const key = guestKeyOf(drill)
     // After a wrong result the state of the guest is unknown, so the next drill gets a new one.
-    if (result.verdict === 'wrong' || ![...waiting].some((other) => guestKeyOf(other) === key))
-      await release(key).catch(() => undefined)
+    if (result.verdict === 'wrong') await release(guestKeyOf(drill)).catch(() => undefined)
+    // Removing a guest would slow a start that is being timed.
+    if (drill.runs !== 'timed') await releaseUnneeded()
+  }
+
+  const releaseUnneeded = async (): Promise<void> => {
+    for (const key of guests.keys())
+      if (![...waiting].some((drill) => guestKeyOf(drill) === key))
+        await release(key).catch(() => undefined)
   }
 
   const sideBySide = async (chosen: readonly LiveDrill[], workers: number): Promise<void> => {
@@ -111,5 +118,6 @@ export const runDrills = async (
   // Created first, so that unpacking a template slows no start that is timed.
   for (const drill of timed) await guestOf(drill).catch(() => undefined)
   await sideBySide(timed, timed.length)
+  await releaseUnneeded()
   for (const drill of drills) if (drill.runs === 'alone') await run(drill)
 }
