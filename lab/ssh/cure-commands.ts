@@ -124,7 +124,8 @@ export const changeSize = (guest: Guest, verb: string, words: readonly string[])
 const changeEvidence =
   (isRemoved: boolean): Command =>
   (words, { node }) => {
-    if (!words.at(-1)?.endsWith('jarvis.conf')) return failure('Read-only file system')
+    if (!words.at(-1)?.endsWith('jarvis.conf'))
+      return failure(`sh: ${isRemoved ? 'rm' : 'install'}: not found`, 127)
     setAilment(node, 'no-evidence', isRemoved)
     return {}
   }

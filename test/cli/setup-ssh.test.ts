@@ -82,8 +82,8 @@ setup('a host key other than the named one: nothing is written', (t) =>
 setup('interactive: a key is created, and a host key needs consent', (t) =>
   withFolder(async (folder) => {
     const env = envOf(folder)
-    // Password, the key, the one node that shows a host key, Enter, and no start.
-    const answers = [LAB_PASSWORD, 'new', 'yes', '', 'no']
+    // Password, the key, the one node that shows a host key, Enter, crash evidence, and no start.
+    const answers = [LAB_PASSWORD, 'new', 'yes', '', 'yes', 'no']
     const argv = argvFor(t.lab, env.JARVIS_CONFIG)
     const { code, err } = await run(argv, { answers, env })
     assert.is(code, 0, err)
@@ -94,6 +94,7 @@ setup('interactive: a key is created, and a host key needs consent', (t) =>
     const file = join(folder, 'secrets', 'ssh_key')
     assert.is(statSync(file).mode & 0o777, 0o600)
     assert.match(readFileSync(env.JARVIS_CONFIG, 'utf8'), 'keyFile: secrets/ssh_key')
+    assert.match(readFileSync(env.JARVIS_CONFIG, 'utf8'), 'repairs:\n  crashEvidence: true')
     assert.equal((await pinsIn(folder)).length, 1)
     const line = /restrict,pty (\S+ \S+)/.exec(err)![1]!
     assert.match(readFileSync(`${file}.pub`, 'utf8'), line)

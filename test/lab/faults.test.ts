@@ -21,7 +21,7 @@ scenarios('a crashed guest is stopped without a task and can be started', async 
   await ask(lab, 'GET', '/nodes/agent1/services')
   while ((await status()).status === 'running') await ask(lab, 'GET', '/nodes/agent1/services')
   const lines = (await ask(lab, 'GET', '/nodes/agent1/journal')).data as string[]
-  assert.ok(lines.some((l) => l.includes('cgroup out of memory')))
+  assert.ok(lines.some((l) => l.includes('task_memcg=/lxc/303/ns/init.scope')))
   assert.is(await outcome(lab, await ask(lab, 'POST', '/nodes/agent1/lxc/303/status/start')), 'OK')
 })
 
