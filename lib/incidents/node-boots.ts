@@ -79,7 +79,9 @@ export const createNodeBoots = (options: NodeBootsOptions): NodeBoots => {
     const hasMoved = Math.abs(at - known.at) > SAME_BOOT_MS
     // If it was up at the last report and still is, only a clock was set.
     const wasUp = last !== undefined && seconds(uptime) > clock.monotonic() - last.seenAt + LAG_MS
-    const hasRestarted = (last && uptime < last.uptime) || (hasMoved && at > known.at && !wasUp)
+    // A boot from before Jarvis saw the last one comes from a wrong clock, or from another machine.
+    const isLater = hasMoved && at + LAG_MS > (known.readyAt ?? known.at)
+    const hasRestarted = (last && uptime < last.uptime) || (isLater && !wasUp)
     if (hasRestarted) save(node, { at, previousAt: known.at, noticedAt: now })
     else if (hasMoved) save(node, { ...known, at })
   }
