@@ -169,7 +169,7 @@ export const createIncidents = (options: IncidentsOptions): Incidents => {
     bus.on('cluster.polled', check),
     // The action of a repair may have another target than its incident: a service of the node.
     bus.on('incident.repaired', ({ incident, after }) =>
-      store.credit(incident, `Jarvis: ${after}`),
+      recorder.credit(incident, `Jarvis: ${after.replace(/\.$/, '')}`),
     ),
     bus.on('guest.vanished', ({ vmid }) => restartPolicies.forget(vmid)),
     bus.on('action.started', ({ tool, target, label, by }) =>

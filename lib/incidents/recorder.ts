@@ -19,6 +19,8 @@ export type Recorder = {
   record(tracked: ReadonlyMap<string, Tracked>): void
   /** Adds an action on an object to its incidents, and their new state. */
   follow(target: string, what: string, by: string, state: 'acting' | 'verifying'): void
+  /** Names who repaired it, where no action on its object tells. Before or after its end. */
+  credit(id: number, by: string): void
   /** Reads an incident again after a change. */
   reload(id: number): void
 }
@@ -50,6 +52,8 @@ export const createRecorder = ({ db, clock, log, bus, store }: Options): Recorde
     if (incident && incident.endedAt === undefined) active.set(incident.problem, incident)
   }
 
+  const credits = new Map<number, string>()
+
   const hasOutlastedAction = ({ id, state }: Incident, { phase }: Tracked): boolean =>
     state === 'verifying' &&
     phase === 'present' &&
@@ -80,7 +84,12 @@ export const createRecorder = ({ db, clock, log, bus, store }: Options): Recorde
     }
     for (const [id, incident] of active) {
       if (tracked.has(id)) continue
-      store.end(incident.id, now, endedBy(store, incident))
+      store.end(
+        incident.id,
+        now,
+        endedBy(store, incident) ?? credits.get(incident.id) ?? 'by itself',
+      )
+      credits.delete(incident.id)
       changes.ended.push(incident)
     }
     return changes
@@ -121,6 +130,10 @@ export const createRecorder = ({ db, clock, log, bus, store }: Options): Recorde
         reload(id)
       }
     },
+    credit(id, by) {
+      if (store.find(id)?.endedAt === undefined) credits.set(id, by)
+      else store.credit(id, by)
+    },
     reload,
   }
 }
@@ -137,10 +150,10 @@ const about = ({ id, object, name, says }: Incident) => ({
 })
 
 /** The last action on the object that went well since the problem came, or nobody. */
-const endedBy = (store: IncidentStore, incident: Incident): string => {
+const endedBy = (store: IncidentStore, incident: Incident): string | undefined => {
   const entries = store.entries(incident.id)
   const last = entries
     .slice(entries.findLastIndex(({ what }) => what === 'returned') + 1)
     .findLast(({ what, text }) => what === 'action' && / done$/.test(text))
-  return last ? `${last.who}: ${last.text.replace(/: done$/, '')}` : 'by itself'
+  return last ? `${last.who}: ${last.text.replace(/: done$/, '')}` : undefined
 }

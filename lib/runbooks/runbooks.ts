@@ -166,10 +166,13 @@ export const createRunbooks = (options: RunbooksOptions): Runbooks => {
     return undefined
   }
 
-  const isWithPerson = (object: string): boolean => {
+  const isWithPerson = ({ object, since, mayRepair }: PresentProblem): boolean => {
     const last = tools.last(object)
     if (last?.whoKind !== 'person') return false
-    return last.state === 'running' || isWithin(last.endedAt ?? 0, PERSON_MS, clock.now())
+    if (last.state === 'running') return true
+    // A guest that goes down afterwards is restarted as its policy says.
+    if (mayRepair && since > (last.endedAt ?? 0)) return false
+    return isWithin(last.endedAt ?? 0, PERSON_MS, clock.now())
   }
 
   const run = (problem: PresentProblem, { runbook, steps }: RunbookPlan, by: JobRequester): Job =>
@@ -201,7 +204,7 @@ export const createRunbooks = (options: RunbooksOptions): Runbooks => {
     const plan = planFor(problem, runbooks)
     const incident = plan && startsByItself(plan) ? incidents.find(problem.incident) : undefined
     if (!plan || !incident || incident.state === 'escalated' || !mayRepair()) return undefined
-    if (isTaken(problem) || isWithPerson(problem.object)) return undefined
+    if (isTaken(problem) || isWithPerson(problem)) return undefined
     const attempts = attemptsOf(problem.id, problem.object, plan.runbook.name)
     return isAwaitingReading(attempts, incident) ? undefined : plan
   }

@@ -86,6 +86,17 @@ test('a hung pvestatd is restarted, and its incident names the repair', async ()
   assert.match(ended?.endedBy ?? '', /^Jarvis: Restart done/)
 })
 
+test('a guest that crashes after a person has worked on it is restarted at once', async () => {
+  const stage = await open()
+  await stage.during(
+    stage.tools.call({ tool: 'guest_reboot', args: { vmid: 303 }, caller: person }),
+  )
+  await stage.pass(seconds(40))
+  stage.scenarios.on('guest-killed', '303')
+  await stage.pass(seconds(40))
+  assert.ok(runs(stage, 303))
+})
+
 test('a revoked token is one incident, and no reason to restart anything', async () => {
   const stage = await open()
   const known = new Set(stage.incidents.active().map(({ id }) => id))
