@@ -180,7 +180,9 @@ export const guestFaults: LiveDrill[] = [
     await t.noticed(DOWN, OUT_OF_MEMORY)
     await startByButton(t)
   }),
-  fault('protected-guest', { ...machine('dns'), options: { tags: 'protected' } }, async (t) => {
+  fault('protected-guest', machine('dns'), async (t) => {
+    // A token for a pool may not set tags on a guest that is still being created.
+    await t.sh(`qm set ${t.vmid} --tags protected`)
     await upAndRestarting(t)
     await killAndRepair(t)
   }),

@@ -97,6 +97,20 @@ test('a guest that crashes after a person has worked on it is restarted at once'
   assert.ok(runs(stage, 303))
 })
 
+test('the only node gets more than 5 s for the checks before an action', async () => {
+  const stage = await open({ cast: (now) => createCast({ nodes: 1, guests: 5, now, seed: 1 }) })
+  const limits: unknown[] = []
+  const { status } = stage.proxmox.guests
+  stage.proxmox.guests.status = (ref, options) => {
+    limits.push(options?.timeout)
+    return status(ref, options)
+  }
+  await stage.during(
+    stage.tools.dryRun({ tool: 'guest_start', args: { vmid: 100 }, caller: person }),
+  )
+  assert.equal(limits, [seconds(20)])
+})
+
 test('a revoked token is one incident, and no reason to restart anything', async () => {
   const stage = await open()
   const known = new Set(stage.incidents.active().map(({ id }) => id))
