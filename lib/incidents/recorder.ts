@@ -149,11 +149,13 @@ const about = ({ id, object, name, says }: Incident) => ({
   text: sentenceOf({ name, says }),
 })
 
+const WENT_WELL = /: (?:done|warnings)$/
+
 /** The last action on the object that went well since the problem came, or nobody. */
 const endedBy = (store: IncidentStore, incident: Incident): string | undefined => {
   const entries = store.entries(incident.id)
   const last = entries
     .slice(entries.findLastIndex(({ what }) => what === 'returned') + 1)
-    .findLast(({ what, text }) => what === 'action' && / done$/.test(text))
-  return last ? `${last.who}: ${last.text.replace(/: done$/, '')}` : undefined
+    .findLast(({ what, text }) => what === 'action' && WENT_WELL.test(text))
+  return last ? `${last.who}: ${last.text.replace(WENT_WELL, '')}` : undefined
 }

@@ -18,7 +18,6 @@ import type {
   ReadResult,
   ToolContext,
 } from './define-tool.ts'
-import { patienceOn } from './patience.ts'
 import { decide, limitedAs, taintContextOf } from './policy-input.ts'
 import {
   requireNoRunningAction,
@@ -135,8 +134,7 @@ export const createToolExecutor = (options: ToolExecutorOptions): ToolExecutor =
     }
     requireNoRunningAction(tool, actions.runningOn(key), clock.now())
     requirePossible(prepared, caller)
-    if (!tool.withoutQuorum && !prepared.withoutQuorum)
-      await requireQuorum(proxmox, patienceOn(context.snapshot()))
+    if (!tool.withoutQuorum && !prepared.withoutQuorum) await requireQuorum(proxmox)
     // Check again: nothing is awaited between here and the claim, so no other call can get in
     // between.
     const decided = decide(safety, input)

@@ -105,11 +105,8 @@ export const requireUnchanged = (
  * Reads quorum right before the write. Without quorum, a stopped guest cannot be started again, a
  * reboot leaves it down, and a delete destroys its disks (measured on PVE 9.2.11).
  */
-export const requireQuorum = async (
-  { cluster }: Pick<Proxmox, 'cluster'>,
-  options?: { timeout?: number },
-): Promise<void> => {
-  const status = await cluster.status(options)
+export const requireQuorum = async ({ cluster }: Pick<Proxmox, 'cluster'>): Promise<void> => {
+  const status = await cluster.status()
   if (!status.cluster || status.cluster.quorate) return
   const online = status.nodes.filter((n) => n.online).length
   throw refusal(

@@ -67,6 +67,8 @@ export const openClients = ({ db, clock, log }: Storage, machines: Machines, onS
     nodes: place.nodes,
     ...(place.ca ? { ca: place.ca } : {}),
     token: (role) => tokenFor(place, role),
+    // A busy node misses the usual 5 s just when it needs a repair, and no other can answer for the only one.
+    ...(place.nodes.length === 1 && { timeouts: { read: 20_000 } }),
     clock,
     log,
   })

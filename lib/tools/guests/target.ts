@@ -1,5 +1,4 @@
 /** Finds a guest on its current node, with its real state. */
-
 import * as z from 'zod'
 import { harmless } from '../../base/sanitize.ts'
 import { nearest } from '../../base/suggest.ts'
@@ -8,7 +7,6 @@ import type { GuestRef } from '../../proxmox/guests.ts'
 import type { GuestResource, GuestStatus } from '../../proxmox/types.ts'
 import type { Target } from '../../safety/tiers.ts'
 import { type ReadBack, refusal, type ToolContext } from '../define-tool.ts'
-import { patienceOn } from '../patience.ts'
 import { readUntilExpected } from '../verify.ts'
 
 export const vmidInput = z
@@ -34,21 +32,17 @@ export type GuestTarget = {
 }
 
 /** Throws `not-found` with a similar VMID. */
-export const guestTarget = async (
-  { proxmox, snapshot }: ToolContext,
-  vmid: number,
-): Promise<GuestTarget> => {
-  const patience = patienceOn(snapshot())
+export const guestTarget = async ({ proxmox }: ToolContext, vmid: number): Promise<GuestTarget> => {
   const [{ guests }, members] = await Promise.all([
-    proxmox.cluster.resources(patience),
-    proxmox.cluster.status(patience),
+    proxmox.cluster.resources(),
+    proxmox.cluster.status(),
   ])
   const row = guests.find((g) => g.vmid === vmid)
   if (!row) throw unknownGuest(vmid, guests)
   const { node, type: kind } = row
   const nodeOnline = members.nodes.some((n) => n.name === node && n.online)
   const ref = { node, kind, vmid }
-  const status = nodeOnline ? await proxmox.guests.status(ref, patience) : undefined
+  const status = nodeOnline ? await proxmox.guests.status(ref) : undefined
   const label = `${vmid} ${harmless(status?.name ?? row.name, 80)}`.trim()
   const guest = {
     vmid,

@@ -97,18 +97,13 @@ test('a guest that crashes after a person has worked on it is restarted at once'
   assert.ok(runs(stage, 303))
 })
 
-test('the only node gets more than 5 s for the checks before an action', async () => {
+test('the only node may take more than 5 s for an answer', async () => {
   const stage = await open({ cast: (now) => createCast({ nodes: 1, guests: 5, now, seed: 1 }) })
-  const limits: unknown[] = []
-  const { status } = stage.proxmox.guests
-  stage.proxmox.guests.status = (ref, options) => {
-    limits.push(options?.timeout)
-    return status(ref, options)
-  }
-  await stage.during(
-    stage.tools.dryRun({ tool: 'guest_start', args: { vmid: 100 }, caller: person }),
-  )
-  assert.equal(limits, [seconds(20)])
+  stage.scenarios.on('slow-node', stage.world.nodes[0]!.name)
+  // 4 s for being slow, and 3 s that Proxmox holds a refusal back.
+  stage.scenarios.on('token-revoked', 'all')
+  await stage.pass(seconds(40))
+  assert.is(incidentOf(stage, 'cluster.unreachable')?.says, 'refuses the token of Jarvis')
 })
 
 test('a revoked token is one incident, and no reason to restart anything', async () => {
