@@ -5,10 +5,10 @@ import { run } from './driver.ts'
 
 const drill = suite('drill')
 
-drill('it lists 24 faults and 12 controls', async () => {
+drill('it lists 27 faults and 13 controls', async () => {
   const rows = JSON.parse((await run(['drill', '--json'])).out) as { right: string }[]
   const count = (right: string) => rows.filter((r) => r.right === right).length
-  assert.equal([count('mended'), count('left'), count('untouched')], [18, 6, 12])
+  assert.equal([count('mended'), count('left'), count('untouched')], [21, 6, 13])
 })
 
 for (const name of [
