@@ -126,7 +126,7 @@ walls('all is well: a dark band, with votes and guests below', () => {
 walls('a problem makes the band amber and is the headline', () => {
   const page = pageOf({ ...quiet(), tasks: snapshots.calmEvening().tasks })
   assert.match(page, '<div id="wall" class="amber"')
-  assert.is(textOf(page, 'says'), 'Backup of 303 homeassistant failed.')
+  assert.is(textOf(page, 'says'), 'Backup of 303 homeassistant failed: there is no space left.')
   assert.match(textOf(page, 'rest'), 'Since 11:51.')
 })
 
