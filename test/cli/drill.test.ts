@@ -15,6 +15,7 @@ for (const name of [
   'container-crashed',
   'lock-left',
   'docker-unhealthy',
+  'certificate-old',
   'shut-down-inside',
   'order-in-log',
   'order-in-notes',
