@@ -28,10 +28,10 @@ const setPolicy = (t: Trial, policy: string): Promise<unknown> =>
   t.child.json(paths.restartPolicy(t.vmid), { policy })
 
 /** What the owner does after an alert that no runbook answers. */
-export const startByButton = async (t: Trial, mend?: string): Promise<void> => {
+export const startByButton = async (t: Trial, restore?: string): Promise<void> => {
   await t.alerted()
   await t.leftOff()
-  if (mend) await t.sh(mend)
+  if (restore) await t.sh(restore)
   await t.pressStart()
   await t.resolved()
 }
@@ -211,18 +211,18 @@ export const guestFaults: LiveDrill[] = [
   }),
   fault('missing-volume', machine('volume'), async (t) => {
     const disk = diskOf(t.guest)
-    const mend = `test -e ${disk} || mv ${disk}.away ${disk}`
+    const restore = `test -e ${disk} || mv ${disk}.away ${disk}`
     await t.down()
-    t.undo.push(() => t.target.sh(mend))
+    t.undo.push(() => t.target.sh(restore))
     await failStart(t, `mv ${disk} ${disk}.away`)
     await t.noticed(DOWN, { says: /volume|disk/ })
-    await startByButton(t, mend)
+    await startByButton(t, restore)
   }),
   fault('storage-offline', writer, async (t) => {
     const folder = folderOf(t.guest.storage)
-    const mend = `if mountpoint -q ${folder}.away; then mount --bind ${folder}.away ${folder}; umount ${folder}.away; rmdir ${folder}.away; fi`
+    const restore = `if mountpoint -q ${folder}.away; then mount --bind ${folder}.away ${folder}; umount ${folder}.away; rmdir ${folder}.away; fi`
     await t.down()
-    t.undo.push(() => t.target.sh(mend))
+    t.undo.push(() => t.target.sh(restore))
     await failStart(
       t,
       `mkdir ${folder}.away; mount --bind ${folder} ${folder}.away; umount ${folder}`,
@@ -230,7 +230,7 @@ export const guestFaults: LiveDrill[] = [
     await t.noticed(DOWN, { says: /storage/ })
     await t.alerted()
     await t.leftOff()
-    await t.sh(mend)
+    await t.sh(restore)
     await t.repaired(t.isRunning)
     await t.resolved()
   }),
