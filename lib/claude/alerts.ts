@@ -1,9 +1,10 @@
 /** Tells people about runs and logins. No text of the environment goes into an alert. */
 import type { Message } from '../alerts/types.ts'
 import { agentOf } from '../base/agents.ts'
+import { hours } from '../base/clock.ts'
 import { duration } from '../base/format.ts'
 import { paths } from '../base/urls.ts'
-import type { Run, RunState } from './types.ts'
+import type { Question, Run, RunState } from './types.ts'
 
 /** Nobody needs to hear of a run that was stopped. */
 const ENDINGS: Partial<Record<RunState, string>> = {
@@ -14,6 +15,12 @@ const ENDINGS: Partial<Record<RunState, string>> = {
   turns: 'has used up its turns',
   lost: 'is lost',
 }
+
+/** Questions of one run within an hour. Those that a person has allowed do not count. */
+const MOST_ALERTS = 10
+
+/** Jarvis answers forbidden questions itself, without an alert. */
+const counts = ({ answer }: Question) => !answer?.allowed && answer?.by !== 'Jarvis'
 
 /** `link`: makes a URL of a path. */
 export const createRunAlerts = (
@@ -33,6 +40,18 @@ export const createRunAlerts = (
         severity: 'warn',
         text: `Run ${run.id} waits for your answer.`,
       }),
+    /** False for a question beyond the limit; one alert says so. `all`: the questions of the run. */
+    admit(run: Run, { request, askedAt }: Question, all: readonly Question[]): boolean {
+      const recent = all.filter((one) => one.askedAt > askedAt - hours(1) && counts(one))
+      const earlier = recent.filter((one) => one.request !== request).length
+      if (earlier === MOST_ALERTS)
+        about(run, 'asks too many questions', {
+          topic: 'approval',
+          severity: 'warn',
+          text: `For up to an hour after its last one, questions of run ${run.id} are only on its page.`,
+        })
+      return earlier < MOST_ALERTS
+    },
     nearLimit: (run: Run, text: string) =>
       about(run, 'is near its limit', { topic: 'warning', severity: 'warn', text }),
     ended(run: Run) {

@@ -10,6 +10,7 @@ import { AppError, messageOf } from '../base/errors.ts'
 import type { Db } from '../db/db.ts'
 import type { JobRequester } from '../jobs/types.ts'
 import type { CommandPolicy } from '../safety/commands/command-policy.ts'
+import type { KillSwitch } from '../safety/kill-switch.ts'
 import { driverOf, requireSupport } from './agents/driver.ts'
 import { createRunAlerts } from './alerts.ts'
 import { type Changes, type ChangeTools, createChangeTools } from './changes.ts'
@@ -67,12 +68,14 @@ export type Claude = {
   answer: Questions['answer']
   /** Ends a run, and keeps what it has done. Throws `conflict` if it has ended. */
   stop(run: number): Promise<void>
-  /** Deletes an ended run here and in its environment; its changes to files stay. */
+  /** Deletes an ended run here and in its environment; its changes to files stay. Throws `halted` under STOP. */
   remove(run: number): Promise<void>
   /** Once the server listens: takes up what a restart has interrupted. Call it before `Jobs.recover`. */
   recover(server: Listening): void
   /** Sends an alert about a question that did not become an approval. */
   announce(question: Question): void
+  /** Whether a new question may cause an alert or an approval. */
+  admitAlert(question: Question): boolean
   /** Calls back when a question waits for a person, and when any was answered. */
   onQuestion(listener: (question: Question) => void): () => void
   sweep(): number
@@ -86,6 +89,7 @@ export type ClaudeOptions = RunJobsOptions &
   LimitsOptions &
   RelayOptions & {
     db: Db
+    stop: Pick<KillSwitch, 'state' | 'signal'>
     shell: Pick<CommandPolicy, 'judge'>
     tell(message: Message): unknown
     /** The URL of Jarvis for an environment that sees it under this IP address. */
@@ -244,6 +248,7 @@ export const createClaude = (options: ClaudeOptions): Claude => {
     async remove(id) {
       const run = find(id)
       if (!run.endedAt) throw new AppError('conflict', 'Stop this run first.')
+      if (options.stop.state().pressed) throw options.stop.signal().reason
       try {
         await runner.remove(refOf(id))
       } catch (error) {
@@ -253,10 +258,12 @@ export const createClaude = (options: ClaudeOptions): Claude => {
     },
     recover(listening) {
       server = listening
+      relay.recover()
       questions.recover()
       runJobs.recover()
     },
     announce: ({ run }) => alerts.asks(find(run)),
+    admitAlert: (asked) => alerts.admit(find(asked.run), asked, store.questions(asked.run)),
     onQuestion(listener) {
       questionListeners.add(listener)
       return () => void questionListeners.delete(listener)

@@ -2,12 +2,13 @@
  * Passes the requests of a run to Anthropic with Jarvis' key, and the answers back byte for byte. The
  * environment is not trusted: the budget holds whatever program uses the token.
  */
+import { randomUUID } from 'node:crypto'
 import * as z from 'zod'
-import type { Clock } from '../base/clock.ts'
+import { type Clock, seconds } from '../base/clock.ts'
 import { AppError, errorText, messageOf, toAppError } from '../base/errors.ts'
 import type { Log } from '../base/log.ts'
 import type { Prices } from '../llm/prices.ts'
-import type { Limits } from './limits.ts'
+import type { Charge, Limits } from './limits.ts'
 import { BUDGET_REFUSAL } from './protocol.ts'
 import { createRequestQuota, QuotaError } from './request-quota.ts'
 import type { RunStore } from './store.ts'
@@ -22,6 +23,8 @@ export type Relay = {
   forward(token: string | undefined, endpoint: Endpoint, request: Request): Promise<Response>
   /** Breaks off the answers for one run, or for all. */
   cut(run?: number): void
+  /** Charges the answers that were on their way when the server was killed. */
+  recover(): void
 }
 
 export type RelayOptions = {
@@ -35,6 +38,9 @@ export type RelayOptions = {
 /** A request on its way. `mostUsd`: what it can cost at most. */
 type Call = { run: number; mostUsd: number; controller: AbortController; ended: Promise<void> }
 type Parts = { store: RunStore; limits: Limits }
+
+/** A killed server loses the costs of at most this much of an answer. */
+const HOLD_EVERY_MS = seconds(5)
 
 export const createRelay = (options: RelayOptions, { store, limits }: Parts): Relay => {
   const { clock, log, prices } = options
@@ -72,20 +78,42 @@ export const createRelay = (options: RelayOptions, { store, limits }: Parts): Re
     return call
   }
 
-  /** Charges the run when the call ends, unless `waive` was called. */
+  const count = (run: number, write: () => void) => {
+    try {
+      store.tx(write)
+    } catch (error) {
+      uncounted.add(run)
+      log.error('claude: costs were not stored', { run, reason: messageOf(error) })
+    }
+  }
+  const settle = (id: string, run: number, charge: Charge | undefined) =>
+    count(run, () => {
+      store.releaseCharge(id)
+      if (charge) limits.charge(run, charge)
+    })
+
+  /** Charges the run when the call ends, unless `waive` was called. Until then the costs so far are stored. */
   const startMeter = ({ run, controller }: Call, model: string, sent: number) => {
     const meter = createUsageMeter(model, prices)
-    const began = clock.now()
-    const charge = () => {
-      try {
-        limits.charge(run, { model, ...meter.total(sent), tookMs: clock.now() - began })
-      } catch (error) {
-        uncounted.add(run)
-        log.error('claude: costs were not stored', { run, reason: messageOf(error) })
-      }
+    const [id, began] = [randomUUID(), clock.now()]
+    let isWaived = false
+    let holdAt = began
+    const soFar = () => ({ model, ...meter.total(sent), tookMs: clock.now() - began })
+    onAbort(controller.signal, () => {
+      meter.end()
+      settle(id, run, isWaived ? undefined : soFar())
+    })
+    return {
+      read(piece: Uint8Array) {
+        meter.read(piece)
+        if (isWaived || controller.signal.aborted || clock.now() < holdAt) return
+        holdAt = clock.now() + HOLD_EVERY_MS
+        count(run, () => store.holdCharge(id, run, soFar()))
+      },
+      waive() {
+        isWaived = true
+      },
     }
-    onAbort(controller.signal, charge)
-    return { read: meter.read, waive: () => controller.signal.removeEventListener('abort', charge) }
   }
 
   const receive = async (run: Run, request: Request) => {
@@ -123,6 +151,9 @@ export const createRelay = (options: RelayOptions, { store, limits }: Parts): Re
         // Claude Code shows a 400 and ends; it would repeat most other requests for minutes.
         return apiError(error.kind === 'forbidden' ? 403 : 400, errorText(error))
       }),
+    recover() {
+      for (const { id, run, charge } of store.heldCharges()) settle(id, run, charge)
+    },
     cut(run) {
       for (const call of calls) if (run === undefined || call.run === run) call.controller.abort()
     },

@@ -1,6 +1,7 @@
 /** The tables of runs, their output and their questions. */
 import { AppError } from '../base/errors.ts'
 import type { Db } from '../db/db.ts'
+import type { Charge } from './limits.ts'
 import type { Line } from './lines.ts'
 import type { Answer } from './protocol.ts'
 import type { Question, Run, RunOptions, RunState, Spending } from './types.ts'
@@ -78,6 +79,19 @@ export const createRunStore = (db: Db) => ({
       [at, usd, id],
     )
   },
+  /** Keeps what the answer `id` has cost so far. */
+  holdCharge: (id: string, run: number, charge: Charge): void =>
+    void db.run('insert or replace into claude_open_charges values (?, ?, ?)', [
+      id,
+      run,
+      JSON.stringify(charge),
+    ]),
+  releaseCharge: (id: string): void =>
+    void db.run('delete from claude_open_charges where id = ?', [id]),
+  heldCharges: (): { id: string; run: number; charge: Charge }[] =>
+    db
+      .all<{ id: string; run: number; charge: string }>('select * from claude_open_charges')
+      .map((row) => ({ ...row, charge: JSON.parse(row.charge) })),
   /** The oldest first. */
   charges: (run: number): Spending[] =>
     db.all('select at, usd from claude_charges where run = ? order by at', [run]),

@@ -42,9 +42,10 @@ export const createUsageMeter = (model: string, prices: Pick<Prices, 'costOf'>) 
 
   return {
     read,
-    /** Call it at the end. `sent`: characters of the request, in case no count has arrived. */
+    /** Takes a last line that has no line break. */
+    end: () => read(Buffer.from('\n')),
+    /** So far. `sent`: characters of the request, in case no count has arrived. */
     total(sent: number): Usage & { usd: number } {
-      read(Buffer.from('\n'))
       const usage = {
         in: reported.input_tokens ?? Math.ceil(sent / CHARACTERS_PER_TOKEN),
         out: exact ? (reported.output_tokens ?? 0) : Math.ceil(characters / CHARACTERS_PER_TOKEN),

@@ -13,9 +13,16 @@ import type { Jobs } from '../jobs/jobs.ts'
 import { dayStart } from '../llm/calendar.ts'
 import type { Llm } from '../llm/llm.ts'
 import { type Prices, readPrices } from '../llm/prices.ts'
+import type { KillSwitch } from '../safety/kill-switch.ts'
 import type { Safety } from '../safety/safety.ts'
 
-type ForClaude = Connected & { jobs: Jobs; safety: Safety; llm: Llm; alerts: Alerts }
+type ForClaude = Connected & {
+  stop: KillSwitch
+  jobs: Jobs
+  safety: Safety
+  llm: Llm
+  alerts: Alerts
+}
 
 /** Claude Code with its environments, credentials and the shared budget. */
 export const createClaudeFor = (services: ForClaude): Claude => {

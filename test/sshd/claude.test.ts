@@ -41,7 +41,7 @@ const serve = ({ ssh, db }: Stage): Server => {
   const jobs = createJobs({ db, clock, log, bus, auditLog: createAuditLog({ db, clock }), stop })
   const costs: ModelUsage[] = []
   const claude = createClaude({
-    ...{ db, clock, log, jobs, ssh, shell },
+    ...{ db, clock, log, jobs, ssh, shell, stop },
     targets: { list: () => [target], named: () => target },
     access: {
       grant: () => ({ env: { ANTHROPIC_API_KEY: KEY }, servers: {} }),

@@ -60,9 +60,10 @@ export const connectQuestions = ({ claude, tools, approvals, bus, log }: Options
   }
 
   const stopAsking = claude.onQuestion((question) => {
-    if (question.answer) withdraw(question)
+    if (question.answer) return withdraw(question)
+    if (!claude.admitAlert(question)) return
     // A choice has no yes or no.
-    else if (question.tool === 'AskUserQuestion') claude.announce(question)
+    if (question.tool === 'AskUserQuestion') claude.announce(question)
     else
       ask(question).catch((error) =>
         log.error('claude: a question is no approval', { reason: messageOf(error) }),

@@ -101,6 +101,31 @@ hostile('deleting a run frees nothing of the daily limit', async ({ t }) => {
   assert.throws(() => t.dispatch([]), /daily limit of dev-web/)
 })
 
+hostile('STOP keeps the files of an ended run', async ({ t }) => {
+  const { id } = await t.ended(t.dispatch([ends()]))
+  t.jarvis.stop.press({ by: 'alice', from: 'a test' })
+  const refusal = await t.claude.remove(id).catch(({ kind }) => kind)
+  t.jarvis.stop.release({ by: 'alice', from: 'a test', kind: 'person' })
+  assert.is(refusal, 'halted')
+  assert.match((await t.shell.exec('', `ls .jarvis/runs/${id}`)).stdout, /out/)
+})
+
+hostile('a run that asks and withdraws questions sends eleven alerts, not more', async ({ t }) => {
+  const flood = Array.from({ length: 16 }, (_, n) => [
+    asks(`q${n}`, n % 2 ? 'AskUserQuestion' : 'Bash', { command: `make ${n}` }),
+    { out: { type: 'control_cancel_request', request_id: `q${n}` } },
+  ])
+  const sent = () => [
+    t.alerted(/has a question/).length + t.jarvis.safety.approvals.list(100).length,
+    t.alerted(/too many questions/).length,
+  ]
+  const [questions = 0] = sent()
+  const { id } = await t.ended(t.dispatch([...flood.flat(), ends()]))
+  assert.is(t.claude.questions(id).length, 16)
+  assert.ok(sent()[0]! - questions <= 10, `${sent()[0]! - questions} alerts`)
+  assert.is(sent()[1], 1)
+})
+
 hostile('an approval hides no part of what it allows', async ({ t }) => {
   const id = t.dispatch([
     asks('q1', 'Bash', { command: 'echo \u001b]; npm publish' }),

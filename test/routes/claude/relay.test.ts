@@ -108,6 +108,16 @@ relay('STOP breaks off an answer, which is charged as far as it came', async ({ 
   assert.equal([state, usd.toFixed(3)], ['interrupted', '0.010'])
 })
 
+relay('an answer that a killed server left behind is charged once at the start', async ({ t }) => {
+  t.anthropic.play({ claude: [{ text: ['Half', 'way'], silent: 'after', usage: { in: 5000 } }] })
+  const { id, headers } = await t.begin()
+  await (await ask(t, headers)).body!.getReader().read()
+  assert.is(t.claude.run(id).usd, 0)
+  // The answer never ends, so the database is what a killed server leaves.
+  for (let i = 0; i < 2; i++) t.claude.recover({ url: '', port: 0 })
+  assert.equal([t.claude.run(id).usd.toFixed(3), lastCall(t).usd?.toFixed(3)], ['0.010', '0.010'])
+})
+
 relay('a repository that makes Claude ask Jarvis for more rights gets none', async ({ t }) => {
   t.configure({ jarvis: 'operate' })
   const { headers } = await t.begin()
