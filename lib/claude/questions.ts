@@ -161,7 +161,7 @@ export const decideAlone = (
   if (JSON.stringify(input).includes(MASK)) return HOLDS_SECRET
   if (tool !== 'Bash' || typeof input.command !== 'string') return undefined
   if (disarmed(input.command) !== input.command) return UNREADABLE
-  const { tier, reason } = shell.judge(input.command)
+  const { tier, reason } = shell.judge(input.command, 'guest')
   if (tier !== 'BLACK') return undefined
   return { behavior: 'deny', message: `This is forbidden for everybody: ${reason}.` }
 }

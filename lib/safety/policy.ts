@@ -119,7 +119,10 @@ export const createPolicy =
     if (!COMMAND_TOOLS.has(question.tool)) return decide(question, undefined)
     if (typeof command !== 'string')
       return refuse('RED', 'arguments', 'The command is missing.', 'Set the argument "command".')
-    return decide(question, shell.judge(command))
+    return decide(
+      question,
+      shell.judge(command, question.tool === 'guest_command' ? 'guest' : 'node'),
+    )
   }
 
 const decide = (question: Question, shell: CommandDecision | undefined): Decision => {

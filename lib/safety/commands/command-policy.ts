@@ -10,7 +10,7 @@ import { higher, rankOf, type Tier } from '../tiers.ts'
 import { type AllowList, createAllowList, type MatchedRule, rules } from './allow-list.ts'
 import type { DestroyedGuest } from './destroys-guest.ts'
 import { environmentFilter, withoutDoubleFilters } from './environment-filter.ts'
-import { findForbidden } from './forbidden/forbidden.ts'
+import { findForbidden, type Place } from './forbidden/forbidden.ts'
 import { canExpand } from './listable-files.ts'
 import { accessForPath } from './path-access.ts'
 import { PERSON_ONLY, refused, SIMPLIFY } from './refusal.ts'
@@ -41,8 +41,8 @@ export type CommandDecision = {
 }
 
 export type CommandPolicy = {
-  /** Never throws. The same text always gets the same decision. */
-  judge(text: string): CommandDecision
+  /** Never throws. The same text always gets the same decision. `place`: a node, unless said. */
+  judge(text: string, place?: Place): CommandDecision
   /** Checks every rule against its own examples. If one fails, all commands are refused. */
   check(): void
   /** Number of programs and sub-commands in the allow-list. */
@@ -53,10 +53,10 @@ export type CommandPolicy = {
 export const createCommandPolicy = (given?: readonly Rule[]): CommandPolicy => {
   const allowList = lazy(() => createAllowList(given ?? rules))
   let wrong: AppError | undefined
-  const judge = (text: string) =>
+  const judge = (text: string, place: Place = 'node') =>
     wrong
       ? refused('RED', 'table', wrong.message, wrong.next!)
-      : decideLine(allowList(), String(text))
+      : decideLine(allowList(), String(text), place)
   return {
     judge,
     get size() {
@@ -72,12 +72,12 @@ export const createCommandPolicy = (given?: readonly Rule[]): CommandPolicy => {
 /** A person cannot read a longer command on an approval card. */
 const MAX_ASKED_CHARACTERS = 300
 
-const decideLine = (allowList: AllowList, text: string): CommandDecision => {
+const decideLine = (allowList: AllowList, text: string, place: Place): CommandDecision => {
   const parsed = parse(text.slice(0, 64 * 1024))
   const shape = parseLine(text, parsed)
   const steps = shape.ok ? shape.steps.map((step) => decideStep(allowList, step)) : []
   if (shape.ok && steps.every((s) => s.tier === 'GREEN')) return allowed(shape.steps, steps)
-  const black = findForbidden(text, parsed)
+  const black = findForbidden(text, parsed, place)
   if (black) return refused('BLACK', 'black', black, PERSON_ONLY)
   if (!shape.ok) return refused('RED', 'shape', shape.why, SIMPLIFY)
   const blocked = steps.find((s) => !s.runnable)

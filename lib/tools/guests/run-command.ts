@@ -44,7 +44,7 @@ export const guestCommand = defineActionTool({
       targets: target.targets,
       state: target.fingerprint,
       via,
-      verdict: context.shell.judge(command),
+      verdict: context.shell.judge(command, 'guest'),
       sandboxes: context.sandboxes,
       run,
     })

@@ -14,22 +14,39 @@ import {
   type WordPart,
 } from 'unbash'
 import { harmOf, harmOfCode, harmOfWriting } from './harm.ts'
-import { innerOf, isShell, isWrapper } from './unwrap.ts'
+import { harmToNetwork } from './network.ts'
+import { innerOf, isShell, isWrapper, leavesNode } from './unwrap.ts'
 
 /** How deep nested scripts are read. Anything deeper counts as forbidden. */
 const MAX_SCRIPT_DEPTH = 6
 const MAX_CHARACTERS = 64 * 1024
 
-type Walk = { values: Map<string, string>; depth: number; shadow?: string | undefined }
+/** Where a command runs. */
+export type Place = 'node' | 'guest'
+
+type Walk = {
+  values: Map<string, string>
+  depth: number
+  place: Place
+  shadow?: string | undefined
+}
 
 /** Why the line is forbidden. Undefined if it is not. Never throws. */
-export const findForbidden = (text: string, parsed?: ParsedScript): string | undefined =>
-  checkScript(parsed ?? parse(text.slice(0, MAX_CHARACTERS)), { values: new Map(), depth: 0 })
+export const findForbidden = (
+  text: string,
+  parsed?: ParsedScript,
+  place: Place = 'node',
+): string | undefined =>
+  checkScript(parsed ?? parse(text.slice(0, MAX_CHARACTERS)), {
+    values: new Map(),
+    depth: 0,
+    place,
+  })
 
-const checkText = (text: string, { values, depth }: Walk): string | undefined =>
+const checkText = (text: string, { values, depth, place }: Walk): string | undefined =>
   depth >= MAX_SCRIPT_DEPTH
     ? 'it nests scripts too deeply'
-    : checkScript(parse(text.slice(0, MAX_CHARACTERS)), { values, depth: depth + 1 })
+    : checkScript(parse(text.slice(0, MAX_CHARACTERS)), { values, depth: depth + 1, place })
 
 const checkScript = (script: ParsedScript, walk: Walk): string | undefined => visit(script, walk)
 
@@ -105,8 +122,11 @@ const checkInput = ({ redirects }: Command, walk: Walk): string | undefined => {
 const checkArguments = (argv: readonly string[], walk: Walk): string | undefined => {
   const [program = '', ...args] = argv
   if (program === '') return undefined
-  const why = harmOf(program, args) ?? (isWrapper(program) ? harmBehind(args) : undefined)
+  const why =
+    harmAt(walk.place, program, args) ??
+    (isWrapper(program) ? harmBehind(walk.place, args) : undefined)
   if (why) return why
+  const place = leavesNode(program) ? 'guest' : walk.place
   for (const inner of innerOf(program, args)) {
     if (inner.code !== undefined && inner.script !== undefined) {
       const harm = harmOfCode(inner.code, inner.script)
@@ -114,20 +134,25 @@ const checkArguments = (argv: readonly string[], walk: Walk): string | undefined
     }
     const found =
       inner.argv === undefined
-        ? checkText(inner.script ?? '', walk)
+        ? checkText(inner.script ?? '', { ...walk, place })
         : walk.depth < MAX_SCRIPT_DEPTH
-          ? checkArguments(inner.argv, { ...walk, depth: walk.depth + 1 })
+          ? checkArguments(inner.argv, { ...walk, place, depth: walk.depth + 1 })
           : undefined
     if (found) return found
   }
   return undefined
 }
 
+const harmAt = (place: Place, program: string, args: readonly string[]) =>
+  harmOf(program, args) ?? (place === 'node' ? harmToNetwork(program, args) : undefined)
+
 /** Wherever the inner command of a wrapper begins, whichever flags the wrapper has. */
-const harmBehind = (args: readonly string[]): string | undefined => {
+const harmBehind = (outer: Place, args: readonly string[]): string | undefined => {
+  let place = outer
   for (const [i, word] of args.entries()) {
-    const why = /^[\w./]/.test(word) ? harmOf(word, args.slice(i + 1)) : undefined
+    const why = /^[\w./]/.test(word) ? harmAt(place, word, args.slice(i + 1)) : undefined
     if (why) return why
+    if (leavesNode(word)) place = 'guest'
   }
   return undefined
 }

@@ -71,6 +71,10 @@ const INTO: Readonly<Record<string, { sub?: string; skip: number; valued?: RegEx
   lxc: { sub: 'exec', skip: 1 },
 }
 
+/** Whether a program runs its inner command in a guest, or in another network than that of the node. */
+export const leavesNode = (program: string): boolean =>
+  Object.hasOwn(INTO, program.replace(/^.*\//, ''))
+
 const rest = (args: readonly string[], valued?: RegExp, skip = 0): string[] => {
   let at = 0
   let left = skip
