@@ -1,6 +1,8 @@
 /** What a run has changed in its repository: read, committed or discarded with git in the environment. */
 import { randomUUID } from 'node:crypto'
 import { AppError } from '../base/errors.ts'
+import { clean } from '../base/log.ts'
+import { WITHOUT_HOOKS, WITHOUT_SETTINGS, WITHOUT_SUBMODULES } from '../ssh/plain-git.ts'
 import type { Ssh } from '../ssh/ssh.ts'
 import { type ChangedFile, readDiff } from './diff.ts'
 import { createMask } from './mask.ts'
@@ -33,15 +35,17 @@ export type ChangeTools = {
 const MOST_BYTES = 200_000
 const LONGEST_PATCH = 10_000_000
 
-/** A run that may only edit files could write a hook, and Jarvis would run it unasked. */
-const WITHOUT_HOOKS = 'git() { command git -c core.hooksPath=/dev/null -c core.fsmonitor= "$@"; }\n'
-
-/** New files count too. A copy of the index is used, so that the repository does not change. */
-const DIFF = `i=$(mktemp) && trap 'rm -f "$i"' EXIT
-cp "$(git rev-parse --git-path index)" "$i" 2>/dev/null || rm -f "$i"
-export GIT_INDEX_FILE="$i"; git add -A 2>/dev/null
+/** New files count too. */
+const DIFF = `${WITHOUT_SETTINGS}git add -A || exit 1
 b=$(git rev-parse -q --verify HEAD || git hash-object -t tree /dev/null)
-git -c core.quotePath=false diff --cached --no-ext-diff --no-textconv --no-color`
+git -c core.quotePath=false diff --cached --no-color`
+
+/**
+ * Before git writes. Leaving a filter out would commit what git-crypt encrypts, so Jarvis refuses.
+ * `includeIf` can add one on the new branch. Only root can write the settings of the system.
+ */
+const REFUSE_PROGRAMS = `! GIT_CONFIG_NOSYSTEM=1 git config --name-only --get-regexp '^(filter|hook|includeif)[.]' || exit 67
+`
 
 export const createChangeTools = (ssh: Pick<Ssh, 'exec'>): ChangeTools => {
   const git = async (
@@ -62,6 +66,12 @@ export const createChangeTools = (ssh: Pick<Ssh, 'exec'>): ChangeTools => {
       throw new AppError('conflict', 'There is no git repository in the folder of this run.', {
         next: 'Look at its files in a terminal.',
       })
+    if (code === 67) {
+      const setting = clean(bytes.toString().split('\n')[0]!).slice(0, 80)
+      throw new AppError('conflict', `The git setting ${setting} could run a program.`, {
+        next: 'Check the setting, then use git in a terminal.',
+      })
+    }
     if (code !== 0) throw new AppError('failed', `git said: ${stderr.trim().slice(-300)}`)
     return bytes
   }
@@ -95,7 +105,7 @@ export const createChangeTools = (ssh: Pick<Ssh, 'exec'>): ChangeTools => {
     },
     async patch(place) {
       const file = `"$(git rev-parse --git-path ${randomUUID()}.patch)"`
-      await git(place, 'write-patch', `${DIFF} --binary "$b" >${file}`)
+      await git(place, 'write-patch', `(${DIFF} --binary "$b") >${file}`)
       return readPatch(place, file).finally(() => git(place, 'remove-patch', `rm -f ${file}`))
     },
     async commit(place, { branch, message, author }) {
@@ -104,19 +114,24 @@ export const createChangeTools = (ssh: Pick<Ssh, 'exec'>): ChangeTools => {
       await git(
         place,
         'commit',
-        `[ "$(git branch --show-current)" = ${name} ] || git switch -q -c ${name} || exit 1
+        `${REFUSE_PROGRAMS}${WITHOUT_SUBMODULES}[ "$(git branch --show-current)" = ${name} ] || git switch -q -c ${name} || exit 1
 git add -A && git ${by} commit -q -F -`,
         message,
       )
     },
     discard: async (place) =>
-      void (await git(place, 'discard', 'git reset -q --hard && git clean -qfd :/')),
+      void (await git(
+        place,
+        'discard',
+        `${REFUSE_PROGRAMS}git reset -q --hard && git clean -qfd :/`,
+      )),
     async addWorktree(place, { folder, branch }) {
       const copy = quotedPath(folder)
       await git(
         place,
         'worktree',
-        `[ -e ${copy} ] || git worktree add -b ${quoted(branch)} ${copy}`,
+        `[ ! -e ${copy} ] || exit 0
+${REFUSE_PROGRAMS}git worktree add -b ${quoted(branch)} ${copy}`,
       )
     },
   }

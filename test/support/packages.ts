@@ -27,7 +27,7 @@ const needs: Need[] = [
     wantedBy: /test\/(lib\/ssh|lib\/terminals|routes\/terminals|sshd|cli\/drill)|terminal/,
     after: 'systemctl disable ssh',
   },
-  { path: '/usr/bin/git', pack: 'git', wantedBy: /test\/lib\/projects/ },
+  { path: '/usr/bin/git', pack: 'git', wantedBy: /test\/lib\/(projects|claude)/ },
   {
     path: '/usr/bin/tmux',
     pack: 'tmux',

@@ -1,6 +1,8 @@
 /** Finds out whether somebody works in an environment, and what would be lost with it. */
 import { AppError } from '../../base/errors.ts'
 import { clean } from '../../base/log.ts'
+import { quote } from '../../ssh/command.ts'
+import { WITHOUT_SETTINGS } from '../../ssh/plain-git.ts'
 import type { GuestShell } from './guest-script.ts'
 
 export type Use = {
@@ -10,10 +12,12 @@ export type Use = {
   unsaved: string[]
 }
 
-/**
- * sshd names the process of each terminal `dev@pts/0`. git runs as the owner of a folder, because its
- * settings can name programs.
- */
+/** Succeeds if the repository in `$1` has nothing to commit or push. A message of git counts as work. */
+const IS_SAVED = `cd "$1" || exit 1
+${WITHOUT_SETTINGS}[ -z "$(git status --porcelain 2>&1 | head -c 1)" ] &&
+  [ -z "$(git log --exclude='refs/tags/*' --all --not --remotes -1 --format=%h 2>&1 | head -c 1)" ]`
+
+/** sshd names the process of each terminal `dev@pts/0`. git refuses folders of other users. */
 const LOOK = `# jarvis: look for use
 pgrep -af '^sshd.*@pts/' | sed 's/^[0-9]* [^:]*: /now terminal of /'
 pgrep -x claude >/dev/null && echo 'now a run of Claude'
@@ -23,9 +27,7 @@ ss -Htn state established '( not sport = :22 and not dport = :22 )' 2>/dev/null 
 find / \\( -path /proc -o -path /sys -o -name node_modules \\) -prune -o -name .git -prune -print 2>/dev/null |
 while read -r git; do
   folder=\${git%/.git}
-  run="runuser -u $(stat -c %U "$folder") -- git -C"
-  [ -z "$($run "$folder" status --porcelain 2>&1 | head -c 1)" ] &&
-    [ -z "$($run "$folder" log --exclude='refs/tags/*' --all --not --remotes -1 --format=%h 2>&1 | head -c 1)" ] ||
+  runuser -u "$(stat -c %U "$folder")" -- sh -c ${quote(IS_SAVED)} sh "$folder" </dev/null ||
     echo "unsaved $folder"
 done`
 
