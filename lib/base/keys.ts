@@ -14,6 +14,7 @@ export type KeyKind =
   | 'memory'
   | 'claude'
   | 'environment'
+  | 'environment-file'
 
 /** Joins the kind and the ref: `keyOf('guest', 303)` is `guest/303`. */
 export const keyOf = (kind: KeyKind, ...ref: readonly (string | number)[]): string =>

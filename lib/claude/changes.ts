@@ -2,7 +2,7 @@
 import { randomUUID } from 'node:crypto'
 import { AppError } from '../base/errors.ts'
 import { clean } from '../base/log.ts'
-import { WITHOUT_HOOKS, WITHOUT_SETTINGS, WITHOUT_SUBMODULES } from '../ssh/plain-git.ts'
+import { WITHOUT_HOOKS, WITHOUT_SETTINGS, WITHOUT_SUBMODULES } from '../base/plain-git.ts'
 import type { Ssh } from '../ssh/ssh.ts'
 import { type ChangedFile, readDiff } from './diff.ts'
 import { createMask } from './mask.ts'

@@ -25,6 +25,7 @@ import { createPinHostKey } from './build/pin-host-key.ts'
 import { type BuildPlan, planBuild } from './build/plan.ts'
 import { type BuildServices, hostNameOf } from './build/services.ts'
 import { createEnvironmentStore, type Environment } from './build/store.ts'
+import type { EnvironmentFiles } from './files/environment-files.ts'
 import type { HelperScript, ResolvedEnvironment } from './files/schema.ts'
 import { createApprovedScripts } from './helper-scripts/approved.ts'
 import { defineKinds, targetOf } from './job-kinds.ts'
@@ -56,7 +57,7 @@ export type BuildOptions = { isTemplate?: boolean }
 
 export type Environments = {
   /** What environments are made from. */
-  files: {
+  files: Pick<EnvironmentFiles, 'unreviewed' | 'markReviewed'> & {
     list(): { name: string; description: string; isAbstract: boolean }[]
     /** Throws `not-found`, `invalid`, and `conflict` for abstract files. */
     resolve(name: string): ResolvedEnvironment

@@ -10,6 +10,7 @@ import type { Claude } from '../claude/claude.ts'
 import type { Cluster } from '../cluster/cluster.ts'
 import type { ClusterSnapshot } from '../cluster/state/types.ts'
 import type { Environments } from '../environments/environments.ts'
+import type { EnvironmentFiles } from '../environments/files/environment-files.ts'
 import type { EventRow, EventStore } from '../events/events.ts'
 import type { Incidents, PresentProblem } from '../incidents/incidents.ts'
 import type { Memory } from '../memory/memory.ts'
@@ -67,6 +68,7 @@ export type ToolContext = {
     | undefined
   /** Undefined without an SSH key. */
   environments?: Environments | undefined
+  environmentFiles?: EnvironmentFiles | undefined
   projects?: Pick<ProjectStore, 'search' | 'scans'> | undefined
   /** Undefined without an SSH key. */
   contextFiles?: ContextFiles | undefined
@@ -81,6 +83,9 @@ export type ToolContext = {
   actions: Pick<ActionStore, 'startedSince' | 'running'>
 }
 
+/** A script or a file. In a difference, lines begin with `+`, `-` or a space. */
+export type Listing = { title: string; lines: string[]; isDiff?: boolean }
+
 /** What an action will do, for approval cards and dry runs. Every field is safe to show. */
 export type Plan = {
   before: string
@@ -94,6 +99,8 @@ export type Plan = {
   goes?: string | undefined
   stays?: string | undefined
   checked?: string[] | undefined
+  /** Text that the card shows in full. It is as its author wrote it, so views must clean it. */
+  listings?: Listing[] | undefined
   /** Only an admin may approve it, although other calls of its tool need none. */
   needsAdmin?: boolean | undefined
 }

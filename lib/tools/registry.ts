@@ -40,6 +40,11 @@ import { environmentAdopt } from './environments/adopt.ts'
 import { environmentCreate, environmentPrepare } from './environments/create.ts'
 import { environmentDestroy, environmentForget, environmentReset } from './environments/destroy.ts'
 import { environmentExpire } from './environments/expire.ts'
+import {
+  environmentFileDelete,
+  environmentFileRename,
+  environmentFileWrite,
+} from './environments/files.ts'
 import { environmentList } from './environments/list.ts'
 import { environmentPlan } from './environments/plan.ts'
 import {
@@ -140,6 +145,9 @@ export const tools: readonly Tool[] = [
   environmentAdopt,
   environmentForget,
   environmentExpire,
+  environmentFileWrite,
+  environmentFileRename,
+  environmentFileDelete,
   remember,
   sendMail,
   publishContext,

@@ -52,6 +52,7 @@ export const createRunner = (options: Options) => {
     memory: options.memory,
     claude: options.claude,
     environments: options.environments,
+    environmentFiles: options.environmentFiles,
     projects: options.projects,
     contextFiles: options.contextFiles,
     mail: options.mail,

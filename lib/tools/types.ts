@@ -124,6 +124,7 @@ export type ToolExecutorOptions = {
   contextFiles?: ToolContext['contextFiles']
   mail?: ToolContext['mail']
   environments?: ToolContext['environments']
+  environmentFiles?: ToolContext['environmentFiles']
   /** Wake-on-LAN. Without it, no node can be woken. */
   wake?: Waker | undefined
 }

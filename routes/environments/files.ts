@@ -5,7 +5,7 @@ import { errorText, toAppError } from '../../lib/base/errors.ts'
 import { paths } from '../../lib/base/urls.ts'
 import { differencesOf } from '../../lib/environments/files/differences.ts'
 import { newFileText } from '../../lib/environments/files/new-file.ts'
-import { redPartsOf } from '../../lib/environments/files/red-parts.ts'
+import { redPartsOf, unreviewedPart } from '../../lib/environments/files/red-parts.ts'
 import type { Reading } from '../../lib/environments/files/resolve.ts'
 import { secretsOf } from '../../lib/environments/files/secret-references.ts'
 import { taintOfWords } from '../../lib/safety/taint-sources.ts'
@@ -25,12 +25,12 @@ import {
 } from '../../views/environments/list.ts'
 import type { Plan } from '../../views/environments/plan.ts'
 import type { AppContext } from '../context.ts'
-import { record } from '../http/audit-log.ts'
 import { statusOf } from '../http/errors.ts'
 import { maybe, maybeWhole, noFields, text } from '../http/fields.ts'
 import { type Ctx, formOf, sendJson, sendPage, varies } from '../http/respond.ts'
 import { pageTypes, route } from '../http/route.ts'
 import { assetsOf } from '../http/static-files.ts'
+import { changeFile, fileOutcomes } from './change-file.ts'
 import { lastWorkedIn, panelOf, usageOf } from './rows.ts'
 import * as schemas from './schemas.ts'
 
@@ -78,11 +78,19 @@ export const list = route(
   },
 )
 
-const checked = ({ secrets, environments }: AppContext, reading: Reading): FileCheck => {
+const checked = (
+  { secrets, environments, environmentFiles }: AppContext,
+  reading: Reading,
+): FileCheck => {
   const { environment } = reading
   return {
     reading,
-    redParts: environment ? redPartsOf(environment, environments?.isScriptApproved) : [],
+    redParts: environment
+      ? [
+          ...environmentFiles.unreviewed(reading).map(unreviewedPart),
+          ...redPartsOf(environment, environments?.isScriptApproved),
+        ]
+      : [],
     missingSecrets: environment ? secretsOf(environment).filter((name) => !secrets?.has(name)) : [],
   }
 }
@@ -149,7 +157,12 @@ export const show = route(
   },
 )
 
-const change = { method: 'post', scope: 'operate', response: schemas.environmentFile } as const
+const change = {
+  method: 'post',
+  scope: 'operate',
+  response: schemas.environmentFile,
+  againAtStop: true,
+} as const
 
 const changed = async (c: Ctx, app: AppContext, name: string, done: string) => {
   const page = formOf(c) === 'json' ? await pageOf(c, app, name) : undefined
@@ -180,19 +193,20 @@ export const add = route(
         disk: maybeWhole(1, 65_536).meta({ description: 'GiB' }),
         lifetime: maybe(10).meta({ description: '24h, 30d' }),
       }),
-    outcomes: { 409: 'The name is taken.' },
+    outcomes: { ...fileOutcomes, 409: 'The name is taken.' },
     again: ({ c, error, typed }, app) =>
       sendPage(c, app, {
         ...environmentsPage({ ...listOf(c, app), typed, fault: errorText(error) }),
-        status: statusOf[error.kind] as 409 | 422,
+        status: statusOf[error.kind] as 409 | 422 | 503,
       }),
   },
   async ({ c, body, done }, app) => {
     const { name: typed, copy, text: whole, ...answers } = body
     const name = typed.trim()
     const content = copy ? app.environmentFiles.read(copy).text : whole && lines(whole)
-    app.environmentFiles.write(name, content ?? newFileText(answers))
-    record(c, app, 'environment-file.write', 'done', { name, copy })
+    const args = { name, text: content ?? newFileText(answers), ...(copy && { copy }) }
+    const waiting = await changeFile(c, app, 'write', args)
+    if (waiting) return waiting
     return done(...(await changed(c, app, name, 'added')))
   },
 )
@@ -209,6 +223,7 @@ export const save = route(
         version: text(40).meta({ description: 'The one that was edited' }),
       }),
     outcomes: {
+      ...fileOutcomes,
       404: notFound,
       409: 'Somebody else has changed it since.',
       422: 'It has mistakes, or would break a file that extends it.',
@@ -216,12 +231,12 @@ export const save = route(
     again: async ({ c, params: { name }, error, typed }, app) =>
       sendPage(c, app, {
         ...filePage({ ...(await pageOf(c, app, name, typed.text)), fault: errorText(error) }),
-        status: statusOf[error.kind] as 409 | 422,
+        status: statusOf[error.kind] as 409 | 422 | 503,
       }),
   },
   async ({ c, params: { name }, body, done }, app) => {
-    app.environmentFiles.write(name, lines(body.text), body.version)
-    record(c, app, 'environment-file.write', 'done', { name })
+    const waiting = await changeFile(c, app, 'write', { ...body, name, text: lines(body.text) })
+    if (waiting) return waiting
     return done(...(await changed(c, app, name, 'saved')))
   },
 )
@@ -252,17 +267,21 @@ export const rename = route(
     summary: 'Renames a file that no other one extends.',
     params,
     body: () => z.strictObject({ name: text(60) }),
-    outcomes: { 404: notFound, 409: 'The name is taken, or other files extend it.' },
+    outcomes: {
+      ...fileOutcomes,
+      404: notFound,
+      409: 'The name is taken, or other files extend it.',
+    },
     again: async ({ c, params: { name }, error }, app) =>
       sendPage(c, app, {
         ...filePage({ ...(await pageOf(c, app, name)), fault: errorText(error) }),
-        status: statusOf[error.kind] as 409 | 422,
+        status: statusOf[error.kind] as 409 | 422 | 503,
       }),
   },
   async ({ c, params: { name }, body, done }, app) => {
     const to = body.name.trim()
-    app.environmentFiles.rename(name, to)
-    record(c, app, 'environment-file.rename', 'done', { name, to })
+    const waiting = await changeFile(c, app, 'rename', { name, to })
+    if (waiting) return waiting
     return done(...(await changed(c, app, to, 'saved')))
   },
 )
@@ -276,11 +295,11 @@ export const remove = route(
     params,
     body: noFields,
     response: schemas.environments,
-    outcomes: { 404: notFound, 409: 'Other files extend it.' },
+    outcomes: { ...fileOutcomes, 404: notFound, 409: 'Other files extend it.' },
   },
-  ({ c, params: { name }, done }, app) => {
-    app.environmentFiles.remove(name)
-    record(c, app, 'environment-file.delete', 'done', { name })
+  async ({ c, params: { name }, done }, app) => {
+    const waiting = await changeFile(c, app, 'delete', { name })
+    if (waiting) return waiting
     return done(paths.environments(), { json: () => environmentsJson(listOf(c, app)) })
   },
 )

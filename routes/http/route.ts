@@ -90,6 +90,8 @@ export type Declaration<Body, Query, Param extends string> = Omit<Description, '
   body?: () => z.ZodType<Body>
   /** Shows the page with its form again after a mistake; scripts get the error itself. */
   again?: (mistake: Mistake<Param>, app: AppContext) => Response | Promise<Response>
+  /** Also when STOP refuses it, so that a long text is not lost. */
+  againAtStop?: boolean
 }
 
 export type Mistake<Param extends string = string> = {
@@ -132,7 +134,7 @@ export const route = <Body = undefined, Query = undefined, Param extends string 
     app: AppContext,
   ) => Response | Promise<Response>,
 ): Route => {
-  const { again, ...described } = declaration
+  const { again, againAtStop, ...described } = declaration
   const run = async (c: Ctx, app: AppContext): Promise<Response> => {
     const params = c.req.param() as Record<Param, string>
     let typed: Record<string, unknown> = {}
@@ -143,7 +145,8 @@ export const route = <Body = undefined, Query = undefined, Param extends string 
       return await handle(requestOf(c, app, { params, query, body }) as never, app)
     } catch (thrown) {
       const error = toAppError(thrown)
-      if (!again || formOf(c) !== 'html' || !canRetry(error)) throw thrown
+      const keepsForm = canRetry(error) || (againAtStop && error.kind === 'halted')
+      if (!again || formOf(c) !== 'html' || !keepsForm) throw thrown
       retryAfter(c, error)
       return again({ c, params, error, typed: textsOf(typed) }, app)
     }

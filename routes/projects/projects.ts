@@ -16,7 +16,7 @@ import {
   projectsText,
 } from '../../views/projects/projects.ts'
 import type { AppContext } from '../context.ts'
-import { record } from '../http/audit-log.ts'
+import { changeFile, fileOutcomes } from '../environments/change-file.ts'
 import { noFields } from '../http/fields.ts'
 import { idFrom } from '../http/request.ts'
 import { type Ctx, sendJson } from '../http/respond.ts'
@@ -174,7 +174,7 @@ export const openInEnvironment = route(
     params,
     body: noFields,
     response: schemas.environmentFile,
-    outcomes: { 404: NOT_FOUND, 409: 'The project has no remote.' },
+    outcomes: { ...fileOutcomes, 404: NOT_FOUND, 409: 'The project has no remote.' },
   },
   async ({ c, params: { id }, done }, app) => {
     const { environmentFileFor } = await import('../../lib/projects/environment-file.ts')
@@ -182,8 +182,6 @@ export const openInEnvironment = route(
     const url = paths.environmentFile(name)
     const answer = { json: () => ({ name, url }) }
     if (app.environmentFiles.list().some((file) => file.name === name)) return done(url, answer)
-    app.environmentFiles.write(name, text)
-    record(c, app, 'environment-file.write', 'done', { name })
-    return done(`${url}?done=added`, answer)
+    return (await changeFile(c, app, 'write', { name, text })) ?? done(`${url}?done=added`, answer)
   },
 )

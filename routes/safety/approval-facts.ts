@@ -11,6 +11,7 @@ import type { CardFacts } from '../../views/components/approval-card.ts'
 import type { TierName } from '../../views/components/badge.ts'
 import { listed } from '../../views/components/labels.ts'
 import { safeJson, shown } from '../../views/components/safe-text.ts'
+import { shownListing } from '../../views/safety/listings.ts'
 import type { AppContext } from '../context.ts'
 
 export type ApprovalContext = Pick<AppContext, 'safety' | 'clock' | 'cluster' | 'config'>
@@ -35,6 +36,7 @@ export const factsOf = (app: ApprovalContext, a: Approval): CardFacts => {
     ].map((line) => line.replace(/\.$/, '')),
     exact: `${a.tool} ${oneLine(a.args)}`,
     calls: (plan.calls ?? []).map((call) => shown(call)),
+    listings: (plan.listings ?? []).map(shownListing),
     expected: said(plan.expected),
     undo: undoWords(plan.undo),
     by: shown(a.askedBy),

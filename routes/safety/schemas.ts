@@ -127,6 +127,7 @@ export const approval = () =>
     stays: z.string(),
     checked: z.array(z.string()),
     calls: z.array(z.string()),
+    listings: z.array(z.strictObject({ title: z.string(), lines: z.array(z.string()) })),
     expected: z.string().nullable(),
     undo: z.string().nullable(),
     typed: z.string().nullable().meta({ description: 'The text that a person has to type' }),

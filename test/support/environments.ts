@@ -61,6 +61,8 @@ const fastClock = (speed: number): Clock => {
 
 const noFiles = {
   list: () => [],
+  unreviewed: () => [],
+  markReviewed() {},
   resolve: (name: string) => settingsOf(name),
 }
 

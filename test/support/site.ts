@@ -98,6 +98,7 @@ export const openSite = async ({ lab = true, llm }: SiteOptions = {}) => {
   const safety = createTestSafety({ db, clock, snapshot: () => world.snapshot })
   const own = () =>
     world.failure === undefined ? [] : [{ part: 'disk' as const, text: world.failure }]
+  const environmentFiles = createEnvironmentFiles({ data })
   const needs: AppContext = {
     config: { ...base, timeZone: 'UTC', mode: lab ? 'lab' : 'real' },
     version: '0.1.0',
@@ -146,7 +147,7 @@ export const openSite = async ({ lab = true, llm }: SiteOptions = {}) => {
       close() {},
     },
     jobs: createJobs({ db, clock, log, bus, auditLog: createAuditLog({ db, clock }), stop }),
-    environmentFiles: createEnvironmentFiles({ data }),
+    environmentFiles,
     lab: lab ? smallLab() : undefined,
     stop,
     memory: createMemory({ db, clock, log }),
@@ -154,6 +155,7 @@ export const openSite = async ({ lab = true, llm }: SiteOptions = {}) => {
     llm: createLlm({ config: llm ?? base.llm, db, clock, log, timeZone: 'UTC', bus }),
     tools: createToolExecutor({
       safety,
+      environmentFiles,
       proxmox: nobodyThere,
       cluster: {
         reportStatus() {},

@@ -4,7 +4,9 @@
  */
 import { html } from 'hono/html'
 import { paths } from '../../lib/base/urls.ts'
+import type { Listing } from '../../lib/tools/define-tool.ts'
 import type { Html } from '../layout.ts'
+import { listingFigure, listingLines } from '../safety/listings.ts'
 import { type TierName, tierBadge } from './badge.ts'
 import { button } from './button.ts'
 import { glyph } from './icons.ts'
@@ -27,6 +29,8 @@ export type CardFacts = {
   exact: string
   /** The API calls or commands that will run. */
   calls: string[]
+  /** Differences and scripts. */
+  listings: Listing[]
   expected: string | undefined
   undo: string | undefined
   by: string
@@ -145,7 +149,7 @@ const rowsOf = (f: CardFacts): Html =>
       ? html`<div><dt>Undo</dt>
 <dd>${f.undo}</dd></div>`
       : ''
-  }</dl>`
+  }</dl>${f.listings.map(listingFigure)}`
 
 /** Last and marked as a quotation: the requester's words are not verified. */
 const asksOf = (f: CardFacts): Html =>
@@ -169,6 +173,7 @@ export const cardLines = (f: CardFacts): string[] => [
   `  Checked  ${f.checked.join('; ')}`,
   ...f.calls.map((call) => `  Runs     ${call}`),
   ...(f.undo ? [`  Undo     ${f.undo}`] : []),
+  ...f.listings.flatMap(listingLines),
   `  Asked by ${f.kind === 'person' ? '' : 'a machine, '}${shown(f.by)}: ${f.exact}`,
   ...(f.reason ? [`  The requester's own words, not verified: "${f.reason}"`] : []),
 ]

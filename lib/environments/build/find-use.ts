@@ -1,8 +1,8 @@
 /** Finds out whether somebody works in an environment, and what would be lost with it. */
 import { AppError } from '../../base/errors.ts'
 import { clean } from '../../base/log.ts'
+import { WITHOUT_SETTINGS } from '../../base/plain-git.ts'
 import { quote } from '../../ssh/command.ts'
-import { WITHOUT_SETTINGS } from '../../ssh/plain-git.ts'
 import type { GuestShell } from './guest-script.ts'
 
 export type Use = {

@@ -19,6 +19,7 @@ import { writePrivateFile } from '../../base/private-file.ts'
 import { nearest } from '../../base/suggest.ts'
 import { type Catalog, type Reading, readEnvironment } from './resolve.ts'
 import { isFileName, type ResolvedEnvironment } from './schema.ts'
+import { createUnreviewed } from './unreviewed.ts'
 
 export type EnvironmentFile = Reading & {
   text: string
@@ -30,6 +31,15 @@ export type EnvironmentFile = Reading & {
   extendedBy: string[]
 }
 
+/** The text of a file before and after; empty where there is no file. */
+export type FileChange = { name: string; before: string; after: string }
+
+/** A change that has been checked. Nothing is written before `apply`. */
+export type FileEdit = { changes: FileChange[]; apply(): void; isApplied(): boolean }
+
+/** `isUnseen`: it comes from a token or a model, so a person must see it before it is built. */
+type Origin = { isUnseen?: boolean }
+
 export type EnvironmentFiles = {
   /** All, by name. */
   list(): EnvironmentFile[]
@@ -39,15 +49,22 @@ export type EnvironmentFiles = {
   check(name: string, text: string): Reading
   /** What would be built. Throws `not-found`, `invalid`, and `conflict` for abstract files. */
   resolve(name: string): ResolvedEnvironment
+  /** Throws `invalid` with the mistakes that a text would have as the file `name`. */
+  requireValid(name: string, text: string): void
   /**
    * Creates or replaces a file. `version`: the one that was edited; undefined for a new file. Throws
    * `invalid` with the mistakes, also of files that extend it, and `conflict` if the file has changed.
    */
-  write(name: string, text: string, version?: string): void
+  write(name: string, text: string, options?: Origin & { version?: string | undefined }): FileEdit
   /** Throws `conflict` if another file extends it. */
-  remove(name: string): void
+  remove(name: string, origin?: Origin): FileEdit
   /** Throws `conflict` if another file extends it, or the new name is taken. */
-  rename(name: string, to: string): void
+  rename(name: string, to: string, origin?: Origin): FileEdit
+  isUnreviewed(name: string): boolean
+  /** What has changed in a file and those that it extends since a token or a model first wrote to them. */
+  unreviewed(file: Pick<Reading, 'name' | 'parents'>): FileChange[]
+  /** A person has seen these. What was written since stays unreviewed. */
+  markReviewed(changes: readonly FileChange[]): void
 }
 
 /** Characters. */
@@ -93,6 +110,26 @@ export const createEnvironmentFiles = ({ data }: { data: string }): EnvironmentF
       .map((file) => readEnvironment(file.name, file.text, changed))
       .filter((file) => file.mistakes.length > 0)
   }
+  const requireValid = (name: string, text: string) => {
+    checkName(name)
+    if (text.length > LONGEST_FILE)
+      throw new AppError('invalid', `The file is longer than ${LONGEST_FILE} characters.`)
+    const { mistakes } = readEnvironment(name, text, catalog)
+    if (mistakes.length > 0) throw invalid(name, mistakes)
+  }
+  const marks = createUnreviewed(join(folder, 'unreviewed'))
+  const textOf = (name: string) => catalog.read(name) ?? ''
+  /** Comes before the change itself, so that a crash leaves none unmarked. */
+  const mark = (name: string) => marks.keep(name, marks.before(name) ?? textOf(name))
+  const unreviewedIn = (name: string): FileChange[] => {
+    const [before, after] = [marks.before(name), textOf(name)]
+    return before === undefined || before === after ? [] : [{ name, before, after }]
+  }
+  const editOf = (changes: FileChange[], apply: () => void): FileEdit => ({
+    changes,
+    apply,
+    isApplied: () => changes.every(({ name, after }) => textOf(name) === after),
+  })
 
   return {
     list,
@@ -106,31 +143,57 @@ export const createEnvironmentFiles = ({ data }: { data: string }): EnvironmentF
         next: `Make a file that begins with "extends: ${name}".`,
       })
     },
-    write(name, text, version) {
-      checkName(name)
-      if (text.length > LONGEST_FILE)
-        throw new AppError('invalid', `The file is longer than ${LONGEST_FILE} characters.`)
+    requireValid,
+    write(name, text, { version, isUnseen } = {}) {
+      requireValid(name, text)
       const now = catalog.read(name)
       if (now !== undefined && version === undefined) throw taken(name)
       if (version !== undefined && (now === undefined || versionOf(now) !== version))
         throw new AppError('conflict', `${name} has been changed since you opened it.`, {
           next: 'Copy your text, open the file again, and put in what you want to keep.',
         })
-      const { mistakes } = readEnvironment(name, text, catalog)
-      if (mistakes.length > 0) throw invalid(name, mistakes)
       const [other] = broken(name, text)
       if (other) throw invalid(other.name, other.mistakes, `${other.name}, which extends ${name},`)
-      writePrivateFile(pathOf(name), text.endsWith('\n') ? text : `${text}\n`)
+      // As it is read back: UTF-8 has no halves of characters.
+      const after = Buffer.from(text.endsWith('\n') ? text : `${text}\n`).toString()
+      return editOf([{ name, before: now ?? '', after }], () => {
+        if (isUnseen) mark(name)
+        writePrivateFile(pathOf(name), after)
+        // Who saves an existing file need not have read the rest of it.
+        if (!isUnseen && now === undefined) marks.clear(name)
+      })
     },
-    remove(name) {
-      refuseIfExtended(read(name), 'deleted')
-      rmSync(pathOf(name))
+    remove(name, { isUnseen } = {}) {
+      const file = read(name)
+      refuseIfExtended(file, 'deleted')
+      return editOf([{ name, before: file.text, after: '' }], () => {
+        if (isUnseen) mark(name)
+        rmSync(pathOf(name))
+      })
     },
-    rename(name, to) {
+    rename(name, to, { isUnseen } = {}) {
       checkName(to)
-      refuseIfExtended(read(name), 'renamed')
+      const file = read(name)
+      refuseIfExtended(file, 'renamed')
       if (names().includes(to)) throw taken(to)
-      renameSync(pathOf(name), pathOf(to))
+      const changes = [
+        { name, before: file.text, after: '' },
+        { name: to, before: '', after: file.text },
+      ]
+      return editOf(changes, () => {
+        const before = marks.before(name)
+        if (isUnseen) for (const one of [name, to]) mark(one)
+        else if (before !== undefined) marks.keep(to, before)
+        else marks.clear(to)
+        renameSync(pathOf(name), pathOf(to))
+      })
+    },
+    isUnreviewed: (name) => unreviewedIn(read(name).name).length > 0,
+    unreviewed: ({ name, parents }) => [name, ...parents].filter(isFileName).flatMap(unreviewedIn),
+    markReviewed(changes) {
+      for (const { name, after } of changes)
+        if (textOf(name) === after) marks.clear(name)
+        else marks.keep(name, after)
     },
   }
 }

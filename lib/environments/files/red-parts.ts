@@ -1,6 +1,7 @@
 /** What in an environment needs an approval, because it reaches beyond the container or deletes it. */
 import { featuresOfRoot } from '../build/container-settings.ts'
 import { sourceOf } from '../helper-scripts/installer.ts'
+import type { FileChange } from './environment-files.ts'
 import type { EnvironmentSettings, HelperScript } from './schema.ts'
 import { secretsOf } from './secret-references.ts'
 
@@ -34,6 +35,23 @@ const clusterAccess = (scope: 'view' | 'operate'): RedPart => ({
   reason: `Claude Code in it may ${scope === 'view' ? 'read' : 'read and change'} the cluster`,
 })
 
+export const unreviewedPart = ({ name }: FileChange): RedPart => ({
+  setting: `${name}.yaml`,
+  reason: `no person has reviewed what a token or a model changed in ${name}.yaml`,
+})
+
+/** Jarvis knows only the addresses of nodes and environments, not that of a router or a printer. */
+const fixedAddresses = ({ network }: EnvironmentSettings): RedPart[] =>
+  (['ipv4', 'ipv6'] as const)
+    .filter((family) => network[family].includes('/'))
+    .map((family) => ({
+      setting: `network.${family}`,
+      reason: `it takes the address ${network[family]}, which cuts off a machine that has it`,
+    }))
+
+/** `Bash`, `Bash(*)`, `Bash(:*)`, also among other rules in one entry. */
+const ANY_COMMAND = /(?:^|[\s,])Bash(?:\([\s:*]*\))?(?=$|[\s,])/
+
 /** `isApproved`: whether a person has approved this community script before. */
 export const redPartsOf = (
   settings: EnvironmentSettings,
@@ -64,6 +82,15 @@ export const redPartsOf = (
     ...(settings.claude && settings.claude.jarvis !== 'none'
       ? [clusterAccess(settings.claude.jarvis)]
       : []),
+    ...(settings.claude?.allowed_tools.some((rule) => ANY_COMMAND.test(rule))
+      ? [
+          {
+            setting: 'claude.allowed_tools',
+            reason: 'its agent may run any command in your network without a question',
+          },
+        ]
+      : []),
+    ...fixedAddresses(settings),
     ...secretPartsOf(settings),
     ...open.map(({ name }) => ({
       setting: `services.${name}`,

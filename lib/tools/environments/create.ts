@@ -5,7 +5,12 @@ import { parseDuration } from '../../base/duration.ts'
 import { dateTime, duration } from '../../base/format.ts'
 import { templateSettingsOf } from '../../environments/build/template-steps.ts'
 import type { BuildOptions, Environments } from '../../environments/environments.ts'
-import { type RedPart, redPartsOf, secretPartsOf } from '../../environments/files/red-parts.ts'
+import {
+  type RedPart,
+  redPartsOf,
+  secretPartsOf,
+  unreviewedPart,
+} from '../../environments/files/red-parts.ts'
 import type { ResolvedEnvironment } from '../../environments/files/schema.ts'
 import type { TierRule } from '../../safety/tiers.ts'
 import {
@@ -14,6 +19,7 @@ import {
   type PreparedAction,
   type ToolContext,
 } from '../define-tool.ts'
+import { changeListing, scriptListings } from './listings.ts'
 import { environmentsOf, followJob, jobRequester, keyOfEnvironment, nameInput } from './target.ts'
 
 export const fileInput = nameInput.meta({
@@ -89,17 +95,29 @@ const prepareBuild = async (
   options: BuildOptions = {},
 ): Promise<PreparedAction> => {
   const environments = environmentsOf(context)
+  const { name, file = name, parents } = settings
+  // Before anything is awaited, so that these are the texts that the settings were read from.
+  const changes = environments.files.unreviewed({ name: file, parents })
   const plan = await environments.plan(settings, options)
-  const { name } = settings
   const { node, storage } = plan.placement
-  const redParts = redPartsOf(settings, environments.isScriptApproved)
-  const start = () => environments.create(settings, jobRequester(onBehalfOf), options)
+  const redParts = [
+    ...changes.map(unreviewedPart),
+    ...redPartsOf(settings, environments.isScriptApproved),
+  ]
+  const start = () => {
+    const job = environments.create(settings, jobRequester(onBehalfOf), options)
+    // With changes the build is RED, so a person has confirmed the card that shows them.
+    environments.files.markReviewed(changes)
+    return job
+  }
   return {
     label: name,
     // It touches no guest that exists.
     targets: [],
     minimum: minimumFor(redParts),
-    fingerprint: createHash('sha256').update(JSON.stringify(settings)).digest('hex'),
+    fingerprint: createHash('sha256')
+      .update(JSON.stringify([settings, changes]))
+      .digest('hex'),
     endsOnChange: true,
     plan: {
       before: `There is no environment ${name}.`,
@@ -109,6 +127,7 @@ const prepareBuild = async (
       goes: endOf(settings, context.clock.now()),
       stays: 'All other guests',
       ...(secretPartsOf(settings).length > 0 && { needsAdmin: true }),
+      listings: [...changes.map(changeListing), ...scriptListings(settings)],
       checked: [
         'its name is free',
         ...redParts.map(({ setting, reason }) => `${setting}: ${reason}`),

@@ -151,7 +151,7 @@ environments('the shipped files are right, and appear only in a new folder', ({ 
     names.map((name) => ({ name, mistakes: [] })),
   )
   assert.equal(list[0]?.extendedBy, names.slice(1))
-  files.remove('scratch')
+  files.remove('scratch').apply()
   assert.not.ok(
     createEnvironmentFiles({ data })
       .list()
@@ -172,24 +172,28 @@ environments('a setting that OpenCode cannot keep to is a mistake', ({ files }) 
 })
 
 environments('parents merge from left to right, and the file itself last', ({ files }) => {
-  files.write(
-    'one',
-    `extends: base
+  files
+    .write(
+      'one',
+      `extends: base
 platform: { cores: 4, tags: [a] }
 provision: { scripts: [{ name: s, run: one, creates: /x }, { name: t, run: t }] }
 services: [{ name: web, port: 80 }]`,
-  )
-  files.write('two', 'platform: { cores: 8, tags: [b, a] }\nnetwork: { vlan: 3 }')
-  files.write(
-    'three',
-    `extends: [one, two]
+    )
+    .apply()
+  files.write('two', 'platform: { cores: 8, tags: [b, a] }\nnetwork: { vlan: 3 }').apply()
+  files
+    .write(
+      'three',
+      `extends: [one, two]
 platform: { tags: [c] }
 network: { vlan: null }
 provision:
   packages: [git, jq]
   scripts: [{ name: s, run: three, creates: null }]
 services: []`,
-  )
+    )
+    .apply()
   const made = files.resolve('three')
   assert.equal(made.parents, ['one', 'base', 'two'])
   assert.is(made.platform.cores, 8)
@@ -221,26 +225,28 @@ environments('circles are named, and files nest at most five deep', ({ data, fil
 })
 
 environments('a change that would break another file is refused', ({ files }) => {
-  files.write('over', 'extends: dev-web\nprovision: { scripts: [{ name: nginx, user: dev }] }')
+  files
+    .write('over', 'extends: dev-web\nprovision: { scripts: [{ name: nginx, user: dev }] }')
+    .apply()
   const { text, version } = files.read('dev-web')
   const without = text.replace('name: nginx', 'name: proxy')
   assert.match(
-    refused(() => files.write('dev-web', without, version)).message,
+    refused(() => files.write('dev-web', without, { version })).message,
     /over, which extends dev-web, has mistakes: line 2: provision\.scripts\.0\.run: is missing/,
   )
 })
 
 environments('files are not overwritten, removed or renamed under others', ({ data, files }) => {
   const { version } = files.read('scratch')
-  files.write('scratch', 'extends: base', version)
-  assert.is(refused(() => files.write('scratch', 'lifetime: 2h', version)).kind, 'conflict')
+  files.write('scratch', 'extends: base', { version }).apply()
+  assert.is(refused(() => files.write('scratch', 'lifetime: 2h', { version })).kind, 'conflict')
   assert.is(refused(() => files.write('scratch', 'lifetime: 2h')).kind, 'conflict')
   assert.match(refused(() => files.remove('base')).message, /claude-dev, .* extend it/)
   assert.match(refused(() => files.rename('base', 'root')).message, /cannot be renamed/)
   assert.is(refused(() => files.rename('scratch', 'dev-web')).kind, 'conflict')
   for (const name of ['../x', 'A', 'x.yaml', '', '-x', 'x'.repeat(41)])
     assert.is(refused(() => files.write(name, 'extends: base')).kind, 'invalid', name)
-  files.rename('scratch', 'trial')
+  files.rename('scratch', 'trial').apply()
   assert.is(files.resolve('trial').platform.disk, 8)
   assert.is(refused(() => files.read('scratch')).kind, 'not-found')
   assert.is(refused(() => files.resolve('base')).kind, 'conflict')
@@ -300,7 +306,7 @@ environments('what changed since a build is named by setting', ({ files }) => {
 environments('a file cannot keep the server busy with reading its parents', ({ files }) => {
   const many = (name: string, times: number) => `extends: [${Array(times).fill(name)}]`
   const mistakesIn = (text: string) => files.check('x', text).mistakes.map((one) => one.text)
-  files.write('wide', many('base', 8))
+  files.write('wide', many('base', 8)).apply()
   assert.match(mistakesIn(many('base', 100)).join(), 'up to 8')
   assert.match(mistakesIn(many('wide', 8)).join(), 'more than 32 files')
 })
@@ -312,11 +318,21 @@ environments('what reaches beyond the container is named', ({ files }) => {
   assert.equal(partsOf('extends: docker-host'), ['platform.features'])
   assert.equal(partsOf('extends: scratch'), ['at_end'])
   assert.equal(partsOf('services: [{ name: a, port: 1, expose: public }]'), ['services.a'])
+  assert.equal(partsOf('network: { ipv4: 192.168.1.1/24, ipv6: "fd00::1/64" }'), [
+    'network.ipv4',
+    'network.ipv6',
+  ])
+  for (const rule of ['Bash', 'Bash(*)', 'Bash(:*)', 'Read,Bash'])
+    assert.equal(partsOf(`claude: { allowed_tools: ["${rule}"] }`), ['claude.allowed_tools'], rule)
+  assert.equal(
+    partsOf('extends: claude-dev\nclaude: { auth: none, jarvis: none }\nnetwork: { vlan: 30 }'),
+    [],
+  )
 })
 
 environments('the file keeps its text, and only its owner can read it', ({ data, files }) => {
   const text = '# why\nextends: base # parent\n'
-  files.write('x', text)
+  files.write('x', text).apply()
   assert.is(readFileSync(join(data, 'environments', 'x.yaml'), 'utf8'), text)
 })
 

@@ -38,14 +38,11 @@ files('a few answers become a file that can be changed, copied, renamed, deleted
   assert.is((await send(site, '/blog-2/file/rename', { name: 'shop' })).status, 200)
   assert.is((await send(site, '/shop/file/delete', {})).status, 200)
   assert.is((await site.ask('/environments/shop/file')).status, 404)
-  const what = site.needs.auditLog.list({ limit: 10 }).map((row) => row.what)
-  assert.equal(what, [
-    'environment-file.delete',
-    'environment-file.rename',
-    'environment-file.write',
-    'environment-file.write',
-    'environment-file.write',
-  ])
+  const rows = site.needs.auditLog.list({ limit: 20 }).filter((row) => row.outcome === 'done')
+  assert.equal(
+    rows.map((row) => row.what.replace('environment_file_', '')),
+    ['delete', 'rename', 'write', 'write', 'write'],
+  )
 })
 
 files(
