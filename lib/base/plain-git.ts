@@ -1,5 +1,5 @@
 /**
- * Shell lines with which git runs no program that a repository names. Whoever may edit its files can
+ * Shell lines with which git runs no program that a repository names. A run that may edit its files can
  * write its settings, and no option of git turns off all filters, monitors and helpers.
  */
 

@@ -133,7 +133,8 @@ flows('with curl, where a secret shows nowhere', async ({ t }) => {
       t.url + path,
     )
   const post = (action: string) => curl(`/environments/api/${action}`, '-XPOST')
-  await curl('/environments', '-d', 'name=api', '--data-urlencode', `text=${WITH_SECRET}`)
+  const file = ['-d', 'name=api', '--data-urlencode', `text=${WITH_SECRET}`]
+  await approve(t, await curl('/environments', ...file))
   assert.match(await curl('/environments/api/file'), /POST .*hostname=api/)
   const [job] = /\/jobs\/\d+/.exec(await approve(t, await post('build')))!
   const stream = await curl(`${job}/live`)

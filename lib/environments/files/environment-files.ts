@@ -154,7 +154,7 @@ export const createEnvironmentFiles = ({ data }: { data: string }): EnvironmentF
         })
       const [other] = broken(name, text)
       if (other) throw invalid(other.name, other.mistakes, `${other.name}, which extends ${name},`)
-      // As it is read back: UTF-8 has no halves of characters.
+      // UTF-8 replaces lone surrogates, and the text must equal what is read back.
       const after = Buffer.from(text.endsWith('\n') ? text : `${text}\n`).toString()
       return editOf([{ name, before: now ?? '', after }], () => {
         if (isUnseen) mark(name)

@@ -37,7 +37,7 @@ environments(
   async (t) => {
     const { jarvis } = t
     const text = 'platform: { template: debian-12, memory: 512 }'
-    await jarvis.post('/environments', { json: { name: 'web', text } })
+    await jarvis.post('/environments', { as: 'alice', form: { name: 'web', text } })
     const built = await jarvis.post('/environments/web/build', { as: 'alice', form: {} })
     assert.is(built.headers.get('location'), '/environments/web')
     const page = await (await jarvis.get('/environments/web', 'alice', 'text/html')).text()
@@ -52,7 +52,7 @@ environments(
     assert.is(now.state, 'running', JSON.stringify(now.last_job))
     const { version } = environmentFile().parse(await read(t, '/environments/web/file'))
     const changed = text.replace('512', '1024')
-    await jarvis.post('/environments/web/file', { json: { text: changed, version } })
+    await jarvis.post('/environments/web/file', { as: 'alice', form: { text: changed, version } })
     const file = environmentFile().parse(await read(t, '/environments/web/file'))
     assert.equal(file.plan!.changed, [{ setting: 'platform.memory', before: '512', after: '1024' }])
     assert.match(await (await jarvis.get('/environments?as=text')).text(), /^web +runs/m)
@@ -101,7 +101,7 @@ environments(
 environments('the page of a failed build goes back to an earlier step', async ({ jarvis }) => {
   const text =
     'platform: { template: debian-12 }\nprovision: { scripts: [{ name: app, run: "echo no disk\\nexit 3" }] }'
-  await jarvis.post('/environments', { json: { name: 'broken', text } })
+  await jarvis.post('/environments', { as: 'alice', form: { name: 'broken', text } })
   await jarvis.post('/environments/broken/build', { as: 'alice', form: {} })
   const { id } = await jarvis.jobs.ended(jarvis.environments!.job({ name: 'broken' })!.id)
   const page = await (await jarvis.get('/environments/broken', 'alice', 'text/html')).text()
