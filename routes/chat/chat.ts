@@ -2,6 +2,7 @@
  * Conversations over HTTP: list, show, ask, stop an answer. Forms work without a script. Only the
  * person or token that began a conversation can read it.
  */
+
 import * as z from 'zod'
 import { AppError } from '../../lib/base/errors.ts'
 import { paths } from '../../lib/base/urls.ts'
@@ -14,6 +15,7 @@ import {
   conversationText,
 } from '../../views/chat/conversation.ts'
 import { type ChatPage, chatJson, chatPage, chatText } from '../../views/chat/list.ts'
+import { inertMarkdown } from '../../views/components/markdown.ts'
 import type { AppContext } from '../context.ts'
 import { record } from '../http/audit-log.ts'
 import { statusOf } from '../http/errors.ts'
@@ -157,7 +159,7 @@ export const download = route(
   },
   ({ c, caller, params }, app) => {
     const id = idFrom(params.id)
-    const file = chatOf(app).asMarkdown(id, caller)
+    const file = inertMarkdown(chatOf(app).asMarkdown(id, caller))
     return sendFile(c, file, 'text/markdown', `conversation-${id}.md`)
   },
 )

@@ -4,6 +4,7 @@
  */
 import { html } from 'hono/html'
 import MarkdownIt from 'markdown-it'
+import { withoutInvisible } from '../../lib/base/invisible.ts'
 import { lazy } from '../../lib/base/lazy.ts'
 import type { Html } from '../layout.ts'
 import { shownLines } from './safe-text.ts'
@@ -30,6 +31,35 @@ export const markdown = (text: string): Html => {
 
 /** Plain text, line by line. */
 export const plain = (text: string): Html => html`<p class="plain">${shownLines(text)}</p>`
+
+/** What begins HTML, or an image, which would be fetched. */
+const ACTIVE = /<|!\[/g
+const activeIn = (text: string) => text.match(ACTIVE)?.length ?? 0
+
+/** HTML at the start of a line begins a block, even between backticks. */
+const isCode = ({ type, content, children }: Token) =>
+  type === 'inline'
+    ? !/\n\s*</.test(content) &&
+      activeIn(content) ===
+        activeIn(children!.map((one) => (one.type === 'code_inline' ? one.content : '')).join(' '))
+    : type === 'fence' || type === 'code_block'
+
+/** For a file that other programs render: HTML and images become text, and code is kept. */
+export const inertMarkdown = (given: string): string => {
+  const text = withoutInvisible(given)
+  const code = (isProse(text) ? parser().parse(text, {}) : []).filter(isCode)
+  const kept = new Set(
+    code.flatMap(({ map }) =>
+      map ? Array.from({ length: map[1] - map[0] }, (_, n) => map[0] + n) : [],
+    ),
+  )
+  return text
+    .split(/\r\n?|\n/)
+    .map((line, at) =>
+      kept.has(at) ? line : line.replaceAll('<', '&lt;').replaceAll('![', '!\\['),
+    )
+    .join('\n')
+}
 
 type Token = ReturnType<ReturnType<typeof parser>['parse']>[number]
 type Part = { token: Token; inside: Part[] }

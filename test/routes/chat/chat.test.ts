@@ -146,7 +146,7 @@ chat('a conversation can be named, found, downloaded as Markdown and deleted', a
   assert.match(await page(jarvis, '/chat?q=pear'), 'No conversation matches.')
   const file = await jarvis.get('/chat/1/conversation.md', 'alice')
   assert.match(file.headers.get('content-disposition') ?? '', 'conversation-1.md')
-  assert.match(await file.text(), 'A plum tree.')
+  assert.match(await file.text(), /^# The &lt;b>yard&lt;\/b>\n.*A plum tree\./s)
   const gone = await jarvis.post('/chat/1/delete', { as: 'alice' })
   assert.is(gone.headers.get('location'), '/chat')
   assert.is((await jarvis.get('/chat/1', 'alice')).status, 404)

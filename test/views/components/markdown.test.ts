@@ -1,7 +1,8 @@
 /** Markdown from a model: rendered by us, without its HTML, in a bounded time. */
+import MarkdownIt from 'markdown-it'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import { markdown } from '../../../views/components/markdown.ts'
+import { inertMarkdown, markdown } from '../../../views/components/markdown.ts'
 
 const prose = suite('markdown')
 const drawn = (text: string) => String(markdown(text))
@@ -99,6 +100,27 @@ prose('64 kB of any text are rendered in a bounded time', () => {
     if (piece === answer) console.log(`FIGURE 64 kB of markdown: ${Math.round(took)} ms`)
   }
   assert.ok(drawn('> '.repeat(5000)).length < 200_000)
+})
+
+prose('a downloaded file has no HTML and no images, and keeps its code', () => {
+  const viewer = new MarkdownIt({ html: true })
+  const hostile = [
+    '<img src=x>',
+    '![a](https://a.example/x)',
+    '`a` <img src=x>',
+    '`a\n<script>`',
+    '> `a\n> <script>`',
+    '<img title="`">`',
+    '- ```\n<img src=x>',
+    '```\r```\r<img src=x>',
+    '|a|b|\n|-|-|\n|`x|<img src=x>`|',
+  ]
+  assert.equal(
+    hostile.filter((text) => /<img|<script/.test(viewer.render(inertMarkdown(text)))),
+    [],
+  )
+  const code = 'Run `qm start <vmid>`:\n\n```sh\ncat <<EOF\n```'
+  assert.is(inertMarkdown(code), code)
 })
 
 prose.run()
