@@ -1,4 +1,5 @@
 /** Sessions of logged-in browsers. They expire after the times of the setting `sessions`. */
+import { createHmac, timingSafeEqual } from 'node:crypto'
 import { type Clock, days, hours, minutes } from '../base/clock.ts'
 import type { Db } from '../db/db.ts'
 import { unlessFull } from '../db/disk-full.ts'
@@ -38,6 +39,12 @@ export type Sessions = {
   find(secret: string, address: string): Session | undefined
   /** By its id; undefined if it has ended. */
   get(id: string): Session | undefined
+  /** When it expires unless it is used, milliseconds since 1970; undefined if it has ended. */
+  expiryOf(id: string): number | undefined
+  /** A text for the pages of a session, with which they press STOP without its cookie. */
+  stopProofOf(id: string): string | undefined
+  /** The session of such a text, unless it has ended. */
+  findByStopProof(proof: string): Session | undefined
   /** Open sessions of one account or of all, most recently used first. */
   list(accountId?: number): Session[]
   /** Ends a session, only of this account if given. Returns false if there was none. */
@@ -97,6 +104,19 @@ export const createSessions = ({ db, clock, random, limits }: Options): Sessions
     )
   }
 
+  const get = (id: string) =>
+    living(
+      db.first<Session>(`select ${COLUMNS} ${FROM} where s.id = :id and ${OPEN}`, {
+        id,
+        ...open(),
+      }),
+    )
+  /** Signed with the stored hash, so that it outlasts a restart and tells nothing about the cookie. */
+  const stopProofOf = (id: string) => {
+    const row = db.first<{ key: string }>(`select hex(s.hash) as key ${FROM} where s.id = ?`, [id])
+    return row && `${id}.${createHmac('sha256', row.key).update('stop').digest('base64url')}`
+  }
+
   const list = (accountId?: number) =>
     db
       .all<Session>(
@@ -132,13 +152,23 @@ export const createSessions = ({ db, clock, random, limits }: Options): Sessions
       if (session) recordUse(session, address)
       return session
     },
-    get: (id) =>
-      living(
-        db.first<Session>(`select ${COLUMNS} ${FROM} where s.id = :id and ${OPEN}`, {
-          id,
-          ...open(),
-        }),
-      ),
+    get,
+    expiryOf(id) {
+      const session = get(id)
+      return (
+        session &&
+        Math.min(
+          session.usedAt + hours(limits.idleHours),
+          session.openedAt + days(limits.absoluteDays),
+        )
+      )
+    },
+    stopProofOf,
+    findByStopProof(proof) {
+      const [id = ''] = proof.split('.')
+      const right = stopProofOf(id)
+      return right && timingSafeEqual(fingerprint(proof), fingerprint(right)) ? get(id) : undefined
+    },
     list,
     end(id, accountId) {
       if (!list(accountId).some((session) => session.id === id)) return false

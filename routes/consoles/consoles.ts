@@ -4,6 +4,7 @@ import { upgradeWebSocket } from '@hono/node-server'
 import type { WSContext } from 'hono/ws'
 import type { WebSocket } from 'ws'
 import * as z from 'zod'
+import { timeLeftOf } from '../../lib/auth/expiry.ts'
 import { AppError } from '../../lib/base/errors.ts'
 import { paths } from '../../lib/base/urls.ts'
 import type { Consoles } from '../../lib/consoles/consoles.ts'
@@ -122,11 +123,15 @@ export const socket = route(
       throw new AppError('forbidden', 'That ticket is used, too old, or for something else.', {
         next: 'Load the page again.',
       })
+    const timeLeft = timeLeftOf(app.auth, app.clock, caller)
     const isLoggedIn = () => app.auth.holds(caller)
     const upgrade = upgradeWebSocket(() => ({
       onOpen(_, context) {
         const socket = (context as WSContext<WebSocket>).raw!
-        socket.once('close', watchOver(socket, app.clock, isLoggedIn, app.live?.onRecheck))
+        socket.once(
+          'close',
+          watchOver(socket, app.clock, isLoggedIn, app.live?.onRecheck, timeLeft),
+        )
         void consoles.attach({ guest, who, from, socket })
       },
       // Without a listener, one malformed frame ends the process.

@@ -1,10 +1,11 @@
 /**
  * The streams of one hub and their owners. A stream lasts longer than the check of its request, so
- * the rights of its owner are checked again: after each revocation, and every 30 s.
+ * the rights of its owner are checked again: after each revocation, at the expiry, and every 30 s.
  */
 import type { OutgoingHttpHeaders, ServerResponse } from 'node:http'
 import { RESPONSE_ALREADY_SENT } from '@hono/node-server/utils/response'
 import type { Caller } from '../../lib/auth/auth.ts'
+import { type TimeLeft, timeLeftOf } from '../../lib/auth/expiry.ts'
 import { seconds } from '../../lib/base/clock.ts'
 import { AppError } from '../../lib/base/errors.ts'
 import type { Hub, Want } from '../../lib/live/hub.ts'
@@ -37,27 +38,40 @@ export const createStreams = (
   { auth, bus, clock }: Pick<AppContext, 'auth' | 'bus' | 'clock'>,
   hub: Hub,
 ): Streams => {
-  const callers = new Map<string, Caller>()
+  const callers = new Map<string, { caller: Caller; timeLeft: TimeLeft }>()
   let cancelCheck: (() => void) | undefined
+  let checkAt = Infinity
+
+  const checkWithin = (ms: number) => {
+    if (clock.monotonic() + ms >= checkAt) return
+    cancelCheck?.()
+    checkAt = clock.monotonic() + ms
+    cancelCheck = clock.after(ms, check)
+  }
 
   /** Ends the stream with an event. A later attempt gets a plain 401. */
   const check = () => {
     cancelCheck?.()
-    cancelCheck = undefined
+    checkAt = Infinity
     const open = new Set(hub.owners())
-    for (const [owner, caller] of callers) {
-      if (open.has(owner) && auth.holds(caller)) continue
-      hub.dismiss(owner, 'logout')
-      callers.delete(owner)
+    for (const [owner, { caller, timeLeft }] of callers) {
+      if (open.has(owner) && auth.holds(caller)) checkWithin(timeLeft(CHECK_MS))
+      else {
+        hub.dismiss(owner, 'logout')
+        callers.delete(owner)
+      }
     }
-    if (callers.size > 0) cancelCheck = clock.after(CHECK_MS, check)
   }
   const stopListening = bus?.on('token.revoked', check)
 
   const wantIn = (c: Ctx, panels: string, form: Form | undefined): Want => {
     const caller = c.get('caller')
     const owner = caller && ownerOf(caller)
-    if (owner && caller) callers.set(owner, caller)
+    if (owner && caller) {
+      const timeLeft = timeLeftOf(auth, clock, caller)
+      callers.set(owner, { caller, timeLeft })
+      checkWithin(timeLeft(CHECK_MS))
+    }
     const headers = {
       acceptEncoding: c.req.header('accept-encoding'),
       lastEventId: c.req.header('last-event-id') ?? c.req.query('since'),
@@ -70,11 +84,8 @@ export const createStreams = (
   }
 
   return {
-    open(c, panels, { as, onEnd } = {}) {
-      const response = streamFor(c, onEnd ? heard(hub, onEnd) : hub, wantIn(c, panels, as))
-      cancelCheck ??= clock.after(CHECK_MS, check)
-      return response
-    },
+    open: (c, panels, { as, onEnd } = {}) =>
+      streamFor(c, onEnd ? heard(hub, onEnd) : hub, wantIn(c, panels, as)),
     check,
     close() {
       stopListening?.()

@@ -7,6 +7,7 @@ import { upgradeWebSocket, type WebSocketServerLike } from '@hono/node-server'
 import type { WSContext } from 'hono/ws'
 import type { WebSocket, WebSocketServer } from 'ws'
 import * as z from 'zod'
+import { type TimeLeft, timeLeftOf } from '../../lib/auth/expiry.ts'
 import { type Clock, minutes, seconds } from '../../lib/base/clock.ts'
 import { AppError } from '../../lib/base/errors.ts'
 import { paths } from '../../lib/base/urls.ts'
@@ -57,7 +58,13 @@ export const socket = route(
     const attach = (wire: Wire) =>
       terminals.attach(id, { ...size, who: name, from, mode, socket: wire })
     const watch = (socket: Watched) =>
-      watchOver(socket, app.clock, () => app.auth.holds(caller), app.live?.onRecheck)
+      watchOver(
+        socket,
+        app.clock,
+        () => app.auth.holds(caller),
+        app.live?.onRecheck,
+        timeLeftOf(app.auth, app.clock, caller),
+      )
     return upgrade(c, watch, attach)
   },
 )
@@ -106,13 +113,14 @@ type Watched = Pick<WebSocket, 'on' | 'ping' | 'terminate' | 'close' | 'isPaused
 
 /**
  * Sends pings, which keep proxies from closing the socket and detect dead ones. Closes it when the session has
- * ended: at once after a request that may have ended it (`onRecheck`), else within a minute.
+ * ended: at once when it expires and after a request that may have ended it (`onRecheck`), else within a minute.
  */
 export const watchOver = (
   socket: Watched,
   clock: Clock,
   isGood: () => boolean,
   onRecheck?: (check: () => void) => () => void,
+  timeLeft: TimeLeft = (most) => most,
 ): (() => void) => {
   let heard = true
   let cancelPing = () => {}
@@ -130,11 +138,11 @@ export const watchOver = (
   const check = () => {
     cancelCheck()
     if (!isGood()) return socket.close(closing.sessionOver, 'You have been logged out.')
-    cancelCheck = clock.after(CHECK_MS, check)
+    cancelCheck = clock.after(timeLeft(CHECK_MS), check)
   }
   const stopRechecks = onRecheck?.(check)
   cancelPing = clock.after(PING_MS, ping)
-  cancelCheck = clock.after(CHECK_MS, check)
+  cancelCheck = clock.after(timeLeft(CHECK_MS), check)
   return () => {
     cancelPing()
     cancelCheck()

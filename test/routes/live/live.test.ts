@@ -277,7 +277,20 @@ live('a removed account and a lesser role end its streams at once', async (t) =>
   await asViewer.ended
 })
 
-live('an expired session ends its stream within 30 s', async (t) => {
+live('a token ends its stream at the moment at which it expires', async (t) => {
+  const { needs, clock } = t.site
+  const expiresAt = clock.now() + 2000
+  const { secret } = needs.auth.tokens.create({ name: 'brief', scope: 'view', by: 'a', expiresAt })
+  const headers = { accept: 'text/event-stream', authorization: `Bearer ${secret}` }
+  const stream = await reader(t.port, '/live?panels=guests', headers)
+  await stream.sees('event: beat')
+  await clock.advance(2000)
+  await stream.sees('event: logout')
+  await stream.ended
+  assert.is((await reader(t.port, '/live?panels=guests', headers)).response.statusCode, 401)
+})
+
+live('a session that was ended elsewhere ends its stream within 30 s', async (t) => {
   const { auth } = t.site.needs
   await auth.accounts.create({ name: 'alice', password: 'slow lanterns over Kyoto 7' })
   const account = auth.accounts.find('alice')!
