@@ -418,6 +418,28 @@
     }
   }
   feed.addEventListener('frame', renewFrame)
+
+  // STOP sends no cookies: another site in the domain can set more than a proxy accepts.
+  document.addEventListener('submit', async (event) => {
+    const form = /** @type {HTMLFormElement} */ (event.target)
+    if (!form.matches('.stop[data-proof]')) return
+    event.preventDefault()
+    try {
+      const { ok } = await fetch(form.action, {
+        method: 'POST',
+        headers: { Accept: 'application/json', 'X-Stop-Proof': form.dataset.proof },
+        credentials: 'omit',
+        redirect: 'error',
+        signal: AbortSignal.timeout(LOST),
+      })
+      // A proxy with a login of its own needs its cookie.
+      if (!ok) return form.submit()
+    } catch {
+      return form.submit()
+    }
+    form.querySelector('button').lastChild.textContent = 'STOPPED'
+    renewFrame().catch(() => {})
+  })
   // A page misses that event while it has no stream, as in the background.
   feed.addEventListener('beat', () => {
     if (document.querySelector('.bar .stop')?.matches('.pressed') === !beat.stopped) renewFrame()

@@ -51,8 +51,12 @@ export type Surroundings = {
   heard?: { at?: number | undefined; limit: number } | undefined
   /** How many requests wait for approval. */
   waiting?: number | undefined
-  /** The kill switch; `may`: the viewer may press and release it. */
-  stop: { pressed?: { by: string; at: number } | undefined; may: boolean }
+  /** The kill switch; `may`: the viewer may press and release it; `proof`: presses it without a cookie. */
+  stop: {
+    pressed?: { by: string; at: number } | undefined
+    may: boolean
+    proof?: string | undefined
+  }
   /** The caller may only read. */
   isViewer?: boolean
   /** The caller may act, but opens neither terminals nor consoles. */
@@ -228,9 +232,10 @@ const freshness = ({ heard, now }: Surroundings) => {
   return lifeSign({ word: well ? 'live' : 'stale', age, at, limit, well })
 }
 
-const killSwitch = ({ stop: { pressed, may }, now }: Surroundings) =>
+const killSwitch = ({ stop: { pressed, may, proof }, now }: Surroundings) =>
   stopSwitch({
     action: pressed ? paths.stopRelease() : paths.stop(),
     may,
+    proof,
     pressed: pressed && { by: shown(pressed.by), at: pressed.at, now },
   })

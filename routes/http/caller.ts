@@ -4,15 +4,16 @@ import type { Session } from '../../lib/auth/sessions.ts'
 import type { Key } from '../../lib/auth/tokens.ts'
 import { days } from '../../lib/base/clock.ts'
 import { AppError } from '../../lib/base/errors.ts'
+import { paths } from '../../lib/base/urls.ts'
 import type { AppContext } from '../context.ts'
 import type { Client } from './client.ts'
 import { keepCookie, readCookies } from './cookies.ts'
 import type { Ctx } from './respond.ts'
 
-/** The caller and how it was authenticated. An unknown bearer token has no caller. */
+/** The caller and how it was authenticated. An unknown bearer token has no caller, nor have cookies of several accounts (`rivals`). */
 export type Identity = {
   caller: Caller | undefined
-  by: 'local' | 'bearer' | 'session' | 'wall' | 'nothing'
+  by: 'local' | 'bearer' | 'session' | 'wall' | 'rivals' | 'nothing'
 }
 
 /**
@@ -42,7 +43,15 @@ export const callerOf = (
     const key = secret === undefined ? undefined : auth.tokens.find(secret, from)
     return { by: 'bearer', caller: key && ofKey('machine', key, from) }
   }
-  const session = firstOf(readCookies(c, 'session'), (v) => auth.sessions.find(v, from))
+  const proof =
+    c.req.method === 'POST' && c.req.path === paths.stop() && c.req.header('x-stop-proof')
+  const proven = proof && auth.sessions.findByStopProof(proof)
+  const [session, ...more] = proven
+    ? [proven]
+    : readCookies(c, 'session').flatMap((v) => auth.sessions.find(v, from) ?? [])
+  // Browsers do not tell who has set a cookie, so either of them may be planted.
+  if (more.some(({ accountId }) => accountId !== session?.accountId))
+    return { by: 'rivals', caller: undefined }
   if (session) return { by: 'session', caller: ofSession(session, from) }
   const key = firstOf(readCookies(c, 'wall'), (v) => auth.wallKeys.find(v, from))
   return key

@@ -23,8 +23,8 @@ export const cookieName = (cookie: ProofCookie, { https }: Pick<Client, 'https'>
 const flagsFor = ({ https }: Client) =>
   ({ path: '/', httpOnly: true, sameSite: 'Lax', secure: https }) as const
 
-/** Each one is looked up in the database. */
-const MAX_COOKIES = 4
+/** Each one is looked up in the database. Browsers keep 180 for a domain, so none can hide the right one. */
+const MAX_COOKIES = 200
 
 /**
  * The values of a cookie: a browser sends several of one name if another server on this host or domain
@@ -48,6 +48,30 @@ export const cookieLine = (cookie: ProofCookie, secret: string, client: Client):
 export const keepCookie = (c: Ctx, cookie: ProofCookie, secret: string, maxAgeS: number): void => {
   const client = c.get('client')
   setCookie(c, cookieName(cookie, client), secret, { ...flagsFor(client), maxAge: maxAgeS })
+}
+
+/** Each domain and path takes a header, and proxies accept 4 kB of them. */
+const MOST_LEVELS = 3
+
+/** Deletes cookies of this name that others have set: those with a domain, or with a longer path. */
+export const dropPlantedCookies = (c: Ctx, cookie: ProofCookie): void => {
+  const client = c.get('client')
+  const labels = client.host.replace(/:\d+$/, '').split('.')
+  const domains = labels.slice(0, -1).map((_, at) => labels.slice(at).join('.'))
+  const folders = /^(?:\/[\w.-]{1,40})*/
+    .exec(c.req.path)![0]
+    .split('/')
+    .slice(1, MOST_LEVELS + 1)
+  const longer = folders.flatMap((_, at) => {
+    const path = `/${folders.slice(0, at + 1).join('/')}`
+    return [path, `${path}/`]
+  })
+  const name = cookieName(cookie, client)
+  const drop = (scope: string) =>
+    c.header('Set-Cookie', `${name}=; Max-Age=0; ${scope}`, { append: true })
+  for (const path of longer) drop(`Path=${path}`)
+  for (const domain of domains.filter((one) => /^[\w.-]*[a-z]$/i.test(one)).slice(-MOST_LEVELS))
+    for (const path of ['/', ...longer]) drop(`Path=${path}; Domain=${domain}`)
 }
 
 export const dropCookie = (c: Ctx, cookie: ProofCookie): void => {

@@ -15,6 +15,7 @@ import { isWall } from '../cluster/wall.ts'
 import type { AppContext, Env } from '../context.ts'
 import { callerOf, exchangeWallKey, type Identity } from './caller.ts'
 import { type Client, createClients } from './client.ts'
+import { dropPlantedCookies } from './cookies.ts'
 import { createFailures, type Failures } from './errors.ts'
 import { mayDemandHttps, setHeaders } from './headers.ts'
 import { createHostRule, foreignSender, hostRefused, isSafe, isStream } from './origin.ts'
@@ -110,7 +111,9 @@ const forged = (sender: string) =>
 const createAccessCheck =
   (refusals: RefusalLog, failures: Failures) =>
   (c: Ctx, { caller, by }: Identity, route: Route | undefined) => {
+    if (by === 'rivals') dropPlantedCookies(c, 'session')
     if (route?.scope === 'none') return undefined
+    if (by === 'rivals') return failures.answer(c, rivalSessions())
     if (!caller || (caller.kind === 'wall' && !route?.wall)) return demandLogin(c, by, failures)
     const error = route && whyNot(caller, route)
     if (!error) return undefined
@@ -165,6 +168,15 @@ const demandLogin = (c: Ctx, by: Identity['by'], failures: Failures) => {
   if (c.req.header('hx-request')) c.header('HX-Redirect', paths.login())
   return failures.answer(c, by === 'bearer' ? badToken() : unknownCaller())
 }
+
+const rivalSessions = () =>
+  new AppError(
+    'forbidden',
+    'This browser sent the logins of two accounts. Another site in this domain has set one.',
+    {
+      next: 'Load the page again. If this stays, delete the cookies of this domain and run ./jarvis doctor.',
+    },
+  )
 
 const badToken = () =>
   new AppError('unauthorized', 'That token is not known, or no longer good.', {

@@ -110,7 +110,11 @@ const withoutOffer = ({ method, url, httpVersion, rawHeaders }: IncomingMessage)
   return `${lines.join('\r\n')}\r\n\r\n`
 }
 
+/** Bytes. Another site in the same domain can make a browser send 180 cookies of 4 kB. */
+const MAX_HEADERS = 768 * 1024
+
 const limitsOf = ({ headers, request, lookEvery }: Patience) => ({
+  maxHeaderSize: MAX_HEADERS,
   headersTimeout: headers,
   requestTimeout: request,
   connectionsCheckingInterval: lookEvery,

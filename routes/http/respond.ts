@@ -158,10 +158,21 @@ const safetyFor = (app: AppContext) => {
   }
 }
 
-const stopFor = (c: Ctx, { stop }: AppContext): Surroundings['stop'] => {
+/** Never throws, because error pages need it too. */
+const stopProofFor = (c: Ctx, auth: AppContext['auth']) => {
+  const session = c.get('caller')?.session
+  try {
+    return session && auth.sessions.stopProofOf(session.id)
+  } catch {
+    return undefined
+  }
+}
+
+const stopFor = (c: Ctx, { stop, auth }: AppContext): Surroundings['stop'] => {
   const state = stop.state()
   const caller = c.get('caller')
-  if (!state.pressed) return { may: caller !== undefined && caller.scope !== 'view' }
+  if (!state.pressed)
+    return { may: caller !== undefined && caller.scope !== 'view', proof: stopProofFor(c, auth) }
   const { by, at } = state
   // Everybody who may act can press STOP, but only a person can release it.
   return {

@@ -61,17 +61,19 @@ export type Stop = {
   action: string
   /** The viewer may press it. */
   may?: boolean
+  /** Lets a script press it without cookies. */
+  proof?: string | undefined
   /** By whom and since when all is stopped, milliseconds since 1970; undefined = not stopped. */
   pressed?: { by: string; at: number; now: number } | undefined
 }
 
 /** The kill switch: same place and same word on every page, without a confirmation. */
-export const stopSwitch = ({ action, may = true, pressed }: Stop): Html => {
+export const stopSwitch = ({ action, may = true, proof, pressed }: Stop): Html => {
   const word = html`${glyph('failed')}STOP`
   if (!pressed && !may)
     return html`<p class="stop"><button class="btn danger" disabled title="You have read-only access.">${word}</button></p>`
   if (!pressed)
-    return html`<form class="stop" method="post" action="${action}"><button class="btn danger">${word}</button></form>`
+    return html`<form class="stop" method="post" action="${action}"${proof ? html` data-proof="${proof}"` : ''}><button class="btn danger">${word}</button></form>`
   const { by, at, now } = pressed
   return html`<form class="stop pressed" method="post" action="${action}"><p class="halted" role="status"
   title="by ${by}">${icon('pause')}STOPPED <span class="fig" data-since="${at}">${age(at, now)}</span></p>${

@@ -14,6 +14,7 @@ import { bad, checked, type Finding, ok, warn } from './finding.ts'
 import { checkDatabase, checkFolder, checkPort, checkRuntime, checkTimeZone } from './machine.ts'
 import { checkSafety, type SafetyStatus, type ServerSeen } from './safety.ts'
 import { checkSecrets } from './secrets.ts'
+import { checkServiceDomain } from './service-domain.ts'
 import { checkSsh } from './ssh.ts'
 
 /** Values and functions that the checks need from the caller. */
@@ -52,6 +53,7 @@ export const runChecks = async (options: DoctorOptions): Promise<Finding[]> => {
     ...(await checked('level', () => checkSafety(config, server, options))),
     ...(await checked('port', () => checkPort(config, server))),
     ...(await checked('https', () => checkCertificate(config, options.clock.now()))),
+    ...(await checked('services', () => checkServiceDomain(config))),
     ...(await checkCluster(config, options.clock)),
     ...(await checked('ssh', () => checkSsh(config, options.clock))),
     ...(await checked('time zone', () => checkTimeZone(config))),

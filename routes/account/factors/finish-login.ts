@@ -30,9 +30,10 @@ export const finishLogin = (c: Ctx, app: AppContext, login: Finished) => {
 
 /** Every login creates a new session and ends the previous session of this browser. */
 const enter = (c: Ctx, { auth }: AppContext, secret: string) => {
-  const [old] = readCookies(c, 'session')
-  const before = old ? auth.sessions.find(old, c.get('client').from) : undefined
-  if (before) auth.sessions.end(before.id)
+  for (const old of readCookies(c, 'session')) {
+    const before = auth.sessions.find(old, c.get('client').from)
+    if (before) auth.sessions.end(before.id)
+  }
   keepCookie(c, 'session', secret, auth.sessions.maxAgeS)
 }
 

@@ -163,7 +163,7 @@ guarded('the login of a proxy in front neither opens anything nor hinders a sess
 
 guarded('a stale cookie of the same name does not hide the good one', async (t) => {
   const cookie = await t.aliceIsIn()
-  const stale = 'jv_session=of-another-jarvis-on-this-host'
+  const stale = Array.from({ length: 179 }, (_, n) => `jv_session=of-another-${n}`).join('; ')
   for (const both of [`${stale}; ${cookie}`, `${cookie}; ${stale}`])
     assert.is((await t.ask('/f/nodes', { headers: { cookie: both } })).status, 200, both)
 })

@@ -152,6 +152,22 @@ stop('every page shows STOP, with a switch for those who may use it', async (t) 
   assert.not.match(await page('view'), '<button>Release STOP')
 })
 
+stop('the proof of a page only presses STOP, and ends with its session', async ({ jarvis }) => {
+  const page = await (await jarvis.get('/', 'alice', 'text/html')).text()
+  const proof = /data-proof="([^"]+)"/.exec(page)![1]!
+  const statusOf = async (path: string, text = proof, more = {}) =>
+    (await jarvis.post(path, { as: null, headers: { 'x-stop-proof': text, ...more } })).status
+  assert.is(await statusOf('/stop', `${proof}x`), 401)
+  assert.is(await statusOf('/stop', proof, { origin: 'http://web.env.localhost' }), 403)
+  assert.is(await statusOf('/guests/303/shutdown'), 401)
+  assert.is(await statusOf('/stop'), 200)
+  assert.is(await statusOf('/stop/release'), 401)
+  jarvis.db.run("update accounts set role = 'view'")
+  assert.is(await statusOf('/stop'), 403)
+  jarvis.auth.sessions.end(proof.split('.')[0]!)
+  assert.is(await statusOf('/stop'), 401)
+})
+
 stop('it works with a body that cannot be parsed', async ({ jarvis }) => {
   const headers = { 'content-type': 'application/json' }
   assert.is((await jarvis.post('/stop', { headers })).status, 200)
