@@ -70,9 +70,11 @@ const kindAndId = (target: string): [string, string] => {
 
 /** What depends on the target, by the current dependency graph. */
 const leaningOn = (safety: Pick<Safety, 'protection'>, { target }: Approval): string[] => {
+  const [kind, id] = kindAndId(target)
+  // The graph has no files, so it does not know those that extend this one.
+  if (kind === 'environment-file') return []
   const protection = safety.protection()
   if (!protection) return ['its dependants are not known now']
-  const [kind, id] = kindAndId(target)
   const protectedObject = protection.of({ kind: kind as 'guest', id })
   if (!protectedObject) return ['nothing depends on it']
   return [`protected, since ${listed(protectedObject.why.map((why) => shown(why)))}`]
