@@ -288,6 +288,7 @@ export const createServices = (connected: Connected, onStop: OnStop) => {
     notesAbout: connected.incidents.keptNotes.about,
     isOnHold: connected.incidents.isOnHold,
     secret: (name, usedBy) => secrets.read(name, { usedBy, isUrgent: true }),
+    storeSecret: secrets.set,
     mailHtml: createMailHtml(connected),
   })
   onStop(() => alerts.close())

@@ -1,8 +1,11 @@
 /**
  * Account, token and backup commands: through the running server, or directly on the data folder.
  */
+
 import { mkdirSync } from 'node:fs'
 import { join } from 'node:path'
+import { createChannelStore } from '../lib/alerts/channel-store.ts'
+import { putTopicsAway } from '../lib/alerts/ntfy-topics.ts'
 import { createAuditLog } from '../lib/audit/audit-log.ts'
 import { createAuth } from '../lib/auth/auth.ts'
 import { AppError } from '../lib/base/errors.ts'
@@ -71,7 +74,12 @@ const inFolder = async <T>(
         log,
         auditLog,
       })
-      return await work(createAdmin({ auth, auditLog, db, secrets }))
+      try {
+        if (commandName === 'backup') putTopicsAway(createChannelStore({ db, clock }), secrets.set)
+        return await work(createAdmin({ auth, auditLog, db, secrets }))
+      } finally {
+        secrets.close()
+      }
     } finally {
       db.close()
     }

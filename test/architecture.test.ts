@@ -58,7 +58,7 @@ const arrows: Record<string, string[]> = {
   ],
   runbooks: ['base', 'incidents', 'tools', 'jobs'],
   claude: ['base', 'db', 'jobs'],
-  projects: ['base', 'db', 'audit', 'safety', 'jobs'],
+  projects: ['base', 'db', 'safety', 'jobs'],
   environments: ['base', 'db', 'proxmox', 'ssh', 'jobs'],
   mcp: ['base', 'llm', 'tools', 'auth'],
   openai: ['base', 'tools', 'chat', 'auth'],

@@ -2,6 +2,7 @@
  * Tells people outside of the pages what needs them: one message for each incident, one when it is over,
  * and reminders until somebody answers. Messages only link to pages; opening a link changes nothing.
  */
+
 import { type Clock, days, seconds } from '../base/clock.ts'
 import { AppError, messageOf } from '../base/errors.ts'
 import type { Bus } from '../base/event-bus.ts'
@@ -21,11 +22,19 @@ import { webhook } from './channels/webhook.ts'
 import { createDelivery } from './deliver.ts'
 import { type FullDiskOptions, listenForFullDisk } from './full-disk.ts'
 import { createIncidentAlerts, type IncidentAlertsOptions, type Queue } from './incident-alerts.ts'
+import { maskedMessage } from './masked-message.ts'
+import { putTopicsAway, type StoreSecret, topicNameOf } from './ntfy-topics.ts'
 import { missedOrderMessage } from './order-alert.ts'
 import { type Alert, createOutbox } from './outbox.ts'
 import { afterQuietHours, type QuietHours } from './quiet-hours.ts'
 import { createStopLinks, type StopLinks } from './stop-links.ts'
-import type { ChannelKind, ChannelType, Message, Topic } from './types.ts'
+import {
+  type ChannelKind,
+  type ChannelType,
+  DeliveryError,
+  type Message,
+  type Topic,
+} from './types.ts'
 
 export type Alerts = {
   types: Record<ChannelKind, ChannelType>
@@ -33,6 +42,8 @@ export type Alerts = {
   find(id: number): Channel | undefined
   /** Throws `invalid` or `conflict`. */
   add(channel: NewChannel, by: string): Channel
+  /** Why a channel cannot work with these settings; an empty secret field keeps its value. */
+  mistakeIn(channel: Channel, settings: Channel['settings']): string | undefined
   /** Throws `invalid`. */
   update(id: number, change: Partial<Pick<Channel, 'settings' | 'topics'>>): void
   remove(id: number): void
@@ -75,6 +86,8 @@ export type AlertsOptions = Pick<
   timeZone: string
   problems?: FullDiskOptions['problems']
   secret(name: string, usedBy: string): string | undefined
+  /** Without it, topics of ntfy stay in the database. */
+  storeSecret?: StoreSecret
   /** A message as an HTML mail. `base`: the address of Jarvis, for links. */
   mailHtml(message: Message, base: string | undefined): string
   /** For push services with their own authority. */
@@ -118,6 +131,13 @@ export const createAlerts = (options: AlertsOptions): Alerts => {
   const outbox = createOutbox({ db, clock, mustWait })
   const secretOf = (channel: Pick<Channel, 'id' | 'name'>) =>
     options.secret(secretNameOf(channel), `alert: ${channel.name}`)
+  const withTopic = (channel: Channel, settings = channel.settings): Channel['settings'] => {
+    if (channel.kind !== 'ntfy' || settings.topic) return settings
+    const topic =
+      channel.settings.topic ?? options.secret(topicNameOf(channel), `alert: ${channel.name}`)
+    return topic ? { ...settings, topic } : settings
+  }
+  const hideTopics = () => options.storeSecret && putTopicsAway(store, options.storeSecret)
   const stopLinks = createStopLinks(options)
   const stopUrl = () =>
     unlessFull(
@@ -130,6 +150,11 @@ export const createAlerts = (options: AlertsOptions): Alerts => {
     outbox,
     types,
     secretOf,
+    settingsOf(channel) {
+      const settings = withTopic(channel)
+      if (channel.kind !== 'ntfy' || settings.topic) return settings
+      throw new DeliveryError('Its topic is not in the secret store. Enter it again.', true)
+    },
     stopUrl,
     aboutIncident(id) {
       const { kind, object } = findIncident(id) ?? {}
@@ -160,7 +185,7 @@ export const createAlerts = (options: AlertsOptions): Alerts => {
       isSentAtNight ? undefined : quietHours(),
       timeZone,
     )
-    for (const { id } of to) outbox.add({ ...message, ...about, channel: id, dueAt })
+    for (const { id } of to) outbox.add({ ...maskedMessage(message), ...about, channel: id, dueAt })
     if (to.length > 0) delivery.wake()
     return to.length
   }
@@ -219,13 +244,21 @@ export const createAlerts = (options: AlertsOptions): Alerts => {
     find: store.find,
     add(channel, by) {
       demandGood(channel.kind, channel.settings)
-      return store.add(channel, by)
+      return db.tx(() => {
+        const { id } = store.add(channel, by)
+        hideTopics()
+        return store.find(id)!
+      })
     },
+    mistakeIn: (channel, settings) => types[channel.kind].check(withTopic(channel, settings)),
     update(id, change) {
       const channel = store.find(id)
       if (!channel) throw new AppError('not-found', 'There is no such channel.')
-      if (change.settings) demandGood(channel.kind, change.settings)
-      store.update(id, change)
+      if (change.settings) demandGood(channel.kind, withTopic(channel, change.settings))
+      db.tx(() => {
+        store.update(id, change)
+        hideTopics()
+      })
       delivery.wake()
     },
     remove: (id) => void store.remove(id),
@@ -262,7 +295,7 @@ export const createAlerts = (options: AlertsOptions): Alerts => {
     stopLinks,
     quietHours,
     setQuietHours: (quiet) => saveSetting('quiet', quiet),
-    latest: outbox.latest,
+    latest: (limit) => outbox.latest(limit).map(maskedMessage),
     rememberAddress(address) {
       if (!isGuess || address === setting('address')) return
       saveSetting('address', address)
@@ -272,6 +305,11 @@ export const createAlerts = (options: AlertsOptions): Alerts => {
       isGuess = given?.isGuess ?? false
       base = ((isGuess && setting<string>('address')) || address).replace(/\/+$/, '')
       stopListening = listen()
+      try {
+        hideTopics()
+      } catch (error) {
+        options.log.warn('alerts: a topic stays in the database', { why: messageOf(error) })
+      }
       unlessFull(
         () => outbox.resume(clock.now() + START_MS),
         () => undefined,

@@ -1,9 +1,12 @@
 /** Sends what is due, one message per channel at a time. Many at once become one digest. */
+
 import { type Clock, hours, minutes, seconds } from '../base/clock.ts'
 import { messageOf } from '../base/errors.ts'
 import type { Log } from '../base/log.ts'
+import { withoutSecrets } from '../base/mask/mask.ts'
 import { type Bundle, bundlesOf } from './bundles.ts'
 import type { Channel, ChannelStore } from './channel-store.ts'
+import { maskedMessage } from './masked-message.ts'
 import type { Alert, Outbox } from './outbox.ts'
 import {
   type ChannelKind,
@@ -20,6 +23,8 @@ export type DeliverOptions = {
   outbox: Outbox
   types: Record<ChannelKind, ChannelType>
   secretOf(channel: Pick<Channel, 'id' | 'name'>): string | undefined
+  /** With those that are in the secret store. Throws `DeliveryError` if one is missing. */
+  settingsOf(channel: Channel): Channel['settings']
   /** A new link that presses STOP. */
   stopUrl(): string | undefined
   /** The kind and the object of an incident. */
@@ -50,8 +55,12 @@ export const createDelivery = (options: DeliverOptions): Delivery => {
   const sendNow = async (channel: Channel, message: Message) => {
     const type = types[channel.kind]
     const mayStop = type.isPrivate && (message.topic === 'critical' || message.topic === 'approval')
-    const sent = mayStop ? { ...message, stopUrl: stopUrl() } : message
-    await type.send(sent, channel.settings, secretOf(channel))
+    const sent = maskedMessage(mayStop ? { ...message, stopUrl: stopUrl() } : message)
+    const secret = secretOf(channel)
+    await type.send(sent, options.settingsOf(channel), secret).catch((error: unknown) => {
+      if (error instanceof Error) error.message = withoutSecrets(error.message, [secret])
+      throw error
+    })
   }
 
   const deliver = async (channel: Channel, { message, alerts }: Bundle) => {

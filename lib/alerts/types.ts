@@ -58,6 +58,8 @@ export type ChannelField = {
   label: string
   example: string
   isOptional?: boolean
+  /** It is stored like the secret of the channel, and never shown again. */
+  isSecret?: boolean
 }
 
 /** How one kind of channel works. */

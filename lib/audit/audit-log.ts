@@ -21,9 +21,9 @@ import {
   verifyChain,
 } from './chain.ts'
 import { actionsOf, entryIn, partsOf } from './group-by-action.ts'
-import { masked } from './redact.ts'
+import { masked, maskedOnReading } from './redact.ts'
 import { sweep } from './retention.ts'
-import { type AuditFilter, type Facet, valuesOf } from './search.ts'
+import { type AuditFilter, type Facet, valuesOf, wordsIn } from './search.ts'
 
 export type Entry = {
   /** Account, token name or `jarvis`. */
@@ -70,8 +70,8 @@ export type AuditRow = Entry & {
   isIntact: boolean
 }
 
-/** `text`: the entry as hashed. */
-export type WholeRow = AuditRow & { text: string }
+/** `text`: the entry as hashed, unless a secret in it `isMasked`. */
+export type WholeRow = AuditRow & { text: string; isMasked?: boolean }
 
 /** The first row of an action and the rows that complete it. */
 export type AuditAction = { head: AuditRow; ends: AuditRow[] }
@@ -201,15 +201,26 @@ export const createAuditLog = ({ db, clock, keep, log, onBroken }: AuditLogOptio
       const { actions, ...rest } = actionsOf(db, wanted, page)
       return {
         ...rest,
-        actions: actions.map(({ head, ends }) => ({
-          head: decoded(head),
-          ends: ends.map(decoded),
-        })),
+        actions: actions
+          .filter(({ head, ends }) => [head, ...ends].every((row) => mayBeFound(row, wanted)))
+          .map(({ head, ends }) => ({
+            head: decoded(head),
+            ends: ends.map(decoded),
+          })),
       }
     },
     *parts(wanted) {
       for (const rows of partsOf(db, wanted))
-        yield rows.map((row) => ({ ...decoded(row), text: row.entry }))
+        yield rows
+          .filter((row) => mayBeFound(row, wanted))
+          .map((row) => {
+            const shown = maskedOnReading(row.entry)
+            return {
+              ...rowWith(row, shown),
+              text: shown ?? row.entry,
+              isMasked: shown !== undefined,
+            }
+          })
     },
     values: (facet) => valuesOf(db, facet, MAX_VALUES),
     sweep: () => sweep({ db, clock, write, yieldToEventLoop }, keep?.auditDays ?? 0),
@@ -219,9 +230,17 @@ export const createAuditLog = ({ db, clock, keep, log, onBroken }: AuditLogOptio
 /** Lets other work in the event loop run first. */
 const yieldToEventLoop = () => new Promise<void>((done) => void setImmediate(done))
 
+/** The index of words knows what is masked on reading, so a search could spell it out letter by letter. */
+const mayBeFound = ({ entry }: Stored, { text }: AuditFilter): boolean => {
+  const shown = text === undefined ? undefined : maskedOnReading(entry)?.toLowerCase()
+  return shown === undefined || wordsIn(text!.toLowerCase()).every((word) => shown.includes(word))
+}
+
+const decoded = (row: Stored): AuditRow => rowWith(row, maskedOnReading(row.entry))
+
 /** A damaged row is shown as far as it can be read. */
-const decoded = ({ entry, ...row }: Stored): AuditRow => ({
-  ...entryIn(entry),
+const rowWith = ({ entry, ...row }: Stored, shown: string | undefined): AuditRow => ({
+  ...entryIn(shown ?? entry),
   id: row.id,
   at: row.at,
   hash: row.hash,

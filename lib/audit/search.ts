@@ -34,11 +34,14 @@ const NEWEST = Number.MAX_SAFE_INTEGER
 
 const expression = (facet: Facet) => `entry ->> '$.${facet}'`
 
-/** The query for the full-text index; undefined if there is no usable word. */
-export const phrase = (text: string): string | undefined => {
-  const words = (text.match(/[\p{L}\p{N}]+/gu) ?? [])
+export const wordsIn = (text: string): string[] =>
+  (text.match(/[\p{L}\p{N}]+/gu) ?? [])
     .filter((word) => word.length >= MIN_WORD_LENGTH)
     .slice(0, MAX_WORDS)
+
+/** The query for the full-text index; undefined if there is no usable word. */
+export const phrase = (text: string): string | undefined => {
+  const words = wordsIn(text)
   return words.length > 0 ? words.map((word) => `"${word}"*`).join(' ') : undefined
 }
 

@@ -2,6 +2,7 @@
  * The error type of all modules: a kind, a message for people and the next step. HTTP and the
  * command line only translate it.
  */
+import { withoutKnownSecrets } from './mask/mask.ts'
 
 /** HTTP and the command line map each kind to a status code and an exit code. */
 export type AppErrorKind =
@@ -20,14 +21,17 @@ export type AppErrorKind =
 
 export type AppErrorOptions = { next?: string; cause?: unknown; details?: Record<string, string> }
 
-/** An error that can be shown to people: `message` is a sentence, `next` says what to do. */
+/**
+ * An error that can be shown to people: `message` is a sentence, `next` says what to do. The message
+ * may quote another service, so known secrets are masked.
+ */
 export class AppError extends Error {
   readonly kind: AppErrorKind
   readonly next: string | undefined
   readonly details: Record<string, string> | undefined
 
   constructor(kind: AppErrorKind, message: string, { next, cause, details }: AppErrorOptions = {}) {
-    super(message, cause === undefined ? undefined : { cause })
+    super(withoutKnownSecrets(message), cause === undefined ? undefined : { cause })
     this.name = 'AppError'
     this.kind = kind
     this.next = next

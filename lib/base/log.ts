@@ -1,10 +1,12 @@
 /**
  * The program's log on standard error, one line per entry: `area: sentence key=value`. Control
  * characters are removed, because text from the cluster could otherwise forge lines or move the
- * cursor.
+ * cursor. Secrets are masked.
  */
+
 import type { Clock } from './clock.ts'
 import { withoutInvisible } from './invisible.ts'
+import { withoutSecrets } from './mask/mask.ts'
 
 export type Level = 'debug' | 'info' | 'warn' | 'error'
 export type Fields = Record<string, string | number | boolean | null | undefined>
@@ -22,7 +24,7 @@ export const clean = (text: string): string =>
   )
 
 const value = (v: Fields[string]) => {
-  const text = clean(String(v))
+  const text = clean(withoutSecrets(String(v)))
   return /^[\w.:/@!+-]+$/.test(text) ? text : JSON.stringify(text)
 }
 
@@ -39,7 +41,9 @@ export const createLog = (
         .filter(([, v]) => v !== undefined)
         .map(([k, v]) => ` ${k}=${value(v)}`)
         .join('')
-      out(`${new Date(clock.now()).toISOString()} ${level.padEnd(5)} ${clean(message)}${extra}`)
+      out(
+        `${new Date(clock.now()).toISOString()} ${level.padEnd(5)} ${clean(withoutSecrets(message))}${extra}`,
+      )
     }
   return { debug: at('debug'), info: at('info'), warn: at('warn'), error: at('error') }
 }

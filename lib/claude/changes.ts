@@ -2,10 +2,10 @@
 import { randomUUID } from 'node:crypto'
 import { AppError } from '../base/errors.ts'
 import { clean } from '../base/log.ts'
+import { createMask } from '../base/mask/mask.ts'
 import { WITHOUT_HOOKS, WITHOUT_SETTINGS, WITHOUT_SUBMODULES } from '../base/plain-git.ts'
 import type { Ssh } from '../ssh/ssh.ts'
 import { type ChangedFile, readDiff } from './diff.ts'
-import { createMask } from './mask.ts'
 import { labelled, quoted, quotedPath } from './runner.ts'
 
 /** A folder in an environment. */

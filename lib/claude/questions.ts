@@ -5,9 +5,9 @@
 import { type Clock, minutes, seconds } from '../base/clock.ts'
 import { AppError, messageOf } from '../base/errors.ts'
 import type { Log } from '../base/log.ts'
+import { DOTS } from '../base/mask/mask.ts'
 import { disarmed } from '../base/sanitize.ts'
 import type { CommandPolicy } from '../safety/commands/command-policy.ts'
-import { MASK } from './mask.ts'
 import { type Answer, answerMessage, choicesOf } from './protocol.ts'
 import type { ProcessRef, Runner } from './runner.ts'
 import type { RunStore } from './store.ts'
@@ -158,7 +158,7 @@ export const decideAlone = (
   { tool, input }: Pick<Question, 'tool' | 'input'>,
   shell: Pick<CommandPolicy, 'judge'>,
 ): Answer | undefined => {
-  if (JSON.stringify(input).includes(MASK)) return HOLDS_SECRET
+  if (JSON.stringify(input).includes(DOTS)) return HOLDS_SECRET
   if (tool !== 'Bash' || typeof input.command !== 'string') return undefined
   if (disarmed(input.command) !== input.command) return UNREADABLE
   const { tier, reason } = shell.judge(input.command, 'guest')

@@ -53,10 +53,10 @@ export const putBack = (files: readonly Attached[], data: string): void => {
   }
 }
 
-const inCopy = async <T>(copy: string, work: (db: Db) => T): Promise<T> => {
+export const inCopy = async <T>(copy: string, work: (db: Db) => T | Promise<T>): Promise<T> => {
   const db = await openDb(copy)
   try {
-    return work(db)
+    return await work(db)
   } finally {
     db.close()
   }

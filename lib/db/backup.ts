@@ -1,17 +1,19 @@
 /** Backs up the database while the server runs, and restores it while the server is stopped. */
+
 import { chmodSync, copyFileSync, existsSync, renameSync, rmSync, writeFileSync } from 'node:fs'
 import { createRequire } from 'node:module'
 import { dirname, resolve } from 'node:path'
 import { Worker } from 'node:worker_threads'
 import { AppError, messageOf } from '../base/errors.ts'
-import { attachFiles, detachFiles, privateFilesIn, putBack } from './attachments.ts'
+import { attachFiles, detachFiles, inCopy, privateFilesIn, putBack } from './attachments.ts'
 import { openDb } from './db.ts'
+import { maskCopy } from './mask-copy.ts'
 import { schemaVersion } from './migrate.ts'
 
 /**
  * Writes a compact, consistent copy of `source` to `file` (`vacuum into`); never overwrites. Runs
  * in a worker thread, because libsql blocks its thread. Uses a temporary name until the copy is
- * complete. `withSecrets`: also the private files beside the database.
+ * complete. `withSecrets`: also the private files beside the database; otherwise secrets in it are masked.
  */
 export const backup = async (
   source: string,
@@ -30,9 +32,10 @@ export const backup = async (
     await vacuumInto(source, part)
     const data = dirname(source)
     if (withSecrets) await attachFiles(part, data, privateFilesIn(data))
+    else await inCopy(part, maskCopy)
     renameSync(part, file)
   } catch (cause) {
-    rmSync(part, { force: true })
+    removeDb(part)
     const full = /full|No space left/i.test(messageOf(cause))
     throw new AppError(
       'failed',

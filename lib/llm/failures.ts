@@ -3,7 +3,9 @@
  * status, stream errors without one, `terminated`, syntax errors. Texts from the server are
  * untrusted.
  */
+
 import { clean } from '../base/log.ts'
+import { withoutSecrets } from '../base/mask/mask.ts'
 import type { Failure, FailureKind } from './types.ts'
 
 /** An error of our own, such as an answer that is too long. */
@@ -37,29 +39,26 @@ type Reason = { kind: FailureKind; text: string }
 
 /** One or two sentences are enough, and some servers answer with a web page. */
 const MAX_TEXT = 200
+/** Shorter keys are placeholders, such as `ollama`. */
+const SHORTEST_KEY = 8
 const MAX_RETRY_AFTER_MS = 3_600_000
 
 export const failureOf = (thrown: unknown, context: FailureContext): Omit<Failure, 'said'> => {
   const { kind, text } =
     thrown instanceof ModelError ? ownReason(thrown) : foreign(thrown as Thrown, context)
   const retryAfterMs = retryAfter((thrown as Thrown | undefined)?.headers)
-  const message = `${context.modelName} ${text}`
   return {
     kind,
-    message: withoutSecret(message, context.secret),
+    message: `${context.modelName} ${text}`,
     ...(retryAfterMs !== undefined && { retryAfterMs }),
   }
 }
 
-/** Short placeholders are not secrets, and occur in ordinary words. */
-const withoutSecret = (text: string, secret = '') =>
-  secret.length >= 8 ? text.replaceAll(secret, '…') : text
-
 const ownReason = ({ kind, message }: ModelError): Reason => ({ kind, text: message })
 
-const foreign = (thrown: Thrown, { begun }: FailureContext): Reason => {
+const foreign = (thrown: Thrown, { begun, secret }: FailureContext): Reason => {
   const status = typeof thrown?.status === 'number' ? thrown.status : undefined
-  const words = serverMessage(thrown)
+  const words = serverMessage(thrown, secret)
   const quoted = words ? `: ${/[.!?…]$/.test(words) ? words : `${words}.`}` : '.'
   if (isTooLong(status, words, thrown))
     return {
@@ -123,12 +122,13 @@ const innerError = (error: unknown) =>
   (error as { error?: { type?: unknown; message?: unknown } } | undefined)?.error
 
 /** The error message of the server. Empty if it is a web page. */
-const serverMessage = (thrown: Thrown): string => {
+const serverMessage = (thrown: Thrown, secret = ''): string => {
   const said =
     typeof thrown?.error === 'string'
       ? thrown.error
       : (innerError(thrown?.error)?.message ?? (thrown?.error as { message?: unknown })?.message)
-  const text = clean(String(said ?? ''))
+  const sent = secret.length >= SHORTEST_KEY ? [secret] : []
+  const text = clean(withoutSecrets(String(said ?? ''), sent))
     .replace(/\s+/g, ' ')
     .trim()
   if (!text || text.startsWith('<')) return ''

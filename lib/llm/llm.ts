@@ -8,6 +8,7 @@ import { messageOf } from '../base/errors.ts'
 import type { Bus } from '../base/event-bus.ts'
 import { valueWithoutInvisible } from '../base/invisible.ts'
 import type { Log } from '../base/log.ts'
+import { valueWithoutSecrets, withoutKnownSecrets } from '../base/mask/mask.ts'
 import type { Db } from '../db/db.ts'
 import type { Events } from '../events/types.ts'
 import { type AskOptions, ask } from './ask.ts'
@@ -259,11 +260,14 @@ const cloudStatus = (cloud: NonNullable<ModelKnowledge['cloud']>): ProviderStatu
   hasPrice: [cloud.routine, cloud.complex].every(cloud.hasPrice),
 })
 
-/** Models read characters that nobody sees. */
+/** Models read characters that nobody sees, and must not learn a stored secret. */
 const visible = ({ fit, ...request }: LlmRequest): Omit<LlmRequest, 'signal'> => {
   const clean = <P extends Prompt>(prompt: P): P => ({
     ...prompt,
-    ...valueWithoutInvisible({ system: prompt.system, messages: prompt.messages }),
+    ...valueWithoutSecrets(
+      valueWithoutInvisible({ system: prompt.system, messages: prompt.messages }),
+      withoutKnownSecrets,
+    ),
   })
   return { ...clean(request), ...(fit && { fit: (choice) => clean(fit(choice)) }) }
 }

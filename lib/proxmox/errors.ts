@@ -5,6 +5,7 @@
 
 import { AppError, type AppErrorKind } from '../base/errors.ts'
 import { clean } from '../base/log.ts'
+import { withoutKnownSecrets } from '../base/mask/mask.ts'
 import { tokenUser } from '../base/token-id.ts'
 import { row } from './decode.ts'
 import { forbidden, sentence } from './grants.ts'
@@ -127,7 +128,7 @@ const isProxyFault = ({ status, text, reason }: Answer) =>
 export const messageIn = ({ reason, text, json }: Answer): string => {
   const message = row(json).message
   const words = typeof message === 'string' && message.trim() ? message : reason || text
-  const safe = clean(words).replace(/\s+/g, ' ').trim()
+  const safe = clean(withoutKnownSecrets(words)).replace(/\s+/g, ' ').trim()
   return safe.length > 500 ? `${safe.slice(0, 499)}…` : safe
 }
 
@@ -182,7 +183,9 @@ const invalid = (call: Call, answer: Answer) => {
   const details = Object.fromEntries(
     Object.entries(row(row(answer.json).errors)).map(([name, why]) => [
       clean(name).slice(0, 100),
-      clean(String(why)).trim().slice(0, 300),
+      clean(withoutKnownSecrets(String(why)))
+        .trim()
+        .slice(0, 300),
     ]),
   )
   const listed = Object.entries(details).map(([name, why]) => `${name}: ${why}`)

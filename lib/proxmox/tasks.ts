@@ -2,9 +2,11 @@
  * Follows tasks. Only the exit status of a task tells whether a write worked (`OK`, `WARNINGS: n`,
  * or an error). It is read through the node in the UPID.
  */
+
 import { type Clock, sleep } from '../base/clock.ts'
 import { type AppError, errorText, toAppError } from '../base/errors.ts'
 import { clean } from '../base/log.ts'
+import { withoutSecrets } from '../base/mask/mask.ts'
 import { filled, number, row, rows, sorted, text } from './decode.ts'
 import { followHaRequest, isHaRequest } from './ha-requests.ts'
 import { path } from './path.ts'
@@ -67,7 +69,7 @@ export const createTasks = (calls: Calls, clock: Clock, closing: AbortSignal): T
 
   const log: Tasks['log'] = async (upid, { start = 0, limit = 0 } = {}, options) => {
     const page = await calls.page('GET', `${at(upid)}/log`, { start, limit }, options)
-    const lines = logLines(page.data)
+    const lines = logLines(page.data).map((line) => ({ ...line, t: withoutSecrets(line.t) }))
     return { lines, total: lines.length === 0 && start === 0 ? 0 : (page.total ?? lines.length) }
   }
 

@@ -2,12 +2,14 @@
  * The secret store: keys of models, mail and environments. Code reads a secret by its name and says what
  * for; pages, JSON and the command line only ever see when it was set and used.
  */
+
 import { join } from 'node:path'
 import type { AuditLog } from '../audit/audit-log.ts'
 import type { Clock } from '../base/clock.ts'
 import { AppError } from '../base/errors.ts'
 import type { Log } from '../base/log.ts'
-import { createSecretFile } from './secret-file.ts'
+import { openKnownSecrets } from '../base/mask/mask.ts'
+import { createSecretFile, type SecretFile, type StoredSecret } from './secret-file.ts'
 import { createSecretUses, type LastUse } from './uses.ts'
 
 /** A value from outside the store, which wins over it. `source`: the variable or setting. */
@@ -70,6 +72,9 @@ export const createSecrets = ({ data, given, needed, ...options }: SecretsOption
   const { clock } = options
   const stored = createSecretFile(join(data, FILE))
   const uses = createSecretUses(options)
+  // Replaced values stay masked until the server stops: they may still be valid.
+  const known = openKnownSecrets()
+  known.add([...given, ...readable(stored)].map(({ value }) => value))
   const listeners: ((name: string) => void)[] = []
   const outside = (name: string) => given.find((secret) => secret.name === name)
   const changed = (name: string) => {
@@ -79,7 +84,9 @@ export const createSecrets = ({ data, given, needed, ...options }: SecretsOption
   return {
     read(name, { usedBy, isUrgent }) {
       const value = outside(name)?.value ?? ownValue(stored.read(), name)?.value
-      if (value !== undefined) uses.add(name, usedBy, isUrgent)
+      if (value === undefined) return undefined
+      known.add([value])
+      uses.add(name, usedBy, isUrgent)
       return value
     },
     has(name) {
@@ -111,6 +118,7 @@ export const createSecrets = ({ data, given, needed, ...options }: SecretsOption
     set(name, value, by) {
       const secret = { value: checkedValue(value), setAt: clock.now(), setBy: by }
       stored.change((secrets) => ({ ...secrets, [checkedName(name)]: secret }))
+      known.add([secret.value])
       changed(name)
     },
     remove(name) {
@@ -123,7 +131,19 @@ export const createSecrets = ({ data, given, needed, ...options }: SecretsOption
       changed(name)
     },
     onChange: (listener) => void listeners.push(listener),
-    close: () => uses.close(),
+    close() {
+      uses.close()
+      known.close()
+    },
+  }
+}
+
+/** A damaged file is reported when a secret is needed. */
+const readable = (file: SecretFile): StoredSecret[] => {
+  try {
+    return Object.values(file.read())
+  } catch {
+    return []
   }
 }
 

@@ -2,6 +2,7 @@ import { networkInterfaces } from 'node:os'
 import type { Storage } from '../../jarvis.ts'
 import type { OnStop } from '../base/cleanup.ts'
 import type { Clock } from '../base/clock.ts'
+import { openKnownSecrets } from '../base/mask/mask.ts'
 import type { Upstream } from '../claude/relay.ts'
 import type { ClaudeTarget } from '../claude/types.ts'
 import { type ClusterConfig, tokenFor } from '../config/cluster.ts'
@@ -63,6 +64,9 @@ const noCluster: ClusterConfig = {
 /** Clients for Proxmox and SSH. They connect when they are first used. */
 export const openClients = ({ db, clock, log }: Storage, machines: Machines, onStop: OnStop) => {
   const place = machines.cluster ?? noCluster
+  const known = openKnownSecrets()
+  known.add(place.tokens.map(({ secret }) => secret))
+  onStop(known.close)
   const proxmox = createProxmox({
     nodes: place.nodes,
     ...(place.ca ? { ca: place.ca } : {}),

@@ -1,6 +1,8 @@
 /** `/settings/alerts`: channels, topics and quiet hours. Only a person with the password changes them. */
+
 import * as z from 'zod'
 import { secretNameOf } from '../../lib/alerts/alerts.ts'
+import { topicNameOf } from '../../lib/alerts/ntfy-topics.ts'
 import {
   type ChannelSettings,
   channelKinds,
@@ -148,7 +150,7 @@ export const add = route(
     const channel = app.alerts.add({ kind, name, settings, topics: firstTopics(kind) }, caller.name)
     if (secret) app.secrets?.set(secretNameOf(channel), secret, caller.name)
     rememberAddress(c, app)
-    record(c, app, 'alert-channel.add', 'done', { name, kind, ...settings })
+    record(c, app, 'alert-channel.add', 'done', { name, kind, ...channel.settings })
     return done(...(await redirectBack(c, app, 'added')))
   },
 )
@@ -173,15 +175,19 @@ export const save = route(
     await demandPassword(c, app, body.password)
     const channel = channelIn(app, params.id)
     const settings = settingsIn(app, channel.kind, body)
-    const { check, checkSecret } = app.alerts.types[channel.kind]
-    const mistake = check(settings) ?? (body.secret && checkSecret?.(body.secret))
+    const { checkSecret } = app.alerts.types[channel.kind]
+    const mistake =
+      app.alerts.mistakeIn(channel, settings) ?? (body.secret && checkSecret?.(body.secret))
     if (mistake) throw new AppError('invalid', mistake)
     // The secret of a webhook is its address.
     const isMoved = body.secret || JSON.stringify(settings) !== JSON.stringify(channel.settings)
     if (isMoved) await tellOldPlace(app, channel.id, `${caller.name} has changed where alerts go`)
     app.alerts.update(channel.id, { settings })
     if (body.secret) app.secrets?.set(secretNameOf(channel), body.secret, caller.name)
-    record(c, app, 'alert-channel.change', 'done', { name: channel.name, ...settings })
+    record(c, app, 'alert-channel.change', 'done', {
+      name: channel.name,
+      ...channelIn(app, params.id).settings,
+    })
     return done(...(await redirectBack(c, app, 'saved')))
   },
 )
@@ -258,7 +264,8 @@ export const remove = route(
     const channel = channelIn(app, params.id)
     await tellOldPlace(app, channel.id, `${caller.name} sends no more alerts here`)
     app.alerts.remove(channel.id)
-    if (app.secrets?.has(secretNameOf(channel))) app.secrets.remove(secretNameOf(channel))
+    for (const name of [secretNameOf(channel), topicNameOf(channel)])
+      if (app.secrets?.has(name)) app.secrets.remove(name)
     record(c, app, 'alert-channel.remove', 'done', { name: channel.name })
     return done(...(await redirectBack(c, app, 'removed')))
   },

@@ -1,4 +1,5 @@
 /** `/claude/12/changes`: what a run has changed, and what becomes of it. */
+
 import * as z from 'zod'
 import { AppError } from '../../lib/base/errors.ts'
 import { withoutInvisible } from '../../lib/base/invisible.ts'
@@ -13,6 +14,7 @@ import { pageTypes, route } from '../http/route.ts'
 import { assetsOf } from '../http/static-files.ts'
 import { claudeOf, mayAct } from './claude.ts'
 import * as schemas from './schemas.ts'
+import { visibleRun } from './visible.ts'
 
 const id = { id: 'The number of the run.' }
 const outcomes = {
@@ -39,7 +41,7 @@ export const show = route(
   },
   async ({ c, params, query, send }, app) => {
     const claude = claudeOf(app)
-    const run = claude.run(idFrom(params.id))
+    const run = visibleRun(c, claude.run(idFrom(params.id)))
     const changes = await claude.changes(run.id)
     const page = { run, changes, mayAct: mayAct(c), isCommitted: query.done === 'commit' }
     return send({

@@ -1,11 +1,11 @@
 /** `/claude`: runs of Claude Code. Everything that acts goes through its tools. */
+
 import * as z from 'zod'
 import { covers } from '../../lib/auth/auth.ts'
 import { days } from '../../lib/base/clock.ts'
 import { AppError, errorText } from '../../lib/base/errors.ts'
 import { paths } from '../../lib/base/urls.ts'
 import type { Claude } from '../../lib/claude/claude.ts'
-import { describeQuestion } from '../../lib/claude/steps.ts'
 import { type RunsPage, runsJson, runsPage, runsText } from '../../views/claude/runs.ts'
 import { actionOutcomes, answerAction, patienceFor } from '../cluster/actions.ts'
 import * as actionSchemas from '../cluster/schemas.ts'
@@ -15,6 +15,7 @@ import { idFrom } from '../http/request.ts'
 import { type Ctx, sendPage } from '../http/respond.ts'
 import { pageTypes, route } from '../http/route.ts'
 import * as schemas from './schemas.ts'
+import { visibleQuestions, visibleRun } from './visible.ts'
 
 const SHOWN_RUNS = 100
 
@@ -69,9 +70,9 @@ const listOf = (c: Ctx, { claude, clock, config }: AppContext, chosen: Filters =
   return {
     now,
     timeZone: config.timeZone,
-    runs: runs.slice(0, SHOWN_RUNS),
+    runs: runs.slice(0, SHOWN_RUNS).map((run) => visibleRun(c, run)),
     hasOlder: runs.length > SHOWN_RUNS,
-    questions: claude?.openQuestions().map(describeQuestion) ?? [],
+    questions: visibleQuestions(c, claude?.openQuestions() ?? []),
     targets: targets ?? [],
     chosen,
     isDemo: config.mode === 'lab',

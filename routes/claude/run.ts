@@ -1,9 +1,10 @@
 /** `/claude/12`: one run, and its hand-over to a terminal. */
+
 import * as z from 'zod'
 import { seconds } from '../../lib/base/clock.ts'
 import { AppError, errorText, toAppError } from '../../lib/base/errors.ts'
 import { paths } from '../../lib/base/urls.ts'
-import { describeQuestion, stepsOf } from '../../lib/claude/steps.ts'
+import { stepsOf } from '../../lib/claude/steps.ts'
 import { terminalCommandOf } from '../../lib/claude/take-over.ts'
 import type { Run } from '../../lib/claude/types.ts'
 import { type RunPage, runDetailJson, runPage, runText } from '../../views/claude/run.ts'
@@ -15,6 +16,7 @@ import { type Ctx, formOf } from '../http/respond.ts'
 import { pageTypes, route } from '../http/route.ts'
 import { claudeOf, mayAct } from './claude.ts'
 import * as schemas from './schemas.ts'
+import { visibleQuestions, visibleRun, visibleSteps } from './visible.ts'
 
 const id = { id: 'The number of the run.' }
 /** The page does not wait longer for git. */
@@ -55,10 +57,10 @@ const pageOf = (c: Ctx, app: AppContext, run: Run): RunPage => {
   return {
     now: app.clock.now(),
     timeZone: app.config.timeZone,
-    run,
-    steps: stepsOf(run, claude.output(run.id), questions),
+    run: visibleRun(c, run),
+    steps: visibleSteps(c, stepsOf(run, claude.output(run.id), questions)),
     charges: claude.charges(run.id),
-    questions: questions.map(describeQuestion),
+    questions: visibleQuestions(c, questions),
     environment: target && { ...target, today: claude.spentToday(target) },
     mayAct: mayAct(c),
     mayTakeOver: c.get('caller')?.scope === 'admin' && app.config.mode !== 'lab',

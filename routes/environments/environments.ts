@@ -1,9 +1,9 @@
 /** `/environments/:name`: an environment, and its actions by the tools of lib/tools/environments. */
+
 import * as z from 'zod'
 import { covers } from '../../lib/auth/auth.ts'
 import { AppError } from '../../lib/base/errors.ts'
 import { type EnvironmentAction, environmentActions, paths } from '../../lib/base/urls.ts'
-import { describeQuestion } from '../../lib/claude/steps.ts'
 import { CLEAN_STATE } from '../../lib/environments/build/clean-state.ts'
 import { hostNameOf } from '../../lib/environments/build/services.ts'
 import type { Environment } from '../../lib/environments/build/store.ts'
@@ -19,6 +19,7 @@ import {
 import { serviceJson } from '../../views/environments/services.ts'
 import { environmentJson } from '../../views/environments/state.ts'
 import { jobJson } from '../../views/jobs/job.ts'
+import { visibleQuestions, visibleRun } from '../claude/visible.ts'
 import { actionOutcomes, answerAction, patienceFor } from '../cluster/actions.ts'
 import { createReader } from '../cluster/live-reads.ts'
 import * as actionSchemas from '../cluster/schemas.ts'
@@ -121,10 +122,10 @@ const pageOf = (
     differences: changesIn(app, environment),
     terminal:
       row.state === 'running' && covers(scope, 'admin') ? terminalIn(app, environment) : undefined,
-    runs: runs.slice(0, SHOWN_RUNS),
-    questions: (app.claude?.openQuestions() ?? [])
-      .filter((question) => runs.some(({ id }) => id === question.run))
-      .map(describeQuestion),
+    runs: runs.slice(0, SHOWN_RUNS).map((run) => visibleRun(c, run)),
+    questions: visibleQuestions(c, app.claude?.openQuestions() ?? []).filter((question) =>
+      runs.some(({ id }) => id === question.run),
+    ),
     all: panelOf(app),
     files: app.environmentFiles.list(),
     script: assetsOf(config.root).url('environment-list.js'),

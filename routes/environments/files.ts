@@ -1,4 +1,5 @@
 /** Environment files over HTTP: list, editor, check while one types, copy, rename, delete. */
+
 import * as z from 'zod'
 import { covers } from '../../lib/auth/auth.ts'
 import { errorText, toAppError } from '../../lib/base/errors.ts'
@@ -24,6 +25,7 @@ import {
   environmentsText,
 } from '../../views/environments/list.ts'
 import type { Plan } from '../../views/environments/plan.ts'
+import { visibleRun } from '../claude/visible.ts'
 import type { AppContext } from '../context.ts'
 import { statusOf } from '../http/errors.ts'
 import { maybe, maybeWhole, noFields, text } from '../http/fields.ts'
@@ -48,7 +50,7 @@ const listOf = (c: Ctx, app: AppContext): EnvironmentsPage => {
     all,
     usage: usageOf(app),
     files: app.environmentFiles.list(),
-    runs: app.claude?.list({ limit: SHOWN_RUNS }) ?? [],
+    runs: app.claude?.list({ limit: SHOWN_RUNS }).map((run) => visibleRun(c, run)) ?? [],
     lastTerminal: c.get('caller')?.scope === 'admin' ? lastWorkedIn(app, running) : undefined,
     mayAct: mayAct(c),
   }

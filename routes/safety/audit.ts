@@ -99,7 +99,7 @@ export const exportLines = route(
     path: paths.auditAs('jsonl'),
     scope: 'operate',
     summary:
-      'All matching rows, oldest first, one object per line. `hash` is the SHA-256 of previous, id, at and the entry as JSON with sorted keys and no spaces, with a line break between them.',
+      'All matching rows, oldest first, one object per line. `hash` is the SHA-256 of previous, id, at and the entry as JSON with sorted keys and no spaces, with a line break between them. In a row with `masked`, a secret is replaced, so its entry differs from the hashed one.',
     query: auditFilters,
     types: ['application/jsonl'],
   },

@@ -138,7 +138,7 @@ flows('with curl, where a secret shows nowhere', async ({ t }) => {
   assert.match(await curl('/environments/api/file'), /POST .*hostname=api/)
   const [job] = /\/jobs\/\d+/.exec(await approve(t, await post('build')))!
   const stream = await curl(`${job}/live`)
-  assert.match(stream, /Install packages.*token •••.*Save the clean state/s)
+  assert.match(stream, /Install packages.*token \*\*\*.*Save the clean state/s)
   assert.is(await ssh(t, 'api', 'touch mine; cat /opt/token'), `${SECRET}\n`)
   const places = {
     stream,

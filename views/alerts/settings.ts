@@ -83,10 +83,10 @@ const channelRow = (c: Channel, m: AlertsPage): Html => {
   const isEditable = c.kind !== 'push'
   const fails = c.failingSince !== undefined
   return html`<details class="way" id="${form}"${isOpen ? ' open' : ''}><summary>${glyph(fails ? 'failed' : 'proven', fails ? 'fails' : 'set up')}<b>${shown(c.name)}</b>
-<span>${shown(c.settings.to ?? c.settings.topic ?? c.settings.chat ?? type.title)}${fails ? html` <strong class="crit">fails</strong>` : ''}</span><span class="btn">Test and edit</span></summary>
+<span>${shown(c.settings.to ?? c.settings.chat ?? type.title)}${fails ? html` <strong class="crit">fails</strong>` : ''}</span><span class="btn">Test and edit</span></summary>
 ${fails ? html`<p class="mistake">Fails since ${moment(c.failingSince!, m)}: ${shown(c.error)}</p>` : ''}${faultOf(m, form)}
 <div class="steps"><form method="post" action="${paths.alertTest(c.id)}">${button({ text: 'Send a test', kind: 'primary' })}</form></div>
-<form class="fields" method="post" action="${paths.alertChannel(c.id)}">${isEditable ? fieldsOf(c.kind, type, form, c.settings, m.withSecret.has(c.id)) : ''}
+<form class="fields" method="post" action="${paths.alertChannel(c.id)}">${isEditable ? fieldsOf(c.kind, type, form, c.settings, { isEdited: true, hasSecret: m.withSecret.has(c.id) }) : ''}
 ${passwordField(form)}<div class="steps">${isEditable ? button({ text: 'Save' }) : ''}<button class="btn" formaction="${paths.alertRemoval(c.id)}" aria-label="Remove ${shown(c.name)}">Remove</button></div></form>
 <p class="note">Added by ${shown(c.madeBy)}. The old recipient is told of a change.</p></details>
 `
@@ -104,7 +104,7 @@ ${isOpen ? faultOf(m, 'new') : ''}${
   kind === 'push'
     ? deviceForm(m.device, passwordField(form))
     : html`<form class="fields" method="post" action="${paths.alerts()}">${field({ id: `${form}-name`, name: 'name', label: 'Name', value: typed.name ?? type.title, required: true })}
-${fieldsOf(kind, type, form, typed, false)}${passwordField(form)}
+${fieldsOf(kind, type, form, typed)}${passwordField(form)}
 <div class="steps">${button({ text: 'Add', kind: 'primary' })}</div></form>`
 }</details>
 `
@@ -145,12 +145,15 @@ const answerBlock = (m: AlertsPage): Html =>
 <p class="note">Only critical incidents have reminders. They end when you act on the object or acknowledge the incident.${m.quiet ? ' They are sent in quiet hours too.' : ''}</p>`,
   )
 
+const secretHint = (example: string, isEdited: boolean): string =>
+  isEdited ? 'Leave it empty to keep it.' : `For example ${example}. It is not shown again.`
+
 const fieldsOf = (
   kind: ChannelKind,
   { fields, secret }: ChannelType,
   form: string,
   values: Readonly<Record<string, string | undefined>>,
-  hasSecret: boolean,
+  { isEdited = false, hasSecret = false }: { isEdited?: boolean; hasSecret?: boolean } = {},
 ): Html =>
   html`${fields.map((f) =>
     field({
@@ -159,8 +162,8 @@ const fieldsOf = (
       label: f.label,
       value: values[f.name] ?? '',
       mono: true,
-      required: !f.isOptional,
-      hint: `For example ${f.example}`,
+      required: !f.isOptional && !(f.isSecret && isEdited),
+      hint: f.isSecret ? secretHint(f.example, isEdited) : `For example ${f.example}`,
     }),
   )}${
     secret

@@ -138,8 +138,15 @@ export const csvOf = (rows: readonly AuditRow[]): string =>
  * its keys sorted, with a line break between them. Control characters are escaped, which is
  * the same JSON.
  */
-export const jsonLine = ({ id, at, previous, hash, text }: WholeRow): string => {
-  const head = JSON.stringify({ id, at, time: iso(at), previous, hash })
+export const jsonLine = ({ id, at, previous, hash, text, isMasked }: WholeRow): string => {
+  const head = JSON.stringify({
+    id,
+    at,
+    time: iso(at),
+    previous,
+    hash,
+    ...(isMasked && { masked: true }),
+  })
   return `${head.slice(0, -1)},"entry":${escaped(text)}}\n`
 }
 

@@ -1,5 +1,8 @@
 /** One POST with JSON, and what its failure means. */
+
 import { seconds } from '../../base/clock.ts'
+import { percentDecoded } from '../../base/mask/forms.ts'
+import { withoutSecrets } from '../../base/mask/mask.ts'
 import { harmless } from '../../base/sanitize.ts'
 import { DeliveryError } from '../types.ts'
 
@@ -10,35 +13,50 @@ export type Post = {
   url: string
   body: unknown
   headers?: Record<string, string>
+  /** Secrets in the request, which the answer may repeat. */
+  secrets: readonly (string | undefined)[]
   /** The time that a service asks to wait, in ms, from its answer. */
   retryAfter?(answer: string): number | undefined
 }
 
 /** Throws `DeliveryError`. Follows no redirects: the address was chosen by a person. */
-export const postJson = async ({ url, body, headers = {}, retryAfter }: Post): Promise<void> => {
+export const postJson = async (post: Post): Promise<void> => {
+  const { url, body, headers = {}, secrets, retryAfter } = post
+  const masked = (text: string) => withoutSecrets(text, secrets)
   let answer: Response
   try {
-    answer = await fetch(url, {
+    const { address, login } = splitLogin(url)
+    answer = await fetch(address, {
       method: 'POST',
-      headers: { 'content-type': 'application/json', ...headers },
+      headers: { 'content-type': 'application/json', ...login, ...headers },
       body: JSON.stringify(body),
       redirect: 'manual',
       signal: AbortSignal.timeout(TIMEOUT_MS),
     })
   } catch (cause) {
-    throw new DeliveryError(`${hostOf(url)} cannot be reached: ${reasonOf(cause)}`, false)
+    throw new DeliveryError(`${hostOf(url)} cannot be reached: ${masked(reasonOf(cause))}`, false)
   }
   const text = (await answer.text().catch(() => '')).slice(0, MAX_BYTES)
   if (answer.ok) return
   const isFinal = answer.status < 500 && answer.status !== 429 && answer.status !== 408
   const header = Number(answer.headers.get('retry-after'))
   const wait = retryAfter?.(text) ?? (header > 0 ? seconds(header) : undefined)
-  const said = harmless(text.replace(/<[^>]*>/g, ' '), 120)
+  const said = harmless(masked(text).replace(/<[^>]*>/g, ' '), 120)
   throw new DeliveryError(
     `${hostOf(url)} answered ${answer.status}${said ? `: ${said}` : ''}`,
     isFinal,
     wait,
   )
+}
+
+/** `fetch` refuses `user:password@` in an address; browsers and curl send it as a header (RFC 7617). */
+const splitLogin = (url: string): { address: URL; login: Record<string, string> } => {
+  const address = new URL(url)
+  const pair = percentDecoded(`${address.username}:${address.password}`)
+  address.username = ''
+  address.password = ''
+  const authorization = `Basic ${Buffer.from(pair).toString('base64')}`
+  return { address, login: pair === ':' ? {} : { authorization } }
 }
 
 /** Without the path, which may contain a key. */
@@ -48,6 +66,11 @@ const reasonOf = (cause: unknown): string => {
   const { message, cause: inner } = cause as Error & { cause?: { code?: string } }
   return inner?.code ?? message
 }
+
+/** For an address in the settings, which pages and backups show. */
+export const serverMistake = (url: string | undefined): string | undefined =>
+  urlMistake(url) ??
+  (new URL(url!).password ? 'The address of the server must not contain a password.' : undefined)
 
 /** Why a URL cannot be used; undefined = it can. */
 export const urlMistake = (url: string | undefined): string | undefined =>

@@ -3,7 +3,7 @@
  * a link to a page with a login and no button that acts.
  */
 import type { ChannelType } from '../types.ts'
-import { postJson, urlMistake } from './http.ts'
+import { postJson, serverMistake } from './http.ts'
 
 const priorities = { info: 2, warn: 3, crit: 5 }
 const tags = { info: 'information_source', warn: 'warning', crit: 'rotating_light' }
@@ -14,15 +14,16 @@ export const ntfy: ChannelType = {
   title: 'ntfy',
   fields: [
     { name: 'server', label: 'Server', example: 'https://ntfy.sh' },
-    { name: 'topic', label: 'Topic', example: 'home-3f9a1c' },
+    { name: 'topic', label: 'Topic', example: 'home-3f9a1c', isSecret: true },
   ],
   secret: { label: 'Access token', isOptional: true },
   check: ({ server, topic = '' }) =>
-    urlMistake(server) ??
+    serverMistake(server) ??
     (/^[\w-]{1,64}$/.test(topic) ? undefined : 'A topic has letters, digits, - and _.'),
   send: ({ subject, text, severity, topic: about, url }, { server, topic }, secret) =>
     postJson({
       url: server!,
+      secrets: [topic, secret],
       headers: secret ? { authorization: `Bearer ${secret}` } : {},
       body: {
         topic,

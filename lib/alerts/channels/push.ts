@@ -2,10 +2,12 @@
  * Notifications of browsers, also while no page is open (RFC 8030). The subscription of the browser is the
  * secret of the channel: who has it and the key of this server can send messages to it.
  */
+
 import type { RequestOptions } from 'web-push'
 import * as z from 'zod'
 import { hours, seconds } from '../../base/clock.ts'
 import { messageOf } from '../../base/errors.ts'
+import { withoutSecrets } from '../../base/mask/mask.ts'
 import { harmless } from '../../base/sanitize.ts'
 import { type ChannelType, DeliveryError, type Message } from '../types.ts'
 
@@ -95,7 +97,10 @@ const deliveryError = (cause: PushError): DeliveryError => {
   const wait = Number(headers?.['retry-after'])
   const isFinal = statusCode < 500 && statusCode !== 429
   // Apple answers JSON with a `reason`, others plain text.
-  const reason = harmless(/"reason":\s*"([^"]*)"/.exec(body)?.[1] ?? body, 120).trim()
+  const reason = harmless(
+    /"reason":\s*"([^"]*)"/.exec(body)?.[1] ?? withoutSecrets(body),
+    120,
+  ).trim()
   return new DeliveryError(
     `The push service answered ${statusCode}${reason ? `: ${reason}` : '.'}`,
     isFinal,

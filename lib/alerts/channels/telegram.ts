@@ -1,7 +1,7 @@
 /** Messages of a Telegram bot (core.telegram.org/bots/api#sendmessage). */
 import { seconds } from '../../base/clock.ts'
 import type { ChannelType } from '../types.ts'
-import { postJson, urlMistake } from './http.ts'
+import { postJson, serverMistake } from './http.ts'
 
 const MAX_LENGTH = 4000
 
@@ -19,11 +19,12 @@ export const telegram: ChannelType = {
   secret: { label: 'Token of the bot', isOptional: false },
   check({ chat = '', server }) {
     if (!/^(-?\d{3,20}|@\w{4,64})$/.test(chat)) return 'A chat id is a number or an @name.'
-    return server ? urlMistake(server) : undefined
+    return server ? serverMistake(server) : undefined
   },
   send: ({ subject, text, url }, { chat, server }, secret = '') =>
     postJson({
       url: `${server || 'https://api.telegram.org'}/bot${secret}/sendMessage`,
+      secrets: [secret],
       // Plain text: names from the cluster must not become markup.
       body: {
         chat_id: chat,

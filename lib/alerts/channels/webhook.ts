@@ -13,20 +13,35 @@ export const webhook: ChannelType = {
   send: async (message, _, url = '') => {
     const mistake = urlMistake(url)
     if (mistake) throw new Error(mistake)
-    await postJson({ url, body: bodyFor(new URL(url).host, message) })
+    await postJson({ url, secrets: [url], body: bodyFor(new URL(url).host, message) })
   },
 }
 
 const MAX_LENGTH = 1900
 
-/** `allowed_mentions`: a guest may be called @everyone. */
-const bodyFor = (host: string, message: Message): object => {
+/** Markdown, mentions and emoji of Discord. A backslash before a sign is not shown. */
+const DISCORD_MARKUP = /[\\`*_~|[\]<>@#]/g
+
+/** Texts contain names from the cluster: a guest may be called @everyone, or look like a link. */
+export const bodyFor = (host: string, message: Message): object => {
   const { subject, text, url, parts } = message
-  const lines = [subject, text, url].filter(Boolean).join('\n').slice(0, MAX_LENGTH)
+  const lines = (escaped: (text: string) => string) =>
+    [
+      escaped([subject, text].filter(Boolean).join('\n')).slice(0, MAX_LENGTH - (url?.length ?? 0)),
+      url,
+    ]
+      .filter(Boolean)
+      .join('\n')
   if (/(^|\.)discord(app)?\.com$/.test(host))
-    return { content: lines, allowed_mentions: { parse: [] } }
+    return {
+      content: lines((all) => all.replace(DISCORD_MARKUP, '\\$&')),
+      allowed_mentions: { parse: [] },
+    }
   if (/(^|\.)slack\.com$/.test(host))
-    return { text: lines.replace(/&/g, '&amp;').replace(/</g, '&lt;').replace(/>/g, '&gt;') }
+    return {
+      text: lines((all) => all.replace(/&/g, '&amp;').replace(/</g, '&lt;').replace(/>/g, '&gt;')),
+      mrkdwn: false,
+    }
   return { source: 'jarvis', ...fieldsOf(message), parts: parts?.map(fieldsOf) }
 }
 

@@ -1,6 +1,8 @@
 /** Explains errors of OpenID Connect: what went wrong, and what to do about it. */
+
 import { AppError, type AppErrorKind, messageOf } from '../../base/errors.ts'
 import { clean } from '../../base/log.ts'
+import { withoutSecrets } from '../../base/mask/mask.ts'
 
 type Explained = [kind: AppErrorKind, message: string, next?: string]
 
@@ -25,7 +27,10 @@ const ofProvider = ({ error, error_description }: Cause, name: string): Explaine
   if (error === 'invalid_grant')
     return ['unauthorized', 'This login was used already, or took too long.', AGAIN]
   if (error === 'invalid_client' || error === 'unauthorized_client') return wrongClient(name)
-  const said = clean([error, error_description].filter(Boolean).join(': ')).slice(0, 200)
+  const said = clean(withoutSecrets([error, error_description].filter(Boolean).join(': '))).slice(
+    0,
+    200,
+  )
   return ['failed', `${name} refused the login: ${said}.`]
 }
 

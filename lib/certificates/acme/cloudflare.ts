@@ -1,7 +1,9 @@
 /** DNS records at Cloudflare. The token needs the permission "Zone, DNS, Edit". */
+
 import { seconds } from '../../base/clock.ts'
 import { AppError } from '../../base/errors.ts'
 import { clean } from '../../base/log.ts'
+import { withoutSecrets } from '../../base/mask/mask.ts'
 import type { DnsProvider } from './dns.ts'
 
 type Answer<T> = { success?: boolean; result?: T; errors?: { message?: string }[] }
@@ -23,7 +25,10 @@ export const createCloudflare = ({
     const answer = (await response?.json().catch(() => undefined)) as Answer<T> | undefined
     if (answer?.success && answer.result !== undefined) return answer.result
     const reason = answer?.errors?.map((error) => error.message).join(' ') || 'no answer'
-    throw new AppError('failed', `Cloudflare refused: ${clean(reason).slice(0, 300)}`)
+    throw new AppError(
+      'failed',
+      `Cloudflare refused: ${clean(withoutSecrets(reason)).slice(0, 300)}`,
+    )
   }
   /** The zone is the longest end of the name that the account has. */
   const zoneOf = async (name: string): Promise<string> => {

@@ -1,6 +1,7 @@
 /** The steps of a build: plan, container, provision, activate. Each can be repeated. */
 import { minutes } from '../../base/clock.ts'
 import { AppError, toAppError } from '../../base/errors.ts'
+import { createLineMask } from '../../base/mask/mask.ts'
 import type { JobStep, StepContext } from '../../jobs/types.ts'
 import type { GuestRef } from '../../proxmox/guests.ts'
 import type { HostKey } from '../../ssh/host-keys.ts'
@@ -12,7 +13,6 @@ import { createContainer, finishOrCancel, requireSuccess, wasCreated } from './c
 import { findContainer } from './find-container.ts'
 import { findAddress, logIn, renewHostKey } from './first-login.ts'
 import { cancelScript, hasSucceeded, runScript } from './guest-script.ts'
-import { createMask } from './mask-secrets.ts'
 import { OWN_TAG } from './ownership.ts'
 import type { Placement } from './placement.ts'
 import { placeBuild } from './plan.ts'
@@ -217,7 +217,7 @@ const scriptStep = (services: BuildServices, { title, script }: ProvisionStep): 
       const host = hostOf(context)
       const isCopied = context.attempt === 1 && placementOf(context)?.source !== undefined
       if (isCopied && (await hasSucceeded(shell, host, made))) return 'copied'
-      const mask = createMask(secrets, context.log)
+      const mask = createLineMask(secrets, context.log)
       let tail = ''
       const onOutput = (text: string) => {
         tail = (tail + text).slice(-TAIL_LENGTH)

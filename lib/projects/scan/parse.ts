@@ -1,7 +1,7 @@
 /** Reads the output of the scan script. A host can print anything, so every value is checked. */
 import { posix } from 'node:path'
 import { unescape as decode } from 'node:querystring'
-import { withoutSecrets } from '../../audit/redact.ts'
+import { withoutSecrets } from '../../base/mask/mask.ts'
 import { disarmed, harmless } from '../../base/sanitize.ts'
 import { languagesOf, MARKERS } from '../markers.ts'
 import type { Coverage, FoundProject, GitState } from '../types.ts'

@@ -3,9 +3,11 @@
  * environment, no terminal, no input and a time limit, and quotes its output. What runs without an
  * approval runs in a sandbox, except for the programs whose rule says that they need root.
  */
+
 import * as z from 'zod'
 import { AppError } from '../../base/errors.ts'
 import { duration } from '../../base/format.ts'
+import { withoutSecrets } from '../../base/mask/mask.ts'
 import { disarmed, harmless, quoted } from '../../base/sanitize.ts'
 import type { Outcome, Write } from '../../proxmox/types.ts'
 import { type CommandDecision, RUN_OPTIONS } from '../../safety/commands/command-policy.ts'
@@ -15,6 +17,7 @@ import type { ExecResult } from '../../ssh/exec.ts'
 import { isOutside, sandboxError, sandboxed } from '../../ssh/sandbox.ts'
 import type { PreparedAction, ReadResult, Signals, ToolContext } from '../define-tool.ts'
 import type { Sandboxes } from '../sandboxes.ts'
+import { cutsArgumentLists } from './argument-lists.ts'
 
 export const commandInput = z
   .string()
@@ -64,6 +67,9 @@ export type CommandTarget = {
   run(words: string[], signal: AbortSignal): Promise<CommandResult>
 }
 
+const CUTS_ARGUMENTS =
+  'it takes the arguments of processes apart, so passwords in them cannot be masked; choose columns with ps -o instead'
+
 /**
  * `direct`: what may run without an approval, which is the command in its sandbox, or a harmless
  * command at a place that has no sandbox. All others need an approval there.
@@ -77,6 +83,7 @@ const isolate = async ({
 }: CommandTarget): Promise<Pick<PreparedAction, 'minimum'> & { direct?: string[] }> => {
   const { steps } = verdict
   if (!steps) return {}
+  if (cutsArgumentLists(steps)) return { minimum: { tier: 'RED', reason: CUTS_ARGUMENTS } }
   const missing = steps.every(isOutside) ? undefined : await sandboxes.missingAt(via, run)
   if (!missing) return { direct: sandboxed(steps) }
   if (runsWithoutSandbox(steps)) return { direct: argumentsOf(verdict) }
@@ -88,10 +95,12 @@ export const prepareCommand = async (target: CommandTarget): Promise<PreparedAct
   const { where, targets, state, via, verdict, sandboxes, before, run } = target
   const { direct, minimum } = await isolate(target)
   const line = verdict.line ?? ''
-  const label = `${line.length > 80 ? `${line.slice(0, 79)}…` : line || 'a command'} on ${where}`
+  // The label goes into alerts and events. Who approves sees the exact line in the plan.
+  const shown = withoutSecrets(line)
+  const label = `${shown.length > 80 ? `${shown.slice(0, 79)}…` : shown || 'a command'} on ${where}`
   let finished: CommandResult | undefined
   const start = async (words: string[], signal: AbortSignal) => {
-    finished = await run(words, signal)
+    finished = maskedOutput(await run(words, signal))
     const notIsolated = direct && sandboxError(verdict.steps ?? [], finished)
     if (!notIsolated) return finished
     sandboxes.forget(via)
@@ -133,6 +142,13 @@ export const prepareCommand = async (target: CommandTarget): Promise<PreparedAct
         : { asExpected: false, text: 'The output is unknown.' },
   }
 }
+
+/** Colours are removed first, because they may stand between a name and its password. */
+const maskedOutput = (result: CommandResult): CommandResult => ({
+  ...result,
+  stdout: withoutSecrets(disarmed(result.stdout)),
+  stderr: withoutSecrets(disarmed(result.stderr)),
+})
 
 const readOnlyResult = async (
   start: (signal: AbortSignal) => Promise<CommandResult>,
@@ -183,8 +199,8 @@ const describeEnd = (finished: CommandResult): string => {
 }
 
 const dataOf = ({ stdout, stderr, code, truncated }: CommandResult) => ({
-  stdout: disarmed(stdout),
-  stderr: disarmed(stderr),
+  stdout,
+  stderr,
   code,
   ...(truncated && { truncated }),
 })

@@ -1,10 +1,12 @@
 /** Alerts over a real HTTP server and a real SMTP server: what is sent, when, and that nothing is lost. */
+
 import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { type Alerts, createAlerts } from '../../../lib/alerts/alerts.ts'
 import { failingChannels } from '../../../lib/alerts/channel-store.ts'
+import { bodyFor } from '../../../lib/alerts/channels/webhook.ts'
 import { afterQuietHours } from '../../../lib/alerts/quiet-hours.ts'
 import { days, hours, minutes, seconds } from '../../../lib/base/clock.ts'
 import { type Bus, createBus } from '../../../lib/base/event-bus.ts'
@@ -337,12 +339,27 @@ alerting('ntfy and Telegram get a message in their own form', async (t) => {
   ])
 })
 
+alerting('Discord and Slack show links and mentions in names as text', () => {
+  const url = 'http://jarvis.home/a_b'
+  const text = '[log in](http://evil.example) <!channel> @everyone'
+  const message = { topic: 'critical', severity: 'crit', subject: '*web*', text, url } as const
+  assert.equal(bodyFor('discord.com', message), {
+    content: `\\*web\\*\n\\[log in\\](http://evil.example) \\<!channel\\> \\@everyone\n${url}`,
+    allowed_mentions: { parse: [] },
+  })
+  assert.equal(bodyFor('hooks.slack.com', message), {
+    text: `*web*\n[log in](http://evil.example) &lt;!channel&gt; @everyone\n${url}`,
+    mrkdwn: false,
+  })
+})
+
 alerting('settings that cannot work are refused with the reason', (t) => {
   const add = (kind: 'mail' | 'ntfy' | 'telegram', settings: Record<string, string>) => () =>
     t.alerts.add({ kind, name: kind, settings, topics: [] }, 'alice')
   assert.throws(add('mail', { server: 'smtp.example.org', from: 'x', to: 'a@b.c' }), /From/)
   assert.throws(add('ntfy', { server: 'file:///etc/passwd', topic: 'a' }), /http/)
   assert.throws(add('ntfy', { server: 'https://ntfy.sh', topic: 'a b' }), /topic/)
+  assert.throws(add('ntfy', { server: 'https://a:b@ntfy.sh', topic: 'a' }), /password/)
   assert.throws(add('telegram', { chat: 'me' }), /chat id/)
 })
 

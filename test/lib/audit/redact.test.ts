@@ -1,7 +1,9 @@
 /** Secrets, overlong texts and broken characters are kept out of the audit log. */
+
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import { masked, withoutSecrets } from '../../../lib/audit/redact.ts'
+import { masked } from '../../../lib/audit/redact.ts'
+import { withoutSecrets } from '../../../lib/base/mask/mask.ts'
 
 const mask = suite('masks')
 

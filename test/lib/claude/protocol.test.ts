@@ -6,7 +6,7 @@ import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import { MASK } from '../../../lib/claude/mask.ts'
+import { DOTS } from '../../../lib/base/mask/mask.ts'
 import {
   answerMessage,
   type ClaudeEvent,
@@ -93,7 +93,7 @@ protocol('a question is answered with its own input', () => {
 protocol('a question with a masked secret is refused, so that the mask is never written', () => {
   const decide = (content: string) =>
     decideAlone({ tool: 'Write', input: { file_path: '.env', content } }, createCommandPolicy())
-  assert.is(decide(`TOKEN=${MASK}`)?.behavior, 'deny')
+  assert.is(decide(`TOKEN=${DOTS}`)?.behavior, 'deny')
   assert.is(decide('PORT=80'), undefined)
 })
 

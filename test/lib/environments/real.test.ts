@@ -36,7 +36,7 @@ real('a file becomes a machine that people log in to, and nothing of it stays', 
     const log = jobs.log(job.id).text
     assert.match(
       log,
-      /^\/home\/dev\ntoken •••\ndev$/m,
+      /^\/home\/dev\ntoken \*\*\*\ndev$/m,
       'the script ran as dev, its secret is hidden',
     )
 

@@ -161,7 +161,7 @@ claude('each refusal has a kind, is not retried, and costs nothing', async (t) =
     assert.is(got.failed?.kind, kind, String(status))
     assert.equal(got.order, ['failed'])
     assert.is(got.failed?.said, false)
-    assert.match(got.failed?.message ?? '', /^Claude \(claude-haiku-5-5\) .*so … said/)
+    assert.match(got.failed?.message ?? '', /^Claude \(claude-haiku-5-5\) .*so \*\*\* said/)
     assert.is(t.lab.asked.length, before + 1, `${status} is not tried again`)
     if (status === 429) assert.is(got.failed?.retryAfterMs, 17_000)
     if (status === 529) assert.is(got.failed?.retryAfterMs, 2500)

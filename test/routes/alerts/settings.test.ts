@@ -58,7 +58,13 @@ settings('topics and quiet hours are kept, mistakes are explained', async ({ jar
   const { name, ...fields } = { ...ntfy, topic: 'garden', password: alice.password }
   const saved = await jarvis.post(`/settings/alerts/${channel!.id}`, { as: 'alice', form: fields })
   assert.is(saved.status, 303)
-  assert.is(jarvis.alerts.find(channel!.id)!.settings.topic, 'garden')
+  const kept = { ...fields, topic: '' }
+  assert.is(
+    (await jarvis.post(`/settings/alerts/${channel!.id}`, { as: 'alice', form: kept })).status,
+    303,
+  )
+  assert.is(jarvis.secrets.read(`alert-${channel!.id}-topic`, { usedBy: 'a test' }), 'garden')
+  assert.equal(jarvis.alerts.find(channel!.id)!.settings, { server: ntfy.server })
   const boxes = { [`critical-${channel!.id}`]: 'on', [`login-${channel!.id}`]: 'on' }
   const choose = (password: string) =>
     jarvis.post('/settings/alerts/topics', { as: 'alice', form: { ...boxes, password } })

@@ -106,6 +106,43 @@ claude('a task, a question, allow, done, the changes, a commit: all by plain for
   assert.is(log, 'Fix the photos alice HEAD -> jarvis/photos\n')
 })
 
+claude('the role view sees no command, in no form of any page', async ({ jarvis, shell }) => {
+  const command = 'deploy hunter2'
+  play(shell, [
+    start,
+    says(`I will run \`${command}\` for \`app.ts\`.`),
+    uses('Read', { file_path: '/app/notes.md' }, 'read'),
+    uses('Bash', { command }),
+    asks('q1', 'Bash', { command }),
+    asks('q2', 'mcp__shell__run', { line: command }),
+    'in',
+    'in',
+    ends({ result: `I ran \`${command}\`.` }),
+  ])
+  const id = await begin(jarvis, 'Use mysql -phunter2 for it.')
+  const pages = [paths.claude(), paths.claudeRun(id), paths.claudeChanges(id)]
+  const others = ['/', '/approvals', '/environments', '/events']
+  const seen = async (as: 'view' | 'alice') => {
+    const found = new Set<string>()
+    for (const path of [...pages, ...others])
+      for (const accept of ['text/html', 'text/plain', 'application/json'])
+        if ((await (await jarvis.get(path, as, accept)).text()).includes('hunter2')) found.add(path)
+    return [...found]
+  }
+  await until(() => jarvis.claude.openQuestions().length === 2)
+  assert.equal(await seen('view'), [])
+  assert.equal((await seen('alice')).slice(0, 2), pages.slice(0, 2))
+  const text = await (await jarvis.get(paths.claudeRun(id), 'view', 'text/plain')).text()
+  assert.match(text, /`app\.ts`.*Read \/app\/notes\.md.*Run a hidden command/s)
+  for (const question of ['q1', 'q2']) {
+    const form = { question, answer: 'refuse', text: `Not ${command}.` }
+    const refused = await jarvis.post(paths.claudeAction(id, 'answer'), { as: 'alice', form })
+    assert.is(refused.status, 303)
+  }
+  await ended(jarvis, id)
+  assert.equal(await seen('view'), [])
+})
+
 claude('a machine may refuse, but what it allows waits for a person', async (t) => {
   const { jarvis, shell } = t
   play(shell, [

@@ -1,0 +1,86 @@
+/** Masks secrets in a copy of the database, for a backup without them. */
+import { setImmediate as nextTurn } from 'node:timers/promises'
+import { valueWithoutSecrets, withoutSecrets } from '../base/mask/mask.ts'
+import type { Db, Value } from './db.ts'
+
+/**
+ * Columns that record what was typed or answered. Settings, notes and the input of jobs must stay exact to
+ * work after a restore, and the audit log to keep its chain.
+ */
+const HISTORY: Record<string, readonly string[]> = {
+  actions: ['args', 'label', 'text'],
+  alert_channels: ['error'],
+  alerts: ['subject', 'text', 'html', 'error'],
+  approvals: ['args', 'label', 'plan', 'reason', 'ended_why'],
+  claude_output: ['line'],
+  claude_questions: ['input', 'why', 'answer'],
+  claude_runs: ['options', 'text', 'warning'],
+  conversation_words: ['text'],
+  conversations: ['title'],
+  events: ['payload'],
+  incident_log: ['text'],
+  incidents: ['evidence'],
+  job_log: ['text'],
+  job_steps: ['text'],
+  jobs: ['text'],
+  steps: ['text', 'args'],
+  turns: ['question', 'why'],
+}
+/** Between two parts the server does other work. */
+const ROWS_PER_PART = 200
+
+export const maskCopy = async (db: Db): Promise<void> => {
+  // Otherwise the old text would stay in free parts of the file.
+  db.exec('pragma secure_delete = on; pragma synchronous = off')
+  let changes = 0
+  for (const [table, columns] of Object.entries(HISTORY))
+    changes += await maskTable(db, table, columns)
+  // An index of words keeps deleted ones until it is merged.
+  if (changes > 0)
+    db.exec(`insert into conversation_words (conversation_words) values ('optimize')`)
+  // Leaves a single file, without a write-ahead log beside it.
+  db.exec('pragma synchronous = full; pragma journal_mode = delete')
+}
+
+/** Returns the number of changed cells. */
+const maskTable = async (db: Db, table: string, columns: readonly string[]): Promise<number> => {
+  const all = db.all<{ name: string; pk: number }>(
+    'select name, pk from pragma_table_info(?) order by pk',
+    [table],
+  )
+  if (all.length === 0) return 0
+  const primary = all.filter(({ pk }) => pk > 0).map(({ name }) => name)
+  const keys = primary.length > 0 ? primary : ['rowid']
+  const compared = (sign: string) => `(${keys}) ${sign} (${keys.map(() => '?')})`
+  let changes = 0
+  for (let last: Value[] = []; ; await nextTurn()) {
+    const rows: Record<string, Value>[] = db.all(
+      `select ${[...keys, ...columns]} from ${table} ${last.length > 0 ? `where ${compared('>')}` : ''}
+       order by ${keys} limit ${ROWS_PER_PART}`,
+      last,
+    )
+    if (rows.length === 0) return changes
+    for (const row of rows) {
+      last = keys.map((key) => row[key])
+      for (const column of columns) {
+        const cell = row[column]
+        const shown = typeof cell === 'string' ? maskedCell(cell) : cell
+        if (shown === cell) continue
+        db.run(`update ${table} set ${column} = ? where ${compared('=')}`, [shown, ...last])
+        changes += 1
+      }
+    }
+  }
+}
+
+/** JSON stays valid. */
+const maskedCell = (text: string): string => {
+  if (!/^[{["]/.test(text)) return withoutSecrets(text)
+  try {
+    const value: unknown = JSON.parse(text)
+    const shown = JSON.stringify(valueWithoutSecrets(value))
+    return shown === JSON.stringify(value) ? text : shown
+  } catch {
+    return withoutSecrets(text)
+  }
+}

@@ -1,0 +1,16 @@
+/** Runs, questions and steps as the caller may see them. */
+import { covers } from '../../lib/auth/auth.ts'
+import { questionForViewers, runForViewers, stepForViewers } from '../../lib/claude/for-viewers.ts'
+import { type AskedQuestion, describeQuestion, type Step } from '../../lib/claude/steps.ts'
+import type { Question, Run } from '../../lib/claude/types.ts'
+import type { Ctx } from '../http/respond.ts'
+
+const seesCommands = (c: Ctx): boolean => covers(c.get('caller')?.scope ?? 'view', 'operate')
+
+export const visibleRun = (c: Ctx, run: Run): Run => (seesCommands(c) ? run : runForViewers(run))
+
+export const visibleQuestions = (c: Ctx, questions: readonly Question[]): AskedQuestion[] =>
+  (seesCommands(c) ? questions : questions.map(questionForViewers)).map(describeQuestion)
+
+export const visibleSteps = (c: Ctx, steps: Step[]): Step[] =>
+  seesCommands(c) ? steps : steps.map(stepForViewers)
