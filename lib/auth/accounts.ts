@@ -78,7 +78,7 @@ export const createAccounts = (options: Options): Accounts => {
   const prepared = async (name: string, password: string) => {
     const account = find(name)
     if (!account) throw new AppError('not-found', 'There is no account with this name.')
-    demandGoodPassword(password, account.name)
+    await demandGoodPassword(password, account.name)
     return { account, hash: await passwords.hash(password) }
   }
 
@@ -119,7 +119,7 @@ export const createAccounts = (options: Options): Accounts => {
 }
 
 /** Validates name and password and returns the hash. Slow, so it runs outside of transactions. */
-export const preparedAccount = (passwords: Passwords, name: string, password: string) => {
+export const preparedAccount = async (passwords: Passwords, name: string, password: string) => {
   const details = { field: 'name' }
   if (!/^[\p{L}\p{N}][\p{L}\p{N}._-]{0,39}$/u.test(name))
     throw new AppError('invalid', 'The name must consist of letters and digits, at most 40.', {
@@ -127,7 +127,7 @@ export const preparedAccount = (passwords: Passwords, name: string, password: st
     })
   if (isReserved(name))
     throw new AppError('invalid', `The name ${name} is reserved for Jarvis itself.`, { details })
-  demandGoodPassword(password, name)
+  await demandGoodPassword(password, name)
   return passwords.hash(password)
 }
 

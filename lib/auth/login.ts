@@ -120,7 +120,7 @@ export const createLogins = (options: Options): Logins => {
       })
     },
     async changePassword({ name, current, next, from, keep }) {
-      demandGoodPassword(next, name)
+      await demandGoodPassword(next, name)
       const account = await prove({ name, password: current, from })
       if (!account.isConfirmed) throw unconfirmedLogin()
       storePassword(db, account, await passwords.hash(next), clock.now())

@@ -102,9 +102,10 @@ const RUNS = ['01234567890', 'abcdefghijklmnopqrstuvwxyz', 'qwertyuiop', 'asdfgh
 const WORDS =
   /p[a@][s$]{2}w[o0]r[dt]|letmein|welcome|administrator|admin|root|jarvis|spyre|proxmox|homelab|changeme|secret|iloveyou|dragon|football|monkey|(19|20)\d\d/g
 
-/** Throws `invalid` with the reason if a password is too short, too long or too easy to guess. */
-export const demandGoodPassword = (password: string, name: string): void => {
-  const fault = passwordFault(password.normalize('NFKC').toLowerCase(), name.toLowerCase())
+/** Rejects with `invalid` and the reason if a password is too short, too long, common or easy to guess. */
+export const demandGoodPassword = async (password: string, name: string): Promise<void> => {
+  const plain = password.normalize('NFKC').toLowerCase()
+  const fault = passwordFault(plain, name.toLowerCase()) ?? (await commonFault(plain))
   if (fault) throw new AppError('invalid', fault, { details: { field: 'password' } })
 }
 
@@ -116,6 +117,30 @@ const passwordFault = (password: string, name: string): string | undefined => {
   const rest = withoutRuns((name ? password.replaceAll(name, '') : password).replace(WORDS, ''))
   return rest.replace(/[\s\p{P}\p{S}]/gu, '').length < 4
     ? 'The password is too easy to guess.'
+    : undefined
+}
+
+const LOOKALIKES: Record<string, string> = {
+  0: 'o',
+  1: 'i',
+  3: 'e',
+  4: 'a',
+  5: 's',
+  '@': 'a',
+  $: 's',
+}
+
+/** Also typed twice, with lookalikes, or with a few signs and digits around it. The list takes 0.1 s to load. */
+const commonFault = async (password: string): Promise<string | undefined> => {
+  const { dictionary } = await import('@zxcvbn-ts/language-common')
+  const bare = password.replace(/^[\p{P}\p{S}]{1,3}|[\p{P}\p{S}]{1,3}$/gu, '')
+  const stem = bare.replace(/[\p{P}\p{S}]?\d{1,4}$/u, '')
+  const forms = [password, bare, stem, password.replace(/^(.+?)\1+$/, '$1')].flatMap((form) => [
+    form,
+    form.replace(/[01345@$]/g, (sign) => LOOKALIKES[sign]!),
+  ])
+  return forms.some((form) => dictionary['passwords-common'].includes(form))
+    ? 'The password is among the most common ones, or close to one.'
     : undefined
 }
 

@@ -55,9 +55,9 @@ passwords('a login lifts what was stored with weaker parameters', async () => {
   db.close()
 })
 
-const refused = (password: string, name = 'alice') => {
+const refused = async (password: string, name = 'alice') => {
   try {
-    demandGoodPassword(password, name)
+    await demandGoodPassword(password, name)
     return false
   } catch (error) {
     assert.is((error as AppError).kind, 'invalid')
@@ -66,7 +66,12 @@ const refused = (password: string, name = 'alice') => {
   }
 }
 
-passwords('short, repeated and obvious ones are refused', () => {
+const thoseRefused = async (all: string[]) => {
+  const verdicts = await Promise.all(all.map((one) => refused(one)))
+  return all.filter((_, at) => verdicts[at])
+}
+
+passwords('short, repeated, obvious and common ones are refused', async () => {
   const bad = [
     'short',
     '123456789',
@@ -83,15 +88,21 @@ passwords('short, repeated and obvious ones are refused', () => {
     'Proxmox2026!',
     'administrator1',
     'letmein12345',
+    '1q2w3e4r5t',
+    '1qaz2wsx3edc',
+    'q1w2e3r4t5y6',
+    'Basketball',
+    'Sunshine2024!',
+    '!superman99',
+    'Trustno1!!',
+    'pr1nc3ss123',
+    'hunter2hunter2',
     'x'.repeat(2000),
   ]
-  assert.equal(
-    bad.filter((p) => !refused(p)),
-    [],
-  )
+  assert.equal(await thoseRefused(bad), bad)
 })
 
-passwords('phrases and random ones are taken', () => {
+passwords('phrases and random ones are taken', async () => {
   const good = [
     alice.password,
     bob.password,
@@ -102,10 +113,7 @@ passwords('phrases and random ones are taken', () => {
     '漢字仮名交じり文の合言葉',
     '839201746352',
   ]
-  assert.equal(
-    good.filter((p) => refused(p)),
-    [],
-  )
+  assert.equal(await thoseRefused(good), [])
 })
 
 passwords.run()
