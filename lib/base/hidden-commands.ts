@@ -19,8 +19,12 @@ const HIDDEN = {
 }
 
 /** An approval, an action or the payload of an event, without the fields that can repeat a command. */
-export const hideCommand = <T extends object>(row: T): T =>
-  'tool' in row && COMMANDS.has(String(row.tool)) ? { ...row, ...HIDDEN } : row
+export const hideCommand = <T extends object>(row: T): T => {
+  const tool = 'tool' in row ? String(row.tool) : ''
+  // The task of an agent often says which commands to run.
+  if (tool === 'claude_dispatch') return { ...row, args: {}, plan: {}, reason: undefined }
+  return COMMANDS.has(tool) ? { ...row, ...HIDDEN } : row
+}
 
 /** The row as this caller may see it. */
 export const visibleTo = <T extends object>({ scope }: { scope: string }, row: T): T =>

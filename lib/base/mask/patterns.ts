@@ -22,7 +22,7 @@ const NO_SENTENCE = raw`(?![a-z]{1,12} [a-z]{2,12}\b(?![=:]))`
 const optionOf = (programs: string, option: string): RegExp =>
   pattern(
     'g',
-    raw`(\s["']?(?:${option}))(?<=\b(?:${programs})\b[^\n|;&]{0,300})(?![\s-]|\d{1,5}:\d{1,5}\s)`,
+    raw`(\b(?:${programs})\b[^\n|;&]{0,300}?\s["']?(?:${option}))(?![\s-]|\d{1,5}:\d{1,5}\s)`,
     raw`(?:(?<=\s'-\w)[^'\n]+|${ARGUMENT})`,
   )
 
@@ -60,7 +60,7 @@ export const SECRET_PATTERNS: readonly RegExp[] = [
   optionOf(raw`mosquitto_[ps]ub|ipmitool|sqlcmd|zip|unzip`, '-P ?'),
   optionOf(raw`redis-cli|valkey-cli`, '-a |--pass '),
   optionOf(raw`ldap(?:search|add|modify|delete|passwd|whoami)`, '-w ?'),
-  optionOf(raw`snmp(?:get|walk|set|bulkwalk)`, '-[cAX] ?'),
+  ...['-c ?', '-A ?', '-X ?'].map((option) => optionOf('snmp(?:get|walk|set|bulkwalk)', option)),
   /( -pass(?:in|out) pass:)\S+/g,
   /(\becho +["']?[\w.-]{1,32}:)[^\n|]{1,200}?(?=["']? *\| *(?:sudo +)?chpasswd)/g,
   // SQL of MySQL and PostgreSQL.

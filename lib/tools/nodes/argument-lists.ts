@@ -8,7 +8,7 @@ import type { AllowedStep } from '../../safety/commands/command-policy.ts'
 const LISTS: Record<string, (args: string) => boolean> = {
   ps: (args) =>
     /\b(?:args|cmd|command)\b/.test(args) ||
-    !/(?:^| )(?:-?[a-zA-Z]*o|--format)\b/.test(args) ||
+    !/^[a-zA-Z]*o |(?:^| )(?:-[a-zA-Z]*o|--format)\b/.test(args) ||
     /(?:^| )-[a-zA-Z]*O/.test(args),
   pgrep: (args) => /(?:^| )-\w*a/.test(args),
   pstree: (args) => /(?:^| )-\w*a/.test(args),

@@ -70,6 +70,14 @@ commands(
   },
 )
 
+commands('a pipe that could cut a password out of a process list waits for a person', async (t) => {
+  const jarvis = await open(t)
+  const cut = await onNode(jarvis, 'ps aux | cut -c 60-')
+  assert.is(cut.state, 'needs-approval', cut.text)
+  assert.match(cut.text, 'choose columns with ps -o')
+  assert.is((await onNode(jarvis, 'ps aux | grep kvm')).state, 'done')
+})
+
 commands('unreadable and forbidden commands are refused with the next step', async (t) => {
   const jarvis = await open(t)
   const rules = {

@@ -121,7 +121,8 @@ claude('the role view sees no command, in no form of any page', async ({ jarvis,
   ])
   const id = await begin(jarvis, 'Use mysql -phunter2 for it.')
   const pages = [paths.claude(), paths.claudeRun(id), paths.claudeChanges(id)]
-  const others = ['/', '/approvals', '/environments', '/events']
+  const actions = jarvis.tools.since(0).map((action) => `/api/actions/${action.id}`)
+  const others = ['/', '/approvals', '/environments', '/events', ...actions]
   const seen = async (as: 'view' | 'alice') => {
     const found = new Set<string>()
     for (const path of [...pages, ...others])
