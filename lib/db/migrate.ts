@@ -46,7 +46,7 @@ export const migrate = (db: Db, migrations: Migration[]): number[] => {
     )
   const missing = migrations.filter((m) => m.version > current)
   if (missing.length === 0) return []
-  if (current > 0) copyBefore(db, current)
+  if (current > 0 && db.file !== ':memory:') copyBefore(db, current)
   for (const m of missing) apply(db, m)
   return missing.map((m) => m.version)
 }
