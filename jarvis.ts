@@ -7,6 +7,7 @@ import { hostname, networkInterfaces } from 'node:os'
 import { join } from 'node:path'
 import { listenControl } from './cli/control.ts'
 import { createAlerts } from './lib/alerts/alerts.ts'
+import { removeDevicesWithAccount } from './lib/alerts/devices-of-removed.ts'
 import { createAuditLog } from './lib/audit/audit-log.ts'
 import { createAuth } from './lib/auth/auth.ts'
 import { createCleanup, type OnStop } from './lib/base/cleanup.ts'
@@ -52,6 +53,7 @@ import { watchForIncidents } from './lib/wiring/incidents.ts'
 import { configuredMachines, type Machines, openClients } from './lib/wiring/machines.ts'
 import { openModels } from './lib/wiring/models.ts'
 import { openProjects, scheduleProjects } from './lib/wiring/projects.ts'
+import { endWorkWithRights } from './lib/wiring/rights.ts'
 import { openRepairs } from './lib/wiring/runbooks.ts'
 import { openSafety } from './lib/wiring/safety.ts'
 import { machineAccess } from './lib/wiring/tools.ts'
@@ -220,6 +222,7 @@ export const openStorage = async (options: Options, onStop: OnStop) => {
     environmentFiles: createEnvironmentFiles({ data }),
     events: createEvents({ db, bus, clock, buffer, keep }),
     auth,
+    rights: auth.rights,
   }
 }
 export type Storage = Awaited<ReturnType<typeof openStorage>>
@@ -292,7 +295,8 @@ export const createServices = (connected: Connected, onStop: OnStop) => {
     mailHtml: createMailHtml(connected),
   })
   onStop(() => alerts.close())
-  const jobs = createJobs({ db, clock, log, bus, auditLog, stop })
+  onStop(removeDevicesWithAccount({ ...connected, alerts }))
+  const jobs = createJobs({ db, clock, log, bus, auditLog, stop, rights: connected.rights })
   onStop(() => jobs.close())
   const projects = openProjects({ ...connected, jobs })
   const contextFiles = openContextFiles(connected, projects)
@@ -325,6 +329,8 @@ export const createServices = (connected: Connected, onStop: OnStop) => {
     rules: createRules(services),
   })
   onStop(() => chat.close())
+  // Conversations first: the end of an approval would continue the one that waits for it.
+  onStop(endWorkWithRights(connected, [chat, jobs, tools]))
   return { ...services, chat, sessions: createSessions({ db, clock }) }
 }
 export type Services = ReturnType<typeof createServices>

@@ -40,6 +40,7 @@ export type NewAccount = {
 export type Accounts = {
   list(): Account[]
   find(name: string): Account | undefined
+  wasRemoved(name: string): boolean
   /**
    * Throws `invalid` (name, password) or `conflict` (name taken). Makes the welcome code invalid.
    */
@@ -85,6 +86,9 @@ export const createAccounts = (options: Options): Accounts => {
   return {
     list: () => db.all<Account>(`select ${COLUMNS} from accounts order by id`),
     find,
+    wasRemoved: (name) =>
+      db.first('select 1 from removed_accounts where name = ? collate nocase', [name]) !==
+      undefined,
     async create(request) {
       const hash = await preparedAccount(passwords, request.name, request.password)
       return db.tx(() => {

@@ -21,13 +21,14 @@ import { createLoginThrottle } from './login-throttle.ts'
 import { type Cost, createPasswords } from './password.ts'
 import { createPeople, type People } from './people.ts'
 import type { ProviderSettings } from './provider/provider.ts'
+import { createRights, type Rights } from './rights.ts'
+import { covers, type Scope } from './scopes.ts'
 import { type Random, strongRandom } from './secret.ts'
 import { createSessions, type Sessions } from './sessions.ts'
 import { createKeys, type Keys } from './tokens.ts'
 import { createUnconfirmedLogins, type UnconfirmedLogins } from './unconfirmed.ts'
 
-/** Each scope includes the previous one: read, run actions, change settings. */
-export type Scope = 'view' | 'operate' | 'admin'
+export { covers, type Scope }
 
 /** Who makes a request. `from`: the address, or `local` for the control socket. */
 export type Caller = {
@@ -44,9 +45,6 @@ export type Caller = {
    */
   approvesAfter?: number | undefined
 }
-
-const rank: Record<Scope, number> = { view: 0, operate: 1, admin: 2 }
-export const covers = (have: Scope, need: Scope): boolean => rank[have] >= rank[need]
 
 /**
  * The caller for a person, from an account or a session. Until the login is confirmed
@@ -74,6 +72,7 @@ export type Auth = Factors &
     unconfirmed: UnconfirmedLogins
     people: People
     invitations: Invitations
+    rights: Rights
     /**
      * Whether the caller's session or key is still valid and has the same rights. Streams and sockets
      * check this regularly, because they outlive their request.
@@ -124,6 +123,7 @@ export const createAuth = (options: AuthOptions): Auth => {
     unconfirmed,
     people,
     invitations: createInvitations({ ...shared, random }),
+    rights: createRights({ clock, accounts, tokens }),
     holds({ session, token, kind, scope, from }) {
       if (session) {
         const now = sessions.get(session.id)
@@ -132,8 +132,9 @@ export const createAuth = (options: AuthOptions): Auth => {
           covers(personCaller({ ...now, name: now.account }, { from }).scope, scope)
         )
       }
-      if (token) return (kind === 'wall' ? wallKeys : tokens).isGood(token.id)
-      return true
+      if (!token) return true
+      const keys = kind === 'wall' ? wallKeys : tokens
+      return keys.isGood(token.id) && covers(keys.byId(token.id)!.scope, scope)
     },
     sweep() {
       sessions.sweep()

@@ -39,7 +39,10 @@ type Options = {
 
 export const createPeople = ({ db, clock, bus, unconfirmed, keys }: Options): People => {
   const revokeKeysOf: People['revokeKeysOf'] = ({ name }, { by, byKind }) =>
-    keys.flatMap((kind) => kind.madeBy(name).map(({ id }) => kind.revoke(id, by, byKind)))
+    keys
+      .flatMap((kind) => kind.madeBy(name).map(({ id }) => ({ kind, id })))
+      // One that a token made has ended with that token.
+      .map(({ kind, id }) => (kind.isGood(id) ? kind.revoke(id, by, byKind) : kind.byId(id)!))
 
   const remove: People['remove'] = (account, by) => {
     const { id, name } = account

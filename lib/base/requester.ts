@@ -28,6 +28,14 @@ export const byOf = (requester: Requester & { name: string }): By => ({
   byKind: requesterKind(requester),
 })
 
+/** The person behind a requester: themselves, or for whom a model acts as `chat (alice)`. */
+export const accountOf = ({
+  kind,
+  name,
+  token,
+}: Requester & { name: string }): string | undefined =>
+  kind === 'person' ? name : token ? undefined : /^chat \((.+)\)$/.exec(name)?.[1]
+
 /** The family of the tokens of Claude Code in one environment; its runs share taint and limits. */
 export const runFamilyOf = (environment: string): string => `claude/${environment}`
 

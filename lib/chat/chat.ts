@@ -3,6 +3,8 @@
  * server restarts, and pauses while an approval is pending. Changes go through the tool executor.
  */
 
+import type { AuditLog } from '../audit/audit-log.ts'
+import type { Rights } from '../auth/rights.ts'
 import { days } from '../base/clock.ts'
 import { AppError, messageOf, toAppError } from '../base/errors.ts'
 import type { Bus } from '../base/event-bus.ts'
@@ -11,8 +13,9 @@ import type { Events } from '../events/types.ts'
 import type { PresentProblem } from '../incidents/incidents.ts'
 import type { Llm } from '../llm/llm.ts'
 import type { Memory } from '../memory/memory.ts'
+import type { KillSwitch } from '../safety/kill-switch.ts'
 import type { Safety } from '../safety/safety.ts'
-import type { Requester } from '../tools/action-store.ts'
+import { auditEntry, type Requester } from '../tools/action-store.ts'
 import { taintContextOf } from '../tools/policy-input.ts'
 import type { ToolExecutor } from '../tools/types.ts'
 import type { IntentAnswer } from './intents.ts'
@@ -43,7 +46,9 @@ export type ChatOptions = PlanOptions & {
   executor: Pick<ToolExecutor, 'call' | 'action' | 'since'>
   memory?: (MemoryOfChat & Pick<Memory, 'recall' | 'dropConversation'>) | undefined
   /** Aborted by STOP. */
-  stop: { signal(): AbortSignal }
+  stop: { signal(): AbortSignal } & Partial<Pick<KillSwitch, 'onChange'>>
+  rights?: Pick<Rights, 'whyEnded'> | undefined
+  auditLog?: Pick<AuditLog, 'write'> | undefined
   /** What is wrong now, the most urgent first. */
   problems?(): readonly PresentProblem[]
   rules?: Rules | undefined
@@ -112,6 +117,8 @@ export type Chat = {
   asMarkdown(id: number, caller: Owner): string
   /** Calls `listener` for every event of a turn. Returns a function that unsubscribes. */
   follow(turn: number, listener: (news: TurnNews) => void): () => void
+  /** Ends the turns of those who lost their rights, also those that wait. */
+  endWithoutRights(): void
   /** Continues unfinished turns after a restart. */
   recover(): void
   sweep(): number
@@ -168,8 +175,40 @@ export const createChat = (options: ChatOptions): Chat => {
     }
   }
 
+  /** Actions that have already started continue. */
+  const halt = (turn: Turn, why: string) => {
+    const controller = running.get(turn.id)
+    if (controller) controller.abort(new Error(why))
+    else if (store.turn(turn.id)?.endedAt === undefined) finish(turn, { state: 'stopped', why })
+  }
+
+  /** Returns true if the owner of the turn has lost their rights. */
+  const endIfWithoutRights = (turn: Turn): boolean => {
+    const { id, caller, conversation } = turn
+    const reason = options.rights?.whyEnded(caller)
+    if (!reason) return false
+    if (running.get(id)?.signal.aborted || store.turn(id)?.endedAt !== undefined) return true
+    orders.reportMissed(turn, reason)
+    halt(turn, reason)
+    options.auditLog?.write({
+      ...auditEntry({ tool: 'chat.cancel', args: { conversation, turn: id } }, caller),
+      ...{ verdict: 'refuse', rule: 'access', outcome: 'refused', reason },
+    })
+    return true
+  }
+
+  /** A turn that waits for an approval or for its time would go on after STOP is released. */
+  const stopListening = options.stop.onChange?.(({ state }) => {
+    if (!state.pressed) return
+    for (const turn of store.openTurns().filter((open) => open.state === 'waiting')) {
+      orders.reportMissed(turn, STOPPED)
+      halt(turn, STOPPED)
+    }
+    waiting.check()
+  })
+
   const run = (turn: Turn) => {
-    if (isClosed || running.has(turn.id)) return
+    if (isClosed || running.has(turn.id) || endIfWithoutRights(turn)) return
     const controller = new AbortController()
     running.set(turn.id, controller)
     store.setState(turn.id, 'running')
@@ -204,6 +243,7 @@ export const createChat = (options: ChatOptions): Chat => {
 
   /** Answers by rules if possible; asks a model only for the rest. */
   const start = (turn: Turn) => {
+    if (endIfWithoutRights(turn)) return
     const typed = withoutDocuments(turn.question)
     const answer = options.rules?.answer(typed, turn.caller.scope)
     // A document could pretend that it has ended and that an order follows.
@@ -253,11 +293,10 @@ export const createChat = (options: ChatOptions): Chat => {
       const turn = store.turn(id)
       if (!turn) throw new AppError('not-found', 'This turn does not exist.')
       if (by.kind !== 'person') ownConversation(turn.conversation, by)
-      const { name } = by
-      const controller = running.get(id)
-      if (controller) controller.abort(new Error(`${clean(name)} has stopped me.`))
-      else if (turn.endedAt === undefined)
-        finish(turn, { state: 'stopped', why: `${clean(name)} has stopped me.` })
+      halt(turn, `${clean(by.name)} has stopped me.`)
+    },
+    endWithoutRights() {
+      for (const turn of store.openTurns()) endIfWithoutRights(turn)
     },
     turn(id) {
       const turn = store.turn(id)
@@ -307,6 +346,7 @@ export const createChat = (options: ChatOptions): Chat => {
     sweep: () => store.sweep(clock.now() - OPENAI_RETENTION_MS),
     close() {
       isClosed = true
+      stopListening?.()
       waiting.close()
       orders.close()
       for (const controller of running.values()) controller.abort(SERVER_CLOSING)
@@ -330,5 +370,6 @@ const orderCallerOf = (
     ? caller
     : turn.caller
 
+const STOPPED = 'STOP was pressed.'
 const NO_MODEL =
   'No model is connected, so I understand only simple orders and questions. Type /help for commands. Connect a model at /settings/models.'

@@ -73,12 +73,17 @@ export const createOrderTurns = (
       : later.some(({ kind }) => kind === 'call')
   }
 
+  const reportMissed = (turn: Turn, why: string): void => {
+    if (isUnattended(turn))
+      bus.emit('order.missed', { conversation: turn.conversation, order: turn.question, why })
+  }
+
   return {
     /** Remembers who asked, until the order runs. */
     askedBy: (turn: number, caller: Requester) => void requesters.set(turn, caller),
+    reportMissed,
     end(turn: Turn, { state, why = '' }: Ending) {
-      if (state === 'failed' && isUnattended(turn))
-        bus.emit('order.missed', { conversation: turn.conversation, order: turn.question, why })
+      if (state === 'failed') reportMissed(turn, why)
       requesters.delete(turn.id)
       plans.remove(turn.id)
     },

@@ -1,5 +1,5 @@
 /** What a run may reach: its login at Anthropic, its MCP servers, and Jarvis itself. */
-import type { Keys } from '../auth/tokens.ts'
+import type { Keys, NewKey } from '../auth/tokens.ts'
 import { agentOf } from '../base/agents.ts'
 import { AppError } from '../base/errors.ts'
 import { runFamilyOf } from '../base/requester.ts'
@@ -19,7 +19,7 @@ export type Grant = {
 
 export type Access = {
   /** `address`: where the environment reaches Jarvis. Throws `unauthorized` if there is no login. */
-  grant(run: Run, target: ClaudeTarget, address: string): Grant
+  grant(run: Run, target: ClaudeTarget, address: string, owner?: NewKey['owner']): Grant
   /** The stored secrets that runs of an environment know, to mask them. */
   secretsOf(target: ClaudeTarget): string[]
   /** Ends the token of a run. Can be repeated. */
@@ -70,7 +70,7 @@ export const createAccess = (options: Options): Access => {
     JSON.parse(JSON.stringify(settings.mcp), (_, value) =>
       typeof value === 'string' ? fillSecrets(value, from) : value,
     ) as Record<string, unknown>
-  const createToken = (run: Run, { name, settings }: ClaudeTarget) => {
+  const createToken = (run: Run, { name, settings }: ClaudeTarget, owner: NewKey['owner']) => {
     const family = runFamilyOf(name)
     taint.taint(family, `the files of ${name}`)
     return tokens.create({
@@ -79,18 +79,19 @@ export const createAccess = (options: Options): Access => {
       by: 'Jarvis',
       byKind: 'jarvis',
       family,
+      owner,
       expiresAt: run.startedAt + LONGEST_RUN_MS,
     })
   }
 
   return {
-    grant(run, target, address) {
+    grant(run, target, address, owner) {
       const env = requireLogin(target)
       const servers = fillServers(target, { address, read: (name) => readSecret(name, target) })
       const { isRelayed } = run.options
       const usesMcp = target.settings.jarvis !== 'none'
       if (!isRelayed && !usesMcp) return { env, servers }
-      const { key, secret } = createToken(run, target)
+      const { key, secret } = createToken(run, target, owner)
       const headers = { Authorization: `Bearer ${secret}` }
       const jarvis = { type: 'http', url: address + paths.mcp(), headers }
       const relay = {

@@ -152,7 +152,7 @@ export const createRunJobs = (options: RunJobsOptions, parts: Parts) => {
     step.signal.throwIfAborted()
     const grant = store.tx(() => {
       access.revoke(run)
-      const granted = access.grant(run, target, url)
+      const granted = access.grant(run, target, url, step.by.continuedBy ?? step.by)
       store.setToken(run.id, granted.token)
       return granted
     })
@@ -175,7 +175,13 @@ export const createRunJobs = (options: RunJobsOptions, parts: Parts) => {
     steps: ({ run }) => [
       { name: `Check ${agentIn(run).name}`, run: prepare, isDone: () => false },
       { name: 'Start', run: launch, isDone: () => false },
-      { name: 'Work', run: work, isDone: () => false, timeoutMs: LONGEST_RUN_MS },
+      {
+        name: 'Work',
+        run: work,
+        isDone: () => false,
+        timeoutMs: LONGEST_RUN_MS,
+        isOpenEnded: true,
+      },
     ],
     onEnd({ input, state, text = '' }) {
       const run = store.find((input as Input).run)

@@ -2,7 +2,8 @@
  * Runs jobs: one step after the other, each recorded before it has an effect. After a restart, a job
  * goes on where it was.
  */
-import type { AuditLog } from '../audit/audit-log.ts'
+import type { AuditLog, Entry } from '../audit/audit-log.ts'
+import type { Rights } from '../auth/rights.ts'
 import { type Clock, days, seconds } from '../base/clock.ts'
 import { AppError, errorText, messageOf, toAppError } from '../base/errors.ts'
 import type { Bus } from '../base/event-bus.ts'
@@ -14,7 +15,7 @@ import type { KillSwitch } from '../safety/kill-switch.ts'
 import { createJobLogs, type JobLogs } from './job-log.ts'
 import { createStepRunner } from './steps.ts'
 import { createJobStore, type JobQuery, type JobStore } from './store.ts'
-import type { Job, JobKind, JobRequester, JobState, JobStep } from './types.ts'
+import type { Job, JobKind, JobRequester, JobState, JobStep, StepState } from './types.ts'
 
 export type Jobs = {
   /** Adds a kind of job. Call it before `recover`. */
@@ -42,6 +43,8 @@ export type Jobs = {
   canSkip(job: Job): boolean
   /** Leaves out the failed step and goes on. Throws `conflict`. */
   skip(id: number, by: JobRequester): Job
+  /** Aborts the open-ended steps of owners who lost their rights. Other jobs end before their next step. */
+  endWithoutRights(): void
   /** After a restart: continues what was running. */
   recover(): void
   /** Calls back after each change of a job or its log. */
@@ -57,12 +60,13 @@ export type JobsOptions = {
   bus: Pick<Bus<Events>, 'emit'>
   auditLog: Pick<AuditLog, 'write'>
   stop: Pick<KillSwitch, 'state' | 'signal'>
+  rights?: Pick<Rights, 'whyEnded'> | undefined
 }
 
 const KEEP_MS = days(90)
 const WRITE_RETRY_MS = seconds(5)
 
-type Running = { controller: AbortController; over: Promise<void> }
+type Running = { controller: AbortController; over?: Promise<void> }
 
 export const createJobs = (options: JobsOptions): Jobs => {
   const { db, clock, log, bus, auditLog, stop } = options
@@ -87,9 +91,24 @@ export const createJobs = (options: JobsOptions): Jobs => {
     clock,
     changed,
     isClosing: () => isClosing,
+    beforeStep: (job) => endIfWithoutRights(job),
   })
 
-  const audit = (what: string, job: Job, by: JobRequester, more: { reason?: string } = {}) =>
+  const endIfWithoutRights = (job: Job) => {
+    const { controller } = running.get(job.id) ?? {}
+    const owner = job.by.continuedBy ?? job.by
+    const reason = options.rights?.whyEnded(owner)
+    if (!reason || !controller || controller.signal.aborted) return
+    controller.abort(new AppError('forbidden', reason))
+    audit(
+      'cancel',
+      job,
+      { ...job.by, ...owner },
+      { verdict: 'refuse', rule: 'access', outcome: 'refused', reason },
+    )
+  }
+
+  const audit = (what: string, job: Job, by: JobRequester, more: Partial<Entry> = {}) =>
     auditLog.write({
       who: by.name,
       kind: by.kind,
@@ -141,17 +160,19 @@ export const createJobs = (options: JobsOptions): Jobs => {
   const launch = (job: Job): Job => {
     const controller = new AbortController()
     const signal = AbortSignal.any([controller.signal, stop.signal()])
-    const over = run(job, signal).finally(() => running.delete(job.id))
-    running.set(job.id, { controller, over })
+    const current: Running = { controller }
+    running.set(job.id, current)
+    current.over = run(job, signal).finally(() => running.delete(job.id))
     changed(job.id)
     return job
   }
 
-  const failedStep = (job: Job): JobStep<unknown> | undefined => {
-    const failed = job.steps.find((s) => s.state === 'failed')
-    const steps = failed ? kinds.get(job.kind)?.steps(job.input) : []
-    return steps?.find((s) => s.name === failed?.name)
+  const stepThatIs = (state: StepState, job: Job): JobStep<unknown> | undefined => {
+    const row = job.steps.find((s) => s.state === state)
+    const steps = row ? kinds.get(job.kind)?.steps(job.input) : []
+    return steps?.find((s) => s.name === row?.name)
   }
+  const failedStep = (job: Job) => stepThatIs('failed', job)
 
   /** Reopens an ended job after `prepare` has changed its steps. */
   const reopen = (id: number, by: JobRequester, what: string, prepare: (job: Job) => void): Job => {
@@ -162,6 +183,8 @@ export const createJobs = (options: JobsOptions): Jobs => {
     db.tx(() => {
       if (!store.reopen(id)) throw cannotReopen(job, store.openOn(job.target))
       prepare(job)
+      const { kind, name, scope, token } = by
+      store.setRequester(id, { ...job.by, continuedBy: { kind, name, scope, token } })
       audit(what, job, by)
     })
     return launch(store.find(id)!)
@@ -221,6 +244,12 @@ export const createJobs = (options: JobsOptions): Jobs => {
         const end = { state: 'skipped' as const, text: `left out by ${by.name}`, now: clock.now() }
         store.endStep(id, step.name, end)
       }),
+    endWithoutRights() {
+      for (const id of running.keys()) {
+        const job = store.find(id)
+        if (job && stepThatIs('running', job)?.isOpenEnded) endIfWithoutRights(job)
+      }
+    },
     recover() {
       for (const job of store.open()) launch(job)
     },

@@ -18,6 +18,8 @@ type StepsOptions = {
   changed(id: number): void
   /** The server stops: a step that breaks off is not marked as failed. */
   isClosing(): boolean
+  /** Called before each step; it may abort the signal of the job. */
+  beforeStep(job: Job): void
 }
 
 /** The returned function runs the open steps and gives the text of the last. It throws what a step throws. */
@@ -28,6 +30,7 @@ export const createStepRunner = ({
   clock,
   changed,
   isClosing,
+  beforeStep,
 }: StepsOptions) => {
   const runSteps = async (job: Job, signal: AbortSignal): Promise<string | undefined> => {
     const kind = kinds.get(job.kind)
@@ -38,6 +41,7 @@ export const createStepRunner = ({
       if (state === 'done' || state === 'skipped') continue
       const step = steps.get(name)
       if (!step) throw new AppError('failed', `This version of Jarvis has no step "${name}".`)
+      beforeStep(job)
       signal.throwIfAborted()
       text = (await perform(job, step, signal)) ?? text
     }

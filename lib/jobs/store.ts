@@ -107,6 +107,8 @@ export const createJobStore = (db: Db) => {
            (select 1 from jobs o where o.target = jobs.target and o.ended_at is null)`,
         { id },
       ).changes === 1,
+    setRequester: (id: number, by: JobRequester): void =>
+      void db.run('update jobs set requester = ? where id = ?', [JSON.stringify(by), id]),
     /** Returns false if it had ended already. */
     end: (id: number, state: Exclude<JobState, 'running'>, text: string, now: number): boolean =>
       db.run(

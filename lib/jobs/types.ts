@@ -8,7 +8,10 @@ export type JobState = 'running' | 'done' | 'failed' | 'cancelled'
 export type StepState = 'waiting' | 'running' | 'done' | 'failed' | 'skipped'
 
 /** For whom a job acts. It survives a restart, a session does not. */
-export type JobRequester = Omit<Requester, 'session'>
+export type JobRequester = Omit<Requester, 'session'> & {
+  /** Who has tried it again last. From then on it depends on their rights. */
+  continuedBy?: Pick<Requester, 'kind' | 'name' | 'scope' | 'token'> | undefined
+}
 
 export type StepRow = {
   name: string
@@ -77,6 +80,8 @@ export type JobStep<Input> = {
   isDone?(context: StepContext<Input>): boolean | Promise<boolean>
   /** Default: 10 min. */
   timeoutMs?: number | undefined
+  /** It has no end of its own to wait for, so it is aborted when its owner loses their rights. */
+  isOpenEnded?: boolean | undefined
   /** A person may leave it out after it failed. */
   canSkip?: boolean | undefined
 }

@@ -130,6 +130,7 @@ export const createToolSteps = (
   return (step: ToolStep, i: number): JobStep<RunbookInput> => ({
     name: stepName(step, i),
     timeoutMs: STEP_MS,
+    isOpenEnded: true,
     // `run` goes on with what it has saved.
     isDone: () => false,
     async run(context) {

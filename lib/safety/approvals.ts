@@ -34,6 +34,8 @@ export type Approval = {
   askedFrom: string
   /** The machine whose limits count: a token shares them with the machine that made it. */
   askedFamily?: string | undefined
+  /** The id of the token that asked. */
+  askedToken?: string | undefined
   state: ApprovalState
   /** Milliseconds since 1970. */
   askedAt: number
@@ -53,7 +55,13 @@ export type NewApproval = Pick<
   /** A fingerprint of the target: any text that changes when the target does. */
   targetState: string
   card?: string | undefined
-  by: { name: string; kind: string; from: string; family?: string | undefined }
+  by: {
+    name: string
+    kind: string
+    from: string
+    family?: string | undefined
+    token?: string | undefined
+  }
 }
 
 /** A logged-in person. A card can be used only in the session in which it was opened. */
@@ -141,6 +149,7 @@ type Row = {
   asked_kind: string
   asked_from: string
   asked_family: string | null
+  asked_token: string | null
   state: string
   asked_at: number
   expires_at: number
@@ -181,6 +190,8 @@ export const createApprovals = ({ db, clock, canonical }: Options): Approvals =>
     sweep()
     const found = row(id)
     if (!found) throw new AppError('not-found', `There is no approval ${id}.`)
+    if (found.state === 'void' && found.ended_why)
+      throw conflict(`This request was cancelled: ${found.ended_why.replace(/\.$/, '')}.`)
     if (found.state !== 'open')
       throw conflict(`This request ${STATE_TEXTS[found.state as ApprovalState] ?? 'has ended'}.`)
     return found
@@ -364,7 +375,7 @@ const STATE_TEXTS: Record<ApprovalState, string> = {
   used: 'was already carried out',
   denied: 'was denied',
   expired: 'has expired after a day',
-  void: 'was cancelled, because its target has changed',
+  void: 'was cancelled',
 }
 
 const insert = (
@@ -376,9 +387,10 @@ const insert = (
 ) =>
   db.run(
     `insert into approvals (card, tool, args, target, label, plan, reason, hash, state_hash, tier,
-       rule, typed, asked_by, asked_kind, asked_from, asked_family, state, asked_at, expires_at)
+       rule, typed, asked_by, asked_kind, asked_from, asked_family, asked_token, state, asked_at,
+       expires_at)
      values (:card, :tool, :args, :target, :label, :plan, :reason, :hash, :stateHash, :tier,
-       :rule, :typed, :by, :kind, :from, :family, 'open', :now, :expires)`,
+       :rule, :typed, :by, :kind, :from, :family, :token, 'open', :now, :expires)`,
     {
       card: request.card ?? randomBytes(8).toString('hex'),
       tool: request.tool,
@@ -396,6 +408,7 @@ const insert = (
       kind: request.by.kind,
       from: request.by.from,
       family: request.by.family,
+      token: request.by.token,
       now,
       expires: now + REQUEST_LIFETIME_MS,
     },
@@ -418,6 +431,7 @@ const decodeApproval = (row: Row): Approval => ({
   askedKind: row.asked_kind,
   askedFrom: row.asked_from,
   askedFamily: row.asked_family ?? undefined,
+  askedToken: row.asked_token ?? undefined,
   state: row.state as ApprovalState,
   askedAt: row.asked_at,
   expiresAt: row.expires_at,

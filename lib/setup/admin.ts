@@ -106,8 +106,11 @@ export const createAdmin = ({ auth, auditLog, db, secrets, bus }: Options): Admi
       return audited('token.create', { name, scope }, made, person)
     },
     listTokens: async () => auth.tokens.list(),
-    revokeToken: async (idOrName) =>
-      audited('token.revoke', { which: idOrName }, auth.tokens.revoke(idOrName, BY, BY)),
+    async revokeToken(idOrName) {
+      const { children, ...key } = auth.tokens.revoke(idOrName, BY, BY)
+      for (const { name } of children) audited('token.revoke', { which: name }, undefined)
+      return audited('token.revoke', { which: idOrName }, key)
+    },
     listAccounts: async () => auth.accounts.list(),
     async addAccount({ name, password, role = 'admin', proof }) {
       const isFirst = auth.accounts.list().length === 0

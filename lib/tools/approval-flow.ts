@@ -4,6 +4,7 @@
  */
 
 import type { AuditLog } from '../audit/audit-log.ts'
+import type { Rights } from '../auth/rights.ts'
 import { type Clock, hours } from '../base/clock.ts'
 import { AppError, toAppError } from '../base/errors.ts'
 import type { Bus } from '../base/event-bus.ts'
@@ -20,7 +21,7 @@ import { requireDecider, whyNotApprove } from './approvers.ts'
 import { type ActionTool, type PreparedAction, refusal, type ToolContext } from './define-tool.ts'
 import { limitedAs } from './policy-input.ts'
 import { requireNotStopped, requireQuorum, requireTool } from './preconditions.ts'
-import { toolNamed } from './registry.ts'
+import { scopeFor, toolNamed } from './registry.ts'
 import type { ConfirmingPerson, Result, ToolRequest } from './types.ts'
 
 type Options = {
@@ -32,6 +33,7 @@ type Options = {
   clock: Pick<Clock, 'now'>
   auditLog: Pick<AuditLog, 'write'>
   bus: Pick<Bus<Events>, 'emit'>
+  rights?: Pick<Rights, 'whyWithdrawn'> | undefined
 }
 
 /** A person's approval of one action, with the target state and tier at the last check. */
@@ -108,6 +110,7 @@ export const createApprovalFlow = (options: Options) => {
         kind: caller.kind,
         from: caller.from,
         family: limitedAs(caller),
+        token: caller.token?.id,
       },
     })
     const { id, label, target } = approval
@@ -153,12 +156,37 @@ export const createApprovalFlow = (options: Options) => {
     return action ? endedResult(action) : deniedResult(last)
   }
 
-  const recheck: Recheck = async ({ tool: name, args }) => {
+  /** Withdraws a request if who asked could no longer ask for it. Returns the reason. */
+  const withdrawIfWithoutRights = (approval: Approval): string | undefined => {
+    const { id, tool, args, target, askedBy: name, askedFrom: from, askedToken } = approval
+    const kind = approval.askedKind as Requester['kind']
+    const scope = scopeFor(toolNamed(tool) ?? { kind: 'action' })
+    const token = askedToken === undefined ? undefined : { id: askedToken }
+    const reason = options.rights?.whyWithdrawn({ kind, name, scope, token }, scope)
+    if (!reason || !approvals.withdraw(id, reason)) return reason
+    // Nobody refused it, so the same call by somebody of this name is a new request.
+    approvals.markReported(id)
+    auditLog.write({
+      ...auditEntry({ tool, args, target }, { name, kind, from }),
+      verdict: 'refuse',
+      rule: 'access',
+      outcome: 'refused',
+      approval: id,
+      reason,
+    })
+    announceEnd(id, 'Jarvis')
+    return reason
+  }
+
+  const recheck: Recheck = async (approval) => {
+    const { tool: name, args } = approval
     requireNotStopped(options.stop)
     const tool = requireTool(name)
     if (tool.kind === 'read') throw new AppError('not-found', `${name} needs no approval.`)
     const prepared = await tool.prepare(context, tool.parse(args).args)
     if (!tool.withoutQuorum && !prepared.withoutQuorum) await requireQuorum(options.proxmox)
+    const ended = withdrawIfWithoutRights(approval)
+    if (ended) throw refusal('access', 'conflict', `This request was cancelled: ${ended}`)
     const verdict = safety.judge({
       tool: name,
       args,
@@ -214,6 +242,9 @@ export const createApprovalFlow = (options: Options) => {
     recheck,
     confirm,
     announceEnd,
+    endWithoutRights() {
+      for (const approval of approvals.waiting()) withdrawIfWithoutRights(approval)
+    },
     deny(id: number, by: Requester) {
       requireDecider(by)
       approvals.deny(id, by.name)

@@ -23,7 +23,7 @@ import type { Protection } from '../safety/dependencies.ts'
 import type { Target, TierRule } from '../safety/tiers.ts'
 import type { Ssh } from '../ssh/ssh.ts'
 import type { Waker } from '../wake-on-lan/wake.ts'
-import type { ActionStore } from './action-store.ts'
+import type { ActionStore, Requester } from './action-store.ts'
 import type { Sandboxes } from './sandboxes.ts'
 
 /** What a tool works with. */
@@ -166,7 +166,7 @@ export type PreparedAction = {
 
 /** Who runs an action, and for whom. */
 export type OnBehalfOf = {
-  by: { name: string; kind: 'person' | 'machine' }
+  by: { name: string; kind: 'person' | 'machine'; token?: Requester['token'] }
   /** For approved actions: who requested the approval. */
   askedBy?: string | undefined
   /** The requesting context has read text written by others. */
@@ -228,6 +228,8 @@ export type ActionTool = Common & {
   }
   /** Runs without quorum, and when no node answers. */
   withoutQuorum?: boolean
+  /** Some arguments only read. Such calls also run while STOP is pressed. */
+  mayOnlyRead?: boolean
   /** Types of the Proxmox tasks that it starts, to find a task whose UPID was lost. */
   tasks: string[]
   /** Throws `not-found`, `forbidden`, or whatever reading fails with. */

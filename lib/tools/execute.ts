@@ -25,6 +25,7 @@ import {
   requireNotStopped,
   requirePossible,
   requireQuorum,
+  requireRights,
   requireScope,
   requireTool,
   requireUnchanged,
@@ -58,7 +59,7 @@ export const createToolExecutor = (options: ToolExecutorOptions): ToolExecutor =
       const tool = requireTool(request.tool)
       const { args, key } = tool.parse(request.args)
       Object.assign(details, { args, ...(key && { target: key }) })
-      requireScope(tool, request.caller)
+      requireRights(tool, request.caller, options.rights)
       return tool.kind === 'read'
         ? await runReadOnlyTool(tool, args, request, since)
         : await runActionTool(tool, { args, key, request, approval, details, since })
@@ -99,10 +100,12 @@ export const createToolExecutor = (options: ToolExecutorOptions): ToolExecutor =
   const runActionTool = async (tool: ActionTool, call: ActionCall): Promise<Result> => {
     const { args, key, request, approval, details, since } = call
     const { caller } = request
-    requireNotStopped(stop)
-    const before = approval
-      ? undefined
-      : approvalFlow.outcomeOfEarlierRequest(tool, args, key, request)
+    if (!tool.mayOnlyRead) requireNotStopped(stop)
+    const wasStopped = stop.state().pressed
+    const before =
+      approval || wasStopped
+        ? undefined
+        : approvalFlow.outcomeOfEarlierRequest(tool, args, key, request)
     if (before) return before
     const onBehalf = onBehalfOf(safety, request, approval)
     const prepared = await tool.prepare(context, args, onBehalf)
@@ -124,7 +127,8 @@ export const createToolExecutor = (options: ToolExecutorOptions): ToolExecutor =
       limits.triedForbidden(limitedAs(caller), tool.name, caller.name)
     requireNotRefused(verdict)
     if (verdict.tier === 'GREEN' && prepared.read) {
-      const signals = { stopped: stop.signal(), closing: runner.closing }
+      const stopped = wasStopped ? runner.closing : stop.signal()
+      const signals = { stopped, closing: runner.closing }
       return runReadOnly(tool.name, () => prepared.read!(signals), {
         args,
         request,
@@ -132,11 +136,14 @@ export const createToolExecutor = (options: ToolExecutorOptions): ToolExecutor =
         since,
       })
     }
+    requireNotStopped(stop)
     requireNoRunningAction(tool, actions.runningOn(key), clock.now())
     requirePossible(prepared, caller)
     if (!tool.withoutQuorum && !prepared.withoutQuorum) await requireQuorum(proxmox)
     // Check again: nothing is awaited between here and the claim, so no other call can get in
     // between.
+    requireRights(tool, caller, options.rights)
+    requireNotStopped(stop)
     const decided = decide(safety, input)
     requireNotRefused(decided)
     requireUnchanged(prepared, decided, approval)
@@ -149,7 +156,6 @@ export const createToolExecutor = (options: ToolExecutorOptions): ToolExecutor =
         request,
         tainted: onBehalf.tainted,
       })
-    requireNotStopped(stop)
     const action = claim(tool, { args, key, prepared, request, verdict: decided, approval })
     // The checks before count too, so that the answer comes before the time limit of a request.
     const waited = Math.max(0, clock.now() - since)
@@ -174,6 +180,7 @@ export const createToolExecutor = (options: ToolExecutorOptions): ToolExecutor =
       return result
     },
     deny: approvalFlow.deny,
+    endWithoutRights: approvalFlow.endWithoutRights,
     action(id, reader) {
       const action = actions.find(id)
       if (!action || !reader) return action
@@ -270,7 +277,7 @@ const onBehalfOf = (
   request: ToolRequest,
   approval?: GrantedApproval,
 ): OnBehalfOf => {
-  const { name, kind } = request.caller
+  const { name, kind, token } = request.caller
   if (kind === 'person')
     return {
       by: { name, kind },
@@ -278,7 +285,7 @@ const onBehalfOf = (
       tainted: approval?.tainted ?? false,
     }
   const tainted = taint.taintedBy(taintContextOf(request)) !== undefined
-  return { by: { name, kind: 'machine' }, tainted }
+  return { by: { name, kind: 'machine', ...(token && { token }) }, tainted }
 }
 
 const auditRefusal = (

@@ -1,4 +1,5 @@
 /** Checks before a tool call runs. Each throws an error with the id of its rule. */
+import type { Rights } from '../auth/rights.ts'
 import type { AppErrorKind } from '../base/errors.ts'
 import { duration } from '../base/format.ts'
 import { clean } from '../base/log.ts'
@@ -33,6 +34,13 @@ export const requireScope = (tool: Tool, caller: Requester): void => {
       : `${clean(caller.name)} may not use ${tool.name}.`,
     `Create a token with the scope for it: ./jarvis token create --name NAME --scope ${scopeFor(tool)}`,
   )
+}
+
+/** The caller may be stored with a conversation or a job, so its present rights count. */
+export const requireRights = (tool: Tool, caller: Requester, rights: Rights | undefined): void => {
+  requireScope(tool, caller)
+  const ended = rights?.whyEnded(caller, scopeFor(tool))
+  if (ended) throw refusal('access', 'forbidden', ended, 'Ask an admin for access.')
 }
 
 /** Error kind for each policy rule, which decides the HTTP status. */

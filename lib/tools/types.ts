@@ -1,5 +1,6 @@
 /** The types of tool requests and results, and the interface of the tool executor. */
 import type { AuditLog } from '../audit/audit-log.ts'
+import type { Rights } from '../auth/rights.ts'
 import type { Clock } from '../base/clock.ts'
 import type { AppError } from '../base/errors.ts'
 import type { Bus } from '../base/event-bus.ts'
@@ -90,6 +91,8 @@ export type ToolExecutor = {
   running(): Action[]
   /** Actions that started after this time (milliseconds since 1970), oldest first. */
   since(at: number): Action[]
+  /** Withdraws the pending approvals of those who lost their rights. */
+  endWithoutRights(): void
   /** After a restart: finds out how the running actions ended. */
   recover(): Promise<void>
   sweep(): number
@@ -110,6 +113,7 @@ export type ToolExecutorOptions = {
   log: Log
   auditLog: Pick<AuditLog, 'write'>
   bus: Pick<Bus<Events>, 'emit'>
+  rights?: Rights | undefined
   ownToken(): string | undefined
   hasRole?: ToolContext['hasRole'] | undefined
   /** Undefined without an SSH key. */

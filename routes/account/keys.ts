@@ -66,7 +66,9 @@ const makeKey = (kind: Kind) =>
         z.strictObject({
           name: text(1000).default(''),
           scope: z.enum(['view', 'operate', 'admin']).default('view'),
-          expires: maybe(100).meta({ description: '12h, 30d, 8w, 1y or never' }),
+          expires: maybe(100).meta({
+            description: '12h, 30d, 8w, 1y or never; at most as long as the token that makes it',
+          }),
           ...ownPassword(),
         }),
       response: schemas.freshKey,
@@ -92,6 +94,7 @@ const makeKey = (kind: Kind) =>
         by: caller.name,
         byKind: requesterKind(caller),
         family: familyOf(caller),
+        owner: caller,
       })
       record(c, app, kind.made, 'done', { name: key.name, scope: key.scope })
       const fresh = { name: key.name, secret, ...(await kind.fresh(c, app, secret)) }
@@ -123,7 +126,7 @@ const revokeKey = (kind: Kind) =>
     },
     ({ c, caller, params: { id }, done }, app) => {
       const key = kind.keys(app).revoke(id, caller.name, requesterKind(caller))
-      record(c, app, kind.revoked, 'done', { name: key.name })
+      for (const { name } of [key, ...key.children]) record(c, app, kind.revoked, 'done', { name })
       return done(...redirectBack(kind.section))
     },
   )

@@ -14,6 +14,8 @@ export type KeyRow = {
   id: string
   name: string
   scope: string
+  grantedScope?: string
+  account?: string | null
   madeAt: number
   madeBy: string
   /** Which kind of requester made it: person, token, command line. */
@@ -132,8 +134,12 @@ const keyRow = (m: SettingsPage, k: KeyRow, path: (id: string) => string) => {
         ? 'never'
         : html`${moment(k.expiresAt, m)}${isOver ? ' (expired)' : ''}`
   const isGood = k.revokedAt === null && !isOver
+  const isLimited = k.grantedScope !== undefined && k.grantedScope !== k.scope
+  const limit = isLimited
+    ? html` (made as ${k.grantedScope}; limited by the role of ${shown(k.account)})`
+    : ''
   return html`<tr id="key-${k.id}" data-state="${isGood ? 'good' : 'over'}"><th scope="row">${shown(k.name)}</th>
-<td data-label="Access">${k.scope}</td><td data-label="Created">${moment(k.madeAt, m)} by ${makerOf(k)}</td>
+<td data-label="Access">${k.scope}${limit}</td><td data-label="Created">${moment(k.madeAt, m)} by ${makerOf(k)}</td>
 <td data-label="Last used">${k.usedAt === null ? 'never' : html`${moment(k.usedAt, m)} from ${shown(k.usedFrom)}`}</td><td data-label="Expires">${end}</td>
 <td class="right">${isGood ? ending(path(k.id), 'Revoke', k.name) : ''}</td></tr>
 `

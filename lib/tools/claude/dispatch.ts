@@ -48,7 +48,7 @@ export const claudeDispatch = defineActionTool({
     const effective = { ...earlier?.options, ...wanted }
     const excess = by.kind === 'machine' && excessOf(effective, settings)
     const budget = effective.budgetUsd ?? settings.budget_usd
-    const requester = { kind: by.kind, name: by.name, scope: 'operate', from: '' } as const
+    const requester = { ...by, scope: 'operate', from: '' } as const
     return claudeAction({
       about: `${name}/${createHash('sha256').update(wanted.prompt).digest('hex')}`,
       label: `${agent.name} in ${name}`,

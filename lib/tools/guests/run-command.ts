@@ -24,6 +24,7 @@ export const guestCommand = defineActionTool({
     'Runs one simple shell command in a running container, or in a virtual machine with a guest agent, and returns its output. Same rules as run_command. Time limit: 30 s.',
   topic: 'guests',
   scope: 'operate',
+  mayOnlyRead: true,
   proof: 'exit code and output of the command',
   words: {
     noun: 'Command',

@@ -16,6 +16,7 @@ export const runCommand = defineActionTool({
     'Runs one simple shell command on a node. Read-only commands run at once, without root rights; others need approval; some are always refused. No scripts, variables or redirections. Time limit: 30 s. Prefer a specific tool.',
   topic: 'nodes',
   scope: 'operate',
+  mayOnlyRead: true,
   proof: 'exit code and output of the command',
   words: {
     noun: 'Command',

@@ -25,6 +25,21 @@ const onNode = (jarvis: TestJarvis, command: string, node = 'agent1') =>
 const inside = (jarvis: TestJarvis, command: string, vmid = 303) =>
   call(jarvis, 'guest_command', { vmid, command })
 
+commands('under STOP a read-only command runs, and no other', async (t) => {
+  const jarvis = await open(t)
+  await jarvis.post('/stop')
+  const results = [await onNode(jarvis, 'uptime'), await inside(jarvis, 'df -h')]
+  assert.equal(
+    results.map(({ state }) => state),
+    ['done', 'done'],
+  )
+  const args = { node: 'agent1', command: 'uptime' }
+  const planned = await jarvis.tools.dryRun({ tool: 'run_command', args, caller: butler })
+  assert.is(planned.verdict.verdict, 'run')
+  assert.is((await onNode(jarvis, 'systemctl restart cron')).error?.kind, 'halted')
+  assert.equal(jarvis.safety.approvals.waiting(), [])
+})
+
 commands('a read-only command runs at once and is not recorded as an action', async (t) => {
   const jarvis = await open(t)
   const { state, text, data, id } = await onNode(jarvis, 'df   -h |  grep -v tmpfs')

@@ -1,0 +1,112 @@
+/** Every route that takes more than GET: with a request that reaches the guards, or with the reason why STOP lets it pass. */
+
+type Change = {
+  /** With its parameters filled in, if `1` does not do. */
+  path?: string
+  json?: object
+  /** What the table lacks for it. Under STOP it then shows only that nothing changes. */
+  needs?: string
+}
+
+const guest = (action: string, json: object = {}) => ({
+  [`/guests/:vmid/${action}`]: { path: `/guests/303/${action}`, json },
+})
+const environment = (action: string, json: object = {}) => ({
+  [`/environments/:name/${action}`]: { path: `/environments/web/${action}`, json },
+})
+
+export const changes: Record<string, Change> = {
+  ...guest('start'),
+  ...guest('shutdown'),
+  ...guest('reboot'),
+  ...guest('snapshot', { name: 'before' }),
+  ...guest('backup'),
+  ...guest('migrate', { target: 'agent' }),
+  ...guest('rollback', { snapshot: 'before' }),
+  ...guest('stop'),
+  ...guest('delete'),
+  ...guest('unlock'),
+  '/guests/bulk': { json: { verb: 'shutdown', vmid: [303] } },
+  '/nodes/:node/reboot': { path: '/nodes/agent/reboot' },
+  '/nodes/:node/shutdown': { path: '/nodes/agent/shutdown' },
+  '/power/wake/all': { needs: 'a node that is off' },
+  '/power/wake/:node': { path: '/power/wake/agent' },
+  '/api/tools/execute': { json: { tool: 'guest_shutdown', args: { vmid: 303 } } },
+  '/incidents/:id/repair': { needs: 'a problem with a runbook' },
+  '/incidents/:id/investigation': {},
+  '/incidents/:id/investigation/plan': { json: { job: 1 }, needs: 'the plan of a model' },
+  '/claude': { json: { environment: 'dev-web', prompt: 'Fix it.' } },
+  '/claude/:id/terminal': { needs: 'an environment with SSH' },
+  '/claude/:id/answer': { json: { question: 'a', answer: 'allow' } },
+  '/claude/:id/resume': {},
+  '/claude/:id/remove': {},
+  '/claude/:id/commit': { json: { branch: 'fix', message: 'Fix it' } },
+  '/claude/:id/discard': {},
+  '/projects/scan': { needs: 'SSH' },
+  '/projects/context': {},
+  '/projects/:id/environment': { needs: 'a project' },
+  '/jobs/:id/retry': {},
+  '/jobs/:id/skip': {},
+  '/environments': { json: { name: 'new' } },
+  ...environment('file', { text: 'platform: { cores: 2 }\n', version: 'a' }),
+  ...environment('file/rename', { name: 'other' }),
+  ...environment('file/delete'),
+  ...environment('build'),
+  ...environment('prepare'),
+  ...environment('start'),
+  ...environment('stop'),
+  ...environment('reset'),
+  ...environment('retry'),
+  ...environment('extend', { lifetime: '1h' }),
+  ...environment('destroy'),
+  ...environment('forget'),
+  '/approvals/:id/open': { needs: 'a browser; the row for approvals opens one' },
+  '/approvals/:id/confirm': { json: { nonce: 'a', hash: 'b' } },
+}
+
+/** They answer under STOP, and their calls are refused. The table has a row for each. */
+export const carriers = ['/chat', '/chat/:id', '/v1/chat/completions', '/mcp']
+
+export const exceptions: Record<string, string> = {
+  'logs in or out, which STOP must not prevent': `
+    /login /login/second /login/passkey/options /login/passkey /login/provider /logout /welcome
+    /invitation`,
+  'changes who has access, which an owner needs most under STOP': `
+    /settings/sessions/others /settings/sessions/:id /settings/password /settings/own-keys
+    /settings/tokens /settings/tokens/:id /settings/wall-keys /settings/wall-keys/:id
+    /settings/users/:id/role /settings/users/:id/remove /settings/users/:id/confirm
+    /settings/users/:id/refuse /settings/invitations /settings/invitations/:id
+    /settings/login/password /settings/login/app /settings/login/app/confirm
+    /settings/login/second-passkey /settings/login/codes /settings/login/passkey-options
+    /settings/login/passkeys /settings/login/passkeys/:id /settings/login/provider`,
+  'a setting of Jarvis itself': `
+    /look /settings/appearance /settings/ssh /settings/models /settings/models/:kind/disconnect
+    /settings/secrets /settings/secrets/:name /settings/https/switch /settings/https/authority
+    /settings/https/renew /settings/alerts /settings/alerts/quiet-hours /settings/alerts/topics
+    /settings/alerts/:id /settings/alerts/:id/remove /settings/automation/level
+    /settings/automation/reading /settings/automation/night /settings/automation/limits
+    /settings/automation/raises /settings/automation/raises/:id /settings/automation/exceptions
+    /settings/automation/exceptions/:id /settings/automation/mend /settings/protection/mark
+    /settings/protection/unmark /settings/protection/again /guests/:vmid/restart-policy
+    /incidents/limits`,
+  'a record in Jarvis that runs nothing': `
+    /incidents/noticed /incidents/:id/off /incidents/quiet /incidents/maintenance
+    /incidents/:id/dismiss /incidents/:id/note /incidents/:id/keep /incidents/notes/:id/delete
+    /incidents/:id/hold /incidents/:id/investigation/conversation /chat/:id/summary /chat/:id/name
+    /chat/:id/delete /memory /memory/:id /memory/:id/pin /memory/:id/verify /memory/:id/forget
+    /memory/:id/restore`,
+  'only reads, checks or plans': `
+    /settings/ssh/test /settings/models/test /settings/alerts/:id/test /guests/bulk/review
+    /api/tools/plan /environments/:name/file/check /audit/check /voice/speech /voice/transcript`,
+  'ends something': `
+    /stop /stop/link /jobs/:id/cancel /approvals/:id/deny /chat/:id/turns/:turn/stop
+    /claude/:id/stop`,
+  'a person releases STOP': '/stop/release',
+  'a person acts directly: what Jarvis refuses they can still do in a terminal': `
+    /terminals /terminals/tmux /terminals/:id/ticket /terminals/:id/name /terminals/:id/end
+    /guests/:vmid/console/ticket /claude/login`,
+  'opens only to the token of a run, which ends with the run': `
+    /claude/relay/v1/messages /claude/relay/v1/messages/count_tokens`,
+  'only before a cluster is connected': '/setup/:stage',
+  'only in demo mode': '/lab/scenarios/:name',
+}
