@@ -344,7 +344,7 @@
     }
     if (row.closest('#panel-guests')) overtaken.set(row, false)
     try {
-      await window.htmx.ajax('POST', form.action, {
+      await window.htmx.ajax('POST', submitter?.getAttribute('formaction') ?? form.action, {
         source: form,
         target: row,
         swap: 'outerMorph',
