@@ -39,6 +39,8 @@ export type Caller = {
   session?: { id: string } | undefined
   /** `family`: the machine whose taint and limits it shares; see lib/auth/tokens.ts. */
   token?: { id: string; family?: string | null | undefined } | undefined
+  /** The account whose role is lower than the scope that its token was made with. */
+  limitedBy?: string | undefined
   /**
    * A person decides only about approvals with a higher id. Undefined: about none, as all machines
    * and logins that are not confirmed yet.

@@ -48,14 +48,13 @@ export const createPeople = ({ db, clock, bus, unconfirmed, keys }: Options): Pe
     const { id, name } = account
     const revoked = db.tx(() => {
       demandOtherAdmin(db, account)
-      const found = revokeKeysOf(account, by)
       db.run('insert into removed_accounts (name, removed_at, removed_by) values (?, ?, ?)', [
         name,
         clock.now(),
         by.by,
       ])
       db.run('delete from accounts where id = ?', [id])
-      return found
+      return revokeKeysOf(account, by)
     })
     bus?.emit('account.removed', { name, ...by })
     return revoked

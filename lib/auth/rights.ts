@@ -43,6 +43,7 @@ export const createRights = ({ clock, accounts, tokens }: Options): Rights => {
   const ofKey = (key: Key | undefined): Standing | undefined => {
     if (!key) return undefined
     const token = `The token ${clean(key.name)}`
+    if (key.account !== null && accounts.wasRemoved(key.account)) return ofAccount(key.account)
     if (key.revokedAt !== null)
       return { scope: undefined, why: `${token} was revoked by ${clean(key.revokedBy ?? '')}.` }
     if (key.expiresAt !== null && key.expiresAt <= clock.now())

@@ -1,4 +1,5 @@
 /** Command lines can hold passwords. Callers with the scope view learn only that there was one. */
+import { valueWithoutSecrets } from './mask/mask.ts'
 
 /** Tools whose labels, arguments and results repeat what was typed. */
 export const COMMANDS: ReadonlySet<string> = new Set([
@@ -26,6 +27,11 @@ export const hideCommand = <T extends object>(row: T): T => {
   return COMMANDS.has(tool) ? { ...row, ...HIDDEN } : row
 }
 
-/** The row as this caller may see it. */
-export const visibleTo = <T extends object>({ scope }: { scope: string }, row: T): T =>
-  scope === 'view' ? hideCommand(row) : row
+/** The row as this caller may see it. Only people decide, so only they need the passwords in a command. */
+export const visibleTo = <T extends object>(
+  { scope, kind }: { scope: string; kind?: string },
+  row: T,
+): T => {
+  if (scope === 'view') return hideCommand(row)
+  return kind === 'machine' ? valueWithoutSecrets(row) : row
+}

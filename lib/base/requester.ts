@@ -36,6 +36,11 @@ export const accountOf = ({
 }: Requester & { name: string }): string | undefined =>
   kind === 'person' ? name : token ? undefined : /^chat \((.+)\)$/.exec(name)?.[1]
 
+/** The next step for a token that lacks a scope because of its owner's role; else undefined. */
+export const limitAdvice = (caller: { scope: string; limitedBy?: string | undefined }) =>
+  caller.limitedBy &&
+  `It belongs to ${caller.limitedBy}, who has the role ${caller.scope}. An admin can change that under Settings, Users.`
+
 /** The family of the tokens of Claude Code in one environment; its runs share taint and limits. */
 export const runFamilyOf = (environment: string): string => `claude/${environment}`
 

@@ -188,11 +188,16 @@ export const createChat = (options: ChatOptions): Chat => {
     const reason = options.rights?.whyEnded(caller)
     if (!reason) return false
     if (running.get(id)?.signal.aborted || store.turn(id)?.endedAt !== undefined) return true
+    const isOrder = store.turn(id)?.model === 'rules'
     orders.reportMissed(turn, reason)
     halt(turn, reason)
     options.auditLog?.write({
-      ...auditEntry({ tool: 'chat.cancel', args: { conversation, turn: id } }, caller),
-      ...{ verdict: 'refuse', rule: 'access', outcome: 'refused', reason },
+      ...auditEntry(
+        { tool: isOrder ? 'chat.order' : 'chat.answer', args: { conversation } },
+        caller,
+      ),
+      ...{ verdict: 'refuse', rule: 'access', outcome: 'cancelled' },
+      reason: isOrder ? `"${clean(turn.question).slice(0, 200)}": ${reason}` : reason,
     })
     return true
   }

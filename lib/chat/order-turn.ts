@@ -14,7 +14,8 @@ import type { Ending } from './turn-events.ts'
 
 /** `resume` is called with a turn whose planned time has come. */
 export const createOrderTurns = (
-  options: CallOptions & PlanOptions & { bus: Pick<Bus<Events>, 'emit'> },
+  options: CallOptions &
+    PlanOptions & { bus: Pick<Bus<Events>, 'emit'>; stop: { signal(): AbortSignal } },
   resume: (turn: number) => void,
 ) => {
   const { store, db, clock, bus } = options
@@ -93,6 +94,7 @@ export const createOrderTurns = (
         const caller = requesters.get(turn.id)
         if (!timing) return addCall(turn, call)
         if (caller?.kind !== 'person' || caller.scope === 'view') return say(turn, ONLY_PEOPLE)
+        if (options.stop.signal().aborted) return say(turn, STOP_IS_PRESSED)
         if (timing.kind !== 'for') return plans.add(turn.id, { ...call, timing }, caller)
         addCall(turn, call)
         plans.add(turn.id, { ...call, tool: 'guest_start', timing }, caller)
@@ -112,5 +114,7 @@ export const createOrderTurns = (
 
 /** An order that runs an hour after it was typed is a surprise. */
 const TOO_LATE = 'The server restarted before this order ran. Nothing was changed.'
+const STOP_IS_PRESSED =
+  'Nothing was planned: STOP is pressed. Release it, then give the order again.'
 const ONLY_PEOPLE =
   'Nothing was changed. Only a person who may operate can give an order with a time, typed on the page of Jarvis.'

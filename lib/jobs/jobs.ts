@@ -104,7 +104,7 @@ export const createJobs = (options: JobsOptions): Jobs => {
       'cancel',
       job,
       { ...job.by, ...owner },
-      { verdict: 'refuse', rule: 'access', outcome: 'refused', reason },
+      { verdict: 'refuse', rule: 'access', outcome: 'cancelled', reason },
     )
   }
 

@@ -20,6 +20,8 @@ export type Requester = {
   session?: { id: string } | undefined
   /** `family`: the machine whose taint and limits the token shares, because it made the token. */
   token?: { id: string; family?: string | null | undefined } | undefined
+  /** The account whose role is lower than the scope that its token was made with. */
+  limitedBy?: string | undefined
   /** A model or a job acts for this requester. */
   via?: 'chat' | 'job' | undefined
   /** A step of a runbook, which a person has read and enabled. */

@@ -3,6 +3,7 @@ import type { Rights } from '../auth/rights.ts'
 import type { AppErrorKind } from '../base/errors.ts'
 import { duration } from '../base/format.ts'
 import { clean } from '../base/log.ts'
+import { limitAdvice } from '../base/requester.ts'
 import type { Proxmox } from '../proxmox/client.ts'
 import { type KillSwitch, stopError } from '../safety/kill-switch.ts'
 import type { Decision } from '../safety/policy.ts'
@@ -32,7 +33,8 @@ export const requireScope = (tool: Tool, caller: Requester): void => {
     tool.kind === 'action'
       ? `${clean(caller.name)} has read-only access; ${tool.name} changes something.`
       : `${clean(caller.name)} may not use ${tool.name}.`,
-    `Create a token with the scope for it: ./jarvis token create --name NAME --scope ${scopeFor(tool)}`,
+    limitAdvice(caller) ||
+      `Create a token with the scope for it: ./jarvis token create --name NAME --scope ${scopeFor(tool)}`,
   )
 }
 

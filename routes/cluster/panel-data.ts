@@ -5,6 +5,7 @@ import { days } from '../../lib/base/clock.ts'
 import { hideCommand } from '../../lib/base/hidden-commands.ts'
 import { keyOf } from '../../lib/base/keys.ts'
 import { lazy } from '../../lib/base/lazy.ts'
+import { valueWithoutSecrets } from '../../lib/base/mask/mask.ts'
 import type { LiveName } from '../../lib/base/urls.ts'
 import type { ClusterSnapshot, GuestState } from '../../lib/cluster/state/types.ts'
 import { whyNot } from '../../lib/proxmox/guest-actions.ts'
@@ -89,7 +90,7 @@ export const extraOf = (
     today: withEvents ? todayOf(app, now, openOnly) : undefined,
     costs: app.llm?.costs(),
     environments: () => rowsOf(app),
-    waiting: openOnly ? waitingOf(safety).map(hideCommand) : waitingOf(safety),
+    waiting: openOnly ? waitingOf(safety).map(hideCommand) : valueWithoutSecrets(waitingOf(safety)),
   }
 }
 

@@ -58,6 +58,16 @@ const LONGEST_NAME = 40
 /** Removes control characters from a typed name and shortens it. */
 const asName = (typed: string) => clean(typed).slice(0, LONGEST_NAME)
 
+/** The account or key of a row as its target, so that the table names it. */
+const aboutAccess = (what: Action, { name, before, role }: Record<string, unknown>) => {
+  const kind = /^(account|token|wall-key)\./.exec(what)?.[1]
+  if (!kind || name === undefined) return {}
+  return {
+    target: `${kind}/${name}`,
+    ...(before !== undefined && { reason: `${before} → ${role}` }),
+  }
+}
+
 /** `who` is needed if nobody has logged in yet. `details` must not contain secrets. */
 export const record = (
   c: Ctx,
@@ -73,6 +83,7 @@ export const record = (
     from: c.get('client').from,
     what,
     args,
+    ...aboutAccess(what, args),
     verdict: outcome === 'done' ? 'run' : 'refuse',
     outcome,
   })

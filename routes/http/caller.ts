@@ -72,7 +72,7 @@ export const commandLine: Caller = {
 
 const ofKey = (
   kind: 'machine' | 'wall',
-  { id, family, name, scope }: Key,
+  { id, family, name, scope, grantedScope, account }: Key,
   from: string,
 ): Caller => ({
   kind,
@@ -80,6 +80,7 @@ const ofKey = (
   scope: kind === 'wall' ? 'view' : scope,
   from,
   token: { id, family },
+  ...(scope !== grantedScope && { limitedBy: account ?? undefined }),
 })
 
 /**

@@ -9,7 +9,7 @@ import { type Caller, covers, type Scope } from '../../lib/auth/auth.ts'
 import { unconfirmedLogin } from '../../lib/auth/login.ts'
 import { seconds } from '../../lib/base/clock.ts'
 import { AppError, errorText } from '../../lib/base/errors.ts'
-import { isRunToken } from '../../lib/base/requester.ts'
+import { isRunToken, limitAdvice } from '../../lib/base/requester.ts'
 import { paths } from '../../lib/base/urls.ts'
 import { isWall } from '../cluster/wall.ts'
 import type { AppContext, Env } from '../context.ts'
@@ -138,7 +138,8 @@ const whyNot = (caller: Caller, { scope, anyRole, person, runs }: Access): AppEr
   return notPerson(person === true ? undefined : person)
 }
 
-const tooFewRights = ({ kind, name, scope, approvesAfter }: Caller, needed: Scope): AppError => {
+const tooFewRights = (caller: Caller, needed: Scope): AppError => {
+  const { kind, name, scope, approvesAfter } = caller
   if (kind === 'person' && approvesAfter === undefined && needed === 'admin')
     return unconfirmedLogin()
   const has = `${name} has ${rights[scope]}`
@@ -147,7 +148,9 @@ const tooFewRights = ({ kind, name, scope, approvesAfter }: Caller, needed: Scop
         next: 'An admin can change the role under Settings, Users.',
       })
     : new AppError('forbidden', `${has}; this needs the scope "${needed}".`, {
-        next: `A token for it: ./jarvis token create --name NAME --scope ${needed}`,
+        next:
+          limitAdvice(caller) ||
+          `A token for it: ./jarvis token create --name NAME --scope ${needed}`,
       })
 }
 
@@ -179,7 +182,7 @@ const rivalSessions = () =>
   )
 
 const badToken = () =>
-  new AppError('unauthorized', 'That token is not known, or no longer good.', {
+  new AppError('unauthorized', 'That token is unknown, revoked or expired.', {
     next: 'Make a new one: ./jarvis token create --name NAME --scope view',
   })
 

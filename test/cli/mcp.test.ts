@@ -111,7 +111,7 @@ stdio('a missing token, a missing server and a wrong token are told apart, in JS
     const { server } = await start(env)
     const wrong = await run(['mcp'], { env: { ...env, JARVIS_TOKEN: 'jv_x' }, piped: hello })
     assert.is(wrong.code, 1)
-    assert.match(JSON.parse(wrong.out).error.message, /not known, or no longer good/)
+    assert.match(JSON.parse(wrong.out).error.message, /unknown, revoked or expired/)
 
     const token = await tokenOf(env, 'operate')
     const ping = JSON.stringify({ jsonrpc: '2.0', id: 'p', method: 'ping' })

@@ -356,4 +356,14 @@ table(
   },
 )
 
+table('under STOP no order is planned', async () => {
+  const { services, db } = runs.jarvis
+  const { caller } = await newOwner('person')
+  await runs.jarvis.post('/stop')
+  const { id } = services.chat.ask({ text: 'restart 303 in 2 hours', caller, origin: 'web' })
+  await eventually(() => services.chat.turn(id)?.endedAt)
+  assert.match(services.chat.turn(id)?.steps[0]?.text ?? '', 'STOP is pressed')
+  assert.equal(db.all('select turn from planned_orders'), [])
+})
+
 table.run()

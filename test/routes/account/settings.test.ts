@@ -89,7 +89,8 @@ settings('after a new password the page offers to revoke what the account made',
   await t.ask('/settings/tokens', { form, headers: t.headers })
   const parent = t.auth.tokens.list()[0]!
   const made = { scope: 'view', by: 'grafana', byKind: 'token', family: parent.id } as const
-  t.auth.tokens.create({ name: 'its child', ...made })
+  const owner = { kind: 'machine', name: 'grafana', token: parent } as const
+  t.auth.tokens.create({ name: 'its child', ...made, owner })
   t.auth.tokens.create({ name: 'of bob', scope: 'view', by: 'bob' })
   const change = { current: alice.password, next: bob.password, again: bob.password }
   const changed = await t.ask('/settings/password', { form: change, headers: t.headers })

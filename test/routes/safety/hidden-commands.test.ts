@@ -36,6 +36,21 @@ const pathsOf = (path: string): string[] => {
   return name ? (values[name] ?? []).flatMap((v) => pathsOf(path.replace(`:${name}`, v))) : [path]
 }
 
+commands('a token does not see the password in a command; a person does', async ({ jarvis }) => {
+  const args = { node: 'pve', command: `mysql -uroot -p${MARK} -e status` }
+  const ask = () => jarvis.tools.call({ tool: 'run_command', args, caller: script })
+  await allow(jarvis, (await ask()).approval!.id)
+  await ask()
+  await ask()
+  const routes = site.filter(({ method, path }) => method === 'get' && !path.endsWith('/live'))
+  const leaks = new Set<string>()
+  for (const path of routes.flatMap((route) => pathsOf(route.path)))
+    for (const accept of ['text/html', 'application/json'])
+      if ((await (await jarvis.get(path, 'admin', accept)).text()).includes(MARK)) leaks.add(path)
+  assert.equal([...leaks], [])
+  assert.match(await (await jarvis.get('/approvals/2', 'alice', 'text/html')).text(), MARK)
+})
+
 commands('no page shows them to a view token', async ({ jarvis }) => {
   await typeCommands(jarvis)
   const routes = site.filter(({ method, path }) => method === 'get' && !path.endsWith('/live'))
