@@ -187,6 +187,12 @@ llm:
   # Who may read private text and text that others wrote: any model, or only the local one
   private: any
 
+# Nightly backups of Jarvis itself (docs/backups.md)
+backups:
+  # folder: /mnt/nas/jarvis # default: backups/ in the data folder
+  count: 7 # how many are kept; 0 = no nightly backups
+  withSecrets: false # true: also this file, tokens and keys, in plain text
+
 # How long records are kept, in days
 keep:
   eventsDays: 90

@@ -1,4 +1,4 @@
-import { dirname } from 'node:path'
+import { dirname, join, resolve } from 'node:path'
 import { AppError } from '../base/errors.ts'
 import type { Mistake } from '../base/yaml/parse-yaml.ts'
 import type { LlmConfig } from '../llm/llm.ts'
@@ -48,6 +48,8 @@ export type Config = {
   /** Logins besides the password. */
   login: LoginConfig
   keep: FileShape['keep']
+  /** The nightly backups of Jarvis itself; `folder` is absolute. */
+  backups: FileShape['backups'] & { folder: string }
   ssh: SshConfig
   wake: FileShape['wake']
   safety: FileShape['safety']
@@ -98,6 +100,12 @@ export const loadConfig = (options: LoadOptions): Config => {
     sessions: shape.sessions,
     login: loginOf(reading, mistakes),
     keep: shape.keep,
+    backups: {
+      ...shape.backups,
+      folder: shape.backups.folder
+        ? resolve(dirname(file!), shape.backups.folder)
+        : join(data, 'backups'),
+    },
     ssh,
     wake: shape.wake,
     safety: shape.safety,

@@ -184,6 +184,13 @@ const keep = z.strictObject({
   auditDays: whole(0, 36_500).default(730),
 })
 
+const backups = z.strictObject({
+  folder: text.optional().meta({ example: '/mnt/nas/jarvis' }),
+  /** 0 = no nightly backups. */
+  count: whole(0, 1000).default(7),
+  withSecrets: z.boolean({ error: 'expected true or false' }).default(false),
+})
+
 const sessions = z.strictObject({
   idleHours: whole(1, 24 * 30).default(12),
   absoluteDays: whole(1, 365).default(30),
@@ -430,6 +437,7 @@ export const fileShape = z.strictObject(
     sessions: sessions.prefault({}),
     login: login.prefault({}),
     keep: keep.prefault({}),
+    backups: backups.prefault({}),
     ssh: ssh.prefault({}),
     wake: wake.prefault({}),
     safety: safety.prefault({}),
