@@ -8,6 +8,7 @@ import { AppError } from '../../base/errors.ts'
 import { lazy } from '../../base/lazy.ts'
 import { higher, rankOf, type Tier } from '../tiers.ts'
 import { type AllowList, createAllowList, type MatchedRule, rules } from './allow-list.ts'
+import { cutsArgumentLists } from './argument-lists.ts'
 import type { DestroyedGuest } from './destroys-guest.ts'
 import { environmentFilter, withoutDoubleFilters } from './environment-filter.ts'
 import { findForbidden, type Place } from './forbidden/forbidden.ts'
@@ -100,6 +101,13 @@ const decideLine = (allowList: AllowList, text: string, place: Place): CommandDe
       )
 }
 
+const CUTS_ARGUMENTS: Pick<CommandDecision, 'tier' | 'rule' | 'reason'> = {
+  tier: 'RED',
+  rule: 'argument-list',
+  reason:
+    'it takes the arguments of processes apart, so passwords in them cannot be masked; choose columns with ps -o instead',
+}
+
 const allowed = (
   given: readonly Step[],
   decisions: readonly CommandDecision[],
@@ -113,6 +121,7 @@ const allowed = (
   const bare = written.length === 1 && only!.redirects.length === 0
   return {
     ...decisions.find((d) => d.tier === tier)!,
+    ...(tier !== 'RED' && cutsArgumentLists(written) && CUTS_ARGUMENTS),
     line: rebuildLine(written),
     ...(bare && !only!.args.some((a) => a.glob) && { argv: only!.args.map((a) => a.value) }),
     steps: steps.length === written.length ? steps : undefined,

@@ -17,7 +17,6 @@ import type { ExecResult } from '../../ssh/exec.ts'
 import { isOutside, sandboxError, sandboxed } from '../../ssh/sandbox.ts'
 import type { PreparedAction, ReadResult, Signals, ToolContext } from '../define-tool.ts'
 import type { Sandboxes } from '../sandboxes.ts'
-import { cutsArgumentLists } from './argument-lists.ts'
 
 export const commandInput = z
   .string()
@@ -67,9 +66,6 @@ export type CommandTarget = {
   run(words: string[], signal: AbortSignal): Promise<CommandResult>
 }
 
-const CUTS_ARGUMENTS =
-  'it takes the arguments of processes apart, so passwords in them cannot be masked; choose columns with ps -o instead'
-
 /**
  * `direct`: what may run without an approval, which is the command in its sandbox, or a harmless
  * command at a place that has no sandbox. All others need an approval there.
@@ -83,7 +79,6 @@ const isolate = async ({
 }: CommandTarget): Promise<Pick<PreparedAction, 'minimum'> & { direct?: string[] }> => {
   const { steps } = verdict
   if (!steps) return {}
-  if (cutsArgumentLists(steps)) return { minimum: { tier: 'RED', reason: CUTS_ARGUMENTS } }
   const missing = steps.every(isOutside) ? undefined : await sandboxes.missingAt(via, run)
   if (!missing) return { direct: sandboxed(steps) }
   if (runsWithoutSandbox(steps)) return { direct: argumentsOf(verdict) }
