@@ -1,6 +1,7 @@
 /** Checks questions, makes titles, and exports conversations as text. */
 import { AppError } from '../base/errors.ts'
 import { clean } from '../base/log.ts'
+import { withoutSecrets } from '../base/mask/mask.ts'
 import { excerptOf } from './excerpt.ts'
 import type { Conversation, Step, Turn } from './store.ts'
 
@@ -55,7 +56,7 @@ export const isPasted = (question: string): boolean =>
   COPIED.test(question)
 
 export const titleOf = (question: string): string => {
-  const line = clean(question.split('\n')[0]!).trim()
+  const line = clean(withoutSecrets(question.split('\n')[0]!)).trim()
   return line.length > 60 ? `${line.slice(0, 59)}…` : line || 'Conversation'
 }
 

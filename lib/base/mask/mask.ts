@@ -15,8 +15,16 @@ const formsOf = (values: Iterable<string>, counts: (part: string) => boolean): s
     (a, b) => b.length - a.length,
   )
 
-const replaced = (text: string, forms: readonly string[], sign: string): string =>
-  forms.reduce((rest, form) => (rest.includes(form) ? rest.replaceAll(form, sign) : rest), text)
+/** Around a masked password, Base64 still holds the user and some bits of the password. */
+const REST_OF_BASIC = /(\bbasic )[\w+/-]{0,400}(?:\*{3}|•{4})[\w+/*•-]*={0,2}/gi
+
+const replaced = (text: string, forms: readonly string[], sign: string): string => {
+  const masked = forms.reduce(
+    (rest, form) => (rest.includes(form) ? rest.replaceAll(form, sign) : rest),
+    text,
+  )
+  return masked === text ? text : masked.replace(REST_OF_BASIC, `$1${sign}`)
+}
 
 const holders = new Set<Set<string>>()
 let knownForms: string[] | undefined

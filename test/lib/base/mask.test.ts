@@ -11,8 +11,8 @@ import {
   withoutKnownSecrets,
   withoutSecrets,
 } from '../../../lib/base/mask/mask.ts'
+import { titleOf } from '../../../lib/chat/text.ts'
 import { createCommandPolicy } from '../../../lib/safety/commands/command-policy.ts'
-import { cutsArgumentLists } from '../../../lib/tools/nodes/argument-lists.ts'
 import { missing, suiteNeeding } from '../../support/requirements.ts'
 
 const masks = suite('masking')
@@ -158,8 +158,21 @@ masks('text crafted against the patterns takes no more than linear time', () => 
   }
 })
 
+masks('an echoed Basic header is masked whole', () => {
+  const password = 'Wh@Pass-7731x'
+  for (const user of ['hook', 'hooks', 'hookuser']) {
+    const echo = `got "Basic ${btoa(`${user}:${password}`)}" for Basic setup`
+    assert.is(withoutSecrets(echo, [password]), 'got "Basic ***" for Basic setup')
+  }
+})
+
+masks('the title of a conversation is masked before it is cut', () => {
+  assert.is(titleOf('run mysql -uroot -pS3cret on pve'), 'run mysql -uroot -p*** on pve')
+  assert.not.match(titleOf(`open https://me:S3cret${'x'.repeat(60)}@example.test`), 'S3cret')
+})
+
 masks('a pipe that takes argument lists apart needs an approval', () => {
-  const cuts = (line: string) => cutsArgumentLists(createCommandPolicy().judge(line).steps!)
+  const cuts = (line: string) => createCommandPolicy().judge(line).tier === 'RED'
   for (const line of [
     "ps aux | awk '{print $13}'",
     'ps -eo pid,args | cut -c 20-',
