@@ -19,7 +19,7 @@ export const runCommand = defineActionTool({
   mayOnlyRead: true,
   proof: 'exit code and output of the command',
   words: {
-    noun: 'Command',
+    noun: 'Execution',
     doing: 'being run',
     afterFailure: 'Check its output and what it was meant to change.',
   },

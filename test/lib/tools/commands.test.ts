@@ -89,6 +89,7 @@ commands('a pipe that could cut a password out of a process list waits for a per
   const jarvis = await open(t)
   const cut = await onNode(jarvis, 'ps aux | cut -c 60-')
   assert.is(cut.state, 'needs-approval', cut.text)
+  assert.match(cut.text, /^Execution of ps aux .* on agent1 is waiting/)
   assert.match(cut.text, 'choose columns with ps -o')
   assert.is((await onNode(jarvis, 'ps aux | grep kvm')).state, 'done')
 })
