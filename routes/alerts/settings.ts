@@ -10,7 +10,7 @@ import {
   type Topic,
   topics,
 } from '../../lib/alerts/types.ts'
-import { AppError, errorText } from '../../lib/base/errors.ts'
+import { AppError, errorText, toAppError } from '../../lib/base/errors.ts'
 import { minuteIn } from '../../lib/base/time-window.ts'
 import { paths } from '../../lib/base/urls.ts'
 import { type AlertsPage, alertsJson, alertsPage } from '../../views/alerts/settings.ts'
@@ -21,7 +21,7 @@ import { statusOf } from '../http/errors.ts'
 import { maybe, noFields, text } from '../http/fields.ts'
 import { baseForOtherDevices, baseOf } from '../http/public-url.ts'
 import { idFrom } from '../http/request.ts'
-import { type Ctx, sendPage } from '../http/respond.ts'
+import { type Ctx, formOf, sendPage } from '../http/respond.ts'
 import { type Done, type Mistake, pageTypes, route } from '../http/route.ts'
 import * as schemas from './schemas.ts'
 import { thisDevice } from './this-device.ts'
@@ -244,7 +244,12 @@ export const test = route(
   },
   async ({ c, params, done }, app) => {
     rememberAddress(c, app)
-    const took = await app.alerts.test(channelIn(app, params.id).id)
+    const took = await app.alerts.test(channelIn(app, params.id).id).catch((thrown: unknown) => {
+      const error = toAppError(thrown)
+      // As a mistake in the form, it is shown beside the settings that caused it.
+      const isInForm = error.kind === 'failed' && formOf(c) === 'html'
+      throw isInForm ? new AppError('invalid', errorText(error)) : thrown
+    })
     return done(...(await redirectBack(c, app, `test-${took}`)))
   },
 )

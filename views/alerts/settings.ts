@@ -84,7 +84,7 @@ const channelRow = (c: Channel, m: AlertsPage): Html => {
   const fails = c.failingSince !== undefined
   return html`<details class="way" id="${form}"${isOpen ? ' open' : ''}><summary>${glyph(fails ? 'failed' : 'proven', fails ? 'fails' : 'set up')}<b>${shown(c.name)}</b>
 <span>${shown(c.settings.to ?? c.settings.chat ?? type.title)}${fails ? html` <strong class="crit">fails</strong>` : ''}</span><span class="btn">Test and edit</span></summary>
-${fails ? html`<p class="mistake">Fails since ${moment(c.failingSince!, m)}: ${shown(c.error)}</p>` : ''}${faultOf(m, form)}
+${fails && m.fault?.form !== form ? html`<p class="mistake">Fails since ${moment(c.failingSince!, m)}: ${shown(c.error)}</p>` : ''}${faultOf(m, form)}
 <div class="steps"><form method="post" action="${paths.alertTest(c.id)}">${button({ text: 'Send a test', kind: 'primary' })}</form></div>
 <form class="fields" method="post" action="${paths.alertChannel(c.id)}">${isEditable ? fieldsOf(c.kind, type, form, c.settings, { isEdited: true, hasSecret: m.withSecret.has(c.id) }) : ''}
 ${passwordField(form)}<div class="steps">${isEditable ? button({ text: 'Save' }) : ''}<button class="btn" formaction="${paths.alertRemoval(c.id)}" aria-label="Remove ${shown(c.name)}">Remove</button></div></form>

@@ -49,8 +49,16 @@ settings('a test message tells the true answer', async ({ jarvis }) => {
     as: 'alice',
     form: {},
   })
-  assert.is(answer.status, 502)
-  assert.match(await answer.text(), '127.0.0.1:9 cannot be reached')
+  assert.is(answer.status, 422)
+  const page = await answer.text()
+  assert.match(page, /id="channel-\d+" open.*127\.0\.0\.1:9 cannot be reached/s)
+  assert.is(page.match(/class="mistake">Fails since/), null, 'the reason is said once')
+  const script = await jarvis.post(`/settings/alerts/${channel!.id}/test`, {
+    as: 'alice',
+    json: {},
+    headers: { accept: 'application/json' },
+  })
+  assert.is(script.status, 502)
 })
 
 settings('topics and quiet hours are kept, mistakes are explained', async ({ jarvis }) => {
