@@ -80,11 +80,17 @@ export type ToolContext = {
   refresh?: (() => Promise<void>) | undefined
   /** The dependency graph. Undefined while it cannot be computed. */
   protection(): Protection | undefined
-  actions: Pick<ActionStore, 'startedSince' | 'running'>
+  actions: Pick<ActionStore, 'startedSince' | 'running' | 'latestOn'>
 }
 
 /** A script or a file. In a difference, lines begin with `+`, `-` or a space. */
-export type Listing = { title: string; lines: string[]; isDiff?: boolean }
+export type Listing = {
+  title: string
+  lines: string[]
+  isDiff?: boolean
+  /** Set if this text is why a person is asked. The card then begins with it. */
+  why?: string | undefined
+}
 
 /** What an action will do, for approval cards and dry runs. Every field is safe to show. */
 export type Plan = {

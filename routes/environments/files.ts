@@ -2,7 +2,7 @@
 
 import * as z from 'zod'
 import { covers } from '../../lib/auth/auth.ts'
-import { errorText, toAppError } from '../../lib/base/errors.ts'
+import { AppError, errorText, toAppError } from '../../lib/base/errors.ts'
 import { paths } from '../../lib/base/urls.ts'
 import { differencesOf } from '../../lib/environments/files/differences.ts'
 import { newFileText } from '../../lib/environments/files/new-file.ts'
@@ -222,7 +222,7 @@ export const save = route(
     body: () =>
       z.strictObject({
         text: text(200_000),
-        version: text(40).meta({ description: 'The one that was edited' }),
+        version: maybe(40).meta({ description: 'Required: the one that was edited, from GET' }),
       }),
     outcomes: {
       ...fileOutcomes,
@@ -237,7 +237,13 @@ export const save = route(
       }),
   },
   async ({ c, params: { name }, body, done }, app) => {
-    const waiting = await changeFile(c, app, 'write', { ...body, name, text: lines(body.text) })
+    const { version } = body
+    if (!version)
+      throw new AppError('invalid', 'version: missing.', {
+        next: `Send the field "version" of GET ${paths.environmentFile(name)}?as=json, so that no change of others is lost.`,
+        details: { version: 'missing' },
+      })
+    const waiting = await changeFile(c, app, 'write', { name, version, text: lines(body.text) })
     if (waiting) return waiting
     return done(...(await changed(c, app, name, 'saved')))
   },

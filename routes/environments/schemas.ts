@@ -12,6 +12,7 @@ const file = () =>
     parents: z.array(z.string()).meta({ description: 'What it extends, nearest first' }),
     extended_by: z.array(z.string()),
     mistakes: z.number(),
+    unreviewed: z.boolean().meta({ description: 'A token or a model has changed it' }),
     changed: moment(),
     url: z.string(),
   })

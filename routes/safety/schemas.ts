@@ -127,7 +127,9 @@ export const approval = () =>
     stays: z.string(),
     checked: z.array(z.string()),
     calls: z.array(z.string()),
-    listings: z.array(z.strictObject({ title: z.string(), lines: z.array(z.string()) })),
+    listings: z.array(
+      z.strictObject({ title: z.string(), lines: z.array(z.string()), why: z.string().nullable() }),
+    ),
     expected: z.string().nullable(),
     undo: z.string().nullable(),
     typed: z.string().nullable().meta({ description: 'The text that a person has to type' }),

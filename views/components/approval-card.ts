@@ -137,8 +137,11 @@ ${asksOf(f)}
 const headOf = (f: CardFacts, right: Html | ''): Html =>
   html`<header>${tierBadge(f.tier)}<strong class="name" id="approval-action">${f.action}</strong>${right}</header>`
 
+const leading = (f: CardFacts): Listing[] => f.listings.filter(({ why }) => why)
+const trailing = (f: CardFacts): Listing[] => f.listings.filter(({ why }) => !why)
+
 const rowsOf = (f: CardFacts): Html =>
-  html`${f.typed === undefined ? '' : html`<p class="grave">This cannot be undone. You have to confirm it yourself.</p>`}<dl>${[
+  html`${f.typed === undefined ? '' : html`<p class="grave">This cannot be undone. You have to confirm it yourself.</p>`}${leading(f).map(listingFigure)}<dl>${[
     ['Impact', f.goes],
     ...(f.stays ? [['Keeps', f.stays]] : []),
     ['Checked', f.checked.join('; ')],
@@ -149,7 +152,7 @@ const rowsOf = (f: CardFacts): Html =>
       ? html`<div><dt>Undo</dt>
 <dd>${f.undo}</dd></div>`
       : ''
-  }</dl>${f.listings.map(listingFigure)}`
+  }</dl>${trailing(f).map(listingFigure)}`
 
 /** Last and marked as a quotation: the requester's words are not verified. */
 const asksOf = (f: CardFacts): Html =>
@@ -168,12 +171,13 @@ const clock = (seconds: number) =>
 export const cardLines = (f: CardFacts): string[] => [
   `${f.tier}  ${f.action}`,
   ...(f.typed === undefined ? [] : ['  This cannot be undone. You have to confirm it yourself.']),
+  ...leading(f).flatMap(listingLines),
   `  Impact   ${f.goes}`,
   ...(f.stays ? [`  Keeps    ${f.stays}`] : []),
   `  Checked  ${f.checked.join('; ')}`,
   ...f.calls.map((call) => `  Runs     ${call}`),
   ...(f.undo ? [`  Undo     ${f.undo}`] : []),
-  ...f.listings.flatMap(listingLines),
+  ...trailing(f).flatMap(listingLines),
   `  Asked by ${f.kind === 'person' ? '' : 'a machine, '}${shown(f.by)}: ${f.exact}`,
   ...(f.reason ? [`  The requester's own words, not verified: "${f.reason}"`] : []),
 ]

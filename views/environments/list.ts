@@ -68,14 +68,15 @@ export const filesBlock = ({ files }: Pick<EnvironmentsPage, 'files'>): Html =>
   )
 
 const fileItem = (file: EnvironmentFile): Html =>
-  html`<li>${file.mistakes.length > 0 ? glyph('failed', 'has mistakes') : glyph('off', 'file')}<div><a
+  html`<li>${file.mistakes.length > 0 ? glyph('failed', 'has mistakes') : file.isUnreviewed ? glyph('attention') : glyph('off', 'file')}<div><a
   href="${paths.environmentFile(file.name)}"><strong>${file.name}</strong></a> <span>${shown(file.description, '')}</span></div>
 <span class="note">${useOf(file)}</span></li>
 `
 
-const useOf = ({ mistakes, extendedBy, isAbstract }: EnvironmentFile): string => {
+const useOf = ({ mistakes, extendedBy, isAbstract, isUnreviewed }: EnvironmentFile): string => {
   const [first] = mistakes
   if (first) return first.line ? `a mistake in line ${first.line}` : 'has a mistake'
+  if (isUnreviewed) return 'change not reviewed'
   if (extendedBy.length > 0) return `extended by ${extendedBy.length}`
   return isAbstract ? 'only to be extended' : ''
 }
@@ -130,6 +131,7 @@ export const fileJson = (file: EnvironmentFile) => ({
   parents: file.parents,
   extended_by: file.extendedBy,
   mistakes: file.mistakes.length,
+  unreviewed: file.isUnreviewed,
   changed: iso(file.changedAt),
   url: paths.environmentFile(file.name),
 })

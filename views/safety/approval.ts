@@ -132,7 +132,7 @@ export const approvalJson = (m: ApprovalPage) => {
     stays: f.stays,
     checked: f.checked,
     calls: f.calls,
-    listings: f.listings.map(({ title, lines }) => ({ title, lines })),
+    listings: f.listings.map(({ title, lines, why }) => ({ title, lines, why: why ?? null })),
     expected: f.expected ?? null,
     undo: f.undo ?? null,
     typed: f.typed ?? null,

@@ -9,21 +9,23 @@ const MISLEADING = /(?![ \t])[\p{C}\p{Z}\p{M}\p{Default_Ignorable_Code_Point}]/g
 const spelled = (line: string): string =>
   line.replace(MISLEADING, (c) => `\\u{${c.codePointAt(0)!.toString(16)}}`)
 
-export const shownListing = ({ title, lines, isDiff = false }: Listing): Listing => ({
+export const shownListing = ({ title, lines, isDiff = false, why }: Listing): Listing => ({
   title: spelled(title),
   lines: lines.map(spelled),
   isDiff,
+  why: why && spelled(why),
 })
 
 const classes: Partial<Record<string, string>> = { '+': 'added', '-': 'removed' }
 
-export const listingFigure = ({ title, lines, isDiff }: Listing): Html =>
-  html`<figure class="listing"><figcaption>${title}</figcaption><pre>${lines.map(
+export const listingFigure = ({ title, lines, isDiff, why }: Listing): Html =>
+  html`${why ? html`<p class="grave">${why}</p>` : ''}<figure class="listing"><figcaption>${title}</figcaption><pre>${lines.map(
     (line) => html`<span class="${(isDiff && classes[line[0]!]) || ''}">${line}\n</span>`,
   )}</pre></figure>`
 
 /** The bar keeps a line from passing for a row of the card. */
-export const listingLines = ({ title, lines }: Listing): string[] => [
+export const listingLines = ({ title, lines, why }: Listing): string[] => [
+  ...(why ? [`  ${why}`] : []),
   `  ${title}:`,
   ...lines.map((line) => `  | ${line}`),
 ]

@@ -29,6 +29,8 @@ export type EnvironmentFile = Reading & {
   changedAt: number
   /** Names of the files that extend it, also through others. */
   extendedBy: string[]
+  /** A token or a model has changed it, and no person has seen that. */
+  isUnreviewed: boolean
 }
 
 /** The text of a file before and after; empty where there is no file. */
@@ -60,7 +62,6 @@ export type EnvironmentFiles = {
   remove(name: string, origin?: Origin): FileEdit
   /** Throws `conflict` if another file extends it, or the new name is taken. */
   rename(name: string, to: string, origin?: Origin): FileEdit
-  isUnreviewed(name: string): boolean
   /** What has changed in a file and those that it extends since a token or a model first wrote to them. */
   unreviewed(file: Pick<Reading, 'name' | 'parents'>): FileChange[]
   /** A person has seen these. What was written since stays unreviewed. */
@@ -91,11 +92,12 @@ export const createEnvironmentFiles = ({ data }: { data: string }): EnvironmentF
     read: (name) => (names().includes(name) ? readFileSync(pathOf(name), 'utf8') : undefined),
     readContent: (name) => readText(join(folder, 'files', name)),
   }
-  const list = () => {
+  const list = (): EnvironmentFile[] => {
     const files = names().map((name) => fileOf(name, catalog, pathOf(name)))
     return files.map((file) => ({
       ...file,
       extendedBy: files.filter((one) => one.parents.includes(file.name)).map(({ name }) => name),
+      isUnreviewed: unreviewedIn(file.name).length > 0,
     }))
   }
   const read = (name: string) => {
@@ -188,7 +190,6 @@ export const createEnvironmentFiles = ({ data }: { data: string }): EnvironmentF
         renameSync(pathOf(name), pathOf(to))
       })
     },
-    isUnreviewed: (name) => unreviewedIn(read(name).name).length > 0,
     unreviewed: ({ name, parents }) => [name, ...parents].filter(isFileName).flatMap(unreviewedIn),
     markReviewed(changes) {
       for (const { name, after } of changes)
@@ -206,6 +207,7 @@ const fileOf = (name: string, catalog: Catalog, path: string): EnvironmentFile =
     version: versionOf(text),
     changedAt: statSync(path, { throwIfNoEntry: false })?.mtimeMs ?? 0,
     extendedBy: [],
+    isUnreviewed: false,
   }
 }
 
@@ -262,5 +264,6 @@ const invalid = (name: string, mistakes: Reading['mistakes'], subject = name) =>
   const lines = mistakes.map(
     (one) => `${one.line ? `line ${one.line}: ` : ''}${one.path}: ${one.text}`,
   )
-  return new AppError('invalid', `${subject} has mistakes: ${lines.join('; ')}.`)
+  const all = lines.join('; ')
+  return new AppError('invalid', `${subject} has mistakes: ${all}${/[.?]$/.test(all) ? '' : '.'}`)
 }

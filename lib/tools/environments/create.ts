@@ -5,6 +5,7 @@ import { parseDuration } from '../../base/duration.ts'
 import { dateTime, duration } from '../../base/format.ts'
 import { templateSettingsOf } from '../../environments/build/template-steps.ts'
 import type { BuildOptions, Environments } from '../../environments/environments.ts'
+import type { FileChange } from '../../environments/files/environment-files.ts'
 import {
   type RedPart,
   redPartsOf,
@@ -15,10 +16,12 @@ import type { ResolvedEnvironment } from '../../environments/files/schema.ts'
 import type { TierRule } from '../../safety/tiers.ts'
 import {
   defineActionTool,
+  type Listing,
   type OnBehalfOf,
   type PreparedAction,
   type ToolContext,
 } from '../define-tool.ts'
+import { keyOfFile } from './files.ts'
 import { changeListing, scriptListings } from './listings.ts'
 import { environmentsOf, followJob, jobRequester, keyOfEnvironment, nameInput } from './target.ts'
 
@@ -100,10 +103,7 @@ const prepareBuild = async (
   const changes = environments.files.unreviewed({ name: file, parents })
   const plan = await environments.plan(settings, options)
   const { node, storage } = plan.placement
-  const redParts = [
-    ...changes.map(unreviewedPart),
-    ...redPartsOf(settings, environments.isScriptApproved),
-  ]
+  const redParts = redPartsOf(settings, environments.isScriptApproved)
   const start = () => {
     const job = environments.create(settings, jobRequester(onBehalfOf), options)
     // With changes the build is RED, so a person has confirmed the card that shows them.
@@ -114,7 +114,7 @@ const prepareBuild = async (
     label: name,
     // It touches no guest that exists.
     targets: [],
-    minimum: minimumFor(redParts),
+    minimum: minimumFor([...changes.map(unreviewedPart), ...redParts]),
     fingerprint: createHash('sha256')
       .update(JSON.stringify([settings, changes]))
       .digest('hex'),
@@ -127,7 +127,10 @@ const prepareBuild = async (
       goes: endOf(settings, context.clock.now()),
       stays: 'All other guests',
       ...(secretPartsOf(settings).length > 0 && { needsAdmin: true }),
-      listings: [...changes.map(changeListing), ...scriptListings(settings)],
+      listings: [
+        ...changes.map((change) => unreviewedListing(context, change)),
+        ...scriptListings(settings),
+      ],
       checked: [
         'its name is free',
         ...redParts.map(({ setting, reason }) => `${setting}: ${reason}`),
@@ -135,6 +138,20 @@ const prepareBuild = async (
     },
     whyNot: undefined,
     ...followJob(context, name, start, WAIT_MS),
+  }
+}
+
+const unreviewedListing = ({ actions }: ToolContext, change: FileChange): Listing => {
+  const last = actions.latestOn(keyOfFile(change.name))
+  // A person who saved the file afterwards is not the author of what is in question.
+  const author = last?.askedBy ?? (last?.whoKind === 'machine' && last.who)
+  const origin =
+    author && last?.state === 'done'
+      ? ` The last change is from ${author}, ${dateTime(last.startedAt, 'UTC')} UTC.`
+      : ''
+  return {
+    ...changeListing(change),
+    why: `No person has reviewed what a token or a model changed in ${change.name}.yaml.${origin}`,
   }
 }
 

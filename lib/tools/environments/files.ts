@@ -24,7 +24,7 @@ const common = {
   tasks: [],
   withoutQuorum: true,
 }
-const keyOfFile = (name: string): string => keyOf('environment-file', name)
+export const keyOfFile = (name: string): string => keyOf('environment-file', name)
 const afterFailure = 'See /environments.'
 /** The files check names, with a better message. */
 const name = z.string().max(60)
@@ -46,7 +46,7 @@ export const environmentFileWrite = defineActionTool({
   key: ({ name }) => keyOfFile(name),
   prepare: async (context, { name, text, version, copy }, who) => {
     const files = filesOf(context)
-    const isUnseen = isFromMachine(who) || (copy !== undefined && files.isUnreviewed(copy))
+    const isUnseen = isFromMachine(who) || (copy !== undefined && files.read(copy).isUnreviewed)
     return fileAction(name, () => files.write(name, text, { version, isUnseen }), {
       calls: [`write ${name}.yaml`],
       expected: `${name}.yaml is saved.`,

@@ -140,7 +140,10 @@ for (const [i, [what, detour]] of Object.entries(detours).entries())
     const { verdict, plan } = await planOf(jarvis, file)
     assert.is(verdict.verdict, 'ask')
     assert.ok(plan!.listings![0]!.lines.includes(`+ ${SCRIPT.trim()}`))
-    assert.ok(createEnvironmentFiles({ data: jarvis.folder }).isUnreviewed(file), 'after a restart')
+    assert.ok(
+      createEnvironmentFiles({ data: jarvis.folder }).read(file).isUnreviewed,
+      'after a restart',
+    )
   })
 
 review("a person's own file is built without a question", async ({ jarvis }) => {
@@ -160,6 +163,26 @@ review('what is written while a build is confirmed stays unreviewed', ({ jarvis 
   assert.equal(files.unreviewed(files.read('race')), [
     { name: 'race', before: PLAIN, after: SCRIPT },
   ])
+})
+
+review('the card begins with the change, and the list marks the file', async ({ jarvis }) => {
+  put(jarvis, 'marked')
+  await save(jarvis, 'operate', 'marked', PLAIN + SCRIPT)
+  const { approval } = await call(jarvis, 'environment_create', { file: 'marked' }, { as: person })
+  for (const type of ['text/html', 'text/plain']) {
+    const card = await (await jarvis.get(`/approvals/${approval!.id}`, 'alice', type)).text()
+    assert.match(card, /No person has reviewed.*last change is from .+, 20.*\+ on_start.*Impact/s)
+    const list = await (await jarvis.get('/environments', 'alice', type)).text()
+    assert.match(list, /marked.*\n?.*not reviewed/)
+  }
+})
+
+review('the answers to a wrong change say what to do', async ({ jarvis }) => {
+  const answer = await send(jarvis, 'operate', '/base/file', { text: PLAIN })
+  assert.is(answer.status, 422)
+  assert.match(await answer.text(), 'GET /environments/base/file?as=json')
+  const typo = await save(jarvis, 'operate', 'base', 'platform: { memry: 1024 }')
+  assert.match(await typo.text(), /did you mean memory\?(?!\.)/)
 })
 
 review('a difference leaves out only unchanged lines', () => {
