@@ -12,7 +12,7 @@ import { createAuditLog } from './lib/audit/audit-log.ts'
 import { createAuth } from './lib/auth/auth.ts'
 import { createCleanup, type OnStop } from './lib/base/cleanup.ts'
 import { type Clock, sleep, systemClock } from './lib/base/clock.ts'
-import { messageOf } from './lib/base/errors.ts'
+import { AppError, messageOf } from './lib/base/errors.ts'
 import { createBus } from './lib/base/event-bus.ts'
 import { lazy } from './lib/base/lazy.ts'
 import type { Log } from './lib/base/log.ts'
@@ -28,7 +28,7 @@ import type { Config } from './lib/config/config.ts'
 import { openDb } from './lib/db/db.ts'
 import { createWriteFailures } from './lib/db/disk-full.ts'
 import { lockFolder } from './lib/db/lock.ts'
-import { migrate, readMigrations } from './lib/db/migrate.ts'
+import { logMigration, migrate, readMigrations } from './lib/db/migrate.ts'
 import { createWriteBuffer } from './lib/db/write-buffer.ts'
 import { createEnvironmentFiles } from './lib/environments/files/environment-files.ts'
 import { createEvents } from './lib/events/events.ts'
@@ -56,6 +56,7 @@ import { openProjects, scheduleProjects } from './lib/wiring/projects.ts'
 import { endWorkWithRights } from './lib/wiring/rights.ts'
 import { openRepairs } from './lib/wiring/runbooks.ts'
 import { openSafety } from './lib/wiring/safety.ts'
+import { scheduleSelfCare } from './lib/wiring/self-care.ts'
 import { machineAccess } from './lib/wiring/tools.ts'
 import { createMailHtml } from './routes/alerts/mail.ts'
 import { createRules } from './routes/chat/rule-answers.ts'
@@ -112,18 +113,33 @@ export const startJarvis = async (options: StartOptions): Promise<Jarvis> => {
     }
   }
   /** Restarts in this process and on the same port: a container that exits would start in set-up mode again. */
-  const restart = async (config: Config) => {
+  const restart = async (before: Config, meanwhile?: () => Promise<unknown>) => {
     await cleanup.run()
+    const config = meanwhile ? await changeData(before, meanwhile) : before
     if (stopping) return
     running = await start({ ...config, server: { ...config.server, port: running.port } })
     log.info('serve: restarted', { mode: config.mode, url: running.url })
   }
+  /** After a failure, Jarvis starts again with the configuration that it had. */
+  const changeData = async (before: Config, work: () => Promise<unknown>): Promise<Config> => {
+    const lock = await lockFolder(before.data, 'restore')
+    try {
+      await work()
+      return reload!()
+    } catch (error) {
+      log.error('serve: the restore failed', { reason: messageOf(error) })
+      return before
+    } finally {
+      lock.release()
+    }
+  }
   /** Waits 300 ms, so that the response is sent. Throws, and runs on, if the file has mistakes. */
-  const restartSoon = () => {
+  const restartSoon = (meanwhile?: () => Promise<unknown>) => {
+    if (meanwhile && (restarting || stopping)) throw new AppError('busy', 'Jarvis is restarting.')
     if (restarting || stopping) return
     const config = reload!()
     restarting = sleep(clock, 300)
-      .then(() => restart(config))
+      .then(() => restart(config, meanwhile))
       .catch((error) => options.onFatal?.(error))
       .finally(() => {
         restarting = undefined
@@ -147,7 +163,7 @@ export const startJarvis = async (options: StartOptions): Promise<Jarvis> => {
 
 type Options = Omit<StartOptions, 'reload' | 'onFatal'> & { clock: Clock }
 
-const startOnce = async (options: Options, onStop: OnStop, restart: (() => void) | undefined) => {
+const startOnce = async (options: Options, onStop: OnStop, restart: Surroundings['restart']) => {
   const storage = await openStorage(options, onStop)
   const { config, clock, log } = options
   const lab = config.mode === 'lab' ? await import('./lab/bring-up.ts') : undefined
@@ -178,7 +194,7 @@ export const openStorage = async (options: Options, onStop: OnStop) => {
   const db = await openDb(join(data, 'jarvis.db'), { onFull: disk.refused, onStored: disk.stored })
   onStop(() => db.close())
   const applied = migrate(db, readMigrations(join(config.root, 'migrations')))
-  if (applied.length > 0) log.info('db: migrated', { to: applied.at(-1) })
+  logMigration(log, db, applied)
   const buffer = createWriteBuffer(db, { clock, onFailure: disk.refused })
   onStop(() => buffer.close())
   const auditLog = createAuditLog({
@@ -365,6 +381,7 @@ export const serve = async (services: Services, around: Surroundings, onStop: On
   services.jobs.recover()
   scheduleTasks(services.schedule, config.timeZone, { ...services, history: cluster.history })
   scheduleReports(services)
+  scheduleSelfCare(services)
   scheduleEnvironments(services)
   scheduleProjects(services, onStop)
   services.schedule.start()

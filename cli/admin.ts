@@ -2,18 +2,18 @@
  * Account, token and backup commands: through the running server, or directly on the data folder.
  */
 
-import { mkdirSync } from 'node:fs'
+import { existsSync, mkdirSync } from 'node:fs'
 import { join } from 'node:path'
-import { createChannelStore } from '../lib/alerts/channel-store.ts'
-import { putTopicsAway } from '../lib/alerts/ntfy-topics.ts'
 import { createAuditLog } from '../lib/audit/audit-log.ts'
 import { createAuth } from '../lib/auth/auth.ts'
 import { AppError } from '../lib/base/errors.ts'
 import { createLog } from '../lib/base/log.ts'
 import { type Config, loadConfig } from '../lib/config/config.ts'
+import { inCopy } from '../lib/db/attachments.ts'
+import { backup } from '../lib/db/backup.ts'
 import { openDb } from '../lib/db/db.ts'
 import { lockFolder } from '../lib/db/lock.ts'
-import { migrate, readMigrations } from '../lib/db/migrate.ts'
+import { logMigration, migrate, readMigrations, schemaVersion } from '../lib/db/migrate.ts'
 import { createSecrets } from '../lib/secrets/secrets.ts'
 import { type Admin, createAdmin } from '../lib/setup/admin.ts'
 import type { Io } from './io.ts'
@@ -35,6 +35,23 @@ export const withAdmin = async <T>(
     if (!(error instanceof AppError) || error.kind !== 'unreachable') throw error
   }
   return inFolder(config, io, commandName, work)
+}
+
+/** Never migrates: the copy of an older database has to lead back to the older program. */
+export const backUp = async (
+  io: Io,
+  ...[file, options]: Parameters<Admin['backup']>
+): ReturnType<Admin['backup']> => {
+  const config = loadConfig({ root: io.root, env: io.env, cwd: io.cwd })
+  const source = join(config.data, 'jarvis.db')
+  if (!existsSync(source))
+    throw new AppError('not-found', `There is nothing to back up: ${source} does not exist.`, {
+      next: 'Run this as the user of Jarvis, or name its data folder with JARVIS_DATA.',
+    })
+  const newest = readMigrations(join(config.root, 'migrations')).length
+  if ((await inCopy(source, schemaVersion)) === newest)
+    return withAdmin(io, 'backup', (admin) => admin.backup(file, options))
+  return backup(source, file, { ...options, config })
 }
 
 const overSocket = (data: string): Admin => ({
@@ -63,10 +80,11 @@ const inFolder = async <T>(
   try {
     const db = await openDb(join(config.data, 'jarvis.db'))
     try {
-      migrate(db, readMigrations(join(config.root, 'migrations')))
+      const log = createLog(clock, { write: err })
+      const applied = migrate(db, readMigrations(join(config.root, 'migrations')))
+      if (applied[0] !== 1) logMigration(log, db, applied)
       const auth = createAuth({ db, clock, sessions: config.sessions })
       const auditLog = createAuditLog({ db, clock })
-      const log = createLog(clock, { write: err })
       const secrets = createSecrets({
         ...config.secrets,
         data: config.data,
@@ -75,8 +93,7 @@ const inFolder = async <T>(
         auditLog,
       })
       try {
-        if (commandName === 'backup') putTopicsAway(createChannelStore({ db, clock }), secrets.set)
-        return await work(createAdmin({ auth, auditLog, db, secrets }))
+        return await work(createAdmin({ auth, auditLog, db, config, secrets }))
       } finally {
         secrets.close()
       }

@@ -149,8 +149,8 @@ export type AppContext = {
   address?: (() => string) | undefined
   /** The state of the set-up wizard; absent in some tests. */
   setup?: WizardLock | undefined
-  /** Restarts Jarvis with the new configuration; absent if it cannot restart itself. */
-  restart?: (() => void) | undefined
+  /** Restarts Jarvis with the new configuration; absent if it cannot restart itself. `meanwhile` runs while the database is closed. */
+  restart?: ((meanwhile?: () => Promise<unknown>) => void) | undefined
   /** The reason if data cannot be stored; every page shows it as a banner. */
   failure(): string | undefined
 }

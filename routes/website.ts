@@ -10,7 +10,7 @@ import { createSite } from './index.ts'
 import { createLive } from './live/live.ts'
 
 export type Surroundings = {
-  restart?: (() => void) | undefined
+  restart?: AppContext['restart']
   lab?: LabControl | undefined
   /** The server's own address, once it listens. */
   address?: () => string

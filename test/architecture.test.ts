@@ -36,6 +36,8 @@ const arrows: Record<string, string[]> = {
     'secrets',
     'certificates',
     'environments',
+    'alerts',
+    'schedule',
   ],
   cluster: ['base', 'db', 'events', 'proxmox', 'ssh'],
   incidents: ['base', 'db', 'cluster', 'events'],

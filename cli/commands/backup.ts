@@ -1,9 +1,13 @@
-/** `jarvis backup FILE`: copies the database consistently, with or without a running server. */
+/** `jarvis backup FILE`: copies the database and the files of the data folder, with or without a running server. */
+
 import { existsSync } from 'node:fs'
 import { resolve } from 'node:path'
 import { AppError } from '../../lib/base/errors.ts'
+import { count } from '../../lib/base/format.ts'
+import { clean } from '../../lib/base/log.ts'
 import { isDiskFull } from '../../lib/db/disk-full.ts'
-import { withAdmin } from '../admin.ts'
+import { topsOf } from '../../lib/setup/restore.ts'
+import { backUp } from '../admin.ts'
 import type { Command } from '../command.ts'
 import { exit } from '../io.ts'
 
@@ -12,7 +16,7 @@ export const command: Command = {
   options: {
     'with-secrets': {
       type: 'boolean',
-      help: 'include the secret store and the keys of certificates',
+      help: 'include jarvis.yaml, tokens, keys and the secret store',
     },
   },
   words: 1,
@@ -23,14 +27,23 @@ export const command: Command = {
     if (!word) throw new AppError('invalid', 'Add the name of a new file: jarvis backup FILE.')
     const file = resolve(io.cwd, word)
     const isNew = !existsSync(file)
-    await withAdmin(io, 'backup', (admin) =>
-      admin.backup(file, { withSecrets: args.values['with-secrets'] === true }),
-    ).catch((error) => {
+    const withSecrets = args.values['with-secrets'] === true
+    const contents = await backUp(io, file, { withSecrets }).catch((error) => {
       // The copy gets its name only when it is complete; then only its audit row has failed.
       if (!isDiskFull(error) || !isNew || !existsSync(file)) throw error
       io.err('The disk with the data folder is full, so this backup is not in the audit log.')
+      return undefined
     })
-    io.out(args.values.json ? JSON.stringify({ file }) : `Written: ${file}`)
+    const { files = [], hasConfig = false, leftOut = [] } = contents ?? {}
+    const lines = [
+      `Written: ${file}`,
+      ...(files.length > 0 ? [`With ${count(files.length, 'file')}: ${topsOf(files)}.`] : []),
+      ...(hasConfig
+        ? ['With jarvis.yaml and the tokens, keys and certificates that it names.']
+        : []),
+      ...leftOut.map((what) => `Not in it: ${what}.`),
+    ]
+    io.out(args.values.json ? JSON.stringify({ file, ...contents }) : lines.map(clean).join('\n'))
     return exit.ok
   },
 }

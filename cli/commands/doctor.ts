@@ -1,7 +1,9 @@
 /**
  * `jarvis doctor`: prints what works, what is missing and how to fix it. Exit code 1 on problems.
  */
-import { existsSync } from 'node:fs'
+
+import { existsSync, mkdtempSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { type AuditLog, createAuditLog } from '../../lib/audit/audit-log.ts'
 import { clean } from '../../lib/base/log.ts'
@@ -13,6 +15,7 @@ import { createLimits } from '../../lib/safety/limits.ts'
 import { createSettings } from '../../lib/safety/settings.ts'
 import { newestBackup, runChecks, runtime } from '../../lib/setup/doctor/doctor.ts'
 import type { Finding } from '../../lib/setup/doctor/finding.ts'
+import { reportOf } from '../../lib/setup/doctor/report.ts'
 import type { SafetyStatus } from '../../lib/setup/doctor/safety.ts'
 import { acceptHostKey, type HostKeyChange } from '../../lib/setup/doctor/ssh.ts'
 import type { Brief } from '../../views/cluster/brief.ts'
@@ -21,7 +24,7 @@ import { exit, type Io } from '../io.ts'
 import { callServer } from '../socket.ts'
 
 export const command: Command = {
-  usage: ['[--full]', '--accept-host-key NAME [--fingerprint SHA256:…]'],
+  usage: ['[--full] [--report]', '--accept-host-key NAME [--fingerprint SHA256:…]'],
   options: {
     'accept-host-key': {
       type: 'string',
@@ -32,6 +35,10 @@ export const command: Command = {
       type: 'string',
       value: 'SHA256:…',
       help: 'accept only this fingerprint, without asking',
+    },
+    report: {
+      type: 'boolean',
+      help: 'also write a file for a bug report, without secrets, addresses and names',
     },
     full: { type: 'boolean', help: 'verify the whole audit log, however long it is' },
   },
@@ -55,8 +62,21 @@ export const command: Command = {
       lastBackup: (file) => withAuditLog(file, io, newestBackup),
     })
     io.out(args.values.json ? JSON.stringify(findings, null, 2) : asText(findings))
+    if (args.values.report) await writeReport(findings, io)
     return findings.some((f) => f.state === 'bad') ? exit.failure : exit.ok
   },
+}
+
+/** Into a new temporary folder: the user of a service can write to few others. */
+const writeReport = async (findings: Finding[], io: Io): Promise<void> => {
+  const isValid = !findings.some((f) => f.name === 'configuration' && f.state === 'bad')
+  const config = isValid ? loadConfig(io) : undefined
+  const text = await reportOf(findings, config, { version: io.version, print: asText })
+  const file = join(mkdtempSync(join(io.env.TMPDIR ?? tmpdir(), 'jarvis-')), 'report.txt')
+  writeFileSync(file, text)
+  io.err(
+    `For a bug report: ${file}\nSecrets, addresses and names are replaced. Read it before you share it.`,
+  )
 }
 
 /** How many of the newest audit rows are verified without `--full`; takes about half a second. */

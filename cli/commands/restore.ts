@@ -1,38 +1,81 @@
-/** `jarvis restore FILE`: replaces the database by a backup and keeps the old one beside it. */
+/** `jarvis restore FILE`: puts a backup back, and keeps what it replaces beside it. */
+
 import { join, resolve } from 'node:path'
 import { AppError } from '../../lib/base/errors.ts'
-import { restore } from '../../lib/db/backup.ts'
+import { clean } from '../../lib/base/log.ts'
+import { loadConfig } from '../../lib/config/config.ts'
+import { exists, locate } from '../../lib/config/locate.ts'
+import { isOfDemo } from '../../lib/db/backup-files.ts'
 import { lockFolder } from '../../lib/db/lock.ts'
-import { readMigrations } from '../../lib/db/migrate.ts'
+import { planRestore, type RestoreRequest } from '../../lib/setup/restore.ts'
 import type { Command } from '../command.ts'
-import { dataFolder } from '../data-folder.ts'
-import { exit } from '../io.ts'
+import { exit, type Io } from '../io.ts'
 
 export const command: Command = {
-  usage: ['FILE'],
-  options: {},
+  usage: ['FILE [--overwrite-config]'],
+  options: {
+    'overwrite-config': {
+      type: 'boolean',
+      help: 'also replace a jarvis.yaml, tokens and keys that differ from those in the backup',
+    },
+  },
   words: 1,
-  notes: 'Stop the server first. The current database is kept as jarvis.db.replaced-N.',
+  notes:
+    'Stop the server first. The current database is kept as jarvis.db.replaced-N, other files as NAME.replaced.',
   async run(args, io) {
     const [word] = args.words
     if (!word) throw new AppError('invalid', 'Add the file of the backup: jarvis restore FILE.')
-    const data = dataFolder(io)
+    const request = {
+      file: resolve(io.cwd, word),
+      root: io.root,
+      given: givenSecrets(io),
+      overwriteConfig: args.values['overwrite-config'] === true,
+      howToOverwrite: 'with --overwrite-config',
+    }
+    const { data, configFile } = placesFor(request.file, io)
     const lock = await lockFolder(data, 'restore')
     try {
-      const newest = readMigrations(join(io.root, 'migrations')).length
-      const target = join(data, 'jarvis.db')
-      const { kept, files } = await restore(resolve(io.cwd, word), target, newest)
-      const words = [
-        `Restored: ${target}`,
-        ...(files.length > 0 ? [`with ${files.join(', ')}`] : []),
+      const plan = await planRestore({ ...request, data, configFile })
+      const { files, config, notes, warnings } = plan
+      const [restored, kept = null] = [join(data, 'jarvis.db'), await plan.apply()]
+      const lines = [
+        `Restored: ${restored}`,
+        ...notes,
         ...(kept ? [`The old database is kept: ${kept}`] : []),
-      ].join('. ')
+        ...warnings,
+      ]
       io.out(
-        args.values.json ? JSON.stringify({ restored: target, kept: kept ?? null, files }) : words,
+        args.values.json
+          ? JSON.stringify({ restored, kept, files, config: config ?? null, warnings })
+          : lines.map(clean).join('\n'),
       )
     } finally {
       lock.release()
     }
     return exit.ok
   },
+}
+
+/**
+ * Without a configuration, other commands use demo mode. On a new machine a backup must not end up there,
+ * so only one that was made in demo mode does.
+ */
+const placesFor = (file: string, io: Io): Pick<RestoreRequest, 'data' | 'configFile'> => {
+  const placeIn = (env: Io['env']) => locate({ ...io, env: { ...io.env, ...env } })
+  const real = placeIn({ JARVIS_SETUP: '1' })
+  const { JARVIS_SETUP, JARVIS_LAB, JARVIS_CONFIG } = io.env
+  const mayBeDemo = !JARVIS_CONFIG && !exists(real.file!)
+  const isDemo = JARVIS_SETUP !== '1' && (JARVIS_LAB === '1' || (mayBeDemo && isOfDemo(file)))
+  return isDemo
+    ? { data: placeIn({ JARVIS_LAB: '1' }).data }
+    : { data: real.data, configFile: real.file }
+}
+
+/** A configuration that is missing or invalid gives none, and must not prevent a restore. */
+const givenSecrets = (io: Io): string[] => {
+  try {
+    return loadConfig(io).secrets.given.map(({ name }) => name)
+  } catch {
+    return []
+  }
 }

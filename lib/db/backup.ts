@@ -1,25 +1,35 @@
-/** Backs up the database while the server runs, and restores it while the server is stopped. */
+/** Backs up the database and the files of the data folder, also while the server runs. */
 
-import { chmodSync, copyFileSync, existsSync, renameSync, rmSync, writeFileSync } from 'node:fs'
+import { existsSync, readFileSync, renameSync, rmSync, statSync, writeFileSync } from 'node:fs'
 import { createRequire } from 'node:module'
-import { dirname, resolve } from 'node:path'
+import { dirname, join, resolve } from 'node:path'
 import { Worker } from 'node:worker_threads'
 import { AppError, messageOf } from '../base/errors.ts'
-import { attachFiles, detachFiles, inCopy, privateFilesIn, putBack } from './attachments.ts'
-import { openDb } from './db.ts'
+import type { Config } from '../config/config.ts'
+import { type Attached, attachFiles, inCopy } from './attachments.ts'
+import { configFilesOf } from './backup-config.ts'
+import { DEMO_ID, dataFilesIn } from './backup-files.ts'
+import { prepareRestore } from './backup-restore.ts'
+import { removeDb } from './db.ts'
+import { isDiskFull } from './disk-full.ts'
 import { maskCopy } from './mask-copy.ts'
-import { schemaVersion } from './migrate.ts'
+
+export type BackupOptions = { withSecrets?: boolean | undefined; config?: Config | undefined }
+
+/** `files` are relative to the data folder; `leftOut` is for people. */
+export type BackupContents = { files: string[]; hasConfig: boolean; leftOut: string[] }
 
 /**
- * Writes a compact, consistent copy of `source` to `file` (`vacuum into`); never overwrites. Runs
- * in a worker thread, because libsql blocks its thread. Uses a temporary name until the copy is
- * complete. `withSecrets`: also the private files beside the database; otherwise secrets in it are masked.
+ * Writes a compact, consistent copy of `source` to `file` (`vacuum into`); never overwrites, and never
+ * changes `source`. Runs in a worker thread, because libsql blocks its thread. Uses a temporary name until
+ * the copy is complete. `withSecrets`: also private files and the configuration; otherwise secrets in the
+ * database are masked.
  */
 export const backup = async (
   source: string,
   file: string,
-  { withSecrets = false }: { withSecrets?: boolean | undefined } = {},
-): Promise<void> => {
+  { withSecrets = false, config }: BackupOptions = {},
+): Promise<BackupContents> => {
   if (existsSync(file))
     throw new AppError('conflict', `${file} already exists.`, { next: 'Choose a new file.' })
   const folder = dirname(resolve(file))
@@ -27,16 +37,30 @@ export const backup = async (
   const part = `${file}.part`
   rmSync(part, { force: true })
   try {
+    const data = dirname(source)
+    const settings = config ? configFilesOf(config) : { files: [], sources: [] }
+    const except = [...settings.sources, ...(config ? [config.backups.folder] : [])]
+    const { paths, leftOut } = dataFilesIn(data, { withSecrets, except })
+    const configFiles = withSecrets ? settings.files : []
     // `vacuum into` accepts an empty file, so the copy is private from its first byte.
     writeFileSync(part, '', { mode: 0o600, flag: 'wx' })
     await vacuumInto(source, part)
-    const data = dirname(source)
-    if (withSecrets) await attachFiles(part, data, privateFilesIn(data))
-    else await inCopy(part, maskCopy)
+    await inCopy(part, async (db) => {
+      if (!withSecrets) await maskCopy(db)
+      attachFiles(db, contentsOf(data, paths, configFiles))
+      db.exec(`pragma application_id = ${config?.mode === 'lab' ? DEMO_ID : 0}`)
+      // Leaves a single file, without a write-ahead log beside it.
+      db.exec('pragma journal_mode = delete')
+    })
     renameSync(part, file)
+    return {
+      files: paths,
+      hasConfig: configFiles.length > 0,
+      leftOut: [...(withSecrets ? outsideOf(config) : [SECRETS]), ...leftOut],
+    }
   } catch (cause) {
     removeDb(part)
-    const full = /full|No space left/i.test(messageOf(cause))
+    const full = isDiskFull(cause) || /disk is full/.test(messageOf(cause))
     throw new AppError(
       'failed',
       `The backup failed: ${full ? `the disk of ${folder} is full` : messageOf(cause)}.`,
@@ -48,6 +72,30 @@ export const backup = async (
       },
     )
   }
+}
+
+const SECRETS =
+  'jarvis.yaml, Proxmox tokens, the SSH key, certificates and the secret store (add --with-secrets)'
+
+/** What the configuration uses and no backup holds. */
+const outsideOf = (config: Config | undefined): string[] => {
+  const dns = config?.server.acme?.dns
+  return [
+    ...(config?.secrets.given ?? [])
+      .filter(({ source }) => source.startsWith('JARVIS_'))
+      .map(({ source }) => `the variable ${source}`),
+    ...(config?.ssh.identity.agent ? ['the keys of the SSH agent'] : []),
+    ...(dns?.startsWith('/') ? [`the program ${dns}`] : []),
+  ]
+}
+
+function* contentsOf(data: string, paths: string[], more: Attached[]): Generator<Attached> {
+  for (const path of paths) {
+    const stat = statSync(join(data, path), { throwIfNoEntry: false })
+    if (stat)
+      yield { path, content: readFileSync(join(data, path)), isProgram: (stat.mode & 0o100) > 0 }
+  }
+  yield* more
 }
 
 const COPYING = `
@@ -67,73 +115,12 @@ const vacuumInto = (source: string, part: string) =>
     worker.once('exit', (code) => fail(new Error(`the copying thread ended with ${code}`)))
   })
 
-/**
- * Replaces `target` by a backup after checking it. The old database is kept as `TARGET.replaced-N`,
- * even if it is damaged. Private files in the backup go beside it. The caller holds the lock of the data
- * folder. Returns what was kept and which private files were written.
- */
+/** Replaces `target` and the files beside it. The caller holds the lock of the data folder. */
 export const restore = async (
   file: string,
   target: string,
   newest: number,
 ): Promise<{ kept: string | undefined; files: string[] }> => {
-  if (!existsSync(file)) throw new AppError('not-found', `${file} does not exist.`)
-  const fresh = `${target}.incoming`
-  try {
-    removeDb(fresh)
-    copyFileSync(file, fresh)
-    chmodSync(fresh, 0o600)
-    await check(fresh, file, newest)
-    const files = await detachFiles(fresh)
-    for (const end of ['-wal', '-shm']) rmSync(fresh + end, { force: true })
-    const kept = existsSync(target) ? await keepCopy(target) : undefined
-    // The old write-ahead log is moved away first, so that it is never applied to the new file.
-    renameSync(fresh, target)
-    putBack(files, dirname(target))
-    return { kept, files: files.map(({ path }) => path) }
-  } finally {
-    removeDb(fresh)
-  }
-}
-
-const check = async (copy: string, name: string, newest: number) => {
-  const db = await openDb(copy)
-  try {
-    const verdict = db.first<{ integrity_check: string }>('pragma integrity_check')
-    if (verdict?.integrity_check !== 'ok')
-      throw new AppError('broken', `${name} is damaged: ${verdict?.integrity_check}`)
-    const version = schemaVersion(db)
-    if (version === 0) throw new AppError('invalid', `${name} is not a backup of Jarvis.`)
-    if (version > newest)
-      throw new AppError('conflict', `${name} was made by a newer Jarvis (schema ${version}).`)
-  } finally {
-    db.close()
-  }
-}
-
-/** Copies before it deletes, so that an interruption never leaves no database. */
-const keepCopy = async (target: string): Promise<string> => {
-  await checkpoint(target)
-  let n = 1
-  while (existsSync(`${target}.replaced-${n}`)) n += 1
-  const kept = `${target}.replaced-${n}`
-  for (const end of ['', '-wal', '-shm'])
-    if (existsSync(target + end)) copyFileSync(target + end, kept + end)
-  for (const end of ['-wal', '-shm']) rmSync(target + end, { force: true })
-  return kept
-}
-
-/** Writes the log into the old file; if that fails, the damaged file is kept with its log. */
-const checkpoint = async (target: string) => {
-  try {
-    const old = await openDb(target)
-    old.exec('pragma wal_checkpoint(truncate)')
-    old.close()
-  } catch {
-    return
-  }
-}
-
-const removeDb = (file: string) => {
-  for (const end of ['', '-wal', '-shm']) rmSync(file + end, { force: true })
+  const { apply, files } = await prepareRestore(file, target, newest)
+  return { kept: await apply(), files }
 }

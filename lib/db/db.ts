@@ -4,6 +4,7 @@
  * cut at NUL, `get` adds a key, `readonly` is ignored. Upstream: tursodatabase/libsql-js #60 and
  * #114.
  */
+import { rmSync, statSync } from 'node:fs'
 import type Database from 'libsql'
 import { AppError } from '../base/errors.ts'
 import { diskFullError } from './disk-full.ts'
@@ -62,6 +63,11 @@ export type DbOptions = { onFull?: (appError: AppError) => void; onStored?: () =
  * because a confirmed write must survive a power cut.
  */
 export const openDb = async (file: string, options: DbOptions = {}): Promise<Db> => {
+  // SQLite would take it for a new database, and delete the log beside it.
+  if (statSync(file, { throwIfNoEntry: false })?.size === 0)
+    throw new AppError('broken', `The database ${file} is empty: its content is lost.`, {
+      next: 'Restore a backup: ./jarvis restore FILE. To start anew instead, delete the file.',
+    })
   const { default: Driver } = (await import('libsql')) as { default: typeof Database }
   try {
     return wrap(new Driver(file, { timeout: 5000 }), file, options)
@@ -174,4 +180,9 @@ export const toDbError = (cause: unknown, file: string): AppError => {
       next: 'Restore a backup: ./jarvis restore FILE.',
     })
   return new AppError('broken', `The database reported an error: ${text}`, { cause })
+}
+
+/** Deletes the file with its write-ahead log. */
+export const removeDb = (file: string): void => {
+  for (const end of ['', '-wal', '-shm']) rmSync(file + end, { force: true })
 }

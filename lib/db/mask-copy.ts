@@ -2,6 +2,7 @@
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import { valueWithoutSecrets, withoutSecrets } from '../base/mask/mask.ts'
 import type { Db, Value } from './db.ts'
+import { schemaVersion } from './migrate.ts'
 
 /**
  * Columns that record what was typed or answered. Settings, notes and the input of jobs must stay exact to
@@ -17,6 +18,9 @@ const HISTORY: Record<string, readonly string[]> = {
   claude_runs: ['options', 'text', 'warning'],
   conversation_words: ['text'],
   conversations: ['title'],
+  // Before schema 15, the names of actions and conversation_words.
+  deeds: ['args', 'label', 'text'],
+  talk_words: ['text'],
   events: ['payload'],
   incident_log: ['text'],
   incidents: ['evidence'],
@@ -36,19 +40,32 @@ export const maskCopy = async (db: Db): Promise<void> => {
   for (const [table, columns] of Object.entries(HISTORY))
     changes += await maskTable(db, table, columns)
   // An index of words keeps deleted ones until it is merged.
-  if (changes > 0)
-    db.exec(`insert into conversation_words (conversation_words) values ('optimize')`)
-  // Leaves a single file, without a write-ahead log beside it.
-  db.exec('pragma synchronous = full; pragma journal_mode = delete')
+  for (const index of ['conversation_words', 'talk_words'])
+    if (changes > 0 && hasTable(db, index))
+      db.exec(`insert into ${index} (${index}) values ('optimize')`)
+  if (hasTable(db, 'alert_channels')) maskOldChannels(db)
+  db.exec('pragma synchronous = full')
+}
+
+const hasTable = (db: Db, name: string): boolean =>
+  db.first('select 1 from sqlite_schema where name = ?', [name]) !== undefined
+
+/** Until its first start with this program, a database has topics of ntfy, and before schema 38 addresses in errors. */
+const maskOldChannels = (db: Db): void => {
+  db.exec(`update alert_channels set settings = json_remove(settings, '$.topic')`)
+  if (schemaVersion(db) < 38)
+    db.exec(`update alert_channels set error = '***' where error is not null;
+      update alerts set error = '***' where error is not null`)
 }
 
 /** Returns the number of changed cells. */
-const maskTable = async (db: Db, table: string, columns: readonly string[]): Promise<number> => {
+const maskTable = async (db: Db, table: string, wanted: readonly string[]): Promise<number> => {
   const all = db.all<{ name: string; pk: number }>(
     'select name, pk from pragma_table_info(?) order by pk',
     [table],
   )
-  if (all.length === 0) return 0
+  const columns = wanted.filter((column) => all.some(({ name }) => name === column))
+  if (columns.length === 0) return 0
   const primary = all.filter(({ pk }) => pk > 0).map(({ name }) => name)
   const keys = primary.length > 0 ? primary : ['rowid']
   const compared = (sign: string) => `(${keys}) ${sign} (${keys.map(() => '?')})`

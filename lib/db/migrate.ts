@@ -5,6 +5,7 @@
 import { existsSync, readdirSync, readFileSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { AppError } from '../base/errors.ts'
+import type { Log } from '../base/log.ts'
 import type { Db } from './db.ts'
 
 export type Migration = { version: number; name: string; sql: string }
@@ -47,11 +48,11 @@ export const migrate = (db: Db, migrations: Migration[]): number[] => {
   const missing = migrations.filter((m) => m.version > current)
   if (missing.length === 0) return []
   if (current > 0 && db.file !== ':memory:') copyBefore(db, current)
-  for (const m of missing) apply(db, m)
+  for (const m of missing) apply(db, m, current)
   return missing.map((m) => m.version)
 }
 
-const apply = (db: Db, m: Migration) => {
+const apply = (db: Db, m: Migration, before: number) => {
   try {
     db.tx(() => {
       db.exec(m.sql)
@@ -63,13 +64,23 @@ const apply = (db: Db, m: Migration) => {
       `Migration ${m.version} (${m.name}) failed; nothing was changed.`,
       {
         cause,
-        next: `A copy of the previous database is in ${copyName(db, m.version - 1)}.`,
+        next: `A copy of the previous database is in ${copyName(db, before)}.`,
       },
     )
   }
 }
 
 const copyName = (db: Db, version: number) => `${db.file}.before-${version + 1}`
+
+/** Names the copy that leads back to the previous program. `applied`: what `migrate` has returned. */
+export const logMigration = (log: Log, db: Db, applied: readonly number[]): void => {
+  const [first] = applied
+  if (first === undefined) return
+  log.info('db: migrated', {
+    to: applied.at(-1),
+    ...(first > 1 && { copy: copyName(db, first - 1) }),
+  })
+}
 
 const copyBefore = (db: Db, version: number) => {
   const copy = copyName(db, version)

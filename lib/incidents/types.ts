@@ -90,7 +90,7 @@ export type Scene = {
 }
 
 export type OwnFailure = {
-  part: 'disk' | 'audit' | 'memory' | 'mail' | 'model' | 'rule'
+  part: 'disk' | 'audit' | 'memory' | 'mail' | 'model' | 'rule' | 'backup' | 'heartbeat'
   text: string
 }
 

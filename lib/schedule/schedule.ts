@@ -180,7 +180,7 @@ const timesOf = (interval: Interval): ScheduledTask['nextAfter'] => {
   }
 }
 
-const lastOf = (db: Db | undefined, name: string): Partial<ScheduledTaskState> => {
+export const lastOf = (db: Db | undefined, name: string): Partial<ScheduledTaskState> => {
   const row = db?.first<{ last_run: number; result: string; took: number }>(
     'select last_run, result, took from schedule where name = ?',
     [name],

@@ -2,6 +2,7 @@
  * Manages tokens, accounts and backups for the command line, through the control socket or
  * directly.
  */
+
 import type { AuditLog } from '../audit/audit-log.ts'
 import type { Account } from '../auth/accounts.ts'
 import { type Auth, covers, type Scope } from '../auth/auth.ts'
@@ -10,7 +11,8 @@ import type { Key } from '../auth/tokens.ts'
 import { AppError } from '../base/errors.ts'
 import type { Bus } from '../base/event-bus.ts'
 import type { By } from '../base/requester.ts'
-import { backup } from '../db/backup.ts'
+import type { Config } from '../config/config.ts'
+import { type BackupContents, backup } from '../db/backup.ts'
 import type { Db } from '../db/db.ts'
 import type { Events } from '../events/types.ts'
 import type { SecretInfo, Secrets } from '../secrets/secrets.ts'
@@ -59,13 +61,15 @@ export type Admin = {
   setSecret(request: NewSecret): Promise<void>
   removeSecret(name: string): Promise<void>
   /** Writes a copy to an absolute path that must not exist yet. */
-  backup(file: string, options?: { withSecrets?: boolean | undefined }): Promise<void>
+  backup(file: string, options?: { withSecrets?: boolean | undefined }): Promise<BackupContents>
 }
 
 type Options = {
   auth: Auth
   auditLog: Pick<AuditLog, 'write'>
   db: Db
+  /** Without it, backups hold no configuration. */
+  config?: Config | undefined
   secrets: Pick<Secrets, 'list' | 'set' | 'remove'>
   /** Absent without a server. */
   bus?: Pick<Bus<Events>, 'emit'> | undefined
@@ -76,7 +80,7 @@ const BY = 'command line'
 const byOf = (person: Proven | undefined): By =>
   person ? { by: person.name, byKind: 'person' } : { by: BY, byKind: BY }
 
-export const createAdmin = ({ auth, auditLog, db, secrets, bus }: Options): Admin => {
+export const createAdmin = ({ auth, auditLog, db, config, secrets, bus }: Options): Admin => {
   /**
    * Writes the audit row before the result is returned, so that no reported change lacks its row.
    */
@@ -156,7 +160,7 @@ export const createAdmin = ({ auth, auditLog, db, secrets, bus }: Options): Admi
       audited(
         'database.backup',
         { file, ...(options?.withSecrets && { with: 'secrets' }) },
-        await backup(db.file, file, options),
+        await backup(db.file, file, { ...options, config }),
       ),
   }
 }

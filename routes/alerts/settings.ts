@@ -2,6 +2,7 @@
 
 import * as z from 'zod'
 import { secretNameOf } from '../../lib/alerts/alerts.ts'
+import { missingSecretOf } from '../../lib/alerts/missing-secrets.ts'
 import { topicNameOf } from '../../lib/alerts/ntfy-topics.ts'
 import {
   type ChannelSettings,
@@ -41,7 +42,12 @@ const modelOf = async (
   more: Partial<AlertsPage> = {},
 ): Promise<AlertsPage> => {
   const { alerts, secrets, clock, config } = app
-  const channels = alerts.channels()
+  const channels = alerts.channels().map((channel) => {
+    const error = secrets && missingSecretOf(channel, secrets.has)
+    return error
+      ? { ...channel, error, failingSince: channel.failingSince ?? clock.now() }
+      : channel
+  })
   return {
     now: clock.now(),
     timeZone: config.timeZone,

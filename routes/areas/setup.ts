@@ -1,6 +1,15 @@
 import type { Route } from '../http/route.ts'
 import { showLab, switchScenario } from '../setup/lab.ts'
+import { restoreBackup, showRestore } from '../setup/restore.ts'
 import { showSetup, showStage, takeStep } from '../setup/setup.ts'
 
 /** Set-up and the simulated cluster. */
-export const routes = (): Route[] => [showSetup, showStage, takeStep, showLab, switchScenario]
+export const routes = (): Route[] => [
+  showSetup,
+  showRestore,
+  restoreBackup,
+  showStage,
+  takeStep,
+  showLab,
+  switchScenario,
+]

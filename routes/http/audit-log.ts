@@ -11,6 +11,7 @@ export type Action =
   | 'alert-channel.remove'
   | 'alert-quiet-hours.change'
   | 'chat.delete'
+  | 'database.restore'
   | 'https.authority'
   | 'https.off'
   | 'https.on'

@@ -195,8 +195,7 @@ export const createLocal = ({ admin, ...app }: LocalContext): App => {
 
   router.post('/local/backup', async (c) => {
     const { file: target, ...options } = await read(c.req, file)
-    await admin.backup(target, options)
-    return sendJson(c, {})
+    return sendJson(c, await admin.backup(target, options))
   })
 
   router.get('/local/secrets', async (c) => sendJson(c, await admin.listSecrets()))

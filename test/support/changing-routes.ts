@@ -80,7 +80,7 @@ export const exceptions: Record<string, string> = {
     /settings/login/second-passkey /settings/login/codes /settings/login/passkey-options
     /settings/login/passkeys /settings/login/passkeys/:id /settings/login/provider`,
   'a setting of Jarvis itself': `
-    /look /settings/appearance /settings/ssh /settings/models /settings/models/:kind/disconnect
+    /setup/restore /look /settings/appearance /settings/ssh /settings/models /settings/models/:kind/disconnect
     /settings/secrets /settings/secrets/:name /settings/https/switch /settings/https/authority
     /settings/https/renew /settings/alerts /settings/alerts/quiet-hours /settings/alerts/topics
     /settings/alerts/:id /settings/alerts/:id/remove /settings/automation/level

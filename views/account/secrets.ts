@@ -24,6 +24,7 @@ export type SecretsPage = {
 /** Secrets that Jarvis uses by itself, and what for. */
 const known: Record<string, string> = {
   'claude-key': 'API key of Claude',
+  'heartbeat-url': 'Ping URL of Healthchecks, or push URL of Uptime Kuma',
   'local-key': 'API key of the local model',
   'speech-key': 'API key of the server that reads aloud',
   'transcription-key': 'API key of the server that transcribes',

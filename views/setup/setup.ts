@@ -95,7 +95,8 @@ const addressForm = ({ agreed, typed, file, before }: SetupPage) => html`${alrea
   placeholder="192.168.1.10" autocapitalize="none" autocomplete="off" spellcheck="false" required aria-describedby="address-hint"></p>
 <p class="hint" id="address-hint">Host or host:port. The default port is 8006.</p>
 <p>${button({ text: 'Show its certificate', kind: 'primary' })}</p>
-</form>`
+</form>
+<p>Moving from another machine? <a href="${paths.setup('restore')}">Restore a backup</a></p>`
 
 const already = (file: string, before: string | undefined) => {
   if (before === undefined) return ''

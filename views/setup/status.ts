@@ -51,7 +51,7 @@ ${m.tokens.map(({ id, roles }) => html`<li><code>${shown(id)}</code> for ${roles
 </section>
 <p>${linkButton({ text: 'Run all checks', href: paths.setup('checks') })}</p>
 <p>To connect another cluster, new tokens or another node, run the wizard again. Nothing changes before the last step, and the old file is kept.</p>
-<p>${linkButton({ text: 'Run the wizard', href: paths.setup('address') })}</p>`,
+<p>${linkButton({ text: 'Run the wizard', href: paths.setup('address') })} ${linkButton({ text: 'Restore a backup', href: paths.setup('restore') })}</p>`,
 })
 
 const words = { ok: 'ok', warn: 'warning', bad: 'failed' }

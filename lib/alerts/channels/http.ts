@@ -50,7 +50,7 @@ export const postJson = async (post: Post): Promise<void> => {
 }
 
 /** `fetch` refuses `user:password@` in an address; browsers and curl send it as a header (RFC 7617). */
-const splitLogin = (url: string): { address: URL; login: Record<string, string> } => {
+export const splitLogin = (url: string): { address: URL; login: Record<string, string> } => {
   const address = new URL(url)
   const pair = percentDecoded(`${address.username}:${address.password}`)
   address.username = ''
@@ -62,7 +62,7 @@ const splitLogin = (url: string): { address: URL; login: Record<string, string> 
 /** Without the path, which may contain a key. */
 const hostOf = (url: string) => (URL.canParse(url) ? new URL(url).host : 'The address')
 
-const reasonOf = (cause: unknown): string => {
+export const reasonOf = (cause: unknown): string => {
   const { message, cause: inner } = cause as Error & { cause?: { code?: string } }
   return inner?.code ?? message
 }

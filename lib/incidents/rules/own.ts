@@ -24,6 +24,8 @@ const says = {
   mail: 'cannot send alerts',
   model: 'cannot reach a language model',
   rule: 'cannot check everything',
+  backup: 'cannot write its nightly backup',
+  heartbeat: 'cannot send its heartbeat',
 }
 
 const nextSteps = {
@@ -33,6 +35,8 @@ const nextSteps = {
   mail: 'Send a test message in Settings, Alerts.',
   model: 'Check the address and the key of the model.',
   rule: 'This is a bug in Jarvis. Please report it.',
+  backup: 'Make room, or correct backups.folder in jarvis.yaml. It is tried every hour.',
+  heartbeat: 'Check the monitor, and heartbeat-url in Settings, Secrets.',
 }
 
 export const ownRules: readonly Rule[] = [failing]

@@ -1,15 +1,18 @@
 /** Checks the runtime, the data folder, the database and the port. */
+
 import { accessSync, constants, existsSync, statfsSync, statSync } from 'node:fs'
 import { createServer } from 'node:net'
 import { dirname, join } from 'node:path'
 import { age, bytes } from '../../base/format.ts'
 import type { Config } from '../../config/config.ts'
+import { inCopy } from '../../db/attachments.ts'
 import { openDb } from '../../db/db.ts'
 import { holderOf } from '../../db/lock.ts'
 import { schemaVersion } from '../../db/migrate.ts'
 import { checkAuditLog } from './audit.ts'
 import type { DoctorOptions } from './doctor.ts'
 import { bad, checked, type Finding, ok, warn } from './finding.ts'
+import { checkTasks } from './self-care.ts'
 
 const MIN_NODE_VERSION = 20
 const FREE_WARN_BYTES = 1024 ** 3
@@ -101,6 +104,7 @@ export const checkDatabase = async (config: Config, options: DoctorOptions): Pro
     ...findings,
     ...(await checked('audit log', () => checkAuditLog(file, config, options))),
     ...(await checked('backup', () => lastBackup(file, options))),
+    ...(await checked('nightly backup', () => inCopy(file, (db) => checkTasks(db, config)))),
   ]
 }
 

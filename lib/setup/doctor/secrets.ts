@@ -1,19 +1,34 @@
-/** Checks that the secret store can be read and holds what the configuration needs. */
+/** Checks that the secret store can be read and holds what the configuration and the channels need. */
+import { existsSync } from 'node:fs'
+import { join } from 'node:path'
+import { channelsWithoutSecret } from '../../alerts/missing-secrets.ts'
 import type { Config } from '../../config/config.ts'
+import { inCopy } from '../../db/attachments.ts'
 import { storedNames } from '../../secrets/secrets.ts'
-import { type Finding, ok, warn } from './finding.ts'
+import { bad, type Finding, ok, warn } from './finding.ts'
 
-export const checkSecrets = ({ data, secrets }: Config): Finding[] => {
+export const checkSecrets = async ({ data, secrets }: Config): Promise<Finding[]> => {
   const stored = storedNames(data)
-  const missing = secrets.needed.filter(
-    (name) => !stored.includes(name) && !secrets.given.some((given) => given.name === name),
-  )
-  if (missing.length === 0) return [ok('secrets', `${stored.length} stored; none is missing.`)]
-  return missing.map((name) =>
-    warn(
-      'secrets',
-      `The configuration needs ${name}, which is not set.`,
-      `./jarvis secret set ${name}`,
-    ),
-  )
+  const has = (name: string) =>
+    stored.includes(name) || secrets.given.some((given) => given.name === name)
+  const file = join(data, 'jarvis.db')
+  // A broken database is reported by its own finding.
+  const channels = existsSync(file)
+    ? await inCopy(file, (db) => channelsWithoutSecret(db, has)).catch(() => [])
+    : []
+  const findings = [
+    ...secrets.needed
+      .filter((name) => !has(name))
+      .map((name) =>
+        warn(
+          'secrets',
+          `The configuration needs ${name}, which is not set.`,
+          `./jarvis secret set ${name}`,
+        ),
+      ),
+    ...channels.map((text) => bad('secrets', text, 'Open Settings, Alerts.')),
+  ]
+  return findings.length > 0
+    ? findings
+    : [ok('secrets', `${stored.length} stored; none is missing.`)]
 }

@@ -1,0 +1,25 @@
+/** Checks how the nightly backup and the heartbeat ended last. */
+import { HEARTBEAT } from '../../alerts/heartbeat.ts'
+import type { Config } from '../../config/config.ts'
+import { NIGHTLY_BACKUP } from '../../db/backup-nightly.ts'
+import type { Db } from '../../db/db.ts'
+import { lastOf } from '../../schedule/schedule.ts'
+import { bad, type Finding, warn } from './finding.ts'
+
+export const checkTasks = (db: Db, { backups }: Config): Finding[] => {
+  const [backup = 'ok', heartbeat = 'ok'] = [NIGHTLY_BACKUP, HEARTBEAT].map(
+    (task) => lastOf(db, task).lastResult,
+  )
+  const findings: Finding[] = []
+  if (backup !== 'ok' && backups.count > 0)
+    findings.push(
+      bad(
+        'nightly backup',
+        backup,
+        'Make room, or correct backups.folder. It is tried every hour.',
+      ),
+    )
+  if (heartbeat !== 'ok')
+    findings.push(warn('heartbeat', heartbeat, './jarvis secret set heartbeat-url'))
+  return findings
+}
