@@ -43,6 +43,11 @@ export const backUp = async (
   ...[file, options]: Parameters<Admin['backup']>
 ): ReturnType<Admin['backup']> => {
   const config = loadConfig({ root: io.root, env: io.env, cwd: io.cwd })
+  try {
+    return await overSocket(config.data).backup(file, options)
+  } catch (error) {
+    if (!(error instanceof AppError) || error.kind !== 'unreachable') throw error
+  }
   const source = join(config.data, 'jarvis.db')
   if (!existsSync(source))
     throw new AppError('not-found', `There is nothing to back up: ${source} does not exist.`, {
@@ -50,7 +55,7 @@ export const backUp = async (
     })
   const newest = readMigrations(join(config.root, 'migrations')).length
   if ((await inCopy(source, schemaVersion)) === newest)
-    return withAdmin(io, 'backup', (admin) => admin.backup(file, options))
+    return inFolder(config, io, 'backup', (admin) => admin.backup(file, options))
   return backup(source, file, { ...options, config })
 }
 

@@ -102,8 +102,14 @@ const COPYING = `
 const { parentPort, workerData } = require('node:worker_threads')
 const Database = require(workerData.driver)
 const db = new Database(workerData.source, { timeout: 5000 })
-db.prepare('vacuum into ?').run([workerData.part])
-db.close()
+try {
+  db.prepare('vacuum into ?').run([workerData.part])
+} catch (error) {
+  // An error of libsql loses its message on the way out of a thread.
+  throw new Error(error.message)
+} finally {
+  db.close()
+}
 parentPort.postMessage('done')`
 
 const vacuumInto = (source: string, part: string) =>

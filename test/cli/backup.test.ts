@@ -238,7 +238,7 @@ backups('the gap is told once, the heartbeat needs polls, and a failed backup is
       resources.failure = undefined
       await tasks.get(HEARTBEAT)!()
       assert.equal(t.calls, ['POST /ping/abc'])
-      assert.match(told.map((m) => m.subject).join(), /^Jarvis was down for 2 ?h[^,]*$/)
+      assert.match(told.map((m) => m.subject).join(), /^Jarvis was down for 2\sh[^,]*$/)
       await tasks.get(NIGHTLY_BACKUP)!().catch((error) => (lastResult = error.message))
       assert.equal(
         watchers.flatMap((watcher) => watcher()).map(({ part }) => part),

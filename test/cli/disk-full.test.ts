@@ -181,6 +181,8 @@ full('on a full disk alerts leave, refusals name it, and a backup elsewhere succ
       assert.is(backup.code, 0, backup.err)
       assert.ok(existsSync(file))
     })
+    const beside = await run(['backup', join(folder, 'copy.db')], { env })
+    assert.match(beside.err, /the disk of .* is full.*more free space/s)
     await stop()
     fill(join(folder, 'more ballast'))
     const again = launch(['serve'], env)

@@ -11,6 +11,7 @@ import * as assert from 'uvu/assert'
 import { generateVAPIDKeys } from 'web-push'
 import * as z from 'zod'
 import { createPush } from '../../../lib/alerts/channels/push.ts'
+import { sendHeartbeat } from '../../../lib/alerts/heartbeat.ts'
 import { channelKinds } from '../../../lib/alerts/types.ts'
 import { createOpenId } from '../../../lib/auth/provider/open-id.ts'
 import { systemClock as clock } from '../../../lib/base/clock.ts'
@@ -125,6 +126,8 @@ const places: Record<string, Place> = {
     model(w, 'local-key', secret, {
       local: { url: w.echo.url, model: 'm', loadMinutes: 1, firstMinutes: 1, pauseSeconds: 9 },
     }),
+  heartbeat: (w, secret) =>
+    sendHeartbeat(stored(w, 'heartbeat-url', `${w.echo.url}/ping/${secret}`)()),
   speech: (w, secret) => voice(w, 'speech-key', secret).speak('Hello.'),
   transcription: (w, secret) => voice(w, 'transcription-key', secret).transcribe(silence(0.1)),
   async oidc(w, secret) {
@@ -184,6 +187,7 @@ const SOURCES: Record<string, string> = {
   'lib/voice/voice.ts': 'speech transcription',
   'lib/wiring/claude.ts': 'environment claude',
   'lib/wiring/environments.ts': 'environment',
+  'lib/wiring/self-care.ts': 'heartbeat',
   'routes/alerts/this-device.ts': 'push',
   'cluster.tokens.secret': 'proxmox',
   'llm.claude.apiKey': 'claude',
