@@ -61,6 +61,12 @@ const allowed: Use[] = [
     reason: 'names of public domains',
   },
   { word: 'wish', file: /^test\/.*\.test\.ts$/, text: /As you wish/, reason: 'what a model says' },
+  {
+    word: '',
+    file: /^lib\/db\/mask-copy\.ts$/,
+    text: /deeds|talk_words/,
+    reason: 'tables of the first release',
+  },
 ]
 
 const SOURCES = /\.(ts|js|css|md|yaml|sql|html)$/

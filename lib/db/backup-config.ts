@@ -82,7 +82,7 @@ export const planConfig = (
   const original = files.find(({ path }) => path === ITSELF)?.content
   if (!original) return { writes: [], differing: [] }
   const folder = dirname(target)
-  const staysAsItIs = hasContent(target, original) && !overwrite
+  const isKept = hasContent(target, original) && !overwrite
   const document = parseDocument(Buffer.from(original).toString('utf8'))
   let isEdited = false
   const named = files.flatMap(({ path, content }): Attached[] => {
@@ -92,7 +92,7 @@ export const planConfig = (
     const place = typeof given === 'string' ? resolve(folder, given) : undefined
     if (place && hasContent(place, content)) return []
     if (place && BESIDE.test(relative(folder, place))) return [{ path: place, content }]
-    if (staysAsItIs && (!place || existsSync(place))) return []
+    if (isKept && (!place || existsSync(place))) return []
     const moved = `secrets/${setting.replace(/File$/, '').replaceAll('.', '-')}`
     document.setIn(setting.split('.'), moved)
     isEdited = true

@@ -175,14 +175,14 @@ full('on a full disk alerts leave, refusals name it, and a backup elsewhere succ
     assert.is(subjects[0], 'Jarvis cannot save anything')
     assert.match(subjects[1]!, /^agent1 /)
 
+    const beside = await run(['backup', join(folder, 'copy.db')], { env })
+    assert.match(beside.err, /the disk of .* is full.*more free space/s)
     await withFolder(async (elsewhere) => {
       const file = join(elsewhere, 'copy.db')
       const backup = await run(['backup', file], { env })
       assert.is(backup.code, 0, backup.err)
       assert.ok(existsSync(file))
     })
-    const beside = await run(['backup', join(folder, 'copy.db')], { env })
-    assert.match(beside.err, /the disk of .* is full.*more free space/s)
     await stop()
     fill(join(folder, 'more ballast'))
     const again = launch(['serve'], env)

@@ -170,6 +170,7 @@ const tabs =
 const settings: Screen[] = [
   ...plain('/settings', ...tabs.split(' ').map((tab) => `/settings/${tab}`), '/trust', '/setup'),
   screen('setup-checks', '/setup/:stage', '/setup/checks'),
+  ...plain('/setup/restore'),
   screen(
     'settings-factors',
     '/settings/login',
