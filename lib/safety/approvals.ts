@@ -60,7 +60,7 @@ export type NewApproval = Pick<
     kind: string
     from: string
     family?: string | undefined
-    token?: string | undefined
+    tokenId?: string | undefined
   }
 }
 
@@ -408,7 +408,7 @@ const insert = (
       kind: request.by.kind,
       from: request.by.from,
       family: request.by.family,
-      token: request.by.token,
+      token: request.by.tokenId,
       now,
       expires: now + REQUEST_LIFETIME_MS,
     },

@@ -110,7 +110,7 @@ export const createApprovalFlow = (options: Options) => {
         kind: caller.kind,
         from: caller.from,
         family: limitedAs(caller),
-        token: caller.token?.id,
+        tokenId: caller.token?.id,
       },
     })
     const { id, label, target } = approval
