@@ -1,9 +1,10 @@
-/** `npm run build`: bundles the program and its packages, with their compiled code (docs/decisions/0033). */
+/** `npm run build`: bundles the program and its packages into dist/ (docs/decisions/0033). */
 import {
   cpSync,
   existsSync,
   mkdirSync,
   readdirSync,
+  readFileSync,
   rmSync,
   utimesSync,
   writeFileSync,
@@ -11,95 +12,85 @@ import {
 import { basename, dirname, join, resolve } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { parseArgs } from 'node:util'
-import { build, stop } from 'esbuild'
-import { minutes } from '../lib/base/clock.ts'
-import { messageOf } from '../lib/base/errors.ts'
-import { canCache, type Part, writeArchive } from './bundle/archive.ts'
-import { collectLicences } from './bundle/licences.ts'
-import { forNode } from './bundle/link.ts'
-import { createLoader } from './bundle/loader.ts'
-import { sourceLists } from './bundle/source-lists.ts'
-import { split } from './bundle/split.ts'
-import type * as WarmUp from './bundle/warm-up.ts'
+import { build } from 'esbuild'
+import { BROWSER_FOLDER, filesOfPackages } from '../routes/http/static-files.ts'
+import { collectLicences } from './licences.ts'
 
-const ENTRIES = ['cli/main.ts', 'cli/bundle/warm-up.ts']
-const [MAIN, WARM_UP] = [0, 1]
 const SHIPPED = 'lib/environments/files/shipped'
 /** Files that modules expect beside themselves. */
 const DATA = ['lib/llm/prices.yaml', 'lib/chat/persona.md', SHIPPED]
+/** What CommonJS packages expect of their module. */
+const COMMONJS = [
+  'import{createRequire as __requireOf}from"node:module";import{fileURLToPath as __pathOf}from"node:url";',
+  'var require=__requireOf(import.meta.url),__dirname=__pathOf(new URL(".",import.meta.url));',
+].join('')
 
 const root = fileURLToPath(new URL('..', import.meta.url))
 const { values } = parseArgs({ options: { outfile: { type: 'string' } } })
 const outfile = resolve(values.outfile ?? `${root}dist/jarvis.js`)
 const folder = dirname(outfile)
-const inFolder = (name: string) => join(folder, name)
+const inFolder = (name: string): string => join(folder, name)
 
-/** Without its entry, a bundle whose build has failed is not started. */
-const removeOldEntry = () => {
-  mkdirSync(folder, { recursive: true })
-  rmSync(outfile, { force: true })
-}
-
-const copyDataFiles = () => {
-  for (const path of DATA) cpSync(join(root, path), inFolder(basename(path)), { recursive: true })
-}
-
-const writeSourceLists = (imports: Map<string, string[]>) => {
-  const shipped = readdirSync(join(root, SHIPPED)).map((name) => `${SHIPPED}/${name}`)
-  mkdirSync(inFolder('sources'), { recursive: true })
-  for (const [command, paths] of sourceLists(imports, ['package-lock.json', ...DATA, ...shipped]))
-    writeFileSync(inFolder(`sources/${command}`), paths.join('\n'))
-}
-
-/** Runs every part but the one that would run a command, and adds what V8 has compiled. */
-const compiled = async (parts: Part[]): Promise<Part[]> => {
-  const { load, cacheOf } = createLoader((id) => parts[id]!, outfile)
-  await (load(WARM_UP) as typeof WarmUp).warmUp().catch((error) => {
-    console.error(`The trial start failed, so less code is compiled ahead: ${messageOf(error)}`)
-  })
-  // Taken now: what the other parts compile in them would only slow down the start.
-  const ofStart = parts.map((_, id) => cacheOf(id))
-  return parts.map((part, id) => {
-    if (id !== MAIN) load(id)
-    return { ...part, cache: ofStart[id] ?? cacheOf(id) }
-  })
-}
-
-const writeEntry = () => {
-  if (!existsSync(inFolder('package.json')))
-    writeFileSync(inFolder('package.json'), '{ "type": "commonjs" }\n')
-  const entryPoints = [join(root, 'cli/bundle/entry.ts')]
-  return build({
-    ...forNode,
-    entryPoints,
-    bundle: true,
-    format: 'cjs',
-    minifyWhitespace: false,
-    outfile,
-  })
+/** A running server still loads the chunks of the last build, so those stay, except in a package. */
+const removeOldChunks = (): void => {
+  const isPacking = process.env.npm_command === 'pack' || !existsSync(inFolder('chunks.txt'))
+  const kept = new Set(isPacking ? [] : readFileSync(inFolder('chunks.txt'), 'utf8').split('\n'))
+  for (const name of readdirSync(folder))
+    if (/^(chunk-.*\.js|jarvis\.parts|sources)$/.test(name) && !kept.has(name))
+      rmSync(inFolder(name), { recursive: true })
 }
 
 // A soft limit for esbuild, whose garbage would otherwise overfill a machine with 512 MB.
 process.env.GOMEMLIMIT ??= '160MiB'
 
-// A trial start that hangs must not hold up `npm ci`.
-setTimeout(() => {
-  throw new Error('The build has not ended after ten minutes.')
-}, minutes(10)).unref()
-
 const started = new Date()
-removeOldEntry()
-const { parts, imports, inputs } = await split(root, ENTRIES)
-// Frees its memory for the next steps; it starts again for the entry.
-await stop()
-copyDataFiles()
-writeSourceLists(imports)
-writeFileSync(inFolder('LICENCES.txt'), collectLicences(root, inputs))
-writeArchive(inFolder('jarvis.parts'), canCache ? await compiled(parts) : parts)
-await writeEntry()
+mkdirSync(folder, { recursive: true })
+// Without its entry, a bundle whose build has failed is not started.
+rmSync(outfile, { force: true })
+removeOldChunks()
+const { metafile, outputFiles } = await build({
+  absWorkingDir: root,
+  entryPoints: { [basename(outfile, '.js')]: 'cli/main.ts' },
+  outdir: folder,
+  chunkNames: 'chunk-[hash]',
+  bundle: true,
+  splitting: true,
+  format: 'esm',
+  platform: 'node',
+  target: 'node20',
+  // libsql is native. So are the optional addons of ssh2, which works without them.
+  external: ['libsql', 'cpu-features', '*.node'],
+  banner: { js: COMMONJS },
+  // Names stay, so that stack traces in the log are readable.
+  minifyWhitespace: true,
+  minifySyntax: true,
+  legalComments: 'none',
+  logLevel: 'warning',
+  metafile: true,
+  write: false,
+})
+
+const inputs = Object.keys(metafile.inputs)
+const forBrowsers = filesOfPackages(root)
+const chunks = outputFiles.filter(({ path }) => path !== outfile)
+for (const { path, contents } of chunks) writeFileSync(path, contents)
+writeFileSync(inFolder('chunks.txt'), chunks.map(({ path }) => basename(path)).join('\n'))
+for (const path of DATA) cpSync(join(root, path), inFolder(basename(path)), { recursive: true })
+for (const file of forBrowsers)
+  cpSync(join(root, 'node_modules', file), join(folder, BROWSER_FOLDER, file))
+writeFileSync(
+  inFolder('LICENCES.txt'),
+  collectLicences(root, [...inputs, ...forBrowsers.map((file) => `node_modules/${file}`)]),
+)
+const sources = [
+  ...['package-lock.json', ...DATA],
+  ...readdirSync(join(root, SHIPPED)).map((name) => `${SHIPPED}/${name}`),
+  ...inputs.filter((path) => !path.includes('node_modules')),
+]
+writeFileSync(inFolder('sources.txt'), sources.join('\n'))
+writeFileSync(inFolder('package.json'), '{ "type": "module" }\n')
+writeFileSync(outfile, outputFiles.find(({ path }) => path === outfile)!.contents)
 // A source that was saved during the build is newer than the bundle.
 utimesSync(outfile, started, started)
-const kB = Math.round(parts.reduce((sum, { source }) => sum + source.length, 0) / 1000)
-console.log(
-  `${outfile}: ${kB} kB in ${parts.length} parts, in ${Date.now() - started.getTime()} ms`,
-)
+const kB = Math.round(outputFiles.reduce((sum, { contents }) => sum + contents.length, 0) / 1000)
+console.log(`${outfile}: ${kB} kB in ${outputFiles.length} files`)

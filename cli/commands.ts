@@ -12,6 +12,14 @@ export const commands: Record<string, Entry> = {
     summary: 'connect a Proxmox VE cluster and write jarvis.yaml',
     load: () => import('./commands/setup.ts'),
   },
+  service: {
+    summary: 'install Jarvis as a systemd service, or remove it',
+    load: () => import('./commands/service.ts'),
+  },
+  update: {
+    summary: 'update the service from a package; returns to the old version if that fails',
+    load: () => import('./commands/update.ts'),
+  },
   doctor: {
     summary: 'check the installation and show how to fix each problem',
     load: () => import('./commands/doctor.ts'),

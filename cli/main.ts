@@ -4,7 +4,6 @@ import { terminal } from './terminal.ts'
 
 // Files of Jarvis hold secrets or their hashes: only this user may read them.
 process.umask?.(0o077)
-// No top-level await: the bundle runs this file as a script.
 void runCommand(process.argv.slice(2), terminal()).then((code) => {
   // Flush standard output before the process exits: a pipe may still hold data.
   process.stdout.write('', () => process.exit(code))

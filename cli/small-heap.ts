@@ -1,13 +1,18 @@
+import { totalmem } from 'node:os'
 import { setFlagsFromString } from 'node:v8'
+
+/** The flags save 60 to 100 MB with 800 guests, and cost two thirds more CPU time. */
+const SMALL_BYTES = 2 ** 30
 
 /**
  * V8 sizes its heap for the machine: it lets garbage grow to four times the live data, plus 32 MB or
- * more for new objects. A server that mostly waits can afford to collect earlier. Sets no limit.
- * Call it right after the start: code that was cached under other flags is compiled again, and the
- * room for new objects, once the first poll has grown it, stays that large.
+ * more for new objects. With 1 GiB or less, for the machine or the control group, it collects earlier.
+ * Sets no limit. Call it right after the start: the room for new objects, once the first poll has grown
+ * it, stays that large.
  */
 export const keepHeapSmall = (): void => {
   if (process.versions.bun || process.versions.deno) return
+  if (Math.min(totalmem(), process.constrainedMemory() || Infinity) > SMALL_BYTES) return
   setFlagsFromString('--heap-growing-percent=30')
   setFlagsFromString('--semi-space-growth-factor=1')
   setFlagsFromString('--optimize-for-size')

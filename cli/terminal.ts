@@ -8,7 +8,7 @@ import { AppError, toAppError } from '../lib/base/errors.ts'
 import { lazy } from '../lib/base/lazy.ts'
 import type { Io } from './io.ts'
 
-// Both cli/terminal.ts and the bundle dist/jarvis.js lie one folder below the root.
+// Both cli/terminal.ts and the files of the bundle lie one folder below the root.
 const root = fileURLToPath(new URL('..', import.meta.url))
 
 export const terminal = (): Io => {

@@ -68,7 +68,7 @@ const arrows: Record<string, string[]> = {
   wiring: ['base', 'lib'],
   views: ['base'],
   routes: ['base', 'views', 'lib'],
-  cli: ['base', 'views', 'lib', 'lab', 'jarvis'],
+  cli: ['base', 'views', 'routes', 'lib', 'lab', 'jarvis'],
   jarvis: ['base', 'views', 'routes', 'lib', 'lab', 'cli'],
   lab: ['base'],
 }

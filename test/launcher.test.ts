@@ -2,11 +2,8 @@
 import { spawnSync } from 'node:child_process'
 import {
   copyFileSync,
-  cpSync,
-  existsSync,
   mkdirSync,
   mkdtempSync,
-  readFileSync,
   rmSync,
   symlinkSync,
   utimesSync,
@@ -23,16 +20,15 @@ const launcher = suite<{ dir: string }>('launcher')
 /** A checkout of three files, each of which prints its own name. */
 launcher.before.each((t) => {
   t.dir = mkdtempSync(join(tmpdir(), 'jarvis-launcher-'))
-  for (const folder of ['cli', 'lib/deep', 'dist/sources'])
+  for (const folder of ['cli', 'lib/deep', 'dist'])
     mkdirSync(join(t.dir, folder), { recursive: true })
   copyFileSync(join(root, 'jarvis'), join(t.dir, 'jarvis'))
   writeFileSync(join(t.dir, 'package.json'), '{"type":"module"}')
   writeFileSync(join(t.dir, 'cli/main.ts'), "const word: string = 'sources'\nconsole.log(word)\n")
   writeFileSync(join(t.dir, 'lib/deep/room.ts'), '')
   writeFileSync(join(t.dir, 'dist/jarvis.js'), "console.log('bundle')\n")
-  writeFileSync(join(t.dir, 'dist/package.json'), '{"type":"commonjs"}')
-  writeFileSync(join(t.dir, 'dist/sources/all'), 'cli/main.ts\nlib/deep/room.ts')
-  writeFileSync(join(t.dir, 'dist/sources/status'), 'cli/main.ts')
+  writeFileSync(join(t.dir, 'dist/package.json'), '{"type":"module"}')
+  writeFileSync(join(t.dir, 'dist/sources.txt'), 'cli/main.ts\nlib/deep/room.ts')
   symlinkSync(join(root, 'node_modules'), join(t.dir, 'node_modules'))
   for (const file of ['cli/main.ts', 'lib/deep/room.ts']) at(t.dir, file, 100)
   at(t.dir, 'dist/jarvis.js', 200)
@@ -58,11 +54,16 @@ launcher('a bundle older than any source, however deep, is not used', ({ dir }) 
   at(dir, 'lib/deep/room.ts', 300)
   assert.is(launch(dir).said, 'sources')
 })
-launcher('only the sources of the command count; all do if it has no list', ({ dir }) => {
-  at(dir, 'lib/deep/room.ts', 300)
-  assert.is(launch(dir, 'status').said, 'bundle')
-  for (const word of ['env', '../jarvis.js']) assert.is(launch(dir, word).said, 'sources')
-})
+launcher(
+  'a package has no sources: it runs its bundle, or says that it is incomplete',
+  ({ dir }) => {
+    rmSync(join(dir, 'cli'), { recursive: true })
+    at(dir, 'lib/deep/room.ts', 300)
+    assert.is(launch(dir).said, 'bundle')
+    rmSync(join(dir, 'dist'), { recursive: true })
+    assert.match(launch(dir).complained, 'this package is incomplete')
+  },
+)
 launcher('without a bundle the sources are used', ({ dir }) => {
   rmSync(join(dir, 'dist'), { recursive: true })
   assert.is(launch(dir).said, 'sources')
@@ -79,22 +80,6 @@ launcher('without packages it says which command to run', ({ dir }) => {
 const prepare = (cwd: string) =>
   spawnSync('npm', ['run', '--silent', 'prepare'], { cwd, encoding: 'utf8' })
 
-launcher('after npm ci the bundle is used', ({ dir }) => {
-  const parts = ['jarvis.ts', 'cli', 'lib', 'routes', 'views', 'lab', 'package.json']
-  for (const name of [...parts, 'package-lock.json', 'migrations', 'static']) {
-    rmSync(join(dir, name), { recursive: true, force: true })
-    cpSync(join(root, name), join(dir, name), { recursive: true })
-  }
-  rmSync(join(dir, 'dist'), { recursive: true })
-  const { status, stderr } = prepare(dir)
-  assert.is(status, 0, stderr)
-  assert.not.ok(existsSync(join(dir, 'data')), 'the trial start leaves nothing behind')
-  // Without it the sources cannot start.
-  rmSync(join(dir, 'cli/main.ts'))
-  const { said, complained } = launch(dir, '--help')
-  assert.match(said, 'serve', complained)
-  assert.match(readFileSync(join(dir, 'dist/LICENCES.txt'), 'utf8'), /==== hono [^=]+Permission/)
-})
 launcher('npm ci succeeds where the bundle cannot be built, and says so in one line', ({ dir }) => {
   copyFileSync(join(root, 'package.json'), join(dir, 'package.json'))
   const { status, stdout, stderr } = prepare(dir)

@@ -1,9 +1,10 @@
 /** `jarvis lab`: runs the simulated cluster alone, for other clients. Listens on loopback only. */
 import { mkdirSync, writeFileSync } from 'node:fs'
-import { join, resolve } from 'node:path'
+import { join } from 'node:path'
 import type { Lab } from '../../lab/lab.ts'
 import { AppError } from '../../lib/base/errors.ts'
 import { createLog } from '../../lib/base/log.ts'
+import { placesOf } from '../../lib/config/locate.ts'
 import { type Command, numberOf, textOf } from '../command.ts'
 import { exit, type Io } from '../io.ts'
 
@@ -60,8 +61,8 @@ export const command: Command = {
   },
 }
 
-const storeCa = ({ ca }: Lab, { env, cwd, root }: Io): string => {
-  const data = env.JARVIS_DATA ? resolve(cwd, env.JARVIS_DATA) : join(root, 'data')
+const storeCa = ({ ca }: Lab, io: Io): string => {
+  const { data } = placesOf(io)
   mkdirSync(join(data, 'lab'), { recursive: true, mode: 0o700 })
   const file = join(data, 'lab', 'ca.pem')
   writeFileSync(file, ca)

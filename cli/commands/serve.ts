@@ -4,6 +4,7 @@ import type { Jarvis } from '../../jarvis.ts'
 import { createLog, type Log } from '../../lib/base/log.ts'
 import { paths } from '../../lib/base/urls.ts'
 import { type Config, loadConfig } from '../../lib/config/config.ts'
+import { isPackage, placesOf } from '../../lib/config/locate.ts'
 import type { Command } from '../command.ts'
 import { exit, type Io } from '../io.ts'
 import { keepHeapSmall } from '../small-heap.ts'
@@ -31,6 +32,8 @@ export const command: Command = {
       write: io.err,
       least: io.env.JARVIS_DEBUG ? 'debug' : 'info',
     })
+    if (isPackage(io.root))
+      log.info('serve: files', { data: config.data, config: placesOf(io).config })
     const stopped = listenForStop(io)
     const { startJarvis } = await import('../../jarvis.ts')
     const { version, clock } = io

@@ -3,9 +3,10 @@
  * options answer them for scripts.
  */
 import { existsSync } from 'node:fs'
-import { dirname, join, resolve } from 'node:path'
+import { resolve } from 'node:path'
 import { AppError } from '../../lib/base/errors.ts'
 import { clean } from '../../lib/base/log.ts'
+import { isPackage, placesOf as ownPlaces } from '../../lib/config/locate.ts'
 import { type Learned, learnCertificate } from '../../lib/proxmox/tls.ts'
 import type { RoleToken } from '../../lib/setup/apply-plan.ts'
 import { draftConfig } from '../../lib/setup/config-text.ts'
@@ -101,8 +102,8 @@ export const command: Command = {
 }
 
 const configFile = (args: Args, { root, env, cwd }: Io): string => {
-  const named = textOf(args, 'file') ?? env.JARVIS_CONFIG
-  return named ? resolve(cwd, named) : join(root, 'jarvis.yaml')
+  const named = textOf(args, 'file')
+  return named ? resolve(cwd, named) : ownPlaces({ root, env, cwd }).config
 }
 
 /** Prints the commands for a root shell; asks nothing. */
@@ -196,9 +197,9 @@ const finish = async (args: Args, io: Io, result: Result): Promise<number> => {
     )
   else io.out(`Written: ${file}`)
   if (args.values.start || (await wantsStart(io))) return start(file, io)
-  io.err(
-    `Start it: ${dirname(file) === io.root.replace(/\/$/, '') ? '' : `JARVIS_CONFIG=${file} `}./jarvis serve`,
-  )
+  const usual = ownPlaces({ ...io, env: { ...io.env, JARVIS_CONFIG: undefined } }).config
+  const program = isPackage(io.root) ? 'jarvis' : './jarvis'
+  io.err(`Start it: ${file === usual ? '' : `JARVIS_CONFIG=${file} `}${program} serve`)
   return missing.length ? exit.failure : exit.ok
 }
 

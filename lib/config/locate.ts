@@ -1,6 +1,7 @@
 /** Where configuration and data lie. Reads no file, so that commands that only ask the server start fast. */
 import { lstatSync } from 'node:fs'
-import { join, resolve } from 'node:path'
+import { homedir } from 'node:os'
+import { isAbsolute, join, resolve } from 'node:path'
 import { AppError } from '../base/errors.ts'
 import type { Config, Environment, LoadOptions } from './config.ts'
 
@@ -10,11 +11,32 @@ export const locate = ({
   env,
   cwd = root,
 }: LoadOptions): Pick<Config, 'mode' | 'file' | 'data'> => {
-  const pathFrom = (value: string | undefined, fallback: string) =>
-    value ? resolve(cwd, value) : join(root, fallback)
-  const { mode, file } = chooseMode(env, pathFrom(env.JARVIS_CONFIG, 'jarvis.yaml'))
-  const data = pathFrom(env.JARVIS_DATA, 'data')
+  const { config, data } = placesOf({ root, env, cwd })
+  const { mode, file } = chooseMode(env, config)
   return { mode, file, data: mode === 'lab' ? join(data, 'lab') : data }
+}
+
+/** An installed package, which npm replaces as a whole, as opposed to a checkout. */
+export const isPackage = (root: string): boolean =>
+  exists(join(root, 'dist/jarvis.js')) && !exists(join(root, 'jarvis.ts'))
+
+/**
+ * The configuration file and the data folder, whether they exist or not: as the environment names them,
+ * else beside a checkout, else in the user's folders (XDG Base Directory Specification 0.8).
+ */
+export const placesOf = ({ root, env, cwd = root }: LoadOptions) => {
+  const place = (named: string | undefined, name: string, usual: () => string): string => {
+    if (named) return resolve(cwd, named)
+    return !isPackage(root) || exists(join(root, name)) ? join(root, name) : usual()
+  }
+  const xdg = (named: string | undefined, usual: string) =>
+    join(named && isAbsolute(named) ? named : join(env.HOME || homedir(), usual), 'jarvis')
+  return {
+    config: place(env.JARVIS_CONFIG, 'jarvis.yaml', () =>
+      join(xdg(env.XDG_CONFIG_HOME, '.config'), 'jarvis.yaml'),
+    ),
+    data: place(env.JARVIS_DATA, 'data', () => xdg(env.XDG_DATA_HOME, '.local/share')),
+  }
 }
 
 /** Decides between a real cluster, demo mode and set-up. */

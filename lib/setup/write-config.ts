@@ -5,11 +5,12 @@ import {
   copyFileSync,
   existsSync,
   linkSync,
+  mkdirSync,
   renameSync,
   rmSync,
   writeFileSync,
 } from 'node:fs'
-import { dirname } from 'node:path'
+import { basename, dirname } from 'node:path'
 import { AppError } from '../base/errors.ts'
 import { type Environment, loadConfig } from '../config/config.ts'
 
@@ -47,9 +48,11 @@ export const writeConfig = (file: string, text: string, { root, overwrite, env }
   }
 }
 
-/** Throws `failed` if the folder of the file is not writable. */
+/** Throws `failed` if the folder of the file is not writable. Makes a missing `~/.config/jarvis`. */
 export const demandWritable = (file: string): void => {
   try {
+    if (basename(dirname(file)) === 'jarvis')
+      mkdirSync(dirname(file), { recursive: true, mode: 0o700 })
     accessSync(dirname(file), constants.W_OK | constants.X_OK)
   } catch (error) {
     throw toWriteError(error, file)

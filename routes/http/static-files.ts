@@ -7,6 +7,7 @@ import { existsSync, readdirSync, readFileSync } from 'node:fs'
 import { extname, join } from 'node:path'
 import { lazy } from '../../lib/base/lazy.ts'
 import { paths } from '../../lib/base/urls.ts'
+import { isPackage } from '../../lib/config/locate.ts'
 import { fonts, hudSheets, joined } from '../../views/components/stylesheets.ts'
 import type { Encoding } from '../compress.ts'
 import {
@@ -30,6 +31,21 @@ const vendored: Record<string, string[]> = {
   'xterm-fit.js': ['@xterm/addon-fit/lib/addon-fit.mjs'],
   'xterm-search.js': ['@xterm/addon-search/lib/addon-search.mjs'],
   'xterm-links.js': ['@xterm/addon-web-links/lib/addon-web-links.mjs'],
+}
+
+/** Where the build copies the files from node_modules, which a package does not have. */
+export const BROWSER_FOLDER = 'browser'
+
+/** Every file from node_modules that browsers get. */
+export const filesOfPackages = (root: string): string[] => {
+  const novnc: string[] = []
+  const read = (file: string) => {
+    novnc.push(file)
+    return readFileSync(join(root, 'node_modules', file))
+  }
+  addNovnc(read, (name) => name)
+  const editor = Object.entries(editorPackages).map(([name, file]) => join(name, file))
+  return [...Object.values(fonts), ...Object.values(vendored).flat(), ...editor, ...novnc]
 }
 
 /** Scripts of every page, in this order: components.js and live.js listen for the start of htmx. */
@@ -78,7 +94,8 @@ const createAssets = (root: string): Assets => {
         lazy(() => assetOf(type, read())),
       )
   }
-  const modules = (file: string) => readFileSync(join(root, 'node_modules', file))
+  const packages = isPackage(root) ? join(root, 'dist', BROWSER_FOLDER) : join(root, 'node_modules')
+  const modules = (file: string) => readFileSync(join(packages, file))
   const url = (name: string) => paths.asset(hashed(name, files.get(name)?.().hash))
   const find = (name: string) => {
     // The names of its 50 files are known only from their imports.

@@ -13,6 +13,9 @@ import { CACHE, noContainers } from './containers.ts'
 /** A program, the Debian package that brings it, and the test files that need it. */
 type Need = { path: string; pack: string; wantedBy: RegExp; after?: string }
 
+/** Test files that boot the Debian system of the lab. */
+const BOOTS = /test\/(lib\/environments\/real|package)/
+
 const needs: Need[] = [
   { path: '/usr/bin/chromium', pack: 'chromium', wantedBy: /test\/(browser|views)\// },
   {
@@ -27,7 +30,7 @@ const needs: Need[] = [
     wantedBy: /test\/(lib\/ssh|lib\/terminals|routes\/terminals|sshd|cli\/drill)|terminal/,
     after: 'systemctl disable ssh',
   },
-  { path: '/usr/bin/git', pack: 'git', wantedBy: /test\/lib\/(projects|claude)/ },
+  { path: '/usr/bin/git', pack: 'git', wantedBy: /test\/(lib\/(projects|claude)|package)/ },
   {
     path: '/usr/bin/tmux',
     pack: 'tmux',
@@ -36,8 +39,9 @@ const needs: Need[] = [
   {
     path: '/usr/sbin/debootstrap',
     pack: 'debootstrap',
-    wantedBy: /test\/lib\/environments\/real/,
+    wantedBy: BOOTS,
   },
+  { path: '/usr/bin/systemd-nspawn', pack: 'systemd-container', wantedBy: /test\/package/ },
   {
     path: '/usr/bin/caddy',
     pack: 'caddy',
@@ -60,7 +64,7 @@ const needs: Need[] = [
 
 export const prepareMachine = async (files: string[]): Promise<void> => {
   installPackages(files)
-  if (files.some((file) => file.includes('environments/real')) && !noContainers()) {
+  if (files.some((file) => BOOTS.test(file)) && !noContainers()) {
     const log = createLog(systemClock, { write: (line) => console.log(line) })
     await prepareSystem(CACHE, log).catch((error) => console.log(errorText(toAppError(error))))
   }

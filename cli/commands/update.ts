@@ -1,0 +1,39 @@
+/** `jarvis update PACKAGE`: updates the service, and goes back if the new version does not work. */
+import { existsSync } from 'node:fs'
+import { resolve } from 'node:path'
+import { AppError } from '../../lib/base/errors.ts'
+import { isPackage } from '../../lib/config/locate.ts'
+import type { Command } from '../command.ts'
+import { exit } from '../io.ts'
+import { CURRENT, requireRootOnSystemd } from '../service/layout.ts'
+import { BACKUP, beginUpdate, finishUpdate, outcomeOfUpdate } from '../service/update.ts'
+import { versionIn } from '../service/versions.ts'
+
+export const command: Command = {
+  usage: ['PACKAGE'],
+  options: { finish: { type: 'boolean', help: 'only for jarvis-update.service' } },
+  words: 1,
+  notes:
+    'PACKAGE is a file from npm pack, or its address. Jarvis backs up, switches, checks the new version, and returns to the old version and data if that fails.',
+  async run({ words: [source], values }, io) {
+    if (!source && !values.finish)
+      throw new AppError('invalid', 'Add the package file or its address: jarvis update PACKAGE.')
+    if (!existsSync(CURRENT))
+      throw new AppError('conflict', 'Jarvis is not installed as a service here.', {
+        next: `Make a backup, then run: ${isPackage(io.root) ? 'npm install -g PACKAGE' : 'git pull && npm ci'}`,
+      })
+    requireRootOnSystemd('update PACKAGE')
+    if (!source) return finishUpdate(io.clock, io.err).then(() => exit.ok)
+    const begun = await beginUpdate(/^https?:\/\//.test(source) ? source : resolve(io.cwd, source))
+    const [from, to] = [versionIn(begun.from), versionIn(begun.to)]
+    io.err(`Updating from ${from} to ${to}. It goes on if this terminal is closed.`)
+    const { step, why } = await outcomeOfUpdate(io.clock)
+    if (step !== 'updated')
+      throw new AppError('failed', `Not updated to ${to}. ${why}`, {
+        next: `Version ${from} is in place. More: journalctl -u jarvis -u jarvis-update`,
+      })
+    const done = `Updated to ${to}. The backup from before is ${BACKUP}`
+    io.out(values.json ? JSON.stringify({ from, to, backup: BACKUP }) : done)
+    return exit.ok
+  },
+}
