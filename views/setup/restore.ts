@@ -26,7 +26,7 @@ Nightly backups are in <code>${shown(folder)}</code>.</p>
 <p><label for="password">Your password</label> <input id="password" name="password" type="password" autocomplete="current-password" required></p>
 <p>${button({ text: 'Restore and restart', kind: 'primary' })}</p>
 </form>
-<p><a href="${paths.setup()}">Back to the set-up</a></p>
+<p><a class="btn" href="${paths.setup()}">Back to the set-up</a></p>
 </section>`,
 })
 
