@@ -86,6 +86,8 @@ packaged(
         return response.text()
       }
       await get(welcome)
+      // The list of common passwords is a CommonJS package that is loaded at its first use.
+      await sh('echo "slow lanterns over Kyoto 7" | ~/.local/bin/jarvis user add alice', as)
       const files = [
         'htmx.js',
         'hud.js',

@@ -2,8 +2,10 @@
  * Hashes passwords with scrypt. The parameters are stored with each hash, so that they can be
  * raised. Hashing is queued, because each hash takes 32 MiB and 0.2 s of a core.
  */
+
 import { type ScryptOptions, scrypt, timingSafeEqual } from 'node:crypto'
 import { AppError } from '../base/errors.ts'
+import { exportsOf } from '../base/exports-of.ts'
 import type { Random } from './secret.ts'
 
 export type Cost = { N: number; r: number; p: number }
@@ -132,7 +134,7 @@ const LOOKALIKES: Record<string, string> = {
 
 /** Also typed twice, with lookalikes, or with a few signs and digits around it. The list takes 0.1 s to load. */
 const commonFault = async (password: string): Promise<string | undefined> => {
-  const { dictionary } = await import('@zxcvbn-ts/language-common')
+  const { dictionary } = exportsOf(await import('@zxcvbn-ts/language-common'))
   const bare = password.replace(/^[\p{P}\p{S}]{1,3}|[\p{P}\p{S}]{1,3}$/gu, '')
   const stem = bare.replace(/[\p{P}\p{S}]?\d{1,4}$/u, '')
   const forms = [password, bare, stem, password.replace(/^(.+?)\1+$/, '$1')].flatMap((form) => [

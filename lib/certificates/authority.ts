@@ -2,9 +2,11 @@
  * Makes certificates: Jarvis' own authority, certificates signed by it, and requests for others. The
  * package for it is loaded with the first use.
  */
+
 import { createPrivateKey, KeyObject, randomBytes, webcrypto } from 'node:crypto'
 import { isIP } from 'node:net'
 import { days } from '../base/clock.ts'
+import { exportsOf } from '../base/exports-of.ts'
 import { type HostNames, PRIVATE_NETWORKS } from './names.ts'
 
 /** A certificate and its private key, both as PEM. */
@@ -21,7 +23,7 @@ const ALGORITHM = { name: 'ECDSA', namedCurve: 'P-256', hash: 'SHA-256' }
 const load = async () => {
   // The package fails without these definitions and does not load them itself.
   await import('reflect-metadata')
-  const x509 = await import('@peculiar/x509')
+  const x509 = exportsOf(await import('@peculiar/x509'))
   x509.cryptoProvider.set(webcrypto as never)
   return x509
 }

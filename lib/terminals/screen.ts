@@ -3,8 +3,10 @@
  * redrawn at any time. Raw output is not replayed, because a terminal would type its answers to old
  * queries into the shell (coder/coder#3666).
  */
+
 import type { Terminal as Headless } from '@xterm/headless'
 import type { Clock } from '../base/clock.ts'
+import { exportsOf } from '../base/exports-of.ts'
 import { createBacklog } from './backlog.ts'
 import type { Size } from './viewer-types.ts'
 
@@ -24,12 +26,6 @@ type Options = { clock: Clock; size: Size; onAnswer(text: string): void; onDrawn
 
 // Lines; 12 bytes per cell, so 3 MB for 120 columns.
 const SCROLLBACK = 2000
-
-/**
- * The packages are CommonJS: exports are in `default` under Node, but not under tsx and in the
- * bundle.
- */
-const exportsOf = <T extends object>(module: T): T => (module as { default?: T }).default ?? module
 
 /**
  * Loaded on first use: costs 40 ms and 9 MB (Node 20), and is not needed if all hosts have tmux.

@@ -1,7 +1,9 @@
 /** What the page needs to add the browser that shows it as a channel. */
+
 import { PUSH_KEYS } from '../../lib/alerts/alerts.ts'
 import type { PushKeys } from '../../lib/alerts/channels/push.ts'
 import { browserName } from '../../lib/auth/sessions.ts'
+import { exportsOf } from '../../lib/base/exports-of.ts'
 import type { ThisDevice } from '../../views/alerts/this-device.ts'
 import type { AppContext } from '../context.ts'
 import type { Ctx } from '../http/respond.ts'
@@ -23,7 +25,7 @@ export const thisDevice = async (c: Ctx, app: AppContext): Promise<ThisDevice> =
 const pushKey = async ({ secrets }: AppContext): Promise<string | undefined> => {
   if (!secrets) return undefined
   if (!secrets.has(PUSH_KEYS)) {
-    const { generateVAPIDKeys } = await import('web-push')
+    const { generateVAPIDKeys } = exportsOf(await import('web-push'))
     secrets.set(PUSH_KEYS, JSON.stringify(generateVAPIDKeys()), 'Jarvis')
   }
   const stored = secrets.read(PUSH_KEYS, { usedBy: 'Settings, Alerts' })

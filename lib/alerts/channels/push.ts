@@ -7,6 +7,7 @@ import type { RequestOptions } from 'web-push'
 import * as z from 'zod'
 import { hours, seconds } from '../../base/clock.ts'
 import { messageOf } from '../../base/errors.ts'
+import { exportsOf } from '../../base/exports-of.ts'
 import { withoutSecrets } from '../../base/mask/mask.ts'
 import { harmless } from '../../base/sanitize.ts'
 import { type ChannelType, DeliveryError, type Message } from '../types.ts'
@@ -51,7 +52,7 @@ export const createPush = ({ keys, agent }: PushOptions): ChannelType => ({
     const to = subscriptionIn(secret)
     const pair = keys()
     if (!to || !pair) throw new DeliveryError('The device must be added again.', true)
-    const { sendNotification } = await import('web-push')
+    const { sendNotification } = exportsOf(await import('web-push'))
     await sendNotification(to, payloadOf(message), {
       vapidDetails: { subject: SUBJECT, ...pair },
       TTL: KEEP_S,
