@@ -20,13 +20,18 @@ import { type Child, follow, launch, root, run, type Told } from './cli/driver.t
 import { alice } from './support/cast.ts'
 import { examplesIn } from './support/examples.ts'
 
-const LIMIT_MS = 60_000
+/** All drills take more than a minute beside other tests. */
+const LIMIT_MS = 180_000
 
 /** Examples that cannot run here, with the reason. Each pattern must match an example. */
 const elsewhere: [RegExp, string][] = [
   [/^npm ci/, 'installs the packages that this test uses'],
   [/^npm run bench/, 'measures for minutes'],
   [/^(podman|sudo|ssh-keygen) /, 'needs a container engine or root'],
+  [
+    /jarvis (service|update) |^npm (pack|install -g) /,
+    'changes this machine; test/package.test.ts runs it',
+  ],
   [/drill --live(?! --list)|^npm run test:live/, 'needs a real Proxmox node'],
   [/^llama-server /, 'needs a language model'],
   [/^journalctl /, 'needs a language model'],
