@@ -41,7 +41,7 @@ export type PollSettings = {
 }
 
 export type ClusterOptions = {
-  proxmox: ProxmoxSource
+  proxmox: ProxmoxSource & { background?: ProxmoxSource }
   bus: Bus<Events>
   clock: Clock
   log: Log
@@ -95,12 +95,13 @@ export type Cluster = {
 
 export const createCluster = (options: ClusterOptions): Cluster => {
   const { proxmox, bus, clock, log, db, poll } = options
+  const { background = proxmox } = proxmox
   const memory = loadLastKnown(db)
   const readings = emptyReadings(options.nodes, limitsOf(poll), memory)
   readings.tokens = { audit: proxmox.tokenId?.('audit'), operate: proxmox.tokenId?.('operate') }
   const rates = createRates()
   const saveMemory = createLastKnownWriter(db, options.buffer)
-  const history = createHistory({ db, clock, log, source: proxmox })
+  const history = createHistory({ db, clock, log, source: background })
   let current = emptySnapshot(readings, clock.now())
   let stopRefresh: (() => void) | undefined
   let stopped = false
@@ -137,7 +138,7 @@ export const createCluster = (options: ClusterOptions): Cluster => {
     probes: [
       ...snapshotReads({
         ...shared,
-        source: proxmox,
+        source: background,
         poll,
         online,
         onSilent: (node) => probes.expireOne('thinPools', node),
@@ -146,7 +147,7 @@ export const createCluster = (options: ClusterOptions): Cluster => {
       ...(options.ssh
         ? [containerProbe({ ssh: options.ssh, hosts: options.containerHosts ?? [], store })]
         : []),
-      ...factProbes({ health: proxmox.health, ssh: options.ssh, store, results, online }),
+      ...factProbes({ health: background.health, ssh: options.ssh, store, results, online }),
     ],
   })
   if (!options.ssh) readings.temperatures = failed(readings.temperatures, noSshError(), clock.now())

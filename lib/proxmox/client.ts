@@ -8,7 +8,7 @@ import { type ClusterCalls, createClusterCalls } from './cluster.ts'
 import { createConsoleOpener, type OpenConsole } from './console.ts'
 import { flag, row, text } from './decode.ts'
 import type { Method } from './errors.ts'
-import { type Broken, createFailover } from './failover.ts'
+import { type Broken, createFailover, type Failover } from './failover.ts'
 import { createGuests, type Guests } from './guests.ts'
 import { createHealth, type Health } from './health.ts'
 import { createLimit } from './limit.ts'
@@ -40,7 +40,14 @@ export type ProxmoxOptions = {
 
 type Raw = <T>(path: string, params?: Params, options?: CallOptions) => Promise<T>
 
-export type Proxmox = {
+export type Proxmox = Api & {
+  /** For probes and old history: its calls wait while others need the connections. */
+  background: Api
+  /** Also stops following tasks, which go on in the cluster. */
+  close(): void
+}
+
+type Api = {
   /** Undecoded `data`; its type is not checked. */
   get: Raw
   post: Raw
@@ -66,23 +73,39 @@ export type Proxmox = {
     /** Nodes that failed, when they are tried again (ms since 1970), and why. */
     broken(): Broken[]
   }
-  /** Also stops following tasks, which go on in the cluster. */
-  close(): void
 }
 
 export const createProxmox = (options: ProxmoxOptions): Proxmox => {
   const { clock, log } = options
   const failover = createFailover({ nodes: options.nodes, ca: options.ca, clock })
-  const calls = createCalls({
+  const shared = {
     failover,
     limit: createLimit(),
     clock,
     log,
-    token: (role) => options.token(role),
+    token: (role: TokenRole) => options.token(role),
     timeouts: { read: 5000, write: 15_000, ...options.timeouts },
-  })
+  }
   const closing = new AbortController()
-  const tasks = createTasks(calls, clock, closing.signal)
+  const apiOver = (calls: Calls): Api => createApi(calls, failover, closing.signal, options)
+  return {
+    ...apiOver(createCalls(shared)),
+    background: apiOver(createCalls({ ...shared, isBackground: true })),
+    close() {
+      closing.abort()
+      failover.close()
+    },
+  }
+}
+
+const createApi = (
+  calls: Calls,
+  failover: Failover,
+  closing: AbortSignal,
+  options: ProxmoxOptions,
+): Api => {
+  const { clock } = options
+  const tasks = createTasks(calls, clock, closing)
   const write = createWrites(calls, tasks)
   const witnessMs = options.timeouts?.witness ?? 1000
   const proveWritable = createWriteProof(calls, { witnessMs })
@@ -104,10 +127,6 @@ export const createProxmox = (options: ProxmoxOptions): Proxmox => {
       permissions(await calls.read('/access/permissions', {}, { ...options, role })),
     storages: async (options) => storageConfigs(await calls.read('/storage', {}, options)),
     reach: { entry: () => failover.current().name, broken: () => failover.broken() },
-    close() {
-      closing.abort()
-      failover.close()
-    },
   }
 }
 

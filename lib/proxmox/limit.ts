@@ -10,10 +10,13 @@ export type Limit = {
    * Runs `work` as soon as every claim has a free slot. Rejects with the signal's reason if it is
    * aborted while waiting.
    */
-  run<T>(claims: Claim[], signal: AbortSignal | undefined, work: () => Promise<T>): Promise<T>
+  run<T>(need: Need, signal: AbortSignal | undefined, work: () => Promise<T>): Promise<T>
 }
 
-type Queued = { claims: Claim[]; go: () => void }
+/** `isBackground`: nobody waits for it, so it lets other calls go first. */
+export type Need = { claims: Claim[]; isBackground: boolean }
+
+type Queued = Need & { go: () => void }
 
 export const createLimit = (): Limit => {
   const taken = new Map<string, number>()
@@ -27,17 +30,18 @@ export const createLimit = (): Limit => {
       else taken.delete(name)
     }
   }
-  /** Of the calls that can run, the oldest goes first. */
+  /** Of the calls that can run, the oldest goes first, and those of the background last. */
   const admit = () => {
-    for (const one of queue) {
-      if (!fits(one.claims)) continue
-      queue.delete(one)
-      count(one.claims, 1)
-      one.go()
-    }
+    for (const isBackground of [false, true])
+      for (const one of queue) {
+        if (one.isBackground !== isBackground || !fits(one.claims)) continue
+        queue.delete(one)
+        count(one.claims, 1)
+        one.go()
+      }
   }
 
-  const take = (claims: Claim[], signal: AbortSignal | undefined) =>
+  const take = (need: Need, signal: AbortSignal | undefined) =>
     new Promise<void>((resolve, reject) => {
       if (signal?.aborted) return reject(signal.reason)
       const leave = () => {
@@ -45,7 +49,7 @@ export const createLimit = (): Limit => {
         reject(signal?.reason)
       }
       const waiting: Queued = {
-        claims,
+        ...need,
         go: () => {
           signal?.removeEventListener('abort', leave)
           resolve()
@@ -57,12 +61,12 @@ export const createLimit = (): Limit => {
     })
 
   return {
-    async run(claims, signal, work) {
-      await take(claims, signal)
+    async run(need, signal, work) {
+      await take(need, signal)
       try {
         return await work()
       } finally {
-        count(claims, -1)
+        count(need.claims, -1)
         admit()
       }
     },

@@ -44,6 +44,8 @@ type Options = {
   log: Log
   token: (role: TokenRole) => Token | undefined
   timeouts: { read: number; write: number }
+  /** Its calls let others go first, so the wait for a slot does not count towards their limit. */
+  isBackground?: boolean
 }
 
 /**
@@ -53,7 +55,7 @@ const temporaryErrors = /failed to read from command socket|Connection reset by 
 const RETRY_AFTER_MS = 200
 
 export const createCalls = (options: Options): Calls => {
-  const { failover, limit, clock, log, timeouts, token: tokenFor } = options
+  const { failover, limit, clock, log, timeouts, token: tokenFor, isBackground = false } = options
 
   const page: Calls['page'] = async (method, given, params = {}, options = {}) => {
     const path = await withKnownNode(checkedPath(given), options)
@@ -142,6 +144,8 @@ export const createCalls = (options: Options): Calls => {
 
   /** Waits for a free slot, then sends. The wait counts towards the time limit. */
   const sendWhenFree = async (claims: Claim[], entry: Entry, exchange: Exchange, since: number) => {
+    if (isBackground)
+      return limit.run({ claims, isBackground }, exchange.signal, () => entry.line.send(exchange))
     const left = () => Math.max(1, exchange.timeout - Math.max(0, Math.floor(clock.now() - since)))
     const patience = new AbortController()
     const leave = () => patience.abort(exchange.signal?.reason)
@@ -153,7 +157,7 @@ export const createCalls = (options: Options): Calls => {
     if (exchange.signal?.aborted) leave()
     exchange.signal?.addEventListener('abort', leave, { once: true })
     try {
-      return await limit.run(claims, patience.signal, async () => {
+      return await limit.run({ claims, isBackground }, patience.signal, async () => {
         end()
         const timeout = left()
         const reply = await entry.line.send({ ...exchange, timeout })

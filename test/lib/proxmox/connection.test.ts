@@ -280,6 +280,25 @@ connection('at most three calls to a node run at the same time', async ({ server
   assert.is(most, 3)
 })
 
+connection('an action does not wait behind the reads of probes', async ({ server, px }) => {
+  await px.nodes.list()
+  const release: (() => void)[] = []
+  server.answer(async () => {
+    await new Promise<void>((go) => release.push(go))
+    return data([])
+  })
+  const probes = Array.from({ length: 8 }, () => px.background.get('/storage'))
+  await until(() => release.length === 3)
+  const action = px.get('/cluster/resources')
+  await new Promise(setImmediate)
+  release.shift()!()
+  await until(() => release.length === 3)
+  assert.is(server.asked.at(-1)!.path, '/cluster/resources')
+  server.answer(() => data([]))
+  for (const go of release) go()
+  await Promise.all([action, ...probes])
+})
+
 connection('a cancelled call leaves the queue', async ({ server, px }) => {
   server.answer((asked) => (asked.path === '/nodes' ? by({})(asked) : 'hang'))
   await px.nodes.list()
