@@ -75,7 +75,8 @@ const needsOwnProcess = (file: string): boolean =>
     readFileSync(join(root, file), 'utf8'),
   )
 
-const runFile = async (file: string, isAlone = needsOwnProcess(file)): Promise<Outcome> => {
+const runFile = async (file: string): Promise<Outcome> => {
+  const isAlone = needsOwnProcess(file)
   const started = performance.now()
   let { text, code, isLate } = await workers.run(join(built, outputOf(file)), { isAlone })
   const total = count(text, 'Total')
@@ -122,18 +123,6 @@ await inLanes(files, async (file) => {
 })
 await workers.close()
 durations.save(Object.fromEntries(outcomes.map((o) => [o.file, Math.round(o.ms / 100) / 10])))
-
-// Side by side on a busy machine, a browser or a real sshd may be too late for a test that is right. What
-// failed is run once more, alone, and both runs are told; what is wrong fails twice. Many at once are not luck.
-const MOST_AGAIN = 5
-const failures = outcomes.filter((o) => o.failed)
-if (wanted.length === 0 && failures.length <= MOST_AGAIN)
-  for (const first of failures) {
-    const second = await runFile(first.file, true)
-    console.log(`AGAIN, alone: ${first.file} failed ${first.failed} the first time`)
-    report(second)
-    outcomes[outcomes.indexOf(first)] = second
-  }
 
 const sum = (pick: (o: Outcome) => number) => outcomes.reduce((n, o) => n + pick(o), 0)
 const [passed, failed, skipped] = [

@@ -33,8 +33,9 @@ const DISABLED_FEATURES = [
 export const openChromium = ({ args = [], ...more }: LaunchOptions = {}): Promise<Browser> =>
   chromium.launch({
     executablePath: CHROMIUM,
+    // Chromium does not start with its sandbox as root.
+    chromiumSandbox: process.getuid?.() !== 0,
     args: [
-      '--no-sandbox',
       '--disable-gpu',
       '--disable-quic',
       '--no-first-run',
@@ -74,6 +75,12 @@ export const openPage = async (
   page.on('pageerror', (e) => said.push(String(e)))
   await page.goto(jarvis.url + path)
   return { page, said }
+}
+
+/** From now on the page's time passes only when the test says so; `install` alone lets it run. */
+export const stopClock = async (page: Page, time: number): Promise<void> => {
+  await page.clock.install({ time: time - 3_600_000 })
+  await page.clock.pauseAt(time)
 }
 
 /** Waits for the first heartbeat: the stream is open. */

@@ -42,6 +42,8 @@ for (const javaScriptEnabled of [true, false])
   logins(`it leads there and back, JavaScript: ${javaScriptEnabled}`, async (t) => {
     const context = await t.browser.newContext({ javaScriptEnabled })
     context.setDefaultTimeout(20_000)
+    // The page of the provider wants a font from the internet, and waits for it.
+    await context.route(/^https:/, (route) => route.abort())
     const start = paths.login(paths.nodes())
     const { page, said } = await openPage(await context.newPage(), t.jarvis, start)
     await page.click('text=Log in at Test ID')
@@ -51,7 +53,6 @@ for (const javaScriptEnabled of [true, false])
     await page.click('button[type="submit"]:has-text("Continue")')
     await page.waitForSelector('.bar')
     assert.is(page.url(), t.jarvis.url + paths.nodes())
-    // The page of the provider wants a font from the internet.
     const own = said.filter((text) => !text.startsWith('Failed to load resource'))
     assert.equal(own, [])
     await context.close()

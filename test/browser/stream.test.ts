@@ -2,7 +2,7 @@
 import type { Browser, Page } from 'playwright-core'
 import * as assert from 'uvu/assert'
 import { openTestJarvis, type TestJarvis } from '../support/whole-product.ts'
-import { browserSuite, holds, isLive, openChromium, pause, sitDown } from './browser.ts'
+import { browserSuite, holds, isLive, openChromium, pause, sitDown, stopClock } from './browser.ts'
 
 const streams = browserSuite<{ browser: Browser; jarvis: TestJarvis }>('the live stream of a page')
 
@@ -84,9 +84,17 @@ streams('a hidden tab closes its stream and reopens it when it is shown', async 
 
 streams('a silent stream is reported, closed and opened again', async (t) => {
   const { page } = await sitDown(t.browser, t.jarvis, '/settings')
-  await page.clock.install()
+  await stopClock(page, Date.now())
   await page.goto(t.jarvis.url)
+  await page.clock.runFor(1000)
   await isLive(page)
+  // The server goes on sending, and a message at the wrong moment would end the silence.
+  await page.evaluate(`{
+    const swallow = (event) => { event.preventDefault(); event.stopPropagation() }
+    addEventListener('htmx:sse:before:message', swallow, true)
+    addEventListener('htmx:sse:after:connection',
+      () => removeEventListener('htmx:sse:before:message', swallow, true), true)
+  }`)
   let asked = 0
   page.on('request', (r) => {
     if (r.url().includes('/live?')) asked += 1

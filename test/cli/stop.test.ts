@@ -3,6 +3,7 @@ import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
+import { openDb } from '../../lib/db/db.ts'
 import { alice } from '../support/cast.ts'
 import { launch, run, withFolder } from './driver.ts'
 
@@ -61,7 +62,12 @@ stop('repeated wrong passwords cause a delay', () =>
     const server = launch(['serve'], env)
     await server.said(/ready/)
     await run(['stop'], { env })
-    for (let i = 0; i < 5; i++) await run(['resume'], { env, answers: [`guess ${i}`] })
+    await run(['resume'], { env, answers: ['a guess'] })
+    // The first delay, 5 s, can be over before a busy machine has checked a password.
+    const db = await openDb(join(folder, 'lab', 'jarvis.db'))
+    db.run('update login_tries set tries = 20')
+    db.close()
+    await run(['resume'], { env, answers: ['another guess'] })
     const late = await run(['resume'], { env, answers: [alice.password] })
     assert.is(late.code, 1)
     assert.match(late.err, 'Too many failed attempts')

@@ -40,6 +40,9 @@ tool('it plans, runs, is refused, waits for an approval; a password makes it a p
     assert.is(none.code, 3)
     const server = launch(['serve'], env)
     await server.said(/ready/)
+    // The first poll opens the connections, which can use up the time limit of a call.
+    const limit = Date.now() + 60_000
+    while (!(await run(['status'], { env })).out.includes('running') && Date.now() < limit);
     const use = (...argv: string[]) => run(['tool', ...argv], { env })
 
     const plan = await use('guest_shutdown', '--vmid=303', '--dry-run')

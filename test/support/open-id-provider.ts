@@ -32,12 +32,11 @@ export const openProvider = async (options: Options): Promise<TestProvider> => {
   const server = createServer()
   await new Promise<void>((done) => server.listen(0, '127.0.0.1', done))
   const issuer = `http://127.0.0.1:${(server.address() as AddressInfo).port}`
+  // Loaded before a browser waits for it, which takes long on a busy machine.
+  const { default: Provider } = await quietly<Package>(() => import('oidc-provider' as string))
   let provider: Promise<RequestListener> | undefined
   server.on('request', async (request, response) => {
-    provider ??= quietly(async () => {
-      const { default: Provider } = (await import('oidc-provider' as string)) as Package
-      return new Provider(issuer, settings(options)).callback()
-    })
+    provider ??= quietly(async () => new Provider(issuer, settings(options)).callback())
     ;(await provider)(request, response)
   })
   return {
@@ -56,7 +55,7 @@ const settings = ({ people, clientSecret, redirect }: Options) => ({
   clients: [{ client_id: 'jarvis', client_secret: clientSecret, redirect_uris: [redirect()] }],
   claims: { openid: ['sub'], profile: ['preferred_username'], groups: ['groups'] },
   scopes: ['openid', 'profile', 'groups'],
-  ttl: { Interaction: 60, Session: 60, Grant: 60, AccessToken: 60, IdToken: 60 },
+  ttl: { Interaction: 600, Session: 600, Grant: 600, AccessToken: 600, IdToken: 600 },
   pkce: { required: () => true },
   findAccount: (_: unknown, id: string) => ({
     accountId: id,

@@ -1,19 +1,45 @@
-/** uvu as the built tests get it. By itself it drops the error of a `before` hook without a word. */
+/**
+ * uvu as the built tests get it. By itself it drops the error of a `before` or `after` hook without a word,
+ * and ends a suite silently at an error whose `details` are no text, as those of an AppError.
+ */
 import { suite as plainSuite, type Test } from 'uvu'
 
-export const suite = <T>(name?: string, context?: T): Test<T> => {
-  const tests = plainSuite<T>(name, context)
-  const { before } = tests
-  const telling = (hook: Parameters<typeof before>[0]) =>
-    before(async (state) => {
-      try {
-        await hook(state)
-      } catch (error) {
-        console.log(`\nThe before hook failed: ${(error as Error)?.stack ?? error}`)
+type Work<T> = Parameters<Test<T>['before']>[0]
+
+const printable =
+  <T>(work: Work<T>): Work<T> =>
+  async (state) => {
+    try {
+      await work(state)
+    } catch (error) {
+      if (error instanceof Error && typeof (error as { details?: unknown }).details !== 'object')
         throw error
-      }
+      const { message = String(error), stack } = Object(error)
+      throw Object.assign(new Error(message), stack && { stack })
+    }
+  }
+
+const telling =
+  <T>(work: Work<T>): Work<T> =>
+  async (state) => {
+    try {
+      await work(state)
+    } catch (error) {
+      console.log(`\nA hook failed: ${(error as Error)?.stack ?? error}`)
+      throw error
+    }
+  }
+
+export const suite = <T>(name?: string, context?: T): Test<T> => {
+  const plain = plainSuite<T>(name, context)
+  const hook = (add: Test<T>['before']) =>
+    Object.assign((work: Work<T>) => add(telling(work)), {
+      each: (work: Work<T>) => add.each(telling(printable(work))),
     })
-  return Object.assign(tests, { before: Object.assign(telling, { each: before.each }) })
+  return Object.assign((title: string, work: Work<T>) => plain(title, printable(work)), plain, {
+    before: hook(plain.before),
+    after: hook(plain.after),
+  })
 }
 
 export const test = suite()

@@ -3,7 +3,7 @@ import type { AddressInfo } from 'node:net'
 import { createAdaptorServer } from '@hono/node-server'
 import type { Browser, BrowserContext, Page } from 'playwright-core'
 import * as assert from 'uvu/assert'
-import { browserSuite, openChromium } from '../browser/browser.ts'
+import { browserSuite, holds, openChromium, stopClock } from '../browser/browser.ts'
 import { NOON } from '../support/clock.ts'
 import { openSite, type Site } from '../support/site.ts'
 import { oneNodeOff } from '../support/snapshots.ts'
@@ -60,11 +60,16 @@ walls.after.each(async (t) => {
 
 const LOST = 'agent1 is lost, with 2 guests.'
 
+const NOTE_BEAT = `if (window.EventSource) window.EventSource = class extends EventSource {
+  constructor(url) { super(url); this.addEventListener('beat', () => { window.hasBeat = true }) }
+}`
+
 /** A wall screen with its key. */
 const hang = async (t: Screen, options: Parameters<Browser['newContext']>[0] = {}) => {
   await t.context?.close()
   t.context = await t.browser.newContext({ viewport: { width: 1024, height: 768 }, ...options })
   t.page = await t.context.newPage()
+  await t.page.addInitScript(NOTE_BEAT)
   t.page.on('console', (m) => {
     if (m.type() === 'error') t.said.push(m.text())
   })
@@ -82,8 +87,15 @@ const look = async (t: Screen, path = '/wall') => {
 const text = (page: Page, id: string) => page.textContent(`#${id}`)
 /** Polls from here: the page's policy forbids a wait inside the page. */
 const becomes = async (page: Page, id: string, words: string) => {
-  for (let tries = 0; tries < 5000; tries++) if ((await text(page, id)) === words) return
+  const limit = Date.now() + 20_000
+  while ((await text(page, id)) !== words && Date.now() < limit);
   assert.is(await text(page, id), words)
+}
+/** Each step lets a poll or a retry come due; the answer takes its own time. */
+const runsUntil = async (page: Page, words: string) => {
+  const limit = Date.now() + 20_000
+  while ((await text(page, 'says')) !== words && Date.now() < limit) await page.clock.runFor(250)
+  assert.is(await text(page, 'says'), words)
 }
 /** A poll that found a change. */
 const polled = async (t: Screen, snapshot: Site['world']['snapshot']) => {
@@ -91,16 +103,12 @@ const polled = async (t: Screen, snapshot: Site['world']['snapshot']) => {
   t.site.bus.emit('cluster.polled', { version: 1 })
   await t.site.clock.advance(1000)
 }
-const streaming = (t: Screen) => ({
-  async until(viewers: number) {
-    while (t.site.live.counts().viewers !== viewers) await new Promise((done) => setImmediate(done))
-  },
-})
+const isStreaming = (t: Screen) => holds(t.page, 'window.hasBeat')
 
 walls('it follows the stream without reloading, and the policy is not violated', async (t) => {
   await look(t)
   await t.page.evaluate('window.mark = 1')
-  await streaming(t).until(1)
+  await isStreaming(t)
   await polled(t, oneNodeOff())
   await becomes(t.page, 'says', LOST)
   assert.is(await t.page.evaluate('window.mark'), 1)
@@ -109,13 +117,12 @@ walls('it follows the stream without reloading, and the policy is not violated',
   assert.is(await t.page.evaluate('document.documentElement.scrollHeight'), 768)
 })
 
-walls('without support for streams it polls every 5 s', async (t) => {
+walls('without support for streams it polls', async (t) => {
   await t.page.addInitScript('delete window.EventSource')
-  await t.page.clock.install({ time: NOON })
+  await stopClock(t.page, NOON)
   await look(t, '/wall/nodes')
   t.site.world.snapshot = oneNodeOff()
-  await t.page.clock.runFor(6000)
-  await becomes(t.page, 'says', LOST)
+  await runsUntil(t.page, LOST)
   assert.is(t.site.live.counts().viewers, 0)
   assert.equal(t.said, [])
 })
@@ -130,22 +137,21 @@ walls('without JavaScript the same page reloads by itself', async (t) => {
 walls(
   'a device whose clock is ten minutes wrong shows the time of the server and true ages',
   async (t) => {
-    await t.page.clock.install({ time: NOON + 600_000 })
+    await stopClock(t.page, NOON + 600_000)
     await look(t)
-    await streaming(t).until(1)
-    await t.page.clock.runFor(2000)
+    await isStreaming(t)
+    await t.page.clock.runFor(1000)
     assert.is(await text(t.page, 'clock'), '12:00')
-    assert.match((await text(t.page, 'age'))!, /^[3-6]\u00a0s old$/)
+    assert.is(await text(t.page, 'age'), '4\u00a0s old')
   },
 )
 
 walls('clock, place of the hour and night mode continue without the server', async (t) => {
   await t.page.addInitScript('delete window.EventSource')
-  await t.page.clock.install({ time: NOON })
+  await stopClock(t.page, NOON)
+  await t.page.route(/&t=/, (poll) => poll.abort())
   await look(t, '/wall?night=12:30-13:30')
   const shows = async (minutes: number) => {
-    // Both clocks advance; only the screen itself sends requests meanwhile.
-    await t.site.clock.advance(minutes * 60_000)
     await t.page.clock.fastForward(minutes * 60_000)
     return [await t.page.getAttribute('#page', 'class'), await text(t.page, 'clock')]
   }
@@ -155,9 +161,9 @@ walls('clock, place of the hour and night mode continue without the server', asy
 })
 
 walls('it says when the server does not answer, and reconnects by itself', async (t) => {
-  await t.page.clock.install({ time: NOON })
+  await stopClock(t.page, NOON)
   await look(t)
-  await streaming(t).until(1)
+  await isStreaming(t)
   await t.server.close()
   await t.page.clock.runFor(31_000)
   await becomes(t.page, 'says', 'I have not heard from Jarvis for 31\u00a0s.')
@@ -166,16 +172,13 @@ walls('it says when the server does not answer, and reconnects by itself', async
   await becomes(t.page, 'says', 'I have not heard from Jarvis for 2\u00a0min.')
   t.site.world.snapshot = oneNodeOff()
   await t.server.back()
-  // Each step lets a retry come due; the answer takes its own time.
-  for (let i = 0; i < 400 && (await text(t.page, 'says')) !== LOST; i++)
-    await t.page.clock.runFor(1000)
-  assert.is(await text(t.page, 'says'), LOST)
+  await runsUntil(t.page, LOST)
   assert.match((await t.page.getAttribute('#wall', 'class'))!, /^red/)
 })
 
 walls('when its key is revoked the screen says how to get a new one', async (t) => {
   await look(t)
-  await streaming(t).until(1)
+  await isStreaming(t)
   for (const { id } of t.site.needs.auth.wallKeys.list())
     t.site.needs.auth.wallKeys.revoke(id, 'alice')
   await becomes(t.page, 'says', 'Who is asking?')

@@ -20,6 +20,8 @@ const clientOf = (lab: Lab, needs: Partial<ProxmoxOptions> = {}) =>
     token: (role) => lab.tokens[role],
     clock: systemClock,
     log: silentLog,
+    // These tests are not about time, and the simulated nodes share this process.
+    timeouts: { read: 30_000, write: 30_000, witness: 30_000 },
     ...needs,
   })
 
@@ -72,7 +74,7 @@ inLab('a wrong token is explained, and the message contains no secret', async ({
 
 inLab('a 401 that arrives after 3 s is still reported as such', async () => {
   const lab = await start({ clock: systemClock })
-  const px = clientOf(lab, only({ ...lab.tokens.audit, secret: 'x' }))
+  const px = clientOf(lab, { ...only({ ...lab.tokens.audit, secret: 'x' }), timeouts: {} })
   assert.is((await errorOf(px.version())).kind, 'unauthorized')
   px.close()
   await lab.stop()

@@ -26,6 +26,21 @@ actions.after.each((t) => t.jarvis.close())
 
 const failureOf = async (r: Response) => failure().parse(await r.json()).error
 
+/** Keeps the next such call to Proxmox from being sent until the returned function is called. */
+const holdBack = ({ proxmox: { guests } }: TestJarvis, verb: 'reboot' | 'shutdown') => {
+  const send = guests[verb]
+  let release = () => {}
+  const released = new Promise<void>((done) => {
+    release = done
+  })
+  guests[verb] = async (ref, options) => {
+    guests[verb] = send
+    await released
+    return send(ref, options)
+  }
+  return release
+}
+
 for (const { vmid, verb, tool, before, after } of [
   { vmid: 100, verb: 'start', tool: 'guest_start', before: 'stopped', after: 'running' },
   { vmid: 303, verb: 'shutdown', tool: 'guest_shutdown', before: 'running', after: 'stopped' },
@@ -91,9 +106,11 @@ actions(
 
 actions('a page does not wait for a slow shutdown, which continues', async ({ jarvis }) => {
   makeDeaf(jarvis.lab, 303)
+  const release = holdBack(jarvis, 'shutdown')
   const r = await jarvis.post('/guests/303/shutdown', { as: 'alice', form: {} })
   assert.is(r.status, 303)
   assert.is(jarvis.tools.running().length, 1)
+  release()
   await until(() => jarvis.tools.running().length === 0)
   assert.is(actionRow(jarvis.db, 1)?.state, 'failed')
   assert.match(actionRow(jarvis.db, 1)?.text ?? '', /got timeout.*303 homeassistant is running/)
@@ -102,7 +119,7 @@ actions('a page does not wait for a slow shutdown, which continues', async ({ ja
 actions(
   'an action that takes longer than the caller waits is 202 and can be looked up',
   async ({ jarvis }) => {
-    makeDeaf(jarvis.lab, 303)
+    const release = holdBack(jarvis, 'shutdown')
     const { call } = jarvis.tools
     jarvis.tools.call = (request) => call({ ...request, waitMs: 100 })
     const r = await jarvis.post('/guests/303/shutdown')
@@ -110,6 +127,7 @@ actions(
     const { running } = actionRunning().parse(await r.json())
     const action = actionShape().parse(await (await jarvis.get(running.url)).json())
     assert.equal([action.state, action.ended], ['running', null])
+    release()
   },
 )
 
@@ -241,7 +259,7 @@ actions('no action runs if the node is off, or the guest locked or in a wrong st
 })
 
 actions('of two actions at once one runs, and the other names it', async ({ jarvis }) => {
-  makeDeaf(jarvis.lab, 303)
+  const release = holdBack(jarvis, 'reboot')
   const first = jarvis.post('/guests/303/reboot', { as: 'alice', headers: { accept: '*/*' } })
   await until(() => jarvis.tools.running().length === 1)
   const second = await jarvis.post('/guests/303/shutdown')
@@ -251,10 +269,19 @@ actions('of two actions at once one runs, and the other names it', async ({ jarv
     /^303 homeassistant is being restarted by alice \(started \d+.s ago\)\.$/,
   )
   assert.is((await jarvis.post('/guests/302/reboot')).status, 200)
+  release()
   await first
 })
 actions('ten equal requests at the same moment are one action', async ({ jarvis }) => {
-  const all = await Promise.all(Array.from({ length: 10 }, () => jarvis.post('/guests/302/reboot')))
+  const release = holdBack(jarvis, 'reboot')
+  let answered = 0
+  const all = await Promise.all(
+    Array.from({ length: 10 }, async () => {
+      const answer = await jarvis.post('/guests/302/reboot')
+      if (++answered === 9) release()
+      return answer
+    }),
+  )
   const count = (status: number) => all.filter((r) => r.status === status).length
   assert.equal([count(200), count(409)], [1, 9])
   assert.is(jarvis.writes.length, 1)
