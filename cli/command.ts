@@ -1,6 +1,8 @@
 /** Defines commands, reads their arguments and prints their help. */
+
 import { type ParseArgsConfig, parseArgs } from 'node:util'
 import { AppError } from '../lib/base/errors.ts'
+import { parseNumber, whyUnclear } from '../lib/base/input/values.ts'
 import { nearest } from '../lib/base/suggest.ts'
 import type { Io } from './io.ts'
 
@@ -102,9 +104,11 @@ export const requiredText = (args: Args, name: string, example: string): string 
 export const numberOf = (args: Args, name: string, least: number, most: number) => {
   const value = textOf(args, name)
   if (value === undefined) return undefined
-  const n = Number(value)
+  const n = parseNumber(value) ?? Number(value)
   if (!Number.isInteger(n) || n < least || n > most)
-    throw new AppError('invalid', `--${name} must be a whole number from ${least} to ${most}.`)
+    throw new AppError('invalid', `--${name} must be a whole number from ${least} to ${most}.`, {
+      ...(whyUnclear(value) && { next: `${whyUnclear(value)}.` }),
+    })
   return n
 }
 

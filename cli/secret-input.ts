@@ -1,7 +1,8 @@
 /** Reads passwords and secrets from a file, a pipe or a hidden prompt. */
-import { readFileSync } from 'node:fs'
+
 import { resolve } from 'node:path'
 import { AppError } from '../lib/base/errors.ts'
+import { readTextFile } from '../lib/base/input/text.ts'
 import { type Args, textOf } from './command.ts'
 import type { Io } from './io.ts'
 
@@ -42,7 +43,7 @@ const firstLine = (text: string) => text.split(/\r?\n/)[0] ?? ''
 
 export const readSecretFile = (file: string): string => {
   try {
-    return readFileSync(file, 'utf8')
+    return readTextFile(file)
   } catch (cause) {
     const why = (cause as NodeJS.ErrnoException).code
     throw new AppError('invalid', `${file} cannot be read (${why}).`, { cause })

@@ -1,6 +1,7 @@
 /** The part of `jarvis setup` that creates tokens, for a new installation or an existing one. */
-import { readFileSync } from 'node:fs'
+
 import { AppError } from '../lib/base/errors.ts'
+import { readTextFile } from '../lib/base/input/text.ts'
 import { tokenFor } from '../lib/config/cluster.ts'
 import { loadConfig } from '../lib/config/config.ts'
 import type { TokenRole } from '../lib/proxmox/types.ts'
@@ -107,7 +108,7 @@ export const addRole = async (
       )
   ).finally(() => session.close())
   if (added.length > 0)
-    writeConfig(file, withTokens(readFileSync(file, 'utf8'), added), {
+    writeConfig(file, withTokens(readTextFile(file), added), {
       root: io.root,
       overwrite: true,
       env,

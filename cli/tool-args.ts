@@ -1,7 +1,9 @@
 /**
  * Converts command line options to the arguments of a tool, and prints its help from its schema.
  */
+
 import { AppError } from '../lib/base/errors.ts'
+import { parseBoolean, parseNumber } from '../lib/base/input/values.ts'
 import { nearest } from '../lib/base/suggest.ts'
 import type { Tool } from '../lib/tools/define-tool.ts'
 
@@ -47,9 +49,12 @@ const unknownArgument = ({ name: tool }: Signature, name: string, names: string[
 const readAs = (property: Property, text: string | true): unknown => {
   const types = [property, ...(property.anyOf ?? [])].map((p) => p.type)
   if (text === true) return true
-  if (types.includes('integer') || types.includes('number'))
-    if (/^-?\d+(\.\d+)?$/.test(text)) return Number(text)
-  if (types.includes('boolean') && /^(true|false)$/.test(text)) return text === 'true'
+  const number =
+    types.includes('integer') || types.includes('number') ? parseNumber(text) : undefined
+  const flag = types.includes('boolean') ? parseBoolean(text) : undefined
+  const choice = property.enum?.find((one) => String(one).toLowerCase() === text.toLowerCase())
+  const value = number ?? flag ?? choice
+  if (value !== undefined) return value
   if (types.includes('object') || types.includes('array')) return fromJson(text, types)
   return text
 }

@@ -19,6 +19,7 @@ import { reportOf } from '../../lib/setup/doctor/report.ts'
 import type { SafetyStatus } from '../../lib/setup/doctor/safety.ts'
 import { acceptHostKey, type HostKeyChange } from '../../lib/setup/doctor/ssh.ts'
 import type { Brief } from '../../views/cluster/brief.ts'
+import { checkFiles } from '../check-files.ts'
 import { type Args, type Command, textOf } from '../command.ts'
 import { exit, type Io } from '../io.ts'
 import { callServer } from '../socket.ts'
@@ -54,6 +55,7 @@ export const command: Command = {
       server: ({ data }: Config) => callServer<Brief>(data, 'GET', '/local/status'),
       // A broken database is reported by its own finding.
       safety: (config) => safetyOf(config, io).catch(() => undefined),
+      files: checkFiles,
       newest: latestSchema(io),
       verifyAuditLog: (file) =>
         withAuditLog(file, io, (auditLog) =>

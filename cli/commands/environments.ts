@@ -1,5 +1,9 @@
 /** `jarvis environments`: lists environments, plans and builds them, and acts on them by their tools. */
+
+import { existsSync } from 'node:fs'
+import { basename, join, resolve } from 'node:path'
 import { AppError } from '../../lib/base/errors.ts'
+import { readYamlText, stemOf } from '../../lib/base/input/yaml-folder.ts'
 import { clean } from '../../lib/base/log.ts'
 import { nearest } from '../../lib/base/suggest.ts'
 import { paths } from '../../lib/base/urls.ts'
@@ -27,6 +31,7 @@ export const command: Command = {
   usage: [
     '[list]',
     'plan|create FILE [--name NAME] [--lifetime 2h]',
+    'plan PATH.yaml',
     'prepare FILE',
     'start|stop|reset|forget NAME',
     'retry NAME [--from STEP]',
@@ -55,7 +60,7 @@ export const command: Command = {
       throw new AppError('invalid', `${verb} needs a name.`, {
         next: 'To see them: jarvis environments',
       })
-    const request = { tool: `environment_${verb}`, args: argumentsFor(verb, name, args) }
+    const request = { tool: `environment_${verb}`, args: argumentsFor(verb, name, args, io) }
     const answer = await callServer<ToolAnswer>(dataFolder(io), 'POST', paths.execute(), request)
     return printAnswer(await waitForAction(answer, io), args, io)
   },
@@ -70,15 +75,38 @@ const list = async ({ values }: Args, io: Io): Promise<number> => {
 }
 
 /** Files become environments; everything else has one already. */
-const argumentsFor = (verb: string, word: string, args: Args) => ({
+const argumentsFor = (verb: string, word: string, args: Args, io: Io) => ({
   ...(['plan', 'create', 'prepare'].includes(verb)
-    ? { file: word, name: textOf(args, 'name') }
+    ? { ...fileFor(verb, word, io), name: textOf(args, 'name') }
     : { name: word }),
   lifetime: textOf(args, 'lifetime'),
   from: textOf(args, 'from'),
   backups: textOf(args, 'backups'),
   vmid: numberOf(args, 'vmid', 100, 999_999_999),
 })
+
+/** A word with a slash, or the name of a YAML file in the current folder, is a path. */
+const fileFor = (verb: string, word: string, io: Io): { file: string; text?: string } => {
+  const file = stemOf(basename(word)).toLowerCase()
+  const path = resolve(io.cwd, word)
+  if (!word.includes('/') && (stemOf(word) === word || !existsSync(path))) return { file }
+  if (verb !== 'plan')
+    throw new AppError('invalid', `${verb} takes the name of a file that Jarvis has, not a path.`, {
+      next: `Copy it to ${join(dataFolder(io), 'environments')}, then: jarvis environments ${verb} ${clean(file)}`,
+    })
+  const { value: text, why } = readYamlText(path)
+  if (text === undefined) throw new AppError('invalid', `${clean(path)} ${why}.`)
+  // Its name is that of the environment, which has stricter rules than a file.
+  return {
+    file:
+      file
+        .match(/[a-z0-9]+/g)
+        ?.join('-')
+        .slice(0, 40)
+        .replace(/-$/, '') ?? 'new',
+    text,
+  }
+}
 
 const unknownVerb = (verb: string): AppError => {
   const meant = nearest(verb, verbs)

@@ -1,7 +1,9 @@
 /** `jarvis token`: bearer tokens for scripts. Standard output holds only the new token. */
+
 import type { Scope } from '../../lib/auth/auth.ts'
+import { parseLifetime } from '../../lib/auth/parse-expiry.ts'
 import type { Key } from '../../lib/auth/tokens.ts'
-import { type Clock, days, hours } from '../../lib/base/clock.ts'
+import type { Clock } from '../../lib/base/clock.ts'
 import { AppError } from '../../lib/base/errors.ts'
 import { clean } from '../../lib/base/log.ts'
 import { withAdmin } from '../admin.ts'
@@ -71,13 +73,8 @@ const create = async (args: Args, io: Io) => {
 
 /** Parses `12h` or `30d` into a time stamp in ms. */
 const expiry = (text: string | undefined, clock: Clock): number | undefined => {
-  if (text === undefined) return undefined
-  const [, n, unit] = /^([1-9]\d{0,4})([hd])$/.exec(text) ?? []
-  if (!n)
-    throw new AppError('invalid', `"${text}" is not a duration.`, {
-      next: 'Use hours or days: --expires 12h, --expires 30d.',
-    })
-  return clock.now() + (unit === 'h' ? hours(Number(n)) : days(Number(n)))
+  const lifetime = parseLifetime(text)
+  return lifetime && clock.now() + lifetime
 }
 
 const list = async (args: Args, io: Io) => {

@@ -29,3 +29,7 @@ export const parseKey = (key: string): { kind: string; ref: string } => {
 }
 
 export const isKeyOf = (kind: KeyKind, key: string): boolean => key.startsWith(`${kind}/`)
+
+/** `Node/Home` as `node/Home`: names keep their case. */
+export const withSmallKind = (key: string): string =>
+  key.replace(/^\w+/, (kind) => kind.toLowerCase())

@@ -11,6 +11,12 @@ export const nearest = (word: string, names: Iterable<string>): string | undefin
   return best && best.distance <= Math.max(1, Math.floor(asked.length / 3)) ? best.name : undefined
 }
 
+/** `; did you mean NAME?` for the end of a message; empty if no name is close enough. */
+export const didYouMean = (word: string, names: Iterable<string>): string => {
+  const meant = nearest(word, names)
+  return meant ? `; did you mean ${meant}?` : ''
+}
+
 /** Characters. Longer words are cut, because the effort grows with the square of the length. */
 const MAX_LENGTH = 40
 

@@ -1,6 +1,8 @@
 /** Hours that return each day or each week. */
+
 import { minutes } from './clock.ts'
 import { dateTime, timeOfDay } from './format.ts'
+import { parseTimeOfDay } from './input/values.ts'
 
 export type TimeWindow = {
   /** Minutes of the day; the end may be the smaller one. */
@@ -11,13 +13,6 @@ export type TimeWindow = {
 }
 
 const DAY = 24 * 60
-const TIME = /^([01]?\d|2[0-3]):([0-5]\d)$/
-
-/** `22:00` as minute of the day; undefined if it is no time. */
-export const minuteIn = (text: string): number | undefined => {
-  const [, hour, minute] = TIME.exec(text.trim()) ?? []
-  return hour === undefined ? undefined : Number(hour) * 60 + Number(minute)
-}
 
 /** A minute of the day as `22:00`. */
 export const minuteText = (minute: number): string => timeOfDay(minutes(minute), 'UTC')
@@ -28,7 +23,7 @@ export const minutesLeft = (
   at: number,
   timeZone: string,
 ): number => {
-  const now = minuteIn(timeOfDay(at, timeZone))!
+  const now = parseTimeOfDay(timeOfDay(at, timeZone))!
   const today = new Date(dateTime(at, timeZone).slice(0, 10)).getUTCDay()
   const firstDay = now >= from ? today : (today + 6) % 7
   const sinceStart = (minute: number) => (minute - from + DAY) % DAY

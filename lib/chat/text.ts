@@ -8,8 +8,6 @@ import type { Conversation, Step, Turn } from './store.ts'
 /** Characters that are accepted, and that are kept without cutting. */
 const MAX_QUESTION = 6_000_000
 const MAX_UNCUT = 64_000
-/** A request with the longest question: forms encode a character in up to three bytes. */
-export const MAX_QUESTION_BYTES = 18 * 1024 * 1024
 
 /** Trims a question, and cuts a long one. Throws `invalid` if it is empty or too long. */
 export const checkQuestion = (text: string): string => {

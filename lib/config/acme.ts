@@ -1,7 +1,8 @@
 /** Reads the settings for a certificate by ACME. */
-import { readFileSync } from 'node:fs'
+
 import { isIP } from 'node:net'
 import { resolve } from 'node:path'
+import { readPemFile } from '../base/input/text.ts'
 import type { Mistake } from '../base/yaml/parse-yaml.ts'
 import type { AcmeSettings } from '../certificates/acme/acme-certificate.ts'
 import type { FileShape } from './schema.ts'
@@ -40,7 +41,7 @@ export const acmeOf = (
 
 const readCa = (path: string, fail: (text: string) => void): string | undefined => {
   try {
-    return readFileSync(path, 'utf8')
+    return readPemFile(path)
   } catch (error) {
     fail(`${path} cannot be read (${(error as NodeJS.ErrnoException).code})`)
     return undefined

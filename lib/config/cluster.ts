@@ -2,8 +2,9 @@
  * Checks the cluster section beyond its schema. Works on the parsed file as typed, so that its
  * mistakes are reported even if other lines are wrong.
  */
-import { readFileSync } from 'node:fs'
+
 import { dirname, resolve } from 'node:path'
+import { readPemFile } from '../base/input/text.ts'
 import type { Mistake } from '../base/yaml/parse-yaml.ts'
 import type { NodeAddress, Token, TokenRole } from '../proxmox/types.ts'
 import { exampleFor } from './schema.ts'
@@ -135,7 +136,7 @@ const secretOf = (
 
 const readText = (file: string, path: string, line?: number): FileText => {
   try {
-    return { value: readFileSync(file, 'utf8'), mistakes: [] }
+    return { value: readPemFile(file), mistakes: [] }
   } catch (error) {
     const why = (error as NodeJS.ErrnoException).code
     return { mistakes: [{ line, path, text: `${file} cannot be read (${why})` }] }

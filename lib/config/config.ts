@@ -1,5 +1,6 @@
 import { dirname, join, resolve } from 'node:path'
 import { AppError } from '../base/errors.ts'
+import { parseBoolean } from '../base/input/values.ts'
 import type { Mistake } from '../base/yaml/parse-yaml.ts'
 import type { LlmConfig } from '../llm/llm.ts'
 import type { GivenSecret } from '../secrets/secrets.ts'
@@ -111,7 +112,10 @@ export const loadConfig = (options: LoadOptions): Config => {
     safety: shape.safety,
     containers: shape.containers,
     wall: shape.wall,
-    voice: { ...shape.voice, enabled: shape.voice.enabled || env.JARVIS_VOICE === '1' },
+    voice: {
+      ...shape.voice,
+      enabled: shape.voice.enabled || parseBoolean(env.JARVIS_VOICE ?? '') === true,
+    },
     report: shape.report,
     repairs: shape.repairs,
     projects: shape.projects,

@@ -1,8 +1,11 @@
 /** Changes settings in the configuration file, and keeps its comments and order. */
-import { accessSync, constants, readFileSync, realpathSync } from 'node:fs'
-import { parseDocument } from 'yaml'
+
+import { accessSync, constants, realpathSync } from 'node:fs'
 import { AppError } from '../base/errors.ts'
+import { readTextFile } from '../base/input/text.ts'
 import { writePrivateFile } from '../base/private-file.ts'
+import { documentOf, setSetting, textOfDocument } from '../base/yaml/document.ts'
+import { readSettings } from '../base/yaml/read-settings.ts'
 import { fileShape } from './schema.ts'
 
 /** New values by path, such as `llm.local.url`. Undefined removes the setting. */
@@ -13,7 +16,7 @@ export const editConfigFile = (file: string, changes: Changes): void => {
   try {
     const target = realpathSync(file)
     accessSync(target, constants.W_OK)
-    writePrivateFile(target, edited(readFileSync(target, 'utf8'), changes))
+    writePrivateFile(target, edited(readTextFile(target), changes))
   } catch (cause) {
     const reason = (cause as NodeJS.ErrnoException).code ?? 'it has mistakes'
     throw new AppError('conflict', `${file} cannot be changed (${reason}).`, {
@@ -24,14 +27,16 @@ export const editConfigFile = (file: string, changes: Changes): void => {
 }
 
 const edited = (text: string, changes: Changes): string => {
-  const document = parseDocument(text)
+  const document = documentOf(text)
   for (const [setting, value] of Object.entries(changes)) {
     const path = setting.split('.')
-    if (value !== undefined) document.setIn(path, value)
+    if (value !== undefined) setSetting(document, path, value)
     else if (document.hasIn(path)) document.deleteIn(path)
   }
-  fileShape.parse(document.toJS())
-  return document.toString({ lineWidth: 0 })
+  const after = textOfDocument(document)
+  const [mistake] = readSettings(after, fileShape).mistakes
+  if (mistake) throw new Error(`${mistake.path}: ${mistake.text}`)
+  return after
 }
 
 const inWords = (changes: Changes): string =>

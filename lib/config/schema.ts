@@ -1,4 +1,5 @@
 /** The settings of `jarvis.yaml` with their types, defaults and examples for error messages. */
+
 import * as z from 'zod'
 import {
   isUserName,
@@ -7,6 +8,10 @@ import {
   parseNetwork,
   parsePlace,
 } from '../base/address.ts'
+import { anyCase, inUnit, spelled } from '../base/input/fit.ts'
+import { parseBoolean, parseTimeOfDay, parseTimeRange, withScheme } from '../base/input/values.ts'
+import { withSmallKind } from '../base/keys.ts'
+import { minuteText } from '../base/time-window.ts'
 import { isTokenId } from '../base/token-id.ts'
 import { exampleFor as exampleIn } from '../base/yaml/schema-hints.ts'
 
@@ -140,8 +145,7 @@ const server = z.strictObject({
     .array(proxy, { error: 'expected a list of addresses' })
     .default([])
     .meta({ example: '[127.0.0.1, 172.18.0.0/16]' }),
-  serviceDomain: text
-    .regex(/^[a-z0-9-]+(\.[a-z0-9-]+)*\.[a-z][a-z0-9-]*$/, 'not a domain in small letters')
+  serviceDomain: anyCase(text.regex(/^[a-z0-9-]+(\.[a-z0-9-]+)*\.[a-z][a-z0-9-]*$/, 'not a domain'))
     .optional()
     .meta({ example: 'env.home' }),
   tls: z
@@ -172,16 +176,16 @@ const server = z.strictObject({
 })
 
 const poll = z.strictObject({
-  seconds: whole(2, 300).default(5),
-  fastSeconds: whole(1, 60).default(2),
-  storageSeconds: whole(5, 3600).default(30),
-  backupMinutes: whole(1, 1440).default(10),
+  seconds: inUnit('seconds', whole(2, 300)).default(5),
+  fastSeconds: inUnit('seconds', whole(1, 60)).default(2),
+  storageSeconds: inUnit('seconds', whole(5, 3600)).default(30),
+  backupMinutes: inUnit('minutes', whole(1, 1440)).default(10),
 })
 
 const keep = z.strictObject({
-  eventsDays: whole(1, 3650).default(90),
+  eventsDays: inUnit('days', whole(1, 3650)).default(90),
   /** 0 = for ever. */
-  auditDays: whole(0, 36_500).default(730),
+  auditDays: inUnit('days', whole(0, 36_500)).default(730),
 })
 
 const backups = z.strictObject({
@@ -192,8 +196,8 @@ const backups = z.strictObject({
 })
 
 const sessions = z.strictObject({
-  idleHours: whole(1, 24 * 30).default(12),
-  absoluteDays: whole(1, 365).default(30),
+  idleHours: inUnit('hours', whole(1, 24 * 30)).default(12),
+  absoluteDays: inUnit('days', whole(1, 365)).default(30),
 })
 
 const ssh = z.strictObject({
@@ -230,9 +234,10 @@ const wake = z.strictObject({
 })
 
 const THING = /^(guest\/[1-9]\d{2,8}|node\/[a-zA-Z0-9-]{1,63}|storage\/[\w.-]{1,100})$/
-const thing = text
-  .regex(THING, 'expected guest/NUMBER, node/NAME or storage/NAME')
-  .meta({ example: 'guest/302, node/pve or storage/backup' })
+const thing = spelled(
+  withSmallKind,
+  text.regex(THING, 'expected guest/NUMBER, node/NAME or storage/NAME'),
+).meta({ example: 'guest/302, node/pve or storage/backup' })
 const things = z
   .array(thing, { error: 'expected a list' })
   .default([])
@@ -264,24 +269,32 @@ const containers = z.strictObject({
 })
 
 const CLOCK = '(?:[01][0-9]|2[0-3]):[0-5][0-9]'
+/** The usual spelling of the times in a text, or `off`. */
+const timesOrOff = (times: (text: string) => number[]) => (typed: string) =>
+  times(typed).map(minuteText).join('-') || (parseBoolean(typed) === false ? 'off' : undefined)
+
 const wall = z.strictObject({
-  night: text
-    .regex(new RegExp(`^(?:off|${CLOCK}-${CLOCK})$`), 'not two times of day')
+  night: spelled(
+    timesOrOff((typed) => Object.values(parseTimeRange(typed) ?? {})),
+    text.regex(new RegExp(`^(?:off|${CLOCK}-${CLOCK})$`), 'not two times of day'),
+  )
     .default('off')
     .meta({ example: '"22:30-06:30"' }),
 })
 
 const repairs = z.strictObject({
   off: z
-    .array(z.string().regex(/^[a-z]+(?:-[a-z]+)*$/, 'expected the name of a runbook'))
+    .array(anyCase(z.string().regex(/^[a-z0-9][a-z0-9-]*$/, 'expected the name of a runbook')))
     .default([]),
   crashEvidence: z.boolean().default(false),
   investigationsPerDay: z.int().min(0).max(100).default(5).meta({ example: '5' }),
 })
 
 const report = z.strictObject({
-  at: text
-    .regex(new RegExp(`^(?:off|${CLOCK})$`), 'not a time of day')
+  at: spelled(
+    timesOrOff((typed) => [parseTimeOfDay(typed) ?? []].flat()),
+    text.regex(new RegExp(`^(?:off|${CLOCK})$`), 'not a time of day'),
+  )
     .default('14:00')
     .meta({ example: '"07:00", or off' }),
 })
@@ -308,14 +321,17 @@ const placementRule = z.strictObject({
   languages: names.default([]).meta({ example: '[Python]' }),
   markers: names.default([]).meta({ example: '[compose.yaml]' }),
   nameContains: names.default([]).meta({ example: '[llm, whisper]' }),
-  overGiB: z.number({ error: 'expected a number' }).positive('must be above 0').optional(),
+  overGiB: inUnit(
+    'GiB',
+    z.number({ error: 'expected a number' }).positive('must be above 0'),
+  ).optional(),
   belongsOn: names.min(1, 'expected at least one host').meta({ example: '[agent1]' }),
   reason: text.max(200, 'must be at most 200 characters').meta({ example: 'It has the GPU.' }),
 })
 
 const projects = z.strictObject({
   /** 0 = only on request. */
-  everyHours: whole(0, 24 * 30).default(6),
+  everyHours: inUnit('hours', whole(0, 24 * 30)).default(6),
   roots: folders.default(['/root', '/home', '/opt', '/srv', '/var/www']),
   hosts: z
     .record(text, folders, { error: 'expected names, each with a list of paths' })
@@ -333,12 +349,14 @@ const projects = z.strictObject({
   placement: z.array(placementRule, { error: 'expected a list' }).default([]),
   depth: whole(1, 12).default(5),
   maxFiles: whole(100, 10_000_000).default(500_000),
-  maxMinutes: whole(1, 120).default(15),
-  cpuPercent: whole(1, 100).default(4),
+  maxMinutes: inUnit('minutes', whole(1, 120)).default(15),
+  cpuPercent: inUnit('percent', whole(1, 100)).default(4),
 })
 
 const address = z.url({ protocol: /^https?$/, error: 'expected an http or https address' })
-const usd = z.union([z.literal('off'), z.number().min(0)], {
+const addressAtHome = spelled(withScheme, address.clone())
+const dollars = inUnit('dollars', z.number().min(0))
+const usd = z.union([z.literal('off'), dollars], {
   error: 'expected US dollars, or "off"',
 })
 
@@ -362,24 +380,24 @@ export const claudeDefaults = claude.parse({})
 const localModel = z.strictObject({
   apiKey: text.optional(),
   apiKeyFile: text.optional().meta({ example: 'secrets/local-model' }),
-  url: address.meta({ example: 'http://192.168.1.60:8080' }),
+  url: addressAtHome.meta({ example: 'http://192.168.1.60:8080' }),
   model: text
     .optional()
     .meta({ example: 'what the server calls it; leave it out for llama-server' }),
   contextTokens: whole(512, 10_000_000).optional().meta({ example: '8192' }),
-  loadMinutes: whole(1, 60).default(5),
-  firstMinutes: whole(1, 120).default(20),
-  pauseSeconds: whole(5, 3600).default(120),
+  loadMinutes: inUnit('minutes', whole(1, 60)).default(5),
+  firstMinutes: inUnit('minutes', whole(1, 120)).default(20),
+  pauseSeconds: inUnit('seconds', whole(5, 3600)).default(120),
 })
 
 /** A local model with default settings; undefined if `url` is not valid. */
-export const localAt = (url: string) => localModel.safeParse({ url }).data
+export const localAt = (url: string) => localModel.safeParse({ url: withScheme(url) }).data
 
 const cloud = z.strictObject({
   provider: text.meta({ example: 'openai' }),
   model: text.meta({ example: 'what the provider calls it' }),
   price: z
-    .strictObject({ in: z.number().min(0), out: z.number().min(0) })
+    .strictObject({ in: dollars, out: dollars })
     .optional()
     .meta({ example: '{ in: 0.25, out: 2 }' }),
   contextTokens: whole(512, 10_000_000).optional().meta({ example: '128000' }),
@@ -400,11 +418,14 @@ const llm = z.strictObject({
 /** The longest that a speech server may be given for one request. */
 export const MAX_VOICE_SECONDS = 120
 
-const speechServer = address.meta({ example: 'http://192.168.1.60:8880' })
+const speechServer = addressAtHome.meta({ example: 'http://192.168.1.60:8880' })
 const voice = z.strictObject({
   enabled: z.boolean({ error: 'expected true or false' }).default(false),
-  language: text.regex(/^[a-z]{2,3}(-[A-Z]{2})?$/, 'not a language tag').default('en-GB'),
-  timeoutSeconds: whole(1, MAX_VOICE_SECONDS).default(15),
+  language: spelled(
+    (typed) => typed.toLowerCase().replace(/[-_](..)$/, (_, region) => `-${region.toUpperCase()}`),
+    text.regex(/^[a-z]{2,3}(-[A-Z]{2})?$/, 'not a language tag'),
+  ).default('en-GB'),
+  timeoutSeconds: inUnit('seconds', whole(1, MAX_VOICE_SECONDS)).default(15),
   speech: z
     .strictObject({ url: speechServer, model: text.default('tts-1'), voice: text.default('fable') })
     .optional(),

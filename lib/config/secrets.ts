@@ -1,6 +1,7 @@
 /** Secrets from the environment and from `jarvis.yaml`. They win over the secret store. */
-import { readFileSync } from 'node:fs'
+
 import { dirname, resolve } from 'node:path'
+import { readTextFile } from '../base/input/text.ts'
 import type { Mistake } from '../base/yaml/parse-yaml.ts'
 import type { GivenSecret } from '../secrets/secrets.ts'
 import { providerSecret } from './acme.ts'
@@ -81,7 +82,7 @@ const fromEnvironment = (variable: string, env: Env): Source[] => [
 const readSource = ({ given = '', isFile }: Source): { value?: string; error?: string } => {
   if (!isFile) return { value: given.trim() }
   try {
-    const value = readFileSync(given, 'utf8').trim()
+    const value = readTextFile(given).trim()
     return value ? { value } : { error: `${given} is empty` }
   } catch (error) {
     return { error: `${given} cannot be read (${(error as NodeJS.ErrnoException).code})` }

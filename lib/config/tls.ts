@@ -1,8 +1,9 @@
 /** Reads the owner's certificate and checks that it matches its key. */
+
 import { createPrivateKey, X509Certificate } from 'node:crypto'
-import { readFileSync } from 'node:fs'
 import { resolve } from 'node:path'
 import { messageOf } from '../base/errors.ts'
+import { readPemFile } from '../base/input/text.ts'
 import type { Mistake } from '../base/yaml/parse-yaml.ts'
 
 /** Paths of two PEM files. */
@@ -32,7 +33,7 @@ const readPem = <T>(
   parse: (pem: string) => T,
 ): TlsMistake & { parsed?: T } => {
   try {
-    const text = readFileSync(files[part], 'utf8')
+    const text = readPemFile(files[part])
     return { part, text, parsed: parse(text) }
   } catch (error) {
     const { code } = error as NodeJS.ErrnoException

@@ -1,8 +1,9 @@
 /** Parses the YAML file and reports schema errors with their lines. */
-import { readFileSync } from 'node:fs'
+
 import { AppError } from '../base/errors.ts'
-import { type Mistake, type Path, parseYaml } from '../base/yaml/parse-yaml.ts'
-import { mistakesOf } from '../base/yaml/schema-mistakes.ts'
+import { readTextFile } from '../base/input/text.ts'
+import type { Mistake, Path } from '../base/yaml/parse-yaml.ts'
+import { readSettings } from '../base/yaml/read-settings.ts'
 import { type FileShape, fileShape } from './schema.ts'
 
 export type Where = (path: Path) => number | undefined
@@ -17,23 +18,14 @@ export type FileReading = {
 
 /** Throws `invalid` if the text is not YAML; other errors are returned as `mistakes`. */
 export const readConfigFile = (file: string): FileReading => {
-  const yaml = parseYaml(textOf(file))
+  const { yaml, said, settings, mistakes } = readSettings(textOf(file), fileShape)
   if (yaml.mistakes.length > 0) throw configError(file, yaml.mistakes)
-  const { raw, where } = yaml
-  // Generating a faster parser does not pay for one file.
-  const checked = fileShape.safeParse(raw, { jitless: true })
-  return checked.success
-    ? { shape: checked.data, raw, where, mistakes: [] }
-    : {
-        raw,
-        where,
-        mistakes: checked.error.issues.flatMap((issue) => mistakesOf(issue, yaml, fileShape)),
-      }
+  return { shape: settings, raw: said, where: yaml.where, mistakes }
 }
 
 const textOf = (file: string): string => {
   try {
-    return readFileSync(file, 'utf8')
+    return readTextFile(file)
   } catch (cause) {
     const { code } = cause as NodeJS.ErrnoException
     const next = {

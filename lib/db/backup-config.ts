@@ -1,7 +1,9 @@
 /** `jarvis.yaml` and the files that it names, into a backup and out of it. */
+
 import { existsSync, readFileSync } from 'node:fs'
 import { dirname, relative, resolve } from 'node:path'
-import { parseDocument } from 'yaml'
+import { decodeText } from '../base/input/text.ts'
+import { documentOf, textOfDocument } from '../base/yaml/document.ts'
 import type { Config } from '../config/config.ts'
 import { readConfigFile } from '../config/yaml-file.ts'
 import type { Attached } from './attachments.ts'
@@ -83,7 +85,7 @@ export const planConfig = (
   if (!original) return { writes: [], differing: [] }
   const folder = dirname(target)
   const isKept = hasContent(target, original) && !overwrite
-  const document = parseDocument(Buffer.from(original).toString('utf8'))
+  const document = documentOf(decodeText(original))
   let isEdited = false
   const named = files.flatMap(({ path, content }): Attached[] => {
     const setting = path.slice(PREFIX.length)
@@ -98,7 +100,10 @@ export const planConfig = (
     isEdited = true
     return [{ path: resolve(folder, moved), content }]
   })
-  const itself = { path: target, content: isEdited ? Buffer.from(String(document)) : original }
+  const itself = {
+    path: target,
+    content: isEdited ? Buffer.from(textOfDocument(document)) : original,
+  }
   const changed = [...named, itself].filter(({ path, content }) => !hasContent(path, content))
   const differing = overwrite ? [] : changed.map(({ path }) => path).filter(existsSync)
   // The files of one configuration only work together.

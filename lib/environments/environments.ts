@@ -4,8 +4,8 @@
  */
 import { randomUUID } from 'node:crypto'
 import type { Clock } from '../base/clock.ts'
-import { parseDuration } from '../base/duration.ts'
 import { AppError } from '../base/errors.ts'
+import { parseDuration } from '../base/input/values.ts'
 import type { Log } from '../base/log.ts'
 import { nearest } from '../base/suggest.ts'
 import type { Db } from '../db/db.ts'
@@ -60,7 +60,7 @@ export type Environments = {
   files: Pick<EnvironmentFiles, 'unreviewed' | 'markReviewed'> & {
     list(): { name: string; description: string; isAbstract: boolean }[]
     /** Throws `not-found`, `invalid`, and `conflict` for abstract files. */
-    resolve(name: string): ResolvedEnvironment
+    resolve(name: string, text?: string): ResolvedEnvironment
   }
   /** By name. */
   list(): Environment[]

@@ -5,9 +5,9 @@
 
 import type { Message } from '../alerts/types.ts'
 import { type Clock, days, minutes } from '../base/clock.ts'
-import { parseDuration } from '../base/duration.ts'
 import { errorText, toAppError } from '../base/errors.ts'
 import { duration } from '../base/format.ts'
+import { parseDuration } from '../base/input/values.ts'
 import type { Log } from '../base/log.ts'
 import { paths } from '../base/urls.ts'
 import type { Use } from './build/find-use.ts'

@@ -1,6 +1,8 @@
-/** The logs of jobs: collects output for a moment, and keeps the end of what is too long. */
+/** The logs of jobs: collects output for a moment, and keeps the beginning and the end of what is too long. */
+
 import type { Clock } from '../base/clock.ts'
 import { messageOf } from '../base/errors.ts'
+import { limits } from '../base/limits.ts'
 import type { Log } from '../base/log.ts'
 import { disarmed } from '../base/sanitize.ts'
 import type { Db } from '../db/db.ts'
@@ -9,7 +11,7 @@ export type JobLogs = {
   add(job: number, text: string): void
   /** Writes what was collected. Never throws: a lost log must not end the work. */
   flush(job?: number): void
-  /** The text from an offset (characters) on. It starts later if that part is deleted. */
+  /** The text from an offset (characters) on. A note stands for a part that is deleted. */
   read(job: number, from?: number, to?: number): { from: number; text: string }
   /** Characters that were logged in all. */
   size(job: number): number
@@ -17,8 +19,9 @@ export type JobLogs = {
 
 type Options = { db: Db; clock: Clock; log: Log; onGrow(job: number): void }
 
-/** Characters that are kept of each log. */
-export const MAX_LOG = 4_000_000
+/** Characters that are kept of each log, and how many of them from its beginning. */
+export const MAX_LOG = limits.jobLog.most
+const BEGINNING = 200_000
 const PIECE = 64_000
 const FLUSH_MS = 200
 
@@ -35,8 +38,12 @@ export const createJobLogs = ({ db, clock, log, onGrow }: Options): JobLogs => {
         text,
       ])
       db.run('update jobs set log_size = ? where id = ?', [start + text.length, job])
-      const oldest = start + text.length - MAX_LOG
-      db.run('delete from job_log where job = ? and start + size < ?', [job, oldest])
+      const oldest = start + text.length - (MAX_LOG - BEGINNING)
+      db.run('delete from job_log where job = ? and start >= ? and start + size < ?', [
+        job,
+        BEGINNING,
+        oldest,
+      ])
     })
 
   const flushOne = (job: number) => {
@@ -55,7 +62,7 @@ export const createJobLogs = ({ db, clock, log, onGrow }: Options): JobLogs => {
   return {
     add(job, raw) {
       // Cut first: one call may bring the whole output of a command.
-      const text = disarmed(raw.length > MAX_LOG ? raw.slice(-MAX_LOG) : raw)
+      const text = disarmed(raw.length > MAX_LOG ? shortened(raw) : raw)
       for (const piece of piecesOf(text)) {
         const pending = waiting.get(job)
         if (pending) pending.text += piece
@@ -72,13 +79,24 @@ export const createJobLogs = ({ db, clock, log, onGrow }: Options): JobLogs => {
          order by start`,
         [job, to, from],
       )
-      const first = pieces[0]?.start ?? from
-      const start = Math.max(from, first)
-      const text = pieces.map((piece) => piece.text).join('')
-      return { from: start, text: text.slice(start - first, to - first) }
+      let end = from
+      const parts = pieces.map(({ start, text }) => {
+        const gap = start > end ? leftOut(start - end) : ''
+        end = start + text.length
+        return gap + text.slice(Math.max(0, from - start), to - start)
+      })
+      return { from, text: parts.join('') }
     },
     size: (job) => sizeOf(db, job),
   }
+}
+
+export const leftOut = (characters: number): string =>
+  `\n[${characters} characters of the log are left out here]\n`
+
+const shortened = (text: string): string => {
+  const end = MAX_LOG - 2 * BEGINNING
+  return text.slice(0, BEGINNING) + leftOut(text.length - BEGINNING - end) + text.slice(-end)
 }
 
 /** Never cuts a character in two: the database would replace both halves. */

@@ -2,23 +2,30 @@
  * Runbooks that the owner has written: YAML files in the folder `runbooks` of the data folder. They are
  * read again when they change. A file with a mistake does nothing, and the page says what is wrong.
  */
-import { readdirSync, readFileSync, statSync } from 'node:fs'
+
 import { join } from 'node:path'
 import * as z from 'zod'
 import { minutes } from '../base/clock.ts'
-import { messageOf, toAppError } from '../base/errors.ts'
+import { toAppError } from '../base/errors.ts'
+import { fit, inUnit, spelled } from '../base/input/fit.ts'
+import { readYamlText, yamlFilesIn } from '../base/input/yaml-folder.ts'
+import { withSmallKind } from '../base/keys.ts'
 import { lazy } from '../base/lazy.ts'
-import { nearest } from '../base/suggest.ts'
-import { type Mistake, type Path, parseYaml, type YamlText } from '../base/yaml/parse-yaml.ts'
-import { mistakesOf } from '../base/yaml/schema-mistakes.ts'
+import { didYouMean } from '../base/suggest.ts'
+import type { Mistake, Path, YamlText } from '../base/yaml/parse-yaml.ts'
+import { readSettings } from '../base/yaml/read-settings.ts'
+import { lookUp } from '../config/cluster-names.ts'
+import type { PresentProblem } from '../incidents/incidents.ts'
 import { type ProblemKind, problemKinds } from '../incidents/problem-kinds.ts'
 import { toolNamed, tools } from '../tools/registry.ts'
-import type { Runbook, ToolStep } from './types.ts'
+import type { Runbook, RunbookScene, ToolStep } from './types.ts'
 
 export type OwnRunbook = {
   /** The name of the file, without `.yaml`. */
   name: string
   mistakes: Mistake[]
+  /** The only one that it is for, as written. */
+  object?: string | undefined
   /** Undefined if there are mistakes. */
   runbook?: (Runbook & { fixedSteps: ToolStep[] }) | undefined
 }
@@ -39,14 +46,17 @@ const FROM_LOGS: ReadonlySet<ProblemKind> = new Set([
 const shape = lazy(() =>
   z.strictObject({
     title: z.string().trim().min(1).max(80).meta({ example: 'Restart the media server' }),
-    problem: z.enum(kinds).meta({ example: 'service.failed' }),
-    object: z
-      .string()
-      .regex(/^[a-z]+(?:\/[\w.-]+){1,2}$/, 'expected an object')
+    problem: z.enum(kinds, 'not a kind of problem').meta({ example: 'service.failed' }),
+    object: spelled(
+      withSmallKind,
+      z.string().regex(/^[a-z]+(?:\/[\w.-]+){1,2}$/, 'expected an object'),
+    )
       .optional()
       .meta({ example: 'node/pve' }),
     contains: z.string().min(1).max(80).optional().meta({ example: 'smbd' }),
-    overWithin: z.number().min(0).max(60).optional().meta({ example: '5, in minutes' }),
+    overWithin: inUnit('minutes', z.number().min(0).max(60))
+      .optional()
+      .meta({ example: '5, in minutes' }),
     steps: z
       .array(
         z.strictObject({
@@ -60,12 +70,10 @@ const shape = lazy(() =>
 )
 
 export const readOwnRunbook = (name: string, text: string): OwnRunbook => {
-  const yaml = parseYaml(text)
-  if (yaml.mistakes.length > 0) return { name, mistakes: yaml.mistakes }
-  const checked = shape().safeParse(yaml.raw)
-  if (!checked.success)
-    return { name, mistakes: checked.error.issues.flatMap((i) => mistakesOf(i, yaml, shape())) }
-  const { title, problem, object, contains, overWithin, steps } = checked.data
+  const { yaml, settings, mistakes: found } = readSettings(text, shape())
+  if (!settings) return { name, mistakes: found }
+  const { title, problem, object, contains, overWithin } = settings
+  const steps = settings.steps.map((step, i) => fittedStep(step, ['steps', i, 'args'], yaml))
   const mistakes = steps.flatMap((step, i) => mistakeIn(step, ['steps', i], yaml))
   if (mistakes.length > 0) return { name, mistakes }
   const needsClick = FROM_LOGS.has(problem)
@@ -84,14 +92,24 @@ export const readOwnRunbook = (name: string, text: string): OwnRunbook => {
     tools: steps.map((step) => step.tool),
     fixedSteps: steps,
     needsClick,
-    steps: (found: { object: string; says: string; detail?: string | undefined }) =>
-      (object === undefined || found.object === object) &&
+    steps: (found: PresentProblem, { snapshot }: RunbookScene) =>
+      (object === undefined || lookUp(object, snapshot).keys.includes(found.object)) &&
       (contains === undefined || `${found.says} ${found.detail ?? ''}`.includes(contains))
         ? steps
         : undefined,
     ...(overWithin !== undefined && { overWithinMs: minutes(overWithin) }),
   }
-  return { name, mistakes: [], runbook }
+  return { name, mistakes: [], object, runbook }
+}
+
+const fittedStep = (step: ToolStep, path: Path, yaml: YamlText): ToolStep => {
+  const tool = toolNamed(step.tool.toLowerCase())
+  if (!tool) return step
+  const written = (below: Path) => yaml.written([...path, ...below])
+  return {
+    tool: tool.name,
+    args: fit(tool.input(), step.args, { written }).value as ToolStep['args'],
+  }
 }
 
 /** Whether the tool exists, changes something, and takes these arguments. */
@@ -102,10 +120,7 @@ const mistakeIn = ({ tool: name, args }: ToolStep, path: Path, yaml: YamlText): 
   }
   const tool = toolNamed(name)
   const acting = tools.filter((t) => t.kind === 'action').map((t) => t.name)
-  if (!tool) {
-    const meant = nearest(name, acting)
-    return at('tool', `there is no such tool${meant ? `; did you mean ${meant}?` : ''}`)
-  }
+  if (!tool) return at('tool', `there is no such tool${didYouMean(name, acting)}`)
   if (tool.kind === 'read') return at('tool', 'only reads, so it mends nothing')
   try {
     tool.parse(args)
@@ -119,35 +134,20 @@ const mistakeIn = ({ tool: name, args }: ToolStep, path: Path, yaml: YamlText): 
 
 const FILE = /^([a-z0-9][a-z0-9-]{0,60})\.ya?ml$/
 
-export const createOwnRunbooks = (folder: string): OwnRunbooks => {
-  const read = new Map<string, { changedAt: number; own: OwnRunbook }>()
+/** Not read in another spelling: renaming a file is a way to switch its repair off. */
+const MISNAMED =
+  'is not used; rename it with small letters, digits and hyphens, like my-repair.yaml'
 
-  const readFile = (file: string, name: string): OwnRunbook => {
-    const path = join(folder, file)
-    const changedAt = statSync(path).mtimeMs
-    const known = read.get(file)
-    if (known?.changedAt === changedAt) return known.own
-    const own = readOwnRunbook(name, readFileSync(path, 'utf8'))
-    read.set(file, { changedAt, own })
-    return own
+export const createOwnRunbooks = (folder: string): OwnRunbooks => {
+  const parsed = new Map<string, { text: string; own: OwnRunbook }>()
+
+  const readFile = (file: string): OwnRunbook => {
+    const name = FILE.exec(file)?.[1]
+    if (!name) return { name: file, mistakes: [{ path: 'the file', text: MISNAMED }] }
+    const { value: text, why } = readYamlText(join(folder, file))
+    if (text === undefined) return { name, mistakes: [{ path: 'the file', text: why }] }
+    if (parsed.get(file)?.text !== text) parsed.set(file, { text, own: readOwnRunbook(name, text) })
+    return parsed.get(file)!.own
   }
-  const namesIn = (): string[] => {
-    try {
-      return readdirSync(folder).sort()
-    } catch {
-      return []
-    }
-  }
-  return {
-    all: () =>
-      namesIn().flatMap((file) => {
-        const name = FILE.exec(file)?.[1]
-        if (!name) return []
-        try {
-          return readFile(file, name)
-        } catch (error) {
-          return { name, mistakes: [{ path: file, text: messageOf(error) }] }
-        }
-      }),
-  }
+  return { all: () => yamlFilesIn(folder).map(readFile) }
 }

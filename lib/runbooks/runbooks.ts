@@ -2,6 +2,7 @@
  * Mends problems by itself: looks after each poll for problems with a runbook, and starts it as a job. The
  * level decides in the tool executor what a step may do without a question.
  */
+
 import { isWithin, minutes } from '../base/clock.ts'
 import { AppError, messageOf } from '../base/errors.ts'
 import type { Bus } from '../base/event-bus.ts'
@@ -16,6 +17,7 @@ import type { Level } from '../safety/levels.ts'
 import type { ToolExecutor } from '../tools/types.ts'
 import { inputOf, isAwaitingReading, isExhausted } from './attempts.ts'
 import { createRunbookJob, PROOF, RUNBOOK_JOB } from './job.ts'
+import { switchedOff } from './names.ts'
 import type { OwnRunbook, OwnRunbooks } from './own-runbooks.ts'
 import { createPreconditions } from './preconditions.ts'
 import { runbooks as allRunbooks } from './registry.ts'
@@ -142,10 +144,6 @@ export const createRunbooks = (options: RunbooksOptions): Runbooks => {
   }
   const onEnd = (job: Job) => (job.state === 'done' ? reportRepair(job) : reportFailure(job))
 
-  for (const name of options.off)
-    if (name !== 'all' && !allRunbooks.some((runbook) => runbook.name === name))
-      log.warn('runbooks: repairs.off names one that does not exist', { name })
-
   const kind = createRunbookJob({ ...options, onEnd, awaited })
   jobs.register(kind)
 
@@ -193,8 +191,10 @@ export const createRunbooks = (options: RunbooksOptions): Runbooks => {
       by,
     )
 
-  const startsByItself = ({ runbook: { name, needsClick } }: RunbookPlan) =>
-    !needsClick && !options.off.includes(name) && !options.off.includes('all')
+  const startsByItself = ({ runbook: { name, needsClick } }: RunbookPlan) => {
+    const off = options.off.length > 0 ? switchedOff(options.off, options.own.all()) : []
+    return !needsClick && !off.includes(name) && !off.includes('all')
+  }
 
   const mayRepair = () => !options.isStopped() && options.level() > 1
 

@@ -3,8 +3,10 @@
  * from the cluster and the configuration. Data from the cluster can add protection but never remove
  * it.
  */
+
 import { keyOf, parseKey } from '../base/keys.ts'
 import { clean } from '../base/log.ts'
+import { nearest } from '../base/suggest.ts'
 import type { Target } from './tiers.ts'
 
 /** The parts of a `ClusterSnapshot` that are needed here. */
@@ -20,6 +22,7 @@ export type ClusterObjects = {
   }[]
   nodes: readonly {
     name: string
+    aliases?: readonly string[]
     reach: 'online' | 'offline' | 'unknown'
     votes?: number | undefined
   }[]
@@ -105,9 +108,10 @@ export type Protection = {
 /** Builds the graph. Undefined if the cluster is unknown; then every change is RED. */
 export const buildProtection = (
   world: ClusterObjects | undefined,
-  marks: ProtectionSettings = {},
+  given: ProtectionSettings = {},
 ): Protection | undefined => {
   if (!world || world.nodes.length === 0) return undefined
+  const marks = asMeant(given, world)
   const edges = edgesOf({ ...world, guests: neededGuests(world, marks) }, marks)
   const protectedObjects = new Map<string, ProtectedObject>()
   const labelOf = labelsIn(world)
@@ -161,6 +165,27 @@ const labelsIn = ({ guests, nodes, storages }: ClusterObjects): LabelOf => {
     const name = kind === 'guest' ? names.get(Number(ref)) : undefined
     return name === undefined ? others.get(key) : clean(`${ref} ${name}`)
   }
+}
+
+/** A node or storage that is mistyped, or named by an alias, would leave the real one unprotected. */
+const asMeant = (
+  marks: ProtectionSettings,
+  { nodes, storages }: ClusterObjects,
+): ProtectionSettings => {
+  const meant = (key: string): string => {
+    const { kind, ref } = parseKey(key)
+    if (kind !== 'node' && kind !== 'storage') return key
+    const names = kind === 'node' ? nodes.map(({ name }) => name) : storages.map((s) => s.storage)
+    if (names.includes(ref)) return key
+    const isAlias = (alias: string) => kind === 'node' && alias.toLowerCase() === ref.toLowerCase()
+    const name = nodes.find((node) => node.aliases?.some(isAlias))?.name ?? nearest(ref, names)
+    return keyOf(kind, name ?? ref)
+  }
+  const roles = Object.entries(marks.roles ?? {}).map(([role, keys]) => [
+    role,
+    [...new Set([...keys, ...keys.map(meant)])],
+  ])
+  return { ...marks, self: marks.self && meant(marks.self), roles: Object.fromEntries(roles) }
 }
 
 const ownLocations = ({ self, found }: ProtectionSettings) => [

@@ -7,6 +7,7 @@ import { join } from 'node:path'
 import type { AuditLog } from '../audit/audit-log.ts'
 import type { Clock } from '../base/clock.ts'
 import { AppError } from '../base/errors.ts'
+import { limits } from '../base/limits.ts'
 import type { Log } from '../base/log.ts'
 import { openKnownSecrets } from '../base/mask/mask.ts'
 import { createSecretFile, type SecretFile, type StoredSecret } from './secret-file.ts'
@@ -62,7 +63,7 @@ const FILE = 'secrets.json'
 const NAME = /^[a-z0-9]+(-[a-z0-9]+)*$/
 const LONGEST_NAME = 64
 /** Enough for a private key in PEM format. */
-export const LONGEST_SECRET = 16_384
+export const LONGEST_SECRET = limits.secret.most
 
 /** The names in the store of a data folder. Throws `conflict` if the file is damaged. */
 export const storedNames = (data: string): string[] =>

@@ -1,5 +1,7 @@
 /** Generates the text of jarvis.yaml. */
-import { isMap, parseDocument, stringify } from 'yaml'
+
+import { isMap, stringify } from 'yaml'
+import { documentOf, setSetting, textOfDocument } from '../base/yaml/document.ts'
 import type { RoleToken } from './apply-plan.ts'
 import { type FoundCluster, type FoundNode, usableNodes } from './nodes.ts'
 
@@ -37,7 +39,7 @@ export const draftConfig = (draft: Draft): string => {
  * undefined if the file cannot be parsed.
  */
 export const amendConfig = (before: string, draft: Draft): string | undefined => {
-  const doc = parseDocument(before)
+  const doc = documentOf(before)
   if (doc.errors.length > 0 || !isMap(doc.contents)) return undefined
   doc.set('cluster', clusterOf(draft))
   if (draft.ssh) {
@@ -45,17 +47,17 @@ export const amendConfig = (before: string, draft: Draft): string | undefined =>
     const before = doc.get('ssh')
     if (!isMap(before)) doc.set('ssh', sshOf(draft.ssh))
     else for (const [key, value] of Object.entries(sshOf(draft.ssh))) before.set(key, value)
-    if (draft.ssh.crashEvidence) doc.setIn(['repairs', 'crashEvidence'], true)
+    if (draft.ssh.crashEvidence) setSetting(doc, ['repairs', 'crashEvidence'], true)
   }
-  return doc.toString({ lineWidth: 0 })
+  return textOfDocument(doc)
 }
 
 /** The text of a valid configuration with more tokens. Comments and all other settings stay. */
 export const withTokens = (text: string, tokens: Draft['tokens']): string => {
-  const doc = parseDocument(text)
+  const doc = documentOf(text)
   for (const { id, secret, roles } of tokens)
     doc.addIn(['cluster', 'tokens'], doc.createNode({ id, secret, roles }))
-  return doc.toString({ lineWidth: 0 })
+  return textOfDocument(doc)
 }
 
 const clusterOf = ({ cluster, tokens }: Draft) => {

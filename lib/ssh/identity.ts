@@ -2,9 +2,11 @@
  * Our SSH identity: a private key file, optionally encrypted, or an agent. Read for each
  * connection, so that the key can be replaced while the server runs.
  */
-import { readFileSync, statSync } from 'node:fs'
+
+import { statSync } from 'node:fs'
 import type { ParsedKey } from 'ssh2'
 import { AppError } from '../base/errors.ts'
+import { readTextFile, tidyPem } from '../base/input/text.ts'
 import { loadSsh2 } from './ssh2.ts'
 
 export type IdentityConfig = {
@@ -86,7 +88,7 @@ const statOrError = (file: string) => {
 const readKey = async (file: string, passphraseFile: string | undefined): Promise<ParsedKey> => {
   const { utils } = await loadSsh2()
   const passphrase = passphraseFile && readText(passphraseFile).replace(/\r?\n$/, '')
-  const parsed: unknown = utils.parseKey(readText(file), passphrase)
+  const parsed: unknown = utils.parseKey(tidyPem(readText(file)), passphrase)
   const key = Array.isArray(parsed) ? parsed[0] : parsed
   if (key instanceof Error) throw badKey(file, passphraseFile, key)
   if (!(key as ParsedKey).isPrivateKey())
@@ -98,7 +100,7 @@ const readKey = async (file: string, passphraseFile: string | undefined): Promis
 
 const readText = (file: string): string => {
   try {
-    return readFileSync(file, 'utf8')
+    return readTextFile(file)
   } catch (cause) {
     throw unreadable(file, cause)
   }

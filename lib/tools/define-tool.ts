@@ -201,6 +201,8 @@ type Common = {
   /** For models: what the tool does and what it does not do. */
   description: string
   schema: object
+  /** What `parse` checks by, for files that spell arguments in their own way. */
+  input(): z.ZodType
   topic: Topic
   /**
    * The scope that a caller needs. Default: `view` for read-only tools, `operate` for action tools.
@@ -251,12 +253,12 @@ export type Tool = ReadOnlyTool | ActionTool
 /** A function, because making the schemas of all tools would slow down the start. */
 type Shape<Args> = { input(): z.ZodType<Args> }
 type Definition<Args extends Record<string, unknown>> = Shape<Args> &
-  Omit<ActionTool, 'kind' | 'schema' | 'parse' | 'prepare'> & {
+  Omit<ActionTool, 'kind' | 'input' | 'schema' | 'parse' | 'prepare'> & {
     key(args: Args): string
     prepare(context: ToolContext, args: Args, onBehalfOf: OnBehalfOf): Promise<PreparedAction>
   }
 type ReadOnlyDefinition<Args extends Record<string, unknown>> = Shape<Args> &
-  Omit<ReadOnlyTool, 'kind' | 'schema' | 'parse' | 'read'> & {
+  Omit<ReadOnlyTool, 'kind' | 'input' | 'schema' | 'parse' | 'read'> & {
     read(context: ToolContext, args: Args): Promise<ReadResult>
   }
 
@@ -270,6 +272,7 @@ export const defineActionTool = <Args extends Record<string, unknown>>(
   return {
     ...rest,
     kind: 'action',
+    input,
     get schema() {
       return schema()
     },
@@ -292,6 +295,7 @@ export const defineReadOnlyTool = <Args extends Record<string, unknown>>(
   return {
     ...rest,
     kind: 'read',
+    input,
     get schema() {
       return schema()
     },

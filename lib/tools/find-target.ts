@@ -1,7 +1,9 @@
 /** Finds nodes and storages in the cluster snapshot by name, and suggests similar names. */
+
 import * as z from 'zod'
-import { days, hours, minutes, seconds } from '../base/clock.ts'
+import { days } from '../base/clock.ts'
 import { age } from '../base/format.ts'
+import { parseDuration } from '../base/input/values.ts'
 import { nameOf } from '../base/sanitize.ts'
 import { nearest } from '../base/suggest.ts'
 import type { ClusterSnapshot, NodeState, StorageState } from '../cluster/state/types.ts'
@@ -22,14 +24,14 @@ export const DEFAULT_LINES = 50
 /** `30m`, `2h`, `1d` */
 export const sinceInput = z
   .string()
-  .regex(/^[1-9]\d{0,3}[smhd]$/, 'expected a duration such as 30m, 2h or 1d')
+  .refine(
+    (typed) => (parseDuration(typed) ?? Number.NaN) <= days(9999),
+    'expected a duration such as 30m, 2h or 1d',
+  )
   .meta({ description: 'How far back: 30m, 2h, 1d.' })
 
-const UNITS = { s: seconds, m: minutes, h: hours, d: days }
-
 /** Milliseconds. Expects a value that `sinceInput` has validated. */
-export const parseDuration = (since: string): number =>
-  UNITS[since.at(-1) as keyof typeof UNITS](Number(since.slice(0, -1)))
+export const sinceMs = (since: string): number => parseDuration(since)!
 
 /** Finds a node by name or alias. Throws `not-found` with a similar name. */
 export const findNode = ({ nodes }: ClusterSnapshot, wanted: string): NodeState => {

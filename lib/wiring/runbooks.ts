@@ -5,11 +5,13 @@ import type { Jobs } from '../jobs/jobs.ts'
 import type { Llm } from '../llm/llm.ts'
 import { addCrashEvidence } from '../runbooks/books/evidence.ts'
 import { createInvestigations } from '../runbooks/investigations/investigations.ts'
+import { switchedOff } from '../runbooks/names.ts'
 import { createOwnRunbooks } from '../runbooks/own-runbooks.ts'
 import { createRunbooks } from '../runbooks/runbooks.ts'
 import type { KillSwitch } from '../safety/kill-switch.ts'
 import type { Safety } from '../safety/safety.ts'
 import type { createToolExecutor } from '../tools/execute.ts'
+import { warnOfNames } from './names.ts'
 
 type ForRunbooks = Connected & {
   jobs: Jobs
@@ -36,7 +38,8 @@ export const openRepairs = (services: ForRunbooks, onStop: OnStop) => {
     own: createOwnRunbooks(join(config.data, 'runbooks')),
   })
   onStop(() => runbooks.close())
-  const perDay = off.includes('all') ? 0 : investigationsPerDay
+  warnOfNames(services, runbooks.own, onStop)
+  const perDay = switchedOff(off, runbooks.own()).includes('all') ? 0 : investigationsPerDay
   const investigations = createInvestigations({ ...bound, runbooks, perDay })
   onStop(() => investigations.close())
   return { runbooks, investigations }

@@ -12,7 +12,7 @@ import {
   topics,
 } from '../../lib/alerts/types.ts'
 import { AppError, errorText, toAppError } from '../../lib/base/errors.ts'
-import { minuteIn } from '../../lib/base/time-window.ts'
+import { parseTimeOfDay } from '../../lib/base/input/values.ts'
 import { paths } from '../../lib/base/urls.ts'
 import { type AlertsPage, alertsJson, alertsPage } from '../../views/alerts/settings.ts'
 import { demandPassword } from '../account/demand-password.ts'
@@ -291,7 +291,7 @@ export const quiet = route(
     again: again(() => 'quiet'),
   },
   async ({ c, body, done }, app) => {
-    const [from, until] = [body.from, body.until].map((time) => time && minuteIn(time))
+    const [from, until] = [body.from, body.until].map((time) => time && parseTimeOfDay(time))
     if ((body.from || body.until) && (typeof from !== 'number' || typeof until !== 'number'))
       throw new AppError('invalid', 'Write both times like 22:00, or leave both empty.')
     app.alerts.setQuietHours(

@@ -5,9 +5,9 @@
 
 import * as z from 'zod'
 import { AppError } from '../../lib/base/errors.ts'
+import { limits } from '../../lib/base/limits.ts'
 import { paths } from '../../lib/base/urls.ts'
 import type { Turn } from '../../lib/chat/store.ts'
-import { MAX_QUESTION_BYTES } from '../../lib/chat/text.ts'
 import {
   type ConversationPage,
   conversationJson,
@@ -165,14 +165,14 @@ export const download = route(
 )
 
 const question = () =>
-  text(MAX_QUESTION_BYTES).default('').meta({ description: 'The question. A long log is cut.' })
+  text(limits.question.most).default('').meta({ description: 'The question. A long log is cut.' })
 const input = () =>
   z
     .enum(['typed', 'spoken'])
     .default('typed')
     .meta({ description: 'A spoken order is the request of a machine.' })
 const asking = {
-  limits: { bytes: MAX_QUESTION_BYTES },
+  limits: { body: limits.question },
   response: schemas.asked,
   status: 201,
   outcomes: {

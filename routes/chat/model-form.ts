@@ -1,6 +1,8 @@
 /** The form that connects a model, and the settings that it stands for. */
+
 import * as z from 'zod'
 import { AppError } from '../../lib/base/errors.ts'
+import { parseAmount, whyUnclear } from '../../lib/base/input/values.ts'
 import type { Changes } from '../../lib/config/edit-file.ts'
 import { claudeDefaults, localAt } from '../../lib/config/schema.ts'
 import type { ModelsConfig } from '../../lib/llm/models.ts'
@@ -76,8 +78,10 @@ const cloudConnection = (form: Form, { cloud }: ModelsConfig): Connection => {
 }
 
 const priceOf = (typed = ''): number => {
-  if (/^\d+([.,]\d+)?$/.test(typed.trim())) return Number(typed.replace(',', '.'))
-  throw new AppError('invalid', 'Enter both prices, such as 0.25. The budget needs them.')
+  const price = parseAmount(typed, { unit: 'dollars' })
+  if (price !== undefined && price >= 0) return price
+  const why = whyUnclear(typed) ?? 'Enter both prices, such as 0.25. The budget needs them'
+  throw new AppError('invalid', `${why}.`)
 }
 
 const below = (path: string, values: object): Changes =>

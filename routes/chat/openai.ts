@@ -5,9 +5,9 @@ import { streamSSE } from 'hono/streaming'
 import { minutes } from '../../lib/base/clock.ts'
 import { AppError, toAppError } from '../../lib/base/errors.ts'
 import { withoutInvisible } from '../../lib/base/invisible.ts'
+import { limits } from '../../lib/base/limits.ts'
 import { paths } from '../../lib/base/urls.ts'
 import { shorten } from '../../lib/chat/prompt.ts'
-import { MAX_QUESTION_BYTES } from '../../lib/chat/text.ts'
 import { type AnswerPart, answer, MODEL, type OpenAiOptions } from '../../lib/openai/openai.ts'
 import { type ChatRequest, chatRequest } from '../../lib/openai/request.ts'
 import type { AppContext } from '../context.ts'
@@ -56,7 +56,7 @@ export const completeChat = route(
     types: ['text/event-stream'],
     outcomes: { 503: 'No model answers.' },
     // A local model may read for minutes before its first word.
-    limits: { bytes: MAX_QUESTION_BYTES, ms: minutes(30) },
+    limits: { body: limits.question, ms: minutes(30) },
   },
   async ({ c, caller, body }, app) => {
     demandModel(body)

@@ -4,13 +4,14 @@ import * as z from 'zod'
 import { covers } from '../../lib/auth/auth.ts'
 import { days } from '../../lib/base/clock.ts'
 import { AppError, errorText } from '../../lib/base/errors.ts'
+import { limits } from '../../lib/base/limits.ts'
 import { paths } from '../../lib/base/urls.ts'
 import type { Claude } from '../../lib/claude/claude.ts'
 import { type RunsPage, runsJson, runsPage, runsText } from '../../views/claude/runs.ts'
 import { actionOutcomes, answerAction, patienceFor } from '../cluster/actions.ts'
 import * as actionSchemas from '../cluster/schemas.ts'
 import type { AppContext } from '../context.ts'
-import { maybe, maybeWhole, noFields, text } from '../http/fields.ts'
+import { amount, maybe, maybeWhole, noFields, text } from '../http/fields.ts'
 import { idFrom } from '../http/request.ts'
 import { type Ctx, sendPage } from '../http/respond.ts'
 import { pageTypes, route } from '../http/route.ts'
@@ -81,29 +82,21 @@ const listOf = (c: Ctx, { claude, clock, config }: AppContext, chosen: Filters =
 }
 
 const dollars = () =>
-  z
-    .preprocess(
-      (value) =>
-        typeof value === 'string' ? (value.trim() === '' ? undefined : Number(value)) : value,
-      z
-        .number('expected US dollars')
-        .min(0.01, 'at least 0.01')
-        .max(1000, 'at most 1000')
-        .optional(),
-    )
+  amount(
+    z.number('expected US dollars').min(0.01, 'at least 0.01').max(1000, 'at most 1000').optional(),
+    { unit: 'dollars' },
+  )
     .optional()
     .meta({ description: 'US dollars at most' })
 
-const LONGEST_PROMPT = 1_000_000
-/** A form takes up to nine bytes for a character. */
-const limits = { bytes: 10 * LONGEST_PROMPT }
+const LONGEST_PROMPT = limits.prompt.most
 
 export const dispatch = route(
   {
     method: 'post',
     path: paths.claude(),
     scope: 'operate',
-    limits,
+    limits: { body: limits.prompt },
     summary: 'Starts Claude Code in an environment, by the tool claude_dispatch.',
     body: () =>
       z.strictObject({
@@ -199,7 +192,7 @@ const commentsIn = (fields: Record<string, unknown>): string[] =>
 export const resume = route(
   {
     ...action('resume'),
-    limits,
+    limits: { body: limits.prompt },
     summary: 'Goes on with the session of a run, or starts its task again.',
     body: () =>
       z

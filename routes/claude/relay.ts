@@ -13,7 +13,7 @@ const relayed = (endpoint: Endpoint, summary: string) =>
       scope: 'view',
       runs: true,
       // The relay counts the bytes of a run together. The time is that of the API.
-      limits: { bytes: 'handler', ms: minutes(10) },
+      limits: { body: 'handler', ms: minutes(10) },
       summary,
       types: ['text/event-stream'],
       outcomes: {

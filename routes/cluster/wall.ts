@@ -2,10 +2,12 @@
  * The wall: `/wall` and `/wall/:panel` for browsers since about 2012, as page, as fragment for its
  * script and as live stream. Errors use the layout of the wall and reload by themselves.
  */
+
 import { html } from 'hono/html'
 import * as z from 'zod'
 import { AppError } from '../../lib/base/errors.ts'
 import { timeOfDay } from '../../lib/base/format.ts'
+import { parseBoolean, parseTimeRange } from '../../lib/base/input/values.ts'
 import { isForHall, isPanel, paths, type WallPanel, wallPanels } from '../../lib/base/urls.ts'
 import type { ClusterSnapshot } from '../../lib/cluster/state/types.ts'
 import { isOpenEvent } from '../../lib/events/open-events.ts'
@@ -144,19 +146,17 @@ const screenOf = (
   return { told, body: () => wall(told, moment) }
 }
 
-const RANGE = /^([01]?\d|2[0-3]):([0-5]\d)-([01]?\d|2[0-3]):([0-5]\d)$/
-
 /** The configured night hours, or those of this screen: `?night=22:00-06:30`, `?night=off`. */
 const deviceOf = (c: Ctx, { config, clock }: Pick<AppContext, 'config' | 'clock'>): WallDevice => {
   const [hour = 0, minute = 0] = timeOfDay(clock.now(), config.timeZone).split(':').map(Number)
   // An invalid value falls back to the configuration, because nobody at a wall screen can correct
   // it.
-  const asked = c.req.query('night')
-  const chosen = asked === 'off' || (asked && RANGE.test(asked)) ? asked : config.wall.night
-  const found = RANGE.exec(chosen)?.slice(1).map(Number)
-  if (!found) return { minute: hour * 60 + minute }
-  const [h1 = 0, m1 = 0, h2 = 0, m2 = 0] = found
-  return { minute: hour * 60 + minute, night: { from: h1 * 60 + m1, to: h2 * 60 + m2 } }
+  const asked = c.req.query('night') ?? ''
+  const night =
+    parseBoolean(asked) === false
+      ? undefined
+      : (parseTimeRange(asked) ?? parseTimeRange(config.wall.night))
+  return { minute: hour * 60 + minute, ...(night && { night }) }
 }
 
 /** Live panels for walls. The whole screen is sent when its data changes. */

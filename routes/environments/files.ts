@@ -3,6 +3,7 @@
 import * as z from 'zod'
 import { covers } from '../../lib/auth/auth.ts'
 import { AppError, errorText, toAppError } from '../../lib/base/errors.ts'
+import { limits, limitText } from '../../lib/base/limits.ts'
 import { paths } from '../../lib/base/urls.ts'
 import { differencesOf } from '../../lib/environments/files/differences.ts'
 import { newFileText } from '../../lib/environments/files/new-file.ts'
@@ -28,7 +29,7 @@ import type { Plan } from '../../views/environments/plan.ts'
 import { visibleRun } from '../claude/visible.ts'
 import type { AppContext } from '../context.ts'
 import { statusOf } from '../http/errors.ts'
-import { maybe, maybeWhole, noFields, text } from '../http/fields.ts'
+import { maybe, maybeWhole, maybeWholeIn, noFields, text } from '../http/fields.ts'
 import { type Ctx, formOf, sendJson, sendPage, varies } from '../http/respond.ts'
 import { pageTypes, route } from '../http/route.ts'
 import { assetsOf } from '../http/static-files.ts'
@@ -159,7 +160,10 @@ export const show = route(
   },
 )
 
+const wholeFile = () => text(limits.file.most, limitText(limits.file))
+
 const change = {
+  limits: { body: limits.file },
   method: 'post',
   scope: 'operate',
   response: schemas.environmentFile,
@@ -186,14 +190,16 @@ export const add = route(
       z.strictObject({
         name: text(60),
         copy: maybe(60).meta({ description: 'The file to copy' }),
-        text: maybe(200_000).meta({ description: 'The whole file; the fields below do not count' }),
+        text: wholeFile()
+          .optional()
+          .meta({ description: 'The whole file; the fields below do not count' }),
         extends: maybe(60),
         description: maybe(300),
         template: maybe(100),
         cores: maybeWhole(1, 512),
-        memory: maybeWhole(64, 16_777_216).meta({ description: 'MiB' }),
-        disk: maybeWhole(1, 65_536).meta({ description: 'GiB' }),
-        lifetime: maybe(10).meta({ description: '24h, 30d' }),
+        memory: maybeWholeIn('MiB', 64, 16_777_216).meta({ description: 'MiB' }),
+        disk: maybeWholeIn('GiB', 1, 65_536).meta({ description: 'GiB' }),
+        lifetime: maybe(30).meta({ description: '24h, 30d' }),
       }),
     outcomes: { ...fileOutcomes, 409: 'The name is taken.' },
     again: ({ c, error, typed }, app) =>
@@ -221,7 +227,7 @@ export const save = route(
     params,
     body: () =>
       z.strictObject({
-        text: text(200_000),
+        text: wholeFile(),
         version: maybe(40).meta({ description: 'Required: the one that was edited, from GET' }),
       }),
     outcomes: {
@@ -254,9 +260,10 @@ export const check = route(
     method: 'post',
     path: paths.environmentFileAction(':name', 'check'),
     scope: 'view',
+    limits: { body: limits.file },
     summary: 'Checks a text as if it were this file. Nothing is saved.',
     params,
-    body: () => z.strictObject({ text: text(200_000), version: maybe(40) }),
+    body: () => z.strictObject({ text: wholeFile(), version: maybe(40) }),
     response: schemas.fileCheck,
     types: pageTypes,
   },

@@ -2,6 +2,7 @@
  * Runs before every route. Checks host name, origin, caller and scope, in this order. Then limits
  * size and time of the request, and sets the same headers on every response, refusals included.
  */
+
 import { randomBytes } from 'node:crypto'
 import type { MiddlewareHandler } from 'hono'
 import { bodyLimit } from 'hono/body-limit'
@@ -9,6 +10,7 @@ import { type Caller, covers, type Scope } from '../../lib/auth/auth.ts'
 import { unconfirmedLogin } from '../../lib/auth/login.ts'
 import { seconds } from '../../lib/base/clock.ts'
 import { AppError, errorText } from '../../lib/base/errors.ts'
+import { type Limit, limits, limitText } from '../../lib/base/limits.ts'
 import { isRunToken, limitAdvice } from '../../lib/base/requester.ts'
 import { paths } from '../../lib/base/urls.ts'
 import { isWall } from '../cluster/wall.ts'
@@ -25,9 +27,6 @@ import { type Ctx, formOf } from './respond.ts'
 import { type Access, type Route, routeOf } from './route.ts'
 import { rememberHttps, toHttps } from './to-https.ts'
 
-const KIB = 1024
-const MAX_BODY = 1024 * KIB
-const MAX_FORM = 64 * KIB
 /** Longer than the 25 s after which an action answers 202. */
 const MAX_TIME = seconds(30)
 
@@ -193,20 +192,21 @@ const unknownCaller = () =>
 
 /** Counts the received bytes, because Content-Length may be wrong. */
 const limitBody = (failures: Failures) => {
-  const limit = (maxSize: number) =>
+  const limit = (body: Limit) =>
     bodyLimit({
-      maxSize,
+      // A form takes up to nine bytes for a character.
+      maxSize: body.most * (body.unit === 'bytes' ? 1 : 10),
       onError: (c) =>
         failures.answer(
           c as Ctx,
-          new AppError('invalid', `That is too much: at most ${maxSize / KIB} KiB.`),
+          new AppError('invalid', `That is too much: ${limitText(body)}.`),
           413,
         ),
     })
-  const [forms, others] = [limit(MAX_FORM), limit(MAX_BODY)]
+  const [forms, others] = [limit(limits.form), limit(limits.json)]
   const isForm = (type: string) => /^(application\/x-www-form-urlencoded|multipart\/)/i.test(type)
   return (c: Ctx, next: () => Promise<void>) => {
-    const own = c.get('route')?.limits?.bytes
+    const own = c.get('route')?.limits?.body
     // A GET has no body, and asking for it builds a web Request, which a stream would keep.
     if (own === 'handler' || c.req.method === 'GET') return next()
     if (own) return limit(own)(c, next)

@@ -1,9 +1,11 @@
 /** One declaration per route: its URL, who may use it, what it takes, answers and does. */
+
 import type { Context, Handler } from 'hono'
 import { matchedRoutes } from 'hono/route'
 import type * as z from 'zod'
 import type { Caller, Scope } from '../../lib/auth/auth.ts'
 import { type AppError, toAppError } from '../../lib/base/errors.ts'
+import type { Limit } from '../../lib/base/limits.ts'
 import type { App, AppContext, Env } from '../context.ts'
 import { canRetry, retryAfter } from './form-errors.ts'
 import { type Forms, send } from './page-formats.ts'
@@ -38,10 +40,10 @@ export type Access = {
   /** The token of a run of Claude Code may use it; it opens no other route. */
   runs?: true
   /**
-   * In place of the usual limits: bytes of the body, and ms until the answer begins. `handler`: it gets
+   * In place of the usual limits: size of the body, and ms until the answer begins. `handler`: it gets
    * the body unread, and must limit it.
    */
-  limits?: { bytes?: number | 'handler'; ms?: number }
+  limits?: { body?: Limit | 'handler'; ms?: number }
   /** Only a person who has logged in with a browser, never a token; a text says so for this route. */
   person?: true | string | { message: string; next: string }
   /** Requests of other sites are refused even if they carry a token. */

@@ -1,6 +1,8 @@
 /** Parses bodies and queries and validates them against schemas. Mistakes are listed by field. */
+
 import type * as z from 'zod'
 import { AppError } from '../../lib/base/errors.ts'
+import { fit } from '../../lib/base/input/fit.ts'
 import { shown } from '../../views/components/safe-text.ts'
 import type { Ctx } from './respond.ts'
 
@@ -57,7 +59,7 @@ export const checkQuery = <T>(schema: z.ZodType<T>, c: Ctx): T => {
 const MAX_UNKNOWN = 20
 
 const check = <T>(schema: z.ZodType<T>, value: unknown, noun: 'field' | 'parameter'): T => {
-  const checked = schema.safeParse(value, { error: describe })
+  const checked = schema.safeParse(fit(schema, value).value, { error: describe })
   if (checked.success) return checked.data
   const details: Record<string, string> = {}
   for (const issue of checked.error.issues) {

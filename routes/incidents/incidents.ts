@@ -18,7 +18,7 @@ import {
   incidentsText,
 } from '../../views/incidents/incidents.ts'
 import type { AppContext } from '../context.ts'
-import { text, whole } from '../http/fields.ts'
+import { text, wholeIn } from '../http/fields.ts'
 import { idFrom, isPerson } from '../http/request.ts'
 import type { Ctx } from '../http/respond.ts'
 import { pageTypes, route } from '../http/route.ts'
@@ -228,7 +228,7 @@ export const hold = route(
   {
     ...change('hold'),
     summary: 'Says nothing about the object for some hours; 0 ends the silence.',
-    body: () => z.strictObject({ hours: whole(0, 24 * 31) }),
+    body: () => z.strictObject({ hours: wholeIn('hours', 0, 24 * 31) }),
   },
   ({ c, params, body, done }, app) => {
     const { object, id: incident } = find(app, params.id)

@@ -1,8 +1,9 @@
 /** What a person says about all problems of one guest, node or storage: silence, and own limits. */
+
 import * as z from 'zod'
 import { hours } from '../../lib/base/clock.ts'
 import { AppError } from '../../lib/base/errors.ts'
-import { minuteIn } from '../../lib/base/time-window.ts'
+import { parseTimeOfDay } from '../../lib/base/input/values.ts'
 import { paths } from '../../lib/base/urls.ts'
 import { ALL, DEFAULTS, isThreshold, type ThresholdName } from '../../lib/incidents/thresholds.ts'
 import type { Thresholds } from '../../lib/incidents/types.ts'
@@ -10,7 +11,7 @@ import { incidentsJson } from '../../views/incidents/incidents.ts'
 import type { ObjectProblems } from '../../views/incidents/object-problems.ts'
 import { objectPage } from '../../views/panels/incidents.ts'
 import type { AppContext } from '../context.ts'
-import { maybe, maybeWhole, text, whole } from '../http/fields.ts'
+import { maybe, maybeWhole, maybeWholeIn, text, wholeIn } from '../http/fields.ts'
 import { idFrom } from '../http/request.ts'
 import type { Ctx } from '../http/respond.ts'
 import { route } from '../http/route.ts'
@@ -65,7 +66,7 @@ export const quiet = route(
     ...change,
     path: paths.quiet(),
     summary: 'Says nothing about an object for some hours; 0 ends the silence.',
-    body: () => z.strictObject({ object: key(), hours: whole(0, 24 * 31) }),
+    body: () => z.strictObject({ object: key(), hours: wholeIn('hours', 0, 24 * 31) }),
   },
   ({ c, body, done }, app) => {
     const { holds } = app.incidents
@@ -109,17 +110,19 @@ export const maintenance = route(
 )
 
 const hoursIn = (...times: [string, string]) => {
-  const [from, until] = times.map(minuteIn)
+  const [from, until] = times.map(parseTimeOfDay)
   if (from !== undefined && until !== undefined && from !== until) return { from, until }
   throw new AppError('invalid', 'Write two different times like 22:00, or leave both empty.')
 }
 
 const names = Object.keys(DEFAULTS).filter(isThreshold)
 const limitFields = () =>
-  Object.fromEntries(names.map((name) => [name, maybeWhole(1, 365)])) as Record<
-    ThresholdName,
-    ReturnType<typeof maybeWhole>
-  >
+  Object.fromEntries(
+    names.map((name) => [
+      name,
+      name.endsWith('Days') ? maybeWholeIn('days', 1, 365) : maybeWholeIn('percent', 1, 100),
+    ]),
+  ) as Record<ThresholdName, ReturnType<typeof maybeWhole>>
 
 export const limits = route(
   {

@@ -1,8 +1,10 @@
 /** `/jobs`: work in steps, as a page, text or JSON, and what a person can do with it. */
+
 import * as z from 'zod'
 import { covers } from '../../lib/auth/auth.ts'
 import { AppError } from '../../lib/base/errors.ts'
 import { paths } from '../../lib/base/urls.ts'
+import { leftOut } from '../../lib/jobs/job-log.ts'
 import type { Job } from '../../lib/jobs/types.ts'
 import { jobJson, jobPage, jobText, type ShownLog } from '../../views/jobs/job.ts'
 import { jobsJson, jobsPage, jobsText } from '../../views/jobs/jobs.ts'
@@ -15,6 +17,8 @@ import * as schemas from './schemas.ts'
 
 /** Characters of the log on the page; the rest is in the text and in the stream. */
 const LOG_ON_PAGE = 64_000
+/** Of a longer log, these come from its beginning. */
+const BEGINNING_ON_PAGE = 8000
 const MOST_JOBS = 100
 
 export const list = route(
@@ -85,12 +89,14 @@ export const viewOf = ({ jobs, clock, config }: Shown, job: Job): JobView => ({
   canSkip: jobs.canSkip(job),
 })
 
-/** The end of the log: of the step with this number if it has begun, else of the whole job. */
+/** The beginning and the end of the log: of the step with this number if it has begun, else of the whole job. */
 export const logOf = ({ jobs }: Shown, job: Job, number: string | undefined): ShownLog => {
   const step = job.steps[Number(number) - 1]
-  const { from = 0, to } = step?.log ?? {}
-  const start = Math.max(from, (to ?? job.logSize) - LOG_ON_PAGE)
-  return { log: jobs.log(job.id, start, to).text, step: step?.log && step.name }
+  const { from = 0, to = job.logSize } = step?.log ?? {}
+  const part = (start: number, end: number) => jobs.log(job.id, start, end).text
+  const [cut, left] = [from + BEGINNING_ON_PAGE, to - from - LOG_ON_PAGE]
+  const log = left > 0 ? part(from, cut) + leftOut(left) + part(cut + left, to) : part(from, to)
+  return { log, step: step?.log && step.name }
 }
 
 const change = (action: 'cancel' | 'retry' | 'skip') =>

@@ -3,6 +3,7 @@
  * network listener never passes requests to this site, and each request is checked again for the
  * socket.
  */
+
 import { randomBytes } from 'node:crypto'
 import { Hono } from 'hono'
 import { bodyLimit } from 'hono/body-limit'
@@ -10,6 +11,7 @@ import * as z from 'zod'
 import { type Auth, type Caller, personCaller } from '../../lib/auth/auth.ts'
 import { unconfirmedLogin } from '../../lib/auth/login.ts'
 import { AppError, toAppError } from '../../lib/base/errors.ts'
+import { nameWarnings } from '../../lib/runbooks/names.ts'
 import type { Admin } from '../../lib/setup/admin.ts'
 import { requireDecider, whyNotApprove } from '../../lib/tools/approvers.ts'
 import { toolNamed } from '../../lib/tools/registry.ts'
@@ -65,6 +67,7 @@ export type LocalContext = Pick<
 > & {
   admin: Admin
   startedAt: number
+  runbooks: Pick<AppContext['runbooks'], 'own'>
   auth: Pick<Auth, 'logins'>
   stop: Pick<AppContext['stop'], 'release' | 'state'>
   tools: Pick<AppContext['tools'], 'call' | 'dryRun' | 'open' | 'confirm' | 'deny'>
@@ -113,6 +116,10 @@ export const createLocal = ({ admin, ...app }: LocalContext): App => {
         safety: briefSafety(app),
       }),
     ),
+  )
+
+  router.get('/local/unknown-names', (c) =>
+    sendJson(c, nameWarnings(app.config, app.runbooks.own(), app.cluster.snapshot())),
   )
 
   router.get('/local/report', (c) => sendJson(c, reportNow(app)))

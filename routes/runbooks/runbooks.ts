@@ -6,6 +6,8 @@ import { days } from '../../lib/base/clock.ts'
 import { AppError, errorText, toAppError } from '../../lib/base/errors.ts'
 import { paths } from '../../lib/base/urls.ts'
 import type { Incident } from '../../lib/incidents/store.ts'
+import { whyNoObject } from '../../lib/runbooks/names.ts'
+import type { OwnRunbook } from '../../lib/runbooks/own-runbooks.ts'
 import { RUNBOOK_CALLER } from '../../lib/runbooks/tool-step.ts'
 import type { Runbook, ToolStep } from '../../lib/runbooks/types.ts'
 import { levels } from '../../lib/safety/levels.ts'
@@ -75,7 +77,7 @@ export const show = route(
     outcomes: { 404: 'There is no such file.' },
   },
   async ({ caller, params, send }, app) => {
-    const own = app.runbooks.own().find((r) => r.name === params.name)
+    const own = ownOf(app).find((r) => r.name === params.name)
     if (!own)
       throw new AppError('not-found', `There is no runbook ${params.name} of yours.`, {
         next: `See ${paths.runbooks()}`,
@@ -91,6 +93,13 @@ export const show = route(
     })
   },
 )
+
+/** An object that does not exist is shown as a mistake, because the runbook never runs. */
+const ownOf = ({ runbooks, cluster }: AppContext): OwnRunbook[] =>
+  runbooks.own().map((own) => {
+    const text = whyNoObject(own, cluster.snapshot())
+    return text ? { name: own.name, mistakes: [{ path: 'object', text }] } : own
+  })
 
 /** What a step would do now, as a runbook. */
 const tryOut = async ({ tools }: AppContext, step: ToolStep, caller: Caller): Promise<StepTry> => {
@@ -113,7 +122,7 @@ const pageOf = (app: AppContext): RunbooksPage => {
     level: safety.policyContext().level,
     levels,
     runbooks: runbooks.all().map((runbook) => runbookRow(runbook, week)),
-    own: runbooks.own(),
+    own: ownOf(app),
     lastWeek: lastWeekOf(app),
     runs: jobs.list({ kind: 'runbook', limit: RUNS }),
   }

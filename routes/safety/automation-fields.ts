@@ -7,7 +7,7 @@ import { LIMITS, type Limits } from '../../lib/safety/limits.ts'
 import { type Override, tiers } from '../../lib/safety/tiers.ts'
 import { shown } from '../../views/components/safe-text.ts'
 import { limitNames } from '../../views/safety/automation.ts'
-import { maybe, maybeWhole, text, whole } from '../http/fields.ts'
+import { maybe, maybeWholeIn, text, whole } from '../http/fields.ts'
 
 /** Highest limit per hour; a higher number is probably a typing mistake. */
 const MOST = 1000
@@ -26,7 +26,7 @@ export const levelForm = () =>
   })
 
 const hour = (example: number) =>
-  maybeWhole(0, 23, `expected an hour from 0 to 23, such as ${example}`)
+  maybeWholeIn('hourOfDay', 0, 23, `expected an hour from 0 to 23, such as ${example}`)
 
 export const nightForm = () =>
   z.strictObject({

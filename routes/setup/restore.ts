@@ -1,15 +1,17 @@
 /** `/setup/restore`: takes a backup as an upload, and restarts with it. */
+
 import { rmSync } from 'node:fs'
 import { writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import * as z from 'zod'
 import { minutes } from '../../lib/base/clock.ts'
 import { AppError, errorText } from '../../lib/base/errors.ts'
+import { limits } from '../../lib/base/limits.ts'
 import { harmless } from '../../lib/base/sanitize.ts'
 import { paths } from '../../lib/base/urls.ts'
 import { diskFullError, isDiskFull } from '../../lib/db/disk-full.ts'
 import { type PlannedRestore, planRestore } from '../../lib/setup/restore.ts'
-import { LARGEST_UPLOAD, restoredPage, restorePage } from '../../views/setup/restore.ts'
+import { restoredPage, restorePage } from '../../views/setup/restore.ts'
 import { demandPassword, ownPassword } from '../account/demand-password.ts'
 import type { AppContext } from '../context.ts'
 import { record } from '../http/audit-log.ts'
@@ -41,7 +43,7 @@ export const restoreBackup = route(
       message: 'Only a person who has logged in with a browser can restore a backup.',
       next: 'On the host there is ./jarvis restore FILE.',
     },
-    limits: { bytes: LARGEST_UPLOAD, ms: minutes(2) },
+    limits: { body: limits.upload, ms: minutes(2) },
     summary: 'Replaces all data by an uploaded backup (multipart/form-data), and restarts.',
     body: () =>
       z.strictObject({

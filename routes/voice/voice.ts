@@ -1,7 +1,9 @@
 /** Relays between browsers and the speech servers, whose addresses and keys stay here. */
+
 import * as z from 'zod'
 import { seconds } from '../../lib/base/clock.ts'
 import { AppError } from '../../lib/base/errors.ts'
+import { limits } from '../../lib/base/limits.ts'
 import { paths } from '../../lib/base/urls.ts'
 import { MAX_VOICE_SECONDS } from '../../lib/config/schema.ts'
 import { headOf } from '../../views/wall/wall.ts'
@@ -12,7 +14,6 @@ import { sendJson, sendSound } from '../http/respond.ts'
 import { route } from '../http/route.ts'
 
 /** A recording has at most 30 s of 16-bit samples at 16 kHz: 960 kB. */
-const MAX_RECORDING_BYTES = 2 ** 20
 const MAX_TEXT = 500
 /** The time limit for the speech server ends first, because its error names the cause. */
 const ms = seconds(MAX_VOICE_SECONDS + 10)
@@ -48,7 +49,7 @@ export const transcribe = route(
     ...forPeople,
     path: paths.voice('transcript'),
     summary: 'The words in the body, a WAV file of at most 1 MiB. Asks and runs nothing.',
-    limits: { ms, bytes: MAX_RECORDING_BYTES },
+    limits: { ms, body: limits.recording },
     response: () => z.strictObject({ text: z.string() }),
   },
   async ({ c }, app) => {

@@ -1,7 +1,9 @@
 /** The day as a bar: lit while messages are sent, dark in the quiet hours, with a line at now. */
+
 import { html } from 'hono/html'
 import { timeOfDay } from '../../lib/base/format.ts'
-import { minuteIn, minutesLeft, minuteText, type TimeWindow } from '../../lib/base/time-window.ts'
+import { parseTimeOfDay } from '../../lib/base/input/values.ts'
+import { minutesLeft, minuteText, type TimeWindow } from '../../lib/base/time-window.ts'
 import type { Moment } from '../components/panel-state.ts'
 import { short } from '../components/svg-arc.ts'
 import type { Html } from '../layout.ts'
@@ -14,7 +16,7 @@ const lit = (from: number, until: number) =>
 
 export const quietBar = (quiet: TimeWindow, { now, timeZone }: Moment): Html => {
   const { from, until } = quiet
-  const x = share(minuteIn(timeOfDay(now, timeZone))!)
+  const x = share(parseTimeOfDay(timeOfDay(now, timeZone))!)
   return html`<p>${minutesLeft(quiet, now, timeZone) > 0 ? `Quiet now, until ${minuteText(until)}.` : `Messages are sent now, until ${minuteText(from)}.`}</p>
 <svg class="meter day-bar" aria-hidden="true"><rect class="track" width="100%" y="1" height="8"/>${
     from > until ? lit(until, from) : [lit(0, from), lit(until, DAY)]

@@ -150,7 +150,6 @@ ${(limitsOf[parseKey(object).kind] ?? []).map(({ name, label }) => {
     id: `limit-${name}`,
     name,
     label,
-    type: 'number',
     value: value === undefined ? '' : inForm(name, value),
     hint: `Generally ${inForm(name, limits[name])}`,
   })

@@ -11,7 +11,7 @@ import type { Html } from '../layout.ts'
 import { objectPage } from '../panels/incidents.ts'
 import { type JobView, jobSteps, stepSigns } from './steps.ts'
 
-/** The end of a log. `step`: the name of the step, if only its part is shown. */
+/** A log, or its beginning and end. `step`: the name of the step, if only its part is shown. */
 export type ShownLog = { log: string; step?: string | undefined }
 
 export type JobPage = JobView &

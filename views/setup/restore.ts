@@ -1,6 +1,8 @@
 /** The pages that restore a backup of Jarvis. */
+
 import { html } from 'hono/html'
 import { bytes } from '../../lib/base/format.ts'
+import { limits } from '../../lib/base/limits.ts'
 import { paths } from '../../lib/base/urls.ts'
 import { button } from '../components/button.ts'
 import { shown } from '../components/safe-text.ts'
@@ -8,7 +10,6 @@ import type { Html } from '../layout.ts'
 import { lines } from './status.ts'
 
 /** Bytes. An upload is in memory several times, and the service may use 512 MiB. */
-export const LARGEST_UPLOAD = 64 * 1024 ** 2
 
 type Page = { title: string; body: Html }
 
@@ -21,7 +22,7 @@ ${fault ? html`<div class="fault" id="fault" role="alert"><p>${lines(fault)}</p>
 Nightly backups are in <code>${shown(folder)}</code>.</p>
 <form method="post" action="${paths.setup('restore')}" enctype="multipart/form-data">
 <p><label for="backup">Backup</label> <input id="backup" name="backup" type="file" required aria-describedby="backup-hint"></p>
-<p class="hint" id="backup-hint">At most ${bytes(LARGEST_UPLOAD)}. For a larger one, stop me and run <code>./jarvis restore FILE</code>.</p>
+<p class="hint" id="backup-hint">At most ${bytes(limits.upload.most)}. For a larger one, stop me and run <code>./jarvis restore FILE</code>.</p>
 <p><label><input type="checkbox" name="overwriteConfig" value="yes"> Also replace a jarvis.yaml, tokens and keys that differ from those in the backup.</label></p>
 <p><label for="password">Your password</label> <input id="password" name="password" type="password" autocomplete="current-password" required></p>
 <p>${button({ text: 'Restore and restart', kind: 'primary' })}</p>

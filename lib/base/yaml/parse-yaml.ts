@@ -1,6 +1,9 @@
 /** Parses YAML and finds the place of each setting, so that mistakes can be shown there. */
-import { isMap, isScalar, isSeq, LineCounter, type Node, parseDocument } from 'yaml'
+import { isAlias, isMap, isScalar, isSeq, LineCounter, type Node, type YAMLError } from 'yaml'
 import { messageOf } from '../errors.ts'
+import { limits, limitText } from '../limits.ts'
+import { documentOf } from './document.ts'
+import { type Inspection, inspect, TOO_DEEP } from './inspect.ts'
 
 export type Path = readonly PropertyKey[]
 
@@ -33,13 +36,28 @@ export type YamlText = {
   written(path: Path): string | undefined
 }
 
-/** More aliases are refused while they are resolved: nested ones grow without limit (measured). */
-const MOST_ALIASES = 20
-
 export const parseYaml = (text: string): YamlText => {
+  try {
+    if (!text.includes('\0')) return parsed(text)
+    return unreadable('is not text; save it as UTF-8')
+  } catch (error) {
+    return unreadable(error instanceof RangeError ? TOO_DEEP : messageOf(error))
+  }
+}
+
+const unreadable = (text: string): YamlText => ({
+  raw: undefined,
+  mistakes: [{ path: 'yaml', text }],
+  where: () => undefined,
+  rangeOf: () => undefined,
+  written: () => undefined,
+})
+
+const parsed = (text: string): YamlText => {
   const lines = new LineCounter()
-  const doc = parseDocument(text, { lineCounter: lines, prettyErrors: false })
-  const find = (path: Path) => placeIn(doc.contents, path)
+  const doc = documentOf(text, lines)
+  const { targets, flaws } = inspect(doc.contents)
+  const find = (path: Path) => placeIn(doc.contents, path, targets)
   const yaml = {
     where(path: Path) {
       const place = find(path)
@@ -53,42 +71,72 @@ export const parseYaml = (text: string): YamlText => {
     },
     written(path: Path) {
       const { value, isWhole } = find(path)
-      return isWhole && isScalar(value) ? (value.source ?? '') : undefined
+      const node = targetOf(value, targets)
+      return isWhole && isScalar(node) ? (node.source ?? '') : undefined
     },
   }
-  const mistakes = doc.errors.map((e) => ({
-    line: lines.linePos(e.pos[0]).line,
+  const found: { range: readonly number[]; text: string }[] =
+    doc.errors.length > 0
+      ? doc.errors.map((error) => ({ range: error.pos, text: causeOf(error) }))
+      : flaws.map(({ node, text }) => ({ range: node.range ?? [], text }))
+  const mistakes = firstMistakes(found, ({ range: [from = 0, to = 0], text }) => ({
+    line: lines.linePos(from).line,
     path: 'yaml',
-    text: e.message,
-    range: { from: e.pos[0], to: e.pos[1] },
+    text,
+    range: { from, to },
   }))
-  if (mistakes.length > 0) return { ...yaml, raw: undefined, mistakes }
-  try {
-    return { ...yaml, raw: doc.toJS({ maxAliasCount: MOST_ALIASES }) ?? {}, mistakes }
-  } catch (error) {
-    return { ...yaml, raw: undefined, mistakes: [{ path: 'yaml', text: messageOf(error) }] }
-  }
+  const raw: unknown = mistakes.length > 0 ? undefined : (doc.toJS({ maxAliasCount: -1 }) ?? {})
+  return { ...yaml, raw, mistakes }
+}
+
+const causeOf = ({ code, message }: YAMLError): string => {
+  if (code === 'RESOURCE_EXHAUSTION') return TOO_DEEP
+  if (code === 'MULTIPLE_DOCS') return 'a second document begins here; remove the line ---'
+  return code === 'BLOCK_AS_IMPLICIT_KEY'
+    ? 'a value with ": " in it or ":" at its end needs quotes; or the next line is indented too far'
+    : message
+}
+
+/** Describes only as many as are shown, because finding the place of each takes time. */
+export const firstMistakes = <T>(found: readonly T[], describe: (one: T) => Mistake): Mistake[] => {
+  const shown = found.slice(0, limits.mistakes.most).map(describe)
+  const more = found.length - shown.length
+  const text = `has ${more} more mistakes: ${limitText(limits.mistakes)}`
+  return more > 0 ? [...shown, { line: shown.at(-1)?.line, path: 'the file', text }] : shown
 }
 
 /** `isWhole`: the path exists to its end. */
 type Place = { key?: Node | undefined; value: Node | null; isWhole: boolean }
 
-const placeIn = (root: unknown, path: Path): Place => {
+type Targets = Inspection['targets']
+
+const targetOf = (node: unknown, targets: Targets): unknown =>
+  isAlias(node) ? targets.get(node) : node
+
+const placeIn = (root: unknown, path: Path, targets: Targets): Place => {
   let place: Place = { value: root as Node | null, isWhole: true }
   for (const step of path) {
-    const next = childOf(place.value, step)
+    const next = childOf(place.value, step, targets)
     if (!next) return { ...place, isWhole: false }
     place = next
   }
   return place
 }
 
-const childOf = (node: Node | null, step: PropertyKey): Place | undefined => {
+/** What comes from an anchor has its place there. */
+const childOf = (parent: unknown, step: PropertyKey, targets: Targets): Place | undefined => {
+  const node = targetOf(parent, targets)
   if (isSeq(node)) {
     const value = node.items[Number(step)] as Node | undefined
     return value && { value, isWhole: true }
   }
   if (!isMap(node)) return undefined
   const pair = node.items.find(({ key }) => isScalar(key) && String(key.value) === String(step))
-  return pair && { key: pair.key as Node, value: pair.value as Node | null, isWhole: true }
+  if (pair) return { key: pair.key as Node, value: pair.value as Node | null, isWhole: true }
+  return node.items
+    .filter(({ key }) => isScalar(key) && key.source === '<<')
+    .map(({ value }) => targetOf(value, targets))
+    .flatMap((merged) => (isSeq(merged) ? merged.items : [merged]))
+    .map((merged) => childOf(merged, step, targets))
+    .find(Boolean)
 }

@@ -3,8 +3,10 @@
  * lies in the container: /var/lib/jarvis/steps/NAME holds the hash of the script, its process id, its
  * output and its exit code.
  */
+
 import { type Clock, sleep } from '../../base/clock.ts'
 import { AppError } from '../../base/errors.ts'
+import { limits } from '../../base/limits.ts'
 import type { ExecResult } from '../../ssh/exec.ts'
 import type { Ssh } from '../../ssh/ssh.ts'
 
@@ -26,8 +28,11 @@ export type ScriptState = 'none' | 'running' | 'ended' | 'lost'
 
 export type GuestShell = Pick<Ssh, 'exec'>
 
-/** Bytes of output that are kept in the container. */
-const MAX_OUTPUT = 4_096_000
+/** Bytes of output that are kept in the container: from the beginning, and at least from the end. */
+const HEAD = limits.scriptOutput.most
+const TAIL = 128_000
+/** Both, with what `dd` may add to each of the three files. */
+const MAX_OUTPUT = HEAD + 2 * TAIL + 3 * 16 * 16_384 + 100
 const PIECE = 60_000
 const RETRY_MS = 1000
 /** How long a container may be unreachable while a script runs in it. */
@@ -38,8 +43,9 @@ const IS_RUNNING = `grep -qa "$d/go" "/proc/$(cat "$d/pid" 2>/dev/null)/cmdline"
 
 /**
  * Arguments: name, hash, seconds, user. Standard input: the answers, a line with the mark, the script.
- * `timeout` ends the whole process group. `dd` writes at once, unlike `head`. The limit for its file ends
- * it, and the rest is dropped: a flood neither fills the disk nor ends the script.
+ * `timeout` ends the whole process group. `dd` writes at once, unlike `head` and `tail`, which would wait
+ * for daemons that hold the pipe open. When `output` is full, `last` and `before` take turns, and `left`
+ * counts the bytes that are dropped: a flood neither fills the disk nor ends the script.
  */
 const START = `# jarvis: start a script
 set -e; umask 077; ${FOLDER}
@@ -64,10 +70,21 @@ cd "$1"
   echo $! >child
   wait $!
   code=$?
-  sleep 0.1
+  exec >/dev/null
+  i=0; while [ ! -e drained ] && [ $i -lt 20 ]; do sleep 0.05; i=$((i+1)); done
   rm -f script answers
   echo $code >exit.new && mv exit.new exit
-} | { (ulimit -f ${MAX_OUTPUT / 512}; exec dd bs=64k status=none of=output 2>/dev/null); cat >/dev/null; }
+} | {
+  add() { was=$size; dd bs=16k count=16 status=none >>"$1"; size=$(stat -c %s "$1"); [ "$size" -gt "$was" ]; }
+  size=0; while [ "$size" -lt ${HEAD} ] && add output; do :; done
+  size=0; kept=0; left=0
+  while add last; do
+    [ "$size" -lt ${TAIL} ] && continue
+    left=$((left + kept)); kept=$size; size=0
+    mv -f last before; [ $left = 0 ] || echo $left >left
+  done
+  cat >/dev/null; : >drained
+}
 GO
 setsid sh "$d/go" "$d" "$3" "$4" </dev/null >/dev/null 2>&1 &
 echo $! >"$d/pid"`
@@ -83,7 +100,13 @@ elif [ -e "$d/hash" ]; then s='lost -'
 else s='none -'
 fi
 echo "$s $(cat "$d/hash" 2>/dev/null)"
-tail -c "+$(($2+1))" "$d/output" 2>/dev/null | dd bs=64k count=${PIECE} iflag=count_bytes,fullblock status=none`
+{
+  cat "$d/output"
+  [ "$s" = 'running -' ] || {
+    [ ! -s "$d/left" ] || printf '\\n[%s bytes of output are left out here]\\n' "$(cat "$d/left")"
+    cat "$d/before" "$d/last"
+  }
+} 2>/dev/null | tail -c "+$(($2+1))" 2>/dev/null | dd bs=64k count=${PIECE} iflag=count_bytes,fullblock status=none`
 
 const CANCEL = `# jarvis: cancel a script
 ${FOLDER}${IS_RUNNING} && kill -TERM "$(cat "$d/child")"; :`

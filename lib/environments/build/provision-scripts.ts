@@ -2,7 +2,7 @@
 import { createHash } from 'node:crypto'
 import { agentOf } from '../../base/agents.ts'
 import { minutes } from '../../base/clock.ts'
-import { parseDuration } from '../../base/duration.ts'
+import { parseDuration } from '../../base/input/values.ts'
 import { quote } from '../../ssh/command.ts'
 import type { HelperScript, ProvisionedFile, ResolvedEnvironment, Script } from '../files/schema.ts'
 import { INSTALLER_PACKAGES, installerScript } from '../helper-scripts/installer.ts'

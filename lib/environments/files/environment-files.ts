@@ -1,23 +1,17 @@
 /**
  * The YAML files in `data/environments/`, one for each environment. People may edit them with any
- * program, so they are read anew each time.
+ * program.
  */
+
 import { createHash } from 'node:crypto'
-import {
-  copyFileSync,
-  existsSync,
-  mkdirSync,
-  readdirSync,
-  readFileSync,
-  renameSync,
-  rmSync,
-  statSync,
-} from 'node:fs'
+import { renameSync, rmSync, statSync } from 'node:fs'
 import { join } from 'node:path'
 import { AppError } from '../../base/errors.ts'
+import { limits, limitText } from '../../base/limits.ts'
 import { writePrivateFile } from '../../base/private-file.ts'
 import { nearest } from '../../base/suggest.ts'
-import { type Catalog, type Reading, readEnvironment } from './resolve.ts'
+import { createFolder, type Listed } from './folder.ts'
+import { type Reading, readEnvironment, readSource } from './resolve.ts'
 import { isFileName, type ResolvedEnvironment } from './schema.ts'
 import { createUnreviewed } from './unreviewed.ts'
 
@@ -49,8 +43,11 @@ export type EnvironmentFiles = {
   read(name: string): EnvironmentFile
   /** Checks a text as if it were the file `name`; nothing is written. */
   check(name: string, text: string): Reading
-  /** What would be built. Throws `not-found`, `invalid`, and `conflict` for abstract files. */
-  resolve(name: string): ResolvedEnvironment
+  /**
+   * What would be built from the file, or from `text` in its place. Throws `not-found`, `invalid`, and
+   * `conflict` for abstract files.
+   */
+  resolve(name: string, text?: string): ResolvedEnvironment
   /** Throws `invalid` with the mistakes that a text would have as the file `name`. */
   requireValid(name: string, text: string): void
   /**
@@ -68,59 +65,43 @@ export type EnvironmentFiles = {
   markReviewed(changes: readonly FileChange[]): void
 }
 
-/** Characters. */
-export const LONGEST_FILE = 200_000
-/** Bytes of a file that `from` names. */
-const LARGEST_CONTENT = 1_000_000
-
-const shipped = new URL('./shipped/', import.meta.url)
-
 /** `data`: the data folder. Puts the shipped files there when there is no folder for them yet. */
 export const createEnvironmentFiles = ({ data }: { data: string }): EnvironmentFiles => {
   const folder = join(data, 'environments')
-  const pathOf = (name: string) => join(folder, `${name}.yaml`)
-  const names = () => {
-    addShipped(folder)
-    return readdirSync(folder)
-      .filter((file) => file.endsWith('.yaml'))
-      .map((file) => file.slice(0, -'.yaml'.length))
-      .filter(isFileName)
-      .sort()
-  }
-  const catalog: Catalog = {
-    names,
-    read: (name) => (names().includes(name) ? readFileSync(pathOf(name), 'utf8') : undefined),
-    readContent: (name) => readText(join(folder, 'files', name)),
-  }
+  const open = createFolder(folder)
+  const pathOf = (name: string) => open().pathOf(name)
   const list = (): EnvironmentFile[] => {
-    const files = names().map((name) => fileOf(name, catalog, pathOf(name)))
+    const now = open()
+    const files = now.names().map((name) => fileOf(name, now))
     return files.map((file) => ({
       ...file,
       extendedBy: files.filter((one) => one.parents.includes(file.name)).map(({ name }) => name),
-      isUnreviewed: unreviewedIn(file.name).length > 0,
+      isUnreviewed: ![undefined, file.text].includes(marks.before(file.name)),
     }))
   }
+  const check = (name: string, text: string) => readEnvironment(name, readSource(text), open())
   const read = (name: string) => {
     const files = list()
     return files.find((file) => file.name === name) ?? missing(name, files)
   }
   /** Files that extend this one, which a change of it would break. */
   const broken = (name: string, text: string) => {
-    const changed = { ...catalog, read: (n: string) => (n === name ? text : catalog.read(n)) }
+    const [now, value] = [open(), readSource(text)]
+    const changed = { ...now, read: (n: string) => (n === name ? { value } : now.read(n)) }
     return list()
       .filter((file) => file.environment && file.parents.includes(name))
-      .map((file) => readEnvironment(file.name, file.text, changed))
+      .map((file) => readEnvironment(file.name, readSource(file.text), changed))
       .filter((file) => file.mistakes.length > 0)
   }
   const requireValid = (name: string, text: string) => {
     checkName(name)
-    if (text.length > LONGEST_FILE)
-      throw new AppError('invalid', `The file is longer than ${LONGEST_FILE} characters.`)
-    const { mistakes } = readEnvironment(name, text, catalog)
+    if (text.length > limits.file.most)
+      throw new AppError('invalid', `The file is too long: ${limitText(limits.file)}.`)
+    const { mistakes } = check(name, text)
     if (mistakes.length > 0) throw invalid(name, mistakes)
   }
   const marks = createUnreviewed(join(folder, 'unreviewed'))
-  const textOf = (name: string) => catalog.read(name) ?? ''
+  const textOf = (name: string) => open().textOf(name) ?? ''
   /** Comes before the change itself, so that a crash leaves none unmarked. */
   const mark = (name: string) => marks.keep(name, marks.before(name) ?? textOf(name))
   const unreviewedIn = (name: string): FileChange[] => {
@@ -136,9 +117,10 @@ export const createEnvironmentFiles = ({ data }: { data: string }): EnvironmentF
   return {
     list,
     read,
-    check: (name, text) => readEnvironment(name, text, catalog),
-    resolve(name) {
-      const { environment, isAbstract, mistakes } = read(name)
+    check,
+    resolve(name, text) {
+      const { environment, isAbstract, mistakes } =
+        text === undefined ? read(name) : check(name, text)
       if (!environment) throw invalid(name, mistakes)
       if (!isAbstract) return environment
       throw new AppError('conflict', `${name} is abstract: it is only there to be extended.`, {
@@ -148,12 +130,15 @@ export const createEnvironmentFiles = ({ data }: { data: string }): EnvironmentF
     requireValid,
     write(name, text, { version, isUnseen } = {}) {
       requireValid(name, text)
-      const now = catalog.read(name)
+      const now = open().textOf(name)
       if (now !== undefined && version === undefined) throw taken(name)
       if (version !== undefined && (now === undefined || versionOf(now) !== version))
         throw new AppError('conflict', `${name} has been changed since you opened it.`, {
           next: 'Copy your text, open the file again, and put in what you want to keep.',
         })
+      const { why } = open().read(name) ?? {}
+      // Its text was not shown, so saving would lose it.
+      if (why) throw new AppError('conflict', `${name} ${why}.`, { next: 'Change it on the host.' })
       const [other] = broken(name, text)
       if (other) throw invalid(other.name, other.mistakes, `${other.name}, which extends ${name},`)
       // UTF-8 replaces lone surrogates, and the text must equal what is read back.
@@ -177,7 +162,7 @@ export const createEnvironmentFiles = ({ data }: { data: string }): EnvironmentF
       checkName(to)
       const file = read(name)
       refuseIfExtended(file, 'renamed')
-      if (names().includes(to)) throw taken(to)
+      if (open().names().includes(to)) throw taken(to)
       const changes = [
         { name, before: file.text, after: '' },
         { name: to, before: '', after: file.text },
@@ -199,37 +184,23 @@ export const createEnvironmentFiles = ({ data }: { data: string }): EnvironmentF
   }
 }
 
-const fileOf = (name: string, catalog: Catalog, path: string): EnvironmentFile => {
-  const text = catalog.read(name) ?? ''
+const fileOf = (name: string, folder: Listed): EnvironmentFile => {
+  const text = folder.textOf(name) ?? ''
+  const { value, why = '' } = folder.read(name) ?? {}
+  const mistakes = [{ path: 'the file', text: why }]
   return {
-    ...readEnvironment(name, text, catalog),
+    ...(value
+      ? readEnvironment(name, value, folder)
+      : { name, isAbstract: false, description: '', parents: [], mistakes }),
     text,
     version: versionOf(text),
-    changedAt: statSync(path, { throwIfNoEntry: false })?.mtimeMs ?? 0,
+    changedAt: text ? (statSync(folder.pathOf(name), { throwIfNoEntry: false })?.mtimeMs ?? 0) : 0,
     extendedBy: [],
     isUnreviewed: false,
   }
 }
 
 const versionOf = (text: string) => createHash('sha256').update(text).digest('hex').slice(0, 16)
-
-/** A folder that exists is left alone, so that deleted files stay deleted. */
-const addShipped = (folder: string) => {
-  if (existsSync(folder)) return
-  mkdirSync(folder, { recursive: true, mode: 0o700 })
-  for (const file of readdirSync(shipped)) copyFileSync(new URL(file, shipped), join(folder, file))
-}
-
-/** Undefined if it is absent, too large or not text. */
-const readText = (path: string): string | undefined => {
-  const found = statSync(path, { throwIfNoEntry: false })
-  if (!found?.isFile() || found.size > LARGEST_CONTENT) return undefined
-  try {
-    return new TextDecoder('utf-8', { fatal: true }).decode(readFileSync(path))
-  } catch {
-    return undefined
-  }
-}
 
 const checkName = (name: string) => {
   if (isFileName(name)) return

@@ -2,9 +2,16 @@
  * Reads an environment file: checks it, merges it with what it extends and fills in the defaults. All
  * mistakes are returned with their lines, because people see them while they type.
  */
-import * as z from 'zod'
+
+import type { Read } from '../../base/input/yaml-folder.ts'
 import { nearest } from '../../base/suggest.ts'
-import { type Mistake, type Path, parseYaml, type YamlText } from '../../base/yaml/parse-yaml.ts'
+import {
+  firstMistakes,
+  type Mistake,
+  type Path,
+  type YamlText,
+} from '../../base/yaml/parse-yaml.ts'
+import { readSettings } from '../../base/yaml/read-settings.ts'
 import { mistakesOf } from '../../base/yaml/schema-mistakes.ts'
 import { checkSettings, findDuplicates, findSecrets } from './checks.ts'
 import { identityAt, merge, type Settings } from './merge.ts'
@@ -14,11 +21,14 @@ import { documentShape, type ResolvedEnvironment, resolvedShape } from './schema
 /** The other files. */
 export type Catalog = {
   names(): readonly string[]
-  /** The text of a file; undefined if there is none. */
-  read(name: string): string | undefined
+  /** Undefined if there is no such file. */
+  read(name: string): Read<Source> | undefined
   /** The content of a file in the folder `files`, for `from`. */
-  readContent(name: string): string | undefined
+  readContent(name: string): Read<string>
 }
+
+/** One file, checked by itself. `own`: what it says; undefined if that is not valid. */
+export type Source = { yaml: YamlText; own?: Settings; mistakes: Mistake[] }
 
 export type Reading = {
   name: string
@@ -41,10 +51,18 @@ type CountingLibrary = Catalog & { reads: number }
 
 const partialShape = partialOf(documentShape)
 
-export const readEnvironment = (name: string, text: string, catalog: Catalog): Reading => {
-  const { yaml, own, settings, parents, mistakes } = readLayer(text, { ...catalog, reads: 0 }, [
-    name,
-  ])
+export const readSource = (text: string): Source => {
+  const { yaml, said, mistakes } = readSettings(text, documentShape, partialShape)
+  if (mistakes.length > 0) return { yaml, mistakes }
+  const own = said as Settings
+  const secrets = findSecrets({ ...(yaml.raw as Settings), ...own }, yaml)
+  const found = [...findDuplicates(own, yaml), ...secrets]
+  return { yaml, own, mistakes: firstMistakes(found, (one) => one) }
+}
+
+export const readEnvironment = (name: string, source: Source, catalog: Catalog): Reading => {
+  const counting = { ...catalog, reads: 0 }
+  const { yaml, own, settings, parents, mistakes } = readLayer(source, counting, [name])
   const about = {
     name,
     isAbstract: own.abstract === true,
@@ -54,12 +72,11 @@ export const readEnvironment = (name: string, text: string, catalog: Catalog): R
   if (mistakes.length > 0) return { ...about, mistakes }
   const checked = resolvedShape.safeParse(settings)
   if (!checked.success) {
-    const found = checked.error.issues.flatMap((issue) =>
-      asMissing(
-        mistakesOf({ ...issue, path: pathInFile(issue.path, settings, own) }, yaml, documentShape),
-      ),
-    )
-    return { ...about, mistakes: found }
+    const issues = checked.error.issues.map((issue) => ({
+      ...issue,
+      path: pathInFile(issue.path, settings, own),
+    }))
+    return { ...about, mistakes: asMissing(mistakesOf(issues, yaml, documentShape)) }
   }
   const environment = { ...checked.data, name, parents }
   const later = checkSettings(environment, yaml)
@@ -68,7 +85,9 @@ export const readEnvironment = (name: string, text: string, catalog: Catalog): R
 
 /** The file itself has been checked, so all that is wrong now is what nobody has said. */
 const asMissing = (mistakes: Mistake[]): Mistake[] =>
-  mistakes.map((one) => (one.range ? one : { ...one, text: 'is missing' }))
+  mistakes.map((one) =>
+    one.range || one.path === 'the file' ? one : { ...one, text: 'is missing' },
+  )
 
 /** A file merged with its parents, without defaults. */
 type Layer = {
@@ -81,17 +100,10 @@ type Layer = {
 }
 
 /** `chain`: this file, then those that led here. */
-const readLayer = (text: string, catalog: CountingLibrary, chain: readonly string[]): Layer => {
-  const yaml = parseYaml(text)
-  const empty = { yaml, own: {}, settings: {}, parents: [] }
-  if (yaml.mistakes.length > 0) return { ...empty, mistakes: yaml.mistakes }
-  const checked = z.safeParse(partialShape, yaml.raw)
-  if (!checked.success) {
-    const { issues } = checked.error
-    return { ...empty, mistakes: issues.flatMap((one) => mistakesOf(one, yaml, documentShape)) }
-  }
-  const own = yaml.raw as Settings
-  const mistakes = [...findDuplicates(own, yaml), ...findSecrets(own, yaml)]
+const readLayer = (source: Source, catalog: CountingLibrary, chain: readonly string[]): Layer => {
+  const { yaml, own } = source
+  const mistakes = [...source.mistakes]
+  if (!own) return { yaml, own: {}, settings: {}, parents: [], mistakes }
   const { abstract: _abstract, schema: _schema, extends: _extends, ...said } = own
   const parents = parentsOf(own).map((parent) => readParent(parent, yaml, catalog, chain))
   const under = parents.reduce<Settings>((sum, one) => merge(sum, one.settings) as Settings, {})
@@ -132,13 +144,14 @@ const readParent = (
   if (chain.length > DEEPEST) return refuse({ text: `is more than ${DEEPEST} files deep` })
   if (++catalog.reads > MOST_READS)
     return refuse({ text: `leads to more than ${MOST_READS} files` })
-  const text = catalog.read(name)
-  if (text === undefined) {
+  const file = catalog.read(name)
+  if (!file) {
     const meant = nearest(name, catalog.names())
     const hint = meant ? `; did you mean ${meant}?` : ''
     return refuse({ text: `there is no file ${name}${hint}`, good: meant, mend: meant })
   }
-  const layer = readLayer(text, catalog, [name, ...chain])
+  if (!file.value) return refuse({ text: `${name} ${file.why}` })
+  const layer = readLayer(file.value, catalog, [name, ...chain])
   const [first] = layer.mistakes
   if (!first) return { name, ...layer }
   // The circle itself is the mistake, not each file in it.
@@ -159,13 +172,13 @@ const withContents = (
   const files = provision.files.map(({ from, ...file }, i) => {
     if (typeof from !== 'string') return file
     const path = ['provision', 'files', i, 'from']
-    const content = catalog.readContent(from)
+    const { value: content, why } = catalog.readContent(from)
     if (content === undefined)
       mistakes.push({
         line: yaml.where(path),
         path: path.join('.'),
         range: yaml.rangeOf(path, 'value'),
-        text: `there is no text file ${from} in the folder files`,
+        text: `files/${from} ${why}`,
       })
     return { ...file, content }
   })

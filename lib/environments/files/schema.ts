@@ -2,11 +2,13 @@
  * The settings of an environment file, with defaults and examples for error messages. Everything here
  * ends as an argument of Proxmox, a path or a program's argument, so the patterns are narrow.
  */
+
 import { isIP } from 'node:net'
 import * as z from 'zod'
 import { isUserName } from '../../base/address.ts'
 import { AGENT_IDS } from '../../base/agents.ts'
-import { parseDuration } from '../../base/duration.ts'
+import { anyCase, inUnit } from '../../base/input/fit.ts'
+import { parseDuration } from '../../base/input/values.ts'
 
 const text = z.string({ error: 'expected text' }).min(1, 'must not be empty')
 const flag = z.boolean({ error: 'expected true or false' })
@@ -29,9 +31,9 @@ const duration = text
 const user = text.refine(isUserName, 'not a user name').meta({ example: 'dev' })
 /** Names that become steps, tabs and host names. */
 const LABEL = /^[a-z0-9]([a-z0-9-]{0,38}[a-z0-9])?$/
-const label = text
-  .regex(LABEL, 'expected small letters, digits and hyphens')
-  .meta({ example: 'web' })
+const label = anyCase(text.regex(LABEL, 'expected small letters, digits and hyphens')).meta({
+  example: 'web',
+})
 const variables = z
   .record(z.string().regex(/^[A-Za-z_][A-Za-z0-9_]*$/, 'not a name of a variable'), text, {
     error: 'expected variables, one a line',
@@ -50,17 +52,17 @@ const platform = section({
   /** `auto`: the storage for containers with the most free space. */
   storage: text.regex(/^[a-zA-Z][\w.-]{0,99}$/, 'not a storage name').default('auto'),
   /** GiB. */
-  disk: whole(1, 65_536).default(8),
+  disk: inUnit('GiB', whole(1, 65_536)).default(8),
   cores: whole(1, 512).default(2),
   /** MiB. */
-  memory: whole(64, 16_777_216).default(2048),
+  memory: inUnit('MiB', whole(64, 16_777_216)).default(2048),
   /** MiB. */
-  swap: whole(0, 16_777_216).default(512),
+  swap: inUnit('MiB', whole(0, 16_777_216)).default(512),
   unprivileged: flag.default(true),
   features: listOf(oneOf(['nesting', 'keyctl', 'fuse', 'mknod']), 'features')
     .default(['nesting'])
     .meta({ example: '[nesting]' }),
-  tags: listOf(text.regex(/^[a-z0-9_][a-z0-9_.+-]{0,100}$/, 'not a tag'), 'tags')
+  tags: listOf(anyCase(text.regex(/^[a-z0-9_][a-z0-9_.+-]{0,100}$/, 'not a tag')), 'tags')
     .default([])
     .meta({ example: '[web]' }),
   onboot: flag.default(false),
@@ -69,22 +71,24 @@ const platform = section({
 const network = section({
   bridge: text.regex(/^[a-zA-Z][\w.-]{0,14}$/, 'not a bridge').default('vmbr0'),
   vlan: whole(1, 4094).optional().meta({ example: '30' }),
-  ipv4: text
-    .refine(
+  ipv4: anyCase(
+    text.refine(
       (typed) => ['dhcp', 'none'].includes(typed) || z.cidrv4().safeParse(typed).success,
       'expected dhcp, none, or an address with its network',
-    )
+    ),
+  )
     .default('dhcp')
     .meta({ example: '192.168.1.60/24' }),
   gateway: z
     .ipv4({ error: 'expected an IPv4 address' })
     .optional()
     .meta({ example: '192.168.1.1' }),
-  ipv6: text
-    .refine(
+  ipv6: anyCase(
+    text.refine(
       (typed) => ['none', 'auto', 'dhcp'].includes(typed) || z.cidrv6().safeParse(typed).success,
       'expected none, auto, dhcp, or an address with its network',
-    )
+    ),
+  )
     .default('none')
     .meta({ example: 'auto' }),
   dns: listOf(
@@ -162,7 +166,7 @@ const scripts = listOf(script, 'scripts')
   .meta({ example: 'a list like "- { name: hello, run: echo hello }"' })
 
 const provision = section({
-  packages: listOf(text.regex(PACKAGE, 'not a package name'), 'packages')
+  packages: listOf(anyCase(text.regex(PACKAGE, 'not a package name')), 'packages')
     .default([])
     .meta({ example: '[git, curl]' }),
   files: listOf(file, 'files')
@@ -184,10 +188,13 @@ const service = section({
   websocket: flag.default(true),
 })
 
-const dollars = z
-  .number({ error: 'expected US dollars' })
-  .min(0.01, 'must be at least 0.01')
-  .max(1000, 'must be at most 1000')
+const dollars = inUnit(
+  'dollars',
+  z
+    .number({ error: 'expected US dollars' })
+    .min(0.01, 'must be at least 0.01')
+    .max(1000, 'must be at most 1000'),
+)
 
 const claude = section({
   /** By default Claude Code. */

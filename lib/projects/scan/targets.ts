@@ -25,13 +25,15 @@ export type Inventory = {
 
 /** Nodes, containers and other SSH hosts, without those whose list of roots is empty. */
 export const targetsOf = (inventory: Inventory, settings: ScanSettings): ScanTarget[] => {
-  const roots = new Map(Object.entries(settings.hosts))
+  const roots = new Map(
+    Object.entries(settings.hosts).map(([name, list]) => [name.toLowerCase(), list]),
+  )
   return hostsOf(inventory)
     .map(({ obstacle, ...host }) => ({
       host,
       obstacle,
       via: host.kind === 'host' ? host.name : host.node!,
-      roots: roots.get(String(host.vmid)) ?? roots.get(host.name) ?? settings.roots,
+      roots: roots.get(String(host.vmid)) ?? roots.get(host.name.toLowerCase()) ?? settings.roots,
       backupOf: (location: Location) =>
         settings.backedUp.some((folder) => isInFolder(`${host.name}:${location.path}`, folder))
           ? ('yes' as const)

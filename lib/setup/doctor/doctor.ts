@@ -30,6 +30,8 @@ export type DoctorOptions = {
    * Level and circuit breaker from the database; undefined if its schema is not the current one.
    */
   safety: (config: Config) => Promise<SafetyStatus | undefined>
+  /** Mistakes in environment files and runbooks, and names that refer to nothing. */
+  files?: (config: Config) => Promise<Finding[]>
   /** The newest schema version that this program knows. */
   newest: number
   /** Verifies the audit log of a database file; see `AuditLog.verify`. */
@@ -49,6 +51,7 @@ export const runChecks = async (options: DoctorOptions): Promise<Finding[]> => {
     configuration(config),
     ...(await checked('data folder', () => checkFolder(config, server))),
     ...(await checkDatabase(config, options)),
+    ...(await checked('files', () => options.files?.(config) ?? [])),
     ...(await checked('secrets', () => checkSecrets(config))),
     ...(await checked('level', () => checkSafety(config, server, options))),
     ...(await checked('port', () => checkPort(config, server))),

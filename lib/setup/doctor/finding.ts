@@ -10,6 +10,8 @@ export type Finding = {
   mend?: string | undefined
   /** The token lacks a privilege to check this. */
   refused?: true
+  /** It quotes the owner's files, so a bug report leaves out its text. */
+  isPrivate?: true
 }
 
 export const ok = (name: string, text: string): Finding => ({ name, state: 'ok', text })

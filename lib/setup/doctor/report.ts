@@ -111,7 +111,7 @@ export const reportOf = async (
   const redacted = findings.map((finding) => {
     if (!config && finding.name === 'configuration') return onlyLines(finding)
     const { name, state, text, mend } = finding
-    const shown = withoutStrangers(redact(text))
+    const shown = finding.isPrivate ? '…' : withoutStrangers(redact(text))
     return { name: redact(name), state, text: shown, mend: mend && redact(mend) }
   })
   const system = `${type()} ${release()} ${machine()}, ${bytes(totalmem())} of memory`

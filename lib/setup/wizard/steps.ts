@@ -1,6 +1,8 @@
 /** The steps of the set-up wizard. Each throws an AppError and then changes nothing. */
-import { existsSync, readFileSync } from 'node:fs'
+
+import { existsSync } from 'node:fs'
 import { AppError, messageOf } from '../../base/errors.ts'
+import { readTextFile } from '../../base/input/text.ts'
 import { loadConfig } from '../../config/config.ts'
 import { fingerprintOf, type Learned } from '../../proxmox/tls.ts'
 import { createHostKeys } from '../../ssh/host-keys.ts'
@@ -265,7 +267,7 @@ export const fileSteps = (state: WizardState, storeHostKeys: (by: string) => voi
         ssh: ssh && { ...ssh, keyFile: keyFileFrom(file, ssh.keyFile) },
       }
       const fresh = draftConfig(draft)
-      const before = overwrite && existsSync(file) ? readFileSync(file, 'utf8') : undefined
+      const before = overwrite && existsSync(file) ? readTextFile(file) : undefined
       const amended = before === undefined ? undefined : amendConfig(before, draft)
       try {
         writeConfig(file, amended ?? fresh, { root, overwrite })

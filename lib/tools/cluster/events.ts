@@ -3,7 +3,7 @@ import * as z from 'zod'
 import { age, count } from '../../base/format.ts'
 import { harmless, quoted } from '../../base/sanitize.ts'
 import { defineReadOnlyTool, refusal } from '../define-tool.ts'
-import { parseDuration, sinceInput } from '../find-target.ts'
+import { sinceInput, sinceMs } from '../find-target.ts'
 import { joinLines, MAX_BYTES } from '../text-table.ts'
 
 export const queryEvents = defineReadOnlyTool({
@@ -32,7 +32,7 @@ export const queryEvents = defineReadOnlyTool({
   ) => {
     if (!events) throw refusal('events', 'conflict', 'This server has no event log.')
     const now = clock.now()
-    const from = since === undefined ? undefined : now - parseDuration(since)
+    const from = since === undefined ? undefined : now - sinceMs(since)
     const rows = events.query({ severity, subject, since: from, openOnly: true, limit }).reverse()
     const sentences = rows.map((e) => `${age(e.at, now)} ago  ${e.severity.padEnd(4)}  ${tell(e)}`)
     const { text, left } = quoted(sentences, MAX_BYTES - 300)

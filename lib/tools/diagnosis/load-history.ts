@@ -6,7 +6,7 @@ import { nameOf } from '../../base/sanitize.ts'
 import { type Metric, metricsOf } from '../../cluster/history/samples.ts'
 import type { ClusterSnapshot } from '../../cluster/state/types.ts'
 import { defineReadOnlyTool, refusal } from '../define-tool.ts'
-import { findNode, nodeInput, parseDuration, sinceInput, unknownName } from '../find-target.ts'
+import { findNode, nodeInput, sinceInput, sinceMs, unknownName } from '../find-target.ts'
 import { vmidInput } from '../guests/target.ts'
 import { renderTable } from '../text-table.ts'
 
@@ -38,7 +38,7 @@ export const loadHistory = defineReadOnlyTool({
   read: async ({ snapshot, history, clock }, { node, vmid, since = '2h' }) => {
     const { key, label } = findSubject(snapshot(), node, vmid)
     const to = clock.now()
-    const length = Math.min(parseDuration(since), LONGEST_MS)
+    const length = Math.min(sinceMs(since), LONGEST_MS)
     const span = { from: to - length, to, step: Math.ceil(length / STEPS / minutes(1)) * 60 }
     const curves = metricsOf(key).map((metric) => ({
       metric,

@@ -1,8 +1,8 @@
 import { createHash } from 'node:crypto'
 import * as z from 'zod'
 import { seconds } from '../../base/clock.ts'
-import { parseDuration } from '../../base/duration.ts'
 import { dateTime, duration } from '../../base/format.ts'
+import { parseDuration } from '../../base/input/values.ts'
 import { templateSettingsOf } from '../../environments/build/template-steps.ts'
 import type { BuildOptions, Environments } from '../../environments/environments.ts'
 import type { FileChange } from '../../environments/files/environment-files.ts'
@@ -45,9 +45,9 @@ type Wanted = { file: string; name?: string | undefined; lifetime?: string | und
 /** Throws `not-found`, and `invalid` if the file has mistakes. */
 export const wantedFrom = (
   { files }: Pick<Environments, 'files'>,
-  { file, name, lifetime }: Wanted,
+  { file, name, lifetime, text }: Wanted & { text?: string | undefined },
 ): ResolvedEnvironment => {
-  const settings = files.resolve(file)
+  const settings = files.resolve(file, text)
   return { ...settings, file, name: name ?? settings.name, ...(lifetime && { lifetime }) }
 }
 

@@ -1,11 +1,9 @@
 /** Writes, renames and deletes environment files. Their scripts run later, so each is a change. */
+
 import * as z from 'zod'
 import { keyOf } from '../../base/keys.ts'
-import {
-  type EnvironmentFiles,
-  type FileEdit,
-  LONGEST_FILE,
-} from '../../environments/files/environment-files.ts'
+import { limits, limitText } from '../../base/limits.ts'
+import type { EnvironmentFiles, FileEdit } from '../../environments/files/environment-files.ts'
 import {
   defineActionTool,
   type OnBehalfOf,
@@ -39,7 +37,7 @@ export const environmentFileWrite = defineActionTool({
   input: () =>
     z.strictObject({
       name,
-      text: z.string().max(LONGEST_FILE),
+      text: z.string().max(limits.file.most, limitText(limits.file)),
       version: z.string().max(40).optional().meta({ description: 'The one that was edited.' }),
       copy: name.optional().meta({ description: 'The file that the text is from.' }),
     }),

@@ -1,4 +1,5 @@
 import * as z from 'zod'
+import { limits, limitText } from '../../base/limits.ts'
 import { defineReadOnlyTool } from '../define-tool.ts'
 import { changesInput, fileInput, wantedFrom } from './create.ts'
 import { environmentsOf } from './target.ts'
@@ -9,7 +10,16 @@ export const environmentPlan = defineReadOnlyTool({
   description:
     'Tells on which node an environment would be made from a file, with the exact calls and the scripts that would run. Changes nothing.',
   topic: 'environments',
-  input: () => z.strictObject({ file: fileInput, ...changesInput }),
+  input: () =>
+    z.strictObject({
+      file: fileInput,
+      ...changesInput,
+      text: z
+        .string()
+        .max(limits.file.most, limitText(limits.file))
+        .optional()
+        .meta({ description: 'YAML to plan in place of the file.' }),
+    }),
   read: async (context, args) => {
     const environments = environmentsOf(context)
     const settings = wantedFrom(environments, args)

@@ -1,7 +1,7 @@
 /** Starts, stops and repairs environments, and moves the end of their lease. */
 
 import * as z from 'zod'
-import { parseDuration } from '../../base/duration.ts'
+import { parseDuration } from '../../base/input/values.ts'
 import type { Environment } from '../../environments/build/store.ts'
 import { whyNotContinued } from '../../environments/job-kinds.ts'
 import { describeLease } from '../../environments/state.ts'

@@ -11,8 +11,8 @@ import {
   findOnlineNode,
   linesInput,
   nodeInput,
-  parseDuration,
   sinceInput,
+  sinceMs,
 } from '../find-target.ts'
 import { renderLog } from '../text-table.ts'
 
@@ -45,7 +45,7 @@ export const readLog = defineReadOnlyTool({
     const range =
       since === undefined
         ? { last: unit === undefined ? lines : LINES_TO_SEARCH }
-        : { since: Math.floor((now + clockOffset - parseDuration(since)) / 1000) }
+        : { since: Math.floor((now + clockOffset - sinceMs(since)) / 1000) }
     const journal = await proxmox.nodes.journal(name, range, { timeout: TIMEOUT_MS })
     const entries = journal.filter((line) => !CURSOR.test(line)).filter(ofUnit(unit))
     const newest = entries.slice(-lines)

@@ -1,0 +1,55 @@
+/** YAML documents with their comments and places, for reading and for changing single settings. */
+import { type Document, isScalar, type LineCounter, parseDocument, visit } from 'yaml'
+
+/** Web pages and word processors put them where YAML needs a space. */
+const NO_BREAK = /[\u00a0\u2007\u202f]/g
+const WHERE_SPACES_COUNT = /^[ \u00a0\u2007\u202f-]+|[:,{[][ \u00a0\u2007\u202f]+|[ \u00a0]#/gm
+const TAKEN_FOR_TEXT = /^(?:[\w.-]+:|-)?[\u00a0\u2007\u202f]/
+
+/** Keys may exist twice: the library's check for that takes quadratic time. */
+export const documentOf = (typed: string, lineCounter?: LineCounter): Document.Parsed => {
+  const options = { prettyErrors: false, merge: true, uniqueKeys: false }
+  const text = typed.replace(/^\ufeff/, '').replace(/\r(?!\n)/g, '\n')
+  const isMisread = text.search(NO_BREAK) >= 0 && hasFalseSpaces(parseDocument(text, options))
+  const spaced = isMisread
+    ? text.replace(WHERE_SPACES_COUNT, (spaces) => spaces.replace(NO_BREAK, ' '))
+    : text
+  return parseDocument(spaced, { ...options, ...(lineCounter && { lineCounter }) })
+}
+
+/** Inside the text of a well-formed file they are meant, and stay. */
+const hasFalseSpaces = (document: Document): boolean => {
+  if (document.errors.length > 0) return true
+  let isFound = false
+  visit(document, {
+    Scalar(_, { type, source = '' }) {
+      isFound ||= type === 'PLAIN' && TAKEN_FOR_TEXT.test(source)
+    },
+  })
+  return isFound
+}
+
+/** Sets a value, also below a section that is empty. */
+export const setSetting = (document: Document, path: readonly string[], value: unknown): void => {
+  for (let length = 1; length < path.length; length++) {
+    const section = document.getIn(path.slice(0, length), true)
+    if (!isScalar(section) || section.value !== null) continue
+    const comments = { commentBefore: section.comment ?? section.commentBefore ?? null }
+    document.setIn(path.slice(0, length), Object.assign(document.createNode({}), comments))
+  }
+  document.setIn(path, value)
+}
+
+/** The text of a changed document. Numbers keep their spelling, because `0123` may be a name. */
+export const textOfDocument = (document: Document): string => {
+  document.schema.tags = document.schema.tags.map((tag) =>
+    tag.collection || !/:(?:int|float)$/.test(tag.tag)
+      ? tag
+      : {
+          ...tag,
+          stringify: ({ source, value }) =>
+            source !== undefined && Number(source) === value ? source : String(value),
+        },
+  )
+  return document.toString({ lineWidth: 0 })
+}

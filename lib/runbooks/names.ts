@@ -1,0 +1,59 @@
+/** Names in `jarvis.yaml` and in the owner's runbooks that refer to nothing. */
+import { didYouMean, nearest } from '../base/suggest.ts'
+import type { ClusterSnapshot } from '../cluster/state/types.ts'
+import { lookUp, unknownNames } from '../config/cluster-names.ts'
+import type { Config } from '../config/config.ts'
+import type { OwnRunbook } from './own-runbooks.ts'
+import { runbooks } from './registry.ts'
+
+const namesWith = (own: readonly OwnRunbook[]) => [
+  'all',
+  ...[...runbooks, ...own].map(({ name }) => name),
+]
+
+/** A mistyped name switches off all that resemble it: the owner did not want one of them to run. */
+const meantBy = (typed: string, names: string[]): string[] =>
+  names.includes(typed) ? [typed] : names.filter((name) => nearest(typed, [name]))
+
+/** The names of the runbooks that never start by themselves, or `all`. */
+export const switchedOff = (off: readonly string[], own: readonly OwnRunbook[]): string[] =>
+  off.flatMap((typed) => meantBy(typed, namesWith(own)))
+
+const unknownInOff = (off: readonly string[], own: readonly OwnRunbook[]): string[] => {
+  const names = namesWith(own)
+  return off
+    .filter((typed) => !names.includes(typed))
+    .map((typed) => {
+      const meant = meantBy(typed, names)
+      const effect =
+        meant.length > 0
+          ? ` Until it is corrected, these are off: ${meant.join(', ')}`
+          : '. It switches nothing off'
+      return `repairs.off: there is no runbook ${typed}${didYouMean(typed, names)}${effect}.`
+    })
+}
+
+/** Why the object of a runbook is nothing; undefined also while the cluster has not been read. */
+export const whyNoObject = (
+  { object }: OwnRunbook,
+  snapshot: ClusterSnapshot,
+): string | undefined =>
+  object && snapshot.parts.resources.at !== undefined ? lookUp(object, snapshot).why : undefined
+
+/** Names in the owner's files that refer to nothing. Without a reading of the cluster, only some are known. */
+export const nameWarnings = (
+  config: Config,
+  own: readonly OwnRunbook[],
+  snapshot?: ClusterSnapshot,
+): string[] => [
+  ...unknownInOff(config.repairs.off, own),
+  ...(snapshot?.parts.resources.at === undefined
+    ? []
+    : [
+        ...unknownNames(config, snapshot),
+        ...own.flatMap((one) => {
+          const why = whyNoObject(one, snapshot)
+          return why ? `runbook ${one.name}: object: ${why}` : []
+        }),
+      ]),
+]
