@@ -1,4 +1,6 @@
 /** `jarvis tool`: lists, explains, plans and runs tools; as a machine, or as a person with a password. */
+import { mkdirSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { alice } from '../support/cast.ts'
@@ -52,6 +54,25 @@ tool('it plans, runs, is refused, waits for an approval; a password makes it a p
     const risky = await use('guest_shutdown', '--vmid=302', '--dry-run', '--json')
     assert.is(risky.code, 1)
     assert.equal(JSON.parse(risky.out).verdict.tier, 'RED')
+
+    const planOf = (text: string) => {
+      writeFileSync(join(folder, 'My Shop.yml'), Buffer.from(`\ufeff${text}`, 'utf16le'))
+      return run(['environments', 'plan', 'My Shop.yml'], { env, cwd: folder })
+    }
+    const shop = await planOf('extends: base\nplatform: { memory: 3G }')
+    assert.match(shop.out + shop.err, /^my-shop would be made on .*memory=3072/s)
+    assert.match(
+      (await planOf('extends: bse')).err,
+      'line 1: extends: there is no file bse; did you',
+    )
+    mkdirSync(join(folder, 'lab/runbooks'))
+    const steps = 'steps: [{ tool: guest_start, args: { vmid: 303 } }]'
+    const runbook = `title: Start\nproblem: guest.stopped\nobject: guest/homeasistant\n${steps}`
+    writeFileSync(join(folder, 'lab/runbooks/start.yaml'), runbook)
+    writeFileSync(join(folder, 'lab/environments/my_blog.yaml'), '')
+    const doctor = await run(['doctor'], { env })
+    assert.match(doctor.out, 'there is no guest homeasistant; did you mean homeassistant?')
+    assert.match(doctor.out, 'my_blog.yaml: the file: is not used; rename it')
 
     const done = await use('guest_shutdown', '--vmid=303', '--json')
     assert.is(done.code, 0, done.out + done.err)

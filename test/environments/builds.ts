@@ -116,7 +116,8 @@ long('a script that asks gets its answers, then the end of its input', async (co
 long('a script that floods ends well, and fills no disk', async (context) => {
   const flood = 'head -c 60000000 /dev/zero | tr "\\0" x; echo; exit 0'
   const { code, output } = await follow(context, scriptOf(flood))
-  assert.equal([code, output.length], [0, 4_096_000])
+  assert.equal([code, output.length < 4_096_000], [0, true])
+  assert.match(output, ' bytes of output are left out here]')
 })
 
 long('packages are installed as soon as another apt has ended', async (context) => {

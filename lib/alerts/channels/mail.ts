@@ -2,7 +2,9 @@
  * Mail by SMTP. STARTTLS or TLS is always required: without it nodemailer sends the password in clear
  * text to a server that hides STARTTLS.
  */
+
 import { minutes, seconds } from '../../base/clock.ts'
+import { parseMailAddress } from '../../base/input/values.ts'
 import {
   type ChannelSettings,
   type ChannelType,
@@ -13,7 +15,6 @@ import {
 
 export type MailHtml = (message: Message) => string
 
-const ADDRESS = /^[^\s@<>"]+@[^\s@<>"]+$/
 const HOST = /^([\w.-]+|\[[0-9a-fA-F:]+\])(:\d{1,5})?$/
 const TLS_PORT = 465
 const DEFAULT_PORT = 587
@@ -31,8 +32,8 @@ export const createMail = (html: MailHtml): ChannelType => ({
   secret: { label: 'Password, or the app password of Gmail', isOptional: true },
   check({ server = '', from = '', to = '' }) {
     if (!HOST.test(server)) return 'The server is a name with an optional port.'
-    if (!ADDRESS.test(from)) return 'From must be a mail address.'
-    return recipientsOf(to).every((one) => ADDRESS.test(one)) && to
+    if (!parseMailAddress(from)) return 'From must be a mail address.'
+    return recipientsOf(to).every(parseMailAddress) && to
       ? undefined
       : 'To must be one or more mail addresses, separated by commas.'
   },
@@ -41,7 +42,7 @@ export const createMail = (html: MailHtml): ChannelType => ({
     const transport = createTransport(connectionOf(settings, secret))
     try {
       const { rejected } = await transport.sendMail({
-        from: { name: 'Jarvis', address: settings.from! },
+        from: { name: 'Jarvis', address: parseMailAddress(settings.from!)! },
         to: recipientsOf(settings.to!),
         subject: message.subject,
         text: textOf(message),
@@ -61,7 +62,7 @@ export const createMail = (html: MailHtml): ChannelType => ({
 
 /** Mail programs show mails that refer to the same id as one thread (RFC 5322, 3.6.4). */
 const threadOf = ({ incident }: Message, { from }: ChannelSettings) =>
-  incident === undefined ? {} : { references: `<incident-${incident}.${from}>` }
+  incident === undefined ? {} : { references: `<incident-${incident}.${parseMailAddress(from!)}>` }
 
 const textOf = ({ text, url, stopUrl }: Message): string =>
   [text, url, stopUrl && `Stop everything that Jarvis does: ${stopUrl}`]
@@ -71,7 +72,7 @@ const textOf = ({ text, url, stopUrl }: Message): string =>
 const recipientsOf = (to: string) =>
   to
     .split(',')
-    .map((one) => one.trim())
+    .map((one) => parseMailAddress(one) ?? one.trim())
     .filter(Boolean)
 
 /** Gmail shows app passwords in four groups, and refuses them with the blanks. */

@@ -121,7 +121,9 @@ export const parseAmount = (
 
 /** Adds `http://` to `host:port/path`. Only for servers at home: a public one needs https. */
 export const withScheme = (text: string): string =>
-  /^(?:[\w.-]+|\[[\da-f:]+\])(?::\d+)?(?:\/|$)/i.test(text) ? `http://${text}` : text
+  /^(?:[\w-]+(?:\.[\w-]+)+|\[[\da-f:]+\]|[\w-]+(?=:\d))(?::\d+)?(?:\/|$)/i.test(text)
+    ? `http://${text}`
+    : text
 
 /** The address in `j@example.org` or `Jarvis <j@example.org>`. */
 export const parseMailAddress = (typed: string): string | undefined => {

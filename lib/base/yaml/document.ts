@@ -8,9 +8,14 @@ const TAKEN_FOR_TEXT = /^(?:[\w.-]+:|-)?[\u00a0\u2007\u202f]/
 
 /** Keys may exist twice: the library's check for that takes quadratic time. */
 export const documentOf = (typed: string, lineCounter?: LineCounter): Document.Parsed => {
-  const options = { prettyErrors: false, merge: true, uniqueKeys: false }
+  const options = {
+    prettyErrors: false,
+    merge: true,
+    uniqueKeys: false,
+    logLevel: 'error',
+  } as const
   const text = typed.replace(/^\ufeff/, '').replace(/\r(?!\n)/g, '\n')
-  const isMisread = text.search(NO_BREAK) >= 0 && hasFalseSpaces(parseDocument(text, options))
+  const isMisread = text.search(NO_BREAK) >= 0 && hasFalseSpaces(parseDocument(text, options), text)
   const spaced = isMisread
     ? text.replace(WHERE_SPACES_COUNT, (spaces) => spaces.replace(NO_BREAK, ' '))
     : text
@@ -18,12 +23,15 @@ export const documentOf = (typed: string, lineCounter?: LineCounter): Document.P
 }
 
 /** Inside the text of a well-formed file they are meant, and stay. */
-const hasFalseSpaces = (document: Document): boolean => {
+const hasFalseSpaces = (document: Document, text: string): boolean => {
   if (document.errors.length > 0) return true
   let isFound = false
   visit(document, {
-    Scalar(_, { type, source = '' }) {
-      isFound ||= type === 'PLAIN' && TAKEN_FOR_TEXT.test(source)
+    Scalar(place, { type, source = '', range }) {
+      if (isFound || type !== 'PLAIN' || !TAKEN_FOR_TEXT.test(source)) return
+      const start = range?.[0] ?? 0
+      const before = text.slice(text.lastIndexOf('\n', start) + 1, start)
+      isFound = place === 'key' || before.trim() === ''
     },
   })
   return isFound

@@ -88,7 +88,7 @@ const readContent = (folder: string, name: string): Read<string> => {
   if (!value) return { why }
   if (isUtf8(value)) return { value: new TextDecoder().decode(value) }
   const text = decodeText(value)
-  return /[^\P{Cc}\s]/u.test(text) ? { why: 'is not text' } : { value: text }
+  return /^$|[^\P{Cc}\s]/u.test(text) ? { why: 'is not text' } : { value: text }
 }
 
 /** A folder that exists is left alone, so that deleted files stay deleted. */

@@ -71,8 +71,11 @@ config('what cannot be read is told with its remedy, and is never the lab', ({ d
 })
 
 config('aliases without end are refused with the name of the file', ({ dir }) => {
-  const bomb = `a: &a [${'x,'.repeat(9)}]\nb: &b [${'*a,'.repeat(9)}]\nc: [${'*b,'.repeat(9)}]\n`
-  assert.match(refusal(() => load(dir, bomb)).message, /jarvis\.yaml has one mistake:\n {2}yaml: /)
+  const levels = [...'abcdefgh'].map(
+    (to, i) => `x-${i}: &${to}1 [${`*${'zabcdefg'[i]}1,`.repeat(9)}]\n`,
+  )
+  const told = refusal(() => load(dir, `x-z: &z1 x\n${levels.join('')}`)).message
+  assert.match(told, /jarvis\.yaml has one mistake:\n {2}line \d: yaml: the limit for what aliases/)
 })
 
 config('an empty secret, a strange proxy and a strange name are mistakes', ({ dir }) => {
@@ -486,18 +489,12 @@ config('MAC addresses and fingerprints are taken in every usual spelling', ({ di
     }
 })
 
-config('a value that YAML reads as a number is named with its quotes', ({ dir }) => {
+config('a text that YAML reads as a number keeps its spelling', ({ dir }) => {
   const told = (yaml: string) => refusal(() => load(dir, yaml)).message
-  assert.match(
-    told(withNode('{ name: 01, address: pve }')),
-    /line 5: cluster\.nodes\.1\.name: 01 is not text without quotes \(for example: "01"\)/,
-  )
-  assert.match(told(withNode('{ name: 1e3, address: pve }')), /"1e3"/)
-  assert.match(told(withNode('{ name: true, address: pve }')), /"true"/)
-  assert.match(
-    told(GOOD.replace('secretFile: token', 'secret: 0123')),
-    /cluster\.tokens\.0\.secret: 0123 is not text without quotes/,
-  )
+  for (const name of ['01', '1e3', 'true'])
+    assert.is(load(dir, withNode(`{ name: ${name}, address: pve }`)).cluster?.nodes[1]?.name, name)
+  const { cluster } = load(dir, GOOD.replace('secretFile: token', 'secret: 0123'))
+  assert.is(cluster?.tokens[0]?.secret, '0123')
   assert.match(told(`${GOOD}timeZone:\n`), /timeZone: has no value \(for example: Europe\/Berlin\)/)
 })
 

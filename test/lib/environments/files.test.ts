@@ -35,10 +35,10 @@ const refused = (work: () => unknown): AppError => {
 const broken: [string, number | undefined, string][] = [
   ['platform: [', 1, 'yaml: '],
   ['platform:\n\tdisk: 8', 2, 'yaml: '],
-  ['lifetime: 4h\nlifetime: 5h', 2, 'yaml: Map keys must be unique'],
+  ['lifetime: 4h\nlifetime: 5h', 2, 'yaml: lifetime stands here twice'],
   ['- platform', 1, 'the file: expected settings'],
   ['just text', 1, 'the file: expected settings'],
-  ['a: &a [x]\nb: [*c]', undefined, 'yaml: Unresolved alias'],
+  ['a: &a [x]\nb: [*c]', 2, 'yaml: there is no &c above'],
   ['memory: 4096', 1, 'memory: unknown setting; it belongs below platform'],
   [
     'platform:\n  cores: 2\n  memry: 4096',
@@ -46,15 +46,15 @@ const broken: [string, number | undefined, string][] = [
     'platform.memry: unknown setting; did you mean memory?',
   ],
   ['platfrom:\n  cores: 2', 1, 'platfrom: unknown setting; did you mean platform?'],
-  ['<<: {}', 1, '<<: unknown setting'],
+  ['<<: 5', undefined, 'yaml: Merge sources must be maps'],
   ['platform: 8', 1, 'platform: expected settings below it'],
   ['platform: { type: qemu }', 1, 'platform.type: expected lxc'],
   ['platform: { cores: two }', 1, 'platform.cores: expected a number'],
   ['platform: { cores: 0 }', 1, 'platform.cores: must be at least 1'],
   ['platform: { cores: 1.5 }', 1, 'platform.cores: expected a whole number'],
-  ['platform: { disk: 8 GB }', 1, 'platform.disk: expected a number'],
+  ['platform: { disk: 8 days }', 1, 'platform.disk: expected a number'],
   ['platform: { vmid: 99 }', 1, 'platform.vmid: must be at least 100'],
-  ['platform: { features: nesting }', 1, 'platform.features: expected a list of features'],
+  ['platform: { features: { a: 1 } }', 1, 'platform.features: expected a list of features'],
   ['platform: { features: [nestin] }', 1, 'platform.features.0: expected nesting, keyctl'],
   ['platform: { tags: [a b] }', 1, 'platform.tags.0: not a tag'],
   ['platform: { template: "../../etc/passwd" }', 1, 'platform.template: not the beginning'],
@@ -63,7 +63,7 @@ const broken: [string, number | undefined, string][] = [
   ['network: { ipv4: 192.168.1.5 }', 1, 'network.ipv4: expected dhcp, none, or an address with'],
   ['network: { gateway: 192.168.1.1 }', 1, 'network.gateway: only a fixed address needs it'],
   ['network: { ipv4: 10.0.0.5/24, gateway: 10.0.1.1 }', 1, 'network.gateway: is not in the net'],
-  ['access: { sudo: yes }', 1, 'access.sudo: expected true or false'],
+  ['access: { sudo: maybe }', 1, 'access.sudo: expected true or false'],
   ['access: { ssh_keys: ["ssh-ed25519"] }', 1, 'access.ssh_keys.0: not a public key'],
   [
     'provision:\n  packages:\n    - git\n    - -o=Dir::Etc=/',
@@ -73,14 +73,14 @@ const broken: [string, number | undefined, string][] = [
   ['provision:\n  files:\n    - path: etc/motd', 3, 'provision.files.0.path: expected a path that'],
   ['provision:\n  files:\n    - path: /etc/motd', 3, 'provision.files.0.content: is missing'],
   [
-    'provision:\n  files:\n    - path: /a\n      content: x\n      mode: 0644',
+    'provision:\n  files:\n    - path: /a\n      content: x\n      mode: 0648',
     5,
-    'provision.files.0.mode: 0644 is not text without quotes',
+    'provision.files.0.mode: not a mode',
   ],
   [
     'provision:\n  files:\n    - path: /a\n      from: none.txt',
     4,
-    'provision.files.0.from: there is no text file none.txt',
+    'provision.files.0.from: files/none.txt does not exist',
   ],
   [
     'provision:\n  scripts:\n    - name: a\n      user: dev',
@@ -127,7 +127,6 @@ environments('a mistake can be mended by replacing what it is about', ({ files }
   for (const [text, good] of [
     ['platform:\n  memry: 4096', 'platform:\n  memory: 4096'],
     ['extends: bse', 'extends: base'],
-    ['platform: { template: 13 }', 'platform: { template: "13" }'],
   ] as const) {
     const { range, mend } = files.check('x', text).mistakes[0]!
     assert.is(text.slice(0, range!.from) + mend + text.slice(range!.to), good)

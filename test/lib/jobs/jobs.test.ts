@@ -238,7 +238,7 @@ jobs('fifty kills at any moment lead to the same end as none', async ({ t }) => 
   assert.equal([...new Set(world)], names)
 })
 
-jobs('a log of 100 MB is cut to its end and read in pieces', async ({ t }) => {
+jobs('a log of 100 MB keeps its beginning and end, and is read in pieces', async ({ t }) => {
   const line = `${'x'.repeat(98)}😀`
   const flood: Step = {
     name: 'flood',
@@ -253,7 +253,10 @@ jobs('a log of 100 MB is cut to its end and read in pieces', async ({ t }) => {
   const size = server.find(id)!.logSize
   const { from, text } = server.log(id)
   assert.ok(size > 100_000_000)
-  assert.ok(text.length <= MAX_LOG + 200_000 && from + text.length === size)
+  const [note, left] = /\n\[(\d+) characters of the log are left out here\]\n/.exec(text)!
+  assert.ok(text.length <= MAX_LOG + 200_000)
+  assert.equal([from, text.length - note.length + Number(left)], [0, size])
+  assert.match(text.slice(0, 200_000), 'x😀0\n')
   assert.match(text, /x😀999\n$/)
   assert.not.match(text, '\ufffd')
   assert.equal(server.log(id, size - 4), { from: size - 4, text: '999\n' })

@@ -54,6 +54,25 @@ pages('the list and the job answer as page, text and JSON', async ({ jarvis, id 
 })
 
 pages(
+  'the page of a long log shows its beginning, its end, and what is left out',
+  async ({ jarvis }) => {
+    const long = defineJob<object>({
+      kind: 'test.long',
+      target: () => 'guest/302',
+      title: () => 'Build',
+      steps: () => [
+        { name: 'Build', run: async ({ log }) => log(`FIRST\n${'line\n'.repeat(20_000)}REASON`) },
+      ],
+    })
+    jarvis.jobs.register(long)
+    const { id } = jarvis.jobs.start(long, {}, alice)
+    await jarvis.jobs.ended(id)
+    const page = await textOf(jarvis.get(`/jobs/${id}`, 'alice', 'text/html'))
+    assert.match(page, /FIRST\n.*\[360\d\d characters of the log are left out here\].*REASON/s)
+  },
+)
+
+pages(
   'a person tries the failed step again, and the job goes on',
   async ({ jarvis, id, world }) => {
     world.hasCable = true
