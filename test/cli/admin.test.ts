@@ -217,7 +217,7 @@ admin('a wrong argument is answered with the valid ones', async () => {
     [['token', 'make'], 'create, list or revoke'],
     [['token', 'create', '--scope', 'view'], '--name is missing'],
     [['token', 'create', '--name', 'a', '--scope', 'root'], 'view, operate or admin'],
-    [['token', 'create', '--name', 'a', '--scope', 'view', '--expires', 'soon'], '--expires 12h'],
+    [['token', 'create', '--name', 'a', '--scope', 'view', '--expires', 'soon'], 'Use 12h, 30d'],
     [['token', 'revoke'], 'Add the name of the token'],
     [['user', 'rename'], 'add, password, remove, lost-factor or list'],
     [['user', 'remove'], 'Add the name of the account'],

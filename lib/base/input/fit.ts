@@ -29,7 +29,7 @@ export const anyCase = <T extends Schema>(schema: T): T =>
   spelled((text) => text.toLowerCase(), schema)
 
 export type FitOptions = {
-  /** A value of a file as it is written: `0644`, not 644; empty for a key without a value. */
+  /** A value of a file in its own spelling: `0644`, not 644; empty for a key without a value. */
   written?(path: Path): string | undefined
   /** A written `null` has a meaning, and a key without a value changes nothing. */
   keepsNull?: boolean
