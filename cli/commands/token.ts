@@ -51,7 +51,7 @@ export const command: Command = {
 
 const create = async (args: Args, io: Io) => {
   const name = requiredText(args, 'name', 'grafana')
-  const scope = requiredText(args, 'scope', 'view') as Scope
+  const scope = requiredText(args, 'scope', 'view').toLowerCase() as Scope
   if (!scopes.includes(scope))
     throw new AppError('invalid', `"${scope}" is not a scope.`, {
       next: 'Use view, operate or admin.',

@@ -56,7 +56,7 @@ const list = async ({ values }: Args, io: Io) => {
 }
 
 const add = async (name: string, args: Args, io: Io) => {
-  const role = textOf(args, 'role') as Scope | undefined
+  const role = textOf(args, 'role')?.toLowerCase() as Scope | undefined
   if (role && !roles.includes(role))
     throw new AppError('invalid', `"${role}" is not a role.`, {
       next: 'Use view, operate or admin.',

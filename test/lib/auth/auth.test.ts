@@ -409,7 +409,7 @@ who('a duration is written in plain words', async () => {
     days(365),
   ])
   assert.equal(['', 'never', undefined].map(parseLifetime), [undefined, undefined, undefined])
-  for (const wrong of ['30', '0d', '-1d', 'soon', '99999d'])
+  for (const wrong of ['30', '0d', '-1d', 'soon', '99999y'])
     await fails('invalid', () => parseLifetime(wrong))
 })
 
