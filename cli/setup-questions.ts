@@ -67,14 +67,15 @@ export const logIn = async (
   options: SessionOptions,
   roles: TokenRole[],
 ): Promise<LoggedIn> => {
-  const id = textOf(args, 'token-id')
+  const loginOnly = textOf(args, 'login-token')
+  const id = loginOnly ?? textOf(args, 'token-id')
   if (id) {
     const file = textOf(args, 'token-file')
     const secret = file
       ? readSecretFile(resolve(io.cwd, file)).trim()
       : await readPassword({ words: [], values: {} }, io, `Secret of token ${id}:`)
     const ownToken: RoleToken = { id, secret: secret.trim(), roles }
-    return { session: loginByToken(options, ownToken), ownToken }
+    return { session: loginByToken(options, ownToken), ownToken: loginOnly ? undefined : ownToken }
   }
   const user = textOf(args, 'user') ?? 'root@pam'
   return { session: await logInWithPassword(args, io, options, user) }

@@ -25,6 +25,7 @@ export const sshOptions: Command['options'] = {
     value: 'FILE',
     help: 'private key for the nodes; "new" creates one',
   },
+  'ssh-line': { type: 'boolean', help: 'only print the line for authorized_keys; creates the key' },
   'ssh-user': { type: 'string', value: 'NAME', help: 'user on the nodes (root)' },
   'ssh-port': { type: 'string', value: 'N', help: 'SSH port of the nodes (22)' },
   'ssh-fingerprint': {
@@ -45,12 +46,13 @@ export const setUpSsh = async (
   io: Io,
   file: string,
   cluster: FoundCluster,
+  presentKey?: string,
 ): Promise<SshSetup | undefined> => {
   const choice = await wantedKey(args, io)
   if (!choice && args.values['crash-evidence']) io.err('Crash evidence needs SSH: --ssh-key new')
   if (!choice) return undefined
   const address = loginFrom(textOf(args, 'ssh-user') ?? 'root', textOf(args, 'ssh-port') ?? '22')
-  const named = choice === 'new' ? undefined : resolve(io.cwd, choice)
+  const named = choice === 'new' ? presentKey : resolve(io.cwd, choice)
   const key = await keyFor(file, named)
   io.err(
     `Key file: ${key.keyFile}. Add this line to authorized_keys of ${address.user} on each node:`,

@@ -2,15 +2,22 @@
 
 import { AppError } from '../lib/base/errors.ts'
 import { readTextFile } from '../lib/base/input/text.ts'
-import { tokenFor } from '../lib/config/cluster.ts'
-import { loadConfig } from '../lib/config/config.ts'
+import { type ClusterConfig, tokenFor } from '../lib/config/cluster.ts'
+import { type Config, loadConfig } from '../lib/config/config.ts'
 import type { TokenRole } from '../lib/proxmox/types.ts'
 import { applyPlan, type RoleToken } from '../lib/setup/apply-plan.ts'
 import { withTokens } from '../lib/setup/config-text.ts'
 import { findAnsweringNode } from '../lib/setup/configured-nodes.ts'
 import type { Session, SessionOptions } from '../lib/setup/first-connection.ts'
-import { placesFrom, rolesFrom } from '../lib/setup/options.ts'
-import { plan, readExistingAccess, type Step, tokenIdOf } from '../lib/setup/plan.ts'
+import { placesFrom, rolesFrom, tokenNameFrom } from '../lib/setup/options.ts'
+import {
+  grantedPlaces,
+  plan,
+  readExistingAccess,
+  type Step,
+  tokenIdOf,
+  userOf,
+} from '../lib/setup/plan.ts'
 import type { Places } from '../lib/setup/rights.ts'
 import { checkToken, type Missing } from '../lib/setup/verify-token.ts'
 import { demandWritable, writeConfig } from '../lib/setup/write-config.ts'
@@ -25,15 +32,39 @@ export const placesOf = (args: Args): Places => {
   return placesFrom(textOf(args, 'pool'), Array.isArray(storage) ? storage.map(String) : [])
 }
 
+/** `--token-name`, else the name that the tokens of `cluster` have. */
+export const tokenNameOf = (args: Args, cluster?: ClusterConfig): string | undefined => {
+  const [user, name] = (cluster && tokenFor(cluster, 'audit'))?.id.split('!') ?? []
+  return tokenNameFrom(textOf(args, 'token-name')) ?? (user === userOf('audit') ? name : undefined)
+}
+
+/** The configuration in `file`, whatever mode the environment asks for. Throws `invalid`. */
+export const configIn = (file: string, io: Io): Config =>
+  loadConfig({ root: io.root, env: envFor(file, io) })
+
+const envFor = (file: string, { env }: Io): Io['env'] => ({
+  ...env,
+  JARVIS_CONFIG: file,
+  JARVIS_LAB: undefined,
+  JARVIS_SETUP: undefined,
+})
+
 /** Shows the missing steps and runs them. Tokens whose id is in `kept` are not replaced. */
 export const makeTokens = async (
   args: Args,
   io: Io,
   session: Session,
   roles: TokenRole[],
-  kept: readonly string[] = [],
+  {
+    kept = [],
+    name = tokenNameOf(args),
+  }: { kept?: readonly string[]; name?: string | undefined } = {},
 ): Promise<RoleToken[]> => {
-  const steps = plan(await readExistingAccess(session), roles, placesOf(args)).filter(
+  const existing = await readExistingAccess(session)
+  // Connecting again must not widen what the role environments may use.
+  const isKept = args.values.reconnect && !args.values.pool && !args.values.storage
+  const places = (isKept && grantedPlaces(existing)) || placesOf(args)
+  const steps = plan(existing, roles, places, name).filter(
     (step) => !kept.includes(step.token?.id ?? step.replaces ?? ''),
   )
   if (steps.length === 0) return []
@@ -41,17 +72,17 @@ export const makeTokens = async (
   const replaced = steps.filter((s) => s.replaces)
   if (replaced.length)
     io.err(
-      'An existing token is replaced. Anything that still uses it, such as another Jarvis, loses access.',
+      'An existing token is replaced. Anything that still uses it, such as another Jarvis, loses access. To keep it, use --token-name NAME.',
     )
   if (await mayChangeProxmox(args, io))
     return applyPlan(session, steps, (s) => io.err(`  ${s.command}`))
   return tokensByHand(steps, io)
 }
 
-const mayChangeProxmox = async (args: Args, io: Io): Promise<boolean> => {
+export const mayChangeProxmox = async (args: Args, io: Io, fallback = 'yes'): Promise<boolean> => {
   if (args.values.yes) return true
   if (!io.isTTY) return false
-  const answer = await io.ask('Make these changes now with your login? (yes/no)', 'yes')
+  const answer = await io.ask('Make these changes now with your login? (yes/no)', fallback)
   return /^y(es)?$/i.test(answer)
 }
 
@@ -59,7 +90,7 @@ const mayChangeProxmox = async (args: Args, io: Io): Promise<boolean> => {
 export const checkAll = async (
   tokens: RoleToken[],
   options: SessionOptions,
-  places: Places,
+  places: Places | undefined,
   io: Io,
 ) => {
   const missing: Missing[] = []
@@ -86,10 +117,11 @@ export const addRole = async (
   args: Args,
   io: Io,
 ): Promise<number> => {
-  const env = { ...io.env, JARVIS_CONFIG: file, JARVIS_LAB: undefined, JARVIS_SETUP: undefined }
-  const cluster = loadConfig({ root: io.root, env }).cluster!
+  const env = envFor(file, io)
+  const cluster = configIn(file, io).cluster!
+  const name = tokenNameOf(args, cluster)
   const present = tokenFor(cluster, role)
-  if (present && (present.id !== tokenIdOf(role) || textOf(args, 'token-id')))
+  if (present && (present.id !== tokenIdOf(role, name) || textOf(args, 'token-id')))
     throw new AppError('conflict', `The token ${present.id} has the role ${role} already.`, {
       next: `./jarvis doctor names what it lacks. For a new token, remove the role from ${file} first.`,
     })
@@ -99,13 +131,7 @@ export const addRole = async (
   const kept = present ? [{ ...present, roles: [role] }] : []
   const added = await (ownToken
     ? session.call('GET', '/version').then(() => [ownToken])
-    : makeTokens(
-        args,
-        io,
-        session,
-        [role],
-        kept.map(({ id }) => id),
-      )
+    : makeTokens(args, io, session, [role], { kept: kept.map(({ id }) => id), name })
   ).finally(() => session.close())
   if (added.length > 0)
     writeConfig(file, withTokens(readTextFile(file), added), {

@@ -51,5 +51,7 @@ const remove = async ({ values }: Args, io: Io): Promise<void> => {
   io.out(
     `The service is removed.${purge ? '' : ` ${kept.join(' and ')} stay; --purge deletes them.`}`,
   )
-  io.out('Its users and tokens in Proxmox stay. docs/deploy.md tells how to remove them.')
+  io.out(
+    'Its users and tokens in Proxmox stay. To remove them, run this in its package: ./jarvis setup --remove --address NODE',
+  )
 }

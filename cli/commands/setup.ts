@@ -5,23 +5,36 @@
 import { existsSync } from 'node:fs'
 import { resolve } from 'node:path'
 import { AppError } from '../../lib/base/errors.ts'
+import { readTextFile } from '../../lib/base/input/text.ts'
 import { clean } from '../../lib/base/log.ts'
+import type { ClusterConfig } from '../../lib/config/cluster.ts'
 import { isPackage, placesOf as ownPlaces } from '../../lib/config/locate.ts'
-import { type Learned, learnCertificate } from '../../lib/proxmox/tls.ts'
+import { learnCertificate } from '../../lib/proxmox/tls.ts'
 import type { RoleToken } from '../../lib/setup/apply-plan.ts'
-import { draftConfig } from '../../lib/setup/config-text.ts'
+import { amendConfig, draftConfig } from '../../lib/setup/config-text.ts'
 import type { SessionOptions } from '../../lib/setup/first-connection.ts'
 import { type FoundCluster, findNodes, usableNodes } from '../../lib/setup/nodes.ts'
+import { rolesFrom } from '../../lib/setup/options.ts'
 import { nothingExists, plan, type Step, versionOf } from '../../lib/setup/plan.ts'
-import { keyFileFrom, type SshSetup } from '../../lib/setup/ssh-key.ts'
+import { keyFileFrom, keyFor, type SshSetup } from '../../lib/setup/ssh-key.ts'
 import type { Missing } from '../../lib/setup/verify-token.ts'
 import { demandWritable, writeConfig } from '../../lib/setup/write-config.ts'
 import { type Args, type Command, numberOf, textOf } from '../command.ts'
 import { exit, type Io } from '../io.ts'
 import { passwordOption } from '../secret-input.ts'
 import { confirmFingerprint, logIn, rolesOf } from '../setup-questions.ts'
+import { removeAccess } from '../setup-remove.ts'
 import { setUpSsh, sshJson, sshOptions, storeConfirmedKeys } from '../setup-ssh.ts'
-import { addedRole, addRole, asText, checkAll, makeTokens, placesOf } from '../setup-tokens.ts'
+import {
+  addedRole,
+  addRole,
+  asText,
+  checkAll,
+  configIn,
+  makeTokens,
+  placesOf,
+  tokenNameOf,
+} from '../setup-tokens.ts'
 import { leaving } from '../terminal.ts'
 
 export const command: Command = {
@@ -31,6 +44,8 @@ export const command: Command = {
     '--address HOST --fingerprint SHA256 --token-id ID --token-file FILE',
     '--add environments [--pool NAME] [--storage NAME]',
     '--add manage',
+    '--reconnect',
+    '--remove',
     '--plan [--roles audit,operate] [--release 9]',
   ],
   options: {
@@ -45,6 +60,16 @@ export const command: Command = {
     otp: { type: 'string', value: 'DIGITS', help: 'second factor, if the user has one' },
     'token-id': { type: 'string', value: 'ID', help: 'use this token instead of a password' },
     'token-file': { type: 'string', value: 'FILE', help: 'file with the secret of that token' },
+    'login-token': {
+      type: 'string',
+      value: 'ID',
+      help: 'create the tokens with this token of an admin instead of a password',
+    },
+    'token-name': {
+      type: 'string',
+      value: 'NAME',
+      help: 'name of the new tokens; a second Jarvis needs its own (jarvis)',
+    },
     roles: {
       type: 'string',
       value: 'LIST',
@@ -63,6 +88,14 @@ export const command: Command = {
     release: { type: 'string', value: 'N', help: 'release of Proxmox VE for --plan (9)' },
     file: { type: 'string', value: 'FILE', help: 'configuration file to write (jarvis.yaml)' },
     overwrite: { type: 'boolean', help: 'replace an existing file; the old one is kept beside it' },
+    reconnect: {
+      type: 'boolean',
+      help: 'renew nodes, certificates and tokens in an existing file; its roles and other settings stay',
+    },
+    remove: {
+      type: 'boolean',
+      help: 'delete its tokens in Proxmox, and the users, roles and pool that nothing else uses',
+    },
     port: { type: 'string', value: 'N', help: 'port for the pages of Jarvis (4000)' },
     ...sshOptions,
     start: { type: 'boolean', help: 'start the server afterwards' },
@@ -74,18 +107,22 @@ export const command: Command = {
     const file = configFile(args, io)
     const role = addedRole(args)
     if (role) return addRole(role, file, args, io)
-    const overwrite = await mayWrite(file, args, io)
-    const certificate = await confirmCertificate(args, io)
-    const trusted: SessionOptions = {
-      place: certificate.place,
-      trust: { fingerprint: certificate.leaf.fingerprint },
-      clock: io.clock,
+    if (args.values.remove) return removeAccess(file, args, io, () => confirmNode(args, io))
+    const before = args.values.reconnect && existsSync(file) ? configIn(file, io) : undefined
+    const presentKey = before?.ssh.identity.keyFile
+    if (args.values['ssh-line']) {
+      const { line } = await keyFor(file, presentKey)
+      io.out(args.values.json ? JSON.stringify({ line }) : line)
+      return exit.ok
     }
-    const { cluster, tokens } = await connect(args, io, trusted)
-    const missing = await checkAll(tokens, trusted, placesOf(args), io)
+    const name = tokenNameOf(args, before?.cluster)
+    const overwrite = await mayWrite(file, args, io)
+    const trusted = await confirmNode(args, io)
+    const { cluster, tokens } = await connect(args, io, trusted, name, before?.cluster)
+    const missing = await checkAll(tokens, trusted, before ? undefined : placesOf(args), io)
     const ssh = await leaving(
       'No configuration was written. The users and tokens in Proxmox stay; the next run replaces the tokens.',
-      () => setUpSsh(args, io, file, cluster),
+      () => setUpSsh(args, io, file, cluster, presentKey),
     )
     const draft = {
       cluster,
@@ -93,7 +130,8 @@ export const command: Command = {
       port: numberOf(args, 'port', 1, 65_535),
       ssh: ssh && { ...ssh, keyFile: keyFileFrom(file, ssh.keyFile) },
     }
-    writeConfig(file, draftConfig(draft), { root: io.root, overwrite })
+    const amended = before && amendConfig(readTextFile(file), draft, before.cluster?.nodes)
+    writeConfig(file, amended ?? draftConfig(draft), { root: io.root, overwrite })
     if (ssh) await storeConfirmedKeys(ssh, file, io)
     return leaving(`${file} is written; jarvis serve starts the server.`, () =>
       finish(args, io, { file, cluster, tokens, missing, ssh }),
@@ -111,7 +149,7 @@ const showPlan = (args: Args, io: Io): number => {
   const release = numberOf(args, 'release', 1, 99) ?? 9
   const existing = nothingExists(versionOf({ version: `${release}.0` }))
   const role = addedRole(args)
-  const steps = plan(existing, role ? [role] : rolesOf(args), placesOf(args))
+  const steps = plan(existing, role ? [role] : rolesOf(args), placesOf(args), tokenNameOf(args))
   io.out(args.values.json ? JSON.stringify(steps.map(stepView), null, 2) : asText(steps))
   return exit.ok
 }
@@ -119,7 +157,7 @@ const showPlan = (args: Args, io: Io): number => {
 const stepView = ({ why, command }: Step) => ({ why, command })
 
 /** Shows the certificate. No password is sent before the operator has confirmed it. */
-const confirmCertificate = async (args: Args, io: Io): Promise<Learned> => {
+const confirmNode = async (args: Args, io: Io): Promise<SessionOptions> => {
   const address =
     textOf(args, 'address') ?? (await io.ask('Address of any node (host or host:port):'))
   const certificate = await learnCertificate(address)
@@ -129,18 +167,30 @@ const confirmCertificate = async (args: Args, io: Io): Promise<Learned> => {
   )
   io.err(`SHA-256 ${leaf.fingerprint}`)
   await confirmFingerprint(leaf.fingerprint, textOf(args, 'fingerprint'), io)
-  return certificate
+  return { place: certificate.place, trust: { fingerprint: leaf.fingerprint }, clock: io.clock }
 }
 
 type Connected = { cluster: FoundCluster; tokens: RoleToken[] }
 
-const connect = async (args: Args, io: Io, options: SessionOptions): Promise<Connected> => {
-  const roles = rolesOf(args)
+const connect = async (
+  args: Args,
+  io: Io,
+  options: SessionOptions,
+  name: string | undefined,
+  before: ClusterConfig | undefined,
+): Promise<Connected> => {
+  const roles =
+    before && !args.values.roles
+      ? rolesFrom(before.tokens.flatMap((token) => token.roles))
+      : rolesOf(args)
   const { session, ownToken } = await logIn(args, io, options, roles)
   try {
     const cluster = await findNodes(session, options.place)
     printNodes(cluster, io)
-    return { cluster, tokens: ownToken ? [ownToken] : await makeTokens(args, io, session, roles) }
+    return {
+      cluster,
+      tokens: ownToken ? [ownToken] : await makeTokens(args, io, session, roles, { name }),
+    }
   } finally {
     session.close()
   }
@@ -160,7 +210,8 @@ const printNodes = (cluster: FoundCluster, io: Io) => {
  */
 const mayWrite = async (file: string, args: Args, io: Io): Promise<boolean> => {
   demandWritable(file)
-  if (!existsSync(file) || args.values.overwrite) return args.values.overwrite === true
+  const isAllowed = Boolean(args.values.overwrite || args.values.reconnect)
+  if (!existsSync(file) || isAllowed) return isAllowed
   const answer = io.isTTY
     ? await io.ask(`${file} exists. Replace it? The old one is kept. (yes/no)`, 'no')
     : 'no'

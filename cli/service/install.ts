@@ -58,6 +58,9 @@ const requireUsableNode = (): string => {
   )
 }
 
+const OTHER_PORT =
+  'Free the port, or add Environment=JARVIS_PORT=4001 below [Service] with systemctl edit jarvis'
+
 /** Returns the line with the address and the welcome link, if the service was started. */
 export const installService = async (
   io: Io,
@@ -93,7 +96,7 @@ export const installService = async (
   if (!start) return undefined
   await startAndCheck(io.clock).catch((cause) => {
     throw new AppError('failed', messageOf(cause), {
-      next: 'The service is installed. Fix the cause, then run: systemctl restart jarvis',
+      next: `The service is installed. ${/^The server has ended: .*Port \d+ is in use/.test(messageOf(cause)) ? OTHER_PORT : 'Fix the cause'}, then run: jarvis service install`,
     })
   })
   return /^Jarvis is ready.*/m.exec(outputOfService())?.[0]

@@ -38,9 +38,10 @@ export const versionIn = (folder: string): string => manifestOf(folder).version
 
 /** Returns the new folder. If `fill` throws, or the program in it does not run, nothing stays. */
 const addVersion = async (fill: (folder: string) => unknown): Promise<string> => {
-  mkdirSync(VERSIONS, { recursive: true })
-  const incoming = mkdtempSync(join(VERSIONS, 'incoming-'))
+  let incoming = join(VERSIONS, 'incoming')
   try {
+    mkdirSync(VERSIONS, { recursive: true })
+    incoming = mkdtempSync(`${incoming}-`)
     await fill(incoming)
     if (!existsSync(join(incoming, 'package.json')) || manifestOf(incoming).name !== 'jarvis')
       throw new AppError('invalid', 'This is not a package of Jarvis.', { next: MAKE_ONE })
@@ -51,10 +52,20 @@ const addVersion = async (fill: (folder: string) => unknown): Promise<string> =>
     run('sync', '--file-system', incoming)
     renameSync(incoming, folder)
     return folder
+  } catch (error) {
+    throw isFull(error) ? fullDisk() : error
   } finally {
     rmSync(incoming, { recursive: true, force: true })
   }
 }
+
+const isFull = (error: unknown): boolean =>
+  /No space left|quota exceeded|EDQUOT|Wrote only/i.test(messageOf(error))
+
+const fullDisk = (): AppError =>
+  new AppError('failed', `The disk with ${VERSIONS} is full. Nothing was changed.`, {
+    next: 'Free 200 MB there, and try again.',
+  })
 
 const MAKE_ONE = 'Make one with `npm pack` in a checkout, on the same kind of processor.'
 
@@ -88,11 +99,8 @@ export const unpack = (source: string): Promise<string> =>
       const file = isRemote ? downloaded : source
       run('tar', '-xzf', file, '-C', folder, '--strip-components=1', '--no-same-owner')
     } catch (cause) {
-      const isFull = /No space left|quota exceeded|Wrote only/.test(messageOf(cause))
-      throw isFull
-        ? new AppError('failed', `The disk with ${VERSIONS} is full.`, {
-            next: 'Free 200 MB there.',
-          })
+      throw isFull(cause)
+        ? cause
         : new AppError('invalid', `The package is incomplete or damaged: ${messageOf(cause)}`, {
             next: 'Copy or download it again.',
           })

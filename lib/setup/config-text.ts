@@ -2,6 +2,7 @@
 
 import { isMap, stringify } from 'yaml'
 import { documentOf, setSetting, textOfDocument } from '../base/yaml/document.ts'
+import type { ClusterNodeConfig } from '../config/cluster.ts'
 import type { RoleToken } from './apply-plan.ts'
 import { type FoundCluster, type FoundNode, usableNodes } from './nodes.ts'
 
@@ -36,12 +37,26 @@ export const draftConfig = (draft: Draft): string => {
 
 /**
  * Replaces the cluster in an existing file and keeps all other settings and comments. Returns
- * undefined if the file cannot be parsed.
+ * undefined if the file cannot be parsed. Nodes that are in `known` keep what people have set for them.
  */
-export const amendConfig = (before: string, draft: Draft): string | undefined => {
+export const amendConfig = (
+  before: string,
+  draft: Draft,
+  known: ClusterNodeConfig[] = [],
+): string | undefined => {
   const doc = documentOf(before)
   if (doc.errors.length > 0 || !isMap(doc.contents)) return undefined
-  doc.set('cluster', clusterOf(draft))
+  const cluster = clusterOf(draft)
+  const nodes = cluster.nodes.map((node) => {
+    const { aliases, mac, ssh } = known.find(({ name }) => name === node.name) ?? {}
+    return {
+      ...node,
+      ...(aliases?.length && { aliases }),
+      ...(mac && { mac }),
+      ...(ssh && { ssh }),
+    }
+  })
+  doc.set('cluster', { ...cluster, nodes })
   if (draft.ssh) {
     // Keep other SSH settings, such as more hosts or a passphrase.
     const before = doc.get('ssh')

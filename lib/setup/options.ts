@@ -34,6 +34,14 @@ export const placesFrom = (pool: string | undefined, storages: string[]): Places
   return places
 }
 
+/** Proxmox' rule for the part after `!` (pve-access-control, `token_subid_regex`). Throws `invalid`. */
+export const tokenNameFrom = (name: string | undefined): string | undefined => {
+  if (name === undefined || /^[a-z][\w.-]+$/i.test(name)) return name
+  throw new AppError('invalid', `"${name}" is not a valid name for a token.`, {
+    next: 'Begin with a letter, then use letters, digits, dots, dashes and underscores.',
+  })
+}
+
 export type GivenToken = { role: TokenRole; id: string; secret: string }
 
 /**

@@ -35,7 +35,10 @@ export type ExistingAccess = {
 }
 
 export const userOf = (role: TokenRole) => `jarvis-${role}@pve`
-export const tokenIdOf = (role: TokenRole) => `${userOf(role)}!jarvis`
+/** Installations share the users; each has tokens of its own if it uses another `name`. */
+export const tokenIdOf = (role: TokenRole, name = 'jarvis') => `${userOf(role)}!${name}`
+/** Marks the users and the pool that the set-up has made. install.sh looks for it too. */
+export const commentOf = (role: TokenRole): string => `Jarvis: ${role}`
 const aclKey = (path: string, user: string, role: string) => `${path} ${user} ${role}`
 
 /** Reads what exists. The login must be allowed to see users and permissions, as root is. */
@@ -86,6 +89,7 @@ export const plan = (
   existing: ExistingAccess,
   roles: TokenRole[],
   chosen: Places = defaultPlaces,
+  tokenName?: string,
 ): Step[] => {
   const places = completePlaces(chosen, existing)
   if (existing.version.major < 8)
@@ -97,8 +101,21 @@ export const plan = (
     ...roleSteps(existing, role, places),
     ...userStep(existing, role),
     ...aclSteps(existing, role, places),
-    ...tokenSteps(existing, role),
+    ...tokenSteps(existing, role, tokenIdOf(role, tokenName)),
   ])
+}
+
+/** The pool and storages that the role environments has now; undefined if it has none. */
+export const grantedPlaces = ({ acl }: ExistingAccess): Places | undefined => {
+  const granted = (folder: string, role: string) =>
+    [...acl]
+      .map((key) => key.split(' ')[0]!)
+      .filter(
+        (path) => path.startsWith(folder) && acl.has(aclKey(path, userOf('environments'), role)),
+      )
+      .map((path) => path.slice(folder.length))
+  const [pool] = granted('/pool/', 'PVEVMAdmin')
+  return pool ? placesFrom(pool, [...new Set(granted('/storage/', 'PVEDatastoreUser'))]) : undefined
 }
 
 /** Without a choice, disks may lie on every storage for containers. */
@@ -111,7 +128,7 @@ const completePlaces = ({ pool, storages: named }: Places, existing: ExistingAcc
   return { pool, storages, templates: holding('vztmpl').filter((s) => !storages.includes(s)) }
 }
 
-const step = (
+export const step = (
   why: string,
   command: string,
   method: Method,
@@ -123,9 +140,16 @@ const poolStep = (existing: ExistingAccess, pool: string): Step[] =>
   existing.pools.has(pool)
     ? []
     : [
-        step('a pool for the environments', `pveum pool add ${pool}`, 'POST', '/pools', {
-          poolid: pool,
-        }),
+        step(
+          'a pool for the environments',
+          `pveum pool add ${pool} --comment '${commentOf('environments')}'`,
+          'POST',
+          '/pools',
+          {
+            poolid: pool,
+            comment: commentOf('environments'),
+          },
+        ),
       ]
 
 const roleSteps = (existing: ExistingAccess, role: TokenRole, places: Places): Step[] =>
@@ -160,7 +184,7 @@ const roleSteps = (existing: ExistingAccess, role: TokenRole, places: Places): S
 
 const userStep = (existing: ExistingAccess, role: TokenRole): Step[] => {
   const userid = userOf(role)
-  const comment = `Jarvis: ${role}`
+  const comment = commentOf(role)
   return existing.users.has(userid)
     ? []
     : [
@@ -201,28 +225,31 @@ const agentNote = (role: TokenRole, { major }: Version) =>
     : ''
 
 /** A token's secret is returned only when it is created, so an existing token is replaced. */
-const tokenSteps = (existing: ExistingAccess, role: TokenRole): Step[] => {
-  const [user, name] = tokenIdOf(role).split('!') as [string, string]
+const tokenSteps = (existing: ExistingAccess, role: TokenRole, id: string): Step[] => {
+  const [user, name] = id.split('!') as [string, string]
   const path = `/access/users/${user}/token/${name}`
   const add: Step = {
     ...step(
-      `the token ${tokenIdOf(role)}, with the permissions of its user`,
+      `the token ${id}, with the permissions of its user`,
       `pveum user token add ${user} ${name} --privsep 0`,
       'POST',
       path,
       { privsep: false },
     ),
-    token: { id: tokenIdOf(role), roles: [role] },
+    token: { id, roles: [role] },
   }
-  if (!existing.tokens.has(tokenIdOf(role))) return [add]
+  if (!existing.tokens.has(id)) return [add]
   const remove: Step = {
     ...step(
       'delete the old token: its secret cannot be read again',
-      `pveum user token ${existing.version.major < 9 ? 'remove' : 'delete'} ${user} ${name}`,
+      `pveum user token ${deleteWord(existing.version)} ${user} ${name}`,
       'DELETE',
       path,
     ),
-    replaces: tokenIdOf(role),
+    replaces: id,
   }
   return [remove, add]
 }
+
+/** The word of `pveum user token` that deletes one. */
+export const deleteWord = ({ major }: Version): string => (major < 9 ? 'remove' : 'delete')

@@ -1,0 +1,342 @@
+#!/bin/bash
+# Installs Jarvis into a new container on this Proxmox VE node, or removes it. See docs/install.md.
+# shellcheck disable=SC2016 # The scripts in single quotes run elsewhere.
+set -euo pipefail
+export LC_ALL=C
+
+usage() {
+  cat <<'END'
+Usage, as root on a Proxmox VE node:
+  install.sh PACKAGE [options]    PACKAGE is a file from `npm pack`, or its URL
+  install.sh --remove [--vmid N]
+
+  --vmid N           default: the container of an earlier run, else the next free one
+  --hostname NAME    default: jarvis
+  --storage NAME     default: the local one with the most room; with --ha a shared one
+  --bridge NAME      default: vmbr0
+  --ip ADDRESS/BITS  with --gateway ADDRESS; default: DHCP
+  --template VOLUME  default: Debian 13, downloaded if this node has none
+  --restore FILE     begin with a backup of Jarvis
+  --ha               put the container under Proxmox HA
+  --no-ssh           give Jarvis no SSH key for the nodes
+  --dry-run          only show the plan
+  --yes              ask nothing
+END
+}
+say() { printf '%s\n' "$@"; }
+die() { say "install.sh: $1" "${@:2}" >&2 && exit "${code:-1}"; }
+wrong() { code=2 die "$1" 'The options: install.sh --help'; }
+# ask QUESTION DEFAULT. It reads the terminal, because the script itself may come through a pipe.
+ask() {
+  [[ $yes ]] && return
+  { : </dev/tty; } 2>/dev/null || die 'There is no terminal to ask on. Nothing was changed.' 'Add --yes.'
+  read -rp "$1 (yes/no) [$2] " answer </dev/tty && [[ ${answer:-$2} =~ ^[yY]([eE][sS])?$ ]]
+}
+# A step runs to its end even if this script is killed, and holds the lock (9) until then. So no
+# half-made container is left, and the next run waits for it.
+run() {
+  setsid -fw bash -o pipefail -c '"$@" 2>&1 9>&- | cat >"$0" 9>&-' "$log" "$@" ||
+    die "This step has failed:" "$(tail -n 15 "$log")" "Fix the cause, then run install.sh again. It goes on from here."
+}
+# inside SCRIPT [ARGUMENT...]
+inside() {
+  run pct exec "$vmid" -- env -i HOME=/root PATH=/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin sh -ec "cd /; $1" sh "${@:2}"
+}
+# rows PATH FIELD...: a line for each row of this list of the API; - for a missing field.
+rows() {
+  pvesh get "$1" --output-format json |
+    perl -MJSON -e 'for my $row (@{decode_json(join "", <STDIN>)}) { print join(" ", map { $row->{$_} // "-" } @ARGV), "\n" }' "${@:2}"
+}
+setting() { sed -n "/^\[/q; s/^$1: //p" "$conf"; }
+is_ha() { grep -qsx "ct: $vmid" /etc/pve/ha/resources.cfg; }
+is_running() { [[ $(lxc-info -sHn "$vmid" 2>/dev/null) == RUNNING ]]; }
+# authorize [LINE]: replaces the line of this installation in the file that all nodes share.
+authorize() {
+  local keys=/etc/pve/priv/authorized_keys
+  [[ $# == 1 ]] || grep -q " jarvis-$id\$" $keys || return 0
+  { sed -e "/ jarvis-$id\$/d" -e "\$a\\" $keys && if [[ $# == 1 ]]; then say "$1 jarvis-$id"; fi; } >$keys.jarvis
+  mv $keys.jarvis $keys
+}
+# The token with which `jarvis setup` logs in instead of root's password.
+drop_login() {
+  if grep -qs "^token:root@pam!setup-$id:" /etc/pve/user.cfg; then pveum user token remove root@pam "setup-$id" 9>&-; fi
+}
+
+read_options() {
+  package='' vmid='' hostname='' storage='' bridge='' ip='' gateway='' template='' restore=''
+  ha='' ssh=1 dry='' yes='' remove='' id=''
+  while (($#)); do
+    case $1 in
+    --*=*) set -- "${1%%=*}" "${1#*=}" "${@:2}" && continue ;;
+    --vmid | --hostname | --storage | --bridge | --ip | --gateway | --template | --restore)
+      [[ ${2:-} && $2 != -* ]] || wrong "$1 needs a value."
+      printf -v "${1#--}" %s "$2" && shift
+      ;;
+    --ha) ha=1 ;;
+    --no-ssh) ssh='' ;;
+    --dry-run) dry=1 ;;
+    --yes | -y) yes=1 ;;
+    --remove) remove=1 ;;
+    --help | -h) usage && exit ;;
+    -*) wrong "$1 is not an option." ;;
+    *) [[ ! $package ]] || wrong "Name one package, not $package and $1." && package=$1 ;;
+    esac
+    shift
+  done
+  local v4='((25[0-5]|2[0-4][0-9]|1[0-9]{2}|[1-9]?[0-9])\.){3}(25[0-5]|2[0-4][0-9]|1[0-9]{2}|[1-9]?[0-9])'
+  [[ $package || $remove ]] || wrong 'Name the package: a file from npm pack, or its URL.'
+  [[ ! $remove || ! $package$hostname$storage$bridge$ip$template$restore$ha && $ssh ]] ||
+    wrong '--remove deletes the whole container. It takes only --vmid, --dry-run and --yes.'
+  [[ $vmid =~ ^([1-9][0-9]{2,8})?$ ]] || wrong "--vmid is a number from 100 on, not $vmid."
+  [[ $hostname =~ ^([[:alnum:]]([[:alnum:].-]*[[:alnum:]])?)?$ ]] || wrong "$hostname is not a host name."
+  [[ $storage$bridge =~ ^[[:alnum:]_.-]*$ ]] || wrong '--storage and --bridge take a plain name.'
+  [[ "${ip,,} $gateway" =~ ^((dhcp)? |$v4/([1-9]|[12][0-9]|3[0-2])\ $v4)$ ]] ||
+    wrong 'Write a fixed address as: --ip 192.168.1.20/24 --gateway 192.168.1.1'
+}
+
+check_files() {
+  if [[ $package =~ ^https?:// ]]; then
+    download=$(mktemp)
+    curl -fsSL --connect-timeout 20 --speed-limit 1 -o "$download" -K - <<<"url = \"$package\"" ||
+      die 'The package could not be downloaded.' 'Check the URL, or copy the file to this node.'
+    package=$download
+  fi
+  [[ -f $package ]] || die "$package is not a file."
+  [[ ! $restore || -f $restore ]] || die "$restore is not a file."
+  [[ ! $restore ]] || cmp -sn 15 "$restore" <(say 'SQLite format 3') || die "$restore is not a backup of Jarvis."
+  files=$(tar -tz <"$package" 2>/dev/null) || die 'The package is incomplete or damaged.' 'Copy or download it again.'
+  grep -qx package/dist/jarvis.js <<<"$files" || die 'This is not a package of Jarvis.' 'Make one with npm pack in a checkout.'
+}
+
+# Sets vmid and conf, and id if the container exists. Its notes mark it as ours.
+find_container() {
+  local own
+  mapfile -t own < <(grep -ls '^#jarvis-install=' /etc/pve/nodes/*/lxc/*.conf | grep "/${vmid:-[0-9]*}\.conf$")
+  ((${#own[@]} < 2)) || die "Several containers have Jarvis: $(basename -as .conf "${own[@]}" | xargs)." 'Choose one with --vmid.'
+  if ((${#own[@]})); then
+    conf=${own[0]} vmid=$(basename "${own[0]}" .conf)
+    [[ -e /etc/pve/lxc/$vmid.conf ]] || die "Container $vmid is on the node $(cut -d/ -f5 <<<"$conf")." 'Run install.sh there.'
+    id=$(sed -n '/^#jarvis-install=/ { s/^[^=]*=\([a-z0-9-]*\).*/\1/p; q }' "$conf")
+    [[ $id ]] || die "The line jarvis-install= in the notes of container $vmid is damaged."
+    [[ ! $(setting lock) ]] || die "Container $vmid is locked: $(setting lock)." "Wait for that task. If none runs: pct unlock $vmid"
+    return
+  fi
+  [[ ! $remove ]] || die "install.sh has made no container${vmid:+ $vmid} here. Nothing was changed." \
+    'For the Proxmox users of another installation: jarvis setup --remove'
+  ! grep -q "^\"$vmid\":" /etc/pve/.vmlist || die "The VMID $vmid is taken by another guest. Nothing was changed." 'Choose another --vmid, or leave it out.'
+  vmid=${vmid:-$(pvesh get /cluster/nextid)}
+  conf=/etc/pve/lxc/$vmid.conf
+}
+
+# Chooses storage and template for a new container.
+choose() {
+  local storages fitting name
+  storages=$(rows "/nodes/$node/storage" storage active shared avail content | awk '$2 == 1')
+  fitting=$(awk '$5 ~ /rootdir/ && $4 > 1.5 * 2^30' <<<"$storages" | sort "-k3,3n${ha:+r}" -k4,4nr | cut -d' ' -f1)
+  storage=${storage:-${fitting%%$'\n'*}}
+  [[ $storage ]] || die 'No active storage for containers has 1.5 GiB free.'
+  grep -qxF "$storage" <<<"$fitting" || die "$storage is no active storage for containers with 1.5 GiB free." "These are: $(xargs <<<"$fitting")"
+  [[ ! $template ]] || return 0
+  # Debian 12 has only Node 18.
+  wanted="debian-13-standard_[^ ]*_$arch\.tar\.[a-z]*"
+  shelves=$(awk '$5 ~ /vztmpl/ { print $1 }' <<<"$storages")
+  [[ $shelves ]] || die 'No storage holds container templates.' 'Allow that content in Datacenter, Storage.'
+  template=$(for name in $shelves; do pveam list "$name"; done | grep -o "^[^ ]*/$wanted" | sort -t/ -k2V | tail -n1) || true
+}
+
+create() {
+  if [[ ! $template ]]; then
+    say 'Downloading the template'
+    pveam update >/dev/null 2>&1 9>&- || true
+    template=$(pveam available --section system 2>/dev/null | grep -o "$wanted" | sort -V | tail -n1) ||
+      die 'pveam offers no Debian 13.' 'Check that this node reaches the internet (pveam update), or use --template.'
+    run pveam download "${shelves%%$'\n'*}" "$template"
+    template=${shelves%%$'\n'*}:vztmpl/$template
+  fi
+  say "Creating container $vmid"
+  id=ct$vmid-$(openssl rand -hex 3)
+  # systemd needs nesting to confine the service. The tag protects it from every Jarvis.
+  run pct create "$vmid" "$template" --hostname "${hostname:-jarvis}" --unprivileged 1 --features nesting=1 \
+    --cores 1 --memory 1024 --rootfs "$storage:4" --net0 "$net" --onboot 1 --timezone host \
+    --tags jarvis-protected --description "jarvis-install=$id unfinished"
+}
+
+install_program() {
+  say 'Installing Node'
+  inside 'export DEBIAN_FRONTEND=noninteractive
+    for _ in $(seq 90); do ip -4 route | grep -q ^default && break; sleep 1; done
+    ip -4 route | grep -q ^default || { echo "The container has no network. Check --bridge; without DHCP use --ip and --gateway."; exit 1; }
+    # ifupdown runs the network, so this unit would wait 2 minutes for nothing at every start.
+    systemctl --no-reload disable systemd-networkd-wait-online || true
+    dpkg --configure -a
+    apt-get update -q -o Acquire::Languages=none
+    apt-get install -qy -o DPkg::Lock::Timeout=300 --no-install-recommends nodejs ca-certificates
+    node -e "process.exit(+(parseInt(process.versions.node) < 20))" ||
+      { echo "This template has no Node 20. Run install.sh --remove, then use Debian 13."; exit 1; }'
+  say 'Installing Jarvis'
+  inside 'd=/var/tmp/jarvis-install; rm -rf $d; mkdir $d; trap "rm -rf $d" EXIT
+    tar -xz -C $d --no-same-owner
+    [ ! -e /usr/local/lib/jarvis ] || $d/package/jarvis service remove
+    $d/package/jarvis service install --no-start' < <(cat "$package" 9>&-)
+  [[ $restore ]] || return 0
+  say 'Restoring the backup'
+  inside 'f=/var/tmp/jarvis-restore.db; trap "rm -f $f" EXIT
+    install -m 600 -o jarvis /dev/null $f; cat | setpriv --reuid=jarvis tee $f >/dev/null
+    jarvis restore $f --overwrite-config' < <(cat "$restore" 9>&-)
+  sed -n '/^Restored/,$ { /^Restored\|^The old database/d; s/^/  /p }' "$log"
+}
+
+connect() {
+  say 'Connecting it to Proxmox'
+  local members address certificate=/etc/pve/local/pveproxy-ssl.pem options=() name at key secret
+  members=$(rows /cluster/status type name ip | awk '$1 == "node" { print $2, $3 }')
+  # The address that the cluster uses may lie in a network that the container does not reach.
+  address=$(ip -o -4 address show dev "$(setting net0 | sed 's/.*bridge=\([^,]*\).*/\1/')" | awk -F'[ /]+' 'NR == 1 { print $4 }')
+  address=${address:-$(awk -v node="$node" '$1 == node { print $2 }' <<<"$members")}
+  [[ -e $certificate ]] || certificate=/etc/pve/local/pve-ssl.pem
+  if [[ $ssh ]]; then
+    inside 'jarvis setup --reconnect --ssh-line'
+    key=$(grep -Eom1 '^restrict,pty [a-z0-9-]+ [A-Za-z0-9+/=]+' "$log")
+    authorize "$key"
+    options=(--ssh-key new)
+    # Each host key comes over the SSH connection that the nodes already trust (PVE::SSHInfo).
+    while read -r name at; do
+      if key=$(ssh -n -o BatchMode=yes -o ConnectTimeout=10 -o StrictHostKeyChecking=yes -o "HostKeyAlias=$name" \
+        -o "UserKnownHostsFile=/etc/pve/nodes/$name/ssh_known_hosts" "root@$at" \
+        ssh-keygen -lf /etc/ssh/ssh_host_ed25519_key.pub 2>/dev/null 9>&- | grep -o 'SHA256:[^ ]*'); then
+        options+=(--ssh-fingerprint "$name=$key")
+      else say "  The host key of $name could not be read. Confirm it later in Settings, SSH."; fi
+    done <<<"$members"
+  else authorize; fi
+  drop_login
+  trap 'drop_login; clean_up' EXIT
+  secret=$(pveum user token add root@pam "setup-$id" --privsep 0 --expire $(($(date +%s) + 600)) --output-format json |
+    perl -MJSON -0777 -ne 'print decode_json($_)->{value}')
+  inside 'jarvis setup "$@"' --reconnect --yes --address "$address" --login-token "root@pam!setup-$id" --token-name "$id" \
+    --fingerprint "$(openssl x509 -in $certificate -noout -fingerprint -sha256 | cut -d= -f2)" "${options[@]}" < <(say "$secret")
+  grep '^  [^ ]' "$log" || true
+  drop_login
+  run pct set "$vmid" --description "jarvis-install=$id (install.sh knows its container by this line)"
+}
+
+install_jarvis() {
+  grep -q "@libsql/linux-${arch/amd64/x64}-gnu/" <<<"$files" || die "This package was made for another system than Linux on $arch." 'Run npm pack on such a machine.'
+  local unfinished=1 line net_options=$bridge$ip
+  if [[ $id ]]; then
+    grep -q "^#jarvis-install=$id unfinished" "$conf" || unfinished=''
+    [[ $unfinished || ! $restore ]] || die "Container $vmid has a Jarvis already. Nothing was changed." 'To restore into a new container, add a free --vmid.'
+    storage=$(setting rootfs | cut -d: -f1)
+    bridge=${bridge:-$(setting net0 | sed 's/.*bridge=\([^,]*\).*/\1/')}
+  fi
+  net=name=eth0,bridge=${bridge:=vmbr0},ip=${ip:-dhcp}${gateway:+,gw=$gateway} net=${net/DHCP/dhcp}
+  [[ -d /sys/class/net/$bridge/bridge || -d /sys/class/net/ovs-system && -d /sys/class/net/$bridge ]] ||
+    die "This node has no bridge $bridge." "Choose one with --bridge: $(ip -br link show type bridge | awk '!/^fwbr/ { print $1 }' | xargs)"
+  [[ $id ]] || choose
+
+  say "The plan, on the node $node:"
+  if [[ ! $id ]]; then
+    say "- Create the unprivileged container $vmid (${hostname:-jarvis}): 1 core, 1 GiB, 4 GiB on $storage, ${ip:-DHCP} on $bridge, starts at boot." \
+      "  Template: ${template:-Debian 13, which pveam downloads}"
+  elif [[ $unfinished ]]; then
+    say "- Go on with container $vmid of an earlier run.${net_options:+ Its network becomes $net.}"
+  else say "- Restart Jarvis in container $vmid, where it is installed. Its settings and version stay; to update, run there: jarvis update PACKAGE"; fi
+  if [[ $unfinished ]]; then
+    say "- Install Node from Debian, and Jarvis as a service.${restore:+ Restore $restore; stop the Jarvis that wrote it, or both will act.}" \
+      "- Give it Proxmox users and tokens to read and to operate the cluster${restore:+ (or the roles that the backup has)}, and pin the certificate authority." \
+      '  The set-up logs in with a token of root that is deleted afterwards. Tokens of another Jarvis stay.'
+    [[ ! $ssh ]] || say '- Let it log in as root on all nodes with an SSH key, for temperatures, commands and terminals.'
+  fi
+  if [[ $ha ]]; then
+    say '- Put the container under HA.'
+    [[ -e /etc/pve/corosync.conf ]] || say '  Warning: this node is in no cluster, so no other node can take over.'
+    rows "/nodes/$node/storage" storage shared | grep -xF "$storage 1" >/dev/null || grep -qs "^local: $vmid-" /etc/pve/replication.cfg ||
+      say "  Warning: $storage is not shared and the container is not replicated, so it cannot start on another node."
+  fi
+  [[ ! $dry ]] || exit 0
+  if [[ $unfinished && $ssh ]]; then ask 'Add the SSH key?' yes || ssh=''; fi
+  ask 'Go on?' yes || die 'Nothing was changed.'
+
+  if [[ ! $id ]]; then create; elif [[ $unfinished && $net_options ]]; then
+    ! is_running || run pct stop "$vmid"
+    run pct set "$vmid" --net0 "$net"
+  fi
+  is_running || run pct start "$vmid"
+  # HA starts a container some seconds after the request.
+  for _ in {1..60}; do is_running && break; sleep 1; done
+  if [[ $unfinished ]]; then
+    install_program
+    connect
+  fi
+  if [[ $ha ]] && ! is_ha; then run ha-manager add "ct:$vmid" --state started; fi
+  say 'Starting Jarvis'
+  inside 'for _ in $(seq 30); do ip -4 route | grep -q ^default && break; sleep 1; done
+    said=$(jarvis service install)
+    # Jarvis names itself by its host name, which few routers resolve.
+    echo "$said" | sed "s|//$(hostname):|//$(hostname -I | cut -d" " -f1):|gI"'
+  line=$(grep -o 'https\?://[^ ]*' "$log" | tail -n1)
+  say '' "Jarvis runs in container $vmid. Open:" '' "  $line" ''
+  [[ $line != *welcome* ]] || say 'There you choose your name and password. For a new link, run install.sh again.'
+  [[ $(setting net0) != *ip=dhcp* ]] || say 'The address comes from DHCP: reserve it in your router.'
+}
+
+remove_jarvis() {
+  local users=/etc/pve/user.cfg user role pool twins
+  [[ $(setting protection) != 1 ]] || die "Container $vmid is protected. Nothing was changed." "To allow it: pct set $vmid --protection 0"
+  twins=$(grep -l "^#jarvis-install=$id" /etc/pve/nodes/*/lxc/*.conf | grep -cvxF "$conf") || true
+  say "The plan, on the node $node:" \
+    "- Delete container $vmid ($(setting hostname)), its snapshots, and its entries in HA, replication and backup jobs." \
+    '  Lost with it: the accounts, settings, history, audit log and secrets of Jarvis, and the backups inside.'
+  if ((twins)); then say '- Its tokens and SSH key stay, because a copy of the container uses them.'; else
+    say "- Delete its tokens (jarvis-ROLE@pve!$id) and its line in authorized_keys." \
+      '- Delete the Proxmox users and roles of Jarvis and its empty pool, unless another Jarvis uses them.'
+  fi
+  say '  Environments and other guests stay.'
+  [[ ! $dry ]] || exit 0
+  ask 'Delete all this?' no || die 'Nothing was changed.'
+
+  ! is_ha || run ha-manager remove "ct:$vmid"
+  ! is_running || run pct stop "$vmid"
+  if ((!twins)); then
+    authorize
+    drop_login
+    # `jarvis setup` marks what it makes with the comment "Jarvis: ROLE", and names the role after the user.
+    while read -r role; do
+      user=jarvis-$role@pve role=Jarvis${role^}
+      if grep "^token:$user!" $users | grep -v "^token:$user!$id:" >/dev/null; then
+        ! grep -q "^token:$user!$id:" $users || run pveum user token remove "$user" "$id" </dev/null
+        say "$user stays: it has other tokens."
+        continue
+      fi
+      run pveum user delete "$user" </dev/null
+      ! grep -q "^role:$role:" $users || grep -Eq "^acl:.*[:,]${role}[:,]" $users || run pveum role delete "$role" </dev/null
+    done < <(sed -n 's/^user:jarvis-\([a-z]*\)@pve:.*:Jarvis%3A \1:.*/\1/p' $users 2>/dev/null | sort)
+    while read -r pool; do
+      grep -q "^acl:.:/pool/$pool:" $users || run pveum pool delete "$pool" </dev/null
+    done < <(sed -n 's/^pool:\([^:]*\):Jarvis%3A environments:::$/\1/p' $users 2>/dev/null)
+  fi
+  # Last, because its notes tell the next run what is left to do.
+  run pct destroy "$vmid" --purge
+  say 'Jarvis is removed.'
+}
+
+clean_up() { rm -f "${download:-}" "${log:-}"; }
+
+main() {
+  read_options "$@"
+  trap clean_up EXIT
+  [[ $remove ]] || check_files
+  PATH=$PATH:/usr/sbin:/sbin
+  command -v pct >/dev/null || die 'This machine is not a Proxmox VE node.' 'On other machines with systemd, unpack the package and run: ./jarvis service install'
+  ((EUID == 0)) || die 'Only root can do this.'
+  # As PVE::Cluster::check_cfs_quorum finds it out.
+  [[ $(stat -c %A /etc/pve/local) == ?rw* ]] || die 'The cluster has no quorum, or /etc/pve is not mounted.' 'See: pvecm status'
+  node=$(basename "$(readlink /etc/pve/local)") arch=$(dpkg --print-architecture)
+  exec </dev/null 9>/run/jarvis-install.lock
+  flock -n 9 || { say 'Waiting for another run of install.sh, or for its last step. See it with: fuser -v /run/jarvis-install.lock' && flock 9; }
+  log=/run/jarvis-install.log
+  install -m 600 /dev/null $log
+  find_container
+  if [[ $remove ]]; then remove_jarvis; else install_jarvis; fi
+}
+
+main "$@"

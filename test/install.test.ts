@@ -1,0 +1,74 @@
+/** What install.sh does before it needs Proxmox. docs/install.md lists what ran on a real node. */
+import { execFileSync, spawnSync } from 'node:child_process'
+import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { suite } from 'uvu'
+import * as assert from 'uvu/assert'
+import { root, withFolder } from './cli/driver.ts'
+import { skipping } from './support/requirements.ts'
+
+const script = suite('install.sh')
+const elsewhere = existsSync('/usr/sbin/pct')
+  ? skipping(script, 'the refusal', 'this machine is a Proxmox node')
+  : script
+
+const install = (line: string, cwd = root) => {
+  const words = line.split(' ').filter(Boolean)
+  const ended = spawnSync('bash', [join(root, 'install.sh'), ...words], { cwd, encoding: 'utf8' })
+  return `${ended.status} ${ended.stdout}${ended.stderr}`
+}
+
+/** Writes good.tgz, which has the files that the script looks for, and two that it must refuse. */
+const writePackages = (cwd: string) => {
+  mkdirSync(join(cwd, 'package/dist'), { recursive: true })
+  writeFileSync(join(cwd, 'package/dist/jarvis.js'), '')
+  execFileSync('tar', ['czf', 'good.tgz', 'package'], { cwd })
+  execFileSync('tar', ['czf', 'other.tgz', '-C', 'package', 'dist'], { cwd })
+  writeFileSync(join(cwd, 'cut.tgz'), readFileSync(join(cwd, 'good.tgz')).subarray(0, -6))
+}
+
+script('the manual has every option of the help', () => {
+  const help = install('--help')
+  assert.match(help, /^0 Usage/)
+  const manual = readFileSync(join(root, 'docs/install.md'), 'utf8')
+  for (const option of help.match(/--[a-z-]+/g)!) assert.match(manual, option)
+})
+
+script('wrong arguments are named, with exit code 2', () => {
+  for (const [line, said] of [
+    ['', 'Name the package'],
+    ['a.tgz b.tgz', 'Name one package'],
+    ['a.tgz --dryrun', '--dryrun is not an option'],
+    ['a.tgz --vmid', '--vmid needs a value'],
+    ['a.tgz --storage --yes', '--storage needs a value'],
+    ['a.tgz --vmid=99', 'from 100 on, not 99'],
+    ['a.tgz --hostname my_box', 'my_box is not a host name'],
+    ['a.tgz --bridge vmbr0,tag=5', 'a plain name'],
+    ['a.tgz --ip 192.168.1.20 --gateway 192.168.1.1', 'fixed address'],
+    ['a.tgz --ip 192.168.1.256/24 --gateway 192.168.1.1', 'fixed address'],
+    ['a.tgz --ip 192.168.1.20/24', 'fixed address'],
+    ['--remove a.tgz', 'takes only'],
+    ['--remove --ha', 'takes only'],
+  ] as const)
+    assert.match(install(line), new RegExp(`^2 install.sh: .*${said}`), line)
+})
+
+script('a truncated package, another archive, a missing file and a wrong backup are refused', () =>
+  withFolder((folder) => {
+    writePackages(folder)
+    assert.match(install('cut.tgz', folder), /^1 .*incomplete or damaged/)
+    assert.match(install('other.tgz', folder), /^1 .*not a package of Jarvis/)
+    assert.match(install('none.tgz', folder), /^1 .*none.tgz is not a file/)
+    assert.match(install('good.tgz --restore cut.tgz', folder), /^1 .*not a backup of Jarvis/)
+  }),
+)
+
+elsewhere('another machine is told what to use instead', () =>
+  withFolder((folder) => {
+    writePackages(folder)
+    for (const line of ['good.tgz --ip 192.168.1.20/24 --gateway=192.168.1.1', '--remove'])
+      assert.match(install(line, folder), /^1 .*not a Proxmox VE node.*service install/s)
+  }),
+)
+
+script.run()
