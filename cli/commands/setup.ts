@@ -22,6 +22,7 @@ import { demandWritable, writeConfig } from '../../lib/setup/write-config.ts'
 import { type Args, type Command, numberOf, textOf } from '../command.ts'
 import { exit, type Io } from '../io.ts'
 import { passwordOption } from '../secret-input.ts'
+import { VERSIONS } from '../service/layout.ts'
 import { confirmFingerprint, logIn, rolesOf } from '../setup-questions.ts'
 import { removeAccess } from '../setup-remove.ts'
 import { setUpSsh, sshJson, sshOptions, storeConfirmedKeys } from '../setup-ssh.ts'
@@ -247,10 +248,12 @@ const finish = async (args: Args, io: Io, result: Result): Promise<number> => {
       }),
     )
   else io.out(`Written: ${file}`)
-  if (args.values.start || (await wantsStart(io))) return start(file, io)
+  const isService = io.root.startsWith(VERSIONS)
+  if (args.values.start || (!isService && (await wantsStart(io)))) return start(file, io)
   const usual = ownPlaces({ ...io, env: { ...io.env, JARVIS_CONFIG: undefined } }).config
   const program = isPackage(io.root) ? 'jarvis' : './jarvis'
-  io.err(`Start it: ${file === usual ? '' : `JARVIS_CONFIG=${file} `}${program} serve`)
+  const serve = `${file === usual ? '' : `JARVIS_CONFIG=${file} `}${program} serve`
+  io.err(`Start it: ${isService ? 'systemctl restart jarvis' : serve}`)
   return missing.length ? exit.failure : exit.ok
 }
 

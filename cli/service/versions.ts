@@ -116,7 +116,7 @@ const download = async (url: string, file: string): Promise<void> => {
     await writeFile(file, response.body)
   } catch (error) {
     const cause = (error as Error).cause ?? error
-    throw new AppError('failed', `The package could not be downloaded: ${messageOf(cause)}`, {
+    throw new AppError('failed', `The package could not be downloaded: ${messageOf(cause)}.`, {
       next: 'Check the address, or copy the file to this machine.',
     })
   }
