@@ -28,6 +28,8 @@ export type StageOptions = {
   cast?: (now: number) => Cast
   /** Jarvis only watches. */
   isIdle?: boolean
+  /** As `repairs.off`. */
+  off?: string[]
   /** The commands of cures go through a real sshd. */
   hasSshd?: boolean
   /** The answers of a local and a paid model. Without it, there is none. */
@@ -106,7 +108,7 @@ const buildStage = async (options: StageOptions, onStop: OnStop) => {
   }
 }
 
-const configure = async ({ root, model, isIdle }: StageOptions, onStop: OnStop) => {
+const configure = async ({ root, model, isIdle, off = [] }: StageOptions, onStop: OnStop) => {
   const folder = mkdtempSync(join(tmpdir(), 'jarvis-drill-'))
   onStop(() => rmSync(folder, { recursive: true, force: true }))
   const models = model && (await startLlmLab({ llama: model, claude: model }))
@@ -114,7 +116,7 @@ const configure = async ({ root, model, isIdle }: StageOptions, onStop: OnStop) 
   const env = { JARVIS_LAB: '1', JARVIS_DATA: folder, JARVIS_LOCAL_URL: models?.llamaUrl }
   const base = loadConfig({ root, env })
   const claude = models && { ...base.llm.claude!, apiKey: 'drill', baseUrl: models.claudeUrl }
-  const repairs = { ...base.repairs, off: isIdle ? ['all'] : [] }
+  const repairs = { ...base.repairs, off: isIdle ? ['all'] : off }
   return { models, config: { ...base, repairs, llm: { ...base.llm, claude } } satisfies Config }
 }
 

@@ -62,7 +62,10 @@ const sshHost = {
 
 const node = z.strictObject({
   name: text
-    .regex(/^[a-zA-Z0-9]([a-zA-Z0-9-]{0,61}[a-zA-Z0-9])?$/, 'not a node name')
+    .regex(
+      /^[a-zA-Z0-9]([a-zA-Z0-9-]{0,61}[a-zA-Z0-9])?$/,
+      'not a node name, which has only a-z, digits and hyphens',
+    )
     .meta({ example: 'pve' }),
   address: parsed(
     nodeAddress,

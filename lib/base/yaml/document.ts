@@ -6,6 +6,9 @@ const NO_BREAK = /[\u00a0\u2007\u202f]/g
 const WHERE_SPACES_COUNT = /^[ \u00a0\u2007\u202f-]+|[:,{[][ \u00a0\u2007\u202f]+|[ \u00a0]#/gm
 const TAKEN_FOR_TEXT = /^(?:[\w.-]+:|-)?[\u00a0\u2007\u202f]/
 
+/** Around a whole file that was copied from Markdown. As comments they keep all places in the text. */
+const FENCE = /^(\s*)```(.*\n)```(\s*)$/s
+
 /** Keys may exist twice: the library's check for that takes quadratic time. */
 export const documentOf = (typed: string, lineCounter?: LineCounter): Document.Parsed => {
   const options = {
@@ -14,7 +17,10 @@ export const documentOf = (typed: string, lineCounter?: LineCounter): Document.P
     uniqueKeys: false,
     logLevel: 'error',
   } as const
-  const text = typed.replace(/^\ufeff/, '').replace(/\r(?!\n)/g, '\n')
+  const text = typed
+    .replace(/^\ufeff/, '')
+    .replace(/\r(?!\n)/g, '\n')
+    .replace(FENCE, '$1###$2###$3')
   const isMisread = text.search(NO_BREAK) >= 0 && hasFalseSpaces(parseDocument(text, options), text)
   const spaced = isMisread
     ? text.replace(WHERE_SPACES_COUNT, (spaces) => spaces.replace(NO_BREAK, ' '))

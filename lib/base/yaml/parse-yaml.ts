@@ -75,9 +75,12 @@ const parsed = (text: string): YamlText => {
       return isWhole && isScalar(node) ? (node.source ?? '') : undefined
     },
   }
+  // A tab causes further errors, whose advice would mislead.
+  const tabs = doc.errors.filter(({ code }) => code === 'TAB_AS_INDENT')
+  const errors = tabs.length > 0 ? tabs : doc.errors
   const found: { range: readonly number[]; text: string }[] =
-    doc.errors.length > 0
-      ? doc.errors.map((error) => ({ range: error.pos, text: causeOf(error) }))
+    errors.length > 0
+      ? errors.map((error) => ({ range: error.pos, text: causeOf(error) }))
       : flaws.map(({ node, text }) => ({ range: node.range ?? [], text }))
   const mistakes = firstMistakes(found, ({ range: [from = 0, to = 0], text }) => ({
     line: lines.linePos(from).line,

@@ -31,15 +31,17 @@ export const mistakesOf = (
         line: yaml.where(path),
         path: path.map(String).join('.') || 'the file',
         range: yaml.rangeOf(path, isKey ? 'key' : 'value'),
-        text: unclear?.get(path.join('.')) ?? textOf(issue, yaml.written(path)),
+        text: unclear?.get(path.join('.')) ?? textOf(issue, yaml),
         good: isKey ? undefined : exampleFor(schema, path),
       }
     },
   )
 
-const textOf = (issue: Issue, written: string | undefined): string => {
+const textOf = (issue: Issue, yaml: YamlText): string => {
+  const written = yaml.written(issue.path)
   if (issue.code === 'invalid_key') return issue.issues[0]?.message ?? ''
   if (issue.code === 'invalid_type' && written === '') return 'has no value'
+  if (issue.message.endsWith('received undefined')) return 'is missing'
   const text = issue.message.replace(/^Invalid input: /, '')
   if (written === undefined) return text
   if (issue.code === 'invalid_value') return text + didYouMean(written, issue.values.map(String))

@@ -10,7 +10,7 @@ import { loadConfig } from '../../../lib/config/config.ts'
 import { editConfigFile } from '../../../lib/config/edit-file.ts'
 import { createEnvironmentFiles } from '../../../lib/environments/files/environment-files.ts'
 import { createFolder } from '../../../lib/environments/files/folder.ts'
-import { createOwnRunbooks } from '../../../lib/runbooks/own-runbooks.ts'
+import { createOwnRunbooks, readOwnRunbook } from '../../../lib/runbooks/own-runbooks.ts'
 import { createIdentity } from '../../../lib/ssh/identity.ts'
 
 const files = suite('files that people write')
@@ -64,6 +64,7 @@ files('jarvis.yaml means the same however it was saved or copied', () => {
     Buffer.from(GOOD, 'utf16le'),
     Buffer.from(`# Grüße\n${GOOD}`, 'latin1'),
     GOOD.replaceAll('\n', '\r'),
+    `\`\`\`yaml\n${GOOD}\`\`\`\n`,
     GOOD.replaceAll(' ', '\u00a0'),
     GOOD.replaceAll('  ', '\u00a0 '),
     GOOD.replaceAll('  ', ' \u00a0'),
@@ -112,6 +113,7 @@ files('what has two meanings, or none, is refused with the cause', () => {
     ['llm:\n  private: lokal', 'did you mean local?'],
     ['keep:\n  eventsDays: 6M', '6M can mean minutes, months or MiB'],
     ['projects:\n  roots: /opt, /srv', 'can be one entry or several'],
+    ['wake:\n\tport: 7', 'one mistake:\n  line 11: yaml: Tabs are not allowed'],
     ['x: \0', 'is not text'],
   ] as const)
     assert.match(refusal(GOOD + typed), cause, typed)
@@ -233,6 +235,7 @@ files('a runbook takes the same spellings, and a bad one harms no other', () => 
   const [old, good, link] = createOwnRunbooks(join(data, 'runbooks')).all()
   const { title, overWithinMs, fixedSteps } = good!.runbook!
   assert.equal([title, overWithinMs, fixedSteps[0]?.args], ['Grüße', 90_000, { vmid: 303 }])
+  assert.is(readOwnRunbook('empty', '').mistakes[0]?.text, 'is missing')
   assert.match(old!.mistakes[0]!.text, 'is not used; rename it')
   assert.match(link!.mistakes[0]!.text, 'broken link')
 })

@@ -85,6 +85,14 @@ restraint(
   },
 )
 
+restraint('a mistyped name in repairs.off keeps the crashed guest off', async () => {
+  const stage = await open({ off: ['start-geust'] })
+  stage.scenarios.on('guest-crashed', '303')
+  await waitFor(stage, () => incidentOf(stage, 'guest.stopped'))
+  await stage.pass(seconds(40))
+  assert.equal([jobsOf(stage), changes(stage)], [[], []])
+})
+
 restraint('a frozen machine waits for room, and is resumed once there is some', async () => {
   const stage = await open()
   stage.scenarios.on('storage-full', 'local')
