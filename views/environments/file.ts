@@ -46,20 +46,19 @@ export type FilePage = FileCheck & {
 
 export const filePage = (m: FilePage): PageBody => {
   const { name, parents, changedAt, extendedBy } = m.file
+  // A file without a valid name is listed with its ending.
+  const title = name.includes('.') ? shown(name) : `${name}.yaml`
   return {
-    title: `${name}.yaml`,
-    body: html`${head(
-      [{ text: 'Environments', href: paths.environments() }, { text: `${name}.yaml` }],
-      {
-        title: `${name}.yaml`,
-        facts: [
-          parents.length > 0
-            ? html`extends ${parents.map((parent, i) => html`${i > 0 ? ', ' : ''}<a href="${paths.environmentFile(parent)}">${parent}</a>`)}`
-            : '',
-          `changed ${whenOf(changedAt, m)}`,
-        ],
-      },
-    )}
+    title,
+    body: html`${head([{ text: 'Environments', href: paths.environments() }, { text: title }], {
+      title,
+      facts: [
+        parents.length > 0
+          ? html`extends ${parents.map((parent, i) => html`${i > 0 ? ', ' : ''}<a href="${paths.environmentFile(parent)}">${parent}</a>`)}`
+          : '',
+        `changed ${whenOf(changedAt, m)}`,
+      ],
+    })}
 ${m.done ? html`<p class="done" role="status">${glyph('proven')} ${m.done}</p>` : ''}
 <div class="columns file"><div>${editor(m)}</div>
 <div>${resultBlock(m)}${m.mayAct ? others(name, extendedBy) : ''}</div></div>

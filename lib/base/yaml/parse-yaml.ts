@@ -1,5 +1,15 @@
 /** Parses YAML and finds the place of each setting, so that mistakes can be shown there. */
-import { isAlias, isMap, isScalar, isSeq, LineCounter, type Node, type YAMLError } from 'yaml'
+import {
+  isAlias,
+  isMap,
+  isScalar,
+  isSeq,
+  LineCounter,
+  type Node,
+  type Pair,
+  type YAMLError,
+  type YAMLMap,
+} from 'yaml'
 import { messageOf } from '../errors.ts'
 import { limits, limitText } from '../limits.ts'
 import { documentOf } from './document.ts'
@@ -126,6 +136,22 @@ const placeIn = (root: unknown, path: Path, targets: Targets): Place => {
   return place
 }
 
+const indexes = new WeakMap<YAMLMap, Map<string, Pair>>()
+
+/** Searching a long map for each of its values would take quadratic time. */
+const pairsOf = (map: YAMLMap): Map<string, Pair> => {
+  if (!indexes.has(map))
+    indexes.set(
+      map,
+      new Map(
+        map.items.flatMap((pair) =>
+          isScalar(pair.key) ? [[String(pair.key.value), pair] as const] : [],
+        ),
+      ),
+    )
+  return indexes.get(map)!
+}
+
 /** What comes from an anchor has its place there. */
 const childOf = (parent: unknown, step: PropertyKey, targets: Targets): Place | undefined => {
   const node = targetOf(parent, targets)
@@ -134,7 +160,7 @@ const childOf = (parent: unknown, step: PropertyKey, targets: Targets): Place | 
     return value && { value, isWhole: true }
   }
   if (!isMap(node)) return undefined
-  const pair = node.items.find(({ key }) => isScalar(key) && String(key.value) === String(step))
+  const pair = pairsOf(node).get(String(step))
   if (pair) return { key: pair.key as Node, value: pair.value as Node | null, isWhole: true }
   return node.items
     .filter(({ key }) => isScalar(key) && key.source === '<<')

@@ -4,7 +4,7 @@
  */
 
 import { createHash } from 'node:crypto'
-import { renameSync, rmSync, statSync } from 'node:fs'
+import { lstatSync, renameSync, rmSync, statSync } from 'node:fs'
 import { join } from 'node:path'
 import { AppError } from '../../base/errors.ts'
 import { limits, limitText } from '../../base/limits.ts'
@@ -117,7 +117,7 @@ export const createEnvironmentFiles = ({ data }: { data: string }): EnvironmentF
   return {
     list,
     read,
-    check,
+    check: (name, text) => unusable(name, open()) ?? check(name, text),
     resolve(name, text) {
       const { environment, isAbstract, mistakes } =
         text === undefined ? read(name) : check(name, text)
@@ -184,17 +184,27 @@ export const createEnvironmentFiles = ({ data }: { data: string }): EnvironmentF
   }
 }
 
+/** For a file that cannot be read, or has no valid name. No text in the editor mends that. */
+const unusable = (name: string, folder: Listed): Reading | undefined => {
+  const text = folder.read(name)?.why
+  if (text === undefined) return undefined
+  return {
+    name,
+    isAbstract: false,
+    description: '',
+    parents: [],
+    mistakes: [{ path: 'the file', text }],
+  }
+}
+
 const fileOf = (name: string, folder: Listed): EnvironmentFile => {
   const text = folder.textOf(name) ?? ''
-  const { value, why = '' } = folder.read(name) ?? {}
-  const mistakes = [{ path: 'the file', text: why }]
   return {
-    ...(value
-      ? readEnvironment(name, value, folder)
-      : { name, isAbstract: false, description: '', parents: [], mistakes }),
+    ...(unusable(name, folder) ?? readEnvironment(name, folder.read(name)!.value!, folder)),
     text,
     version: versionOf(text),
-    changedAt: text ? (statSync(folder.pathOf(name), { throwIfNoEntry: false })?.mtimeMs ?? 0) : 0,
+    changedAt:
+      (text ? statSync : lstatSync)(folder.pathOf(name), { throwIfNoEntry: false })?.mtimeMs ?? 0,
     extendedBy: [],
     isUnreviewed: false,
   }

@@ -219,6 +219,7 @@ files('every YAML file in the folder is read, or listed with its own mistake', (
     'link: does not exist, or is a broken link',
     `my_app.yaml: ${rename}`,
   ])
+  assert.match(all.check('link', '').mistakes[0]?.text ?? '', 'broken link')
   all.rename('my_app.yaml', 'my-app').apply()
   for (const name of ['shop', 'my-blog', 'my-app'])
     assert.equal(all.resolve(name).parents, ['base'])

@@ -88,7 +88,7 @@ restraint(
 restraint('a mistyped name in repairs.off keeps the crashed guest off', async () => {
   const stage = await open({ off: ['start-geust'] })
   stage.scenarios.on('guest-crashed', '303')
-  await waitFor(stage, () => incidentOf(stage, 'guest.stopped'))
+  await waitFor(stage, () => incidentOf(stage, 'guest.crashed'))
   await stage.pass(seconds(40))
   assert.equal([jobsOf(stage), changes(stage)], [[], []])
 })
