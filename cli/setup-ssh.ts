@@ -1,8 +1,10 @@
 /** Questions of `jarvis setup` about SSH: which key to use, and whether each host key is right. */
+
 import { resolve } from 'node:path'
 import { AppError } from '../lib/base/errors.ts'
 import { clean } from '../lib/base/log.ts'
 import { CRASH_EVIDENCE_OFFER } from '../lib/base/offers.ts'
+import { withFormer } from '../lib/compat/former-names.ts'
 import { loadConfig } from '../lib/config/config.ts'
 import { type FoundCluster, usableNodes } from '../lib/setup/nodes.ts'
 import {
@@ -164,11 +166,13 @@ export const sshJson = (ssh: SshSetup | undefined) =>
     ? {
         keyFile: ssh.keyFile,
         line: ssh.line,
-        nodes: ssh.hostKeys.map(({ node, key, failure }) => ({
-          node,
-          fingerprint: key?.fingerprint ?? null,
-          accepted: ssh.confirmed.has(node),
-          failure: failure ?? (ssh.loginErrors.get(node) || null),
-        })),
+        nodes: ssh.hostKeys.map(({ node, key, failure }) =>
+          withFormer('reading', {
+            node,
+            fingerprint: key?.fingerprint ?? null,
+            accepted: ssh.confirmed.has(node),
+            failure: failure ?? (ssh.loginErrors.get(node) || null),
+          }),
+        ),
       }
     : null

@@ -1,8 +1,11 @@
 /** The areas of the site, each loaded by its first request, and the middleware before them. */
+
 import { Hono, type MiddlewareHandler } from 'hono'
 import { TrieRouter } from 'hono/router/trie-router'
+import { getPath } from 'hono/utils/url'
 import { messageOf } from '../lib/base/errors.ts'
 import { paths } from '../lib/base/urls.ts'
+import { todaysPath } from '../lib/compat/former-names.ts'
 import { metricsOf } from './api/metrics.ts'
 import * as essentials from './areas/essentials.ts'
 import { compress } from './compress.ts'
@@ -69,12 +72,14 @@ export const routesFor = (path: string): Promise<Route[]> => {
   return routesOf(areas.filter(({ under }) => word !== undefined && under.includes(word)))
 }
 
+const pathOf = (request: Request): string => todaysPath(getPath(request))
+
 /** Passes each request to the router for the first word of its path. All routers share the middleware. */
 export const createSite = (app: AppContext): App => {
   const middleware = [metricsOf(app).count, compress(), guard(app), taintReaders(app)]
   if (app.config.mode === 'setup') middleware.push(onlySetup())
   const routers = new Map<string | undefined, App>()
-  const site: App = new Hono<Env>()
+  const site: App = new Hono<Env>({ getPath: pathOf })
   site.all('*', async (c) => {
     const word = firstWordOf(c.req.path)
     if (!routers.has(word))
@@ -93,7 +98,7 @@ const createRouter = (
   middleware: MiddlewareHandler<Env>[],
   routes: Route[],
 ): App => {
-  const router: App = new Hono<Env>({ router: new TrieRouter() })
+  const router: App = new Hono<Env>({ router: new TrieRouter(), getPath: pathOf })
   const failures = createFailures(app)
   router.use(...middleware)
   // These requests may end a session or revoke a key.

@@ -76,10 +76,10 @@ const arrows: Record<string, string[]> = {
 /** Folders with more files than this are split by noun. */
 const MOST_FILES = 35
 
-/** The module of a file: its folder in lib/, or its top folder. The configuration belongs to the base. */
+/** The module of a file: its folder in lib/, or its top folder. Configuration and former names belong to the base. */
 const moduleOf = (file: string): string => {
   const [top = '', folder = ''] = file.split('/')
-  if (top === 'lib') return folder === 'config' ? 'base' : folder
+  if (top === 'lib') return ['config', 'compat'].includes(folder) ? 'base' : folder
   return file.includes('/') ? top : 'jarvis'
 }
 

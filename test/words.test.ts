@@ -54,7 +54,11 @@ const allowed: Use[] = [
     reason: 'a log level of MCP, a message of the terminal protocol',
   },
   { word: 'notice', file: /^cli\/licences\.ts$/, reason: 'a file of the Apache licence' },
-  { word: 'deed', file: /^lib\/audit\/group-by-action\.ts$/, reason: 'a key in stored audit rows' },
+  {
+    word: '',
+    file: /^lib\/compat\/|^test\/releases\/|^docs\/upgrading\.md$/,
+    reason: 'names of earlier releases',
+  },
   {
     word: '',
     file: /^lib\/certificates\/top-level-domains\.ts$/,

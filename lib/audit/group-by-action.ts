@@ -2,6 +2,7 @@
  * Groups audit rows by action: its first row and the rows that complete it. An action appears on
  * the page of its newest matching row.
  */
+import { underTodaysNames } from '../compat/former-names.ts'
 import type { Db } from '../db/db.ts'
 import type { Entry } from './audit-log.ts'
 import type { Stored } from './chain.ts'
@@ -99,13 +100,13 @@ export const entryIn = (text: string): Entry => {
   const broken = { who: '?', from: '?', what: '?', verdict: '?' }
   try {
     const entry: unknown = JSON.parse(text)
-    const members = Object.entries(entry as object)
-      .map(([name, value]): [string, unknown] => [formerNames[name] ?? name, value])
-      .filter(([name, value]) =>
+    if (entry === null) return { ...broken, reason: text }
+    const members = Object.entries(underTodaysNames('action', entry as object)).filter(
+      ([name, value]) =>
         name === 'args'
           ? typeof value === 'object'
           : typeof value === (numericFields.has(name) ? 'number' : 'string'),
-      )
+    )
     return { ...broken, ...Object.fromEntries(members) }
   } catch {
     return { ...broken, reason: text.slice(0, 200) }
@@ -113,9 +114,6 @@ export const entryIn = (text: string): Entry => {
 }
 
 const numericFields = new Set(['of', 'approval', 'action', 'tookS'])
-
-/** Stored rows never change, so renamed members are translated when read. */
-const formerNames: Readonly<Record<string, string>> = { deed: 'action' }
 
 /** All matching rows, oldest first, in parts; a part may be empty. */
 export function* partsOf(db: Db, wanted: AuditFilter): Generator<Stored[], void> {

@@ -2,6 +2,7 @@
  * Searches the audit log. The most selective filter uses its index; the other filters are applied
  * to a limited number of its rows, so that no query reads the whole log.
  */
+import { auditNamesOf } from '../compat/former-names.ts'
 import type { Db } from '../db/db.ts'
 import { forgottenThrough, type Stored } from './chain.ts'
 
@@ -47,6 +48,15 @@ export const phrase = (text: string): string | undefined => {
 
 type Condition = { sql: string; params: (string | number)[] }
 
+const indexed = (facet: Facet, value: string, column = expression(facet)): Condition => {
+  const params = facet === 'what' ? auditNamesOf(value) : [value]
+  return { sql: `${column} in (${params.map(() => '?')})`, params }
+}
+
+/** The plus sign keeps SQLite from using the index of this condition. */
+const unindexed = (facet: Facet, value: string): Condition =>
+  indexed(facet, value, `+(${expression(facet)})`)
+
 /**
  * The range of ids that can contain rows of this time. Only approximate, because clocks are
  * sometimes set back.
@@ -80,24 +90,23 @@ const leadingFilter = (
 ): { lead: Condition | undefined; rest: Condition[] } => {
   const match = filter.text === undefined ? undefined : phrase(filter.text)
   const given = facets.filter((f) => filter[f] !== undefined)
-  const rarest = match ? undefined : given.map((f) => [f, countOf(db, f, filter[f]!)] as const)
+  const rarest = match
+    ? undefined
+    : given.map((f) => [f, countOf(db, indexed(f, filter[f]!))] as const)
   const lead = rarest?.sort((a, b) => a[1] - b[1])[0]?.[0]
-  const rest: Condition[] = given
-    .filter((f) => f !== lead)
-    // The plus sign keeps SQLite from using the index of this condition.
-    .map((f) => ({ sql: `+(${expression(f)}) = ?`, params: [filter[f]!] }))
+  const rest: Condition[] = given.filter((f) => f !== lead).map((f) => unindexed(f, filter[f]!))
   if (filter.since !== undefined) rest.push({ sql: '+at >= ?', params: [filter.since] })
   if (filter.until !== undefined) rest.push({ sql: '+at < ?', params: [filter.until] })
   if (match) return { lead: { sql: WORDS, params: [match] }, rest }
-  return { lead: lead && { sql: `${expression(lead)} = ?`, params: [filter[lead]!] }, rest }
+  return { lead: lead && indexed(lead, filter[lead]!), rest }
 }
 
 const WORDS = 'audit_words match ?'
 
-const countOf = (db: Db, facet: Facet, value: string): number =>
+const countOf = (db: Db, { sql, params }: Condition): number =>
   db.first<{ n: number }>(
-    `select count(*) as n from (select 1 from audit where ${expression(facet)} = ? limit ${COUNT_LIMIT})`,
-    [value],
+    `select count(*) as n from (select 1 from audit where ${sql} limit ${COUNT_LIMIT})`,
+    params,
   )?.n ?? 0
 
 export type Direction = 'newest' | 'oldest'
@@ -152,7 +161,7 @@ export const matching = (db: Db, filter: AuditFilter, ids: readonly number[]): S
   const match = filter.text === undefined ? undefined : phrase(filter.text)
   const conditions: Condition[] = facets
     .filter((f) => filter[f] !== undefined)
-    .map((f) => ({ sql: `+(${expression(f)}) = ?`, params: [filter[f]!] }))
+    .map((f) => unindexed(f, filter[f]!))
   if (filter.since !== undefined) conditions.push({ sql: '+at >= ?', params: [filter.since] })
   if (filter.until !== undefined) conditions.push({ sql: '+at < ?', params: [filter.until] })
   const among = JSON.stringify(ids)

@@ -2,7 +2,9 @@
  * Converts the result of a tool into an MCP result: text for the model, the same as data, and the
  * next step.
  */
+
 import { paths } from '../base/urls.ts'
+import { withFormer } from '../compat/former-names.ts'
 import type { Result } from '../tools/types.ts'
 import { actionUri } from './resources.ts'
 
@@ -21,7 +23,7 @@ export const toMcpResult = (result: Result, base: string): McpResult => {
     content: [
       { type: 'text', text: [text, ...argumentErrors(result), next].filter(Boolean).join('\n') },
     ],
-    structuredContent: {
+    structuredContent: withFormer('action', {
       state,
       text,
       took,
@@ -36,7 +38,7 @@ export const toMcpResult = (result: Result, base: string): McpResult => {
       ...(id !== undefined && { action: { id, uri: actionUri(id), url: base + paths.action(id) } }),
       ...(rule && { rule }),
       ...(next && { next }),
-    },
+    }),
     ...((state === 'failed' || state === 'refused') && { isError: true as const }),
   }
 }

@@ -4,6 +4,7 @@
  */
 
 import type { Clock } from '../base/clock.ts'
+import { underTodaysNames } from '../compat/former-names.ts'
 import type { Db } from '../db/db.ts'
 import type { GuestException } from './exceptions.ts'
 import type { Level } from './levels.ts'
@@ -75,6 +76,6 @@ const merge = (base: SafetySettings, stored: Record<string, unknown>): SafetySet
     ...all,
     level: [1, 2, 3, 4, 5].includes(all.level) ? all.level : 1,
     night: all.night ?? undefined,
-    limits: { ...base.limits, ...all.limits },
+    limits: { ...base.limits, ...underTodaysNames('automation', all.limits) },
   }
 }

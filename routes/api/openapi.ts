@@ -1,5 +1,7 @@
 /** Describes the declared routes as OpenAPI 3.1. */
+
 import * as z from 'zod'
+import { formerPathOf } from '../../lib/compat/former-names.ts'
 import { cookieName } from '../http/cookies.ts'
 import type { MediaType, Method, Route } from '../http/route.ts'
 import { failure } from '../http/schemas.ts'
@@ -12,11 +14,16 @@ type Schema = Record<string, unknown> & {
 /** Builds the whole document for each request, because requests for it are rare. */
 export const describeSite = (version: string, routes: readonly Route[]) => {
   const paths: Record<string, Record<string, object>> = {}
-  for (const route of routes)
-    for (const method of [route.method].flat()) {
-      const path = route.path.replace(/:(\w+)/g, '{$1}')
-      paths[path] = { ...paths[path], [method]: operation(route, method) }
-    }
+  const add = (route: Route, marks: object = {}) => {
+    const path = route.path.replace(/:(\w+)/g, '{$1}')
+    for (const method of [route.method].flat())
+      paths[path] = { ...paths[path], [method]: { ...operation(route, method), ...marks } }
+  }
+  for (const route of routes) {
+    add(route)
+    const former = formerPathOf(route.path)
+    if (former) add({ ...route, path: former }, { deprecated: true })
+  }
   return {
     openapi: '3.1.0',
     info: {
@@ -75,9 +82,9 @@ const as: Schema = {
   description: 'The format; overrides the headers.',
 }
 
-const queryOf = ({ query, types, response }: Route) => {
+const queryOf = ({ query, types }: Route) => {
   const properties = { ...(query && schemaOf(query()).properties) }
-  if (response && types?.includes('text/html') && types.includes('text/plain')) properties.as ??= as
+  if (types?.includes('text/html') && types.includes('text/plain')) properties.as ??= as
   return Object.entries(properties).map(([name, { description, ...schema }]) => ({
     name,
     in: 'query',

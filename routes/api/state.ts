@@ -1,5 +1,7 @@
 /** Cluster state and events as JSON. */
+
 import { paths } from '../../lib/base/urls.ts'
+import { withKindsAsAsked } from '../../lib/compat/former-names.ts'
 import { taintOfPanel } from '../../lib/safety/taint-sources.ts'
 import { stateJson } from '../../views/cluster/state-json.ts'
 import { eventJson } from '../../views/panels/events.ts'
@@ -47,6 +49,7 @@ export const showEvents = route(
     const wanted = wantedEvents(c.req.queries())
     const rows = app.events.query({ ...wanted, openOnly: caller.scope === 'view' })
     const last = rows.length === wanted.limit ? rows.at(-1) : undefined
-    return sendJson(c, { events: rows.map(eventJson), next: last?.id ?? null })
+    const page = { events: rows.map(eventJson), next: last?.id ?? null }
+    return sendJson(c, withKindsAsAsked(page, c.req.queries('kind')))
   },
 )

@@ -8,6 +8,7 @@ import { AppError } from '../../lib/base/errors.ts'
 import { limits } from '../../lib/base/limits.ts'
 import { paths } from '../../lib/base/urls.ts'
 import type { Turn } from '../../lib/chat/store.ts'
+import { declareFormer, underTodaysNames, withFormer } from '../../lib/compat/former-names.ts'
 import {
   type ConversationPage,
   conversationJson,
@@ -188,18 +189,20 @@ export const ask = route(
     scope: 'operate',
     summary: 'Asks Jarvis. The server continues the answer if the client disconnects.',
     body: () =>
-      z.strictObject({
-        text: question(),
-        input: input(),
-        conversation: maybeWhole(1, Number.MAX_SAFE_INTEGER, 'expected its number').meta({
-          description: 'The conversation that it belongs to; empty: a new one',
+      z.strictObject(
+        declareFormer('chat', {
+          text: question(),
+          input: input(),
+          conversation: maybeWhole(1, Number.MAX_SAFE_INTEGER, 'expected its number').meta({
+            description: 'The conversation that it belongs to; empty: a new one',
+          }),
         }),
-      }),
+      ),
     ...asking,
     again: ({ c, error, typed }, app) =>
       again(c, app, error, (fault) => chatPage(chatPageOf(c, app, fault)), typed),
   },
-  ({ c, body, done }, app) => begin(c, app, done, body),
+  ({ c, body, done }, app) => begin(c, app, done, underTodaysNames('chat', body)),
 )
 
 export const askInConversation = route(
@@ -249,7 +252,7 @@ const again = (
 const asked = ({ conversation, id }: Turn, status: 200 | 201): [string, Done] => {
   const url = paths.conversation(conversation)
   const live = paths.conversationLive(conversation)
-  const json = () => ({ conversation, turn: id, url, live })
+  const json = () => withFormer('chat', { conversation, turn: id, url, live })
   return [url, { json, text: () => `${url}\nFollow it: curl -N …${live}`, status }]
 }
 

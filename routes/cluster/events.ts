@@ -1,6 +1,8 @@
 /** `GET /events`: the event log with filters and pages; also as CSV. */
+
 import * as z from 'zod'
 import { paths } from '../../lib/base/urls.ts'
+import { withKindsAsAsked } from '../../lib/compat/former-names.ts'
 import {
   type EventsPage,
   eventsCsv,
@@ -53,7 +55,7 @@ export const showEventLog = route(
     return send({
       html: () => eventsPage(page),
       text: () => eventsText(page),
-      json: () => eventsJson(page),
+      json: () => withKindsAsAsked(eventsJson(page), c.req.queries('kind')),
     })
   },
 )

@@ -6,6 +6,7 @@
 import { randomBytes } from 'node:crypto'
 import * as z from 'zod'
 import { paths } from '../../lib/base/urls.ts'
+import { withFormer } from '../../lib/compat/former-names.ts'
 import type { Result } from '../../lib/tools/types.ts'
 import {
   MOST_TOGETHER,
@@ -106,11 +107,12 @@ const resultOf = (app: AppContext, vmid: number, result: Result): TogetherResult
   }
 }
 
-const asJson = ({ vmid, state, text, next, approval, action }: TogetherResult) => ({
-  vmid,
-  state,
-  text,
-  next: next ?? null,
-  approval: approval === undefined ? null : { id: approval, url: paths.approval(approval) },
-  action: action === undefined ? null : { id: action, url: paths.action(action) },
-})
+const asJson = ({ vmid, state, text, next, approval, action }: TogetherResult) =>
+  withFormer('action', {
+    vmid,
+    state,
+    text,
+    next: next ?? null,
+    approval: approval === undefined ? null : { id: approval, url: paths.approval(approval) },
+    action: action === undefined ? null : { id: action, url: paths.action(action) },
+  })

@@ -2,12 +2,14 @@
  * Power state and wake-up of the nodes. Each wake-up is a separate action through
  * lib/tools/execute.ts; "wake all" returns a list of results.
  */
+
 import * as z from 'zod'
 import type { Caller } from '../../lib/auth/auth.ts'
 import { seconds } from '../../lib/base/clock.ts'
 import { AppError } from '../../lib/base/errors.ts'
 import { paths } from '../../lib/base/urls.ts'
 import type { NodeState } from '../../lib/cluster/state/types.ts'
+import { withFormer } from '../../lib/compat/former-names.ts'
 import { MAX_WAIT_MS, type Result } from '../../lib/tools/types.ts'
 import { powerPage, powerText } from '../../views/cluster/power.ts'
 import { shownPanels } from '../../views/panels/index.ts'
@@ -143,13 +145,14 @@ const alreadyOn = ({ name }: NodeState): Woken => ({
 
 const isUp = ({ state }: Woken) => state === 'on' || state === 'done' || state === 'warnings'
 
-const resultOf = ({ node, state, text, error, id }: Woken) => ({
-  node,
-  state,
-  text,
-  next: error?.next ?? null,
-  action: id === undefined ? null : { id, url: paths.action(id) },
-})
+const resultOf = ({ node, state, text, error, id }: Woken) =>
+  withFormer('action', {
+    node,
+    state,
+    text,
+    next: error?.next ?? null,
+    action: id === undefined ? null : { id, url: paths.action(id) },
+  })
 
 const lineOf = ({ text, id, state }: Woken) =>
   state === 'running' ? `${text} Its end: ${paths.action(id!)}` : text

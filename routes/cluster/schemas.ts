@@ -1,6 +1,8 @@
 /** JSON responses of the routes for the cluster. */
+
 import * as z from 'zod'
 import { panels } from '../../lib/base/urls.ts'
+import { declareFormer } from '../../lib/compat/former-names.ts'
 import { costRow } from '../chat/schemas.ts'
 import { row as environmentRow } from '../environments/schemas.ts'
 import { moment } from '../http/schemas.ts'
@@ -163,20 +165,22 @@ export const cluster = () =>
   })
 
 const part = () =>
-  z.strictObject({
-    at: orNull(moment()),
-    ageS: orNull(seconds()),
-    limitS: seconds(),
-    stale: z.boolean(),
-    failure: orNull(
-      z.strictObject({
-        kind: z.enum(['unreachable', 'unauthorized', 'forbidden', 'untrusted', 'failed']),
-        text: z.string(),
-        next: orNull(z.string()),
-        since: moment(),
-      }),
-    ),
-  })
+  z.strictObject(
+    declareFormer('reading', {
+      at: orNull(moment()),
+      ageS: orNull(seconds()),
+      limitS: seconds(),
+      stale: z.boolean(),
+      failure: orNull(
+        z.strictObject({
+          kind: z.enum(['unreachable', 'unauthorized', 'forbidden', 'untrusted', 'failed']),
+          text: z.string(),
+          next: orNull(z.string()),
+          since: moment(),
+        }),
+      ),
+    }),
+  )
 
 /** The text of a wall screen, without its rows or tiles. */
 export const wallScreen = () =>
@@ -257,11 +261,13 @@ export const eventsPage = () =>
 
 /** `/tasks` as JSON. */
 export const tasksPage = () =>
-  z.strictObject({
-    at: orNull(moment()),
-    failure: orNull(z.string()).meta({ description: 'Why the list may be incomplete' }),
-    tasks: z.array(task()),
-  })
+  z.strictObject(
+    declareFormer('reading', {
+      at: orNull(moment()),
+      failure: orNull(z.string()).meta({ description: 'Why the list may be incomplete' }),
+      tasks: z.array(task()),
+    }),
+  )
 
 export const tools = () =>
   z.strictObject({
@@ -348,14 +354,16 @@ export const togetherResults = () =>
   z.strictObject({
     success: z.boolean().meta({ description: 'Whether all are done' }),
     results: z.array(
-      z.strictObject({
-        vmid: z.number(),
-        state: z.enum(['done', 'warnings', 'running', 'failed', 'refused', 'needs-approval']),
-        text: z.string(),
-        next: orNull(z.string()),
-        approval: orNull(z.strictObject({ id: z.number(), url: z.string() })),
-        action: orNull(z.strictObject({ id: z.number(), url: z.string() })),
-      }),
+      z.strictObject(
+        declareFormer('action', {
+          vmid: z.number(),
+          state: z.enum(['done', 'warnings', 'running', 'failed', 'refused', 'needs-approval']),
+          text: z.string(),
+          next: orNull(z.string()),
+          approval: orNull(z.strictObject({ id: z.number(), url: z.string() })),
+          action: orNull(z.strictObject({ id: z.number(), url: z.string() })),
+        }),
+      ),
     ),
   })
 
@@ -363,12 +371,22 @@ export const wakeResults = () =>
   z.strictObject({
     success: z.boolean().meta({ description: 'Whether all nodes are on' }),
     results: z.array(
-      z.strictObject({
-        node: z.string(),
-        state: z.enum(['on', 'done', 'warnings', 'running', 'failed', 'refused', 'needs-approval']),
-        text: z.string(),
-        next: orNull(z.string()),
-        action: orNull(z.strictObject({ id: z.number(), url: z.string() })),
-      }),
+      z.strictObject(
+        declareFormer('action', {
+          node: z.string(),
+          state: z.enum([
+            'on',
+            'done',
+            'warnings',
+            'running',
+            'failed',
+            'refused',
+            'needs-approval',
+          ]),
+          text: z.string(),
+          next: orNull(z.string()),
+          action: orNull(z.strictObject({ id: z.number(), url: z.string() })),
+        }),
+      ),
     ),
   })

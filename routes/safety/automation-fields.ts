@@ -2,6 +2,7 @@
 
 import * as z from 'zod'
 import { AppError } from '../../lib/base/errors.ts'
+import { declareFormer } from '../../lib/compat/former-names.ts'
 import { allowances, type GuestException } from '../../lib/safety/exceptions.ts'
 import { LIMITS, type Limits } from '../../lib/safety/limits.ts'
 import { type Override, tiers } from '../../lib/safety/tiers.ts'
@@ -65,10 +66,10 @@ export const limitsForm = () => {
       .optional()
       .meta({ description: descriptions[name] })
   return z.strictObject(
-    Object.fromEntries(limitNames.map((name) => [name, limit(name)])) as Record<
-      keyof Limits,
-      ReturnType<typeof limit>
-    >,
+    declareFormer(
+      'automation',
+      Object.fromEntries(limitNames.map((name) => [name, limit(name)])),
+    ) as Record<keyof Limits, ReturnType<typeof limit>>,
   )
 }
 

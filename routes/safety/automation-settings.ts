@@ -4,6 +4,7 @@ import { createHash } from 'node:crypto'
 import * as z from 'zod'
 import { AppError, errorText } from '../../lib/base/errors.ts'
 import { paths } from '../../lib/base/urls.ts'
+import { underTodaysNames } from '../../lib/compat/former-names.ts'
 import { type Level, levels } from '../../lib/safety/levels.ts'
 import { LIMITS } from '../../lib/safety/limits.ts'
 import type { SafetySettings } from '../../lib/safety/settings.ts'
@@ -175,7 +176,9 @@ export const setLimits = route(
     body: limitsForm,
   },
   ({ c, body, done }, app) => {
-    const given = Object.entries(body).filter(([, limit]) => limit !== undefined)
+    const given = Object.entries(underTodaysNames('automation', body)).filter(
+      ([, limit]) => limit !== undefined,
+    )
     const { limits } = app.safety.settings.get()
     set(c, app, { limits: { ...limits, ...Object.fromEntries(given) } }, asLimits)
     return done(...redirectBack(c, app, 'limits'))

@@ -1,8 +1,10 @@
 /** The viewer's conversations: a field to start one, and a list with a search. */
+
 import { html } from 'hono/html'
 import { age, count, dateTime } from '../../lib/base/format.ts'
 import { paths } from '../../lib/base/urls.ts'
 import type { Conversation } from '../../lib/chat/store.ts'
+import { withFormer } from '../../lib/compat/former-names.ts'
 import { filterForm } from '../cluster/filters.ts'
 import { head, type PageBody } from '../cluster/page-header.ts'
 import { tag } from '../components/badge.ts'
@@ -86,6 +88,7 @@ export const conversationHeadJson = (t: Conversation) => ({
   changed: iso(t.changedAt),
 })
 
-export const chatJson = (m: ChatPage) => ({
-  conversations: m.conversations.map(conversationHeadJson),
-})
+export const chatJson = (m: ChatPage) =>
+  withFormer('chat', {
+    conversations: m.conversations.map(conversationHeadJson),
+  })

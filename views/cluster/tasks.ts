@@ -4,6 +4,7 @@ import { html } from 'hono/html'
 import { count, duration } from '../../lib/base/format.ts'
 import { paths, type Query } from '../../lib/base/urls.ts'
 import type { TaskState } from '../../lib/cluster/state/types.ts'
+import { withFormer } from '../../lib/compat/former-names.ts'
 import { glyph, type State } from '../components/icons.ts'
 import { panel, says } from '../components/panel.ts'
 import { iso, named } from '../components/panel-frame.ts'
@@ -203,8 +204,9 @@ export const tasksText = (m: TasksPage): string =>
     ...tableOf(m).text(m.tasks),
   ].join('\n')
 
-export const tasksJson = (m: TasksPage) => ({
-  at: m.at === undefined ? null : iso(m.at),
-  failure: m.failure ?? null,
-  tasks: m.tasks.map(taskJson),
-})
+export const tasksJson = (m: TasksPage) =>
+  withFormer('reading', {
+    at: m.at === undefined ? null : iso(m.at),
+    failure: m.failure ?? null,
+    tasks: m.tasks.map(taskJson),
+  })

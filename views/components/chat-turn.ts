@@ -2,9 +2,11 @@
  * A turn of a conversation: the question, the tool calls, the answer, and its costs.
  * Only the model's answer is rendered as markdown; questions and tool results are plain text.
  */
+
 import { html } from 'hono/html'
 import { dollars, duration } from '../../lib/base/format.ts'
 import { paths } from '../../lib/base/urls.ts'
+import { withFormer } from '../../lib/compat/former-names.ts'
 import type { Html } from '../layout.ts'
 import type { CardFacts } from './approval-card.ts'
 import { type TierName, tierBadge } from './badge.ts'
@@ -269,31 +271,32 @@ const callWordsText = ({ state, took, result }: CallView) =>
   )
 
 /** Stable keys; what is not known is null. */
-export const turnJson = (t: TurnView) => ({
-  id: t.id,
-  question: t.question,
-  state: t.state,
-  why: t.why ?? null,
-  steps: t.parts.map((p) =>
-    p.kind === 'say'
-      ? { kind: p.kind, text: p.text, offers: p.offers ?? [] }
-      : {
-          kind: p.kind,
-          tool: p.tool,
-          args: p.args,
-          state: p.state,
-          tier: p.tier ?? null,
-          result: p.result,
-          tookS: p.took ?? null,
-          approval: p.decision ? { id: p.decision.id, url: paths.approval(p.decision.id) } : null,
-        },
-  ),
-  saying: t.saying ?? null,
-  status: t.state === 'running' ? (t.status ?? null) : null,
-  model: t.model ?? null,
-  modelReason: t.modelReason ?? null,
-  usd: t.usd ?? null,
-  tokens: t.tokens ?? null,
-  started: new Date(t.at).toISOString(),
-  ended: t.endedAt === undefined ? null : new Date(t.endedAt).toISOString(),
-})
+export const turnJson = (t: TurnView) =>
+  withFormer('turn', {
+    id: t.id,
+    question: t.question,
+    state: t.state,
+    why: t.why ?? null,
+    steps: t.parts.map((p) =>
+      p.kind === 'say'
+        ? { kind: p.kind, text: p.text, offers: p.offers ?? [] }
+        : {
+            kind: p.kind,
+            tool: p.tool,
+            args: p.args,
+            state: p.state,
+            tier: p.tier ?? null,
+            result: p.result,
+            tookS: p.took ?? null,
+            approval: p.decision ? { id: p.decision.id, url: paths.approval(p.decision.id) } : null,
+          },
+    ),
+    saying: t.saying ?? null,
+    status: t.state === 'running' ? (t.status ?? null) : null,
+    model: t.model ?? null,
+    modelReason: t.modelReason ?? null,
+    usd: t.usd ?? null,
+    tokens: t.tokens ?? null,
+    started: new Date(t.at).toISOString(),
+    ended: t.endedAt === undefined ? null : new Date(t.endedAt).toISOString(),
+  })

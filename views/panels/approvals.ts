@@ -1,8 +1,10 @@
 /** Requests that wait for approval: who asks, for what, since when. A POST opens the card. */
+
 import { html } from 'hono/html'
 import { dateTime } from '../../lib/base/format.ts'
 import { paths } from '../../lib/base/urls.ts'
 import type { ClusterSnapshot } from '../../lib/cluster/state/types.ts'
+import { withFormer } from '../../lib/compat/former-names.ts'
 import { actionWords } from '../components/action-labels.ts'
 import { type TierName, tierBadge } from '../components/badge.ts'
 import { moment } from '../components/labels.ts'
@@ -121,21 +123,22 @@ const cardOf = (rows: WaitingRow[], total: number): Html =>
 ${rows.map(waitingRow)}</fieldset>
 `
 
-export const waitingJson = (w: PendingApproval) => ({
-  id: w.id,
-  card: w.card,
-  action: actionWords(w),
-  tool: w.tool,
-  args: w.args,
-  target: w.target,
-  label: w.label,
-  tier: w.tier,
-  by: w.by,
-  kind: w.kind,
-  since: iso(w.since),
-  expires: iso(w.expires),
-  url: paths.approval(w.id),
-})
+export const waitingJson = (w: PendingApproval) =>
+  withFormer('action', {
+    id: w.id,
+    card: w.card,
+    action: actionWords(w),
+    tool: w.tool,
+    args: w.args,
+    target: w.target,
+    label: w.label,
+    tier: w.tier,
+    by: w.by,
+    kind: w.kind,
+    since: iso(w.since),
+    expires: iso(w.expires),
+    url: paths.approval(w.id),
+  })
 
 const columns: TextColumn<WaitingRow>[] = [
   { head: 'ID', text: (r) => String(r.number), align: 'right' },

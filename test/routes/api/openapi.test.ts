@@ -18,7 +18,10 @@ type Document = {
   openapi: string
   paths: Record<
     string,
-    Record<string, { operationId: string; responses: object; security: object[] }>
+    Record<
+      string,
+      { operationId: string; responses: object; security: object[]; deprecated?: true }
+    >
   >
 }
 const read = async (site: Site) => (await (await site.ask('/api/openapi.json')).json()) as Document
@@ -29,7 +32,7 @@ described('every route of the site is in the description, and no other', async (
     [method].flat().map((one) => `${one} ${path.replace(/:(\w+)/g, '{$1}')}`),
   )
   const written = Object.entries(paths).flatMap(([path, methods]) =>
-    Object.keys(methods).map((method) => `${method} ${path}`),
+    Object.entries(methods).flatMap(([method, o]) => (o.deprecated ? [] : `${method} ${path}`)),
   )
   assert.equal([...new Set(bound)].sort(), written.sort())
   console.log(`COUNT routes described: ${written.length}`)

@@ -1,0 +1,218 @@
+/**
+ * Records a release for `releases.test.ts`: starts it in demo mode on loopback, uses it, and writes its
+ * data, its names and its answers to a folder beside this file.
+ *
+ *     node --import tsx test/releases/record.ts NAME CHECKOUT
+ */
+import { execFile, spawn } from 'node:child_process'
+import { once } from 'node:events'
+import {
+  cpSync,
+  existsSync,
+  mkdirSync,
+  mkdtempSync,
+  readFileSync,
+  rmSync,
+  writeFileSync,
+} from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join, resolve } from 'node:path'
+import { setTimeout as wait } from 'node:timers/promises'
+import { type Db, openDb } from '../../lib/db/db.ts'
+import { alice } from '../support/cast.ts'
+import { type Survey, surveyText } from './names.ts'
+import { type Access, answerTo, declarationsOf, type Product, request } from './survey.ts'
+
+const tool = (name: string, args: object = {}, verb = 'execute') =>
+  `token POST /api/tools/${verb} ${JSON.stringify({ tool: name, args })}`
+const automation = (rest: string) =>
+  ['machines', 'automation'].map((page) => rest.replace('PAGE', `/settings/${page}`))
+
+/** What makes the data. A release that lacks a route answers 404, and the line is skipped. */
+const USES = [
+  tool('guest_start', { vmid: 100 }),
+  tool('guest_snapshot', { vmid: 303, name: 'before-update' }),
+  tool('guest_stop', { vmid: 302 }),
+  tool('guest_stop', { vmid: 300 }),
+  'alice POST /approvals/2/deny',
+  'alice POST /chat {"text":"how is the cluster?"}',
+  'alice POST /chat/1/name {"title":"Grüße vom Dachboden"}',
+  'alice POST /memory {"tier":"fact","text":"The NAS stands in the attic.","about":"guest/303"}',
+  'alice POST /settings/protection/mark {"kind":"guest","id":"303","why":"heats the flat"}',
+  ...automation(
+    'alice POST PAGE/raises {"tool":"guest_reboot","tier":"RED","why":"never unasked"}',
+  ),
+  'alice POST /settings/machines/limits {"nodeDeeds":"7","sameDeeds":"9"}',
+  'alice POST /settings/automation/limits {"nodeActions":"7","sameActions":"9"}',
+  ...automation('alice POST PAGE/night {"from":"3","until":"4"}'),
+  'alice POST /settings/secrets {"name":"duckdns-token","value":"made-up-for-the-record"}',
+  'alice POST /environments {"name":"blog","extends":"base","description":"My blog"}',
+  'alice POST /lab/scenarios/guest-crashed {"on":"1","target":"303"}',
+]
+
+/** Asked after a restart, as the test does after the upgrade; besides every GET without a parameter. */
+const QUESTIONS = [
+  'mcp tools/call {"name":"guest_snapshot","arguments":{"vmid":100,"name":"by-mcp"}}',
+  ...['/guests/303', '/nodes/pve', '/storage/pve/local', '/approvals/1', '/memory/1', '/chat/1']
+    .concat('/chat/1/talk.md', '/chat/1/conversation.md', '/chat/1/live?as=json')
+    .concat('/api/deeds/1', '/api/actions/1', '/api/events?kind=deed.started,deed.finished')
+    .concat('/live?panels=approvals&as=json', '/live?panels=guests&as=json')
+    .concat('/live?panels=talk-1&as=json', '/live?panels=conversation-1&as=json')
+    .concat('/incidents/1', '/environments/blog/file')
+    .map((path) => `alice GET ${path}`),
+  'alice POST /chat {"text":"list the guests","talk":"1"}',
+  'alice POST /chat {"text":"list the guests","conversation":"1"}',
+  'alice POST /chat/1/name {"title":"The attic"}',
+  'alice POST /audit/check',
+  'alice POST /power/wake/all',
+  'alice POST /settings/machines/limits {"nodeDeeds":"6"}',
+  'alice POST /settings/automation/limits {"nodeActions":"6"}',
+  'alice POST /settings/tokens {"name":"grafana","scope":"view"}',
+  'alice POST /environments {"name":"shop","copy":"blog"}',
+  'alice POST /environments/shop/file/rename {"name":"store"}',
+  'alice POST /environments/store/file/delete',
+  ...[
+    'cluster_status',
+    'guest_list',
+    'storage_status',
+    'recent_tasks',
+    'backup_status',
+    'temperatures',
+    'query_events',
+  ].map((name) => tool(name)),
+  tool('guest_status', { vmid: 303 }),
+  tool('node_status', { node: 'pve' }),
+  tool('guest_stop', { vmid: 302 }),
+  tool('guest_start', { vmid: 100 }, 'plan'),
+  'token POST /guests/bulk {"verb":"stop","vmid":"302"}',
+  'token POST /v1/chat/completions {"model":"jarvis","messages":[{"role":"user","content":"status"}]}',
+  'mcp tools/call {"name":"guest_list","arguments":{}}',
+  'mcp tools/call {"name":"guest_stop","arguments":{"vmid":302}}',
+  'mcp resources/read {"uri":"jarvis://deed/1"}',
+  'mcp resources/read {"uri":"jarvis://action/1"}',
+  ...['status', 'approvals', 'approvals show 1', 'wake status', 'token list', 'chat status']
+    .concat('tool cluster_status', 'tool guest_start --vmid=100 --dry-run', 'stop')
+    .map((words) => `jarvis ${words} --json`),
+]
+
+/** Files of the data folder that people fill, and where releases keep the schema of jarvis.yaml. */
+const FILES = ['secrets.json', 'environments/base.yaml', 'environments/blog.yaml']
+const SCHEMAS = ['lib/config/schema.ts', 'lib/config-shape.ts']
+
+const [name, checkout] = process.argv.slice(2)
+if (!name || !checkout) throw new Error('Usage: record.ts NAME CHECKOUT')
+const root = resolve(checkout)
+const out = join(import.meta.dirname, name)
+const data = mkdtempSync(join(tmpdir(), 'jarvis-release-'))
+const env = {
+  PATH: process.env.PATH,
+  ...{ JARVIS_LAB: '1', JARVIS_DATA: data, JARVIS_HOST: '127.0.0.1', JARVIS_PORT: '0', TZ: 'UTC' },
+}
+const { fileShape } = await import(SCHEMAS.map((file) => join(root, file)).find(existsSync)!)
+
+const command = (argv: string[]): Promise<string> =>
+  new Promise((done) =>
+    execFile(process.execPath, ['jarvis', ...argv], { cwd: root, env }, (_, text) =>
+      done(text),
+    ).stdin?.end(),
+  )
+
+/** Three polls, after which everything has been read and judged. */
+const SETTLE_MS = 15_000
+
+const whileServing = async <T>(work: (url: string, welcome: string) => Promise<T>): Promise<T> => {
+  const server = spawn(process.execPath, ['jarvis', 'serve', '--json'], { cwd: root, env })
+  try {
+    const { url, welcome } = JSON.parse(String((await once(server.stdout, 'data'))[0]))
+    await wait(SETTLE_MS)
+    return await work(url, welcome)
+  } finally {
+    server.kill()
+    await once(server, 'close')
+  }
+}
+
+const use = async (url: string, welcome: string): Promise<Access> => {
+  const met = await fetch(`${url}/welcome`, {
+    method: 'POST',
+    redirect: 'manual',
+    headers: { origin: url, accept: 'text/html' },
+    body: new URLSearchParams({ code: new URL(welcome).searchParams.get('code')!, ...alice }),
+  })
+  const cookie = met.headers
+    .getSetCookie()
+    .map((line) => line.split(';')[0])
+    .join('; ')
+  const token = await command(['token', 'create', '--name', 'scripts', '--scope', 'operate'])
+  const product: Product = { root, url, fileShape, command, cookie, token: token.trim() }
+  const wall = await request(product, 'alice POST /settings/wall-keys {"name":"hall"}')
+  for (const line of USES) console.log((await request(product, line)).status, line)
+  await wait(SETTLE_MS)
+  return { cookie, token: product.token, wallKey: /jw_[\w-]+/.exec(await wall.text())![0] }
+}
+
+/** Tables, then rows, then indexes and triggers. Samples are left out but for a few, for their size. */
+const dumpOf = (db: Db): string => {
+  type Part = { type: string; name: string; sql: string }
+  const all = db.all<Part>(
+    "select * from sqlite_master where sql not null and name != 'sqlite_sequence'",
+  )
+  const shadows = db.all<Part>("select name from pragma_table_list where type = 'shadow'")
+  const tables = all.filter(({ type }) => type === 'table')
+  const isShadow = (table: Part) => shadows.some((one) => one.name === table.name)
+  const rowsOf = (table: Part): string[] => {
+    const columns = db.all<Part>(`select name from pragma_table_info('${table.name}')`)
+    const values = columns.map((one) => `quote("${one.name}")`).join(" || ',' || ")
+    const limit = table.name.includes('sample') ? 5 : -1
+    return db
+      .all<{ row: string }>(`select ${values} as row from ${table.name} limit ${limit}`)
+      .map(({ row }) => `replace into ${table.name} values (${row})`)
+  }
+  const { user_version } = db.first<{ user_version: number }>('pragma user_version')!
+  return [
+    `pragma user_version = ${user_version}`,
+    ...tables.filter((table) => !isShadow(table)).map(({ sql }) => sql),
+    ...tables.filter(({ sql }) => !/^create virtual/i.test(sql)).flatMap(rowsOf),
+    ...all.filter(({ type }) => type !== 'table').map(({ sql }) => sql),
+  ]
+    .map(
+      (sql) =>
+        `${sql.replace(/^create[\s\S]*/i, (all) => all.replace(/\s*--.*/g, '').replace(/\s+/g, ' '))};\n`,
+    )
+    .join('')
+}
+
+const ask = async (product: Product): Promise<void> => {
+  const names = await declarationsOf(product)
+  const pages = Object.keys(names)
+    .flatMap((place) => /^GET ([^{]+) takes$/.exec(place)?.[1] ?? [])
+    .filter(
+      (path) => !/^\/(live|mcp|api\/(openapi|tools)|login|setup|trust|voice|drills)/.test(path),
+    )
+  const answers: Survey = {}
+  for (const line of [...pages.map((path) => `alice GET ${path}`), ...QUESTIONS])
+    try {
+      answers[line] = await answerTo(product, line)
+    } catch (error) {
+      console.log('not recorded:', line, String(error).replace(/\s+/g, ' ').slice(0, 120))
+    }
+  writeFileSync(join(out, 'names.txt'), surveyText(names))
+  writeFileSync(join(out, 'answers.txt'), surveyText(answers, { keepsOrder: true }))
+}
+
+const access = await whileServing(use)
+rmSync(out, { recursive: true, force: true })
+mkdirSync(out)
+const db = await openDb(join(data, 'lab/jarvis.db'))
+writeFileSync(join(out, 'jarvis.sql'), dumpOf(db))
+db.close()
+for (const file of FILES.filter((one) => existsSync(join(data, 'lab', one))))
+  cpSync(join(data, 'lab', file), join(out, 'files', file))
+const example = readFileSync(join(root, 'jarvis.example.yaml'), 'utf8')
+writeFileSync(join(out, 'config.yaml'), example.replace(/(^| +)#.*/gm, '').replace(/^\s*\n/gm, ''))
+writeFileSync(
+  join(out, 'access.json'),
+  `${JSON.stringify({ at: new Date(), ...access }, null, 2)}\n`,
+)
+await whileServing((url) => ask({ root, url, fileShape, command, ...access }))
+rmSync(data, { recursive: true })

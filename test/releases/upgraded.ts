@@ -1,0 +1,52 @@
+/** Today's Jarvis in demo mode on the data that a release has written, at the time of the recording. */
+import { cpSync, existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { startJarvis } from '../../jarvis.ts'
+import { type Clock, systemClock } from '../../lib/base/clock.ts'
+import { silentLog } from '../../lib/base/log.ts'
+import { loadConfig } from '../../lib/config/config.ts'
+import { fileShape } from '../../lib/config/schema.ts'
+import { type Db, openDb } from '../../lib/db/db.ts'
+import { root, run } from '../cli/driver.ts'
+import type { Access, Product } from './survey.ts'
+
+export const RECORDINGS = join(root, 'test/releases')
+
+export const recorded = (release: string, file: string): string =>
+  readFileSync(join(RECORDINGS, release, file), 'utf8')
+
+export const dbOf = async (release: string, file = ':memory:'): Promise<Db> => {
+  const db = await openDb(file)
+  db.exec(`pragma foreign_keys = off; begin; ${recorded(release, 'jarvis.sql')} commit`)
+  return db
+}
+
+export type Upgraded = Product & Access & { data: string; close(): Promise<void> }
+
+export const upgrade = async (release: string): Promise<Upgraded> => {
+  const { at, ...access }: Access & { at: string } = JSON.parse(recorded(release, 'access.json'))
+  const behind = Date.now() - Date.parse(at)
+  const clock: Clock = { ...systemClock, now: () => Date.now() - behind }
+  const folder = mkdtempSync(join(tmpdir(), 'jarvis-release-'))
+  const env = { JARVIS_LAB: '1', JARVIS_DATA: folder, JARVIS_HOST: '127.0.0.1', JARVIS_PORT: '0' }
+  const config = loadConfig({ root, env })
+  const { data } = config
+  mkdirSync(data)
+  const files = join(RECORDINGS, release, 'files')
+  if (existsSync(files)) cpSync(files, data, { recursive: true })
+  ;(await dbOf(release, join(data, 'jarvis.db'))).close()
+  const jarvis = await startJarvis({ config, log: silentLog, version: '9.8.7', clock })
+  return {
+    ...access,
+    root,
+    data,
+    fileShape,
+    url: jarvis.url,
+    command: async (argv) => (await run(argv, { env, clock })).out,
+    async close() {
+      await jarvis.stop()
+      rmSync(folder, { recursive: true, force: true })
+    },
+  }
+}
