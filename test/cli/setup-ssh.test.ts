@@ -1,10 +1,12 @@
 /** The set-up of SSH on the command line, against the lab: a key, and consent to host keys. */
+
 import { existsSync, readFileSync, statSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { type Lab, startLab } from '../../lab/lab.ts'
 import { LAB_PASSWORD } from '../../lab/proxmox/access.ts'
+import { withFormer } from '../../lib/compat/former-names.ts'
 import { openDb } from '../../lib/db/db.ts'
 import type { Finding } from '../../lib/setup/doctor/finding.ts'
 import { run, withFolder } from './driver.ts'
@@ -56,7 +58,10 @@ setup('unattended: the named host keys are stored, and the doctor can log in', (
     const { ssh } = JSON.parse(out)
     assert.match(ssh.line, /^restrict,pty ssh-ed25519 \S+ jarvis$/)
     const told = (name: string) => ssh.nodes.find((n: { node: string }) => n.node === name)
-    assert.equal(told('pve'), { node: 'pve', fingerprint, accepted: true, failure: null })
+    assert.equal(
+      told('pve'),
+      withFormer('reading', { node: 'pve', fingerprint, accepted: true, failure: null }),
+    )
     assert.equal(told('agent').accepted, false)
     assert.match(told('agent').failure, 'refuses the connection')
     assert.equal(await pinsIn(folder), [{ host: 'pve', by: 'the command line' }])

@@ -35,100 +35,115 @@ type Row = Record<string, unknown>
 
 const rowsOf = (db: Db, table: string): Row[] => db.all<Row>(`select * from ${table}`)
 
-const releases = readdirSync(RECORDINGS, { withFileTypes: true }).filter((one) => one.isDirectory())
-let declared: Survey | undefined
+const names = readdirSync(RECORDINGS, { withFileTypes: true }).flatMap((one) =>
+  one.isDirectory() ? one.name : [],
+)
+const releases = suite('releases')
+const servers = new Map<string, Upgraded>()
+let declared: Promise<Survey> | undefined
 
-for (const { name } of releases) {
-  const release = suite(`release ${name}`)
-  let jarvis: Upgraded
+releases.before(async () => {
+  assert.ok(names.length >= 2)
+  for (const name of names) servers.set(name, await upgrade(name))
+})
+releases.after(async () => {
+  await Promise.all([...servers.values()].map((jarvis) => jarvis.close()))
+})
+
+/** Tests all releases at once, because most of the time is spent waiting for the simulated cluster. */
+const release = (title: string, test: (name: string, jarvis: Upgraded) => Promise<void>) =>
+  releases(title, async () => {
+    await Promise.all(
+      [...servers].map(([name, jarvis]) =>
+        test(name, jarvis).catch((error) => {
+          throw Object.assign(error, { message: `${name}: ${error.message}` })
+        }),
+      ),
+    )
+  })
+
+release('the migrations keep every value of every row', async (name) => {
+  const db = await dbOf(name)
+  const tables = db.all<{ name: string }>(
+    "select name from pragma_table_list where type = 'table' and name not like 'sqlite%'",
+  )
+  const before = tables.flatMap((t) => rowsOf(db, t.name).map((row) => ({ table: t.name, row })))
+  migrate(db, readMigrations(join(root, 'migrations')))
+  const isKept = (row: Row, now: Row) =>
+    Object.entries(row).every(
+      ([column, value]) => JSON.stringify(now[renamed(column)]) === JSON.stringify(renamed(value)),
+    )
+  assert.ok(before.length > 50)
+  assert.equal(
+    before.filter(({ table, row }) => !rowsOf(db, renamed(table)).some((r) => isKept(row, r))),
+    [],
+  )
+  assert.equal(db.all('pragma foreign_key_check'), [])
+  db.close()
+})
+
+release('its login, password, token and wall key let in', async (_, jarvis) => {
+  const status = async (line: string) => (await request(jarvis, line)).status
+  assert.is(await status('alice GET /settings'), 200)
+  assert.is(await status('token GET /api/state'), 200)
+  const screen = { headers: { cookie: `jv_wall=${jarvis.wallKey}` } }
+  assert.is((await fetch(`${jarvis.url}/wall`, screen)).status, 200)
+  const login = await request(
+    { ...jarvis, cookie: '' },
+    `alice POST /login ${JSON.stringify(alice)}`,
+  )
+  assert.match(login.headers.get('set-cookie') ?? '', /^jv_session\w*=[^;]/)
+})
+
+release('what people stored is shown and in force', async (name, jarvis) => {
   const text = async (line: string) => (await request(jarvis, line)).text()
   const json = async (line: string) => JSON.parse(await text(line))
+  assert.match(await text('alice GET /chat?q=cluster'), 'Grüße vom Dachboden')
+  assert.match(await text('alice GET /chat/1'), 'how is the cluster?')
+  assert.match(await text('alice GET /memory?q=attic'), 'The NAS stands in the attic.')
+  assert.match(await text('alice GET /settings/protection'), 'heats the flat')
+  assert.match(await text('token GET /api/actions/2'), 'before-update')
+  assert.match(await text('alice GET /audit.csv?what=guest_snapshot'), 'before-update')
+  assert.is((await json('alice GET /approvals/1')).state, 'open')
+  assert.is((await json('alice POST /audit/check')).ok, true)
+  const { limits, overrides } = await json('alice GET /settings/automation')
+  assert.equal([limits.nodeActions, limits.sameActions], [7, 9])
+  assert.is(overrides[0].why, 'never unasked')
+  if (name === 'ab1728d') return
+  assert.match(await text('alice GET /settings/secrets'), 'duckdns-token')
+  assert.match(await text('alice GET /environments/blog/file'), 'My blog')
+})
 
-  release.before(async () => {
-    jarvis = await upgrade(name)
-  })
-  release.after(() => jarvis?.close())
+release('its configuration loads', (name) =>
+  withFolder((folder) => {
+    writeFileSync(join(folder, 'jarvis.yaml'), recorded(name, 'config.yaml'))
+    writeFileSync(join(folder, 'ca.pem'), rootCertificates[0]!)
+    const tokens = { JARVIS_TOKEN_AUDIT: 'x', JARVIS_TOKEN_OPERATE: 'x' }
+    const env = { JARVIS_CONFIG: join(folder, 'jarvis.yaml'), ...tokens }
+    const { cluster, safety } = loadConfig({ root, env })
+    assert.equal([cluster?.nodes[0]?.name, safety.roles.dns], ['Home', ['guest/302']])
+  }),
+)
 
-  release('the migrations keep every value of every row', async () => {
-    const db = await dbOf(name)
-    const tables = db.all<{ name: string }>(
-      "select name from pragma_table_list where type = 'table' and name not like 'sqlite%'",
+release(
+  'no route, field, tool, argument, flag, metric, setting or variable is gone',
+  async (name, jarvis) => {
+    declared ??= declarationsOf(jarvis)
+    const now = await declared
+    const gone = Object.entries(surveyFrom(recorded(name, 'names.txt'))).flatMap(
+      ([place, names]) =>
+        now[place] ? lost(names, now[place]).map((path) => `${place}: ${path}`) : place,
     )
-    const before = tables.flatMap((t) => rowsOf(db, t.name).map((row) => ({ table: t.name, row })))
-    migrate(db, readMigrations(join(root, 'migrations')))
-    const isKept = (row: Row, now: Row) =>
-      Object.entries(row).every(
-        ([column, value]) =>
-          JSON.stringify(now[renamed(column)]) === JSON.stringify(renamed(value)),
-      )
-    assert.ok(before.length > 50)
     assert.equal(
-      before.filter(({ table, row }) => !rowsOf(db, renamed(table)).some((r) => isKept(row, r))),
+      gone.filter((one) => !NEVER_WORKED.test(one)),
       [],
     )
-    assert.equal(db.all('pragma foreign_key_check'), [])
-    db.close()
-  })
+  },
+)
 
-  release('its login, password, token and wall key let in', async () => {
-    const status = async (line: string) => (await request(jarvis, line)).status
-    assert.is(await status('alice GET /settings'), 200)
-    assert.is(await status('token GET /api/state'), 200)
-    const screen = { headers: { cookie: `jv_wall=${jarvis.wallKey}` } }
-    assert.is((await fetch(`${jarvis.url}/wall`, screen)).status, 200)
-    const login = await request(
-      { ...jarvis, cookie: '' },
-      `alice POST /login ${JSON.stringify(alice)}`,
-    )
-    assert.match(login.headers.get('set-cookie') ?? '', /^jv_session\w*=[^;]/)
-  })
-
-  release('what people stored is shown and in force', async () => {
-    assert.match(await text('alice GET /chat?q=cluster'), 'Grüße vom Dachboden')
-    assert.match(await text('alice GET /chat/1'), 'how is the cluster?')
-    assert.match(await text('alice GET /memory?q=attic'), 'The NAS stands in the attic.')
-    assert.match(await text('alice GET /settings/protection'), 'heats the flat')
-    assert.match(await text('token GET /api/actions/2'), 'before-update')
-    assert.match(await text('alice GET /audit.csv?what=guest_snapshot'), 'before-update')
-    assert.is((await json('alice GET /approvals/1')).state, 'open')
-    assert.is((await json('alice POST /audit/check')).ok, true)
-    const { limits, overrides } = await json('alice GET /settings/automation')
-    assert.equal([limits.nodeActions, limits.sameActions], [7, 9])
-    assert.is(overrides[0].why, 'never unasked')
-    if (name === 'ab1728d') return
-    assert.match(await text('alice GET /settings/secrets'), 'duckdns-token')
-    assert.match(await text('alice GET /environments/blog/file'), 'My blog')
-  })
-
-  release('its configuration loads', () =>
-    withFolder((folder) => {
-      writeFileSync(join(folder, 'jarvis.yaml'), recorded(name, 'config.yaml'))
-      writeFileSync(join(folder, 'ca.pem'), rootCertificates[0]!)
-      const tokens = { JARVIS_TOKEN_AUDIT: 'x', JARVIS_TOKEN_OPERATE: 'x' }
-      const env = { JARVIS_CONFIG: join(folder, 'jarvis.yaml'), ...tokens }
-      const { cluster, safety } = loadConfig({ root, env })
-      assert.equal([cluster?.nodes[0]?.name, safety.roles.dns], ['Home', ['guest/302']])
-    }),
-  )
-
-  release(
-    'no route, field, tool, argument, flag, metric, setting or variable is gone',
-    async () => {
-      declared ??= await declarationsOf(jarvis)
-      const gone = Object.entries(surveyFrom(recorded(name, 'names.txt'))).flatMap(
-        ([place, names]) =>
-          declared?.[place]
-            ? lost(names, declared[place]).map((path) => `${place}: ${path}`)
-            : place,
-      )
-      assert.equal(
-        gone.filter((one) => !NEVER_WORKED.test(one)),
-        [],
-      )
-    },
-  )
-
-  release('its requests and commands are answered, with every field that they had', async () => {
+release(
+  'its requests and commands are answered, with every field that they had',
+  async (name, jarvis) => {
     const gone: string[] = []
     for (const [line, names] of Object.entries(surveyFrom(recorded(name, 'answers.txt')))) {
       const missing = await answerTo(jarvis, line).then(
@@ -138,7 +153,7 @@ for (const { name } of releases) {
       gone.push(...missing.map((what) => `${line}: ${what}`))
     }
     assert.equal(gone, [])
-  })
+  },
+)
 
-  release.run()
-}
+releases.run()

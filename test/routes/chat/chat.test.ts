@@ -133,7 +133,7 @@ chat('a conversation is visible to its owner alone, whatever the scope of others
     assert.is((await jarvis.get(path, 'operate')).status, 404, path)
   assert.is((await jarvis.post('/chat/1', { json: { text: 'me too' } })).status, 404)
   assert.is((await jarvis.post('/chat/1/delete')).status, 404)
-  assert.equal(await (await jarvis.get('/chat', 'operate')).json(), { conversations: [] })
+  assert.equal((await (await jarvis.get('/chat', 'operate')).json()).conversations, [])
   const forged = { headers: { origin: 'http://evil.example' }, form: { text: 'hello there' } }
   assert.is((await jarvis.post('/chat', { as: 'alice', ...forged })).status, 403)
 })
