@@ -112,7 +112,7 @@ export const createSessions = (options: Options): Sessions => {
     })
     await server.connect(transport)
     if (closed) return sessionNotFound()
-    const response = await transport.handleRequest(acceptingBoth(request), authOf(client))
+    const response = await transport.handleRequest(await tolerated(request), authOf(client))
     if (session) return trackResponse(response, session, clock)
     // The request did not open a session.
     await server.close().catch(() => undefined)
@@ -131,7 +131,10 @@ export const createSessions = (options: Options): Sessions => {
       // A session of another token looks like an unknown one.
       if (session?.token !== token) return sessionNotFound()
       session.usedAt = clock.now()
-      const response = await session.transport.handleRequest(acceptingBoth(request), authOf(client))
+      const response = await session.transport.handleRequest(
+        await tolerated(request),
+        authOf(client),
+      )
       return trackResponse(response, session, clock)
     },
     list: () => [...sessions.values()],
@@ -147,12 +150,34 @@ export const createSessions = (options: Options): Sessions => {
 const acceptsOnlyJson = ({ headers }: Request): boolean =>
   !/text\/event-stream|\*\/\*/.test(headers.get('accept') ?? '')
 
-/** The SDK refuses clients that do not name both formats, and many do not. */
-const acceptingBoth = (request: Request): Request => {
+/** The SDK refuses clients that do not name both formats, or write null for nothing, and many do. */
+const tolerated = async (request: Request): Promise<Request> => {
   if (request.method !== 'POST') return request
   const headers = new Headers(request.headers)
   headers.set('accept', 'application/json, text/event-stream')
-  return new Request(request, { headers })
+  headers.delete('content-length')
+  const { url, method, signal } = request
+  return new Request(url, {
+    method,
+    signal,
+    headers,
+    body: withoutNullParams(await request.text()),
+  })
+}
+
+const withoutNullParams = (body: string): string => {
+  const tidy = (message: { params?: unknown } | null): unknown => {
+    if (Array.isArray(message)) return message.map(tidy)
+    if (typeof message?.params !== 'object' || Array.isArray(message.params)) return message
+    const given = Object.entries(message.params ?? {}).filter(([, value]) => value !== null)
+    return { ...message, params: Object.fromEntries(given) }
+  }
+  try {
+    return JSON.stringify(tidy(JSON.parse(body)))
+  } catch {
+    // The SDK answers with a parse error.
+    return body
+  }
 }
 
 const isIdle = ({ open, usedAt }: Session, now: number) =>

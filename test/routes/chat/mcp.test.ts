@@ -54,6 +54,19 @@ const sessionOf = async (jarvis: TestJarvis) => {
   return r.headers.get('mcp-session-id')!
 }
 
+mcp('null for parameters or arguments counts as left out', async ({ jarvis }) => {
+  const session = { 'mcp-session-id': await sessionOf(jarvis), accept }
+  const answer = async (method: string, params: unknown) =>
+    (await raw(jarvis, { jsonrpc: '2.0', id: 2, method, params }, session)).text()
+  assert.match(await answer('tools/list', null), '"find_tools"')
+  assert.match(await answer('resources/list', { cursor: null }), 'jarvis://panel/guests')
+  const call = { name: 'cluster_status', arguments: null, _meta: null }
+  assert.match(await answer('tools/call', call), '"state":"done"')
+  assert.match(await answer('prompts/get', { name: 'daily_review', arguments: null }), '"messages"')
+  assert.match(await answer('tools/call', { name: null }), '"error"')
+  assert.is((await raw(jarvis, null, session)).status, 400)
+})
+
 mcp('a token sees the tools that it may use, with correct hints', async (t) => {
   const { jarvis } = t
   const { client } = await clientOf(jarvis)
