@@ -19,6 +19,16 @@ export type ProofCookie = keyof typeof names
 export const cookieName = (cookie: ProofCookie, { https }: Pick<Client, 'https'>): string =>
   https ? `__Host-${names[cookie]}` : names[cookie]
 
+/**
+ * Browsers share cookies among the ports of a host, so a second Jarvis there replaces the plain one. A
+ * copy with the port in its name stays. Programs, and logins of earlier releases, have only the plain one.
+ */
+const namesOf = (cookie: ProofCookie, client: Client): string[] => {
+  const name = cookieName(cookie, client)
+  const port = /:(\d{1,5})$/.exec(client.host)?.[1] ?? (client.https ? 443 : 80)
+  return cookie === 'session' || cookie === 'wall' ? [name, `${name}_${port}`] : [name]
+}
+
 /** No access for scripts and other sites. `__Host-` needs Secure and the path `/`, also to delete. */
 const flagsFor = ({ https }: Client) =>
   ({ path: '/', httpOnly: true, sameSite: 'Lax', secure: https }) as const
@@ -30,8 +40,11 @@ const MAX_COOKIES = 200
  * The values of a cookie: a browser sends several of one name if another server on this host or domain
  * set one too.
  */
-export const readCookies = (c: Ctx, cookie: ProofCookie): string[] =>
-  cookieValues(c.req.header('cookie'), cookieName(cookie, c.get('client')))
+export const readCookies = (c: Ctx, cookie: ProofCookie): string[] => [
+  ...new Set(
+    namesOf(cookie, c.get('client')).flatMap((name) => cookieValues(c.req.header('cookie'), name)),
+  ),
+]
 
 /** The same, from a Cookie header. */
 export const cookieValues = (header: string | undefined, name: string): string[] =>
@@ -47,7 +60,8 @@ export const cookieLine = (cookie: ProofCookie, secret: string, client: Client):
 
 export const keepCookie = (c: Ctx, cookie: ProofCookie, secret: string, maxAgeS: number): void => {
   const client = c.get('client')
-  setCookie(c, cookieName(cookie, client), secret, { ...flagsFor(client), maxAge: maxAgeS })
+  for (const name of namesOf(cookie, client))
+    setCookie(c, name, secret, { ...flagsFor(client), maxAge: maxAgeS })
 }
 
 /** Each domain and path takes a header, and proxies accept 4 kB of them. */
@@ -66,9 +80,12 @@ export const dropPlantedCookies = (c: Ctx, cookie: ProofCookie): void => {
     const path = `/${folders.slice(0, at + 1).join('/')}`
     return [path, `${path}/`]
   })
-  const name = cookieName(cookie, client)
-  const drop = (scope: string) =>
-    c.header('Set-Cookie', `${name}=; Max-Age=0; ${scope}`, { append: true })
+  const names = namesOf(cookie, client)
+  const doubled = names.filter((name) => cookieValues(c.req.header('cookie'), name).length > 1)
+  const drop = (scope: string) => {
+    for (const name of doubled.length > 0 ? doubled : names)
+      c.header('Set-Cookie', `${name}=; Max-Age=0; ${scope}`, { append: true })
+  }
   for (const path of longer) drop(`Path=${path}`)
   for (const domain of domains.filter((one) => /^[\w.-]*[a-z]$/i.test(one)).slice(-MOST_LEVELS))
     for (const path of ['/', ...longer]) drop(`Path=${path}; Domain=${domain}`)
@@ -76,5 +93,5 @@ export const dropPlantedCookies = (c: Ctx, cookie: ProofCookie): void => {
 
 export const dropCookie = (c: Ctx, cookie: ProofCookie): void => {
   const client = c.get('client')
-  deleteCookie(c, cookieName(cookie, client), flagsFor(client))
+  for (const name of namesOf(cookie, client)) deleteCookie(c, name, flagsFor(client))
 }

@@ -149,6 +149,36 @@ login('a login replaces the previous session of the browser', async (t) => {
   assert.is.not(own, planted)
 })
 
+login('logins at two servers on one host both last', async (t) => {
+  const second = await openAuthSite()
+  const servers = [
+    { site: t, at: 'http://192.168.1.5' },
+    { site: second, at: 'http://192.168.1.5:4001' },
+  ] as const
+  // Browsers keep cookies by host and name, whatever the port.
+  const jar = new Map<string, string>()
+  const visit = async ({ site, at }: (typeof servers)[number], path: string, how = {}) => {
+    const answer = await site.ask(path, {
+      ...how,
+      at,
+      headers: { cookie: [...jar.values()].join('; ') },
+    })
+    for (const line of answer.headers.getSetCookie())
+      jar.set(line.split('=')[0]!, line.split(';')[0]!)
+    return answer.status
+  }
+  const states = () => Promise.all(servers.map((server) => visit(server, '/')))
+  for (const server of servers) {
+    await server.site.auth.accounts.create(alice)
+    await visit(server, '/login', { form: { password: alice.password } })
+  }
+  assert.equal(await states(), [200, 200])
+  await visit(servers[1], '/logout', { method: 'POST' })
+  assert.equal(await states(), [200, 303])
+  await visit(servers[0], '/logout', { method: 'POST' })
+  assert.equal(await states(), [303, 303])
+})
+
 login('logging out ends the session, not only the cookie', async (t) => {
   const cookie = await t.aliceIsIn()
   assert.is((await t.ask('/logout', { headers: { cookie } })).status, 404, 'a GET changes nothing')
