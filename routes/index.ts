@@ -13,6 +13,7 @@ import type { App, AppContext, Env } from './context.ts'
 import { createFailures } from './http/errors.ts'
 import { guard } from './http/guard.ts'
 import { type AllRoutes, bindRoutes, type Route } from './http/route.ts'
+import { endpointMeant } from './http/suggest-links.ts'
 import { taintReaders } from './safety/taint-token.ts'
 import { onlySetup } from './setup/only-setup.ts'
 
@@ -57,7 +58,8 @@ const firstWords = new Set(areas.flatMap(({ under }) => under))
 /** Undefined for all paths outside the areas, so that they share one router. */
 const firstWordOf = (path: string): string | undefined => {
   const [, word = ''] = path.split(/[/.]/, 2)
-  return firstWords.has(word) ? word : undefined
+  // `/chat/completions` would be taken for a conversation.
+  return firstWords.has(word) && !endpointMeant(path) ? word : undefined
 }
 
 const routesOf = async (some: readonly Area[]): Promise<Route[]> =>

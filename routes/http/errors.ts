@@ -13,7 +13,7 @@ import { isWall, wallError } from '../cluster/wall.ts'
 import type { AppContext } from '../context.ts'
 import { retryAfter } from './form-errors.ts'
 import { type Ctx, formOf, sendHtml, sendJson, sendPage, sendText, varies } from './respond.ts'
-import { near } from './suggest-links.ts'
+import { endpointMeant, near } from './suggest-links.ts'
 
 /** 502 if Proxmox refused or failed, 503 if it cannot be reached. */
 export const statusOf = {
@@ -61,11 +61,15 @@ export const createFailures = (
 
   return {
     answer,
-    missing: (c) =>
-      answer(
+    missing(c) {
+      const meant = endpointMeant(c.req.path)
+      const nothing = `There is nothing at ${shown(c.req.path).slice(0, 200)}.`
+      // In the message, because clients of the OpenAI API show nothing else.
+      return answer(
         c,
-        new AppError('not-found', `There is nothing at ${shown(c.req.path).slice(0, 200)}.`),
-      ),
+        new AppError('not-found', meant ? `${nothing} Did you mean ${meant}?` : nothing),
+      )
+    },
     caught(thrown, c) {
       const appError = thrown instanceof HTTPException ? ofFramework(thrown) : toAppError(thrown)
       if (appError.kind !== 'broken')

@@ -6,8 +6,17 @@ import type { NearLink } from '../../views/error.ts'
 /** Panels whose page is suggested instead. */
 const WITH_PAGE: readonly string[] = ['guests', 'nodes', 'storage', 'tasks', 'events']
 
+/** The endpoint that a program wanted, if its base address has a `/v1` or a slash too few or too many. */
+export const endpointMeant = (path: string): string | undefined => {
+  const [, openAi, mcp] =
+    /^(?:\/+(?:api|v1)){0,3}\/+(?:(chat\/completions|models)|(mcp))\/*$/.exec(path) ?? []
+  const meant = openAi ? `/v1/${openAi}` : mcp && paths.mcp()
+  return meant === path ? undefined : meant
+}
+
 /** Panels for URLs below /f/, else pages; the most similar first. */
 export const near = (path: string): NearLink[] => {
+  if (endpointMeant(path)) return []
   const all: NearLink[] = path.startsWith('/f/')
     ? panels.map((name) => ({ title: name, href: paths.panel(name) }))
     : [

@@ -25,6 +25,22 @@ failing('an unknown page suggests similar ones', async ({ site }) => {
   const text = await site.ask('/redyz', { headers: { 'user-agent': 'curl/8' } })
   assert.match(await text.text(), /There is nothing at \/redyz\.\n\nDid you mean:\n/)
 })
+failing('a base address that is slightly wrong is told the right path', async ({ site }) => {
+  for (const [method, path, meant] of [
+    ['POST', '/chat/completions', '/v1/chat/completions'],
+    ['POST', '/v1/v1/chat/completions', '/v1/chat/completions'],
+    ['POST', '/api/chat/completions', '/v1/chat/completions'],
+    ['POST', '/v1//chat/completions', '/v1/chat/completions'],
+    ['GET', '/models', '/v1/models'],
+    ['POST', '/mcp/', '/mcp'],
+  ] as const) {
+    const how = { method, headers: { accept: 'application/json' } }
+    const r = await site.ask(path, { ...how, as: 'view' })
+    assert.is(r.status, 404, path)
+    assert.is((await r.json()).error.message, `There is nothing at ${path}. Did you mean ${meant}?`)
+    assert.is((await site.ask(path, { ...how, as: null })).status, 401, path)
+  }
+})
 failing('below /api every error is JSON', async ({ site }) => {
   const r = await site.ask('/api/stat', { headers: html })
   assert.is(r.status, 404)
