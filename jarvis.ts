@@ -41,6 +41,7 @@ import { scheduleTasks } from './lib/schedule/tasks.ts'
 import { withClientSecret } from './lib/secrets/client-secret.ts'
 import { createSecrets } from './lib/secrets/secrets.ts'
 import { createAdmin } from './lib/setup/admin.ts'
+import { checkPublicUrl } from './lib/setup/doctor/public-url.ts'
 import { createTerminals } from './lib/terminals/terminals.ts'
 import { connectQuestions } from './lib/tools/claude/question-approvals.ts'
 import { createToolExecutor } from './lib/tools/execute.ts'
@@ -359,6 +360,7 @@ export const serve = async (services: Services, around: Surroundings, onStop: On
   onStop(() => server?.close())
   const address = () => certificates.publicUrl(server?.url ?? '')
   const { site } = createWebsite(services, { ...around, address }, onStop)
+  for (const { text, mend } of checkPublicUrl(config.server)) log.warn(`serve: ${text} ${mend}.`)
   await certificates.start()
   server = await listen(config, site.fetch, { hosts: createGateway({ ...services, address }) })
   server.secureWith(certificates.current())

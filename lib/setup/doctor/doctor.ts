@@ -12,6 +12,7 @@ import { checkCertificate } from './certificate.ts'
 import { checkCluster } from './cluster.ts'
 import { bad, checked, type Finding, ok, warn } from './finding.ts'
 import { checkDatabase, checkFolder, checkPort, checkRuntime, checkTimeZone } from './machine.ts'
+import { checkPublicUrl } from './public-url.ts'
 import { checkSafety, type SafetyStatus, type ServerSeen } from './safety.ts'
 import { checkSecrets } from './secrets.ts'
 import { checkServiceDomain } from './service-domain.ts'
@@ -55,6 +56,7 @@ export const runChecks = async (options: DoctorOptions): Promise<Finding[]> => {
     ...(await checked('secrets', () => checkSecrets(config))),
     ...(await checked('level', () => checkSafety(config, server, options))),
     ...(await checked('port', () => checkPort(config, server))),
+    ...checkPublicUrl(config.server),
     ...(await checked('https', () => checkCertificate(config, options.clock.now()))),
     ...(await checked('services', () => checkServiceDomain(config))),
     ...(await checkCluster(config, options.clock)),
