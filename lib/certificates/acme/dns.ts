@@ -4,7 +4,7 @@ import { createDuckDns } from './duckdns.ts'
 import { createProgram } from './program.ts'
 
 export type DnsProvider = {
-  /** Adds a TXT record beside others of the same name. Throws `failed`. */
+  /** Sets a TXT record; it may replace others of the same name. Throws `failed`. */
   set(name: string, value: string): Promise<void>
   remove(name: string, value: string): Promise<void>
   /** How long until all name servers of the provider know a new record, milliseconds. */

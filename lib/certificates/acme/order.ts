@@ -13,7 +13,7 @@ type Proof = { name: string; value: string; authorization: string; challenge: st
 
 const MAX_POLLS = 60
 
-/** Takes up to a few minutes. Removes its records in any case. Throws `failed` with the reason. */
+/** Takes a minute or more for each name. Removes its records in any case. Throws `failed` with the reason. */
 export const orderCertificate = async (
   acme: AcmeClient,
   names: readonly string[],
@@ -21,16 +21,17 @@ export const orderCertificate = async (
 ): Promise<Pair> => {
   const identifiers = names.map((value) => ({ type: 'dns', value }))
   const order = await acme.post<Order>(acme.newOrder, { identifiers })
-  const proofs = await proofsOf(acme, order.body)
-  try {
-    for (const { name, value } of proofs) await dns.set(name, value)
-    if (proofs.length > 0) await sleep(clock, dns.settleMs)
-    for (const { challenge } of proofs) await acme.post(challenge, {})
-    for (const proof of proofs) await validated(acme, clock, proof)
-  } finally {
-    // A record that stays does no harm, and its error must not hide the one above.
-    for (const { name, value } of proofs) await dns.remove(name, value).catch(() => {})
-  }
+  // One after the other, because DuckDNS holds one value for all names of a domain.
+  for (const proof of await proofsOf(acme, order.body))
+    try {
+      await dns.set(proof.name, proof.value)
+      await sleep(clock, dns.settleMs)
+      await acme.post(proof.challenge, {})
+      await validated(acme, clock, proof)
+    } finally {
+      // A record that stays does no harm, and its error must not hide the one above.
+      await dns.remove(proof.name, proof.value).catch(() => {})
+    }
   return finalized(acme, clock, order, names)
 }
 

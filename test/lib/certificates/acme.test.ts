@@ -155,6 +155,22 @@ acme('a certificate for a name and a wildcard, renewed in its last third', async
   )
 })
 
+acme('two names pass at a provider that holds one value, as DuckDNS does', async (t) => {
+  const program = createProgram(t.hook)
+  const single = {
+    ...program,
+    async set(name: string, value: string) {
+      await program.remove(name, value)
+      await program.set(name, value)
+    },
+  }
+  const names = ['home.duckdns.org', '*.home.duckdns.org']
+  const { certificate } = open(t, names, single, join(t.folder, 'single'))
+  await certificate.renew()
+  assert.is(certificate.failure()?.reason, undefined)
+  assert.equal(factsOf(certificate.current()!.cert).names.sort(), names.sort())
+})
+
 acme('a failure is told with its reason, and repeated later and later', async (t) => {
   let tries = 0
   const nothing = { set: async () => void tries++, remove: async () => {}, settleMs: 0 }
