@@ -1,9 +1,9 @@
 /** A real SMTP server on loopback. It refuses the recipient `nobody@…`. */
 import type { AddressInfo } from 'node:net'
 import { type ParsedMail, simpleParser } from 'mailparser'
-import { SMTPServer } from 'smtp-server'
+import { SMTPServer, type SMTPServerOptions } from 'smtp-server'
 
-export const openMailbox = async () => {
+export const openMailbox = async (options: SMTPServerOptions = {}) => {
   const mails: ParsedMail[] = []
   const smtp = new SMTPServer({
     authOptional: true,
@@ -15,6 +15,7 @@ export const openMailbox = async () => {
       mails.push(await simpleParser(stream))
       done()
     },
+    ...options,
   })
   await new Promise<void>((done) => smtp.listen(0, '127.0.0.1', done))
   const { port } = smtp.server.address() as AddressInfo

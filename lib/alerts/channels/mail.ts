@@ -1,6 +1,6 @@
 /**
- * Mail by SMTP. STARTTLS or TLS is always required: without it nodemailer sends the password in clear
- * text to a server that hides STARTTLS.
+ * Mail by SMTP. STARTTLS or TLS is required, except on loopback: without it nodemailer sends the password
+ * in clear text to a server that hides STARTTLS.
  */
 
 import { minutes, seconds } from '../../base/clock.ts'
@@ -82,13 +82,14 @@ const withoutBlanks = (host: string, password: string) =>
 const connectionOf = ({ server = '', user }: ChannelSettings, secret: string | undefined) => {
   const [, host = '', port] = /^(.+?)(?::(\d+))?$/.exec(server) ?? []
   const isLocal = /^(127(\.\d+){3}|localhost|\[::1\])$/.test(host)
+  const secure = Number(port) === TLS_PORT
   return {
     host: host.replace(/^\[|\]$/g, ''),
     port: Number(port ?? DEFAULT_PORT),
-    secure: Number(port) === TLS_PORT,
-    // A mail server on this machine is reached without a network.
+    secure,
     requireTLS: !isLocal,
-    ignoreTLS: isLocal,
+    // A relay on this machine is reached without a network, and its certificate does not name loopback.
+    ...(isLocal && !secure && { opportunisticTLS: true, tls: { rejectUnauthorized: false } }),
     ...(user && secret ? { auth: { user, pass: withoutBlanks(host, secret) } } : {}),
     connectionTimeout: seconds(10),
     greetingTimeout: seconds(10),

@@ -6,6 +6,7 @@ import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { type Alerts, createAlerts } from '../../../lib/alerts/alerts.ts'
 import { failingChannels } from '../../../lib/alerts/channel-store.ts'
+import { createMail } from '../../../lib/alerts/channels/mail.ts'
 import { bodyFor } from '../../../lib/alerts/channels/webhook.ts'
 import { afterQuietHours } from '../../../lib/alerts/quiet-hours.ts'
 import { days, hours, minutes, seconds } from '../../../lib/base/clock.ts'
@@ -310,6 +311,22 @@ alerting('mail arrives as text and HTML, and names cannot become markup', async 
   await until(() => t.alerts.channels()[0]!.error !== undefined)
   assert.ok(t.alerts.channels()[0]!.error)
 })
+
+alerting(
+  'a relay on this machine that demands STARTTLS gets it, with any certificate',
+  async () => {
+    const { mails, settings, close } = await openMailbox({
+      disabledCommands: [],
+      authOptional: false,
+      onAuth: ({ username: user }, _, done) => done(null, { user }),
+    })
+    const message = { topic: 'report', severity: 'info', subject: 'over TLS', text: '' } as const
+    await createMail(() => '')
+      .send(message as never, { ...settings, user: 'jarvis' }, 'a password')
+      .finally(close)
+    assert.is(mails[0]?.subject, 'over TLS')
+  },
+)
 
 alerting('ntfy and Telegram get a message in their own form', async (t) => {
   const url = 'http://jarvis.home/incidents/1'
