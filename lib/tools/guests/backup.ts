@@ -13,7 +13,7 @@ import {
 } from '../define-tool.ts'
 import { readUntilExpected } from '../verify.ts'
 import { type Backups, backupsOf, describeBackups, freeSpace } from './impact.ts'
-import { guestTarget, requireOperateRole, vmidInput } from './target.ts'
+import { type GuestTarget, guestTarget, requireOperateRole, vmidInput } from './target.ts'
 
 export const storageInput = z
   .string()
@@ -26,7 +26,7 @@ export const guestBackup = defineActionTool({
   name: 'guest_backup',
   title: 'Back up a guest',
   description:
-    'Backs up a guest while it keeps running, and waits until the backup is complete, which can take long. Keeps older backups. Without a storage, it uses the first backup storage with enough space.',
+    'Backs up a guest without a shutdown, and waits until the backup is complete, which can take long. Keeps older backups. Without a storage, it uses the first backup storage with enough space.',
   topic: 'guests',
   proof: 'the storage lists a new backup of the guest',
   words: { noun: 'Backup', doing: 'being backed up' },
@@ -60,7 +60,7 @@ export const guestBackup = defineActionTool({
         expected: `There is a new backup of ${label} on ${store.storage}.`,
         undo: 'delete that backup',
         goes: 'Nothing',
-        stays: 'The guest keeps running; older backups are kept',
+        stays: whatStays(target),
         checked: [`${store.storage}: ${freeSpace(store.avail)}`],
       },
       whyNot: whyNot('backup', guest) ?? full,
@@ -75,6 +75,14 @@ export const guestBackup = defineActionTool({
     }
   },
 })
+
+/** vzdump falls back from the mode snapshot to suspend (pve-manager, PVE/VZDump.pm). */
+const whatStays = ({ ref, state }: GuestTarget): string => {
+  if (state !== 'running') return 'Older backups are kept'
+  return ref.kind === 'lxc'
+    ? 'The container is not shut down, but if its storage cannot take snapshots, Proxmox freezes it for part of the backup; older backups are kept'
+    : 'The guest keeps running; older backups are kept'
+}
 
 /** Estimated size in bytes: that of the last backup, or the disk space in use. 0 if unknown. */
 const estimateSize = ({ found }: Backups, used: number | undefined): number =>

@@ -96,6 +96,14 @@ actions('a backup goes to the first storage with enough room', async (t) => {
   assert.match(plan.message, /no API token that may delete/)
 })
 
+actions('the plan of a backup says that a running container may be frozen', async (t) => {
+  const jarvis = await open(t)
+  const stays = async (vmid: number) => (await planOf(jarvis, 'guest_backup', { vmid })).stays!
+  assert.match(await stays(303), /cannot take snapshots, Proxmox freezes it/)
+  assert.match(await stays(103), /^The guest keeps running; older/)
+  assert.match(await stays(100), /^Older backups/)
+})
+
 actions('an impossible backup is refused before anything is sent', async (t) => {
   const jarvis = await open(t)
   const to = async (storage: string) => {
