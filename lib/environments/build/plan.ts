@@ -1,4 +1,5 @@
 /** Tells what a build would do, without doing it. */
+
 import { AppError } from '../../base/errors.ts'
 import { clean } from '../../base/log.ts'
 import { type Container, containerParams } from '../../proxmox/container.ts'
@@ -11,6 +12,7 @@ import {
   featuresOfRoot,
 } from './container-settings.ts'
 import { cloneOf, findSource } from './copy-container.ts'
+import { requireNetworkRights } from './network-rights.ts'
 import { findPlacement, type Placement } from './placement.ts'
 import { provisionSteps, scriptsAtStart } from './provision-scripts.ts'
 import type { BuildServices } from './services.ts'
@@ -28,7 +30,7 @@ export type BuildPlan = {
 
 /**
  * Chooses where it is made, next to something to clone if `canClone`. Throws `conflict` if no node
- * fits, or its VMID or address is taken.
+ * fits, or its VMID or address is taken; `forbidden` for a network that the token may not use.
  */
 export const placeBuild = async (
   services: BuildServices,
@@ -36,6 +38,7 @@ export const placeBuild = async (
   canClone = true,
 ): Promise<Placement> => {
   await requireUnused(services, settings)
+  await requireNetworkRights(services.proxmox, settings.network)
   const source = canClone ? await findSource(services, settings) : undefined
   if (!source) return findPlacement(services.proxmox, settings)
   const { node, storage, isLinked } = source

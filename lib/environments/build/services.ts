@@ -8,7 +8,10 @@ import type { PinHostKey } from './pin-host-key.ts'
 import type { EnvironmentStore } from './store.ts'
 
 export type BuildServices = {
-  proxmox: Pick<Proxmox, 'cluster' | 'guests' | 'nodes' | 'permissions' | 'tasks' | 'tokenId'>
+  proxmox: Pick<
+    Proxmox,
+    'get' | 'cluster' | 'guests' | 'nodes' | 'permissions' | 'tasks' | 'tokenId'
+  >
   /** Logs in to environments as root; the names of its hosts are those of `hostNameOf`. */
   shell: Pick<Ssh, 'exec' | 'readHostKey'>
   pinHostKey: PinHostKey

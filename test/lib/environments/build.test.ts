@@ -3,7 +3,9 @@
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { wasReplaced } from '../../../lib/environments/build/find-container.ts'
+import { placeBuild } from '../../../lib/environments/build/plan.ts'
 import { templateSettingsOf } from '../../../lib/environments/build/template-steps.ts'
+import type { Permissions } from '../../../lib/proxmox/types.ts'
 import {
   alice,
   explain,
@@ -147,6 +149,34 @@ builds('a build that was killed in any step ends like an undisturbed one', async
   assert.is(ended.state, 'done', explain(ended))
   assert.ok(killed.length >= names.length - 2, `killed only in ${killed}`)
   assert.is(t.lab.world.guests.filter((g) => g.keys !== undefined).length, 1, 'one container')
+})
+
+builds('an SDN network that the token may not use is refused by the plan', async ({ t }) => {
+  const planned = async (network: object, more: Permissions, vnets?: Promise<unknown>) => {
+    const proxmox = {
+      ...t.proxmox,
+      get: () => vnets ?? Promise.resolve([{ type: 'vnet', vnet: 'guests', zone: 'home' }]),
+      permissions: async () => ({ ...(await t.proxmox.permissions('environments')), ...more }),
+    }
+    const services = { proxmox, store: { list: () => [] } } as never
+    return placeBuild(services, settingsOf('web', { ...file, network }), false).then(
+      () => 'placed',
+      (error) => `${error.message} ${error.next}`,
+    )
+  }
+  const use = { 'SDN.Use': true }
+  assert.match(
+    await planned({ bridge: 'guests' }, {}),
+    /lacks SDN.Use .* pveum acl modify \/sdn\/zones\/home\/guests --users envs@pve .*PVESDNUser/,
+  )
+  assert.is(await planned({ bridge: 'guests' }, { '/sdn/zones/home': use }), 'placed')
+  const vlan = { '/sdn/zones/home/guests/20': use }
+  assert.is(await planned({ bridge: 'guests', vlan: 20 }, vlan), 'placed')
+  assert.match(await planned({ bridge: 'guests', vlan: 30 }, vlan), '/sdn/zones/home/guests/30')
+  assert.is(await planned({ bridge: 'lan' }, {}), 'placed', 'a plain bridge')
+  const withoutSdn = Promise.reject(new Error('501'))
+  withoutSdn.catch(() => {})
+  assert.is(await planned({ bridge: 'lan' }, {}, withoutSdn), 'placed')
 })
 
 builds.run()
