@@ -21,7 +21,9 @@ const VARYING = ['payload', 'args']
 export const fieldsOf = (value: unknown): Names => {
   if (Array.isArray(value)) return merged(value.map(fieldsOf))
   if (typeof value !== 'object' || value === null) return {}
-  return Object.fromEntries(Object.entries(value).map(([name, one]) => [name, VARYING.includes(name) ? {} : fieldsOf(one)]))
+  return Object.fromEntries(
+    Object.entries(value).map(([name, one]) => [name, VARYING.includes(name) ? {} : fieldsOf(one)]),
+  )
 }
 
 export type Schema = {
