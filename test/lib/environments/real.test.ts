@@ -50,7 +50,7 @@ real('a file becomes a machine that people log in to, and nothing of it stays', 
     )
     assert.is(
       await run('web', 'sudo ls /var/lib/jarvis/steps/run-app'),
-      'child\nexit\ngo\nhash\noutput\npid\n',
+      'child\ndrained\nexit\ngo\nhash\nlast\noutput\npid\n',
     )
 
     await run('web', 'echo mine >~/mine; sudo rm -r /etc/apt')
