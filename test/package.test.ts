@@ -39,9 +39,9 @@ packaged.before(async () => {
   // A repository of the working tree, so that changes are tested before their commit.
   const git = `git --git-dir ${folder}/repo.git --work-tree ${root} -c user.name=test -c user.email=test@example.org`
   await sh(`git init -q --bare repo.git; ${git} add -A; ${git} commit -qm test`)
-  await sh(
-    `npm pack --silent --prefer-offline git+file://${folder}/repo.git; mv jarvis-*.tgz jarvis.tgz`,
-  )
+  // In a clone, because packing builds anew the bundle that other tests are running.
+  await sh(`git clone -q repo.git clone; cd clone; cp -a ${root}/node_modules .
+    npm pack --silent; mv jarvis-*.tgz ../jarvis.tgz; cd ..; rm -rf clone`)
   await sh('tar xzf jarvis.tgz; chmod -R a+rX .')
 })
 packaged.after(async () => {
@@ -57,6 +57,14 @@ packaged('it holds no tests and no sources, and unpacks to less than 80 MB', asy
   )
   assert.ok(Number.parseInt(await sh('du -sm package'), 10) < 80)
   assert.match(await sh('grep -A3 "==== hono" package/dist/LICENCES.txt'), 'MIT')
+})
+
+packaged('npm installs it from a git URL', async () => {
+  // Another prefix would hide the settings of this machine, such as its registry.
+  const settings = `--globalconfig "$(npm config get globalconfig)" --prefix ${folder}/from-git`
+  await sh(`npm install -g --prefer-offline ${settings} git+file://${folder}/repo.git`)
+  assert.match(await sh('from-git/bin/jarvis --version'), version)
+  assert.equal(await sh('ls from-git/lib/node_modules/jarvis'), await sh('ls package'))
 })
 
 packaged(

@@ -1,15 +1,9 @@
-/** Starts a server, waits for its first response, reads its memory use and ends it. */
+/** Starts the server for a benchmark, and ends it. */
 import { spawn } from 'node:child_process'
-import { readFileSync } from 'node:fs'
 import { get } from 'node:http'
 import { type AddressInfo, createServer } from 'node:net'
-import { join } from 'node:path'
-import { alternate, bareEnv, here, moment, pause, root } from '../frame.ts'
+import { bareEnv, moment, pause, root } from '../frame.ts'
 import { buildBundle, withInstallation } from '../load/installation.ts'
-
-/** `ms`: until `/healthz` answers. `pageMs`: what the first page takes after that. */
-export type Started = { ms: number; mb: number; pageMs: number }
-export type Sides = Record<'product' | 'http' | 'express' | 'foundation', Started[]>
 
 const LIMIT_MS = 20_000
 
@@ -21,10 +15,10 @@ const freePort = () =>
     })
   })
 
-const answers = (port: number, path = '/healthz') =>
+const answers = (port: number) =>
   new Promise<boolean>((done) => {
     const request = get(
-      { host: '127.0.0.1', port, path, headers: { accept: 'text/html' }, agent: false },
+      { host: '127.0.0.1', port, path: '/healthz', headers: { accept: 'text/html' }, agent: false },
       (res) => {
         res.resume()
         res.once('end', () => done(true))
@@ -33,18 +27,14 @@ const answers = (port: number, path = '/healthz') =>
     request.once('error', () => done(false))
   })
 
-/** Resident memory of a process, MB, from /proc (Linux only). */
-const residentMb = (pid: number) =>
-  Number(/VmRSS:\s+(\d+)/.exec(readFileSync(`/proc/${pid}/status`, 'utf8'))?.[1]) / 1024
-
-const start = async (
-  args: (port: number) => string[],
+/** Runs what `npm start` runs. `meanwhile` is called before the server is ended. */
+export const startProduct = async (
   env: NodeJS.ProcessEnv,
-  meanwhile?: () => Promise<void>,
-): Promise<Started> => {
+  meanwhile: () => Promise<void>,
+): Promise<void> => {
   const port = await freePort()
   const started = moment()
-  const child = spawn(process.execPath, args(port), {
+  const child = spawn(process.execPath, ['jarvis', 'serve'], {
     cwd: root,
     env: { ...bareEnv(), ...env, JARVIS_PORT: String(port) },
     stdio: ['ignore', 'ignore', 'pipe'],
@@ -57,17 +47,10 @@ const start = async (
   try {
     while (!(await answers(port))) {
       if (child.exitCode !== null || moment() - started > LIMIT_MS)
-        throw new Error(`${args(port).join(' ')} did not answer: ${words}`)
+        throw new Error(`The server did not answer: ${words}`)
       await pause(2)
     }
-    const ms = moment() - started
-    await pause(300)
-    const mb = residentMb(child.pid!)
-    const asked = moment()
-    await answers(port, '/welcome')
-    const pageMs = moment() - asked
-    await meanwhile?.()
-    return { ms, mb, pageMs }
+    await meanwhile()
   } finally {
     child.kill('SIGKILL')
     await gone
@@ -80,24 +63,4 @@ export const withoutCluster = <T>(work: (env: NodeJS.ProcessEnv) => Promise<T>):
     buildBundle()
     await lab.stop()
     return work(env)
-  })
-
-/** Runs what `npm start` runs. `meanwhile` is called before the server is ended. */
-export const startProduct = (env: NodeJS.ProcessEnv, meanwhile?: () => Promise<void>) =>
-  start(() => ['jarvis', 'serve'], env, meanwhile)
-
-/** Runs all sides alternately. */
-export const starts = (rounds: number): Promise<Sides> =>
-  withoutCluster(async (env) => {
-    const peerAt = (file: string) => () =>
-      start((port) => [join(here, 'start', file), String(port)], {})
-    const sides = {
-      product: () => startProduct(env),
-      http: peerAt('http.mjs'),
-      express: peerAt('express.mjs'),
-      foundation: peerAt('foundation.mjs'),
-    }
-    // The first start creates the database and fills the disk cache.
-    await alternate(sides, 1)
-    return alternate(sides, rounds)
   })

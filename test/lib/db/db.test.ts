@@ -70,9 +70,8 @@ db('a transaction with an asynchronous function is refused and undone', ({ db })
   assert.throws(() => db.tx(async () => db.run('insert into t values (1)')), /must not wait/)
   assert.equal(db.all('select * from t'), [])
 })
-db('many different statements do not accumulate in memory', ({ db }) => {
-  for (let i = 0; i < 700; i++) db.all(`select ${i}`)
-  assert.is(db.first<{ n: number }>('select 1 as n')!.n, 1)
+db('statements answer right when there are more than the cache holds', ({ db }) => {
+  for (let i = 0; i < 700; i++) assert.equal(db.all(`select ${i % 400} as n`), [{ n: i % 400 }])
 })
 db('a file that is not a database is reported with the remedy', async ({ dir }) => {
   const { writeFileSync } = await import('node:fs')
