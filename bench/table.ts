@@ -1,4 +1,4 @@
-/** The table of docs/figures.md: `| id | what | before | now | target | met |`. */
+/** The table of docs/figures.md: `| id | what | now | target | met |`. */
 import type { Summary } from './passes.ts'
 
 const TABLE = /^(\| id \| what .*\n.*\n)((?:\|.*\n)*)/m
@@ -43,18 +43,17 @@ export const withResults = (page: string, summaries: readonly Summary[]): string
   editRows(page, (rows) => {
     for (const summary of summaries) {
       const { id, what, value, unit, bound, target, met } = summary
-      const before = rows.get(id)?.[2] ?? '–'
       const spread = spreadOf(summary)
       const now = amount(value, unit) + (spread && ` (${spread})`)
-      rows.set(id, [id, what, before, now, `${bound} ${amount(target, unit)}`, met ? 'yes' : 'no'])
+      rows.set(id, [id, what, now, `${bound} ${amount(target, unit)}`, met ? 'yes' : 'no'])
     }
   })
 
 /** Marks the rows of a line that gave no result, so that an old figure does not pass for a new one. */
 export const withFailure = (page: string, hasFailed: (id: string) => boolean): string =>
   editRows(page, (rows) => {
-    for (const [id, [, what, before, , target]] of rows)
-      if (hasFailed(id)) rows.set(id, [id, what!, before!, 'failed', target!, 'no'])
+    for (const [id, [, what, , target]] of rows)
+      if (hasFailed(id)) rows.set(id, [id, what!, 'failed', target!, 'no'])
   })
 
 /** The table without the text around it. */

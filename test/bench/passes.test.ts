@@ -9,10 +9,10 @@ import { withFailure, withResults } from '../../bench/table.ts'
 
 const passes = suite('passes of the benchmark')
 
-const TABLE = `| id | what | before | now | target | met |
-|---|---|---|---|---|---|
-| 1 | start | 7 | 1 × | ≤ 2 × | yes |
-| 2 | memory | 8 | 1 × | ≤ 2 × | yes |
+const TABLE = `| id | what | now | target | met |
+|---|---|---|---|---|
+| 1 | start | 1 × | ≤ 2 × | yes |
+| 2 | memory | 1 × | ≤ 2 × | yes |
 `
 
 const tableAfter = (values: (number | undefined)[], judge = atMost) => {
@@ -25,7 +25,7 @@ const tableAfter = (values: (number | undefined)[], judge = atMost) => {
 }
 
 passes('the median is judged, and the range stands beside it', () => {
-  assert.match(tableAfter([1.5]), '| 1 | start | 7 | 1.5 × | ≤ 2 × | yes |')
+  assert.match(tableAfter([1.5]), '| 1 | start | 1.5 × | ≤ 2 × | yes |')
   assert.match(tableAfter([1.5, 1, 10]), '| 1.5 × (1–10, 3 runs) | ≤ 2 × | yes |')
   assert.match(tableAfter([1, 2.5]), '| 1.75 × (1–2.5, 2 runs) | ≤ 2 × | yes |')
   assert.match(tableAfter([1, 2.5], atLeast), '| ≥ 2 × | no |')
@@ -34,7 +34,7 @@ passes('the median is judged, and the range stands beside it', () => {
 passes('failed runs show in the table', () => {
   assert.match(tableAfter([3, undefined, 3]), '| 3 × (2 runs, 1 more failed) |')
   const table = withFailure(TABLE, (id) => id === '1')
-  assert.match(table, '| 1 | start | 7 | failed | ≤ 2 × | no |\n| 2 | memory | 8 | 1 × |')
+  assert.match(table, '| 1 | start | failed | ≤ 2 × | no |\n| 2 | memory | 1 × |')
 })
 
 passes('a pass goes on after a line has ended its process', async () => {
