@@ -21,7 +21,7 @@ import { alice } from './support/cast.ts'
 import { examplesIn } from './support/examples.ts'
 
 /** All drills take more than a minute beside other tests. */
-const LIMIT_MS = 180_000
+const LIMIT_MS = 360_000
 
 /** Examples that cannot run here, with the reason. Each pattern must match an example. */
 const elsewhere: [RegExp, string][] = [

@@ -13,8 +13,8 @@ import { prepareMachine } from './support/packages.ts'
 import { BUILT, outputOf, programs } from './support/programs.ts'
 import { createWorkers } from './support/workers.ts'
 
-/** A slow machine takes 180 s for what takes 60 s on a quiet one. */
-const LIMIT_MS = 300_000
+/** Only against hangs: a busy machine takes three times as long as a quiet one. */
+const LIMIT_MS = 480_000
 /** Most files end before optimised code pays off, and no core is free for V8's threads: 10 % less CPU. */
 const V8_FLAGS = [
   '--single-threaded-gc',
