@@ -35,7 +35,7 @@ ask() {
 # A step runs to its end even if this script is killed, and holds the lock (9) until then. So no
 # half-made container is left, and the next run waits for it.
 run() {
-  setsid -fw bash -o pipefail -c '"$@" 2>&1 9>&- | cat >"$0" 9>&-' "$log" "$@" ||
+  setsid -fw bash -o pipefail -c '"$@" 2>&1 8<&- 9>&- | cat >"$0" 9>&-' "$log" "$@" ||
     die "This step has failed:" "$(tail -n 15 "$log")" "Fix the cause, then run install.sh again. It goes on from here."
 }
 # inside SCRIPT [ARGUMENT...]
@@ -96,10 +96,11 @@ read_options() {
 
 check_files() {
   if [[ $package =~ ^https?:// ]]; then
-    download=$(mktemp)
-    curl -fsSL --connect-timeout 20 --speed-limit 1 -o "$download" -K - <<<"url = \"$package\"" ||
+    # A file without a name, so that nothing stays if this script is killed.
+    download=$(mktemp) && exec 8<"$download" && rm "$download"
+    curl -fsSL --connect-timeout 20 --speed-limit 1 -o /dev/fd/8 -K - <<<"url = \"$package\"" ||
       die 'The package could not be downloaded.' 'Check the URL, or copy the file to this node.'
-    package=$download
+    package=/dev/fd/8
   fi
   [[ -f $package ]] || die "$package is not a file."
   [[ ! $restore || -f $restore ]] || die "$restore is not a file."
@@ -209,7 +210,7 @@ connect() {
     done <<<"$members"
   else authorize; fi
   drop_login
-  trap 'drop_login; clean_up' EXIT
+  trap 'drop_login; rm -f $log' EXIT
   secret=$(pveum user token add root@pam "setup-$id" --privsep 0 --expire $(($(date +%s) + 600)) --output-format json |
     perl -MJSON -0777 -ne 'print decode_json($_)->{value}')
   inside 'jarvis setup "$@"' --reconnect --yes --address "$address" --login-token "root@pam!setup-$id" --token-name "$id" \
@@ -319,11 +320,8 @@ remove_jarvis() {
   say 'Jarvis is removed.'
 }
 
-clean_up() { rm -f "${download:-}" "${log:-}"; }
-
 main() {
   read_options "$@"
-  trap clean_up EXIT
   [[ $remove ]] || check_files
   PATH=$PATH:/usr/sbin:/sbin
   command -v pct >/dev/null || die 'This machine is not a Proxmox VE node.' 'On other machines with systemd, unpack the package and run: ./jarvis service install'
@@ -335,6 +333,7 @@ main() {
   flock -n 9 || { say 'Waiting for another run of install.sh, or for its last step. See it with: fuser -v /run/jarvis-install.lock' && flock 9; }
   log=/run/jarvis-install.log
   install -m 600 /dev/null $log
+  trap 'rm -f $log' EXIT
   find_container
   if [[ $remove ]]; then remove_jarvis; else install_jarvis; fi
 }
