@@ -153,6 +153,8 @@ create() {
       die 'pveam offers no Debian 13.' 'Check that this node reaches the internet (pveam update), or use --template.'
     run pveam download "${shelves%%$'\n'*}" "$template"
     template=${shelves%%$'\n'*}:vztmpl/$template
+    # pveam exits with 0 after a failed download.
+    [[ -f $(pvesm path "$template") ]] || die 'The template could not be downloaded:' "$(tail -n 3 "$log")" 'Check that this node reaches the internet, or use --template.'
   fi
   say "Creating container $vmid"
   id=ct$vmid-$(openssl rand -hex 3)
