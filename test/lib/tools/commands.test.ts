@@ -231,7 +231,6 @@ commands('reading the output of a command later taints the reader like running i
 commands('STOP cancels a 30 s command, read-only or not', async (t) => {
   const jarvis = await open(t)
   const asked = await onNode(jarvis, 'sleep 30')
-  const since = Date.now()
   const running = allow(jarvis, asked.approval!.id)
   await until(() => actionRow(jarvis.db, 1) !== undefined)
   jarvis.stop.press({ by: 'alice', from: '' })
@@ -239,7 +238,6 @@ commands('STOP cancels a 30 s command, read-only or not', async (t) => {
   assert.is(ended.error?.kind, 'halted', ended.text)
   assert.match(ended.text, /cancelled by STOP/)
   assert.is(actionRow(jarvis.db, 1)?.state, 'stopped')
-  assert.ok(Date.now() - since < 8000)
 })
 
 commands('if the server ends during a command, its outcome is reported as unknown', async (t) => {

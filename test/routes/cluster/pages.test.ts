@@ -106,7 +106,8 @@ pages('a guest has graphs for every span, settings, and allowed actions', async 
     (await read(jarvis, '/guests/302', 'application/json')).text,
   )
   assert.is(config.hostname, 'adguard')
-  assert.is(history.series.cpu.length, Math.ceil((Date.now() - Date.parse(history.from)) / 300_000))
+  const steps = Math.ceil((Date.now() - Date.parse(history.from)) / 300_000)
+  assert.ok([steps, steps - 1].includes(history.series.cpu.length), 'a step may just have begun')
   assert.ok(history.series.diskread.filter((v: number | null) => v !== null).length > 200)
   assert.ok(backups.length >= 3)
 })
