@@ -31,6 +31,7 @@ import { lockFolder } from './lib/db/lock.ts'
 import { logMigration, migrate, readMigrations } from './lib/db/migrate.ts'
 import { createWriteBuffer } from './lib/db/write-buffer.ts'
 import { createEnvironmentFiles } from './lib/environments/files/environment-files.ts'
+import { addShipped } from './lib/environments/files/folder.ts'
 import { createEvents } from './lib/events/events.ts'
 import type { Events } from './lib/events/types.ts'
 import { modelFailures } from './lib/incidents/own-health.ts'
@@ -167,6 +168,8 @@ type Options = Omit<StartOptions, 'reload' | 'onFatal'> & { clock: Clock }
 const startOnce = async (options: Options, onStop: OnStop, restart: Surroundings['restart']) => {
   const storage = await openStorage(options, onStop)
   const { config, clock, log } = options
+  // Before an owner makes the folder for a first file, which would then stay without them.
+  addShipped(join(config.data, 'environments'))
   const lab = config.mode === 'lab' ? await import('./lab/bring-up.ts') : undefined
   const simulated = await lab?.bringUpLab({ data: config.data, clock, log })
   if (simulated) onStop(simulated.stop)

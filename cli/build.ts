@@ -93,4 +93,5 @@ writeFileSync(outfile, outputFiles.find(({ path }) => path === outfile)!.content
 // A source that was saved during the build is newer than the bundle.
 utimesSync(outfile, started, started)
 const kB = Math.round(outputFiles.reduce((sum, { contents }) => sum + contents.length, 0) / 1000)
-console.log(`${outfile}: ${kB} kB in ${outputFiles.length} files`)
+// Not on standard output, where `npm pack` prints the name of the package for scripts.
+console.error(`${outfile}: ${kB} kB in ${outputFiles.length} files`)

@@ -7,7 +7,8 @@ import { execFileSync } from 'node:child_process'
 import { mkdirSync, realpathSync, unlinkSync } from 'node:fs'
 import { join } from 'node:path'
 
-const { npm_config_global, npm_config_global_prefix, npm_execpath, _PACOTE_NO_PREPARE_ } = process.env
+const { npm_config_global, npm_config_global_prefix, npm_execpath, _PACOTE_NO_PREPARE_ } =
+  process.env
 
 if (npm_config_global === 'true' && _PACOTE_NO_PREPARE_) {
   const place = join(String(npm_config_global_prefix), 'lib/node_modules/jarvis')

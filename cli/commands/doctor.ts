@@ -157,6 +157,7 @@ const asText = (findings: Finding[]): string => {
 /** Indents multi-line texts. They may come from the cluster, so control characters are removed. */
 const indented = (text: string, width: number) =>
   text
+    .trim()
     .split('\n')
     .map(clean)
     .join(`\n      ${''.padEnd(width)}  `)

@@ -254,6 +254,7 @@ const finish = async (args: Args, io: Io, result: Result): Promise<number> => {
   const program = isPackage(io.root) ? 'jarvis' : './jarvis'
   const serve = `${file === usual ? '' : `JARVIS_CONFIG=${file} `}${program} serve`
   io.err(`Start it: ${isService ? 'systemctl restart jarvis' : serve}`)
+  if (!isService) io.err('If the demo is running, stop it first. Its accounts are not taken over.')
   return missing.length ? exit.failure : exit.ok
 }
 

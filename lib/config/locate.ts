@@ -31,10 +31,12 @@ export const placesOf = ({ root, env, cwd = root }: LoadOptions) => {
   }
   const xdg = (named: string | undefined, usual: string) =>
     join(named && isAbsolute(named) ? named : join(env.HOME || homedir(), usual), 'jarvis')
+  const config = place(env.JARVIS_CONFIG, 'jarvis.yaml', () =>
+    join(xdg(env.XDG_CONFIG_HOME, '.config'), 'jarvis.yaml'),
+  )
+  const short = config.replace(/\.yaml$/, '.yml')
   return {
-    config: place(env.JARVIS_CONFIG, 'jarvis.yaml', () =>
-      join(xdg(env.XDG_CONFIG_HOME, '.config'), 'jarvis.yaml'),
-    ),
+    config: !exists(config) && exists(short) ? short : config,
     data: place(env.JARVIS_DATA, 'data', () => xdg(env.XDG_DATA_HOME, '.local/share')),
   }
 }

@@ -40,7 +40,9 @@ const SHOWN_RUNS = 5
 
 const environmentsOf = ({ environments }: AppContext): Environments => {
   if (environments) return environments
-  throw new AppError('not-found', 'Environments need an SSH key.', { next: './jarvis setup' })
+  throw new AppError('not-found', 'Environments need an SSH key.', {
+    next: 'Create one at /settings/ssh.',
+  })
 }
 
 const params = { name: 'The name of the environment.' }

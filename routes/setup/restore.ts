@@ -29,8 +29,19 @@ const shared = {
 
 export const showRestore = route(
   { ...shared, method: 'get', summary: 'The form that restores a backup of Jarvis.' },
-  ({ c }, app) => sendPage(c, app, restorePage({ folder: app.config.backups.folder })),
+  ({ c }, app) => {
+    const fault = canRestore(app) ? undefined : errorText(cannotRestore())
+    return sendPage(c, app, restorePage({ folder: app.config.backups.folder, fault }))
+  },
 )
+
+const canRestore = ({ restart, config }: AppContext): boolean =>
+  restart !== undefined && config.mode !== 'lab'
+
+const cannotRestore = (): AppError =>
+  new AppError('conflict', 'This server cannot restore a backup while it runs.', {
+    next: 'To leave demo mode, start Jarvis with JARVIS_SETUP=1, and open this page again. Or stop it and run jarvis restore FILE.',
+  })
 
 /** Data folders with a restore under way; two would share their temporary files. */
 const busy = new Set<string>()
@@ -60,10 +71,7 @@ export const restoreBackup = route(
   async ({ c, body }, app) => {
     await demandPassword(c, app, body.password)
     const { config, restart } = app
-    if (!restart || config.mode === 'lab')
-      throw new AppError('conflict', 'This server cannot restore a backup while it runs.', {
-        next: 'Stop it and run ./jarvis restore FILE.',
-      })
+    if (!restart || !canRestore(app)) throw cannotRestore()
     if (busy.has(config.data)) throw new AppError('conflict', 'A backup is being restored already.')
     busy.add(config.data)
     let plan: PlannedRestore | undefined

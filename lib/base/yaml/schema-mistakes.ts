@@ -53,7 +53,7 @@ const unknownSetting = (path: Path, yaml: YamlText, schema: z.core.$ZodType): Mi
   const key = String(path.at(-1))
   const parent = path.slice(0, -1)
   const place = { line: yaml.where(path), path: path.map(String).join('.') }
-  if (/^\d+$/.test(key) && !yaml.written(path))
+  if (/^\d+ ?[a-z%]{0,7}$/i.test(key) && !yaml.written(path))
     return { ...place, text: 'a comma ends a value inside { }; write the number with a point' }
   const meant = nearest(key, keysAt(schema, parent))
   const section = keysAt(schema, []).find((name) => keysAt(schema, [name]).includes(key))

@@ -1,6 +1,7 @@
 /** Chooses the node, the storage and the template of a new container, and checks that they fit. */
 import { AppError } from '../../base/errors.ts'
 import { clean } from '../../base/log.ts'
+import { didYouMean } from '../../base/suggest.ts'
 import type { Proxmox } from '../../proxmox/client.ts'
 import type { Permissions, StorageRow } from '../../proxmox/types.ts'
 import type { ResolvedEnvironment } from '../files/schema.ts'
@@ -41,8 +42,13 @@ export const findPlacement = async (
     const { mem = 0, maxmem = 0 } = figures.find((n) => n.node === name) ?? {}
     return maxmem - mem
   }
-  const wanted = members.filter((n) => platform.node === 'auto' || n.name === platform.node)
-  if (wanted.length === 0) throw doesNotFit([`there is no node ${platform.node}`])
+  const names = members.map(({ name }) => name)
+  const named = names.includes(platform.node)
+    ? platform.node
+    : names.find((name) => name.toLowerCase() === platform.node.toLowerCase())
+  const wanted = members.filter((n) => platform.node === 'auto' || n.name === named)
+  if (wanted.length === 0)
+    throw doesNotFit([`there is no node ${platform.node}${didYouMean(platform.node, names)}`])
   const reasons: string[] = []
   for (const { name, online } of wanted.sort((a, b) => free(b.name) - free(a.name))) {
     const fit = online ? await tryNode(proxmox, name, platform, rights) : 'it is offline'
@@ -68,10 +74,14 @@ const requireSupported = ({ platform }: Pick<ResolvedEnvironment, 'platform'>): 
 }
 
 const doesNotFit = (reasons: string[], next = 'Change platform: in its file, or make room.') =>
-  new AppError('conflict', `No node can hold this environment: ${reasons.join('; ')}.`, {
-    next,
-    details: { rule: 'capacity' },
-  })
+  new AppError(
+    'conflict',
+    `No node can hold this environment: ${reasons.join('; ')}.`.replace(/\?\.$/, '?'),
+    {
+      next,
+      details: { rule: 'capacity' },
+    },
+  )
 
 type Platform = ResolvedEnvironment['platform']
 

@@ -242,9 +242,9 @@ const refuseIfExtended = ({ name, extendedBy }: EnvironmentFile, what: string) =
 }
 
 const invalid = (name: string, mistakes: Reading['mistakes'], subject = name) => {
-  const lines = mistakes.map(
-    (one) => `${one.line ? `line ${one.line}: ` : ''}${one.path}: ${one.text}`,
-  )
+  const lines = mistakes
+    .toSorted((a, b) => (a.line ?? 0) - (b.line ?? 0))
+    .map((one) => `${one.line ? `line ${one.line}: ` : ''}${one.path}: ${one.text}`)
   const all = lines.join('; ')
   return new AppError('invalid', `${subject} has mistakes: ${all}${/[.?]$/.test(all) ? '' : '.'}`)
 }

@@ -92,7 +92,7 @@ const readContent = (folder: string, name: string): Read<string> => {
 }
 
 /** A folder that exists is left alone, so that deleted files stay deleted. */
-const addShipped = (folder: string) => {
+export const addShipped = (folder: string): void => {
   if (existsSync(folder)) return
   mkdirSync(folder, { recursive: true, mode: 0o700 })
   for (const file of readdirSync(shipped)) copyFileSync(new URL(file, shipped), join(folder, file))

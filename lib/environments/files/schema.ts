@@ -12,12 +12,12 @@ import { parseDuration } from '../../base/input/values.ts'
 
 const text = z.string({ error: 'expected text' }).min(1, 'must not be empty')
 const flag = z.boolean({ error: 'expected true or false' })
-const whole = (least: number, most: number) =>
+const whole = (least: number, most: number, unit = '') =>
   z
     .number({ error: 'expected a number' })
-    .int('expected a whole number')
-    .min(least, `must be at least ${least}`)
-    .max(most, `must be at most ${most}`)
+    .int(`expected a whole number${unit && ` of ${unit}`}`)
+    .min(least, `must be at least ${least} ${unit}`.trim())
+    .max(most, `must be at most ${most} ${unit}`.trim())
 const section = <T extends z.core.$ZodLooseShape>(settings: T) =>
   z.strictObject(settings, { error: 'expected settings below it, one a line' })
 const listOf = <T extends z.ZodType>(item: T, what: string) =>
@@ -26,7 +26,7 @@ const oneOf = <const T extends readonly string[]>(values: T) =>
   z.enum(values, { error: `expected ${values.join(', ').replace(/, ([^,]*)$/, ' or $1')}` })
 
 const duration = text
-  .refine((typed) => parseDuration(typed) !== undefined, 'not a duration')
+  .refine((typed) => parseDuration(typed) !== undefined, 'not a duration with its unit')
   .meta({ example: '20m, 4h or 30d' })
 const user = text.refine(isUserName, 'not a user name').meta({ example: 'dev' })
 /** Names that become steps, tabs and host names. */
@@ -52,12 +52,12 @@ const platform = section({
   /** `auto`: the storage for containers with the most free space. */
   storage: text.regex(/^[a-zA-Z][\w.-]{0,99}$/, 'not a storage name').default('auto'),
   /** GiB. */
-  disk: inUnit('GiB', whole(1, 65_536)).default(8),
+  disk: inUnit('GiB', whole(1, 65_536, 'GiB')).default(8),
   cores: whole(1, 512).default(2),
   /** MiB. */
-  memory: inUnit('MiB', whole(64, 16_777_216)).default(2048),
+  memory: inUnit('MiB', whole(64, 16_777_216, 'MiB')).default(2048),
   /** MiB. */
-  swap: inUnit('MiB', whole(0, 16_777_216)).default(512),
+  swap: inUnit('MiB', whole(0, 16_777_216, 'MiB')).default(512),
   unprivileged: flag.default(true),
   features: listOf(oneOf(['nesting', 'keyctl', 'fuse', 'mknod']), 'features')
     .default(['nesting'])

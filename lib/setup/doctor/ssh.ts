@@ -21,7 +21,7 @@ export const checkSsh = async (config: Config, clock: Clock): Promise<Finding[]>
       warn(
         'ssh',
         'There is no SSH key, so temperatures, commands and terminals do not work.',
-        'Create one with ./jarvis setup. Or run ssh-keygen -t ed25519 -f secrets/ssh_key and add this to jarvis.yaml: ssh: { keyFile: secrets/ssh_key }',
+        'Create one at /settings/ssh. Or run ssh-keygen -t ed25519 -f secrets/ssh_key and add this to jarvis.yaml: ssh: { keyFile: secrets/ssh_key }',
       ),
     ]
   if (!existsSync(databaseFile(config)))

@@ -27,7 +27,12 @@ export const keyOfEnvironment = (name: string): string => keyOf('environment', n
 /** Throws `conflict` if this server has no environments. */
 export const environmentsOf = ({ environments }: ToolContext): Environments => {
   if (environments) return environments
-  throw refusal('environments', 'conflict', 'Environments need an SSH key.', 'Run ./jarvis setup.')
+  throw refusal(
+    'environments',
+    'conflict',
+    'Environments need an SSH key.',
+    'Create one at /settings/ssh.',
+  )
 }
 
 /** What an action touches: its container, or nothing yet. */

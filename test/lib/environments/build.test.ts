@@ -133,6 +133,8 @@ builds('a plan that fits nowhere says why', async ({ t }) => {
   }
   await reject({ template: 'debian-99' }, /no template debian-99/)
   await reject({ node: 'nowhere' }, /there is no node nowhere/)
+  await reject({ node: 'agnet1' }, /did you mean agent1\?$/)
+  await reject({ node: 'AGENT1', storage: 'nowhere' }, /environment: agent1: /)
   await reject({ template: 'debian-12', storage: 'nowhere' }, /no storage nowhere/)
   assert.is(lab.world.guests.filter((g) => g.keys !== undefined).length, 0)
 })

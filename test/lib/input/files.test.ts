@@ -56,6 +56,21 @@ const refusal = (content: string): string => {
   throw new Error(`it was taken: ${content}`)
 }
 
+files('jarvis.yml is a configuration, and does not start the demo', () => {
+  const file = put('jarvis.yml', GOOD)
+  const config = loadConfig({ root: data, env: {} })
+  assert.equal([config.mode, config.file], ['real', file])
+})
+
+files('mistakes of an environment come by line, and name the unit or the comma', () => {
+  const resolve = (text: string) => () => createEnvironmentFiles({ data }).resolve('a', text)
+  assert.throws(
+    resolve('lifetime: 30\nplatform:\n  memory: 2\n  disk: 512M'),
+    /line 1: .* with its unit; line 3: .* 64 MiB; line 4: .* whole number of GiB/,
+  )
+  assert.throws(resolve('platform: { memory: 1,5G }'), /a comma ends a value/)
+})
+
 files('jarvis.yaml means the same however it was saved or copied', () => {
   const expected = load(GOOD)
   for (const content of [
