@@ -160,7 +160,7 @@ create() {
   id=ct$vmid-$(openssl rand -hex 3)
   # systemd needs nesting to confine the service. The tag protects it from every Jarvis.
   run pct create "$vmid" "$template" --hostname "${hostname:-jarvis}" --unprivileged 1 --features nesting=1 \
-    --cores 1 --memory 1024 --rootfs "$storage:4" --net0 "$net" --onboot 1 --timezone host \
+    --cores 1 --memory 1024 --rootfs "$storage:4" --net0 "$net" --onboot 1 --start 1 --timezone host \
     --tags jarvis-protected --description "jarvis-install=$id unfinished"
 }
 
