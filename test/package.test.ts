@@ -55,6 +55,7 @@ packaged('it holds no tests and no sources, and unpacks to less than 80 MB', asy
     files.filter((file) => /^package\/(test|bench|lib|cli|data)\//.test(file)),
     [],
   )
+  assert.match(await sh('package/install.sh --help'), 'install.sh PACKAGE')
   assert.ok(Number.parseInt(await sh('du -sm package'), 10) < 80)
   assert.match(await sh('grep -A3 "==== hono" package/dist/LICENCES.txt'), 'MIT')
 })
@@ -144,8 +145,17 @@ const state = async () => {
   return [status.version, /grafana|migrated/.exec(await inside('jarvis token list'))?.[0]]
 }
 
-service('the unit runs, and its set-up page answers', async () => {
+service('a full disk is named, and nothing is installed', async () => {
   system = await bootSystem(folder)
+  const versions = '/usr/local/lib/jarvis'
+  await inside(`mkdir -p ${versions}; mount -t tmpfs -o size=1m tmpfs ${versions}`)
+  const { said } = await system.sh(
+    `/mnt/package/jarvis service install; ls ${versions}; umount ${versions}`,
+  )
+  assert.match(said, /is full\. Nothing was changed\.\s+Free 200 MB there, and try again\.\s*$/)
+})
+
+service('the unit runs, and its set-up page answers', async () => {
   assert.match(
     await inside('/mnt/package/jarvis service install'),
     /first visit: http\S+\/welcome\?code=/,
