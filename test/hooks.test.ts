@@ -21,7 +21,7 @@ test('a before hook that fails says why, and passes no test', async () => {
     const { stdout } = spawnSync(process.execPath, [join(folder, 'built/a.js')], {
       encoding: 'utf8',
     })
-    assert.match(stdout, 'The before hook failed: Error: sshd did not start')
+    assert.match(stdout, 'A hook failed: Error: sshd did not start')
     assert.match(stdout, /Total: +1\s+Passed: +0/)
   } finally {
     rmSync(folder, { recursive: true })
