@@ -14,30 +14,24 @@ import type { Events } from '../events/types.ts'
 import type { Incident } from '../incidents/store.ts'
 import { listenForAccess } from './access-alerts.ts'
 import { type Channel, createChannelStore, type NewChannel } from './channel-store.ts'
-import { createMail } from './channels/mail.ts'
-import { ntfy } from './channels/ntfy.ts'
-import { createPush, type PushKeys, type PushOptions } from './channels/push.ts'
-import { telegram } from './channels/telegram.ts'
-import { webhook } from './channels/webhook.ts'
+import { mistakeIn } from './channels/registry.ts'
 import { createDelivery } from './deliver.ts'
 import { type FullDiskOptions, listenForFullDisk } from './full-disk.ts'
 import { createIncidentAlerts, type IncidentAlertsOptions, type Queue } from './incident-alerts.ts'
 import { maskedMessage } from './masked-message.ts'
-import { putTopicsAway, type StoreSecret, topicNameOf } from './ntfy-topics.ts'
 import { missedOrderMessage } from './order-alert.ts'
 import { type Alert, createOutbox } from './outbox.ts'
 import { afterQuietHours, type QuietHours } from './quiet-hours.ts'
-import { createStopLinks, type StopLinks } from './stop-links.ts'
 import {
-  type ChannelKind,
-  type ChannelType,
-  DeliveryError,
-  type Message,
-  type Topic,
-} from './types.ts'
+  putSecretFieldsAway,
+  type StoreSecret,
+  secretFieldsOf,
+  secretNameOf,
+} from './secret-fields.ts'
+import { createStopLinks, type StopLinks } from './stop-links.ts'
+import type { ChannelServices, Message, PushKeys, Topic } from './types.ts'
 
 export type Alerts = {
-  types: Record<ChannelKind, ChannelType>
   channels(): Channel[]
   find(id: number): Channel | undefined
   /** Throws `invalid` or `conflict`. */
@@ -86,12 +80,12 @@ export type AlertsOptions = Pick<
   timeZone: string
   problems?: FullDiskOptions['problems']
   secret(name: string, usedBy: string): string | undefined
-  /** Without it, topics of ntfy stay in the database. */
+  /** Without it, secret fields stay in the database. */
   storeSecret?: StoreSecret
   /** A message as an HTML mail. `base`: the address of Jarvis, for links. */
   mailHtml(message: Message, base: string | undefined): string
   /** For push services with their own authority. */
-  pushAgent?: PushOptions['agent']
+  pushAgent?: ChannelServices['pushAgent']
 }
 
 /** So long after a start, the poll has told which incidents are over. */
@@ -100,9 +94,6 @@ const KEEP_MS = days(90)
 
 /** The name of the key pair for push messages in the secret store: `PushKeys` as JSON. */
 export const PUSH_KEYS = 'push-keys'
-
-/** The name of a channel's secret in the secret store. */
-export const secretNameOf = ({ id }: Pick<Channel, 'id'>): string => `alert-${id}`
 
 export const createAlerts = (options: AlertsOptions): Alerts => {
   const { db, clock, bus, timeZone, findIncident } = options
@@ -113,13 +104,6 @@ export const createAlerts = (options: AlertsOptions): Alerts => {
     const stored = options.secret(PUSH_KEYS, 'alert: notifications')
     return stored === undefined ? undefined : (JSON.parse(stored) as PushKeys)
   }
-  const types = {
-    push: createPush({ keys: pushKeys, agent: options.pushAgent }),
-    mail: createMail((message) => options.mailHtml(message, base)),
-    ntfy,
-    telegram,
-    webhook,
-  }
   const store = createChannelStore(options)
   /** No alarm leaves while its problem is gone: either it returns, or the recovery is sent. */
   const mustWait = (id: number, topic: Topic) => {
@@ -129,15 +113,18 @@ export const createAlerts = (options: AlertsOptions): Alerts => {
     return (isGone && topic !== 'over') || options.isOnHold?.(incident) === true
   }
   const outbox = createOutbox({ db, clock, mustWait })
-  const secretOf = (channel: Pick<Channel, 'id' | 'name'>) =>
-    options.secret(secretNameOf(channel), `alert: ${channel.name}`)
-  const withTopic = (channel: Channel, settings = channel.settings): Channel['settings'] => {
-    if (channel.kind !== 'ntfy' || settings.topic) return settings
-    const topic =
-      channel.settings.topic ?? options.secret(topicNameOf(channel), `alert: ${channel.name}`)
-    return topic ? { ...settings, topic } : settings
+  const secretOf = (channel: Pick<Channel, 'id' | 'name'>, field?: string) =>
+    options.secret(secretNameOf(channel, field), `alert: ${channel.name}`)
+  const withSecretFields = (channel: Channel, settings = channel.settings): Channel['settings'] => {
+    const all = { ...settings }
+    for (const { name } of secretFieldsOf(channel)) {
+      const value = settings[name] || (channel.settings[name] ?? secretOf(channel, name))
+      if (value) all[name] = value
+    }
+    return all
   }
-  const hideTopics = () => options.storeSecret && putTopicsAway(store, options.storeSecret)
+  const hideSecretFields = () =>
+    options.storeSecret && putSecretFieldsAway(store, options.storeSecret)
   const stopLinks = createStopLinks(options)
   const stopUrl = () =>
     unlessFull(
@@ -148,13 +135,13 @@ export const createAlerts = (options: AlertsOptions): Alerts => {
     ...options,
     channels: store,
     outbox,
-    types,
-    secretOf,
-    settingsOf(channel) {
-      const settings = withTopic(channel)
-      if (channel.kind !== 'ntfy' || settings.topic) return settings
-      throw new DeliveryError('Its topic is not in the secret store. Enter it again.', true)
+    services: {
+      mailHtml: (message) => options.mailHtml(message, base),
+      pushKeys,
+      pushAgent: options.pushAgent,
     },
+    secretOf,
+    settingsOf: withSecretFields,
     stopUrl,
     aboutIncident(id) {
       const { kind, object } = findIncident(id) ?? {}
@@ -233,31 +220,30 @@ export const createAlerts = (options: AlertsOptions): Alerts => {
   ]
   let stopListening: (() => void)[] = []
 
-  const demandGood = (kind: ChannelKind, settings: Channel['settings']) => {
-    const mistake = types[kind].check(settings)
+  const demandGood = (kind: string, settings: Channel['settings']) => {
+    const mistake = mistakeIn(kind, settings)
     if (mistake) throw new AppError('invalid', mistake, { details: { field: 'settings' } })
   }
 
   return {
-    types,
     channels: store.list,
     find: store.find,
     add(channel, by) {
       demandGood(channel.kind, channel.settings)
       return db.tx(() => {
         const { id } = store.add(channel, by)
-        hideTopics()
+        hideSecretFields()
         return store.find(id)!
       })
     },
-    mistakeIn: (channel, settings) => types[channel.kind].check(withTopic(channel, settings)),
+    mistakeIn: (channel, settings) => mistakeIn(channel.kind, withSecretFields(channel, settings)),
     update(id, change) {
       const channel = store.find(id)
       if (!channel) throw new AppError('not-found', 'There is no such channel.')
-      if (change.settings) demandGood(channel.kind, withTopic(channel, change.settings))
+      if (change.settings) demandGood(channel.kind, withSecretFields(channel, change.settings))
       db.tx(() => {
         store.update(id, change)
-        hideTopics()
+        hideSecretFields()
       })
       delivery.wake()
     },
@@ -306,9 +292,9 @@ export const createAlerts = (options: AlertsOptions): Alerts => {
       base = ((isGuess && setting<string>('address')) || address).replace(/\/+$/, '')
       stopListening = listen()
       try {
-        hideTopics()
+        hideSecretFields()
       } catch (error) {
-        options.log.warn('alerts: a topic stays in the database', { why: messageOf(error) })
+        options.log.warn('alerts: a secret stays in the database', { why: messageOf(error) })
       }
       unlessFull(
         () => outbox.resume(clock.now() + START_MS),

@@ -3,11 +3,12 @@ import { type Clock, hours } from '../base/clock.ts'
 import { AppError } from '../base/errors.ts'
 import type { Db } from '../db/db.ts'
 import type { OwnFailure } from '../incidents/types.ts'
-import type { ChannelKind, ChannelSettings, Topic } from './types.ts'
+import type { ChannelSettings, Topic } from './types.ts'
 
 export type Channel = {
   id: number
-  kind: ChannelKind
+  /** May be one that this version does not know. */
+  kind: string
   name: string
   settings: ChannelSettings
   topics: Topic[]

@@ -3,27 +3,22 @@
 import { type Clock, hours, minutes, seconds } from '../base/clock.ts'
 import { messageOf } from '../base/errors.ts'
 import type { Log } from '../base/log.ts'
-import { withoutSecrets } from '../base/mask/mask.ts'
 import { type Bundle, bundlesOf } from './bundles.ts'
 import type { Channel, ChannelStore } from './channel-store.ts'
+import { typeOf, unknownKind } from './channels/registry.ts'
+import { sendBy } from './channels/send.ts'
 import { maskedMessage } from './masked-message.ts'
 import type { Alert, Outbox } from './outbox.ts'
-import {
-  type ChannelKind,
-  type ChannelType,
-  DeliveryError,
-  type Message,
-  PartialDelivery,
-} from './types.ts'
+import { type ChannelServices, DeliveryError, type Message, PartialDelivery } from './types.ts'
 
 export type DeliverOptions = {
   clock: Clock
   log: Log
   channels: ChannelStore
   outbox: Outbox
-  types: Record<ChannelKind, ChannelType>
+  services: ChannelServices
   secretOf(channel: Pick<Channel, 'id' | 'name'>): string | undefined
-  /** With those that are in the secret store. Throws `DeliveryError` if one is missing. */
+  /** With those that are in the secret store. */
   settingsOf(channel: Channel): Channel['settings']
   /** A new link that presses STOP. */
   stopUrl(): string | undefined
@@ -46,21 +41,19 @@ export type Delivery = {
 }
 
 export const createDelivery = (options: DeliverOptions): Delivery => {
-  const { clock, log, channels, outbox, types, secretOf, stopUrl } = options
+  const { clock, log, channels, outbox, services, secretOf, stopUrl } = options
   const busy = new Map<number, Promise<void>>()
   let cancel: (() => void) | undefined
   let stopped = false
   let isWoken = false
 
   const sendNow = async (channel: Channel, message: Message) => {
-    const type = types[channel.kind]
+    const type = typeOf(channel.kind)
+    if (!type) throw new DeliveryError(unknownKind(channel.kind), true)
     const mayStop = type.isPrivate && (message.topic === 'critical' || message.topic === 'approval')
     const sent = maskedMessage(mayStop ? { ...message, stopUrl: stopUrl() } : message)
-    const secret = secretOf(channel)
-    await type.send(sent, options.settingsOf(channel), secret).catch((error: unknown) => {
-      if (error instanceof Error) error.message = withoutSecrets(error.message, [secret])
-      throw error
-    })
+    const settings = options.settingsOf(channel)
+    await sendBy(type, sent, { ...services, settings, secret: secretOf(channel) })
   }
 
   const deliver = async (channel: Channel, { message, alerts }: Bundle) => {

@@ -1,25 +1,28 @@
-/** Channels that cannot send because their secret is gone, as after restoring a backup without secrets. */
+/** Channels that cannot send because their kind is unknown or their secret is gone, as after restoring a backup without secrets. */
 import type { Db } from '../db/db.ts'
-import { PUSH_KEYS, secretNameOf } from './alerts.ts'
+import { PUSH_KEYS } from './alerts.ts'
 import { type Channel, createChannelStore } from './channel-store.ts'
-import { topicNameOf } from './ntfy-topics.ts'
+import { typeOf, unknownKind } from './channels/registry.ts'
+import { secretFieldsOf, secretNameOf } from './secret-fields.ts'
 
 type HasSecret = (name: string) => boolean
 
 /** What is missing, as a sentence with the next step; undefined if nothing is. */
 export const missingSecretOf = (channel: Channel, has: HasSecret): string | undefined => {
   const { kind, settings } = channel
+  const type = typeOf(kind)
+  if (!type) return unknownKind(kind)
   const hasOwn = has(secretNameOf(channel))
   if (kind === 'push')
     return hasOwn && has(PUSH_KEYS)
       ? undefined
       : 'Its subscription is missing. Remove it, and set up that device again.'
-  const missing = {
-    mail: settings.user && !hasOwn && 'password',
-    ntfy: !settings.topic && !has(topicNameOf(channel)) && 'topic',
-    telegram: !hasOwn && 'token',
-    webhook: !hasOwn && 'address',
-  }[kind]
+  const { noun, isOptional, isNeededWith } = type.secret ?? {}
+  const needsOwn = isNeededWith ? settings[isNeededWith] : !isOptional
+  const field = secretFieldsOf(channel).find(
+    (one) => !one.isOptional && !settings[one.name] && !has(secretNameOf(channel, one.name)),
+  )
+  const missing = field?.label.toLowerCase() ?? (needsOwn && !hasOwn && noun)
   return missing ? `Its ${missing} is missing. Enter it again.` : undefined
 }
 

@@ -1,4 +1,5 @@
 /** Messages to people outside of the pages, and where they go. Times in ms since 1970. */
+import type { Agent } from 'node:https'
 import type { ProblemSeverity } from '../incidents/types.ts'
 
 /**
@@ -17,12 +18,6 @@ export const topics = [
   'failure',
 ] as const
 export type Topic = (typeof topics)[number]
-
-/** What a new channel gets. Other warnings are in the daily report; summaries are long, so they go by mail. */
-export const firstTopics = (kind: ChannelKind): Topic[] => [
-  ...(['critical', 'failure', 'over', 'approval', 'report'] as const),
-  ...(kind === 'mail' ? (['session', 'projects'] as const) : []),
-]
 
 /** Texts may contain names from the cluster: untrusted, without control characters. */
 export type Message = {
@@ -47,35 +42,85 @@ export type Message = {
   parts?: readonly Message[] | undefined
 }
 
-export const channelKinds = ['push', 'mail', 'ntfy', 'telegram', 'webhook'] as const
-export type ChannelKind = (typeof channelKinds)[number]
-
 /** Settings of a channel by field name, without secrets. */
 export type ChannelSettings = Record<string, string>
 
+/** Why a value cannot work, as a sentence with the next step. */
+type Check = (value: string) => string | undefined
+
 export type ChannelField = {
+  /** In forms, JSON and stored settings. Not `kind`, `name`, `secret` or `password`. */
   name: string
   label: string
   example: string
+  /** In characters; 200 unless it is given. */
+  maxLength?: number
   isOptional?: boolean
   /** It is stored like the secret of the channel, and never shown again. */
   isSecret?: boolean
+  /** The list of channels shows it in place of the title. */
+  isRecipient?: boolean
+  /** An optional field is checked only if it is filled in. */
+  check?: Check
 }
 
-/** How one kind of channel works. */
+/** The field `secret` of the form. */
+export type ChannelSecret = {
+  label: string
+  /** For `Its token is missing.` */
+  noun: string
+  isOptional?: boolean
+  /** The field with which an optional secret is needed, as a password is with a user. */
+  isNeededWith?: string
+  check?: Check
+}
+
+/** The key pair with which browsers recognise this server (RFC 8292). */
+export type PushKeys = { publicKey: string; privateKey: string }
+
+/** One POST with JSON. */
+export type Post = {
+  url: string
+  body: unknown
+  headers?: Record<string, string>
+  /** The time that a service asks to wait, in ms, from its answer. */
+  retryAfter?(answer: string): number | undefined
+  /** For answers that mean something else than their status says. Must not repeat the answer. */
+  failureIn?(status: number, answer: string): DeliveryError | undefined
+}
+
+/** What Jarvis gives to every channel. */
+export type ChannelServices = {
+  /** A message for mail programs. */
+  mailHtml(message: Message): string
+  pushKeys(): PushKeys | undefined
+  /** For push services with their own authority. */
+  pushAgent?: Agent | undefined
+}
+
+export type Sending = ChannelServices & {
+  /** With the secret fields. */
+  settings: ChannelSettings
+  secret: string | undefined
+  /** Throws `DeliveryError`, in which the secrets of the channel are masked. */
+  post(post: Post): Promise<void>
+}
+
+/** All about one kind of channel. Each is listed in `channels/registry.ts`. */
 export type ChannelType = {
+  /** Stored with each channel, so it never changes. */
+  kind: string
   title: string
+  /** What it is good for, in a few words after the title. */
+  hint: string
   fields: readonly ChannelField[]
-  /** What the secret of the channel is, if it has one. */
-  secret?: { label: string; isOptional: boolean } | undefined
+  secret?: ChannelSecret
   /** Nobody else reads its messages, so that they may have a link that presses STOP. */
   isPrivate?: boolean
-  /** Why the settings cannot work, as a sentence. */
-  check(settings: ChannelSettings): string | undefined
-  /** The same for the secret. */
-  checkSecret?(secret: string): string | undefined
+  /** A new channel also gets summaries and projects. */
+  takesLongMessages?: boolean
   /** Sends one message. Throws `DeliveryError`. */
-  send(message: Message, settings: ChannelSettings, secret: string | undefined): Promise<void>
+  send(message: Message, sending: Sending): Promise<void>
 }
 
 /** `isFinal`: trying again cannot help until somebody changes the settings. */

@@ -1,16 +1,10 @@
 /** `/settings/alerts`: channels, topics and quiet hours. Only a person with the password changes them. */
 
 import * as z from 'zod'
-import { secretNameOf } from '../../lib/alerts/alerts.ts'
+import { channelTypes, firstTopics, typeOf } from '../../lib/alerts/channels/registry.ts'
 import { missingSecretOf } from '../../lib/alerts/missing-secrets.ts'
-import { topicNameOf } from '../../lib/alerts/ntfy-topics.ts'
-import {
-  type ChannelSettings,
-  channelKinds,
-  firstTopics,
-  type Topic,
-  topics,
-} from '../../lib/alerts/types.ts'
+import { isSecretOf, secretNameOf } from '../../lib/alerts/secret-fields.ts'
+import { type ChannelSettings, type Topic, topics } from '../../lib/alerts/types.ts'
 import { AppError, errorText, toAppError } from '../../lib/base/errors.ts'
 import { parseTimeOfDay } from '../../lib/base/input/values.ts'
 import { paths } from '../../lib/base/urls.ts'
@@ -51,7 +45,7 @@ const modelOf = async (
   return {
     now: clock.now(),
     timeZone: config.timeZone,
-    types: alerts.types,
+    types: channelTypes,
     channels,
     withSecret: new Set(channels.filter((c) => secrets?.has(secretNameOf(c))).map((c) => c.id)),
     quiet: alerts.quietHours(),
@@ -118,23 +112,10 @@ const rememberAddress = (c: Ctx, app: AppContext) =>
 
 const ownForm = (path: string) => `channel-${path.split('/').at(3)}`
 
-/** The fields of every kind of channel; each takes its own. */
-const channelFields = {
-  kind: z.enum(channelKinds),
-  server: maybe(200),
-  topic: maybe(64),
-  user: maybe(200),
-  from: maybe(200),
-  to: maybe(500),
-  chat: maybe(100),
-  secret: maybe(2000),
-  password: text(1024),
-}
-
 type Fields = { [name: string]: unknown }
-const settingsIn = ({ alerts }: AppContext, kind: (typeof channelKinds)[number], body: Fields) =>
+const settingsIn = (kind: string, body: Fields) =>
   Object.fromEntries(
-    alerts.types[kind].fields
+    (typeOf(kind)?.fields ?? [])
       .map(({ name }) => [name, String(body[name] ?? '').trim()])
       .filter(([, value]) => value !== ''),
   ) as ChannelSettings
@@ -144,15 +125,16 @@ export const add = route(
     ...change,
     path: paths.alerts(),
     summary: 'Adds a channel. Critical problems, failures and approvals are sent there at first.',
-    body: () => z.strictObject({ ...channelFields, name: text(60).pipe(z.string().trim().min(1)) }),
+    body: () =>
+      z.strictObject({ ...schemas.channelFields(), name: text(60).pipe(z.string().trim().min(1)) }),
     again: again(() => 'new'),
   },
   async ({ c, caller, body, done }, app) => {
     await demandPassword(c, app, body.password)
     const { kind, name, secret } = body
-    const mistake = app.alerts.types[kind].checkSecret?.(secret ?? '')
+    const settings = settingsIn(kind, body)
+    const mistake = typeOf(kind)?.secret?.check?.(secret ?? '')
     if (mistake) throw new AppError('invalid', mistake)
-    const settings = settingsIn(app, kind, body)
     const channel = app.alerts.add({ kind, name, settings, topics: firstTopics(kind) }, caller.name)
     if (secret) app.secrets?.set(secretNameOf(channel), secret, caller.name)
     rememberAddress(c, app)
@@ -174,14 +156,14 @@ export const save = route(
     path: paths.alertChannel(':id'),
     summary: 'Changes a channel. The old recipients are told.',
     params: id,
-    body: () => z.strictObject(channelFields),
+    body: () => z.strictObject(schemas.channelFields()),
     again: again(ownForm),
   },
   async ({ c, caller, params, body, done }, app) => {
     await demandPassword(c, app, body.password)
     const channel = channelIn(app, params.id)
-    const settings = settingsIn(app, channel.kind, body)
-    const { checkSecret } = app.alerts.types[channel.kind]
+    const settings = settingsIn(channel.kind, body)
+    const checkSecret = typeOf(channel.kind)?.secret?.check
     const mistake =
       app.alerts.mistakeIn(channel, settings) ?? (body.secret && checkSecret?.(body.secret))
     if (mistake) throw new AppError('invalid', mistake)
@@ -275,8 +257,8 @@ export const remove = route(
     const channel = channelIn(app, params.id)
     await tellOldPlace(app, channel.id, `${caller.name} sends no more alerts here`)
     app.alerts.remove(channel.id)
-    for (const name of [secretNameOf(channel), topicNameOf(channel)])
-      if (app.secrets?.has(name)) app.secrets.remove(name)
+    for (const { name, stored } of app.secrets?.list() ?? [])
+      if (stored && isSecretOf(channel, name)) app.secrets?.remove(name)
     record(c, app, 'alert-channel.remove', 'done', { name: channel.name })
     return done(...(await redirectBack(c, app, 'removed')))
   },

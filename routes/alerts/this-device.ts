@@ -1,7 +1,7 @@
 /** What the page needs to add the browser that shows it as a channel. */
 
 import { PUSH_KEYS } from '../../lib/alerts/alerts.ts'
-import type { PushKeys } from '../../lib/alerts/channels/push.ts'
+import type { PushKeys } from '../../lib/alerts/types.ts'
 import { browserName } from '../../lib/auth/sessions.ts'
 import { exportsOf } from '../../lib/base/exports-of.ts'
 import type { ThisDevice } from '../../views/alerts/this-device.ts'

@@ -3,7 +3,7 @@ import { join } from 'node:path'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { createChannelStore } from '../../lib/alerts/channel-store.ts'
-import { putTopicsAway } from '../../lib/alerts/ntfy-topics.ts'
+import { putSecretFieldsAway } from '../../lib/alerts/secret-fields.ts'
 import { createAuditLog } from '../../lib/audit/audit-log.ts'
 import { hashOf, NO_HASH } from '../../lib/audit/chain.ts'
 import { openDb } from '../../lib/db/db.ts'
@@ -30,7 +30,7 @@ old('errors of channels are forgotten, and topics move to the secret store', asy
   assert.is(channels.find(1)!.error, 'Send a test to see the reason.')
   assert.equal(db.all('select state, error from alerts'), [{ state: 'waiting', error: null }])
   const stored: string[][] = []
-  putTopicsAway(channels, (...secret) => void stored.push(secret))
+  putSecretFieldsAway(channels, (...secret) => void stored.push(secret))
   assert.equal(stored, [['alert-1-topic', 'hunter2', 'alice']])
   assert.equal(channels.find(1)!.settings, { server: settings.server })
   db.close()

@@ -19,12 +19,16 @@ export const openEchoServers = async () => {
         .end(JSON.stringify({ issuer: url, authorization_endpoint: url, token_endpoint: url }))
     if (request.url === '/health') return response.end()
     const body = await text(request)
-    const { authorization = '', 'x-api-key': key = '' } = request.headers
+    const { authorization = '' } = request.headers
+    const key = request.headers['x-api-key'] ?? request.headers['x-gotify-key']
     // Without the names of headers, by which a pattern would find them.
     const credential = authorization.replace(/^\w+ |^PVE.*=/, '')
     const decoded = authorization.startsWith('Basic ') ? atob(credential) : ''
     const topic = /"topic":"([^"]*)"/.exec(body)?.[1]
-    const message = [topic, key, decoded, request.url, credential].filter(Boolean).join(' ')
+    const pushover = /"token":"(\w*)","user":"(\w*)"/.exec(body)?.slice(1) ?? []
+    const message = [topic, ...pushover, key, decoded, request.url, credential]
+      .filter(Boolean)
+      .join(' ')
     echoes.push(message)
     bodies.push(body)
     const error = body.includes('grant_type') ? 'invalid_request' : { message }

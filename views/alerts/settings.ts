@@ -3,7 +3,7 @@ import { html } from 'hono/html'
 import type { Channel } from '../../lib/alerts/channel-store.ts'
 import type { Alert } from '../../lib/alerts/outbox.ts'
 import type { QuietHours } from '../../lib/alerts/quiet-hours.ts'
-import type { ChannelKind, ChannelType, Topic } from '../../lib/alerts/types.ts'
+import type { ChannelType, Topic } from '../../lib/alerts/types.ts'
 import { age, count } from '../../lib/base/format.ts'
 import { minuteText } from '../../lib/base/time-window.ts'
 import { paths } from '../../lib/base/urls.ts'
@@ -21,7 +21,7 @@ import { deviceForm, type ThisDevice } from './this-device.ts'
 export type AlertsPage = {
   now: number
   timeZone: string
-  types: Record<ChannelKind, ChannelType>
+  types: readonly ChannelType[]
   channels: readonly Channel[]
   /** Names of channels whose secret is stored. */
   withSecret: ReadonlySet<number>
@@ -73,49 +73,43 @@ const waysBlock = (m: AlertsPage): Html =>
     'Notification channels',
     html`<p class="note">${sentenceOf(m)}</p>
 ${m.channels.map((c) => channelRow(c, m))}
-${(Object.keys(m.types) as ChannelKind[]).map((kind) => newRow(kind, m))}`,
+${m.types.map((type) => newRow(type, m))}`,
   )
 
 const channelRow = (c: Channel, m: AlertsPage): Html => {
-  const type = m.types[c.kind]
+  const type = m.types.find(({ kind }) => kind === c.kind)
   const form = `channel-${c.id}`
   const isOpen = m.fault?.form === form || m.added === c.id
-  const isEditable = c.kind !== 'push'
+  const isEditable = type !== undefined && c.kind !== 'push'
+  const recipient = type?.fields.find(({ isRecipient }) => isRecipient)
+  const values = m.fault?.form === form && m.typed?.kind ? m.typed : c.settings
   const fails = c.failingSince !== undefined
   return html`<details class="way" id="${form}"${isOpen ? ' open' : ''}><summary>${glyph(fails ? 'failed' : 'proven', fails ? 'fails' : 'set up')}<b>${shown(c.name)}</b>
-<span>${shown(c.settings.to ?? c.settings.chat ?? type.title)}${fails ? html` <strong class="crit">fails</strong>` : ''}</span><span class="btn">Test and edit</span></summary>
+<span>${shown((recipient && c.settings[recipient.name]) ?? type?.title ?? c.kind)}${fails ? html` <strong class="crit">fails</strong>` : ''}</span><span class="btn">Test and edit</span></summary>
 ${fails && m.fault?.form !== form ? html`<p class="mistake">Fails since ${moment(c.failingSince!, m)}: ${shown(c.error)}</p>` : ''}${faultOf(m, form)}
 <div class="steps"><form method="post" action="${paths.alertTest(c.id)}">${button({ text: 'Send a test', kind: 'primary' })}</form></div>
-<form class="fields" method="post" action="${paths.alertChannel(c.id)}">${isEditable ? fieldsOf(c.kind, type, form, c.settings, { isEdited: true, hasSecret: m.withSecret.has(c.id) }) : ''}
+<form class="fields" method="post" action="${paths.alertChannel(c.id)}">${isEditable ? fieldsOf(type, form, values, { isEdited: true, hasSecret: m.withSecret.has(c.id) }) : ''}
 ${passwordField(form)}<div class="steps">${isEditable ? button({ text: 'Save' }) : ''}<button class="btn" formaction="${paths.alertRemoval(c.id)}" aria-label="Remove ${shown(c.name)}">Remove</button></div></form>
 <p class="note">Added by ${shown(c.madeBy)}. The old recipient is told of a change.</p></details>
 `
 }
 
 /** A kind of channel that can be set up. */
-const newRow = (kind: ChannelKind, m: AlertsPage): Html => {
-  const type = m.types[kind]
+const newRow = (type: ChannelType, m: AlertsPage): Html => {
+  const { kind } = type
   const form = `new-${kind}`
-  const isOpen = m.typed?.kind === kind
+  const isOpen = m.fault?.form === 'new' && m.typed?.kind === kind
   const typed = isOpen ? (m.typed ?? {}) : {}
   return html`<details class="way" id="${form}"${isOpen ? ' open' : ''}><summary>${glyph('off', 'not set up')}<b>${type.title}</b>
-<span>${hints[kind]}</span><span class="btn">Set up</span></summary>
+<span>${type.hint}</span><span class="btn">Set up</span></summary>
 ${isOpen ? faultOf(m, 'new') : ''}${
   kind === 'push'
     ? deviceForm(m.device, passwordField(form))
     : html`<form class="fields" method="post" action="${paths.alerts()}">${field({ id: `${form}-name`, name: 'name', label: 'Name', value: typed.name ?? type.title, required: true })}
-${fieldsOf(kind, type, form, typed)}${passwordField(form)}
+${fieldsOf(type, form, typed)}${passwordField(form)}
 <div class="steps">${button({ text: 'Add', kind: 'primary' })}</div></form>`
 }</details>
 `
-}
-
-const hints: Record<ChannelKind, string> = {
-  push: 'notifications of this browser, also while it is closed',
-  mail: 'any SMTP server; Gmail needs an app password',
-  ntfy: 'push messages on the phone, without an account',
-  telegram: 'takes a bot and two minutes',
-  webhook: 'Discord, Slack, or any address that takes JSON',
 }
 
 /** Which message goes where, as a table of boxes. */
@@ -149,8 +143,7 @@ const secretHint = (example: string, isEdited: boolean): string =>
   isEdited ? 'Leave it empty to keep it.' : `For example ${example}. It is not shown again.`
 
 const fieldsOf = (
-  kind: ChannelKind,
-  { fields, secret }: ChannelType,
+  { kind, fields, secret }: ChannelType,
   form: string,
   values: Readonly<Record<string, string | undefined>>,
   { isEdited = false, hasSecret = false }: { isEdited?: boolean; hasSecret?: boolean } = {},

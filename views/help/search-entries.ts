@@ -36,7 +36,8 @@ const pageKeywords: Record<string, string> = {
   [paths.settings()]: 'profile password sessions logout',
   [paths.loginSettings()]: 'passkeys 2fa totp',
   [paths.machines()]: 'automation level',
-  [paths.alerts()]: 'notifications mail ntfy telegram discord slack webhook push',
+  [paths.alerts()]:
+    'notifications mail ntfy telegram gotify pushover apprise discord slack webhook push',
   [paths.wallKeys()]: 'tablet kiosk qr',
   [paths.https()]: 'certificate tls',
   [paths.appearance()]: 'theme dark light',

@@ -4,24 +4,20 @@ import { seconds } from '../../base/clock.ts'
 import { percentDecoded } from '../../base/mask/forms.ts'
 import { withoutSecrets } from '../../base/mask/mask.ts'
 import { harmless } from '../../base/sanitize.ts'
-import { DeliveryError } from '../types.ts'
+import { DeliveryError, type Post } from '../types.ts'
 
 const TIMEOUT_MS = seconds(10)
 const MAX_BYTES = 20_000
 
-export type Post = {
-  url: string
-  body: unknown
-  headers?: Record<string, string>
-  /** Secrets in the request, which the answer may repeat. */
-  secrets: readonly (string | undefined)[]
-  /** The time that a service asks to wait, in ms, from its answer. */
-  retryAfter?(answer: string): number | undefined
-}
-
-/** Throws `DeliveryError`. Follows no redirects: the address was chosen by a person. */
-export const postJson = async (post: Post): Promise<void> => {
-  const { url, body, headers = {}, secrets, retryAfter } = post
+/**
+ * Throws `DeliveryError`. Follows no redirects: the address was chosen by a person. `secrets`: those in the
+ * request, which the answer may repeat.
+ */
+export const postJson = async (
+  post: Post,
+  secrets: readonly (string | undefined)[],
+): Promise<void> => {
+  const { url, body, headers = {}, retryAfter, failureIn } = post
   const masked = (text: string) => withoutSecrets(text, secrets)
   let answer: Response
   try {
@@ -37,6 +33,8 @@ export const postJson = async (post: Post): Promise<void> => {
     throw new DeliveryError(`${hostOf(url)} cannot be reached: ${masked(reasonOf(cause))}`, false)
   }
   const text = (await answer.text().catch(() => '')).slice(0, MAX_BYTES)
+  const failure = failureIn?.(answer.status, text)
+  if (failure) throw failure
   if (answer.ok) return
   const isFinal = answer.status < 500 && answer.status !== 429 && answer.status !== 408
   const header = Number(answer.headers.get('retry-after'))
@@ -47,6 +45,13 @@ export const postJson = async (post: Post): Promise<void> => {
     isFinal,
     wait,
   )
+}
+
+/** The address of `path` on a server, which may have been copied from a browser with `/#/` at its end. */
+export const below = (server: string, path: string): string => {
+  const url = new URL(server)
+  url.pathname = `${url.pathname.replace(/\/+$/, '')}/${path}`
+  return url.href
 }
 
 /** `fetch` refuses `user:password@` in an address; browsers and curl send it as a header (RFC 7617). */

@@ -13,31 +13,51 @@ import {
   PartialDelivery,
 } from '../types.ts'
 
-export type MailHtml = (message: Message) => string
-
 const HOST = /^([\w.-]+|\[[0-9a-fA-F:]+\])(:\d{1,5})?$/
 const TLS_PORT = 465
 const DEFAULT_PORT = 587
 
-/** `html` renders the message for mail programs; every mail has its plain text too. */
-export const createMail = (html: MailHtml): ChannelType => ({
+/** Every mail has its plain text too. */
+export const mail: ChannelType = {
+  kind: 'mail',
   title: 'Mail',
+  hint: 'any SMTP server; Gmail needs an app password',
   isPrivate: true,
+  takesLongMessages: true,
   fields: [
-    { name: 'server', label: 'SMTP server', example: 'smtp.gmail.com:465' },
+    {
+      name: 'server',
+      label: 'SMTP server',
+      example: 'smtp.gmail.com:465',
+      check: (server) =>
+        HOST.test(server) ? undefined : 'The server is a name with an optional port.',
+    },
     { name: 'user', label: 'User', example: 'anna@example.org', isOptional: true },
-    { name: 'from', label: 'From', example: 'jarvis@example.org' },
-    { name: 'to', label: 'To', example: 'anna@example.org' },
+    {
+      name: 'from',
+      label: 'From',
+      example: 'jarvis@example.org',
+      check: (from) => (parseMailAddress(from) ? undefined : 'From must be a mail address.'),
+    },
+    {
+      name: 'to',
+      label: 'To',
+      example: 'anna@example.org',
+      maxLength: 500,
+      isRecipient: true,
+      check: (to) =>
+        recipientsOf(to).every(parseMailAddress) && to
+          ? undefined
+          : 'To must be one or more mail addresses, separated by commas.',
+    },
   ],
-  secret: { label: 'Password, or the app password of Gmail', isOptional: true },
-  check({ server = '', from = '', to = '' }) {
-    if (!HOST.test(server)) return 'The server is a name with an optional port.'
-    if (!parseMailAddress(from)) return 'From must be a mail address.'
-    return recipientsOf(to).every(parseMailAddress) && to
-      ? undefined
-      : 'To must be one or more mail addresses, separated by commas.'
+  secret: {
+    label: 'Password, or the app password of Gmail',
+    noun: 'password',
+    isOptional: true,
+    isNeededWith: 'user',
   },
-  async send(message, settings, secret) {
+  async send(message, { settings, secret, mailHtml }) {
     const { createTransport } = await import('nodemailer')
     const transport = createTransport(connectionOf(settings, secret))
     try {
@@ -46,7 +66,7 @@ export const createMail = (html: MailHtml): ChannelType => ({
         to: recipientsOf(settings.to!),
         subject: message.subject,
         text: textOf(message),
-        html: message.html ?? html(message),
+        html: message.html ?? mailHtml(message),
         ...threadOf(message, settings),
         headers: { 'auto-submitted': 'auto-generated' },
       })
@@ -58,7 +78,7 @@ export const createMail = (html: MailHtml): ChannelType => ({
       transport.close()
     }
   },
-})
+}
 
 /** Mail programs show mails that refer to the same id as one thread (RFC 5322, 3.6.4). */
 const threadOf = ({ incident }: Message, { from }: ChannelSettings) =>

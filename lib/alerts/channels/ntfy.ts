@@ -3,7 +3,7 @@
  * a link to a page with a login and no button that acts.
  */
 import type { ChannelType } from '../types.ts'
-import { postJson, serverMistake } from './http.ts'
+import { serverMistake } from './http.ts'
 
 const priorities = { info: 2, warn: 3, crit: 5 }
 const tags = { info: 'information_source', warn: 'warning', crit: 'rotating_light' }
@@ -11,22 +11,28 @@ const tags = { info: 'information_source', warn: 'warning', crit: 'rotating_ligh
 const MAX_BYTES = 4000
 
 export const ntfy: ChannelType = {
+  kind: 'ntfy',
   title: 'ntfy',
+  hint: 'push messages on the phone, without an account',
   fields: [
-    { name: 'server', label: 'Server', example: 'https://ntfy.sh' },
-    { name: 'topic', label: 'Topic', example: 'home-3f9a1c', isSecret: true },
+    { name: 'server', label: 'Server', example: 'https://ntfy.sh', check: serverMistake },
+    {
+      name: 'topic',
+      label: 'Topic',
+      example: 'home-3f9a1c',
+      maxLength: 64,
+      isSecret: true,
+      check: (topic) =>
+        /^[\w-]{1,64}$/.test(topic) ? undefined : 'A topic has letters, digits, - and _.',
+    },
   ],
-  secret: { label: 'Access token', isOptional: true },
-  check: ({ server, topic = '' }) =>
-    serverMistake(server) ??
-    (/^[\w-]{1,64}$/.test(topic) ? undefined : 'A topic has letters, digits, - and _.'),
-  send: ({ subject, text, severity, topic: about, url }, { server, topic }, secret) =>
-    postJson({
-      url: server!,
-      secrets: [topic, secret],
+  secret: { label: 'Access token', noun: 'token', isOptional: true },
+  send: ({ subject, text, severity, topic: about, url }, { settings, secret, post }) =>
+    post({
+      url: settings.server!,
       headers: secret ? { authorization: `Bearer ${secret}` } : {},
       body: {
-        topic,
+        topic: settings.topic,
         title: subject,
         message: Buffer.from(text).subarray(0, MAX_BYTES).toString('utf8'),
         priority: about === 'over' ? 2 : priorities[severity],

@@ -3,7 +3,6 @@
  * secret of the channel: who has it and the key of this server can send messages to it.
  */
 
-import type { RequestOptions } from 'web-push'
 import * as z from 'zod'
 import { hours, seconds } from '../../base/clock.ts'
 import { messageOf } from '../../base/errors.ts'
@@ -11,15 +10,6 @@ import { exportsOf } from '../../base/exports-of.ts'
 import { withoutSecrets } from '../../base/mask/mask.ts'
 import { harmless } from '../../base/sanitize.ts'
 import { type ChannelType, DeliveryError, type Message } from '../types.ts'
-
-/** The key pair with which browsers recognise this server (RFC 8292). */
-export type PushKeys = { publicKey: string; privateKey: string }
-
-export type PushOptions = {
-  keys(): PushKeys | undefined
-  /** For push services with their own authority. */
-  agent?: RequestOptions['agent']
-}
 
 const subscription = z.object({
   endpoint: z.url({ protocol: /^https$/ }),
@@ -40,17 +30,21 @@ const MAX_TEXT_BYTES = 2500
 /** How long a push service keeps a message for a device that is off. */
 const KEEP_S = hours(24) / 1000
 
-export const createPush = ({ keys, agent }: PushOptions): ChannelType => ({
+export const push: ChannelType = {
+  kind: 'push',
   title: 'This device',
+  hint: 'notifications of this browser, also while it is closed',
   isPrivate: true,
   fields: [],
-  secret: { label: 'Subscription', isOptional: false },
-  check: () => undefined,
-  checkSecret: (secret) =>
-    subscriptionIn(secret) ? undefined : 'This browser sent no address for notifications.',
-  async send(message, _, secret = '') {
+  secret: {
+    label: 'Subscription',
+    noun: 'subscription',
+    check: (secret) =>
+      subscriptionIn(secret) ? undefined : 'This browser sent no address for notifications.',
+  },
+  async send(message, { secret = '', pushKeys, pushAgent: agent }) {
     const to = subscriptionIn(secret)
-    const pair = keys()
+    const pair = pushKeys()
     if (!to || !pair) throw new DeliveryError('The device must be added again.', true)
     const { sendNotification } = exportsOf(await import('web-push'))
     await sendNotification(to, payloadOf(message), {
@@ -63,7 +57,7 @@ export const createPush = ({ keys, agent }: PushOptions): ChannelType => ({
       throw deliveryError(cause)
     })
   },
-})
+}
 
 /**
  * By its tag, a later message about an incident takes the place of the one before. The header `Topic`

@@ -1,30 +1,36 @@
 /** Messages of a Telegram bot (core.telegram.org/bots/api#sendmessage). */
 import { seconds } from '../../base/clock.ts'
 import type { ChannelType } from '../types.ts'
-import { postJson, serverMistake } from './http.ts'
+import { serverMistake } from './http.ts'
 
 const MAX_LENGTH = 4000
 
 export const telegram: ChannelType = {
+  kind: 'telegram',
   title: 'Telegram',
+  hint: 'takes a bot and two minutes',
   fields: [
-    { name: 'chat', label: 'Chat id', example: '123456789' },
+    {
+      name: 'chat',
+      label: 'Chat id',
+      example: '123456789',
+      maxLength: 100,
+      isRecipient: true,
+      check: (chat) =>
+        /^(-?\d{3,20}|@\w{4,64})$/.test(chat) ? undefined : 'A chat id is a number or an @name.',
+    },
     {
       name: 'server',
       label: 'Own Bot API server',
       example: 'http://127.0.0.1:8081',
       isOptional: true,
+      check: serverMistake,
     },
   ],
-  secret: { label: 'Token of the bot', isOptional: false },
-  check({ chat = '', server }) {
-    if (!/^(-?\d{3,20}|@\w{4,64})$/.test(chat)) return 'A chat id is a number or an @name.'
-    return server ? serverMistake(server) : undefined
-  },
-  send: ({ subject, text, url }, { chat, server }, secret = '') =>
-    postJson({
+  secret: { label: 'Token of the bot', noun: 'token' },
+  send: ({ subject, text, url }, { settings: { chat, server }, secret = '', post }) =>
+    post({
       url: `${server || 'https://api.telegram.org'}/bot${secret}/sendMessage`,
-      secrets: [secret],
       // Plain text: names from the cluster must not become markup.
       body: {
         chat_id: chat,

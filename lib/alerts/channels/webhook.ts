@@ -1,19 +1,19 @@
 /** A webhook: Discord and Slack get their own form, every other address gets all fields as JSON. */
 import { randomUUID } from 'node:crypto'
 import type { ChannelType, Message } from '../types.ts'
-import { postJson, urlMistake } from './http.ts'
+import { urlMistake } from './http.ts'
 
 export const webhook: ChannelType = {
+  kind: 'webhook',
   title: 'Webhook',
+  hint: 'Discord, Slack, or any address that takes JSON',
   fields: [],
   // The address itself often contains the key.
-  secret: { label: 'Address', isOptional: false },
-  check: () => undefined,
-  checkSecret: urlMistake,
-  send: async (message, _, url = '') => {
+  secret: { label: 'Address', noun: 'address', check: urlMistake },
+  send: async (message, { secret: url = '', post }) => {
     const mistake = urlMistake(url)
     if (mistake) throw new Error(mistake)
-    await postJson({ url, secrets: [url], body: bodyFor(new URL(url).host, message) })
+    await post({ url, body: bodyFor(new URL(url).host, message) })
   },
 }
 

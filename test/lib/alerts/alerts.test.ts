@@ -6,7 +6,9 @@ import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { type Alerts, createAlerts } from '../../../lib/alerts/alerts.ts'
 import { failingChannels } from '../../../lib/alerts/channel-store.ts'
-import { createMail } from '../../../lib/alerts/channels/mail.ts'
+import { mail } from '../../../lib/alerts/channels/mail.ts'
+import { ntfy } from '../../../lib/alerts/channels/ntfy.ts'
+import { telegram } from '../../../lib/alerts/channels/telegram.ts'
 import { bodyFor } from '../../../lib/alerts/channels/webhook.ts'
 import { afterQuietHours } from '../../../lib/alerts/quiet-hours.ts'
 import { days, hours, minutes, seconds } from '../../../lib/base/clock.ts'
@@ -20,6 +22,7 @@ import { messageMail } from '../../../views/alerts/mail.ts'
 import { type FakeClock, fakeClock } from '../../support/clock.ts'
 import { openTestDb } from '../../support/database.ts'
 import { openMailbox } from '../../support/mailbox.ts'
+import { sendAlert } from '../../support/send-alert.ts'
 import { until } from '../../support/test-jarvis.ts'
 
 type World = {
@@ -321,9 +324,10 @@ alerting(
       onAuth: ({ username: user }, _, done) => done(null, { user }),
     })
     const message = { topic: 'report', severity: 'info', subject: 'over TLS', text: '' } as const
-    await createMail(() => '')
-      .send(message as never, { ...settings, user: 'jarvis' }, 'a password')
-      .finally(close)
+    await sendAlert(mail, message, {
+      settings: { ...settings, user: 'jarvis' },
+      secret: 'a password',
+    }).finally(close)
     assert.is(mails[0]?.subject, 'over TLS')
   },
 )
@@ -337,8 +341,8 @@ alerting('ntfy and Telegram get a message in their own form', async (t) => {
     text: 'Start it.',
     url,
   } as const
-  await t.alerts.types.ntfy.send(message, { server: t.url, topic: 'home' }, undefined)
-  await t.alerts.types.telegram.send(message, { server: t.url, chat: '123' }, '1:a')
+  await sendAlert(ntfy, message, { settings: { server: t.url, topic: 'home' } })
+  await sendAlert(telegram, message, { settings: { server: t.url, chat: '123' }, secret: '1:a' })
   assert.equal(t.got, [
     {
       topic: 'home',

@@ -7,8 +7,9 @@ import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { generateVAPIDKeys } from 'web-push'
 import { createCertificates } from '../../../lab/proxmox/certificates.ts'
-import { createPush } from '../../../lib/alerts/channels/push.ts'
+import { push } from '../../../lib/alerts/channels/push.ts'
 import type { DeliveryError, Message } from '../../../lib/alerts/types.ts'
+import { sendAlert } from '../../support/send-alert.ts'
 
 type Got = { path: string; headers: Record<string, unknown>; body: Buffer }
 type Decrypt = (body: Buffer, options: object) => Buffer
@@ -51,11 +52,12 @@ pushing(
     })
     const keys = generateVAPIDKeys()
     const agent = new Agent({ ca })
-    const push = createPush({ keys: () => keys, agent })
+    const send = () =>
+      sendAlert(push, message, { secret: subscription, pushKeys: () => keys, pushAgent: agent })
 
-    assert.ok(push.checkSecret!('{"endpoint":"http://127.0.0.1/x"}'))
-    assert.is(push.checkSecret!(subscription), undefined)
-    await push.send(message, {}, subscription)
+    assert.ok(push.secret!.check!('{"endpoint":"http://127.0.0.1/x"}'))
+    assert.is(push.secret!.check!(subscription), undefined)
+    await send()
     const [first] = got
     assert.is(first!.path, '/send/abc')
     assert.is(first!.headers.topic, undefined, 'Apple refuses some topics')
@@ -74,13 +76,10 @@ pushing(
     assert.ok(first!.body.length <= 4096, `${first!.body.length} bytes`)
 
     status = 403
-    assert.match(
-      String(await push.send(message, {}, subscription).catch(String)),
-      '403: BadJwtToken',
-    )
+    assert.match(String(await send().catch(String)), '403: BadJwtToken')
 
     status = 410
-    const gone = await push.send(message, {}, subscription).catch((error: DeliveryError) => error)
+    const gone = await send().catch((error: DeliveryError) => error)
     assert.match(String(gone), 'Add the device again')
     assert.is((gone as DeliveryError).isFinal, true)
     agent.destroy()

@@ -1,7 +1,7 @@
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { createAlerts } from '../../../lib/alerts/alerts.ts'
-import { firstTopics } from '../../../lib/alerts/types.ts'
+import { firstTopics } from '../../../lib/alerts/channels/registry.ts'
 import { hours, minutes, seconds } from '../../../lib/base/clock.ts'
 import { createBus } from '../../../lib/base/event-bus.ts'
 import { silentLog } from '../../../lib/base/log.ts'

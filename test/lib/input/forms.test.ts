@@ -3,7 +3,7 @@ import { mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import { createMail } from '../../../lib/alerts/channels/mail.ts'
+import { mistakeIn } from '../../../lib/alerts/channels/registry.ts'
 import { parseLifetime } from '../../../lib/auth/parse-expiry.ts'
 import { days } from '../../../lib/base/clock.ts'
 import { nameWarnings, switchedOff } from '../../../lib/runbooks/names.ts'
@@ -58,7 +58,7 @@ forms('budgets, lifetimes, mail addresses and the address of a model', () => {
   assert.is(parseLifetime('30 days'), days(30))
   assert.throws(() => parseLifetime('6m'), /not a valid lifetime/)
   const mail = { server: 'mail.home', from: 'Jarvis <j@example.org>', to: 'Anna <a@example.org>' }
-  assert.is(createMail(() => '').check?.(mail), undefined)
+  assert.is(mistakeIn('mail', mail), undefined)
   const { changes } = connectionOf({ preset: 'ollama', url: '192.168.1.60:8080' }, {})
   assert.is(changes['llm.local.url'], 'http://192.168.1.60:8080')
 })

@@ -5,6 +5,7 @@ import type { AddressInfo } from 'node:net'
 import { html } from 'hono/html'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
+import { channelsWithoutSecret } from '../../../lib/alerts/missing-secrets.ts'
 import { paths } from '../../../lib/base/urls.ts'
 import { deviceForm } from '../../../views/alerts/this-device.ts'
 import { alice } from '../../support/cast.ts'
@@ -136,6 +137,42 @@ settings(
     assert.is(await post(paths.alertRemoval(id), {}), 303)
     assert.equal(asked, ['/old', '/new'])
     server.close()
+  },
+)
+
+settings('a mistake in a change stays in its own form, with what was typed', async ({ jarvis }) => {
+  const { id } = jarvis.alerts.channels()[0]!
+  const form = { kind: 'ntfy', server: 'ntfy.lan', password: alice.password }
+  const page = await (await jarvis.post(paths.alertChannel(id), { as: 'alice', form })).text()
+  assert.match(page, `id="channel-${id}-server" name="server" type="text" value="ntfy.lan"`)
+  assert.not.match(page, 'id="new-ntfy" open')
+})
+
+settings(
+  'a kind of another version is shown with the reason, and can be removed',
+  async ({ jarvis }) => {
+    const { id } = jarvis.db.run(
+      `insert into alert_channels (kind, name, settings, topics, made_by, made_at)
+     values ('pigeon', 'roof', '{"loft":"3"}', '["critical"]', 'alice', 0)`,
+    )
+    const names = [`alert-${id}`, `alert-${id}-ring`, `alert-${id}0`]
+    for (const name of names) jarvis.secrets.set(name, 'a secret value', 'alice')
+    const reason = /does not know the kind .{1,6}pigeon/
+    for (const accept of ['text/html', 'application/json'])
+      assert.match(await (await jarvis.get(paths.alerts(), 'alice', accept)).text(), reason)
+    assert.match(channelsWithoutSecret(jarvis.db, jarvis.secrets.has).join(), reason)
+    const post = (path: string, form: Record<string, string>) =>
+      jarvis.post(path, { as: 'alice', form })
+    const { password } = alice
+    assert.match(await (await post(paths.alertTest(id), {})).text(), reason)
+    assert.is((await post(paths.alertChannel(id), { kind: 'ntfy', password })).status, 422)
+    assert.is((await post(paths.alertTopics(), { [`login-${id}`]: 'on', password })).status, 303)
+    assert.equal(jarvis.alerts.find(id)!.settings, { loft: '3' })
+    assert.is((await post(paths.alertRemoval(id), { password })).status, 303)
+    assert.equal(
+      names.map((name) => jarvis.secrets.has(name)),
+      [false, false, true],
+    )
   },
 )
 

@@ -10,9 +10,9 @@ import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { generateVAPIDKeys } from 'web-push'
 import * as z from 'zod'
-import { createPush } from '../../../lib/alerts/channels/push.ts'
+import { push } from '../../../lib/alerts/channels/push.ts'
+import { channelKinds } from '../../../lib/alerts/channels/registry.ts'
 import { sendHeartbeat } from '../../../lib/alerts/heartbeat.ts'
-import { channelKinds } from '../../../lib/alerts/types.ts'
 import { createOpenId } from '../../../lib/auth/provider/open-id.ts'
 import { systemClock as clock } from '../../../lib/base/clock.ts'
 import { messageOf } from '../../../lib/base/errors.ts'
@@ -31,6 +31,7 @@ import { allow } from '../../support/actions.ts'
 import { alice } from '../../support/cast.ts'
 import { converse } from '../../support/chat.ts'
 import { type EchoServers, openEchoServers } from '../../support/echo-servers.ts'
+import { sendAlert } from '../../support/send-alert.ts'
 import { silence } from '../../support/speech-server.ts'
 import { openTestJarvis, type TestJarvis, until } from '../../support/test-jarvis.ts'
 
@@ -40,6 +41,8 @@ const site = await allRoutes()
 /** In every secret, three times, so that one is left of a secret that was cut. */
 const MARK = 'q7zmark'
 const marked = (place: string) => `${MARK}-${place}-${MARK}-${MARK}`
+/** Keys of Pushover have 30 letters and digits. */
+const PUSHOVER = { user: `u1${MARK.repeat(4)}`, secret: `a1${MARK.repeat(4)}` }
 const inBase64 = ['', ' ', '  '].map((before) => btoa(before + MARK).slice(before ? 3 : 0, 9))
 
 type World = { jarvis: TestJarvis; echo: EchoServers }
@@ -85,6 +88,10 @@ const places: Record<string, Place> = {
     channel(w, { kind: 'ntfy', server: w.echo.url, topic: `t-${secret}`, secret }),
   telegram: (w, secret) =>
     channel(w, { kind: 'telegram', server: w.echo.url, chat: '123', secret }),
+  gotify: (w, secret) => channel(w, { kind: 'gotify', server: w.echo.url, secret }),
+  pushover: (w) => channel(w, { kind: 'pushover', server: w.echo.url, ...PUSHOVER }),
+  apprise: (w, secret) =>
+    channel(w, { kind: 'apprise', server: w.echo.url, key: `k-${secret}`, user: 'anna', secret }),
   mail: (w, secret) =>
     channel(w, {
       kind: 'mail',
@@ -101,11 +108,14 @@ const places: Record<string, Place> = {
     }
     const endpoint = `https://${w.echo.secure}/send/${secret}`
     const subscription = stored(w, 'alert-99', JSON.stringify({ endpoint, keys }))
-    const push = createPush({ keys: generateVAPIDKeys, agent: new Agent({ ca: w.echo.ca }) })
-    return push.send(
+    return sendAlert(
+      push,
       { topic: 'report', severity: 'info', subject: 'a', text: '' },
-      {},
-      subscription(),
+      {
+        secret: subscription(),
+        pushKeys: generateVAPIDKeys,
+        pushAgent: new Agent({ ca: w.echo.ca }),
+      },
     )
   },
   ...Object.fromEntries(
@@ -266,7 +276,10 @@ planted('no answer, page, log, alert, prompt or plain backup has one', async (wo
   left.set('the log', jarvis.lines.join('\n'))
   left.set(
     'alerts and prompts',
-    echo.bodies.join('\n').replaceAll(`"topic":"t-${marked('ntfy')}"`, ''),
+    echo.bodies
+      .join('\n')
+      .replaceAll(`"topic":"t-${marked('ntfy')}"`, '')
+      .replaceAll(`"token":"${PUSHOVER.secret}","user":"${PUSHOVER.user}"`, ''),
   )
 
   const file = join(jarvis.folder, 'backup.db')
