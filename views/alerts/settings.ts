@@ -156,7 +156,9 @@ const fieldsOf = (
       value: values[f.name] ?? '',
       mono: true,
       required: !f.isOptional && !(f.isSecret && isEdited),
-      hint: f.isSecret ? secretHint(f.example, isEdited) : `For example ${f.example}`,
+      hint: f.isSecret
+        ? secretHint(f.example, isEdited)
+        : `${f.isOptional ? 'Optional. ' : ''}For example ${f.example}`,
     }),
   )}${
     secret

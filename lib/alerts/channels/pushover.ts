@@ -1,4 +1,4 @@
-/** Push messages by Pushover (pushover.net/api). Without `html`, it shows text as it is. */
+/** Push messages by Pushover (pushover.net/api). Without `html`, it reads no markup. */
 import { type ChannelType, DeliveryError } from '../types.ts'
 import { below, serverMistake } from './http.ts'
 
