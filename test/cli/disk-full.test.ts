@@ -163,12 +163,13 @@ full('on a full disk alerts leave, refusals name it, and a backup elsewhere succ
     await send('/lab/scenarios/node-down', { on: '1', target: 'agent1' })
 
     fill(join(folder, 'ballast'))
-    for (const [path, form] of [
-      ['/environments', { name: 'blog', extends: 'dev-web' }],
-      ['/chat', { text: 'status' }],
+    for (const [path, form, status] of [
+      // Writing a file is an action, which is refused when it cannot be recorded.
+      ['/environments', { name: 'blog', extends: 'dev-web' }, 503],
+      ['/chat', { text: 'status' }, 507],
     ] as const) {
       const refused = await send(path, form)
-      assert.is(refused.status, 507, path)
+      assert.is(refused.status, status, path)
       assert.match(await refused.text(), 'The disk is full')
     }
     while (subjects.length < 2) await once(hook, 'message', { signal: AbortSignal.timeout(60_000) })
