@@ -3,55 +3,29 @@
  * next one takes and registers how to undo itself. lib/wiring/ has the details of single services.
  */
 
-import { hostname, networkInterfaces } from 'node:os'
 import { join } from 'node:path'
 import { listenControl } from './cli/control.ts'
-import { createAlerts } from './lib/alerts/alerts.ts'
-import { removeDevicesWithAccount } from './lib/alerts/devices-of-removed.ts'
-import { createAuditLog } from './lib/audit/audit-log.ts'
-import { createAuth } from './lib/auth/auth.ts'
+import type { AlertsOptions } from './lib/alerts/alerts.ts'
 import { createCleanup, type OnStop } from './lib/base/cleanup.ts'
 import { type Clock, sleep, systemClock } from './lib/base/clock.ts'
 import { AppError, messageOf } from './lib/base/errors.ts'
-import { createBus } from './lib/base/event-bus.ts'
 import { lazy } from './lib/base/lazy.ts'
 import type { Log } from './lib/base/log.ts'
-import { createCertificates } from './lib/certificates/certificates.ts'
-import { createChat } from './lib/chat/chat.ts'
-import { createSessions } from './lib/chat/sessions.ts'
-import { createCluster } from './lib/cluster/cluster.ts'
-import { createGuestAddresses } from './lib/cluster/guest-addresses.ts'
-import { createInventory } from './lib/cluster/guest-inventory.ts'
-import { createGuestUpdates } from './lib/cluster/guest-updates.ts'
-import { createSelf } from './lib/cluster/own-location.ts'
 import type { Config } from './lib/config/config.ts'
-import { openDb } from './lib/db/db.ts'
-import { createWriteFailures } from './lib/db/disk-full.ts'
 import { lockFolder } from './lib/db/lock.ts'
-import { logMigration, migrate, readMigrations } from './lib/db/migrate.ts'
-import { createWriteBuffer } from './lib/db/write-buffer.ts'
 import { createEnvironmentFiles } from './lib/environments/files/environment-files.ts'
 import { addShipped } from './lib/environments/files/folder.ts'
-import { createEvents } from './lib/events/events.ts'
-import type { Events } from './lib/events/types.ts'
-import { modelFailures } from './lib/incidents/own-health.ts'
-import { createJobs } from './lib/jobs/jobs.ts'
-import type { RepairStatus } from './lib/runbooks/runbooks.ts'
-import { createSchedule } from './lib/schedule/schedule.ts'
-import { scheduleTasks } from './lib/schedule/tasks.ts'
-import { withClientSecret } from './lib/secrets/client-secret.ts'
-import { createSecrets } from './lib/secrets/secrets.ts'
 import { createAdmin } from './lib/setup/admin.ts'
 import { checkPublicUrl } from './lib/setup/doctor/public-url.ts'
-import { createTerminals } from './lib/terminals/terminals.ts'
-import { connectQuestions } from './lib/tools/claude/question-approvals.ts'
-import { createToolExecutor } from './lib/tools/execute.ts'
-import { withdrawFulfilled } from './lib/tools/fulfilled-approvals.ts'
-import { createMacs } from './lib/wake-on-lan/mac-addresses.ts'
+import { openAccess, type PasswordCost } from './lib/wiring/access.ts'
+import { openAlerts } from './lib/wiring/alerts.ts'
+import { openChat } from './lib/wiring/chat.ts'
 import { createClaudeFor } from './lib/wiring/claude.ts'
+import { openCluster } from './lib/wiring/cluster.ts'
 import { openContextFiles, publishAfterScans } from './lib/wiring/context-files.ts'
 import { openEnvironments, scheduleEnvironments } from './lib/wiring/environments.ts'
 import { watchForIncidents } from './lib/wiring/incidents.ts'
+import { openJobs } from './lib/wiring/jobs.ts'
 import { configuredMachines, type Machines, openClients } from './lib/wiring/machines.ts'
 import { openModels } from './lib/wiring/models.ts'
 import { openProjects, scheduleProjects } from './lib/wiring/projects.ts'
@@ -59,7 +33,10 @@ import { endWorkWithRights } from './lib/wiring/rights.ts'
 import { openRepairs } from './lib/wiring/runbooks.ts'
 import { openSafety } from './lib/wiring/safety.ts'
 import { scheduleSelfCare } from './lib/wiring/self-care.ts'
-import { machineAccess } from './lib/wiring/tools.ts'
+import type { Services } from './lib/wiring/services.ts'
+import { openDatabase, openLogs } from './lib/wiring/storage.ts'
+import { openTerminals } from './lib/wiring/terminals.ts'
+import { openTools } from './lib/wiring/tools.ts'
 import { createMailHtml } from './routes/alerts/mail.ts'
 import { createRules } from './routes/chat/rule-answers.ts'
 import type { Env } from './routes/context.ts'
@@ -77,8 +54,7 @@ export type StartOptions = {
   log: Log
   version: string
   clock?: Clock
-  /** scrypt parameters; tests use cheaper ones. */
-  passwordCost?: Parameters<typeof createAuth>[0]['cost']
+  passwordCost?: PasswordCost
   /** Reads the configuration again after the set-up wizard has written it. */
   reload?: () => Config
   /** Called when the server cannot continue and has to be stopped from outside. */
@@ -187,173 +163,52 @@ const startOnce = async (options: Options, onStop: OnStop, restart: Surroundings
 
 /** Locks the data folder, opens the database and everything that only needs the database. */
 export const openStorage = async (options: Options, onStop: OnStop) => {
-  const { config, log, clock, passwordCost } = options
-  const { data, keep, sessions } = config
-  const lock = await lockFolder(data, 'serve')
-  onStop(() => lock.release())
-  const bus = createBus<Events>((kind, error) =>
-    log.error('bus: a listener failed', { kind, reason: messageOf(error) }),
-  )
-  const disk = createWriteFailures({ log, bus })
-  const db = await openDb(join(data, 'jarvis.db'), { onFull: disk.refused, onStored: disk.stored })
-  onStop(() => db.close())
-  const applied = migrate(db, readMigrations(join(config.root, 'migrations')))
-  logMigration(log, db, applied)
-  const buffer = createWriteBuffer(db, { clock, onFailure: disk.refused })
-  onStop(() => buffer.close())
-  const auditLog = createAuditLog({
-    db,
-    clock,
-    log,
-    keep,
-    onBroken: ({ brokenAt = 0, why = 'changed' }) =>
-      bus.emit('audit.broken', { row: brokenAt, why }),
-  })
-  const secrets = createSecrets({ ...config.secrets, data, clock, log, auditLog })
-  onStop(() => secrets.close())
-  const auth = createAuth({
-    db,
-    clock,
-    bus,
-    sessions,
-    provider: withClientSecret(config.login, secrets),
-    ...(passwordCost && { cost: passwordCost }),
-  })
-  onStop(() => auth.unconfirmed.count())
-  const certificates = createCertificates({
-    ...options,
-    ...config,
-    machine: hostname(),
-    networkCards: networkInterfaces,
-    secret: (name) => secrets.read(name, { usedBy: 'certificate' }),
-  })
-  onStop(() => certificates.close())
-  return {
-    ...options,
-    secrets,
-    certificates,
-    bus,
-    db,
-    buffer,
-    auditLog,
-    /** Why nothing can be stored, as a sentence for people; undefined if all is well. */
-    failure: disk.failure,
-    schedule: createSchedule({ clock, log, db }),
-    environmentFiles: createEnvironmentFiles({ data }),
-    events: createEvents({ db, bus, clock, buffer, keep }),
-    auth,
-    rights: auth.rights,
-  }
+  const { config, clock, log, version, passwordCost } = options
+  const base = { config, clock, log, version, ...(await openDatabase(options, onStop)) }
+  const logged = { ...base, ...openLogs(base) }
+  const environmentFiles = createEnvironmentFiles({ data: config.data })
+  return { ...logged, ...openAccess(logged, passwordCost, onStop), environmentFiles }
 }
 export type Storage = Awaited<ReturnType<typeof openStorage>>
 
 /** Connects to Proxmox and SSH; polling starts with `cluster.start()`. */
 export const connectCluster = (storage: Storage, machines: Machines, onStop: OnStop) => {
-  const { config, clock, log, db, bus, buffer } = storage
-  const clients = openClients(storage, machines, onStop)
-  const { proxmox, ssh, hasSshKey } = clients
-  const nodes = machines.cluster?.nodes ?? []
-  const cluster = createCluster({
-    proxmox,
-    bus,
-    clock,
-    log,
-    db,
-    nodes,
-    poll: config.poll,
-    buffer,
-    ...(hasSshKey ? { ssh, containerHosts: machines.containerHosts } : {}),
-  })
-  onStop(() => cluster.stop())
-  const snapshot = () => cluster.snapshot()
-  const known = { clock, log, bus, snapshot }
-  const macs = createMacs({
-    ...known,
-    db,
-    nodes,
-    source: proxmox.nodes,
-    neighbours: machines.neighbours,
-    seen: () => snapshot().nodes,
-  })
-  onStop(() => macs.close())
-  const inventory = createInventory({ ...known, source: proxmox.guests })
-  onStop(() => inventory.close())
-  const guestAddresses = createGuestAddresses({ ...known, inventory, source: proxmox.guests })
-  onStop(() => guestAddresses.close())
-  const guestUpdates = hasSshKey ? createGuestUpdates({ ...known, ssh }) : undefined
-  const self = createSelf({
-    interfaces: machines.networkCards,
-    inventory,
-    nodes: () => snapshot().nodes,
-    told: machines.marks.self,
-    bus,
-  })
-  const connected = { ...storage, ...clients, machines, cluster, macs, inventory, guestAddresses }
-  return { ...connected, self, guestUpdates, incidents: watchForIncidents(connected, onStop) }
+  const reached = { ...storage, machines, ...openClients(storage, machines, onStop) }
+  const read = { ...reached, ...openCluster(reached, onStop) }
+  return { ...read, incidents: watchForIncidents(read, onStop) }
 }
-
 export type Connected = ReturnType<typeof connectCluster>
 
 /** STOP, safety, models, alerts, jobs, environments, tools, runbooks, terminals and chat. */
-export const createServices = (connected: Connected, onStop: OnStop) => {
-  const { config, clock, log, db, bus, auditLog, cluster, secrets } = connected
-  const { timeZone } = config
-  const { stop, safety } = openSafety(connected, onStop)
-  const { llm, memory } = openModels({ ...connected, stop }, onStop)
-  connected.incidents.watchOwn(() => modelFailures(llm.lastingFailures()))
-  const alerts = createAlerts({
-    ...connected,
-    timeZone,
-    findIncident: connected.incidents.find,
-    problems: connected.incidents.problems,
-    activeIncidents: connected.incidents.active,
-    repairStatus: (incident): RepairStatus | undefined => repairs.runbooks.statusOf(incident),
-    notesAbout: connected.incidents.keptNotes.about,
-    isOnHold: connected.incidents.isOnHold,
-    secret: (name, usedBy) => secrets.read(name, { usedBy, isUrgent: true }),
-    storeSecret: secrets.set,
-    mailHtml: createMailHtml(connected),
-  })
-  onStop(() => alerts.close())
-  onStop(removeDevicesWithAccount({ ...connected, alerts }))
-  const jobs = createJobs({ db, clock, log, bus, auditLog, stop, rights: connected.rights })
-  onStop(() => jobs.close())
-  const projects = openProjects({ ...connected, jobs })
-  const contextFiles = openContextFiles(connected, projects)
-  const core = { ...connected, projects, contextFiles, stop, safety, llm, memory, alerts, jobs }
+export const createServices = (connected: Connected, onStop: OnStop): Services => {
+  const guarded = { ...connected, ...openSafety(connected, onStop) }
+  const models = openModels(guarded, onStop)
+  const repairStatus: AlertsOptions['repairStatus'] = (incident) =>
+    repairs.runbooks.statusOf(incident)
+  const alerts = openAlerts(
+    connected,
+    { repairStatus, mailHtml: createMailHtml(connected) },
+    onStop,
+  )
+  const core = { ...guarded, ...models, alerts, jobs: openJobs(guarded, onStop) }
+  const projects = openProjects(core)
+  const contextFiles = openContextFiles(core, projects)
   const claude = createClaudeFor(core)
   onStop(() => claude.close())
   const environments = openEnvironments(core, onStop)
-  const tools = createToolExecutor({
-    ...core,
-    ...machineAccess(connected),
-    claude,
-    environments,
-    mail: alerts.mail,
-    tell: ({ kind, payload }) => wordsOf(kind, payload),
-  })
-  onStop(connectQuestions({ claude, tools, approvals: safety.approvals, bus, log }))
-  onStop(withdrawFulfilled({ approvals: safety.approvals, bus }))
-  reportScans(core)
-  publishAfterScans({ ...core, tools })
-  const terminals = createTerminals({ ...connected, clusterState: () => cluster.snapshot() })
-  const repairs = openRepairs({ ...core, tools }, onStop)
-  const macOf = (node: string) => connected.macs.of(node)?.mac
-  const services = { ...core, claude, environments, tools, terminals, ...repairs, macOf }
-  const chat = createChat({
-    ...services,
-    executor: tools,
-    timeZone,
-    snapshot: () => cluster.snapshot(),
-    problems: () => connected.incidents.problems(),
-    rules: createRules(services),
-  })
-  onStop(() => chat.close())
+  const features = { ...core, projects, contextFiles, claude, environments }
+  const tools = openTools(features, ({ kind, payload }) => wordsOf(kind, payload), onStop)
+  const acting = { ...features, tools, terminals: openTerminals(core) }
+  reportScans(acting)
+  publishAfterScans(acting)
+  const repairs = openRepairs(acting, onStop)
+  const services = { ...acting, ...repairs }
+  const { chat, sessions } = openChat(services, createRules(services), onStop)
   // Conversations first: the end of an approval would continue the one that waits for it.
-  onStop(endWorkWithRights(connected, [chat, jobs, tools]))
-  return { ...services, chat, sessions: createSessions({ db, clock }) }
+  onStop(endWorkWithRights(connected, [chat, core.jobs, tools]))
+  return { ...services, chat, sessions }
 }
-export type Services = ReturnType<typeof createServices>
+export type { Services }
 
 /** Listens on the port and on the control socket, then starts polling and the periodic tasks. */
 export const serve = async (services: Services, around: Surroundings, onStop: OnStop) => {
@@ -384,7 +239,6 @@ export const serve = async (services: Services, around: Surroundings, onStop: On
   chat.recover()
   services.claude.recover({ url: config.server.url ?? address(), port: server.port })
   services.jobs.recover()
-  scheduleTasks(services.schedule, config.timeZone, { ...services, history: cluster.history })
   scheduleReports(services)
   scheduleSelfCare(services)
   scheduleEnvironments(services)

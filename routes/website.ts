@@ -1,8 +1,8 @@
-import type { Services } from '../jarvis.ts'
 import type { OnStop } from '../lib/base/cleanup.ts'
 import { createConsoles } from '../lib/consoles/consoles.ts'
 import { createWizardLock } from '../lib/setup/wizard/session-lock.ts'
 import { createVoice } from '../lib/voice/voice.ts'
+import type { Services } from '../lib/wiring/services.ts'
 import { createMcpEndpoint } from './chat/mcp.ts'
 import type { AppContext, LabControl } from './context.ts'
 import { createRefusalLog } from './http/refusals.ts'
@@ -23,7 +23,7 @@ export const createWebsite = (services: Services, around: Surroundings, onStop: 
   onStop(() => refusals.close())
   const context: AppContext = { ...services, refusals, address: around.address }
   const setup = createWizardLock({
-    ...config,
+    root: config.root,
     file: config.file ?? '',
     port: config.server.port,
     clock,

@@ -150,6 +150,50 @@ architecture('modules have no circular imports', () => {
   for (const name of Object.keys(arrows)) if (!['jarvis', 'cli'].includes(name)) walk(name, [])
 })
 
+/** Groups of files that all reach each other by imports (Tarjan's algorithm). */
+const circlesOf = (targetsOf: (file: string) => string[]): string[][] => {
+  const [depths, stack, circles] = [new Map<string, number>(), [] as string[], [] as string[][]]
+  const visit = (file: string): number => {
+    if (depths.has(file)) return depths.get(file)!
+    const depth = stack.push(file) - 1
+    depths.set(file, depth)
+    const lowest = Math.min(depth, ...targetsOf(file).map(visit))
+    if (lowest < depth) return lowest
+    const group = stack.splice(depth)
+    for (const member of group) depths.set(member, Number.POSITIVE_INFINITY)
+    if (group.length > 1) circles.push(group)
+    return Number.POSITIVE_INFINITY
+  }
+  for (const file of sources) visit(file)
+  return circles
+}
+
+const withTypes = (file: string): string[] =>
+  [...textOf(file).matchAll(/(?:from |import\()'(\.[^']+\.ts)'/g)].map(([, path]) =>
+    join(dirname(file), path!),
+  )
+
+architecture('no files import each other at run time', () => {
+  assert.equal(
+    circlesOf((file) => importsOf(file).map(({ to }) => to)),
+    [],
+  )
+})
+
+architecture('no circle of files crosses modules, types included', () => {
+  assert.equal(
+    circlesOf(withTypes).filter((files) => new Set(files.map(moduleOf)).size > 1),
+    [],
+  )
+})
+
+architecture('only the command line imports jarvis.ts', () => {
+  assert.equal(
+    sources.filter((file) => !file.startsWith('cli/') && withTypes(file).includes('jarvis.ts')),
+    [],
+  )
+})
+
 architecture('lib has no loose files, and no folder has too many', () => {
   const loose = readdirSync(join(root, 'lib'), { withFileTypes: true }).filter((e) => e.isFile())
   assert.equal(loose, [])

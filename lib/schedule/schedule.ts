@@ -32,6 +32,8 @@ export type Schedule = {
    * pattern.
    */
   every(name: string, interval: Interval, work: () => unknown): void
+  /** `every` with a cron pattern in the schedule's time zone. Choose a minute that no other task has. */
+  at(name: string, cron: string, work: () => unknown): void
   list(): ScheduledTaskState[]
   start(): void
   /** Starts no more tasks and waits for running ones. */
@@ -57,11 +59,13 @@ export const createSchedule = ({
   clock,
   log,
   db,
+  timeZone = 'UTC',
 }: {
   clock: Clock
   log: Log
   /** Stores the last runs across restarts. */
   db?: Db
+  timeZone?: string
 }): Schedule => {
   const jobs = new Map<string, ScheduledTask>()
   let started = false
@@ -119,7 +123,8 @@ export const createSchedule = ({
     wait(job)
   }
 
-  return {
+  const schedule: Schedule = {
+    at: (name, cron, work) => schedule.every(name, { cron, timeZone }, work),
     every(name, interval, work) {
       if (jobs.has(name)) throw new AppError('broken', `The task ${name} is already scheduled.`)
       const nextAfter = timesOf(interval)
@@ -158,6 +163,7 @@ export const createSchedule = ({
       await Promise.all([...jobs.values()].map((job) => job.current))
     },
   }
+  return schedule
 }
 
 const timesOf = (interval: Interval): ScheduledTask['nextAfter'] => {

@@ -1,6 +1,4 @@
 import { isIPv6 } from 'node:net'
-import type { Connected } from '../../jarvis.ts'
-import type { Alerts } from '../alerts/alerts.ts'
 import { AppError } from '../base/errors.ts'
 import { API_KEY, createAccess } from '../claude/access.ts'
 import { type Claude, createClaude } from '../claude/claude.ts'
@@ -9,30 +7,23 @@ import type { Run } from '../claude/types.ts'
 import { environmentsWithClaude } from '../environments/build/hosts.ts'
 import { createEnvironmentStore } from '../environments/build/store.ts'
 import { fillSecrets } from '../environments/files/secret-references.ts'
-import type { Jobs } from '../jobs/jobs.ts'
 import { dayStart } from '../llm/calendar.ts'
-import type { Llm } from '../llm/llm.ts'
 import { type Prices, readPrices } from '../llm/prices.ts'
-import type { KillSwitch } from '../safety/kill-switch.ts'
-import type { Safety } from '../safety/safety.ts'
+import type { Needs } from './services.ts'
 
-type ForClaude = Connected & {
-  stop: KillSwitch
-  jobs: Jobs
-  safety: Safety
-  llm: Llm
-  alerts: Alerts
-}
+type ForClaude = Needs<'config' | 'db' | 'clock' | 'log' | 'schedule' | 'secrets' | 'auth'> &
+  Needs<'certificates' | 'machines' | 'ssh' | 'cluster' | 'stop' | 'safety' | 'llm' | 'alerts'> &
+  Needs<'jobs'>
 
 /** Claude Code with its environments, credentials and the shared budget. */
 export const createClaudeFor = (services: ForClaude): Claude => {
+  const { db, log, schedule, ssh, stop, jobs } = services
   const { machines, safety, llm, clock, config, secrets, cluster } = services
-  const environments = createEnvironmentStore(services.db)
+  const environments = createEnvironmentStore(db)
   const targets = createTargets(machines.claude ?? (() => environmentsWithClaude(environments)))
   let prices: Prices | undefined
-  return createClaude({
-    ...services,
-    targets,
+  const claude = createClaude({
+    ...{ db, clock, log, ssh, stop, jobs, targets },
     shell: safety.shell,
     tell: services.alerts.tell,
     access: createAccess({
@@ -68,9 +59,12 @@ export const createClaudeFor = (services: ForClaude): Claude => {
       Math.min(...llm.status().budget.map(({ limit = Infinity, spent }) => limit - spent)),
     dayStart: () => dayStart(clock.now(), config.timeZone),
   })
+  schedule.at('claude: check logins', '19 * * * *', () => claude.login.check())
+  schedule.at('claude: delete old runs', '54 3 * * *', () => claude.sweep())
+  return claude
 }
 
-const upstreamOf = ({ config, secrets }: Connected, { environment }: Run) => {
+const upstreamOf = ({ config, secrets }: ForClaude, { environment }: Run) => {
   const key = secrets.read(API_KEY, { usedBy: `claude: ${environment}` })
   if (key && config.llm.claude) return { baseUrl: config.llm.claude.baseUrl, key }
   throw new AppError('unauthorized', 'There is no key for Claude.', {
@@ -79,7 +73,7 @@ const upstreamOf = ({ config, secrets }: Connected, { environment }: Run) => {
 }
 
 /** Environments do not trust Jarvis' own authority; the same port then takes plain http, too. */
-const urlFor = ({ config, certificates }: Connected, seen: string, port = config.server.port) => {
+const urlFor = ({ config, certificates }: ForClaude, seen: string, port = config.server.port) => {
   const { url, host } = config.server
   const hasOwnAuthority = certificates.kind === 'own' && certificates.current() !== undefined
   if (url && !hasOwnAuthority) return url.replace(/\/+$/, '')

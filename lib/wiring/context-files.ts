@@ -1,18 +1,18 @@
-import type { Connected, Services } from '../../jarvis.ts'
 import { AppError } from '../base/errors.ts'
 import { createContextFiles } from '../projects/context/context-files.ts'
 import type { ProjectStore } from '../projects/store.ts'
 import { updateContext } from '../tools/projects/update-context.ts'
+import type { Needs } from './services.ts'
 
 /** Undefined without an SSH key. */
 export const openContextFiles = (
-  { config, ssh, hasSshKey }: Connected,
+  { config, ssh, hasSshKey }: Needs<'config' | 'ssh' | 'hasSshKey'>,
   projects: Pick<ProjectStore, 'list' | 'scans'>,
 ) => (hasSshKey ? createContextFiles({ settings: config.projects, projects, ssh }) : undefined)
 
 /** Ends each scan with an update of the context files, with the rights of its requester. */
 export const publishAfterScans = (
-  services: Pick<Services, 'config' | 'projects' | 'contextFiles' | 'tools'>,
+  services: Needs<'config' | 'projects' | 'contextFiles' | 'tools'>,
 ): void => {
   const { config, projects } = services
   if (config.projects.contextFiles.length === 0) return

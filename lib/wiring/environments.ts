@@ -1,17 +1,20 @@
 import { hostname } from 'node:os'
-import type { Connected, Services } from '../../jarvis.ts'
 import type { OnStop } from '../base/cleanup.ts'
 import { createEnvironments } from '../environments/environments.ts'
-import type { Jobs } from '../jobs/jobs.ts'
 import { createIdentity } from '../ssh/identity.ts'
 import { leaseActions } from '../tools/environments/lease-actions.ts'
+import type { Needs } from './services.ts'
+
+type ForEnvironments = Needs<'config' | 'db' | 'clock' | 'log' | 'secrets' | 'environmentFiles'> &
+  Needs<'machines' | 'proxmox' | 'ssh' | 'hasSshKey' | 'cluster' | 'jobs'>
 
 /** Undefined without an SSH key, with which Jarvis provisions them. */
-export const openEnvironments = (connected: Connected & { jobs: Jobs }, onStop: OnStop) => {
+export const openEnvironments = (connected: ForEnvironments, onStop: OnStop) => {
   const { config, machines, secrets, cluster, hasSshKey } = connected
+  const { db, clock, log, jobs, proxmox, ssh } = connected
   if (!hasSshKey) return undefined
   const environments = createEnvironments({
-    ...connected,
+    ...{ db, clock, log, jobs, proxmox, ssh },
     files: connected.environmentFiles,
     identity: createIdentity(machines.ssh.identity),
     readSecret: (name, usedBy) => secrets.read(name, { usedBy }),
@@ -25,7 +28,12 @@ export const openEnvironments = (connected: Connected & { jobs: Jobs }, onStop: 
 }
 
 /** Checks once a minute whether a lease ends, and whether the services answer. */
-export const scheduleEnvironments = ({ schedule, environments, tools, alerts }: Services) => {
+export const scheduleEnvironments = ({
+  schedule,
+  environments,
+  tools,
+  alerts,
+}: Needs<'schedule' | 'environments' | 'tools' | 'alerts'>) => {
   if (!environments) return
   const actions = { ...leaseActions(tools), tell: alerts.tell, link: alerts.link }
   schedule.every('environments: end leases', { seconds: 60 }, () =>

@@ -1,9 +1,6 @@
-import type { Storage } from '../../jarvis.ts'
 import { failingChannels } from '../alerts/channel-store.ts'
 import type { OnStop } from '../base/cleanup.ts'
 import { seconds } from '../base/clock.ts'
-import type { createCluster } from '../cluster/cluster.ts'
-import type { createInventory } from '../cluster/guest-inventory.ts'
 import { taskState } from '../cluster/state/tasks.ts'
 import { createSignReader } from '../incidents/end-sign.ts'
 import { createGuestEnds } from '../incidents/guest-ends.ts'
@@ -11,21 +8,18 @@ import { createIncidents } from '../incidents/incidents.ts'
 import { createNodeBoots, watchForReboots } from '../incidents/node-boots.ts'
 import { auditFailures, memoryFailures } from '../incidents/own-health.ts'
 import { createTaskReports } from '../incidents/task-reports.ts'
-import type { createProxmox } from '../proxmox/client.ts'
 import type { TaskFilter } from '../proxmox/tasks.ts'
+import type { Needs } from './services.ts'
 
-type Watched = Storage & {
-  proxmox: ReturnType<typeof createProxmox>
-  cluster: ReturnType<typeof createCluster>
-  inventory: ReturnType<typeof createInventory>
-}
+type Watched = Needs<'config' | 'db' | 'clock' | 'log' | 'bus' | 'schedule' | 'failure'> &
+  Needs<'auditLog' | 'proxmox' | 'cluster' | 'inventory'>
 
 /** A node is busy when its guests start and stop, and goes on with a read that Jarvis has given up. */
 const PATIENT = { timeout: seconds(30) }
 
 /** Looks for problems after every poll, and as soon as a read has explained one. */
 export const watchForIncidents = (connected: Watched, onStop: OnStop) => {
-  const { db, clock, log, bus, cluster, inventory, proxmox, failure } = connected
+  const { db, clock, log, bus, schedule, cluster, inventory, proxmox, failure } = connected
   const shared = { db, clock, log, bus, snapshot: () => cluster.snapshot() }
   const offsetOf = (node: string): number => cluster.node(node)?.clockOffset ?? 0
   const onNodeClock = (node: string, ms: number): number => Math.floor((ms + offsetOf(node)) / 1000)
@@ -81,5 +75,8 @@ export const watchForIncidents = (connected: Watched, onStop: OnStop) => {
     },
   })
   onStop(() => incidents.close())
+  // The poll checks too; this one also sees that polls have stopped.
+  schedule.every('incidents: look for problems', { seconds: 300 }, () => incidents.check())
+  schedule.at('incidents: delete old ones', '47 4 * * *', () => incidents.sweep())
   return incidents
 }

@@ -1,13 +1,14 @@
 import { networkInterfaces } from 'node:os'
-import type { Storage } from '../../jarvis.ts'
 import type { OnStop } from '../base/cleanup.ts'
 import type { Clock } from '../base/clock.ts'
+import type { Log } from '../base/log.ts'
 import { openKnownSecrets } from '../base/mask/mask.ts'
 import type { Upstream } from '../claude/relay.ts'
 import type { ClaudeTarget } from '../claude/types.ts'
 import { type ClusterConfig, tokenFor } from '../config/cluster.ts'
 import type { Config } from '../config/config.ts'
 import type { SshConfig } from '../config/ssh.ts'
+import type { Db } from '../db/db.ts'
 import { environmentHosts, userOf } from '../environments/build/hosts.ts'
 import { createEnvironmentStore } from '../environments/build/store.ts'
 import { createProxmox } from '../proxmox/client.ts'
@@ -62,7 +63,11 @@ const noCluster: ClusterConfig = {
 }
 
 /** Clients for Proxmox and SSH. They connect when they are first used. */
-export const openClients = ({ db, clock, log }: Storage, machines: Machines, onStop: OnStop) => {
+export const openClients = (
+  { db, clock, log }: { db: Db; clock: Clock; log: Log },
+  machines: Machines,
+  onStop: OnStop,
+) => {
   const place = machines.cluster ?? noCluster
   const known = openKnownSecrets()
   known.add(place.tokens.map(({ secret }) => secret))

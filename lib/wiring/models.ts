@@ -1,14 +1,17 @@
-import type { Connected } from '../../jarvis.ts'
 import type { OnStop } from '../base/cleanup.ts'
+import { modelFailures } from '../incidents/own-health.ts'
 import { createLlm } from '../llm/llm.ts'
 import { summariseWith } from '../llm/summarise.ts'
 import { createMemory } from '../memory/memory.ts'
-import type { KillSwitch } from '../safety/kill-switch.ts'
 import { withStoredKeys } from '../secrets/model-keys.ts'
+import type { Needs } from './services.ts'
+
+type ForModels = Needs<'config' | 'db' | 'clock' | 'log' | 'bus' | 'schedule' | 'secrets'> &
+  Needs<'incidents' | 'stop'>
 
 /** The language models, and the memory that they sum up. */
-export const openModels = (services: Connected & { stop: KillSwitch }, onStop: OnStop) => {
-  const { config, db, clock, log, bus, secrets, stop } = services
+export const openModels = (services: ForModels, onStop: OnStop) => {
+  const { config, db, clock, log, bus, schedule, secrets, incidents, stop } = services
   const { timeZone } = config
   const llm = createLlm({
     config: withStoredKeys(config.llm, secrets),
@@ -20,6 +23,8 @@ export const openModels = (services: Connected & { stop: KillSwitch }, onStop: O
   })
   secrets.onChange(() => llm.retryNow())
   onStop(() => llm.close())
+  incidents.watchOwn(() => modelFailures(llm.lastingFailures()))
+  schedule.at('llm: delete old calls', '17 4 * * *', () => llm.sweep())
   stop.onChange(({ state }) => {
     // The tool calls of a running answer would be refused anyway.
     if (state.pressed) llm.cancelAll()
@@ -32,5 +37,9 @@ export const openModels = (services: Connected & { stop: KillSwitch }, onStop: O
     summarise: (texts) => summariseWith(llm, texts),
   })
   onStop(() => memory.close())
+  schedule.at('memory: summarise and delete old entries', '7 4 * * *', async () => {
+    await memory.consolidate()
+    memory.sweep()
+  })
   return { llm, memory }
 }

@@ -1,12 +1,12 @@
-import type { Connected } from '../../jarvis.ts'
 import type { OnStop } from '../base/cleanup.ts'
 import type { ClusterSnapshot } from '../cluster/state/types.ts'
 import { nameWarnings } from '../runbooks/names.ts'
 import type { OwnRunbook } from '../runbooks/own-runbooks.ts'
+import type { Needs } from './services.ts'
 
 /** Logs names that refer to nothing at the start, and those that need the cluster after its first reading. */
 export const warnOfNames = (
-  { config, cluster, bus, log }: Connected,
+  { config, cluster, bus, log }: Needs<'config' | 'cluster' | 'bus' | 'log'>,
   own: () => readonly OwnRunbook[],
   onStop: OnStop,
 ): void => {

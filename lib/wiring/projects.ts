@@ -1,10 +1,9 @@
-import type { Connected, Services } from '../../jarvis.ts'
 import type { OnStop } from '../base/cleanup.ts'
 import { sleep } from '../base/clock.ts'
 import { AppError, messageOf } from '../base/errors.ts'
 import { createEnvironmentStore } from '../environments/build/store.ts'
-import type { Jobs } from '../jobs/jobs.ts'
 import { createProjects } from '../projects/projects.ts'
+import type { Needs } from './services.ts'
 
 const scheduler = {
   kind: 'machine',
@@ -20,8 +19,10 @@ const BACKUPS_WAIT_MS = 30_000
 const DEMO_SCAN_MS = 3000
 
 /** The registry of projects. */
-export const openProjects = (connected: Connected & { jobs: Jobs }) => {
-  const { config, cluster, ssh, db } = connected
+export const openProjects = (
+  connected: Needs<'config' | 'db' | 'clock' | 'ssh' | 'hasSshKey' | 'cluster' | 'jobs'>,
+) => {
+  const { config, cluster, ssh, hasSshKey, db, clock, jobs } = connected
   const inventory = async (signal: AbortSignal) => {
     await cluster.refresh()
     await waitForBackups(connected, signal)
@@ -30,11 +31,14 @@ export const openProjects = (connected: Connected & { jobs: Jobs }) => {
       throw new AppError('unreachable', 'The cluster has not answered yet.', { next: 'Try again.' })
     return { snapshot, sshHosts: ssh.hosts(), environments: createEnvironmentStore(db).list() }
   }
-  return createProjects({ ...connected, settings: config.projects, inventory })
+  return createProjects({ db, clock, ssh, hasSshKey, jobs, settings: config.projects, inventory })
 }
 
 /** Backups are read after the first poll. A scan before that would know nothing of them. */
-const waitForBackups = async ({ cluster, clock }: Connected, signal: AbortSignal) => {
+const waitForBackups = async (
+  { cluster, clock }: Needs<'cluster' | 'clock'>,
+  signal: AbortSignal,
+) => {
   const isPending = () => {
     const { at, failure } = cluster.snapshot().parts.backups
     return at === undefined && !failure
@@ -44,7 +48,10 @@ const waitForBackups = async ({ cluster, clock }: Connected, signal: AbortSignal
 }
 
 /** Scans every `projects.everyHours`; demo mode also fills an empty registry at its start. */
-export const scheduleProjects = (services: Services, onStop: OnStop) => {
+export const scheduleProjects = (
+  services: Needs<'config' | 'clock' | 'log' | 'schedule' | 'hasSshKey' | 'projects'>,
+  onStop: OnStop,
+) => {
   const { config, schedule, projects, hasSshKey } = services
   const seconds = config.projects.everyHours * 3600
   if (!hasSshKey || seconds === 0) return
@@ -52,7 +59,10 @@ export const scheduleProjects = (services: Services, onStop: OnStop) => {
   if (config.mode === 'lab' && projects.scans().length === 0) fillDemo(services, onStop)
 }
 
-const fillDemo = ({ projects, clock, log }: Services, onStop: OnStop) => {
+const fillDemo = (
+  { projects, clock, log }: Needs<'projects' | 'clock' | 'log'>,
+  onStop: OnStop,
+) => {
   const stopped = new AbortController()
   const fill = () =>
     projects

@@ -1,5 +1,4 @@
 import { join } from 'node:path'
-import type { Connected } from '../../jarvis.ts'
 import type { AuditLog } from '../audit/audit-log.ts'
 import { canonical, type Json } from '../audit/canonical.ts'
 import type { OnStop } from '../base/cleanup.ts'
@@ -7,18 +6,23 @@ import { lazy } from '../base/lazy.ts'
 import { freshState } from '../cluster/fresh-state.ts'
 import { createKillSwitch, type StopChange } from '../safety/kill-switch.ts'
 import { createSafety } from '../safety/safety.ts'
+import type { Needs } from './services.ts'
+
+type ForSafety = Needs<'config' | 'db' | 'clock' | 'log' | 'bus' | 'schedule' | 'auditLog'> &
+  Needs<'machines' | 'cluster' | 'inventory' | 'self'>
 
 /** STOP and the policy. Pressing STOP ends all approvals that wait. */
-export const openSafety = (connected: Connected, onStop: OnStop) => {
+export const openSafety = (connected: ForSafety, onStop: OnStop) => {
   const stop = startKillSwitch(connected, onStop)
   const safety = createSafetyFor(connected)
   stop.onChange(({ state }) => {
     if (state.pressed) safety.approvals.cancelAll('STOP was pressed')
   })
+  connected.schedule.at('safety: delete expired entries', '7 * * * *', () => safety.sweep())
   return { stop, safety }
 }
 
-const startKillSwitch = (connected: Connected, onStop: OnStop) => {
+const startKillSwitch = (connected: ForSafety, onStop: OnStop) => {
   const { config, db, clock, log, bus, auditLog, machines } = connected
   const file = join(config.data, 'STOP')
   const { stopFile: alsoObey } = machines
@@ -38,7 +42,7 @@ const createSafetyFor = ({
   inventory,
   self,
   machines,
-}: Connected) =>
+}: ForSafety) =>
   createSafety({
     db,
     clock,

@@ -1,29 +1,33 @@
 /** What Jarvis does for itself: the nightly backup, the heartbeat, and the report of its own outage. */
-import type { Services } from '../../jarvis.ts'
+
 import { HEARTBEAT, HEARTBEAT_URL, outageMessage, sendHeartbeat } from '../alerts/heartbeat.ts'
 import { isWithin, minutes } from '../base/clock.ts'
 import { backUpIfDue, NIGHTLY_BACKUP } from '../db/backup-nightly.ts'
 import { unlessFull } from '../db/disk-full.ts'
 import type { OwnFailure } from '../incidents/types.ts'
 import { lastOf } from '../schedule/schedule.ts'
+import type { Needs } from './services.ts'
+
+type ForSelfCare = Needs<'config' | 'db' | 'clock' | 'log' | 'schedule' | 'auditLog' | 'secrets'> &
+  Needs<'cluster' | 'incidents' | 'alerts'>
 
 /** A restart or an update is shorter. */
 const OUTAGE_MS = minutes(5)
 /** A monitor that restarts is no problem. */
 const MISSED_HEARTBEATS = 5
 
-export const scheduleSelfCare = (services: Services): void => {
+export const scheduleSelfCare = (services: ForSelfCare): void => {
   if (services.config.mode !== 'real') return
   if (services.config.backups.count > 0) scheduleBackup(services)
   scheduleHeartbeat(services)
 }
 
-const failureOf = ({ schedule }: Services, name: string, part: OwnFailure['part']) => {
+const failureOf = ({ schedule }: ForSelfCare, name: string, part: OwnFailure['part']) => {
   const text = schedule.list().find((task) => task.name === name)?.lastResult ?? 'ok'
   return text === 'ok' ? [] : [{ part, text }]
 }
 
-const scheduleBackup = (services: Services): void => {
+const scheduleBackup = (services: ForSelfCare): void => {
   const { config, clock, schedule, auditLog, incidents } = services
   // Every hour, so that a night that failed or was missed is made up for.
   schedule.every(NIGHTLY_BACKUP, { cron: '42 * * * *', timeZone: config.timeZone }, async () => {
@@ -42,7 +46,7 @@ const scheduleBackup = (services: Services): void => {
   incidents.watchOwn(() => failureOf(services, NIGHTLY_BACKUP, 'backup'))
 }
 
-const scheduleHeartbeat = (services: Services): void => {
+const scheduleHeartbeat = (services: ForSelfCare): void => {
   const { config, clock, log, db, schedule, secrets, cluster, alerts, incidents } = services
   // The task runs without an address too: its last run is the last sign of life.
   let lastAlive = lastOf(db, HEARTBEAT).lastRun

@@ -1,9 +1,9 @@
-import type { Services } from '../../jarvis.ts'
+import type { Needs } from '../../lib/wiring/services.ts'
 import { sendReport } from './report.ts'
-import { sendSummaries } from './session.ts'
+import { type SessionContext, sendSummaries } from './session.ts'
 
 /** Schedules the daily report and the summaries of sessions. */
-export const scheduleReports = (services: Services) => {
+export const scheduleReports = (services: SessionContext & Needs<'schedule'>) => {
   const base = () => services.alerts.link('') ?? ''
   services.schedule.every('chat: send summaries of sessions', { seconds: 60 }, () =>
     sendSummaries(services, base()),

@@ -5,12 +5,11 @@ import type { JobStep, StepContext } from '../../jobs/types.ts'
 import type { GuestRef } from '../../proxmox/guests.ts'
 import type { Upid } from '../../proxmox/types.ts'
 import { findTask, requireSuccess } from './create-container.ts'
-import { findContainer, lookUpUnlocked } from './find-container.ts'
+import { CLEAN_STATE, findContainer, lookUpUnlocked } from './find-container.ts'
 import type { BuildServices } from './services.ts'
 import { shutDown } from './shut-down.ts'
 import type { BuildInput } from './steps.ts'
 
-export const CLEAN_STATE = 'jarvis-provisioned'
 export const SAVE_CLEAN_STATE = 'Save the clean state'
 
 /** Stored before the request, so that its task is found after a restart. */

@@ -9,6 +9,9 @@ import { idInNotes, requireOwn } from './ownership.ts'
 import type { BuildServices } from './services.ts'
 import type { Environment } from './store.ts'
 
+/** The name of the snapshot after a build. */
+export const CLEAN_STATE = 'jarvis-provisioned'
+
 export type FoundContainer = { ref: GuestRef; config: GuestConfig }
 
 type Sought = Pick<Environment, 'id' | 'vmid' | 'node' | 'markedAt'>

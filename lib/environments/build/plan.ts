@@ -4,7 +4,6 @@ import { AppError } from '../../base/errors.ts'
 import { clean } from '../../base/log.ts'
 import { type Container, containerParams } from '../../proxmox/container.ts'
 import type { ResolvedEnvironment } from '../files/schema.ts'
-import { CLEAN_STATE } from './clean-state.ts'
 import {
   changesAfterCreation,
   containerOf,
@@ -12,6 +11,7 @@ import {
   featuresOfRoot,
 } from './container-settings.ts'
 import { cloneOf, findSource } from './copy-container.ts'
+import { CLEAN_STATE } from './find-container.ts'
 import { requireNetworkRights } from './network-rights.ts'
 import { findPlacement, type Placement } from './placement.ts'
 import { provisionSteps, scriptsAtStart } from './provision-scripts.ts'

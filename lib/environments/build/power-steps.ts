@@ -1,9 +1,8 @@
 /** The steps that stop an environment, and that return it to the state after its build. */
 import { minutes } from '../../base/clock.ts'
 import type { JobStep } from '../../jobs/types.ts'
-import { CLEAN_STATE } from './clean-state.ts'
 import { finishOrCancel, requireSuccess } from './create-container.ts'
-import { findContainer } from './find-container.ts'
+import { CLEAN_STATE, findContainer } from './find-container.ts'
 import type { BuildServices } from './services.ts'
 import { shutDown } from './shut-down.ts'
 import { type BuildInput, startSteps } from './steps.ts'

@@ -191,7 +191,8 @@ const places: Record<string, Place> = {
 
 /** The files that read from the secret store, and the settings that hold a secret, with their places. */
 const SOURCES: Record<string, string> = {
-  'jarvis.ts': 'webhook ntfy telegram mail push cloudflare duckdns',
+  'lib/wiring/access.ts': 'cloudflare duckdns',
+  'lib/wiring/alerts.ts': 'webhook ntfy telegram mail push',
   'lib/secrets/client-secret.ts': 'oidc',
   'lib/secrets/model-keys.ts': 'claude local',
   'lib/voice/voice.ts': 'speech transcription',

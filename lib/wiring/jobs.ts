@@ -1,0 +1,14 @@
+import type { OnStop } from '../base/cleanup.ts'
+import { createJobs, type Jobs } from '../jobs/jobs.ts'
+import type { Needs } from './services.ts'
+
+export const openJobs = (
+  needs: Needs<'db' | 'clock' | 'log' | 'bus' | 'schedule' | 'auditLog' | 'stop' | 'rights'>,
+  onStop: OnStop,
+): Jobs => {
+  const { db, clock, log, bus, schedule, auditLog, stop, rights } = needs
+  const jobs = createJobs({ db, clock, log, bus, auditLog, stop, rights })
+  onStop(() => jobs.close())
+  schedule.at('jobs: delete old ones', '52 3 * * *', () => jobs.sweep())
+  return jobs
+}

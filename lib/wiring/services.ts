@@ -1,0 +1,106 @@
+/** Every service by its name. `jarvis.ts` creates them; each file here names those that it takes. */
+import type { Alerts } from '../alerts/alerts.ts'
+import type { AuditLog } from '../audit/audit-log.ts'
+import type { Auth } from '../auth/auth.ts'
+import type { Rights } from '../auth/rights.ts'
+import type { Clock } from '../base/clock.ts'
+import type { Bus } from '../base/event-bus.ts'
+import type { Log } from '../base/log.ts'
+import type { Certificates } from '../certificates/certificates.ts'
+import type { Chat } from '../chat/chat.ts'
+import type { Sessions } from '../chat/sessions.ts'
+import type { Claude } from '../claude/claude.ts'
+import type { Cluster } from '../cluster/cluster.ts'
+import type { GuestAddresses } from '../cluster/guest-addresses.ts'
+import type { Inventory } from '../cluster/guest-inventory.ts'
+import type { GuestUpdates } from '../cluster/guest-updates.ts'
+import type { Self } from '../cluster/own-location.ts'
+import type { ClusterConfig } from '../config/cluster.ts'
+import type { Config } from '../config/config.ts'
+import type { Db } from '../db/db.ts'
+import type { WriteBuffer } from '../db/write-buffer.ts'
+import type { Environments } from '../environments/environments.ts'
+import type { EnvironmentFiles } from '../environments/files/environment-files.ts'
+import type { EventStore } from '../events/events.ts'
+import type { Events } from '../events/types.ts'
+import type { Incidents } from '../incidents/incidents.ts'
+import type { Jobs } from '../jobs/jobs.ts'
+import type { Llm } from '../llm/llm.ts'
+import type { Memory } from '../memory/memory.ts'
+import type { ContextFiles } from '../projects/context/context-files.ts'
+import type { Projects } from '../projects/projects.ts'
+import type { Proxmox } from '../proxmox/client.ts'
+import type { Investigations } from '../runbooks/investigations/investigations.ts'
+import type { Runbooks } from '../runbooks/runbooks.ts'
+import type { KillSwitch } from '../safety/kill-switch.ts'
+import type { Safety } from '../safety/safety.ts'
+import type { Schedule } from '../schedule/schedule.ts'
+import type { Secrets } from '../secrets/secrets.ts'
+import type { Ssh } from '../ssh/ssh.ts'
+import type { Terminals } from '../terminals/terminals.ts'
+import type { ToolExecutor } from '../tools/types.ts'
+import type { Macs } from '../wake-on-lan/mac-addresses.ts'
+import type { Machines } from './machines.ts'
+
+export type Needs<Name extends keyof Services> = Pick<Services, Name>
+
+export type Services = {
+  config: Config
+  version: string
+  clock: Clock
+  log: Log
+  bus: Bus<Events>
+  db: Db
+  buffer: WriteBuffer
+  /** Why nothing can be stored, as a sentence for people; undefined if all is well. */
+  failure(): string | undefined
+  schedule: Schedule
+  auditLog: AuditLog
+  events: EventStore
+  secrets: Secrets
+  auth: Auth
+  rights: Rights
+  certificates: Certificates
+  environmentFiles: EnvironmentFiles
+
+  machines: Machines
+  /** Nodes and tokens of the cluster. */
+  place: ClusterConfig
+  proxmox: Proxmox
+  ssh: Ssh
+  hasSshKey: boolean
+  cluster: Cluster
+  macs: Macs
+  /** The MAC address that wakes a node. */
+  macOf(node: string): string | undefined
+  inventory: Inventory
+  guestAddresses: GuestAddresses
+  /** Undefined without an SSH key. */
+  guestUpdates: GuestUpdates | undefined
+  /** Where Jarvis itself runs. */
+  self: Self
+  incidents: Incidents
+
+  stop: KillSwitch
+  /** Settings, limits, protected objects and approvals. */
+  safety: Safety
+  llm: Llm
+  memory: Memory
+  alerts: Alerts
+  /** Work in steps that survives a restart. */
+  jobs: Jobs
+  projects: Projects
+  /** Undefined without an SSH key. */
+  contextFiles: ContextFiles | undefined
+  claude: Claude
+  /** Undefined without an SSH key. */
+  environments: Environments | undefined
+  /** The only way to run an action. */
+  tools: ToolExecutor
+  terminals: Terminals
+  runbooks: Runbooks
+  investigations: Investigations
+  chat: Chat
+  /** Which conversations need a summary. */
+  sessions: Sessions
+}

@@ -1,0 +1,56 @@
+import { join } from 'node:path'
+import { createAuditLog } from '../audit/audit-log.ts'
+import type { OnStop } from '../base/cleanup.ts'
+import { messageOf } from '../base/errors.ts'
+import { createBus } from '../base/event-bus.ts'
+import { openDb } from '../db/db.ts'
+import { createWriteFailures } from '../db/disk-full.ts'
+import { lockFolder } from '../db/lock.ts'
+import { logMigration, migrate, readMigrations } from '../db/migrate.ts'
+import { createWriteBuffer } from '../db/write-buffer.ts'
+import { createEvents } from '../events/events.ts'
+import type { Events } from '../events/types.ts'
+import { createSchedule } from '../schedule/schedule.ts'
+import type { Needs } from './services.ts'
+
+/** Locks the data folder and opens the database, with the bus and the schedule. */
+export const openDatabase = async (
+  { config, clock, log }: Needs<'config' | 'clock' | 'log'>,
+  onStop: OnStop,
+): Promise<Needs<'bus' | 'db' | 'buffer' | 'failure' | 'schedule'>> => {
+  const { data, root, timeZone } = config
+  const lock = await lockFolder(data, 'serve')
+  onStop(() => lock.release())
+  const bus = createBus<Events>((kind, error) =>
+    log.error('bus: a listener failed', { kind, reason: messageOf(error) }),
+  )
+  const disk = createWriteFailures({ log, bus })
+  const db = await openDb(join(data, 'jarvis.db'), { onFull: disk.refused, onStored: disk.stored })
+  onStop(() => db.close())
+  logMigration(log, db, migrate(db, readMigrations(join(root, 'migrations'))))
+  const buffer = createWriteBuffer(db, { clock, onFailure: disk.refused })
+  onStop(() => buffer.close())
+  const schedule = createSchedule({ clock, log, db, timeZone })
+  return { bus, db, buffer, failure: disk.failure, schedule }
+}
+
+/** The audit log and the event log. */
+export const openLogs = (
+  needs: Needs<'config' | 'clock' | 'log' | 'bus' | 'db' | 'buffer' | 'schedule'>,
+): Needs<'auditLog' | 'events'> => {
+  const { config, clock, log, bus, db, buffer, schedule } = needs
+  const { keep } = config
+  const auditLog = createAuditLog({
+    db,
+    clock,
+    log,
+    keep,
+    onBroken: ({ brokenAt = 0, why = 'changed' }) =>
+      bus.emit('audit.broken', { row: brokenAt, why }),
+  })
+  schedule.at('audit: delete old rows', '7 3 * * *', () => auditLog.sweep())
+  schedule.at('audit: verify the log', '37 4 * * *', () => auditLog.check('the nightly check'))
+  const events = createEvents({ db, bus, clock, buffer, keep })
+  schedule.at('events: delete old ones', '17 3 * * *', () => events.sweep())
+  return { auditLog, events }
+}
