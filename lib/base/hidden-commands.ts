@@ -1,12 +1,11 @@
 /** Command lines can hold passwords. Callers with the scope view learn only that there was one. */
 import { valueWithoutSecrets } from './mask/mask.ts'
+import { rulesOf } from './tools/declared.ts'
 
-/** Tools whose labels, arguments and results repeat what was typed. */
-export const COMMANDS: ReadonlySet<string> = new Set([
-  'run_command',
-  'guest_command',
-  'claude_answer',
-])
+const hiddenOf = (tool: string) => rulesOf(tool)?.hiddenFromViewers ?? 'command'
+
+/** Whether the labels, arguments and results of a tool may repeat what was typed. */
+export const repeatsCommand = (tool: string): boolean => hiddenOf(tool) === 'command'
 
 export const HIDDEN_LABEL = 'a hidden command'
 
@@ -21,10 +20,9 @@ const HIDDEN = {
 
 /** An approval, an action or the payload of an event, without the fields that can repeat a command. */
 export const hideCommand = <T extends object>(row: T): T => {
-  const tool = 'tool' in row ? String(row.tool) : ''
-  // The task of an agent often says which commands to run.
-  if (tool === 'claude_dispatch') return { ...row, args: {}, plan: {}, reason: undefined }
-  return COMMANDS.has(tool) ? { ...row, ...HIDDEN } : row
+  const hidden = 'tool' in row && row.tool ? hiddenOf(String(row.tool)) : 'nothing'
+  if (hidden === 'arguments') return { ...row, args: {}, plan: {}, reason: undefined }
+  return hidden === 'command' ? { ...row, ...HIDDEN } : row
 }
 
 /** The row as this caller may see it. Only people decide, so only they need the passwords in a command. */

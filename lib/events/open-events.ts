@@ -1,4 +1,4 @@
-import { COMMANDS } from '../base/hidden-commands.ts'
+import { repeatsCommand } from '../base/hidden-commands.ts'
 
 /**
  * The events that everybody may see: visitors in front of a wall screen, tokens with the scope view, people
@@ -10,6 +10,9 @@ const OPEN = /^(cluster|quorum|node|guest|storage|task|incident|action|stop|disk
 export const isOpenKind = (kind: string): boolean => OPEN.test(kind)
 
 export const isOpenEvent = ({ kind, payload }: { kind: string; payload: unknown }): boolean =>
-  isOpenKind(kind) && !COMMANDS.has(toolIn(payload))
+  isOpenKind(kind) && !isOfCommand(payload)
 
-const toolIn = (payload: unknown) => String((payload as { tool?: unknown } | null)?.tool)
+const isOfCommand = (payload: unknown): boolean => {
+  const tool = (payload as { tool?: unknown } | null)?.tool
+  return typeof tool === 'string' && repeatsCommand(tool)
+}

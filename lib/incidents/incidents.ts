@@ -6,7 +6,7 @@
 import { actionName } from '../base/action-names.ts'
 import { type Clock, days, seconds } from '../base/clock.ts'
 import type { Bus } from '../base/event-bus.ts'
-import { COMMANDS } from '../base/hidden-commands.ts'
+import { repeatsCommand } from '../base/hidden-commands.ts'
 import { keyOf, parseKey } from '../base/keys.ts'
 import type { Log } from '../base/log.ts'
 import type { ProbeResults } from '../cluster/probes/results.ts'
@@ -267,4 +267,4 @@ const nodeOf = ({ guests, storages }: ClusterSnapshot, object: string): string |
 
 /** Every role reads incidents, and the label of a command is its line, which may hold a secret. */
 const publicName = (tool: string, label: string): string =>
-  COMMANDS.has(tool) ? 'Run a command' : actionName({ tool, label })
+  repeatsCommand(tool) ? 'Run a command' : actionName({ tool, label })

@@ -1,4 +1,6 @@
 /** Exceptions: what machines may do with one guest, in place of the level. They never bind people. */
+import { isExempt, rulesOf } from '../base/tools/declared.ts'
+import type { ToolRules } from '../base/tools/types.ts'
 import { inHours, type Target } from './tiers.ts'
 
 /**
@@ -28,5 +30,10 @@ export const findException = (
     .sort((a, b) => allowances.indexOf(a.allows) - allowances.indexOf(b.allows))[0]
 
 /** Whether a tool that can be undone runs without a question. */
-export const permits = (exception: GuestException | undefined, tool: string): boolean =>
-  exception?.allows === 'reversible' || (exception?.allows === 'start' && tool === 'guest_start')
+export const permits = (
+  exception: GuestException | undefined,
+  tool: string,
+  rules: ToolRules | undefined = rulesOf(tool),
+): boolean =>
+  exception?.allows === 'reversible' ||
+  (exception?.allows === 'start' && isExempt(rules, 'as guest start'))

@@ -57,23 +57,3 @@ export const levels: Readonly<Record<Level, LevelRules>> = {
 }
 
 export const isLevel = (n: number): n is Level => Object.hasOwn(levels, n)
-
-/**
- * What runbooks do at level 3 without a question. Leases count as runbooks, because a person has
- * approved them with their environment.
- */
-export const UNASKED_AT_LEVEL_3: ReadonlySet<string> = new Set([
-  'guest_start',
-  'guest_resume',
-  'guest_reboot',
-  'wake_node',
-  'service_start',
-  'service_restart',
-  'docker_start',
-  'docker_restart',
-  'storage_scan',
-  // Its runbook starts by itself only if the owner has agreed in the set-up.
-  'crash_evidence',
-  'environment_start',
-  'environment_expire',
-])

@@ -5,6 +5,8 @@
 
 import { type Clock, hours, minutes } from '../base/clock.ts'
 import { isKeyOf } from '../base/keys.ts'
+import { isExempt, rulesOf } from '../base/tools/declared.ts'
+import type { ToolRules } from '../base/tools/types.ts'
 import type { Db } from '../db/db.ts'
 import type { Target, Tier } from './tiers.ts'
 
@@ -40,6 +42,8 @@ export type MachineAction = {
   /** As people know it; `caller` unless said. */
   name?: string | undefined
   tool: string
+  /** Default: those that the tool of this name declares. */
+  rules?: ToolRules | undefined
   tier: Tier
   targets: readonly Target[]
 }
@@ -146,7 +150,7 @@ export const createLimits = ({ db, clock, limits = () => LIMITS, onTrip }: Optio
 type Count = (where: string, params: Record<string, string | number>, since?: number) => number
 
 const findReachedLimit = (action: MachineAction, limits: Limits, count: Count) => {
-  const { caller, name = caller, tool, tier, targets } = action
+  const { caller, name = caller, tool, rules = rulesOf(tool), tier, targets } = action
   if (targets.length > 1)
     return { rule: 'blast-radius', reason: 'A machine can change only one object per call.' }
   const target = keyOf(targets[0])
@@ -157,9 +161,8 @@ const findReachedLimit = (action: MachineAction, limits: Limits, count: Count) =
       : undefined
   const perNode = tier === 'YELLOW' ? limits.yellowPerNode : limits.redPerNode
   return (
-    // Waking a node harms nothing, so it is not limited.
     (isKeyOf('node', target) &&
-      tool !== 'wake_node' &&
+      !isExempt(rules, 'node limit') &&
       reached(
         count("target like 'node/%'", {}),
         limits.nodeActions,

@@ -5,10 +5,12 @@
  */
 
 import { clean } from '../base/log.ts'
+import { isExempt, rulesOf } from '../base/tools/declared.ts'
+import type { ToolRules } from '../base/tools/types.ts'
 import type { CommandDecision, CommandPolicy } from './commands/command-policy.ts'
 import type { Protection } from './dependencies.ts'
 import { findException, type GuestException, permits } from './exceptions.ts'
-import { type Level, levels, UNASKED_AT_LEVEL_3 } from './levels.ts'
+import { type Level, levels } from './levels.ts'
 import {
   higher,
   isApiService,
@@ -58,6 +60,8 @@ export type PolicyContext = {
 
 export type Question = {
   tool: string
+  /** From the definition of the tool. Default: those that the tool of this name declares. */
+  rules?: ToolRules | undefined
   args: Record<string, unknown>
   targets: readonly Target[]
   caller: PolicyCaller
@@ -83,59 +87,31 @@ export type Decision = {
 
 export type Policy = (question: Question) => Decision
 
-/** The tier of these tools depends on the command. */
-const COMMAND_TOOLS = new Set(['run_command', 'guest_command'])
-/**
- * Allowed without quorum. Waking a node is how a cluster regains it, and harms nothing, so
- * protection does not apply either. The memory and the files of environments are not part of the cluster.
- */
-const WITHOUT_QUORUM = new Set([
-  'wake_node',
-  'remember',
-  'forget',
-  'send_mail',
-  'environment_file_write',
-  'environment_file_rename',
-  'environment_file_delete',
-  'claude_dispatch',
-  'claude_answer',
-  'claude_stop',
-  'claude_commit',
-  'claude_discard',
-])
-/** While the API is down, neither quorum nor dependencies are known. */
-const needsNoQuorum = ({ tool, args }: Question): boolean =>
-  WITHOUT_QUORUM.has(tool) || (tool === 'service_start' && isApiService(String(args.service)))
-/** Irreversible. If Jarvis depends on the target, only a person may do it, outside Jarvis. */
-const IRREVERSIBLE = new Set([
-  'guest_delete',
-  'guest_rollback',
-  'environment_destroy',
-  'environment_reset',
-])
+const isExemptFrom = (check: 'quorum' | 'protection', { rules, args }: Question): boolean =>
+  isExempt(rules, check) || (isExempt(rules, 'as API repair') && isApiService(String(args.service)))
 
 /** Creates the policy. `shell` decides about commands. */
 export const createPolicy =
   ({ shell }: { shell: Pick<CommandPolicy, 'judge'> }): Policy =>
-  (question) => {
-    const command = COMMAND_TOOLS.has(question.tool) ? question.args.command : undefined
-    if (!COMMAND_TOOLS.has(question.tool)) return decide(question, undefined)
+  (asked) => {
+    const rules = asked.rules ?? rulesOf(asked.tool)
+    const question = { ...asked, rules }
+    const by = rules && 'by' in rules.tier ? rules.tier.by : undefined
+    if (by !== 'node command' && by !== 'guest command') return decide(question, undefined)
+    const { command } = question.args
     if (typeof command !== 'string')
       return refuse('RED', 'arguments', 'The command is missing.', 'Set the argument "command".')
-    return decide(
-      question,
-      shell.judge(command, question.tool === 'guest_command' ? 'guest' : 'node'),
-    )
+    return decide(question, shell.judge(command, by === 'guest command' ? 'guest' : 'node'))
   }
 
 const decide = (question: Question, shell: CommandDecision | undefined): Decision => {
-  const { tool } = question
+  const { tool, rules } = question
   const targets = [...question.targets, ...(shell?.targets ?? []).map((t) => ({ ...t }))]
   const line: TierRule | undefined = shell
     ? { tier: shell.tier, reason: shell.reason }
-    : tierFor({ tool, args: question.args, targets })
+    : tierFor({ tool, rules, args: question.args, targets })
   if (!line) return refuse('RED', 'tool', `Unknown tool ${plain(tool)}.`, 'See the list of tools.')
-  const isIrreversible = IRREVERSIBLE.has(tool) || shell?.destroys !== undefined
+  const isIrreversible = rules?.destroysGuest === true || shell?.destroys !== undefined
   const tierDecision = finalTier({ ...question, targets }, line, isIrreversible)
   const refusal = shell && shellRefusal(shell, tierDecision.tier)
   const verdict = refusal ?? decideByTier({ ...question, targets }, tierDecision)
@@ -158,14 +134,14 @@ type TierDecision = TierRule & { rule: string }
 
 /** Applies overrides and protection, which can only raise the tier. */
 const finalTier = (question: Question, line: TierRule, isIrreversible: boolean): TierDecision => {
-  const { tool, targets, context, minimum, caller } = question
+  const { tool, rules, targets, context, minimum, caller } = question
   const strict = withOverrides(line, context.overrides ?? [], { tool, targets, hour: context.hour })
   let tierDecision: TierDecision = { ...strict, rule: strict === line ? 'tier' : 'settings' }
   const raise = (tier: Tier, rule: string, reason: string) => {
     if (rankOf(tier) > rankOf(tierDecision.tier)) tierDecision = { tier, rule, reason }
   }
   if (minimum) raise(minimum.tier, 'target', minimum.reason)
-  if (tierDecision.tier === 'GREEN' || needsNoQuorum(question)) return tierDecision
+  if (tierDecision.tier === 'GREEN' || isExemptFrom('protection', question)) return tierDecision
   if (!context.protection)
     raise('RED', 'protection', 'the dependencies in the cluster are unknown now')
   for (const target of targets) {
@@ -173,8 +149,8 @@ const finalTier = (question: Question, line: TierRule, isIrreversible: boolean):
     if (!protectedObject) continue
     // A start takes nothing from those who depend on the guest, so a runbook may, and others if
     // the owner allows it.
-    const isAllowed = caller.runbook || permits(exceptionFor([target], context), tool)
-    if (tool === 'guest_start' && isAllowed) continue
+    const isAllowed = caller.runbook || permits(exceptionFor([target], context), tool, rules)
+    if (isExempt(rules, 'as guest start') && isAllowed) continue
     raise('RED', 'protection', `${protectedObject.label} is protected: ${protectedObject.why[0]}`)
     if (protectedObject.vital && isIrreversible)
       raise(
@@ -237,7 +213,7 @@ const refusalForEveryone = (question: Question, tier: Tier): Decision | undefine
       'Read-only mode is on.',
       'A person can turn it off in the settings.',
     )
-  if (context.quorate !== true && !needsNoQuorum(question))
+  if (context.quorate !== true && !isExemptFrom('quorum', question))
     return refuse(
       tier,
       'quorum',
@@ -260,7 +236,7 @@ const exceptionFor = (targets: readonly Target[], { exceptions = [], hour }: Pol
 const exceptionText = ({ vmid, why }: GuestException) => `the exception for guest ${vmid} (${why})`
 
 const decideForMachine = (
-  { tool, targets, caller, context }: Question,
+  { tool, rules, targets, caller, context }: Question,
   { tier, rule, reason }: TierDecision,
 ): Decision => {
   const { level, limit, tainted, taintedBy } = context
@@ -293,12 +269,12 @@ const decideForMachine = (
       `The requester has read text written by others${taintedBy === undefined ? '' : ` (${clean(taintedBy)})`}, so a person must approve it.`,
     )
   if (exception)
-    return permits(exception, tool)
+    return permits(exception, tool, rules)
       ? run(tier, 'exception', `Allowed by ${exceptionText(exception)}.`)
       : ask(tier, 'exception', `Needs approval by ${exceptionText(exception)}.`)
   if (level === 4 && isNight(context))
     return ask(tier, 'night', 'At night, level 4 needs approval.')
-  if (may === 'run' || (level === 3 && caller.runbook && UNASKED_AT_LEVEL_3.has(tool)))
+  if (may === 'run' || (level === 3 && caller.runbook && isExempt(rules, 'asking at level 3')))
     return run(tier, 'level', `Allowed at level ${level}: ${reason}.`)
   return ask(tier, 'level', `Level ${level} needs approval.`)
 }

@@ -2,26 +2,21 @@
  * Decides what taints its reader: free text from the cluster, and names that read like instructions.
  * Other names, states and figures do not. Every way to read the cluster asks here.
  */
+
 import type { AppError } from '../base/errors.ts'
 import { nameOf } from '../base/sanitize.ts'
+import { rulesOf } from '../base/tools/declared.ts'
+import type { ToolRules } from '../base/tools/types.ts'
 import type { PanelName } from '../base/urls.ts'
 import type { ClusterSnapshot } from '../cluster/state/types.ts'
 import { findInstruction, taintOfNames } from './instruction-names.ts'
 import { isPlainValue } from './taint.ts'
 
-/** Tools whose output can contain text written by guests, logs or strangers. */
-const FREE_TEXT = new Set([
-  'task_log',
-  'read_log',
-  'docker_logs',
-  'run_command',
-  'guest_command',
-  'query_events',
-  'incident_list',
-  'project_search',
-])
-
-export const readsFreeText = (tool: string): boolean => FREE_TEXT.has(tool)
+/** Whether the output of a tool can contain text written by others. That of an unknown tool can. */
+export const readsFreeText = (
+  tool: string,
+  rules: ToolRules | undefined = rulesOf(tool),
+): boolean => rules?.taint !== 'if suspicious'
 
 type ToolResult = {
   state: string
@@ -32,11 +27,15 @@ type ToolResult = {
 }
 
 /** What in the result of a tool call taints its reader. */
-export const taintOfResult = (tool: string, result: ToolResult): string | undefined => {
+export const taintOfResult = (
+  tool: string,
+  result: ToolResult,
+  rules?: ToolRules,
+): string | undefined => {
   const { state, text, data, error, taintedBy } = result
   if (taintedBy !== undefined) return taintedBy
   const hasEnded = !['running', 'needs-approval', 'refused'].includes(state)
-  if (hasEnded && readsFreeText(tool)) return tool
+  if (hasEnded && readsFreeText(tool, rules)) return tool
   if ((hasEnded && state !== 'done') || (error && isForeign(error))) return `error of ${tool}`
   return taintOfWords([text, data])
 }

@@ -189,6 +189,7 @@ export const createApprovalFlow = (options: Options) => {
     if (ended) throw refusal('access', 'conflict', `This request was cancelled: ${ended}`)
     const verdict = safety.judge({
       tool: name,
+      rules: tool.rules,
       args,
       targets: prepared.targets,
       minimum: prepared.minimum,

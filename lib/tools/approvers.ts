@@ -21,15 +21,6 @@ export const requireDecider = ({ kind, name, scope }: Requester): void => {
     )
 }
 
-/** A shell command can do what a terminal can, and what is lost cannot be brought back by undoing. */
-const FOR_ADMINS = new Set([
-  'run_command',
-  'guest_command',
-  'guest_delete',
-  'guest_rollback',
-  'environment_reset',
-])
-
 /** The role that a person needs to approve a request. */
 export const roleToApprove = ({
   tool,
@@ -37,7 +28,7 @@ export const roleToApprove = ({
   plan,
 }: Pick<Approval, 'tool'> & Partial<Approval>) => {
   const known = toolNamed(tool)
-  const isForAdmins = !known || typed !== undefined || FOR_ADMINS.has(tool) || plan?.needsAdmin
+  const isForAdmins = known?.rules.approver !== 'operate' || typed !== undefined || plan?.needsAdmin
   return isForAdmins || scopeFor(known) === 'admin' ? 'admin' : 'operate'
 }
 

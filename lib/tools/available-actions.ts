@@ -10,13 +10,13 @@ import { type GuestAction, guestActions } from '../base/urls.ts'
 import type { ClusterSnapshot, GuestState } from '../cluster/state/types.ts'
 import { whyNot } from '../proxmox/guest-actions.ts'
 import type { StopState } from '../safety/kill-switch.ts'
-import { higher, type Tier, tiers } from '../safety/tiers.ts'
+import { higher, type Tier } from '../safety/tiers.ts'
 import type { Action, Requester } from './action-store.ts'
-import { runningPhrase } from './registry.ts'
+import { runningPhrase, toolNamed } from './registry.ts'
 
 export type AvailableAction = {
   verb: GuestAction
-  /** Tier from the table of tiers; at least RED for a protected guest. */
+  /** The tier of its tool; at least RED for a protected guest. */
   tier: Tier
   /** Undefined if the action is possible. */
   whyNot?: string | undefined
@@ -62,7 +62,7 @@ export const availableActions = (guest: GuestState, circumstances: Circumstances
 }
 
 const tierOf = (verb: GuestAction, { vmid }: GuestState, { isProtected }: Circumstances): Tier => {
-  const tier = tiers[`guest_${verb}`]?.tier ?? 'RED'
+  const tier = toolNamed(`guest_${verb}`)?.rules.tier.lowest ?? 'RED'
   return isProtected?.(vmid) ? higher(tier, 'RED') : tier
 }
 

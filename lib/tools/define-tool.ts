@@ -1,11 +1,13 @@
 /**
  * Defines read-only tools and action tools: name, description, argument schema and what they run.
  */
+
 import * as z from 'zod'
 import type { Clock } from '../base/clock.ts'
 import { AppError, type AppErrorKind } from '../base/errors.ts'
 import { lazy } from '../base/lazy.ts'
 import { clean } from '../base/log.ts'
+import type { ActionRules, ReadRules, ToolRules, Wording } from '../base/tools/types.ts'
 import type { Claude } from '../claude/claude.ts'
 import type { Cluster } from '../cluster/cluster.ts'
 import type { ClusterSnapshot } from '../cluster/state/types.ts'
@@ -216,17 +218,19 @@ type Common = {
 
 export type ReadOnlyTool = Common & {
   kind: 'read'
+  rules: ToolRules
   /** Throws `not-found`, `forbidden`, or whatever reading fails with. */
   read(context: ToolContext, args: Record<string, unknown>): Promise<ReadResult>
 }
 
 export type ActionTool = Common & {
   kind: 'action'
+  rules: ActionRules
   /** How success is verified, for the table in docs/tools.md. */
   proof: string
   /** Running it twice has the same effect as running it once. */
   idempotent?: boolean | undefined
-  words: {
+  words: Wording & {
     /** `Reboot of 303 …` */
     noun: string
     /** `… is being restarted` */
@@ -234,8 +238,8 @@ export type ActionTool = Common & {
     /** What to do after a failure. Default: read the task log. */
     afterFailure?: string
   }
-  /** Runs without quorum, and when no node answers. */
-  withoutQuorum?: boolean
+  /** It has the exemption `quorum`. */
+  withoutQuorum: boolean
   /** Some arguments only read. Such calls also run while STOP is pressed. */
   mayOnlyRead?: boolean
   /** Types of the Proxmox tasks that it starts, to find a task whose UPID was lost. */
@@ -253,12 +257,13 @@ export type Tool = ReadOnlyTool | ActionTool
 /** A function, because making the schemas of all tools would slow down the start. */
 type Shape<Args> = { input(): z.ZodType<Args> }
 type Definition<Args extends Record<string, unknown>> = Shape<Args> &
-  Omit<ActionTool, 'kind' | 'input' | 'schema' | 'parse' | 'prepare'> & {
+  Omit<ActionTool, 'kind' | 'input' | 'schema' | 'parse' | 'prepare' | 'withoutQuorum'> & {
     key(args: Args): string
     prepare(context: ToolContext, args: Args, onBehalfOf: OnBehalfOf): Promise<PreparedAction>
   }
 type ReadOnlyDefinition<Args extends Record<string, unknown>> = Shape<Args> &
-  Omit<ReadOnlyTool, 'kind' | 'input' | 'schema' | 'parse' | 'read'> & {
+  Omit<ReadOnlyTool, 'kind' | 'input' | 'schema' | 'parse' | 'read' | 'rules'> & {
+    rules: ReadRules
     read(context: ToolContext, args: Args): Promise<ReadResult>
   }
 
@@ -272,6 +277,7 @@ export const defineActionTool = <Args extends Record<string, unknown>>(
   return {
     ...rest,
     kind: 'action',
+    withoutQuorum: rest.rules.exemptions.includes('quorum'),
     input,
     get schema() {
       return schema()
@@ -285,6 +291,14 @@ export const defineActionTool = <Args extends Record<string, unknown>>(
   }
 }
 
+const CHANGES_NOTHING: Omit<ToolRules, keyof ReadRules> = {
+  approver: 'operate',
+  destroysGuest: false,
+  hiddenFromViewers: 'nothing',
+  proposable: false,
+  exemptions: [],
+}
+
 /** Creates a read-only tool. `input` validates the arguments; unknown ones are rejected. */
 export const defineReadOnlyTool = <Args extends Record<string, unknown>>(
   definition: ReadOnlyDefinition<Args>,
@@ -295,6 +309,7 @@ export const defineReadOnlyTool = <Args extends Record<string, unknown>>(
   return {
     ...rest,
     kind: 'read',
+    rules: { ...CHANGES_NOTHING, ...rest.rules },
     input,
     get schema() {
       return schema()

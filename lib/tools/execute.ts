@@ -2,6 +2,7 @@
  * Runs every tool call, from pages, chat, API, MCP and runbooks: validates it, checks scope and
  * policy, then runs it, requests an approval or refuses it.
  */
+
 import { AppError, errorText, messageOf, toAppError } from '../base/errors.ts'
 import { visibleTo } from '../base/hidden-commands.ts'
 import { clean } from '../base/log.ts'
@@ -30,6 +31,7 @@ import {
   requireTool,
   requireUnchanged,
 } from './preconditions.ts'
+import { toolNamed } from './registry.ts'
 import { createRunner } from './runner.ts'
 import {
   MAX_WAIT_MS,
@@ -79,7 +81,15 @@ export const createToolExecutor = (options: ToolExecutorOptions): ToolExecutor =
     since: number,
   ) => {
     const { caller } = request
-    const input = { tool: tool.name, args, targets: [], caller, stopped: false, quorate: true }
+    const input = {
+      tool: tool.name,
+      rules: tool.rules,
+      args,
+      targets: [],
+      caller,
+      stopped: false,
+      quorate: true,
+    }
     const verdict = decide(safety, { ...input, context: request.context })
     requireNotRefused(verdict)
     return runReadOnly(tool.name, () => tool.read(context, args), { args, request, verdict, since })
@@ -112,6 +122,7 @@ export const createToolExecutor = (options: ToolExecutorOptions): ToolExecutor =
     taintReader(safety, request, taintOfWords(prepared.label))
     const input = {
       tool: tool.name,
+      rules: tool.rules,
       args,
       targets: prepared.targets,
       minimum: prepared.minimum,
@@ -166,7 +177,7 @@ export const createToolExecutor = (options: ToolExecutorOptions): ToolExecutor =
   return {
     async call(request) {
       const result = await execute(request)
-      taintReader(safety, request, taintOfResult(request.tool, result))
+      taintReader(safety, request, taintOf(request.tool, result))
       return result
     },
     dryRun: (request) => dryRun({ safety, stop, context }, request),
@@ -184,7 +195,7 @@ export const createToolExecutor = (options: ToolExecutorOptions): ToolExecutor =
     action(id, reader) {
       const action = actions.find(id)
       if (!action || !reader) return action
-      taintReader(safety, reader, taintOfResult(action.tool, action))
+      taintReader(safety, reader, taintOf(action.tool, action))
       return visibleTo(reader.caller, action)
     },
     last: actions.latestOn,
@@ -225,6 +236,7 @@ const dryRun = async (
   const targets = prepared?.targets ?? []
   const input = {
     tool: tool.name,
+    rules: tool.rules,
     args,
     targets,
     minimum: prepared?.minimum,
@@ -241,6 +253,9 @@ const dryRun = async (
     verdict: decide(safety, input),
   }
 }
+
+const taintOf = (tool: string, result: Parameters<typeof taintOfResult>[1]): string | undefined =>
+  taintOfResult(tool, result, toolNamed(tool)?.rules)
 
 /** Taints a machine with what it reads, before it gets it. People read as they like. */
 const taintReader = (

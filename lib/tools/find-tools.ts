@@ -116,6 +116,10 @@ export const defineFindTools = (all: () => readonly Tool[]) =>
     description:
       'Finds more tools by English words: backup, snapshot, migrate, docker, wake, network, health, history, config, memory, mail. They can be called afterwards.',
     topic: 'jarvis',
+    rules: {
+      tier: { lowest: 'GREEN', highest: 'GREEN', reason: 'reads the list of tools' },
+      taint: 'if suspicious',
+    },
     input: () =>
       z.strictObject({
         words: z.string().min(1).max(200).meta({ description: 'Such as "migrate guest".' }),

@@ -4,6 +4,7 @@
  */
 
 import { isRunToken } from '../base/requester.ts'
+import type { ToolRules } from '../base/tools/types.ts'
 import type { Decision, PolicyCaller, PolicyContext, Question } from '../safety/policy.ts'
 import type { Safety } from '../safety/safety.ts'
 import type { Target, TierRule } from '../safety/tiers.ts'
@@ -11,6 +12,7 @@ import type { Requester } from './action-store.ts'
 
 export type PolicyInput = {
   tool: string
+  rules: ToolRules
   args: Record<string, unknown>
   targets: readonly Target[]
   caller: Requester
@@ -56,6 +58,7 @@ export const decide = (safety: Safety, input: PolicyInput): Decision => {
     caller: limitedAs(caller),
     name: caller.name,
     tool: input.tool,
+    rules: input.rules,
     tier: first.tier,
     targets: input.targets,
   })
@@ -64,7 +67,7 @@ export const decide = (safety: Safety, input: PolicyInput): Decision => {
 }
 
 const questionOf = (safety: Safety, input: PolicyInput): Question => {
-  const { tool, args, targets, caller, stopped, quorate, approved, minimum } = input
+  const { tool, rules, args, targets, caller, stopped, quorate, approved, minimum } = input
   const taintedBy = safety.taint.taintedBy(taintContextOf(input))
   const context: PolicyContext = {
     ...safety.policyContext(),
@@ -73,7 +76,7 @@ const questionOf = (safety: Safety, input: PolicyInput): Question => {
     quorate,
     stopped,
   }
-  return { tool, args, targets, caller: policyCaller(caller), context, approved, minimum }
+  return { tool, rules, args, targets, caller: policyCaller(caller), context, approved, minimum }
 }
 
 const policyCaller = ({ kind, scope, runbook, asked }: Requester): PolicyCaller => ({

@@ -5,7 +5,8 @@ import { AppError } from '../../lib/base/errors.ts'
 import { declareFormer } from '../../lib/compat/former-names.ts'
 import { allowances, type GuestException } from '../../lib/safety/exceptions.ts'
 import { LIMITS, type Limits } from '../../lib/safety/limits.ts'
-import { type Override, tiers } from '../../lib/safety/tiers.ts'
+import type { Override } from '../../lib/safety/tiers.ts'
+import { toolNamed, tools } from '../../lib/tools/registry.ts'
 import { shown } from '../../views/components/safe-text.ts'
 import { limitNames } from '../../views/safety/automation.ts'
 import { maybe, maybeWholeIn, text, whole } from '../http/fields.ts'
@@ -77,15 +78,14 @@ export const limitsForm = () => {
  * Tools that an override can apply to: those that change something, and those whose tier depends on
  * their arguments.
  */
-export const strictTools: readonly string[] = [
-  ...Object.entries(tiers).flatMap(([name, { tier }]) => (tier === 'GREEN' ? [] : [name])),
-  ...['service_restart', 'cancel_task', 'run_command', 'guest_command'],
-].sort()
+export const strictTools: readonly string[] = tools
+  .filter(({ rules }) => rules.tier.highest !== 'GREEN')
+  .map(({ name }) => name)
+  .sort()
 
 const TARGET = /^(?:|guest\/[1-9]\d{2,8}|(?:node|storage)\/[A-Za-z0-9][\w.-]{0,62})$/
 
-const isTool = (name: string) =>
-  name === '' || strictTools.includes(name) || Object.hasOwn(tiers, name)
+const isTool = (name: string) => name === '' || toolNamed(name) !== undefined
 
 export const overrideForm = () =>
   z.strictObject({

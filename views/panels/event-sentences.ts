@@ -3,6 +3,7 @@
 import { actionName } from '../../lib/base/action-names.ts'
 import { bytes, dollars, duration } from '../../lib/base/format.ts'
 import { HIDDEN_LABEL } from '../../lib/base/hidden-commands.ts'
+import { wordingOf } from '../../lib/base/tools/declared.ts'
 import type { EventKind, Events } from '../../lib/events/types.ts'
 import { shown } from '../components/safe-text.ts'
 import { taskTypeWords } from '../components/task-types.ts'
@@ -13,59 +14,11 @@ const guest = (g: { vmid: number; name: string }) => `${g.vmid} ${shown(g.name, 
 const task = (t: { type: string; object: string; node: string }) =>
   `${taskTypeWords(t.type)}${t.object ? ` of ${shown(t.object)}` : ''} on ${shown(t.node)}`
 
-const actions: Record<string, string> = {
-  guest_start: 'start of',
-  guest_shutdown: 'shutdown of',
-  guest_reboot: 'reboot of',
-  guest_stop: 'hard stop of',
-  guest_snapshot: 'snapshot of',
-  guest_rollback: 'rollback of',
-  guest_backup: 'backup of',
-  guest_migrate: 'migration of',
-  guest_delete: 'deletion of',
-  node_reboot: 'reboot of',
-  node_shutdown: 'shutdown of',
-  wake_node: 'wake-up of',
-  service_restart: 'restart of',
-  docker_start: 'start of',
-  docker_stop: 'stop of',
-  docker_restart: 'restart of',
-  compose_up: 'compose up of',
-  storage_scan: 'scan of',
-  run_command: 'command on',
-  guest_command: 'command in',
-  tmux_install: 'install of',
-  cancel_task: 'end of',
-  remember: 'remembering of',
-  send_mail: 'mail',
-  publish_context: 'update',
-  environment_create: 'creation of',
-  environment_retry: 'continuation of',
-  environment_start: 'start of',
-  environment_stop: 'stop of',
-  environment_extend: 'extension of',
-  environment_reset: 'reset of',
-  environment_destroy: 'deletion of',
-  environment_prepare: 'preparation of',
-  environment_adopt: 'adoption of',
-  environment_forget: 'forgetting of',
-  environment_file_write: 'change of',
-  environment_file_rename: 'renaming of',
-  environment_file_delete: 'deletion of',
-  environment_expire: 'end of the lease of',
-  forget: 'forgetting of',
-  claude_dispatch: 'start of',
-  claude_answer: 'answer to',
-  claude_stop: 'end of',
-  claude_commit: 'commit of',
-  claude_discard: 'discard of the changes of',
-}
 /** `reboot of 303 homeassistant` */
 export const actionWords = (d: { tool: string; label: string }): string => {
   if (d.label === HIDDEN_LABEL) return 'hidden command'
-  return Object.hasOwn(actions, d.tool)
-    ? `${actions[d.tool]} ${shown(d.label)}`
-    : `action “${shown(actionName(d))}”`
+  const event = wordingOf(d.tool)?.event
+  return event ? `${event} ${shown(d.label)}` : `action “${shown(actionName(d))}”`
 }
 const conditionWords = (is: string) => (is === 'other' ? 'in an unusual state' : is)
 const endings = { failed: 'failed', stopped: 'was stopped', warnings: 'done with warnings' }

@@ -1,7 +1,9 @@
 /** The columns of the table of guests. */
+
 import { html } from 'hono/html'
 import { DASH, duration, rate } from '../../lib/base/format.ts'
 import { lazy } from '../../lib/base/lazy.ts'
+import { wordingOf } from '../../lib/base/tools/declared.ts'
 import { paths } from '../../lib/base/urls.ts'
 import { tag } from '../components/badge.ts'
 import { glyph, icon } from '../components/icons.ts'
@@ -182,22 +184,14 @@ export const guestParts = [
   part('state', '.is', ['brief']),
 ]
 
-const doings: Record<string, string> = {
-  guest_start: 'starting',
-  guest_shutdown: 'shutting down',
-  guest_reboot: 'restarting',
-  guest_stop: 'stopping',
-  guest_snapshot: 'snapshot',
-  guest_rollback: 'rolling back',
-  guest_backup: 'backing up',
-  guest_migrate: 'moving',
-  guest_delete: 'being deleted',
-}
-
 /** One tag at most: a running action, else the lock, else the guest's own tags. */
 const tagOf = ({ doing, isWaiting, labels }: Cell) => {
   if (doing)
-    return tag({ text: doings[doing.tool] ?? shown(doing.tool), icon: 'clock', waits: true })
+    return tag({
+      text: wordingOf(doing.tool)?.tag ?? shown(doing.tool),
+      icon: 'clock',
+      waits: true,
+    })
   if (isWaiting) return tag({ text: 'approval waits', icon: 'hand', waits: true })
   if (labels?.lock) return tag({ text: labels.lock, icon: 'lock' })
   const tags = labels?.tags

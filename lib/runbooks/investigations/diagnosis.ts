@@ -20,14 +20,6 @@ export type Diagnosis = {
 }
 
 const TOPICS = new Set(['cluster', 'nodes', 'guests', 'storage', 'containers'])
-/** Text in a log could make a model propose these, and none of them is a repair. */
-const NEVER_PROPOSED = new Set([
-  'run_command',
-  'guest_command',
-  'guest_delete',
-  'guest_rollback',
-  'send_mail',
-])
 
 /** What an account that may only look can read too: it sees the evidence. */
 export const readingTools = (): Tool[] =>
@@ -40,7 +32,7 @@ export const readingTools = (): Tool[] =>
   )
 
 export const planTools = (): Tool[] =>
-  tools.filter((t) => t.kind === 'action' && TOPICS.has(t.topic) && !NEVER_PROPOSED.has(t.name))
+  tools.filter((t) => t.kind === 'action' && TOPICS.has(t.topic) && t.rules.proposable)
 
 export const reportShape = z.object({
   diagnosis: z.string().trim().min(1).max(2000),

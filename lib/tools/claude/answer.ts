@@ -19,9 +19,30 @@ export const claudeAnswer = defineActionTool({
     'Answers a question of a run from claude_status: allow, refuse with a reason, or choose.',
   topic: 'jarvis',
   proof: 'the run has received the answer',
-  words: { noun: 'Answer', doing: 'being sent', afterFailure: 'See /claude.' },
+  rules: {
+    tier: {
+      lowest: 'YELLOW',
+      highest: 'RED',
+      when: 'if only a person can consent',
+      reason: 'Claude Code works in its own container, and can be stopped',
+    },
+    taint: 'if suspicious',
+    approver: 'operate',
+    destroysGuest: false,
+    hiddenFromViewers: 'command',
+    proposable: true,
+    exemptions: ['quorum', 'protection'],
+  },
+  words: {
+    action: 'Answer Claude Code: {label}',
+    variant: { argument: 'answer', is: 'allow', action: 'Allow Claude Code: {label}' },
+    button: 'Allow it',
+    event: 'answer to',
+    noun: 'Answer',
+    doing: 'being sent',
+    afterFailure: 'See /claude.',
+  },
   tasks: [],
-  withoutQuorum: true,
   input: () =>
     z.strictObject({
       run: runNumber,

@@ -9,7 +9,7 @@ import type { Run } from '../../claude/types.ts'
 import { defineActionTool } from '../define-tool.ts'
 import { claudeAction, requireClaude, runLabel, runNumber } from './action.ts'
 
-const common = { topic: 'jarvis' as const, tasks: [], withoutQuorum: true }
+const common = { topic: 'jarvis' as const, tasks: [] }
 
 export const claudeCommit = defineActionTool({
   ...common,
@@ -17,7 +17,23 @@ export const claudeCommit = defineActionTool({
   title: 'Commit the changes of Claude Code',
   description: 'Commits what a run has changed on a branch in its environment. Pushes nothing.',
   proof: 'git has committed it',
-  words: { noun: 'Commit', doing: 'being committed', afterFailure: 'See /claude.' },
+  rules: {
+    tier: { lowest: 'YELLOW', highest: 'YELLOW', reason: 'a commit can be taken back' },
+    taint: 'if suspicious',
+    approver: 'operate',
+    destroysGuest: false,
+    hiddenFromViewers: 'nothing',
+    proposable: true,
+    exemptions: ['quorum', 'protection'],
+  },
+  words: {
+    action: 'Commit the changes of {label}',
+    button: 'Commit',
+    event: 'commit of',
+    noun: 'Commit',
+    doing: 'being committed',
+    afterFailure: 'See /claude.',
+  },
   input: () =>
     z.strictObject({
       run: runNumber,
@@ -55,7 +71,23 @@ export const claudeDiscard = defineActionTool({
   description:
     'Returns the repository of a run to its last commit. Changes without a commit are lost, also those of people.',
   proof: 'git has no changes left',
-  words: { noun: 'Discard', doing: 'being discarded', afterFailure: 'See /claude.' },
+  rules: {
+    tier: { lowest: 'RED', highest: 'RED', reason: 'changes without a commit are lost' },
+    taint: 'if suspicious',
+    approver: 'operate',
+    destroysGuest: false,
+    hiddenFromViewers: 'nothing',
+    proposable: true,
+    exemptions: ['quorum', 'protection'],
+  },
+  words: {
+    action: 'Discard the changes of {label}',
+    button: 'Discard for good',
+    event: 'discard of the changes of',
+    noun: 'Discard',
+    doing: 'being discarded',
+    afterFailure: 'See /claude.',
+  },
   input: () => z.strictObject({ run: runNumber }),
   key: ({ run }) => keyOf('claude', run),
   prepare: async (context, { run: id }) => {

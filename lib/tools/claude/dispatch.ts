@@ -17,9 +17,30 @@ export const claudeDispatch = defineActionTool({
     'Starts Claude Code in an environment with a task, within a budget. It asks a person before it does what its file does not allow.',
   topic: 'jarvis',
   proof: 'the run is recorded and started',
-  words: { noun: 'Claude', doing: 'being started', afterFailure: 'See /claude.' },
+  rules: {
+    tier: {
+      lowest: 'YELLOW',
+      highest: 'RED',
+      when: 'if a machine asks for more than the environment file allows',
+      reason: 'Claude Code works in its own container, within a budget',
+    },
+    taint: 'if suspicious',
+    approver: 'operate',
+    destroysGuest: false,
+    // The task of an agent often says which commands to run.
+    hiddenFromViewers: 'arguments',
+    proposable: true,
+    exemptions: ['quorum', 'protection'],
+  },
+  words: {
+    action: 'Start {label}',
+    button: 'Start it',
+    event: 'start of',
+    noun: 'Claude',
+    doing: 'being started',
+    afterFailure: 'See /claude.',
+  },
   tasks: [],
-  withoutQuorum: true,
   input: () =>
     z.strictObject({
       environment: z.string().min(1).max(60),

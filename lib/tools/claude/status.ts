@@ -12,6 +12,10 @@ export const claudeStatus = defineReadOnlyTool({
   description:
     'Lists runs of Claude Code with state, cost and open questions. With a number: the end of what that run said.',
   topic: 'jarvis',
+  rules: {
+    tier: { lowest: 'GREEN', highest: 'GREEN', reason: 'reads the runs of Claude Code' },
+    taint: 'if suspicious',
+  },
   scope: 'operate',
   input: () => z.strictObject({ run: runNumber.optional() }),
   read: async (context, { run: id }) => {

@@ -22,7 +22,27 @@ export const cancelTask = defineActionTool({
   topic: 'tasks',
   proof: 'the task has ended',
   idempotent: true,
-  words: { noun: 'Cancellation', doing: 'being cancelled' },
+  rules: {
+    tier: {
+      lowest: 'YELLOW',
+      highest: 'RED',
+      when: 'if someone else started the task',
+      by: 'task',
+    },
+    taint: 'if suspicious',
+    approver: 'operate',
+    destroysGuest: false,
+    hiddenFromViewers: 'nothing',
+    proposable: true,
+    exemptions: [],
+  },
+  words: {
+    action: 'Cancel {label}',
+    button: 'Cancel it',
+    event: 'end of',
+    noun: 'Cancellation',
+    doing: 'being cancelled',
+  },
   tasks: [],
   input: () =>
     z.strictObject({

@@ -12,6 +12,10 @@ export const queryEvents = defineReadOnlyTool({
   description:
     'Lists events of the cluster, newest last: lost nodes, migrated guests, failed tasks, actions. Filters: severity, subject, time.',
   topic: 'jarvis',
+  rules: {
+    tier: { lowest: 'GREEN', highest: 'GREEN', reason: 'reads the event log' },
+    taint: 'always',
+  },
   input: () =>
     z.strictObject({
       since: sinceInput.optional(),

@@ -14,6 +14,10 @@ export const incidentList = defineReadOnlyTool({
   title: 'Incidents',
   description: 'What is wrong now, and what was: since when, evidence, what ended it.',
   topic: 'cluster',
+  rules: {
+    tier: { lowest: 'GREEN', highest: 'GREEN', reason: 'reads incidents' },
+    taint: 'always',
+  },
   input: () =>
     z.strictObject({
       days: z

@@ -17,6 +17,10 @@ export const recentTasks = defineReadOnlyTool({
   description:
     'Lists recent Proxmox tasks with outcome, age and UPID; task_log shows the output of one.',
   topic: 'tasks',
+  rules: {
+    tier: { lowest: 'GREEN', highest: 'GREEN', reason: 'reads the list of tasks' },
+    taint: 'if suspicious',
+  },
   input: () =>
     z.strictObject({
       limit: z.int().min(1).max(50).optional().meta({ description: 'Default: 15.' }),

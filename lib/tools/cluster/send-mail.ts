@@ -12,9 +12,28 @@ export const sendMail = defineActionTool({
     'Sends a mail to the recipients in Settings, Alerts. Other recipients are not possible.',
   topic: 'jarvis',
   proof: 'the mail server took it',
-  words: { noun: 'Mail', doing: 'being sent', afterFailure: 'See Settings, Alerts.' },
+  rules: {
+    tier: {
+      lowest: 'YELLOW',
+      highest: 'YELLOW',
+      reason: 'sends mail only to configured addresses',
+    },
+    taint: 'if suspicious',
+    approver: 'operate',
+    destroysGuest: false,
+    hiddenFromViewers: 'nothing',
+    proposable: false,
+    exemptions: ['quorum', 'protection'],
+  },
+  words: {
+    action: 'Send mail {label}',
+    button: 'Send it',
+    event: 'mail',
+    noun: 'Mail',
+    doing: 'being sent',
+    afterFailure: 'See Settings, Alerts.',
+  },
   tasks: [],
-  withoutQuorum: true,
   input: () =>
     z.strictObject({
       subject: z.string().min(1).max(150),

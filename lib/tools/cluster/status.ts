@@ -15,6 +15,10 @@ export const clusterStatus = defineReadOnlyTool({
   description:
     'Summary of the cluster: what is wrong now, quorum, nodes, guests, fullest storages, and the age of the data.',
   topic: 'cluster',
+  rules: {
+    tier: { lowest: 'GREEN', highest: 'GREEN', reason: 'reads the state of the cluster' },
+    taint: 'if suspicious',
+  },
   input: () => z.strictObject({}),
   read: async ({ snapshot, problems, clock }) => {
     const now = clock.now()

@@ -15,6 +15,10 @@ export const taskLog = defineReadOnlyTool({
   description:
     'Last lines of the output of a Proxmox task, with its outcome. recent_tasks lists the UPIDs.',
   topic: 'tasks',
+  rules: {
+    tier: { lowest: 'GREEN', highest: 'GREEN', reason: 'reads the output of a task' },
+    taint: 'always',
+  },
   input: () =>
     z.strictObject({
       upid: z

@@ -12,6 +12,10 @@ export const composePs = defineReadOnlyTool({
   description:
     'Lists the compose projects of a host: each service with its container, state, image and ports.',
   topic: 'containers',
+  rules: {
+    tier: { lowest: 'GREEN', highest: 'GREEN', reason: 'reads the list of compose projects' },
+    taint: 'if suspicious',
+  },
   input: () =>
     z.strictObject({
       host: hostInput,

@@ -39,7 +39,23 @@ export const composeUp = defineActionTool({
   topic: 'containers',
   scope: 'operate',
   proof: 'every container of the project is running or has exited with code 0',
+  rules: {
+    tier: {
+      lowest: 'RED',
+      highest: 'RED',
+      reason: 'containers are recreated from the current compose file',
+    },
+    taint: 'if suspicious',
+    approver: 'operate',
+    destroysGuest: false,
+    hiddenFromViewers: 'nothing',
+    proposable: true,
+    exemptions: [],
+  },
   words: {
+    action: 'Bring up {label}',
+    button: 'Bring up',
+    event: 'compose up of',
     noun: 'Compose up',
     doing: 'being started with compose',
     afterFailure: 'See compose_ps.',

@@ -19,6 +19,10 @@ export const dockerList = defineReadOnlyTool({
   description:
     'Lists Docker or Podman containers on the configured hosts with state, uptime, health, image and ports. All hosts, or one.',
   topic: 'containers',
+  rules: {
+    tier: { lowest: 'GREEN', highest: 'GREEN', reason: 'reads the list of containers' },
+    taint: 'if suspicious',
+  },
   input: () => z.strictObject({ host: hostInput.optional() }),
   read: async (context, { host: wanted }) => {
     requireSsh(context)

@@ -19,6 +19,10 @@ export const dockerLogs = defineReadOnlyTool({
   title: 'Log of a container',
   description: 'Reads the newest log lines of a container on a configured Docker host.',
   topic: 'containers',
+  rules: {
+    tier: { lowest: 'GREEN', highest: 'GREEN', reason: 'reads the log of a container' },
+    taint: 'always',
+  },
   input: () =>
     z.strictObject({
       host: hostInput,

@@ -27,7 +27,7 @@ import {
 
 type ContainerPowerTool = Pick<
   ActionTool,
-  'name' | 'title' | 'description' | 'words' | 'proof' | 'idempotent'
+  'name' | 'title' | 'description' | 'rules' | 'words' | 'proof' | 'idempotent'
 > & {
   verb: 'start' | 'stop' | 'restart'
   undo: string
@@ -146,7 +146,27 @@ export const dockerStart = containerPowerTool({
   verb: 'start',
   proof: 'the container is running',
   idempotent: true,
-  words: { noun: 'Start', doing: 'being started', afterFailure: 'See docker_logs.' },
+  rules: {
+    tier: {
+      lowest: 'YELLOW',
+      highest: 'YELLOW',
+      reason: 'a started container can be stopped again',
+    },
+    taint: 'if suspicious',
+    approver: 'operate',
+    destroysGuest: false,
+    hiddenFromViewers: 'nothing',
+    proposable: true,
+    exemptions: ['asking at level 3'],
+  },
+  words: {
+    action: 'Start {label}',
+    button: 'Start',
+    event: 'start of',
+    noun: 'Start',
+    doing: 'being started',
+    afterFailure: 'See docker_logs.',
+  },
   undo: 'docker_stop',
   goes: 'Nothing',
   whyNot: (state, label) => (state === 'running' ? `${label} is already running.` : undefined),
@@ -161,7 +181,26 @@ export const dockerStop = containerPowerTool({
   verb: 'stop',
   proof: 'the container is not running',
   idempotent: true,
-  words: { noun: 'Stop', doing: 'being stopped' },
+  rules: {
+    tier: {
+      lowest: 'YELLOW',
+      highest: 'YELLOW',
+      reason: 'a stopped container can be started again',
+    },
+    taint: 'if suspicious',
+    approver: 'operate',
+    destroysGuest: false,
+    hiddenFromViewers: 'nothing',
+    proposable: true,
+    exemptions: [],
+  },
+  words: {
+    action: 'Stop {label}',
+    button: 'Stop',
+    event: 'stop of',
+    noun: 'Stop',
+    doing: 'being stopped',
+  },
   undo: 'docker_start',
   goes: 'Its service, until it is started again',
   whyNot: (state, label) =>
@@ -176,7 +215,23 @@ export const dockerRestart = containerPowerTool({
   verb: 'restart',
   proof:
     'the container is running, with a new start time; an unhealthy one passes its health check',
-  words: { noun: 'Restart', doing: 'being restarted', afterFailure: 'See docker_logs.' },
+  rules: {
+    tier: { lowest: 'YELLOW', highest: 'YELLOW', reason: 'the container starts again by itself' },
+    taint: 'if suspicious',
+    approver: 'operate',
+    destroysGuest: false,
+    hiddenFromViewers: 'nothing',
+    proposable: true,
+    exemptions: ['asking at level 3'],
+  },
+  words: {
+    action: 'Restart {label}',
+    button: 'Restart',
+    event: 'restart of',
+    noun: 'Restart',
+    doing: 'being restarted',
+    afterFailure: 'See docker_logs.',
+  },
   undo: 'none; it runs as before',
   goes: 'Its connections, for a moment',
   whyNot: (state, label) =>

@@ -66,7 +66,21 @@ export const certificateRenew = nodeCure({
   description:
     'Orders a new certificate for the web page and API of a node, with the ACME settings of Proxmox.',
   proof: 'the new certificate lasts longer than 30 days',
-  words: { noun: 'Renewal', doing: 'being renewed' },
+  rules: {
+    tier: { lowest: 'YELLOW', highest: 'YELLOW', reason: 'the new certificate has the same names' },
+    taint: 'if suspicious',
+    approver: 'operate',
+    destroysGuest: false,
+    hiddenFromViewers: 'nothing',
+    proposable: true,
+    exemptions: [],
+  },
+  words: {
+    action: 'Renew the {label}',
+    button: 'Renew it',
+    noun: 'Renewal',
+    doing: 'being renewed',
+  },
   input: () => z.strictObject({ node: nodeInput }),
   part: () => 'certificate',
   expected: 'The node answers with a new certificate.',
@@ -85,7 +99,21 @@ export const certificateRestore = nodeCure({
   description:
     'Goes back to the certificate of the cluster: removes an uploaded one whose key cannot be read, or signs a new one. Browsers may ask again whether to trust it.',
   proof: 'the certificate of the cluster is valid, its key fits, and pveproxy answers',
-  words: { noun: 'New certificate', doing: 'being made' },
+  rules: {
+    tier: { lowest: 'RED', highest: 'RED', reason: 'an uploaded certificate is removed' },
+    taint: 'if suspicious',
+    approver: 'operate',
+    destroysGuest: false,
+    hiddenFromViewers: 'nothing',
+    proposable: true,
+    exemptions: [],
+  },
+  words: {
+    action: 'Replace the {label}',
+    button: 'Replace it',
+    noun: 'New certificate',
+    doing: 'being made',
+  },
   input: () =>
     z.strictObject({
       node: nodeInput,

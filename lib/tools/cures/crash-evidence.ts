@@ -16,7 +16,21 @@ export const crashEvidenceSet = nodeCure({
   description:
     'Adds or removes two small files on a node that make LXC and qmeventd log whether a guest crashed or was shut down from inside. Containers use it from their next start.',
   proof: 'both files are there and qmeventd logs, or both are gone',
-  words: { noun: 'Change', doing: 'being changed' },
+  rules: {
+    tier: {
+      lowest: 'YELLOW',
+      highest: 'YELLOW',
+      reason: 'two files that only add lines to the journal can be removed again',
+    },
+    taint: 'if suspicious',
+    approver: 'operate',
+    destroysGuest: false,
+    hiddenFromViewers: 'nothing',
+    proposable: true,
+    // Its runbook starts by itself only if the owner has agreed in the set-up.
+    exemptions: ['asking at level 3'],
+  },
+  words: { action: 'Switch {label}', button: 'Switch', noun: 'Change', doing: 'being changed' },
   input: () =>
     z.strictObject({
       node: nodeInput,

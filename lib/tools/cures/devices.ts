@@ -12,7 +12,16 @@ export const usbReset = nodeCure({
   description:
     'Disconnects a USB disk that has no device, and connects it again. Refuses disks that are in use.',
   proof: 'the disk has a device',
-  words: { noun: 'Reset', doing: 'being reset' },
+  rules: {
+    tier: { lowest: 'YELLOW', highest: 'YELLOW', reason: 'reconnects a disk that nothing can use' },
+    taint: 'if suspicious',
+    approver: 'operate',
+    destroysGuest: false,
+    hiddenFromViewers: 'nothing',
+    proposable: true,
+    exemptions: [],
+  },
+  words: { action: 'Reconnect {label}', button: 'Reconnect', noun: 'Reset', doing: 'being reset' },
   input: () =>
     z.strictObject({
       node: nodeInput,
@@ -45,7 +54,16 @@ export const shareRelease = nodeCure({
   description:
     'Removes the mount of a network share that hangs, as soon as nothing uses it. Programs that use it get errors.',
   proof: 'the share is no longer mounted',
-  words: { noun: 'Release', doing: 'being released' },
+  rules: {
+    tier: { lowest: 'RED', highest: 'RED', reason: 'programs that use the share get errors' },
+    taint: 'if suspicious',
+    approver: 'operate',
+    destroysGuest: false,
+    hiddenFromViewers: 'nothing',
+    proposable: true,
+    exemptions: [],
+  },
+  words: { action: 'Release {label}', button: 'Release', noun: 'Release', doing: 'being released' },
   input: () =>
     z.strictObject({
       node: nodeInput,

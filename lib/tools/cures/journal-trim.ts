@@ -16,7 +16,20 @@ export const journalTrim = nodeCure({
   description:
     'Deletes the oldest entries of the system log of a node until it takes up 500 MiB. The log deletes them by itself later.',
   proof: 'the log takes up less than 600 MiB',
-  words: { noun: 'Trim', doing: 'being trimmed' },
+  rules: {
+    tier: {
+      lowest: 'YELLOW',
+      highest: 'YELLOW',
+      reason: 'deletes only old entries, which the log drops by itself',
+    },
+    taint: 'if suspicious',
+    approver: 'operate',
+    destroysGuest: false,
+    hiddenFromViewers: 'nothing',
+    proposable: true,
+    exemptions: [],
+  },
+  words: { action: 'Trim the {label}', button: 'Trim it', noun: 'Trim', doing: 'being trimmed' },
   input: () => z.strictObject({ node: nodeInput }),
   part: () => 'log',
   expected: 'The log takes up 500 MiB or less.',

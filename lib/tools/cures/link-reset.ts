@@ -35,7 +35,25 @@ export const linkReset = nodeCure({
   description:
     'Takes the link of a hung network card down and up again. Refuses unless Jarvis reaches the node through another card.',
   proof: 'the card sends packets',
-  words: { noun: 'Reset', doing: 'being reset' },
+  rules: {
+    tier: {
+      lowest: 'RED',
+      highest: 'RED',
+      reason: 'everything that uses the card is cut off for some seconds',
+    },
+    taint: 'if suspicious',
+    approver: 'operate',
+    destroysGuest: false,
+    hiddenFromViewers: 'nothing',
+    proposable: true,
+    exemptions: [],
+  },
+  words: {
+    action: 'Reset the link of {label}',
+    button: 'Reset it',
+    noun: 'Reset',
+    doing: 'being reset',
+  },
   input: () => z.strictObject({ node: nodeInput, card: cardInput }),
   part: ({ card }) => card,
   expected: 'The card sends packets again.',

@@ -23,7 +23,21 @@ export const offloadOff = nodeCure({
   description:
     'Lets the processor cut packets instead of a network card that hangs (e1000e). The connection stays up. Lasts until the node restarts.',
   proof: 'the card reports the setting as off',
-  words: { noun: 'Setting', doing: 'being set' },
+  rules: {
+    tier: { lowest: 'YELLOW', highest: 'YELLOW', reason: 'the setting can be switched on again' },
+    taint: 'if suspicious',
+    approver: 'operate',
+    destroysGuest: false,
+    hiddenFromViewers: 'nothing',
+    proposable: true,
+    exemptions: [],
+  },
+  words: {
+    action: 'Switch off the offloading of {label}',
+    button: 'Switch it off',
+    noun: 'Setting',
+    doing: 'being set',
+  },
   input: () => z.strictObject({ node: nodeInput, card: cardInput }),
   part: ({ card }) => card,
   expected: 'The card no longer cuts packets.',
@@ -54,7 +68,21 @@ export const bridgeAllow = nodeCure({
   description:
     'Adds a rule that accepts packets between the guests of a bridge, which Docker on the node blocks. Lasts until Docker restarts.',
   proof: 'Docker no longer blocks bridged packets',
-  words: { noun: 'Rule', doing: 'being added' },
+  rules: {
+    tier: { lowest: 'YELLOW', highest: 'YELLOW', reason: 'the rule can be removed again' },
+    taint: 'if suspicious',
+    approver: 'operate',
+    destroysGuest: false,
+    hiddenFromViewers: 'nothing',
+    proposable: true,
+    exemptions: [],
+  },
+  words: {
+    action: 'Let guests through on {label}',
+    button: 'Let them through',
+    noun: 'Rule',
+    doing: 'being added',
+  },
   input: () =>
     z.strictObject({
       node: nodeInput,

@@ -39,7 +39,7 @@ export type Reading = {
 
 type NodeCure<Args extends { node: string }> = Pick<
   ActionTool,
-  'name' | 'title' | 'description' | 'words' | 'proof'
+  'name' | 'title' | 'description' | 'rules' | 'words' | 'proof'
 > &
   Pick<Plan, 'undo' | 'goes' | 'stays'> & {
     input(): z.ZodType<Args>

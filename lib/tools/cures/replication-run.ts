@@ -26,7 +26,22 @@ export const replicationRun = defineActionTool({
   description:
     'Copies the disks of a guest to the other node again, now instead of at the next try.',
   proof: 'the job has no failed tries',
+  rules: {
+    tier: {
+      lowest: 'YELLOW',
+      highest: 'YELLOW',
+      reason: 'replaces a copy that the next run replaces anyway',
+    },
+    taint: 'if suspicious',
+    approver: 'operate',
+    destroysGuest: false,
+    hiddenFromViewers: 'nothing',
+    proposable: true,
+    exemptions: [],
+  },
   words: {
+    action: 'Run {label}',
+    button: 'Run',
     noun: 'Replication',
     doing: 'being replicated',
     afterFailure: 'See the log of the job under Replication in Proxmox.',

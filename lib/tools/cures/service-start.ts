@@ -48,7 +48,21 @@ export const serviceStart = nodeCure({
   description:
     'Starts a service that has failed, is stopped or is masked, over SSH, and restarts pveproxy or pvedaemon if it hangs. Works also while the API of the node does not answer. Never touches the cluster services.',
   proof: 'systemd reports the service as active',
-  words: { noun: 'Start', doing: 'being started' },
+  rules: {
+    tier: {
+      lowest: 'YELLOW',
+      highest: 'BLACK',
+      when: 'for the cluster stack; RED if the service is masked or not stateless',
+      reason: 'a started service can be stopped again',
+    },
+    taint: 'if suspicious',
+    approver: 'operate',
+    destroysGuest: false,
+    hiddenFromViewers: 'nothing',
+    proposable: true,
+    exemptions: ['asking at level 3', 'as API repair'],
+  },
+  words: { action: 'Start {label}', button: 'Start', noun: 'Start', doing: 'being started' },
   input: () => z.strictObject({ node: nodeInput, service: unitInput }),
   part: ({ service }) => unitName(service),
   minimum: ({ service }) => serviceTier(service),

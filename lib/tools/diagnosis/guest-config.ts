@@ -17,6 +17,14 @@ export const guestConfig = defineReadOnlyTool({
   description:
     'Settings of one guest as Proxmox names them: cores, memory, disks, network cards, boot order, features, devices. Without notes, passwords and keys.',
   topic: 'guests',
+  rules: {
+    tier: {
+      lowest: 'GREEN',
+      highest: 'GREEN',
+      reason: 'reads the settings of a guest that hold no secret',
+    },
+    taint: 'if suspicious',
+  },
   input: () => z.strictObject({ vmid: vmidInput }),
   read: async (context, { vmid }) => {
     const { ref, label, status } = await guestTarget(context, vmid)

@@ -29,6 +29,10 @@ export const loadHistory = defineReadOnlyTool({
   description:
     'CPU, memory, network traffic and temperature of a node or a guest over time, to see since when it is slow or hot. Default: 2h; at most 30d.',
   topic: 'nodes',
+  rules: {
+    tier: { lowest: 'GREEN', highest: 'GREEN', reason: 'reads past figures' },
+    taint: 'if suspicious',
+  },
   input: () =>
     z.strictObject({
       node: nodeInput.optional(),

@@ -23,6 +23,14 @@ export const networkCheck = defineReadOnlyTool({
   description:
     'Tests DNS, route, ping and a TCP port from a node to the internet, its gateway, another node or a guest, and HTTP of the services of an environment.',
   topic: 'nodes',
+  rules: {
+    tier: {
+      lowest: 'GREEN',
+      highest: 'GREEN',
+      reason: 'sends a few packets to a machine that the cluster knows',
+    },
+    taint: 'if suspicious',
+  },
   scope: 'operate',
   input: () =>
     z.strictObject({

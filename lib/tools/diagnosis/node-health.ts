@@ -17,6 +17,14 @@ export const nodeHealth = defineReadOnlyTool({
   description:
     'Disks with SMART, ZFS, RAID and thin pools, waiting updates, certificates, failed services, replication and clock of one node.',
   topic: 'nodes',
+  rules: {
+    tier: {
+      lowest: 'GREEN',
+      highest: 'GREEN',
+      reason: 'reads the state of disks, pools, certificates and services',
+    },
+    taint: 'if suspicious',
+  },
   input: () => z.strictObject({ node: nodeInput }),
   read: async ({ snapshot, probes, clock }, { node }) => {
     const { name, reach } = findNode(snapshot(), node)

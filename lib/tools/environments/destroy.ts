@@ -29,7 +29,22 @@ export const environmentReset = defineActionTool({
   // Pages offer it; models have enough tools.
   hidden: true,
   proof: 'a command runs in it over SSH after the rollback',
-  words: { noun: 'Reset', doing: 'being reset' },
+  rules: {
+    tier: { lowest: 'RED', highest: 'RED', reason: 'everything written since its build is lost' },
+    taint: 'if suspicious',
+    approver: 'admin',
+    destroysGuest: true,
+    hiddenFromViewers: 'nothing',
+    proposable: true,
+    exemptions: [],
+  },
+  words: {
+    action: 'Reset {label}',
+    button: 'Reset it',
+    event: 'reset of',
+    noun: 'Reset',
+    doing: 'being reset',
+  },
   tasks: [],
   input: () => z.strictObject({ name: nameInput }),
   key: ({ name }) => keyOfEnvironment(name),
@@ -70,7 +85,26 @@ export const environmentDestroy = defineActionTool({
   topic: 'environments',
   proof: 'the cluster lists neither the container nor its disks',
   idempotent: true,
-  words: { noun: 'Deletion', doing: 'being deleted' },
+  rules: {
+    tier: {
+      lowest: 'RED',
+      highest: 'RED',
+      reason: 'the environment and its disk are deleted permanently',
+    },
+    taint: 'if suspicious',
+    approver: 'operate',
+    destroysGuest: true,
+    hiddenFromViewers: 'nothing',
+    proposable: true,
+    exemptions: [],
+  },
+  words: {
+    action: 'Delete {label}',
+    button: 'Delete for good',
+    event: 'deletion of',
+    noun: 'Deletion',
+    doing: 'being deleted',
+  },
   tasks: [],
   input: () =>
     z.strictObject({
@@ -172,9 +206,27 @@ export const environmentForget = defineActionTool({
   // Pages offer it; models have enough tools.
   hidden: true,
   proof: 'it is no longer listed',
-  words: { noun: 'Removal from the list', doing: 'being forgotten' },
+  rules: {
+    tier: {
+      lowest: 'RED',
+      highest: 'RED',
+      reason: 'its container stays without its lease, and Jarvis no longer manages it',
+    },
+    taint: 'if suspicious',
+    approver: 'operate',
+    destroysGuest: false,
+    hiddenFromViewers: 'nothing',
+    proposable: true,
+    exemptions: ['quorum'],
+  },
+  words: {
+    action: 'Forget {label}',
+    button: 'Forget',
+    event: 'forgetting of',
+    noun: 'Removal from the list',
+    doing: 'being forgotten',
+  },
   tasks: [],
-  withoutQuorum: true,
   input: () => z.strictObject({ name: nameInput }),
   key: ({ name }) => keyOfEnvironment(name),
   async prepare(context, { name }): Promise<PreparedAction> {

@@ -20,7 +20,27 @@ export const environmentExpire = defineActionTool({
   // The server calls it by the clock; for anybody else it does no more than that.
   hidden: true,
   proof: 'its container is stopped, or the cluster lists neither it nor its disks',
-  words: { noun: 'End of the lease', doing: 'at the end of its lease' },
+  rules: {
+    tier: {
+      lowest: 'YELLOW',
+      highest: 'YELLOW',
+      reason: 'a person approved the end of this lease with its creation',
+    },
+    taint: 'if suspicious',
+    approver: 'operate',
+    destroysGuest: false,
+    hiddenFromViewers: 'nothing',
+    proposable: true,
+    // A lease counts as a runbook, because a person has approved it with its environment.
+    exemptions: ['asking at level 3'],
+  },
+  words: {
+    action: 'End the lease of {label}',
+    button: 'End it',
+    event: 'end of the lease of',
+    noun: 'End of the lease',
+    doing: 'at the end of its lease',
+  },
   tasks: [],
   input: () => z.strictObject({ name: nameInput }),
   key: ({ name }) => keyOfEnvironment(name),

@@ -20,7 +20,6 @@ const common = {
   hidden: true,
   proof: 'the file is read again',
   tasks: [],
-  withoutQuorum: true,
 }
 export const keyOfFile = (name: string): string => keyOf('environment-file', name)
 const afterFailure = 'See /environments.'
@@ -33,7 +32,27 @@ export const environmentFileWrite = defineActionTool({
   title: 'Write an environment file',
   description:
     'Creates or changes an environment file. Nothing is built; a person sees the difference before it is.',
-  words: { noun: 'Change', doing: 'being written', afterFailure },
+  rules: {
+    tier: {
+      lowest: 'YELLOW',
+      highest: 'YELLOW',
+      reason: 'the file can be changed back, and nothing is built',
+    },
+    taint: 'if suspicious',
+    approver: 'operate',
+    destroysGuest: false,
+    hiddenFromViewers: 'nothing',
+    proposable: true,
+    exemptions: ['quorum', 'protection'],
+  },
+  words: {
+    action: 'Save {label}',
+    button: 'Save',
+    event: 'change of',
+    noun: 'Change',
+    doing: 'being written',
+    afterFailure,
+  },
   input: () =>
     z.strictObject({
       name,
@@ -58,7 +77,23 @@ export const environmentFileRename = defineActionTool({
   name: 'environment_file_rename',
   title: 'Rename an environment file',
   description: 'Renames an environment file that no other one extends.',
-  words: { noun: 'Renaming', doing: 'being renamed', afterFailure },
+  rules: {
+    tier: { lowest: 'YELLOW', highest: 'YELLOW', reason: 'the file can be renamed back' },
+    taint: 'if suspicious',
+    approver: 'operate',
+    destroysGuest: false,
+    hiddenFromViewers: 'nothing',
+    proposable: true,
+    exemptions: ['quorum', 'protection'],
+  },
+  words: {
+    action: 'Rename {label}',
+    button: 'Rename',
+    event: 'renaming of',
+    noun: 'Renaming',
+    doing: 'being renamed',
+    afterFailure,
+  },
   input: () => z.strictObject({ name, to: name }),
   key: ({ name }) => keyOfFile(name),
   prepare: async (context, { name, to }, who) =>
@@ -74,7 +109,27 @@ export const environmentFileDelete = defineActionTool({
   name: 'environment_file_delete',
   title: 'Delete an environment file',
   description: 'Deletes an environment file that no other one extends. Environments stay.',
-  words: { noun: 'Deletion', doing: 'being deleted', afterFailure },
+  rules: {
+    tier: {
+      lowest: 'YELLOW',
+      highest: 'YELLOW',
+      reason: 'environments stay, and the file can be written again',
+    },
+    taint: 'if suspicious',
+    approver: 'operate',
+    destroysGuest: false,
+    hiddenFromViewers: 'nothing',
+    proposable: true,
+    exemptions: ['quorum', 'protection'],
+  },
+  words: {
+    action: 'Delete {label}',
+    button: 'Delete',
+    event: 'deletion of',
+    noun: 'Deletion',
+    doing: 'being deleted',
+    afterFailure,
+  },
   input: () => z.strictObject({ name }),
   key: ({ name }) => keyOfFile(name),
   prepare: async (context, { name }, who) =>

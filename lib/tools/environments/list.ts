@@ -10,6 +10,10 @@ export const environmentList = defineReadOnlyTool({
   description:
     'Lists the environments (containers that Jarvis made from files) with state, address and end of their lease, and the files from which more can be made.',
   topic: 'environments',
+  rules: {
+    tier: { lowest: 'GREEN', highest: 'GREEN', reason: 'reads the list of environments' },
+    taint: 'if suspicious',
+  },
   input: () => z.strictObject({}),
   read: async (context) => {
     const environments = environmentsOf(context)

@@ -10,6 +10,14 @@ export const environmentPlan = defineReadOnlyTool({
   description:
     'Tells on which node an environment would be made from a file, with the exact calls and the scripts that would run. Changes nothing.',
   topic: 'environments',
+  rules: {
+    tier: {
+      lowest: 'GREEN',
+      highest: 'GREEN',
+      reason: 'reads an environment file and the free space of nodes',
+    },
+    taint: 'if suspicious',
+  },
   input: () =>
     z.strictObject({
       file: fileInput,

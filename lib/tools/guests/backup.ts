@@ -29,7 +29,23 @@ export const guestBackup = defineActionTool({
     'Backs up a guest without a shutdown, and waits until the backup is complete, which can take long. Keeps older backups. Without a storage, it uses the first backup storage with enough space.',
   topic: 'guests',
   proof: 'the storage lists a new backup of the guest',
-  words: { noun: 'Backup', doing: 'being backed up' },
+  rules: {
+    tier: { lowest: 'YELLOW', highest: 'YELLOW', reason: 'a backup only reads the guest' },
+    taint: 'if suspicious',
+    approver: 'operate',
+    destroysGuest: false,
+    hiddenFromViewers: 'nothing',
+    proposable: true,
+    exemptions: [],
+  },
+  words: {
+    action: 'Back up {label}',
+    button: 'Back up',
+    event: 'backup of',
+    tag: 'backing up',
+    noun: 'Backup',
+    doing: 'being backed up',
+  },
   tasks: ['vzdump'],
   input: () =>
     z.strictObject({

@@ -12,6 +12,10 @@ export const guestList = defineReadOnlyTool({
   description:
     'Lists containers and virtual machines with state, node, CPU, memory and tags. Can be filtered.',
   topic: 'guests',
+  rules: {
+    tier: { lowest: 'GREEN', highest: 'GREEN', reason: 'reads the list of guests' },
+    taint: 'if suspicious',
+  },
   input: () =>
     z.strictObject({
       state: z.enum(['running', 'stopped', 'paused', 'unknown', 'other']).optional(),

@@ -21,7 +21,23 @@ export const guestSnapshot = defineActionTool({
     'Saves the current state of the disks of a guest under a name. This is not a backup: it stays on the same storage. Not every storage supports it.',
   topic: 'guests',
   proof: 'the guest lists the snapshot',
-  words: { noun: 'Snapshot', doing: 'getting a snapshot' },
+  rules: {
+    tier: { lowest: 'YELLOW', highest: 'YELLOW', reason: 'a snapshot can be deleted again' },
+    taint: 'if suspicious',
+    approver: 'operate',
+    destroysGuest: false,
+    hiddenFromViewers: 'nothing',
+    proposable: true,
+    exemptions: [],
+  },
+  words: {
+    action: 'Take a snapshot[ {name}] of {label}',
+    button: 'Take it',
+    event: 'snapshot of',
+    tag: 'snapshot',
+    noun: 'Snapshot',
+    doing: 'getting a snapshot',
+  },
   tasks: ['vzsnapshot', 'qmsnapshot'],
   input: () =>
     z.strictObject({

@@ -24,6 +24,10 @@ export const guestStatus = defineReadOnlyTool({
   description:
     'State of one container or VM: node, CPU, memory, disks, tags, lock, snapshots, last backup, protection.',
   topic: 'guests',
+  rules: {
+    tier: { lowest: 'GREEN', highest: 'GREEN', reason: 'reads the state of a guest' },
+    taint: 'if suspicious',
+  },
   input: () => z.strictObject({ vmid: vmidInput }),
   read: async (context, { vmid }) => {
     const now = context.clock.now()

@@ -19,9 +19,25 @@ export const forget = defineActionTool({
   topic: 'jarvis',
   proof: 'the memory no longer has the entry',
   idempotent: true,
-  words: { noun: 'Deletion', doing: 'being deleted', afterFailure: 'See /memory.' },
+  rules: {
+    tier: { lowest: 'RED', highest: 'RED', reason: 'a deleted memory entry is lost' },
+    taint: 'if suspicious',
+    approver: 'operate',
+    destroysGuest: false,
+    hiddenFromViewers: 'nothing',
+    proposable: true,
+    // The memory is not part of the cluster.
+    exemptions: ['quorum', 'protection'],
+  },
+  words: {
+    action: 'Forget {label}',
+    button: 'Forget',
+    event: 'forgetting of',
+    noun: 'Deletion',
+    doing: 'being deleted',
+    afterFailure: 'See /memory.',
+  },
   tasks: [],
-  withoutQuorum: true,
   input: () => z.strictObject({ id: z.int().min(1).meta({ description: 'Number of the entry.' }) }),
   key: ({ id }) => keyOf('memory', id),
   prepare: async (context, { id }, { by }): Promise<PreparedAction> => {

@@ -18,9 +18,25 @@ export const remember = defineActionTool({
   topic: 'jarvis',
   proof: 'the memory has the entry',
   idempotent: true,
-  words: { noun: 'Entry', doing: 'being stored', afterFailure: 'See /memory.' },
+  rules: {
+    tier: { lowest: 'YELLOW', highest: 'YELLOW', reason: 'a memory entry can be deleted' },
+    taint: 'if suspicious',
+    approver: 'operate',
+    destroysGuest: false,
+    hiddenFromViewers: 'nothing',
+    proposable: true,
+    // The memory is not part of the cluster.
+    exemptions: ['quorum', 'protection'],
+  },
+  words: {
+    action: 'Remember {label}',
+    button: 'Remember',
+    event: 'remembering of',
+    noun: 'Entry',
+    doing: 'being stored',
+    afterFailure: 'See /memory.',
+  },
   tasks: [],
-  withoutQuorum: true,
   input: () =>
     z.strictObject({
       text: z.string().min(1).max(1000),

@@ -12,6 +12,10 @@ export const memorySearch = defineReadOnlyTool({
   description:
     'Finds memory entries about a question: facts, preferences and outcomes, with number, source and age.',
   topic: 'jarvis',
+  rules: {
+    tier: { lowest: 'GREEN', highest: 'GREEN', reason: 'reads the memory' },
+    taint: 'if suspicious',
+  },
   scope: 'operate',
   input: () =>
     z.strictObject({

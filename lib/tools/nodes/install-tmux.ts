@@ -32,7 +32,23 @@ export const tmuxInstall = defineActionTool({
   topic: 'nodes',
   proof: 'the node finds tmux in its PATH',
   idempotent: true,
+  rules: {
+    tier: {
+      lowest: 'YELLOW',
+      highest: 'YELLOW',
+      reason: 'installs a package that can be removed again',
+    },
+    taint: 'if suspicious',
+    approver: 'operate',
+    destroysGuest: false,
+    hiddenFromViewers: 'nothing',
+    proposable: true,
+    exemptions: [],
+  },
   words: {
+    action: 'Install tmux on {label}',
+    button: 'Install it',
+    event: 'install of',
     noun: 'Installation',
     doing: 'being installed',
     afterFailure: 'Install it manually: apt-get install tmux.',

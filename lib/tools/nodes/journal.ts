@@ -25,6 +25,10 @@ export const readLog = defineReadOnlyTool({
   title: 'Log of a node',
   description: 'Newest journal lines of a node. Filters: unit, time.',
   topic: 'nodes',
+  rules: {
+    tier: { lowest: 'GREEN', highest: 'GREEN', reason: 'reads the log of a node' },
+    taint: 'always',
+  },
   input: () =>
     z.strictObject({
       node: nodeInput,

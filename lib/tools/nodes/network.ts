@@ -16,6 +16,10 @@ export const networkStatus = defineReadOnlyTool({
   description:
     'Network traffic of all nodes. With node: its interfaces, bridges and addresses. With vmid: addresses and traffic of the guest.',
   topic: 'nodes',
+  rules: {
+    tier: { lowest: 'GREEN', highest: 'GREEN', reason: 'reads the state of networks' },
+    taint: 'if suspicious',
+  },
   input: () => z.strictObject({ node: nodeInput.optional(), vmid: vmidInput.optional() }),
   read: async (context, { node, vmid }) => {
     if (node !== undefined && vmid !== undefined)

@@ -24,7 +24,10 @@ import {
   requireQuorumWithout,
 } from './quorum-check.ts'
 
-type NodePowerTool = Pick<ActionTool, 'name' | 'title' | 'description' | 'words' | 'proof'> & {
+type NodePowerTool = Pick<
+  ActionTool,
+  'name' | 'title' | 'description' | 'rules' | 'words' | 'proof'
+> & {
   command: 'reboot' | 'shutdown'
   /** The command that a person can run on the node instead. */
   byHand: string
@@ -185,7 +188,23 @@ export const nodeReboot = nodePowerTool({
     'Shuts down all guests of a node, restarts the node, and waits up to 10 minutes until it is back. Refused if the cluster would lose quorum. Requires approval by a person.',
   command: 'reboot',
   proof: 'the cluster shows the node online, and its uptime has restarted',
+  rules: {
+    tier: {
+      lowest: 'RED',
+      highest: 'RED',
+      reason: 'all guests of the node go down, and the cluster loses its vote',
+    },
+    taint: 'if suspicious',
+    approver: 'operate',
+    destroysGuest: false,
+    hiddenFromViewers: 'nothing',
+    proposable: true,
+    exemptions: [],
+  },
   words: {
+    action: 'Restart {label}',
+    button: 'Restart',
+    event: 'reboot of',
     noun: 'Reboot',
     doing: 'being restarted',
     afterFailure: 'Check its console. wake_node wakes a node that stayed off.',
@@ -201,7 +220,27 @@ export const nodeShutdown = nodePowerTool({
     'Shuts down all guests of a node and the node itself, and waits until it is offline. Refused if the cluster would lose quorum. Requires approval by a person.',
   command: 'shutdown',
   proof: 'the cluster shows the node offline',
-  words: { noun: 'Shutdown', doing: 'being shut down', afterFailure: 'Check its console.' },
+  rules: {
+    tier: {
+      lowest: 'RED',
+      highest: 'RED',
+      reason: 'all guests of the node go down, and the node may not come back by itself',
+    },
+    taint: 'if suspicious',
+    approver: 'operate',
+    destroysGuest: false,
+    hiddenFromViewers: 'nothing',
+    proposable: true,
+    exemptions: [],
+  },
+  words: {
+    action: 'Shut down {label}',
+    button: 'Shut down',
+    event: 'shutdown of',
+    noun: 'Shutdown',
+    doing: 'being shut down',
+    afterFailure: 'Check its console.',
+  },
   byHand: 'systemctl poweroff',
   undo: 'wake_node, if Wake-on-LAN is enabled',
 })

@@ -35,7 +35,27 @@ export const serviceRestart = defineActionTool({
   topic: 'nodes',
   proof: 'the service is running',
   idempotent: true,
-  words: { noun: 'Restart', doing: 'being restarted' },
+  rules: {
+    tier: {
+      lowest: 'YELLOW',
+      highest: 'BLACK',
+      when: 'for the cluster stack; RED if the service is not stateless',
+      by: 'service',
+    },
+    taint: 'if suspicious',
+    approver: 'operate',
+    destroysGuest: false,
+    hiddenFromViewers: 'nothing',
+    proposable: true,
+    exemptions: ['asking at level 3'],
+  },
+  words: {
+    action: 'Restart {label}',
+    button: 'Restart',
+    event: 'restart of',
+    noun: 'Restart',
+    doing: 'being restarted',
+  },
   tasks: ['srvrestart', 'srvreload'],
   input: () =>
     z.strictObject({

@@ -22,6 +22,10 @@ export const nodeStatus = defineReadOnlyTool({
   description:
     'State of one node: problems with what to do, load, memory, root disk, uptime, versions, temperature and guests, or since when it is offline.',
   topic: 'nodes',
+  rules: {
+    tier: { lowest: 'GREEN', highest: 'GREEN', reason: 'reads the state of a node' },
+    taint: 'if suspicious',
+  },
   input: () => z.strictObject({ node: nodeInput }),
   read: async (context, { node: wanted }) => {
     const now = context.clock.now()

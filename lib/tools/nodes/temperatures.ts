@@ -11,6 +11,10 @@ export const temperatures = defineReadOnlyTool({
   description:
     'Sensors of the nodes in °C, hottest first, with their warning levels. All nodes, or one.',
   topic: 'nodes',
+  rules: {
+    tier: { lowest: 'GREEN', highest: 'GREEN', reason: 'reads sensors' },
+    taint: 'if suspicious',
+  },
   input: () => z.strictObject({ node: nodeInput.optional() }),
   read: async (context, { node: wanted }) => {
     const now = context.clock.now()

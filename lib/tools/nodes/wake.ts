@@ -33,14 +33,30 @@ export const wakeNode = defineActionTool({
   topic: 'nodes',
   proof: 'the cluster shows the node online',
   idempotent: true,
+  rules: {
+    tier: {
+      lowest: 'YELLOW',
+      highest: 'YELLOW',
+      reason: 'a node that runs can be shut down again',
+    },
+    taint: 'if suspicious',
+    approver: 'operate',
+    destroysGuest: false,
+    hiddenFromViewers: 'nothing',
+    proposable: true,
+    // Waking a node is how a cluster regains quorum, and it harms nothing.
+    exemptions: ['quorum', 'protection', 'node limit', 'asking at level 3'],
+  },
   words: {
+    action: 'Wake {label}',
+    button: 'Wake',
+    event: 'wake-up of',
     noun: 'Wake-up',
     doing: 'being woken',
     afterFailure:
       'Check that Wake-on-LAN is enabled in its firmware and that the network cable is connected.',
   },
   tasks: [],
-  withoutQuorum: true,
   input: () =>
     z.strictObject({
       node: nodeInput,

@@ -13,6 +13,10 @@ export const projectSearch = defineReadOnlyTool({
   title: 'Search the projects',
   description: 'Finds code projects and git repositories by name, host, language or README.',
   topic: 'environments',
+  rules: {
+    tier: { lowest: 'GREEN', highest: 'GREEN', reason: 'reads the index of projects' },
+    taint: 'always',
+  },
   scope: 'operate',
   input: () =>
     z.strictObject({

@@ -13,6 +13,10 @@ export const backupStatus = defineReadOnlyTool({
   description:
     'Newest backup of each guest with age, storage and size, and whether a backup job covers it. Guests without a backup come first.',
   topic: 'storage',
+  rules: {
+    tier: { lowest: 'GREEN', highest: 'GREEN', reason: 'reads the list of backups' },
+    taint: 'if suspicious',
+  },
   input: () => z.strictObject({ vmid: vmidInput.optional() }),
   read: async (context, { vmid }) => {
     const now = context.clock.now()

@@ -32,7 +32,26 @@ export const storageScan = defineActionTool({
   topic: 'storage',
   proof: 'the current content by type, and disks without a guest',
   idempotent: true,
-  words: { noun: 'Scan', doing: 'being scanned' },
+  rules: {
+    tier: {
+      lowest: 'YELLOW',
+      highest: 'YELLOW',
+      reason: 'reads the content of a storage and updates the cluster snapshot',
+    },
+    taint: 'if suspicious',
+    approver: 'operate',
+    destroysGuest: false,
+    hiddenFromViewers: 'nothing',
+    proposable: true,
+    exemptions: ['asking at level 3'],
+  },
+  words: {
+    action: 'Scan {label}',
+    button: 'Scan',
+    event: 'scan of',
+    noun: 'Scan',
+    doing: 'being scanned',
+  },
   tasks: [],
   input: () =>
     z.strictObject({

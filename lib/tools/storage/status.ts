@@ -10,6 +10,10 @@ export const storageStatus = defineReadOnlyTool({
   title: 'State of storages',
   description: 'Lists storages with used and total space, days until full, state and nodes.',
   topic: 'storage',
+  rules: {
+    tier: { lowest: 'GREEN', highest: 'GREEN', reason: 'reads the usage of storages' },
+    taint: 'if suspicious',
+  },
   input: () =>
     z.strictObject({
       storage: z

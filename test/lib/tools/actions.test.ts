@@ -1,15 +1,13 @@
 /**
  * Rules for every action tool: without quorum nothing reaches the cluster, STOP ends a whole queue,
- * each has its line in docs/tools.md, and interrupted actions are followed up after a restart.
+ * and interrupted actions are followed up after a restart.
  */
-import { readFileSync, writeFileSync } from 'node:fs'
+import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { createEnvironmentStore } from '../../../lib/environments/build/store.ts'
-import { tierFor } from '../../../lib/safety/tiers.ts'
-import { toolsTable } from '../../../lib/tools/docs-table.ts'
-import { runningPhrase, scopeFor, toolNamed, tools } from '../../../lib/tools/registry.ts'
+import { toolNamed, tools } from '../../../lib/tools/registry.ts'
 import { call, person } from '../../support/actions.ts'
 import { settingsOf } from '../../support/environments.ts'
 import {
@@ -231,26 +229,6 @@ acts('a scan tells what is new and what belongs to nobody', async (t) => {
   const far = await call(jarvis, 'storage_scan', { storage: 'nvme1', node: 'pve' }, { as: person })
   assert.match(far.error?.next ?? '', /agent1/)
   assert.equal(jarvis.writes, [])
-})
-
-acts('docs/tools.md is up to date, and each tool has a tier', () => {
-  const page = join(import.meta.dirname ?? '.', '../../../docs/tools.md')
-  const text = readFileSync(page, 'utf8')
-  const [rows = ''] = /(?<=\| tool \|.*\n\|-.*\n)(\|.*\n)+/.exec(text) ?? []
-  const expected = `${toolsTable().join('\n')}\n`
-  if (process.env.DOCS === '1')
-    writeFileSync(
-      page,
-      text.replace(rows, () => expected),
-    )
-  else assert.is(rows, expected, 'update the table: DOCS=1 npm test -- lib/tools/actions')
-  for (const tool of tools) {
-    const known = ['run_command', 'guest_command'].includes(tool.name)
-    const line = tierFor({ tool: tool.name, args: {}, targets: [] })
-    assert.ok(known || line, `${tool.name} has no tier`)
-    assert.ok(['view', 'operate', 'admin'].includes(scopeFor(tool)))
-    if (tool.kind === 'action') assert.ok(tool.proof && runningPhrase(tool.name), tool.name)
-  }
 })
 
 acts.run()

@@ -1,0 +1,103 @@
+/** What tools declare: the files that are generated from it, and what holds for an unknown tool. */
+import { readFileSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { suite } from 'uvu'
+import * as assert from 'uvu/assert'
+import { actionName } from '../../../lib/base/action-names.ts'
+import { HIDDEN_LABEL, hideCommand } from '../../../lib/base/hidden-commands.ts'
+import type { ToolRules } from '../../../lib/base/tools/types.ts'
+import { isOpenEvent } from '../../../lib/events/open-events.ts'
+import { createCommandPolicy } from '../../../lib/safety/commands/command-policy.ts'
+import { createPolicy, type PolicyContext } from '../../../lib/safety/policy.ts'
+import { taintOfResult } from '../../../lib/safety/taint-sources.ts'
+import { roleToApprove } from '../../../lib/tools/approvers.ts'
+import type { Tool } from '../../../lib/tools/define-tool.ts'
+import { toolsTable } from '../../../lib/tools/docs-table.ts'
+import { guestStart } from '../../../lib/tools/guests/power.ts'
+import { toolNamed, tools } from '../../../lib/tools/registry.ts'
+
+const declared = suite('what tools declare')
+const root = join(import.meta.dirname ?? '.', '../../..')
+const UPDATE = 'DOCS=1 npm test -- tools/declared'
+
+const keepCurrent = (file: string, update: (text: string) => string): void => {
+  const text = readFileSync(join(root, file), 'utf8')
+  if (process.env.DOCS === '1') writeFileSync(join(root, file), update(text))
+  assert.is(readFileSync(join(root, file), 'utf8'), update(text), `update ${file}: ${UPDATE}`)
+}
+
+declared('docs/tools.md is up to date', () => {
+  const rows = `${toolsTable().join('\n')}\n`
+  keepCurrent('docs/tools.md', (text) => text.replace(/(?<=\n\|-.*\n)(\|.*\n)+/, () => rows))
+  assert.ok(readFileSync(join(root, 'docs/tools.md'), 'utf8').includes(rows))
+})
+
+const lineOf = (tool: Tool): string => {
+  if (tool.kind === 'read') return `  ${tool.name}: ${JSON.stringify({ rules: tool.rules })},`
+  const { noun: _noun, doing: _doing, afterFailure: _afterFailure, ...words } = tool.words
+  return `  ${tool.name}: ${JSON.stringify({ rules: tool.rules, words })},`
+}
+
+declared('the copy for modules that may not import the tools is up to date', () => {
+  keepCurrent(
+    'lib/base/tools/generated.ts',
+    () => `/** Generated from the definitions in lib/tools/. Do not edit: ${UPDATE} */
+import type { Declared } from './types.ts'
+
+// biome-ignore format: one line per tool
+export const declared: Readonly<Record<string, Declared>> = {
+${tools.map(lineOf).join('\n')}
+}
+`,
+  )
+})
+
+declared('every action names its target, and no button is cut off', () => {
+  for (const { name, words, proof } of tools.filter((tool) => tool.kind === 'action')) {
+    assert.ok(proof && words.doing && words.button, name)
+    assert.match(words.action, '{label}', name)
+    assert.not.match(words.button, / (?:the|an?|of|to)$/, name)
+  }
+})
+
+declared('a label is never read as a template', () => {
+  const label = '[ {name}] $&'
+  assert.is(actionName({ tool: 'guest_snapshot', label }), `Take a snapshot of ${label}`)
+})
+
+declared('tools that their target can raise say how far', () => {
+  const names = ['guest_unlock', 'service_start', 'environment_create']
+  const highest = names.map((name) => toolNamed(name)?.rules.tier.highest)
+  assert.equal(highest, ['RED', 'BLACK', 'RED'])
+})
+
+const judge = createPolicy({ shell: createCommandPolicy() })
+const said = (tool: string, rules: ToolRules | undefined, over: Partial<PolicyContext>): string => {
+  const usual = { level: 4, tainted: false, readOnly: false, stopped: false, hour: 12 } as const
+  const { verdict, rule } = judge({
+    ...{ tool, rules, args: {}, targets: [] },
+    caller: { kind: 'machine', scope: 'operate' },
+    context: { ...usual, quorate: true, protection: undefined, ...over },
+  })
+  return `${verdict} ${rule}`
+}
+
+declared('the policy follows the rules that it is handed; quorum and protection are apart', () => {
+  const exempt = (...exemptions: ToolRules['exemptions']) => ({ ...guestStart.rules, exemptions })
+  assert.is(said('new', exempt('quorum'), { quorate: false }), 'ask protection')
+  assert.is(said('new', exempt('protection'), { quorate: false }), 'refuse quorum')
+  assert.is(said('new', exempt('quorum', 'protection'), { quorate: false }), 'run level')
+})
+
+declared('an unknown tool gets the strictest rules, and still has a name', () => {
+  for (const tool of ['old_tool', 'constructor']) {
+    assert.is(said(tool, undefined, {}), 'refuse tool')
+    assert.is(roleToApprove({ tool }), 'admin')
+    assert.is(taintOfResult(tool, { state: 'done' }), tool)
+    assert.is(hideCommand({ tool, label: 'secret' }).label, HIDDEN_LABEL)
+    assert.not.ok(isOpenEvent({ kind: 'action.finished', payload: { tool } }))
+    assert.is(actionName({ tool, label: '303 nas' }), `${tool}: 303 nas`)
+  }
+})
+
+declared.run()
