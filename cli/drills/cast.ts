@@ -28,6 +28,8 @@ export const drawCast = (random: Random, now: number): Cast => {
     guest.disk.used = guest.disk.size * random() * 0.5
     guest.load.mem = 0.2 + random() * 0.3
   }
+  // In demo mode one node is so warm that it passes its limit at some times of the day.
+  for (const { load } of cast.nodes) load.celsius = Math.min(load.celsius, 60)
   for (let lines = below(40); lines > 0; lines--)
     pick(random, cast.nodes).syslog.push({
       at: now - lines * 1000,
