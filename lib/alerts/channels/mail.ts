@@ -108,7 +108,8 @@ const connectionOf = ({ server = '', user }: ChannelSettings, secret: string | u
     port: Number(port ?? DEFAULT_PORT),
     secure,
     requireTLS: !isLocal,
-    // A relay on this machine is reached without a network, and its certificate does not name loopback.
+    // Only on loopback, where plain text is accepted too: a relay may demand STARTTLS there, and its
+    // certificate does not name loopback, so it cannot be verified.
     ...(isLocal && !secure && { opportunisticTLS: true, tls: { rejectUnauthorized: false } }),
     ...(user && secret ? { auth: { user, pass: withoutBlanks(host, secret) } } : {}),
     connectionTimeout: seconds(10),

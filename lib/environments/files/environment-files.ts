@@ -184,7 +184,7 @@ export const createEnvironmentFiles = ({ data }: { data: string }): EnvironmentF
   }
 }
 
-/** For a file that cannot be read, or has no valid name. No text in the editor mends that. */
+/** For a file that cannot be read, or has no valid name. Editing its text does not fix that. */
 const unusable = (name: string, folder: Listed): Reading | undefined => {
   const text = folder.read(name)?.why
   if (text === undefined) return undefined

@@ -74,6 +74,7 @@ inLab('a wrong token is explained, and the message contains no secret', async ({
 
 inLab('a 401 that arrives after 3 s is still reported as such', async () => {
   const lab = await start({ clock: systemClock })
+  // The product's own time limits, because they must outlast those 3 s.
   const px = clientOf(lab, { ...only({ ...lab.tokens.audit, secret: 'x' }), timeouts: {} })
   assert.is((await errorOf(px.version())).kind, 'unauthorized')
   px.close()
