@@ -54,7 +54,9 @@ export const startAndCheck = async (
     if (property('SubState') === 'running' && property('InvocationID') === invocation) return
     const lines = outputOfService(invocation).split('\n')
     const last = lines.findLast((line) => /^(jarvis|\w*Error)\b/.test(line)) ?? lines.at(-1)
-    throw new AppError('failed', `The server has ended: ${last || 'it printed nothing'}`)
+    throw new AppError('failed', `The server has ended: ${last || 'it printed nothing'}`, {
+      code: last?.includes('EADDRINUSE') ? 'port-in-use' : undefined,
+    })
   }
   const within = async (ms: number, check: () => Promise<void>) => {
     for (const end = clock.now() + ms; ; await sleep(clock, LOOK_EVERY_MS)) {

@@ -1,7 +1,7 @@
 /** Installs and removes the systemd service. Each step can be repeated. */
 import { existsSync, mkdirSync, realpathSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
-import { AppError, messageOf } from '../../lib/base/errors.ts'
+import { AppError, messageOf, toAppError } from '../../lib/base/errors.ts'
 import type { Io } from '../io.ts'
 import { outputOfService, startAndCheck } from './health.ts'
 import {
@@ -96,7 +96,7 @@ export const installService = async (
   if (!start) return undefined
   await startAndCheck(io.clock).catch((cause) => {
     throw new AppError('failed', messageOf(cause), {
-      next: `The service is installed. ${/^The server has ended: .*Port \d+ is in use/.test(messageOf(cause)) ? OTHER_PORT : 'Fix the cause'}, then run: jarvis service install`,
+      next: `The service is installed. ${toAppError(cause).code === 'port-in-use' ? OTHER_PORT : 'Fix the cause'}, then run: jarvis service install`,
     })
   })
   return /^Jarvis is ready.*/m.exec(outputOfService())?.[0]

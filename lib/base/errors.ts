@@ -19,7 +19,19 @@ export type AppErrorKind =
   | 'failed' // the other side tried and failed; its message is included
   | 'broken' // our own fault or a broken environment: disk full, corrupt file
 
-export type AppErrorOptions = { next?: string; cause?: unknown; details?: Record<string, string> }
+/** Outcomes that a caller treats in a way of their own. Code branches on these, never on a message. */
+export type OutcomeCode =
+  | 'nothing-to-mend' // the state is right already
+  | 'denied' // a person refused the approval
+  | 'unanswered' // the approval has expired
+  | 'port-in-use'
+
+export type AppErrorOptions = {
+  next?: string
+  code?: OutcomeCode | undefined
+  cause?: unknown
+  details?: Record<string, string>
+}
 
 /**
  * An error that can be shown to people: `message` is a sentence, `next` says what to do. The message
@@ -28,13 +40,16 @@ export type AppErrorOptions = { next?: string; cause?: unknown; details?: Record
 export class AppError extends Error {
   readonly kind: AppErrorKind
   readonly next: string | undefined
+  readonly code: OutcomeCode | undefined
   readonly details: Record<string, string> | undefined
 
-  constructor(kind: AppErrorKind, message: string, { next, cause, details }: AppErrorOptions = {}) {
+  constructor(kind: AppErrorKind, message: string, options: AppErrorOptions = {}) {
+    const { next, code, cause, details } = options
     super(withoutKnownSecrets(message), cause === undefined ? undefined : { cause })
     this.name = 'AppError'
     this.kind = kind
     this.next = next
+    this.code = code
     this.details = details
   }
 }

@@ -5,7 +5,7 @@
 import type { AuditLog, Entry } from '../audit/audit-log.ts'
 import type { Rights } from '../auth/rights.ts'
 import { type Clock, days, seconds } from '../base/clock.ts'
-import { AppError, errorText, messageOf, toAppError } from '../base/errors.ts'
+import { AppError, errorText, messageOf, type OutcomeCode, toAppError } from '../base/errors.ts'
 import type { Bus } from '../base/event-bus.ts'
 import type { Log } from '../base/log.ts'
 import { byOf } from '../base/requester.ts'
@@ -122,14 +122,19 @@ export const createJobs = (options: JobsOptions): Jobs => {
     })
 
   /** The work is over, so its end is stored as soon as the database takes it. */
-  const finish = (id: number, state: Exclude<JobState, 'running'>, text: string): void => {
+  const finish = (
+    id: number,
+    state: Exclude<JobState, 'running'>,
+    text: string,
+    code?: OutcomeCode,
+  ): void => {
     if (isClosing) return
     logs.flush(id)
     try {
       if (!store.end(id, state, text, clock.now())) return
     } catch (error) {
       log.error('jobs: cannot record the end of a job', { job: id, reason: messageOf(error) })
-      clock.after(WRITE_RETRY_MS, () => finish(id, state, text))
+      clock.after(WRITE_RETRY_MS, () => finish(id, state, text, code))
       return
     }
     const job = store.find(id)!
@@ -137,7 +142,7 @@ export const createJobs = (options: JobsOptions): Jobs => {
     bus.emit('job.ended', { id, kind, target, title, state, text, ...byOf(job.by) })
     changed(id)
     try {
-      kinds.get(kind)?.onEnd?.(job)
+      kinds.get(kind)?.onEnd?.(job, code)
     } catch (error) {
       log.error('jobs: the end of a job was not handled', { job: id, reason: messageOf(error) })
     }
@@ -153,7 +158,7 @@ export const createJobs = (options: JobsOptions): Jobs => {
       const error = toAppError(thrown)
       if (error.kind === 'broken')
         log.error('jobs: a step failed', { job: job.id, reason: messageOf(error.cause ?? error) })
-      finish(job.id, signal.aborted ? 'cancelled' : 'failed', errorText(error))
+      finish(job.id, signal.aborted ? 'cancelled' : 'failed', errorText(error), error.code)
     }
   }
 

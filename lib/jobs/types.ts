@@ -2,6 +2,7 @@
  * Jobs: work in named steps that survives a restart of the server. Runbooks, builds of environments
  * and runs of agents are jobs. Times in ms since 1970.
  */
+import type { OutcomeCode } from '../base/errors.ts'
 import type { Requester } from '../tools/action-store.ts'
 
 export type JobState = 'running' | 'done' | 'failed' | 'cancelled'
@@ -94,8 +95,8 @@ export type JobKind<Input = never> = {
   steps(input: Input): JobStep<Input>[]
   /** Why a job that has ended must not go on, as a sentence; undefined if it may. */
   whyNotContinued?(job: Job, by: JobRequester): string | undefined
-  /** Called once for each end, also after a retry. */
-  onEnd?(job: Job): void
+  /** Called once for each end, also after a retry. `code`: that of the error that ended it. */
+  onEnd?(job: Job, code?: OutcomeCode): void
 }
 
 /** Only fixes the type of the input. */

@@ -3,7 +3,7 @@
  * for approvals, and is done when the problem is over.
  */
 import { hours, seconds, sleep } from '../base/clock.ts'
-import { AppError } from '../base/errors.ts'
+import { AppError, type OutcomeCode } from '../base/errors.ts'
 import type { Incidents } from '../incidents/incidents.ts'
 import { defineJob, type Job, type JobKind, type JobStep } from '../jobs/types.ts'
 import { createToolSteps, LOOK_EVERY_MS, type ToolStepOptions } from './tool-step.ts'
@@ -16,7 +16,7 @@ export type RunbookJobOptions = ToolStepOptions & {
   incidents: Pick<Incidents, 'active'>
   /** Reads the cluster again now. */
   refresh(): Promise<void>
-  onEnd(job: Job): void
+  onEnd(job: Job, code?: OutcomeCode): void
   /** Receives the approval that each job waits for, by job. */
   awaited: Map<number, number>
 }

@@ -5,7 +5,6 @@
 import { type Clock, minutes, seconds } from '../base/clock.ts'
 import { messageOf, toAppError } from '../base/errors.ts'
 import type { PresentProblem } from '../incidents/incidents.ts'
-import { NOTHING_TO_MEND } from '../tools/cures/node-cure.ts'
 import type { ToolExecutor } from '../tools/types.ts'
 import { RUNBOOK_CALLER } from './tool-step.ts'
 import type { ToolStep } from './types.ts'
@@ -35,9 +34,9 @@ export const createPreconditions = ({ tools, clock }: Options) => {
 
   const findObstacle = async (incident: number, step: ToolStep): Promise<string | undefined> => {
     const request = { ...step, caller: RUNBOOK_CALLER, context: `incident/${incident}` }
-    const { verdict, whyNot } = await tools.dryRun(request)
+    const { verdict, whyNot, code } = await tools.dryRun(request)
     if (verdict.verdict === 'refuse') return verdict.reason
-    return whyNot?.startsWith(NOTHING_TO_MEND) ? undefined : whyNot
+    return code === 'nothing-to-mend' ? undefined : whyNot
   }
 
   return {

@@ -4,7 +4,7 @@
  */
 
 import { isWithin, minutes } from '../base/clock.ts'
-import { AppError, messageOf } from '../base/errors.ts'
+import { AppError, messageOf, type OutcomeCode } from '../base/errors.ts'
 import type { Bus } from '../base/event-bus.ts'
 import type { Log } from '../base/log.ts'
 import type { ClusterSnapshot } from '../cluster/state/types.ts'
@@ -16,18 +16,12 @@ import type { Job, JobRequester } from '../jobs/types.ts'
 import type { Level } from '../safety/levels.ts'
 import type { ToolExecutor } from '../tools/types.ts'
 import { inputOf, isAwaitingReading, isExhausted } from './attempts.ts'
-import { createRunbookJob, PROOF, RUNBOOK_JOB } from './job.ts'
+import { createRunbookJob, RUNBOOK_JOB } from './job.ts'
 import { switchedOff } from './names.ts'
 import type { OwnRunbook, OwnRunbooks } from './own-runbooks.ts'
 import { createPreconditions } from './preconditions.ts'
 import { runbooks as allRunbooks } from './registry.ts'
-import {
-  NOT_APPROVED,
-  NOT_NEEDED,
-  RUNBOOK_CALLER,
-  type ToolStepOptions,
-  UNANSWERED,
-} from './tool-step.ts'
+import { hasActed, RUNBOOK_CALLER, type ToolStepOptions } from './tool-step.ts'
 import type { Runbook, RunbookScene, ToolStep } from './types.ts'
 
 export type RunbookPlan = {
@@ -120,7 +114,7 @@ export const createRunbooks = (options: RunbooksOptions): Runbooks => {
 
   const reportRepair = (job: Job) => {
     const { incident, object, text } = inputOf(job)
-    const changes = job.steps.filter((step) => step.name !== PROOF && step.text !== NOT_NEEDED)
+    const changes = job.steps.filter((step) => hasActed(jobs.saved(job.id, step.name)))
     if (changes.length === 0) return
     const after = changes.map((step) => step.text).join(' ')
     incidents.note(incident, `Repaired: ${after}`, job.by.name)
@@ -129,20 +123,23 @@ export const createRunbooks = (options: RunbooksOptions): Runbooks => {
   }
 
   /** A person has said no, so Jarvis does not try or ask again. */
-  const isVetoed = ({ state, text }: Job) =>
-    state === 'cancelled' ? !options.isStopped() : text?.startsWith(NOT_APPROVED)
+  const isVetoed = ({ state }: Job, code?: OutcomeCode) =>
+    state === 'cancelled' ? !options.isStopped() : code === 'denied'
 
-  const reportFailure = (job: Job) => {
+  const reportFailure = (job: Job, code?: OutcomeCode) => {
     const { incident, problem, object, title, runbook } = inputOf(job)
     const state = incidents.find(incident)?.state
     if (state === undefined || state === 'resolved' || state === 'dismissed') return
     const text = `${title}: ${job.text ?? job.state} (job ${job.id})`
     incidents.note(incident, text, RUNBOOK_CALLER.name)
-    if (isVetoed(job) || isExhausted(attemptsOf(problem, object, runbook), clock.now()))
-      escalate(incident, object, text, isVetoed(job) && !job.text?.endsWith(UNANSWERED))
+    const isVeto = isVetoed(job, code)
+    const attempts = attemptsOf(problem, object, runbook)
+    if (isVeto || code === 'unanswered' || isExhausted(attempts, clock.now()))
+      escalate(incident, object, text, isVeto)
     else incidents.setState(incident, 'open')
   }
-  const onEnd = (job: Job) => (job.state === 'done' ? reportRepair(job) : reportFailure(job))
+  const onEnd = (job: Job, code?: OutcomeCode) =>
+    job.state === 'done' ? reportRepair(job) : reportFailure(job, code)
 
   const kind = createRunbookJob({ ...options, onEnd, awaited })
   jobs.register(kind)

@@ -8,7 +8,6 @@ import type { Incidents } from '../incidents/incidents.ts'
 import type { JobRequester, JobStep, StepContext } from '../jobs/types.ts'
 import type { Approval, Approvals } from '../safety/approvals.ts'
 import type { Requester } from '../tools/action-store.ts'
-import { NOTHING_TO_MEND } from '../tools/cures/node-cure.ts'
 import { toolNamed } from '../tools/registry.ts'
 import type { ToolExecutor } from '../tools/types.ts'
 import type { RunbookInput, ToolStep } from './types.ts'
@@ -32,12 +31,6 @@ export const RUNBOOK_CALLER: Requester = {
   asked: false,
 }
 
-/** The text of a step that changed nothing. */
-export const NOT_NEEDED = 'not needed'
-/** How the text of a job begins whose request was denied or has expired. */
-export const NOT_APPROVED = 'Not approved'
-/** How that text ends if it has expired. */
-export const UNANSWERED = 'nobody answered.'
 export const LOOK_EVERY_MS = 500
 /** An approval is open for a day. */
 const STEP_MS = hours(25)
@@ -45,6 +38,9 @@ const STEP_MS = hours(25)
 /** What a step has begun; stored so that it goes on after a restart. */
 type Begun = { since: number; approval?: number | undefined; action?: number | undefined }
 type Context = StepContext<RunbookInput>
+
+/** Whether a step has started an action, by what it has saved. */
+export const hasActed = (saved: unknown): boolean => Boolean((saved as Begun | undefined)?.action)
 
 /** `1. Start a guest` */
 const stepName = ({ tool }: ToolStep, i: number) => `${i + 1}. ${toolNamed(tool)?.title ?? tool}`
@@ -61,7 +57,7 @@ export const createToolSteps = (
   /** A runbook that has changed something goes on to its end: a stop may need its start. */
   const isNeeded = ({ input, savedBy }: Context): boolean =>
     incidents.problemsOf(input.object).some((p) => p.id === input.problem) ||
-    input.steps.some((step, i) => (savedBy(stepName(step, i)) as Begun | undefined)?.action)
+    input.steps.some((step, i) => hasActed(savedBy(stepName(step, i))))
 
   const call = async (step: ToolStep, context: Context): Promise<Begun> => {
     const since = clock.now()
@@ -73,7 +69,7 @@ export const createToolSteps = (
       context: `job/${context.job}`,
       reason: context.input.text,
     })
-    if (result.state === 'refused' && isNeeded(context) && !result.text.startsWith(NOTHING_TO_MEND))
+    if (result.state === 'refused' && isNeeded(context) && result.error?.code !== 'nothing-to-mend')
       throw result.error ?? new AppError('failed', result.text)
     return { since, approval: result.approval?.id, action: result.id }
   }
@@ -142,7 +138,7 @@ export const createToolSteps = (
         awaited.set(context.job, approval)
         action = await waitForApproval(approval, context).finally(() => awaited.delete(context.job))
       }
-      if (!action) return NOT_NEEDED
+      if (!action) return 'not needed'
       context.save({ ...begun, action } satisfies Begun)
       return follow(action, context.signal)
     },
@@ -152,6 +148,7 @@ export const createToolSteps = (
 const endOf = (approval: Approval | undefined): AppError => {
   if (approval?.state === 'void')
     return new AppError('conflict', `The request has ended: ${approval.endedWhy}`)
-  const why = approval?.state === 'denied' ? `${approval.endedBy} refused it.` : UNANSWERED
-  return new AppError('conflict', `${NOT_APPROVED}: ${why}`)
+  return approval?.state === 'denied'
+    ? new AppError('conflict', `Not approved: ${approval.endedBy} refused it.`, { code: 'denied' })
+    : new AppError('conflict', 'Not approved: nobody answered.', { code: 'unanswered' })
 }

@@ -4,7 +4,7 @@
 
 import * as z from 'zod'
 import type { Clock } from '../base/clock.ts'
-import { AppError, type AppErrorKind } from '../base/errors.ts'
+import { AppError, type AppErrorKind, type OutcomeCode } from '../base/errors.ts'
 import { lazy } from '../base/lazy.ts'
 import { clean } from '../base/log.ts'
 import type { ActionRules, ReadRules, ToolRules, Wording } from '../base/tools/types.ts'
@@ -143,6 +143,8 @@ export type PreparedAction = {
   plan: Plan
   /** Why the action is not possible now. Undefined if it is. */
   whyNot: string | undefined
+  /** `whyNot` for code that branches on it. */
+  code?: OutcomeCode | undefined
   /**
    * Why machines may not request it now. A person sees the reason on the card and can still decide.
    */

@@ -19,7 +19,7 @@ import type {
   ReadResult,
   ToolContext,
 } from './define-tool.ts'
-import { decide, limitedAs, taintContextOf } from './policy-input.ts'
+import { decide, decideRead, limitedAs, taintContextOf } from './policy-input.ts'
 import {
   requireNoRunningAction,
   requireNotRefused,
@@ -90,7 +90,7 @@ export const createToolExecutor = (options: ToolExecutorOptions): ToolExecutor =
       stopped: false,
       quorate: true,
     }
-    const verdict = decide(safety, { ...input, context: request.context })
+    const verdict = decideRead(safety, { ...input, context: request.context })
     requireNotRefused(verdict)
     return runReadOnly(tool.name, () => tool.read(context, args), { args, request, verdict, since })
   }
@@ -250,7 +250,8 @@ const dryRun = async (
     label: prepared?.label ?? tool.title,
     plan: prepared?.plan,
     whyNot: prepared?.whyNot,
-    verdict: decide(safety, input),
+    code: prepared?.code,
+    verdict: (tool.kind === 'read' ? decideRead : decide)(safety, input),
   }
 }
 

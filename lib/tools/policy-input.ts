@@ -66,6 +66,18 @@ export const decide = (safety: Safety, input: PolicyInput): Decision => {
   return safety.judge({ ...question, context: { ...question.context, limit } })
 }
 
+/** A read-only tool has no approvals, so an override that would ask for one refuses it. */
+export const decideRead = (safety: Safety, input: PolicyInput): Decision => {
+  const decision = decide(safety, input)
+  if (decision.verdict !== 'ask') return decision
+  return {
+    ...decision,
+    verdict: 'refuse',
+    reason: `An override makes ${input.tool} ${decision.tier}, and a read-only tool cannot be approved. ${decision.reason}`,
+    next: 'An admin can remove the override on /settings/automation.',
+  }
+}
+
 const questionOf = (safety: Safety, input: PolicyInput): Question => {
   const { tool, rules, args, targets, caller, stopped, quorate, approved, minimum } = input
   const taintedBy = safety.taint.taintedBy(taintContextOf(input))

@@ -1,6 +1,6 @@
 /** Checks before a tool call runs. Each throws an error with the id of its rule. */
 import type { Rights } from '../auth/rights.ts'
-import type { AppErrorKind } from '../base/errors.ts'
+import { AppError, type AppErrorKind } from '../base/errors.ts'
 import { duration } from '../base/format.ts'
 import { clean } from '../base/log.ts'
 import { limitAdvice } from '../base/requester.ts'
@@ -88,9 +88,13 @@ export const requirePossible = (
   prepared: PreparedAction,
   { kind }: Pick<Requester, 'kind'>,
 ): void => {
-  const { whyNot, notForMachines, label } = prepared
+  const { whyNot, code, notForMachines, label } = prepared
   if (whyNot !== undefined)
-    throw refusal('state', 'conflict', whyNot, `Check the state of ${label}.`)
+    throw new AppError('conflict', whyNot, {
+      next: `Check the state of ${label}.`,
+      code,
+      details: { rule: 'state' },
+    })
   if (kind === 'machine' && notForMachines !== undefined)
     throw refusal('hazard', 'conflict', notForMachines, 'A person can still do it.')
 }

@@ -2,7 +2,7 @@
 import type { AuditLog } from '../audit/audit-log.ts'
 import type { Rights } from '../auth/rights.ts'
 import type { Clock } from '../base/clock.ts'
-import type { AppError } from '../base/errors.ts'
+import type { AppError, OutcomeCode } from '../base/errors.ts'
 import type { Bus } from '../base/event-bus.ts'
 import type { Log } from '../base/log.ts'
 import type { Cluster } from '../cluster/cluster.ts'
@@ -65,6 +65,7 @@ export type DryRun = {
   verdict: Decision
   /** Why the action is not possible now. */
   whyNot?: string | undefined
+  code?: OutcomeCode | undefined
 }
 
 export type ToolExecutor = {

@@ -130,7 +130,7 @@ const bound = (server: Server, { host, port }: Config['server']) =>
 
 const whyNot = (error: NodeJS.ErrnoException, host: string, port: number) => {
   if (error.code === 'EADDRINUSE')
-    return new AppError('conflict', `Port ${port} is in use by another program.`, {
+    return new AppError('conflict', `Port ${port} is in use by another program (${error.code}).`, {
       next: 'Choose another one: JARVIS_PORT=4001.',
     })
   if (error.code === 'EACCES')

@@ -45,10 +45,11 @@ const checkHost = async (name: string, ssh: Ssh, config: Config): Promise<Findin
       return [await checkSandbox(name, ssh), ...(await checkCommandProbes(ssh, name, roles))]
     return bad(`${name} ssh`, `Login works, but commands fail: ${stderr.trim() || 'no shell'}.`)
   } catch (error) {
-    const { kind, message, next } = toAppError(error)
+    const { kind, message, next, details } = toAppError(error)
+    const isNewKey = details?.shown !== undefined && details.accepted === undefined
     const text = `${message} Temperatures and commands do not work.`
     // A host that is off is only a warning; a changed host key is an error.
-    return kind === 'unreachable' || kind === 'timeout' || /not been accepted yet/.test(message)
+    return kind === 'unreachable' || kind === 'timeout' || isNewKey
       ? warn(`${name} ssh`, text, next)
       : bad(`${name} ssh`, text, next)
   }

@@ -54,8 +54,11 @@ type NodeCure<Args extends { node: string }> = Pick<
     isForApi?(args: Args): boolean
   }
 
-/** How a refusal begins if the state is right already. */
-export const NOTHING_TO_MEND = 'Nothing to mend.'
+/** The refusal if the state is right already. A runbook then goes on with its next step. */
+export const nothingToMend = (state: string): Pick<PreparedAction, 'whyNot' | 'code'> => ({
+  whyNot: `Nothing to mend. ${state}`,
+  code: 'nothing-to-mend',
+})
 
 const READ_MS = seconds(20)
 const COMMAND_MS = minutes(2)
@@ -99,7 +102,7 @@ export const nodeCure = <Args extends { node: string }>(cure: NodeCure<Args>): A
           goes,
           stays,
         },
-        whyNot: now.isWell ? `${NOTHING_TO_MEND} ${now.says}` : now.whyNot,
+        ...(now.isWell ? nothingToMend(now.says) : { whyNot: now.whyNot }),
         run: async (signals) => ({
           outcome: runAll(ssh, host, commands(args), signals),
         }),

@@ -14,7 +14,7 @@ import {
 } from '../define-tool.ts'
 import { findOnlineNode, nodeInput } from '../find-target.ts'
 import { readUntilExpected } from '../verify.ts'
-import { NOTHING_TO_MEND, requireSsh, runAll } from './node-cure.ts'
+import { nothingToMend, requireSsh, runAll } from './node-cure.ts'
 
 /** pvescheduler looks for due jobs once a minute, and runs them in turn. */
 const START_MS = minutes(3)
@@ -84,11 +84,9 @@ export const replicationRun = defineActionTool({
         undo: 'none; the copy is replaced by the next run anyway',
         stays: 'The guest keeps running',
       },
-      whyNot: !job
-        ? before
-        : job.failures === 0
-          ? `${NOTHING_TO_MEND} ${before}`
-          : whyNotNow(context, job),
+      ...(job?.failures === 0
+        ? nothingToMend(before)
+        : { whyNot: job ? whyNotNow(context, job) : before }),
       run: async (signals) => ({
         outcome: runAll(ssh, ssh.host(node).name, [{ words }], signals).then((asked) =>
           asked.result === 'ok' ? watch(context, read, id, signals) : asked,

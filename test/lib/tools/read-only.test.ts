@@ -202,4 +202,24 @@ looks(
   },
 )
 
+looks('an override that asks for an approval keeps the tool from running', async ({ jarvis }) => {
+  const { settings } = jarvis.safety
+  settings.set({ overrides: [{ tool: 'cluster_status', tier: 'RED', why: 'private' }] }, 'alice')
+  const caller = { ...butler, scope: 'operate' } as const
+  const requests = [caller, { ...caller, kind: 'person', token: undefined } as const].map(
+    (caller) => ({ tool: 'cluster_status', args: {}, caller }),
+  )
+  try {
+    for (const request of requests) {
+      const { state, text, data, error } = await jarvis.tools.call(request)
+      assert.equal([state, data], ['refused', undefined])
+      assert.match(text, 'private')
+      assert.match(error!.next!, 'override')
+      assert.is((await jarvis.tools.dryRun(request)).verdict.verdict, 'refuse')
+    }
+  } finally {
+    settings.set({ overrides: [] }, 'alice')
+  }
+})
+
 looks.run()
