@@ -29,6 +29,16 @@ cluster:
     - id: "jarvis@pve!operate"
       roles: [operate]
 
+# Further clusters and standalone hosts (docs/sites.md). An entry is like `cluster:` above, with an id: guest 303 of
+# the site berlin is berlin:303. At most one site has no id. Variables for its secrets: JARVIS_TOKEN_BERLIN_AUDIT[_FILE]
+# clusters:
+#   - id: berlin # small letters, digits and hyphens
+#     name: Berlin # for display
+#     ca: berlin-ca.pem
+#     nodes: [{ name: pve, address: 10.8.0.5 }]
+#     tokens: [{ id: "jarvis@pve!audit", secretFile: secrets/berlin-audit, roles: [audit] }]
+#     poll: { seconds: 15 } # only what differs from poll: below
+
 server:
   host: 0.0.0.0
   port: 4000

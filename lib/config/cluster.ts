@@ -1,13 +1,15 @@
 /**
- * Checks the cluster section beyond its schema. Works on the parsed file as typed, so that its
+ * Checks `cluster` and `clusters` beyond their schema. Works on the parsed file as typed, so that its
  * mistakes are reported even if other lines are wrong.
  */
 
 import { dirname, resolve } from 'node:path'
+import { parseFingerprint } from '../base/address.ts'
 import { readPemFile } from '../base/input/text.ts'
-import type { Mistake } from '../base/yaml/parse-yaml.ts'
+import type { Mistake, Path } from '../base/yaml/parse-yaml.ts'
 import type { NodeAddress, Token, TokenRole } from '../proxmox/types.ts'
-import { exampleFor } from './schema.ts'
+import { exampleFor, type FileShape } from './schema.ts'
+import { duplicateSites, siteEntries, unknownSites } from './sites.ts'
 import type { FileReading } from './yaml-file.ts'
 
 export type ClusterNodeConfig = NodeAddress & {
@@ -29,43 +31,69 @@ export type ClusterConfig = {
   tokens: (Token & { roles: TokenRole[] })[]
 }
 
+/** A cluster or standalone host. At most one has no `id`. */
+export type SiteConfig = ClusterConfig & {
+  id?: string | undefined
+  /** For display. */
+  name?: string | undefined
+  /** Only what differs from the global `poll`. */
+  poll?: Partial<FileShape['poll']> | undefined
+}
+
 type Env = Record<string, string | undefined>
 type FileText = { value?: string | undefined; mistakes: Mistake[] }
 
-/** Returns the cluster with its secrets, or undefined. Adds mistakes to `reading`. */
-export const clusterOf = (
-  reading: FileReading,
-  file: string,
-  env: Env,
-): ClusterConfig | undefined => {
+/** Returns the sites with their secrets, the one without an id first. Adds mistakes to `reading`. */
+export const clustersOf = (reading: FileReading, file: string, env: Env): SiteConfig[] => {
   const base = dirname(file)
-  const raw = lenientCluster(reading.raw)
-  const ca = raw.ca === undefined ? { mistakes: [] } : readCa(raw.ca, base, reading)
-  const secrets = raw.tokens.map((token, i) => secretOf(token, i, base, env, reading))
-  reading.mistakes.push(
-    ...ca.mistakes,
-    ...secrets.flatMap((s) => s.mistakes),
-    ...unverifiableNodes(raw, reading),
-    ...duplicateNames(raw.nodes, reading),
-    ...missingAuditRole(raw, reading),
-  )
-  const shape = reading.shape?.cluster
-  return (
-    shape && {
-      nodes: shape.nodes,
-      ca: ca.value,
-      tokens: shape.tokens.map(({ id, roles }, i) => ({
-        id,
-        roles,
-        secret: secrets[i]!.value ?? '',
-      })),
-    }
-  )
+  const { shape, where, mistakes } = reading
+  const read = lenientSites(reading.raw).map((raw) => {
+    const ca = raw.ca === undefined ? { mistakes: [] } : readCa(raw.ca, raw, base, reading)
+    const secrets = raw.tokens.map((_, i) => secretOf(raw, i, base, env, reading))
+    mistakes.push(
+      ...ca.mistakes,
+      ...secrets.flatMap((s) => s.mistakes),
+      ...unverifiableNodes(raw, reading),
+      ...duplicateNames(raw, reading),
+      ...missingAuditRole(raw, reading),
+    )
+    const nodes = raw.nodes.map(({ name = '', address = '', fingerprint }) => ({
+      name,
+      address,
+      fingerprint: parseFingerprint(textOr(fingerprint) ?? ''),
+    }))
+    return { path: raw.at, site: { id: raw.id, ca: ca.value, nodes }, secrets }
+  })
+  mistakes.push(...duplicateSites(read, where))
+  if (read.length === 0 && !mistakes.some(({ path }) => /^(clusters?|the file)$/.test(path)))
+    mistakes.push({
+      line: where(['cluster']),
+      path: 'cluster',
+      text: 'expected the cluster: its nodes and tokens',
+      good: exampleFor(['cluster']),
+    })
+  if (!shape) return []
+  mistakes.push(...unknownSites(shape, where))
+  return siteEntries(shape).map(({ site }, n) => ({
+    ...(site as Omit<SiteConfig, 'tokens'>),
+    ca: read[n]!.site.ca,
+    tokens: site.tokens.map(({ id, roles }, i) => ({
+      id,
+      roles,
+      secret: read[n]!.secrets[i]!.value ?? '',
+    })),
+  }))
 }
 
-type LenientNode = { name?: string; aliases: string[]; fingerprint?: unknown }
+type LenientNode = { name?: string; address?: string; aliases: string[]; fingerprint?: unknown }
 type LenientToken = { id?: string; secret?: string; secretFile?: string; roles: string[] }
-type LenientCluster = { ca?: string; nodes: LenientNode[]; tokens: LenientToken[] }
+type LenientCluster = {
+  at: Path
+  id?: string
+  ca?: string
+  nodes: LenientNode[]
+  tokens: LenientToken[]
+}
 
 const textOr = (v: unknown) => (typeof v === 'string' ? v : undefined)
 const texts = (v: unknown) =>
@@ -73,12 +101,20 @@ const texts = (v: unknown) =>
 const object = (v: unknown) => (v && typeof v === 'object' ? (v as Record<string, unknown>) : {})
 const objects = (v: unknown) => (Array.isArray(v) ? v.map(object) : [])
 
-const lenientCluster = (raw: unknown): LenientCluster => {
-  const cluster = object(object(raw).cluster)
+const lenientSites = (raw: unknown): LenientCluster[] => {
+  const { cluster, clusters } = object(raw)
+  const file = { cluster: cluster ? object(cluster) : undefined, clusters: objects(clusters) }
+  return siteEntries(file).map(({ path, site }) => lenientCluster(site, path))
+}
+
+const lenientCluster = (cluster: Record<string, unknown>, at: Path): LenientCluster => {
   return {
+    at,
+    id: cluster.id === undefined ? undefined : String(cluster.id),
     ca: textOr(cluster.ca),
     nodes: objects(cluster.nodes).map((n) => ({
       name: textOr(n.name),
+      address: textOr(n.address),
       aliases: texts(n.aliases),
       fingerprint: n.fingerprint,
     })),
@@ -91,9 +127,14 @@ const lenientCluster = (raw: unknown): LenientCluster => {
   } as LenientCluster
 }
 
-const readCa = (ca: string, base: string, { where }: FileReading): FileText => {
-  const path = 'cluster.ca'
-  const line = where(['cluster', 'ca'])
+const readCa = (
+  ca: string,
+  { at }: LenientCluster,
+  base: string,
+  { where }: FileReading,
+): FileText => {
+  const path = `${at.join('.')}.ca`
+  const line = where([...at, 'ca'])
   const found = ca.includes('BEGIN CERTIFICATE')
     ? { value: ca, mistakes: [] }
     : readText(resolve(base, ca), path, line)
@@ -106,20 +147,25 @@ const readCa = (ca: string, base: string, { where }: FileReading): FileText => {
   return found
 }
 
+/** The variable for the secret of a token; with `_FILE`, it names a file. */
+export const tokenVariable = (site: string | undefined, role: string | undefined): string =>
+  ['JARVIS_TOKEN', site?.replaceAll('-', '_'), role].filter(Boolean).join('_').toUpperCase()
+
 /**
  * A file is safer than an environment variable, so `_FILE` wins. An unreadable file is a mistake.
  */
 const secretOf = (
-  token: LenientToken,
+  { at, id, tokens }: LenientCluster,
   i: number,
   base: string,
   env: Env,
   { where }: FileReading,
 ): FileText => {
-  const line = where(['cluster', 'tokens', i])
+  const token = tokens[i]!
+  const line = where([...at, 'tokens', i])
   const role = token.roles[0]
-  const name = role ? `JARVIS_TOKEN_${role.toUpperCase()}` : 'JARVIS_TOKEN'
-  const path = `cluster.tokens.${i}.secret`
+  const name = tokenVariable(id, role)
+  const path = `${at.join('.')}.tokens.${i}.secret`
   const file = env[`${name}_FILE`] ?? (token.secretFile && resolve(base, token.secretFile))
   if (file) {
     const found = readText(file, path, line)
@@ -130,7 +176,7 @@ const secretOf = (
   }
   const value = env[name] ?? token.secret
   if (value) return { value, mistakes: [] }
-  const good = `secretFile: secrets/${role ?? 'token'}, or the variable ${name}_FILE`
+  const good = `secretFile: secrets/${id ? `${id}-` : ''}${role ?? 'token'}, or the variable ${name}_FILE`
   return { mistakes: [{ line, path, text: `${token.id ?? 'the token'} has no secret`, good }] }
 }
 
@@ -143,22 +189,22 @@ const readText = (file: string, path: string, line?: number): FileText => {
   }
 }
 
-const unverifiableNodes = ({ ca, nodes }: LenientCluster, { where }: FileReading): Mistake[] =>
+const unverifiableNodes = ({ at, ca, nodes }: LenientCluster, { where }: FileReading): Mistake[] =>
   nodes.flatMap((node, i) =>
     ca !== undefined || node.fingerprint !== undefined
       ? []
       : [
           {
-            line: where(['cluster', 'nodes', i]),
-            path: `cluster.nodes.${i}.fingerprint`,
-            text: `${node.name ?? 'the node'} cannot be verified: there is neither cluster.ca nor a fingerprint`,
+            line: where([...at, 'nodes', i]),
+            path: `${at.join('.')}.nodes.${i}.fingerprint`,
+            text: `${node.name ?? 'the node'} cannot be verified: there is neither ${at.join('.')}.ca nor a fingerprint`,
             good: exampleFor(['cluster', 'ca']),
           },
         ],
   )
 
-/** Names and aliases must be unique, ignoring case. */
-const duplicateNames = (nodes: LenientNode[], { where }: FileReading): Mistake[] => {
+/** Names and aliases must be unique in a site, ignoring case. */
+const duplicateNames = ({ at, nodes }: LenientCluster, { where }: FileReading): Mistake[] => {
   const seen = new Map<string, string>()
   return nodes.flatMap((node, i) =>
     [node.name, ...node.aliases].flatMap((name) => {
@@ -169,8 +215,8 @@ const duplicateNames = (nodes: LenientNode[], { where }: FileReading): Mistake[]
         ? []
         : [
             {
-              line: where(['cluster', 'nodes', i]),
-              path: `cluster.nodes.${i}`,
+              line: where([...at, 'nodes', i]),
+              path: `${at.join('.')}.nodes.${i}`,
               text: `the name ${name} is already used by ${owner}`,
             },
           ]
@@ -178,13 +224,13 @@ const duplicateNames = (nodes: LenientNode[], { where }: FileReading): Mistake[]
   )
 }
 
-const missingAuditRole = ({ tokens }: LenientCluster, { where }: FileReading): Mistake[] =>
+const missingAuditRole = ({ at, tokens }: LenientCluster, { where }: FileReading): Mistake[] =>
   tokens.length === 0 || tokens.some((t) => t.roles.includes('audit'))
     ? []
     : [
         {
-          line: where(['cluster', 'tokens']),
-          path: 'cluster.tokens',
+          line: where([...at, 'tokens']),
+          path: `${at.join('.')}.tokens`,
           text: 'no token has the role audit, which every read needs',
           good: 'roles: [audit]',
         },

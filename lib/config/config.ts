@@ -5,7 +5,7 @@ import type { Mistake } from '../base/yaml/parse-yaml.ts'
 import type { LlmConfig } from '../llm/llm.ts'
 import type { GivenSecret } from '../secrets/secrets.ts'
 import { type AcmeConfig, acmeOf } from './acme.ts'
-import { type ClusterConfig, clusterOf } from './cluster.ts'
+import { type ClusterConfig, clustersOf, type SiteConfig } from './cluster.ts'
 import { llmOf } from './llm.ts'
 import { exists, inContainer, locate } from './locate.ts'
 import { type LoginConfig, loginOf } from './login.ts'
@@ -42,7 +42,10 @@ export type Config = {
     /** Services of environments are `<service>-<environment>.<serviceDomain>`. */
     serviceDomain?: string | undefined
   }
+  /** The site without an id. */
   cluster?: ClusterConfig | undefined
+  /** All sites: the one without an id, then the others as in the file. None in set-up and demo mode. */
+  clusters: SiteConfig[]
   poll: FileShape['poll']
   timeZone: string
   sessions: FileShape['sessions']
@@ -85,8 +88,8 @@ export const loadConfig = (options: LoadOptions): Config => {
   }
   const reading = file && mode === 'real' ? readConfigFile(file) : undefined
   const mistakes: Mistake[] = reading?.mistakes ?? []
-  const cluster = reading && clusterOf(reading, file!, env)
-  const ssh = reading ? sshOf(reading, file!, env, cluster) : { identity: {}, hosts: [] }
+  const clusters = reading ? clustersOf(reading, file!, env) : []
+  const ssh = reading ? sshOf(reading, file!, env, clusters) : { identity: {}, hosts: [] }
   const shape = reading?.shape ?? defaults()
   const config: Config = {
     mode,
@@ -95,7 +98,8 @@ export const loadConfig = (options: LoadOptions): Config => {
     isContainer: inContainer(env),
     data,
     server: serverOf(shape.server, env, reading && dirname(file!), mistakes),
-    cluster,
+    cluster: clusters.find(({ id }) => id === undefined),
+    clusters,
     poll: shape.poll,
     timeZone: shape.timeZone ?? Intl.DateTimeFormat().resolvedOptions().timeZone,
     sessions: shape.sessions,

@@ -11,6 +11,7 @@ import {
 import { anyCase, inUnit, spelled } from '../base/input/fit.ts'
 import { parseBoolean, parseTimeOfDay, parseTimeRange, withScheme } from '../base/input/values.ts'
 import { withSmallKind } from '../base/keys.ts'
+import { DEFAULT_SITE, SITE_ID } from '../base/sites.ts'
 import { minuteText } from '../base/time-window.ts'
 import { isTokenId } from '../base/token-id.ts'
 import { exampleFor as exampleIn } from '../base/yaml/schema-hints.ts'
@@ -178,12 +179,35 @@ const server = z.strictObject({
     .meta({ example: '{ dns: cloudflare }' }),
 })
 
+const intervals = {
+  seconds: inUnit('seconds', whole(2, 300)),
+  fastSeconds: inUnit('seconds', whole(1, 60)),
+  storageSeconds: inUnit('seconds', whole(5, 3600)),
+  backupMinutes: inUnit('minutes', whole(1, 1440)),
+}
 const poll = z.strictObject({
-  seconds: inUnit('seconds', whole(2, 300)).default(5),
-  fastSeconds: inUnit('seconds', whole(1, 60)).default(2),
-  storageSeconds: inUnit('seconds', whole(5, 3600)).default(30),
-  backupMinutes: inUnit('minutes', whole(1, 1440)).default(10),
+  seconds: intervals.seconds.default(5),
+  fastSeconds: intervals.fastSeconds.default(2),
+  storageSeconds: intervals.storageSeconds.default(30),
+  backupMinutes: intervals.backupMinutes.default(10),
 })
+
+/** `upid:` would read as the id of a Proxmox task. */
+export const siteId = text
+  .regex(SITE_ID, 'an id has up to 24 small letters, digits and hyphens, and begins with a letter')
+  .refine((id) => id !== DEFAULT_SITE && id !== 'upid', 'this id is reserved; choose another')
+  .meta({ example: 'berlin' })
+export const siteName = text.max(60, 'must have at most 60 characters').meta({ example: 'Berlin' })
+
+const site = z.strictObject(
+  {
+    id: siteId.optional(),
+    name: siteName.optional(),
+    ...cluster.shape,
+    poll: z.strictObject(intervals).partial().optional().meta({ example: '{ seconds: 15 }' }),
+  },
+  { error: 'expected a site: its id, nodes and tokens' },
+)
 
 const keep = z.strictObject({
   eventsDays: inUnit('days', whole(1, 3650)).default(90),
@@ -236,9 +260,15 @@ const wake = z.strictObject({
   port: whole(1, 65535).default(9),
 })
 
-const THING = /^(guest\/[1-9]\d{2,8}|node\/[a-zA-Z0-9-]{1,63}|storage\/[\w.-]{1,100})$/
+const IN_SITE = `(?:(?!${DEFAULT_SITE}:)${SITE_ID.source.slice(1, -1)}:)?`
+const THING = new RegExp(
+  `^(guest/${IN_SITE}[1-9]\\d{2,8}|node/${IN_SITE}[a-zA-Z0-9-]{1,63}|storage/${IN_SITE}[\\w.-]{1,100})$`,
+)
 const thing = spelled(
-  withSmallKind,
+  (typed) =>
+    withSmallKind(typed)
+      .replace(/\/[\w-]+:/, (id) => id.toLowerCase())
+      .replace(`/${DEFAULT_SITE}:`, '/'),
   text.regex(THING, 'expected guest/NUMBER, node/NAME or storage/NAME'),
 ).meta({ example: 'guest/302, node/pve or storage/backup' })
 const things = z
@@ -345,7 +375,9 @@ const projects = z.strictObject({
     .default([])
     .meta({ example: '[downloads, /srv/media]' }),
   backedUp: z
-    .array(text.regex(/^[\w.-]+:\//, 'expected HOST:/PATH'), { error: 'expected a list' })
+    .array(text.regex(/^(?:[a-z0-9-]+:)?[\w.-]+:\//, 'expected HOST:/PATH'), {
+      error: 'expected a list',
+    })
     .default([])
     .meta({ example: '["pve:/opt"]' }),
   contextFiles: z.array(contextFile, { error: 'expected a list' }).default([]),
@@ -455,7 +487,11 @@ const login = z.strictObject({ oidc: oidc.optional() })
 export const fileShape = z.strictObject(
   {
     server: server.prefault({}),
-    cluster,
+    cluster: cluster.optional(),
+    clusters: z
+      .array(site, { error: 'expected a list of sites' })
+      .default([])
+      .meta({ example: 'a list like "- { id: berlin, ca: …, nodes: […], tokens: […] }"' }),
     poll: poll.prefault({}),
     timeZone: text.refine(isZone, ZONE_MESSAGE).optional().meta({ example: 'Europe/Berlin' }),
     sessions: sessions.prefault({}),
@@ -479,8 +515,7 @@ export const fileShape = z.strictObject(
 export type FileShape = z.infer<typeof fileShape>
 
 /** The defaults, for demo mode and the first set-up, which have no file. */
-export const defaults = (): Omit<FileShape, 'cluster'> =>
-  fileShape.omit({ cluster: true }).parse({})
+export const defaults = (): FileShape => fileShape.parse({})
 
 /** An example for the setting at `path`, shown beside a mistake. */
 export const exampleFor = (path: readonly PropertyKey[]): string | undefined =>

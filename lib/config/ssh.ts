@@ -6,11 +6,12 @@
 import { accessSync, constants } from 'node:fs'
 import { dirname, resolve } from 'node:path'
 import { hostOf } from '../base/address.ts'
+import { parseRef, refIn } from '../base/sites.ts'
 import { nearest } from '../base/suggest.ts'
 import type { Mistake } from '../base/yaml/parse-yaml.ts'
 import type { SshHost } from '../ssh/hosts.ts'
 import type { IdentityConfig } from '../ssh/identity.ts'
-import type { ClusterConfig } from './cluster.ts'
+import type { SiteConfig } from './cluster.ts'
 import { defaults } from './schema.ts'
 import type { FileReading } from './yaml-file.ts'
 
@@ -23,7 +24,7 @@ export const sshOf = (
   reading: FileReading,
   file: string,
   env: Env,
-  cluster: ClusterConfig | undefined,
+  sites: readonly SiteConfig[],
 ): SshConfig => {
   const shape = reading.shape?.ssh ?? defaults().ssh
   const base = dirname(file)
@@ -32,13 +33,15 @@ export const sshOf = (
     if (given) reading.mistakes.push(...unreadable(given, `ssh.${key}`, reading))
     return given || undefined
   }
-  const nodes = (cluster?.nodes ?? []).map(({ name, aliases, address, ssh }) => ({
-    name,
-    aliases,
-    address: ssh?.address ?? hostOf(address),
-    port: ssh?.port ?? shape.port,
-    user: ssh?.user ?? shape.user,
-  }))
+  const nodes = sites.flatMap(({ id, nodes }) =>
+    nodes.map(({ name, aliases, address, ssh }) => ({
+      name: refIn(id, name),
+      aliases: aliases.map((alias) => refIn(id, alias)),
+      address: ssh?.address ?? hostOf(address),
+      port: ssh?.port ?? shape.port,
+      user: ssh?.user ?? shape.user,
+    })),
+  )
   const others = shape.hosts.map((host) => ({
     ...host,
     port: host.port ?? shape.port,
@@ -46,7 +49,7 @@ export const sshOf = (
   }))
   reading.mistakes.push(
     ...duplicateNames(nodes, others, reading),
-    ...unknownContainerHosts([...nodes, ...others], reading),
+    ...unknownContainerHosts([...nodes, ...others], sites, reading),
   )
   return {
     identity: {
@@ -85,11 +88,20 @@ const duplicateNames = (nodes: SshHost[], others: SshHost[], { where }: FileRead
   )
 }
 
-const unknownContainerHosts = (hosts: SshHost[], { shape, where }: FileReading): Mistake[] => {
+const unknownContainerHosts = (
+  hosts: SshHost[],
+  sites: readonly SiteConfig[],
+  { shape, where }: FileReading,
+): Mistake[] => {
   const names = hosts.flatMap((host) => [host.name, ...host.aliases])
   const known = new Set(names.map((name) => name.toLowerCase()))
+  /** An unknown site has a mistake of its own. */
+  const isInUnknownSite = (name: string) => {
+    const { site } = parseRef(name)
+    return site !== undefined && !sites.some(({ id }) => id === site)
+  }
   return (shape?.containers.hosts ?? []).flatMap((name, i) =>
-    known.has(name.toLowerCase())
+    known.has(name.toLowerCase()) || isInUnknownSite(name)
       ? []
       : [
           {

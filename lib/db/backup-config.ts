@@ -5,6 +5,7 @@ import { dirname, relative, resolve } from 'node:path'
 import { decodeText } from '../base/input/text.ts'
 import { documentOf, textOfDocument } from '../base/yaml/document.ts'
 import type { Config } from '../config/config.ts'
+import { siteEntries } from '../config/sites.ts'
 import { readConfigFile } from '../config/yaml-file.ts'
 import type { Attached } from './attachments.ts'
 
@@ -20,18 +21,21 @@ export const isConfigFile = ({ path }: Attached): boolean => path.startsWith(PRE
 /** `value`: what is in use, if it may come from a variable. */
 type Named = { setting: string; file?: string | undefined; value?: string | undefined }
 
-const namedBy = ({ file, cluster, ssh, server }: Config): Named[] => {
+const namedBy = ({ file, clusters, ssh, server }: Config): Named[] => {
   const { shape } = readConfigFile(file!)
   if (!shape) throw new Error(`${file} has mistakes, which ./jarvis doctor shows`)
   const at = (name: string | undefined) =>
     name && !name.includes('BEGIN CERTIFICATE') ? resolve(dirname(file!), name) : undefined
   return [
-    { setting: 'cluster.ca', file: at(shape.cluster.ca) },
-    ...shape.cluster.tokens.map(({ id, secret, secretFile }, i) => {
-      const used = cluster?.tokens.find((token) => token.id === id)?.secret
-      const value = secretFile || used === secret ? undefined : used
-      return { setting: `cluster.tokens.${i}.secretFile`, file: at(secretFile), value }
-    }),
+    ...siteEntries(shape).flatMap(({ path, site }) => [
+      { setting: `${path.join('.')}.ca`, file: at(site.ca) },
+      ...site.tokens.map(({ id, secret, secretFile }, i) => {
+        const running = clusters.find((one) => one.id === site.id)
+        const used = running?.tokens.find((token) => token.id === id)?.secret
+        const value = secretFile || used === secret ? undefined : used
+        return { setting: `${path.join('.')}.tokens.${i}.secretFile`, file: at(secretFile), value }
+      }),
+    ]),
     { setting: 'ssh.keyFile', file: ssh.identity.keyFile },
     { setting: 'ssh.passphraseFile', file: ssh.identity.passphraseFile },
     { setting: 'server.tls.cert', file: server.tls?.cert },

@@ -201,6 +201,7 @@ const SOURCES: Record<string, string> = {
   'lib/wiring/self-care.ts': 'heartbeat',
   'routes/alerts/this-device.ts': 'push',
   'cluster.tokens.secret': 'proxmox',
+  'clusters.tokens.secret': 'proxmox',
   'llm.claude.apiKey': 'claude',
   'llm.local.apiKey': 'local',
   'login.oidc.clientSecret': 'oidc',
