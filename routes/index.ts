@@ -104,8 +104,7 @@ const createRouter = (
   const failures = createFailures(app)
   router.use(...middleware)
   // These requests may end a session or revoke a key.
-  if (app.live)
-    for (const path of [paths.logout(), '/settings/*']) router.use(path, app.live.recheck)
+  for (const path of [paths.logout(), '/settings/*']) router.use(path, app.live.recheck)
   bindRoutes(router, app, routes)
   router.notFound(failures.missing)
   router.onError(failures.caught)

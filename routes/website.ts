@@ -12,16 +12,17 @@ import { createLive } from './live/live.ts'
 export type Surroundings = {
   restart?: AppContext['restart']
   lab?: LabControl | undefined
-  /** The server's own address, once it listens. */
-  address?: () => string
 }
 
 /** The website with its streams and MCP, without a port; tests call its `request`. */
-export const createWebsite = (services: Services, around: Surroundings, onStop: OnStop) => {
+export const createWebsite = (
+  services: Services,
+  around: Surroundings & Pick<AppContext, 'address'>,
+  onStop: OnStop,
+) => {
   const { config, clock, db, bus } = services
   const refusals = createRefusalLog(services)
   onStop(() => refusals.close())
-  const context: AppContext = { ...services, refusals, address: around.address }
   const setup = createWizardLock({
     root: config.root,
     file: config.file ?? '',
@@ -30,26 +31,20 @@ export const createWebsite = (services: Services, around: Surroundings, onStop: 
     db,
   })
   onStop(() => setup.close())
-  const live = createLive(context)
+  const { address, restart, lab } = around
+  const base = { ...services, refusals, setup, address, restart, lab }
+  const live = createLive(base)
   // Sent at once, so that a page shows the new state before the request that caused it is answered.
   for (const kind of ['action.finished', 'approval.requested', 'approval.ended'] as const)
     bus.on(kind, () => live.flush())
-  const mcp = createMcpEndpoint(context)
+  const mcp = createMcpEndpoint(base)
   const consoles = createConsoles(services)
   // Clients get a last word: a call that still runs is answered "running", streams end with an event.
   for (const part of [live, mcp, consoles, services.terminals, services.tools])
     onStop(() => part.close())
   const voice = config.voice.enabled ? createVoice(services) : undefined
   onStop(() => voice?.close())
-  const site = createSite({
-    ...context,
-    live,
-    mcp,
-    consoles,
-    voice,
-    setup,
-    restart: around.restart,
-    lab: around.lab,
-  })
-  return { site, live, mcp }
+  // One object, so that routes, streams and MCP see the same services.
+  const context: AppContext = Object.assign(base, { live, mcp, consoles, voice })
+  return { site: createSite(context), live, mcp, context }
 }

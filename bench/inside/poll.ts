@@ -16,7 +16,11 @@ const log = createLog(clock, { write: console.error, least: 'error' })
 const onStop = () => {}
 const storage = await openStorage({ config, clock, log, version: 'bench' }, onStop)
 const connected = connectCluster(storage, configuredMachines(config, clock), onStop)
-const { site, live } = createWebsite(createServices(connected, onStop), {}, onStop)
+const { site, live } = createWebsite(
+  createServices(connected, onStop),
+  { address: () => '' },
+  onStop,
+)
 const { cluster, auth } = connected
 
 const { secret } = auth.tokens.create({

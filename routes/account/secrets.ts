@@ -3,7 +3,7 @@ import * as z from 'zod'
 import { errorText } from '../../lib/base/errors.ts'
 import { paths } from '../../lib/base/urls.ts'
 import { secretJson, secretsText } from '../../lib/secrets/describe.ts'
-import { LONGEST_SECRET, type Secrets } from '../../lib/secrets/secrets.ts'
+import { LONGEST_SECRET } from '../../lib/secrets/secrets.ts'
 import { type SecretsPage, secretsPage } from '../../views/account/secrets.ts'
 import type { AppContext } from '../context.ts'
 import { record } from '../http/audit-log.ts'
@@ -25,12 +25,10 @@ const done = (what: string): [next: string, answer: Done] => [
   { json: () => ({ done: true }) },
 ]
 
-const storeOf = ({ secrets }: AppContext): Secrets => secrets!
-
 const modelOf = (app: AppContext, more: Partial<SecretsPage>): SecretsPage => ({
   now: app.clock.now(),
   timeZone: app.config.timeZone,
-  secrets: storeOf(app).list(),
+  secrets: app.secrets.list(),
   ...more,
 })
 
@@ -70,7 +68,7 @@ export const setSecret = route(
       formAgain(c, app, errorText(error), typed.name, statusOf[error.kind] as 422),
   },
   ({ c, caller, body: { name, value }, done: answer }, app) => {
-    storeOf(app).set(name, value, caller.name)
+    app.secrets.set(name, value, caller.name)
     record(c, app, 'secret.set', 'done', { name })
     return answer(...done('set'))
   },
@@ -96,7 +94,7 @@ export const removeSecret = route(
     response: schemas.done,
   },
   ({ c, params: { name }, done: answer }, app) => {
-    storeOf(app).remove(name)
+    app.secrets.remove(name)
     record(c, app, 'secret.remove', 'done', { name })
     return answer(...done('removed'))
   },

@@ -37,7 +37,7 @@ const modelOf = async (
 ): Promise<AlertsPage> => {
   const { alerts, secrets, clock, config } = app
   const channels = alerts.channels().map((channel) => {
-    const error = secrets && missingSecretOf(channel, secrets.has)
+    const error = missingSecretOf(channel, secrets.has)
     return error
       ? { ...channel, error, failingSince: channel.failingSince ?? clock.now() }
       : channel
@@ -47,7 +47,7 @@ const modelOf = async (
     timeZone: config.timeZone,
     types: channelTypes,
     channels,
-    withSecret: new Set(channels.filter((c) => secrets?.has(secretNameOf(c))).map((c) => c.id)),
+    withSecret: new Set(channels.filter((c) => secrets.has(secretNameOf(c))).map((c) => c.id)),
     quiet: alerts.quietHours(),
     latest: alerts.latest(SHOWN_ALERTS),
     device: await thisDevice(c, app),
@@ -136,7 +136,7 @@ export const add = route(
     const mistake = typeOf(kind)?.secret?.check?.(secret ?? '')
     if (mistake) throw new AppError('invalid', mistake)
     const channel = app.alerts.add({ kind, name, settings, topics: firstTopics(kind) }, caller.name)
-    if (secret) app.secrets?.set(secretNameOf(channel), secret, caller.name)
+    if (secret) app.secrets.set(secretNameOf(channel), secret, caller.name)
     rememberAddress(c, app)
     record(c, app, 'alert-channel.add', 'done', { name, kind, ...channel.settings })
     return done(...(await redirectBack(c, app, 'added')))
@@ -171,7 +171,7 @@ export const save = route(
     const isMoved = body.secret || JSON.stringify(settings) !== JSON.stringify(channel.settings)
     if (isMoved) await tellOldPlace(app, channel.id, `${caller.name} has changed where alerts go`)
     app.alerts.update(channel.id, { settings })
-    if (body.secret) app.secrets?.set(secretNameOf(channel), body.secret, caller.name)
+    if (body.secret) app.secrets.set(secretNameOf(channel), body.secret, caller.name)
     record(c, app, 'alert-channel.change', 'done', {
       name: channel.name,
       ...channelIn(app, params.id).settings,
@@ -257,8 +257,8 @@ export const remove = route(
     const channel = channelIn(app, params.id)
     await tellOldPlace(app, channel.id, `${caller.name} sends no more alerts here`)
     app.alerts.remove(channel.id)
-    for (const { name, stored } of app.secrets?.list() ?? [])
-      if (stored && isSecretOf(channel, name)) app.secrets?.remove(name)
+    for (const { name, stored } of app.secrets.list())
+      if (stored && isSecretOf(channel, name)) app.secrets.remove(name)
     record(c, app, 'alert-channel.remove', 'done', { name: channel.name })
     return done(...(await redirectBack(c, app, 'removed')))
   },

@@ -23,7 +23,6 @@ export const thisDevice = async (c: Ctx, app: AppContext): Promise<ThisDevice> =
 
 /** The public key of this server, made when somebody first needs it. */
 const pushKey = async ({ secrets }: AppContext): Promise<string | undefined> => {
-  if (!secrets) return undefined
   if (!secrets.has(PUSH_KEYS)) {
     const { generateVAPIDKeys } = exportsOf(await import('web-push'))
     secrets.set(PUSH_KEYS, JSON.stringify(generateVAPIDKeys()), 'Jarvis')

@@ -49,7 +49,7 @@ const createMetrics = (app: AppContext): Metrics => {
   const requests = tally()
   const events = tally()
   const polls = tally()
-  app.bus?.onAny(({ kind }) => {
+  app.bus.onAny(({ kind }) => {
     events.add({ kind })
     if (kind !== 'cluster.polled') return
     const { failure } = app.cluster.snapshot().parts.resources
@@ -109,7 +109,6 @@ const jarvis = (app: AppContext, startedAt: number): Metric[] => {
 }
 
 const streams = ({ live }: AppContext): Metric[] => {
-  if (!live) return []
   const { byForm, stalled, updates, dropped } = live.counts()
   const forms = Object.entries(byForm).map(([form, n]): Sample => [{ form }, n])
   return [

@@ -1,6 +1,6 @@
 /** `/settings/https`: switches https on and off, and starts over with a new authority. */
 import * as z from 'zod'
-import { AppError, errorText } from '../../lib/base/errors.ts'
+import { errorText } from '../../lib/base/errors.ts'
 import { paths } from '../../lib/base/urls.ts'
 import { type HttpsPage, httpsPage, httpsText } from '../../views/certificates/https-settings.ts'
 import type { AppContext } from '../context.ts'
@@ -17,13 +17,8 @@ const doneMessages: Record<string, string> = {
   renew: 'The certificate was checked again.',
 }
 
-const certificatesOf = ({ certificates }: AppContext) => {
-  if (certificates) return certificates
-  throw new AppError('not-found', 'This server has no certificate of its own.')
-}
-
 const modelOf = (c: Ctx, app: AppContext, more: Partial<HttpsPage> = {}): HttpsPage => ({
-  ...certificatesOf(app).state(),
+  ...app.certificates.state(),
   timeZone: app.config.timeZone,
   trustUrl: `http://${c.get('client').host}${paths.trust()}`,
   ...more,
@@ -99,7 +94,7 @@ export const switchHttps = route(
   },
   async ({ c, body, done }, app) => {
     const on = body.on === 'yes'
-    const certificates = certificatesOf(app)
+    const { certificates } = app
     await certificates.turn(on)
     certificates.reachedAs(c.get('client').host, 'person')
     return done(...answer(c, app, on ? 'on' : 'off', on ? 'https.on' : 'https.off'))
@@ -113,7 +108,7 @@ export const replaceAuthority = route(
     body: () => z.strictObject({ sure: z.literal('yes', 'tick the box first') }),
   },
   async ({ c, done }, app) => {
-    await certificatesOf(app).replaceAuthority()
+    await app.certificates.replaceAuthority()
     return done(...answer(c, app, 'authority', 'https.authority'))
   },
 )
@@ -126,7 +121,7 @@ export const renewCertificate = route(
   },
   async ({ c, done }, app) => {
     // An order takes minutes; the page shows its result.
-    void certificatesOf(app).renewNow()
+    void app.certificates.renewNow()
     return done(...answer(c, app, 'renew', 'https.renew'))
   },
 )

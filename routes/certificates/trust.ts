@@ -17,8 +17,8 @@ const open = { scope: 'none', onHttp: true, duringSetup: true } as const
 /** No answer here depends on who asks, so that a person does not have to log in on a new device first. */
 const modelOf = (c: Ctx, { certificates, config }: AppContext): TrustPage => {
   const { https, host } = c.get('client')
-  certificates?.reachedAs(host, 'visitor')
-  const state = certificates?.state()
+  certificates.reachedAs(host, 'visitor')
+  const state = certificates.state()
   return {
     authority: state?.isOn ? state.authority : undefined,
     isOn: state?.isOn ?? false,
@@ -32,8 +32,8 @@ const modelOf = (c: Ctx, { certificates, config }: AppContext): TrustPage => {
 
 /** The same page under a name that the authority may sign, if it may not sign this one. */
 const elsewhereFor = (host: string, certificates: AppContext['certificates']) => {
-  const domains = certificates?.state().authority?.domains
-  if (!certificates?.current() || !domains || isCovered(bareHost(host), domains)) return undefined
+  const domains = certificates.state().authority?.domains
+  if (!certificates.current() || !domains || isCovered(bareHost(host), domains)) return undefined
   return `http://${certificates.hostFor(host)}${paths.trust()}`
 }
 
@@ -97,7 +97,7 @@ export const authorityFiles = (['crt', 'mobileconfig'] as const).map((as) =>
       outcomes: { 404: 'There is no such authority in use.' },
     },
     ({ c }, { certificates }) => {
-      const pem = certificates?.authority()
+      const pem = certificates.authority()
       if (!pem) throw new AppError('not-found', 'Jarvis has no authority of its own in use.')
       const body = as === 'crt' ? pem : mobileConfig(pem, `Jarvis (${hostname()})`)
       // Safari offers to install a profile only if it is not sent as an attachment.

@@ -26,7 +26,7 @@ import { type Ctx, formOf, sendFile, sendPage } from '../http/respond.ts'
 import { type Done, type Mistake, pageTypes, route } from '../http/route.ts'
 import { taintOfConversation } from '../safety/taint-token.ts'
 import { withVoice } from '../voice/with-voice.ts'
-import { chatOf, emptyConversation } from './latest.ts'
+import { emptyConversation } from './latest.ts'
 import * as schemas from './schemas.ts'
 import { turnView } from './turn-view.ts'
 
@@ -67,13 +67,13 @@ const chatPageOf = (c: Ctx, app: AppContext, fault?: Fault): ChatPage => {
     now: app.clock.now(),
     timeZone: app.config.timeZone,
     q,
-    conversations: chatOf(app).list(callerIn(c), q),
+    conversations: app.chat.list(callerIn(c), q),
     empty: emptyConversation(undefined, isAlone(app)),
     fault,
   }
 }
 
-const isAlone = ({ llm }: AppContext) => !llm || llm.status().providers.length === 0
+const isAlone = ({ llm }: AppContext) => llm.status().providers.length === 0
 
 export const goToLast = route(
   {
@@ -84,7 +84,7 @@ export const goToLast = route(
     status: 303,
   },
   ({ c, caller }, app) => {
-    const last = chatOf(app).list(caller)[0]
+    const last = app.chat.list(caller)[0]
     return c.redirect(last ? paths.conversation(last.id) : paths.chat(), 303)
   },
 )
@@ -129,9 +129,9 @@ const conversationPageOf = (
   id: number,
   { before, done, fault }: Shown = {},
 ): ConversationPage => {
-  const { conversation, turns } = chatOf(app).read(id, callerIn(c))
+  const { conversation, turns } = app.chat.read(id, callerIn(c))
   const upTo = before === undefined ? turns : turns.filter((t) => t.id < before)
-  const sum = app.llm?.costOf(String(conversation.id))
+  const sum = app.llm.costOf(String(conversation.id))
   return {
     now: app.clock.now(),
     timeZone: app.config.timeZone,
@@ -160,7 +160,7 @@ export const download = route(
   },
   ({ c, caller, params }, app) => {
     const id = idFrom(params.id)
-    const file = inertMarkdown(chatOf(app).asMarkdown(id, caller))
+    const file = inertMarkdown(app.chat.asMarkdown(id, caller))
     return sendFile(c, file, 'text/markdown', `conversation-${id}.md`)
   },
 )
@@ -231,7 +231,7 @@ const begin = (c: Ctx, app: AppContext, done: Finish, { text, input, conversatio
   // conversation.
   if (/^\s*\/clear\s*$/i.test(text) && formOf(c) === 'html') return c.redirect(paths.chat(), 303)
   const isSpoken = input === 'spoken'
-  const turn = chatOf(app).ask({ conversation, text, isSpoken, caller: callerIn(c), origin: 'web' })
+  const turn = app.chat.ask({ conversation, text, isSpoken, caller: callerIn(c), origin: 'web' })
   return done(...asked(turn, 201))
 }
 
@@ -268,7 +268,7 @@ export const stop = route(
     outcomes: notFound,
   },
   ({ caller, params, done }, app) => {
-    const chat = chatOf(app)
+    const { chat } = app
     const { conversation } = chat.read(idFrom(params.id), caller)
     const turn = chat.turn(idFrom(params.turn))
     if (turn?.conversation !== conversation.id)
@@ -292,7 +292,7 @@ export const rename = route(
   },
   ({ c, caller, params, body: { title }, done }, app) => {
     const id = idFrom(params.id)
-    chatOf(app).rename(id, title, caller)
+    app.chat.rename(id, title, caller)
     const page = () => conversationPageOf(c, app, id)
     return done(paths.conversation(id), {
       json: () => conversationJson(page()),
@@ -314,7 +314,7 @@ export const remove = route(
   },
   ({ c, caller, params }, app) => {
     const id = idFrom(params.id)
-    chatOf(app).drop(id, caller)
+    app.chat.drop(id, caller)
     record(c, app, 'chat.delete', 'done', { id })
     return formOf(c) === 'html' ? c.redirect(paths.chat(), 303) : c.body(null, 204)
   },

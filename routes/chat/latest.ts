@@ -1,7 +1,6 @@
 /** The last turns of a conversation, and the text of an empty one. */
 import { html } from 'hono/html'
-import { AppError } from '../../lib/base/errors.ts'
-import type { Chat, Owner } from '../../lib/chat/chat.ts'
+import type { Owner } from '../../lib/chat/chat.ts'
 import type { LogView } from '../../views/components/chat-turn.ts'
 import { says } from '../../views/components/panel.ts'
 import type { Html } from '../../views/layout.ts'
@@ -11,11 +10,6 @@ import { type ConversationContext, turnView } from './turn-view.ts'
 export type ConversationPart = LogView & {
   title?: string /** How many turns are shown. */
   most?: number
-}
-
-export const chatOf = ({ chat }: Pick<AppContext, 'chat'>): Chat => {
-  if (chat) return chat
-  throw new AppError('not-found', 'This server has no chat.')
 }
 
 /**
@@ -28,8 +22,8 @@ export const conversationOf = (
   conversationId: number | undefined,
   most: number,
 ): ConversationPart => {
-  const chat = chatOf(app)
-  const empty = emptyConversation(undefined, !app.llm || app.llm.status().providers.length === 0)
+  const { chat } = app
+  const empty = emptyConversation(undefined, app.llm.status().providers.length === 0)
   const id = conversationId ?? chat.list(owner)[0]?.id
   if (id === undefined) return { turns: [], most, empty }
   const { conversation, turns } = chat.read(id, owner)

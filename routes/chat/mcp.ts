@@ -8,7 +8,7 @@ import { rankOf, tiers } from '../../lib/safety/tiers.ts'
 import { taintContextOf } from '../../lib/tools/policy-input.ts'
 import { shownPanels } from '../../views/panels/index.ts'
 import { extraOf } from '../cluster/panel-data.ts'
-import type { AppContext } from '../context.ts'
+import type { AppContext, RouteServices } from '../context.ts'
 import { baseOf } from '../http/public-url.ts'
 import type { Ctx } from '../http/respond.ts'
 import { route } from '../http/route.ts'
@@ -32,17 +32,16 @@ export const mcp = route(
       429: 'Too many sessions at once.',
     },
   },
-  ({ c }, { mcp }) => {
-    if (mcp) return mcp.open(c)
-    throw new AppError('not-found', 'This server has no MCP endpoint.')
-  },
+  ({ c }, { mcp }) => mcp.open(c),
 )
 
 export type McpEndpoint = Pick<Mcp, 'close' | 'sessions'> & {
   open(c: Ctx): Promise<Response>
 }
 
-export const createMcpEndpoint = (app: AppContext): McpEndpoint => {
+export const createMcpEndpoint = (
+  app: RouteServices & Pick<AppContext, 'address'>,
+): McpEndpoint => {
   const mcp = createMcp({
     ...app,
     // The tier of a tool that is not in the table depends on its arguments, so it may be RED.
@@ -74,7 +73,7 @@ export const createMcpEndpoint = (app: AppContext): McpEndpoint => {
             next: 'Make one: ./jarvis token create --name NAME --scope view|operate, then send Authorization: Bearer jv_….',
           },
         )
-      if (isRunToken(caller.token) && !app.claude?.mayUseMcp(caller.token.id))
+      if (isRunToken(caller.token) && !app.claude.mayUseMcp(caller.token.id))
         throw new AppError('forbidden', 'This run may not use the tools of Jarvis.', {
           next: 'Set claude.jarvis in the file of its environment.',
         })

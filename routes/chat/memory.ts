@@ -3,7 +3,7 @@
  * entries with the tool `remember`, which records their taint.
  */
 import * as z from 'zod'
-import { AppError } from '../../lib/base/errors.ts'
+import type { AppError } from '../../lib/base/errors.ts'
 import { paths } from '../../lib/base/urls.ts'
 import { type Editor, type Entry, MAX_TEXT } from '../../lib/memory/entry.ts'
 import type { Memory } from '../../lib/memory/memory.ts'
@@ -29,11 +29,6 @@ import * as schemas from './schemas.ts'
 const FEW = 20
 const MANY = 100
 const FOUND = 50
-
-const memoryOf = ({ memory }: AppContext): Memory => {
-  if (memory) return memory
-  throw new AppError('not-found', 'There is no memory here.')
-}
 
 const searchFor = () =>
   z.object({
@@ -84,7 +79,7 @@ export const markdown = route(
   },
   ({ c, query }, app) => {
     const { found, shelves } = wholeOf(c, app, query)
-    const file = memoryOf(app).asMarkdown(found ?? shelves.flatMap((s) => s.entries))
+    const file = app.memory.asMarkdown(found ?? shelves.flatMap((s) => s.entries))
     inline(c, 'md')
     return sendFile(c, file, 'text/markdown')
   },
@@ -121,7 +116,7 @@ const pageOf = (c: Ctx, app: AppContext, search: Search, fault?: Fault): MemoryP
 }
 
 const wholeOf = (c: Ctx, app: AppContext, search: Search, fault?: Fault): MemoryPage => {
-  const memory = memoryOf(app)
+  const { memory } = app
   const { q, tier, before } = search
   const request = { q: q?.trim() ? q : undefined, tier, before }
   const all = memory.listAll()
@@ -174,7 +169,7 @@ export const show = route(
 )
 
 const entryPageOf = (c: Ctx, app: AppContext, id: number, fault?: Fault): MemoryEntryPage => {
-  const memory = memoryOf(app)
+  const { memory } = app
   const entry = memory.find(id)
   return {
     now: app.clock.now(),
@@ -220,7 +215,7 @@ export const add = route(
   },
   ({ c, body: { tier, text = '', about, key }, done }, app) => {
     const who = personIn(c)
-    const { entry } = memoryOf(app).remember(
+    const { entry } = app.memory.remember(
       {
         tier,
         text,
@@ -260,7 +255,7 @@ export const edit = route(
     },
   },
   ({ c, params, body: { text, about, key }, done }, app) => {
-    const memory = memoryOf(app)
+    const { memory } = app
     const { id } = memory.find(idFrom(params.id))
     const entry = memory.edit(id, { text, about, key }, personIn(c))
     record(c, app, 'memory.edit', 'done', { id })
@@ -286,7 +281,7 @@ const act = (
   what: Action,
   work: (memory: Memory, who: Editor) => Entry,
 ): [string, Done] => {
-  const entry = work(memoryOf(app), personIn(c))
+  const entry = work(app.memory, personIn(c))
   record(c, app, what, 'done', { id: entry.id })
   return savedEntry(entry)
 }

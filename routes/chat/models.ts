@@ -27,13 +27,8 @@ const changing = {
 } as const
 const isDone = { json: () => ({ done: true }) }
 
-const servicesOf = ({ llm, secrets }: AppContext) => {
-  if (llm && secrets) return { llm, secrets }
-  throw new AppError('not-found', 'This server has no models.')
-}
-
 const pageOf = (app: AppContext, account: string, preset: string | undefined): ModelsPage => {
-  const { llm } = servicesOf(app)
+  const { llm } = app
   return {
     account,
     presets,
@@ -69,7 +64,7 @@ export const show = route(
     types: pageTypes,
   },
   async ({ caller, query, send }, app) => {
-    await servicesOf(app).llm.checkLocal()
+    await app.llm.checkLocal()
     const page = pageOf(app, caller.name, query.preset)
     return send({
       html: () => modelsPage({ ...page, done: doneMessages.get(query.done ?? '') }),
@@ -84,7 +79,7 @@ export const show = route(
  * Throws `invalid`.
  */
 const readForm = (app: AppContext, form: Parameters<typeof connectionOf>[0]) => {
-  const { llm, secrets } = servicesOf(app)
+  const { llm, secrets } = app
   const connection = connectionOf(form, llm.settings())
   const key = form.key?.trim() || undefined
   if (!key && !connection.settings().local && !secrets.has(connection.secret))
@@ -104,7 +99,7 @@ export const test = route(
     again,
   },
   async ({ c, caller, body, send }, app) => {
-    const { llm, secrets } = servicesOf(app)
+    const { llm, secrets } = app
     const { settings, key, isNewAddress } = readForm(app, body)
     const candidate = settings(key)
     const findings = await llm.test(isNewAddress ? candidate : withStoredKeys(candidate, secrets))
@@ -142,7 +137,7 @@ export const connect = route(
     again,
   },
   async ({ c, caller, body, done }, app) => {
-    const { llm, secrets } = servicesOf(app)
+    const { llm, secrets } = app
     await demandPassword(c, app, body.password)
     const { settings, changes, secret, key, isNewAddress } = readForm(app, body)
     if (key || isNewAddress) refuseOutsideKey(secrets, secret)
@@ -172,7 +167,7 @@ export const disconnect = route(
     if (kind !== 'local' && kind !== 'cloud')
       throw new AppError('not-found', 'There is no such model.')
     save(app, { [`llm.${kind}`]: undefined })
-    servicesOf(app).llm.connect({ [kind]: undefined })
+    app.llm.connect({ [kind]: undefined })
     record(c, app, 'model.disconnect', 'done', { kind })
     return done(`${paths.modelSettings()}?done=disconnected`, isDone)
   },

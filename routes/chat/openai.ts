@@ -142,13 +142,12 @@ const MAX_PROMPT_TOKENS = 2500
 
 const openAiOptions = (app: AppContext, c: Ctx): OpenAiOptions => {
   const { chat, llm, clock } = app
-  if (!chat) throw new AppError('failed', 'This server has no chat.')
   return {
     chat,
     clock,
     approvalUrl: (id) => baseOf(c, app) + paths.approval(id),
     async answerWithoutTools(prompt, signal) {
-      if (!llm || llm.status().providers.length === 0) return undefined
+      if (llm.status().providers.length === 0) return undefined
       const system = { stable: 'Answer with what is asked for and nothing else.', fresh: '' }
       const messages = [{ role: 'user', text: shorten(prompt, MAX_PROMPT_TOKENS) } as const]
       let said = ''

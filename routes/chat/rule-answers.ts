@@ -14,8 +14,10 @@ import { whenOf } from '../../views/cluster/time-range.ts'
 import { wordsOf } from '../../views/panels/event-sentences.ts'
 import { shownPanels } from '../../views/panels/index.ts'
 import { extraOf } from '../cluster/panel-data.ts'
-import type { AppContext } from '../context.ts'
+import type { RouteServices } from '../context.ts'
 import { briefSafety } from '../safety/status.ts'
+
+type RulesContext = Omit<RouteServices, 'chat' | 'sessions'>
 
 /** Panels with free text from Proxmox or other people. Reading them taints the conversation. */
 const tainting: ReadonlySet<string> = new Set(['tasks', 'memory'])
@@ -23,7 +25,7 @@ const tainting: ReadonlySet<string> = new Set(['tasks', 'memory'])
 const MOST_EVENTS = 1000
 const EVENTS_BACK_MS = hours(24)
 
-export const createRules = (app: AppContext): Rules => {
+export const createRules = (app: RulesContext): Rules => {
   const { cluster, clock, config, events, memory } = app
   const intents = createIntents()
   const panel = (scope: Scope, name: keyof typeof shownPanels, q = '') => {
@@ -35,8 +37,7 @@ export const createRules = (app: AppContext): Rules => {
       panelText(name, asked) {
         if (name === 'status') return statusText(app)
         if (name === 'guest') return guestText(panel(scope, 'guests'), asked)
-        if (name === 'memory')
-          return scope === 'view' || !memory ? undefined : memoryText(memory, asked)
+        if (name === 'memory') return scope === 'view' ? undefined : memoryText(memory, asked)
         return panel(scope, name, asked)
       },
     })
@@ -59,7 +60,7 @@ export const createRules = (app: AppContext): Rules => {
   }
   const world = (scope: Scope) => ({
     describe: (topic: Topic) => describe(topic, scope),
-    listProjects: (risk?: Risk) => app.projects && listProjects(app.projects, clock.now(), risk),
+    listProjects: (risk?: Risk) => listProjects(app.projects, clock.now(), risk),
     snapshot: cluster.snapshot(),
     problems: app.incidents.problems(),
     events: recent(scope),
@@ -84,7 +85,7 @@ export const createRules = (app: AppContext): Rules => {
 
 const asTable = (text: string) => `\`\`\`\n${text.replaceAll('```', "'''")}\n\`\`\``
 
-const repairsText = ({ jobs, clock, config }: AppContext): string => {
+const repairsText = ({ jobs, clock, config }: RulesContext): string => {
   const last = jobs.list({ kind: 'runbook', limit: 10 })
   if (last.length === 0) return 'I have not repaired anything yet.'
   const moment = { now: clock.now(), timeZone: config.timeZone }
@@ -94,7 +95,7 @@ const repairsText = ({ jobs, clock, config }: AppContext): string => {
   return ['My last repairs:', '', ...lines].join('\n')
 }
 
-const environmentChoice = ({ environments, environmentFiles }: AppContext) =>
+const environmentChoice = ({ environments, environmentFiles }: RulesContext) =>
   environments && {
     files: environmentFiles
       .list()
@@ -104,12 +105,12 @@ const environmentChoice = ({ environments, environmentFiles }: AppContext) =>
     taken: environments.list().map((environment) => environment.name),
   }
 
-const memoryText = (memory: NonNullable<AppContext['memory']>, asked: string): string => {
+const memoryText = (memory: RulesContext['memory'], asked: string): string => {
   const found = memory.search(asked, 10)
   return found.length > 0 ? memory.asMarkdown(found) : 'Nothing that I remember is about that.\n'
 }
 
-const statusText = (app: AppContext): string => {
+const statusText = (app: RulesContext): string => {
   const { cluster, config, version } = app
   return briefText(
     brief({

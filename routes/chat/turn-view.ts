@@ -25,7 +25,7 @@ export const turnView = (app: ConversationContext, turn: LiveTurn): TurnView => 
   model: turn.model,
   modelReason: turn.modelReason,
   usd: turn.usd,
-  tokens: tokensOf(app, turn),
+  tokens: tokensOf(turn),
   at: turn.startedAt,
   endedAt: turn.endedAt,
 })
@@ -64,8 +64,8 @@ const targetOf = (args: string): string => {
 }
 
 /** Tokens of this turn only. Costs of the conversation may include other turns. */
-const tokensOf = ({ llm }: ConversationContext, turn: LiveTurn): number | undefined => {
-  if (!llm || turn.endedAt === undefined || turn.model === undefined || turn.model === 'rules')
+const tokensOf = (turn: LiveTurn): number | undefined => {
+  if (turn.endedAt === undefined || turn.model === undefined || turn.model === 'rules')
     return undefined
   return turn.tokens.in + turn.tokens.out || undefined
 }

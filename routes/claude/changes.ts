@@ -12,7 +12,7 @@ import { idFrom } from '../http/request.ts'
 import { sendFile } from '../http/respond.ts'
 import { pageTypes, route } from '../http/route.ts'
 import { assetsOf } from '../http/static-files.ts'
-import { claudeOf, mayAct } from './claude.ts'
+import { mayAct } from './claude.ts'
 import * as schemas from './schemas.ts'
 import { visibleRun } from './visible.ts'
 
@@ -40,7 +40,7 @@ export const show = route(
     outcomes,
   },
   async ({ c, params, query, send }, app) => {
-    const claude = claudeOf(app)
+    const { claude } = app
     const run = visibleRun(c, claude.run(idFrom(params.id)))
     const changes = await claude.changes(run.id)
     const page = { run, changes, mayAct: mayAct(c), isCommitted: query.done === 'commit' }
@@ -64,7 +64,7 @@ export const patch = route(
   },
   async ({ c, params }, app) => {
     const run = idFrom(params.id)
-    const claude = claudeOf(app)
+    const { claude } = app
     const exact = await claude.patch(run)
     const file = mayAct(c) ? exact : claude.mask(run, exact)
     // Without them it would change other lines than it shows.

@@ -3,10 +3,9 @@
 import * as z from 'zod'
 import { covers } from '../../lib/auth/auth.ts'
 import { days } from '../../lib/base/clock.ts'
-import { AppError, errorText } from '../../lib/base/errors.ts'
+import { errorText } from '../../lib/base/errors.ts'
 import { limits } from '../../lib/base/limits.ts'
 import { paths } from '../../lib/base/urls.ts'
-import type { Claude } from '../../lib/claude/claude.ts'
 import { type RunsPage, runsJson, runsPage, runsText } from '../../views/claude/runs.ts'
 import { actionOutcomes, answerAction, patienceFor } from '../cluster/actions.ts'
 import * as actionSchemas from '../cluster/schemas.ts'
@@ -19,11 +18,6 @@ import * as schemas from './schemas.ts'
 import { visibleQuestions, visibleRun } from './visible.ts'
 
 const SHOWN_RUNS = 100
-
-export const claudeOf = ({ claude }: AppContext): Claude => {
-  if (claude) return claude
-  throw new AppError('not-found', 'Claude Code works in environments, and there is none.')
-}
 
 export const mayAct = (c: Ctx) => covers(c.get('caller')?.scope ?? 'view', 'operate')
 
@@ -62,8 +56,8 @@ export const list = route(
 const listOf = (c: Ctx, { claude, clock, config }: AppContext, chosen: Filters = {}): RunsPage => {
   const now = clock.now()
   const since = chosen.days && now - days(chosen.days)
-  const runs = claude?.list({ ...chosen, since, limit: SHOWN_RUNS + 1 }) ?? []
-  const targets = claude?.targets().map((target) => ({
+  const runs = claude.list({ ...chosen, since, limit: SHOWN_RUNS + 1 })
+  const targets = claude.targets().map((target) => ({
     ...target,
     today: claude.spentToday(target),
     login: claude.login.lastStatus(target.name),
@@ -73,8 +67,8 @@ const listOf = (c: Ctx, { claude, clock, config }: AppContext, chosen: Filters =
     timeZone: config.timeZone,
     runs: runs.slice(0, SHOWN_RUNS).map((run) => visibleRun(c, run)),
     hasOlder: runs.length > SHOWN_RUNS,
-    questions: visibleQuestions(c, claude?.openQuestions() ?? []),
-    targets: targets ?? [],
+    questions: visibleQuestions(c, claude.openQuestions()),
+    targets,
     chosen,
     isDemo: config.mode === 'lab',
     mayAct: mayAct(c),
@@ -206,7 +200,7 @@ export const resume = route(
   },
   async ({ c, caller, params, body }, app) => {
     const { prompt = '', budgetUsd, maxTurns: turns, again, ...fields } = body
-    const { id, environment, options } = claudeOf(app).run(idFrom(params.id))
+    const { id, environment, options } = app.claude.run(idFrom(params.id))
     const next = [prompt.trim(), ...commentsIn(fields)].filter(Boolean).join('\n\n') || 'Go on.'
     const { model, maxTurns, ownCopy, mode } = options
     const args = again
@@ -244,7 +238,7 @@ export const remove = route(
     outcomes: { 404: 'There is no such run.', 409: 'It has not ended yet.' },
   },
   async ({ c, params, done }, app) => {
-    await claudeOf(app).remove(idFrom(params.id))
+    await app.claude.remove(idFrom(params.id))
     return done(paths.claude(), { json: () => runsJson(listOf(c, app)) })
   },
 )

@@ -13,13 +13,12 @@ import type { AppContext } from '../context.ts'
 import { maybe, text } from '../http/fields.ts'
 import { formOf, sendPage } from '../http/respond.ts'
 import { pageTypes, route } from '../http/route.ts'
-import { claudeOf } from './claude.ts'
 import * as schemas from './schemas.ts'
 
 const person = 'Only a person logs in at Anthropic.'
 
 const pageOf = async (app: AppContext, environment: string): Promise<LoginPage> => {
-  const claude = claudeOf(app)
+  const { claude } = app
   const target = claude.target(environment)
   return {
     now: app.clock.now(),
@@ -45,9 +44,7 @@ export const show = route(
     types: pageTypes,
   },
   async ({ c, query, send }, app) => {
-    const first = claudeOf(app)
-      .targets()
-      .find(({ settings }) => settings.auth === 'login')?.name
+    const first = app.claude.targets().find(({ settings }) => settings.auth === 'login')?.name
     const name = query.environment ?? first
     if (!name && formOf(c) === 'html') return sendPage(c, app, noLoginPage())
     if (!name)
@@ -87,7 +84,7 @@ export const change = route(
   },
   async ({ caller, body, done }, app) => {
     const { environment, step, code = '' } = body
-    const { login, target } = claudeOf(app)
+    const { login, target } = app.claude
     const found = target(environment)
     if (step !== 'cancel' && app.stop.state().pressed)
       throw new AppError('halted', 'STOP is pressed.')

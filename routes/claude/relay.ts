@@ -3,7 +3,6 @@ import { minutes } from '../../lib/base/clock.ts'
 import { paths } from '../../lib/base/urls.ts'
 import type { Endpoint } from '../../lib/claude/relay.ts'
 import { route } from '../http/route.ts'
-import { claudeOf } from './claude.ts'
 
 const relayed = (endpoint: Endpoint, summary: string) =>
   route(
@@ -24,7 +23,7 @@ const relayed = (endpoint: Endpoint, summary: string) =>
         502: 'Anthropic does not answer.',
       },
     },
-    ({ c, caller }, app) => claudeOf(app).relay(caller.token?.id, endpoint, c.req.raw),
+    ({ c, caller }, app) => app.claude.relay(caller.token?.id, endpoint, c.req.raw),
   )
 
 export const claudeRelay = [

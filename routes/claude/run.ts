@@ -14,7 +14,7 @@ import { maybe, noFields } from '../http/fields.ts'
 import { idFrom } from '../http/request.ts'
 import { type Ctx, formOf } from '../http/respond.ts'
 import { pageTypes, route } from '../http/route.ts'
-import { claudeOf, mayAct } from './claude.ts'
+import { mayAct } from './claude.ts'
 import * as schemas from './schemas.ts'
 import { visibleQuestions, visibleRun, visibleSteps } from './visible.ts'
 
@@ -36,7 +36,7 @@ export const show = route(
     outcomes: { 204: 'Nothing has changed since `seen`.', 404: 'There is no such run.' },
   },
   async ({ c, params, query, send }, app) => {
-    const claude = claudeOf(app)
+    const { claude } = app
     const run = claude.run(idFrom(params.id))
     if (query.seen === versionOf(run, claude.questions(run.id), app.clock.now()))
       return c.body(null, 204)
@@ -51,7 +51,7 @@ export const show = route(
 )
 
 const pageOf = (c: Ctx, app: AppContext, run: Run): RunPage => {
-  const claude = claudeOf(app)
+  const { claude } = app
   const questions = claude.questions(run.id)
   const target = claude.targets().find(({ name }) => name === run.environment)
   return {
@@ -74,7 +74,7 @@ const changesOf = (app: AppContext, run: Run) =>
     const cancel = app.clock.after(CHANGES_MS, () =>
       resolve('Reading them takes longer: open the review.'),
     )
-    claudeOf(app)
+    app.claude
       .changes(run.id)
       .then(resolve, (error) => resolve(errorText(toAppError(error))))
       .finally(cancel)
@@ -96,12 +96,12 @@ export const takeOver = route(
     },
   },
   async ({ caller, params, done }, app) => {
-    const claude = claudeOf(app)
+    const { claude } = app
     const earlier = claude.run(idFrom(params.id))
     const { host, name, settings } = claude.target(earlier.environment)
     const { terminals } = app
-    const place = terminals?.targets().find((target) => target.host === host && !target.whyNot)
-    if (!terminals || !place)
+    const place = terminals.targets().find((target) => target.host === host && !target.whyNot)
+    if (!place)
       throw new AppError('conflict', `No terminal can be opened in ${name}.`, {
         next: 'Start it first.',
       })

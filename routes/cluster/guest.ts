@@ -72,7 +72,7 @@ export const showGuest = route(
           (s) => hardware.storages.includes(s.storage) && s.nodes.includes(guest.node),
         ),
       hasTerminal:
-        caller.scope === 'admin' && app.terminals?.targets().some(({ key }) => key === subject),
+        caller.scope === 'admin' && app.terminals.targets().some(({ key }) => key === subject),
       past: historyOf(app, guest, { range, now, samples: asked.samples }),
       actions: {
         vmid: guest.vmid,

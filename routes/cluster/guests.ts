@@ -112,7 +112,7 @@ export const showGuests = route(
     types: pageTypes,
   },
   ({ c, caller, query: { page, show, keep }, send }, app) => {
-    void app.guestAddresses?.watch()
+    void app.guestAddresses.watch()
     const mayAct = caller.scope !== 'view'
     // Counting runs a program of the container as root.
     if (caller.session && mayAct && !app.stop.state().pressed) void app.guestUpdates?.readDue()
@@ -139,7 +139,7 @@ export const showGuests = route(
 
 /** Only for requests that accept an answer of a second ago, as static/guest-list.js does. */
 const shareFor = (c: Ctx, { live }: AppContext): Share =>
-  live && c.req.header('cache-control') === 'max-age=1' ? live.share : (_, make) => make()
+  c.req.header('cache-control') === 'max-age=1' ? live.share : (_, make) => make()
 
 const PANE_EVENTS = 6
 

@@ -61,7 +61,7 @@ const missingFor = (caller: Caller, { auth, alerts, llm, clock }: AppContext): M
   if (account?.role !== 'admin' || clock.now() - account.createdAt > days(1)) return []
   const missing: MissingPart[] = []
   if (alerts.channels().length === 0) missing.push('alerts')
-  if (!llm?.status().providers.length) missing.push('model')
+  if (!llm.status().providers.length) missing.push('model')
   return missing
 }
 
@@ -71,7 +71,7 @@ const MOST_TURNS = 6
 /** The newest conversation, for callers who may act. */
 const conversationFor = (c: Ctx, app: AppContext) => {
   const caller = c.get('caller')
-  if (!app.chat || !caller || !covers(caller.scope, 'operate')) return undefined
+  if (!caller || !covers(caller.scope, 'operate')) return undefined
   return conversationOf(app, caller, undefined, MOST_TURNS)
 }
 
@@ -82,7 +82,7 @@ const conversationFor = (c: Ctx, app: AppContext) => {
 const stripFor = (c: Ctx, { terminals, config, hasSshKey }: AppContext) => {
   const caller = c.get('caller')
   if (caller?.kind !== 'person' || !covers(caller.scope, 'admin')) return
-  if (hasSshKey === false) return sshToConnect
-  if (!terminals || terminals.targets().length === 0) return
+  if (!hasSshKey) return sshToConnect
+  if (terminals.targets().length === 0) return
   return terminalStrip({ files: terminalFiles(config.root), tabs: terminals.list() })
 }

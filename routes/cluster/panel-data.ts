@@ -82,13 +82,13 @@ export const extraOf = (
     stopped: state.pressed ? { by: state.by, at: state.at } : undefined,
     safety: safetyNow(app),
     whyProtected: whyProtected(safety),
-    addressOf: app.guestAddresses?.of,
+    addressOf: app.guestAddresses.of,
     updatesOf: app.guestUpdates?.of,
     wakes: wakesOf(app, snapshot),
     failure: app.failure(),
     whyNot: refusals(snapshot, state.pressed),
     today: withEvents ? todayOf(app, now, openOnly) : undefined,
-    costs: app.llm?.costs(),
+    costs: app.llm.costs(),
     environments: () => rowsOf(app),
     waiting: openOnly ? waitingOf(safety).map(hideCommand) : valueWithoutSecrets(waitingOf(safety)),
   }
@@ -133,7 +133,7 @@ const wakesOf = ({ tools, macOf }: PanelContext, { nodes }: ClusterSnapshot): Ma
         tookS: (ended.endedAt! - ended.startedAt) / 1000,
         woken: ended.state === 'done' || ended.state === 'warnings',
       }
-      return [name, { mac: mac ?? macOf?.(name), last }]
+      return [name, { mac: mac ?? macOf(name), last }]
     }),
   )
 
@@ -155,7 +155,7 @@ export const lastUpdate = (
   panels: readonly LiveName[],
 ): string | undefined => {
   const { q, sort, only } = askedOf(c)
-  return live && formIn(c) === 'html' && !q && !sort && !only
+  return formIn(c) === 'html' && !q && !sort && !only
     ? live.upTo(['sentence', ...panels])
     : undefined
 }

@@ -32,7 +32,7 @@ const access = {
 } as const
 
 const consolesOf = ({ consoles }: AppContext): Consoles => {
-  if (consoles?.isConfigured()) return consoles
+  if (consoles.isConfigured()) return consoles
   throw new AppError('forbidden', 'Consoles need a Proxmox token with the role manage.', {
     next: 'Run ./jarvis setup --add manage, then restart the server.',
   })
@@ -60,8 +60,8 @@ export const show = route(
         hour: lastHourOf(app.cluster.history, guest, now),
       },
       readAt: snapshot.parts.guests.at,
-      viewers: app.consoles?.viewers(guest.vmid) ?? [],
-      isConfigured: app.consoles?.isConfigured() ?? false,
+      viewers: app.consoles.viewers(guest.vmid),
+      isConfigured: app.consoles.isConfigured(),
       script: url('console.js'),
       css: url('console.css'),
       screenFiles:
@@ -128,10 +128,7 @@ export const socket = route(
     const upgrade = upgradeWebSocket(() => ({
       onOpen(_, context) {
         const socket = (context as WSContext<WebSocket>).raw!
-        socket.once(
-          'close',
-          watchOver(socket, app.clock, isLoggedIn, app.live?.onRecheck, timeLeft),
-        )
+        socket.once('close', watchOver(socket, app.clock, isLoggedIn, app.live.onRecheck, timeLeft))
         void consoles.attach({ guest, who, from, socket })
       },
       // Without a listener, one malformed frame ends the process.

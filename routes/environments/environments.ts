@@ -125,7 +125,7 @@ const pageOf = (
     terminal:
       row.state === 'running' && covers(scope, 'admin') ? terminalIn(app, environment) : undefined,
     runs: runs.slice(0, SHOWN_RUNS).map((run) => visibleRun(c, run)),
-    questions: visibleQuestions(c, app.claude?.openQuestions() ?? []).filter((question) =>
+    questions: visibleQuestions(c, app.claude.openQuestions()).filter((question) =>
       runs.some(({ id }) => id === question.run),
     ),
     all: panelOf(app),
@@ -155,11 +155,10 @@ const changesIn = (
   return file?.environment && differencesOf(settings, { ...file.environment, lifetime })
 }
 
-const terminalIn = ({ terminals, config }: AppContext, environment: Environment) =>
-  terminals && {
-    files: terminalFiles(config.root),
-    open: terminals.list().find(({ host }) => host === hostNameOf(environment)),
-  }
+const terminalIn = ({ terminals, config }: AppContext, environment: Environment) => ({
+  files: terminalFiles(config.root),
+  open: terminals.list().find(({ host }) => host === hostNameOf(environment)),
+})
 
 const summaries: Record<EnvironmentAction, string> = {
   build: 'Makes the environment from its file.',

@@ -51,7 +51,7 @@ const listOf = (c: Ctx, app: AppContext): EnvironmentsPage => {
     all,
     usage: usageOf(app),
     files: app.environmentFiles.list(),
-    runs: app.claude?.list({ limit: SHOWN_RUNS }).map((run) => visibleRun(c, run)) ?? [],
+    runs: app.claude.list({ limit: SHOWN_RUNS }).map((run) => visibleRun(c, run)),
     lastTerminal: c.get('caller')?.scope === 'admin' ? lastWorkedIn(app, running) : undefined,
     mayAct: mayAct(c),
   }
@@ -94,7 +94,7 @@ const checked = (
           ...redPartsOf(environment, environments?.isScriptApproved),
         ]
       : [],
-    missingSecrets: environment ? secretsOf(environment).filter((name) => !secrets?.has(name)) : [],
+    missingSecrets: environment ? secretsOf(environment).filter((name) => !secrets.has(name)) : [],
   }
 }
 

@@ -19,9 +19,7 @@ const MOST_RUNS = 1000
 
 /** The newest first, without those of an earlier environment of the same name. */
 export const runsIn = ({ claude }: Context, { name, createdAt }: Environment): Run[] =>
-  (claude?.list({ environment: name, limit: MOST_RUNS }) ?? []).filter(
-    (run) => run.startedAt >= createdAt,
-  )
+  claude.list({ environment: name, limit: MOST_RUNS }).filter((run) => run.startedAt >= createdAt)
 
 export const rowOf = (
   app: Context,
@@ -56,7 +54,7 @@ export const usageOf = ({ environments, cluster, claude, clock }: Context): Usag
   const guests = cluster.snapshot().guests.filter(({ vmid }) => vmids.has(vmid))
   const running = guests.filter(({ condition }) => condition === 'running')
   return {
-    charges: claude?.chargesSince(clock.now() - days(CHART_DAYS + 1)) ?? [],
+    charges: claude.chargesSince(clock.now() - days(CHART_DAYS + 1)),
     memory: running.reduce((sum, { memory }) => sum + (memory?.total ?? 0), 0),
     disk: guests.reduce((sum, { disk }) => sum + (disk?.total ?? 0), 0),
   }

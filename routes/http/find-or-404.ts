@@ -101,5 +101,5 @@ export const protectedObjectOf = (
 /** The node with its MAC address, including addresses that Jarvis found itself. */
 export const wakeable = ({ macOf }: Pick<AppContext, 'macOf'>, node: NodeState): NodeState => ({
   ...node,
-  mac: node.mac ?? macOf?.(node.name),
+  mac: node.mac ?? macOf(node.name),
 })

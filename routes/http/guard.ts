@@ -21,7 +21,7 @@ import { dropPlantedCookies } from './cookies.ts'
 import { createFailures, type Failures } from './errors.ts'
 import { mayDemandHttps, setHeaders } from './headers.ts'
 import { createHostRule, foreignSender, hostRefused, isSafe, isStream } from './origin.ts'
-import { createRefusalLog, type RefusalLog } from './refusals.ts'
+import type { RefusalLog } from './refusals.ts'
 import { notPerson } from './request.ts'
 import { type Ctx, formOf } from './respond.ts'
 import { type Access, type Route, routeOf } from './route.ts'
@@ -37,7 +37,7 @@ export const guard = (app: AppContext, options: GuardOptions = {}): MiddlewareHa
   const clientOf = createClients(app.config.server)
   const isOurName = createHostRule(app.config.server, options.machine)
   const failures = createFailures(app)
-  const refusals = app.refusals ?? createRefusalLog(app)
+  const { refusals } = app
   const mayUse = createAccessCheck(refusals, failures)
   const limited = limitBody(failures)
   const timed = limitTime(app, failures, options.maxTimeMs ?? MAX_TIME)

@@ -46,7 +46,7 @@ export const mayDemandHttps = (
   { https, host }: Pick<Client, 'https' | 'host'>,
   { certificates }: Pick<AppContext, 'certificates'>,
 ): boolean =>
-  https && !/:\d+$/.test(host) && !(certificates?.kind === 'own' && certificates.current())
+  https && !/:\d+$/.test(host) && !(certificates.kind === 'own' && certificates.current())
 
 type HeaderOptions = { hsts: boolean; requestId: string; microphone?: boolean }
 

@@ -8,10 +8,13 @@ import type { AppContext } from '../context.ts'
 import type { Ctx } from './respond.ts'
 
 /** The configured URL, else the one that the client used. */
-export const baseOf = (c: Ctx, { config, address }: AppContext): string => {
+export const baseOf = (
+  c: Ctx,
+  { config, address }: Pick<AppContext, 'config' | 'address'>,
+): string => {
   const { https, host } = c.get('client')
   const called = `${https ? 'https' : 'http'}://${host}`
-  const base = config.server.url ?? (c.env?.local ? address?.() : undefined) ?? called
+  const base = config.server.url ?? (c.env?.local ? address() : undefined) ?? called
   return base.replace(/\/+$/, '')
 }
 
@@ -19,7 +22,7 @@ export const baseOf = (c: Ctx, { config, address }: AppContext): string => {
 export const baseForOtherDevices = (c: Ctx, app: AppContext): string | undefined => {
   // Through an SSH tunnel, the port in the browser is not the one of the server.
   const port = c.env?.incoming?.socket?.localPort ?? app.config.server.port
-  return networkUrl(baseOf(c, app), port, app.config, app.machines?.networkCards() ?? {})
+  return networkUrl(baseOf(c, app), port, app.config, app.machines.networkCards())
 }
 
 type Cards = ReturnType<typeof networkInterfaces>

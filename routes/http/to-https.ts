@@ -22,7 +22,7 @@ const isOverTls = (c: Ctx) => (c.env?.incoming?.socket as TLSSocket | undefined)
 
 /** Remembers browsers and names that people use with https. */
 export const rememberHttps = (c: Ctx, { certificates }: Pick<AppContext, 'certificates'>): void => {
-  if (!certificates || c.get('caller')?.kind !== 'person') return
+  if (c.get('caller')?.kind !== 'person') return
   certificates.reachedAs(c.get('client').host, 'person')
   if (isOverTls(c) && getCookie(c, COOKIE) !== 'on')
     setCookie(c, COOKIE, 'on', { path: '/', httpOnly: true, sameSite: 'Lax', maxAge: COOKIE_AGE_S })
@@ -41,7 +41,7 @@ export const toHttps = (
   { caller }: Identity,
   route: Route | undefined,
 ): Response | AppError | undefined => {
-  if (!certificates?.current() || isSecureAnyway(c)) return undefined
+  if (!certificates.current() || isSecureAnyway(c)) return undefined
   if (isWall(c.req.path) || caller?.kind === 'wall' || route?.onHttp) return undefined
   const isVisit =
     isSafe(c.req.method) && formOf(c) === 'html' && !isStream(c) && !c.req.header('hx-request')

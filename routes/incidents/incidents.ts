@@ -101,7 +101,7 @@ const pageOf = (c: Ctx, app: AppContext, incident: Incident): IncidentPage => {
       .ended({ object: incident.object, limit: 6 })
       .filter((i) => i.id !== incident.id),
     mayAct: mayAct(c),
-    canAsk: (app.llm?.status().providers.length ?? 0) > 0,
+    canAsk: app.llm.status().providers.length > 0,
     // Its readings hold text of strangers, which a machine must not get without being tainted.
     investigation: isPerson(c) ? app.investigations.of(incident.id) : undefined,
     ...repairOf(app, incident),

@@ -60,7 +60,7 @@ export const converse = route(
   ({ caller, params, body, done }, { investigations, chat }) => {
     const incident = idFrom(params.id)
     const { job, diagnosis } = investigations.of(incident) ?? {}
-    if (!job || !diagnosis || !chat) throw new AppError('conflict', 'There is no diagnosis yet.')
+    if (!job || !diagnosis) throw new AppError('conflict', 'There is no diagnosis yet.')
     const question = `Why did incident ${incident} happen? (job ${job.id})`
     const { conversation } = chat.ask({
       conversation: chat.list(caller).find(({ title }) => title === question)?.id,

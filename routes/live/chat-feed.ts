@@ -23,7 +23,7 @@ import {
   turnRow,
 } from '../../views/components/chat-turn.ts'
 import { domId } from '../../views/components/safe-text.ts'
-import { type ConversationPart, chatOf, conversationOf, emptyConversation } from '../chat/latest.ts'
+import { type ConversationPart, conversationOf, emptyConversation } from '../chat/latest.ts'
 import { turnView } from '../chat/turn-view.ts'
 import { callerIn, idFrom } from '../http/request.ts'
 import type { Ctx } from '../http/respond.ts'
@@ -64,7 +64,7 @@ export const createConversationPanels = (app: LiveContext, hub: Hub): Conversati
       return { ...topic, gone: () => void listeners.delete(name) }
     })
 
-  const stopListening = bus?.on('chat.changed', ({ conversation, turn }) => {
+  const stopListening = bus.on('chat.changed', ({ conversation, turn }) => {
     for (const [name, onChange] of listeners) if (onChange(conversation, turn)) topics.touch(name)
   })
 
@@ -80,9 +80,7 @@ export const createConversationPanels = (app: LiveContext, hub: Hub): Conversati
       return name
     },
     admitAnswer(c) {
-      const turn = chatOf(app)
-        .read(idFrom(c.req.param('id')), callerIn(c))
-        .turns.at(-1)
+      const turn = app.chat.read(idFrom(c.req.param('id')), callerIn(c)).turns.at(-1)
       if (!turn) throw new AppError('not-found', 'This conversation is empty.')
       const name = turnId(turn.id)
       open(name, () => answerTopic(app, turn.id))
@@ -162,7 +160,7 @@ const withTurns = (
   const most = part.most ?? MOST_FOLLOWED
   const known = new Map(part.turns.map((t) => [t.id, t]))
   for (const id of changed) {
-    const turn = app.chat?.turn(id)
+    const turn = app.chat.turn(id)
     if (turn) known.set(id, turnView(app, turn))
     else known.delete(id)
   }
@@ -189,7 +187,7 @@ const answerTopic = (app: LiveContext, id: number): { topic: Topic; onChange: Li
     topic: {
       panel: { ...list.panel, text: text.panel.text! },
       look() {
-        const turn = app.chat?.turn(id)
+        const turn = app.chat.turn(id)
         const rows = turn ? [turnView(app, turn)] : []
         isOver = rows.every(({ state }) => state !== 'running' && state !== 'queued')
         const change = { ...list.show({ rows }), ...text.grow(words.say(rows[0], isOver)) }

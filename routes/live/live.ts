@@ -63,7 +63,7 @@ export const createLive = (app: LiveContext): Live => {
     for (const check of checks) check()
   }
   // Accounts and keys are also changed on the command line, and at logins by their provider.
-  const stopListening = app.bus?.onAny(({ kind }) => {
+  const stopListening = app.bus.onAny(({ kind }) => {
     if (kind.startsWith('account.') || kind === 'token.revoked') recheckAll()
   })
   /** Only names of panels are accepted, because other topics of the hub have an owner. */

@@ -29,7 +29,7 @@ import { tasks } from '../../views/panels/tasks.ts'
 import { temperatures } from '../../views/panels/temperatures.ts'
 import { extraOf } from '../cluster/panel-data.ts'
 import { wallSources } from '../cluster/wall.ts'
-import type { AppContext } from '../context.ts'
+import type { AppContext, RouteServices } from '../context.ts'
 import { buildOf } from '../http/static-files.ts'
 import { announcement } from './announcements.ts'
 import { type LiveSource, livePanel, liveWords } from './panel-source.ts'
@@ -46,7 +46,7 @@ export type Feed = {
   close(): Promise<void>
 }
 
-export type LiveContext = Omit<AppContext, 'live'>
+export type LiveContext = RouteServices & Pick<AppContext, 'refusals'>
 
 /** A poll publishes one event per change; they are collected for this long. */
 const BEAT_MS = 100
@@ -156,7 +156,7 @@ export const createFeed = (app: LiveContext): Feed => {
     hub.flush()
   }
 
-  const stopListening = bus?.onAny((news) => {
+  const stopListening = bus.onAny((news) => {
     // These panels show no conversations, and a model publishes an event for each word.
     if (!hub.isWatched() || news.kind === 'chat.changed') return
     const said = announcement(news)

@@ -20,5 +20,5 @@ export const createRefetchCache = ({ clock, bus }: Pick<AppContext, 'clock' | 'b
     if (results.size < MOST_ENTRIES) results.set(key, result)
     return result
   }
-  return { share, close: bus?.onAny(() => results.clear()) }
+  return { share, close: bus.onAny(() => results.clear()) }
 }

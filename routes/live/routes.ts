@@ -1,17 +1,9 @@
 /** Routes of the live streams, and of terminal screens without a WebSocket. */
 import * as z from 'zod'
-import { AppError } from '../../lib/base/errors.ts'
 import { panels, paths } from '../../lib/base/urls.ts'
-import type { AppContext } from '../context.ts'
 import { type MediaType, route } from '../http/route.ts'
 import { taintOfConversation } from '../safety/taint-token.ts'
-import type { Live } from './live.ts'
 import { showScreen } from './terminal-screens.ts'
-
-const liveOf = ({ live }: AppContext): Live => {
-  if (live) return live
-  throw new AppError('not-found', 'This server has no live streams.')
-}
 
 const types: readonly MediaType[] = ['text/event-stream', 'text/plain']
 const as = (description: string) => () =>
@@ -44,7 +36,7 @@ export const panelStream = route(
       503: 'Too many streams are open, or the server is stopping.',
     },
   },
-  ({ c }, app) => liveOf(app).open(c),
+  ({ c }, app) => app.live.open(c),
 )
 
 export const conversationStream = route(
@@ -60,7 +52,7 @@ export const conversationStream = route(
     types,
     outcomes: { 429: 'Too many streams are open.' },
   },
-  ({ c }, app) => liveOf(app).conversation(c),
+  ({ c }, app) => app.live.conversation(c),
 )
 
 export const jobStream = route(
@@ -74,7 +66,7 @@ export const jobStream = route(
     types,
     outcomes: { 503: 'Too many streams are open.' },
   },
-  ({ c }, app) => liveOf(app).job(c),
+  ({ c }, app) => app.live.job(c),
 )
 
 export const terminalScreen = route(
@@ -106,5 +98,5 @@ export const terminalStream = route(
     types,
     outcomes: { 503: 'Too many streams are open.' },
   },
-  ({ c }, app) => liveOf(app).screen(c),
+  ({ c }, app) => app.live.screen(c),
 )

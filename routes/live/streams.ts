@@ -62,7 +62,7 @@ export const createStreams = (
       }
     }
   }
-  const stopListening = bus?.on('token.revoked', check)
+  const stopListening = bus.on('token.revoked', check)
 
   const wantIn = (c: Ctx, panels: string, form: Form | undefined): Want => {
     const caller = c.get('caller')

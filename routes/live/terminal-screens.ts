@@ -20,7 +20,7 @@ import type { AppContext } from '../context.ts'
 import { callerIn } from '../http/request.ts'
 import { type Ctx, sendHtml, varies } from '../http/respond.ts'
 import { assetsOf } from '../http/static-files.ts'
-import { living, terminalsOf } from '../terminals/terminals.ts'
+import { living } from '../terminals/terminals.ts'
 import type { LiveContext } from './panel-feed.ts'
 import { createStreams } from './streams.ts'
 
@@ -51,7 +51,7 @@ export const createScreens = (app: LiveContext): Screens => {
 
   return {
     async open(c) {
-      const terminals = terminalsOf(app)
+      const { terminals } = app
       const { id } = living(terminals.find(c.req.param('id') ?? ''))
       if (c.req.method === 'HEAD') return c.body(null, 200)
       const name = `screen-${id}`
@@ -105,7 +105,7 @@ const viewOf = async (app: LiveContext, id: string): Promise<ScreenView> => {
   const at = clock.now()
   const now = { id, at, clock: timeOfDay(at, config.timeZone), version, text: '', over: false }
   try {
-    const terminals = terminalsOf(app)
+    const { terminals } = app
     const { name, label, endedAt, endedWhy } = terminals.find(id)
     const view = { ...now, name, label }
     if (endedAt !== undefined) return { ...view, failure: endedWhy ?? 'It has ended.', over: true }
@@ -125,7 +125,7 @@ const viewOf = async (app: LiveContext, id: string): Promise<ScreenView> => {
 export const showScreen = (app: AppContext) => async (c: Ctx) => {
   const id = c.req.param('id') ?? ''
   const isPart = c.req.query('part') !== undefined
-  if (!isPart) living(terminalsOf(app).find(id))
+  if (!isPart) living(app.terminals.find(id))
   const view = await viewOf(app, id)
   const now = app.clock.now()
   varies(c)

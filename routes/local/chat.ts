@@ -53,7 +53,7 @@ export type ConversationLine =
 
 export type LocalChatContext = Pick<AppContext, 'clock' | 'address'> & {
   config: { server?: { url?: string | undefined } }
-  chat?: Chat | undefined
+  chat: Chat
 }
 
 const question = z.strictObject({
@@ -66,28 +66,24 @@ const question = z.strictObject({
 })
 
 export const addLocalChat = (router: Hono<Env>, app: LocalChatContext) => {
-  const { clock } = app
-  const chatOf = (): Chat => {
-    if (app.chat) return app.chat
-    throw new AppError('failed', 'This server has no chat.')
-  }
+  const { clock, chat } = app
   const urlOf = (id: number) =>
-    (app.config.server?.url ?? app.address?.() ?? '').replace(/\/+$/, '') + paths.approval(id)
+    (app.config.server?.url ?? app.address()).replace(/\/+$/, '') + paths.approval(id)
   const newest = () => {
-    const last = chatOf().list(commandLine)[0]
+    const last = chat.list(commandLine)[0]
     return last && isWithin(last.changedAt, STILL_WARM_MS, clock.now()) ? last.id : undefined
   }
   /** A turn of the command line. Turns of other owners are reported as missing. */
   const turnIn = (c: Context<Env>): LiveTurn => {
-    const turn = chatOf().turn(Number(c.req.param('turn')))
-    if (turn) chatOf().read(turn.conversation, commandLine)
+    const turn = chat.turn(Number(c.req.param('turn')))
+    if (turn) chat.read(turn.conversation, commandLine)
     if (turn) return turn
     throw new AppError('not-found', 'There is no such turn.')
   }
   const told = (turn: Turn, goesOn: boolean) => {
-    const { title } = chatOf().read(turn.conversation, commandLine).conversation
+    const { title } = chat.read(turn.conversation, commandLine).conversation
     const head = { type: 'turn', turn: turn.id, conversation: turn.conversation, title, goesOn }
-    return new Response(linesOf(chatOf(), head as ConversationLine, turn.id, urlOf), {
+    return new Response(linesOf(chat, head as ConversationLine, turn.id, urlOf), {
       headers: {
         'Content-Type': 'application/x-ndjson; charset=utf-8',
         'Cache-Control': 'no-store',
@@ -97,17 +93,15 @@ export const addLocalChat = (router: Hono<Env>, app: LocalChatContext) => {
 
   router.get('/local/chat', (c) =>
     sendJson(c, {
-      conversations: chatOf()
-        .list(commandLine)
-        .map(({ id, title, changedAt }) => ({
-          id,
-          title,
-          changed: new Date(changedAt).toISOString(),
-        })),
+      conversations: chat.list(commandLine).map(({ id, title, changedAt }) => ({
+        id,
+        title,
+        changed: new Date(changedAt).toISOString(),
+      })),
     }),
   )
   router.get('/local/chat/:id', (c) => {
-    const { conversation, turns } = chatOf().read(Number(c.req.param('id')), commandLine)
+    const { conversation, turns } = chat.read(Number(c.req.param('id')), commandLine)
     const last = turns.at(-1)
     return sendJson(c, {
       id: conversation.id,
@@ -123,7 +117,7 @@ export const addLocalChat = (router: Hono<Env>, app: LocalChatContext) => {
       throw new AppError('invalid', asked.error.issues.map((i) => i.message).join('; '))
     const { text, piped, foreign, conversation: requested } = asked.data
     const conversation = requested === 'last' ? newest() : requested
-    const turn = chatOf().ask({
+    const turn = chat.ask({
       conversation,
       text: piped === undefined ? text : withPipedInput(text, piped),
       caller: commandLine,
@@ -134,7 +128,7 @@ export const addLocalChat = (router: Hono<Env>, app: LocalChatContext) => {
   })
   router.get('/local/chat/turns/:turn', (c) => told(turnIn(c), true))
   router.post('/local/chat/turns/:turn/stop', (c) => {
-    chatOf().cancel(turnIn(c).id, commandLine)
+    chat.cancel(turnIn(c).id, commandLine)
     return sendJson(c, {})
   })
 }

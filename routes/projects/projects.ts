@@ -38,15 +38,15 @@ const adviceFor = ({ config }: AppContext, project: Project): string | undefined
 const pageOf = (c: Ctx, app: AppContext, query: ProjectsPage['query']): ProjectsPage => {
   const { q = '', only } = query
   const gone = only === 'gone'
-  const found = app.projects?.search(q, { gone, inReadmes: mayAct(c) }) ?? []
+  const found = app.projects.search(q, { gone, inReadmes: mayAct(c) })
   return {
     now: app.clock.now(),
     timeZone: app.config.timeZone,
     query,
     projects: found.filter(({ risks }) => !only || gone || risks.some((risk) => risk === only)),
-    changes: app.projects?.changesSince(0, RECENT_CHANGES) ?? [],
-    scans: app.projects?.scans() ?? [],
-    job: app.projects?.runningScan()?.id,
+    changes: app.projects.changesSince(0, RECENT_CHANGES),
+    scans: app.projects.scans(),
+    job: app.projects.runningScan()?.id,
     rules: app.config.projects.placement.map(ruleText),
     adviceFor: (project) => adviceFor(app, project),
     contextFiles:
@@ -98,11 +98,6 @@ export const registry = route(
   ({ c }, app) => sendJson(c, registryJson(pageOf(c, app, {}))),
 )
 
-const projectsOf = ({ projects }: AppContext) => {
-  if (projects) return projects
-  throw new AppError('not-found', 'This server keeps no registry of projects.')
-}
-
 export const scan = route(
   {
     method: 'post',
@@ -117,7 +112,7 @@ export const scan = route(
     outcomes: { 409: 'SSH is not set up.', 503: 'STOP is pressed.' },
   },
   ({ caller, body, done }, app) => {
-    const started = projectsOf(app).scan(caller, { isScanOnly: body.scanOnly })
+    const started = app.projects.scan(caller, { isScanOnly: body.scanOnly })
     // The job may write context files. What its requester has read until now counts for that.
     app.safety.taint.copy(taintContextOf({ caller }), `job/${started.id}`)
     return done(paths.job(started.id), { json: () => jobJson(viewOf(app, started)) })
@@ -128,7 +123,7 @@ const params = { id: 'The number of the project.' }
 const NOT_FOUND = 'There is no such project.'
 
 const find = (app: AppContext, id: string) => {
-  const project = projectsOf(app).find(idFrom(id))
+  const project = app.projects.find(idFrom(id))
   if (project) return project
   throw new AppError('not-found', NOT_FOUND, { next: `All projects: ${paths.projects()}` })
 }
@@ -146,8 +141,8 @@ export const show = route(
   },
   ({ c, params: { id }, send }, app) => {
     const project = find(app, id)
-    const history = projectsOf(app).history(project.id)
-    const readme = mayAct(c) ? projectsOf(app).readme(project.id) : ''
+    const history = app.projects.history(project.id)
+    const readme = mayAct(c) ? app.projects.readme(project.id) : ''
     const advice = adviceFor(app, project)
     const page = {
       timeZone: app.config.timeZone,

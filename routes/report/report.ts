@@ -35,10 +35,10 @@ export const reportNow = (app: ReportContext): Report => {
     changes: events
       .query({ since, kinds: CHANGES, limit: 1000 })
       .map(({ kind, payload }) => wordsOf(kind, payload)),
-    projectChanges: app.projects?.changesSince(since),
+    projectChanges: app.projects.changesSince(since),
     waiting: safety.approvals.countWaiting(),
     actions: events.query({ since, kinds: ['action.finished'], limit: 1000 }).length,
-    spent: llm?.costs().today.usd,
+    spent: llm.costs().today.usd,
   })
 }
 

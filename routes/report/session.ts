@@ -4,7 +4,6 @@ import { paths } from '../../lib/base/urls.ts'
 import type { Session, Sessions } from '../../lib/chat/sessions.ts'
 import { sessionSummary } from '../../views/report/session.ts'
 import { mailPlace } from '../alerts/mail.ts'
-import { chatOf } from '../chat/latest.ts'
 import type { AppContext } from '../context.ts'
 import { noFields } from '../http/fields.ts'
 import { baseOf } from '../http/public-url.ts'
@@ -65,9 +64,9 @@ export const send = route(
     },
   },
   ({ c, caller, params, done }, app) => {
-    const { conversation } = chatOf(app).read(idFrom(params.id), caller)
+    const { conversation } = app.chat.read(idFrom(params.id), caller)
     const { sessions, alerts } = app
-    if (!sessions || !alerts.channels().some(({ topics }) => topics.includes('session')))
+    if (!alerts.channels().some(({ topics }) => topics.includes('session')))
       throw new AppError('conflict', 'No channel wants summaries.', {
         next: 'Add a mail channel in Settings, Alerts.',
       })

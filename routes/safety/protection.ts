@@ -226,7 +226,7 @@ const selfOf = (
   { self }: AppContext,
   protection: Protection | undefined,
 ): ProtectionPage['self'] => {
-  const [told, found] = [self?.told(), self?.found()]
+  const [told, found] = [self.told(), self.found()]
   const label = (key: string) =>
     protection?.protectedObjects.find((s) => s.key === key)?.label ?? shown(key)
   if (told && found && told !== found.key)

@@ -33,5 +33,5 @@ export const changed = (
     before,
     after,
   })
-  bus?.emit('safety.changed', { key, by: name })
+  bus.emit('safety.changed', { key, by: name })
 }

@@ -35,6 +35,6 @@ export const briefSafety = (
     readOnly,
     waiting,
     protectionKnown: app.safety.protection() !== undefined,
-    self: { told: app.self?.told() ?? null, found: app.self?.found()?.key ?? null },
+    self: { told: app.self.told() ?? null, found: app.self.found()?.key ?? null },
   }
 }

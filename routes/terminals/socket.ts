@@ -16,7 +16,6 @@ import { closing } from '../../lib/terminals/protocol.ts'
 import { personIn } from '../http/request.ts'
 import type { Ctx } from '../http/respond.ts'
 import { route } from '../http/route.ts'
-import { terminalsOf } from './terminals.ts'
 
 /** `WebSocket.OPEN`, without loading the package. */
 const OPEN = 1
@@ -47,7 +46,7 @@ export const socket = route(
       throw new AppError('invalid', 'This URL accepts only WebSocket connections.', {
         next: 'Open the page of the terminal.',
       })
-    const terminals = terminalsOf(app)
+    const { terminals } = app
     const { name, from, session } = personIn(c)
     const mode = terminals.tickets.redeem(query.ticket, id, session)
     if (!mode)
@@ -62,7 +61,7 @@ export const socket = route(
         socket,
         app.clock,
         () => app.auth.holds(caller),
-        app.live?.onRecheck,
+        app.live.onRecheck,
         timeLeftOf(app.auth, app.clock, caller),
       )
     return upgrade(c, watch, attach)

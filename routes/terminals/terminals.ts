@@ -5,7 +5,7 @@
 import * as z from 'zod'
 import { AppError } from '../../lib/base/errors.ts'
 import { paths } from '../../lib/base/urls.ts'
-import type { Terminals, TerminalWithViewers } from '../../lib/terminals/terminals.ts'
+import type { TerminalWithViewers } from '../../lib/terminals/terminals.ts'
 import type { TerminalFiles } from '../../views/components/terminal-strip.ts'
 import { plainScreen, terminalPage } from '../../views/terminals/terminal.ts'
 import {
@@ -28,11 +28,6 @@ import * as schemas from './schemas.ts'
 
 /** Lines of the text, including scrollback. */
 const TEXT_LINES = 2000
-
-export const terminalsOf = ({ terminals }: AppContext): Terminals => {
-  if (terminals) return terminals
-  throw new AppError('not-found', 'There are no terminals here.')
-}
 
 export const terminalFiles = (root: string): TerminalFiles => {
   const { url } = assetsOf(root)
@@ -66,7 +61,7 @@ export const list = route(
     types: pageTypes,
   },
   ({ c, caller, query: { at }, send }, app) => {
-    const terminals = terminalsOf(app)
+    const { terminals } = app
     const all = terminals.list()
     const open = at === undefined ? undefined : all.findLast((t) => t.target === at)
     if (open && formIn(c) === 'html') return c.redirect(paths.terminal(open.id), 303)
@@ -106,7 +101,7 @@ export const open = route(
     },
   },
   ({ c, body: { target, name, next: page }, done }, app) => {
-    const { id } = terminalsOf(app).open(target, personIn(c), name)
+    const { id } = app.terminals.open(target, personIn(c), name)
     return done(safeNext(page) ?? paths.terminal(id), { json: () => asJson(app, id), status: 201 })
   },
 )
@@ -147,7 +142,7 @@ export const show = route(
     outcomes: notFound,
   },
   async ({ c, params, query }, app) => {
-    const terminals = terminalsOf(app)
+    const { terminals } = app
     const [, id = '', suffix] = /^([^.]*)(\.txt)?$/.exec(params.id) ?? []
     const terminal = living(terminals.find(id))
     varies(c)
@@ -176,7 +171,7 @@ export const makeTicket = route(
     outcomes: notFound,
   },
   ({ c, params, body: { mode } }, app) => {
-    const terminals = terminalsOf(app)
+    const { terminals } = app
     const { session } = personIn(c)
     const { id } = living(terminals.find(params.id))
     neverCompress(c)
@@ -199,8 +194,8 @@ export const rename = route(
     outcomes: notFound,
   },
   ({ params, body: { name }, done }, app) => {
-    const { id } = terminalsOf(app).find(params.id)
-    terminalsOf(app).rename(id, name)
+    const { id } = app.terminals.find(params.id)
+    app.terminals.rename(id, name)
     return done(paths.terminal(id), { json: () => asJson(app, id) })
   },
 )
@@ -218,13 +213,13 @@ export const end = route(
     outcomes: notFound,
   },
   async ({ c, params, done }, app) => {
-    const { id } = terminalsOf(app).find(params.id)
-    await terminalsOf(app).end(id, personIn(c))
+    const { id } = app.terminals.find(params.id)
+    await app.terminals.end(id, personIn(c))
     return done(paths.terminals(), { json: () => ({ id, ended: true }) })
   },
 )
 
-const asJson = (app: AppContext, id: string) => terminalJson(terminalsOf(app).find(id))
+const asJson = (app: AppContext, id: string) => terminalJson(app.terminals.find(id))
 
 export const living = (terminal: TerminalWithViewers): TerminalWithViewers => {
   if (terminal.endedAt === undefined) return terminal

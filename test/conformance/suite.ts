@@ -147,7 +147,7 @@ const serve = async () => {
         server.close(() => done())
         server.closeAllConnections()
       })
-      site.close()
+      await site.close()
     },
   }
 }

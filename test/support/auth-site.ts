@@ -19,6 +19,7 @@ import type { App, AppContext, Env } from '../../routes/context.ts'
 import { cookieName } from '../../routes/http/cookies.ts'
 import { createFailures } from '../../routes/http/errors.ts'
 import { type GuardOptions, guard } from '../../routes/http/guard.ts'
+import { createRefusalLog } from '../../routes/http/refusals.ts'
 import { bindRoutes, type Route, route } from '../../routes/http/route.ts'
 import { alice, desk, firefox } from './cast.ts'
 import { type FakeClock, fakeClock } from './clock.ts'
@@ -51,13 +52,15 @@ export const openAuth = async (options: AuthSettings = {}) => {
 
 type SiteOptions = { more?: readonly Route[] } & Pick<AuthSettings, 'provider'>
 
+const noCertificate = { current() {}, reachedAs() {} } as unknown as Certificates
+
 type Server = Partial<AppContext['config']['server']>
 
 export const openAuthSite = async (
   server: Server = {},
   {
     more = [],
-    certificates,
+    certificates = noCertificate,
     provider,
     ...options
   }: GuardOptions & SiteOptions & { certificates?: Certificates } = {},
@@ -87,6 +90,9 @@ export const openAuthSite = async (
     log,
     stop,
     certificates,
+    refusals: createRefusalLog({ ...jarvis, auditLog, log }),
+    machines: { networkCards: () => ({}) },
+    address: () => 'http://127.0.0.1:4000',
     failure: () => undefined,
   } as unknown as AppContext
   const app = openToys(needs, { machine: 'butler', ...options }, more)

@@ -97,7 +97,11 @@ export const openTestJarvis = async (given: Given = {}) => {
       : connected,
     cleanup.add,
   )
-  const { site: app, mcp } = createWebsite(services, {}, cleanup.add)
+  const { site: app, mcp } = createWebsite(
+    services,
+    { address: () => 'http://localhost' },
+    cleanup.add,
+  )
   const { db, auth, cluster, proxmox, stop, safety, bus, memory, tools, auditLog, macs } = services
   const chat = given.models && services.chat
   const writes: string[] = []

@@ -70,7 +70,7 @@ export const hudSuite = (name: string): Test<Stage> => {
   hud.after(async (t) => {
     await t.browser.close()
     await t.close()
-    t.site.close()
+    await t.site.close()
   })
   return hud
 }

@@ -55,7 +55,7 @@ walls.before.each(async (t) => {
 walls.after.each(async (t) => {
   await t.context.close()
   await t.server.close()
-  t.site.close()
+  await t.site.close()
 })
 
 const LOST = 'agent1 is lost, with 2 guests.'

@@ -146,6 +146,8 @@ const playWeek = async (changes: readonly Change[]) => {
     ...{ clock, config, incidents, alerts, cluster: { snapshot } },
     safety: { approvals: { countWaiting: () => 0 } },
     events: { query: () => [] },
+    projects: { changesSince: () => [] },
+    llm: { costs: () => ({ today: { usd: 0 } }) },
   } as unknown as ReportContext & { alerts: typeof alerts }
   const schedule = createSchedule({ clock, log, db })
   const [hour, minute] = config.report.at.split(':')

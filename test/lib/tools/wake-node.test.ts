@@ -15,7 +15,6 @@ import { fakeClock } from '../../support/clock.ts'
 import { openTestDb } from '../../support/database.ts'
 import { probed } from '../../support/incidents.ts'
 import { createTestSafety } from '../../support/safety.ts'
-import { noPast } from '../../support/site.ts'
 import { calmEvening } from '../../support/snapshots.ts'
 
 const mac = 'bc:24:11:2e:5f:01'
@@ -72,7 +71,7 @@ const open = async () => {
         pollFast: () => () => {},
         snapshot: calmEvening,
         probes: probed({}),
-        history: noPast,
+        history: {} as ToolExecutorOptions['cluster']['history'],
       },
       stop,
       db,

@@ -53,7 +53,10 @@ login('over https the cookie has a prefix that keeps plain http from planting it
   assert.is(await panel('http://192.168.1.5', cookie), 303)
   const out = await t.ask('/logout', { method: 'POST', at, headers: { cookie } })
   // Without Secure and the path, browsers would ignore this line and keep the cookie.
-  assert.match(out.headers.getSetCookie()[0]!, /^__Host-jv_session=; Max-Age=0; Path=\/; .*Secure/)
+  assert.match(
+    out.headers.getSetCookie().join('\n'),
+    /^__Host-jv_session=; Max-Age=0; Path=\/; .*Secure/m,
+  )
 })
 
 login('next redirects only to pages of Jarvis', async (t) => {

@@ -18,14 +18,15 @@ schedules('says when each task ran, how it ended, and when it runs next', async 
   const ask = (accept: string) =>
     site.ask('/settings/schedule', { as: 'admin', headers: { accept } })
   const { tasks } = await (await ask('application/json')).json()
-  assert.is(tasks[0].when, '14:00 each day')
-  assert.is(tasks[0].lastResult, 'The disk is <b>full</b>')
-  assert.is(tasks[0].nextRun, '2026-11-21T14:00:00.000Z')
+  const task = tasks.find(({ name }) => name === 'report: send')
+  assert.is(task.when, '14:00 each day')
+  assert.is(task.lastResult, 'The disk is <b>full</b>')
+  assert.is(task.nextRun, '2026-11-21T14:00:00.000Z')
   assert.match(await (await ask('text/html')).text(), 'The disk is &lt;b&gt;full')
   assert.match(await (await ask('text/plain')).text(), '14:00 each day')
   assert.is((await site.ask('/settings/schedule')).status, 403)
   await schedule.stop()
-  site.close()
+  await site.close()
 })
 
 schedules('lists the check of the storages and the other probes', async () => {

@@ -29,7 +29,7 @@ costs.before.each(async (t) => {
 })
 costs.after.each(async (t) => {
   t.site.needs.llm?.close()
-  t.site.close()
+  await t.site.close()
   await t.lab.close()
 })
 
@@ -50,9 +50,9 @@ costs('without any costs a short text says so, in every format', async ({ site }
   assert.match(await read(site, '/costs', 'text/plain'), 'Such thoughts as I had were free.')
   const json = costsShape().parse(JSON.parse(await read(site, '/costs', 'application/json')))
   assert.is(json.hasModel, true)
-  site.needs.llm!.close()
-  site.needs.llm = undefined
-  assert.match(await read(site, '/costs'), 'No model, no costs.')
+  const bare = await openSite()
+  assert.match(await read(bare, '/costs'), 'No model, no costs.')
+  await bare.close()
 })
 
 costs('costs are listed by day, purpose and model, with the last calls', async (t) => {

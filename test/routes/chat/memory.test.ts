@@ -19,9 +19,9 @@ memory.before.each(async (t) => {
   t.cookie = `jv_session=${secret}`
   t.brain = t.site.needs.memory!
 })
-memory.after.each((t) => {
+memory.after.each(async (t) => {
   t.brain.close()
-  t.site.close()
+  await t.site.close()
 })
 
 type World = { site: Site; cookie: string }

@@ -63,6 +63,10 @@ failure('hostile names are text on every page, in the title and in SVG too', asy
 })
 
 failure('without a reachable cluster each part of a page says so', async ({ site }) => {
+  const silent = () =>
+    Promise.reject(new AppError('unreachable', 'No node of the cluster answers.'))
+  const reads = new Proxy({}, { get: () => silent })
+  site.needs.proxmox = { nodes: reads, guests: reads, tasks: reads } as AppContext['proxmox']
   const { text, status } = await look(site, '/guests/303')
   assert.is(status, 200)
   for (const id of ['settings', 'snapshots', 'backups'])

@@ -41,7 +41,7 @@ today('events before midnight are left out', async () => {
   )
   assert.is(minute, 60)
   assert.match(date, /^[A-Z]{3} \d{1,2} [A-Z]{3}$/)
-  site.close()
+  await site.close()
 })
 today('curves are read once a minute, and again when a guest appears or goes', () => {
   const { asked, history } = counting()

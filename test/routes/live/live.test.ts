@@ -24,7 +24,7 @@ live.before.each(async (t) => {
 })
 live.after.each(async (t) => {
   await t.site.live.close()
-  t.site.close()
+  await t.site.close()
   await new Promise((done) => {
     t.server.close(done)
     t.server.closeAllConnections()

@@ -30,7 +30,7 @@ screens.before.each(async (t) => {
 })
 screens.after.each(async (t) => {
   await t.site.live.close()
-  t.site.close()
+  await t.site.close()
   await new Promise((done) => {
     t.server.close(done)
     t.server.closeAllConnections()

@@ -62,6 +62,7 @@ const open = async () => {
     incidents: { problems: () => [] },
     safety: createTestSafety({ db: jarvis.db, clock: jarvis.clock, snapshot: () => calm }),
     stop: { state: () => ({ pressed: false }) },
+    self: { told() {}, found() {} },
     failure: () => undefined,
     startedAt: NOON - 5000,
     admin: createAdmin({

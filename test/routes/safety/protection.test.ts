@@ -154,7 +154,7 @@ protection('without data it says so, and that every change needs an approval', a
     headers: { accept: 'application/json' },
   })
   assert.is(shapes.protection().parse(await json.json()).known, false)
-  site.close()
+  await site.close()
 })
 
 protection.run()

@@ -64,7 +64,7 @@ lab('outside the lab there are no switches and no link to them', async () => {
     assert.is((await turn(site, 'no-quorum', { on: '1' })).status, 404)
     assert.not.match(await (await site.ask('/', { headers: html })).text(), '>DEMO<')
   } finally {
-    site.close()
+    await site.close()
   }
 })
 

@@ -400,7 +400,7 @@ setup('in the lab the page explains how to connect a cluster', async () => {
   const page = await site.ask('/setup', { as: 'admin', headers: { accept: 'text/html' } })
   assert.match(await page.text(), './jarvis setup')
   assert.is((await site.ask('/setup', { as: 'view' })).status, 403)
-  site.close()
+  await site.close()
 })
 
 setup('the real program: JARVIS_SETUP=1, forms, and the overview shows the nodes', (t) =>
@@ -467,7 +467,7 @@ setup('SSH: a key is created or reused; host keys are stored only after consent'
       const pins = async () => {
         const open = await db()
         const all = open.all('select host, fingerprint, accepted_by from ssh_host_keys')
-        open.close()
+        await open.close()
         return all
       }
       assert.equal(await pins(), [], 'before the last step nothing is kept')
