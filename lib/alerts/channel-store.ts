@@ -2,7 +2,7 @@
 import { type Clock, hours } from '../base/clock.ts'
 import { AppError } from '../base/errors.ts'
 import type { Db } from '../db/db.ts'
-import type { OwnFailure } from '../incidents/types.ts'
+import type { OwnFailure } from '../problems/types.ts'
 import type { ChannelSettings, Topic } from './types.ts'
 
 export type Channel = {

@@ -1,6 +1,6 @@
 /** Messages to people outside of the pages, and where they go. Times in ms since 1970. */
 import type { Agent } from 'node:https'
-import type { ProblemSeverity } from '../incidents/types.ts'
+import type { ProblemSeverity } from '../problems/types.ts'
 
 /**
  * What a message is about. People choose topics for each channel. `failure` is a choice only: the

@@ -75,3 +75,5 @@ const CONSOLES = new Set(['vncproxy', 'termproxy', 'spiceproxy', 'vncshell', 'sp
 
 /** Such a task runs as long as a console is open. It holds no lock, and often fails when a tab closes. */
 export const isConsoleTask = ({ type }: { type: string }): boolean => CONSOLES.has(type)
+
+export const isStartTask = ({ type }: { type: string }): boolean => /^(?:vz|qm)start$/.test(type)

@@ -19,7 +19,7 @@ import type { ProxmoxSource } from './poll/proxmox-source.ts'
 import { createRates } from './poll/rates.ts'
 import { emptyReadings, failed, type KnownNode } from './poll/readings.ts'
 import { clockOffsets } from './probes/clocks.ts'
-import type { SshAccess } from './probes/command.ts'
+import type { OwnProbe, SshAccess } from './probes/command.ts'
 import { containerProbe } from './probes/containers.ts'
 import { factProbes } from './probes/fact-probes.ts'
 import { createProbeResults, type ProbeResults } from './probes/results.ts'
@@ -56,6 +56,8 @@ export type ClusterOptions = {
   random?: (() => number) | undefined
   /** For reading temperatures. Without it the snapshot says why there are none. */
   ssh?: SshAccess | undefined
+  /** Commands that problems define; they run on each node. */
+  ownProbes?: readonly OwnProbe<unknown>[] | undefined
   /** SSH hosts with Docker or Podman. */
   containerHosts?: readonly string[] | undefined
 }
@@ -147,7 +149,14 @@ export const createCluster = (options: ClusterOptions): Cluster => {
       ...(options.ssh
         ? [containerProbe({ ssh: options.ssh, hosts: options.containerHosts ?? [], store })]
         : []),
-      ...factProbes({ health: background.health, ssh: options.ssh, store, results, online }),
+      ...factProbes({
+        health: background.health,
+        ssh: options.ssh,
+        ownProbes: options.ownProbes,
+        store,
+        results,
+        online,
+      }),
     ],
   })
   if (!options.ssh) readings.temperatures = failed(readings.temperatures, noSshError(), clock.now())

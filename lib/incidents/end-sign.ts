@@ -4,8 +4,8 @@
  */
 import { findGuest } from '../cluster/state/find-guest.ts'
 import type { ClusterSnapshot } from '../cluster/state/types.ts'
+import type { EndSign } from '../problems/history.ts'
 import type { Vmid } from '../proxmox/types.ts'
-import type { EndSign } from './guest-end-store.ts'
 
 /** `starting`: the guest is rebooting from inside, or is being started. */
 export type JournalSign = EndSign | 'starting'

@@ -1,33 +1,10 @@
 /** How each guest that is off has ended, in memory and in the table `guest_ends`. */
+
 import { messageOf } from '../base/errors.ts'
 import type { Log } from '../base/log.ts'
 import type { Db } from '../db/db.ts'
+import type { EndSign, GuestEnd } from '../problems/history.ts'
 import type { Upid, Vmid } from '../proxmox/types.ts'
-
-/**
- * `oom-kill`: it reached its own memory limit. `node-oom`: its node ran out of memory. `inside`: it was
- * shut down from inside. `node-restart`: it has not run since its node restarted.
- */
-export type EndSign = 'oom-kill' | 'node-oom' | 'killed' | 'inside' | 'node-restart'
-
-export type GuestEnd = {
-  at: number
-  /** The user of the task that stopped it, or who acknowledged it; undefined = nobody. */
-  by?: string | undefined
-  /** It starts at boot, belongs to HA, or was last seen running. */
-  shouldRun: boolean
-  /** Undefined: the cause is unknown. */
-  sign?: EndSign | undefined
-  /** Tasks that ended from then on can explain it (ms); 0 = Jarvis did not see it run. */
-  since?: number | undefined
-  /** Its last start, if that failed. */
-  failedStart?: Upid | undefined
-  /** Tasks and journal are still being read, or its node is still starting its guests. */
-  isPending?: boolean | undefined
-}
-
-export const isCrash = (sign: string | undefined): boolean =>
-  sign === 'oom-kill' || sign === 'node-oom' || sign === 'killed'
 
 export type GuestEndStore = {
   all: ReadonlyMap<Vmid, GuestEnd>

@@ -6,15 +6,16 @@ import { type Clock, days, hours, isWithin, minutes, seconds } from '../base/clo
 import { messageOf, toAppError } from '../base/errors.ts'
 import type { Bus } from '../base/event-bus.ts'
 import type { Log } from '../base/log.ts'
+import { isStartTask } from '../base/task-types.ts'
 import { findGuest } from '../cluster/state/find-guest.ts'
 import type { ClusterSnapshot, GuestState, TaskState } from '../cluster/state/types.ts'
 import type { Db } from '../db/db.ts'
 import type { Events } from '../events/types.ts'
+import { type GuestEnd, isCrash, type NodeBoot } from '../problems/history.ts'
 import type { Vmid } from '../proxmox/types.ts'
 import type { JournalSign } from './end-sign.ts'
-import { createGuestEndStore, type GuestEnd, isCrash } from './guest-end-store.ts'
-import type { NodeBoot } from './node-boots.ts'
-import { isFailedStart, isStartTask, type Stopper, stopperOf } from './stopper.ts'
+import { createGuestEndStore } from './guest-end-store.ts'
+import { isFailedStart, type Stopper, stopperOf } from './stopper.ts'
 
 export type GuestEnds = {
   all(): ReadonlyMap<Vmid, GuestEnd>

@@ -2,8 +2,8 @@
 import type { Clock } from '../base/clock.ts'
 import { minutesLeft, type TimeWindow } from '../base/time-window.ts'
 import type { Db } from '../db/db.ts'
-import type { ProblemKind } from './problem-kinds.ts'
-import type { Problem } from './types.ts'
+import type { Problem } from '../problems/problems.ts'
+import type { ProblemKind } from '../problems/registry.ts'
 
 export type Hold = {
   id: number

@@ -2,6 +2,7 @@
  * Detects that a node has restarted, also while Jarvis was down, whether it was shut down before, and when
  * it has started its guests. Proxmox runs the task `stopall` at every shutdown and `startall` at every boot.
  */
+
 import { type Clock, minutes, seconds } from '../base/clock.ts'
 import { messageOf } from '../base/errors.ts'
 import type { Bus } from '../base/event-bus.ts'
@@ -9,19 +10,7 @@ import type { Log } from '../base/log.ts'
 import type { ClusterSnapshot, NodeState, TaskState } from '../cluster/state/types.ts'
 import type { Db } from '../db/db.ts'
 import type { Events } from '../events/types.ts'
-
-/** Times in ms. */
-export type NodeBoot = {
-  /** From its uptime, so up to 15 s late, but never after the start of its guests. */
-  at: number
-  previousAt?: number | undefined
-  /** When Jarvis saw that the node had restarted; undefined = the first boot that it knows of. */
-  noticedAt?: number | undefined
-  /** Undefined: its tasks could not be read. */
-  wasShutDown?: boolean | undefined
-  /** Since when it is known to be done with starting its guests. */
-  readyAt?: number | undefined
-}
+import type { NodeBoot } from '../problems/history.ts'
 
 export type NodeBoots = { all(): ReadonlyMap<string, NodeBoot>; close(): void }
 

@@ -3,7 +3,7 @@ import { getHeapStatistics } from 'node:v8'
 import type { Check } from '../audit/audit-log.ts'
 import { bytes } from '../base/format.ts'
 import type { Use } from '../cluster/state/types.ts'
-import type { OwnFailure } from './types.ts'
+import type { OwnFailure } from '../problems/types.ts'
 
 const NEARLY_FULL = 0.9
 

@@ -8,7 +8,7 @@ import type { Bus } from '../base/event-bus.ts'
 import type { Log } from '../base/log.ts'
 import type { Db } from '../db/db.ts'
 import type { Events } from '../events/types.ts'
-import { byUrgency, sentenceOf } from './problems.ts'
+import { byUrgency, sentenceOf } from '../problems/problems.ts'
 import type { Incident, IncidentStore } from './store.ts'
 import type { Tracked } from './track.ts'
 

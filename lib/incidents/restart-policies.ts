@@ -1,12 +1,9 @@
 /** When Jarvis starts a guest again by itself. The names are those of Docker. */
+
 import type { Clock } from '../base/clock.ts'
 import type { Db } from '../db/db.ts'
+import { DEFAULT_POLICY, type RestartPolicy } from '../problems/history.ts'
 import type { Vmid } from '../proxmox/types.ts'
-
-export const restartPolicies = ['no', 'on-failure', 'unless-stopped', 'always'] as const
-export type RestartPolicy = (typeof restartPolicies)[number]
-
-export const DEFAULT_POLICY: RestartPolicy = 'on-failure'
 
 export type RestartPolicies = {
   of(vmid: Vmid): RestartPolicy

@@ -1,5 +1,7 @@
 /** Finds the task of Proxmox that explains why a guest is off. */
+
 import { minutes, seconds } from '../base/clock.ts'
+import { isStartTask } from '../base/task-types.ts'
 import type { GuestState, TaskState } from '../cluster/state/types.ts'
 
 /**
@@ -17,9 +19,6 @@ const RETURN_MS = seconds(20)
 const STOPS =
   /^(?:vz|qm)(?:stop|shutdown|suspend|rollback|destroy|template|restore|create)$|^(?:hastop|hashutdown|stopall|suspendall)$/
 const INTERRUPTS = /^(?:vzreboot|qmreboot|qmreset|vzdump|vzmigrate|qmigrate|hamigrate)$/
-const STARTS = /^(?:vz|qm)start$/
-
-export const isStartTask = ({ type }: Pick<TaskState, 'type'>): boolean => STARTS.test(type)
 
 /** Starting a running machine is a failed task, but no fault. */
 export const isFailedStart = (task: TaskState): boolean =>

@@ -1,8 +1,9 @@
 /** The tables of incidents and of what happened during them. */
 import type { Db } from '../db/db.ts'
-import type { ProblemKind } from './problem-kinds.ts'
+import type { Problem } from '../problems/problems.ts'
+import type { ProblemKind } from '../problems/registry.ts'
+import type { Evidence, ProblemSeverity } from '../problems/types.ts'
 import type { Phase, Tracked } from './track.ts'
-import type { Evidence, Problem, ProblemSeverity } from './types.ts'
 
 /**
  * `open` → `acting` (something runs on the object) → `verifying` → `resolved`. `escalated`: it needs a

@@ -1,17 +1,10 @@
 /** Reads the log of an ended task once, and keeps only what it says: why it failed, and for which guests. */
+
 import { type Clock, isWithin, minutes } from '../base/clock.ts'
 import { messageOf } from '../base/errors.ts'
-import { backupResultsIn, type Reason, reasonIn } from '../base/failure-reasons.ts'
 import type { Log } from '../base/log.ts'
-import type { Upid, Vmid } from '../proxmox/types.ts'
-
-export type TaskReport = {
-  reason: Reason
-  /** apt fetched nothing from a repository. That is only a warning for it, so the task ends with OK. */
-  isIncomplete: boolean
-  /** Of a backup: each guest that it reached, with the reason if it failed. */
-  guests: ReadonlyMap<Vmid, Reason | undefined>
-}
+import { reportOf, type TaskReport } from '../problems/history.ts'
+import type { Upid } from '../proxmox/types.ts'
 
 export type TaskReports = {
   /** Undefined while the log is being read. `status`: the result of the task, for a log that is lost. */
@@ -30,12 +23,6 @@ export type TaskReportsOptions = {
 const RETRY_MS = minutes(5)
 /** More than the tasks that rules look at in a large cluster. */
 const MOST_KEPT = 2000
-
-export const reportOf = (lines: readonly string[]): TaskReport => ({
-  reason: reasonIn(lines),
-  isIncomplete: lines.some((line) => line.startsWith('W: Some index files failed to download')),
-  guests: backupResultsIn(lines),
-})
 
 export const createTaskReports = (options: TaskReportsOptions): TaskReports => {
   const { clock, log } = options

@@ -2,27 +2,17 @@
 import type { Clock } from '../base/clock.ts'
 import { AppError } from '../base/errors.ts'
 import type { Db } from '../db/db.ts'
-import type { Thresholds } from './types.ts'
+import { type ThresholdName, thresholds } from '../problems/registry.ts'
 
-export const DEFAULTS: Thresholds = {
-  storageWarn: 0.85,
-  storageCrit: 0.95,
-  diskWarn: 0.85,
-  // ext4 keeps 5 % for root, so that a full disk is at 93 to 94 % (measured on PVE 9.2.11).
-  diskCrit: 0.92,
-  memory: 0.95,
-  cpu: 0.95,
-  swap: 0.8,
-  ioWait: 0.4,
-  fullInDays: 14,
-  backupDays: 8,
-  certificateDays: 14,
-}
+export type Thresholds = Record<ThresholdName, number>
+
+export const DEFAULTS = Object.fromEntries(
+  Object.entries(thresholds).map(([name, { usual }]) => [name, usual]),
+) as Thresholds
 
 /** Applies to every object without a value of its own. */
 export const ALL = '*'
 
-export type ThresholdName = keyof Thresholds
 export const isThreshold = (name: string): name is ThresholdName => Object.hasOwn(DEFAULTS, name)
 
 export type ThresholdChange = { object: string; name: ThresholdName; value: number; madeBy: string }
@@ -86,7 +76,7 @@ const mapOf = (changes: readonly ThresholdChange[]): Map<string, Thresholds> => 
 }
 
 const demandUsable = (name: ThresholdName, value: number) => {
-  const isDays = name.endsWith('Days')
+  const isDays = thresholds[name].unit === 'days'
   const most = isDays ? 365 : 1
   if (value > 0 && value <= most) return
   throw new AppError(

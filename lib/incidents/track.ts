@@ -4,9 +4,8 @@
  */
 
 import { isKeyOf } from '../base/keys.ts'
-import { kindInfo, type ProblemKind } from './problem-kinds.ts'
-import { byUrgency, type Look } from './problems.ts'
-import type { Problem } from './types.ts'
+import { byUrgency, type Look, type Problem } from '../problems/problems.ts'
+import { kindInfo, type ProblemKind } from '../problems/registry.ts'
 
 /**
  * `pending`: not long enough to count. `present`. `uncertain`: it was present, and its object cannot

@@ -16,7 +16,7 @@ import type { Mistake, Path, YamlText } from '../base/yaml/parse-yaml.ts'
 import { readSettings } from '../base/yaml/read-settings.ts'
 import { lookUp } from '../config/cluster-names.ts'
 import type { PresentProblem } from '../incidents/incidents.ts'
-import { type ProblemKind, problemKinds } from '../incidents/problem-kinds.ts'
+import { isFromLog, kinds, problemKinds } from '../problems/registry.ts'
 import { toolNamed, tools } from '../tools/registry.ts'
 import type { Runbook, RunbookScene, ToolStep } from './types.ts'
 
@@ -31,17 +31,6 @@ export type OwnRunbook = {
 }
 
 export type OwnRunbooks = { all(): readonly OwnRunbook[] }
-
-const kinds = Object.keys(problemKinds) as [ProblemKind, ...ProblemKind[]]
-
-/** Only a log tells of these. The tools of built-in runbooks read a second source; others may not. */
-const FROM_LOGS: ReadonlySet<ProblemKind> = new Set([
-  'network.hangs',
-  'node.out-of-memory',
-  'disk.errors',
-  'certificate.key',
-  'samba.errors',
-])
 
 const shape = lazy(() =>
   z.strictObject({
@@ -76,7 +65,8 @@ export const readOwnRunbook = (name: string, text: string): OwnRunbook => {
   const steps = settings.steps.map((step, i) => fittedStep(step, ['steps', i, 'args'], yaml))
   const mistakes = steps.flatMap((step, i) => mistakeIn(step, ['steps', i], yaml))
   if (mistakes.length > 0) return { name, mistakes }
-  const needsClick = FROM_LOGS.has(problem)
+  // The tools of built-in runbooks read a second source; others may not.
+  const needsClick = isFromLog(problem)
   const runbook = {
     name,
     title,

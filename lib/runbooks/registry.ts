@@ -1,55 +1,43 @@
-/** All runbooks. The first whose steps fit a problem mends it. */
-import { restartContainer } from './books/containers.ts'
-import { retryBackup, runReplication, scanStorage } from './books/copies.ts'
-import { addCrashEvidence } from './books/evidence.ts'
-import {
-  growDisk,
-  raiseMemory,
-  resetGuest,
-  resumeGuest,
-  startGuest,
-  startGuests,
-  unlockGuest,
-} from './books/guests.ts'
-import {
-  openBridge,
-  releaseShare,
-  relieveCard,
-  renewCertificate,
-  replaceKey,
-  resetUsb,
-  restartStatistics,
-  setClock,
-  startApi,
-  startService,
-  trimLog,
-  wakeNode,
-} from './books/nodes.ts'
+/** The runbooks that come with the problems. */
+import { kindInfo, kinds, type ProblemKind } from '../problems/registry.ts'
 import type { Runbook } from './types.ts'
 
-export const runbooks: readonly Runbook[] = [
-  startGuest,
-  startGuests,
-  resumeGuest,
-  resetGuest,
-  unlockGuest,
-  raiseMemory,
-  growDisk,
-  wakeNode,
-  restartStatistics,
-  startApi,
-  startService,
-  trimLog,
-  setClock,
-  renewCertificate,
-  replaceKey,
-  relieveCard,
-  openBridge,
-  resetUsb,
-  releaseShare,
-  restartContainer,
-  retryBackup,
-  runReplication,
-  scanStorage,
-  addCrashEvidence,
+/** Scripts may rely on the order of these in the JSON of `/runbooks`. Others follow without an entry. */
+const FIRST: readonly ProblemKind[] = [
+  'guest.crashed',
+  'guest.stopped',
+  'node.restarted',
+  'guest.io-error',
+  'guest.panicked',
+  'guest.locked',
+  'guest.memory',
+  'guest.crash-loop',
+  'guest.disk',
+  'node.lost',
+  'node.silent',
+  'node.api',
+  'cluster.unreachable',
+  'service.failed',
+  'node.log',
+  'clock.wrong',
+  'certificate.expiring',
+  'certificate.key',
+  'network.hangs',
+  'docker.blocks',
+  'disk.hidden',
+  'share.silent',
+  'container.unhealthy',
+  'backup.failed',
+  'replication.failed',
+  'storage.away',
+  'node.no-evidence',
 ]
+
+const ordered = [...new Set([...FIRST, ...kinds])]
+
+export const runbooks: readonly Runbook[] = [
+  ...new Set(ordered.flatMap((kind) => kindInfo(kind).repair ?? [])),
+].map((repair) => ({
+  ...repair,
+  kinds: ordered.filter((kind) => kindInfo(kind).repair === repair),
+}))

@@ -4,6 +4,7 @@ import { createGuestAddresses } from '../cluster/guest-addresses.ts'
 import { createInventory } from '../cluster/guest-inventory.ts'
 import { createGuestUpdates } from '../cluster/guest-updates.ts'
 import { createSelf } from '../cluster/own-location.ts'
+import { ownProbes } from '../problems/registry.ts'
 import { createMacs } from '../wake-on-lan/mac-addresses.ts'
 import type { Needs } from './services.ts'
 
@@ -25,6 +26,7 @@ export const openCluster = (needs: ForCluster, onStop: OnStop): Readers => {
     nodes,
     poll: config.poll,
     buffer,
+    ownProbes,
     ...(hasSshKey ? { ssh, containerHosts: machines.containerHosts } : {}),
   })
   onStop(() => cluster.stop())

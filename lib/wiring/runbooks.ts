@@ -1,6 +1,6 @@
 import { join } from 'node:path'
 import type { OnStop } from '../base/cleanup.ts'
-import { addCrashEvidence } from '../runbooks/books/evidence.ts'
+import { addCrashEvidence } from '../problems/subjects/nodes.ts'
 import { createInvestigations } from '../runbooks/investigations/investigations.ts'
 import { switchedOff } from '../runbooks/names.ts'
 import { createOwnRunbooks } from '../runbooks/own-runbooks.ts'

@@ -4,9 +4,11 @@ import * as z from 'zod'
 import { hours } from '../../lib/base/clock.ts'
 import { AppError } from '../../lib/base/errors.ts'
 import { parseTimeOfDay } from '../../lib/base/input/values.ts'
+import { parseKey } from '../../lib/base/keys.ts'
 import { paths } from '../../lib/base/urls.ts'
-import { ALL, DEFAULTS, isThreshold, type ThresholdName } from '../../lib/incidents/thresholds.ts'
-import type { Thresholds } from '../../lib/incidents/types.ts'
+import type { Thresholds } from '../../lib/incidents/thresholds.ts'
+import { ALL, DEFAULTS, isThreshold } from '../../lib/incidents/thresholds.ts'
+import { thresholds as definitions, type ThresholdName } from '../../lib/problems/registry.ts'
 import { incidentsJson } from '../../views/incidents/incidents.ts'
 import type { ObjectProblems } from '../../views/incidents/object-problems.ts'
 import { objectPage } from '../../views/panels/incidents.ts'
@@ -33,10 +35,19 @@ export const problemsOf = (
     .find((hold) => hold.object === object && !hold.kind && !hold.repeats),
   notes: mayAct(c) ? incidents.keptNotes.on(object) : [],
   maintenance: maintenanceOf(incidents, object)?.repeats,
+  fields: fieldsOf(object),
   limits: incidents.thresholds.of(ALL),
   own: ownLimits(incidents, object),
   mayAct: mayAct(c),
 })
+
+/** Load comes first in the form. */
+const fieldsOf = (object: string): ObjectProblems['fields'] =>
+  [...new Set(['cpu', 'memory', ...names] as const)].flatMap((name) => {
+    const { unit, labels } = definitions[name]
+    const label = labels[parseKey(object).kind as keyof typeof labels]
+    return label ? { name, unit, label } : []
+  })
 
 const maintenanceOf = ({ holds }: AppContext['incidents'], object: string) =>
   holds.list().find((hold) => hold.object === object && hold.repeats)
@@ -120,7 +131,9 @@ const limitFields = () =>
   Object.fromEntries(
     names.map((name) => [
       name,
-      name.endsWith('Days') ? maybeWholeIn('days', 1, 365) : maybeWholeIn('percent', 1, 100),
+      definitions[name].unit === 'days'
+        ? maybeWholeIn('days', 1, 365)
+        : maybeWholeIn('percent', 1, 100),
     ]),
   ) as Record<ThresholdName, ReturnType<typeof maybeWhole>>
 
@@ -138,7 +151,7 @@ export const limits = route(
       const given = body[name]
       if (given === undefined) thresholds.reset(object, name)
       else {
-        const value = name.endsWith('Days') ? given : given / 100
+        const value = definitions[name].unit === 'days' ? given : given / 100
         thresholds.set({ object, name, value, madeBy: nameOf(c) })
       }
     }

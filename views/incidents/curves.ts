@@ -1,6 +1,7 @@
 /** The readings of an object as evidence of its incident. */
-import type { ProblemKind } from '../../lib/incidents/problem-kinds.ts'
+
 import type { Incident, LogEntry } from '../../lib/incidents/store.ts'
+import type { ProblemKind } from '../../lib/problems/registry.ts'
 import { type Curve, graphAssets, type Mark, type Past } from '../cluster/graphs.ts'
 
 /** `capacity`: bytes of memory of a guest or node, or of space of a storage. */

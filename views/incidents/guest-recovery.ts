@@ -1,7 +1,7 @@
 /** On the page of a guest: its restart policy, and a lock that no task holds. */
 import { html } from 'hono/html'
 import { paths } from '../../lib/base/urls.ts'
-import type { RestartPolicy } from '../../lib/incidents/restart-policies.ts'
+import type { RestartPolicy } from '../../lib/problems/history.ts'
 import { button } from '../components/button.ts'
 import { glyph } from '../components/icons.ts'
 import { shown } from '../components/safe-text.ts'

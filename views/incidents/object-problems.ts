@@ -1,11 +1,11 @@
 /** Problems of one guest, node or storage on its own page, with silence and limits for it alone. */
 import { html } from 'hono/html'
-import { parseKey } from '../../lib/base/keys.ts'
 import { paths } from '../../lib/base/urls.ts'
 import type { Hold } from '../../lib/incidents/holds.ts'
 import type { KeptNote } from '../../lib/incidents/kept-notes.ts'
 import type { Incident } from '../../lib/incidents/store.ts'
-import type { Thresholds } from '../../lib/incidents/types.ts'
+import type { Thresholds } from '../../lib/incidents/thresholds.ts'
+import type { Threshold } from '../../lib/problems/thresholds.ts'
 import { nothing } from '../cluster/loaded.ts'
 import { whenOf } from '../cluster/time-range.ts'
 import { button } from '../components/button.ts'
@@ -28,6 +28,8 @@ export type ObjectProblems = {
   notes: readonly KeptNote[]
   hold: Hold | undefined
   maintenance?: Hold['repeats']
+  /** The limits that its form has. */
+  fields: readonly Limit[]
   /** Limits for all objects, and those of its own. */
   limits: Thresholds
   own: Partial<Thresholds>
@@ -37,31 +39,11 @@ export type ObjectProblems = {
 }
 
 type Now = { now: number; timeZone: string }
-type Limit = { name: keyof Thresholds; label: string }
-
-const limitsOf: { [kind: string]: readonly Limit[] } = {
-  guest: [
-    { name: 'memory', label: 'Memory, %' },
-    { name: 'diskWarn', label: 'Disk, %' },
-    { name: 'backupDays', label: 'Age of the last backup, days' },
-  ],
-  node: [
-    { name: 'cpu', label: 'CPU, %' },
-    { name: 'memory', label: 'Memory, %' },
-    { name: 'swap', label: 'Swap, %' },
-    { name: 'ioWait', label: 'Waiting for disks, %' },
-    { name: 'certificateDays', label: 'Certificate ends within, days' },
-  ],
-  storage: [
-    { name: 'storageWarn', label: 'Used, %' },
-    { name: 'storageCrit', label: 'Nearly full, %' },
-    { name: 'fullInDays', label: 'Full within, days' },
-  ],
-}
+type Limit = { name: keyof Thresholds; label: string; unit: Threshold['unit'] }
 
 /** Whole percent or days, as in the form. */
-const inForm = (name: keyof Thresholds, value: number): string =>
-  String(name.endsWith('Days') ? value : Math.round(value * 100))
+const inForm = (unit: Limit['unit'], value: number): string =>
+  String(unit === 'days' ? value : Math.round(value * 100))
 
 export const quietHours = html`<option value="1">1 hour</option><option value="8">8 hours</option><option value="24">a day</option><option value="168">a week</option>`
 
@@ -139,19 +121,19 @@ export const speakAgainForm = (
 const untilOf = (until: number, { timeZone, now }: Now): string =>
   whenOf(until, { timeZone, now: until - now > 43_200_000 ? until + 86_400_000 : until })
 
-const limitsForm = ({ object, limits, own }: ObjectProblems): Html => {
+const limitsForm = ({ object, fields, limits, own }: ObjectProblems): Html => {
   const changed = Object.keys(own).length
   return html`<details class="limits"><summary>Limits${changed > 0 ? `, ${changed} of its own` : ''}</summary>
 <form class="stack" method="post" action="${paths.limits()}"><input type="hidden" name="object" value="${object}">
 <p class="note">From which value on something is a problem. An empty field follows the general limit.</p>
-${(limitsOf[parseKey(object).kind] ?? []).map(({ name, label }) => {
+${fields.map(({ name, label, unit }) => {
   const value = own[name]
   return field({
     id: `limit-${name}`,
     name,
-    label,
-    value: value === undefined ? '' : inForm(name, value),
-    hint: `Generally ${inForm(name, limits[name])}`,
+    label: `${label}, ${unit === 'days' ? unit : '%'}`,
+    value: value === undefined ? '' : inForm(unit, value),
+    hint: `Generally ${inForm(unit, limits[name])}`,
   })
 })}
 <div class="steps">${button({ text: 'Set' })}</div></form></details>`

@@ -2,7 +2,7 @@
 import type { Declared } from './types.ts'
 
 // biome-ignore format: one line per tool
-export const declared: Readonly<Record<string, Declared>> = {
+const all = {
   find_tools: {"rules":{"approver":"operate","destroysGuest":false,"hiddenFromViewers":"nothing","proposable":false,"exemptions":[],"tier":{"lowest":"GREEN","highest":"GREEN","reason":"reads the list of tools"},"taint":"if suspicious"}},
   cluster_status: {"rules":{"approver":"operate","destroysGuest":false,"hiddenFromViewers":"nothing","proposable":false,"exemptions":[],"tier":{"lowest":"GREEN","highest":"GREEN","reason":"reads the state of the cluster"},"taint":"if suspicious"}},
   incident_list: {"rules":{"approver":"operate","destroysGuest":false,"hiddenFromViewers":"nothing","proposable":false,"exemptions":[],"tier":{"lowest":"GREEN","highest":"GREEN","reason":"reads incidents"},"taint":"always"}},
@@ -91,4 +91,7 @@ export const declared: Readonly<Record<string, Declared>> = {
   claude_stop: {"rules":{"tier":{"lowest":"YELLOW","highest":"YELLOW","reason":"the run can be resumed"},"taint":"if suspicious","approver":"operate","destroysGuest":false,"hiddenFromViewers":"nothing","proposable":true,"exemptions":["quorum","protection"]},"words":{"action":"Stop {label}","button":"Stop","event":"end of"}},
   claude_commit: {"rules":{"tier":{"lowest":"YELLOW","highest":"YELLOW","reason":"a commit can be taken back"},"taint":"if suspicious","approver":"operate","destroysGuest":false,"hiddenFromViewers":"nothing","proposable":true,"exemptions":["quorum","protection"]},"words":{"action":"Commit the changes of {label}","button":"Commit","event":"commit of"}},
   claude_discard: {"rules":{"tier":{"lowest":"RED","highest":"RED","reason":"changes without a commit are lost"},"taint":"if suspicious","approver":"operate","destroysGuest":false,"hiddenFromViewers":"nothing","proposable":true,"exemptions":["quorum","protection"]},"words":{"action":"Discard the changes of {label}","button":"Discard for good","event":"discard of the changes of"}},
-}
+} satisfies Record<string, Declared>
+
+export type ToolName = keyof typeof all
+export const declared: Readonly<Record<string, Declared>> = all

@@ -41,6 +41,23 @@ export const probeCommand = <T>({
   },
 })
 
+type Schedule = {
+  /** As long as the news can wait, in ms. */
+  every: number
+  /** How long it may take, in ms. Default: 15 s. */
+  limit?: number
+  /** It reads a log. A runbook of the owner for what only a log tells starts only on a click. */
+  readsLog: boolean
+}
+
+/** A command that runs on each node again and again. `name`: in camel case, shown by `jarvis doctor`. */
+export type OwnProbe<T> = ProbeCommand<T> & Schedule & { name: string }
+
+export const defineProbe = <T>(probe: Definition<T> & OwnProbe<T>): OwnProbe<T> => ({
+  ...probe,
+  ...probeCommand(probe),
+})
+
 /** The part of `Ssh` that probes need. */
 export type SshAccess = {
   exec(

@@ -1,14 +1,17 @@
 /** Makes a probe of every topic. */
+import { seconds } from '../../base/clock.ts'
 import type { Health } from '../../proxmox/health.ts'
-import { runOnNode, type SshAccess } from './command.ts'
+import { type OwnProbe, runOnNode, type SshAccess } from './command.ts'
 import type { createProbeResults, ProbeResults } from './results.ts'
 import type { Probe } from './scheduler.ts'
-import { clusterTopics, commandTopics, nodeTopics, type Timing } from './topics.ts'
+import { clusterTopics, nodeTopics, sharedCommands, type Timing } from './topics.ts'
 
 export type FactProbesOptions = {
   health: Health
   /** Without it, nothing is read by commands. */
   ssh?: SshAccess | undefined
+  /** Commands beside the shared ones. */
+  ownProbes?: readonly OwnProbe<unknown>[] | undefined
   store: ReturnType<typeof createProbeResults>['store']
   results?: ProbeResults | undefined
   /** Names of the nodes that are on. */
@@ -19,7 +22,9 @@ export type FactProbesOptions = {
 const OF_PROXMOX =
   /^((?:pve|proxmox-)[\w-]+|chrony|corosync|cron|ksmtuned|lxcfs|postfix|qmeventd|spiceproxy|sshd?|systemd-(?:journald|timesyncd))(?:\.service)?$/
 
-export const factProbes = ({ health, ssh, store, results, online }: FactProbesOptions): Probe[] => {
+export const factProbes = (options: FactProbesOptions): Probe[] => {
+  const { health, ssh, ownProbes = [], store, results, online } = options
+  const commands = [...sharedCommands, ...ownProbes].sort((a, b) => a.every - b.every)
   const probe = (
     [name, { every }]: [string, Timing],
     more: Pick<Probe, 'needsApi' | 'nodes' | 'lane'>,
@@ -52,9 +57,9 @@ export const factProbes = ({ health, ssh, store, results, online }: FactProbesOp
             health.node[name](node, { timeout: timing.limit }),
           ),
     ),
-    ...(ssh ? entriesOf(commandTopics) : []).map(([name, { command, ...timing }]) =>
-      probe([name, timing], bySsh, async (node) =>
-        command.parse(await runOnNode(ssh!, node, command.script, timing.limit)),
+    ...(ssh ? commands : []).map(({ name, every, limit = seconds(15), script, parse }) =>
+      probe([name, { every, limit }], bySsh, async (node) =>
+        parse(await runOnNode(ssh!, node, script, limit)),
       ),
     ),
   ]

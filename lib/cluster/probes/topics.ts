@@ -1,22 +1,14 @@
 /**
- * Everything that probes find out about nodes and cluster, how often, and how long a read may take (ms).
+ * What shared probes find out about nodes and cluster, how often, and how long a read may take (ms).
  * The intervals are as long as the news can wait.
  */
 
 import { hours, minutes, seconds } from '../../base/clock.ts'
 import type { ClusterHealth, NodeHealth } from '../../proxmox/health.ts'
-import type { ProbeCommand } from './command.ts'
-import { dockerBlocksGuests } from './commands/bridge-filter.ts'
+import type { OwnProbe, ProbeCommand } from './command.ts'
 import { failedUnits } from './commands/failed-units.ts'
 import { journal } from './commands/journal.ts'
-import { networkMounts } from './commands/network-mounts.ts'
-import { degradedArrays } from './commands/raid.ts'
 import { samba } from './commands/samba.ts'
-import { securityUpdates } from './commands/security-updates.ts'
-import { acceptsPasswords } from './commands/ssh-passwords.ts'
-import { strayMachines } from './commands/stray-machines.ts'
-import { stuckProcesses } from './commands/stuck-processes.ts'
-import { hiddenUsbDisks } from './commands/usb-disks.ts'
 import type { UnhealthyContainers } from './containers.ts'
 import { crashEvidence } from './crash-evidence.ts'
 
@@ -46,33 +38,22 @@ export const clusterTopics: Record<keyof ClusterHealth, Timing> = {
   hasFirewall: { every: hours(1), limit: seconds(10) },
 }
 
-const run = <T>(command: ProbeCommand<T>, every: number, limit = seconds(15)) => ({
-  command,
-  every,
-  limit,
-})
-
-/** By a command over SSH, on each node. */
-export const commandTopics = {
-  stuckProcesses: run(stuckProcesses, minutes(2)),
-  failedUnits: run(failedUnits, minutes(5)),
-  journal: run(journal, minutes(5)),
-  degradedArrays: run(degradedArrays, minutes(5)),
-  networkMounts: run(networkMounts, minutes(5), seconds(30)),
-  dockerBlocksGuests: run(dockerBlocksGuests, minutes(15)),
-  strayMachines: run(strayMachines, minutes(15)),
-  hiddenUsbDisks: run(hiddenUsbDisks, minutes(15)),
-  samba: run(samba, hours(1)),
-  // Half a second of processor time.
-  securityUpdates: run(securityUpdates, hours(1), seconds(60)),
-  acceptsPasswords: run(acceptsPasswords, hours(6)),
-  crashEvidence: run(crashEvidence, hours(6)),
+/** By a command over SSH, on each node. A command that only one subject reads is in its file in lib/problems/. */
+const commandTopics = {
+  failedUnits: { ...failedUnits, every: minutes(5), readsLog: false },
+  journal: { ...journal, every: minutes(5), readsLog: true },
+  samba: { ...samba, every: hours(1), readsLog: true },
+  crashEvidence: { ...crashEvidence, every: hours(6), readsLog: false },
 }
+
+export const sharedCommands: readonly OwnProbe<unknown>[] = Object.entries(commandTopics).map(
+  ([name, probe]) => ({ name, ...probe }),
+)
 
 type Answers<T> = {
   [K in keyof T]: T[K] extends (...args: never[]) => Promise<infer V> ? V : never
 }
-type Outputs<T> = { [K in keyof T]: T[K] extends { command: ProbeCommand<infer V> } ? V : never }
+type Outputs<T> = { [K in keyof T]: T[K] extends ProbeCommand<infer V> ? V : never }
 
 export type NodeFacts = Answers<NodeHealth> & Outputs<typeof commandTopics>
 export type ClusterFacts = Answers<ClusterHealth> & { unhealthyContainers: UnhealthyContainers }

@@ -1,12 +1,14 @@
 /** Runs every probe once. Jarvis finds no problem of a kind whose probe it cannot read. */
+
 import type { Clock } from '../../base/clock.ts'
 import { toAppError } from '../../base/errors.ts'
 import { silentLog } from '../../base/log.ts'
 import { runOnNode, type SshAccess } from '../../cluster/probes/command.ts'
 import { unhealthyContainers } from '../../cluster/probes/containers.ts'
 import { sensorProbe } from '../../cluster/probes/parse-sensors.ts'
-import { commandTopics } from '../../cluster/probes/topics.ts'
+import { sharedCommands } from '../../cluster/probes/topics.ts'
 import { type ClusterConfig, tokenFor } from '../../config/cluster.ts'
+import { ownProbes } from '../../problems/registry.ts'
 import { createProxmox } from '../../proxmox/client.ts'
 import { type Finding, ok, warn } from './finding.ts'
 
@@ -20,16 +22,17 @@ export const checkCommandProbes = (
   host: string,
   { isNode, hasContainers }: { isNode: boolean; hasContainers: boolean },
 ): Promise<Finding[]> => {
-  const probes = {
-    ...(isNode && { ...commandTopics, temperatures: { command: sensorProbe({ drives: false }) } }),
-    ...(hasContainers && { unhealthyContainers: { command: unhealthyContainers } }),
-  }
+  const probes = [
+    ...(isNode ? [...sharedCommands, ...ownProbes] : []),
+    ...(isNode ? [{ name: 'temperatures', ...sensorProbe({ drives: false }) }] : []),
+    ...(hasContainers ? [{ name: 'unhealthyContainers', ...unhealthyContainers }] : []),
+  ]
   return checkAll(
     `${host} probes`,
     'over SSH',
-    Object.entries(probes).map(([topic, { command }]) => [
-      topic,
-      async () => command.parse(await runOnNode(ssh, host, command.script, LIMIT_MS)),
+    probes.map(({ name, script, parse }) => [
+      name,
+      async () => parse(await runOnNode(ssh, host, script, LIMIT_MS)),
     ]),
   )
 }

@@ -1,8 +1,8 @@
 import * as z from 'zod'
 import { days } from '../../base/clock.ts'
 import { age, count } from '../../base/format.ts'
-import { sentenceOf } from '../../incidents/problems.ts'
 import type { Incident } from '../../incidents/store.ts'
+import { sentenceOf } from '../../problems/problems.ts'
 import { defineReadOnlyTool } from '../define-tool.ts'
 import { joinLines } from '../text-table.ts'
 

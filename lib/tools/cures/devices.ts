@@ -1,7 +1,7 @@
 /** USB disks that are not recognised, and shares that do not answer. */
 import * as z from 'zod'
-import { networkMounts } from '../../cluster/probes/commands/network-mounts.ts'
-import { usbDisks } from '../../cluster/probes/commands/usb-disks.ts'
+import { usbDisks } from '../../problems/subjects/disks.ts'
+import { networkMounts } from '../../problems/subjects/network.ts'
 import { nodeInput } from '../find-target.ts'
 import { nodeCure } from './node-cure.ts'
 import { readProbe } from './reading.ts'

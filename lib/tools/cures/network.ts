@@ -1,6 +1,6 @@
 /** Network cards that hang, and bridges that Docker blocks. */
 import * as z from 'zod'
-import { dockerBlocksGuests } from '../../cluster/probes/commands/bridge-filter.ts'
+import { dockerBlocksGuests } from '../../problems/subjects/services.ts'
 import { nodeInput } from '../find-target.ts'
 import { nodeCure, type ReadOnNode } from './node-cure.ts'
 import { readMatch, readProbe } from './reading.ts'

@@ -3,7 +3,10 @@ import * as z from 'zod'
 import { age, duration, percent } from '../../base/format.ts'
 import { nameOf } from '../../base/sanitize.ts'
 import type { ProbeResults } from '../../cluster/probes/results.ts'
-import type { NodeFacts } from '../../cluster/probes/topics.ts'
+import { type Fact, factOn, topicName } from '../../problems/fact-rules.ts'
+import { degradedArrays } from '../../problems/subjects/disks.ts'
+import { securityUpdates } from '../../problems/subjects/updates.ts'
+import type { NodeTopic } from '../../problems/types.ts'
 import type { Certificate, DiskHealth, ThinPool } from '../../proxmox/health.ts'
 import { defineReadOnlyTool } from '../define-tool.ts'
 import { findNode, joinNames, nodeInput } from '../find-target.ts'
@@ -37,13 +40,14 @@ export const nodeHealth = defineReadOnlyTool({
 })
 
 const fact =
-  <K extends keyof NodeFacts>(
-    topic: K,
+  <K extends NodeTopic>(
+    reads: K,
     title: string,
-    describe: (value: NodeFacts[K], now: number) => string,
+    describe: (value: Fact<K>, now: number) => string,
   ) =>
   (probes: ProbeResults, node: string, now: number) => {
-    const probed = probes.node(topic, node)
+    const topic = topicName(reads)
+    const probed = factOn(probes, reads, node)
     if (!probed.isKnown) {
       const why = probed.failure ? 'reading it failed' : 'not read lately'
       return { topic, value: null, line: `${title}: unknown (${why})` }
@@ -86,9 +90,9 @@ const facts = [
     each((pool) => `${nameOf(pool.name)} ${nameOf(pool.health)}`),
   ),
   fact('thinPools', 'Thin pools', each(describeThinPool)),
-  fact('degradedArrays', 'Degraded RAID arrays', joinNames),
+  fact(degradedArrays, 'Degraded RAID arrays', joinNames),
   fact('updates', 'Waiting updates', String),
-  fact('securityUpdates', 'Security updates', String),
+  fact(securityUpdates, 'Security updates', String),
   fact('certificates', 'Certificates', each(describeCertificate)),
   fact('failedServices', 'Failed services of Proxmox', joinNames),
   fact('failedUnits', 'Failed units', joinNames),

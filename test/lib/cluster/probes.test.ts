@@ -7,6 +7,7 @@ import { silentLog } from '../../../lib/base/log.ts'
 import { factProbes } from '../../../lib/cluster/probes/fact-probes.ts'
 import { createProbeResults } from '../../../lib/cluster/probes/results.ts'
 import { createScheduler, type Probe } from '../../../lib/cluster/probes/scheduler.ts'
+import { ownProbes } from '../../../lib/problems/registry.ts'
 import type { Health } from '../../../lib/proxmox/health.ts'
 import { fakeClock, NOON } from '../../support/clock.ts'
 import { nodeGoes, stage } from './fake-cluster.ts'
@@ -169,6 +170,7 @@ probing('four nodes cost few requests and commands a minute beside the poll', as
     },
   }
   const probes = factProbes({
+    ownProbes,
     health: { node: count, cluster: count } as Health,
     ssh,
     store: createProbeResults(clock).store,

@@ -1,15 +1,20 @@
 /** Every probe against recordings of its real program, and against output that it must not trust. */
+
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { systemClock } from '../../../lib/base/clock.ts'
 import { END } from '../../../lib/cluster/probes/command.ts'
 import { unhealthyContainers } from '../../../lib/cluster/probes/containers.ts'
 import { sensorProbe } from '../../../lib/cluster/probes/parse-sensors.ts'
-import { commandTopics } from '../../../lib/cluster/probes/topics.ts'
+import { sharedCommands } from '../../../lib/cluster/probes/topics.ts'
+import { ownProbes } from '../../../lib/problems/registry.ts'
 import { createHealth } from '../../../lib/proxmox/health.ts'
 import { certificateProbe } from '../../../lib/tools/cures/certificates.ts'
 import { recorded } from '../../support/recordings.ts'
 
+const commandTopics = Object.fromEntries(
+  [...sharedCommands, ...ownProbes].map((command) => [command.name, { command }]),
+)
 const commands = {
   ...commandTopics,
   unhealthyContainers: { command: unhealthyContainers },

@@ -3,7 +3,7 @@ import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { startLab } from '../../../lab/lab.ts'
 import { type Ailment, ailments, setAilment } from '../../../lab/world/ailments.ts'
-import { sentenceOf } from '../../../lib/incidents/problems.ts'
+import { sentenceOf } from '../../../lib/problems/problems.ts'
 import { problemsIn } from '../../support/incidents.ts'
 import { openTestJarvis, type TestJarvis, until } from '../../support/test-jarvis.ts'
 

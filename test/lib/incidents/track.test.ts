@@ -2,9 +2,9 @@
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { minutes, seconds } from '../../../lib/base/clock.ts'
-import type { ProblemKind } from '../../../lib/incidents/problem-kinds.ts'
 import { presentProblems, type Tracked, track } from '../../../lib/incidents/track.ts'
-import type { Problem } from '../../../lib/incidents/types.ts'
+import type { Problem } from '../../../lib/problems/problems.ts'
+import type { ProblemKind } from '../../../lib/problems/registry.ts'
 
 const tracking = suite('tracking of problems')
 

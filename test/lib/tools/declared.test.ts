@@ -45,9 +45,12 @@ declared('the copy for modules that may not import the tools is up to date', () 
 import type { Declared } from './types.ts'
 
 // biome-ignore format: one line per tool
-export const declared: Readonly<Record<string, Declared>> = {
+const all = {
 ${tools.map(lineOf).join('\n')}
-}
+} satisfies Record<string, Declared>
+
+export type ToolName = keyof typeof all
+export const declared: Readonly<Record<string, Declared>> = all
 `,
   )
 })

@@ -4,7 +4,7 @@ import * as assert from 'uvu/assert'
 import { alarmMessage } from '../../../lib/alerts/incident-messages.ts'
 import { days, systemClock } from '../../../lib/base/clock.ts'
 import { createIncidentStore } from '../../../lib/incidents/store.ts'
-import type { Problem } from '../../../lib/incidents/types.ts'
+import type { Problem } from '../../../lib/problems/problems.ts'
 import { createMailHtml } from '../../../routes/alerts/mail.ts'
 import { openTestJarvis, type TestJarvis, until } from '../../support/test-jarvis.ts'
 

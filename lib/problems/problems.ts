@@ -1,0 +1,69 @@
+/**
+ * What is wrong with the cluster at a moment. The headline, the wall, `jarvis status`, answers,
+ * metrics, alerts and runbooks all draw from this list.
+ */
+import { isFresh } from '../base/clock.ts'
+import { messageOf } from '../base/errors.ts'
+import { type ProblemKind, rules } from './registry.ts'
+import type { Finding, ProblemSeverity, Rule, Scene } from './types.ts'
+
+export type Problem = Finding & {
+  /** `storage.full storage/nas`: the same as long as the problem lasts. */
+  id: string
+  kind: ProblemKind
+}
+
+export type Look = {
+  /** The most urgent first. */
+  problems: Problem[]
+  /**
+   * Whether a problem that is not in the list is over: `false` = its object cannot be judged now.
+   */
+  isOver(problem: Pick<Problem, 'kind' | 'object'>): boolean
+  /** Rules that threw, with the reason. */
+  broken: { kind: ProblemKind; why: string }[]
+}
+
+/** Pure: the same scene gives the same problems. */
+export const lookForProblems = (scene: Scene, all = rules): Look => {
+  const problems: Problem[] = []
+  const broken: Look['broken'] = []
+  const working = new Map<ProblemKind, Rule>()
+  for (const rule of all) {
+    try {
+      for (const finding of rule.find(scene)) problems.push(problemOf(rule.kind, finding))
+      working.set(rule.kind, rule)
+    } catch (error) {
+      broken.push({ kind: rule.kind, why: messageOf(error) })
+    }
+  }
+  return {
+    problems: problems.sort(byUrgency),
+    // Without the list of nodes, most rules find nothing.
+    isOver: ({ kind, object }) =>
+      (object === 'jarvis' || isFresh(scene.snapshot.parts.resources, scene.now)) &&
+      (working.get(kind)?.sees(scene, object) ?? false),
+    broken,
+  }
+}
+
+/** Mails, terminals and models get ordinary spaces between figures and units. */
+const plain = (text: string) => text.replaceAll('\u2009', ' ')
+
+const problemOf = (kind: ProblemKind, finding: Finding): Problem => ({
+  id: `${kind} ${finding.object}${finding.detail ? ` ${finding.detail}` : ''}`,
+  kind,
+  ...finding,
+  says: plain(finding.says),
+  evidence: finding.evidence.map(({ label, value }) => ({ label, value: plain(value) })),
+})
+
+const urgency: Record<ProblemSeverity, number> = { crit: 0, warn: 1, info: 2 }
+
+/** Rules are listed by importance, and sorting keeps their order within a severity. */
+export const byUrgency = (a: Pick<Problem, 'severity'>, b: Pick<Problem, 'severity'>): number =>
+  urgency[a.severity] - urgency[b.severity]
+
+/** The problem as a sentence: `303 homeassistant crashed.` */
+export const sentenceOf = ({ name, says }: Pick<Problem, 'name' | 'says'>): string =>
+  `${name} ${says}.`

@@ -1,0 +1,87 @@
+/** All subjects, and what follows from their definitions. */
+import type { OwnProbe } from '../cluster/probes/command.ts'
+import { sharedCommands } from '../cluster/probes/topics.ts'
+import type { Definition } from './define.ts'
+import { accessProblems } from './subjects/access.ts'
+import { backupProblems } from './subjects/backups.ts'
+import { cephProblems } from './subjects/ceph.ts'
+import { certificateProblems } from './subjects/certificates.ts'
+import { clusterProblems } from './subjects/cluster.ts'
+import { diskProblems } from './subjects/disks.ts'
+import { guestProblems } from './subjects/guests.ts'
+import { guestDownProblems } from './subjects/guests-down.ts'
+import { loadProblems } from './subjects/loads.ts'
+import { networkProblems } from './subjects/network.ts'
+import { nodeProblems } from './subjects/nodes.ts'
+import { ownProblems } from './subjects/own.ts'
+import { securityProblems } from './subjects/security.ts'
+import { serviceProblems } from './subjects/services.ts'
+import { storageProblems } from './subjects/storages.ts'
+import { taskProblems } from './subjects/tasks.ts'
+import { updateProblems } from './subjects/updates.ts'
+import { sharedThresholds, type Threshold } from './thresholds.ts'
+import type { Rule } from './types.ts'
+
+/** The most important first: problems of one severity are listed in this order. */
+export const subjects = [
+  clusterProblems,
+  nodeProblems,
+  loadProblems,
+  guestDownProblems,
+  guestProblems,
+  diskProblems,
+  storageProblems,
+  networkProblems,
+  serviceProblems,
+  backupProblems,
+  taskProblems,
+  accessProblems,
+  certificateProblems,
+  cephProblems,
+  updateProblems,
+  securityProblems,
+  ownProblems,
+] as const
+
+type Subject = (typeof subjects)[number]
+type KeysOf<T> = T extends unknown ? keyof T : never
+
+export type ProblemKind = KeysOf<Subject['problems']>
+export type ThresholdName = KeysOf<Subject['thresholds'] | typeof sharedThresholds>
+
+/** Every scene holds all thresholds, so it no longer matters which of them a rule reads. */
+export const problemKinds: Readonly<Record<ProblemKind, Definition>> = Object.assign(
+  {},
+  ...subjects.map(({ problems }) => problems),
+)
+
+export const kinds = Object.keys(problemKinds) as [ProblemKind, ...ProblemKind[]]
+
+export const kindInfo = (kind: ProblemKind): Definition => problemKinds[kind]
+
+export const thresholds: Readonly<Record<ThresholdName, Threshold>> = Object.assign(
+  {},
+  sharedThresholds,
+  ...subjects.map((one) => one.thresholds),
+)
+
+export const rules: readonly (Rule & { kind: ProblemKind })[] = kinds.map((kind) => ({
+  kind,
+  ...kindInfo(kind).rule,
+}))
+
+/** The probes that subjects define themselves. */
+export const ownProbes: readonly OwnProbe<unknown>[] = [
+  ...new Set(rules.flatMap(({ reads }) => (typeof reads === 'string' ? [] : reads))),
+]
+
+/** Only a log tells of it, and a guest or a login may have written the line. */
+export const isFromLog = (kind: ProblemKind): boolean => {
+  const {
+    rule: { reads },
+    isMeasured,
+  } = kindInfo(kind)
+  const probe =
+    typeof reads === 'string' ? sharedCommands.find(({ name }) => name === reads) : reads
+  return probe?.readsLog === true && !isMeasured
+}

@@ -1,0 +1,113 @@
+/** What rules share: which objects can be judged now, and how they are called. */
+import { isFresh } from '../base/clock.ts'
+import { bytes } from '../base/format.ts'
+import { keyOf, parseKey } from '../base/keys.ts'
+import { nameOf } from '../base/sanitize.ts'
+import { findGuest } from '../cluster/state/find-guest.ts'
+import type { GuestState, NodeState, StorageState, Use } from '../cluster/state/types.ts'
+import type { Upid } from '../proxmox/types.ts'
+import { reportOf, type TaskReport } from './history.ts'
+import type { Assessment, Finding, Rule, Scene } from './types.ts'
+
+export const guestKey = ({ vmid }: GuestState) => keyOf('guest', vmid)
+export const nodeKey = ({ name }: NodeState) => keyOf('node', name)
+export const storageKey = ({ id }: StorageState) => keyOf('storage', id)
+
+/** `303 homeassistant` */
+export const guestName = ({ vmid, name }: Pick<GuestState, 'vmid' | 'name'>): string =>
+  name === String(vmid) ? name : `${vmid} ${nameOf(name)}`
+
+const hasLists = ({ snapshot: { parts }, now }: Scene) =>
+  isFresh(parts.resources, now) && !parts.resources.failure
+
+/** A guest whose state is known, or that no longer exists. */
+export const seesGuest = (scene: Scene, object: string): boolean => {
+  if (!hasLists(scene)) return false
+  const guest = findGuest(scene.snapshot, Number(parseKey(object).ref))
+  return guest ? guest.condition !== 'unknown' : !scene.snapshot.parts.guests.failure
+}
+
+/** A rule about single guests; `warn` unless it says otherwise. */
+export const guestRule = <Own extends string = never>(
+  judge: (guest: GuestState, scene: Scene<Own>) => Assessment | undefined,
+): Rule<Own> => ({
+  reads: 'poll',
+  find(scene) {
+    const findings: Finding[] = []
+    for (const guest of scene.snapshot.guests) {
+      const found = !guest.template && judge(guest, scene)
+      if (found)
+        findings.push({
+          severity: 'warn',
+          object: guestKey(guest),
+          name: guestName(guest),
+          ...found,
+        })
+    }
+    return findings
+  },
+  sees: seesGuest,
+})
+
+export const hasTasks = ({ snapshot: { parts }, now }: Scene): boolean =>
+  isFresh(parts.tasks, now) && !parts.tasks.failure
+
+/** Undefined while the log is being read. Without a reader of logs, the status of the task tells. */
+export const taskReport = (scene: Scene, upid: Upid, status?: string): TaskReport | undefined => {
+  const text = status ?? scene.snapshot.tasks.find((task) => task.upid === upid)?.text
+  return scene.reportOf ? scene.reportOf(upid, text) : reportOf([text ?? ''])
+}
+
+/** An online node with current figures, or one that left the cluster. */
+export const seesNode = (scene: Scene, object: string): boolean => {
+  if (!hasLists(scene)) return false
+  const node = scene.snapshot.nodes.find((n) => n.name === parseKey(object).ref)
+  return !node || (node.reach === 'online' && !node.justBack)
+}
+
+/** The same for rules about its load, which the cluster drops when pvestatd is silent. */
+export const seesLoad = (scene: Scene, object: string): boolean => {
+  const node = scene.snapshot.nodes.find((n) => n.name === parseKey(object).ref)
+  return seesNode(scene, object) && (!node || node.memory !== undefined)
+}
+
+/** A storage that a reachable node reported, or one that no longer exists. */
+export const seesStorage = (scene: Scene, object: string): boolean => {
+  if (!hasLists(scene)) return false
+  const storage = scene.snapshot.storages.find((s) => s.id === parseKey(object).ref)
+  return storage ? storage.condition !== 'unknown' : !scene.snapshot.parts.storages.failure
+}
+
+export const onlineNodes = ({ snapshot }: Scene) =>
+  snapshot.nodes.filter((n) => n.reach === 'online')
+
+/** Guests that are no templates. */
+export const realGuests = ({ snapshot }: Scene) => snapshot.guests.filter((g) => !g.template)
+
+/** The used fraction; undefined without a total. */
+export const shareOf = (use: Use | undefined): number | undefined =>
+  use && use.total > 0 ? use.used / use.total : undefined
+
+/** Evidence such as `14.9 GiB of 31 GiB`. */
+export const usage = (label: string, { used, total }: Use) => ({
+  label,
+  value: `${bytes(used)} of ${bytes(total)}`,
+})
+
+const grouped = new WeakMap<readonly GuestState[], Map<string, GuestState[]>>()
+
+/** The guests of a node, without templates. All are grouped once per snapshot. */
+export const realGuestsOn = (scene: Scene, node: string): readonly GuestState[] => {
+  const { guests } = scene.snapshot
+  if (!grouped.has(guests)) grouped.set(guests, byNode(realGuests(scene)))
+  return grouped.get(guests)!.get(node) ?? []
+}
+
+const byNode = (guests: readonly GuestState[]) => {
+  const groups = new Map<string, GuestState[]>()
+  for (const guest of guests) {
+    if (!groups.has(guest.node)) groups.set(guest.node, [])
+    groups.get(guest.node)!.push(guest)
+  }
+  return groups
+}

@@ -1,0 +1,82 @@
+/** Nodes that are on, but do not let Jarvis in. */
+import { harmless, nameOf } from '../../base/sanitize.ts'
+import type { Failure, NodeState } from '../../cluster/state/types.ts'
+import { failure, RECHECKED, subject, twice } from '../define.ts'
+import { about, isKnownOn, list } from '../fact-rules.ts'
+import { nodeOf, type Repair } from '../repair.ts'
+import { onlineNodes, seesNode } from '../scene.ts'
+import type { Rule, Scene } from '../types.ts'
+
+const failuresOf = (
+  scene: Scene,
+  topic: 'thinPools' | 'failedUnits',
+): { node: NodeState; failure: Failure }[] =>
+  onlineNodes(scene).flatMap((node) => {
+    const { failure } = scene.probes.node(topic, node.name)
+    return failure && ACCESS.has(failure.kind) ? [{ node, failure }] : []
+  })
+
+const ACCESS: ReadonlySet<Failure['kind']> = new Set(['unreachable', 'untrusted', 'unauthorized'])
+
+/** pvedaemon has died, or pveproxy: the cluster still sees the node, but nothing can be changed on it. */
+const api: Rule = {
+  reads: 'thinPools',
+  find: (scene) =>
+    failuresOf(scene, 'thinPools')
+      .filter(({ node }) => !node.justBack && !scene.snapshot.parts.resources.failure)
+      .map(({ node, failure }) =>
+        about(node, {
+          says: 'is on, but its API does not answer',
+          evidence: [{ label: 'Reason', value: harmless(failure.text) }],
+          cause: failure.kind,
+          nextStep: 'Restart its services over SSH: systemctl restart pvedaemon pveproxy',
+        }),
+      ),
+  sees: (scene, object) => seesNode(scene, object) && isKnownOn(scene, 'thinPools', object),
+}
+
+/** One line for all nodes: usually the key or the host keys are missing everywhere. */
+const ssh: Rule = {
+  reads: 'failedUnits',
+  find(scene) {
+    const closed = failuresOf(scene, 'failedUnits')
+    const [first] = closed
+    if (!first) return []
+    return [
+      {
+        object: 'cluster',
+        name: 'Jarvis',
+        says: `cannot log in over SSH to ${list(closed.map(({ node }) => nameOf(node.name)))}`,
+        severity: 'info',
+        evidence: [{ label: 'Reason', value: harmless(first.failure.text) }],
+        nextStep: first.failure.next ?? 'Run: jarvis doctor',
+      },
+    ]
+  },
+  sees: (scene) =>
+    onlineNodes(scene).length > 0 &&
+    onlineNodes(scene).every(({ name }) => scene.probes.node('failedUnits', name).isKnown),
+}
+
+export const startApi: Repair = {
+  name: 'start-api',
+  title: 'Start its API',
+  when: 'The API of a node does not answer, but SSH does.',
+  tools: ['service_start'],
+  steps: (problem, { snapshot: { cluster, nodes } }) => {
+    // If no API answers, one is enough to see and repair the others.
+    const any = nodes.find(({ name }) => name === cluster.entry) ?? nodes[0]
+    const node = nodeOf(problem) ?? any?.name
+    if (node === undefined || problem.cause !== 'unreachable') return undefined
+    return ['pvedaemon', 'pveproxy'].map((service) => ({
+      tool: 'service_start',
+      args: { node, service },
+    }))
+  },
+  onRealNode: 'yes',
+}
+
+export const accessProblems = subject({
+  'node.api': failure('API of a node does not answer', api, RECHECKED, { repair: startApi }),
+  'node.ssh': failure('No access over SSH', ssh, twice(5)),
+})

@@ -1,0 +1,243 @@
+/** Backups and copies of guests: missing, old, failed. Templates are not counted. */
+import { days, isFresh } from '../../base/clock.ts'
+import type { Reason } from '../../base/failure-reasons.ts'
+import { age } from '../../base/format.ts'
+import { isKeyOf, keyOf, parseKey } from '../../base/keys.ts'
+import { harmless, nameOf } from '../../base/sanitize.ts'
+import { findGuest } from '../../cluster/state/find-guest.ts'
+import type { BackupState, NodeState } from '../../cluster/state/types.ts'
+import type { BackupRun } from '../../proxmox/health.ts'
+import type { Vmid } from '../../proxmox/types.ts'
+import { advice, FACT, failure, subject } from '../define.ts'
+import { about, isKnownOn } from '../fact-rules.ts'
+import { reportOf } from '../history.ts'
+import type { Repair } from '../repair.ts'
+import {
+  guestKey,
+  guestName,
+  onlineNodes,
+  realGuests,
+  seesGuest,
+  seesNode,
+  taskReport,
+} from '../scene.ts'
+import type { Finding, Rule, Scene } from '../types.ts'
+
+/** Only a complete list proves that a backup is missing. */
+const seesBackups: Rule['sees'] = ({ snapshot: { parts }, now }) =>
+  isFresh(parts.backups, now) && !parts.backups.failure
+
+/** A new guest has this long until its first backup. */
+const GRACE_MS = days(2)
+
+const find = (
+  scene: Scene,
+  judge: (backup: BackupState) => Omit<Finding, 'object' | 'name'> | undefined,
+) => {
+  if (!seesBackups(scene, '')) return []
+  const backups = new Map(scene.snapshot.backups.map((b) => [b.vmid, b]))
+  return realGuests(scene).flatMap((guest) => {
+    const backup = backups.get(guest.vmid)
+    const found = backup && judge(backup)
+    return found ? [{ object: guestKey(guest), name: guestName(guest), ...found }] : []
+  })
+}
+
+const missing: Rule = {
+  reads: 'backupLists',
+  find: (scene) =>
+    find(scene, ({ last, uncovered }) =>
+      last
+        ? undefined
+        : {
+            says: 'has never been backed up',
+            severity: 'info',
+            evidence: uncovered ? [{ label: 'Backup jobs', value: 'none includes it' }] : [],
+            nextStep: uncovered ? 'Add it to a backup job.' : 'Back it up now.',
+          },
+    ),
+  sees: seesBackups,
+}
+
+const old: Rule<'backupDays'> = {
+  reads: 'backupLists',
+  find: (scene) =>
+    find(scene, ({ vmid, last, uncovered }) => {
+      const limit = days(scene.thresholds(keyOf('guest', vmid)).backupDays)
+      // Without a job nobody expects new backups.
+      if (!last || uncovered || scene.now - last.at < Math.max(limit, GRACE_MS)) return undefined
+      return {
+        says: 'has no recent backup',
+        severity: 'warn',
+        evidence: [{ label: 'Newest', value: `${age(last.at, scene.now)} old` }],
+        nextStep: 'Look at its backup job, or back it up now.',
+      }
+    }),
+  sees: seesBackups,
+}
+
+const nameIn = ({ snapshot }: Scene, vmid: Vmid): string => {
+  const guest = findGuest(snapshot, vmid)
+  return guest ? guestName(guest) : String(vmid)
+}
+
+/** Whether the fact is known on the node of the object: a guest or a node. */
+const seesOnNodeOf =
+  (topic: 'backups' | 'replication'): Rule['sees'] =>
+  (scene, object) => {
+    if (isKeyOf('node', object)) return seesNode(scene, object) && isKnownOn(scene, topic, object)
+    const guest = findGuest(scene.snapshot, Number(parseKey(object).ref))
+    return seesGuest(scene, object) && (!guest || scene.probes.node(topic, guest.node).isKnown)
+  }
+
+/** The backups that a node remembers, and those that the poll has seen since. */
+const runsOn = ({ probes, snapshot }: Scene, node: NodeState): Run[] => {
+  const read = probes.node('backups', node.name)
+  const seen = snapshot.tasks.flatMap((t): Run | [] =>
+    t.type === 'vzdump' && t.node === node.name && t.end && t.outcome !== 'stopped'
+      ? {
+          node,
+          upid: t.upid,
+          guest: t.object === '' ? undefined : Number(t.object),
+          endedAt: t.end,
+          hasFailed: t.outcome === 'failed',
+          status: t.text,
+        }
+      : [],
+  )
+  const earlier = (read.isKnown ? read.value : []).map((run): Run => ({ ...run, node }))
+  return [...seen, ...earlier.filter(({ upid }) => !seen.some((run) => run.upid === upid))]
+}
+
+type Run = BackupRun & { node: NodeState; status?: string | undefined }
+/** `reason` undefined: it succeeded. */
+type Result = { run: Run; reason: Reason | undefined }
+
+/**
+ * The last result of each guest, and of the job on each node if that failed before it reached a guest. A
+ * job for several guests names them only in its log. Undefined while logs are being read.
+ */
+const lastResults = (scene: Scene): Map<Vmid | string, Result> | undefined => {
+  const runs = onlineNodes(scene).flatMap((node) => runsOn(scene, node))
+  const last = new Map<Vmid | string, Result>()
+  const failing = new Set<Vmid | string>()
+  const note = (key: Vmid | string, run: Run, reason?: Reason): void => {
+    if (reason?.code === 'interrupted') return
+    last.set(key, { run, reason })
+    if (reason) failing.add(key)
+    else failing.delete(key)
+  }
+  // Times are whole seconds; in the same one, a failure counts.
+  runs.sort((a, b) => a.endedAt - b.endedAt || Number(a.hasFailed) - Number(b.hasFailed))
+  for (const run of runs) {
+    const { upid, guest, node, hasFailed } = run
+    const needsLog = hasFailed || (guest === undefined && failing.size > 0)
+    const report = needsLog && upid ? taskReport(scene, upid, run.status) : reportOf([])
+    if (!report) return undefined
+    const own = hasFailed ? report.reason : undefined
+    for (const [vmid, reason] of report.guests) if (guest === undefined) note(vmid, run, reason)
+    if (guest !== undefined) note(guest, run, own && (report.guests.get(guest) ?? own))
+    else note(node.name, run, [...report.guests.values()].some(Boolean) ? undefined : own)
+  }
+  return last
+}
+
+const hasBackupSince = ({ snapshot }: Scene, vmid: Vmid, since: number): boolean =>
+  (snapshot.backups.find((backup) => backup.vmid === vmid)?.last?.at ?? 0) > since
+
+/** A later backup that works ends the problem. */
+const backupFailed: Rule = {
+  reads: 'poll',
+  find: (scene) =>
+    [...(lastResults(scene) ?? [])].flatMap(([key, { run, reason }]): Finding | [] => {
+      if (!reason) return []
+      const found = about(run.node, {
+        says: reason.code === 'unknown' ? 'failed' : `failed: ${reason.says}`,
+        since: run.endedAt,
+        evidence: run.status ? [{ label: 'Message', value: harmless(run.status) }] : [],
+        nextStep: reason.nextStep,
+        cause: reason.code,
+      })
+      if (typeof key === 'string') return { ...found, name: `The backup job on ${found.name}` }
+      if (!findGuest(scene.snapshot, key) || hasBackupSince(scene, key, run.endedAt)) return []
+      return { ...found, object: keyOf('guest', key), name: `Backup of ${nameIn(scene, key)}` }
+    }),
+  sees(scene, object) {
+    const results = seesOnNodeOf('backups')(scene, object) && lastResults(scene)
+    if (!results || isKeyOf('node', object)) return Boolean(results)
+    // A failure that has only dropped out of the list of tasks is not over.
+    const vmid = Number(parseKey(object).ref)
+    const since = scene.sinceOf?.(`backup.failed ${object}`) ?? 0
+    const endedAt = results.get(vmid)?.run.endedAt ?? 0
+    return (
+      endedAt >= since || hasBackupSince(scene, vmid, since) || !findGuest(scene.snapshot, vmid)
+    )
+  },
+}
+
+const replicationFailed: Rule = {
+  reads: 'replication',
+  find: (scene) =>
+    onlineNodes(scene).flatMap((node) => {
+      const jobs = scene.probes.node('replication', node.name)
+      return (jobs.isKnown ? jobs.value : [])
+        .filter(({ failures, isDisabled }) => failures > 0 && !isDisabled)
+        .map(({ id, guest, failures, target, reason }) =>
+          Object.assign(
+            about(node, {
+              says: `fails, so its copy gets old${reason && reason.code !== 'unknown' ? `: ${reason.says}` : ''}`,
+              // It follows from a shutdown that somebody has asked for.
+              severity: scene.snapshot.nodes.some((n) => n.name === target && n.planned)
+                ? 'info'
+                : 'warn',
+              evidence: [{ label: 'Failed tries', value: String(failures) }],
+              nextStep:
+                reason && reason.code !== 'unknown'
+                  ? reason.nextStep
+                  : `Read the log of job ${nameOf(id)} under Replication.`,
+              detail: nameOf(id),
+            }),
+            { object: keyOf('guest', guest), name: `Replication of ${nameIn(scene, guest)}` },
+          ),
+        )
+    }),
+  sees: seesOnNodeOf('replication'),
+}
+
+const retryBackup: Repair = {
+  name: 'retry-backup',
+  title: 'Back it up again',
+  when: 'The last backup of a guest failed. Runs only if a backup storage has room.',
+  tools: ['guest_backup'],
+  steps: ({ object }) =>
+    isKeyOf('guest', object)
+      ? [{ tool: 'guest_backup', args: { vmid: Number(parseKey(object).ref) } }]
+      : undefined,
+  onRealNode: 'yes, for a container',
+}
+
+const runReplication: Repair = {
+  name: 'run-replication',
+  title: 'Run the replication now',
+  when: 'A replication job has failed.',
+  tools: ['replication_run'],
+  steps: ({ object, detail }, { snapshot }) => {
+    const guest = snapshot.guests.find((g) => String(g.vmid) === parseKey(object).ref)
+    return guest && detail
+      ? [{ tool: 'replication_run', args: { node: guest.node, job: detail } }]
+      : undefined
+  },
+  onRealNode: 'no; only its check and its command',
+}
+
+export const backupProblems = subject(
+  {
+    'backup.failed': failure('Backup failed', backupFailed, FACT, { repair: retryBackup }),
+    'replication.failed': failure('Replication fails', replicationFailed, FACT, {
+      repair: runReplication,
+    }),
+    'guest.old-backup': failure('Backup too old', old, FACT),
+    'guest.no-backup': advice('Guest without a backup', missing, FACT),
+  },
+  { backupDays: { unit: 'days', usual: 8, labels: { guest: 'Age of the last backup' } } },
+)

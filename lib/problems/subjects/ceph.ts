@@ -1,0 +1,38 @@
+import { failure, subject, twice } from '../define.ts'
+import { clusterFactRule } from '../fact-rules.ts'
+import type { Finding } from '../types.ts'
+
+const ceph = { object: 'cluster', name: 'Ceph' }
+
+const states = { ok: 'HEALTH_OK', warning: 'HEALTH_WARN', error: 'HEALTH_ERR' }
+
+const health = clusterFactRule('ceph', (found): Finding[] => {
+  if (!found || found.state === 'ok') return []
+  const evidence = [
+    { label: 'State', value: states[found.state] },
+    { label: 'OSDs', value: String(found.osds) },
+  ]
+  if (found.osds === 0)
+    return [
+      {
+        ...ceph,
+        says: 'is set up, but has no disk, so it stores nothing',
+        severity: 'info',
+        evidence,
+        nextStep: 'Give it a disk (OSD) on three nodes, or remove it: pveceph purge',
+      },
+    ]
+  return [
+    {
+      ...ceph,
+      says: found.state === 'error' ? 'has errors, and data may be at risk' : 'has a warning',
+      severity: found.state === 'error' ? 'crit' : 'warn',
+      evidence,
+      nextStep: 'See what it is: ceph health detail',
+    },
+  ]
+})
+
+export const cephProblems = subject({
+  'ceph.unhealthy': failure('Ceph', health, twice(5)),
+})

@@ -1,0 +1,97 @@
+/** Certificates of the nodes. */
+import { days } from '../../base/clock.ts'
+import { count } from '../../base/format.ts'
+import { nameOf } from '../../base/sanitize.ts'
+import type { Certificate } from '../../proxmox/health.ts'
+import { FACT, failure, subject } from '../define.ts'
+import { nodeFactRule } from '../fact-rules.ts'
+import { onNode, type Repair } from '../repair.ts'
+import { nodeKey } from '../scene.ts'
+import type { Rule } from '../types.ts'
+
+/** Proxmox renews its own certificates 14 days before their end, and those of ACME 30 days before. */
+const OWN_LATE_DAYS = 12
+const ACME_LATE_DAYS = 28
+const CRIT_DAYS = 3
+
+const limitOf = ({ file, isAcme }: Certificate, certificateDays: number): number =>
+  isAcme ? ACME_LATE_DAYS : file === 'pve-ssl.pem' ? OWN_LATE_DAYS : certificateDays
+
+const renewalOf = ({ file, isAcme }: Certificate): string =>
+  isAcme
+    ? 'See why, with: pvenode acme cert renew'
+    : file === 'pve-ssl.pem'
+      ? 'Renew it: pvecm updatecerts --force, then systemctl restart pveproxy'
+      : 'Upload a new one under System > Certificates.'
+
+const certificate: Rule<'certificateDays'> = nodeFactRule('certificates', (all, node, scene) =>
+  all.flatMap((one) => {
+    const left = Math.floor((one.expiresAt - scene.now) / days(1))
+    if (left >= limitOf(one, scene.thresholds(nodeKey(node)).certificateDays)) return []
+    const when =
+      left < 0 ? 'has expired' : left === 0 ? 'ends today' : `ends in ${count(left, 'day')}`
+    return {
+      says: one.isAcme
+        ? `cannot renew its certificate, which ${when}`
+        : `has a certificate that ${when}`,
+      severity: left < CRIT_DAYS ? ('crit' as const) : ('warn' as const),
+      evidence: [{ label: 'File', value: nameOf(one.file) }],
+      nextStep: renewalOf(one),
+      detail: nameOf(one.file),
+      ...(one.isAcme && { cause: 'acme' }),
+    }
+  }),
+)
+
+const key = nodeFactRule('journal', ({ unreadableKey }) =>
+  unreadableKey === undefined
+    ? []
+    : [
+        {
+          says: 'cannot read the key of its certificate, so its web page and API do not start',
+          severity: 'crit',
+          evidence: [{ label: 'File', value: unreadableKey }],
+          nextStep:
+            unreadableKey === 'pveproxy-ssl.key'
+              ? 'It must be in PEM format and without a password. Back to the certificate of the cluster: pvenode cert delete 1'
+              : 'Make a new one: rm /etc/pve/local/pve-ssl.key, then pvecm updatecerts --force, then systemctl restart pveproxy',
+        },
+      ],
+)
+
+const replaceKey: Repair = {
+  name: 'replace-certificate',
+  title: 'Make a new certificate',
+  when: 'A node cannot read the key of its certificate.',
+  tools: ['certificate_restore'],
+  steps: (problem) => {
+    const isUploaded = problem.evidence.some(({ value }) => value === 'pveproxy-ssl.key')
+    const broken = isUploaded ? 'uploaded' : 'cluster'
+    return onNode('certificate_restore', () => ({ broken }))(problem)
+  },
+  onRealNode: 'yes',
+}
+
+const renewCertificate: Repair = {
+  name: 'renew-certificate',
+  title: 'Renew its certificate',
+  when: 'A certificate ends soon, and was not renewed in time.',
+  tools: ['certificate_renew', 'certificate_restore'],
+  steps: (problem) => {
+    if (problem.cause === 'acme') return onNode('certificate_renew')(problem)
+    return problem.detail === 'pve-ssl.pem' ? onNode('certificate_restore')(problem) : undefined
+  },
+  onRealNode: 'in part: `certificate_restore`',
+}
+
+export const certificateProblems = subject(
+  {
+    'certificate.key': failure('Key of the certificate not readable', key, FACT, {
+      repair: replaceKey,
+    }),
+    'certificate.expiring': failure('Certificate ends', certificate, FACT, {
+      repair: renewCertificate,
+    }),
+  },
+  { certificateDays: { unit: 'days', usual: 14, labels: { node: 'Certificate ends within' } } },
+)

@@ -1,0 +1,158 @@
+/** The cluster as a whole: whether it answers, and its quorum. */
+
+import { isFresh, minutes, seconds } from '../../base/clock.ts'
+import { keyOf } from '../../base/keys.ts'
+import { harmless, nameOf } from '../../base/sanitize.ts'
+import type { ClusterState } from '../../cluster/state/types.ts'
+import { advice, failure, lasting, STATE, subject } from '../define.ts'
+import type { Rule } from '../types.ts'
+import { startApi } from './access.ts'
+
+const named = ({ name }: ClusterState) => (name ? `Cluster ${nameOf(name)}` : 'The cluster')
+
+/** Stale data: nothing else can be judged then. */
+const unreachable: Rule = {
+  reads: 'poll',
+  find({ snapshot: { parts, cluster, nodes }, now }) {
+    const { resources } = parts
+    if (isFresh(resources, now) || (resources.at === undefined && !resources.failure)) return []
+    if (nodes.length > 0 && nodes.every(({ planned }) => planned)) return []
+    const { failure } = resources
+    // One slow answer after the start of Jarvis is no outage.
+    const isFirstTry = resources.at === undefined && failure?.kind === 'unreachable'
+    if (isFirstTry && now - failure.since < resources.limit) return []
+    const isRefused = failure?.kind === 'unauthorized' || failure?.kind === 'forbidden'
+    return [
+      {
+        object: 'cluster',
+        name: named(cluster),
+        says: isRefused ? 'refuses the token of Jarvis' : 'does not answer',
+        severity: 'crit',
+        evidence: failure ? [{ label: 'Reason', value: harmless(failure.text) }] : [],
+        nextStep: failure?.next ?? 'Run: jarvis doctor',
+        cause: failure?.kind,
+      },
+    ]
+  },
+  sees: ({ snapshot: { parts }, now }) => isFresh(parts.resources, now),
+}
+
+const parts = {
+  status: 'the members of the cluster',
+  guests: 'all guests',
+  storages: 'all storages',
+  storage: 'the state of the storages',
+  tasks: 'all tasks',
+  backups: 'the backups',
+  temperatures: 'temperatures, logs and services of the nodes',
+} as const
+
+/** A node that boots or is busy misses a reading or two. */
+const STORAGES_SILENT_MS = minutes(2)
+
+/** What the tokens or the SSH key of Jarvis do not open. */
+const hidden: Rule = {
+  reads: 'poll',
+  find: ({ snapshot: { parts: read, nodes }, now, sinceOf }) =>
+    Object.entries(parts).flatMap(([part, what]) => {
+      const { failure, at } = read[part as keyof typeof parts]
+      // If the cluster does not answer, this is reported once.
+      if (!failure || read.resources.failure) return []
+      if (failure.kind === 'unreachable') {
+        const isKnown = nodes.some(({ name }) => sinceOf?.(`node.api ${keyOf('node', name)}`))
+        if (part !== 'storage' || isKnown || now - failure.since < STORAGES_SILENT_MS) return []
+      }
+      // One line for all that needs SSH; nodes that refuse it are reported as such.
+      if (part === 'temperatures' && failure.kind !== 'forbidden') return []
+      return {
+        object: 'cluster',
+        name: 'Jarvis',
+        says: `cannot read ${what}`,
+        // What never worked is a matter of the set-up, not a fault.
+        severity:
+          at === undefined || failure.kind === 'forbidden' ? ('info' as const) : ('warn' as const),
+        evidence: [{ label: 'Reason', value: harmless(failure.text) }],
+        nextStep: failure.next,
+        detail: part,
+      }
+    }),
+  sees: ({ snapshot: { parts: read }, now }) =>
+    isFresh(read.resources, now) && !read.resources.failure,
+}
+
+const quorumUnknown: Rule = {
+  reads: 'poll',
+  find({ snapshot: { cluster, parts: read, nodes }, now }) {
+    if (cluster.quorate !== undefined || nodes.length === 0 || !isFresh(read.resources, now))
+      return []
+    return [
+      {
+        object: 'cluster',
+        name: named(cluster),
+        says: 'answers, but its quorum is not known',
+        severity: 'warn',
+        evidence: [],
+        nextStep: 'Run: jarvis doctor',
+      },
+    ]
+  },
+  sees: ({ snapshot: { cluster } }) => cluster.quorate !== undefined,
+}
+
+const seesQuorum: Rule['sees'] = ({ snapshot: { parts, cluster }, now }) =>
+  isFresh(parts.status, now) && cluster.quorate !== undefined
+
+const quorumLost: Rule = {
+  reads: 'poll',
+  find({ snapshot: { cluster } }) {
+    if (cluster.quorate !== false) return []
+    return [
+      {
+        object: 'cluster',
+        name: named(cluster),
+        says: 'has lost its quorum: nothing can be changed',
+        severity: 'crit',
+        evidence: votesOf(cluster),
+        nextStep: 'Bring more nodes back. Running guests keep running.',
+      },
+    ]
+  },
+  sees: seesQuorum,
+}
+
+/** One more lost vote would stop every change. */
+const quorumThin: Rule = {
+  reads: 'poll',
+  find({ snapshot: { cluster, nodes } }) {
+    const { quorate, votes } = cluster
+    if (!quorate || !votes || votes.online === votes.total || votes.online > votes.needed) return []
+    const offline = nodes.filter(({ reach }) => reach === 'offline')
+    const isIntended = offline.length > 0 && offline.every(({ planned }) => planned)
+    return [
+      {
+        object: 'cluster',
+        name: named(cluster),
+        says: 'loses its quorum if one more node fails',
+        severity: isIntended ? 'info' : 'warn',
+        evidence: votesOf(cluster),
+        nextStep: 'Restart no node until the missing one is back.',
+      },
+    ]
+  },
+  sees: seesQuorum,
+}
+
+const votesOf = ({ votes }: ClusterState) =>
+  votes
+    ? [{ label: 'Votes', value: `${votes.online} of ${votes.total}, ${votes.needed} needed` }]
+    : []
+
+export const clusterProblems = subject({
+  'cluster.unreachable': failure('Cluster does not answer', unreachable, STATE, {
+    repair: startApi,
+  }),
+  'quorum.lost': failure('Quorum lost', quorumLost, STATE),
+  'quorum.thin': advice('Quorum at risk', quorumThin, STATE),
+  'quorum.unknown': failure('Quorum unknown', quorumUnknown, lasting(seconds(20))),
+  'cluster.hidden': failure('Jarvis cannot see everything', hidden, lasting(seconds(20))),
+})

@@ -1,0 +1,189 @@
+/** Disks and the pools on them. */
+
+import { minutes } from '../../base/clock.ts'
+import { percent } from '../../base/format.ts'
+import { nameOf } from '../../base/sanitize.ts'
+import {
+  defineProbe,
+  matches,
+  type OwnProbe,
+  plainName,
+  probeCommand,
+  unreadable,
+} from '../../cluster/probes/command.ts'
+import { advice, FACT, failure, subject, twice } from '../define.ts'
+import { nodeFactRule } from '../fact-rules.ts'
+import { onNode, type Repair } from '../repair.ts'
+import { nodeKey } from '../scene.ts'
+import type { Assessment, Scene } from '../types.ts'
+
+/**
+ * Arrays of mdadm that lack a disk (`[2/1] [U_]`), are broken or inactive (md_seq_show in
+ * drivers/md/md.c). Without the driver there is no file, and no array.
+ */
+export const degradedArrays = defineProbe<string[]>({
+  name: 'degradedArrays',
+  every: minutes(5),
+  readsLog: false,
+  program: 'mdstat',
+  script: '[ ! -e /proc/mdstat ] || cat /proc/mdstat',
+  lines: /^(?:Personalities :|md[\w.-]+ : (?:active|inactive|broken)\b|unused devices:|\s)/,
+  parse(output) {
+    if (output !== '' && !/^Personalities :.*^unused devices:/ms.test(output))
+      throw unreadable('mdstat')
+    return [...output.matchAll(/^(md[\w.-]+) : (\w+).*\n(.*)/gm)]
+      .filter(([, , state, details = '']) =>
+        state === 'active' ? /\[U*_[U_]*\]/.test(details) : !CONTAINER.test(details),
+      )
+      .map(([, name = '']) => name)
+  },
+})
+
+/** The container of a firmware RAID is always inactive; the arrays in it are listed by themselves. */
+const CONTAINER = /super external:(?:imsm|ddf)\b/
+
+/**
+ * The USB disks that are plugged in: interfaces of class 08 (mass storage). A hidden one has no block
+ * device below it. Those that are passed through to a guest belong to the driver usbfs.
+ */
+export const usbDisks = probeCommand<{ port: string; isHidden: boolean }[]>({
+  program: '/sys/bus/usb',
+  lines: /^(?:devices|drivers\/usbfs)\/\S+$/,
+  script: `cd /sys/bus/usb || exit 0
+grep -lx 08 devices/*/bInterfaceClass
+ls -d devices/*/host*/target*/*/block/* drivers/usbfs/*:*
+exit 0`,
+  parse(output) {
+    const seen = new Set([
+      ...matches(output, /^devices\/([^/]+)\/host.*\/block\//gm),
+      ...matches(output, /^drivers\/usbfs\/(\S+)$/gm),
+    ])
+    return matches(output, /^devices\/([^/]+)\/bInterfaceClass$/gm).map((name) => ({
+      port: plainName(name.split(':')[0]!),
+      isHidden: !seen.has(name),
+    }))
+  },
+})
+
+/** The ports of USB disks that have no device. */
+export const hiddenUsbDisks: OwnProbe<string[]> = {
+  name: 'hiddenUsbDisks',
+  every: minutes(15),
+  readsLog: false,
+  script: usbDisks.script,
+  parse: (output) =>
+    usbDisks.parse(output).flatMap(({ port, isHidden }) => (isHidden ? [port] : [])),
+}
+
+const COPY_AND_REPLACE = 'Check that its data is backed up, then replace the disk.'
+
+const failing = nodeFactRule('disks', (disks) =>
+  disks
+    .filter((disk) => disk.state === 'failing')
+    .map(({ name }) => ({
+      says: `has a disk that is about to fail (${nameOf(name)})`,
+      severity: 'crit',
+      evidence: [{ label: 'SMART', value: 'failed' }],
+      nextStep: COPY_AND_REPLACE,
+      detail: nameOf(name),
+    })),
+)
+
+/** Fraction of life from which on a new disk should be ordered. */
+const WORN = 0.1
+
+const worn = nodeFactRule('disks', (disks) =>
+  disks
+    .filter(({ state, lifeLeft = 1 }) => state !== 'failing' && lifeLeft <= WORN)
+    .map(({ name, lifeLeft }) => ({
+      says: `has an SSD that is nearly worn out (${nameOf(name)})`,
+      evidence: [{ label: 'Life left', value: percent(lifeLeft) }],
+      nextStep: 'Plan to replace it.',
+      detail: nameOf(name),
+    })),
+)
+
+const broken = nodeFactRule('journal', ({ brokenDisks }) =>
+  brokenDisks.map((name) => ({
+    says: `could not read or write a disk in the last hour (${name})`,
+    severity: 'crit',
+    evidence: [{ label: 'Log of the kernel', value: `Read or write error on ${name}` }],
+    nextStep: `Check its cable. ${COPY_AND_REPLACE}`,
+    detail: name,
+  })),
+)
+
+const hiddenUsb = nodeFactRule(hiddenUsbDisks, (ports) =>
+  ports.map((port) => ({
+    says: `does not recognise a USB disk (port ${port})`,
+    evidence: [{ label: 'Plugged in at', value: port }],
+    nextStep: 'Plug it into another port, best with its own power supply.',
+    detail: port,
+  })),
+)
+
+const degraded = (name: string, state: string, command: string): Assessment => ({
+  says: `has a disk pool that is not complete (${name})`,
+  severity: 'crit',
+  evidence: [{ label: 'State', value: state }],
+  nextStep: `See which disk is missing, and replace it: ${command}`,
+  detail: name,
+})
+
+const zfs = nodeFactRule('zfsPools', (pools) =>
+  pools
+    .filter(({ health }) => health !== 'ONLINE')
+    .map(({ name, health }) =>
+      degraded(nameOf(name), nameOf(health), `zpool status ${nameOf(name)}`),
+    ),
+)
+
+const raid = nodeFactRule(degradedArrays, (arrays) =>
+  arrays.map((name) => degraded(name, 'degraded', `mdadm --detail /dev/${name}`)),
+)
+
+/** Data is judged with its storage; a full pool of metadata stops every guest, and no storage shows it. */
+const thinPoolFull = nodeFactRule('thinPools', (pools, node, scene) =>
+  pools.flatMap(({ name, data, metadata }) => {
+    const { storageWarn, storageCrit } = scene.thresholds(nodeKey(node))
+    const share = Math.max(metadata, isStorage(scene, name) ? 0 : data)
+    if (share < storageWarn) return []
+    return {
+      says: `has a thin pool that is ${percent(share)} full (${nameOf(name)})`,
+      severity: share >= storageCrit ? 'crit' : 'warn',
+      evidence: [
+        { label: 'Data', value: percent(data) },
+        { label: 'Metadata', value: percent(metadata) },
+      ],
+      nextStep:
+        metadata === share
+          ? `Make its metadata larger: lvextend --poolmetadatasize +1G ${nameOf(name)}`
+          : 'Delete disks that are no longer needed.',
+      detail: nameOf(name),
+    } as const
+  }),
+)
+
+const isStorage = ({ probes }: Scene, pool: string): boolean => {
+  const configs = probes.cluster('storageConfigs')
+  return configs.isKnown && configs.value.some((s) => s.thinPool === pool && !s.disabled)
+}
+
+const resetUsb: Repair = {
+  name: 'reset-usb',
+  title: 'Plug it in again by software',
+  when: 'A USB disk has no device.',
+  tools: ['usb_reset'],
+  steps: onNode('usb_reset', (port) => ({ port })),
+  onRealNode: 'no; its commands on an emulated disk',
+}
+
+export const diskProblems = subject({
+  'disk.failing': failure('Disk about to fail', failing, FACT),
+  'disk.errors': failure('Disk with errors', broken, FACT),
+  'pool.degraded': failure('ZFS pool not complete', zfs, FACT),
+  'raid.degraded': failure('RAID not complete', raid, FACT),
+  'pool.full': advice('Thin pool full', thinPoolFull, FACT),
+  'disk.worn': advice('SSD worn out', worn, FACT),
+  'disk.hidden': failure('USB disk not recognised', hiddenUsb, twice(15), { repair: resetUsb }),
+})

@@ -1,0 +1,211 @@
+/** Guests that should run and do not. */
+
+import { minutes } from '../../base/clock.ts'
+import type { Reason } from '../../base/failure-reasons.ts'
+import { parseKey } from '../../base/keys.ts'
+import { nameOf } from '../../base/sanitize.ts'
+import { findGuest } from '../../cluster/state/find-guest.ts'
+import type { GuestState } from '../../cluster/state/types.ts'
+import { FACT, failure, STATE, subject } from '../define.ts'
+import { DEFAULT_POLICY, type GuestEnd, isCrash } from '../history.ts'
+import { type Repair, type RepairScene, vmidOf } from '../repair.ts'
+import { guestKey, guestName, guestRule, seesGuest, taskReport } from '../scene.ts'
+import type { Assessment, Finding, Rule, Scene } from '../types.ts'
+
+/** HA was told to keep it off, or has an incident of its own. */
+const LEFT_TO_HA = new Set(['stopped', 'disabled', 'request_stop', 'error', 'fence', 'recovery'])
+
+/** How the guest ended, if it is off and nothing shows that this is intended. */
+export const unwantedEnd = (guest: GuestState, scene: Scene): GuestEnd | undefined => {
+  const end = guest.condition === 'stopped' ? scene.ends.get(guest.vmid) : undefined
+  if (!end || end.by !== undefined || (!end.shouldRun && !isCrash(end.sign))) return undefined
+  if (guest.lock === 'suspended' || LEFT_TO_HA.has(guest.ha ?? '')) return undefined
+  return end.sign !== 'inside' || scene.restartPolicy?.(guest.vmid) === 'always' ? end : undefined
+}
+
+const LOOP = 3
+const LEAVE_OFF = 'Leave it off until you know why. Read its log on the node.'
+
+type Words = Pick<Assessment, 'says' | 'nextStep' | 'evidence'>
+
+const causeIs = (value: string) => [{ label: 'Cause', value }]
+
+const wordsFor = ({ node }: GuestState, { sign, since }: GuestEnd, { probes }: Scene): Words => {
+  const evidence = probes.node('crashEvidence', node)
+  const hasEvidence = evidence.isKnown && evidence.value === 'on'
+  const result = [{ label: 'Result', value: sign ?? '' }]
+  switch (sign) {
+    case 'oom-kill':
+      return {
+        says: 'ran out of memory and crashed',
+        evidence: result,
+        nextStep: 'Start it again.',
+      }
+    case 'killed':
+      return { says: 'crashed', evidence: result, nextStep: 'Start it again.' }
+    case 'node-oom':
+      return {
+        says: `was killed because its node ${nameOf(node)} ran out of memory`,
+        evidence: causeIs('the kernel of the node had no memory left'),
+        nextStep: 'Give the guests of the node less memory, or migrate one. Then start it again.',
+      }
+    case 'inside':
+      return {
+        says: 'was shut down from inside, but should always run',
+        evidence: [{ label: 'Restart policy', value: 'always' }],
+        nextStep: 'Start it, or change its restart policy.',
+      }
+    case 'node-restart':
+      return {
+        says: `has been down since its node ${nameOf(node)} restarted`,
+        evidence: causeIs('nothing started it at boot'),
+        nextStep: 'Start it, and check "Start at boot" in its options.',
+      }
+    default:
+      return {
+        says: since === 0 ? 'should run but is down, cause unknown' : 'stopped, cause unknown',
+        evidence: causeIs('Jarvis found no task, crash or shutdown that explains it'),
+        nextStep: `Start it, or say that it is meant to be off.${hasEvidence ? '' : ` To tell crashes from shutdowns, switch crash evidence on: see the page of ${nameOf(node)}; it needs SSH.`}`,
+      }
+  }
+}
+
+const failedStartWords = (
+  guest: GuestState,
+  end: GuestEnd,
+  reason: Reason,
+  scene: Scene,
+): Words => {
+  const boot = scene.boots?.get(guest.node)
+  const isAtBoot =
+    boot?.noticedAt !== undefined && end.at <= (boot.readyAt ?? scene.now) && !end.sign
+  // Proxmox writes into a container before it starts it, and says only that the hook failed.
+  const isFull = reason.code === 'pre-start' && scene.sinceOf?.(`guest.disk ${guestKey(guest)}`)
+  const what = isCrash(end.sign)
+    ? 'crashed and does not start again'
+    : `did not start${isAtBoot ? ' at boot' : ''}`
+  const why = isFull ? 'its root disk is full' : reason.says
+  return {
+    says: `${what}: ${why}`,
+    evidence: [{ label: 'Reason', value: why }],
+    nextStep: isFull ? 'Make its disk larger, then start it.' : reason.nextStep,
+  }
+}
+
+/** Whether what made a start fail has gone; undefined if it is nothing that goes by itself. */
+const isObstacleGone = (
+  guest: GuestState,
+  end: GuestEnd,
+  reason: Reason,
+  scene: Scene,
+): boolean | undefined => {
+  const { storages, cluster, tasks, parts } = scene.snapshot
+  if (reason.code === 'no-quorum') return cluster.quorate === true
+  if (reason.code === 'locked') return !guest.lock
+  if (reason.code !== 'storage-offline') return undefined
+  const storage = storages.find((s) => s.storage === reason.subject && s.nodes.includes(guest.node))
+  const failedAt = tasks.find(({ upid }) => upid === end.failedStart)?.end ?? end.at
+  return storage?.condition === 'available' && (parts.storage.at ?? 0) > failedAt + 1000
+}
+
+const mayRestart = (guest: GuestState, end: GuestEnd, scene: Scene, reason?: Reason): boolean => {
+  const policy = scene.restartPolicy?.(guest.vmid) ?? DEFAULT_POLICY
+  if (policy === 'no' || !end.shouldRun) return false
+  const isGone = reason && isObstacleGone(guest, end, reason, scene)
+  return isGone ?? (isCrash(end.sign) || policy !== 'on-failure')
+}
+
+/** Undefined while the end is being explained. */
+const assess = (guest: GuestState, end: GuestEnd, scene: Scene): Finding | undefined => {
+  const reason = end.failedStart && taskReport(scene, end.failedStart)?.reason
+  if (end.isPending || (end.failedStart && !reason)) return undefined
+  return {
+    object: guestKey(guest),
+    name: guestName(guest),
+    since: end.at,
+    severity: end.shouldRun ? 'crit' : 'warn',
+    cause: end.sign,
+    mayRepair: mayRestart(guest, end, scene, reason || undefined),
+    ...(reason ? failedStartWords(guest, end, reason, scene) : wordsFor(guest, end, scene)),
+    ...((scene.crashes.get(guest.vmid) ?? 0) >= LOOP && { nextStep: LEAVE_OFF }),
+  }
+}
+
+type DownKind = 'guest.crashed' | 'guest.stopped'
+
+/** One outage is one incident, also if its cause is learnt later. */
+const kindOf = (guest: GuestState, { sign }: GuestEnd, { sinceOf }: Scene): DownKind =>
+  (['guest.crashed', 'guest.stopped'] as const).find((kind) =>
+    sinceOf?.(`${kind} ${guestKey(guest)}`),
+  ) ?? (isCrash(sign) ? 'guest.crashed' : 'guest.stopped')
+
+const downRule = (kind: DownKind): Rule => ({
+  reads: 'poll',
+  find: (scene) =>
+    [...scene.ends.keys()].flatMap((vmid) => {
+      const guest = findGuest(scene.snapshot, vmid)
+      const end = guest && !guest.template && unwantedEnd(guest, scene)
+      return (end && kindOf(guest, end, scene) === kind && assess(guest, end, scene)) || []
+    }),
+  sees(scene, object) {
+    const guest = findGuest(scene.snapshot, Number(parseKey(object).ref))
+    return seesGuest(scene, object) && !(guest && unwantedEnd(guest, scene))
+  },
+})
+
+const crashLoop = guestRule((guest, { crashes }) => {
+  const times = crashes.get(guest.vmid) ?? 0
+  if (times < LOOP) return undefined
+  return {
+    says: `stops again and again: ${times} times in the last hour`,
+    severity: 'crit',
+    evidence: [{ label: 'Stopped by', value: 'no task of Proxmox' }],
+    nextStep: LEAVE_OFF,
+  }
+})
+
+export const raiseMemory: Repair = {
+  name: 'raise-memory',
+  title: 'Give it more memory',
+  when: 'A guest has hardly any memory left, or runs out of it again and again.',
+  tools: ['guest_memory_raise', 'guest_start'],
+  steps: (problem, { problems, snapshot }) => {
+    // A virtual machine has no limit to reach: its node kills it, and more memory makes that worse.
+    const ranOut =
+      snapshot.guests.find((g) => g.vmid === vmidOf(problem))?.kind === 'lxc' &&
+      problems.some((p) => p.object === problem.object && p.cause === 'oom-kill')
+    if (problem.kind === 'guest.crash-loop' && !ranOut) return undefined
+    const args = { vmid: vmidOf(problem) }
+    const raise = { tool: 'guest_memory_raise', args } as const
+    return ranOut ? [raise, { tool: 'guest_start', args }] : [raise]
+  },
+  onRealNode: 'yes, for a container',
+}
+
+/** The object stops again and again: another start would only hide the reason. */
+const isLooping = ({ object }: Finding, { problems }: RepairScene): boolean =>
+  problems.some((p) => p.kind === 'guest.crash-loop' && p.object === object)
+
+const startGuest: Repair = {
+  name: 'start-guest',
+  title: 'Start it again',
+  when: 'A guest that should run is down. By default only a known crash is restarted; see its restart policy.',
+  tools: ['guest_start'],
+  // `crit`: it should run.
+  steps: (problem, scene) =>
+    problem.severity === 'crit' && !isLooping(problem, scene)
+      ? [{ tool: 'guest_start', args: { vmid: vmidOf(problem) } }]
+      : undefined,
+  overWithinMs: minutes(1),
+  onRealNode: 'yes',
+}
+
+export const guestDownProblems = subject({
+  'guest.crash-loop': failure('Guest stops again and again', crashLoop, FACT, {
+    repair: raiseMemory,
+  }),
+  'guest.crashed': failure('Guest crashed', downRule('guest.crashed'), STATE, {
+    repair: startGuest,
+  }),
+  'guest.stopped': failure('Guest down', downRule('guest.stopped'), STATE, { repair: startGuest }),
+})

@@ -1,0 +1,224 @@
+/** Guests: frozen, locked, out of disk or memory. */
+
+import { minutes, seconds } from '../../base/clock.ts'
+import { percent } from '../../base/format.ts'
+import { parseKey } from '../../base/keys.ts'
+import { nameOf } from '../../base/sanitize.ts'
+import { defineProbe, matches } from '../../cluster/probes/command.ts'
+import { findGuest } from '../../cluster/state/find-guest.ts'
+import { hasStaleLock } from '../../cluster/state/locks.ts'
+import type { GuestState } from '../../cluster/state/types.ts'
+import { advice, failure, LOAD, lasting, STATE, subject, twice } from '../define.ts'
+import { nodeFactRule } from '../fact-rules.ts'
+import { type Repair, vmidOf } from '../repair.ts'
+import {
+  guestKey,
+  guestName,
+  guestRule,
+  hasTasks,
+  realGuests,
+  seesGuest,
+  shareOf,
+} from '../scene.ts'
+import type { Rule, Scene } from '../types.ts'
+import { raiseMemory, unwantedEnd } from './guests-down.ts'
+
+/**
+ * Virtual machines that run on the node without a configuration there, so that Proxmox does not show them.
+ * A machine that is arriving by migration looks the same for a moment. Proxmox, too, knows its machines
+ * by the pid file in their arguments.
+ */
+export const strayMachines = defineProbe<number[]>({
+  name: 'strayMachines',
+  every: minutes(15),
+  readsLog: false,
+  program: 'ps',
+  lines: /^(?:qemu-server\/\d+\.pid|[\w.~-]+)$/,
+  script: `command -v ps >/dev/null || exit 3
+ps -eww -o args= | grep -E '^[^ ]*(kvm|qemu-system-[^ ]+) ' | grep -oE 'qemu-server/[0-9]+[.]pid'
+ls /etc/pve/qemu-server/`,
+  parse(output) {
+    const known = new Set(matches(output, /^(\d+)\.conf$/gm))
+    return matches(output, /^qemu-server\/(\d+)/gm)
+      .filter((vmid) => !known.has(vmid))
+      .map(Number)
+  },
+})
+
+/** QEMU freezes a machine that cannot write; it runs on once there is room. */
+const ioError = guestRule(({ word }) =>
+  word !== 'io-error'
+    ? undefined
+    : {
+        says: 'is frozen, because it cannot write to its disk',
+        severity: 'crit',
+        evidence: [{ label: 'State', value: word }],
+        nextStep: 'Make room on its storage, then resume it.',
+      },
+)
+
+const PANICS = new Set(['guest-panicked', 'internal-error'])
+
+const panicked = guestRule(({ word }) =>
+  PANICS.has(word)
+    ? {
+        says: word === 'guest-panicked' ? 'has a kernel panic' : 'was halted by an error of QEMU',
+        severity: 'crit',
+        evidence: [{ label: 'State', value: word }],
+        nextStep: 'Reset it.',
+      }
+    : undefined,
+)
+
+const haError = guestRule(({ ha }) =>
+  ha === 'error' || ha === 'fence' || ha === 'recovery'
+    ? {
+        says: ha === 'error' ? 'was given up by HA' : 'is being recovered by HA',
+        severity: ha === 'error' ? 'crit' : 'warn',
+        evidence: [{ label: 'HA state', value: ha }],
+        nextStep: ha === 'error' ? 'Disable it in HA, mend it, then enable it again.' : undefined,
+      }
+    : undefined,
+)
+
+const locked: Rule = {
+  ...guestRule((guest, scene) =>
+    hasTasks(scene) && guest.condition !== 'unknown' && hasStaleLock(guest, scene.snapshot.tasks)
+      ? {
+          says: `is locked (${nameOf(guest.lock)}) although no task works on it`,
+          evidence: [{ label: 'Lock', value: nameOf(guest.lock) }],
+          nextStep: 'Unlock it, if its job is dead.',
+        }
+      : undefined,
+  ),
+  sees: (scene, object) => seesGuest(scene, object) && hasTasks(scene),
+}
+
+/** A guest that is off gives no reading. `isOver`: whether its problem ends with it all the same. */
+const whileMeasured = (rule: Rule, isOver: (guest: GuestState, scene: Scene) => boolean): Rule => ({
+  ...rule,
+  sees(scene, object) {
+    const guest = findGuest(scene.snapshot, Number(parseKey(object).ref))
+    return seesGuest(scene, object) && (!guest || isOver(guest, scene))
+  },
+})
+
+const disk = guestRule((guest, { thresholds }) => {
+  const share = shareOf(guest.disk)
+  const { diskWarn, diskCrit } = thresholds(guestKey(guest))
+  if (guest.condition !== 'running' || share === undefined || share < diskWarn) return undefined
+  return {
+    says: `has a disk that is ${percent(share)} full`,
+    severity: share >= diskCrit ? 'crit' : 'warn',
+    evidence: [{ label: 'Disk', value: percent(share) }],
+    nextStep: 'Delete files in it, or make its disk larger.',
+  }
+})
+
+const memory = guestRule((guest, { thresholds }) => {
+  const share = shareOf(guest.memory)
+  // The host sees the memory of a virtual machine as full once it was touched.
+  if (guest.kind === 'qemu' || guest.condition !== 'running' || guest.lock) return undefined
+  if (share === undefined || share < thresholds(guestKey(guest)).memory) return undefined
+  return {
+    says: 'has hardly any memory left',
+    evidence: [{ label: 'Memory', value: percent(share) }],
+    nextStep: 'Give it more memory, or look at what uses it.',
+  }
+})
+
+/** Its configuration file was left in the folder of a node that was removed from the cluster. */
+const homeless: Rule = {
+  reads: 'poll',
+  find: (scene) => {
+    const { parts, nodes } = scene.snapshot
+    if (parts.status.failure || nodes.length === 0) return []
+    const names = new Set(nodes.map((n) => n.name))
+    return realGuests(scene)
+      .filter(({ node, condition }) => !names.has(node) && condition === 'unknown')
+      .map((guest) => ({
+        object: guestKey(guest),
+        name: guestName(guest),
+        says: `belongs to ${nameOf(guest.node)}, which is no longer in the cluster`,
+        severity: 'warn',
+        evidence: [{ label: 'Node', value: nameOf(guest.node) }],
+        nextStep: `Move its file to a node that exists: /etc/pve/nodes/${nameOf(guest.node)}/${guest.kind === 'lxc' ? 'lxc' : 'qemu-server'}/${guest.vmid}.conf`,
+      }))
+  },
+  sees: ({ snapshot: { parts } }) => !parts.status.failure && !parts.guests.failure,
+}
+
+const stray = nodeFactRule(strayMachines, (vmids) =>
+  vmids.map((vmid) => ({
+    says: `runs a virtual machine that Proxmox does not know (${vmid})`,
+    evidence: [{ label: 'Missing', value: `/etc/pve/qemu-server/${vmid}.conf` }],
+    nextStep: `Restore its configuration from a backup, or end it: kill $(cat /run/qemu-server/${vmid}.pid)`,
+    detail: String(vmid),
+  })),
+)
+
+const resumeGuest: Repair = {
+  name: 'resume-guest',
+  title: 'Resume it',
+  when: 'A virtual machine is frozen because it could not write, and its storage has room again.',
+  tools: ['guest_resume'],
+  steps: (problem) => [{ tool: 'guest_resume', args: { vmid: vmidOf(problem) } }],
+  overWithinMs: minutes(1),
+  onRealNode: 'yes',
+}
+
+const resetGuest: Repair = {
+  name: 'reset-guest',
+  title: 'Reset it',
+  when: 'A virtual machine has a kernel panic.',
+  tools: ['guest_reset'],
+  steps: (problem) => [{ tool: 'guest_reset', args: { vmid: vmidOf(problem) } }],
+  overWithinMs: minutes(1),
+  onRealNode: 'yes',
+}
+
+const growDisk: Repair = {
+  name: 'grow-disk',
+  title: 'Make its disk larger',
+  when: 'The disk of a container is full.',
+  tools: ['guest_disk_grow'],
+  steps: (problem, { snapshot }) => {
+    const vmid = vmidOf(problem)
+    const isContainer = snapshot.guests.find((g) => g.vmid === vmid)?.kind === 'lxc'
+    return isContainer ? [{ tool: 'guest_disk_grow', args: { vmid } }] : undefined
+  },
+  onRealNode: 'yes',
+}
+
+const unlockGuest: Repair = {
+  name: 'unlock-guest',
+  title: 'Unlock it',
+  when: 'A guest is locked, although no task or process works on it.',
+  tools: ['guest_unlock'],
+  steps: (problem) => [{ tool: 'guest_unlock', args: { vmid: vmidOf(problem) } }],
+  overWithinMs: minutes(2),
+  onRealNode: 'yes',
+}
+
+export const guestProblems = subject({
+  'guest.io-error': failure('Guest frozen on an I/O error', ioError, STATE, {
+    repair: resumeGuest,
+  }),
+  'guest.panicked': failure('Guest panicked', panicked, STATE, { repair: resetGuest }),
+  'guest.ha-error': failure('HA gave up on a guest', haError, STATE),
+  'guest.disk': advice(
+    'Guest disk full',
+    whileMeasured(disk, (guest) => guest.condition === 'running' && guest.disk !== undefined),
+    lasting(minutes(2), minutes(5)),
+    { repair: growDisk },
+  ),
+  'guest.locked': failure('Guest locked', locked, lasting(seconds(30)), { repair: unlockGuest }),
+  'guest.memory': advice(
+    'Guest memory full',
+    whileMeasured(memory, (guest, scene) => !guest.lock && !unwantedEnd(guest, scene)),
+    LOAD,
+    { repair: raiseMemory },
+  ),
+  'guest.orphaned': failure('Guest without a node', homeless, lasting(minutes(5))),
+  'guest.stray': failure('Machine without a configuration', stray, twice(15)),
+})

@@ -1,0 +1,139 @@
+/** Nodes that have too much to do: memory, swap, processor, disks, log. */
+import { bytes, count, percent } from '../../base/format.ts'
+import { advice, FACT, failure, LOAD, subject } from '../define.ts'
+import { judgeNodes, nodeFactRule } from '../fact-rules.ts'
+import { onNode, type Repair } from '../repair.ts'
+import { nodeKey, seesLoad, seesNode, shareOf, usage } from '../scene.ts'
+import type { Rule } from '../types.ts'
+
+/** Rates come with the network traffic of a node. */
+const seesRates: Rule['sees'] = (scene, object) => {
+  const node = scene.snapshot.nodes.find((n) => nodeKey(n) === object)
+  return seesNode(scene, object) && (!node || node.net !== undefined)
+}
+
+/** ZFS gives its cache back down to this part of the memory (man 4 zfs, zfs_arc_min). */
+const LEAST_CACHE = 1 / 32
+
+const memory: Rule = {
+  reads: 'poll',
+  find: (scene) =>
+    judgeNodes(scene, (node, { memory: limit }) => {
+      if (!node.memory) return undefined
+      const { used, total } = node.memory
+      const cache = node.zfsCache ?? 0
+      const shrinkable = Math.max(0, cache - total * LEAST_CACHE)
+      if ((used - shrinkable) / total < limit) return undefined
+      return {
+        says: 'has hardly any memory left',
+        evidence: [
+          usage('Memory', node.memory),
+          ...(cache > 0 ? [{ label: 'ZFS cache (ARC)', value: bytes(cache) }] : []),
+        ],
+        nextStep: `Give its guests less memory, or migrate one.${cache > 0 ? ' The limits of the ZFS cache are zfs_arc_min and zfs_arc_max in /etc/modprobe.d/zfs.conf.' : ''}`,
+      }
+    }),
+  sees: seesLoad,
+}
+
+const cpu: Rule<'cpu'> = {
+  reads: 'poll',
+  find: (scene) =>
+    judgeNodes(scene, (node, { cpu: limit }) =>
+      (node.cpu ?? 0) < limit
+        ? undefined
+        : {
+            says: 'has had no free processor time for a while',
+            evidence: [{ label: 'Processor', value: percent(node.cpu) }],
+          },
+    ),
+  sees: seesLoad,
+}
+
+const swap: Rule<'swap'> = {
+  reads: 'rates',
+  find: (scene) =>
+    judgeNodes(scene, (node, { swap: limit }) => {
+      const share = shareOf(node.swap)
+      if (share === undefined || share < limit) return undefined
+      return {
+        says: 'has used up its swap, so everything on it gets slow',
+        evidence: [usage('Swap', node.swap!)],
+        nextStep: 'Give its guests less memory, or move one to another node.',
+      }
+    }),
+  sees: seesRates,
+}
+
+const ioWait: Rule<'ioWait'> = {
+  reads: 'rates',
+  find: (scene) =>
+    judgeNodes(scene, (node, { ioWait: limit }) =>
+      (node.ioWait ?? 0) < limit
+        ? undefined
+        : {
+            says: 'waits for its disks most of the time',
+            evidence: [{ label: 'Waiting', value: percent(node.ioWait) }],
+            nextStep: 'See which guest writes so much, or whether a disk is failing.',
+          },
+    ),
+  sees: seesRates,
+}
+
+/** A log that takes this part of the root disk is worth a word. */
+const LARGE_LOG = 0.1
+
+const largeLog = nodeFactRule('journal', ({ size }, { root }) =>
+  root && size > root.total * LARGE_LOG
+    ? [
+        {
+          says: `keeps a log of ${bytes(size)} on its root disk`,
+          severity: 'info',
+          evidence: [{ label: 'Root disk', value: bytes(root.total) }],
+          nextStep: 'Make it smaller: journalctl --vacuum-size=500M',
+        },
+      ]
+    : [],
+)
+
+const log: Rule = {
+  ...largeLog,
+  sees: (scene, object) => largeLog.sees(scene, object) && seesLoad(scene, object),
+}
+
+const outOfMemory = nodeFactRule('journal', ({ outOfMemory: killed }) =>
+  killed === 0
+    ? []
+    : [
+        {
+          says: `ran out of memory and ended ${count(killed, 'process', 'processes')} in the last hour`,
+          evidence: [{ label: 'Log of the kernel', value: 'Out of memory' }],
+          nextStep: 'Give its guests less memory, or move one to another node.',
+        },
+      ],
+)
+
+const trimLog: Repair = {
+  name: 'trim-log',
+  title: 'Trim its log',
+  when: 'The log of a node is too large.',
+  tools: ['journal_trim'],
+  steps: onNode('journal_trim'),
+  onRealNode: 'yes',
+}
+
+export const loadProblems = subject(
+  {
+    'node.memory': advice('Memory full', memory, LOAD),
+    'node.out-of-memory': failure('Node ran out of memory', outOfMemory, FACT),
+    'node.swap': advice('Swap full', swap, LOAD),
+    'node.io-wait': advice('Disks too slow', ioWait, LOAD),
+    'node.cpu': advice('Processor busy', cpu, LOAD),
+    'node.log': advice('Log too large', log, FACT, { repair: trimLog, isMeasured: true }),
+  },
+  {
+    cpu: { unit: 'percent', usual: 0.95, labels: { node: 'CPU' } },
+    swap: { unit: 'percent', usual: 0.8, labels: { node: 'Swap' } },
+    ioWait: { unit: 'percent', usual: 0.4, labels: { node: 'Waiting for disks' } },
+  },
+)

@@ -1,0 +1,117 @@
+/** Network cards, and shares of other machines. */
+
+import { minutes, seconds } from '../../base/clock.ts'
+import { defineProbe, plainName } from '../../cluster/probes/command.ts'
+import type { NodeState } from '../../cluster/state/types.ts'
+import { FACT, failure, subject, twice } from '../define.ts'
+import { nodeFactRule } from '../fact-rules.ts'
+import { nodeOf, onNode, type Repair } from '../repair.ts'
+
+export type NetworkMount = {
+  state: 'ok' | 'stale' | 'hangs'
+  /** Address or name of the server. */
+  server: string
+  path: string
+}
+
+/** Where mounts are listed; spaces in paths are written as `\040`. */
+const LIST = '/proc/mounts'
+
+/**
+ * Asks each NFS and SMB share for its state. A share whose server is gone answers never, so each gets
+ * three seconds; NFS lets go of a process that is killed.
+ */
+export const networkMounts = defineProbe<NetworkMount[]>({
+  name: 'networkMounts',
+  every: minutes(5),
+  limit: seconds(30),
+  readsLog: false,
+  program: 'stat',
+  lines: /^(?:ok|stale|hangs) \S+ \S+$/,
+  script: `while read -r from at type rest; do
+  case $type in nfs|nfs4|cifs) ;; *) continue ;; esac
+  timeout -s KILL 3 stat -f "$(printf %b "$at")" >/dev/null 2>&1
+  case $? in 0) state=ok ;; 124|137) state=hangs ;; 1) state=stale ;; *) exit 3 ;; esac
+  printf "%s %s %s\\n" "$state" "$from" "$at"
+done <${LIST}`,
+  parse: (output) =>
+    [...output.matchAll(/^(ok|stale|hangs) (\S+) (\S+)$/gm)].map(
+      ([, state, from = '', at = '']) => ({
+        state: state as NetworkMount['state'],
+        server: plainName(serverIn(from)),
+        path: plainName(at),
+      }),
+    ),
+})
+
+/** `nas:/export/tank`, `[fd00::2]:/tank`, `//nas/share`. */
+const serverIn = (from: string) =>
+  /^\/\/([^/]+)/.exec(from)?.[1] ?? /^\[([^\]]+)\]/.exec(from)?.[1] ?? from.split(':')[0]!
+
+const hungCard = nodeFactRule('journal', ({ hungCards }) =>
+  hungCards.map((card) => ({
+    says: `has a network card that hangs again and again (${card})`,
+    severity: 'crit',
+    evidence: [{ label: 'Log of the kernel', value: 'Detected Hardware Unit Hang' }],
+    nextStep: `Switch its offloading off: ethtool -K ${card} tso off gso off. If that helps, add it to /etc/network/interfaces.`,
+    detail: card,
+  })),
+)
+
+/** The node itself, by any of its names. */
+const isSelf = (server: string, { name, aliases, address }: NodeState): boolean =>
+  /^127\.|^localhost$|^__1$/.test(server) ||
+  [name, ...aliases, address].some((own) => own?.toLowerCase() === server.toLowerCase())
+
+const share = nodeFactRule(networkMounts, (mounts, node) =>
+  mounts
+    .filter(({ state }) => state !== 'ok')
+    .map(({ server, path, state }) => ({
+      says: isSelf(server, node)
+        ? `mounts a folder of its own over the network, and it does not answer (${path})`
+        : `cannot reach a share of ${server} (${path})`,
+      severity: 'crit',
+      evidence: [
+        { label: 'State', value: state === 'hangs' ? 'does not answer' : 'refuses' },
+        { label: 'Server', value: server },
+      ],
+      nextStep: isSelf(server, node)
+        ? `Use the folder itself instead of the share: umount -l ${path}`
+        : `Check whether ${server} is on and still has the share.`,
+      detail: path,
+      ...(isSelf(server, node) && { cause: 'own-folder' }),
+    })),
+)
+
+const CARD_CURES = ['offload_off', 'link_reset'] as const
+
+const relieveCard: Repair = {
+  name: 'relieve-network-card',
+  title: 'Relieve its network card',
+  when: 'A network card hangs, and its own counter says so too. Resets its link if it still sends nothing.',
+  tools: CARD_CURES,
+  steps: (problem) => {
+    const args = { node: nodeOf(problem), card: problem.detail }
+    return args.node === undefined ? undefined : CARD_CURES.map((tool) => ({ tool, args }))
+  },
+  onRealNode: 'no; `offload_off` on an emulated card',
+}
+
+const releaseShare: Repair = {
+  name: 'release-share',
+  title: 'Release the share',
+  when: 'A node mounts a folder of its own over the network, and it does not answer.',
+  tools: ['share_release'],
+  steps: (problem) =>
+    problem.cause === 'own-folder'
+      ? onNode('share_release', (path) => ({ path }))(problem)
+      : undefined,
+  onRealNode: 'yes',
+}
+
+export const networkProblems = subject({
+  'network.hangs': failure('Network card hangs', hungCard, FACT, { repair: relieveCard }),
+  'share.silent': failure('Network share does not answer', share, twice(5), {
+    repair: releaseShare,
+  }),
+})

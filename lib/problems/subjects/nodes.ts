@@ -1,0 +1,287 @@
+/** Nodes: reachability, root disk, temperature and maintenance. */
+import { hours, isFresh, minutes, seconds } from '../../base/clock.ts'
+import { count, dateTime, percent } from '../../base/format.ts'
+import { keyOf, parseKey } from '../../base/keys.ts'
+import { nameOf } from '../../base/sanitize.ts'
+import type { GuestState, NodeState, Sensor } from '../../cluster/state/types.ts'
+import { advice, FACT, failure, lasting, ONE_OFF, STATE, subject } from '../define.ts'
+import { about, judgeNodes, nodeFactRule } from '../fact-rules.ts'
+import { nodeOf, onNode, type Repair } from '../repair.ts'
+import {
+  guestName,
+  nodeKey,
+  onlineNodes,
+  realGuestsOn,
+  seesLoad,
+  seesNode,
+  shareOf,
+  usage,
+} from '../scene.ts'
+import type { Evidence, Rule, Scene } from '../types.ts'
+import { unwantedEnd } from './guests-down.ts'
+
+const titleOf = (node: NodeState) => ({ object: nodeKey(node), name: nameOf(node.name) })
+
+/** A lost node is one problem: its guests are not judged until it is back. */
+const lost: Rule = {
+  reads: 'poll',
+  find: (scene) =>
+    scene.snapshot.nodes
+      .filter((n) => n.reach === 'offline' && !n.planned)
+      .map((node) => ({
+        ...titleOf(node),
+        since: node.since,
+        says: `is lost${guestsOn(scene, node)}`,
+        severity: 'crit',
+        evidence: waitingGuests(scene, node),
+        nextStep: 'Wake it, or look at its power and network.',
+      })),
+  sees: ({ snapshot: { parts }, now }) => isFresh(parts.status, now) && !parts.status.failure,
+}
+
+/** Nobody is alerted, unless the restart takes too long: then the node is lost. */
+const asked: Rule = {
+  reads: 'poll',
+  find: ({ snapshot: { nodes } }) =>
+    nodes
+      .filter((n) => n.planned)
+      .map((node) => ({
+        ...titleOf(node),
+        since: node.since,
+        says: node.plannedBy
+          ? `was shut down by ${nameOf(node.plannedBy)}`
+          : `${node.planned === 'reboot' ? 'is restarting' : 'is shut down'}, as requested`,
+        severity: 'info',
+        evidence: [],
+      })),
+  sees: lost.sees,
+}
+
+const RESTART_SHOWN_MS = hours(1)
+/** How long it waits for its guests to be explained, so that one message can name them. */
+const GUESTS_MS = minutes(1)
+
+const restarted: Rule = {
+  reads: 'poll',
+  find: (scene) =>
+    scene.snapshot.nodes.flatMap((node) => {
+      const { at = 0, readyAt, wasShutDown } = scene.boots?.get(node.name) ?? {}
+      if (wasShutDown !== false || !readyAt || scene.now - readyAt > RESTART_SHOWN_MS) return []
+      const guests = realGuestsOn(scene, node.name)
+      const isPending = guests.some(({ vmid }) => scene.ends.get(vmid)?.isPending)
+      if (isPending && scene.now - readyAt < GUESTS_MS) return []
+      const down = guests.filter((guest) => unwantedEnd(guest, scene)?.isPending === false)
+      const time = dateTime(at, scene.timeZone ?? 'UTC').slice(0, 16)
+      return about(node, {
+        since: at,
+        says: `restarted without being shut down${down.length > 0 ? `, and ${count(down.length, 'guest')} stayed off` : ''}`,
+        evidence: [{ label: 'Booted', value: time }, ...named('Still off', down)],
+        nextStep: 'Check its power supply, and the end of its last journal: journalctl -b -1 -e',
+        detail: String(readyAt),
+      })
+    }),
+  sees: () => true,
+}
+
+/** The cluster sees the node, but no new figures come from it: pvestatd has stopped or hangs. */
+const silent: Rule = {
+  reads: 'poll',
+  find: (scene) =>
+    isFresh(scene.snapshot.parts.resources, scene.now)
+      ? scene.snapshot.nodes
+          .filter((node) => isSilent(node) && !isBooting(scene, node))
+          .map((node) => ({
+            ...titleOf(node),
+            says: 'is in the cluster, but sends no readings',
+            severity: 'warn',
+            evidence: [],
+            nextStep: 'Restart pvestatd on it.',
+          }))
+      : [],
+  sees: seesNode,
+}
+
+/** Five minutes after the last report, the cluster drops the load values of a node. */
+const isSilent = ({ reach, permitted, cpu, memory, isSilent }: NodeState): boolean =>
+  isSilent ||
+  reach === 'unknown' ||
+  (reach === 'online' && permitted && !memory && cpu === undefined)
+
+/** From the API of a node to its first report: 10 s measured on PVE 9.2.11, more on slow disks. */
+const FIRST_REPORT_MS = minutes(1)
+
+const isBooting = ({ now }: Scene, { since, isSilent }: NodeState): boolean =>
+  !isSilent && now - since < FIRST_REPORT_MS
+
+const MOST_NAMED = 12
+
+const named = (label: string, guests: readonly GuestState[]): Evidence[] => {
+  const names = guests.map(guestName)
+  if (names.length === 0) return []
+  const more = names.length > MOST_NAMED ? ` and ${names.length - MOST_NAMED} more` : ''
+  return [{ label, value: names.slice(0, MOST_NAMED).join(', ') + more }]
+}
+
+/** The node may run on without its network, so only HA, which fences it, starts its guests elsewhere. */
+const waitingGuests = (scene: Scene, node: NodeState) =>
+  named(
+    'Guests that wait for it',
+    realGuestsOn(scene, node.name).filter((g) => !g.ha),
+  )
+
+const guestsOn = (scene: Scene, node: NodeState) => {
+  const n = realGuestsOn(scene, node.name).length
+  return n > 0 ? `, with ${count(n, 'guest')}` : ''
+}
+
+/** Worth knowing before it is a problem: a root disk also holds logs, kernels and templates. */
+const DISK_INFO = 0.7
+
+const disk: Rule = {
+  reads: 'poll',
+  find: (scene) =>
+    judgeNodes(scene, (node, { diskWarn, diskCrit }) => {
+      const share = shareOf(node.root)
+      if (share === undefined || share < Math.min(DISK_INFO, diskWarn)) return undefined
+      return {
+        says: `has a root disk that is ${percent(share)} full`,
+        severity: share >= diskCrit ? 'crit' : share >= diskWarn ? 'warn' : 'info',
+        evidence: [usage('Root disk', node.root!)],
+        nextStep: 'Delete old kernels, logs or backups on it.',
+      }
+    }),
+  sees: seesLoad,
+}
+
+/** Each sensor is compared with its own limits: a warm processor can hide a hot disk. */
+const hot: Rule = {
+  reads: 'temperatures',
+  find: (scene) =>
+    judgeNodes(scene, ({ temperatures }) => {
+      const worst = mostOverLimit(temperatures?.sensors ?? [])
+      if (!worst) return undefined
+      const { name, celsius, warn, crit } = worst
+      return {
+        says: `is too hot: ${nameOf(name)} at ${Math.round(celsius)}\u2009°C`,
+        severity: celsius >= crit ? 'crit' : 'warn',
+        evidence: [
+          { label: nameOf(name), value: `${Math.round(celsius)}\u2009°C, limit ${warn}\u2009°C` },
+        ],
+        nextStep: 'Check its fans and the air around it.',
+      }
+    }),
+  sees(scene, object) {
+    const node = scene.snapshot.nodes.find((n) => nodeKey(n) === object)
+    const isRead = !node || (node.temperatures !== undefined && !node.temperatures.failure)
+    return (
+      seesNode(scene, object) && isRead && isFresh(scene.snapshot.parts.temperatures, scene.now)
+    )
+  },
+}
+
+const mostOverLimit = (sensors: readonly Sensor[]): Sensor | undefined =>
+  sensors
+    .filter((s) => s.celsius >= s.warn && !s.isUnjudged)
+    .sort((a, b) => b.celsius - b.warn - (a.celsius - a.warn))[0]
+
+/** HA keeps guests away from the node until the mode ends. */
+const maintenance: Rule = {
+  reads: 'maintenance',
+  find(scene) {
+    const found = scene.probes.cluster('maintenance')
+    return onlineNodes(scene)
+      .filter(({ name }) => found.isKnown && found.value.includes(name))
+      .map((node) =>
+        about(node, {
+          says: 'is in maintenance mode, so HA keeps guests away from it',
+          severity: 'info',
+          evidence: [],
+          nextStep: `When you are done: ha-manager crm-command node-maintenance disable ${nameOf(node.name)}`,
+        }),
+      )
+  },
+  sees: (scene, object) => seesNode(scene, object) && scene.probes.cluster('maintenance').isKnown,
+}
+
+const noEvidence = nodeFactRule('crashEvidence', (state) =>
+  state === 'on'
+    ? []
+    : [
+        {
+          says: 'does not log whether a guest crashed or was shut down from inside',
+          severity: 'info',
+          evidence: [{ label: 'Crash evidence', value: state }],
+          nextStep:
+            'Switch crash evidence on, so that crashed guests are restarted: two small files on the node.',
+        },
+      ],
+)
+
+const wakeNode: Repair = {
+  name: 'wake-node',
+  title: 'Wake it',
+  when: 'A node is lost. Its guests are started elsewhere only by HA.',
+  tools: ['wake_node'],
+  steps: (problem, { snapshot, macOf }) => {
+    const node = snapshot.nodes.find((n) => n.name === nodeOf(problem))
+    return node && (node.mac ?? macOf?.(node.name))
+      ? [{ tool: 'wake_node', args: { node: node.name } }]
+      : undefined
+  },
+  overWithinMs: minutes(5),
+  onRealNode: 'no',
+}
+
+const startGuests: Repair = {
+  name: 'start-guests',
+  title: 'Start these guests',
+  when: 'A node restarted unexpectedly, and guests that ran before stayed off.',
+  tools: ['guest_start'],
+  steps: ({ object }, { snapshot, problemsOf }) => {
+    const down = snapshot.guests.filter(
+      ({ node, vmid }) =>
+        node === parseKey(object).ref &&
+        problemsOf?.(keyOf('guest', vmid)).some(({ cause }) => cause === 'node-restart'),
+    )
+    return down.length > 0
+      ? down.map(({ vmid }) => ({ tool: 'guest_start', args: { vmid } }))
+      : undefined
+  },
+  needsClick: true,
+  onRealNode: 'no; only its incident',
+}
+
+const restartStatistics: Repair = {
+  name: 'restart-pvestatd',
+  title: 'Restart its statistics service',
+  when: 'A node is in the cluster, but sends no readings.',
+  tools: ['service_restart'],
+  // A restart, because systemd calls one that hangs active.
+  steps: onNode('service_restart', () => ({ service: 'pvestatd' })),
+  overWithinMs: minutes(2),
+  onRealNode: 'yes',
+}
+
+export const addCrashEvidence: Repair = {
+  name: 'crash-evidence',
+  title: 'Switch crash evidence on',
+  when: 'A node logs the same for a crash and a shutdown. Starts by itself only with repairs.crashEvidence.',
+  tools: ['crash_evidence'],
+  steps: ({ object }) => [{ tool: 'crash_evidence', args: { node: parseKey(object).ref } }],
+  onRealNode: 'yes',
+}
+
+export const nodeProblems = subject({
+  'node.lost': failure('Node lost', lost, STATE, { repair: wakeNode }),
+  'node.down': advice('Node down as requested', asked, FACT),
+  'node.restarted': failure('Node restarted unexpectedly', restarted, ONE_OFF, {
+    repair: startGuests,
+  }),
+  'node.silent': failure('Node sends no readings', silent, lasting(seconds(10)), {
+    repair: restartStatistics,
+  }),
+  'node.disk': advice('Root disk full', disk, lasting(0, minutes(2))),
+  'node.hot': failure('Too hot', hot, lasting(minutes(1), minutes(5))),
+  'node.maintenance': advice('Node in maintenance', maintenance, FACT),
+  'node.no-evidence': advice('Crash evidence off', noEvidence, FACT, { repair: addCrashEvidence }),
+})

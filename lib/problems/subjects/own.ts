@@ -1,0 +1,45 @@
+/** Jarvis itself. */
+import { harmless } from '../../base/sanitize.ts'
+import { FACT, failure, subject } from '../define.ts'
+import type { Rule } from '../types.ts'
+
+const failing: Rule = {
+  reads: 'poll',
+  find: ({ own }) =>
+    own.map(({ part, text }) => ({
+      object: 'jarvis',
+      name: 'Jarvis',
+      says: says[part],
+      severity: part === 'disk' || part === 'audit' ? ('crit' as const) : ('warn' as const),
+      evidence: [{ label: 'Reason', value: harmless(text) }],
+      nextStep: nextSteps[part],
+      detail: part,
+    })),
+  sees: () => true,
+}
+
+const says = {
+  disk: 'cannot save anything',
+  audit: 'found a changed entry in the audit log',
+  memory: 'is running out of memory',
+  mail: 'cannot send alerts',
+  model: 'cannot reach a language model',
+  rule: 'cannot check everything',
+  backup: 'cannot write its nightly backup',
+  heartbeat: 'cannot send its heartbeat',
+}
+
+const nextSteps = {
+  disk: 'Make room on the disk with its data folder.',
+  audit: 'Compare the audit log with a backup.',
+  memory: 'Give it more memory, or restart it.',
+  mail: 'Send a test message in Settings, Alerts.',
+  model: 'Check the address and the key of the model.',
+  rule: 'This is a bug in Jarvis. Please report it.',
+  backup: 'Make room, or correct backups.folder in jarvis.yaml. It is tried every hour.',
+  heartbeat: 'Check the monitor, and heartbeat-url in Settings, Secrets.',
+}
+
+export const ownProblems = subject({
+  'jarvis.failing': failure('Jarvis does not work as it should', failing, FACT),
+})

@@ -1,0 +1,261 @@
+/** What runs on the nodes beside guests: services, Docker, clocks. */
+
+import { minutes } from '../../base/clock.ts'
+import { duration } from '../../base/format.ts'
+import { keyOf, parseKey } from '../../base/keys.ts'
+import { nameOf } from '../../base/sanitize.ts'
+import { defineProbe, plainName, unreadable } from '../../cluster/probes/command.ts'
+import { FACT, failure, lasting, RECHECKED, subject } from '../define.ts'
+import { about, isKnownOn, nodeFactRule } from '../fact-rules.ts'
+import { onNode, type Repair } from '../repair.ts'
+import { onlineNodes, realGuestsOn, seesNode } from '../scene.ts'
+import type { Rule, Scene } from '../types.ts'
+
+/**
+ * Whether Docker on the node drops the traffic of guests: it sets the policy of forwarded packets to DROP,
+ * and the kernel applies the same rules to bridged packets (bridge-nf-call-iptables). A rule that accepts
+ * traffic of a bridge (`vmbr0`) or between its ports (`physdev`) lets them through.
+ */
+export const dockerBlocksGuests = defineProbe<boolean>({
+  name: 'dockerBlocksGuests',
+  every: minutes(15),
+  readsLog: false,
+  program: 'iptables',
+  lines: /^(?:\d+$|-[PNA] )/,
+  script: `pgrep -x dockerd >/dev/null || exit $(($? - 1))
+cat /proc/sys/net/bridge/bridge-nf-call-iptables || exit 0
+iptables -w 2 -S FORWARD || exit 3
+iptables -w 2 -S DOCKER-USER || true`,
+  parse(output) {
+    if (output === '') return false
+    const [, filters, policy] = /^([01])\n-P FORWARD (ACCEPT|DROP)\n/.exec(output) ?? []
+    if (!policy) throw unreadable('iptables')
+    const isOpened = /^-A (?:FORWARD|DOCKER-USER) .*(?:vmbr|physdev).*-j ACCEPT$/m.test(output)
+    return filters === '1' && policy === 'DROP' && !isOpened
+  },
+})
+
+/** Names that are passed on. A process of a container can call itself anything. */
+const KNOWN = new Set(['nfsd', 'smbd', 'kvm', 'rsync', 'tar', 'txg_sync', 'pvestatd', 'vgs', 'lvs'])
+
+/**
+ * Processes in state D (uninterruptible) that did not get on within 5 s, by name; strangers count as
+ * `other`. A process that works with a disk is in this state as well, but switches all the time.
+ */
+export const stuckProcesses = defineProbe<Record<string, number>>({
+  name: 'stuckProcesses',
+  every: minutes(2),
+  readsLog: false,
+  program: '/proc',
+  lines: /^(?:==$|\/proc\/\d+\/status:\w+:)/,
+  script: `waiting() {
+  grep -lsE '^State:\\s+D' /proc/[0-9]*/status | xargs -r grep -HsE '^(Name|voluntary_ctxt_switches):'
+}
+waiting
+echo ==
+sleep 5
+waiting
+exit 0`,
+  parse(output) {
+    const [before, after] = output.split(/^==\n/m).map(processesIn)
+    if (!before || !after) throw unreadable('/proc')
+    const counts: Record<string, number> = {}
+    for (const [pid, { name, switches }] of after) {
+      if (before.get(pid)?.switches !== switches) continue
+      const known = KNOWN.has(name) ? name : 'other'
+      counts[known] = (counts[known] ?? 0) + 1
+    }
+    return counts
+  },
+})
+
+type Process = { name: string; switches: string }
+
+/** By process id. Lines: `/proc/2041/status:Name:	nfsd`. */
+const processesIn = (text: string): Map<string, Process> => {
+  const found = new Map<string, Process>()
+  for (const [, pid = '', field, value = ''] of text.matchAll(
+    /^\/proc\/(\d+)\/status:(\w+):\s*(.*)$/gm,
+  )) {
+    const process = found.get(pid) ?? { name: '', switches: '' }
+    if (field === 'Name') process.name = plainName(value)
+    else process.switches = value
+    found.set(pid, process)
+  }
+  return found
+}
+
+/** Commands tell of every unit; without SSH the API tells at least of those that Proxmox needs. */
+const failedOn = ({ probes }: Scene, node: string): string[] => {
+  const units = probes.node('failedUnits', node)
+  if (units.isKnown) return units.value
+  const services = probes.node('failedServices', node)
+  return services.isKnown ? services.value : []
+}
+
+const failed: Rule = {
+  reads: 'failedUnits',
+  find: (scene) =>
+    onlineNodes(scene).flatMap((node) =>
+      failedOn(scene, node.name).map((unit) =>
+        about(node, {
+          says: `has a service that failed (${nameOf(unit)})`,
+          evidence: [{ label: 'Service', value: nameOf(unit) }],
+          nextStep: `See why, then start it again: systemctl status ${nameOf(unit)}`,
+          detail: nameOf(unit),
+        }),
+      ),
+    ),
+  sees: (scene, object) =>
+    seesNode(scene, object) &&
+    (isKnownOn(scene, 'failedUnits', object) || isKnownOn(scene, 'failedServices', object)),
+}
+
+const sambaErrors = nodeFactRule('samba', ({ errors }) =>
+  errors === 0
+    ? []
+    : [
+        {
+          says: 'has errors of Samba in its log',
+          severity: 'info',
+          evidence: [{ label: 'Today', value: String(errors) }],
+          nextStep: 'Read /var/log/samba/log.smbd on it.',
+        },
+      ],
+)
+
+const dockerBridges = nodeFactRule(dockerBlocksGuests, (blocks, node, scene) =>
+  blocks
+    ? [
+        {
+          says: 'runs Docker, which blocks the network of its guests',
+          severity: realGuestsOn(scene, node.name).length > 0 ? 'crit' : 'warn',
+          evidence: [{ label: 'Policy for forwarded packets', value: 'DROP' }],
+          nextStep:
+            'Let them through: iptables -I DOCKER-USER -i vmbr0 -o vmbr0 -j ACCEPT. Better: run Docker in a virtual machine.',
+        },
+      ]
+    : [],
+)
+
+const unhealthyContainers = ({ probes }: Scene) => {
+  const read = probes.cluster('unhealthyContainers')
+  return read.isKnown ? Object.entries(read.value) : []
+}
+
+const unhealthy: Rule = {
+  reads: 'unhealthyContainers',
+  find: (scene) =>
+    unhealthyContainers(scene).flatMap(([host, names]) =>
+      names.map((name) => ({
+        object: keyOf('container', host.toLowerCase(), name),
+        name: `${nameOf(name)} on ${nameOf(host)}`,
+        says: 'fails its health check',
+        severity: 'warn',
+        evidence: [{ label: 'Health', value: 'unhealthy' }],
+        nextStep: `See why, then restart it: docker logs ${nameOf(name)}`,
+      })),
+    ),
+  sees: (scene, object) =>
+    unhealthyContainers(scene).some(([host]) =>
+      object.startsWith(keyOf('container', host.toLowerCase(), '')),
+    ),
+}
+
+const stuck = nodeFactRule(stuckProcesses, (counts) =>
+  Object.entries(counts).map(([name, count]) => ({
+    says:
+      name === 'nfsd'
+        ? 'has an NFS server that is stuck: its clients wait'
+        : 'has processes that are stuck, because a disk or a share does not answer',
+    severity: name === 'nfsd' ? 'crit' : 'warn',
+    evidence: [{ label: name === 'other' ? 'Processes' : name, value: String(count) }],
+    nextStep: 'Check its disks and shares. If they are well, only a restart of the node ends this.',
+    detail: name,
+  })),
+)
+
+/** Tokens, certificates and HA work with clocks that differ by a few seconds (ms). */
+const SKEW_WARN = 10_000
+const SKEW_CRIT = 300_000
+
+/** If all nodes agree on another time, the clock of this machine is wrong. */
+const clocks: Rule = {
+  reads: 'clockAhead',
+  find(scene) {
+    const read = onlineNodes(scene).flatMap((node) => {
+      const clock = scene.probes.node('clockAhead', node.name)
+      return clock.isKnown ? [{ node, ahead: clock.value }] : []
+    })
+    const wrong = read.filter(({ ahead }) => Math.abs(ahead) >= SKEW_WARN)
+    const [first] = wrong
+    const isOurs = wrong.length > 1 && wrong.length === read.length
+    if (first && isOurs && wrong.every(({ ahead }) => isNear(ahead, first.ahead)))
+      return [{ ...describeClock(-first.ahead), object: 'jarvis', name: 'The machine of Jarvis' }]
+    return wrong.map(({ node, ahead }) => about(node, describeClock(ahead)))
+  },
+  sees: (scene, object) =>
+    object === 'jarvis'
+      ? onlineNodes(scene).some(({ name }) => scene.probes.node('clockAhead', name).isKnown)
+      : seesNode(scene, object) && isKnownOn(scene, 'clockAhead', object),
+}
+
+const isNear = (a: number, b: number) => Math.abs(a - b) < SKEW_WARN
+
+const describeClock = (ahead: number) => ({
+  says: `has a clock that is ${duration(Math.abs(ahead) / 1000)} ${ahead > 0 ? 'ahead' : 'behind'}`,
+  severity: Math.abs(ahead) >= SKEW_CRIT ? ('crit' as const) : ('warn' as const),
+  evidence: [],
+  nextStep: 'Let it follow a time server: timedatectl set-ntp true',
+})
+
+const openBridge: Repair = {
+  name: 'open-bridge',
+  title: 'Let its guests through',
+  when: 'Docker on a node blocks the network of its guests.',
+  tools: ['bridge_allow'],
+  steps: onNode('bridge_allow'),
+  onRealNode: 'yes',
+}
+
+const startService: Repair = {
+  name: 'start-service',
+  title: 'Start the service',
+  when: 'systemd reports a service as failed.',
+  tools: ['service_start'],
+  steps: onNode('service_start', (detail) => ({ service: detail.replace(/\.service$/, '') })),
+  onRealNode: 'yes',
+}
+
+const restartContainer: Repair = {
+  name: 'restart-container',
+  title: 'Restart the container',
+  when: 'Docker reports a running container as unhealthy. A stopped container stays off.',
+  tools: ['docker_restart'],
+  steps: ({ object }) => {
+    const [host, container] = parseKey(object).ref.split('/')
+    return [{ tool: 'docker_restart', args: { host, container } }]
+  },
+  overWithinMs: minutes(3),
+  onRealNode: 'yes',
+}
+
+const setClock: Repair = {
+  name: 'set-clock',
+  title: 'Set its clock',
+  when: 'The clock of a node differs from the others by more than 10 s.',
+  tools: ['time_sync'],
+  steps: onNode('time_sync'),
+  onRealNode: 'yes',
+}
+
+export const serviceProblems = subject({
+  'docker.blocks': failure('Docker blocks guests', dockerBridges, FACT, { repair: openBridge }),
+  'process.stuck': failure('Processes stuck', stuck, lasting(minutes(5))),
+  'service.failed': failure('Service failed', failed, FACT, { repair: startService }),
+  'container.unhealthy': failure('Docker container unhealthy', unhealthy, FACT, {
+    repair: restartContainer,
+  }),
+  'clock.wrong': failure('Clock wrong', clocks, RECHECKED, { repair: setClock }),
+  'samba.errors': failure('Errors of Samba', sambaErrors, FACT),
+})

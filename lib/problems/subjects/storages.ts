@@ -1,0 +1,165 @@
+/** Storages: full, filling up, not available. */
+
+import { minutes, seconds } from '../../base/clock.ts'
+import { bytes, percent } from '../../base/format.ts'
+import { keyOf, parseKey } from '../../base/keys.ts'
+import { nameOf } from '../../base/sanitize.ts'
+import type { StorageState } from '../../cluster/state/types.ts'
+import type { StorageConfig } from '../../proxmox/storage.ts'
+import { advice, FACT, failure, lasting, subject } from '../define.ts'
+import { clusterFactRule, list } from '../fact-rules.ts'
+import type { Repair } from '../repair.ts'
+import { onlineNodes, seesStorage, shareOf, storageKey } from '../scene.ts'
+import type { Rule, Scene } from '../types.ts'
+
+const titleOf = (storage: StorageState) => ({
+  object: storageKey(storage),
+  name: `Storage ${nameOf(storage.id)}`,
+})
+
+/** A storage that has gone offline is as full as it was. One that was disabled no longer matters. */
+const seesUse: Rule['sees'] = (scene, object) => {
+  const storage = scene.snapshot.storages.find((s) => storageKey(s) === object)
+  return seesStorage(scene, object) && storage?.why !== 'not active'
+}
+
+const full: Rule = {
+  reads: 'poll',
+  find: ({ snapshot, thresholds }) =>
+    available(snapshot.storages).flatMap((storage) => {
+      const { storageWarn, storageCrit } = thresholds(storageKey(storage))
+      const share = shareOf(storage.use) ?? 0
+      if (share < storageWarn) return []
+      return {
+        ...titleOf(storage),
+        says: `is ${percent(share)} full`,
+        severity: share >= storageCrit ? ('crit' as const) : ('warn' as const),
+        evidence: [useOf(storage)],
+        nextStep: 'Delete what is no longer needed: old backups, images, unused disks.',
+      }
+    }),
+  sees: seesUse,
+}
+
+/** By the trend of the last days; a storage that is full already is reported as such. */
+const filling: Rule<'fullInDays'> = {
+  reads: 'poll',
+  find: ({ snapshot, thresholds }) =>
+    available(snapshot.storages).flatMap((storage) => {
+      const { storageWarn, fullInDays } = thresholds(storageKey(storage))
+      const days = storage.fullInDays
+      if (days === undefined || days > fullInDays || (shareOf(storage.use) ?? 0) >= storageWarn)
+        return []
+      return {
+        ...titleOf(storage),
+        says:
+          days < 1 ? 'is full within a day' : `is full in ${days} ${days === 1 ? 'day' : 'days'}`,
+        severity: days <= 2 ? ('warn' as const) : ('info' as const),
+        evidence: [useOf(storage)],
+        nextStep: 'Make room, or move disks to another storage.',
+      }
+    }),
+  sees: seesUse,
+}
+
+/** Enabled storages that their online nodes cannot use. */
+const away: Rule = {
+  reads: 'storageStates',
+  find: (scene) =>
+    scene.snapshot.storages
+      .filter(({ condition, why }) => condition === 'inactive' && why !== 'disabled')
+      .filter((storage) => !lacksPool(scene, storage))
+      .map((storage) => ({
+        ...titleOf(storage),
+        says: 'is not available',
+        severity: 'crit',
+        evidence: [{ label: 'On', value: storage.nodes.map((n) => nameOf(n)).join(', ') }],
+        nextStep: 'Check whether its disk or its server is there.',
+      })),
+  sees: seesStorage,
+}
+
+/** The nodes on which an enabled storage has no thin pool below it. */
+const withoutPool = (scene: Scene, { nodes, thinPool, disabled }: StorageConfig): string[] =>
+  onlineNodes(scene).flatMap(({ name }) => {
+    if (!thinPool || disabled || (nodes.length > 0 && !nodes.includes(name))) return []
+    const pools = scene.probes.node('thinPools', name)
+    return pools.isKnown && !pools.value.some((pool) => pool.name === thinPool) ? [name] : []
+  })
+
+const lacksPool = (scene: Scene, { storage, nodes }: StorageState): boolean => {
+  const configs = scene.probes.cluster('storageConfigs')
+  const config = configs.isKnown && configs.value.find((c) => c.storage === storage)
+  return Boolean(config) && withoutPool(scene, config as StorageConfig).includes(nodes[0] ?? '')
+}
+
+/** A storage of the whole cluster, whose pool was made on some nodes only. */
+const poolMissing = clusterFactRule('storageConfigs', (configs, scene) =>
+  configs.flatMap((config) => {
+    const without = withoutPool(scene, config)
+    if (without.length === 0) return []
+    const all = scene.snapshot.nodes.map((n) => n.name)
+    const having = (config.nodes.length > 0 ? config.nodes : all).filter(
+      (name) => !without.includes(name),
+    )
+    return {
+      object: keyOf('storage', config.storage),
+      name: `Storage ${nameOf(config.storage)}`,
+      says: `has no thin pool on ${list(without.map((name) => nameOf(name)))}`,
+      severity: 'warn' as const,
+      evidence: [{ label: 'Thin pool', value: nameOf(config.thinPool) }],
+      nextStep:
+        having.length > 0
+          ? `Limit it to the nodes that have one: pvesm set ${nameOf(config.storage)} --nodes ${having.map((n) => nameOf(n)).join(',')}`
+          : 'Create the pool, or remove the storage.',
+    }
+  }),
+)
+
+const switchedOff = clusterFactRule('storageConfigs', (configs, scene) =>
+  configs.flatMap(({ storage, thinPool, disabled }) => {
+    const owners = onlineNodes(scene).filter(({ name }) => {
+      const pools = scene.probes.node('thinPools', name)
+      return pools.isKnown && pools.value.some((pool) => pool.name === thinPool)
+    })
+    if (!disabled || owners.length === 0) return []
+    return {
+      object: keyOf('storage', storage),
+      name: `Storage ${nameOf(storage)}`,
+      says: `is switched off, so the thin pool on ${list(owners.map((n) => nameOf(n.name)))} is not used`,
+      severity: 'info' as const,
+      evidence: [{ label: 'Thin pool', value: nameOf(thinPool) }],
+      nextStep: `Switch it on: pvesm set ${nameOf(storage)} --disable 0`,
+    }
+  }),
+)
+
+const available = (storages: StorageState[]) => storages.filter((s) => s.condition === 'available')
+
+const useOf = ({ use }: StorageState) => ({
+  label: 'Used',
+  value: use ? `${bytes(use.used)} of ${bytes(use.total)}` : 'unknown',
+})
+
+const scanStorage: Repair = {
+  name: 'scan-storage',
+  title: 'Read it again',
+  when: 'A storage is not available.',
+  tools: ['storage_scan'],
+  steps: ({ object }) => [{ tool: 'storage_scan', args: { storage: parseKey(object).ref } }],
+  overWithinMs: 60_000,
+  onRealNode: 'in part: on a storage that was available',
+}
+
+export const storageProblems = subject(
+  {
+    'storage.away': failure('Storage not available', away, lasting(seconds(40), seconds(20)), {
+      repair: scanStorage,
+    }),
+    'storage.full': advice('Storage full', full, lasting(0, minutes(2))),
+    'storage.filling': advice('Storage fills up', filling, lasting(minutes(5), minutes(30))),
+    'storage.no-pool': failure('Thin pool missing', poolMissing, FACT),
+    'storage.disabled': advice('Storage switched off', switchedOff, FACT),
+  },
+  { fullInDays: { unit: 'days', usual: 14, labels: { storage: 'Full within' } } },
+)

@@ -1,0 +1,73 @@
+/** Packages that could be newer. */
+
+import { hours, seconds } from '../../base/clock.ts'
+import { nameOf } from '../../base/sanitize.ts'
+import { defineProbe, matches, type OwnProbe, unreadable } from '../../cluster/probes/command.ts'
+import { advice, FACT, subject } from '../define.ts'
+import { factOn, settingRule } from '../fact-rules.ts'
+import { onlineNodes } from '../scene.ts'
+import type { Scene } from '../types.ts'
+
+/** The number of packages whose new version comes from Debian's security archive. */
+export const securityUpdates = defineProbe<number>({
+  name: 'securityUpdates',
+  // Half a second of processor time.
+  every: hours(1),
+  limit: seconds(60),
+  readsLog: false,
+  program: 'apt',
+  lines: /^(?:Listing\.\.\.|\S+\/\S+ \S+ \S+ \[upgradable from: \S+\]$)/,
+  script: 'apt list --upgradable',
+  parse(output) {
+    if (!output.startsWith('Listing...')) throw unreadable('apt')
+    return matches(output, /^[^\s/]+\/\S*(-security)[, ]/gm).length
+  },
+})
+
+/** `Home (2) and pve (5)` */
+const withCounts = (scene: Scene, topic: OwnProbe<number> | 'updates'): string =>
+  onlineNodes(scene)
+    .flatMap(({ name }) => {
+      const read = factOn(scene.probes, topic, name)
+      return read.isKnown && read.value > 0 ? [`${nameOf(name)} (${read.value})`] : []
+    })
+    .join(', ')
+
+const INSTALL = 'Install them under Updates of the node, one node after the other.'
+
+const security = settingRule(
+  securityUpdates,
+  (waiting) => waiting > 0,
+  (_, scene) => ({
+    name: 'Security updates',
+    says: `wait on ${withCounts(scene, securityUpdates)}`,
+    nextStep: INSTALL,
+  }),
+)
+
+/** The API does not say which updates are for security, so all are named where SSH is missing. */
+const updates = settingRule(
+  'updates',
+  (waiting, node, { probes }) => waiting > 0 && !factOn(probes, securityUpdates, node).isKnown,
+  (_, scene) => ({
+    name: 'Updates',
+    says: `wait on ${withCounts(scene, 'updates')}, perhaps some for security`,
+    nextStep: INSTALL,
+  }),
+)
+
+const noUpdates = settingRule(
+  'lacksSubscription',
+  (lacks) => lacks,
+  (nodes) => ({
+    name: nodes,
+    says: 'cannot get updates: the enterprise repository needs a subscription',
+    nextStep: 'Under Updates > Repositories, switch to the no-subscription repository.',
+  }),
+)
+
+export const updateProblems = subject({
+  'updates.none': advice('No updates', noUpdates, FACT),
+  'updates.security': advice('Security updates', security, FACT),
+  'updates.waiting': advice('Updates', updates, FACT),
+})

@@ -1,0 +1,94 @@
+/**
+ * What rules look at, and what they find. Times in ms since 1970.
+ * Texts contain names from the cluster, reduced to harmless characters; they are still untrusted.
+ */
+
+import type { OwnProbe } from '../cluster/probes/command.ts'
+import type { ProbeResults } from '../cluster/probes/results.ts'
+import type { ClusterFacts, NodeFacts } from '../cluster/probes/topics.ts'
+import type { ClusterSnapshot } from '../cluster/state/types.ts'
+import type { Upid, Vmid } from '../proxmox/types.ts'
+import type { GuestEnd, NodeBoot, RestartPolicy, TaskReport } from './history.ts'
+import type { Limits } from './thresholds.ts'
+
+/** `info`: worth knowing, nobody is alerted. `crit`: something that should work does not. */
+export type ProblemSeverity = 'info' | 'warn' | 'crit'
+
+/** A measured or read value that shows the problem: `Memory`, `98 % of 2 GiB`. */
+export type Evidence = { label: string; value: string }
+
+/** What a rule found on one object. `name` and `says` make a sentence without its full stop. */
+export type Finding = {
+  /** Key of the object: `guest/303`, `node/pve`, `storage/nas`, `cluster`, `jarvis`. */
+  object: string
+  /** The object as people call it: `303 homeassistant`. */
+  name: string
+  /** What is wrong with it: `stopped on an I/O error`. No time of day and no age. */
+  says: string
+  severity: ProblemSeverity
+  /** When it began (ms), if the cluster tells; otherwise since Jarvis has seen it. */
+  since?: number | undefined
+  evidence: Evidence[]
+  /** What a person can do, as a sentence. */
+  nextStep?: string | undefined
+  /** Tells two findings of one rule on one object apart: the unit, the disk, the task. */
+  detail?: string | undefined
+  /** For runbooks, which never decide by a text: `oom-kill`, `unauthorized`. */
+  cause?: string | undefined
+  /** False: its runbook runs only when a person starts it. */
+  mayRepair?: boolean | undefined
+}
+
+/** What a rule says of an object that it has already named; `warn` unless it says otherwise. */
+export type Assessment = Omit<Finding, 'object' | 'name' | 'severity'> &
+  Partial<Pick<Finding, 'severity'>>
+
+/** Everything that the rules look at. `Own`: the thresholds of the subject that a rule reads. */
+export type Scene<Own extends string = never> = {
+  snapshot: ClusterSnapshot
+  /** Slow facts about nodes and cluster. */
+  probes: ProbeResults
+  now: number
+  /** The thresholds of an object; a person may have changed them. */
+  thresholds(object: string): Limits<Own>
+  /** How guests that are off have ended, as far as Jarvis saw it. */
+  ends: ReadonlyMap<Vmid, GuestEnd>
+  /** How often guests have stopped by themselves within the last hour. */
+  crashes: ReadonlyMap<Vmid, number>
+  boots?: ReadonlyMap<string, NodeBoot> | undefined
+  restartPolicy?: ((vmid: Vmid) => RestartPolicy) | undefined
+  /** What the log of an ended task says; undefined while it is being read. */
+  reportOf?: ((upid: Upid, status?: string) => TaskReport | undefined) | undefined
+  /** When the problem with this id began (ms); undefined unless it has an open incident. */
+  sinceOf?: ((problem: string) => number | undefined) | undefined
+  /** Of times in texts; UTC by default. */
+  timeZone?: string | undefined
+  /** Why Jarvis itself does not work as it should. */
+  own: readonly OwnFailure[]
+}
+
+export type OwnFailure = {
+  part: 'disk' | 'audit' | 'memory' | 'mail' | 'model' | 'rule' | 'backup' | 'heartbeat'
+  text: string
+}
+
+/** A fact about each node: a shared one by its name, or a probe of the subject. */
+export type NodeTopic = keyof NodeFacts | OwnProbe<unknown>
+
+/** `poll`, or a part of the snapshot that is read less often. */
+export type SnapshotPart = 'poll' | 'storageStates' | 'rates' | 'backupLists' | 'temperatures'
+
+/**
+ * Finds one kind of problem. Pure: no clock, no reads. A rule that throws is skipped until the next
+ * poll, and its problems stay as they were.
+ */
+export type Rule<Own extends string = never> = {
+  /** Where its reading comes from. A probe of the subject runs because a rule names it here. */
+  reads: NodeTopic | keyof ClusterFacts | SnapshotPart
+  find: (scene: Scene<Own>) => Finding[]
+  /**
+   * Whether a missing finding proves that the object is well. False while its data is stale or its
+   * node is lost: silence is not health.
+   */
+  sees(scene: Scene, object: string): boolean
+}
