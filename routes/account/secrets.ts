@@ -9,7 +9,7 @@ import type { AppContext } from '../context.ts'
 import { record } from '../http/audit-log.ts'
 import { statusOf } from '../http/errors.ts'
 import { noFields, text } from '../http/fields.ts'
-import { type Ctx, sendPage } from '../http/respond.ts'
+import { type Ctx, type JsonOf, sendPage } from '../http/respond.ts'
 import { type Done, pageTypes, route } from '../http/route.ts'
 import * as schemas from './schemas.ts'
 
@@ -20,7 +20,7 @@ const doneMessages: Record<string, string> = {
 
 const person = 'Only a person changes secrets.'
 
-const done = (what: string): [next: string, answer: Done] => [
+const done = (what: string): [next: string, answer: Done<JsonOf<typeof schemas.done>>] => [
   `${paths.secrets()}?done=${what}`,
   { json: () => ({ done: true }) },
 ]

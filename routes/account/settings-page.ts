@@ -13,7 +13,7 @@ import {
 import { neverCompress } from '../compress.ts'
 import type { AppContext } from '../context.ts'
 import { statusOf } from '../http/errors.ts'
-import { type Ctx, formOf, sendJson, sendPage, varies } from '../http/respond.ts'
+import { type Ctx, formOf, sendPage, sendUndeclaredJson, varies } from '../http/respond.ts'
 import type { Done, Mistake } from '../http/route.ts'
 import { isDense, KEYS_COOKIE, lookOf } from './appearance.ts'
 
@@ -36,7 +36,7 @@ export const pathOf = (tab: string): string =>
         : paths.settings()
 
 /** Redirects to the tab of the form, which shows the result. */
-export const redirectBack = (what: string): [next: string, answer: Done] => [
+export const redirectBack = (what: string): [next: string, answer: Done<{ done: true }>] => [
   `${pathOf(what)}?done=${what}`,
   { json: () => ({ done: true }) },
 ]
@@ -58,7 +58,7 @@ export const showSettings = (
   neverCompress(c)
   const model: SettingsPage = { ...settingsOf(c, app), ...more }
   varies(c)
-  if (formOf(c) !== 'html') return sendJson(c, settingsJson(model))
+  if (formOf(c) !== 'html') return sendUndeclaredJson(c, settingsJson(model))
   return sendPage(c, app, { ...settingsPage(model), status })
 }
 

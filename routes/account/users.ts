@@ -12,7 +12,7 @@ import { statusOf } from '../http/errors.ts'
 import { noFields, onlyNext } from '../http/fields.ts'
 import { baseOf } from '../http/public-url.ts'
 import { backTo, callerIn, idFrom, personIn } from '../http/request.ts'
-import { type Ctx, formOf, sendJson, sendPage } from '../http/respond.ts'
+import { type Ctx, formOf, type JsonOf, sendJson, sendPage } from '../http/respond.ts'
 import { type Done, type Mistake, pageTypes, route } from '../http/route.ts'
 import { demandPassword, ownPassword } from './demand-password.ts'
 import * as schemas from './schemas.ts'
@@ -74,7 +74,7 @@ const again =
     return sendPage(c, app, { ...usersPage({ ...pageOf(c, app), fault }), status })
   }
 
-const redirectBack = (what: string): [next: string, answer: Done] => [
+const redirectBack = (what: string): [next: string, answer: Done<JsonOf<typeof schemas.done>>] => [
   `${paths.users()}?done=${what}`,
   { json: () => ({ done: true }) },
 ]

@@ -16,7 +16,7 @@ import { statusOf } from '../http/errors.ts'
 import { maybe, noFields, text } from '../http/fields.ts'
 import { baseForOtherDevices, baseOf } from '../http/public-url.ts'
 import { idFrom } from '../http/request.ts'
-import { type Ctx, formOf, sendPage } from '../http/respond.ts'
+import { type Ctx, formOf, type JsonOf, sendPage } from '../http/respond.ts'
 import { type Done, type Mistake, pageTypes, route } from '../http/route.ts'
 import * as schemas from './schemas.ts'
 import { thisDevice } from './this-device.ts'
@@ -82,7 +82,11 @@ export const show = route(
   },
 )
 
-const redirectBack = async (c: Ctx, app: AppContext, what: string): Promise<[string, Done]> => {
+const redirectBack = async (
+  c: Ctx,
+  app: AppContext,
+  what: string,
+): Promise<[string, Done<JsonOf<typeof schemas.alerts>>]> => {
   const model = await modelOf(c, app)
   return [`${paths.alerts()}?done=${what}`, { json: () => alertsJson(model) }]
 }

@@ -4,6 +4,7 @@ import { mcp } from '../chat/mcp.ts'
 import { completeChat, showModel, showModels } from '../chat/openai.ts'
 import { sendJson } from '../http/respond.ts'
 import { type AllRoutes, type Route, route } from '../http/route.ts'
+import { undescribed } from '../http/schemas.ts'
 
 const showDescription = (site: AllRoutes) =>
   route(
@@ -13,6 +14,7 @@ const showDescription = (site: AllRoutes) =>
       scope: 'view',
       taints: false,
       summary: 'This description, as OpenAPI 3.1.',
+      response: undescribed,
     },
     async ({ c }, app) => {
       const { describeSite } = await import('../api/openapi.ts')

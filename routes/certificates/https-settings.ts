@@ -81,7 +81,12 @@ const change = (what: Parameters<typeof paths.httpsAction>[0]) =>
     },
   }) as const
 
-const answer = (c: Ctx, app: AppContext, done: string, action: Action): [string, Done] => {
+const answer = (
+  c: Ctx,
+  app: AppContext,
+  done: string,
+  action: Action,
+): [string, Done<ReturnType<typeof asJson>>] => {
   record(c, app, action, 'done')
   return [`${paths.https()}?done=${done}`, { json: () => asJson(modelOf(c, app)) }]
 }

@@ -22,7 +22,7 @@ import { record } from '../http/audit-log.ts'
 import { statusOf } from '../http/errors.ts'
 import { maybeWhole, noFields, text } from '../http/fields.ts'
 import { callerIn, idFrom } from '../http/request.ts'
-import { type Ctx, formOf, sendFile, sendPage } from '../http/respond.ts'
+import { type Ctx, formOf, type JsonOf, sendFile, sendPage } from '../http/respond.ts'
 import { type Done, type Mistake, pageTypes, route } from '../http/route.ts'
 import { taintOfConversation } from '../safety/taint-token.ts'
 import { withVoice } from '../voice/with-voice.ts'
@@ -223,7 +223,7 @@ export const askInConversation = route(
     begin(c, app, done, { ...body, conversation: idFrom(params.id) }),
 )
 
-type Finish = (next: string, answer: Done) => Response
+type Finish = (next: string, answer: Done<JsonOf<typeof schemas.asked>>) => Response
 type Asked = { text: string; input: 'typed' | 'spoken'; conversation?: number | undefined }
 
 const begin = (c: Ctx, app: AppContext, done: Finish, { text, input, conversation }: Asked) => {
@@ -249,7 +249,10 @@ const again = (
   return sendPage(c, app, { ...shown, status: statusOf[error.kind] as 422 })
 }
 
-const asked = ({ conversation, id }: Turn, status: 200 | 201): [string, Done] => {
+const asked = (
+  { conversation, id }: Turn,
+  status: 200 | 201,
+): [string, Done<JsonOf<typeof schemas.asked>>] => {
   const url = paths.conversation(conversation)
   const live = paths.conversationLive(conversation)
   const json = () => withFormer('chat', { conversation, turn: id, url, live })

@@ -21,7 +21,7 @@ import { type Action, record } from '../http/audit-log.ts'
 import { statusOf } from '../http/errors.ts'
 import { maybe, maybeWhole, noFields, text } from '../http/fields.ts'
 import { idFrom, isPerson, personIn } from '../http/request.ts'
-import { type Ctx, sendFile, sendJson, sendPage, sendText } from '../http/respond.ts'
+import { type Ctx, type JsonOf, sendFile, sendJson, sendPage, sendText } from '../http/respond.ts'
 import { type Done, type Mistake, pageTypes, route } from '../http/route.ts'
 import * as schemas from './schemas.ts'
 
@@ -280,7 +280,7 @@ const act = (
   app: AppContext,
   what: Action,
   work: (memory: Memory, who: Editor) => Entry,
-): [string, Done] => {
+): [string, Done<JsonOf<typeof schemas.entry>>] => {
   const entry = work(app.memory, personIn(c))
   record(c, app, what, 'done', { id: entry.id })
   return savedEntry(entry)
@@ -333,7 +333,10 @@ export const restore = route(
     done(...act(c, app, 'memory.restore', (memory) => memory.restore(idFrom(params.id)))),
 )
 
-const savedEntry = (entry: Entry, status: 200 | 201 = 200): [string, Done] => [
+const savedEntry = (
+  entry: Entry,
+  status: 200 | 201 = 200,
+): [string, Done<JsonOf<typeof schemas.entry>>] => [
   entry.forgotten ? paths.memory() : `${paths.memory()}#memory-${entry.id}`,
   { json: () => memoryEntryJson(entry), status },
 ]

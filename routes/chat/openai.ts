@@ -14,6 +14,7 @@ import type { AppContext } from '../context.ts'
 import { baseOf } from '../http/public-url.ts'
 import { type Ctx, sendJson } from '../http/respond.ts'
 import { route } from '../http/route.ts'
+import { undescribed } from '../http/schemas.ts'
 import { openAiError } from './openai-error.ts'
 
 const theModel = { id: MODEL, object: 'model', created: 0, owned_by: 'jarvis' }
@@ -25,6 +26,7 @@ export const showModels = route(
     scope: 'view',
     taints: false,
     summary: 'The list of models: `jarvis`.',
+    response: undescribed,
   },
   ({ c }) => sendJson(c, { object: 'list', data: [theModel] }),
 )
@@ -36,6 +38,7 @@ export const showModel = route(
     scope: 'view',
     taints: false,
     summary: 'One model of the list.',
+    response: undescribed,
     params: { id: '`jarvis`.' },
     outcomes: { 404: 'There is no such model.' },
   },
@@ -52,6 +55,7 @@ export const completeChat = route(
     scope: 'view',
     summary:
       'Chat completions for clients of the OpenAI API, with `messages` and `stream`. Jarvis uses its own tools with the rights of the token.',
+    response: undescribed,
     body: () => chatRequest,
     types: ['text/event-stream'],
     outcomes: { 503: 'No model answers.' },

@@ -10,7 +10,7 @@ import type { Action } from '../../lib/tools/action-store.ts'
 import type { Tool } from '../../lib/tools/define-tool.ts'
 import { scopeFor, toolsFor } from '../../lib/tools/registry.ts'
 import { type DryRun, MAX_WAIT_MS, type Result } from '../../lib/tools/types.ts'
-import { isoOr } from '../../views/components/panel-frame.ts'
+import { iso, isoOr } from '../../views/components/panel-frame.ts'
 import { toast } from '../../views/components/toast.ts'
 import type { Html } from '../../views/layout.ts'
 import { guestRow } from '../../views/panels/guest-table.ts'
@@ -20,7 +20,15 @@ import { statusOf } from '../http/errors.ts'
 import { maybe, next, onlyNext } from '../http/fields.ts'
 import { nodeIn } from '../http/find-or-404.ts'
 import { backTo, callerIn, idFrom } from '../http/request.ts'
-import { type Ctx, formOf, sendHtml, sendJson, sendText, varies } from '../http/respond.ts'
+import {
+  type Ctx,
+  formOf,
+  type JsonOf,
+  sendHtml,
+  sendJson,
+  sendText,
+  varies,
+} from '../http/respond.ts'
 import { type Route, route } from '../http/route.ts'
 import { extraOf } from './panel-data.ts'
 import * as schemas from './schemas.ts'
@@ -119,20 +127,21 @@ const actOnNode = (action: 'reboot' | 'shutdown') =>
 export const patienceFor = (c: Ctx): number =>
   formOf(c) === 'html' ? PATIENCE_OF_PAGES_MS : MAX_WAIT_MS
 
+const answerWith =
+  <Json>(toJson: (result: Result) => Json) =>
+  (c: Ctx<Json>, result: Result, row: () => Html | string, next: string | undefined) => {
+    varies(c)
+    const form = formOf(c)
+    if (form === 'html') return asPage(c, result, row, next)
+    if (result.error) throw asFailure(result)
+    if (form === 'text') return sendText(c, textOf(result), statusFor(result))
+    return sendJson(c, toJson(result), statusFor(result))
+  }
+
 /** The result of an action as redirect, text or JSON. `row` renders the updated row for htmx. */
-export const answerAction = (
-  c: Ctx,
-  result: Result,
-  row: () => Html | string,
-  next: string | undefined,
-): Response | Promise<Response> => {
-  varies(c)
-  const form = formOf(c)
-  if (form === 'html') return asPage(c, result, row, next)
-  if (result.error) throw asFailure(result)
-  if (form === 'text') return sendText(c, textOf(result), statusFor(result))
-  return sendJson(c, resultJson(result), statusFor(result))
-}
+export const answerAction = answerWith((result) => resultJson(result))
+/** The same for an action that runs or waits for an approval. */
+export const answerStarted = answerWith((result) => startedJson(result))
 
 const call = () =>
   z.strictObject({
@@ -209,7 +218,7 @@ const toolJson = (tool: Tool) => ({
   description: tool.description,
   right: scopeFor(tool),
   acts: tool.kind === 'action',
-  input: tool.schema,
+  input: { ...tool.schema },
 })
 
 export const show = route(
@@ -241,20 +250,29 @@ export const actionJson = (d: Action) => ({
   upid: d.upid ?? null,
   state: d.state,
   text: d.text ?? null,
-  started: isoOr(d.startedAt),
+  started: iso(d.startedAt),
   ended: isoOr(d.endedAt),
 })
 
-export const resultJson = ({ state, id, text, data, took, approval }: Result) => {
-  if (approval) return { success: false, text, approval: approvalJson(approval) }
-  if (state === 'running') return { success: false, running: { id, url: paths.action(id!) } }
+export type StartedJson = JsonOf<typeof schemas.actionStarted>
+
+export const resultJson = (result: Result): JsonOf<typeof schemas.actionDone> | StartedJson => {
+  const { state, id, text, data, took, approval } = result
+  if (approval || (state !== 'done' && state !== 'warnings')) return startedJson(result)
   return { success: true, state, result: { id, text, data: data ?? null, tookS: took } }
+}
+
+const startedJson = (result: Result): StartedJson => {
+  const { state, id, text, approval } = result
+  if (approval) return { success: false, text, approval: approvalJson(approval) }
+  if (state !== 'running' || id === undefined) throw asFailure(result)
+  return { success: false, running: { id, url: paths.action(id) } }
 }
 
 const approvalJson = ({ id, expires }: NonNullable<Result['approval']>) => ({
   id,
   url: paths.approval(id),
-  expires: isoOr(expires),
+  expires: iso(expires),
 })
 
 export const textOf = ({ state, text, id, approval }: Result) => {

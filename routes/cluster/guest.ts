@@ -27,6 +27,7 @@ import { guestIn, protectedObjectOf } from '../http/find-or-404.ts'
 import { formIn, spanQuery } from '../http/page-formats.ts'
 import type { Ctx } from '../http/respond.ts'
 import { pageTypes, route } from '../http/route.ts'
+import { undescribed } from '../http/schemas.ts'
 import { problemsOf } from '../incidents/objects.ts'
 import { deferring, deferringQuery } from './deferred-reads.ts'
 import { pastOf } from './graph-data.ts'
@@ -44,6 +45,7 @@ export const showGuest = route(
     summary: 'One guest: state, load history, settings, snapshots, backups, events.',
     params: { vmid: 'Its number.' },
     query: deferringQuery(),
+    response: undescribed,
     types: pageTypes,
     outcomes: {
       404: 'There is no such guest; the response suggests the most similar.',
@@ -116,6 +118,7 @@ export const compareGuests = route(
       spanQuery()().extend({
         with: z.string().meta({ description: 'The number of the second guest.' }),
       }),
+    response: undescribed,
     types: pageTypes,
     outcomes: { 404: 'There is no such guest.', 503: 'There is no snapshot of the cluster yet.' },
   },

@@ -14,6 +14,7 @@ import { nodeIn, protectedObjectOf, wakeable } from '../http/find-or-404.ts'
 import { formIn } from '../http/page-formats.ts'
 import type { Ctx } from '../http/respond.ts'
 import { pageTypes, route } from '../http/route.ts'
+import { undescribed } from '../http/schemas.ts'
 import { problemsOf } from '../incidents/objects.ts'
 import { deferring, deferringQuery } from './deferred-reads.ts'
 import { pastOf } from './graph-data.ts'
@@ -27,6 +28,7 @@ export const showNode = route(
     path: paths.node(':node'),
     scope: 'view',
     summary: 'One node: state, load history, services, disks, guests, storages, events.',
+    response: undescribed,
     params: { node: 'Its name or alias.' },
     query: deferringQuery(),
     types: pageTypes,

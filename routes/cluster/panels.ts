@@ -4,19 +4,21 @@ import { AppError } from '../../lib/base/errors.ts'
 import { isForHall, isPanel, type PanelName, panels, paths } from '../../lib/base/urls.ts'
 import { taintOfPanel } from '../../lib/safety/taint-sources.ts'
 import { shown } from '../../views/components/safe-text.ts'
-import { shownPanels } from '../../views/panels/index.ts'
+import { type Shown, shownPanels } from '../../views/panels/index.ts'
 import type { AppContext } from '../context.ts'
 import { callerIn, isNavigation } from '../http/request.ts'
 import {
   type Ctx,
   type Form,
   formOf,
+  type JsonOf,
   sendHtml,
   sendJson,
   sendText,
   varies,
 } from '../http/respond.ts'
 import { type Route, route } from '../http/route.ts'
+import { undescribed } from '../http/schemas.ts'
 import { askedOf, extraOf } from './panel-data.ts'
 import * as schemas from './schemas.ts'
 import { forHall } from './wall.ts'
@@ -30,6 +32,7 @@ const showFragment = route(
     taints: (c, { cluster }) => taintOfPanel(asked(c.req.path.slice(3)).name, cluster.snapshot()),
     summary:
       'One panel as an HTML fragment; as text with the suffix .txt, for Accept: text/plain and for curl, wget and httpie; as JSON with .json.',
+    response: undescribed,
     params: { panel: `One of ${panels.join(', ')}.` },
     types: ['text/html', 'text/plain'],
   },
@@ -58,6 +61,10 @@ const pages: Partial<Record<PanelName, string>> = {
 }
 const pageWith = (name: PanelName) => pages[name] ?? paths.hud()
 
+type PanelJson<Name extends PanelName> = JsonOf<() => ReturnType<typeof schemas.panelShapes>[Name]>
+/** The compiler compares each panel with its own schema. */
+const described: { [Name in PanelName]: Shown<PanelJson<Name>> } = shownPanels
+
 /** One route per panel, because each has its own schema. */
 const showJson = (name: PanelName) =>
   route(
@@ -81,14 +88,14 @@ const asked = (text: string): { name: string; form?: Form } => {
   return suffix ? { name, form: suffix === 'txt' ? 'text' : 'json' } : { name }
 }
 
-const show = (c: Ctx, app: AppContext, name: string, form: Form) => {
+const show = (c: Ctx<PanelJson<PanelName>>, app: AppContext, name: string, form: Form) => {
   if (!isPanel(name))
     throw new AppError('not-found', `There is no panel ${shown(name).slice(0, 60)}.`, {
       next: `There are: ${panels.join(', ')}.`,
     })
   if (c.get('caller')?.kind === 'wall' && !isForHall(name))
     throw new AppError('forbidden', `Wall screens do not show ${name}.`)
-  const panel = shownPanels[name]
+  const panel = described[name]
   const snapshot = app.cluster.snapshot()
   const all = extraOf(app, name === 'events' || name === 'jarvis', callerIn(c))
   const extra = { ...(c.get('caller')?.kind === 'wall' ? forHall(all) : all), asked: askedOf(c) }

@@ -22,6 +22,7 @@ import { storageIn } from '../http/find-or-404.ts'
 import { formIn } from '../http/page-formats.ts'
 import type { Ctx } from '../http/respond.ts'
 import { pageTypes, route } from '../http/route.ts'
+import { undescribed } from '../http/schemas.ts'
 import { deferring, deferringQuery } from './deferred-reads.ts'
 import { pastOf } from './graph-data.ts'
 import { createReader, notAsked, type Read } from './live-reads.ts'
@@ -33,6 +34,7 @@ const described = {
   method: 'get',
   scope: 'view',
   query: deferringQuery(storageRanges),
+  response: undescribed,
   types: pageTypes,
   outcomes: {
     404: 'There is no such storage; the response suggests the most similar.',

@@ -29,6 +29,7 @@ import { maybeWhole } from '../http/fields.ts'
 import { nodeIn } from '../http/find-or-404.ts'
 import { formIn } from '../http/page-formats.ts'
 import { pageTypes, route } from '../http/route.ts'
+import { undescribed } from '../http/schemas.ts'
 import { createReader, notAsked, type Read } from './live-reads.ts'
 import * as schemas from './schemas.ts'
 
@@ -167,6 +168,7 @@ export const showTask = route(
           description: '1: a browser loads the page again every 3 s while the task runs.',
         }),
       }),
+    response: undescribed,
     types: pageTypes,
     outcomes: { 404: 'There is no such task.' },
   },

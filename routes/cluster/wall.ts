@@ -26,7 +26,7 @@ import { wallListOf, wallListText } from '../../views/wall/list.ts'
 import { wallMoment, wallOf, wallText } from '../../views/wall/wall.ts'
 import type { AppContext } from '../context.ts'
 import { formIn } from '../http/page-formats.ts'
-import { type Ctx, sendHtml, sendJson, sendText, varies } from '../http/respond.ts'
+import { type Ctx, type JsonOf, sendHtml, sendJson, sendText, varies } from '../http/respond.ts'
 import { pageTypes, route } from '../http/route.ts'
 import { assetsOf } from '../http/static-files.ts'
 import type { LiveSource } from '../live/panel-source.ts'
@@ -81,7 +81,11 @@ export const showWallPanel = route(
   },
 )
 
-const answer = (c: Ctx, app: AppContext, name: WallPanel | undefined) => {
+const answer = (
+  c: Ctx<JsonOf<typeof schemas.wallScreen>>,
+  app: AppContext,
+  name: WallPanel | undefined,
+) => {
   const snapshot = app.cluster.snapshot()
   const extra = forHall(extraOf(app, true))
   varies(c)
@@ -136,7 +140,7 @@ const screenOf = (
   snapshot: ClusterSnapshot,
   extra: PanelData,
   version: string,
-): { told: object; body: () => Html } => {
+) => {
   const moment = wallMoment(snapshot, extra, version)
   if (name) {
     const told = wallListOf(name, snapshot, extra)

@@ -1,5 +1,5 @@
 /** Changes an environment file through its tool, so that STOP, levels and the audit log apply. */
-import { actionOutcomes, answerAction, asFailure } from '../cluster/actions.ts'
+import { actionOutcomes, answerStarted, asFailure, type StartedJson } from '../cluster/actions.ts'
 import type { AppContext } from '../context.ts'
 import { callerIn } from '../http/request.ts'
 import type { Ctx } from '../http/respond.ts'
@@ -12,7 +12,7 @@ export const fileOutcomes = {
 
 /** The response if the change has to wait; undefined if it is done. Throws why it was refused. */
 export const changeFile = async (
-  c: Ctx,
+  c: Ctx<StartedJson>,
   { tools, environmentFiles }: AppContext,
   action: 'write' | 'rename' | 'delete',
   args: { name: string; text?: string; version?: string; copy?: string; to?: string },
@@ -21,5 +21,6 @@ export const changeFile = async (
   if (args.text !== undefined) environmentFiles.requireValid(args.name, args.text)
   const result = await tools.call({ tool: `environment_file_${action}`, args, caller: callerIn(c) })
   if (result.error) throw asFailure(result)
-  return result.state === 'done' ? undefined : answerAction(c, result, () => '', undefined)
+  const isDone = result.state === 'done' || result.state === 'warnings'
+  return isDone ? undefined : answerStarted(c, result, () => '', undefined)
 }

@@ -174,7 +174,7 @@ const changed = async (c: Ctx, app: AppContext, name: string, done: string) => {
   const page = formOf(c) === 'json' ? await pageOf(c, app, name) : undefined
   return [
     `${paths.environmentFile(name)}?done=${done}`,
-    { json: () => page && filePageJson(page), text: () => `Saved ${name}.yaml.` },
+    { json: () => filePageJson(page!), text: () => `Saved ${name}.yaml.` },
   ] as const
 }
 

@@ -12,7 +12,15 @@ import { openAiError } from '../chat/openai-error.ts'
 import { isWall, wallError } from '../cluster/wall.ts'
 import type { AppContext } from '../context.ts'
 import { retryAfter } from './form-errors.ts'
-import { type Ctx, formOf, sendHtml, sendJson, sendPage, sendText, varies } from './respond.ts'
+import {
+  type Ctx,
+  formOf,
+  sendHtml,
+  sendPage,
+  sendText,
+  sendUndeclaredJson,
+  varies,
+} from './respond.ts'
 import { endpointMeant, near } from './suggest-links.ts'
 
 /** 502 if Proxmox refused or failed, 503 if it cannot be reached. */
@@ -50,9 +58,9 @@ export const createFailures = (
     retryAfter(c, appError)
     varies(c)
     const links = appError.kind === 'not-found' ? nearest(appError, c.req.path) : []
-    if (c.req.path.startsWith('/v1/')) return sendJson(c, openAiError(appError), code)
+    if (c.req.path.startsWith('/v1/')) return sendUndeclaredJson(c, openAiError(appError), code)
     const form = formAsked(c)
-    if (form === 'json') return sendJson(c, asJson(appError, links), code)
+    if (form === 'json') return sendUndeclaredJson(c, asJson(appError, links), code)
     if (form === 'text') return sendText(c, asText(appError, links), code)
     if (isWall(c.req.path)) return sendHtml(c, wallError(c, app, appError, code), code)
     const { title, body } = failurePage(appError, links, code)

@@ -16,9 +16,9 @@ export const formIn = (c: Ctx): Form => {
   })
 }
 
-export type Forms = { html(): PageBody; text(): string; json(): unknown }
+export type Forms<Json> = { html(): PageBody; text(): string; json(): Json }
 
-export const send = (c: Ctx, app: AppContext, forms: Forms) => {
+export const send = <Json>(c: Ctx<Json>, app: AppContext, forms: Forms<NoInfer<Json>>) => {
   varies(c)
   const form = formIn(c)
   if (form === 'json') return sendJson(c, forms.json())

@@ -1,5 +1,6 @@
 /** Chooses the format of a response and sends a page or a value in it. */
 import type { Context } from 'hono'
+import type * as z from 'zod'
 import type { Caller } from '../../lib/auth/auth.ts'
 import { withoutInvisible } from '../../lib/base/invisible.ts'
 import { paths } from '../../lib/base/urls.ts'
@@ -11,7 +12,15 @@ import { safetyNow } from '../safety/status.ts'
 import { assetsOf, buildOf, pageScripts } from './static-files.ts'
 
 export type Form = 'html' | 'text' | 'json'
-export type Ctx = Context<Env>
+
+declare const answers: unique symbol
+/** A request that may be answered with this JSON; by default with none. `answers` exists only for the compiler. */
+export type Ctx<Json = never> = Context<Env> & { [answers]?: (json: Json) => void }
+
+/** The JSON that a schema describes: `JsonOf<typeof shape>`. */
+export type JsonOf<Schema extends () => z.ZodType> = ReadOnly<z.output<ReturnType<Schema>>>
+type ReadOnly<T> = T extends object ? { readonly [Key in keyof T]: ReadOnly<T[Key]> } : T
+
 type Status =
   | 200
   | 201
@@ -67,8 +76,12 @@ export const sendFile = (c: Ctx, text: string, type: string, name?: string) =>
     ...(name && { 'Content-Disposition': `attachment; filename="${name}"` }),
   })
 
-export const sendJson = (c: Ctx, value: unknown, status: Status = 200) =>
+/** JSON that the route does not declare, such as an error. The compiler cannot check it. */
+export const sendUndeclaredJson = (c: Ctx, value: unknown, status: Status = 200) =>
   c.body(safeJson(value), status, { 'Content-Type': 'application/json; charset=utf-8' })
+
+export const sendJson: <Json>(c: Ctx<Json>, value: NoInfer<Json>, status?: Status) => Response =
+  sendUndeclaredJson
 
 /** Always labelled as MP3, so that a speech server cannot serve a page from this origin. */
 export const sendSound = (c: Ctx, sound: Uint8Array<ArrayBuffer>) =>

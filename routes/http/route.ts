@@ -10,7 +10,7 @@ import type { App, AppContext, Env } from '../context.ts'
 import { canRetry, retryAfter } from './form-errors.ts'
 import { type Forms, send } from './page-formats.ts'
 import { callerIn } from './request.ts'
-import { type Ctx, formOf, sendJson, sendText, varies } from './respond.ts'
+import { type Ctx, formOf, type JsonOf, sendJson, sendText, varies } from './respond.ts'
 import { checkBody, checkQuery, type Fields, readBody, textsOf } from './validate.ts'
 
 export type Method = 'get' | 'post' | 'delete'
@@ -65,7 +65,7 @@ export type Access = {
 /** What taints the reader; or the conversation that it reads, which passes on its own taint. */
 export type TaintSource = string | { conversation: number }
 
-type Outcome = string | { summary: string; response: () => z.ZodType }
+type Outcome<Schema = z.ZodType> = string | { summary: string; response: () => Schema }
 
 type Description = Access & {
   method: Method | readonly Method[]
@@ -85,11 +85,17 @@ type Description = Access & {
   outcomes?: Record<number, Outcome>
 }
 
-export type Declaration<Body, Query, Param extends string> = Omit<Description, 'body' | 'query'> & {
+export type Declaration<Body, Query, Param extends string, Schema, Other> = Omit<
+  Description,
+  'body' | 'query' | 'response' | 'outcomes'
+> & {
   /** Parts of the path, described. */
   params?: Record<Param, string>
   query?: () => z.ZodType<Query>
   body?: () => z.ZodType<Body>
+  /** The compiler lets the handler answer no other JSON than this, and that of `outcomes`. */
+  response?: () => Schema
+  outcomes?: Record<number, Outcome<Other>>
   /** Shows the page with its form again after a mistake; scripts get the error itself. */
   again?: (mistake: Mistake<Param>, app: AppContext) => Response | Promise<Response>
   /** Also when STOP refuses it, so that a long text is not lost. */
@@ -104,20 +110,20 @@ export type Mistake<Param extends string = string> = {
   typed: Fields
 }
 
-export type RouteRequest<Body = undefined, Query = undefined, Param extends string = never> = {
-  c: Ctx
+export type RouteRequest<Body, Query, Param extends string, Json> = {
+  c: Ctx<Json>
   /** Throws `unauthorized` on routes with the scope `none` if nobody has logged in. */
   readonly caller: Caller
   params: Record<Param, string>
   query: Query
   body: Body
   /** Answers as a page, text or JSON, whichever the client asks for. */
-  send(forms: Forms): Response | Promise<Response>
+  send(forms: Forms<Json>): Response | Promise<Response>
   /** Answers a form with a redirect to `next`, and a script with JSON or text. */
-  done(next: string, answer: Done): Response
+  done(next: string, answer: Done<Json>): Response
 }
 
-export type Done = { json(): unknown; text?(): string; status?: 200 | 201 | 202 }
+export type Done<Json> = { json(): Json; text?(): string; status?: 200 | 201 | 202 }
 
 export type Route = Description & {
   params: Record<string, string>
@@ -129,10 +135,16 @@ export type Route = Description & {
 export type AllRoutes = () => Promise<readonly Route[]>
 
 /** Declares a route. Nothing is bound before `bindRoutes`. */
-export const route = <Body = undefined, Query = undefined, Param extends string = never>(
-  declaration: Declaration<Body, Query, Param>,
+export const route = <
+  Body = undefined,
+  Query = undefined,
+  Param extends string = never,
+  Schema extends z.ZodType = z.ZodNever,
+  Other extends z.ZodType = z.ZodNever,
+>(
+  declaration: Declaration<Body, Query, Param, Schema, Other>,
   handle: (
-    request: RouteRequest<Body, Query, Param>,
+    request: RouteRequest<Body, Query, Param, NoInfer<JsonOf<() => Schema | Other>>>,
     app: AppContext,
   ) => Response | Promise<Response>,
 ): Route => {
@@ -156,14 +168,14 @@ export const route = <Body = undefined, Query = undefined, Param extends string 
   return { params: {}, ...described, run }
 }
 
-const requestOf = (c: Ctx, app: AppContext, checked: object) => ({
+const requestOf = (c: Context<Env>, app: AppContext, checked: object) => ({
   ...checked,
   c,
   get caller() {
     return callerIn(c)
   },
-  send: (forms: Forms) => send(c, app, forms),
-  done(next: string, { json, text, status = 200 }: Done) {
+  send: (forms: Forms<unknown>) => send(c, app, forms),
+  done(next: string, { json, text, status = 200 }: Done<unknown>) {
     varies(c)
     const form = formOf(c)
     if (form === 'html') return c.redirect(next, 303)

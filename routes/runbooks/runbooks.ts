@@ -27,6 +27,7 @@ import {
 } from '../../views/runbooks/runbooks.ts'
 import type { AppContext } from '../context.ts'
 import { pageTypes, route } from '../http/route.ts'
+import { undescribed } from '../http/schemas.ts'
 import { lastWeekOf } from '../safety/level-effects.ts'
 
 const RUNS = 20
@@ -72,6 +73,7 @@ export const show = route(
     scope: 'view',
     summary:
       'One of your own runbooks: its mistakes with their lines, or what its steps would do now.',
+    response: undescribed,
     params: { name: 'The name of the file, without `.yaml`.' },
     types: pageTypes,
     outcomes: { 404: 'There is no such file.' },

@@ -29,8 +29,9 @@ import {
   approvalsPage,
   approvalsText,
 } from '../../views/safety/approvals.ts'
-import { asFailure, resultJson, statusFor } from '../cluster/actions.ts'
+import { actionOutcomes, asFailure, resultJson, statusFor } from '../cluster/actions.ts'
 import { extraOf, lineOf, waitingOf } from '../cluster/panel-data.ts'
+import { actionDone } from '../cluster/schemas.ts'
 import { neverCompress } from '../compress.ts'
 import type { AppContext } from '../context.ts'
 import { statusOf } from '../http/errors.ts'
@@ -241,7 +242,8 @@ export const confirm = route(
           .optional()
           .meta({ description: 'The number of the target, if the form asks for it' }),
       }),
-    outcomes: { 409: 'Expired, used, changed, or its tier has risen.' },
+    response: actionDone,
+    outcomes: { 202: actionOutcomes[202], 409: 'Expired, used, changed, or its tier has risen.' },
   },
   async ({ c, params, body, done }, app) => {
     const asked = find(app, params.id)

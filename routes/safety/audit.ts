@@ -17,7 +17,15 @@ import {
 import type { AppContext } from '../context.ts'
 import { noFields } from '../http/fields.ts'
 import { formIn } from '../http/page-formats.ts'
-import { type Ctx, type Form, sendJson, sendPage, sendText, varies } from '../http/respond.ts'
+import {
+  type Ctx,
+  type Form,
+  type JsonOf,
+  sendJson,
+  sendPage,
+  sendText,
+  varies,
+} from '../http/respond.ts'
 import { pageTypes, route } from '../http/route.ts'
 import { auditFilters, auditPaging, wantedAudit } from './audit-query.ts'
 import * as schemas from './schemas.ts'
@@ -47,7 +55,7 @@ export const showText = route(
     query: auditPaging,
     types: ['text/plain'],
   },
-  ({ c }, app) => show(c, app, 'text'),
+  ({ c }, app) => sendText(c, auditText(pageOf(c, app))),
 )
 
 export const showJson = route(
@@ -62,10 +70,10 @@ export const showJson = route(
   ({ c }, app) => show(c, app, 'json'),
 )
 
-const show = (c: Ctx, app: AppContext, form: Form) => {
+const pageOf = (c: Ctx, app: AppContext): AuditPage => {
   const request = wantedAudit(c.req.queries())
   const { auditLog } = app
-  const page: AuditPage = {
+  return {
     now: app.clock.now(),
     timeZone: app.config.timeZone,
     keepDays: app.config.keep.auditDays,
@@ -74,9 +82,13 @@ const show = (c: Ctx, app: AppContext, form: Form) => {
     check: auditLog.lastCheck(),
     forgotten: auditLog.forgotten(),
   }
+}
+
+const show = (c: Ctx<JsonOf<typeof schemas.auditPage>>, app: AppContext, form: Form) => {
+  const page = pageOf(c, app)
   if (form === 'text') return sendText(c, auditText(page))
   if (form === 'json') return sendJson(c, auditJson(page))
-  const choices = Object.fromEntries(facets.map((name) => [name, auditLog.values(name)]))
+  const choices = Object.fromEntries(facets.map((name) => [name, app.auditLog.values(name)]))
   return sendPage(c, app, auditPage(page, choices))
 }
 

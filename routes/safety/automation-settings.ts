@@ -23,7 +23,7 @@ import type { AppContext } from '../context.ts'
 import { statusOf } from '../http/errors.ts'
 import { noFields } from '../http/fields.ts'
 import { isPerson } from '../http/request.ts'
-import { type Ctx, formOf, sendPage } from '../http/respond.ts'
+import { type Ctx, formOf, type JsonOf, sendPage } from '../http/respond.ts'
 import { type Done, type Mistake, pageTypes, route } from '../http/route.ts'
 import {
   exceptionForm,
@@ -92,7 +92,11 @@ const change = (form: MachinesForm) =>
   }) as const
 
 /** Redirects to the page, which shows the result. */
-const redirectBack = (c: Ctx, app: AppContext, what: MachinesForm): [string, Done] => {
+const redirectBack = (
+  c: Ctx,
+  app: AppContext,
+  what: MachinesForm,
+): [string, Done<JsonOf<typeof schemas.machines>>] => {
   const json = () => machinesJson(modelOf(c, app))
   const text = () => machinesText(modelOf(c, app))
   return [`${paths.machines()}?done=${what}`, { json, text }]

@@ -16,7 +16,7 @@ import { statusOf } from '../http/errors.ts'
 import { text } from '../http/fields.ts'
 import { guestIn, nodeIn } from '../http/find-or-404.ts'
 import { isPerson } from '../http/request.ts'
-import { type Ctx, sendPage } from '../http/respond.ts'
+import { type Ctx, type JsonOf, sendPage } from '../http/respond.ts'
 import { type Done, type Mistake, pageTypes, route } from '../http/route.ts'
 import { reason } from './automation-fields.ts'
 import { changed } from './record-change.ts'
@@ -69,7 +69,11 @@ const change = (action: Action) =>
   }) as const
 
 /** Redirects to the page, which shows the result. */
-const redirectBack = (c: Ctx, app: AppContext, action: Action): [string, Done] => {
+const redirectBack = (
+  c: Ctx,
+  app: AppContext,
+  action: Action,
+): [string, Done<JsonOf<typeof schemas.protection>>] => {
   const json = () => protectionJson(modelOf(c, app))
   const text = () => protectionText(modelOf(c, app))
   return [`${paths.protection()}?done=${action}`, { json, text }]

@@ -28,7 +28,7 @@ export const waiting = () =>
       label: z.string(),
       tier: z.enum(['GREEN', 'YELLOW', 'RED', 'BLACK']),
       by: z.string().meta({ description: 'Who asks' }),
-      kind: z.enum(['person', 'machine', 'wall']),
+      kind: z.string().meta({ description: 'person, machine or wall' }),
       since: moment(),
       expires: moment(),
       url: z.string(),
@@ -158,7 +158,9 @@ export const auditRow = () =>
       id: z.number(),
       at: moment(),
       who: z.string(),
-      kind: z.enum(['person', 'machine', 'wall', 'jarvis']).nullable(),
+      kind: z
+        .enum(['person', 'token', 'chat', 'command line', 'job', 'machine', 'wall', 'jarvis'])
+        .nullable(),
       from: z.string(),
       what: z.string(),
       target: text(),

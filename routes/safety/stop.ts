@@ -8,7 +8,7 @@ import { shown } from '../../views/components/safe-text.ts'
 import type { AppContext } from '../context.ts'
 import { onlyNext } from '../http/fields.ts'
 import { backTo } from '../http/request.ts'
-import { type Ctx, sendJson } from '../http/respond.ts'
+import { type Ctx, type JsonOf, sendJson } from '../http/respond.ts'
 import { type Done, route } from '../http/route.ts'
 import * as schemas from './schemas.ts'
 
@@ -69,7 +69,11 @@ export const releaseStop = route(
   },
 )
 
-const stateAfter = (c: Ctx, { stop }: AppContext, next: string | undefined): [string, Done] => [
+const stateAfter = (
+  c: Ctx,
+  { stop }: AppContext,
+  next: string | undefined,
+): [string, Done<JsonOf<typeof schemas.stop>>] => [
   backTo(c, next),
   { json: () => stopJson(stop.state()), text: () => stopWords(stop.state()) },
 ]

@@ -4,7 +4,7 @@ import { readMigrations } from '../../lib/db/migrate.ts'
 import { newestBackup, runChecks, runtime } from '../../lib/setup/doctor/doctor.ts'
 import { checksPage, connectionPage } from '../../views/setup/status.ts'
 import type { AppContext } from '../context.ts'
-import { type Ctx, formOf, sendJson, sendPage, varies } from '../http/respond.ts'
+import { type Ctx, formOf, sendPage, sendUndeclaredJson, varies } from '../http/respond.ts'
 import { briefSafety } from '../safety/status.ts'
 
 /** `GET /setup` if a cluster is connected. Changes nothing. */
@@ -40,6 +40,6 @@ export const showChecks = async (c: Ctx, app: AppContext) => {
     lastBackup: async () => newestBackup(auditLog),
   })
   varies(c)
-  if (formOf(c) !== 'html') return sendJson(c, { findings })
+  if (formOf(c) !== 'html') return sendUndeclaredJson(c, { findings })
   return sendPage(c, app, checksPage(findings))
 }

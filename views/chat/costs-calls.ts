@@ -103,7 +103,7 @@ export const costsText = (
 
 /** Stable keys; dollars as numbers, null = not known. */
 export const costsJson = (costs: Costs | undefined) => {
-  if (!costs) return { at: null, hasModel: false }
+  if (!costs) return { at: null, hasModel: false } as const
   const { at, budget, exhausted, calls, forecast, ...rest } = costs
   return {
     at: iso(at),

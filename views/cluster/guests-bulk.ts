@@ -1,7 +1,9 @@
 /** One action for several guests: the bar under the list, the card that asks, and the results. */
+
 import { html } from 'hono/html'
 import { count } from '../../lib/base/format.ts'
 import { paths } from '../../lib/base/urls.ts'
+import type { Result } from '../../lib/tools/types.ts'
 import { button, linkButton } from '../components/button.ts'
 import { glyph, icon, type State } from '../components/icons.ts'
 import { panel } from '../components/panel.ts'
@@ -58,7 +60,7 @@ ${linkButton({ text: 'Cancel', href: paths.guests() })}</div></form>`
 export type TogetherResult = {
   vmid: number
   label: string
-  state: string
+  state: Result['state']
   text: string
   next?: string | undefined
   approval?: number | undefined

@@ -80,7 +80,7 @@ export const planJson = (m: Plan) => ({
   placement: m.plan?.placement ?? null,
   calls: (m.plan?.calls ?? []).map((call) => ({
     call: shown(call),
-    tier: isRed(call) ? 'RED' : 'YELLOW',
+    tier: isRed(call) ? ('RED' as const) : ('YELLOW' as const),
   })),
   scripts: m.plan?.scripts ?? [],
   changed: m.plan || m.error ? null : m.differences,

@@ -25,7 +25,7 @@ const audiences: Record<HostedService['expose'], string> = {
   public: 'public',
 }
 
-const signOf = ({ health }: ServiceRow): [State, string] => {
+const signOf = ({ health }: ServiceRow): [State, 'unknown' | 'up' | 'down'] => {
   if (!health) return ['unknown', 'unknown']
   return health.isUp ? ['well', 'up'] : ['failed', 'down']
 }

@@ -149,7 +149,7 @@ const columns: TextColumn<WaitingRow>[] = [
   { head: 'Until', text: (r) => r.until },
 ]
 
-export const approvals: Panel<ApprovalsModel> = {
+export const approvals = {
   name: 'approvals',
   title: 'Approvals',
   model,
@@ -161,4 +161,4 @@ export const approvals: Panel<ApprovalsModel> = {
       m.frame,
       m.rows.map((r) => waitingJson(r.source)),
     ),
-}
+} satisfies Panel<ApprovalsModel>

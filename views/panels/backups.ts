@@ -172,7 +172,7 @@ export const backupJson = (b: BackupState) => ({
   uncovered: b.uncovered,
 })
 
-export const backups: Panel<BackupsModel> = {
+export const backups = {
   name: 'backups',
   title: 'Backups',
   model,
@@ -191,4 +191,4 @@ export const backups: Panel<BackupsModel> = {
       m.frame,
       m.rows.map((r) => backupJson(r.source)),
     ),
-}
+} satisfies Panel<BackupsModel>

@@ -166,7 +166,7 @@ const table = createTable<CostRow>({
 
 export const costTable = table.html
 
-export const costs: Panel<Model<CostRow>> = {
+export const costs = {
   name: 'costs',
   title: 'Costs',
   model,
@@ -188,4 +188,4 @@ export const costs: Panel<Model<CostRow>> = {
         unpriced,
       })),
     ),
-}
+} satisfies Panel<Model<CostRow>>

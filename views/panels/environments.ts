@@ -80,7 +80,7 @@ const columns: TextColumn<Row>[] = [
   { head: 'Cost', text: (r) => r.cost, align: 'right' },
 ]
 
-export const environments: Panel<Model<Row>> = {
+export const environments = {
   name: 'environments',
   title: 'Environments',
   model,
@@ -92,4 +92,4 @@ export const environments: Panel<Model<Row>> = {
       m.frame,
       m.rows.map((r) => environmentJson(r.source)),
     ),
-}
+} satisfies Panel<Model<Row>>

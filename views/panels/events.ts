@@ -113,7 +113,7 @@ const columns: TextColumn<EventRow>[] = [
   { head: 'What', text: (r) => r.words, most: 160 },
 ]
 
-export const events: Panel<Model<EventRow>> = {
+export const events = {
   name: 'events',
   title: 'Events',
   model,
@@ -131,4 +131,4 @@ ${m.rows.map(eventRow)}</ol>`,
       m.frame,
       m.rows.map((r) => eventJson(r.source)),
     ),
-}
+} satisfies Panel<Model<EventRow>>

@@ -130,7 +130,7 @@ const groupHead = ({ node, count: n }: { node: string; count: number }): Html =>
   return html`<tr class="group"><th colspan="${guestTable.span}" scope="rowgroup">${link} ${guestCount}</th></tr>`
 }
 
-export const guests: Panel<GuestsModel> = {
+export const guests = {
   name: 'guests',
   title: 'Guests',
   model,
@@ -143,4 +143,4 @@ export const guests: Panel<GuestsModel> = {
       m.frame,
       m.rows.map((r) => guestJson(r.source)),
     ),
-}
+} satisfies Panel<GuestsModel>

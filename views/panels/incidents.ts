@@ -179,7 +179,7 @@ export const objectPage = (object: string): string | undefined => {
   return object === keyOf('storage', ref) ? paths.storage(ref) : undefined
 }
 
-export const incidents: Panel<Model<IncidentRow>> = {
+export const incidents = {
   name: 'incidents',
   title: 'Incidents',
   model,
@@ -194,4 +194,4 @@ export const incidents: Panel<Model<IncidentRow>> = {
       m.frame,
       m.rows.map((r) => incidentJson(r.source)),
     ),
-}
+} satisfies Panel<Model<IncidentRow>>

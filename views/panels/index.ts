@@ -2,6 +2,7 @@
 
 import type { PanelName } from '../../lib/base/urls.ts'
 import type { ClusterSnapshot } from '../../lib/cluster/state/types.ts'
+import type { Frame } from '../components/panel-state.ts'
 import type { Html } from '../layout.ts'
 import { approvals } from './approvals.ts'
 import { backups } from './backups.ts'
@@ -20,21 +21,23 @@ import { temperatures } from './temperatures.ts'
 import type { Model, Panel, PanelData, PanelRow } from './types.ts'
 
 /** A panel bound to its model, so that panels with different rows have one type. */
-export type Shown = {
+export type Shown<Json = object> = {
   title: string
+  frame(snapshot: ClusterSnapshot, extra: PanelData): Frame
   html(snapshot: ClusterSnapshot, extra: PanelData): Html
   text(snapshot: ClusterSnapshot, extra: PanelData): string
-  json(snapshot: ClusterSnapshot, extra: PanelData): object
+  json(snapshot: ClusterSnapshot, extra: PanelData): Json
 }
 
-const bind = <M extends Model<PanelRow>>(panel: Panel<M>): Shown => ({
+const bind = <M extends Model<PanelRow>, Json>(panel: Panel<M, Json>): Shown<Json> => ({
   title: panel.title,
+  frame: (snapshot, extra) => panel.model(snapshot, extra).frame,
   html: (snapshot, extra) => panel.html(panel.model(snapshot, extra)),
   text: (snapshot, extra) => panel.text(panel.model(snapshot, extra)),
   json: (snapshot, extra) => panel.json(panel.model(snapshot, extra)),
 })
 
-export const shownPanels: Record<PanelName, Shown> = {
+export const shownPanels = {
   nodes: bind(nodes),
   guests: bind(guests),
   storage: bind(storage),
@@ -49,4 +52,4 @@ export const shownPanels: Record<PanelName, Shown> = {
   costs: bind(costs),
   environments: bind(environments),
   approvals: bind(approvals),
-}
+} satisfies Record<PanelName, Shown>

@@ -155,7 +155,7 @@ const columns: TextColumn<JarvisRow>[] = [
   { head: 'Is', text: (r) => r.is, most: 100 },
 ]
 
-export const jarvis: Panel<JarvisModel> = {
+export const jarvis = {
   name: 'jarvis',
   title: 'Jarvis',
   model,
@@ -184,4 +184,4 @@ export const jarvis: Panel<JarvisModel> = {
     breaker: m.safety?.breaker?.reason ?? null,
     day: m.day,
   }),
-}
+} satisfies Panel<JarvisModel>

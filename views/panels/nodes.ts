@@ -290,7 +290,7 @@ function netWords({ net }: NodeState): string {
   return net ? `↓ ${rate(net.in)} ↑ ${rate(net.out)}` : DASH
 }
 
-export const nodes: Panel<Model<NodeRow>> = {
+export const nodes = {
   name: 'nodes',
   title: 'Nodes',
   model,
@@ -312,4 +312,4 @@ export const nodes: Panel<Model<NodeRow>> = {
       m.frame,
       m.rows.map((r) => nodeJson(r.source)),
     ),
-}
+} satisfies Panel<Model<NodeRow>>

@@ -8,7 +8,7 @@ import type { ClusterSnapshot, NodeState } from '../../lib/cluster/state/types.t
 import { button, reasoned } from '../components/button.ts'
 import { glyph, type State } from '../components/icons.ts'
 import { moment } from '../components/labels.ts'
-import { further, iso, isoOr, jsonOf, named, section, textOf } from '../components/panel-frame.ts'
+import { further, iso, jsonOf, named, section, textOf } from '../components/panel-frame.ts'
 import { frameOf, type Moment } from '../components/panel-state.ts'
 import { domId, shown } from '../components/safe-text.ts'
 import { createTable } from '../components/table.ts'
@@ -178,7 +178,7 @@ const wakeAll = ({ wakeable }: PowerModel): Html | undefined =>
     ? undefined
     : html`<form method="post" action="${paths.wakeAll()}">${button({ text: `Wake all ${wakeable}`, icon: 'power' })}</form>`
 
-export const power: Panel<PowerModel> = {
+export const power = {
   name: 'power',
   title: 'Power',
   model,
@@ -189,7 +189,7 @@ export const power: Panel<PowerModel> = {
   row: table.row,
   text: (m) => textOf(m.frame, table.columns, m.rows),
   json: (m) => jsonOf(m.frame, m.rows.map(powerJson)),
-}
+} satisfies Panel<PowerModel>
 
 const powerJson = (r: PowerRow) => ({
   node: r.source.name,
@@ -200,7 +200,7 @@ const powerJson = (r: PowerRow) => ({
   guestsRunning: r.running ?? null,
   mac: r.mac ?? null,
   waking: r.waking ? { since: iso(r.waking.since), by: r.waking.who } : null,
-  lastTry: r.lastTry ? { ...r.lastTry, at: isoOr(r.lastTry.at) } : null,
+  lastTry: r.lastTry ? { ...r.lastTry, at: iso(r.lastTry.at) } : null,
   wakeable: r.whyNot === undefined,
   whyNot: r.whyNot ?? null,
 })

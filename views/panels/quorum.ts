@@ -108,7 +108,7 @@ const summaryOf = (cluster: ClusterState, frame: Frame, known: boolean) => {
   return frame.state === 'forbidden' ? 'votes not permitted' : 'votes not known'
 }
 
-export const quorum: Panel<QuorumModel> = {
+export const quorum = {
   name: 'quorum',
   title: 'Quorum',
   model,
@@ -122,4 +122,4 @@ export const quorum: Panel<QuorumModel> = {
     ),
     cluster: clusterJson(m.cluster),
   }),
-}
+} satisfies Panel<QuorumModel>

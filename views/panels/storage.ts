@@ -150,7 +150,7 @@ export const storageJson = (s: StorageState) => {
   }
 }
 
-export const storage: Panel<Model<StorageRow>> = {
+export const storage = {
   name: 'storage',
   title: 'Storage',
   model,
@@ -165,4 +165,4 @@ export const storage: Panel<Model<StorageRow>> = {
       m.frame,
       m.rows.map((r) => storageJson(r.source)),
     ),
-}
+} satisfies Panel<Model<StorageRow>>

@@ -133,7 +133,7 @@ export const taskJson = (t: TaskState) => ({
   text: t.text ?? null,
 })
 
-export const tasks: Panel<Model<TaskRow>> = {
+export const tasks = {
   name: 'tasks',
   title: 'Tasks',
   model,
@@ -148,4 +148,4 @@ export const tasks: Panel<Model<TaskRow>> = {
       m.frame,
       m.rows.map((r) => taskJson(r.source)),
     ),
-}
+} satisfies Panel<Model<TaskRow>>

@@ -112,7 +112,7 @@ const table = createTable<TemperatureRow>({
   ],
 })
 
-export const temperatures: Panel<Model<TemperatureRow>> = {
+export const temperatures = {
   name: 'temperatures',
   title: 'Temperatures',
   model,
@@ -133,4 +133,4 @@ export const temperatures: Panel<Model<TemperatureRow>> = {
         why: why ?? null,
       })),
     ),
-}
+} satisfies Panel<Model<TemperatureRow>>

@@ -8,6 +8,7 @@ import type { Incident, LogEntry } from '../../lib/incidents/store.ts'
 import type { RowPart } from '../../lib/live/list.ts'
 import type { Costs } from '../../lib/llm/costs.ts'
 import type { Safety } from '../components/automation-badge.ts'
+import type { TierName } from '../components/badge.ts'
 import type { Frame, Moment } from '../components/panel-state.ts'
 import type { EnvironmentRow } from '../environments/state.ts'
 import type { Html } from '../layout.ts'
@@ -19,7 +20,7 @@ export type EventLine = {
   kind: EventKind | (string & {})
   severity: Severity
   subject?: string | null | undefined
-  payload: unknown
+  payload: Record<string, unknown>
 }
 
 /** Verbs that a row offers. */
@@ -50,7 +51,7 @@ export type PendingApproval = {
   args: Record<string, unknown>
   target: string
   label: string
-  tier: string
+  tier: TierName
   /** What is lost, and the expected result. */
   plan?: { goes?: unknown; expected?: unknown }
   by: string
@@ -127,7 +128,7 @@ export type Drawn<Row> = Omit<Row, 'source'>
 /** A panel ready to be shown; `rows` are the panel's own. */
 export type Model<Row> = { frame: Frame; rows: Row[] }
 
-export type Panel<M extends Model<PanelRow>> = {
+export type Panel<M extends Model<PanelRow>, Json = object> = {
   name: PanelName
   title: string
   /** Pure: no clock, no fetching. */
@@ -143,5 +144,5 @@ export type Panel<M extends Model<PanelRow>> = {
   /** Aligned columns, ends with a newline. */
   text(model: M): string
   /** Stable keys; bytes, fractions 0-1, seconds, ISO 8601. */
-  json(model: M): object
+  json(model: M): Json
 }

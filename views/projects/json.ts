@@ -1,16 +1,16 @@
 /** Projects as JSON, with ISO dates. What is not known is left out. */
 import type { HostScan, Project, ProjectChange } from '../../lib/projects/types.ts'
 
-const dateOf = (at: number | undefined) =>
-  at === undefined ? undefined : new Date(at).toISOString()
+const dateOf = (at: number) => new Date(at).toISOString()
+const dateOr = (at: number | undefined) => (at === undefined ? undefined : dateOf(at))
 
 export const projectJson = (project: Project) => ({
   ...project,
-  git: project.git && { ...project.git, committedAt: dateOf(project.git.committedAt) },
+  git: project.git && { ...project.git, committedAt: dateOr(project.git.committedAt) },
   modifiedAt: dateOf(project.modifiedAt),
   firstSeen: dateOf(project.firstSeen),
   lastSeen: dateOf(project.lastSeen),
-  goneAt: dateOf(project.goneAt),
+  goneAt: dateOr(project.goneAt),
 })
 
 export const changeJson = ({ at, kind, project }: ProjectChange) => ({

@@ -2,6 +2,7 @@
 
 import { html } from 'hono/html'
 import { paths } from '../../lib/base/urls.ts'
+import type { Approval } from '../../lib/safety/approvals.ts'
 import { graphAssets } from '../cluster/graphs.ts'
 import { head, type PageBody } from '../cluster/page-header.ts'
 import { sideBySide } from '../cluster/panel-page.ts'
@@ -38,7 +39,7 @@ export type ApprovalPage = {
   timeZone: string
   facts: CardFacts
   waiting: PendingApproval
-  state: string
+  state: Approval['state']
   rule: string
   until: string
   may: boolean

@@ -2,6 +2,7 @@
 
 import { html } from 'hono/html'
 import { paths } from '../../lib/base/urls.ts'
+import type { Approval } from '../../lib/safety/approvals.ts'
 import { formLinks } from '../cluster/filters.ts'
 import { nothing } from '../cluster/loaded.ts'
 import { head, type PageBody } from '../cluster/page-header.ts'
@@ -18,7 +19,7 @@ import { waitingJson } from '../panels/approvals.ts'
 import type { PendingApproval } from '../panels/types.ts'
 
 export type EndedApproval = PendingApproval & {
-  state: string
+  state: Approval['state']
   endedBy?: string | undefined
   endedAt?: number | undefined
   endedWhy?: string | undefined

@@ -115,7 +115,7 @@ export const terminalJson = (t: TerminalWithViewers) => ({
   target: t.target,
   label: shown(t.label),
   host: t.host,
-  kept_by: t.way === undefined ? null : t.way === 'tmux' ? 'tmux' : 'server',
+  kept_by: t.way === undefined ? null : t.way === 'tmux' ? t.way : ('server' as const),
   viewers: t.viewers,
   opened: new Date(t.openedAt).toISOString(),
   opened_by: shown(t.openedBy),

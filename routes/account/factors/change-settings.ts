@@ -11,7 +11,14 @@ import type { AppContext } from '../../context.ts'
 import { record } from '../../http/audit-log.ts'
 import { maybe, noFields, text } from '../../http/fields.ts'
 import { known } from '../../http/form-errors.ts'
-import { type Ctx, formOf, sendJson, sendPage } from '../../http/respond.ts'
+import {
+  type Ctx,
+  formOf,
+  type JsonOf,
+  sendJson,
+  sendPage,
+  sendUndeclaredJson,
+} from '../../http/respond.ts'
 import { route } from '../../http/route.ts'
 import { done as doneSchema } from '../schemas.ts'
 import { forgetStep, keepStep, stepIn } from './finish-login.ts'
@@ -88,7 +95,8 @@ const appForm = async (c: Ctx, app: AppContext, fault?: string) => {
   if (!secret) return undefined
   neverCompress(c)
   const link = appLink(account.name, secret)
-  if (formOf(c) !== 'html') return sendJson(c, { secret: base32(secret), link })
+  const json: JsonOf<typeof schemas.appSecret> = { secret: base32(secret), link }
+  if (formOf(c) !== 'html') return sendUndeclaredJson(c, json)
   const page = appSetUpPage({ link, secret: base32(secret), qr: await qrCode(link), fault })
   return sendPage(c, app, { ...page, status: fault ? 422 : 200 })
 }
@@ -121,7 +129,7 @@ export const askForPasskey = route(
     ...own,
     summary: 'Sets whether a passkey is asked for after the password.',
     body: ask,
-    response: schemas.recoveryCodes,
+    response: () => z.union([schemas.recoveryCodes(), doneSchema()]),
     types: ['text/html'],
     again: againAt('second'),
   },
@@ -159,7 +167,12 @@ export const makeCodes = route(
 )
 
 /** Shows new codes; without any, the settings with the result. */
-const showCodes = (c: Ctx, app: AppContext, codes: string[] | undefined, result?: string) => {
+const showCodes = (
+  c: Ctx<JsonOf<typeof schemas.recoveryCodes>>,
+  app: AppContext,
+  codes: string[] | undefined,
+  result?: string,
+) => {
   neverCompress(c)
   if (formOf(c) !== 'html') return sendJson(c, { codes: codes ?? [] })
   if (!codes) return c.redirect(doneAs(result)[0], 303)

@@ -16,7 +16,14 @@ import type { AppContext } from '../../context.ts'
 import { statusOf } from '../../http/errors.ts'
 import { formIn } from '../../http/page-formats.ts'
 import { personIn } from '../../http/request.ts'
-import { type Ctx, sendJson, sendPage, sendText, varies } from '../../http/respond.ts'
+import {
+  type Ctx,
+  type JsonOf,
+  sendPage,
+  sendText,
+  sendUndeclaredJson,
+  varies,
+} from '../../http/respond.ts'
 import { type Done, type Mistake, route } from '../../http/route.ts'
 import { passkeyScripts, passkeySite } from './passkey-site.ts'
 import * as schemas from './schemas.ts'
@@ -45,7 +52,7 @@ const doneMessages: Record<string, string> = {
 }
 
 /** Redirects to the settings, which show the result. */
-export const doneAs = (what?: string): [next: string, answer: Done] => [
+export const doneAs = (what?: string): [next: string, answer: Done<{ done: true }>] => [
   what === undefined ? paths.loginSettings() : `${paths.loginSettings()}?done=${what}`,
   { json: () => ({ done: true }) },
 ]
@@ -90,7 +97,12 @@ export const showLoginSettings = (
   }
   varies(c)
   const form = formIn(c)
-  if (form === 'json') return sendJson(c, loginSettingsJson(model), status)
+  if (form === 'json')
+    return sendUndeclaredJson(
+      c,
+      loginSettingsJson(model) satisfies JsonOf<typeof schemas.loginSettings>,
+      status,
+    )
   if (form === 'text') return sendText(c, loginSettingsText(model), status)
   return sendPage(c, app, { ...loginSettingsPage(model), status })
 }

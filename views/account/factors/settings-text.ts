@@ -26,7 +26,7 @@ export const loginSettingsJson = (m: LoginSettingsPage) => {
       id,
       name,
       host,
-      made: at(madeAt),
+      made: new Date(madeAt).toISOString(),
       used: at(usedAt),
     })),
     provider: m.provider ? { name: m.provider.name, person: m.provider.person ?? null } : null,
