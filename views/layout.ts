@@ -1,4 +1,5 @@
 /** The frame of every page: title, navigation, STOP, and warnings that everybody must see. */
+
 import { html } from 'hono/html'
 import { isFresh } from '../lib/base/clock.ts'
 import { duration } from '../lib/base/format.ts'
@@ -19,16 +20,14 @@ import {
 import { shown } from './components/safe-text.ts'
 import { palette } from './help/palette.ts'
 import { tourStrip } from './help/tour.ts'
+import { type MenuPage, placesOf, type Whereabouts } from './places.ts'
 
 export type Html = ReturnType<typeof html>
 
 /** What the frame of a page shows. */
-export type Surroundings = {
-  mode: 'real' | 'lab' | 'setup'
+export type Surroundings = Whereabouts & {
   /** When it is drawn, milliseconds since 1970. */
   now: number
-  /** The path of the page, for the place that is marked. */
-  here: string
   /** Of the server; by it an open page detects an update. */
   version?: string | undefined
   /** The page answers a form, which a reload would send again. */
@@ -49,8 +48,6 @@ export type Surroundings = {
   cluster?: string | undefined
   /** The last good reading of the cluster and its limit, milliseconds; undefined = none yet. */
   heard?: { at?: number | undefined; limit: number } | undefined
-  /** How many requests wait for approval. */
-  waiting?: number | undefined
   /** The kill switch; `may`: the viewer may press and release it; `proof`: presses it without a cookie. */
   stop: {
     pressed?: { by: string; at: number } | undefined
@@ -140,7 +137,7 @@ const corner = ({ mode, look }: Surroundings) =>
 const topBar = (around: Surroundings) => {
   const known = around.who !== undefined
   const places = placesOf(around).map((p) => ({ ...p, icon: undefined }))
-  const isSeldom = ({ text }: Place) => around.mode !== 'setup' && seldom.includes(text)
+  const isSeldom = ({ isInBar }: MenuPage) => around.mode !== 'setup' && !isInBar
   return bar({
     home: paths.hud(),
     cluster: known ? around.cluster : undefined,
@@ -154,64 +151,6 @@ const topBar = (around: Surroundings) => {
     stop: known ? killSwitch(around) : undefined,
   })
 }
-
-/** The pages of the menu, in its order. */
-export const placesOf = ({
-  mode,
-  here,
-  waiting = 0,
-}: Pick<Surroundings, 'mode' | 'here' | 'waiting'>): Place[] => {
-  const places: Place[] = [
-    { text: 'HUD', key: 'h', href: paths.hud(), icon: 'grid' },
-    { text: 'Guests', key: 'g', href: paths.guests(), icon: 'rack' },
-    { text: 'Incidents', key: 'i', href: paths.incidents() },
-    { text: 'Environments', key: 'v', href: paths.environments() },
-    { text: 'Jarvis', key: 'j', href: paths.lastConversation(), at: paths.chat(), icon: 'speech' },
-    { text: 'Nodes', key: 'n', href: paths.nodes() },
-    { text: 'Storage', key: 's', href: paths.storages() },
-    { text: 'Tasks', key: 't', href: paths.tasks() },
-    { text: 'Approvals', href: paths.approvals(), icon: 'hand', waits: waiting },
-    { text: 'Event log', key: 'e', href: paths.eventLog() },
-    { text: 'Terminals', href: paths.terminals() },
-    { text: 'Repairs', href: paths.runbooks() },
-    { text: 'Claude Code', href: paths.claude() },
-    { text: 'Projects', href: paths.projects() },
-    { text: 'Report', href: paths.report() },
-    { text: 'Power', href: paths.power() },
-    { text: 'Memory', href: paths.memory() },
-    { text: 'Audit log', href: paths.audit() },
-    { text: 'Costs', href: paths.costs() },
-    { text: 'Settings', href: paths.settings() },
-    ...(mode === 'lab' ? [{ text: 'Demo', href: paths.lab() }] : []),
-    { text: 'Help', href: paths.help() },
-    { text: 'Search', href: paths.search() },
-  ]
-  const found = mode === 'setup' ? places.filter((p) => p.text === 'Settings') : places
-  return found.map((p) => ({ ...p, here: isHere(p.at ?? p.href, here) }))
-}
-
-/** Rarely used pages, behind "More" in the bar. */
-const seldom: readonly string[] = [
-  'Nodes',
-  'Storage',
-  'Tasks',
-  'Event log',
-  'Repairs',
-  'Claude Code',
-  'Projects',
-  'Report',
-  'Power',
-  'Memory',
-  'Audit log',
-  'Costs',
-  'Settings',
-  'Demo',
-  'Help',
-  'Search',
-]
-
-const isHere = (href: string, here: string) =>
-  href === paths.hud() ? here === href : here === href || here.startsWith(`${href}/`)
 
 /** The foot bar of a phone. The other places are on the page "More". */
 const thumb = (around: Surroundings): Place[] => {

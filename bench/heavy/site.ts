@@ -6,7 +6,7 @@ import { paths } from '../../lib/base/urls.ts'
 import type { Db } from '../../lib/db/db.ts'
 import { openTestDb } from '../../test/support/database.ts'
 import { becomeAlice } from '../../test/support/whole-product.ts'
-import { placesOf } from '../../views/layout.ts'
+import { placesOf } from '../../views/places.ts'
 import { pause } from '../frame.ts'
 import {
   buildBundle,

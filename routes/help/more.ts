@@ -1,6 +1,6 @@
 import { paths } from '../../lib/base/urls.ts'
 import { morePage } from '../../views/help/more.ts'
-import { placesOf } from '../../views/layout.ts'
+import { placesOf } from '../../views/places.ts'
 import { lookOf } from '../account/appearance.ts'
 import { extraOf } from '../cluster/panel-data.ts'
 import { mayOpen } from '../http/guard.ts'

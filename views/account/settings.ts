@@ -57,21 +57,26 @@ export type AnyTab =
   | 'secrets'
   | 'https'
 
-export const tabs: Record<AnyTab, { text: string; href: string }> = {
+/** `keywords`: words that people try for the tab in the search. */
+export const tabs: Record<AnyTab, { text: string; href: string; keywords?: string }> = {
   profile: { text: 'Profile', href: paths.settings() },
-  login: { text: 'Login', href: paths.loginSettings() },
+  login: { text: 'Login', href: paths.loginSettings(), keywords: 'passkeys 2fa totp' },
   users: { text: 'Users', href: paths.users() },
-  machines: { text: 'What Jarvis may do', href: paths.machines() },
+  machines: { text: 'What Jarvis may do', href: paths.machines(), keywords: 'automation level' },
   protection: { text: 'Protection', href: paths.protection() },
   ssh: { text: 'SSH', href: paths.sshSettings() },
   models: { text: 'Models', href: paths.modelSettings() },
-  alerts: { text: 'Alerts', href: paths.alerts() },
+  alerts: {
+    text: 'Alerts',
+    href: paths.alerts(),
+    keywords: 'notifications mail ntfy telegram gotify pushover apprise discord slack webhook push',
+  },
   schedule: { text: 'Schedule', href: paths.schedule() },
   tokens: { text: 'Tokens', href: paths.tokens() },
-  'wall-keys': { text: 'Wall keys', href: paths.wallKeys() },
+  'wall-keys': { text: 'Wall keys', href: paths.wallKeys(), keywords: 'tablet kiosk qr' },
   secrets: { text: 'Secrets', href: paths.secrets() },
-  https: { text: 'HTTPS', href: paths.https() },
-  appearance: { text: 'Appearance', href: paths.appearance() },
+  https: { text: 'HTTPS', href: paths.https(), keywords: 'certificate tls' },
+  appearance: { text: 'Appearance', href: paths.appearance(), keywords: 'theme dark light' },
 }
 
 export const settingsPage = (m: SettingsPage): PageBody => ({

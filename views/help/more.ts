@@ -1,60 +1,28 @@
 /** The menu of phones: a search field, a tile with its status for each page, theme and logout. */
+
 import { html } from 'hono/html'
 import { paths } from '../../lib/base/urls.ts'
 import type { ClusterSnapshot } from '../../lib/cluster/state/types.ts'
 import type { PageBody } from '../cluster/page-header.ts'
 import { button } from '../components/button.ts'
-import { glyph, type Icon, icon } from '../components/icons.ts'
-import { type Mode, modeSwitch, type Place } from '../components/navigation.ts'
+import { glyph, icon } from '../components/icons.ts'
+import { type Mode, modeSwitch } from '../components/navigation.ts'
 import type { Frame } from '../components/panel-state.ts'
 import { shown } from '../components/safe-text.ts'
 import type { Html } from '../layout.ts'
-import { costs } from '../panels/costs.ts'
-import { environments } from '../panels/environments.ts'
-import { incidents } from '../panels/incidents.ts'
-import { nodes } from '../panels/nodes.ts'
-import { power } from '../panels/power.ts'
+import { shownPanels } from '../panels/index.ts'
 import { signOfProblem, worstOf } from '../panels/problem-signs.ts'
-import { storage } from '../panels/storage.ts'
-import { tasks } from '../panels/tasks.ts'
 import type { PanelData } from '../panels/types.ts'
+import type { MenuPage } from '../places.ts'
 import { MAX_QUERY, SEARCH_LABEL } from './palette.ts'
 
 export type MorePage = {
   /** The pages that the viewer may open. */
-  places: readonly Place[]
+  places: readonly MenuPage[]
   snapshot: ClusterSnapshot
   extra: PanelData
   look: Mode
   who: string
-}
-
-type Tile = {
-  icon: Icon
-  /** Its summary is the status of the tile. */
-  panel?: { model(snapshot: ClusterSnapshot, extra: PanelData): { frame: Frame } }
-  /** The objects whose problems mark the tile. */
-  objects?: RegExp
-}
-
-const tiles: Record<string, Tile> = {
-  [paths.incidents()]: { icon: 'eye', panel: incidents, objects: /./ },
-  [paths.environments()]: { icon: 'grid', panel: environments },
-  [paths.nodes()]: { icon: 'rack', panel: nodes, objects: /^node\// },
-  [paths.storages()]: { icon: 'box', panel: storage, objects: /^storage\// },
-  [paths.tasks()]: { icon: 'clock', panel: tasks },
-  [paths.power()]: { icon: 'power', panel: power },
-  [paths.costs()]: { icon: 'arrows', panel: costs },
-  [paths.eventLog()]: { icon: 'record' },
-  [paths.terminals()]: { icon: 'terminal' },
-  [paths.runbooks()]: { icon: 'restart' },
-  [paths.claude()]: { icon: 'speech' },
-  [paths.projects()]: { icon: 'box' },
-  [paths.report()]: { icon: 'letter' },
-  [paths.memory()]: { icon: 'record' },
-  [paths.audit()]: { icon: 'lock' },
-  [paths.settings()]: { icon: 'key' },
-  [paths.lab()]: { icon: 'play' },
 }
 
 export const morePage = (m: MorePage): PageBody => ({
@@ -69,13 +37,15 @@ export const morePage = (m: MorePage): PageBody => ({
 })
 
 /** Places with an icon are in the foot bar. */
-const needsTile = (place: Place) => !place.icon && place.href !== paths.search()
+const needsTile = (place: MenuPage) => !place.icon && place.href !== paths.search()
 
-const tileOf = ({ href, text }: Place, { snapshot, extra }: MorePage): Html => {
-  const tile = tiles[href] ?? { icon: 'next' }
+const tileOf = (
+  { href, text, tile = { icon: 'next' } }: MenuPage,
+  { snapshot, extra }: MorePage,
+): Html => {
   const problem = [...worstOf(extra.problems).values()].find((p) => tile.objects?.test(p.object))
   const sign = problem ? glyph(signOfProblem(problem), 'needs attention') : icon(tile.icon)
-  const status = tile.panel && statusOf(tile.panel.model(snapshot, extra).frame)
+  const status = tile.panel && statusOf(shownPanels[tile.panel].frame(snapshot, extra))
   return html`<li><a href="${href}">${sign}<span><b>${text}</b> ${status ? html`<small>${status}</small>` : ''}</span></a></li>`
 }
 

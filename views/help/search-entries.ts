@@ -3,10 +3,10 @@ import { paths } from '../../lib/base/urls.ts'
 import type { ClusterSnapshot, NodeState } from '../../lib/cluster/state/types.ts'
 import { tabs } from '../account/settings.ts'
 import { shown } from '../components/safe-text.ts'
-import { placesOf, type Surroundings } from '../layout.ts'
 import { verbLabels } from '../panels/guest-menu.ts'
 import { createRows, type GuestRow, tagsOf } from '../panels/guest-row.ts'
 import type { PanelData } from '../panels/types.ts'
+import { type MenuPage, placesOf, type Whereabouts } from '../places.ts'
 
 export const entryKinds = ['page', 'guest', 'node', 'storage', 'action'] as const
 
@@ -24,28 +24,8 @@ export type Entry = {
   action?: { url: string; whyNot?: string | undefined }
 }
 
-/** Words that people try for a page, by its path. */
-const pageKeywords: Record<string, string> = {
-  [paths.hud()]: 'overview dashboard',
-  [paths.guests()]: 'virtual machines vms containers lxc backups updates',
-  [paths.lastConversation()]: 'chat conversation',
-  [paths.incidents()]: 'problems',
-  [paths.runbooks()]: 'runbooks',
-  [paths.terminals()]: 'shell ssh',
-  [paths.power()]: 'wake temperatures',
-  [paths.settings()]: 'profile password sessions logout',
-  [paths.loginSettings()]: 'passkeys 2fa totp',
-  [paths.machines()]: 'automation level',
-  [paths.alerts()]:
-    'notifications mail ntfy telegram gotify pushover apprise discord slack webhook push',
-  [paths.wallKeys()]: 'tablet kiosk qr',
-  [paths.https()]: 'certificate tls',
-  [paths.appearance()]: 'theme dark light',
-  [paths.help()]: 'legend signs tour shortcuts',
-}
-
 /** The pages of the menu and the tabs of the settings. */
-export const pageEntries = (mode: Surroundings['mode']): Entry[] => {
+export const pageEntries = (mode: Whereabouts['mode']): Entry[] => {
   const places = placesOf({ mode, here: '' }).filter(({ href }) => href !== paths.search())
   const settings = Object.values(tabs).filter(({ href }) => href !== paths.settings())
   return [
@@ -54,12 +34,12 @@ export const pageEntries = (mode: Surroundings['mode']): Entry[] => {
   ]
 }
 
-const pageEntry = ({ text, href }: { text: string; href: string }, detail: string): Entry => ({
+const pageEntry = ({ text, href, keywords }: MenuPage, detail: string): Entry => ({
   kind: 'page',
   title: text,
   detail,
   href,
-  keywords: pageKeywords[href],
+  keywords,
 })
 
 /** Guests, nodes and storages, with the actions that fit their state. */
