@@ -1,17 +1,20 @@
-/** `jarvis setup --remove`: takes the access of this installation out of Proxmox. */
+/** `jarvis setup --remove` takes the access to one site out of Proxmox; `--remove-site` takes it out of the file. */
 import { existsSync } from 'node:fs'
 import { AppError, messageOf } from '../lib/base/errors.ts'
 import { clean } from '../lib/base/log.ts'
+import { DEFAULT_SITE, siteNamed } from '../lib/base/sites.ts'
 import { applyPlan } from '../lib/setup/apply-plan.ts'
 import { findAnsweringNode } from '../lib/setup/configured-nodes.ts'
 import type { SessionOptions } from '../lib/setup/first-connection.ts'
 import { roles } from '../lib/setup/options.ts'
 import { tokenIdOf } from '../lib/setup/plan.ts'
 import { planRemoval } from '../lib/setup/removal.ts'
+import { demandRemovable, forgetHostKeys, removeSite } from '../lib/setup/site-file.ts'
 import type { Args } from './command.ts'
 import { exit, type Io } from './io.ts'
 import { logIn } from './setup-questions.ts'
-import { asText, configIn, mayChangeProxmox, tokenNameOf } from './setup-tokens.ts'
+import { changeKeysOf } from './setup-ssh.ts'
+import { asText, chosenSite, configIn, mayChangeProxmox, tokenNameOf } from './setup-tokens.ts'
 
 /** Without a configuration, `askForNode` gives the node, and the tokens are known by their name. */
 export const removeAccess = async (
@@ -20,7 +23,9 @@ export const removeAccess = async (
   io: Io,
   askForNode: () => Promise<SessionOptions>,
 ): Promise<number> => {
-  const cluster = existsSync(file) ? configIn(file, io).cluster : undefined
+  const config = existsSync(file) ? configIn(file, io) : undefined
+  const cluster = config && chosenSite(args, config)
+  const others = (config?.clusters ?? []).filter((site) => site !== cluster)
   const name = tokenNameOf(args)
   const own =
     cluster && !name
@@ -53,6 +58,9 @@ export const removeAccess = async (
     const lines = [
       steps.length > 0 ? 'The access to Proxmox is removed.' : 'There is nothing to remove.',
       ...kept.map(clean),
+      ...others.map(
+        ({ id = DEFAULT_SITE }) => `The access to ${id} stays. To remove it, add --site ${id}.`,
+      ),
       'If it had an SSH key, delete its line, which ends in "jarvis", from /etc/pve/priv/authorized_keys.',
     ]
     io.out(args.values.json ? JSON.stringify({ removed, kept }) : lines.join('\n'))
@@ -60,4 +68,26 @@ export const removeAccess = async (
   } finally {
     session.close()
   }
+}
+
+export const removeSiteFrom = async (
+  file: string,
+  name: string,
+  args: Args,
+  io: Io,
+): Promise<number> => {
+  const [at, id] = [{ ...io, file }, siteNamed(name)]
+  demandRemovable(at, id)
+  const isConfirmed =
+    args.values.yes ||
+    (io.isTTY && (await io.ask(`To remove the site, type ${name}:`, '')).trim() === name)
+  if (!isConfirmed)
+    throw new AppError('failed', `${name} was not removed.`, {
+      next: 'To remove it without a question, add --yes.',
+    })
+  const { site, users, notes } = removeSite(at, id)
+  const lines = [`${name} is removed from ${file}. Restart the server.`, ...notes]
+  io.out(args.values.json ? JSON.stringify({ file, site: name, users, notes }) : lines.join('\n'))
+  await changeKeysOf(file, io, (keys) => forgetHostKeys(keys, site))
+  return exit.ok
 }

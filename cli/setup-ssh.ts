@@ -4,20 +4,23 @@ import { resolve } from 'node:path'
 import { AppError } from '../lib/base/errors.ts'
 import { clean } from '../lib/base/log.ts'
 import { CRASH_EVIDENCE_OFFER } from '../lib/base/offers.ts'
+import { refIn, type SiteId } from '../lib/base/sites.ts'
 import { withFormer } from '../lib/compat/former-names.ts'
-import { loadConfig } from '../lib/config/config.ts'
+import { type Config, loadConfig } from '../lib/config/config.ts'
 import { type FoundCluster, usableNodes } from '../lib/setup/nodes.ts'
+import { envFor } from '../lib/setup/site-file.ts'
 import {
   type HostKeyResult,
   hostOf,
-  keyFor,
+  keyBeside,
   loginFrom,
   readHostKeys,
   type SshSetup,
+  sharedIdentity,
   testLogin,
 } from '../lib/setup/ssh-key.ts'
-import { storeHostKeys } from '../lib/setup/store-host-keys.ts'
-import type { HostKey } from '../lib/ssh/host-keys.ts'
+import { changeHostKeys } from '../lib/setup/store-host-keys.ts'
+import type { HostKey, HostKeys } from '../lib/ssh/host-keys.ts'
 import { type Args, type Command, textOf } from './command.ts'
 import type { Io } from './io.ts'
 
@@ -48,16 +51,17 @@ export const setUpSsh = async (
   io: Io,
   file: string,
   cluster: FoundCluster,
-  presentKey?: string,
+  { site, config }: { site: SiteId; config: Config | undefined },
 ): Promise<SshSetup | undefined> => {
-  const choice = await wantedKey(args, io)
+  const shared = sharedIdentity(config, site)
+  const choice = await wantedKey(args, io, shared !== undefined)
   if (!choice && args.values['crash-evidence']) io.err('Crash evidence needs SSH: --ssh-key new')
   if (!choice) return undefined
   const address = loginFrom(textOf(args, 'ssh-user') ?? 'root', textOf(args, 'ssh-port') ?? '22')
-  const named = choice === 'new' ? presentKey : resolve(io.cwd, choice)
-  const key = await keyFor(file, named)
+  const named = choice === 'new' ? config?.ssh.identity.keyFile : resolve(io.cwd, choice)
+  const key = await keyBeside(shared, file, named)
   io.err(
-    `Key file: ${key.keyFile}. Add this line to authorized_keys of ${address.user} on each node:`,
+    `Key file: ${key.keyFile ?? 'none, the agent has the key'}. Add this line to authorized_keys of ${address.user} on each node:`,
   )
   io.err(key.line)
   const nodes = usableNodes(cluster)
@@ -66,7 +70,7 @@ export const setUpSsh = async (
   const entered: SshSetup['loginErrors'] = new Map()
   const expected = fingerprintsIn(args)
   for (const host of shown) {
-    const found = await confirmHostKey(host, expected, io)
+    const found = await confirmHostKey(host, site, expected, io)
     if (found) agreed.set(host.node, found)
   }
   if (agreed.size > 0 && io.isTTY) await io.ask('Press Enter when the line is in place.', '')
@@ -77,7 +81,9 @@ export const setUpSsh = async (
     entered.set(node.name, failure)
     io.err(`  ${clean(node.name)}: ${failure || `login as ${address.user} works.`}`)
   }
-  const crashEvidence = await wantsCrashEvidence(args, io)
+  const crashEvidence = shared
+    ? Boolean(args.values['crash-evidence'])
+    : await wantsCrashEvidence(args, io)
   return {
     ...address,
     ...key,
@@ -96,10 +102,15 @@ const wantsCrashEvidence = async (args: Args, io: Io): Promise<boolean> => {
   return false
 }
 
-const wantedKey = async (args: Args, io: Io): Promise<string | undefined> => {
+const wantedKey = async (args: Args, io: Io, isShared: boolean): Promise<string | undefined> => {
   const named = textOf(args, 'ssh-key')
   if (named) return named
+  if (isShared && args.values['ssh-fingerprint']) return 'new'
   if (!io.isTTY) return undefined
+  if (isShared) {
+    const answer = await io.ask('Use the SSH key of Jarvis for this site too? (yes/no)', 'yes')
+    return /^y(es)?$/i.test(answer) ? 'new' : undefined
+  }
   const question = 'SSH key for temperatures, commands and terminals (a file, "new" or "no"):'
   const answer = (await io.ask(question, 'no')).trim()
   return /^(no?|none|)$/i.test(answer) ? undefined : answer
@@ -128,15 +139,16 @@ const fingerprintsIn = (args: Args): Map<string, string> => {
  */
 const confirmHostKey = async (
   { node, key, failure }: HostKeyResult,
+  site: SiteId,
   expected: Map<string, string>,
   io: Io,
 ): Promise<HostKey | undefined> => {
-  const name = clean(node)
+  const name = clean(refIn(site, node))
   if (!key) {
     io.err(`  ${name}: ${failure} Later: ./jarvis doctor --accept-host-key ${name}`)
     return undefined
   }
-  const named = expected.get(node)
+  const named = expected.get(refIn(site, node)) ?? expected.get(node)
   if (named === key.fingerprint) return key
   if (named !== undefined)
     throw new AppError('untrusted', `${name} shows another SSH key: ${key.fingerprint}.`, {
@@ -150,21 +162,33 @@ const confirmHostKey = async (
   return /^y(es)?$/i.test(await io.ask('Are they the same? (yes/no)', 'no')) ? key : undefined
 }
 
-/** Stores the confirmed host keys in the data folder that `serve` will use with the new file. */
-export const storeConfirmedKeys = async (
-  { confirmed: agreed }: SshSetup,
+/** Changes host keys in the data folder that `serve` will use with the file. */
+export const changeKeysOf = (
   file: string,
   { root, env, cwd, clock }: Io,
+  change: (keys: HostKeys) => void,
 ): Promise<void> => {
-  const { data } = loadConfig({ root, env: { ...env, JARVIS_CONFIG: file }, cwd })
-  await storeHostKeys({ data, root, clock, by: 'the command line' }, agreed)
+  const { data } = loadConfig({ root, env: envFor({ file, env }), cwd })
+  return changeHostKeys({ data, root, clock }, change)
+}
+
+export const storeConfirmedKeys = async (
+  { confirmed }: SshSetup,
+  site: SiteId,
+  file: string,
+  io: Io,
+): Promise<void> => {
+  if (confirmed.size === 0) return
+  await changeKeysOf(file, io, (keys) => {
+    for (const [node, key] of confirmed) keys.accept(refIn(site, node), key, 'the command line')
+  })
 }
 
 /** The SSH part of `--json`. */
 export const sshJson = (ssh: SshSetup | undefined) =>
   ssh
     ? {
-        keyFile: ssh.keyFile,
+        keyFile: ssh.keyFile ?? null,
         line: ssh.line,
         nodes: ssh.hostKeys.map(({ node, key, failure }) =>
           withFormer('reading', {

@@ -1,12 +1,11 @@
 /** The part of `jarvis setup` that creates tokens, for a new installation or an existing one. */
 
 import { AppError } from '../lib/base/errors.ts'
-import { readTextFile } from '../lib/base/input/text.ts'
-import { type ClusterConfig, tokenFor } from '../lib/config/cluster.ts'
-import { type Config, loadConfig } from '../lib/config/config.ts'
+import { type ClusterConfig, type SiteConfig, tokenFor } from '../lib/config/cluster.ts'
+import type { Config } from '../lib/config/config.ts'
 import type { TokenRole } from '../lib/proxmox/types.ts'
 import { applyPlan, type RoleToken } from '../lib/setup/apply-plan.ts'
-import { withTokens } from '../lib/setup/config-text.ts'
+import type { SiteLabel } from '../lib/setup/config-text.ts'
 import { findAnsweringNode } from '../lib/setup/configured-nodes.ts'
 import type { Session, SessionOptions } from '../lib/setup/first-connection.ts'
 import { placesFrom, rolesFrom, tokenNameFrom } from '../lib/setup/options.ts'
@@ -19,8 +18,9 @@ import {
   userOf,
 } from '../lib/setup/plan.ts'
 import type { Places } from '../lib/setup/rights.ts'
+import { addTokens, configOf, labelFrom, siteIn } from '../lib/setup/site-file.ts'
 import { checkToken, type Missing } from '../lib/setup/verify-token.ts'
-import { demandWritable, writeConfig } from '../lib/setup/write-config.ts'
+import { demandWritable } from '../lib/setup/write-config.ts'
 import { type Args, textOf } from './command.ts'
 import { exit, type Io } from './io.ts'
 import { logIn, tokensByHand } from './setup-questions.ts'
@@ -39,15 +39,24 @@ export const tokenNameOf = (args: Args, cluster?: ClusterConfig): string | undef
 }
 
 /** The configuration in `file`, whatever mode the environment asks for. Throws `invalid`. */
-export const configIn = (file: string, io: Io): Config =>
-  loadConfig({ root: io.root, env: envFor(file, io) })
+export const configIn = (file: string, io: Io): Config => configOf({ ...io, file })
 
-const envFor = (file: string, { env }: Io): Io['env'] => ({
-  ...env,
-  JARVIS_CONFIG: file,
-  JARVIS_LAB: undefined,
-  JARVIS_SETUP: undefined,
-})
+/** `--site` and `--site-name`; undefined without them. Throws `invalid`. */
+export const labelOf = (args: Args): SiteLabel | undefined => {
+  const [id, name] = [textOf(args, 'site'), textOf(args, 'site-name')]
+  if (id !== undefined) return labelFrom(id, name)
+  if (name === undefined) return undefined
+  throw new AppError('invalid', '--site-name needs --site ID.')
+}
+
+/** The site that `--site` names, else the one without an id. Throws `not-found`. */
+export const chosenSite = (args: Args, config: Config): SiteConfig => {
+  const label = labelOf(args)
+  if (label || config.cluster) return siteIn(config, label?.id)
+  throw new AppError('not-found', 'Every site has an id.', {
+    next: `Name one with --site: ${config.clusters.map(({ id }) => id).join(', ')}.`,
+  })
+}
 
 /** Shows the missing steps and runs them. Tokens whose id is in `kept` are not replaced. */
 export const makeTokens = async (
@@ -58,11 +67,12 @@ export const makeTokens = async (
   {
     kept = [],
     name = tokenNameOf(args),
-  }: { kept?: readonly string[]; name?: string | undefined } = {},
+    isRenewal = false,
+  }: { kept?: readonly string[]; name?: string | undefined; isRenewal?: boolean } = {},
 ): Promise<RoleToken[]> => {
   const existing = await readExistingAccess(session)
   // Connecting again must not widen what the role environments may use.
-  const isKept = args.values.reconnect && !args.values.pool && !args.values.storage
+  const isKept = (isRenewal || args.values.reconnect) && !args.values.pool && !args.values.storage
   const places = (isKept && grantedPlaces(existing)) || placesOf(args)
   const steps = plan(existing, roles, places, name).filter(
     (step) => !kept.includes(step.token?.id ?? step.replaces ?? ''),
@@ -117,8 +127,7 @@ export const addRole = async (
   args: Args,
   io: Io,
 ): Promise<number> => {
-  const env = envFor(file, io)
-  const cluster = configIn(file, io).cluster!
+  const cluster = chosenSite(args, configIn(file, io))
   const name = tokenNameOf(args, cluster)
   const present = tokenFor(cluster, role)
   if (present && (present.id !== tokenIdOf(role, name) || textOf(args, 'token-id')))
@@ -133,12 +142,7 @@ export const addRole = async (
     ? session.call('GET', '/version').then(() => [ownToken])
     : makeTokens(args, io, session, [role], { kept: kept.map(({ id }) => id), name })
   ).finally(() => session.close())
-  if (added.length > 0)
-    writeConfig(file, withTokens(readTextFile(file), added), {
-      root: io.root,
-      overwrite: true,
-      env,
-    })
+  if (added.length > 0) addTokens({ ...io, file }, cluster.id, added)
   const missing = await checkAll([...kept, ...added], options, placesOf(args), io)
   const text = present
     ? `${file} has the role ${role}.`

@@ -26,6 +26,7 @@ export const createWebsite = (
   const setup = createWizardLock({
     root: config.root,
     file: config.file ?? '',
+    env: process.env,
     port: config.server.port,
     clock,
     db,

@@ -143,7 +143,8 @@ const marks = { ok: 'ok  ', warn: 'warn', bad: 'BAD ' }
 
 const asText = (findings: Finding[]): string => {
   const width = Math.max(...findings.map((f) => f.name.length))
-  const lines = findings.flatMap(({ name, state, text, mend }) => [
+  const lines = findings.flatMap(({ name, site, state, text, mend }, i) => [
+    ...(site === findings[i - 1]?.site ? [] : site ? ['', `Site ${site}`] : ['']),
     `${marks[state]}  ${clean(name).padEnd(width)}  ${indented(text, width)}`,
     ...(mend && state !== 'ok' ? [`      ${''.padEnd(width)}  → ${indented(mend, width)}`] : []),
   ])

@@ -7,16 +7,19 @@ import { resolve } from 'node:path'
 import { AppError } from '../../lib/base/errors.ts'
 import { readTextFile } from '../../lib/base/input/text.ts'
 import { clean } from '../../lib/base/log.ts'
-import type { ClusterConfig } from '../../lib/config/cluster.ts'
+import { DEFAULT_SITE } from '../../lib/base/sites.ts'
+import type { ClusterConfig, SiteConfig } from '../../lib/config/cluster.ts'
 import { isPackage, placesOf as ownPlaces } from '../../lib/config/locate.ts'
-import { learnCertificate } from '../../lib/proxmox/tls.ts'
+import { type Learned, learnCertificate } from '../../lib/proxmox/tls.ts'
 import type { RoleToken } from '../../lib/setup/apply-plan.ts'
-import { amendConfig, draftConfig } from '../../lib/setup/config-text.ts'
+import { amendConfig, draftConfig, type SiteLabel } from '../../lib/setup/config-text.ts'
 import type { SessionOptions } from '../../lib/setup/first-connection.ts'
 import { type FoundCluster, findNodes, usableNodes } from '../../lib/setup/nodes.ts'
 import { rolesFrom } from '../../lib/setup/options.ts'
 import { nothingExists, plan, type Step, versionOf } from '../../lib/setup/plan.ts'
-import { keyFileFrom, keyFor, type SshSetup } from '../../lib/setup/ssh-key.ts'
+import { demandNotConnected, isSameCluster } from '../../lib/setup/same-cluster.ts'
+import { configAround, configOf, demandChangeable, saveSite } from '../../lib/setup/site-file.ts'
+import { draftOf, keyBeside, type SshSetup, sharedIdentity } from '../../lib/setup/ssh-key.ts'
 import type { Missing } from '../../lib/setup/verify-token.ts'
 import { demandWritable, writeConfig } from '../../lib/setup/write-config.ts'
 import { type Args, type Command, numberOf, textOf } from '../command.ts'
@@ -24,14 +27,14 @@ import { exit, type Io } from '../io.ts'
 import { passwordOption } from '../secret-input.ts'
 import { VERSIONS } from '../service/layout.ts'
 import { confirmFingerprint, logIn, rolesOf } from '../setup-questions.ts'
-import { removeAccess } from '../setup-remove.ts'
+import { removeAccess, removeSiteFrom } from '../setup-remove.ts'
 import { setUpSsh, sshJson, sshOptions, storeConfirmedKeys } from '../setup-ssh.ts'
 import {
   addedRole,
   addRole,
   asText,
   checkAll,
-  configIn,
+  labelOf,
   makeTokens,
   placesOf,
   tokenNameOf,
@@ -45,6 +48,8 @@ export const command: Command = {
     '--address HOST --fingerprint SHA256 --token-id ID --token-file FILE',
     '--add environments [--pool NAME] [--storage NAME]',
     '--add manage',
+    '--site ID [--site-name NAME]',
+    '--remove-site ID',
     '--reconnect',
     '--remove',
     '--plan [--roles audit,operate] [--release 9]',
@@ -55,6 +60,17 @@ export const command: Command = {
       type: 'string',
       value: 'SHA256',
       help: 'expected fingerprint of its certificate',
+    },
+    site: {
+      type: 'string',
+      value: 'ID',
+      help: 'add or renew the site with this id; also for --add and --remove',
+    },
+    'site-name': { type: 'string', value: 'NAME', help: 'name of that site on the pages' },
+    'remove-site': {
+      type: 'string',
+      value: 'ID',
+      help: 'take a site out of the file, with its secrets and host keys',
     },
     user: { type: 'string', value: 'NAME', help: 'user who logs in with the password (root@pam)' },
     ...passwordOption,
@@ -106,36 +122,66 @@ export const command: Command = {
   async run(args, io) {
     if (args.values.plan) return showPlan(args, io)
     const file = configFile(args, io)
+    const removed = textOf(args, 'remove-site')
+    if (removed !== undefined) return removeSiteFrom(file, removed, args, io)
     const role = addedRole(args)
     if (role) return addRole(role, file, args, io)
     if (args.values.remove) return removeAccess(file, args, io, () => confirmNode(args, io))
-    const before = args.values.reconnect && existsSync(file) ? configIn(file, io) : undefined
-    const presentKey = before?.ssh.identity.keyFile
+    const at = { ...io, file }
+    const site = labelOf(args)
+    const id = site?.id
+    const isAmended = (site || args.values.reconnect) && existsSync(file)
+    const config = isAmended ? configOf(at) : configAround(at, id)
+    const sites = config?.clusters ?? []
+    const before = sites.find((one) => one.id === id)
     if (args.values['ssh-line']) {
-      const { line } = await keyFor(file, presentKey)
+      const { line } = await keyBeside(
+        sharedIdentity(config, id),
+        file,
+        config?.ssh.identity.keyFile,
+      )
       io.out(args.values.json ? JSON.stringify({ line }) : line)
       return exit.ok
     }
-    const name = tokenNameOf(args, before?.cluster)
-    const overwrite = await mayWrite(file, args, io)
-    const trusted = await confirmNode(args, io)
-    const { cluster, tokens } = await connect(args, io, trusted, name, before?.cluster)
+    const name = tokenNameOf(args, before)
+    const isOneOfSites = site !== undefined || sites.some((one) => one.id !== undefined)
+    if (config && isOneOfSites) demandChangeable(file)
+    if (!site && isOneOfSites) await mayWriteDefault(sites, args, io)
+    if (isOneOfSites) demandWritable(file)
+    const overwrite = isOneOfSites || (await mayWrite(file, args, io))
+    const trusted = await confirmNode(args, io, (seen) => demandNotConnected(sites, id, seen))
+    const { cluster, tokens } = await connect(args, io, trusted, name, before, (found) => {
+      demandNotConnected(sites, id, found)
+      if (site && before) demandSameCluster(before, found, args)
+    })
     const missing = await checkAll(tokens, trusted, before ? undefined : placesOf(args), io)
     const ssh = await leaving(
       'No configuration was written. The users and tokens in Proxmox stay; the next run replaces the tokens.',
-      () => setUpSsh(args, io, file, cluster, presentKey),
+      () => setUpSsh(args, io, file, cluster, { site: id, config }),
     )
     const draft = {
+      site,
       cluster,
       tokens,
       port: numberOf(args, 'port', 1, 65_535),
-      ssh: ssh && { ...ssh, keyFile: keyFileFrom(file, ssh.keyFile) },
+      ssh: ssh && draftOf(file, ssh),
     }
-    const amended = before && amendConfig(readTextFile(file), draft, before.cluster?.nodes)
-    writeConfig(file, amended ?? draftConfig(draft), { root: io.root, overwrite })
-    if (ssh) await storeConfirmedKeys(ssh, file, io)
+    if (isOneOfSites) saveSite(at, draft, before?.nodes)
+    else {
+      const amended = config && amendConfig(readTextFile(file), draft, before?.nodes)
+      writeConfig(file, amended ?? draftConfig(draft), { root: io.root, overwrite })
+    }
+    if (ssh) await storeConfirmedKeys(ssh, id, file, io)
     return leaving(`${file} is written; jarvis serve starts the server.`, () =>
-      finish(args, io, { file, cluster, tokens, missing, ssh }),
+      finish(args, io, {
+        file,
+        site,
+        cluster,
+        tokens,
+        missing,
+        ssh,
+        needsRestart: Boolean(config) && isOneOfSites,
+      }),
     )
   },
 }
@@ -158,10 +204,15 @@ const showPlan = (args: Args, io: Io): number => {
 const stepView = ({ why, command }: Step) => ({ why, command })
 
 /** Shows the certificate. No password is sent before the operator has confirmed it. */
-const confirmNode = async (args: Args, io: Io): Promise<SessionOptions> => {
+const confirmNode = async (
+  args: Args,
+  io: Io,
+  check?: (seen: Learned) => void,
+): Promise<SessionOptions> => {
   const address =
     textOf(args, 'address') ?? (await io.ask('Address of any node (host or host:port):'))
   const certificate = await learnCertificate(address)
+  check?.(certificate)
   const { leaf } = certificate
   io.err(
     `Certificate of ${clean(leaf.subject)}, valid until ${new Date(leaf.validTo).toISOString().slice(0, 10)}`,
@@ -179,6 +230,7 @@ const connect = async (
   options: SessionOptions,
   name: string | undefined,
   before: ClusterConfig | undefined,
+  check: (found: FoundCluster) => void,
 ): Promise<Connected> => {
   const roles =
     before && !args.values.roles
@@ -188,9 +240,12 @@ const connect = async (
   try {
     const cluster = await findNodes(session, options.place)
     printNodes(cluster, io)
+    check(cluster)
     return {
       cluster,
-      tokens: ownToken ? [ownToken] : await makeTokens(args, io, session, roles, { name }),
+      tokens: ownToken
+        ? [ownToken]
+        : await makeTokens(args, io, session, roles, { name, isRenewal: Boolean(before) }),
     }
   } finally {
     session.close()
@@ -222,18 +277,47 @@ const mayWrite = async (file: string, args: Args, io: Io): Promise<boolean> => {
   })
 }
 
+/** Without `--site`, the site without an id is meant; the others stay. */
+const mayWriteDefault = async (sites: SiteConfig[], args: Args, io: Io): Promise<void> => {
+  if (args.values.overwrite) return
+  const exists = sites.some(({ id }) => id === undefined)
+  if (exists && args.values.reconnect) return
+  const question = `${exists ? 'Replace the' : 'Add a'} site without an id? The other sites stay. (yes/no)`
+  if (io.isTTY && /^y(es)?$/i.test(await io.ask(question, 'no'))) return
+  const names = sites.map(({ id = DEFAULT_SITE }) => id).join(', ')
+  throw new AppError('conflict', `The configuration has the sites ${names}; it was not changed.`, {
+    next: 'Add or renew one with --site ID.',
+  })
+}
+
+/** Protections and approvals belong to an id, so another cluster must not take it over by mistake. */
+const demandSameCluster = (site: SiteConfig, found: FoundCluster, args: Args): void => {
+  if (args.values.overwrite || isSameCluster(site, found)) return
+  throw new AppError(
+    'conflict',
+    `This is another cluster than the site ${site.id ?? DEFAULT_SITE}.`,
+    {
+      next: 'Nothing was changed. Choose another id, or add --overwrite to replace that site.',
+    },
+  )
+}
+
 type Result = Connected & {
   file: string
+  site: SiteLabel | undefined
+  /** A server may be running with the other sites. */
+  needsRestart: boolean
   missing: Missing[]
   ssh: SshSetup | undefined
 }
 
 const finish = async (args: Args, io: Io, result: Result): Promise<number> => {
-  const { file, cluster, tokens, missing, ssh } = result
+  const { file, site, cluster, tokens, missing, ssh } = result
   if (args.values.json)
     io.out(
       JSON.stringify({
         file,
+        ...(site && { site: site.id ?? DEFAULT_SITE }),
         cluster: cluster.name ?? null,
         nodes: usableNodes(cluster).map(({ name, address, online }) => ({ name, address, online })),
         leftOut: cluster.nodes.filter((n) => n.foreign).map((n) => n.name),
@@ -249,6 +333,10 @@ const finish = async (args: Args, io: Io, result: Result): Promise<number> => {
     )
   else io.out(`Written: ${file}`)
   const isService = io.root.startsWith(VERSIONS)
+  if (result.needsRestart && !args.values.start) {
+    io.err(`Restart the server to use it${isService ? ': systemctl restart jarvis' : '.'}`)
+    return missing.length ? exit.failure : exit.ok
+  }
   if (args.values.start || (!isService && (await wantsStart(io)))) return start(file, io)
   const usual = ownPlaces({ ...io, env: { ...io.env, JARVIS_CONFIG: undefined } }).config
   const program = isPackage(io.root) ? 'jarvis' : './jarvis'

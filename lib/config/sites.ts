@@ -9,8 +9,8 @@ import type { FileShape } from './schema.ts'
 import type { Where } from './yaml-file.ts'
 
 /** Every entry of `cluster` and `clusters` with its path; the one without an id is the first. */
-export const siteEntries = <T extends { id?: unknown }>(file: {
-  cluster?: Omit<T, 'id'> | undefined
+export const siteEntries = <T extends { id?: unknown } = FileShape['clusters'][number]>(file: {
+  cluster?: NoInfer<Omit<T, 'id'>> | undefined
   clusters?: T[] | undefined
 }): { path: Path; site: T }[] =>
   [

@@ -10,6 +10,8 @@ import type { Place } from '../base/address.ts'
 import { isUserName } from '../base/address.ts'
 import { type Clock, seconds } from '../base/clock.ts'
 import { AppError, toAppError } from '../base/errors.ts'
+import type { SiteId } from '../base/sites.ts'
+import type { Config } from '../config/config.ts'
 import { placeOf } from '../proxmox/tls.ts'
 import { connect, readHostKey } from '../ssh/connect.ts'
 import { generateKey } from '../ssh/generate-key.ts'
@@ -28,17 +30,22 @@ export type HostKeyResult = {
   failure?: string | undefined
 }
 
-export type SshSetup = SshLogin & {
-  keyFile: string
+export type SshKey = IdentityConfig & {
   /** The line for `authorized_keys`. */
   line: string
-  hostKeys: HostKeyResult[]
-  /** Confirmed host keys by node. */
-  confirmed: Map<string, HostKey>
-  /** Login test by node: '' = it works, else the error. */
-  loginErrors: Map<string, string>
-  crashEvidence?: boolean
+  /** Other sites use it, so its settings stay. */
+  isShared?: boolean
 }
+
+export type SshSetup = SshLogin &
+  SshKey & {
+    hostKeys: HostKeyResult[]
+    /** Confirmed host keys by node. */
+    confirmed: Map<string, HostKey>
+    /** Login test by node: '' = it works, else the error. */
+    loginErrors: Map<string, string>
+    crashEvidence?: boolean
+  }
 
 const LIMITS = { connectMs: seconds(8), keepaliveMs: 0, keepaliveCount: 1 }
 
@@ -70,6 +77,37 @@ export const keyFor = async (
   const { privateKey } = credentials as { privateKey: ParsedKey }
   return { keyFile, line: lineOf(privateKey) }
 }
+
+/** The key that sites other than `id` use: Jarvis has one for all. */
+export const sharedIdentity = (
+  config: Config | undefined,
+  id: SiteId,
+): IdentityConfig | undefined => {
+  const identity = config?.clusters.some((site) => site.id !== id) ? config.ssh.identity : undefined
+  return identity?.keyFile || identity?.agent ? identity : undefined
+}
+
+/** Like `keyFor`, but a `shared` key is the only choice. Throws `conflict` if another is named. */
+export const keyBeside = async (
+  shared: IdentityConfig | undefined,
+  configFile: string,
+  named: string | undefined,
+): Promise<SshKey> => {
+  if (!shared) return keyFor(configFile, named)
+  const identity = createIdentity(shared)
+  if (named && resolve(dirname(configFile), named) !== shared.keyFile)
+    throw new AppError('conflict', `Jarvis uses ${identity.description} for all sites.`, {
+      next: 'Use it for this site too.',
+    })
+  const line = (await identity.publicKeys()).map((key) => `restrict,pty ${key}`).join('\n')
+  return { ...shared, line, isShared: true }
+}
+
+/** The SSH settings as they go into the configuration. */
+export const draftOf = (configFile: string, ssh: SshSetup): SshSetup => ({
+  ...ssh,
+  keyFile: ssh.isShared || !ssh.keyFile ? undefined : keyFileFrom(configFile, ssh.keyFile),
+})
 
 /** `restrict,pty` allows commands and terminals, but no forwarding. */
 const lineOf = (key: ParsedKey): string =>

@@ -6,12 +6,14 @@ import {
   existsSync,
   linkSync,
   mkdirSync,
+  realpathSync,
   renameSync,
   rmSync,
   writeFileSync,
 } from 'node:fs'
 import { basename, dirname } from 'node:path'
 import { AppError } from '../base/errors.ts'
+import { writePrivateFile } from '../base/private-file.ts'
 import { type Environment, loadConfig } from '../config/config.ts'
 
 export type WriteOptions = {
@@ -19,13 +21,19 @@ export type WriteOptions = {
   overwrite?: boolean
   /** For a file that leaves secrets to environment variables. */
   env?: Environment
+  /** If the file is a symbolic link, its target is replaced. */
+  keepsLink?: boolean
 }
 
 /**
  * Validates the text like a start would, then writes it. An existing file is only replaced with
  * `overwrite` and is kept as `FILE.before`. Throws `conflict`, or `invalid` with every mistake.
  */
-export const writeConfig = (file: string, text: string, { root, overwrite, env }: WriteOptions) => {
+export const writeConfig = (
+  file: string,
+  text: string,
+  { root, overwrite, env, keepsLink }: WriteOptions,
+) => {
   if (existsSync(file) && !overwrite)
     throw new AppError('conflict', `${file} already exists.`, {
       next: 'Add --overwrite to replace it; the old one is kept beside it.',
@@ -37,7 +45,8 @@ export const writeConfig = (file: string, text: string, { root, overwrite, env }
     loadConfig({ root, env: { ...env, JARVIS_CONFIG: fresh } })
     if (overwrite && existsSync(file)) {
       copyFileSync(file, `${file}.before`)
-      renameSync(fresh, file)
+      if (keepsLink) writePrivateFile(realpathSync(file), text)
+      else renameSync(fresh, file)
     }
     // link() fails if the file was created in the meantime; rename() would replace it.
     else linkSync(fresh, file)

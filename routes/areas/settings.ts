@@ -12,6 +12,7 @@ import * as models from '../chat/models.ts'
 import type { Route } from '../http/route.ts'
 import * as automation from '../safety/automation-settings.ts'
 import * as protection from '../safety/protection.ts'
+import * as sites from '../setup/sites.ts'
 import * as sshSettings from '../setup/ssh-settings.ts'
 
 /** Accounts, keys and connections. Alerts. What machines may do. */
@@ -30,6 +31,8 @@ export const routes = (): Route[] => [
   users.refuse,
   users.invite,
   users.withdraw,
+  sites.show,
+  sites.remove,
   sshSettings.show,
   sshSettings.test,
   sshSettings.connect,

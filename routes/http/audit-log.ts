@@ -48,6 +48,8 @@ export type Action =
   | 'session.end'
   | 'setup.carry-out'
   | 'setup.write'
+  | 'site.add'
+  | 'site.remove'
   | 'token.create'
   | 'token.revoke'
   | 'wall-key.create'

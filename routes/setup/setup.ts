@@ -1,9 +1,11 @@
 import * as z from 'zod'
 import { AppError, toAppError } from '../../lib/base/errors.ts'
+import { DEFAULT_SITE } from '../../lib/base/sites.ts'
 import { paths } from '../../lib/base/urls.ts'
 import { placesFrom, roles, rolesFrom, tokensFrom } from '../../lib/setup/options.ts'
+import { labelFrom } from '../../lib/setup/site-file.ts'
 import { loginFrom } from '../../lib/setup/ssh-key.ts'
-import { isStage, type Stage, stages } from '../../lib/setup/wizard/state.ts'
+import { isStage, type Stage, stages, type Target } from '../../lib/setup/wizard/state.ts'
 import type { Wizard } from '../../lib/setup/wizard/wizard.ts'
 import { setupPage, writtenPage } from '../../views/setup/setup.ts'
 import { connectPage } from '../../views/setup/status.ts'
@@ -11,11 +13,12 @@ import { neverCompress } from '../compress.ts'
 import type { AppContext as Options } from '../context.ts'
 import { record } from '../http/audit-log.ts'
 import { statusOf } from '../http/errors.ts'
-import { text } from '../http/fields.ts'
+import { maybe, text } from '../http/fields.ts'
 import { personIn } from '../http/request.ts'
 import { type Ctx, sendPage } from '../http/respond.ts'
 import { route } from '../http/route.ts'
 import type { Fields } from '../http/validate.ts'
+import { demandIdle } from './sites.ts'
 import { showChecks, showConnection } from './status.ts'
 
 export const showSetup = route(
@@ -45,10 +48,12 @@ export const showStage = route(
     duringSetup: true,
     summary: 'One step of the set-up wizard; `checks` is the report of `jarvis doctor`.',
     params: stage,
+    query: () =>
+      z.object({ renew: maybe(30).meta({ description: 'The id of the site to renew.' }) }),
     types: ['text/html'],
     outcomes: { 409: 'Another person is setting up.' },
   },
-  ({ c, params }, app) => {
+  ({ c, params, query }, app) => {
     neverCompress(c)
     if (app.config.mode === 'lab') return c.redirect(paths.setup(), 303)
     if (params.stage === 'checks' && app.config.mode === 'real') return showChecks(c, app)
@@ -57,7 +62,7 @@ export const showStage = route(
     const reached = wizard.reached()
     // A link to a later step leads to the step that was reached.
     if (!reached.includes(stage)) return c.redirect(paths.setup(reached.at(-1)), 303)
-    return show(c, app, wizard, stage)
+    return show(c, app, wizard, stage, query.renew ? { fields: { renew: query.renew } } : {})
   },
 )
 
@@ -116,6 +121,7 @@ const show = (
     reached: wizard.reached(),
     agreed: wizard.values(),
     file,
+    hasSharedKey: stage === 'ssh' && wizard.hasSharedKey(),
     before: wizard.existingFileError(),
     fault,
     typed: fields ?? {},
@@ -158,7 +164,7 @@ type Action = (it: {
 
 const actions: Record<Stage, Action> = {
   async address({ wizard, fields }) {
-    await wizard.readCertificate(fields.address ?? '')
+    await wizard.readCertificate(fields.address ?? '', targetIn(fields))
     return 'certificate'
   },
   async certificate({ wizard, fields }) {
@@ -182,11 +188,12 @@ const actions: Record<Stage, Action> = {
   async plan({ c, app, wizard, fields }) {
     if (fields.way === 'do') {
       const lines = wizard.values().steps?.map((s) => s.command) ?? []
+      const details = { lines: lines.join('\n'), ...siteOf(wizard) }
       try {
         await wizard.applyPlan()
-        record(c, app, 'setup.carry-out', 'done', { lines: lines.join('\n') })
+        record(c, app, 'setup.carry-out', 'done', details)
       } catch (error) {
-        record(c, app, 'setup.carry-out', 'refused', { lines: lines.join('\n') })
+        record(c, app, 'setup.carry-out', 'refused', details)
         throw error
       }
     } else await wizard.useTokens(tokensFrom(given(fields)))
@@ -229,13 +236,27 @@ const actions: Record<Stage, Action> = {
     const keys = [...(wizard.values().ssh?.confirmed ?? [])].map(
       ([n, k]) => `${n} ${k.fingerprint}`,
     )
+    const { site } = wizard.values()
+    if (site) demandIdle(app)
     wizard.write({ overwrite: fields.overwrite === 'yes', by })
-    record(c, app, 'setup.write', 'done', {
+    record(c, app, site?.isNew ? 'site.add' : 'setup.write', 'done', {
+      ...siteOf(wizard),
       file: wizards(app).file,
       ...(keys.length > 0 && { hostKeys: keys.join(', ') }),
     })
     return undefined
   },
+}
+
+/** Every address form names its site, so that a forgotten or expired wizard cannot change another. */
+const targetIn = ({ site, name, renew }: Fields): Target | undefined => {
+  if (site !== undefined) return { ...labelFrom(site, name), isNew: true }
+  return renew && renew !== DEFAULT_SITE ? { ...labelFrom(renew), isNew: false } : undefined
+}
+
+const siteOf = (wizard: Wizard): { site?: string } => {
+  const { site } = wizard.values()
+  return site ? { site: site.id ?? DEFAULT_SITE } : {}
 }
 
 /** `agree.pve` = the fingerprint that was shown beside the check box. */

@@ -1,5 +1,6 @@
 /** The set-up page of a connected cluster: connections and checks. */
 import { join } from 'node:path'
+import { paths } from '../../lib/base/urls.ts'
 import { readMigrations } from '../../lib/db/migrate.ts'
 import { newestBackup, runChecks, runtime } from '../../lib/setup/doctor/doctor.ts'
 import { checksPage, connectionPage } from '../../views/setup/status.ts'
@@ -9,7 +10,8 @@ import { briefSafety } from '../safety/status.ts'
 
 /** `GET /setup` if a cluster is connected. Changes nothing. */
 export const showConnection = (c: Ctx, app: AppContext) => {
-  const { cluster, file } = app.config
+  const { cluster, clusters, file } = app.config
+  if (clusters.some(({ id }) => id !== undefined)) return c.redirect(paths.sites(), 303)
   return sendPage(
     c,
     app,

@@ -48,6 +48,7 @@ export type AnyTab =
   | Tab
   | 'login'
   | 'users'
+  | 'sites'
   | 'ssh'
   | 'machines'
   | 'protection'
@@ -64,6 +65,7 @@ export const tabs: Record<AnyTab, { text: string; href: string; keywords?: strin
   users: { text: 'Users', href: paths.users() },
   machines: { text: 'What Jarvis may do', href: paths.machines(), keywords: 'automation level' },
   protection: { text: 'Protection', href: paths.protection() },
+  sites: { text: 'Sites', href: paths.sites() },
   ssh: { text: 'SSH', href: paths.sshSettings() },
   models: { text: 'Models', href: paths.modelSettings() },
   alerts: {

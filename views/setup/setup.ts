@@ -1,6 +1,7 @@
 /** The pages of the set-up wizard, one form per step. They never contain secrets. */
 import { html } from 'hono/html'
 import type { AppError } from '../../lib/base/errors.ts'
+import { DEFAULT_SITE } from '../../lib/base/sites.ts'
 import { paths } from '../../lib/base/urls.ts'
 import type { Stage, WizardValues } from '../../lib/setup/wizard/state.ts'
 import { button, linkButton } from '../components/button.ts'
@@ -19,6 +20,8 @@ export type SetupPage = {
   file: string
   /** A file is there already: undefined = none, '' = it is right, else what is wrong with it. */
   before?: string | undefined
+  /** Other sites use an SSH key, which this one gets too. */
+  hasSharedKey?: boolean
   fault?: AppError | undefined
   /** What was typed when it went wrong; passwords and secrets are not put back. */
   typed: Record<string, string>
@@ -49,13 +52,32 @@ const short: Record<Stage, string> = {
 export const setupPage = (m: SetupPage): { title: string; body: Html } => ({
   title: `Set-up: ${short[m.stage]}`,
   body: html`<section class="setup">
-${stepList(m)}
+${stepList(m)}${m.stage === 'address' ? '' : siteLine(m)}
 <h1>${titles[m.stage]}</h1>
 ${m.fault ? fault(m.fault) : ''}
 ${forms[m.stage](m)}
 ${back(m)}
 </section>`,
 })
+
+const siteLine = ({ agreed: { site } }: SetupPage) =>
+  site
+    ? html`<p class="note">${site.isNew ? 'Adding' : 'Renewing'} the site <strong>${site.id ?? DEFAULT_SITE}</strong></p>`
+    : ''
+
+/** The site of the address form: as typed or linked, else the one that the wizard is at. */
+const siteFields = ({ typed, agreed: { site } }: SetupPage) => {
+  const isTyped = Object.keys(typed).length > 0
+  const id = site && (site.id ?? DEFAULT_SITE)
+  const given = isTyped ? typed : site?.isNew ? { site: id, name: site.name } : { renew: id }
+  if (given.site !== undefined)
+    return html`<p><label for="site">Id of the new site</label> <input id="site" name="site" value="${given.site}"
+  autocapitalize="none" autocomplete="off" spellcheck="false" required></p>
+<p><label for="site-name">Name (optional)</label> <input id="site-name" name="name" value="${given.name ?? ''}" autocomplete="off"></p>`
+  return given.renew && given.renew !== DEFAULT_SITE
+    ? html`<input type="hidden" name="renew" value="${given.renew}"><p>This renews the site <strong>${shown(given.renew)}</strong>.</p>`
+    : ''
+}
 
 const order = Object.keys(titles) as Stage[]
 
@@ -88,10 +110,10 @@ const back = ({ stage }: SetupPage) => {
     : ''
 }
 
-const addressForm = ({ agreed, typed, file, before }: SetupPage) => html`${already(file, before)}
+const addressForm = (m: SetupPage) => html`${already(m.file, m.before)}
 <p>The address of any node, as you enter it for the Proxmox web interface. I only read its certificate and send nothing yet.</p>
-<form method="post" action="${paths.setup('address')}">
-<p><label for="address">Address</label> <input id="address" name="address" value="${typed.address ?? agreed.address ?? ''}"
+<form method="post" action="${paths.setup('address')}">${siteFields(m)}
+<p><label for="address">Address</label> <input id="address" name="address" value="${m.typed.address ?? m.agreed.address ?? ''}"
   placeholder="192.168.1.10" autocapitalize="none" autocomplete="off" spellcheck="false" required aria-describedby="address-hint"></p>
 <p class="hint" id="address-hint">Host or host:port. The default port is 8006.</p>
 <p>${button({ text: 'Show its certificate', kind: 'primary' })}</p>
@@ -128,8 +150,12 @@ The Proxmox web interface shows it under the node, System, Certificates.</p>
 </form>`
 }
 
-const writeForm = ({ agreed: { cluster, tokens, missing, ssh }, file, before }: SetupPage) => html`
-<p><code>${file}</code> will contain ${cluster?.nodes.length === 1 ? 'one node' : `${cluster?.nodes.length ?? 0} nodes`} and these tokens,
+const writeForm = ({
+  agreed: { cluster, tokens, missing, ssh, site },
+  file,
+  before,
+}: SetupPage) => html`
+<p><code>${file}</code> will ${site?.isNew ? 'also ' : ''}contain ${cluster?.nodes.length === 1 ? 'one node' : `${cluster?.nodes.length ?? 0} nodes`} and these tokens,
 readable by me alone (mode 0600):</p>
 <ul>
 ${(tokens ?? []).map((t) => html`<li><code>${shown(t.id)}</code> for ${t.roles.join(', ')}</li>`)}
@@ -138,7 +164,7 @@ ${missing?.length ? html`<p class="note">Some permissions are missing. What need
 ${ssh ? enteredList(ssh) : html`<p class="note">Without SSH: no temperatures, no commands and no terminals. You can add it later with the same wizard.</p>`}
 <form method="post" action="${paths.setup('write')}">
 ${
-  before === undefined
+  before === undefined || site?.isNew
     ? ''
     : html`<p><label><input type="checkbox" name="overwrite" value="yes"
   required> Replace the existing file. It is kept as <code>${file}.before</code>${before === '' ? '; all its other settings stay' : ''}.</label></p>`

@@ -1,6 +1,7 @@
 /** The SSH step of the set-up wizard: Jarvis' key, and the host keys of the nodes. */
 import { html } from 'hono/html'
 import { CRASH_EVIDENCE_OFFER } from '../../lib/base/offers.ts'
+import { refIn, type SiteId } from '../../lib/base/sites.ts'
 import { paths } from '../../lib/base/urls.ts'
 import type { HostKeyResult, SshSetup } from '../../lib/setup/ssh-key.ts'
 import { button } from '../components/button.ts'
@@ -11,11 +12,11 @@ import type { SetupPage } from './setup.ts'
 export const sshForm = (m: SetupPage): Html => {
   const { ssh } = m.agreed
   return html`<p>Temperatures, commands and terminals need SSH. Everything else works without it.</p>
-${ssh ? agreement(ssh) : ''}
+${ssh ? agreement(ssh, m.agreed.site?.id) : ''}
 ${keyForm(m, ssh)}`
 }
 
-const keyForm = ({ typed }: SetupPage, ssh: SshSetup | undefined): Html => {
+const keyForm = ({ typed, hasSharedKey }: SetupPage, ssh: SshSetup | undefined): Html => {
   const value = (name: string, otherwise: string) => typed[name] ?? otherwise
   return html`<form method="post" action="${paths.setup('ssh')}">
 <fieldset>
@@ -24,17 +25,27 @@ const keyForm = ({ typed }: SetupPage, ssh: SshSetup | undefined): Html => {
   autocomplete="off" autocapitalize="none" spellcheck="false" required></p>
 <p><label for="port">SSH port</label> <input id="port" name="port" value="${value('port', String(ssh?.port ?? 22))}"
   inputmode="numeric" autocomplete="off" required></p>
-<p>${button({ text: ssh ? 'Ask the nodes again' : 'Create a key', kind: ssh ? 'plain' : 'primary', name: 'way', value: ssh ? 'again' : 'make' })}</p>
-${ssh ? '' : html`<p class="hint">The key is stored next to the configuration, in secrets/ssh_key. An existing one is used.</p>`}
-<p><label for="keyFile">Or an existing key file</label> <input id="keyFile" name="keyFile" value="${value('keyFile', '')}"
-  placeholder="secrets/id_ed25519" autocomplete="off" autocapitalize="none" spellcheck="false"></p>
-<p>${button({ text: 'Use this file', name: 'way', value: 'file' })} ${button({ text: 'Continue without SSH', name: 'way', value: 'none' })}</p>
+<p>${button({ text: ssh ? 'Ask the nodes again' : hasSharedKey ? 'Use my key' : 'Create a key', kind: ssh ? 'plain' : 'primary', name: 'way', value: ssh ? 'again' : 'make' })}</p>
+${
+  hasSharedKey
+    ? html`<p class="hint">I use one key for all sites.</p>
+<p>${withoutSsh}</p>`
+    : keyFileFields(value('keyFile', ''), ssh)
+}
 </fieldset>
 </form>`
 }
 
-const agreement = (ssh: SshSetup): Html => html`<h2>Give me access</h2>
-<p>My key is <code>${shown(ssh.keyFile)}</code>. Add this line to <code>authorized_keys</code> of ${shown(ssh.user)} on each node.
+const withoutSsh = button({ text: 'Continue without SSH', name: 'way', value: 'none' })
+
+const keyFileFields = (keyFile: string, ssh: SshSetup | undefined): Html =>
+  html`${ssh ? '' : html`<p class="hint">The key is stored next to the configuration, in secrets/ssh_key. An existing one is used.</p>`}
+<p><label for="keyFile">Or an existing key file</label> <input id="keyFile" name="keyFile" value="${keyFile}"
+  placeholder="secrets/id_ed25519" autocomplete="off" autocapitalize="none" spellcheck="false"></p>
+<p>${button({ text: 'Use this file', name: 'way', value: 'file' })} ${withoutSsh}</p>`
+
+const agreement = (ssh: SshSetup, site: SiteId): Html => html`<h2>Give me access</h2>
+<p>My key is <code>${shown(ssh.keyFile ?? 'in the SSH agent')}</code>. Add this line to <code>authorized_keys</code> of ${shown(ssh.user)} on each node.
 The nodes of a cluster share root’s file.</p>
 <p><code>${ssh.line}</code></p>
 <p class="hint">To accept the key from one address only, put from="ADDRESS" and a comma in front of the line.</p>
@@ -42,21 +53,29 @@ The nodes of a cluster share root’s file.</p>
 <p>Another machine could answer in place of a node. Compare each key with the node’s own: <code>ssh-keygen -lf /etc/ssh/ssh_host_ed25519_key.pub</code></p>
 <form method="post" action="${paths.setup('ssh')}">
 <ul>
-${ssh.hostKeys.map((s) => nodeKey(s, ssh))}
+${ssh.hostKeys.map((s) => nodeKey(s, ssh, site))}
 </ul>
-<p><label><input type="checkbox" name="crashEvidence" value="1" checked> Switch crash evidence on</label></p>
-<p class="hint">${CRASH_EVIDENCE_OFFER}</p>
+${
+  ssh.isShared
+    ? ''
+    : html`<p><label><input type="checkbox" name="crashEvidence" value="1" checked> Switch crash evidence on</label></p>
+<p class="hint">${CRASH_EVIDENCE_OFFER}</p>`
+}
 <p>${button({ text: 'Accept the selected keys and continue', kind: 'primary', name: 'way', value: 'agree' })}</p>
 </form>`
 
-const nodeKey = ({ node, key, failure }: HostKeyResult, { confirmed: agreed }: SshSetup): Html =>
+const nodeKey = (
+  { node, key, failure }: HostKeyResult,
+  { confirmed: agreed }: SshSetup,
+  site: SiteId,
+): Html =>
   key
     ? html`<li><label><input type="checkbox" name="agree.${shown(node)}"
   value="${key.fingerprint}"${agreed.has(node) ? ' checked' : ''}> <strong>${shown(node)}</strong> shows <code>${
     key.fingerprint
   }</code> (${shown(key.algorithm)})</label></li>
 `
-    : html`<li><span class="note">${shown(failure)} Its key can be accepted later: <code>./jarvis doctor --accept-host-key ${shown(node)}</code></span></li>
+    : html`<li><span class="note">${shown(failure)} Its key can be accepted later: <code>./jarvis doctor --accept-host-key ${shown(refIn(site, node))}</code></span></li>
 `
 
 /** The result of the log-ins, before the file is written. */

@@ -1,6 +1,7 @@
 /** The set-up page of a connected cluster, the results of the doctor, and how to leave demo mode. */
 import { html } from 'hono/html'
 import { count } from '../../lib/base/format.ts'
+import { DEFAULT_SITE } from '../../lib/base/sites.ts'
 import { paths } from '../../lib/base/urls.ts'
 import type { TokenRole } from '../../lib/proxmox/types.ts'
 import type { Finding } from '../../lib/setup/doctor/finding.ts'
@@ -50,8 +51,9 @@ ${m.tokens.map(({ id, roles }) => html`<li><code>${shown(id)}</code> for ${roles
 </ul>
 </section>
 <p>${linkButton({ text: 'Run all checks', href: paths.setup('checks') })}</p>
-<p>To connect another cluster, new tokens or another node, run the wizard again. Nothing changes before the last step, and the old file is kept.</p>
-<p>${linkButton({ text: 'Run the wizard', href: paths.setup('address') })} ${linkButton({ text: 'Restore a backup', href: paths.setup('restore') })}</p>`,
+<p>For new tokens or another node, run the wizard again. Nothing changes before the last step, and the old file is kept.
+Add further clusters under <a href="${paths.sites()}">Sites</a>.</p>
+<p>${linkButton({ text: 'Run the wizard', href: paths.renewSite(DEFAULT_SITE) })} ${linkButton({ text: 'Restore a backup', href: paths.setup('restore') })}</p>`,
 })
 
 const words = { ok: 'ok', warn: 'warning', bad: 'failed' }
@@ -69,7 +71,7 @@ export const checksPage = (findings: Finding[]): Page => {
 ${findings.map(
   (
     f,
-  ) => html`<tr data-severity="${severities[f.state]}"><th scope="row">${shown(f.name)}</th><td>${words[f.state]}</td>
+  ) => html`<tr data-severity="${severities[f.state]}"><th scope="row">${f.site ? `${f.site}: ` : ''}${shown(f.name)}</th><td>${words[f.state]}</td>
 <td>${lines(f.text)}</td><td>${f.mend && f.state !== 'ok' ? html`<code>${lines(f.mend)}</code>` : ''}</td></tr>
 `,
 )}</tbody>

@@ -5,6 +5,7 @@
 import type { Clock } from '../../base/clock.ts'
 import { toAppError } from '../../base/errors.ts'
 import { count, duration } from '../../base/format.ts'
+import { DEFAULT_SITE } from '../../base/sites.ts'
 import { type ClusterConfig, tokenFor } from '../../config/cluster.ts'
 import type { Config } from '../../config/config.ts'
 import { optionsFor } from '../configured-nodes.ts'
@@ -20,8 +21,22 @@ import { checkApiProbes } from './probes.ts'
 const SKEW_WARN_S = 5
 const SKEW_BAD_S = 60
 
-export const checkCluster = async ({ cluster }: Config, clock: Clock): Promise<Finding[]> => {
-  if (!cluster) return []
+/** All sites at once, so that a silent one delays no other. */
+export const checkClusters = async ({ clusters }: Config, clock: Clock): Promise<Finding[]> => {
+  const all = clusters.map(async (site) => {
+    const forSite = (text: string) =>
+      site.id ? text.replaceAll('./jarvis setup', `$& --site ${site.id}`) : text
+    return (await checkCluster(site, clock)).map((finding) => ({
+      ...finding,
+      text: forSite(finding.text),
+      ...(finding.mend && { mend: forSite(finding.mend) }),
+      ...(clusters.length > 1 && { site: site.id ?? DEFAULT_SITE }),
+    }))
+  })
+  return (await Promise.all(all)).flat()
+}
+
+const checkCluster = async (cluster: ClusterConfig, clock: Clock): Promise<Finding[]> => {
   const audit = tokenFor(cluster, 'audit')
   if (!audit) return [bad('cluster', 'No token has the role audit.', './jarvis setup')]
   const nodes = await Promise.all(

@@ -9,7 +9,7 @@ import type { Clock } from '../../base/clock.ts'
 import { type AppError, toAppError } from '../../base/errors.ts'
 import type { Config } from '../../config/config.ts'
 import { checkCertificate } from './certificate.ts'
-import { checkCluster } from './cluster.ts'
+import { checkClusters } from './cluster.ts'
 import { bad, checked, type Finding, ok, warn } from './finding.ts'
 import { checkDatabase, checkFolder, checkPort, checkRuntime, checkTimeZone } from './machine.ts'
 import { checkPublicUrl } from './public-url.ts'
@@ -59,7 +59,7 @@ export const runChecks = async (options: DoctorOptions): Promise<Finding[]> => {
     ...checkPublicUrl(config.server),
     ...(await checked('https', () => checkCertificate(config, options.clock.now()))),
     ...(await checked('services', () => checkServiceDomain(config))),
-    ...(await checkCluster(config, options.clock)),
+    ...(await checkClusters(config, options.clock)),
     ...(await checked('ssh', () => checkSsh(config, options.clock))),
     ...(await checked('time zone', () => checkTimeZone(config))),
   ]

@@ -3,6 +3,8 @@ import { toAppError } from '../../base/errors.ts'
 
 export type Finding = {
   name: string
+  /** Set if there are several sites: the id of the one that was checked. */
+  site?: string
   /** `warn`: it works, but not completely or not for long. */
   state: 'ok' | 'warn' | 'bad'
   text: string

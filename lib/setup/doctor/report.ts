@@ -57,7 +57,7 @@ const orNone = async (read: () => string[] | Promise<string[]>): Promise<string[
 }
 
 const hiddenIn = async (config: Config): Promise<Hidden> => {
-  const { data, cluster, ssh, server } = config
+  const { data, clusters, ssh, server } = config
   const file = join(data, 'jarvis.db')
   const stored = await orNone(() =>
     Object.values(createSecretFile(join(data, 'secrets.json')).read()).map(({ value }) => value),
@@ -76,11 +76,14 @@ const hiddenIn = async (config: Config): Promise<Hidden> => {
     secrets: [
       ...stored,
       ...config.secrets.given.map(({ value }) => value),
-      ...(cluster?.tokens ?? []).map(({ secret }) => secret),
+      ...clusters.flatMap(({ tokens }) => tokens).map(({ secret }) => secret),
     ],
     names: [
       ...ssh.hosts.flatMap(({ name, aliases, address, user }) => [name, ...aliases, address, user]),
-      ...(cluster?.nodes ?? []).map(({ address }) => hostOf(address)),
+      ...clusters.flatMap(({ id = '', name = '' }) => [id, name]),
+      ...clusters
+        .flatMap(({ nodes }) => nodes)
+        .flatMap(({ name, aliases, address }) => [name, ...aliases, hostOf(address)]),
       ...urls.map((url) => new URL(url).hostname),
       ...server.hosts,
       ...channels,
@@ -110,9 +113,15 @@ export const reportOf = async (
   const redact = createRedaction(config ? await hiddenIn(config) : { secrets: [], names: [] })
   const redacted = findings.map((finding) => {
     if (!config && finding.name === 'configuration') return onlyLines(finding)
-    const { name, state, text, mend } = finding
+    const { name, site, state, text, mend } = finding
     const shown = finding.isPrivate ? '…' : withoutStrangers(redact(text))
-    return { name: redact(name), state, text: shown, mend: mend && redact(mend) }
+    return {
+      name: redact(name),
+      ...(site && { site: redact(site) }),
+      state,
+      text: shown,
+      mend: mend && redact(mend),
+    }
   })
   const system = `${type()} ${release()} ${machine()}, ${bytes(totalmem())} of memory`
   return `Jarvis ${version}, mode ${config?.mode ?? 'unknown'}\n${system}\n\n${print(redacted)}\n`

@@ -4,6 +4,7 @@ import { join } from 'node:path'
 import type { Clock } from '../../base/clock.ts'
 import { AppError, toAppError } from '../../base/errors.ts'
 import { silentLog } from '../../base/log.ts'
+import { refIn } from '../../base/sites.ts'
 import type { Config } from '../../config/config.ts'
 import { type Db, openDb } from '../../db/db.ts'
 import { missingFor, SANDBOX_CHECK } from '../../ssh/check-sandbox.ts'
@@ -38,7 +39,9 @@ const checkHost = async (name: string, ssh: Ssh, config: Config): Promise<Findin
   try {
     const { code, stderr } = await ssh.exec(name, ['true'])
     const roles = {
-      isNode: config.cluster?.nodes.some((node) => node.name === name) ?? false,
+      isNode: config.clusters.some(({ id, nodes }) =>
+        nodes.some((n) => refIn(id, n.name) === name),
+      ),
       hasContainers: config.containers.hosts.some((h) => h.toLowerCase() === name.toLowerCase()),
     }
     if (code === 0)

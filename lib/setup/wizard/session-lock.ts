@@ -5,6 +5,9 @@
 import { minutes } from '../../base/clock.ts'
 import { AppError } from '../../base/errors.ts'
 import { duration } from '../../base/format.ts'
+import type { SiteId } from '../../base/sites.ts'
+import { createHostKeys } from '../../ssh/host-keys.ts'
+import { forgetHostKeys, type RemovedSite, removeSite } from '../site-file.ts'
 import type { WizardOptions } from './state.ts'
 import { createWizard, type Wizard } from './wizard.ts'
 
@@ -20,6 +23,8 @@ export type WizardLock = {
   of(owner: string): Wizard
   /** Runs one step at a time; throws `busy` while another step is running. */
   runStep<T>(owner: string, work: (wizard: Wizard) => T | Promise<T>): Promise<T>
+  /** Takes a site out of the file, with its secrets and host keys. */
+  removeSite(id: SiteId): RemovedSite
   /** Ends the session of this operator. */
   end(owner: string): void
   close(): void
@@ -70,6 +75,16 @@ export const createWizardLock = (options: WizardOptions): WizardLock => {
       } finally {
         session.busy = false
       }
+    },
+    removeSite(id) {
+      // The restart that follows would lose tokens that exist only in the wizard.
+      if (active?.busy || active?.wizard.values().tokens)
+        throw new AppError('conflict', `${active.owner} is in the middle of the set-up.`, {
+          next: 'Finish it first. It is released 30 minutes after the last step.',
+        })
+      const removed = removeSite(options, id)
+      forgetHostKeys(createHostKeys(options), removed.site)
+      return removed
     },
     end: (owner) => {
       if (active?.owner === owner) close()

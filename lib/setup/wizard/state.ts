@@ -1,11 +1,13 @@
 /** State of a running set-up wizard: confirmed values, and the login while it is needed. */
 import type { Clock } from '../../base/clock.ts'
 import { AppError } from '../../base/errors.ts'
+import type { Environment } from '../../config/config.ts'
 import type { Db } from '../../db/db.ts'
 import { type Learned, learnCertificate } from '../../proxmox/tls.ts'
 import type { TokenRole } from '../../proxmox/types.ts'
 import { demandNode, type Lookup } from '../address.ts'
 import type { RoleToken } from '../apply-plan.ts'
+import type { SiteLabel } from '../config-text.ts'
 import type { Session, SessionOptions } from '../first-connection.ts'
 import type { FoundCluster } from '../nodes.ts'
 import type { Step } from '../plan.ts'
@@ -26,8 +28,13 @@ export const stages = [
 export type Stage = (typeof stages)[number]
 export const isStage = (word: string): word is Stage => (stages as readonly string[]).includes(word)
 
+/** The site that the wizard adds or renews. */
+export type Target = SiteLabel & { isNew: boolean }
+
 /** Values confirmed so far. */
 export type WizardValues = {
+  /** Undefined: the site without an id, whether it exists or not. */
+  site?: Target | undefined
   address?: string
   certificate?: Learned
   /** The operator has confirmed the certificate. */
@@ -56,6 +63,8 @@ export type WizardOptions = {
   /** The configuration file to write. */
   file: string
   root: string
+  /** For a file that leaves secrets to variables. */
+  env: Environment
   /** The port on which Jarvis serves, for the configuration. */
   port: number
   lookup?: Lookup | undefined

@@ -3,44 +3,85 @@
 import { existsSync } from 'node:fs'
 import { AppError, messageOf } from '../../base/errors.ts'
 import { readTextFile } from '../../base/input/text.ts'
-import { loadConfig } from '../../config/config.ts'
+import { DEFAULT_SITE, refIn } from '../../base/sites.ts'
+import type { Config } from '../../config/config.ts'
 import { fingerprintOf, type Learned } from '../../proxmox/tls.ts'
 import { createHostKeys } from '../../ssh/host-keys.ts'
 import { demandNode } from '../address.ts'
 import { applyPlan, type RoleToken } from '../apply-plan.ts'
 import { amendConfig, draftConfig } from '../config-text.ts'
 import { loginByPassword, loginByToken } from '../first-connection.ts'
-import { type FoundNode, findNodes, isSignedBy, usableNodes } from '../nodes.ts'
+import { type FoundCluster, type FoundNode, findNodes, isSignedBy, usableNodes } from '../nodes.ts'
 import { nothingExists, plan, readExistingAccess, versionOf } from '../plan.ts'
+import { demandNotConnected, isSameCluster } from '../same-cluster.ts'
 import {
+  configAround,
+  configOf,
+  demandChangeable,
+  type SiteFile,
+  saveSite,
+  siteIn,
+} from '../site-file.ts'
+import {
+  draftOf,
   hostOf,
-  keyFileFrom,
-  keyFor,
+  keyBeside,
   readHostKeys,
   type SshLogin,
   type SshSetup,
+  sharedIdentity,
   testLogin,
 } from '../ssh-key.ts'
 import { checkToken, type Missing } from '../verify-token.ts'
 import { demandWritable, writeConfig } from '../write-config.ts'
-import type { AccessRequest, Login, NodeEdit, WizardState, WizardValues } from './state.ts'
+import type { AccessRequest, Login, NodeEdit, Target, WizardState, WizardValues } from './state.ts'
+
+/** Read for each step, because the file may change meanwhile. Throws if `site` cannot be written. */
+const configFor = (at: SiteFile, site: Target | undefined): Config | undefined => {
+  if (site) demandChangeable(at.file)
+  const config = site ? configOf(at) : configAround(at, undefined)
+  if (!config || !site) return config
+  if (site.isNew && config.clusters.some(({ id }) => id === site.id))
+    throw new AppError('conflict', `There is already a site ${site.id ?? DEFAULT_SITE}.`, {
+      next: 'Choose another id.',
+    })
+  if (!site.isNew) siteIn(config, site.id)
+  return config
+}
+
+const configIn = (state: WizardState) => configFor(state.options, state.values().site)
+
+/** Protections and approvals belong to an id, so another cluster must not take it over by mistake. */
+const demandRightCluster = (state: WizardState, found: FoundCluster): void => {
+  const sites = configIn(state)?.clusters ?? []
+  const id = state.values().site?.id
+  demandNotConnected(sites, id, found)
+  const before = sites.find((site) => id !== undefined && site.id === id)
+  if (before && !isSameCluster(before, found))
+    throw new AppError('conflict', `This is another cluster than the site ${id}.`, {
+      next: 'Add it as a site of its own under Settings, Sites.',
+    })
+}
 
 export const accessSteps = (state: WizardState) => {
   /** A new login keeps address and certificate, and discards everything after them. */
   const verifiedNode = () => {
     state.require('trusted')
     return {
+      site: state.values().site,
       address: state.require('address'),
       certificate: state.require('certificate'),
       trusted: true,
     }
   }
   return {
-    async readCertificate(address: string) {
+    async readCertificate(address: string, site?: Target) {
+      const sites = configFor(state.options, site)?.clusters ?? []
       demandWritable(state.options.file)
       const certificate = await state.readCertificate(address)
+      demandNotConnected(sites, site?.id, certificate)
       state.forgetLogin()
-      state.replace({ address: address.trim(), certificate })
+      state.replace({ site, address: address.trim(), certificate })
     },
     confirmCertificate(fingerprint: string) {
       const { leaf } = state.require('certificate')
@@ -58,6 +99,10 @@ export const accessSteps = (state: WizardState) => {
     async logIn(login: Login, request: AccessRequest) {
       const opened = await loginByPassword(state.connection(), login)
       try {
+        if (configIn(state)) {
+          const { place } = state.require('certificate')
+          demandRightCluster(state, await findNodes(opened, place, state.readCertificate))
+        }
         const steps = plan(await readExistingAccess(opened), request.roles, request.places)
         state.storeLogin(opened)
         state.replace({ ...verifiedNode(), ...request, steps, who: opened.user })
@@ -128,6 +173,9 @@ export const tokenSteps = (state: WizardState) => {
   }
 }
 
+const knownNodes = (state: WizardState) =>
+  configIn(state)?.clusters.find(({ id }) => id === state.values().site?.id)?.nodes ?? []
+
 type Learn = (address: string) => Promise<Learned>
 
 export const nodeSteps = (state: WizardState) => ({
@@ -140,8 +188,14 @@ export const nodeSteps = (state: WizardState) => ({
         state.require('certificate').place,
         state.readCertificate,
       )
+      demandRightCluster(state, cluster)
+      const known = knownNodes(state)
+      const nodes = cluster.nodes.map((node) => {
+        const { aliases, mac = node.mac } = known.find(({ name }) => name === node.name) ?? {}
+        return { ...node, aliases, mac }
+      })
       const { reviewed: _, ssh: __, sshDone: ___, ...before } = state.values()
-      state.replace({ ...before, cluster })
+      state.replace({ ...before, cluster: { ...cluster, nodes } })
     } finally {
       reader.close()
     }
@@ -192,12 +246,21 @@ export const sshSteps = (state: WizardState) => {
     state.require('reviewed')
     return nodes()
   }
+  const shared = () => sharedIdentity(configIn(state), state.values().site?.id)
   return {
+    /** A file that has become invalid is reported by the next step. */
+    hasSharedKey() {
+      try {
+        return shared() !== undefined
+      } catch {
+        return false
+      }
+    },
     /** Uses the key in a file, or creates one, and reads the host key of each node. */
     async chooseSshKey(named: string | undefined, login: SshLogin) {
       const all = reviewedNodes()
       for (const { address } of all) await demandNode(address, lookup)
-      const key = await keyFor(file, named)
+      const key = await keyBeside(shared(), file, named)
       const shown = await readHostKeys(all, login, clock)
       const ssh: SshSetup = {
         ...login,
@@ -246,7 +309,8 @@ export const sshSteps = (state: WizardState) => {
     /** Stores the confirmed host keys; `by` is who confirmed them. */
     storeHostKeys(by: string) {
       const keys = createHostKeys({ db, clock })
-      for (const [node, key] of state.values().ssh?.confirmed ?? []) keys.accept(node, key, by)
+      const { site, ssh } = state.values()
+      for (const [node, key] of ssh?.confirmed ?? []) keys.accept(refIn(site?.id, node), key, by)
     },
   }
 }
@@ -255,16 +319,23 @@ export const fileSteps = (state: WizardState, storeHostKeys: (by: string) => voi
   const { file, root, port } = state.options
   return {
     /** Error of an existing configuration file: undefined = no file, '' = a valid one. */
-    existingFileError: () => (existsSync(file) ? configError(file, root) : undefined),
+    existingFileError: () => (existsSync(file) ? configError(state.options) : undefined),
     /** `by`: who confirmed the host keys. */
     write({ overwrite, by }: { overwrite: boolean; by: string }) {
       state.require('sshDone')
-      const { ssh } = state.values()
+      const { ssh, site } = state.values()
       const draft = {
+        site: site && { id: site.id, name: site.name },
         cluster: state.require('cluster'),
         tokens: state.require('tokens'),
         port: port || undefined,
-        ssh: ssh && { ...ssh, keyFile: keyFileFrom(file, ssh.keyFile) },
+        ssh: ssh && draftOf(file, ssh),
+      }
+      if (configIn(state) && (overwrite || site?.isNew)) {
+        // Aliases and MAC addresses are those of the form.
+        const known = knownNodes(state).map((node) => ({ ...node, aliases: [], mac: undefined }))
+        saveSite(state.options, draft, known)
+        return storeHostKeys(by)
       }
       const fresh = draftConfig(draft)
       const before = overwrite && existsSync(file) ? readTextFile(file) : undefined
@@ -281,9 +352,9 @@ export const fileSteps = (state: WizardState, storeHostKeys: (by: string) => voi
   }
 }
 
-const configError = (file: string, root: string): string => {
+const configError = (at: SiteFile): string => {
   try {
-    loadConfig({ root, env: { JARVIS_CONFIG: file } })
+    configOf(at)
     return ''
   } catch (error) {
     return messageOf(error)

@@ -1,0 +1,77 @@
+/** The sites in the settings: their list, and the forms that add and remove one. */
+import { html } from 'hono/html'
+import { paths } from '../../lib/base/urls.ts'
+import { block } from '../account/block.ts'
+import { faultLine } from '../account/login.ts'
+import { settingsTop } from '../account/settings.ts'
+import type { PageBody } from '../cluster/page-header.ts'
+import { button, linkButton } from '../components/button.ts'
+import { field } from '../components/field.ts'
+import { glyph, type State } from '../components/icons.ts'
+import { shown } from '../components/safe-text.ts'
+import type { Html } from '../layout.ts'
+
+export type SiteRow = {
+  /** `default` for the site without an id. */
+  id: string
+  name?: string | undefined
+  nodes: { name: string; address: string }[]
+  state?: { sign: State; text: string } | undefined
+}
+
+export type SitesPage = {
+  sites: SiteRow[]
+  /** Why sites cannot be changed here. */
+  locked?: string | undefined
+  fault?: string | undefined
+}
+
+const page = { title: 'Settings: Sites', assets: ['settings.css'] }
+
+export const sitesPage = (m: SitesPage): PageBody => ({
+  ...page,
+  body: html`${settingsTop('sites', undefined)}
+${faultLine(m.fault)}
+<div class="columns aside">
+<div>${m.sites.map((site) => siteBlock(site, m))}</div>
+<div>${block('add-site', 'Add a site', m.locked ? html`<p class="note">${m.locked}</p>` : addForm)}</div>
+</div>`,
+})
+
+const siteBlock = (site: SiteRow, { sites, locked }: SitesPage): Html =>
+  block(
+    `site-${site.id}`,
+    site.name ? `${shown(site.name)} (${site.id})` : site.id,
+    html`${site.state ? html`<p>${glyph(site.state.sign)} ${shown(site.state.text)}</p>` : ''}
+<p>${site.nodes.map(({ name, address }) => `${shown(name)} (${shown(address)})`).join(', ')}</p>
+${
+  locked
+    ? ''
+    : html`<div class="steps">${linkButton({ text: 'Renew nodes and tokens', href: paths.renewSite(site.id) })}</div>
+${sites.length > 1 ? removeForm(site) : html`<p class="note">The last site cannot be removed.</p>`}`
+}`,
+  )
+
+const removeForm = ({ id }: SiteRow): Html => html`<details><summary>Remove ${id}</summary>
+<form class="fields" method="post" action="${paths.removeSite(id)}">
+<p>Jarvis stops watching this site, deletes its secrets and host keys, and restarts. Nothing changes in Proxmox, and the audit log keeps its entries.</p>
+${field({ id: `confirm-${id}`, name: 'confirm', label: `Type ${id} to confirm`, mono: true, required: true, autocomplete: 'off' })}
+<div class="steps">${button({ text: 'Remove the site', kind: 'danger' })}</div>
+</form></details>`
+
+const addForm = html`<form class="fields" method="post" action="${paths.setup('address')}">
+<p>A site is a cluster or a standalone host.</p>
+${field({ id: 'new-site', name: 'site', label: 'Id', mono: true, required: true, autocomplete: 'off', hint: 'Small letters, digits and hyphens. Guest 303 of the site berlin is berlin:303.' })}
+${field({ id: 'new-site-name', name: 'name', label: 'Name (optional)', autocomplete: 'off' })}
+${field({ id: 'new-site-address', name: 'address', label: 'Address of any node', mono: true, required: true, autocomplete: 'off', hint: 'Host or host:port. The default port is 8006.' })}
+<div class="steps">${button({ text: 'Show its certificate', kind: 'primary' })}</div>
+</form>`
+
+export type SiteRemoved = { id: string; notes: string[]; willRestart: boolean }
+
+export const siteRemovedPage = ({ id, notes, willRestart }: SiteRemoved): PageBody => ({
+  ...page,
+  body: html`${settingsTop('sites', `The site ${id} is removed. ${willRestart ? 'Jarvis restarts, which takes a few seconds.' : 'Restart Jarvis to stop watching it.'}`)}
+${block('remains', 'What remains', html`${notes.map((note) => html`<p>${note}</p>`)}`)}
+<p>${linkButton({ text: 'Back to the sites', href: paths.sites() })}</p>`,
+})
