@@ -21,6 +21,7 @@ import {
 } from '../lib/setup/ssh-key.ts'
 import { changeHostKeys } from '../lib/setup/store-host-keys.ts'
 import type { HostKey, HostKeys } from '../lib/ssh/host-keys.ts'
+import type { IdentityConfig } from '../lib/ssh/identity.ts'
 import { type Args, type Command, textOf } from './command.ts'
 import type { Io } from './io.ts'
 
@@ -43,6 +44,17 @@ export const sshOptions: Command['options'] = {
     type: 'boolean',
     help: 'let the nodes log whether a guest crashed or was shut down',
   },
+}
+
+/** Checked before any token is replaced. Throws if `--ssh-key` names another key than the other sites use. */
+export const demandUsableKey = async (
+  args: Args,
+  io: Io,
+  file: string,
+  shared: IdentityConfig | undefined,
+): Promise<void> => {
+  const named = textOf(args, 'ssh-key')
+  if (shared && named && named !== 'new') await keyBeside(shared, file, resolve(io.cwd, named))
 }
 
 /** Sets up SSH before the configuration is written; undefined = without SSH. */

@@ -37,6 +37,7 @@ const elsewhere: [RegExp, string][] = [
   [/^journalctl /, 'needs a language model'],
   [/^claude mcp /, 'needs Claude Code; test/lib/mcp connects other clients'],
   [/^\.\/jarvis setup$/, 'asks questions; test/cli/setup-terminal.test.ts answers them'],
+  [/^jarvis setup --(remove-)?site /, 'needs two clusters; test/cli/setup-sites.test.ts has them'],
   [/user lost-factor/, 'needs a second factor; test/cli/lost-factor.test.ts has one'],
   [/--accept-host-key/, 'needs a real SSH host; test/cli/doctor-ssh.test.ts has one'],
 ]

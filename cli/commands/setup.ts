@@ -28,7 +28,7 @@ import { passwordOption } from '../secret-input.ts'
 import { VERSIONS } from '../service/layout.ts'
 import { confirmFingerprint, logIn, rolesOf } from '../setup-questions.ts'
 import { removeAccess, removeSiteFrom } from '../setup-remove.ts'
-import { setUpSsh, sshJson, sshOptions, storeConfirmedKeys } from '../setup-ssh.ts'
+import { demandUsableKey, setUpSsh, sshJson, sshOptions, storeConfirmedKeys } from '../setup-ssh.ts'
 import {
   addedRole,
   addRole,
@@ -149,6 +149,7 @@ export const command: Command = {
     if (!site && isOneOfSites) await mayWriteDefault(sites, args, io)
     if (isOneOfSites) demandWritable(file)
     const overwrite = isOneOfSites || (await mayWrite(file, args, io))
+    await demandUsableKey(args, io, file, sharedIdentity(config, id))
     const trusted = await confirmNode(args, io, (seen) => demandNotConnected(sites, id, seen))
     const { cluster, tokens } = await connect(args, io, trusted, name, before, (found) => {
       demandNotConnected(sites, id, found)

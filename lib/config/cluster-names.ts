@@ -1,5 +1,6 @@
 /** Names in files that stand for guests, nodes and storages. Only a running server can look them up. */
 import { keyOf, parseKey } from '../base/keys.ts'
+import { keysOf, parseRef, type SiteId } from '../base/sites.ts'
 import { didYouMean } from '../base/suggest.ts'
 import type { ClusterSnapshot } from '../cluster/state/types.ts'
 import type { Config } from './config.ts'
@@ -40,20 +41,29 @@ export const lookUp = (typed: string, objects: Objects): { keys: string[]; why?:
   return keys.length > 0 ? { keys } : { keys, why: `there is no ${kind} ${ref}${hint}` }
 }
 
-/** Settings that name nothing. They are no mistakes: a guest may be deleted at any time. */
+/**
+ * Settings that name nothing in one site, whose `objects` have the names of Proxmox. They are no
+ * mistakes: a guest may be deleted at any time.
+ */
 export const unknownNames = (
   { safety, projects, ssh }: Pick<Config, 'safety' | 'projects' | 'ssh'>,
   objects: Objects,
+  site?: SiteId,
 ): string[] => {
+  const inSite = (refs: readonly string[]) =>
+    refs.map(parseRef).flatMap((found) => (found.site === site ? [found.name] : []))
+  const at = (setting: string) => (site === undefined ? setting : `${setting}, site ${site}`)
   const hosts = [...allOf('guest', objects)!, ...allOf('node', objects)!]
     .flatMap(({ names }) => names)
-    .concat(ssh.hosts.flatMap(({ name, aliases }) => [name, ...aliases]))
+    .concat(inSite(ssh.hosts.flatMap(({ name, aliases }) => [name, ...aliases])))
   const ofObjects = (setting: string, keys: readonly string[]) =>
-    keys.flatMap((key) => lookUp(key, objects).why ?? []).map((why) => `${setting}: ${why}`)
+    keysOf(site, keys)
+      .flatMap((key) => lookUp(key, objects).why ?? [])
+      .map((why) => `${at(setting)}: ${why}`)
   const ofHosts = (setting: string, names: string[]) =>
-    names
+    inSite(names)
       .filter((name) => !hosts.some((host) => isSame(host, name)))
-      .map((name) => `projects.${setting}: there is no host ${name}${didYouMean(name, hosts)}`)
+      .map((name) => `projects.${at(setting)}: there is no host ${name}${didYouMean(name, hosts)}`)
   return [
     ...ofObjects('safety.runsIn', safety.runsIn ? [safety.runsIn] : []),
     ...Object.entries(safety.roles).flatMap(([role, keys]) =>
@@ -62,7 +72,7 @@ export const unknownNames = (
     ...ofHosts('hosts', Object.keys(projects.hosts)),
     ...ofHosts(
       'backedUp',
-      projects.backedUp.map((folder) => folder.split(':')[0]!),
+      projects.backedUp.map((folder) => folder.split(':/')[0]!),
     ),
     ...ofHosts(
       'contextFiles',

@@ -1,6 +1,6 @@
 /** Generates the text of jarvis.yaml. */
 
-import { type Document, isMap, isNode, isSeq, stringify } from 'yaml'
+import { type Document, isMap, isNode, isScalar, isSeq, stringify } from 'yaml'
 import type { SiteId } from '../base/sites.ts'
 import { documentOf, setSetting, textOfDocument } from '../base/yaml/document.ts'
 import type { Path } from '../base/yaml/parse-yaml.ts'
@@ -147,7 +147,12 @@ export const withoutSite = (text: string, site: SiteId): string => {
   const path = pathOf(text, site)
   const list = doc.get('clusters')
   const isLast = path[0] === 'clusters' && isSeq(list) && list.items.length === 1
-  doc.deleteIn(isLast ? ['clusters'] : path)
+  const gone = isLast ? ['clusters'] : path
+  // The parser gives the comment at the top of the file to its first key.
+  const first = isMap(doc.contents) ? doc.contents.items[0]?.key : undefined
+  if (gone.length === 1 && isScalar(first) && first.value === gone[0] && first.commentBefore)
+    doc.commentBefore = [doc.commentBefore, first.commentBefore].filter(Boolean).join('\n')
+  doc.deleteIn(gone)
   return textOfDocument(doc)
 }
 

@@ -1,6 +1,7 @@
 /** `/settings/ssh`: creates the SSH key, tests it, and pins the host keys that a person confirms. */
 import * as z from 'zod'
 import { AppError, errorText } from '../../lib/base/errors.ts'
+import { refIn } from '../../lib/base/sites.ts'
 import { paths } from '../../lib/base/urls.ts'
 import { editConfigFile } from '../../lib/config/edit-file.ts'
 import { checkSsh } from '../../lib/setup/check-ssh.ts'
@@ -22,8 +23,12 @@ const sshForm = () =>
     .catchall(maybe(100).meta({ description: '`agree.NODE`: the fingerprint of its host key.' }))
 type SshForm = z.infer<ReturnType<typeof sshForm>>
 
-const servicesOf = ({ ssh, machines }: AppContext) => {
-  if (ssh && machines?.cluster) return { ssh, nodes: machines.cluster.nodes, ...machines.ssh }
+const servicesOf = ({ ssh, machines, config }: AppContext) => {
+  const named = config.clusters.flatMap(({ id, nodes }) =>
+    id === undefined ? [] : nodes.map((node) => ({ ...node, name: refIn(id, node.name) })),
+  )
+  const nodes = [...(machines?.cluster?.nodes ?? []), ...named]
+  if (ssh && machines && nodes.length > 0) return { ssh, nodes, ...machines.ssh }
   throw new AppError('conflict', 'No cluster is connected yet.')
 }
 

@@ -50,7 +50,7 @@ sites('add and remove', ({ browser, home, berlin }) =>
       version: '0',
       reload,
     })
-    const page = await browser.newPage()
+    const page = await browser.newPage({ reducedMotion: 'reduce' })
     const click = (name: string) => page.getByRole('button', { name }).click()
     const sees = (text: string) => page.getByText(text).first().waitFor()
     const open = () => page.goto(jarvis.url + paths.sites())
@@ -62,7 +62,8 @@ sites('add and remove', ({ browser, home, berlin }) =>
           () => '',
         )
       await page.goto('about:blank')
-      for (let html = ''; !html || !isReady(html); ) html = await read()
+      const end = Date.now() + 60_000
+      while (!isReady(await read())) assert.ok(Date.now() < end, 'the server did not restart')
       await open()
     }
     const logIn = async (id: string, { nodes }: Lab, node: number) => {

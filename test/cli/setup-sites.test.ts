@@ -10,7 +10,9 @@ import { systemClock } from '../../lib/base/clock.ts'
 import { loadConfig } from '../../lib/config/config.ts'
 import { configFilesOf, planConfig } from '../../lib/db/backup-config.ts'
 import { openDb } from '../../lib/db/db.ts'
+import { migrate, readMigrations } from '../../lib/db/migrate.ts'
 import { findAnsweringNode } from '../../lib/setup/configured-nodes.ts'
+import { createWizard } from '../../lib/setup/wizard/wizard.ts'
 import { createHostKeys } from '../../lib/ssh/host-keys.ts'
 import { root, run, withFolder } from './driver.ts'
 
@@ -181,6 +183,50 @@ sites('renewing one site keeps the others, also those whose secret is in a varia
     await it.setup('--remove-site default --yes')
     assert.equal(it.ids(), ['berlin'])
     await it.refused('--add manage --yes', 'Name one with --site: berlin')
+  }),
+)
+
+sites('the wizard adds a site with the key in use, and renews it only from its own cluster', () =>
+  withFolder(async (folder) => {
+    const it = installation(folder)
+    await it.setup(at(home))
+    writeFileSync(join(folder, 'id'), berlin.ssh!.key, { mode: 0o600 })
+    it.edit((text) => `${text}ssh: { keyFile: id }\n`)
+    const db = await openDb(':memory:')
+    migrate(db, readMigrations(join(root, 'migrations')))
+    const wizard = createWizard({ file: it.file, root, env: {}, port: 0, clock: systemClock, db })
+    const reach = async ({ nodes: [node], fingerprints }: Lab, id: string, isNew: boolean) => {
+      await wizard.readCertificate(node!.address, { id, isNew })
+      wizard.confirmCertificate(fingerprints[node!.name]!)
+      const places = { pool: 'jarvis', storages: [] }
+      await wizard.logIn({ user: 'root@pam', password: LAB_PASSWORD }, { roles: ['audit'], places })
+      await wizard.applyPlan()
+      await wizard.findNodes()
+    }
+    const { name, port, fingerprint } = berlin.ssh!.hosts[0]!
+    try {
+      await reach(berlin, 'berlin', true)
+      const { address } = berlin.nodes[0]!
+      await wizard.editNodes(new Map([[name, { address, aliases: ['boss'], mac: '' }]]))
+      await wizard.chooseSshKey(undefined, { user: 'root', port })
+      await wizard.confirmHostKeys(new Map([[name, fingerprint]]))
+      assert.is(wizard.values().ssh?.loginErrors.get(name), '')
+      wizard.write({ overwrite: false, by: 'alice' })
+      assert.ok(createHostKeys({ db, clock: systemClock }).find(`berlin:${name}`))
+      assert.match(await reach(berlin, 'berlin', true).catch(String), 'already a site berlin')
+      assert.match(await reach(home, 'berlin', false).catch(String), 'as the site default')
+
+      await reach(berlin, 'berlin', false)
+      await wizard.editNodes(new Map())
+      wizard.withoutSsh()
+      wizard.write({ overwrite: true, by: 'alice' })
+      const host = it.config().ssh.hosts.find((one) => one.name === `berlin:${name}`)
+      assert.equal([host?.aliases, host?.port], [['berlin:boss'], port])
+      await it.useTokens()
+    } finally {
+      wizard.close()
+      db.close()
+    }
   }),
 )
 

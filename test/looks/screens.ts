@@ -165,7 +165,7 @@ const assistant: Screen[] = [
 ]
 
 const tabs =
-  'tokens wall-keys appearance users ssh models secrets https schedule alerts automation protection login'
+  'tokens wall-keys appearance users sites ssh models secrets https schedule alerts automation protection login'
 
 const settings: Screen[] = [
   ...plain('/settings', ...tabs.split(' ').map((tab) => `/settings/${tab}`), '/trust', '/setup'),

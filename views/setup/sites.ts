@@ -33,10 +33,12 @@ export const sitesPage = (m: SitesPage): PageBody => ({
   body: html`${settingsTop('sites', undefined)}
 ${faultLine(m.fault)}
 <div class="columns aside">
-<div>${m.sites.map((site) => siteBlock(site, m))}</div>
+<div>${m.sites.map((site) => siteBlock(site, m))}${m.sites.length > 0 ? links : ''}</div>
 <div>${block('add-site', 'Add a site', m.locked ? html`<p class="note">${m.locked}</p>` : addForm)}</div>
 </div>`,
 })
+
+const links = html`<p>${linkButton({ text: 'Run all checks', href: paths.setup('checks') })} ${linkButton({ text: 'Restore a backup', href: paths.setup('restore') })}</p>`
 
 const siteBlock = (site: SiteRow, { sites, locked }: SitesPage): Html =>
   block(

@@ -4,7 +4,9 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
+import { unknownNames } from '../../../lib/config/cluster-names.ts'
 import { type Config, type Environment, loadConfig } from '../../../lib/config/config.ts'
+import { withoutSite } from '../../../lib/setup/config-text.ts'
 
 const sites = suite<{ dir: string }>('sites in the configuration')
 sites.before.each((t) => {
@@ -68,6 +70,25 @@ safety: { runsIn: "guest/berlin:303", roles: { dns: ["guest/default:100", "Node/
     [safety.runsIn, safety.roles.dns, containers.hosts],
     ['guest/berlin:303', ['guest/100', 'node/berlin:pve'], ['berlin:master']],
   )
+})
+
+sites('names that refer to nothing are looked up in their own site', ({ dir }) => {
+  const config = load(
+    dir,
+    `${list(HOME, BERLIN)}projects: { backedUp: ["berlin:master:/opt", "berlin:nas:/opt"] }
+safety: { roles: { dns: [guest/100, "guest/berlin:100", "guest/berlin:101"] } }`,
+  )
+  const objects = { guests: [{ vmid: 100, name: 'dns' }], nodes: [], storages: [] } as never
+  assert.equal(unknownNames(config, objects), [])
+  assert.equal(unknownNames(config, objects, 'berlin'), [
+    'safety.roles.dns, site berlin: there is no guest 101',
+    'projects.backedUp, site berlin: there is no host nas',
+  ])
+})
+
+sites('removing the first site keeps the comment at the top', () => {
+  const after = withoutSite(`# mine\ncluster: ${HOME}\n${list(BERLIN)}`, undefined)
+  assert.match(after, /^# mine\n+clusters:/)
 })
 
 const pinned = (id: string, address: string, fingerprint: string) =>
