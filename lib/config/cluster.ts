@@ -148,8 +148,8 @@ const readCa = (
 }
 
 /** The variable for the secret of a token; with `_FILE`, it names a file. */
-export const tokenVariable = (site: string | undefined, role: string | undefined): string =>
-  ['JARVIS_TOKEN', site?.replaceAll('-', '_'), role].filter(Boolean).join('_').toUpperCase()
+const tokenVariable = (site: string | undefined, role = 'role'): string =>
+  `JARVIS_TOKEN_${site ? `${site.replaceAll('-', '_')}_` : ''}${role}`.toUpperCase()
 
 /**
  * A file is safer than an environment variable, so `_FILE` wins. An unreadable file is a mistake.
