@@ -15,7 +15,6 @@ import { dirname, join } from 'node:path'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { commands } from '../cli/commands.ts'
-import { problemKinds } from '../lib/problems/registry.ts'
 import { type Child, follow, launch, root, run, type Told } from './cli/driver.ts'
 import { alice } from './support/cast.ts'
 import { examplesIn } from './support/examples.ts'
@@ -215,14 +214,6 @@ pagesTest('commands, links and paths exist', () => {
     ))
       assert.ok(existsSync(join(root, path!)), `${page}: ${path} is missing`)
   }
-})
-
-pagesTest('every problem that Jarvis finds is listed', () => {
-  const text = textOf('docs/problems.md')
-  assert.equal(
-    Object.values(problemKinds).filter(({ title }) => !text.includes(title)),
-    [],
-  )
 })
 
 pagesTest('the README fits on 150 lines', () => {

@@ -25,6 +25,7 @@ export type OutcomeCode =
   | 'denied' // a person refused the approval
   | 'unanswered' // the approval has expired
   | 'port-in-use'
+  | 'wrong-arguments' // of a tool; its description says which are right
 
 export type AppErrorOptions = {
   next?: string

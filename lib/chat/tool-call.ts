@@ -111,7 +111,7 @@ const resultText = ({ state, text, data, error }: Result): string => {
     data && 'stdout' in data ? `\n${String(data.stdout)}${String(data.stderr ?? '')}` : ''
   const errors = error?.kind === 'invalid' ? argumentErrors(error.details) : ''
   // Models already have the description of the tool, so omit the hint to fetch it.
-  const isForScripts = errors !== '' && error?.next?.startsWith('GET ')
+  const isForScripts = errors !== '' && error?.code === 'wrong-arguments'
   const next = error?.next && !isForScripts ? `\nNext step: ${error.next}` : ''
   return `[${state}] ${text}${output}${errors}${next}`
 }

@@ -296,6 +296,7 @@ export const defineActionTool = <Args extends Record<string, unknown>>(
 const CHANGES_NOTHING: Omit<ToolRules, keyof ReadRules> = {
   approver: 'operate',
   destroysGuest: false,
+  takesNodeDown: false,
   hiddenFromViewers: 'nothing',
   proposable: false,
   exemptions: [],
@@ -362,6 +363,7 @@ const invalidArguments = (tool: string, error: z.ZodError): AppError => {
   return new AppError('invalid', `Invalid arguments for ${tool}.`, {
     details,
     next: askedForConsent ? NO_CONSENT : 'GET /api/tools describes the arguments.',
+    code: askedForConsent ? undefined : 'wrong-arguments',
   })
 }
 

@@ -2,7 +2,7 @@
 import type { Tool } from './define-tool.ts'
 import { scopeFor, tools } from './registry.ts'
 
-const tierOf = ({ rules: { tier } }: Tool): string =>
+export const tierOf = ({ rules: { tier } }: Tool): string =>
   'when' in tier ? `${tier.lowest}; ${tier.highest} ${tier.when}` : tier.lowest
 
 /** Markdown lines, one per tool. */

@@ -48,6 +48,8 @@ export type ActionRules = Pick<ReadRules, 'taint'> & {
   approver: 'operate' | 'admin'
   /** It deletes a guest or its data for good, so it is BLACK for a guest that Jarvis depends on. */
   destroysGuest: boolean
+  /** Its node goes offline. For a while after it, machines may take no other node down. */
+  takesNodeDown: boolean
   /** What may repeat a typed password. `command`: the label and the result too. */
   hiddenFromViewers: 'nothing' | 'arguments' | 'command'
   /** Whether a model that has read logs may propose it as a repair. */

@@ -31,6 +31,8 @@ export type Mistake = {
   range?: Range | undefined
   /** The text for `range` that mends it. */
   mend?: string | undefined
+  /** Files extend each other. */
+  isCircle?: true
 }
 
 export type YamlText = {

@@ -86,7 +86,7 @@ const conditionOf = ({
   row,
   detail,
   reach,
-}: StorageOnNode): { condition: StorageState['condition']; why?: string } => {
+}: StorageOnNode): Pick<StorageState, 'condition' | 'why'> => {
   if (reach === 'offline') return { condition: 'unknown', why: 'node lost' }
   if (reach !== 'online') return { condition: 'unknown', why: 'no answer' }
   if (detail && !detail.enabled) return { condition: 'inactive', why: 'disabled' }

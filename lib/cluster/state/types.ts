@@ -176,7 +176,7 @@ export type StorageState = {
   plugin: string
   content: string[]
   condition: 'available' | 'inactive' | 'unknown'
-  why?: string | undefined
+  why?: 'disabled' | 'not active' | 'node lost' | 'no answer' | 'no report yet' | undefined
   use?: Use | undefined
   /** Days until full at the current rate; undefined = steady or unknown. */
   fullInDays?: number | undefined

@@ -133,14 +133,17 @@ const readParent = (
 ): { name: string } & Pick<Layer, 'settings' | 'parents' | 'mistakes'> => {
   const range = yaml.rangeOf(path, 'value')
   const place = { line: yaml.where(path), path: path.join('.'), range }
-  const refuse = (mistake: Pick<Mistake, 'text' | 'good' | 'mend'>) => ({
+  const refuse = (mistake: Pick<Mistake, 'text' | 'good' | 'mend' | 'isCircle'>) => ({
     name,
     settings: {},
     parents: [],
     mistakes: [{ ...place, ...mistake }],
   })
   if (chain.includes(name))
-    return refuse({ text: `extends itself: ${[...chain].reverse().join(' → ')} → ${name}` })
+    return refuse({
+      text: `extends itself: ${[...chain].reverse().join(' → ')} → ${name}`,
+      isCircle: true,
+    })
   if (chain.length > DEEPEST) return refuse({ text: `is more than ${DEEPEST} files deep` })
   if (++catalog.reads > MOST_READS)
     return refuse({ text: `leads to more than ${MOST_READS} files` })
@@ -155,7 +158,7 @@ const readParent = (
   const [first] = layer.mistakes
   if (!first) return { name, ...layer }
   // The circle itself is the mistake, not each file in it.
-  if (first.text.startsWith('extends itself')) return refuse({ text: first.text })
+  if (first.isCircle) return refuse({ text: first.text, isCircle: true })
   const line = first.line ? ` in line ${first.line}` : ''
   return refuse({ text: `${name} has a mistake${line}: ${first.path}: ${first.text}` })
 }

@@ -29,6 +29,7 @@ export const claudeAnswer = defineActionTool({
     taint: 'if suspicious',
     approver: 'operate',
     destroysGuest: false,
+    takesNodeDown: false,
     hiddenFromViewers: 'command',
     proposable: true,
     exemptions: ['quorum', 'protection'],

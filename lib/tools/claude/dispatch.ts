@@ -27,6 +27,7 @@ export const claudeDispatch = defineActionTool({
     taint: 'if suspicious',
     approver: 'operate',
     destroysGuest: false,
+    takesNodeDown: false,
     // The task of an agent often says which commands to run.
     hiddenFromViewers: 'arguments',
     proposable: true,

@@ -21,6 +21,7 @@ export const sendMail = defineActionTool({
     taint: 'if suspicious',
     approver: 'operate',
     destroysGuest: false,
+    takesNodeDown: false,
     hiddenFromViewers: 'nothing',
     proposable: false,
     exemptions: ['quorum', 'protection'],

@@ -25,6 +25,7 @@ export const crashEvidenceSet = nodeCure({
     taint: 'if suspicious',
     approver: 'operate',
     destroysGuest: false,
+    takesNodeDown: false,
     hiddenFromViewers: 'nothing',
     proposable: true,
     // Its runbook starts by itself only if the owner has agreed in the set-up.

@@ -58,6 +58,7 @@ export const serviceStart = nodeCure({
     taint: 'if suspicious',
     approver: 'operate',
     destroysGuest: false,
+    takesNodeDown: false,
     hiddenFromViewers: 'nothing',
     proposable: true,
     exemptions: ['asking at level 3', 'as API repair'],

@@ -47,6 +47,7 @@ export const timeSync = nodeCure({
     taint: 'if suspicious',
     approver: 'operate',
     destroysGuest: false,
+    takesNodeDown: false,
     hiddenFromViewers: 'nothing',
     proposable: true,
     exemptions: [],

@@ -29,6 +29,7 @@ export const environmentExpire = defineActionTool({
     taint: 'if suspicious',
     approver: 'operate',
     destroysGuest: false,
+    takesNodeDown: false,
     hiddenFromViewers: 'nothing',
     proposable: true,
     // A lease counts as a runbook, because a person has approved it with its environment.

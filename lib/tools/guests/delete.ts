@@ -40,6 +40,7 @@ export const guestDelete = defineActionTool({
     taint: 'if suspicious',
     approver: 'admin',
     destroysGuest: true,
+    takesNodeDown: false,
     hiddenFromViewers: 'nothing',
     proposable: false,
     exemptions: [],

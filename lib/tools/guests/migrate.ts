@@ -27,6 +27,7 @@ export const guestMigrate = defineActionTool({
     taint: 'if suspicious',
     approver: 'operate',
     destroysGuest: false,
+    takesNodeDown: false,
     hiddenFromViewers: 'nothing',
     proposable: true,
     exemptions: [],

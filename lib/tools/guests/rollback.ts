@@ -39,6 +39,7 @@ export const guestRollback = defineActionTool({
     taint: 'if suspicious',
     approver: 'admin',
     destroysGuest: true,
+    takesNodeDown: false,
     hiddenFromViewers: 'nothing',
     proposable: false,
     exemptions: [],

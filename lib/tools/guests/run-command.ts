@@ -36,6 +36,7 @@ export const guestCommand = defineActionTool({
     taint: 'always',
     approver: 'admin',
     destroysGuest: false,
+    takesNodeDown: false,
     hiddenFromViewers: 'command',
     proposable: false,
     exemptions: [],

@@ -26,6 +26,7 @@ export const guestSnapshot = defineActionTool({
     taint: 'if suspicious',
     approver: 'operate',
     destroysGuest: false,
+    takesNodeDown: false,
     hiddenFromViewers: 'nothing',
     proposable: true,
     exemptions: [],

@@ -24,6 +24,7 @@ export const forget = defineActionTool({
     taint: 'if suspicious',
     approver: 'operate',
     destroysGuest: false,
+    takesNodeDown: false,
     hiddenFromViewers: 'nothing',
     proposable: true,
     // The memory is not part of the cluster.

@@ -5,6 +5,7 @@
 import { minutes } from '../../base/clock.ts'
 import { age, count } from '../../base/format.ts'
 import { clean } from '../../base/log.ts'
+import { rulesOf } from '../../base/tools/declared.ts'
 import { countVotes } from '../../cluster/state/votes.ts'
 import type { ClusterStatus, QuorumDevice } from '../../proxmox/types.ts'
 import { refusal, type ToolContext } from '../define-tool.ts'
@@ -128,7 +129,6 @@ export const describeMargin = (votes: Votes): string => {
 }
 
 const RECENT_MS = minutes(15)
-const NODE_ACTIONS = new Set(['node_reboot', 'node_shutdown'])
 const BUSY_TASKS = new Set(['vzdump', 'qmigrate', 'vzmigrate'])
 
 /** Reasons not to take a node down now. They stop machines; a person sees them on the card. */
@@ -140,7 +140,7 @@ export const findHazards = async (
   const now = clock.now()
   const recent = actions
     .startedSince(now - RECENT_MS)
-    .filter((d) => NODE_ACTIONS.has(d.tool) && d.state !== 'failed')
+    .filter((d) => rulesOf(d.tool)?.takesNodeDown && d.state !== 'failed')
     .map((d) => `${clean(d.label)} went down ${age(d.startedAt, now)} ago`)
   const busy = (await proxmox.cluster.tasks())
     .filter((t) => t.endtime === undefined && BUSY_TASKS.has(t.type))

@@ -45,6 +45,7 @@ export const serviceRestart = defineActionTool({
     taint: 'if suspicious',
     approver: 'operate',
     destroysGuest: false,
+    takesNodeDown: false,
     hiddenFromViewers: 'nothing',
     proposable: true,
     exemptions: ['asking at level 3'],

@@ -28,6 +28,7 @@ export const runCommand = defineActionTool({
     taint: 'always',
     approver: 'admin',
     destroysGuest: false,
+    takesNodeDown: false,
     hiddenFromViewers: 'command',
     proposable: false,
     exemptions: [],

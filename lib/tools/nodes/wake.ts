@@ -42,6 +42,7 @@ export const wakeNode = defineActionTool({
     taint: 'if suspicious',
     approver: 'operate',
     destroysGuest: false,
+    takesNodeDown: false,
     hiddenFromViewers: 'nothing',
     proposable: true,
     // Waking a node is how a cluster regains quorum, and it harms nothing.

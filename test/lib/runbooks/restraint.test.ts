@@ -5,7 +5,7 @@ import * as assert from 'uvu/assert'
 import { changesIn } from '../../../cli/drills/judge.ts'
 import { approveEverything } from '../../../cli/drills/owner.ts'
 import type { Stage } from '../../../cli/drills/stage.ts'
-import { minutes, seconds } from '../../../lib/base/clock.ts'
+import { hours, minutes, seconds } from '../../../lib/base/clock.ts'
 import { butler, person } from '../../support/actions.ts'
 import { incidentOf, stageSuite } from '../../support/stage.ts'
 
@@ -148,14 +148,18 @@ restraint('a crash is repaired although the log of its node cannot be read at fi
 const vetoes = {
   denied: (stage: Stage) => stage.tools.deny(stage.safety.approvals.waiting()[0]!.id, person),
   cancelled: (stage: Stage) => stage.jobs.cancel(jobsOf(stage)[0]!.id, person),
+  'left unanswered': (stage: Stage) => stage.skip(hours(24)),
 }
 for (const [how, veto] of Object.entries(vetoes))
   restraint(`a repair that the owner has ${how} is not tried again`, async () => {
     const stage = await openWithRequest()
-    veto(stage)
+    let alerts = 0
+    stage.bus.on('incident.escalated', () => alerts++)
+    await veto(stage)
     await stage.pass(seconds(20))
     assert.is(incidentOf(stage, 'guest.crashed')?.state, 'escalated')
     assert.equal([jobsOf(stage).length, stage.safety.approvals.waiting()], [1, []])
+    assert.is(alerts, how === 'left unanswered' ? 1 : 0)
   })
 
 restraint('a guest that crashes again is started again, with a new approval', async () => {

@@ -1,5 +1,5 @@
 /** What tools declare: the files that are generated from it, and what holds for an unknown tool. */
-import { readFileSync, writeFileSync } from 'node:fs'
+import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
@@ -10,26 +10,19 @@ import { isOpenEvent } from '../../../lib/events/open-events.ts'
 import { createCommandPolicy } from '../../../lib/safety/commands/command-policy.ts'
 import { createPolicy, type PolicyContext } from '../../../lib/safety/policy.ts'
 import { taintOfResult } from '../../../lib/safety/taint-sources.ts'
+import { rankOf, type Tier } from '../../../lib/safety/tiers.ts'
 import { roleToApprove } from '../../../lib/tools/approvers.ts'
 import type { Tool } from '../../../lib/tools/define-tool.ts'
 import { toolsTable } from '../../../lib/tools/docs-table.ts'
 import { guestStart } from '../../../lib/tools/guests/power.ts'
 import { toolNamed, tools } from '../../../lib/tools/registry.ts'
+import { keepCurrent, keepTableCurrent, UPDATE } from '../../support/generated.ts'
 
 const declared = suite('what tools declare')
 const root = join(import.meta.dirname ?? '.', '../../..')
-const UPDATE = 'DOCS=1 npm test -- tools/declared'
-
-const keepCurrent = (file: string, update: (text: string) => string): void => {
-  const text = readFileSync(join(root, file), 'utf8')
-  if (process.env.DOCS === '1') writeFileSync(join(root, file), update(text))
-  assert.is(readFileSync(join(root, file), 'utf8'), update(text), `update ${file}: ${UPDATE}`)
-}
 
 declared('docs/tools.md is up to date', () => {
-  const rows = `${toolsTable().join('\n')}\n`
-  keepCurrent('docs/tools.md', (text) => text.replace(/(?<=\n\|-.*\n)(\|.*\n)+/, () => rows))
-  assert.ok(readFileSync(join(root, 'docs/tools.md'), 'utf8').includes(rows))
+  keepTableCurrent('docs/tools.md', toolsTable())
 })
 
 const lineOf = (tool: Tool): string => {
@@ -72,6 +65,30 @@ declared('tools that their target can raise say how far', () => {
   const names = ['guest_unlock', 'service_start', 'environment_create']
   const highest = names.map((name) => toolNamed(name)?.rules.tier.highest)
   assert.equal(highest, ['RED', 'BLACK', 'RED'])
+})
+
+/** Reads the source, because a `minimum` shows only in a state of the target that calls for it. */
+declared('no tool sets a minimum above the highest tier that it declares', () => {
+  const folder = join(root, 'lib/tools')
+  const checked: string[] = []
+  for (const file of readdirSync(folder, { recursive: true, encoding: 'utf8' })) {
+    if (!/\/.*\.ts$/.test(file)) continue
+    const text = readFileSync(join(folder, file), 'utf8')
+    const defined = [...text.matchAll(/^ {2}name: '(\w+)',$/gm)].flatMap(
+      ([, name]) => toolNamed(name!) ?? [],
+    )
+    if (defined.length === 0 || !/\b(?:minimum|whyAsk)[:,(]/.test(text)) continue
+    const rising = defined.filter(({ rules }) => 'when' in rules.tier)
+    assert.ok(rising.length > 0, `${file} raises a tier: set highest and when`)
+    for (const [, tier] of text.matchAll(/\btier: '([A-Z]+)'/g))
+      assert.ok(
+        rising.some(({ rules }) => rankOf(tier as Tier) <= rankOf(rules.tier.highest)),
+        `${file} raises a tier to ${tier}`,
+      )
+    checked.push(...rising.map(({ name }) => name))
+  }
+  for (const name of ['guest_unlock', 'service_start', 'claude_dispatch', 'environment_create'])
+    assert.ok(checked.includes(name), `${name} was not checked`)
 })
 
 const judge = createPolicy({ shell: createCommandPolicy() })
