@@ -5,6 +5,7 @@ import { days } from '../../../lib/base/clock.ts'
 import type { NodeFacts } from '../../../lib/cluster/probes/topics.ts'
 import type { ClusterSnapshot } from '../../../lib/cluster/state/types.ts'
 import { lookForProblems, sentenceOf } from '../../../lib/problems/problems.ts'
+import { kindInfo } from '../../../lib/problems/registry.ts'
 import type { Scene } from '../../../lib/problems/types.ts'
 import { NOON } from '../../support/clock.ts'
 import { type Facts, probed, problemsIn, sceneOf } from '../../support/incidents.ts'
@@ -232,6 +233,29 @@ facts('nodes that do not let Jarvis in: one line for SSH, one for each silent AP
     'Jarvis cannot log in over SSH to Home, pve, agent1 and agent.',
   ])
   assert.is(found.filter((p) => p.kind === 'node.api').length, 4)
+})
+
+facts('a repair is chosen by the cause of its problem, whatever the problem says', () => {
+  const snapshot = calmEvening()
+  const toolsFor = (given: Facts, kind: 'certificate.expiring' | 'share.silent') =>
+    problemsIn(snapshot, { probes: only('pve', given).probes })
+      .filter((p) => p.kind === kind)
+      .map(
+        (p) =>
+          kindInfo(kind).repair!.steps({ ...p, says: '' }, { snapshot, problems: [p] })?.[0]?.tool,
+      )
+  const certificates = [true, false].map((isAcme) => ({
+    file: 'pveproxy-ssl.pem',
+    isAcme,
+    expiresAt: snapshot.now + days(5),
+  }))
+  assert.equal(toolsFor({ certificates }, 'certificate.expiring'), ['certificate_renew', undefined])
+  const networkMounts = ['localhost', 'nas'].map((server) => ({
+    server,
+    path: `/mnt/${server}`,
+    state: 'hangs',
+  }))
+  assert.equal(toolsFor({ networkMounts }, 'share.silent'), ['share_release', undefined])
 })
 
 facts.run()
