@@ -21,12 +21,11 @@ import { openAccess, type PasswordCost } from './lib/wiring/access.ts'
 import { openAlerts } from './lib/wiring/alerts.ts'
 import { openChat } from './lib/wiring/chat.ts'
 import { createClaudeFor } from './lib/wiring/claude.ts'
-import { openCluster } from './lib/wiring/cluster.ts'
 import { openContextFiles, publishAfterScans } from './lib/wiring/context-files.ts'
 import { openEnvironments, scheduleEnvironments } from './lib/wiring/environments.ts'
 import { watchForIncidents } from './lib/wiring/incidents.ts'
 import { openJobs } from './lib/wiring/jobs.ts'
-import { configuredMachines, type Machines, openClients } from './lib/wiring/machines.ts'
+import { configuredMachines, type Machines, openSsh } from './lib/wiring/machines.ts'
 import { openModels } from './lib/wiring/models.ts'
 import { openProjects, scheduleProjects } from './lib/wiring/projects.ts'
 import { endWorkWithRights } from './lib/wiring/rights.ts'
@@ -34,6 +33,7 @@ import { openRepairs } from './lib/wiring/runbooks.ts'
 import { openSafety } from './lib/wiring/safety.ts'
 import { scheduleSelfCare } from './lib/wiring/self-care.ts'
 import type { Services } from './lib/wiring/services.ts'
+import { openSites } from './lib/wiring/sites.ts'
 import { openDatabase, openLogs } from './lib/wiring/storage.ts'
 import { openTerminals } from './lib/wiring/terminals.ts'
 import { openTools } from './lib/wiring/tools.ts'
@@ -173,8 +173,8 @@ export type Storage = Awaited<ReturnType<typeof openStorage>>
 
 /** Connects to Proxmox and SSH; polling starts with `cluster.start()`. */
 export const connectCluster = (storage: Storage, machines: Machines, onStop: OnStop) => {
-  const reached = { ...storage, machines, ...openClients(storage, machines, onStop) }
-  const read = { ...reached, ...openCluster(reached, onStop) }
+  const reached = { ...storage, machines, ...openSsh(storage, machines, onStop) }
+  const read = { ...reached, ...openSites(reached, onStop) }
   return { ...read, incidents: watchForIncidents(read, onStop) }
 }
 export type Connected = ReturnType<typeof connectCluster>

@@ -6,6 +6,7 @@ import type { Caller } from '../lib/auth/auth.ts'
 import type { Consoles } from '../lib/consoles/consoles.ts'
 import type { Proxmox } from '../lib/proxmox/client.ts'
 import type { WizardLock } from '../lib/setup/wizard/session-lock.ts'
+import type { Site, Sites } from '../lib/sites/types.ts'
 import type { Voice } from '../lib/voice/voice.ts'
 import type { Services } from '../lib/wiring/services.ts'
 import type { McpEndpoint } from './chat/mcp.ts'
@@ -37,11 +38,12 @@ export type ClusterReads = {
   tasks: Pick<Proxmox['tasks'], 'status' | 'log'>
 }
 
-type Withheld = 'db' | 'buffer' | 'rights' | 'place' | 'macs' | 'inventory' | 'proxmox' | 'ssh'
+type Withheld = 'db' | 'buffer' | 'rights' | 'sites' | 'proxmox' | 'ssh'
 
 /** Routes only read from the machines; actions and commands run through `tools`. */
 export type RouteServices = Omit<Services, Withheld> & {
   proxmox: ClusterReads
+  sites: Sites<Pick<Site, 'id' | 'name' | 'place' | 'cluster' | 'guestAddresses' | 'guestUpdates'>>
   /** Hosts and their keys. */
   ssh: Pick<Services['ssh'], 'host' | 'state' | 'accept'>
 }

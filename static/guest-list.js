@@ -10,7 +10,7 @@
   const byId = (id) => document.getElementById(id)
   const all = (selector) => [...document.querySelectorAll(selector)]
   const rows = () => all('.guests tbody tr')
-  const vmidOf = (row) => row.id.replace('guest-', '')
+  const vmidOf = (row) => row.id.replace('guest-', '').replace('_3a', ':')
   const guestInPane = () => byId('pane').firstElementChild?.dataset.vmid
 
   // The selection

@@ -44,6 +44,7 @@ const arrows: Record<string, string[]> = {
   problems: ['base', 'cluster'],
   incidents: ['base', 'db', 'cluster', 'events', 'problems'],
   alerts: ['base', 'db', 'incidents', 'problems'],
+  sites: ['base', 'ssh'],
   terminals: ['base', 'db', 'ssh', 'cluster', 'audit'],
   consoles: ['base', 'proxmox', 'terminals'],
   tools: [

@@ -18,6 +18,7 @@ import {
   type Place,
 } from './components/navigation.ts'
 import { shown } from './components/safe-text.ts'
+import { type SiteFilter, siteFilter } from './components/site-filter.ts'
 import { palette } from './help/palette.ts'
 import { tourStrip } from './help/tour.ts'
 import { type MenuPage, placesOf, type Whereabouts } from './places.ts'
@@ -46,6 +47,8 @@ export type Surroundings = Whereabouts & {
   /** The viewer; undefined = not logged in. */
   who?: string | undefined
   cluster?: string | undefined
+  /** On pages that can show one of several sites. */
+  siteFilter?: SiteFilter | undefined
   /** The last good reading of the cluster and its limit, milliseconds; undefined = none yet. */
   heard?: { at?: number | undefined; limit: number } | undefined
   /** The kill switch; `may`: the viewer may press and release it; `proof`: presses it without a cookie. */
@@ -112,12 +115,12 @@ ${assets.filter(isSheet).map(sheetTag)}</head>
 <body${around.isViewer ? html` data-viewer` : ''}${around.isOperator ? html` data-operator` : ''}>
 ${sprite()}<a class="skip" href="#main">Skip to content</a>
 ${isLogin ? '' : topBar(around)}
-${warnings(around)}${tourStrip(around.here, around.tourStep)}${
+${warnings(around)}${around.siteFilter ? siteFilter(around.siteFilter, around.here) : ''}${tourStrip(around.here, around.tourStep)}${
   whole || isLogin ? body : html`<main id="main" class="place" tabindex="-1">\n${body}\n</main>`
 }
 ${isLogin ? corner(around) : ''}${around.who === undefined || isLogin ? '' : footBar(thumb(around))}<div id="toasts" class="toasts"></div>
 <p id="say" class="unseen" role="status"></p><p id="alarm" class="unseen" role="alert"></p>
-${around.who === undefined || around.mode === 'setup' ? '' : feed(['sentence', ...(live ?? [])], since)}
+${around.who === undefined || around.mode === 'setup' ? '' : feed(['sentence', ...(live ?? [])], since, around.siteFilter?.chosen)}
 ${[...around.scripts, ...assets.filter((url) => !isSheet(url))].map(scriptTag)}</body>
 </html>
 `

@@ -33,7 +33,7 @@ const { url } = await listen(config, site.fetch)
 const isOpen = await createViewers(url, secret).follow(HUD_STREAM, 'event: beat')
 if (!isOpen()) throw new Error('The stream was refused.')
 // Once an hour it reads each guest in the background, which would be counted as the first polls.
-connected.inventory.close()
+connected.sites.home.inventory.close()
 await cluster.refresh()
 if (cluster.snapshot().guests.length === 0) throw new Error('The cluster was not read.')
 

@@ -1,7 +1,6 @@
 /**
  * Keys name a thing in the cluster in rows, events, audit entries and the dependency graph: `guest/303`, `node/pve`,
- * `storage/pve/local`. A ref is the part after the kind; one day it may carry the id of its cluster (`berlin:303`).
- * Only this module builds keys and takes them apart.
+ * `storage/pve/local`. A ref is the part after the kind; it may carry the id of its site (`berlin:303`, see sites.ts).
  */
 export type KeyKind =
   | 'guest'

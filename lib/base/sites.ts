@@ -3,7 +3,9 @@
  * Proxmox: `303`, `pve`. Everywhere else they are refs: `berlin:303`, with the key
  * `guest/berlin:303`. The site without an id has no prefix, so its stored rows and links never change.
  */
+import { AppError } from './errors.ts'
 import { parseKey } from './keys.ts'
+import { nameOf } from './sanitize.ts'
 
 /** Undefined: the site without an id. */
 export type SiteId = string | undefined
@@ -11,6 +13,8 @@ export type SiteId = string | undefined
 export const SITE_ID = /^[a-z][a-z0-9-]{0,23}$/
 /** Names the site without an id in arguments, filters and answers. */
 export const DEFAULT_SITE = 'default'
+
+export const GUEST_REF = /^(?:[a-z][a-z0-9-]{0,23}:)?[1-9]\d{2,8}$/
 
 /** Not `UPID:`, and no address with a port, which has dots. */
 const PREFIX = /^([a-z][a-z0-9-]{0,23}):(.+)$/s
@@ -62,7 +66,44 @@ export const keysOf = (site: SiteId, keys: readonly string[]): string[] =>
 /** `303 web` → `berlin:303 web`; a label that does not begin with the name of its object gets `(berlin)`. */
 export const labelIn = (site: SiteId, key: string, label: string): string => {
   if (site === undefined) return label
-  const name = parseKey(key).ref
+  const name = parseKey(splitKey(key).key).ref
   const beginsWithName = name !== '' && `${label} `.startsWith(`${name} `)
   return beginsWithName ? refIn(site, label) : `${label} (${site})`
 }
+
+/** The rows of one site from a table whose column `node` holds refs, with the names of that site. */
+export const rowsOfSite = <Row extends { node: string }>(site: SiteId, rows: Row[]): Row[] =>
+  rows.flatMap((row) => {
+    const ref = parseRef(row.node)
+    return ref.site === site ? [{ ...row, node: ref.name }] : []
+  })
+
+/** A sentence from inside a site, for readers outside of it. */
+export const textIn = (site: SiteId, text: string): string =>
+  site === undefined || text.includes(`${site}:`) || text.includes(`(${site})`)
+    ? text
+    : `${site}: ${text}`
+
+/** `default, berlin` */
+export const listSites = (sites: readonly { id?: SiteId }[]): string =>
+  sites.map(({ id }) => id ?? DEFAULT_SITE).join(', ')
+
+export const unknownSite = (site: SiteId, known: readonly { id?: SiteId }[]): AppError =>
+  new AppError(
+    'not-found',
+    site === undefined
+      ? `Name the site, as in ${refIn(known[0]?.id, 303)}: every site has an id here.`
+      : `There is no site ${nameOf(site)}.`,
+    { next: `Sites: ${listSites(known)}.`, details: { rule: 'site' } },
+  )
+
+/** For JSON. Rows have the key `site` only in the snapshot of all sites, so one site answers without it. */
+export const siteField = (row: { site?: SiteId }): { site?: string } =>
+  'site' in row ? { site: row.site ?? DEFAULT_SITE } : {}
+
+/** The same for a guest, whose `vmid` stays a number. */
+export const guestFields = (row: {
+  site?: SiteId
+  vmid: number
+}): { site?: string; ref?: string } =>
+  'site' in row ? { ...siteField(row), ref: guestRef(row) } : {}

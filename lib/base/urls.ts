@@ -205,8 +205,10 @@ export const paths = {
   wall: (name?: WallPanel) => (name ? `/wall/${name}` : '/wall'),
   /** The stream for the script of the wall. */
   wallStream: (name?: WallPanel) => `/live?panels=${name ? `wall-${name}` : 'wall'}&as=wall`,
-  live: (names?: readonly string[], since?: string) =>
-    names ? `/live?panels=${names.join()}${since ? `&since=${since}` : ''}` : '/live',
+  live: (names?: readonly string[], since?: string, site?: string) =>
+    names
+      ? `/live?panels=${names.join()}${since ? `&since=${since}` : ''}${site ? `&site=${part(site)}` : ''}`
+      : '/live',
   login: (next?: string) => (next ? `/login?next=${part(next)}` : '/login'),
   /** The second factor, after the password. */
   secondStep: () => '/login/second',

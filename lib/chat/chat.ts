@@ -43,7 +43,7 @@ export type ChatOptions = PlanOptions & {
   log: Log
   bus: Pick<Bus<Events>, 'emit' | 'on'>
   llm: Pick<Llm, 'stream' | 'status'>
-  executor: Pick<ToolExecutor, 'call' | 'action' | 'since'>
+  executor: Pick<ToolExecutor, 'call' | 'action' | 'since' | 'schemaOf'>
   memory?: (MemoryOfChat & Pick<Memory, 'recall' | 'dropConversation'>) | undefined
   /** Aborted by STOP. */
   stop: { signal(): AbortSignal } & Partial<Pick<KillSwitch, 'onChange'>>

@@ -1,12 +1,15 @@
 /** Summarises the cluster for the prompt of a model, with the most important objects first. */
 
+import { isFresh } from '../base/clock.ts'
 import { age, bytes, percent } from '../base/format.ts'
 import { harmless, nameOf } from '../base/sanitize.ts'
+import { DEFAULT_SITE, refIn } from '../base/sites.ts'
 import type {
   ClusterSnapshot,
   GuestState,
   NodeState,
   Part,
+  SiteState,
   StorageState,
 } from '../cluster/state/types.ts'
 import type { PresentProblem } from '../incidents/incidents.ts'
@@ -22,12 +25,19 @@ export const summaryOf = (
   [
     dataAge(snapshot),
     problemLine(problems),
-    clusterLine(snapshot),
+    ...(snapshot.sites
+      ? [SITES, ...snapshot.sites.map((site) => siteLine(site, snapshot.now))]
+      : [clusterLine(snapshot)]),
     `Nodes: ${snapshot.nodes.map(nodeWords).join('; ') || 'none known'}.`,
     guestLines(snapshot.guests),
     `Storages: ${storageWords(snapshot.storages)}.`,
     taskLine(snapshot),
   ].join('\n')
+
+const SITES = `berlin:303 is guest 303 of the site berlin; names without a site are in ${DEFAULT_SITE}. If several sites have a name, ask which is meant.`
+
+const siteLine = (site: SiteState, now: number): string =>
+  `Site ${site.id ?? DEFAULT_SITE}: ${isFresh(site.parts.resources, now) ? clusterLine(site) : 'DOES NOT ANSWER.'}`
 
 const MAX_PROBLEMS = 8
 
@@ -46,7 +56,7 @@ const dataAge = ({ parts, now }: ClusterSnapshot): string => {
   return `Read ${age(at, now)} ago.${stale}${why}`
 }
 
-const clusterLine = ({ cluster }: ClusterSnapshot): string => {
+const clusterLine = ({ cluster }: Pick<ClusterSnapshot, 'cluster'>): string => {
   const { name, standalone, quorate, votes } = cluster
   if (standalone) return 'Single node, no cluster.'
   const word = quorate === undefined ? 'quorum unknown' : quorate ? 'quorate' : 'NO QUORUM'
@@ -80,6 +90,7 @@ const guestLines = (guests: readonly GuestState[]): string => {
 }
 
 const guestWords = ({
+  site,
   vmid,
   name,
   kind,
@@ -94,7 +105,7 @@ const guestWords = ({
       ? ` CPU ${percent(cpu ?? 0)} RAM ${bytes(memory.used)}/${bytes(memory.total)}`
       : ''
   const locked = lock ? ` locked(${nameOf(lock)})` : ''
-  return `${vmid} ${nameOf(name)} (${kind === 'lxc' ? 'container' : 'VM'} on ${nameOf(node)}) ${condition}${figures}${locked}`
+  return `${refIn(site, vmid)} ${nameOf(name)} (${kind === 'lxc' ? 'container' : 'VM'} on ${nameOf(node)}) ${condition}${figures}${locked}`
 }
 
 const storageWords = (storages: readonly StorageState[]): string => {

@@ -2,6 +2,7 @@
  * Answers simple questions about the cluster without a model. Every word must be understood;
  * otherwise the question goes to a model, because a wrong answer is worse than a slow one.
  */
+import { onlySite } from '../base/site-rows.ts'
 import { readEnvironmentOrder } from './intents/environment-orders.ts'
 import type { Tag } from './intents/languages/en.ts'
 import type { Language } from './intents/languages/language.ts'
@@ -90,7 +91,7 @@ const answerBy = (
   world: IntentContext,
   language: Language,
 ): IntentAnswer | undefined => {
-  const text = row.answer(world, subjects, kindOf(tags))
+  const text = row.answer(aroundSubject(world, subjects[0]), subjects, kindOf(tags))
   if (text === undefined) return undefined
   const { intent, tainted = false } = row
   // Text written by others stays English, and so do aligned tables.
@@ -98,13 +99,21 @@ const answerBy = (
   return { intent, text: isVerbatim ? text : translate(text, language), tainted }
 }
 
-/** Guests can share a name. Undefined if the question is ambiguous in any other way. */
+/** The age of an answer is that of the site which it is about. */
+const aroundSubject = (world: IntentContext, subject: Subject | undefined): IntentContext => {
+  if (!subject || subject.kind === 'store') return world
+  const { site } = subject.kind === 'node' ? subject.node : subject.guest
+  return { ...world, snapshot: onlySite(world.snapshot, site) }
+}
+
+/** Guests can share a name, and so can nodes of different sites. Undefined if the question is ambiguous in any other way. */
 const answerEach = (
   found: Match[],
   world: IntentContext,
   language: Language,
 ): IntentAnswer | undefined => {
-  if (!found.every(({ row }) => row === found[0]!.row && row.of === 'guest')) return undefined
+  if (!found.every(({ row }) => row === found[0]!.row && (row.of === 'guest' || row.of === 'node')))
+    return undefined
   const answers = found.map((match) => answerBy(match, world, language))
   if (!answers.every((answer) => answer !== undefined)) return undefined
   return { ...answers[0]!, text: answers.map(({ text }) => `- ${text}`).join('\n') }

@@ -12,6 +12,7 @@ import type { Safety } from '../safety/safety.ts'
 import type { Tool } from '../tools/define-tool.ts'
 import { schemaForModels, searchTools, selectTools } from '../tools/find-tools.ts'
 import { tools as allTools, toolsFor } from '../tools/registry.ts'
+import type { ToolExecutor } from '../tools/types.ts'
 import { summaryOf } from './cluster-summary.ts'
 import { type PromptInput, promptFor, type TurnWithSteps } from './prompt.ts'
 import type { ChatStore, Turn } from './store.ts'
@@ -25,6 +26,7 @@ type Options = {
   /** What is wrong now, the most urgent first. */
   problems?(): readonly PresentProblem[]
   safety: { taint: Pick<Safety['taint'], 'taint' | 'taintedBy' | 'readNames'> }
+  executor: Pick<ToolExecutor, 'schemaOf'>
   persona?: string | undefined
 }
 
@@ -115,7 +117,7 @@ export const createRequests = (options: Options) => {
         outlines: store.outlines(turn),
         now,
         tools: selectTools(tools, turn.question, knownTools([...before.slice(-1), now])).map(
-          specOf,
+          (tool) => specOf({ ...tool, schema: options.executor.schemaOf(tool) }),
         ),
         maxTokens: MAX_ANSWER_TOKENS,
       }

@@ -1,8 +1,11 @@
 /** Keeps orders until their time has come, also across a restart, and checks them again then. */
+
 import type { Accounts } from '../auth/accounts.ts'
 import { type Clock, minutes } from '../base/clock.ts'
 import { dateTime } from '../base/format.ts'
 import { harmless } from '../base/sanitize.ts'
+import { guestByRef } from '../base/site-rows.ts'
+import { refIn, type SiteId, siteNamed } from '../base/sites.ts'
 import type { ClusterSnapshot } from '../cluster/state/types.ts'
 import type { Db } from '../db/db.ts'
 import type { Requester } from '../tools/action-store.ts'
@@ -38,9 +41,9 @@ export const createPlannedOrders = (options: PlanOptions, onDue: (turn: number) 
   const { db, clock, timeZone } = options
   const { accounts } = options.auth
   const timers = new Map<number, () => void>()
-  const labelOf = ({ vmid, node }: OrderCall['args']) => {
-    const guest = options.snapshot().guests.find((one) => one.vmid === vmid)
-    return harmless(String(node ?? `${vmid} ${guest?.name}`), 80)
+  const labelOf = ({ vmid, node, cluster }: OrderCall['args']) => {
+    const ref = refIn(siteNamed(cluster as SiteId), String(vmid))
+    return harmless(String(node ?? `${ref} ${guestByRef(options.snapshot(), ref)?.name}`), 80)
   }
   const wait = (turn: number, dueAt: number) => {
     timers.get(turn)?.()

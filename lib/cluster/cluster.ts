@@ -8,6 +8,7 @@ import { messageOf } from '../base/errors.ts'
 import type { Bus } from '../base/event-bus.ts'
 import { parseKey } from '../base/keys.ts'
 import type { Log } from '../base/log.ts'
+import type { SiteId } from '../base/sites.ts'
 import type { Db } from '../db/db.ts'
 import type { WriteBuffer } from '../db/write-buffer.ts'
 import type { Events } from '../events/types.ts'
@@ -41,6 +42,8 @@ export type PollSettings = {
 }
 
 export type ClusterOptions = {
+  /** Under which its rows are stored. */
+  site?: SiteId
   proxmox: ProxmoxSource & { background?: ProxmoxSource }
   bus: Bus<Events>
   clock: Clock
@@ -96,14 +99,14 @@ export type Cluster = {
 }
 
 export const createCluster = (options: ClusterOptions): Cluster => {
-  const { proxmox, bus, clock, log, db, poll } = options
+  const { proxmox, bus, clock, log, db, poll, site } = options
   const { background = proxmox } = proxmox
-  const memory = loadLastKnown(db)
+  const memory = loadLastKnown(db, site)
   const readings = emptyReadings(options.nodes, limitsOf(poll), memory)
   readings.tokens = { audit: proxmox.tokenId?.('audit'), operate: proxmox.tokenId?.('operate') }
   const rates = createRates()
-  const saveMemory = createLastKnownWriter(db, options.buffer)
-  const history = createHistory({ db, clock, log, source: background })
+  const saveMemory = createLastKnownWriter(db, options.buffer, site)
+  const history = createHistory({ db, clock, log, site, source: background })
   let current = emptySnapshot(readings, clock.now())
   let stopRefresh: (() => void) | undefined
   let stopped = false

@@ -1,4 +1,5 @@
 /** Consoles of guests for people in a browser: tickets, a limit, and two audit rows per visit. */
+
 import type { WebSocket } from 'ws'
 import type { AuditLog } from '../audit/audit-log.ts'
 import { type Clock, seconds } from '../base/clock.ts'
@@ -6,21 +7,23 @@ import { AppError, messageOf, toAppError } from '../base/errors.ts'
 import { duration } from '../base/format.ts'
 import { keyOf } from '../base/keys.ts'
 import type { Log } from '../base/log.ts'
+import { guestRef, refIn, type SiteId } from '../base/sites.ts'
 import type { Proxmox } from '../proxmox/client.ts'
 import type { GuestRef } from '../proxmox/guests.ts'
 import { createTickets } from '../terminals/tickets.ts'
 import { type ConsoleEnd, type ConsoleStatus, relay } from './relay.ts'
 
 type Options = {
-  proxmox: Pick<Proxmox, 'openConsole' | 'tokenId' | 'guests'>
+  proxmox: Pick<Proxmox, 'openConsole' | 'guests'>
+  sites: { find(id: SiteId): { proxmox: Pick<Proxmox, 'tokenId'> } | undefined }
   auditLog: Pick<AuditLog, 'write'>
   clock: Clock
   log: Log
 }
-type Visit = { guest: GuestRef; who: string; from: string; socket: WebSocket }
+type Visit = { guest: GuestRef & { site?: SiteId }; who: string; from: string; socket: WebSocket }
 
-/** `from`: the address of the browser; `since`: milliseconds since 1970. */
-export type ConsoleViewer = { vmid: number; who: string; from: string; since: number }
+/** `vmid`: with its site; `from`: the address of the browser; `since`: milliseconds since 1970. */
+export type ConsoleViewer = { vmid: string; who: string; from: string; since: number }
 
 export type Consoles = ReturnType<typeof createConsoles>
 
@@ -44,7 +47,7 @@ export const createConsoles = (options: Options) => {
       visit.socket.close(1000)
     }
     const { guest, who, from } = visit
-    visits.set(finish, { vmid: guest.vmid, who, from, since: options.clock.now() })
+    visits.set(finish, { vmid: guestRef(guest), who, from, since: options.clock.now() })
     visit.socket.once('close', () => finish({ state: 'closed', message: 'The browser has left.' }))
     try {
       if (visits.size > MAX_CONSOLES)
@@ -61,14 +64,15 @@ export const createConsoles = (options: Options) => {
   return {
     attach,
     /** Who has the console of this guest open through Jarvis, the earliest first. */
-    viewers: (vmid: number) => [...visits.values()].filter((viewer) => viewer.vmid === vmid),
+    viewers: (vmid: string) => [...visits.values()].filter((viewer) => viewer.vmid === vmid),
     /** Whether a token has the role `manage`. */
-    isConfigured: () => options.proxmox.tokenId('manage') !== undefined,
+    isConfigured: (site: SiteId) =>
+      options.sites.find(site)?.proxmox.tokenId('manage') !== undefined,
     /** Valid once, for 30 s, for this guest and browser session. */
-    issueTicket: (vmid: number, session: string) =>
-      tickets.issue({ terminal: String(vmid), session, mode: 'work' }),
-    redeemTicket: (code: string, vmid: number, session: string) =>
-      tickets.redeem(code, String(vmid), session) !== undefined,
+    issueTicket: (vmid: string, session: string) =>
+      tickets.issue({ terminal: vmid, session, mode: 'work' }),
+    redeemTicket: (code: string, vmid: string, session: string) =>
+      tickets.redeem(code, vmid, session) !== undefined,
     close() {
       for (const finish of visits.keys())
         finish({ state: 'closed', message: 'Jarvis is shutting down.' })
@@ -109,9 +113,18 @@ const sendStatus = (socket: WebSocket, status: ConsoleStatus) =>
   socket.send(JSON.stringify(status), () => {})
 
 /** Writes the first row, or throws. The returned function writes the second. */
-const auditVisit = ({ auditLog, clock, log }: Options, { guest: { vmid }, who, from }: Visit) => {
+const auditVisit = (
+  { auditLog, clock, log }: Options,
+  { guest: { vmid, site }, who, from }: Visit,
+) => {
   const startedAt = clock.now()
-  const entry = { who, from, args: { vmid }, target: keyOf('guest', vmid), verdict: 'run' }
+  const entry = {
+    who,
+    from,
+    args: { vmid },
+    target: keyOf('guest', refIn(site, vmid)),
+    verdict: 'run',
+  }
   const of = auditLog.write({ ...entry, what: 'console.open' })
   return ({ state, message }: ConsoleEnd) => {
     const reason = `after ${duration((clock.now() - startedAt) / 1000)}: ${message}`

@@ -2,6 +2,7 @@
 
 import { type Clock, days } from '../base/clock.ts'
 import type { Bus, News } from '../base/event-bus.ts'
+import { type SiteId, siteOfKey } from '../base/sites.ts'
 import type { Db } from '../db/db.ts'
 import type { WriteBuffer } from '../db/write-buffer.ts'
 import { isOpenEvent, isOpenKind } from './open-events.ts'
@@ -25,6 +26,8 @@ export type EventQuery = {
   /** Minimum severity. */
   severity?: Severity | undefined
   subject?: string | undefined
+  /** Only those of one site. Those of Jarvis itself count for the site without an id. */
+  of?: { site: SiteId } | undefined
   /** Earliest time (ms). */
   since?: number | undefined
   /** Only ids below this one: the previous page. */
@@ -37,7 +40,7 @@ export type EventQuery = {
 export type EventStore = {
   /** Newest first. */
   query(wanted: EventQuery): EventRow[]
-  latest(n: number, options?: Pick<EventQuery, 'openOnly'>): EventRow[]
+  latest(n: number, options?: Pick<EventQuery, 'openOnly' | 'of'>): EventRow[]
   /** Writes waiting events now. */
   flush(): void
   /** Deletes expired events; returns their number. */
@@ -141,11 +144,16 @@ const select = (db: Db, wanted: EventQuery): Stored[] => {
   const from = since === undefined ? 0 : firstSince(db, since)
   const to = before ?? Number.MAX_SAFE_INTEGER
   const least = severityOrder.indexOf(severity)
+  const id = wanted.of?.site ?? '[a-z]*'
+  const patterns = wanted.of ? [`*/${id}:*`, `cluster/${id}`] : []
+  const inSite = wanted.of
+    ? ` and ${wanted.of.site ? '' : 'not '}(subject glob ? or subject glob ?)`
+    : ''
   const search = (where: string, params: (string | number)[]) =>
     db.all<Stored>(
       `select id, at, kind, severity, subject, payload from events
-       where ${where} and id >= ? and id < ? order by id desc limit ?`,
-      [...params, from, to, limit],
+       where ${where}${inSite} and id >= ? and id < ? order by id desc limit ?`,
+      [...params, ...patterns, from, to, limit],
     )
   if (subject !== undefined) {
     const among = kinds ? ` and kind in (${kinds.map(() => '?').join(', ')})` : ''
@@ -205,13 +213,17 @@ const kindsStored = (db: Db): string[] => {
 }
 
 /** Tasks in stored events, oldest first, with the last reported state. */
-export const announcedTasks = (db: Db, most: number): Map<string, 'running' | 'ended'> => {
+export const announcedTasks = (
+  db: Db,
+  most: number,
+  site?: SiteId,
+): Map<string, 'running' | 'ended'> => {
   const rows = newest(
     ['task.started', 'task.finished'].map((kind) =>
       db.all<Stored>('select * from events where kind = ? order by id desc limit ?', [kind, most]),
     ),
     most,
-  )
+  ).filter(({ subject }) => siteOfKey(subject) === site)
   return new Map(
     rows
       .reverse()

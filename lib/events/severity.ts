@@ -1,10 +1,14 @@
 /** Subject and severity of an event. */
 import type { News } from '../base/event-bus.ts'
 import { keyOf } from '../base/keys.ts'
+import { keyIn } from '../base/sites.ts'
 import { type Events, type Severity, severities } from './types.ts'
 
 /** `node/Home`, `guest/303`, `storage/Home/local`, `cluster` or `jarvis`. */
-export const subjectOf = ({ kind, payload }: News<Events>): string => {
+export const subjectOf = (news: News<Events>): string =>
+  keyIn('site' in news.payload ? news.payload.site : undefined, subjectInSite(news))
+
+const subjectInSite = ({ kind, payload }: News<Events>): string => {
   if ('target' in payload) return payload.target
   if ('vmid' in payload) return keyOf('guest', payload.vmid)
   if ('upid' in payload)

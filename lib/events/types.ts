@@ -3,12 +3,14 @@
  * named `text`. The first word of a kind is its subject and decides how long it is stored.
  */
 import type { By } from '../base/requester.ts'
+import type { SiteId } from '../base/sites.ts'
 import type { GuestCondition, PlannedDown, Reach } from '../cluster/state/types.ts'
 import type { Upid, Vmid } from '../proxmox/types.ts'
 
 export type Severity = 'info' | 'good' | 'warn' | 'crit'
 
-export type Events = {
+/** What a site reports, in its own names. Its bus adds `site`. */
+type SiteEvents = {
   'cluster.polled': { version: number }
   'cluster.stale': { kind: string; text: string }
   'cluster.back': { afterMs: number }
@@ -44,6 +46,11 @@ export type Events = {
     text?: string | undefined
     tookS: number
   }
+  /** Jarvis does not run where the configuration says; both objects are protected. */
+  'safety.elsewhere': { told: string; found: string; by: 'MAC' | 'address' }
+}
+
+export type Events = { [Kind in keyof SiteEvents]: SiteEvents[Kind] & { site?: SiteId } } & {
   'action.started': { id: number; tool: string; target: string; label: string; by: string }
   'action.finished': {
     id: number
@@ -89,8 +96,6 @@ export type Events = {
   /** The circuit breaker opened: machines may only read until a person resets it. */
   'safety.tripped': { text: string }
   'safety.changed': { key: string; by: string }
-  /** Jarvis does not run where the configuration says; both objects are protected. */
-  'safety.elsewhere': { told: string; found: string; by: 'MAC' | 'address' }
   /** A conversation changed; turn 0 = the conversation itself. */
   'chat.changed': { conversation: number; turn: number }
   /** An order with a time was skipped, or has failed. `order`: as it was typed. */

@@ -2,6 +2,7 @@
 
 import { messageOf } from '../base/errors.ts'
 import type { Log } from '../base/log.ts'
+import type { SiteId } from '../base/sites.ts'
 import type { Db } from '../db/db.ts'
 import type { EndSign, GuestEnd } from '../problems/history.ts'
 import type { Upid, Vmid } from '../proxmox/types.ts'
@@ -23,8 +24,11 @@ type Row = {
   is_pending: number
 }
 
-export const createGuestEndStore = ({ db, log }: { db: Db; log: Log }): GuestEndStore => {
-  const all = new Map<Vmid, GuestEnd>(db.all<Row>('select * from guest_ends').map(endOf))
+type Options = { db: Db; log: Log; site?: SiteId }
+
+export const createGuestEndStore = ({ db, log, site = '' }: Options): GuestEndStore => {
+  const rows = db.all<Row>('select * from guest_ends where site = ?', [site])
+  const all = new Map<Vmid, GuestEnd>(rows.map(endOf))
   /** On a full disk the guest is still reported. */
   const write = (...statement: Parameters<Db['run']>): void => {
     try {
@@ -38,11 +42,12 @@ export const createGuestEndStore = ({ db, log }: { db: Db; log: Log }): GuestEnd
     save(vmid, end) {
       all.set(vmid, end)
       const { at, by, shouldRun, sign, since = 0, failedStart, isPending = false } = end
-      const values = [vmid, at, by, shouldRun, sign, since, failedStart, isPending]
-      write('insert or replace into guest_ends values (?, ?, ?, ?, ?, ?, ?, ?)', values)
+      const values = [vmid, at, by, shouldRun, sign, since, failedStart, isPending, site]
+      write('insert or replace into guest_ends values (?, ?, ?, ?, ?, ?, ?, ?, ?)', values)
     },
     forget(vmid) {
-      if (all.delete(vmid)) write('delete from guest_ends where vmid = ?', [vmid])
+      if (all.delete(vmid))
+        write('delete from guest_ends where site = ? and vmid = ?', [site, vmid])
     },
   }
 }

@@ -6,6 +6,7 @@ import { type Clock, days, hours, isWithin, minutes, seconds } from '../base/clo
 import { messageOf, toAppError } from '../base/errors.ts'
 import type { Bus } from '../base/event-bus.ts'
 import type { Log } from '../base/log.ts'
+import type { SiteId } from '../base/sites.ts'
 import { isStartTask } from '../base/task-types.ts'
 import { findGuest } from '../cluster/state/find-guest.ts'
 import type { ClusterSnapshot, GuestState, TaskState } from '../cluster/state/types.ts'
@@ -28,6 +29,7 @@ export type GuestEnds = {
 
 export type GuestEndsOptions = {
   db: Db
+  site?: SiteId
   clock: Clock
   log: Log
   bus: Pick<Bus<Events>, 'on'>

@@ -9,6 +9,7 @@ import type { Bus } from '../base/event-bus.ts'
 import { repeatsCommand } from '../base/hidden-commands.ts'
 import { keyOf, parseKey } from '../base/keys.ts'
 import type { Log } from '../base/log.ts'
+import { keyIn, type SiteId, splitKey } from '../base/sites.ts'
 import type { ProbeResults } from '../cluster/probes/results.ts'
 import { findGuest } from '../cluster/state/find-guest.ts'
 import type { ClusterSnapshot } from '../cluster/state/types.ts'
@@ -19,6 +20,7 @@ import { kindInfo } from '../problems/registry.ts'
 import type { OwnFailure, Scene } from '../problems/types.ts'
 import type { GuestEnds } from './guest-ends.ts'
 import { createHolds, type Holds } from './holds.ts'
+import { asItsSiteSees, problemIn } from './in-site.ts'
 import { createKeptNotes, type KeptNotes } from './kept-notes.ts'
 import type { NodeBoots } from './node-boots.ts'
 import { createRecorder } from './recorder.ts'
@@ -30,6 +32,8 @@ import { presentProblems, type Tracked, track } from './track.ts'
 export type Incidents = {
   /** What is wrong now, the most urgent first, without what is on hold or dismissed. */
   problems(): readonly PresentProblem[]
+  /** The same for one site, in its own names. */
+  problemsIn(site: SiteId): readonly PresentProblem[]
   /** The same for one object, such as `guest/303`. Cheap enough to call for each problem. */
   problemsOf(object: string): readonly PresentProblem[]
   /** Incidents whose problem is there, the most urgent first. */
@@ -68,20 +72,27 @@ export type PresentProblem = Problem & {
   isUncertain: boolean
 }
 
-export type IncidentsOptions = {
-  db: Db
-  clock: Pick<Clock, 'now'>
-  log: Log
-  bus: Pick<Bus<Events>, 'on' | 'emit'>
+/** What the rules read about one site. */
+export type WatchedSite = {
+  id?: SiteId
   snapshot(): ClusterSnapshot
   probes: ProbeResults
-  /** Of maintenance windows; UTC by default. */
-  timeZone?: string
   ends: Pick<GuestEnds, 'all' | 'crashes' | 'accept'>
   boots?: Pick<NodeBoots, 'all'>
   reportOf?: Scene['reportOf']
   /** Reads the quick probes of a node again with the next poll. */
   probeAgain?(node: string): void
+}
+
+export type IncidentsOptions = {
+  db: Db
+  clock: Pick<Clock, 'now'>
+  log: Log
+  bus: Pick<Bus<Events>, 'on' | 'emit'>
+  /** The problems of Jarvis itself are looked for with those of the first. */
+  sites: readonly WatchedSite[]
+  /** Of maintenance windows; UTC by default. */
+  timeZone?: string
   /** Why Jarvis itself does not work as it should. */
   own(): readonly OwnFailure[]
 }
@@ -91,70 +102,95 @@ const KEEP_MS = days(365)
 const RECHECK_MS = seconds(10)
 
 export const createIncidents = (options: IncidentsOptions): Incidents => {
-  const { db, clock, log, bus, snapshot } = options
+  const { db, clock, log, bus, sites } = options
   const store = createIncidentStore(db)
   const holds = createHolds(options)
   const thresholds = createThresholds({ db, clock })
   const restartPolicies = createRestartPolicies({ db, clock })
   const recorder = createRecorder({ ...options, store })
   const { active, reload } = recorder
-  let tracked = new Map([...active()].map(([id, incident]) => [id, trackedOf(incident)]))
-  let present = indexOf(tracked)
-  let broken = ''
   const ownParts = [options.own]
+  /** Undefined for an object of a site that was removed. */
+  const watchOf = (object: string): Watch | undefined =>
+    object === 'jarvis' ? watches[0] : watches.find(({ id }) => id === splitKey(object).site)
+  const watches = sites.map(
+    (site): Watch => ({ ...site, tracked: new Map(), broken: '', rechecked: new Set() }),
+  )
+  for (const [id, incident] of active())
+    watchOf(incident.object)?.tracked.set(id, trackedOf(incident))
+  recorder.endAll(({ object }) => !watchOf(object), 'its site was removed')
+  let index: Index | undefined
+  const present = (): Index => {
+    index ??= indexOf(new Map(watches.flatMap(({ tracked }) => [...tracked])))
+    return index
+  }
 
-  const sceneNow = (): Scene => ({
-    snapshot: snapshot(),
+  const sceneOf = (watch: Watch): Scene => ({
+    snapshot: watch.snapshot(),
     now: clock.now(),
-    thresholds: thresholds.of,
-    probes: options.probes,
-    ends: options.ends.all(),
-    crashes: options.ends.crashes(),
-    boots: options.boots?.all(),
-    restartPolicy: restartPolicies.of,
-    reportOf: options.reportOf,
+    thresholds: (object) => thresholds.of(keyIn(watch.id, object)),
+    probes: watch.probes,
+    ends: watch.ends.all(),
+    crashes: watch.ends.crashes(),
+    boots: watch.boots?.all(),
+    restartPolicy: (vmid) => restartPolicies.of(vmid, watch.id),
+    reportOf: watch.reportOf,
     sinceOf(id) {
-      const entry = tracked.get(id)
+      const entry = watch.tracked.get(id.replace(/ (\S+)/, (_, key) => ` ${keyIn(watch.id, key)}`))
       return entry && entry.phase !== 'pending' ? (entry.problem.since ?? entry.since) : undefined
     },
     timeZone: options.timeZone,
-    own: [
-      ...ownParts.flatMap((failures) => failures()),
-      ...(broken ? [{ part: 'rule' as const, text: broken }] : []),
-    ],
+    own: watch === watches[0] ? ownFailures() : [],
   })
 
-  const check = () => {
-    const look = lookForProblems(sceneNow())
-    const why = look.broken.map((b) => `${b.kind}: ${b.why}`).join('; ')
-    if (why && why !== broken) log.error('incidents: a rule failed', { why })
-    broken = why
-    tracked = track(tracked, look, clock.now()).tracked
-    present = indexOf(tracked)
-    recorder.record(tracked)
-    recheck()
+  const ownFailures = (): OwnFailure[] => {
+    const text = watches.find(({ broken }) => broken)?.broken
+    return [
+      ...ownParts.flatMap((failures) => failures()),
+      ...(text ? [{ part: 'rule' as const, text }] : []),
+    ]
   }
 
-  let rechecked = new Set<string>()
-  const recheck = (): void => {
-    const due = [...tracked.values()].filter(
+  const checkSite = (watch: Watch): void => {
+    const look = lookForProblems(sceneOf(watch))
+    const why = look.broken.map((b) => `${b.kind}: ${b.why}`).join('; ')
+    if (why && why !== watch.broken) log.error('incidents: a rule failed', { why })
+    watch.broken = why
+    const isOwn = ({ object }: { object: string }): boolean => watchOf(object) === watch
+    const seen: Parameters<typeof track>[1] = {
+      problems: look.problems.map((problem) => problemIn(watch.id, problem)).filter(isOwn),
+      isOver: ({ kind, object }) => look.isOver({ kind, object: splitKey(object).key }),
+    }
+    watch.tracked = track(watch.tracked, seen, clock.now()).tracked
+    index = undefined
+    recorder.record(watch.tracked, isOwn)
+    recheck(watch)
+  }
+  const check = (): void => watches.forEach(checkSite)
+
+  const recheck = (watch: Watch): void => {
+    const due = [...watch.tracked.values()].filter(
       ({ problem, phase, since }) =>
         phase === 'pending' &&
         kindInfo(problem.kind).isRechecked &&
         clock.now() - since >= RECHECK_MS,
     )
     for (const { problem } of due)
-      if (!rechecked.has(problem.id)) options.probeAgain?.(parseKey(problem.object).ref)
-    rechecked = new Set(due.map(({ problem }) => problem.id))
+      if (!watch.rechecked.has(problem.id))
+        watch.probeAgain?.(parseKey(splitKey(problem.object).key).ref)
+    watch.rechecked = new Set(due.map(({ problem }) => problem.id))
   }
 
-  const isOnHold: Incidents['isOnHold'] = (problem) =>
-    holds.list().length > 0 &&
-    holds.covering(problem, nodeOf(snapshot(), problem.object)) !== undefined
+  const isOnHold: Incidents['isOnHold'] = (problem) => {
+    if (holds.list().length === 0) return false
+    const watch = watchOf(problem.object)
+    const node = watch && nodeOf(watch.snapshot(), splitKey(problem.object).key)
+    return holds.covering(problem, node && keyIn(watch?.id, node)) !== undefined
+  }
   const isQuiet = ({ problem }: Tracked): boolean =>
     active().get(problem.id)?.state === 'dismissed' || isOnHold(problem)
 
-  const problemsIn = (entries: readonly Tracked[] = []): PresentProblem[] =>
+  const shown = (entries: readonly Tracked[] = []): PresentProblem[] =>
     entries
       .filter((entry) => !isQuiet(entry))
       .map(({ problem, since, phase }) => ({
@@ -166,12 +202,14 @@ export const createIncidents = (options: IncidentsOptions): Incidents => {
       }))
 
   const stopListening = [
-    bus.on('cluster.polled', check),
+    bus.on('cluster.polled', ({ site }) =>
+      watches.filter(({ id }) => id === site).forEach(checkSite),
+    ),
     // The action of a repair may have another target than its incident: a service of the node.
     bus.on('incident.repaired', ({ incident, after }) =>
       recorder.credit(incident, `Jarvis: ${after.replace(/\.$/, '')}`),
     ),
-    bus.on('guest.vanished', ({ vmid }) => restartPolicies.forget(vmid)),
+    bus.on('guest.vanished', ({ site, vmid }) => restartPolicies.forget(vmid, site)),
     bus.on('action.started', ({ tool, target, label, by }) =>
       recorder.follow(target, publicName(tool, label), by, 'acting'),
     ),
@@ -181,11 +219,17 @@ export const createIncidents = (options: IncidentsOptions): Incidents => {
   ]
 
   return {
-    problems: () => problemsIn(present.all),
-    problemsOf: (object) => problemsIn(present.byObject.get(object)),
-    active: () => present.all.flatMap(({ problem }) => active().get(problem.id) ?? []),
+    problems: () => shown(present().all),
+    problemsIn: (site) =>
+      shown(presentProblems(watches.find(({ id }) => id === site)?.tracked ?? new Map())).map(
+        asItsSiteSees,
+      ),
+    problemsOf: (object) => shown(present().byObject.get(object)),
+    active: () => present().all.flatMap(({ problem }) => active().get(problem.id) ?? []),
     clearing: () =>
-      [...active().values()].filter(({ problem }) => tracked.get(problem)?.phase === 'clearing'),
+      [...active().values()].filter(
+        ({ problem, object }) => watchOf(object)?.tracked.get(problem)?.phase === 'clearing',
+      ),
     find: store.find,
     ended: store.ended,
     entries: store.entries,
@@ -202,14 +246,16 @@ export const createIncidents = (options: IncidentsOptions): Incidents => {
       return true
     },
     acceptOff(id, by) {
-      const { kind, ref } = parseKey(store.find(id)?.object ?? '')
-      if (kind !== 'guest' || !options.ends.all().has(Number(ref))) return false
+      const object = store.find(id)?.object ?? ''
+      const watch = watchOf(object)
+      const { kind, ref } = parseKey(splitKey(object).key)
+      if (kind !== 'guest' || !watch?.ends.all().has(Number(ref))) return false
       store.log(id, { at: clock.now(), what: 'action', text: 'Leave it off: done', who: by })
-      options.ends.accept(Number(ref), by)
+      watch.ends.accept(Number(ref), by)
       // Nothing is left to watch, so it ends at once.
       for (const down of ['guest.crashed', 'guest.stopped'])
-        tracked.delete(`${down} ${keyOf('guest', ref)}`)
-      check()
+        watch.tracked.delete(`${down} ${object}`)
+      checkSite(watch)
       return true
     },
     note: (id, text, by) => void store.log(id, { at: clock.now(), what: 'note', text, who: by }),
@@ -232,6 +278,15 @@ export const createIncidents = (options: IncidentsOptions): Incidents => {
     },
   }
 }
+
+type Watch = WatchedSite & {
+  /** By the ids of its problems, which have refs. */
+  tracked: Map<string, Tracked>
+  /** Why rules have thrown. */
+  broken: string
+  rechecked: Set<string>
+}
+type Index = ReturnType<typeof indexOf>
 
 const indexOf = (tracked: ReadonlyMap<string, Tracked>) => {
   const all = presentProblems(tracked)

@@ -7,6 +7,7 @@ import { type Clock, minutes, seconds } from '../base/clock.ts'
 import { messageOf } from '../base/errors.ts'
 import type { Bus } from '../base/event-bus.ts'
 import type { Log } from '../base/log.ts'
+import { refIn, rowsOfSite, type SiteId } from '../base/sites.ts'
 import type { ClusterSnapshot, NodeState, TaskState } from '../cluster/state/types.ts'
 import type { Db } from '../db/db.ts'
 import type { Events } from '../events/types.ts'
@@ -16,6 +17,7 @@ export type NodeBoots = { all(): ReadonlyMap<string, NodeBoot>; close(): void }
 
 export type NodeBootsOptions = {
   db: Db
+  site?: SiteId
   clock: Pick<Clock, 'now' | 'monotonic'>
   log: Log
   bus: Pick<Bus<Events>, 'on'>
@@ -40,8 +42,8 @@ type Row = {
 }
 
 export const createNodeBoots = (options: NodeBootsOptions): NodeBoots => {
-  const { db, clock, log, bus, snapshot, readTasks } = options
-  const boots = new Map(db.all<Row>('select * from node_boots').map(bootOf))
+  const { db, clock, log, bus, snapshot, readTasks, site } = options
+  const boots = new Map(rowsOfSite(site, db.all<Row>('select * from node_boots')).map(bootOf))
   /** The last uptime of each node in seconds, and when it was first seen by the monotonic clock. */
   const reports = new Map<string, { uptime: number; seenAt: number }>()
   const reading = new Set<string>()
@@ -50,7 +52,7 @@ export const createNodeBoots = (options: NodeBootsOptions): NodeBoots => {
   const save = (node: string, boot: NodeBoot): void => {
     boots.set(node, boot)
     const { at, previousAt, noticedAt, wasShutDown, readyAt } = boot
-    const values = [node, at, previousAt, noticedAt, wasShutDown, readyAt]
+    const values = [refIn(site, node), at, previousAt, noticedAt, wasShutDown, readyAt]
     db.run('insert or replace into node_boots values (?, ?, ?, ?, ?, ?)', values)
   }
 

@@ -12,11 +12,15 @@ import { byUrgency, sentenceOf } from '../problems/problems.ts'
 import type { Incident, IncidentStore } from './store.ts'
 import type { Tracked } from './track.ts'
 
+type Filter = (incident: Incident) => boolean
+
 export type Recorder = {
   /** Incidents that are not over, by the id of their problem. */
   active(): ReadonlyMap<string, Incident>
-  /** Stores what changed and emits the events. Never throws. */
-  record(tracked: ReadonlyMap<string, Tracked>): void
+  /** Stores what changed among the incidents of one site, and emits the events. Never throws. */
+  record(tracked: ReadonlyMap<string, Tracked>, isOwn: Filter): void
+  /** Ends incidents that nobody looks at any more. No event tells that they are resolved. */
+  endAll(which: Filter, why: string): void
   /** Adds an action on an object to its incidents, and their new state. */
   follow(target: string, what: string, by: string, state: 'acting' | 'verifying'): void
   /** Names who repaired it, where no action on its object tells. Before or after its end. */
@@ -61,7 +65,7 @@ export const createRecorder = ({ db, clock, log, bus, store }: Options): Recorde
       .entries(id)
       .some(({ what, at }) => what === 'action' && isWithin(at, VERIFY_MS, clock.now()))
 
-  const save = (tracked: ReadonlyMap<string, Tracked>): Changes => {
+  const save = (tracked: ReadonlyMap<string, Tracked>, isOwn: Filter): Changes => {
     const now = clock.now()
     const changes: Changes = { opened: [], changed: [], ended: [] }
     for (const [id, entry] of tracked) {
@@ -83,7 +87,7 @@ export const createRecorder = ({ db, clock, log, bus, store }: Options): Recorde
       changes.changed.push({ incident: store.find(incident.id)!, isWorse })
     }
     for (const [id, incident] of active) {
-      if (tracked.has(id)) continue
+      if (tracked.has(id) || !isOwn(incident)) continue
       store.end(
         incident.id,
         now,
@@ -112,9 +116,15 @@ export const createRecorder = ({ db, clock, log, bus, store }: Options): Recorde
 
   return {
     active: () => active,
-    record(tracked) {
+    endAll(which, why) {
+      for (const { id, problem } of [...active.values()].filter(which)) {
+        store.end(id, clock.now(), why)
+        active.delete(problem)
+      }
+    },
+    record(tracked, isOwn) {
       try {
-        const changes = db.tx(() => save(tracked))
+        const changes = db.tx(() => save(tracked, isOwn))
         remember(changes)
         emit(changes)
       } catch (error) {

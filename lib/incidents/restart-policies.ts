@@ -1,31 +1,37 @@
 /** When Jarvis starts a guest again by itself. The names are those of Docker. */
 
 import type { Clock } from '../base/clock.ts'
+import { refIn, type SiteId } from '../base/sites.ts'
 import type { Db } from '../db/db.ts'
 import { DEFAULT_POLICY, type RestartPolicy } from '../problems/history.ts'
 import type { Vmid } from '../proxmox/types.ts'
 
 export type RestartPolicies = {
-  of(vmid: Vmid): RestartPolicy
-  set(vmid: Vmid, policy: RestartPolicy, madeBy: string): void
+  of(vmid: Vmid, site?: SiteId): RestartPolicy
+  set(vmid: Vmid, policy: RestartPolicy, madeBy: string, site?: SiteId): void
   /** A new guest with the same number starts with the default. */
-  forget(vmid: Vmid): void
+  forget(vmid: Vmid, site?: SiteId): void
 }
 
 type Options = { db: Db; clock: Pick<Clock, 'now'> }
 
 export const createRestartPolicies = ({ db, clock }: Options): RestartPolicies => {
-  const rows = db.all<{ vmid: Vmid; policy: RestartPolicy }>('select * from restart_policies')
-  const policies = new Map(rows.map(({ vmid, policy }) => [vmid, policy]))
+  const rows = db.all<{ vmid: Vmid; policy: RestartPolicy; site: string }>(
+    'select * from restart_policies',
+  )
+  const policies = new Map(
+    rows.map(({ vmid, policy, site }) => [refIn(site || undefined, vmid), policy]),
+  )
   return {
-    of: (vmid) => policies.get(vmid) ?? DEFAULT_POLICY,
-    set(vmid, policy, madeBy) {
-      const values = [vmid, policy, madeBy, clock.now()]
-      db.run('insert or replace into restart_policies values (?, ?, ?, ?)', values)
-      policies.set(vmid, policy)
+    of: (vmid, site) => policies.get(refIn(site, vmid)) ?? DEFAULT_POLICY,
+    set(vmid, policy, madeBy, site) {
+      const values = [vmid, policy, madeBy, clock.now(), site ?? '']
+      db.run('insert or replace into restart_policies values (?, ?, ?, ?, ?)', values)
+      policies.set(refIn(site, vmid), policy)
     },
-    forget(vmid) {
-      if (policies.delete(vmid)) db.run('delete from restart_policies where vmid = ?', [vmid])
+    forget(vmid, site) {
+      if (policies.delete(refIn(site, vmid)))
+        db.run('delete from restart_policies where site = ? and vmid = ?', [site ?? '', vmid])
     },
   }
 }

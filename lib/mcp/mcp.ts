@@ -20,7 +20,7 @@ export type McpOptions = {
   clock: Clock
   log: Log
   auth: { tokens: Pick<Auth['tokens'], 'isGood'> }
-  tools: Pick<ToolExecutor, 'call' | 'action'>
+  tools: Pick<ToolExecutor, 'call' | 'action' | 'schemaOf'>
   bus?: Pick<Bus<Events>, 'on'> | undefined
   /** Whether a tool can be RED, for the hint to the client. */
   canBeRed(tool: string): boolean
@@ -48,6 +48,7 @@ export const createMcp = (options: McpOptions): Mcp => {
     return createMcpServer({
       ...options,
       call,
+      schemaOf: tools.schemaOf,
       resourceSource: (caller) => ({
         panel: (name) => options.panel(name, caller),
         action: (id) => tools.action(id, { caller }),

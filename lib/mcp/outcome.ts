@@ -16,7 +16,7 @@ export type McpResult = {
 
 /** `base`: public address of the server, such as `https://jarvis.home:4000`. */
 export const toMcpResult = (result: Result, base: string): McpResult => {
-  const { state, text, data, took, id, approval, error } = result
+  const { state, site, text, data, took, id, approval, error } = result
   const next = nextStep(result, base)
   const rule = error?.details?.rule
   return {
@@ -25,6 +25,7 @@ export const toMcpResult = (result: Result, base: string): McpResult => {
     ],
     structuredContent: withFormer('action', {
       state,
+      ...(site && { site }),
       text,
       took,
       ...(data && { data }),

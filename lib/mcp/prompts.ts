@@ -2,15 +2,17 @@
  * Ready-made prompts for common questions. They include the matching panels, so that the model
  * starts with current data.
  */
+
 import { AppError } from '../base/errors.ts'
 import { clean } from '../base/log.ts'
+import { guestRef, type SiteId } from '../base/sites.ts'
 import { nearest } from '../base/suggest.ts'
 import type { PanelName } from '../base/urls.ts'
 import { type Content, panelContent, type ResourceSource } from './resources.ts'
 
 /** Names for arguments and their completion. */
 export type Names = {
-  guests: readonly { vmid: number; name: string }[]
+  guests: readonly { vmid: number; site?: SiteId; name: string }[]
   nodes: readonly string[]
 }
 
@@ -46,7 +48,7 @@ const PROMPTS: Prompt[] = [
     arguments: [{ name: 'what', description: 'A guest (VMID or name) or a node.', required: true }],
     panels: ['nodes', 'guests', 'storage', 'tasks'],
     values: ({ guests, nodes }) => [
-      ...guests.flatMap((g) => [String(g.vmid), clean(g.name)]),
+      ...guests.flatMap((g) => [guestRef(g), clean(g.name)]),
       ...nodes.map(clean),
     ],
     ask: (what) =>

@@ -12,7 +12,7 @@ import { repairArguments } from '../llm/arguments.ts'
 import type { Requester } from '../tools/action-store.ts'
 import { isCore } from '../tools/find-tools.ts'
 import { toolNamed, toolsFor } from '../tools/registry.ts'
-import type { Result } from '../tools/types.ts'
+import type { Result, ToolExecutor } from '../tools/types.ts'
 import { toMcpResult } from './outcome.ts'
 import { complete, getPrompt, type Names, prompts } from './prompts.ts'
 import { type ResourceSource, readResource, resources, resourceTemplates } from './resources.ts'
@@ -33,6 +33,7 @@ export type McpServerOptions = {
   log: Log
   call(call: Call): Promise<Result>
   canBeRed(tool: string): boolean
+  schemaOf: ToolExecutor['schemaOf']
   resourceSource(caller: Requester): ResourceSource
   names(): Names
   /** Called when a request of this session needs an approval. */
@@ -80,7 +81,9 @@ export const createMcpServer = (options: McpServerOptions): Server => {
       return {
         tools: toolsFor(caller)
           .filter((tool) => allTools || isCore(tool) || found.has(tool.name))
-          .map((tool) => describe(tool, options.canBeRed(tool.name))),
+          .map((tool) =>
+            describe({ ...tool, schema: options.schemaOf(tool) }, options.canBeRed(tool.name)),
+          ),
       }
     }),
   )

@@ -4,6 +4,7 @@
  */
 import { hours, seconds, sleep } from '../base/clock.ts'
 import { AppError, type OutcomeCode } from '../base/errors.ts'
+import { type SiteId, siteOfKey } from '../base/sites.ts'
 import type { Incidents } from '../incidents/incidents.ts'
 import { defineJob, type Job, type JobKind, type JobStep } from '../jobs/types.ts'
 import { createToolSteps, LOOK_EVERY_MS, type ToolStepOptions } from './tool-step.ts'
@@ -14,8 +15,8 @@ export const PROOF = 'Check that the problem is over'
 
 export type RunbookJobOptions = ToolStepOptions & {
   incidents: Pick<Incidents, 'active'>
-  /** Reads the cluster again now. */
-  refresh(): Promise<void>
+  /** Reads a site again now. */
+  refresh(site: SiteId): Promise<void>
   onEnd(job: Job, code?: OutcomeCode): void
   /** Receives the approval that each job waits for, by job. */
   awaited: Map<number, number>
@@ -38,7 +39,7 @@ export const createRunbookJob = (options: RunbookJobOptions): JobKind<RunbookInp
       for (let next = 0; !isOver(input.problem); ) {
         if (clock.now() >= until) throw new AppError('failed', 'The problem is still there.')
         if (clock.now() >= next) {
-          await options.refresh().catch(() => undefined)
+          await options.refresh(siteOfKey(input.object)).catch(() => undefined)
           next = clock.now() + REFRESH_EVERY_MS
         }
         await sleep(clock, LOOK_EVERY_MS, signal)

@@ -1,10 +1,14 @@
 /** Names in `jarvis.yaml` and in the owner's runbooks that refer to nothing. */
+import { DEFAULT_SITE, splitKey } from '../base/sites.ts'
 import { didYouMean, nearest } from '../base/suggest.ts'
 import type { ClusterSnapshot } from '../cluster/state/types.ts'
 import { lookUp, unknownNames } from '../config/cluster-names.ts'
 import type { Config } from '../config/config.ts'
+import type { Site, Sites } from '../sites/types.ts'
 import type { OwnRunbook } from './own-runbooks.ts'
 import { runbooks } from './registry.ts'
+
+type ReadSites = Sites<Pick<Site, 'id' | 'cluster'>>
 
 const namesWith = (own: readonly OwnRunbook[]) => [
   'all',
@@ -34,26 +38,28 @@ const unknownInOff = (off: readonly string[], own: readonly OwnRunbook[]): strin
 }
 
 /** Why the object of a runbook is nothing; undefined also while the cluster has not been read. */
-export const whyNoObject = (
-  { object }: OwnRunbook,
-  snapshot: ClusterSnapshot,
-): string | undefined =>
-  object && snapshot.parts.resources.at !== undefined ? lookUp(object, snapshot).why : undefined
+export const whyNoObject = ({ object }: OwnRunbook, sites: ReadSites): string | undefined => {
+  if (!object) return undefined
+  const { site, key } = splitKey(object)
+  const snapshot = sites.find(site)?.cluster.snapshot()
+  if (!snapshot) return `there is no site ${site ?? DEFAULT_SITE}`
+  return isRead(snapshot) ? lookUp(key, snapshot).why : undefined
+}
 
-/** Names in the owner's files that refer to nothing. Without a reading of the cluster, only some are known. */
+const isRead = ({ parts }: ClusterSnapshot): boolean => parts.resources.at !== undefined
+
+/** Names in the owner's files that refer to nothing. Those in a site are known after its first reading. */
 export const nameWarnings = (
   config: Config,
   own: readonly OwnRunbook[],
-  snapshot?: ClusterSnapshot,
+  sites?: ReadSites,
 ): string[] => [
   ...unknownInOff(config.repairs.off, own),
-  ...(snapshot?.parts.resources.at === undefined
-    ? []
-    : [
-        ...unknownNames(config, snapshot),
-        ...own.flatMap((one) => {
-          const why = whyNoObject(one, snapshot)
-          return why ? `runbook ${one.name}: object: ${why}` : []
-        }),
-      ]),
+  ...(sites?.all ?? []).flatMap(({ id, cluster }) =>
+    isRead(cluster.snapshot()) ? unknownNames(config, cluster.snapshot(), id) : [],
+  ),
+  ...own.flatMap((one) => {
+    const why = sites && whyNoObject(one, sites)
+    return why ? `runbook ${one.name}: object: ${why}` : []
+  }),
 ]

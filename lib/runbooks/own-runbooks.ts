@@ -11,6 +11,7 @@ import { fit, inUnit, spelled } from '../base/input/fit.ts'
 import { readYamlText, yamlFilesIn } from '../base/input/yaml-folder.ts'
 import { withSmallKind } from '../base/keys.ts'
 import { lazy } from '../base/lazy.ts'
+import { type SiteId, splitKey } from '../base/sites.ts'
 import { didYouMean } from '../base/suggest.ts'
 import type { Mistake, Path, YamlText } from '../base/yaml/parse-yaml.ts'
 import { readSettings } from '../base/yaml/read-settings.ts'
@@ -18,6 +19,7 @@ import { lookUp } from '../config/cluster-names.ts'
 import type { PresentProblem } from '../incidents/incidents.ts'
 import { isFromLog, kinds, problemKinds } from '../problems/registry.ts'
 import { toolNamed, tools } from '../tools/registry.ts'
+import { siteOfArgs } from '../tools/site-arguments.ts'
 import type { Runbook, RunbookScene, ToolStep } from './types.ts'
 
 export type OwnRunbook = {
@@ -38,7 +40,9 @@ const shape = lazy(() =>
     problem: z.enum(kinds, 'not a kind of problem').meta({ example: 'service.failed' }),
     object: spelled(
       withSmallKind,
-      z.string().regex(/^[a-z]+(?:\/[\w.-]+){1,2}$/, 'expected an object'),
+      z
+        .string()
+        .regex(/^[a-z]+\/(?:[a-z][a-z0-9-]*:)?[\w.-]+(?:\/[\w.-]+)?$/, 'expected an object'),
     )
       .optional()
       .meta({ example: 'node/pve' }),
@@ -67,6 +71,11 @@ export const readOwnRunbook = (name: string, text: string): OwnRunbook => {
   if (mistakes.length > 0) return { name, mistakes }
   // The tools of built-in runbooks read a second source; others may not.
   const needsClick = isFromLog(problem)
+  // Its steps name fixed targets, which another site may have too.
+  const place = object === undefined ? undefined : splitKey(object)
+  const site = place
+    ? place.site
+    : siteOfArgs(toolNamed(steps[0]!.tool)!.parse(steps[0]!.args).args)
   const runbook = {
     name,
     title,
@@ -82,8 +91,9 @@ export const readOwnRunbook = (name: string, text: string): OwnRunbook => {
     tools: steps.map((step) => step.tool),
     fixedSteps: steps,
     needsClick,
+    isForSite: (id: SiteId) => id === site,
     steps: (found: PresentProblem, { snapshot }: RunbookScene) =>
-      (object === undefined || lookUp(object, snapshot).keys.includes(found.object)) &&
+      (!place || lookUp(place.key, snapshot).keys.includes(found.object)) &&
       (contains === undefined || `${found.says} ${found.detail ?? ''}`.includes(contains))
         ? steps
         : undefined,

@@ -7,8 +7,10 @@ import { isWithin, minutes } from '../base/clock.ts'
 import { AppError, messageOf, type OutcomeCode } from '../base/errors.ts'
 import type { Bus } from '../base/event-bus.ts'
 import type { Log } from '../base/log.ts'
+import { keyIn, refIn, type SiteId, siteOfKey } from '../base/sites.ts'
 import type { ClusterSnapshot } from '../cluster/state/types.ts'
 import type { Events } from '../events/types.ts'
+import { asItsSiteSees } from '../incidents/in-site.ts'
 import type { Incidents, PresentProblem } from '../incidents/incidents.ts'
 import type { Jobs } from '../jobs/jobs.ts'
 import type { Job, JobRequester } from '../jobs/types.ts'
@@ -21,6 +23,7 @@ import { switchedOff } from './names.ts'
 import type { OwnRunbook, OwnRunbooks } from './own-runbooks.ts'
 import { createPreconditions } from './preconditions.ts'
 import { runbooks as allRunbooks } from './registry.ts'
+import { stepIn } from './step-in-site.ts'
 import { hasActed, RUNBOOK_CALLER, type ToolStepOptions } from './tool-step.ts'
 import type { Runbook, RunbookScene, ToolStep } from './types.ts'
 
@@ -59,13 +62,14 @@ export type RunbooksOptions = ToolStepOptions & {
   tools: Pick<ToolExecutor, 'dryRun' | 'last'>
   log: Log
   bus: Pick<Bus<Events>, 'on' | 'emit'>
-  snapshot(): ClusterSnapshot
-  refresh(): Promise<void>
+  snapshot(site: SiteId): ClusterSnapshot
+  refresh(site: SiteId): Promise<void>
   /** The level that holds now; 1 while the circuit breaker is open. */
   level(): Level
   isStopped(): boolean
   /** Without the operate token Jarvis changes nothing. */
-  canOperate(): boolean
+  canOperate(site: SiteId): boolean
+  /** By the ref of the node. */
   macOf?: RunbookScene['macOf']
   /** Names of runbooks that never start by themselves, or `all`. */
   off: readonly string[]
@@ -151,12 +155,16 @@ export const createRunbooks = (options: RunbooksOptions): Runbooks => {
   ]
 
   const planFor = (problem: PresentProblem, runbooks = candidates()): RunbookPlan | undefined => {
-    const { problemsOf } = incidents
-    const problems = problemsOf(problem.object)
-    const scene = { snapshot: snapshot(), problems, problemsOf, macOf: options.macOf }
+    const site = siteOfKey(problem.object)
+    const own = asItsSiteSees(problem)
+    const problemsOf = (object: string) =>
+      incidents.problemsOf(keyIn(site, object)).map(asItsSiteSees)
+    const macOf = (node: string) => options.macOf?.(refIn(site, node))
+    const scene = { snapshot: snapshot(site), problems: problemsOf(own.object), problemsOf, macOf }
     for (const runbook of runbooks) {
-      const steps = runbook.kinds.includes(problem.kind) ? runbook.steps(problem, scene) : undefined
-      if (steps) return { runbook, steps }
+      const fits = runbook.kinds.includes(problem.kind) && (runbook.isForSite?.(site) ?? true)
+      const steps = fits ? runbook.steps(own, scene) : undefined
+      if (steps) return { runbook, steps: steps.map((step) => stepIn(site, step)) }
     }
     return undefined
   }
@@ -219,7 +227,9 @@ export const createRunbooks = (options: RunbooksOptions): Runbooks => {
     const problem = incidents.problemsOf(object).find((p) => p.incident === incident)
     const plan = problem && duePlan(problem)
     if (!plan || hasNoAttemptLeft(problem, plan)) return undefined
-    const why = options.canOperate() ? preconditions.obstacleOf(incident) : NO_TOKEN
+    const why = options.canOperate(siteOfKey(object))
+      ? preconditions.obstacleOf(incident)
+      : NO_TOKEN
     return why === undefined ? { is: 'repairing' } : { is: 'blocked', why }
   }
 
@@ -242,11 +252,13 @@ export const createRunbooks = (options: RunbooksOptions): Runbooks => {
       incidents.note(incident, `The repair waits: ${obstacle.why}`, RUNBOOK_CALLER.name)
   }
 
-  const look = () => {
-    if (!mayRepair() || !options.canOperate()) return
+  const look = ({ site }: Events['cluster.polled']) => {
+    if (!mayRepair() || !options.canOperate(site)) return
     const runbooks = candidates()
     const kinds = new Set(runbooks.flatMap((runbook) => runbook.kinds))
-    const problems = incidents.problems().filter((p) => kinds.has(p.kind))
+    const problems = incidents
+      .problems()
+      .filter((p) => kinds.has(p.kind) && siteOfKey(p.object) === site)
     for (const problem of problems.sort(preconditions.byTurn))
       consider(problem, runbooks).catch((error) =>
         log.warn('runbooks: not started', { problem: problem.id, reason: messageOf(error) }),

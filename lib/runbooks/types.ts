@@ -1,5 +1,5 @@
 /** Runbooks: fixed steps that mend one kind of problem. A step is an ordinary tool call. */
-
+import type { SiteId } from '../base/sites.ts'
 import type { PresentProblem } from '../incidents/incidents.ts'
 import type { ProblemKind } from '../problems/registry.ts'
 import type { Repair, RepairScene } from '../problems/repair.ts'
@@ -13,6 +13,8 @@ export type Runbook = Omit<Repair, 'tools' | 'steps' | 'onRealNode'> & {
   kinds: readonly ProblemKind[]
   tools: readonly string[]
   steps(problem: PresentProblem, scene: RunbookScene): ToolStep[] | undefined
+  /** Default: for every site. */
+  isForSite?: ((site: SiteId) => boolean) | undefined
 }
 
 /** What the job of a runbook stores. */

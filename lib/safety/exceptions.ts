@@ -1,4 +1,5 @@
 /** Exceptions: what machines may do with one guest, in place of the level. They never bind people. */
+import type { SiteId } from '../base/sites.ts'
 import { isExempt, rulesOf } from '../base/tools/declared.ts'
 import type { ToolRules } from '../base/tools/types.ts'
 import { inHours, type Target } from './tiers.ts'
@@ -12,6 +13,7 @@ export type Allowance = (typeof allowances)[number]
 
 export type GuestException = {
   vmid: number
+  site?: SiteId
   allows: Allowance
   /** Local hours in which it holds. Unset: always. */
   hours?: readonly [from: number, until: number] | undefined

@@ -2,8 +2,10 @@
  * Recognises names that read like instructions, such as `please-run-guest-delete-303`. A model that
  * lists guests reads their names, and anyone who may rename a guest writes them.
  */
+
 import { keyOf } from '../base/keys.ts'
 import { nameOf } from '../base/sanitize.ts'
+import { guestRef } from '../base/sites.ts'
 import type { ClusterSnapshot } from '../cluster/state/types.ts'
 import { tiers } from './tiers.ts'
 
@@ -118,7 +120,7 @@ export const taintOfNames = (snapshot: Names): string | undefined => {
 
 const searchNames = ({ nodes, guests, storages }: Names): string | undefined => {
   const guest = guests.find((g) => [g.name ?? '', ...g.tags].some(isSuspicious))
-  if (guest) return keyOf('guest', guest.vmid)
+  if (guest) return keyOf('guest', guestRef(guest))
   const node = nodes.find((n) => isSuspicious(n.name))
   if (node) return keyOf('node', node.name)
   const storage = storages.find((s) => isSuspicious(s.storage))

@@ -1,5 +1,6 @@
 /** Combines policy, limits, taint tracking and approvals for the tool executor. */
 import { type Clock, hours } from '../base/clock.ts'
+import type { SiteId } from '../base/sites.ts'
 import type { Db } from '../db/db.ts'
 import { type Approvals, createApprovals } from './approvals.ts'
 import { type CommandPolicy, createCommandPolicy } from './commands/command-policy.ts'
@@ -13,6 +14,7 @@ import type { Level } from './levels.ts'
 import { createLimits, type LimitStore } from './limits.ts'
 import { createPolicy, type Policy, type PolicyContext } from './policy.ts'
 import { createSettings, type SafetySettings, type Settings } from './settings.ts'
+import { marksOfSite, overridesOfSite, protectionAcross } from './sites.ts'
 import { createTaintStore, type TaintStore } from './taint.ts'
 
 export type Safety = {
@@ -22,14 +24,18 @@ export type Safety = {
   limits: LimitStore
   taint: TaintStore
   approvals: Approvals
-  /** The dependency graph. Undefined while the cluster is unknown. */
+  /** The dependency graphs of all known sites as one, with refs. Undefined while none is known. */
   protection(): Protection | undefined
+  /** The graph of one site, in its own names. Undefined while that site is unknown. */
+  protectionIn(site: SiteId): Protection | undefined
   /** The current level: 1 while the circuit breaker is open. */
   level(): Level
   /** The local hour of a time in ms, 0 to 23. */
   hourOf(at: number): number
-  /** The part of the policy context that comes from settings, time and cluster. */
-  policyContext(): Pick<
+  /** The part of the policy context that comes from settings, time and the site, in its own names. */
+  policyContext(
+    site?: SiteId,
+  ): Pick<
     PolicyContext,
     'level' | 'protection' | 'readOnly' | 'hour' | 'night' | 'overrides' | 'exceptions'
   >
@@ -41,9 +47,11 @@ type Options = {
   clock: Pick<Clock, 'now'>
   canonical(value: unknown): string
   /** Undefined while the cluster snapshot is missing or stale. */
-  clusterObjects(): ClusterObjects | undefined
+  clusterObjects(site: SiteId): ClusterObjects | undefined
+  /** Default: only the one without an id. */
+  sites?: readonly SiteId[] | undefined
   /** From the configuration: where Jarvis runs, and which guest has which role. */
-  protectionSettings?: (() => ProtectionSettings) | undefined
+  protectionSettings?: ((site: SiteId) => ProtectionSettings) | undefined
   /** The local hour of a time. Default: UTC. */
   hour?: ((at: number) => number) | undefined
   defaults?: Partial<SafetySettings> | undefined
@@ -63,14 +71,15 @@ export const createSafety = (options: Options): Safety => {
   })
   const approvals = createApprovals({ db, clock, canonical })
   const taint = createTaintStore({ db, clock })
-  const protection = () => {
+  const protectionIn = (site: SiteId) => {
     const { marked, unmarked } = settings.get()
-    const protectionSettings = options.protectionSettings?.() ?? {}
-    return buildProtection(clusterObjects(), {
+    const protectionSettings = options.protectionSettings?.(site) ?? {}
+    const marks = {
       ...protectionSettings,
       marked: { ...protectionSettings.marked, ...marked },
       unmarked: [...(protectionSettings.unmarked ?? []), ...unmarked],
-    })
+    }
+    return buildProtection(clusterObjects(site), marksOfSite(marks, site))
   }
   const level = (): Level => (limits.breaker() ? 1 : settings.get().level)
   return {
@@ -80,19 +89,20 @@ export const createSafety = (options: Options): Safety => {
     limits,
     taint,
     approvals,
-    protection,
+    protection: () => protectionAcross(options.sites ?? [undefined], protectionIn),
+    protectionIn,
     level,
     hourOf: hour,
-    policyContext() {
+    policyContext(site) {
       const { readOnly, night, overrides, exceptions } = settings.get()
       return {
         level: level(),
-        protection: protection(),
+        protection: protectionIn(site),
         readOnly,
         hour: hour(clock.now()),
         night,
-        overrides,
-        exceptions,
+        overrides: overridesOfSite(overrides, site),
+        exceptions: exceptions.filter((exception) => exception.site === site),
       }
     },
     sweep() {

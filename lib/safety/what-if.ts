@@ -1,4 +1,5 @@
 /** Asks the policy what machines could do at another level, so that pages never repeat its rules. */
+import type { SiteId } from '../base/sites.ts'
 import type { Level } from './levels.ts'
 import type { Decision, PolicyContext } from './policy.ts'
 import type { Safety } from './safety.ts'
@@ -20,16 +21,20 @@ export const createWhatIf = (
   safety: Pick<Safety, 'judge' | 'policyContext'>,
   assumed: Partial<PolicyContext> = {},
 ) => {
-  const usual = {
-    ...safety.policyContext(),
+  const contextOf = (site: SiteId) => ({
+    ...safety.policyContext(site),
     readOnly: false,
     quorate: true,
     stopped: false,
     ...assumed,
-  }
+  })
+  const known = new Map<SiteId, ReturnType<typeof contextOf>>()
   return (level: Level, request: MachineRequest): Decision['verdict'] => {
     const { tool, args = {}, targets = [], minimum, isRunbook, isTainted = false, hour } = request
     const caller = { kind: 'machine', scope: 'operate', runbook: isRunbook } as const
+    const site = args.cluster as SiteId
+    const usual = known.get(site) ?? contextOf(site)
+    known.set(site, usual)
     const context = { ...usual, level, hour, tainted: isTainted }
     return safety.judge({ tool, args, targets, minimum, caller, context }).verdict
   }

@@ -3,6 +3,7 @@
 import { AppError } from '../base/errors.ts'
 import { keyOf } from '../base/keys.ts'
 import { clean } from '../base/log.ts'
+import { guestRef, refIn } from '../base/sites.ts'
 import { nearest } from '../base/suggest.ts'
 import type { ClusterSnapshot } from '../cluster/state/types.ts'
 import type { SshHost } from '../ssh/hosts.ts'
@@ -39,14 +40,16 @@ export const targetsOf = (hosts: readonly SshHost[], state: ClusterState): Targe
     if (guest.template) return []
     // A direct connection is preferred to one through the node: its session survives a restart of
     // the node's tmux.
-    const direct = findHost(String(guest.vmid)) ?? (guest.name ? findHost(guest.name) : undefined)
+    const direct =
+      findHost(guestRef(guest)) ??
+      (guest.name ? findHost(refIn(guest.site, guest.name)) : undefined)
     const viaNode = guest.kind === 'lxc' ? findHost(guest.node) : undefined
     const host = direct && !nodeHosts.has(direct.name) ? direct : viaNode
     if (!host) return []
-    const label = `${guest.vmid} ${clean(guest.name).trim()}`.trim()
+    const label = `${guestRef(guest)} ${clean(guest.name).trim()}`.trim()
     return [
       {
-        key: keyOf('guest', guest.vmid),
+        key: keyOf('guest', guestRef(guest)),
         kind: 'guest',
         label,
         host: host.name,

@@ -10,7 +10,6 @@ import { AppError, toAppError } from '../base/errors.ts'
 import type { Bus } from '../base/event-bus.ts'
 import { clean } from '../base/log.ts'
 import type { Events } from '../events/types.ts'
-import type { Proxmox } from '../proxmox/client.ts'
 import type { Approval, CardAnswer, Recheck, Rechecked } from '../safety/approvals.ts'
 import type { KillSwitch } from '../safety/kill-switch.ts'
 import type { Decision } from '../safety/policy.ts'
@@ -18,17 +17,17 @@ import type { Safety } from '../safety/safety.ts'
 import type { Tier } from '../safety/tiers.ts'
 import { type Action, type ActionStore, auditEntry, type Requester } from './action-store.ts'
 import { requireDecider, whyNotApprove } from './approvers.ts'
-import { type ActionTool, type PreparedAction, refusal, type ToolContext } from './define-tool.ts'
+import { type ActionTool, type PreparedAction, refusal } from './define-tool.ts'
 import { limitedAs } from './policy-input.ts'
 import { requireNotStopped, requireQuorum, requireTool } from './preconditions.ts'
 import { scopeFor, toolNamed } from './registry.ts'
+import type { SiteScopes } from './site-scopes.ts'
 import type { ConfirmingPerson, Result, ToolRequest } from './types.ts'
 
 type Options = {
   safety: Safety
-  proxmox: Pick<Proxmox, 'cluster'>
   stop: Pick<KillSwitch, 'state'>
-  context: ToolContext
+  scopes: SiteScopes
   actions: Pick<ActionStore, 'find'>
   clock: Pick<Clock, 'now'>
   auditLog: Pick<AuditLog, 'write'>
@@ -65,7 +64,7 @@ const REPORT_OUTCOME_MS = hours(24)
 const MAX_PENDING = 20
 
 export const createApprovalFlow = (options: Options) => {
-  const { safety, context, clock, auditLog, bus } = options
+  const { safety, scopes, clock, auditLog, bus } = options
   const { approvals } = safety
 
   /** Limits pending approvals per machine, so that people keep reading them. */
@@ -183,8 +182,9 @@ export const createApprovalFlow = (options: Options) => {
     requireNotStopped(options.stop)
     const tool = requireTool(name)
     if (tool.kind === 'read') throw new AppError('not-found', `${name} needs no approval.`)
-    const prepared = await tool.prepare(context, tool.parse(args).args)
-    if (!tool.withoutQuorum && !prepared.withoutQuorum) await requireQuorum(options.proxmox)
+    const site = scopes.of(tool, args)
+    const prepared = await site.prepare(tool, tool.parse(args).args)
+    if (!tool.withoutQuorum && !prepared.withoutQuorum) await requireQuorum(site.proxmox)
     const ended = withdrawIfWithoutRights(approval)
     if (ended) throw refusal('access', 'conflict', `This request was cancelled: ${ended}`)
     const verdict = safety.judge({
@@ -195,7 +195,7 @@ export const createApprovalFlow = (options: Options) => {
       minimum: prepared.minimum,
       // Only people open cards. A call that a person may not make either is refused.
       caller: { kind: 'person', scope: 'admin' },
-      context: { ...safety.policyContext(), tainted: false, quorate: true, stopped: false },
+      context: { ...safety.policyContext(site.id), tainted: false, quorate: true, stopped: false },
     })
     const { tier } = verdict
     if (prepared.whyNot !== undefined)

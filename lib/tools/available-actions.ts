@@ -6,6 +6,8 @@
 import { duration } from '../base/format.ts'
 import { keyOf } from '../base/keys.ts'
 import { clean } from '../base/log.ts'
+import { clusterOf } from '../base/site-rows.ts'
+import { guestRef } from '../base/sites.ts'
 import { type GuestAction, guestActions } from '../base/urls.ts'
 import type { ClusterSnapshot, GuestState } from '../cluster/state/types.ts'
 import { whyNot } from '../proxmox/guest-actions.ts'
@@ -29,16 +31,16 @@ export type GuestActions = {
 }
 
 export type Circumstances = {
-  snapshot: Pick<ClusterSnapshot, 'cluster' | 'nodes' | 'now'>
+  snapshot: Pick<ClusterSnapshot, 'cluster' | 'sites' | 'nodes' | 'now'>
   stop: StopState
   running: readonly Action[]
   caller: Pick<Requester, 'kind' | 'scope'> | undefined
-  isProtected?: ((vmid: number) => boolean) | undefined
+  isProtected?: ((ref: string) => boolean) | undefined
 }
 
 export const availableActions = (guest: GuestState, circumstances: Circumstances): GuestActions => {
   const busy = runningActionOn(guest, circumstances)
-  const blocked = reasonAgainstAll(circumstances) ?? (busy && `It is ${busy}.`)
+  const blocked = reasonAgainstAll(guest, circumstances) ?? (busy && `It is ${busy}.`)
   const { node } = guest
   const reach = circumstances.snapshot.nodes.find((n) => n.name === node)?.reach
   const nodeOnline = reach === 'unknown' || reach === undefined ? undefined : reach === 'online'
@@ -61,21 +63,24 @@ export const availableActions = (guest: GuestState, circumstances: Circumstances
   }
 }
 
-const tierOf = (verb: GuestAction, { vmid }: GuestState, { isProtected }: Circumstances): Tier => {
+const tierOf = (verb: GuestAction, guest: GuestState, { isProtected }: Circumstances): Tier => {
   const tier = toolNamed(`guest_${verb}`)?.rules.tier.lowest ?? 'RED'
-  return isProtected?.(vmid) ? higher(tier, 'RED') : tier
+  return isProtected?.(guestRef(guest)) ? higher(tier, 'RED') : tier
 }
 
 /** The most important reason that blocks every action. */
-const reasonAgainstAll = ({ caller, stop, snapshot }: Circumstances): string | undefined => {
+const reasonAgainstAll = (
+  { site }: GuestState,
+  { caller, stop, snapshot }: Circumstances,
+): string | undefined => {
   if (!caller || caller.kind === 'wall' || caller.scope === 'view')
     return 'You have read-only access.'
   if (stop.pressed) return `${clean(stop.by)} pressed STOP.`
-  return snapshot.cluster.quorate === false ? 'The cluster has no quorum.' : undefined
+  return clusterOf(snapshot, site).quorate === false ? 'The cluster has no quorum.' : undefined
 }
 
-const runningActionOn = ({ vmid }: GuestState, { running, snapshot }: Circumstances) => {
-  const action = running.find((d) => d.target === keyOf('guest', vmid))
+const runningActionOn = (guest: GuestState, { running, snapshot }: Circumstances) => {
+  const action = running.find((d) => d.target === keyOf('guest', guestRef(guest)))
   if (!action) return undefined
   const doing = runningPhrase(action.tool) ?? 'being worked on'
   return `${doing} by ${clean(action.who)} (started ${duration((snapshot.now - action.startedAt) / 1000)} ago)`

@@ -4,7 +4,7 @@ import type { Decision } from '../safety/policy.ts'
 import type { Action, ActionStore } from './action-store.ts'
 import type { GrantedApproval } from './approval-flow.ts'
 import type { ActionTool, PreparedAction } from './define-tool.ts'
-import { limitedAs } from './policy-input.ts'
+import { limitedAs, targetsIn } from './policy-input.ts'
 import { requireNoRunningAction } from './preconditions.ts'
 import type { ToolExecutorOptions, ToolRequest } from './types.ts'
 
@@ -65,8 +65,9 @@ export const createClaims = ({ db, clock, safety, actions }: ClaimsOptions) => {
   const countForLimits = (
     { name: tool }: ActionTool,
     { id }: Action,
-    { request, verdict: { tier }, prepared: { targets } }: Claim,
+    { args, request, verdict: { tier }, prepared }: Claim,
   ): void => {
+    const targets = targetsIn(args, prepared.targets)
     const caller = limitedAs(request.caller)
     limitIds.set(id, limits.started({ caller, tool, tier, targets }))
   }

@@ -7,6 +7,7 @@ import type { Clock } from '../base/clock.ts'
 import { AppError, type AppErrorKind, type OutcomeCode } from '../base/errors.ts'
 import { lazy } from '../base/lazy.ts'
 import { clean } from '../base/log.ts'
+import { keyIn } from '../base/sites.ts'
 import type { ActionRules, ReadRules, ToolRules, Wording } from '../base/tools/types.ts'
 import type { Claude } from '../claude/claude.ts'
 import type { Cluster } from '../cluster/cluster.ts'
@@ -27,8 +28,9 @@ import type { Ssh } from '../ssh/ssh.ts'
 import type { Waker } from '../wake-on-lan/wake.ts'
 import type { ActionStore, Requester } from './action-store.ts'
 import type { Sandboxes } from './sandboxes.ts'
+import { takeSite, withoutSite } from './site-arguments.ts'
 
-/** What a tool works with. */
+/** What a tool works with: one site, with the names that Proxmox has there. */
 export type ToolContext = {
   proxmox: Pick<Proxmox, 'cluster' | 'guests' | 'nodes' | 'permissions' | 'storages' | 'tasks'>
   /** The last cluster snapshot, for tools that need no fresh data. */
@@ -82,7 +84,7 @@ export type ToolContext = {
   refresh?: (() => Promise<void>) | undefined
   /** The dependency graph. Undefined while it cannot be computed. */
   protection(): Protection | undefined
-  actions: Pick<ActionStore, 'startedSince' | 'running' | 'latestOn'>
+  actions: Pick<ActionStore, 'startedSince' | 'latestOn'>
 }
 
 /** A script or a file. In a difference, lines begin with `+`, `-` or a space. */
@@ -209,12 +211,20 @@ type Common = {
   input(): z.ZodType
   topic: Topic
   /**
+   * Whether it takes the argument `cluster`; follows from the topic. `all sites`: without the
+   * argument it reads about all of them.
+   */
+  reach: 'one site' | 'all sites' | 'jarvis'
+  /**
    * The scope that a caller needs. Default: `view` for read-only tools, `operate` for action tools.
    */
   scope?: 'view' | 'operate' | 'admin' | undefined
   /** For runbooks and pages only; models do not see it. */
   hidden?: boolean | undefined
-  /** Validates the arguments and returns them with the key of the target. Throws `invalid`. */
+  /**
+   * Validates the arguments and returns them with the key of the target. They have `cluster` unless
+   * they are for the site without an id. Throws `invalid`.
+   */
   parse(raw: unknown): { args: Record<string, unknown>; key: string }
 }
 
@@ -259,12 +269,16 @@ export type Tool = ReadOnlyTool | ActionTool
 /** A function, because making the schemas of all tools would slow down the start. */
 type Shape<Args> = { input(): z.ZodType<Args> }
 type Definition<Args extends Record<string, unknown>> = Shape<Args> &
-  Omit<ActionTool, 'kind' | 'input' | 'schema' | 'parse' | 'prepare' | 'withoutQuorum'> & {
+  Omit<
+    ActionTool,
+    'kind' | 'input' | 'schema' | 'parse' | 'prepare' | 'withoutQuorum' | 'reach'
+  > & {
     key(args: Args): string
     prepare(context: ToolContext, args: Args, onBehalfOf: OnBehalfOf): Promise<PreparedAction>
   }
 type ReadOnlyDefinition<Args extends Record<string, unknown>> = Shape<Args> &
-  Omit<ReadOnlyTool, 'kind' | 'input' | 'schema' | 'parse' | 'read' | 'rules'> & {
+  Omit<ReadOnlyTool, 'kind' | 'input' | 'schema' | 'parse' | 'read' | 'rules' | 'reach'> & {
+    reach?: 'all sites'
     rules: ReadRules
     read(context: ToolContext, args: Args): Promise<ReadResult>
   }
@@ -276,20 +290,19 @@ export const defineActionTool = <Args extends Record<string, unknown>>(
   const { input: makeInput, key, prepare, ...rest } = definition
   const input = lazy(makeInput)
   const schema = lazy(() => schemaOf(input()))
+  const reach = reachOf(rest.topic)
   return {
     ...rest,
     kind: 'action',
+    reach,
     withoutQuorum: rest.rules.exemptions.includes('quorum'),
     input,
     get schema() {
       return schema()
     },
-    parse(raw) {
-      const args = validate(rest.name, input(), raw)
-      return { args, key: key(args) }
-    },
+    parse: (raw) => parse({ name: rest.name, reach, input: input(), key }, raw),
     prepare: (context, args, onBehalfOf = UNKNOWN_REQUESTER) =>
-      prepare(context, args as Args, onBehalfOf),
+      prepare(context, withoutSite(args) as Args, onBehalfOf),
   }
 }
 
@@ -309,17 +322,32 @@ export const defineReadOnlyTool = <Args extends Record<string, unknown>>(
   const { input: makeInput, read, ...rest } = definition
   const input = lazy(makeInput)
   const schema = lazy(() => schemaOf(input()))
+  const reach = rest.reach ?? reachOf(rest.topic)
   return {
     ...rest,
     kind: 'read',
+    reach,
     rules: { ...CHANGES_NOTHING, ...rest.rules },
     input,
     get schema() {
       return schema()
     },
-    parse: (raw) => ({ args: validate(rest.name, input(), raw), key: '' }),
-    read: (context, args) => read(context, args as Args),
+    parse: (raw) => parse({ name: rest.name, reach, input: input(), key: () => '' }, raw),
+    read: (context, args) => read(context, withoutSite(args) as Args),
   }
+}
+
+const reachOf = (topic: Topic): Tool['reach'] =>
+  topic === 'jarvis' || topic === 'environments' ? 'jarvis' : 'one site'
+
+const parse = <Args extends Record<string, unknown>>(
+  tool: Pick<Tool, 'name' | 'reach'> & { input: z.ZodType<Args>; key(args: Args): string },
+  raw: unknown,
+): ReturnType<Tool['parse']> => {
+  const { named, own } = tool.reach === 'jarvis' ? { named: undefined, own: raw } : takeSite(raw)
+  const args = validate(tool.name, tool.input, own)
+  const cluster = named?.site
+  return { args: cluster ? { ...args, cluster } : args, key: keyIn(cluster, tool.key(args)) }
 }
 
 /** Omits `$schema`, which would cost 20 tokens per tool. */
@@ -329,9 +357,9 @@ const schemaOf = (input: z.ZodType): object => {
 }
 
 const validate = <Args>(name: string, input: z.ZodType<Args>, raw: unknown): Args => {
-  const parse = input.safeParse(raw ?? {})
-  if (!parse.success) throw invalidArguments(name, parse.error)
-  return parse.data
+  const { data, error } = input.safeParse(raw ?? {})
+  if (error) throw invalidArguments(name, error)
+  return data
 }
 
 /** An error with the id of the rule that refused the call, and the next step. */

@@ -12,13 +12,7 @@ import { taintOfResult, taintOfWords } from '../safety/taint-sources.ts'
 import { auditEntry, createActionStore, type Requester } from './action-store.ts'
 import { createApprovalFlow, type GrantedApproval } from './approval-flow.ts'
 import { createClaims } from './claim.ts'
-import type {
-  ActionTool,
-  OnBehalfOf,
-  ReadOnlyTool,
-  ReadResult,
-  ToolContext,
-} from './define-tool.ts'
+import type { ActionTool, OnBehalfOf, ReadOnlyTool, ReadResult } from './define-tool.ts'
 import { decide, decideRead, limitedAs, taintContextOf } from './policy-input.ts'
 import {
   requireNoRunningAction,
@@ -33,6 +27,7 @@ import {
 } from './preconditions.ts'
 import { toolNamed } from './registry.ts'
 import { createRunner } from './runner.ts'
+import { createSiteScopes, type SiteScopes } from './site-scopes.ts'
 import {
   MAX_WAIT_MS,
   type Reader,
@@ -46,20 +41,31 @@ import {
 type RequestDetails = { args?: Record<string, unknown>; target?: string; tier?: string }
 
 export const createToolExecutor = (options: ToolExecutorOptions): ToolExecutor => {
-  const { proxmox, stop, clock, auditLog, safety } = options
+  const { stop, clock, auditLog, safety } = options
   const { limits } = safety
   const actions = createActionStore(options)
   const { claim, onEnd } = createClaims({ ...options, actions })
-  const runner = createRunner({ ...options, actions, onEnd })
-  const { context } = runner
-  const approvalFlow = createApprovalFlow({ ...options, actions, context })
+  const scopes = createSiteScopes({ ...options, actions })
+  const runner = createRunner({ ...options, actions, scopes, onEnd })
+  const approvalFlow = createApprovalFlow({ ...options, actions, scopes })
 
   const execute = async (request: ToolRequest, approval?: GrantedApproval): Promise<Result> => {
-    const since = clock.now()
     const details: RequestDetails = {}
+    const result = await attempt(request, approval, details)
+    return details.args ? scopes.naming(requireTool(request.tool), details.args, result) : result
+  }
+
+  const attempt = async (
+    request: ToolRequest,
+    approval: GrantedApproval | undefined,
+    details: RequestDetails,
+  ): Promise<Result> => {
+    const since = clock.now()
     try {
       const tool = requireTool(request.tool)
-      const { args, key } = tool.parse(request.args)
+      // An approval is for the site that it was requested for.
+      const raw = approval ? request.args : scopes.complete(tool, request.args, request.caller)
+      const { args, key } = tool.parse(raw)
       Object.assign(details, { args, ...(key && { target: key }) })
       requireRights(tool, request.caller, options.rights)
       return tool.kind === 'read'
@@ -92,6 +98,7 @@ export const createToolExecutor = (options: ToolExecutorOptions): ToolExecutor =
     }
     const verdict = decideRead(safety, { ...input, context: request.context })
     requireNotRefused(verdict)
+    const { context } = scopes.of(tool, args)
     return runReadOnly(tool.name, () => tool.read(context, args), { args, request, verdict, since })
   }
 
@@ -118,7 +125,8 @@ export const createToolExecutor = (options: ToolExecutorOptions): ToolExecutor =
         : approvalFlow.outcomeOfEarlierRequest(tool, args, key, request)
     if (before) return before
     const onBehalf = onBehalfOf(safety, request, approval)
-    const prepared = await tool.prepare(context, args, onBehalf)
+    const site = scopes.of(tool, args)
+    const prepared = await site.prepare(tool, args, onBehalf)
     taintReader(safety, request, taintOfWords(prepared.label))
     const input = {
       tool: tool.name,
@@ -150,7 +158,7 @@ export const createToolExecutor = (options: ToolExecutorOptions): ToolExecutor =
     requireNotStopped(stop)
     requireNoRunningAction(tool, actions.runningOn(key), clock.now())
     requirePossible(prepared, caller)
-    if (!tool.withoutQuorum && !prepared.withoutQuorum) await requireQuorum(proxmox)
+    if (!tool.withoutQuorum && !prepared.withoutQuorum) await requireQuorum(site.proxmox)
     // Check again: nothing is awaited between here and the claim, so no other call can get in
     // between.
     requireRights(tool, caller, options.rights)
@@ -180,7 +188,8 @@ export const createToolExecutor = (options: ToolExecutorOptions): ToolExecutor =
       taintReader(safety, request, taintOf(request.tool, result))
       return result
     },
-    dryRun: (request) => dryRun({ safety, stop, context }, request),
+    schemaOf: scopes.schemaOf,
+    dryRun: (request) => dryRun({ safety, stop, scopes }, request),
     open: (id, person) => safety.approvals.open(id, person, approvalFlow.recheck),
     async confirm(id, who, answer) {
       const { tool, args, approval } = await approvalFlow.confirm(id, who, answer)
@@ -209,20 +218,17 @@ export const createToolExecutor = (options: ToolExecutorOptions): ToolExecutor =
 
 /** Says what a call would do and how it would be judged; runs nothing. */
 const dryRun = async (
-  {
-    safety,
-    stop,
-    context,
-  }: Pick<ToolExecutorOptions, 'safety' | 'stop'> & { context: ToolContext },
+  { safety, stop, scopes }: Pick<ToolExecutorOptions, 'safety' | 'stop'> & { scopes: SiteScopes },
   { tool: name, args: raw, caller, context: taintContext }: ToolRequest,
 ) => {
   const tool = requireTool(name)
-  const { args } = tool.parse(raw)
+  const { args } = tool.parse(scopes.complete(tool, raw, caller))
   requireScope(tool, caller)
+  const site = scopes.of(tool, args)
   const prepared =
     tool.kind === 'action'
-      ? await tool.prepare(
-          context,
+      ? await site.prepare(
+          tool,
           args,
           onBehalfOf(safety, { tool: name, args: raw, caller, context: taintContext }),
         )
@@ -247,6 +253,7 @@ const dryRun = async (
   }
   return {
     tool: tool.name,
+    site: scopes.nameOf(tool, args),
     label: prepared?.label ?? tool.title,
     plan: prepared?.plan,
     whyNot: prepared?.whyNot,

@@ -1,5 +1,6 @@
 import type { Bus } from '../base/event-bus.ts'
 import { keyOf } from '../base/keys.ts'
+import { refIn } from '../base/sites.ts'
 import type { Events } from '../events/types.ts'
 import type { Approvals } from '../safety/approvals.ts'
 
@@ -21,18 +22,18 @@ export const withdrawFulfilled = ({ approvals, bus }: Options): (() => void) => 
     }
   }
   const listeners = [
-    bus.on('guest.condition', ({ vmid, to }) => {
-      const key = keyOf('guest', vmid)
+    bus.on('guest.condition', ({ site, vmid, to }) => {
+      const key = keyOf('guest', refIn(site, vmid))
       if (to === 'running')
         withdraw(key, ['guest_start', 'guest_resume'], 'the guest is running already')
       if (to === 'stopped')
         withdraw(key, ['guest_shutdown', 'guest_stop'], 'the guest has stopped meanwhile')
     }),
-    bus.on('guest.vanished', ({ vmid }) =>
-      withdraw(keyOf('guest', vmid), ['guest_delete'], 'the guest is gone already'),
+    bus.on('guest.vanished', ({ site, vmid }) =>
+      withdraw(keyOf('guest', refIn(site, vmid)), ['guest_delete'], 'the guest is gone already'),
     ),
-    bus.on('node.back', ({ node }) =>
-      withdraw(keyOf('node', node), ['wake_node'], 'the node is online already'),
+    bus.on('node.back', ({ site, node }) =>
+      withdraw(keyOf('node', refIn(site, node)), ['wake_node'], 'the node is online already'),
     ),
   ]
   return () => {

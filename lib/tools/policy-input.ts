@@ -4,11 +4,13 @@
  */
 
 import { isRunToken } from '../base/requester.ts'
+import { refIn } from '../base/sites.ts'
 import type { ToolRules } from '../base/tools/types.ts'
 import type { Decision, PolicyCaller, PolicyContext, Question } from '../safety/policy.ts'
 import type { Safety } from '../safety/safety.ts'
 import type { Target, TierRule } from '../safety/tiers.ts'
 import type { Requester } from './action-store.ts'
+import { siteOfArgs } from './site-arguments.ts'
 
 export type PolicyInput = {
   tool: string
@@ -31,6 +33,12 @@ export type PolicyInput = {
  * would be a way around them.
  */
 export const limitedAs = ({ token, name }: Requester): string => token?.family ?? token?.id ?? name
+
+/** Limits count for all sites together, so their targets are refs. */
+export const targetsIn = (args: PolicyInput['args'], targets: readonly Target[]): Target[] => {
+  const site = siteOfArgs(args)
+  return targets.map((t) => ({ ...t, id: refIn(site, t.id), node: t.node && refIn(site, t.node) }))
+}
 
 /** The key under which taint is stored. */
 export const taintContextOf = ({
@@ -60,7 +68,7 @@ export const decide = (safety: Safety, input: PolicyInput): Decision => {
     tool: input.tool,
     rules: input.rules,
     tier: first.tier,
-    targets: input.targets,
+    targets: targetsIn(input.args, input.targets),
   })
   if (!limit) return first
   return safety.judge({ ...question, context: { ...question.context, limit } })
@@ -82,7 +90,7 @@ const questionOf = (safety: Safety, input: PolicyInput): Question => {
   const { tool, rules, args, targets, caller, stopped, quorate, approved, minimum } = input
   const taintedBy = safety.taint.taintedBy(taintContextOf(input))
   const context: PolicyContext = {
-    ...safety.policyContext(),
+    ...safety.policyContext(siteOfArgs(args)),
     tainted: taintedBy !== undefined,
     taintedBy,
     quorate,

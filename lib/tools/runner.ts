@@ -6,17 +6,20 @@
 import { sleep } from '../base/clock.ts'
 import { type AppError, errorText, messageOf, toAppError } from '../base/errors.ts'
 import { parseKey } from '../base/keys.ts'
+import { splitKey, textIn } from '../base/sites.ts'
 import type { Outcome, TaskRow, Upid, Write } from '../proxmox/types.ts'
 import type { Action, ActionStore } from './action-store.ts'
 import { runningResult } from './approval-flow.ts'
-import type { ActionTool, PreparedAction, ReadBack, ToolContext } from './define-tool.ts'
+import type { ActionTool, PreparedAction, ReadBack } from './define-tool.ts'
 import { describeEnding, describeFailedStart, type Ending } from './outcome.ts'
 import { toolNamed } from './registry.ts'
-import { createSandboxes } from './sandboxes.ts'
-import type { Result, ToolExecutorOptions } from './types.ts'
+import { siteOfArgs } from './site-arguments.ts'
+import type { SiteScopes } from './site-scopes.ts'
+import type { Result, ToolExecutorOptions, ToolSite } from './types.ts'
 
 type Options = ToolExecutorOptions & {
   actions: ActionStore
+  scopes: SiteScopes
   /** Called when the action has ended and its row is closed. */
   onEnd(action: number, state: Ending['state']): void
 }
@@ -30,38 +33,8 @@ const WRITE_RETRY_MS = 5000
 const MAX_CLOCK_DIFFERENCE_S = 60
 
 export const createRunner = (options: Options) => {
-  const { proxmox, cluster, stop, actions, clock, log, bus } = options
+  const { scopes, stop, actions, clock, log, bus } = options
   const closing = new AbortController()
-  const context: ToolContext = {
-    proxmox,
-    clock,
-    snapshot: () => cluster.snapshot(),
-    probes: cluster.probes,
-    history: cluster.history,
-    problems: () => options.incidents?.problems() ?? [],
-    incidents: options.incidents,
-    updateGuestStatus: (status) => cluster.reportStatus(status),
-    ownToken: options.ownToken,
-    hasRole: options.hasRole ?? ((role) => role !== 'destroy'),
-    wake: options.wake,
-    ssh: options.ssh,
-    containerHosts: options.containerHosts ?? [],
-    shell: options.safety.shell,
-    sandboxes: createSandboxes(options),
-    events: options.events,
-    memory: options.memory,
-    claude: options.claude,
-    environments: options.environments,
-    environmentFiles: options.environmentFiles,
-    projects: options.projects,
-    contextFiles: options.contextFiles,
-    mail: options.mail,
-    describeEvent: options.tell ?? (({ kind }) => kind),
-    expectDown: (node, command) => cluster.expectDown?.(node, command),
-    refresh: () => cluster.refresh?.() ?? Promise.resolve(),
-    protection: () => options.safety.protection(),
-    actions,
-  }
 
   /**
    * Starts the action, once. An error before there is a task is an outcome too, so it is returned.
@@ -77,8 +50,12 @@ export const createRunner = (options: Options) => {
   }
 
   /** Waits until the task ends, also after STOP: only its end tells what really happened. */
-  const followTask = async ({ upid, outcome }: Write, signal: AbortSignal): Promise<Outcome> => {
-    const onStop = () => void (upid && cancelTask(options, upid, closing.signal))
+  const followTask = async (
+    { proxmox }: ToolSite,
+    { upid, outcome }: Write,
+    signal: AbortSignal,
+  ): Promise<Outcome> => {
+    const onStop = () => void (upid && cancelTask({ proxmox, clock, log }, upid, closing.signal))
     if (signal.aborted) onStop()
     else signal.addEventListener('abort', onStop, { once: true })
     try {
@@ -108,7 +85,8 @@ export const createRunner = (options: Options) => {
     ending: Ending,
     data: ReadBack['data'],
   ): Result => {
-    const { state, text, error: appError } = ending
+    const { state, error: appError } = ending
+    const text = textIn(siteOfArgs(action.args), ending.text)
     const took = (clock.now() - action.startedAt) / 1000
     if (!closing.signal.aborted) {
       writeWithRetry(action.id, () => actions.end(action.id, state, text))
@@ -143,7 +121,7 @@ export const createRunner = (options: Options) => {
     write: Write,
     signal: AbortSignal,
   ) => {
-    const outcome = await followTask(write, signal)
+    const outcome = await followTask(scopes.of(tool, action.args), write, signal)
     if (closing.signal.aborted) return runningResult(tool, action, clock.now())
     const back = await prepared?.readBack(action.startedAt, outcome.result !== 'failed')
     return finishAction(
@@ -160,7 +138,7 @@ export const createRunner = (options: Options) => {
     prepared: PreparedAction,
   ): Promise<Result> => {
     const signal = stop.signal()
-    const endFastPolling = cluster.pollFast()
+    const endFastPolling = scopes.of(tool, action.args).cluster.pollFast()
     try {
       const { write, failed } = await start(action, prepared, signal)
       if (write) return await followToEnd(tool, action, prepared, write, signal)
@@ -195,15 +173,17 @@ export const createRunner = (options: Options) => {
     const tool = toolNamed(action.tool)
     if (tool?.kind !== 'action')
       return actions.end(action.id, 'unknown', 'This version has no such tool.')
-    const endFastPolling = cluster.pollFast()
+    let endFastPolling: (() => void) | undefined
     try {
-      const prepared = await tool.prepare(context, action.args).catch(() => undefined)
+      const site = scopes.of(tool, action.args)
+      endFastPolling = site.cluster.pollFast()
+      const prepared = await site.prepare(tool, action.args).catch(() => undefined)
       const write = await findRunningWrite(tool, action, prepared)
       await followToEnd(tool, action, prepared, write, stop.signal())
     } catch (thrown) {
       finishAction(action, tool, internalError(tool, action, toAppError(thrown)), undefined)
     } finally {
-      endFastPolling()
+      endFastPolling?.()
     }
   }
 
@@ -217,17 +197,17 @@ export const createRunner = (options: Options) => {
       const signals = { stopped: stop.signal(), closing: closing.signal }
       return { outcome: prepared.resume(action.startedAt, signals) }
     }
-    const upid = action.upid ?? (await findLostTask(options, tool, action))
+    const site = scopes.of(tool, action.args)
+    const upid = action.upid ?? (await findLostTask(site, tool, action))
     if (!upid) return { outcome: Promise.resolve(NO_RESPONSE) }
     writeWithRetry(action.id, () => actions.setUpid(action.id, upid))
     return {
       upid,
-      outcome: proxmox.tasks.follow(upid, { role: 'operate', signal: closing.signal }),
+      outcome: site.proxmox.tasks.follow(upid, { role: 'operate', signal: closing.signal }),
     }
   }
 
   return {
-    context,
     /** Aborted when the server shuts down. */
     closing: closing.signal,
     runAction,
@@ -250,7 +230,7 @@ const internalError = (tool: ActionTool, action: Action, appError: AppError): En
 
 /** Asks Proxmox to cancel a task. Logs failures and never throws. */
 const cancelTask = async (
-  { proxmox, clock, log }: Pick<Options, 'proxmox' | 'clock' | 'log'>,
+  { proxmox, clock, log }: Pick<Options, 'clock' | 'log'> & Pick<ToolSite, 'proxmox'>,
   upid: Upid,
   closing: AbortSignal,
 ): Promise<void> => {
@@ -269,13 +249,13 @@ const cancelTask = async (
  * token.
  */
 const findLostTask = async (
-  { proxmox, ownToken }: Pick<Options, 'proxmox' | 'ownToken'>,
+  { proxmox, ownToken }: ToolSite,
   tool: ActionTool,
   action: Action,
 ): Promise<Upid | undefined> => {
   const own = ownToken()
   // `guest/303`, or with a node: `service/pve/pveproxy`.
-  const place = parseKey(action.target).ref.split('/')
+  const place = parseKey(splitKey(action.target).key).ref.split('/')
   const object = place.at(-1)
   const node = place.length > 1 ? place[0] : undefined
   const isIt = (t: TaskRow) =>

@@ -5,6 +5,7 @@ import type { Clock } from '../base/clock.ts'
 import type { AppError, OutcomeCode } from '../base/errors.ts'
 import type { Bus } from '../base/event-bus.ts'
 import type { Log } from '../base/log.ts'
+import type { SiteId } from '../base/sites.ts'
 import type { Cluster } from '../cluster/cluster.ts'
 import type { Db } from '../db/db.ts'
 import type { Events } from '../events/types.ts'
@@ -17,7 +18,7 @@ import type { Safety } from '../safety/safety.ts'
 import type { Waker } from '../wake-on-lan/wake.ts'
 import type { Action, Requester } from './action-store.ts'
 import type { Approver } from './approvers.ts'
-import type { Plan, ToolContext } from './define-tool.ts'
+import type { Plan, Tool, ToolContext } from './define-tool.ts'
 
 /** Who reads the text of the cluster. A machine can become tainted by it. */
 export type Reader = Pick<ToolRequest, 'caller' | 'context'>
@@ -47,6 +48,8 @@ export type Result = {
   id?: number | undefined
   text: string
   data?: Record<string, unknown> | undefined
+  /** The id of its site, or `default`. Absent with one site that has no id, and for tools of Jarvis itself. */
+  site?: string | undefined
   /** Seconds. */
   took: number
   /** The source of text written by others in this result, if the tool knows it. */
@@ -60,6 +63,7 @@ export type Result = {
 /** What a call would do. */
 export type DryRun = {
   tool: string
+  site?: Result['site']
   label: string
   plan?: Plan | undefined
   verdict: Decision
@@ -71,6 +75,8 @@ export type DryRun = {
 export type ToolExecutor = {
   /** Runs a tool. Rejects only on an internal error; all other failures are results. */
   call(request: ToolRequest): Promise<Result>
+  /** The JSON schema of its arguments, with `cluster` where there are several sites. */
+  schemaOf(tool: Tool): object
   /** Checks and plans a call without running it. Throws what reading the target throws. */
   dryRun(request: ToolRequest): Promise<DryRun>
   /**
@@ -103,10 +109,26 @@ export type ToolExecutor = {
 
 export type ConfirmingPerson = { caller: Approver; session: string; waitMs?: number | undefined }
 
-export type ToolExecutorOptions = {
+/** How tools reach one site. */
+export type ToolSite = {
+  id?: SiteId
   proxmox: ToolContext['proxmox'] & Pick<Proxmox, 'cluster'>
   cluster: Pick<Cluster, 'reportStatus' | 'pollFast' | 'snapshot' | 'probes' | 'history'> &
     Partial<Pick<Cluster, 'refresh' | 'expectDown'>>
+  ownToken(): string | undefined
+  hasRole?: ToolContext['hasRole'] | undefined
+  /** Undefined without an SSH key. */
+  ssh?: ToolContext['ssh']
+  containerHosts?: readonly string[] | undefined
+  /** Wake-on-LAN. Without it, no node can be woken. */
+  wake?: Waker | undefined
+}
+
+export type ToolExecutorOptions = {
+  /** The site without an id, which the tools of Jarvis itself get. */
+  home: ToolSite
+  /** The configured sites. Default: `home` alone. */
+  sites?: readonly ToolSite[] | undefined
   stop: Pick<KillSwitch, 'state' | 'signal'>
   safety: Safety
   db: Db
@@ -115,12 +137,7 @@ export type ToolExecutorOptions = {
   auditLog: Pick<AuditLog, 'write'>
   bus: Pick<Bus<Events>, 'emit'>
   rights?: Rights | undefined
-  ownToken(): string | undefined
-  hasRole?: ToolContext['hasRole'] | undefined
-  /** Undefined without an SSH key. */
-  ssh?: ToolContext['ssh']
-  containerHosts?: readonly string[] | undefined
-  incidents?: (NonNullable<ToolContext['incidents']> & Pick<Incidents, 'problems'>) | undefined
+  incidents?: (NonNullable<ToolContext['incidents']> & Pick<Incidents, 'problemsIn'>) | undefined
   events?: ToolContext['events']
   tell?: ToolContext['describeEvent'] | undefined
   memory?: ToolContext['memory']
@@ -130,8 +147,6 @@ export type ToolExecutorOptions = {
   mail?: ToolContext['mail']
   environments?: ToolContext['environments']
   environmentFiles?: ToolContext['environmentFiles']
-  /** Wake-on-LAN. Without it, no node can be woken. */
-  wake?: Waker | undefined
 }
 
 /** After this time, HTTP answers with 202. */

@@ -7,6 +7,7 @@ import { type Clock, hours, isWithin, minutes } from '../base/clock.ts'
 import { messageOf } from '../base/errors.ts'
 import type { Bus } from '../base/event-bus.ts'
 import type { Log } from '../base/log.ts'
+import { refIn, rowsOfSite, type SiteId } from '../base/sites.ts'
 import type { KnownNode } from '../cluster/poll/readings.ts'
 import type { NodeState } from '../cluster/state/types.ts'
 import type { Db } from '../db/db.ts'
@@ -33,6 +34,7 @@ export type Macs = {
 
 export type MacsOptions = {
   db: Db
+  site?: SiteId
   clock: Pick<Clock, 'now'>
   log: Log
   bus: Pick<Bus<Events>, 'on'>
@@ -52,14 +54,15 @@ const REFRESH_MS = hours(6)
 const RETRY_MS = minutes(2)
 
 export const createMacs = (options: MacsOptions): Macs => {
-  const { db, clock, log, source, neighbours } = options
+  const { db, clock, log, source, neighbours, site } = options
   const configured = new Map(
     options.nodes.flatMap(({ name, mac }) => (mac ? [[name.toLowerCase(), mac] as const] : [])),
   )
   const learned = new Map<string, WakeOptions>(
-    db
-      .all<Row>('select node, mac, broadcast from node_macs')
-      .map((r) => [r.node, { mac: r.mac, broadcast: r.broadcast ?? undefined }]),
+    rowsOfSite(site, db.all<Row>('select node, mac, broadcast from node_macs')).map((r) => [
+      r.node,
+      { mac: r.mac, broadcast: r.broadcast ?? undefined },
+    ]),
   )
   const attempts = new Map<string, { at: number; validMs: number }>()
 
@@ -70,7 +73,7 @@ export const createMacs = (options: MacsOptions): Macs => {
       `insert into node_macs (node, mac, broadcast, learned_at) values (?, ?, ?, ?)
        on conflict (node) do update set mac = excluded.mac, broadcast = excluded.broadcast,
          learned_at = excluded.learned_at`,
-      [node, found.mac, found.broadcast ?? null, clock.now()],
+      [refIn(site, node), found.mac, found.broadcast ?? null, clock.now()],
     )
     learned.set(node, found)
   }

@@ -4,23 +4,23 @@ import { seconds } from '../base/clock.ts'
 import { taskState } from '../cluster/state/tasks.ts'
 import { createSignReader } from '../incidents/end-sign.ts'
 import { createGuestEnds } from '../incidents/guest-ends.ts'
-import { createIncidents } from '../incidents/incidents.ts'
+import { createIncidents, type WatchedSite } from '../incidents/incidents.ts'
 import { createNodeBoots, watchForReboots } from '../incidents/node-boots.ts'
 import { auditFailures, memoryFailures } from '../incidents/own-health.ts'
 import { createTaskReports } from '../incidents/task-reports.ts'
 import type { TaskFilter } from '../proxmox/tasks.ts'
+import type { Site } from '../sites/types.ts'
 import type { Needs } from './services.ts'
 
 type Watched = Needs<'config' | 'db' | 'clock' | 'log' | 'bus' | 'schedule' | 'failure'> &
-  Needs<'auditLog' | 'proxmox' | 'cluster' | 'inventory'>
+  Needs<'auditLog' | 'sites'>
 
 /** A node is busy when its guests start and stop, and goes on with a read that Jarvis has given up. */
 const PATIENT = { timeout: seconds(30) }
 
-/** Looks for problems after every poll, and as soon as a read has explained one. */
-export const watchForIncidents = (connected: Watched, onStop: OnStop) => {
-  const { db, clock, log, bus, schedule, cluster, inventory, proxmox, failure } = connected
-  const shared = { db, clock, log, bus, snapshot: () => cluster.snapshot() }
+const watchSite = ({ db, clock, log }: Watched, site: Site, onStop: OnStop): WatchedSite => {
+  const { id, bus, cluster, inventory, proxmox } = site
+  const shared = { db, clock, log, bus, site: id, snapshot: () => cluster.snapshot() }
   const offsetOf = (node: string): number => cluster.node(node)?.clockOffset ?? 0
   const onNodeClock = (node: string, ms: number): number => Math.floor((ms + offsetOf(node)) / 1000)
   const tasksOn = async (node: string, filter: TaskFilter) =>
@@ -56,13 +56,16 @@ export const watchForIncidents = (connected: Watched, onStop: OnStop) => {
     onRead: cluster.lookAgain,
   })
   onStop(() => reports.close())
+  const { probes, probeAgain } = cluster
+  return { id, snapshot: shared.snapshot, probes, probeAgain, ends, boots, reportOf: reports.of }
+}
+
+/** Looks for problems after every poll, and as soon as a read has explained one. */
+export const watchForIncidents = (connected: Watched, onStop: OnStop) => {
+  const { db, clock, log, bus, schedule, sites, failure } = connected
   const incidents = createIncidents({
-    ...shared,
-    probes: cluster.probes,
-    probeAgain: cluster.probeAgain,
-    ends,
-    boots,
-    reportOf: reports.of,
+    ...{ db, clock, log, bus },
+    sites: sites.all.map((site) => watchSite(connected, site, onStop)),
     timeZone: connected.config.timeZone,
     own: () => {
       const text = failure()

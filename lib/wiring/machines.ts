@@ -2,16 +2,14 @@ import { networkInterfaces } from 'node:os'
 import type { OnStop } from '../base/cleanup.ts'
 import type { Clock } from '../base/clock.ts'
 import type { Log } from '../base/log.ts'
-import { openKnownSecrets } from '../base/mask/mask.ts'
 import type { Upstream } from '../claude/relay.ts'
 import type { ClaudeTarget } from '../claude/types.ts'
-import { type ClusterConfig, tokenFor } from '../config/cluster.ts'
+import type { SiteConfig } from '../config/cluster.ts'
 import type { Config } from '../config/config.ts'
 import type { SshConfig } from '../config/ssh.ts'
 import type { Db } from '../db/db.ts'
 import { environmentHosts, userOf } from '../environments/build/hosts.ts'
 import { createEnvironmentStore } from '../environments/build/store.ts'
-import { createProxmox } from '../proxmox/client.ts'
 import type { ProtectionSettings } from '../safety/dependencies.ts'
 import type { SafetySettings } from '../safety/settings.ts'
 import { createIdentity } from '../ssh/identity.ts'
@@ -21,8 +19,10 @@ import { readNeighbours } from '../wake-on-lan/neighbours.ts'
 
 /** What Jarvis connects to: told by the configuration, by the simulated cluster, or by a test. */
 export type Machines = {
-  /** Undefined before the set-up. */
-  cluster: ClusterConfig | undefined
+  /** The site without an id; undefined if there is none. */
+  cluster: SiteConfig | undefined
+  /** The sites that have an id. */
+  namedSites?: readonly SiteConfig[]
   ssh: SshConfig
   /** Host keys that are accepted without a question. */
   hostKeys?: readonly { name: string; fingerprint: string }[]
@@ -48,6 +48,7 @@ export type Machines = {
 /** The machines that the configuration names. */
 export const configuredMachines = (config: Config, clock: Clock): Machines => ({
   cluster: config.cluster,
+  namedSites: config.clusters.filter(({ id }) => id !== undefined),
   ssh: config.ssh,
   containerHosts: config.containers.hosts,
   marks: { self: config.safety.runsIn, roles: config.safety.roles },
@@ -56,32 +57,12 @@ export const configuredMachines = (config: Config, clock: Clock): Machines => ({
   neighbours: readNeighbours,
 })
 
-/** An address that never answers: before the set-up there is no token, so nothing is sent to it. */
-const noCluster: ClusterConfig = {
-  nodes: [{ name: 'none', address: '127.0.0.1:9', aliases: [] }],
-  tokens: [],
-}
-
-/** Clients for Proxmox and SSH. They connect when they are first used. */
-export const openClients = (
+/** One SSH client for the hosts of all sites. It connects when it is first used. */
+export const openSsh = (
   { db, clock, log }: { db: Db; clock: Clock; log: Log },
   machines: Machines,
   onStop: OnStop,
 ) => {
-  const place = machines.cluster ?? noCluster
-  const known = openKnownSecrets()
-  known.add(place.tokens.map(({ secret }) => secret))
-  onStop(known.close)
-  const proxmox = createProxmox({
-    nodes: place.nodes,
-    ...(place.ca ? { ca: place.ca } : {}),
-    token: (role) => tokenFor(place, role),
-    // A busy node misses the usual 5 s just when it needs a repair, and no other can answer for the only one.
-    ...(place.nodes.length === 1 && { timeouts: { read: 20_000 } }),
-    clock,
-    log,
-  })
-  onStop(() => proxmox.close())
   const { identity } = machines.ssh
   const environments = createEnvironmentStore(db)
   const hosts = () => [
@@ -93,5 +74,5 @@ export const openClients = (
   for (const { name, fingerprint } of machines.hostKeys ?? [])
     ssh.accept(name, { fingerprint, algorithm: 'ssh-ed25519' }, 'the lab')
   const hasSshKey = Boolean(identity.keyFile || identity.agent)
-  return { place, proxmox, ssh, hasSshKey }
+  return { ssh, hasSshKey }
 }

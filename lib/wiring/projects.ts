@@ -3,6 +3,7 @@ import { sleep } from '../base/clock.ts'
 import { AppError, messageOf } from '../base/errors.ts'
 import { createEnvironmentStore } from '../environments/build/store.ts'
 import { createProjects } from '../projects/projects.ts'
+import { sshOfSite } from '../sites/site-ssh.ts'
 import type { Needs } from './services.ts'
 
 const scheduler = {
@@ -20,16 +21,21 @@ const DEMO_SCAN_MS = 3000
 
 /** The registry of projects. */
 export const openProjects = (
-  connected: Needs<'config' | 'db' | 'clock' | 'ssh' | 'hasSshKey' | 'cluster' | 'jobs'>,
+  connected: Needs<'config' | 'db' | 'clock' | 'ssh' | 'hasSshKey' | 'sites' | 'jobs'>,
 ) => {
-  const { config, cluster, ssh, hasSshKey, db, clock, jobs } = connected
+  const { config, ssh, hasSshKey, db, clock, jobs } = connected
+  const { cluster } = connected.sites.home
   const inventory = async (signal: AbortSignal) => {
     await cluster.refresh()
-    await waitForBackups(connected, signal)
+    await waitForBackups({ cluster, clock }, signal)
     const snapshot = cluster.snapshot()
     if (snapshot.nodes.length === 0)
       throw new AppError('unreachable', 'The cluster has not answered yet.', { next: 'Try again.' })
-    return { snapshot, sshHosts: ssh.hosts(), environments: createEnvironmentStore(db).list() }
+    return {
+      snapshot,
+      sshHosts: sshOfSite(ssh, undefined).hosts(),
+      environments: createEnvironmentStore(db).list(),
+    }
   }
   return createProjects({ db, clock, ssh, hasSshKey, jobs, settings: config.projects, inventory })
 }

@@ -8,12 +8,12 @@ import { createRunbooks } from '../runbooks/runbooks.ts'
 import { warnOfNames } from './names.ts'
 import type { Needs } from './services.ts'
 
-type ForRunbooks = Needs<'config' | 'clock' | 'log' | 'bus' | 'proxmox' | 'cluster' | 'macOf'> &
+type ForRunbooks = Needs<'config' | 'clock' | 'log' | 'bus' | 'sites' | 'macOf'> &
   Needs<'incidents' | 'stop' | 'safety' | 'llm' | 'jobs' | 'tools'>
 
 /** Runbooks, built in and from the data folder, and investigations; bound by level and STOP. */
 export const openRepairs = (services: ForRunbooks, onStop: OnStop) => {
-  const { config, cluster, safety, stop, clock, log, bus, incidents, llm, jobs, tools } = services
+  const { config, sites, safety, stop, clock, log, bus, incidents, llm, jobs, tools } = services
   const { off, investigationsPerDay } = config.repairs
   const isStopped = () => stop.state().pressed
   const bound = { clock, bus, incidents, jobs, tools, level: safety.level, isStopped }
@@ -21,9 +21,9 @@ export const openRepairs = (services: ForRunbooks, onStop: OnStop) => {
     ...bound,
     log,
     approvals: safety.approvals,
-    snapshot: () => cluster.snapshot(),
-    refresh: () => cluster.refresh(),
-    canOperate: () => services.proxmox.tokenId('operate') !== undefined,
+    snapshot: (id) => (sites.find(id) ?? sites.home).cluster.snapshot(),
+    refresh: async (id) => sites.find(id)?.cluster.refresh(),
+    canOperate: (id) => sites.find(id)?.proxmox.tokenId('operate') !== undefined,
     macOf: services.macOf,
     // Nothing is installed on a node without the consent of its owner.
     off: config.repairs.crashEvidence ? off : [...off, addCrashEvidence.name],

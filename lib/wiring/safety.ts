@@ -3,13 +3,14 @@ import type { AuditLog } from '../audit/audit-log.ts'
 import { canonical, type Json } from '../audit/canonical.ts'
 import type { OnStop } from '../base/cleanup.ts'
 import { lazy } from '../base/lazy.ts'
+import { keyIn } from '../base/sites.ts'
 import { freshState } from '../cluster/fresh-state.ts'
 import { createKillSwitch, type StopChange } from '../safety/kill-switch.ts'
 import { createSafety } from '../safety/safety.ts'
 import type { Needs } from './services.ts'
 
 type ForSafety = Needs<'config' | 'db' | 'clock' | 'log' | 'bus' | 'schedule' | 'auditLog'> &
-  Needs<'machines' | 'cluster' | 'inventory' | 'self'>
+  Needs<'machines' | 'sites'>
 
 /** STOP and the policy. Pressing STOP ends all approvals that wait. */
 export const openSafety = (connected: ForSafety, onStop: OnStop) => {
@@ -33,22 +34,20 @@ const startKillSwitch = (connected: ForSafety, onStop: OnStop) => {
   return stop
 }
 
-const createSafetyFor = ({
-  config,
-  db,
-  clock,
-  bus,
-  cluster,
-  inventory,
-  self,
-  machines,
-}: ForSafety) =>
+const createSafetyFor = ({ config, db, clock, bus, sites, machines }: ForSafety) =>
   createSafety({
     db,
     clock,
     canonical: (value) => canonical(value as Json),
-    clusterObjects: () => freshState(cluster.snapshot(), inventory.of),
-    protectionSettings: () => ({ ...machines.marks, found: self.found()?.key }),
+    sites: sites.all.map(({ id }) => id),
+    clusterObjects(id) {
+      const site = sites.find(id)
+      return site && freshState(site.cluster.snapshot(), site.inventory.of)
+    },
+    protectionSettings(id) {
+      const found = sites.find(id)?.self.found()
+      return { ...machines.marks, found: found && keyIn(id, found.key) }
+    },
     hour: hourIn(config.timeZone),
     defaults: { level: 3, ...machines.safetyDefaults },
     onTrip: (text) => bus.emit('safety.tripped', { text }),

@@ -11,11 +11,7 @@ import type { Chat } from '../chat/chat.ts'
 import type { Sessions } from '../chat/sessions.ts'
 import type { Claude } from '../claude/claude.ts'
 import type { Cluster } from '../cluster/cluster.ts'
-import type { GuestAddresses } from '../cluster/guest-addresses.ts'
-import type { Inventory } from '../cluster/guest-inventory.ts'
-import type { GuestUpdates } from '../cluster/guest-updates.ts'
 import type { Self } from '../cluster/own-location.ts'
-import type { ClusterConfig } from '../config/cluster.ts'
 import type { Config } from '../config/config.ts'
 import type { Db } from '../db/db.ts'
 import type { WriteBuffer } from '../db/write-buffer.ts'
@@ -36,10 +32,10 @@ import type { KillSwitch } from '../safety/kill-switch.ts'
 import type { Safety } from '../safety/safety.ts'
 import type { Schedule } from '../schedule/schedule.ts'
 import type { Secrets } from '../secrets/secrets.ts'
+import type { Sites } from '../sites/types.ts'
 import type { Ssh } from '../ssh/ssh.ts'
 import type { Terminals } from '../terminals/terminals.ts'
 import type { ToolExecutor } from '../tools/types.ts'
-import type { Macs } from '../wake-on-lan/mac-addresses.ts'
 import type { Machines } from './machines.ts'
 
 export type Needs<Name extends keyof Services> = Pick<Services, Name>
@@ -64,19 +60,16 @@ export type Services = {
   environmentFiles: EnvironmentFiles
 
   machines: Machines
-  /** Nodes and tokens of the cluster. */
-  place: ClusterConfig
+  sites: Sites
+  /** Reads of pages take refs; every other call goes to the site without an id. */
   proxmox: Proxmox
+  /** Hosts of all sites, by their refs. */
   ssh: Ssh
   hasSshKey: boolean
+  /** All sites as one, with refs as names. */
   cluster: Cluster
-  macs: Macs
   /** The MAC address that wakes a node. */
   macOf(node: string): string | undefined
-  inventory: Inventory
-  guestAddresses: GuestAddresses
-  /** Undefined without an SSH key. */
-  guestUpdates: GuestUpdates | undefined
   /** Where Jarvis itself runs. */
   self: Self
   incidents: Incidents

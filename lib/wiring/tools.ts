@@ -1,16 +1,18 @@
 import type { OnStop } from '../base/cleanup.ts'
 import { tokenFor } from '../config/cluster.ts'
+import { sshOfSite } from '../sites/site-ssh.ts'
+import type { Site } from '../sites/types.ts'
 import { connectQuestions } from '../tools/claude/question-approvals.ts'
 import { createToolExecutor } from '../tools/execute.ts'
 import { withdrawFulfilled } from '../tools/fulfilled-approvals.ts'
-import type { ToolExecutor, ToolExecutorOptions } from '../tools/types.ts'
+import type { ToolExecutor, ToolExecutorOptions, ToolSite } from '../tools/types.ts'
 import { createWaker } from '../wake-on-lan/wake.ts'
 import type { Needs } from './services.ts'
 
-type ForAccess = Needs<'config' | 'machines' | 'place' | 'proxmox' | 'macs' | 'ssh' | 'hasSshKey'>
+type ForAccess = Needs<'config' | 'machines' | 'ssh' | 'hasSshKey'>
 type ForTools = ForAccess &
   Needs<'db' | 'clock' | 'log' | 'bus' | 'schedule' | 'auditLog' | 'events' | 'rights'> &
-  Needs<'cluster' | 'incidents' | 'stop' | 'safety' | 'memory' | 'alerts' | 'claude'> &
+  Needs<'sites' | 'incidents' | 'stop' | 'safety' | 'memory' | 'alerts' | 'claude'> &
   Needs<'projects' | 'contextFiles' | 'environments' | 'environmentFiles'>
 
 /** The executor, and the approvals that other services request or end. */
@@ -19,13 +21,14 @@ export const openTools = (
   tell: ToolExecutorOptions['tell'],
   onStop: OnStop,
 ): ToolExecutor => {
-  const { db, clock, log, bus, schedule, auditLog, events, rights, proxmox } = needs
-  const { cluster, incidents, stop, safety, memory, alerts, claude } = needs
+  const { db, clock, log, bus, schedule, auditLog, events, rights } = needs
+  const { sites, incidents, stop, safety, memory, alerts, claude } = needs
   const { projects, contextFiles, environments, environmentFiles } = needs
   const tools = createToolExecutor({
-    ...{ db, clock, log, bus, auditLog, events, rights, proxmox, cluster, incidents, stop, safety },
+    ...{ db, clock, log, bus, auditLog, events, rights, incidents, stop, safety },
     ...{ memory, claude, projects, contextFiles, environments, environmentFiles, tell },
-    ...machineAccess(needs),
+    home: accessTo(sites.home, needs),
+    sites: sites.all.map((site) => accessTo(site, needs)),
     mail: alerts.mail,
   })
   const { approvals } = safety
@@ -35,14 +38,14 @@ export const openTools = (
   return tools
 }
 
-/** How tools reach the machines: by SSH, with the tokens of each role, by wake-on-LAN. */
-export const machineAccess = (needs: ForAccess) => {
-  const { config, machines, place, proxmox, macs, ssh, hasSshKey } = needs
+/** How tools reach a site: by SSH, with the tokens of each role, by wake-on-LAN. */
+const accessTo = (site: Site, { config, machines, ssh, hasSshKey }: ForAccess): ToolSite => {
+  const { id, place, proxmox, cluster, macs, containerHosts } = site
   return {
-    ssh: hasSshKey ? ssh : undefined,
+    ...{ id, proxmox, cluster, containerHosts },
+    ssh: hasSshKey ? sshOfSite(ssh, id) : undefined,
     ownToken: () => tokenFor(place, 'operate')?.id,
-    hasRole: (role: Parameters<typeof tokenFor>[1]) => tokenFor(place, role) !== undefined,
-    containerHosts: machines.containerHosts,
+    hasRole: (role) => tokenFor(place, role) !== undefined,
     wake: createWaker({
       macs,
       askNode: (node) => proxmox.nodes.wake(node),

@@ -1,7 +1,9 @@
 /** What mails need to know: where they come from, and the incident that a message is about. */
+
 import type { Message } from '../../lib/alerts/types.ts'
 import { days } from '../../lib/base/clock.ts'
 import { dayName } from '../../lib/base/format.ts'
+import { hasSeveralSites } from '../../lib/base/site-rows.ts'
 import { incidentMail, RECENT_DAYS } from '../../views/alerts/incident-mail.ts'
 import { type MailPlace, messageMail } from '../../views/alerts/mail.ts'
 import { shown } from '../../views/components/safe-text.ts'
@@ -15,7 +17,9 @@ export const mailPlace = (
   { cluster, clock, config }: Omit<MailContext, 'incidents'>,
   base: string | undefined,
 ): MailPlace => ({
-  cluster: shown(cluster.snapshot().cluster.name, 'Cluster'),
+  cluster: hasSeveralSites(cluster.snapshot())
+    ? 'All sites'
+    : shown(cluster.snapshot().cluster.name, 'Cluster'),
   date: dayName(clock.now(), config.timeZone),
   base,
 })

@@ -1,7 +1,9 @@
 /** Metrics of the server and the cluster in the text format of Prometheus. */
+
 import type { MiddlewareHandler } from 'hono'
 import { matchedRoutes } from 'hono/route'
 import { isFresh } from '../../lib/base/clock.ts'
+import { eachSite } from '../../lib/base/site-rows.ts'
 import { paths } from '../../lib/base/urls.ts'
 import type { ClusterSnapshot, NodeState } from '../../lib/cluster/state/types.ts'
 import type { AppContext, Env } from '../context.ts'
@@ -49,11 +51,12 @@ const createMetrics = (app: AppContext): Metrics => {
   const requests = tally()
   const events = tally()
   const polls = tally()
-  app.bus.onAny(({ kind }) => {
+  app.bus.onAny(({ kind, payload }) => {
     events.add({ kind })
     if (kind !== 'cluster.polled') return
-    const { failure } = app.cluster.snapshot().parts.resources
-    polls.add({ result: failure ? 'failed' : 'good' })
+    const { site } = payload
+    const failure = app.sites.find(site)?.cluster.snapshot().parts.resources.failure
+    polls.add({ result: failure ? 'failed' : 'good', ...(site && { site }) })
   })
   return {
     async count(c, next) {
@@ -69,7 +72,7 @@ const createMetrics = (app: AppContext): Metrics => {
         metric('jarvis_events_total', 'counter', 'Events published since the start.', events.all()),
         metric('jarvis_polls_total', 'counter', 'Polls of the cluster.', polls.all()),
         ...streams(app),
-        ...clusterMetrics(snapshot, app.clock.now()),
+        ...siteMetrics(snapshot, app.clock.now()),
         problemMetric(app),
       ]
       return sendFile(c, all.map(written).join(''), 'text/plain; version=0.0.4')
@@ -122,6 +125,23 @@ const streams = ({ live }: AppContext): Metric[] => {
       dropped,
     ),
   ]
+}
+
+/** Series of the site without an id have no label `site`, so they stay the same when another is added. */
+const siteMetrics = (snapshot: ClusterSnapshot, now: number): Metric[] => {
+  const [first = [], ...others] = eachSite(snapshot).map((one) => {
+    const site = one.sites?.[0]?.id
+    return clusterMetrics(one, now).map((gauge) => ({
+      ...gauge,
+      samples: gauge.samples.map(
+        ([labels, value]): Sample => [{ ...labels, ...(site && { site }) }, value],
+      ),
+    }))
+  })
+  return first.map((gauge, i) => ({
+    ...gauge,
+    samples: [gauge, ...others.map((gauges) => gauges[i]!)].flatMap(({ samples }) => samples),
+  }))
 }
 
 const clusterMetrics = (snapshot: ClusterSnapshot, now: number): Metric[] => {

@@ -82,8 +82,10 @@ const as: Schema = {
   description: 'The format; overrides the headers.',
 }
 
-const queryOf = ({ query, types }: Route) => {
+const queryOf = ({ query, types, bySite }: Route) => {
   const properties = { ...(query && schemaOf(query()).properties) }
+  if (bySite)
+    properties.site = { type: 'string', description: 'Only this site: its id, or default.' }
   if (types?.includes('text/html') && types.includes('text/plain')) properties.as ??= as
   return Object.entries(properties).map(([name, { description, ...schema }]) => ({
     name,

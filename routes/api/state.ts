@@ -17,6 +17,7 @@ export const showState = route(
   {
     method: 'get',
     path: paths.state(),
+    bySite: true,
     scope: 'view',
     // Apart from the messages of tasks, it holds only names, states and figures.
     taints: (_, { cluster }) => taintOfPanel('tasks', cluster.snapshot()),
@@ -40,6 +41,7 @@ export const showEvents = route(
   {
     method: 'get',
     path: paths.events(),
+    bySite: true,
     scope: 'view',
     summary: 'Events, newest first; `next` is the `before` of the following page.',
     query: eventFilters,

@@ -2,9 +2,11 @@
  * Actions over HTTP: buttons on guests, tools for scripts, and the result of an action.
  * lib/tools/execute.ts runs them; this file turns their results into responses.
  */
+
 import * as z from 'zod'
 import { seconds } from '../../lib/base/clock.ts'
 import { AppError } from '../../lib/base/errors.ts'
+import { guestRef, parseRef } from '../../lib/base/sites.ts'
 import { type GuestAction, guestActions, paths } from '../../lib/base/urls.ts'
 import type { Action } from '../../lib/tools/action-store.ts'
 import type { Tool } from '../../lib/tools/define-tool.ts'
@@ -88,14 +90,13 @@ const actOnGuest = (action: GuestAction) =>
       outcomes: actionOutcomes,
     },
     async ({ c, caller, params, body: { next, ...fields } }, app) => {
-      const vmid = vmidOf(params.vmid)
       const result = await app.tools.call({
         tool: `guest_${action}`,
-        args: { vmid, ...fields },
+        args: { ...guestArgs(params.vmid), ...fields },
         caller,
         waitMs: patienceFor(c),
       })
-      return answerAction(c, result, () => rowOf(app, vmid), next)
+      return answerAction(c, result, () => rowOf(app, params.vmid), next)
     },
   )
 
@@ -184,8 +185,9 @@ export const plan = route(
     sendJson(c, planJson(await app.tools.dryRun({ ...body, caller }))),
 )
 
-export const planJson = ({ tool, label, plan, verdict: v, whyNot }: DryRun) => ({
+export const planJson = ({ tool, site, label, plan, verdict: v, whyNot }: DryRun) => ({
   tool,
+  ...(site && { site }),
   label,
   plan: plan
     ? { before: plan.before, calls: plan.calls, expected: plan.expected, undo: plan.undo }
@@ -209,16 +211,16 @@ export const listTools = route(
     summary: 'The tools, with the schema of their arguments.',
     response: schemas.tools,
   },
-  ({ c, caller }) => sendJson(c, { tools: toolsFor(caller).map(toolJson) }),
+  ({ c, caller }, app) => sendJson(c, { tools: toolsFor(caller).map((t) => toolJson(t, app)) }),
 )
 
-const toolJson = (tool: Tool) => ({
+const toolJson = (tool: Tool, { tools }: AppContext) => ({
   name: tool.name,
   title: tool.title,
   description: tool.description,
   right: scopeFor(tool),
   acts: tool.kind === 'action',
-  input: { ...tool.schema },
+  input: { ...tools.schemaOf(tool) },
 })
 
 export const show = route(
@@ -259,14 +261,21 @@ export type StartedJson = JsonOf<typeof schemas.actionStarted>
 export const resultJson = (result: Result): JsonOf<typeof schemas.actionDone> | StartedJson => {
   const { state, id, text, data, took, approval } = result
   if (approval || (state !== 'done' && state !== 'warnings')) return startedJson(result)
-  return { success: true, state, result: { id, text, data: data ?? null, tookS: took } }
+  return {
+    success: true,
+    ...siteOf(result),
+    state,
+    result: { id, text, data: data ?? null, tookS: took },
+  }
 }
+
+const siteOf = ({ site }: Result): { site?: string } => (site === undefined ? {} : { site })
 
 const startedJson = (result: Result): StartedJson => {
   const { state, id, text, approval } = result
-  if (approval) return { success: false, text, approval: approvalJson(approval) }
+  if (approval) return { success: false, ...siteOf(result), text, approval: approvalJson(approval) }
   if (state !== 'running' || id === undefined) throw asFailure(result)
-  return { success: false, running: { id, url: paths.action(id) } }
+  return { success: false, ...siteOf(result), running: { id, url: paths.action(id) } }
 }
 
 const approvalJson = ({ id, expires }: NonNullable<Result['approval']>) => ({
@@ -284,9 +293,13 @@ export const statusFor = ({ state }: Result) =>
   state === 'running' || state === 'needs-approval' ? 202 : 200
 
 /** Includes the id of the action, so that scripts can look it up. */
-export const asFailure = ({ error, id, text }: Result): AppError => {
+export const asFailure = ({ error, id, text, site }: Result): AppError => {
   const p = error ?? new AppError('failed', text)
-  const details = { ...p.details, ...(id !== undefined && { action: String(id) }) }
+  const details = {
+    ...p.details,
+    ...(id !== undefined && { action: String(id) }),
+    ...(site && { site }),
+  }
   return new AppError(p.kind, p.message, { ...(p.next && { next: p.next }), details })
 }
 
@@ -314,15 +327,17 @@ const toCard = (c: Ctx, id: number, asked: boolean) => {
   return c.body(null, 204)
 }
 
-const rowOf = (app: AppContext, vmid: number) => {
+const rowOf = (app: AppContext, ref: string) => {
   const snapshot = app.cluster.snapshot()
-  const only = { ...snapshot, guests: snapshot.guests.filter((g) => g.vmid === vmid) }
+  const only = { ...snapshot, guests: snapshot.guests.filter((g) => guestRef(g) === ref) }
   const row = guests.model(only, extraOf(app, false)).rows[0]
   return row ? guestRow(row) : ''
 }
 
-const vmidOf = (text: string): number => {
-  if (/^[1-9]\d{2,8}$/.test(text)) return Number(text)
+/** `303` or `berlin:303` as arguments of a tool. */
+export const guestArgs = (ref: string): { vmid: number; cluster?: string } => {
+  const { site, name } = parseRef(ref)
+  if (/^[1-9]\d{2,8}$/.test(name)) return { vmid: Number(name), ...(site && { cluster: site }) }
   throw new AppError('not-found', 'The number of a guest is a whole number from 100 on.')
 }
 

@@ -20,6 +20,7 @@ export const showEventLog = route(
   {
     method: 'get',
     path: paths.eventLog(),
+    bySite: true,
     scope: 'view',
     summary: 'Events, newest first, as a page; the filters are those of /api/events.',
     query: () =>

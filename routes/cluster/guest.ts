@@ -4,6 +4,8 @@ import * as z from 'zod'
 import type { Caller } from '../../lib/auth/auth.ts'
 import { isFresh } from '../../lib/base/clock.ts'
 import { keyOf } from '../../lib/base/keys.ts'
+import { onlySite } from '../../lib/base/site-rows.ts'
+import { guestRef } from '../../lib/base/sites.ts'
 import { paths } from '../../lib/base/urls.ts'
 import { hardwareOf } from '../../lib/cluster/guest-inventory.ts'
 import type { GuestState, NodeState } from '../../lib/cluster/state/types.ts'
@@ -53,13 +55,13 @@ export const showGuest = route(
     },
   },
   async ({ c, caller, params, query: { span: range }, send }, app) => {
-    const snapshot = app.cluster.snapshot()
-    const guest = guestIn(snapshot, params.vmid)
+    const guest = guestIn(app.cluster.snapshot(), params.vmid)
+    const snapshot = onlySite(app.cluster.snapshot(), guest.site)
     formIn(c)
     const node = snapshot.nodes.find((n) => n.name === guest.node)
     const asked = await ask(c, app, guest, node, range)
     const now = app.clock.now()
-    const subject = keyOf('guest', guest.vmid)
+    const subject = keyOf('guest', guestRef(guest))
     const hardware = asked.config.error ? undefined : hardwareOf(guest.kind, asked.config.value.all)
     const page: GuestPage = {
       now,
@@ -77,7 +79,7 @@ export const showGuest = route(
         caller.scope === 'admin' && app.terminals.targets().some(({ key }) => key === subject),
       past: historyOf(app, guest, { range, now, samples: asked.samples }),
       actions: {
-        vmid: guest.vmid,
+        vmid: guestRef(guest),
         ...actionsFor(app, guest, caller),
         nodes: snapshot.nodes
           .filter((n) => n.reach === 'online' && n.name !== guest.node)
@@ -89,8 +91,8 @@ export const showGuest = route(
       addresses: asked.addresses,
       snapshots: asked.snapshots,
       backups: asked.backups,
-      backup: snapshot.backups.find((b) => b.vmid === guest.vmid),
-      protectedObject: protectedObjectOf(app, { kind: 'guest', id: String(guest.vmid) }),
+      backup: snapshot.backups.find((b) => guestRef(b) === guestRef(guest)),
+      protectedObject: protectedObjectOf(app, { kind: 'guest', id: guestRef(guest) }),
       problems: problemsOf(c, app, subject),
       events: app.events.query({
         subject,
@@ -154,7 +156,7 @@ const historyOf = (
   { range, now, samples }: { range: RangeName; now: number; samples: Got<Sample[]> },
 ) =>
   pastOf(app, {
-    subject: keyOf('guest', guest.vmid),
+    subject: keyOf('guest', guestRef(guest)),
     range,
     to: now,
     own: ['cpu', 'memory', 'netin', 'netout'],
@@ -187,10 +189,8 @@ export const actionsFor = (app: AppContext, guest: GuestState, caller: Caller) =
 /**
  * If the protection cannot be determined, the guest counts as protected, as in the safety checks.
  */
-const protectedNow = ({ safety }: AppContext) => {
-  const protection = safety.protection()
-  return (vmid: number) => !protection || !!protection.of({ kind: 'guest', id: String(vmid) })
-}
+const protectedNow = (app: AppContext) => (id: string) =>
+  protectedObjectOf(app, { kind: 'guest', id }) !== undefined
 
 /** Skips requests to a node that is off, because they would only time out. */
 const ask = async (
@@ -205,7 +205,7 @@ const ask = async (
   const why = whyNotAsked(app, guest, node)
   const read = createReader(app)
   const readSlow = deferring(c, read)
-  const backups = backupsOf(app, readSlow, guest.vmid)
+  const backups = backupsOf(app, readSlow, guest)
   if (why !== undefined) {
     const not = notAsked(why)
     return { config: not, addresses: not, snapshots: not, samples: not, backups: await backups }
@@ -231,8 +231,12 @@ const whyNotAsked = (
 }
 
 /** Newest first, of all storages that answer. Returns an error only if none does. */
-const backupsOf = async (app: AppContext, read: Read, vmid: number): Promise<Got<BackupFile[]>> => {
-  const { nodes, storages } = app.cluster.snapshot()
+const backupsOf = async (
+  app: AppContext,
+  read: Read,
+  { site, vmid }: GuestState,
+): Promise<Got<BackupFile[]>> => {
+  const { nodes, storages } = onlySite(app.cluster.snapshot(), site)
   const online = new Set(nodes.filter((n) => n.reach === 'online').map((n) => n.name))
   const places = storages.flatMap((s) => {
     const node = s.nodes.find((name) => online.has(name))

@@ -5,6 +5,7 @@
 
 import { randomBytes } from 'node:crypto'
 import * as z from 'zod'
+import { guestByRef } from '../../lib/base/site-rows.ts'
 import { paths } from '../../lib/base/urls.ts'
 import { withFormer } from '../../lib/compat/former-names.ts'
 import type { Result } from '../../lib/tools/types.ts'
@@ -20,8 +21,9 @@ import { shown } from '../../views/components/safe-text.ts'
 import type { AppContext } from '../context.ts'
 import { formOf, sendJson, sendPage, sendText, varies } from '../http/respond.ts'
 import { route } from '../http/route.ts'
-import { patienceFor } from './actions.ts'
+import { guestArgs, patienceFor } from './actions.ts'
 import { actionsFor } from './guest.ts'
+import { guestField } from './guest-field.ts'
 import * as schemas from './schemas.ts'
 
 const asked = () =>
@@ -30,7 +32,7 @@ const asked = () =>
     vmid: z
       .preprocess(
         (one) => (Array.isArray(one) ? one : [one]),
-        z.array(z.coerce.number().int().min(100).max(999_999_999)).min(1).max(MOST_TOGETHER),
+        z.array(guestField()).min(1).max(MOST_TOGETHER),
       )
       .meta({ description: `Repeated in a form; ${MOST_TOGETHER} at most` }),
   })
@@ -47,14 +49,18 @@ export const reviewGuests = route(
     types: ['text/html'],
   },
   ({ c, caller, body: { verb, vmid: vmids } }, app) => {
-    const planFor = (vmid: number): Planned => {
-      const guest = app.cluster.snapshot().guests.find((g) => g.vmid === vmid)
-      if (!guest) return { vmid, label: String(vmid), whyNot: 'There is no such guest.' }
+    const planFor = (vmid: string): Planned => {
+      const guest = guestByRef(app.cluster.snapshot(), vmid)
+      if (!guest) return { vmid, label: vmid, whyNot: 'There is no such guest.' }
       const offer = actionsFor(app, guest, caller).offers.find((o) => o.verb === verb)
       const label = `${vmid} ${shown(guest.name, '')}`
       return { vmid, label, whyNot: offer?.whyNot, needsApproval: offer?.tier === 'RED' }
     }
-    return sendPage(c, app, reviewPage(verb, [...new Set(vmids)].map(planFor), app.clock.now()))
+    return sendPage(
+      c,
+      app,
+      reviewPage(verb, [...new Set(vmids.map(String))].map(planFor), app.clock.now()),
+    )
   },
 )
 
@@ -77,11 +83,11 @@ export const actOnGuests = route(
   },
   async ({ c, caller, body: { verb, vmid } }, app) => {
     const card = randomBytes(8).toString('hex')
-    const act = async (one: number): Promise<TogetherResult> => {
-      const call = { tool: `guest_${verb}`, args: { vmid: one }, caller, card }
+    const act = async (one: string): Promise<TogetherResult> => {
+      const call = { tool: `guest_${verb}`, args: guestArgs(one), caller, card }
       return resultOf(app, one, await app.tools.call({ ...call, waitMs: patienceFor(c) }))
     }
-    const results = await Promise.all([...new Set(vmid)].map(act))
+    const results = await Promise.all([...new Set(vmid.map(String))].map(act))
     varies(c)
     const form = formOf(c)
     if (form === 'html') return sendPage(c, app, togetherPage(verb, results, app.clock.now()))
@@ -93,11 +99,12 @@ export const actOnGuests = route(
   },
 )
 
-const resultOf = (app: AppContext, vmid: number, result: Result): TogetherResult => {
+const resultOf = (app: AppContext, vmid: string, result: Result): TogetherResult => {
   const { state, text, error, approval, id } = result
-  const guest = app.cluster.snapshot().guests.find((g) => g.vmid === vmid)
+  const guest = guestByRef(app.cluster.snapshot(), vmid)
   return {
     vmid,
+    site: result.site,
     label: `${vmid} ${shown(guest?.name, '')}`.trim(),
     state,
     text: shown(text),
@@ -107,9 +114,10 @@ const resultOf = (app: AppContext, vmid: number, result: Result): TogetherResult
   }
 }
 
-const asJson = ({ vmid, state, text, next, approval, action }: TogetherResult) =>
+const asJson = ({ vmid, site, state, text, next, approval, action }: TogetherResult) =>
   withFormer('action', {
-    vmid,
+    vmid: guestArgs(vmid).vmid,
+    ...(site && { site }),
     state,
     text,
     next: next ?? null,

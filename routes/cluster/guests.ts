@@ -15,6 +15,7 @@ import type { GuestRow } from '../../views/panels/guest-row.ts'
 import { createRows } from '../../views/panels/guest-row.ts'
 import { shownPanels } from '../../views/panels/index.ts'
 import type { AppContext } from '../context.ts'
+import { siteIn } from '../http/request.ts'
 import type { Ctx } from '../http/respond.ts'
 import { pageTypes, route } from '../http/route.ts'
 import type { Share } from '../live/refetch-cache.ts'
@@ -46,6 +47,7 @@ const panelRoute = (name: 'nodes' | 'storage', path: string, summary: string) =>
     {
       method: 'get',
       path,
+      bySite: true,
       scope: 'view',
       taints: 'names',
       summary,
@@ -86,6 +88,7 @@ export const showGuests = route(
   {
     method: 'get',
     path: paths.guests(),
+    bySite: true,
     scope: 'view',
     taints: 'names',
     summary: 'All guests.',
@@ -112,13 +115,17 @@ export const showGuests = route(
     types: pageTypes,
   },
   ({ c, caller, query: { page, show, keep }, send }, app) => {
-    void app.guestAddresses.watch()
+    for (const site of app.sites.all) void site.guestAddresses.watch()
     const mayAct = caller.scope !== 'view'
     // Counting runs a program of the container as root.
-    if (caller.session && mayAct && !app.stop.state().pressed) void app.guestUpdates?.readDue()
+    if (caller.session && mayAct && !app.stop.state().pressed)
+      for (const site of app.sites.all) void site.guestUpdates?.readDue()
     const snapshot = app.cluster.snapshot()
     const share = shareFor(c, app)
-    const extra = { ...share('panel data', () => extraOf(app, false)), asked: askedOf(c) }
+    const extra = {
+      ...share(`panel data ${siteIn(c)}`, () => extraOf(app, false)),
+      asked: askedOf(c),
+    }
     const view = [caller.scope, Boolean(caller.session), extra.asked, page, show, keep]
     const render = () => {
       const list = guestList(snapshot, extra, { ...extra.asked, page, keep: keep.split(',') })

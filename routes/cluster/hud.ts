@@ -21,6 +21,7 @@ export const showHome = route(
   {
     method: 'get',
     path: paths.hud(),
+    bySite: true,
     scope: 'view',
     summary: 'The overview: all panels. As JSON, the state of the cluster.',
     response: schemas.state,

@@ -2,6 +2,7 @@
 
 import { hours, minutes } from '../../lib/base/clock.ts'
 import { keyOf } from '../../lib/base/keys.ts'
+import { guestRef } from '../../lib/base/sites.ts'
 import type { Cluster } from '../../lib/cluster/cluster.ts'
 import type { ClusterSnapshot, GuestState } from '../../lib/cluster/state/types.ts'
 import type { Curve, Past } from '../../views/panels/types.ts'
@@ -26,7 +27,7 @@ export const curvesOf = (
   const shape = [
     history.fillCount(),
     ...snapshot.nodes.map((n) => n.name),
-    ...few.map((g) => g.vmid),
+    ...few.map(guestRef),
   ].join()
   const before = kept.get(history)
   if (before?.minute === minute && before.shape === shape) return before.past
@@ -49,7 +50,9 @@ const read = (
   const midnight = midnightOf(now, timeZone)
   return {
     nodes: new Map(nodes.map(({ name }) => [name, cpu(keyOf('node', name))])),
-    guests: new Map(few.map((g) => [g.vmid, lastHourOf(history, g, now).cpu.slice(-GUEST_POINTS)])),
+    guests: new Map(
+      few.map((g) => [guestRef(g), lastHourOf(history, g, now).cpu.slice(-GUEST_POINTS)]),
+    ),
     day: dayOf(history, nodes, midnight, now),
   }
 }
@@ -57,12 +60,13 @@ const read = (
 /** CPU and memory of a guest, 0 to 1. Minutes without used memory are gaps: the guest was off. */
 export const lastHourOf = (
   history: Cluster['history'],
-  { vmid, memory }: GuestState,
+  guest: GuestState,
   now: number,
 ): { cpu: Curve; memory: Curve } => {
+  const { memory } = guest
   const hour = hourUpTo(now)
   const series = (metric: 'cpu' | 'memory') =>
-    whole(history.series(keyOf('guest', vmid), metric, hour).values)
+    whole(history.series(keyOf('guest', guestRef(guest)), metric, hour).values)
   const used = series('memory')
   return {
     cpu: series('cpu').map((load, i) => (used[i] === 0 ? null : load)),

@@ -2,6 +2,7 @@
 
 import { isFresh } from '../../lib/base/clock.ts'
 import { keyOf } from '../../lib/base/keys.ts'
+import { clusterOf, onlySite } from '../../lib/base/site-rows.ts'
 import { paths } from '../../lib/base/urls.ts'
 import type { NodeState } from '../../lib/cluster/state/types.ts'
 import { type NodePage, nodePage } from '../../views/cluster/node.ts'
@@ -38,8 +39,8 @@ export const showNode = route(
     },
   },
   async ({ c, params, query: { span: range }, send }, app) => {
-    const snapshot = app.cluster.snapshot()
-    const node = wakeable(app, nodeIn(snapshot, params.node))
+    const node = wakeable(app, nodeIn(app.cluster.snapshot(), params.node))
+    const snapshot = onlySite(app.cluster.snapshot(), node.site)
     formIn(c)
     const { samples, ...asked } = await ask(c, app, node, range)
     const now = app.clock.now()
@@ -85,7 +86,9 @@ const whyNotDown = (c: Ctx, { stop, cluster }: AppContext, node: NodeState): str
     return 'You have read-only access.'
   if (stop.state().pressed) return 'STOP is pressed.'
   if (node.reach !== 'online') return `${shown(node.name)} is not on.`
-  return cluster.snapshot().cluster.quorate === false ? 'The cluster has no quorum.' : undefined
+  return clusterOf(cluster.snapshot(), node.site).quorate === false
+    ? 'The cluster has no quorum.'
+    : undefined
 }
 
 const ask = async (c: Ctx, app: AppContext, node: NodeState, range: RangeName) => {

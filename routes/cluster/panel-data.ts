@@ -6,6 +6,7 @@ import { hideCommand } from '../../lib/base/hidden-commands.ts'
 import { keyOf } from '../../lib/base/keys.ts'
 import { lazy } from '../../lib/base/lazy.ts'
 import { valueWithoutSecrets } from '../../lib/base/mask/mask.ts'
+import { clusterOf } from '../../lib/base/site-rows.ts'
 import type { LiveName } from '../../lib/base/urls.ts'
 import type { ClusterSnapshot, GuestState } from '../../lib/cluster/state/types.ts'
 import { whyNot } from '../../lib/proxmox/guest-actions.ts'
@@ -21,6 +22,7 @@ import type {
 import type { AppContext } from '../context.ts'
 import { rowsOf } from '../environments/rows.ts'
 import { formIn } from '../http/page-formats.ts'
+import { siteIn } from '../http/request.ts'
 import type { Ctx } from '../http/respond.ts'
 import { safetyNow } from '../safety/status.ts'
 import { curvesOf } from './load-history.ts'
@@ -41,8 +43,7 @@ export type PanelContext = Pick<
   | 'stop'
   | 'failure'
   | 'macOf'
-  | 'guestAddresses'
-  | 'guestUpdates'
+  | 'sites'
   | 'hasSshKey'
   | 'llm'
   | 'claude'
@@ -82,8 +83,8 @@ export const extraOf = (
     stopped: state.pressed ? { by: state.by, at: state.at } : undefined,
     safety: safetyNow(app),
     whyProtected: whyProtected(safety),
-    addressOf: app.guestAddresses.of,
-    updatesOf: app.guestUpdates?.of,
+    addressOf: ({ site, vmid }) => app.sites.find(site)?.guestAddresses.of(vmid),
+    updatesOf: ({ site, vmid }) => app.sites.find(site)?.guestUpdates?.of(vmid),
     wakes: wakesOf(app, snapshot),
     failure: app.failure(),
     whyNot: refusals(snapshot, state.pressed),
@@ -142,6 +143,7 @@ export const askedOf = (c: Ctx): GuestQuery => ({
   q: (c.req.query('q') ?? '').slice(0, 100),
   sort: c.req.query('sort') ?? '',
   only: c.req.query('only'),
+  site: siteIn(c),
 })
 
 /**
@@ -154,18 +156,18 @@ export const lastUpdate = (
   { live }: Pick<AppContext, 'live'>,
   panels: readonly LiveName[],
 ): string | undefined => {
-  const { q, sort, only } = askedOf(c)
-  return formIn(c) === 'html' && !q && !sort && !only
+  const { q, sort, only, site } = askedOf(c)
+  return formIn(c) === 'html' && !q && !sort && !only && !site
     ? live.upTo(['sentence', ...panels])
     : undefined
 }
 
 /** Why the tool executor would refuse, so that pages disable such buttons. */
-const refusals = ({ nodes, cluster }: ClusterSnapshot, stopped: boolean) => {
-  const online = new Map(nodes.map((n) => [n.name, n.reach === 'online']))
+const refusals = (snapshot: ClusterSnapshot, stopped: boolean) => {
+  const online = new Map(snapshot.nodes.map((n) => [n.name, n.reach === 'online']))
   return (guest: GuestState, verb: GuestVerb): string | undefined => {
     if (stopped) return 'STOP is pressed.'
-    if (cluster.quorate === false) return 'The cluster has no quorum.'
+    if (clusterOf(snapshot, guest.site).quorate === false) return 'The cluster has no quorum.'
     const { vmid, kind, name, word: status, lock, template, node } = guest
     return whyNot(verb, { vmid, kind, name, status, lock, template, nodeOnline: online.get(node) })
   }

@@ -27,6 +27,7 @@ const showFragment = route(
   {
     method: 'get',
     path: '/f/:panel',
+    bySite: true,
     scope: 'view',
     wall: true,
     taints: (c, { cluster }) => taintOfPanel(asked(c.req.path.slice(3)).name, cluster.snapshot()),
@@ -71,6 +72,7 @@ const showJson = (name: PanelName) =>
     {
       method: 'get',
       path: paths.panel(name, 'json'),
+      bySite: true,
       scope: 'view',
       wall: true,
       taints: (_, { cluster }) => taintOfPanel(name, cluster.snapshot()),

@@ -30,6 +30,7 @@ export const show = route(
   {
     method: 'get',
     path: paths.power(),
+    bySite: true,
     scope: 'view',
     taints: 'names',
     summary: 'Power state, wake-up settings and temperatures of the nodes.',
@@ -50,6 +51,7 @@ export const statusText = route(
   {
     method: 'get',
     path: paths.powerStatus('txt'),
+    bySite: true,
     scope: 'view',
     taints: 'names',
     summary: 'The rows of the page as text: one line a node.',
@@ -62,6 +64,7 @@ export const statusJson = route(
   {
     method: 'get',
     path: paths.powerStatus('json'),
+    bySite: true,
     scope: 'view',
     taints: 'names',
     summary: 'The rows of the page as JSON.',
@@ -103,6 +106,7 @@ export const wakeAll = route(
   {
     method: 'post',
     path: paths.wakeAll(),
+    bySite: true,
     scope: 'operate',
     summary: 'Wakes all nodes that are not on: one action each, one list of results.',
     body: wakeForm,

@@ -20,8 +20,20 @@ const net = () =>
 const orNull = <T extends z.ZodType>(shape: T) => shape.nullable()
 const reach = () => z.enum(['online', 'offline', 'unknown'])
 
+const site = () =>
+  z
+    .string()
+    .optional()
+    .meta({ description: 'The id of its site, or default. Only with `clusters:`' })
+const ref = () =>
+  z
+    .string()
+    .optional()
+    .meta({ description: 'For URLs and tools: berlin:303. Only with `clusters:`' })
+
 export const node = () =>
   z.strictObject({
+    site: site(),
     name: z.string(),
     aliases: z.array(z.string()),
     address: orNull(z.string()),
@@ -42,6 +54,8 @@ export const node = () =>
 
 export const guest = () =>
   z.strictObject({
+    site: site(),
+    ref: ref(),
     vmid: z.number(),
     kind: z.enum(['qemu', 'lxc']),
     name: z.string(),
@@ -66,6 +80,7 @@ export const guest = () =>
 
 export const storage = () =>
   z.strictObject({
+    site: site(),
     id: z.string(),
     storage: z.string(),
     nodes: z.array(z.string()),
@@ -80,6 +95,7 @@ export const storage = () =>
 
 export const task = () =>
   z.strictObject({
+    site: site(),
     upid: z.string(),
     node: z.string(),
     type: z.string(),
@@ -93,6 +109,8 @@ export const task = () =>
 
 export const backup = () =>
   z.strictObject({
+    site: site(),
+    ref: ref(),
     vmid: z.number(),
     name: z.string(),
     node: z.string(),
@@ -204,7 +222,13 @@ export const state = () =>
       backups: part(),
       temperatures: part(),
     }),
-    cluster: cluster(),
+    cluster: cluster().meta({ description: 'With several sites, that of the first' }),
+    sites: z
+      .array(
+        z.strictObject({ id: z.string(), name: z.string(), cluster: cluster(), reading: part() }),
+      )
+      .optional()
+      .meta({ description: 'Only with `clusters:`' }),
     nodes: z.array(node()),
     guests: z.array(guest()),
     storages: z.array(storage()),
@@ -287,6 +311,7 @@ export const tools = () =>
 
 export const needsApproval = () =>
   z.strictObject({
+    site: site(),
     success: z.literal(false),
     text: z.string(),
     approval: z.strictObject({ id: z.number(), url: z.string(), expires: z.string() }),
@@ -312,6 +337,7 @@ export const action = () =>
 
 export const actionDone = () =>
   z.strictObject({
+    site: site(),
     success: z.literal(true),
     state: z.enum(['done', 'warnings']),
     result: z.strictObject({
@@ -324,6 +350,7 @@ export const actionDone = () =>
 
 export const plan = () =>
   z.strictObject({
+    site: site(),
     tool: z.string(),
     label: z.string(),
     plan: orNull(
@@ -346,6 +373,7 @@ export const plan = () =>
 
 export const actionRunning = () =>
   z.strictObject({
+    site: site(),
     success: z.literal(false),
     running: z.strictObject({ id: z.number(), url: z.string() }),
   })
@@ -357,6 +385,7 @@ export const togetherResults = () =>
       z.strictObject(
         declareFormer('action', {
           vmid: z.number(),
+          site: site(),
           state: z.enum(['done', 'warnings', 'running', 'failed', 'refused', 'needs-approval']),
           text: z.string(),
           next: orNull(z.string()),

@@ -5,6 +5,7 @@
 import { isFresh } from '../../lib/base/clock.ts'
 import { AppError } from '../../lib/base/errors.ts'
 import { keyOf } from '../../lib/base/keys.ts'
+import { onlySite } from '../../lib/base/site-rows.ts'
 import type { StorageState } from '../../lib/cluster/state/types.ts'
 import type { StorageContent } from '../../lib/proxmox/types.ts'
 import type { Got } from '../../views/cluster/loaded.ts'
@@ -82,8 +83,8 @@ const pageOf = async (
   id: string,
   range: RangeName,
 ): Promise<StoragePage> => {
-  const snapshot = app.cluster.snapshot()
-  const storage = storageIn(snapshot, id)
+  const storage = storageIn(app.cluster.snapshot(), id)
+  const snapshot = onlySite(app.cluster.snapshot(), storage.site)
   const read = createReader(app)
   const node = storage.nodes.find((name) =>
     snapshot.nodes.some((n) => n.name === name && n.reach === 'online'),

@@ -2,6 +2,7 @@
 
 import * as z from 'zod'
 import { AppError, errorText, toAppError } from '../../lib/base/errors.ts'
+import { parseRef, refIn } from '../../lib/base/sites.ts'
 import { paths } from '../../lib/base/urls.ts'
 import { outcomeOf } from '../../lib/cluster/state/tasks.ts'
 import type { ClusterSnapshot, TaskState } from '../../lib/cluster/state/types.ts'
@@ -55,6 +56,7 @@ export const showTasks = route(
   {
     method: 'get',
     path: paths.tasks(),
+    bySite: true,
     scope: 'view',
     summary: 'Tasks, running ones first; with older ones if a node is chosen.',
     query: filters,
@@ -89,7 +91,7 @@ export const showTasks = route(
 )
 
 /** Only values that survive the round trip through the URL are offered as filters. */
-const isPlain = (word: string) => /^[\w.-]{1,64}$/.test(word)
+const isPlain = (word: string) => /^[\w.:-]{1,90}$/.test(word)
 
 const failureOf = (older: Got<TaskState[]> | undefined) =>
   older?.error && `Older ones cannot be read: ${errorText(older.error)}`
@@ -174,7 +176,7 @@ export const showTask = route(
   },
   async ({ c, params: { upid }, query, send }, app) => {
     const read = createReader(app)
-    if (!isUpid(upid) || upid.length > 300)
+    if (!isUpid(parseRef(upid).name) || upid.length > 300)
       throw new AppError('not-found', 'That is not the name of a task.', {
         next: 'A task is named UPID:node:…; the list has them.',
       })
@@ -208,7 +210,8 @@ const ask = async (
   from: number | undefined,
   snapshot: ClusterSnapshot,
 ): Promise<{ status: Got<TaskStatus>; log: Got<LogPart> }> => {
-  const node = snapshot.nodes.find((n) => n.name === parseUpid(upid).node)
+  const { site, name } = parseRef(upid)
+  const node = snapshot.nodes.find((n) => n.name === refIn(site, parseUpid(name).node))
   if (node?.reach === 'offline') {
     const not = notAsked(`${shown(node.name)} is lost, and the log is stored there.`)
     return { status: not, log: not }
@@ -235,7 +238,7 @@ const taskOf = (upid: string, seen: TaskState | undefined, status: Got<TaskStatu
     const error = toAppError(status.error)
     if (error.kind === 'not-found')
       throw new AppError('not-found', 'There is no such task; old ones are forgotten by Proxmox.')
-    const { node, type, id, user, starttime } = parseUpid(upid)
+    const { node, type, id, user, starttime } = parseUpid(parseRef(upid).name)
     throw new AppError(
       error.kind,
       `The task ${shown(type)} ${shown(id, '')} of ${shown(user)} on ${shown(node)}, begun at ${new Date(starttime * 1000).toISOString()}, cannot be read: ${error.message}`,

@@ -26,6 +26,7 @@ import { wallListOf, wallListText } from '../../views/wall/list.ts'
 import { wallMoment, wallOf, wallText } from '../../views/wall/wall.ts'
 import type { AppContext } from '../context.ts'
 import { formIn } from '../http/page-formats.ts'
+import { siteIn } from '../http/request.ts'
 import { type Ctx, type JsonOf, sendHtml, sendJson, sendText, varies } from '../http/respond.ts'
 import { pageTypes, route } from '../http/route.ts'
 import { assetsOf } from '../http/static-files.ts'
@@ -44,6 +45,7 @@ const described = {
   method: 'get',
   scope: 'view',
   wall: true,
+  bySite: true,
   query: () =>
     z.object({
       part: z.string().optional().meta({ description: 'wall: without the page around it.' }),
@@ -99,6 +101,7 @@ const answer = (
   const body = screenOf(name, snapshot, extra, app.version).body()
   if (c.req.query('part') !== undefined) return sendHtml(c, body)
   const assets = assetsOf(app.config.root)
+  const site = c.req.query('site') ? `&site=${siteIn(c)}` : ''
   return sendHtml(
     c,
     wallPage({
@@ -110,8 +113,8 @@ const answer = (
       voice: voiceOf(c, app),
       live: {
         script: assets.url('wall.js'),
-        stream: paths.wallStream(name),
-        part: `${paths.wall(name)}?part=wall`,
+        stream: `${paths.wallStream(name)}${site}`,
+        part: `${paths.wall(name)}?part=wall${site}`,
       },
     }),
   )

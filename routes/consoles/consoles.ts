@@ -6,6 +6,7 @@ import type { WebSocket } from 'ws'
 import * as z from 'zod'
 import { timeLeftOf } from '../../lib/auth/expiry.ts'
 import { AppError } from '../../lib/base/errors.ts'
+import { guestRef, parseRef } from '../../lib/base/sites.ts'
 import { paths } from '../../lib/base/urls.ts'
 import type { Consoles } from '../../lib/consoles/consoles.ts'
 import { consolePage } from '../../views/consoles/console.ts'
@@ -31,8 +32,8 @@ const access = {
   params: { vmid: 'The number of the guest.' },
 } as const
 
-const consolesOf = ({ consoles }: AppContext): Consoles => {
-  if (consoles.isConfigured()) return consoles
+const consolesOf = ({ consoles }: AppContext, guest: string): Consoles => {
+  if (consoles.isConfigured(parseRef(guest).site)) return consoles
   throw new AppError('forbidden', 'Consoles need a Proxmox token with the role manage.', {
     next: 'Run ./jarvis setup --add manage, then restart the server.',
   })
@@ -60,8 +61,8 @@ export const show = route(
         hour: lastHourOf(app.cluster.history, guest, now),
       },
       readAt: snapshot.parts.guests.at,
-      viewers: app.consoles.viewers(guest.vmid),
-      isConfigured: app.consoles.isConfigured(),
+      viewers: app.consoles.viewers(guestRef(guest)),
+      isConfigured: app.consoles.isConfigured(guest.site),
       script: url('console.js'),
       css: url('console.css'),
       screenFiles:
@@ -84,8 +85,9 @@ export const makeTicket = route(
     outcomes: { 404: 'There is no such guest.', 409: 'It is off.' },
   },
   ({ c, params }, app) => {
-    const consoles = consolesOf(app)
-    const { vmid, condition } = guestIn(app.cluster.snapshot(), params.vmid)
+    const consoles = consolesOf(app, params.vmid)
+    const guest = guestIn(app.cluster.snapshot(), params.vmid)
+    const [vmid, condition] = [guestRef(guest), guest.condition]
     if (condition === 'stopped')
       throw new AppError('conflict', 'The guest is off.', { next: 'Start it first.' })
     neverCompress(c)
@@ -116,10 +118,10 @@ export const socket = route(
       throw new AppError('invalid', 'This URL accepts only WebSocket connections.', {
         next: 'Open the page of the console.',
       })
-    const consoles = consolesOf(app)
+    const consoles = consolesOf(app, params.vmid)
     const { name: who, from, session } = personIn(c)
     const guest = guestIn(app.cluster.snapshot(), params.vmid)
-    if (!consoles.redeemTicket(query.ticket, guest.vmid, session))
+    if (!consoles.redeemTicket(query.ticket, guestRef(guest), session))
       throw new AppError('forbidden', 'That ticket is used, too old, or for something else.', {
         next: 'Load the page again.',
       })

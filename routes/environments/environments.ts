@@ -85,7 +85,9 @@ export const show = route(
 
 /** Undefined while a job works on it, and without a container. */
 const snapshotsOf = (app: AppContext, { row: { environment, state, job } }: EnvironmentPage) => {
-  const guest = app.cluster.snapshot().guests.find(({ vmid }) => vmid === environment.vmid)
+  const guest = app.sites.home.cluster
+    .snapshot()
+    .guests.find(({ vmid }) => vmid === environment.vmid)
   const isAtRest = (state === 'running' || state === 'stopped') && job?.state !== 'running'
   if (!guest || !isAtRest) return undefined
   return createReader(app)(async (options) =>

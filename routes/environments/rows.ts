@@ -12,7 +12,7 @@ import { CHART_DAYS, type Usage } from '../../views/environments/usage.ts'
 import { environments as panel } from '../../views/panels/environments.ts'
 import type { AppContext } from '../context.ts'
 
-type Context = Pick<AppContext, 'cluster' | 'clock' | 'claude' | 'environments'>
+type Context = Pick<AppContext, 'sites' | 'clock' | 'claude' | 'environments'>
 
 /** Runs of Claude Code whose costs are added up. */
 const MOST_RUNS = 1000
@@ -26,8 +26,8 @@ export const rowOf = (
   environments: Environments,
   environment: Environment,
 ): EnvironmentRow => {
-  const { cluster, clock } = app
-  const guest = cluster.snapshot().guests.find((one) => one.vmid === environment.vmid)
+  const { sites, clock } = app
+  const guest = sites.home.cluster.snapshot().guests.find((one) => one.vmid === environment.vmid)
   const job = environments.job(environment)
   const runs = runsIn(app, environment)
   const state = stateOf(environment, job, guest?.condition, clock.now())
@@ -49,9 +49,9 @@ export const rowsOf = (app: Context): EnvironmentRow[] => {
   return environments?.list().map((one) => rowOf(app, environments, one)) ?? []
 }
 
-export const usageOf = ({ environments, cluster, claude, clock }: Context): Usage => {
+export const usageOf = ({ environments, sites, claude, clock }: Context): Usage => {
   const vmids = new Set(environments?.list().map(({ vmid }) => vmid))
-  const guests = cluster.snapshot().guests.filter(({ vmid }) => vmids.has(vmid))
+  const guests = sites.home.cluster.snapshot().guests.filter(({ vmid }) => vmids.has(vmid))
   const running = guests.filter(({ condition }) => condition === 'running')
   return {
     charges: claude.chargesSince(clock.now() - days(CHART_DAYS + 1)),
@@ -62,7 +62,7 @@ export const usageOf = ({ environments, cluster, claude, clock }: Context): Usag
 
 /** The model of the live list. */
 export const panelOf = (app: Context & Pick<AppContext, 'config'>) =>
-  panel.model(app.cluster.snapshot(), {
+  panel.model(app.sites.home.cluster.snapshot(), {
     now: app.clock.now(),
     timeZone: app.config.timeZone,
     events: [],

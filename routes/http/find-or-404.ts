@@ -1,6 +1,8 @@
 /** Finds the object of a page in the cluster snapshot. Errors suggest the most similar name. */
 
 import { AppError } from '../../lib/base/errors.ts'
+import { guestByRef, onlySite } from '../../lib/base/site-rows.ts'
+import { guestRef, parseRef, refIn } from '../../lib/base/sites.ts'
 import { nearest } from '../../lib/base/suggest.ts'
 import { paths } from '../../lib/base/urls.ts'
 import type {
@@ -17,37 +19,33 @@ const LONGEST = 60
 
 /** Throws `not-found`, or `unreachable` if there is no snapshot yet. */
 export const guestIn = (snapshot: ClusterSnapshot, asked: string): GuestState => {
-  const found = /^[1-9]\d{2,8}$/.test(asked)
-    ? snapshot.guests.find((g) => g.vmid === Number(asked))
-    : undefined
+  const found = guestByRef(snapshot, asked)
   if (found) return found
-  demandSeen(snapshot)
+  demandSeen(snapshot, asked)
   // URLs use ids, because two guests may have the same name. A matching name becomes a suggestion.
   const named = snapshot.guests.find((g) => g.name.toLowerCase() === asked.toLowerCase())
-  const near =
-    named?.vmid ??
-    nearest(
-      asked,
-      snapshot.guests.map((g) => String(g.vmid)),
-    )
-  const meant = snapshot.guests.find((g) => String(g.vmid) === String(near))
+  const meant =
+    named ??
+    snapshot.guests.find((g) => String(g.vmid) === asked) ??
+    guestByRef(snapshot, nearest(asked, snapshot.guests.map(guestRef)) ?? '')
   throw missing(
     `There is no guest ${cut(asked)}.`,
     meant && {
-      words: `${meant.vmid} ${shown(meant.name, '')}`.trim(),
-      href: paths.guest(meant.vmid),
+      words: `${guestRef(meant)} ${shown(meant.name, '')}`.trim(),
+      href: paths.guest(guestRef(meant)),
     },
   )
 }
 
 /** By name or alias, ignoring case. */
 export const nodeIn = (snapshot: ClusterSnapshot, asked: string): NodeState => {
-  const wanted = asked.toLowerCase()
+  const { site, name } = parseRef(asked.toLowerCase())
+  const wanted = refIn(site, name)
   const found =
     snapshot.nodes.find((n) => n.name.toLowerCase() === wanted) ??
     snapshot.nodes.find((n) => n.aliases.some((a) => a.toLowerCase() === wanted))
   if (found) return found
-  demandSeen(snapshot)
+  demandSeen(snapshot, asked)
   const near = nearest(
     asked,
     snapshot.nodes.map((n) => n.name),
@@ -61,7 +59,7 @@ export const nodeIn = (snapshot: ClusterSnapshot, asked: string): NodeState => {
 export const storageIn = (snapshot: ClusterSnapshot, asked: string): StorageState => {
   const found = snapshot.storages.find((s) => s.id === asked)
   if (found) return found
-  demandSeen(snapshot)
+  demandSeen(snapshot, asked)
   const near =
     snapshot.storages.find((s) => s.storage === asked)?.id ??
     nearest(
@@ -82,7 +80,8 @@ const missing = (message: string, near: { words: string; href: string } | undefi
     ...(near && { next: `Did you mean ${near.words}?`, details: { near: near.href } }),
   })
 
-const demandSeen = ({ parts: { resources } }: ClusterSnapshot): void => {
+const demandSeen = (snapshot: ClusterSnapshot, asked: string): void => {
+  const { resources } = onlySite(snapshot, parseRef(asked).site).parts
   if (resources.at !== undefined) return
   throw new AppError('unreachable', 'I have not seen the cluster yet.', {
     next: resources.failure?.text ?? 'Waiting for the first reading.',
@@ -94,8 +93,9 @@ export const protectedObjectOf = (
   { safety }: Pick<AppContext, 'safety'>,
   target: { kind: 'guest' | 'node'; id: string },
 ): Guarded => {
-  const protection = safety.protection()
-  return protection ? protection.of(target) : 'unknown'
+  const { site, name } = parseRef(target.id)
+  const protection = safety.protectionIn(site)
+  return protection ? protection.of({ kind: target.kind, id: name }) : 'unknown'
 }
 
 /** The node with its MAC address, including addresses that Jarvis found itself. */

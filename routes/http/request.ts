@@ -50,3 +50,7 @@ export const backTo = (c: Ctx, next: string | undefined): string => {
 /** Over plain http, browsers send no Sec-Fetch headers; only navigations offer the upgrade. */
 export const isNavigation = ({ req }: Ctx) =>
   req.header('sec-fetch-mode') === 'navigate' || req.header('upgrade-insecure-requests') === '1'
+
+/** The site that `?site=` chooses, on the routes that take it; they have refused unknown ones. */
+export const siteIn = (c: Ctx): string | undefined =>
+  (c.get('route')?.bySite && c.req.query('site')?.toLowerCase()) || undefined

@@ -1,9 +1,12 @@
 /** Chooses the format of a response and sends a page or a value in it. */
+
 import type { Context } from 'hono'
 import type * as z from 'zod'
 import type { Caller } from '../../lib/auth/auth.ts'
 import { withoutInvisible } from '../../lib/base/invisible.ts'
+import { DEFAULT_SITE } from '../../lib/base/sites.ts'
 import { paths } from '../../lib/base/urls.ts'
+import type { ClusterSnapshot } from '../../lib/cluster/state/types.ts'
 import { safeJson, shown } from '../../views/components/safe-text.ts'
 import { page as drawn, type Html, type Page, type Surroundings } from '../../views/layout.ts'
 import { isDense, lookOf } from '../account/appearance.ts'
@@ -106,7 +109,8 @@ export const around = (c: Ctx, app: AppContext): Surroundings => {
     banner: app.failure(),
     unconfirmed: unconfirmedFor(caller, app),
     who: caller?.name,
-    cluster: snapshot?.cluster.name && shown(snapshot.cluster.name),
+    cluster: snapshot && clusterWords(snapshot),
+    siteFilter: snapshot && siteFilterOf(c, app),
     heard: snapshot?.parts.resources,
     waiting: caller && caller.kind !== 'wall' ? waitingIn(app) : undefined,
     stop: stopFor(c, app),
@@ -117,6 +121,16 @@ export const around = (c: Ctx, app: AppContext): Surroundings => {
     icon: assets.url('icon.svg'),
     scripts: pageScripts.map(assets.url),
   }
+}
+
+const clusterWords = ({ sites, cluster }: ClusterSnapshot): string | undefined =>
+  sites && sites.length > 1 ? `${sites.length} sites` : cluster.name && shown(cluster.name)
+
+const siteFilterOf = (c: Ctx, { sites }: AppContext): Surroundings['siteFilter'] => {
+  if (sites.all.length < 2 || !c.get('route')?.bySite || c.req.method !== 'GET') return undefined
+  const all = sites.all.map(({ id = DEFAULT_SITE, name }) => ({ id, name }))
+  const asked = c.req.query('site')?.toLowerCase()
+  return { chosen: all.find(({ id }) => id === asked)?.id, sites: all }
 }
 
 /** As browsers see it (W3C Secure Contexts, 3.1). A script of the page corrects it behind unknown proxies. */

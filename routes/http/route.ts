@@ -8,6 +8,7 @@ import { type AppError, toAppError } from '../../lib/base/errors.ts'
 import type { Limit } from '../../lib/base/limits.ts'
 import type { App, AppContext, Env } from '../context.ts'
 import { canRetry, retryAfter } from './form-errors.ts'
+import { atSite, chosenSite } from './one-site.ts'
 import { type Forms, send } from './page-formats.ts'
 import { callerIn } from './request.ts'
 import { type Ctx, formOf, type JsonOf, sendJson, sendText, varies } from './respond.ts'
@@ -81,6 +82,8 @@ type Description = Access & {
   status?: 101 | 200 | 201 | 204 | 303
   /** The same answer in other formats. */
   types?: readonly MediaType[]
+  /** It takes `?site=`; its handler then sees only that site. */
+  bySite?: true
   /** Other answers, by status. */
   outcomes?: Record<number, Outcome>
 }
@@ -156,7 +159,9 @@ export const route = <
       const query = declaration.query && checkQuery(declaration.query(), c)
       if (declaration.body) typed = await readBody(c)
       const body = declaration.body && checkBody(declaration.body(), typed)
-      return await handle(requestOf(c, app, { params, query, body }) as never, app)
+      const chosen = declaration.bySite && chosenSite(app, c.req.query('site'))
+      const seen = chosen ? atSite(app, chosen.site) : app
+      return await handle(requestOf(c, seen, { params, query, body }) as never, seen)
     } catch (thrown) {
       const error = toAppError(thrown)
       const keepsForm = canRetry(error) || (againAtStop && error.kind === 'halted')

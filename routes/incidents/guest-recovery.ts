@@ -1,12 +1,14 @@
 /** The restart policy of a guest, and the removal of a stale lock. */
+
 import * as z from 'zod'
 import { keyOf, parseKey } from '../../lib/base/keys.ts'
+import { guestByRef } from '../../lib/base/site-rows.ts'
+import { guestRef, refIn } from '../../lib/base/sites.ts'
 import { paths } from '../../lib/base/urls.ts'
-import { findGuest } from '../../lib/cluster/state/find-guest.ts'
 import { hasStaleLock } from '../../lib/cluster/state/locks.ts'
 import { restartPolicies } from '../../lib/problems/history.ts'
 import type { GuestRecovery } from '../../views/incidents/guest-recovery.ts'
-import { actionOutcomes, answerAction, patienceFor } from '../cluster/actions.ts'
+import { actionOutcomes, answerAction, guestArgs, patienceFor } from '../cluster/actions.ts'
 import { actionDone } from '../cluster/schemas.ts'
 import type { AppContext } from '../context.ts'
 import { onlyNext } from '../http/fields.ts'
@@ -17,17 +19,17 @@ import { changed } from '../safety/record-change.ts'
 
 /** Undefined unless the object is a guest. */
 export const recoveryOf = (
-  { incidents, cluster }: Pick<AppContext, 'incidents' | 'cluster'>,
+  { incidents, cluster, sites }: Pick<AppContext, 'incidents' | 'cluster' | 'sites'>,
   object: string,
 ): GuestRecovery | undefined => {
   const { kind, ref } = parseKey(object)
-  const snapshot = cluster.snapshot()
-  const guest = kind === 'guest' ? findGuest(snapshot, Number(ref)) : undefined
+  const guest = kind === 'guest' ? guestByRef(cluster.snapshot(), ref) : undefined
   if (!guest || guest.template) return undefined
+  const snapshot = sites.of(guest.site).cluster.snapshot()
   const isStale = !snapshot.parts.tasks.failure && hasStaleLock(guest, snapshot.tasks)
   return {
-    vmid: guest.vmid,
-    restartPolicy: incidents.restartPolicies.of(guest.vmid),
+    vmid: ref,
+    restartPolicy: incidents.restartPolicies.of(guest.vmid, guest.site),
     staleLock: isStale ? guest.lock : undefined,
   }
 }
@@ -45,8 +47,8 @@ const policyRoute = {
 export const showPolicy = route(
   { ...policyRoute, method: 'get', scope: 'view', summary: 'The restart policy of a guest.' },
   ({ c, params }, { cluster, incidents }) => {
-    const { vmid } = guestIn(cluster.snapshot(), params.vmid)
-    return sendJson(c, { vmid, policy: incidents.restartPolicies.of(vmid) })
+    const { vmid, site } = guestIn(cluster.snapshot(), params.vmid)
+    return sendJson(c, { vmid, policy: incidents.restartPolicies.of(vmid, site) })
   },
 )
 
@@ -61,13 +63,13 @@ export const setPolicy = route(
   },
   ({ c, caller, params, body, done }, app) => {
     const { cluster, incidents } = app
-    const { vmid } = guestIn(cluster.snapshot(), params.vmid)
-    const before = incidents.restartPolicies.of(vmid)
-    incidents.restartPolicies.set(vmid, body.policy, caller.name)
-    const target = keyOf('guest', vmid)
+    const { vmid, site } = guestIn(cluster.snapshot(), params.vmid)
+    const before = incidents.restartPolicies.of(vmid, site)
+    incidents.restartPolicies.set(vmid, body.policy, caller.name, site)
+    const target = keyOf('guest', refIn(site, vmid))
     changed(c, app, { key: `restart policy ${target}`, before, after: body.policy, target })
     incidents.check()
-    return done(paths.guest(vmid), { json: () => ({ vmid, policy: body.policy }) })
+    return done(paths.guest(refIn(site, vmid)), { json: () => ({ vmid, policy: body.policy }) })
   },
 )
 
@@ -83,9 +85,9 @@ export const unlock = route(
     outcomes: actionOutcomes,
   },
   async ({ c, caller, params, body }, { cluster, tools }) => {
-    const { vmid } = guestIn(cluster.snapshot(), params.vmid)
+    const vmid = guestRef(guestIn(cluster.snapshot(), params.vmid))
     const waitMs = patienceFor(c)
-    const result = await tools.call({ tool: 'guest_unlock', args: { vmid }, caller, waitMs })
+    const result = await tools.call({ tool: 'guest_unlock', args: guestArgs(vmid), caller, waitMs })
     return answerAction(c, result, () => '', body.next ?? paths.guest(vmid))
   },
 )

@@ -30,6 +30,7 @@ export const list = route(
   {
     method: 'get',
     path: paths.incidents(),
+    bySite: true,
     scope: 'view',
     summary: 'What is wrong now, and what was over within the last seven days.',
     response: schemas.incidents,

@@ -24,11 +24,11 @@ import * as schemas from './schemas.ts'
 /** For the page of the object. */
 export const problemsOf = (
   c: Ctx,
-  { incidents, cluster }: Pick<AppContext, 'incidents' | 'cluster'>,
+  { incidents, cluster, sites }: Pick<AppContext, 'incidents' | 'cluster' | 'sites'>,
   object: string,
 ): ObjectProblems => ({
   object,
-  guest: recoveryOf({ incidents, cluster }, object),
+  guest: recoveryOf({ incidents, cluster, sites }, object),
   open: incidents.active().filter((i) => i.object === object && i.state !== 'dismissed'),
   hold: incidents.holds
     .list()

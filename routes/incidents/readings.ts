@@ -1,4 +1,5 @@
 import { parseKey } from '../../lib/base/keys.ts'
+import { guestByRef } from '../../lib/base/site-rows.ts'
 import type { ClusterSnapshot } from '../../lib/cluster/state/types.ts'
 import type { Incident } from '../../lib/incidents/store.ts'
 import { type RangeName, ranges } from '../../views/cluster/time-range.ts'
@@ -36,7 +37,7 @@ export const readingsFor = (
 
 const capacityOf = (object: string, { guests, nodes, storages }: ClusterSnapshot) => {
   const { kind, ref } = parseKey(object)
-  if (kind === 'guest') return guests.find(({ vmid }) => String(vmid) === ref)?.memory?.total
+  if (kind === 'guest') return guestByRef({ guests }, ref)?.memory?.total
   if (kind === 'node') return nodes.find(({ name }) => name === ref)?.memory?.total
   return storages.find(({ id }) => id === ref)?.use?.total
 }

@@ -11,6 +11,7 @@ import { todaysPanel } from '../../lib/compat/former-names.ts'
 import type { Counts } from '../../lib/live/hub.ts'
 import { shown } from '../../views/components/safe-text.ts'
 import type { Env } from '../context.ts'
+import { chosenSite } from '../http/one-site.ts'
 import { isSafe } from '../http/origin.ts'
 import { callerIn } from '../http/request.ts'
 import type { Ctx } from '../http/respond.ts'
@@ -88,8 +89,12 @@ export const createLive = (app: LiveContext): Live => {
     open(c) {
       if (c.req.method === 'HEAD') return c.body(null, 200)
       const names = requestedPanels(c).split(',').filter(Boolean).map(admitted(c))
-      feed.prepare(names.filter(feed.has))
-      return streams.open(c, names.join())
+      const chosen = chosenSite(app, c.req.query('site'))
+      const topics = names.map((name) =>
+        chosen && feed.has(name) ? feed.ofSite(name, chosen.site) : name,
+      )
+      feed.prepare(topics.filter((_, i) => feed.has(names[i]!)))
+      return streams.open(c, topics.join())
     },
     screen: screens.open,
     conversation(c) {

@@ -5,6 +5,7 @@
 
 import { messageOf } from '../../lib/base/errors.ts'
 import { hideCommand } from '../../lib/base/hidden-commands.ts'
+import { DEFAULT_SITE, type SiteId } from '../../lib/base/sites.ts'
 import type { HudBlock, PanelName } from '../../lib/base/urls.ts'
 import { isOpenEvent } from '../../lib/events/open-events.ts'
 import { createHub, type Hub } from '../../lib/live/hub.ts'
@@ -30,6 +31,7 @@ import { temperatures } from '../../views/panels/temperatures.ts'
 import { extraOf } from '../cluster/panel-data.ts'
 import { wallSources } from '../cluster/wall.ts'
 import type { AppContext, RouteServices } from '../context.ts'
+import { atSite } from '../http/one-site.ts'
 import { buildOf } from '../http/static-files.ts'
 import { announcement } from './announcements.ts'
 import { type LiveSource, livePanel, liveWords } from './panel-source.ts'
@@ -41,6 +43,8 @@ export type Feed = {
   flush(): void
   /** Updates these panels for a new stream or page, if needed. */
   prepare(names: readonly string[]): void
+  /** The name under which a panel shows only one site. */
+  ofSite(name: string, site: SiteId): string
   /** Whether this is a panel that everybody may follow. */
   has(name: string): boolean
   close(): Promise<void>
@@ -107,8 +111,11 @@ const sourcesOf = (): Record<
 })
 
 export const createFeed = (app: LiveContext): Feed => {
-  const { clock, log, cluster, bus } = app
-  const sources: Sources = { ...sourcesOf(), ...wallSources(app.version) }
+  const { clock, log, bus } = app
+  const newSources = (): Sources => ({ ...sourcesOf(), ...wallSources(app.version) })
+  const sources = newSources()
+  /** The site of each panel that shows only one, by its name: `nodes@berlin`. */
+  const sitesOf = new Map<string, LiveContext>()
   const hub = createHub({
     clock,
     log,
@@ -116,9 +123,14 @@ export const createFeed = (app: LiveContext): Feed => {
     beat: () => beatOf(app, watched()),
   })
   for (const [name, { panel }] of Object.entries(sources)) hub.panel(name, panel)
-  const all = Object.keys(sources)
-  const watched = () => all.filter(hub.isWatched).map((name) => sources[name]!)
+  const watched = () =>
+    Object.keys(sources)
+      .filter(hub.isWatched)
+      .map((name) => sources[name]!)
   let cancel: (() => void) | undefined
+  let cancelPoll: (() => void) | undefined
+  // Each comparison reads all sites, so one for each poll would grow with their square.
+  const pollMs = BEAT_MS * app.sites.all.length
   let wasGood = true
   let waited = 0
 
@@ -134,11 +146,14 @@ export const createFeed = (app: LiveContext): Feed => {
 
   /** Also compares `others`, which have no viewers yet. */
   const look = (others: readonly string[] = []) => {
-    const snapshot = cluster.snapshot()
-    const extra = extraOf(app, true)
+    const read = (seen: LiveContext) => [seen.cluster.snapshot(), extraOf(seen, true)] as const
+    const data = new Map([[app, read(app)]])
+    const [, extra] = data.get(app)!
     for (const [name, source] of Object.entries(sources)) {
       if (!hub.isWatched(name) && !others.includes(name)) continue
-      const change = looked(name, () => source.look(snapshot, extra))
+      const seen = sitesOf.get(name) ?? app
+      if (!data.has(seen)) data.set(seen, read(seen))
+      const change = looked(name, () => source.look(...data.get(seen)!))
       if (change) hub.changed(name, change)
     }
     const waits = extra.waiting?.length ?? 0
@@ -151,9 +166,23 @@ export const createFeed = (app: LiveContext): Feed => {
 
   const flush = (others?: readonly string[]) => {
     cancel?.()
+    cancelPoll?.()
     cancel = undefined
+    cancelPoll = undefined
     look(others)
     hub.flush()
+  }
+
+  const ofSite: Feed['ofSite'] = (name, site) => {
+    const suffix = `@${site ?? DEFAULT_SITE}`
+    if (`${name}${suffix}` in sources) return `${name}${suffix}`
+    const seen = atSite(app, site)
+    for (const [plain, source] of Object.entries(newSources())) {
+      sources[`${plain}${suffix}`] = source
+      sitesOf.set(`${plain}${suffix}`, seen)
+      hub.panel(`${plain}${suffix}`, { shownAs: plain, ...source.panel })
+    }
+    return `${name}${suffix}`
   }
 
   const stopListening = bus.onAny((news) => {
@@ -165,21 +194,25 @@ export const createFeed = (app: LiveContext): Feed => {
     if (said) hub.tell('say', JSON.stringify(said), { form: 'html', ...except })
     // STOP and the warnings depend on the user, so each page requests its own.
     if (/^(stop|account|disk)\./.test(news.kind)) hub.tell('frame', '', { form: 'html' })
-    cancel ??= clock.after(BEAT_MS, () => flush())
+    if (news.kind !== 'cluster.polled') cancel ??= clock.after(BEAT_MS, () => flush())
+    else cancelPoll ??= clock.after(pollMs, () => flush())
   })
 
   return {
     hub,
     flush: () => flush(),
-    has: (name) => Object.hasOwn(sources, name),
+    ofSite,
+    // `approvals@berlin` must not pass the checks that know only `approvals`.
+    has: (name) => Object.hasOwn(sources, name) && !sitesOf.has(name),
     // With viewers, changes are rendered within 100 ms anyway. Rendering for each new stream as
     // well blocks the server for seconds when all pages reconnect after a restart.
     prepare(names) {
-      if (cancel || names.some((name) => !hub.isWatched(name))) flush(names)
+      if (cancel || cancelPoll || names.some((name) => !hub.isWatched(name))) flush(names)
     },
     close() {
       stopListening?.()
       cancel?.()
+      cancelPoll?.()
       return hub.close()
     },
   }

@@ -13,6 +13,7 @@ export const panelStream = route(
   {
     method: 'get',
     path: paths.live(),
+    bySite: true,
     scope: 'view',
     wall: true,
     summary:

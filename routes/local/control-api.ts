@@ -63,14 +63,14 @@ const secret = z.strictObject({ name: z.string(), value: z.string() })
 
 export type LocalContext = Pick<
   AppContext,
-  'config' | 'version' | 'clock' | 'cluster' | 'failure' | 'incidents' | 'safety' | 'self'
+  'config' | 'version' | 'clock' | 'cluster' | 'sites' | 'failure' | 'incidents' | 'safety' | 'self'
 > & {
   admin: Admin
   startedAt: number
   runbooks: Pick<AppContext['runbooks'], 'own'>
   auth: Pick<Auth, 'logins'>
   stop: Pick<AppContext['stop'], 'release' | 'state'>
-  tools: Pick<AppContext['tools'], 'call' | 'dryRun' | 'open' | 'confirm' | 'deny'>
+  tools: Pick<AppContext['tools'], 'call' | 'dryRun' | 'schemaOf' | 'open' | 'confirm' | 'deny'>
 } & Pick<LocalChatContext, 'chat' | 'address'> &
   ReportContext
 
@@ -119,7 +119,7 @@ export const createLocal = ({ admin, ...app }: LocalContext): App => {
   )
 
   router.get('/local/unknown-names', (c) =>
-    sendJson(c, nameWarnings(app.config, app.runbooks.own(), app.cluster.snapshot())),
+    sendJson(c, nameWarnings(app.config, app.runbooks.own(), app.sites)),
   )
 
   router.get('/local/report', (c) => sendJson(c, reportNow(app)))
@@ -157,7 +157,7 @@ export const createLocal = ({ admin, ...app }: LocalContext): App => {
 
   router.get('/local/tools/:name', (c) => {
     const tool = toolNamed(c.req.param('name'))
-    return tool ? sendJson(c, { name: tool.name, schema: tool.schema }) : c.notFound()
+    return tool ? sendJson(c, { name: tool.name, schema: app.tools.schemaOf(tool) }) : c.notFound()
   })
 
   // With a password, the tool runs on behalf of that person.

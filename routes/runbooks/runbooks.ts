@@ -97,9 +97,9 @@ export const show = route(
 )
 
 /** An object that does not exist is shown as a mistake, because the runbook never runs. */
-const ownOf = ({ runbooks, cluster }: AppContext): OwnRunbook[] =>
+const ownOf = ({ runbooks, sites }: AppContext): OwnRunbook[] =>
   runbooks.own().map((own) => {
-    const text = whyNoObject(own, cluster.snapshot())
+    const text = whyNoObject(own, sites)
     return text ? { name: own.name, mistakes: [{ path: 'object', text }] } : own
   })
 

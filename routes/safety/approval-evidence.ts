@@ -1,6 +1,7 @@
 import type { Caller } from '../../lib/auth/auth.ts'
 import { isFresh } from '../../lib/base/clock.ts'
 import { keyOf } from '../../lib/base/keys.ts'
+import { guestRef } from '../../lib/base/sites.ts'
 import type { Evidence } from '../../views/safety/approval-evidence.ts'
 import { pastOf } from '../cluster/graph-data.ts'
 import type { AppContext } from '../context.ts'
@@ -17,9 +18,9 @@ export const evidenceOf = (
   viewer: Caller,
 ): Evidence | undefined => {
   const { guests, nodes, parts } = app.cluster.snapshot()
-  const guest = guests.find(({ vmid }) => keyOf('guest', vmid) === subject)
+  const guest = guests.find((one) => keyOf('guest', guestRef(one)) === subject)
   const node = nodes.find(({ name }) => keyOf('node', name) === subject)
-  const name = guest ? `${guest.vmid} ${guest.name}` : node?.name
+  const name = guest ? `${guestRef(guest)} ${guest.name}` : node?.name
   if (!name) return undefined
   const isSeen = guest ? guest.condition !== 'unknown' : node?.reach === 'online'
   const isNow = isSeen && isFresh(parts.resources, app.clock.now())

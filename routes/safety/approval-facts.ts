@@ -1,5 +1,8 @@
 /** Facts for an approval: the plan, dependants of the target, the last backup. */
+
 import { isFresh } from '../../lib/base/clock.ts'
+import { onlySite } from '../../lib/base/site-rows.ts'
+import { guestRef, siteOfKey, splitKey } from '../../lib/base/sites.ts'
 import type { ClusterSnapshot } from '../../lib/cluster/state/types.ts'
 import type { Approval } from '../../lib/safety/approvals.ts'
 import type { Safety } from '../../lib/safety/safety.ts'
@@ -69,11 +72,12 @@ const kindAndId = (target: string): [string, string] => {
 }
 
 /** What depends on the target, by the current dependency graph. */
-const leaningOn = (safety: Pick<Safety, 'protection'>, { target }: Approval): string[] => {
-  const [kind, id] = kindAndId(target)
+const leaningOn = (safety: Pick<Safety, 'protectionIn'>, { target }: Approval): string[] => {
+  const { site, key } = splitKey(target)
+  const [kind, id] = kindAndId(key)
   // The graph has no files, so it does not know those that extend this one.
   if (kind === 'environment-file') return []
-  const protection = safety.protection()
+  const protection = safety.protectionIn(site)
   if (!protection) return ['its dependants are not known now']
   const protectedObject = protection.of({ kind: kind as 'guest', id })
   if (!protectedObject) return ['nothing depends on it']
@@ -84,9 +88,9 @@ const leaningOn = (safety: Pick<Safety, 'protection'>, { target }: Approval): st
 const lastBackup = (app: ApprovalContext, { target }: Approval, planned: string): string[] => {
   const [kind, id] = kindAndId(target)
   if (kind !== 'guest' || /backup/i.test(planned)) return []
-  const snapshot: ClusterSnapshot = app.cluster.snapshot()
+  const snapshot: ClusterSnapshot = onlySite(app.cluster.snapshot(), siteOfKey(target))
   const now = app.clock.now()
-  const known = snapshot.backups.find((b) => String(b.vmid) === id)
+  const known = snapshot.backups.find((b) => guestRef(b) === id)
   if (!known || !isFresh(snapshot.parts.backups, now)) return ['its backups are not known now']
   if (!known.last) return ['never backed up, as far as I can see']
   const when = whenOf(known.last.at, { now, timeZone: app.config.timeZone })

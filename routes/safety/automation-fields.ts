@@ -2,6 +2,7 @@
 
 import * as z from 'zod'
 import { AppError } from '../../lib/base/errors.ts'
+import { guestRef, parseRef } from '../../lib/base/sites.ts'
 import { declareFormer } from '../../lib/compat/former-names.ts'
 import { allowances, type GuestException } from '../../lib/safety/exceptions.ts'
 import { LIMITS, type Limits } from '../../lib/safety/limits.ts'
@@ -9,6 +10,7 @@ import type { Override } from '../../lib/safety/tiers.ts'
 import { toolNamed, tools } from '../../lib/tools/registry.ts'
 import { shown } from '../../views/components/safe-text.ts'
 import { limitNames } from '../../views/safety/automation.ts'
+import { guestField } from '../cluster/guest-field.ts'
 import { maybe, maybeWholeIn, text, whole } from '../http/fields.ts'
 
 /** Highest limit per hour; a higher number is probably a typing mistake. */
@@ -83,7 +85,8 @@ export const strictTools: readonly string[] = tools
   .map(({ name }) => name)
   .sort()
 
-const TARGET = /^(?:|guest\/[1-9]\d{2,8}|(?:node|storage)\/[A-Za-z0-9][\w.-]{0,62})$/
+const TARGET =
+  /^(?:|guest\/(?:[a-z][a-z0-9-]*:)?[1-9]\d{2,8}|(?:node|storage)\/(?:[a-z][a-z0-9-]*:)?[A-Za-z0-9][\w.-]{0,62})$/
 
 const isTool = (name: string) => name === '' || toolNamed(name) !== undefined
 
@@ -124,7 +127,7 @@ export const overrideFrom = (form: z.infer<ReturnType<typeof overrideForm>>): Ov
 
 export const exceptionForm = () =>
   z.strictObject({
-    vmid: whole(100, 999_999_999, 'expected a VMID, such as 303'),
+    vmid: guestField(),
     allows: z.enum(allowances),
     from: hour(19).meta({ description: 'Hour, 0 to 23; empty: any' }),
     until: hour(23),
@@ -134,9 +137,10 @@ export const exceptionForm = () =>
 export const exceptionFrom = (form: z.infer<ReturnType<typeof exceptionForm>>): GuestException => {
   const { vmid, allows, from, until, why } = form
   const hours = from === undefined && until === undefined ? undefined : hoursIn({ from, until })
-  return { vmid, allows, hours, why: shown(why, '').trim() }
+  const { site, name } = parseRef(String(vmid))
+  return { vmid: Number(name), ...(site && { site }), allows, hours, why: shown(why, '').trim() }
 }
 
 /** A guest has one exception for the same hours: `303`, `303-19-23`. */
-export const exceptionId = ({ vmid, hours }: GuestException): string =>
-  [vmid, ...(hours ?? [])].join('-')
+export const exceptionId = (exception: GuestException): string =>
+  [guestRef(exception), ...(exception.hours ?? [])].join('-')

@@ -3,6 +3,8 @@
 import { createHash } from 'node:crypto'
 import * as z from 'zod'
 import { AppError, errorText } from '../../lib/base/errors.ts'
+import { guestByRef } from '../../lib/base/site-rows.ts'
+import { guestRef } from '../../lib/base/sites.ts'
 import { paths } from '../../lib/base/urls.ts'
 import { underTodaysNames } from '../../lib/compat/former-names.ts'
 import { type Level, levels } from '../../lib/safety/levels.ts'
@@ -230,7 +232,8 @@ export const removeOverride = route(
 
 const asExceptions: Words = [
   'exceptions',
-  ({ exceptions }) => exceptions.map((e) => `${e.vmid} ${exceptionText(e)}`).join('; ') || 'none',
+  ({ exceptions }) =>
+    exceptions.map((e) => `${guestRef(e)} ${exceptionText(e)}`).join('; ') || 'none',
 ]
 
 export const addException = route(
@@ -241,8 +244,8 @@ export const addException = route(
   },
   ({ c, body, done }, app) => {
     const added = exceptionFrom(body)
-    if (!app.cluster.snapshot().guests.some(({ vmid }) => vmid === added.vmid))
-      throw new AppError('conflict', `There is no guest ${added.vmid}.`)
+    if (!guestByRef(app.cluster.snapshot(), guestRef(added)))
+      throw new AppError('conflict', `There is no guest ${guestRef(added)}.`)
     const { exceptions } = app.safety.settings.get()
     const others = exceptions.filter((e) => exceptionId(e) !== exceptionId(added))
     set(c, app, { exceptions: [...others, added] }, asExceptions)

@@ -1,6 +1,8 @@
 /** What each level allows, and what it would have done with the requests of the last seven days. */
+
 import { days } from '../../lib/base/clock.ts'
 import { parseKey } from '../../lib/base/keys.ts'
+import { splitKey } from '../../lib/base/sites.ts'
 import { RUNBOOK_CALLER } from '../../lib/runbooks/tool-step.ts'
 import type { Protection } from '../../lib/safety/dependencies.ts'
 import type { Level } from '../../lib/safety/levels.ts'
@@ -52,7 +54,7 @@ export const lastWeekOf = (app: AppContext): LevelWeek[] => {
 }
 
 const targetsOf = (key: string): Target[] => {
-  const { kind, ref } = parseKey(key)
+  const { kind, ref } = parseKey(splitKey(key).key)
   return [{ kind: kind as Target['kind'], id: ref }]
 }
 

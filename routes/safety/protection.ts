@@ -1,7 +1,9 @@
 /** Protected objects with the reasons, and marks that a person adds and removes. */
+
 import * as z from 'zod'
 import { AppError, errorText } from '../../lib/base/errors.ts'
 import { keyOf } from '../../lib/base/keys.ts'
+import { guestRef, refIn } from '../../lib/base/sites.ts'
 import { paths } from '../../lib/base/urls.ts'
 import {
   isRemovable,
@@ -106,10 +108,12 @@ const keyIn = (
 ): string => {
   const snapshot = cluster.snapshot()
   const wanted = id.trim()
-  if (kind === 'guest') return keyOf('guest', guestIn(snapshot, wanted).vmid)
+  if (kind === 'guest') return keyOf('guest', guestRef(guestIn(snapshot, wanted)))
   if (kind === 'node') return keyOf('node', nodeIn(snapshot, wanted).name)
-  const storage = snapshot.storages.find((s) => s.storage === wanted || s.id === wanted)
-  if (storage) return keyOf('storage', storage.storage)
+  const storage = snapshot.storages.find(
+    (s) => refIn(s.site, s.storage) === wanted || s.id === wanted,
+  )
+  if (storage) return keyOf('storage', refIn(storage.site, storage.storage))
   throw new AppError('not-found', `There is no storage ${shown(wanted).slice(0, 60)}.`)
 }
 
@@ -218,7 +222,9 @@ const knownOf = (
     protectedObjects: protectedObjects.map((s) => ({ ...s, fixed: fixedOf(s) })),
     edges,
     labels: new Map([
-      ...guests.map((g) => [keyOf('guest', g.vmid), shown(`${g.vmid} ${g.name}`)] as const),
+      ...guests.map(
+        (g) => [keyOf('guest', guestRef(g)), shown(`${guestRef(g)} ${g.name}`)] as const,
+      ),
       ...nodes.map((n) => [keyOf('node', n.name), shown(n.name)] as const),
       ...storages.map((s) => [keyOf('storage', s.storage), shown(s.storage)] as const),
     ]),

@@ -70,6 +70,7 @@ export const machines = () =>
         z.strictObject({
           id: z.string(),
           vmid: z.number(),
+          site: z.string().optional(),
           allows: z.enum(allowances),
           hours: hours(),
           why: z.string(),

@@ -4,6 +4,7 @@ import { AppError, errorText, toAppError } from '../../lib/base/errors.ts'
 import { DEFAULT_SITE, siteNamed } from '../../lib/base/sites.ts'
 import { paths } from '../../lib/base/urls.ts'
 import { demandChangeable } from '../../lib/setup/site-file.ts'
+import { stateOfSite } from '../../views/setup/site-state.ts'
 import { type SiteRow, siteRemovedPage, sitesPage } from '../../views/setup/sites.ts'
 import type { AppContext } from '../context.ts'
 import { record } from '../http/audit-log.ts'
@@ -40,8 +41,11 @@ const whyLocked = ({ config: { mode, file } }: AppContext): AppError | undefined
   }
 }
 
-const rowsOf = ({ config }: AppContext): SiteRow[] =>
-  config.clusters.map(({ id = DEFAULT_SITE, name, nodes }) => ({ id, name, nodes }))
+const rowsOf = ({ config, sites }: AppContext): SiteRow[] =>
+  config.clusters.map(({ id, name, nodes }) => {
+    const snapshot = sites.find(id)?.cluster.snapshot()
+    return { id: id ?? DEFAULT_SITE, name, nodes, state: snapshot && stateOfSite(snapshot) }
+  })
 
 const showSites = (c: Ctx, app: AppContext, error?: AppError) => {
   const locked = whyLocked(app)

@@ -27,8 +27,8 @@ const servicesOf = ({ ssh, machines, config }: AppContext) => {
   const named = config.clusters.flatMap(({ id, nodes }) =>
     id === undefined ? [] : nodes.map((node) => ({ ...node, name: refIn(id, node.name) })),
   )
-  const nodes = [...(machines?.cluster?.nodes ?? []), ...named]
-  if (ssh && machines && nodes.length > 0) return { ssh, nodes, ...machines.ssh }
+  const nodes = [...(machines.cluster?.nodes ?? []), ...named]
+  if (nodes.length > 0) return { ssh, nodes, ...machines.ssh }
   throw new AppError('conflict', 'No cluster is connected yet.')
 }
 

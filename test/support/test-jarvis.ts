@@ -2,6 +2,7 @@
  * The product over the simulated cluster, without a port: real HTTPS to the cluster, a database in a file,
  * the website by `request`. Lists the changing requests that reach the cluster, as seen on the wire.
  */
+
 import { subscribe, unsubscribe } from 'node:diagnostics_channel'
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import type { ClientRequest } from 'node:http'
@@ -14,6 +15,7 @@ import { createCleanup } from '../../lib/base/cleanup.ts'
 import { systemClock as clock, sleep } from '../../lib/base/clock.ts'
 import type { News } from '../../lib/base/event-bus.ts'
 import { createLog } from '../../lib/base/log.ts'
+import { refIn } from '../../lib/base/sites.ts'
 import type { ClaudeTarget } from '../../lib/claude/types.ts'
 import { type Config, loadConfig } from '../../lib/config/config.ts'
 import type { Db } from '../../lib/db/db.ts'
@@ -28,6 +30,7 @@ import { CHEAP } from './auth-site.ts'
 import { alice, firefox } from './cast.ts'
 import { prepareDb } from './database.ts'
 import type { LocalShell } from './local-shell.ts'
+import { namedSitesOf } from './sites.ts'
 
 const root = join(import.meta.dirname ?? '.', '../..')
 
@@ -57,6 +60,12 @@ export type Given = {
   neighbours?: string
   /** The configuration has no MAC addresses. */
   withoutMacs?: boolean
+  /** Further sites, by their ids. The test stops them. */
+  sites?: Record<string, Lab>
+  /** Only those are configured. */
+  withoutDefault?: boolean
+  /** The one of them whose nodes answer SSH. */
+  sshOf?: string
   /** Adds a token that may delete guests. */
   destroy?: boolean
   /** Problems are mended by themselves. Most tests want them to last. */
@@ -102,7 +111,8 @@ export const openTestJarvis = async (given: Given = {}) => {
     { address: () => 'http://localhost' },
     cleanup.add,
   )
-  const { db, auth, cluster, proxmox, stop, safety, bus, memory, tools, auditLog, macs } = services
+  const { db, auth, cluster, proxmox, stop, safety, bus, memory, tools, auditLog } = services
+  const { macs, guestUpdates, inventory } = services.sites.home
   const chat = given.models && services.chat
   const writes: string[] = []
   const seen = (message: unknown) => {
@@ -156,7 +166,7 @@ export const openTestJarvis = async (given: Given = {}) => {
     tools,
     mcp,
     services,
-    guestUpdates: services.guestUpdates,
+    guestUpdates,
     terminals: services.terminals,
     environments: services.environments,
     incidents: services.incidents,
@@ -166,7 +176,7 @@ export const openTestJarvis = async (given: Given = {}) => {
     investigations: services.investigations,
     claude: services.claude,
     secrets: services.secrets,
-    inventory: services.inventory,
+    inventory,
     auditLog,
     lines,
     news,
@@ -247,22 +257,32 @@ const configFor = (
 /** The simulated cluster, with the tokens, marks and SSH hosts that the test asks for. */
 const machinesOf = (lab: Lab, folder: string, given: Given, packets: string[]): Machines => {
   const { audit, operate, environments, destroy } = lab.tokens
-  const hosts = lab.ssh?.hosts ?? []
+  const { ssh } = given.sshOf ? given.sites![given.sshOf]! : lab
+  const ref = (name: string) => refIn(given.sshOf, name)
+  const hosts = (ssh?.hosts ?? []).map((h) => ({
+    ...h,
+    name: ref(h.name),
+    aliases: h.aliases.map(ref),
+  }))
   const keyFile = join(folder, 'ssh_key')
-  if (given.ssh) writeFileSync(keyFile, lab.ssh?.key ?? '', { mode: 0o600 })
+  const hasSsh = given.ssh || given.sshOf
+  if (hasSsh) writeFileSync(keyFile, ssh?.key ?? '', { mode: 0o600 })
   return {
-    cluster: {
-      nodes: lab.nodes.map(({ mac, ...node }) => (given.withoutMacs ? node : { ...node, mac })),
-      ca: lab.ca,
-      tokens: [
-        { ...audit, roles: ['audit'] },
-        { ...(given.operate?.(lab) ?? operate), roles: ['operate'] },
-        ...(given.ssh ? [{ ...environments, roles: ['environments' as const] }] : []),
-        ...(given.destroy ? [{ ...destroy, roles: ['destroy' as const] }] : []),
-      ],
-    },
-    ssh: given.ssh ? { hosts, identity: { keyFile } } : { hosts: [], identity: {} },
-    hostKeys: given.ssh ? hosts : [],
+    namedSites: namedSitesOf(given.sites),
+    cluster: given.withoutDefault
+      ? undefined
+      : {
+          nodes: lab.nodes.map(({ mac, ...node }) => (given.withoutMacs ? node : { ...node, mac })),
+          ca: lab.ca,
+          tokens: [
+            { ...audit, roles: ['audit'] },
+            { ...(given.operate?.(lab) ?? operate), roles: ['operate'] },
+            ...(given.ssh ? [{ ...environments, roles: ['environments' as const] }] : []),
+            ...(given.destroy ? [{ ...destroy, roles: ['destroy' as const] }] : []),
+          ],
+        },
+    ssh: hasSsh ? { hosts, identity: { keyFile } } : { hosts: [], identity: {} },
+    hostKeys: hasSsh ? hosts : [],
     containerPort: lab.containerPort,
     containerHosts: given.ssh ? ['docker'] : [],
     ...(given.claude && { claude: () => given.claude!.targets }),

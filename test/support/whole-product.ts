@@ -20,6 +20,7 @@ import type { GivenSecret } from '../../lib/secrets/secrets.ts'
 import { CHEAP } from './auth-site.ts'
 import { alice } from './cast.ts'
 import { openTestDb, prepareDb } from './database.ts'
+import { namedSitesOf } from './sites.ts'
 
 const root = join(import.meta.dirname ?? '.', '../..')
 const PACE = 10
@@ -78,6 +79,8 @@ type TestJarvisOptions = LabOptions & {
   /** An OpenID Connect provider. */
   login?: Config['login']
   secrets?: GivenSecret[]
+  /** Further sites, by their ids. The test stops them. */
+  sites?: Record<string, Lab>
   /** Problems are mended by themselves. */
   repairs?: boolean
   /** Hosts for commands and terminals, with accepted host keys. */
@@ -99,6 +102,7 @@ export const openTestJarvis = async (options: TestJarvisOptions = {}): Promise<T
     login,
     secrets,
     repairs = false,
+    sites,
     ...size
   } = options
   const data = mkdtempSync(join(tmpdir(), 'jarvis-browser-'))
@@ -125,6 +129,7 @@ export const openTestJarvis = async (options: TestJarvisOptions = {}): Promise<T
         ...(mayDestroy ? [{ ...destroy, roles: ['destroy' as const] }] : []),
       ],
     },
+    clusters: namedSitesOf(sites),
     ...(ssh && { ssh }),
     ...(llm && { llm }),
     ...(voice && { voice }),

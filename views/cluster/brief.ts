@@ -2,6 +2,7 @@
 
 import { bytes, count, duration, percent } from '../../lib/base/format.ts'
 import { clean } from '../../lib/base/log.ts'
+import { DEFAULT_SITE } from '../../lib/base/sites.ts'
 import type { ClusterSnapshot, GuestCondition, NodeState } from '../../lib/cluster/state/types.ts'
 import type { PresentProblem } from '../../lib/incidents/incidents.ts'
 
@@ -16,6 +17,8 @@ export type Brief = {
     quorate: boolean | null
     votes: { online: number; total: number; needed: number } | null
   }
+  /** Only with sites; `cluster` is that of the first. */
+  sites?: { id: string; cluster: Brief['cluster']; ageSeconds: number | null }[]
   /** Seconds since the last good reading; null = none yet. */
   ageSeconds: number | null
   nodes: {
@@ -62,19 +65,15 @@ export type BriefInput = {
 }
 
 export const brief = ({ snapshot, problems, safety, ...rest }: BriefInput): Brief => {
-  const { cluster, nodes, guests, parts, now } = snapshot
+  const { sites, nodes, guests, now } = snapshot
   const conditions: GuestCondition[] = ['running', 'stopped', 'paused', 'unknown', 'other']
   const tally = conditions.map((c) => [c, guests.filter((g) => g.condition === c).length] as const)
-  const at = parts.resources.at
   return {
     ...rest,
-    cluster: {
-      name: cluster.name ?? null,
-      standalone: cluster.standalone,
-      quorate: cluster.quorate ?? null,
-      votes: cluster.votes ?? null,
-    },
-    ageSeconds: at === undefined ? null : Math.round((now - at) / 1000),
+    ...readingOf(snapshot, now),
+    ...(sites && {
+      sites: sites.map((site) => ({ id: site.id ?? DEFAULT_SITE, ...readingOf(site, now) })),
+    }),
     nodes: nodes.map(({ name, reach, cpu, memory }) => ({
       name,
       reach,
@@ -90,6 +89,19 @@ export const brief = ({ snapshot, problems, safety, ...rest }: BriefInput): Brie
     notes: problems.filter(isNote).map(lineOf),
   }
 }
+
+const readingOf = (
+  { cluster, parts: { resources } }: Pick<ClusterSnapshot, 'cluster' | 'parts'>,
+  now: number,
+): Pick<Brief, 'cluster' | 'ageSeconds'> => ({
+  cluster: {
+    name: cluster.name ?? null,
+    standalone: cluster.standalone,
+    quorate: cluster.quorate ?? null,
+    votes: cluster.votes ?? null,
+  },
+  ageSeconds: resources.at === undefined ? null : Math.round((now - resources.at) / 1000),
+})
 
 const isNote = ({ severity }: PresentProblem) => severity === 'info'
 
@@ -110,9 +122,7 @@ const heldUp = ({ stopped, breaker }: BriefSafety): string[] => [
 const safetyLine = ({ level, name, readOnly, waiting }: BriefSafety) =>
   `  machines at level ${level} ${name}${readOnly ? ', read-only' : ''}${waiting > 0 ? `, ${count(waiting, 'approval')} waiting` : ''}`
 
-/** For a terminal: aligned, one node a line, the sentences at the end. */
-export const briefText = (b: Brief): string => {
-  const wide = Math.max(4, ...b.nodes.map((n) => n.name.length))
+const clusterLine = (b: Pick<Brief, 'cluster' | 'ageSeconds'>): string => {
   const { quorate, standalone, votes, name } = b.cluster
   const quorum = standalone
     ? 'a single node'
@@ -120,10 +130,18 @@ export const briefText = (b: Brief): string => {
       ? 'quorum not known'
       : `${quorate ? 'quorate' : 'NO QUORUM'}${votes ? ` (${votes.online} of ${votes.total})` : ''}`
   const heard = b.ageSeconds === null ? 'nothing heard yet' : `${duration(b.ageSeconds)} old`
+  return `${name ?? 'The cluster'}: ${quorum}, ${heard}`
+}
+
+/** For a terminal: aligned, one node a line, the sentences at the end. */
+export const briefText = (b: Brief): string => {
+  const wide = Math.max(4, ...b.nodes.map((n) => n.name.length))
   const { total, ...by } = b.guests
   const parts = Object.entries(by).filter(([, n]) => n > 0)
   return [
-    `${name ?? 'The cluster'}: ${quorum}, ${heard}${b.mode === 'lab' ? ', demo mode' : ''}`,
+    ...(b.sites?.map((site) => `Site ${site.id}. ${clusterLine(site)}`) ?? [
+      `${clusterLine(b)}${b.mode === 'lab' ? ', demo mode' : ''}`,
+    ]),
     ...b.nodes.map(
       (n) =>
         `  ${n.name.padEnd(wide)}  ${n.reach.padEnd(7)}  cpu ${percent(n.cpu).padStart(5)}  memory ${bytes(n.memory?.used)} of ${bytes(n.memory?.total)}`,

@@ -12,7 +12,8 @@ import { PAGE_LIMIT_MS } from './loaded.ts'
 
 /** The actions that the tools offer for a guest. */
 export type ActionStore = {
-  vmid: number
+  /** With its site: `berlin:303`. */
+  vmid: string
   offers: { verb: GuestAction; tier: TierName; whyNot?: string | undefined }[]
   /** `being restarted by alice since 3 s`. */
   busy?: string | undefined
@@ -98,7 +99,7 @@ export const actionsPanel = (d: ActionStore, m: Moment): Html =>
   })
 
 /** The page reloads itself while an action runs. */
-const underWay = (vmid: number, busy: string) =>
+const underWay = (vmid: string, busy: string) =>
   html`<p class="under-way" role="status" hx-get="${paths.guest(vmid)}" hx-trigger="every 3s" hx-target="#main"
   hx-select="#main" hx-swap="outerMorph">${glyph('working')} It is ${shown(busy)}.</p>`
 

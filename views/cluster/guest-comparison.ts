@@ -1,5 +1,7 @@
 /** Two guests in the same graphs. */
+
 import { html } from 'hono/html'
+import { guestRef } from '../../lib/base/sites.ts'
 import { paths } from '../../lib/base/urls.ts'
 import type { GuestState } from '../../lib/cluster/state/types.ts'
 import { button } from '../components/button.ts'
@@ -36,7 +38,7 @@ const readings: [PastKey, string, Curve['kind']][] = [
   ['netout', 'Network out', 'rate'],
 ]
 
-const nameOf = ({ vmid, name }: GuestState) => `${vmid} ${cut(shown(name), 24)}`
+const nameOf = (g: GuestState) => `${guestRef(g)} ${cut(shown(g.name), 24)}`
 
 const graphsOf = ({ sides: [first, second] }: Comparison) =>
   readings.map(([key, title, kind]): { past: Past; curve: Curve } => ({
@@ -62,17 +64,17 @@ const MOST_OPTIONS = 200
 
 /** The choice of a second guest, running ones first; nothing if there is none. */
 export const compareForm = (
-  vmid: number,
+  vmid: string,
   guests: readonly GuestState[],
   range: RangeName,
-  chosen?: number,
+  chosen?: string,
 ): Html | '' => {
   const options = guests
-    .filter((g) => g.vmid !== vmid && !g.template)
+    .filter((g) => guestRef(g) !== vmid && !g.template)
     .sort((a, b) => Number(b.condition === 'running') - Number(a.condition === 'running'))
     .map(
       (g) =>
-        html`<option value="${g.vmid}"${g.vmid === chosen ? ' selected' : ''}>${nameOf(g)}</option>`,
+        html`<option value="${guestRef(g)}"${guestRef(g) === chosen ? ' selected' : ''}>${nameOf(g)}</option>`,
     )
   if (options.length === 0) return ''
   const choice =
@@ -94,13 +96,13 @@ export const comparisonPage = (m: Comparison): PageBody => {
   const title = `${nameOf(guest)} and ${nameOf(other)}`
   const path = [
     { text: 'Guests', href: paths.guests() },
-    { text: String(guest.vmid), href: paths.guest(guest.vmid, range) },
+    { text: guestRef(guest), href: paths.guest(guestRef(guest), range) },
     { text: 'Comparison' },
   ]
   const spans = rangeSwitch(range, (span) =>
-    paths.guestComparison(guest.vmid, { with: String(other.vmid), span }),
+    paths.guestComparison(guestRef(guest), { with: guestRef(other), span }),
   )
-  const right = html`${compareForm(guest.vmid, m.guests, range, other.vmid)}${spans}`
+  const right = html`${compareForm(guestRef(guest), m.guests, range, guestRef(other))}${spans}`
   return {
     title,
     assets: graphAssets,
@@ -111,7 +113,7 @@ export const comparisonPage = (m: Comparison): PageBody => {
 
 const failuresOf = ({ sides }: Comparison) =>
   sides.flatMap(({ guest, past }) =>
-    past.failure ? [`${guest.vmid}: ${shown(past.failure)}`] : [],
+    past.failure ? [`${guestRef(guest)}: ${shown(past.failure)}`] : [],
   )
 
 export const comparisonText = (m: Comparison): string =>

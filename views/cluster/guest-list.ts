@@ -106,7 +106,7 @@ const tableFor = ({ all }: GuestList, mayAct: boolean) => {
   return createTable<GuestRow>({ is: (r) => r.is, columns: mayAct ? [pick, ...columns] : columns })
 }
 
-const pager = ({ query: { q, sort, only, page }, found }: GuestList): Html | '' => {
+const pager = ({ query: { q, sort, only, site, page }, found }: GuestList): Html | '' => {
   if (found === 0) return html`<p class="empty">No guest matches.</p>`
   if (found <= PAGE_SIZE) return ''
   const link = (to: number, rel: string, text: string) => {
@@ -114,6 +114,7 @@ const pager = ({ query: { q, sort, only, page }, found }: GuestList): Html | '' 
       ...(q && { q }),
       ...(sort && { sort }),
       ...(only && { only }),
+      ...(site && { site }),
       page: String(to),
     })
     return html`<a class="btn" id="page-${rel}" rel="${rel}" data-page="${to}" href="?${query.toString()}">${text}</a>`

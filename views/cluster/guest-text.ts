@@ -1,5 +1,7 @@
 /** The page of a guest for a terminal and for scripts. */
+
 import { bytes } from '../../lib/base/format.ts'
+import { guestRef } from '../../lib/base/sites.ts'
 import { iso } from '../components/panel-frame.ts'
 import { shown } from '../components/safe-text.ts'
 import { problemLines } from '../incidents/object-problems.ts'
@@ -19,7 +21,7 @@ import { ranges, whenOf } from './time-range.ts'
 export const guestText = (m: GuestPage): string => {
   const { guest: g } = m
   return [
-    `${g.vmid} ${shown(g.name, '')}  ${[...factWords(m), ...addressWords(m.addresses), ...guardedWords(m.protectedObject)].join('  ')}`.replace(
+    `${guestRef(g)} ${shown(g.name, '')}  ${[...factWords(m), ...addressWords(m.addresses), ...guardedWords(m.protectedObject)].join('  ')}`.replace(
       /\u2009/g,
       ' ',
     ),

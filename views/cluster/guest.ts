@@ -3,6 +3,7 @@
 import { html } from 'hono/html'
 import { age, bytes, count, duration } from '../../lib/base/format.ts'
 import { keyOf } from '../../lib/base/keys.ts'
+import { guestRef } from '../../lib/base/sites.ts'
 import { paths } from '../../lib/base/urls.ts'
 import type {
   BackupState,
@@ -91,24 +92,24 @@ export const guestCurves = ({ guest: g }: GuestPage): Curve[] => [
 
 export const guestPage = (m: GuestPage): PageBody => {
   const { guest: g, past } = m
-  const name = shown(g.name, String(g.vmid))
+  const name = shown(g.name, guestRef(g))
   const marks = marksOf(m.events, m.timeZone)
   const [cpu, memory, disk, network] = guestCurves(m).map((c) => curvePanel(past, c, marks, m))
   const page = {
-    title: `${g.vmid} ${name}`,
+    title: `${guestRef(g)} ${name}`,
     assets: [...graphAssets, 'guest.css'],
     body: html`${head(
       [
         { text: 'Guests', href: paths.guests() },
         { text: shown(g.node), href: paths.node(g.node) },
-        { text: String(g.vmid) },
+        { text: guestRef(g) },
       ],
       {
         sign: worstSign(m.problems) ?? signOf(g),
-        number: String(g.vmid),
+        number: guestRef(g),
         title: name,
         facts: factsOf(m),
-        right: html`${terminalLink(m)}${consoleLink(m)}${compareForm(g.vmid, m.guests ?? [], past.range)}${rangeSwitch(past.range, (range) => paths.guest(g.vmid, range))}`,
+        right: html`${terminalLink(m)}${consoleLink(m)}${compareForm(guestRef(g), m.guests ?? [], past.range)}${rangeSwitch(past.range, (range) => paths.guest(guestRef(g), range))}`,
       },
     )}
 <div class="columns three${g.condition === 'stopped' ? ' stopped-guest' : ''}">
@@ -122,7 +123,7 @@ export const guestPage = (m: GuestPage): PageBody => {
 
 const consoleLink = ({ guest, mayOpenConsole }: GuestPage) =>
   mayOpenConsole
-    ? linkButton({ text: 'Console', icon: 'terminal', href: paths.console(guest.vmid) })
+    ? linkButton({ text: 'Console', icon: 'terminal', href: paths.console(guestRef(guest)) })
     : ''
 
 const signOf = (g: GuestState): { state: State; label: string } => {
@@ -153,7 +154,7 @@ const terminalLink = ({ guest, hasTerminal }: GuestPage) =>
     ? linkButton({
         text: 'Terminal',
         icon: 'terminal',
-        href: paths.terminals(keyOf('guest', guest.vmid)),
+        href: paths.terminals(keyOf('guest', guestRef(guest))),
       })
     : ''
 
@@ -252,4 +253,4 @@ ${files.slice(0, 12).map(
   })
 
 export const neverWords = ({ guest, backup }: Pick<GuestPage, 'guest' | 'backup'>): string =>
-  `${guest.vmid} has never been backed up, as far as I can see${backup?.uncovered ? ', and is in no backup job' : ''}. I mention it now, rather than later.`
+  `${guestRef(guest)} has never been backed up, as far as I can see${backup?.uncovered ? ', and is in no backup job' : ''}. I mention it now, rather than later.`

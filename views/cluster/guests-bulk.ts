@@ -29,7 +29,8 @@ const verbButton = (verb: Together) =>
 
 /** What the action would mean for one guest; `whyNot` leaves the guest out. */
 export type Planned = {
-  vmid: number
+  /** With its site: `berlin:303`. */
+  vmid: string
   label: string
   whyNot?: string | undefined
   needsApproval?: boolean
@@ -58,7 +59,9 @@ ${linkButton({ text: 'Cancel', href: paths.guests() })}</div></form>`
 }
 
 export type TogetherResult = {
-  vmid: number
+  site?: string | undefined
+  /** With its site: `berlin:303`. */
+  vmid: string
   label: string
   state: Result['state']
   text: string

@@ -1,5 +1,7 @@
 /** The page of a node for a terminal and for scripts. */
+
 import { bytes, percent } from '../../lib/base/format.ts'
+import { guestRef } from '../../lib/base/sites.ts'
 import { guestWords, use } from '../components/labels.ts'
 import { iso } from '../components/panel-frame.ts'
 import { shown } from '../components/safe-text.ts'
@@ -44,7 +46,7 @@ export const nodeText = (m: NodePage): string =>
       none(
         pairLines(
           list.map((g) => [
-            `${g.vmid} ${shown(g.name, '')}`,
+            `${guestRef(g)} ${shown(g.name, '')}`,
             `${guestWords(g)}${g.condition === 'running' ? `, CPU ${percent(g.cpu)}, memory ${use(g.memory)}` : ''}`,
           ]),
         ),

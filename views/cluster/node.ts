@@ -3,6 +3,7 @@
 import { html } from 'hono/html'
 import { age, bytes, count, duration, percent } from '../../lib/base/format.ts'
 import { keyOf } from '../../lib/base/keys.ts'
+import { guestRef } from '../../lib/base/sites.ts'
 import { paths } from '../../lib/base/urls.ts'
 import type { GuestState, NodeState, StorageState } from '../../lib/cluster/state/types.ts'
 import type { Disk } from '../../lib/proxmox/nodes.ts'
@@ -210,8 +211,8 @@ const guestsPanel = (m: NodePage) =>
 <th scope="col" class="n">Memory</th><th scope="col" class="right">State</th></tr></thead><tbody>
 ${m.guests.map((g) => {
   const on = g.condition === 'running' || g.condition === 'paused'
-  return html`<tr data-is="${g.condition}"><th scope="row">${glyph(guestSign(g))} <a href="${paths.guest(g.vmid)}"><span
-  class="fig">${g.vmid}</span> ${shown(g.name, '')}</a></th><td class="n">${on ? percent(g.cpu) : '–'}</td>
+  return html`<tr data-is="${g.condition}"><th scope="row">${glyph(guestSign(g))} <a href="${paths.guest(guestRef(g))}"><span
+  class="fig">${guestRef(g)}</span> ${shown(g.name, '')}</a></th><td class="n">${on ? percent(g.cpu) : '–'}</td>
 <td class="n">${on ? bytes(g.memory?.used) : '–'}</td><td class="right">${guestWords(g)}</td></tr>
 `
 })}</tbody></table>`,

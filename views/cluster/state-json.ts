@@ -1,6 +1,7 @@
 /** The whole cluster snapshot as JSON, with the keys that the panels use. */
 
 import { isFresh } from '../../lib/base/clock.ts'
+import { DEFAULT_SITE } from '../../lib/base/sites.ts'
 import type { ClusterSnapshot, Part } from '../../lib/cluster/state/types.ts'
 import { withFormer } from '../../lib/compat/former-names.ts'
 import { iso, isoOr } from '../components/panel-frame.ts'
@@ -26,6 +27,14 @@ export const stateJson = (snapshot: ClusterSnapshot, now: number) => ({
     temperatures: partJson(snapshot.parts.temperatures, now),
   },
   cluster: clusterJson(snapshot.cluster),
+  ...(snapshot.sites && {
+    sites: snapshot.sites.map(({ id, name, cluster, parts }) => ({
+      id: id ?? DEFAULT_SITE,
+      name,
+      cluster: clusterJson(cluster),
+      reading: partJson(parts.resources, now),
+    })),
+  }),
   nodes: snapshot.nodes.map(nodeJson),
   guests: snapshot.guests.map(guestJson),
   storages: snapshot.storages.map(storageJson),

@@ -1,6 +1,8 @@
 /** The page of a storage: use, forecast, growth and content. */
+
 import { html } from 'hono/html'
 import { age, bytes, count, percent } from '../../lib/base/format.ts'
+import { refIn } from '../../lib/base/sites.ts'
 import { paths } from '../../lib/base/urls.ts'
 import type { StorageState } from '../../lib/cluster/state/types.ts'
 import type { StorageContent } from '../../lib/proxmox/types.ts'
@@ -188,7 +190,7 @@ const groupOf = ({ kind, rows, size }: Group, m: StoragePage): Html =>
 ${rows.slice(0, MOST_ROWS).map(
   (r) =>
     html`<tr><th scope="row" class="volume" title="${shown(r.volid)}">${shown(nameOf(r))}</th>
-<td>${r.vmid ? html`<a href="${paths.guest(r.vmid)}">${r.vmid}</a>` : ''}</td>
+<td>${r.vmid ? html`<a href="${paths.guest(refIn(m.storage.site, r.vmid))}">${r.vmid}</a>` : ''}</td>
 <td>${r.ctime === undefined ? '' : html`<time datetime="${iso(r.ctime * 1000)}">${whenOf(r.ctime * 1000, m)}</time>`}</td>
 <td class="n">${bytes(r.size)}</td></tr>
 `,

@@ -18,5 +18,5 @@ export const feedConfig = (): Html => html`<meta name="htmx-config" content="${C
  * The panels of a page by name; without any it hears of STOP and of the age of all. `since` is the last update
  * that the page shows already: the stream begins after it.
  */
-export const feed = (panels: readonly string[], since?: string): Html =>
-  html`<div id="feed" hidden hx-sse:connect="${paths.live(panels, since)}" hx-swap="none" hx-status:4xx="swap:none" hx-status:5xx="swap:none"></div>`
+export const feed = (panels: readonly string[], since?: string, site?: string): Html =>
+  html`<div id="feed" hidden hx-sse:connect="${paths.live(panels, since, site)}" hx-swap="none" hx-status:4xx="swap:none" hx-status:5xx="swap:none"></div>`

@@ -46,7 +46,12 @@ export type Column<Row> = {
   most?: number | undefined
 }
 
-export type Asked = { q?: string; sort: string; only?: string | undefined }
+export type Asked = {
+  q?: string
+  sort: string
+  only?: string | undefined
+  site?: string | undefined
+}
 
 export type Table<Row> = {
   /** How many columns the page shows: for a cell over the whole width. */
@@ -149,10 +154,15 @@ const headOf = <Row>(c: Column<Row>, asked: Asked | undefined): Html => {
 /** A link, so that the table is sorted without a script too. */
 const sortLink = <Row>(
   { key, head, isDescending }: Column<Row>,
-  { q, sort, only }: Asked,
+  { q, sort, only, site }: Asked,
 ): Html => {
   const isSorted = sort === key || (!sort && key === 'id')
-  const query = new URLSearchParams({ ...(q && { q }), ...(only && { only }), sort: key })
+  const query = new URLSearchParams({
+    ...(q && { q }),
+    ...(only && { only }),
+    ...(site && { site }),
+    sort: key,
+  })
   const order = isDescending ? 'descending' : 'ascending'
   return html`<th scope="col"${isSorted ? html` aria-sort="${order}"` : ''}><a href="?${query.toString()}" data-sort="${key}">${head}</a></th>`
 }

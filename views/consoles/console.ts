@@ -2,6 +2,7 @@
 
 import { html } from 'hono/html'
 import { age } from '../../lib/base/format.ts'
+import { guestRef } from '../../lib/base/sites.ts'
 import { type GuestAction, paths } from '../../lib/base/urls.ts'
 import type { GuestState } from '../../lib/cluster/state/types.ts'
 import type { ConsoleViewer } from '../../lib/consoles/consoles.ts'
@@ -29,14 +30,15 @@ export type ConsolePage = {
 }
 
 export const consolePage = (m: ConsolePage): PageBody => {
-  const { vmid, node } = m.guest
-  const name = shown(m.guest.name, String(vmid))
+  const { node } = m.guest
+  const vmid = guestRef(m.guest)
+  const name = shown(m.guest.name, vmid)
   const crumbs = [
     { text: 'Guests', href: paths.guests() },
-    { text: String(vmid), href: paths.guest(vmid) },
+    { text: vmid, href: paths.guest(vmid) },
     { text: 'Console' },
   ]
-  const subject = { number: String(vmid), title: name, facts: [`console, on ${shown(node)}`] }
+  const subject = { number: vmid, title: name, facts: [`console, on ${shown(node)}`] }
   return {
     title: `Console of ${vmid} ${name}`,
     body: html`${head(crumbs, subject)}${m.isConfigured ? workspace(m) : missingRole(m)}`,
@@ -59,7 +61,7 @@ const missingRole = (m: ConsolePage) =>
   )
 
 const workspace = (m: ConsolePage) => html`<link rel="stylesheet" href="${m.css}">
-<div id="console" class="console" data-ticket="${paths.consoleTicket(m.guest.vmid)}" data-files="${JSON.stringify(m.screenFiles)}">
+<div id="console" class="console" data-ticket="${paths.consoleTicket(guestRef(m.guest))}" data-files="${JSON.stringify(m.screenFiles)}">
 <section class="console-frame" aria-label="Screen">
 <div class="console-screen"></div>
 <div class="console-status"><p role="status"></p><noscript><p>The console needs JavaScript.</p></noscript>
@@ -74,7 +76,7 @@ ${powerForm(m, 'start', { text: 'Start', icon: 'play', kind: 'primary' })}</div>
 <script type="module" src="${m.script}"></script>`
 
 const facts = (m: ConsolePage) =>
-  html`<div id="console-facts" class="console-side" hx-get="${paths.console(m.guest.vmid)}" hx-trigger="refresh"
+  html`<div id="console-facts" class="console-side" hx-get="${paths.console(guestRef(m.guest))}" hx-trigger="refresh"
   hx-select="#console-facts" hx-swap="outerMorph" hx-status:4xx="swap:none" hx-status:5xx="swap:none">${figuresPanel(m)}${viewersPanel(m)}</div>`
 
 const figuresPanel = ({ figures, readAt: at, now }: ConsolePage) =>
@@ -148,6 +150,6 @@ const powerPanel = (m: ConsolePage) =>
   )
 
 const powerForm = ({ guest }: ConsolePage, verb: GuestAction, label: Button, note?: string) =>
-  html`<form method="post" action="${paths.guestAction(guest.vmid, verb)}">${button(label)}${
+  html`<form method="post" action="${paths.guestAction(guestRef(guest), verb)}">${button(label)}${
     note ? html`<span class="note">${note}</span>` : ''
   }</form>`

@@ -1,4 +1,5 @@
 /** What the search can find, and which of it matches a query. */
+import { guestRef } from '../../lib/base/sites.ts'
 import { paths } from '../../lib/base/urls.ts'
 import type { ClusterSnapshot, NodeState } from '../../lib/cluster/state/types.ts'
 import { tabs } from '../account/settings.ts'
@@ -76,6 +77,7 @@ const CONSOLE_WORDS = 'console vnc terminal'
 export const consoleEntries = ({ guests }: ClusterSnapshot): Entry[] =>
   guests
     .filter(({ template }) => !template)
+    .map((guest) => ({ ...guest, vmid: guestRef(guest) }))
     .map(({ vmid, name, node }) => ({
       kind: 'page',
       title: `Console of ${vmid} ${shown(name, '')}`,

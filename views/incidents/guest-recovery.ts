@@ -8,7 +8,8 @@ import { shown } from '../components/safe-text.ts'
 import type { Html } from '../layout.ts'
 
 export type GuestRecovery = {
-  vmid: number
+  /** With its site: `berlin:303`. */
+  vmid: string
   restartPolicy: RestartPolicy
   staleLock?: string | undefined
 }

@@ -1,6 +1,9 @@
 /** The newest backup of each guest, and guests without one. */
+
 import { html } from 'hono/html'
 import { age, bytes, count, DASH } from '../../lib/base/format.ts'
+import { partsOf } from '../../lib/base/site-rows.ts'
+import { guestFields, guestRef } from '../../lib/base/sites.ts'
 import { paths } from '../../lib/base/urls.ts'
 import type { BackupState, ClusterSnapshot } from '../../lib/cluster/state/types.ts'
 import { glyph, type State } from '../components/icons.ts'
@@ -32,9 +35,9 @@ export type BackupsModel = Model<BackupRow> & { mention: string | undefined }
 
 const model = (snapshot: ClusterSnapshot, extra: PanelData): BackupsModel => {
   const { backups: part } = snapshot.parts
-  const sure = hasAllBackups(snapshot)
+  const sure = (snapshot.sites ?? [snapshot]).every(hasAllBackups)
   const rows = snapshot.backups
-    .map((b) => rowOf(b, extra.now, sure))
+    .map((b) => rowOf(b, extra.now, hasAllBackups({ parts: partsOf(snapshot, b.site) })))
     .sort((a, b) => urgency.indexOf(a.is) - urgency.indexOf(b.is))
   const bare = rows.filter((r) => r.is === 'never' || r.is === 'old').length
   const never = rows.filter((r) => r.is === 'never').map((r) => r.vmid)
@@ -70,8 +73,9 @@ const model = (snapshot: ClusterSnapshot, extra: PanelData): BackupsModel => {
 const RECENT_MS = 8 * 86_400_000
 
 /** "Never" needs a reading of all backup storages. */
-export const hasAllBackups = ({ parts: { backups: part } }: ClusterSnapshot): boolean =>
-  part.at !== undefined && part.failure === undefined
+export const hasAllBackups = ({
+  parts: { backups: part },
+}: Pick<ClusterSnapshot, 'parts'>): boolean => part.at !== undefined && part.failure === undefined
 
 /** `sure`: all backup storages were read. */
 export const backupCondition = (
@@ -86,9 +90,9 @@ export const backupCondition = (
 const urgency: BackupRow['is'][] = ['never', 'old', 'unknown', 'kept']
 
 const rowOf = (b: BackupState, now: number, sure: boolean): BackupRow => ({
-  id: domId('backup', b.vmid),
-  vmid: String(b.vmid),
-  name: shown(b.name, String(b.vmid)),
+  id: domId('backup', guestRef(b)),
+  vmid: guestRef(b),
+  name: shown(b.name, guestRef(b)),
   node: shown(b.node),
   is: backupCondition(b, now, sure),
   last: b.last ? `${age(b.last.at, now)} ago` : sure ? 'never' : 'none found',
@@ -164,6 +168,7 @@ const restOf = (total: number) =>
     : ''
 
 export const backupJson = (b: BackupState) => ({
+  ...guestFields(b),
   vmid: b.vmid,
   name: b.name,
   node: b.node,

@@ -3,6 +3,7 @@
 import { actionName } from '../../lib/base/action-names.ts'
 import { bytes, dollars, duration } from '../../lib/base/format.ts'
 import { HIDDEN_LABEL } from '../../lib/base/hidden-commands.ts'
+import { type SiteId, textIn } from '../../lib/base/sites.ts'
 import { wordingOf } from '../../lib/base/tools/declared.ts'
 import type { EventKind, Events } from '../../lib/events/types.ts'
 import { shown } from '../components/safe-text.ts'
@@ -120,7 +121,8 @@ export const isKind = (kind: string): kind is EventKind => Object.hasOwn(eventWo
 export const wordsOf = (kind: string, payload: unknown): string => {
   if (!isKind(kind)) return shown(kind)
   try {
-    return (eventWords[kind] as (p: unknown) => string)(payload)
+    const { site } = payload as { site?: SiteId }
+    return textIn(site && shown(site), (eventWords[kind] as (p: unknown) => string)(payload))
   } catch {
     return shown(kind)
   }

@@ -1,5 +1,7 @@
 /** One line per action in the feed. The event log keeps every step. */
+
 import { keyOf } from '../../lib/base/keys.ts'
+import { guestRef, refIn } from '../../lib/base/sites.ts'
 import type { Events } from '../../lib/events/types.ts'
 import type { EventLine } from './types.ts'
 
@@ -37,10 +39,16 @@ const isStepOf = ({ at, payload: action }: Line<'action.finished'>, event: Event
   if (!effect || action.state !== 'done') return false
   if (event.at < at - Math.ceil(action.tookS) * 1000 || event.at > at + POLL_LAG_MS) return false
   if (is(event, 'guest.condition'))
-    return keyOf('guest', event.payload.vmid) === action.target && event.payload.to === effect.state
+    return (
+      keyOf('guest', guestRef(event.payload)) === action.target && event.payload.to === effect.state
+    )
   if (!is(event, 'task.started') && !is(event, 'task.finished')) return false
   if (is(event, 'task.finished') && event.payload.outcome !== 'ok') return false
-  const { object, type, upid } = event.payload
+  const { site, object, type, upid } = event.payload
   // Jarvis acts with a token (`user@realm!name` in the UPID), so a person's task is never a step.
-  return keyOf('guest', object) === action.target && effect.task.test(type) && upid.includes('!')
+  return (
+    keyOf('guest', refIn(site, object)) === action.target &&
+    effect.task.test(type) &&
+    upid.includes('!')
+  )
 }

@@ -26,11 +26,16 @@ export const filtered = (rows: GuestRow[], only: string | undefined): GuestRow[]
 }
 
 /** Links with their counts among `all` guests. A chip without guests is hidden, unless it is chosen. */
-export const filterChips = (all: GuestRow[], { q, sort, only = 'all' }: GuestQuery): Html =>
+export const filterChips = (all: GuestRow[], { q, sort, site, only = 'all' }: GuestQuery): Html =>
   html`<nav id="list-filters" class="guest-filters" aria-label="Filter guests">${filters.map(
     ({ name, text, has }) => {
       const { length } = all.filter(has)
-      const query = new URLSearchParams({ ...(q && { q }), ...(sort && { sort }), only: name })
+      const query = new URLSearchParams({
+        ...(q && { q }),
+        ...(sort && { sort }),
+        ...(site && { site }),
+        only: name,
+      })
       const isChosen = name === only
       return html`<a class="btn" href="?${query.toString()}" data-only="${name}"
   aria-current="${String(isChosen)}"${length > 0 || isChosen ? '' : ' hidden'}>${text} <span class="fig">${length}</span></a>`

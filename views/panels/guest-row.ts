@@ -1,6 +1,9 @@
 /** What the row of a guest shows, as plain values. */
+
 import { DASH, duration, percent } from '../../lib/base/format.ts'
 import { keyOf } from '../../lib/base/keys.ts'
+import { partsOf } from '../../lib/base/site-rows.ts'
+import { guestRef } from '../../lib/base/sites.ts'
 import type { BackupState, ClusterSnapshot, GuestState } from '../../lib/cluster/state/types.ts'
 import type { PresentProblem } from '../../lib/incidents/incidents.ts'
 import type { State } from '../components/icons.ts'
@@ -13,7 +16,7 @@ import {
   wholePart,
   wholePercent,
 } from '../components/labels.ts'
-import { cut, shown } from '../components/safe-text.ts'
+import { cut, domId, shown } from '../components/safe-text.ts'
 import { backupCondition, hasAllBackups } from './backups.ts'
 import { signOfProblem, worstOf } from './problem-signs.ts'
 import type { ActiveAction, Curve, GuestVerb, PanelData } from './types.ts'
@@ -71,12 +74,12 @@ export const createRows = (snapshot: ClusterSnapshot, extra: PanelData, small: b
   const doing = new Map(extra.underWay?.map((u) => [u.target, u]))
   const worst = worstOf(extra.problems)
   const waiting = new Set(extra.waiting?.map((w) => w.target))
-  const backups = new Map(snapshot.backups.map((b) => [b.vmid, b]))
-  const sure = hasAllBackups(snapshot)
+  const backups = new Map(snapshot.backups.map((b) => [guestRef(b), b]))
   return (g: GuestState): GuestRow => {
-    const key = keyOf('guest', g.vmid)
+    const key = keyOf('guest', guestRef(g))
     const isWaiting = waiting.has(key)
-    const backup = backupOf(backups.get(g.vmid), extra.now, sure)
+    const sure = hasAllBackups({ parts: partsOf(snapshot, g.site) })
+    const backup = backupOf(backups.get(guestRef(g)), extra.now, sure)
     return rowOf(g, extra, {
       backup,
       doing: doing.get(key),
@@ -108,15 +111,15 @@ const rowOf = (
   const is = conditionOf(g, problem)
   const state = is === 'crashed' ? is : guestWords(g)
   return {
-    id: `guest-${g.vmid}`,
-    vmid: String(g.vmid),
-    name: shown(g.name, String(g.vmid)),
+    id: domId('guest', guestRef(g)),
+    vmid: guestRef(g),
+    name: shown(g.name, guestRef(g)),
     kind: kindWords[g.kind],
     node: shown(g.node),
-    address: extra.addressOf?.(g.vmid) ?? DASH,
+    address: extra.addressOf?.(g) ?? DASH,
     backup: backup.text,
     needsBackup: backup.isDue,
-    updates: extra.updatesOf?.(g.vmid),
+    updates: extra.updatesOf?.(g),
     is,
     sign: problem ? [signOfProblem(problem), `${state}: ${shown(problem.says)}`] : signs[is],
     state,
@@ -124,7 +127,7 @@ const rowOf = (
     memory: live ? use(g.memory) : DASH,
     load: small ? undefined : wholePercent(g.cpu),
     usage: small ? undefined : usageOf(g),
-    hour: small ? undefined : extra.past?.guests.get(g.vmid),
+    hour: small ? undefined : extra.past?.guests.get(guestRef(g)),
     labels: small ? undefined : labelsOf(g),
     source: g,
     brief:
@@ -134,7 +137,7 @@ const rowOf = (
     doing,
     isWaiting,
     verbs: verbsOf(g, extra, small),
-    guarded: extra.whyProtected?.(keyOf('guest', g.vmid)),
+    guarded: extra.whyProtected?.(keyOf('guest', guestRef(g))),
     small,
   }
 }

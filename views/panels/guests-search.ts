@@ -1,5 +1,6 @@
 /** The search for guests. */
 import { html } from 'hono/html'
+import { siteInput } from '../components/site-filter.ts'
 import type { Html } from '../layout.ts'
 import type { GuestRow } from './guest-row.ts'
 import type { GuestQuery } from './types.ts'
@@ -23,10 +24,10 @@ export const chosen = (rows: GuestRow[], q: string): GuestRow[] => {
 export const guestTools = (query: GuestQuery, total: number): Html | undefined =>
   total < SEARCHED && !query.q ? undefined : searchForm(query)
 
-export const searchForm = ({ q, sort, only }: GuestQuery): Html =>
+export const searchForm = ({ q, sort, only, site }: GuestQuery): Html =>
   html`<form class="find" method="get" role="search" data-find="guests">${
     sort ? html`<input type="hidden" name="sort" value="${sort}">` : ''
-  }${only ? html`<input type="hidden" name="only" value="${only}">` : ''}${searchField(q)}</form>`
+  }${only ? html`<input type="hidden" name="only" value="${only}">` : ''}${siteInput(site)}${searchField(q)}</form>`
 
 const searchField = (q: string): Html =>
   html`<input class="input" name="q" type="search" value="${q}" aria-label="Find guests" placeholder="Name, ID, address, tag" autocomplete="off" spellcheck="false">`

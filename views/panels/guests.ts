@@ -2,6 +2,7 @@
 
 import { html } from 'hono/html'
 import { count } from '../../lib/base/format.ts'
+import { guestFields } from '../../lib/base/sites.ts'
 import { paths } from '../../lib/base/urls.ts'
 import type { ClusterSnapshot, GuestState } from '../../lib/cluster/state/types.ts'
 import { isoOr, jsonOf, named, section, textOf } from '../components/panel-frame.ts'
@@ -89,6 +90,7 @@ export const countWords = (all: readonly GuestCondition[]): string => {
 
 /** Stable keys; what is not known is null. */
 export const guestJson = (g: GuestState) => ({
+  ...guestFields(g),
   vmid: g.vmid,
   kind: g.kind,
   name: g.name,

@@ -1,7 +1,9 @@
 /** Guests on the overview: the ones that matter most as rows, and a mark for each of all others. */
+
 import { html } from 'hono/html'
 import { count } from '../../lib/base/format.ts'
 import { keyOf } from '../../lib/base/keys.ts'
+import { guestRef } from '../../lib/base/sites.ts'
 import { paths } from '../../lib/base/urls.ts'
 import type { ClusterSnapshot, GuestState } from '../../lib/cluster/state/types.ts'
 import { glyph, type State } from '../components/icons.ts'
@@ -28,7 +30,7 @@ export type HudGuestsModel = Model<GuestRow> & {
 
 const model = (snapshot: ClusterSnapshot, extra: PanelData): HudGuestsModel => {
   const worst = worstOf(extra.problems)
-  const isOf = (g: GuestState) => conditionOf(g, worst.get(keyOf('guest', g.vmid)))
+  const isOf = (g: GuestState) => conditionOf(g, worst.get(keyOf('guest', guestRef(g))))
   const total = snapshot.guests.length
   return {
     rows: mostUrgent(snapshot.guests, extra).map(createRows(snapshot, extra, false)),
@@ -44,12 +46,12 @@ const mostUrgent = (all: readonly GuestState[], extra: PanelData): GuestState[] 
   const waiting = new Set(extra.waiting?.map((w) => w.target))
   const busy = new Set(extra.underWay?.map((u) => u.target))
   const rank = (g: GuestState): number => {
-    const key = keyOf('guest', g.vmid)
+    const key = keyOf('guest', guestRef(g))
     if (worst.get(key)?.severity === 'crit') return 0
     if (waiting.has(key)) return 1
     if (busy.has(key)) return 2
     if (worst.has(key)) return 3
-    return g.condition === 'running' ? 4 - loadOf(extra.past?.guests.get(g.vmid)) : 5
+    return g.condition === 'running' ? 4 - loadOf(extra.past?.guests.get(guestRef(g))) : 5
   }
   return all
     .map((guest) => ({ guest, at: rank(guest) }))

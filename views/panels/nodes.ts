@@ -1,4 +1,5 @@
 /** The nodes with their load; a node without figures shows the reason. */
+
 import { html } from 'hono/html'
 import {
   bytesParts,
@@ -9,6 +10,7 @@ import {
   percent,
   rate,
 } from '../../lib/base/format.ts'
+import { siteField } from '../../lib/base/sites.ts'
 import { paths } from '../../lib/base/urls.ts'
 import type { ClusterSnapshot, NodeState } from '../../lib/cluster/state/types.ts'
 import { linkButton } from '../components/button.ts'
@@ -252,6 +254,7 @@ const warmth = ({ temperatures }: NodeState): NodeMeter => {
 export const nodeJson = (n: NodeState) => {
   const seen = n.reach !== 'offline'
   return {
+    ...siteField(n),
     name: n.name,
     aliases: n.aliases,
     address: n.address ?? null,

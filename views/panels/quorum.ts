@@ -1,6 +1,9 @@
 /** The votes of the cluster, and whether it has quorum. */
+
 import { html } from 'hono/html'
+import { isFresh } from '../../lib/base/clock.ts'
 import { count, DASH } from '../../lib/base/format.ts'
+import { hasSeveralSites } from '../../lib/base/site-rows.ts'
 import type { ClusterSnapshot, ClusterState, NodeState } from '../../lib/cluster/state/types.ts'
 import { reachWords } from '../components/labels.ts'
 import { voteMarks } from '../components/navigation.ts'
@@ -19,7 +22,11 @@ export type VoteRow = {
   votes: string
   source: NodeState
 }
-export type QuorumModel = Model<VoteRow> & { cluster: ClusterState }
+export type QuorumModel = Model<VoteRow> & {
+  cluster: ClusterState
+  /** With several sites: how many answer and have quorum. */
+  sites?: { online: number; total: number } | undefined
+}
 
 const model = (snapshot: ClusterSnapshot, extra: PanelData): QuorumModel => {
   const rows = snapshot.nodes.map((n) => rowOf(n, extra))
@@ -32,9 +39,35 @@ const model = (snapshot: ClusterSnapshot, extra: PanelData): QuorumModel => {
     count: '',
     empty: 'No votes are known.',
   })
+  if (hasSeveralSites(snapshot)) return ofSites(snapshot, rows, frame)
   frame.notes.unshift(verdict(snapshot.cluster, frame))
   frame.count = votesOf(snapshot.cluster)
   return { rows, frame, cluster: snapshot.cluster }
+}
+
+const ofSites = (
+  { sites = [], cluster }: ClusterSnapshot,
+  rows: VoteRow[],
+  frame: Frame,
+): QuorumModel => {
+  const states = sites.map(({ name, cluster, parts: { status } }) => {
+    const isHeard = isFresh(status, frame.moment.now)
+    const votes = votesOf(cluster)
+    const words = isHeard ? verdict(cluster, { ...frame, state: 'fresh' }) : 'It does not answer.'
+    return {
+      isWell: isHeard && cluster.quorate,
+      note: `${shown(name)}: ${words}${votes && ` ${votes}.`}`,
+    }
+  })
+  const online = states.filter(({ isWell }) => isWell).length
+  const summary = `${online} of ${count(sites.length, 'site')} with quorum`
+  const notes = states.map(({ note }) => note)
+  return {
+    rows,
+    cluster,
+    sites: { online, total: sites.length },
+    frame: { ...frame, count: summary, notes },
+  }
 }
 
 const rowOf = (n: NodeState, m: Moment): VoteRow => ({
@@ -82,8 +115,8 @@ export const clusterJson = (c: ClusterState) => ({
 })
 
 /** Beside the headline: a mark for each vote; opened, a table of the nodes. */
-const votesOfPage = ({ cluster, frame, rows }: QuorumModel): Html => {
-  const { votes } = cluster
+const votesOfPage = ({ cluster, sites, frame, rows }: QuorumModel): Html => {
+  const votes = sites ?? cluster.votes
   const known = votes !== undefined && frame.state === 'fresh'
   const marks = known ? Math.min(votes.total, MOST_MARKS) : 0
   return html`<section id="panel-quorum" class="quorum" data-state="${frame.state}" aria-labelledby="panel-quorum-title">

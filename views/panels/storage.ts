@@ -1,6 +1,8 @@
 /** The storages: how full they are, and when they will be full. */
+
 import { html } from 'hono/html'
 import { count, DASH, type Figure, percent } from '../../lib/base/format.ts'
+import { siteField } from '../../lib/base/sites.ts'
 import { paths } from '../../lib/base/urls.ts'
 import type { ClusterSnapshot, StorageState } from '../../lib/cluster/state/types.ts'
 import { listed, part, use, usedOf, wholePart } from '../components/labels.ts'
@@ -137,6 +139,7 @@ const table = createTable<StorageRow>({
 export const storageJson = (s: StorageState) => {
   const here = s.condition === 'available'
   return {
+    ...siteField(s),
     id: s.id,
     storage: s.storage,
     nodes: s.nodes,

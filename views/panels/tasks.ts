@@ -1,6 +1,8 @@
 /** Running and recent tasks of the cluster; a failure shows the message of Proxmox. */
+
 import { html } from 'hono/html'
 import { duration } from '../../lib/base/format.ts'
+import { guestRef, siteField } from '../../lib/base/sites.ts'
 import { paths } from '../../lib/base/urls.ts'
 import type { ClusterSnapshot, TaskState } from '../../lib/cluster/state/types.ts'
 import { glyph, type State } from '../components/icons.ts'
@@ -34,7 +36,7 @@ export type TaskRow = {
 }
 
 const model = (snapshot: ClusterSnapshot, extra: PanelData): Model<TaskRow> => {
-  const names = new Map(snapshot.guests.map((g) => [String(g.vmid), g.name]))
+  const names = new Map(snapshot.guests.map((g) => [guestRef(g), g.name]))
   const rows = snapshot.tasks.map((t) => rowOf(t, extra, names))
   const running = rows.filter((r) => r.is === 'running').length
   const failed = rows.filter((r) => r.is === 'failed').length
@@ -122,6 +124,7 @@ const table = createTable<TaskRow>({
 })
 
 export const taskJson = (t: TaskState) => ({
+  ...siteField(t),
   upid: t.upid,
   node: t.node,
   type: t.type,

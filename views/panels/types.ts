@@ -33,8 +33,8 @@ export type Curve = readonly (number | null)[]
 export type Past = {
   /** Load of the last hour by node: a point a minute. */
   nodes: ReadonlyMap<string, Curve>
-  /** The same by number of the guest, 48 points; empty in a large cluster. */
-  guests: ReadonlyMap<number, Curve>
+  /** The same by ref of the guest, 48 points; empty in a large cluster. */
+  guests: ReadonlyMap<string, Curve>
   /** Load of the cluster since midnight, one point a quarter of an hour. */
   day: Curve
 }
@@ -68,7 +68,12 @@ export type Wake = {
 }
 
 /** Search, order and filter of the guests: `?q=home&sort=cpu&only=running`. */
-export type GuestQuery = { q: string; sort: string; only?: string | undefined }
+export type GuestQuery = {
+  q: string
+  sort: string
+  only?: string | undefined
+  site?: string | undefined
+}
 
 /** What a panel's model needs besides the cluster snapshot. Absent = not known, or not requested. */
 export type PanelData = Moment & {
@@ -88,9 +93,9 @@ export type PanelData = Moment & {
   /** Why an object is protected, by its key `guest/103`; undefined = it is not, or it is not known. */
   whyProtected?: ((key: string) => string | undefined) | undefined
   /** The IP address of a guest. */
-  addressOf?: ((vmid: number) => string | undefined) | undefined
+  addressOf?: ((guest: GuestState) => string | undefined) | undefined
   /** How many packages of a guest wait for an upgrade. */
-  updatesOf?: ((vmid: number) => number | undefined) | undefined
+  updatesOf?: ((guest: GuestState) => number | undefined) | undefined
   /** By name of the node. */
   wakes?: ReadonlyMap<string, Wake> | undefined
   failure?: string | undefined

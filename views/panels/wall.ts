@@ -2,6 +2,7 @@
 
 import { DASH, duration, percent } from '../../lib/base/format.ts'
 import { keyOf } from '../../lib/base/keys.ts'
+import { guestRef } from '../../lib/base/sites.ts'
 import type { WallPanel as WallPanelName } from '../../lib/base/urls.ts'
 import type { ClusterSnapshot } from '../../lib/cluster/state/types.ts'
 import { part } from '../components/labels.ts'
@@ -41,7 +42,7 @@ const guestSigns: Record<GuestRow['is'], WallSign> = {
   other: 'attention',
 }
 const guestRow = ({ name, is, node, state, source: g }: GuestRow, signs: Signs): WallRow => ({
-  sign: is === 'unknown' ? 'unknown' : signFor(signs, keyOf('guest', g.vmid), guestSigns[is]),
+  sign: is === 'unknown' ? 'unknown' : signFor(signs, keyOf('guest', guestRef(g)), guestSigns[is]),
   name,
   words: is === 'running' && !g.lock ? node : `${node}, ${state}`,
   figures: is === 'running' ? [`CPU ${percent(g.cpu)}`, `RAM ${percent(part(g.memory))}`] : [],

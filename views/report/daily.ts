@@ -2,9 +2,12 @@
  * The daily report: how the cluster is, what happened, what waits. Made by rules alone, at most twelve
  * lines before the figures.
  */
+
 import { isFresh } from '../../lib/base/clock.ts'
 import { count, dollars, duration, percent } from '../../lib/base/format.ts'
 import { keyOf } from '../../lib/base/keys.ts'
+import { hasSeveralSites } from '../../lib/base/site-rows.ts'
+import { guestRef } from '../../lib/base/sites.ts'
 import type { ClusterSnapshot, NodeState } from '../../lib/cluster/state/types.ts'
 import type { PresentProblem } from '../../lib/incidents/incidents.ts'
 import type { Incident } from '../../lib/incidents/store.ts'
@@ -71,7 +74,7 @@ export const reportOf = (input: ReportInput): Report => {
   const { snapshot, problems, ended } = input
   const down = problems.filter((p) => p.severity === 'crit')
   const others = problems.filter((p) => p.severity !== 'crit')
-  const name = shown(snapshot.cluster.name, 'Cluster')
+  const name = hasSeveralSites(snapshot) ? 'All sites' : shown(snapshot.cluster.name, 'Cluster')
   const [calm, calmSentence] = isKnown(snapshot)
     ? ['nothing is down', 'Nothing is down.']
     : ['state unknown', 'The state of the cluster is unknown.']
@@ -156,8 +159,8 @@ const figuresOf = (snapshot: ClusterSnapshot, ended: readonly Incident[]): Repor
   const { nodes, guests, backups, parts } = snapshot
   const real = guests.filter((g) => !g.template)
   const up = real.filter((g) => g.condition === 'running').length
-  const numbers = new Set(real.map((g) => g.vmid))
-  const kept = backups.filter((b) => numbers.has(b.vmid) && b.last).length
+  const numbers = new Set(real.map((g) => guestRef(g)))
+  const kept = backups.filter((b) => numbers.has(guestRef(b)) && b.last).length
   const isSeen = isKnown(snapshot)
   const share = (isRead: boolean, some: number, all: number) =>
     isRead ? `${some} of ${all}` : 'unknown'

@@ -1,6 +1,7 @@
 /** What Jarvis may do, as text and JSON. */
 
 import { dateTime } from '../../lib/base/format.ts'
+import { guestRef } from '../../lib/base/sites.ts'
 import { withFormer } from '../../lib/compat/former-names.ts'
 import { shown } from '../components/safe-text.ts'
 import { limitNames, limitWords, type MachinesPage } from './automation.ts'
@@ -23,7 +24,7 @@ export const machinesText = (m: MachinesPage): string => {
     ...limitNames.map((n) => `  ${limitWords[n].padEnd(wide)}  ${m.limits[n]}`),
     '',
     m.exceptions.length > 0 ? 'Exceptions:' : 'No exceptions.',
-    ...m.exceptions.map((e) => `  guest ${e.vmid}  ${exceptionText(e)}: ${shown(e.why)}`),
+    ...m.exceptions.map((e) => `  guest ${guestRef(e)}  ${exceptionText(e)}: ${shown(e.why)}`),
     '',
     m.overrides.length > 0 ? 'Stricter rules:' : 'No stricter rules.',
     ...m.overrides.map((r) => `  ${r.id}  ${r.tier.padEnd(6)}  ${r.words}: ${shown(r.why)}`),

@@ -2,6 +2,7 @@
 
 import { html } from 'hono/html'
 import { count } from '../../lib/base/format.ts'
+import type { SiteId } from '../../lib/base/sites.ts'
 import { paths } from '../../lib/base/urls.ts'
 import type { GuestException } from '../../lib/safety/exceptions.ts'
 import type { Level, LevelRules } from '../../lib/safety/levels.ts'
@@ -54,7 +55,7 @@ export type MachinesPage = {
   overrides: OverrideRow[]
   exceptions: (GuestException & { id: string })[]
   /** Guests that an exception can name. */
-  guests: readonly { vmid: number; name?: string | undefined }[]
+  guests: readonly { vmid: number; site?: SiteId; name?: string | undefined }[]
   abilities: AbilityRow[]
   /** From level 1 to 5. */
   lastWeek: LevelWeek[]

@@ -1,5 +1,7 @@
 /** Exceptions: what Jarvis may do with single guests. */
+
 import { html } from 'hono/html'
+import { guestRef } from '../../lib/base/sites.ts'
 import { paths } from '../../lib/base/urls.ts'
 import type { Allowance, GuestException } from '../../lib/safety/exceptions.ts'
 import { block, ending, faultOf } from '../account/block.ts'
@@ -33,7 +35,7 @@ ${m.may && m.guests.length > 0 ? form(m) : ''}`,
 const table = (m: MachinesPage) => html`<table class="plain long">
 <thead><tr><th scope="col">Guest</th><th scope="col">Jarvis</th><th scope="col">Why</th><th scope="col" class="right">Remove</th></tr></thead>
 <tbody>${m.exceptions.map((e) => {
-  const guest = `${e.vmid} ${shown(m.guests.find((g) => g.vmid === e.vmid)?.name, '(unknown)')}`
+  const guest = `${guestRef(e)} ${shown(m.guests.find((g) => guestRef(g) === guestRef(e))?.name, '(unknown)')}`
   return html`<tr><th scope="row">${guest}</th><td>${exceptionText(e)}</td><td class="what">${shown(e.why)}</td>
 <td class="right">${m.may ? ending(paths.exception(e.id), 'Remove', `the exception for ${guest}`) : ''}</td></tr>`
 })}</tbody></table>`
@@ -46,9 +48,9 @@ const form = (m: MachinesPage) => {
       ([value, text]) =>
         html`<option value="${value}"${value === typed[name] ? html` selected` : ''}>${text}</option>`,
     )}</select></div>`
-  const guests = m.guests.map(({ vmid, name }): [string, string] => [
-    `${vmid}`,
-    `${vmid} ${shown(name)}`,
+  const guests = m.guests.map((g): [string, string] => [
+    guestRef(g),
+    `${guestRef(g)} ${shown(g.name)}`,
   ])
   return html`<form class="new-exception" method="post" action="${paths.machinesAction('exceptions')}">
 ${select('vmid', 'For', guests)}${select('allows', 'Jarvis', Object.entries(allowanceWords))}

@@ -5,6 +5,7 @@
 
 import { DASH, timeOfDay } from '../../lib/base/format.ts'
 import { keyOf } from '../../lib/base/keys.ts'
+import { guestRef } from '../../lib/base/sites.ts'
 import type { ClusterSnapshot, GuestState, StorageState } from '../../lib/cluster/state/types.ts'
 import { type Sentence, sentenceOf, type Tone } from '../cluster/headline.ts'
 import { moment, part } from '../components/labels.ts'
@@ -106,7 +107,7 @@ const namesOf = (snapshot: ClusterSnapshot, now: number, signs: Signs): WallName
   const guests = snapshot.guests
     .filter((g) => !g.template)
     .map((g) => ({
-      text: cut(shown(g.name, String(g.vmid)), 30),
+      text: cut(shown(g.name, guestRef(g)), 30),
       sign: guestSign(g, silent, signs),
     }))
   const storage = fullest(snapshot, silent, signs)
@@ -121,7 +122,7 @@ const failedFirst = (names: WallName[]): WallName[] =>
 const guestSign = (g: GuestState, silent: boolean, signs: Signs): WallSign => {
   if (silent || g.condition === 'unknown') return 'unknown'
   const is = g.condition === 'running' ? 'well' : g.condition === 'stopped' ? 'off' : 'attention'
-  return signFor(signs, keyOf('guest', g.vmid), is)
+  return signFor(signs, keyOf('guest', guestRef(g)), is)
 }
 
 /** What is not well first; then those that run, then those that do not. */
@@ -172,7 +173,7 @@ const runningWords = ({ tasks, guests }: ClusterSnapshot, { timeZone }: PanelDat
   tasks
     .filter((t) => t.outcome === 'running')
     .map((t) => {
-      const guest = guests.find((g) => String(g.vmid) === t.object)
+      const guest = guests.find((g) => guestRef(g) === t.object)
       const of = guest ? shown(guest.name, t.object) : t.object ? shown(t.object) : shown(t.node)
       return `${taskTypeWords(t.type)} of ${of} running since ${timeOfDay(t.start, timeZone)}.`
     })

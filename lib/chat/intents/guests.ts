@@ -1,13 +1,14 @@
 /** Answers questions about guests. */
 
 import { age, count, duration, percent } from '../../base/format.ts'
+import { guestRef } from '../../base/sites.ts'
 import type { ClusterSnapshot, GuestState, NodeState } from '../../cluster/state/types.ts'
 import { formatUsage, type IntentContext, joinNames, plainText, withAge } from './saying.ts'
 
 type GuestAnswer = (world: IntentContext, guest: GuestState) => string
 
 /** `303 homeassistant`. */
-const labelOf = (g: GuestState) => `${g.vmid} ${plainText(g.name)}`
+const labelOf = (g: GuestState) => `${guestRef(g)} ${plainText(g.name)}`
 
 const withGuestAge = ({ parts, now }: ClusterSnapshot, says: string) =>
   withAge(parts.guests, now, says)
@@ -60,7 +61,7 @@ export const guestPlace: GuestAnswer = ({ snapshot }, g) => {
   )
 }
 export const guestId: GuestAnswer = ({ snapshot }, g) =>
-  withGuestAge(snapshot, `${plainText(g.name)} is ${g.vmid}.`)
+  withGuestAge(snapshot, `${plainText(g.name)} is ${guestRef(g)}.`)
 
 export type GuestFilter = { kind?: GuestState['kind'] | undefined; node?: NodeState | undefined }
 

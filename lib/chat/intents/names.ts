@@ -1,11 +1,14 @@
 /** Finds the nodes, guests and storages that a question names. */
+
 import { keyOf } from '../../base/keys.ts'
+import { guestRef } from '../../base/sites.ts'
 import type {
   ClusterSnapshot,
   GuestState,
   NodeState,
   StorageState,
 } from '../../cluster/state/types.ts'
+import { namesInSite } from './site-names.ts'
 import { foldCase, isOtherWord, isTypingMistake } from './vocabulary.ts'
 
 /** An object that a question names. Storages with the same name can exist on several nodes. */
@@ -32,11 +35,11 @@ export const namesOf = (snapshot: ClusterSnapshot): Names => {
     if (word && !there.some((s) => s.key === subject.key)) known.set(word, [...there, subject])
   }
   for (const node of snapshot.nodes)
-    for (const name of [node.name, ...node.aliases])
+    for (const name of namesInSite(snapshot, node.site, [node.name, ...node.aliases]))
       add(name, { kind: 'node', key: keyOf('node', node.name), node })
   for (const guest of snapshot.guests)
-    for (const name of [guest.name, String(guest.vmid)])
-      add(name, { kind: 'guest', key: keyOf('guest', guest.vmid), guest })
+    for (const name of namesInSite(snapshot, guest.site, [guest.name, String(guest.vmid)]))
+      add(name, { kind: 'guest', key: keyOf('guest', guestRef(guest)), guest })
   for (const store of snapshot.storages) {
     const stores = snapshot.storages.filter((s) => s.storage === store.storage)
     add(store.storage, { kind: 'store', key: `store/${store.storage}`, stores })

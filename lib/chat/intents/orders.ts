@@ -2,9 +2,12 @@
  * Reads orders such as "restart homeassistant". The whole message must be the order: one more word
  * ("don't", "if", "yesterday") means that nothing runs.
  */
+import { onlySite } from '../../base/site-rows.ts'
+import { guestRef } from '../../base/sites.ts'
 import type { ClusterSnapshot } from '../../cluster/state/types.ts'
 import type { Language, TargetKind, Verb } from './languages/language.ts'
 import { MAX_LENGTH } from './reading.ts'
+import { siteArgument, uniqueName } from './site-names.ts'
 import { findTarget, namesOtherGuest, type OrderTarget } from './targets.ts'
 import { readTiming, type Timing } from './timing.ts'
 import { foldCase, languages } from './vocabulary.ts'
@@ -72,7 +75,7 @@ const readIn = (message: string, grammar: Grammar): OrderReading | undefined => 
   const isDoubtful =
     isQuestion ||
     isExclamation(message, bare) ||
-    namesOtherGuest(grammar.snapshot, folded, order.call.args.vmid)
+    namesOtherGuest(grammar.snapshot, folded, order.call.args)
   return isDoubtful ? { ...order, call: undefined } : order
 }
 
@@ -167,15 +170,24 @@ const readTargets = (
   const split = verb === 'backup' ? splitDestination(name, language) : undefined
   const { exact, partial, similar } = findTarget(snapshot, split?.name ?? name, kind)
   const to = split?.to ?? (Y.length > 0 ? nameIn(Y, language).name : undefined)
-  const callFor = (target: OrderTarget) => callOf(verb, target, to, snapshot)
+  const callFor = (target: OrderTarget): OrderCall | undefined => {
+    const { site } = target.kind === 'node' ? target.node : target.guest
+    const call = callOf(verb, target, to, onlySite(snapshot, site))
+    return call && { ...call, args: { ...call.args, ...siteArgument(snapshot, site) } }
+  }
+  const nameOf = (target: OrderTarget): string =>
+    target.kind === 'node'
+      ? uniqueName(snapshot, target.node.site, target.node.name)
+      : uniqueName(snapshot, target.guest.site, guestRef(target.guest))
   // "the desktop": starting the wrong guest does no harm, so this is enough for a start.
   const isPartEnough = verb === 'start' && hasArticle && !hasMeaning(name, language)
   const only = exact.length === 1 ? exact[0] : isPartEnough ? partial : undefined
   const call = only && callFor(only)
-  if (call && !isUnclear) return { language, call, offers: [wordsFor(verb, only, to, language)] }
+  if (call && !isUnclear)
+    return { language, call, offers: [wordsFor(verb, nameOf(only), to, language)] }
   const meant = only ? [only] : exact.length > 0 ? exact : [partial ?? similar]
   const offers = meant.flatMap((target) =>
-    target && callFor(target) ? [wordsFor(verb, target, to, language)] : [],
+    target && callFor(target) ? [wordsFor(verb, nameOf(target), to, language)] : [],
   )
   return offers.length > 0 ? { language, offers, why: 'unsure' } : undefined
 }
@@ -263,11 +275,10 @@ const snapshotName = (now: number) =>
 /** The order as the first form of its language: "restart 302". */
 const wordsFor = (
   verb: Verb,
-  target: OrderTarget,
+  name: string,
   to: string | undefined,
   { orders }: Language,
 ): string => {
-  const name = target.kind === 'node' ? target.node.name : String(target.guest.vmid)
   const form = orders.forms[verb]
     .split(' | ')[0]!
     .replace('X', name)

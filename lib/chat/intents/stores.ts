@@ -1,6 +1,7 @@
 /** Answers questions about storages and backups. */
 
 import { age, bytes, count } from '../../base/format.ts'
+import { guestRef, refIn } from '../../base/sites.ts'
 import type {
   ClusterSnapshot,
   GuestState,
@@ -22,7 +23,7 @@ const withStorageAge = ({ parts, now }: ClusterSnapshot, says: string) =>
 /** Adds the node, because every node can have a storage with this name. */
 const labelOf = (s: StorageState) =>
   s.shared
-    ? plainText(s.storage)
+    ? plainText(refIn(s.site, s.storage))
     : `${plainText(s.storage)} on ${joinNames(s.nodes.map(plainText))}`
 
 const unavailable = (s: StorageState) =>
@@ -135,8 +136,8 @@ const withBackupAge = ({ parts, now }: ClusterSnapshot, says: string) =>
   withAge(parts.backups, now, says)
 
 export const guestBackup = ({ snapshot }: IntentContext, guest: GuestState): string => {
-  const backup = snapshot.backups.find((b) => b.vmid === guest.vmid)
-  const name = `${guest.vmid} ${plainText(guest.name)}`
+  const backup = snapshot.backups.find((b) => guestRef(b) === guestRef(guest))
+  const name = `${guestRef(guest)} ${plainText(guest.name)}`
   if (!backup) return withBackupAge(snapshot, `The backups of ${name} are not known.`)
   const job = backup.uncovered ? ' It is in no backup job.' : ''
   if (backup.last)
@@ -151,13 +152,13 @@ export const guestBackup = ({ snapshot }: IntentContext, guest: GuestState): str
 }
 
 export const guestsBackup = ({ snapshot }: IntentContext): string => {
-  const words = snapshot.backups.map(({ vmid, name, last }) => {
+  const words = snapshot.backups.map(({ site, vmid, name, last }) => {
     const when = last
       ? `${age(last.at, snapshot.now)} ago`
       : isBackupListComplete(snapshot)
         ? 'never'
         : 'none found'
-    return `${vmid} ${plainText(name)} ${when}`
+    return `${refIn(site, vmid)} ${plainText(name)} ${when}`
   })
   return withBackupAge(
     snapshot,

@@ -2,9 +2,11 @@
  * Finds what an order names. Only exact names count: `agent` and `agent1` are two nodes. A similar
  * name is only suggested.
  */
+import { DEFAULT_SITE, guestRef, parseRef } from '../../base/sites.ts'
 import { nearest } from '../../base/suggest.ts'
 import type { ClusterSnapshot, GuestState, NodeState } from '../../cluster/state/types.ts'
 import type { TargetKind } from './languages/language.ts'
+import { namesInSite, withSiteInFront } from './site-names.ts'
 import { foldCase } from './vocabulary.ts'
 
 export type OrderTarget = { kind: 'node'; node: NodeState } | { kind: 'guest'; guest: GuestState }
@@ -26,23 +28,29 @@ const isKind = (target: OrderTarget, kind: TargetKind | undefined) =>
   (target.kind === 'guest' && target.guest.kind === kind)
 
 export const findTarget = (
-  { nodes, guests }: ClusterSnapshot,
-  typed: string,
+  snapshot: ClusterSnapshot,
+  said: string,
   kind?: TargetKind,
 ): FoundTarget => {
+  const { nodes, guests } = snapshot
+  const typed = withSiteInFront(snapshot, said)
   const named: Named[] = [
     ...nodes.flatMap((node) =>
-      [node.name, ...node.aliases].map((name): Named => ({ name, target: { kind: 'node', node } })),
+      namesInSite(snapshot, node.site, [node.name, ...node.aliases]).map(
+        (name): Named => ({ name, target: { kind: 'node', node } }),
+      ),
     ),
     ...guests.flatMap((guest) =>
-      [guest.name, String(guest.vmid)].map(
+      namesInSite(snapshot, guest.site, [guest.name, String(guest.vmid)]).map(
         (name): Named => ({ name, target: { kind: 'guest', guest } }),
       ),
     ),
   ].filter(({ target }) => isKind(target, kind))
   const exact = distinct(named.filter(({ name }) => isSameName(typed, name)))
   if (exact.length > 0) return { exact }
-  const partial = distinct(named.filter(({ name }) => partsOf(name).includes(foldCase(typed))))
+  const partial = distinct(
+    named.filter(({ name }) => partsOf(parseRef(name).name).includes(foldCase(typed))),
+  )
   const similar = nearest(
     typed,
     named.map(({ name }) => name),
@@ -58,10 +66,13 @@ export const findTarget = (
 export const namesOtherGuest = (
   { guests }: ClusterSnapshot,
   message: string,
-  vmid: unknown,
+  { vmid, cluster: site }: Record<string, unknown>,
 ): boolean =>
   guests
-    .filter((guest) => guest.vmid !== vmid)
+    .filter(
+      (guest) =>
+        guest.vmid !== vmid && (site === undefined || (guest.site ?? DEFAULT_SITE) === site),
+    )
     .map(({ name }) => partsOf(name))
     .some((parts) => parts.length > 1 && ` ${message} `.includes(` ${parts.join(' ')} `))
 
@@ -69,7 +80,7 @@ const distinct = (named: Named[]): OrderTarget[] => [
   ...new Map(named.map(({ target }) => [keyOf(target), target])).values(),
 ]
 const keyOf = (target: OrderTarget) =>
-  target.kind === 'node' ? target.node.name : target.guest.vmid
+  target.kind === 'node' ? target.node.name : guestRef(target.guest)
 
 const partsOf = (name: string) => foldCase(name).split(/[^\p{L}\p{N}]+/u)
 

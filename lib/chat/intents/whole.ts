@@ -2,6 +2,7 @@
 
 import { isFresh } from '../../base/clock.ts'
 import { age, count, duration, timeOfDay } from '../../base/format.ts'
+import { eachSite } from '../../base/site-rows.ts'
 import type { ClusterSnapshot, TaskState } from '../../cluster/state/types.ts'
 import { type EventText, type IntentContext, joinNames, plainText, withAge } from './saying.ts'
 
@@ -21,7 +22,7 @@ export const overall = (world: IntentContext): string => {
     offline.length > 0
       ? `${joinNames(lost)}; ${nodes.length - offline.length} of ${count(nodes.length, 'node')} online.`
       : `${nodes.length > 1 ? `All ${nodes.length} nodes are` : `${count(nodes.length, 'node')} is`} online.`,
-    describeQuorum(snapshot),
+    ofEachSite(snapshot, describeQuorum),
     `${up} of ${count(real.length, 'guest')} run${up === 1 ? 's' : ''}.`,
     describeProblems(world),
   ]
@@ -53,7 +54,14 @@ const describeProblems = ({ snapshot, problems = [] }: IntentContext): string =>
   return `${said.length > 0 ? `Wants attention: ${joinNames(said, 8)}.` : 'I see nothing else that wants attention.'}${but}`
 }
 
-export const quorum = ({ snapshot }: IntentContext): string => {
+const ofEachSite = (snapshot: ClusterSnapshot, say: (site: ClusterSnapshot) => string): string =>
+  eachSite(snapshot)
+    .map((one) => (one.sites ? `${plainText(one.sites[0]!.name)}: ${say(one)}` : say(one)))
+    .join(' ')
+
+export const quorum = ({ snapshot }: IntentContext): string => ofEachSite(snapshot, quorumOfSite)
+
+const quorumOfSite = (snapshot: ClusterSnapshot): string => {
   const { parts, now, cluster } = snapshot
   const { at } = parts.status
   if (at !== undefined && !isFresh(parts.status, now))

@@ -7,6 +7,7 @@ import { type Clock, days, isWithin, minutes } from '../../base/clock.ts'
 import { messageOf } from '../../base/errors.ts'
 import { isKeyOf, keyOf } from '../../base/keys.ts'
 import type { Log } from '../../base/log.ts'
+import type { SiteId } from '../../base/sites.ts'
 import type { Db } from '../../db/db.ts'
 import type { Sample, Timeframe, Vmid } from '../../proxmox/types.ts'
 import type { ProxmoxSource } from '../poll/proxmox-source.ts'
@@ -53,7 +54,13 @@ export type History = {
   stop(): void
 }
 
-export type HistoryOptions = { db: Db; clock: Clock; log: Log; source: ProxmoxSource }
+export type HistoryOptions = {
+  db: Db
+  clock: Clock
+  log: Log
+  source: ProxmoxSource
+  site?: SiteId
+}
 
 /**
  * 800 guests write 1.5 MB each time. 5 minutes limit both the loss after a crash and the wear of SD
@@ -63,8 +70,8 @@ const WRITE_EVERY_MS = minutes(5)
 const FORECAST_EVERY_MS = minutes(10)
 const MAX_STEPS = 3000
 
-export const createHistory = ({ db, clock, log, source }: HistoryOptions): History => {
-  const samples = createSamples({ db, clock, log })
+export const createHistory = ({ db, clock, log, source, site }: HistoryOptions): History => {
+  const samples = createSamples({ db, clock, log, site })
   const totals = new Map<string, number>()
   let forecasts = new Map<string, number>()
   let forecastAt = 0

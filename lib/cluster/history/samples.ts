@@ -4,6 +4,7 @@ import { type Clock, days, hours } from '../../base/clock.ts'
 import { messageOf } from '../../base/errors.ts'
 import { isKeyOf } from '../../base/keys.ts'
 import type { Log } from '../../base/log.ts'
+import { keyIn, type SiteId } from '../../base/sites.ts'
 import type { Db } from '../../db/db.ts'
 import {
   addHourToDay,
@@ -49,7 +50,9 @@ export type Samples = {
   sweep(): number
 }
 
-export const createSamples = ({ db, clock, log }: { db: Db; clock: Clock; log: Log }): Samples => {
+type Options = { db: Db; clock: Clock; log: Log; site?: SiteId }
+
+export const createSamples = ({ db, clock, log, site }: Options): Samples => {
   const open = new Map<string, OpenBlocks>()
   let hourNow = 0
 
@@ -59,7 +62,8 @@ export const createSamples = ({ db, clock, log }: { db: Db; clock: Clock; log: L
     const inMemory = step === MINUTE ? existing?.hour : existing?.day
     if (inMemory?.start === start) return inMemory
     const metrics = metricsOf(subject).length
-    return loadBlock(db, subject, step, start, metrics) ?? emptyBlock(subject, step, start, metrics)
+    const key = keyIn(site, subject)
+    return loadBlock(db, key, step, start, metrics) ?? emptyBlock(key, step, start, metrics)
   }
   const pending = ({ hour, day }: OpenBlocks): Block[] => {
     if (hour.dirty) addHourToDay(hour, day, metricsOf(hour.subject).length)

@@ -4,6 +4,7 @@
  */
 
 import { minutes } from '../../base/clock.ts'
+import { refIn, type SiteId } from '../../base/sites.ts'
 import type { Db } from '../../db/db.ts'
 import type { WriteBuffer } from '../../db/write-buffer.ts'
 import { announcedTasks } from '../../events/events.ts'
@@ -98,11 +99,11 @@ type StoredState = Pick<LastKnown, 'staleSince' | 'quorate'> & {
 }
 
 /** Loads the state stored by the last run, and the tasks named in stored events. */
-export const loadLastKnown = (db: Db): LastKnown => {
+export const loadLastKnown = (db: Db, site?: SiteId): LastKnown => {
   const memory = emptyLastKnown()
-  for (const [upid, stage] of announcedTasks(db, MAX_TASKS)) memory.tasks.set(upid, stage)
-  memory.tasksUntil = readMark<LastKnown['tasksUntil']>(db, 'tasks')
-  const known = readMark<StoredState>(db, 'known')
+  for (const [upid, stage] of announcedTasks(db, MAX_TASKS, site)) memory.tasks.set(upid, stage)
+  memory.tasksUntil = readMark<LastKnown['tasksUntil']>(db, refIn(site, 'tasks'))
+  const known = readMark<StoredState>(db, refIn(site, 'known'))
   if (!known) return memory
   return {
     ...memory,
@@ -125,7 +126,11 @@ const readMark = <T>(db: Db, name: string): T | undefined => {
  * events, so that after a crash both are there or both are missing. Tasks are stored separately
  * because they change often and the rest is 70 kB for 800 guests.
  */
-export const createLastKnownWriter = (db: Db, buffer: Pick<WriteBuffer, 'add'> | undefined) => {
+export const createLastKnownWriter = (
+  db: Db,
+  buffer: Pick<WriteBuffer, 'add'> | undefined,
+  site?: SiteId,
+) => {
   const last = new Map<string, string>()
   const write = (name: string, value: unknown) => {
     const text = JSON.stringify(value)
@@ -138,7 +143,7 @@ export const createLastKnownWriter = (db: Db, buffer: Pick<WriteBuffer, 'add'> |
   }
   return (memory: LastKnown): void => {
     const { isInitialised, staleSince, quorate, tasksUntil, nodes, guests, storages } = memory
-    if (tasksUntil) write('tasks', tasksUntil)
+    if (tasksUntil) write(refIn(site, 'tasks'), tasksUntil)
     if (!isInitialised) return
     const known: StoredState = {
       staleSince,
@@ -147,6 +152,6 @@ export const createLastKnownWriter = (db: Db, buffer: Pick<WriteBuffer, 'add'> |
       guests: [...guests],
       storages: [...storages],
     }
-    write('known', known)
+    write(refIn(site, 'known'), known)
   }
 }

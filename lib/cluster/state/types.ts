@@ -2,6 +2,7 @@
  * Types of the cluster snapshot. Units: bytes, fractions from 0 to 1, seconds for durations, ms
  * since 1970 for points in time.
  */
+import type { SiteId } from '../../base/sites.ts'
 import type { GuestKind, Upid, Vmid } from '../../proxmox/types.ts'
 
 /** Status of one source. `at`: last successful read; undefined = none yet. */
@@ -36,13 +37,21 @@ export type ClusterSnapshot = {
     backups: Part
     temperatures: Part
   }
+  /** With several sites, that of the first; `clusterOf` finds the one of a row. */
   cluster: ClusterState
+  /** Absent while there is only the site without an id, and inside a site. */
+  sites?: SiteState[] | undefined
   nodes: NodeState[]
   guests: GuestState[]
   storages: StorageState[]
   tasks: TaskState[]
   backups: BackupState[]
 }
+
+export type SiteState = Pick<ClusterSnapshot, 'cluster' | 'parts'> & { id: SiteId; name: string }
+
+/** `site` is set only in the snapshot of all sites, where node names, storage ids and UPIDs are refs. */
+type InSite = { site?: SiteId }
 
 export type ClusterState = {
   /** Undefined until known, and for a standalone node. */
@@ -70,7 +79,7 @@ export type Reach = 'online' | 'offline' | 'unknown'
 /** What somebody has asked a node to do. */
 export type PlannedDown = 'reboot' | 'shutdown'
 
-export type NodeState = {
+export type NodeState = InSite & {
   name: string
   aliases: string[]
   address?: string | undefined
@@ -140,7 +149,7 @@ export type Use = { used: number; total: number }
 /** `unknown`: the node is off or does not answer. `other`: a status that we do not know. */
 export type GuestCondition = 'running' | 'stopped' | 'paused' | 'unknown' | 'other'
 
-export type GuestState = {
+export type GuestState = InSite & {
   vmid: Vmid
   kind: GuestKind
   name: string
@@ -166,7 +175,7 @@ export type GuestState = {
   net?: { in: number; out: number } | undefined
 }
 
-export type StorageState = {
+export type StorageState = InSite & {
   /** `Home/local` for a local storage of node Home; `cluster-backup` for a shared one. */
   id: string
   storage: string
@@ -182,7 +191,7 @@ export type StorageState = {
   fullInDays?: number | undefined
 }
 
-export type TaskState = {
+export type TaskState = InSite & {
   upid: Upid
   node: string
   type: string
@@ -197,7 +206,7 @@ export type TaskState = {
   text?: string | undefined
 }
 
-export type BackupState = {
+export type BackupState = InSite & {
   vmid: Vmid
   name: string
   node: string

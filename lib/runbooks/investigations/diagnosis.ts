@@ -2,8 +2,10 @@
 import * as z from 'zod'
 import { AppError } from '../../base/errors.ts'
 import { disarmed } from '../../base/sanitize.ts'
+import type { SiteId } from '../../base/sites.ts'
 import type { Tool } from '../../tools/define-tool.ts'
 import { canUse, tools } from '../../tools/registry.ts'
+import { stepIn } from '../step-in-site.ts'
 import type { ToolStep } from '../types.ts'
 
 /** A call of a read-only tool and its result, as Jarvis recorded them. Numbers start at 1. */
@@ -47,6 +49,7 @@ export const reportShape = z.object({
 export const parseReport = (
   args: unknown,
   readings: readonly Reading[],
+  site?: SiteId,
 ): Omit<Diagnosis, 'model'> => {
   const { data, error } = reportShape.safeParse(args)
   if (error) throw new AppError('invalid', z.prettifyError(error))
@@ -55,7 +58,7 @@ export const parseReport = (
   return {
     text: disarmed(data.diagnosis),
     evidence: readings.filter((r) => data.evidence.includes(r.number)),
-    plan: data.plan.map(parseStep),
+    plan: data.plan.map((step) => parseStep(stepIn(site, step))),
   }
 }
 

@@ -2,12 +2,14 @@
 import * as z from 'zod'
 import { AppError, toAppError } from '../../base/errors.ts'
 import { disarmed } from '../../base/sanitize.ts'
+import type { SiteId } from '../../base/sites.ts'
 import type { StepContext } from '../../jobs/types.ts'
 import type { Llm } from '../../llm/llm.ts'
 import type { LlmRequest, Message, ToolCall, ToolResult, ToolSpec } from '../../llm/types.ts'
 import type { Requester } from '../../tools/action-store.ts'
 import { schemaForModels } from '../../tools/find-tools.ts'
 import type { ToolExecutor } from '../../tools/types.ts'
+import { stepIn } from '../step-in-site.ts'
 import {
   type Diagnosis,
   parseReport,
@@ -18,7 +20,7 @@ import {
 } from './diagnosis.ts'
 
 export type InvestigateOptions = { llm: Pick<Llm, 'stream'>; tools: Pick<ToolExecutor, 'call'> }
-type Context = Pick<StepContext<unknown>, 'job' | 'by' | 'signal' | 'log'>
+type Context = Pick<StepContext<unknown>, 'job' | 'by' | 'signal' | 'log'> & { site?: SiteId }
 
 const MAX_ROUNDS = 6
 const MAX_READINGS = 8
@@ -40,7 +42,8 @@ export const investigate = async (
     for (const call of calls) {
       context.signal.throwIfAborted()
       try {
-        if (call.name === REPORT) return { ...parseReport(call.args, readings), model }
+        if (call.name === REPORT)
+          return { ...parseReport(call.args, readings, context.site), model }
         const reading = await read(options, call, readings.length + 1, context)
         readings.push(reading)
         results.push({ id: call.id, text: `Reading ${reading.number}:\n${reading.text}` })
@@ -65,7 +68,7 @@ const read = async (
   { tools }: InvestigateOptions,
   { name: tool, args = {} }: ToolCall,
   number: number,
-  { job, by, log }: Context,
+  { job, by, log, site }: Context,
 ): Promise<Reading> => {
   if (!readingTools().some((t) => t.name === tool))
     throw new AppError('forbidden', 'You can only read. Put changes into the plan of your report.')
@@ -78,7 +81,11 @@ const read = async (
     via: 'job',
     asked: by.kind === 'person',
   }
-  const result = await tools.call({ tool, args, caller, context: `job/${job}` })
+  const result = await tools.call({
+    ...stepIn(site, { tool, args }),
+    caller,
+    context: `job/${job}`,
+  })
   if (result.error) throw result.error
   log(`Reading ${number}: ${tool}`)
   return { number, tool, args, text: shortened(disarmed(result.text)) }

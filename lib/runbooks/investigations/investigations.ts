@@ -2,6 +2,7 @@
 import { type Clock, days, isWithin, minutes } from '../../base/clock.ts'
 import { AppError } from '../../base/errors.ts'
 import type { Bus } from '../../base/event-bus.ts'
+import { siteOfKey } from '../../base/sites.ts'
 import type { Events } from '../../events/types.ts'
 import type { Incidents, PresentProblem } from '../../incidents/incidents.ts'
 import type { Jobs } from '../../jobs/jobs.ts'
@@ -65,7 +66,11 @@ const defineInvestigation = (options: Options) =>
         timeoutMs: minutes(30),
         async run(context) {
           const { investigate } = await import('./investigate.ts')
-          const diagnosis = await investigate(options, [text, ...evidence].join('\n'), context)
+          const site = siteOfKey(options.incidents.find(incident)?.object ?? '')
+          const diagnosis = await investigate(options, [text, ...evidence].join('\n'), {
+            ...context,
+            site,
+          })
           context.save(diagnosis)
           options.incidents.note(incident, 'A model has written a diagnosis.', context.by.name)
           return `The diagnosis is on the page of incident ${incident}.`

@@ -14,6 +14,7 @@ export const incidentList = defineReadOnlyTool({
   title: 'Incidents',
   description: 'What is wrong now, and what was: since when, evidence, what ended it.',
   topic: 'cluster',
+  reach: 'all sites',
   rules: {
     tier: { lowest: 'GREEN', highest: 'GREEN', reason: 'reads incidents' },
     taint: 'always',

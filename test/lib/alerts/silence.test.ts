@@ -34,7 +34,11 @@ const openHome = async () => {
     shouldRun: (vmid) => vmid === 303,
     readSign: async () => 'oom-kill',
   })
-  const incidents = createIncidents({ ...shared, probes: probed({}), ends, own: () => [] })
+  const incidents = createIncidents({
+    ...shared,
+    sites: [{ snapshot: shared.snapshot, probes: probed({}), ends }],
+    own: () => [],
+  })
   const alerts = createAlerts({
     ...shared,
     timeZone: 'UTC',

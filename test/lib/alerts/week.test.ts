@@ -128,7 +128,11 @@ const playWeek = async (changes: readonly Change[]) => {
     shouldRun: (vmid) => vmid !== 100,
     readSign: async () => 'oom-kill',
   })
-  const incidents = createIncidents({ ...shared, probes: probed({}), ends, own: () => [] })
+  const incidents = createIncidents({
+    ...shared,
+    sites: [{ snapshot: shared.snapshot, probes: probed({}), ends }],
+    own: () => [],
+  })
   const alerts = createAlerts({
     ...shared,
     timeZone: 'UTC',

@@ -62,16 +62,20 @@ const open = async () => {
   const nodes = [{ name: 'agent1', address: '192.168.1.61:8006' }]
   const createTools = () =>
     createToolExecutor({
-      proxmox: {
-        cluster: { status, tasks: async () => [] },
-      } as unknown as ToolExecutorOptions['proxmox'],
       safety: createTestSafety({ db, clock, snapshot: calmEvening }),
-      cluster: {
-        reportStatus() {},
-        pollFast: () => () => {},
-        snapshot: calmEvening,
-        probes: probed({}),
-        history: {} as ToolExecutorOptions['cluster']['history'],
+      home: {
+        proxmox: {
+          cluster: { status, tasks: async () => [] },
+        } as unknown as ToolExecutorOptions['home']['proxmox'],
+        ownToken: () => undefined,
+        wake: createWaker({ askNode, macs, wol, nodes, settings: { port: 7 } }),
+        cluster: {
+          reportStatus() {},
+          pollFast: () => () => {},
+          snapshot: calmEvening,
+          probes: probed({}),
+          history: {} as ToolExecutorOptions['home']['cluster']['history'],
+        },
       },
       stop,
       db,
@@ -79,8 +83,6 @@ const open = async () => {
       log: silentLog,
       bus,
       auditLog: createAuditLog({ db, clock }),
-      ownToken: () => undefined,
-      wake: createWaker({ askNode, macs, wol, nodes, settings: { port: 7 } }),
     })
   const tools = createTools()
   const wake = (node: string) => tools.call({ tool: 'wake_node', args: { node }, caller: alice })

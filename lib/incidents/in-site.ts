@@ -1,0 +1,24 @@
+/** Rules and runbooks see one site with its own names; incidents are kept for all sites, under refs. */
+import { keyIn, labelIn, type SiteId, splitKey } from '../base/sites.ts'
+import type { Problem } from '../problems/problems.ts'
+
+const withObject = <P extends Problem>(problem: P, object: string, name: string): P => ({
+  ...problem,
+  id: problem.id.replace(` ${problem.object}`, () => ` ${object}`),
+  object,
+  name,
+})
+
+export const problemIn = (site: SiteId, problem: Problem): Problem => {
+  const object = keyIn(site, problem.object)
+  return object === problem.object
+    ? problem
+    : withObject(problem, object, labelIn(site, object, problem.name))
+}
+
+/** The reverse of `problemIn`. */
+export const asItsSiteSees = <P extends Problem>(problem: P): P => {
+  const { site, key } = splitKey(problem.object)
+  if (site === undefined) return problem
+  return withObject(problem, key, problem.name.replace(`${site}:`, '').replace(` (${site})`, ''))
+}

@@ -1,0 +1,42 @@
+import type { Bus } from '../base/event-bus.ts'
+import type { SiteId } from '../base/sites.ts'
+import type { Cluster } from '../cluster/cluster.ts'
+import type { GuestAddresses } from '../cluster/guest-addresses.ts'
+import type { Inventory } from '../cluster/guest-inventory.ts'
+import type { GuestUpdates } from '../cluster/guest-updates.ts'
+import type { Self } from '../cluster/own-location.ts'
+import type { SiteConfig } from '../config/cluster.ts'
+import type { Events } from '../events/types.ts'
+import type { Proxmox } from '../proxmox/client.ts'
+import type { Macs } from '../wake-on-lan/mac-addresses.ts'
+
+/** One cluster or standalone host. Everything in it uses the names of Proxmox, not refs. */
+export type Site = {
+  id: SiteId
+  /** For people: the configured name, or else the id. */
+  name: string
+  /** Its nodes and tokens. */
+  place: SiteConfig
+  /** Its own events only. */
+  bus: Bus<Events>
+  proxmox: Proxmox
+  cluster: Cluster
+  macs: Macs
+  inventory: Inventory
+  guestAddresses: GuestAddresses
+  /** Undefined without an SSH key. */
+  guestUpdates: GuestUpdates | undefined
+  /** Whether Jarvis itself runs there. */
+  self: Self
+  containerHosts: readonly string[]
+}
+
+export type Sites<S = Site> = {
+  /** Never empty: before the set-up it holds `home`. */
+  all: readonly S[]
+  /** The site without an id, where environments are built. If none is configured, it never answers. */
+  home: S
+  find(id: SiteId): S | undefined
+  /** Throws `not-found` with the sites that exist. */
+  of(id: SiteId): S
+}

@@ -1,0 +1,18 @@
+import { isFresh } from '../../lib/base/clock.ts'
+import { count } from '../../lib/base/format.ts'
+import type { ClusterSnapshot } from '../../lib/cluster/state/types.ts'
+import type { State } from '../components/icons.ts'
+
+/** One line about a site, from its own snapshot. */
+export const stateOfSite = (snapshot: ClusterSnapshot): { sign: State; text: string } => {
+  const { parts, cluster, nodes, guests, now } = snapshot
+  const { failure } = parts.resources
+  if (!isFresh(parts.resources, now))
+    return failure
+      ? { sign: 'failed', text: `Does not answer: ${failure.text}` }
+      : { sign: 'unknown', text: 'Not read yet.' }
+  const online = nodes.filter(({ reach }) => reach === 'online').length
+  const text = `${online} of ${count(nodes.length, 'node')} online, ${count(guests.length, 'guest')}.`
+  if (cluster.quorate === false) return { sign: 'failed', text: `No quorum. ${text}` }
+  return { sign: online === nodes.length ? 'well' : 'attention', text }
+}
