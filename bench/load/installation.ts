@@ -14,7 +14,7 @@ export type Installation = { lab: Lab; env: NodeJS.ProcessEnv; onStop: OnStop }
 
 /** Removes the installation after `work`, and ends what was started in it. */
 export const withInstallation = async <T>(
-  options: LabOptions,
+  { sites = 1, ...options }: LabOptions & { sites?: number },
   work: (installation: Installation) => Promise<T>,
 ): Promise<T> => {
   const cleanup = createCleanup(silentLog)
@@ -23,8 +23,13 @@ export const withInstallation = async <T>(
     cleanup.add(() => rmSync(folder, { recursive: true, force: true }))
     const lab = await startLab(options)
     cleanup.add(lab.stop)
+    const others: Lab[] = []
+    while (others.length < sites - 1) {
+      others.push(await startLab(options))
+      cleanup.add(others.at(-1)!.stop)
+    }
     const file = join(folder, 'jarvis.yaml')
-    writeFileSync(file, JSON.stringify(configFor(lab)), { mode: 0o600 })
+    writeFileSync(file, JSON.stringify(configFor(lab, others)), { mode: 0o600 })
     const env = { ...bareEnv(), JARVIS_CONFIG: file, JARVIS_DATA: join(folder, 'data') }
     return await work({ lab, env, onStop: cleanup.add })
   } finally {
@@ -32,12 +37,17 @@ export const withInstallation = async <T>(
   }
 }
 
-const configFor = ({ nodes, fingerprints, tokens: { audit } }: Lab) => ({
+const clusterOf = ({ nodes, fingerprints, tokens: { audit } }: Lab) => ({
+  nodes: nodes.map(({ name, address }) => ({ name, address, fingerprint: fingerprints[name] })),
+  tokens: [{ id: audit.id, secret: audit.secret, roles: ['audit'] }],
+})
+
+const configFor = (lab: Lab, others: readonly Lab[]) => ({
   server: { host: '127.0.0.1', port: 0 },
-  cluster: {
-    nodes: nodes.map(({ name, address }) => ({ name, address, fingerprint: fingerprints[name] })),
-    tokens: [{ id: audit.id, secret: audit.secret, roles: ['audit'] }],
-  },
+  cluster: clusterOf(lab),
+  ...(others.length > 0 && {
+    clusters: others.map((other, i) => ({ id: `site${i}`, ...clusterOf(other) })),
+  }),
 })
 
 /** Builds the bundle as `npm ci` does, once in a process. */

@@ -44,6 +44,8 @@ export type PollSettings = {
 export type ClusterOptions = {
   /** Under which its rows are stored. */
   site?: SiteId
+  /** How many sites there are in all. */
+  sites?: number
   proxmox: ProxmoxSource & { background?: ProxmoxSource }
   bus: Bus<Events>
   clock: Clock
@@ -106,7 +108,7 @@ export const createCluster = (options: ClusterOptions): Cluster => {
   readings.tokens = { audit: proxmox.tokenId?.('audit'), operate: proxmox.tokenId?.('operate') }
   const rates = createRates()
   const saveMemory = createLastKnownWriter(db, options.buffer, site)
-  const history = createHistory({ db, clock, log, site, source: background })
+  const history = createHistory({ db, clock, log, site, sites: options.sites, source: background })
   let current = emptySnapshot(readings, clock.now())
   let stopRefresh: (() => void) | undefined
   let stopped = false

@@ -92,6 +92,7 @@ const openSite = (needs: ForSites, given: SiteConfig | undefined, onStop: OnStop
     .flatMap(({ site, name }) => (site === id ? [name] : []))
   const cluster = createCluster({
     ...{ site: id, proxmox, bus, clock, log, db, nodes, buffer, ownProbes },
+    sites: (machines.namedSites?.length ?? 0) + 1,
     poll: { ...config.poll, ...place.poll },
     ...(hasSshKey ? { ssh, containerHosts } : {}),
   })

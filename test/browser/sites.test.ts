@@ -22,6 +22,7 @@ sites('one dashboard shows all sites, and a button acts in its own', async ({ br
     await page.getByText('3 of 3 sites with quorum').waitFor()
     for (const name of ['Home', 'berlin:Home', 'shop:Home'])
       await page.locator('#panel-nodes').getByRole('link', { name, exact: true }).waitFor()
+    await shop.stop()
     const { layoutFaults } = await createInspector(page)
     for (const path of ['/', '/guests', '/guests/berlin:303', '/wall']) {
       await go(page, jarvis.url + path)
@@ -54,14 +55,14 @@ sites('one dashboard shows all sites, and a button acts in its own', async ({ br
 
     await page.goto(`${jarvis.url}/?site=berlin`)
     await isLive(page)
-    await shop.stop()
     jarvis.lab.scenarios.on('node-down', 'agent1')
     berlin.scenarios.on('node-down', 'agent')
     await page.locator('#sentence').getByText('berlin:agent', { exact: true }).waitFor()
     assert.not.match(await page.locator('#panel-nodes').innerText(), 'shop:')
 
     await page.goto(`${jarvis.url}/`)
-    await page.getByText('2 of 3 sites with quorum').waitFor({ timeout: 40_000 })
+    await page.getByText('2 of 3 sites with quorum').waitFor()
+    await page.locator('#panel-incidents').getByText('The cluster (shop)').waitFor()
     const { open } = await (
       await page.request.get(`${jarvis.url}/incidents?site=shop`, {
         headers: { accept: 'application/json' },

@@ -28,6 +28,8 @@ export type BackfillOptions = {
   /** Whether the subject has enough gaps to justify a request. */
   hasGaps(subject: string, timeframe: Timeframe): boolean
   store(subject: string, samples: Sample[]): void
+  /** How many sites read their history at once. Together they take the time of one. */
+  sites?: number | undefined
   signal: AbortSignal
 }
 
@@ -37,7 +39,7 @@ type RrdRead = { subject: string; timeframe: Timeframe; read(t: Timeframe): Prom
  * Reads and stores one subject after the other. Ends without an error when the signal is aborted.
  */
 export const backfill = async (options: BackfillOptions): Promise<void> => {
-  const { clock, log, hasGaps, store, signal } = options
+  const { clock, log, hasGaps, store, signal, sites = 1 } = options
   for (const { subject, timeframe, read } of plannedReads(options)) {
     if (signal.aborted) return
     if (!hasGaps(subject, timeframe)) continue
@@ -49,7 +51,7 @@ export const backfill = async (options: BackfillOptions): Promise<void> => {
       log.debug(`history: RRD data of ${subject} could not be read: ${failureText(error)}`)
     }
     try {
-      await sleep(clock, PAUSE_MS, signal)
+      await sleep(clock, PAUSE_MS * sites, signal)
     } catch {
       return
     }

@@ -13,7 +13,7 @@ import type { Sample, Timeframe, Vmid } from '../../proxmox/types.ts'
 import type { ProxmoxSource } from '../poll/proxmox-source.ts'
 import type { Net } from '../poll/readings.ts'
 import type { ClusterSnapshot } from '../state/types.ts'
-import { backfill, fillFromRrd } from './backfill.ts'
+import { type BackfillOptions, backfill, fillFromRrd } from './backfill.ts'
 import {
   type Block,
   indexOf,
@@ -60,6 +60,7 @@ export type HistoryOptions = {
   log: Log
   source: ProxmoxSource
   site?: SiteId
+  sites?: BackfillOptions['sites']
 }
 
 /**
@@ -70,7 +71,7 @@ const WRITE_EVERY_MS = minutes(5)
 const FORECAST_EVERY_MS = minutes(10)
 const MAX_STEPS = 3000
 
-export const createHistory = ({ db, clock, log, source, site }: HistoryOptions): History => {
+export const createHistory = ({ db, clock, log, source, site, sites }: HistoryOptions): History => {
   const samples = createSamples({ db, clock, log, site })
   const totals = new Map<string, number>()
   let forecasts = new Map<string, number>()
@@ -97,7 +98,7 @@ export const createHistory = ({ db, clock, log, source, site }: HistoryOptions):
       if (isKeyOf('storage', subject)) forecastAt = 0
     }
     try {
-      await backfill({ source, clock, log, snapshot, hasGaps: gaps, store: fill, signal })
+      await backfill({ source, clock, log, snapshot, hasGaps: gaps, store: fill, signal, sites })
     } catch (error) {
       log.warn(`history: reading old data from Proxmox failed: ${messageOf(error)}`)
     }
