@@ -1,5 +1,5 @@
 /** Rules and runbooks see one site with its own names; incidents are kept for all sites, under refs. */
-import { keyIn, labelIn, type SiteId, splitKey } from '../base/sites.ts'
+import { splitKey, DEFAULT_SITE, keyIn, labelIn, type SiteId } from '../base/sites.ts'
 import type { Problem } from '../problems/problems.ts'
 
 const withObject = <P extends Problem>(problem: P, object: string, name: string): P => ({
@@ -9,7 +9,10 @@ const withObject = <P extends Problem>(problem: P, object: string, name: string)
   name,
 })
 
-export const problemIn = (site: SiteId, problem: Problem): Problem => {
+/** `isOneOfMany`: then "The cluster" would not say which, also in the site without an id. */
+export const problemIn = (site: SiteId, problem: Problem, isOneOfMany: boolean): Problem => {
+  if (site === undefined && isOneOfMany && problem.object === 'cluster')
+    return { ...problem, name: `${problem.name} (${DEFAULT_SITE})` }
   const object = keyIn(site, problem.object)
   return object === problem.object
     ? problem

@@ -1,5 +1,6 @@
 /** Gives a tool the one site that its call is for, and names that site in what comes back. */
 import { AppError } from '../base/errors.ts'
+import { isKeyOf } from '../base/keys.ts'
 import { nameOf } from '../base/sanitize.ts'
 import {
   DEFAULT_SITE,
@@ -70,6 +71,7 @@ export const createSiteScopes = (options: Options): SiteScopes => {
     },
     of(tool, args) {
       const id = siteOfArgs(args)
+      if (!all.includes(home) && needsHome(tool, args)) throw noHome()
       if (id === undefined && tool.reach !== 'one site') return home
       const scope = all.find((site) => site.id === id)
       if (!scope) throw unknownSite(id, all)
@@ -85,6 +87,12 @@ export const createSiteScopes = (options: Options): SiteScopes => {
     },
   }
 }
+
+const needsHome = (tool: Tool, args: Args): boolean =>
+  tool.kind === 'action' && !tool.withoutQuorum && isKeyOf('environment', tool.parse(args).key)
+
+const noHome = (): AppError =>
+  refusal('site', 'conflict', 'Environments are built in the site without an id, and there is none.', 'See docs/sites.md.')
 
 const errorIn = (site: SiteId, error: AppError): AppError => {
   const { kind, message, next, details, code } = error

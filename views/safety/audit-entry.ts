@@ -1,4 +1,5 @@
 /** The details of an entry of the audit log: origin, rule, arguments, state before and after, hashes. */
+import { refIn, siteOfKey } from '../../lib/base/sites.ts'
 import { html } from 'hono/html'
 import type { AuditAction, AuditRow } from '../../lib/audit/audit-log.ts'
 import { dateTime, duration } from '../../lib/base/format.ts'
@@ -31,7 +32,7 @@ export const detailsOf = (action: AuditAction, m: { timeZone: string }): Html =>
     ['Why', ends.length > 0 && head.reason && shown(head.reason)],
     ['Approval', approvalOf(first('approval'))],
     ['Action', actionOf(first('action'))],
-    ['Task', taskOf(first('task'))],
+    ['Task', taskOf(first('task'), first('target'))],
     ['Before', first('before') && shown(first('before'))],
     ['After', first('after') && shown(first('after'))],
   ]
@@ -50,8 +51,8 @@ const actionOf = (actionId: number | undefined) =>
     ? undefined
     : html`<a href="${paths.action(actionId)}">number ${actionId}</a>`
 
-const taskOf = (upid: string | undefined) =>
-  upid === undefined ? undefined : html`<a href="${paths.task(upid)}">${shown(upid)}</a>`
+const taskOf = (upid: string | undefined, target = '') =>
+  upid === undefined ? undefined : html`<a href="${paths.task(refIn(siteOfKey(target), upid))}">${shown(upid)}</a>`
 
 const argumentsOf = ({ args }: AuditRow): Html | '' =>
   args && Object.keys(args).length > 0

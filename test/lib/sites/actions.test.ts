@@ -145,6 +145,7 @@ sites('each site has its own approval, which ends with that site', async (t) => 
   assert.match(error.message, /Name the site/)
   assert.is((await call(alone, 'guest_start', { vmid: 303 }, { as: person })).site, 'berlin')
   assert.equal(states(t), ['running', 'running'])
+  assert.match((await call(alone, 'environment_start', { name: 'dev' })).text, /site without an id/)
 })
 
 sites('lost quorum stops changes in its own site only', async (t) => {
