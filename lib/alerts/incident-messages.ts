@@ -1,4 +1,5 @@
 /** The texts of the messages about an incident. Pure. */
+import { BY_ITSELF } from '../base/incident-ends.ts'
 import { harmless } from '../base/sanitize.ts'
 import type { KeptNote } from '../incidents/kept-notes.ts'
 import type { Incident } from '../incidents/store.ts'
@@ -68,5 +69,4 @@ const resolutionOf = (incident: Incident, repair: string | undefined): string =>
     : 'Resolved without a repair.'
 }
 
-export const isEndedByAction = ({ endedBy = 'by itself' }: Incident): boolean =>
-  endedBy !== 'by itself'
+export const isEndedByAction = ({ endedBy = BY_ITSELF }: Incident): boolean => endedBy !== BY_ITSELF

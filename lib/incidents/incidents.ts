@@ -158,7 +158,9 @@ export const createIncidents = (options: IncidentsOptions): Incidents => {
     watch.broken = why
     const isOwn = ({ object }: { object: string }): boolean => watchOf(object) === watch
     const seen: Parameters<typeof track>[1] = {
-      problems: look.problems.map((problem) => problemIn(watch.id, problem, sites.length > 1)).filter(isOwn),
+      problems: look.problems
+        .map((problem) => problemIn(watch.id, problem, sites.length > 1))
+        .filter(isOwn),
       isOver: ({ kind, object }) => look.isOver({ kind, object: splitKey(object).key }),
     }
     watch.tracked = track(watch.tracked, seen, clock.now()).tracked

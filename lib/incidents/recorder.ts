@@ -2,9 +2,11 @@
  * Brings the stored incidents in line with the problems that are present. What could not be stored, for
  * example on a full disk, is stored the next time; pages show it meanwhile.
  */
+
 import { type Clock, isWithin, minutes } from '../base/clock.ts'
 import { messageOf } from '../base/errors.ts'
 import type { Bus } from '../base/event-bus.ts'
+import { BY_ITSELF } from '../base/incident-ends.ts'
 import type { Log } from '../base/log.ts'
 import type { Db } from '../db/db.ts'
 import type { Events } from '../events/types.ts'
@@ -88,11 +90,7 @@ export const createRecorder = ({ db, clock, log, bus, store }: Options): Recorde
     }
     for (const [id, incident] of active) {
       if (tracked.has(id) || !isOwn(incident)) continue
-      store.end(
-        incident.id,
-        now,
-        endedBy(store, incident) ?? credits.get(incident.id) ?? 'by itself',
-      )
+      store.end(incident.id, now, endedBy(store, incident) ?? credits.get(incident.id) ?? BY_ITSELF)
       credits.delete(incident.id)
       changes.ended.push(incident)
     }

@@ -1,4 +1,5 @@
 /** The tables of incidents and of what happened during them. */
+import { BY_ITSELF } from '../base/incident-ends.ts'
 import type { Db } from '../db/db.ts'
 import type { Problem } from '../problems/problems.ts'
 import type { ProblemKind } from '../problems/registry.ts'
@@ -145,8 +146,8 @@ export const createIncidentStore = (db: Db) => {
     },
     /** Names who ended it, if that was not known at its end. */
     credit(id: number, by: string) {
-      const sql = "update incidents set ended_by = ? where id = ? and ended_by = 'by itself'"
-      if (db.run(sql, [by, id]).changes === 0) return
+      const sql = 'update incidents set ended_by = ? where id = ? and ended_by = ?'
+      if (db.run(sql, [by, id, BY_ITSELF]).changes === 0) return
       db.run(
         "update incident_log set text = ? where id = (select max(id) from incident_log where incident = ? and what = 'ended')",
         [by, id],

@@ -92,7 +92,12 @@ const needsHome = (tool: Tool, args: Args): boolean =>
   tool.kind === 'action' && !tool.withoutQuorum && isKeyOf('environment', tool.parse(args).key)
 
 const noHome = (): AppError =>
-  refusal('site', 'conflict', 'Environments are built in the site without an id, and there is none.', 'See docs/sites.md.')
+  refusal(
+    'site',
+    'conflict',
+    'Environments are built in the site without an id, and there is none.',
+    'See docs/sites.md.',
+  )
 
 const errorIn = (site: SiteId, error: AppError): AppError => {
   const { kind, message, next, details, code } = error

@@ -1,5 +1,7 @@
 /** What is wrong now, and what ended today. */
+
 import { html } from 'hono/html'
+import { BY_ITSELF } from '../../lib/base/incident-ends.ts'
 import { keyOf } from '../../lib/base/keys.ts'
 import { paths } from '../../lib/base/urls.ts'
 import type { ClusterSnapshot } from '../../lib/cluster/state/types.ts'
@@ -101,7 +103,7 @@ const states: Record<Incident['state'], string> = {
 /** `over by itself`, `over (alice: Start)`, `cannot be seen now`. */
 export const stateOf = ({ state, phase, endedBy, times }: Incident): string => {
   if (state === 'resolved')
-    return !endedBy || endedBy === 'by itself' ? 'over by itself' : `over, ${shown(endedBy)}`
+    return !endedBy || endedBy === BY_ITSELF ? 'over by itself' : `over, ${shown(endedBy)}`
   const again = times > 1 ? `for the ${ordinal(times)} time` : ''
   const seen = phase === 'uncertain' ? 'cannot be seen now' : ''
   return [states[state], again, seen].filter(Boolean).join(', ')

@@ -1,8 +1,9 @@
 /** The details of an entry of the audit log: origin, rule, arguments, state before and after, hashes. */
-import { refIn, siteOfKey } from '../../lib/base/sites.ts'
+
 import { html } from 'hono/html'
 import type { AuditAction, AuditRow } from '../../lib/audit/audit-log.ts'
 import { dateTime, duration } from '../../lib/base/format.ts'
+import { refIn, siteOfKey } from '../../lib/base/sites.ts'
 import { paths } from '../../lib/base/urls.ts'
 import { type Pair, pairs } from '../cluster/page-header.ts'
 import { glyph } from '../components/icons.ts'
@@ -52,7 +53,9 @@ const actionOf = (actionId: number | undefined) =>
     : html`<a href="${paths.action(actionId)}">number ${actionId}</a>`
 
 const taskOf = (upid: string | undefined, target = '') =>
-  upid === undefined ? undefined : html`<a href="${paths.task(refIn(siteOfKey(target), upid))}">${shown(upid)}</a>`
+  upid === undefined
+    ? undefined
+    : html`<a href="${paths.task(refIn(siteOfKey(target), upid))}">${shown(upid)}</a>`
 
 const argumentsOf = ({ args }: AuditRow): Html | '' =>
   args && Object.keys(args).length > 0
