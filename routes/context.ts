@@ -43,7 +43,9 @@ type Withheld = 'db' | 'buffer' | 'rights' | 'sites' | 'proxmox' | 'ssh'
 /** Routes only read from the machines; actions and commands run through `tools`. */
 export type RouteServices = Omit<Services, Withheld> & {
   proxmox: ClusterReads
-  sites: Sites<Pick<Site, 'id' | 'name' | 'place' | 'cluster' | 'guestAddresses' | 'guestUpdates'>>
+  sites: Sites<
+    Pick<Site, 'id' | 'name' | 'place' | 'hasSsh' | 'cluster' | 'guestAddresses' | 'guestUpdates'>
+  >
   /** Hosts and their keys. */
   ssh: Pick<Services['ssh'], 'host' | 'state' | 'accept'>
 }

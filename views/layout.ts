@@ -18,10 +18,10 @@ import {
   type Place,
 } from './components/navigation.ts'
 import { shown } from './components/safe-text.ts'
-import { type SiteFilter, siteFilter } from './components/site-filter.ts'
 import { palette } from './help/palette.ts'
 import { tourStrip } from './help/tour.ts'
 import { type MenuPage, placesOf, type Whereabouts } from './places.ts'
+import { keepingSite, type SiteFilter, siteFilter } from './sites/filter.ts'
 
 export type Html = ReturnType<typeof html>
 
@@ -139,7 +139,10 @@ const corner = ({ mode, look }: Surroundings) =>
 
 const topBar = (around: Surroundings) => {
   const known = around.who !== undefined
-  const places = placesOf(around).map((p) => ({ ...p, icon: undefined }))
+  const places = keepingSite(placesOf(around), around.siteFilter?.chosen).map((p) => ({
+    ...p,
+    icon: undefined,
+  }))
   const isSeldom = ({ isInBar }: MenuPage) => around.mode !== 'setup' && !isInBar
   return bar({
     home: paths.hud(),
@@ -157,7 +160,7 @@ const topBar = (around: Surroundings) => {
 
 /** The foot bar of a phone. The other places are on the page "More". */
 const thumb = (around: Surroundings): Place[] => {
-  const places = placesOf(around)
+  const places = keepingSite(placesOf(around), around.siteFilter?.chosen)
   if (around.mode === 'setup') return places
   return [
     ...places.filter((p) => p.icon),

@@ -230,7 +230,7 @@ export const removeSite = (at: SiteFile, id: SiteId): RemovedSite => {
   const own = users.filter((user) => roles.some((role) => userOf(role) === user))
   const commands = own.map((user) => `pveum user delete ${user}`).join('; ')
   const notes = [
-    `In Proxmox these users remain: ${users.join(', ')}, with the tokens ${tokens.join(', ')}.`,
+    `Unless you have deleted them in Proxmox, these users remain: ${users.join(', ')}, with the tokens ${tokens.join(', ')}.`,
     commands && `If no other Jarvis uses them, run this on a node of that cluster: ${commands}`,
     'If Jarvis had SSH access, delete its line, which ends in "jarvis", from /etc/pve/priv/authorized_keys there.',
     left.length > 0 && `These files with its secrets were not deleted: ${left.join(', ')}.`,

@@ -5,7 +5,7 @@ import type { Site } from './types.ts'
 
 type Rows = Pick<ClusterSnapshot, 'nodes' | 'guests' | 'storages' | 'tasks' | 'backups'>
 
-/** What a task is about: a guest by its ref, anything else as it is. */
+/** What a task is about: a guest by its ref, anything else unchanged. */
 export const objectIn = (site: SiteId, object: string): string =>
   /^[1-9]\d{2,8}$/.test(object) ? refIn(site, object) : object
 

@@ -24,7 +24,9 @@ export type Site = {
   macs: Macs
   inventory: Inventory
   guestAddresses: GuestAddresses
-  /** Undefined without an SSH key. */
+  /** Whether its probes log in over SSH. Decided at the start. */
+  hasSsh: boolean
+  /** Undefined without SSH. */
   guestUpdates: GuestUpdates | undefined
   /** Whether Jarvis itself runs there. */
   self: Self

@@ -243,6 +243,13 @@ export const createApprovalFlow = (options: Options) => {
     recheck,
     confirm,
     announceEnd,
+    endOfRemovedSites() {
+      for (const { id, tool: name, args } of approvals.waiting()) {
+        const tool = toolNamed(name)
+        if (tool && !scopes.exists(tool, args) && approvals.withdraw(id, 'its site was removed'))
+          announceEnd(id, 'Jarvis')
+      }
+    },
     endWithoutRights() {
       for (const approval of approvals.waiting()) withdrawIfWithoutRights(approval)
     },

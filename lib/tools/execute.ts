@@ -210,7 +210,10 @@ export const createToolExecutor = (options: ToolExecutorOptions): ToolExecutor =
     last: actions.latestOn,
     running: actions.running,
     since: actions.startedSince,
-    recover: runner.recover,
+    async recover() {
+      approvalFlow.endOfRemovedSites()
+      await runner.recover()
+    },
     sweep: actions.deleteOld,
     close: runner.close,
   }

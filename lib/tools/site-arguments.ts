@@ -29,10 +29,8 @@ export const takeSite = (raw: unknown): SiteArguments => {
   if (typeof raw !== 'object' || raw === null || Array.isArray(raw))
     return { named: undefined, own: raw }
   const { cluster, ...own } = raw as Args
-  let word =
-    cluster === undefined || cluster === null || cluster === ''
-      ? undefined
-      : siteOf(String(cluster))
+  // An empty one is refused: a script with an unset variable would act in the wrong site.
+  let word = cluster === undefined ? undefined : siteOf(typeof cluster === 'string' ? cluster : '')
   for (const [i, name] of NAMES.filter((name) => own[name] !== undefined).entries()) {
     const [, prefix, bare] = (typeof own[name] === 'string' && REF.exec(own[name])) || []
     if (prefix === undefined || bare === undefined || prefix === 'UPID') continue

@@ -18,6 +18,7 @@ import type { ActionStore, Requester } from './action-store.ts'
 import {
   type ActionTool,
   type OnBehalfOf,
+  type Plan,
   type PreparedAction,
   refusal,
   type Tool,
@@ -40,6 +41,8 @@ export type SiteScopes = {
   of(tool: Tool, args: Args): SiteScope
   /** The arguments of a new call with its site, where the caller has named none. */
   complete(tool: Tool, raw: unknown, caller: Requester): unknown
+  /** Whether the site of stored arguments is still configured. */
+  exists(tool: Tool, args: Args): boolean
   /** For the field `site` of results. */
   nameOf(tool: Tool, args: Args): string | undefined
   /** The result with its site, also in its text. */
@@ -56,6 +59,8 @@ export const createSiteScopes = (options: Options): SiteScopes => {
     siteOfArgs(args) ?? (tool.reach === 'one site' && all.length > 1 ? DEFAULT_SITE : undefined)
   return {
     nameOf: nameOfSite,
+    exists: ({ reach }, args) =>
+      reach !== 'one site' || all.some(({ id }) => id === siteOfArgs(args)),
     schemaOf: ({ reach, schema }) =>
       reach !== 'jarvis' && all.length > 1 ? withSiteArgument(schema, all) : schema,
     naming(tool, args, result) {
@@ -67,7 +72,13 @@ export const createSiteScopes = (options: Options): SiteScopes => {
       const text = isAnswer
         ? `Site ${site} (of ${listSites(all)}):\n${result.text}`
         : textIn(id, result.text)
-      return { ...result, site, text, error: error && errorIn(id, error) }
+      const others =
+        error?.kind === 'not-found' ? all.filter((one) => one.id !== id && has(one, args)) : []
+      const isElsewhere = others.length > 0 && !all.some((one) => one.id === id && has(one, args))
+      const next = isElsewhere
+        ? `It is in: ${listSites(others)}. Pass that as cluster.`
+        : error?.next
+      return { ...result, site, text, error: error && errorIn(id, error, next) }
     },
     of(tool, args) {
       const id = siteOfArgs(args)
@@ -99,8 +110,8 @@ const noHome = (): AppError =>
     'See docs/sites.md.',
   )
 
-const errorIn = (site: SiteId, error: AppError): AppError => {
-  const { kind, message, next, details, code } = error
+const errorIn = (site: SiteId, error: AppError, next: string | undefined): AppError => {
+  const { kind, message, details, code } = error
   const text = textIn(site, message)
   const options = {
     cause: error,
@@ -108,7 +119,7 @@ const errorIn = (site: SiteId, error: AppError): AppError => {
     ...(details && { details }),
     ...(code && { code }),
   }
-  return text === message ? error : new AppError(kind, text, options)
+  return text === message && next === error.next ? error : new AppError(kind, text, options)
 }
 
 /** People say `303` for any site. Throws if several have it; undefined if none has. */
@@ -143,6 +154,15 @@ const has = ({ cluster, ssh }: ToolSite, { vmid, node, host, storage }: Args): b
   return names.some((name) => name.toLowerCase() === word)
 }
 
+/** On a card, a plain `303 web` would be the guest of another site. */
+const renamed = (plan: Plan, label: string, ref: string): Plan => {
+  const texts = Object.entries(plan).map(([name, value]) => [
+    name,
+    typeof value === 'string' ? value.replaceAll(label, () => ref) : value,
+  ])
+  return Object.fromEntries(texts)
+}
+
 const scopeOf = (options: Options, site: ToolSite): SiteScope => {
   const context = contextOf(options, site)
   const { id } = site
@@ -152,8 +172,12 @@ const scopeOf = (options: Options, site: ToolSite): SiteScope => {
     async prepare(tool, args, onBehalfOf) {
       const prepared = await tool.prepare(context, args, onBehalfOf)
       if (id === undefined) return prepared
-      const label = labelIn(id, tool.parse(args).key, prepared.label)
-      return { ...prepared, label, typed: prepared.typed && refIn(id, prepared.typed) }
+      const { key } = tool.parse(args)
+      const label = labelIn(id, key, prepared.label)
+      const plan = isKeyOf('guest', key)
+        ? renamed(prepared.plan, prepared.label, label)
+        : prepared.plan
+      return { ...prepared, label, plan, typed: prepared.typed && refIn(id, prepared.typed) }
     },
   }
 }

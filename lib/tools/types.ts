@@ -100,7 +100,7 @@ export type ToolExecutor = {
   since(at: number): Action[]
   /** Withdraws the pending approvals of those who lost their rights. */
   endWithoutRights(): void
-  /** After a restart: finds out how the running actions ended. */
+  /** After a restart: finds out how the running actions ended, and withdraws the approvals of removed sites. */
   recover(): Promise<void>
   sweep(): number
   /** Stops following tasks without cancelling them. `recover` picks them up at the next start. */

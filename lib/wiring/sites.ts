@@ -67,8 +67,14 @@ const selfAcross = (all: readonly Site[], told: string | undefined): Self => {
   return { found, told: () => told, disagrees: () => all.some(({ self }) => self.disagrees()) }
 }
 
+/** All sites share the key. Among several, one whose host keys nobody has accepted is not meant to get it. */
+const usesSsh = ({ hasSshKey, ssh, machines }: ForSites, id: SiteId): boolean =>
+  hasSshKey &&
+  (!machines.namedSites?.length ||
+    ssh.state().some(({ name, accepted }) => accepted && parseRef(name).site === id))
+
 const openSite = (needs: ForSites, given: SiteConfig | undefined, onStop: OnStop): Site => {
-  const { config, clock, log, db, buffer, machines, hasSshKey } = needs
+  const { config, clock, log, db, buffer, machines } = needs
   const place = given ?? noCluster
   const { id } = place
   const secrets = openKnownSecrets()
@@ -86,6 +92,7 @@ const openSite = (needs: ForSites, given: SiteConfig | undefined, onStop: OnStop
   onStop(() => proxmox.close())
   const bus = busOfSite(needs.bus, id)
   const ssh = sshOfSite(needs.ssh, id)
+  const hasSsh = usesSsh(needs, id)
   const nodes = given?.nodes ?? []
   const containerHosts = machines.containerHosts
     .map(parseRef)
@@ -94,7 +101,7 @@ const openSite = (needs: ForSites, given: SiteConfig | undefined, onStop: OnStop
     ...{ site: id, proxmox, bus, clock, log, db, nodes, buffer, ownProbes },
     sites: (machines.namedSites?.length ?? 0) + 1,
     poll: { ...config.poll, ...place.poll },
-    ...(hasSshKey ? { ssh, containerHosts } : {}),
+    ...(hasSsh ? { ssh, containerHosts } : {}),
   })
   onStop(() => cluster.stop())
   const snapshot = () => cluster.snapshot()
@@ -110,7 +117,7 @@ const openSite = (needs: ForSites, given: SiteConfig | undefined, onStop: OnStop
   onStop(() => inventory.close())
   const guestAddresses = createGuestAddresses({ ...known, inventory, source: proxmox.guests })
   onStop(() => guestAddresses.close())
-  const guestUpdates = hasSshKey ? createGuestUpdates({ ...known, ssh }) : undefined
+  const guestUpdates = hasSsh ? createGuestUpdates({ ...known, ssh }) : undefined
   const self = createSelf({
     interfaces: machines.networkCards,
     inventory,
@@ -121,6 +128,6 @@ const openSite = (needs: ForSites, given: SiteConfig | undefined, onStop: OnStop
   const name = place.name ?? id ?? DEFAULT_SITE
   return {
     ...{ id, name, place, bus, proxmox, cluster, macs, inventory },
-    ...{ guestAddresses, guestUpdates, self, containerHosts },
+    ...{ guestAddresses, guestUpdates, self, containerHosts, hasSsh },
   }
 }

@@ -1,9 +1,12 @@
 /** `/healthz` (the process runs) and `/readyz` (ready, with reasons). */
+
 import * as z from 'zod'
 import { isFresh } from '../../lib/base/clock.ts'
 import { age } from '../../lib/base/format.ts'
+import { DEFAULT_SITE } from '../../lib/base/sites.ts'
 import { paths } from '../../lib/base/urls.ts'
 import { breakerWords, levelWords, type Safety } from '../../views/components/automation-badge.ts'
+import { stateOfSite } from '../../views/sites/state.ts'
 import type { AppContext } from '../context.ts'
 import { formOf, sendJson, sendText, varies } from '../http/respond.ts'
 import { route } from '../http/route.ts'
@@ -59,7 +62,7 @@ export const showReady = route(
 type Reason = { name: string; ok: boolean; text: string }
 
 const reasonsOf = (app: AppContext): Reason[] => {
-  const { cluster, clock, failure, stop } = app
+  const { cluster, sites, clock, failure, stop } = app
   const { at, limit, failure: why } = cluster.snapshot().parts.resources
   const now = clock.now()
   const fresh = isFresh({ at, limit }, now)
@@ -70,6 +73,12 @@ const reasonsOf = (app: AppContext): Reason[] => {
   const broken = failure()
   return [
     { name: 'cluster', ok: fresh, text: fresh || !why ? heard : `${heard} ${why.text}` },
+    // A silent site does not affect readiness: the others are still watched.
+    ...(sites.all.length > 1 ? sites.all : []).map(({ id = DEFAULT_SITE, cluster }) => ({
+      name: `site ${id}`,
+      ok: true,
+      text: stateOfSite(cluster.snapshot()).text,
+    })),
     { name: 'database', ok: !broken, text: broken ?? 'takes writes.' },
     // STOP does not affect readiness: monitoring goes on.
     { name: 'stop', ok: true, text: stopWords(stop.state()) },

@@ -46,10 +46,9 @@ export const nodeIn = (snapshot: ClusterSnapshot, asked: string): NodeState => {
     snapshot.nodes.find((n) => n.aliases.some((a) => a.toLowerCase() === wanted))
   if (found) return found
   demandSeen(snapshot, asked)
-  const near = nearest(
-    asked,
-    snapshot.nodes.map((n) => n.name),
-  )
+  const names = snapshot.nodes.map((n) => n.name)
+  const near =
+    names.find((ref) => parseRef(ref).name.toLowerCase() === name) ?? nearest(asked, names)
   throw missing(
     `There is no node ${cut(asked)}.`,
     near === undefined ? undefined : { words: shown(near), href: paths.node(near) },

@@ -1,7 +1,7 @@
 /** The search for guests. */
 import { html } from 'hono/html'
-import { siteInput } from '../components/site-filter.ts'
 import type { Html } from '../layout.ts'
+import { siteInput } from '../sites/filter.ts'
 import type { GuestRow } from './guest-row.ts'
 import type { GuestQuery } from './types.ts'
 

@@ -45,7 +45,7 @@ history('the sparkline of a guest has a gap while it is off, but not while it id
   s.w.resources.guests[0]!.cpu = 0
   await s.clock.advance(3 * MINUTE)
   const { guests } = curvesOf(s.cluster, s.cluster.snapshot(), s.clock.now(), 'UTC')
-  assert.equal([guests.get(100)!.at(-1), guests.get(303)!.at(-1)], [0, null])
+  assert.equal([guests.get('100')!.at(-1), guests.get('303')!.at(-1)], [0, null])
   await s.end()
 })
 

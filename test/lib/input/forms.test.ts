@@ -97,7 +97,7 @@ forms('a runbook finds its guest by name, and says when nothing is called so', a
 })
 
 forms('a mistyped name is told, and errs on the safe side', () => {
-  const { config, cluster } = jarvis
+  const { config, sites } = jarvis.services
   const off = ['start-geust', 'gone-long-ago', 'wake-node']
   const roles = { ...config.safety.roles, backup: ['storage/cluster-bakup'], dns: ['guest/3020'] }
   const typed = {
@@ -106,7 +106,7 @@ forms('a mistyped name is told, and errs on the safe side', () => {
     safety: { roles },
     projects: { ...config.projects, hosts: { adgaurd: [] } },
   }
-  assert.equal(nameWarnings(typed, [], cluster.snapshot()), [
+  assert.equal(nameWarnings(typed, [], sites), [
     'repairs.off: there is no runbook start-geust; did you mean start-guest? Until it is corrected, these are off: start-guest, start-guests.',
     'repairs.off: there is no runbook gone-long-ago. It switches nothing off.',
     'safety.roles.dns: there is no guest 3020',

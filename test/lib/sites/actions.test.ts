@@ -88,6 +88,8 @@ sites('unknown and mixed sites are refused, and nothing is sent', async (t) => {
   const { jarvis } = await open(t)
   const refusals = [
     ['guest_stop', { vmid: 303, cluster: 'paris' }, /no site paris/],
+    ['guest_stop', { vmid: 303, cluster: '' }, /not the id of a site/],
+    ['guest_stop', { vmid: 303, cluster: null }, /not the id of a site/],
     ['guest_stop', { vmid: 'paris:303' }, /no site paris/],
     ['guest_stop', { vmid: 303, cluster: '../x' }, /not the id of a site/],
     ['guest_stop', { vmid: 'berlin:303', cluster: 'default' }, /vmid is in berlin/],
@@ -187,9 +189,13 @@ sites('a crash is repaired in its site, and a hold in the other does not cover i
 sites('a removed site leaves its audit rows, and no open incident', async (t) => {
   const { jarvis, berlin } = await open(t)
   await call(jarvis, 'guest_reboot', { vmid: 'berlin:303' })
+  const { approval } = await call(jarvis, 'guest_stop', { vmid: 'berlin:303' })
+  assert.not.match(JSON.stringify(jarvis.safety.approvals.find(approval!.id)!.plan), /[^:]303 home/)
   berlin.scenarios.on('no-quorum')
   await polled(t, () => urgent(jarvis).includes('quorum.lost cluster/berlin'))
   const alone = await reopen(t, {})
+  await alone.tools.recover()
+  assert.is(alone.safety.approvals.find(approval!.id)?.endedWhy, 'its site was removed')
   assert.equal(
     alone.incidents.active().filter(({ object }) => object.includes('berlin')),
     [],
@@ -218,6 +224,10 @@ sites('commands reach the nodes of their site, and no others', async (t) => {
     call(jarvis, 'run_command', { command: 'uptime', ...args }, { as: person })
   assert.is((await run({ node: 'berlin:pve' })).state, 'done')
   assert.match((await run({ node: 'pve' })).text, /no host pve/)
+  assert.equal(
+    jarvis.services.sites.all.map(({ hasSsh }) => hasSsh),
+    [false, true],
+  )
   const targets = jarvis.terminals.targets().map(({ key }) => key)
   assert.ok(
     targets.includes('node/berlin:pve') && targets.every((key) => key.includes('/berlin:')),
@@ -259,6 +269,7 @@ sites('a model that names no site gets the only one that fits, or a question', a
   berlin.world.guests.find(({ vmid }) => vmid === 303)!.vmid = 777
   await polled(t, () => jarvis.cluster.snapshot().guests.some(({ vmid }) => vmid === 777))
   assert.is((await call(jarvis, 'guest_status', { vmid: 777 }, { as })).site, 'berlin')
+  assert.match((await call(jarvis, 'guest_status', { vmid: 777 })).error!.next!, 'It is in: berlin')
 })
 
 sites.run()

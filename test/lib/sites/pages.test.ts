@@ -85,6 +85,14 @@ pages('the state names the site of each row, and can be filtered', async ({ jarv
   assert.match(await unknown.text(), 'Sites: default, berlin.')
 })
 
+pages('the menu keeps the filter, and readiness lists each site', async ({ jarvis }) => {
+  assert.match(await htmlOf(jarvis, '/?site=berlin'), 'href="/incidents?site=berlin"')
+  assert.match(
+    await (await jarvis.get('/readyz', 'view', 'text/plain')).text(),
+    'site berlin: 4 of 4 nodes',
+  )
+})
+
 pages('events are filtered by site', async ({ jarvis }) => {
   const subjects = async (site: string) =>
     (await (await jarvis.get(`/api/events?kind=action&site=${site}`)).json()).events.map(

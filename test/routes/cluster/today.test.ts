@@ -49,7 +49,7 @@ today('curves are read once a minute, and again when a guest appears or goes', (
   const past = curvesOf({ history }, calm, NOON, 'UTC')
   assert.is(past.nodes.size, 4)
   assert.is(past.guests.size, 5)
-  assert.is(past.guests.get(303)?.length, 48)
+  assert.is(past.guests.get('303')?.length, 48)
   // The minute that has just begun is not a gap.
   assert.is(past.nodes.get('pve')?.at(-1), 0.5)
   const first = asked.length
