@@ -97,7 +97,7 @@ forms('a runbook finds its guest by name, and says when nothing is called so', a
 })
 
 forms('a mistyped name is told, and errs on the safe side', () => {
-  const { config, sites } = jarvis.services
+  const { config, cluster, sites } = jarvis.services
   const off = ['start-geust', 'gone-long-ago', 'wake-node']
   const roles = { ...config.safety.roles, backup: ['storage/cluster-bakup'], dns: ['guest/3020'] }
   const typed = {
