@@ -171,7 +171,7 @@ export const paths = {
   tour: (step = 1, page = '/') => asked(page, { tour: step }),
   costs: () => '/costs',
   wakeNode: (name: string) => `/power/wake/${part(name)}`,
-  wakeAll: () => '/power/wake/all',
+  wakeAll: (site?: string) => asked('/power/wake/all', { site }),
   look: () => '/look',
   chat: (query?: Query) => asked('/chat', query),
   /** The newest conversation, or the list if there is none. */

@@ -3,6 +3,7 @@
 import { html } from 'hono/html'
 import { count, DASH, duration } from '../../lib/base/format.ts'
 import { keyOf } from '../../lib/base/keys.ts'
+import { DEFAULT_SITE } from '../../lib/base/sites.ts'
 import { paths } from '../../lib/base/urls.ts'
 import type { ClusterSnapshot, NodeState } from '../../lib/cluster/state/types.ts'
 import { button, reasoned } from '../components/button.ts'
@@ -38,7 +39,11 @@ export type PowerRow = {
   whyNot: string | undefined
 }
 
-type PowerModel = Model<PowerRow> & { wakeable: number }
+type PowerModel = Model<PowerRow> & {
+  /** The only site that is shown, if there are sites. */
+  site: string | undefined
+  wakeable: number
+}
 
 /** lib/tools/nodes/wake.ts waits that long. */
 const WAKE_LIMIT_S = 180
@@ -52,6 +57,7 @@ const model = (snapshot: ClusterSnapshot, extra: PanelData): PowerModel => {
   const waking = rows.filter((r) => r.waking).length
   return {
     rows,
+    site: snapshot.sites?.length === 1 ? (snapshot.sites[0]!.id ?? DEFAULT_SITE) : undefined,
     wakeable: rows.filter((r) => r.whyNot === undefined).length,
     frame: frameOf({
       name: 'power',
@@ -173,10 +179,10 @@ const table = createTable<PowerRow>({
 export const powerRow = table.row
 
 /** From two nodes on; a single one is woken in its row. */
-const wakeAll = ({ wakeable }: PowerModel): Html | undefined =>
+const wakeAll = ({ wakeable, site }: PowerModel): Html | undefined =>
   wakeable < 2
     ? undefined
-    : html`<form method="post" action="${paths.wakeAll()}">${button({ text: `Wake all ${wakeable}`, icon: 'power' })}</form>`
+    : html`<form method="post" action="${paths.wakeAll(site)}">${button({ text: `Wake all ${wakeable}`, icon: 'power' })}</form>`
 
 export const power = {
   name: 'power',

@@ -148,6 +148,7 @@ restraint('a crash is repaired although the log of its node cannot be read at fi
 const vetoes = {
   denied: (stage: Stage) => stage.tools.deny(stage.safety.approvals.waiting()[0]!.id, person),
   cancelled: (stage: Stage) => stage.jobs.cancel(jobsOf(stage)[0]!.id, person),
+  // `skip` moves the clock past the day for which an approval is open.
   'left unanswered': (stage: Stage) => stage.skip(hours(24)).then(() => stage.safety.sweep()),
 }
 for (const [how, veto] of Object.entries(vetoes))

@@ -169,6 +169,20 @@ sites('lost quorum stops changes in its own site only', async (t) => {
   assert.is((await call(jarvis, 'guest_shutdown', { vmid: 303 })).state, 'done')
 })
 
+sites('"Wake all" on the page of one site wakes no other', async (t) => {
+  const { jarvis, berlin } = await open(t)
+  for (const lab of [jarvis.lab, berlin]) lab.scenarios.on('no-quorum')
+  await polled(
+    t,
+    () => jarvis.cluster.snapshot().nodes.filter(({ reach }) => reach === 'offline').length === 4,
+  )
+  const page = await (await jarvis.get('/power?site=berlin', 'alice', 'text/html')).text()
+  const [, action] = /action="(\/power\/wake\/all[^"]*)"/.exec(page)!
+  await jarvis.post(action!, { form: { wait: '0' } })
+  const asked = jarvis.audit().flatMap(({ what, target }) => (what === 'wake_node' ? [target] : []))
+  assert.ok(asked.length > 0 && asked.every((target) => target?.includes('berlin:')), asked.join())
+})
+
 sites('a crash is repaired in its site, and a hold in the other does not cover it', async (t) => {
   const { jarvis, berlin } = await open(t, { repairs: true })
   await call(jarvis, 'guest_shutdown', { vmid: 303 }, { as: person })
