@@ -5,7 +5,7 @@
 
 import { DASH, timeOfDay } from '../../lib/base/format.ts'
 import { keyOf } from '../../lib/base/keys.ts'
-import { guestRef, refIn } from '../../lib/base/sites.ts'
+import { guestRef } from '../../lib/base/sites.ts'
 import type { ClusterSnapshot, GuestState, StorageState } from '../../lib/cluster/state/types.ts'
 import { type Sentence, sentenceOf, type Tone } from '../cluster/headline.ts'
 import { moment, part } from '../components/labels.ts'
@@ -107,7 +107,7 @@ const namesOf = (snapshot: ClusterSnapshot, now: number, signs: Signs): WallName
   const guests = snapshot.guests
     .filter((g) => !g.template)
     .map((g) => ({
-      text: cut(refIn(g.site, shown(g.name, String(g.vmid))), 30),
+      text: `${cut(shown(g.name, String(g.vmid)), 30)}${g.site ? ` (${g.site})` : ''}`,
       sign: guestSign(g, silent, signs),
     }))
   const storage = fullest(snapshot, silent, signs)
