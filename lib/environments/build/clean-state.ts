@@ -39,6 +39,7 @@ export const snapshotStep = (
       requireSuccess(await removal.outcome)
     }
     await shutDown(services, ref, signal)
+    signal.throwIfAborted()
     const since = clock.now()
     save({ since })
     const what = { name: CLEAN_STATE, description: 'The state after its build, for a reset' }
@@ -47,8 +48,11 @@ export const snapshotStep = (
       save({ since, upid })
       requireSuccess(await outcome)
     } catch (thrown) {
-      if (!/snapshot feature is not available/.test(toAppError(thrown).message)) throw thrown
-      return 'not possible on this storage, so it cannot be reset'
+      const { message } = toAppError(thrown)
+      if (/snapshot feature is not available/.test(message))
+        return 'not possible on this storage, so it cannot be reset'
+      // There was none a moment ago, so the request of a cancelled attempt has just taken it.
+      if (attempt === 1 || !/snapshot name .* already used/.test(message)) throw thrown
     }
     store.change(input.id, { hasSnapshot: true })
     return undefined
