@@ -12,6 +12,7 @@ export const stopNotes: Partial<Record<Stop, string>> = {
   length: 'The answer ends here because it reached its length limit. Ask Jarvis to go on.',
   declined: 'The model declined to go on.',
   paused: 'The model paused before the end of its answer. Ask Jarvis to go on.',
+  repeated: 'The model kept repeating itself, so Jarvis cut the answer off.',
 }
 export const NOTHING_CHANGED = 'Nothing was changed in this answer.'
 const EXCERPT =

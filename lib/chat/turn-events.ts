@@ -1,11 +1,13 @@
 /** What a running turn reports, and how it ends. */
+import type { Stop } from '../llm/types.ts'
 
 export type TurnEvent =
   | { type: 'status'; text: string }
   | { type: 'text'; text: string }
   /** Discard the text of this round: another model starts over. */
   | { type: 'again' }
-  | { type: 'step' }
+  /** `stop`: how the answer of the model ended, if the step is one. */
+  | { type: 'step'; stop?: Stop | undefined }
 
 export type Ending = { state: 'done' | 'failed' | 'stopped' | 'waiting'; why?: string }
 

@@ -58,7 +58,7 @@ export const runTurn = async (
     }
     if (answer.failed) return { state: 'failed', why: answer.failed }
     store.said(turn, round, answer.text, answer.calls)
-    options.show(turn, { type: 'step' })
+    options.show(turn, { type: 'step', stop: answer.stop })
     if (answer.calls.length === 0)
       return {
         state: 'done',

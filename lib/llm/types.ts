@@ -94,7 +94,8 @@ export type Failure = {
   said: boolean
 }
 
-export type Stop = 'end' | 'tools' | 'length' | 'declined' | 'paused'
+/** `repeated`: Jarvis cut the answer off, because the model was looping. */
+export type Stop = 'end' | 'tools' | 'length' | 'declined' | 'paused' | 'repeated'
 
 export type Part =
   /** The chosen model and the reason. Sent before each attempt. */

@@ -5,9 +5,9 @@
 
 import type { Clock } from '../base/clock.ts'
 import { AppError } from '../base/errors.ts'
-import { stopNotes } from '../chat/answer-notes.ts'
 import type { Chat, LiveTurn } from '../chat/chat.ts'
 import { textWithOffers } from '../chat/text.ts'
+import type { Stop } from '../llm/types.ts'
 import type { Requester } from '../tools/action-store.ts'
 import {
   type ChatRequest,
@@ -33,7 +33,8 @@ export type Usage = { prompt_tokens: number; completion_tokens: number; total_to
 /** Parts of the answer. The last one is `end`. */
 export type AnswerPart =
   | { type: 'text'; text: string }
-  | { type: 'end'; usage: Usage; finish: 'stop' | 'length' | 'content_filter' }
+  | { type: 'end'; usage: Usage; finish: Finish }
+type Finish = 'stop' | 'length' | 'content_filter'
 
 /**
  * Streams the answer. Leaving early cancels the turn. Throws `invalid` if the request has no
@@ -82,7 +83,11 @@ async function* streamTurn(
     if (shown) texts.push(textStream.next(shown))
     if (!shown || !['queued', 'running'].includes(shown.state)) texts.end()
   }
-  const stop = chat.follow(turn.id, sendNews)
+  let finish: Finish = 'stop'
+  const stop = chat.follow(turn.id, (news) => {
+    if (news.type === 'step' && news.stop) finish = FINISHES[news.stop] ?? 'stop'
+    sendNews()
+  })
   const onAbort = () => {
     chat.cancel(turn.id, caller)
     texts.end()
@@ -97,7 +102,7 @@ async function* streamTurn(
       if (text) yield { type: 'text', text }
     }
     const usage = usageOf(chat.tokensOf(turn.id))
-    yield { type: 'end', usage, finish: finishOf(chat.turn(turn.id)) }
+    yield { type: 'end', usage, finish }
   } finally {
     stop()
     signal.removeEventListener('abort', onAbort)
@@ -162,9 +167,10 @@ const usageOf = ({ in: asked, out }: { in: number; out: number }): Usage => ({
   total_tokens: asked + out,
 })
 
-const finishOf = (turn: LiveTurn | undefined) => {
-  if (turn?.why?.startsWith(stopNotes.length!)) return 'length'
-  return turn?.why?.startsWith(stopNotes.declined!) ? 'content_filter' : 'stop'
+const FINISHES: Partial<Record<Stop, Finish>> = {
+  length: 'length',
+  repeated: 'length',
+  declined: 'content_filter',
 }
 
 /** The answer to a client that asks which of its own tools fit. Jarvis has its own. */

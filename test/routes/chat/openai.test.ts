@@ -277,4 +277,14 @@ openai('documents, images, a single model and a failure after a look-up', async 
   assert.is(await send('judge the mood of 303').catch(({ status }) => status), 503)
 })
 
+openai('the finish reason says that an answer was cut or declined', async (t) => {
+  const jarvis = await open(t)
+  for (const stop of ['length', 'content_filter', 'stop']) {
+    jarvis.llm.play({ llama: [{ text: 'Well', stop }] })
+    const messages = [user('please recite the poem')]
+    const { choices } = await t.client().chat.completions.create({ model: 'jarvis', messages })
+    assert.is(choices[0]!.finish_reason, stop)
+  }
+})
+
 openai.run()
