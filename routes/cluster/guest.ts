@@ -59,6 +59,8 @@ export const showGuest = route(
     const snapshot = onlySite(app.cluster.snapshot(), guest.site)
     formIn(c)
     const node = snapshot.nodes.find((n) => n.name === guest.node)
+    // Read together with the guest: only a running action makes the page replace the state before it.
+    const actions = actionsFor(app, guest, caller)
     const asked = await ask(c, app, guest, node, range)
     const now = app.clock.now()
     const subject = keyOf('guest', guestRef(guest))
@@ -80,7 +82,7 @@ export const showGuest = route(
       past: historyOf(app, guest, { range, now, samples: asked.samples }),
       actions: {
         vmid: guestRef(guest),
-        ...actionsFor(app, guest, caller),
+        ...actions,
         nodes: snapshot.nodes
           .filter((n) => n.reach === 'online' && n.name !== guest.node)
           .map((n) => n.name),

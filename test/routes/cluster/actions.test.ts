@@ -116,6 +116,23 @@ actions('a page does not wait for a slow shutdown, which continues', async ({ ja
   assert.match(actionRow(jarvis.db, 1)?.text ?? '', /got timeout.*303 homeassistant is running/)
 })
 
+actions('a page that is requested as its action ends reloads itself', async ({ jarvis }) => {
+  const release = holdBack(jarvis, 'shutdown')
+  const shutdown = jarvis.post('/guests/303/shutdown')
+  await until(() => jarvis.tools.running().length === 1)
+  const { guests } = jarvis.proxmox
+  const { snapshots } = guests
+  guests.snapshots = async (...args) => {
+    release()
+    await shutdown
+    return snapshots(...args)
+  }
+  const page = await (await jarvis.get('/guests/303', 'alice', 'text/html')).text()
+  assert.is(jarvis.cluster.guest(303)?.condition, 'stopped')
+  assert.match(page, /class="subject"><[^>]+g-well/, 'it shows the state at its request')
+  assert.match(page, /class="under-way"[^>]+hx-trigger="every 3s"/)
+})
+
 actions(
   'an action that takes longer than the caller waits is 202 and can be looked up',
   async ({ jarvis }) => {
