@@ -1,6 +1,6 @@
 /**
  * Builds the test files once, runs them in several worker processes, the longest first, and
- * closes with `N passed, N failed[, N skipped]`. A file that ran nothing, or never ended, is one failure:
+ * closes with the failures and `N passed, N failed[, N skipped]`. A file that ran nothing, or never ended, is one failure:
  * uvu by itself exits 0 for a file without `.run()` and hangs on an open handle.
  */
 import { spawnSync } from 'node:child_process'
@@ -8,8 +8,9 @@ import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:
 import { join, relative } from 'node:path'
 import { buildTests, withSourcePositions } from './support/build.ts'
 import { openDurations } from './support/durations.ts'
+import { failuresIn } from './support/failures.ts'
 import { inLanes } from './support/lanes.ts'
-import { prepareMachine } from './support/packages.ts'
+import { BROWSES, prepareMachine } from './support/packages.ts'
 import { BUILT, outputOf, programs } from './support/programs.ts'
 import { createWorkers } from './support/workers.ts'
 
@@ -69,11 +70,17 @@ const count = (text: string, label: string) =>
     0,
   )
 
+const sourceOf = (file: string): string => readFileSync(join(root, file), 'utf8')
+
 /** A file that changes or measures its process cannot share it. */
 const needsOwnProcess = (file: string): boolean =>
-  /process\.(env\.\w+ = |memoryUsage|getActiveResourcesInfo)/.test(
-    readFileSync(join(root, file), 'utf8'),
-  )
+  /process\.(env\.\w+ = |memoryUsage|getActiveResourcesInfo)/.test(sourceOf(file))
+
+/**
+ * Real containers add addresses to this machine. Every Chromium on it then aborts its requests with
+ * ERR_NETWORK_CHANGED, also those to loopback. A namespace would cut them off from their package mirror.
+ */
+const changesNetwork = (file: string): boolean => sourceOf(file).includes('realContainers')
 
 const runFile = async (file: string): Promise<Outcome> => {
   const isAlone = needsOwnProcess(file)
@@ -116,11 +123,21 @@ const workers = createWorkers({
   limitMs: LIMIT_MS,
 })
 const outcomes: Outcome[] = []
-await inLanes(files, async (file) => {
+const runAndReport = async (file: string) => {
   const outcome = await runFile(file)
   report(outcome)
   outcomes.push(outcome)
-})
+}
+const beforeBrowsers = files.filter(changesNetwork)
+const networkSettled = inLanes(beforeBrowsers, runAndReport)
+await inLanes(
+  files.filter((file) => !beforeBrowsers.includes(file)),
+  async (file) => {
+    if (BROWSES.test(file)) await networkSettled
+    await runAndReport(file)
+  },
+)
+await networkSettled
 await workers.close()
 durations.save(Object.fromEntries(outcomes.map((o) => [o.file, Math.round(o.ms / 100) / 10])))
 
@@ -130,6 +147,9 @@ const [passed, failed, skipped] = [
   sum((o) => o.failed),
   sum((o) => o.skipped),
 ]
+// Again, because a long output is often read only from its end.
+for (const { file, text } of outcomes.filter((o) => o.failed))
+  console.log(failuresIn(file, withSourcePositions(text)))
 const nothing = passed + failed + skipped === 0 ? 1 : 0
 console.log(`${passed} passed, ${failed + nothing} failed${skipped ? `, ${skipped} skipped` : ''}`)
 process.exit(failed + nothing ? 1 : 0)

@@ -4,6 +4,7 @@ import { join } from 'node:path'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { root, withFolder } from './cli/driver.ts'
+import { failuresIn } from './support/failures.ts'
 import { argumentsOf } from './support/programs.ts'
 import { createWorkers } from './support/workers.ts'
 
@@ -56,6 +57,18 @@ for (const [fault, body] of Object.entries({
 workers('a file that leaves a timer running is killed at the limit', async () => {
   const [ended] = await runAll(['setInterval(() => {}, 1000)'], { limitMs: 1000 })
   assert.ok(ended!.isLate)
+})
+
+workers('the summary names a failed test, and shows how a crashed file ended', async () => {
+  const [failed, crashed] = await runAll([
+    "throw new Error('no editor')",
+    "console.log('last words'); process.exit(3)",
+  ])
+  assert.match(
+    failuresIn('0.mjs', failed!.text),
+    /^FAILED 0\.mjs +"it"\n +no editor\n +at .*0\.mjs:3/,
+  )
+  assert.match(failuresIn('1.mjs', crashed!.text), /^FAILED 1\.mjs\n.*last words/s)
 })
 
 workers.run()

@@ -1,6 +1,7 @@
 /** Opens the whole product in a real Chromium. */
 import {
   type Browser,
+  type BrowserContext,
   type BrowserContextOptions,
   chromium,
   type LaunchOptions,
@@ -9,6 +10,7 @@ import {
 import type { Test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { paths } from '../../lib/base/urls.ts'
+import { clues } from '../support/failures.ts'
 import { CHROMIUM, missing, suiteNeeding } from '../support/requirements.ts'
 import type { TestJarvis } from '../support/whole-product.ts'
 
@@ -30,7 +32,29 @@ const DISABLED_FEATURES = [
   'DestroyProfileOnBrowserClose,HttpsUpgrades,HttpsFirstBalancedModeAutoEnable',
 ]
 
-export const openChromium = ({ args = [], ...more }: LaunchOptions = {}): Promise<Browser> =>
+/** What goes wrong in its pages becomes part of the message of a test that fails. */
+export const openChromium = async (options: LaunchOptions = {}): Promise<Browser> => {
+  const browser = await launch(options)
+  const newContext = browser.newContext.bind(browser)
+  // `newPage` calls it too.
+  browser.newContext = async (options) => collectClues(await newContext(options))
+  return browser
+}
+
+const collectClues = (context: BrowserContext): BrowserContext =>
+  context
+    .on('requestfailed', (request) => {
+      const why = request.failure()?.errorText
+      // Each page that is left ends its stream this way.
+      if (why === 'net::ERR_ABORTED' && request.url().includes(paths.live())) return
+      clues.add(`${why} ${request.method()} ${request.url()}`)
+    })
+    .on('console', (m) => {
+      if (m.type() === 'error') clues.add(`console: ${m.text()} ${m.location().url}`)
+    })
+    .on('weberror', (thrown) => clues.add(`uncaught: ${thrown.error()}`))
+
+const launch = ({ args = [], ...more }: LaunchOptions): Promise<Browser> =>
   chromium.launch({
     executablePath: CHROMIUM,
     // Chromium does not start with its sandbox as root.

@@ -16,8 +16,11 @@ type Need = { path: string; pack: string; wantedBy: RegExp; after?: string }
 /** Test files that boot the Debian system of the lab. */
 const BOOTS = /test\/(lib\/environments\/real|package)/
 
+/** Test files that may start Chromium. */
+export const BROWSES = /test\/(browser|views)\//
+
 const needs: Need[] = [
-  { path: '/usr/bin/chromium', pack: 'chromium', wantedBy: /test\/(browser|views)\// },
+  { path: '/usr/bin/chromium', pack: 'chromium', wantedBy: BROWSES },
   {
     path: '/usr/lib/python3/dist-packages/proxmoxer',
     pack: 'python3-proxmoxer',

@@ -4,6 +4,7 @@
  */
 import { once } from 'node:events'
 import { pathToFileURL } from 'node:url'
+import { clues } from './failures.ts'
 import { READY } from './workers.ts'
 
 /** Bytes. Node never unloads a module, nor what its suites hold. */
@@ -20,6 +21,7 @@ const passes = async (file: string): Promise<boolean> => {
   // uvu would run the earlier suites again. It sets the exit code after the last test.
   Object.assign(globalThis, { UVU_QUEUE: [[null]] })
   process.exitCode = undefined
+  clues.clear()
   await import(pathToFileURL(file).href)
   await once(process, 'beforeExit')
   return process.exitCode === 0
