@@ -55,7 +55,9 @@ const complete = async (response: ServerResponse, { body, model, reply: next }: 
     return sendJson(
       response,
       status,
-      { error: { code: status, message: 'It failed.', type: 'server_error', ...error } },
+      reply.body ?? {
+        error: { code: status, message: 'It failed.', type: 'server_error', ...error },
+      },
       headers,
     )
   if (reply.page !== undefined) return sendPage(response, reply.page)

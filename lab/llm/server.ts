@@ -28,6 +28,8 @@ export type Reply = {
   /** Refuses the request with this status and error. */
   status?: number
   error?: { type?: string; message?: string } & Record<string, unknown>
+  /** Only llama-server: the whole body of the refusal, to play other providers. */
+  body?: unknown
   headers?: Record<string, string>
   /** Breaks the connection: before the first text, after it, or during a tool call. */
   cut?: 'before' | 'after' | 'in-call'

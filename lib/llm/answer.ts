@@ -59,7 +59,7 @@ export async function* readAnswer(options: StreamOptions): AsyncGenerator<RawPar
       : why === 'timeout'
         ? new ModelError(
             'timeout',
-            watch.hasBegun() ? 'stopped responding.' : 'did not start to answer in time.',
+            watch.isWriting() ? 'stopped responding.' : 'did not start to answer in time.',
           )
         : (thrown ??
           new ModelError(
@@ -94,7 +94,7 @@ const handlePart = (part: RawPart, progress: Progress): RawPart | undefined => {
     progress.calls += 1
     return part
   }
-  if (part.type === 'again') progress.said = false
+  if (part.type === 'again') Object.assign(progress, { said: false, calls: 0 })
   if (part.type !== 'text') return part
   const text = removeControlCharacters(part.text)
   if (!text) return undefined
@@ -118,8 +118,11 @@ const removeControlCharacters = (text: string): string =>
 
 const isEmpty = ({ said, calls, stop }: Progress) => !said && calls === 0 && stop !== 'declined'
 
-const emptyAnswerText = (stop: Stop) =>
-  stop === 'length' ? 'used all its tokens without an answer.' : 'returned an empty answer.'
+const EMPTY_ANSWERS: Partial<Record<Stop, string>> = {
+  length: 'used all its tokens without an answer.',
+  repeated: 'kept repeating itself without an answer, so Jarvis cut it off.',
+}
+const emptyAnswerText = (stop: Stop) => EMPTY_ANSWERS[stop] ?? 'returned an empty answer.'
 
 /** A broken stream has reported only the input tokens, so the output is estimated. */
 const estimateUsage = ({ usage, chars }: Progress): Usage | undefined => {

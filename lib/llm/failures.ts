@@ -45,12 +45,32 @@ const MAX_RETRY_AFTER_MS = 3_600_000
 
 export const failureOf = (thrown: unknown, context: FailureContext): Omit<Failure, 'said'> => {
   const { kind, text } =
-    thrown instanceof ModelError ? ownReason(thrown) : foreign(thrown as Thrown, context)
+    thrown instanceof ModelError ? ownReason(thrown) : foreign(unwrapped(thrown as Thrown), context)
   const retryAfterMs = retryAfter((thrown as Thrown | undefined)?.headers)
   return {
     kind,
     message: `${context.modelName} ${text}`,
     ...(retryAfterMs !== undefined && { retryAfterMs }),
+  }
+}
+
+/**
+ * Gemini puts its error into an array. OpenRouter says "Provider returned error", and has the answer
+ * of that provider in `metadata.raw`, as JSON or as a sentence.
+ */
+const unwrapped = (thrown: Thrown): Thrown => {
+  const { raw } = Object(Object(thrown?.error).metadata)
+  const error = raw ? parsedOrText(raw) : thrown?.error
+  if (!raw && !Array.isArray(error)) return thrown
+  const inner = { status: thrown.status, error: [error].flat()[0] }
+  return serverMessage(inner) ? inner : thrown
+}
+
+const parsedOrText = (raw: unknown): unknown => {
+  try {
+    return typeof raw === 'string' ? JSON.parse(raw) : raw
+  } catch {
+    return raw
   }
 }
 
@@ -68,7 +88,7 @@ const foreign = (thrown: Thrown, { begun, secret }: FailureContext): Reason => {
   const named = KIND_BY_TYPE[String(errorType(thrown))]
   if (status === undefined && named) return { kind: named, text: `${KIND_TEXTS[named]}${quoted}` }
   if (status !== undefined) {
-    const kind = kindOfStatus(status)
+    const kind = status === 400 && WRONG_KEY.test(words) ? 'refused' : kindOfStatus(status)
     return { kind, text: `${KIND_TEXTS[kind]} (${status})${quoted}` }
   }
   if (words) return { kind: 'overloaded', text: `${KIND_TEXTS.overloaded}${quoted}` }
@@ -101,6 +121,9 @@ const KIND_BY_TYPE: Record<string, FailureKind> = {
   unavailable_error: 'overloaded',
 }
 
+/** Gemini answers a wrong key with 400. */
+const WRONG_KEY = /API key (not valid|expired)|pass a valid API key/i
+
 const kindOfStatus = (status: number): FailureKind => {
   if (status === 401 || status === 402 || status === 403) return 'refused'
   if (status === 429) return 'limited'
@@ -112,7 +135,9 @@ const isTooLong = (status: number | undefined, words: string, thrown: Thrown) =>
   status === 413 ||
   errorType(thrown) === 'exceed_context_size_error' ||
   (status === 400 &&
-    /prompt is too long|context (size|length|window)|max(imum)? context/i.test(words))
+    /prompt is too long|context (size|length|window)|max(imum)? context|input token count/i.test(
+      words,
+    ))
 
 /** Anthropic nests the error one level deeper than OpenAI. */
 const errorType = ({ type, error }: Thrown) =>

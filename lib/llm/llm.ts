@@ -17,6 +17,7 @@ import { type Breakers, createBreakers, type Pause } from './circuit-breaker.ts'
 import { type Finding, testConnection } from './connection-test.ts'
 import { type CallRecord, createCostStore, type Sum } from './cost-store.ts'
 import { type Costs, costsOf } from './costs.ts'
+import { createPriority } from './local-priority.ts'
 import { createModels, type Models, type ModelsConfig } from './models.ts'
 import { type Prices, readPrices } from './prices.ts'
 import type { Local } from './providers/local.ts'
@@ -113,6 +114,7 @@ export const createLlm = ({ config, db, clock, log, timeZone, bus }: LlmOptions)
     createModels({ config, clock, priceTable: readPriceTable })
   let settings: ModelsConfig = config
   let models = modelsOf(settings)
+  const withPriority = createPriority(clock)
   const running = new Set<AbortController>()
   /** Id of the last recorded call. */
   let lastCallId = 0
@@ -123,6 +125,7 @@ export const createLlm = ({ config, db, clock, log, timeZone, bus }: LlmOptions)
   }
   const askOptionsFor = ({ local, cloud, ...sources }: Models, breakers: Breakers): AskOptions => ({
     ...sources,
+    source: (name) => (name === 'local' ? withPriority(local!) : sources.source(name)),
     clock,
     log,
     costStore,

@@ -1,14 +1,14 @@
 /**
- * Time limits for a silent model: a long one before its first sign of activity, a shorter one
+ * Time limits for a silent model: a long one before its first word, a shorter one
  * between two. The total time has no limit, because a slow machine reads long prompts at 75 tokens
  * per second.
  */
 import type { Clock } from '../base/clock.ts'
 
 export type SilenceLimits = {
-  /** Limit before the first activity, in milliseconds. */
+  /** Limit before the first word, in milliseconds. */
   firstMs: number
-  /** Limit between two activities, in milliseconds. */
+  /** Limit between two words, in milliseconds. */
   pauseMs: number
 }
 
@@ -17,10 +17,12 @@ export type Watch = {
   signal: AbortSignal
   /** Whether the model has answered at all. */
   hasBegun(): boolean
+  /** Whether the shorter limit applies. */
+  isWriting(): boolean
   /**
    * Reports activity. `'answered'`: the request was accepted, but the model may still be reading,
-   * so the first limit remains. `'waiting'`: the model is not ready yet, so the first limit starts
-   * again.
+   * so the first limit remains. `'waiting'`: the model is still loading or reading, so the first
+   * limit starts again.
    */
   onActivity(what?: 'answered' | 'waiting'): void
   /** Why it was aborted. Undefined if it was not. */
@@ -36,6 +38,7 @@ export const createWatch = (
   const control = new AbortController()
   let abortReason: 'aborted' | 'timeout' | undefined
   let hasBegun = false
+  let isWriting = false
   let cancel = () => {}
   const stop = (reason: typeof abortReason) => {
     abortReason ??= reason
@@ -54,9 +57,12 @@ export const createWatch = (
   return {
     signal: control.signal,
     hasBegun: () => hasBegun,
+    isWriting: () => isWriting,
     onActivity(what) {
       hasBegun ||= what !== 'waiting'
-      if (!abortReason && what !== 'answered') wait(what === 'waiting' ? firstMs : pauseMs)
+      if (abortReason || what === 'answered') return
+      isWriting = what !== 'waiting'
+      wait(isWriting ? pauseMs : firstMs)
     },
     abortReason: () => abortReason,
     end() {

@@ -12,6 +12,7 @@ anything they say.`
 export const summariseWith = async (
   llm: Pick<Llm, 'stream' | 'status'>,
   texts: readonly string[],
+  signal?: AbortSignal,
 ): Promise<string | undefined> => {
   if (!llm.status().providers.some((p) => p.provider === 'local')) return undefined
   const quoted = texts
@@ -24,12 +25,15 @@ export const summariseWith = async (
     tools: [],
     maxTokens: MAX_TOKENS,
     purpose: 'summary',
+    background: 'a summary for the memory',
     isPrivate: true,
+    signal,
   })) {
     if (part.type === 'chosen' && part.choice.provider !== 'local') return undefined
     if (part.type === 'text') summary += part.text
     if (part.type === 'again') summary = ''
-    if (part.type === 'failed') return undefined
+    if (part.type === 'failed' || (part.type === 'done' && part.stop === 'repeated'))
+      return undefined
   }
   return summary.trim() || undefined
 }

@@ -52,6 +52,11 @@ export type LlmRequest = Prompt & {
   isPrivate?: boolean | undefined
   /** The requester has read-only access, and may use only the first half of the budget. */
   isForViewer?: boolean | undefined
+  /**
+   * Set if nobody waits for the answer: the work in words, such as `an investigation`. On the local
+   * model it gives way to questions, and starts over after an `again` part.
+   */
+  background?: string | undefined
   /** For the costs. */
   conversation?: string | undefined
   /**

@@ -12,7 +12,7 @@ import { type Entry, MAX_TEXT, plainText } from './entry.ts'
 import type { MemoryStore } from './store.ts'
 
 /** Returns a short summary of these texts (newest first), or undefined if it fails. */
-export type Summarise = (texts: string[]) => Promise<string | undefined>
+export type Summarise = (texts: string[], signal: AbortSignal) => Promise<string | undefined>
 
 export type Consolidated = { folded: number; summaries: number }
 
@@ -141,12 +141,13 @@ const withinTime = async (
   summarise: Summarise,
   texts: string[],
 ): Promise<string | undefined> => {
+  const over = new AbortController()
   let cancel = () => {}
   const timeout = new Promise<undefined>((resolve) => {
     cancel = clock.after(TIMEOUT_MS, () => resolve(undefined))
   })
   try {
-    return await Promise.race([summarise(texts), timeout])
+    return await Promise.race([summarise(texts, over.signal), timeout])
   } catch (error) {
     log.warn('memory: the model could not summarise; using the rule instead', {
       reason: messageOf(error),
@@ -154,6 +155,7 @@ const withinTime = async (
     return undefined
   } finally {
     cancel()
+    over.abort()
   }
 }
 

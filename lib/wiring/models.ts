@@ -34,7 +34,7 @@ export const openModels = (services: ForModels, onStop: OnStop) => {
     clock,
     log,
     timeZone,
-    summarise: (texts) => summariseWith(llm, texts),
+    summarise: (texts, signal) => summariseWith(llm, texts, signal),
   })
   onStop(() => memory.close())
   schedule.at('memory: summarise and delete old entries', '7 4 * * *', async () => {

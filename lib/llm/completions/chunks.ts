@@ -5,12 +5,18 @@ import { limitLength } from '../answer.ts'
 import { parseArguments } from '../arguments.ts'
 import type { Watch } from '../local-health.ts'
 import type { Message, Prompt, RawPart, Stop, Usage } from '../types.ts'
+import { createRepetitionCheck } from './repetition.ts'
 import { createTextCallReader } from './text-calls.ts'
 import { createThoughtFilter, type Habits } from './thoughts.ts'
 
 type Chunk = OpenAI.ChatCompletionChunk & {
   /** Sent by llama-server while it reads the prompt. */
   prompt_progress?: { total?: number; processed?: number }
+}
+/** llama-server has thoughts in `reasoning_content`, Ollama and OpenRouter in `reasoning`. */
+type Delta = OpenAI.ChatCompletionChunk.Choice.Delta & {
+  reasoning_content?: string
+  reasoning?: string
 }
 type CallPiece = OpenAI.ChatCompletionChunk.Choice.Delta.ToolCall & { extra_content?: unknown }
 type Call = { index?: number; id?: string; name: string; raw: string; extra?: unknown }
@@ -28,23 +34,26 @@ export async function* readChunks(
   chunks: AsyncIterable<Chunk>,
   { prompt, watch, habits, keepExtra }: Options,
 ): AsyncGenerator<RawPart> {
-  const content = createContentReader(prompt, habits)
+  const given = [prompt.system.fresh, ...prompt.messages.flatMap(textsOfOthers)]
+  const content = createContentReader(prompt, given, habits)
+  const isLooping = createRepetitionCheck(given)
+  const statusOf = createStatusReader()
   const calls: Call[] = []
   let reason: string | undefined
-  let read = 0
   for await (const chunk of chunks) {
-    watch.onActivity()
-    const percent = percentRead(chunk)
-    if (percent >= read + 10) {
-      read = percent
-      yield { type: 'waiting', message: `The local model is reading the prompt, ${percent} %.` }
-    }
-    if (chunk.usage) yield { type: 'usage', usage: usageOf(chunk.usage) }
     const pick = chunk.choices?.[0]
-    if (!pick) continue
-    if (typeof pick.delta?.content === 'string') yield* content.read(pick.delta.content)
-    for (const piece of pick.delta?.tool_calls ?? []) addCallPiece(calls, piece)
-    reason = pick.finish_reason ?? reason
+    const delta: Delta = pick?.delta ?? {}
+    const written = writtenIn(delta)
+    if (written || watch.isWriting()) watch.onActivity()
+    else if (chunk.prompt_progress) watch.onActivity('waiting')
+    if (thoughtIn(delta)) habits.thinks = true
+    const message = statusOf(chunk, delta)
+    if (message) yield { type: 'waiting', message }
+    if (chunk.usage) yield { type: 'usage', usage: usageOf(chunk.usage) }
+    if (typeof delta.content === 'string') yield* content.read(delta.content)
+    if (isLooping(written)) return yield { type: 'done', stop: 'repeated' }
+    for (const piece of delta.tool_calls ?? []) addCallPiece(calls, piece)
+    reason = pick?.finish_reason ?? reason
   }
   if (reason === undefined) return
   const { text, calls: inText } = content.finish()
@@ -59,8 +68,7 @@ export async function* readChunks(
 }
 
 /** Separates the answer from the thoughts before it and the calls after it. */
-const createContentReader = ({ tools, system, messages }: Prompt, habits: Habits) => {
-  const given = [system.fresh, ...messages.flatMap(textsOfOthers)]
+const createContentReader = ({ tools }: Prompt, given: string[], habits: Habits) => {
   const names = tools.map(({ name }) => name)
   const thoughts = createThoughtFilter(habits)
   let calls = createTextCallReader(names, given)
@@ -87,6 +95,32 @@ const textsOfOthers = (message: Message): string[] => {
 }
 
 const newId = () => `call_${randomUUID().replaceAll('-', '')}`
+
+const thoughtIn = (delta: Delta): string => delta.reasoning_content || delta.reasoning || ''
+
+/** Everything that the model has written in one chunk. */
+const writtenIn = (delta: Delta): string =>
+  [
+    thoughtIn(delta),
+    delta.content,
+    ...(delta.tool_calls ?? []).flatMap((call) => [call.function?.name, call.function?.arguments]),
+  ].join('')
+
+/** Says what the model does before it answers: reading, in steps of 10 %, and thinking, once. */
+const createStatusReader = () => {
+  let nextPercent = 0
+  let isThinking = false
+  return (chunk: Chunk, delta: Delta): string | undefined => {
+    if (thoughtIn(delta) && !isThinking) {
+      isThinking = true
+      return 'The model is thinking.'
+    }
+    const percent = percentRead(chunk)
+    if (!chunk.prompt_progress || percent < nextPercent) return undefined
+    nextPercent = percent + 10
+    return `The local model is reading the prompt, ${percent} %.`
+  }
+}
 
 const percentRead = ({ prompt_progress: progress }: Chunk): number => {
   const { total = 0, processed = 0 } = progress ?? {}

@@ -20,6 +20,8 @@ type Options = {
   /** Up to `/chat/completions`. */
   url: string
   fetch: Fetch
+  /** Updated with what the answers show. */
+  habits?: Habits
   /** The `extra_content` of earlier calls for which the server has given none. */
   defaultExtra?: object | undefined
 }
@@ -33,8 +35,7 @@ const NO_TIMEOUT_MS = 24 * 3_600_000
 const MAX_EXTRAS = 200
 
 /** The function that it returns throws the errors of the SDK; `readAnswer` puts them into words. */
-export const createCompletions = ({ url, fetch, defaultExtra }: Options) => {
-  const habits: Habits = {}
+export const createCompletions = ({ url, fetch, defaultExtra, habits = {} }: Options) => {
   const extras = new Map<string, unknown>()
   const keepExtra = (call: string, extra: unknown) => {
     extras.set(call, extra)

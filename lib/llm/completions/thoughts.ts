@@ -15,7 +15,7 @@ const HIDDEN = [
 const LONE_END = '</think>'
 
 /** What earlier answers have shown about a model. The filter updates it. */
-export type Habits = { startsInThought?: boolean }
+export type Habits = { thinks?: boolean; startsInThought?: boolean }
 
 /** `discards`: the text before this piece has turned out to be a thought. */
 type Filtered = { text: string; discards?: true }
@@ -53,7 +53,7 @@ export const createThoughtFilter = (habits: Habits) => {
       end = tags?.[1]
       if (tags) {
         held = held.slice(tags[0].length)
-        hasSeenTag = true
+        habits.thinks = hasSeenTag = true
       } else if (HIDDEN.some(([start]) => start.startsWith(held))) return false
       else isStart = false
     }
@@ -66,7 +66,7 @@ export const createThoughtFilter = (habits: Habits) => {
     const at = doubtful.indexOf(LONE_END, from)
     if (at < 0 || doubtful.includes('<think>')) return { text: holdsBack ? '' : text }
     const answer = doubtful.slice(at + LONE_END.length)
-    habits.startsInThought = hasSeenTag = isStart = true
+    habits.thinks = habits.startsInThought = hasSeenTag = isStart = true
     doubtful = ''
     return { ...read(answer), ...(!holdsBack && { discards: true }) }
   }

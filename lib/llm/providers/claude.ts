@@ -131,7 +131,7 @@ async function* partsOf(
   let usage = NO_USAGE
   let stop: Stop | undefined
   for await (const event of events) {
-    watch.onActivity()
+    watch.onActivity(event.type === 'message_start' ? 'answered' : undefined)
     if (event.type === 'message_start') {
       usage = usageOf(usage, event.message.usage)
       yield { type: 'usage', usage }

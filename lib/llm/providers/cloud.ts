@@ -34,6 +34,16 @@ type Dialect = Omit<CloudProvider, 'create'> & {
 /** These models send nothing while they think. */
 const LIMITS = { firstMs: minutes(3), pauseMs: minutes(2) }
 
+/** From gpt-5.6 on, chat completions refuse tools with any other effort (BerriAI/litellm#34569). */
+const NO_EFFORT = { reasoning_effort: 'none' }
+const NO_TOOLS =
+  'takes tools only through the Responses API, which Jarvis does not use. Choose another model.'
+
+const isAboutEffort = (thrown: unknown): boolean => {
+  const { status, param } = Object(thrown)
+  return status === 400 && param === 'reasoning_effort'
+}
+
 export const defineCompatible = ({
   limitField,
   defaultExtra,
@@ -43,6 +53,8 @@ export const defineCompatible = ({
   create({ clock, config, facts }) {
     const fetch = createFetchWithoutTimeout(clock)
     const complete = createCompletions({ url: config.baseUrl, fetch, defaultExtra })
+    /** The models that take tools only with their reasoning switched off. */
+    const needNoEffort = new Set<string>()
     return {
       stream(request, model) {
         let key: string | undefined
@@ -57,7 +69,18 @@ export const defineCompatible = ({
             if (!key) throw new ModelError('refused', 'has no API key any more.')
             const choice = { provider: provider.name, model, window: facts(model).window }
             const fields = { model, [limitField]: request.maxTokens + THINKING_TOKENS }
-            yield* complete({ prompt: request.fit?.(choice) ?? request, key, watch, fields })
+            const call = { prompt: request.fit?.(choice) ?? request, key, watch }
+            try {
+              if (!needNoEffort.has(model)) return yield* complete({ ...call, fields })
+            } catch (thrown) {
+              if (!isAboutEffort(thrown)) throw thrown
+              needNoEffort.add(model)
+            }
+            try {
+              yield* complete({ ...call, fields: { ...fields, ...NO_EFFORT } })
+            } catch (thrown) {
+              throw isAboutEffort(thrown) ? new ModelError('invalid', NO_TOOLS) : thrown
+            }
           },
         })
       },

@@ -8,6 +8,7 @@ import { messageOf } from '../../base/errors.ts'
 import { estimateTokens, readAnswer, THINKING_TOKENS } from '../answer.ts'
 import { type ApiKey, readKey } from '../api-key.ts'
 import { createCompletions } from '../completions/client.ts'
+import type { Habits } from '../completions/thoughts.ts'
 import { ModelError } from '../failures.ts'
 import { createFetchWithoutTimeout } from '../fetch-without-timeout.ts'
 import type { Watch } from '../local-health.ts'
@@ -45,12 +46,31 @@ export const createLocal = ({ clock, config }: { clock: Clock; config: LocalConf
     model: config.model,
     loadMs: minutes(config.loadMinutes),
   })
-  const complete = createCompletions({ url: `${base}/v1`, fetch })
+  const habits: Habits = {}
+  const complete = createCompletions({ url: `${base}/v1`, fetch, habits })
   const choice = (): ModelChoice => ({
     provider: 'local',
     model: config.model ?? server.state().model ?? 'local',
     window: config.contextTokens ?? server.state().window,
   })
+
+  /** Only a model that was seen thinking gets tokens for it: others would use them to ramble. */
+  async function* sendWithRoom(
+    prompt: LlmRequest,
+    key: string,
+    watch: Watch,
+  ): AsyncGenerator<RawPart> {
+    const hasRoom = habits.thinks
+    const maxTokens = prompt.maxTokens + (hasRoom ? THINKING_TOKENS : 0)
+    const fields = fieldsOf({ ...prompt, maxTokens }, choice(), server.state())
+    for await (const part of complete({ prompt, key, watch, fields })) {
+      if (part.type === 'done' && part.stop === 'length' && habits.thinks && !hasRoom) {
+        yield { type: 'again', reason: 'The model needs more tokens, because it thinks.' }
+        watch.onActivity('waiting')
+        yield* sendWithRoom(prompt, key, watch)
+      } else yield part
+    }
+  }
 
   async function* ask(request: LlmRequest, key: string, watch: Watch): AsyncGenerator<RawPart> {
     yield* waitUntilLoaded(server, watch)
@@ -58,8 +78,7 @@ export const createLocal = ({ clock, config }: { clock: Clock; config: LocalConf
     if (!config.model && server.state().models?.length === 0)
       throw new ModelError('invalid', 'is missing: its server lists no chat model. Load one there.')
     const prompt = { ...request, ...request.fit?.(choice()) }
-    const send = (prompt: LlmRequest) =>
-      complete({ prompt, key, watch, fields: fieldsOf(prompt, choice(), server.state()) })
+    const send = (prompt: LlmRequest) => sendWithRoom(prompt, key, watch)
     try {
       yield* send(prompt)
     } catch (thrown) {
@@ -144,8 +163,8 @@ const MIN_ANSWER_TOKENS = 400
 /** Tables and logs have more tokens than the estimate says. */
 const ESTIMATE_MARGIN = 1.5
 
-/** With room for thoughts, as far as the window has it: vLLM refuses a request that may not fit. */
+/** As far as the window has room: vLLM refuses a request that may not fit. */
 const answerTokens = (request: LlmRequest, window = Number.POSITIVE_INFINITY): number => {
   const free = window - Math.ceil(ESTIMATE_MARGIN * estimateTokens(request))
-  return Math.min(request.maxTokens + THINKING_TOKENS, Math.max(MIN_ANSWER_TOKENS, free))
+  return Math.min(request.maxTokens, Math.max(MIN_ANSWER_TOKENS, free))
 }

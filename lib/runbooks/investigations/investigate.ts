@@ -99,6 +99,7 @@ const ask = async ({ llm }: InvestigateOptions, request: LlmRequest) => {
   let answer = { text: '', calls: [] as ToolCall[], model: '' }
   for await (const part of llm.stream(request)) {
     if (part.type === 'chosen') answer = { text: '', calls: [], model: part.choice.model }
+    if (part.type === 'again') answer = { ...answer, text: '', calls: [] }
     if (part.type === 'text') answer.text += part.text
     if (part.type === 'tool') answer.calls.push(part)
     if (part.type === 'failed') throw new AppError('failed', part.message)
@@ -119,6 +120,7 @@ const requestFor = (messages: Message[], round: number, signal: AbortSignal): Ll
   })),
   maxTokens: MAX_ANSWER_TOKENS,
   purpose: 'incident',
+  background: 'an investigation',
   // Routine requests go to the local model first.
   weight: 'routine',
   isPrivate: true,

@@ -13,7 +13,7 @@ import { createLlm, type Llm, type LlmConfig } from '../../../lib/llm/llm.ts'
 import type { LlmRequest } from '../../../lib/llm/types.ts'
 import { type FakeClock, fakeClock } from '../../support/clock.ts'
 import { openTestDb } from '../../support/database.ts'
-import { guestStart, heard, question, streamOf, until } from '../../support/llm.ts'
+import { guestStart, heard, question, streamOf, summed, until } from '../../support/llm.ts'
 
 const root = join(import.meta.dirname ?? '.', '../../..')
 
@@ -448,6 +448,96 @@ room('Gemini gets the signature of its call back, and a placeholder for other ca
   const calls = [...tools, { id: 'other', name: 'guest_start', raw: '{}' }]
   await heard(t.llm.stream(question('', { messages: [{ role: 'assistant', text: '', calls }] })))
   assert.match(JSON.stringify(t.lab.asked[1]!.body), /"g1".*"c2ln".*"other".*"skip_thought/)
+})
+
+// The bodies are shortened from reports of users: leookun/cursor-byok#112, open-webui/computer#293,
+// reVrost/go-openrouter#21.
+room('errors of Gemini and OpenRouter keep their reason and get the right kind', async (t) => {
+  const gemini = (message: string) => [
+    { error: { code: 400, message, status: 'INVALID_ARGUMENT' } },
+  ]
+  const routed = (raw: string) => ({
+    error: { message: 'Provider returned error', metadata: { raw } },
+  })
+  for (const [provider, body, kind, reason] of [
+    ['gemini', gemini('Invalid JSON payload received.'), 'invalid', 'Invalid JSON payload'],
+    ['gemini', gemini('API key not valid. Please pass a valid API key.'), 'refused', 'not valid'],
+    ['gemini', gemini('The input token count (34000) exceeds the maximum'), 'too-long', '34000'],
+    ['gemini', [], 'invalid', 'rejected the request (400).'],
+    ['openrouter', routed('m is rate-limited upstream.'), 'invalid', 'rate-limited upstream'],
+    [
+      'openrouter',
+      routed('{"error":{"message":"Invalid schema"}}'),
+      'invalid',
+      ': Invalid schema.',
+    ],
+    ['openrouter', routed('<html>'), 'invalid', 'Provider returned error'],
+  ] as const) {
+    openCloud(t, provider)
+    t.lab.play({ llama: [{ status: 400, body }] })
+    const { failed } = await heard(t.llm.stream(question()))
+    assert.is(failed?.kind, kind, reason)
+    assert.match(failed!.message, reason)
+  }
+})
+
+// As reported in BerriAI/litellm#34569 and ItzCrazyKns/Vane#1173.
+room(
+  'an OpenAI model that takes tools only without reasoning is asked so from then on',
+  async (t) => {
+    openCloud(t, 'openai')
+    const message = 'Function tools with reasoning_effort are not supported for gpt-5.6'
+    const refusal = { status: 400, error: { message, param: 'reasoning_effort' } }
+    const ask = () => heard(t.llm.stream(question('x', { tools: [guestStart] })))
+    t.lab.play({ llama: [refusal, { text: 'So.' }] })
+    assert.equal([(await ask()).text, (await ask()).text], ['So.', 'So.'])
+    assert.equal(
+      t.lab.asked.map(({ body }) => body.reasoning_effort),
+      [undefined, 'none', 'none'],
+    )
+    t.lab.play({ llama: [refusal] })
+    assert.match((await ask()).failed!.message, 'Choose another model')
+  },
+)
+
+const investigation = () => question('Why is it hot?', { background: 'an investigation' })
+
+room(
+  'background work gives way to a question, and starts over when the model is idle',
+  async (t) => {
+    t.lab.play({
+      llama: [{ text: 'Half', silent: 'after' }, { text: 'Fine.' }, { text: 'The fan.' }],
+    })
+    const work = heard(t.llm.stream(investigation()))
+    await until(() => t.lab.asked.length === 1)
+    const asked = await heard(t.llm.stream(question()))
+    assert.equal(asked.waiting, ['Waiting for the local model to put aside an investigation.'])
+    assert.is(asked.text, 'Fine.')
+    await until(() => t.lab.left() === 1)
+    await t.clock.advance(29_000)
+    assert.equal([t.lab.left(), t.lab.asked.length], [1, 2])
+    await t.clock.advance(1000)
+    const { parts, stop, ends } = await work
+    const after = summed(parts.slice(parts.findIndex(({ type }) => type === 'again')))
+    assert.equal([after.text, stop, ends], ['The fan.', 'end', 1])
+    assert.is(t.llm.status().providers[0]!.paused, undefined)
+  },
+)
+
+room('background work waits for a running question, and STOP ends both', async (t) => {
+  t.lab.play({ llama: [{ silent: 'before' }] })
+  const first = heard(t.llm.stream(question()))
+  await until(() => t.lab.asked.length === 1)
+  const work = heard(t.llm.stream(investigation()))
+  await t.clock.advance(60_000)
+  const second = heard(t.llm.stream(question()))
+  await until(() => t.lab.asked.length === 2)
+  t.llm.cancelAll()
+  assert.match((await first).waiting.join(), /^Waiting for the local model\. It may be/)
+  assert.equal((await second).waiting, ['The local model is also answering another question.'])
+  assert.is((await work).failed?.kind, 'aborted')
+  assert.not.match(JSON.stringify(t.lab.asked), 'Why is it hot?')
+  assert.is(t.clock.waiting(), 0)
 })
 
 room.run()

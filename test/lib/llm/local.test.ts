@@ -217,7 +217,8 @@ local('a server that restarts meanwhile is waited for as well', async (t) => {
 local('progress of reading the prompt is reported in steps', async (t) => {
   const got = await ask(t, { progress: [4, 12, 15, 55, 100], text: 'Read.' })
   assert.equal(got.waiting, [
-    'The local model is reading the prompt, 12 %.',
+    'The local model is reading the prompt, 4 %.',
+    'The local model is reading the prompt, 15 %.',
     'The local model is reading the prompt, 55 %.',
     'The local model is reading the prompt, 99 %.',
   ])
@@ -235,6 +236,57 @@ local('reading the prompt may take long, a pause during the answer may not', asy
   assert.not.ok(over, 'still patient after 19 minutes')
   await t.clock.advance(61_000)
   assert.is((await slow).failed?.kind, 'timeout')
+})
+
+local('progress does not start the short limit; the first word does', async (t) => {
+  const messageAfter = async (reply: Reply, patientMs: number) => {
+    t.lab.play({ llama: [reply] })
+    for await (const part of t.local.stream(question(), '')) {
+      if (part.type === 'failed') return part.message
+      if (part.type !== 'waiting' && part.type !== 'text') continue
+      await t.clock.advance(patientMs - 1)
+      assert.is(t.clock.waiting(), 1, 'the limit has not been reached')
+      await t.clock.advance(1)
+    }
+    return undefined
+  }
+  assert.is(
+    await messageAfter({ progress: [0], silent: 'before' }, 20 * 60_000),
+    'The local model did not start to answer in time.',
+  )
+  assert.is(
+    await messageAfter({ text: 'Well', silent: 'after' }, 120_000),
+    'The local model stopped responding.',
+  )
+  assert.is((await ask(t, { text: 'Back.' })).text, 'Back.')
+})
+
+local('only a model that was seen thinking gets tokens for it', async (t) => {
+  for (const thought of [{ thinking: 'Hm' }, { text: '<think>Hm' }]) {
+    await open(t)
+    assert.is((await ask(t, { text: 'Well', stop: 'length' })).stop, 'length')
+    t.lab.play({ llama: [{ ...thought, stop: 'length' }, { text: 'Yes.' }] })
+    assert.is((await heard(t.local.stream(question(), ''))).text, 'Yes.')
+    assert.is((await ask(t, { ...thought, stop: 'length' })).failed?.kind, 'garbled')
+    assert.equal(
+      t.lab.asked.map(({ body }) => body.max_tokens),
+      [500, 500, 6500, 6500],
+    )
+  }
+})
+
+local('a loop is cut off: in the answer, in a thought and in a tool call', async (t) => {
+  const text = Array<string>(64).fill('The backup of guest 303 is recent enough. ')
+  const looping = await ask(t, { text })
+  assert.is(looping.stop, 'repeated')
+  assert.ok(looping.text.length < 600)
+  const call = { name: 'guest_start', args: `{"vmid": "${text.join('')}` }
+  for (const reply of [{ thinking: text.join('') }, { calls: [call] }]) {
+    const { failed, tools } = await ask(t, reply, withTools)
+    assert.match(failed!.message, 'kept repeating itself')
+    assert.equal(tools, [])
+  }
+  assert.is((await ask(t, { text }, question(`Quote this: ${text.join('')}`))).stop, 'end')
 })
 
 local('each refusal has a kind, a prompt that is too long too', async (t) => {
@@ -289,7 +341,9 @@ local('an interrupted stream fails once, wherever it breaks', async (t) => {
 })
 
 local('a megabyte of text is rejected; invalid UTF-8 is marked', async (t) => {
-  const much = await ask(t, { text: Array.from({ length: 256 }, () => 'x'.repeat(4096)) })
+  const much = await ask(t, {
+    text: Array.from({ length: 256 }, (_, i) => `${'x'.repeat(4096)}${i}`),
+  })
   assert.is(much.failed?.kind, 'garbled')
   const raw = (text: Buffer) =>
     Buffer.concat([
@@ -301,7 +355,12 @@ local('a megabyte of text is rejected; invalid UTF-8 is marked', async (t) => {
   assert.is(bad.text, 'ok\ufffd')
   const held = await ask(
     t,
-    { text: ['<tool_call>{"name":"a', ...Array.from({ length: 200 }, () => '<'.repeat(1000))] },
+    {
+      text: [
+        '<tool_call>{"name":"a',
+        ...Array.from({ length: 200 }, (_, i) => `${'<'.repeat(1000)}${i}`),
+      ],
+    },
     withTools,
   )
   assert.is(held.tools.length, 0)
@@ -358,9 +417,10 @@ local(
       list({ max_model_len: 4096 }),
     ]) {
       await open(t, { window: 0, pages })
+      await ask(t, { thinking: 'Hm.', text: 'Yes.' })
       await ask(t, { text: 'Yes.' })
       assert.equal(t.local.choice(), { provider: 'local', model: 'qwen3', window: 4096 })
-      const room = t.lab.asked[0]!.body.max_tokens as number
+      const room = t.lab.asked[1]!.body.max_tokens as number
       assert.ok(room > 3000 && room < 4096, 'thoughts get what the window has left')
     }
     await open(t, { window: 0, model: 'bge-m3:latest' })
