@@ -24,6 +24,8 @@ export type GitState = {
   uncommitted?: number | undefined
   /** Commits that no remote branch contains, as of the last fetch; undefined = unknown. */
   unpushed?: number | undefined
+  /** Entries of `git stash`, which count as uncommitted work; undefined = unknown. */
+  stashes?: number | undefined
 }
 
 /** What a scan knows about a project. */

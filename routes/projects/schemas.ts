@@ -21,6 +21,7 @@ const git = () =>
     remote: z.strictObject({ url: z.string(), host: z.string() }),
     uncommitted: z.number(),
     unpushed: z.number(),
+    stashes: z.number(),
   })
 
 const project = () =>

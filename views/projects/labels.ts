@@ -20,6 +20,7 @@ export const warningsOf = ({ git, backup, goneAt }: Project): string[] => {
   if (goneAt !== undefined) return [changeLabels.gone]
   return [
     git?.uncommitted && count(git.uncommitted, 'uncommitted change'),
+    git?.stashes && count(git.stashes, 'stash', 'stashes'),
     git?.unpushed && count(git.unpushed, 'unpushed commit'),
     git && (git.uncommitted === undefined || git.unpushed === undefined) && 'git state unknown',
     backup === 'no' && changeLabels['no-backup'],

@@ -6,7 +6,10 @@
  * git gets a temporary folder with links to the data alone, and runs as the repository's owner.
  */
 export const GIT_SCRIPT = String.raw`
-my @GIT_DATA = qw(objects refs packed-refs shallow info);
+my @GIT_DATA = qw(objects refs packed-refs shallow info logs);
+# Line endings, and links checked out as files, are no changes: the settings behind them are not read.
+my @GIT_SETTINGS = qw(core.preloadIndex=false index.threads=1
+  core.fileMode=false core.autocrlf=input core.symlinks=false);
 my ($GIT_CPU_S, $GIT_IDLE_S, $GIT_MEMORY_KIB, $MAX_COUNT) = (2, 10, 262144, 10000);
 my $NO_GROUP = 65534;
 my ($view, $git_pid);
@@ -42,7 +45,7 @@ sub exec_git {
   %ENV = (PATH => $ENV{PATH}, GIT_DIR => $view, GIT_WORK_TREE => ".",
     GIT_CONFIG_NOSYSTEM => 1, GIT_OPTIONAL_LOCKS => 0);
   exec "sh", "-c", "ulimit -c 0; ulimit -t $GIT_CPU_S; ulimit -d $GIT_MEMORY_KIB; " . q(exec git "$@"),
-    "sh", map({ ("-c", $_) } qw(core.preloadIndex=false core.fileMode=false index.threads=1)), @words;
+    "sh", map({ ("-c", $_) } @GIT_SETTINGS), @words;
 }
 
 # The output of git; undef if it failed, reached a limit or hung.
@@ -107,6 +110,7 @@ sub git_facts {
     @facts{qw(committed commit)} = split " ", git($project, qw(rev-list -1 --timestamp HEAD --));
     $facts{unpushed} = git($project, "rev-list", "-$MAX_COUNT",
       qw(--count --ignore-missing HEAD --branches --not --remotes --));
+    $facts{stashes} = git($project, qw(rev-list --count --ignore-missing --walk-reflogs refs/stash --));
     my $status = git($project, qw(status --porcelain --no-renames --ignore-submodules=all));
     $facts{uncommitted} = $status =~ tr/\n// if defined $status;
   }

@@ -102,6 +102,7 @@ const gitOf = (fields: Fields): GitState => ({
   remote: parseRemote(textOf(fields.remote)),
   uncommitted: countOf(fields.uncommitted),
   unpushed: countOf(fields.unpushed),
+  stashes: countOf(fields.stashes),
 })
 
 const textOf = (value = '') => decode(value).slice(0, MAX_TEXT)

@@ -11,6 +11,7 @@ import type { ScanSettings } from '../../../lib/projects/scan/script.ts'
 import { createProjectStore } from '../../../lib/projects/store.ts'
 import type { ProjectHost } from '../../../lib/projects/types.ts'
 import type { Ssh } from '../../../lib/ssh/ssh.ts'
+import { warningsOf } from '../../../views/projects/labels.ts'
 import { fakeClock } from '../../support/clock.ts'
 import { openTestDb } from '../../support/database.ts'
 import { createLocalShell } from '../../support/local-shell.ts'
@@ -92,6 +93,33 @@ test('records new, changed, uncommitted, unpushed and gone, each once', async (t
       .map(({ kind }) => kind)
       .join(),
     'gone,unpushed,uncommitted,changed,new',
+  )
+})
+
+test('stashed work is at risk until it is dropped', async (t) => {
+  t.sh(`repo shop; git update-ref refs/remotes/origin/main HEAD
+    for n in 22 333; do echo $n > app.py; git -c user.name=A -c user.email=a@b.c stash -q; done
+    git pack-refs --all`)
+  await t.scan()
+  const stashed = t.store.list()[0]!
+  assert.equal([stashed.risks, warningsOf(stashed)], [['uncommitted'], ['2 stashes']])
+  t.sh('git -C shop stash clear')
+  await t.scan()
+  const { risks, git } = t.store.list()[0]!
+  assert.equal([risks, git?.stashes], [[], 0])
+})
+
+test('how files were checked out is no change, but an edit is', async (t) => {
+  t.sh(`(repo origin; printf 'a\\r\\n' > run.bat; ln -s app.py link; commit)
+    git clone -qc core.autocrlf=true origin own-crlf
+    git clone -qc core.symlinks=false origin no-links
+    git config --global core.autocrlf true; git clone -q origin global-crlf
+    git clone -q origin edited; printf '2\\r\\n' > edited/app.py
+    touch -d 2020-01-01 */app.py */run.bat`)
+  await t.scan()
+  assert.equal(
+    t.store.list().map(({ name, git }) => `${name} ${git?.uncommitted}`),
+    ['edited 1', 'global-crlf 0', 'no-links 0', 'origin 0', 'own-crlf 0'],
   )
 })
 
