@@ -3,6 +3,7 @@ import { type Clock, minutes } from '../base/clock.ts'
 import { AppError } from '../base/errors.ts'
 import type { Config } from '../config/config.ts'
 import type { Secrets } from '../secrets/secrets.ts'
+import { promptWith, withNamesJoined } from './names.ts'
 import { askSpeechServer, type Bytes, type Endpoint } from './speech-server.ts'
 
 /** Each method throws `not-found` without its server, `busy`, `timeout`, `unreachable` and `failed`. */
@@ -11,8 +12,11 @@ export type Voice = {
   speak(text: string, signal?: AbortSignal): Promise<Bytes>
   /** The same for walls: however often they ask, the server is asked once a minute for one sentence. */
   announce(sentence: string): Promise<Bytes>
-  /** The words of a WAV file as one line; empty for silence. Throws `invalid` for other files. */
-  transcribe(wav: Bytes, signal?: AbortSignal): Promise<string>
+  /**
+   * The words of a WAV file as one line; empty for silence. Throws `invalid` for other files.
+   * `names`: those that may be spoken, the likeliest first.
+   */
+  transcribe(wav: Bytes, signal?: AbortSignal, names?: readonly string[]): Promise<string>
   close(): void
 }
 
@@ -62,7 +66,7 @@ export const createVoice = ({ config, clock, secrets }: VoiceOptions): Voice => 
         announced = { sentence, until: now + minutes(1), sound: speak(sentence) }
       return announced.sound
     },
-    async transcribe(wav, signal) {
+    async transcribe(wav, signal, names = []) {
       if (!transcription) throw notConfigured('transcription')
       if (!isWav(wav)) throw new AppError('invalid', 'The recording is not a WAV file.')
       const form = new FormData()
@@ -70,7 +74,9 @@ export const createVoice = ({ config, clock, secrets }: VoiceOptions): Voice => 
       form.set('model', transcription.model)
       form.set('language', language.replace(/-.*/, ''))
       form.set('response_format', 'json')
-      return transcriptOf(await ask(transcription.url, 'transcriptions', form, signal))
+      if (names.length > 0) form.set('prompt', promptWith(names))
+      const answer = await ask(transcription.url, 'transcriptions', form, signal)
+      return withNamesJoined(transcriptOf(answer), names)
     },
     close() {
       for (const request of running) request.abort()

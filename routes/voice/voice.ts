@@ -54,7 +54,9 @@ export const transcribe = route(
   },
   async ({ c }, app) => {
     const wav = new Uint8Array(await c.req.arrayBuffer())
-    return sendJson(c, { text: await voiceOf(app).transcribe(wav, c.req.raw.signal) })
+    const { nodes, guests } = app.cluster.snapshot()
+    const names = [...nodes, ...guests].map(({ name }) => name)
+    return sendJson(c, { text: await voiceOf(app).transcribe(wav, c.req.raw.signal, names) })
   },
 )
 

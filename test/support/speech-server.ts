@@ -24,6 +24,7 @@ export const startSpeechServer = async () => {
     fault: undefined as 'slow' | 'refuses' | 'floods' | 'garbles' | undefined,
     said: [] as string[],
     recordings: [] as Buffer[],
+    prompts: [] as unknown[],
     keys: [] as (string | undefined)[],
   }
   const server = createServer(async (request, response) => {
@@ -38,7 +39,9 @@ export const startSpeechServer = async () => {
       return response.end(silence(0.125))
     }
     if (request.url !== '/v1/audio/transcriptions') return response.writeHead(404).end()
-    const file = (await body.formData()).get('file') as Blob
+    const form = await body.formData()
+    const file = form.get('file') as Blob
+    state.prompts.push(form.get('prompt'))
     state.recordings.push(Buffer.from(await file.arrayBuffer()))
     return response.end(JSON.stringify({ text: state.hears }))
   })

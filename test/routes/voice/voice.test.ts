@@ -2,6 +2,7 @@
 import { parse } from 'acorn'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
+import { promptWith, withNamesJoined } from '../../../lib/voice/names.ts'
 import { createVoice } from '../../../lib/voice/voice.ts'
 import { openConversation, settled } from '../../support/chat.ts'
 import { fakeClock } from '../../support/clock.ts'
@@ -54,6 +55,25 @@ voice('a recording becomes one line, and each server gets only its own key', asy
   const sound = await t.jarvis.post('/voice/speech', { as: 'alice', form: { text: 'Well.' } })
   assert.ok(silence(0.125).equals(Buffer.from(await sound.arrayBuffer())))
   assert.equal(t.server.keys, ['Bearer for-whisper', undefined])
+})
+
+voice('the server is told the names, and a name in several words is joined', async (t) => {
+  t.server.hears = 'Move Home Assistant from agent 1 to agent.'
+  const heard = await (await upload(t, silence(1))).json()
+  assert.equal(heard, { text: 'Move homeassistant from agent1 to agent.' })
+  assert.match(String(t.server.prompts.at(-1)), /\bagent1, .*\badguard, /)
+})
+
+voice('only words that spell exactly one name are joined', () => {
+  const names = ['agent', 'agent1', 'pi-hole', 'backup', 'web-1', 'web1']
+  assert.is(withNamesJoined('Is Agent One up? Pi hole too?', names), 'Is agent1 up? pi-hole too?')
+  for (const text of ['agent 12', 'agent, 1 more', 'back up agent', 'stop web 1', 'pie hole', ''])
+    assert.is(withNamesJoined(text, names), text)
+})
+
+voice('the prompt of a large cluster has its first names, whole', () => {
+  const prompt = promptWith(Array.from({ length: 2000 }, (_, n) => `guest${1000 + n}`))
+  assert.match(prompt, /^guest1000(, guest\d{4}){40,49}\.$/)
 })
 
 voice('long recordings, other files and long texts do not reach the server', async (t) => {
