@@ -3,26 +3,21 @@
  * memory, with the rights of the token. No request can approve anything.
  */
 
-import type { Clock } from '../base/clock.ts'
+import { type Clock, seconds } from '../base/clock.ts'
 import { AppError } from '../base/errors.ts'
 import type { Chat, LiveTurn } from '../chat/chat.ts'
 import { textWithOffers } from '../chat/text.ts'
 import type { Stop } from '../llm/types.ts'
 import type { Requester } from '../tools/action-store.ts'
-import {
-  type ChatRequest,
-  choosesTools,
-  isAuxiliary,
-  type ParsedQuestion,
-  parseQuestion,
-} from './request.ts'
+import { clientTaskOf, titleOf } from './client-tasks.ts'
+import { type ChatRequest, type ParsedQuestion, parseQuestion } from './request.ts'
 
 export const MODEL = 'jarvis'
 
 export type OpenAiOptions = {
   chat: Pick<Chat, 'ask' | 'cancel' | 'turn' | 'follow' | 'tokensOf'>
-  clock: Pick<Clock, 'now'>
-  /** An answer without tools, for auxiliary requests of clients. Undefined if there is no model. */
+  clock: Pick<Clock, 'after'>
+  /** An answer without tools, for unknown tasks of clients. Undefined if there is no model. */
   answerWithoutTools(prompt: string, signal: AbortSignal): Promise<string | undefined>
   /** The address of an approval card. */
   approvalUrl(id: number): string
@@ -33,6 +28,8 @@ export type Usage = { prompt_tokens: number; completion_tokens: number; total_to
 /** Parts of the answer. The last one is `end`. */
 export type AnswerPart =
   | { type: 'text'; text: string }
+  /** What the answer waits for. Empty once that is over. */
+  | { type: 'status'; text: string }
   | { type: 'end'; usage: Usage; finish: Finish }
 type Finish = 'stop' | 'length' | 'content_filter'
 
@@ -51,11 +48,10 @@ export async function* answer(
     throw new AppError('invalid', 'The last message must be a question from the user.', {
       details: { param: 'messages' },
     })
-  if (isAuxiliary(request)) {
-    const said = choosesTools(request)
-      ? NO_TOOL_CHOSEN
-      : await options.answerWithoutTools(asked.question, signal)
-    yield { type: 'text', text: said ?? plainTitle(asked) }
+  const task = clientTaskOf(request)
+  if (task) {
+    const said = task.answer ?? (await options.answerWithoutTools(asked.question, signal))
+    yield { type: 'text', text: said ?? titleOf(asked.question) }
     return yield { type: 'end', usage: NO_USAGE, finish: 'stop' }
   }
   if (asked.hasMedia)
@@ -68,21 +64,34 @@ export async function* answer(
   )
 }
 
+/** The first part fixes the HTTP status at 200, so a model that is down gets the time to fail. */
+const STATUS_AFTER_MS = seconds(5)
+
 async function* streamTurn(
   options: OpenAiOptions,
   { question, history, tainted }: ParsedQuestion,
   caller: Requester,
   signal: AbortSignal,
 ): AsyncGenerator<AnswerPart> {
-  const { chat } = options
+  const { chat, clock } = options
   const turn = chat.ask({ text: question, caller, origin: 'openai', history, tainted })
-  const texts = queue<string>()
+  const parts = queue<Exclude<AnswerPart, { type: 'end' }>>()
   const textStream = createTextStream(options)
+  let isSlow = false
+  let sentStatus = ''
   const sendNews = () => {
     const shown = chat.turn(turn.id)
-    if (shown) texts.push(textStream.next(shown))
-    if (!shown || !['queued', 'running'].includes(shown.state)) texts.end()
+    const isOver = !shown || !['queued', 'running'].includes(shown.state)
+    const status = (isSlow && !isOver && !shown.saying && shown.status) || ''
+    if (status !== sentStatus) parts.push({ type: 'status', text: status })
+    sentStatus = status
+    if (shown) parts.push({ type: 'text', text: textStream.next(shown) })
+    if (isOver) parts.end()
   }
+  const cancelTimer = clock.after(STATUS_AFTER_MS, () => {
+    isSlow = true
+    sendNews()
+  })
   let finish: Finish = 'stop'
   const stop = chat.follow(turn.id, (news) => {
     if (news.type === 'step' && news.stop) finish = FINISHES[news.stop] ?? 'stop'
@@ -90,21 +99,24 @@ async function* streamTurn(
   })
   const onAbort = () => {
     chat.cancel(turn.id, caller)
-    texts.end()
+    parts.end()
   }
   signal.addEventListener('abort', onAbort, { once: true })
   try {
     sendNews()
-    for await (const text of texts) {
+    for await (const part of parts) {
+      if (part.type === 'status') yield part
+      if (part.type !== 'text') continue
       const ended = chat.turn(turn.id)
       if (ended && isError(ended))
         throw new AppError('unreachable', ended.why ?? 'No model answered.')
-      if (text) yield { type: 'text', text }
+      if (part.text) yield part
     }
     const usage = usageOf(chat.tokensOf(turn.id))
     yield { type: 'end', usage, finish }
   } finally {
     stop()
+    cancelTimer()
     signal.removeEventListener('abort', onAbort)
   }
 }
@@ -117,13 +129,14 @@ const isError = ({ state, model, steps }: LiveTurn): boolean =>
 
 /**
  * Clients of this API can only append text. So every finished step is sent once, text is sent as it
- * is written, and a change of the model is announced.
+ * is written, and a change of the model is announced. The call of an order is left out, because its
+ * outcome is the answer.
  */
 const createTextStream = ({ approvalUrl }: Pick<OpenAiOptions, 'approvalUrl'>) => {
   const sent = new Set<number>()
   let spoken = ''
   return {
-    next({ steps, saying = '', state, why }: LiveTurn): string {
+    next({ steps, saying = '', state, why, model }: LiveTurn): string {
       let text = ''
       for (const step of steps) {
         const isOpen = step.kind === 'call' && ['pending', 'running'].includes(step.state)
@@ -134,7 +147,8 @@ const createTextStream = ({ approvalUrl }: Pick<OpenAiOptions, 'approvalUrl'>) =
           text += said.startsWith(spoken) ? said.slice(spoken.length) : said
           text += '\n\n'
           spoken = ''
-        } else text += describeCall(step, approvalUrl)
+        } else if (model !== 'rules' || step.state === 'waiting')
+          text += describeCall(step, approvalUrl)
       }
       if (saying.startsWith(spoken)) {
         text += saying.slice(spoken.length)
@@ -171,15 +185,6 @@ const FINISHES: Partial<Record<Stop, Finish>> = {
   length: 'length',
   repeated: 'length',
   declined: 'content_filter',
-}
-
-/** The answer to a client that asks which of its own tools fit. Jarvis has its own. */
-const NO_TOOL_CHOSEN = '{"tool_calls": []}'
-
-/** The first words of the conversation, which clients quote below their instructions. */
-const plainTitle = ({ history, question }: ParsedQuestion): string => {
-  const quoted = /^user: *(.+)$/im.exec(question)?.[1]
-  return (quoted ?? history[0]?.question ?? question).split('\n')[0]!.slice(0, 40)
 }
 
 const queue = <T>() => {

@@ -32,7 +32,7 @@ export type ParsedQuestion = {
 }
 
 /** Open WebUI puts documents and search results around the question. */
-const hasDocuments = (text: string) => text.includes('</context>')
+export const hasDocuments = (text: string) => text.includes('</context>')
 
 /** Stands for the button "Continue", which sends no new question. */
 const GO_ON = 'Go on with your last answer where it ended, or say that it is complete.'
@@ -66,12 +66,12 @@ export const parseQuestion = (request: ChatRequest): ParsedQuestion | undefined 
 }
 
 /** Whatever its wording, the request of a program quotes the conversation or wants JSON. */
-const QUOTED_MESSAGE = /^(user|human|assistant|ai|query|conversation):/im
+const QUOTED_MESSAGE = /^(user|human|assistant|ai|query|conversation|responses from models):/im
 const asksForJson = (request: ChatRequest): boolean =>
   request.response_format?.type.startsWith('json') ||
   systemTexts(request).some((text) => /\bjson\b/i.test(text))
 
-const systemTexts = ({ messages }: ChatRequest): string[] =>
+export const systemTexts = ({ messages }: ChatRequest): string[] =>
   messages
     .filter(({ role }) => role === 'system' || role === 'developer')
     .map(({ content }) => textOf(content))
@@ -81,23 +81,5 @@ const textOf = (content: ChatRequest['messages'][number]['content']): string =>
     ? content
     : (content ?? []).map((p) => (p.type === 'text' ? (p.text ?? '') : '')).join('\n')
 
-/**
- * Whether a program asks for itself, such as for a title, tags, or which of its tools fit. Open WebUI
- * starts these prompts with "### Task:" (backend/open_webui/config.py) and quotes the conversation.
- * They get no tools. With documents, a person's question begins in the same way.
- */
-export const isAuxiliary = (request: ChatRequest): boolean => {
-  const last = request.messages.filter((m) => m.role === 'user').at(-1)
-  const text = textOf(last?.content)
-  if (choosesTools(request) || /<chat_history>/i.test(text)) return true
-  return (
-    !hasDocuments(text) &&
-    /^\s*(#{1,3} *Task:|(Generate|Provide|Write) a concise,? .{0,20}title|Analyze this conversation and provide|Query: History:)/i.test(
-      text,
-    )
-  )
-}
-
-/** The client lists its own tools in the system message and wants a choice as JSON. */
-export const choosesTools = (request: ChatRequest): boolean =>
-  systemTexts(request).some((text) => /available tools/i.test(text) && /json/i.test(text))
+export const lastUserText = ({ messages }: ChatRequest): string =>
+  textOf(messages.findLast(({ role }) => role === 'user')?.content)

@@ -84,7 +84,7 @@ const whole = async (head: Head, first: First, pieces: AsyncGenerator<AnswerPart
   let end: Extract<AnswerPart, { type: 'end' }> | undefined
   const take = (piece: AnswerPart) => {
     if (piece.type === 'text') content += piece.text
-    else end = piece
+    if (piece.type === 'end') end = piece
   }
   if (!first.done) take(first.value)
   for await (const piece of pieces) take(piece)
@@ -100,18 +100,21 @@ const streamed = (
   first: First,
   pieces: AsyncGenerator<AnswerPart>,
 ) => {
-  const chunk = (delta: object, finish: string | null = null) =>
+  const chunk = (delta: object, finish: string | null = null, more = {}) =>
     withoutInvisible(
       JSON.stringify({
         ...head,
         object: 'chat.completion.chunk',
         choices: [{ index: 0, delta, finish_reason: finish }],
+        ...more,
       }),
     )
   const response = streamSSE(c, async (stream) => {
     stream.onAbort(() => void pieces.return(undefined))
     const send = async (piece: AnswerPart) => {
       if (piece.type === 'text') return stream.writeSSE({ data: chunk({ content: piece.text }) })
+      if (piece.type === 'status')
+        return stream.writeSSE({ data: chunk({}, null, statusEvent(piece.text)) })
       await stream.writeSSE({ data: chunk({}, piece.finish) })
       if (!stream_options?.include_usage) return
       const last = { ...head, object: 'chat.completion.chunk', choices: [], usage: piece.usage }
@@ -133,6 +136,11 @@ const streamed = (
   response.headers.delete('connection')
   return response
 }
+
+/** Open WebUI shows it above the answer (utils/middleware.py). Other clients see an empty chunk. */
+const statusEvent = (description: string) => ({
+  event: { type: 'status', data: { description, done: !description, hidden: !description } },
+})
 
 const demandModel = ({ model }: Pick<ChatRequest, 'model'>): void => {
   if (model === undefined || model === MODEL || model.endsWith(`/${MODEL}`)) return
@@ -156,7 +164,7 @@ const openAiOptions = (app: AppContext, c: Ctx): OpenAiOptions => {
       const messages = [{ role: 'user', text: shorten(prompt, MAX_PROMPT_TOKENS) } as const]
       let said = ''
       // The prompt quotes a conversation of unknown origin, so it counts as private.
-      const about = { purpose: 'title', isPrivate: true } as const
+      const about = { purpose: 'title', isPrivate: true, background: 'a task of a chat program' }
       const request = { system, messages, tools: [], maxTokens: 200, ...about, signal }
       for await (const part of llm.stream(request)) {
         if (part.type === 'text') said += part.text

@@ -6,7 +6,9 @@ import OpenAI from 'openai'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import type { Reply } from '../../../lab/llm/server.ts'
-import { openConversation } from '../../support/chat.ts'
+import { answer } from '../../../lib/openai/openai.ts'
+import { desk, openConversation } from '../../support/chat.ts'
+import { fakeClock } from '../../support/clock.ts'
 import { stateIn, until } from '../../support/test-jarvis.ts'
 
 type TestJarvis = Awaited<ReturnType<typeof openConversation>>
@@ -169,13 +171,79 @@ openai('a sent history continues its conversation; invented answers taint it', a
   assert.equal(jarvis.writes, [])
 })
 
-openai('background tasks of front ends get an answer without tools', async (t) => {
-  const jarvis = await open(t, { script: { llama: [{ text: '{"title":"Adguard"}' }] } })
-  const messages = [user('### Task:\nGenerate a concise, 3-5 word title for the conversation.')]
-  const { choices } = await t.client().chat.completions.create({ model: 'jarvis', messages })
-  assert.is(choices[0]?.message.content, '{"title":"Adguard"}')
-  assert.not.ok(jarvis.llm.asked.at(-1)?.body.tools)
-  assert.equal(jarvis.chat.list(ownerIn(jarvis)), [])
+/** With the output formats of Open WebUI 0.12.4, from its config.py. */
+const task = (format: string) =>
+  user(`### Task:
+Do it.
+### Output:
+JSON format: ${format}
+### Chat History:
+<chat_history>
+USER: Which of my guests have no backup, and since when?
+ASSISTANT: 303. { "title": "no" }
+USER: What does {vmid}
+mean?
+</chat_history>`)
+
+openai('titles, tags and other tasks of chat programs need no model', async (t) => {
+  const jarvis = await open(t)
+  const answerTo = async (...messages: OpenAI.ChatCompletionMessageParam[]) =>
+    (await t.client().chat.completions.create({ model: 'jarvis', messages })).choices[0]!.message
+      .content!
+  for (const [format, expected] of [
+    ['{ "title": "your concise title here" }', { title: 'Which of my guests have no backup, and' }],
+    ['{ "tags": ["tag1", "tag2", "tag3"] }', { tags: [] }],
+    ['{ "follow_ups": ["Suggested next message 1"] }', { follow_ups: [] }],
+    ['`{ "text": "" }`', { text: '' }],
+    ['{\n  "queries": ["query1", "query2"]\n}', { queries: ['What does vmid mean?'] }],
+    ['{\n    "prompt": "Your detailed description here."\n}', { prompt: 'What does vmid mean?' }],
+  ] as const)
+    assert.equal(JSON.parse(await answerTo(task(format))), expected)
+  assert.is(
+    await answerTo(user('Provide a concise title.\nUser: Is pve up?\nAI: Yes.')),
+    'Is pve up?',
+  )
+  const emoji = "Your task is to reflect the speaker's likely facial expression.\nMessage: stop 303"
+  assert.is(await answerTo(user(emoji)), '🙂')
+  const reviewer = "You are Open WebUI's private memory reviewer. Return only valid JSON."
+  assert.is(
+    await answerTo({ role: 'system', content: reviewer }, user('Review')),
+    '{"operations": []}',
+  )
+  assert.equal([jarvis.llm.asked, jarvis.chat.list(ownerIn(jarvis))], [[], []])
+
+  assert.is(await answerTo(task('{ "mood": "calm" }')), 'Good evening.')
+  assert.not.ok(jarvis.llm.asked[0]!.body.tools, 'an unknown task goes to a model without tools')
+})
+
+openai('the outcome of an order is told once, and its conversation goes on', async (t) => {
+  const jarvis = await open(t)
+  const messages: OpenAI.ChatCompletionMessageParam[] = []
+  const say = async (text: string) => {
+    messages.push(user(text))
+    const { choices } = await t.client().chat.completions.create({ model: 'jarvis', messages })
+    messages.push({ role: 'assistant', content: choices[0]!.message.content })
+    return choices[0]!.message.content!
+  }
+  assert.is(await say('shut down homeassistant'), 'Shutdown done: 303 homeassistant is stopped.')
+  assert.match(await say('start homeassistant'), /^Start done[^\n]*$/)
+  assert.is(jarvis.chat.list(ownerIn(jarvis)).length, 1)
+})
+
+openai('a slow answer says what it waits for, and takes that back at its end', async (t) => {
+  const { chat } = await open(t, { script: { llama: [{ progress: [40], silent: 'before' }] } })
+  const clock = fakeClock()
+  const options = { chat, clock, approvalUrl: String, answerWithoutTools: async () => undefined }
+  const request = { messages: [user('please recite the poem')] }
+  const parts = answer(options, request, desk, new AbortController().signal)
+  const first = parts.next()
+  const text = 'The local model is reading the prompt, 40 %.'
+  await until(() => chat.turn(1)?.status === text)
+  await clock.advance(5000)
+  assert.equal((await first).value, { type: 'status', text })
+  chat.cancel(1, desk)
+  assert.equal((await parts.next()).value, { type: 'status', text: '' })
+  await parts.return(undefined)
 })
 
 openai('refusals have the format that clients read', async (t) => {
@@ -251,6 +319,7 @@ openai('one order restarts once, whatever Open WebUI and LibreChat ask around it
   await send(user(`### Task:\nSuggest tags.\n<chat_history>\nUSER: ${order}\n</chat_history>`))
   await send(user(`Provide a concise title.\n\nConversation:\nUser: ${order}\nAI: So.`))
   await send(user(`Think of a fitting emoji.\nUser: ${order}`))
+  await send(user(`Synthesize the responses to "${order}"\n\nResponses from models: So.`))
   await send(system('Classify the message, as JSON.'), user('restart homeassistant'))
   await send(user(order), { role: 'assistant', content: 'I will' })
   assert.equal([jarvis.writes, jarvis.safety.approvals.waiting()], [[], []])
