@@ -77,10 +77,10 @@ const needsOwnProcess = (file: string): boolean =>
   /process\.(env\.\w+ = |memoryUsage|getActiveResourcesInfo)/.test(sourceOf(file))
 
 /**
- * Real containers add addresses to this machine. Every Chromium on it then aborts its requests with
- * ERR_NETWORK_CHANGED, also those to loopback. A namespace would cut them off from their package mirror.
+ * Real containers and cables add addresses to this machine. Every Chromium on it then aborts waiting
+ * requests with ERR_NETWORK_CHANGED, also those to loopback. In a namespace, apt would miss its mirror.
  */
-const changesNetwork = (file: string): boolean => sourceOf(file).includes('realContainers')
+const changesNetwork = (file: string): boolean => /realContainers|layCable/.test(sourceOf(file))
 
 const runFile = async (file: string): Promise<Outcome> => {
   const isAlone = needsOwnProcess(file)
