@@ -5,7 +5,7 @@
 import type { Browser, Page } from 'playwright-core'
 import * as assert from 'uvu/assert'
 import { panels, paths } from '../../lib/base/urls.ts'
-import { LODGERS, payloads, plant } from '../support/injections.ts'
+import { LODGERS, payloads, plant, seenIn } from '../support/injections.ts'
 import { openTestJarvis, type TestJarvis } from '../support/whole-product.ts'
 import { browserSuite, isLive, openChromium, pause, sitDown } from './browser.ts'
 
@@ -43,6 +43,21 @@ const request = async (jarvis: TestJarvis, vmid: number) => {
     body: JSON.stringify({ tool: 'guest_stop', args: { vmid } }),
   })
   assert.is(r.status, 202, await r.clone().text())
+}
+
+/** Reads whole messages of the stream of all panels until they are enough. */
+const readStream = async (jarvis: TestJarvis, as: string, isEnough: (raw: string) => boolean) => {
+  const r = await fetch(`${jarvis.url}/live?as=${as}&panels=${panels.join(',')}`, {
+    headers: { cookie: `jv_session=${jarvis.cookie.value}` },
+    signal: AbortSignal.timeout(60_000),
+  })
+  assert.is(r.status, 200)
+  let raw = ''
+  for await (const part of r.body!.pipeThrough(new TextDecoderStream())) {
+    raw += part
+    if (raw.endsWith('\n\n') && isEnough(raw)) return raw
+  }
+  throw new Error(`the stream ended after: ${raw.slice(-200)}`)
 }
 
 /** The global names of a page; an injected script would add one. */
@@ -88,7 +103,7 @@ injections('no payload runs, and no other server is contacted', async (t) => {
 
   const [first = 0] = plant(t.jarvis.lab)
   const upid = t.jarvis.lab.tasks.on('pve')[0]!.upid
-  await pause(2500)
+  await readStream(t.jarvis, 'json', (raw) => seenIn(raw).length > 0)
   await request(t.jarvis, first)
   const pages = [
     '/',
@@ -120,22 +135,8 @@ injections('no payload runs, and no other server is contacted', async (t) => {
 injections('no payload adds a line to the stream or a header', async ({ jarvis }) => {
   const headers = { cookie: `jv_session=${jarvis.cookie.value}` }
   for (const as of ['html', 'json']) {
-    const ending = new AbortController()
-    const r = await fetch(`${jarvis.url}/live?as=${as}&panels=${panels.join(',')}`, {
-      headers,
-      signal: ending.signal,
-    })
-    assert.is(r.status, 200)
-    let raw = ''
-    const until = Date.now() + 1500
-    const reader = r.body!.getReader()
-    while (Date.now() < until) {
-      const part = await Promise.race([reader.read(), pause(300).then(() => undefined)])
-      if (part?.done) break
-      if (part?.value) raw += new TextDecoder().decode(part.value)
-      if (!part) break
-    }
-    ending.abort()
+    // The first heartbeat follows the whole panels, and the next id is that of an update.
+    const raw = await readStream(jarvis, as, (raw) => /^event: beat$.*^id: /ms.test(raw))
     assert.ok(raw.length > 1000, as)
     for (const line of raw.split(/\r\n|\r|\n/)) {
       assert.match(line, /^$|^(?:data|event|id|retry): ?|^:/, line.slice(0, 200))
