@@ -1,4 +1,4 @@
-/** Notices a model that writes the same passage again and again. */
+/** Detects a model that writes the same passage again and again. */
 
 /** The longest passage that is looked for, in characters. */
 const MAX_PASSAGE = 1500

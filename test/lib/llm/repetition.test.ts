@@ -1,4 +1,4 @@
-/** Loops of a model are noticed; tables, logs and lists are not. */
+/** Loops of a model are detected; tables, logs and lists are not. */
 import { readdirSync, readFileSync } from 'node:fs'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
