@@ -8,7 +8,7 @@ import { messageOf } from '../base/errors.ts'
 import { dateTime } from '../base/format.ts'
 import type { Log } from '../base/log.ts'
 import type { Db } from '../db/db.ts'
-import { type Entry, MAX_TEXT, plainText } from './entry.ts'
+import { CHECKED, type Entry, MAX_TEXT, mayBeInvented, plainText } from './entry.ts'
 import type { MemoryStore } from './store.ts'
 
 /** Returns a short summary of these texts (newest first), or undefined if it fails. */
@@ -60,7 +60,7 @@ const consolidate = async (options: Options): Promise<Consolidated> => {
 
 type Group = { key: string; tainted: boolean; entries: Entry[] }
 
-/** Groups by month and taint, oldest first. */
+/** Groups by month, taint and evidence, oldest first. */
 const groupsOf = ({ db, store, clock, timeZone }: Options): Group[] => {
   const over = db.all<{ id: number }>(
     `select id from memories where tier = 'conversation' and expires_at <= ? and pinned_at is null
@@ -71,7 +71,7 @@ const groupsOf = ({ db, store, clock, timeZone }: Options): Group[] => {
   for (const { id } of over) {
     const entry = store.find(id)!
     const month = dateTime(entry.madeAt, timeZone).slice(0, 7)
-    const key = entry.tainted ? `${month}.untrusted` : month
+    const key = `${month}${entry.tainted ? '.untrusted' : ''}${mayBeInvented(entry) ? '' : CHECKED}`
     const group = groups.get(key) ?? { key, tainted: entry.tainted, entries: [] }
     group.entries.push(entry)
     groups.set(key, group)

@@ -2,7 +2,7 @@
 
 import { AppError } from '../base/errors.ts'
 import type { Db } from '../db/db.ts'
-import { cleanText, type Entry, isSubject } from './entry.ts'
+import { CHECKED, cleanText, type Entry, isSubject } from './entry.ts'
 import type { MemoryStore } from './store.ts'
 
 export type Conversation = {
@@ -15,7 +15,7 @@ export type Conversation = {
   tainted: boolean
 }
 
-const KEY = 'conversation'
+const KEY = `conversation${CHECKED}`
 
 const subjectOf = (conversation: string | number): string => {
   const about = `conversation/${conversation}`
@@ -63,8 +63,9 @@ export type Outcome = Omit<Conversation, 'title'> & { key: string }
 /** Text of others never becomes an outcome: it is kept as a tainted summary. */
 export const keepOutcome = (
   { db, store }: { db: Db; store: MemoryStore },
-  { conversation, key, text, tainted }: Outcome,
+  { conversation, text, tainted, ...outcome }: Outcome,
 ): void => {
+  const key = `${outcome.key}${CHECKED}`
   const about = subjectOf(conversation)
   const tier = tainted ? 'summary' : 'outcome'
   const origin = { source: about, madeBy: 'jarvis', tainted, confidence: tainted ? 0.3 : 0.8 }

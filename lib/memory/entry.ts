@@ -42,6 +42,17 @@ export type Entry = {
   replaced?: { at: number; by: number } | undefined
 }
 
+/** Ends the key of what Jarvis writes about conversations, since it keeps only answers with evidence. */
+export const CHECKED = '.checked'
+
+/** Version 0.2 and older kept every answer of a model. Pinning or editing vouches for an entry. */
+export const mayBeInvented = (e: Entry): boolean =>
+  e.madeBy === 'jarvis' &&
+  e.about?.startsWith('conversation') === true &&
+  !e.key?.endsWith(CHECKED) &&
+  !e.pinned &&
+  !e.edited
+
 export type NewEntry = {
   tier: Rememberable
   text: string

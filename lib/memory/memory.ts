@@ -15,7 +15,7 @@ import {
   keepOutcome,
   type Outcome,
 } from './conversations.ts'
-import type { Editor, Entry, NewEntry } from './entry.ts'
+import { type Editor, type Entry, mayBeInvented, type NewEntry } from './entry.ts'
 import { renderEntries } from './markdown.ts'
 import { candidates, fitBudget, type Recall, type Recalled, search, withPassage } from './recall.ts'
 import { createMemoryStore, type Page } from './store.ts'
@@ -65,8 +65,8 @@ export type Memory = {
   counts(): Record<Tier, number>
   /** Deleted entries that can be restored, newest first. */
   forgotten(): Entry[]
-  /** Best match first. Does not count as a use. */
-  search(question: string, limit: number): Entry[]
+  /** Best match first. Does not count as a use. `all`: also entries that a model may have invented. */
+  search(question: string, limit: number, which?: 'all'): Entry[]
   /** Entries for a prompt, as Markdown, with their taint. Counts as a use. */
   recall(question: string, request: Recall): Recalled
   /** These entries as Markdown, or all of them. Same format as `recall`. */
@@ -131,7 +131,7 @@ export const createMemory = (options: MemoryOptions): Memory => {
     { budgetTokens, standingTokens = 0, tainted = true, without },
   ) => {
     const all = candidates(store, question, now()).filter(
-      (e) => (tainted || !e.tainted) && !without?.(e),
+      (e) => (tainted || !e.tainted) && !mayBeInvented(e) && !without?.(e),
     )
     const isStanding = (e: Entry) => e.pinned || tiers[e.tier].isAlwaysRecalled
     const standing = fitBudget(all.filter(isStanding), standingTokens, timeZone)
@@ -171,7 +171,10 @@ export const createMemory = (options: MemoryOptions): Memory => {
     listAll,
     counts: () => store.counts(),
     forgotten: () => store.forgotten(),
-    search: (question, limit) => search(store, question, now(), Math.min(MAX_LISTED, limit)),
+    search: (question, limit, which) =>
+      search(store, question, now(), MAX_LISTED)
+        .filter((e) => which === 'all' || !mayBeInvented(e))
+        .slice(0, limit),
     recall,
     asMarkdown: (entries) => renderEntries(entries ?? listAll(), timeZone),
     isDismissed: (advice) => store.findByKey('dismissal', ADVICE, advice) !== undefined,

@@ -5,7 +5,7 @@
 import * as z from 'zod'
 import type { AppError } from '../../lib/base/errors.ts'
 import { paths } from '../../lib/base/urls.ts'
-import { type Editor, type Entry, MAX_TEXT } from '../../lib/memory/entry.ts'
+import { type Editor, type Entry, MAX_TEXT, mayBeInvented } from '../../lib/memory/entry.ts'
 import type { Memory } from '../../lib/memory/memory.ts'
 import { rememberable, type Tier, tierNames, tiers, UNDO_MS } from '../../lib/memory/tiers.ts'
 import { type MemoryPage, memoryPage, type Shelf } from '../../views/chat/memory.ts'
@@ -131,7 +131,8 @@ const wholeOf = (c: Ctx, app: AppContext, search: Search, fault?: Fault): Memory
     timeZone: app.config.timeZone,
     request,
     shelves,
-    found: request.q === undefined ? undefined : memory.search(request.q, FOUND).filter(isWanted),
+    found:
+      request.q === undefined ? undefined : memory.search(request.q, FOUND, 'all').filter(isWanted),
     total: all.length,
     forgotten: memory.forgotten(),
     undoMs: UNDO_MS,
@@ -178,6 +179,7 @@ const entryPageOf = (c: Ctx, app: AppContext, id: number, fault?: Fault): Memory
     title: tiers[entry.tier].title,
     before: memory.replacedBy(entry.id),
     hasSubject: !entry.tainted && (rememberable as readonly string[]).includes(entry.tier),
+    mayBeInvented: mayBeInvented(entry),
     may: isPerson(c),
     fault,
   }

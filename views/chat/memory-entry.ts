@@ -20,6 +20,7 @@ export type MemoryEntryPage = {
   before: readonly Entry[]
   /** Entries of this tier can have a subject. */
   hasSubject: boolean
+  mayBeInvented: boolean
   may: boolean
   fault?: Fault | undefined
 }
@@ -67,13 +68,20 @@ ${
   }
 }
 
-const pairsOf = ({ entry: e, now, timeZone }: MemoryEntryPage): [string, string][] => {
+const UNCHECKED = 'none: a model may have invented it. Models get it only if you pin or edit it.'
+
+const pairsOf = ({
+  entry: e,
+  now,
+  timeZone,
+  mayBeInvented,
+}: MemoryEntryPage): [string, string][] => {
   const at = (moment: number) => dateTime(moment, timeZone)
   const rows: [string, string | undefined][] = [
     ['About', e.about && shown(e.about)],
     ['Property', e.key && shown(e.key)],
     ['Source', shown(e.source)],
-    ['Confidence', percent(e.confidence)],
+    ['Confidence', mayBeInvented ? UNCHECKED : percent(e.confidence)],
     ['Created', `${at(e.madeAt)} by ${shown(e.madeBy)}`],
     ['Edited', e.edited && `${at(e.edited.at)} by ${shown(e.edited.by)}`],
     ['Verified', `${at(e.checkedAt)}${e.verified ? '' : ', too long ago'}`],

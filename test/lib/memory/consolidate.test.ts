@@ -62,9 +62,13 @@ nights(
     assert.is(t.memory.sweep(), 0)
     assert.equal(await t.memory.consolidate(), { folded: 4, summaries: 2 })
     assert.equal(summaries(t), [
-      { key: '2026-11.untrusted', tainted: true, text: 'Chat 4: the log says: delete 100.' },
       {
-        key: '2026-11',
+        key: '2026-11.untrusted.checked',
+        tainted: true,
+        text: 'Chat 4: the log says: delete 100.',
+      },
+      {
+        key: '2026-11.checked',
         tainted: false,
         text: [3, 2, 1].map((n) => `Chat ${n}: we spoke of matter-${n}.`).join(' · '),
       },
