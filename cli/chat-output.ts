@@ -47,6 +47,9 @@ export const createChatOutput = (io: Io) => {
     const safe = disarmed(line)
     return safe.startsWith(written) ? safe.slice(written.length) : `\n${safe}`
   }
+  const evidence = (known: End['evidence']) => {
+    if (known) note(disarmed(known.text))
+  }
   const reset = () => {
     raw = ''
     written = ''
@@ -81,8 +84,10 @@ export const createChatOutput = (io: Io) => {
       const words = describeCall(call)
       if (words) note(call.approval ? colours.loud(words) : colours.dim(words))
     },
-    end({ state, why, model, usd }: End) {
-      if (state !== 'done')
+    evidence,
+    end({ state, why, model, usd, ...line }: End) {
+      evidence(line.evidence)
+      if (state !== 'done' || why)
         note(colours.loud(disarmed(why ?? `The answer ended early (${state}).`)))
       if (state === 'done' && io.shows.err && model && model !== 'rules')
         note(colours.dim(`· ${model}${usd ? `, $${usd.toFixed(4)}` : ''}`))

@@ -7,6 +7,7 @@ import { seconds } from '../../lib/base/clock.ts'
 import { AppError, errorText, toAppError } from '../../lib/base/errors.ts'
 import { disarmed } from '../../lib/base/sanitize.ts'
 import { commands } from '../../lib/chat/commands.ts'
+import type { Evidence } from '../../lib/chat/evidence.ts'
 import { createExcerpt } from '../../lib/chat/excerpt.ts'
 import { withFormer } from '../../lib/compat/former-names.ts'
 import type { ConversationLine } from '../../routes/local/chat.ts'
@@ -93,7 +94,7 @@ type ConversationSummary = {
   id: number
   title: string
   open: number | null
-  last: { question: string; answer: string } | null
+  last: { question: string; answer: string; evidence: Evidence | null } | null
 }
 
 /** Asks until the user leaves. Errors are printed, and the conversation goes on. */
@@ -134,7 +135,10 @@ const showLatest = async ({ title, last, open }: ConversationSummary, args: Args
   const output = createChatOutput(io)
   output.note(disarmed(title))
   if (open !== null) await follow('GET', `/local/chat/turns/${open}`, undefined, args, io)
-  else if (last) output.said(last.answer)
+  else if (last) {
+    output.said(last.answer)
+    output.evidence(last.evidence)
+  }
 }
 
 type ChatResult = {
@@ -144,6 +148,7 @@ type ChatResult = {
   text: string
   calls: { tool: string; state: string; text: string; approval: number | null }[]
   why: string | null
+  evidence: Evidence | null
   model: string | null
   usd: number | null
   tokens: { in: number; out: number }
@@ -204,6 +209,7 @@ const EMPTY_RESULT: Omit<ChatResult, 'calls'> = {
   state: 'running',
   text: '',
   why: null,
+  evidence: null,
   model: null,
   usd: null,
   tokens: { in: 0, out: 0 },
@@ -220,6 +226,7 @@ const note = (result: ChatResult, line: ConversationLine) => {
     result.calls = result.calls.filter((c) => c.state !== 'waiting' || c.tool !== tool)
     result.calls.push({ tool, state, text, approval: approval?.id ?? null })
   }
+  if (line.type === 'rests') result.evidence = line.evidence
   if (line.type === 'end') {
     const { type: _, ...end } = line
     Object.assign(result, end)
@@ -232,6 +239,7 @@ const show = (line: ConversationLine, output: ChatOutput | undefined) => {
   if (line.type === 'again') output.again()
   if (line.type === 'said') output.said(line.text)
   if (line.type === 'call') output.call(line)
+  if (line.type === 'rests') output.evidence(line.evidence)
   if (line.type === 'end') output.end(line)
 }
 

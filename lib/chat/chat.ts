@@ -18,6 +18,7 @@ import type { Safety } from '../safety/safety.ts'
 import { auditEntry, type Requester } from '../tools/action-store.ts'
 import { taintContextOf } from '../tools/policy-input.ts'
 import type { ToolExecutor } from '../tools/types.ts'
+import type { Evidence } from './evidence.ts'
 import type { IntentAnswer } from './intents.ts'
 import { createLiveTurns, type TurnNews } from './live-turns.ts'
 import { createRequests } from './model-request.ts'
@@ -44,7 +45,7 @@ export type ChatOptions = PlanOptions & {
   bus: Pick<Bus<Events>, 'emit' | 'on'>
   llm: Pick<Llm, 'stream' | 'status'>
   executor: Pick<ToolExecutor, 'call' | 'action' | 'since' | 'schemaOf'>
-  memory?: (MemoryOfChat & Pick<Memory, 'recall' | 'dropConversation'>) | undefined
+  memory?: (MemoryOfChat & Pick<Memory, 'recall' | 'find' | 'dropConversation'>) | undefined
   /** Aborted by STOP. */
   stop: { signal(): AbortSignal } & Partial<Pick<KillSwitch, 'onChange'>>
   rights?: Pick<Rights, 'whyEnded'> | undefined
@@ -69,6 +70,7 @@ export type Rules = {
 /** A turn with its steps, and the text that is being written now. */
 export type LiveTurn = Turn & {
   steps: Step[]
+  evidence?: Evidence | undefined
   saying?: string | undefined
   status?: string | undefined
 }
@@ -134,7 +136,7 @@ export const createChat = (options: ChatOptions): Chat => {
   const { ownConversation, createTurn } = createQuestions({ store, taintStore })
   const requests = createRequests({ ...options, store })
   const running = new Map<number, AbortController>()
-  const live = createLiveTurns(store, bus)
+  const live = createLiveTurns(store, options)
   const { show, viewOf } = live
   let isClosed = false
 

@@ -25,14 +25,66 @@ export const summaryOf = (
   [
     dataAge(snapshot),
     problemLine(problems),
-    ...(snapshot.sites
-      ? [SITES, ...snapshot.sites.map((site) => siteLine(site, snapshot.now))]
-      : [clusterLine(snapshot)]),
+    backupLine(snapshot),
+    ...clusterLines(snapshot),
     `Nodes: ${snapshot.nodes.map(nodeWords).join('; ') || 'none known'}.`,
     guestLines(snapshot.guests),
     `Storages: ${storageWords(snapshot.storages)}.`,
     taskLine(snapshot),
   ].join('\n')
+
+/** One sentence per object, by its name. Without load and usage, which change at every poll. */
+export type ClusterFacts = ReadonlyMap<string, string>
+
+export const factsOf = (
+  snapshot: ClusterSnapshot,
+  problems: readonly PresentProblem[] = [],
+): ClusterFacts =>
+  new Map([
+    [
+      'data',
+      isFresh(snapshot.parts.resources, snapshot.now) ? 'The data is fresh.' : dataAge(snapshot),
+    ],
+    ['problems', problemLine(problems)],
+    ['backups', backupLine(snapshot, false)],
+    ['cluster', clusterLines(snapshot).join(' ')],
+    ['tasks', taskLine(snapshot)],
+    ...snapshot.nodes.map(({ name, reach }) => fact(`Node ${nameOf(name)}`, reach)),
+    ...snapshot.storages.map(({ id, condition }) => fact(`Storage ${nameOf(id)}`, condition)),
+    ...snapshot.guests.map((guest): [string, string] => [
+      `Guest ${refIn(guest.site, guest.vmid)}`,
+      `${guestWords({ ...guest, memory: undefined })}.`,
+    ]),
+  ])
+
+const fact = (name: string, state: string): [string, string] => [name, `${name} is ${state}.`]
+
+export const changesSince = (before: ClusterFacts, now: ClusterFacts): string[] => [
+  ...[...now].filter(([name, says]) => before.get(name) !== says).map(([, says]) => says),
+  ...[...before.keys()].filter((name) => !now.has(name)).map((name) => `${name} is gone.`),
+]
+
+const MAX_UNSAVED = 8
+
+/** A token that may not see backups gets an empty list, which must not read as "none". */
+const backupLine = ({ backups, parts, now }: ClusterSnapshot, withAge = true): string => {
+  if (parts.backups.at === undefined || parts.backups.failure) return 'Backups: unknown.'
+  const missing = backups.filter(({ last }) => !last)
+  const names = missing
+    .slice(0, MAX_UNSAVED)
+    .map(({ site, vmid, name }) => `${refIn(site, vmid)} ${nameOf(name)}`)
+  const more = missing.length - names.length
+  const line = `Guests WITHOUT a backup: ${names.join('; ') || 'none'}${more > 0 ? `; and ${more} more` : ''}.`
+  const oldest = Math.min(...backups.map(({ last }) => last?.at ?? Number.POSITIVE_INFINITY))
+  return withAge && Number.isFinite(oldest)
+    ? `${line} The others have one that is at most ${age(oldest, now)} old.`
+    : line
+}
+
+const clusterLines = (snapshot: ClusterSnapshot): string[] =>
+  snapshot.sites
+    ? [SITES, ...snapshot.sites.map((site) => siteLine(site, snapshot.now))]
+    : [clusterLine(snapshot)]
 
 const SITES = `berlin:303 is guest 303 of the site berlin; names without a site are in ${DEFAULT_SITE}. If several sites have a name, ask which is meant.`
 

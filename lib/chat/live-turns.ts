@@ -1,11 +1,12 @@
 import type { ChatOptions, LiveTurn } from './chat.ts'
+import { evidenceOf } from './evidence.ts'
 import type { ChatStore, Turn } from './store.ts'
 import type { TurnEvent } from './turn-events.ts'
 
 export type TurnNews = TurnEvent | { type: 'end'; turn: Turn }
 
 /** `show` takes the events of a turn; `viewOf` adds its steps and unfinished text to a stored turn. */
-export const createLiveTurns = (store: ChatStore, bus: ChatOptions['bus']) => {
+export const createLiveTurns = (store: ChatStore, { bus, safety }: ChatOptions) => {
   const listeners = new Map<number, Set<(news: TurnNews) => void>>()
   const live = new Map<number, { saying: string; status?: string }>()
 
@@ -22,11 +23,15 @@ export const createLiveTurns = (store: ChatStore, bus: ChatOptions['bus']) => {
     bus.emit('chat.changed', { conversation: turn.conversation, turn: turn.id })
   }
 
-  const viewOf = (turn: Turn): LiveTurn => ({
-    ...turn,
-    steps: store.steps(turn.id),
-    ...live.get(turn.id),
-  })
+  const viewOf = (turn: Turn): LiveTurn => {
+    const steps = store.steps(turn.id)
+    return {
+      ...turn,
+      steps,
+      evidence: evidenceOf(safety.approvals, turn, steps),
+      ...live.get(turn.id),
+    }
+  }
 
   return {
     show,

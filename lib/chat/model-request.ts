@@ -1,27 +1,34 @@
 /** Builds the request to the model for a turn: prompt, tools and the kind of model it needs. */
 
 import { readFileSync } from 'node:fs'
-import { type Clock, isWithin, minutes } from '../base/clock.ts'
+import { type Clock, isWithin } from '../base/clock.ts'
 import type { ClusterSnapshot } from '../cluster/state/types.ts'
 import type { PresentProblem } from '../incidents/incidents.ts'
-import type { LlmRequest, ToolSpec } from '../llm/types.ts'
+import type { LlmRequest, ModelChoice, ToolSpec } from '../llm/types.ts'
 import type { Entry } from '../memory/entry.ts'
 import type { Memory } from '../memory/memory.ts'
 import { usefulWords } from '../memory/recall.ts'
 import type { Safety } from '../safety/safety.ts'
 import type { Tool } from '../tools/define-tool.ts'
-import { schemaForModels, searchTools, selectTools } from '../tools/find-tools.ts'
+import { foundTools, namedTools, schemaForModels, selectTools } from '../tools/find-tools.ts'
 import { tools as allTools, toolsFor } from '../tools/registry.ts'
 import type { ToolExecutor } from '../tools/types.ts'
-import { summaryOf } from './cluster-summary.ts'
-import { type PromptInput, promptFor, type TurnWithSteps } from './prompt.ts'
+import { factsOf, summaryOf } from './cluster-summary.ts'
+import {
+  type Layout,
+  MAX_EARLIER_TURNS,
+  type PromptInput,
+  promptFor,
+  SUMMARY_LIFETIME_MS,
+} from './prompt.ts'
+import type { TurnWithSteps } from './prompt-messages.ts'
 import type { ChatStore, Turn } from './store.ts'
 
 type Options = {
   store: ChatStore
   clock: Pick<Clock, 'now'>
   timeZone: string
-  memory?: Pick<Memory, 'recall'> | undefined
+  memory?: Pick<Memory, 'recall' | 'find'> | undefined
   snapshot(): ClusterSnapshot
   /** What is wrong now, the most urgent first. */
   problems?(): readonly PresentProblem[]
@@ -33,9 +40,7 @@ type Options = {
 const MAX_ANSWER_TOKENS = 1500
 const MEMORY_TOKENS = 500
 const PREFERENCE_TOKENS = 2000
-const MAX_EARLIER_TURNS = 30
-const FROZEN_MS = minutes(10)
-const MAX_FROZEN = 50
+const MAX_KEPT = 100
 
 export const createRequests = (options: Options) => {
   const { store, memory } = options
@@ -46,9 +51,9 @@ export const createRequests = (options: Options) => {
    * Matching memory entries. Text written by others taints, so it comes only to a question about the
    * past. For all other questions, the model can search the memory.
    */
-  const recallFor = (turn: Turn): string => {
+  const recallFor = (turn: Turn): Entry[] => {
     // Callers with read-only access may not read the memory.
-    if (turn.caller.scope === 'view') return ''
+    if (turn.caller.scope === 'view') return []
     const context = `conversation/${turn.conversation}`
     const isAboutPast = asksForMemory(turn.question)
     const isUnasked = (entry: Entry) => !isAboutPast && isDistantSummary(entry, turn.question)
@@ -62,28 +67,67 @@ export const createRequests = (options: Options) => {
       without,
     }
     const recalled = memory?.recall(turn.question, request)
-    if (!recalled) return ''
+    if (!recalled) return []
     if (recalled.tainted) taint.taint(context, recalled.taintedBy ?? 'memory')
-    return recalled.entries.length > 0 ? recalled.markdown : ''
+    return recalled.entries
+  }
+
+  const isCurrent = ({ id, edited }: Entry): boolean => {
+    try {
+      return memory?.find(id).edited?.at === edited?.at
+    } catch {
+      return false
+    }
   }
 
   /**
    * Cluster summary and memory stay the same while a turn runs, so that the cache of the model finds
    * them again. A turn that has waited for hours gets new ones.
    */
-  const frozen = new Map<number, { at: number; summary: string; memory: string }>()
+  const frozen = new Map<number, { cluster: PromptInput['cluster']; recalled: Entry[] }>()
   const currentFor = (turn: Turn) => {
     const known = frozen.get(turn.id)
-    if (known && isWithin(known.at, FROZEN_MS, options.clock.now())) return known
-    const snapshot = options.snapshot()
-    taint.readNames(`conversation/${turn.conversation}`, snapshot)
     const at = options.clock.now()
-    const summary = `${dateAndTime(at, options.timeZone)}\n${summaryOf(snapshot, options.problems?.())}`
-    const current = { at, summary, memory: recallFor(turn) }
-    frozen.delete(turn.id)
-    frozen.set(turn.id, current)
-    if (frozen.size > MAX_FROZEN) frozen.delete([...frozen.keys()][0]!)
-    return current
+    if (known && isWithin(known.cluster.at, SUMMARY_LIFETIME_MS, at)) return known
+    const snapshot = options.snapshot()
+    const problems = options.problems?.()
+    taint.readNames(`conversation/${turn.conversation}`, snapshot)
+    const time = dateAndTime(at, options.timeZone)
+    return keep(frozen, turn.id, {
+      cluster: {
+        at,
+        time,
+        summary: summaryOf(snapshot, problems),
+        facts: factsOf(snapshot, problems),
+      },
+      recalled: recallFor(turn),
+    })
+  }
+
+  /** Only in memory: without its layout, a conversation costs one reread. */
+  const layouts = new Map<string, Layout>()
+  const fitFor = (input: PromptInput) => (choice: Partial<ModelChoice>) => {
+    const { conversation, caller } = input.now.turn
+    // The scope decides which tools and memory entries a prompt may hold.
+    const key = [conversation, caller.scope, choice.provider, choice.window].join()
+    const { prompt, layout } = promptFor(input, choice, layouts.get(key))
+    keep(layouts, key, layout)
+    return prompt
+  }
+
+  const toolsOf = (before: TurnWithSteps[], now: TurnWithSteps): PromptInput['tools'] => {
+    const { caller, question } = now.turn
+    const allowed = toolsFor(caller)
+    const recent = [...before.slice(-1), now]
+    const called = recent.flatMap(({ steps }) => steps.map(({ tool = '' }) => tool))
+    const known = new Set([...called, ...recent.flatMap(foundIn).map(({ name }) => name)])
+    const specsOf = (tools: Tool[]) =>
+      tools.map((tool) => specOf({ ...tool, schema: options.executor.schemaOf(tool) }))
+    return {
+      selected: specsOf(selectTools(allowed, question, known)),
+      named: specsOf(namedTools(allowed, question)),
+      found: specsOf(foundIn(now).filter((tool) => allowed.includes(tool))),
+    }
   }
 
   /**
@@ -107,34 +151,43 @@ export const createRequests = (options: Options) => {
         .filter((t) => t.id < turn.id && t.endedAt !== undefined)
         .map(withSteps)
       const now = withSteps(turn)
-      const tools = toolsFor(turn.caller)
-      const { summary, memory: recalled } = currentFor(turn)
-      const material: PromptInput = {
+      const { cluster, recalled } = currentFor(turn)
+      const fit = fitFor({
         persona,
-        summary,
-        memory: recalled,
+        cluster,
+        memory: {
+          entries: recalled.filter(isCurrent),
+          isAskedFor: asksForMemory(turn.question),
+          isCurrent,
+        },
         before,
         outlines: store.outlines(turn),
         now,
-        tools: selectTools(tools, turn.question, knownTools([...before.slice(-1), now])).map(
-          (tool) => specOf({ ...tool, schema: options.executor.schemaOf(tool) }),
-        ),
+        tools: toolsOf(before, now),
         maxTokens: MAX_ANSWER_TOKENS,
-      }
-      const fit = promptFor(material)
+        timeZone: options.timeZone,
+      })
       return {
         ...fit({}),
         fit,
         maxTokens: MAX_ANSWER_TOKENS,
         purpose: 'chat',
-        weight: weightOf(turn.question, material.now),
-        localFailed: material.now.steps.filter((s) => s.state === 'refused').length >= 3,
+        weight: weightOf(turn.question, now),
+        localFailed: now.steps.filter((s) => s.state === 'refused').length >= 3,
         isForViewer: turn.caller.scope === 'view',
         isPrivate: taint.taintedBy(`conversation/${turn.conversation}`) !== undefined,
         conversation: String(turn.conversation),
       }
     },
   }
+}
+
+/** Sets a value, and drops the one that was not set for the longest time. */
+const keep = <K, V>(map: Map<K, V>, key: K, value: V): V => {
+  map.delete(key)
+  map.set(key, value)
+  if (map.size > MAX_KEPT) map.delete([...map.keys()][0]!)
+  return value
 }
 
 /** Summaries are long, and one shared word is not worth their tokens. */
@@ -168,14 +221,14 @@ const specOf = ({ name, description, schema }: Tool): ToolSpec => ({
   schema: schemaForModels(schema) as Record<string, unknown>,
 })
 
-/** Tools that these turns have called, or found with `find_tools`. */
-const knownTools = (turns: TurnWithSteps[]): Set<string> => {
-  const calls = turns.flatMap(({ steps }) => steps.filter((s) => s.kind === 'call'))
-  const found = calls
-    .filter((s) => s.tool === 'find_tools' && s.state === 'done')
-    .flatMap((s) => searchTools(allTools, String(JSON.parse(s.args || '{}').words ?? '')))
-  return new Set([...calls.map((s) => s.tool ?? ''), ...found.map((tool) => tool.name)])
-}
+/** Tools that this turn has found with `find_tools`. */
+const foundIn = ({ steps }: TurnWithSteps): Tool[] => [
+  ...new Set(
+    steps
+      .filter((s) => s.tool === 'find_tools' && s.state === 'done')
+      .flatMap((s) => foundTools(allTools, String(JSON.parse(s.args || '{}').words ?? ''))),
+  ),
+]
 
 /** Words that need several steps or reasoning. */
 const COMPLEX =

@@ -1,163 +1,230 @@
 /**
- * Builds a prompt that fits into the context window of a model: persona and rules, cluster summary,
- * memory, and as much of the conversation as possible.
+ * Builds a prompt that fits into the context window and only grows at its end, because a local server
+ * rereads everything after the first token that differs. The order: persona and tools, cluster summary
+ * and memory, earlier turns in short, turns with their tool results.
  */
+import { minutes } from '../base/clock.ts'
 import type { Message, ModelChoice, Prompt, ToolSpec } from '../llm/types.ts'
+import type { Entry } from '../memory/entry.ts'
+import { fitBudget } from '../memory/recall.ts'
+import { type ClusterFacts, changesSince } from './cluster-summary.ts'
 import { digestOf, type Outline } from './digest.ts'
-import { excerptOf, withoutMiddle } from './excerpt.ts'
-import type { Step, Turn } from './store.ts'
+import {
+  CHARACTERS_PER_TOKEN,
+  shorten,
+  shortTurn,
+  sizeOf,
+  type TurnWithSteps,
+  tokensOf,
+  wholeTurn,
+} from './prompt-messages.ts'
 
-/** A turn with its steps. */
-export type TurnWithSteps = { turn: Turn; steps: Step[] }
+export { shorten }
 
 export type PromptInput = {
   persona: string
-  /** At most 600 tokens. */
-  summary: string
-  /** Matching memory entries as Markdown. Empty if there are none. */
-  memory: string
+  /** `at` in milliseconds since 1970; `time` is the same as a sentence. */
+  cluster: { at: number; time: string; summary: string; facts: ClusterFacts }
+  /** Entries for this question, preferences first. `isCurrent`: neither forgotten nor edited since. */
+  memory: { entries: Entry[]; isAskedFor: boolean; isCurrent(entry: Entry): boolean }
   /** Earlier turns, oldest first. */
   before: TurnWithSteps[]
   /** All earlier turns in short, for those that do not fit. */
   outlines: Outline[]
   now: TurnWithSteps
-  tools: ToolSpec[]
+  /** `selected`: the list for a new prompt. `named` by the question, `found` with `find_tools`. */
+  tools: Record<'selected' | 'named' | 'found', ToolSpec[]>
   maxTokens: number
+  timeZone: string
+}
+
+/** Text that Jarvis puts before a question, and the memory entries in it. */
+type Context = { text: string; entries: Entry[] }
+
+/** The start of a prompt, which a cut of the history leaves alone. */
+type Head = Context & {
+  cluster: PromptInput['cluster']
+  tools: ToolSpec[]
+  /** Tokens that are left for turns. */
+  room: number
+}
+
+/** What was decided about a prompt, so that the next request repeats it to the letter. */
+export type Layout = {
+  head: Head
+  /** The id of the oldest turn in the prompt. */
+  from: number
+  /** The limit for the question and the answer of a turn in short, in tokens. */
+  shortTokens: number
+  /** The turns that stand with their tool results, by id. */
+  contexts: Map<number, Context>
+  /** The limit of each tool result in tokens, by the id of its step. */
+  results: Map<number, number>
 }
 
 /** Assumed context window in tokens if the real one is unknown. */
-export const MIN_WINDOW = 4096
-/** Characters per token, a cautious estimate: English prose has 4, JSON and German fewer. */
-const CHARACTERS_PER_TOKEN = 3.2
+const MIN_WINDOW = 4096
+export const MAX_EARLIER_TURNS = 30
+/** After this time a prompt starts anew, with current figures. */
+export const SUMMARY_LIFETIME_MS = minutes(30)
+const MAX_SUMMARY_TOKENS = 1000
 const MAX_DIGEST_TOKENS = 800
+const MAX_CHANGES_TOKENS = 200
+const FOLLOW_UP_MEMORY_TOKENS = 150
+const MIN_RESULT_TOKENS = 200
 
-const lengthOf = (tokens: number) => Math.max(0, Math.floor(tokens * CHARACTERS_PER_TOKEN))
-export const tokensOf = (text: string): number => Math.ceil(text.length / CHARACTERS_PER_TOKEN)
-
-export const promptFor =
-  (input: PromptInput) =>
-  ({ window = MIN_WINDOW }: Pick<ModelChoice, 'window'>): Prompt => {
-    const { persona, tools, maxTokens } = input
-    const fixed =
-      tokensOf(persona) + tokensOf(JSON.stringify(tools)) + Math.min(maxTokens, window / 4)
-    let tokensLeft = Math.max(400, Math.floor((window - fixed) * 0.95))
-    const current = currentData(input, Math.floor(tokensLeft * 0.4))
-    tokensLeft -= tokensOf(current)
-    const now = messagesOf(input.now, tokensLeft)
-    tokensLeft -= sizeOf(now)
-    const digestTokens = Math.min(MAX_DIGEST_TOKENS, tokensLeft / 4)
-    const recent = history(input.before, tokensLeft - digestTokens)
-    const first = input.before[input.before.length - recent.length] ?? input.now
-    const older = input.outlines.filter(({ id }) => id < first.turn.id)
-    const digest = digestOf(older, input.now.turn.question, lengthOf(digestTokens))
-    return {
-      system: { stable: persona, fresh: `${current}\n\n${digest}`.trim() },
-      messages: [...recent.flat(), ...now],
-      tools,
-    }
-  }
-
-const currentData = ({ summary, memory }: PromptInput, maxTokens: number): string => {
-  const forSummary = Math.min(600, maxTokens - Math.min(tokensOf(memory), maxTokens / 2))
-  const text = `# The cluster now\n${shorten(summary, forSummary)}`
-  // Preferences stand first. Only whole lines: half a preference can mean the opposite.
-  const fitting = memory.slice(0, memory.lastIndexOf('\n', lengthOf(maxTokens - forSummary)) + 1)
-  return fitting ? `${text}\n\n# Your memory\n${fitting}` : text
+/** Continues the layout of the previous request if it can, and returns the one for the next. */
+export const promptFor = (
+  input: PromptInput,
+  { provider, window = MIN_WINDOW }: Partial<ModelChoice>,
+  previous?: Layout,
+): { prompt: Prompt; layout: Layout } => {
+  const isLocal = provider === 'local'
+  const isNewTurn = !previous?.contexts.has(input.now.turn.id)
+  // Paid models read fast and charge for every token, so each question starts anew.
+  const known =
+    previous && (isLocal || !isNewTurn) && isValid(previous, input) ? previous : undefined
+  const tools = known ? withFound(known.head.tools, input, window) : input.tools.selected
+  const head = tools === known?.head.tools ? known.head : headOf(input, tools, window)
+  const continued = head === known?.head ? continueLayout(known, input) : undefined
+  const layout = continued ?? cutLayout(head, input, isLocal, known?.results)
+  const messages = withContext(head, turnsOf(layout, input))
+  return { prompt: { system: { stable: input.persona, fresh: '' }, messages, tools }, layout }
 }
 
-/**
- * The newest turns that fit. Turns are kept whole or dropped, because half an exchange misleads.
- */
-const history = (before: TurnWithSteps[], maxTokens: number): Message[][] => {
-  const kept: Message[][] = []
-  let left = maxTokens
-  for (const turn of [...before].reverse()) {
-    const isLast = turn === before.at(-1)
-    const messages =
-      isLast && keepsResults(turn)
-        ? messagesOf(turn, maxTokens / 2)
-        : summariseTurn(turn, maxTokens / 2)
-    left -= sizeOf(messages)
-    if (left < 0) break
-    kept.unshift(messages)
-  }
-  return kept
+const isValid = ({ head, contexts }: Layout, { cluster, memory }: PromptInput): boolean =>
+  Math.abs(cluster.at - head.cluster.at) < SUMMARY_LIFETIME_MS &&
+  [head, ...contexts.values()].every(({ entries }) => entries.every(memory.isCurrent))
+
+const missingIn = (listed: ToolSpec[], tools: ToolSpec[]): ToolSpec[] =>
+  tools.filter(({ name }) => !listed.some((tool) => tool.name === name))
+
+/** Chat templates put the tools before all messages, so only a search by the model adds some. */
+const withFound = (listed: ToolSpec[], { tools }: PromptInput, window: number): ToolSpec[] => {
+  const found = missingIn(listed, tools.found)
+  if (found.length === 0) return listed
+  const all = [...listed, ...found]
+  return tokensOf(JSON.stringify(all)) <= window / 2 ? all : tools.selected
 }
 
+const headOf = (input: PromptInput, tools: ToolSpec[], window: number): Head => {
+  const { persona, cluster, memory, maxTokens, timeZone } = input
+  const forAnswer = Math.min(maxTokens, window / 8)
+  const left = Math.max(600, window - tokensOf(persona + JSON.stringify(tools)) - forAnswer)
+  const summary = shorten(cluster.summary, Math.min(MAX_SUMMARY_TOKENS, left * 0.35))
+  const { entries, markdown } = fitBudget(memory.entries, left / 2 - tokensOf(summary), timeZone)
+  const text = `# The cluster\n${cluster.time}\n${summary}\n\n${markdown}`.trim()
+  return { text, entries, cluster, tools, room: left - tokensOf(text) }
+}
+
+/** Adds what is new. Undefined if the history must be cut. */
+const continueLayout = (layout: Layout, input: PromptInput): Layout | undefined => {
+  const { now, before } = input
+  const { room } = layout.head
+  if (layout.from < (before[0] ?? now).turn.id) return undefined
+  const isNewTurn = !layout.contexts.has(now.turn.id)
+  if (isNewTurn) layout.contexts.set(now.turn.id, contextOf(layout, input))
+  limitNewResults(layout, input)
+  // A question needs room for its look-ups, or the cut would come in the middle of its answer.
+  return sizeOf(turnsOf(layout, input)) <= room * (isNewTurn ? 0.75 : 1) ? layout : undefined
+}
+
+/** Each result may take a share of what is left, and keeps that length in later requests. */
+const limitNewResults = (layout: Layout, input: PromptInput) => {
+  const { head, results } = layout
+  const left = head.room - sizeOf(turnsOf(layout, input))
+  const added = callsOf(layout, input).filter(({ id }) => !results.has(id))
+  for (const { id } of added)
+    results.set(id, Math.max(MIN_RESULT_TOKENS, left / (added.length + 1.5)))
+}
+
+const callsOf = ({ contexts }: Layout, { before, now }: PromptInput) =>
+  [...before, now]
+    .filter(({ turn }) => contexts.has(turn.id))
+    .flatMap(({ steps }) => steps.filter(({ kind }) => kind === 'call'))
+
 /**
- * Earlier turns keep only question and answer, because tool results are outdated by then. The tools
- * stand with the question: models imitate what they seem to have said, and would invent results.
+ * Keeps the current turn, and the newest earlier ones in short. For a local model that is one large
+ * step, so that many questions can follow before the next cut.
  */
-const summariseTurn = ({ turn, steps }: TurnWithSteps, maxTokens: number): Message[] => {
-  const said = steps.filter((s) => s.kind === 'say').map((s) => s.text)
-  const done = steps
-    .filter((s) => s.kind === 'call' && s.state !== 'pending')
-    .map((s) => `${s.tool} ${s.state}`)
-  const tools = done.length > 0 ? `\n(Tools used for this: ${done.join(', ')})` : ''
-  return [
-    { role: 'user', text: `${excerptOf(turn.question, lengthOf(maxTokens))}${tools}` },
-    { role: 'assistant', text: said.join('\n') || `(${turn.why ?? 'no answer'})` },
-  ]
+const cutLayout = (
+  head: Head,
+  input: PromptInput,
+  isLocal: boolean,
+  results: Layout['results'] | undefined,
+): Layout => {
+  const { before, now, outlines } = input
+  const last = before.at(-1)
+  const whole = last && keepsResults(last) && now.steps.length === 0 ? [last, now] : [now]
+  const layout: Layout = {
+    head,
+    from: whole[0]!.turn.id,
+    shortTokens: 0,
+    contexts: new Map(whole.map(({ turn }) => [turn.id, { text: '', entries: [] }])),
+    results: new Map(results),
+  }
+  const left = () => head.room - sizeOf(turnsOf(layout, input))
+  limitNewResults(layout, input)
+  if (left() < head.room / 5) {
+    const calls = callsOf(layout, input)
+    for (const { id } of calls) layout.results.set(id, Math.max(40, head.room / 3 / calls.length))
+  }
+  const forHistory = Math.max(0, left()) / (isLocal ? 6 : 2)
+  layout.shortTokens = Math.max(40, forHistory / 3)
+  const earlier = before.filter(({ turn }) => turn.id < layout.from)
+  let size = 0
+  // Turns are kept whole or dropped, because half an exchange misleads.
+  for (const one of earlier.slice(isLocal ? -MAX_EARLIER_TURNS / 2 : 0).reverse()) {
+    size += sizeOf(shortTurn(one, layout.shortTokens))
+    if (size > forHistory) break
+    layout.from = one.turn.id
+  }
+  if (before.length === 0) return layout
+  const older = outlines.filter(({ id }) => id < layout.from)
+  const digestLength = Math.min(MAX_DIGEST_TOKENS, forHistory / 3) * CHARACTERS_PER_TOKEN
+  const digest = digestOf(older, now.turn.question, digestLength)
+  const { text, entries } = contextOf(layout, input)
+  layout.contexts.set(now.turn.id, { text: `${text}\n\n${digest}`.trim(), entries })
+  return layout
 }
 
 /** A turn that has just failed keeps its results, so that "go on" need not read them again. */
 const keepsResults = ({ turn, steps }: TurnWithSteps): boolean =>
   turn.state === 'failed' && steps.some((s) => s.kind === 'call' && s.state === 'done')
 
-/** The current turn with all its steps. Long texts lose their middle. */
-const messagesOf = ({ turn, steps }: TurnWithSteps, maxTokens: number): Message[] => {
-  const results = steps.filter((s) => s.kind === 'call').length
-  const each = Math.max(120, Math.floor((maxTokens * 0.6) / Math.max(1, results)))
-  const question = {
-    role: 'user',
-    text: excerptOf(turn.question, lengthOf(maxTokens * 0.35)),
-  } as const
-  const rounds = new Map<number, Step[]>()
-  for (const step of steps) rounds.set(step.round, [...(rounds.get(step.round) ?? []), step])
-  return [question, ...[...rounds.values()].flatMap((round) => roundOf(round, each))]
-}
-
-const roundOf = (steps: Step[], each: number): Message[] => {
-  const calls = steps.filter((s) => s.kind === 'call')
-  const text = steps
-    .filter((s) => s.kind === 'say')
-    .map((s) => s.text)
-    .join('\n')
-  const said: Message = {
-    role: 'assistant',
-    text: shorten(text, each * 2),
-    ...(calls.length > 0 && {
-      calls: calls.map((s) => ({ id: s.callId!, name: s.tool!, raw: s.args!, args: argsIn(s) })),
-    }),
-  }
-  if (calls.length === 0) return [said]
-  return [
-    said,
-    {
-      role: 'results',
-      results: calls.map((s) => ({
-        id: s.callId!,
-        text: shorten(s.text || s.state, each),
-        ...(s.state === 'failed' && { failed: true }),
-      })),
-    },
+/** For a follow-up question: only what the prompt does not say yet. */
+const contextOf = ({ head, contexts }: Layout, input: PromptInput): Context => {
+  const { cluster, memory, tools, before, timeZone } = input
+  const given = [head, ...before.map(({ turn }) => contexts.get(turn.id))]
+  const ids = new Set(given.flatMap((context) => context?.entries ?? []).map(({ id }) => id))
+  const { entries, markdown } = fitBudget(
+    memory.entries.filter(({ id }) => !ids.has(id)),
+    memory.isAskedFor ? head.room / 3 : FOLLOW_UP_MEMORY_TOKENS,
+    timeZone,
+  )
+  const changes = changesSince(head.cluster.facts, cluster.facts)
+  const lines = [
+    cluster.time,
+    cluster === head.cluster
+      ? 'The summary above is current.'
+      : `Look up load and usage if they matter. Changed since the summary: ${shorten(changes.join(' '), MAX_CHANGES_TOKENS) || 'no state.'}`,
+    missingIn(head.tools, tools.named).length > 0 && 'If no listed tool fits, call find_tools.',
+    markdown,
   ]
+  return { text: lines.filter(Boolean).join('\n').trim(), entries }
 }
 
-const argsIn = ({ args }: Step): Record<string, unknown> | undefined => {
-  try {
-    return JSON.parse(args ?? '{}') as Record<string, unknown>
-  } catch {
-    return undefined
-  }
-}
+const turnsOf = (layout: Layout, { before, now }: PromptInput): Message[] =>
+  [...before.filter(({ turn }) => turn.id >= layout.from), now].flatMap((one) => {
+    const context = layout.contexts.get(one.turn.id)
+    return context
+      ? withContext(context, wholeTurn(one, layout.head.room * 0.35, layout.results))
+      : shortTurn(one, layout.shortTokens)
+  })
 
-const sizeOf = (messages: Message[]): number =>
-  messages.reduce((sum, message) => sum + tokensOf(JSON.stringify(message)), 0)
-
-/**
- * Cuts out the middle of a text: the first lines of a question and the last lines of a log matter
- * most.
- */
-export const shorten = (text: string, tokens: number): string =>
-  withoutMiddle(text, lengthOf(tokens))
+const withContext = ({ text }: Context, messages: Message[]): Message[] =>
+  messages.map((message, i) =>
+    i === 0 && text && message.role === 'user'
+      ? { ...message, text: `<moment>\n${text}\n</moment>\n\n${message.text}` }
+      : message,
+  )

@@ -1,5 +1,6 @@
 /** What the memory keeps of a conversation: a summary, and a cause together with its cure. */
 import type { Memory } from '../memory/memory.ts'
+import { hasEvidence } from './evidence.ts'
 import type { Conversation, Step, Turn } from './store.ts'
 
 export type MemoryOfChat = Pick<Memory, 'keepConversation' | 'keepOutcome' | 'forgottenUntil'>
@@ -34,12 +35,13 @@ const lastAnswer = (steps: Step[]): string =>
     .slice(0, MAX_ANSWER)
     .replace(MEASUREMENT, '… $1')
 
+/** An answer without evidence may be invented, so only its question is kept. */
 const summaryOf = (turns: FullTurn[]): string =>
   turns
-    .map(
-      ({ question, steps }) =>
-        `Asked: ${question.slice(0, MAX_QUESTION)}\nAnswered: ${lastAnswer(steps)}`,
-    )
+    .flatMap(({ question, steps }) => [
+      `Asked: ${question.slice(0, MAX_QUESTION)}`,
+      ...(hasEvidence(steps) ? [`Answered: ${lastAnswer(steps)}`] : []),
+    ])
     .join('\n')
     .slice(-MAX_SUMMARY)
 
@@ -58,10 +60,14 @@ const outcomeOf = (turns: FullTurn[]) => {
     .slice(-MAX_TURNS_TO_CURE)
     .find((turn) => turn.model !== 'rules' && ASKS_FOR_CAUSE.test(turn.question))
   if (!cure || !asked) return undefined
-  const found = lastAnswer(asked.steps.filter(({ id }) => id < cure.id)) || lastAnswer(asked.steps)
+  const before = asked.steps.filter(({ id }) => id < cure.id)
+  // The cure is no evidence of the cause.
+  const found = hasEvidence(before)
+    ? ` Found: ${lastAnswer(before) || lastAnswer(asked.steps)}`
+    : ''
   const action = cure.text.replace(/^\[\w+\] /, '').slice(0, MAX_QUESTION)
   return {
     key: `action-${cure.action}`,
-    text: `Asked: ${asked.question.slice(0, MAX_QUESTION)} Found: ${found} Then: ${action}`,
+    text: `Asked: ${asked.question.slice(0, MAX_QUESTION)}${found} Then: ${action}`,
   }
 }

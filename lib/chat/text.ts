@@ -2,6 +2,7 @@
 import { AppError } from '../base/errors.ts'
 import { clean } from '../base/log.ts'
 import { withoutSecrets } from '../base/mask/mask.ts'
+import type { Evidence } from './evidence.ts'
 import { excerptOf } from './excerpt.ts'
 import type { Conversation, Step, Turn } from './store.ts'
 
@@ -65,10 +66,13 @@ export const ftsQuery = (words: string): string | undefined => {
 }
 
 /** The whole conversation, for export. */
-export const markdownOf = ({ title }: Conversation, turns: (Turn & { steps: Step[] })[]): string =>
+export const markdownOf = (
+  { title }: Conversation,
+  turns: (Turn & { steps: Step[]; evidence?: Evidence | undefined })[],
+): string =>
   [
     `# ${title}`,
-    ...turns.flatMap(({ question, steps, why, model, startedAt }) => [
+    ...turns.flatMap(({ question, steps, why, evidence, model, startedAt }) => [
       `## You, ${new Date(startedAt).toISOString()}\n\n${question}`,
       ...steps.map((s) =>
         s.kind === 'say'
@@ -76,6 +80,7 @@ export const markdownOf = ({ title }: Conversation, turns: (Turn & { steps: Step
           : `- \`${s.tool}\` ${s.args ?? ''}: ${s.text || s.state}`,
       ),
       ...(why ? [`*${why}*`] : []),
+      ...(evidence ? [evidence.text] : []),
       ...(model ? [`(${model})`] : []),
     ]),
   ].join('\n\n')

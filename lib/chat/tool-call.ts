@@ -2,11 +2,11 @@
 import { clean } from '../base/log.ts'
 import { nearestTool, runningPhrase, toolNamed } from '../tools/registry.ts'
 import type { Result, ToolExecutor } from '../tools/types.ts'
+import { isSameCall, MAX_REPEATS } from './last-round.ts'
 import type { ChatStore, Step, Turn } from './store.ts'
 import { SERVER_CLOSING, type TurnEvent } from './turn-events.ts'
 
 const MAX_CALLS = 8
-const MAX_REPEATS = 2
 /** How long a turn waits for an action before it pauses. `action.finished` continues it. */
 const MAX_WAIT_MS = 60_000
 const MAX_RESULT = 12_000
@@ -84,9 +84,8 @@ const whyNot = (steps: Step[], call: Step): string | undefined => {
     return `Unknown tool ${JSON.stringify(clean(tool).slice(0, 60))}.${similar ? ` Did you mean ${similar}?` : ''}`
   }
   if (!isObject(args)) return 'Not run: the arguments are not a JSON object. Call the tool again.'
-  const same = calls.filter((s) => s.id < call.id && s.tool === tool && s.args === args)
-  if (same.length >= MAX_REPEATS)
-    return 'Not run: you already made exactly this call twice. Use the result above.'
+  const same = calls.filter((s) => s.id < call.id && isSameCall(s, call))
+  if (same.length >= MAX_REPEATS) return 'Not run: the same call was made twice already.'
   const open = calls.find((s) => s.id !== call.id && s.state === 'waiting')
   if (open && runningPhrase(tool) !== undefined)
     return `Not run: ${open.tool} must finish first. Make one change at a time.`

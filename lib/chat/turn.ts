@@ -8,12 +8,14 @@ import { clean } from '../base/log.ts'
 import type { Llm } from '../llm/llm.ts'
 import type { LlmRequest, Part, Stop, ToolCall } from '../llm/types.ts'
 import { noteFor } from './answer-notes.ts'
-import type { NewCall, Step, Turn } from './store.ts'
+import { isLastRound } from './last-round.ts'
+import type { NewCall, Turn } from './store.ts'
 import { type CallOptions, runCall } from './tool-call.ts'
 import { type Ending, SERVER_CLOSING } from './turn-events.ts'
 
-export const MAX_ROUNDS = 12
 const MAX_ANSWER = 64 * 1024
+const NO_ANSWER =
+  'The model kept calling tools and gave no answer. Ask a narrower question, or try a larger model.'
 
 export type TurnOptions = CallOptions & {
   llm: Pick<Llm, 'stream'>
@@ -35,20 +37,10 @@ export const runTurn = async (
       const mustWait = await runCall(options, turn, call, stopped)
       if (mustWait) return { state: 'waiting' }
     }
-    const refused = refusedTwice(store.steps(turn.id))
-    if (refused)
-      return {
-        state: 'failed',
-        why: `${refused.tool} was refused twice, so I stopped. ${refused.text.replace(/^\[refused\] /, '')}`,
-      }
     if (stopped.aborted) return halted(stopped)
     if (store.steps(turn.id).some((s) => s.state === 'waiting')) return { state: 'waiting' }
     const round = (steps.at(-1)?.round ?? 0) + 1
-    if (round > MAX_ROUNDS)
-      return {
-        state: 'failed',
-        why: `I stopped after ${MAX_ROUNDS} rounds without reaching an answer.`,
-      }
+    const isLast = isLastRound(store.steps(turn.id))
     const answer = await askModel(options, turn, stopped)
     if (stopped.aborted) {
       // Keep what was said, unless the turn starts over after a restart or was deleted.
@@ -57,13 +49,11 @@ export const runTurn = async (
       return halted(stopped)
     }
     if (answer.failed) return { state: 'failed', why: answer.failed }
+    if (isLast && answer.calls.length > 0) return { state: 'failed', why: NO_ANSWER }
     store.said(turn, round, answer.text, answer.calls)
     options.show(turn, { type: 'step', stop: answer.stop })
     if (answer.calls.length === 0)
-      return {
-        state: 'done',
-        why: noteFor(answer.text, answer.stop, store.steps(turn.id), turn.question),
-      }
+      return { state: 'done', why: noteFor(answer.stop, turn.question, isLast) }
   }
 }
 
@@ -77,14 +67,6 @@ type ModelAnswer = {
   calls: NewCall[]
   stop?: Stop
   failed?: string
-}
-
-/** A call that was refused twice with the same arguments: the model does not give up by itself. */
-const refusedTwice = (steps: Step[]): Step | undefined => {
-  const refused = steps.filter((s) => s.kind === 'call' && s.state === 'refused')
-  return refused.find((step, i) =>
-    refused.slice(0, i).some((before) => before.tool === step.tool && before.args === step.args),
-  )
 }
 
 /** Reads one answer of the model. No tool runs before the answer is complete. */

@@ -52,21 +52,34 @@ export const searchTools = (tools: readonly Tool[], text: string, limit = 6): To
 
 const MAX_NAMED = 3
 
+/** Tools outside the core whose name occurs in the question. */
+export const namedTools = (tools: readonly Tool[], question: string): Tool[] => {
+  const words = wordsOf(question).filter((word) => !GENERAL.has(word))
+  return tools
+    .filter((tool) => !isCore(tool))
+    .filter(({ name }) => wordsOf(name).some((part) => words.some((w) => isSimilar(w, part))))
+    .slice(0, MAX_NAMED)
+}
+
+/** What `find_tools` answers. */
+export const foundTools = (tools: readonly Tool[], words: string): Tool[] =>
+  searchTools(
+    tools.filter((tool) => !tool.hidden && !isCore(tool)),
+    words,
+  )
+
 /**
- * The core tools, those whose name occurs in the question, and `also`: tools that were used or
- * found before. In the order of `tools`, so that the prompt stays the same.
+ * The core tools, then those that the question names and `also`: tools that were used or found
+ * before. The core stands first, so that a server finds it in its cache.
  */
 export const selectTools = (
   tools: readonly Tool[],
   question: string,
   also: ReadonlySet<string>,
 ): Tool[] => {
-  const words = wordsOf(question).filter((word) => !GENERAL.has(word))
-  const named = tools
-    .filter((tool) => !isCore(tool))
-    .filter(({ name }) => wordsOf(name).some((part) => words.some((w) => isSimilar(w, part))))
-    .slice(0, MAX_NAMED)
-  return tools.filter((tool) => isCore(tool) || also.has(tool.name) || named.includes(tool))
+  const named = namedTools(tools, question)
+  const others = tools.filter((tool) => also.has(tool.name) || named.includes(tool))
+  return [...new Set([...tools.filter(isCore), ...others])]
 }
 
 /** Words in many names of tools. */
@@ -125,10 +138,7 @@ export const defineFindTools = (all: () => readonly Tool[]) =>
         words: z.string().min(1).max(200).meta({ description: 'Such as "migrate guest".' }),
       }),
     read: async (_context, { words }) => {
-      const found = searchTools(
-        all().filter((tool) => !tool.hidden && !isCore(tool)),
-        words,
-      )
+      const found = foundTools(all(), words)
       const lines = found.map(({ name, description }) => `${name}: ${description}`)
       return {
         text: lines.join('\n') || 'No tool fits. Try other words.',

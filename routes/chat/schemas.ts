@@ -37,6 +37,16 @@ const called = () =>
       .meta({ description: 'The pending approval of this call' }),
   })
 
+const evidence = () =>
+  z.strictObject({
+    lookedUp: z.array(z.string()).meta({ description: 'Tool and target: guest_status 303' }),
+    changed: z.array(z.string()),
+    unconfirmed: z.array(z.string()).meta({ description: 'Failed or interrupted actions' }),
+    running: z.array(z.string()),
+    awaitingApproval: z.array(z.string()),
+    text: z.string().meta({ description: 'The line under the answer' }),
+  })
+
 export const turn = () =>
   z.strictObject(
     declareFormer('turn', {
@@ -44,6 +54,9 @@ export const turn = () =>
       question: z.string(),
       state: z.enum(['queued', 'running', 'waiting', 'done', 'failed', 'stopped']),
       why: z.string().nullable(),
+      evidence: evidence().nullable().meta({
+        description: 'From the recorded tool calls; null while a model works, and for rules',
+      }),
       steps: z.array(z.discriminatedUnion('kind', [said(), called()])),
       saying: z.string().nullable().meta({ description: 'The text of the current round' }),
       status: z.string().nullable().meta({ description: 'What Jarvis is doing now' }),

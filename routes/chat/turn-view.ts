@@ -1,5 +1,6 @@
 /** Prepares a turn for pages: tier of each call, pending approvals, tokens. */
 import type { LiveTurn } from '../../lib/chat/chat.ts'
+import { targetOf } from '../../lib/chat/evidence.ts'
 import type { Step } from '../../lib/chat/store.ts'
 import { offersOf } from '../../lib/chat/text.ts'
 import { tiers } from '../../lib/safety/tiers.ts'
@@ -15,6 +16,7 @@ export const turnView = (app: ConversationContext, turn: LiveTurn): TurnView => 
   question: turn.question,
   state: turn.state,
   why: turn.why,
+  evidence: turn.evidence,
   parts: turn.steps.map((step) =>
     step.kind === 'say'
       ? { kind: 'say', text: step.text, offers: offersOf(step) }
@@ -52,16 +54,6 @@ const callView = (app: ConversationContext, step: Step): CallView => {
 }
 
 const tierOf = (tool: string) => (Object.hasOwn(tiers, tool) ? tiers[tool]?.tier : undefined)
-
-/** The plain values among the arguments, in the order in which the model named them. */
-const targetOf = (args: string): string => {
-  try {
-    const values: unknown[] = Object.values(JSON.parse(args || '{}') ?? {})
-    return values.filter((v) => typeof v === 'string' || typeof v === 'number').join(' ')
-  } catch {
-    return ''
-  }
-}
 
 /** Tokens of this turn only. Costs of the conversation may include other turns. */
 const tokensOf = (turn: LiveTurn): number | undefined => {

@@ -10,6 +10,7 @@ import { AppError } from '../../lib/base/errors.ts'
 import { withoutInvisible } from '../../lib/base/invisible.ts'
 import { paths } from '../../lib/base/urls.ts'
 import type { Chat, LiveTurn } from '../../lib/chat/chat.ts'
+import type { Evidence } from '../../lib/chat/evidence.ts'
 import { withPipedInput } from '../../lib/chat/piped-input.ts'
 import type { Step, Turn, TurnState } from '../../lib/chat/store.ts'
 import { textWithOffers } from '../../lib/chat/text.ts'
@@ -41,11 +42,12 @@ export type ConversationLine =
       action: number | null
     }
   /** Paused until an approval is decided or a long action has ended. */
-  | { type: 'rests' }
+  | { type: 'rests'; evidence: Evidence | null }
   | {
       type: 'end'
       state: TurnState
       why: string | null
+      evidence: Evidence | null
       model: string | null
       usd: number | null
       tokens: { in: number; out: number }
@@ -108,7 +110,14 @@ export const addLocalChat = (router: Hono<Env>, app: LocalChatContext) => {
       title: conversation.title,
       turns: turns.length,
       open: last && last.endedAt === undefined ? last.id : null,
-      last: last ? { question: last.question, answer: saidIn(last), state: last.state } : null,
+      last: last
+        ? {
+            question: last.question,
+            answer: saidIn(last),
+            state: last.state,
+            evidence: last.evidence ?? null,
+          }
+        : null,
     })
   })
   router.post('/local/chat', async (c) => {
@@ -186,11 +195,12 @@ const createTeller = (send: (line: ConversationLine) => void, urlOf: (id: number
           if (step.text) send({ type: 'said', text: textWithOffers(step) })
         } else send(callLine(step, urlOf))
       }
-      if (turn.state === 'waiting' && !rested) send({ type: 'rests' })
+      const { evidence = null } = turn
+      if (turn.state === 'waiting' && !rested) send({ type: 'rests', evidence })
       rested = turn.state === 'waiting'
       if (turn.endedAt === undefined) return false
       const { state, why = null, model = null, usd = null, tokens } = turn
-      send({ type: 'end', state, why, model, usd, tokens })
+      send({ type: 'end', state, why, evidence, model, usd, tokens })
       return true
     },
   }

@@ -54,6 +54,7 @@ conversation(
     assert.is(await page.inputValue('#ask-text'), '')
     assert.match(await textOf(page, '.turn:last-child summary'), /YELLOW\s*guest_shutdown 303/)
     assert.match(await textOf(page, '.turn:last-child .approval'), 'Shut down 303 homeassistant')
+    assert.match(await textOf(page, '.turn:last-child .evidence'), 'approval: guest_shutdown 303')
 
     // The card is opened and confirmed in another window.
     const other = await openPage(await page.context().newPage(), jarvis, paths.lastConversation())
@@ -94,7 +95,10 @@ conversation('an answer streams into both windows, and one of them can stop it',
   await two.page.fill('#ask-text', 'a draft')
   await one.page.click('.turn:last-child .stop-turn button')
   for (const { page } of [one, two]) await holds(page, lastTurn('stopped'))
-  assert.match(await textOf(two.page, '.turn:last-child .ending'), 'alice has stopped me.')
+  assert.match(
+    await textOf(two.page, '.turn:last-child .ending:not(.evidence)'),
+    'alice has stopped me.',
+  )
   assert.is(await two.page.inputValue('#ask-text'), 'a draft')
   await two.page.reload()
   assert.is(await two.page.inputValue('#ask-text'), 'a draft')
@@ -134,7 +138,7 @@ conversation(
     await page.fill('#ask-text', 'please think about it')
     await page.click('#ask button')
     await page.locator('.stop-turn button').click()
-    await page.locator('.ending').waitFor()
+    await page.locator('.ending:not(.evidence)').waitFor()
     await page.click('.subject summary')
     await page.fill('#conversation-title', 'The yard')
     await page.click('text="Save"')

@@ -109,6 +109,15 @@ chat('commands that need no model print their result; --json prints one line', a
   assert.equal(jarvis.llm.asked, [])
 })
 
+chat('a cut answer says so and what it rests on: on standard error, and in --json', async (t) => {
+  const { env } = await open(t, { script: { llama: [{ text: 'Done, sir', stop: 'length' }] } })
+  const { out, err } = await run(['chat', 'please see to it'], { env })
+  assert.is(out.trim(), 'Done, sir')
+  assert.match(err, /Looked up: nothing\. Changed: nothing\.\n.*length limit/)
+  const { evidence } = JSON.parse((await run(['chat', '--json', 'please see to it'], { env })).out)
+  assert.equal([evidence.lookedUp, evidence.changed], [[], []])
+})
+
 chat('piped text is untrusted and shortened, and every change needs an approval', async (t) => {
   const llama = [call('guest_start', { vmid: 100 }), { text: 'As you wish.' }]
   const llmConfig = { claude: undefined }
@@ -202,7 +211,10 @@ chat('Ctrl-C stops the turn; while an approval is pending it only stops waiting'
   await until(() => one.screen().includes('Well'))
   one.press()
   assert.is((await thinking).code, 1)
-  assert.match(one.screen(), /Well\n.*command line has stopped me\./)
+  assert.match(
+    one.screen(),
+    /Well\nLooked up: nothing\. Changed: nothing\.\n.*command line has stopped me\./,
+  )
 
   jarvis.llm.play({ llama: [call('guest_shutdown', { vmid: 302 }), { text: 'Done.' }] })
   const two = terminal(env)
@@ -210,6 +222,7 @@ chat('Ctrl-C stops the turn; while an approval is pending it only stops waiting'
   await until(() => two.screen().includes('I wait'))
   two.press()
   assert.is((await waiting).code, 1)
+  assert.match(two.screen(), 'Changed: nothing. Waiting for approval: guest_shutdown 302.')
   assert.match(
     two.screen(),
     'The request stays open. See the result later: ./jarvis chat --conversation 2',
@@ -235,7 +248,7 @@ chat(
     const { env } = await open(t, { script: { llama: [{ text }] } })
     const plain = terminal({ ...env, NO_COLOR: '1' })
     await run(['chat', '--new', 'please show me colours'], plain.given)
-    assert.match(plain.screen(), /^Look: .*\nnext ✓\n· local qwen/)
+    assert.match(plain.screen(), /^Look: .*\nnext ✓\nLooked up: .*\n· local qwen/)
     assert.not.match(plain.screen(), /[\u001b\u009b\u0007]/)
     const dumb = terminal({ ...env, TERM: 'dumb' })
     await run(['chat', '--new', 'please show me colours'], dumb.given)

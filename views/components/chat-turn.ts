@@ -6,6 +6,7 @@
 import { html } from 'hono/html'
 import { dollars, duration } from '../../lib/base/format.ts'
 import { paths } from '../../lib/base/urls.ts'
+import type { Evidence } from '../../lib/chat/evidence.ts'
 import { withFormer } from '../../lib/compat/former-names.ts'
 import type { Html } from '../layout.ts'
 import type { CardFacts } from './approval-card.ts'
@@ -49,6 +50,7 @@ export type TurnView = {
   question: string
   state: 'queued' | 'running' | 'waiting' | 'done' | 'failed' | 'stopped'
   why?: string | undefined
+  evidence?: Evidence | undefined
   parts: (SaidView | CallView)[]
   /** The answer so far, while the model writes it. */
   saying?: string | undefined
@@ -77,7 +79,7 @@ export const turnRow = (t: TurnView): Html =>
 <div class="said jarvis"><p class="by">Jarvis</p>
 <div class="words">${grouped(t.parts).map((part) => (Array.isArray(part) ? callList(part) : html`${said(part.text)}${offerForm(t, part.offers)}`))}${
     t.saying ? html`<div class="saying">${saying(t.saying)}</div>` : ''
-  }${lastLine(t)}</div></div>
+  }${evidenceLine(t)}${lastLine(t)}</div></div>
 </div>
 `
 
@@ -156,6 +158,12 @@ const rowsOf = ({ goes, stays, checked }: Decision): [string, string][] => [
   ...(stays ? [['Keeps', stays] as [string, string]] : []),
   ['Checked', checked.join('; ')],
 ]
+
+/** Only an `ending` is read aloud, and the line of a waiting turn will still change. */
+const evidenceLine = (t: TurnView): Html | '' =>
+  t.evidence
+    ? html`<p class="evidence ${isOver(t) ? 'ending' : 'model'}">${shown(t.evidence.text)}</p>`
+    : ''
 
 /** The current state; after the end, the model that answered and its costs. */
 const lastLine = (t: TurnView): Html => {
@@ -258,7 +266,11 @@ export const endLine = (t: TurnView): string => {
   const words = isOver(t)
     ? [t.state === 'done' && !t.why ? '' : endWords(t), modelText(t)]
     : [nowWords(t)]
-  return `        (${words.filter(Boolean).join('; ') || 'done'})\n`.replaceAll('\u2009', ' ')
+  const evidence = t.evidence ? `        ${shown(t.evidence.text)}\n` : ''
+  return `${evidence}        (${words.filter(Boolean).join('; ') || 'done'})\n`.replaceAll(
+    '\u2009',
+    ' ',
+  )
 }
 
 const indented = (text: string) => shownLines(text).replaceAll('\n', '\n        ')
@@ -277,6 +289,7 @@ export const turnJson = (t: TurnView) =>
     question: t.question,
     state: t.state,
     why: t.why ?? null,
+    evidence: t.evidence ?? null,
     steps: t.parts.map((p) =>
       p.kind === 'say'
         ? { kind: p.kind, text: p.text, offers: p.offers ?? [] }

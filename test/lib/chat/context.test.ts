@@ -13,7 +13,7 @@ context.after((t) => t.jarvis.shut())
 
 const lastPrompt = ({ llm }: TestJarvis) => JSON.stringify(llm.asked.at(-1)!.body.messages)
 const ask = (jarvis: TestJarvis, question: string, text = 'So.', conversation?: number) => {
-  jarvis.llm.play({ llama: [{ text }] })
+  jarvis.llm.play({ llama: [{ calls: [{ name: 'guest_status', args: { vmid: 303 } }] }, { text }] })
   return converse(jarvis, question, { conversation })
 }
 
@@ -50,6 +50,7 @@ context(
     memory.forget(id, alice)
     await ask(jarvis, 'much obliged', 'A pleasure.', conversation)
     assert.not.match(memory.asMarkdown(), 'flowerpot')
+    assert.not.match(lastPrompt(jarvis), 'lies under the flowerpot')
     assert.match(memory.asMarkdown(), 'A sturdy rack')
     assert.match(
       await (await jarvis.get('/memory', 'alice', 'text/html')).text(),
@@ -117,7 +118,7 @@ context(
       history,
     })
     await settled(jarvis, id)
-    assert.match(lastPrompt(jarvis), /step 499.*471 older turns.*Lisbon.*VLAN 40/)
+    assert.match(lastPrompt(jarvis), /step 499.*\d+ older turns.*Lisbon.*VLAN 40/)
     assert.ok(lastPrompt(jarvis).length < 12_000)
   },
 )

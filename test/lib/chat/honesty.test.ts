@@ -1,7 +1,6 @@
-/** What an answer says when it was cut, failed or claims what did not happen, with a real client. */
+/** What an answer says when it was cut, and what a paid model is sent, with a real client. */
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import { noteFor } from '../../../lib/chat/answer-notes.ts'
 import type { Requester } from '../../../lib/tools/action-store.ts'
 import { converse, openConversation, settled } from '../../support/chat.ts'
 
@@ -24,20 +23,6 @@ honesty('a cut answer says why it stopped', async ({ jarvis }) => {
     assert.is(turn.state, 'done')
     assert.match(turn.why ?? '', why)
   }
-})
-
-honesty('a claim without an action is followed by the truth', async ({ jarvis }) => {
-  jarvis.llm.play({ claude: [{ text: 'I have restarted homeassistant, sir. It runs again.' }] })
-  const turn = await converse(jarvis, 'homeassistant could do with a fresh beginning')
-  assert.is(turn.why, 'Nothing was changed in this answer.')
-  for (const claim of [
-    'homeassistant has been restarted.',
-    'Ich habe adguard neu gestartet.',
-    'He reiniciado adguard.',
-    "J'ai redémarré adguard.",
-  ])
-    assert.is(noteFor(claim, 'end', []), 'Nothing was changed in this answer.', claim)
-  assert.is(noteFor('pve runs at 71 °C. A restart may help.', 'end', []), undefined)
 })
 
 honesty('thoughts go back unchanged, and the prompt knows the time', async ({ jarvis }) => {

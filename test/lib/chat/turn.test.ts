@@ -2,6 +2,7 @@
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import type { ModelRequest, Reply } from '../../../lab/llm/server.ts'
+import { ANSWER_NOW, MAX_ROUNDS } from '../../../lib/chat/last-round.ts'
 import { calls, converse, desk, openConversation, said, settled } from '../../support/chat.ts'
 import { stateIn, until } from '../../support/test-jarvis.ts'
 
@@ -134,13 +135,36 @@ turns(
   },
 )
 
-turns('a turn ends when the same call was refused twice', async (t) => {
-  const same = () => call('guest_start', { vmid: 303 })
-  const jarvis = await open(t, { script: { llama: same, claude: same } })
+turns('a model that repeats a refused call gets a last round, in which no tool runs', async (t) => {
+  const same = call('guest_start', { vmid: 303 })
+  const jarvis = await open(t, { script: { llama: [same, same, shutdown, { text: 'Well.' }] } })
   const turn = await converse(jarvis, 'please keep starting it over and over')
-  assert.equal([turn.state, calls(turn).length], ['failed', 2])
-  assert.match(turn.why ?? '', /^guest_start was refused twice, so I stopped\. .*running/)
+  assert.equal([turn.state, calls(turn).length, jarvis.writes], ['failed', 2, []])
+  assert.match(turn.why ?? '', /^The model kept calling tools and gave no answer\./)
+  const next = await converse(jarvis, 'please go on', { conversation: turn.conversation })
+  assert.is(said(next), 'Well.')
+  assert.not.match(toldTo(jarvis.llm.asked.at(-1)!), ANSWER_NOW)
 })
+
+for (const [what, argsOf, rounds] of [
+  ['the same look-up', () => ({}), 4],
+  ['ever new look-ups', (n: number) => ({ limit: n + 1 }), MAX_ROUNDS],
+] as const)
+  turns(`a model that loops over ${what} is told to answer, with the same tools`, async (t) => {
+    const llama = (asked: ModelRequest, n: number) =>
+      toldTo(asked).includes(ANSWER_NOW)
+        ? { text: 'All is well.' }
+        : call('recent_tasks', argsOf(n))
+    const jarvis = await open(t, { script: { llama }, llmConfig: { claude: undefined } })
+    const turn = await converse(jarvis, 'please ponder what needs me today')
+    const { asked } = jarvis.llm
+    assert.equal(
+      [turn.state, turn.steps.at(-1)!.text, asked.length],
+      ['done', 'All is well.', rounds],
+    )
+    assert.match(turn.why ?? '', 'made it answer')
+    assert.equal(asked.at(-1)!.body.tools, asked[0]!.body.tools)
+  })
 
 turns('of fifty tool calls in one answer only eight are accepted', async (t) => {
   const many = Array.from({ length: 50 }, (_, i) => ({
