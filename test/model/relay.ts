@@ -1,0 +1,68 @@
+/**
+ * Stands between Jarvis and llama-server, and notes the server's own count of each prompt. For a
+ * scripted answer the real server still reads the prompt; the simulated one then writes the answer.
+ */
+import { once } from 'node:events'
+import { createServer, type IncomingMessage, request, type ServerResponse } from 'node:http'
+import type { AddressInfo } from 'node:net'
+import { text } from 'node:stream/consumers'
+import { pipeline } from 'node:stream/promises'
+import { type Reply, startLlmLab } from '../../lab/llm/server.ts'
+
+/** Short answers keep the run short. */
+const ANSWER_TOKENS = 60
+
+/** `reread` is `timings.prompt_n`; `whole` includes what the cache had. */
+export type Count = { reread: number; whole: number }
+
+export const startRelay = async (llamaUrl: () => string) => {
+  const lab = await startLlmLab()
+  const counts: Count[] = []
+  const script: Reply[] = []
+
+  const count = (events: string) => {
+    const last = events.split('\n').findLast((line) => line.includes('"prompt_n"'))
+    if (!last) return
+    const { prompt_n, cache_n } = JSON.parse(last.replace(/^data: /, '')).timings
+    counts.push({ reread: prompt_n, whole: prompt_n + cache_n })
+  }
+
+  const relay = async (asked: IncomingMessage, response: ServerResponse) => {
+    const given = await text(asked)
+    const send = async (url: string, body: string): Promise<IncomingMessage> => {
+      const sent = request(`${url}${asked.url}`, { method: asked.method, agent: false })
+      response.once('close', () => sent.destroy())
+      return (await once(sent.on('error', () => {}).end(body), 'response'))[0]
+    }
+    const isChat = asked.url === '/v1/chat/completions'
+    const reply = isChat ? script.shift() : undefined
+    const limits = { max_tokens: reply ? 1 : ANSWER_TOKENS, temperature: 0 }
+    const body = isChat ? JSON.stringify({ ...JSON.parse(given), ...limits }) : given
+    let answer = await send(llamaUrl(), body)
+    if (reply && answer.statusCode === 200) {
+      count(await text(answer))
+      lab.play({ llama: [reply] })
+      answer = await send(lab.llamaUrl, given)
+    } else if (isChat) {
+      let events = ''
+      answer.on('data', (piece) => {
+        events += piece
+      })
+      answer.on('end', () => count(events))
+    }
+    response.writeHead(answer.statusCode!, { 'content-type': answer.headers['content-type'] })
+    await pipeline(answer, response)
+  }
+
+  const server = createServer((asked, response) => {
+    relay(asked, response).catch(() => response.destroy())
+  }).listen(0, '127.0.0.1')
+  await once(server, 'listening')
+  return {
+    url: `http://127.0.0.1:${(server.address() as AddressInfo).port}`,
+    /** Of all requests, oldest first. */
+    counts,
+    /** The next answers. The model itself gives those after them. */
+    play: (replies: Reply[]) => void script.splice(0, script.length, ...replies),
+  }
+}
