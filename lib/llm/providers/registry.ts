@@ -25,7 +25,7 @@ export const localPresets: readonly LocalPreset[] = [
     name: 'llama-cpp',
     title: 'llama.cpp',
     port: 8080,
-    advice: 'Start llama-server with --jinja -c 16384 -np 1.',
+    advice: 'Start llama-server with --jinja -c 16384 -np 1 -b 512.',
   },
   {
     name: 'ollama',
