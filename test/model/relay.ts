@@ -5,6 +5,7 @@
 import { once } from 'node:events'
 import { createServer, type IncomingMessage, request, type ServerResponse } from 'node:http'
 import type { AddressInfo } from 'node:net'
+import { createInterface } from 'node:readline'
 import { text } from 'node:stream/consumers'
 import { pipeline } from 'node:stream/promises'
 import { type Reply, startLlmLab } from '../../lab/llm/server.ts'
@@ -20,12 +21,15 @@ export const startRelay = async (llamaUrl: () => string) => {
   const counts: Count[] = []
   const script: Reply[] = []
 
-  const count = (events: string) => {
-    const last = events.split('\n').findLast((line) => line.includes('"prompt_n"'))
-    if (!last) return
-    const { prompt_n, cache_n } = JSON.parse(last.replace(/^data: /, '')).timings
-    counts.push({ reread: prompt_n, whole: prompt_n + cache_n })
-  }
+  /** Counts before Jarvis gets the event, so that no count arrives after the end of its turn. */
+  const countIn = (events: IncomingMessage) =>
+    createInterface(events)
+      .on('error', () => {})
+      .on('line', (line) => {
+        if (!line.includes('"prompt_n"') || !line.endsWith('}')) return
+        const { prompt_n, cache_n } = JSON.parse(line.replace(/^data: /, '')).timings
+        counts.push({ reread: prompt_n, whole: prompt_n + cache_n })
+      })
 
   const relay = async (asked: IncomingMessage, response: ServerResponse) => {
     const given = await text(asked)
@@ -40,16 +44,10 @@ export const startRelay = async (llamaUrl: () => string) => {
     const body = isChat ? JSON.stringify({ ...JSON.parse(given), ...limits }) : given
     let answer = await send(llamaUrl(), body)
     if (reply && answer.statusCode === 200) {
-      count(await text(answer))
+      await once(countIn(answer), 'close')
       lab.play({ llama: [reply] })
       answer = await send(lab.llamaUrl, given)
-    } else if (isChat) {
-      let events = ''
-      answer.on('data', (piece) => {
-        events += piece
-      })
-      answer.on('end', () => count(events))
-    }
+    } else if (isChat) countIn(answer)
     response.writeHead(answer.statusCode!, { 'content-type': answer.headers['content-type'] })
     await pipeline(answer, response)
   }
