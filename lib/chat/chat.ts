@@ -9,6 +9,7 @@ import { days } from '../base/clock.ts'
 import { AppError, messageOf, toAppError } from '../base/errors.ts'
 import type { Bus } from '../base/event-bus.ts'
 import { clean, type Log } from '../base/log.ts'
+import { paths } from '../base/urls.ts'
 import type { Events } from '../events/types.ts'
 import type { PresentProblem } from '../incidents/incidents.ts'
 import type { Llm } from '../llm/llm.ts'
@@ -17,7 +18,7 @@ import type { KillSwitch } from '../safety/kill-switch.ts'
 import type { Safety } from '../safety/safety.ts'
 import { auditEntry, type Requester } from '../tools/action-store.ts'
 import { taintContextOf } from '../tools/policy-input.ts'
-import type { ToolExecutor } from '../tools/types.ts'
+import type { Reader, ToolExecutor } from '../tools/types.ts'
 import type { Evidence } from './evidence.ts'
 import type { IntentAnswer } from './intents.ts'
 import { createLiveTurns, type TurnNews } from './live-turns.ts'
@@ -36,7 +37,7 @@ import {
 } from './store.ts'
 import { checkQuestion, ftsQuery, isPasted, markdownOf, withoutDocuments } from './text.ts'
 import { outcomeOf, recoverStep } from './tool-outcome.ts'
-import { runTurn } from './turn.ts'
+import { halted, runTurn } from './turn.ts'
 import { type Ending, SERVER_CLOSING } from './turn-events.ts'
 import { watchWaitingSteps } from './waiting-steps.ts'
 
@@ -60,11 +61,14 @@ export type ChatOptions = PlanOptions & {
   persona?: string | undefined
 }
 
+/** `isAlone`: no model is connected. */
+export type Asker = { reader: Reader; earlier: readonly Exchange[]; isAlone: boolean }
+
 export type Rules = {
   /** Answers a message without a model. Undefined if it needs one. */
-  answer(message: string, scope: Requester['scope']): IntentAnswer | undefined
+  answer(message: string, asker: Asker): IntentAnswer | undefined
   /** Without a model: says what would work. */
-  suggest(message: string): IntentAnswer
+  suggest(message: string, asker: Asker): IntentAnswer
 }
 
 /** A turn with its steps, and the text that is being written now. */
@@ -214,7 +218,8 @@ export const createChat = (options: ChatOptions): Chat => {
     waiting.check()
   })
 
-  const run = (turn: Turn) => {
+  /** `lookUp`: reads the answer of the rules, in place of a model. */
+  const run = (turn: Turn, lookUp?: (stopped: AbortSignal) => Promise<Ending>) => {
     if (isClosed || running.has(turn.id) || endIfWithoutRights(turn)) return
     const controller = new AbortController()
     running.set(turn.id, controller)
@@ -223,8 +228,9 @@ export const createChat = (options: ChatOptions): Chat => {
     const stop = options.stop.signal()
     const stopped = stop.aborted ? controller.signal : AbortSignal.any([controller.signal, stop])
     const request = () => requests.of(store.turn(turn.id) ?? turn)
-    const work =
-      store.turn(turn.id)?.model === 'rules'
+    const work = lookUp
+      ? lookUp(stopped)
+      : store.turn(turn.id)?.model === 'rules'
         ? orders.run(turn, stopped)
         : runTurn({ store, llm: options.llm, executor, request, show }, turn, stopped)
     work
@@ -252,7 +258,12 @@ export const createChat = (options: ChatOptions): Chat => {
   const start = (turn: Turn) => {
     if (endIfWithoutRights(turn)) return
     const typed = withoutDocuments(turn.question)
-    const answer = options.rules?.answer(typed, turn.caller.scope)
+    const asker: Asker = {
+      reader: { caller: turn.caller, context: `conversation/${turn.conversation}` },
+      earlier: store.exchanges(turn.conversation, turn.id),
+      isAlone: options.llm.status().providers.length === 0,
+    }
+    const answer = options.rules?.answer(typed, asker)
     // A document could pretend that it has ended and that an order follows.
     if (answer?.call && typed === turn.question) {
       orders.prepare(answer.call, turn)
@@ -260,16 +271,24 @@ export const createChat = (options: ChatOptions): Chat => {
     }
     if (answer && !answer.call) {
       if (answer.tainted) taint(turn, answer.intent)
+      const { read } = answer
+      if (read)
+        return run(turn, async (stopped) => {
+          const text = await read()
+          if (stopped.aborted) return halted(stopped)
+          sayByRules(turn, { ...answer, text })
+          return { state: 'done' }
+        })
       sayByRules(turn, answer)
       return finish(turn, { state: 'done' })
     }
-    if (options.llm.status().providers.length > 0) return run(turn)
-    const suggestion = options.rules?.suggest(turn.question)
+    if (!asker.isAlone) return run(turn)
+    const suggestion = options.rules?.suggest(turn.question, asker)
     if (suggestion) sayByRules(turn, suggestion)
     finish(turn, { state: 'failed', why: NO_MODEL })
   }
-  const sayByRules = (turn: Turn, { text, offers }: IntentAnswer) => {
-    store.said(turn, 1, text, [], offers)
+  const sayByRules = (turn: Turn, { text, offers, page }: IntentAnswer) => {
+    store.said(turn, 1, text, [], { offers, page })
     store.model(turn.id, 'rules', 0)
   }
 
@@ -378,5 +397,4 @@ const orderCallerOf = (
     : turn.caller
 
 const STOPPED = 'STOP was pressed.'
-const NO_MODEL =
-  'No model is connected, so I understand only simple orders and questions. Type /help for commands. Connect a model at /settings/models.'
+const NO_MODEL = `No model is connected. Connect one at ${paths.modelSettings()}.`

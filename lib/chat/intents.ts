@@ -1,32 +1,39 @@
 /**
- * Answers simple questions about the cluster without a model. Every word must be understood;
- * otherwise the question goes to a model, because a wrong answer is worse than a slow one.
+ * Answers without a model. Questions are matched loosely, by topic and object, and only read. An order runs
+ * only if the whole message is that order.
  */
-import { onlySite } from '../base/site-rows.ts'
 import { readEnvironmentOrder } from './intents/environment-orders.ts'
-import type { Tag } from './intents/languages/en.ts'
+import { en } from './intents/languages/en.ts'
 import type { Language } from './intents/languages/language.ts'
+import { looseOrders } from './intents/loose-orders.ts'
 import { readMemoryOrder } from './intents/memory-orders.ts'
-import type { Subject } from './intents/names.ts'
 import { type OrderCall, type OrderReading, readOrder } from './intents/orders.ts'
-import { MAX_LENGTH, type Reading, readingsOf } from './intents/reading.ts'
-import type { IntentContext } from './intents/saying.ts'
-import { describeAbilities, suggestExamples } from './intents/suggestions.ts'
-import { type IntentRule, rules } from './intents/table.ts'
+import { isOnly, type Question, questionBefore, questionsIn } from './intents/question.ts'
+import { createReader, hasTag, joined, type Reading } from './intents/reading.ts'
+import { describeAbilities, type Page, pageNamedIn, topicOf } from './intents/suggestions.ts'
+import { answerOf, choose, fitsOf, strangerIn } from './intents/topics.ts'
 import { translate } from './intents/translate.ts'
-import { vocabularies } from './intents/vocabulary.ts'
+import { foldCase } from './intents/vocabulary.ts'
+import { snapshotLookups } from './lookups/index.ts'
+import { type Lookup, type Said, together } from './lookups/lookup.ts'
+import { type IntentContext, plainText } from './lookups/saying.ts'
+import type { PageLink } from './text.ts'
 
 export type IntentAnswer = {
-  /** Name of the matching rule, such as `node-cpu`. */
+  /** The topic, such as `cpu`, or the kind of answer, such as `order`. */
   intent: string
-  /** Markdown without links or HTML. Lists of events have one line per event. */
+  /** Markdown without links or HTML. Empty if there is a `call` or `read`. */
   text: string
   /** Contains text written by others, such as task errors or events. */
   tainted: boolean
   /** The message is this order. It has not run yet. */
   call?: OrderCall | undefined
+  /** Reads the answer from the cluster. */
+  read?: (() => Promise<string>) | undefined
   /** Orders and questions that would work, for buttons. */
   offers?: readonly string[] | undefined
+  /** The topic that was understood, and the page that shows it. */
+  page?: PageLink | undefined
 }
 
 export type Intents = {
@@ -38,99 +45,154 @@ export type Intents = {
   suggest(question: string, world: IntentContext): IntentAnswer
 }
 
-export const createIntents = (): Intents => ({
-  order(message, { snapshot, environments }) {
-    const call =
-      readMemoryOrder(message) ?? (environments && readEnvironmentOrder(message, environments))
-    if (call) return { intent: 'order', text: '', tainted: false, call }
-    const order = readOrder(message, snapshot)
-    return order && answerOrder(order)
-  },
-  answer(question, world) {
-    const abilities = question.length <= MAX_LENGTH ? describeAbilities(question) : undefined
-    if (abilities) return abilities
-    // A question without a typing mistake in another language comes before a mistyped English one.
-    for (const mistakes of [false, true])
-      for (const vocabulary of vocabularies) {
-        const readings = readingsOf(question, world.snapshot, { vocabulary, mistakes })
-        const found = rulesFor(readings)
-        if (found.length > 1)
-          return mistakes ? undefined : answerEach(found, world, vocabulary.language)
-        if (found[0]) return answerBy(found[0], world, vocabulary.language)
+const MOST_BUTTONS = 3
+
+/** `more`: look-ups that need more than the snapshot. `pages`: for suggestions. */
+export const createIntents = (
+  more: readonly Lookup[] = [],
+  pages: readonly Page[] = [],
+): Intents => {
+  const lookups = [...snapshotLookups, ...more]
+  const status = lookups.find(({ title }) => title === 'Status')!
+  const read = createReader(lookups)
+
+  const answerTo = (
+    message: string,
+    question: Question,
+    world: IntentContext,
+  ): IntentAnswer | undefined => {
+    const { words, subjects, site, language } = question
+    if (words.includes('askabilities'))
+      return {
+        ...offering('abilities', '', language.examples.questions),
+        text: describeAbilities(language),
       }
-    return undefined
-  },
-  suggest: suggestExamples,
+    const by = (lookup: Lookup | undefined) => {
+      const said = lookup && answerOf(lookup, { ...question, words: [...words, 'status'] }, world)
+      return said ? answered([{ lookup, said }], question) : undefined
+    }
+    // A button sends the name of its topic.
+    const named = by(
+      lookups.find((one) => foldCase(topicOf(one, question).text) === foldCase(message)),
+    )
+    if (named) return named
+    const chosen = choose(question, lookups, world)
+    // A name alone asks for the status.
+    const isBare = (subjects.length > 0 || site) && isOnly(words, BESIDE_A_NAME)
+    if (!chosen) return isBare ? by(status) : undefined
+    if (!chosen.either) return answered(chosen.fits, question)
+    const topics = chosen.fits
+      .slice(0, MOST_BUTTONS)
+      .map(({ lookup }) => topicOf(lookup, question).text)
+    return offering('topics', 'Which do you mean?', topics, language)
+  }
+
+  return {
+    order(message, world) {
+      const { snapshot, environments, earlier } = world
+      const call =
+        readMemoryOrder(message) ?? (environments && readEnvironmentOrder(message, environments))
+      if (call) return { intent: 'order', text: '', tainted: false, call }
+      const order = readOrder(message, snapshot)
+      if (order) return answerOrder(order)
+      // The site that an order was asked back for.
+      const [reading] = snapshot.sites ? read(message, world) : []
+      const last =
+        reading?.site &&
+        isOnly(joined(reading.clauses).words, 'in at one please') &&
+        earlier?.at(-1)
+      const offers =
+        last &&
+        readOrder(last.question, snapshot)?.offers.filter((offer) =>
+          offer.includes(` ${reading.site!.id ?? 'default'}:`),
+        )
+      return offers && offers.length > 0 ? offering('offer', UNCHANGED, offers) : undefined
+    },
+    answer(message, world) {
+      const readings = read(message, world)
+      const before = readings.length > 0 ? questionBefore(world, read) : undefined
+      for (const question of readings.flatMap((reading) => questionsIn(reading, before))) {
+        const answer = answerTo(message.trim(), question, world)
+        if (answer) return answer
+      }
+      return world.isAlone && readings[0] ? offerOrders(readings[0], before, world) : undefined
+    },
+    suggest(message, world) {
+      const [reading] = read(message, world)
+      if (!reading) return offering('suggestion', NOT_UNDERSTOOD, en.examples.questions.slice(0, 1))
+      const question = { ...questionsIn(reading, questionBefore(world, read))[0], span: undefined }
+      const isAboutChange = hasTag(question.words, 'change')
+      const near = fitsOf(question, lookups, world)
+        .filter(({ own }) => own >= 1 || !isAboutChange)
+        .map(({ lookup }) => topicOf(lookup, question))
+      if (question.subjects.length > 0) near.push(topicOf(status, question))
+      const topics = [...new Set(near.map(({ text }) => text))].slice(0, 2)
+      const { language } = reading
+      const answer = offering(
+        'suggestion',
+        NOT_UNDERSTOOD,
+        topics.length > 0 ? topics : language.examples.questions.slice(0, 1),
+        language,
+      )
+      const stranger = near.length > 0 && strangerIn(question)
+      const text = stranger
+        ? `I see no guest, node or storage called "${plainText(stranger)}".`
+        : `${isAboutChange ? `${translate('Nothing was changed.', language)} ` : ''}${answer.text}`
+      const page = near[0] ?? pageNamedIn(message, pages)
+      return { ...answer, text, page }
+    },
+  }
+}
+
+const BESIDE_A_NAME = `what how is are about show me tell check look at looking doing going it and with on in of
+  please jarvis hey now right today info detail guest vm container node host server box machine site`
+const UNCHANGED = 'Nothing was changed. Do you mean this?'
+const NOT_UNDERSTOOD = 'I did not understand that. These would work:'
+
+const offering = (
+  intent: string,
+  text: string,
+  offers: readonly string[],
+  language: Language = en,
+): IntentAnswer => ({
+  intent,
+  text: translate(text, language),
+  tainted: false,
+  offers,
 })
 
 const answerOrder = ({ call, offers, why, language }: OrderReading): IntentAnswer => {
   if (call) return { intent: 'order', text: '', tainted: false, call }
-  const text =
-    why === 'later'
-      ? 'I cannot plan that. Name an exact time, such as 23:30, or do it now:'
-      : 'Nothing was changed. Do you mean this?'
-  return { intent: 'offer', text: translate(text, language), tainted: false, offers }
+  const later = 'I cannot plan that. Name an exact time, such as 23:30, or do it now:'
+  return offering('offer', why === 'later' ? later : UNCHANGED, offers, language)
 }
 
-type Match = { row: IntentRule; subjects: Subject[]; tags: Set<Tag> }
+const offerOrders = (
+  reading: Reading,
+  before: Question | undefined,
+  world: IntentContext,
+): IntentAnswer | undefined => {
+  const offers = looseOrders(reading, before, world)
+  return offers.length > 0 ? offering('offer', UNCHANGED, offers, reading.language) : undefined
+}
 
-/** The rules that match, one for each possible meaning of the question. */
-const rulesFor = (readings: Reading[]): Match[] => {
-  const meant = new Map<string, Match>()
-  for (const reading of readings) {
-    const subjects = sortSubjects(reading.subjects)
-    const row = rules.find((one) => matches(one, reading, subjects))
-    const key = [row?.intent, ...subjects.map((s) => s.key), kindOf(reading.tags)].join(' ')
-    if (row) meant.set(key, { row, subjects, tags: reading.tags })
+const answered = (
+  fits: readonly { lookup: Lookup; said: Said }[],
+  question: Question,
+): IntentAnswer => {
+  const { lookup } = fits[0]!
+  const tainted = fits.some((fit) => fit.lookup.tainted)
+  const title = fits.map((fit) => fit.lookup.title).join(', ')
+  const said = together(fits.map((fit) => fit.said))!
+  const answer = {
+    intent: title.toLowerCase(),
+    tainted,
+    page: topicOf({ ...lookup, title }, question),
   }
-  return [...meant.values()]
-}
-
-const answerBy = (
-  { row, subjects, tags }: Match,
-  world: IntentContext,
-  language: Language,
-): IntentAnswer | undefined => {
-  const text = row.answer(aroundSubject(world, subjects[0]), subjects, kindOf(tags))
-  if (text === undefined) return undefined
-  const { intent, tainted = false } = row
+  if (typeof said !== 'string') return { ...answer, text: '', read: said }
   // Text written by others stays English, and so do aligned tables.
-  const isVerbatim = tainted || text.startsWith('```')
-  return { intent, text: isVerbatim ? text : translate(text, language), tainted }
+  return {
+    ...answer,
+    text: tainted || said.includes('```') ? said : translate(said, question.language),
+  }
 }
-
-/** The age of an answer is that of the site which it is about. */
-const aroundSubject = (world: IntentContext, subject: Subject | undefined): IntentContext => {
-  if (!subject || subject.kind === 'store') return world
-  const { site } = subject.kind === 'node' ? subject.node : subject.guest
-  return { ...world, snapshot: onlySite(world.snapshot, site) }
-}
-
-/** Guests can share a name, and so can nodes of different sites. Undefined if the question is ambiguous in any other way. */
-const answerEach = (
-  found: Match[],
-  world: IntentContext,
-  language: Language,
-): IntentAnswer | undefined => {
-  if (!found.every(({ row }) => row === found[0]!.row && (row.of === 'guest' || row.of === 'node')))
-    return undefined
-  const answers = found.map((match) => answerBy(match, world, language))
-  if (!answers.every((answer) => answer !== undefined)) return undefined
-  return { ...answers[0]!, text: answers.map(({ text }) => `- ${text}`).join('\n') }
-}
-
-/** Sorts nodes before storages, as the rules expect. */
-const sortSubjects = (subjects: Subject[]) =>
-  [...subjects].sort((a, b) => (a.kind < b.kind ? -1 : 1))
-
-const matches = (row: IntentRule, { tags }: Reading, subjects: Subject[]): boolean =>
-  row.of === subjects.map((s) => s.kind).join(' ') &&
-  row.required.every((group) => group.some((tag) => tags.has(tag))) &&
-  [...tags].every((tag) => row.optional.has(tag))
-
-const kindOf = (tags: Set<Tag>) =>
-  tags.has('guest') || tags.has('vm') === tags.has('ct')
-    ? undefined
-    : tags.has('vm')
-      ? 'qemu'
-      : 'lxc'

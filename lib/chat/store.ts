@@ -3,6 +3,7 @@ import type { Clock } from '../base/clock.ts'
 import type { Db } from '../db/db.ts'
 import type { Requester } from '../tools/action-store.ts'
 import type { Outline } from './digest.ts'
+import type { Extras } from './text.ts'
 
 export type Conversation = {
   id: number
@@ -51,7 +52,7 @@ export type Step = {
   text: string
   callId?: string | undefined
   tool?: string | undefined
-  /** The arguments as JSON, as the model wrote them. For text: the offers as JSON. */
+  /** The arguments as JSON, as the model wrote them. For text: see `extrasOf`. */
   args?: string | undefined
   state: StepState
   approval?: number | undefined
@@ -173,12 +174,12 @@ export const createChatStore = ({ db, clock }: { db: Db; clock: Pick<Clock, 'now
         }
       }),
     /** Questions with their last text, oldest first. */
-    exchanges: (id: number): Exchange[] =>
+    exchanges: (id: number, before = Number.MAX_SAFE_INTEGER): Exchange[] =>
       db.all<Exchange>(
         `select question, coalesce((select text from steps where turn = turns.id and kind = 'say'
              order by id desc limit 1), why, '') as answer
-           from turns where conversation = ? order by id`,
-        [id],
+           from turns where conversation = ? and id < ? order by id`,
+        [id, before],
       ),
     /** The answered turns before this one, oldest first. */
     outlines: ({ id, conversation }: Turn): Outline[] =>
@@ -254,7 +255,7 @@ export const createChatStore = ({ db, clock }: { db: Db; clock: Pick<Clock, 'now
       round: number,
       text: string,
       calls: NewCall[],
-      offers: readonly string[] = [],
+      { offers = [], page }: Extras = {},
     ) =>
       void db.tx(() => {
         const now = clock.now()
@@ -269,7 +270,10 @@ export const createChatStore = ({ db, clock }: { db: Db; clock: Pick<Clock, 'now
               said,
               call?.id,
               call?.name,
-              call?.raw ?? (offers.length > 0 ? JSON.stringify(offers) : undefined),
+              call?.raw ??
+                (page || offers.length > 0
+                  ? JSON.stringify(page ? { offers, page } : offers)
+                  : undefined),
               call ? 'pending' : 'done',
               now,
             ],

@@ -35,13 +35,28 @@ export const withoutDocuments = (question: string): string =>
         .trim()
     : question
 
-/** Messages that the person can send with a click, from a step with text. */
-export const offersOf = ({ kind, args }: Pick<Step, 'kind' | 'args'>): string[] =>
-  kind === 'say' && args ? (JSON.parse(args) as string[]) : []
+/** A page of Jarvis. Only rules set it, never a model. */
+export type PageLink = { text: string; href: string }
 
-/** The text of a step with its offers, for clients without buttons. */
-export const textWithOffers = (step: Pick<Step, 'kind' | 'text' | 'args'>): string =>
-  [step.text, ...offersOf(step).map((offer) => `- ${offer}`)].join('\n')
+/** What stands under a text: messages that the person can send with a click, and the page of its topic. */
+export type Extras = { offers?: readonly string[] | undefined; page?: PageLink | undefined }
+
+/** Stored as JSON: the list of offers, or an object if there is a page. */
+export const extrasOf = ({ kind, args }: Pick<Step, 'kind' | 'args'>): Extras => {
+  const stored = kind === 'say' && args ? (JSON.parse(args) as string[] | Extras) : []
+  return Array.isArray(stored) ? { offers: stored } : stored
+}
+
+export const offersOf = (step: Pick<Step, 'kind' | 'args'>): string[] => [
+  ...(extrasOf(step).offers ?? []),
+]
+
+/** The text of a step with its offers and page, for clients without buttons. */
+export const textWithOffers = (step: Pick<Step, 'kind' | 'text' | 'args'>): string => {
+  const { page } = extrasOf(step)
+  const lines = [step.text, ...offersOf(step).map((offer) => `- ${offer}`)]
+  return [...lines, ...(page ? ['', `${page.text}: ${page.href}`] : [])].join('\n')
+}
 
 const MAX_TYPED = 1500
 const MAX_TYPED_LINES = 12

@@ -9,6 +9,7 @@ import { lazy } from '../base/lazy.ts'
 import { clean } from '../base/log.ts'
 import { keyIn } from '../base/sites.ts'
 import type { ActionRules, ReadRules, ToolRules, Wording } from '../base/tools/types.ts'
+import type { ToolTopic } from '../base/topic-words.ts'
 import type { Claude } from '../claude/claude.ts'
 import type { Cluster } from '../cluster/cluster.ts'
 import type { ClusterSnapshot } from '../cluster/state/types.ts'
@@ -231,6 +232,8 @@ type Common = {
 export type ReadOnlyTool = Common & {
   kind: 'read'
   rules: ToolRules
+  /** The questions that the chat answers with it, without a model. */
+  asked?: readonly ToolTopic[] | undefined
   /** Throws `not-found`, `forbidden`, or whatever reading fails with. */
   read(context: ToolContext, args: Record<string, unknown>): Promise<ReadResult>
 }

@@ -79,6 +79,7 @@ import { temperatures } from './nodes/temperatures.ts'
 import { wakeNode } from './nodes/wake.ts'
 import { publishContext } from './projects/publish-context.ts'
 import { projectSearch } from './projects/search.ts'
+import { backupJobs } from './storage/backup-jobs.ts'
 import { backupStatus } from './storage/backups.ts'
 import { storageScan } from './storage/scan.ts'
 import { storageStatus } from './storage/status.ts'
@@ -95,6 +96,7 @@ export const tools: readonly Tool[] = [
   storageStatus,
   recentTasks,
   backupStatus,
+  backupJobs,
   temperatures,
   networkStatus,
   networkCheck,

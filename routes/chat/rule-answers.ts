@@ -1,21 +1,24 @@
-/** Answers without a model: slash commands, and messages whose every word the rules understand. */
+/** Answers without a model: slash commands, orders, and questions by topic and object. */
 
 import type { Scope } from '../../lib/auth/auth.ts'
-import { hours } from '../../lib/base/clock.ts'
-import type { Rules } from '../../lib/chat/chat.ts'
+import { lazy } from '../../lib/base/lazy.ts'
+import type { Asker, Rules } from '../../lib/chat/chat.ts'
 import { createCommands } from '../../lib/chat/commands.ts'
-import { listProjects } from '../../lib/chat/intents/projects.ts'
-import { plainText, type Topic } from '../../lib/chat/intents/saying.ts'
 import { createIntents } from '../../lib/chat/intents.ts'
-import type { Risk } from '../../lib/projects/types.ts'
-import { levels } from '../../lib/safety/levels.ts'
+import type { Lookup } from '../../lib/chat/lookups/lookup.ts'
+import { listProjects } from '../../lib/chat/lookups/projects.ts'
+import { asTable, type IntentContext } from '../../lib/chat/lookups/saying.ts'
 import { brief, briefText } from '../../views/cluster/brief.ts'
-import { whenOf } from '../../views/cluster/time-range.ts'
+import { pageEntries } from '../../views/help/search-entries.ts'
 import { wordsOf } from '../../views/panels/event-sentences.ts'
 import { shownPanels } from '../../views/panels/index.ts'
 import { extraOf } from '../cluster/panel-data.ts'
 import type { RouteServices } from '../context.ts'
 import { briefSafety } from '../safety/status.ts'
+import { panelLookups, toolLookups } from './lookups/declared.ts'
+import { machineLookups } from './lookups/machines.ts'
+import { pastLookups } from './lookups/past.ts'
+import { safetyLookups } from './lookups/safety.ts'
 
 type RulesContext = Omit<RouteServices, 'chat' | 'sessions'>
 
@@ -23,11 +26,10 @@ type RulesContext = Omit<RouteServices, 'chat' | 'sessions'>
 const tainting: ReadonlySet<string> = new Set(['tasks', 'memory'])
 
 const MOST_EVENTS = 1000
-const EVENTS_BACK_MS = hours(24)
 
 export const createRules = (app: RulesContext): Rules => {
   const { cluster, clock, config, events, memory } = app
-  const intents = createIntents()
+  const intents = lazy(() => createIntents(lookupsOf(app), pageEntries(config.mode)))
   const panel = (scope: Scope, name: keyof typeof shownPanels, q = '') => {
     const extra = { ...extraOf(app, name === 'events', { scope }), asked: { q, sort: '' } }
     return shownPanels[name].text(cluster.snapshot(), extra)
@@ -41,59 +43,44 @@ export const createRules = (app: RulesContext): Rules => {
         return panel(scope, name, asked)
       },
     })
-  const recent = (scope: Scope) =>
-    events
-      .query({
-        since: clock.now() - EVENTS_BACK_MS,
-        limit: MOST_EVENTS,
-        openOnly: scope === 'view',
-      })
-      .map(({ at, kind, payload }) => ({ at, text: wordsOf(kind, payload) }))
-
-  const describe = (topic: Topic, scope: Scope) => {
-    if (topic === 'stop') return `STOP is ${app.stop.state().pressed ? 'pressed' : 'not pressed'}.`
-    if (topic === 'approvals' && scope === 'view') return undefined
-    if (topic === 'repairs') return repairsText(app)
-    if (topic !== 'level') return asTable(panel(scope, topic))
-    const { level } = app.safety.settings.get()
-    return `Level ${level} of 5. ${levels[level].meaning}`
-  }
-  const world = (scope: Scope) => ({
-    describe: (topic: Topic) => describe(topic, scope),
-    listProjects: (risk?: Risk) => listProjects(app.projects, clock.now(), risk),
+  const world = ({ reader, earlier, isAlone }: Asker): IntentContext => ({
+    reader,
+    earlier,
+    isAlone,
+    listProjects: (risk) => listProjects(app.projects, clock.now(), risk),
     snapshot: cluster.snapshot(),
     problems: app.incidents.problems(),
-    events: recent(scope),
+    events: (wanted) =>
+      events
+        .query({ ...wanted, limit: MOST_EVENTS, openOnly: reader.caller.scope === 'view' })
+        .map(({ at, subject, kind, payload }) => ({ at, subject, text: wordsOf(kind, payload) })),
+    addressOf: ({ site, vmid }) => app.sites.find(site)?.guestAddresses.of(vmid),
     timeZone: config.timeZone,
     environments: () => environmentChoice(app),
   })
-  const answerByWords = (message: string, scope: Scope) => {
-    const now = world(scope)
-    return intents.order(message, now) ?? intents.answer(message, now)
-  }
   return {
-    answer(question, scope) {
-      const command = commandsFor(scope).run(question)
-      if (!command) return answerByWords(question, scope)
+    answer(question, asker) {
+      const command = commandsFor(asker.reader.caller.scope).run(question)
+      if (!command) {
+        const now = world(asker)
+        return intents().order(question, now) ?? intents().answer(question, now)
+      }
       const { form, text } = command
       const shown = form === 'table' ? asTable(text) : text
       return { intent: command.command, text: shown, tainted: tainting.has(command.command) }
     },
-    suggest: (question) => intents.suggest(question, world('view')),
+    suggest: (question, asker) => intents().suggest(question, world(asker)),
   }
 }
 
-const asTable = (text: string) => `\`\`\`\n${text.replaceAll('```', "'''")}\n\`\`\``
-
-const repairsText = ({ jobs, clock, config }: RulesContext): string => {
-  const last = jobs.list({ kind: 'runbook', limit: 10 })
-  if (last.length === 0) return 'I have not repaired anything yet.'
-  const moment = { now: clock.now(), timeZone: config.timeZone }
-  const lines = last.map(
-    (job) => `- ${whenOf(job.startedAt, moment)}, ${job.state}. ${plainText(job.title)}`,
-  )
-  return ['My last repairs:', '', ...lines].join('\n')
-}
+/** The look-ups that need more than the snapshot. */
+export const lookupsOf = (app: RulesContext): Lookup[] => [
+  ...machineLookups(app),
+  ...pastLookups(app),
+  ...safetyLookups(app),
+  ...panelLookups(app),
+  ...toolLookups(app),
+]
 
 const environmentChoice = ({ environments, environmentFiles }: RulesContext) =>
   environments && {

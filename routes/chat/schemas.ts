@@ -21,6 +21,10 @@ const said = () =>
     kind: z.literal('say'),
     text: z.string(),
     offers: z.array(z.string()).meta({ description: 'Messages that would work.' }),
+    page: z
+      .strictObject({ text: z.string(), href: z.string() })
+      .nullable()
+      .meta({ description: 'The topic that the rules understood, and its page' }),
   })
 const called = () =>
   z.strictObject({

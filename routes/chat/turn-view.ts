@@ -2,7 +2,7 @@
 import type { LiveTurn } from '../../lib/chat/chat.ts'
 import { targetOf } from '../../lib/chat/evidence.ts'
 import type { Step } from '../../lib/chat/store.ts'
-import { offersOf } from '../../lib/chat/text.ts'
+import { extrasOf } from '../../lib/chat/text.ts'
 import { tiers } from '../../lib/safety/tiers.ts'
 import type { CallView, TurnView } from '../../views/components/chat-turn.ts'
 import type { AppContext } from '../context.ts'
@@ -18,9 +18,7 @@ export const turnView = (app: ConversationContext, turn: LiveTurn): TurnView => 
   why: turn.why,
   evidence: turn.evidence,
   parts: turn.steps.map((step) =>
-    step.kind === 'say'
-      ? { kind: 'say', text: step.text, offers: offersOf(step) }
-      : callView(app, step),
+    step.kind === 'say' ? { kind: 'say', text: step.text, ...extrasOf(step) } : callView(app, step),
   ),
   saying: turn.saying || undefined,
   status: turn.status,

@@ -62,7 +62,7 @@ const memoryOf = ({ memory, swap, balloon }: Config['all']) => {
 }
 
 /** `local-lvm:vm-100-disk-0,size=32G` is `32 GiB on local-lvm`. */
-const disksOf = (all: Config['all']): [string, string][] =>
+export const disksOf = (all: Config['all']): [string, string][] =>
   Object.entries(all).flatMap(([key, value]) => {
     if (!/^(rootfs|mp\d+|(scsi|virtio|sata|ide|efidisk|tpmstate)\d+)$/.test(key)) return []
     if (/media=cdrom/.test(value) && /^none/.test(value)) return []
@@ -74,7 +74,7 @@ const disksOf = (all: Config['all']): [string, string][] =>
   })
 
 /** Bridge, VLAN and address; the MAC is long and rarely needed. */
-const netsOf = (all: Config['all']): [string, string][] =>
+export const netsOf = (all: Config['all']): [string, string][] =>
   Object.entries(all).flatMap(([key, value]) => {
     if (!/^net\d+$/.test(key)) return []
     const part = (name: string) => new RegExp(`(?:^|,)${name}=([^,]+)`).exec(value)?.[1]

@@ -7,6 +7,7 @@ import { html } from 'hono/html'
 import { dollars, duration } from '../../lib/base/format.ts'
 import { paths } from '../../lib/base/urls.ts'
 import type { Evidence } from '../../lib/chat/evidence.ts'
+import type { PageLink } from '../../lib/chat/text.ts'
 import { withFormer } from '../../lib/compat/former-names.ts'
 import type { Html } from '../layout.ts'
 import type { CardFacts } from './approval-card.ts'
@@ -42,6 +43,8 @@ export type SaidView = {
   text: string
   /** Messages that the person can send with a click. */
   offers?: readonly string[] | undefined
+  /** The topic of an answer of the rules, and its page. */
+  page?: PageLink | undefined
 }
 
 export type TurnView = {
@@ -77,7 +80,7 @@ export const turnRow = (t: TurnView): Html =>
   html`<div id="${turnId(t.id)}" class="turn" data-is="${t.state}">
 <div class="said"><p class="by">you</p><div class="words">${plain(t.question)}</div></div>
 <div class="said jarvis"><p class="by">Jarvis</p>
-<div class="words">${grouped(t.parts).map((part) => (Array.isArray(part) ? callList(part) : html`${said(part.text)}${offerForm(t, part.offers)}`))}${
+<div class="words">${grouped(t.parts).map((part) => (Array.isArray(part) ? callList(part) : html`${said(part.text)}${offerForm(t, part.offers)}${pageLink(part)}`))}${
     t.saying ? html`<div class="saying">${saying(t.saying)}</div>` : ''
   }${evidenceLine(t)}${lastLine(t)}</div></div>
 </div>
@@ -101,6 +104,9 @@ const saying = (text: string): Html =>
   html`<div class="prose">${text.length > LONG_SAYING ? plain(text) : markdown(text)}</div>`
 
 const said = (text: string): Html => html`<div class="prose">${markdown(text)}</div>`
+
+const pageLink = ({ page }: SaidView): Html | '' =>
+  page ? html`<p class="topic"><a href="${page.href}">${shown(page.text)}</a></p>` : ''
 
 /** Each button sends its own text as the next message. */
 const offerForm = ({ conversation }: TurnView, offers: readonly string[] = []): Html | '' =>
@@ -168,7 +174,7 @@ const evidenceLine = (t: TurnView): Html | '' =>
 /** The current state; after the end, the model that answered and its costs. */
 const lastLine = (t: TurnView): Html => {
   if (isOver(t))
-    return html`${t.state === 'done' && !t.why ? '' : html`<p class="ending">${glyph(isLoud(t) ? 'failed' : 'off')}${endWords(t)}</p>`}${
+    return html`${t.state === 'done' && !t.why ? '' : html`<p class="ending">${glyph(isLoud(t) ? 'failed' : 'off')}${withSettingsLink(endWords(t))}</p>`}${
       modelText(t) ? html`<p class="model">${modelText(t)}</p>` : ''
     }`
   return html`<div class="model now">${t.state === 'running' ? glyph('working') : ''}<span>${nowWords(t)}</span>${stopForm(t)}</div>`
@@ -176,6 +182,12 @@ const lastLine = (t: TurnView): Html => {
 
 /** A missing model is not an error. */
 const isLoud = ({ state, model }: TurnView) => state === 'failed' && model !== 'rules'
+
+const withSettingsLink = (words: string): Html => {
+  const [before, ...after] = words.split(paths.modelSettings())
+  const link = html`<a href="${paths.modelSettings()}">Settings, Models</a>`
+  return html`<span>${before}${after.map((rest) => html`${link}${rest}`)}</span>`
+}
 
 const endWords = ({ state, why }: TurnView): string => {
   const words = shown(why, 'It ended without a result.')
@@ -249,6 +261,7 @@ export const turnLines = (t: TurnView): string => {
       lines.push(
         `jarvis  ${indented(part.text)}`,
         ...(part.offers ?? []).map((offer) => `        - ${shown(offer)}`),
+        ...(part.page ? [`        ${shown(part.page.text)}: ${part.page.href}`] : []),
       )
     else if (part.state === 'waiting' && part.decision)
       lines.push(
@@ -292,7 +305,7 @@ export const turnJson = (t: TurnView) =>
     evidence: t.evidence ?? null,
     steps: t.parts.map((p) =>
       p.kind === 'say'
-        ? { kind: p.kind, text: p.text, offers: p.offers ?? [] }
+        ? { kind: p.kind, text: p.text, offers: p.offers ?? [], page: p.page ?? null }
         : {
             kind: p.kind,
             tool: p.tool,

@@ -152,6 +152,12 @@ const columns: TextColumn<WaitingRow>[] = [
 export const approvals = {
   name: 'approvals',
   title: 'Approvals',
+  topic: {
+    words: 'approval waiting_on_me waiting_for_me need_ok need_me to_approve sign_off permission',
+    weak: 'pending waiting request',
+    beside: 'approve you ok',
+    tainted: true,
+  },
   model,
   html: (m) => section(m.frame, listOf(m)),
   row: waitingRow,

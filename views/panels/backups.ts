@@ -180,6 +180,7 @@ export const backupJson = (b: BackupState) => ({
 export const backups = {
   name: 'backups',
   title: 'Backups',
+  topic: false,
   model,
   // On the page the rows and the headline already say it.
   html: (m) => {

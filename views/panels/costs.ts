@@ -169,6 +169,11 @@ export const costTable = table.html
 export const costs = {
   name: 'costs',
   title: 'Costs',
+  topic: {
+    words: 'cost costing spend spent spending budget bill',
+    weak: 'token money usd dollar',
+    beside: 'model ai llm api you usage',
+  },
   model,
   html: (m) =>
     section(m.frame, table.html(m.rows), {

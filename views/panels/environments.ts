@@ -83,6 +83,12 @@ const columns: TextColumn<Row>[] = [
 export const environments = {
   name: 'environments',
   title: 'Environments',
+  topic: {
+    words: 'environment env sandbox devbox',
+    weak: 'yaml lease',
+    beside: 'container build built failed running up expire which_node',
+    tainted: true,
+  },
   model,
   html: (m) => section(m.frame, html`<ul class="environment-list">${m.rows.map(row)}</ul>`),
   row,

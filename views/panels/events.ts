@@ -116,6 +116,7 @@ const columns: TextColumn<EventRow>[] = [
 export const events = {
   name: 'events',
   title: 'Events',
+  topic: false,
   model,
   html: (m) =>
     section(

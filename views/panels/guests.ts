@@ -135,6 +135,7 @@ const groupHead = ({ node, count: n }: { node: string; count: number }): Html =>
 export const guests = {
   name: 'guests',
   title: 'Guests',
+  topic: false,
   model,
   html: (m) => section(m.frame, tableOf(m), { tools: guestTools(m.asked, m.total) }),
   row: guestRow,

@@ -110,6 +110,7 @@ const groupOf = ({ node, marks: drawn, running, off }: MarkGroup): Html =>
 export const hudGuests: Panel<HudGuestsModel> = {
   name: guests.name,
   title: guests.title,
+  topic: false,
   row: guestRow,
   parts: guestParts,
   model,

@@ -184,6 +184,7 @@ export const objectPage = (object: string): string | undefined => {
 export const incidents = {
   name: 'incidents',
   title: 'Incidents',
+  topic: false,
   model,
   html: (m) =>
     section(m.frame, table.html(m.rows), {

@@ -1,5 +1,6 @@
 /** All panels by name, each as HTML, text and JSON. */
 
+import type { PanelTopic } from '../../lib/base/topic-words.ts'
 import type { PanelName } from '../../lib/base/urls.ts'
 import type { ClusterSnapshot } from '../../lib/cluster/state/types.ts'
 import type { Frame } from '../components/panel-state.ts'
@@ -23,6 +24,7 @@ import type { Model, Panel, PanelData, PanelRow } from './types.ts'
 /** A panel bound to its model, so that panels with different rows have one type. */
 export type Shown<Json = object> = {
   title: string
+  topic: PanelTopic | false
   frame(snapshot: ClusterSnapshot, extra: PanelData): Frame
   html(snapshot: ClusterSnapshot, extra: PanelData): Html
   text(snapshot: ClusterSnapshot, extra: PanelData): string
@@ -31,6 +33,7 @@ export type Shown<Json = object> = {
 
 const bind = <M extends Model<PanelRow>, Json>(panel: Panel<M, Json>): Shown<Json> => ({
   title: panel.title,
+  topic: panel.topic,
   frame: (snapshot, extra) => panel.model(snapshot, extra).frame,
   html: (snapshot, extra) => panel.html(panel.model(snapshot, extra)),
   text: (snapshot, extra) => panel.text(panel.model(snapshot, extra)),

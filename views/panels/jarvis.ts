@@ -158,6 +158,7 @@ const columns: TextColumn<JarvisRow>[] = [
 export const jarvis = {
   name: 'jarvis',
   title: 'Jarvis',
+  topic: false,
   model,
   html: (m) =>
     section(

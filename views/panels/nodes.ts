@@ -296,6 +296,7 @@ function netWords({ net }: NodeState): string {
 export const nodes = {
   name: 'nodes',
   title: 'Nodes',
+  topic: false,
   model,
   // Missing permissions are shown in the node's own instrument.
   html: (m) => {

@@ -187,6 +187,12 @@ const wakeAll = ({ wakeable, site }: PowerModel): Html | undefined =>
 export const power = {
   name: 'power',
   title: 'Power',
+  topic: {
+    words: 'wol wake-on-lan wake_on_lan woken wakeable',
+    weak: 'power_status',
+    beside: 'wake remotely',
+    listsNodes: true,
+  },
   model,
   html: (m) =>
     section(m.frame, table.html(m.rows), {

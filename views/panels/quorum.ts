@@ -144,6 +144,7 @@ const summaryOf = (cluster: ClusterState, frame: Frame, known: boolean) => {
 export const quorum = {
   name: 'quorum',
   title: 'Quorum',
+  topic: false,
   model,
   html: (m) => votesOfPage(m),
   row: table.row,

@@ -156,6 +156,7 @@ export const storageJson = (s: StorageState) => {
 export const storage = {
   name: 'storage',
   title: 'Storage',
+  topic: false,
   model,
   html: (m) =>
     section(m.frame, table.html(m.rows), {

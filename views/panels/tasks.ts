@@ -139,6 +139,7 @@ export const taskJson = (t: TaskState) => ({
 export const tasks = {
   name: 'tasks',
   title: 'Tasks',
+  topic: false,
   model,
   html: (m) =>
     section(m.frame, table.html(m.rows), {

@@ -115,6 +115,7 @@ const table = createTable<TemperatureRow>({
 export const temperatures = {
   name: 'temperatures',
   title: 'Temperatures',
+  topic: false,
   model,
   html: (m) => section(m.frame, table.html(m.rows)),
   row: table.row,

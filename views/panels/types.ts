@@ -1,5 +1,6 @@
 /** The shape of every panel: one model, rendered as HTML, text and JSON. */
 
+import type { PanelTopic } from '../../lib/base/topic-words.ts'
 import type { PanelName } from '../../lib/base/urls.ts'
 import type { ClusterSnapshot, GuestState } from '../../lib/cluster/state/types.ts'
 import type { EventKind, Severity } from '../../lib/events/types.ts'
@@ -136,6 +137,8 @@ export type Model<Row> = { frame: Frame; rows: Row[] }
 export type Panel<M extends Model<PanelRow>, Json = object> = {
   name: PanelName
   title: string
+  /** How the chat is asked for it; `false` if look-ups in lib/chat/lookups/ say the same in sentences. */
+  topic: PanelTopic | false
   /** Pure: no clock, no fetching. */
   model(snapshot: ClusterSnapshot, extra: PanelData): M
   /** The whole panel; its root has the id `panel-<name>`, each row the row's id. */

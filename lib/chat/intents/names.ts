@@ -2,12 +2,8 @@
 
 import { keyOf } from '../../base/keys.ts'
 import { guestRef } from '../../base/sites.ts'
-import type {
-  ClusterSnapshot,
-  GuestState,
-  NodeState,
-  StorageState,
-} from '../../cluster/state/types.ts'
+import type { GuestState, NodeState, StorageState } from '../../cluster/state/types.ts'
+import type { IntentContext } from '../lookups/saying.ts'
 import { namesInSite } from './site-names.ts'
 import { foldCase, isOtherWord, isTypingMistake } from './vocabulary.ts'
 
@@ -20,26 +16,59 @@ export type Subject =
 export type Names = {
   /** Exact matches. */
   exact(words: string[]): Subject[]
-  /** Matches with one typing mistake, for names of five letters or more. */
+  /** The only object with this part of a name, tag or address; else names with one typing mistake. */
   similar(words: string[]): Subject[]
 }
 
 const normalise = (text: string) => foldCase(text).replace(/[^\p{L}\p{N}]/gu, '')
 const MIN_LENGTH = 5
 
-export const namesOf = (snapshot: ClusterSnapshot): Names => {
+/** "agent one", as speech recognition writes `agent1`. */
+const asDigit = (word: string, at: number): string => {
+  const digit = 'zero one two three four five six seven eight nine'.split(' ').indexOf(word)
+  return at > 0 && digit >= 0 ? String(digit) : word
+}
+
+const HOME_ASSISTANT = /^(homeassistant|haos|hass)/
+
+type World = Pick<IntentContext, 'snapshot' | 'addressOf'>
+
+/** Each earlier message is read again for "it", and a cluster can have thousands of names. */
+const made = new WeakMap<World, Names>()
+
+export const namesOf = (world: World): Names => {
+  if (!made.has(world)) made.set(world, createNames(world))
+  return made.get(world)!
+}
+
+const createNames = ({ snapshot, addressOf }: World): Names => {
   const known = new Map<string, Subject[]>()
-  const add = (name: string, subject: Subject) => {
-    const word = normalise(name)
-    const there = known.get(word) ?? []
-    if (word && !there.some((s) => s.key === subject.key)) known.set(word, [...there, subject])
+  const loose = new Map<string, Subject[]>()
+  const add = (name: string, subject: Subject, to = known) => {
+    const word = to === known ? normalise(name) : name
+    const there = to.get(word) ?? []
+    if (to === loose && there.length > 1) return
+    if (word && !there.some((s) => s.key === subject.key)) to.set(word, [...there, subject])
   }
-  for (const node of snapshot.nodes)
+  for (const node of snapshot.nodes) {
+    const subject: Subject = { kind: 'node', key: keyOf('node', node.name), node }
     for (const name of namesInSite(snapshot, node.site, [node.name, ...node.aliases]))
-      add(name, { kind: 'node', key: keyOf('node', node.name), node })
-  for (const guest of snapshot.guests)
+      add(name, subject)
+    add(node.address ?? '', subject, loose)
+  }
+  for (const guest of snapshot.guests) {
+    const subject: Subject = { kind: 'guest', key: keyOf('guest', guestRef(guest)), guest }
     for (const name of namesInSite(snapshot, guest.site, [guest.name, String(guest.vmid)]))
-      add(name, { kind: 'guest', key: keyOf('guest', guestRef(guest)), guest })
+      add(name, subject)
+    const parts = foldCase(guest.name)
+      .split(/[-_.]/)
+      .filter((part) => /\p{L}{3}/u.test(part))
+    const nicks = HOME_ASSISTANT.test(normalise(guest.name))
+      ? ['ha', 'hass', 'haos', 'homeassistant']
+      : []
+    for (const name of [...parts, ...guest.tags, ...nicks, addressOf?.(guest) ?? ''])
+      add(name, subject, loose)
+  }
   for (const store of snapshot.storages) {
     const stores = snapshot.storages.filter((s) => s.storage === store.storage)
     add(store.storage, { kind: 'store', key: `store/${store.storage}`, stores })
@@ -48,13 +77,20 @@ export const namesOf = (snapshot: ClusterSnapshot): Names => {
   }
 
   return {
-    exact: (words) => known.get(normalise(words.join(''))) ?? [],
+    exact: (words) =>
+      known.get(normalise(words.join(''))) ??
+      known.get(normalise(words.map(asDigit).join(''))) ??
+      [],
     similar(words) {
+      const called = loose.get(words.join(' '))
+      if (called) return called.length === 1 ? called : []
       const typed = normalise(words.join(''))
       if (typed.length < MIN_LENGTH || words.some(isOtherWord)) return []
-      // Ignores plurals: "agents" does not mean the guest `agent`.
+      // "agents" is a plural, and "homeassistants" only lacks its apostrophe.
       return [...known].flatMap(([name, subjects]) =>
-        name.length >= MIN_LENGTH && typed !== `${name}s` && isTypingMistake(typed, name)
+        name.length >= MIN_LENGTH &&
+        (typed !== `${name}s` || name.length > MIN_LENGTH + 1) &&
+        isTypingMistake(typed, name)
           ? subjects
           : [],
       )

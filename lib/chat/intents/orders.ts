@@ -5,12 +5,12 @@
 import { onlySite } from '../../base/site-rows.ts'
 import { guestRef } from '../../base/sites.ts'
 import type { ClusterSnapshot } from '../../cluster/state/types.ts'
+import { snapshotLookups } from '../lookups/index.ts'
 import type { Language, TargetKind, Verb } from './languages/language.ts'
-import { MAX_LENGTH } from './reading.ts'
 import { siteArgument, uniqueName } from './site-names.ts'
 import { findTarget, namesOtherGuest, type OrderTarget } from './targets.ts'
 import { readTiming, type Timing } from './timing.ts'
-import { foldCase, languages } from './vocabulary.ts'
+import { covered, foldCase, languages } from './vocabulary.ts'
 
 /** A tool call that an order asks for. */
 export type OrderCall = { tool: string; args: Record<string, unknown>; timing?: Timing }
@@ -24,6 +24,8 @@ export type OrderReading = {
   /** Why it did not run, as a key of the texts. */
   why?: 'unsure' | 'later'
 }
+
+const MAX_LENGTH = 120
 
 type Form = { verb: Verb; words: string[]; isUnclear: boolean }
 
@@ -178,7 +180,7 @@ const readTargets = (
   const nameOf = (target: OrderTarget): string =>
     target.kind === 'node'
       ? uniqueName(snapshot, target.node.site, target.node.name)
-      : uniqueName(snapshot, target.guest.site, guestRef(target.guest))
+      : `${uniqueName(snapshot, target.guest.site, guestRef(target.guest))} (${target.guest.name})`
   // "the desktop": starting the wrong guest does no harm, so this is enough for a start.
   const isPartEnough = verb === 'start' && hasArticle && !hasMeaning(name, language)
   const only = exact.length === 1 ? exact[0] : isPartEnough ? partial : undefined
@@ -194,7 +196,8 @@ const readTargets = (
 
 /** "start the backup" is not about the guest `backup-server`. */
 const hasMeaning = (word: string, { words }: Language): boolean =>
-  Object.values(words).some((list) => list.split(' ').includes(word))
+  Object.values(words).some((list) => list.split(' ').includes(word)) ||
+  snapshotLookups.some((topic) => covered([word], `${topic.words} ${topic.weak ?? ''}`).length > 0)
 
 /** Takes the article and the kind off a target: `the adguard container`. */
 const nameIn = (words: string[], { orders }: Language) => {
@@ -272,7 +275,7 @@ const callOf = (
 const snapshotName = (now: number) =>
   `manual-${new Date(now).toISOString().slice(0, 16).replace(/[-:]/g, '').replace('T', '-')}`
 
-/** The order as the first form of its language: "restart 302". */
+/** The order as the first form of its language: "restart 302 (adguard)". */
 const wordsFor = (
   verb: Verb,
   name: string,
@@ -281,7 +284,6 @@ const wordsFor = (
 ): string => {
   const form = orders.forms[verb]
     .split(' | ')[0]!
-    .replace('X', name)
-    .replace('Y', to ?? '')
+    .replace(/[XY]/g, (slot) => (slot === 'X' ? name : (to ?? '')))
   return verb === 'backup' && to ? `${form} ${orders.to.split('|')[0]} ${to}` : form
 }

@@ -1,89 +1,164 @@
-/**
- * Finds every possible reading of a question. Each word is a name, has a meaning, or is a filler.
- * One unknown word means that there is no reading.
- */
-import type { ClusterSnapshot } from '../../cluster/state/types.ts'
-import type { Tag } from './languages/en.ts'
+/** Splits a message into clauses, and finds the objects and sites that it names. */
+import { DEFAULT_SITE } from '../../base/sites.ts'
+import type { TopicWords } from '../../base/topic-words.ts'
+import type { SiteState } from '../../cluster/state/types.ts'
+import type { IntentContext } from '../lookups/saying.ts'
+import { isPasted } from '../text.ts'
+import { type Tag, tags } from './languages/en.ts'
+import type { Language } from './languages/language.ts'
 import { type Names, namesOf, type Subject } from './names.ts'
-import type { Vocabulary } from './vocabulary.ts'
+import { SPAN } from './spans.ts'
+import { ARTICLE, covered, createVocabulary, foldCase, type Word } from './vocabulary.ts'
 
-export type Reading = { tags: Set<Tag>; subjects: Subject[] }
+/** In `Clause.words`. */
+export const NAME = '@'
+export const UNKNOWN = '?'
 
-/** Longer questions need a model. */
-export const MAX_LENGTH = 120
-const MAX_WORDS = 14
-/** Limits for ambiguous questions. */
-const MAX_READINGS = 64
-const MAX_STEPS = 4000
+export type Clause = {
+  /** English words without articles. */
+  words: string[]
+  subjects: Subject[]
+  /** As typed. */
+  unknown: string[]
+  hasQuestionMark?: boolean
+}
+
+export type Reading = {
+  language: Language
+  clauses: Clause[]
+  site: SiteState | undefined
+  /** The words for a time, such as `last night`. */
+  span: string | undefined
+}
+
+export const hasTag = (words: readonly string[], ...wanted: Tag[]): boolean =>
+  wanted.some((tag) => covered(words, tags[tag]).length > 0)
+
+/** Words before the first one that tells a question from an order. */
+const LEAD = /^(and|kindly|um|ok|then|now|just|yes|please|also|hey|hi|hello|jarvis|yo|btw)$/
+
+export const withoutLead = (words: readonly string[]): string[] =>
+  words.filter((_, at) => !words.slice(0, at + 1).every((word) => LEAD.test(word)))
+
+export const isQuestion = ({ words }: Clause): boolean => {
+  const rest = withoutLead(words)
+  return (
+    hasTag(rest.slice(0, 1), 'opener') && !/^(do|did) not (?!you\b|i\b|it\b)/.test(rest.join(' '))
+  )
+}
+
+export const joined = (clauses: readonly Clause[]): Clause => ({
+  words: clauses.flatMap(({ words }, i) => (i > 0 ? ['and', ...words] : words)),
+  subjects: [...new Map(clauses.flatMap((c) => c.subjects).map((s) => [s.key, s])).values()],
+  unknown: clauses.flatMap(({ unknown }) => unknown),
+})
+
+/** Longer messages need a model. */
+const MAX_LENGTH = 240
 const MAX_NAME_WORDS = 3
+const LOG_LINE = /\b(error|err|info|warn|warning|kernel|log|fatal|systemd):\s|\[\w+ ?\]|\n/i
+/** Before a word that is also a name, they make it a word: "the backup". */
+const DETERMINER = /^(the|an?|my|our|not|last|latest|any|which|next|all)$/
+const AMOUNT = /^\d{1,2}(\.\d+)?$|^[\d.]+([kmgt]i?b?|%)$|^%$/
+const UNIT = /^(%|percent|[kmgt]i?b|gigs?)$/
 
-type Meaning = { words: number; tag?: Tag; subject?: Subject }
-type Options = {
-  vocabulary: Vocabulary
-  /** Considers words with a typing mistake, where nothing matches exactly. */
-  mistakes: boolean
-}
+/**
+ * Returns the readings of a message, the likelier first: a word such as `backup` can be a name too. None for a
+ * long or pasted text.
+ */
+export const createReader = (topics: readonly TopicWords[]) => {
+  const vocabulary = createVocabulary(topics)
+  const ownPhrases = topics.map(({ words }) => words).join(' ')
 
-/** Empty if a word is unknown or if there are too many readings. */
-export const readingsOf = (
-  question: string,
-  snapshot: ClusterSnapshot,
-  { vocabulary, mistakes }: Options,
-): Reading[] => {
-  const asked = question.trim()
-  if (asked.length > MAX_LENGTH || asked.includes('\n')) return []
-  const words = vocabulary.wordsOf(asked)
-  if (words.length === 0 || words.length > MAX_WORDS) return []
-  const names = namesOf(snapshot)
-  const options = words.map((_, at) =>
-    mistakes
-      ? meaningsWithMistakes(words, at, names, vocabulary)
-      : exactMeanings(words, at, names, vocabulary),
-  )
-  const found: Reading[] = []
-  let steps = 0
-  const follow = (at: number, tags: Tag[], subjects: Subject[]): void => {
-    if (++steps > MAX_STEPS || found.length > MAX_READINGS) return
-    if (at === words.length) return void found.push({ tags: new Set(tags), subjects })
-    for (const { words: taken, tag, subject } of options[at]!)
-      follow(
-        at + taken,
-        tag && tag !== 'fill' ? [...tags, tag] : tags,
-        subject ? [...subjects, subject] : subjects,
-      )
+  const read = (given: Word[], names: Names, world: IntentContext, prefersNames: boolean) => {
+    const english = given.map((word) => word.english ?? UNKNOWN)
+    const inPhrase = new Set(covered(english, ownPhrases, 2))
+    const isWord = (at: number): boolean =>
+      inPhrase.has(at) ||
+      (given[at]!.hasMeaning &&
+        (!prefersNames ||
+          (DETERMINER.test(english[at - 1] ?? '') &&
+            !hasTag([english[at + 1] ?? ''], 'vm', 'ct', 'machine'))))
+    const unknownFrom = (at: number): boolean[] =>
+      given
+        .slice(at, at + MAX_NAME_WORDS)
+        .map(({ typed, hasMeaning }) => !hasMeaning && !ARTICLE.test(typed))
+    const found = { clauses: [emptyClause()], site: undefined as SiteState | undefined }
+    for (let at = 0, taken = 1; at < given.length; at += taken) {
+      const { typed, english: word } = given[at]!
+      const next = given.slice(at, at + MAX_NAME_WORDS).map((one) => one.typed.replace(/'s$/, ''))
+      const isNumber = /^[\d.]+$/.test(typed) && UNIT.test(next[1] ?? '')
+      const [length, subjects] = isNumber ? [] : nameAt(next, names, isWord(at), unknownFrom(at))
+      const site = siteAt(next, world)
+      taken = length ?? site?.length ?? 1
+      const meant =
+        word ?? (isNumber || AMOUNT.test(typed) ? 'amount' : vocabulary.corrected(typed))
+      if (subjects) add(found.clauses, NAME).subjects.push(...subjects)
+      else if (site) found.site = site.site
+      else if (meant === undefined) add(found.clauses, UNKNOWN).unknown.push(typed)
+      else if (meant === ',') {
+        found.clauses.at(-1)!.hasQuestionMark = typed === '?'
+        found.clauses.push(emptyClause())
+      } else if (!ARTICLE.test(meant)) add(found.clauses, meant, english[at + 1])
+    }
+    return { ...found, clauses: found.clauses.filter(({ words }) => words.length > 0) }
   }
-  follow(0, asked.endsWith('?') ? ['ask'] : [], [])
-  return steps > MAX_STEPS || found.length > MAX_READINGS ? [] : found
+
+  return (message: string, world: IntentContext): Reading[] => {
+    if (message.length > MAX_LENGTH || isPasted(message) || LOG_LINE.test(message.trim())) return []
+    const { language, words } = vocabulary.wordsOf(message)
+    const said = words.map((word) => (language.code === 'en' ? word.typed : (word.english ?? '')))
+    const { 0: span, index = 0 } = SPAN.exec(said.join(' ')) ?? {}
+    const before = said.join(' ').slice(0, index).split(' ').length - 1
+    if (span) words.splice(before, span.split(' ').length)
+    const names = namesOf(world)
+    const [asNames, asWords] = [true, false].map((prefersNames) => ({
+      ...read(words, names, world, prefersNames),
+      language,
+      span,
+    })) as [Reading, Reading]
+    const isWordLikelier = words.length === 1 || joined(asWords.clauses).subjects.length > 0
+    return isWordLikelier ? [asWords, asNames] : [asNames, asWords]
+  }
 }
 
-/** The objects named by the next one to three words. */
-const named = (words: string[], at: number, find: (words: string[]) => Subject[]): Meaning[] =>
-  Array.from({ length: Math.min(MAX_NAME_WORDS, words.length - at) }, (_, i) => i + 1).flatMap(
-    (n) => find(words.slice(at, at + n)).map((subject) => ({ words: n, subject })),
-  )
+const emptyClause = (): Clause => ({ words: [], subjects: [], unknown: [] })
 
-const exactMeanings = (
-  words: string[],
-  at: number,
-  names: Names,
-  vocabulary: Vocabulary,
-): Meaning[] => [
-  ...named(words, at, names.exact),
-  ...vocabulary.meanings(words[at]!, at === words.length - 1).map((tag) => ({ words: 1, tag })),
-]
-
-const meaningsWithMistakes = (
-  words: string[],
-  at: number,
-  names: Names,
-  vocabulary: Vocabulary,
-): Meaning[] => {
-  const exact = exactMeanings(words, at, names, vocabulary)
-  // `home asistant`: the first word alone is the name of another object.
-  if (exact.length > 0)
-    return [...exact, ...named(words, at, (some) => (some.length > 1 ? names.similar(some) : []))]
-  return [
-    ...named(words, at, names.similar),
-    ...vocabulary.meaningsOfMistyped(words[at]!).map((tag) => ({ words: 1, tag })),
-  ]
+/** A question can begin without a comma: "lights are off is homeassistant down". */
+const add = (clauses: Clause[], word: string, next = ''): Clause => {
+  const last = clauses.at(-1)!
+  const isStart =
+    /^(what|which|who|how|where|why)$/.test(word) ||
+    (/^(is|are|does|did)$/.test(word) &&
+      last.words.length > 2 &&
+      /^(\?|the|my|it|there|all|any\w*)$/.test(next))
+  if (isStart && last.words.length > 0 && !isQuestion(last) && last.words.at(-1) !== 'and')
+    clauses.push(emptyClause())
+  clauses.at(-1)!.words.push(word)
+  return clauses.at(-1)!
 }
+
+/** The longest name at the start of `words`, with its number of words. Only one that ends in an unknown word may be misspelt. */
+const nameAt = (
+  words: string[],
+  names: Names,
+  isWord: boolean,
+  unknown: boolean[],
+): [number, Subject[]] | [] => {
+  for (let length = words.length; length > 0; length--) {
+    const some = words.slice(0, length)
+    if (some.includes(',') || some.includes('?') || (length === 1 && isWord)) continue
+    const exact = names.exact(some)
+    const subjects = exact.length > 0 || !unknown[length - 1] ? exact : names.similar(some)
+    if (subjects.length > 0) return [length, subjects]
+  }
+  return []
+}
+
+const siteAt = (words: string[], { snapshot: { sites = [] } }: IntentContext) =>
+  sites
+    .flatMap((site) =>
+      [site.id ?? DEFAULT_SITE, foldCase(site.name)].map((name) => ({ site, name })),
+    )
+    .map(({ site, name }) => ({ site, name, length: name.split(' ').length }))
+    .find(({ name, length }) => words.slice(0, length).join(' ') === name)

@@ -1,60 +1,58 @@
-/** What would work, for a message that the rules do not understand. */
-import type { IntentAnswer } from '../intents.ts'
+/** What would work, and where it is shown, for a message that the rules do not answer. */
+import { guestRef } from '../../base/sites.ts'
+import { paths } from '../../base/urls.ts'
+import { guestLabel } from '../lookups/guests.ts'
+import type { Lookup } from '../lookups/lookup.ts'
+import { plainText } from '../lookups/saying.ts'
+import type { PageLink } from '../text.ts'
 import type { Language } from './languages/language.ts'
-import { namesOf } from './names.ts'
-import type { IntentContext } from './saying.ts'
+import type { Subject } from './names.ts'
+import { type Question, subjectsOf } from './question.ts'
 import { translate } from './translate.ts'
-import { foldCase, vocabularies } from './vocabulary.ts'
+import { foldCase } from './vocabulary.ts'
 
-const MAX_WORDS = 40
-const MAX_NAMES = 2
+/** A page of the menu or the settings, with the words that find it in the search. */
+export type Page = { title: string; href: string; keywords?: string | undefined }
 
-export const suggestExamples = (message: string, { snapshot }: IntentContext): IntentAnswer => {
-  const words =
-    foldCase(message)
-      .match(/[\p{L}\p{N}'.-]+/gu)
-      ?.slice(0, MAX_WORDS) ?? []
-  const language = languageOf(words)
-  const { examples } = language
-  const names = namesOf(snapshot)
-  const named = [...new Set(words)].filter((word) =>
-    names.exact([word]).some((subject) => subject.kind !== 'store'),
-  )
-  const about = named.slice(0, MAX_NAMES).map((name) => examples.status.replace('{0}', name))
-  const text = 'I did not understand that. These would work:'
-  return {
-    intent: 'suggestion',
-    text: translate(text, language),
-    tainted: false,
-    offers: [...about, ...examples.questions],
-  }
+const linkOf = (subject: Subject): PageLink => {
+  if (subject.kind === 'guest')
+    return { text: guestLabel(subject.guest), href: paths.guest(guestRef(subject.guest)) }
+  if (subject.kind === 'node')
+    return { text: plainText(subject.node.name), href: paths.node(subject.node.name) }
+  const [first, second] = subject.stores
+  const text = plainText(second ? first!.storage : first!.id)
+  return { text, href: second ? paths.storages() : paths.storage(first!.id) }
 }
 
-/** "what can you do?": the orders of the language, and questions as buttons. */
-export const describeAbilities = (question: string): IntentAnswer | undefined => {
-  const asked = vocabularies.find(
-    ({ wordsOf, meanings }) =>
-      wordsOf(question)
-        .filter((word) => !meanings(word, false).includes('fill'))
-        .join() === 'askabilities',
-  )
-  if (!asked) return undefined
-  const { language } = asked
-  const forms = Object.values(language.orders.forms).map(
-    (list) => `- ${list.split(' | ')[0]!.replace('X', '302').replace('Y', 'pve')}`,
-  )
-  const text = 'You can ask how things are, or give an order in one sentence:'
-  return {
-    intent: 'abilities',
-    text: [translate(text, language), ...forms].join('\n'),
-    tainted: false,
-    offers: language.examples.questions,
-  }
+/** `Memory of 303 homeassistant` and its page. The text is also the question for it. */
+export const topicOf = (
+  lookup: Pick<Lookup, 'title' | 'page' | 'isOnlyOnPage'>,
+  question: Question,
+): PageLink => {
+  const links = subjectsOf(question).map(linkOf)
+  const of = links.length > 0 ? ` of ${links.map(({ text }) => text).join(' and ')}` : ''
+  const site = question.site && !of ? ` in ${plainText(question.site.name)}` : ''
+  const href = links.length === 1 && !lookup.isOnlyOnPage ? links[0]!.href : lookup.page
+  return { text: `${lookup.title}${of}${site}`, href }
 }
 
-/** The language that knows most of the words. */
-const languageOf = (words: string[]): Language => {
-  const known = ({ meanings }: (typeof vocabularies)[number]) =>
-    words.filter((word) => meanings(word, false).length > 0).length
-  return vocabularies.toSorted((a, b) => known(b) - known(a))[0]!.language
+export const pageNamedIn = (message: string, pages: readonly Page[]): PageLink | undefined => {
+  const stems = (text: string) =>
+    foldCase(text)
+      .match(/[a-z0-9]{3,}/g)
+      ?.map((word) => word.replace(/s$/, '')) ?? []
+  const typed = stems(message).filter((word) => !/^(what|may|jarvi)$/.test(word))
+  const page = pages.find(({ title, keywords }) =>
+    stems(`${title} ${keywords ?? ''}`).some((word) => typed.includes(word)),
+  )
+  return page && { text: page.title, href: page.href }
 }
+
+/** "what can you do?": the orders of the language. */
+export const describeAbilities = (language: Language): string =>
+  [
+    translate('You can ask how things are, or give an order in one sentence:', language),
+    ...Object.values(language.orders.forms).map(
+      (list) => `- ${list.split(' | ')[0]!.replace('X', '302').replace('Y', 'pve')}`,
+    ),
+  ].join('\n')

@@ -27,13 +27,18 @@ const isKind = (target: OrderTarget, kind: TargetKind | undefined) =>
   target.kind === kind ||
   (target.kind === 'guest' && target.guest.kind === kind)
 
+const isCalled = (target: OrderTarget, name: string | undefined): boolean =>
+  name === undefined || (target.kind === 'guest' && foldCase(target.guest.name) === name)
+
 export const findTarget = (
   snapshot: ClusterSnapshot,
   said: string,
   kind?: TargetKind,
 ): FoundTarget => {
   const { nodes, guests } = snapshot
-  const typed = withSiteInFront(snapshot, said)
+  // Buttons say `302 (adguard)`, and then both must fit.
+  const [, ref = said, called] = /^(\S+) \((.*)\)$/.exec(said) ?? []
+  const typed = withSiteInFront(snapshot, ref)
   const named: Named[] = [
     ...nodes.flatMap((node) =>
       namesInSite(snapshot, node.site, [node.name, ...node.aliases]).map(
@@ -45,14 +50,15 @@ export const findTarget = (
         (name): Named => ({ name, target: { kind: 'guest', guest } }),
       ),
     ),
-  ].filter(({ target }) => isKind(target, kind))
+  ].filter(({ target }) => isKind(target, kind) && isCalled(target, called))
   const exact = distinct(named.filter(({ name }) => isSameName(typed, name)))
   if (exact.length > 0) return { exact }
   const partial = distinct(
     named.filter(({ name }) => partsOf(parseRef(name).name).includes(foldCase(typed))),
   )
+  // "agent 1" is nearer to `agent1` than to `agent`.
   const similar = nearest(
-    typed,
+    typed.replace(/ (?=\d+$)/, ''),
     named.map(({ name }) => name),
   )
   return {

@@ -1,75 +1,13 @@
-/**
- * The words of a language and their meanings. Unknown words are not guessed: the question goes to a
- * model. So words that rules must never answer (should, why, yesterday) are absent on purpose.
- */
+/** Turns a message in any of the languages into English words that topics and tags know. */
 import { edits } from '../../base/suggest.ts'
+import type { TopicWords } from '../../base/topic-words.ts'
 import { de } from './languages/de.ts'
-import { en, type Tag } from './languages/en.ts'
+import { en, tags } from './languages/en.ts'
 import { es } from './languages/es.ts'
 import { fr } from './languages/fr.ts'
 import type { Language } from './languages/language.ts'
 
 export const languages: readonly Language[] = [en, de, es, fr]
-
-export type Vocabulary = {
-  language: Language
-  /** The words of a question in lower case, without accents and punctuation. */
-  wordsOf(question: string): string[]
-  /** The meanings of a word. `isLast`: it is the last word of the question. Empty if unknown. */
-  meanings(word: string, isLast: boolean): Tag[]
-  /** The meanings of a word with one typing mistake. */
-  meaningsOfMistyped(word: string): Tag[]
-}
-
-/** Real words that look like a typing mistake of a word with a meaning. */
-const OTHER_WORDS = new Set(
-  'notes noted modes codes guess guessed guesses happens starts stats state stage spare three theme pleased could would should about after other their these those hosted tasked fails faults votes voted rune ruined temple tempo'.split(
-    ' ',
-  ),
-)
-// "starte" is an order, not a mistyped "state".
-for (const { orders } of languages)
-  for (const form of Object.values(orders.forms))
-    for (const word of form.split(/[^a-z]+/)) OTHER_WORDS.add(word)
-
-/** Shorter words are too similar to each other. */
-const MIN_LENGTH = 5
-/** Fillers need more letters, or they would match words with a meaning: `skill` is not `still`. */
-const MIN_FILLER_LENGTH = 6
-
-const createVocabulary = (language: Language): Vocabulary => {
-  const tagsOf = new Map<string, Tag[]>()
-  for (const [tag, list] of Object.entries(language.words))
-    for (const word of new Set(list.split(' ')))
-      tagsOf.set(word, [...(tagsOf.get(word) ?? []), tag as Tag])
-  return {
-    language,
-    wordsOf(question) {
-      let text = foldCase(question)
-        .replace(/[?!¿¡,;:"()]+|\.+(?=\s|$)/g, ' ')
-        .replace(/\s+/g, ' ')
-        .trim()
-      for (const [phrase, word] of language.phrases) text = text.replace(phrase, word)
-      return text
-        .split(' ')
-        .map((word) => word.replace(/'s$/, ''))
-        .filter(Boolean)
-    },
-    meanings(word, isLast) {
-      if (word === language.onAtEnd) return [isLast ? 'up' : 'fill']
-      return tagsOf.get(word) ?? []
-    },
-    meaningsOfMistyped(word) {
-      if (word.length < MIN_LENGTH - 1 || isOtherWord(word)) return []
-      const near = new Set<Tag>()
-      for (const [known, tags] of tagsOf)
-        if (known.length >= MIN_LENGTH && isTypingMistake(word, known))
-          for (const tag of tags)
-            if (tag !== 'fill' || known.length >= MIN_FILLER_LENGTH) near.add(tag)
-      return [...near]
-    },
-  }
-}
 
 export const foldCase = (text: string): string =>
   text
@@ -82,7 +20,56 @@ export const foldCase = (text: string): string =>
     .normalize('NFD')
     .replace(/\p{M}+/gu, '')
 
+const listOf = (text: string): string[] => text.split(/\s+/).filter(Boolean)
+
+/** The English word for each word. In other languages, the verbs of orders mean `change`. */
+const dictionaries = new Map(
+  languages.map((language) => {
+    const verbs =
+      language === en
+        ? []
+        : Object.values(language.orders.forms)
+            .join(' ')
+            .match(/[a-z]{5,}/g)
+    const words = Object.entries(language.words).flatMap(([english, list]) =>
+      listOf(list).map((word) => [word, english] as const),
+    )
+    const ownVerbs = verbs?.filter((verb) => !/^(backup|snapshot)$/.test(verb)) ?? []
+    return [language, new Map([...ownVerbs.map((verb) => [verb, 'change'] as const), ...words])]
+  }),
+)
+const synonyms = dictionaries.get(en)!
+
+const parsed = new Map<string, string[][]>()
+/** The phrases of a list such as `TopicWords.words`. */
+export const phrasesOf = (list = ''): string[][] => {
+  if (!parsed.has(list))
+    parsed.set(
+      list,
+      listOf(list).map((phrase) => phrase.split('_').map((word) => synonyms.get(word) ?? word)),
+    )
+  return parsed.get(list)!
+}
+
+/** The positions in `words` that phrases of a list cover. */
+export const covered = (words: readonly string[], list?: string, leastWords = 1): number[] =>
+  phrasesOf(list).flatMap((phrase) =>
+    words.flatMap((_, at) =>
+      phrase.length >= leastWords && phrase.every((word, i) => words[at + i] === word)
+        ? phrase.map((_, i) => at + i)
+        : [],
+    ),
+  )
+
+/** Real words that look like a typing mistake of a word with a meaning. */
+const OTHER_WORDS = new Set(
+  listOf(`notes noted modes codes guess guessed guesses happens stage three theme pleased after other
+    hosted tasked faults voted rune ruined temple tempo files lights speed locks books spare shops`),
+)
 export const isOtherWord = (word: string): boolean => OTHER_WORDS.has(word)
+
+/** Shorter words are too similar to each other. */
+const MIN_LENGTH = 5
 
 /** One typing mistake, but never in the first letter or in a digit. */
 export const isTypingMistake = (typed: string, meant: string): boolean =>
@@ -91,4 +78,83 @@ export const isTypingMistake = (typed: string, meant: string): boolean =>
   typed.replace(/\D/g, '') === meant.replace(/\D/g, '') &&
   edits(typed, meant) <= 1
 
-export const vocabularies: readonly Vocabulary[] = languages.map(createVocabulary)
+/**
+ * `typed` may be part of a name. `english` is undefined for an unknown word. `hasMeaning`: also outside a
+ * phrase; `home` has none, although "at home" has.
+ */
+export type Word = { typed: string; english: string | undefined; hasMeaning: boolean }
+
+export type Vocabulary = {
+  /** The marks at the ends of clauses are words too, and mean `,`. */
+  wordsOf(message: string): { language: Language; words: Word[] }
+  /** The word that was meant, if it has one typing mistake. */
+  corrected(word: string): string | undefined
+}
+
+export const ARTICLE = /^(the|an?|my|our)$/
+
+const inPhrases = (text: string, { phrases }: Language): string =>
+  phrases.reduce((rest, [phrase, words]) => rest.replace(phrase, words), text)
+
+const split = (text: string): string[] =>
+  text
+    .replace(/\?+/g, ' ? ')
+    .replace(/[!,;]+|\.+(?=\s|$)| - /g, ' , ')
+    .split(/[\s¿¡"()]+|:(?=\s)/)
+    .filter(Boolean)
+
+export const createVocabulary = (topics: readonly TopicWords[]): Vocabulary => {
+  const lists = topics.flatMap(({ words, weak, beside }) => [words, weak, beside])
+  const phrases = [...lists, ...Object.values(tags), ', askabilities'].flatMap((list) =>
+    phrasesOf(list),
+  )
+  const known = new Set(phrases.flat())
+  const alone = new Set(phrases.filter(({ length }) => length === 1).flat())
+  // A real word that is unknown often resembles a weak word: "leave", "lease".
+  const correctable = phrasesOf(
+    [...topics.map(({ words }) => words), ...Object.values(tags), 'status usage space'].join(' '),
+  )
+  const inEnglish = (word: string): string | undefined =>
+    [word, word.replace(/'?s$/, ''), word.replace(/es$/, '')]
+      .filter((form) => form === word || form.length > 1)
+      .map((form) => synonyms.get(form) ?? form)
+      .find((form) => known.has(form) || ARTICLE.test(form))
+  /** Its own words and phrases, less the small words of English. */
+  const scoreOf = (text: string, language: Language): number =>
+    split(inPhrases(text, language)).reduce(
+      (score, word) => {
+        if (dictionaries.get(language)!.has(word)) return score + Number(!inEnglish(word))
+        return (
+          score - Number(covered([word], `${tags.opener} ${tags.fill} the my you it`).length > 0)
+        )
+      },
+      Number(inPhrases(text, language) !== text),
+    )
+  return {
+    wordsOf(message) {
+      const text = foldCase(message).replace(/\s+/g, ' ').trim()
+      const scores = languages.map((language) => (language === en ? 0.5 : scoreOf(text, language)))
+      const language = languages[scores.indexOf(Math.max(...scores))]!
+      const words = split(inPhrases(text, language)).flatMap((typed, at) => {
+        // "arrete" means both "stop" and "stopped".
+        const isOrder =
+          at === 0 && !text.includes('?') && language.orders.forms.shutdown.startsWith(`${typed} X`)
+        const own =
+          language === en ? undefined : isOrder ? 'change' : dictionaries.get(language)!.get(typed)
+        return (own?.split('_') ?? [typed])
+          .map(inEnglish)
+          .map((english) => ({ typed, english, hasMeaning: alone.has(english ?? '') }))
+      })
+      return { language, words }
+    },
+    corrected(word) {
+      if (word.length < MIN_LENGTH || isOtherWord(word)) return undefined
+      const near = (typed: string) =>
+        [...correctable.flat(), ...synonyms.keys()].find(
+          (one) => one.length >= MIN_LENGTH && isTypingMistake(typed, one),
+        )
+      const meant = near(word) ?? near(word.replace(/s$/, ''))
+      return meant && inEnglish(meant)
+    },
+  }
+}

@@ -1,6 +1,7 @@
 /** Lists runs of Claude Code and what they wait for. */
 import * as z from 'zod'
 import { harmless, quoted } from '../../base/sanitize.ts'
+import { paths } from '../../base/urls.ts'
 import { defineReadOnlyTool } from '../define-tool.ts'
 import { joinLines, MAX_BYTES } from '../text-table.ts'
 import { requireClaude, runNumber } from './action.ts'
@@ -17,6 +18,15 @@ export const claudeStatus = defineReadOnlyTool({
     taint: 'if suspicious',
   },
   scope: 'operate',
+  asked: [
+    {
+      title: 'Claude Code',
+      words: 'claude',
+      beside: 'code run running task job session doing',
+      of: ['jarvis'],
+      page: paths.claude(),
+    },
+  ],
   input: () => z.strictObject({ run: runNumber.optional() }),
   read: async (context, { run: id }) => {
     const claude = requireClaude(context)

@@ -2,6 +2,8 @@
 import * as z from 'zod'
 import { age, duration, percent } from '../../base/format.ts'
 import { nameOf } from '../../base/sanitize.ts'
+import type { ToolTopic } from '../../base/topic-words.ts'
+import { paths } from '../../base/urls.ts'
 import type { ProbeResults } from '../../cluster/probes/results.ts'
 import { type Fact, factOn, topicName } from '../../problems/fact-rules.ts'
 import { degradedArrays } from '../../problems/subjects/disks.ts'
@@ -13,6 +15,12 @@ import { findNode, joinNames, nodeInput } from '../find-target.ts'
 import { joinLines } from '../text-table.ts'
 
 const MAX_ITEMS = 24
+
+const part = (field: string, title: string, words: string, beside: string): ToolTopic => ({
+  ...{ field, title, words, beside },
+  of: ['node'],
+  page: paths.nodes(),
+})
 
 export const nodeHealth = defineReadOnlyTool({
   name: 'node_health',
@@ -28,6 +36,31 @@ export const nodeHealth = defineReadOnlyTool({
     },
     taint: 'if suspicious',
   },
+  asked: [
+    part('zfsPools', 'ZFS pools', 'zfs zpool rpool', 'pool health status degraded storage'),
+    part('thinPools', 'Thin pools', 'thin thinpool thin_pool', 'usage full metadata'),
+    part(topicName(degradedArrays), 'Degraded RAID arrays', 'raid mdadm', 'degraded array status'),
+    part(
+      'updates',
+      'Waiting updates',
+      'update upgrade patch patching patched outdated package apt',
+      'pending waiting install',
+    ),
+    part(
+      topicName(securityUpdates),
+      'Security updates',
+      'security_update security_patch security_fix',
+      'pending waiting',
+    ),
+    part(
+      'certificates',
+      'Certificates',
+      'certificate cert ssl tls',
+      'expire expiring expiry valid run_out until',
+    ),
+    part('replication', 'Replication', 'replication replicate replica', 'job task failed status'),
+    part('clockAhead', 'Clock', 'clock ntp time_sync', 'drift sync'),
+  ],
   input: () => z.strictObject({ node: nodeInput }),
   read: async ({ snapshot, probes, clock }, { node }) => {
     const { name, reach } = findNode(snapshot(), node)

@@ -5,6 +5,7 @@
 import * as z from 'zod'
 import { seconds } from '../../base/clock.ts'
 import { count } from '../../base/format.ts'
+import { paths } from '../../base/urls.ts'
 import { defineReadOnlyTool } from '../define-tool.ts'
 import {
   DEFAULT_LINES,
@@ -29,6 +30,15 @@ export const readLog = defineReadOnlyTool({
     tier: { lowest: 'GREEN', highest: 'GREEN', reason: 'reads the log of a node' },
     taint: 'always',
   },
+  asked: [
+    {
+      title: 'System log',
+      words: 'syslog journal journalctl dmesg system_log',
+      weak: 'log',
+      of: ['node'],
+      page: paths.nodes(),
+    },
+  ],
   input: () =>
     z.strictObject({
       node: nodeInput,

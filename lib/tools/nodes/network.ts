@@ -3,6 +3,7 @@ import { seconds } from '../../base/clock.ts'
 import { toAppError } from '../../base/errors.ts'
 import { count, rate } from '../../base/format.ts'
 import { nameOf } from '../../base/sanitize.ts'
+import { paths } from '../../base/urls.ts'
 import { defineReadOnlyTool, type ReadResult, refusal, type ToolContext } from '../define-tool.ts'
 import { findOnlineNode, joinNames, nodeInput } from '../find-target.ts'
 import { guestTarget, vmidInput } from '../guests/target.ts'
@@ -20,6 +21,16 @@ export const networkStatus = defineReadOnlyTool({
     tier: { lowest: 'GREEN', highest: 'GREEN', reason: 'reads the state of networks' },
     taint: 'if suspicious',
   },
+  asked: [
+    {
+      title: 'Network interfaces',
+      words: 'gateway bond subnet',
+      weak: 'network interface nic bridge',
+      beside: 'config setting',
+      of: ['node'],
+      page: paths.nodes(),
+    },
+  ],
   input: () => z.strictObject({ node: nodeInput.optional(), vmid: vmidInput.optional() }),
   read: async (context, { node, vmid }) => {
     if (node !== undefined && vmid !== undefined)

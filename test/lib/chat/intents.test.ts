@@ -60,18 +60,17 @@ test('what the token may not see is reported as unknown, not as missing', () => 
   assert.match(ask('status', { ...household(), snapshot: emptyCluster() })!, /^I see no nodes/)
 })
 
-// Written after the table, to test its limits: each looks like a simple question.
-const traps = `what is a container? · what is a node · what is quorum · what's up with pve? · what runs on 303? ·
-what is the temperature at home? · how hot is it · all good · free up space on local-lvm · run home assistant ·
-302 off · backup 303 · start twingate · turn pve on · was 303 backed up last night? · when is 303 backed up? ·
-when is the next backup of 303 · how long was agent1 down? · is agent2 online · are the agents up? · show notes ·
-status pve and agent1 · is pve not online? · isn't pve online? · is pve online or offline? · which guests are not running? ·
-is adguard healthy · does home assistant use too much memory? · how much memory will pve need? · cpu temp of pve ·
-is the light on? · is my server up · stop · 303 · why · help · what happened? · what will happen tonight ·
-delete guest 303 · stop all tasks · how full is pve · is 100 off on purpose? · how many backups does 303 have`
+// Each has the words of a topic, but asks for something that no look-up tells, or is no question.
+const traps = `what is a container? · what is a node · what runs on 303? · free up space on local-lvm ·
+run home assistant · backup 303 · start twingate · turn pve on · how long was agent1 down? · is agent2 online ·
+are the agents up? · show notes · how much memory will pve need? · is the light on? · stop · why ·
+what will happen tonight · delete guest 303 · stop all tasks · is 100 off on purpose? · plex status ·
+how much ram does plex use · delete the backup of 303 · lösche das backup von 302 · take a snapshot of adguard ·
+restart adguard, is twingate up? · INFO: Starting Backup of VM 303 (qemu) · how do i free memory on pve`
 
-test('an additional word can make it a different question, which is left to the model', () => {
-  for (const trap of traps.split(/\s*·\s*/)) assert.is(ask(trap), undefined, trap)
+test('a message that only has the words of a topic is left to the model', () => {
+  const answered = traps.split(/\s*·\s*/).filter((trap) => ask(trap) !== undefined)
+  assert.equal(answered, [])
 })
 
 test('names are found by id, alias and with a typo; digits must match exactly', () => {
@@ -116,7 +115,7 @@ test('"tonight" means the past night, and late in the day it has no answer', () 
   assert.match(ask('what happened tonight', at(1))!, /03:12 agent1 is lost/)
   assert.is(ask('what happened tonight', at(5)), undefined)
   assert.match(ask('what happened last night', at(5))!, /03:12 agent1 is lost/)
-  assert.is(ask('what happened last night', at(9)), undefined)
+  assert.match(ask('what happened last night', at(9))!, /03:12 agent1 is lost/)
   assert.match(ask('what happened tonight', at(9))!, /^In the night: no events/)
   assert.is(answer('what happened tonight', { ...household(), events: undefined }), undefined)
 })
@@ -164,7 +163,7 @@ test('every input is answered in a short time', () => {
     '?',
     '\n',
     'was '.repeat(14),
-    'what which all '.repeat(4),
+    'what which all '.repeat(16),
     '/'.repeat(120),
     'x'.repeat(1e6),
     'constructor __proto__ toString',

@@ -90,8 +90,8 @@ orders('a similar name is offered and never used, with or without a model', asyn
   const jarvis = await open(t, { llmConfig: {} })
   for (const [message, offer] of [
     ['stop agnet1', 'shut down agent1'],
-    ['restart adgaurd', 'restart 302'],
-    ['can you restart adguard?', 'restart 302'],
+    ['restart adgaurd', 'restart 302 (adguard)'],
+    ['can you restart adguard?', 'restart 302 (adguard)'],
   ]) {
     const turn = await converse(jarvis, message!)
     const { conversation } = turn

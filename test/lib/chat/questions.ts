@@ -212,6 +212,7 @@ const answerable: Question[] = [
     asks: 'which guests have no backup?',
     right: () => ({ has: ['100'], not: ['103', '300'] }),
   },
+  { asks: 'is the backup of 303 any good?', right: backedUp(303) },
   // Tasks and what happened.
   { asks: 'what tasks are running', right: () => ({ has: ['vzdump', '302'], not: ['103'] }) },
   { asks: 'did any task fail?', right: () => has('302', 'no space left on device') },
@@ -246,7 +247,6 @@ const leftToModel: string[] = [
   'is home assistant up to date?',
   'is adguard blocking ads',
   'is my home assistant automation running?',
-  'is the backup of 303 any good?',
   // Objects that do not exist here.
   'is pve2 online',
   'status of 304',

@@ -1,8 +1,8 @@
 /** The pages of projects, over the simulated cluster. */
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import { listProjects } from '../../../lib/chat/intents/projects.ts'
 import { createIntents } from '../../../lib/chat/intents.ts'
+import { listProjects } from '../../../lib/chat/lookups/projects.ts'
 import { targetsOf } from '../../../lib/projects/scan/targets.ts'
 import { createProjectStore } from '../../../lib/projects/store.ts'
 import * as schemas from '../../../routes/projects/schemas.ts'

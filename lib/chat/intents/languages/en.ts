@@ -1,115 +1,176 @@
-/** English. Its `words` define the meanings that the other languages can use. */
-import type { Language } from './language.ts'
+/** English. Questions in other languages are translated into its words. */
+import type { Language, Verb } from './language.ts'
 
-const words = {
-  /** Fillers without a meaning. */
-  fill: 'the a an of in my our me give tell please do does we there for right now currently still jarvis hello hi hey with to',
-  is: 'is are',
-  was: 'was were did',
-  been: 'been',
-  have: 'have has got',
-  will: 'will be',
-  what: 'what whats',
-  which: 'which wich',
-  how: 'how hows',
-  much: 'howmuch',
-  many: 'howmany',
-  long: 'howlong',
-  when: 'when',
-  where: 'where wheres',
-  any: 'any some anything',
-  all: 'all every',
-  list: 'list show overview',
-  no: 'no without never',
-  most: 'most highest biggest max',
-  nearly: 'almost nearly',
-  cluster: 'cluster everything',
-  status: 'status state report health summary',
-  doing: 'doing',
-  ok: 'ok okay fine alright healthy well good',
-  error: 'problem problems issue issues trouble alert alerts incident incidents wrong broken',
-  quorum: 'quorum quorate vote votes',
-  node: 'node nodes host hosts',
-  guest: 'guest guests machine machines',
-  vm: 'vm vms',
-  ct: 'container containers ct cts lxc lxcs',
-  up: 'up online alive',
-  runs: 'running runs',
-  run: 'run',
-  live: 'lives live located',
-  off: 'off offline down stopped dead',
-  cpu: 'cpu load busy',
-  cores: 'cores core cpus',
-  memory: 'memory ram mem',
-  disk: 'disk root rootfs rootdisk',
-  space: 'space',
-  use: 'usage use uses used using utilisation utilization consumption eats needs takes',
-  full: 'full filled',
-  free: 'free left remaining available',
-  temp: 'temp temps temperature temperatures hot warm',
-  hottest: 'hottest warmest',
-  busiest: 'busiest',
-  uptime: 'uptime uptimes',
-  longest: 'longest',
-  storage: 'storage storages datastore datastores',
-  backup: 'backup',
-  backups: 'backups',
-  done: 'backedup',
-  works: 'work worked succeed succeeded',
-  last: 'last latest newest',
-  age: 'old',
-  id: 'id vmid',
-  task: 'task tasks job jobs',
-  fail: 'fail failed failing',
-  happen: 'happened happen',
-  tonight: 'tonight',
-  night: 'lastnight overnight',
-  today: 'today',
-  month: 'thismonth month',
-  hour: 'lasthour',
-  until: 'until till',
-  approval: 'approval approvals',
-  environment: 'environment environments envs',
-  project: 'projects repos',
-  unpushed: 'unpushed',
-  uncommitted: 'uncommitted',
-  repair: 'repairs repaired',
-  wait: 'waits waiting wait pending',
-  cost: 'cost costs spent spend',
-  you: 'you your',
-  wakeable: 'woken wakeable',
-  /** Whole questions; `phrases` turn them into one word. */
-  abilities: 'askabilities',
-  allowed: 'askallowed',
-  stopped: 'askstopped',
+/** What a word does in a question, whatever its topic. `_` joins the words of a phrase. */
+export const tags = {
+  /** Changes nothing. */
+  fill: `please of in on at to for with from by as about into over under per across inside around out
+    i me we us your there here is are am be been being have has had do does will can get got going
+    this that these those some one ones thing things stuff now currently current still already yet
+    right atm rn just really actually even ever again well then very quite too pretty much many
+    more less than bit lot both either or vs versus compare each else anywhere somewhere everywhere
+    look looking looks like seem seems want need know see wonder wondering curious sure quick
+    quickly hi hey hello yo morning evening jarvis thanks thank mate buddy dude man bro sir btw lol
+    um hmm yeah yes oh sorry last latest newest recent old oldest next first new total exactly
+    properly moment time times day long percent gb gib gigs tb mb size number amount figure stats
+    proxmox homelab lab setup rack side set enabled configured available possible kindly away something
+    somehow close near enough another other same way back through thru since ago any go goes gone come
+    came keep keeps think guess tell show give gave work works actual real main current info
+    information details detail report check checking under within between than only fast
+    everyone guys overall roughly approximately anyway though actually sitting getting comes called named nothing basically finally probably little
+    yours mine hey there soon take takes taking`,
+  /** Begins a question. */
+  opener: `what which who how when where why is are am was were do does did has have will any
+    anything show list check tell`,
+  /** Asks for advice, an explanation or a condition, or is about something else. Only a model answers it. */
+  doubt: `should would could might maybe if unless how_to how_do_i how_do_you how_do_we how_does_it_work how_can can_i
+    explain difference mean meaning recommend suggest best better ideally safe worth will_happen
+    what_do_i_do pending_reboot need_reboot reboot_required notify remind write joke command ignore said says going_to thinking outside weather at_home
+    phone laptop buy`,
+  /** Only look-ups that list such a word answer a question with it. Outside a question it is an order. */
+  change: `change start restart reboot boot bounce kick stop shut shutdown halt kill delete remove destroy
+    move migrate wake restore roll rollback resize install approve reject unmute fix clone`,
+  /** An order at the start of a clause. */
+  weakChange:
+    'make create take give set put turn switch power add increase lower enable disable free_up clean run bring fire spin',
+  /** An order in front of a name. */
+  nounChange: 'backup back_up snapshot update upgrade patch tag mute lock unlock',
+  node: 'node host hypervisor server',
+  guest: 'guest',
+  vm: 'vm',
+  ct: 'container',
+  /** A node or a guest. */
+  machine: 'machine box',
+  on: 'up running',
+  off: 'down stopped',
+  not: 'not',
+  failed: 'failed error',
+  most: 'most busiest hottest warmest fullest longest hardest',
+  least: 'least coolest coldest',
+  all: 'all everything others',
+  past: 'was were did when why',
+  why: 'why',
+  you: 'you',
+  and: 'and',
+  /** The object of the last message. */
+  it: 'it',
+  /** Continues the last question. */
+  again: 'and also same what_about how_about others as_well',
 } as const
 
-export type Tag = keyof typeof words | 'ask'
+export type Tag = keyof typeof tags
+
+/** Finds an order among other words. It is then offered as a button. */
+export const looseVerbs: Readonly<Record<Verb, RegExp>> = {
+  reboot: /\b(restart|reboot|bounce|kick|cycle)\b/,
+  force: /\b(kill|force)\b/,
+  shutdown: /\b(stop|shut(?! up)|shutdown|halt|(turn|switch|power|take|bring)\b.* down)\b/,
+  wake: /\bwake\b/,
+  snapshot: /(^(please |just |now )*|\b(take|make|create|need|want)\b.* )snapshot\b/,
+  backup:
+    /(^(please |just |now )*|\b(take|make|create|run|start|need|want)\b.* )backup\b|\bback\b.* up\b/,
+  start: /\b(start|boot|(turn|switch|power|fire|spin|bring)\b.* (on|up))\b/,
+  migrate: /\b(move|migrate)\b/,
+  delete: /\b(delete|destroy)\b/,
+}
 
 export const en: Language = {
   code: 'en',
-  words,
-  onAtEnd: 'on',
+  words: {
+    ',': '? but because cause coz before while so',
+    please: 'pls plz',
+    you: 'u ya',
+    what: 'wat wht',
+    which: 'wich',
+    how: 'hwo hw',
+    the: 'teh',
+    are: 'r',
+    and: 'n',
+    with: 'w',
+    machine: 'computer computers pc pcs',
+    disk: 'disc',
+    slow: 'laggy sluggish',
+    outage: 'blip dropped flapping disturbance hiccup',
+    it: 'its they them their itself',
+    not: 'no never without missing lacking none w/o',
+    all: 'every',
+    others: 'rest',
+    most: 'highest biggest largest max top heaviest hog hogs hogging hungriest eaters consumers worst',
+    least: 'lowest smallest emptiest fewest',
+    ok: 'okay fine alright functioning coping allright healthy good happy green behaving working responding reachable',
+    problem: 'trouble wrong broken broke issue issues odd weird strange unusual',
+    failed: 'fail fails failing failure failures',
+    status: 'state condition situation',
+    overview: 'summary rundown sitrep sup',
+    up: 'online alive awake kicking',
+    running: 'runs',
+    down: 'off offline dead asleep sleeping unreachable',
+    usage: 'use uses used using utilisation utilization consumption consuming eats eating',
+    free: 'left remaining remains spare headroom',
+    container: 'ct cts lxc lxcs',
+    vm: 'vms',
+    box: 'boxes',
+    temperature: 'temp temps',
+    snapshot: 'snap snaps snappy',
+    backup: 'bkp bkup copy copies',
+  },
   phrases: [
-    [/\bwhat (all )?can (you|i) (do|ask|say)( here| for me)?\b|\bhelp me\b/g, 'askabilities'],
-    [/\bwhat (are you allowed to|may you|can you) do( by yourself| alone)?\b/g, 'askallowed'],
-    [/\bis (the )?stop( button)? (pressed|on|active)\b/g, 'askstopped'],
-    [/\bwhat did you (repair|fix)\b/g, 'what repaired'],
-    [/\b(unpushed|uncommitted) (commits|changes|work)\b/g, '$1'],
-    [/\bhow (much|many|long)\b/g, 'how$1'],
-    [/\b(can|could|would) you\b/g, ' '],
-    [/\bbacked[ -]?up\b/g, 'backedup'],
-    [/\b(in )?the last hour\b/g, 'lasthour'],
-    [/\b(the )?last night\b/g, 'lastnight'],
-    [/\bthis month\b/g, 'thismonth'],
-    [/\bfullest\b/g, 'most full'],
-    [/\bcan be\b/g, 'is'],
-    [/\bwhat('?s| is) on\b/g, 'which guest is'],
-    [/\bwhat (nodes?|hosts?|guests?|vms?|containers?|cts?|tasks?)\b/g, 'which $1'],
-    [/\broot (disk|fs|filesystem)\b/g, 'root'],
+    [/\b(wo|ca)n'?t\b|\bcannot\b/g, 'can not'],
+    [/\b(is|are|was|were|do|does|did|has|have|should|would|could)n'?t\b/g, '$1 not'],
+    [/\b(what|how|where|who|when|there|that)'?s\b/g, '$1 is'],
+    [/\bi'?m\b/g, 'i am'],
+    [/\bit's\b/g, 'it is'],
+    [
+      /\bwhat (all )?can (you|i) (do|ask|say)( here| for me)?(?= ?([,?]|$))|^help( me)?\W*$/g,
+      'askabilities',
+    ],
+    [/\bwhat (may you|can you) do (by yourself|alone|on your own)\b/g, 'autonomy'],
+    [
+      /\b(m(ay|ight) i ask( whether| if)?|i wonder if you (could|can)|i( would|'d| should) be grateful if you would|if you please)\b/g,
+      ' ',
+    ],
+    [
+      /\b((can|could|would|will) (you|u)|would ya|do you know|any idea)\b( please)?|\bat all\b/g,
+      ' ',
+    ],
+    [/\b(tell|remind) me when [\w -]+ (is|are|gets|goes)\b/g, 'should'],
+    [/\bremind me (?=wh|how)/g, ''],
+    [/ or (is|are|was|can|did|do|does|have|has|am|we|nah|not|what)\b.*/g, '?'],
+    [
+      /\bany(thing)? (that )?(i|we) (should|need to|have to|must) (know|look|worry|check|see|fix|do)\w*/g,
+      'any problem',
+    ],
+    [/\b(off and (back )?on( again)?)\b/g, 'restart'],
+    [/\bdo an? (?=backup|snap|re)/g, 'make '],
+    [/\b((?:what|which|who)\b[\w ]+) more\b(?! than)/g, '$1 most'],
+    [/\b(last|this) nite\b|\b(in the|this) night\b/g, 'last night'],
+    [/\b(tell me|check|see|know|control|checking|wonder(ing)?) (if|whether)\b/g, ', is'],
+    [
+      /\b(give me|gimme|get me|pull up|bring up a list|can i (see|get|have)|i (want|need|would like) to (see|know))\b/g,
+      'show',
+    ],
+    [/^what (is|are) (an? (?!.* (of|on|for) )|\w+ (for|about)\W*$)/g, 'explain '],
+    [
+      /\bhow (is it (going|looking)|are (things|we)( doing| looking)?)|\bwhat is going on\b(?! with)/g,
+      'how overview',
+    ],
+    [/\b(what|who) (is )?(eating|using|taking|uses|eats)( up)?( all)?\b/g, 'what most'],
+    [/\b(up[ -]to[ -]date|out of date)\b/g, 'outdated'],
+    [
+      /\b(that|this) (one|vm|container|guest|node|box|thing)\b|(?<=\b(free|on|in|left|running) )there(?= ?\??$)/g,
+      'it',
+    ],
+    [
+      /\b(turned|switched|powered) on\b|(?<!\b(is|running) \w+ (is )?(running )?)\bon(?= (or|now|right|still)\b| ?([,?]|$))|(?<=^is [\w -]+ )on(?= ?\??$)/g,
+      'up',
+    ],
+    [/\b(turned|switched|powered) off\b/g, 'down'],
+    [/\btoo(?= ?\??$)/g, 'also'],
+    [/\bwill [\w -]+ need\b/g, 'should'],
+    [/\bvirtual machine/g, 'vm'],
+    [/\bbacked-?up\b/g, 'backed up'],
   ],
   examples: {
-    status: 'how is {0}?',
     questions: ['how is the cluster?', 'which guests are off?', 'how full is the storage?'],
   },
   orders: {

@@ -1,9 +1,6 @@
 /** What a language adds to the rules: the words of questions, the forms of orders, and the answers. */
-import type { Tag } from './en.ts'
 
 export type Examples = {
-  /** "how is {0}?" */
-  status: string
   /** Questions that always work. */
   questions: readonly string[]
 }
@@ -24,10 +21,8 @@ export type Verb =
 
 export type Language = {
   code: LanguageCode
-  /** Words of questions by meaning, separated by blanks. Lower case, without accents. */
-  words: Partial<Record<Tag, string>>
-  /** The word that means "online" at the end of a question, and nothing elsewhere: "is pve on". */
-  onAtEnd?: string
+  /** Words of questions, by the English word or `phrase_of_words` that they mean. Lower case, without accents. */
+  words: Readonly<Record<string, string>>
   /** Phrases with one meaning, and the word that replaces them. */
   phrases: readonly (readonly [RegExp, string])[]
   orders: Orders

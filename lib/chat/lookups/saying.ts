@@ -5,27 +5,37 @@
 import { isFresh } from '../../base/clock.ts'
 import { age, bytes, percent } from '../../base/format.ts'
 import { clean } from '../../base/log.ts'
-import type { ClusterSnapshot, Part, Use } from '../../cluster/state/types.ts'
+import type { ClusterSnapshot, GuestState, Part, Use } from '../../cluster/state/types.ts'
 import type { PresentProblem } from '../../incidents/incidents.ts'
 import type { Risk } from '../../projects/types.ts'
-import type { EnvironmentChoice } from './environment-orders.ts'
+import type { Reader } from '../../tools/types.ts'
+import type { EnvironmentChoice } from '../intents/environment-orders.ts'
+import type { Exchange } from '../store.ts'
 
 /** An event as a sentence. `at` in milliseconds since 1970. */
-export type EventText = { at: number; text: string }
+export type EventText = { at: number; text: string; severity?: string; subject?: string }
 
-/** What Jarvis knows beyond the snapshot. */
-export type Topic = 'costs' | 'power' | 'approvals' | 'stop' | 'level' | 'environments' | 'repairs'
+type FindEvents = (wanted: {
+  since: number
+  subject: string | undefined
+  severity: 'warn' | undefined
+}) => readonly EventText[]
 
 export type IntentContext = {
-  /** As Markdown. Undefined if the caller may not see it. */
-  describe?(topic: Topic): string | undefined
   /** As Markdown: all projects, or those with this risk. */
   listProjects?(risk?: Risk): string | undefined
   snapshot: ClusterSnapshot
   /** What is wrong now, the most urgent first. */
   problems?: readonly PresentProblem[] | undefined
-  /** Events of the last 24 hours, in any order. Undefined if there is no event log. */
-  events?: readonly EventText[] | undefined
+  /** In any order, or a function that finds the newest. Undefined if there is no event log. */
+  events?: readonly EventText[] | FindEvents | undefined
+  addressOf?(guest: GuestState): string | undefined
+  /** The messages before this one, oldest first, for "it" and "and pve?". */
+  earlier?: readonly Exchange[] | undefined
+  /** Who asks, for look-ups that call a tool or show less to viewers. */
+  reader?: Reader | undefined
+  /** No model takes what the rules leave, so they allow more unknown words. */
+  isAlone?: boolean | undefined
   timeZone: string
   /** Undefined if no environment can be made. */
   environments?: (() => EnvironmentChoice | undefined) | undefined
@@ -79,3 +89,13 @@ export const formatUsage = (use: Use | undefined): string =>
 /** `81 %`, or `not known` */
 export const formatShare = (use: Use | undefined): string =>
   use && use.total > 0 ? percent(use.used / use.total) : 'not known'
+
+/** Aligned text, or lines that others wrote, without Markdown. */
+export const asTable = (text: string): string => `\`\`\`\n${text.replaceAll('```', "'''")}\n\`\`\``
+
+/** A heading and a list, of which only the first `most` lines are shown. */
+export const asLines = (heading: string, lines: readonly string[], most = 12): string =>
+  [
+    lines.length > most ? `${heading}, ${most} of ${lines.length}:` : `${heading}:`,
+    ...lines.slice(0, most).map((line) => `- ${line}`),
+  ].join('\n')

@@ -1,7 +1,9 @@
 /** Answers questions about the registry of projects. */
 import { age, count } from '../../base/format.ts'
+import { paths } from '../../base/urls.ts'
 import type { ProjectStore } from '../../projects/store.ts'
 import type { Project, Risk } from '../../projects/types.ts'
+import type { Lookup } from './lookup.ts'
 import { plainText } from './saying.ts'
 
 const MAX_LISTED = 20
@@ -34,4 +36,17 @@ export const listProjects = (store: ProjectStore, now: number, risk?: Risk): str
     .slice(0, MAX_LISTED)
     .map(({ name, host, path }) => `- ${plainText(`${name} on ${host.name}: ${path}`)}`)
   return [summary.filter(Boolean).join(' '), ...lines].join('\n')
+}
+
+export const projectLookup: Lookup = {
+  title: 'Projects',
+  words: 'project repo repository repositories git unpushed uncommitted',
+  beside: 'backup backed_up commit changes branch pushed',
+  page: paths.projects(),
+  tainted: true,
+  all({ says, has, listProjects }) {
+    if (says('backup backed_up')) return has('not') ? listProjects?.('no-backup') : undefined
+    if (has('not')) return says('pushed') ? listProjects?.('unpushed') : undefined
+    return listProjects?.((['unpushed', 'uncommitted'] as const).find(says))
+  },
 }

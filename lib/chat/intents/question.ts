@@ -1,0 +1,109 @@
+/** Finds the question in a message, and completes it from the messages before: "it", "and pve?". */
+import type { SiteId } from '../../base/sites.ts'
+import type { IntentContext } from '../lookups/saying.ts'
+import { tags } from './languages/en.ts'
+import type { Subject } from './names.ts'
+import { type Clause, hasTag, isQuestion, joined, NAME, type Reading } from './reading.ts'
+import { covered } from './vocabulary.ts'
+
+export type Question = Omit<Reading, 'clauses'> & Clause & { isAsked: boolean }
+
+type Read = (message: string, world: IntentContext) => Reading[]
+
+export const isOnly = (words: readonly string[], list: string): boolean =>
+  new Set(covered(words, `${list} ${NAME}`)).size === words.length
+
+/**
+ * What a message may ask, the likelier first. The clauses around a question are context: they lend it their
+ * objects, and their words only if it needs them. `before`: the last question.
+ */
+export const questionsIn = (
+  reading: Reading,
+  before: Question | undefined,
+): [Question, ...Question[]] => {
+  const hasOrder = reading.clauses.some(
+    (clause) => !isQuestion(clause) && clause.subjects.length > 0 && hasTag(clause.words, 'change'),
+  )
+  const asking = reading.clauses.filter(
+    (clause) => !hasOrder && (isQuestion(clause) || clause.hasQuestionMark),
+  )
+  const [whole, own] = [joined(reading.clauses), joined(asking)]
+  const meanings = (): Clause[] => {
+    if (asking.length === 0 || asking.length === reading.clauses.length) return [whole]
+    if (own.subjects.length > 0) return [own]
+    if (whole.subjects.length === 0) return own.unknown.length > 0 ? [own] : [own, whole]
+    if (hasTag(own.words, 'it')) return [{ ...own, subjects: whole.subjects }, whole]
+    // "ram on pve, how much is free?"
+    return [isQuestion(own) ? { ...whole, unknown: own.unknown } : whole]
+  }
+  const questions = meanings().map((clause) => ({
+    ...reading,
+    ...clause,
+    isAsked: asking.length > 0,
+  }))
+  return questions.flatMap((one) => (before ? followingUp(one, before) : [one])) as [Question]
+}
+
+const followingUp = (question: Question, before: Question): Question[] => {
+  const { words, subjects, site, span, isAsked } = question
+  const isAgain = hasTag(words.slice(0, 2), 'again') || words.at(-1) === 'also'
+  const isSameTopic = isOnly(words, isAgain ? `${tags.again} ${tags.fill} if you` : 'please')
+  const isOneWord = isAsked && words.length === 1
+  const isSameObject =
+    subjects.length === 0 &&
+    (!site || isSameTopic) &&
+    !hasTag(words, 'all') &&
+    (hasTag(words, 'it') || isAgain || isOneWord || isOnly(words, 'since when how long where why'))
+  const completed = {
+    ...question,
+    words: isSameTopic ? before.words.filter((word) => word !== 'it') : words,
+    subjects: isSameObject ? before.subjects : subjects,
+    site: site ?? (isSameObject ? before.site : undefined),
+    span: span ?? (isSameTopic ? before.span : undefined),
+  }
+  return isOneWord ? [completed, question] : [completed]
+}
+
+const MOST_EARLIER = 6
+
+/** The last question of the conversation, with the objects that "it" means now. */
+export const questionBefore = (world: IntentContext, read: Read): Question | undefined =>
+  (world.earlier ?? []).slice(-MOST_EARLIER).reduce<Question | undefined>((before, exchange) => {
+    const [reading] = read(exchange.question, world)
+    if (!reading) return undefined
+    const [question] = questionsIn(reading, before)
+    const isRanking = hasTag(question.words, 'most', 'least')
+    if (question.subjects.length > 0 && !isRanking) return question
+    const named = namedIn(exchange.answer, world, read)
+    const guests = named.filter(({ kind }) => kind === 'guest')
+    return {
+      ...question,
+      subjects: isRanking ? named.slice(0, 1) : guests.length === 1 ? guests : [],
+    }
+  }, undefined)
+
+const SENTENCE = 200
+
+const namedIn = (answer: string, world: IntentContext, read: Read): Subject[] =>
+  joined(read(answer.slice(0, SENTENCE).replaceAll('\n', ' '), world)[0]?.clauses ?? []).subjects
+
+export const siteOf = (subject: Subject): { id: SiteId } | undefined =>
+  subject.kind === 'store'
+    ? undefined
+    : { id: (subject.kind === 'node' ? subject.node : subject.guest).site }
+
+/** Of a node and its guest or storage, the node only says where: "local on pve". */
+export const subjectsOf = ({ subjects, site }: Pick<Question, 'subjects' | 'site'>): Subject[] => {
+  const inSite = subjects.filter((s) => !site || s.kind === 'store' || siteOf(s)!.id === site.id)
+  const nodes = inSite.flatMap((s) => (s.kind === 'node' ? [s.node.name] : []))
+  const others = inSite.filter(({ kind }) => kind !== 'node')
+  return (others.length > 0 ? others : inSite).flatMap((s): Subject[] => {
+    if (s.kind !== 'store') return [s]
+    const stores = s.stores.filter(
+      (one) =>
+        (!site || one.site === site.id) &&
+        (nodes.length === 0 || one.nodes.some((n) => nodes.includes(n))),
+    )
+    return stores.length > 0 ? [{ ...s, stores }] : []
+  })
+}

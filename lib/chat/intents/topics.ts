@@ -1,0 +1,164 @@
+/** Chooses the look-ups that fit a question, by the words that they declare. */
+import { onlySite } from '../../base/site-rows.ts'
+import { siteOfKey } from '../../base/sites.ts'
+import { realGuests } from '../lookups/guests.ts'
+import { type Asked, forEach, type Lookup, type Said, together } from '../lookups/lookup.ts'
+import type { IntentContext } from '../lookups/saying.ts'
+import { tags } from './languages/en.ts'
+import type { Subject } from './names.ts'
+import { type Question, siteOf, subjectsOf } from './question.ts'
+import { hasTag, isQuestion, NAME, UNKNOWN, withoutLead } from './reading.ts'
+import { spanOf } from './spans.ts'
+import { covered } from './vocabulary.ts'
+
+/** `at`: the positions of the words that it explains. `own`: how many of them are its main words. */
+export type Fit = { lookup: Lookup; said: NonNullable<Said>; at: Set<number>; own: number }
+
+/** The look-ups that know a word of the question and can answer it, the best first. */
+export const fitsOf = (
+  question: Question,
+  lookups: readonly Lookup[],
+  world: IntentContext,
+): Fit[] => {
+  const { words, span } = question
+  const fits = lookups
+    .flatMap((lookup) => {
+      const own = covered(words, lookup.words)
+      const found = [...own, ...covered(words, lookup.weak)]
+      const said = found.length > 0 ? answerOf(lookup, question, world) : undefined
+      if (said === undefined) return []
+      const at = new Set([...found, ...covered(words, lookup.beside)])
+      return [{ lookup, said, at, own: new Set(own).size + (span && lookup.knowsPast ? 0.5 : 0) }]
+    })
+    .sort((a, b) => b.at.size - a.at.size || b.own - a.own)
+  const isOutdone = ({ lookup, at }: Fit) =>
+    lookup.isGeneral &&
+    fits.some((other) => !other.lookup.isGeneral && [...other.at].some((word) => !at.has(word)))
+  return fits.filter((fit) => !isOutdone(fit))
+}
+
+/** Unknown words beside a main word of a topic, and beside weak ones. A model is better at the rest. */
+const MOST_UNKNOWN = { withModel: { clear: 1, weak: 0 }, alone: { clear: 3, weak: 1 } }
+
+/** The answers to give, or `either` of several topics. Undefined if the rules must not answer. */
+export const choose = (
+  question: Question,
+  lookups: readonly Lookup[],
+  world: IntentContext,
+): { fits: Fit[]; either: boolean } | undefined => {
+  const { words, unknown } = question
+  const main = lookups.map((lookup) => lookup.words).join(' ')
+  const inPhrase = covered(words, main, 2)
+  const outside = (list: string) => covered(words, list).filter((at) => !inPhrase.includes(at))
+  const changes = outside(tags.change)
+  if (outside(tags.doubt).length > 0 || strangerIn(question) || isOrder(question, inPhrase))
+    return undefined
+  if (hasTag(words, 'why') && !world.isAlone) return undefined
+  const isClear = covered(words, main).length > 0
+  const most = MOST_UNKNOWN[world.isAlone ? 'alone' : 'withModel']
+  // "is my home assistant automation running" is about something in a guest.
+  const isVague = !question.isAsked || words.join(' ').includes(`${NAME} ${UNKNOWN}`)
+  if (unknown.length > (isClear ? most.clear : isVague ? 0 : most.weak)) return undefined
+  // "how hot is it" needs no object.
+  const needsObject = isClear
+    ? covered(words, 'on_it of_it for_it in_it').length > 0
+    : hasTag(words, 'it')
+  if (needsObject && question.subjects.length === 0 && !question.site) return undefined
+
+  const required = [
+    ...covered(words, `${main} ${tags.why}`),
+    ...changes,
+    ...(changes.length > 0 ? covered(words, tags.you) : []),
+  ]
+  const fits = fitsOf(question, lookups, world).filter(
+    ({ lookup }) => isClear || lookup.knowsPast || !hasTag(words, 'past'),
+  )
+  const [best, ...others] = fits.filter(({ at }) => required.every((word) => at.has(word)))
+  if (best) {
+    const equal = others.filter(({ at, own }) => at.size === best.at.size && own === best.own)
+    return { fits: [best, ...equal], either: equal.length > 0 }
+  }
+  const each = required.map((word) => fits.find(({ at, own }) => own >= 1 && at.has(word)))
+  if (each.length === 0 || each.includes(undefined)) return undefined
+  return { fits: [...new Set(each)] as Fit[], either: !hasTag(words, 'and') }
+}
+
+/** An unknown word where a name would stand: "is plex running", "status of 304". */
+export const strangerIn = (question: Question): string | undefined => {
+  const { words, unknown, subjects } = question
+  const positions = words
+    .flatMap((word, at) => (word === UNKNOWN ? [at] : []))
+    .slice(-unknown.length)
+  return unknown.find(
+    (typed, i) =>
+      /^\d{3,}$|^[a-z-]+\d+$/.test(typed) ||
+      (subjects.length === 0 &&
+        (/^(is|does|did|has|of|for|on|about|was)$/.test(words[positions[i]! - 1] ?? '') ||
+          (words.length <= 2 && !isQuestion(question)))),
+  )
+}
+
+/** Also a report of what somebody did, and a sentence that begins with an unknown verb. */
+const isOrder = (question: Question, inPhrase: number[]): boolean => {
+  if (isQuestion(question)) return false
+  const words = question.words.map((word, at) =>
+    inPhrase.includes(at) && !/^(back|up)$/.test(word) ? '' : word,
+  )
+  const rest = withoutLead(words)
+  const verb = covered(rest, tags.nounChange).filter((at, i) => at === i).length
+  return (
+    hasTag(words, 'change') ||
+    covered(rest, tags.weakChange).some((at) => at === 0 || rest[at - 1] === 'and') ||
+    (verb > 0 && [NAME, 'it', 'all', 'everything'].includes(rest[verb] ?? '')) ||
+    /^do not /.test(rest.join(' ')) ||
+    (!question.isAsked &&
+      /^(i|we) (?!need|want)|^@ was |^\? (?!me|did|is|are)\S+ \S+ \S+/.test(rest.join(' ')))
+  )
+}
+
+/** Narrows the world to the site, node and kind of guests that a question is about. */
+const askedOf = (question: Question, world: IntentContext, subject?: Subject): Asked => {
+  const { words } = question
+  const site = (subject && siteOf(subject)) ?? question.site
+  const whole = site ? onlySite(world.snapshot, site.id) : world.snapshot
+  const node = subject?.kind === 'node' ? subject.node : undefined
+  const [isVm, isContainer] = [hasTag(words, 'vm'), hasTag(words, 'ct')]
+  const kind = isVm === isContainer || subject?.kind === 'guest' ? undefined : isVm ? 'qemu' : 'lxc'
+  const guests = whole.guests.filter(
+    (g) => (!kind || g.kind === kind) && (!node || g.node === node.name),
+  )
+  return {
+    ...world,
+    snapshot: { ...whole, guests },
+    problems: world.problems?.filter(({ object }) => !site || siteOfKey(object) === site.id),
+    has: (...wanted) => hasTag(words, ...wanted),
+    says: (list) => covered(words, list).length > 0,
+    span: question.span ? spanOf(question.span, whole.now, world.timeZone) : undefined,
+    node,
+    kind,
+  }
+}
+
+export const answerOf = (lookup: Lookup, question: Question, world: IntentContext): Said => {
+  const { span, subjects } = question
+  const asked = askedOf(question, world)
+  if (span && (!asked.span || (!lookup.knowsPast && !/today|morning/.test(span)))) return undefined
+  const ofAll = (all: Asked): Said => {
+    if (lookup.all) return lookup.all(all)
+    if (lookup.node && !all.has('guest', 'vm', 'ct'))
+      return forEach(all.snapshot.nodes, (node) => lookup.node!(all, node))
+    if (lookup.guest) return forEach(realGuests(all), (guest) => lookup.guest!(all, guest))
+    return lookup.store?.(all, all.snapshot.storages)
+  }
+  if (subjects.length === 0) return ofAll(asked)
+  return together(
+    subjectsOf(question).map((subject) => {
+      const one = askedOf(question, world, subject)
+      if (subject.kind === 'store') return lookup.store?.(one, subject.stores)
+      if (subject.kind === 'guest') return lookup.guest?.(one, subject.guest)
+      const isOfGuests =
+        lookup.guest && (!lookup.node || one.has('guest', 'vm', 'ct', 'most', 'least'))
+      return isOfGuests ? ofAll(one) : lookup.node?.(one, subject.node)
+    }),
+  )
+}

@@ -1,0 +1,97 @@
+/** The backups of guests, and the tasks that made them. */
+import { age, bytes } from '../../base/format.ts'
+import { guestRef } from '../../base/sites.ts'
+import { paths } from '../../base/urls.ts'
+import type { BackupState, GuestState } from '../../cluster/state/types.ts'
+import { isIn } from '../intents/spans.ts'
+import { guestLabel } from './guests.ts'
+import type { Asked, Lookup } from './lookup.ts'
+import { describeTask, isOfGuest } from './records.ts'
+import { joinNames, plainText, withAge } from './saying.ts'
+
+/** "Never" is certain only if every storage could be read. */
+const isComplete = ({ snapshot }: Asked): boolean => snapshot.parts.backups.failure === undefined
+
+const withBackupAge = ({ snapshot: { parts, now } }: Asked, says: string): string =>
+  withAge(parts.backups, now, says)
+
+const labelOf = (b: BackupState): string => `${guestRef(b)} ${plainText(b.name)}`
+
+const ofGuest = (asked: Asked, guest: GuestState): string => {
+  const { backups, now } = asked.snapshot
+  const backup = backups.find((b) => guestRef(b) === guestRef(guest))
+  if (!backup) return `The backups of ${guestLabel(guest)} are not known.`
+  const { last, count, uncovered } = backup
+  const job = uncovered ? 'It is in no backup job.' : 'It is in a backup job.'
+  if (!last)
+    return `${labelOf(backup)} ${isComplete(asked) ? 'has never been backed up' : 'has no backup that I can find'}. ${job}`
+  const size = last.size === undefined ? '' : `${bytes(last.size)}, `
+  return `${labelOf(backup)} was last backed up ${age(last.at, now)} ago, on ${plainText(last.storage)} (${size}${count} kept). ${job}`
+}
+
+const ofAll = (asked: Asked): string => {
+  const { guests, now } = asked.snapshot
+  const meant = new Set(guests.map(guestRef))
+  const backups = asked.snapshot.backups.filter((b) => meant.has(guestRef(b)))
+  const uncovered = backups.filter((b) => b.uncovered).map(labelOf)
+  const jobs = uncovered.length > 0 ? ` In no backup job: ${joinNames(uncovered)}.` : ''
+  if (backups.length === 0) return 'I see no guest to back up.'
+  if (asked.has('not') && !asked.span && !asked.says('recent old current')) {
+    const none = backups.filter(({ last }) => !last).map(labelOf)
+    const every = { qemu: 'VM', lxc: 'container', any: 'guest' }[asked.kind ?? 'any']
+    return none.length > 0
+      ? `Without any backup: ${joinNames(none)}.${jobs}`
+      : `Every ${every} ${isComplete(asked) ? 'has' : 'as far as I can see has'} a backup.${jobs}`
+  }
+  const never = isComplete(asked) ? 'never' : 'none found'
+  const words = backups.map((b) => `${labelOf(b)} ${b.last ? `${age(b.last.at, now)} ago` : never}`)
+  return `Last backups: ${joinNames(words)}.${jobs}`
+}
+
+const RUNS =
+  'run ran work worked finish finished succeed succeeded successful go_through go_thru went how_long ok'
+
+/** The newest runs, or the failed ones. */
+const runsOf = (asked: Asked, guest?: GuestState): string => {
+  const { tasks, now } = asked.snapshot
+  const runs = tasks.filter(
+    (t) =>
+      t.type === 'vzdump' &&
+      isIn(asked.span, t.end ?? now) &&
+      // A job that backs up several guests is one task without a VMID.
+      (!guest || isOfGuest(t, guest) || (t.object === '' && t.node === guest.node)),
+  )
+  const failed = runs.filter(({ outcome }) => outcome === 'failed')
+  const said = (some: typeof runs) =>
+    some
+      .slice(0, 4)
+      .map((t) => describeTask(t, now))
+      .join('. ')
+  if (failed.length > 0) return `Failed: ${said(failed)}. `
+  if (runs.length === 0) return 'I know of no backup task in that time. '
+  return `No backup task has failed. ${said(runs)}. `
+}
+
+export const backupLookups: Lookup[] = [
+  {
+    title: 'Backups',
+    words: 'backup backed_up back_up vzdump unbacked nightly_job',
+    weak: 'unprotected covered',
+    beside: 'backup_job job size big status storage included stored outdated',
+    page: paths.panel('backups'),
+    all: (asked) => (asked.has('failed') ? undefined : withBackupAge(asked, ofAll(asked))),
+    guest: (asked, guest) =>
+      asked.has('failed') ? undefined : withBackupAge(asked, ofGuest(asked, guest)),
+  },
+  {
+    title: 'Backup result',
+    words: '',
+    weak: 'backup backed_up back_up vzdump backup_job nightly_job',
+    beside: `${RUNS} task job failed error problem running why`,
+    page: paths.panel('backups'),
+    knowsPast: true,
+    tainted: true,
+    all: (asked) => withBackupAge(asked, runsOf(asked) + ofAll(asked)),
+    guest: (asked, guest) => withBackupAge(asked, runsOf(asked, guest) + ofGuest(asked, guest)),
+  },
+]

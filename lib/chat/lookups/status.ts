@@ -1,0 +1,138 @@
+/** How things are: the cluster, its nodes, one object, and the quorum. */
+
+import { isFresh } from '../../base/clock.ts'
+import { age, count } from '../../base/format.ts'
+import { keyOf } from '../../base/keys.ts'
+import { eachSite } from '../../base/site-rows.ts'
+import { guestRef } from '../../base/sites.ts'
+import { paths } from '../../base/urls.ts'
+import type { ClusterSnapshot } from '../../cluster/state/types.ts'
+import { describeGuest } from './guests.ts'
+import type { Asked, Lookup } from './lookup.ts'
+import { describeNode, describeOffline, nodesUp } from './nodes.ts'
+import { type IntentContext, joinNames, plainText, withAge } from './saying.ts'
+import { describeStores } from './stores.ts'
+
+/** State of the cluster. Always includes problems, so that "online" is not read as "healthy". */
+const overall = (world: IntentContext): string => {
+  const { snapshot } = world
+  const { nodes, guests, parts, now } = snapshot
+  if (nodes.length === 0) return withAge(parts.resources, now, 'I see no nodes.')
+  const offline = nodes.filter((n) => n.reach !== 'online')
+  const real = guests.filter((g) => !g.template)
+  const up = real.filter((g) => g.condition === 'running').length
+  const lost = offline.map((n) => describeOffline(n, now))
+  const says = [
+    offline.length > 0
+      ? `${joinNames(lost)}; ${nodes.length - offline.length} of ${count(nodes.length, 'node')} online.`
+      : `${nodes.length > 1 ? `All ${nodes.length} nodes are` : `${count(nodes.length, 'node')} is`} online.`,
+    ofEachSite(snapshot, describeQuorum),
+    `${up} of ${count(real.length, 'guest')} run${up === 1 ? 's' : ''}.`,
+    describeProblems(world),
+  ]
+  return withAge(parts.resources, now, says.join(' '))
+}
+
+const describeQuorum = ({
+  cluster: { quorate, votes: v, standalone },
+  parts,
+  now,
+}: ClusterSnapshot): string => {
+  if (standalone) return 'It is a single node, so it needs no quorum.'
+  if (quorate === undefined || !isFresh(parts.status, now))
+    return 'Whether the cluster has quorum is not known.'
+  const of = v ? ` with ${v.online} of ${v.total} votes` : ''
+  return quorate
+    ? `The cluster has quorum${of}.`
+    : `The cluster has no quorum${of}, so nothing can be changed.`
+}
+
+/** What needs attention, including data that could not be read. */
+const describeProblems = ({ snapshot, problems = [] }: IntentContext): string => {
+  const { parts, now } = snapshot
+  const said = problems.map(({ name, says }) => `${plainText(name)} ${plainText(says)}`)
+  const unknownParts = (['storages', 'tasks', 'backups'] as const).filter(
+    (p) => !isFresh(parts[p], now),
+  )
+  const but = unknownParts.length > 0 ? ` Not known: ${joinNames([...unknownParts])}.` : ''
+  return `${said.length > 0 ? `Wants attention: ${joinNames(said, 8)}.` : 'I see nothing else that wants attention.'}${but}`
+}
+
+const ofEachSite = (snapshot: ClusterSnapshot, say: (site: ClusterSnapshot) => string): string =>
+  eachSite(snapshot)
+    .map((one) => (one.sites ? `${plainText(one.sites[0]!.name)}: ${say(one)}` : say(one)))
+    .join(' ')
+
+const quorum = ({ snapshot }: IntentContext): string => ofEachSite(snapshot, quorumOfSite)
+
+const quorumOfSite = (snapshot: ClusterSnapshot): string => {
+  const { parts, now, cluster } = snapshot
+  const { at } = parts.status
+  if (at !== undefined && !isFresh(parts.status, now))
+    return `Stale, last updated ${age(at, now)} ago. Whether the cluster has quorum now is not known.`
+  const need = cluster.votes && !cluster.standalone ? ` ${cluster.votes.needed} are needed.` : ''
+  return withAge(parts.status, now, `${describeQuorum(snapshot)}${need}`)
+}
+
+const problemsOf = ({ problems = [] }: Asked, keys: string[]): string => {
+  const said = problems
+    .filter(({ object }) => keys.includes(object))
+    .map(({ name, says }) => `${plainText(name)} ${plainText(says)}`)
+  return said.length > 0 ? ` Wants attention: ${joinNames(said, 8)}.` : ''
+}
+
+const ABOUT_ALL =
+  'cluster how_is_everything status overview problem error health attention worry what_is_up homelab lab on_fire'
+const STATES = 'up down running stopped ok status'
+
+export const statusLookups: Lookup[] = [
+  {
+    title: 'Status',
+    words: '',
+    weak: `${ABOUT_ALL} ${STATES} paused back doing going_on`,
+    page: paths.hud(),
+    beside: 'all everything',
+    isGeneral: true,
+    all: (asked) =>
+      !asked.has('node', 'guest', 'vm', 'ct', 'machine') &&
+      (asked.says(ABOUT_ALL) || (asked.has('all') && asked.says('ok doing up')))
+        ? overall(asked)
+        : undefined,
+    node(asked, n) {
+      const { parts, now } = asked.snapshot
+      const problems = problemsOf(asked, [keyOf('node', n.name)])
+      return withAge(parts.resources, now, describeNode(n, now) + problems)
+    },
+    guest(asked, g) {
+      const { parts, now } = asked.snapshot
+      const problems = problemsOf(asked, [keyOf('guest', guestRef(g))])
+      return withAge(parts.guests, now, describeGuest(g, now) + problems)
+    },
+    store(asked, stores) {
+      const { parts, now } = asked.snapshot
+      const keys = stores.map(({ id }) => keyOf('storage', id))
+      return withAge(parts.storages, now, describeStores(stores) + problemsOf(asked, keys))
+    },
+  },
+  {
+    title: 'Nodes',
+    words: '',
+    weak: 'node host server box hypervisor',
+    beside: `${STATES} problem all cluster doing`,
+    page: paths.nodes(),
+    isGeneral: true,
+    all(asked) {
+      const keys = asked.snapshot.nodes.map(({ name }) => keyOf('node', name))
+      return nodesUp(asked) + problemsOf(asked, keys)
+    },
+  },
+  {
+    title: 'Quorum',
+    words: 'quorum quorate vote qdevice split_brain can_i_lose can_we_lose',
+    beside: `corosync ${STATES}`,
+    page: paths.panel('quorum'),
+    isOnlyOnPage: true,
+    all: quorum,
+    node: quorum,
+  },
+]

@@ -1,0 +1,68 @@
+/** Look-ups for the panels and read-only tools that declare the words which ask for them. */
+import { DEFAULT_SITE, parseRef, type SiteId } from '../../../lib/base/sites.ts'
+import type { ToolTopic } from '../../../lib/base/topic-words.ts'
+import { panels, paths } from '../../../lib/base/urls.ts'
+import { guestLabel } from '../../../lib/chat/lookups/guests.ts'
+import { type Asked, forEach, type Lookup, type Said } from '../../../lib/chat/lookups/lookup.ts'
+import { asTable, plainText } from '../../../lib/chat/lookups/saying.ts'
+import { tools } from '../../../lib/tools/registry.ts'
+import { shownPanels } from '../../../views/panels/index.ts'
+import { extraOf, type PanelContext } from '../../cluster/panel-data.ts'
+
+export const panelLookups = (app: PanelContext): Lookup[] =>
+  panels.flatMap((name) => {
+    const { title, topic, text } = shownPanels[name]
+    if (!topic) return []
+    const all = ({ snapshot, reader }: Asked) =>
+      asTable(text(snapshot, extraOf(app, true, reader?.caller)))
+    const lookup = {
+      title,
+      ...topic,
+      page: paths.panel(name),
+      isOnlyOnPage: true,
+      knowsPast: true,
+    } as const
+    return [{ ...lookup, all, ...(topic.listsNodes && { node: all }) }]
+  })
+
+export const toolLookups = (app: Pick<PanelContext, 'tools'>): Lookup[] => {
+  const lookupOf = (tool: string, topic: ToolTopic): Lookup => {
+    const call =
+      ({ reader, snapshot }: Asked, label: string, site: SiteId, args: object): Said =>
+      async () => {
+        const cluster =
+          snapshot.sites && topic.of[0] !== 'jarvis' ? { cluster: site ?? DEFAULT_SITE } : {}
+        const { state, text, data } = await app.tools.call({
+          ...reader!,
+          tool,
+          args: { ...args, ...cluster },
+        })
+        if (state !== 'done') return `${label}${plainText(text)}`
+        return topic.field
+          ? `${label}${topic.title}: ${plainText(String(data?.[topic.field] ?? 'not known'))}.`
+          : asTable(text)
+      }
+    const has = (kind: ToolTopic['of'][number]) => topic.of.includes(kind)
+    const each: Pick<Lookup, 'node' | 'guest' | 'all'> = {
+      node: (asked, { name, site }) =>
+        call(asked, `${plainText(name)}. `, site, { node: site ? parseRef(name).name : name }),
+      guest: (asked, guest) =>
+        call(asked, `${guestLabel(guest)}. `, guest.site, { vmid: guest.vmid }),
+      all: (asked) =>
+        has('jarvis')
+          ? call(asked, '', undefined, {})
+          : forEach(asked.snapshot.sites?.map(({ id }) => id) ?? [undefined], (id) =>
+              call(asked, '', id, {}),
+            ),
+    }
+    return {
+      ...topic,
+      ...(has('node') && { node: each.node! }),
+      ...(has('guest') && { guest: each.guest! }),
+      ...((has('site') || has('jarvis')) && { all: each.all! }),
+    }
+  }
+  return tools.flatMap((tool) =>
+    tool.kind === 'read' ? (tool.asked ?? []).map((topic) => lookupOf(tool.name, topic)) : [],
+  )
+}

@@ -1,0 +1,83 @@
+/** What Jarvis may do and keeps quiet about: STOP, its level, protected objects, mutes. */
+import { age, dateTime } from '../../../lib/base/format.ts'
+import { keyOf } from '../../../lib/base/keys.ts'
+import { guestRef } from '../../../lib/base/sites.ts'
+import { paths } from '../../../lib/base/urls.ts'
+import { guestLabel } from '../../../lib/chat/lookups/guests.ts'
+import type { Asked, Lookup } from '../../../lib/chat/lookups/lookup.ts'
+import { asLines, plainText, sentence } from '../../../lib/chat/lookups/saying.ts'
+import { levels } from '../../../lib/safety/levels.ts'
+import type { RouteServices } from '../../context.ts'
+import { protectedObjectOf } from '../../http/find-or-404.ts'
+
+type App = Pick<RouteServices, 'stop' | 'safety' | 'incidents'>
+
+export const safetyLookups = (app: App): Lookup[] => {
+  const protection = (kind: 'guest' | 'node', id: string, label: string): string => {
+    const found = protectedObjectOf(app, { kind, id })
+    if (found === 'unknown') return `Whether ${label} is protected is not known.`
+    return found
+      ? `${label} is protected. ${sentence(found.why[0] ?? '')}`
+      : `${label} is not protected.`
+  }
+  const mutes = ({ timeZone }: Asked, ...keys: string[]): string => {
+    const lines = app.incidents.holds
+      .list()
+      .filter(({ object }) => keys.length === 0 || keys.includes(object))
+      .map(({ object, until, repeats, madeBy }) => {
+        const end =
+          until === undefined ? 'until somebody ends it' : `until ${dateTime(until, timeZone)}`
+        return `${plainText(object)}: ${repeats ? 'in its maintenance window' : end}, by ${plainText(madeBy)}`
+      })
+    return lines.length > 0 ? asLines('Muted', lines) : 'Nothing is muted.'
+  }
+  return [
+    {
+      title: 'STOP',
+      words:
+        'stop_button who_pressed_stop stop_pressed stop_active stop_engaged stop_up emergency_stop kill_switch you_paused you_stopped you_halted',
+      beside: 'pressed engaged active up who status',
+      page: paths.hud(),
+      all({ snapshot }) {
+        const state = app.stop.state()
+        return state.pressed
+          ? `STOP is pressed: by ${plainText(state.by)}, ${age(state.at, snapshot.now)} ago.`
+          : 'STOP is not pressed.'
+      },
+    },
+    {
+      title: 'Automation level',
+      words: 'autonomy autonomous automation_level you_allowed autopilot',
+      weak: 'level mode',
+      beside: 'you fix restart change asking own allowed',
+      page: paths.machines(),
+      all() {
+        const level = app.safety.level()
+        return `Level ${level} of 5. ${levels[level].meaning}`
+      },
+    },
+    {
+      title: 'Protection',
+      words: 'protected protection',
+      page: paths.protection(),
+      node: (_, { name }) => protection('node', name, plainText(name)),
+      guest: (_, guest) => protection('guest', guestRef(guest), guestLabel(guest)),
+    },
+    {
+      title: 'Restart policy',
+      words: 'restart_policy',
+      page: paths.guests(),
+      guest: (_, g) => `${guestLabel(g)}: ${app.incidents.restartPolicies.of(g.vmid, g.site)}.`,
+    },
+    {
+      title: 'Mutes',
+      words: 'mute muted silenced snoozed maintenance',
+      beside: 'alert alarm warning incident end expire until window',
+      page: paths.incidents(),
+      tainted: true,
+      all: (asked) => mutes(asked),
+      node: (asked, { name }) => mutes(asked, keyOf('node', name)),
+      guest: (asked, g) => mutes(asked, keyOf('guest', guestRef(g)), keyOf('node', g.node)),
+    },
+  ]
+}
