@@ -62,13 +62,13 @@ export type ChatOptions = PlanOptions & {
 }
 
 /** `isAlone`: no model is connected. */
-export type Asker = { reader: Reader; earlier: readonly Exchange[]; isAlone: boolean }
+export type RuleRequest = { reader: Reader; earlier: readonly Exchange[]; isAlone: boolean }
 
 export type Rules = {
   /** Answers a message without a model. Undefined if it needs one. */
-  answer(message: string, asker: Asker): IntentAnswer | undefined
+  answer(message: string, asking: RuleRequest): IntentAnswer | undefined
   /** Without a model: says what would work. */
-  suggest(message: string, asker: Asker): IntentAnswer
+  suggest(message: string, asking: RuleRequest): IntentAnswer
 }
 
 /** A turn with its steps, and the text that is being written now. */
@@ -258,12 +258,12 @@ export const createChat = (options: ChatOptions): Chat => {
   const start = (turn: Turn) => {
     if (endIfWithoutRights(turn)) return
     const typed = withoutDocuments(turn.question)
-    const asker: Asker = {
+    const asking: RuleRequest = {
       reader: { caller: turn.caller, context: `conversation/${turn.conversation}` },
       earlier: store.exchanges(turn.conversation, turn.id),
       isAlone: options.llm.status().providers.length === 0,
     }
-    const answer = options.rules?.answer(typed, asker)
+    const answer = options.rules?.answer(typed, asking)
     // A document could pretend that it has ended and that an order follows.
     if (answer?.call && typed === turn.question) {
       orders.prepare(answer.call, turn)
@@ -282,8 +282,8 @@ export const createChat = (options: ChatOptions): Chat => {
       sayByRules(turn, answer)
       return finish(turn, { state: 'done' })
     }
-    if (!asker.isAlone) return run(turn)
-    const suggestion = options.rules?.suggest(turn.question, asker)
+    if (!asking.isAlone) return run(turn)
+    const suggestion = options.rules?.suggest(turn.question, asking)
     if (suggestion) sayByRules(turn, suggestion)
     finish(turn, { state: 'failed', why: NO_MODEL })
   }

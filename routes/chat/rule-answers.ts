@@ -2,7 +2,7 @@
 
 import type { Scope } from '../../lib/auth/auth.ts'
 import { lazy } from '../../lib/base/lazy.ts'
-import type { Asker, Rules } from '../../lib/chat/chat.ts'
+import type { RuleRequest, Rules } from '../../lib/chat/chat.ts'
 import { createCommands } from '../../lib/chat/commands.ts'
 import { createIntents } from '../../lib/chat/intents.ts'
 import type { Lookup } from '../../lib/chat/lookups/lookup.ts'
@@ -43,7 +43,7 @@ export const createRules = (app: RulesContext): Rules => {
         return panel(scope, name, asked)
       },
     })
-  const world = ({ reader, earlier, isAlone }: Asker): IntentContext => ({
+  const world = ({ reader, earlier, isAlone }: RuleRequest): IntentContext => ({
     reader,
     earlier,
     isAlone,
@@ -59,17 +59,17 @@ export const createRules = (app: RulesContext): Rules => {
     environments: () => environmentChoice(app),
   })
   return {
-    answer(question, asker) {
-      const command = commandsFor(asker.reader.caller.scope).run(question)
+    answer(question, request) {
+      const command = commandsFor(request.reader.caller.scope).run(question)
       if (!command) {
-        const now = world(asker)
+        const now = world(request)
         return intents().order(question, now) ?? intents().answer(question, now)
       }
       const { form, text } = command
       const shown = form === 'table' ? asTable(text) : text
       return { intent: command.command, text: shown, tainted: tainting.has(command.command) }
     },
-    suggest: (question, asker) => intents().suggest(question, world(asker)),
+    suggest: (question, request) => intents().suggest(question, world(request)),
   }
 }
 

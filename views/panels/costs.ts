@@ -170,7 +170,7 @@ export const costs = {
   name: 'costs',
   title: 'Costs',
   topic: {
-    words: 'cost costing spend spent spending budget bill',
+    words: 'cost costing spend spent spending budget',
     weak: 'token money usd dollar',
     beside: 'model ai llm api you usage',
   },

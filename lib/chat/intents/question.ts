@@ -3,7 +3,15 @@ import type { SiteId } from '../../base/sites.ts'
 import type { IntentContext } from '../lookups/saying.ts'
 import { tags } from './languages/en.ts'
 import type { Subject } from './names.ts'
-import { type Clause, hasTag, isQuestion, joined, NAME, type Reading } from './reading.ts'
+import {
+  type Clause,
+  hasTag,
+  isQuestion,
+  joined,
+  NAME,
+  type Reading,
+  withoutLead,
+} from './reading.ts'
 import { covered } from './vocabulary.ts'
 
 export type Question = Omit<Reading, 'clauses'> & Clause & { isAsked: boolean }
@@ -22,7 +30,11 @@ export const questionsIn = (
   before: Question | undefined,
 ): [Question, ...Question[]] => {
   const hasOrder = reading.clauses.some(
-    (clause) => !isQuestion(clause) && clause.subjects.length > 0 && hasTag(clause.words, 'change'),
+    (clause) =>
+      !isQuestion(clause) &&
+      clause.subjects.length > 0 &&
+      (hasTag(clause.words, 'change') ||
+        hasTag(withoutLead(clause.words).slice(0, 1), 'weakChange')),
   )
   const asking = reading.clauses.filter(
     (clause) => !hasOrder && (isQuestion(clause) || clause.hasQuestionMark),

@@ -132,8 +132,8 @@ const add = (clauses: Clause[], word: string, next = ''): Clause => {
     (/^(is|are|does|did)$/.test(word) &&
       last.words.length > 2 &&
       /^(\?|the|my|it|there|all|any\w*)$/.test(next))
-  if (isStart && last.words.length > 0 && !isQuestion(last) && last.words.at(-1) !== 'and')
-    clauses.push(emptyClause())
+  const goesOn = isQuestion(last) || last.words.at(-1) === 'and' || last.words.includes('explain')
+  if (isStart && last.words.length > 0 && !goesOn) clauses.push(emptyClause())
   clauses.at(-1)!.words.push(word)
   return clauses.at(-1)!
 }

@@ -80,7 +80,9 @@ export const choose = (
   }
   const each = required.map((word) => fits.find(({ at, own }) => own >= 1 && at.has(word)))
   if (each.length === 0 || each.includes(undefined)) return undefined
-  return { fits: [...new Set(each)] as Fit[], either: !hasTag(words, 'and') }
+  const either = !hasTag(words, 'and')
+  // "the log of the last task" is neither of its two topics, and a model can read it.
+  return either && !world.isAlone ? undefined : { fits: [...new Set(each)] as Fit[], either }
 }
 
 /** An unknown word where a name would stand: "is plex running", "status of 304". */

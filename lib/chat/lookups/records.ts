@@ -79,7 +79,7 @@ export const recordLookups: Lookup[] = [
     title: 'Tasks',
     words: 'task migration in_progress busy_with',
     weak: 'job failed finish finished migrated moved who_stopped who_shut who_started who_restarted who_rebooted',
-    beside: 'running active busy update how_long history log error why',
+    beside: 'running active busy update how_long history error why',
     page: paths.tasks(),
     isOnlyOnPage: true,
     knowsPast: true,

@@ -33,8 +33,8 @@ export const readLog = defineReadOnlyTool({
   asked: [
     {
       title: 'System log',
-      words: 'syslog journal journalctl dmesg system_log',
-      weak: 'log',
+      words: 'log syslog journal journalctl dmesg system_log',
+      beside: 'error problem',
       of: ['node'],
       page: paths.nodes(),
     },

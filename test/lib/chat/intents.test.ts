@@ -66,7 +66,8 @@ run home assistant · backup 303 · start twingate · turn pve on · how long wa
 are the agents up? · show notes · how much memory will pve need? · is the light on? · stop · why ·
 what will happen tonight · delete guest 303 · stop all tasks · is 100 off on purpose? · plex status ·
 how much ram does plex use · delete the backup of 303 · lösche das backup von 302 · take a snapshot of adguard ·
-restart adguard, is twingate up? · INFO: Starting Backup of VM 303 (qemu) · how do i free memory on pve`
+restart adguard, is twingate up? · INFO: Starting Backup of VM 303 (qemu) · how do i free memory on pve ·
+I want adguard to be off · please go on`
 
 test('a message that only has the words of a topic is left to the model', () => {
   const answered = traps.split(/\s*·\s*/).filter((trap) => ask(trap) !== undefined)

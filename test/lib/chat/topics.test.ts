@@ -29,7 +29,7 @@ const extras = (turn: LiveTurn) => extrasOf(turn.steps[0]!)
 const flat = (turn: LiveTurn) => said(turn).replaceAll('\u2009', ' ')
 
 /** The last turn of a conversation. */
-const talk = async (jarvis: { chat: Chat }, ...messages: string[]) => {
+const lastTurn = async (jarvis: { chat: Chat }, ...messages: string[]) => {
   let turn: LiveTurn | undefined
   for (const message of messages)
     turn = await converse(jarvis, message, turn && { conversation: turn.conversation })
@@ -70,7 +70,7 @@ topics('facts that only the page of a guest or node shows are read from Proxmox'
     ['when is the next backup of 302', /1 backup job\.\n02:00, next in/, '/guests/302'],
     ['when is the next backup of 303', /0 backup jobs/, '/guests/303'],
   ] as const) {
-    const turn = await talk(t.jarvis.services, question)
+    const turn = await lastTurn(t.jarvis.services, question)
     assert.equal([turn.state, turn.model, extras(turn).page?.href], ['done', 'rules', href])
     assert.match(flat(turn), answer)
   }
@@ -81,7 +81,7 @@ topics('every topic answers its own button, and its page exists', async (t) => {
   for (const lookup of [...snapshotLookups, ...lookupsOf(t.jarvis.services)]) {
     const of = lookup.guest ? ' of 302 adguard' : lookup.node ? ' of pve' : ''
     const button = `${lookup.title}${lookup.store && !of ? ' of cluster-backup' : of}`
-    const turn = await talk(t.jarvis.services, button)
+    const turn = await lastTurn(t.jarvis.services, button)
     assert.equal([turn.state, extras(turn).page?.text], ['done', button], turn.why)
     assert.not.match(said(turn), /undefined|NaN|\[object/)
     const page = await t.jarvis.get(lookup.page, 'alice', 'text/html')
@@ -90,20 +90,26 @@ topics('every topic answers its own button, and its page exists', async (t) => {
 })
 
 topics('two topics come back as buttons, and an answer links its page', async (t) => {
-  const turn = await talk(t.jarvis.services, 'how is the network')
+  const turn = await lastTurn(t.jarvis.services, 'how is the network')
   assert.equal(extras(turn), { offers: ['Traffic', 'Network interfaces'] })
-  const { conversation } = await talk(t.jarvis.services, 'ram of adguard', 'tell me a joke')
+  const { conversation } = await lastTurn(t.jarvis.services, 'ram of adguard', 'tell me a joke')
   const page = await (await t.jarvis.get(`/chat/${conversation}`, 'alice', 'text/html')).text()
   assert.match(page, '<a href="/guests/302">Memory of 302 adguard</a>')
   assert.match(page, '<a href="/settings/models">Settings, Models</a>')
 })
 
 topics('a refusal names the nearest topic, the unknown name or the page', async (t) => {
-  const advice = await talk(t.jarvis.services, 'how much ram should homeassistant have')
+  const advice = await lastTurn(t.jarvis.services, 'how much ram should homeassistant have')
   assert.is(extras(advice).offers?.[0], 'Memory of 303 homeassistant')
-  assert.match(said(await talk(t.jarvis.services, 'is plex running')), 'storage called "plex"')
-  assert.is(extras(await talk(t.jarvis.services, 'any terminals open')).page?.href, '/terminals')
-  assert.match(said(await talk(t.jarvis.services, 'dont restart adguard')), /^Nothing was changed/)
+  assert.match(said(await lastTurn(t.jarvis.services, 'is plex running')), 'storage called "plex"')
+  assert.is(
+    extras(await lastTurn(t.jarvis.services, 'any terminals open')).page?.href,
+    '/terminals',
+  )
+  assert.match(
+    said(await lastTurn(t.jarvis.services, 'dont restart adguard')),
+    /^Nothing was changed/,
+  )
 })
 
 topics('a viewer gets no audit rows and no look-up that needs more rights', async (t) => {
@@ -119,7 +125,7 @@ topics('a viewer gets no audit rows and no look-up that needs more rights', asyn
 })
 
 topics('a loose order is a button, which runs only while the name fits the VMID', async (t) => {
-  const [offer] = extras(await talk(t.jarvis.services, 'is ubuntu up', 'ok then fire it up'))
+  const [offer] = extras(await lastTurn(t.jarvis.services, 'is ubuntu up', 'ok then fire it up'))
     .offers!
   assert.equal([offer, t.jarvis.writes], ['start 100 (Ubuntu-Desktop)', []])
   const { order } = createIntents()
@@ -155,9 +161,9 @@ topics(
     try {
       for (const message of ['why is adguard down', 'adguard hangs again, bounce it']) {
         jarvis.llm.play({ llama: [{ text: 'Let me see.' }] })
-        assert.match((await talk(jarvis, message)).model!, /^local/)
+        assert.match((await lastTurn(jarvis, message)).model!, /^local/)
       }
-      assert.is((await talk(jarvis, 'whats stopped')).model, 'rules')
+      assert.is((await lastTurn(jarvis, 'whats stopped')).model, 'rules')
     } finally {
       await jarvis.shut()
     }
@@ -166,7 +172,7 @@ topics(
 
 topics('"why did it go down" tells the crash and its repair', async () => {
   const stage = await openStage({ root, seed: 1 })
-  const why = async () => said(await talk(stage, 'why did homeassistant go down'))
+  const why = async () => said(await lastTurn(stage, 'why did homeassistant go down'))
   try {
     assert.match(await why(), 'I recorded no outage of 303 homeassistant')
     stage.scenarios.on('guest-killed', '303')
@@ -188,20 +194,23 @@ topics('a site narrows a question, and answers which guest an order means', asyn
   try {
     await jarvis.cluster.refresh()
     assert.match(
-      said(await talk(jarvis.services, 'how is berlin?')),
+      said(await lastTurn(jarvis.services, 'how is berlin?')),
       /^All 4 nodes.* 4 of 5 guests run/,
     )
     assert.match(
-      said(await talk(jarvis.services, 'which guests are off in berlin')),
+      said(await lastTurn(jarvis.services, 'which guests are off in berlin')),
       /^1 of 5.*berlin:100/,
     )
-    const snapshots = await talk(jarvis.services, 'snapshots of 100', 'and in berlin?')
+    const snapshots = await lastTurn(jarvis.services, 'snapshots of 100', 'and in berlin?')
     assert.equal(extras(snapshots).page, {
       text: 'Snapshots of berlin:100 Ubuntu-Desktop',
       href: '/guests/berlin%3A100',
     })
-    assert.match(said(await talk(jarvis.services, 'network interfaces of pve in berlin')), 'vmbr0')
-    const order = await talk(jarvis.services, 'restart 303', 'berlin')
+    assert.match(
+      said(await lastTurn(jarvis.services, 'network interfaces of pve in berlin')),
+      'vmbr0',
+    )
+    const order = await lastTurn(jarvis.services, 'restart 303', 'berlin')
     assert.equal(
       [extras(order).offers, jarvis.writes],
       [['restart berlin:303 (homeassistant)'], []],

@@ -156,7 +156,7 @@ for (const [what, argsOf, rounds] of [
         ? { text: 'All is well.' }
         : call('recent_tasks', argsOf(n))
     const jarvis = await open(t, { script: { llama }, llmConfig: { claude: undefined } })
-    const turn = await converse(jarvis, 'please ponder what needs me today')
+    const turn = await converse(jarvis, 'please ponder my day')
     const { asked } = jarvis.llm
     assert.equal(
       [turn.state, turn.steps.at(-1)!.text, asked.length],
@@ -301,7 +301,7 @@ turns('without a model the answer says plainly what is not possible', async (t) 
   const jarvis = await open(t, { llmConfig: { claude: undefined, local: undefined } })
   const turn = await converse(jarvis, 'please write me a poem about quorum')
   assert.equal([turn.state, turn.model], ['failed', 'rules'])
-  assert.match(turn.why ?? '', /No model is connected.*\/help/)
+  assert.match(turn.why ?? '', /No model is connected.*\/settings\/models/)
 })
 
 turns.run()

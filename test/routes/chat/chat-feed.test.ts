@@ -46,12 +46,12 @@ live('as text the answer grows word by word, and the stream ends with the turn',
     { text: 'One moment.', calls: [{ name: 'guest_status', args: { vmid: 303 } }] },
     { text: ['It is ', 'well, ', 'sir.'] },
   ])
-  await ask(jarvis, 'please say how home assistant is')
+  await ask(jarvis, 'please ponder home assistant')
   const heard = await follow(jarvis, '/chat/1/live?as=text')
   await until(() => heard.over)
   assert.match(
     heard.text,
-    /^you {5}please say how home assistant is\njarvis {2}One moment\.\n {8}GREEN guest_status 303 {2}done, .* s\njarvis {2}It is well, sir\.\n {8}Looked up: guest_status 303\. Changed: nothing\.\n {8}\(local .* tokens, 0\.00 USD\)\n$/,
+    /^you {5}please ponder home assistant\njarvis {2}One moment\.\n {8}GREEN guest_status 303 {2}done, .* s\njarvis {2}It is well, sir\.\n {8}Looked up: guest_status 303\. Changed: nothing\.\n {8}\(local .* tokens, 0\.00 USD\)\n$/,
   )
 })
 

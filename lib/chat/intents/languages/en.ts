@@ -64,12 +64,13 @@ export type Tag = keyof typeof tags
 export const looseVerbs: Readonly<Record<Verb, RegExp>> = {
   reboot: /\b(restart|reboot|bounce|kick|cycle)\b/,
   force: /\b(kill|force)\b/,
-  shutdown: /\b(stop|shut(?! up)|shutdown|halt|(turn|switch|power|take|bring)\b.* down)\b/,
+  shutdown:
+    /\b(stop|shut(?! up)|shutdown|halt|(turn|switch|power|take|bring)\b.* (down|stopped))\b/,
   wake: /\bwake\b/,
   snapshot: /(^(please |just |now )*|\b(take|make|create|need|want)\b.* )snapshot\b/,
   backup:
     /(^(please |just |now )*|\b(take|make|create|run|start|need|want)\b.* )backup\b|\bback\b.* up\b/,
-  start: /\b(start|boot|(turn|switch|power|fire|spin|bring)\b.* (on|up))\b/,
+  start: /\b(start|boot|(turn|switch|power|fire|spin|bring)\b.* (on|up|running))\b/,
   migrate: /\b(move|migrate)\b/,
   delete: /\b(delete|destroy)\b/,
 }
@@ -89,6 +90,7 @@ export const en: Language = {
     with: 'w',
     machine: 'computer computers pc pcs',
     disk: 'disc',
+    cost: 'bill',
     slow: 'laggy sluggish',
     outage: 'blip dropped flapping disturbance hiccup',
     it: 'its they them their itself',
@@ -141,6 +143,11 @@ export const en: Language = {
       'any problem',
     ],
     [/\b(off and (back )?on( again)?)\b/g, 'restart'],
+    [/\b(go|carry|come|hold|hang) on\b(?= ?([,?]|$))/g, 'please'],
+    [
+      /\bi (want|need|would like) (?=[\w -]+ (to be )?(off|on|up|down|running|stopped) ?([,.!]|$))/g,
+      'turn ',
+    ],
     [/\bdo an? (?=backup|snap|re)/g, 'make '],
     [/\b((?:what|which|who)\b[\w ]+) more\b(?! than)/g, '$1 most'],
     [/\b(last|this) nite\b|\b(in the|this) night\b/g, 'last night'],
