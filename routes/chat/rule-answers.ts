@@ -5,7 +5,6 @@ import { lazy } from '../../lib/base/lazy.ts'
 import type { RuleRequest, Rules } from '../../lib/chat/chat.ts'
 import { createCommands } from '../../lib/chat/commands.ts'
 import { createIntents } from '../../lib/chat/intents.ts'
-import type { Lookup } from '../../lib/chat/lookups/lookup.ts'
 import { listProjects } from '../../lib/chat/lookups/projects.ts'
 import { asTable, type IntentContext } from '../../lib/chat/lookups/saying.ts'
 import { brief, briefText } from '../../views/cluster/brief.ts'
@@ -15,10 +14,7 @@ import { shownPanels } from '../../views/panels/index.ts'
 import { extraOf } from '../cluster/panel-data.ts'
 import type { RouteServices } from '../context.ts'
 import { briefSafety } from '../safety/status.ts'
-import { panelLookups, toolLookups } from './lookups/declared.ts'
-import { machineLookups } from './lookups/machines.ts'
-import { pastLookups } from './lookups/past.ts'
-import { safetyLookups } from './lookups/safety.ts'
+import { lookupsOf } from './lookups/index.ts'
 
 type RulesContext = Omit<RouteServices, 'chat' | 'sessions'>
 
@@ -72,15 +68,6 @@ export const createRules = (app: RulesContext): Rules => {
     suggest: (question, request) => intents().suggest(question, world(request)),
   }
 }
-
-/** The look-ups that need more than the snapshot. */
-export const lookupsOf = (app: RulesContext): Lookup[] => [
-  ...machineLookups(app),
-  ...pastLookups(app),
-  ...safetyLookups(app),
-  ...panelLookups(app),
-  ...toolLookups(app),
-]
 
 const environmentChoice = ({ environments, environmentFiles }: RulesContext) =>
   environments && {

@@ -1,10 +1,9 @@
 /** Starts the real llama-server on loopback. The settings are in docs/live-tests.md. */
 import { spawn } from 'node:child_process'
-import { once } from 'node:events'
 import { existsSync, readdirSync, statSync } from 'node:fs'
-import { type AddressInfo, createServer } from 'node:net'
 import { join } from 'node:path'
 import { setTimeout } from 'node:timers/promises'
+import { freePort } from '../sshd/servers.ts'
 
 /** Small, under the Apache licence, and its chat template has tool calls. */
 const DEFAULT_MODEL = 'Qwen/Qwen2.5-0.5B-Instruct-GGUF'
@@ -25,17 +24,9 @@ const modelArguments = (): string[] => {
   return ['-m', join(MODEL, file)]
 }
 
-const freePort = async (): Promise<number> => {
-  const server = createServer().listen(0, '127.0.0.1')
-  await once(server, 'listening')
-  const { port } = server.address() as AddressInfo
-  await once(server.close(), 'close')
-  return port
-}
-
 /** Resolves when the model is loaded. Throws with the end of the server's log if it cannot start. */
 export const startLlamaServer = async (window: number) => {
-  const port = await freePort()
+  const port = await freePort('127.0.0.1')
   const args = [
     ...modelArguments(),
     // Without a second cache in RAM, the counts depend on the previous request alone.

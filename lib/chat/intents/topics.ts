@@ -129,10 +129,12 @@ const askedOf = (question: Question, world: IntentContext, subject?: Subject): A
   const guests = whole.guests.filter(
     (g) => (!kind || g.kind === kind) && (!node || g.node === node.name),
   )
+  const isInSite = (key: string) => !site || siteOfKey(key) === site.id
   return {
     ...world,
+    isInSite,
     snapshot: { ...whole, guests },
-    problems: world.problems?.filter(({ object }) => !site || siteOfKey(object) === site.id),
+    problems: world.problems?.filter(({ object }) => isInSite(object)),
     has: (...wanted) => hasTag(words, ...wanted),
     says: (list) => covered(words, list).length > 0,
     span: question.span ? spanOf(question.span, whole.now, world.timeZone) : undefined,

@@ -86,8 +86,8 @@ const fact = (
 
 const addresses = fact((g, { addressOf }) => {
   const address = addressOf?.(g)
-  return address && plainText(address)
-}, 'its IP address is not known')
+  return address ? plainText(address) : 'its IP address is not known'
+}, '')
 
 const WHAT_IS_ON = 'what_is_on what_is_running_on what_running_on what_live_on hosting'
 

@@ -10,6 +10,8 @@ export type Asked = IntentContext & {
   has(...tags: Tag[]): boolean
   /** Whether it has one of these words, as `TopicWords` spells them. */
   says(words: string): boolean
+  /** Whether the object with this key is in the site that it is about. */
+  isInSite(key: string): boolean
   /** It is about the guests of this node. */
   node?: NodeState | undefined
   kind?: GuestState['kind'] | undefined

@@ -2,7 +2,7 @@
 import { days, hours, isFresh } from '../../base/clock.ts'
 import { age, count, dateTime, duration, timeOfDay } from '../../base/format.ts'
 import { keyOf } from '../../base/keys.ts'
-import { guestRef, siteOfKey } from '../../base/sites.ts'
+import { guestRef } from '../../base/sites.ts'
 import { paths } from '../../base/urls.ts'
 import type { GuestState, TaskState } from '../../cluster/state/types.ts'
 import { isIn, lastHours } from '../intents/spans.ts'
@@ -54,7 +54,7 @@ const MAX_EVENTS = 12
 
 const listEvents = (asked: Asked, subject?: string): string | undefined => {
   const { events, timeZone, snapshot } = asked
-  const { parts, now, sites } = snapshot
+  const { parts, now } = snapshot
   if (!events) return undefined
   const span = asked.span ?? lastHours(24, now)
   const severity = asked.has('failed') ? 'warn' : undefined
@@ -62,7 +62,7 @@ const listEvents = (asked: Asked, subject?: string): string | undefined => {
     typeof events === 'function' ? events({ since: span.from, subject, severity }) : events
   const some = found
     .filter((e) => e.at <= now && isIn(span, e.at) && (!subject || e.subject === subject))
-    .filter((e) => !sites || sites.some(({ id }) => id === siteOfKey(e.subject ?? '')))
+    .filter((e) => asked.isInSite(e.subject ?? ''))
     .sort((a, b) => a.at - b.at)
   const unknown = isFresh(parts.resources, now)
     ? ''

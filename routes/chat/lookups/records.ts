@@ -1,0 +1,65 @@
+/** The audit log, the daily report and the memory of the assistant. */
+import { paths } from '../../../lib/base/urls.ts'
+import type { Asked, Lookup } from '../../../lib/chat/lookups/lookup.ts'
+import { asLines, asTable, plainText } from '../../../lib/chat/lookups/saying.ts'
+import { whenOf } from '../../../views/cluster/time-range.ts'
+import { reportText } from '../../../views/report/daily.ts'
+import type { RouteServices } from '../../context.ts'
+import { type ReportContext, reportNow } from '../../report/report.ts'
+import { byKey, momentOf } from './by-key.ts'
+
+export const recordLookups = (
+  app: ReportContext & Pick<RouteServices, 'auditLog' | 'memory'>,
+): Lookup[] => {
+  const auditOf = (asked: Asked, target?: string): string => {
+    if (asked.reader?.caller.scope === 'view') return 'The audit log needs the right to operate.'
+    const text = asked.says('login logged_in logging_in signed_in') ? 'login' : undefined
+    const wanted = { target, text, since: asked.span?.from, until: asked.span?.to }
+    const lines = app.auditLog.find(wanted, { limit: 8 }).actions.map(({ head, ends }) => {
+      const outcome = ends.at(-1)?.outcome ?? head.outcome ?? head.verdict
+      return `${whenOf(head.at, momentOf(asked))} ${plainText(`${head.who}: ${head.what} ${head.target ?? ''}`)}, ${plainText(outcome)}`
+    })
+    return lines.length > 0
+      ? asLines('The newest entries', lines)
+      : 'The audit log has no such entry.'
+  }
+
+  return [
+    {
+      title: 'Audit log',
+      words:
+        'audit audit_log login logged_in logging_in signed_in who_did who_changed who_pressed who_deleted who_approved',
+      weak: 'somebody someone anybody anyone',
+      beside: 'change changed setting stop stop_button',
+      page: paths.audit(),
+      isOnlyOnPage: true,
+      knowsPast: true,
+      tainted: true,
+      all: (asked) => auditOf(asked),
+      ...byKey(auditOf),
+    },
+    {
+      title: 'Report',
+      words: 'daily_report morning_report briefing digest',
+      page: paths.report(),
+      tainted: true,
+      all: () => asTable(reportText(reportNow(app))),
+    },
+    {
+      title: 'Assistant memory',
+      words: 'you_remember you_remembered you_learned your_memory',
+      page: paths.memory(),
+      tainted: true,
+      all({ reader }) {
+        if (reader?.caller.scope === 'view') return 'The memory needs the right to operate.'
+        const lines = app.memory
+          .listAll()
+          .filter(({ tier }) => tier === 'preference' || tier === 'fact')
+          .map(({ text }) => plainText(text))
+        return lines.length > 0
+          ? asLines('Preferences and facts', lines)
+          : 'I remember no preference and no fact.'
+      },
+    },
+  ]
+}
