@@ -9,6 +9,7 @@ import type { Entry } from '../memory/entry.ts'
 import { fitBudget } from '../memory/recall.ts'
 import { type ClusterFacts, changesSince } from './cluster-summary.ts'
 import { digestOf, type Outline } from './digest.ts'
+import { isLastRound } from './last-round.ts'
 import {
   CHARACTERS_PER_TOKEN,
   shorten,
@@ -188,9 +189,14 @@ const cutLayout = (
   return layout
 }
 
-/** A turn that has just failed keeps its results, so that "go on" need not read them again. */
+/**
+ * A turn that has just failed keeps its results, so that "go on" need not read them again. A loop
+ * does not: the model would imitate it.
+ */
 const keepsResults = ({ turn, steps }: TurnWithSteps): boolean =>
-  turn.state === 'failed' && steps.some((s) => s.kind === 'call' && s.state === 'done')
+  turn.state === 'failed' &&
+  !isLastRound(steps) &&
+  steps.some((s) => s.kind === 'call' && s.state === 'done')
 
 /** For a follow-up question: only what the prompt does not say yet. */
 const contextOf = ({ head, contexts }: Layout, input: PromptInput): Context => {

@@ -89,6 +89,16 @@ prompt('tools that the model finds join the end of the list, and stay', async (t
   assert.equal(cutsIn(asked), [1])
 })
 
+prompt('a cut drops the results of a loop that gave no answer', async (t) => {
+  const { jarvis, asked } = await open(t, 4096)
+  jarvis.llm.play({ llama: [call('storage_status')] })
+  const { state, conversation } = await converse(jarvis, 'please ponder my cluster')
+  jarvis.llm.play({ llama: [{ text: 'So.' }] })
+  await converse(jarvis, 'please ponder it once more', { conversation })
+  assert.is(state, 'failed')
+  assert.not.match(textOf(asked.at(-1)!), 'tool_call_id')
+})
+
 prompt('a guest that is gone is a change, and unreadable backups are not "none"', () => {
   const { snapshot } = household()
   const guests = snapshot.guests.filter(({ vmid }) => vmid !== 300).map((g) => ({ ...g, cpu: 1 }))
