@@ -94,7 +94,7 @@ prompt('a cut drops the results of a loop that gave no answer', async (t) => {
   jarvis.llm.play({ llama: [call('storage_status')] })
   const { state, conversation } = await converse(jarvis, 'please ponder my cluster')
   jarvis.llm.play({ llama: [{ text: 'So.' }] })
-  await converse(jarvis, 'please ponder it once more', { conversation })
+  await converse(jarvis, `please ponder ${'words '.repeat(240)}`, { conversation })
   assert.is(state, 'failed')
   assert.not.match(textOf(asked.at(-1)!), 'tool_call_id')
 })
