@@ -109,7 +109,10 @@ async function* streamTurn(
       if (part.type !== 'text') continue
       const ended = chat.turn(turn.id)
       if (ended && isError(ended))
-        throw new AppError('unreachable', ended.why ?? 'No model answered.')
+        throw new AppError(
+          'unreachable',
+          `${ended.why ?? 'No model answered.'} ${ended.evidence?.text ?? ''}`.trim(),
+        )
       if (part.text) yield part
     }
     const usage = usageOf(chat.tokensOf(turn.id))
@@ -136,7 +139,7 @@ const createTextStream = ({ approvalUrl }: Pick<OpenAiOptions, 'approvalUrl'>) =
   const sent = new Set<number>()
   let spoken = ''
   return {
-    next({ steps, saying = '', state, why, model }: LiveTurn): string {
+    next({ steps, saying = '', state, why, model, evidence }: LiveTurn): string {
       let text = ''
       for (const step of steps) {
         const isOpen = step.kind === 'call' && ['pending', 'running'].includes(step.state)
@@ -158,6 +161,7 @@ const createTextStream = ({ approvalUrl }: Pick<OpenAiOptions, 'approvalUrl'>) =
         spoken = ''
       }
       if (why && ['done', 'failed', 'stopped'].includes(state)) text += `${why}\n`
+      if (evidence) text += `${why ? '\n' : ''}> ${evidence.text}\n`
       return text
     },
   }

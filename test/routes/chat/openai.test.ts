@@ -108,7 +108,10 @@ openai('streamed and complete answers are the same, with tools', async (t) => {
     model: 'jarvis',
     messages: [user('please greet me properly')],
   })
-  assert.is(whole.choices[0]?.message.content, 'Good evening.')
+  assert.is(
+    whole.choices[0]?.message.content,
+    'Good evening.\n\n> Looked up: nothing. Changed: nothing.',
+  )
 })
 
 openai('while an approval is pending the answer has its link and ends cleanly', async (t) => {
@@ -354,6 +357,24 @@ openai('the finish reason says that an answer was cut or declined', async (t) =>
     const { choices } = await t.client().chat.completions.create({ model: 'jarvis', messages })
     assert.is(choices[0]!.finish_reason, stop)
   }
+})
+
+openai('an answer, a pending approval and an error end with their evidence', async (t) => {
+  const shutdown = { calls: [{ name: 'guest_shutdown', args: { vmid: 302 } }] }
+  await open(t, {
+    script: { llama: [{ text: 'Done, sir.' }, shutdown, { status: 400 }] },
+    llmConfig: { claude: undefined },
+    safety: { unmarked: [] },
+  })
+  const messages = [{ role: 'user' as const, content: 'please see to it' }]
+  const ask = () =>
+    t
+      .client()
+      .chat.completions.create({ model: 'jarvis', messages })
+      .then(({ choices }) => choices[0]!.message.content!, String)
+  assert.match(await ask(), /^Done, sir\.\n\n> Looked up: nothing\. Changed: nothing\.\s*$/)
+  assert.match(await ask(), /Changed: nothing\. Waiting for approval: guest_shutdown 302\.\s*$/)
+  assert.match(await ask(), /^Error: 5\d\d .*Changed: nothing\./)
 })
 
 openai.run()
