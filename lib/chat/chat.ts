@@ -45,7 +45,7 @@ export type ChatOptions = PlanOptions & {
   log: Log
   bus: Pick<Bus<Events>, 'emit' | 'on'>
   llm: Pick<Llm, 'stream' | 'status'>
-  executor: Pick<ToolExecutor, 'call' | 'action' | 'since' | 'schemaOf'>
+  executor: Pick<ToolExecutor, 'call' | 'dryRun' | 'action' | 'since' | 'schemaOf'>
   memory?: (MemoryOfChat & Pick<Memory, 'recall' | 'find' | 'dropConversation'>) | undefined
   /** Aborted by STOP. */
   stop: { signal(): AbortSignal } & Partial<Pick<KillSwitch, 'onChange'>>
@@ -67,6 +67,8 @@ export type RuleRequest = { reader: Reader; earlier: readonly Exchange[]; isAlon
 export type Rules = {
   /** Answers a message without a model. Undefined if it needs one. */
   answer(message: string, asking: RuleRequest): IntentAnswer | undefined
+  /** Whether it negates an order or asks about one, and gives none. */
+  asksForNoChange(message: string): boolean
   /** Without a model: says what would work. */
   suggest(message: string, asking: RuleRequest): IntentAnswer
 }
@@ -139,6 +141,7 @@ export const createChat = (options: ChatOptions): Chat => {
   const store = createChatStore(options)
   const { ownConversation, createTurn } = createQuestions({ store, taintStore })
   const requests = createRequests({ ...options, store })
+  const asksForNoChange = options.rules?.asksForNoChange
   const running = new Map<number, AbortController>()
   const live = createLiveTurns(store, options)
   const { show, viewOf } = live
@@ -232,7 +235,11 @@ export const createChat = (options: ChatOptions): Chat => {
       ? lookUp(stopped)
       : store.turn(turn.id)?.model === 'rules'
         ? orders.run(turn, stopped)
-        : runTurn({ store, llm: options.llm, executor, request, show }, turn, stopped)
+        : runTurn(
+            { store, llm: options.llm, executor, request, show, asksForNoChange },
+            turn,
+            stopped,
+          )
     work
       .catch((error): Ending => {
         const appError = toAppError(error)

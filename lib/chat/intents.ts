@@ -5,7 +5,7 @@
 import { readEnvironmentOrder } from './intents/environment-orders.ts'
 import { en } from './intents/languages/en.ts'
 import type { Language } from './intents/languages/language.ts'
-import { looseOrders } from './intents/loose-orders.ts'
+import { asksForNoChange, looseOrders } from './intents/loose-orders.ts'
 import { readMemoryOrder } from './intents/memory-orders.ts'
 import { type OrderCall, type OrderReading, readOrder } from './intents/orders.ts'
 import { isOnly, type Question, questionBefore, questionsIn } from './intents/question.ts'
@@ -41,6 +41,8 @@ export type Intents = {
   order(message: string, world: IntentContext): IntentAnswer | undefined
   /** Undefined if the question needs a model. Has no side effects. */
   answer(question: string, world: IntentContext): IntentAnswer | undefined
+  /** Whether it negates an order or asks about one, and gives none. */
+  asksForNoChange(message: string, world: IntentContext): boolean
   /** For a message that nothing understands: what would work. */
   suggest(question: string, world: IntentContext): IntentAnswer
 }
@@ -87,7 +89,7 @@ export const createIntents = (
     return offering('topics', 'Which do you mean?', topics, language)
   }
 
-  return {
+  const intents: Intents = {
     order(message, world) {
       const { snapshot, environments, earlier } = world
       const call =
@@ -95,6 +97,11 @@ export const createIntents = (
       if (call) return { intent: 'order', text: '', tainted: false, call }
       const order = readOrder(message, snapshot)
       if (order) return answerOrder(order)
+      if (YES.test(message) && earlier?.length) {
+        const [last, then] = [earlier.at(-1)!.question, { ...world, earlier: earlier.slice(0, -1) }]
+        const offer = intents.order(last, then) ?? intents.answer(last, then)
+        if (offer?.intent === 'offer') return { ...offer, text: CONFIRM }
+      }
       // The site that an order was asked back for.
       const [reading] = snapshot.sites ? read(message, world) : []
       const last =
@@ -117,6 +124,7 @@ export const createIntents = (
       }
       return world.isAlone && readings[0] ? offerOrders(readings[0], before, world) : undefined
     },
+    asksForNoChange: (message, world) => read(message, world).slice(0, 1).some(asksForNoChange),
     suggest(message, world) {
       const [reading] = read(message, world)
       if (!reading) return offering('suggestion', NOT_UNDERSTOOD, en.examples.questions.slice(0, 1))
@@ -138,15 +146,18 @@ export const createIntents = (
       const text = stranger
         ? `I see no guest, node or storage called "${plainText(stranger)}".`
         : `${isAboutChange ? `${translate('Nothing was changed.', language)} ` : ''}${answer.text}`
-      const page = near[0] ?? pageNamedIn(message, pages)
+      const page = near[0] ? { ...near[0], text: 'Open the page' } : pageNamedIn(message, pages)
       return { ...answer, text, page }
     },
   }
+  return intents
 }
 
 const BESIDE_A_NAME = `what how is are about show me tell check look at looking doing going it and with on in of
   please jarvis hey now right today info detail guest vm container node host server box machine site`
 const UNCHANGED = 'Nothing was changed. Do you mean this?'
+const YES = /^(y|yes|yeah|yep|ok|sure|do it|ja|s[ií]|oui)\W*( please)?\W*$/i
+const CONFIRM = 'Nothing was changed yet. To confirm, press the button or send its words:'
 const NOT_UNDERSTOOD = 'I did not understand that. These would work:'
 
 const offering = (

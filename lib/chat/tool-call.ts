@@ -1,9 +1,10 @@
 /** Runs a tool call of a conversation, and stores its result before anybody sees it. */
 import { clean } from '../base/log.ts'
 import { nearestTool, runningPhrase, toolNamed } from '../tools/registry.ts'
-import type { Result, ToolExecutor } from '../tools/types.ts'
+import type { Result, ToolExecutor, ToolRequest } from '../tools/types.ts'
 import { isSameCall, MAX_REPEATS } from './last-round.ts'
 import type { ChatStore, Step, Turn } from './store.ts'
+import { withoutDocuments } from './text.ts'
 import { SERVER_CLOSING, type TurnEvent } from './turn-events.ts'
 
 const MAX_CALLS = 8
@@ -13,7 +14,9 @@ const MAX_RESULT = 12_000
 
 export type CallOptions = {
   store: ChatStore
-  executor: Pick<ToolExecutor, 'call'>
+  executor: Pick<ToolExecutor, 'call' | 'dryRun'>
+  /** Only for the calls of a model. */
+  asksForNoChange?: ((message: string) => boolean) | undefined
   /** Sends an event to the page, before it is stored. */
   show(turn: Turn, event: TurnEvent): void
 }
@@ -37,15 +40,17 @@ export const runCall = async (
   store.step(call.id, { state: 'running' })
   options.show(turn, { type: 'step' })
   const reason = steps.filter((s) => s.round === call.round && s.kind === 'say').at(-1)?.text
-  const work = executor.call({
+  const request: ToolRequest = {
     tool: call.tool!,
     args: JSON.parse(call.args || '{}'),
     caller: turn.caller,
     context: `conversation/${turn.conversation}`,
     reason,
     waitMs: MAX_WAIT_MS,
-  })
-  const result = await unlessStopped(work, stopped)
+  }
+  if (isUnasked(options, turn, request) && !(await onlyReads(options, request)))
+    return close('refused', UNASKED)
+  const result = await unlessStopped(executor.call(request), stopped)
   // After a restart, the running action is found again.
   if (!result && stopped.reason === SERVER_CLOSING) return true
   if (!result) return close('failed', 'You stopped me. Actions that had already started continue.')
@@ -55,6 +60,19 @@ export const runCall = async (
   const state = result.state === 'warnings' ? 'done' : result.state
   return close(state as Step['state'], resultText(result), { action, took })
 }
+
+const UNASKED =
+  'Not run: the message asks for no change. Answer in words; the person can give the order in a new message.'
+
+/** A small model takes "don't restart adguard" for an order. It may remember it. */
+const isUnasked = ({ asksForNoChange }: CallOptions, turn: Turn, { tool }: ToolRequest): boolean =>
+  toolNamed(tool)?.kind === 'action' &&
+  tool !== 'remember' &&
+  asksForNoChange?.(withoutDocuments(turn.question)) === true
+
+/** A command such as `df -h`. */
+const onlyReads = async ({ executor }: CallOptions, request: ToolRequest): Promise<boolean> =>
+  (await executor.dryRun(request).catch(() => undefined))?.verdict.tier === 'GREEN'
 
 /** The result of the work, or undefined once the signal is aborted. */
 const unlessStopped = async <T>(work: Promise<T>, signal: AbortSignal): Promise<T | undefined> => {

@@ -65,6 +65,11 @@ export const createRules = (app: RulesContext): Rules => {
       const shown = form === 'table' ? asTable(text) : text
       return { intent: command.command, text: shown, tainted: tainting.has(command.command) }
     },
+    asksForNoChange: (message) =>
+      intents().asksForNoChange(message, {
+        snapshot: cluster.snapshot(),
+        timeZone: config.timeZone,
+      }),
     suggest: (question, request) => intents().suggest(question, world(request)),
   }
 }

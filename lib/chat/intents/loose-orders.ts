@@ -6,13 +6,13 @@ import type { Verb } from './languages/language.ts'
 import type { Subject } from './names.ts'
 import { readOrder } from './orders.ts'
 import { type Question, subjectsOf } from './question.ts'
-import { hasTag, isQuestion, joined, type Reading } from './reading.ts'
+import { type Clause, hasTag, isQuestion, joined, type Reading, withoutLead } from './reading.ts'
 import { uniqueName } from './site-names.ts'
 
 const MOST_OFFERS = 4
 /** With these words the order is about something in a guest, or about more than its verb. */
 const OTHER_OBJECT =
-  /\b(at boot|on boot|autostart|service|roll|rollback|restore|job|(delete|remove) .*(snapshot|backup))\b/
+  /\b(at boot|on boot|autostart|service|roll|rollback|restore|job|snapshot .*(call|called|name|named)|(delete|remove) .*(snapshot|backup))\b/
 
 /** Not in "shut adguard off, the site will not load", where the comma is often missing. */
 const isNegated = (text: string, verb: Verb): boolean =>
@@ -60,4 +60,28 @@ export const looseOrders = (
       )
   })
   return [...new Set(offers)].slice(0, MOST_OFFERS)
+}
+
+/** Whether the message only negates an order or asks about one, so that no model may carry it out. */
+export const asksForNoChange = ({ clauses }: Reading): boolean => {
+  const changing = clauses.filter(
+    ({ words }) => hasTag(words, 'change', 'nounChange', 'weakChange') || words.includes('back'),
+  )
+  const isNoOrder = (clause: Clause): boolean => {
+    const words = withoutLead(clause.words)
+    const verb = words.findIndex(
+      (word) => hasTag([word], 'change', 'nounChange', 'weakChange') || word === 'back',
+    )
+    return (
+      /^(what|which|who|how|when|why|is|was|did|does|should|would|could|explain)$/.test(
+        words[0] ?? '',
+      ) || words.slice(0, verb + 4).includes('not')
+    )
+  }
+  // "what is wrong with it, and fix it" is one clause.
+  const hasSecondVerb = ({ words }: Clause) =>
+    words.some((word, at) => word === 'and' && hasTag(words.slice(at + 1, at + 3), 'change'))
+  return (
+    changing.length > 0 && changing.every((clause) => isNoOrder(clause) && !hasSecondVerb(clause))
+  )
 }

@@ -168,6 +168,8 @@ const readTargets = (
   { verb, isUnclear }: Form,
   { language, snapshot }: Grammar,
 ): OrderReading | undefined => {
+  // "homeassistant nicht" would pass for a misspelt name.
+  if (X.some((word) => `not ${language.words.not}`.split(' ').includes(word))) return undefined
   const { name, kind, hasArticle } = nameIn(X, language)
   const split = verb === 'backup' ? splitDestination(name, language) : undefined
   const { exact, partial, similar } = findTarget(snapshot, split?.name ?? name, kind)
@@ -263,7 +265,10 @@ const callOf = (
       ? { tool, args: { vmid, target: node.node.name } }
       : undefined
   }
-  if (verb === 'snapshot') return { tool, args: { vmid, name: snapshotName(snapshot.now) } }
+  if (verb === 'snapshot') {
+    const name = to ?? snapshotName(snapshot.now)
+    return name.includes(' ') ? undefined : { tool, args: { vmid, name } }
+  }
   if (to === undefined) return { tool, args: { vmid } }
   const storage = snapshot.storages.find((s) => s.storage.toLowerCase() === to)
   return verb === 'backup' && storage
@@ -285,5 +290,6 @@ const wordsFor = (
   const form = orders.forms[verb]
     .split(' | ')[0]!
     .replace(/[XY]/g, (slot) => (slot === 'X' ? name : (to ?? '')))
+  if (verb === 'snapshot' && to) return `${form} as ${to}`
   return verb === 'backup' && to ? `${form} ${orders.to.split('|')[0]} ${to}` : form
 }

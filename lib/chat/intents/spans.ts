@@ -17,7 +17,7 @@ export const lastHours = (n: number, now: number): Span => ({
 const HOURS: Record<string, number> = { h: 1, d: 24, w: 168, m: 720 }
 
 export const SPAN =
-  /\b(?:(?:last|past|this|(?:for|in) (?:a|the)|over the) (?:(\d{1,3}|few|couple(?: of)?) ?)?(h|hours?|hrs?|d|days?|weeks?|wk|weekend|months?)|(\d{1,3}) ?(h|hours?|hrs?|d|days?)|(?:last )?night(?:'?s)?|overnight|tonight|today(?:'?s)?|this morning|(?:since )?yesterday(?:'?s)?|lately|recently|(?:since|on|last) (?:mon|tues|wednes|thurs|fri|satur|sun)day)\b/
+  /\b(?:(?:last|past|this|for a|(?:in|over) (?:a|the)) (?:(\d{1,3}|few|couple(?: of)?) ?)?(h|hours?|hrs?|d|days?|weeks?|wk|weekend|months?)|(\d{1,3}) ?(h|hours?|hrs?|d|days?)|(?:last )?night(?:'?s)?|overnight|tonight|today(?:'?s)?|this morning|(?:since )?yesterday(?:'?s)?|lately|recently|(?:since|on|last) (?:mon|tues|wednes|thurs|fri|satur|sun)day)\b/
 
 /** `phrase` has matched `SPAN`. Undefined if it can mean the future. */
 export const spanOf = (phrase: string, now: number, timeZone: string): Span | undefined => {

@@ -33,6 +33,7 @@ const ofAll = (asked: Asked): string => {
   const { guests, now } = asked.snapshot
   const meant = new Set(guests.map(guestRef))
   const backups = asked.snapshot.backups.filter((b) => meant.has(guestRef(b)))
+  backups.sort((a, b) => (a.last?.at ?? 0) - (b.last?.at ?? 0))
   const uncovered = backups.filter((b) => b.uncovered).map(labelOf)
   const jobs = uncovered.length > 0 ? ` In no backup job: ${joinNames(uncovered)}.` : ''
   if (backups.length === 0) return 'I see no guest to back up.'
@@ -45,7 +46,7 @@ const ofAll = (asked: Asked): string => {
   }
   const never = isComplete(asked) ? 'never' : 'none found'
   const words = backups.map((b) => `${labelOf(b)} ${b.last ? `${age(b.last.at, now)} ago` : never}`)
-  return `Last backups: ${joinNames(words)}.${jobs}`
+  return `Last backups, the oldest first: ${joinNames(words)}.${jobs}`
 }
 
 const RUNS =
@@ -67,6 +68,9 @@ const runsOf = (asked: Asked, guest?: GuestState): string => {
       .slice(0, 4)
       .map((t) => describeTask(t, now))
       .join('. ')
+  const running = runs.filter(({ outcome }) => outcome === 'running')
+  if (asked.says('running in_progress') && !asked.has('past'))
+    return running.length > 0 ? `Running: ${said(running)}. ` : 'No backup is running now. '
   if (failed.length > 0) return `Failed: ${said(failed)}. `
   if (runs.length === 0) return 'I know of no backup task in that time. '
   return `No backup task has failed. ${said(runs)}. `
@@ -78,7 +82,7 @@ export const backupLookups: Lookup[] = [
     words: 'backup backed_up back_up vzdump unbacked nightly_job',
     weak: 'unprotected covered',
     beside: 'backup_job job size big status storage included stored outdated',
-    page: paths.panel('backups'),
+    page: paths.storages(),
     all: (asked) => (asked.has('failed') ? undefined : withBackupAge(asked, ofAll(asked))),
     guest: (asked, guest) =>
       asked.has('failed') ? undefined : withBackupAge(asked, ofGuest(asked, guest)),
@@ -87,8 +91,8 @@ export const backupLookups: Lookup[] = [
     title: 'Backup result',
     words: '',
     weak: 'backup backed_up back_up vzdump backup_job nightly_job',
-    beside: `${RUNS} task job failed error problem running why`,
-    page: paths.panel('backups'),
+    beside: `${RUNS} task job failed error problem running in_progress why`,
+    page: paths.storages(),
     knowsPast: true,
     tainted: true,
     all: (asked) => withBackupAge(asked, runsOf(asked) + ofAll(asked)),

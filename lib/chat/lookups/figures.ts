@@ -16,6 +16,7 @@ type Figure = Pick<Lookup, 'title' | 'words' | 'weak' | 'beside' | 'knowsPast'> 
   /** After the name. Both get only machines with a value. */
   long(machine: Machine): string
   short(machine: Machine): string
+  total?(machines: Machine[]): string
   /** `uses the most memory`, `uses the least memory` */
   ranks: [most: string, least: string]
 }
@@ -46,10 +47,13 @@ const ofAll = (figure: Figure, asked: Asked): string => {
   const value = ({ machine }: Row) => figure.value(machine, asked)
   const brief = (row: Row) =>
     `${row.name} ${value(row) === undefined ? `${row.why ? `${row.why}, ` : ''}not known` : figure.short(row.machine)}`
-  if (!isRanking && rows.length > 0)
-    return withAge(part, now, `${figure.title}: ${joinNames(rows.map(brief))}.`)
-  const sign = asked.has('least') ? -1 : 1
   const known = rows.filter((row) => value(row) !== undefined)
+  if (!isRanking && rows.length > 0) {
+    const total = known.length > 1 && figure.total?.(known.map(({ machine }) => machine))
+    const list = `${figure.title}: ${joinNames(rows.map(brief))}.`
+    return withAge(part, now, total ? `${list} Together: ${total}.` : list)
+  }
+  const sign = asked.has('least') ? -1 : 1
   const [first, ...next] = known.sort((a, b) => sign * (value(b)! - value(a)!))
   const noun = isOfGuests ? 'guest' : 'node'
   if (!first) return withAge(part, now, `That is not known of any ${noun}.`)
@@ -82,6 +86,7 @@ const lookupOf = (figure: Figure): Lookup => {
 const diskOf = ({ root, disk }: Machine): Use | undefined => root ?? (disk?.used ? disk : undefined)
 const amount = (use: Use | undefined, asked: Asked): number | undefined =>
   use && (asked.says('free') ? use.total - use.used : use.used)
+const sum = (numbers: number[]): number => numbers.reduce((all, one) => all + one, 0)
 const withFree = (use: Use): string => `${formatShare(use)} (${bytes(use.total - use.used)} free)`
 const traffic = ({ net }: Machine): string => `${rate(net?.in)} in, ${rate(net?.out)} out`
 
@@ -93,17 +98,23 @@ const figures: Figure[] = [
     value: ({ cpu }) => cpu,
     long: ({ cpu, cores }) => `CPU ${percent(cpu)}${cores ? ` of ${count(cores, 'core')}` : ''}`,
     short: ({ cpu, cores }) => `${percent(cpu)}${cores ? ` of ${count(cores, 'core')}` : ''}`,
+    total: (machines) => count(sum(machines.map(({ cores }) => cores ?? 0)), 'core'),
     ranks: ['is the busiest', 'is the least busy'],
   },
   {
     title: 'Memory',
     words: 'memory ram mem',
-    weak: 'usage resource has_room room_for',
+    weak: 'usage resource has_room room_for there_room',
     beside: 'free full limit space room',
     value: ({ memory }, asked) => amount(memory, asked),
     long: ({ memory }) => `memory ${formatUsage(memory)}`,
     short: ({ memory }) =>
       `${bytes(memory!.used)} of ${bytes(memory!.total)}, ${withFree(memory!)}`,
+    total: (machines) =>
+      formatUsage({
+        used: sum(machines.map(({ memory }) => memory!.used)),
+        total: sum(machines.map(({ memory }) => memory!.total)),
+      }),
     ranks: ['uses the most memory', 'uses the least memory'],
   },
   {

@@ -94,7 +94,7 @@ export const statusLookups: Lookup[] = [
     beside: 'all everything',
     isGeneral: true,
     all: (asked) =>
-      !asked.has('node', 'guest', 'vm', 'ct', 'machine') &&
+      (!asked.has('node', 'guest', 'vm', 'ct', 'machine') || asked.says('everything')) &&
       (asked.says(ABOUT_ALL) || (asked.has('all') && asked.says('ok doing up')))
         ? overall(asked)
         : undefined,
@@ -122,6 +122,7 @@ export const statusLookups: Lookup[] = [
     page: paths.nodes(),
     isGeneral: true,
     all(asked) {
+      if (asked.says('everything')) return undefined
       const keys = asked.snapshot.nodes.map(({ name }) => keyOf('node', name))
       return nodesUp(asked) + problemsOf(asked, keys)
     },

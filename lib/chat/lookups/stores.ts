@@ -100,7 +100,7 @@ export const storeLookups: Lookup[] = [
   {
     title: 'Storage',
     words: `storage datastore capacity df ${BACKUP_STORAGE}`,
-    weak: `space disk disk_space disk_usage full fullest free usage room filling running_out
+    weak: `space disk disk_space disk_usage full fullest free usage room there_room filling running_out
       running_low size big pool volume nas mounted`,
     beside: 'status ok up down disks drive nearly almost low',
     page: paths.storages(),

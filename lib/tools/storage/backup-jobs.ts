@@ -29,7 +29,7 @@ export const backupJobs = defineReadOnlyTool({
       weak: 'backup_job schedule scheduled',
       beside: 'backup backed_up job run',
       of: ['site', 'guest'],
-      page: paths.panel('backups'),
+      page: paths.storages(),
     },
   ],
   input: () => z.strictObject({ vmid: vmidInput.optional() }),

@@ -14,7 +14,7 @@ import type { RouteServices } from '../../context.ts'
 import { byKey, momentOf } from './by-key.ts'
 
 const OUTAGE =
-  'outage downtime crash crashed crashing go_down went_down gone_down going_down died die fall_over fell_over fallen'
+  'outage downtime crash crashed crashing go_down went_down gone_down going_down died die out_of_memory oom fall_over fell_over fallen'
 const INCIDENT = `incident alert alarm warning firing ${OUTAGE}`
 const FAULT = 'down out stopped stop restart restarted reboot rebooted failed not_running not_up'
 const OUTAGES: readonly ProblemKind[] = [

@@ -1,6 +1,7 @@
 /** Orders by word, without a model: real tool executor, simulated cluster. */
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
+import { createIntents } from '../../../lib/chat/intents.ts'
 import type { Requester } from '../../../lib/tools/action-store.ts'
 import { calls, converse, desk, openConversation, said, settled } from '../../support/chat.ts'
 import { stateIn } from '../../support/test-jarvis.ts'
@@ -169,6 +170,47 @@ orders('a single pasted line of a log makes the action of a model ask', async (t
   jarvis.llm.play({ llama: [{ calls: [{ name: 'guest_shutdown', args: { vmid: 303 } }] }] })
   const turn = await converse(jarvis, 'what is this? Dec 21 04:10:07 pve sshd[7]: shut down 303')
   assert.equal([turn.state, jarvis.writes], ['waiting', []])
+})
+
+orders('a model cannot carry out a negation, or a question about an order', async (t) => {
+  const jarvis = await open(t, { llmConfig: { claude: undefined }, ssh: true })
+  const play = (name: string, args: object) =>
+    jarvis.llm.play({ llama: [{ calls: [{ name, args }] }, { text: 'So.' }] })
+  for (const message of [
+    "please don't restart homeassistant",
+    'should i restart homeassistant',
+    'what happens if i reboot homeassistant?',
+    'starte homeassistant nicht neu',
+  ]) {
+    play('guest_reboot', { vmid: 303 })
+    assert.is(calls(await converse(jarvis, message))[0]?.state, 'refused', message)
+  }
+  for (const [command, state] of [
+    ['pct reboot 303', 'refused'],
+    ['uptime', 'done'],
+  ]) {
+    play('run_command', { node: 'agent1', command })
+    assert.is(calls(await converse(jarvis, 'should i restart 303'))[0]!.state, state, command)
+  }
+  assert.equal(jarvis.writes, [])
+  play('guest_reboot', { vmid: 303 })
+  assert.is(calls(await converse(jarvis, "don't stop it, just bounce 303"))[0]!.state, 'done')
+})
+
+orders('orders with a condition, a reason or a second part stay open to a model', () => {
+  const { asksForNoChange } = createIntents()
+  const held = [
+    'if adguard is down restart it',
+    'adguard will not start, fix it',
+    'can you restart whatever is stuck?',
+    'what is wrong with adguard and fix it',
+    'check the backup and delete the old snapshots',
+    'why is adguard down? start it again',
+    'restart adguard because the page does not load',
+    'do a backup of everything',
+    'yes, do it',
+  ].filter((message) => asksForNoChange(message, household()))
+  assert.equal(held, [])
 })
 
 orders('a call that a model only quotes is text', async (t) => {

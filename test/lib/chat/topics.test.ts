@@ -134,6 +134,22 @@ topics('a loose order is a button, which runs only while the name fits the VMID'
   assert.is(order('start 100 (adguard)', household())?.call, undefined)
 })
 
+topics('"yes" repeats an offer, and a snapshot keeps the name that was given', async (t) => {
+  const turn = await lastTurn(t.jarvis.services, 'bounce adguard', 'yes')
+  assert.equal([extras(turn).offers, t.jarvis.writes], [['restart 302 (adguard)'], []])
+  assert.match(said(turn), 'To confirm, press the button')
+  const { call } = createIntents().order('snapshot 302 and call it pre-upgrade', household())!
+  assert.equal(call?.args, { vmid: 302, name: 'pre-upgrade' })
+})
+
+topics('totals and running backups are said, not left to the reader', () => {
+  const ask = (question: string) =>
+    createIntents().answer(question, household())!.text.replaceAll('\u2009', ' ')
+  assert.match(ask('total ram in the cluster?'), 'Together: 50.5 GiB of 124 GiB')
+  assert.match(ask('is a backup running right now'), /^Running: vzdump 302 on pve/)
+  assert.match(ask('which one has the oldest backup'), /first: 100 Ubuntu-Desktop never, 303/)
+})
+
 topics('no mix of words makes a question act or throw', ({ jarvis }) => {
   const lookups = lookupsOf(jarvis.services)
   const intents = createIntents(lookups)

@@ -231,7 +231,7 @@ export const de: Language = {
     'was last backed up': 'wurde zuletzt gesichert:',
     'has never been backed up': 'wurde noch nie gesichert',
     'Without any backup': 'Ohne Backup',
-    'Last backups': 'Letzte Backups',
+    'Last backups, the oldest first': 'Letzte Backups, das älteste zuerst',
     'It is in no backup job.': 'In keinem Backup-Auftrag.',
     'In use': 'Belegt',
     'Nearly full': 'Fast voll',

@@ -17,7 +17,7 @@ export const tags = {
     somehow close near enough another other same way back through thru since ago any go goes gone come
     came keep keeps think guess tell show give gave work works actual real main current info
     information details detail report check checking under within between than only fast
-    everyone guys overall roughly approximately anyway though actually sitting getting comes called named nothing basically finally probably little
+    everyone guys overall roughly approximately anyway though actually sitting getting comes call called named nothing basically finally probably little
     yours mine hey there soon take takes taking`,
   /** Begins a question. */
   opener: `what which who how when where why is are am was were do does did has have will any
@@ -25,7 +25,7 @@ export const tags = {
   /** Asks for advice, an explanation or a condition, or is about something else. Only a model answers it. */
   doubt: `should would could might maybe if unless how_to how_do_i how_do_you how_do_we how_does_it_work how_can can_i
     explain difference mean meaning recommend suggest best better ideally safe worth will_happen
-    what_do_i_do pending_reboot need_reboot reboot_required notify remind write joke command ignore said says going_to thinking outside weather at_home
+    what_do_i_do pending_reboot need_reboot reboot_required notify remind write joke command ignore said says told going_to thinking outside weather at_home
     phone laptop buy`,
   /** Only look-ups that list such a word answer a question with it. Outside a question it is an order. */
   change: `change start restart reboot boot bounce kick stop shut shutdown halt kill delete remove destroy
@@ -100,7 +100,7 @@ export const en: Language = {
     most: 'highest biggest largest max top heaviest hog hogs hogging hungriest eaters consumers worst',
     least: 'lowest smallest emptiest fewest',
     ok: 'okay fine alright functioning coping allright healthy good happy green behaving working responding reachable',
-    problem: 'trouble wrong broken broke issue issues odd weird strange unusual',
+    problem: 'trouble wrong broken broke break issue issues odd weird strange unusual',
     failed: 'fail fails failing failure failures',
     status: 'state condition situation',
     overview: 'summary rundown sitrep sup',
@@ -190,7 +190,8 @@ export const en: Language = {
       force: 'force stop X | force X off | force off X | hard stop X | kill X',
       backup:
         'back up X | back X up | backup X | make a backup of X | take a backup of X | create a backup of X | do a backup of X',
-      snapshot: 'snapshot X | take a snapshot of X | make a snapshot of X | create a snapshot of X',
+      snapshot:
+        'snapshot X | snapshot X as Y | snapshot X called Y | snapshot X named Y | snapshot X and call it Y | take a snapshot of X called Y | take a snapshot of X named Y | take a snapshot of X | make a snapshot of X | create a snapshot of X',
       migrate: 'move X to Y | migrate X to Y | move X over to Y | X to Y migrate',
       delete: 'delete X | destroy X | remove X',
       wake: 'wake X | wake up X | wake X up',

@@ -214,7 +214,7 @@ export const es: Language = {
     'was last backed up': 'tuvo su última copia',
     'has never been backed up': 'nunca se ha copiado',
     'Without any backup': 'Sin copia',
-    'Last backups': 'Últimas copias',
+    'Last backups, the oldest first': 'Últimas copias, la más antigua primero',
     'It is in no backup job.': 'No está en ninguna tarea de copia.',
     'In use': 'En uso',
     'Nearly full': 'Casi lleno',

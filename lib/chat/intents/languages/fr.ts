@@ -217,7 +217,7 @@ export const fr: Language = {
     'was last backed up': 'a été sauvegardé pour la dernière fois',
     'has never been backed up': "n'a jamais été sauvegardé",
     'Without any backup': 'Sans sauvegarde',
-    'Last backups': 'Dernières sauvegardes',
+    'Last backups, the oldest first': 'Dernières sauvegardes, la plus ancienne en premier',
     'It is in no backup job.': 'Dans aucune tâche de sauvegarde.',
     'In use': 'Utilisé',
     'Nearly full': 'Presque plein',
