@@ -82,7 +82,7 @@ const missing = (message: string, near: { words: string; href: string } | undefi
 const demandSeen = (snapshot: ClusterSnapshot, asked: string): void => {
   const { resources } = onlySite(snapshot, parseRef(asked).site).parts
   if (resources.at !== undefined) return
-  throw new AppError('unreachable', 'I have not seen the cluster yet.', {
+  throw new AppError('unreachable', 'No data from the cluster yet.', {
     next: resources.failure?.text ?? 'Waiting for the first reading.',
   })
 }

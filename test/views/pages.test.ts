@@ -136,7 +136,7 @@ pages('the configuration is described in words, and an unusual one causes no err
   assert.is(ct.get('Root disk'), '32 GiB on nvme1')
   assert.is(ct.get('Disk mp0'), '1 TiB on tank')
   assert.is(ct.get('Network 0'), 'vmbr0, VLAN 20, 10.0.0.5/24')
-  assert.is(ct.get('Starts at boot'), 'yes, order 3')
+  assert.is(ct.get('Start at boot'), 'yes, order 3')
   const vm = new Map(
     configPairs('qemu', config({ sockets: '2', cores: '4', memory: 'current=2048' })),
   )

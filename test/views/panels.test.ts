@@ -224,7 +224,7 @@ view('quorum is described in words, and in the past tense when it is stale', () 
 })
 view('a guest without a backup is reported only if all storages could be read', () => {
   const { text, json } = forms('backups', cast.calmEvening())
-  assert.match(text, '303 has never been backed up. I mention it now, rather than later.')
+  assert.match(text, '303 has never been backed up.')
   assert.match(json.count, '1 of 2 guests without a recent one')
   const partly = forms('backups', cast.narrowToken()).text
   assert.not.match(partly, 'never')

@@ -108,10 +108,7 @@ const listPanel = (m: EventsPage): Html =>
     at: m.now,
     now: m.now,
     limit: PAGE_LIMIT_MS,
-    body:
-      m.events.length === 0
-        ? says({ first: 'Nothing to report.', rest: 'I shall try to contain my disappointment.' })
-        : tableOf(m).html(m.events),
+    body: m.events.length === 0 ? says({ first: 'No events.' }) : tableOf(m).html(m.events),
   })
 
 const tableOf = (m: EventsPage) =>

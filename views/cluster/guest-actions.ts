@@ -58,7 +58,7 @@ const labels: Record<GuestAction, Labels> = {
   stop: {
     text: 'Stop hard',
     icon: 'stop',
-    words: 'Like pulling the plug.',
+    words: 'Powers it off without a clean shutdown.',
     danger: true,
   },
   delete: {

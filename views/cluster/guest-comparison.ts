@@ -33,7 +33,7 @@ const readings: [PastKey, string, Curve['kind']][] = [
   ['cpu', 'CPU', 'percent'],
   ['memory', 'Memory', 'bytes'],
   ['diskread', 'Disk read', 'rate'],
-  ['diskwrite', 'Disk written', 'rate'],
+  ['diskwrite', 'Disk write', 'rate'],
   ['netin', 'Network in', 'rate'],
   ['netout', 'Network out', 'rate'],
 ]
@@ -82,7 +82,7 @@ export const compareForm = (
       ? html`<input class="input" name="with" value="${chosen}" size="9" inputmode="numeric" required placeholder="Guest ID" aria-label="Guest to compare with">`
       : html`<select name="with" aria-label="Guest to compare with">${options}</select>`
   return html`<form class="compare" method="get" action="${paths.guestComparison(vmid)}"><input type="hidden" name="span" value="${range}">
-<div class="field">${choice}</div>${button({ text: 'Compare' })}</form>`
+<span aria-hidden="true">Compare with</span><div class="field">${choice}</div>${button({ text: 'Compare' })}</form>`
 }
 
 export const comparisonPage = (m: Comparison): PageBody => {

@@ -7,6 +7,13 @@ import { cut, shown } from '../components/safe-text.ts'
 
 type Config = Pick<GuestConfig, 'all' | 'onboot' | 'protection' | 'tags' | 'description'>
 
+/** The codes of virtual machines (man qm.conf); those of containers are names already. */
+const OS_TYPES: Record<string, string> = {
+  ...{ l24: 'Linux 2.4', l26: 'Linux', wxp: 'Windows XP', w2k: 'Windows 2000' },
+  ...{ w2k3: 'Windows 2003', w2k8: 'Windows 2008', wvista: 'Windows Vista', win7: 'Windows 7' },
+  ...{ win8: 'Windows 8', win10: 'Windows 10', win11: 'Windows 11', solaris: 'Solaris' },
+}
+
 const MIB = 1024 ** 2
 const LONGEST = 80
 const LONGEST_NOTES = 1000
@@ -28,8 +35,8 @@ export const configPairs = (kind: GuestKind, config: Config): [string, string][]
           string,
           string,
         ][])),
-    ['System', all.ostype],
-    ['Starts at boot', config.onboot ? withOrder(all.startup) : 'no'],
+    ['OS type', OS_TYPES[all.ostype ?? ''] ?? all.ostype],
+    ['Start at boot', config.onboot ? withOrder(all.startup) : 'no'],
     ['Protection', config.protection ? 'on: Proxmox refuses to delete it or its disks' : undefined],
     ['Tags', config.tags.join(', ') || undefined],
     ['Notes', withoutTags(config.description) || undefined],

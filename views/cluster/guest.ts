@@ -253,4 +253,4 @@ ${files.slice(0, 12).map(
   })
 
 export const neverWords = ({ guest, backup }: Pick<GuestPage, 'guest' | 'backup'>): string =>
-  `${guestRef(guest)} has never been backed up, as far as I can see${backup?.uncovered ? ', and is in no backup job' : ''}. I mention it now, rather than later.`
+  `${guestRef(guest)} has no backup on the storages that could be read${backup?.uncovered ? ', and is in no backup job' : ''}.`

@@ -38,7 +38,7 @@ export type Planned = {
 
 const planWords = ({ whyNot, needsApproval }: Planned) => {
   if (whyNot) return `Left out: ${shown(whyNot)}`
-  return needsApproval ? 'After its own approval' : 'At once'
+  return needsApproval ? 'Needs its own approval' : 'Immediately'
 }
 
 /** One card for all selected guests. Nothing has run yet. */
@@ -54,7 +54,7 @@ ${linkButton({ text: 'Cancel', href: paths.guests() })}</div></form>`
   return {
     title,
     body: html`${head([{ text: 'Guests', href: paths.guests() }, { text }], { title })}
-<div class="columns"><div>${panel({ id: 'review', title: 'Your decision', state: 'fresh', now, limit: Infinity, body })}</div></div>`,
+<div class="columns"><div>${panel({ id: 'review', title: 'Confirm', state: 'fresh', now, limit: Infinity, body })}</div></div>`,
   }
 }
 
@@ -103,6 +103,6 @@ const resultItem = (r: TogetherResult): Html =>
     r.approval === undefined
       ? ''
       : html`<form method="post" action="${paths.approvalOpen(r.approval)}"><button
-  class="btn">Decide<span class="unseen">: ${r.label}</span></button></form>`
+  class="btn">Review<span class="unseen">: ${r.label}</span></button></form>`
   }</li>
 `

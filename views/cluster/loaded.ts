@@ -37,7 +37,7 @@ export const gotPanel = <T>(
         limit: PAGE_LIMIT_MS,
         state: got.deferredTo ? 'loading' : (stateOf[got.error.kind] ?? 'error'),
         body: got.deferredTo
-          ? html`<p class="empty">${got.error.message} <a href="${got.deferredTo}">Ask again</a></p>`
+          ? html`<p class="empty">${got.error.message} <a href="${got.deferredTo}">Retry</a></p>`
           : errorBody(got.error),
       })
     : panel({

@@ -46,6 +46,9 @@ export type StoragePage = {
 }
 
 /** An hour is too short to show growth. */
+/** Shown as 100 %. */
+const FULL = 0.995
+
 export const storageRanges: RangeName[] = ['day', 'week', 'month']
 /** Rows of one kind that a page shows; the figures count all of them. */
 const MOST_ROWS = 200
@@ -89,6 +92,7 @@ const signOf = (s: StorageState): { state: State; label: string } => {
   if (s.condition === 'unknown') return { state: 'unknown', label: 'unknown' }
   if (s.condition === 'inactive') return { state: 'off', label: 'inactive' }
   const used = part(s.use)
+  if (used !== undefined && used >= FULL) return { state: 'failed', label: 'full' }
   return used !== undefined && used >= 0.85
     ? { state: 'attention', label: 'nearly full' }
     : { state: 'well', label: 'available' }
@@ -115,12 +119,12 @@ const usePairs = (s: StorageState): [string, string][] => [
   ['Used', s.use ? `${use(s.use)}, ${percent(part(s.use))}` : 'not known'],
   ['Free', s.use ? bytes(s.use.total - s.use.used) : 'not known'],
   ['Forecast', forecast(s)],
-  ['Holds', s.content.map((c) => kinds[c] ?? shown(c)).join(', ')],
+  ['Content types', s.content.map((c) => kinds[c] ?? shown(c)).join(', ')],
 ]
 
 const usePanel = (m: StoragePage) => {
   const { storage: s } = m
-  const shape = { id: 'use', title: 'Use', now: m.now, limit: PAGE_LIMIT_MS }
+  const shape = { id: 'use', title: 'Usage', now: m.now, limit: PAGE_LIMIT_MS }
   if (s.condition !== 'available')
     return panel({
       ...shape,
@@ -180,7 +184,7 @@ const contentPanel = (m: StoragePage) =>
     body: (list) =>
       html`${
         m.narrow ? html`<p class="note">${shown(m.narrow)}</p>` : ''
-      }${list.length === 0 ? nothing('Empty, as far as I may see.') : groupsOf(list).map((g) => groupOf(g, m))}`,
+      }${list.length === 0 ? nothing('No content that the API token may see.') : groupsOf(list).map((g) => groupOf(g, m))}`,
   })
 
 const groupOf = ({ kind, rows, size }: Group, m: StoragePage): Html =>
@@ -204,7 +208,7 @@ const nameOf = ({ volid }: StorageContent) => volid.replace(/^[^:]+:([a-z]+\/)?/
 export const storageText = (m: StoragePage): string =>
   [
     `${shown(m.storage.id)}  ${factWords(m).join('  ')}`,
-    block('Use', { value: m.storage }, (s) =>
+    block('Usage', { value: m.storage }, (s) =>
       pairLines(
         s.condition === 'available'
           ? usePairs(s)
@@ -216,7 +220,7 @@ export const storageText = (m: StoragePage): string =>
     ),
     block('Content', m.content, (list) => [
       ...(m.narrow ? [`  ${shown(m.narrow)}`] : []),
-      ...(list.length === 0 ? ['  Empty, as far as I may see.'] : []),
+      ...(list.length === 0 ? ['  No content that the API token may see.'] : []),
       ...groupsOf(list).flatMap(({ kind, rows, size }) => [
         `  ${kinds[kind] ?? shown(kind)}: ${rows.length}, ${bytes(size).replace(/\u2009/g, ' ')}`,
         ...pairLines(rows.map((r) => [`  ${shown(nameOf(r))}`, bytes(r.size)])),

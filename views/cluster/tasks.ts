@@ -111,7 +111,7 @@ const listPanel = (m: TasksPage): Html =>
             first: isFiltered(m.request) ? 'No task matches.' : 'No tasks.',
             rest: isFiltered(m.request)
               ? 'Proxmox lists only the newest 25 or so of each node. Choose a node to see older ones.'
-              : 'Nobody wants anything, for once.',
+              : undefined,
           })
         : tableOf(m).html(m.tasks)
     }`,

@@ -43,7 +43,7 @@ const model = (snapshot: ClusterSnapshot, extra: PanelData): BackupsModel => {
   const never = rows.filter((r) => r.is === 'never').map((r) => r.vmid)
   const mention =
     never.length > 0
-      ? `${listed(never)} ${never.length === 1 ? 'has' : 'have'} never been backed up. I mention it now, rather than later.`
+      ? `${listed(never)} ${never.length === 1 ? 'has' : 'have'} never been backed up.`
       : undefined
   return {
     rows,
@@ -58,7 +58,7 @@ const model = (snapshot: ClusterSnapshot, extra: PanelData): BackupsModel => {
         bare > 0
           ? `${bare} of ${count(rows.length, 'guest')} without a recent one`
           : `${count(rows.length, 'guest')}${sure ? ', each has a recent one' : ''}`,
-      empty: 'No guests, so there is nothing to back up.',
+      empty: 'No guests.',
       notes: [
         mention,
         !sure &&
@@ -100,7 +100,7 @@ const rowOf = (b: BackupState, now: number, sure: boolean): BackupRow => ({
   storage: b.last ? shown(b.last.storage) : DASH,
   size: bytes(b.last?.size),
   count: sure || b.count > 0 ? String(b.count) : DASH,
-  job: b.uncovered ? 'in no job' : 'in a job',
+  job: b.uncovered ? 'not scheduled' : 'scheduled',
   isUncovered: b.uncovered,
   source: b,
 })

@@ -66,7 +66,7 @@ const model = (snapshot: ClusterSnapshot, extra: PanelData): PowerModel => {
       moment: extra,
       rows: rows.length,
       count: `${on} of ${count(rows.length, 'node')} on${waking > 0 ? `, ${waking} waking` : ''}`,
-      empty: 'No nodes, so nothing draws power.',
+      empty: 'No nodes.',
     }),
   }
 }

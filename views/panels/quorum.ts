@@ -53,7 +53,7 @@ const ofSites = (
   const states = sites.map(({ name, cluster, parts: { status } }) => {
     const isHeard = isFresh(status, frame.moment.now)
     const votes = votesOf(cluster)
-    const words = isHeard ? verdict(cluster, { ...frame, state: 'fresh' }) : 'It does not answer.'
+    const words = isHeard ? verdict(cluster, { ...frame, state: 'fresh' }) : 'It is not responding.'
     return {
       isWell: isHeard && cluster.quorate,
       note: `${shown(name)}: ${words}${votes && ` ${votes}.`}`,

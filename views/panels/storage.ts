@@ -46,7 +46,7 @@ const model = (snapshot: ClusterSnapshot, extra: PanelData): Model<StorageRow> =
       moment: extra,
       rows: rows.length,
       count: `${count(rows.length, 'storage')}${gone ? `, ${gone} not available` : ''}`,
-      empty: 'No storage. Nothing can be kept, so nothing can be lost.',
+      empty: 'No storage.',
     }),
   }
 }

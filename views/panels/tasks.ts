@@ -49,7 +49,7 @@ const model = (snapshot: ClusterSnapshot, extra: PanelData): Model<TaskRow> => {
       moment: extra,
       rows: rows.length,
       count: [`${running} running`, ...(failed ? [`${failed} failed`] : [])].join(', '),
-      empty: 'No tasks. Nobody wants anything, for once.',
+      empty: 'No tasks.',
     }),
   }
 }

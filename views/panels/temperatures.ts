@@ -44,8 +44,8 @@ const model = (snapshot: ClusterSnapshot, extra: PanelData): Model<TemperatureRo
       part: snapshot.parts.temperatures,
       moment: extra,
       rows: rows.length,
-      count: `${count(sensors, 'sensor')}${hot > 0 ? `, ${hot} too warm` : ''}`,
-      empty: 'No nodes, so nothing gets warm.',
+      count: `${count(sensors, 'sensor')}${hot > 0 ? `, ${hot} over the limit` : ''}`,
+      empty: 'No nodes.',
       notes: notesOf(snapshot.nodes),
     }),
   }
@@ -107,7 +107,7 @@ const table = createTable<TemperatureRow>({
     { key: 'node', head: 'Node', isRowHead: true, text: (r) => r.node, html: (r) => named(r.node) },
     { key: 'sensor', head: 'Sensor', text: (r) => r.sensor, html: (r) => named(r.sensor) },
     { key: 'now', head: 'Now', text: (r) => r.now, align: 'right' },
-    { key: 'limits', head: 'Warm / critical', text: (r) => r.limits, align: 'right' },
+    { key: 'limits', head: 'Warning / critical', text: (r) => r.limits, align: 'right' },
     { key: 'state', head: 'State', class: 'is', text: (r) => r.state },
   ],
 })

@@ -55,7 +55,7 @@ const describeProblems = ({ snapshot, problems = [] }: IntentContext): string =>
     (p) => !isFresh(parts[p], now),
   )
   const but = unknownParts.length > 0 ? ` Not known: ${joinNames([...unknownParts])}.` : ''
-  return `${said.length > 0 ? `Wants attention: ${joinNames(said, 8)}.` : 'I see nothing else that wants attention.'}${but}`
+  return `${said.length > 0 ? `Open problems: ${joinNames(said, 8)}.` : 'No open problems.'}${but}`
 }
 
 const ofEachSite = (snapshot: ClusterSnapshot, say: (site: ClusterSnapshot) => string): string =>
@@ -78,7 +78,7 @@ const problemsOf = ({ problems = [] }: Asked, keys: string[]): string => {
   const said = problems
     .filter(({ object }) => keys.includes(object))
     .map(({ name, says }) => `${plainText(name)} ${plainText(says)}`)
-  return said.length > 0 ? ` Wants attention: ${joinNames(said, 8)}.` : ''
+  return said.length > 0 ? ` Open problems: ${joinNames(said, 8)}.` : ''
 }
 
 const ABOUT_ALL =

@@ -161,7 +161,7 @@ const warmSnapshot = () => {
 
 heat('the panel shows each sensor with its limits, and every node without readings', () => {
   const text = panel.text(warmSnapshot())
-  assert.match(text, /^TEMPERATURES {2}3 sensors, 2 too warm/)
+  assert.match(text, /^TEMPERATURES {2}3 sensors, 2 over the limit/)
   assert.match(text, /^Home +coretemp <b> +91.°C +80 \/ 90.°C +critical$/m)
   assert.match(text, /^Home +nvme +82.°C +80 \/ 90.°C +warm$/m)
   assert.match(text, /^pve +– +– +– +no sensor access$/m)

@@ -129,7 +129,7 @@ failure('a cluster that was never reached is 503, not an empty cluster', async (
   for (const path of ['/guests/303', '/nodes/pve', '/storage/Home/local']) {
     const { text, status } = await look(site, path)
     assert.is(status, 503, path)
-    assert.match(text, 'I have not seen the cluster yet.')
+    assert.match(text, 'No data from the cluster yet.')
   }
 })
 
