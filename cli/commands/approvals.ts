@@ -95,7 +95,7 @@ const deny = async (id: number, args: Args, io: Io): Promise<number> => {
   const proof = await authenticate(id, args, io)
   await callServer(dataFolder(io), 'POST', `/local/approvals/${id}/deny`, proof)
   const card = await cardOf(io, id)
-  io.out(args.values.json ? JSON.stringify(card) : cleanLines(card.outcome?.text ?? 'Refused.'))
+  io.out(args.values.json ? JSON.stringify(card) : cleanLines(card.outcome?.text ?? 'Denied.'))
   return exit.ok
 }
 

@@ -149,6 +149,6 @@ const endOf = (approval: Approval | undefined): AppError => {
   if (approval?.state === 'void')
     return new AppError('conflict', `The request has ended: ${approval.endedWhy}`)
   return approval?.state === 'denied'
-    ? new AppError('conflict', `Not approved: ${approval.endedBy} refused it.`, { code: 'denied' })
+    ? new AppError('conflict', `Denied by ${approval.endedBy}.`, { code: 'denied' })
     : new AppError('conflict', 'Not approved: nobody answered.', { code: 'unanswered' })
 }

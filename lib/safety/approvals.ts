@@ -363,7 +363,7 @@ const whyRefused = (found: Row, { account }: Person, now: number): string => {
   return 'This card was opened again elsewhere.'
 }
 
-const conflict = (message: string, next = 'Open the card again and check it.') =>
+const conflict = (message: string, next = 'Review the approval again.') =>
   new AppError('conflict', message, {
     next,
     details: { rule: 'approval' },

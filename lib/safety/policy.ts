@@ -296,7 +296,7 @@ const ask = (tier: Tier, rule: string, reason: string): Decision => ({
   tier,
   rule,
   reason,
-  next: 'Open the card on /approvals and check what will run.',
+  next: 'Review the request on /approvals.',
 })
 const refuse = (tier: Tier, rule: string, reason: string, next?: string): Decision => ({
   verdict: 'refuse',

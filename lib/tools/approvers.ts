@@ -50,6 +50,6 @@ export const whyNotApprove = (
     'approval',
     'forbidden',
     `This was requested before ${name} could approve anything.`,
-    'Refuse it and request it again, or leave it to somebody else.',
+    'Deny it and request it again, or leave it to somebody else.',
   )
 }

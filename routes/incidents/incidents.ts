@@ -23,6 +23,7 @@ import { idFrom, isPerson } from '../http/request.ts'
 import type { Ctx } from '../http/respond.ts'
 import { pageTypes, route } from '../http/route.ts'
 import { runbookRow } from '../runbooks/runbooks.ts'
+import { awaitedApproval } from './awaited-approval.ts'
 import { readingsFor } from './readings.ts'
 import * as schemas from './schemas.ts'
 
@@ -59,6 +60,7 @@ export const listOf = (c: Ctx, app: AppContext): IncidentsPage => {
     clearing: incidents.clearing(),
     ended,
     log: incidents.entries,
+    approval: (incident) => awaitedApproval(c, app, incident),
     readings: (incident) => readingsFor(app, incident),
     runbooks: runbooks.all().map((runbook) => runbookRow(runbook, [...open, ...ended])),
     holds: incidents.holds.list(),
@@ -105,6 +107,7 @@ const pageOf = (c: Ctx, app: AppContext, incident: Incident): IncidentPage => {
     canAsk: app.llm.status().providers.length > 0,
     // Its readings hold text of strangers, which a machine must not get without being tainted.
     investigation: isPerson(c) ? app.investigations.of(incident.id) : undefined,
+    approval: awaitedApproval(c, app, incident.id),
     ...repairOf(app, incident),
   }
 }
@@ -164,7 +167,7 @@ export const dismiss = route(
   ({ c, params, done }, app) => {
     const incident = find(app, params.id)
     if (!app.incidents.dismiss(incident.id, nameOf(c)))
-      throw new AppError('conflict', 'This incident is over already.')
+      throw new AppError('conflict', 'This incident is already resolved.')
     return done(...changed(c, app, params.id))
   },
 )

@@ -17,6 +17,7 @@ import { maybe, maybeWhole, maybeWholeIn, text, wholeIn } from '../http/fields.t
 import { idFrom } from '../http/request.ts'
 import type { Ctx } from '../http/respond.ts'
 import { route } from '../http/route.ts'
+import { awaitedApproval } from './awaited-approval.ts'
 import { recoveryOf } from './guest-recovery.ts'
 import { listOf, mayAct, nameOf } from './incidents.ts'
 import * as schemas from './schemas.ts'
@@ -24,12 +25,19 @@ import * as schemas from './schemas.ts'
 /** For the page of the object. */
 export const problemsOf = (
   c: Ctx,
-  { incidents, cluster, sites }: Pick<AppContext, 'incidents' | 'cluster' | 'sites'>,
+  {
+    incidents,
+    cluster,
+    sites,
+    runbooks,
+    safety,
+  }: Pick<AppContext, 'incidents' | 'cluster' | 'sites' | 'runbooks' | 'safety'>,
   object: string,
 ): ObjectProblems => ({
   object,
   guest: recoveryOf({ incidents, cluster, sites }, object),
   open: incidents.active().filter((i) => i.object === object && i.state !== 'dismissed'),
+  approval: (incident) => awaitedApproval(c, { runbooks, safety }, incident),
   hold: incidents.holds
     .list()
     .find((hold) => hold.object === object && !hold.kind && !hold.repeats),

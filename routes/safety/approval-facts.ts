@@ -12,7 +12,6 @@ import { whenOf } from '../../views/cluster/time-range.ts'
 import { actionWords, toolWords, verbWords } from '../../views/components/action-labels.ts'
 import type { CardFacts } from '../../views/components/approval-card.ts'
 import type { TierName } from '../../views/components/badge.ts'
-import { listed } from '../../views/components/labels.ts'
 import { safeJson, shown } from '../../views/components/safe-text.ts'
 import { shownListing } from '../../views/safety/listings.ts'
 import type { AppContext } from '../context.ts'
@@ -22,7 +21,7 @@ export type ApprovalContext = Pick<AppContext, 'safety' | 'clock' | 'cluster' | 
 export const factsOf = (app: ApprovalContext, a: Approval): CardFacts => {
   const plan = a.plan as Partial<Plan>
   // What a plan does not say is not promised.
-  const goes = said(plan.goes) ?? asClause(plan.expected)
+  const goes = said(plan.goes) ?? ''
   const stays = said(plan.stays) ?? ''
   return {
     id: a.id,
@@ -54,9 +53,6 @@ const dependants = /needed|depends/
 
 const said = (text: string | undefined) => (text === undefined ? undefined : shown(text, ''))
 
-const asClause = (expected = '') =>
-  `afterwards ${shown(expected, 'nothing is known').replace(/\.$/, '')}`
-
 const oneLine = (args: Record<string, unknown>) =>
   safeJson(args)
     .replace(/\s*\n\s*/g, ' ')
@@ -81,7 +77,7 @@ const leaningOn = (safety: Pick<Safety, 'protectionIn'>, { target }: Approval): 
   if (!protection) return ['its dependants are not known now']
   const protectedObject = protection.of({ kind: kind as 'guest', id })
   if (!protectedObject) return ['nothing depends on it']
-  return [`protected, since ${listed(protectedObject.why.map((why) => shown(why)))}`]
+  return [`protected: ${shown(protectedObject.why[0])}`]
 }
 
 /** The last backup of a guest, unless the plan mentions backups. */
@@ -92,7 +88,7 @@ const lastBackup = (app: ApprovalContext, { target }: Approval, planned: string)
   const now = app.clock.now()
   const known = snapshot.backups.find((b) => guestRef(b) === id)
   if (!known || !isFresh(snapshot.parts.backups, now)) return ['its backups are not known now']
-  if (!known.last) return ['never backed up, as far as I can see']
+  if (!known.last) return ['no backup found']
   const when = whenOf(known.last.at, { now, timeZone: app.config.timeZone })
   return [`last backup ${when} on ${shown(known.last.storage)}`]
 }

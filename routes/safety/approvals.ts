@@ -35,7 +35,7 @@ import { actionDone } from '../cluster/schemas.ts'
 import { neverCompress } from '../compress.ts'
 import type { AppContext } from '../context.ts'
 import { statusOf } from '../http/errors.ts'
-import { approverIn, callerIn, idFrom, isPerson } from '../http/request.ts'
+import { approverIn, backTo, callerIn, idFrom, isPerson } from '../http/request.ts'
 import { type Ctx, formOf, sendJson, sendPage, sendText } from '../http/respond.ts'
 import { pageTypes, route } from '../http/route.ts'
 import { evidenceOf } from './approval-evidence.ts'
@@ -166,7 +166,7 @@ export const reopen = route(
 /** Tokens and the command line count as machines, whatever their scope. */
 const person = {
   message: 'Only a person decides about requests, not a token.',
-  next: 'Open the card in a browser, logged in. On the host: ./jarvis approvals approve ID, which asks for the password.',
+  next: 'Log in with a browser to approve it. On the host: ./jarvis approvals approve ID, which asks for the password.',
 }
 
 export const open = route(
@@ -279,11 +279,12 @@ export const deny = route(
         nonce: z.string().optional(),
         hash: z.string().optional(),
         typed: z.string().optional(),
+        next: z.string().optional().meta({ description: 'The page to return to' }),
       }),
     response: schemas.approval,
     outcomes: { 409: 'It is over.' },
   },
-  ({ c, caller, params, done }, app) => {
+  ({ c, caller, params, body, done }, app) => {
     const { id } = find(app, params.id)
     try {
       app.tools.deny(id, caller)
@@ -291,7 +292,7 @@ export const deny = route(
       return refused(c, app, id, thrown)
     }
     const json = () => approvalJson(pageOf(c, app, find(app, params.id)))
-    return done(paths.approvals(), { json })
+    return done(backTo(c, body.next ?? paths.approvals()), { json })
   },
 )
 
@@ -299,7 +300,7 @@ const find = ({ safety }: AppContext, id: string): Approval => {
   const approval = safety.approvals.find(idFrom(id))
   if (approval) return approval
   throw new AppError('not-found', 'There is no such request.', {
-    next: `Look at ${paths.approvals()}.`,
+    next: `See ${paths.approvals()}.`,
   })
 }
 
@@ -336,27 +337,27 @@ const outcomeOf = (c: Ctx, app: AppContext, a: Approval): Outcome => {
   const left = stillThere({ label: shown(a.label), typed: a.typed })
   if (action?.state === 'running') {
     const since = Math.max(0, Math.round((clock.now() - action.startedAt) / 1000))
-    return { is: 'running', action: action.id, text: `Under way for ${since} s.`, link }
+    return { is: 'running', action: action.id, text: `Running for ${since} s.`, link }
   }
   if (action) {
     const is = action.state === 'done' || action.state === 'warnings' ? action.state : 'failed'
     return { is, action: action.id, text: shown(action.text, action.state), link }
   }
-  if (a.state === 'approved') return { is: 'running', text: 'It is about to begin.', link }
-  if (a.state === 'denied') return { is: 'refused', text: `Refused. ${left}`, link }
+  if (a.state === 'approved') return { is: 'running', text: 'Starting.', link }
+  if (a.state === 'denied') return { is: 'refused', text: `Denied. ${left}`, link }
   if (a.state === 'void')
     return {
       is: 'gone',
       text: `Not done: ${shown(a.endedWhy, 'it is over').replace(/\.$/, '')}.`,
       link,
     }
-  return { is: 'gone', text: `It waited for a day, and nobody decided. ${left}`, link }
+  return { is: 'gone', text: `Expired after a day without a decision. ${left}`, link }
 }
 
 const linkTo = (target: string): Outcome['link'] => {
   const [, kind, id = ''] = /^(guest|node)\/(.+)$/.exec(target) ?? []
-  if (kind === 'guest') return { href: paths.guest(id), text: `Look at ${id}` }
-  if (kind === 'node') return { href: paths.node(id), text: `Look at ${id}` }
+  if (kind === 'guest') return { href: paths.guest(id), text: `View ${id}` }
+  if (kind === 'node') return { href: paths.node(id), text: `View ${id}` }
   return undefined
 }
 

@@ -52,13 +52,13 @@ conversation(
     await holds(page, lastTurn('waiting'))
     assert.match(await textOf(page, '.turn:last-child .plain'), 'shut home assistant down\nplease')
     assert.is(await page.inputValue('#ask-text'), '')
-    assert.match(await textOf(page, '.turn:last-child summary'), /YELLOW\s*guest_shutdown 303/)
+    assert.match(await textOf(page, '.turn:last-child summary'), /Reversible\s*guest_shutdown 303/)
     assert.match(await textOf(page, '.turn:last-child .approval'), 'Shut down 303 homeassistant')
     assert.match(await textOf(page, '.turn:last-child .evidence'), 'approval: guest_shutdown 303')
 
     // The card is opened and confirmed in another window.
     const other = await openPage(await page.context().newPage(), jarvis, paths.lastConversation())
-    await other.page.click('.turn:last-child .approval button:has-text("Open the card")')
+    await other.page.click('.turn:last-child .approval button:has-text("Approve")')
     await other.page.waitForSelector('#approval[data-until]')
     await other.page.click('#approval-verb')
     await page.bringToFront()

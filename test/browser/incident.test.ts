@@ -97,7 +97,7 @@ incident('a crash is told in the same words everywhere, and so is its end', asyn
   for (const [place, text] of await places()) assert.not.match(text, SENTENCE, `${place}: ${text}`)
   clock.skip(seconds(20))
   // If the jump falls into a poll, its reading counts as old, and the wait begins again.
-  await holds(page, `document.body.textContent.includes('Over: ${SENTENCE}')`, seconds(60))
+  await holds(page, `document.body.textContent.includes('Resolved: ${SENTENCE}')`, seconds(60))
   const isOver = () =>
     mailbox.mails.some(({ subject }) => subject?.includes(`Resolved: ${SENTENCE}`))
   await until(isOver)

@@ -71,7 +71,7 @@ for (const level of [4, 3])
       const page = await crashAt(level, t)
       await holds(page, `!${row('running')}`)
       await holds(page, row('running'))
-      await page.locator('#panel-incidents .timeline', { hasText: /seen.*Start.*done/ }).waitFor()
+      await page.locator('#panel-incidents .timeline', { hasText: /detected.*Start.*done/ }).waitFor()
       const report = () => t.mailbox.mails.find(({ subject }) => subject?.includes('Resolved: 303'))
       await until(() => report() !== undefined)
       assert.match(String(report()?.html), /Repaired by Jarvis: .*running/)
@@ -96,7 +96,7 @@ repairs('at level 2 the start is proposed, and waits', async (t) => {
 repairs('a diagnosis links to its evidence, and has one conversation', async (t) => {
   const { page, said } = await sitDown(t.browser, t.jarvis)
   await page.locator('a[href^="/incidents/"]').first().click()
-  await page.getByRole('button', { name: 'Find out why' }).click()
+  await page.getByRole('button', { name: 'Investigate' }).click()
   await page.getByRole('link', { name: '[1]' }).click()
   await page.locator('#reading-1').waitFor()
   const incident = new URL(page.url()).pathname

@@ -34,15 +34,15 @@ approvals('approvals are listed, shown, refused and approved once, each with the
 
     const none = await say([])
     assert.is(none.code, 0, none.err)
-    assert.match(none.out, 'Nothing awaits you.')
+    assert.match(none.out, 'No pending approvals.')
     assert.is((await ask('guest_shutdown', '--vmid=302')).code, 1)
     const waiting = await say(['list'])
     assert.is(waiting.code, 1)
-    assert.match(waiting.out, /1 +RED +Shut down 302 adguard +command line/)
+    assert.match(waiting.out, /1 +High risk +Shut down 302 adguard +command line/)
     const json = JSON.parse((await say(['--json'])).out) as { waiting: { id: number }[] }
     assert.is(json.waiting[0]?.id, 1)
     const card = await say(['show', '1'])
-    assert.match(card.out, 'Impact')
+    assert.match(card.out, 'Result')
     assert.match(card.out, 'POST /nodes/pve/lxc/302/status/shutdown')
     assert.not.match(card.out, 'nonce')
 
@@ -62,7 +62,7 @@ approvals('approvals are listed, shown, refused and approved once, each with the
     assert.is((await ask('guest_shutdown', '--vmid=300')).code, 1)
     const no = await say(['deny', '2'], [alice.password])
     assert.is(no.code, 0, no.err)
-    assert.match(no.out, 'Refused.')
+    assert.match(no.out, 'Denied.')
     server.process.kill('SIGTERM')
     await server.ended
   }),

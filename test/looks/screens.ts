@@ -130,7 +130,7 @@ const assistant: Screen[] = [
   screen(
     'incident',
     '/incidents/:id',
-    steps('/', follow('/incidents/'), press('Find out why'), press('[1]'), see('#reading-1')),
+    steps('/', follow('/incidents/'), press('Investigate'), press('[1]'), see('#reading-1')),
   ),
   {
     name: 'incident-note',
@@ -138,7 +138,7 @@ const assistant: Screen[] = [
       '/',
       follow('/incidents/'),
       ({ page }) => page.fill('#kept-note', `The lists were too long: ${LONG_WORD}`),
-      press('Keep for next time'),
+      press('Save note'),
       see('.kept-note'),
     ),
   },

@@ -278,12 +278,12 @@ view('approvals show requester and time, those of one card together; an empty li
     'those of one card stand together',
   )
   assert.match(words(html), 'Requested together: 2 actions, each with its own approval')
-  assert.match(words(html), 'Delete 100 Ubuntu-Desktop butler asks, since 11:59')
+  assert.match(words(html), 'Delete 100 Ubuntu-Desktop Requested by butler, 11:59')
   assert.match(html, '<form method="post" action="/approvals/7/open">')
-  assert.match(line(text, '303 x'), /8 {2}RED {3}Delete 303 x +butler +11:59 +2026-11-21/)
-  assert.match(json.count, '3 wait')
+  assert.match(line(text, '303 x'), /8 {2}High risk {2}Delete 303 x +butler +11:59 +2026-11-21/)
+  assert.match(json.count, '3 pending')
   const none = forms('approvals', cast.calmEvening(), { ...extra(), waiting: [] })
-  assert.match(words(none.html), 'Nothing awaits you. Do enjoy it.')
+  assert.match(words(none.html), 'No pending approvals.')
 })
 view('800 guests are 800 rows with 800 ids', () => {
   const { html, text } = forms('guests', cast.eightHundred())

@@ -65,19 +65,19 @@ export const incidentMail = ({
     },
     html`${mailLead(shown(lead.join(' '), '') || `Since ${time(seenSince)}.`)}
 ${isOver && endedAt !== undefined ? phases(incident, entries, time) : ''}
-${notes.length > 0 ? html`${mailHeading('What was learnt')}${mailTable(notes.map(({ text, madeBy }) => mailCell(`${shown(madeBy)}: ${text}`)))}` : ''}
-${evidence.length > 0 ? html`${mailHeading('What shows it')}${mailTable(evidence.map((e) => html`${mailCell(shown(e.label), { tone: 'quiet', style: 'width:150px' })}${mailCell(shown(e.value))}`))}` : ''}
-${mailHeading('What happened', incident.times > 1 ? `it came back ${count(incident.times - 1, 'time')}` : '')}
+${notes.length > 0 ? html`${mailHeading('Notes')}${mailTable(notes.map(({ text, madeBy }) => mailCell(`${shown(madeBy)}: ${text}`)))}` : ''}
+${evidence.length > 0 ? html`${mailHeading('Evidence')}${mailTable(evidence.map((e) => html`${mailCell(shown(e.label), { tone: 'quiet', style: 'width:150px' })}${mailCell(shown(e.value))}`))}` : ''}
+${mailHeading('Timeline', incident.times > 1 ? `reopened ${count(incident.times - 1, 'time')}` : '')}
 ${mailTable(entries.slice(-MOST_ENTRIES).map((e) => html`${mailCell(time(e.at), { tone: 'quiet', style: `${MONO};width:80px` })}${mailCell(entryText(e))}`))}
-${repeats > 0 ? html`${mailHeading('Not the first time')}<p style="margin:0">This happened ${repeats + 1} times in ${RECENT_DAYS} days.</p>` : ''}
-${link ? mailButton(link.endsWith(page) ? 'See the incident' : 'Review the approval', link) : ''}`,
+${repeats > 0 ? html`${mailHeading('Recurring incident')}<p style="margin:0">This happened ${repeats + 1} times in ${RECENT_DAYS} days.</p>` : ''}
+${link ? mailButton(link.endsWith(page) ? 'View incident' : 'Review the approval', link) : ''}`,
   )
 }
 
 const WHY_OPEN = {
   info: '',
   warn: WHY,
-  crit: 'You get this because something is down. It comes again until somebody answers.',
+  crit: 'This alert is critical. Reminders follow until the incident is acknowledged or resolved.',
 }
 
 const entryWords: Partial<Record<LogEntry['what'], string>> = {
@@ -100,10 +100,10 @@ const phases = (
 ): Html => {
   const repair = entries.find((e) => e.what === 'action' && e.at > seenSince && e.at < endedAt)
   const parts: [words: string, at: number | undefined, colour: string, tone?: Tone][] = [
-    ['well', undefined, '#33839f'],
-    ['wrong', seenSince, tones.crit, 'crit'],
-    ...(repair ? [['being repaired', repair.at, '#8fa3b0'] as [string, number, string]] : []),
-    ['well again', endedAt, tones.good, 'good'],
+    ['OK', undefined, '#33839f'],
+    ['Detected', seenSince, tones.crit, 'crit'],
+    ...(repair ? [['Repairing', repair.at, '#8fa3b0'] as [string, number, string]] : []),
+    ['Resolved', endedAt, tones.good, 'good'],
   ]
   const width = `${Math.floor(100 / parts.length)}%`
   return html`<table role="presentation" width="100%" cellpadding="0" cellspacing="0"><tr>${parts.map(([, , colour]) => html`<td width="${width}" style="height:12px;font-size:0;background:${colour}">&nbsp;</td>`)}</tr>

@@ -50,7 +50,7 @@ export const mailFrame = ({ tone, first, place, why, stopUrl }: MailFrame, body:
 ${body}
 </div></td></tr><tr><td class="quiet" style="padding:12px 24px;font-size:13px;line-height:1.5;color:${QUIET}">A link opens Jarvis; no mail changes anything by itself.<br>${why}${
     place?.base
-      ? html` <a class="link" style="color:${LINK}" href="${place.base}${paths.alerts()}">Change what is sent</a>`
+      ? html` <a class="link" style="color:${LINK}" href="${place.base}${paths.alerts()}">Notification settings</a>`
       : ''
   }${stopUrl ? html`<br><a class="link" style="color:${LINK}" href="${stopUrl}">Stop everything that Jarvis does</a>` : ''}</td></tr></table></td></tr></table></body></html>`)
 
@@ -101,5 +101,5 @@ export const messageMail = (
 ): string =>
   mailFrame(
     { tone: topic === 'over' ? 'good' : severity, first: shown(subject), place, why: WHY, stopUrl },
-    html`${text.split('\n').map((line) => html`<p style="margin:0 0 6px">${shown(line, ' ')}</p>\n`)}${url ? mailButton('Open it in Jarvis', url) : ''}`,
+    html`${text.split('\n').map((line) => html`<p style="margin:0 0 6px">${shown(line, ' ')}</p>\n`)}${url ? mailButton('Open in Jarvis', url) : ''}`,
   )

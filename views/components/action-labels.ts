@@ -7,7 +7,7 @@ export const actionWords = ({ tool, label, args }: NamedAction): string =>
   shown(actionName({ tool, label: shown(label), args }))
 
 /** `Delete for good`. */
-export const verbWords = (tool: string): string => buttonName(tool) ?? 'Do it'
+export const verbWords = (tool: string): string => buttonName(tool) ?? 'Run'
 
 /** `Start`, for a tool that undoes another. */
 export const toolWords = (tool: string): string => buttonName(tool) ?? shown(tool)

@@ -7,7 +7,7 @@ import { paths } from '../../lib/base/urls.ts'
 import type { Listing } from '../../lib/tools/define-tool.ts'
 import type { Html } from '../layout.ts'
 import { listingFigure, listingLines } from '../safety/listings.ts'
-import { type TierName, tierBadge } from './badge.ts'
+import { type TierName, tierBadge, tierLabels } from './badge.ts'
 import { button } from './button.ts'
 import { glyph } from './icons.ts'
 import { shown } from './safe-text.ts'
@@ -21,6 +21,7 @@ export type CardFacts = {
   /** `Delete for good` */
   verb: string
   label: string
+  /** Empty if the plan does not say. */
   goes: string
   /** Empty if the plan does not say. */
   stays: string
@@ -68,8 +69,8 @@ ${headOf(
 ${rowsOf(f)}
 <form method="post" action="${paths.approvalConfirm(f.id)}" autocomplete="off" x-ref="form" x-on:submit="send"><input type="hidden"
   name="nonce" value="${a.nonce}"><input type="hidden" name="hash" value="${a.hash}">${f.typed === undefined ? '' : typing(f.typed, a)}<button
-  class="btn armed" id="approval-verb" x-bind:disabled="!isArmed()" x-bind:aria-busy="isSent">${f.verb}</button><button
-  class="btn refuse" formaction="${paths.approvalDeny(f.id)}" formnovalidate>Refuse</button></form>
+  class="btn armed" id="approval-verb" x-bind:disabled="!isArmed()" x-bind:aria-busy="isSent">Approve: ${f.verb}</button><button
+  class="btn refuse" formaction="${paths.approvalDeny(f.id)}" formnovalidate>Deny</button></form>
 <p class="note" x-bind:hidden="left === 0">You have two minutes to confirm. It works once, in this session only.</p>
 ${againForm(f)}
 ${asksOf(f)}
@@ -86,11 +87,11 @@ const typing = (typed: string, { given, mistake }: Arming): Html =>
 const againForm = (f: CardFacts): Html =>
   html`<form class="again" method="post" action="${paths.approvalOpen(f.id)}" hidden x-ref="again"
   x-bind:hidden="left > 0"><input type="hidden" name="typed" x-bind:value="typed"><p
-  role="status">The two minutes are over. ${stillThere(f)}</p>${button({ text: 'Open it again', kind: 'primary' })}</form>`
+  role="status">The time to confirm has run out. ${stillThere(f)}</p>${button({ text: 'Review again', kind: 'primary' })}</form>`
 
 /** Says that nothing was changed. */
 export const stillThere = ({ label, typed }: Pick<CardFacts, 'label' | 'typed'>) =>
-  typed === undefined ? `${label} is left as it was.` : `${label} is still there.`
+  typed === undefined ? `${label} was not changed.` : `${label} is still there.`
 
 export type Closed = {
   /** `until 2026-11-27 14:31:05` */
@@ -103,7 +104,7 @@ export type Closed = {
 
 export const closedCard = (f: CardFacts, c: Closed): Html =>
   html`<section class="approval" id="approval" data-tier="${f.tier}" aria-labelledby="approval-action">
-${headOf(f, html`<span class="left-time">waits until ${c.until}</span>`)}
+${headOf(f, html`<span class="left-time">Expires ${c.until}</span>`)}
 ${faultOf(c.fault)}
 ${rowsOf(f)}
 ${
@@ -118,9 +119,9 @@ ${asksOf(f)}
 const deciding = (f: CardFacts, typed: string | undefined): Html =>
   html`<form method="post" action="${paths.approvalOpen(f.id)}">${
     typed ? html`<input type="hidden" name="typed" value="${typed}">` : ''
-  }${button({ text: 'Open the card', kind: 'primary' })}<button class="btn refuse"
-  formaction="${paths.approvalDeny(f.id)}">Refuse</button></form>
-<p class="note">Opening the card checks everything again. Then you have two minutes to confirm.</p>`
+  }${button({ text: 'Approve…', kind: 'primary' })}<button class="btn refuse"
+  formaction="${paths.approvalDeny(f.id)}">Deny</button></form>
+<p class="note">Jarvis repeats the pre-checks, then asks you to confirm.</p>`
 
 const faultOf = (fault: Closed['fault']): Html | '' =>
   fault ? html`<p class="fault" role="alert">${glyph('attention')}${fault.message}</p>` : ''
@@ -140,28 +141,51 @@ const headOf = (f: CardFacts, right: Html | ''): Html =>
 const leading = (f: CardFacts): Listing[] => f.listings.filter(({ why }) => why)
 const trailing = (f: CardFacts): Listing[] => f.listings.filter(({ why }) => !why)
 
+export type Effects = Pick<CardFacts, 'goes' | 'stays' | 'checked' | 'expected'>
+
+/** Without a known impact, the expected result stands in its place. */
+export const effectRows = (f: Effects): [label: string, text: string][] =>
+  Object.entries({
+    ...(f.goes ? { Impact: f.goes } : { Result: f.expected ?? 'Unknown' }),
+    Preserved: f.stays,
+    'Pre-checks': f.checked.join('; '),
+  }).filter(([, text]) => text)
+
 const rowsOf = (f: CardFacts): Html =>
   html`${f.typed === undefined ? '' : html`<p class="grave">This cannot be undone. You have to confirm it yourself.</p>`}${leading(f).map(listingFigure)}<dl>${[
-    ['Impact', f.goes],
-    ...(f.stays ? [['Keeps', f.stays]] : []),
-    ['Checked', f.checked.join('; ')],
+    ...effectRows(f),
+    ...(f.undo ? [['Undo', f.undo]] : []),
   ].map(
     ([what, is]) => html`<div><dt>${what}</dt><dd>${is}</dd></div>`,
-  )}<div><dt>Runs</dt><dd>${f.calls.map((call) => html`<code>${call}</code> `)}</dd></div>${
-    f.undo
-      ? html`<div><dt>Undo</dt>
-<dd>${f.undo}</dd></div>`
+  )}</dl>${trailing(f).map(listingFigure)}${detailsOf(f)}`
+
+const API_CALL = /^(?:GET|POST|PUT|DELETE) \//
+
+/** Only API calls are folded away: a command has to be read before it is approved. */
+const detailsOf = ({ calls, exact }: CardFacts): Html => {
+  const isFolded = calls.length > 0 && calls.every((call) => API_CALL.test(call))
+  return html`<details class="technical"${isFolded ? '' : ' open'}><summary>Technical details</summary><dl>${
+    calls.length > 0
+      ? html`<div><dt>Runs</dt><dd>${calls.map((call) => html`<code>${call}</code> `)}</dd></div>`
       : ''
-  }</dl>${trailing(f).map(listingFigure)}`
+  }<div><dt>Request</dt><dd><code>${exact}</code></dd></div></dl></details>`
+}
+
+const requesterOf = ({ by, kind }: CardFacts): string =>
+  `Requested by ${shown(by)}${kind === 'person' ? '' : ' (automation)'}`
 
 /** Last and marked as a quotation: the requester's words are not verified. */
 const asksOf = (f: CardFacts): Html =>
-  html`<footer><p class="note">Asked by ${f.kind === 'person' ? '' : 'a machine, '}<b>${f.by}</b>: <code>${f.exact}</code></p>${
+  html`<footer><p class="note">${requesterOf(f)}</p>${
     f.reason
       ? html`<figure
   class="their-words"><figcaption>The requester's own words, not verified:</figcaption><blockquote>${f.reason}</blockquote></figure>`
       : ''
   }</footer>`
+
+/** Submits the form around it. `next`: the page to return to. */
+export const denyButton = (id: number, next: string): Html =>
+  html`<button class="btn refuse" formaction="${paths.approvalDeny(id)}" name="next" value="${next}">Deny</button>`
 
 /** `1:33` */
 const clock = (seconds: number) =>
@@ -169,15 +193,15 @@ const clock = (seconds: number) =>
 
 /** The same for a terminal. */
 export const cardLines = (f: CardFacts): string[] => [
-  `${f.tier}  ${f.action}`,
+  `${tierLabels[f.tier]}  ${f.action}`,
   ...(f.typed === undefined ? [] : ['  This cannot be undone. You have to confirm it yourself.']),
   ...leading(f).flatMap(listingLines),
-  `  Impact   ${f.goes}`,
-  ...(f.stays ? [`  Keeps    ${f.stays}`] : []),
-  `  Checked  ${f.checked.join('; ')}`,
-  ...f.calls.map((call) => `  Runs     ${call}`),
-  ...(f.undo ? [`  Undo     ${f.undo}`] : []),
+  ...[
+    ...effectRows(f),
+    ...f.calls.map((call) => ['Runs', call] as const),
+    ...(f.undo ? [['Undo', f.undo] as const] : []),
+  ].map(([label, text]) => `  ${label.padEnd(10)}  ${text}`),
   ...trailing(f).flatMap(listingLines),
-  `  Asked by ${f.kind === 'person' ? '' : 'a machine, '}${shown(f.by)}: ${f.exact}`,
+  `  ${requesterOf(f)}: ${f.exact}`,
   ...(f.reason ? [`  The requester's own words, not verified: "${f.reason}"`] : []),
 ]

@@ -12,8 +12,16 @@ const forms: Record<TierName, Html> = {
   BLACK: html`<path d="M.5.5h11v11H.5zM3 5v2h6V5z" fill="currentColor" fill-rule="evenodd"/>`,
 }
 
+/** What people read; JSON and the configuration use the keys. */
+export const tierLabels: Record<TierName, string> = {
+  GREEN: 'Read-only',
+  YELLOW: 'Reversible',
+  RED: 'High risk',
+  BLACK: 'Forbidden',
+}
+
 export const tierBadge = (tier: TierName): Html =>
-  html`<span class="tier ${tier.toLowerCase()}"><svg viewBox="0 0 12 12" aria-hidden="true">${forms[tier]}</svg>${tier}</span>`
+  html`<span class="tier ${tier.toLowerCase()}"><svg viewBox="0 0 12 12" aria-hidden="true">${forms[tier]}</svg>${tierLabels[tier]}</span>`
 
 export type Tag = { text: string; icon?: Icon | undefined; waits?: boolean }
 

@@ -10,7 +10,7 @@ import type { Evidence } from '../../lib/chat/evidence.ts'
 import type { PageLink } from '../../lib/chat/text.ts'
 import { withFormer } from '../../lib/compat/former-names.ts'
 import type { Html } from '../layout.ts'
-import type { CardFacts } from './approval-card.ts'
+import { type CardFacts, denyButton, type Effects, effectRows } from './approval-card.ts'
 import { type TierName, tierBadge } from './badge.ts'
 import { button } from './button.ts'
 import { glyph, icon, type State } from './icons.ts'
@@ -34,10 +34,11 @@ export type CallView = {
   decision?: Decision | undefined
 }
 /** The head and the three rows of the approval card. The card opens on a page of its own. */
-export type Decision = Pick<CardFacts, 'id' | 'tier' | 'action' | 'goes' | 'stays' | 'checked'> & {
-  /** How long the request stays open, milliseconds since 1970. */
-  until: number
-}
+export type Decision = Pick<CardFacts, 'id' | 'tier' | 'action'> &
+  Effects & {
+    /** How long the request stays open, milliseconds since 1970. */
+    until: number
+  }
 export type SaidView = {
   kind: 'say'
   text: string
@@ -80,7 +81,7 @@ export const turnRow = (t: TurnView): Html =>
   html`<div id="${turnId(t.id)}" class="turn" data-is="${t.state}">
 <div class="said"><p class="by">you</p><div class="words">${plain(t.question)}</div></div>
 <div class="said jarvis"><p class="by">Jarvis</p>
-<div class="words">${grouped(t.parts).map((part) => (Array.isArray(part) ? callList(part) : html`${said(part.text)}${offerForm(t, part.offers)}${pageLink(part)}`))}${
+<div class="words">${grouped(t.parts).map((part) => (Array.isArray(part) ? callList(t, part) : html`${said(part.text)}${offerForm(t, part.offers)}${pageLink(part)}`))}${
     t.saying ? html`<div class="saying">${saying(t.saying)}</div>` : ''
   }${evidenceLine(t)}${lastLine(t)}</div></div>
 </div>
@@ -115,8 +116,8 @@ const offerForm = ({ conversation }: TurnView, offers: readonly string[] = []): 
     : html`<form class="offers" method="post" action="${paths.conversation(conversation)}" hx-post="${paths.conversation(conversation)}"
   hx-swap="none">${offers.map((offer) => html`<button class="btn" name="text" value="${offer}">${shown(offer)}</button>`)}</form>`
 
-const callList = (calls: readonly CallView[]): Html =>
-  html`<div class="calls">${calls.map(callLine)}</div>${calls.map(waitingCard)}`
+const callList = (t: TurnView, calls: readonly CallView[]): Html =>
+  html`<div class="calls">${calls.map(callLine)}</div>${calls.map((call) => waitingCard(t, call))}`
 
 const MOST_SHOWN = 4000
 
@@ -150,20 +151,13 @@ const callWords = ({ state, took }: CallView): Html => {
 const seconds = (s: number) => (s < 9.95 ? `${s.toFixed(1)}\u2009s` : duration(s))
 
 /** A closed card. Opening it checks the request again and gives two minutes to confirm. */
-const waitingCard = ({ decision: d }: CallView): Html | '' =>
+const waitingCard = ({ conversation }: TurnView, { decision: d }: CallView): Html | '' =>
   d
     ? html`<section class="approval" id="decision-${d.id}" data-tier="${d.tier}" aria-label="${d.action}"><header>${tierBadge(d.tier)}<a class="name"
   href="${paths.approval(d.id)}">${d.action}</a></header>
-<dl>${rowsOf(d).map(([what, is]) => html`<div><dt>${what}</dt><dd>${is}</dd></div>`)}</dl>
-<form method="post" action="${paths.approvalOpen(d.id)}">${button({ text: 'Open the card', kind: 'danger' })}<button
-  class="btn refuse" formaction="${paths.approvalDeny(d.id)}">Refuse</button></form></section>`
+<dl>${effectRows(d).map(([what, is]) => html`<div><dt>${what}</dt><dd>${is}</dd></div>`)}</dl>
+<form method="post" action="${paths.approvalOpen(d.id)}">${button({ text: 'Approve…', kind: 'danger' })}${denyButton(d.id, paths.conversation(conversation))}</form></section>`
     : ''
-
-const rowsOf = ({ goes, stays, checked }: Decision): [string, string][] => [
-  ['Impact', goes],
-  ...(stays ? [['Keeps', stays] as [string, string]] : []),
-  ['Checked', checked.join('; ')],
-]
 
 /** Only an `ending` is read aloud, and the line of a waiting turn will still change. */
 const evidenceLine = (t: TurnView): Html | '' =>
@@ -266,7 +260,7 @@ export const turnLines = (t: TurnView): string => {
     else if (part.state === 'waiting' && part.decision)
       lines.push(
         `${callText(part)}  waits for a person`,
-        `        Decide: ${paths.approval(part.decision.id)}`,
+        `        Review: ${paths.approval(part.decision.id)}`,
       )
     else if (part.state !== 'pending' && part.state !== 'running')
       lines.push(`${callText(part)}  ${callWordsText(part)}`)

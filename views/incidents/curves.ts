@@ -51,6 +51,6 @@ export const curvesFor = ({ kind }: Incident, { past, capacity }: Readings): Cur
 
 /** A line for each time that the problem appeared. */
 export const marksFor = ({ seenSince }: Incident, log: readonly LogEntry[]): Mark[] => [
-  { at: seenSince, text: 'seen' },
-  ...log.filter(({ what }) => what === 'returned').map(({ at }) => ({ at, text: 'again' })),
+  { at: seenSince, text: 'detected' },
+  ...log.filter(({ what }) => what === 'returned').map(({ at }) => ({ at, text: 'reopened' })),
 ]

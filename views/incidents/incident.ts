@@ -10,23 +10,27 @@ import type { Job } from '../../lib/jobs/types.ts'
 import type { Investigation } from '../../lib/runbooks/investigations/investigations.ts'
 import { formLinks } from '../cluster/filters.ts'
 import { curvePanel } from '../cluster/graphs.ts'
-import { nothing } from '../cluster/loaded.ts'
 import { head, type PageBody, type Pair, pairs } from '../cluster/page-header.ts'
 import { whenOf } from '../cluster/time-range.ts'
 import { button } from '../components/button.ts'
 import { panel } from '../components/panel.ts'
 import { iso } from '../components/panel-frame.ts'
 import { shown } from '../components/safe-text.ts'
-import { jobSteps } from '../jobs/steps.ts'
 import type { Html } from '../layout.ts'
-import { incidentJson, objectPage, signOf, stateOf } from '../panels/incidents.ts'
+import {
+  CLEARING,
+  incidentJson,
+  isClearing,
+  objectPage,
+  signOf,
+  stateOf,
+} from '../panels/incidents.ts'
 import { curvesFor, incidentAssets, marksFor, type Readings } from './curves.ts'
 import { diagnosisBlock } from './diagnosis.ts'
 import { keptNotesPanel } from './kept-notes.ts'
-import { repairLanes } from './lanes.ts'
-import { offForm, quietHours, speakAgainForm } from './object-problems.ts'
-import { remedyFor } from './remedy.ts'
-import { entryText, steps, storyLine } from './story.ts'
+import { muteForm, offForm, speakAgainForm } from './object-problems.ts'
+import { type AwaitedApproval, approvalForm, remedyFor } from './remedy.ts'
+import { entryText, steps } from './story.ts'
 
 export type IncidentPage = {
   now: number
@@ -49,6 +53,7 @@ export type IncidentPage = {
   investigation?: Investigation | undefined
   /** The newest job that worked on it. */
   job?: Job | undefined
+  approval?: AwaitedApproval | undefined
 }
 
 export const incidentPage = (m: IncidentPage): PageBody => {
@@ -62,10 +67,8 @@ export const incidentPage = (m: IncidentPage): PageBody => {
       title: `${shown(i.name)} ${shown(i.says)}`,
       facts: [factsOf(m)],
     })}
-${linePanel(m)}
-<div class="columns three"><div>${m.notes.length > 0 ? keptNotesPanel(m.notes, m) : ''}${evidencePanel(m)}${m.readings ? curvePanels(m, m.readings) : ''}</div>
-<div>${m.investigation ? diagnosisBlock(m, m.investigation) : ''}${logPanel(m)}${m.mayAct && m.notes.length === 0 ? keptNotesPanel([], m) : ''}</div>
-<div>${i.endedAt === undefined ? nextPanel(m) : ''}${m.job ? jobSteps({ ...m, job: m.job, canSkip: false, href: paths.job(m.job.id) }) : ''}${earlierPanel(m)}</div></div>
+<div class="columns aside"><div>${i.endedAt === undefined ? nextPanel(m) : ''}${m.investigation ? diagnosisBlock(m, m.investigation) : ''}${timelinePanel(m)}${m.mayAct ? keptNotesPanel(m.notes, m) : ''}</div>
+<div>${evidencePanel(m)}${m.readings ? curvePanels(m, m.readings) : ''}${earlierPanel(m)}</div></div>
 ${formLinks([
   { text: 'text', href: `${paths.incident(i.id)}?as=text` },
   { text: 'JSON', href: `${paths.incident(i.id)}?as=json` },
@@ -86,20 +89,20 @@ const factsOf = (m: IncidentPage): string => {
 
 const own = { limit: Number.POSITIVE_INFINITY, state: 'fresh' } as const
 
-const linePanel = (m: IncidentPage): Html =>
+const timelinePanel = (m: IncidentPage): Html =>
   panel({
     ...own,
     id: 'timeline',
     title: 'Timeline',
     now: m.now,
     count: lastedWords(m),
-    body: m.job ? repairLanes(m.incident, m.job, m.now) : storyLine(m.incident, m.log, m),
+    body: html`${steps(m.log, m)}${m.job ? html`<p>Repair log: <a href="${paths.job(m.job.id)}">job ${m.job.id}</a></p>` : ''}`,
   })
 
 const lastedWords = ({ incident: { seenSince, endedAt }, now }: IncidentPage): string =>
   endedAt === undefined
     ? `for ${duration((now - seenSince) / 1000)}`
-    : `${duration((endedAt - seenSince) / 1000)} until it was over`
+    : `resolved after ${duration((endedAt - seenSince) / 1000)}`
 
 const evidencePanel = ({ incident: i, now }: IncidentPage): Html => {
   const object = objectPage(i.object)
@@ -111,14 +114,10 @@ const evidencePanel = ({ incident: i, now }: IncidentPage): Html => {
 }
 
 const reasonForm = ({ id }: Incident): Html =>
-  html`<form method="post" action="${paths.investigation(id)}">${button({ text: 'Find out why' })}</form>`
+  html`<form method="post" action="${paths.investigation(id)}">${button({ text: 'Investigate' })}</form>`
 
-const repairForm = ({ incident: i, repair }: IncidentPage): Html =>
-  html`${
-    repair
-      ? html`<form method="post" action="${paths.incidentAction(i.id, 'repair')}"><p class="note">Jarvis can mend it: ${shown(repair)}.</p><div class="steps">${button({ text: 'Mend it', kind: 'primary' })}</div></form>`
-      : ''
-  }`
+const repairForm = ({ id }: Incident, repair: string): Html =>
+  html`<form method="post" action="${paths.incidentAction(id, 'repair')}">${button({ text: `Run repair: ${shown(repair)}`, kind: 'primary' })}</form>`
 
 const MOST_CURVES = 2
 
@@ -129,42 +128,37 @@ const curvePanels = (m: IncidentPage, readings: Readings): Html[] =>
 
 const nextPanel = (m: IncidentPage): Html => {
   const { incident: i, now } = m
+  const frame = { ...own, id: 'next', now }
+  if (isClearing(i))
+    return panel({ ...frame, title: 'Recovered, monitoring', body: html`<p>${CLEARING}</p>` })
+  const lead = m.approval
+    ? approvalForm(m.approval, paths.incident(i.id), m.mayAct)
+    : i.nextStep && html`<p class="next-step">${shown(i.nextStep)}</p>`
   return panel({
-    ...own,
-    id: 'next',
+    ...frame,
     title: 'Next step',
-    now,
-    body: html`${i.nextStep ? html`<p class="next-step">${shown(i.nextStep)}</p>` : ''}${
-      m.mayAct ? answersTo(m) : html`<p class="note">You may look, but not act.</p>`
-    }`,
+    body: html`${lead}${m.mayAct ? answersTo(m) : html`<p class="note">You have read-only access.</p>`}`,
   })
 }
 
+/** None while a repair runs or waits for its approval. */
+const mainButton = ({ incident, repair, job }: IncidentPage): Html | '' => {
+  if (job?.state === 'running') return ''
+  return repair ? repairForm(incident, repair) : remedyFor(incident)
+}
+
 const answersTo = (m: IncidentPage): Html => {
-  const { incident: i, repair, canAsk } = m
-  return html`${repairForm(m)}<div class="steps">${repair ? '' : remedyFor(i)}${canAsk && m.investigation?.job.state !== 'running' ? reasonForm(i) : ''}${offForm(i)}
-<form method="post" action="${paths.incidentAction(i.id, 'dismiss')}">${button({ text: 'Accept it', label: 'Accept the problem until it is over' })}</form></div>
-${holdForm(m)}
-<form class="stack" method="post" action="${paths.incidentAction(i.id, 'note')}"><div class="field"><label for="note">Note</label><input id="note" name="text" maxlength="500" required autocomplete="off"></div>
-<div class="steps">${button({ text: 'Add' })}</div></form>`
+  const { incident: i, canAsk } = m
+  return html`<div class="steps">${mainButton(m)}${canAsk && m.investigation?.job.state !== 'running' ? reasonForm(i) : ''}${offForm(i)}
+<form method="post" action="${paths.incidentAction(i.id, 'dismiss')}">${button({ text: 'Acknowledge', label: 'Acknowledge: no more alerts until it is resolved' })}</form></div>
+${holdForm(m)}`
 }
 
 const holdForm = (m: IncidentPage): Html => {
   const action = paths.incidentAction(m.incident.id, 'hold')
   if (m.hold) return speakAgainForm(m.hold, action, m)
-  return html`<form class="stack" method="post" action="${action}"><p class="note">Say nothing about this object for a while, for example during maintenance.</p>
-<div class="steps"><select class="input" name="hours" aria-label="For how long">${quietHours}</select>${button({ text: 'Be quiet' })}</div></form>`
+  return muteForm(action)
 }
-
-const logPanel = (m: IncidentPage): Html =>
-  panel({
-    ...own,
-    id: 'log',
-    title: 'What was done',
-    now: m.now,
-    body: html`${m.log.length === 0 ? nothing('Nothing yet.') : steps(m.log, m)}
-${m.job ? html`<p>Repair: <a href="${paths.job(m.job.id)}">${shown(m.job.title)}</a></p>` : ''}`,
-  })
 
 const earlierPanel = (m: IncidentPage): Html | '' =>
   m.earlier.length === 0
@@ -172,7 +166,7 @@ const earlierPanel = (m: IncidentPage): Html | '' =>
     : panel({
         ...own,
         id: 'earlier',
-        title: 'Earlier on this object',
+        title: 'Earlier incidents',
         now: m.now,
         body: html`<ul class="plain">${m.earlier.map(
           (
@@ -187,7 +181,10 @@ export const incidentText = (m: IncidentPage): string =>
     `#${m.incident.id} ${shown(m.incident.name)} ${shown(m.incident.says)}.`,
     factsOf(m),
     ...m.incident.evidence.map((e) => `  ${shown(e.label)}: ${shown(e.value)}`),
-    ...(m.incident.nextStep ? [shown(m.incident.nextStep)] : []),
+    ...(m.approval ? [`Approval ${m.approval.id} required: ${m.approval.action}`] : []),
+    ...(m.incident.nextStep && !isClearing(m.incident) && m.incident.endedAt === undefined
+      ? [shown(m.incident.nextStep)]
+      : []),
     ...m.notes.map(({ text, madeBy }) => `Note by ${shown(madeBy)}: ${text}`),
     '',
     ...m.log.map((e) => `${whenOf(e.at, m)}  ${entryText(e)}${e.who ? ` (${shown(e.who)})` : ''}`),

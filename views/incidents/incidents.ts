@@ -15,12 +15,12 @@ import { iso } from '../components/panel-frame.ts'
 import { shown } from '../components/safe-text.ts'
 import { createTable } from '../components/table.ts'
 import type { Html } from '../layout.ts'
-import { incidentJson, objectPage, signOf, stateOf } from '../panels/incidents.ts'
+import { CLEARING, incidentJson, objectPage, signOf, stateOf } from '../panels/incidents.ts'
 import type { RunbookRow } from '../runbooks/runbooks.ts'
 import { curvesFor, incidentAssets, isShownByCurve, marksFor, type Readings } from './curves.ts'
 import { windowText } from './maintenance.ts'
 import { offForm } from './object-problems.ts'
-import { remedyFor } from './remedy.ts'
+import { type AwaitedApproval, approvalForm, remedyFor } from './remedy.ts'
 import { steps, storyLine } from './story.ts'
 import { weekPanel } from './week.ts'
 
@@ -35,6 +35,7 @@ export type IncidentsPage = {
   ended: readonly Incident[]
   /** What happened during an incident. */
   log(incident: number): readonly LogEntry[]
+  approval(incident: number): AwaitedApproval | undefined
   readings(incident: Incident): Readings | undefined
   runbooks: readonly RunbookRow[]
   /** Objects about which nothing is said now. */
@@ -62,7 +63,7 @@ ${formLinks([
 
 const factsOf = ({ open, ended }: IncidentsPage): string => {
   const urgent = open.filter((i) => i.severity !== 'info').length
-  return `${urgent === 0 ? 'Nothing is wrong now' : `${count(urgent, 'problem')} now`}, ${ended.length} over this week.`
+  return `${urgent === 0 ? 'No open incidents' : count(urgent, 'open incident')}, ${ended.length} resolved this week.`
 }
 
 const own = { limit: Number.POSITIVE_INFINITY } as const
@@ -77,7 +78,7 @@ const openPanel = (open: readonly Incident[], m: IncidentsPage): Html =>
     count: open.length > 0 ? String(open.length) : undefined,
     body:
       open.length === 0
-        ? nothing('Nothing is wrong. I look after every reading of the cluster.')
+        ? nothing('No open incidents.')
         : html`<ul class="problems">${open.map((i, place) => openIncident(i, m, place < MOST_CURVES ? evidenceCurve(i, m) : ''))}</ul>`,
   })
 
@@ -87,10 +88,10 @@ const clearingPanel = ({ clearing, now }: IncidentsPage): Html | '' =>
     : panel({
         ...own,
         id: 'clearing',
-        title: 'Back to normal',
+        title: 'Recovered, monitoring',
         now,
         state: 'fresh',
-        body: html`<ul class="problems">${clearing.map((i) => html`<li id="incident-${i.id}">${glyph('proven', 'back to normal')}<div><h3><a href="${paths.incident(i.id)}">${shown(i.name)} ${shown(i.says)}</a></h3><p class="note">The problem is gone. It is watched a little longer before the incident ends.</p></div></li>`)}</ul>`,
+        body: html`<ul class="problems">${clearing.map((i) => html`<li id="incident-${i.id}">${glyph(...signOf(i))}<div><h3><a href="${paths.incident(i.id)}">${shown(i.name)} ${shown(i.says)}</a></h3><p class="note">${CLEARING}</p></div></li>`)}</ul>`,
       })
 
 /** A large cluster has hundreds of them, such as one for each guest without a backup. */
@@ -105,10 +106,10 @@ const notesPanel = (notes: readonly Incident[], m: IncidentsPage): Html =>
   panel({
     ...own,
     id: 'noticed',
-    title: 'What I noticed',
+    title: 'Recommendations',
     now: m.now,
     state: 'fresh',
-    count: `${notes.length}, nothing urgent`,
+    count: String(notes.length),
     body: html`<ul class="problems">${notes.slice(0, MOST_NOTES).map((i) => openIncident(i, m))}</ul>${restOf(notes)}`,
   })
 
@@ -125,13 +126,14 @@ const evidenceCurve = (i: Incident, m: IncidentsPage): Html | '' => {
 }
 
 const openIncident = (i: Incident, m: IncidentsPage, curve: Html | '' = ''): Html => {
-  const [state, label] = i.severity === 'info' ? (['off', 'worth knowing'] as const) : signOf(i)
+  const [state, label] = i.severity === 'info' ? (['off', 'recommendation'] as const) : signOf(i)
+  const awaited = m.approval(i.id)
   const about = [stateOf(i), ...i.evidence.map((e) => `${shown(e.label)}: ${shown(e.value)}`)]
   return html`<li id="incident-${i.id}" data-severity="${i.severity}">${glyph(state, label)}
 <div><h3><a href="${paths.incident(i.id)}">${shown(i.name)} ${shown(i.says)}</a></h3>
 <p class="note">Since <time datetime="${iso(i.seenSince)}">${whenOf(i.seenSince, m)}</time>. ${about.filter(Boolean).join(' · ')}</p>
-${i.nextStep ? html`<p>${shown(i.nextStep)}</p>` : ''}${doneSoFar(i, m)}</div>
-${m.mayAct ? html`<div class="steps">${remedyFor(i)}${offForm(i)}</div>` : ''}${curve}</li>
+${i.nextStep ? html`<p>${shown(i.nextStep)}</p>` : ''}${awaited ? approvalForm(awaited, paths.incidents(), m.mayAct) : ''}${doneSoFar(i, m)}</div>
+${m.mayAct && !awaited ? html`<div class="steps">${remedyFor(i, paths.incident(i.id))}${offForm(i)}</div>` : ''}${curve}</li>
 `
 }
 
@@ -150,7 +152,7 @@ const runbooksPanel = ({ runbooks, now }: IncidentsPage): Html =>
   panel({
     ...own,
     id: 'runbooks',
-    title: 'Runbooks',
+    title: 'Repairs',
     now,
     state: 'fresh',
     action: html`<a href="${paths.runbooks()}">all ${runbooks.length}</a>`,
@@ -159,7 +161,7 @@ const runbooksPanel = ({ runbooks, now }: IncidentsPage): Html =>
       .slice(0, MOST_RUNBOOKS)
       .map(
         ({ title, when, tier }) =>
-          html`<li><strong>${shown(title)}</strong> <span class="note">${tier === 'RED' ? 'always asks' : 'by level'}</span><p class="note">${shown(when)}</p></li>`,
+          html`<li><strong>${shown(title)}</strong> <span class="note">${tier === 'RED' ? 'needs approval' : 'per automation level'}</span><p class="note">${shown(when)}</p></li>`,
       )}</ul>`,
   })
 
@@ -169,7 +171,7 @@ const quietPanel = (m: IncidentsPage): Html | '' =>
     : panel({
         ...own,
         id: 'quiet',
-        title: 'Quiet',
+        title: 'Muted',
         now: m.now,
         state: 'fresh',
         count: String(m.holds.length),
@@ -187,12 +189,14 @@ const endedPanel = (m: IncidentsPage): Html =>
   panel({
     ...own,
     id: 'over',
-    title: 'Over',
+    title: 'Resolved',
     now: m.now,
     state: m.ended.length === 0 ? 'empty' : 'fresh',
     count: m.ended.length === 0 ? undefined : `${m.ended.length} in seven days`,
     body:
-      m.ended.length === 0 ? nothing('No incident ended this week.') : endedTable(m).html(m.ended),
+      m.ended.length === 0
+        ? nothing('No incidents resolved this week.')
+        : endedTable(m).html(m.ended),
   })
 
 const lastedOf = (i: Incident) => duration(((i.endedAt ?? i.seenSince) - i.seenSince) / 1000)
@@ -202,10 +206,10 @@ const endedTable = (m: IncidentsPage) =>
     class: 'plain long',
     id: (i) => `incident-${i.id}`,
     columns: [
-      { key: 'sign', head: '', class: 'sign', html: () => glyph('proven', 'over') },
+      { key: 'sign', head: '', class: 'sign', html: () => glyph('proven', 'resolved') },
       {
         key: 'what',
-        head: 'What',
+        head: 'Incident',
         isRowHead: true,
         text: (i) => `${shown(i.name)} ${shown(i.says)}`,
         most: 80,
@@ -213,13 +217,13 @@ const endedTable = (m: IncidentsPage) =>
       },
       {
         key: 'track',
-        head: 'Down, coming back, over',
+        head: 'Timeline',
         class: 'track',
         headClass: 'track',
         html: (i) => storyLine(i, m.log(i.id), m, true),
       },
-      { key: 'by', head: 'Ended', text: stateOf, most: 50 },
-      { key: 'lasted', head: 'Lasted', align: 'right', text: lastedOf },
+      { key: 'by', head: 'Resolution', text: stateOf, most: 50 },
+      { key: 'lasted', head: 'Duration', align: 'right', text: lastedOf },
       {
         key: 'when',
         head: 'When',
@@ -234,10 +238,10 @@ const endedTable = (m: IncidentsPage) =>
 export const incidentsText = (m: IncidentsPage): string =>
   [
     'OPEN',
-    ...(m.open.length === 0 ? ['Nothing is wrong.'] : m.open.map((i) => openLine(i, m))),
+    ...(m.open.length === 0 ? ['No open incidents.'] : m.open.map((i) => openLine(i, m))),
     '',
-    'OVER',
-    ...(m.ended.length === 0 ? ['No incident ended this week.'] : endedTable(m).text(m.ended)),
+    'RESOLVED',
+    ...(m.ended.length === 0 ? ['No incidents resolved this week.'] : endedTable(m).text(m.ended)),
   ].join('\n')
 
 const openLine = (i: Incident, m: IncidentsPage): string =>

@@ -18,7 +18,7 @@ export const keptNotesPanel = (notes: readonly KeptNote[], page: Page): Html | '
     ? ''
     : panel({
         id: 'kept-notes',
-        title: 'What was learnt',
+        title: 'Notes',
         state: 'fresh',
         now: page.now,
         limit: Number.POSITIVE_INFINITY,
@@ -35,4 +35,4 @@ ${incident ? html`<input type="hidden" name="incident" value="${incident.id}">` 
 const keepForm = ({ id, name }: Incident): Html =>
   html`<form class="stack" method="post" action="${paths.incidentAction(id, 'keep')}"><div class="field"><label for="kept-note">What was the cause, and what helped?</label><input id="kept-note" name="text" maxlength="500" required autocomplete="off"></div>
 <p class="note">Shown here and in the alert when it happens to ${shown(name)} again.</p>
-<div class="steps">${button({ text: 'Keep for next time' })}</div></form>`
+<div class="steps">${button({ text: 'Save note' })}</div></form>`

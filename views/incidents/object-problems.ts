@@ -18,13 +18,14 @@ import type { Html } from '../layout.ts'
 import { signOf, stateOf } from '../panels/incidents.ts'
 import { type GuestRecovery, restartPolicyForm, staleLockLine } from './guest-recovery.ts'
 import { maintenanceForm } from './maintenance.ts'
-import { remedyFor } from './remedy.ts'
+import { type AwaitedApproval, approvalForm, remedyFor } from './remedy.ts'
 
 export type ObjectProblems = {
   /** Key: `guest/303`. */
   object: string
   /** What is wrong with it now, the most urgent first. */
   open: readonly Incident[]
+  approval(incident: number): AwaitedApproval | undefined
   notes: readonly KeptNote[]
   hold: Hold | undefined
   maintenance?: Hold['repeats']
@@ -45,12 +46,12 @@ type Limit = { name: keyof Thresholds; label: string; unit: Threshold['unit'] }
 const inForm = (unit: Limit['unit'], value: number): string =>
   String(unit === 'days' ? value : Math.round(value * 100))
 
-export const quietHours = html`<option value="1">1 hour</option><option value="8">8 hours</option><option value="24">a day</option><option value="168">a week</option>`
+const quietHours = html`<option value="1">1 hour</option><option value="8">8 hours</option><option value="24">1 day</option><option value="168">1 week</option>`
 
 /** For a guest that stopped by itself; empty for other problems. */
 export const offForm = ({ id, kind, name }: Incident): Html | '' =>
   kind === 'guest.stopped' || kind === 'guest.crashed'
-    ? html`<form method="post" action="${paths.incidentAction(id, 'off')}">${button({ text: 'It is meant to be off', label: `${shown(name)} is meant to be off` })}</form>`
+    ? html`<form method="post" action="${paths.incidentAction(id, 'off')}">${button({ text: 'Keep stopped', label: `Keep stopped: ${shown(name)}` })}</form>`
     : ''
 
 /** The sign of its worst problem, for the head of its page; undefined = nothing needs somebody. */
@@ -80,7 +81,7 @@ export const problemsPanel = (p: ObjectProblems, m: Now): Html => {
     now: m.now,
     limit: Number.POSITIVE_INFINITY,
     count: lines.length === 0 ? undefined : String(lines.length),
-    body: html`${lines.length === 0 ? nothing('Nothing is wrong with it.') : html`<ul class="problems">${lines}</ul>`}${
+    body: html`${lines.length === 0 ? nothing('No open incidents.') : html`<ul class="problems">${lines}</ul>`}${
       p.mayAct
         ? html`${quietForm(p, m)}${maintenanceForm(p.object, p.maintenance, m.timeZone)}${p.guest ? restartPolicyForm(p.guest) : ''}${limitsForm(p)}`
         : ''
@@ -88,23 +89,30 @@ export const problemsPanel = (p: ObjectProblems, m: Now): Html => {
   })
 }
 
-const lineOf = (i: Incident, { mayAct }: ObjectProblems, m: Now): Html => {
-  const [state, label] = i.severity === 'info' ? (['off', 'worth knowing'] as const) : signOf(i)
+const lineOf = (i: Incident, { mayAct, approval }: ObjectProblems, m: Now): Html => {
+  const awaited = approval(i.id)
+  const [state, label] = i.severity === 'info' ? (['off', 'recommendation'] as const) : signOf(i)
   const about = stateOf(i)
   return html`<li data-severity="${i.severity}">${glyph(state, label)}<div><h3><a href="${paths.incident(i.id)}">${shown(i.says)}</a></h3>
 <p class="note">Since <time datetime="${iso(i.seenSince)}">${whenOf(i.seenSince, m)}</time>${about ? `, ${about}` : ''}. ${shown(i.nextStep, '')}</p>${
-    mayAct ? html`<div class="steps">${remedyFor(i, paths.incident(i.id))}${offForm(i)}</div>` : ''
+    awaited
+      ? approvalForm(awaited, paths.incident(i.id), mayAct)
+      : mayAct
+        ? html`<div class="steps">${remedyFor(i, paths.incident(i.id))}${offForm(i)}</div>`
+        : ''
   }</div></li>
 `
 }
 
 const quietForm = ({ object, hold }: ObjectProblems, m: Now): Html => {
   const about = html`<input type="hidden" name="object" value="${object}">`
-  if (!hold)
-    return html`<form class="quiet-form" method="post" action="${paths.quiet()}">${about}<label for="quiet-hours">Say nothing about it for</label>
-<select class="input" id="quiet-hours" name="hours">${quietHours}</select>${button({ text: 'Be quiet' })}</form>`
-  return speakAgainForm(hold, paths.quiet(), m, about)
+  return hold ? speakAgainForm(hold, paths.quiet(), m, about) : muteForm(paths.quiet(), about)
 }
+
+/** `fields`: what `action` needs besides the hours. */
+export const muteForm = (action: string, fields: Html | '' = ''): Html =>
+  html`<form class="quiet-form" method="post" action="${action}">${fields}<label for="quiet-hours">Mute alerts for</label>
+<select class="input" id="quiet-hours" name="hours">${quietHours}</select>${button({ text: 'Mute' })}</form>`
 
 /** Says how long a hold lasts, and ends it. `fields`: what `action` needs besides the hours. */
 export const speakAgainForm = (
@@ -113,8 +121,8 @@ export const speakAgainForm = (
   m: Now,
   fields: Html | '' = '',
 ): Html => {
-  const end = hold.until === undefined ? 'until you end it' : `until ${untilOf(hold.until, m)}`
-  return html`<form class="quiet-form" method="post" action="${action}">${fields}<input type="hidden" name="hours" value="0"><p>Quiet ${end}, by ${shown(hold.madeBy)}.</p>${button({ text: 'Speak again' })}</form>`
+  const end = hold.until === undefined ? 'until you unmute it' : `until ${untilOf(hold.until, m)}`
+  return html`<form class="quiet-form" method="post" action="${action}">${fields}<input type="hidden" name="hours" value="0"><p>Muted ${end}, by ${shown(hold.madeBy)}.</p>${button({ text: 'Unmute' })}</form>`
 }
 
 /** A time to come; with the day where it is not today. */
@@ -123,9 +131,9 @@ const untilOf = (until: number, { timeZone, now }: Now): string =>
 
 const limitsForm = ({ object, fields, limits, own }: ObjectProblems): Html => {
   const changed = Object.keys(own).length
-  return html`<details class="limits"><summary>Limits${changed > 0 ? `, ${changed} of its own` : ''}</summary>
+  return html`<details class="limits"><summary>Thresholds${changed > 0 ? `, ${changed} custom` : ''}</summary>
 <form class="stack" method="post" action="${paths.limits()}"><input type="hidden" name="object" value="${object}">
-<p class="note">From which value on something is a problem. An empty field follows the general limit.</p>
+<p class="note">An incident opens when a value reaches its threshold. Leave a field empty to use the default.</p>
 ${fields.map(({ name, label, unit }) => {
   const value = own[name]
   return field({
@@ -133,8 +141,8 @@ ${fields.map(({ name, label, unit }) => {
     name,
     label: `${label}, ${unit === 'days' ? unit : '%'}`,
     value: value === undefined ? '' : inForm(unit, value),
-    hint: `Generally ${inForm(unit, limits[name])}`,
+    hint: `Default: ${inForm(unit, limits[name])}`,
   })
 })}
-<div class="steps">${button({ text: 'Set' })}</div></form></details>`
+<div class="steps">${button({ text: 'Save' })}</div></form></details>`
 }

@@ -4,6 +4,8 @@ import { parseKey } from '../../lib/base/keys.ts'
 import { paths } from '../../lib/base/urls.ts'
 import type { PresentProblem } from '../../lib/incidents/incidents.ts'
 import type { ProblemKind } from '../../lib/problems/registry.ts'
+import { denyButton } from '../components/approval-card.ts'
+import { type TierName, tierBadge } from '../components/badge.ts'
 import { button, linkButton } from '../components/button.ts'
 import { shown } from '../components/safe-text.ts'
 import type { Html } from '../layout.ts'
@@ -11,9 +13,9 @@ import { objectPage } from '../panels/incidents.ts'
 
 type Remedy = { text: string; action: (ref: string) => string }
 
-const start: Remedy = { text: 'Start it', action: (ref) => paths.guestAction(ref, 'start') }
-const backUp: Remedy = { text: 'Back it up', action: (ref) => paths.guestAction(ref, 'backup') }
-const wake: Remedy = { text: 'Wake it', action: (ref) => paths.wakeNode(ref) }
+const start: Remedy = { text: 'Start', action: (ref) => paths.guestAction(ref, 'start') }
+const backUp: Remedy = { text: 'Back up now', action: (ref) => paths.guestAction(ref, 'backup') }
+const wake: Remedy = { text: 'Wake', action: (ref) => paths.wakeNode(ref) }
 
 const remedies: { [kind in ProblemKind]?: Remedy } = {
   'guest.crashed': start,
@@ -25,6 +27,17 @@ const remedies: { [kind in ProblemKind]?: Remedy } = {
   'node.lost': wake,
 }
 
+/** The approval that the repair of an incident waits for. `action` is safe to show. */
+export type AwaitedApproval = { id: number; tier: TierName; action: string }
+
+/** `page`: where Deny returns to. */
+export const approvalForm = (a: AwaitedApproval, page: string, mayAct: boolean): Html =>
+  html`<form class="awaited" method="post" action="${paths.approvalOpen(a.id)}"><p>Approval required: <a href="${paths.approval(a.id)}">${a.action}</a> ${tierBadge(a.tier)}</p>${
+    mayAct
+      ? html`<div class="steps">${button({ text: 'Approve…', kind: 'primary' })}${denyButton(a.id, page)}</div>`
+      : ''
+  }</form>`
+
 type Problem = Pick<PresentProblem, 'kind' | 'object' | 'name' | 'severity'>
 
 /** A form with one button, or a link: to `page`, else to the page of the object if it has one. */
@@ -35,5 +48,7 @@ export const remedyFor = ({ kind, object, name, severity }: Problem, page?: stri
     return html`<form method="post" action="${remedy.action(parseKey(object).ref)}">${button({ text: remedy.text, kind: severity === 'info' ? 'plain' : 'primary', label })}</form>`
   }
   const href = page ?? objectPage(object)
-  return href ? linkButton({ text: 'Look at it', label: `Look at it: ${shown(name)}`, href }) : ''
+  return href
+    ? linkButton({ text: 'View details', label: `View details: ${shown(name)}`, href })
+    : ''
 }

@@ -1,6 +1,7 @@
 /** What happened during an incident: as steps with their times, and as a line from down to proven. */
 import { html } from 'hono/html'
 import { duration } from '../../lib/base/format.ts'
+import { BY_ITSELF } from '../../lib/base/incident-ends.ts'
 import type { Incident, LogEntry } from '../../lib/incidents/store.ts'
 import { whenOf } from '../cluster/time-range.ts'
 import { glyph, type State } from '../components/icons.ts'
@@ -11,12 +12,13 @@ import type { Html } from '../layout.ts'
 
 type Now = { now: number; timeZone: string }
 
-/** `Seen: crashed`, `Start: done`, `Over, by itself`. */
+/** `Detected: crashed`, `Start: done`, `Auto-resolved`. */
 export const entryText = ({ what, text }: LogEntry): string => {
   const words = shown(text)
-  if (what === 'opened') return `Seen: ${words}`
-  if (what === 'returned') return `Back again: ${words}`
-  return what === 'ended' ? `Over, ${words}` : words
+  if (what === 'opened') return `Detected: ${words}`
+  if (what === 'returned') return `Reopened: ${words}`
+  if (what !== 'ended') return words
+  return text === BY_ITSELF ? 'Auto-resolved' : `Resolved (${words})`
 }
 
 const signs: { [what in LogEntry['what']]?: State } = {
@@ -55,13 +57,18 @@ const pointsOf = (i: Incident, log: readonly LogEntry[], now: number): Point[] =
   const last: Point =
     i.endedAt === undefined
       ? { at: now, text: 'now', way: hasActed(now) ? 'back' : 'down' }
-      : { at: i.endedAt, text: 'over', way: hasActed(i.endedAt) ? 'back' : 'down', proven: true }
+      : {
+          at: i.endedAt,
+          text: 'resolved',
+          way: hasActed(i.endedAt) ? 'back' : 'down',
+          proven: true,
+        }
   return [
-    { at: i.seenSince, text: 'seen', way: 'down' },
+    { at: i.seenSince, text: 'detected', way: 'down' },
     ...told.slice(-(MOST_MOMENTS - 2)).map(
       ({ at, what, text }): Point => ({
         at,
-        text: what === 'returned' ? 'again' : cut(shortened(text, i), 18),
+        text: what === 'returned' ? 'reopened' : cut(shortened(text, i), 18),
         way: what === 'action' && hasActed(at) ? 'back' : 'down',
       }),
     ),

@@ -21,8 +21,8 @@ export const weekPanel = (m: Week): Html => {
   const alone = m.ended.filter((i) => (i.endedBy ?? BY_ITSELF) === BY_ITSELF).length
   const rows: [string, number][] = [
     ['still open', open.length],
-    ['over by themselves', alone],
-    ['after an action', m.ended.length - alone],
+    ['auto-resolved', alone],
+    ['resolved by an action', m.ended.length - alone],
   ]
   const total = open.length + m.ended.length
   return panel({

@@ -6,7 +6,7 @@ import { paths } from '../../lib/base/urls.ts'
 import type { ClusterSnapshot } from '../../lib/cluster/state/types.ts'
 import { withFormer } from '../../lib/compat/former-names.ts'
 import { actionWords } from '../components/action-labels.ts'
-import { type TierName, tierBadge } from '../components/badge.ts'
+import { type TierName, tierBadge, tierLabels } from '../components/badge.ts'
 import { moment } from '../components/labels.ts'
 import { iso, jsonOf, named, section, textOf } from '../components/panel-frame.ts'
 import { frameOf } from '../components/panel-state.ts'
@@ -51,8 +51,8 @@ const model = (_: ClusterSnapshot, extra: PanelData): ApprovalsModel => {
       part: { at: extra.now, limit: Number.POSITIVE_INFINITY },
       moment: extra,
       rows: rows.length,
-      count: rows.length === 0 ? '' : `${rows.length} ${rows.length === 1 ? 'waits' : 'wait'}`,
-      empty: 'Nothing awaits you. Do enjoy it.',
+      count: rows.length === 0 ? '' : `${rows.length} pending`,
+      empty: 'No pending approvals.',
     }),
   }
 }
@@ -71,8 +71,8 @@ const rowOf = (w: PendingApproval, extra: PanelData): WaitingRow => ({
 })
 
 const effectOf = ({ plan: { goes, expected } = {} }: PendingApproval): string => {
-  if (goes) return `At stake: ${goes}`
-  return expected ? `Afterwards: ${expected}` : ''
+  if (goes) return `Impact: ${goes}`
+  return expected ? `Result: ${expected}` : ''
 }
 
 /** Oldest first; what shares a card stays together. */
@@ -86,9 +86,9 @@ const waitingRow = (r: Drawn<WaitingRow>): Html => {
   const tier = tierBadge(r.tier as TierName)
   const name = html`<a href="${paths.approval(r.number)}">${cut(r.action, 90)}</a>`
   const since = html`<time datetime="${r.iso}">${r.since}</time>`
-  const asks = html`<span class="asks">${named(r.by)} asks, since ${since}</span>`
+  const asks = html`<span class="asks">Requested by ${named(r.by)}, ${since}</span>`
   const open = paths.approvalOpen(r.number)
-  const decide = html`<form method="post" action="${open}"><button class="btn">Decide<span class="unseen">: ${r.action}</span></button><button class="btn refuse" formaction="${paths.approvalDeny(r.number)}">Refuse<span class="unseen">: ${r.action}</span></button></form>`
+  const decide = html`<form method="post" action="${open}"><button class="btn">Review<span class="unseen">: ${r.action}</span></button><button class="btn refuse" formaction="${paths.approvalDeny(r.number)}">Deny<span class="unseen">: ${r.action}</span></button></form>`
   return html`<div id="${r.id}" class="waiting" data-tier="${r.tier}">${tier}<strong class="name">${name}</strong><span class="effect">${r.effect}</span>${asks}${decide}</div>
 `
 }
@@ -142,11 +142,11 @@ export const waitingJson = (w: PendingApproval) =>
 
 const columns: TextColumn<WaitingRow>[] = [
   { head: 'ID', text: (r) => String(r.number), align: 'right' },
-  { head: 'Tier', text: (r) => r.tier },
+  { head: 'Tier', text: (r) => tierLabels[r.tier as TierName] },
   { head: 'Action', text: (r) => r.action, most: 60 },
-  { head: 'Asked by', text: (r) => r.by, most: 30 },
+  { head: 'Requested by', text: (r) => r.by, most: 30 },
   { head: 'Since', text: (r) => r.since },
-  { head: 'Until', text: (r) => r.until },
+  { head: 'Expires', text: (r) => r.until },
 ]
 
 export const approvals = {

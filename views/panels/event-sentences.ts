@@ -60,12 +60,12 @@ export const eventWords: Words = {
     `${shown(e.title)}: ${e.state}.${e.state === 'done' ? '' : ` ${shown(e.text)}`}`,
   'action.started': (e) => `${shown(e.by)} asked for the ${actionWords(e)}.`,
   'action.finished': (e) =>
-    `${shown(e.text)} Asked by ${shown(e.by)}, ended after ${duration(e.tookS)}.`,
+    `${shown(e.text)} Requested by ${shown(e.by)}, ended after ${duration(e.tookS)}.`,
   'incident.opened': (e) => shown(e.text),
   'incident.repaired': (e) => `Repaired: ${shown(e.before)} ${shown(e.after)}`,
   'incident.escalated': (e) => `Repair gave up: ${shown(e.text)}`,
   'incident.changed': (e) => `Still a problem: ${shown(e.text)}`,
-  'incident.ended': (e) => `Over: ${shown(e.text)} (${shown(e.by)})`,
+  'incident.ended': (e) => `Resolved: ${shown(e.text)} (${shown(e.by)})`,
   'approval.requested': (e) =>
     `${shown(e.by)} asks for the ${actionWords(e)}: it waits for your approval.`,
   'approval.ended': (e) =>

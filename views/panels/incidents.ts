@@ -56,8 +56,8 @@ const model = (_: ClusterSnapshot, extra: PanelData): Model<IncidentRow> => {
       part: { at: extra.now, limit: Number.POSITIVE_INFINITY },
       moment: extra,
       rows: rows.length,
-      count: `${urgent.length} open, ${ended.length} ended today`,
-      empty: 'Nothing is wrong. I keep looking.',
+      count: `${urgent.length} open, ${ended.length} resolved today`,
+      empty: 'No open incidents.',
     }),
   }
 }
@@ -66,8 +66,7 @@ const isHandled = ({ state }: Incident) => state !== 'open' && state !== 'dismis
 
 const rowOf = (incident: Incident, extra: PanelData): IncidentRow => {
   const at = incident.endedAt ?? incident.seenSince
-  const isClearing = extra.clearing?.includes(incident)
-  const [sign, signText]: [State, string] = isClearing ? ['working', 'recovers'] : signOf(incident)
+  const [sign, signText] = signOf(incident)
   return {
     id: `incident-${incident.id}`,
     incident: incident.id,
@@ -76,36 +75,45 @@ const rowOf = (incident: Incident, extra: PanelData): IncidentRow => {
     name: shown(incident.name),
     says: shown(incident.says),
     state: stateOf(incident),
-    nextStep: incident.endedAt === undefined && !isClearing ? shown(incident.nextStep, '') : '',
+    nextStep:
+      incident.endedAt === undefined && !isClearing(incident) ? shown(incident.nextStep, '') : '',
     at: moment(at, extra),
     iso: iso(at),
     source: incident,
   }
 }
 
+/** Its problem is gone, but not for long enough to resolve it. */
+export const isClearing = ({ phase, endedAt }: Pick<Incident, 'phase' | 'endedAt'>): boolean =>
+  phase === 'clearing' && endedAt === undefined
+
+export const CLEARING = 'No action needed. The incident resolves if the problem does not return.'
+
 /** The sign of an incident and its meaning. */
 export const signOf = ({ severity, endedAt, state, phase }: Incident): [State, string] => {
-  if (endedAt !== undefined) return ['proven', 'over']
-  if (state === 'dismissed') return ['off', 'dismissed']
-  if (phase === 'uncertain') return ['unknown', 'cannot be seen now']
+  if (endedAt !== undefined) return ['proven', 'resolved']
+  if (isClearing({ phase, endedAt })) return ['working', 'recovered, monitoring']
+  if (state === 'dismissed') return ['off', 'acknowledged']
+  if (phase === 'uncertain') return ['unknown', 'no data']
   return severity === 'crit' ? ['failed', 'critical'] : ['attention', 'warning']
 }
 
 const states: Record<Incident['state'], string> = {
   open: '',
   acting: 'action running',
-  verifying: 'checking whether it is over',
-  escalated: 'needs you',
-  dismissed: 'dismissed',
+  verifying: 'verifying the fix',
+  escalated: 'needs attention',
+  dismissed: 'acknowledged',
   resolved: '',
 }
 
-/** `over by itself`, `over (alice: Start)`, `cannot be seen now`. */
+/** `auto-resolved`, `resolved (alice: Start)`, `no data`. */
 export const stateOf = ({ state, phase, endedBy, times }: Incident): string => {
   if (state === 'resolved')
-    return !endedBy || endedBy === BY_ITSELF ? 'over by itself' : `over, ${shown(endedBy)}`
+    return !endedBy || endedBy === BY_ITSELF ? 'auto-resolved' : `resolved (${shown(endedBy)})`
+  if (phase === 'clearing') return 'recovered, monitoring'
   const again = times > 1 ? `for the ${ordinal(times)} time` : ''
-  const seen = phase === 'uncertain' ? 'cannot be seen now' : ''
+  const seen = phase === 'uncertain' ? 'no data' : ''
   return [states[state], again, seen].filter(Boolean).join(', ')
 }
 
@@ -136,13 +144,20 @@ const table = createTable<IncidentRow>({
     { key: 'sign', head: 'State', class: 'sign', html: (r) => glyph(r.sign, r.signText) },
     {
       key: 'what',
-      head: 'What',
+      head: 'Incident',
       isRowHead: true,
       text: (r) => `${r.name} ${r.says}`,
       most: 90,
       html: sentenceCell,
     },
-    { key: 'state', head: 'Now', class: 'note', text: (r) => r.state, most: 50, html: stateCell },
+    {
+      key: 'state',
+      head: 'Status',
+      class: 'note',
+      text: (r) => r.state,
+      most: 50,
+      html: stateCell,
+    },
     {
       key: 'at',
       head: 'When',

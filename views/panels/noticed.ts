@@ -1,7 +1,6 @@
 /** What Jarvis noticed within the last day that is not urgent; nearly all of it on the first day. */
 import { html } from 'hono/html'
 import { days } from '../../lib/base/clock.ts'
-import { count } from '../../lib/base/format.ts'
 import { paths } from '../../lib/base/urls.ts'
 import type { PresentProblem } from '../../lib/incidents/incidents.ts'
 import type { ProblemKind } from '../../lib/problems/registry.ts'
@@ -32,14 +31,14 @@ export const noticed = (extra: PanelData): Html => {
 const panelOf = (found: readonly PresentProblem[]): Html =>
   panel({
     id: 'noticed-list',
-    title: 'What I noticed',
+    title: 'Recommendations',
     state: 'fresh',
     // Fixed, so that the same findings are not sent again.
     now: 0,
     limit: Number.POSITIVE_INFINITY,
-    count: `${count(found.length, 'thing')}, nothing urgent`,
-    tools: html`<a class="further" href="${paths.incidents()}#noticed">all ${found.length}<span class="unseen"> things noticed</span></a>`,
-    action: html`<form method="post" action="${paths.acceptNoticed()}">${button({ text: 'Hide these' })}</form>`,
+    count: String(found.length),
+    tools: html`<a class="further" href="${paths.incidents()}#noticed">all ${found.length}<span class="unseen"> recommendations</span></a>`,
+    action: html`<form method="post" action="${paths.acceptNoticed()}">${button({ text: 'Dismiss all' })}</form>`,
     body: html`<ul class="problems">${linesOf(found).slice(0, MOST)}</ul>`,
   })
 
@@ -66,7 +65,7 @@ const groupLine = (same: readonly PresentProblem[], words: string): Html =>
       .map(({ name }) => shown(name))
       .join(', ')}${same.length > 3 ? ` and ${same.length - 3} more` : ''}.`,
     href: `${paths.incidents()}#noticed`,
-    step: linkButton({ text: 'Look at them', href: `${paths.incidents()}#noticed` }),
+    step: linkButton({ text: 'View all', href: `${paths.incidents()}#noticed` }),
   })
 
 const lineOf = (p: PresentProblem): Html => {

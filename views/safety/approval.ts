@@ -73,7 +73,7 @@ ${evidence ? sideBySide([card, evidencePanels(evidence, m)]) : card}`,
 }
 
 const titleOf = ({ outcome }: ApprovalPage) =>
-  outcome ? (outcome.is === 'running' ? 'Running' : 'Decided') : 'Your approval'
+  outcome ? (outcome.is === 'running' ? 'Running' : 'Closed') : 'Approval required'
 
 const cardOf = (m: ApprovalPage): Html => {
   if (m.arming) return armedCard(m.facts, m.arming)
@@ -110,7 +110,7 @@ const othersOf = ({ others }: ApprovalPage): Html | '' =>
     : html`<section class="others"><h2>Requested together with</h2><ul>${others.map(
         (o) =>
           html`<li><a href="${paths.approval(o.id)}">${o.action}</a> <form method="post"
-  action="${paths.approvalOpen(o.id)}"><button class="btn">Open<span class="unseen">: ${o.action}</span></button></form></li>`,
+  action="${paths.approvalOpen(o.id)}"><button class="btn">Review<span class="unseen">: ${o.action}</span></button></form></li>`,
       )}</ul></section>`
 
 export const approvalText = (m: ApprovalPage): string =>
@@ -118,7 +118,7 @@ export const approvalText = (m: ApprovalPage): string =>
     ...cardLines(m.facts),
     m.outcome
       ? `${m.outcome.text}${m.ended?.by ? ` ${decidedBy(m)}` : ''}${m.outcome.next ? ` ${m.outcome.next}` : ''}`
-      : `Waits until ${m.until}. To approve it: ./jarvis approvals approve ${m.facts.id}`,
+      : `Expires ${m.until}. To approve it: ./jarvis approvals approve ${m.facts.id}`,
     ...m.others.map((o) => `Requested together with ${o.id}: ${o.action}`),
   ].join('\n')
 
@@ -129,7 +129,7 @@ export const approvalJson = (m: ApprovalPage) => {
     ...waitingJson(m.waiting),
     state: m.state,
     rule: m.rule,
-    goes: f.goes,
+    goes: f.goes || (f.expected ?? 'Unknown'),
     stays: f.stays,
     checked: f.checked,
     calls: f.calls,

@@ -40,7 +40,7 @@ export const approvalsPage = (m: ApprovalsPage): PageBody => ({
   title: 'Approvals',
   assets: ['approval-pages.css'],
   live: m.page === 1 ? ['approvals'] : [],
-  body: html`${head([{ text: 'Approvals' }], { title: 'Approvals', facts: ['Requests that need a person.'] })}
+  body: html`${head([{ text: 'Approvals' }], { title: 'Approvals', facts: ['Actions that need your approval before they run.'] })}
 ${sideBySide([m.panel.html(), endedPanel(m)])}
 ${formLinks([
   { text: 'text', href: paths.approvalsAs('txt') },
@@ -51,13 +51,12 @@ ${formLinks([
 const endedPanel = (m: ApprovalsPage): Html =>
   panel({
     id: 'ended',
-    title: 'Decided',
+    title: 'History',
     state: m.ended.length === 0 ? 'empty' : 'fresh',
     now: m.now,
     limit: Number.POSITIVE_INFINITY,
     count: m.ended.length === 0 ? undefined : `the last ${m.ended.length}`,
-    body:
-      m.ended.length === 0 ? nothing('Nothing has been decided yet.') : endedTable(m).html(m.ended),
+    body: m.ended.length === 0 ? nothing('No earlier approvals.') : endedTable(m).html(m.ended),
   })
 
 const endedTable = (m: ApprovalsPage) =>
@@ -66,7 +65,7 @@ const endedTable = (m: ApprovalsPage) =>
     isHeadHidden: true,
     columns: [
       { key: 'id', head: 'ID', text: (a) => String(a.id), align: 'right', html: false },
-      { key: 'sign', head: 'How', class: 'sign', html: (a) => glyph(endOf(a).sign) },
+      { key: 'sign', head: 'Status', class: 'sign', html: (a) => glyph(endOf(a).sign) },
       {
         key: 'action',
         head: 'Action',
@@ -77,7 +76,7 @@ const endedTable = (m: ApprovalsPage) =>
       },
       {
         key: 'by',
-        head: 'Asked by',
+        head: 'Requested by',
         class: 'by',
         text: (a) => shown(a.by),
         most: 30,
@@ -85,7 +84,7 @@ const endedTable = (m: ApprovalsPage) =>
       },
       {
         key: 'end',
-        head: 'End',
+        head: 'Result',
         class: 'end',
         text: (a) => endOf(a).text,
         most: 110,
@@ -115,7 +114,7 @@ export const endOf = (a: EndedApproval): { sign: State; text: string } => {
     const said = state === 'running' ? 'Running.' : shown(text, state)
     return { sign: dones[state] ?? 'failed', text: `${said} Approved by ${by}.` }
   }
-  if (a.state === 'denied') return { sign: 'off', text: `${by} refused it.` }
+  if (a.state === 'denied') return { sign: 'off', text: `Denied by ${by}.` }
   if (a.state === 'expired') return { sign: 'off', text: 'Expired after a day without a decision.' }
   if (a.state === 'approved') return { sign: 'working', text: `Approved by ${by}.` }
   return { sign: 'off', text: `Withdrawn: ${shown(a.endedWhy, 'it is over')}` }
@@ -124,9 +123,7 @@ export const endOf = (a: EndedApproval): { sign: State; text: string } => {
 export const approvalsText = (m: ApprovalsPage): string =>
   [
     m.panel.text().trimEnd(),
-    ...(m.ended.length === 0
-      ? ['DECIDED  Nothing yet.']
-      : ['DECIDED', ...endedTable(m).text(m.ended)]),
+    ...(m.ended.length === 0 ? ['HISTORY  None.'] : ['HISTORY', ...endedTable(m).text(m.ended)]),
   ].join('\n\n')
 
 export const approvalsJson = (m: ApprovalsPage) => ({

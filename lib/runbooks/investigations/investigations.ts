@@ -58,7 +58,7 @@ const defineInvestigation = (options: Options) =>
   defineJob<Input>({
     kind: KIND,
     target: ({ incident }) => targetOf(incident),
-    title: ({ text }) => `Find out why: ${text.replace(/\.$/, '')}`,
+    title: ({ text }) => `Investigate: ${text.replace(/\.$/, '')}`,
     steps: ({ incident, text, evidence }) => [
       {
         name: STEP,

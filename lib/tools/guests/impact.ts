@@ -110,7 +110,7 @@ export const describeDependants = (
   if (!graph) return 'what depends on it is unknown now'
   const { kind, ref } = parseKey(key)
   const why = graph.of({ kind: kind as 'guest', id: ref })?.why
-  return why ? `something depends on it: ${why.join('; ')}` : 'nothing known depends on it'
+  return why ? `something depends on it: ${why[0]}` : 'nothing known depends on it'
 }
 
 export const describeSnapshots = (names: readonly string[]): string =>

@@ -65,6 +65,23 @@ repairs('at level 2 the start is proposed, and runs once a person approves it', 
   assert.is(stateIn(jarvis.lab, 303), 'running')
 })
 
+repairs('the pages of an incident show its approval, and then that it recovers', async (t) => {
+  const jarvis = await open(t, 2)
+  jarvis.lab.scenarios.on('guest-crashed', '303')
+  await polled(jarvis, () => lastJob(jarvis)?.steps[0]?.text?.includes('approval') === true)
+  const { id } = jarvis.safety.approvals.waiting()[0]!
+  const incident = `/incidents/${jarvis.incidents.problems().find(isOn303)!.incident}`
+  const textOf = async (path: string) => (await jarvis.get(path, 'alice', 'text/html')).text()
+  for (const path of [incident, '/incidents', '/guests/303'])
+    assert.match(await textOf(path), `class="awaited" method="post" action="/approvals/${id}/open"`)
+  assert.is((await textOf(incident)).match(/class="btn primary"/g)?.length, 1)
+  await allow(jarvis, id)
+  await polled(jarvis, () => jarvis.incidents.clearing().length > 0)
+  const page = await textOf(incident)
+  assert.match(page, 'Recovered, monitoring')
+  assert.not.match(page, /Next step|class="btn primary"/)
+})
+
 repairs('at level 1 nothing starts', async (t) => {
   const jarvis = await open(t, 1)
   jarvis.lab.scenarios.on('guest-crashed', '303')

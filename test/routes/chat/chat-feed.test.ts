@@ -75,7 +75,7 @@ live('a turn that needs an approval sends the link to it', async (t) => {
   await ask(jarvis, 'please stop adguard')
   const heard = await follow(jarvis, '/chat/1/live?as=text')
   await until(() => heard.over)
-  assert.match(heard.text, /waits for a person\n +Decide: \/approvals\/1\n/)
+  assert.match(heard.text, /waits for a person\n +Review: \/approvals\/1\n/)
   assert.match(heard.text, 'continues by itself')
 })
 

@@ -116,7 +116,7 @@ chat('tools are lines with tier, target and result; a pending approval is a link
   assert.match(shown, 'href="/approvals/1"')
   assert.match(shown, 'waits for your approval')
   const text = await (await jarvis.get('/chat/1', 'alice', 'text/plain')).text()
-  assert.match(text, /RED guest_shutdown 302 {2}waits for a person\n +Decide: \/approvals\/1/)
+  assert.match(text, /RED guest_shutdown 302 {2}waits for a person\n +Review: \/approvals\/1/)
   const json = (await (await jarvis.get('/chat/1', 'alice')).json()) as {
     turns: { steps: { approval?: { id: number } }[] }[]
   }

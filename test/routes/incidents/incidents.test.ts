@@ -117,8 +117,8 @@ pages('the page of an incident shows its hold, and ends it', async ({ jarvis, id
     await jarvis.post(`/incidents/${id}/hold`, { as: 'alice', form: { hours } })
     return textOf(jarvis.get(`/incidents/${id}`, 'alice', 'text/html'))
   }
-  assert.match(await pageAfter('8'), /Quiet until .*, by alice/)
-  assert.match(await pageAfter('0'), 'Be quiet')
+  assert.match(await pageAfter('8'), /Muted until .*, by alice/)
+  assert.match(await pageAfter('0'), 'Mute alerts for')
   assert.equal(jarvis.incidents.holds.list(), [])
 })
 
@@ -159,16 +159,16 @@ pages('the page of a node shows its problems, silence and limits of its own', as
     jarvis.post(path, { as: 'alice', form: { object: 'node/agent', ...form } })
   assert.match(await textOf(jarvis.get('/nodes/agent')), '"kind": "node.lost"')
   assert.is((await post('/incidents/quiet', { hours: '8' })).status, 303)
-  assert.match(await page(), /Quiet until .*, by alice/)
+  assert.match(await page(), /Muted until .*, by alice/)
   assert.equal(
     jarvis.incidents.problems().filter((p) => p.object === 'node/agent'),
     [],
   )
   assert.is((await post('/incidents/quiet', { hours: '0' })).status, 303)
-  assert.not.match(await page(), 'Quiet until')
+  assert.not.match(await page(), 'Muted until')
   assert.is((await post('/incidents/limits', { cpu: '70', swap: '' })).status, 303)
   assert.is(jarvis.incidents.thresholds.of('node/agent').cpu, 0.7)
-  assert.match(await page(), 'Limits, 1 of its own')
+  assert.match(await page(), 'Thresholds, 1 custom')
   assert.is((await post('/incidents/limits', { cpu: '101' })).status, 422)
   assert.is((await post('/incidents/limits', { cpu: '' })).status, 303)
   assert.is(jarvis.incidents.thresholds.of('node/agent').cpu, 0.95)
@@ -205,10 +205,7 @@ pages('a guest that stopped by itself can be meant to be off', async ({ jarvis }
     return found() !== undefined
   })
   const id = found()!.incident
-  assert.match(
-    await textOf(jarvis.get('/guests/303', 'alice', 'text/html')),
-    'It is meant to be off',
-  )
+  assert.match(await textOf(jarvis.get('/guests/303', 'alice', 'text/html')), 'Keep stopped')
   const off = () => jarvis.post(`/incidents/${id}/off`, { as: 'alice', form: {} })
   assert.is((await off()).status, 303)
   assert.is(found(), undefined)
@@ -229,7 +226,7 @@ pages('an incident stays on the list between its repair and its end', async ({ j
     return !jarvis.incidents.active().some((incident) => incident.id === id)
   })
   const page = await textOf(jarvis.get('/incidents', 'view', 'text/html'))
-  assert.match(page, new RegExp(`id="incident-${id}".*agent is lost.*watched`))
+  assert.match(page, new RegExp(`id="incident-${id}".*agent is lost.*No action needed`))
 })
 
 pages.run()

@@ -77,7 +77,7 @@ approvals('a card is opened and confirmed, and its page shows the result', async
   const list = await (await desk.get('/approvals')).text()
   assert.match(list, 'Shut down 302 adguard')
   const closed = await (await desk.get(`/approvals/${id}`)).text()
-  assert.match(closed, 'Open the card')
+  assert.match(closed, 'Approve…')
   assert.equal(hiddenIn(closed), { nonce: '', hash: '' })
 
   const opened = await desk.post(`/approvals/${id}/open`)
@@ -86,7 +86,7 @@ approvals('a card is opened and confirmed, and its page shows the result', async
   const card = await opened.text()
   for (const words of [
     '302 adguard is running on pve',
-    'protected, since its name suggests that it is the DNS server',
+    'protected: its name suggests that it is the DNS server',
     'POST /nodes/pve/lxc/302/status/shutdown',
     'guest_shutdown { &quot;vmid&quot;: 302 }',
     'Start (guest_start)',
@@ -139,10 +139,34 @@ approvals('a refused action does not run, and the page says who refused it', asy
   const desk = await browserOf(jarvis)
   const no = await desk.post(`/approvals/${id}/deny`)
   assert.equal([no.status, no.headers.get('location')], [303, '/approvals'])
-  assert.match(await (await desk.get(`/approvals/${id}`)).text(), /Refused\. 302 adguard is left/)
-  assert.match(await (await desk.get('/approvals')).text(), 'alice refused it.')
+  assert.match(
+    await (await desk.get(`/approvals/${id}`)).text(),
+    /Denied\. 302 adguard was not changed/,
+  )
+  assert.match(await (await desk.get('/approvals')).text(), 'Denied by alice.')
   assert.is((await desk.post(`/approvals/${id}/open`)).status, 409)
   assert.equal(jarvis.writes, [])
+})
+
+approvals('Deny returns to the page that the form names, if it is one of this site', async (t) => {
+  const jarvis = await open(t)
+  const desk = await browserOf(jarvis)
+  const denied = await desk.post(`/approvals/${await ask(jarvis)}/deny`, { next: '/chat/4' })
+  assert.is(denied.headers.get('location'), '/chat/4')
+  const again = await jarvis.tools.call({ tool: 'guest_stop', args: { vmid: 303 }, caller: butler })
+  const other = await desk.post(`/approvals/${again.approval!.id}/deny`, { next: '//example.org' })
+  assert.is(other.headers.get('location'), '/')
+})
+
+approvals('API calls are folded away, a command is not', async (t) => {
+  const jarvis = await open(t, { safety: { unmarked: [] }, ssh: true })
+  const desk = await browserOf(jarvis)
+  const pageOf = async (id: number) => (await desk.get(`/approvals/${id}`)).text()
+  assert.match(await pageOf(await ask(jarvis)), '<details class="technical">')
+  const args = { node: 'pve', command: 'touch /tmp/marker' }
+  const asked = await jarvis.tools.call({ tool: 'run_command', args, caller: butler })
+  assert.is(asked.state, 'needs-approval', asked.text)
+  assert.match(await pageOf(asked.approval!.id), '<details class="technical" open>')
 })
 
 approvals('tokens and the control socket can read approvals, but not decide', async (t) => {
@@ -175,10 +199,10 @@ approvals('tokens and the control socket can read approvals, but not decide', as
   const one = shapes.approval().parse(await r.json())
   assert.equal([one.reason, one.state, one.outcome], ['why not', 'open', null])
   const plain = await (await jarvis.get('/approvals', 'view', 'text/plain')).text()
-  assert.match(plain, /RED +Shut down 302 adguard +butler/)
+  assert.match(plain, /High risk +Shut down 302 adguard +butler/)
   const card = await (await jarvis.get(`/approvals/${id}`, 'view', 'text/plain')).text()
-  assert.match(card, 'Impact   afterwards')
-  assert.not.match(card, /Keeps|its data|nothing permanently/)
+  assert.match(card, 'Result      302 adguard is')
+  assert.not.match(card, /Preserved|its data|nothing permanently/)
   assert.is((await jarvis.get('/approvals/99')).status, 404)
 })
 
@@ -336,7 +360,7 @@ approvals('an action that has become impossible says so on its card', async (t) 
   jarvis.lab.world.guest(302)!.lock = 'backup'
   const r = await desk.post(`/approvals/${id}/open`)
   assert.is(r.status, 409)
-  assert.match(await r.text(), /locked \(backup\).*302 adguard is left as it was/s)
+  assert.match(await r.text(), /locked \(backup\).*302 adguard was not changed/s)
 })
 
 approvals('hostile names and reasons are text on the card', async (t) => {
