@@ -112,7 +112,7 @@ const describeCall = ({ tool, state, text, tookS, approval, action }: Call): str
   if (approval)
     return [
       `· ${name} needs your approval: ${firstLineOf(text)}`,
-      `  Decide at ${approval.url}`,
+      `  Review at ${approval.url}`,
       `  or: ./jarvis approvals approve ${approval.id} (deny ${approval.id})`,
     ].join('\n')
   if (state === 'waiting')

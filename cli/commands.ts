@@ -17,7 +17,7 @@ export const commands: Record<string, Entry> = {
     load: () => import('./commands/service.ts'),
   },
   update: {
-    summary: 'update the service from a package; returns to the old version if that fails',
+    summary: 'update the service from a package; rolls back if that fails',
     load: () => import('./commands/update.ts'),
   },
   doctor: {
@@ -29,7 +29,7 @@ export const commands: Record<string, Entry> = {
     load: () => import('./commands/status.ts'),
   },
   incidents: {
-    summary: 'list what is wrong now, and what was within the last seven days',
+    summary: 'list open incidents, and those resolved in the last seven days',
     load: () => import('./commands/incidents.ts'),
   },
   projects: {
@@ -37,7 +37,7 @@ export const commands: Record<string, Entry> = {
     load: () => import('./commands/projects.ts'),
   },
   report: {
-    summary: 'print the daily report: how the cluster is, what happened, what to look at',
+    summary: 'print the daily report: cluster health, events and recommendations',
     load: () => import('./commands/report.ts'),
   },
   environments: {

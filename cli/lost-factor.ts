@@ -8,13 +8,13 @@ import { exit, type Io } from './io.ts'
 /** `name`: the account that has lost it. Asks for its password, or for that of the admin in `--account`. */
 export const removeLostFactor = async (name: string, args: Args, io: Io): Promise<number> => {
   if (!io.isTTY)
-    throw new AppError('forbidden', 'Only a person at a terminal can take a second factor away.', {
+    throw new AppError('forbidden', 'Only a person at a terminal can remove a second factor.', {
       next: 'Run it on a terminal.',
     })
   const by = textOf(args, 'account') ?? name
   const password = await io.askHidden(`Password of ${clean(by)}:`)
   if (password === '')
-    throw new AppError('unauthorized', 'A second factor is never taken away without a password.', {
+    throw new AppError('unauthorized', 'Removing a second factor requires a password.', {
       next: `If it is forgotten too, set a new one first: jarvis user password ${clean(name)}`,
     })
   await withAdmin(io, 'user lost-factor', (admin) =>

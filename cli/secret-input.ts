@@ -34,7 +34,7 @@ export const readPassword = async (
     })
   }
   const typed = await io.askHidden(question)
-  if (twice && (await io.askHidden('Repeat it:')) !== typed)
+  if (twice && (await io.askHidden('Repeat password:')) !== typed)
     throw new AppError('invalid', 'The passwords do not match. Nothing was changed.')
   return typed
 }

@@ -47,7 +47,7 @@ export const confirmFingerprint = async (
     )
   io.err('Compare it with the output of this command on the node: pvenode cert info')
   io.err('It is the fingerprint of pveproxy-ssl.pem if there is one, else of pve-ssl.pem.')
-  if (/^y(es)?$/i.test(await io.ask('Are they the same? (yes/no)', 'no'))) return
+  if (/^y(es)?$/i.test(await io.ask('Do the fingerprints match? (yes/no)', 'no'))) return
   throw new AppError(
     'untrusted',
     'Then another machine may be answering in its place. No password was sent.',

@@ -109,8 +109,8 @@ export const setUpSsh = async (
 const wantsCrashEvidence = async (args: Args, io: Io): Promise<boolean> => {
   if (args.values['crash-evidence']) return true
   io.err(CRASH_EVIDENCE_OFFER)
-  if (io.isTTY) return /^y(es)?$/i.test(await io.ask('Switch crash evidence on? (yes/no)', 'yes'))
-  io.err('Left off. To switch it on: --crash-evidence, or later on the page of a node.')
+  if (io.isTTY) return /^y(es)?$/i.test(await io.ask('Enable crash evidence? (yes/no)', 'yes'))
+  io.err('Not enabled. To enable it: --crash-evidence, or later on the page of a node.')
   return false
 }
 
@@ -171,7 +171,9 @@ const confirmHostKey = async (
     '  Compare it with the output of this command on the node: ssh-keygen -lf /etc/ssh/ssh_host_ed25519_key.pub',
   )
   if (!io.isTTY) return undefined
-  return /^y(es)?$/i.test(await io.ask('Are they the same? (yes/no)', 'no')) ? key : undefined
+  return /^y(es)?$/i.test(await io.ask('Do the fingerprints match? (yes/no)', 'no'))
+    ? key
+    : undefined
 }
 
 /** Changes host keys in the data folder that `serve` will use with the file. */

@@ -215,7 +215,7 @@ const EMPTY_RESULT: Omit<ChatResult, 'calls'> = {
   tokens: { in: 0, out: 0 },
 }
 
-const WAITING = '  Waiting for the decision. Ctrl-C ends the waiting, not the request.'
+const WAITING = '  Waiting for the decision. Ctrl-C stops waiting; the request stays open.'
 
 const note = (result: ChatResult, line: ConversationLine) => {
   if (line.type === 'turn')

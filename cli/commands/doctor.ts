@@ -89,7 +89,7 @@ const acceptKey = async (name: string, args: Args, io: Io) => {
   const expected = textOf(args, 'fingerprint')
   const agrees = async (seen: HostKeyChange) => {
     if (expected) return expected === seen.shown.fingerprint
-    if (seen.accepted) io.err(`So far accepted: ${seen.accepted.fingerprint}.`)
+    if (seen.accepted) io.err(`Currently accepted: ${seen.accepted.fingerprint}.`)
     io.err(`${seen.host} shows ${seen.shown.fingerprint} (${clean(seen.shown.algorithm)}).`)
     io.err(
       `Compare it with the output of this command on ${seen.host}: ssh-keygen -lf /etc/ssh/ssh_host_ed25519_key.pub`,
@@ -151,7 +151,7 @@ const asText = (findings: Finding[]): string => {
   const problems = findings.filter((f) => f.state === 'bad').length
   const warnings = findings.filter((f) => f.state === 'warn').length
   const sum =
-    problems || warnings ? `Problems: ${problems}. Warnings: ${warnings}.` : 'Everything is fine.'
+    problems || warnings ? `Problems: ${problems}. Warnings: ${warnings}.` : 'All checks passed.'
   return [...lines, '', sum].join('\n')
 }
 

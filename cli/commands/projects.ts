@@ -20,7 +20,7 @@ export const command: Command = {
     only: { type: 'string', value: 'STATE', help: 'uncommitted, unpushed, no-backup or gone' },
   },
   words: 9,
-  notes: 'A scan runs in the server and goes on if this command is interrupted.',
+  notes: 'A scan runs in the server and continues if this command is interrupted.',
   run(args, io) {
     const [verb = 'search', ...words] = args.words
     if (verb === 'search') return search(words, args, io)

@@ -70,7 +70,7 @@ export const command: Command = {
     'remove-site': {
       type: 'string',
       value: 'ID',
-      help: 'take a site out of the file, with its secrets and host keys',
+      help: 'remove a site from the file, with its secrets and host keys',
     },
     user: { type: 'string', value: 'NAME', help: 'user who logs in with the password (root@pam)' },
     ...passwordOption,
@@ -343,7 +343,8 @@ const finish = async (args: Args, io: Io, result: Result): Promise<number> => {
   const program = isPackage(io.root) ? 'jarvis' : './jarvis'
   const serve = `${file === usual ? '' : `JARVIS_CONFIG=${file} `}${program} serve`
   io.err(`Start it: ${isService ? 'systemctl restart jarvis' : serve}`)
-  if (!isService) io.err('If the demo is running, stop it first. Its accounts are not taken over.')
+  if (!isService)
+    io.err('If the demo is running, stop it first. Its accounts are not carried over.')
   return missing.length ? exit.failure : exit.ok
 }
 

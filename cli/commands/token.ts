@@ -114,6 +114,6 @@ const line = (key: Key, now: number) => {
       ? 'does not expire'
       : `${key.expiresAt <= now ? 'expired' : 'until'} ${day(key.expiresAt)}`
   const used = key.usedAt === null ? 'never used' : `last used ${day(key.usedAt)}`
-  const maker = `made by ${key.makerKind === 'token' ? 'the token ' : ''}${clean(key.madeBy)}`
+  const maker = `created by ${key.makerKind === 'token' ? 'the token ' : ''}${clean(key.madeBy)}`
   return `${key.id}  ${key.scope.padEnd(7)}  ${clean(key.name)}  (${state}, ${used}, ${maker})`
 }

@@ -23,7 +23,7 @@ export const command: Command = {
     },
     'as-operator': {
       type: 'boolean',
-      help: 'act as yourself instead of as a machine; asks for your password',
+      help: 'act as yourself instead of as automation; asks for your password',
     },
     account: { type: 'string', value: 'NAME', help: 'which account, if there are several' },
   },
@@ -154,7 +154,7 @@ type Action = { state: string; text: string | null; started: string; ended: stri
 export const waitForAction = async (answer: ToolAnswer, io: Io): Promise<ToolAnswer> => {
   const { running } = answer
   if (!running) return answer
-  io.err(`Action ${running.id} is running. Ctrl-C ends the waiting, not the action.`)
+  io.err(`Action ${running.id} is running. Ctrl-C stops waiting; the action continues.`)
   for (;;) {
     await sleep(io.clock, POLL_INTERVAL_MS)
     const { state, text, started, ended } = await callServer<Action>(
@@ -174,7 +174,7 @@ export const printAnswer = (answer: ToolAnswer, { values }: Args, io: Io): numbe
   if (values.json) io.out(JSON.stringify(answer))
   else if (approval)
     io.out(
-      `${cleanLines(text)}\nDecide at ${approval.url}, or run: jarvis approvals show ${approval.id}`,
+      `${cleanLines(text)}\nReview at ${approval.url}, or run: jarvis approvals show ${approval.id}`,
     )
   else io.out(cleanLines(result?.text ?? text))
   return success ? exit.ok : exit.failure

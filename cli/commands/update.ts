@@ -14,7 +14,7 @@ export const command: Command = {
   options: { finish: { type: 'boolean', help: 'only for jarvis-update.service' } },
   words: 1,
   notes:
-    'PACKAGE is a file from npm pack, or its address. Jarvis backs up, switches, checks the new version, and returns to the old version and data if that fails.',
+    'PACKAGE is a file from npm pack, or its address. Jarvis backs up, switches, checks the new version, and rolls back to the old version and data if that fails.',
   async run({ words: [source], values }, io) {
     if (!source && !values.finish)
       throw new AppError('invalid', 'Add the package file or its address: jarvis update PACKAGE.')
@@ -26,7 +26,7 @@ export const command: Command = {
     if (!source) return finishUpdate(io.clock, io.err).then(() => exit.ok)
     const begun = await beginUpdate(/^https?:\/\//.test(source) ? source : resolve(io.cwd, source))
     const [from, to] = [versionIn(begun.from), versionIn(begun.to)]
-    io.err(`Updating from ${from} to ${to}. It goes on if this terminal is closed.`)
+    io.err(`Updating from ${from} to ${to}. It continues if this terminal is closed.`)
     const { step, why } = await outcomeOfUpdate(io.clock)
     if (step !== 'updated')
       throw new AppError('failed', `Not updated to ${to}. ${why}`, {

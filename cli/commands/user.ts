@@ -103,7 +103,7 @@ const report = ({ id, name, isConfirmed }: Changed, words: string, { values }: A
   io.out(values.json ? JSON.stringify({ id, name, isConfirmed }) : words)
   if (!isConfirmed)
     io.err(
-      'The login can look and act at once. It approves nothing for 24 hours, unless a person who is logged in confirms it.',
+      'The login can view and run actions immediately. It approves nothing for 24 hours, unless a person who is logged in confirms it.',
     )
   return exit.ok
 }

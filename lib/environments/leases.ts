@@ -107,7 +107,7 @@ export const createLeases = (options: LeasesOptions): Leases => {
       topic: 'approval',
       severity: 'warn',
       subject: `The environment ${name} is ${what} in ${duration(Math.max(0, endsAt - now) / 1000)}`,
-      text: `To keep it, choose "One more day" on its page, or tell Jarvis: keep ${name} one more day`,
+      text: `To keep it, choose "Extend by 1 day" on its page, or tell Jarvis: keep ${name} one more day`,
       url: link(paths.environment(name)),
     })
     store.change(id, { warnedAt: now, endsAt })

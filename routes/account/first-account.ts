@@ -14,7 +14,7 @@ import { maybe, text } from '../http/fields.ts'
 import { known } from '../http/form-errors.ts'
 import { type Ctx, sendPage } from '../http/respond.ts'
 import { route } from '../http/route.ts'
-import { greeting, hourOf } from './login.ts'
+import { hourOf } from './login.ts'
 
 export const showWelcome = route(
   {
@@ -81,7 +81,7 @@ type Request = { code: string; name: string; password: string; again?: string | 
 /** Creates the account and logs its owner in. */
 const accept = async (c: Ctx, { auth }: AppContext, { code, name, password, again }: Request) => {
   if (again !== undefined && again !== password)
-    throw new AppError('invalid', 'The two passwords differ.', { details: { field: 'again' } })
+    throw new AppError('invalid', 'The passwords do not match.', { details: { field: 'again' } })
   const { from } = c.get('client')
   await auth.welcome.accept({ code, name, password, from })
   const browser = browserName(c.req.header('user-agent') ?? '')
@@ -91,10 +91,10 @@ const accept = async (c: Ctx, { auth }: AppContext, { code, name, password, agai
 const welcomeForm = (
   c: Ctx,
   app: AppContext,
-  page: Omit<WelcomePage, 'greeting' | 'minLength' | 'time' | 'minute'>,
+  page: Omit<WelcomePage, 'minLength' | 'time' | 'minute'>,
   status: 200 | 401 | 409 | 422 | 429 = 200,
 ) => {
   neverCompress(c)
-  const model = { greeting: greeting(app), minLength: MIN_LENGTH, ...hourOf(app), ...page }
+  const model = { minLength: MIN_LENGTH, ...hourOf(app), ...page }
   return sendPage(c, app, { ...welcomePage(model), status })
 }

@@ -14,7 +14,7 @@ import { maybe, text } from '../http/fields.ts'
 import { known } from '../http/form-errors.ts'
 import { type Ctx, sendPage } from '../http/respond.ts'
 import { route } from '../http/route.ts'
-import { greeting, hourOf } from './login.ts'
+import { hourOf } from './login.ts'
 
 export const showInvitation = route(
   {
@@ -57,7 +57,7 @@ export const acceptInvitation = route(
   },
   async ({ c, body: { code, name, password, again } }, app) => {
     if (again !== undefined && again !== password)
-      throw new AppError('invalid', 'The two passwords differ.', { details: { field: 'again' } })
+      throw new AppError('invalid', 'The passwords do not match.', { details: { field: 'again' } })
     const { from } = c.get('client')
     const made = await known(app.auth.invitations.accept({ code, name, password, from }))
     if (made.error) {
@@ -85,7 +85,6 @@ const invitationForm = (
   const model = {
     ...page,
     ...hourOf(app),
-    greeting: greeting(app),
     minLength: MIN_LENGTH,
     invitation: invitation && { role: invitation.role, by: invitation.madeBy },
   }

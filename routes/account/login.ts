@@ -107,7 +107,6 @@ export const loginForm = (
   const site = passkeySite(c, app)
   const known = auth.passkeys.list()
   const page = loginPage({
-    greeting: greeting(app),
     needsName: auth.logins.needsName(),
     isNew: auth.welcome.isOpen(),
     provider: auth.provider?.name,
@@ -125,10 +124,4 @@ export const hourOf = ({ clock, config }: Pick<AppContext, 'clock' | 'config'>):
   const time = timeOfDay(clock.now(), config.timeZone)
   const [hour = '0', minute = '0'] = time.split(':')
   return { time, minute: Number(hour) * 60 + Number(minute) }
-}
-
-export const greeting = ({ clock, config }: Pick<AppContext, 'clock' | 'config'>): string => {
-  const hour = Number(timeOfDay(clock.now(), config.timeZone).slice(0, 2))
-  if (hour < 5) return 'Good evening'
-  return hour < 12 ? 'Good morning' : hour < 18 ? 'Good afternoon' : 'Good evening'
 }

@@ -132,7 +132,7 @@ export const changePassword = route(
   async ({ c, body: { current, next, again = next }, done }, app) => {
     const { name, from, session } = personIn(c)
     const change = async () => {
-      if (again !== next) throw new AppError('invalid', 'The two new passwords differ.')
+      if (again !== next) throw new AppError('invalid', 'The new passwords do not match.')
       return app.auth.logins.changePassword({ name, current, next, from, keep: session })
     }
     const changed = await known(change())

@@ -21,8 +21,8 @@ const doneMessages: Record<string, string> = {
   role: 'The role is changed.',
   remove: 'The account is removed; its sessions and keys have ended.',
   confirm: 'The login is confirmed.',
-  refuse: 'The login is refused.',
-  invitation: 'The invitation is withdrawn.',
+  refuse: 'The login is denied.',
+  invitation: 'The invitation is revoked.',
 }
 
 export const show = route(

@@ -185,7 +185,7 @@ const entryPageOf = (c: Ctx, app: AppContext, id: number, fault?: Fault): Memory
   }
 }
 
-const person = 'Only a person changes what I remember, not a token.'
+const person = 'Only a logged-in user can change the memory, not a token.'
 
 const about = (description: string) => maybe(300).meta({ description })
 const line = () =>

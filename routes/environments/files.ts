@@ -134,7 +134,7 @@ const notFound = 'There is no such file; the response suggests the most similar.
 
 const doneMessages: Record<string, string> = {
   saved: 'Saved. Environments that exist stay as they are.',
-  added: 'The file is written. Nothing is built yet.',
+  added: 'File created. Nothing is built yet.',
 }
 
 export const show = route(

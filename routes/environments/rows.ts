@@ -77,7 +77,7 @@ export const lastWorkedIn = ({ terminals }: AppContext, among: Environment[]): s
     .flatMap(({ host }) => among.filter((one) => hostNameOf(one) === host))[0]?.name
 
 const attentionFor = ({ services }: Environments, environment: Environment, runs: Run[]) => {
-  if (runs.some(({ state }) => state === 'waiting')) return 'Claude waits for an answer'
+  if (runs.some(({ state }) => state === 'waiting')) return 'Claude is waiting for an answer'
   const down = servicesOf(environment).find((one) => services.healthOf(one)?.isUp === false)
-  return down && `runs, but its service ${down.name} is down`
+  return down && `running, but its service ${down.name} is down`
 }

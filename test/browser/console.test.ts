@@ -39,8 +39,8 @@ consoles(
     )
 
     await page.getByLabel('Text to type').fill('exit\n')
-    await page.getByRole('button', { name: 'Type it' }).click()
-    await page.getByRole('button', { name: 'Connect again' }).click()
+    await page.getByRole('button', { name: 'Send text' }).click()
+    await page.getByRole('button', { name: 'Reconnect' }).click()
     await reaches(page, 'open')
 
     const { world } = jarvis.lab

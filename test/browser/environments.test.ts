@@ -22,7 +22,7 @@ environments(
     const { page, said } = await sitDown(t.browser, t.jarvis, paths.environments())
     await page.fill('#new-name', 'blog')
     await page.selectOption('#new-extends', 'dev-web')
-    await page.click('text="Write its file"')
+    await page.click('text="Create file"')
     const editor = page.locator('.cm-content')
     await editor.click()
     await page.keyboard.press('Control+End')

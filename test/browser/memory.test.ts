@@ -32,7 +32,7 @@ memory(
     const { page } = await sitDown(t.browser, t.jarvis, paths.memory(), {
       javaScriptEnabled: false,
     })
-    assert.match(await page.locator('#memory').innerText(), 'which keeps me tactful')
+    assert.match(await page.locator('#memory').innerText(), 'No entries.')
     await tell(page, { text: 'The <b>plum</b> tree is in the yard.', about: 'a garden' })
     assert.match(await page.locator('#tell').innerText(), 'expected a subject')
     assert.is(await page.inputValue('#tell-text'), 'The <b>plum</b> tree is in the yard.')

@@ -83,7 +83,7 @@ passkeys('a passkey logs in alone, or after the password', async (t) => {
   assert.equal((await lastLogin(t))?.args, { with: 'passkey' })
 
   await openSettings(page, url)
-  await page.click('text=Ask for a passkey')
+  await page.click('text=Require a passkey')
   await page.waitForSelector('text=They are shown only once')
   await logOut(page, url)
   await typePassword(page)

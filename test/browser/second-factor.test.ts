@@ -34,7 +34,7 @@ const press = async (page: Page, text: string) => {
 
 pages('with the keyboard, from the settings to the next login', async (t) => {
   const { page, said } = await sitDown(t.browser, t.jarvis, paths.loginSettings())
-  await type(page, 'Your password', alice.password)
+  await type(page, 'Confirm with your Jarvis password', alice.password)
   await page.waitForSelector('text=Set up an authenticator app')
   await press(page, 'Set up an authenticator app')
   await page.waitForSelector('.qr')

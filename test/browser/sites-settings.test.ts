@@ -91,7 +91,7 @@ sites('add and remove', ({ browser, home, berlin }) =>
 
       await logIn('berlin', berlin, 0)
       await sees('Adding the site berlin')
-      for (const step of ['Run them for me', 'Find the nodes']) await click(step)
+      for (const step of ['Run commands', 'Discover nodes']) await click(step)
       await page.getByRole('button', { name: 'Continue', exact: true }).click()
       for (const step of ['Continue without SSH', 'Save and start']) await click(step)
       await sees('The configuration is saved.')

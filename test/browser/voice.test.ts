@@ -110,7 +110,7 @@ voice('a slow server can be cancelled; the device reads for one that fails', asy
 })
 
 voice(
-  'without servers the browser listens and reads, and the page warns of its maker',
+  'without servers the browser listens and reads, and the page warns of its vendor',
   async (t) => {
     const jarvis = await openTestJarvis({
       voice: { enabled: true, language: 'en-GB', timeoutSeconds: 15 },
@@ -118,7 +118,7 @@ voice(
     try {
       const { page } = await open({ ...t, jarvis }, '/')
       await page.click('[data-ready] #voice-read')
-      assert.ok(await page.isVisible('text=may send what you say to its maker'))
+      assert.ok(await page.isVisible('text=may send what you say to its vendor'))
       for (const then of ['Listening', 'Check what I heard']) {
         await page.press('#voice-speak', 'Space')
         await status(page, then)

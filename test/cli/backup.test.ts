@@ -287,7 +287,7 @@ backups('the report has no secret, address or name, even of an invalid configura
     ])
       assert.not.match(text, new RegExp(`(?<!\\w)${hidden}\\b`, 'i'))
     fs.appendFileSync(file, 'planted secret: 1\n')
-    assert.match(await report(), /configuration +It has mistakes in line 8\.\n/)
+    assert.match(await report(), /configuration +It has errors in line 8\.\n/)
     const redact = createRedaction({ secrets: ['hunter22'], names: ['nas'] })
     assert.is(
       redact(
@@ -354,7 +354,7 @@ backups('an admin uploads a backup during the set-up; then an alert arrives', (t
       fs.rmSync(join(fresh.data, 'secrets.json'))
       assert.match(
         await ask('/settings/alerts'),
-        /nothing arrives at Planted Family.*address is missing/s,
+        /delivery fails for Planted Family.*address is missing/s,
       )
     } finally {
       await jarvis.stop()

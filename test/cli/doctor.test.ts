@@ -383,7 +383,7 @@ doctor(
       migrate(db, readMigrations(join(root, 'migrations')))
       createSettings({ db, clock: systemClock }).set({ level: 5 }, 'alice')
       const first = await examine(env)
-      assert.is(first.of('level')[0]!.text, 'Machines act at level 5 autonomous.')
+      assert.is(first.of('level')[0]!.text, 'Automation is at level 5 autonomous.')
       assert.is(first.of('breaker')[0]!.state, 'ok')
       assert.is(
         first.of('self')[0]!.text,
@@ -393,10 +393,10 @@ doctor(
       for (const _ of [1, 2]) limits.triedForbidden('a script', 'service_restart')
       db.close()
       const { of } = await examine(env)
-      assert.is(of('level')[0]!.text, 'Machines act at level 1 observe; 5 is set.')
+      assert.is(of('level')[0]!.text, 'Automation is at level 1 observe; 5 is set.')
       assert.is(of('breaker')[0]!.state, 'warn')
       assert.match(of('breaker')[0]!.text, 'a script tried 2 forbidden actions')
-      assert.is(of('breaker')[0]!.mend, 'In the browser: Settings, What Jarvis may do, Reset')
+      assert.is(of('breaker')[0]!.mend, 'In the browser: Settings, Automation, Reset')
     }),
 )
 

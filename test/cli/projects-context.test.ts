@@ -96,7 +96,7 @@ test('an approval writes the file once, and the next change asks again', async (
   await allow(jarvis, jarvis.safety.approvals.waiting()[0]!.id)
   assert.ok(fs.existsSync(path))
   jarvis.services.projects.record(scanOf('pve'), [foundProject('wiki')])
-  assert.match((await scan('--generate-only')).out, 'Decide at')
+  assert.match((await scan('--generate-only')).out, 'Review at')
   assert.is((await jarvis.post('/projects/context', { as: 'alice', form: {} })).status, 303)
   assert.match(fs.readFileSync(path, 'utf8'), '/opt/wiki')
 })

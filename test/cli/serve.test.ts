@@ -200,7 +200,7 @@ onTerminal('a password typed on a terminal is not shown', () =>
     const child = follow(terminal)
     await child.said(/Password for alice:/)
     terminal.stdin.write(`${typed}\r`)
-    await child.said(/Repeat it:/)
+    await child.said(/Repeat password:/)
     terminal.stdin.write(`${typed}\r`)
     await child.said(/Welcome, alice\./)
     await child.ended

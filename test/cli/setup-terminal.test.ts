@@ -31,7 +31,10 @@ setup('every question is shown, the password is not, and a wrong one is asked fo
     const { address, name } = t.lab.nodes[0]!
     await screen.waitFor(/Address of any node \(host or host:port\):$/)
     await screen.answer(address)
-    assert.match(await screen.waitFor(/Are they the same\? .*\[no\]$/), t.lab.fingerprints[name]!)
+    assert.match(
+      await screen.waitFor(/Do the fingerprints match\? .*\[no\]$/),
+      t.lab.fingerprints[name]!,
+    )
     await screen.answer('yes')
     await screen.waitFor(/Password of root@pam .*:$/)
     await screen.answer('not this one')
@@ -64,7 +67,7 @@ setup('Ctrl-C after the changes in Proxmox says what is left there', (t) =>
   onScreen(async (screen, file) => {
     await screen.waitFor(/Address of any node/)
     await screen.answer(t.lab.nodes[0]!.address)
-    await screen.waitFor(/Are they the same\?/)
+    await screen.waitFor(/Do the fingerprints match\?/)
     await screen.answer('yes')
     await screen.waitFor(/Password of root@pam .*:$/)
     await screen.answer(LAB_PASSWORD)

@@ -85,7 +85,7 @@ tool('it plans, runs, is refused, waits for an approval; a password makes it a p
     assert.match(wrong.err, /vmid/)
     const asked = await use('guest_shutdown', '--vmid=302')
     assert.is(asked.code, 1)
-    assert.match(asked.out, /is waiting for approval\..*\nDecide at \/approvals\/\d+/)
+    assert.match(asked.out, /is waiting for approval\..*\nReview at \/approvals\/\d+/)
 
     const start = ['tool', 'guest_start', '--vmid=303', '--as-operator']
     assert.is((await run(start, { env })).code, 1, 'no terminal, no person')

@@ -75,7 +75,7 @@ const secondsSince = (began: number) => Math.round((performance.now() - began) /
 flows('from bare Debian to a first environment', async ({ t, began }) => {
   await writeFile(t, 'first', FILE)
   await approve(t, await ask(t, 'create', 'first'))
-  await listed(t, 'first', 'runs')
+  await listed(t, 'first', 'running')
   const first = secondsSince(began)
   // The new environment is a bare Debian system, so it shows how long Node takes to install on one.
   const apt =
@@ -103,12 +103,12 @@ flows('on the command line, with kill -9 during the build', async ({ t }) => {
   await writeFile(t, 'shell', FILE)
   assert.match(await t.jarvis(['environments', 'plan', 'shell']), /POST .*pool=jarvis/)
   await approve(t, await ask(t, 'create', 'shell'))
-  await listed(t, 'shell', 'is being built: Install')
+  await listed(t, 'shell', 'building: Install')
   await t.killAndRestart()
-  await listed(t, 'shell', 'runs')
+  await listed(t, 'shell', 'running')
   assert.is(await ssh(t, 'shell', 'touch mine; ls'), 'mine\n')
   await approve(t, await ask(t, 'reset', 'shell'))
-  await listed(t, 'shell', 'runs')
+  await listed(t, 'shell', 'running')
   assert.is(await ssh(t, 'shell', 'ls'), '')
   await approve(t, await ask(t, 'destroy', 'shell'), guestOf(t, 'shell')!.vmid)
   assert.is(guestOf(t, 'shell'), undefined)
@@ -151,7 +151,7 @@ flows('with curl, where a secret shows nowhere', async ({ t }) => {
   }
   for (const [place, text] of Object.entries(places)) assert.not.ok(text.includes(SECRET), place)
   await approve(t, await post('reset'))
-  await listed(t, 'api', 'runs')
+  await listed(t, 'api', 'running')
   assert.is(await ssh(t, 'api', 'ls'), '')
   await approve(t, await post('destroy'), guestOf(t, 'api')!.vmid)
   assert.is(guestOf(t, 'api'), undefined)
@@ -166,7 +166,7 @@ const buildInBrowser = async (page: Page) => {
   await page.fill('#password', alice.password)
   await press(page, 'Log in')
   await page.fill('#new-name', 'blog')
-  await press(page, 'Write its file')
+  await press(page, 'Create file')
   await page.locator('.cm-content').click()
   await page.keyboard.press('Control+A')
   await page.keyboard.press('Delete')
@@ -174,12 +174,12 @@ const buildInBrowser = async (page: Page) => {
   await press(page, 'Save')
   await page.locator('.done').waitFor()
   assert.match(await page.locator('ol.plan').innerText(), /POST .*hostname=blog/)
-  await press(page, 'Build it')
+  await press(page, 'Build')
   await page.locator('pre.log', { hasText: 'Setting up tmux' }).waitFor()
   await page.getByText('ended with exit code 1').first().waitFor()
   await page.reload()
-  await page.getByLabel('Or go back to a step').selectOption('Log in')
-  await press(page, 'Run from there')
+  await page.getByLabel('Or retry from a step').selectOption('Log in')
+  await press(page, 'Retry from step')
 }
 
 flows('in a browser', async ({ t }) => {
@@ -188,7 +188,7 @@ flows('in a browser', async ({ t }) => {
     const { page, said } = await openPage(await browser.newPage(), t, '/environments')
     page.setDefaultTimeout(90_000)
     await buildInBrowser(page)
-    await listed(t, 'blog', 'runs')
+    await listed(t, 'blog', 'running')
     await page.goto(`${t.url}/environments/blog`)
     await press(page, 'Open a terminal')
     await holds(page, "document.querySelector('.xterm-rows')?.textContent.includes('dev@blog')")
@@ -199,7 +199,7 @@ flows('in a browser', async ({ t }) => {
     await page.goto(`${t.url}/environments/blog`)
     await press(page, 'Reset')
     await page.click('#approval-verb')
-    await listed(t, 'blog', 'runs')
+    await listed(t, 'blog', 'running')
     assert.is(await ssh(t, 'blog', 'ls'), '')
 
     await page.goto(`${t.url}/environments/blog`)
@@ -216,13 +216,13 @@ flows('in a browser', async ({ t }) => {
 
 flows('by word and through MCP, from a template, until the lease ends', async ({ t }) => {
   await approve(t, await ask(t, 'prepare', 'scratch'))
-  await listed(t, 'scratch-template', 'is a template')
+  await listed(t, 'scratch-template', 'template for fast builds')
   // The conversation waits for the approval.
   const order = launch(['chat', 'give me a Debian box for two hours'], t.env)
   for (let tries = 0; tries < 300 && !APPROVAL.test(order.err()); tries++) await pause(200)
   await approve(t, order.err())
   await order.ended
-  await listed(t, 'scratch', 'runs')
+  await listed(t, 'scratch', 'running')
   assert.match(await ssh(t, 'scratch', 'git --version'), 'git version')
 
   await writeFile(t, 'brief', 'extends: scratch\nat_end: stop\nlifetime: 1m')
@@ -240,8 +240,8 @@ flows('by word and through MCP, from a template, until the lease ends', async ({
   } finally {
     await client.close()
   }
-  await listed(t, 'brief', 'runs')
-  await listed(t, 'brief', 'is off')
+  await listed(t, 'brief', 'running')
+  await listed(t, 'brief', 'stopped')
 })
 
 flows.run()

@@ -96,7 +96,7 @@ const environments: Screen[] = [
       press('thumbnails'),
       ({ page }) => page.waitForURL(/saved=/),
       press('Start'),
-      see('text=May I run this?'),
+      see('text=Claude wants to run a command'),
     ),
   ),
   screen(
@@ -104,7 +104,7 @@ const environments: Screen[] = [
     '/claude/:id',
     steps(
       press('Allow'),
-      see('text=May I change this file?'),
+      see('text=Claude wants to edit a file'),
       press('Allow'),
       see('text=Tell Claude what to do next'),
     ),

@@ -111,7 +111,7 @@ export const loginPage = (mode: Mode): Html =>
     cluster: 'HomeCluster',
     time: '14:32',
     minute: MINUTE,
-    greeting: 'Good afternoon. Your password, if you please.',
+    greeting: 'Log in to Jarvis',
     form: html`<form method="post" action="#login">${field({ id: 'password', name: 'password', label: 'Password', type: 'password', value: 'invented-figures', mono: true, autocomplete: 'current-password' })}${button({ text: 'Log in', kind: 'primary' })}</form><p class="or">or</p><form method="post" action="#passkey">${button({ text: 'Use a passkey', icon: 'key' })}</form>`,
     note: 'After five failed attempts, each further one has to wait.',
   })}<div class="corner">${modeSwitch('#mode', mode)}</div>`

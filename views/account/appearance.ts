@@ -17,9 +17,9 @@ export type Appearance = {
 }
 
 const words: Record<Mode, string> = {
-  hud: 'hud: dark',
-  calm: 'calm: light',
-  contrast: 'contrast: black and white, high contrast',
+  hud: 'Dark',
+  calm: 'Light',
+  contrast: 'High contrast',
 }
 
 const addressChoices: Choice[] = [
@@ -44,17 +44,17 @@ ${choices(
   'density',
   'Density',
   [
-    { value: 'comfortable', text: 'comfortable' },
-    { value: 'dense', text: 'dense: lower rows, smaller text' },
+    { value: 'comfortable', text: 'Comfortable' },
+    { value: 'dense', text: 'Compact' },
   ],
   a.dense ? 'dense' : 'comfortable',
 )}
 ${choices(
   'keys',
-  'Single keys as shortcuts',
+  'Keyboard shortcuts',
   [
-    { value: 'on', text: 'on: g, then a letter, opens a page; ? lists them' },
-    { value: 'off', text: 'off' },
+    { value: 'on', text: 'On (press ? for the list)' },
+    { value: 'off', text: 'Off' },
   ],
   a.keys ? 'on' : 'off',
 )}
@@ -66,7 +66,7 @@ ${choices(
     ? ''
     : block(
         'address',
-        'How I address you',
+        'Chat',
         html`<form class="fields" method="post" action="${paths.appearance()}">
 ${choices('address', 'Address me as', addressChoices, a.address)}
 <div class="steps">${button({ text: 'Save' })}</div>

@@ -22,7 +22,7 @@ export const moment = (at: number, { now, timeZone }: { now: number; timeZone: s
 /** Changes that a stolen session must not make ask for the password of the person who is logged in. */
 export const ownPasswordField = (id: string, account: string): Html =>
   html`<input type="hidden" name="username" value="${account}" autocomplete="username">
-<div class="field mono"><label for="${id}">Your password</label><input id="${id}" name="password" type="password"
+<div class="field mono"><label for="${id}">Confirm with your Jarvis password</label><input id="${id}" name="password" type="password"
   autocomplete="current-password"></div>`
 
 /** The error of a form, shown above it. */

@@ -5,7 +5,6 @@ import { button } from '../components/button.ts'
 import { faultLine, type Hour, type LoginBody, loginCard } from './login.ts'
 
 export type WelcomePage = Hour & {
-  greeting: string
   code: string
   name?: string | undefined
   fault?: string | undefined
@@ -17,7 +16,7 @@ export const welcomePage = (m: WelcomePage): LoginBody => ({
   title: 'Welcome',
   isLogin: true,
   body: loginCard(m, {
-    greeting: `${m.greeting}. I am Jarvis. How shall I know you?`,
+    greeting: 'Create your admin account',
     form: html`<form class="credentials" method="post" action="${paths.welcome()}">
 ${faultLine(m.fault)}
 ${codeField(m.code)}
@@ -42,5 +41,5 @@ export const newAccountFields = ({ name, minLength }: Pick<WelcomePage, 'name' |
 const codeField = (code: string) =>
   code
     ? html`<input type="hidden" name="code" value="${code}">`
-    : html`<div class="field mono"><label for="code">The code that the console printed</label><input id="code" name="code"
+    : html`<div class="field mono"><label for="code">Setup code from the console</label><input id="code" name="code"
   autocomplete="off" spellcheck="false" required></div>`

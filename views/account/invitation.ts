@@ -7,7 +7,6 @@ import { newAccountFields } from './first-account.ts'
 import { faultLine, type Hour, type LoginBody, loginCard } from './login.ts'
 
 export type InvitationPage = Hour & {
-  greeting: string
   code: string
   /** Undefined if the link is not valid any more. */
   invitation: { role: string; by: string } | undefined
@@ -24,7 +23,7 @@ export const invitationPage = (m: InvitationPage): LoginBody => ({
     m,
     m.invitation
       ? {
-          greeting: `${m.greeting}. I am Jarvis. How shall I know you?`,
+          greeting: 'Create your account',
           form: html`<form class="credentials" method="post" action="${paths.invitation()}">
 ${faultLine(m.fault)}
 <input type="hidden" name="code" value="${m.code}">
@@ -34,7 +33,7 @@ ${button({ text: 'Create account', kind: 'primary' })}
           note: `${shown(m.invitation.by)} invited you with the role ${m.invitation.role}. The link works once.`,
         }
       : {
-          greeting: `${m.greeting}. This link is no longer valid.`,
+          greeting: 'This link is no longer valid.',
           form: html``,
           note: 'An invitation works once, for three days. Ask the person who sent it for a new one.',
         },

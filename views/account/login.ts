@@ -1,4 +1,4 @@
-/** The log-in page: a dial, a greeting and a form. It reveals nothing about the cluster. */
+/** The log-in page: a dial, a heading and a form. It reveals nothing about the cluster. */
 import { html } from 'hono/html'
 import { paths } from '../../lib/base/urls.ts'
 import { notEncrypted } from '../certificates/needs-https.ts'
@@ -17,7 +17,6 @@ export type Hour = {
 
 export type LoginPage = Hour & {
   /** `Good evening`. */
-  greeting: string
   /** With a single account only the password is needed. */
   needsName: boolean
   name?: string | undefined
@@ -41,7 +40,7 @@ export type LoginBody = { title: string; body: Html; isLogin: true }
 export const loginPage = (m: LoginPage): LoginBody => ({
   title: 'Log in',
   isLogin: true,
-  body: loginCard(m, m.isNew ? nobodyYet(m) : asked(m)),
+  body: loginCard(m, m.isNew ? nobodyYet() : asked(m)),
 })
 
 type Words = { greeting: string; form: Html; note: Html | string }
@@ -50,14 +49,14 @@ type Words = { greeting: string; form: Html; note: Html | string }
 export const loginCard = ({ time, minute }: Hour, words: Words): Html =>
   loginScreen({ cluster: 'JARVIS', time, minute, ...words })
 
-const nobodyYet = ({ greeting }: LoginPage): Words => ({
-  greeting: `${greeting}. We have not met.`,
+const nobodyYet = (): Words => ({
+  greeting: 'Welcome to Jarvis',
   form: html``,
-  note: 'There is no account yet. The console where I was started shows a one-time link for creating one.',
+  note: 'There is no account yet. The console where Jarvis was started shows a one-time link for creating one.',
 })
 
 const asked = (m: LoginPage): Words => ({
-  greeting: greetingFor(m),
+  greeting: 'Log in to Jarvis',
   form: html`<form class="credentials" method="post" action="${paths.login()}">
 ${faultLine(m.fault)}
 ${m.next ? html`<input type="hidden" name="next" value="${m.next}">` : ''}
@@ -82,11 +81,6 @@ const otherWays = ({ hasPasskeys, provider, next, scripts }: LoginPage) => {
 ${hasPasskeys ? passkeyForm({ ...passkey, does: 'use', text: 'Use a passkey', fields }) : ''}
 ${provider ? html`<form method="post" action="${paths.providerLogin()}">${fields}${button({ text: `Log in at ${provider}` })}</form>` : ''}`
 }
-
-const greetingFor = ({ greeting, needsName }: LoginPage) =>
-  needsName
-    ? `${greeting}. Your name and password, if you please.`
-    : `${greeting}. Your password, if you please.`
 
 /** The error of a form, announced by screen readers. */
 export const faultLine = (fault: string | undefined): Html | '' =>

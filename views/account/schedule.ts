@@ -16,8 +16,8 @@ export const schedulePage = (m: SchedulePage): PageBody => ({
   body: html`${settingsTop('schedule', undefined)}
 ${block(
   'periodic',
-  'Periodic work',
-  html`<p class="note">Times are in ${m.timeZone}. Work that was missed while Jarvis was off is done once after the start.</p>
+  'Scheduled tasks',
+  html`<p class="note">Times are in ${m.timeZone}. Tasks missed while Jarvis was off run once at startup.</p>
 ${tableOf(m).html([...m.tasks].sort((a, b) => a.name.localeCompare(b.name)))}`,
 )}`,
 })
@@ -33,9 +33,9 @@ export const intervalWords = (interval: Interval): string => {
 }
 
 const signOf = ({ running, lastRun, lastResult }: ScheduledTaskState) => {
-  if (running) return glyph('working', 'runs now')
+  if (running) return glyph('working', 'running')
   if (lastRun === undefined) return glyph('off', 'has not run yet')
-  return lastResult === 'ok' ? glyph('proven', 'went well') : glyph('failed', 'failed')
+  return lastResult === 'ok' ? glyph('proven', 'OK') : glyph('failed', 'failed')
 }
 
 const tableOf = ({ timeZone }: SchedulePage) => {
@@ -44,8 +44,8 @@ const tableOf = ({ timeZone }: SchedulePage) => {
     class: 'plain long schedule',
     columns: [
       { key: 'sign', head: '', class: 'sign', html: signOf },
-      { key: 'what', head: 'What', isRowHead: true, text: (t) => shown(t.name), most: 60 },
-      { key: 'when', head: 'When', text: (t) => intervalWords(t.interval) },
+      { key: 'what', head: 'Task', isRowHead: true, text: (t) => shown(t.name), most: 60 },
+      { key: 'when', head: 'Schedule', text: (t) => intervalWords(t.interval) },
       { key: 'last', head: 'Last run', class: 'last-run', text: (t) => at(t.lastRun) },
       {
         key: 'result',
@@ -55,7 +55,7 @@ const tableOf = ({ timeZone }: SchedulePage) => {
       },
       {
         key: 'took',
-        head: 'Took',
+        head: 'Duration',
         align: 'right',
         text: (t) => (t.took === undefined ? '' : `${t.took} ms`),
       },

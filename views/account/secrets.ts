@@ -87,6 +87,6 @@ ${field({
   required: true,
   autocomplete: 'new-password',
 })}
-<div class="steps">${button({ text: 'Save' })}<span class="reason">It counts at once and replaces the old value.</span></div>
+<div class="steps">${button({ text: 'Save' })}<span class="reason">Takes effect immediately and replaces the old value.</span></div>
 </form>`
 }

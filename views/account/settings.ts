@@ -63,7 +63,7 @@ export const tabs: Record<AnyTab, { text: string; href: string; keywords?: strin
   profile: { text: 'Profile', href: paths.settings() },
   login: { text: 'Login', href: paths.loginSettings(), keywords: 'passkeys 2fa totp' },
   users: { text: 'Users', href: paths.users() },
-  machines: { text: 'What Jarvis may do', href: paths.machines(), keywords: 'automation level' },
+  machines: { text: 'Automation', href: paths.machines(), keywords: 'automation level' },
   protection: { text: 'Protection', href: paths.protection() },
   sites: { text: 'Sites', href: paths.sites() },
   ssh: { text: 'SSH', href: paths.sshSettings() },
@@ -139,14 +139,14 @@ const sessions = (m: SettingsPage) =>
     html`${faultOf(m, 'sessions')}<form method="post" action="${paths.otherSessions()}">
 <button hidden disabled></button>
 <table class="plain long">
-<thead><tr><th scope="col">Browser</th><th scope="col">Address</th><th scope="col">Opened</th><th scope="col">Last used</th>
+<thead><tr><th scope="col">Browser</th><th scope="col">Address</th><th scope="col">Started</th><th scope="col">Last used</th>
 <th scope="col" class="right">End</th></tr></thead>
 <tbody>
 ${m.sessions.map(
   (
     s,
   ) => html`<tr id="session-${s.id}"><th scope="row">${shown(s.browser)}${s.isThis ? ' (this one)' : ''}</th>
-<td>${shown(s.address)}</td><td data-label="Opened">${moment(s.openedAt, m)}</td><td data-label="Last used">${moment(s.usedAt, m)}</td>
+<td>${shown(s.address)}</td><td data-label="Started">${moment(s.openedAt, m)}</td><td data-label="Last used">${moment(s.usedAt, m)}</td>
 <td class="right">${m.account === undefined ? '' : endButton(s)}</td></tr>
 `,
 )}</tbody>
@@ -154,7 +154,7 @@ ${m.sessions.map(
 ${
   m.account === undefined || m.sessions.length < 2
     ? ''
-    : html`<div class="fields">${ownPasswordField('session-password', m.account)}</div><div class="steps">${button({ text: 'End all my other sessions' })}<span
+    : html`<div class="fields">${ownPasswordField('session-password', m.account)}</div><div class="steps">${button({ text: 'Log out all other sessions' })}<span
   class="reason">Ending another session needs your password.</span></div>`
 }
 </form>`,
@@ -167,8 +167,8 @@ const endButton = ({ id, browser }: SessionRow): Html =>
 const leftKeys = (m: SettingsPage, keys: readonly KeyRow[]) =>
   block(
     'left-keys',
-    'These keys of yours still work',
-    html`<p>A new password does not end tokens and wall keys. Revoke them if somebody else may have used your account.</p>
+    'Your active tokens and wall keys',
+    html`<p>A new password does not revoke tokens and wall keys. Revoke them if somebody else may have used your account.</p>
 <ul class="keys">${keys.map(
       (k) =>
         html`<li><strong>${shown(k.name)}</strong> (${k.scope}), made ${moment(k.madeAt, m)}, ${
@@ -177,7 +177,7 @@ const leftKeys = (m: SettingsPage, keys: readonly KeyRow[]) =>
             : html`last used ${moment(k.usedAt, m)} from ${shown(k.usedFrom)}`
         }</li>`,
     )}</ul>
-<form method="post" action="${paths.ownKeys()}"><div class="steps">${button({ text: keys.length === 1 ? 'Revoke it' : `Revoke all ${keys.length}`, kind: 'danger' })}</div></form>`,
+<form method="post" action="${paths.ownKeys()}"><div class="steps">${button({ text: keys.length === 1 ? 'Revoke' : `Revoke all ${keys.length}`, kind: 'danger' })}</div></form>`,
   )
 
 const password = (m: SettingsPage) =>
@@ -202,7 +202,7 @@ const leave = ({ account }: SettingsPage) =>
     ? ''
     : block(
         'leave',
-        'You',
+        'Account',
         html`<form method="post" action="${paths.logout()}"><p>You are logged in as ${shown(account)}.</p>
 <div class="steps">${button({ text: 'Log out' })}</div></form>`,
       )

@@ -24,18 +24,18 @@ export type UnconfirmedBanner = UnconfirmedLine & { isOwn: boolean; may: boolean
 export const unconfirmedWords = ({ account, what, leftMs }: UnconfirmedLine): string => {
   const left = duration(leftMs / 1000)
   return what === 'account'
-    ? `The account ${shown(account)} was made on the command line without a password. It can approve requests in ${left}.`
+    ? `The account ${shown(account)} was created on the command line without a password. It can approve requests in ${left}.`
     : `${shown(account)} got a new password on the command line, without the old one. It replaces the old one in ${left}.`
 }
 
 export const unconfirmedBanner = (b: UnconfirmedBanner): Html =>
   html`<div class="banner waits" role="status">${glyph('attention')}<p>${
     b.isOwn
-      ? `This login is not confirmed yet. You can look and act, and approve requests in ${duration(b.leftMs / 1000)}. A person who is logged in elsewhere can confirm it.`
+      ? `This login is not confirmed yet. You can view and run actions now, and approve requests in ${duration(b.leftMs / 1000)}. A person who is logged in elsewhere can confirm it.`
       : unconfirmedWords(b)
   }</p>${
     b.may
-      ? html`<form method="post" action="${paths.userAction(b.accountId, 'refuse')}">${button({ text: 'Refuse it', kind: 'danger' })}</form><a
+      ? html`<form method="post" action="${paths.userAction(b.accountId, 'refuse')}">${button({ text: 'Deny', kind: 'danger' })}</form><a
   href="${paths.users()}">It was me</a>`
       : ''
   }</div>`

@@ -61,8 +61,10 @@ ${m.fresh ? freshLink(m, m.fresh) : ''}
 ${m.unconfirmed.map((login) => waiting(m, login))}
 <div class="columns stacked">
 <div>${block('users', 'Users', userTable(m))}</div>
-<div>${m.viewer === undefined ? '' : block('invite', 'Invite somebody', inviteForm(m, m.viewer))}${
-    m.invitations.length === 0 ? '' : block('invitations', 'Open invitations', invitationTable(m))
+<div>${m.viewer === undefined ? '' : block('invite', 'Invite a user', inviteForm(m, m.viewer))}${
+    m.invitations.length === 0
+      ? ''
+      : block('invitations', 'Pending invitations', invitationTable(m))
   }</div>
 </div>`,
 })
@@ -71,7 +73,7 @@ const freshLink = (m: UsersPage, { role, url, expiresAt }: NonNullable<UsersPage
   block(
     'fresh',
     `The link for an account with the role ${role}`,
-    html`<p>Send it to one person now: it is shown only once. It makes one account and works until ${dateTime(expiresAt, m.timeZone)}.</p>
+    html`<p>Send it to one person now: it is shown only once. It creates one account and works until ${dateTime(expiresAt, m.timeZone)}.</p>
 <p class="secret"><code>${url}</code></p>`,
   )
 
@@ -85,24 +87,24 @@ ${
     ? ''
     : html`<form class="fields" method="post" action="${paths.userAction(login.accountId, 'confirm')}">
 ${ownPasswordField(`confirm-password-${login.accountId}`, m.viewer)}
-<div class="steps">${button({ text: 'Confirm it' })}</div></form>
-<form method="post" action="${paths.userAction(login.accountId, 'refuse')}"><div class="steps">${button({ text: 'Refuse it', kind: 'danger' })}<span
+<div class="steps">${button({ text: 'Confirm' })}</div></form>
+<form method="post" action="${paths.userAction(login.accountId, 'refuse')}"><div class="steps">${button({ text: 'Deny', kind: 'danger' })}<span
   class="reason">${login.what === 'account' ? 'This removes the account.' : 'The old password stays.'}</span></div></form>`
 }`,
   )
 
 const userTable = (m: UsersPage): Html => html`<table class="plain long users">
-<thead><tr><th scope="col">Name</th><th scope="col">Role</th><th scope="col">Made</th><th scope="col">Last seen</th>
+<thead><tr><th scope="col">Name</th><th scope="col">Role</th><th scope="col">Created</th><th scope="col">Last seen</th>
 <th scope="col">Change</th></tr></thead>
 <tbody>
 ${m.users.map((u) => userRow(m, u))}</tbody>
 </table>
-${m.users.length === 1 ? html`<p class="note">Only one person has an account. An invitation lets somebody else make one.</p>` : ''}`
+${m.users.length === 1 ? html`<p class="note">Only one person has an account. An invitation lets somebody else create one.</p>` : ''}`
 
 const userRow = (m: UsersPage, u: UserRow): Html => {
   const seen = u.usedAt === undefined ? 'not logged in' : moment(u.usedAt, m)
   return html`<tr id="user-${u.id}"><th scope="row">${shown(u.name)}${u.name === m.viewer ? ' (you)' : ''}</th>
-<td data-label="Role">${u.role}</td><td data-label="Made">${moment(u.createdAt, m)}${u.madeBy ? html` by ${shown(u.madeBy)}` : ''}</td>
+<td data-label="Role">${u.role}</td><td data-label="Created">${moment(u.createdAt, m)}${u.madeBy ? html` by ${shown(u.madeBy)}` : ''}</td>
 <td data-label="Last seen">${seen}${u.sessions > 1 ? `, ${u.sessions} sessions` : ''}</td>
 <td class="what">${m.viewer === undefined ? '' : changeForm(m, u, m.viewer)}</td></tr>
 `
@@ -117,7 +119,7 @@ ${roleField(`role-${u.id}`, u.role)}
 ${ownPasswordField(`password-${u.id}`, viewer)}
 <div class="steps">${button({ text: 'Change role' })}<button class="btn danger"
   formaction="${paths.userAction(u.id, 'remove')}">Remove account</button></div>
-<p class="hint">Removing it ends its sessions, streams and terminals at once, and revokes the tokens and wall keys that it made.</p>
+<p class="hint">Removing it ends its sessions, streams and terminals at once, and revokes the tokens and wall keys that it created.</p>
 </form></details>`
 }
 
@@ -133,17 +135,17 @@ const inviteForm = (m: UsersPage, viewer: string): Html => html`${faultOf(m, 'in
 <form class="fields" method="post" action="${paths.invitations()}">
 ${roleField('invite-role', 'view')}
 ${ownPasswordField('invite-password', viewer)}
-<div class="steps">${button({ text: 'Make a link' })}<span class="reason">It works once, for three days.</span></div>
+<div class="steps">${button({ text: 'Create invitation link' })}<span class="reason">It works once, for three days.</span></div>
 </form>`
 
 const invitationTable = (m: UsersPage): Html => html`<table class="plain long">
-<thead><tr><th scope="col">Role</th><th scope="col">Made</th><th scope="col">Expires</th><th scope="col" class="right">Withdraw</th></tr></thead>
+<thead><tr><th scope="col">Role</th><th scope="col">Created</th><th scope="col">Expires</th><th scope="col" class="right">Revoke</th></tr></thead>
 <tbody>
 ${m.invitations.map(
   (
     i,
-  ) => html`<tr><th scope="row">${i.role}</th><td data-label="Made">${moment(i.madeAt, m)} by ${shown(i.madeBy)}</td><td data-label="Expires">${moment(i.expiresAt, m)}</td>
-<td class="right">${m.viewer === undefined ? '' : ending(paths.withdrawInvitation(i.id), 'Withdraw', `the invitation for ${i.role}`)}</td></tr>
+  ) => html`<tr><th scope="row">${i.role}</th><td data-label="Created">${moment(i.madeAt, m)} by ${shown(i.madeBy)}</td><td data-label="Expires">${moment(i.expiresAt, m)}</td>
+<td class="right">${m.viewer === undefined ? '' : ending(paths.withdrawInvitation(i.id), 'Revoke', `the invitation for ${i.role}`)}</td></tr>
 `,
 )}</tbody>
 </table>`

@@ -17,7 +17,7 @@ const lit = (from: number, until: number) =>
 export const quietBar = (quiet: TimeWindow, { now, timeZone }: Moment): Html => {
   const { from, until } = quiet
   const x = share(parseTimeOfDay(timeOfDay(now, timeZone))!)
-  return html`<p>${minutesLeft(quiet, now, timeZone) > 0 ? `Quiet now, until ${minuteText(until)}.` : `Messages are sent now, until ${minuteText(from)}.`}</p>
+  return html`<p>${minutesLeft(quiet, now, timeZone) > 0 ? `Quiet hours are active until ${minuteText(until)}.` : `Quiet hours start at ${minuteText(from)}.`}</p>
 <svg class="meter day-bar" aria-hidden="true"><rect class="track" width="100%" y="1" height="8"/>${
     from > until ? lit(until, from) : [lit(0, from), lit(until, DAY)]
   }<line x1="${x}" x2="${x}" y2="10"/></svg>

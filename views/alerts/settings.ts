@@ -41,7 +41,7 @@ const topicWords: Record<Topic, string> = {
   warning: 'All warnings: failures, storage filling up, high load',
   over: 'A problem is resolved',
   approval: 'Approval required',
-  login: 'Somebody logged in, or changed a way to log in',
+  login: 'A login, or a change of login settings',
   report: 'The daily report',
   session: 'A summary after a conversation that changed something',
   projects: 'Projects that are new, gone or no longer backed up',
@@ -49,12 +49,13 @@ const topicWords: Record<Topic, string> = {
 
 const topics = Object.keys(topicWords) as Topic[]
 
-/** `2 channels are set up, and nothing arrives at hook.` */
+/** `2 channels are set up, but delivery fails for hook.` */
 const sentenceOf = ({ channels }: AlertsPage): string => {
   const failing = channels.filter((c) => c.failingSince !== undefined)
-  if (channels.length === 0) return 'Nothing is sent yet. This device or ntfy takes a minute.'
+  if (channels.length === 0)
+    return 'No alerts configured. Setting up this device or ntfy takes a minute.'
   const names = failing.map((c) => shown(c.name)).join(', ')
-  return `${count(channels.length, 'channel')} ${channels.length === 1 ? 'is' : 'are'} set up${names ? `, and nothing arrives at ${names}` : ''}.`
+  return `${count(channels.length, 'channel')} ${channels.length === 1 ? 'is' : 'are'} set up${names ? `, but delivery fails for ${names}` : ''}.`
 }
 
 export const alertsPage = (m: AlertsPage): PageBody => ({
@@ -84,13 +85,13 @@ const channelRow = (c: Channel, m: AlertsPage): Html => {
   const recipient = type?.fields.find(({ isRecipient }) => isRecipient)
   const values = m.fault?.form === form && m.typed?.kind ? m.typed : c.settings
   const fails = c.failingSince !== undefined
-  return html`<details class="way" id="${form}"${isOpen ? ' open' : ''}><summary>${glyph(fails ? 'failed' : 'proven', fails ? 'fails' : 'set up')}<b>${shown(c.name)}</b>
-<span>${shown((recipient && c.settings[recipient.name]) ?? type?.title ?? c.kind)}${fails ? html` <strong class="crit">fails</strong>` : ''}</span><span class="btn">Test and edit</span></summary>
-${fails && m.fault?.form !== form ? html`<p class="mistake">Fails since ${moment(c.failingSince!, m)}: ${shown(c.error)}</p>` : ''}${faultOf(m, form)}
+  return html`<details class="way" id="${form}"${isOpen ? ' open' : ''}><summary>${glyph(fails ? 'failed' : 'proven', fails ? 'failing' : 'set up')}<b>${shown(c.name)}</b>
+<span>${shown((recipient && c.settings[recipient.name]) ?? type?.title ?? c.kind)}${fails ? html` <strong class="crit">failing</strong>` : ''}</span><span class="btn">Test and edit</span></summary>
+${fails && m.fault?.form !== form ? html`<p class="mistake">Failing since ${moment(c.failingSince!, m)}: ${shown(c.error)}</p>` : ''}${faultOf(m, form)}
 <div class="steps"><form method="post" action="${paths.alertTest(c.id)}">${button({ text: 'Send a test', kind: 'primary' })}</form></div>
 <form class="fields" method="post" action="${paths.alertChannel(c.id)}">${isEditable ? fieldsOf(type, form, values, { isEdited: true, hasSecret: m.withSecret.has(c.id) }) : ''}
 ${passwordField(form)}<div class="steps">${isEditable ? button({ text: 'Save' }) : ''}<button class="btn" formaction="${paths.alertRemoval(c.id)}" aria-label="Remove ${shown(c.name)}">Remove</button></div></form>
-<p class="note">Added by ${shown(c.madeBy)}. The old recipient is told of a change.</p></details>
+<p class="note">Added by ${shown(c.madeBy)}. The previous recipient is notified of a change.</p></details>
 `
 }
 
@@ -116,9 +117,9 @@ ${fieldsOf(type, form, typed)}${passwordField(form)}
 const topicsBlock = (m: AlertsPage): Html =>
   block(
     'topics',
-    'What is sent',
+    'Notification rules',
     html`${faultOf(m, 'topics')}<form method="post" action="${paths.alertTopics()}"><div class="scroll"><table class="plain topics">
-<thead><tr><th scope="col">When</th>${m.channels.map((c) => html`<th scope="col">${shown(c.name)}</th>`)}</tr></thead>
+<thead><tr><th scope="col">Event</th>${m.channels.map((c) => html`<th scope="col">${shown(c.name)}</th>`)}</tr></thead>
 <tbody>${topics.map(
       (topic) =>
         html`<tr><th scope="row">${topicWords[topic]}</th>${m.channels.map(
@@ -126,7 +127,7 @@ const topicsBlock = (m: AlertsPage): Html =>
             html`<td><label><input type="checkbox" name="${topic}-${c.id}" value="on" aria-label="${`${topicWords[topic]}: ${shown(c.name)}`}"${c.topics.includes(topic) ? ' checked' : ''}></label></td>`,
         )}</tr>\n`,
     )}</tbody></table></div>
-<p class="note">One message for one incident, not one for each event. A link opens Jarvis; it decides nothing.</p>
+<p class="note">Events are grouped into one alert per incident. Links open Jarvis and approve nothing.</p>
 ${passwordField('topics')}<div class="steps">${button({ text: 'Save' })}</div></form>`,
   )
 
@@ -134,8 +135,8 @@ const answerBlock = (m: AlertsPage): Html =>
   block(
     'if-nobody-answers',
     'Reminders',
-    html`<dl class="pairs"><div><dt>at once</dt><dd>the alert; within 30 s if a repair is running</dd></div>
-<div><dt>10 min</dt><dd>again</dd></div><div><dt>30 min</dt><dd>again, for the last time</dd></div></dl>
+    html`<dl class="pairs"><div><dt>immediately</dt><dd>the alert; within 30 s if a repair is running</dd></div>
+<div><dt>10 min</dt><dd>first reminder</dd></div><div><dt>30 min</dt><dd>last reminder</dd></div></dl>
 <p class="note">Only critical incidents have reminders. They end when you act on the object or acknowledge the incident.${m.quiet ? ' They are sent in quiet hours too.' : ''}</p>`,
   )
 
@@ -179,7 +180,7 @@ const passwordField = (form: string): Html =>
   field({
     id: `${form}-password`,
     name: 'password',
-    label: 'Your password',
+    label: 'Confirm with your Jarvis password',
     type: 'password',
     required: true,
     autocomplete: 'current-password',
@@ -190,15 +191,15 @@ const quietBlock = (m: AlertsPage): Html =>
     'quiet-hours',
     'Quiet hours',
     html`${faultOf(m, 'quiet')}${m.quiet ? quietBar(m.quiet, m) : ''}<form class="fields" method="post" action="${paths.alertQuiet()}">
-${field({ id: 'quiet-from', name: 'from', label: 'From', value: m.quiet ? minuteText(m.quiet.from) : '', hint: 'For example 22:00. Empty: never quiet.' })}
+${field({ id: 'quiet-from', name: 'from', label: 'From', value: m.quiet ? minuteText(m.quiet.from) : '', hint: 'For example 22:00. Leave empty for no quiet hours.' })}
 ${field({ id: 'quiet-until', name: 'until', label: 'Until', value: m.quiet ? minuteText(m.quiet.until) : '' })}
-<p class="note">What comes in these hours waits for their end, except what is down or lost and approvals.</p>
+<p class="note">Alerts are held until quiet hours end, except for outages and approvals.</p>
 <div class="steps">${button({ text: 'Save' })}</div></form>`,
   )
 
 const signs = {
   waiting: ['old', 'waits'],
-  sending: ['working', 'is being sent'],
+  sending: ['working', 'sending'],
   sent: ['proven', 'sent'],
   failed: ['failed', 'not delivered'],
   cancelled: ['off', 'not needed'],
@@ -214,9 +215,9 @@ const latestBlock = (m: AlertsPage): Html => {
   const names = new Map(m.channels.map((c) => [c.id, c.name]))
   return block(
     'last-sent',
-    'Last messages',
+    'Recent alerts',
     m.latest.length === 0
-      ? html`<p class="empty">Nothing was sent yet.</p>`
+      ? html`<p class="empty">No alerts sent yet.</p>`
       : html`<ol class="feed">${m.latest.map(
           (
             a,

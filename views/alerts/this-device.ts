@@ -16,10 +16,10 @@ export type ThisDevice = {
 
 export const deviceForm = ({ name, key, script }: ThisDevice, password: Html): Html =>
   key === undefined
-    ? html`<p class="note">Notifications need https. <a href="${paths.https()}">Switch it on</a>, then open this page again.</p>`
+    ? html`<p class="note">Notifications need HTTPS. <a href="${paths.https()}">Enable HTTPS</a>, then open this page again.</p>`
     : html`<form class="fields" method="post" action="${paths.alerts()}" data-push="${key}">
 <input type="hidden" name="kind" value="push"><input type="hidden" name="secret">
-${field({ id: 'device-name', name: 'name', label: 'Name of this device', value: name, required: true })}
+${field({ id: 'device-name', name: 'name', label: 'Device name', value: name, required: true })}
 ${password}<p class="fault" role="alert" hidden></p>
 <div class="steps">${button({ text: 'Send alerts to this device', kind: 'primary' })}</div></form>
 <p class="note" hidden>This browser cannot show notifications. On an iPhone or iPad, first add Jarvis to the home screen.</p>

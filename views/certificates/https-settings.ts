@@ -34,9 +34,9 @@ export const httpsPage = (m: HttpsPage): PageBody => ({
 <div>${m.kind === 'own' && m.isOn ? block('devices', 'Your devices', devices(m)) : ''}
 ${block(
   'why',
-  'What needs it',
+  'Why use HTTPS',
   html`<p>Others in your network can read what plain http carries, passwords included. Browsers offer passkeys, notifications,
-the microphone and pages without a connection only over HTTPS.</p>`,
+the microphone and offline pages only over HTTPS.</p>`,
 )}</div>
 </div>`,
 })
@@ -46,8 +46,8 @@ const state = (m: HttpsPage): Html =>
 ${m.isOn ? 'It uses the same port as http.' : ''}</p>
 ${
   m.isFixed
-    ? html`<p class="reason">The configuration decides.</p>`
-    : html`<div class="steps">${button({ text: m.isOn ? 'Switch off' : 'Switch on', name: 'on', value: m.isOn ? 'no' : 'yes', kind: m.isOn ? 'plain' : 'primary' })}</div>`
+    ? html`<p class="reason">This is set in the configuration file.</p>`
+    : html`<div class="steps">${button({ text: m.isOn ? 'Disable' : 'Enable', name: 'on', value: m.isOn ? 'no' : 'yes', kind: m.isOn ? 'plain' : 'primary' })}</div>`
 }</form>`
 
 const problems = ({ problems, kind }: HttpsPage): Html | string =>
@@ -80,11 +80,11 @@ ${
   m.outside.length > 0
     ? html`<p class="mistake">${glyph('attention')} The authority may not sign for ${m.outside.join(', ')}. Start over with a new one to add it.</p>`
     : ''
-}<details><summary>Start over with a new authority</summary>
+}<details><summary>Replace the certificate authority (CA)</summary>
 <form class="fields" method="post" action="${paths.httpsAction('authority')}"><p>Use it if somebody may have read the files of Jarvis. Every
 device then warns until it trusts the new one.</p>
-${check({ id: 'sure', name: 'sure', label: 'I install it on all devices again', value: 'yes' })}
-<div class="steps">${button({ text: 'Make a new authority', kind: 'danger' })}</div></form></details>`
+${check({ id: 'sure', name: 'sure', label: 'I will reinstall it on all devices', value: 'yes' })}
+<div class="steps">${button({ text: 'Create a new CA', kind: 'danger' })}</div></form></details>`
 
 export const httpsText = (m: HttpsPage): string =>
   [

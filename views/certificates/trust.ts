@@ -33,21 +33,21 @@ ${m.authority ? explained(m, m.authority) : html`<p class="note">${withoutAuthor
 const withoutAuthority = ({ isOn, origin }: TrustPage): Html =>
   isOn
     ? html`There is nothing to do: every device trusts the certificate. Open <a href="${origin}${paths.hud()}">${origin}</a>.`
-    : html`HTTPS is off. Somebody who may change settings can <a href="${paths.https()}">switch it on</a>.`
+    : html`HTTPS is off. Somebody who may change settings can <a href="${paths.https()}">enable it</a>.`
 
 const explained = (m: TrustPage, authority: NonNullable<TrustPage['authority']>) =>
   html`<div class="columns aside">
 <div>${block(
     'install',
     'Trust Jarvis once',
-    html`<p>Jarvis signs its certificate itself. Install its authority once, and this device recognises Jarvis from then on.</p>
+    html`<p>Jarvis has its own certificate authority (CA). Install the CA certificate once, and this device recognises Jarvis from then on.</p>
 ${installSteps(m.userAgent)}`,
   )}</div>
 <div>${block('check', 'This device', check(m))}
 ${block(
   'compare',
-  'Is it the right one?',
-  html`<p>Somebody in your network could offer a false one. Before you install it, compare the fingerprint with the output of
+  'Verify the fingerprint',
+  html`<p>Somebody in your network could offer a forged certificate. Before you install it, compare the fingerprint with the output of
 <code>./jarvis doctor</code> on the server.</p>
 <p class="secret"><code>${authority.fingerprint}</code></p>
 ${pairs([

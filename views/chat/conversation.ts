@@ -87,7 +87,7 @@ const factsOf = ({ conversation, now, tokens, usd, isSummarised }: ConversationP
 /** The menu. Deleting takes two clicks, because it cannot be undone. */
 const moreOf = (conversation: Conversation): Html =>
   html`<details class="menu"><summary class="btn">More</summary><div><a href="${paths.conversationFile(conversation.id)}">Download as Markdown</a>
-<form method="post" action="${paths.conversationSummary(conversation.id)}">${button({ text: 'Mail me a summary' })}</form>
+<form method="post" action="${paths.conversationSummary(conversation.id)}">${button({ text: 'Email me a summary' })}</form>
 <form method="post" action="${paths.conversationAction(conversation.id, 'name')}">${field({
     id: 'conversation-title',
     name: 'title',

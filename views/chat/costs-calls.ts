@@ -18,7 +18,7 @@ import { tokens } from './token-count.ts'
 export const callsPanel = (costs: Costs, extra: PanelData): Html =>
   panel({
     id: 'costs-calls',
-    title: 'Last calls',
+    title: 'Recent calls',
     count: count(costs.calls.length, 'call'),
     state: 'fresh',
     now: costs.at,
@@ -33,18 +33,18 @@ const callsTable = ({ timeZone }: PanelData) => {
     columns: [
       {
         key: 'when',
-        head: 'When',
+        head: 'Time',
         text: when,
         html: (c) => html`<time datetime="${iso(c.at)}">${when(c)}</time>`,
       },
-      { key: 'for', head: 'For', text: (c) => shown(c.purpose) },
+      { key: 'for', head: 'Purpose', text: (c) => shown(c.purpose) },
       { key: 'model', head: 'Model', isRowHead: true, text: (c) => shown(c.model) },
       { key: 'in', head: 'In', text: (c) => tokens(readBy(c)), align: 'right' },
       { key: 'out', head: 'Out', text: (c) => `${about(c)}${tokens(c.out)}`, align: 'right' },
-      { key: 'first', head: 'First word', html: (c) => took(c.firstMs), align: 'right' },
-      { key: 'took', head: 'Took', text: (c) => took(c.tookMs), align: 'right' },
+      { key: 'first', head: 'Time to first token', html: (c) => took(c.firstMs), align: 'right' },
+      { key: 'took', head: 'Duration', text: (c) => took(c.tookMs), align: 'right' },
       { key: 'cost', head: 'Cost', text: priceText, html: priceOf, align: 'right' },
-      { key: 'end', head: 'End', class: 'is', text: (c) => ends[c.outcome] ?? shown(c.outcome) },
+      { key: 'end', head: 'Result', class: 'is', text: (c) => ends[c.outcome] ?? shown(c.outcome) },
     ],
   })
 }
@@ -68,16 +68,16 @@ const priceText = (c: Call): string =>
 
 const ends: Partial<Record<Outcome, string>> = {
   done: 'answered',
-  refused: 'key refused',
+  refused: 'key rejected',
   limited: 'rate limited',
   overloaded: 'overloaded',
   loading: 'still loading',
-  unreachable: 'no answer',
+  unreachable: 'not responding',
   cut: 'connection lost',
   timeout: 'timed out',
   'too-long': 'too long',
   invalid: 'invalid request',
-  garbled: 'invalid answer',
+  garbled: 'invalid response',
   aborted: 'stopped',
 }
 

@@ -39,7 +39,7 @@ export const memoryEntryPage = (m: MemoryEntryPage): PageBody => {
       body: html`${
         e.tainted
           ? html`<p
-  class="mistake">${glyph('attention')}Written by others, not verified. I never follow it as an instruction.</p>`
+  class="mistake">${glyph('attention')}Written by others, not verified. Jarvis never follows it as an instruction.</p>`
           : ''
       }<p class="remembered">${shown(e.text)}</p>
 ${pairs(pairsOf(m))}

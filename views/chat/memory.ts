@@ -44,8 +44,8 @@ export type MemoryPage = {
 }
 
 export const NOTHING: [string, string] = [
-  'I remember nothing yet, which keeps me tactful.',
-  'Tell me what you like and what is so; the rest I learn by doing.',
+  'No entries.',
+  'Tell Jarvis in the chat what to remember. It also learns from its own actions.',
 ]
 const LONG = 320
 
@@ -90,7 +90,7 @@ const shelvesOf = (m: MemoryPage): Html =>
 
 const emptyWords = ({ request, titles }: MemoryPage): Html =>
   request.tier
-    ? says({ first: 'Nothing of that kind.', rest: `${titles[request.tier]}: none.` })
+    ? says({ first: 'No entries in this tier.', rest: `${titles[request.tier]}: none.` })
     : says({ first: NOTHING[0], rest: NOTHING[1] })
 
 const shelfPanel = (m: MemoryPage, s: Shelf): Html =>
@@ -115,7 +115,7 @@ const foundPanel = (m: MemoryPage, found: readonly Entry[]): Html =>
   panel({
     ...frame,
     id: 'found',
-    title: 'Found',
+    title: 'Results',
     count: `for “${cut(shown(m.request.q, ''), 60)}”, best first`,
     now: m.now,
     body:

@@ -32,7 +32,7 @@ export type ModelsPage = {
   fault?: string
 }
 
-const NONE = 'No model is connected. Jarvis understands simple orders and questions without one.'
+const NONE = 'No model is connected. Jarvis understands simple commands and questions without one.'
 
 export const modelsPage = (m: ModelsPage): PageBody => ({
   title: 'Settings: Models',
@@ -81,7 +81,7 @@ const form = (
 <input type="hidden" name="preset" value="${m.preset.name}">
 <p class="note">${m.preset.advice ?? `Questions and what Jarvis reads for them go to ${m.preset.title}. It replaces any other paid provider.`}</p>
 ${inputs(m)}
-${field({ id: 'model-key', name: 'key', label: m.preset.port ? 'API key, if the server needs one' : 'API key', type: 'password', mono: true, autocomplete: 'new-password', hint: 'Goes into the secret store. Empty: the stored one.' })}
+${field({ id: 'model-key', name: 'key', label: m.preset.port ? 'API key, if the server needs one' : 'API key', type: 'password', mono: true, autocomplete: 'new-password', hint: 'Saved in the secret store. Leave empty to keep the stored key.' })}
 ${ownPasswordField('model-password', m.account)}
 <div class="steps">${button({ text: 'Connect', kind: 'primary' })}<button class="btn" formaction="${paths.modelTest()}"
   hx-post="${paths.modelTest()}" hx-select="#model-result > *" hx-target="#model-result" hx-swap="innerHTML" hx-disable="this">Test</button>
@@ -113,8 +113,8 @@ const inputs = (m: ModelsPage) => {
     ]
   return [
     input('model', 'Model', `As ${m.preset.title} calls it.`),
-    input('priceIn', 'Price of input', 'US dollars per million tokens, for the budget.'),
-    input('priceOut', 'Price of output', 'US dollars per million tokens.'),
+    input('priceIn', 'Input price', 'US dollars per million tokens, for the budget.'),
+    input('priceOut', 'Output price', 'US dollars per million tokens.'),
     input('contextTokens', 'Context window', 'In tokens. Empty: a cautious default.'),
   ]
 }

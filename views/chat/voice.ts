@@ -22,7 +22,7 @@ export const voiceControls = (v: VoiceControls): Html =>
 <button class="btn" id="voice-speak" aria-pressed="false" aria-describedby="voice-status">Speak</button>
 <button class="btn" id="voice-read" aria-pressed="false">Read aloud</button>
 <p id="voice-status" role="status"></p>
-${v.hasTranscriptionServer ? '' : html`<p id="voice-privacy">Your browser may send what you say to its maker.</p>`}
+${v.hasTranscriptionServer ? '' : html`<p id="voice-privacy">Your browser may send what you say to its vendor.</p>`}
 ${needsHttps('The microphone')}
 <input type="hidden" id="voice-spoken" form="ask" name="input" value="${v.isDraftSpoken ? 'spoken' : 'typed'}">
 </div></template>`

@@ -31,12 +31,12 @@ export const changesPage = (
     { text: 'Changes' },
   ]
   const otherView = mergeScript
-    ? { text: 'One column', href: paths.claudeChanges(run.id) }
+    ? { text: 'Unified', href: paths.claudeChanges(run.id) }
     : { text: 'Side by side', href: `${paths.claudeChanges(run.id)}?view=split` }
   return {
     title: 'Changes',
     body: html`${head(path, { title: 'Changes', facts: [factsOf(changes)], right: files.length > 0 ? linkButton(otherView) : undefined })}
-${isCut ? html`<p class="note">These are the first lines; <a href="${paths.claudeChanges(run.id, 'patch')}">the patch</a> has all.</p>` : ''}
+${isCut ? html`<p class="note">The diff is truncated; <a href="${paths.claudeChanges(run.id, 'patch')}">the patch</a> is complete.</p>` : ''}
 ${files.length === 0 ? noChanges(run, isCommitted ? branch : undefined) : reviewColumns(run, changes, mayAct)}
 ${mergeScript ? html`<script type="module" src="${mergeScript}"></script>` : ''}`,
   }
@@ -103,7 +103,7 @@ const endings = (run: Run, branch: string): Html =>
   html`<form method="post" action="${paths.claudeAction(run.id, 'commit')}" class="claude-new">
 ${field({ id: 'branch', name: 'branch', label: 'Branch', value: /^(main|master|)$/.test(branch) ? `jarvis/run-${run.id}` : branch, mono: true, required: true })}
 ${field({ id: 'message', name: 'message', label: 'Message', value: titleOf(run), required: true })}
-${button({ text: 'Commit on this branch', kind: 'primary' })}</form>
+${button({ text: 'Commit to branch', kind: 'primary' })}</form>
 <div class="steps">${linkButton({ text: 'Download as a patch', href: paths.claudeChanges(run.id, 'patch') })}<form method="post" action="${paths.claudeAction(run.id, 'discard')}">${button({ text: 'Discard all changes', kind: 'danger' })}</form></div>`
 
 export const changesText = ({ changes }: ChangesPage): string =>

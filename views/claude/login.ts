@@ -49,7 +49,7 @@ export const noLoginPage = (): PageBody => ({
     'Subscription',
     html`<p>No environment uses a subscription. Those with an API key need no login.</p>
 <p class="note">To use yours, write <code>claude: { auth: login }</code> in the file of an environment, build it, and come back here.</p>
-<div class="steps">${linkButton({ text: 'Open the files', href: paths.environments() })}</div>`,
+<div class="steps">${linkButton({ text: 'Open environments', href: paths.environments() })}</div>`,
   )}</div></div>`,
 })
 
@@ -59,7 +59,7 @@ const EVENTS: Record<LoginEntry['event'], string> = {
   failed: 'Failed',
   'logged-in': 'Logged in',
   'logged-out': 'Not logged in',
-  warned: 'Warned of its end',
+  warned: 'Expiry warning sent',
 }
 
 const historyPanel = (m: LoginPage): Html =>
@@ -95,7 +95,7 @@ const beginForm = (m: LoginPage): Html =>
       )
 
 const codeForm = (m: LoginPage, link: string): Html =>
-  html`<p><a href="${link}" target="_blank" rel="noopener noreferrer">Open the page of Anthropic</a>, log in, and copy the code that it shows. The link works for ten minutes.</p>
+  html`<p><a href="${link}" target="_blank" rel="noopener noreferrer">Open Anthropic’s login page</a>, log in, and copy the code that it shows. The link works for ten minutes.</p>
 ${step(m, 'finish', html`${field({ id: 'code', name: 'code', label: 'Code', mono: true, required: true, autocomplete: 'off' })}${button({ text: 'Log in', kind: 'primary' })}`)}
 ${step(m, 'cancel', button({ text: 'Cancel' }))}`
 

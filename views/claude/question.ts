@@ -9,10 +9,10 @@ import { shown, shownLines } from '../components/safe-text.ts'
 import type { Html } from '../layout.ts'
 
 const ASKS: Record<string, string> = {
-  Bash: 'May I run this?',
-  Write: 'May I write this file?',
-  Edit: 'May I change this file?',
-  WebFetch: 'May I read this page?',
+  Bash: 'Claude wants to run a command',
+  Write: 'Claude wants to write a file',
+  Edit: 'Claude wants to edit a file',
+  WebFetch: 'Claude wants to fetch a web page',
 }
 
 type Viewer = { now: number; mayAct: boolean; where?: string | undefined }
@@ -28,14 +28,14 @@ ${mayAct ? (isChoice ? choiceForm(q) : permissionForm(q)) : html`<p class="note"
 }
 
 const subjectOf = (q: AskedQuestion): Html =>
-  html`<h3>${ASKS[q.tool] ?? `May I use ${shown(q.tool)}?`}</h3>
+  html`<h3>${ASKS[q.tool] ?? `Claude wants to use ${shown(q.tool)}`}</h3>
 <pre tabindex="0">${shownLines(q.subject)}</pre>
 ${q.why ? html`<p class="note">Claude says: ${shown(q.why)}</p>` : ''}${contentOf(q)}`
 
 const PARTS = {
-  old_string: 'What it replaces',
-  new_string: 'What it writes',
-  content: 'What it writes',
+  old_string: 'Old text',
+  new_string: 'New text',
+  content: 'Content',
 }
 
 /** Folded if long, and never cut: a person allows all of it. */
@@ -58,9 +58,9 @@ const hidden = (q: AskedQuestion) =>
 /** Two forms, because Enter in a field presses the first button of its form. */
 const permissionForm = (q: AskedQuestion): Html =>
   html`<form method="post" action="${paths.claudeAction(q.run, 'answer')}" hx-morph-skip>${hidden(q)}
-<div class="two">${button({ text: 'Allow', kind: 'primary', name: 'answer', value: 'allow' })}<button class="btn" form="refuse-${idOf(q)}">Refuse</button></div></form>
+<div class="two">${button({ text: 'Allow', kind: 'primary', name: 'answer', value: 'allow' })}<button class="btn" form="refuse-${idOf(q)}">Deny</button></div></form>
 <form method="post" action="${paths.claudeAction(q.run, 'answer')}" id="refuse-${idOf(q)}" hx-morph-skip>${hidden(q)}<input type="hidden" name="answer" value="refuse">
-<div class="field"><label for="why-${idOf(q)}">Or tell Claude what to do instead, and refuse</label><input id="why-${idOf(q)}" name="text" maxlength="4000" autocomplete="off"></div></form>`
+<div class="field"><label for="why-${idOf(q)}">Or deny, and tell Claude what to do instead</label><input id="why-${idOf(q)}" name="text" maxlength="4000" autocomplete="off"></div></form>`
 
 const idOf = ({ run, request }: AskedQuestion) => `${run}-${encodeURIComponent(shown(request))}`
 

@@ -89,10 +89,10 @@ const rightsPanel = ({ run, environment, now }: RunPage): Html | '' => {
   return panel({
     ...stored,
     id: 'rights',
-    title: 'It may',
+    title: 'Permissions',
     now,
-    body: html`<dl class="claude-rights"><dt>${icon('check')}By itself</dt><dd>${free.join(', ')}${tools.map((tool) => html`, <code>${shown(tool)}</code>`)}</dd>
-<dt>${icon('hand')}After asking</dt><dd>${isInteractive ? asked : `nothing: ${name} cannot ask, so the rest is refused`}</dd>
+    body: html`<dl class="claude-rights"><dt>${icon('check')}Without approval</dt><dd>${free.join(', ')}${tools.map((tool) => html`, <code>${shown(tool)}</code>`)}</dd>
+<dt>${icon('hand')}With approval</dt><dd>${isInteractive ? asked : `nothing: ${name} cannot ask, so the rest is refused`}</dd>
 <dt>${icon('cross')}Never</dt><dd>change the cluster without an approval${run.options.isRelayed ? ', see your key' : ''}</dd></dl>`,
   })
 }
@@ -114,7 +114,7 @@ const aboutPanel = (m: RunPage): Html => {
   return panel({
     ...stored,
     id: 'about',
-    title: 'This run',
+    title: 'Details',
     now: m.now,
     body: html`${pairs(rows)}${endedAt && m.mayAct ? actionForm(m.run, 'remove', { text: 'Delete this run', kind: 'danger' }) : ''}`,
   })

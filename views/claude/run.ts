@@ -90,7 +90,7 @@ const mainAction = ({ run, mayAct, mayTakeOver, environment }: RunPage): Html | 
 const outcomeOf = (run: Run, last: Step | undefined): Html | '' => {
   if (run.options.inTerminal && !run.endedAt)
     return html`<p>The session is open in <a href="${paths.terminals()}">a terminal</a>.</p>`
-  if (!run.text) return last || run.endedAt ? '' : nothing('It has not said anything yet.')
+  if (!run.text) return last || run.endedAt ? '' : nothing('No output yet.')
   const isRepeated = last?.kind === 'said' && last.text.startsWith(run.text)
   return html`<p class="claude-line" role="status">${glyph(...signOf(run))}<span>${isRepeated ? signOf(run)[1] : shown(run.text)}</span></p>`
 }
@@ -101,7 +101,7 @@ const stepsPanel = (m: RunPage): Html => {
   return panel({
     ...stored,
     id: 'steps',
-    title: 'What it does',
+    title: 'Activity',
     now,
     count: steps.length > 0 ? count(steps.length, 'step') : undefined,
     body: html`<div class="claude-follow" tabindex="0" role="group" aria-label="Steps"><ol class="claude-steps"><li class="claude-said claude-you">${timeOf(run.startedAt, m)}<span class="note">${shown(run.startedBy)}</span><p>${shownLines(run.options.prompt).slice(0, 4000)}</p></li>
@@ -167,8 +167,8 @@ const nextForm = (run: Run): Html => {
   const { isRaised, value } = nextBudgetOf(run)
   return html`<form method="post" action="${paths.claudeAction(run.id, 'resume')}" class="claude-new">
 <div class="field"><label for="next-prompt">Tell ${agentOf(run.options).shortName} what to do next</label><textarea id="next-prompt" name="prompt" class="input" rows="2"></textarea></div>
-<div class="claude-limits">${field({ id: 'budget', name: 'budgetUsd', label: 'US dollars more', value, mono: true })}${field({ id: 'turns', name: 'maxTurns', label: 'Turns more', value: String(run.options.maxTurns), mono: true })}</div>
-<div class="steps">${button({ text: isRaised || run.state === 'turns' ? 'Raise and resume' : 'Go on', kind: 'primary' })}${run.options.inTerminal ? '' : button({ text: 'Start again', name: 'again', value: 'yes' })}</div></form>`
+<div class="claude-limits">${field({ id: 'budget', name: 'budgetUsd', label: 'Extra budget (USD)', value, mono: true })}${field({ id: 'turns', name: 'maxTurns', label: 'Extra turns', value: String(run.options.maxTurns), mono: true })}</div>
+<div class="steps">${button({ text: isRaised || run.state === 'turns' ? 'Raise and resume' : 'Continue', kind: 'primary' })}${run.options.inTerminal ? '' : button({ text: 'Start over', name: 'again', value: 'yes' })}</div></form>`
 }
 
 export const runText = (m: RunPage): string => {

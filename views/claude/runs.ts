@@ -126,8 +126,8 @@ ${m.mistake ? html`<p class="mistake" role="alert">${glyph('attention')}${m.mist
 <div class="field"><label for="prompt">What should ${agents.size > 1 ? 'the agent' : [...agents]} do?</label><textarea id="prompt" name="prompt" class="input" rows="3" required>${prompt}</textarea></div>
 ${savedLinks(target)}${m.isDemo && hasOtherAgent ? html`<p class="note">Demo mode simulates only Claude Code. A task for another agent fails here.</p>` : ''}
 <details${m.mistake ? html` open` : ''}><summary>Limits, model and mode</summary><p class="note">What you leave empty comes from the file of the environment.</p><div class="claude-limits">
-${field({ id: 'budget', name: 'budgetUsd', label: 'US dollars at most', value: typed.budgetUsd, mono: true })}
-${field({ id: 'turns', name: 'maxTurns', label: 'Turns at most', value: typed.maxTurns, mono: true })}
+${field({ id: 'budget', name: 'budgetUsd', label: 'Budget (USD)', value: typed.budgetUsd, mono: true })}
+${field({ id: 'turns', name: 'maxTurns', label: 'Max. turns', value: typed.maxTurns, mono: true })}
 ${field({ id: 'model', name: 'model', label: 'Model', value: typed.model, mono: true })}
 <div class="field"><label for="claude-mode">Mode</label><select id="claude-mode" name="mode"><option value="">As in the file</option>${Object.entries(
     MODES,
@@ -165,7 +165,7 @@ const runsBody = (m: RunsPage): Html => {
   const filters = [
     {
       name: 'environment',
-      label: 'In',
+      label: 'Environment',
       choices: m.targets.map((t) => t.name),
       chosen: environment,
     },
@@ -178,7 +178,7 @@ const runsBody = (m: RunsPage): Html => {
     },
     {
       name: 'days',
-      label: 'Within',
+      label: 'Period',
       choices: ['1', '7', '30'],
       chosen: span?.toString(),
       words: (n: string) => count(Number(n), 'day'),
@@ -197,7 +197,7 @@ const environmentsPanel = ({ targets, now }: RunsPage): Html =>
     now,
     body:
       targets.length === 0
-        ? nothing('None has Claude Code.')
+        ? nothing('No environment has Claude Code.')
         : html`${targets.map((target) => environmentItem(target, now))}`,
   })
 
@@ -222,7 +222,9 @@ const subscriptionOf = ({ name, login }: Listed, now: number): Html => {
     html`${glyph(isFine ? 'proven' : 'attention')}<a href="${paths.claudeLogin(name)}">Subscription, ${text}</a>`
   if (!login) return line(false, 'not checked yet')
   if (!login.isLoggedIn || left <= 0) return line(false, 'not logged in')
-  return left > days(7) ? line(true, 'logged in') : line(false, `ends in ${duration(left / 1000)}`)
+  return left > days(7)
+    ? line(true, 'logged in')
+    : line(false, `expires in ${duration(left / 1000)}`)
 }
 
 const table = (m: Pick<RunsPage, 'now' | 'timeZone'>) =>
@@ -247,7 +249,7 @@ const table = (m: Pick<RunsPage, 'now' | 'timeZone'>) =>
       { key: 'cost', head: 'Cost', align: 'right', text: (r) => costOf(r) },
       {
         key: 'took',
-        head: 'Took',
+        head: 'Duration',
         align: 'right',
         text: (r) => duration(((r.endedAt ?? m.now) - r.startedAt) / 1000),
       },

@@ -37,7 +37,7 @@ export const MODES: Record<Run['options']['mode'], string> = {
   manual: 'Asks first',
   acceptEdits: 'Edits files without asking',
   plan: 'Makes a plan first',
-  dontAsk: 'Never asks, and does without',
+  dontAsk: 'Denies instead of asking',
 }
 
 export const signs: Record<Run['state'], [State, string]> = {
@@ -49,7 +49,7 @@ export const signs: Record<Run['state'], [State, string]> = {
   failed: ['failed', 'failed'],
   login: ['failed', 'needs a login'],
   budget: ['attention', 'budget reached'],
-  turns: ['attention', 'turns used up'],
+  turns: ['attention', 'turn limit reached'],
   interrupted: ['off', 'stopped'],
   lost: ['failed', 'lost'],
 }

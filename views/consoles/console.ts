@@ -65,7 +65,7 @@ const workspace = (m: ConsolePage) => html`<link rel="stylesheet" href="${m.css}
 <section class="console-frame" aria-label="Screen">
 <div class="console-screen"></div>
 <div class="console-status"><p role="status"></p><noscript><p>The console needs JavaScript.</p></noscript>
-<button type="button" class="btn" data-do="connect">Connect again</button>
+<button type="button" class="btn" data-do="connect">Reconnect</button>
 ${powerForm(m, 'start', { text: 'Start', icon: 'play', kind: 'primary' })}</div>
 <div class="console-keys">${m.guest.kind === 'qemu' ? vmKeys() : containerKeys()}
 <span class="note">Shift+Esc leaves the screen</span>
@@ -82,7 +82,7 @@ const facts = (m: ConsolePage) =>
 const figuresPanel = ({ figures, readAt: at, now }: ConsolePage) =>
   panel({
     id: 'console-figures',
-    title: 'The guest',
+    title: 'Guest',
     state: 'fresh',
     at,
     now,
@@ -94,7 +94,7 @@ const viewersPanel = (m: ConsolePage) =>
   plainPanel(
     m,
     'console-viewers',
-    'Who looks',
+    'Connected users',
     html`${m.viewers.length === 0 ? html`<p>Nobody is connected.</p>` : pairs(m.viewers.map((v) => [shown(v.who), `from ${shown(v.from)}, for ${age(v.since, m.now)}`]))}
 <p class="note">Everybody listed can type. Consoles opened in Proxmox itself are not listed.</p>`,
   )
@@ -129,7 +129,7 @@ const typingPanel = (m: ConsolePage) =>
     'Type text',
     html`<textarea class="input" rows="3" maxlength="4000" aria-label="Text to type"
   autocomplete="off" autocapitalize="off" spellcheck="false"></textarea>
-<p><button type="button" class="btn" data-do="type">Type it</button></p>
+<p><button type="button" class="btn" data-do="type">Send text</button></p>
 <p class="note">${
       m.guest.kind === 'qemu'
         ? 'The screen has no clipboard, so Jarvis presses each key, as on a US keyboard.'
@@ -141,11 +141,11 @@ const powerPanel = (m: ConsolePage) =>
   plainPanel(
     m,
     'console-power',
-    'If it hangs',
+    'Power',
     html`${[
       powerForm(m, 'reboot', { text: 'Restart' }, 'Shuts down cleanly, then starts again.'),
       powerForm(m, 'shutdown', { text: 'Shut down' }, 'Shuts down cleanly and stays off.'),
-      powerForm(m, 'stop', { text: 'Stop hard', kind: 'danger' }, 'Like pulling the plug.'),
+      powerForm(m, 'stop', { text: 'Force stop', kind: 'danger' }, 'Like pulling the plug.'),
     ]}`,
   )
 

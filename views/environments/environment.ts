@@ -118,7 +118,7 @@ const atRest = (m: EnvironmentPage): Html => {
 const goneBlock = ({ isDemo }: EnvironmentPage): Html =>
   block(
     'container-gone',
-    'Its container is gone',
+    'Container missing',
     html`<p>${isDemo ? 'In demo mode, containers end when Jarvis stops.' : 'Proxmox no longer lists it.'} Press Forget, then build it again from its file.</p>`,
   )
 
@@ -136,7 +136,7 @@ const retryForm = ({ environment }: EnvironmentRow, { kind, state, steps }: Job)
   if (kind !== 'environment-build' || state === 'running' || state === 'done') return ''
   const begun = steps.filter((step) => step.state !== 'waiting').reverse()
   return html`<form class="retry-from" method="post" action="${paths.environmentAction(environment.name, 'retry')}">
-<div class="field"><label for="from">Or go back to a step</label><select id="from" name="from">${begun.map(({ name }) => html`<option>${name}</option>`)}</select></div>${button({ text: 'Run from there' })}</form>`
+<div class="field"><label for="from">Or retry from a step</label><select id="from" name="from">${begun.map(({ name }) => html`<option>${name}</option>`)}</select></div>${button({ text: 'Retry from step' })}</form>`
 }
 
 const lastJob = (m: EnvironmentPage, job: Job): Html =>
@@ -174,7 +174,7 @@ const offersFor = ({ state, environment, lease, job }: EnvironmentRow): Offer[] 
     ...(state === 'stopped' ? [{ action: 'start', text: 'Start' } as const] : []),
     ...(state === 'running' ? [{ action: 'stop', text: 'Stop' } as const] : []),
     ...(lease
-      ? [{ action: 'extend', text: 'One more day', fields: { lifetime: '1d' } } as const]
+      ? [{ action: 'extend', text: 'Extend by 1 day', fields: { lifetime: '1d' } } as const]
       : []),
     ...(environment.hasSnapshot && !isWorking
       ? [{ action: 'reset', text: 'Reset', note: 'to the state after its build' } as const]
@@ -187,7 +187,7 @@ const offersFor = ({ state, environment, lease, job }: EnvironmentRow): Offer[] 
       fields: { backups: 'delete' },
     },
     ...(!isWorking
-      ? [{ action: 'forget', text: 'Forget', note: 'leaves Proxmox alone' } as const]
+      ? [{ action: 'forget', text: 'Forget', note: 'changes nothing in Proxmox' } as const]
       : []),
   ]
 }
@@ -210,7 +210,7 @@ const factsOf = (m: EnvironmentPage): [string, string][] => {
   const { environment } = m.row
   const { platform, access } = environment.settings
   return [
-    ['Made', `${whenOf(environment.createdAt, m)} by ${shown(environment.createdBy)}`],
+    ['Created', `${whenOf(environment.createdAt, m)} by ${shown(environment.createdBy)}`],
     ['Container', describePlace(environment)],
     ['Size', `${platform.cores} cores, ${platform.memory} MiB, ${platform.disk} GiB`],
     ['User', access.user],
@@ -225,7 +225,7 @@ const aboutBlock = (m: EnvironmentPage): Html => {
       ? []
       : [
           [
-            'Figures',
+            'Metrics',
             html`<a href="${paths.guest(environment.vmid)}">guest ${environment.vmid}</a>`,
           ],
         ]
@@ -247,7 +247,7 @@ const aboutBlock = (m: EnvironmentPage): Html => {
 const jobsBlock = (m: EnvironmentPage): Html =>
   block(
     'runs',
-    'What happened',
+    'History',
     html`<ol class="feed">${m.jobs.map((job) => {
       const [sign, word] = signOf(job)
       return html`<li><time>${whenOf(job.startedAt, m)}</time>${glyph(sign, word)}<p><a href="${paths.job(job.id)}">${shown(job.title)}</a></p><span class="who">${shown(job.by.name)}</span></li>

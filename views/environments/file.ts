@@ -94,20 +94,20 @@ const resultBlock = (m: FilePage): Html => {
   if (!environment)
     return block(
       'result',
-      count(mistakes.length, 'mistake'),
+      count(mistakes.length, 'error'),
       html`<ol class="mistakes">${mistakes.map(mistakeItem)}</ol>`,
     )
   const { name: _name, parents: _parents, ...settings } = environment
   return block(
     'result',
-    'What it makes',
+    'Build plan',
     html`${needs(m)}${m.plan ? planPart(m.plan, m.mayAct && m.text === m.file.text) : ''}
 <details${m.plan ? '' : html` open`}><summary>All settings, with those of the files that it extends</summary><pre class="log" tabindex="0" aria-label="All settings">${stringify(settings)}</pre></details>`,
   )
 }
 
 const mistakeItem = ({ line, path, text, good }: Mistake): Html =>
-  html`<li>${glyph('failed', 'mistake')}<div>${line ? html`<strong>Line ${line}</strong> ` : ''}<code>${shown(path)}</code>: ${shown(text)}.${
+  html`<li>${glyph('failed', 'error')}<div>${line ? html`<strong>Line ${line}</strong> ` : ''}<code>${shown(path)}</code>: ${shown(text)}.${
     good ? html`<p class="note">Try <code>${shown(good)}</code></p>` : ''
   }</div></li>
 `
@@ -116,7 +116,7 @@ const mistakeItem = ({ line, path, text, good }: Mistake): Html =>
 const needs = ({ redParts, missingSecrets }: FileCheck): Html =>
   html`${
     missingSecrets.length > 0
-      ? html`<p class="mistake">${glyph('attention')}Not stored yet: ${missingSecrets.join(', ')}. <a href="${paths.secrets()}">Store them</a> before you build it.</p>`
+      ? html`<p class="mistake">${glyph('attention')}Missing secrets: ${missingSecrets.join(', ')}. <a href="${paths.secrets()}">Store them</a> before you build it.</p>`
       : ''
   }${
     redParts.length > 0
@@ -128,14 +128,14 @@ const needs = ({ redParts, missingSecrets }: FileCheck): Html =>
 const others = (name: string, extendedBy: readonly string[]): Html => {
   const form = (action: 'rename' | 'delete', inside: Html) =>
     html`<form method="post" action="${paths.environmentFileAction(name, action)}">${inside}</form>`
-  const copy = html`<form method="post" action="${paths.environments()}"><input type="hidden" name="copy" value="${name}">${nameField('copy', 'Copy it to', `${name}-2`)}${button({ text: 'Copy' })}</form>`
+  const copy = html`<form method="post" action="${paths.environments()}"><input type="hidden" name="copy" value="${name}">${nameField('copy', 'Copy to', `${name}-2`)}${button({ text: 'Copy' })}</form>`
   return block(
     'others',
     'Copy, rename, delete',
     html`<div class="file-actions">${copy}${
       extendedBy.length > 0
         ? html`<p class="note">It cannot be renamed or deleted: ${extendedBy.join(', ')} ${extendedBy.length === 1 ? 'extends' : 'extend'} it.</p>`
-        : html`${form('rename', html`${nameField('rename', 'Rename it to', name)}${button({ text: 'Rename' })}`)}
+        : html`${form('rename', html`${nameField('rename', 'Rename to', name)}${button({ text: 'Rename' })}`)}
 ${form('delete', button({ text: 'Delete the file', kind: 'danger' }))}`
     }</div>`,
   )

@@ -41,7 +41,7 @@ export const environmentsPage = (m: EnvironmentsPage): PageBody => ({
   live: ['environments'],
   body: html`${head([{ text: 'Environments' }], {
     title: 'Environments',
-    facts: ['Containers that Jarvis makes from a file.'],
+    facts: ['Containers that Jarvis builds from a file.'],
     right: shortcuts(m),
   })}
 <div class="columns three"><div>${panel.html(m.all)}${usageBlock(m)}</div>
@@ -63,22 +63,22 @@ export const filesBlock = ({ files }: Pick<EnvironmentsPage, 'files'>): Html =>
     'files',
     'Files',
     files.length === 0
-      ? nothing('There is no file yet. The form makes one.')
+      ? nothing('No files yet. Create one with the form.')
       : html`<ul class="environment-files">${files.map(fileItem)}</ul>`,
   )
 
 const fileItem = (file: EnvironmentFile): Html =>
-  html`<li>${file.mistakes.length > 0 ? glyph('failed', 'has mistakes') : file.isUnreviewed ? glyph('attention') : glyph('off', 'file')}<div><a
+  html`<li>${file.mistakes.length > 0 ? glyph('failed', 'has errors') : file.isUnreviewed ? glyph('attention') : glyph('off', 'file')}<div><a
   href="${paths.environmentFile(file.name)}"><strong>${file.name}</strong></a> <span>${shown(file.description, '')}</span></div>
 <span class="note">${useOf(file)}</span></li>
 `
 
 const useOf = ({ mistakes, extendedBy, isAbstract, isUnreviewed }: EnvironmentFile): string => {
   const [first] = mistakes
-  if (first) return first.line ? `a mistake in line ${first.line}` : 'has a mistake'
+  if (first) return first.line ? `error in line ${first.line}` : 'has an error'
   if (isUnreviewed) return 'change not reviewed'
   if (extendedBy.length > 0) return `extended by ${extendedBy.length}`
-  return isAbstract ? 'only to be extended' : ''
+  return isAbstract ? 'base file' : ''
 }
 
 const newBlock = ({ files, typed = {}, fault }: EnvironmentsPage): Html => {
@@ -90,16 +90,16 @@ const newBlock = ({ files, typed = {}, fault }: EnvironmentsPage): Html => {
     'new',
     'New environment',
     html`${fault ? faultLine(fault) : ''}<form class="fields" method="post" action="${paths.environments()}">
-${field({ id: 'new-name', name: 'name', label: 'Name', value: typed.name ?? '', required: true, mono: true, hint: 'Small letters, digits and hyphens: my-blog' })}
-<div class="field"><label for="new-extends">Starts from</label><select id="new-extends" name="extends">${parents.map(
+${field({ id: 'new-name', name: 'name', label: 'Name', value: typed.name ?? '', required: true, mono: true, hint: 'Lowercase letters, digits and hyphens: my-blog' })}
+<div class="field"><label for="new-extends">Based on</label><select id="new-extends" name="extends">${parents.map(
       ({ name, description }) =>
         html`<option value="${name}"${name === chosen ? html` selected` : ''}>${name}${description ? `: ${shown(description)}` : ''}</option>`,
     )}<option value=""${chosen === '' ? html` selected` : ''}>an empty file</option></select></div>
-<details${typed.name === undefined ? '' : html` open`}><summary>Other sizes</summary><div class="fields">
-<p class="note">What is empty is as in the file that it starts from.</p>
+<details${typed.name === undefined ? '' : html` open`}><summary>Resources</summary><div class="fields">
+<p class="note">Empty fields are inherited from the base file.</p>
 ${text('template', 'Template', 'For example debian-13-standard')}${text('cores', 'CPU cores')}${text('memory', 'Memory, MiB')}${text('disk', 'Disk, GiB')}${text('lifetime', 'Lifetime', 'For example 24h or 30d')}
 </div></details>
-<div class="steps">${button({ text: 'Write its file', kind: 'primary' })}<span class="reason">Nothing is built yet.</span></div></form>`,
+<div class="steps">${button({ text: 'Create file', kind: 'primary' })}<span class="reason">Nothing is built yet.</span></div></form>`,
   )
 }
 
@@ -110,7 +110,7 @@ export const environmentsText = ({ all, files, runs }: EnvironmentsPage): string
       [
         { head: 'File', text: (file) => file.name, most: 40 },
         { head: 'Extends', text: (file) => file.parents[0] ?? '' },
-        { head: 'What', text: (file) => shown(file.description, ''), most: 60 },
+        { head: 'Description', text: (file) => shown(file.description, ''), most: 60 },
         { head: '', text: useOf },
       ],
       files,

@@ -25,7 +25,7 @@ export const planPart = (m: Plan, canBuild: boolean): Html => {
 <ol class="plan">${calls.map((call) => html`<li>${isRed(call) ? tierBadge('RED') : ''}<code>${shown(call)}</code></li>`)}${scripts.map((script) => html`<li>In the container: ${shown(script)}</li>`)}</ol>
 ${
   canBuild
-    ? html`<form class="steps" method="post" action="${paths.environmentAction(m.name, 'build')}">${button({ text: 'Build it', kind: 'primary' })}</form>${placement.source?.isTemplate ? '' : prepareForm(m.name)}`
+    ? html`<form class="steps" method="post" action="${paths.environmentAction(m.name, 'build')}">${button({ text: 'Build', kind: 'primary' })}</form>${placement.source?.isTemplate ? '' : prepareForm(m.name)}`
     : html`<p class="reason">Save the file to build it.</p>`
 }`
 }

@@ -18,7 +18,7 @@ type Runs = Moment & { runs: readonly Run[]; mayAct: boolean }
 export const runsBlock = (m: Runs, environment?: string): Html =>
   block(
     'last-runs',
-    'Last runs',
+    'Recent runs',
     html`${
       m.runs.length === 0
         ? html`<p class="note">None yet.</p>`

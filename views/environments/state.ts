@@ -26,21 +26,21 @@ export type EnvironmentRow = {
 }
 
 const signs: Record<EnvironmentState, [State, string]> = {
-  building: ['working', 'is being built'],
-  starting: ['working', 'starts'],
-  stopping: ['working', 'stops'],
-  resetting: ['working', 'is being reset'],
-  deleting: ['working', 'is being deleted'],
-  running: ['well', 'runs'],
-  stopped: ['off', 'is off'],
-  template: ['off', 'is a template for fast builds'],
-  failed: ['failed', 'its build or start failed'],
-  gone: ['failed', 'its container is gone'],
-  unknown: ['unknown', 'unknown: its node does not answer'],
+  building: ['working', 'building'],
+  starting: ['working', 'starting'],
+  stopping: ['working', 'stopping'],
+  resetting: ['working', 'resetting'],
+  deleting: ['working', 'deleting'],
+  running: ['well', 'running'],
+  stopped: ['off', 'stopped'],
+  template: ['off', 'template for fast builds'],
+  failed: ['failed', 'build or start failed'],
+  gone: ['failed', 'container missing'],
+  unknown: ['unknown', 'unknown: node is not responding'],
 }
 export const environmentSign = ({ state }: Pick<EnvironmentRow, 'state'>) => signs[state]
 
-/** `runs for 3 h`, `is being built: Start the container` */
+/** `running for 3 h`, `building: Start the container` */
 export const describeState = ({ state, uptime, job }: EnvironmentRow): string => {
   const [, words] = signs[state]
   const step = job?.state === 'running' && job.steps.find((s) => s.state === 'running')?.name

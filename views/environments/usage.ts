@@ -33,8 +33,8 @@ export const usageBlock = ({ usage, now, timeZone }: Moment & { usage: Usage }):
     html`${pairs([
       ['Claude Code today', usd(perDay.at(-1)!)],
       [`Last ${CHART_DAYS} days`, usd(total)],
-      ['Memory of those that run', bytes(usage.memory)],
-      ['Disk of all', bytes(usage.disk)],
+      ['Memory of running environments', bytes(usage.memory)],
+      ['Total disk', bytes(usage.disk)],
     ])}${total > 0 ? costChart(perDay, dayOf(first, 'UTC')) : ''}`,
   )
 }

@@ -144,7 +144,13 @@ const table = createTable<CostRow>({
   isHeadHidden: true,
   is: (r) => r.kind,
   columns: [
-    { key: 'what', head: 'What', isRowHead: true, text: (r) => r.what, html: (r) => named(r.what) },
+    {
+      key: 'what',
+      head: 'Period',
+      isRowHead: true,
+      text: (r) => r.what,
+      html: (r) => named(r.what),
+    },
     {
       key: 'share',
       head: 'Share',
@@ -160,7 +166,7 @@ const table = createTable<CostRow>({
       align: 'right',
       html: (r) => figure(dollarsParts(r.usd)),
     },
-    { key: 'words', head: 'Of what', class: 'words', text: (r) => r.words, most: 60 },
+    { key: 'words', head: 'Details', class: 'words', text: (r) => r.words, most: 60 },
   ],
 })
 

@@ -44,7 +44,7 @@ const model = ({ parts }: ClusterSnapshot, extra: PanelData): Model<Row> => {
       moment: extra,
       rows: rows.length,
       count: countByState(rows.map(({ source }) => source.state)),
-      empty: 'None has been built yet. Open a file, look at its plan, and build it.',
+      empty: 'No environments yet. Open a file, review its plan, and build it.',
     }),
   }
 }
@@ -75,7 +75,7 @@ const columns: TextColumn<Row>[] = [
   { head: 'Environment', text: (r) => r.name, most: 40 },
   { head: 'State', text: (r) => r.state, most: 50 },
   { head: 'File', text: (r) => r.file, most: 45 },
-  { head: 'Where', text: (r) => r.place, most: 60 },
+  { head: 'Container', text: (r) => r.place, most: 60 },
   { head: 'Lease', text: (r) => r.lease },
   { head: 'Cost', text: (r) => r.cost, align: 'right' },
 ]

@@ -32,7 +32,7 @@ export const projectPage = (m: ProjectPage): PageBody => {
     body: html`${head(path, { title: name, facts: warningsOf(m.project), right: openButton(m) })}
 <div class="columns aside">
 <div>${section('project', 'Project', pairs(factsOf(m)))}
-${m.readme ? section('readme', 'Beginning of the README', html`<pre class="readme">${m.readme}</pre>`) : ''}</div>
+${m.readme ? section('readme', 'README (excerpt)', html`<pre class="readme">${m.readme}</pre>`) : ''}</div>
 <div>${section('project-history', 'History', pairs(historyOf(m)))}</div>
 </div>`,
   }

@@ -49,7 +49,7 @@ ${m.scans.length > 0 ? filterForm(paths.projects(), filtersOf(m), isFiltered(m))
 <div class="columns aside">
 <div>${section('projects', count(m.projects.length, 'project'), listOf(m))}</div>
 <div>${m.scans.length > 0 ? section('project-hosts', 'Last scan', hostsOf(m)) : ''}
-${section('project-rules', 'Where projects belong', ruleList(m.rules))}
+${section('project-rules', 'Placement rules', ruleList(m.rules))}
 ${section('context-files', 'Context files', contextFileList(m.contextFiles, m.mayAct))}
 ${m.changes.length > 0 ? section('project-changes', 'Recent changes', changesOf(m)) : ''}</div>
 </div>
@@ -67,7 +67,7 @@ const lastScan = ({ scans, now }: ProjectsPage) =>
     : `scanned ${age(Math.max(...scans.map(({ at }) => at)), now)} ago`
 
 const scanButton = ({ job, mayAct, hasSsh }: ProjectsPage): Html | undefined => {
-  if (job) return linkButton({ text: 'Follow the running scan', href: paths.job(job) })
+  if (job) return linkButton({ text: 'View running scan', href: paths.job(job) })
   if (!mayAct) return undefined
   if (!hasSsh)
     return reasoned({ id: 'scan', text: 'Scan now', reason: 'Set up SSH in Settings first.' })

@@ -38,7 +38,7 @@ ${roles.map(
 </fieldset>
 <fieldset>
 <legend>With a password</legend>
-<p>I log in once and do not store the password. You see every command before I run it.</p>
+<p>Jarvis logs in once and does not store the password. You see every command before it runs.</p>
 <p><label for="user">User</label> <input id="user" name="user" value="${typed.user ?? 'root@pam'}" autocomplete="off"
   autocapitalize="none" spellcheck="false"></p>
 <p><label for="password">Proxmox password</label> <input id="password" name="password" type="password" autocomplete="off"> ${notEncrypted()}</p>
@@ -65,12 +65,12 @@ ${replaced.length ? html`<p class="note">Replaced: ${replaced.join(', ')}. Progr
 ${
   agreed.who
     ? html`<form method="post" action="${paths.setup('plan')}">
-<p>I am logged in as ${shown(agreed.who)} and can run these ${steps.length} commands through the API.</p>
-<p>${button({ text: 'Run them for me', kind: 'primary', name: 'way', value: 'do' })}</p>
+<p>Jarvis is logged in as ${shown(agreed.who)} and can run these ${steps.length} commands through the API.</p>
+<p>${button({ text: 'Run commands', kind: 'primary', name: 'way', value: 'do' })}</p>
 </form>`
     : ''
 }
-<h2>I have run them</h2>
+<h2>Enter the tokens</h2>
 <p>Run the commands in a root shell on a node. The output shows each token’s secret as “value”. You can also use existing tokens:
 enter their ids. Roles without a secret are skipped.</p>
 <form method="post" action="${paths.setup('plan')}">
@@ -91,7 +91,7 @@ export const checkForm = ({ agreed }: SetupPage): Html => {
   return html`${tokens.map((t) => tokenReport(t.id, t.roles, missing))}
 <form method="post" action="${paths.setup('check')}">
 <p>${button({ text: 'Check again', name: 'way', value: 'again', kind: missing?.length ? 'primary' : 'plain' })}
-${button({ text: missing?.length ? 'Continue without them' : 'Find the nodes', name: 'way', value: 'on', kind: missing?.length ? 'plain' : 'primary' })}</p>
+${button({ text: missing?.length ? 'Continue without them' : 'Discover nodes', name: 'way', value: 'on', kind: missing?.length ? 'plain' : 'primary' })}</p>
 </form>`
 }
 

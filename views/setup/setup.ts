@@ -28,13 +28,13 @@ export type SetupPage = {
 }
 
 const titles: Record<Stage, string> = {
-  address: 'Where is your cluster?',
-  certificate: 'Is this your node?',
-  access: 'How do I get access?',
+  address: 'Cluster address',
+  certificate: 'Verify the certificate',
+  access: 'Grant access to Proxmox',
   plan: 'Commands for Proxmox',
-  check: 'Permissions of the tokens',
+  check: 'Token permissions',
   nodes: 'Your nodes',
-  ssh: 'A key for commands and terminals',
+  ssh: 'SSH access',
   write: 'Save the configuration',
 }
 
@@ -71,7 +71,7 @@ const siteFields = ({ typed, agreed: { site } }: SetupPage) => {
   const id = site && (site.id ?? DEFAULT_SITE)
   const given = isTyped ? typed : site?.isNew ? { site: id, name: site.name } : { renew: id }
   if (given.site !== undefined)
-    return html`<p><label for="site">Id of the new site</label> <input id="site" name="site" value="${given.site}"
+    return html`<p><label for="site">Site ID</label> <input id="site" name="site" value="${given.site}"
   autocapitalize="none" autocomplete="off" spellcheck="false" required></p>
 <p><label for="site-name">Name (optional)</label> <input id="site-name" name="name" value="${given.name ?? ''}" autocomplete="off"></p>`
   return given.renew && given.renew !== DEFAULT_SITE
@@ -111,7 +111,7 @@ const back = ({ stage }: SetupPage) => {
 }
 
 const addressForm = (m: SetupPage) => html`${already(m.file, m.before)}
-<p>The address of any node, as you enter it for the Proxmox web interface. I only read its certificate and send nothing yet.</p>
+<p>The address of any node, as you enter it for the Proxmox web interface. Jarvis only reads its certificate and sends nothing yet.</p>
 <form method="post" action="${paths.setup('address')}">${siteFields(m)}
 <p><label for="address">Address</label> <input id="address" name="address" value="${m.typed.address ?? m.agreed.address ?? ''}"
   placeholder="192.168.1.10" autocapitalize="none" autocomplete="off" spellcheck="false" required aria-describedby="address-hint"></p>
@@ -124,7 +124,7 @@ const already = (file: string, before: string | undefined) => {
   if (before === undefined) return ''
   return before === ''
     ? html`<p class="note">There is already a configuration, <code>${file}</code>. It does not change before the last step.</p>`
-    : html`<p class="note">There is a configuration, but it is invalid, so I did not use it: ${lines(before)}</p>`
+    : html`<p class="note">There is a configuration, but it is invalid, so it was not used: ${lines(before)}</p>`
 }
 
 const certificateForm = ({ agreed: { certificate: learned } }: SetupPage) => {
@@ -135,7 +135,7 @@ const certificateForm = ({ agreed: { certificate: learned } }: SetupPage) => {
   return html`<p>At ${shown(learned.place.host)}, port ${learned.place.port}, the server has this certificate:</p>
 <dl>
 <dt>Issued for</dt><dd>${shown(leaf.subject)}</dd>
-<dt>By</dt><dd>${shown(leaf.issuer)}</dd>
+<dt>Issued by</dt><dd>${shown(leaf.issuer)}</dd>
 <dt>Valid</dt><dd>${day(leaf.validFrom)} to ${day(leaf.validTo)}</dd>
 <dt>SHA-256</dt><dd><code>${leaf.fingerprint}</code></dd>
 </dl>
@@ -145,7 +145,7 @@ const certificateForm = ({ agreed: { certificate: learned } }: SetupPage) => {
 The Proxmox web interface shows it under the node, System, Certificates.</p>
 <form method="post" action="${paths.setup('certificate')}">
 <input type="hidden" name="fingerprint" value="${leaf.fingerprint}">
-<p><label><input type="checkbox" name="agree" value="yes" required> I have compared them: they are the same.</label></p>
+<p><label><input type="checkbox" name="agree" value="yes" required> The fingerprints match.</label></p>
 <p>${button({ text: 'Trust this certificate', kind: 'primary' })}</p>
 </form>`
 }
@@ -156,7 +156,7 @@ const writeForm = ({
   before,
 }: SetupPage) => html`
 <p><code>${file}</code> will ${site?.isNew ? 'also ' : ''}contain ${cluster?.nodes.length === 1 ? 'one node' : `${cluster?.nodes.length ?? 0} nodes`} and these tokens,
-readable by me alone (mode 0600):</p>
+readable only by Jarvis (mode 0600):</p>
 <ul>
 ${(tokens ?? []).map((t) => html`<li><code>${shown(t.id)}</code> for ${t.roles.join(', ')}</li>`)}
 </ul>
@@ -169,7 +169,7 @@ ${
     : html`<p><label><input type="checkbox" name="overwrite" value="yes"
   required> Replace the existing file. It is kept as <code>${file}.before</code>${before === '' ? '; all its other settings stay' : ''}.</label></p>`
 }
-<p>Then I restart with your cluster. It takes a few seconds.</p>
+<p>Jarvis then restarts with your cluster. It takes a few seconds.</p>
 <p>${button({ text: 'Save and start', kind: 'primary' })}</p>
 </form>`
 
@@ -191,9 +191,9 @@ export const writtenPage = ({ file, willStart }: { file: string; willStart: bool
 <p>It is in <code>${file}</code>.</p>
 ${
   willStart
-    ? html`<p role="status">I am restarting with your cluster. This page opens the overview in a few seconds.</p>
-<p><a href="${paths.hud()}">Open the overview</a></p>`
-    : html`<p>Start me again to connect to your cluster.</p>`
+    ? html`<p role="status">Jarvis is restarting with your cluster. This page opens the dashboard in a few seconds.</p>
+<p><a href="${paths.hud()}">Open the dashboard</a></p>`
+    : html`<p>Restart Jarvis to connect to your cluster.</p>`
 }
 </section>`,
 })

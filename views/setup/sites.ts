@@ -63,7 +63,7 @@ ${field({ id: `confirm-${id}`, name: 'confirm', label: `Type ${id} to confirm`, 
 
 const addForm = html`<form class="fields" method="post" action="${paths.setup('address')}">
 <p>A site is a cluster or a standalone host.</p>
-${field({ id: 'new-site', name: 'site', label: 'Id', mono: true, required: true, autocomplete: 'off', hint: 'Small letters, digits and hyphens. Guest 303 of the site berlin is berlin:303.' })}
+${field({ id: 'new-site', name: 'site', label: 'ID', mono: true, required: true, autocomplete: 'off', hint: 'Lowercase letters, digits and hyphens. Guest 303 of the site berlin is berlin:303.' })}
 ${field({ id: 'new-site-name', name: 'name', label: 'Name (optional)', autocomplete: 'off' })}
 ${field({ id: 'new-site-address', name: 'address', label: 'Address of any node', mono: true, required: true, autocomplete: 'off', hint: 'Host or host:port. The default port is 8006.' })}
 <div class="steps">${button({ text: 'Show its certificate', kind: 'primary' })}</div>
@@ -74,6 +74,6 @@ export type SiteRemoved = { id: string; notes: string[]; willRestart: boolean }
 export const siteRemovedPage = ({ id, notes, willRestart }: SiteRemoved): PageBody => ({
   ...page,
   body: html`${settingsTop('sites', `The site ${id} is removed. ${willRestart ? 'Jarvis restarts, which takes a few seconds.' : 'Restart Jarvis to stop watching it.'}`)}
-${block('remains', 'What remains', html`${notes.map((note) => html`<p>${note}</p>`)}`)}
+${block('remains', 'Manual cleanup', html`${notes.map((note) => html`<p>${note}</p>`)}`)}
 <p>${linkButton({ text: 'Back to the sites', href: paths.sites() })}</p>`,
 })

@@ -30,7 +30,7 @@ export const sshPage = (m: SshPage): PageBody => ({
   body: html`${settingsTop('ssh', undefined)}
 <div class="columns aside">
 <div>${block('connect-ssh', m.hasKey ? 'Test SSH' : 'Connect SSH', form(m))}</div>
-<div>${block('about-ssh', 'What it is for', about)}</div>
+<div>${block('about-ssh', 'About SSH', about)}</div>
 </div>`,
 })
 
@@ -52,7 +52,7 @@ const loginFields = ({ login }: SshPage) => [
   field({
     id: 'ssh-user',
     name: 'user',
-    label: 'User on the nodes',
+    label: 'SSH user',
     value: login.user,
     mono: true,
   }),
@@ -100,7 +100,7 @@ const confirmation = ({ node, key, state, isPinned }: SshCheck) =>
 
 const savedMessages = {
   pinned: 'The confirmed host keys are saved.',
-  restarting: 'SSH is connected. Jarvis restarts, and the overview opens in a few seconds.',
+  restarting: 'SSH is connected. Jarvis restarts, and the dashboard opens in a few seconds.',
   needsRestart: 'The configuration is saved. Restart Jarvis to use SSH.',
 }
 
@@ -108,5 +108,5 @@ export const sshSavedPage = (outcome: keyof typeof savedMessages): PageBody => (
   title,
   assets: ['settings.css'],
   body: html`${settingsTop('ssh', savedMessages[outcome])}
-<p>${linkButton({ text: 'Open the overview', href: paths.hud() })}</p>`,
+<p>${linkButton({ text: 'Open the dashboard', href: paths.hud() })}</p>`,
 })

@@ -20,15 +20,15 @@ const keyForm = ({ typed, hasSharedKey }: SetupPage, ssh: SshSetup | undefined):
   const value = (name: string, otherwise: string) => typed[name] ?? otherwise
   return html`<form method="post" action="${paths.setup('ssh')}">
 <fieldset>
-<legend>${ssh ? 'Another key or port' : 'My key'}</legend>
-<p><label for="user">User on the nodes</label> <input id="user" name="user" value="${value('user', ssh?.user ?? 'root')}"
+<legend>${ssh ? 'Another key or port' : 'SSH key'}</legend>
+<p><label for="user">SSH user</label> <input id="user" name="user" value="${value('user', ssh?.user ?? 'root')}"
   autocomplete="off" autocapitalize="none" spellcheck="false" required></p>
 <p><label for="port">SSH port</label> <input id="port" name="port" value="${value('port', String(ssh?.port ?? 22))}"
   inputmode="numeric" autocomplete="off" required></p>
-<p>${button({ text: ssh ? 'Ask the nodes again' : hasSharedKey ? 'Use my key' : 'Create a key', kind: ssh ? 'plain' : 'primary', name: 'way', value: ssh ? 'again' : 'make' })}</p>
+<p>${button({ text: ssh ? 'Check the nodes again' : hasSharedKey ? 'Use the existing key' : 'Create a key', kind: ssh ? 'plain' : 'primary', name: 'way', value: ssh ? 'again' : 'make' })}</p>
 ${
   hasSharedKey
-    ? html`<p class="hint">I use one key for all sites.</p>
+    ? html`<p class="hint">Jarvis uses one key for all sites.</p>
 <p>${withoutSsh}</p>`
     : keyFileFields(value('keyFile', ''), ssh)
 }
@@ -44,12 +44,12 @@ const keyFileFields = (keyFile: string, ssh: SshSetup | undefined): Html =>
   placeholder="secrets/id_ed25519" autocomplete="off" autocapitalize="none" spellcheck="false"></p>
 <p>${button({ text: 'Use this file', name: 'way', value: 'file' })} ${withoutSsh}</p>`
 
-const agreement = (ssh: SshSetup, site: SiteId): Html => html`<h2>Give me access</h2>
-<p>My key is <code>${shown(ssh.keyFile ?? 'in the SSH agent')}</code>. Add this line to <code>authorized_keys</code> of ${shown(ssh.user)} on each node.
+const agreement = (ssh: SshSetup, site: SiteId): Html => html`<h2>Authorize the key</h2>
+<p>The key is <code>${shown(ssh.keyFile ?? 'in the SSH agent')}</code>. Add this line to <code>authorized_keys</code> of ${shown(ssh.user)} on each node.
 The nodes of a cluster share root’s file.</p>
 <p><code>${ssh.line}</code></p>
 <p class="hint">To accept the key from one address only, put from="ADDRESS" and a comma in front of the line.</p>
-<h2>Are these your nodes?</h2>
+<h2>Verify the host keys</h2>
 <p>Another machine could answer in place of a node. Compare each key with the node’s own: <code>ssh-keygen -lf /etc/ssh/ssh_host_ed25519_key.pub</code></p>
 <form method="post" action="${paths.setup('ssh')}">
 <ul>
@@ -58,7 +58,7 @@ ${ssh.hostKeys.map((s) => nodeKey(s, ssh, site))}
 ${
   ssh.isShared
     ? ''
-    : html`<p><label><input type="checkbox" name="crashEvidence" value="1" checked> Switch crash evidence on</label></p>
+    : html`<p><label><input type="checkbox" name="crashEvidence" value="1" checked> Enable crash evidence</label></p>
 <p class="hint">${CRASH_EVIDENCE_OFFER}</p>`
 }
 <p>${button({ text: 'Accept the selected keys and continue', kind: 'primary', name: 'way', value: 'agree' })}</p>
@@ -94,6 +94,6 @@ const outcome = (node: string, failure: string | undefined): Html => {
   if (failure) return html`<span class="note">${shown(failure)}</span>`
   const name = html`<strong>${shown(node)}</strong>`
   return failure === ''
-    ? html`${name} accepts my key.`
+    ? html`${name} accepts the key.`
     : html`${name} <span class="note">has no accepted host key yet.</span>`
 }

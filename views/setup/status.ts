@@ -64,7 +64,7 @@ export const checksPage = (findings: Finding[]): Page => {
   return {
     title: 'Checks',
     body: html`<h1>Checks</h1>
-<p role="status">${failed || warnings ? `${failed} failed, ${count(warnings, 'warning')}.` : 'All is well.'}</p>
+<p role="status">${failed || warnings ? `${failed} failed, ${count(warnings, 'warning')}.` : 'All checks passed.'}</p>
 <table class="long checks">
 <thead><tr><th scope="col">Check</th><th scope="col">Result</th><th scope="col">Details</th><th scope="col">How to fix it</th></tr></thead>
 <tbody>

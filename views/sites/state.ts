@@ -9,8 +9,8 @@ export const stateOfSite = (snapshot: ClusterSnapshot): { sign: State; text: str
   const { failure } = parts.resources
   if (!isFresh(parts.resources, now))
     return failure
-      ? { sign: 'failed', text: `Does not answer: ${failure.text}` }
-      : { sign: 'unknown', text: 'Not read yet.' }
+      ? { sign: 'failed', text: `Not responding: ${failure.text}` }
+      : { sign: 'unknown', text: 'No data yet.' }
   const online = nodes.filter(({ reach }) => reach === 'online').length
   const text = `${online} of ${count(nodes.length, 'node')} online, ${count(guests.length, 'guest')}.`
   if (cluster.quorate === false) return { sign: 'failed', text: `No quorum. ${text}` }

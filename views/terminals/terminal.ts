@@ -29,12 +29,12 @@ export const terminalPage = (m: TerminalPage): PageBody => {
   const right = html`${m.offer ? offer(m.offer, t) : ''}${
     m.mode === 'watch'
       ? linkButton({ text: 'Open for input', href: paths.terminal(t.id) })
-      : linkButton({ text: 'Watch only', icon: 'eye', href: paths.terminal(t.id, 'watch') })
+      : linkButton({ text: 'Read-only', icon: 'eye', href: paths.terminal(t.id, 'watch') })
   }${linkButton({ text: 'As text', href: paths.terminalScreen(t.id) })}
-<details class="more"><summary>Rename, end</summary><form method="post" action="${paths.terminalName(t.id)}"><label class="unseen"
+<details class="more"><summary>Rename or end</summary><form method="post" action="${paths.terminalName(t.id)}"><label class="unseen"
   for="name">Name</label><input class="input" id="name" name="name" value="${shown(t.name)}" maxlength="60">${button({ text: 'Rename' })}</form>
 <form method="post" action="${paths.terminalEnd(t.id)}">${button({
-    text: 'End it',
+    text: 'End session',
     kind: 'danger',
     label: 'End this terminal and what runs in it',
   })}</form></details>`
@@ -55,7 +55,7 @@ export const terminalPage = (m: TerminalPage): PageBody => {
       open: { id: t.id, mode: m.mode },
       empty: html`<noscript>${says({
         first: 'The live screen needs JavaScript.',
-        step: linkButton({ text: 'The same as text', href: paths.terminalScreen(t.id) }),
+        step: linkButton({ text: 'View as text', href: paths.terminalScreen(t.id) }),
       })}</noscript>`,
     })}</div>`,
   }

@@ -215,8 +215,8 @@ const versionOf = (text: string) => createHash('sha256').update(text).digest('he
 const checkName = (name: string) => {
   if (isFileName(name)) return
   throw new AppError('invalid', 'This cannot be the name of an environment.', {
-    next: 'Use small letters, digits and hyphens, at most 40: my-blog.',
-    details: { name: 'small letters, digits and hyphens' },
+    next: 'Use lowercase letters, digits and hyphens, at most 40: my-blog.',
+    details: { name: 'lowercase letters, digits and hyphens' },
   })
 }
 
@@ -246,5 +246,5 @@ const invalid = (name: string, mistakes: Reading['mistakes'], subject = name) =>
     .toSorted((a, b) => (a.line ?? 0) - (b.line ?? 0))
     .map((one) => `${one.line ? `line ${one.line}: ` : ''}${one.path}: ${one.text}`)
   const all = lines.join('; ')
-  return new AppError('invalid', `${subject} has mistakes: ${all}${/[.?]$/.test(all) ? '' : '.'}`)
+  return new AppError('invalid', `${subject} has errors: ${all}${/[.?]$/.test(all) ? '' : '.'}`)
 }

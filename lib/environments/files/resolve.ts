@@ -160,7 +160,7 @@ const readParent = (
   // The circle itself is the mistake, not each file in it.
   if (first.isCircle) return refuse({ text: first.text, isCircle: true })
   const line = first.line ? ` in line ${first.line}` : ''
-  return refuse({ text: `${name} has a mistake${line}: ${first.path}: ${first.text}` })
+  return refuse({ text: `${name} has an error${line}: ${first.path}: ${first.text}` })
 }
 
 /** Reads the files that `from` names, so that what was built can be compared later. */

@@ -31,7 +31,7 @@ const duration = text
 const user = text.refine(isUserName, 'not a user name').meta({ example: 'dev' })
 /** Names that become steps, tabs and host names. */
 const LABEL = /^[a-z0-9]([a-z0-9-]{0,38}[a-z0-9])?$/
-const label = anyCase(text.regex(LABEL, 'expected small letters, digits and hyphens')).meta({
+const label = anyCase(text.regex(LABEL, 'expected lowercase letters, digits and hyphens')).meta({
   example: 'web',
 })
 const variables = z

@@ -31,7 +31,7 @@ const withoutHttps = ({ mode, server: { host, url } }: Config): Finding => {
   return warn(
     'https',
     'It is off, so others in your network can read passwords.',
-    'In the browser: Settings, HTTPS, Switch on',
+    'In the browser: Settings, HTTPS, Enable',
   )
 }
 
@@ -56,7 +56,7 @@ const authority = (cert: string, now: number): Finding => {
   const { fingerprint, validTo } = factsOf(cert)
   const text = `Jarvis’ own authority, valid until ${day(validTo)}, has the SHA-256 fingerprint ${fingerprint}.`
   return validTo - now < AUTHORITY_SOON_MS
-    ? warn('authority', text, 'In the browser: Settings, HTTPS, Make a new authority')
+    ? warn('authority', text, 'In the browser: Settings, HTTPS, Create a new CA')
     : ok('authority', text)
 }
 

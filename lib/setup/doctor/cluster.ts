@@ -121,7 +121,7 @@ const withoutPermissionError = (finding: Finding): Finding =>
 
 const checkSkew = (name: string, seconds: number): Finding => {
   const difference = Math.abs(seconds)
-  const text = `Its clock is ${difference < 1 ? 'right' : `${duration(difference)} ${seconds > 0 ? 'ahead' : 'behind'}`}.`
+  const text = `Its clock is ${difference < 1 ? 'in sync' : `${duration(difference)} ${seconds > 0 ? 'ahead' : 'behind'}`}.`
   const mend = `Run on ${name} and on this machine: timedatectl set-ntp true`
   if (difference > SKEW_BAD_S) return bad(`${name} clock`, text, mend)
   return difference > SKEW_WARN_S ? warn(`${name} clock`, text, mend) : ok(`${name} clock`, text)

@@ -96,7 +96,7 @@ const hiddenIn = async (config: Config): Promise<Hidden> => {
 /** Mistakes quote the file, and its secrets are unknown while it is invalid: only their lines remain. */
 const onlyLines = (finding: Finding): Finding => {
   const lines = finding.text.match(/(?<=^\s*line )\d+/gm)?.join(', ')
-  const text = lines ? `It has mistakes in line ${lines}.` : 'It is missing or cannot be used.'
+  const text = lines ? `It has errors in line ${lines}.` : 'It is missing or cannot be used.'
   return { name: finding.name, state: finding.state, text }
 }
 

@@ -29,17 +29,17 @@ const checkLevel = ({ level, name, set }: SafetyStatus): Finding =>
   ok(
     'level',
     level === set
-      ? `Machines act at level ${level} ${name}.`
-      : `Machines act at level ${level} ${name}; ${set} is set.`,
+      ? `Automation is at level ${level} ${name}.`
+      : `Automation is at level ${level} ${name}; ${set} is set.`,
   )
 
 const checkBreaker = ({ breaker }: SafetyStatus): Finding =>
   breaker === null
-    ? ok('breaker', 'Closed: machines may act.')
+    ? ok('breaker', 'Closed: automation may act.')
     : warn(
         'breaker',
-        `Open: machines may only read. Reason: ${breaker}.`,
-        'In the browser: Settings, What Jarvis may do, Reset',
+        `Open: automation is read-only. Reason: ${breaker}.`,
+        'In the browser: Settings, Automation, Reset',
       )
 
 const checkProtection = ({ protectionKnown }: ServerSeen): Finding =>

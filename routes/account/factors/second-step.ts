@@ -12,7 +12,7 @@ import { next, noFields, text } from '../../http/fields.ts'
 import { known } from '../../http/form-errors.ts'
 import { type Ctx, sendJson, sendPage } from '../../http/respond.ts'
 import { type Mistake, route } from '../../http/route.ts'
-import { greeting, hourOf, loginForm } from '../login.ts'
+import { hourOf, loginForm } from '../login.ts'
 import { finishLogin, keepStep, placeOf, stepIn } from './finish-login.ts'
 import { passkeyScripts, passkeySite, siteForPasskeys } from './passkey-site.ts'
 import * as schemas from './schemas.ts'
@@ -116,7 +116,6 @@ const secondForm = (c: Ctx, app: AppContext, fault?: string, status: 200 | 401 |
   const site = passkeySite(c, app)
   const own = passkeys.list(account.id)
   const page = secondStepPage({
-    greeting: greeting(app),
     ...hourOf(app),
     hasApp: secondFactors.of(account.id).app !== undefined,
     hasPasskeys: 'host' in site && own.some(({ host }) => host === site.host),

@@ -126,7 +126,9 @@ const whenClosed = ({ request: { socket }, response }: Exchange): AbortSignal =>
 const asGatewayError = (error: AppError, caller: Caller | undefined): AppError =>
   new AppError(
     error.kind === 'unreachable' || error.kind === 'busy' ? error.kind : 'failed',
-    caller ? errorText(error) : 'The service does not answer. Its page in Jarvis tells why.',
+    caller
+      ? errorText(error)
+      : 'The service is not responding. See its page in Jarvis for the reason.',
   )
 
 const refuse = (

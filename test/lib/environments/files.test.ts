@@ -231,7 +231,7 @@ environments('a change that would break another file is refused', ({ files }) =>
   const without = text.replace('name: nginx', 'name: proxy')
   assert.match(
     refused(() => files.write('dev-web', without, { version })).message,
-    /over, which extends dev-web, has mistakes: line 2: provision\.scripts\.0\.run: is missing/,
+    /over, which extends dev-web, has errors: line 2: provision\.scripts\.0\.run: is missing/,
   )
 })
 

@@ -32,7 +32,7 @@ welcome('without the code no account can be created', async (t) => {
   for (const code of ['', 'x', 'A'.repeat(43)])
     assert.is((await t.ask('/welcome', form(code))).status, 401, code)
   assert.equal(t.auth.accounts.list(), [])
-  assert.match(await (await t.ask('/welcome')).text(), 'The code that the console printed')
+  assert.match(await (await t.ask('/welcome')).text(), 'Setup code from the console')
 })
 
 welcome('the code works once', async (t) => {

@@ -17,7 +17,7 @@ login('the page is a form that works without JavaScript', async (t) => {
   assert.match(page, '<form class="credentials" method="post" action="/login">')
   assert.match(page, 'name="next" value="/f/nodes"')
   assert.match(page, 'autocomplete="current-password"')
-  assert.match(page, 'Good afternoon. Your password, if you please.')
+  assert.match(page, 'Log in to Jarvis')
   assert.not.match(page, /<script(?! src="\/static)/)
   assert.not.match(page, 'name="name"')
   assert.not.match(page, 'alice')

@@ -95,7 +95,7 @@ settings('after a new password the page offers to revoke what the account made',
   const change = { current: alice.password, next: bob.password, again: bob.password }
   const changed = await t.ask('/settings/password', { form: change, headers: t.headers })
   const page = await (await t.ask(changed.headers.get('location')!, { headers: t.headers })).text()
-  assert.match(page, 'These keys of yours still work')
+  assert.match(page, 'Your active tokens and wall keys')
   assert.match(page, /grafana<\/strong>[\s\S]*its child<\/strong>[\s\S]*Revoke all 2/)
   assert.not.match(page, 'of bob')
   await t.ask('/settings/own-keys', { method: 'POST', headers: t.headers })

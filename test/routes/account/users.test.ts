@@ -145,7 +145,7 @@ users('every page shows a login without a password; one click refuses it', async
   const answer = await t.logIn(bob.password, { from: phone, form: { name: 'agentx' } })
   const its = { cookie: cookieOf(answer, 'jv_session')! }
   const page = await (await t.ask('/settings', { headers: t.headers })).text()
-  assert.match(page, /agentx was made on the command line without a password/)
+  assert.match(page, /agentx was created on the command line without a password/)
   assert.match(page, `action="/settings/users/${id}/refuse"`)
   const own = await (await t.ask('/settings', { headers: its })).text()
   assert.match(own, /This login is not confirmed yet[\s\S]*approve requests in 24/)

@@ -53,7 +53,7 @@ settings('a test message tells the true answer', async ({ jarvis }) => {
   assert.is(answer.status, 422)
   const page = await answer.text()
   assert.match(page, /id="channel-\d+" open.*127\.0\.0\.1:9 cannot be reached/s)
-  assert.is(page.match(/class="mistake">Fails since/), null, 'the reason is said once')
+  assert.is(page.match(/class="mistake">Failing since/), null, 'the reason is said once')
   const script = await jarvis.post(`/settings/alerts/${channel!.id}/test`, {
     as: 'alice',
     json: {},
@@ -101,7 +101,7 @@ settings(
     const page = await (await jarvis.get(path, 'alice', 'text/html')).text()
     assert.match(page, /data-push="[\w-]{87}"/)
     const onHttp = String(deviceForm({ name: 'tablet', key: undefined, script: '' }, html``))
-    assert.match(onHttp, 'Notifications need https.')
+    assert.match(onHttp, 'Notifications need HTTPS.')
     const form = { kind: 'push', name: 'tablet', password: alice.password }
     assert.is(
       (await jarvis.post(path, { as: 'alice', form: { ...form, secret: '{}' } })).status,

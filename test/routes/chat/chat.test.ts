@@ -54,7 +54,7 @@ chat('rules answer questions about environments and repairs', async (t) => {
   await settled(jarvis, 1)
   await jarvis.post('/chat/1', { as: 'alice', form: { text: 'what did you repair today?' } })
   await settled(jarvis, 2)
-  assert.match(await page(jarvis, '/chat/1'), /None has been built yet.*I repaired nothing/s)
+  assert.match(await page(jarvis, '/chat/1'), /No environments yet.*I repaired nothing/s)
 })
 
 chat('the form on the HUD continues the newest conversation', async (t) => {

@@ -89,10 +89,10 @@ memory('a page of another site cannot write to it', async (t) => {
   assert.equal(t.brain.listAll(), [])
 })
 memory('an empty memory says so, in every format', async (t) => {
-  assert.match(await (await browse(t, paths.memory())).text(), 'I remember nothing yet,')
+  assert.match(await (await browse(t, paths.memory())).text(), 'No entries.')
   const file = async (as: 'md' | 'txt') =>
     (await t.site.ask(paths.memoryFile(as), { as: 'operate' })).text()
-  assert.match(await file('txt'), 'I remember nothing yet, which keeps me tactful.')
+  assert.match(await file('txt'), 'No entries.')
   assert.match(await file('md'), 'No memory entries yet.')
 })
 memory('a person adds, corrects, pins and forgets entries with plain forms', async (t) => {

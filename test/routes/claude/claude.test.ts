@@ -79,7 +79,7 @@ claude('a task, a question, allow, done, the changes, a commit: all by plain for
   assert.is(jarvis.claude.run(id).startedBy, 'alice')
   await until(() => jarvis.claude.run(id).state === 'waiting')
   const asked = await page(jarvis, paths.claudeRun(id))
-  assert.match(asked, /May I run this\?[\s\S]*npm install sharp/)
+  assert.match(asked, /Claude wants to run a command[\s\S]*npm install sharp/)
   assert.match(asked, /data-state="running"><time[^>]*>\d\d:\d\d</)
   assert.match(asked, /is &lt;b&gt;missing/)
   assert.match(await page(jarvis, paths.claude()), /It needs an answer from you/)

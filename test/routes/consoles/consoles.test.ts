@@ -71,7 +71,7 @@ consoles('the page lists who has this console open', async ({ jarvis }) => {
     (await fetch(jarvis.url + paths.console(vmid), { headers })).text()
   const { receives, close } = await connect(jarvis, VM)
   await receives('RFB')
-  assert.match(await pageOf(VM), /Who looks.*from 127\.0\.0\.1, for/s)
+  assert.match(await pageOf(VM), /Connected users.*from 127\.0\.0\.1, for/s)
   assert.match(await pageOf(CONTAINER), 'Nobody is connected.')
   await close()
 })

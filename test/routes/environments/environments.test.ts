@@ -27,7 +27,7 @@ environments('the plan has the exact calls, and names what runs as root of a nod
   )
   const page = await (await t.jarvis.get('/environments/docker/file', 'alice', 'text/html')).text()
   assert.match(page, /RED<\/span><code>ssh \w+ pct set/)
-  assert.match(page, 'Build it')
+  assert.match(page, '>Build<')
   const none = environmentFile().parse(await read(t, '/environments/ubuntu-dev/file'))
   assert.match(none.plan!.error!, /no template ubuntu-24\.04/)
 })
@@ -55,7 +55,7 @@ environments(
     await jarvis.post('/environments/web/file', { as: 'alice', form: { text: changed, version } })
     const file = environmentFile().parse(await read(t, '/environments/web/file'))
     assert.equal(file.plan!.changed, [{ setting: 'platform.memory', before: '512', after: '1024' }])
-    assert.match(await (await jarvis.get('/environments?as=text')).text(), /^web +runs/m)
+    assert.match(await (await jarvis.get('/environments?as=text')).text(), /^web +running/m)
     const whole = await (await jarvis.get('/environments/web', 'alice', 'text/html')).text()
     assert.match(whole, 'Its file has changed since the build')
   },
@@ -73,7 +73,7 @@ environments(
     while (jarvis.cluster.guest(box.vmid!)?.condition !== 'running') await jarvis.cluster.refresh()
     assert.match(
       await (await jarvis.get('/f/environments.txt')).text(),
-      /^box +runs.* web\.yaml .* is stopped in/m,
+      /^box +running.* web\.yaml .* is stopped in/m,
     )
     assert.not.match(await pageAt('/environments/box'), 'has changed since')
     assert.not.match(await pageAt('/environments'), 'Open the last terminal')

@@ -155,7 +155,7 @@ setup('with the root password: the file is written, and the server restarts in p
     assert.is(planned.to, '/setup/plan', planned.text)
     const plan = await ask('/setup/plan')
     assert.match(plan.text, 'pveum user token add jarvis-audit@pve jarvis --privsep 0')
-    assert.match(plan.text, 'Run them for me')
+    assert.match(plan.text, 'Run commands')
     assert.is((await ask('/setup/plan', { way: 'do' })).to, '/setup/check')
     const checked = await ask('/setup/check')
     assert.match(checked.text, 'Has all permissions for audit.')
@@ -201,7 +201,7 @@ setup('manually: commands are listed, pasted tokens checked, mistakes returned',
     await ask('/setup/access', { 'role.operate': 'yes', way: 'hand', release: '8' })
     const plan = await ask('/setup/plan')
     assert.match(plan.text, 'pveum role add JarvisOperate --privs')
-    assert.not.match(plan.text, 'Run them for me')
+    assert.not.match(plan.text, 'Run commands')
     const { audit, operate } = t.lab.tokens
     const tokens = { way: 'tokens', 'id.audit': audit.id, 'id.operate': operate.id }
     const none = await ask('/setup/plan', { ...tokens, 'secret.audit': '' })
@@ -462,7 +462,7 @@ setup('SSH: a key is created or reused; host keys are stored only after consent'
       await ask('/setup/ssh', { ...access, way: 'file', keyFile: 'id' })
       assert.is((await ask('/setup/write')).to, '/setup/ssh', 'another key is agreed to anew')
       await ask('/setup/ssh', { way: 'agree', 'agree.pve': fingerprint })
-      assert.match((await ask('/setup/write')).text, /<strong>pve<\/strong> accepts my key\./)
+      assert.match((await ask('/setup/write')).text, /<strong>pve<\/strong> accepts the key\./)
       const db = () => openDb(join(folder, 'data', 'jarvis.db'))
       const pins = async () => {
         const open = await db()

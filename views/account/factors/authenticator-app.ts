@@ -37,7 +37,7 @@ export const appSetUpPage = (m: AppSetUpPage): PageBody => ({
   )}</div>
 <div>${block(
     'first-code',
-    '2. Type the code that it shows',
+    '2. Enter the code from the app',
     html`<form class="fields" method="post" action="${paths.loginSetting('app/confirm')}">
 ${faultLine(m.fault)}
 <div class="field mono"><label for="code">Code</label><input id="code" name="code" inputmode="numeric"

@@ -23,6 +23,6 @@ export const recoveryCodesPage = ({ account, codes }: RecoveryCodesPage): PageBo
     'Print them or write them down',
     html`<p>They are shown only once. If you lose your phone, each of them replaces the second factor for one login.</p>
 <ol class="recovery-codes">${codes.map((code) => html`<li><code>${code}</code></li>`)}</ol>
-<div class="steps acts">${linkButton({ text: 'I have them', href: paths.loginSettings() })}</div>`,
+<div class="steps acts">${linkButton({ text: 'I have saved them', href: paths.loginSettings() })}</div>`,
   )}</div>`,
 })

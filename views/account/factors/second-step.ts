@@ -7,7 +7,6 @@ import { faultLine, type Hour, type LoginBody, loginCard } from '../login.ts'
 import { passkeyForm } from './passkey-form.ts'
 
 export type SecondStepPage = Hour & {
-  greeting: string
   /** The account has an authenticator app. */
   hasApp: boolean
   /** The account has passkeys that work at this address. */
@@ -19,25 +18,22 @@ export type SecondStepPage = Hour & {
 }
 
 export const secondStepPage = (m: SecondStepPage): LoginBody => ({
-  title: 'Log in: second step',
+  title: 'Two-factor authentication',
   isLogin: true,
   body: loginCard(m, {
-    greeting: greetingFor(m),
+    greeting: 'Two-factor authentication',
     form: html`${m.hasApp ? appForm(m) : faultLine(m.fault)}
 ${m.hasApp && m.hasPasskeys ? html`<p class="or">or</p>` : ''}
 ${m.hasPasskeys ? passkey(m) : ''}
 ${recoveryForm(m)}`,
-    note: html`${m.noPasskeys ? html`${m.noPasskeys} ` : ''}<a href="${paths.login()}">Begin again</a>`,
+    note: html`${m.noPasskeys ? html`${m.noPasskeys} ` : ''}<a href="${paths.login()}">Start over</a>`,
   }),
 })
-
-const greetingFor = ({ greeting, hasApp }: SecondStepPage) =>
-  hasApp ? `${greeting}. And the code of your app, if you please.` : `${greeting}. One more step.`
 
 const appForm = (m: SecondStepPage) =>
   html`<form class="credentials" method="post" action="${paths.secondStep()}">
 ${faultLine(m.fault)}
-<div class="field mono"><label for="code">Code of the authenticator app</label><input id="code" name="code"
+<div class="field mono"><label for="code">Authentication code</label><input id="code" name="code"
   inputmode="numeric" autocomplete="one-time-code" maxlength="7" required autofocus${invalid(m)}></div>
 ${button({ text: 'Log in', kind: 'primary' })}
 </form>`

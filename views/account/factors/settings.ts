@@ -73,13 +73,13 @@ const providerOnly = (name: string) =>
 const passwordBlock = (m: LoginSettingsPage) =>
   block(
     'unlock',
-    'Change how you log in',
+    'Change login settings',
     html`${faultOf(m, 'password')}
 <form class="credentials fields" method="post" action="${paths.loginSetting('password')}">
 <input type="hidden" name="username" value="${m.account}" autocomplete="username">
-<div class="field mono"><label for="password">Your password</label><input id="password" name="password" type="password"
+<div class="field mono"><label for="password">Confirm with your Jarvis password</label><input id="password" name="password" type="password"
   autocomplete="current-password" required></div>
-<div class="steps">${button({ text: 'Continue' })}<span class="reason">For ten minutes, this page can then be changed.</span></div>
+<div class="steps">${button({ text: 'Continue' })}<span class="reason">This unlocks the page for ten minutes.</span></div>
 </form>`,
   )
 
@@ -90,14 +90,14 @@ const secondBlock = (m: LoginSettingsPage) => {
   const mayAsk = m.passkeys.length > 0 && passkey === undefined
   return block(
     'second',
-    'Second factor',
+    'Two-factor authentication',
     html`${faultOf(m, 'second')}
 <p>${secondWords(m)}</p>
 ${
   m.isUnlocked
     ? html`<div class="steps">
 ${app === undefined ? post('app', 'on', 'Set up an authenticator app') : html`${post('app', 'on', 'Set up another phone')}${post('app', 'off', 'Remove the app')}`}
-${mayAsk ? post('second-passkey', 'on', 'Ask for a passkey') : ''}${passkey === undefined ? '' : post('second-passkey', 'off', 'Do not ask for a passkey')}
+${mayAsk ? post('second-passkey', 'on', 'Require a passkey') : ''}${passkey === undefined ? '' : post('second-passkey', 'off', 'Do not require a passkey')}
 </div>`
     : ''
 }`,
@@ -124,8 +124,8 @@ const codesBlock = ({ isUnlocked, second, codesLeft }: LoginSettingsPage) =>
       : html`<p>${codesLeft} of 10 are left. Each replaces the second factor once.</p>
 ${
   isUnlocked
-    ? html`<form method="post" action="${paths.loginSetting('codes')}"><div class="steps">${button({ text: 'Make new codes' })}<span
-  class="reason">The old ones end.</span></div></form>`
+    ? html`<form method="post" action="${paths.loginSetting('codes')}"><div class="steps">${button({ text: 'Generate new codes' })}<span
+  class="reason">The old codes stop working.</span></div></form>`
     : ''
 }`,
   )
@@ -141,13 +141,13 @@ ${m.noPasskeys ? html`<p class="note">${m.noPasskeys}</p>` : m.isUnlocked ? newP
   )
 
 const passkeyTable = (m: LoginSettingsPage) => html`<table class="plain long">
-<thead><tr><th scope="col">Name</th><th scope="col">Works at</th><th scope="col">Created</th><th scope="col">Last used</th>
+<thead><tr><th scope="col">Name</th><th scope="col">Domain</th><th scope="col">Created</th><th scope="col">Last used</th>
 ${m.isUnlocked ? html`<th scope="col" class="right">Remove</th>` : ''}</tr></thead>
 <tbody>
 ${m.passkeys.map(
   (
     p,
-  ) => html`<tr><th scope="row">${shown(p.name)}</th><td data-label="Works at">${p.host}</td><td data-label="Created">${moment(p.madeAt, m)}</td>
+  ) => html`<tr><th scope="row">${shown(p.name)}</th><td data-label="Domain">${p.host}</td><td data-label="Created">${moment(p.madeAt, m)}</td>
 <td data-label="Last used">${p.usedAt === null ? 'never' : moment(p.usedAt, m)}</td>
 ${m.isUnlocked ? html`<td class="right">${ending(paths.passkey(p.id), 'Remove', `the passkey ${p.name}`)}</td>` : ''}</tr>
 `,

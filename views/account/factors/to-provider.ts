@@ -13,6 +13,6 @@ export const toProviderPage = (m: ToProviderPage): LoginBody => ({
   body: loginCard(m, {
     greeting: `You log in at ${m.name}.`,
     form: linkButton({ text: `Continue to ${m.name}`, kind: 'primary', href: m.url }),
-    note: 'Your browser goes there by itself.',
+    note: 'You are redirected automatically.',
   }),
 })
