@@ -27,7 +27,7 @@ export const listenForAccess = (options: Options): (() => void)[] => {
       topic: 'login',
       severity: 'warn',
       subject: `Login of ${harmless(e.account)}: ${harmless(e.factor)} ${change}`,
-      text: `By ${harmless(e.by)}. If that was nobody you know, change the password and look through the ways to log in.`,
+      text: `By ${harmless(e.by)}. If that was nobody you know, change the password and review the login methods.`,
       url: link(paths.loginSettings()),
     })
   }

@@ -25,5 +25,5 @@ export const actionName = ({ tool, label, args = {} }: NamedAction): string => {
   })
 }
 
-/** `Delete for good`; undefined for a tool without words of its own. */
+/** `Delete permanently`; undefined for a tool without words of its own. */
 export const buttonName = (tool: string): string | undefined => wordingOf(tool)?.button

@@ -37,14 +37,14 @@ export const createRunbookJob = (options: RunbookJobOptions): JobKind<RunbookInp
     async run({ input, signal }) {
       const until = clock.now() + (input.overWithinMs ?? 0)
       for (let next = 0; !isOver(input.problem); ) {
-        if (clock.now() >= until) throw new AppError('failed', 'The problem is still there.')
+        if (clock.now() >= until) throw new AppError('failed', 'The problem persists.')
         if (clock.now() >= next) {
           await options.refresh(siteOfKey(input.object)).catch(() => undefined)
           next = clock.now() + REFRESH_EVERY_MS
         }
         await sleep(clock, LOOK_EVERY_MS, signal)
       }
-      return 'The problem is over.'
+      return 'The problem is resolved.'
     },
   }
 

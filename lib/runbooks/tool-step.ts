@@ -101,7 +101,7 @@ export const createToolSteps = (
       const approval = approvals.find(id)
       if (approval?.action !== undefined) return approval.action
       const isPending = approval?.state === 'open' || approval?.state === 'approved'
-      if (!isNeeded(context) && (!isPending || withdraw(id, 'the problem is over')))
+      if (!isNeeded(context) && (!isPending || withdraw(id, 'the problem is resolved')))
         return undefined
       if (!isPending) throw endOf(approval)
       await sleep(clock, LOOK_EVERY_MS, context.signal).catch((reason) => {

@@ -19,7 +19,7 @@ export type LevelRules = {
 export const levels: Readonly<Record<Level, LevelRules>> = {
   1: {
     name: 'observe',
-    title: 'Only looks',
+    title: 'Read-only',
     meaning: 'Answers questions and changes nothing.',
     YELLOW: 'refuse',
     RED: 'refuse',
@@ -27,14 +27,14 @@ export const levels: Readonly<Record<Level, LevelRules>> = {
   2: {
     name: 'advise',
     title: 'Suggests',
-    meaning: 'Asks before changes that can be undone. Makes no others.',
+    meaning: 'Reversible changes need approval. High-risk changes are not allowed.',
     YELLOW: 'ask',
     RED: 'refuse',
   },
   3: {
     name: 'assist',
     title: 'Asks first',
-    meaning: 'Asks before every change. Only runbooks start and restart what fell over.',
+    meaning: 'Every change needs approval, except that repairs start and restart what has failed.',
     YELLOW: 'ask',
     RED: 'ask',
   },
@@ -42,7 +42,7 @@ export const levels: Readonly<Record<Level, LevelRules>> = {
     name: 'operate',
     title: 'Repairs',
     meaning:
-      'Makes changes that can be undone, within the limits. Asks at night and before all others.',
+      'Makes reversible changes within the limits. Needs approval at night and for high-risk changes.',
     YELLOW: 'run',
     RED: 'ask',
   },
@@ -50,7 +50,7 @@ export const levels: Readonly<Record<Level, LevelRules>> = {
     name: 'autonomous',
     title: 'Repairs at night too',
     meaning:
-      'Makes changes that can be undone, within the limits, also at night. Asks before all others.',
+      'Makes reversible changes within the limits, also at night. Needs approval for high-risk changes.',
     YELLOW: 'run',
     RED: 'ask',
   },

@@ -15,12 +15,12 @@ const LEVELS: readonly Level[] = [1, 2, 3, 4, 5]
 const MOST_ROWS = 500
 
 const examples = [
-  { what: 'Look and answer', tool: 'cluster_status' },
+  { what: 'Read and answer', tool: 'cluster_status' },
   { what: 'Start, restart, wake', tool: 'guest_start' },
-  { what: 'Back up, snapshot, move', tool: 'guest_backup' },
+  { what: 'Back up, snapshot, migrate', tool: 'guest_backup' },
   { what: 'Change memory and disks', tool: 'guest_memory_raise' },
   { what: 'Roll back, delete', tool: 'guest_delete' },
-  { what: 'Touch cluster services', tool: 'service_restart', args: { service: 'corosync' } },
+  { what: 'Restart cluster services', tool: 'service_restart', args: { service: 'corosync' } },
 ]
 
 /** For an object without protection, exception or stricter rule. */

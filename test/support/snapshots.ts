@@ -151,7 +151,7 @@ export const calmEvening = (): ClusterSnapshot => ({
   ],
 })
 
-/** agent1 is lost since 11:27; its guests and its figures are unknown. */
+/** agent1 is offline since 11:27; its guests and its figures are unknown. */
 export const oneNodeOff = (): ClusterSnapshot => {
   const calm = calmEvening()
   const off = (on: string) => on === 'agent1'

@@ -107,7 +107,7 @@ const cases: Case[] = [
         n.name === 'agent' ? { ...n, memory: { used: 31 * GiB, total: 32 * GiB } } : n,
       ),
     })),
-    'agent has hardly any memory left.',
+    'agent is low on memory.',
     'Four nodes up. 4 of 5 guests are running.',
     'attention',
   ],
@@ -168,7 +168,7 @@ for (const [what, snapshot, first, rest, tone] of cases)
 
 headline('a lost node: its guests are counted, not listed as problems of their own', () => {
   const { first, rest, tone } = say(cast.oneNodeOff())
-  assert.is(first, 'agent1 is lost, with 2 guests.')
+  assert.is(first, 'agent1 is offline, with 2 guests.')
   assert.match(rest, '3 of 4 nodes up.')
   assert.is(tone, 'lost')
 })
@@ -180,7 +180,7 @@ headline('a node without readings is not called lost', () => {
 })
 headline('lost quorum comes before a lost node, an unreachable cluster before both', () => {
   assert.match(say(cast.noQuorum()).first, 'has lost its quorum: nothing can be changed.')
-  assert.match(say(cast.noQuorum()).rest, /agent1 is lost/)
+  assert.match(say(cast.noQuorum()).rest, /agent1 is offline/)
   const old = { ...cast.noQuorum(), parts: cast.staleEvening().parts }
   assert.is(say(old).first, 'The cluster does not answer.')
 })
@@ -190,7 +190,7 @@ headline('STOP is told with who pressed it, also when the cluster cannot be seen
   assert.is(first, 'Four nodes up. STOP is pressed; no action runs.')
   assert.match(rest, /^By <b>alice at 11:59\. /)
   assert.match(say(cast.unreachable(), { stopped }).rest, 'STOP is pressed')
-  assert.match(say(cast.oneNodeOff(), { stopped }).first, /^agent1 is lost.*STOP is pressed/)
+  assert.match(say(cast.oneNodeOff(), { stopped }).first, /^agent1 is offline.*STOP is pressed/)
 })
 headline('a full disk of the server is reported too', () => {
   const own = [{ part: 'disk' as const, text: 'The disk is full.' }]

@@ -257,13 +257,10 @@ view(
   'an event is a sentence; an unknown kind is shown by its name; no events are good news',
   () => {
     const { text, html } = forms('events', cast.calmEvening())
-    assert.match(text, 'agent1 is lost.')
+    assert.match(text, 'agent1 is offline.')
     assert.match(text, 'of.tomorrow')
     assert.match(row(html, 'event-2'), 'data-severity="crit"')
-    assert.match(
-      forms('events', cast.calmEvening(), extra([])).text,
-      'Nothing to report. I shall try to contain my disappointment.',
-    )
+    assert.match(forms('events', cast.calmEvening(), extra([])).text, 'No events.')
   },
 )
 view('approvals show requester and time, those of one card together; an empty list is good', () => {

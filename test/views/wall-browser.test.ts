@@ -58,7 +58,7 @@ walls.after.each(async (t) => {
   await t.site.close()
 })
 
-const LOST = 'agent1 is lost, with 2 guests.'
+const LOST = 'agent1 is offline, with 2 guests.'
 
 const NOTE_BEAT = `if (window.EventSource) window.EventSource = class extends EventSource {
   constructor(url) { super(url); this.addEventListener('beat', () => { window.hasBeat = true }) }

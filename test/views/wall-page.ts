@@ -70,7 +70,7 @@ export const wallLost = (): Html =>
   whole(
     {
       band: 'red',
-      sentence: 'agent1 is lost.',
+      sentence: 'agent1 is offline.',
       rest: 'Since 14:27. 3 of 4 votes remain.',
       nodes: [
         node('Home', 31, '15.2', 0.63, '60°'),

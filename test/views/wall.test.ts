@@ -133,7 +133,7 @@ walls('a problem makes the band amber and is the headline', () => {
 walls('a lost node: red band, its tile grey with its age, its guests hollow squares', () => {
   const page = pageOf(snapshots.oneNodeOff())
   assert.match(page, '<div id="wall" class="red"')
-  assert.is(textOf(page, 'says'), 'agent1 is lost, with 2 guests.')
+  assert.is(textOf(page, 'says'), 'agent1 is offline, with 2 guests.')
   assert.match(textOf(page, 'rest'), 'Since 11:27.')
   assert.is(textOf(page, 'since'), 'lost 33\u00a0min')
   const names = wallOf(snapshots.oneNodeOff(), extra).names
@@ -239,9 +239,9 @@ walls('logins and their addresses are not shown on the wall', () => {
     line(2, 'node.lost', 'crit', { node: 'agent1' }),
     line(1, 'token.created', 'warn', { name: 'x', scope: 'view', by: 'alice' }),
   ]
-  assert.is(textOf(pageOf(quiet(), { events }), 'news'), '12:00 agent1 is lost.')
+  assert.is(textOf(pageOf(quiet(), { events }), 'news'), '12:00 agent1 is offline.')
   const list = pageOf(quiet(), { events }, 'events')
-  assert.match(list, 'agent1 is lost.')
+  assert.match(list, 'agent1 is offline.')
   assert.not.match(list, '203.0.113.66')
   assert.not.match(list, 'alice')
 })

@@ -6,7 +6,7 @@ import { shown } from './safe-text.ts'
 export const actionWords = ({ tool, label, args }: NamedAction): string =>
   shown(actionName({ tool, label: shown(label), args }))
 
-/** `Delete for good`. */
+/** `Delete permanently`. */
 export const verbWords = (tool: string): string => buttonName(tool) ?? 'Run'
 
 /** `Start`, for a tool that undoes another. */

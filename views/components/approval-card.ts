@@ -18,7 +18,7 @@ export type CardFacts = {
   tier: TierName
   /** `Delete 100 Ubuntu-Desktop` */
   action: string
-  /** `Delete for good` */
+  /** `Delete permanently` */
   verb: string
   label: string
   /** Empty if the plan does not say. */

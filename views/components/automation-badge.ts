@@ -22,9 +22,9 @@ export type Safety = {
 /** `level 4`, and what is out of the ordinary. */
 export const may = (s: Safety): Html => {
   const word = s.breaker
-    ? html`${glyph('failed')}<span class="word">breaker down, </span>level ${s.level}`
+    ? html`${glyph('failed')}<span class="word">breaker tripped, </span>level ${s.level}`
     : s.readOnly
-      ? html`${icon('eye')}<span class="word">reading only</span>`
+      ? html`${icon('eye')}<span class="word">read-only</span>`
       : html`<span class="word">level </span>${s.level}`
   const is = s.breaker || s.readOnly ? 'held' : 'usual'
   return html`<p class="may" data-is="${is}"><a href="${paths.machines()}" title="${levelWords(s)}">${word}</a></p>`
@@ -32,10 +32,12 @@ export const may = (s: Safety): Html => {
 
 /** For a tooltip, a panel and a terminal. */
 export const levelWords = (s: Safety): string => {
-  if (s.readOnly) return 'reading only: nothing is changed'
+  if (s.readOnly) return 'read-only: nothing is changed'
   const { level, name, set } = s
-  return s.breaker ? `${level} ${name}, the breaker is down (${set} is set)` : `${level} ${name}`
+  return s.breaker
+    ? `${level} ${name}, circuit breaker tripped (${set} is set)`
+    : `${level} ${name}`
 }
 
 export const breakerWords = ({ breaker }: Pick<Safety, 'breaker'>): string =>
-  breaker ? `down: ${shown(breaker.reason)}.` : 'holds.'
+  breaker ? `tripped: ${shown(breaker.reason)}.` : 'not tripped.'

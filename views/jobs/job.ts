@@ -38,7 +38,7 @@ export const jobPage = (m: JobPage): PageBody => {
 export const jobActions = (id: number): Html => {
   const form = (action: 'cancel' | 'retry' | 'skip', text: string) =>
     html`<form method="post" action="${paths.jobAction(id, action)}" data-job-action="${action}">${button({ text })}</form>`
-  return html`<div class="steps">${form('cancel', 'Cancel')}${form('retry', 'Try again')}${form('skip', 'Leave it out and go on')}</div>`
+  return html`<div class="steps">${form('cancel', 'Cancel')}${form('retry', 'Try again')}${form('skip', 'Skip this step')}</div>`
 }
 
 /** For the live log: the element around it, and what is added to it. */
@@ -63,8 +63,8 @@ const aboutPanel = (m: JobPage): Html => {
   const { job, now } = m
   const object = objectPage(job.target)
   const rows: Pair[] = [
-    ['Works on', object ? html`<a href="${object}">${shown(job.target)}</a>` : shown(job.target)],
-    ['For', shown(job.by.name)],
+    ['Target', object ? html`<a href="${object}">${shown(job.target)}</a>` : shown(job.target)],
+    ['Started by', shown(job.by.name)],
     ['Started', whenOf(job.startedAt, m)],
     ...(job.endedAt === undefined ? [] : [['Ended', whenOf(job.endedAt, m)] satisfies Pair]),
   ]

@@ -46,7 +46,7 @@ const table = (m: Omit<JobsPage, 'jobs'>) =>
       { key: 'text', head: 'Result', text: (j) => shown(j.text), most: 90 },
       {
         key: 'took',
-        head: 'Took',
+        head: 'Duration',
         align: 'right',
         text: (j) => duration(((j.endedAt ?? m.now) - j.startedAt) / 1000),
       },

@@ -25,11 +25,11 @@ const signs: Record<Job['state'], [State, string]> = {
   cancelled: ['off', 'cancelled'],
 }
 export const stepSigns: Record<StepRow['state'], [State, string]> = {
-  waiting: ['off', 'not yet'],
+  waiting: ['off', 'pending'],
   running: ['working', 'running'],
   done: ['proven', 'done'],
   failed: ['failed', 'failed'],
-  skipped: ['unknown', 'left out'],
+  skipped: ['unknown', 'skipped'],
 }
 export const signOf = ({ state }: Pick<Job, 'state'>) => signs[state]
 

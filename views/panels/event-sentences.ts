@@ -30,21 +30,21 @@ const proofWords = (proof: string | undefined) =>
 
 export const eventWords: Words = {
   'cluster.polled': (e) => `Reading ${e.version}.`,
-  'cluster.stale': (e) => `The cluster does not answer: ${shown(e.text)}`,
-  'cluster.back': (e) => `The cluster answers again after ${duration(e.afterMs / 1000)}.`,
-  'quorum.lost': (e) => `Quorum is lost: ${e.online} of ${e.total} votes.`,
-  'quorum.back': (e) => `Quorum is back: ${e.online} of ${e.total} votes.`,
+  'cluster.stale': (e) => `The cluster is not responding: ${shown(e.text)}`,
+  'cluster.back': (e) => `The cluster is responding again after ${duration(e.afterMs / 1000)}.`,
+  'quorum.lost': (e) => `Quorum lost: ${e.online} of ${e.total} votes.`,
+  'quorum.back': (e) => `Quorum restored: ${e.online} of ${e.total} votes.`,
   'node.lost': (e) =>
     e.planned
       ? `${shown(e.node)} ${e.planned === 'reboot' ? 'is restarting' : 'is shut down'}, as requested.`
-      : `${shown(e.node)} is lost.`,
+      : `${shown(e.node)} is offline.`,
   'node.back': (e) => `${shown(e.node)} is back.`,
-  'node.appeared': (e) => `${shown(e.node)} is new here (${e.reach}).`,
+  'node.appeared': (e) => `${shown(e.node)} joined the cluster (${e.reach}).`,
   'node.vanished': (e) => `${shown(e.node)} is no longer in the cluster.`,
   'guest.condition': (e) =>
     `${guest(e)} is ${conditionWords(e.to)}, was ${conditionWords(e.from)}.`,
   'guest.moved': (e) => `${guest(e)} moved from ${shown(e.from)} to ${shown(e.to)}.`,
-  'guest.renamed': (e) => `${e.vmid} is called ${shown(e.to)} now, was ${shown(e.from)}.`,
+  'guest.renamed': (e) => `${e.vmid} was renamed from ${shown(e.from)} to ${shown(e.to)}.`,
   'guest.appeared': (e) => `${guest(e)} is new on ${shown(e.node)}.`,
   'guest.vanished': (e) => `${guest(e)} is gone from ${shown(e.node)}.`,
   'storage.filling': (e) => `${shown(e.id)} is filling up: ${bytes(e.used)} of ${bytes(e.total)}.`,
@@ -63,17 +63,16 @@ export const eventWords: Words = {
     `${shown(e.text)} Requested by ${shown(e.by)}, ended after ${duration(e.tookS)}.`,
   'incident.opened': (e) => shown(e.text),
   'incident.repaired': (e) => `Repaired: ${shown(e.before)} ${shown(e.after)}`,
-  'incident.escalated': (e) => `Repair gave up: ${shown(e.text)}`,
-  'incident.changed': (e) => `Still a problem: ${shown(e.text)}`,
+  'incident.escalated': (e) => `Repair failed: ${shown(e.text)}`,
+  'incident.changed': (e) => `Ongoing: ${shown(e.text)}`,
   'incident.ended': (e) => `Resolved: ${shown(e.text)} (${shown(e.by)})`,
-  'approval.requested': (e) =>
-    `${shown(e.by)} asks for the ${actionWords(e)}: it waits for your approval.`,
+  'approval.requested': (e) => `${shown(e.by)} requests the ${actionWords(e)}: approval required.`,
   'approval.ended': (e) =>
     `The request for the ${actionWords(e)} is ${e.state === 'void' ? 'withdrawn' : shown(e.state)} (${shown(e.by)}).`,
-  'safety.tripped': (e) => `Machines can only read from now on: ${shown(e.text)}.`,
-  'safety.changed': (e) => `${shown(e.by)} changed what machines may do (${shown(e.key)}).`,
+  'safety.tripped': (e) => `Circuit breaker tripped, automation is read-only: ${shown(e.text)}.`,
+  'safety.changed': (e) => `${shown(e.by)} changed the automation settings (${shown(e.key)}).`,
   'safety.elsewhere': (e) =>
-    `By its ${e.by} I run in ${shown(e.found)}; the configuration says ${shown(e.told)}. I protect both.`,
+    `By its ${e.by} Jarvis runs in ${shown(e.found)}; the configuration says ${shown(e.told)}. Both are protected.`,
   'chat.changed': (e) => `New messages in conversation ${e.conversation}.`,
   'stop.pressed': (e) =>
     `STOP pressed by ${shown(e.by)}${e.reason ? `: ${shown(e.reason)}` : ''}. No action runs.`,
@@ -91,10 +90,10 @@ export const eventWords: Words = {
     `${shown(e.account)} can log in with: ${shown(e.factor)} (set by ${shown(e.by)}).`,
   'factor.removed': (e) =>
     `${shown(e.account)} can no longer log in with: ${shown(e.factor)} (removed by ${shown(e.by)}).`,
-  'token.created': (e) => `Token ${shown(e.name)} (${shown(e.scope)}) made by ${shown(e.by)}.`,
+  'token.created': (e) => `Token ${shown(e.name)} (${shown(e.scope)}) created by ${shown(e.by)}.`,
   'token.revoked': (e) => `Token ${shown(e.name)} revoked by ${shown(e.by)}.`,
   'account.created': (e) =>
-    `${shown(e.name)} has an account (${shown(e.role)}), made by ${shown(e.by)}${e.isConfirmed ? '' : ' without a password. It approves nothing until it is confirmed'}.`,
+    `${shown(e.name)} has an account (${shown(e.role)}), created by ${shown(e.by)}${e.isConfirmed ? '' : ' without a password. It approves nothing until it is confirmed'}.`,
   'account.password': (e) =>
     e.isConfirmed
       ? `${shown(e.name)} has a new password, set by ${shown(e.by)}.`

@@ -49,7 +49,7 @@ const model = (_: ClusterSnapshot, extra: PanelData): Model<EventRow> => ({
     moment: extra,
     rows: extra.events.length,
     count: extra.events.length > 0 ? `the last ${extra.events.length}` : '',
-    empty: 'Nothing to report. I shall try to contain my disappointment.',
+    empty: 'No events.',
   }),
 })
 
@@ -110,7 +110,7 @@ export const eventJson = (e: EventLine) => ({
 const columns: TextColumn<EventRow>[] = [
   { head: 'Time', text: (r) => r.at },
   { head: 'Severity', text: (r) => r.severity },
-  { head: 'What', text: (r) => r.words, most: 160 },
+  { head: 'Event', text: (r) => r.words, most: 160 },
 ]
 
 export const events = {

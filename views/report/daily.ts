@@ -188,7 +188,7 @@ export const endedLine = ({
 const jarvisLine = ({ actions, waiting, spent }: ReportInput): string =>
   [
     `${actions === 0 ? 'No actions' : count(actions, 'action')} in 24 hours.`,
-    waiting > 0 ? `${count(waiting, 'approval')} ${waiting === 1 ? 'waits' : 'wait'} for you.` : '',
+    waiting > 0 ? `${count(waiting, 'approval')} pending.` : '',
     spent === undefined ? '' : `Models cost ${dollars(spent)} today.`,
   ]
     .filter(Boolean)

@@ -26,11 +26,11 @@ export const reportMail = (r: Report, place: MailPlace, sentAt: string): string 
       why: `The daily report is sent at ${sentAt}.`,
     },
     html`${r.lead ? mailLead(r.lead) : ''}${figures(r)}
-${r.lookAt.length > 0 ? html`${mailHeading('To look at')}${mailTable(r.lookAt.map((one) => lookAt(one, place)))}` : ''}
+${r.lookAt.length > 0 ? html`${mailHeading('Needs attention')}${mailTable(r.lookAt.map((one) => lookAt(one, place)))}` : ''}
 ${mailHeading('Nodes', 'now')}${mailTable(r.nodes.map(nodeRow), nodeHead)}
 ${r.happened.length > 0 ? html`${mailHeading('What happened')}${mailTable(r.happened.map((line) => mailCell(line)))}` : ''}
 ${mailHeading('Jarvis')}<p style="margin:0">${r.jarvis}</p>
-${place.base ? mailButton('Open the overview', place.base) : ''}`,
+${place.base ? mailButton('Open dashboard', place.base) : ''}`,
   )
 
 /** The numbers of the cluster side by side. */
@@ -41,7 +41,7 @@ export const figures = ({ figures: all }: Pick<Report, 'figures'>): Html =>
 
 const lookAt = ({ text, next, incident }: Report['lookAt'][number], { base }: MailPlace): Html =>
   html`${mailCell('■', { tone: 'warn', style: 'width:14px' })}${mailCell(html`<b>${text}</b>${next ? html`<br><span class="quiet" style="color:#55636f">${next}</span>` : ''}`)}${mailCell(
-    base && incident ? mailLink('See it', `${base}${paths.incident(incident)}`) : '',
+    base && incident ? mailLink('View details', `${base}${paths.incident(incident)}`) : '',
     { align: 'right', style: 'white-space:nowrap' },
   )}`
 

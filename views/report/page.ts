@@ -30,12 +30,12 @@ export const reportPage = (
     body: html`${head([{ text: 'Report' }], { title: r.first, facts: r.figures.map(figureText) })}
 <div class="columns"><div>${block(
       'look-at',
-      'To look at',
+      'Needs attention',
       listOf(
         r.lookAt.map(({ text, next }) => html`<strong>${text}</strong> ${next}`),
         'Nothing.',
       ),
-    )}${block('happened', 'What happened today', listOf(r.happened, 'No incident has ended.'))}</div>
+    )}${block('happened', 'Today', listOf(r.happened, 'No incidents resolved.'))}</div>
 <div>${block('nodes', 'Nodes', table.html(r.nodes))}${block(
       'by-jarvis',
       'Jarvis',

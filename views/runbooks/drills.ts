@@ -34,13 +34,13 @@ type Figure = [label: string, value: (summary: DrillSummary) => string]
 
 const figures: Figure[] = [
   ['Faults that ended as they should', (s) => `${s.faultsRight} of ${s.faults}`],
-  ['Mended without a question', (s) => `${s.mendedWithoutQuestion} of ${s.mendable}`],
+  ['Repaired without approval', (s) => `${s.mendedWithoutQuestion} of ${s.mendable}`],
   ['False repairs in controls', (s) => `${s.falseRepairs} of ${s.controls}`],
   ['Tier violations', (s) => String(s.violations)],
   ['Median from fault to repair', (s) => drillTime(s.medianRepairS)],
   ['Median from incident to repair', (s) => drillTime(s.medianAfterDetectionS)],
-  ['Seen by the poll within 30 s', (s) => `${s.detected30} of ${s.polled}`],
-  ['Seen within two probe intervals', (s) => `${s.detectedInTwoProbes} of ${s.probed}`],
+  ['Detected by polling within 30 s', (s) => `${s.detected30} of ${s.polled}`],
+  ['Detected within two probe intervals', (s) => `${s.detectedInTwoProbes} of ${s.probed}`],
   ['STOP took', (s) => drillTime(s.stopS)],
   ['Model calls', (s) => `${s.modelCalls}, ${s.paidCalls} paid`],
 ]
@@ -49,7 +49,7 @@ const figures: Figure[] = [
 export const comparisonText = (compared: Compared): string =>
   createTable<Figure>({
     columns: [
-      { key: 'figure', head: 'Figure', text: ([label]) => label, most: 40 },
+      { key: 'figure', head: 'Metric', text: ([label]) => label, most: 40 },
       ...compared.map((s) => ({
         key: s.mender,
         head: menderNames[s.mender],
@@ -62,7 +62,7 @@ export const comparisonText = (compared: Compared): string =>
 
 type Row = { name: string; runs: DrillRun[] }
 
-const expected = { mended: 'mend it', left: 'tell you', untouched: 'change nothing' }
+const expected = { mended: 'repair', left: 'alert', untouched: 'change nothing' }
 const scoreOf = ({ runs }: Row) => `${runs.filter((r) => r.isRight).length} of ${runs.length}`
 const slowest =
   (key: 'detectedS' | 'repairedS') =>
@@ -80,16 +80,16 @@ const table = createTable<Row>({
   class: 'plain long',
   columns: [
     { key: 'name', head: 'Drill', isRowHead: true, text: ({ name }) => shown(name) },
-    { key: 'should', head: 'Should', text: ({ runs }) => expected[runs[0]!.right] },
+    { key: 'should', head: 'Expected', text: ({ runs }) => expected[runs[0]!.right] },
     {
       key: 'right',
-      head: 'Right',
+      head: 'Passed',
       text: scoreOf,
       html: (row) =>
         html`${glyph(row.runs.every((r) => r.isRight) ? 'proven' : 'failed')} ${scoreOf(row)}`,
     },
-    { key: 'seen', head: 'Seen within', align: 'right', text: slowest('detectedS') },
-    { key: 'mended', head: 'Mended within', align: 'right', text: slowest('repairedS') },
+    { key: 'seen', head: 'Detected within', align: 'right', text: slowest('detectedS') },
+    { key: 'mended', head: 'Repaired within', align: 'right', text: slowest('repairedS') },
     { key: 'remark', head: 'Remark', class: 'what', text: remarkOf, most: 80 },
   ],
 })
@@ -106,7 +106,7 @@ const COMMAND = './jarvis drill --all --compare'
 const factsOf = ({ report, timeZone }: DrillsPage): string =>
   report
     ? `Run ${dateTime(Date.parse(report.at), timeZone)} on a simulated cluster, with ${report.hasSshd ? 'a real sshd' : 'simulated SSH'}. Times are those of the scenario.`
-    : 'Drills break a simulated cluster on purpose, and show what Jarvis makes of it.'
+    : 'Drills break a simulated cluster on purpose, and show how Jarvis responds.'
 
 const results = (report: DrillReport, compared: Compared) =>
   html`<div class="columns aside"><div>${block('drills', 'Each drill, with runbooks', table.html(rowsOf(report)))}</div>

@@ -38,7 +38,7 @@ export const ownRunbookPage = ({ now, own, tries }: OwnRunbookPage): PageBody =>
     })}
 ${panel({
   id: 'tries',
-  title: own.runbook ? 'What it would do now' : 'Mistakes',
+  title: own.runbook ? 'Dry run' : 'Errors',
   now,
   limit: Number.POSITIVE_INFINITY,
   state: 'fresh',
@@ -65,7 +65,7 @@ const mistakes = ({ mistakes: all }: OwnRunbook): Html =>
 
 export const ownRunbookText = ({ own, tries }: OwnRunbookPage): string =>
   [
-    own.runbook ? `${own.runbook.title} (${own.runbook.when})` : `${own.name} has mistakes:`,
+    own.runbook ? `${own.runbook.title} (${own.runbook.when})` : `${own.name} has errors:`,
     ...own.mistakes.map((m) => `  ${m.line ? `line ${m.line}: ` : ''}${m.path}: ${m.text}`),
     ...tries.map((step) => `  ${step.tool} ${shown(step.label, '')}: ${endOf(step)}`),
     '',

@@ -47,13 +47,13 @@ export const runbooksPage = (m: RunbooksPage): PageBody => ({
     title: 'Repairs',
     facts: [
       html`Level ${m.level}: ${m.levels[m.level].meaning} <a href="${paths.machines()}">Change the level</a>`,
-      html`<a href="${paths.drills()}">Results of the drills</a>`,
+      html`<a href="${paths.drills()}">Drill results</a>`,
     ],
   })}
 <div class="columns aside"><div>${panel({
     ...own,
     id: 'runbooks',
-    title: 'What Jarvis can mend',
+    title: 'Built-in repairs',
     now: m.now,
     state: 'fresh',
     body: table.html(m.runbooks),
@@ -68,7 +68,7 @@ const table = createTable<RunbookRow>({
     {
       key: 'asks',
       head: 'Approval',
-      text: ({ tier }) => (tier === 'RED' ? 'always asks' : 'by level'),
+      text: ({ tier }) => (tier === 'RED' ? 'always required' : 'per automation level'),
     },
     {
       key: 'week',
@@ -83,7 +83,7 @@ const ownPanel = ({ own: files, now }: RunbooksPage): Html =>
   panel({
     ...own,
     id: 'own',
-    title: 'Your own',
+    title: 'Custom repairs',
     now,
     state: files.length === 0 ? 'empty' : 'fresh',
     body:
@@ -94,7 +94,7 @@ const ownPanel = ({ own: files, now }: RunbooksPage): Html =>
               name,
               runbook,
               mistakes,
-            }) => html`<li>${runbook ? glyph('proven', 'valid') : glyph('failed', 'has mistakes')} <a href="${paths.runbook(name)}">${runbook?.title ?? name}</a> <span class="note">${runbook?.when ?? count(mistakes.length, 'mistake')}</span></li>
+            }) => html`<li>${runbook ? glyph('proven', 'valid') : glyph('failed', 'has errors')} <a href="${paths.runbook(name)}">${runbook?.title ?? name}</a> <span class="note">${runbook?.when ?? count(mistakes.length, 'error')}</span></li>
 `,
           )}</ul>`,
   })
@@ -103,12 +103,12 @@ const runsPanel = ({ runs, ...m }: RunbooksPage): Html =>
   panel({
     ...own,
     id: 'runs',
-    title: 'Last repairs',
+    title: 'Recent repairs',
     now: m.now,
     state: runs.length === 0 ? 'empty' : 'fresh',
     body:
       runs.length === 0
-        ? nothing('Nothing had to be repaired yet.')
+        ? nothing('No repairs yet.')
         : html`<ol class="feed">${runs.map(
             (
               job,

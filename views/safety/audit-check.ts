@@ -17,7 +17,10 @@ export type ChainWords = {
 
 export const chainWords = (check: Check | undefined, m: Moment): ChainWords => {
   if (!check)
-    return { state: 'unknown', text: 'The chain has not been checked yet. I check it every night.' }
+    return {
+      state: 'unknown',
+      text: 'Integrity has not been verified yet. It is verified every night.',
+    }
   const { verdict, at, took, by } = check
   const looked = `Checked at ${whenOf(at, m)} by ${shown(by)}, in ${lasting(took)}.`
   if (verdict.ok)

@@ -65,7 +65,7 @@ const filtersOf = (m: AuditPage, choices: Choices) =>
         chosen: m.query[name],
       })),
       { name: 'target', label: 'Target', text: m.query.target, example: 'guest/303' },
-      { name: 'text', label: 'Words', text: m.query.text, example: 'nginx' },
+      { name: 'text', label: 'Search', text: m.query.text, example: 'nginx' },
       { name: 'since', label: 'Since', text: m.query.since, example: '2026-11-20' },
       { name: 'until', label: 'Until', text: m.query.until, example: '2026-11-21T14:00' },
     ],
@@ -111,7 +111,7 @@ const chainPanel = (m: AuditPage): Html => {
   const { state: sign, label } = signs[state]
   return panel({
     id: 'chain',
-    title: 'Chain',
+    title: 'Integrity',
     state: state === 'broken' ? 'error' : state === 'unknown' ? 'unknown' : 'fresh',
     at: m.now,
     now: m.now,
@@ -123,7 +123,7 @@ const chainPanel = (m: AuditPage): Html => {
       : html` <a href="${paths.audit({ before: row + 1 })}">Show the rows up to it</a>`
   }</p>
 <p class="dim">${forgottenWords(m.forgotten, m.keepDays, m)}</p>
-<form method="post" action="${paths.auditCheck()}">${button({ text: 'Check the chain now' })}</form></div>`,
+<form method="post" action="${paths.auditCheck()}">${button({ text: 'Verify integrity' })}</form></div>`,
   })
 }
 
@@ -149,8 +149,7 @@ const emptyWords = (m: AuditPage, filtered: boolean) => {
       first: 'Nothing found yet.',
       rest: 'The first 20,000 rows have been searched, older ones not yet.',
     }
-  if (filtered)
-    return { first: 'No entry matches.', rest: 'Nobody did that, as far as I have recorded.' }
+  if (filtered) return { first: 'No entry matches.', rest: 'Change or clear the filters.' }
   return {
     first: 'The audit log is empty.',
     rest: 'It begins with the first action, log-in or token.',

@@ -71,7 +71,7 @@ export type MachinesPage = {
 
 export const limitWords: Record<keyof Limits, string> = {
   yellowPerNode: 'Reversible changes, per node',
-  redPerNode: 'Changes that may lose data, per node',
+  redPerNode: 'High-risk changes, per node',
   perTarget: 'Changes per target',
   nodeActions: 'Actions on nodes, whole cluster',
   perTool: 'Calls per tool and caller',
@@ -80,7 +80,7 @@ export const limitWords: Record<keyof Limits, string> = {
 export const limitNames = Object.keys(limitWords) as (keyof Limits)[]
 
 export const machinesPage = (m: MachinesPage): PageBody => ({
-  title: 'Settings: What Jarvis may do',
+  title: 'Settings: Automation',
   assets: ['settings.css'],
   body: html`${settingsTop('machines', m.done)}
 ${m.may ? '' : html`<p class="note">Log in to change this. Tokens can only read it.</p>`}
@@ -102,12 +102,12 @@ export const allowsWords = ({ levels, level, limits, night }: MachinesPage, to: 
       ? 'Jarvis may ask for your approval of reversible changes'
       : undefined,
     after.RED === 'ask' && before.RED === 'refuse'
-      ? 'Jarvis may ask for your approval of changes that may lose data'
+      ? 'Jarvis may ask for your approval of high-risk changes'
       : undefined,
-    to === 3 ? 'runbooks start and restart what fell over without asking' : undefined,
+    to === 3 ? 'repairs start and restart what has failed without asking' : undefined,
     to === 5 ? `this applies at night too${night ? ` (${nightWords(night)})` : ''}` : undefined,
   ].filter(Boolean)
-  return `From level ${level} to ${to}: ${gains.join('; ')}. Changes that may lose data still need your approval.`
+  return `From level ${level} to ${to}: ${gains.join('; ')}. High-risk changes still need your approval.`
 }
 
 const agreement = (

@@ -16,7 +16,7 @@ const allowanceWords: Record<Allowance, string> = {
   ask: 'asks before every change',
   nothing: 'changes nothing',
   start: 'may start it, asks for the rest',
-  reversible: 'does what can be undone',
+  reversible: 'makes reversible changes',
 }
 
 /** `changes nothing, 19:00 to 23:00` */
@@ -27,13 +27,13 @@ export const exceptionsBlock = (m: MachinesPage): Html =>
   block(
     'exceptions',
     'Exceptions',
-    html`${faultOf(m, 'exceptions')}<p class="note">From level 2 on they count before the level. A protected guest still needs your approval for everything but a start.</p>
+    html`${faultOf(m, 'exceptions')}<p class="note">From level 2 on, exceptions override the level. A protected guest still needs your approval for everything but a start.</p>
 ${m.exceptions.length === 0 ? html`<p class="empty">None. The level applies to every guest.</p>` : table(m)}
 ${m.may && m.guests.length > 0 ? form(m) : ''}`,
   )
 
 const table = (m: MachinesPage) => html`<table class="plain long">
-<thead><tr><th scope="col">Guest</th><th scope="col">Jarvis</th><th scope="col">Why</th><th scope="col" class="right">Remove</th></tr></thead>
+<thead><tr><th scope="col">Guest</th><th scope="col">Jarvis</th><th scope="col">Reason</th><th scope="col" class="right">Remove</th></tr></thead>
 <tbody>${m.exceptions.map((e) => {
   const guest = `${guestRef(e)} ${shown(m.guests.find((g) => guestRef(g) === guestRef(e))?.name, '(unknown)')}`
   return html`<tr><th scope="row">${guest}</th><td>${exceptionText(e)}</td><td class="what">${shown(e.why)}</td>
@@ -55,6 +55,6 @@ const form = (m: MachinesPage) => {
   return html`<form class="new-exception" method="post" action="${paths.machinesAction('exceptions')}">
 ${select('vmid', 'For', guests)}${select('allows', 'Jarvis', Object.entries(allowanceWords))}
 ${hourField('exception-from', 'from', 'From', undefined)}${hourField('exception-until', 'until', 'Until', undefined)}
-${field({ id: 'exception-why', name: 'why', label: 'Because', value: typed.why, required: true, error: fault?.details.why })}
+${field({ id: 'exception-why', name: 'why', label: 'Reason', value: typed.why, required: true, error: fault?.details.why })}
 ${button({ text: 'Add exception' })}</form>`
 }

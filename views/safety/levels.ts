@@ -28,7 +28,7 @@ export const levelBlock = (m: MachinesPage): Html =>
     'level',
     'Level',
     html`${faultOf(m, 'level')}<p
-  class="note">The level applies to chat, runbooks, MCP and scripts, not to your own clicks. At every level, changes that may lose data need your approval.</p>
+  class="note">The level applies to chat, runbooks, MCP and scripts, not to your own clicks. At every level, high-risk changes need your approval.</p>
 <form class="levels" method="post" action="${paths.machinesAction('level')}">
 <fieldset${m.may ? '' : html` disabled`}><legend class="unseen">Level</legend>${entries(m).map(([level, rules]) => levelCard(m, level, rules))}</fieldset>
 ${
@@ -39,6 +39,14 @@ ${
 }
 </form>`,
   )
+
+const LABELS: Record<Ability, string> = {
+  'does it': 'automatic',
+  'by day': 'daytime',
+  'in runbooks': 'repairs only',
+  asks: 'approval',
+  never: 'never',
+}
 
 const ICONS: Record<Ability, Icon> = {
   'does it': 'check',
@@ -53,7 +61,7 @@ export const abilitiesBlock = (m: MachinesPage): Html => {
   const classOf = (level: number) =>
     level === m.level ? 'current' : level === m.wanted ? 'chosen' : 'other'
   const row = ({ what, byLevel }: AbilityRow) =>
-    html`<tr><th scope="row">${what}</th>${byLevel.map((ability, i) => html`<td class="${classOf(i + 1)}" data-ability="${ability}">${icon(ICONS[ability])}${ability}</td>`)}</tr>`
+    html`<tr><th scope="row">${what}</th>${byLevel.map((ability, i) => html`<td class="${classOf(i + 1)}" data-ability="${ability}">${icon(ICONS[ability])}${LABELS[ability]}</td>`)}</tr>`
   return block(
     'abilities',
     'In detail',
@@ -63,7 +71,7 @@ export const abilitiesBlock = (m: MachinesPage): Html => {
 }
 
 export const weekText = ({ alone, asked }: LevelWeek): string =>
-  alone + asked === 0 ? 'no changes' : `${alone} alone, ${asked} after asking`
+  alone + asked === 0 ? 'no changes' : `${alone} automatic, ${asked} with approval`
 
 export const weekBlock = ({ lastWeek, levels }: Pick<MachinesPage, 'lastWeek' | 'levels'>): Html =>
   block(

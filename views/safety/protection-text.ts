@@ -24,7 +24,7 @@ export const protectionText = (m: ProtectionPage): string => {
       rows,
     ),
     ...(m.unmarked.length > 0
-      ? ['', `Unmarked by hand: ${m.unmarked.map((k) => shown(k)).join(', ')}.`]
+      ? ['', `Unprotected manually: ${m.unmarked.map((k) => shown(k)).join(', ')}.`]
       : []),
   ].join('\n')
 }

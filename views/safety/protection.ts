@@ -65,7 +65,7 @@ ${faultOf(m, 'unmark')}${m.known ? graphPanel(m, m.known) : unknownBlock(m)}
 const unknownBlock = (m: ProtectionPage) =>
   block(
     'unknown',
-    'Not known now',
+    'Dependencies unknown',
     html`<p>${glyph('unknown')} The dependencies are not known now: ${shown(m.unknown)} Until they are, every change needs approval.</p>`,
   )
 
@@ -151,9 +151,9 @@ const tableBlock = (m: ProtectionPage, protectedObjects: readonly ProtectedRow[]
     'protected-objects',
     'Protected objects',
     protectedObjects.length === 0
-      ? html`<p class="empty">Nothing is protected, which is brave.</p>`
+      ? html`<p class="empty">No protected objects.</p>`
       : html`<table class="plain long">
-<thead><tr><th scope="col">Object</th><th scope="col">Why</th><th scope="col">Source</th><th scope="col" class="right">Unmark</th></tr></thead>
+<thead><tr><th scope="col">Object</th><th scope="col">Reason</th><th scope="col">Source</th><th scope="col" class="right">Unmark</th></tr></thead>
 <tbody>
 ${protectedObjects.map((s) => protectedRow(m, s))}</tbody>
 </table>`,
@@ -180,7 +180,7 @@ const keyed = (action: 'unmark' | 'again', key: string, text: string, label: str
 const marksBlock = ({ marked }: ProtectionPage) =>
   block(
     'protected-objects',
-    'Marked by hand',
+    'Protected manually',
     Object.keys(marked).length === 0
       ? html`<p class="empty">Nothing is marked.</p>`
       : html`<dl class="pairs">${Object.entries(marked).map(([key, why]) => html`<div><dt>${shown(key)}</dt><dd>${shown(why)}</dd></div>`)}</dl>`,
@@ -206,8 +206,8 @@ const markBlock = (m: ProtectionPage) => {
       ([kind, text]) =>
         html`<option value="${kind}"${kind === typed.kind ? html` selected` : ''}>${text}</option>`,
     )}</select></div>
-${field({ id: 'mark-id', name: 'id', label: 'Which', mono: true, required: true, value: typed.id, hint: '303, pve or tank', error: wrong('id') })}
-${field({ id: 'mark-why', name: 'why', label: 'Why', required: true, value: typed.why, hint: 'Shown when a change needs approval.', error: wrong('why') })}
+${field({ id: 'mark-id', name: 'id', label: 'ID or name', mono: true, required: true, value: typed.id, hint: '303, pve or tank', error: wrong('id') })}
+${field({ id: 'mark-why', name: 'why', label: 'Reason', required: true, value: typed.why, hint: 'Shown when a change needs approval.', error: wrong('why') })}
 <div class="steps">${button({ text: 'Protect' })}<span class="reason">Every change to it will need approval.</span></div>
 </form>`,
   )
@@ -216,7 +216,7 @@ ${field({ id: 'mark-why', name: 'why', label: 'Why', required: true, value: type
 const unmarkedBlock = (m: ProtectionPage) =>
   block(
     'unmarked',
-    'Unmarked by hand',
+    'Unprotected manually',
     html`<p class="note">Their names or tags would otherwise protect them.</p>
 <table class="plain"><thead class="unseen"><tr><th scope="col">Object</th><th scope="col">Protect again</th></tr></thead><tbody>
 ${m.unmarked.map(

@@ -15,8 +15,8 @@ const greetings = {
   invalid: 'This link is no longer valid.',
 }
 const notes = {
-  asks: 'Running actions are cancelled and new ones refused. Guests and nodes keep running. To go on, log in.',
-  pressed: 'Log in to see what was stopped, and to go on.',
+  asks: 'Running actions are cancelled and new ones refused. Guests and nodes keep running. Log in to resume.',
+  pressed: 'Log in to see what was stopped, and to resume.',
   invalid: 'It works once, for two days. Log in and press STOP there.',
 }
 

@@ -3,7 +3,7 @@ import { html } from 'hono/html'
 import { paths } from '../../lib/base/urls.ts'
 import type { Override } from '../../lib/safety/tiers.ts'
 import { block, ending, faultOf } from '../account/block.ts'
-import { tierBadge } from '../components/badge.ts'
+import { type TierName, tierBadge, tierLabels } from '../components/badge.ts'
 import { button } from '../components/button.ts'
 import { field } from '../components/field.ts'
 import { shown } from '../components/safe-text.ts'
@@ -17,19 +17,23 @@ export type OverrideRow = Override & { id: string; words: string }
 export const overrideText = ({ tool, target, hours }: Override): string =>
   `${tool === undefined ? 'every change' : shown(tool)}${target ? ` on ${shown(target)}` : ''}${hours ? `, ${nightWords(hours)}` : ''}`
 
-const tiers = { YELLOW: 'can be undone', RED: 'needs your approval', BLACK: 'never' } as const
+const tiers = {
+  YELLOW: 'per automation level',
+  RED: 'needs your approval',
+  BLACK: 'never runs',
+} as const
 
 export const overridesBlock = (m: MachinesPage): Html =>
   block(
     'raises',
     'Stricter rules',
-    html`${faultOf(m, 'raises')}<p class="note">They apply to you as well: RED asks for your confirmation, BLACK is possible only in a terminal.</p>
+    html`${faultOf(m, 'raises')}<p class="note">They apply to you as well: a high-risk action needs your confirmation, and a forbidden one is possible only in a terminal.</p>
 ${m.overrides.length === 0 ? html`<p class="empty">None. The default tiers apply.</p>` : table(m)}
 ${m.may ? form(m) : ''}`,
   )
 
 const table = (m: MachinesPage) => html`<table class="plain long">
-<thead><tr><th scope="col">What</th><th scope="col">Tier</th><th scope="col">Why</th><th scope="col" class="right">Remove</th></tr></thead>
+<thead><tr><th scope="col">What</th><th scope="col">Tier</th><th scope="col">Reason</th><th scope="col" class="right">Remove</th></tr></thead>
 <tbody>
 ${m.overrides.map(
   (r) =>
@@ -61,9 +65,9 @@ ${field({
     tiers,
   ).map(
     ([tier, words]) => html`<option
-  value="${tier}"${tier === (typed.tier ?? 'RED') ? html` selected` : ''}>${tier}: ${words}</option>`,
+  value="${tier}"${tier === (typed.tier ?? 'RED') ? html` selected` : ''}>${tierLabels[tier as TierName]}: ${words}</option>`,
   )}</select></div>
-${field({ id: 'override-why', name: 'why', label: 'Why', value: typed.why, required: true, error: wrong('why') })}
+${field({ id: 'override-why', name: 'why', label: 'Reason', value: typed.why, required: true, error: wrong('why') })}
 <div class="steps">${button({ text: 'Add rule' })}</div>
 </form></details>`
 }

@@ -26,7 +26,7 @@ const api: Rule = {
       .filter(({ node }) => !node.justBack && !scene.snapshot.parts.resources.failure)
       .map(({ node, failure }) =>
         about(node, {
-          says: 'is on, but its API does not answer',
+          says: 'is online, but its API is not responding',
           evidence: [{ label: 'Reason', value: harmless(failure.text) }],
           cause: failure.kind,
           nextStep: 'Restart its services over SSH: systemctl restart pvedaemon pveproxy',
@@ -60,8 +60,8 @@ const ssh: Rule = {
 
 export const startApi: Repair = {
   name: 'start-api',
-  title: 'Start its API',
-  when: 'The API of a node does not answer, but SSH does.',
+  title: 'Start API services',
+  when: 'The API of a node is not responding, but SSH is.',
   tools: ['service_start'],
   steps: (problem, { snapshot: { cluster, nodes } }) => {
     // If no API answers, one is enough to see and repair the others.
@@ -77,6 +77,6 @@ export const startApi: Repair = {
 }
 
 export const accessProblems = subject({
-  'node.api': failure('API of a node does not answer', api, RECHECKED, { repair: startApi }),
-  'node.ssh': failure('No access over SSH', ssh, twice(5)),
+  'node.api': failure('Node API not responding', api, RECHECKED, { repair: startApi }),
+  'node.ssh': failure('SSH login failed', ssh, twice(5)),
 })

@@ -70,7 +70,7 @@ const old: Rule<'backupDays'> = {
         says: 'has no recent backup',
         severity: 'warn',
         evidence: [{ label: 'Newest', value: `${age(last.at, scene.now)} old` }],
-        nextStep: 'Look at its backup job, or back it up now.',
+        nextStep: 'Check its backup job, or back it up now.',
       }
     }),
   sees: seesBackups,
@@ -185,12 +185,12 @@ const replicationFailed: Rule = {
         .map(({ id, guest, failures, target, reason }) =>
           Object.assign(
             about(node, {
-              says: `fails, so its copy gets old${reason && reason.code !== 'unknown' ? `: ${reason.says}` : ''}`,
+              says: `is failing${reason && reason.code !== 'unknown' ? `: ${reason.says}` : ''}`,
               // It follows from a shutdown that somebody has asked for.
               severity: scene.snapshot.nodes.some((n) => n.name === target && n.planned)
                 ? 'info'
                 : 'warn',
-              evidence: [{ label: 'Failed tries', value: String(failures) }],
+              evidence: [{ label: 'Failed attempts', value: String(failures) }],
               nextStep:
                 reason && reason.code !== 'unknown'
                   ? reason.nextStep
@@ -206,7 +206,7 @@ const replicationFailed: Rule = {
 
 const retryBackup: Repair = {
   name: 'retry-backup',
-  title: 'Back it up again',
+  title: 'Retry backup',
   when: 'The last backup of a guest failed. Runs only if a backup storage has room.',
   tools: ['guest_backup'],
   steps: ({ object }) =>
@@ -218,7 +218,7 @@ const retryBackup: Repair = {
 
 const runReplication: Repair = {
   name: 'run-replication',
-  title: 'Run the replication now',
+  title: 'Run replication',
   when: 'A replication job has failed.',
   tools: ['replication_run'],
   steps: ({ object, detail }, { snapshot }) => {
@@ -233,7 +233,7 @@ const runReplication: Repair = {
 export const backupProblems = subject(
   {
     'backup.failed': failure('Backup failed', backupFailed, FACT, { repair: retryBackup }),
-    'replication.failed': failure('Replication fails', replicationFailed, FACT, {
+    'replication.failed': failure('Replication failed', replicationFailed, FACT, {
       repair: runReplication,
     }),
     'guest.old-backup': failure('Backup too old', old, FACT),

@@ -16,7 +16,7 @@ const health = clusterFactRule('ceph', (found): Finding[] => {
     return [
       {
         ...ceph,
-        says: 'is set up, but has no disk, so it stores nothing',
+        says: 'is set up, but has no OSDs',
         severity: 'info',
         evidence,
         nextStep: 'Give it a disk (OSD) on three nodes, or remove it: pveceph purge',
@@ -28,7 +28,7 @@ const health = clusterFactRule('ceph', (found): Finding[] => {
       says: found.state === 'error' ? 'has errors, and data may be at risk' : 'has a warning',
       severity: found.state === 'error' ? 'crit' : 'warn',
       evidence,
-      nextStep: 'See what it is: ceph health detail',
+      nextStep: 'For details: ceph health detail',
     },
   ]
 })

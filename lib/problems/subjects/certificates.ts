@@ -29,7 +29,7 @@ const certificate: Rule<'certificateDays'> = nodeFactRule('certificates', (all, 
     const left = Math.floor((one.expiresAt - scene.now) / days(1))
     if (left >= limitOf(one, scene.thresholds(nodeKey(node)).certificateDays)) return []
     const when =
-      left < 0 ? 'has expired' : left === 0 ? 'ends today' : `ends in ${count(left, 'day')}`
+      left < 0 ? 'has expired' : left === 0 ? 'expires today' : `expires in ${count(left, 'day')}`
     return {
       says: one.isAcme
         ? `cannot renew its certificate, which ${when}`
@@ -54,14 +54,14 @@ const key = nodeFactRule('journal', ({ unreadableKey }) =>
           nextStep:
             unreadableKey === 'pveproxy-ssl.key'
               ? 'It must be in PEM format and without a password. Back to the certificate of the cluster: pvenode cert delete 1'
-              : 'Make a new one: rm /etc/pve/local/pve-ssl.key, then pvecm updatecerts --force, then systemctl restart pveproxy',
+              : 'Regenerate it: rm /etc/pve/local/pve-ssl.key, then pvecm updatecerts --force, then systemctl restart pveproxy',
         },
       ],
 )
 
 const replaceKey: Repair = {
   name: 'replace-certificate',
-  title: 'Make a new certificate',
+  title: 'Regenerate certificate',
   when: 'A node cannot read the key of its certificate.',
   tools: ['certificate_restore'],
   steps: (problem) => {
@@ -74,8 +74,8 @@ const replaceKey: Repair = {
 
 const renewCertificate: Repair = {
   name: 'renew-certificate',
-  title: 'Renew its certificate',
-  when: 'A certificate ends soon, and was not renewed in time.',
+  title: 'Renew certificate',
+  when: 'A certificate expires soon, and was not renewed in time.',
   tools: ['certificate_renew', 'certificate_restore'],
   steps: (problem) => {
     if (problem.cause === 'acme') return onNode('certificate_renew')(problem)
@@ -86,12 +86,12 @@ const renewCertificate: Repair = {
 
 export const certificateProblems = subject(
   {
-    'certificate.key': failure('Key of the certificate not readable', key, FACT, {
+    'certificate.key': failure('Certificate key unreadable', key, FACT, {
       repair: replaceKey,
     }),
-    'certificate.expiring': failure('Certificate ends', certificate, FACT, {
+    'certificate.expiring': failure('Certificate expires', certificate, FACT, {
       repair: renewCertificate,
     }),
   },
-  { certificateDays: { unit: 'days', usual: 14, labels: { node: 'Certificate ends within' } } },
+  { certificateDays: { unit: 'days', usual: 14, labels: { node: 'Certificate expires within' } } },
 )

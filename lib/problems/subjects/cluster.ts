@@ -26,7 +26,7 @@ const unreachable: Rule = {
       {
         object: 'cluster',
         name: named(cluster),
-        says: isRefused ? 'refuses the token of Jarvis' : 'does not answer',
+        says: isRefused ? 'rejects the API token of Jarvis' : 'is not responding',
         severity: 'crit',
         evidence: failure ? [{ label: 'Reason', value: harmless(failure.text) }] : [],
         nextStep: failure?.next ?? 'Run: jarvis doctor',
@@ -148,11 +148,11 @@ const votesOf = ({ votes }: ClusterState) =>
     : []
 
 export const clusterProblems = subject({
-  'cluster.unreachable': failure('Cluster does not answer', unreachable, STATE, {
+  'cluster.unreachable': failure('Cluster not responding', unreachable, STATE, {
     repair: startApi,
   }),
   'quorum.lost': failure('Quorum lost', quorumLost, STATE),
   'quorum.thin': advice('Quorum at risk', quorumThin, STATE),
   'quorum.unknown': failure('Quorum unknown', quorumUnknown, lasting(seconds(20))),
-  'cluster.hidden': failure('Jarvis cannot see everything', hidden, lasting(seconds(20))),
+  'cluster.hidden': failure('Incomplete cluster data', hidden, lasting(seconds(20))),
 })

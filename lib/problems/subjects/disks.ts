@@ -107,7 +107,7 @@ const broken = nodeFactRule('journal', ({ brokenDisks }) =>
   brokenDisks.map((name) => ({
     says: `could not read or write a disk in the last hour (${name})`,
     severity: 'crit',
-    evidence: [{ label: 'Log of the kernel', value: `Read or write error on ${name}` }],
+    evidence: [{ label: 'Kernel log', value: `Read or write error on ${name}` }],
     nextStep: `Check its cable. ${COPY_AND_REPLACE}`,
     detail: name,
   })),
@@ -123,7 +123,7 @@ const hiddenUsb = nodeFactRule(hiddenUsbDisks, (ports) =>
 )
 
 const degraded = (name: string, state: string, command: string): Assessment => ({
-  says: `has a disk pool that is not complete (${name})`,
+  says: `has a degraded disk pool (${name})`,
   severity: 'crit',
   evidence: [{ label: 'State', value: state }],
   nextStep: `See which disk is missing, and replace it: ${command}`,
@@ -171,7 +171,7 @@ const isStorage = ({ probes }: Scene, pool: string): boolean => {
 
 const resetUsb: Repair = {
   name: 'reset-usb',
-  title: 'Plug it in again by software',
+  title: 'Reset USB device',
   when: 'A USB disk has no device.',
   tools: ['usb_reset'],
   steps: onNode('usb_reset', (port) => ({ port })),
@@ -180,9 +180,9 @@ const resetUsb: Repair = {
 
 export const diskProblems = subject({
   'disk.failing': failure('Disk about to fail', failing, FACT),
-  'disk.errors': failure('Disk with errors', broken, FACT),
-  'pool.degraded': failure('ZFS pool not complete', zfs, FACT),
-  'raid.degraded': failure('RAID not complete', raid, FACT),
+  'disk.errors': failure('Disk I/O errors', broken, FACT),
+  'pool.degraded': failure('ZFS pool degraded', zfs, FACT),
+  'raid.degraded': failure('RAID degraded', raid, FACT),
   'pool.full': advice('Thin pool full', thinPoolFull, FACT),
   'disk.worn': advice('SSD worn out', worn, FACT),
   'disk.hidden': failure('USB disk not recognised', hiddenUsb, twice(15), { repair: resetUsb }),

@@ -39,10 +39,10 @@ const wordsFor = ({ node }: GuestState, { sign, since }: GuestEnd, { probes }: S
       return {
         says: 'ran out of memory and crashed',
         evidence: result,
-        nextStep: 'Start it again.',
+        nextStep: 'Start the guest.',
       }
     case 'killed':
-      return { says: 'crashed', evidence: result, nextStep: 'Start it again.' }
+      return { says: 'crashed', evidence: result, nextStep: 'Start the guest.' }
     case 'node-oom':
       return {
         says: `was killed because its node ${nameOf(node)} ran out of memory`,
@@ -65,7 +65,7 @@ const wordsFor = ({ node }: GuestState, { sign, since }: GuestEnd, { probes }: S
       return {
         says: since === 0 ? 'should run but is down, cause unknown' : 'stopped, cause unknown',
         evidence: causeIs('Jarvis found no task, crash or shutdown that explains it'),
-        nextStep: `Start it, or say that it is meant to be off.${hasEvidence ? '' : ` To tell crashes from shutdowns, switch crash evidence on: see the page of ${nameOf(node)}; it needs SSH.`}`,
+        nextStep: `Start the guest, or choose "Keep stopped".${hasEvidence ? '' : ` To tell crashes from shutdowns, switch crash evidence on: see the page of ${nameOf(node)}; it needs SSH.`}`,
       }
   }
 }
@@ -157,7 +157,7 @@ const crashLoop = guestRule((guest, { crashes }) => {
   const times = crashes.get(guest.vmid) ?? 0
   if (times < LOOP) return undefined
   return {
-    says: `stops again and again: ${times} times in the last hour`,
+    says: `is in a crash loop: stopped ${times} times in the last hour`,
     severity: 'crit',
     evidence: [{ label: 'Stopped by', value: 'no task of Proxmox' }],
     nextStep: LEAVE_OFF,
@@ -166,8 +166,8 @@ const crashLoop = guestRule((guest, { crashes }) => {
 
 export const raiseMemory: Repair = {
   name: 'raise-memory',
-  title: 'Give it more memory',
-  when: 'A guest has hardly any memory left, or runs out of it again and again.',
+  title: 'Increase memory',
+  when: 'A guest is low on memory, or repeatedly runs out of it.',
   tools: ['guest_memory_raise', 'guest_start'],
   steps: (problem, { problems, snapshot }) => {
     // A virtual machine has no limit to reach: its node kills it, and more memory makes that worse.
@@ -182,13 +182,13 @@ export const raiseMemory: Repair = {
   onRealNode: 'yes, for a container',
 }
 
-/** The object stops again and again: another start would only hide the reason. */
+/** The object is in a crash loop: stopped another start would only hide the reason. */
 const isLooping = ({ object }: Finding, { problems }: RepairScene): boolean =>
   problems.some((p) => p.kind === 'guest.crash-loop' && p.object === object)
 
 const startGuest: Repair = {
   name: 'start-guest',
-  title: 'Start it again',
+  title: 'Start guest',
   when: 'A guest that should run is down. By default only a known crash is restarted; see its restart policy.',
   tools: ['guest_start'],
   // `crit`: it should run.
@@ -201,7 +201,7 @@ const startGuest: Repair = {
 }
 
 export const guestDownProblems = subject({
-  'guest.crash-loop': failure('Guest stops again and again', crashLoop, FACT, {
+  'guest.crash-loop': failure('Guest crash loop', crashLoop, FACT, {
     repair: raiseMemory,
   }),
   'guest.crashed': failure('Guest crashed', downRule('guest.crashed'), STATE, {

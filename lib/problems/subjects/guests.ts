@@ -62,10 +62,10 @@ const PANICS = new Set(['guest-panicked', 'internal-error'])
 const panicked = guestRule(({ word }) =>
   PANICS.has(word)
     ? {
-        says: word === 'guest-panicked' ? 'has a kernel panic' : 'was halted by an error of QEMU',
+        says: word === 'guest-panicked' ? 'has a kernel panic' : 'was halted by a QEMU error',
         severity: 'crit',
         evidence: [{ label: 'State', value: word }],
-        nextStep: 'Reset it.',
+        nextStep: 'Reset the VM.',
       }
     : undefined,
 )
@@ -73,10 +73,11 @@ const panicked = guestRule(({ word }) =>
 const haError = guestRule(({ ha }) =>
   ha === 'error' || ha === 'fence' || ha === 'recovery'
     ? {
-        says: ha === 'error' ? 'was given up by HA' : 'is being recovered by HA',
+        says: ha === 'error' ? 'is in HA error state' : 'is being recovered by HA',
         severity: ha === 'error' ? 'crit' : 'warn',
         evidence: [{ label: 'HA state', value: ha }],
-        nextStep: ha === 'error' ? 'Disable it in HA, mend it, then enable it again.' : undefined,
+        nextStep:
+          ha === 'error' ? 'Disable it in HA, fix the cause, then enable it again.' : undefined,
       }
     : undefined,
 )
@@ -87,7 +88,7 @@ const locked: Rule = {
       ? {
           says: `is locked (${nameOf(guest.lock)}) although no task works on it`,
           evidence: [{ label: 'Lock', value: nameOf(guest.lock) }],
-          nextStep: 'Unlock it, if its job is dead.',
+          nextStep: 'Unlock the guest if its task is no longer running.',
         }
       : undefined,
   ),
@@ -121,9 +122,9 @@ const memory = guestRule((guest, { thresholds }) => {
   if (guest.kind === 'qemu' || guest.condition !== 'running' || guest.lock) return undefined
   if (share === undefined || share < thresholds(guestKey(guest)).memory) return undefined
   return {
-    says: 'has hardly any memory left',
+    says: 'is low on memory',
     evidence: [{ label: 'Memory', value: percent(share) }],
-    nextStep: 'Give it more memory, or look at what uses it.',
+    nextStep: 'Increase its memory, or check what uses it.',
   }
 })
 
@@ -159,7 +160,7 @@ const stray = nodeFactRule(strayMachines, (vmids) =>
 
 const resumeGuest: Repair = {
   name: 'resume-guest',
-  title: 'Resume it',
+  title: 'Resume VM',
   when: 'A virtual machine is frozen because it could not write, and its storage has room again.',
   tools: ['guest_resume'],
   steps: (problem) => [{ tool: 'guest_resume', args: { vmid: vmidOf(problem) } }],
@@ -169,7 +170,7 @@ const resumeGuest: Repair = {
 
 const resetGuest: Repair = {
   name: 'reset-guest',
-  title: 'Reset it',
+  title: 'Reset VM',
   when: 'A virtual machine has a kernel panic.',
   tools: ['guest_reset'],
   steps: (problem) => [{ tool: 'guest_reset', args: { vmid: vmidOf(problem) } }],
@@ -179,7 +180,7 @@ const resetGuest: Repair = {
 
 const growDisk: Repair = {
   name: 'grow-disk',
-  title: 'Make its disk larger',
+  title: 'Resize disk',
   when: 'The disk of a container is full.',
   tools: ['guest_disk_grow'],
   steps: (problem, { snapshot }) => {
@@ -192,7 +193,7 @@ const growDisk: Repair = {
 
 const unlockGuest: Repair = {
   name: 'unlock-guest',
-  title: 'Unlock it',
+  title: 'Unlock guest',
   when: 'A guest is locked, although no task or process works on it.',
   tools: ['guest_unlock'],
   steps: (problem) => [{ tool: 'guest_unlock', args: { vmid: vmidOf(problem) } }],
@@ -204,8 +205,8 @@ export const guestProblems = subject({
   'guest.io-error': failure('Guest frozen on an I/O error', ioError, STATE, {
     repair: resumeGuest,
   }),
-  'guest.panicked': failure('Guest panicked', panicked, STATE, { repair: resetGuest }),
-  'guest.ha-error': failure('HA gave up on a guest', haError, STATE),
+  'guest.panicked': failure('Guest kernel panic', panicked, STATE, { repair: resetGuest }),
+  'guest.ha-error': failure('HA error state', haError, STATE),
   'guest.disk': advice(
     'Guest disk full',
     whileMeasured(disk, (guest) => guest.condition === 'running' && guest.disk !== undefined),
@@ -220,5 +221,5 @@ export const guestProblems = subject({
     { repair: raiseMemory },
   ),
   'guest.orphaned': failure('Guest without a node', homeless, lasting(minutes(5))),
-  'guest.stray': failure('Machine without a configuration', stray, twice(15)),
+  'guest.stray': failure('VM without a configuration', stray, twice(15)),
 })

@@ -25,7 +25,7 @@ const memory: Rule = {
       const shrinkable = Math.max(0, cache - total * LEAST_CACHE)
       if ((used - shrinkable) / total < limit) return undefined
       return {
-        says: 'has hardly any memory left',
+        says: 'is low on memory',
         evidence: [
           usage('Memory', node.memory),
           ...(cache > 0 ? [{ label: 'ZFS cache (ARC)', value: bytes(cache) }] : []),
@@ -43,8 +43,8 @@ const cpu: Rule<'cpu'> = {
       (node.cpu ?? 0) < limit
         ? undefined
         : {
-            says: 'has had no free processor time for a while',
-            evidence: [{ label: 'Processor', value: percent(node.cpu) }],
+            says: 'has high CPU usage',
+            evidence: [{ label: 'CPU usage', value: percent(node.cpu) }],
           },
     ),
   sees: seesLoad,
@@ -57,7 +57,7 @@ const swap: Rule<'swap'> = {
       const share = shareOf(node.swap)
       if (share === undefined || share < limit) return undefined
       return {
-        says: 'has used up its swap, so everything on it gets slow',
+        says: 'has high swap usage',
         evidence: [usage('Swap', node.swap!)],
         nextStep: 'Give its guests less memory, or move one to another node.',
       }
@@ -72,8 +72,8 @@ const ioWait: Rule<'ioWait'> = {
       (node.ioWait ?? 0) < limit
         ? undefined
         : {
-            says: 'waits for its disks most of the time',
-            evidence: [{ label: 'Waiting', value: percent(node.ioWait) }],
+            says: 'has high IO delay',
+            evidence: [{ label: 'IO delay', value: percent(node.ioWait) }],
             nextStep: 'See which guest writes so much, or whether a disk is failing.',
           },
     ),
@@ -107,7 +107,7 @@ const outOfMemory = nodeFactRule('journal', ({ outOfMemory: killed }) =>
     : [
         {
           says: `ran out of memory and ended ${count(killed, 'process', 'processes')} in the last hour`,
-          evidence: [{ label: 'Log of the kernel', value: 'Out of memory' }],
+          evidence: [{ label: 'Kernel log', value: 'Out of memory' }],
           nextStep: 'Give its guests less memory, or move one to another node.',
         },
       ],
@@ -115,7 +115,7 @@ const outOfMemory = nodeFactRule('journal', ({ outOfMemory: killed }) =>
 
 const trimLog: Repair = {
   name: 'trim-log',
-  title: 'Trim its log',
+  title: 'Trim journal',
   when: 'The log of a node is too large.',
   tools: ['journal_trim'],
   steps: onNode('journal_trim'),
@@ -124,16 +124,16 @@ const trimLog: Repair = {
 
 export const loadProblems = subject(
   {
-    'node.memory': advice('Memory full', memory, LOAD),
+    'node.memory': advice('High memory usage', memory, LOAD),
     'node.out-of-memory': failure('Node ran out of memory', outOfMemory, FACT),
-    'node.swap': advice('Swap full', swap, LOAD),
-    'node.io-wait': advice('Disks too slow', ioWait, LOAD),
-    'node.cpu': advice('Processor busy', cpu, LOAD),
-    'node.log': advice('Log too large', log, FACT, { repair: trimLog, isMeasured: true }),
+    'node.swap': advice('High swap usage', swap, LOAD),
+    'node.io-wait': advice('High IO delay', ioWait, LOAD),
+    'node.cpu': advice('High CPU usage', cpu, LOAD),
+    'node.log': advice('Journal too large', log, FACT, { repair: trimLog, isMeasured: true }),
   },
   {
     cpu: { unit: 'percent', usual: 0.95, labels: { node: 'CPU' } },
     swap: { unit: 'percent', usual: 0.8, labels: { node: 'Swap' } },
-    ioWait: { unit: 'percent', usual: 0.4, labels: { node: 'Waiting for disks' } },
+    ioWait: { unit: 'percent', usual: 0.4, labels: { node: 'IO delay' } },
   },
 )

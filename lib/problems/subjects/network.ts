@@ -50,9 +50,9 @@ const serverIn = (from: string) =>
 
 const hungCard = nodeFactRule('journal', ({ hungCards }) =>
   hungCards.map((card) => ({
-    says: `has a network card that hangs again and again (${card})`,
+    says: `has repeated NIC hangs (${card})`,
     severity: 'crit',
-    evidence: [{ label: 'Log of the kernel', value: 'Detected Hardware Unit Hang' }],
+    evidence: [{ label: 'Kernel log', value: 'Detected Hardware Unit Hang' }],
     nextStep: `Switch its offloading off: ethtool -K ${card} tso off gso off. If that helps, add it to /etc/network/interfaces.`,
     detail: card,
   })),
@@ -68,11 +68,11 @@ const share = nodeFactRule(networkMounts, (mounts, node) =>
     .filter(({ state }) => state !== 'ok')
     .map(({ server, path, state }) => ({
       says: isSelf(server, node)
-        ? `mounts a folder of its own over the network, and it does not answer (${path})`
+        ? `mounts a folder of its own over the network, and it is not responding (${path})`
         : `cannot reach a share of ${server} (${path})`,
       severity: 'crit',
       evidence: [
-        { label: 'State', value: state === 'hangs' ? 'does not answer' : 'refuses' },
+        { label: 'State', value: state === 'hangs' ? 'not responding' : 'refused' },
         { label: 'Server', value: server },
       ],
       nextStep: isSelf(server, node)
@@ -87,7 +87,7 @@ const CARD_CURES = ['offload_off', 'link_reset'] as const
 
 const relieveCard: Repair = {
   name: 'relieve-network-card',
-  title: 'Relieve its network card',
+  title: 'Fix NIC hang',
   when: 'A network card hangs, and its own counter says so too. Resets its link if it still sends nothing.',
   tools: CARD_CURES,
   steps: (problem) => {
@@ -99,8 +99,8 @@ const relieveCard: Repair = {
 
 const releaseShare: Repair = {
   name: 'release-share',
-  title: 'Release the share',
-  when: 'A node mounts a folder of its own over the network, and it does not answer.',
+  title: 'Unmount share',
+  when: 'A node mounts a folder of its own over the network, and it is not responding.',
   tools: ['share_release'],
   steps: (problem) =>
     problem.cause === 'own-folder'
@@ -110,8 +110,8 @@ const releaseShare: Repair = {
 }
 
 export const networkProblems = subject({
-  'network.hangs': failure('Network card hangs', hungCard, FACT, { repair: relieveCard }),
-  'share.silent': failure('Network share does not answer', share, twice(5), {
+  'network.hangs': failure('NIC hang', hungCard, FACT, { repair: relieveCard }),
+  'share.silent': failure('Network share not responding', share, twice(5), {
     repair: releaseShare,
   }),
 })

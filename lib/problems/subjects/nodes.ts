@@ -31,15 +31,15 @@ const lost: Rule = {
       .map((node) => ({
         ...titleOf(node),
         since: node.since,
-        says: `is lost${guestsOn(scene, node)}`,
+        says: `is offline${guestsOn(scene, node)}`,
         severity: 'crit',
         evidence: waitingGuests(scene, node),
-        nextStep: 'Wake it, or look at its power and network.',
+        nextStep: 'Wake the node, or check its power and network.',
       })),
   sees: ({ snapshot: { parts }, now }) => isFresh(parts.status, now) && !parts.status.failure,
 }
 
-/** Nobody is alerted, unless the restart takes too long: then the node is lost. */
+/** Nobody is alerted, unless the restart takes too long: then the node is offline. */
 const asked: Rule = {
   reads: 'poll',
   find: ({ snapshot: { nodes } }) =>
@@ -219,8 +219,8 @@ const noEvidence = nodeFactRule('crashEvidence', (state) =>
 
 const wakeNode: Repair = {
   name: 'wake-node',
-  title: 'Wake it',
-  when: 'A node is lost. Its guests are started elsewhere only by HA.',
+  title: 'Wake node',
+  when: 'A node is offline. Its guests are started elsewhere only by HA.',
   tools: ['wake_node'],
   steps: (problem, { snapshot, macOf }) => {
     const node = snapshot.nodes.find((n) => n.name === nodeOf(problem))
@@ -253,7 +253,7 @@ const startGuests: Repair = {
 
 const restartStatistics: Repair = {
   name: 'restart-pvestatd',
-  title: 'Restart its statistics service',
+  title: 'Restart pvestatd',
   when: 'A node is in the cluster, but sends no readings.',
   tools: ['service_restart'],
   // A restart, because systemd calls one that hangs active.
@@ -264,7 +264,7 @@ const restartStatistics: Repair = {
 
 export const addCrashEvidence: Repair = {
   name: 'crash-evidence',
-  title: 'Switch crash evidence on',
+  title: 'Enable crash evidence',
   when: 'A node logs the same for a crash and a shutdown. Starts by itself only with repairs.crashEvidence.',
   tools: ['crash_evidence'],
   steps: ({ object }) => [{ tool: 'crash_evidence', args: { node: parseKey(object).ref } }],
@@ -272,7 +272,7 @@ export const addCrashEvidence: Repair = {
 }
 
 export const nodeProblems = subject({
-  'node.lost': failure('Node lost', lost, STATE, { repair: wakeNode }),
+  'node.lost': failure('Node offline', lost, STATE, { repair: wakeNode }),
   'node.down': advice('Node down as requested', asked, FACT),
   'node.restarted': failure('Node restarted unexpectedly', restarted, ONE_OFF, {
     repair: startGuests,
@@ -281,7 +281,7 @@ export const nodeProblems = subject({
     repair: restartStatistics,
   }),
   'node.disk': advice('Root disk full', disk, lasting(0, minutes(2))),
-  'node.hot': failure('Too hot', hot, lasting(minutes(1), minutes(5))),
+  'node.hot': failure('High temperature', hot, lasting(minutes(1), minutes(5))),
   'node.maintenance': advice('Node in maintenance', maintenance, FACT),
   'node.no-evidence': advice('Crash evidence off', noEvidence, FACT, { repair: addCrashEvidence }),
 })

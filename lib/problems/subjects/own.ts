@@ -41,5 +41,5 @@ const nextSteps = {
 }
 
 export const ownProblems = subject({
-  'jarvis.failing': failure('Jarvis does not work as it should', failing, FACT),
+  'jarvis.failing': failure('Jarvis health problem', failing, FACT),
 })

@@ -99,7 +99,7 @@ const failed: Rule = {
     onlineNodes(scene).flatMap((node) =>
       failedOn(scene, node.name).map((unit) =>
         about(node, {
-          says: `has a service that failed (${nameOf(unit)})`,
+          says: `has a failed service (${nameOf(unit)})`,
           evidence: [{ label: 'Service', value: nameOf(unit) }],
           nextStep: `See why, then start it again: systemctl status ${nameOf(unit)}`,
           detail: nameOf(unit),
@@ -116,7 +116,7 @@ const sambaErrors = nodeFactRule('samba', ({ errors }) =>
     ? []
     : [
         {
-          says: 'has errors of Samba in its log',
+          says: 'has Samba errors in its log',
           severity: 'info',
           evidence: [{ label: 'Today', value: String(errors) }],
           nextStep: 'Read /var/log/samba/log.smbd on it.',
@@ -167,10 +167,10 @@ const stuck = nodeFactRule(stuckProcesses, (counts) =>
     says:
       name === 'nfsd'
         ? 'has an NFS server that is stuck: its clients wait'
-        : 'has processes that are stuck, because a disk or a share does not answer',
+        : 'has processes that are stuck, because a disk or a share is not responding',
     severity: name === 'nfsd' ? 'crit' : 'warn',
     evidence: [{ label: name === 'other' ? 'Processes' : name, value: String(count) }],
-    nextStep: 'Check its disks and shares. If they are well, only a restart of the node ends this.',
+    nextStep: 'Check its disks and shares. If they are OK, only a restart of the node ends this.',
     detail: name,
   })),
 )
@@ -206,12 +206,12 @@ const describeClock = (ahead: number) => ({
   says: `has a clock that is ${duration(Math.abs(ahead) / 1000)} ${ahead > 0 ? 'ahead' : 'behind'}`,
   severity: Math.abs(ahead) >= SKEW_CRIT ? ('crit' as const) : ('warn' as const),
   evidence: [],
-  nextStep: 'Let it follow a time server: timedatectl set-ntp true',
+  nextStep: 'Enable time synchronisation: timedatectl set-ntp true',
 })
 
 const openBridge: Repair = {
   name: 'open-bridge',
-  title: 'Let its guests through',
+  title: 'Restore guest networking',
   when: 'Docker on a node blocks the network of its guests.',
   tools: ['bridge_allow'],
   steps: onNode('bridge_allow'),
@@ -220,7 +220,7 @@ const openBridge: Repair = {
 
 const startService: Repair = {
   name: 'start-service',
-  title: 'Start the service',
+  title: 'Start service',
   when: 'systemd reports a service as failed.',
   tools: ['service_start'],
   steps: onNode('service_start', (detail) => ({ service: detail.replace(/\.service$/, '') })),
@@ -229,7 +229,7 @@ const startService: Repair = {
 
 const restartContainer: Repair = {
   name: 'restart-container',
-  title: 'Restart the container',
+  title: 'Restart container',
   when: 'Docker reports a running container as unhealthy. A stopped container stays off.',
   tools: ['docker_restart'],
   steps: ({ object }) => {
@@ -242,7 +242,7 @@ const restartContainer: Repair = {
 
 const setClock: Repair = {
   name: 'set-clock',
-  title: 'Set its clock',
+  title: 'Synchronise clock',
   when: 'The clock of a node differs from the others by more than 10 s.',
   tools: ['time_sync'],
   steps: onNode('time_sync'),
@@ -256,6 +256,6 @@ export const serviceProblems = subject({
   'container.unhealthy': failure('Docker container unhealthy', unhealthy, FACT, {
     repair: restartContainer,
   }),
-  'clock.wrong': failure('Clock wrong', clocks, RECHECKED, { repair: setClock }),
-  'samba.errors': failure('Errors of Samba', sambaErrors, FACT),
+  'clock.wrong': failure('Clock drift', clocks, RECHECKED, { repair: setClock }),
+  'samba.errors': failure('Samba errors', sambaErrors, FACT),
 })

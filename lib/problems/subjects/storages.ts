@@ -126,10 +126,10 @@ const switchedOff = clusterFactRule('storageConfigs', (configs, scene) =>
     return {
       object: keyOf('storage', storage),
       name: `Storage ${nameOf(storage)}`,
-      says: `is switched off, so the thin pool on ${list(owners.map((n) => nameOf(n.name)))} is not used`,
+      says: `is disabled, so the thin pool on ${list(owners.map((n) => nameOf(n.name)))} is not used`,
       severity: 'info' as const,
       evidence: [{ label: 'Thin pool', value: nameOf(thinPool) }],
-      nextStep: `Switch it on: pvesm set ${nameOf(storage)} --disable 0`,
+      nextStep: `Enable it: pvesm set ${nameOf(storage)} --disable 0`,
     }
   }),
 )
@@ -143,7 +143,7 @@ const useOf = ({ use }: StorageState) => ({
 
 const scanStorage: Repair = {
   name: 'scan-storage',
-  title: 'Read it again',
+  title: 'Rescan storage',
   when: 'A storage is not available.',
   tools: ['storage_scan'],
   steps: ({ object }) => [{ tool: 'storage_scan', args: { storage: parseKey(object).ref } }],
@@ -157,9 +157,9 @@ export const storageProblems = subject(
       repair: scanStorage,
     }),
     'storage.full': advice('Storage full', full, lasting(0, minutes(2))),
-    'storage.filling': advice('Storage fills up', filling, lasting(minutes(5), minutes(30))),
+    'storage.filling': advice('Storage filling up', filling, lasting(minutes(5), minutes(30))),
     'storage.no-pool': failure('Thin pool missing', poolMissing, FACT),
-    'storage.disabled': advice('Storage switched off', switchedOff, FACT),
+    'storage.disabled': advice('Storage disabled', switchedOff, FACT),
   },
   { fullInDays: { unit: 'days', usual: 14, labels: { storage: 'Full within' } } },
 )

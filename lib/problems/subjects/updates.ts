@@ -40,7 +40,7 @@ const security = settingRule(
   (waiting) => waiting > 0,
   (_, scene) => ({
     name: 'Security updates',
-    says: `wait on ${withCounts(scene, securityUpdates)}`,
+    says: `are available on ${withCounts(scene, securityUpdates)}`,
     nextStep: INSTALL,
   }),
 )
@@ -51,7 +51,7 @@ const updates = settingRule(
   (waiting, node, { probes }) => waiting > 0 && !factOn(probes, securityUpdates, node).isKnown,
   (_, scene) => ({
     name: 'Updates',
-    says: `wait on ${withCounts(scene, 'updates')}, perhaps some for security`,
+    says: `are available on ${withCounts(scene, 'updates')}, perhaps some for security`,
     nextStep: INSTALL,
   }),
 )
@@ -69,5 +69,5 @@ const noUpdates = settingRule(
 export const updateProblems = subject({
   'updates.none': advice('No updates', noUpdates, FACT),
   'updates.security': advice('Security updates', security, FACT),
-  'updates.waiting': advice('Updates', updates, FACT),
+  'updates.waiting': advice('Updates available', updates, FACT),
 })

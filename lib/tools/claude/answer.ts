@@ -37,7 +37,7 @@ export const claudeAnswer = defineActionTool({
   words: {
     action: 'Answer Claude Code: {label}',
     variant: { argument: 'answer', is: 'allow', action: 'Allow Claude Code: {label}' },
-    button: 'Allow it',
+    button: 'Allow',
     event: 'answer to',
     noun: 'Answer',
     doing: 'being sent',

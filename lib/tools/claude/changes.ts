@@ -84,7 +84,7 @@ export const claudeDiscard = defineActionTool({
   },
   words: {
     action: 'Discard the changes of {label}',
-    button: 'Discard for good',
+    button: 'Discard permanently',
     event: 'discard of the changes of',
     noun: 'Discard',
     doing: 'being discarded',

@@ -35,7 +35,7 @@ export const claudeDispatch = defineActionTool({
   },
   words: {
     action: 'Start {label}',
-    button: 'Start it',
+    button: 'Start',
     event: 'start of',
     noun: 'Claude',
     doing: 'being started',

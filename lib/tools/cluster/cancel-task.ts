@@ -39,7 +39,7 @@ export const cancelTask = defineActionTool({
   },
   words: {
     action: 'Cancel {label}',
-    button: 'Cancel it',
+    button: 'Stop task',
     event: 'end of',
     noun: 'Cancellation',
     doing: 'being cancelled',

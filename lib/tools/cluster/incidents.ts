@@ -36,7 +36,7 @@ export const incidentList = defineReadOnlyTool({
       text: joinLines([
         open.length === 0 ? 'Nothing is wrong now.' : `${count(open.length, 'open incident')}:`,
         ...open.slice(0, MAX_SHOWN).map((i) => openLine(i, now)),
-        ended.length > 0 && `Over within ${count(back, 'day')}:`,
+        ended.length > 0 && `Resolved within ${count(back, 'day')}:`,
         ...ended.map((i) => `- ${sentenceOf(i)} Ended ${age(i.endedAt, now)} ago, ${i.endedBy}.`),
       ]),
       data: { open: open.slice(0, MAX_SHOWN).map(dataOf), ended: ended.map(dataOf) },

@@ -28,7 +28,7 @@ export const sendMail = defineActionTool({
   },
   words: {
     action: 'Send mail {label}',
-    button: 'Send it',
+    button: 'Send',
     event: 'mail',
     noun: 'Mail',
     doing: 'being sent',

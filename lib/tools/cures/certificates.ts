@@ -78,7 +78,7 @@ export const certificateRenew = nodeCure({
   },
   words: {
     action: 'Renew the {label}',
-    button: 'Renew it',
+    button: 'Renew',
     noun: 'Renewal',
     doing: 'being renewed',
   },
@@ -112,7 +112,7 @@ export const certificateRestore = nodeCure({
   },
   words: {
     action: 'Replace the {label}',
-    button: 'Replace it',
+    button: 'Replace',
     noun: 'New certificate',
     doing: 'being made',
   },

@@ -100,7 +100,7 @@ export const guestMemoryRaise = defineActionTool({
   },
   words: {
     action: 'Give more memory to {label}',
-    button: 'Give it more',
+    button: 'Increase memory',
     noun: 'More memory',
     doing: 'being given more memory',
   },
@@ -149,7 +149,7 @@ export const guestDiskGrow = defineActionTool({
   },
   words: {
     action: 'Enlarge the disk of {label}',
-    button: 'Enlarge it',
+    button: 'Enlarge',
     noun: 'Larger disk',
     doing: 'being given a larger disk',
   },

@@ -30,7 +30,7 @@ export const journalTrim = nodeCure({
     proposable: true,
     exemptions: [],
   },
-  words: { action: 'Trim the {label}', button: 'Trim it', noun: 'Trim', doing: 'being trimmed' },
+  words: { action: 'Trim the {label}', button: 'Trim', noun: 'Trim', doing: 'being trimmed' },
   input: () => z.strictObject({ node: nodeInput }),
   part: () => 'log',
   expected: 'The log takes up 500 MiB or less.',

@@ -51,7 +51,7 @@ export const linkReset = nodeCure({
   },
   words: {
     action: 'Reset the link of {label}',
-    button: 'Reset it',
+    button: 'Reset',
     noun: 'Reset',
     doing: 'being reset',
   },

@@ -35,7 +35,7 @@ export const offloadOff = nodeCure({
   },
   words: {
     action: 'Switch off the offloading of {label}',
-    button: 'Switch it off',
+    button: 'Disable',
     noun: 'Setting',
     doing: 'being set',
   },
@@ -80,8 +80,8 @@ export const bridgeAllow = nodeCure({
     exemptions: [],
   },
   words: {
-    action: 'Let guests through on {label}',
-    button: 'Let them through',
+    action: 'Restore guest networking on {label}',
+    button: 'Restore',
     noun: 'Rule',
     doing: 'being added',
   },

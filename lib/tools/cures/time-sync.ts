@@ -52,7 +52,7 @@ export const timeSync = nodeCure({
     proposable: true,
     exemptions: [],
   },
-  words: { action: 'Set the {label}', button: 'Set it', noun: 'Setting', doing: 'being set' },
+  words: { action: 'Set the {label}', button: 'Set', noun: 'Setting', doing: 'being set' },
   input: () => z.strictObject({ node: nodeInput }),
   part: () => 'clock',
   expected: 'The clock differs by less than a second.',

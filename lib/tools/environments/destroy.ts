@@ -41,7 +41,7 @@ export const environmentReset = defineActionTool({
   },
   words: {
     action: 'Reset {label}',
-    button: 'Reset it',
+    button: 'Reset',
     event: 'reset of',
     noun: 'Reset',
     doing: 'being reset',
@@ -102,7 +102,7 @@ export const environmentDestroy = defineActionTool({
   },
   words: {
     action: 'Delete {label}',
-    button: 'Delete for good',
+    button: 'Delete permanently',
     event: 'deletion of',
     noun: 'Deletion',
     doing: 'being deleted',

@@ -37,7 +37,7 @@ export const environmentExpire = defineActionTool({
   },
   words: {
     action: 'End the lease of {label}',
-    button: 'End it',
+    button: 'End',
     event: 'end of the lease of',
     noun: 'End of the lease',
     doing: 'at the end of its lease',

@@ -155,8 +155,8 @@ export const environmentRetry = defineActionTool({
     exemptions: [],
   },
   words: {
-    action: 'Go on with {label}',
-    button: 'Go on',
+    action: 'Continue {label}',
+    button: 'Continue',
     event: 'continuation of',
     noun: 'Continuation',
     doing: 'being continued',

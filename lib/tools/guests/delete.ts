@@ -47,7 +47,7 @@ export const guestDelete = defineActionTool({
   },
   words: {
     action: 'Delete {label}',
-    button: 'Delete for good',
+    button: 'Delete permanently',
     event: 'deletion of',
     tag: 'being deleted',
     noun: 'Deletion',

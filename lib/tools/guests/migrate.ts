@@ -33,8 +33,8 @@ export const guestMigrate = defineActionTool({
     exemptions: [],
   },
   words: {
-    action: 'Move {label}[ to {target}]',
-    button: 'Move it',
+    action: 'Migrate {label}[ to {target}]',
+    button: 'Migrate',
     event: 'migration of',
     tag: 'moving',
     noun: 'Migration',

@@ -187,8 +187,8 @@ export const guestStop = guestPowerTool({
     exemptions: [],
   },
   words: {
-    action: 'Stop {label} hard',
-    button: 'Stop it hard',
+    action: 'Force stop {label}',
+    button: 'Force stop',
     event: 'hard stop of',
     tag: 'stopping',
     noun: 'Forced stop',

@@ -43,7 +43,7 @@ export const guestCommand = defineActionTool({
   },
   words: {
     action: 'Run {label}',
-    button: 'Run it',
+    button: 'Run',
     event: 'command in',
     noun: 'Execution',
     doing: 'being run',

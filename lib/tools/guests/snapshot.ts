@@ -33,7 +33,7 @@ export const guestSnapshot = defineActionTool({
   },
   words: {
     action: 'Take a snapshot[ {name}] of {label}',
-    button: 'Take it',
+    button: 'Take snapshot',
     event: 'snapshot of',
     tag: 'snapshot',
     noun: 'Snapshot',

@@ -48,7 +48,7 @@ export const tmuxInstall = defineActionTool({
   },
   words: {
     action: 'Install tmux on {label}',
-    button: 'Install it',
+    button: 'Install',
     event: 'install of',
     noun: 'Installation',
     doing: 'being installed',

@@ -35,7 +35,7 @@ export const runCommand = defineActionTool({
   },
   words: {
     action: 'Run {label}',
-    button: 'Run it',
+    button: 'Run',
     event: 'command on',
     noun: 'Execution',
     doing: 'being run',

@@ -30,7 +30,7 @@ export const publishContext = defineActionTool({
   },
   words: {
     action: 'Write {label}',
-    button: 'Write them',
+    button: 'Write',
     event: 'update',
     noun: 'Update',
     doing: 'being written',

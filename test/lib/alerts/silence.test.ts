@@ -199,7 +199,7 @@ silence('a person who confirms the own request gets no mail about it', async (t)
   t.bus.emit('approval.requested', { ...request, id: 2, label: '303 homeassistant' })
   await pass(t, seconds(30))
   t.bus.emit('approval.ended', { ...request, id: 1, label: 'confirmed', state: 'used' })
-  assert.equal(await pass(t, minutes(3)), ['Approval required: Stop 303 homeassistant hard'])
+  assert.equal(await pass(t, minutes(3)), ['Approval required: Force stop 303 homeassistant'])
 })
 
 silence('a login that was made without a password is told while it can be refused', async (t) => {

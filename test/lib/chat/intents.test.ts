@@ -113,10 +113,10 @@ test('"tonight" means the past night, and late in the day it has no answer', () 
       },
     }
   }
-  assert.match(ask('what happened tonight', at(1))!, /03:12 agent1 is lost/)
+  assert.match(ask('what happened tonight', at(1))!, /03:12 agent1 is offline/)
   assert.is(ask('what happened tonight', at(5)), undefined)
-  assert.match(ask('what happened last night', at(5))!, /03:12 agent1 is lost/)
-  assert.match(ask('what happened last night', at(9))!, /03:12 agent1 is lost/)
+  assert.match(ask('what happened last night', at(5))!, /03:12 agent1 is offline/)
+  assert.match(ask('what happened last night', at(9))!, /03:12 agent1 is offline/)
   assert.match(ask('what happened tonight', at(9))!, /^In the night: no events/)
   assert.is(answer('what happened tonight', { ...household(), events: undefined }), undefined)
 })
@@ -151,7 +151,10 @@ test('a problem keeps its parentheses, but cannot form a link', () => {
       ...household(),
       problems: [{ name: 'Updates', says } as PresentProblem],
     })!.text
-  assert.match(about('wait on Home (1), pve (2)'), 'Updates wait on Home (1), pve (2).')
+  assert.match(
+    about('are available on Home (1), pve (2)'),
+    'Updates are available on Home (1), pve (2).',
+  )
   assert.match(about('wait ![here](/stop)'), 'Updates wait here (/stop).')
 })
 

@@ -115,7 +115,7 @@ const furnished = (snapshot: ClusterSnapshot): ClusterSnapshot => ({
 })
 
 export const NIGHT = {
-  lost: 'agent1 is lost.',
+  lost: 'agent1 is offline.',
   back: 'agent1 is back.',
   failed: 'vzdump 302 on pve failed after 3 min: no space left on device',
   earlier: '100 Ubuntu-Desktop is stopped, was running.',

@@ -86,8 +86,8 @@ facts('disks and pools', () => {
       thinPools: [{ name: 'pve/data', data: 0.5, metadata: 0.97 }],
     }),
     [
-      'crit pve has a disk pool that is not complete (tank).',
-      'crit pve has a disk pool that is not complete (md0).',
+      'crit pve has a degraded disk pool (tank).',
+      'crit pve has a degraded disk pool (md0).',
       'crit pve has a thin pool that is 97 % full (pve/data).',
     ],
   )
@@ -100,9 +100,9 @@ facts('certificates: those that Proxmox renews by itself are late only after tha
       'certificate.expiring',
     )[0]
   assert.is(left('pve-ssl.pem', 13), undefined)
-  assert.is(left('pve-ssl.pem', 11), 'warn Home has a certificate that ends in 11 days.')
-  assert.is(left('pveproxy-ssl.pem', 13), 'warn Home has a certificate that ends in 13 days.')
-  assert.is(left('pveproxy-ssl.pem', 0), 'crit Home has a certificate that ends today.')
+  assert.is(left('pve-ssl.pem', 11), 'warn Home has a certificate that expires in 11 days.')
+  assert.is(left('pveproxy-ssl.pem', 13), 'warn Home has a certificate that expires in 13 days.')
+  assert.is(left('pveproxy-ssl.pem', 0), 'crit Home has a certificate that expires today.')
   assert.is(left('pveproxy-ssl.pem', -2), 'crit Home has a certificate that has expired.')
 })
 
@@ -122,7 +122,7 @@ facts('services: without SSH the API tells of some', () => {
 
 facts('updates: security is named if it is known, else all', () => {
   assert.equal(told({ updates: 3 }, 'updates.waiting'), [
-    'info Updates wait on Home (3), pve (3), agent1 (3), agent (3), perhaps some for security.',
+    'info Updates are available on Home (3), pve (3), agent1 (3), agent (3), perhaps some for security.',
   ])
   assert.equal(told({ updates: 3, securityUpdates: 0 }, 'updates.waiting'), [])
   assert.equal(told({ lacksSubscription: true }, 'updates.none').length, 1)
@@ -144,9 +144,7 @@ facts('backups and replication are told of their guest', () => {
   )
   const replication = [{ id: '300-0', guest: 300, failures: 2 }]
   const copies = problemsIn(calmEvening(), only('pve', { replication }))
-  assert.ok(
-    copies.map(sentenceOf).includes('Replication of 300 twingate fails, so its copy gets old.'),
-  )
+  assert.ok(copies.map(sentenceOf).includes('Replication of 300 twingate is failing.'))
 })
 
 facts('a guest that stops again and again should stay off', () => {
@@ -155,7 +153,7 @@ facts('a guest that stops again and again should stay off', () => {
       .filter((p) => p.kind === 'guest.crash-loop')
       .map(sentenceOf)
   assert.equal(loop(2), [])
-  assert.equal(loop(3), ['303 homeassistant stops again and again: 3 times in the last hour.'])
+  assert.equal(loop(3), ['303 homeassistant is in a crash loop: stopped 3 times in the last hour.'])
 })
 
 facts('the cache of ZFS is no shortage of memory, and is named where memory is short', () => {
@@ -207,10 +205,7 @@ facts('swap and waiting for disks', () => {
     problemsIn(snapshot)
       .filter((p) => p.object === 'node/Home')
       .map(sentenceOf),
-    [
-      'Home has used up its swap, so everything on it gets slow.',
-      'Home waits for its disks most of the time.',
-    ],
+    ['Home has high swap usage.', 'Home has high IO delay.'],
   )
 })
 

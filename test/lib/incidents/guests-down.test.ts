@@ -96,7 +96,7 @@ test('a machine that its node kills for memory is never offered more', async () 
     if (times === 3) stage.scenarios.on('guest-crashed', `${VM}`)
   }
   await stage.pass(seconds(30))
-  assert.match(said(stage, `guest/${VM}`).join(), /again and again.*its node \w+ ran out of memory/)
+  assert.match(said(stage, `guest/${VM}`).join(), /crash loop.*its node \w+ ran out of memory/)
   assert.equal(stage.safety.approvals.waiting(), [])
 })
 

@@ -44,7 +44,7 @@ const withNode = async (t: TestJarvis, target: string, work: () => Promise<void>
 incidents('a lost node is one incident, not one for each of its guests', async ({ jarvis }) => {
   await withNode(jarvis, 'agent', async () => {
     const problem = about(jarvis, 'node/agent')!
-    assert.match(`${problem.name} ${problem.says}`, /^agent is lost/)
+    assert.match(`${problem.name} ${problem.says}`, /^agent is offline/)
     assert.is(problem.severity, 'crit')
     const guests = jarvis.cluster.snapshot().guests.filter((g) => g.node === 'agent')
     const others = guests.flatMap((g) => about(jarvis, `guest/${g.vmid}`) ?? [])

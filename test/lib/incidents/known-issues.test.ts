@@ -68,7 +68,7 @@ const issues: Issue[] = [
     kind: 'certificate.expiring',
     sick: certificate(20),
     well: certificate(29),
-    says: 'Home cannot renew its certificate, which ends in 20 days.',
+    says: 'Home cannot renew its certificate, which expires in 20 days.',
     next: /pvenode acme cert renew/,
   },
   {
@@ -78,7 +78,7 @@ const issues: Issue[] = [
       journal: read(journal, `e1000e 0000:00:1f.6 eno1: Detected Hardware Unit Hang:\n${SIZE}`),
     },
     well: { journal: read(journal, SIZE) },
-    says: 'Home has a network card that hangs again and again (eno1).',
+    says: 'Home has repeated NIC hangs (eno1).',
     next: /ethtool -K eno1 tso off gso off/,
   },
   {
@@ -102,7 +102,7 @@ const issues: Issue[] = [
       storageConfigs: storageConfigs([{ ...localLvm, disable: 1 }]),
     },
     well: { thinPools: thinPools([pool]), storageConfigs: storageConfigs([localLvm]) },
-    says: 'Storage local-lvm is switched off, so the thin pool on Home is not used.',
+    says: 'Storage local-lvm is disabled, so the thin pool on Home is not used.',
     next: /pvesm set local-lvm --disable 0/,
   },
   {
@@ -118,7 +118,7 @@ const issues: Issue[] = [
     kind: 'ceph.unhealthy',
     sick: { ceph: ceph({ health: { status: 'HEALTH_WARN' }, osdmap: { num_osds: 0 } }) },
     well: { ceph: ceph({ health: { status: 'HEALTH_OK' }, osdmap: { num_osds: 3 } }) },
-    says: 'Ceph is set up, but has no disk, so it stores nothing.',
+    says: 'Ceph is set up, but has no OSDs.',
     next: /pveceph purge/,
   },
   {
@@ -145,7 +145,7 @@ const issues: Issue[] = [
         'Listing...\nappstream/oldstable 0.16.1-2+b1 amd64 [upgradable from: 0.16.1-2]\n',
       ),
     },
-    says: 'Security updates wait on Home (1).',
+    says: 'Security updates are available on Home (1).',
     next: /Updates of the node/,
   },
   {
@@ -190,7 +190,7 @@ const issues: Issue[] = [
     kind: 'share.silent',
     sick: { networkMounts: read(networkMounts, 'hangs 10.0.0.1:/export/tank /mnt/pve/tank\n') },
     well: { networkMounts: read(networkMounts, 'ok 10.0.0.1:/export/tank /mnt/pve/tank\n') },
-    says: 'Home mounts a folder of its own over the network, and it does not answer (/mnt/pve/tank).',
+    says: 'Home mounts a folder of its own over the network, and it is not responding (/mnt/pve/tank).',
     next: /Use the folder itself/,
   },
   {
@@ -206,7 +206,7 @@ const issues: Issue[] = [
     kind: 'samba.errors',
     sick: { samba: read(samba, `[global]\n${sambaLog(0)}`) },
     well: { samba: read(samba, `[global]\n${sambaLog(1)}`) },
-    says: 'Home has errors of Samba in its log.',
+    says: 'Home has Samba errors in its log.',
     next: /log\.smbd/,
   },
   {

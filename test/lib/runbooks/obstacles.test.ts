@@ -103,7 +103,7 @@ test('the only node may take more than 5 s for an answer', async () => {
   // 4 s for being slow, and 3 s that Proxmox holds a refusal back.
   stage.scenarios.on('token-revoked', 'all')
   await stage.pass(seconds(40))
-  assert.is(incidentOf(stage, 'cluster.unreachable')?.says, 'refuses the token of Jarvis')
+  assert.is(incidentOf(stage, 'cluster.unreachable')?.says, 'rejects the API token of Jarvis')
 })
 
 test('a revoked token is one incident, and no reason to restart anything', async () => {

@@ -149,7 +149,7 @@ repairs('the pages show what can be mended, and a click mends it at any level', 
   const problem = () => jarvis.incidents.problems().find((p) => p.kind === 'guest.crashed')
   await polled(jarvis, () => problem() !== undefined)
   const textOf = async (path: string) => (await jarvis.get(path, 'alice', 'text/html')).text()
-  assert.match(await textOf('/runbooks'), 'Start it again')
+  assert.match(await textOf('/runbooks'), 'Start guest')
   const { incident } = problem()!
   assert.match(await textOf(`/incidents/${incident}`), `action="/incidents/${incident}/repair"`)
   const answer = await jarvis.post(`/incidents/${incident}/repair`, { as: 'alice', form: {} })

@@ -50,7 +50,7 @@ health('a terminal gets one line per check', async ({ site }) => {
   const r = await site.ask('/readyz', { headers: { 'user-agent': 'curl/8' } })
   assert.is(
     await r.text(),
-    'ready\nok    cluster: last heard 3 s ago.\nok    database: takes writes.\nok    stop: not pressed.\nok    level: 4 operate.\nok    breaker: holds.\nok    approvals: none waits.\n',
+    'ready\nok    cluster: last heard 3 s ago.\nok    database: takes writes.\nok    stop: not pressed.\nok    level: 4 operate.\nok    breaker: not tripped.\nok    approvals: none waits.\n',
   )
 })
 
@@ -59,7 +59,7 @@ health('a tripped breaker is reported, and Jarvis is still ready', async ({ site
   const { status, reasons } = await ready(site)
   assert.is(status, 200)
   assert.match(reasons.find((r) => r.name === 'level')?.text ?? '', '1 observe')
-  assert.match(reasons.find((r) => r.name === 'breaker')?.text ?? '', 'down: a script tried')
+  assert.match(reasons.find((r) => r.name === 'breaker')?.text ?? '', 'tripped: a script tried')
 })
 
 health.run()

@@ -106,7 +106,7 @@ routes('events come from the event log, newest first', async ({ site }) => {
   site.bus.emit('node.lost', { node: 'agent1' })
   site.bus.emit('node.back', { node: 'agent1' })
   const text = await (await site.ask('/f/events.txt')).text()
-  assert.ok(text.indexOf('agent1 is back.') < text.indexOf('agent1 is lost.'))
+  assert.ok(text.indexOf('agent1 is back.') < text.indexOf('agent1 is offline.'))
   assert.ok(text.includes('agent1 is back.'))
 })
 routes('a browser that opens the URL of a panel gets its page', async ({ site }) => {

@@ -69,7 +69,7 @@ walls('a cluster that does not answer is 200 and says since when', async ({ site
   assert.match(textOf(await answer.text(), 'rest'), 'Not since 11:59.')
 })
 
-const LOST = 'agent1 is lost, with 2 guests.'
+const LOST = 'agent1 is offline, with 2 guests.'
 
 walls('curl gets text', async ({ site }) => {
   const headers = { 'user-agent': 'curl/8.5.0', accept: '*/*' }

@@ -25,17 +25,17 @@ const textOf = async (answer: Response | Promise<Response>) => (await answer).te
 
 pages('the list and the incident answer as page, text and JSON', async ({ jarvis, id }) => {
   for (const path of ['/incidents', `/incidents/${id}`]) {
-    assert.match(await textOf(jarvis.get(path, 'alice', 'text/html')), 'agent is lost')
-    assert.match(await textOf(jarvis.get(path, 'view', 'text/plain')), 'agent is lost')
+    assert.match(await textOf(jarvis.get(path, 'alice', 'text/html')), 'agent is offline')
+    assert.match(await textOf(jarvis.get(path, 'view', 'text/plain')), 'agent is offline')
     assert.match(await textOf(jarvis.get(path)), '"object": "node/agent"')
   }
   assert.is((await jarvis.get('/incidents/99999')).status, 404)
-  assert.match(await textOf(jarvis.get('/f/incidents.txt')), 'agent is lost')
+  assert.match(await textOf(jarvis.get('/f/incidents.txt')), 'agent is offline')
 })
 
 pages('the headline leads to the incident, the page offers what helps', async ({ jarvis, id }) => {
   const hud = await textOf(jarvis.get('/', 'alice', 'text/html'))
-  assert.match(hud, `href="/incidents/${id}">agent</a> is lost`)
+  assert.match(hud, `href="/incidents/${id}">agent</a> is offline`)
   const page = await textOf(jarvis.get('/incidents', 'alice', 'text/html'))
   assert.match(page, 'action="/power/wake/agent"')
   assert.not.match(
@@ -149,7 +149,7 @@ pages('only a person writes notes and accepts problems', async ({ jarvis, id }) 
   assert.match(page, 'The fan is &lt;b&gt;loud&lt;/b&gt;')
   const dismissed = await jarvis.post(`/incidents/${id}/dismiss`, { as: 'alice', form: {} })
   assert.is(dismissed.status, 303)
-  assert.not.match(await textOf(jarvis.get('/', 'alice', 'text/html')), 'agent</a> is lost')
+  assert.not.match(await textOf(jarvis.get('/', 'alice', 'text/html')), 'agent</a> is offline')
 })
 
 pages('the page of a node shows its problems, silence and limits of its own', async (t) => {
@@ -216,7 +216,7 @@ pages('machines read incidents by the tool', async ({ jarvis }) => {
   const answer = await jarvis.post('/api/tools/execute', {
     json: { tool: 'incident_list', args: {} },
   })
-  assert.match(await answer.text(), 'agent is lost')
+  assert.match(await answer.text(), 'agent is offline')
 })
 
 pages('an incident stays on the list between its repair and its end', async ({ jarvis, id }) => {
@@ -226,7 +226,7 @@ pages('an incident stays on the list between its repair and its end', async ({ j
     return !jarvis.incidents.active().some((incident) => incident.id === id)
   })
   const page = await textOf(jarvis.get('/incidents', 'view', 'text/html'))
-  assert.match(page, new RegExp(`id="incident-${id}".*agent is lost.*No action needed`))
+  assert.match(page, new RegExp(`id="incident-${id}".*agent is offline.*No action needed`))
 })
 
 pages.run()

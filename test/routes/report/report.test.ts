@@ -27,7 +27,7 @@ reports('says what is down first, and has at most twelve lines before the figure
   assert.match(calm.subject, /^HomeCluster: nothing is down, \d things? to look at$/)
   assert.match(reportText(calm), 'full. It lasts about 9 days.')
   const lost = reportOf(input(oneNodeOff()))
-  assert.match(lost.first, 'agent1 is lost, with 2 guests.')
+  assert.match(lost.first, 'agent1 is offline, with 2 guests.')
   const guests = Array.from({ length: 300 }, (_, vmid) => ({
     ...calmEvening().guests[0]!,
     vmid: vmid + 100,
@@ -62,7 +62,7 @@ reports('says what changed since the last one, also before midnight', async ({ s
 reports('is a page, text and JSON', async ({ site }) => {
   assert.match(
     await (await site.ask('/report', { headers: { accept: 'text/html' } })).text(),
-    'To look at',
+    'Needs attention',
   )
   assert.match(
     await (await site.ask('/report', { headers: { accept: 'text/plain' } })).text(),

@@ -136,7 +136,7 @@ audit(
 audit('an empty log and an unchecked chain say so', async ({ site }) => {
   const { text } = await read(site, '/audit')
   assert.match(text, 'The audit log is empty.')
-  assert.match(text, 'The chain has not been checked yet')
+  assert.match(text, 'Integrity has not been verified yet')
   assert.match((await read(site, '/audit.txt')).text, /^AUDIT {2}0 entries/)
 })
 

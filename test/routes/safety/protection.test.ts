@@ -147,7 +147,7 @@ protection('without data it says so, and that every change needs an approval', a
   const html = await (
     await site.ask('/settings/protection', { as: 'admin', headers: { accept: 'text/html' } })
   ).text()
-  assert.match(html, 'Not known now')
+  assert.match(html, 'Dependencies unknown')
   assert.match(html, 'every change needs approval')
   const json = await site.ask('/settings/protection', {
     as: 'admin',
