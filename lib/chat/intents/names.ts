@@ -76,6 +76,15 @@ const createNames = ({ snapshot, addressOf }: World): Names => {
       add(store.id, { kind: 'store', key: `store/${store.id}`, stores: [store] })
   }
 
+  // One mistake keeps the first letter, and changes the length by one at most.
+  const byShape = new Map<string, [string, Subject[]][]>()
+  for (const entry of known) {
+    const shape = `${entry[0][0]}${entry[0].length}`
+    if (!byShape.get(shape)?.push(entry)) byShape.set(shape, [entry])
+  }
+  const nearLength = (typed: string) =>
+    [-1, 0, 1].flatMap((more) => byShape.get(`${typed[0]}${typed.length + more}`) ?? [])
+
   return {
     exact: (words) =>
       known.get(normalise(words.join(''))) ??
@@ -87,7 +96,7 @@ const createNames = ({ snapshot, addressOf }: World): Names => {
       const typed = normalise(words.join(''))
       if (typed.length < MIN_LENGTH || words.some(isOtherWord)) return []
       // "agents" is a plural, and "homeassistants" only lacks its apostrophe.
-      return [...known].flatMap(([name, subjects]) =>
+      return nearLength(typed).flatMap(([name, subjects]) =>
         name.length >= MIN_LENGTH &&
         (typed !== `${name}s` || name.length > MIN_LENGTH + 1) &&
         isTypingMistake(typed, name)

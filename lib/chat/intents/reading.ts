@@ -13,6 +13,7 @@ import { ARTICLE, covered, createVocabulary, foldCase, type Word } from './vocab
 /** In `Clause.words`. */
 export const NAME = '@'
 export const UNKNOWN = '?'
+const TIME = '~'
 
 export type Clause = {
   /** English words without articles. */
@@ -20,6 +21,8 @@ export type Clause = {
   subjects: Subject[]
   /** As typed. */
   unknown: string[]
+  /** The words for a time, such as `last night`. */
+  span?: string | undefined
   hasQuestionMark?: boolean
 }
 
@@ -27,8 +30,6 @@ export type Reading = {
   language: Language
   clauses: Clause[]
   site: SiteState | undefined
-  /** The words for a time, such as `last night`. */
-  span: string | undefined
 }
 
 export const hasTag = (words: readonly string[], ...wanted: Tag[]): boolean =>
@@ -51,6 +52,7 @@ export const joined = (clauses: readonly Clause[]): Clause => ({
   words: clauses.flatMap(({ words }, i) => (i > 0 ? ['and', ...words] : words)),
   subjects: [...new Map(clauses.flatMap((c) => c.subjects).map((s) => [s.key, s])).values()],
   unknown: clauses.flatMap(({ unknown }) => unknown),
+  span: clauses.find(({ span }) => span)?.span,
 })
 
 /** Longer messages need a model. */
@@ -93,7 +95,8 @@ export const createReader = (topics: readonly TopicWords[]) => {
       taken = length ?? site?.length ?? 1
       const meant =
         word ?? (isNumber || AMOUNT.test(typed) ? 'amount' : vocabulary.corrected(typed))
-      if (subjects) add(found.clauses, NAME).subjects.push(...subjects)
+      if (meant === TIME) found.clauses.at(-1)!.span = typed
+      else if (subjects) add(found.clauses, NAME).subjects.push(...subjects)
       else if (site) found.site = site.site
       else if (meant === undefined) add(found.clauses, UNKNOWN).unknown.push(typed)
       else if (meant === ',') {
@@ -101,7 +104,10 @@ export const createReader = (topics: readonly TopicWords[]) => {
         found.clauses.push(emptyClause())
       } else if (!ARTICLE.test(meant)) add(found.clauses, meant, english[at + 1])
     }
-    return { ...found, clauses: found.clauses.filter(({ words }) => words.length > 0) }
+    return {
+      ...found,
+      clauses: found.clauses.filter(({ words, span }) => words.length > 0 || span),
+    }
   }
 
   return (message: string, world: IntentContext): Reading[] => {
@@ -110,12 +116,12 @@ export const createReader = (topics: readonly TopicWords[]) => {
     const said = words.map((word) => (language.code === 'en' ? word.typed : (word.english ?? '')))
     const { 0: span, index = 0 } = SPAN.exec(said.join(' ')) ?? {}
     const before = said.join(' ').slice(0, index).split(' ').length - 1
-    if (span) words.splice(before, span.split(' ').length)
+    if (span)
+      words.splice(before, span.split(' ').length, { typed: span, english: TIME, hasMeaning: true })
     const names = namesOf(world)
     const [asNames, asWords] = [true, false].map((prefersNames) => ({
       ...read(words, names, world, prefersNames),
       language,
-      span,
     })) as [Reading, Reading]
     const isWordLikelier = words.length === 1 || joined(asWords.clauses).subjects.length > 0
     return isWordLikelier ? [asWords, asNames] : [asNames, asWords]
