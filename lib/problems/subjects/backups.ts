@@ -5,7 +5,7 @@ import { age } from '../../base/format.ts'
 import { isKeyOf, keyOf, parseKey } from '../../base/keys.ts'
 import { harmless, nameOf } from '../../base/sanitize.ts'
 import { findGuest } from '../../cluster/state/find-guest.ts'
-import type { BackupState, NodeState } from '../../cluster/state/types.ts'
+import type { BackupState, GuestState, NodeState } from '../../cluster/state/types.ts'
 import type { BackupRun } from '../../proxmox/health.ts'
 import type { Vmid } from '../../proxmox/types.ts'
 import { advice, FACT, failure, subject } from '../define.ts'
@@ -32,13 +32,13 @@ const GRACE_MS = days(2)
 
 const find = (
   scene: Scene,
-  judge: (backup: BackupState) => Omit<Finding, 'object' | 'name'> | undefined,
+  judge: (backup: BackupState, guest: GuestState) => Omit<Finding, 'object' | 'name'> | undefined,
 ) => {
   if (!seesBackups(scene, '')) return []
   const backups = new Map(scene.snapshot.backups.map((b) => [b.vmid, b]))
   return realGuests(scene).flatMap((guest) => {
     const backup = backups.get(guest.vmid)
-    const found = backup && judge(backup)
+    const found = backup && judge(backup, guest)
     return found ? [{ object: guestKey(guest), name: guestName(guest), ...found }] : []
   })
 }
@@ -46,8 +46,9 @@ const find = (
 const missing: Rule = {
   reads: 'backupLists',
   find: (scene) =>
-    find(scene, ({ last, uncovered }) =>
-      last
+    find(scene, ({ last, uncovered }, { tags, lock }) =>
+      // Environments have this tag and are rebuilt from their file. Tags are set when a creation ends.
+      last || tags.includes('jarvis') || lock === 'create'
         ? undefined
         : {
             says: 'has never been backed up',

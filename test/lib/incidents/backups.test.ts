@@ -4,6 +4,7 @@ import type { Stage } from '../../../cli/drills/stage.ts'
 import { hours, minutes, seconds } from '../../../lib/base/clock.ts'
 import { hasStaleLock } from '../../../lib/cluster/state/locks.ts'
 import { outcomeOf } from '../../../lib/cluster/state/tasks.ts'
+import { OWN_TAG } from '../../../lib/environments/build/ownership.ts'
 import { stageSuite } from '../../support/stage.ts'
 
 const { test, open } = stageSuite('backups')
@@ -18,6 +19,16 @@ const runJob = async (stage: Stage, vmid: string) => {
   await stage.during(task.outcome)
   await stage.pass(seconds(10))
 }
+
+test('an environment needs no backup', async () => {
+  const stage = await open({ isIdle: true })
+  const never = () => said(stage, 'guest.no-backup').join()
+  await stage.pass(seconds(20))
+  assert.match(never(), '303 homeassistant has never been backed up')
+  stage.world.guest(303)!.tags = [OWN_TAG]
+  await stage.pass(seconds(30))
+  assert.not.match(never(), '303')
+})
 
 test('a job names the guest that failed, until that guest is saved', async () => {
   const stage = await open({ isIdle: true })
