@@ -108,7 +108,7 @@ const states: Record<Config['mode'], string> = {
   setup: ' to be set up',
 }
 
-/** One line, so that a search in the journal finds everything at once. */
+/** One link or command per line, so that each can be copied. `service install` reads these lines. */
 export const readyLine = (jarvis: Addresses, mode: Config['mode']): string => {
   const { url, welcome, token } = readyOf(jarvis)
   const remote = readyOf({ ...jarvis, url: jarvis.networkUrl ?? url })
@@ -119,5 +119,5 @@ export const readyLine = (jarvis: Addresses, mode: Config['mode']): string => {
     ...(token
       ? [`try: curl -H 'Authorization: Bearer ${token}' ${url}${paths.panel('guests')}`]
       : []),
-  ].join('  ')
+  ].join('\n  ')
 }

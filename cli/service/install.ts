@@ -61,7 +61,7 @@ const requireUsableNode = (): string => {
 const OTHER_PORT =
   'Free the port, or add Environment=JARVIS_PORT=4001 below [Service] with systemctl edit jarvis'
 
-/** Returns the line with the address and the welcome link, if the service was started. */
+/** Returns the lines with the address and the welcome link, if the service was started. */
 export const installService = async (
   io: Io,
   { start }: { start: boolean },
@@ -99,7 +99,9 @@ export const installService = async (
       next: `The service is installed. ${toAppError(cause).code === 'port-in-use' ? OTHER_PORT : 'Fix the cause'}, then run: jarvis service install`,
     })
   })
-  return /^Jarvis is ready.*/m.exec(outputOfService())?.[0]
+  return /^Jarvis is ready.*(\n *(first visit|from other devices): .*)*/m.exec(
+    outputOfService(),
+  )?.[0]
 }
 
 /** `purge`: also data, configuration and the user. */

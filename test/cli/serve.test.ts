@@ -19,11 +19,11 @@ const envOf = (folder: string) => ({
   JARVIS_PORT: '0',
 })
 
-serve('it prints one ready line with the address, the one-time link, and a working curl', () =>
+serve('it prints the address, the one-time link and a working curl, each on its line', () =>
   withFolder(async (folder) => {
     const child = launch(['serve'], envOf(folder))
-    const line = await child.said(/^Jarvis is ready.*$/m)
-    assert.is(child.out().trim().split('\n').length, 1)
+    const line = await child.said(/^Jarvis is ready.*(?:\n {2}.*)*/m)
+    assert.is(child.out().trim().split('\n').length, line.includes('other devices') ? 4 : 3)
     assert.match(line, 'demo mode')
     const url = /(http:\/\/\S+)/.exec(line)![1]!
     const welcome = /first visit: (\S+)/.exec(line)![1]!

@@ -50,7 +50,7 @@ setup(
         JARVIS_PORT: '0',
       }
       const child = launch(['serve'], env)
-      const line = await child.said(/^Jarvis is ready.*$/m)
+      const line = await child.said(/^Jarvis is ready.*(?:\n {2}.*)*/m)
       assert.not.match(line, 'demo mode')
       assert.not.match(line, 'curl')
       for (let i = 0; i < 100; i++) {

@@ -26,7 +26,7 @@ stop('without a server the stop file is written, and the next server obeys it', 
     assert.ok(existsSync(file))
 
     const server = launch(['serve'], env)
-    const line = await server.said(/^Jarvis is ready.*$/m)
+    const line = await server.said(/^Jarvis is ready.*(?:\n {2}.*)*/m)
     const [, header, address] = /curl -H '([^']+)' (http:\/\/[^/]+)/.exec(line)!
     const [name, value] = header!.split(': ') as [string, string]
     const seen = await fetch(`${address}/api/stop`, { headers: { [name]: value } })

@@ -52,7 +52,7 @@ ends('SIGTERM: the socket gets a reason, the exit code is 0, and the shell survi
     }
     // The first start creates the folder and its database.
     const bare = launch(['serve'], env)
-    const code = /code=([\w-]+)/.exec(await bare.said(/^Jarvis is ready.*$/m))![1]!
+    const code = /code=([\w-]+)/.exec(await bare.said(/^Jarvis is ready.*(?:\n {2}.*)*/m))![1]!
     const at = async (child: typeof bare) =>
       /http:\/\/[\w.]+:\d+/
         .exec(await child.said(/^Jarvis is ready.*$/m))![0]

@@ -407,7 +407,7 @@ setup('the real program: JARVIS_SETUP=1, forms, and the overview shows the nodes
   withFolder(async (folder) => {
     const env = envOf(folder)
     const child = launch(['serve'], env)
-    const line = await child.said(/^Jarvis is ready.*$/m)
+    const line = await child.said(/^Jarvis is ready.*(?:\n {2}.*)*/m)
     assert.match(line, 'to be set up')
     const url = /(http:\/\/[^\s]+)/.exec(line)![1]!
     const me = browser(url)
