@@ -45,7 +45,7 @@ phone(
     await page.getByRole('link', { name: 'Open environments' }).waitFor()
     await page.goBack()
     await press('Create claude-dev')
-    await follow('Go on to claude-dev')
+    await page.getByRole('button', { name: 'Open a terminal' }).waitFor()
     await follow('Start a task')
     await follow('thumbnails')
     await page.waitForURL(/saved=/)
@@ -62,6 +62,9 @@ phone(
     assert.is(await page.locator('.claude-cost strong').textContent(), '$0.08')
 
     await follow('Comment, commit or discard')
+    await page.waitForURL(/changes/)
+    const lines = page.locator('.diff .lines').first()
+    assert.is(await lines.evaluate((e) => e.scrollWidth - e.clientWidth), 0, 'long lines wrap')
     await follow('Side by side')
     await page.locator('.cm-merge-b .cm-lineNumbers').getByText('10').last().click()
     assert.is(await page.getByLabel('Comment on this file').inputValue(), 'New line 10: ')

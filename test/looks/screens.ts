@@ -81,12 +81,7 @@ const environments: Screen[] = [
   screen(
     'environment',
     '/environments/:name',
-    steps(
-      '/claude',
-      press('Create claude-dev'),
-      press('Go on to claude-dev'),
-      see('text=Start a task'),
-    ),
+    steps('/claude', press('Create claude-dev'), see('text=Start a task')),
   ),
   screen(
     'claude-question',

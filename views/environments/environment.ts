@@ -15,7 +15,7 @@ import { formLinks } from '../cluster/filters.ts'
 import type { Got } from '../cluster/loaded.ts'
 import { head, type PageBody, type Pair, pairLines, pairs } from '../cluster/page-header.ts'
 import { whenOf } from '../cluster/time-range.ts'
-import { type ButtonKind, button, linkButton } from '../components/button.ts'
+import { type ButtonKind, button } from '../components/button.ts'
 import { glyph } from '../components/icons.ts'
 import { shown } from '../components/safe-text.ts'
 import { type TerminalFiles, terminalStrip } from '../components/terminal-strip.ts'
@@ -71,9 +71,12 @@ export const environmentPage = (m: EnvironmentPage): PageBody => {
   const { name } = environment
   const [state, label] = environmentSign(row)
   const isWorking = job?.state === 'running'
+  // `starting` outlasts the job until the cluster lists the container.
+  const isChanging = isWorking || row.state === 'starting'
   return {
     title: name,
-    ...(isWorking && !m.step && { onward: { seconds: 5, href: paths.environment(name) } }),
+    assets: isChanging ? ['environment-job.js'] : [],
+    ...(isChanging && !m.step && { onward: { seconds: 5, href: paths.environment(name) } }),
     live: job
       ? [`job-${job.id}`, ...(isWorking && !m.step ? [`job-log-${job.id}` as const] : [])]
       : ['environments'],
@@ -87,7 +90,7 @@ export const environmentPage = (m: EnvironmentPage): PageBody => {
         lease ?? '',
       ].filter(Boolean),
     })}
-${job ? atWork(m, job) : atRest(m)}
+${job ? atWork(m, job) : atRest(m)}${isChanging ? reloadMark(row) : ''}
 ${formLinks([
   { text: 'text', href: `${paths.environment(name)}?as=text` },
   { text: 'JSON', href: `${paths.environment(name)}?as=json` },
@@ -104,7 +107,7 @@ const jobInFront = ({ row: { job, state } }: EnvironmentPage): Job | undefined =
 
 const atWork = (m: EnvironmentPage, job: Job): Html =>
   html`<div class="columns environment at-work job"><div>${jobSteps({ ...m, job })}</div>
-<div>${logPart(m, job)}${job.state === 'running' ? whenEnded(m.row) : ''}</div>
+<div>${logPart(m, job)}</div>
 <div>${sidePart(m)}</div></div>`
 
 const atRest = (m: EnvironmentPage): Html => {
@@ -145,9 +148,9 @@ const lastJob = (m: EnvironmentPage, job: Job): Html =>
 const sidePart = (m: EnvironmentPage): Html =>
   html`${m.services.length > 0 ? servicesBlock(m.services, m.mayAct) : ''}${m.mayAct ? actionsBlock(m.row) : ''}${m.snapshots ? snapshotsPanel(m.snapshots, m.row.environment, m) : ''}${aboutBlock(m)}${jobsBlock(m)}`
 
-/** Shown once the job has ended, because only its steps are live. */
-const whenEnded = ({ environment }: EnvironmentRow): Html =>
-  html`<div class="steps" data-job-action="go-on">${linkButton({ text: `Go on to ${environment.name}`, kind: 'primary', href: paths.environment(environment.name) })}</div>`
+/** For environment-job.js. A deleted environment has no page to reload. */
+const reloadMark = ({ job }: EnvironmentRow): Html =>
+  html`<div hidden data-reload-after-job${job?.kind === 'environment-destroy' ? html` data-after-success="${paths.environments()}"` : ''}></div>`
 
 const terminalPart = ({ terminal, row: { environment } }: EnvironmentPage): Html | '' => {
   if (!terminal) return ''

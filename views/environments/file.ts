@@ -19,7 +19,7 @@ import { glyph } from '../components/icons.ts'
 import { shown } from '../components/safe-text.ts'
 import type { Html } from '../layout.ts'
 import { fileJson } from './list.ts'
-import { type Plan, planJson, planLines, planPart } from './plan.ts'
+import { buildForm, type Plan, planJson, planLines, planPart } from './plan.ts'
 
 /** What a text means, whether it is saved or not. */
 export type FileCheck = {
@@ -58,6 +58,7 @@ export const filePage = (m: FilePage): PageBody => {
           : '',
         `changed ${whenOf(changedAt, m)}`,
       ],
+      right: m.plan?.plan && canBuild(m) ? buildForm(m.plan.name) : undefined,
     })}
 ${m.done ? html`<p class="done" role="status">${glyph('proven')} ${m.done}</p>` : ''}
 <div class="columns file"><div>${editor(m)}</div>
@@ -68,6 +69,8 @@ ${formLinks([
 ])}`,
   }
 }
+
+const canBuild = ({ mayAct, text, file }: FilePage): boolean => mayAct && text === file.text
 
 const editor = ({ file, text, mayAct, script, fault }: FilePage): Html =>
   block(
@@ -101,7 +104,7 @@ const resultBlock = (m: FilePage): Html => {
   return block(
     'result',
     'Build plan',
-    html`${needs(m)}${m.plan ? planPart(m.plan, m.mayAct && m.text === m.file.text) : ''}
+    html`${needs(m)}${m.plan ? planPart(m.plan, environment, canBuild(m)) : ''}
 <details${m.plan ? '' : html` open`}><summary>All settings, with those of the files that it extends</summary><pre class="log" tabindex="0" aria-label="All settings">${stringify(settings)}</pre></details>`,
   )
 }

@@ -1,9 +1,13 @@
-/** What building an environment would do: the exact calls, and what changed since it was built. */
+/** What building an environment would do: a summary, the exact calls, and what changed since it was built. */
 import { html } from 'hono/html'
 import type { AppError } from '../../lib/base/errors.ts'
+import { bytes } from '../../lib/base/format.ts'
 import { paths } from '../../lib/base/urls.ts'
+import type { Placement } from '../../lib/environments/build/placement.ts'
 import type { BuildPlan } from '../../lib/environments/build/plan.ts'
 import type { Difference } from '../../lib/environments/files/differences.ts'
+import type { ResolvedEnvironment } from '../../lib/environments/files/schema.ts'
+import { type Pair, pairs } from '../cluster/page-header.ts'
 import { tierBadge } from '../components/badge.ts'
 import { button } from '../components/button.ts'
 import { shown } from '../components/safe-text.ts'
@@ -16,19 +20,28 @@ export type Plan =
   | { name: string; plan?: undefined; error: AppError }
 
 /** `canBuild`: the viewer may act, and the file says what is planned. */
-export const planPart = (m: Plan, canBuild: boolean): Html => {
+export const planPart = (m: Plan, settings: ResolvedEnvironment, canBuild: boolean): Html => {
   if (m.error)
     return html`<p class="note">It cannot be built now: ${shown(m.error.message)} ${shown(m.error.next, '')}</p>`
   if (!m.plan) return html`${differencesPart(m.name, m.differences)}`
   const { placement, calls, scripts } = m.plan
-  return html`<p>On <strong>${shown(placement.node)}</strong>, with its disk on ${shown(placement.storage)}.</p>
-<ol class="plan">${calls.map((call) => html`<li>${isRed(call) ? tierBadge('RED') : ''}<code>${shown(call)}</code></li>`)}${scripts.map((script) => html`<li>In the container: ${shown(script)}</li>`)}</ol>
-${
-  canBuild
-    ? html`<form class="steps" method="post" action="${paths.environmentAction(m.name, 'build')}">${button({ text: 'Build', kind: 'primary' })}</form>${placement.source?.isTemplate ? '' : prepareForm(m.name)}`
-    : html`<p class="reason">Save the file to build it.</p>`
-}`
+  return html`<div${canBuild ? html` data-buildable` : ''}>${pairs(summaryOf(settings, placement))}</div>
+${canBuild ? (placement.source?.isTemplate ? '' : prepareForm(m.name)) : html`<p class="reason">Save the file to build it.</p>`}
+<details${calls.some(isRed) ? html` open` : ''}><summary>API calls and scripts</summary>
+<ol class="plan">${calls.map((call) => html`<li>${isRed(call) ? tierBadge('RED') : ''}<code>${shown(call)}</code></li>`)}${scripts.map((script) => html`<li>In the container: ${shown(script)}</li>`)}</ol></details>`
 }
+
+const summaryOf = ({ platform, provision }: ResolvedEnvironment, placement: Placement): Pair[] => [
+  ['System', shown(platform.template)],
+  ['Cores', String(platform.cores)],
+  ['Memory', bytes(platform.memory * 1024 ** 2)],
+  ['Disk', `${bytes(platform.disk * 1024 ** 3)} on ${shown(placement.storage)}`],
+  ['Node', shown(placement.node)],
+  ['Packages', provision.packages.join(', ') || 'none'],
+]
+
+export const buildForm = (file: string): Html =>
+  html`<form class="build-file" method="post" action="${paths.environmentAction(file, 'build')}">${button({ text: 'Build', kind: 'primary' })}</form>`
 
 const prepareForm = (file: string): Html =>
   html`<form class="steps" method="post" action="${paths.environmentAction(file, 'prepare')}">${button({ text: 'Prepare a template' })}<span class="note">Later builds of this file then take seconds.</span></form>`
