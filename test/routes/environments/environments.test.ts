@@ -26,7 +26,7 @@ environments('the plan has the exact calls, and names what runs as root of a nod
     ['pct'],
   )
   const page = await (await t.jarvis.get('/environments/docker/file', 'alice', 'text/html')).text()
-  assert.match(page, /RED<\/span><code>ssh \w+ pct set/)
+  assert.match(page, /High risk<\/span><code>ssh \w+ pct set/)
   assert.match(page, />Build<.*<textarea/s)
   assert.match(page, /System<.*debian-12.*Cores<.*Memory<.*2\sGiB.*Packages<.*<code>POST /s)
   const none = environmentFile().parse(await read(t, '/environments/ubuntu-dev/file'))
