@@ -86,7 +86,7 @@ export const createInvitations = (options: Options): Invitations => {
     find,
     withdraw(id) {
       const { changes } = db.run('delete from invitations where id = ?', [id])
-      if (changes === 0) throw new AppError('not-found', 'This invitation was used or withdrawn.')
+      if (changes === 0) throw new AppError('not-found', 'This invitation was used or revoked.')
     },
     async accept({ code, name: typed, password, from }) {
       demand(code, from)

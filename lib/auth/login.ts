@@ -137,7 +137,7 @@ export const createLogins = (options: Options): Logins => {
 export const unconfirmedLogin = (): AppError =>
   new AppError(
     'forbidden',
-    'This login is not confirmed yet, so it can look and act, but not decide.',
+    'This login is not confirmed yet, so it can view and run actions, but not approve.',
     {
       next: 'A person who is logged in elsewhere can confirm it; otherwise it takes 24 hours.',
     },

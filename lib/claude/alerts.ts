@@ -12,7 +12,7 @@ const ENDINGS: Partial<Record<RunState, string>> = {
   failed: 'has failed',
   login: 'needs a login',
   budget: 'has reached its budget',
-  turns: 'has used up its turns',
+  turns: 'has reached its turn limit',
   lost: 'is lost',
 }
 
@@ -68,7 +68,7 @@ export const createRunAlerts = (
       void tell({
         topic: 'warning',
         severity: 'warn',
-        subject: `The login of Claude Code in ${environment} ${leftMs > 0 ? `ends in ${duration(leftMs / 1000)}` : 'has ended'}`,
+        subject: `The login of Claude Code in ${environment} ${leftMs > 0 ? `expires in ${duration(leftMs / 1000)}` : 'has expired'}`,
         text: 'Log it in again, or its runs will fail.',
         url: link(paths.claudeLogin(environment)),
       }),

@@ -92,8 +92,8 @@ export const createLimits = (options: LimitsOptions, parts: Parts): Limits => {
       const { left, name, setting } = tightest(target)
       if (left >= wanted) return { budgetUsd: wanted }
       if (left < LEAST_USD)
-        throw new AppError('busy', `All of ${name} is spent, or reserved for runs at work.`, {
-          next: `Raise ${setting}, or go on later.`,
+        throw new AppError('busy', `All of ${name} is spent, or reserved for active runs.`, {
+          next: `Raise ${setting}, or try again later.`,
         })
       return { budgetUsd: left, warning: `Its budget is what was left of ${name} (${setting}).` }
     },

@@ -116,7 +116,7 @@ export const createClaudeLogin = (options: Options): ClaudeLogin => {
     await cancel(target)
     const last = said.split('\n').at(-1)
     return new AppError('failed', last || 'Claude Code did not answer.', {
-      next: end === undefined ? 'Try again.' : 'Begin again with a new link.',
+      next: end === undefined ? 'Try again.' : 'Start over with a new link.',
     })
   }
 
@@ -144,7 +144,7 @@ export const createClaudeLogin = (options: Options): ClaudeLogin => {
       })
     if (!waiting.has(target.name))
       throw new AppError('conflict', 'This login no longer waits for a code.', {
-        next: 'Begin again with a new link.',
+        next: 'Start over with a new link.',
       })
     await runner.send(refOf(target), `${code}\n`)
     const { end } = await readUntil(target, () => undefined)
@@ -181,7 +181,7 @@ export const createClaudeLogin = (options: Options): ClaudeLogin => {
 }
 
 const anotherLogin = (name: string) =>
-  new AppError('conflict', `Another login of ${name} is going on.`, {
+  new AppError('conflict', `Another login of ${name} is in progress.`, {
     next: 'Finish or cancel it.',
   })
 
@@ -221,5 +221,5 @@ export const loginWarning = (
       next: 'Log it in on /claude/login.',
     })
   if (expiresAt === undefined || expiresAt - now > WARN_MS) return undefined
-  return 'Its login ends within a week: renew it on /claude/login.'
+  return 'Its login expires within a week: renew it on /claude/login.'
 }

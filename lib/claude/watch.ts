@@ -219,7 +219,7 @@ const createState = (watcher: Watcher, run: Run, ref: ProcessRef) => {
         if (event.type === 'retry' && event.status === 401)
           stop('login', 'Anthropic refuses the key or the login of this environment.')
         if (event.type === 'turn' && !event.isLast && turns >= run.options.maxTurns)
-          stop('turns', 'Stopped: it has used up its turns.')
+          stop('turns', 'Stopped: it has reached its turn limit.')
         if (event.type === 'result' || event.type === 'failure') closeInput()
         if (event.type === 'withdrawn') watcher.onWithdrawn({ run: run.id, request: event.request })
       }

@@ -186,7 +186,7 @@ export const createEnvironments = (options: EnvironmentsOptions): Environments =
     retry(environment, by, from) {
       const last = jobToContinue(environment)
       if (last) return jobs.retry(last.id, by, from)
-      throw new AppError('not-found', `${environment.name} has no job to go on with.`)
+      throw new AppError('not-found', `${environment.name} has no job to resume.`)
     },
     start: ({ id, settings }, by) => jobs.start(kinds.start, { id, settings }, by),
     stop: ({ id, settings }, by) => jobs.start(kinds.stop, { id, settings }, by),

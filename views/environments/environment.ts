@@ -159,7 +159,7 @@ const terminalPart = ({ terminal, row: { environment } }: EnvironmentPage): Html
     return html`<div class="terminal-page">${terminalStrip({ files, tabs: [{ ...open, here: true }], open: { id: open.id, mode: 'work' } })}</div>`
   return html`<form class="steps" method="post" action="${paths.terminals()}">
 <input type="hidden" name="target" value="guest/${environment.vmid}"><input type="hidden" name="next" value="${paths.environment(environment.name)}">
-${button({ text: 'Open a terminal', icon: 'terminal', kind: 'primary' })}<span class="reason">It stays alive when you leave.</span></form>`
+${button({ text: 'Open a terminal', icon: 'terminal', kind: 'primary' })}<span class="reason">The session keeps running when you leave.</span></form>`
 }
 
 type Offer = {

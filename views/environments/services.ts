@@ -21,7 +21,7 @@ export type ServiceRow = {
 const audiences: Record<HostedService['expose'], string> = {
   none: 'not exposed',
   lan: 'local network',
-  login: 'with a login',
+  login: 'login required',
   public: 'public',
 }
 

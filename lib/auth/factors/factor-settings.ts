@@ -162,7 +162,7 @@ const passkeySettings = (shared: Shared): PasskeySettings => {
 }
 
 const expired = () =>
-  new AppError('invalid', 'This took too long, or was finished already.', { next: 'Begin again.' })
+  new AppError('invalid', 'This took too long, or was finished already.', { next: 'Start over.' })
 
 const wrongCode = () =>
   new AppError('invalid', 'The code is wrong.', {

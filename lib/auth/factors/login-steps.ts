@@ -136,5 +136,5 @@ const withFactor = (proof: Proof, factor: string): Proof => ({
 
 const expired = () =>
   new AppError('unauthorized', 'This login took too long, or was finished already.', {
-    next: 'Begin again.',
+    next: 'Start over.',
   })

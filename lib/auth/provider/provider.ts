@@ -104,5 +104,5 @@ export const createProvider = (options: Options): Provider => {
 
 const foreign = () =>
   new AppError('unauthorized', 'This answer does not belong to a login of this browser.', {
-    next: 'Begin again.',
+    next: 'Start over.',
   })

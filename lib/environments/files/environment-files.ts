@@ -124,7 +124,7 @@ export const createEnvironmentFiles = ({ data }: { data: string }): EnvironmentF
       if (!environment) throw invalid(name, mistakes)
       if (!isAbstract) return environment
       throw new AppError('conflict', `${name} is abstract: it is only there to be extended.`, {
-        next: `Make a file that begins with "extends: ${name}".`,
+        next: `Create a file that begins with "extends: ${name}".`,
       })
     },
     requireValid,

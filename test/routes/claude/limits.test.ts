@@ -134,7 +134,7 @@ limits('a login that ends within 7 days is told once', async ({ t }) => {
     await t.claude.login.check()
     await t.claude.login.check()
   }
-  assert.is(t.alerted(/login of Claude Code in dev-web ends in/).length, 1)
+  assert.is(t.alerted(/login of Claude Code in dev-web expires in/).length, 1)
   assert.equal(
     t.claude.login.history('dev-web').map(({ event }) => event),
     ['warned', 'logged-in', 'logged-in'],
