@@ -20,7 +20,7 @@ import {
 import { shown } from './components/safe-text.ts'
 import { palette } from './help/palette.ts'
 import { tourStrip } from './help/tour.ts'
-import { type MenuPage, placesOf, type Whereabouts } from './places.ts'
+import { grouped, type MenuPage, placesOf, type Whereabouts } from './places.ts'
 import { keepingSite, type SiteFilter, siteFilter } from './sites/filter.ts'
 
 export type Html = ReturnType<typeof html>
@@ -143,13 +143,13 @@ const topBar = (around: Surroundings) => {
     ...p,
     icon: undefined,
   }))
-  const isSeldom = ({ isInBar }: MenuPage) => around.mode !== 'setup' && !isInBar
+  const isSeldom = ({ group }: MenuPage) => around.mode !== 'setup' && group !== undefined
   return bar({
     home: paths.hud(),
     cluster: known ? around.cluster : undefined,
     lab: around.mode === 'lab',
     places: known ? places.filter((p) => !isSeldom(p)) : [],
-    more: known ? places.filter(isSeldom) : [],
+    more: known ? grouped(places.filter(isSeldom)) : [],
     search: known && around.mode !== 'setup' ? palette() : undefined,
     live: known && around.mode !== 'setup' ? freshness(around) : undefined,
     may: known && around.safety ? may(around.safety) : undefined,

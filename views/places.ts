@@ -11,10 +11,13 @@ export type Tile = {
   objects?: RegExp
 }
 
+/** The columns of the menu "More", in their order. */
+const menuGroups = ['Cluster', 'Automation', 'Development', 'System'] as const
+
 /** With an `icon` it is in the foot bar of a phone; otherwise it has a tile. */
 export type MenuPage = Omit<Place, 'here' | 'waits'> & {
-  /** In the top bar itself; by default behind "More". */
-  isInBar?: true
+  /** Its column behind "More"; without one it is in the top bar itself. */
+  group?: (typeof menuGroups)[number]
   /** Only with the simulated cluster. */
   isDemo?: true
   tile?: Tile
@@ -24,91 +27,102 @@ export type MenuPage = Omit<Place, 'here' | 'waits'> & {
 
 /** In the order of the menu. */
 const pages: readonly MenuPage[] = [
-  {
-    text: 'HUD',
-    key: 'h',
-    href: paths.hud(),
-    icon: 'grid',
-    isInBar: true,
-    keywords: 'overview dashboard',
-  },
+  { text: 'Dashboard', key: 'h', href: paths.hud(), icon: 'grid', keywords: 'overview hud' },
   {
     text: 'Guests',
     key: 'g',
     href: paths.guests(),
     icon: 'rack',
-    isInBar: true,
     keywords: 'virtual machines vms containers lxc backups updates',
   },
+  { text: 'Incidents', key: 'i', href: paths.incidents(), icon: 'eye', keywords: 'problems' },
+  { text: 'Approvals', href: paths.approvals(), icon: 'hand' },
   {
-    text: 'Incidents',
-    key: 'i',
-    href: paths.incidents(),
-    isInBar: true,
-    tile: { icon: 'eye', panel: 'incidents', objects: /./ },
-    keywords: 'problems',
-  },
-  {
-    text: 'Environments',
-    key: 'v',
-    href: paths.environments(),
-    isInBar: true,
-    tile: { icon: 'grid', panel: 'environments' },
-  },
-  {
-    text: 'Jarvis',
+    text: 'Chat',
     key: 'j',
     href: paths.lastConversation(),
     at: paths.chat(),
     icon: 'speech',
-    isInBar: true,
-    keywords: 'chat conversation',
+    keywords: 'jarvis conversation',
   },
+  { text: 'Terminals', href: paths.terminals(), tile: { icon: 'terminal' }, keywords: 'shell ssh' },
   {
     text: 'Nodes',
+    group: 'Cluster',
     key: 'n',
     href: paths.nodes(),
     tile: { icon: 'rack', panel: 'nodes', objects: /^node\// },
   },
   {
     text: 'Storage',
+    group: 'Cluster',
     key: 's',
     href: paths.storages(),
     tile: { icon: 'box', panel: 'storage', objects: /^storage\// },
   },
-  { text: 'Tasks', key: 't', href: paths.tasks(), tile: { icon: 'clock', panel: 'tasks' } },
-  { text: 'Approvals', href: paths.approvals(), icon: 'hand', isInBar: true },
-  { text: 'Event log', key: 'e', href: paths.eventLog(), tile: { icon: 'record' } },
   {
-    text: 'Terminals',
-    href: paths.terminals(),
-    isInBar: true,
-    tile: { icon: 'terminal' },
-    keywords: 'shell ssh',
+    text: 'Tasks',
+    group: 'Cluster',
+    key: 't',
+    href: paths.tasks(),
+    tile: { icon: 'clock', panel: 'tasks' },
   },
-  { text: 'Repairs', href: paths.runbooks(), tile: { icon: 'restart' }, keywords: 'runbooks' },
-  { text: 'Claude Code', href: paths.claude(), tile: { icon: 'speech' } },
-  { text: 'Projects', href: paths.projects(), tile: { icon: 'box' } },
-  { text: 'Report', href: paths.report(), tile: { icon: 'letter' } },
   {
     text: 'Power',
+    group: 'Cluster',
     href: paths.power(),
     tile: { icon: 'power', panel: 'power' },
     keywords: 'wake temperatures',
   },
-  { text: 'Memory', href: paths.memory(), tile: { icon: 'record' } },
-  { text: 'Audit log', href: paths.audit(), tile: { icon: 'lock' } },
-  { text: 'Costs', href: paths.costs(), tile: { icon: 'arrows', panel: 'costs' } },
+  {
+    text: 'Event log',
+    group: 'Cluster',
+    key: 'e',
+    href: paths.eventLog(),
+    tile: { icon: 'record' },
+  },
+  {
+    text: 'Repairs',
+    group: 'Automation',
+    href: paths.runbooks(),
+    tile: { icon: 'restart' },
+    keywords: 'runbooks',
+  },
+  { text: 'Report', group: 'Automation', href: paths.report(), tile: { icon: 'letter' } },
+  { text: 'Assistant memory', group: 'Automation', href: paths.memory(), tile: { icon: 'record' } },
+  {
+    text: 'Costs',
+    group: 'Automation',
+    href: paths.costs(),
+    tile: { icon: 'arrows', panel: 'costs' },
+  },
+  {
+    text: 'Environments',
+    group: 'Development',
+    key: 'v',
+    href: paths.environments(),
+    tile: { icon: 'grid', panel: 'environments' },
+  },
+  { text: 'Claude Code', group: 'Development', href: paths.claude(), tile: { icon: 'speech' } },
+  { text: 'Projects', group: 'Development', href: paths.projects(), tile: { icon: 'box' } },
   {
     text: 'Settings',
+    group: 'System',
     href: paths.settings(),
     tile: { icon: 'key' },
     keywords: 'profile password sessions logout',
   },
-  { text: 'Demo', href: paths.lab(), isDemo: true, tile: { icon: 'play' } },
-  { text: 'Help', href: paths.help(), keywords: 'legend signs tour shortcuts' },
-  { text: 'Search', href: paths.search() },
+  { text: 'Audit log', group: 'System', href: paths.audit(), tile: { icon: 'lock' } },
+  { text: 'Demo', group: 'System', href: paths.lab(), isDemo: true, tile: { icon: 'play' } },
+  { text: 'Help', group: 'System', href: paths.help(), keywords: 'legend signs tour shortcuts' },
+  { text: 'Search', group: 'System', href: paths.search() },
 ]
+
+/** The places by group; groups without places are left out. */
+export const grouped = <P extends Pick<MenuPage, 'group'>>(places: readonly P[]) =>
+  menuGroups
+    .map((title) => ({ title, places: places.filter(({ group }) => group === title) }))
+    .filter((group) => group.places.length > 0)
 
 export type Whereabouts = {
   mode: 'real' | 'lab' | 'setup'

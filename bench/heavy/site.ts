@@ -30,7 +30,7 @@ export const withSite = (options: Options, work: (site: Site) => Promise<void>):
   const { nodes = 16, guests = 800 } = options
   return withInstallation({ nodes, guests }, async (installation) => {
     const site = await openSite(installation, options)
-    await site.until(paths.hud(), 'guest-marks')
+    await site.until(paths.hud(), 'guest-box')
     await work(site)
     console.log(`  highest RSS of the server: ${site.peakMb().toFixed(0)} MB`)
   })

@@ -34,7 +34,7 @@ export const smallMachine = async () => {
   await build()
   await withSite({ under: SMALL }, async (site) => {
     const { follow } = createViewers(site.url, createToken(site))
-    const streams = await times(200, () => follow(HUD_STREAM, 'guest-marks'))
+    const streams = await times(200, () => follow(HUD_STREAM, 'guest-box'))
     await visitPages(site, [paths.guest(303), paths.node('pve')])
     await pause(20_000)
     if (!streams.every((isOpen) => isOpen())) throw new Error('A viewer has lost its stream.')

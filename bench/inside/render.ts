@@ -30,7 +30,7 @@ const actions = {
   reboot: ['Restart', 'restart'],
   shutdown: ['Shut down', 'power'],
   backup: ['Back up', 'box'],
-  stop: ['Stop hard', 'stop'],
+  stop: ['Force stop', 'stop'],
 }
 const titleOf = (r: GuestRow) => `${actions[r.verbs[0]!.verb][0]} ${r.name}`
 

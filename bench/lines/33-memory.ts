@@ -15,7 +15,7 @@ export const line: Line = {
       const server = await startServer(installation)
       const { load, follow } = createViewers(server.url, createToken(installation))
       const streams = [
-        ...(await times(150, () => follow(HUD_STREAM, 'guest-marks'))),
+        ...(await times(150, () => follow(HUD_STREAM, 'guest-box'))),
         ...(await times(50, () => follow('/live?as=html&panels=sentence,guests-revision', 'span'))),
       ]
       await load(paths.hud())

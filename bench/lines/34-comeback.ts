@@ -13,7 +13,7 @@ export const line: Line = {
       buildBundle()
       const first = await startServer(installation)
       const token = createToken(installation)
-      const follow = (url: string) => createViewers(url, token).follow(HUD_STREAM, 'guest-marks')
+      const follow = (url: string) => createViewers(url, token).follow(HUD_STREAM, 'guest-box')
       await follow(first.url)
       await first.stop()
 

@@ -15,12 +15,14 @@ import type { GuestRow } from '../../views/panels/guest-row.ts'
 import { createRows } from '../../views/panels/guest-row.ts'
 import { shownPanels } from '../../views/panels/index.ts'
 import type { AppContext } from '../context.ts'
+import { formIn } from '../http/page-formats.ts'
 import { siteIn } from '../http/request.ts'
 import type { Ctx } from '../http/respond.ts'
 import { pageTypes, route } from '../http/route.ts'
 import type { Share } from '../live/refetch-cache.ts'
 import { pastOf } from './graph-data.ts'
 import { lastHourOf } from './load-history.ts'
+import { readVersions } from './node-versions.ts'
 import { askedOf, extraOf, lastUpdate } from './panel-data.ts'
 import * as schemas from './schemas.ts'
 
@@ -58,6 +60,7 @@ const panelRoute = (name: 'nodes' | 'storage', path: string, summary: string) =>
     ({ c, send }, app) => {
       const panel = shownPanels[name]
       const live = [name, beside[name]]
+      if (name === 'nodes' && formIn(c) === 'html') readVersions(app)
       const since = lastUpdate(c, app, live)
       const snapshot = app.cluster.snapshot()
       const extra = { ...extraOf(app, false), asked: askedOf(c) }

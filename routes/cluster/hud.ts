@@ -1,20 +1,24 @@
-/** `/`: the HUD; as text, all panels one below the other. */
+/** `/`: the dashboard; as text, all panels one below the other. */
 import { randomBytes } from 'node:crypto'
+import * as z from 'zod'
 import { type Caller, covers } from '../../lib/auth/auth.ts'
 import { days } from '../../lib/base/clock.ts'
 import { paths } from '../../lib/base/urls.ts'
-import { hudBlocks, hudPage, hudText } from '../../views/cluster/hud.ts'
+import { hudBlocks, hudPage, hudText, narrowedBlocks } from '../../views/cluster/hud.ts'
 import { type MissingPart, sshToConnect } from '../../views/cluster/still-to-connect.ts'
 import { terminalStrip } from '../../views/components/terminal-strip.ts'
+import { filterNames } from '../../views/panels/guest-filters.ts'
+import { hudGuests, isNarrowed } from '../../views/panels/hud-guests.ts'
 import { stateOf } from '../api/state.ts'
 import { conversationOf } from '../chat/latest.ts'
 import type { AppContext } from '../context.ts'
 import { formIn } from '../http/page-formats.ts'
-import { type Ctx, sendJson, sendPage, sendText, varies } from '../http/respond.ts'
+import { type Ctx, sendHtml, sendJson, sendPage, sendText, varies } from '../http/respond.ts'
 import { pageTypes, route } from '../http/route.ts'
 import { terminalFiles } from '../terminals/terminals.ts'
 import { withVoice } from '../voice/with-voice.ts'
-import { extraOf, lastUpdate } from './panel-data.ts'
+import { readVersions } from './node-versions.ts'
+import { askedOf, extraOf, lastUpdate } from './panel-data.ts'
 import * as schemas from './schemas.ts'
 
 export const showHome = route(
@@ -24,11 +28,28 @@ export const showHome = route(
     bySite: true,
     scope: 'view',
     summary: 'The overview: all panels. As JSON, the state of the cluster.',
+    query: () =>
+      z.object({
+        q: z.string().optional().meta({ description: 'HTML only: guests that hold these words.' }),
+        only: z
+          .enum(filterNames)
+          .optional()
+          .meta({ description: 'HTML only: guests of this state or kind.' }),
+        page: z.coerce
+          .number()
+          .int()
+          .min(1)
+          .default(1)
+          .meta({ description: 'HTML only: the page, of 30 guests each.' }),
+        part: z.string().optional().meta({ description: 'guests: only that panel, as HTML.' }),
+      }),
     response: schemas.state,
     types: pageTypes,
   },
-  ({ c, caller }, app) => {
-    const since = lastUpdate(c, app, hudBlocks)
+  ({ c, caller, query }, app) => {
+    const asked = { ...askedOf(c), page: query.page }
+    const blocks = isNarrowed(asked) ? narrowedBlocks : hudBlocks
+    const since = lastUpdate(c, app, blocks)
     const snapshot = app.cluster.snapshot()
     const extra = extraOf(app, true, caller)
     varies(c)
@@ -36,11 +57,14 @@ export const showHome = route(
     if (form === 'text') return sendText(c, hudText(snapshot, extra))
     // JSON contains the data of all panels.
     if (form === 'json') return sendJson(c, stateOf(app))
+    if (query.part === 'guests')
+      return sendHtml(c, hudGuests.html(hudGuests.model(snapshot, { ...extra, asked })))
+    readVersions(app)
     const conversation = conversationFor(c, app)
     let isBroken = false
     const body = hudPage(
       snapshot,
-      extra,
+      { ...extra, asked },
       (panel, thrown) => {
         isBroken = true
         const error = randomBytes(2).toString('hex').toUpperCase()
@@ -50,8 +74,16 @@ export const showHome = route(
       },
       { terminal: stripFor(c, app), conversation, missing: missingFor(caller, app) },
     )
-    const live = conversation ? [...hudBlocks, 'conversation' as const] : hudBlocks
-    const page = { title: 'Jarvis', body, whole: true, live, since: isBroken ? undefined : since }
+    const live = conversation ? [...blocks, 'conversation' as const] : blocks
+    const assets = isNarrowed(asked) ? ['found-guests.js'] : []
+    const page = {
+      title: 'Jarvis',
+      body,
+      whole: true,
+      assets,
+      live,
+      since: isBroken ? undefined : since,
+    }
     return sendPage(c, app, conversation ? withVoice(app, page) : page)
   },
 )

@@ -26,6 +26,7 @@ import { siteIn } from '../http/request.ts'
 import type { Ctx } from '../http/respond.ts'
 import { safetyNow } from '../safety/status.ts'
 import { curvesOf } from './load-history.ts'
+import { versionOf } from './node-versions.ts'
 import { todayOf } from './today.ts'
 
 const SHOWN_EVENTS = 50
@@ -85,6 +86,10 @@ export const extraOf = (
     whyProtected: whyProtected(safety),
     addressOf: ({ site, vmid }) => app.sites.find(site)?.guestAddresses.of(vmid),
     updatesOf: ({ site, vmid }) => app.sites.find(site)?.guestUpdates?.of(vmid),
+    softwareOf(node) {
+      const updates = cluster.probes.node('updates', node)
+      return { version: versionOf(app, node), updates: updates.isKnown ? updates.value : undefined }
+    },
     wakes: wakesOf(app, snapshot),
     failure: app.failure(),
     whyNot: refusals(snapshot, state.pressed),

@@ -19,7 +19,6 @@ export const todayOf = (
   return {
     midnight,
     minute: Math.floor((now - midnight) / 60_000),
-    date: dateOf(now, config.timeZone),
     actions: events.query({ ...since, kinds: actions, limit: 1000 }).length,
     events: events.query({ ...since, severity: 'good', openOnly }),
   }
@@ -29,12 +28,4 @@ export const todayOf = (
 export const midnightOf = (now: number, timeZone: string): number => {
   const [h = 0, m = 0, s = 0] = dateTime(now, timeZone).slice(11).split(':').map(Number)
   return now - hours(h) - m * 60_000 - s * 1000 - (now % 1000)
-}
-
-/** `FRI 20 NOV` */
-const dateOf = (now: number, timeZone: string): string => {
-  const [weekday, day, month] = new Date(`${dateTime(now, timeZone).slice(0, 10)}T00:00Z`)
-    .toUTCString()
-    .split(/,? /)
-  return `${weekday} ${Number(day)} ${month}`.toUpperCase()
 }

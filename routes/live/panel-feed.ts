@@ -34,6 +34,7 @@ import type { AppContext, RouteServices } from '../context.ts'
 import { atSite } from '../http/one-site.ts'
 import { buildOf } from '../http/static-files.ts'
 import { announcement } from './announcements.ts'
+import { withFiguresInTurn } from './figures-in-turn.ts'
 import { type LiveSource, livePanel, liveWords } from './panel-source.ts'
 import { isWallKey } from './streams.ts'
 
@@ -92,7 +93,7 @@ const sourcesOf = (): Record<
     html: noticed(extra),
     text: noticedText(extra),
   })),
-  'hud-guests': livePanel(hudGuests),
+  'hud-guests': livePanel(withFiguresInTurn(hudGuests)),
   'guests-revision': liveWords('guests-revision', listRevision),
   nodes: livePanel(nodes),
   guests: livePanel(guests),
@@ -177,8 +178,13 @@ export const createFeed = (app: LiveContext): Feed => {
     const suffix = `@${site ?? DEFAULT_SITE}`
     if (`${name}${suffix}` in sources) return `${name}${suffix}`
     const seen = atSite(app, site)
+    // Search forms and filters keep the site.
+    const asked = { q: '', sort: '', site: site ?? DEFAULT_SITE }
     for (const [plain, source] of Object.entries(newSources())) {
-      sources[`${plain}${suffix}`] = source
+      sources[`${plain}${suffix}`] = {
+        ...source,
+        look: (snapshot, extra) => source.look(snapshot, { ...extra, asked }),
+      }
       sitesOf.set(`${plain}${suffix}`, seen)
       hub.panel(`${plain}${suffix}`, { shownAs: plain, ...source.panel })
     }

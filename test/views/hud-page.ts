@@ -48,10 +48,7 @@ export const barOf = (here: string, mode: Mode): Html =>
     home: '#home',
     cluster: 'HomeCluster',
     places: places(here),
-    more: [
-      { text: 'Memory', href: '#memory' },
-      { text: 'Audit', href: '#audit' },
-    ],
+    more: [{ title: 'System', places: [{ text: 'Audit log', href: '#audit' }] }],
     live: live({ word: 'live', age: '2\u2009s', at: NOW - 2000, limit: 12_000, well: true }),
     modes: modeSwitch('#mode', mode),
     stop: stopSwitch({ action: '#stop' }),
@@ -310,9 +307,7 @@ const jarvisPanel = panel({
     minute: MINUTE,
     loads: dayLoads(),
     level: 4,
-    date: 'FRI 20 NOV',
     time: '14:32',
-    wanted: '1 waits for you',
     label:
       '14:32. Load of the day below 60 percent, one peak at half past two; three events open, one incident closed.',
     events: [

@@ -14,7 +14,7 @@ import { actionButton } from '../panels/guest-menu.ts'
 import { createRows, type GuestRow } from '../panels/guest-row.ts'
 import { guestTable } from '../panels/guest-table.ts'
 import { countWords, guestsFrame } from '../panels/guests.ts'
-import { chosen, MANY, searchForm } from '../panels/guests-search.ts'
+import { chosen, MANY, pageOf, pager, searchForm } from '../panels/guests-search.ts'
 import type { Drawn, GuestQuery, PanelData } from '../panels/types.ts'
 import { MOST_TOGETHER, selectionBar } from './guests-bulk.ts'
 import { type PageBody, subject } from './page-header.ts'
@@ -23,8 +23,6 @@ import { type PageBody, subject } from './page-header.ts'
 const PAGE_SIZE = MOST_TOGETHER
 
 export type ListQuery = GuestQuery & {
-  /** From 1; a page past the end gives the last one. */
-  page: number
   /** Guests that come first, in this order, so that no row moves under the pointer. */
   keep: readonly string[]
 }
@@ -49,9 +47,9 @@ export const guestList = (
   const found = query.sort
     ? guestTable.sorted(matching, query.sort)
     : matching.toSorted((a, b) => urgency(b) - urgency(a))
-  const page = Math.max(1, Math.min(query.page, Math.ceil(found.length / PAGE_SIZE)))
+  const { page, rows } = pageOf(found, query.page, PAGE_SIZE)
   const kept = query.keep.flatMap((vmid) => all.find((r) => r.vmid === vmid) ?? [])
-  const onPage = new Set([...kept, ...found.slice((page - 1) * PAGE_SIZE, page * PAGE_SIZE)])
+  const onPage = new Set([...kept, ...rows])
   const fullRow = createRows(snapshot, extra, false)
   return {
     query: { ...query, page },
@@ -106,31 +104,13 @@ const tableFor = ({ all }: GuestList, mayAct: boolean) => {
   return createTable<GuestRow>({ is: (r) => r.is, columns: mayAct ? [pick, ...columns] : columns })
 }
 
-const pager = ({ query: { q, sort, only, site, page }, found }: GuestList): Html | '' => {
-  if (found === 0) return html`<p class="empty">No guest matches.</p>`
-  if (found <= PAGE_SIZE) return ''
-  const link = (to: number, rel: string, text: string) => {
-    const query = new URLSearchParams({
-      ...(q && { q }),
-      ...(sort && { sort }),
-      ...(only && { only }),
-      ...(site && { site }),
-      page: String(to),
-    })
-    return html`<a class="btn" id="page-${rel}" rel="${rel}" data-page="${to}" href="?${query.toString()}">${text}</a>`
-  }
-  const last = Math.min(found, page * PAGE_SIZE)
-  return html`<nav class="list-pages" aria-label="Pages"><span>${(page - 1) * PAGE_SIZE + 1} to ${last} of ${found}</span>
-${page > 1 ? link(page - 1, 'prev', 'Previous') : ''}${last < found ? link(page + 1, 'next', 'Next') : ''}</nav>`
-}
-
 const listPanel = (list: GuestList, mayAct: boolean): Html => {
   const table = tableFor(list, mayAct)
   const head = table.head({ ...list.query, sort: list.query.sort || 'urgency' })
   return section(
     list.frame,
     html`<table class="guests"><thead>${head}</thead><tbody>
-${list.rows.map((r) => table.row(r))}</tbody></table>${pager(list)}`,
+${list.rows.map((r) => table.row(r))}</tbody></table>${pager(list.query, list.found, PAGE_SIZE)}`,
   )
 }
 

@@ -1,4 +1,4 @@
-/** The HUD: the headline, then all panels; as text one below the other. */
+/** The dashboard: the headline, then all panels; as text one below the other. */
 import { html } from 'hono/html'
 import { type LiveName, type PanelName, panels, paths } from '../../lib/base/urls.ts'
 import type { ClusterSnapshot } from '../../lib/cluster/state/types.ts'
@@ -7,10 +7,11 @@ import { askForm, conversationLog, type LogView } from '../components/chat-turn.
 import { hud } from '../components/navigation.ts'
 import { panel, says } from '../components/panel.ts'
 import type { Html } from '../layout.ts'
-import { hudGuests } from '../panels/hud-guests.ts'
+import { hudGuests, isNarrowed } from '../panels/hud-guests.ts'
 import { shownPanels } from '../panels/index.ts'
 import { noticed } from '../panels/noticed.ts'
 import type { PanelData } from '../panels/types.ts'
+import { listRevision } from './guest-list.ts'
 import { headlineOf, sentenceOf } from './headline.ts'
 import { type MissingPart, stillToConnect } from './still-to-connect.ts'
 
@@ -28,6 +29,13 @@ export const hudPanels = [
 
 /** Everything on the page that updates live, except the conversation. */
 export const hudBlocks = [...hudPanels, 'hud-guests', 'noticed'] as const satisfies LiveName[]
+
+/** The same with searched guests, which static/found-guests.js fetches. */
+export const narrowedBlocks = [
+  ...hudPanels,
+  'guests-revision',
+  'noticed',
+] as const satisfies LiveName[]
 
 /** Logs the error of a panel that failed to render and returns its number. */
 export type Broken = (name: PanelName, error: unknown) => string
@@ -54,14 +62,17 @@ export const hudPage = (
   }
   const draw = (name: PanelName) => attempt(name, () => shownPanels[name].html(snapshot, extra))
   const guests = attempt('guests', () => hudGuests.html(hudGuests.model(snapshot, extra)))
+  const revision =
+    extra.asked && isNarrowed(extra.asked) ? [listRevision(snapshot, extra).html] : []
   const toConnect = missing.length > 0 ? [stillToConnect(missing, extra.now)] : []
   return hud({
     ...headlineOf(snapshot, extra),
     quorum: draw('quorum'),
-    decision: draw('approvals'),
+    incidents: draw('incidents'),
+    decision: html`${draw('approvals')}<a class="further" href="${paths.approvals()}">All pending approvals</a>`,
     nodes: draw('nodes'),
-    middle: [guests, [draw('storage'), draw('tasks')], noticed(extra), draw('incidents')],
-    side: [draw('jarvis'), ...toConnect, draw('events')],
+    middle: [guests, [draw('storage'), draw('tasks')], ...revision],
+    side: [draw('jarvis'), ...toConnect, noticed(extra), draw('events')],
     conversation: conversation && conversationPanel(conversation, extra.now),
     terminal,
   })
@@ -71,7 +82,7 @@ export const hudPage = (
 const conversationPanel = (log: LogView, now: number): Html =>
   panel({
     id: 'panel-conversation',
-    title: 'Conversation',
+    title: 'Chat',
     state: 'fresh',
     limit: Number.POSITIVE_INFINITY,
     now,

@@ -6,9 +6,9 @@ import { panel } from '../components/panel.ts'
 import type { Html } from '../layout.ts'
 
 const parts = {
-  alerts: { lack: 'No alert reaches you yet.', text: 'Set up alerts', href: paths.alerts() },
+  alerts: { lack: 'No alerts configured.', text: 'Set up alerts', href: paths.alerts() },
   model: {
-    lack: 'Only rules answer questions.',
+    lack: 'No language model connected.',
     text: 'Connect a model',
     href: paths.modelSettings(),
   },
@@ -19,7 +19,7 @@ export type MissingPart = keyof typeof parts
 export const stillToConnect = (missing: readonly MissingPart[], now: number): Html =>
   panel({
     id: 'to-connect',
-    title: 'Still to connect',
+    title: 'Finish setup',
     count: 'shown on your first day',
     action: html`<a href="${paths.tour()}">Take the tour</a>`,
     state: 'fresh',

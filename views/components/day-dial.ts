@@ -18,11 +18,8 @@ export type DayDial = {
   events?: readonly DayEvent[]
   /** 1-5; undefined = no level to show. */
   level?: number | undefined
-  /** `FRI 20 NOV` and `14:32`. */
-  date: string
+  /** `14:32` */
   time: string
-  /** What needs a person, in one line. */
-  wanted?: string | undefined
   /** One sentence for screen readers. */
   label: string
 }
@@ -42,12 +39,7 @@ export const dayDial = (d: DayDial): Html => {
 ${d.level === undefined ? '' : levels(d.level)}
 <path class="hand" d="${spoke(CENTRE, 70, 113, at(0))}" transform="rotate(${d.minute / 4} 120 120)"/>
 ${(d.events ?? []).map(mark)}
-<text class="hour" x="120" y="8">00</text><text class="hour" x="232" y="124">06</text><text class="hour" x="120" y="240">12</text>
-<text class="hour" x="8" y="124">18</text>
-<text class="date" x="120" y="94">${d.date}</text>
-<text class="time" x="120" y="125">${d.time}</text>${
-    d.wanted === undefined ? '' : html`<text class="wanted" x="120" y="147">${d.wanted}</text>`
-  }${d.level === undefined ? '' : html`<text class="level" x="120" y="170">LEVEL ${d.level}</text>`}
+<text class="time" x="120" y="132">${d.time}</text>
 </svg>`
 }
 

@@ -16,6 +16,8 @@ const mark = (): Html =>
 export type Mode = 'hud' | 'calm' | 'contrast'
 export const modes: readonly Mode[] = ['hud', 'calm', 'contrast']
 
+const themeNames: Record<Mode, string> = { hud: 'Dark', calm: 'Light', contrast: 'Contrast' }
+
 export type Place = {
   text: string
   href: string
@@ -29,13 +31,15 @@ export type Place = {
   icon?: Icon | undefined
 }
 
+export type PlaceGroup = { title: string; places: readonly Place[] }
+
 export type Bar = {
   home: string
   cluster?: string | undefined
   lab?: boolean
   places: readonly Place[]
   /** Further places, behind one word. */
-  more?: readonly Place[] | undefined
+  more?: readonly PlaceGroup[] | undefined
   search?: Html | undefined
   live?: Html | undefined
   /** What Jarvis may do. */
@@ -54,7 +58,7 @@ export const bar = (
   b.more?.length ? html`<li>${furtherPlaces(b.more)}</li>` : ''
 }</ul></nav>
 <div class="right">${b.search ?? ''}${b.live ?? ''}${b.may ?? ''}${b.modes ?? ''}${b.stop ?? ''}</div>
-${shortcutHelp([...b.places, ...(b.more ?? [])])}</header>
+${shortcutHelp([...b.places, ...(b.more ?? []).flatMap((group) => group.places)])}</header>
 `
 
 /** The list of shortcuts, opened by `?`. */
@@ -72,8 +76,11 @@ const place = (p: Place) =>
       : html` <span class="waits"${p.waits === 0 ? ' hidden' : ''}><b>${p.waits}</b><span class="unseen"> waiting</span></span>`
   }</span></a>`
 
-const furtherPlaces = (places: readonly Place[]) =>
-  html`<details class="more"><summary>More ${icon('down')}</summary><ul>${places.map((p) => html`<li>${place(p)}</li>`)}</ul></details>`
+const placeGroup = ({ title, places }: PlaceGroup) =>
+  html`<li><b>${title}</b><ul>${places.map((p) => html`<li>${place(p)}</li>`)}</ul></li>`
+
+const furtherPlaces = (groups: readonly PlaceGroup[]) =>
+  html`<details class="more"><summary>More ${icon('down')}</summary><ul>${groups.map(placeGroup)}</ul></details>`
 
 /** `● live 2 s`. The page's script counts on from `at`; `at` and `limit` are milliseconds. */
 export const live = (l: {
@@ -91,8 +98,8 @@ export const live = (l: {
 export const modeSwitch = (action: string, chosen: Mode): Html =>
   html`<form class="modes" method="post" action="${action}" x-data="look" x-on:submit.prevent="choose">${segments(
     'mode',
-    'Look',
-    modes.map((m) => ({ value: m, text: m })),
+    'Theme',
+    modes.map((m) => ({ value: m, text: themeNames[m] })),
     chosen,
   )}</form>`
 
@@ -116,6 +123,7 @@ export type Hud = {
   rest?: string | undefined
   lead?: Lead | undefined
   quorum?: Html | undefined
+  incidents?: Html | undefined
   /** The pending approvals. */
   decision?: Html | undefined
   nodes: Html
@@ -128,14 +136,15 @@ export type Hud = {
   terminal?: Html | undefined
 }
 
-/** The order is that of the phone and of the readers; wider pages place the same blocks by area. */
+/** Wide pages place the blocks by area; a phone shows the approvals right after the incidents. */
 export const hud = (h: Hud): Html => html`<main id="main" class="hud" tabindex="-1">
 <div class="sentence">${headline(h)}${h.quorum ?? ''}</div>
-${h.decision ? html`<div class="decision">${h.decision}</div>` : ''}
+${h.incidents ? html`<div class="problems-first">${h.incidents}</div>` : ''}
 <div class="left">${h.nodes}</div>
 <div class="middle">${h.middle.map((block) => (Array.isArray(block) ? html`<div class="pair">${block}</div>` : block))}</div>
+<div class="aside">${h.decision ? html`<div class="decision">${h.decision}</div>` : ''}
 <div class="side">${h.side}</div>
-${h.conversation ? html`<div class="chat-column">${h.conversation}</div>` : ''}
+${h.conversation ? html`<div class="chat-column">${h.conversation}</div>` : ''}</div>
 ${h.terminal ? html`<div class="strip">${h.terminal}</div>` : ''}
 </main>
 `

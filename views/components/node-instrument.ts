@@ -31,6 +31,8 @@ export type NodeInstrument = Reading & {
   role?: string | undefined
   /** `up 41 d 06:12`. */
   uptime?: string | undefined
+  /** Version, waiting updates and the link to Proxmox. */
+  software?: Html | undefined
   state: PanelState
   sign: State
   signLabel: string
@@ -47,7 +49,7 @@ export const nodeInstrument = (n: NodeInstrument): Html =>
 ${edge(n.state, n)}<header>${glyph(n.sign, n.signLabel)}<h3 id="${n.id}-name">${n.name}</h3>${
     n.role ? html`<p class="role">${n.role}</p>` : ''
   }${n.uptime && n.state === 'fresh' ? html`<p class="age">${n.uptime}</p>` : ageOf(n.state, n)}</header>
-${n.says ? says(n.says) : figures(n)}
+${n.says ? says(n.says) : figures(n)}${n.software ?? ''}
 </article>
 `
 

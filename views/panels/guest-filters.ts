@@ -6,6 +6,11 @@ import type { GuestQuery } from './types.ts'
 
 const filters: { name: string; text: string; has(row: GuestRow): boolean }[] = [
   { name: 'all', text: 'All', has: () => true },
+  {
+    name: 'problems',
+    text: 'Problems',
+    has: ({ sign: [state] }) => state !== 'well' && state !== 'off',
+  },
   { name: 'running', text: 'Running', has: (r) => r.is === 'running' },
   { name: 'stopped', text: 'Stopped', has: (r) => r.is === 'stopped' },
   { name: 'crashed', text: 'Crashed', has: (r) => r.is === 'crashed' },
@@ -25,19 +30,27 @@ export const filtered = (rows: GuestRow[], only: string | undefined): GuestRow[]
   return filter ? rows.filter(filter.has) : rows
 }
 
+const hrefOf = ({ q, sort, site }: GuestQuery, only: string): string =>
+  `?${new URLSearchParams({ ...(q && { q }), ...(sort && { sort }), ...(site && { site }), only })}`
+
 /** Links with their counts among `all` guests. A chip without guests is hidden, unless it is chosen. */
-export const filterChips = (all: GuestRow[], { q, sort, site, only = 'all' }: GuestQuery): Html =>
+export const filterChips = (all: GuestRow[], query: GuestQuery): Html =>
   html`<nav id="list-filters" class="guest-filters" aria-label="Filter guests">${filters.map(
     ({ name, text, has }) => {
       const { length } = all.filter(has)
-      const query = new URLSearchParams({
-        ...(q && { q }),
-        ...(sort && { sort }),
-        ...(site && { site }),
-        only: name,
-      })
-      const isChosen = name === only
-      return html`<a class="btn" href="?${query.toString()}" data-only="${name}"
+      const isChosen = name === (query.only ?? 'all')
+      return html`<a class="btn" href="${hrefOf(query, name)}" data-only="${name}"
   aria-current="${String(isChosen)}"${length > 0 || isChosen ? '' : ' hidden'}>${text} <span class="fig">${length}</span></a>`
     },
   )}</nav>`
+
+const QUICK = ['all', 'problems', 'running', 'stopped', 'vm', 'ct', 'no-backup']
+
+/** For the dashboard. Without counts, each change of which would send the whole list again. */
+export const quickFilters = (query: GuestQuery): Html =>
+  html`<nav class="guest-filters" aria-label="Filter guests">${filters
+    .filter(({ name }) => QUICK.includes(name))
+    .map(
+      ({ name, text }) =>
+        html`<a class="btn" href="${hrefOf(query, name)}" aria-current="${String(name === (query.only ?? 'all'))}">${text}</a>`,
+    )}</nav>`

@@ -17,7 +17,7 @@ export const verbLabels: Record<GuestVerb, { text: string; icon: Icon }> = {
   reboot: { text: 'Restart', icon: 'restart' },
   shutdown: { text: 'Shut down', icon: 'power' },
   backup: { text: 'Back up', icon: 'box' },
-  stop: { text: 'Stop hard', icon: 'stop' },
+  stop: { text: 'Force stop', icon: 'stop' },
 }
 
 /** The first action is a button, the others are in the row's menu; many guests have them on their pages. */

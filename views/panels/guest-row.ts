@@ -31,6 +31,8 @@ export type GuestRow = {
   kind: string
   node: string
   address: string
+  /** How full its root disk is: `42 %`. Proxmox knows it only of running containers. */
+  disk: string
   /** Age of the newest backup: `7 h`, `never`. */
   backup: string
   /** It has no backup, or only an old one. */
@@ -117,6 +119,7 @@ const rowOf = (
     kind: kindWords[g.kind],
     node: shown(g.node),
     address: extra.addressOf?.(g) ?? DASH,
+    disk: percent(wholePart(g.disk)),
     backup: backup.text,
     needsBackup: backup.isDue,
     updates: extra.updatesOf?.(g),

@@ -31,7 +31,11 @@ const guard = (why: string): Html =>
 type Cell = Drawn<GuestRow>
 
 const nameCell = (r: Cell, marks: Html | string): Html =>
-  markup`<a href="${paths.guest(r.vmid)}">${named(r.name)}</a>${marks}<span class="brief">${r.kind} on ${named(r.node)}</span>`
+  markup`<a href="${paths.guest(r.vmid)}">${named(r.name)}</a>${marks}<span class="brief">${r.kind} on ${named(r.node)}${diskAndBackup(r)}</span>`
+
+/** For phones, which have no room for these columns. */
+const diskAndBackup = ({ disk, backup }: Cell): string =>
+  `${disk === DASH ? '' : `, disk ${disk}`}${backup === DASH ? '' : `, backup ${backup}`}`
 
 const isOff = (is: GuestCondition) => is === 'stopped' || is === 'crashed'
 
@@ -43,7 +47,7 @@ const loadCell = ({ is, load }: Cell): Html | string => {
 
 const memoryCell = ({ is, usage: memory }: Cell): Html | string => {
   const total = memory?.rest.slice(1).trim()
-  if (isOff(is)) return total ? `${total} set` : DASH
+  if (isOff(is)) return total ? `${total} allocated` : DASH
   if (!memory) return DASH
   const { used, rest, share } = memory
   const unit = rest.split('\u2009').at(-1)
@@ -88,6 +92,7 @@ export const guestTable = createTable<GuestRow>({
       key: 'node',
       head: 'Node',
       class: 'node',
+      headClass: 'node',
       text: (r) => r.node,
       html: (r) => markup`<span class="kind">${r.kind}</span> ${named(r.node)}`,
       sort: (r) => r.node.toLowerCase(),
@@ -117,6 +122,7 @@ export const guestTable = createTable<GuestRow>({
       sort: (r) => -(seen(r) ? (r.source.memory?.used ?? -1) : -1),
       isDescending: true,
     },
+    { key: 'disk', head: 'Disk', class: 'disk', headClass: 'disk', html: (r) => r.disk },
     { key: 'net', head: 'Network', text: netWords, align: 'right', html: false },
     {
       key: 'up',
@@ -192,7 +198,7 @@ const tagOf = ({ doing, isWaiting, labels }: Cell) => {
       icon: 'clock',
       waits: true,
     })
-  if (isWaiting) return tag({ text: 'approval waits', icon: 'hand', waits: true })
+  if (isWaiting) return tag({ text: 'approval required', icon: 'hand', waits: true })
   if (labels?.lock) return tag({ text: labels.lock, icon: 'lock' })
   const tags = labels?.tags
   return tags ? html`<span class="tag" title="${tags.all}">${tags.short}</span>` : ''

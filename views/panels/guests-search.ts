@@ -1,4 +1,4 @@
-/** The search for guests. */
+/** The search for guests, and the pages of its results. */
 import { html } from 'hono/html'
 import type { Html } from '../layout.ts'
 import { siteInput } from '../sites/filter.ts'
@@ -31,3 +31,31 @@ export const searchForm = ({ q, sort, only, site }: GuestQuery): Html =>
 
 const searchField = (q: string): Html =>
   html`<input class="input" name="q" type="search" value="${q}" aria-label="Find guests" placeholder="Name, ID, address, tag" autocomplete="off" spellcheck="false">`
+
+/** The rows of the page that exists and is nearest to `wanted`. */
+export const pageOf = <Row>(all: readonly Row[], wanted: number | undefined, size: number) => {
+  const page = Math.max(1, Math.min(wanted ?? 1, Math.ceil(all.length / size)))
+  return { page, rows: all.slice((page - 1) * size, page * size) }
+}
+
+export const pager = (
+  { q, sort, only, site, page = 1 }: GuestQuery,
+  found: number,
+  size: number,
+): Html | '' => {
+  if (found === 0) return html`<p class="empty">No guest matches.</p>`
+  if (found <= size) return ''
+  const link = (to: number, rel: string, text: string) => {
+    const query = new URLSearchParams({
+      ...(q && { q }),
+      ...(sort && { sort }),
+      ...(only && { only }),
+      ...(site && { site }),
+      page: String(to),
+    })
+    return html`<a class="btn" id="page-${rel}" rel="${rel}" data-page="${to}" href="?${query.toString()}">${text}</a>`
+  }
+  const last = Math.min(found, page * size)
+  return html`<nav class="list-pages" aria-label="Pages"><span>${(page - 1) * size + 1} to ${last} of ${found}</span>
+${page > 1 ? link(page - 1, 'prev', 'Previous') : ''}${last < found ? link(page + 1, 'next', 'Next') : ''}</nav>`
+}

@@ -27,19 +27,16 @@ const model = (snapshot: ClusterSnapshot, extra: PanelData): GuestsModel => {
   const rowOf = createRows(snapshot, extra, snapshot.guests.length > MANY)
   const all = snapshot.guests.map(rowOf)
   const found = guestTable.sorted(chosen(filtered(all, asked.only), asked.q), asked.sort)
-  const byNode =
-    all.length > GROUPED && !asked.sort && !asked.q ? nodesOf(snapshot, found) : undefined
-  const rows = byNode ? [...byNode.values()].flat() : found
+  const isGrouped = all.length > GROUPED && !asked.sort && !asked.q
   return {
-    rows,
+    ...(isGrouped ? groupedByNode(found, snapshot.nodes) : { rows: found, groups: undefined }),
     asked,
-    groups: byNode && [...byNode].map(([node, { length }]) => ({ node, count: length })),
     total: all.length,
     frame: guestsFrame(
       snapshot,
       extra,
       asked.q || asked.only
-        ? `${rows.length} of ${count(all.length, 'guest')} found`
+        ? `${found.length} of ${count(all.length, 'guest')} found`
         : countWords(all.map((r) => r.is)),
     ),
   }
@@ -59,8 +56,11 @@ export const guestsFrame = (snapshot: ClusterSnapshot, extra: PanelData, words: 
 /** More rows than this are grouped by node. */
 const GROUPED = 12
 
-/** In the order of the nodes; nodes without guests are left out. */
-const nodesOf = ({ nodes }: ClusterSnapshot, rows: GuestRow[]): Map<string, GuestRow[]> => {
+/** In the order of `nodes`, then of the rows; nodes without guests are left out. */
+export const groupedByNode = (
+  rows: GuestRow[],
+  nodes: readonly { name: string }[],
+): Pick<GuestsModel, 'rows' | 'groups'> => {
   const groups = new Map<string, GuestRow[]>(nodes.map(({ name }) => [name, []]))
   for (const row of rows) {
     const group = groups.get(row.source.node)
@@ -68,7 +68,10 @@ const nodesOf = ({ nodes }: ClusterSnapshot, rows: GuestRow[]): Map<string, Gues
     else groups.set(row.source.node, [row])
   }
   for (const [node, group] of groups) if (group.length === 0) groups.delete(node)
-  return groups
+  return {
+    rows: [...groups.values()].flat(),
+    groups: [...groups].map(([node, { length }]) => ({ node, count: length })),
+  }
 }
 
 /** `24 running, 3 stopped, 1 crashed` */
@@ -116,7 +119,7 @@ const tableOf = (m: GuestsModel): Html =>
 ${m.rows.length === 0 ? html`<p class="empty">No guest matches.</p>` : ''}`
 
 /** The rows stand in the order of the groups. */
-const bodies = ({ groups, rows }: GuestsModel): Html[] => {
+export const bodies = ({ groups, rows }: GuestsModel): Html[] => {
   if (!groups) return [html`<tbody>\n${rows.map(guestRow)}</tbody>`]
   let at = 0
   return groups.map((group) => {

@@ -1,111 +1,95 @@
-/** Guests on the overview: the ones that matter most as rows, and a mark for each of all others. */
+/** Guests on the dashboard: grouped by node, problems first, with search, filters and pages. */
 
 import { html } from 'hono/html'
 import { count } from '../../lib/base/format.ts'
 import { keyOf } from '../../lib/base/keys.ts'
 import { guestRef } from '../../lib/base/sites.ts'
-import { paths } from '../../lib/base/urls.ts'
 import type { ClusterSnapshot, GuestState } from '../../lib/cluster/state/types.ts'
-import { glyph, type State } from '../components/icons.ts'
-import { named, section } from '../components/panel-frame.ts'
-import { shown } from '../components/safe-text.ts'
+import { section } from '../components/panel-frame.ts'
 import type { Html } from '../layout.ts'
-import { conditionOf, createRows, type GuestCondition, type GuestRow } from './guest-row.ts'
+import { filtered, quickFilters } from './guest-filters.ts'
+import { conditionOf, createRows } from './guest-row.ts'
 import { guestHead, guestParts, guestRow } from './guest-table.ts'
-import { countWords, guests, guestsFrame } from './guests.ts'
+import {
+  bodies,
+  countWords,
+  type GuestsModel,
+  groupedByNode,
+  guests,
+  guestsFrame,
+} from './guests.ts'
+import { chosen, pageOf, pager, searchForm } from './guests-search.ts'
 import { worstOf } from './problem-signs.ts'
-import type { Curve, Model, Panel, PanelData } from './types.ts'
+import type { GuestQuery, Panel, PanelData } from './types.ts'
 
-/** The rows of a page of 1080 px; lower ones show fewer. */
-const MOST_ROWS = 7
-/** More guests than this are counted by node. */
-const MOST_MARKS = 60
+const PAGE_SIZE = 30
+/** With more guests than this, storage and tasks give up their height. */
+const FEW = 6
 
-type MarkGroup = { node: string; marks: readonly State[]; running: number; off: number }
-export type HudGuestsModel = Model<GuestRow> & {
-  total: number
-  /** All guests by node; empty if every one has a row. */
-  marks: readonly MarkGroup[]
+export type HudGuestsModel = GuestsModel & {
+  /** How many guests match, on all pages. */
+  found: number
 }
 
+/** Whether the list differs from the one that the live stream sends to everybody. */
+export const isNarrowed = ({ q, only = 'all', page = 1 }: GuestQuery): boolean =>
+  q !== '' || only !== 'all' || page > 1
+
 const model = (snapshot: ClusterSnapshot, extra: PanelData): HudGuestsModel => {
+  const query = { q: '', ...extra.asked, sort: '' }
   const worst = worstOf(extra.problems)
   const isOf = (g: GuestState) => conditionOf(g, worst.get(keyOf('guest', guestRef(g))))
-  const total = snapshot.guests.length
+  const found = byUrgency(matching(snapshot, extra, query), snapshot, extra)
+  const { page, rows } = pageOf(found, query.page, PAGE_SIZE)
   return {
-    rows: mostUrgent(snapshot.guests, extra).map(createRows(snapshot, extra, false)),
-    total,
-    marks: total > MOST_ROWS ? marksOf(snapshot, isOf) : [],
-    frame: guestsFrame(snapshot, extra, countWords(snapshot.guests.map(isOf))),
+    ...groupedByNode(rows.map(createRows(snapshot, extra, false)), []),
+    asked: { ...query, page },
+    found: found.length,
+    total: snapshot.guests.length,
+    frame: guestsFrame(
+      snapshot,
+      extra,
+      found.length < snapshot.guests.length
+        ? `${found.length} of ${count(snapshot.guests.length, 'guest')} found`
+        : countWords(snapshot.guests.map(isOf)),
+    ),
   }
 }
 
-/** What needs somebody first, then what works most. */
-const mostUrgent = (all: readonly GuestState[], extra: PanelData): GuestState[] => {
+/** Makes a row of every guest only for a search, never for the live stream. */
+const matching = (snapshot: ClusterSnapshot, extra: PanelData, { q, only }: GuestQuery) => {
+  if (!q && !only) return snapshot.guests
+  const all = snapshot.guests.map(createRows(snapshot, extra, true))
+  return chosen(filtered(all, only), q).map(({ source }) => source)
+}
+
+/** Load and state do not count: each change of the order sends the whole list again. */
+const byUrgency = (
+  all: readonly GuestState[],
+  { nodes }: ClusterSnapshot,
+  extra: PanelData,
+): GuestState[] => {
   const worst = worstOf(extra.problems)
   const waiting = new Set(extra.waiting?.map((w) => w.target))
-  const busy = new Set(extra.underWay?.map((u) => u.target))
+  const places = new Map(nodes.map(({ name }, i) => [name, i]))
   const rank = (g: GuestState): number => {
     const key = keyOf('guest', guestRef(g))
     if (worst.get(key)?.severity === 'crit') return 0
-    if (waiting.has(key)) return 1
-    if (busy.has(key)) return 2
-    if (worst.has(key)) return 3
-    return g.condition === 'running' ? 4 - loadOf(extra.past?.guests.get(guestRef(g))) : 5
+    if (worst.get(keyOf('node', g.node))?.kind === 'node.lost') return 1
+    return waiting.has(key) || worst.has(key) ? 2 : 3
   }
   return all
-    .map((guest) => ({ guest, at: rank(guest) }))
-    .sort((a, b) => a.at - b.at || a.guest.vmid - b.guest.vmid)
-    .slice(0, MOST_ROWS)
+    .map((guest) => ({ guest, at: rank(guest), node: places.get(guest.node) ?? nodes.length }))
+    .sort((a, b) => a.at - b.at || a.node - b.node || a.guest.vmid - b.guest.vmid)
     .map(({ guest }) => guest)
 }
 
-/** The mean of the last hour in steps of 10 %, so that rows seldom change places; below 1. */
-const loadOf = (hour: Curve | undefined): number => {
-  if (!hour) return 0
-  const seen = hour.filter((value): value is number => value !== null)
-  const mean = seen.reduce((sum, value) => sum + value, 0) / (seen.length || 1)
-  return Math.min(9, Math.round(mean * 10)) / 10
-}
-
-const marks: Record<GuestCondition, State> = {
-  running: 'well',
-  paused: 'attention',
-  other: 'attention',
-  stopped: 'off',
-  crashed: 'failed',
-  unknown: 'unknown',
-}
-
-const marksOf = (
-  { nodes, guests: all }: ClusterSnapshot,
-  isOf: (g: GuestState) => GuestCondition,
-): MarkGroup[] => {
-  const byNode = new Map<string, State[]>(nodes.map(({ name }) => [name, []]))
-  for (const guest of all) {
-    if (!byNode.has(guest.node)) byNode.set(guest.node, [])
-    byNode.get(guest.node)!.push(marks[isOf(guest)])
-  }
-  return [...byNode].flatMap(([node, theirs]) => {
-    const running = theirs.filter((mark) => mark === 'well').length
-    const off = theirs.length - running
-    const drawn = all.length > MOST_MARKS ? [] : theirs
-    return theirs.length > 0 ? [{ node: shown(node), marks: drawn, running, off }] : []
-  })
-}
-
-/** One look tells that no guest is left out. Readers get the sentence of the head instead. */
-const markLine = ({ marks: groups, total }: HudGuestsModel): Html | '' =>
-  groups.length === 0
-    ? ''
-    : html`<p class="guest-marks" aria-hidden="true">${groups.map(groupOf)}<span class="rest">${count(total, 'guest')}</span></p>`
-
-const groupOf = ({ node, marks: drawn, running, off }: MarkGroup): Html =>
-  html`<span class="group"><b>${named(node)}</b>${
-    drawn.length > 0
-      ? drawn.map((mark) => glyph(mark))
-      : html`${glyph('well')}${running}${off > 0 ? html` ${glyph('off')}${off}` : ''}`
-  }</span> `
+const listOf = (m: HudGuestsModel): Html =>
+  html`${quickFilters(m.asked)}${
+    m.found === 0
+      ? ''
+      : html`<div class="guest-box${m.total > FEW ? ' long' : ''}"><div><table class="guests"><thead>${guestHead()}</thead>${bodies(m)}</table></div></div>`
+  }${pager(m.asked, m.found, PAGE_SIZE)}`
 
 export const hudGuests: Panel<HudGuestsModel> = {
   name: guests.name,
@@ -114,18 +98,7 @@ export const hudGuests: Panel<HudGuestsModel> = {
   row: guestRow,
   parts: guestParts,
   model,
-  html: (m) =>
-    section(
-      m.frame,
-      html`<table class="guests"><thead>${guestHead()}</thead><tbody>
-${m.rows.map(guestRow)}</tbody></table>${markLine(m)}`,
-      m.marks.length === 0 ? {} : { tools: allOf(m) },
-    ),
-  text: (m) => guests.text({ ...m, ...plain }),
-  json: (m) => guests.json({ ...m, ...plain }),
+  html: (m) => section(m.frame, listOf(m), m.total > 0 ? { tools: searchForm(m.asked) } : {}),
+  text: guests.text,
+  json: guests.json,
 }
-
-const plain = { asked: { q: '', sort: '' }, groups: undefined }
-
-const allOf = ({ total }: HudGuestsModel): Html =>
-  html`<a class="further quiet" href="${paths.guests()}">all ${total}<span class="unseen"> guests</span></a>`

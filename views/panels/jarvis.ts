@@ -59,6 +59,7 @@ const rowsOf = (extra: PanelData, day: Curve): JarvisRow[] => {
     is === undefined ? [] : [{ id: `jarvis-${id}`, what, is }]
   return [
     ...row('stop', 'STOP', stopped && `pressed by ${shown(stopped.by)}`),
+    ...row('breaker', 'Circuit breaker', safety?.breaker && 'tripped'),
     ...row('level', 'Level', safety && levelTitle(safety)),
     ...row(
       'waiting',
@@ -107,17 +108,15 @@ const loadOf = (day: Curve): string | undefined => {
   return `mean ${percent(mean)}, peak ${percent(Math.max(...seen))}`
 }
 
-const dialOf = ({ day, today, time, stopped, safety, rows }: JarvisModel): Html | '' =>
+const dialOf = ({ day, today, time, safety, rows }: JarvisModel): Html | '' =>
   today
     ? dayDial({
         minute: today.minute,
         midnight: today.midnight,
         loads: day,
         events: marksOf(today),
-        date: today.date,
         time,
         level: safety?.level,
-        wanted: wantedOf(stopped, safety),
         label: [
           `${time}.`,
           ...(safety ? [`Level ${safety.level} of 5.`] : []),
@@ -126,13 +125,6 @@ const dialOf = ({ day, today, time, stopped, safety, rows }: JarvisModel): Html 
         ].join(' '),
       })
     : ''
-
-/** What needs a person, in one line. */
-const wantedOf = (stopped: boolean, safety: Safety | undefined) => {
-  if (stopped) return 'STOP is pressed'
-  if (safety?.waiting) return `${safety.waiting} ${safety.waiting === 1 ? 'waits' : 'wait'} for you`
-  return safety?.breaker && 'the breaker is down'
-}
 
 /** One mark per quarter of an hour at most, the most severe event. */
 const marksOf = ({ events, midnight }: Today): DayEvent[] => {

@@ -35,7 +35,7 @@ import {
 import type { Says } from '../components/panel.ts'
 import { isoOr, jsonOf, named, section, textOf } from '../components/panel-frame.ts'
 import { type Frame, frameOf, type Moment } from '../components/panel-state.ts'
-import { domId, shown } from '../components/safe-text.ts'
+import { cut, domId, shown } from '../components/safe-text.ts'
 import type { TextColumn } from '../components/text-table.ts'
 import type { Html } from '../layout.ts'
 import type { Curve, Drawn, Model, Panel, PanelData } from './types.ts'
@@ -58,11 +58,14 @@ type Instrument = {
   signLabel: string
   says: Says | undefined
   uptime: string | undefined
+  software: Software | undefined
   cpu: { value: number | undefined; peak: number | undefined } | undefined
   meters: NodeMeter[] | undefined
   hour: Curve | undefined
   net: { down: Figure; up: Figure } | undefined
 }
+
+type Software = { version: string; updates: number; href: string | undefined }
 
 const model = (snapshot: ClusterSnapshot, extra: PanelData): Model<NodeRow> => {
   const frame = frameOf({
@@ -102,11 +105,29 @@ const instrumentOf = (n: NodeState, m: PanelData, frame: Frame): Instrument => {
     ...signOf(n, look, meters),
     says: hasFigures ? undefined : saysOf(n, m),
     uptime: hasFigures && n.uptime !== undefined ? `up ${upFor(n.uptime)}` : undefined,
+    software: hasFigures ? softwareOf(n, m) : undefined,
     cpu: hasFigures ? { value: wholePercent(n.cpu), peak: wholePercent(peakOf(hour)) } : undefined,
     meters,
     hour,
     net: hasFigures ? n.net && { down: rateParts(n.net.in), up: rateParts(n.net.out) } : undefined,
   }
+}
+
+const softwareOf = ({ name, address }: NodeState, m: PanelData): Software => {
+  const { version, updates = 0 } = m.softwareOf?.(name) ?? {}
+  return { version: cut(shown(version ?? '', ''), 16), updates, href: webInterfaceAt(address) }
+}
+
+/** The address comes from the cluster, so only an IP address becomes a link. */
+const webInterfaceAt = (address = ''): string | undefined => {
+  if (/^\d+(\.\d+){3}$/.test(address)) return `https://${address}:8006/`
+  return /^[\da-f]*(:[\da-f]*){2,7}$/i.test(address) ? `https://[${address}]:8006/` : undefined
+}
+
+const softwareLine = ({ version, updates, href }: Software, node: string): Html => {
+  const name = version ? `PVE ${version}` : 'Proxmox'
+  const link = html`<a href="${href}" target="_blank" rel="noreferrer" title="Open ${node} in Proxmox">${name}</a>`
+  return html`<p class="software">${href ? link : version && name}${updates > 0 ? html` <span>${count(updates, 'update')}</span>` : ''}</p>`
 }
 
 /** A lost node is "unknown", not "off": it may run and have lost its network. */
@@ -157,6 +178,7 @@ const nodeRow = (row: Drawn<NodeRow>): Html => {
     signLabel,
     says,
     uptime,
+    software: row.software && softwareLine(row.software, row.name),
     cpu,
     meters,
     hour,

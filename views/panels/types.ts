@@ -74,6 +74,8 @@ export type GuestQuery = {
   sort: string
   only?: string | undefined
   site?: string | undefined
+  /** From 1; a page past the end gives the last one. */
+  page?: number | undefined
 }
 
 /** What a panel's model needs besides the cluster snapshot. Absent = not known, or not requested. */
@@ -97,6 +99,10 @@ export type PanelData = Moment & {
   addressOf?: ((guest: GuestState) => string | undefined) | undefined
   /** How many packages of a guest wait for an upgrade. */
   updatesOf?: ((guest: GuestState) => number | undefined) | undefined
+  /** The Proxmox VE version of a node, and how many of its packages wait for an upgrade. */
+  softwareOf?:
+    | ((node: string) => { version?: string | undefined; updates?: number | undefined })
+    | undefined
   /** By name of the node. */
   wakes?: ReadonlyMap<string, Wake> | undefined
   failure?: string | undefined
@@ -116,8 +122,6 @@ export type PanelData = Moment & {
 export type Today = {
   /** Minute of the day now, in the configured time zone. */
   minute: number
-  /** `FRI 20 NOV` */
-  date: string
   midnight: number
   actions: number
   events: readonly EventLine[]

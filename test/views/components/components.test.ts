@@ -144,7 +144,6 @@ parts('the dial shows past readings, dots for the future, and no level without d
     dayDial({
       minute: 60,
       loads: [0.5, null, 0.5, 0.5, 0.2],
-      date: 'd',
       time: '01:00',
       label: 'l',
     }),
