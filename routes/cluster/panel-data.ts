@@ -9,6 +9,7 @@ import { valueWithoutSecrets } from '../../lib/base/mask/mask.ts'
 import { clusterOf } from '../../lib/base/site-rows.ts'
 import type { LiveName } from '../../lib/base/urls.ts'
 import type { ClusterSnapshot, GuestState } from '../../lib/cluster/state/types.ts'
+import { OWN_TAG } from '../../lib/environments/build/ownership.ts'
 import { whyNot } from '../../lib/proxmox/guest-actions.ts'
 import type { Approval } from '../../lib/safety/approvals.ts'
 import type { Safety } from '../../lib/safety/safety.ts'
@@ -84,6 +85,7 @@ export const extraOf = (
     stopped: state.pressed ? { by: state.by, at: state.at } : undefined,
     safety: safetyNow(app),
     whyProtected: whyProtected(safety),
+    isEnvironment: ({ tags }) => tags.includes(OWN_TAG),
     addressOf: ({ site, vmid }) => app.sites.find(site)?.guestAddresses.of(vmid),
     updatesOf: ({ site, vmid }) => app.sites.find(site)?.guestUpdates?.of(vmid),
     softwareOf(node) {

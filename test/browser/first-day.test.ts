@@ -24,9 +24,9 @@ const boxOf = async (page: Page, selector: string) =>
 day('what was noticed shows whole rows only, as many as fit', async ({ page }) => {
   await page.waitForSelector('#noticed li')
   for (const [width, height, least] of [
-    [1920, 1080, 4],
+    [1920, 1080, 3],
     [1440, 900, 2],
-    [1366, 768, 0],
+    [1366, 768, 1],
   ] as const) {
     await page.setViewportSize({ width, height })
     // In one step, because the stream would take the copied rows away.

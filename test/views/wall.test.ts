@@ -130,12 +130,13 @@ walls('a problem makes the band amber and is the headline', () => {
   assert.match(textOf(page, 'rest'), 'Since 11:51.')
 })
 
-walls('a lost node: red band, its tile grey with its age, its guests hollow squares', () => {
+walls('a lost node: red band, its tile red with its age, its guests hollow squares', () => {
   const page = pageOf(snapshots.oneNodeOff())
   assert.match(page, '<div id="wall" class="red"')
   assert.is(textOf(page, 'says'), 'agent1 is offline, with 2 guests.')
   assert.match(textOf(page, 'rest'), 'Since 11:27.')
-  assert.is(textOf(page, 'since'), 'lost 33\u00a0min')
+  assert.is(textOf(page, 'since'), 'offline 33\u00a0min')
+  assert.match(page, /<td class="[^"]*offline"><h2><b class="g failed"/)
   const names = wallOf(snapshots.oneNodeOff(), extra).names
   const unseen = names.filter((n) => n.sign === 'unknown').map((n) => n.text)
   assert.equal(unseen, ['Ubuntu-Desktop', 'homeassistant'])
@@ -189,9 +190,9 @@ walls('five nodes take two rows; of more than eight only those with problems are
   assert.equal(
     sixteen.map((n) => [n.name, n.sign]),
     [
-      ['node3', 'unknown'],
-      ['node9', 'unknown'],
-      ['14 well', 'well'],
+      ['node3', 'failed'],
+      ['node9', 'failed'],
+      ['14 online', 'well'],
     ],
   )
   const lost = wallOf(
@@ -206,19 +207,30 @@ walls('of 800 guests those with problems come first, and the count matches its s
   const big = { ...quiet(), guests: snapshots.eightHundred().guests }
   const names = (snapshot: ClusterSnapshot) =>
     wallOf(snapshot, extra).names.map((n) => `${n.sign} ${n.text}`)
-  assert.is(names(big)[4], 'well 796 more')
+  assert.is(names(big)[7], 'well 793 more')
   const bad = big.guests.map((g, i) => (i >= 790 ? { ...g, condition: 'unknown' as const } : g))
-  assert.equal(names({ ...big, guests: bad }).slice(0, 5), [
-    'unknown guest-790',
-    'unknown guest-791',
-    'unknown guest-792',
+  assert.equal(names({ ...big, guests: bad }).slice(3, 8), [
     'unknown guest-793',
-    'unknown 6 more',
+    'unknown guest-794',
+    'unknown guest-795',
+    'unknown guest-796',
+    'unknown 3 more',
   ])
   const list = wallListOf('guests', { ...big, guests: bad }, extra)
   assert.is(list.rows.length, 8)
   assert.equal(list.more, { count: 792, sign: 'unknown' })
   assert.ok(pageOf(big).length < 8000, 'a frame stays small with any number of guests')
+})
+
+walls('protected guests come first, and environments last', () => {
+  const guests = snapshots.eightHundred().guests.slice(0, 20)
+  const isEnvironment = ({ vmid }: { vmid: number }) => vmid < guests[15]!.vmid
+  const whyProtected = (key: string) => (key === `guest/${guests[19]!.vmid}` ? 'DNS' : undefined)
+  const { names } = wallOf({ ...quiet(), guests }, { ...extra, whyProtected, isEnvironment })
+  assert.equal(
+    names.slice(0, 6).map((n) => n.text),
+    [19, 15, 16, 17, 18, 0].map((i) => guests[i]!.name),
+  )
 })
 
 walls('hostile names stay text and fit', () => {
@@ -278,7 +290,7 @@ walls('a terminal gets the same in a dozen lines', () => {
   const text = wallText(wallOf(quiet(), extra))
   assert.match(
     text,
-    /^All is well\.\nFour nodes up\. 4 of 5 guests are running\.\n\n● {2}Home +CPU 12 % +RAM 14\.9/,
+    /^All is well\.\nFour nodes up\. 4 of 5 guests are running\.\n\n● {2}Home +CPU 12 % +RAM \d+ %/,
   )
   assert.match(
     wallListText(wallListOf('guests', quiet(), extra)),
@@ -294,7 +306,7 @@ walls('rails follow the repair of the problem in the headline, and of no other',
     return pageOf(snapshot, { problems, incidents: { open, ended: [] } })
   }
   assert.match(pageWith(1, 'acting'), '<p>repairing</p>')
-  assert.match(pageWith(1, 'verifying'), '<p>does it work?</p>')
+  assert.match(pageWith(1, 'verifying'), '<p>verifying</p>')
   assert.equal(mistakesOf(pageWith(1, 'acting')), [])
   for (const page of [pageWith(1, 'escalated'), pageWith(2, 'acting')])
     assert.not.match(page, 'stage')

@@ -1,5 +1,5 @@
 /**
- * The status screen for old tablets, read from three metres: one sentence, the nodes, six names, two
+ * The status screen for old tablets, read from three metres: one sentence, the nodes, nine names, two
  * lines of news; or one panel as a list. Markup of 2012: tables, classes for widths, letters in place
  * of drawings. What moves by itself (clock, ages) carries its moment, so that a script can count on.
  */
@@ -14,7 +14,7 @@ export type WallSign = Extract<State, 'well' | 'attention' | 'failed' | 'off' | 
 /** The colour of the band, to be read from across the room; grey = the data is old. */
 export type Band = 'well' | 'amber' | 'red' | 'grey'
 
-/** Since when, milliseconds: `5 min old`, `lost 5 min`. */
+/** Since when, milliseconds: `5 min old`, `offline 5 min`. */
 export type Since = { at: number; off?: boolean }
 
 export type WallNode = {
@@ -25,7 +25,7 @@ export type WallNode = {
   /** Figure in GiB, and the share 0-1. */
   ram: string
   ramShare: number | undefined
-  /** The last line: `Temp 58°`, or what there is instead; left out where there are two rows. */
+  /** The last line: `Temp 58°C`, or what there is instead; left out where there are two rows. */
   foot?: { word: string; figure: string; hot?: boolean } | undefined
   /** Set when the data is old. */
   since?: Since | undefined
@@ -40,7 +40,7 @@ export type WallHead = { band: Band; sentence: string; rest: string }
 export type Wall = WallHead & {
   /** At most eight. */
   nodes: readonly WallNode[]
-  /** At most six. */
+  /** At most nine. */
   names: readonly WallName[]
   news: readonly string[]
   /** The stages of a repair; they replace the news. */
@@ -84,7 +84,7 @@ ${
 }${
   w.names.length === 0
     ? ''
-    : html`<table class="names"
+    : html`<table class="${w.names.length > 6 ? 'names three' : 'names'}"
   role="presentation"><tbody>\n${rowsOf(w.names, 3).map((row) => html`<tr>${row.map(nameCell)}</tr>\n`)}</tbody>
 </table>\n`
 }<div class="news">${w.rails ? w.rails.map(rail) : w.news.map(newsLine)}</div>
@@ -135,16 +135,21 @@ const blank = (row: unknown[], all: readonly unknown[], perRow: number) =>
     : ''
 
 const nodeCell = (n: WallNode, i: number, now: number) => {
-  const classes = [i === 0 && 'first', n.since && 'lost', n.foot?.hot && 'hot'].filter(Boolean)
+  const classes = [
+    i === 0 && 'first',
+    n.since && 'lost',
+    n.since && n.sign === 'failed' && 'offline',
+    n.foot?.hot && 'hot',
+  ].filter(Boolean)
   return html`<td${classes.length > 0 ? html` class="${classes.join(' ')}"` : ''}><h2>${sign(n.sign)} ${n.name}</h2>
-<p class="what">CPU %</p><p class="cpu n">${n.cpu ?? DASH}</p><p class="line">RAM <span class="n">${n.ram}</span></p>
+<p class="what">CPU %</p><p class="cpu n">${n.cpu ?? DASH}</p><p class="line">RAM <span class="n">${n.ramShare === undefined ? DASH : `${Math.round(n.ramShare * 100)}%`}</span></p>
 <div class="rail"><div class="${step(n.ramShare)}"></div></div>${foot(n, now)}</td>`
 }
 
 const foot = ({ since, foot: f }: WallNode, now: number) => {
   if (since)
     return html`<p class="line since"
-  data-since="${since.at}"${since.off ? html` data-off="1"` : ''}>${since.off ? `lost ${old(since.at, now)}` : `${old(since.at, now)} old`}</p>`
+  data-since="${since.at}"${since.off ? html` data-off="1"` : ''}>${since.off ? `offline ${old(since.at, now)}` : `${old(since.at, now)} old`}</p>`
   return f ? html`<p class="line foot">${f.word} <span class="n">${f.figure}</span></p>` : ''
 }
 
@@ -152,7 +157,7 @@ const nameClasses: { [sign in WallSign]?: string } = { unknown: 'unseen', failed
 
 const nameCell = (n: WallName, i: number) =>
   html`<td class="${i === 0 ? 'sign first' : 'sign'}${n.sign === 'failed' ? ' down' : ''}">${sign(n.sign)}</td>
-<td${nameClasses[n.sign] ? html` class="${nameClasses[n.sign]}"` : ''}><div>${n.text}${n.figure === undefined ? '' : html` <span class="n">${n.figure}</span>`}</div></td>`
+<td${nameClasses[n.sign] ? html` class="${nameClasses[n.sign]}"` : ''}><div${n.figure === undefined ? '' : html` class="figured"`}>${n.text}${n.figure === undefined ? '' : html` <span class="n">${n.figure}</span>`}</div></td>`
 
 const listRow = (r: WallRow) =>
   html`<tr${r.sign === 'unknown' ? html` class="unseen"` : ''}><td class="sign">${sign(r.sign)}</td>

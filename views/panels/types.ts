@@ -95,6 +95,8 @@ export type PanelData = Moment & {
   safety?: Safety | undefined
   /** Why an object is protected, by its key `guest/103`; undefined = it is not, or it is not known. */
   whyProtected?: ((key: string) => string | undefined) | undefined
+  /** Whether a guest has the tag of environments. */
+  isEnvironment?: ((guest: GuestState) => boolean) | undefined
   /** The IP address of a guest. */
   addressOf?: ((guest: GuestState) => string | undefined) | undefined
   /** How many packages of a guest wait for an upgrade. */

@@ -18,8 +18,8 @@ export const railsOf = (data: PanelData): WallRail[] | undefined => {
   if (!incident || !isRepaired(incident)) return undefined
   const isActing = incident.state === 'acting'
   return [
-    { text: `seen ${moment(incident.seenSince, data)}`, share: 1 },
+    { text: `detected ${moment(incident.seenSince, data)}`, share: 1 },
     isActing ? { text: 'repairing', share: 0.5 } : { text: 'repair ended', share: 1 },
-    { text: 'does it work?', share: isActing ? 0 : 0.5 },
+    { text: 'verifying', share: isActing ? 0 : 0.5 },
   ]
 }

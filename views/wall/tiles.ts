@@ -41,10 +41,11 @@ const tileOf = (n: NodeState, silentSince: number | undefined, signs: Signs): Wa
         ? { at: silentSince }
         : undefined
   const foot = footOf(n)
-  const sign = since || !n.permitted ? 'unknown' : signFor(signs, keyOf('node', n.name), 'well')
+  const isDown = n.reach === 'offline' && !n.planned && silentSince === undefined
+  const seen = since || !n.permitted ? 'unknown' : signFor(signs, keyOf('node', n.name), 'well')
   return {
     name: cut(shown(n.name), 16),
-    sign,
+    sign: isDown ? 'failed' : seen,
     cpu: n.cpu === undefined ? undefined : Math.round(n.cpu * 100),
     ram: gib(n.memory?.used),
     ramShare,
@@ -59,7 +60,7 @@ const footOf = (n: NodeState): WallNode['foot'] => {
   if (hottest)
     return {
       word: 'Temp',
-      figure: `${Math.round(hottest.celsius)}°`,
+      figure: `${Math.round(hottest.celsius)}°C`,
       hot: hottest.celsius >= hottest.warn,
     }
   const root = part(n.root)
@@ -76,7 +77,7 @@ const restOf = (nodes: NodeState[], silentSince: number | undefined, signs: Sign
   const total = memory.reduce((sum, m) => sum + m.total, 0)
   const unwell = nodes.filter((n) => tileOf(n, silentSince, signs).sign !== 'well').length
   return {
-    name: unwell > 0 ? `${nodes.length} more` : `${nodes.length} well`,
+    name: unwell > 0 ? `${nodes.length} more` : `${nodes.length} online`,
     sign: unwell > 0 ? 'unknown' : 'well',
     cpu:
       cpus.length > 0

@@ -1,9 +1,9 @@
 /**
- * The contents of the wall: the headline, the nodes, six names, two lines of news. Where there is more
+ * The contents of the wall: the headline, the nodes, nine names, two lines of news. Where there is more
  * than a screen holds, problems come first and the rest is counted.
  */
 
-import { DASH, timeOfDay } from '../../lib/base/format.ts'
+import { DASH, percent, timeOfDay } from '../../lib/base/format.ts'
 import { keyOf } from '../../lib/base/keys.ts'
 import { guestRef } from '../../lib/base/sites.ts'
 import type { ClusterSnapshot, GuestState, StorageState } from '../../lib/cluster/state/types.ts'
@@ -28,7 +28,7 @@ import type { EventLine, PanelData } from '../panels/types.ts'
 import { railsOf } from './repair.ts'
 import { isSilent, tilesOf } from './tiles.ts'
 
-const MOST_NAMES = 6
+const MOST_NAMES = 9
 /** What fits into a line at 34 px beside the clock, and across the page. */
 const REST_COLUMNS = 52
 const NEWS_COLUMNS = 72
@@ -39,7 +39,7 @@ export const wallOf = (snapshot: ClusterSnapshot, extra: PanelData): Wall => {
   return {
     ...head,
     nodes: tilesOf(snapshot, extra.now, signs),
-    names: namesOf(snapshot, extra.now, signs),
+    names: namesOf(snapshot, extra, signs),
     news: newsOf(snapshot, extra, head.band),
     rails: railsOf(extra),
   }
@@ -102,22 +102,30 @@ const splitOf = ({ first, rest, tone, problem }: Sentence) => {
 
 const sentences = (text: string) => text.split(/(?<=[.!?]) +/).filter(Boolean)
 
-const namesOf = (snapshot: ClusterSnapshot, now: number, signs: Signs): WallName[] => {
-  const silent = isSilent(snapshot, now)
-  const guests = snapshot.guests
-    .filter((g) => !g.template)
-    .map((g) => ({
-      text: `${cut(shown(g.name, String(g.vmid)), 30)}${g.site ? ` (${g.site})` : ''}`,
-      sign: guestSign(g, silent, signs),
-    }))
+const namesOf = (snapshot: ClusterSnapshot, extra: PanelData, signs: Signs): WallName[] => {
+  const silent = isSilent(snapshot, extra.now)
+  const guests = byImportance(snapshot.guests, extra).map((g) => ({
+    text: `${cut(shown(g.name, String(g.vmid)), 30)}${g.site ? ` (${g.site})` : ''}`,
+    sign: guestSign(g, silent, signs),
+  }))
   const storage = fullest(snapshot, silent, signs)
   const room = MOST_NAMES - (storage ? 1 : 0)
-  const fitted = guests.length <= room ? failedFirst(guests) : [...chosen(guests, room)]
+  const fitted = guests.length <= room ? byNeed(guests) : chosen(guests, room)
   return storage ? [...fitted, storage] : fitted
 }
 
-const failedFirst = (names: WallName[]): WallName[] =>
-  names.toSorted((a, b) => Number(b.sign === 'failed') - Number(a.sign === 'failed'))
+/** Protected guests, such as DNS and the gateway, first; disposable environments last; no templates. */
+const byImportance = (all: readonly GuestState[], extra: PanelData): GuestState[] => {
+  const rank = (g: GuestState): number => {
+    if (extra.isEnvironment?.(g)) return 2
+    return extra.whyProtected?.(keyOf('guest', guestRef(g))) ? 0 : 1
+  }
+  return all
+    .filter((g) => !g.template)
+    .map((guest) => ({ guest, at: rank(guest) }))
+    .sort((a, b) => a.at - b.at)
+    .map(({ guest }) => guest)
+}
 
 const guestSign = (g: GuestState, silent: boolean, signs: Signs): WallSign => {
   if (silent || g.condition === 'unknown') return 'unknown'
@@ -207,6 +215,6 @@ const nodeColumns: TextColumn<WallNode>[] = [
   { head: '', text: (n) => letterOf(n.sign) },
   { head: '', text: (n) => n.name },
   { head: '', text: (n) => `CPU ${n.cpu === undefined ? DASH : `${n.cpu} %`}` },
-  { head: '', text: (n) => `RAM ${n.ram}` },
+  { head: '', text: (n) => `RAM ${percent(n.ramShare)}` },
   { head: '', text: (n) => (n.foot ? `${n.foot.word} ${n.foot.figure}` : '') },
 ]

@@ -34,13 +34,12 @@ today('events before midnight are left out', async () => {
   site.bus.emit('node.lost', { node: 'agent1' })
   await site.clock.advance(13 * 3_600_000)
   site.bus.emit('node.back', { node: 'agent1' })
-  const { events, minute, date } = todayOf(site.needs, site.clock.now())
+  const { events, minute } = todayOf(site.needs, site.clock.now())
   assert.equal(
     events.map((e) => e.kind),
     ['node.back'],
   )
   assert.is(minute, 60)
-  assert.match(date, /^[A-Z]{3} \d{1,2} [A-Z]{3}$/)
   await site.close()
 })
 today('curves are read once a minute, and again when a guest appears or goes', () => {

@@ -1,6 +1,7 @@
 /** The panels as live lists: rows are compared before they are rendered. */
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
+import { ROWS_PER_UPDATE, withFiguresInTurn } from '../../../routes/live/figures-in-turn.ts'
 import { type LiveSource, livePanel } from '../../../routes/live/panel-source.ts'
 import type { Html } from '../../../views/layout.ts'
 import { approvals } from '../../../views/panels/approvals.ts'
@@ -8,6 +9,7 @@ import { backups } from '../../../views/panels/backups.ts'
 import { costs } from '../../../views/panels/costs.ts'
 import { events } from '../../../views/panels/events.ts'
 import { guests } from '../../../views/panels/guests.ts'
+import { hudGuests } from '../../../views/panels/hud-guests.ts'
 import { jarvis } from '../../../views/panels/jarvis.ts'
 import { nodes } from '../../../views/panels/nodes.ts'
 import { power } from '../../../views/panels/power.ts'
@@ -135,6 +137,26 @@ source('the dial is sent again each quarter of an hour, not each minute', () => 
       today: { minute: 720 + minutes, midnight: 0, actions: 0, events: [] },
     })
   assert.equal([0, 1, 14, 15].filter(after), [0, 15])
+})
+
+source('the guests of the dashboard get their figures in turn, and a new state at once', () => {
+  const live = livePanel(withFiguresInTurn(hudGuests))
+  const big = cast.eightHundred()
+  const at = (cpu: number, stopped?: number) => ({
+    ...big,
+    guests: big.guests.slice(0, 28).map((g, i) => ({
+      ...g,
+      cpu,
+      condition: i === stopped ? ('stopped' as const) : ('running' as const),
+    })),
+  })
+  live.look(at(0.1), extra)
+  const updates = [0.2, 0.3, 0.4, 0.5].map((cpu) => live.look(at(cpu), extra)!.rows!)
+  for (const rows of updates) assert.is(rows.length, ROWS_PER_UPDATE)
+  assert.is(new Set(updates.flat()).size, 28)
+  const id = updates[3]![0]!
+  const index = big.guests.findIndex(({ vmid }) => `guest-${vmid}` === id)
+  assert.match(JSON.stringify(live.look(at(0.6, index), extra)!.patch!()), `"target":"${id}"`)
 })
 
 source.run()

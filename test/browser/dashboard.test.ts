@@ -1,0 +1,99 @@
+/** The dashboard of 70 guests: search, filters and pages, and the layout during an outage. */
+import { join } from 'node:path'
+import type { Browser, Page } from 'playwright-core'
+import * as assert from 'uvu/assert'
+import { isRunning } from '../../lab/world/types.ts'
+import { openTestDb } from '../support/database.ts'
+import { seedApprovals } from '../support/many-approvals.ts'
+import { openTestJarvis, type TestJarvis } from '../support/whole-product.ts'
+import { browserSuite, holds, isLive, openChromium, sitDown } from './browser.ts'
+
+const dashboard = browserSuite<{ browser: Browser; jarvis: TestJarvis }>('the dashboard')
+
+dashboard.before(async (t) => {
+  t.browser = await openChromium()
+  t.jarvis = await openTestJarvis({ nodes: 4, guests: 70 })
+  t.jarvis.lab.world.guests[0]!.name = 'long-name-'.repeat(6)
+})
+dashboard.after(async (t) => {
+  await t.browser.close()
+  await t.jarvis.close()
+})
+
+const idsOn = (page: Page, more = '') =>
+  page.locator(`.guest-box tr[id]${more}`).evaluateAll((rows) => rows.map(({ id }) => id))
+const follow = (page: Page, selector: string) =>
+  Promise.all([page.waitForEvent('load'), page.click(selector)])
+
+dashboard('pages and filters reach every guest without JavaScript', async ({ browser, jarvis }) => {
+  const { page } = await sitDown(browser, jarvis, '/', { javaScriptEnabled: false })
+  const seen = await idsOn(page)
+  while (await page.isVisible('[rel=next]')) {
+    await follow(page, '[rel=next]')
+    seen.push(...(await idsOn(page)))
+  }
+  assert.equal(seen.sort(), jarvis.lab.world.guests.map(({ vmid }) => `guest-${vmid}`).sort())
+  await follow(page, '.guest-filters a:text("Stopped")')
+  assert.ok((await idsOn(page)).length > 0)
+  assert.equal(await idsOn(page, ':not([data-is=stopped])'), [])
+  await page.context().close()
+})
+
+dashboard('a search survives updates while it is typed, and its results stay live', async (t) => {
+  const { world } = t.jarvis.lab
+  const { page, said } = await sitDown(t.browser, t.jarvis)
+  await isLive(page)
+  const guest = world.guests.findLast(isRunning)!
+  await page.fill('#panel-guests [name=q]', String(guest.vmid))
+  // A new guest on the first page makes the stream send the whole panel.
+  const last = (await idsOn(page)).at(-1)
+  world.guests.find(({ vmid }) => `guest-${vmid}` === last)!.vmid += 5000
+  await page.waitForSelector(`#${last}`, { state: 'detached' })
+  await Promise.all([page.waitForEvent('load'), page.keyboard.press('Enter')])
+  await isLive(page)
+  assert.equal(await idsOn(page), [`guest-${guest.vmid}`])
+  world.become(guest, 'stopped')
+  await holds(page, `document.querySelector('#guest-${guest.vmid}:not([data-is=running])')`)
+  assert.equal(await idsOn(page), [`guest-${guest.vmid}`])
+  assert.equal(said, [])
+  await page.context().close()
+})
+
+dashboard('a node shows its version, and links to Proxmox', async ({ browser, jarvis }) => {
+  const { page } = await sitDown(browser, jarvis)
+  const link = page.locator('.software a', { hasText: /^PVE \d+\.\d+/ }).first()
+  assert.match((await link.getAttribute('href'))!, /^https:\/\/[\d.]+:8006\/$/)
+  await page.context().close()
+})
+
+dashboard('an outage, its fix and the chat field are visible without scrolling', async (t) => {
+  const db = await openTestDb(join(t.jarvis.data, 'jarvis.db'))
+  seedApprovals(db, 4)
+  db.close()
+  const { page } = await sitDown(t.browser, t.jarvis)
+  t.jarvis.lab.scenarios.on('node-down', t.jarvis.lab.world.guests.at(-1)!.node)
+  const fix = '#panel-incidents [data-is=failed] .btn'
+  await page.waitForSelector(fix)
+  for (const [width, height, ...selectors] of [
+    [1440, 900, fix, '.ask', '.waiting', '.pair'],
+    [1280, 800, fix, '.ask', '.waiting'],
+    [390, 844, fix],
+  ] as const) {
+    await page.setViewportSize({ width, height })
+    if (process.env.SHOT) await page.screenshot({ path: `/tmp/scratch-dash/many-${width}.png` })
+    for (const selector of selectors) {
+      const box = (await page.locator(selector).first().boundingBox())!
+      assert.ok(box.y >= 0 && box.y + box.height <= height, `${selector} at ${width}`)
+    }
+  }
+  await page.setViewportSize({ width: 1440, height: 900 })
+  const cut = await page.evaluate(`{
+    const end = document.querySelector('.guest-box > div').getBoundingClientRect().bottom;
+    [...document.querySelectorAll('.guest-box tr')].map((row) => row.getBoundingClientRect())
+      .filter(({ top, bottom }) => top < end - 2 && bottom > end + 2).length
+  }`)
+  assert.is(cut, 0)
+  await page.context().close()
+})
+
+dashboard.run()
