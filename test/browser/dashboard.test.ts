@@ -72,15 +72,14 @@ dashboard('an outage, its fix and the chat field are visible without scrolling',
   db.close()
   const { page } = await sitDown(t.browser, t.jarvis)
   t.jarvis.lab.scenarios.on('node-down', t.jarvis.lab.world.guests.at(-1)!.node)
-  const fix = '#panel-incidents [data-is=failed] .btn'
+  const fix = '#panel-incidents [data-is=failed] .advice'
   await page.waitForSelector(fix)
   for (const [width, height, ...selectors] of [
-    [1440, 900, fix, '.ask', '.waiting', '.pair'],
-    [1280, 800, fix, '.ask', '.waiting'],
-    [390, 844, fix],
+    [1440, 900, fix, '#sentence .btn', '.ask', '.waiting', '.pair'],
+    [1280, 800, fix, '#sentence .btn', '.ask', '.waiting'],
+    [390, 844, fix, '#sentence .btn'],
   ] as const) {
     await page.setViewportSize({ width, height })
-    if (process.env.SHOT) await page.screenshot({ path: `/tmp/scratch-dash/many-${width}.png` })
     for (const selector of selectors) {
       const box = (await page.locator(selector).first().boundingBox())!
       assert.ok(box.y >= 0 && box.y + box.height <= height, `${selector} at ${width}`)

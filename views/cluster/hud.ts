@@ -69,7 +69,7 @@ export const hudPage = (
     ...headlineOf(snapshot, extra),
     quorum: draw('quorum'),
     incidents: draw('incidents'),
-    decision: html`${draw('approvals')}<a class="further" href="${paths.approvals()}">All pending approvals</a>`,
+    decision: html`${draw('approvals')}<p class="further"><a href="${paths.approvals()}">All pending approvals</a></p>`,
     nodes: draw('nodes'),
     middle: [guests, [draw('storage'), draw('tasks')], ...revision],
     side: [draw('jarvis'), ...toConnect, noticed(extra), draw('events')],
