@@ -92,7 +92,7 @@ many(
     await page.click('#selection [value=shutdown]')
     assert.match(
       await page.innerText('#review dl'),
-      new RegExp(`^${stopped.vmid}.*Left out.*${running.vmid}.*At once$`, 's'),
+      new RegExp(`^${stopped.vmid}.*Left out.*${running.vmid}.*Immediately$`, 's'),
     )
     assert.ok(isRunning(running))
     await page.click('#review button')
