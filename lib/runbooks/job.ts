@@ -51,7 +51,7 @@ export const createRunbookJob = (options: RunbookJobOptions): JobKind<RunbookInp
   return defineJob<RunbookInput>({
     kind: RUNBOOK_JOB,
     target: ({ object, problem, isBeside }) => (isBeside ? problem : object),
-    title: ({ title, text }) => `${title}: ${text.replace(/\.$/, '')}`,
+    title: ({ title, text }) => `${title} (${text.replace(/\.$/, '')})`,
     steps: (input) => [
       ...input.steps.map((step, i) => toolStep(step, i)),
       ...(input.overWithinMs === undefined ? [] : [proof]),

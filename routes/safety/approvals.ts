@@ -348,7 +348,7 @@ const outcomeOf = (c: Ctx, app: AppContext, a: Approval): Outcome => {
   if (a.state === 'void')
     return {
       is: 'gone',
-      text: `Not done: ${shown(a.endedWhy, 'it is over').replace(/\.$/, '')}.`,
+      text: `Closed: ${shown(a.endedWhy, 'no longer needed').replace(/\.$/, '')}.`,
       link,
     }
   return { is: 'gone', text: `Expired after a day without a decision. ${left}`, link }

@@ -79,7 +79,7 @@ for (const level of [4, 3])
       assert.match(String(report()?.html), /Repaired by Jarvis: .*running/)
       assert.is(t.mailbox.mails.length, 1)
       await page.goto(t.jarvis.url + paths.runbooks())
-      await page.getByRole('link', { name: 'Start guest: 303' }).click()
+      await page.getByRole('link', { name: 'Start guest (303' }).click()
       await page.getByText('The problem is resolved.').first().waitFor()
     },
   )

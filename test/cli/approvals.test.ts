@@ -42,7 +42,7 @@ approvals('approvals are listed, shown, refused and approved once, each with the
     const json = JSON.parse((await say(['--json'])).out) as { waiting: { id: number }[] }
     assert.is(json.waiting[0]?.id, 1)
     const card = await say(['show', '1'])
-    assert.match(card.out, 'Result')
+    assert.match(card.out, 'Expected')
     assert.match(card.out, 'POST /nodes/pve/lxc/302/status/shutdown')
     assert.not.match(card.out, 'nonce')
 

@@ -146,7 +146,7 @@ export type Effects = Pick<CardFacts, 'goes' | 'stays' | 'checked' | 'expected'>
 /** Without a known impact, the expected result stands in its place. */
 export const effectRows = (f: Effects): [label: string, text: string][] =>
   Object.entries({
-    ...(f.goes ? { Impact: f.goes } : { Result: f.expected ?? 'Unknown' }),
+    ...(f.goes ? { Impact: f.goes } : { Expected: f.expected ?? 'Unknown' }),
     Preserved: f.stays,
     'Pre-checks': f.checked.join('; '),
   }).filter(([, text]) => text)

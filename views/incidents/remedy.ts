@@ -48,7 +48,6 @@ export const remedyFor = ({ kind, object, name, severity }: Problem, page?: stri
     return html`<form method="post" action="${remedy.action(parseKey(object).ref)}">${button({ text: remedy.text, kind: severity === 'info' ? 'plain' : 'primary', label })}</form>`
   }
   const href = page ?? objectPage(object)
-  return href
-    ? linkButton({ text: 'View details', label: `View details: ${shown(name)}`, href })
-    : ''
+  const text = `View ${page ? 'details' : parseKey(object).kind}`
+  return href ? linkButton({ text, label: `${text}: ${shown(name)}`, href }) : ''
 }

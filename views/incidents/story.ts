@@ -25,16 +25,19 @@ const signs: { [what in LogEntry['what']]?: State } = {
   opened: 'attention',
   returned: 'attention',
   worse: 'failed',
-  action: 'working',
   ended: 'proven',
 }
 
-const signOf = ({ what, text }: LogEntry): State =>
-  what === 'action' && / done$/.test(text) ? 'proven' : (signs[what] ?? 'off')
+/** Only the last entry can be an action that is still running. */
+const signOf = ({ what, text }: LogEntry, isLast: boolean): State => {
+  if (what !== 'action') return signs[what] ?? 'off'
+  if (/ done$/.test(text)) return 'proven'
+  return isLast ? 'working' : 'off'
+}
 
 export const steps = (log: readonly LogEntry[], m: Now): Html =>
   html`<ol class="story">${log.map(
-    (e) => html`<li>${glyph(signOf(e))}<p>${entryText(e)}${
+    (e) => html`<li>${glyph(signOf(e, e === log.at(-1)))}<p>${entryText(e)}${
       e.who ? html` <span class="note">by ${shown(e.who)}</span>` : ''
     }</p><time class="fig" datetime="${iso(e.at)}">${whenOf(e.at, m)}</time></li>
 `,

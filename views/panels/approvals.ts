@@ -72,7 +72,7 @@ const rowOf = (w: PendingApproval, extra: PanelData): WaitingRow => ({
 
 const effectOf = ({ plan: { goes, expected } = {} }: PendingApproval): string => {
   if (goes) return `Impact: ${goes}`
-  return expected ? `Result: ${expected}` : ''
+  return expected ? `Expected result: ${expected}` : ''
 }
 
 /** Oldest first; what shares a card stays together. */

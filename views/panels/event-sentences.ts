@@ -68,7 +68,7 @@ export const eventWords: Words = {
   'incident.ended': (e) => `Resolved: ${shown(e.text)} (${shown(e.by)})`,
   'approval.requested': (e) => `${shown(e.by)} requests the ${actionWords(e)}: approval required.`,
   'approval.ended': (e) =>
-    `The request for the ${actionWords(e)} is ${e.state === 'void' ? 'withdrawn' : shown(e.state)} (${shown(e.by)}).`,
+    `The request for the ${actionWords(e)} is ${e.state === 'void' ? 'closed' : shown(e.state)} (${shown(e.by)}).`,
   'safety.tripped': (e) => `Circuit breaker tripped, automation is read-only: ${shown(e.text)}.`,
   'safety.changed': (e) => `${shown(e.by)} changed the automation settings (${shown(e.key)}).`,
   'safety.elsewhere': (e) =>

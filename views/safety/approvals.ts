@@ -117,7 +117,7 @@ export const endOf = (a: EndedApproval): { sign: State; text: string } => {
   if (a.state === 'denied') return { sign: 'off', text: `Denied by ${by}.` }
   if (a.state === 'expired') return { sign: 'off', text: 'Expired after a day without a decision.' }
   if (a.state === 'approved') return { sign: 'working', text: `Approved by ${by}.` }
-  return { sign: 'off', text: `Withdrawn: ${shown(a.endedWhy, 'it is over')}` }
+  return { sign: 'off', text: `Closed: ${shown(a.endedWhy, 'no longer needed')}` }
 }
 
 export const approvalsText = (m: ApprovalsPage): string =>

@@ -79,7 +79,7 @@ export const nodeDrills: LiveDrill[] = [
       await t.up()
       const before = t.seen.alerts.length
       await t.cause(`pveum user token remove ${USER} revoked`, 'end')
-      await t.noticed('cluster.unreachable', { on: ['cluster'], says: /refuses the token/ })
+      await t.noticed('cluster.unreachable', { on: ['cluster'], says: /rejects the API token/ })
       await t.alerted()
       await t.pause(minutes(0.5))
       const alerts = t.seen.alerts.slice(before).filter(({ topic }) => topic !== 'over')

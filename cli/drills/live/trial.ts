@@ -202,7 +202,7 @@ export const createTrial = (stage: Stage, guest: Guest, result: LiveResult) => {
         `Jarvis reports a repair, but on the node this fails: ${proof}`,
       )
       result.repairS = secondsTo(Date.parse(job.steps.at(-1)?.ended ?? ''))
-      result.repairs.push(job.title.split(':')[0]!)
+      result.repairs.push(job.title.split(' (')[0]!)
     },
     /** No further repair begins, and the guest stays off. */
     async leftOff(): Promise<void> {

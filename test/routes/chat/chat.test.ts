@@ -114,6 +114,7 @@ chat('tools are lines with tier, target and result; a pending approval is a link
   const shown = await page(jarvis, '/chat/1')
   assert.match(shown, /<summary><span class="tier red">.*<code>guest_shutdown 302<\/code>/s)
   assert.match(shown, 'href="/approvals/1"')
+  assert.match(shown, 'formaction="/approvals/1/deny" name="next" value="/chat/1">Deny')
   assert.match(shown, 'waits for your approval')
   const text = await (await jarvis.get('/chat/1', 'alice', 'text/plain')).text()
   assert.match(text, /RED guest_shutdown 302 {2}waits for a person\n +Review: \/approvals\/1/)

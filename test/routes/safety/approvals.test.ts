@@ -201,7 +201,7 @@ approvals('tokens and the control socket can read approvals, but not decide', as
   const plain = await (await jarvis.get('/approvals', 'view', 'text/plain')).text()
   assert.match(plain, /High risk +Shut down 302 adguard +butler/)
   const card = await (await jarvis.get(`/approvals/${id}`, 'view', 'text/plain')).text()
-  assert.match(card, 'Result      302 adguard is')
+  assert.match(card, 'Expected    302 adguard is')
   assert.not.match(card, /Preserved|its data|nothing permanently/)
   assert.is((await jarvis.get('/approvals/99')).status, 404)
 })
@@ -405,7 +405,7 @@ approvals('a request ends by itself when its result has come about', async (t) =
   await until(() => stateOf(shutdown) === 'void')
   assert.is(stateOf(other.approval!.id), 'open')
   const page = await (await browserOf(jarvis)).get('/approvals')
-  assert.match(await page.text(), 'Withdrawn: the guest has stopped meanwhile')
+  assert.match(await page.text(), 'Closed: the guest has stopped meanwhile')
 })
 
 approvals('a long list has pages, and each button belongs to one request on them', async (t) => {
