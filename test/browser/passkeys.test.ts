@@ -59,7 +59,7 @@ const isIn = (page: Page) => page.waitForSelector('.bar')
 
 const logOut = async (page: Page, url: string) => {
   await page.goto(url + paths.settings())
-  await page.click('text=Log out')
+  await page.click('text="Log out"')
   await page.waitForSelector('.login')
 }
 

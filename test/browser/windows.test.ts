@@ -37,7 +37,7 @@ windows('when a session ends, its open pages go to the login once', async (t) =>
   })
   const other = await page.context().newPage()
   await other.goto(`${jarvis.url}/settings`)
-  await other.click('text=Log out')
+  await other.click('text="Log out"')
   await page.waitForURL('**/login?next=%2F')
   await pause(2000)
   assert.equal(asked, [])
