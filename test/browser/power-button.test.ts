@@ -68,7 +68,7 @@ updates('a row with an open menu shows that its update waits for the menu', asyn
 updates('parts of rows and the count arrive in their places', async ({ browser, jarvis }) => {
   const { page, said } = await sitDown(browser, jarvis)
   await isLive(page)
-  const parts = `[...document.querySelectorAll('#guest-303 > td.cpu, #node-agent1 .dials > svg.ring, #panel-guests .count')]`
+  const parts = `[...document.querySelectorAll('#guest-303 > td.cpu, #node-agent1 .dials > svg.ring, #panel-guests > header > .count')]`
   await page.evaluate(`for (const part of ${parts}) part.replaceChildren()`)
   jarvis.lab.scenarios.on('guest-crashed', '302')
   await holds(page, `${parts}.filter((part) => /\\d/.test(part.textContent)).length === 3`)

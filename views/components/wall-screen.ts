@@ -157,7 +157,7 @@ const nameClasses: { [sign in WallSign]?: string } = { unknown: 'unseen', failed
 
 const nameCell = (n: WallName, i: number) =>
   html`<td class="${i === 0 ? 'sign first' : 'sign'}${n.sign === 'failed' ? ' down' : ''}">${sign(n.sign)}</td>
-<td${nameClasses[n.sign] ? html` class="${nameClasses[n.sign]}"` : ''}><div${n.figure === undefined ? '' : html` class="figured"`}>${n.text}${n.figure === undefined ? '' : html` <span class="n">${n.figure}</span>`}</div></td>`
+<td${nameClasses[n.sign] ? html` class="${nameClasses[n.sign]}"` : ''}><div${n.figure === undefined ? '' : html` class="figured"`}>${n.figure === undefined ? n.text : html`<span class="cut">${n.text}</span> <span class="n">${n.figure}</span>`}</div></td>`
 
 const listRow = (r: WallRow) =>
   html`<tr${r.sign === 'unknown' ? html` class="unseen"` : ''}><td class="sign">${sign(r.sign)}</td>
