@@ -50,7 +50,6 @@ export const incidentsPage = (m: IncidentsPage): PageBody => {
   return {
     title: 'Incidents',
     assets: incidentAssets,
-    live: ['incidents'],
     body: html`${head([{ text: 'Incidents' }], { title: 'Incidents', facts: [factsOf(m)] })}
 <div class="columns aside"><div>${openPanel(urgent, m)}${clearingPanel(m)}${notes.length > 0 ? notesPanel(notes, m) : ''}${endedPanel(m)}</div>
 <div>${weekPanel(m)}${quietPanel(m)}${runbooksPanel(m)}</div></div>
