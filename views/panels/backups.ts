@@ -100,7 +100,7 @@ const rowOf = (b: BackupState, now: number, sure: boolean): BackupRow => ({
   storage: b.last ? shown(b.last.storage) : DASH,
   size: bytes(b.last?.size),
   count: sure || b.count > 0 ? String(b.count) : DASH,
-  job: b.uncovered ? 'not scheduled' : 'scheduled',
+  job: b.isJobUnknown ? 'unknown' : b.uncovered ? 'not scheduled' : 'scheduled',
   isUncovered: b.uncovered,
   source: b,
 })

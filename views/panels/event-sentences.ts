@@ -11,7 +11,9 @@ import { taskTypeWords } from '../components/task-types.ts'
 
 type Words = { [K in EventKind]: (payload: Events[K]) => string }
 
-const guest = (g: { vmid: number; name: string }) => `${g.vmid} ${shown(g.name, '')}`.trim()
+/** Until Proxmox reports the name of a new guest, it has its VMID as name. */
+const guest = ({ vmid, name }: { vmid: number; name: string }) =>
+  name === String(vmid) ? name : `${vmid} ${shown(name, '')}`.trim()
 const task = (t: { type: string; object: string; node: string }) =>
   `${taskTypeWords(t.type)}${t.object ? ` of ${shown(t.object)}` : ''} on ${shown(t.node)}`
 

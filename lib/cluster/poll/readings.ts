@@ -33,6 +33,8 @@ export type BackupReading = {
   files: Map<string, StorageContent[]>
   /** Guests without a backup job; undefined = not readable. */
   uncovered?: NotBackedUp[] | undefined
+  /** The guests that existed at the reading. */
+  vmids?: Set<number> | undefined
 }
 
 export type Net = { in: number; out: number }

@@ -89,6 +89,8 @@ const createReaders = ({ source, clock, readings, online, onSilent }: SnapshotRe
         } catch (error) {
           failure ??= error
         }
+      const guests = readings.resources.value?.guests
+      const vmids = guests && new Set(guests.map(({ vmid }) => vmid))
       const uncovered = await source.cluster.notBackedUp().catch((error: unknown) => {
         failure ??= error
         return readings.backups.value?.uncovered
@@ -96,7 +98,7 @@ const createReaders = ({ source, clock, readings, online, onSilent }: SnapshotRe
       removeDeleted(files, readings)
       const now = clock.now()
       if (read > 0 || failure === undefined)
-        readings.backups = succeeded(readings.backups, { files, uncovered }, now)
+        readings.backups = succeeded(readings.backups, { files, uncovered, vmids }, now)
       if (failure !== undefined) readings.backups = failed(readings.backups, failure, now)
     },
 

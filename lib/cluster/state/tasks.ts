@@ -59,6 +59,7 @@ export const backupStates = (
   if (!backups.value) return previous.backups
   const found = newest(backups.value.files)
   const uncovered = new Set(backups.value.uncovered?.map((row) => row.vmid))
+  const { vmids } = backups.value
   const listed = guests.filter(({ vmid, template }) => !template || found.has(vmid))
   return listed.map(({ vmid, name, node }) => ({
     vmid,
@@ -67,6 +68,7 @@ export const backupStates = (
     last: found.get(vmid)?.last,
     count: found.get(vmid)?.count ?? 0,
     uncovered: uncovered.has(vmid),
+    ...(vmids && !vmids.has(vmid) && !uncovered.has(vmid) && { isJobUnknown: true as const }),
   }))
 }
 

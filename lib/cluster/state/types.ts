@@ -215,4 +215,6 @@ export type BackupState = InSite & {
   count: number
   /** Not part of any backup job. */
   uncovered: boolean
+  /** The guest is newer than the last reading of the backup jobs. */
+  isJobUnknown?: true
 }

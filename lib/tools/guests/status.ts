@@ -117,7 +117,11 @@ const describeBackup = (
 ): string | false => {
   const b = snapshot.backups.find((row) => row.vmid === vmid)
   if (!b) return false
-  const job = b.uncovered ? 'in no backup job' : 'in a backup job'
+  const job = b.isJobUnknown
+    ? 'backup job unknown'
+    : b.uncovered
+      ? 'in no backup job'
+      : 'in a backup job'
   if (b.last)
     return `Last backup ${age(b.last.at, now)} ago on ${nameOf(b.last.storage)} (${b.count} kept, ${job})`
   return snapshot.parts.backups.failure

@@ -45,7 +45,7 @@ export const backupStatus = defineReadOnlyTool({
         nameOf(b.last?.storage) || '–',
         bytes(b.last?.size),
         String(b.count),
-        b.uncovered ? 'in no job' : 'in a job',
+        b.isJobUnknown ? 'unknown' : b.uncovered ? 'in no job' : 'in a job',
       ],
     })
     return { text, data: { total: found.length, backups: shown.map(summaryOf) } }
