@@ -115,7 +115,7 @@ const olderOf = async (
 ): Promise<Got<TaskState[]> | undefined> => {
   if (node === undefined) return undefined
   if (snapshot.nodes.find((n) => n.name === node)?.reach === 'offline')
-    return notAsked(`${shown(node)} is lost.`)
+    return notAsked(`${shown(node)} is offline.`)
   const filter = {
     limit: OLDER,
     ...(type && { type }),
@@ -213,7 +213,7 @@ const ask = async (
   const { site, name } = parseRef(upid)
   const node = snapshot.nodes.find((n) => n.name === refIn(site, parseUpid(name).node))
   if (node?.reach === 'offline') {
-    const not = notAsked(`${shown(node.name)} is lost, and the log is stored there.`)
+    const not = notAsked(`${shown(node.name)} is offline, and the log is stored there.`)
     return { status: not, log: not }
   }
   const [status, log] = await Promise.all([
