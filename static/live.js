@@ -114,7 +114,7 @@
     if (at !== undefined) live.dataset.limit = limitOfLife ?? beat.limit
     delete live.dataset.lost
     sign(stale ? 'old' : 'well')
-    put(live.querySelector('.word'), at === undefined ? 'not heard yet' : stale ? 'stale' : 'live')
+    put(live.querySelector('.word'), at === undefined ? 'no data yet' : stale ? 'stale' : 'live')
   }
 
   /** The server's time: the browser's clock may be wrong by minutes. */

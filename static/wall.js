@@ -117,7 +117,7 @@
     if (!isSilent && wall) {
       isSilent = true
       wall.className = wall.className.replace(/well|amber|red|grey/, 'grey')
-      write(element('rest'), 'What you see is what I last knew.')
+      write(element('rest'), 'This is the last known state.')
     }
     var says = element('says')
     if (says) says.className = 'long'

@@ -170,7 +170,7 @@ const thumb = (around: Surroundings): Place[] => {
 
 const freshness = ({ heard, now }: Surroundings) => {
   if (heard?.at === undefined)
-    return lifeSign({ word: 'not heard yet', age: '', at: undefined, limit: 0, well: false })
+    return lifeSign({ word: 'no data yet', age: '', at: undefined, limit: 0, well: false })
   const { at, limit } = heard
   const well = isFresh(heard, now)
   const age = duration((now - at) / 1000)

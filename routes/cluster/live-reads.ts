@@ -40,7 +40,7 @@ const ownFault = (thrown: unknown, log: Log): AppError => {
   log.error('site: a part of a page broke', { error, stack })
   return new AppError(
     'broken',
-    `I have made a mess of this panel. Error ${error}, written down; the rest of the page is well.`,
+    `This panel failed with the internal error ${error}. The log has the details.`,
   )
 }
 

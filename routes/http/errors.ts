@@ -93,7 +93,7 @@ export const createFailures = (
       })
       return answer(
         c,
-        new AppError('broken', `I have made a mess of this. Error ${error}, written down.`, {
+        new AppError('broken', `Internal error ${error}.`, {
           next: 'The other pages still work. The log has the details.',
           details: { error },
         }),

@@ -129,7 +129,7 @@ const states = [
     sign: 'unknown',
     signLabel: 'unknown',
     says: {
-      first: 'I cannot see it.',
+      first: 'No data.',
       rest: 'No answer on port 8006 since 14:30:12; the other three still count its vote.',
       step: button({ text: 'Details' }),
     },
@@ -143,7 +143,7 @@ const states = [
     sign: 'unknown',
     signLabel: 'no permission',
     says: {
-      first: 'I may not see it.',
+      first: 'Permission denied.',
       rest: 'The token lacks Sys.Audit on /nodes/Home.',
       step: button({ text: 'Show the command' }),
     },
@@ -157,7 +157,7 @@ const states = [
     sign: 'failed',
     signLabel: 'failed',
     says: {
-      first: 'I have made a mess of this panel.',
+      first: 'This panel failed to load.',
       rest: 'Error 7F2C, written down. The rest of the page is well.',
       step: button({ text: 'Try again', icon: 'restart' }),
     },
@@ -170,7 +170,7 @@ const states = [
     state: 'empty',
     body: says({
       first: 'Nothing to report.',
-      rest: 'No incident since 6 November. I shall try to contain my disappointment.',
+      rest: 'No incident since 6 November.',
     }),
   }),
 ]

@@ -97,7 +97,7 @@ for (const name of ofCluster) {
     const { html, text, json } = forms(name, cast.unreachable())
     assert.is(json.state, 'unknown')
     for (const form of [words(html), text])
-      assert.match(form, 'I cannot see it. No answer on port 8006. Since 10:30.')
+      assert.match(form, 'No data. No answer on port 8006. Since 10:30.')
     assert.match(text, 'Is the node on?')
   })
   view(`${name}: a refused token is an error with the next step`, () => {
@@ -110,7 +110,7 @@ for (const name of ofCluster) {
     const { html, text, json } = forms(name, cast.noPermission())
     assert.is(json.state, 'forbidden')
     for (const form of [words(html), text]) {
-      assert.match(form, /I may not see it[:.] [Tt]he token lacks VM.Audit on \/vms\./)
+      assert.match(form, /Permission denied[:.] [Tt]he token lacks VM.Audit on \/vms\./)
       assert.match(form, 'pveum acl modify /vms')
       assert.not.match(form, /No guests|No nodes|No tasks|No storage/)
     }
@@ -122,7 +122,7 @@ for (const name of ofCluster) {
     assert.ok(json.rows.length > 0)
     assert.match(html, 'data-state="stale"')
     assert.match(text, 'STALE')
-    assert.match(text, 'Last heard 1 min ago.')
+    assert.match(text, 'Updated 1 min ago.')
   })
   view(`${name}: an empty cluster has a short text`, () => {
     const { html, json } = forms(name, cast.emptyCluster())
@@ -168,7 +168,7 @@ view('an exhausted budget and unknown prices are reported above the rows', () =>
 })
 view('a node that is off has dashes for figures, and so have its guests, which are unknown', () => {
   const nodes = forms('nodes', cast.oneNodeOff())
-  assert.match(line(nodes.text, 'agent1'), /lost since 11:27\s+–\s+8\s+–\s+–\s+–\s+–$/)
+  assert.match(line(nodes.text, 'agent1'), /offline since 11:27\s+–\s+8\s+–\s+–\s+–\s+–$/)
   assert.match(row(nodes.html, 'node-agent1'), 'data-state="unknown"')
   assert.match(words(nodes.html), 'Offline since 11:27.')
   assert.match(row(nodes.html, 'node-agent1'), 'data-is="failed"')
@@ -190,11 +190,11 @@ view(
     const { text, html, json } = forms('nodes', cast.narrowToken())
     const command = "pveum acl modify / --roles PVEAuditor --tokens 'jarvis@pve!audit'"
     assert.match(text, `The token lacks Sys.Audit on /nodes/Home. On a node, as root: ${command}`)
-    assert.match(words(html), 'I may not see it. The token lacks Sys.Audit on /nodes/Home.')
+    assert.match(words(html), 'Permission denied. The token lacks Sys.Audit on /nodes/Home.')
     assert.match(words(html), command)
     assert.match(line(text, 'Home  '), 'figures not permitted')
     assert.is(json.state, 'fresh')
-    assert.match(json.notes[0]!, 'I may not see all of it')
+    assert.match(json.notes[0]!, 'Partial data')
   },
 )
 view('a stopped guest has no load, a locked one says so, a template is neither', () => {
@@ -215,7 +215,7 @@ view('quorum is described in words, and in the past tense when it is stale', () 
   assert.match(forms('quorum', guessed).text, '3 needed, by one vote each')
   assert.match(forms('quorum', cast.noQuorum()).text, 'No quorum. Proxmox refuses changes')
   const old = forms('quorum', cast.staleEvening()).text
-  assert.match(old, 'The cluster had quorum when last heard.')
+  assert.match(old, 'The cluster had quorum at the last update.')
   assert.not.match(old, 'has quorum')
   assert.match(forms('quorum', cast.nothingYet()).text, 'is not known')
   const unknown = cast.calmEvening()
@@ -250,7 +250,7 @@ view('a failed task keeps the error text of Proxmox; a running one shows its dur
 view('power counts what a node carries, and nothing for one that is off', () => {
   const { text } = forms('power', cast.oneNodeOff())
   assert.match(line(text, 'pve'), '3 running')
-  assert.match(line(text, 'agent1'), /lost\s+11:27\s+–\s+–\s+by bc:24/)
+  assert.match(line(text, 'agent1'), /offline\s+11:27\s+–\s+–\s+by bc:24/)
   assert.match(line(text, 'agent  '), 'no MAC address')
 })
 view(

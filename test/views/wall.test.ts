@@ -163,7 +163,7 @@ walls('a cluster that was never reached is shown with the reason', () => {
   const page = pageOf(snapshots.unreachable())
   assert.is(textOf(page, 'says'), 'I cannot see the cluster yet.')
   assert.match(textOf(page, 'rest'), 'No answer on port 8006. Since 10:30.')
-  assert.is(textOf(page, 'age'), 'not heard yet')
+  assert.is(textOf(page, 'age'), 'no data yet')
 })
 
 walls('STOP makes the whole band amber and is the headline', () => {

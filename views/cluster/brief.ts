@@ -129,7 +129,7 @@ const clusterLine = (b: Pick<Brief, 'cluster' | 'ageSeconds'>): string => {
     : quorate === null
       ? 'quorum not known'
       : `${quorate ? 'quorate' : 'NO QUORUM'}${votes ? ` (${votes.online} of ${votes.total})` : ''}`
-  const heard = b.ageSeconds === null ? 'nothing heard yet' : `${duration(b.ageSeconds)} old`
+  const heard = b.ageSeconds === null ? 'no data yet' : `${duration(b.ageSeconds)} old`
   return `${name ?? 'The cluster'}: ${quorum}, ${heard}`
 }
 

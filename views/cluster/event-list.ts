@@ -60,7 +60,7 @@ type Short = { [K in keyof Events]?: (payload: Events[K]) => string | undefined 
 const shorts: Short = {
   'guest.condition': (e) => (e.to === 'unknown' ? undefined : shown(e.to)),
   'guest.moved': (e) => `moved to ${shown(e.to).slice(0, 20)}`,
-  'node.lost': () => 'lost',
+  'node.lost': () => 'offline',
   'node.back': () => 'back',
   'storage.lost': () => 'not available',
   'storage.back': () => 'available',

@@ -56,7 +56,7 @@ const labels: Record<GuestAction, Labels> = {
     danger: true,
   },
   stop: {
-    text: 'Stop hard',
+    text: 'Force stop',
     icon: 'stop',
     words: 'Powers it off without a clean shutdown.',
     danger: true,

@@ -142,9 +142,9 @@ export const factWords = ({ guest: g, node, ...m }: GuestPage): string[] => {
       : `${guestWords(g)} since ${whenOf(g.since, m)}${g.atLeast ? ' or earlier' : ''}`
   const heard =
     m.at === undefined
-      ? ['not heard yet']
+      ? ['no data yet']
       : m.now - m.at > 30_000
-        ? [`last heard ${age(m.at, m.now)} ago`]
+        ? [`updated ${age(m.at, m.now)} ago`]
         : []
   return [kind + off, state, ...heard]
 }

@@ -118,7 +118,7 @@ const unseenOf = (snapshot: ClusterSnapshot, m: Besides): Sentence | undefined =
   if (!isFresh(resources, m.now)) return silent(resources, m)
   if (snapshot.nodes.length > 0) return undefined
   return guests.failure?.kind === 'forbidden'
-    ? unseen('I may not see the cluster.', ended(capital(shown(guests.failure.text))))
+    ? unseen('No permission to read the cluster.', ended(capital(shown(guests.failure.text))))
     : unseen('I see no nodes.')
 }
 
@@ -126,7 +126,7 @@ const silent = ({ at, failure }: Part, { now }: Besides): Sentence => {
   const isRefused = failure?.kind === 'unauthorized' || failure?.kind === 'forbidden'
   return {
     first: isRefused ? 'Proxmox refuses my token.' : 'The cluster does not answer.',
-    rest: `${isRefused ? `${ended(shown(failure.text))} ` : ''}Last heard ${age(at, now)} ago. What you see is what I last knew.`,
+    rest: `${isRefused ? `${ended(shown(failure.text))} ` : ''}Updated ${age(at, now)} ago. This is the last known state.`,
     tone: 'unseen',
   }
 }

@@ -98,7 +98,7 @@ const brokenPanel = (name: PanelName, number: string, now: number): Html =>
     now,
     limit: 1,
     body: says({
-      first: 'I have made a mess of this panel.',
+      first: 'This panel failed to load.',
       rest: `Error ${number} is in the log. The rest of the page works.`,
       step: linkButton({ text: 'Try again', icon: 'restart', href: '' }),
     }),

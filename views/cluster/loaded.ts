@@ -73,8 +73,8 @@ const stateOf: Partial<Record<AppErrorKind, PanelState>> = {
 }
 
 const firsts: Partial<Record<PanelState, string>> = {
-  forbidden: 'I may not see it.',
-  unknown: 'I cannot see it.',
+  forbidden: 'Permission denied.',
+  unknown: 'No data.',
 }
 
 export const errorBody = (p: AppError): Html =>

@@ -102,7 +102,7 @@ const signOf = (n: NodeState): { state: State; label: string } =>
   n.reach === 'online'
     ? { state: 'well', label: 'online' }
     : n.reach === 'offline'
-      ? { state: 'unknown', label: 'lost' }
+      ? { state: 'failed', label: 'offline' }
       : { state: 'unknown', label: 'unknown' }
 
 /** Safe to show; the same in the head of the page and on a terminal. */
@@ -112,9 +112,9 @@ export const factWords = ({ node: n, ...m }: NodePage): string[] => [
   ...(n.address ? [shown(n.address)] : []),
   ...(n.votes === undefined ? [] : [count(n.votes, 'vote')]),
   ...(m.at === undefined
-    ? ['not heard yet']
+    ? ['no data yet']
     : m.now - m.at > 30_000
-      ? [`last heard ${age(m.at, m.now)} ago`]
+      ? [`updated ${age(m.at, m.now)} ago`]
       : []),
 ]
 

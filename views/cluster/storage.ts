@@ -103,9 +103,9 @@ const factWords = ({ storage: s, at, now }: StoragePage): string[] => [
   s.shared ? `shared by ${s.nodes.map((n) => shown(n)).join(', ')}` : `on ${shown(s.nodes[0])}`,
   ...(s.condition === 'available' ? [] : [`${s.condition}${s.why ? ` (${shown(s.why)})` : ''}`]),
   ...(at === undefined
-    ? ['not heard yet']
+    ? ['no data yet']
     : now - at > 30_000
-      ? [`last heard ${age(at, now)} ago`]
+      ? [`updated ${age(at, now)} ago`]
       : []),
 ]
 
@@ -130,7 +130,7 @@ const usePanel = (m: StoragePage) => {
       ...shape,
       state: s.condition === 'inactive' ? 'off' : 'unknown',
       body: says({
-        first: s.condition === 'inactive' ? 'It is not active.' : 'I cannot see it.',
+        first: s.condition === 'inactive' ? 'It is not active.' : 'No data.',
         rest: s.why && shown(s.why),
       }),
     })

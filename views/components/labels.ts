@@ -54,7 +54,7 @@ export const kindWords: Record<GuestKind, string> = { qemu: 'vm', lxc: 'ct' }
 export const reachWords = (reach: Reach, since: number, m: Moment): string =>
   reach === 'online'
     ? 'online'
-    : `${reach === 'offline' ? 'lost' : 'unknown'} since ${moment(since, m)}`
+    : `${reach === 'offline' ? 'offline' : 'unknown'} since ${moment(since, m)}`
 
 /** `running`, `unknown (node lost)`, `stopped, locked (backup)`. */
 export const guestWords = (g: GuestState): string => {

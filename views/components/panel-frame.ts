@@ -46,13 +46,13 @@ const noteLines = (f: Frame) => {
     : html`<div class="notes">${notes.map((n) => html`<p class="note">${n}</p>\n`)}${f.next ? html`<p class="next"><code>${f.next}</code></p>\n` : ''}</div>`
 }
 
-/** `I cannot see it.` in a line of its own, then why. */
+/** `No data.` in a line of its own, then why. */
 const saysOf = (f: Frame) => {
   if (f.empty !== undefined) {
     const [first, rest] = split(f.empty)
     return { first, rest: [rest, ...f.notes].filter(Boolean).join(' ') }
   }
-  const [first, rest] = split(f.notes[0] ?? 'I cannot see it.')
+  const [first, rest] = split(f.notes[0] ?? 'No data.')
   return {
     first,
     rest: [rest, ...f.notes.slice(1)].filter(Boolean).join(' '),

@@ -33,7 +33,7 @@ export type Frame = {
   at?: number | undefined
   /** Its age at which it is stale, milliseconds. */
   limit: number
-  /** `Last heard 3 s ago.` */
+  /** `Updated 3 s ago.` */
   heard: string
   /** Shown when there are no rows. */
   empty?: string | undefined
@@ -89,21 +89,21 @@ const stateOf = ({ at, failure, limit }: Part, now: number, rows: number): Frame
 const errorText = (failure: Failure, state: FrameState, timeZone: string) => {
   const text = sentence(shown(failure.text))
   if (failure.kind === 'forbidden')
-    return state === 'fresh' ? `I may not see all of it: ${text}` : `I may not see it: ${text}`
+    return state === 'fresh' ? `Partial data: ${text}` : `Permission denied: ${text}`
   const since = `Since ${timeOfDay(failure.since, timeZone)}.`
-  return state === 'unknown' ? `I cannot see it. ${text} ${since}` : `${text} ${since}`
+  return state === 'unknown' ? `No data. ${text} ${since}` : `${text} ${since}`
 }
 
 const sentence = (text: string) => (/[.!?…]$/.test(text) ? text : `${text}.`)
 
 const heard = (at: number | undefined, now: number) =>
   at === undefined
-    ? 'Not heard yet.'
+    ? 'Not read yet.'
     : at > now
-      ? 'Last heard before the clock was set back.'
+      ? 'Updated before the clock was set back.'
       : now - at < 1000
-        ? 'Heard just now.'
-        : `Last heard ${age(at, now)} ago.`
+        ? 'Updated just now.'
+        : `Updated ${age(at, now)} ago.`
 
 const emptyWords = (state: FrameState, empty: string) =>
   state === 'fresh' ? empty : state === 'loading' ? 'Waiting for the first reading.' : undefined

@@ -116,7 +116,7 @@ const open = (w: WallHead, m: WallMoment, two: boolean) => {
   return html`<div id="wall" class="${two ? `${w.band} two` : w.band}" data-now="${m.now}" data-clock="${m.clock}" data-version="${m.version}"${at}>
 <table class="band" role="presentation"><tbody><tr><td><h1 id="says" class="${size}">${plain(w.sentence)}</h1>
 <p id="rest">${plain(w.rest)}</p></td><td class="right"><p class="clock n" id="clock">${m.clock}</p>
-<p id="age">${m.at === undefined ? 'not heard yet' : `${old(m.at, m.now)} old`}</p></td></tr></tbody></table>`
+<p id="age">${m.at === undefined ? 'no data yet' : `${old(m.at, m.now)} old`}</p></td></tr></tbody></table>`
 }
 
 /** A thin space is a box in the fonts of old devices (seen in Dillo with Liberation Sans). */

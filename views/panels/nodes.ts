@@ -149,13 +149,13 @@ const saysOf = (n: NodeState, m: Moment): Says | undefined => {
     }
   if (n.reach === 'unknown')
     return {
-      first: 'I cannot see it.',
+      first: 'No data.',
       rest: `No answer since ${moment(n.since, m)}.`,
       step: closer,
     }
   if (n.permitted) return undefined
   return {
-    first: 'I may not see it.',
+    first: 'Permission denied.',
     rest: lackOf(n),
     step: html`<details class="shows"><summary class="btn">Show the command</summary><code>${shown(n.grant ?? '')}</code></details>`,
   }
@@ -166,7 +166,7 @@ const lackOf = (n: NodeState) => `The token lacks Sys.Audit on /nodes/${shown(n.
 const notesOf = (nodes: NodeState[]) =>
   nodes
     .filter((n) => n.reach === 'online' && !n.permitted)
-    .map((n) => `I may not see it: ${lackOf(n)} ${shown(n.grant ?? '')}`.trimEnd())
+    .map((n) => `Permission denied: ${lackOf(n)} ${shown(n.grant ?? '')}`.trimEnd())
 
 /** The whole instrument. It has no age of its own: the panel around it is dated. */
 const nodeRow = (row: Drawn<NodeRow>): Html => {

@@ -120,14 +120,14 @@ const whyNot = ({ is, waking, mac }: Waking, extra: PanelData): string | undefin
 
 const signs: Record<PowerRow['is'], [State, string]> = {
   on: ['well', 'on'],
-  off: ['unknown', 'lost'],
+  off: ['unknown', 'offline'],
   unknown: ['unknown', 'not known'],
 }
 
-/** Whether a node is off or only unreachable is not known: every panel calls it "lost". */
+/** Whether a node is off or only unreachable is not known: every panel calls it "offline". */
 export const powerWords: Record<PowerRow['is'], string> = {
   on: 'on',
-  off: 'lost',
+  off: 'offline',
   unknown: 'unknown',
 }
 

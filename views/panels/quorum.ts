@@ -91,10 +91,10 @@ const verdict = (cluster: ClusterState, { state, at }: Frame) => {
   if (cluster.quorate === undefined) return 'Whether the cluster has quorum cannot be known now.'
   if (cluster.standalone) return 'A single node needs no quorum.'
   if (cluster.quorate)
-    return now ? 'The cluster has quorum.' : 'The cluster had quorum when last heard.'
+    return now ? 'The cluster has quorum.' : 'The cluster had quorum at the last update.'
   return now
     ? 'No quorum. Proxmox refuses changes until enough nodes are back.'
-    : 'The cluster had no quorum when last heard.'
+    : 'The cluster had no quorum at the last update.'
 }
 
 const table = createTable<VoteRow>({
@@ -137,7 +137,7 @@ const MOST_MARKS = 16
 const summaryOf = (cluster: ClusterState, frame: Frame, known: boolean) => {
   if (known) return frame.count
   if (cluster.standalone && frame.state === 'fresh') return 'no vote needed'
-  if (frame.state === 'stale') return 'votes as last heard'
+  if (frame.state === 'stale') return 'votes at the last update'
   return frame.state === 'forbidden' ? 'votes not permitted' : 'votes not known'
 }
 

@@ -42,8 +42,7 @@ export const wallListOf = (
 
 /** Why there are no rows, or what is wrong with them. */
 const noteOf = (f: Frame, { timeZone }: PanelData): string | undefined => {
-  const since =
-    f.at === undefined ? 'Not heard yet.' : `Last heard at ${timeOfDay(f.at, timeZone)}.`
+  const since = f.at === undefined ? 'Not read yet.' : `Updated at ${timeOfDay(f.at, timeZone)}.`
   const words = f.state === 'fresh' ? [f.empty ?? f.notes[0]] : [since, f.notes[0], f.empty]
   return cut(words.filter(Boolean).join(' '), NOTE_COLUMNS) || undefined
 }

@@ -70,7 +70,7 @@ export const headOf = (snapshot: ClusterSnapshot, extra: PanelData): WallHead =>
     : sentence.problem
       ? [`Since ${moment(sentence.problem.since, extra)}.`]
       : []
-  const rest = [...since, ...left.filter((s) => since.length === 0 || !s.startsWith('Last heard'))]
+  const rest = [...since, ...left.filter((s) => since.length === 0 || !s.startsWith('Updated'))]
   return {
     band: bands[sentence.tone],
     sentence: cut(headline, 92),
@@ -174,7 +174,7 @@ const fullest = (
 const newsOf = (snapshot: ClusterSnapshot, extra: PanelData, band: Band): string[] => {
   const lines = [...runningWords(snapshot, extra), ...eventLines(extra)].slice(0, 2)
   if (lines.length > 0) return lines.map((line) => cut(line, NEWS_COLUMNS))
-  return band === 'well' ? ['Nothing to report. I shall try to contain my disappointment.'] : []
+  return band === 'well' ? ['Nothing to report.'] : []
 }
 
 const runningWords = ({ tasks, guests }: ClusterSnapshot, { timeZone }: PanelData): string[] =>

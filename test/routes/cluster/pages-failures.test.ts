@@ -71,7 +71,7 @@ failure('without a reachable cluster each part of a page says so', async ({ site
   assert.is(status, 200)
   for (const id of ['settings', 'snapshots', 'backups'])
     assert.match(text, new RegExp(`<section id="${id}" class="panel" data-state="unknown"`))
-  assert.match(text, 'I cannot see it.')
+  assert.match(text, 'No data.')
   assert.match(text, 'No node of the cluster answers.')
   const json = JSON.parse((await look(site, '/guests/303', { accept: 'application/json' })).text)
   assert.is(json.config.error.kind, 'unreachable')
@@ -102,7 +102,7 @@ failure('a missing permission is reported by its name', async ({ site }) => {
   } as unknown as AppContext['proxmox']
   const { text } = await look(site, '/nodes/pve')
   assert.match(text, 'id="machine" class="panel" data-state="forbidden"')
-  assert.match(text, 'I may not see it.')
+  assert.match(text, 'Permission denied.')
   assert.match(text, 'Sys.Audit on /nodes/pve')
 })
 
@@ -118,7 +118,7 @@ failure('an internal error affects one panel, has a number, and is logged', asyn
   } as unknown as AppContext['proxmox']
   const { text, status } = await look(site, '/nodes/pve')
   assert.is(status, 200)
-  const [, number] = /Error ([0-9A-F]{4}), written down/.exec(text)!
+  const [, number] = /internal error ([0-9A-F]{4})/.exec(text)!
   assert.match(text, 'id="machine" class="panel" data-state="error"')
   assert.not.match(text, 'the inner works')
   assert.match(site.lines.join('\n'), `error=${number}`)
@@ -135,10 +135,10 @@ failure('a cluster that was never reached is 503, not an empty cluster', async (
 
 failure('a stale snapshot and a node that is off are shown with their age', async ({ site }) => {
   site.world.snapshot = staleEvening()
-  assert.match((await look(site, '/guests/302')).text, /last heard 1\u2009min ago/)
+  assert.match((await look(site, '/guests/302')).text, /updated 1\u2009min ago/)
   site.world.snapshot = oneNodeOff()
   assert.match((await look(site, '/guests/303')).text, /unknown \(node lost\) since/)
-  assert.match((await look(site, '/nodes/agent1', curl)).text, /^agent1 {2}lost since 11:27/)
+  assert.match((await look(site, '/nodes/agent1', curl)).text, /^agent1 {2}offline since 11:27/)
 })
 
 const UPID = 'UPID:pve:000004BE:1489B074:6AFE5B68:vzdump:302:root@pam:'
@@ -191,8 +191,8 @@ failure('the event log is paged by a cursor, equally in every format', async ({ 
   assert.match(first.text, '100 events, more on the next page')
   const [, older] = /<a href="([^"]+)">older</.exec(first.text)!
   const second = await look(site, older!.replaceAll('&amp;', '&'))
-  assert.match(second.text, 'n149 is lost.')
-  assert.not.match(second.text, 'n150 is lost.')
+  assert.match(second.text, 'n149 is offline.')
+  assert.not.match(second.text, 'n150 is offline.')
   assert.match(second.text, '>newest<')
   const json = JSON.parse(
     (await look(site, '/events?limit=3', { accept: 'application/json' })).text,

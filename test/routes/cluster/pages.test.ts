@@ -314,18 +314,18 @@ pages('a node that is off shows what is known, and gets no request', async (t) =
   const node = await read(jarvis, '/nodes/agent1')
   assert.is(node.r.status, 200)
   assert.match(node.text, /<section id="machine" class="panel" data-state="unknown"/)
-  assert.match(node.text, /agent1 is lost since/)
+  assert.match(node.text, /agent1 is offline since/)
   assert.match(node.text, 'homeassistant')
   const guest = await read(jarvis, '/guests/303')
   assert.is(guest.r.status, 200)
   assert.match(guest.text, 'unknown (node lost) since')
-  assert.match(guest.text, 'Its node agent1 is lost since')
+  assert.match(guest.text, 'Its node agent1 is offline since')
   const alice = await (await jarvis.get('/guests/303', 'alice', 'text/html')).text()
   assert.match(alice, 'The node of homeassistant is offline.')
   const plain = await read(jarvis, '/guests/303', 'text/plain')
   assert.match(plain.text, 'unknown (node lost)')
   const tasks = await read(jarvis, '/tasks?node=agent1')
-  assert.match(tasks.text, 'agent1 is lost.')
+  assert.match(tasks.text, 'agent1 is offline.')
   assert.equal(
     // Every node keeps the history of all (the node that is asked answers rrddata).
     asked.filter((path) => path.startsWith('/nodes/agent1') && !path.includes('/rrddata')),

@@ -96,11 +96,11 @@ routes('a stale and an unknown cluster are still 200 and say so', async ({ site 
   assert.is(((await unknown.json()) as { state: string }).state, 'unknown')
 })
 routes('the age of a panel grows with the clock, without a new reading', async ({ site }) => {
-  assert.match(await (await site.ask('/f/nodes.txt')).text(), 'Last heard 3 s ago.')
+  assert.match(await (await site.ask('/f/nodes.txt')).text(), 'Updated 3 s ago.')
   await site.clock.advance(20_000)
   const later = await (await site.ask('/f/nodes.txt')).text()
   assert.match(later, 'STALE')
-  assert.match(later, 'Last heard 23 s ago.')
+  assert.match(later, 'Updated 23 s ago.')
 })
 routes('events come from the event log, newest first', async ({ site }) => {
   site.bus.emit('node.lost', { node: 'agent1' })

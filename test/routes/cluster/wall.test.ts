@@ -57,7 +57,7 @@ walls('an internal error is shown in the style of the wall, which retries', asyn
   assert.is(answer.status, 500)
   const page = await answer.text()
   assert.match(page, '<meta http-equiv="refresh" content="15">')
-  assert.match(textOf(page, 'says'), /^I have made a mess of this\. Error [0-9A-F]{4}/)
+  assert.match(textOf(page, 'says'), /^Internal error [0-9A-F]{4}/)
   assert.not.match(page, 'inner works')
   assert.equal(mistakesOf(page), [])
 })

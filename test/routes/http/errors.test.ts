@@ -61,7 +61,7 @@ failing(
       const r = await site.ask(path, { headers })
       assert.is(r.status, 500)
       const body = await r.text()
-      const number = /Error ([0-9A-F]{4})/.exec(body)?.[1]
+      const number = /Internal error ([0-9A-F]{4})/.exec(body)?.[1]
       assert.ok(number, body)
       assert.not.match(body, /secret-inside|at .*\.ts/)
       const logged = site.lines.find((l) => l.includes(`error=${number}`)) ?? ''
