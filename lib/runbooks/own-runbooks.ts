@@ -15,6 +15,7 @@ import { type SiteId, splitKey } from '../base/sites.ts'
 import { didYouMean } from '../base/suggest.ts'
 import type { Mistake, Path, YamlText } from '../base/yaml/parse-yaml.ts'
 import { readSettings } from '../base/yaml/read-settings.ts'
+import { saysOrSaid } from '../compat/former-sentences.ts'
 import { lookUp } from '../config/cluster-names.ts'
 import type { PresentProblem } from '../incidents/incidents.ts'
 import { isFromLog, kinds, problemKinds } from '../problems/registry.ts'
@@ -94,7 +95,7 @@ export const readOwnRunbook = (name: string, text: string): OwnRunbook => {
     isForSite: (id: SiteId) => id === site,
     steps: (found: PresentProblem, { snapshot }: RunbookScene) =>
       (!place || lookUp(place.key, snapshot).keys.includes(found.object)) &&
-      (contains === undefined || `${found.says} ${found.detail ?? ''}`.includes(contains))
+      (contains === undefined || saysOrSaid(`${found.says} ${found.detail ?? ''}`, contains))
         ? steps
         : undefined,
     ...(overWithin !== undefined && { overWithinMs: minutes(overWithin) }),

@@ -51,4 +51,13 @@ own('a file is read when it changes, and its page shows what it would do', async
   assert.is((await jarvis.get('/runbooks/nothing')).status, 404)
 })
 
+own('`contains` finds a problem by the words that a release used for it', ({ jarvis }) => {
+  const stepsFor = (words: string) =>
+    readOwnRunbook('mine', `${GOOD}contains: ${words}\n`).runbook!.steps(
+      { object: 'guest/303', says: 'is low on memory' } as never,
+      { snapshot: jarvis.cluster.snapshot() } as never,
+    )?.length
+  assert.equal(['hardly any memory', 'low on memory', 'swap'].map(stepsFor), [1, 1, undefined])
+})
+
 own.run()

@@ -1,0 +1,32 @@
+/** What problems said in earlier releases. `contains` in an owner's runbook may be written against it. */
+
+/** Today's words → the former ones. */
+const FORMER: Readonly<Record<string, string>> = {
+  'is online, but': 'is on, but',
+  'is not responding': 'does not answer',
+  'is failing': 'fails, so its copy gets old',
+  'has no OSDs': 'has no disk, so it stores nothing',
+  'expires ': 'ends ',
+  'rejects the API token': 'refuses the token',
+  'has a degraded disk pool': 'has a disk pool that is not complete',
+  'is in a crash loop: stopped': 'stops again and again:',
+  'a QEMU error': 'an error of QEMU',
+  'is in HA error state': 'was given up by HA',
+  'is low on memory': 'has hardly any memory left',
+  'has high CPU usage': 'has had no free processor time for a while',
+  'has high swap usage': 'has used up its swap, so everything on it gets slow',
+  'has high IO delay': 'waits for its disks most of the time',
+  'has repeated NIC hangs': 'has a network card that hangs again and again',
+  'is offline': 'is lost',
+  'has a failed service': 'has a service that failed',
+  'has Samba errors': 'has errors of Samba',
+  'is disabled, so': 'is switched off, so',
+  'are available on': 'wait on',
+}
+
+/** Whether the sentence of a problem has these words, today or in its former wording. */
+export const saysOrSaid = (sentence: string, words: string): boolean =>
+  sentence.includes(words) ||
+  Object.entries(FORMER)
+    .reduce((text, [today, former]) => text.replace(today, former), sentence)
+    .includes(words)
