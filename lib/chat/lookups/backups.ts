@@ -22,7 +22,11 @@ const ofGuest = (asked: Asked, guest: GuestState): string => {
   const backup = backups.find((b) => guestRef(b) === guestRef(guest))
   if (!backup) return `The backups of ${guestLabel(guest)} are not known.`
   const { last, count, uncovered, isJobUnknown } = backup
-  const job = uncovered ? 'It is in no backup job.' : isJobUnknown ? 'Whether it is in a backup job is not known yet.' : 'It is in a backup job.'
+  const job = uncovered
+    ? 'It is in no backup job.'
+    : isJobUnknown
+      ? 'Whether it is in a backup job is not known yet.'
+      : 'It is in a backup job.'
   if (!last)
     return `${labelOf(backup)} ${isComplete(asked) ? 'has never been backed up' : 'has no backup that I can find'}. ${job}`
   const size = last.size === undefined ? '' : `${bytes(last.size)}, `

@@ -57,7 +57,10 @@ environments(
     const file = environmentFile().parse(await read(t, '/environments/web/file'))
     assert.equal(file.plan!.changed, [{ setting: 'platform.memory', before: '512', after: '1024' }])
     assert.match(await (await jarvis.get('/environments?as=text')).text(), /^web +running/m)
-    assert.match(await (await jarvis.get('/f/backups.txt')).text(), / web .* (unknown|not scheduled)$/m)
+    assert.match(
+      await (await jarvis.get('/f/backups.txt')).text(),
+      / web .* (unknown|not scheduled)$/m,
+    )
     const whole = await (await jarvis.get('/environments/web', 'alice', 'text/html')).text()
     assert.match(whole, 'Its file has changed since the build')
   },
