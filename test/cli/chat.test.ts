@@ -138,7 +138,7 @@ chat('piped text is untrusted and shortened, and every change needs an approval'
   jarvis.tools.deny(waiting!.id, desk)
   const told = await requester
   assert.is(told.code, 0, 'a no was heard and answered')
-  assert.match(told.err, `Decide at http://jarvis.home:4000/approvals/${waiting!.id}`)
+  assert.match(told.err, `Review at http://jarvis.home:4000/approvals/${waiting!.id}`)
   assert.match(told.err, `./jarvis approvals approve ${waiting!.id}`)
   assert.match(told.err, 'Waiting for the decision')
   assert.match(told.err, /guest_start: .*alice denied the request/)

@@ -1,4 +1,5 @@
 /** Turns a message in any of the languages into English words that topics and tags know. */
+import { withoutInvisible } from '../../base/invisible.ts'
 import { edits } from '../../base/suggest.ts'
 import type { TopicWords } from '../../base/topic-words.ts'
 import { de } from './languages/de.ts'
@@ -132,7 +133,7 @@ export const createVocabulary = (topics: readonly TopicWords[]): Vocabulary => {
     )
   return {
     wordsOf(message) {
-      const text = foldCase(message).replace(/\s+/g, ' ').trim()
+      const text = foldCase(withoutInvisible(message)).replace(/\s+/g, ' ').trim()
       const scores = languages.map((language) => (language === en ? 0.5 : scoreOf(text, language)))
       const language = languages[scores.indexOf(Math.max(...scores))]!
       const words = split(inPhrases(text, language)).flatMap((typed, at) => {
