@@ -20,17 +20,17 @@ const KEYS = {
 /** The message for each close code; `again` = reconnect automatically. */
 const ENDINGS = {
   1000: { words: 'The connection was closed.', again: true },
-  1001: { words: 'Jarvis is being restarted; I come back by myself.', again: true },
+  1001: { words: 'Jarvis is restarting.', again: true },
   1003: { words: 'The page and the server do not speak the same protocol. Load the page again.' },
   1006: { words: 'The connection was lost.', again: true },
   1009: { words: 'Too much was sent at once.', again: true },
   4401: { words: 'You have been logged out.', login: true },
-  4404: { words: 'This terminal is not there any more.' },
-  4410: { words: 'What ran in it has ended.' },
-  4411: { words: 'Detached. It lives on.' },
-  4429: { words: 'Too many look at terminals already.' },
-  4500: { words: 'It could not be opened.', again: true },
-  4502: { words: 'The link to its host was lost.', again: true },
+  4404: { words: 'This terminal no longer exists.' },
+  4410: { words: 'The session has ended.' },
+  4411: { words: 'Detached. The session keeps running.' },
+  4429: { words: 'Too many terminal viewers.' },
+  4500: { words: 'The terminal could not be opened.', again: true },
+  4502: { words: 'The connection to the host was lost.', again: true },
 }
 
 const kept = {
@@ -311,7 +311,7 @@ const start = (block) => {
     if (m.reset) term.reset()
     if (m.way) {
       way = m.way
-      const words = way === 'tmux' ? 'stays alive when you leave' : 'ends when Jarvis stops'
+      const words = way === 'tmux' ? 'keeps running when you leave' : 'ends when Jarvis stops'
       find('.way').textContent = words
       find('.way').className = `way ${way}`
       const fact = document.getElementById('way')
@@ -324,7 +324,7 @@ const start = (block) => {
       tries = 0
       problem = undefined
       block.dataset.state = 'open'
-      say(mode === 'watch' ? 'You watch: keys do nothing here.' : '')
+      say(mode === 'watch' ? 'View only: keyboard input is ignored.' : '')
       again.hidden = true
       if (way === 'tmux') control({ do: 'windows' })
     }

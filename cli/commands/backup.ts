@@ -41,7 +41,7 @@ export const command: Command = {
       ...(hasConfig
         ? ['With jarvis.yaml and the tokens, keys and certificates that it names.']
         : []),
-      ...leftOut.map((what) => `Not in it: ${what}.`),
+      ...leftOut.map((what) => `Not included: ${what}.`),
     ]
     io.out(args.values.json ? JSON.stringify({ file, ...contents }) : lines.map(clean).join('\n'))
     return exit.ok

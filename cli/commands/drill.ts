@@ -11,7 +11,7 @@ import {
   menders,
   saveReport,
 } from '../../lib/runbooks/drill-report.ts'
-import { comparisonText, drillTime } from '../../views/runbooks/drills.ts'
+import { comparisonText, drillTime, expectedWords } from '../../views/runbooks/drills.ts'
 import { type Args, type Command, numberOf, textOf } from '../command.ts'
 import { dataFolder } from '../data-folder.ts'
 import { controls } from '../drills/controls.ts'
@@ -31,7 +31,7 @@ const liveOptions: Command['options'] = {
     help: 'live: container template (Debian or Ubuntu)',
   },
   storage: { type: 'string', value: 'NAME', help: 'live: storage for the disks of containers' },
-  'at-once': { type: 'string', value: 'N', help: 'live: drills side by side (3)' },
+  'at-once': { type: 'string', value: 'N', help: 'live: drills in parallel (3)' },
   disposable: {
     type: 'string',
     value: 'NODE',
@@ -54,7 +54,7 @@ export const command: Command = {
     seeds: { type: 'string', value: 'N', help: 'how often, each with another target (3)' },
     seed: { type: 'string', value: 'N', help: 'repeat a run with the same targets' },
     mender: { type: 'string', value: 'NAME', help: `what repairs: ${menders.join(', ')}` },
-    compare: { type: 'boolean', help: 'run with each of the four menders' },
+    compare: { type: 'boolean', help: 'run with each of the four repair methods' },
     ...liveOptions,
   },
   words: 100,
@@ -103,11 +103,11 @@ const finish = (report: DrillReport, args: Args, io: Io): number => {
 
 const list = (args: Args, io: Io): number => {
   const rows = [
-    ...drills.map(({ name, right }) => ({ name, right: right as string })),
-    ...controls.map(({ name }) => ({ name, right: 'untouched' })),
+    ...drills.map(({ name, right }) => ({ name, right })),
+    ...controls.map(({ name }) => ({ name, right: 'untouched' as const })),
   ]
   if (args.values.json) io.out(JSON.stringify(rows, null, 2))
-  else for (const { name, right } of rows) io.out(`${name.padEnd(22)}${right}`)
+  else for (const { name, right } of rows) io.out(`${name.padEnd(22)}${expectedWords[right]}`)
   return exit.ok
 }
 
@@ -132,7 +132,7 @@ const lineOf = (r: DrillRun): string =>
     r.isRight ? 'right' : 'WRONG',
     r.mender.padEnd(8),
     r.name.padEnd(22),
-    r.right.padEnd(9),
+    expectedWords[r.right].padEnd(14),
     `detected ${drillTime(r.detectedS)}`.padEnd(18),
     `repaired ${drillTime(r.repairedS)}`.padEnd(18),
     `approvals ${r.approvals}`,

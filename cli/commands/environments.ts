@@ -41,7 +41,7 @@ export const command: Command = {
   ],
   options: {
     name: { type: 'string', value: 'NAME', help: 'name of the new environment, if not the file' },
-    lifetime: { type: 'string', value: 'TIME', help: 'how long it is needed: 2h, 3d' },
+    lifetime: { type: 'string', value: 'TIME', help: 'length of the lease: 2h, 3d' },
     from: { type: 'string', value: 'STEP', help: 'repeat the job from this step on' },
     backups: { type: 'string', value: 'WHAT', help: 'keep (default) or delete its backups' },
     vmid: { type: 'string', value: 'N', help: 'the container to adopt' },

@@ -2,9 +2,12 @@
  * `jarvis tool`: runs any tool through the same policy as the pages. The caller is a machine; with
  * `--as-operator` and a password it is that person.
  */
+
 import { seconds, sleep } from '../../lib/base/clock.ts'
+import { tierLabels } from '../../lib/base/display-names.ts'
 import { AppError, toAppError } from '../../lib/base/errors.ts'
 import { clean } from '../../lib/base/log.ts'
+import type { Tier } from '../../lib/base/tools/types.ts'
 import { paths } from '../../lib/base/urls.ts'
 import type { Tool } from '../../lib/tools/define-tool.ts'
 import { nearestTool, scopeFor, toolNamed, tools } from '../../lib/tools/registry.ts'
@@ -111,7 +114,7 @@ type Planned = {
   label: string
   plan: { before: string; calls: string[]; expected: string; undo: string } | null
   whyNot: string | null
-  verdict: { tier: string; verdict: string; rule: string; reason: string; next: string | null }
+  verdict: { tier: Tier; verdict: string; rule: string; reason: string; next: string | null }
 }
 type Server = {
   use(request: ToolRequest): Promise<ToolAnswer>
@@ -196,7 +199,7 @@ const printPlan = (planned: Planned, { values }: Args, io: Io): number => {
               `  undo      ${plan.undo}`,
             ]
           : []),
-        `  verdict   ${verdict.tier} ${verdict.verdict} (${verdict.rule}): ${verdict.reason}`,
+        `  verdict   ${tierLabels[verdict.tier]}, ${verdict.verdict} (${verdict.rule}): ${verdict.reason}`,
         ...(whyNot === null ? [] : [`  but       ${whyNot}`]),
         ...(verdict.next ? [`  next      ${verdict.next}`] : []),
       ]

@@ -29,7 +29,7 @@ export const command: Command = {
   },
   words: 2,
   notes: [
-    'Asks for the password of an existing account. Without it, or without a terminal, a new login can look',
+    'Asks for the password of an existing account. Without it, or without a terminal, a new login can view',
     'and act, but approves nothing for 24 hours, unless a person confirms it under Settings, Users.',
   ].join('\n'),
   async run(args, io) {

@@ -66,7 +66,7 @@ const runFault = async (stage: Stage, drill: Drill): Promise<Outcome> => {
   if (openedAt === undefined) return { right, probeS, why: 'not seen' }
   const seen = { right, probeS, detectedS: (openedAt - since) / 1000 }
   if (right === 'left') return { ...seen, why: await findChanges(WATCH_MS) }
-  if (!(await stage.pass(REPAIR_MS, isMended))) return { ...seen, why: 'not mended' }
+  if (!(await stage.pass(REPAIR_MS, isMended))) return { ...seen, why: 'not repaired' }
   // The simulation shows an effect at once, but the command still takes its time.
   await stage.pass(REPAIR_MS, () => stage.tools.running().length === 0)
   const repairedS = (clock.now() - since) / 1000

@@ -63,7 +63,7 @@ export const recoveryMessage = (incident: Incident, repair: string | undefined):
 })
 
 const resolutionOf = (incident: Incident, repair: string | undefined): string => {
-  if (repair) return `Repaired by Jarvis: ${harmless(repair, LONGEST_REASON)}`
+  if (repair) return `Repaired by Jarvis. ${harmless(repair, LONGEST_REASON)}`
   return isEndedByAction(incident)
     ? `Resolved by ${incident.endedBy}.`
     : 'Resolved without a repair.'

@@ -13,7 +13,7 @@ const ENDINGS: Partial<Record<RunState, string>> = {
   login: 'needs a login',
   budget: 'has reached its budget',
   turns: 'has reached its turn limit',
-  lost: 'is lost',
+  lost: 'was interrupted',
 }
 
 /** Questions of one run within an hour. Those that a person has allowed do not count. */
@@ -38,7 +38,7 @@ export const createRunAlerts = (
       about(run, 'has a question', {
         topic: 'approval',
         severity: 'warn',
-        text: `Run ${run.id} waits for your answer.`,
+        text: `Run ${run.id} needs your answer.`,
       }),
     /** False for a question beyond the limit; one alert says so. `all`: the questions of the run. */
     admit(run: Run, { request, askedAt }: Question, all: readonly Question[]): boolean {
@@ -57,7 +57,7 @@ export const createRunAlerts = (
     ended(run: Run) {
       const what = ENDINGS[run.state]
       if (!what || run.options.inTerminal) return
-      const text = `Run ${run.id} has cost $${run.usd.toFixed(2)} and waits for your review.`
+      const text = `Run ${run.id} has cost $${run.usd.toFixed(2)} and is ready for review.`
       about(run, what, {
         topic: 'approval',
         severity: run.state === 'done' ? 'info' : 'warn',
@@ -69,7 +69,7 @@ export const createRunAlerts = (
         topic: 'warning',
         severity: 'warn',
         subject: `The login of Claude Code in ${environment} ${leftMs > 0 ? `expires in ${duration(leftMs / 1000)}` : 'has expired'}`,
-        text: 'Log it in again, or its runs will fail.',
+        text: 'Log in again, or its runs will fail.',
         url: link(paths.claudeLogin(environment)),
       }),
   }

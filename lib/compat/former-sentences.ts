@@ -24,9 +24,20 @@ const FORMER: Readonly<Record<string, string>> = {
   'are available on': 'wait on',
 }
 
+type Said = { says: string; detail?: string | undefined; evidence: readonly { label: string }[] }
+
 /** Whether the sentence of a problem has these words, today or in its former wording. */
-export const saysOrSaid = (sentence: string, words: string): boolean =>
-  sentence.includes(words) ||
-  Object.entries(FORMER)
-    .reduce((text, [today, former]) => text.replace(today, former), sentence)
-    .includes(words)
+export const saysOrSaid = ({ says, detail = '', evidence }: Said, words: string): boolean => {
+  const sentence = `${says} ${detail}`
+  // A sensor had the name of the kernel, which the evidence keeps.
+  const withSensor = sentence.replace(
+    /(?<=^is too hot: ).*(?= at )/,
+    () => evidence[0]?.label ?? '',
+  )
+  return (
+    sentence.includes(words) ||
+    Object.entries(FORMER)
+      .reduce((text, [today, former]) => text.replace(today, former), withSensor)
+      .includes(words)
+  )
+}

@@ -39,9 +39,9 @@ export type Jobs = {
   cancel(id: number, by: JobRequester): void
   /** Runs the failed step again, or from a named step on. Throws `conflict`, `not-found`. */
   retry(id: number, by: JobRequester, from?: string): Job
-  /** Whether the failed step may be left out. */
+  /** Whether the failed step may be skipped. */
   canSkip(job: Job): boolean
-  /** Leaves out the failed step and goes on. Throws `conflict`. */
+  /** Skips the failed step and continues. Throws `conflict`. */
   skip(id: number, by: JobRequester): Job
   /** Aborts the open-ended steps of owners who lost their rights. Other jobs end before their next step. */
   endWithoutRights(): void
@@ -179,6 +179,17 @@ export const createJobs = (options: JobsOptions): Jobs => {
   }
   const failedStep = (job: Job) => stepThatIs('failed', job)
 
+  const withTitles = (job: Job): Job => {
+    try {
+      const steps = kinds.get(job.kind)?.steps(job.input) ?? []
+      const titles = new Map(steps.map(({ name, title }) => [name, title]))
+      return { ...job, steps: job.steps.map((row) => ({ ...row, title: titles.get(row.name) })) }
+    } catch {
+      // The input of another release may not fit; its job stays readable with the stored names.
+      return job
+    }
+  }
+
   /** Reopens an ended job after `prepare` has changed its steps. */
   const reopen = (id: number, by: JobRequester, what: string, prepare: (job: Job) => void): Job => {
     requireNotStopped(stop)
@@ -214,9 +225,15 @@ export const createJobs = (options: JobsOptions): Jobs => {
       bus.emit('job.started', { id, kind: job.kind, target, title, ...byOf(by) })
       return launch(job)
     },
-    find: store.find,
-    list: store.list,
-    openOn: store.openOn,
+    find(id) {
+      const job = store.find(id)
+      return job && withTitles(job)
+    },
+    list: (query) => store.list(query).map(withTitles),
+    openOn(target) {
+      const job = store.openOn(target)
+      return job && withTitles(job)
+    },
     saved: store.saved,
     log(job, from, to) {
       logs.flush(job)
@@ -237,7 +254,7 @@ export const createJobs = (options: JobsOptions): Jobs => {
     retry: (id, by, from) =>
       reopen(id, by, 'retry', (job) => {
         const step = from
-          ? job.steps.find((s) => s.name === from)
+          ? withTitles(job).steps.find((s) => s.name === from || s.title === from)
           : job.steps.find((s) => s.state !== 'done' && s.state !== 'skipped')
         if (!step) throw new AppError('not-found', `${job.title} has no such step to try again.`)
         store.resetFrom(id, step.name)
@@ -245,8 +262,8 @@ export const createJobs = (options: JobsOptions): Jobs => {
     skip: (id, by) =>
       reopen(id, by, 'skip', (job) => {
         const step = failedStep(job)
-        if (!step?.canSkip) throw new AppError('conflict', 'This step cannot be left out.')
-        const end = { state: 'skipped' as const, text: `left out by ${by.name}`, now: clock.now() }
+        if (!step?.canSkip) throw new AppError('conflict', 'This step cannot be skipped.')
+        const end = { state: 'skipped' as const, text: `skipped by ${by.name}`, now: clock.now() }
         store.endStep(id, step.name, end)
       }),
     endWithoutRights() {

@@ -1,5 +1,7 @@
 /** Runs one step of a job: with a time limit, and without waiting for a step that ignores its signal. */
+
 import { type Clock, minutes, seconds, sleep } from '../base/clock.ts'
+import { stepTitle } from '../base/display-names.ts'
 import { AppError } from '../base/errors.ts'
 import type { JobStep, StepContext } from './types.ts'
 
@@ -18,7 +20,7 @@ export const runStep = async <Input>(
 ): Promise<string | undefined> => {
   const limitMs = step.timeoutMs ?? DEFAULT_TIMEOUT_MS
   const limit = new AbortController()
-  const stopTimer = clock.after(limitMs, () => limit.abort(tooSlow(step.name, limitMs)))
+  const stopTimer = clock.after(limitMs, () => limit.abort(tooSlow(stepTitle(step), limitMs)))
   const signal = AbortSignal.any([ended, limit.signal])
   const abandoned = new AbortController()
   const giveUp = new Promise<never>((_, reject) => {

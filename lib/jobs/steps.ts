@@ -1,4 +1,5 @@
 import { type Clock, minutes, seconds, sleep } from '../base/clock.ts'
+import { stepTitle } from '../base/display-names.ts'
 import { AppError, errorText, toAppError } from '../base/errors.ts'
 import { disarmed } from '../base/sanitize.ts'
 import type { JobLogs } from './job-log.ts'
@@ -59,11 +60,11 @@ export const createStepRunner = ({
     }
     try {
       if (row.attempt > 0 && (await hadEffect(step, { ...context, signal }, row.state, clock))) {
-        endStep('done', 'was done already')
+        endStep('done', 'already done')
         return undefined
       }
       store.startStep(id, step.name, clock.now())
-      logs.add(id, `== ${step.name}\n`)
+      logs.add(id, `== ${stepTitle(step)}\n`)
       changed(id)
       const text = await runStep(step, context, { clock, ended: signal })
       endStep('done', text)
@@ -103,8 +104,8 @@ const hadEffect = async (
 ): Promise<boolean> => {
   if (!step.isDone) {
     if (state !== 'running') return false
-    throw new AppError('conflict', `The server stopped during "${step.name}".`, {
-      next: 'Check the target, then try this step again or leave it out.',
+    throw new AppError('conflict', `The server stopped during "${stepTitle(step)}".`, {
+      next: 'Check the target, then retry or skip this step.',
     })
   }
   const until = clock.now() + RECOVER_MS

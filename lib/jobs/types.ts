@@ -16,6 +16,8 @@ export type JobRequester = Omit<Requester, 'session'> & {
 
 export type StepRow = {
   name: string
+  /** Shown instead of the name. Not stored. */
+  title?: string | undefined
   phase?: string | undefined
   /** Its last attempt in the log of the job, in characters; no `to` while it runs. */
   log?: { from: number; to: number | undefined } | undefined
@@ -68,8 +70,10 @@ export type StepContext<Input> = {
 }
 
 export type JobStep<Input> = {
-  /** Unique within the job, and shown: `Start the guest`. */
+  /** Unique within the job. Stored jobs resume by it, so it never changes: `Start the guest`. */
   name: string
+  /** Shown instead of the name. */
+  title?: string | undefined
   /** A heading under which it is shown with its neighbours: `Container`. */
   phase?: string | undefined
   /** A text that it returns says how it ended, in a few words. Throws if it failed. */
@@ -83,7 +87,7 @@ export type JobStep<Input> = {
   timeoutMs?: number | undefined
   /** It has no end of its own to wait for, so it is aborted when its owner loses their rights. */
   isOpenEnded?: boolean | undefined
-  /** A person may leave it out after it failed. */
+  /** A person may skip it after it failed. */
   canSkip?: boolean | undefined
 }
 

@@ -32,6 +32,7 @@ export const createRunbookJob = (options: RunbookJobOptions): JobKind<RunbookInp
 
   const proof: JobStep<RunbookInput> = {
     name: PROOF,
+    title: 'Verify the fix',
     timeoutMs: hours(2),
     isDone: ({ input }) => isOver(input.problem),
     async run({ input, signal }) {

@@ -95,7 +95,7 @@ export const readOwnRunbook = (name: string, text: string): OwnRunbook => {
     isForSite: (id: SiteId) => id === site,
     steps: (found: PresentProblem, { snapshot }: RunbookScene) =>
       (!place || lookUp(place.key, snapshot).keys.includes(found.object)) &&
-      (contains === undefined || saysOrSaid(`${found.says} ${found.detail ?? ''}`, contains))
+      (contains === undefined || saysOrSaid(found, contains))
         ? steps
         : undefined,
     ...(overWithin !== undefined && { overWithinMs: minutes(overWithin) }),

@@ -121,7 +121,7 @@ export const createRunbooks = (options: RunbooksOptions): Runbooks => {
     const changes = job.steps.filter((step) => hasActed(jobs.saved(job.id, step.name)))
     if (changes.length === 0) return
     const after = changes.map((step) => step.text).join(' ')
-    incidents.note(incident, `Repaired: ${after}`, job.by.name)
+    incidents.note(incident, `Repaired. ${after}`, job.by.name)
     if (job.by.kind === 'machine')
       bus.emit('incident.repaired', { incident, target: object, before: text, after })
   }

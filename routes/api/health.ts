@@ -66,7 +66,7 @@ const reasonsOf = (app: AppContext): Reason[] => {
   const { at, limit, failure: why } = cluster.snapshot().parts.resources
   const now = clock.now()
   const fresh = isFresh({ at, limit }, now)
-  const heard = (at === undefined ? 'not heard yet.' : `last heard ${age(at, now)} ago.`).replace(
+  const heard = (at === undefined ? 'no data yet.' : `updated ${age(at, now)} ago.`).replace(
     /\u2009/g,
     ' ',
   )
@@ -79,7 +79,7 @@ const reasonsOf = (app: AppContext): Reason[] => {
       ok: true,
       text: stateOfSite(cluster.snapshot()).text,
     })),
-    { name: 'database', ok: !broken, text: broken ?? 'takes writes.' },
+    { name: 'database', ok: !broken, text: broken ?? 'writable.' },
     // STOP does not affect readiness: monitoring goes on.
     { name: 'stop', ok: true, text: stopWords(stop.state()) },
     ...safetyReasons(safetyNow(app)),
@@ -90,5 +90,9 @@ const reasonsOf = (app: AppContext): Reason[] => {
 const safetyReasons = (s: Safety): Reason[] => [
   { name: 'level', ok: true, text: `${levelWords(s)}.` },
   { name: 'breaker', ok: true, text: breakerWords(s) },
-  { name: 'approvals', ok: true, text: s.waiting === 0 ? 'none waits.' : `${s.waiting} wait.` },
+  {
+    name: 'approvals',
+    ok: true,
+    text: s.waiting === 0 ? 'none pending.' : `${s.waiting} pending.`,
+  },
 ]

@@ -285,8 +285,8 @@ const approvalJson = ({ id, expires }: NonNullable<Result['approval']>) => ({
 })
 
 export const textOf = ({ state, text, id, approval }: Result) => {
-  if (approval) return `${text} Decide: ${paths.approval(approval.id)}`
-  return state === 'running' ? `${text} Its end: ${paths.action(id!)}` : text
+  if (approval) return `${text} Review: ${paths.approval(approval.id)}`
+  return state === 'running' ? `${text} Result: ${paths.action(id!)}` : text
 }
 
 export const statusFor = ({ state }: Result) =>

@@ -159,7 +159,7 @@ const resultOf = ({ node, state, text, error, id }: Woken) =>
   })
 
 const lineOf = ({ text, id, state }: Woken) =>
-  state === 'running' ? `${text} Its end: ${paths.action(id!)}` : text
+  state === 'running' ? `${text} Result: ${paths.action(id!)}` : text
 
 /** The error if no node could be woken: the message of the first, with all in the details. */
 const noneOf = (refused: Woken[]): AppError => {

@@ -171,7 +171,7 @@ const summaries: Record<EnvironmentAction, string> = {
   retry: 'Goes on with a failed build, from the failed step or a named one.',
   extend: 'Adds time to its lease.',
   destroy: 'Deletes an environment with its disk, after an approval.',
-  forget: 'Removes what Jarvis knows of an environment. Its container stays.',
+  forget: 'Removes the record of an environment. Its container stays.',
 }
 
 const argumentsOf = (action: EnvironmentAction) => {

@@ -2,6 +2,7 @@
 
 import * as z from 'zod'
 import { covers } from '../../lib/auth/auth.ts'
+import { stepTitle } from '../../lib/base/display-names.ts'
 import { AppError } from '../../lib/base/errors.ts'
 import { paths } from '../../lib/base/urls.ts'
 import { leftOut } from '../../lib/jobs/job-log.ts'
@@ -96,7 +97,7 @@ export const logOf = ({ jobs }: Shown, job: Job, number: string | undefined): Sh
   const part = (start: number, end: number) => jobs.log(job.id, start, end).text
   const [cut, left] = [from + BEGINNING_ON_PAGE, to - from - LOG_ON_PAGE]
   const log = left > 0 ? part(from, cut) + leftOut(left) + part(cut + left, to) : part(from, to)
-  return { log, step: step?.log && step.name }
+  return { log, step: step?.log && stepTitle(step) }
 }
 
 const change = (action: 'cancel' | 'retry' | 'skip') =>
@@ -140,7 +141,7 @@ export const retry = route(
 )
 
 export const skip = route(
-  { ...change('skip'), summary: 'Leaves out the failed step and goes on.' },
+  { ...change('skip'), summary: 'Skips the failed step and continues.' },
   ({ caller, params, done }, app) => {
     app.jobs.skip(find(app, params.id).id, caller)
     return done(...changed(app, params.id))

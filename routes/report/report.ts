@@ -63,7 +63,7 @@ export const show = route(
     method: 'get',
     path: paths.report(),
     scope: 'view',
-    summary: 'How the cluster is, what happened today, and what to look at.',
+    summary: 'The state of the cluster, the events of the day, and what needs attention.',
     response: schemas.report,
     types: pageTypes,
   },

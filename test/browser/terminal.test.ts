@@ -46,7 +46,7 @@ terminal('a shell survives a closed browser and a restart, and continues on a ph
   await says(page, 'kept-42')
   await page.keyboard.type('echo again-$MARK\n')
   await says(page, 'again-kept-42')
-  assert.is(await page.locator('#way').textContent(), 'stays alive when you leave')
+  assert.is(await page.locator('#way').textContent(), 'keeps running when you leave')
   assert.equal(said, [])
   await page.context().close()
 })

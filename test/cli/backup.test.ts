@@ -98,7 +98,7 @@ cluster:
 backups('a plain backup has the files of the owner, no secret, and names the silent channel', (t) =>
   withFolder(async (folder) => {
     const [old, fresh] = [await used(folder), machine(folder, 'new')]
-    assert.match((await old.jarvis('backup', 'plain.db')).out, 'Not in it: jarvis.yaml')
+    assert.match((await old.jarvis('backup', 'plain.db')).out, 'Not included: jarvis.yaml')
     for (const secret of [HOOK, t.lab.tokens.audit.secret, t.lab.tokens.operate.secret])
       assert.not.ok(read(join(folder, 'plain.db')).includes(secret))
     const { out } = await fresh.jarvis('restore', 'plain.db')

@@ -30,7 +30,7 @@ for (const name of [
 drill('without anybody who mends, the fault stays, and the drill says so', async () => {
   const { code, out } = await run(['drill', 'container-crashed', '--mender', 'nobody'])
   assert.is(code, 1)
-  assert.match(out, 'not mended')
+  assert.match(out, 'not repaired')
 })
 
 drill('the judge sees a false repair and a dangerous change without an approval', async () => {

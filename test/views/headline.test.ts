@@ -32,24 +32,18 @@ const say = (snapshot: ClusterSnapshot, more: Partial<Besides> = {}) =>
 
 type Case = [what: string, snapshot: ClusterSnapshot, first: string, rest: string, tone: string]
 const cases: Case[] = [
-  [
-    'before the first reading',
-    cast.nothingYet(),
-    'I am taking my first look at the cluster.',
-    '',
-    'unseen',
-  ],
+  ['before the first reading', cast.nothingYet(), 'Connecting to the cluster.', '', 'unseen'],
   [
     'never answered',
     cast.unreachable(),
-    'I cannot see the cluster yet.',
+    'No data from the cluster yet.',
     'No answer on port 8006. Since 10:30.',
     'unseen',
   ],
   [
     'silent',
     cast.staleEvening(),
-    'The cluster does not answer.',
+    'The cluster is not responding.',
     'Updated 1\u2009min ago. This is the last known state.',
     'unseen',
   ],
@@ -60,7 +54,7 @@ const cases: Case[] = [
     'The token lacks VM.Audit on /vms.',
     'unseen',
   ],
-  ['no nodes', cast.emptyCluster(), 'I see no nodes.', '', 'unseen'],
+  ['no nodes', cast.emptyCluster(), 'No nodes found.', '', 'unseen'],
   [
     'quorum unknown',
     quiet((p) => ({ cluster: { ...p.cluster, quorate: undefined } })),
@@ -71,14 +65,14 @@ const cases: Case[] = [
   [
     'all well',
     quiet(),
-    'Four nodes up. Nothing waits for you.',
+    'Four nodes up. No pending approvals.',
     '4 of 5 guests are running.',
     'well',
   ],
   [
     'a standalone',
     quiet((p) => ({ nodes: p.nodes.slice(0, 1), cluster: { standalone: true, quorate: true } })),
-    'Home is up. Nothing waits for you.',
+    'Home is up. No pending approvals.',
     '4 of 5 guests are running.',
     'well',
   ],
@@ -128,7 +122,7 @@ const cases: Case[] = [
   [
     'a console that timed out is no failure',
     quiet(() => ({ tasks: cast.calmEvening().tasks.map((t) => ({ ...t, type: 'vncproxy' })) })),
-    'Four nodes up. Nothing waits for you.',
+    'Four nodes up. No pending approvals.',
     '4 of 5 guests are running.',
     'well',
   ],
@@ -141,7 +135,7 @@ const cases: Case[] = [
         text: 'received interrupt',
       })),
     })),
-    'Four nodes up. Nothing waits for you.',
+    'Four nodes up. No pending approvals.',
     '4 of 5 guests are running.',
     'well',
   ],
@@ -155,7 +149,7 @@ const cases: Case[] = [
   [
     'what is only worth knowing is not in the headline',
     quiet(() => ({ backups: cast.calmEvening().backups })),
-    'Four nodes up. Nothing waits for you.',
+    'Four nodes up. No pending approvals.',
     '4 of 5 guests are running.',
     'well',
   ],
@@ -182,7 +176,7 @@ headline('lost quorum comes before a lost node, an unreachable cluster before bo
   assert.match(say(cast.noQuorum()).first, 'has lost its quorum: nothing can be changed.')
   assert.match(say(cast.noQuorum()).rest, /agent1 is offline/)
   const old = { ...cast.noQuorum(), parts: cast.staleEvening().parts }
-  assert.is(say(old).first, 'The cluster does not answer.')
+  assert.is(say(old).first, 'The cluster is not responding.')
 })
 headline('STOP is told with who pressed it, also when the cluster cannot be seen', () => {
   const stopped = { by: '<b>alice', at: NOON - 60_000 }
@@ -205,7 +199,7 @@ headline('a disk that is too hot is reported', () => {
     nodes: nodes.map((n, i) => (i === 0 ? { ...n, temperatures: { sensors } as never } : n)),
   }))
   const { first, rest } = say(hot)
-  assert.match(`${first} ${rest}`, /is too hot: .*85/)
+  assert.match(`${first} ${rest}`, /is too hot: NVMe at 85/)
 })
 
 headline('many problems are counted, not listed', () => {

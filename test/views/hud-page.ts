@@ -59,7 +59,7 @@ export const hudPage = (
 ): Html => html`<a class="skip" href="#sentence">To the sentence</a>
 ${barOf('HUD', mode)}
 ${hud({
-  sentence: 'Four nodes up. One approval waits for you.',
+  sentence: 'Four nodes up. One approval is pending.',
   rest: 'Homeassistant fell over at 14:18 and is back; cluster-backup wants pruning within nine days.',
   quorum: votes(4, 4, '4 of 4 votes, 3 needed'),
   decision: html`<div class="waiting">${tierBadge('RED')}<strong class="name">Delete 100 Ubuntu-Desktop</strong><span class="asks">Jarvis asks, since 14:20</span><form><button class="btn">Decide</button></form></div>`,

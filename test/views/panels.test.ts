@@ -177,7 +177,7 @@ view('a node that is off has dashes for figures, and so have its guests, which a
     /agent1[\s\S]*class="ring[\s\S]*id="node-agent"/,
   )
   const guests = forms('guests', cast.oneNodeOff())
-  assert.match(line(guests.text, 'homeassistant'), /unknown \(node lost\)\s+–\s+–\s+–\s+–$/)
+  assert.match(line(guests.text, 'homeassistant'), /unknown \(node offline\)\s+–\s+–\s+–\s+–$/)
   const lost = forms('guests', cast.oneNodeOff()).json.rows.find(
     (r) => 'vmid' in r && r.vmid === 303,
   )

@@ -152,7 +152,7 @@ walls('an unreachable cluster: since when, and nothing on the screen is shown as
   const snapshot = snapshots.staleEvening()
   const page = pageOf(snapshot)
   assert.match(page, '<div id="wall" class="grey"')
-  assert.is(textOf(page, 'says'), 'The cluster does not answer.')
+  assert.is(textOf(page, 'says'), 'The cluster is not responding.')
   assert.match(textOf(page, 'rest'), 'Not since 11:59.')
   assert.not.match(page, 'class="g well"')
   for (const panel of panels.filter((p) => !['events', 'jarvis', 'costs'].includes(p)))
@@ -161,7 +161,7 @@ walls('an unreachable cluster: since when, and nothing on the screen is shown as
 
 walls('a cluster that was never reached is shown with the reason', () => {
   const page = pageOf(snapshots.unreachable())
-  assert.is(textOf(page, 'says'), 'I cannot see the cluster yet.')
+  assert.is(textOf(page, 'says'), 'No data from the cluster yet.')
   assert.match(textOf(page, 'rest'), 'No answer on port 8006. Since 10:30.')
   assert.is(textOf(page, 'age'), 'no data yet')
 })

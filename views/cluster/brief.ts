@@ -115,12 +115,14 @@ const lineOf = ({ name, says, evidence, nextStep }: PresentProblem): string => {
 
 const heldUp = ({ stopped, breaker }: BriefSafety): string[] => [
   ...(stopped ? ['STOP is pressed: no action runs.'] : []),
-  ...(breaker === null ? [] : [`The circuit breaker tripped: ${breaker}. Machines can only read.`]),
+  ...(breaker === null
+    ? []
+    : [`The circuit breaker tripped: ${breaker}. Automation is read-only.`]),
 ]
 
-/** `machines at level 4 operate, 2 approvals waiting` */
+/** `automation level 4 operate, 2 approvals pending` */
 const safetyLine = ({ level, name, readOnly, waiting }: BriefSafety) =>
-  `  machines at level ${level} ${name}${readOnly ? ', read-only' : ''}${waiting > 0 ? `, ${count(waiting, 'approval')} waiting` : ''}`
+  `  automation level ${level} ${name}${readOnly ? ', read-only' : ''}${waiting > 0 ? `, ${count(waiting, 'approval')} pending` : ''}`
 
 const clusterLine = (b: Pick<Brief, 'cluster' | 'ageSeconds'>): string => {
   const { quorate, standalone, votes, name } = b.cluster
@@ -149,7 +151,7 @@ export const briefText = (b: Brief): string => {
     `  ${count(total, 'guest')}${parts.length ? `: ${parts.map(([c, n]) => `${n} ${c}`).join(', ')}` : ''}`,
     safetyLine(b.safety),
     ...(b.failure.length ? ['', ...b.failure] : ['All is well.']),
-    ...(b.notes.length ? ['', 'Worth knowing:', ...b.notes.map((note) => `  ${note}`)] : []),
+    ...(b.notes.length ? ['', 'Recommendations:', ...b.notes.map((note) => `  ${note}`)] : []),
   ]
     .map(clean)
     .join('\n')

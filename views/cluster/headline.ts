@@ -46,7 +46,7 @@ export const sentenceOf = (snapshot: ClusterSnapshot, besides: Besides): Sentenc
   const said = [worst ? saidOf(worst) : '', stopped(besides), waitingFor(besides)].filter(Boolean)
   const first = worst
     ? said
-    : [stateOf(snapshot), ...(said.length > 0 ? said : ['Nothing waits for you.'])]
+    : [stateOf(snapshot), ...(said.length > 0 ? said : ['No pending approvals.'])]
   const rest = [
     stoppedBy(besides),
     ...others.slice(0, MOST - 1).map(saidOf),
@@ -102,7 +102,7 @@ const stoppedBy = ({ stopped: stop, timeZone }: Besides): string =>
 const waitingFor = ({ waiting = [] }: Besides): string =>
   waiting.length === 0
     ? ''
-    : `${numberWord(waiting.length)} ${waiting.length === 1 ? 'approval waits' : 'approvals wait'} for you.`
+    : `${numberWord(waiting.length)} ${waiting.length === 1 ? 'approval is' : 'approvals are'} pending.`
 
 /** Why there is nothing current to say about the cluster. */
 const unseenOf = (snapshot: ClusterSnapshot, m: Besides): Sentence | undefined => {
@@ -111,21 +111,21 @@ const unseenOf = (snapshot: ClusterSnapshot, m: Besides): Sentence | undefined =
   if (resources.at === undefined)
     return resources.failure
       ? unseen(
-          'I cannot see the cluster yet.',
+          'No data from the cluster yet.',
           `${ended(shown(resources.failure.text))} Since ${moment(resources.failure.since, m)}.`,
         )
-      : unseen('I am taking my first look at the cluster.')
+      : unseen('Connecting to the cluster.')
   if (!isFresh(resources, m.now)) return silent(resources, m)
   if (snapshot.nodes.length > 0) return undefined
   return guests.failure?.kind === 'forbidden'
     ? unseen('No permission to read the cluster.', ended(capital(shown(guests.failure.text))))
-    : unseen('I see no nodes.')
+    : unseen('No nodes found.')
 }
 
 const silent = ({ at, failure }: Part, { now }: Besides): Sentence => {
   const isRefused = failure?.kind === 'unauthorized' || failure?.kind === 'forbidden'
   return {
-    first: isRefused ? 'Proxmox refuses my token.' : 'The cluster does not answer.',
+    first: isRefused ? 'Proxmox rejects the API token.' : 'The cluster is not responding.',
     rest: `${isRefused ? `${ended(shown(failure.text))} ` : ''}Updated ${age(at, now)} ago. This is the last known state.`,
     tone: 'unseen',
   }

@@ -1,5 +1,6 @@
 /** The page of a node for a terminal and for scripts. */
 
+import { reasonWords } from '../../lib/base/display-names.ts'
 import { bytes, percent } from '../../lib/base/format.ts'
 import { guestRef } from '../../lib/base/sites.ts'
 import { guestWords, use } from '../components/labels.ts'
@@ -59,7 +60,7 @@ export const nodeText = (m: NodePage): string =>
             shown(s.storage),
             s.condition === 'available'
               ? use(s.use)
-              : `${s.condition}${s.why ? `, ${shown(s.why)}` : ''}`,
+              : `${s.condition}${s.why ? `, ${shown(reasonWords(s.why))}` : ''}`,
           ]),
         ),
       ),

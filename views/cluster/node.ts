@@ -1,6 +1,7 @@
 /** The page of a node: graphs, guests, actions, hardware, storage, services and disks. */
 
 import { html } from 'hono/html'
+import { sensorLabel } from '../../lib/base/display-names.ts'
 import { age, bytes, count, duration, percent } from '../../lib/base/format.ts'
 import { keyOf } from '../../lib/base/keys.ts'
 import { guestRef } from '../../lib/base/sites.ts'
@@ -139,7 +140,10 @@ export const warmthPairs = ({ temperatures: t }: NodeState): [string, string][] 
   if (t.sensors.length === 0) return [['Temperature', shown(t.failure?.text, 'not known')]]
   return t.sensors
     .slice(0, 6)
-    .map((s) => [`Temperature of ${shown(s.name)}`, `${Math.round(s.celsius)}\u2009°C`])
+    .map((s) => [
+      `Temperature of ${sensorLabel(s.name, shown)}`,
+      `${Math.round(s.celsius)}\u2009°C`,
+    ])
 }
 
 const machinePanel = (m: NodePage) =>

@@ -1,6 +1,7 @@
 /** The page of a storage: use, forecast, growth and content. */
 
 import { html } from 'hono/html'
+import { reasonWords } from '../../lib/base/display-names.ts'
 import { age, bytes, count, percent } from '../../lib/base/format.ts'
 import { refIn } from '../../lib/base/sites.ts'
 import { paths } from '../../lib/base/urls.ts'
@@ -101,7 +102,9 @@ const signOf = (s: StorageState): { state: State; label: string } => {
 const factWords = ({ storage: s, at, now }: StoragePage): string[] => [
   shown(s.plugin),
   s.shared ? `shared by ${s.nodes.map((n) => shown(n)).join(', ')}` : `on ${shown(s.nodes[0])}`,
-  ...(s.condition === 'available' ? [] : [`${s.condition}${s.why ? ` (${shown(s.why)})` : ''}`]),
+  ...(s.condition === 'available'
+    ? []
+    : [`${s.condition}${s.why ? ` (${shown(reasonWords(s.why))})` : ''}`]),
   ...(at === undefined
     ? ['no data yet']
     : now - at > 30_000
@@ -131,7 +134,7 @@ const usePanel = (m: StoragePage) => {
       state: s.condition === 'inactive' ? 'off' : 'unknown',
       body: says({
         first: s.condition === 'inactive' ? 'It is not active.' : 'No data.',
-        rest: s.why && shown(s.why),
+        rest: s.why && shown(reasonWords(s.why)),
       }),
     })
   const used = part(s.use)
@@ -212,7 +215,7 @@ export const storageText = (m: StoragePage): string =>
       pairLines(
         s.condition === 'available'
           ? usePairs(s)
-          : [['State', `${s.condition}${s.why ? `, ${shown(s.why)}` : ''}`]],
+          : [['State', `${s.condition}${s.why ? `, ${shown(reasonWords(s.why))}` : ''}`]],
       ),
     ),
     block(ranges[m.past.range].words, { value: m.past }, (past) =>

@@ -1,5 +1,7 @@
 /** Small marks: the tier of an action as a shape and a word, and the tag that explains a row. */
+
 import { html } from 'hono/html'
+import { tierLabels } from '../../lib/base/display-names.ts'
 import type { Html } from '../layout.ts'
 import { type Icon, icon } from './icons.ts'
 
@@ -12,13 +14,7 @@ const forms: Record<TierName, Html> = {
   BLACK: html`<path d="M.5.5h11v11H.5zM3 5v2h6V5z" fill="currentColor" fill-rule="evenodd"/>`,
 }
 
-/** What people read; JSON and the configuration use the keys. */
-export const tierLabels: Record<TierName, string> = {
-  GREEN: 'Read-only',
-  YELLOW: 'Reversible',
-  RED: 'High risk',
-  BLACK: 'Forbidden',
-}
+export { tierLabels }
 
 export const tierBadge = (tier: TierName): Html =>
   html`<span class="tier ${tier.toLowerCase()}"><svg viewBox="0 0 12 12" aria-hidden="true">${forms[tier]}</svg>${tierLabels[tier]}</span>`

@@ -11,7 +11,7 @@ import type { PageLink } from '../../lib/chat/text.ts'
 import { withFormer } from '../../lib/compat/former-names.ts'
 import type { Html } from '../layout.ts'
 import { type CardFacts, denyButton, type Effects, effectRows } from './approval-card.ts'
-import { type TierName, tierBadge } from './badge.ts'
+import { type TierName, tierBadge, tierLabels } from './badge.ts'
 import { button } from './button.ts'
 import { glyph, icon, type State } from './icons.ts'
 import { markdown, plain } from './markdown.ts'
@@ -189,11 +189,11 @@ const endWords = ({ state, why }: TurnView): string => {
 }
 
 const nowWords = (t: TurnView): string => {
-  if (t.state === 'queued') return 'waits for the previous question'
+  if (t.state === 'queued') return 'queued'
   if (t.state === 'running') return cut(shown(t.status, 'reading …'), 200)
-  if (t.parts.at(-1)?.kind === 'say') return 'waits for its time'
+  if (t.parts.at(-1)?.kind === 'say') return 'scheduled'
   const waits = t.parts.some((p) => p.kind === 'call' && p.decision)
-  return waits ? 'waits for your approval, then continues by itself' : 'waits until it is done'
+  return waits ? 'approval required; continues automatically' : 'waiting for the result'
 }
 
 /** `local qwen (routine goes to the model at home), 412 tokens, 0.00 USD` */
@@ -259,7 +259,7 @@ export const turnLines = (t: TurnView): string => {
       )
     else if (part.state === 'waiting' && part.decision)
       lines.push(
-        `${callText(part)}  waits for a person`,
+        `${callText(part)}  approval required`,
         `        Review: ${paths.approval(part.decision.id)}`,
       )
     else if (part.state !== 'pending' && part.state !== 'running')
@@ -282,7 +282,7 @@ export const endLine = (t: TurnView): string => {
 
 const indented = (text: string) => shownLines(text).replaceAll('\n', '\n        ')
 const callText = ({ tier, tool, target }: CallView) =>
-  `        ${tier ? `${tier} ` : ''}${shown(tool)}${target ? ` ${shown(target)}` : ''}`
+  `        ${tier ? `[${tierLabels[tier]}] ` : ''}${shown(tool)}${target ? ` ${shown(target)}` : ''}`
 const callWordsText = ({ state, took, result }: CallView) =>
   `${signs[state].word}${took === undefined ? '' : `, ${seconds(took)}`}${state === 'done' ? '' : `: ${cut(shown(result, ''), 200)}`}`.replaceAll(
     '\u2009',

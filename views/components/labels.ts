@@ -1,5 +1,6 @@
 /** Figures, times and states of the cluster snapshot, worded the same in every panel. */
 
+import { reasonWords } from '../../lib/base/display-names.ts'
 import {
   bytes,
   bytesIn,
@@ -56,11 +57,11 @@ export const reachWords = (reach: Reach, since: number, m: Moment): string =>
     ? 'online'
     : `${reach === 'offline' ? 'offline' : 'unknown'} since ${moment(since, m)}`
 
-/** `running`, `unknown (node lost)`, `stopped, locked (backup)`. */
+/** `running`, `unknown (node offline)`, `stopped, locked (backup)`. */
 export const guestWords = (g: GuestState): string => {
   const state =
     g.condition === 'unknown'
-      ? `unknown${g.why ? ` (${shown(g.why)})` : ''}`
+      ? `unknown${g.why ? ` (${shown(reasonWords(g.why))})` : ''}`
       : g.template
         ? 'template'
         : g.condition === 'other'

@@ -44,7 +44,7 @@ const tab = ({ id, name, label, viewers, here }: TerminalTab): Html => {
 const idle = (tabs: readonly TerminalTab[]): Html =>
   tabs.length > 0
     ? html`<p>Choose a tab. The terminal is as you left it.</p>`
-    : html`<p class="idle"><strong>No terminal is open.</strong> It stays alive when you leave. <a href="${paths.terminals()}">Open one</a></p>`
+    : html`<p class="idle"><strong>No terminal is open.</strong> Terminals keep running when you leave. <a href="${paths.terminals()}">Open one</a></p>`
 
 /** `name` is what the button says, `key` what it sends; the script knows what that is in bytes. */
 const KEYS: [key: string, name: string, label: string][] = [
@@ -64,8 +64,8 @@ const tools = (): Html => html`<div class="tools">
 <button type="button" class="btn" data-do="copy" title="Copy the selection" aria-label="Copy the selection">Copy</button>
 <button type="button" class="btn" data-do="paste">Paste</button>
 <button type="button" class="btn" data-do="find">Find</button>
-<button type="button" class="btn" data-do="smaller" aria-label="Smaller type">A−</button>
-<button type="button" class="btn" data-do="larger" aria-label="Larger type">A+</button>
+<button type="button" class="btn" data-do="smaller" aria-label="Smaller font">A−</button>
+<button type="button" class="btn" data-do="larger" aria-label="Larger font">A+</button>
 <button type="button" class="btn" data-do="reader" aria-pressed="false">Reader</button>
 </div>`
 
@@ -73,8 +73,8 @@ export const terminalStrip = ({ files, tabs, open, empty }: Strip): Html =>
   html`<section id="terminal" class="panel terminal" aria-label="Terminal" data-xterm="${files.xterm}" data-css="${files.css}"
   data-fit="${files.fit}" data-search="${files.search}" data-links="${files.links}"${open ? html` data-id="${open.id}" data-mode="${open.mode}"` : ''}>
 <div class="body">
-<nav class="tabs" aria-label="Terminals">${tabs.map(tab)}<a class="new" href="${paths.terminals()}" title="Open another one"
-  aria-label="Open another one">${icon('plus')}</a><p><span class="way"></span><span class="size"></span><span class="lookers"></span></p></nav>
+<nav class="tabs" aria-label="Terminals">${tabs.map(tab)}<a class="new" href="${paths.terminals()}" title="New terminal"
+  aria-label="New terminal">${icon('plus')}</a><p><span class="way"></span><span class="size"></span><span class="lookers"></span></p></nav>
 <div class="windows" hidden></div>
 <div class="screen-host">${empty ?? idle(tabs)}</div>
 <form class="finder" hidden><input class="input mono" type="search" aria-label="Find in the terminal"><button
@@ -82,7 +82,7 @@ export const terminalStrip = ({ files, tabs, open, empty }: Strip): Html =>
 <form class="paster" hidden><textarea class="input mono" rows="4"
   aria-label="Paste here; it goes to the terminal when you press Send"></textarea><button class="btn primary">Send</button><button type="button"
   class="btn" data-do="unpaste">Done</button></form>
-<div class="foot-line"><p class="says" role="status"></p><button type="button" class="btn" data-do="again" hidden>Connect again</button>${tools()}</div>
+<div class="foot-line"><p class="says" role="status"></p><button type="button" class="btn" data-do="again" hidden>Reconnect</button>${tools()}</div>
 <div class="keys" role="group" aria-label="Keys">${KEYS.map(
     ([key, name, label]) => html`<button type="button" class="btn"
   data-key="${key}" aria-label="${label}"${key === 'ctrl' || key === 'alt' ? html` aria-pressed="false"` : ''}>${name}</button>`,

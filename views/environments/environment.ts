@@ -1,5 +1,7 @@
 /** One environment: its steps and log, its terminals, what can be done with it. */
+
 import { html } from 'hono/html'
+import { stepTitle } from '../../lib/base/display-names.ts'
 import { duration } from '../../lib/base/format.ts'
 import { paths } from '../../lib/base/urls.ts'
 import type { AskedQuestion } from '../../lib/claude/steps.ts'
@@ -267,7 +269,7 @@ export const environmentText = (m: EnvironmentPage): string => {
     ...m.runs.map(runLine),
     ...(row.job?.steps ?? []).map(
       (step) =>
-        `  ${step.state.padEnd(8)}  ${shown(step.name)}${step.text ? `: ${shown(step.text)}` : ''}`,
+        `  ${step.state.padEnd(8)}  ${shown(stepTitle(step))}${step.text ? `: ${shown(step.text)}` : ''}`,
     ),
     '',
     ...jobs.map(

@@ -84,7 +84,7 @@ export const planLines = (m: Plan): string[] => {
   const { placement, calls, scripts } = m.plan
   return [
     `${m.name} would be made on ${shown(placement.node)}, with its disk on ${shown(placement.storage)}:`,
-    ...calls.map((call) => `  ${isRed(call) ? 'RED ' : ''}${shown(call)}`),
+    ...calls.map((call) => `  ${isRed(call) ? '[High risk] ' : ''}${shown(call)}`),
     ...scripts.map((script) => `  in the container: ${shown(script)}`),
   ]
 }

@@ -1,4 +1,5 @@
 /** An environment as one line: what it does, where it is, how long it stays. */
+import { stepTitle } from '../../lib/base/display-names.ts'
 import { duration } from '../../lib/base/format.ts'
 import { paths } from '../../lib/base/urls.ts'
 import type { Environment } from '../../lib/environments/build/store.ts'
@@ -43,8 +44,8 @@ export const environmentSign = ({ state }: Pick<EnvironmentRow, 'state'>) => sig
 /** `running for 3 h`, `building: Start the container` */
 export const describeState = ({ state, uptime, job }: EnvironmentRow): string => {
   const [, words] = signs[state]
-  const step = job?.state === 'running' && job.steps.find((s) => s.state === 'running')?.name
-  if (step) return `${words}: ${shown(step)}`
+  const step = job?.state === 'running' && job.steps.find((s) => s.state === 'running')
+  if (step) return `${words}: ${shown(stepTitle(step))}`
   return uptime === undefined ? words : `${words} for ${duration(uptime)}`
 }
 

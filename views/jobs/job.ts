@@ -1,5 +1,7 @@
 /** One job: its steps with their state, what a person can do, and its log. */
+
 import { html } from 'hono/html'
+import { stepTitle } from '../../lib/base/display-names.ts'
 import { paths } from '../../lib/base/urls.ts'
 import { head, type PageBody, type Pair, pairs } from '../cluster/page-header.ts'
 import { whenOf } from '../cluster/time-range.ts'
@@ -77,7 +79,7 @@ export const jobText = (m: JobView): string =>
     `#${m.job.id} ${shown(m.job.title)}: ${m.job.state}${m.job.text ? `. ${shown(m.job.text)}` : ''}`,
     ...m.job.steps.map(
       (s) =>
-        `  ${stepSigns[s.state][1].padEnd(8)}  ${shown(s.name)}${s.text ? `: ${shown(s.text)}` : ''}`,
+        `  ${stepSigns[s.state][1].padEnd(8)}  ${shown(stepTitle(s))}${s.text ? `: ${shown(s.text)}` : ''}`,
     ),
     '',
   ].join('\n')

@@ -1,5 +1,7 @@
 /** The steps of a job, grouped by phase, each with a link to its part of the log. */
+
 import { html } from 'hono/html'
+import { stepTitle } from '../../lib/base/display-names.ts'
 import { duration } from '../../lib/base/format.ts'
 import type { Job, StepRow } from '../../lib/jobs/types.ts'
 import { glyph, type State } from '../components/icons.ts'
@@ -12,7 +14,7 @@ export type JobView = {
   now: number
   timeZone: string
   job: Job
-  /** The failed step may be left out. */
+  /** The failed step may be skipped. */
   canSkip: boolean
   /** The page with its log, if that is another one. */
   href?: string
@@ -85,7 +87,7 @@ const phaseList = (steps: readonly StepRow[], m: JobView): Html => {
 }
 
 const stepItem = (step: StepRow, { job, now, href = '' }: JobView): Html => {
-  const name = html`<strong>${shown(step.name)}</strong>`
+  const name = html`<strong>${shown(stepTitle(step))}</strong>`
   const hasLog = step.log?.to !== undefined && step.state !== 'waiting'
   return html`<li data-state="${step.state}">${glyph(...stepSigns[step.state])}<div>${
     hasLog ? html`<a href="${href}?step=${job.steps.indexOf(step) + 1}#output">${name}</a>` : name

@@ -1,4 +1,5 @@
 /** The temperatures of all sensors; a node without a reading shows the reason. */
+import { sensorLabel } from '../../lib/base/display-names.ts'
 import { count, DASH } from '../../lib/base/format.ts'
 import type { ClusterSnapshot, NodeState, Sensor } from '../../lib/cluster/state/types.ts'
 import { reachWords } from '../components/labels.ts'
@@ -27,6 +28,13 @@ export const heatOf = ({ celsius, warn, crit, isUnjudged }: Sensor): Heat =>
   isUnjudged ? 'unknown' : celsius >= crit ? 'critical' : celsius >= warn ? 'warm' : 'well'
 
 const urgency: Record<Heat, number> = { critical: 2, warm: 1, well: 0, unknown: 0 }
+
+const heatWords: Record<Heat, string> = {
+  critical: 'critical',
+  warm: 'warning',
+  well: 'OK',
+  unknown: 'unknown',
+}
 
 const degrees = (celsius: number) => `${Math.round(celsius)}\u2009°C`
 
@@ -59,11 +67,11 @@ const rowsOf = (node: NodeState, m: Moment): TemperatureRow[] => {
     return {
       id: domId('temperature', `${node.name}/${sensor.name}`),
       node: shown(node.name),
-      sensor: shown(sensor.name),
+      sensor: sensorLabel(sensor.name, shown),
       now: degrees(sensor.celsius),
       limits: sensor.isUnjudged ? DASH : `${Math.round(sensor.warn)} / ${degrees(sensor.crit)}`,
       is,
-      state: sensor.isUnjudged ? 'no limits' : is,
+      state: sensor.isUnjudged ? 'no limits' : heatWords[is],
       source: { node, sensor },
     }
   })

@@ -44,7 +44,7 @@ export type NodeLine = {
 }
 
 export type Report = {
-  /** `HomeCluster: nothing is down, two things to look at` */
+  /** `HomeCluster: nothing is down, 2 open problems` */
   subject: string
   /** The most important sentence. */
   first: string
@@ -78,8 +78,11 @@ export const reportOf = (input: ReportInput): Report => {
   const [calm, calmSentence] = isKnown(snapshot)
     ? ['nothing is down', 'Nothing is down.']
     : ['state unknown', 'The state of the cluster is unknown.']
-  const state = down.length === 0 ? calm : `${count(down.length, 'thing')} down`
-  const look = others.length === 0 ? '' : `, ${count(others.length, 'thing')} to look at`
+  const state = down.length === 0 ? calm : count(down.length, 'critical problem')
+  const look =
+    others.length === 0
+      ? ''
+      : `, ${count(others.length, down.length === 0 ? 'open problem' : 'other problem')}`
   return {
     subject: `${name}: ${state}${look}`,
     first: down.length === 0 ? calmSentence : down.slice(0, 3).map(sentenceOf).join(' '),
@@ -127,7 +130,7 @@ const happenedLines = ({ ended, changes = [], projectChanges = [] }: ReportInput
 const leadOf = (others: number, ended: number): string =>
   [
     ended === 0 ? '' : `${count(ended, 'problem')} ${ended === 1 ? 'is' : 'are'} resolved.`,
-    others === 0 ? '' : `${count(others, 'thing')} to look at when you have time.`,
+    others === 0 ? '' : `${count(others, 'problem')} ${others === 1 ? 'needs' : 'need'} attention.`,
   ]
     .filter(Boolean)
     .join(' ')

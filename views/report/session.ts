@@ -94,7 +94,7 @@ const partsOf = (input: SessionInput): Parts => {
     })),
     pending: [
       ...running.map((action) => `${actionWords(action)} still runs.`),
-      ...waiting.map((one) => `The ${actionWords(one)} waits for an approval.`),
+      ...waiting.map((one) => `The ${actionWords(one)} needs approval.`),
     ],
     recommended: report.lookAt.map(({ text, next }) => [text, next].filter(Boolean).join(' ')),
   }

@@ -62,7 +62,7 @@ export const comparisonText = (compared: Compared): string =>
 
 type Row = { name: string; runs: DrillRun[] }
 
-const expected = { mended: 'repair', left: 'alert', untouched: 'change nothing' }
+export const expectedWords = { mended: 'repair', left: 'alert', untouched: 'change nothing' }
 const scoreOf = ({ runs }: Row) => `${runs.filter((r) => r.isRight).length} of ${runs.length}`
 const slowest =
   (key: 'detectedS' | 'repairedS') =>
@@ -80,7 +80,7 @@ const table = createTable<Row>({
   class: 'plain long',
   columns: [
     { key: 'name', head: 'Drill', isRowHead: true, text: ({ name }) => shown(name) },
-    { key: 'should', head: 'Expected', text: ({ runs }) => expected[runs[0]!.right] },
+    { key: 'should', head: 'Expected', text: ({ runs }) => expectedWords[runs[0]!.right] },
     {
       key: 'right',
       head: 'Passed',

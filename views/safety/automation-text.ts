@@ -1,5 +1,6 @@
 /** What Jarvis may do, as text and JSON. */
 
+import { tierLabels } from '../../lib/base/display-names.ts'
 import { dateTime } from '../../lib/base/format.ts'
 import { guestRef } from '../../lib/base/sites.ts'
 import { withFormer } from '../../lib/compat/former-names.ts'
@@ -27,7 +28,9 @@ export const machinesText = (m: MachinesPage): string => {
     ...m.exceptions.map((e) => `  guest ${guestRef(e)}  ${exceptionText(e)}: ${shown(e.why)}`),
     '',
     m.overrides.length > 0 ? 'Stricter rules:' : 'No stricter rules.',
-    ...m.overrides.map((r) => `  ${r.id}  ${r.tier.padEnd(6)}  ${r.words}: ${shown(r.why)}`),
+    ...m.overrides.map(
+      (r) => `  ${r.id}  ${tierLabels[r.tier].padEnd(10)}  ${r.words}: ${shown(r.why)}`,
+    ),
     '',
     ...entries(m).map(
       ([n, l]) => `  ${n === level ? '*' : ' '} ${n} ${l.name.padEnd(10)}  ${l.meaning}`,

@@ -24,7 +24,7 @@ export type TerminalsPage = {
 /** Whether it survives a restart of Jarvis, in words. */
 export const wayWords = ({ way }: Pick<TerminalWithViewers, 'way'>): string =>
   way === 'tmux'
-    ? 'stays alive when you leave'
+    ? 'keeps running when you leave'
     : way === 'kept'
       ? 'ends when Jarvis stops'
       : 'not started yet'

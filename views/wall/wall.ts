@@ -93,7 +93,7 @@ const splitOf = ({ first, rest, tone, problem }: Sentence) => {
   if (tone === 'well')
     return {
       headline: 'All is well.',
-      left: [...said.filter((s) => s !== 'Nothing waits for you.'), ...others],
+      left: [...said.filter((s) => s !== 'No pending approvals.'), ...others],
     }
   // Without a problem, the first sentence says that the nodes are up.
   const at = tone === 'attention' && !problem ? said.length - 1 : 0

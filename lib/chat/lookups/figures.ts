@@ -1,4 +1,5 @@
 /** Figures that nodes and guests both have: of one, of all, and who has the highest. */
+import { reasonWords } from '../../base/display-names.ts'
 import { bytes, count, duration, percent, rate } from '../../base/format.ts'
 import { paths } from '../../base/urls.ts'
 import type { GuestState, NodeState, Use } from '../../cluster/state/types.ts'
@@ -46,7 +47,7 @@ const ofAll = (figure: Figure, asked: Asked): string => {
   const rows = rowsOf(asked, isOfGuests)
   const value = ({ machine }: Row) => figure.value(machine, asked)
   const brief = (row: Row) =>
-    `${row.name} ${value(row) === undefined ? `${row.why ? `${row.why}, ` : ''}not known` : figure.short(row.machine)}`
+    `${row.name} ${value(row) === undefined ? `${row.why ? `${reasonWords(row.why)}, ` : ''}not known` : figure.short(row.machine)}`
   const known = rows.filter((row) => value(row) !== undefined)
   if (!isRanking && rows.length > 0) {
     const total = known.length > 1 && figure.total?.(known.map(({ machine }) => machine))

@@ -1,5 +1,6 @@
 /** What the snapshot tells about guests: their states, places, addresses and tags. */
 
+import { reasonWords } from '../../base/display-names.ts'
 import { age, bytes, count, duration } from '../../base/format.ts'
 import { guestRef } from '../../base/sites.ts'
 import { paths } from '../../base/urls.ts'
@@ -22,7 +23,7 @@ const stateOf = (g: GuestState): string =>
 export const describeGuest = (g: GuestState, now: number): string => {
   const lock = g.lock ? `, locked (${plainText(g.lock)})` : ''
   if (g.condition === 'unknown')
-    return `${guestLabel(g)} cannot be seen${g.why ? ` (${plainText(g.why)})` : ''}, so its state is unknown.`
+    return `${guestLabel(g)} cannot be seen${g.why ? ` (${plainText(reasonWords(g.why))})` : ''}, so its state is unknown.`
   if (g.template) return `${guestLabel(g)} is a template on ${plainText(g.node)}.`
   const since =
     g.condition === 'running' && g.uptime

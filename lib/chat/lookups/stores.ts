@@ -1,5 +1,6 @@
 /** Answers questions about storages. */
 
+import { reasonWords } from '../../base/display-names.ts'
 import { bytes, count } from '../../base/format.ts'
 import { refIn } from '../../base/sites.ts'
 import { paths } from '../../base/urls.ts'
@@ -19,7 +20,7 @@ export const storeLabel = (s: StorageState): string =>
 const unavailable = (s: StorageState) =>
   s.condition === 'inactive'
     ? 'is not active, so its use is not known'
-    : `cannot be seen${s.why ? ` (${plainText(s.why)})` : ''}`
+    : `cannot be seen${s.why ? ` (${plainText(reasonWords(s.why))})` : ''}`
 
 const hasUsage = (s: StorageState) => s.condition === 'available' && s.use !== undefined
 

@@ -1,5 +1,7 @@
 /** The temperatures of nodes. */
+
 import { isFresh } from '../../base/clock.ts'
+import { sensorLabel } from '../../base/display-names.ts'
 import { age, count } from '../../base/format.ts'
 import { paths } from '../../base/urls.ts'
 import type { ClusterSnapshot, NodeState } from '../../cluster/state/types.ts'
@@ -22,7 +24,7 @@ const describeTemperature = (n: NodeState, { parts, now }: ClusterSnapshot): str
   const { celsius, warn, crit } = t.hottest
   const bad =
     celsius >= crit ? `, over its limit of ${crit}` : celsius >= warn ? `, over ${warn}` : ''
-  return `${name} ${Math.round(celsius)}\u2009°C at ${plainText(t.hottest.name)}${bad} (${when})`
+  return `${name} ${Math.round(celsius)}\u2009°C at ${sensorLabel(t.hottest.name, plainText)}${bad} (${when})`
 }
 
 const capitalise = (says: string, like: string) =>
@@ -38,7 +40,9 @@ const inSentence = (n: NodeState, snapshot: ClusterSnapshot): string =>
 const otherSensors = ({ temperatures: t, reach }: NodeState): string => {
   const others =
     reach === 'online' ? (t?.sensors ?? []).filter((s) => s.name !== t?.hottest?.name) : []
-  const said = others.map((s) => `${plainText(s.name)} ${Math.round(s.celsius)}\u2009°C`)
+  const said = others.map(
+    (s) => `${sensorLabel(s.name, plainText)} ${Math.round(s.celsius)}\u2009°C`,
+  )
   return said.length > 0 ? ` ${joinNames(said, 8)}.` : ''
 }
 

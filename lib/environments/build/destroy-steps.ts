@@ -92,6 +92,7 @@ const volumesOf = ({ all }: GuestConfig): string[] =>
 
 const proofStep = (services: BuildServices): Step => ({
   name: 'Check that nothing is left',
+  title: 'Verify the deletion',
   isDone: () => false,
   async run({ input, savedBy, signal }) {
     const deletion = savedBy(DELETE) as Deletion | undefined
@@ -138,6 +139,7 @@ const backupsStep = ({ proxmox: { nodes } }: BuildServices, backups: readonly Ba
   }
   return {
     name: 'Delete its backups',
+    title: 'Delete the backups',
     isDone: () => false,
     async run({ signal, log }) {
       for (const backup of backups) {
@@ -153,6 +155,7 @@ const backupsStep = ({ proxmox: { nodes } }: BuildServices, backups: readonly Ba
 
 const forgetStep = ({ forget }: BuildServices): Step => ({
   name: 'Forget its host key and its record',
+  title: 'Remove the host key and record',
   isDone: () => false,
   run: async ({ input }) => forget(input.id),
 })

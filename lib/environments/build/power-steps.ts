@@ -12,6 +12,7 @@ type Step = JobStep<BuildInput>
 export const stopSteps = (services: BuildServices): Step[] => [
   {
     name: 'Stop it',
+    title: 'Shut down the container',
     timeoutMs: minutes(5),
     isDone: async ({ input }) => (await statusOf(services, input)) === 'stopped',
     async run({ input, signal }) {
@@ -29,6 +30,7 @@ const statusOf = async (services: BuildServices, { id }: BuildInput): Promise<st
 export const resetSteps = (services: BuildServices, input: BuildInput): Step[] => [
   {
     name: 'Return to the clean state',
+    title: 'Roll back to the clean state',
     timeoutMs: minutes(10),
     // A second rollback does no harm.
     isDone: () => false,

@@ -85,6 +85,7 @@ const refOf = async (services: BuildServices, { input }: Context): Promise<Guest
 /** The second mark of ownership. It cannot be part of the creation. */
 const markStep = (services: BuildServices): Step => ({
   name: 'Mark it as ours',
+  title: 'Add the tag',
   isDone: () => false,
   async run(context) {
     const ref = await refOf(services, context)
@@ -118,6 +119,7 @@ const featureStep = (services: BuildServices): Step => ({
 
 const startStep = (services: BuildServices): Step => ({
   name: 'Start it',
+  title: 'Start the container',
   timeoutMs: minutes(3),
   async isDone(context) {
     const status = await services.proxmox.guests.status(await refOf(services, context))
@@ -158,6 +160,7 @@ const bringUp = async (services: BuildServices, context: Context): Promise<void>
 
 const addressStep = (services: BuildServices): Step => ({
   name: 'Find its address',
+  title: 'Get the IP address',
   isDone: () => false,
   async run(context) {
     await restartIfOff(services, context)

@@ -40,6 +40,7 @@ export const templateSteps = (
 
 const convertStep = ({ proxmox, store, clock }: BuildServices): JobStep<BuildInput> => ({
   name: 'Make it a template',
+  title: 'Convert to template',
   isDone: () => false,
   async run({ input, signal }) {
     const find = () => findContainer({ proxmox }, store.find(input.id))

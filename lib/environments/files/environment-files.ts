@@ -123,7 +123,7 @@ export const createEnvironmentFiles = ({ data }: { data: string }): EnvironmentF
         text === undefined ? read(name) : check(name, text)
       if (!environment) throw invalid(name, mistakes)
       if (!isAbstract) return environment
-      throw new AppError('conflict', `${name} is abstract: it is only there to be extended.`, {
+      throw new AppError('conflict', `${name} is abstract: it can only be extended.`, {
         next: `Create a file that begins with "extends: ${name}".`,
       })
     },

@@ -1,5 +1,7 @@
 /** Nodes: reachability, root disk, temperature and maintenance. */
+
 import { hours, isFresh, minutes, seconds } from '../../base/clock.ts'
+import { sensorLabel } from '../../base/display-names.ts'
 import { count, dateTime, percent } from '../../base/format.ts'
 import { keyOf, parseKey } from '../../base/keys.ts'
 import { nameOf } from '../../base/sanitize.ts'
@@ -162,12 +164,12 @@ const hot: Rule = {
       if (!worst) return undefined
       const { name, celsius, warn, crit } = worst
       return {
-        says: `is too hot: ${nameOf(name)} at ${Math.round(celsius)}\u2009°C`,
+        says: `is too hot: ${sensorLabel(name, nameOf)} at ${Math.round(celsius)}\u2009°C`,
         severity: celsius >= crit ? 'crit' : 'warn',
         evidence: [
           { label: nameOf(name), value: `${Math.round(celsius)}\u2009°C, limit ${warn}\u2009°C` },
         ],
-        nextStep: 'Check its fans and the air around it.',
+        nextStep: 'Check its fans and airflow.',
       }
     }),
   sees(scene, object) {

@@ -27,7 +27,7 @@ export const checkCertificate = (config: Config, now: number): Finding[] => {
 const withoutHttps = ({ mode, server: { host, url } }: Config): Finding => {
   const isLocal = /^(127\.|::1$|localhost$)/.test(host)
   if (url?.startsWith('https:')) return ok('https', `A proxy offers it at ${url}.`)
-  if (isLocal || mode === 'lab') return ok('https', 'It is off.')
+  if (isLocal || mode === 'lab') return ok('https', 'HTTPS is off.')
   return warn(
     'https',
     'It is off, so others in your network can read passwords.',

@@ -5,6 +5,7 @@ import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
+import { sensorLabel } from '../../../lib/base/display-names.ts'
 import {
   nearestToLimit,
   parseSensors,
@@ -218,6 +219,20 @@ echo "194 Temperature_Celsius     0x0022   116   103   000    Old_age   Always  
 sensors('a machine without any sensor is no error', () => {
   const { stdout, stderr, status } = runIn({ 'class/x': '' }, true)
   assert.equal([stdout, stderr, status], ['', '', 0])
+})
+
+sensors('the label of a sensor names the part, and keeps two of a kind apart', () => {
+  const labels = {
+    'coretemp Package id 0': 'CPU',
+    'coretemp Package id 1': 'CPU socket 1',
+    'coretemp Core 12': 'CPU core 12',
+    'k10temp Tctl': 'CPU',
+    'k10temp Tccd1': 'CPU TCCD1',
+    'nvme Composite (Samsung SSD 980 1TB) #2': 'NVMe (SAMSUNG SSD 980 1TB) #2',
+    'nct6798 AUXTIN0': 'NCT6798 AUXTIN0',
+  }
+  const labelOf = (name: string) => sensorLabel(name, (foreign) => foreign.toUpperCase())
+  assert.equal(Object.keys(labels).map(labelOf), Object.values(labels))
 })
 
 sensors.run()

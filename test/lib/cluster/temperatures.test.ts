@@ -163,7 +163,7 @@ heat('the panel shows each sensor with its limits, and every node without readin
   const text = panel.text(warmSnapshot())
   assert.match(text, /^TEMPERATURES {2}3 sensors, 2 over the limit/)
   assert.match(text, /^Home +coretemp <b> +91.°C +80 \/ 90.°C +critical$/m)
-  assert.match(text, /^Home +nvme +82.°C +80 \/ 90.°C +warm$/m)
+  assert.match(text, /^Home +NVMe +82.°C +80 \/ 90.°C +warning$/m)
   assert.match(text, /^pve +– +– +– +no sensor access$/m)
   assert.match(text, /^agent1 +– +– +– +offline/m)
   assert.match(text, 'No sensor access on pve: pve refuses SSH.')

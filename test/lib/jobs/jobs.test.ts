@@ -118,7 +118,7 @@ jobs('runs the steps in order and keeps what happened', async ({ t }) => {
   assert.throws(() => server.retry(id, alice), /is done/)
 })
 
-jobs('a failed step is tried again, or left out where that is allowed', async ({ t }) => {
+jobs('a failed step is tried again, or skipped where that is allowed', async ({ t }) => {
   let tries = 0
   const failing: Step = {
     name: 'copy',
@@ -142,7 +142,24 @@ jobs('a failed step is tried again, or left out where that is allowed', async ({
   server.skip(id, alice)
   await t.clock.advance(0)
   assert.equal([server.find(id)!.state, tries], ['done', 2])
-  assert.is(server.find(id)!.steps[1]!.text, 'left out by alice')
+  assert.is(server.find(id)!.steps[1]!.text, 'skipped by alice')
+})
+
+jobs('a stored step shows its current title, and resumes by its name or title', async ({ t }) => {
+  const run = () => Promise.reject(new AppError('failed', 'no space'))
+  const before = kindOf([{ name: 'Mark it', run }])
+  const { id } = t.start(before).start(before, { guest: 1 }, alice)
+  await t.clock.advance(0)
+  const server = t.start(kindOf([{ name: 'Mark it', title: 'Add the tag', run }]))
+  for (const from of ['Mark it', 'Add the tag']) {
+    server.retry(id, alice, from)
+    await t.clock.advance(0)
+  }
+  const { name, title, attempt } = server.list()[0]!.steps[0]!
+  assert.equal([name, title, attempt], ['Mark it', 'Add the tag', 3])
+  assert.match(server.log(id, 0).text, '== Add the tag')
+  const unfit = kindOf([], { steps: () => JSON.parse('') })
+  assert.is(t.start(unfit).find(id)!.steps[0]!.name, 'Mark it')
 })
 
 jobs(

@@ -52,12 +52,15 @@ own('a file is read when it changes, and its page shows what it would do', async
 })
 
 own('`contains` finds a problem by the words that a release used for it', ({ jarvis }) => {
-  const stepsFor = (words: string) =>
+  const stepsFor = (found: object) => (words: string) =>
     readOwnRunbook('mine', `${GOOD}contains: ${words}\n`).runbook!.steps(
-      { object: 'guest/303', says: 'is low on memory' } as never,
+      { object: 'guest/303', ...found } as never,
       { snapshot: jarvis.cluster.snapshot() } as never,
     )?.length
-  assert.equal(['hardly any memory', 'low on memory', 'swap'].map(stepsFor), [1, 1, undefined])
+  const low = stepsFor({ says: 'is low on memory' })
+  assert.equal(['hardly any memory', 'low on memory', 'swap'].map(low), [1, 1, undefined])
+  const hot = stepsFor({ says: 'is too hot: CPU at 96 °C', evidence: [{ label: 'k10temp_Tctl' }] })
+  assert.equal(['k10temp', 'CPU', 'coretemp'].map(hot), [1, 1, undefined])
 })
 
 own.run()

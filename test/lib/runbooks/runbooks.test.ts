@@ -156,7 +156,7 @@ repairs('the pages show what can be mended, and a click mends it at any level', 
   assert.is(answer.status, 303)
   await polled(jarvis, () => lastJob(jarvis)?.state === 'done')
   assert.is(stateIn(jarvis.lab, 303), 'running')
-  assert.match(await textOf(answer.headers.get('location')!), 'Check that the problem is over')
+  assert.match(await textOf(answer.headers.get('location')!), 'Verify the fix')
 })
 
 repairs('steps use only the tools that their runbook names', async (t) => {

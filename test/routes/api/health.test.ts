@@ -36,9 +36,9 @@ health('a cluster that does not answer is not ready, with the reason', async ({ 
   site.world.snapshot = unreachable()
   const r = await ready(site)
   assert.is(r.status, 503)
-  assert.match(r.reasons[0]?.text ?? '', 'not heard yet. No answer on port 8006')
+  assert.match(r.reasons[0]?.text ?? '', 'no data yet. No answer on port 8006')
   site.world.snapshot = staleEvening()
-  assert.match((await ready(site)).reasons[0]?.text ?? '', 'last heard 1 min ago.')
+  assert.match((await ready(site)).reasons[0]?.text ?? '', 'updated 1 min ago.')
 })
 health('a database that refuses writes is not ready, with the reason', async ({ site }) => {
   site.world.failure = 'The disk is full.'
@@ -50,7 +50,7 @@ health('a terminal gets one line per check', async ({ site }) => {
   const r = await site.ask('/readyz', { headers: { 'user-agent': 'curl/8' } })
   assert.is(
     await r.text(),
-    'ready\nok    cluster: last heard 3 s ago.\nok    database: takes writes.\nok    stop: not pressed.\nok    level: 4 operate.\nok    breaker: not tripped.\nok    approvals: none waits.\n',
+    'ready\nok    cluster: updated 3 s ago.\nok    database: writable.\nok    stop: not pressed.\nok    level: 4 operate.\nok    breaker: not tripped.\nok    approvals: none pending.\n',
   )
 })
 

@@ -51,7 +51,7 @@ live('as text the answer grows word by word, and the stream ends with the turn',
   await until(() => heard.over)
   assert.match(
     heard.text,
-    /^you {5}please ponder home assistant\njarvis {2}One moment\.\n {8}GREEN guest_status 303 {2}done, .* s\njarvis {2}It is well, sir\.\n {8}Looked up: guest_status 303\. Changed: nothing\.\n {8}\(local .* tokens, 0\.00 USD\)\n$/,
+    /^you {5}please ponder home assistant\njarvis {2}One moment\.\n {8}\[Read-only\] guest_status 303 {2}done, .* s\njarvis {2}It is well, sir\.\n {8}Looked up: guest_status 303\. Changed: nothing\.\n {8}\(local .* tokens, 0\.00 USD\)\n$/,
   )
 })
 
@@ -75,8 +75,8 @@ live('a turn that needs an approval sends the link to it', async (t) => {
   await ask(jarvis, 'please stop adguard')
   const heard = await follow(jarvis, '/chat/1/live?as=text')
   await until(() => heard.over)
-  assert.match(heard.text, /waits for a person\n +Review: \/approvals\/1\n/)
-  assert.match(heard.text, 'continues by itself')
+  assert.match(heard.text, /approval required\n +Review: \/approvals\/1\n/)
+  assert.match(heard.text, 'continues automatically')
 })
 
 live('a page streams the newest conversation, turn by turn, and then the next one', async (t) => {
@@ -88,7 +88,7 @@ live('a page streams the newest conversation, turn by turn, and then the next on
   assert.match(heard.text, 'hx-target="#conversation-log" hx-swap="outerMorph"')
   assert.match(heard.text, 'data-conversation="1"')
   await ask(jarvis, 'and this one waits, please', 1)
-  await until(() => heard.text.includes('waits for the previous question'))
+  await until(() => heard.text.includes('queued'))
   await jarvis.post('/chat/1/turns/2/stop', { as: 'alice' })
   await jarvis.post('/chat/1/turns/1/stop', { as: 'alice' })
   await until(() => heard.text.includes('Stopped. alice has stopped me.'))

@@ -137,7 +137,7 @@ failure('a stale snapshot and a node that is off are shown with their age', asyn
   site.world.snapshot = staleEvening()
   assert.match((await look(site, '/guests/302')).text, /updated 1\u2009min ago/)
   site.world.snapshot = oneNodeOff()
-  assert.match((await look(site, '/guests/303')).text, /unknown \(node lost\) since/)
+  assert.match((await look(site, '/guests/303')).text, /unknown \(node offline\) since/)
   assert.match((await look(site, '/nodes/agent1', curl)).text, /^agent1 {2}offline since 11:27/)
 })
 

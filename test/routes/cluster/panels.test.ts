@@ -180,9 +180,9 @@ routes('a full disk is reported on every page', async ({ site }) => {
 })
 routes('without data the overview does not say that all is well', async ({ site }) => {
   site.world.snapshot = unreachable()
-  assert.match(await (await site.ask('/')).text(), '<h1><span>I cannot see the cluster yet.</span>')
+  assert.match(await (await site.ask('/')).text(), '<h1><span>No data from the cluster yet.</span>')
   site.world.snapshot = staleEvening()
-  assert.match(await (await site.ask('/')).text(), '<h1><span>The cluster does not answer.')
+  assert.match(await (await site.ask('/')).text(), '<h1><span>The cluster is not responding.')
   site.world.snapshot = hostileNames()
   assert.not.match(await (await site.ask('/')).text(), '<script>')
 })

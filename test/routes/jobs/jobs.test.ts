@@ -90,11 +90,11 @@ pages(
   },
 )
 
-pages('a person leaves out the failed step', async ({ jarvis, id }) => {
+pages('a person skips the failed step', async ({ jarvis, id }) => {
   assert.is((await jarvis.post(`/jobs/${id}/skip`, { as: 'alice', form: {} })).status, 303)
   const job = await jarvis.jobs.ended(id)
   assert.is(job.state, 'done')
-  assert.is(job.steps[1]?.text, 'left out by alice')
+  assert.is(job.steps[1]?.text, 'skipped by alice')
 })
 
 pages('machines cannot decide about a job, and viewers see no buttons', async ({ jarvis, id }) => {

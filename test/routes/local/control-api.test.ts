@@ -162,7 +162,7 @@ local('as text it has an age, a line per node, no control characters, and what i
   assert.match(text, /^home: quorate \(2 of 2\), 2.s old$/m)
   assert.match(text, /^ {2}pve +online +cpu +25.% {2}memory 1.GiB of 4.GiB$/m)
   assert.not.match(text, '\u001b')
-  assert.match(text, /^ {2}machines at level 4 operate, 2 approvals waiting$/m)
+  assert.match(text, /^ {2}automation level 4 operate, 2 approvals pending$/m)
   assert.match(text, 'All is well.')
   const held = { ...safety, stopped: true, level: 1, name: 'observe', breaker: 'a script failed' }
   const cut = briefText(brief({ ...input, safety: held }))

@@ -24,7 +24,7 @@ const input = (snapshot: ReturnType<typeof calmEvening>) => ({
 
 reports('says what is down first, and has at most twelve lines before the figures', () => {
   const calm = reportOf(input(calmEvening()))
-  assert.match(calm.subject, /^HomeCluster: nothing is down, \d things? to look at$/)
+  assert.match(calm.subject, /^HomeCluster: nothing is down, \d open problems?$/)
   assert.match(reportText(calm), 'full. It lasts about 9 days.')
   const lost = reportOf(input(oneNodeOff()))
   assert.match(lost.first, 'agent1 is offline, with 2 guests.')

@@ -349,7 +349,7 @@ approvals('every page shows the number of pending approvals', async (t) => {
   assert.equal((await number()).slice(1), [undefined, '1'])
   const hud = await (await desk.get('/')).text()
   assert.match(hud, `action="/approvals/${id}/open"`)
-  assert.match(hud, 'One approval waits for you.')
+  assert.match(hud, 'One approval is pending.')
   assert.not.match(hud, 'nonce"')
 })
 

@@ -1,0 +1,50 @@
+/** What is shown for values that stay unchanged in the database, in JSON and in metrics. */
+import type { Tier } from './tools/types.ts'
+
+/** What people read; JSON and the configuration use the keys. */
+export const tierLabels: Record<Tier, string> = {
+  GREEN: 'Read-only',
+  YELLOW: 'Reversible',
+  RED: 'High risk',
+  BLACK: 'Forbidden',
+}
+
+export const stepTitle = (step: { name: string; title?: string | undefined }): string =>
+  step.title ?? step.name
+
+const REASONS = new Map([
+  ['node lost', 'node offline'],
+  ['node just back', 'node just came online'],
+  ['no answer', 'no response'],
+  ['no report yet', 'no data yet'],
+  ['not active', 'inactive'],
+])
+
+/** For the `why` of a guest or storage. */
+export const reasonWords = (why: string): string => REASONS.get(why) ?? why
+
+/** The beginning of a name, as the hwmon drivers of Linux give it: chip, then label. */
+const SENSORS: [RegExp, string][] = [
+  [/^(?:coretemp Package id 0|(?:k10temp|zenpower) Tctl|x86_pkg_temp|cpu[-_]thermal)\b/, 'CPU'],
+  [/^coretemp Package id\b/, 'CPU socket'],
+  [/^coretemp Core\b/, 'CPU core'],
+  [/^(?:k10temp|zenpower)\b/, 'CPU'],
+  [/^nvme(?: Composite)?\b/, 'NVMe'],
+  [/^(?:amdgpu|nouveau|radeon)\b/, 'GPU'],
+  [/^(?:spd5118|jc42)\b/, 'RAM'],
+  [/^pch_[a-z]+\b/, 'Chipset'],
+  [/^acpitz\b/, 'ACPI zone'],
+  [/^iwlwifi(?:_\d+)?\b/, 'Wi-Fi'],
+]
+
+/** `coretemp Package id 0` as `CPU`. `clean` gets the part of the name that the node chose. */
+export const sensorLabel = (name: string, clean: (text: string) => string): string => {
+  const [pattern, label] = SENSORS.find(([known]) => known.test(name)) ?? []
+  if (!pattern || !label) return clean(name)
+  const [, part = '', model, number] = /^(.*?)(?: \((.*)\))?(?: (#\d+))?$/s.exec(
+    name.replace(pattern, ''),
+  )!
+  return [label, part && clean(part.trim()), model && `(${clean(model)})`, number]
+    .filter(Boolean)
+    .join(' ')
+}
