@@ -1,8 +1,10 @@
 /** One step of a runbook: calls a tool, waits for its approval, and follows the action to its end. */
+
 import { isDeepStrictEqual } from 'node:util'
 import { type Clock, hours, sleep } from '../base/clock.ts'
 import { AppError } from '../base/errors.ts'
 import type { Bus } from '../base/event-bus.ts'
+import { formerToolTitles } from '../compat/former-tool-titles.ts'
 import type { Events } from '../events/types.ts'
 import type { Incidents } from '../incidents/incidents.ts'
 import type { JobRequester, JobStep, StepContext } from '../jobs/types.ts'
@@ -43,7 +45,9 @@ type Context = StepContext<RunbookInput>
 export const hasActed = (saved: unknown): boolean => Boolean((saved as Begun | undefined)?.action)
 
 /** `1. Start a guest` */
-const stepName = ({ tool }: ToolStep, i: number) => `${i + 1}. ${toolNamed(tool)?.title ?? tool}`
+const titleOf = ({ tool }: ToolStep) => toolNamed(tool)?.title ?? tool
+const stepName = (step: ToolStep, i: number) =>
+  `${i + 1}. ${formerToolTitles.get(step.tool) ?? titleOf(step)}`
 
 /** A person who starts a runbook acts in person; their click is the consent for what can be undone. */
 const callerOf = (by: JobRequester): Requester =>
@@ -125,6 +129,7 @@ export const createToolSteps = (
 
   return (step: ToolStep, i: number): JobStep<RunbookInput> => ({
     name: stepName(step, i),
+    title: `${i + 1}. ${titleOf(step)}`,
     timeoutMs: STEP_MS,
     isOpenEnded: true,
     // `run` goes on with what it has saved.

@@ -18,7 +18,7 @@ export const claudeCommit = defineActionTool({
   description: 'Commits what a run has changed on a branch in its environment. Pushes nothing.',
   proof: 'git has committed it',
   rules: {
-    tier: { lowest: 'YELLOW', highest: 'YELLOW', reason: 'a commit can be taken back' },
+    tier: { lowest: 'YELLOW', highest: 'YELLOW', reason: 'a commit can be reverted' },
     taint: 'if suspicious',
     approver: 'operate',
     destroysGuest: false,
@@ -70,10 +70,10 @@ export const claudeDiscard = defineActionTool({
   name: 'claude_discard',
   title: 'Discard the changes of Claude Code',
   description:
-    'Returns the repository of a run to its last commit. Changes without a commit are lost, also those of people.',
+    'Resets the repository of a run to its last commit. Uncommitted changes are lost, also those of people.',
   proof: 'git has no changes left',
   rules: {
-    tier: { lowest: 'RED', highest: 'RED', reason: 'changes without a commit are lost' },
+    tier: { lowest: 'RED', highest: 'RED', reason: 'uncommitted changes are lost' },
     taint: 'if suspicious',
     approver: 'operate',
     destroysGuest: false,

@@ -12,7 +12,7 @@ import { claudeAction, requireClaude, runNumber } from './action.ts'
 
 export const claudeDispatch = defineActionTool({
   name: 'claude_dispatch',
-  title: 'Let Claude Code work',
+  title: 'Run Claude Code',
   description:
     'Starts Claude Code in an environment with a task, within a budget. It asks a person before it does what its file does not allow.',
   topic: 'jarvis',

@@ -71,7 +71,7 @@ export const cancelTask = defineActionTool({
         expected: `${label} has ended.`,
         undo: 'none; start the task again',
         goes: `The remaining work of the task${own ? '' : `, which ${clean(ownerOf(upid))} started`}`,
-        stays: 'What it has done so far',
+        stays: 'Work already completed',
       },
       whyNot: task.running ? undefined : `${label} has already ended.`,
       async run({ closing }) {

@@ -10,7 +10,7 @@ export const queryEvents = defineReadOnlyTool({
   name: 'query_events',
   title: 'Events',
   description:
-    'Lists events of the cluster, newest last: lost nodes, migrated guests, failed tasks, actions. Filters: severity, subject, time.',
+    'Lists events of the cluster, newest last: offline nodes, migrated guests, failed tasks, actions. Filters: severity, subject, time.',
   topic: 'jarvis',
   rules: {
     tier: { lowest: 'GREEN', highest: 'GREEN', reason: 'reads the event log' },

@@ -1,4 +1,5 @@
 import * as z from 'zod'
+import { sensorLabel } from '../../base/display-names.ts'
 import { age, count, duration, percent } from '../../base/format.ts'
 import { nameOf } from '../../base/sanitize.ts'
 import type { ClusterSnapshot, ClusterState } from '../../cluster/state/types.ts'
@@ -87,7 +88,7 @@ const describeHottest = ({ nodes }: ClusterSnapshot): string | false => {
     .sort((a, b) => b.celsius / b.warn - a.celsius / a.warn)[0]
   return (
     hot !== undefined &&
-    `Nearest to its limit: ${hot.node} ${Math.round(hot.celsius)} °C at ${nameOf(hot.name)} (warns at ${hot.warn}).`
+    `Nearest to its limit: ${hot.node} ${Math.round(hot.celsius)} °C at ${sensorLabel(hot.name, nameOf)} (warns at ${hot.warn}).`
   )
 }
 

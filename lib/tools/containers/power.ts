@@ -204,7 +204,7 @@ export const dockerStop = containerPowerTool({
     doing: 'being stopped',
   },
   undo: 'docker_start',
-  goes: 'Its service, until it is started again',
+  goes: 'Downtime until it is started again',
   whyNot: (state, label) =>
     ALIVE.includes(state) ? undefined : `${label} is not running; it is ${state}.`,
   isExpected: ({ state }) => !ALIVE.includes(state),
@@ -236,7 +236,7 @@ export const dockerRestart = containerPowerTool({
     afterFailure: 'See docker_logs.',
   },
   undo: 'none; it runs as before',
-  goes: 'Its connections, for a moment',
+  goes: 'Brief downtime; open connections drop',
   whyNot: (state, label) =>
     state === 'paused' ? `${label} is paused. Unpause it first.` : undefined,
   // The state proves nothing, because the container was running before.

@@ -64,7 +64,7 @@ export const certificateRenew = nodeCure({
   name: 'certificate_renew',
   title: 'Renew the ACME certificate of a node',
   description:
-    'Orders a new certificate for the web page and API of a node, with the ACME settings of Proxmox.',
+    'Orders a new certificate for the web UI and API of a node, with the ACME settings of Proxmox.',
   proof: 'the new certificate lasts longer than 30 days',
   rules: {
     tier: { lowest: 'YELLOW', highest: 'YELLOW', reason: 'the new certificate has the same names' },
@@ -86,7 +86,7 @@ export const certificateRenew = nodeCure({
   part: () => 'certificate',
   expected: 'The node answers with a new certificate.',
   undo: 'none; the old certificate has the same names',
-  stays: 'Names and settings of ACME',
+  stays: 'ACME domains and settings',
   look: (read, { node }) => lookAt(read, node, 'pveproxy-ssl', ['valid']),
   commands: () => [{ words: ['pvenode', 'acme', 'cert', 'renew'] }],
 })
@@ -96,9 +96,9 @@ const REMOVE_BROKEN_KEY = `openssl pkey -in ${FOLDER}/pve-ssl.key -noout -passin
 
 export const certificateRestore = nodeCure({
   name: 'certificate_restore',
-  title: 'Make a new cluster certificate for a node',
+  title: 'Regenerate the certificate of a node',
   description:
-    'Goes back to the certificate of the cluster: removes an uploaded one whose key cannot be read, or signs a new one. Browsers may ask again whether to trust it.',
+    'Restores the cluster-signed certificate: removes an uploaded one whose key cannot be read, or signs a new one. Browsers may ask again whether to trust it.',
   proof: 'the certificate of the cluster is valid, its key fits, and pveproxy answers',
   rules: {
     tier: { lowest: 'RED', highest: 'RED', reason: 'an uploaded certificate is removed' },

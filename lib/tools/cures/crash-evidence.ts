@@ -12,7 +12,7 @@ const write = ({ path, text }: (typeof FILES)[number]): NodeCommand => ({
 
 export const crashEvidenceSet = nodeCure({
   name: 'crash_evidence',
-  title: 'Switch crash evidence on or off',
+  title: 'Enable or disable crash evidence',
   description:
     'Adds or removes two small files on a node that make LXC and qmeventd log whether a guest crashed or was shut down from inside. Containers use it from their next start.',
   proof: 'both files are there and qmeventd logs, or both are gone',

@@ -8,7 +8,7 @@ import { readProbe } from './reading.ts'
 
 export const usbReset = nodeCure({
   name: 'usb_reset',
-  title: 'Plug a USB disk in again by software',
+  title: 'Reset a USB disk',
   description:
     'Disconnects a USB disk that has no device, and connects it again. Refuses disks that are in use.',
   proof: 'the disk has a device',
@@ -51,9 +51,8 @@ export const usbReset = nodeCure({
 
 export const shareRelease = nodeCure({
   name: 'share_release',
-  title: 'Release a share that does not answer',
-  description:
-    'Removes the mount of a network share that hangs, as soon as nothing uses it. Programs that use it get errors.',
+  title: 'Unmount a hung share',
+  description: 'Lazily unmounts a hung network share. Programs that use it get errors.',
   proof: 'the share is no longer mounted',
   rules: {
     tier: { lowest: 'RED', highest: 'RED', reason: 'programs that use the share get errors' },
@@ -77,7 +76,7 @@ export const shareRelease = nodeCure({
   part: ({ path }) => path,
   expected: 'The share is no longer mounted.',
   undo: 'mount PATH',
-  goes: 'What programs have not written to the share yet',
+  goes: 'Pending writes to the share',
   stays: 'The files of the share',
   async look(read, { node, path }) {
     const mounts = await readProbe(read, networkMounts)

@@ -26,13 +26,17 @@ export const guestResume = defineActionTool({
   name: 'guest_resume',
   title: 'Resume a virtual machine',
   description:
-    'Lets a virtual machine run on that is paused, or frozen because its disk could not be written. Refuses while its storage has no room.',
+    'Resumes a virtual machine that is paused or stopped on an I/O error. Refuses while its storage is full.',
   topic: 'guests',
   hidden: true,
   proof: 'the guest is running',
   idempotent: true,
   rules: {
-    tier: { lowest: 'YELLOW', highest: 'YELLOW', reason: 'the guest runs on where it stood still' },
+    tier: {
+      lowest: 'YELLOW',
+      highest: 'YELLOW',
+      reason: 'the guest continues where it was paused',
+    },
     taint: 'if suspicious',
     approver: 'operate',
     destroysGuest: false,
@@ -87,7 +91,7 @@ export const guestReset = defineActionTool({
   name: 'guest_reset',
   title: 'Reset a virtual machine',
   description:
-    'Restarts a virtual machine at once, as with its reset button, after a kernel panic. Unsaved data is lost. Requires approval by a person.',
+    'Hard-resets a virtual machine after a kernel panic. Unsaved data is lost. Requires approval by a person.',
   topic: 'guests',
   hidden: true,
   proof: 'the guest is running',
@@ -121,7 +125,7 @@ export const guestReset = defineActionTool({
         ),
         expected: `${label} is running.`,
         undo: 'none; unsaved data stays lost',
-        goes: 'Data in memory that was not saved',
+        goes: 'Unsaved data in memory',
         stays: 'Its disks',
       },
       whyNot:

@@ -78,9 +78,9 @@ const growth = async (
 
 export const guestMemoryRaise = defineActionTool({
   name: 'guest_memory_raise',
-  title: 'Give a guest more memory',
+  title: 'Increase the memory of a guest',
   description:
-    'Gives a guest half as much memory again. A virtual machine uses it after its next restart. Requires approval by a person.',
+    'Increases the memory of a guest by 50 %. A virtual machine uses it after its next restart. Requires approval by a person.',
   topic: 'guests',
   hidden: true,
   proof: 'the configuration of the guest has the new size',
@@ -131,14 +131,14 @@ export const guestMemoryRaise = defineActionTool({
 
 export const guestDiskGrow = defineActionTool({
   name: 'guest_disk_grow',
-  title: 'Make the disk of a container larger',
+  title: 'Resize the disk of a container',
   description:
-    'Makes the root disk of a container larger by a quarter, at least 2 GiB, with its file system. It cannot be made smaller again. Requires approval by a person.',
+    'Grows the root disk and file system of a container by 25 %, at least 2 GiB. It cannot be shrunk again. Requires approval by a person.',
   topic: 'guests',
   hidden: true,
   proof: 'the disk has the new size, and the file system of a running container has grown',
   rules: {
-    tier: { lowest: 'RED', highest: 'RED', reason: 'a disk cannot be made smaller again' },
+    tier: { lowest: 'RED', highest: 'RED', reason: 'a disk cannot be shrunk again' },
     taint: 'if suspicious',
     approver: 'operate',
     destroysGuest: false,

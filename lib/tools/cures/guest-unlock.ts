@@ -17,7 +17,7 @@ export const guestUnlock = defineActionTool({
   name: 'guest_unlock',
   title: 'Unlock a guest',
   description:
-    'Removes the lock that a dead job has left on a guest, such as a backup that was killed. Refuses while any task or process works on the guest.',
+    'Removes a stale lock from a guest, such as that of a killed backup. Refuses while any task or process works on the guest.',
   topic: 'guests',
   hidden: true,
   proof: 'the guest has no lock',

@@ -12,15 +12,15 @@ const ENOUGH = 600 * 1024 ** 2
 
 export const journalTrim = nodeCure({
   name: 'journal_trim',
-  title: 'Trim the log of a node',
+  title: 'Vacuum the journal of a node',
   description:
-    'Deletes the oldest entries of the system log of a node until it takes up 500 MiB. The log deletes them by itself later.',
+    'Deletes the oldest entries of the system log (journal) of a node, down to 500 MiB. journald would delete them later.',
   proof: 'the log takes up less than 600 MiB',
   rules: {
     tier: {
       lowest: 'YELLOW',
       highest: 'YELLOW',
-      reason: 'deletes only old entries, which the log drops by itself',
+      reason: 'deletes only old entries, which journald would drop later',
     },
     taint: 'if suspicious',
     approver: 'operate',
@@ -35,7 +35,7 @@ export const journalTrim = nodeCure({
   part: () => 'log',
   expected: 'The log takes up 500 MiB or less.',
   undo: 'none; old entries are gone',
-  goes: 'The oldest entries of the log',
+  goes: 'The oldest journal entries',
   stays: 'Entries of the last days, and all other files',
   async look(read, { node }) {
     const { size } = await readProbe(read, journal)

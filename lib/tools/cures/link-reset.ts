@@ -59,8 +59,8 @@ export const linkReset = nodeCure({
   part: ({ card }) => card,
   expected: 'The card sends packets again.',
   undo: 'none; the link comes up by itself',
-  goes: 'The link for some seconds, and routes that were set on the card itself',
-  stays: 'All other cards',
+  goes: 'Link down for a few seconds; routes set on the NIC itself are lost',
+  stays: 'All other NICs',
   async look(read, { node, card }) {
     if (!(await isStuck(read, card)))
       return { isWell: true, says: `${card} on ${node} does not hang.` }

@@ -19,9 +19,9 @@ export const readCounters = async (read: ReadOnNode, card: string) => {
 
 export const offloadOff = nodeCure({
   name: 'offload_off',
-  title: 'Switch the offloading of a network card off',
+  title: 'Disable NIC offloading',
   description:
-    'Lets the processor cut packets instead of a network card that hangs (e1000e). The connection stays up. Lasts until the node restarts.',
+    'Disables segmentation offloading on a network card that hangs (e1000e). The link stays up. Lasts until the node reboots.',
   proof: 'the card reports the setting as off',
   rules: {
     tier: { lowest: 'YELLOW', highest: 'YELLOW', reason: 'the setting can be switched on again' },
@@ -65,7 +65,7 @@ export const offloadOff = nodeCure({
 
 export const bridgeAllow = nodeCure({
   name: 'bridge_allow',
-  title: 'Let guests through the firewall of Docker',
+  title: 'Allow guest traffic in the Docker firewall',
   description:
     'Adds a rule that accepts packets between the guests of a bridge, which Docker on the node blocks. Lasts until Docker restarts.',
   proof: 'Docker no longer blocks bridged packets',
@@ -97,7 +97,7 @@ export const bridgeAllow = nodeCure({
   part: ({ bridge }) => bridge,
   expected: 'The guests of the bridge reach each other.',
   undo: 'iptables -D DOCKER-USER -i BRIDGE -o BRIDGE -j ACCEPT',
-  stays: 'The rules of Docker for its own containers',
+  stays: 'The firewall rules of Docker containers',
   async look(read, { node, bridge }) {
     const isBlocked = await readProbe(read, dockerBlocksGuests)
     return {

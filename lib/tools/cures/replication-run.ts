@@ -23,8 +23,7 @@ const EVERY_MS = seconds(2)
 export const replicationRun = defineActionTool({
   name: 'replication_run',
   title: 'Run a replication job now',
-  description:
-    'Copies the disks of a guest to the other node again, now instead of at the next try.',
+  description: 'Replicates the disks of a guest to the target node now, ahead of the schedule.',
   proof: 'the job has no failed tries',
   rules: {
     tier: {

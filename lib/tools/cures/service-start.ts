@@ -46,7 +46,7 @@ export const serviceStart = nodeCure({
   name: 'service_start',
   title: 'Start a failed service of a node',
   description:
-    'Starts a service that has failed, is stopped or is masked, over SSH, and restarts pveproxy or pvedaemon if it hangs. Works also while the API of the node does not answer. Never touches the cluster services.',
+    'Starts a service that has failed, is stopped or is masked, over SSH, and restarts pveproxy or pvedaemon if it hangs. Also works while the API of the node is down. Never touches the cluster services.',
   proof: 'systemd reports the service as active',
   rules: {
     tier: {

@@ -35,8 +35,8 @@ export const readClock = async (read: ReadOnNode, node: string): Promise<Reading
 
 export const timeSync = nodeCure({
   name: 'time_sync',
-  title: 'Set the clock of a node',
-  description: 'Sets the clock of a node at once to the time of its time servers (chrony).',
+  title: 'Sync the clock of a node',
+  description: 'Steps the clock of a node to the time of its NTP servers (chrony).',
   proof: 'chrony follows a time server, and the clock differs by less than a second',
   rules: {
     tier: {

@@ -26,7 +26,7 @@ export const nodeHealth = defineReadOnlyTool({
   name: 'node_health',
   title: 'Health of a node',
   description:
-    'Disks with SMART, ZFS, RAID and thin pools, waiting updates, certificates, failed services, replication and clock of one node.',
+    'Disks with SMART, ZFS, RAID and thin pools, pending updates, certificates, failed services, replication and clock of one node.',
   topic: 'nodes',
   rules: {
     tier: {

@@ -24,7 +24,7 @@ export const environmentReset = defineActionTool({
   name: 'environment_reset',
   title: 'Reset an environment',
   description:
-    'Returns an environment to the snapshot that was taken after its build. Everything written since is lost. Requires approval by a person.',
+    'Rolls an environment back to the snapshot taken after its build. Everything written since is lost. Requires approval by a person.',
   topic: 'environments',
   // Pages offer it; models have enough tools.
   hidden: true,
@@ -82,7 +82,7 @@ export const environmentDestroy = defineActionTool({
   name: 'environment_destroy',
   title: 'Delete an environment',
   description:
-    'Cancels its build, deletes its container with disk and snapshots, and forgets it. Touches only containers that Jarvis made. Requires approval by a person, who must type the VMID.',
+    'Cancels its build, deletes its container with disk and snapshots, and forgets it. Only for containers that Jarvis created. Requires approval by a person, who must type the VMID.',
   topic: 'environments',
   proof: 'the cluster lists neither the container nor its disks',
   idempotent: true,
@@ -144,7 +144,7 @@ export const environmentDestroy = defineActionTool({
         undo: backups[0] ? `restore the backup ${backups[0].volid}` : 'none: there is no backup',
         goes: found
           ? `${describeVolumes(disksOf(found.config).volumes)}; its snapshots and its configuration${deleted.length > 0 ? `; ${count(deleted.length, 'backup')}` : ''}`
-          : 'Only what Jarvis knows of it',
+          : 'Only its record in Jarvis',
         stays: backups.length > 0 ? `its backups (${backups.length})` : 'nothing',
       },
       whyNot: found?.config.protection

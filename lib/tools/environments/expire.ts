@@ -15,7 +15,7 @@ export const environmentExpire = defineActionTool({
   name: 'environment_expire',
   title: 'End a lease',
   description:
-    'Stops an environment whose lease has ended or that nobody uses. Deletes it if the approval of its creation said so.',
+    'Stops an environment that is idle or whose lease has expired. Deletes it if the approval of its creation said so.',
   topic: 'environments',
   // The server calls it by the clock; for anybody else it does no more than that.
   hidden: true,

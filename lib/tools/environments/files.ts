@@ -31,7 +31,7 @@ export const environmentFileWrite = defineActionTool({
   name: 'environment_file_write',
   title: 'Write an environment file',
   description:
-    'Creates or changes an environment file. Nothing is built; a person sees the difference before it is.',
+    'Creates or changes an environment file. Nothing is built; a person reviews the diff first.',
   rules: {
     tier: {
       lowest: 'YELLOW',
@@ -166,7 +166,7 @@ const fileAction = (
     plan: {
       ...plan,
       before: 'The change breaks no other file.',
-      stays: 'All environments that exist',
+      stays: 'All existing environments',
       listings: edit.changes.map(changeListing),
     },
     whyNot: undefined,

@@ -8,7 +8,7 @@ export const environmentList = defineReadOnlyTool({
   name: 'environment_list',
   title: 'List environments',
   description:
-    'Lists the environments (containers that Jarvis made from files) with state, address and end of their lease, and the files from which more can be made.',
+    'Lists the environments (containers that Jarvis created from files) with state, address and lease expiry, and the available environment files.',
   topic: 'environments',
   rules: {
     tier: { lowest: 'GREEN', highest: 'GREEN', reason: 'reads the list of environments' },

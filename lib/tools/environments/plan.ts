@@ -8,7 +8,7 @@ export const environmentPlan = defineReadOnlyTool({
   name: 'environment_plan',
   title: 'Plan an environment',
   description:
-    'Tells on which node an environment would be made from a file, with the exact calls and the scripts that would run. Changes nothing.',
+    'Shows on which node an environment would be created, with the exact calls and the scripts that would run. Changes nothing.',
   topic: 'environments',
   rules: {
     tier: {

@@ -1,6 +1,7 @@
 /** Starts, stops and repairs environments, and moves the end of their lease. */
 
 import * as z from 'zod'
+import { stepTitle } from '../../base/display-names.ts'
 import { parseDuration } from '../../base/input/values.ts'
 import type { Environment } from '../../environments/build/store.ts'
 import { whyNotContinued } from '../../environments/job-kinds.ts'
@@ -21,7 +22,7 @@ import {
 export const environmentStart = defineActionTool({
   name: 'environment_start',
   title: 'Start an environment',
-  description: 'Starts the container of an environment and runs its scripts for each start.',
+  description: 'Starts the container of an environment and runs its on_start scripts.',
   topic: 'environments',
   proof: 'a command runs in it over SSH',
   idempotent: true,
@@ -125,7 +126,7 @@ export const environmentStop = defineActionTool({
         calls: [`POST /nodes/${ref.node}/lxc/${ref.vmid}/status/shutdown forceStop=1`],
         expected: `${label} is stopped.`,
         undo: 'environment_start',
-        goes: 'Programs and terminals that run in it',
+        goes: 'Its running processes and terminals',
       },
       whyNot: undefined,
       ...followJob(context, name, () => environments.stop(environment, jobRequester(onBehalfOf))),
@@ -137,14 +138,14 @@ export const environmentRetry = defineActionTool({
   name: 'environment_retry',
   title: 'Continue a build',
   description:
-    'Goes on with the last job of an environment that failed or was cancelled, from the failed step or from a named one.',
+    'Resumes the last failed or cancelled job of an environment, from the failed step or from a named one.',
   topic: 'environments',
   proof: 'the job runs again',
   rules: {
     tier: {
       lowest: 'YELLOW',
       highest: 'YELLOW',
-      reason: 'goes on with steps that were allowed before',
+      reason: 'resumes steps that were allowed before',
     },
     taint: 'if suspicious',
     approver: 'operate',
@@ -186,10 +187,10 @@ export const environmentRetry = defineActionTool({
           .slice(
             Math.max(
               0,
-              steps.findIndex((s) => s.name === start),
+              steps.findIndex((s) => s.name === start || s.title === start),
             ),
           )
-          .map((s) => s.name),
+          .map(stepTitle),
         expected: `${label} runs.`,
         undo: 'environment_destroy',
       },

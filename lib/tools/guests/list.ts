@@ -1,4 +1,5 @@
 import * as z from 'zod'
+import { reasonWords } from '../../base/display-names.ts'
 import { count, duration, percent } from '../../base/format.ts'
 import { nameOf } from '../../base/sanitize.ts'
 import type { GuestState } from '../../cluster/state/types.ts'
@@ -63,10 +64,10 @@ const matches = (g: GuestState, word: string) =>
   g.name.toLowerCase().includes(word) ||
   g.tags.some((tag) => tag.toLowerCase().includes(word))
 
-/** `stopped`, `running, locked (backup)`, `unknown: node lost` */
+/** `stopped`, `running, locked (backup)`, `unknown: node offline` */
 export const describeState = ({ condition, why, lock, template }: GuestState): string =>
   [
-    template ? 'template' : why ? `${condition}: ${why}` : condition,
+    template ? 'template' : why ? `${condition}: ${reasonWords(why)}` : condition,
     lock && `locked (${nameOf(lock, 20)})`,
   ]
     .filter(Boolean)

@@ -89,7 +89,7 @@ export const guestMigrate = defineActionTool({
 const whatIsLost = ({ ref }: GuestTarget, running: boolean): string => {
   if (!running) return 'Nothing; the guest is not running'
   return ref.kind === 'lxc'
-    ? 'Its connections: the container is shut down, moved and started again'
+    ? 'Downtime: the container is shut down, moved and started again'
     : 'Nothing; it keeps running'
 }
 

@@ -134,8 +134,8 @@ export const guestShutdown = guestPowerTool({
 
 export const guestReboot = guestPowerTool({
   name: 'guest_reboot',
-  title: 'Restart a guest',
-  description: 'Restarts a running container or VM cleanly and waits until it runs.',
+  title: 'Reboot a guest',
+  description: 'Reboots a running container or VM cleanly and waits until it runs.',
   verb: 'reboot',
   proof: 'the guest is running, and its uptime has restarted',
   rules: {
@@ -170,7 +170,7 @@ export const guestReboot = guestPowerTool({
 
 export const guestStop = guestPowerTool({
   name: 'guest_stop',
-  title: 'Force a guest off',
+  title: 'Force stop a guest',
   description:
     'Stops a container or virtual machine immediately, like pulling the plug; unsaved data is lost. Use guest_shutdown unless the guest no longer responds. Requires approval by a person.',
   verb: 'stop',
@@ -197,6 +197,6 @@ export const guestStop = guestPowerTool({
   tasks: ['vzstop', 'qmstop', 'hastop'],
   expected: 'stopped',
   undo: 'guest_start; unsaved data stays lost',
-  card: { goes: 'Data in memory that was not saved', stays: 'Its disks' },
+  card: { goes: 'Unsaved data in memory', stays: 'Its disks' },
   run: (guests, ref, options) => guests.stop(ref, options),
 })

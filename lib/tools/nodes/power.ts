@@ -183,9 +183,9 @@ const readBack = async (context: ToolContext, change: PowerChange): Promise<Read
 
 export const nodeReboot = nodePowerTool({
   name: 'node_reboot',
-  title: 'Restart a node',
+  title: 'Reboot a node',
   description:
-    'Shuts down all guests of a node, restarts the node, and waits up to 10 minutes until it is back. Refused if the cluster would lose quorum. Requires approval by a person.',
+    'Shuts down all guests of a node, reboots it, and waits up to 10 minutes until it is back. Refused if the cluster would lose quorum. Requires approval by a person.',
   command: 'reboot',
   proof: 'the cluster shows the node online, and its uptime has restarted',
   rules: {

@@ -83,7 +83,7 @@ export const serviceRestart = defineActionTool({
         calls: [`POST /nodes/${node}/services/${service.service}/restart`],
         expected: `${label} is running.`,
         undo: 'none; it runs as before',
-        goes: `What ${clean(service.service)} is currently doing`,
+        goes: `Brief downtime of ${clean(service.service)}`,
         stays: 'All guests and other services',
       },
       whyNot: undefined,

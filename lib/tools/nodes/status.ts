@@ -1,5 +1,6 @@
 import * as z from 'zod'
 import { seconds } from '../../base/clock.ts'
+import { sensorLabel } from '../../base/display-names.ts'
 import { toAppError } from '../../base/errors.ts'
 import { age, duration, rate } from '../../base/format.ts'
 import { keyOf } from '../../base/keys.ts'
@@ -51,7 +52,7 @@ export const nodeStatus = defineReadOnlyTool({
         node.uptime !== undefined && `Up for ${duration(current?.uptime ?? node.uptime)}`,
         node.net && `Network in ${rate(node.net.in)}, out ${rate(node.net.out)}`,
         node.temperatures?.hottest &&
-          `Temperature ${Math.round(node.temperatures.hottest.celsius)} °C at ${nameOf(node.temperatures.hottest.name)} (warns at ${node.temperatures.hottest.warn})`,
+          `Temperature ${Math.round(node.temperatures.hottest.celsius)} °C at ${sensorLabel(node.temperatures.hottest.name, nameOf)} (warns at ${node.temperatures.hottest.warn})`,
         current && `${nameOf(current.pveversion)}, kernel ${nameOf(current.kernel)}`,
         node.address !== undefined &&
           `Address ${nameOf(node.address)}${node.mac ? `, MAC ${nameOf(node.mac)}` : ''}`,

@@ -1,4 +1,5 @@
 import * as z from 'zod'
+import { sensorLabel } from '../../base/display-names.ts'
 import { age } from '../../base/format.ts'
 import { harmless, nameOf } from '../../base/sanitize.ts'
 import { defineReadOnlyTool } from '../define-tool.ts'
@@ -32,7 +33,7 @@ export const temperatures = defineReadOnlyTool({
     const notAvailable = nodes.flatMap(({ name, reach, temperatures: t }) => {
       if (reach !== 'online')
         return [
-          `${name}: not available, the node ${reach === 'offline' ? 'is offline' : 'does not answer'}.`,
+          `${name}: not available, the node ${reach === 'offline' ? 'is offline' : 'is not responding'}.`,
         ]
       if (!t)
         return [`${name}: ${context.ssh ? 'not read yet' : 'not available without an SSH key'}.`]
@@ -50,7 +51,7 @@ export const temperatures = defineReadOnlyTool({
         rows,
         cells: (s) => [
           s.node,
-          nameOf(s.name, 28),
+          sensorLabel(s.name, (rest) => nameOf(rest, 28)),
           `${Math.round(s.celsius)} °C`,
           s.isUnjudged ? 'no limits' : `${s.warn} °C`,
           `${age(s.at, now)} ago`,

@@ -1,4 +1,5 @@
 import * as z from 'zod'
+import { reasonWords } from '../../base/display-names.ts'
 import { bytes, count, duration } from '../../base/format.ts'
 import { harmless, nameOf } from '../../base/sanitize.ts'
 import { defineReadOnlyTool } from '../define-tool.ts'
@@ -45,7 +46,7 @@ export const storageStatus = defineReadOnlyTool({
       cells: (s) => [
         nameOf(s.id, 36),
         nameOf(s.plugin, 12),
-        s.why ? `${s.condition}: ${harmless(s.why, 24)}` : s.condition,
+        s.why ? `${s.condition}: ${harmless(reasonWords(s.why), 24)}` : s.condition,
         bytes(s.use?.used),
         bytes(s.use?.total),
         formatShare(s.use),

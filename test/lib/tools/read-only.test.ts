@@ -190,7 +190,7 @@ looks(
       (await lookIn(jarvis, 'node_status', { node: 'agent1' })).text,
       /agent1 has been offline for/,
     )
-    assert.match((await lookIn(jarvis, 'guest_list')).text, /303 .*unknown: node lost/)
+    assert.match((await lookIn(jarvis, 'guest_list')).text, /303 .*unknown: node offline/)
     const guest = await lookIn(jarvis, 'guest_status', { vmid: 303 })
     assert.match(guest.text, /unknown.*its node does not answer/)
     assert.is(guest.data.state, 'unknown')
