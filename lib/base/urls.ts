@@ -42,7 +42,7 @@ export type LiveName =
   | `job-${number}`
   | `job-log-${number}`
 /** Blocks of the overview that are no panels of their own. */
-export type HudBlock = 'hud-guests' | 'noticed'
+export type HudBlock = 'hud-guests' | 'noticed' | 'workspaces'
 export const isPanel = (name: string): name is PanelName =>
   (panels as readonly string[]).includes(name)
 

@@ -8,6 +8,7 @@ import { lazy } from '../../lib/base/lazy.ts'
 import { valueWithoutSecrets } from '../../lib/base/mask/mask.ts'
 import { clusterOf } from '../../lib/base/site-rows.ts'
 import type { LiveName } from '../../lib/base/urls.ts'
+import { runForViewers } from '../../lib/claude/for-viewers.ts'
 import type { ClusterSnapshot, GuestState } from '../../lib/cluster/state/types.ts'
 import { OWN_TAG } from '../../lib/environments/build/ownership.ts'
 import { whyNot } from '../../lib/proxmox/guest-actions.ts'
@@ -32,6 +33,7 @@ import { todayOf } from './today.ts'
 
 const SHOWN_EVENTS = 50
 const SHOWN_ENDED = 5
+const SHOWN_RUNS = 2
 
 export type PanelContext = Pick<
   AppContext,
@@ -50,6 +52,7 @@ export type PanelContext = Pick<
   | 'llm'
   | 'claude'
   | 'environments'
+  | 'runbooks'
 >
 
 /** What panels show besides the cluster snapshot; `viewer` decides which events and commands. */
@@ -98,9 +101,20 @@ export const extraOf = (
     today: withEvents ? todayOf(app, now, openOnly) : undefined,
     costs: app.llm.costs(),
     environments: () => rowsOf(app),
+    claude: () => claudeOf(app),
+    approvalOf(incident) {
+      const status = app.runbooks.statusOf(incident)
+      const id = status?.is === 'approval' ? status.approval : undefined
+      return id !== undefined && safety.approvals.find(id)?.state === 'open' ? id : undefined
+    },
     waiting: openOnly ? waitingOf(safety).map(hideCommand) : valueWithoutSecrets(waitingOf(safety)),
   }
 }
+
+const claudeOf = ({ claude }: PanelContext) => ({
+  logins: claude.targets().map((one) => ({ ...one, login: claude.login.lastStatus(one.name) })),
+  runs: claude.list({ limit: SHOWN_RUNS }).map(runForViewers),
+})
 
 /** Oldest first, with only the fields that a page shows. */
 export const waitingOf = ({ approvals }: Pick<Safety, 'approvals'>): PendingApproval[] =>

@@ -117,6 +117,9 @@ export const backup = () =>
     last: orNull(z.strictObject({ at: moment(), storage: z.string(), size: orNull(bytes()) })),
     count: z.number(),
     uncovered: z.boolean().meta({ description: 'Not in any backup job' }),
+    jobUnknown: z
+      .boolean()
+      .meta({ description: 'The guest is newer than the last reading of the jobs' }),
   })
 
 export const event = () =>

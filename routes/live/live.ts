@@ -132,6 +132,7 @@ const PRIVATE: ReadonlySet<string> = new Set([
   'approvals',
   'open-approvals',
   'environments',
+  'workspaces',
   'events',
 ])
 

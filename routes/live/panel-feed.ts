@@ -28,6 +28,7 @@ import { quorum } from '../../views/panels/quorum.ts'
 import { storage } from '../../views/panels/storage.ts'
 import { tasks } from '../../views/panels/tasks.ts'
 import { temperatures } from '../../views/panels/temperatures.ts'
+import { workspaces } from '../../views/panels/workspaces.ts'
 import { extraOf } from '../cluster/panel-data.ts'
 import { wallSources } from '../cluster/wall.ts'
 import type { AppContext, RouteServices } from '../context.ts'
@@ -93,6 +94,7 @@ const sourcesOf = (): Record<
     html: noticed(extra),
     text: noticedText(extra),
   })),
+  workspaces: liveWords('workspaces', (_, extra) => workspaces(extra)),
   'hud-guests': livePanel(withFiguresInTurn(hudGuests)),
   'guests-revision': liveWords('guests-revision', listRevision),
   nodes: livePanel(nodes),

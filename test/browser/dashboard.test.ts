@@ -75,14 +75,17 @@ dashboard('an outage, its fix and the chat field are visible without scrolling',
   const fix = '#panel-incidents [data-is=failed] .advice'
   await page.waitForSelector(fix)
   for (const [width, height, ...selectors] of [
-    [1440, 900, fix, '#sentence .btn', '.ask', '.waiting', '.pair'],
+    [1440, 900, fix, '#panel-incidents .btn', '#sentence .btn', '.ask', '.waiting', '#panel-storage'],
     [1280, 800, fix, '#sentence .btn', '.ask', '.waiting'],
-    [390, 844, fix, '#sentence .btn'],
+    [390, 844, fix, '#panel-incidents .btn', '#sentence .btn'],
   ] as const) {
     await page.setViewportSize({ width, height })
     for (const selector of selectors) {
-      const box = (await page.locator(selector).first().boundingBox())!
-      assert.ok(box.y >= 0 && box.y + box.height <= height, `${selector} at ${width}`)
+      // One step in the page, because the stream may replace the element between two.
+      const box = await page.evaluate(
+        `document.querySelector('${selector}').getBoundingClientRect().toJSON()`,
+      )
+      assert.ok(box.height > 0 && box.y >= 0 && box.bottom <= height, `${selector} at ${width}`)
     }
   }
   await page.setViewportSize({ width: 1440, height: 900 })

@@ -75,7 +75,7 @@ pages('no two labels share a line', () => {
     marks,
   )
   assert.equal(
-    [...html.matchAll(/<text[^>]* y="(.+?)"/g)].map((m) => m[1]),
+    [...html.split('class="times"')[0]!.matchAll(/<text[^>]* y="(.+?)"/g)].map((m) => m[1]),
     ['75%', '12', '28'],
   )
 })
@@ -100,7 +100,7 @@ pages('the top of the scale is a round number above all values', () => {
   }
   const past = { ...hour([]), series: { netin: flat(60, 3 * 1024 ** 2), netout: flat(60, 500) } }
   const html = drawn(past, rate)
-  assert.match(html, '<span>4M</span><span>2</span><span>0</span>')
+  assert.match(html, '<span>4\u2009MiB</span><span>2</span><span>0</span>')
   assert.match(html, '500\u2009B/s out')
 })
 pages('a terminal gets the curve in blocks, a dot where nothing was read', () => {
@@ -168,7 +168,13 @@ pages('times are as long as necessary', () => {
   assert.match(whenOf(NOON - 2 * 86_400_000, moment), /^\d{1,2} [A-Z][a-z]{2} 12:00$/)
   assert.match(whenOf(NOON - 400 * 86_400_000, moment), /^\d{1,2} [A-Z][a-z]{2} \d{4} 12:00$/)
   assert.is(ticksOf('day', NOON, 'UTC').length, 9)
-  assert.is(ticksOf('week', NOON, 'UTC').at(-1), dayOf(NOON, 'UTC'))
+  const ticks = ticksOf('hour', Date.UTC(2026, 0, 1, 12, 6), 'Asia/Kathmandu')
+  assert.equal(
+    ticks.map(({ text }) => text),
+    ['17:00', '17:10', '17:20', '17:30', '17:40', '17:50'],
+  )
+  assert.is(ticks[0]!.at, 9 / 60)
+  assert.is(ticksOf('week', NOON, 'UTC').at(-1)?.text, dayOf(NOON, 'UTC'))
 })
 
 pages.run()

@@ -231,6 +231,12 @@ view('a guest without a backup is reported only if all storages could be read', 
   assert.match(partly, 'Not every backup storage can be read')
   assert.match(line(partly, 'homeassistant'), /none found\s+–\s+–\s+–/)
 })
+view('an environment without a backup is no finding', () => {
+  const more = { ...extra(), isEnvironment: ({ vmid }) => vmid === 303 }
+  const { text, json } = forms('backups', cast.calmEvening(), more)
+  assert.not.match(text, 'has never been backed up')
+  assert.is(json.count, '2 guests, each has a recent one or needs none')
+})
 view('a storage that fills up says when it will be full', () => {
   const { text } = forms('storage', cast.calmEvening())
   assert.match(line(text, 'cluster-backup'), /88 %\s+full in 9 d/)

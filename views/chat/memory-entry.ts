@@ -30,6 +30,7 @@ export const memoryEntryPage = (m: MemoryEntryPage): PageBody => {
   const frame = { state: 'fresh', now, limit: Number.POSITIVE_INFINITY } as const
   return {
     title: `Memory ${e.id}`,
+    assets: ['memory.css'],
     body: html`${head([{ text: 'Memory', href: paths.memory() }, { text: m.title }], { title: m.title, number: String(e.id) })}
 <div class="columns">
 <div>${panel({

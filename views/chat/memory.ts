@@ -53,7 +53,7 @@ export const memoryPage = (m: MemoryPage): PageBody => {
   const { q, tier } = m.request
   return {
     title: 'Memory',
-    assets: ['lists.css'],
+    assets: ['lists.css', 'memory.css'],
     body: html`${head([{ text: 'Memory' }], { title: 'Memory', facts: [count(m.total, 'entry', 'entries')] })}
 ${m.total > 0 || q || tier ? filterForm(paths.memory(), filtersOf(m), Boolean(q || tier)) : ''}
 <div class="columns aside">

@@ -1,7 +1,6 @@
 /** `/claude`: what waits for an answer, a form for a new task, and all runs in all environments. */
 import { html } from 'hono/html'
 import { agentOf, type WithAgent } from '../../lib/base/agents.ts'
-import { days } from '../../lib/base/clock.ts'
 import { count, duration } from '../../lib/base/format.ts'
 import { paths } from '../../lib/base/urls.ts'
 import type { LoginStatus } from '../../lib/claude/login.ts'
@@ -18,6 +17,7 @@ import { panel, says } from '../components/panel.ts'
 import { shown } from '../components/safe-text.ts'
 import { createTable } from '../components/table.ts'
 import type { Html } from '../layout.ts'
+import { loginLine } from './login-line.ts'
 import { questionCard, questionLine } from './question.ts'
 import {
   costOf,
@@ -204,27 +204,11 @@ const environmentsPanel = ({ targets, now }: RunsPage): Html =>
 const environmentItem = (target: Listed, now: number): Html => {
   const { name, today, settings } = target
   const agent = agentOf(settings)
+  const { text, href, isFine } = loginLine(target, now)
   return html`<div class="claude-environment"><a href="${paths.claude({ environment: name })}">${shown(name)}</a>
-<p class="claude-line">${settings.auth === 'login' ? subscriptionOf(target, now) : LOGINS[settings.auth]}</p>
+<p class="claude-line">${glyph(isFine ? 'proven' : 'attention')}${settings.auth === 'login' ? html`<a href="${href}">${text}</a>` : text}</p>
 ${agent.isInteractive ? '' : html`<p class="note">${agent.name} works here. It cannot ask: what its file and mode do not allow is refused.</p>`}
 <p class="note">${usd(today.spent)} of ${usd(today.limit)} today; ${usd(settings.budget_usd)} and ${settings.max_turns} turns a run</p></div>`
-}
-
-const LOGINS = {
-  relay: 'Logs in through Jarvis, and never sees the key',
-  env: 'Gets a stored key or token',
-  none: 'Has no login: set claude.auth in its file',
-}
-
-const subscriptionOf = ({ name, login }: Listed, now: number): Html => {
-  const left = (login?.expiresAt ?? Number.POSITIVE_INFINITY) - now
-  const line = (isFine: boolean, text: string) =>
-    html`${glyph(isFine ? 'proven' : 'attention')}<a href="${paths.claudeLogin(name)}">Subscription, ${text}</a>`
-  if (!login) return line(false, 'not checked yet')
-  if (!login.isLoggedIn || left <= 0) return line(false, 'not logged in')
-  return left > days(7)
-    ? line(true, 'logged in')
-    : line(false, `expires in ${duration(left / 1000)}`)
 }
 
 const table = (m: Pick<RunsPage, 'now' | 'timeZone'>) =>

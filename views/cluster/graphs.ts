@@ -172,7 +172,7 @@ const peakOf = (past: Past, points: Points, c: Curve, m: Moment): string => {
 const partsOf = ({ kind }: Curve, v: number | undefined): Figure => {
   if (v === undefined) return { figure: DASH, unit: '' }
   if (kind === 'percent') return { figure: String(Math.round(v * 100)), unit: '%' }
-  if (kind === 'number') return { figure: String(Math.round(v * 100) / 100), unit: '' }
+  if (kind === 'number') return { figure: rounded(v), unit: '' }
   const { figure: value, unit } = bytesParts(v)
   return { figure: value, unit: kind === 'rate' ? `${unit}/s` : unit }
 }
@@ -186,7 +186,11 @@ const valueText = ({ kind }: Curve, v: number | null | undefined): string =>
         ? bytes(v)
         : kind === 'rate'
           ? rate(v)
-          : String(Math.round(v * 100) / 100)
+          : rounded(v)
+
+/** A load needs decimals, a temperature does not. */
+const rounded = (v: number): string =>
+  String(Math.abs(v) >= 10 ? Math.round(v) : Math.round(v * 100) / 100)
 
 const sentenceOf = (past: Past, c: Curve, m: Moment): string => {
   const said = c.series.map(({ key, words }) => {
@@ -214,9 +218,9 @@ const unitOf = (v: number) => 1024 ** Math.min(5, Math.floor(Math.log(v) / Math.
 const scaleOf = ({ kind }: Curve, top: number): string[] => {
   if (kind === 'percent') return ['0', '50', '100']
   const unit = kind === 'number' ? 1 : unitOf(Math.max(top, 1))
-  const name = kind === 'number' ? '' : bytesParts(unit).unit.charAt(0)
+  const name = kind === 'number' ? '' : `\u2009${bytesParts(unit).unit}`
   const written = (v: number) => `${Math.round((v / unit) * 10) / 10}`
-  return ['0', written(top / 2), `${written(top)}${name === 'B' ? '' : name}`]
+  return ['0', written(top / 2), `${written(top)}${name}`]
 }
 
 const BLOCKS = '▁▂▃▄▅▆▇█'

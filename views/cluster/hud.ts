@@ -11,6 +11,7 @@ import { hudGuests, isNarrowed } from '../panels/hud-guests.ts'
 import { shownPanels } from '../panels/index.ts'
 import { noticed } from '../panels/noticed.ts'
 import type { PanelData } from '../panels/types.ts'
+import { workspaces } from '../panels/workspaces.ts'
 import { listRevision } from './guest-list.ts'
 import { headlineOf, sentenceOf } from './headline.ts'
 import { type MissingPart, stillToConnect } from './still-to-connect.ts'
@@ -28,13 +29,19 @@ export const hudPanels = [
 ] as const satisfies PanelName[]
 
 /** Everything on the page that updates live, except the conversation. */
-export const hudBlocks = [...hudPanels, 'hud-guests', 'noticed'] as const satisfies LiveName[]
+export const hudBlocks = [
+  ...hudPanels,
+  'hud-guests',
+  'noticed',
+  'workspaces',
+] as const satisfies LiveName[]
 
 /** The same with searched guests, which static/found-guests.js fetches. */
 export const narrowedBlocks = [
   ...hudPanels,
   'guests-revision',
   'noticed',
+  'workspaces',
 ] as const satisfies LiveName[]
 
 /** Logs the error of a panel that failed to render and returns its number. */
@@ -71,7 +78,7 @@ export const hudPage = (
     incidents: draw('incidents'),
     decision: html`${draw('approvals')}<p class="further"><a href="${paths.approvals()}">All pending approvals</a></p>`,
     nodes: draw('nodes'),
-    middle: [guests, [draw('storage'), draw('tasks')], ...revision],
+    middle: [guests, workspaces(extra).html, [draw('storage'), draw('tasks')], ...revision],
     side: [draw('jarvis'), ...toConnect, noticed(extra), draw('events')],
     conversation: conversation && conversationPanel(conversation, extra.now),
     terminal,

@@ -1,6 +1,7 @@
 /** The time ranges of graphs: an hour, a day, a week, a month, a year. */
 import { html } from 'hono/html'
 import { dateTime, timeOfDay } from '../../lib/base/format.ts'
+import type { Tick } from '../components/line-chart.ts'
 import type { Html } from '../layout.ts'
 
 export const ranges = {
@@ -41,13 +42,19 @@ export const timeIn = (range: RangeName, at: number, timeZone: string): string =
   return range === 'year' ? day : `${day} ${timeOfDay(at, timeZone)}`
 }
 
-/** The words under a graph, evenly spaced. */
-export const ticksOf = (range: RangeName, to: number, timeZone: string): string[] => {
+/** The labels under a graph: times of day at round values, days evenly spaced. */
+export const ticksOf = (range: RangeName, to: number, timeZone: string): Tick[] => {
   const { ms, ticks } = ranges[range]
-  return Array.from({ length: ticks + 1 }, (_, i) => {
-    const at = to - ms + (i * ms) / ticks
-    return range === 'hour' || range === 'day' ? timeOfDay(at, timeZone) : dayOf(at, timeZone)
-  })
+  const gap = ms / ticks
+  const hasTimes = range === 'hour' || range === 'day'
+  const [hour = 0, minute = 0] = timeOfDay(to, timeZone).split(':').map(Number)
+  const late = hasTimes ? ((hour * 60 + minute) * 60_000 + (to % 60_000)) % gap : 0
+  return Array.from({ length: ticks + 1 }, (_, i) => i * gap - late)
+    .filter((offset) => offset >= 0)
+    .map((offset) => ({
+      at: offset / ms,
+      text: (hasTimes ? timeOfDay : dayOf)(to - ms + offset, timeZone),
+    }))
 }
 
 /** `02:00` today, `19 Nov 02:00` before; the year where it is another one. */

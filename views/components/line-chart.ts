@@ -12,8 +12,8 @@ export type Graph = {
   label: string
   /** Bottom up: `0`, `50`, `100`. */
   scale: string[]
-  /** From left to right, evenly spaced. */
-  times: string[]
+  /** From left to right; plain texts are evenly spaced. */
+  times: (string | Tick)[]
   /** Value at the top edge, in the unit of the points. */
   top: number
   /** One or two; the second is drawn quieter. */
@@ -31,6 +31,9 @@ export type Graph = {
     series: { words: string; values: string[] }[]
   }
 }
+
+/** `at` is a fraction (0-1) of the width. */
+export type Tick = { at: number; text: string }
 
 /** `from` and `to` are fractions of the width. */
 type IncidentBar = { from: number; to: number; isCritical: boolean; text: string }
@@ -52,8 +55,18 @@ ${g.limit === undefined ? '' : html`<path class="limit" d="M0 ${level(g.limit)}H
 ${g.series.map((points, i) => curve(points, level, i)).toReversed()}
 ${g.events?.map(({ at }) => html`<path class="event" d="M${short(at * WIDTH)} 0V${HEIGHT}"/>`)}${g.incidents?.map(incidentBar)}</svg>
 <svg class="words">${g.gaps?.map(gapWords)}${g.events?.filter(({ text }) => text).map(eventWords)}</svg></div>
-<div class="times" aria-hidden="true">${g.times.map((word) => html`<span>${word}</span>`)}</div>
+<svg class="times" aria-hidden="true">${g.times.map(timeLabel)}</svg>
 </div>`
+}
+
+/** Labels within this fraction of an edge turn inwards, so that they are not cut. */
+const EDGE = 0.04
+
+const timeLabel = (time: string | Tick, i: number, all: readonly unknown[]) => {
+  const { at, text } =
+    typeof time === 'string' ? { at: i / (all.length - 1 || 1), text: time } : time
+  const anchor = at < EDGE ? 'start' : at > 1 - EDGE ? 'end' : 'middle'
+  return html`<text x="${short(at * 100)}%" y="80%" text-anchor="${anchor}">${text}</text>`
 }
 
 const curve = (points: Points, level: (v: number) => number, index: number) => {

@@ -14,7 +14,6 @@ export const hudSheets = [
   'overview.css',
   'conversation.css',
   'terminal.css',
-  'memory.css',
   'safety.css',
   'costs.css',
   'pages.css',

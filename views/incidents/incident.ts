@@ -17,19 +17,12 @@ import { panel } from '../components/panel.ts'
 import { iso } from '../components/panel-frame.ts'
 import { shown } from '../components/safe-text.ts'
 import type { Html } from '../layout.ts'
-import {
-  CLEARING,
-  incidentJson,
-  isClearing,
-  objectPage,
-  signOf,
-  stateOf,
-} from '../panels/incidents.ts'
+import { CLEARING, incidentJson, isClearing, signOf, stateOf } from '../panels/incidents.ts'
 import { curvesFor, incidentAssets, marksFor, type Readings } from './curves.ts'
 import { diagnosisBlock } from './diagnosis.ts'
 import { keptNotesPanel } from './kept-notes.ts'
 import { muteForm, offForm, speakAgainForm } from './object-problems.ts'
-import { type AwaitedApproval, approvalForm, remedyFor } from './remedy.ts'
+import { type AwaitedApproval, approvalForm, objectPage, remedyFor } from './remedy.ts'
 import { entryText, steps } from './story.ts'
 
 export type IncidentPage = {

@@ -1,6 +1,6 @@
 /** The button that helps most against a problem, where one click can help. */
 import { html } from 'hono/html'
-import { parseKey } from '../../lib/base/keys.ts'
+import { keyOf, parseKey } from '../../lib/base/keys.ts'
 import { paths } from '../../lib/base/urls.ts'
 import type { PresentProblem } from '../../lib/incidents/incidents.ts'
 import type { ProblemKind } from '../../lib/problems/registry.ts'
@@ -9,7 +9,6 @@ import { type TierName, tierBadge } from '../components/badge.ts'
 import { button, linkButton } from '../components/button.ts'
 import { shown } from '../components/safe-text.ts'
 import type { Html } from '../layout.ts'
-import { objectPage } from '../panels/incidents.ts'
 
 type Remedy = { text: string; action: (ref: string) => string }
 
@@ -37,6 +36,15 @@ export const approvalForm = (a: AwaitedApproval, page: string, mayAct: boolean):
       ? html`<div class="steps">${button({ text: 'Approve…', kind: 'primary' })}${denyButton(a.id, page)}</div>`
       : ''
   }</form>`
+
+/** The page of the object that an incident is about. */
+export const objectPage = (object: string): string | undefined => {
+  const [kind, ...rest] = object.split('/')
+  const ref = rest.join('/')
+  if (kind === 'guest') return paths.guest(ref)
+  if (kind === 'node') return paths.node(ref)
+  return object === keyOf('storage', ref) ? paths.storage(ref) : undefined
+}
 
 type Problem = Pick<PresentProblem, 'kind' | 'object' | 'name' | 'severity'>
 

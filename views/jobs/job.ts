@@ -9,8 +9,8 @@ import { button } from '../components/button.ts'
 import { panel } from '../components/panel.ts'
 import { iso, isoOr } from '../components/panel-frame.ts'
 import { shown, shownLines } from '../components/safe-text.ts'
+import { objectPage } from '../incidents/remedy.ts'
 import type { Html } from '../layout.ts'
-import { objectPage } from '../panels/incidents.ts'
 import { type JobView, jobSteps, stepSigns } from './steps.ts'
 
 /** A log, or its beginning and end. `step`: the name of the step, if only its part is shown. */

@@ -19,7 +19,7 @@ export type BackupRow = {
   vmid: string
   name: string
   node: string
-  is: 'kept' | 'old' | 'never' | 'unknown'
+  is: 'kept' | 'old' | 'never' | 'unknown' | 'exempt'
   last: string
   iso: string
   storage: string
@@ -36,8 +36,11 @@ export type BackupsModel = Model<BackupRow> & { mention: string | undefined }
 const model = (snapshot: ClusterSnapshot, extra: PanelData): BackupsModel => {
   const { backups: part } = snapshot.parts
   const sure = (snapshot.sites ?? [snapshot]).every(hasAllBackups)
+  // Environments are rebuilt from their file, so they need no backup.
+  const disposable = new Set(snapshot.guests.filter((g) => extra.isEnvironment?.(g)).map(guestRef))
   const rows = snapshot.backups
     .map((b) => rowOf(b, extra.now, hasAllBackups({ parts: partsOf(snapshot, b.site) })))
+    .map((row) => (disposable.has(row.vmid) && row.is !== 'kept' ? exempted(row) : row))
     .sort((a, b) => urgency.indexOf(a.is) - urgency.indexOf(b.is))
   const bare = rows.filter((r) => r.is === 'never' || r.is === 'old').length
   const never = rows.filter((r) => r.is === 'never').map((r) => r.vmid)
@@ -57,7 +60,7 @@ const model = (snapshot: ClusterSnapshot, extra: PanelData): BackupsModel => {
       count:
         bare > 0
           ? `${bare} of ${count(rows.length, 'guest')} without a recent one`
-          : `${count(rows.length, 'guest')}${sure ? ', each has a recent one' : ''}`,
+          : `${count(rows.length, 'guest')}${sure ? `, each has a recent one${disposable.size > 0 ? ' or needs none' : ''}` : ''}`,
       empty: 'No guests.',
       notes: [
         mention,
@@ -82,12 +85,19 @@ export const backupCondition = (
   { last }: BackupState,
   now: number,
   sure: boolean,
-): BackupRow['is'] => {
+): Exclude<BackupRow['is'], 'exempt'> => {
   if (!last) return sure ? 'never' : 'unknown'
   return now - last.at > RECENT_MS ? 'old' : 'kept'
 }
 
-const urgency: BackupRow['is'][] = ['never', 'old', 'unknown', 'kept']
+const urgency: BackupRow['is'][] = ['never', 'old', 'unknown', 'kept', 'exempt']
+
+const exempted = (row: BackupRow): BackupRow => ({
+  ...row,
+  is: 'exempt',
+  job: row.isUncovered ? 'environment' : row.job,
+  isUncovered: false,
+})
 
 const rowOf = (b: BackupState, now: number, sure: boolean): BackupRow => ({
   id: domId('backup', guestRef(b)),
@@ -110,6 +120,7 @@ const signs: Record<BackupRow['is'], [State, string]> = {
   old: ['attention', 'old'],
   never: ['attention', 'none'],
   unknown: ['unknown', 'not known'],
+  exempt: ['off', 'environment, needs none'],
 }
 
 const table = createTable<BackupRow>({
@@ -175,6 +186,7 @@ export const backupJson = (b: BackupState) => ({
   last: b.last ? { at: iso(b.last.at), storage: b.last.storage, size: b.last.size ?? null } : null,
   count: b.count,
   uncovered: b.uncovered,
+  jobUnknown: b.isJobUnknown === true,
 })
 
 export const backups = {

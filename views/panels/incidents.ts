@@ -2,10 +2,10 @@
 
 import { html } from 'hono/html'
 import { BY_ITSELF } from '../../lib/base/incident-ends.ts'
-import { keyOf } from '../../lib/base/keys.ts'
 import { paths } from '../../lib/base/urls.ts'
 import type { ClusterSnapshot } from '../../lib/cluster/state/types.ts'
 import type { Incident } from '../../lib/incidents/store.ts'
+import { linkButton } from '../components/button.ts'
 import { glyph, type State } from '../components/icons.ts'
 import { moment } from '../components/labels.ts'
 import { iso, isoOr, jsonOf, section, textOf } from '../components/panel-frame.ts'
@@ -13,9 +13,14 @@ import { frameOf } from '../components/panel-state.ts'
 import { cut, shown } from '../components/safe-text.ts'
 import { createTable } from '../components/table.ts'
 import { timeline } from '../components/timeline.ts'
+import { remedyFor } from '../incidents/remedy.ts'
 import { type Story, storyOf } from '../incidents/story.ts'
 import type { Html } from '../layout.ts'
 import type { Drawn, Model, Panel, PanelData } from './types.ts'
+
+type Fix = Pick<Incident, 'kind' | 'object' | 'name' | 'severity'> & {
+  approval: number | undefined
+}
 
 export type IncidentRow = {
   id: string
@@ -29,6 +34,8 @@ export type IncidentRow = {
   /** What to do about it; empty once it is over. */
   nextStep: string
   story?: Story | undefined
+  /** Its button; none once it is over, and while an action runs. */
+  fix?: Fix | undefined
   at: string
   iso: string
   source: Incident
@@ -77,10 +84,25 @@ const rowOf = (incident: Incident, extra: PanelData): IncidentRow => {
     state: stateOf(incident),
     nextStep:
       incident.endedAt === undefined && !isClearing(incident) ? shown(incident.nextStep, '') : '',
+    fix: fixOf(incident, extra),
     at: moment(at, extra),
     iso: iso(at),
     source: incident,
   }
+}
+
+const fixOf = (incident: Incident, { approvalOf }: PanelData): Fix | undefined => {
+  const { id, kind, object, name, severity, state, endedAt } = incident
+  const approval = approvalOf?.(id)
+  const isBusy = approval === undefined && (state === 'acting' || state === 'verifying')
+  if (endedAt !== undefined || isClearing(incident) || isBusy) return undefined
+  return { kind, object, name, severity, approval }
+}
+
+const fixCell = ({ fix, incident }: Drawn<IncidentRow>): Html | '' => {
+  if (fix?.approval === undefined) return fix ? remedyFor(fix, paths.incident(incident)) : ''
+  const label = `Review the fix: ${shown(fix.name)}`
+  return linkButton({ text: 'Review', kind: 'primary', label, href: paths.approval(fix.approval) })
 }
 
 /** Its problem is gone, but not for long enough to resolve it. */
@@ -166,6 +188,7 @@ const table = createTable<IncidentRow>({
       align: 'right',
       html: (r) => html`<time class="fig" datetime="${r.iso}">${r.at}</time>`,
     },
+    { key: 'fix', head: 'Fix', class: 'right fix', html: fixCell },
   ],
 })
 
@@ -186,15 +209,6 @@ export const incidentJson = (i: Incident) => ({
   times: i.times,
   url: paths.incident(i.id),
 })
-
-/** The page of the object that an incident is about. */
-export const objectPage = (object: string): string | undefined => {
-  const [kind, ...rest] = object.split('/')
-  const ref = rest.join('/')
-  if (kind === 'guest') return paths.guest(ref)
-  if (kind === 'node') return paths.node(ref)
-  return object === keyOf('storage', ref) ? paths.storage(ref) : undefined
-}
 
 export const incidents = {
   name: 'incidents',

@@ -2,12 +2,14 @@
 
 import type { PanelTopic } from '../../lib/base/topic-words.ts'
 import type { PanelName } from '../../lib/base/urls.ts'
+import type { Run } from '../../lib/claude/types.ts'
 import type { ClusterSnapshot, GuestState } from '../../lib/cluster/state/types.ts'
 import type { EventKind, Severity } from '../../lib/events/types.ts'
 import type { PresentProblem } from '../../lib/incidents/incidents.ts'
 import type { Incident, LogEntry } from '../../lib/incidents/store.ts'
 import type { RowPart } from '../../lib/live/list.ts'
 import type { Costs } from '../../lib/llm/costs.ts'
+import type { Login } from '../claude/login-line.ts'
 import type { Safety } from '../components/automation-badge.ts'
 import type { TierName } from '../components/badge.ts'
 import type { Frame, Moment } from '../components/panel-state.ts'
@@ -119,6 +121,10 @@ export type PanelData = Moment & {
   costs?: Costs | undefined
   /** A function, because it reads the database and only one panel needs it. */
   environments?: (() => readonly EnvironmentRow[]) | undefined
+  /** Logins and the newest runs of Claude Code, as viewers may see them. */
+  claude?: (() => { logins: readonly Login[]; runs: readonly Run[] }) | undefined
+  /** The open approval that the repair of an incident waits for. */
+  approvalOf?: ((incident: number) => number | undefined) | undefined
 }
 
 export type Today = {

@@ -58,5 +58,6 @@ const summaryOf = (b: BackupState) => ({
   storage: b.last ? nameOf(b.last.storage) : null,
   size: b.last?.size ?? null,
   count: b.count,
-  inJob: !b.uncovered,
+  inJob: !b.uncovered && !b.isJobUnknown,
+  jobUnknown: b.isJobUnknown === true,
 })

@@ -141,7 +141,7 @@ limits('a login that ends within 7 days is told once', async ({ t }) => {
   )
   assert.match(
     await (await t.jarvis.get(paths.claude(), 'alice', 'text/html')).text(),
-    /Subscription, expires in/,
+    /Subscription, expires within \d days/,
   )
 })
 
