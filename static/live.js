@@ -22,9 +22,13 @@
 
   // The stream
 
-  const connection = () => feed._htmx?.sse
+  /** `none`, `requested`, or `streaming`, which includes the attempts of htmx to reconnect. */
+  let link = 'none'
+  let lastId
+  const closed = new WeakSet()
+
   const connect = () => {
-    if (state.leaving || connection() || !feed.isConnected) return
+    if (state.leaving || link !== 'none' || !feed.isConnected) return
     window.htmx.ajax('GET', url, { source: feed })
   }
   const connectIn = (ms) => setTimeout(connect, ms)
@@ -44,28 +48,43 @@
     showLife()
   }
 
-  feed.addEventListener('htmx:sse:after:connection', ({ detail }) => {
+  feed.addEventListener('htmx:before:request', ({ detail: { ctx } }) => {
+    link = 'requested'
+    // Rows that were added since the page was drawn must not be added again.
+    if (lastId) ctx.request.action = ctx.request.action.replace(/&since=[^&]*/, `&since=${lastId}`)
+  })
+  feed.addEventListener('htmx:sse:after:connection', () => {
+    link = 'streaming'
     state.tries = 0
     heard()
     // A page in the background gives its connection back: a browser opens only six per host.
+    // htmx sees to that only when the visibility changes.
     if (document.hidden)
-      setTimeout(() => document.hidden && detail.connection.visibilityHandler?.())
+      setTimeout(() => document.hidden && document.dispatchEvent(new Event('visibilitychange')))
   })
-  feed.addEventListener('htmx:sse:before:connection', ({ detail }) => {
+  feed.addEventListener('htmx:sse:before:connection', ({ detail: { connection } }) => {
     state.open = false
-    if (state.crowded || state.leaving) detail.connection.cancelled = true
+    if (state.crowded || state.leaving || closed.has(connection)) connection.cancelled = true
   })
-  feed.addEventListener('htmx:sse:before:message', heard)
+  feed.addEventListener('htmx:sse:before:message', ({ detail }) => {
+    link = 'streaming'
+    lastId = detail.message.id || lastId
+    heard()
+  })
   feed.addEventListener('htmx:sse:error', ({ detail }) => {
     state.open = false
     if (detail.status === 401) leave()
   })
-  feed.addEventListener('htmx:sse:close', () => {
+  feed.addEventListener('htmx:sse:close', ({ detail }) => {
+    closed.add(detail.connection)
+    link = 'none'
     state.open = false
     if (!state.crowded) again()
   })
   feed.addEventListener('htmx:finally:request', () => {
-    if (!connection()) again()
+    if (link === 'streaming') return
+    link = 'none'
+    again()
   })
   // The session has too many streams. This page reconnects after a pause.
   feed.addEventListener('crowded', () => {
@@ -160,11 +179,8 @@
     if (document.hidden || state.leaving) return
     countOn()
     showLife()
-    const open = connection()
-    if (!open || Date.now() - state.heardAt < DEAD) return
-    // htmx reconnects after a cancelled reader; a request that hangs has to be aborted.
-    if (open.reader) open.reader.cancel()
-    else if (state.open) open.abortController?.abort()
+    // Processing the element anew closes its stream and opens another.
+    if (state.open && Date.now() - state.heardAt >= DEAD) window.htmx.process(feed, true)
   }, TICK)
 
   document.addEventListener('visibilitychange', () => {
@@ -195,6 +211,9 @@
     const is = fragment.firstElementChild?.dataset.is
     return is === target.dataset.is ? target : undefined
   }
+
+  /** A page that fetches itself must not put the button of another incident under the pointer. */
+  const pointedAt = () => only.matches && document.querySelector('.problems form:hover')
 
   const selectorOf = ({ id, parentElement, cellIndex }) =>
     cellIndex === undefined
@@ -244,7 +263,7 @@
       else if (
         !(block.matches('[data-calm], #panel-events')
           ? isBusy(block)
-          : block.querySelector('details[open]'))
+          : block.querySelector('details[open]') || block === pointedAt())
       )
         release(block)
   }
@@ -313,9 +332,13 @@
   document.addEventListener('htmx:before:swap', ({ target, detail }) => {
     if (target === feed) detail.tasks.forEach(overtake)
     else if (overtaken.get(detail.tasks[0]?.target)) detail.tasks.shift()
+    const isRefetch = detail.ctx.sourceElement?.matches('[data-follows]')
+    // A morph would remove the cursor that a script has added.
+    for (const cursor of isRefetch ? document.querySelectorAll('.graph-cursor') : [])
+      cursor.closest('.graph').setAttribute('hx-morph-skip', '')
     for (let i = detail.tasks.length - 1; i >= 0; i--) {
       const task = detail.tasks[i]
-      const block = target === feed && holder(task)
+      const block = isRefetch ? pointedAt() : target === feed && holder(task)
       if (block) hold(block, ...detail.tasks.splice(i, 1))
       else forget(task.target)
     }

@@ -223,6 +223,18 @@ architecture('the time comes from the injected clock', () => {
   assert.equal(wrong, [])
 })
 
+architecture('no view polls: pages follow the stream', () => {
+  const wrong = sources.filter((f) => /hx-trigger="[^"]*\b(every\s|delay:)/.test(textOf(f)))
+  assert.equal(wrong, [])
+})
+
+architecture('scripts use only the public interface of htmx', () => {
+  const wrong = readdirSync(join(root, 'static'))
+    .filter((f) => f.endsWith('.js'))
+    .filter((f) => /\b_htmx\b|connection\.(reader|abortC|visibilityH)/.test(textOf(`static/${f}`)))
+  assert.equal(wrong, [])
+})
+
 architecture('links are functions of lib/base/urls.ts', () => {
   const wrong = sources
     .filter((f) => /^views\//.test(f))

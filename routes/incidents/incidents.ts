@@ -19,7 +19,7 @@ import {
 } from '../../views/incidents/incidents.ts'
 import type { AppContext } from '../context.ts'
 import { text, wholeIn } from '../http/fields.ts'
-import { idFrom, isPerson } from '../http/request.ts'
+import { idFrom, isPerson, siteIn } from '../http/request.ts'
 import type { Ctx } from '../http/respond.ts'
 import { pageTypes, route } from '../http/route.ts'
 import { runbookRow } from '../runbooks/runbooks.ts'
@@ -56,6 +56,7 @@ export const listOf = (c: Ctx, app: AppContext): IncidentsPage => {
   return {
     now: clock.now(),
     timeZone: config.timeZone,
+    site: siteIn(c),
     open,
     clearing: incidents.clearing(),
     ended,
@@ -152,6 +153,7 @@ const change = (action: 'dismiss' | 'note' | 'keep' | 'hold' | 'off' | 'repair')
 
 /** Back to the page of the incident, or its new state. */
 const changed = (c: Ctx, app: AppContext, given: string) => {
+  app.live.tell('incidents')
   const page = () => pageOf(c, app, find(app, given))
   return [
     paths.incident(idFrom(given)),

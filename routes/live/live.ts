@@ -10,6 +10,7 @@ import { panels } from '../../lib/base/urls.ts'
 import { todaysPanel } from '../../lib/compat/former-names.ts'
 import type { Counts } from '../../lib/live/hub.ts'
 import { shown } from '../../views/components/safe-text.ts'
+import type { PageEvent } from '../../views/live/updating.ts'
 import type { Env } from '../context.ts'
 import { chosenSite } from '../http/one-site.ts'
 import { isSafe } from '../http/origin.ts'
@@ -17,6 +18,7 @@ import { callerIn } from '../http/request.ts'
 import type { Ctx } from '../http/respond.ts'
 import { createConversationPanels, isConversation } from './chat-feed.ts'
 import { createJobPanels, isJob } from './job-feed.ts'
+import { createPageEvents } from './page-events.ts'
 import { createFeed, type LiveContext, OPEN_PANELS } from './panel-feed.ts'
 import { createRefetchCache, type Share } from './refetch-cache.ts'
 import { createStreams } from './streams.ts'
@@ -45,6 +47,8 @@ export type Live = {
    * snapshot needs only later updates.
    */
   upTo(panels: readonly string[]): string
+  /** Tells pages of a change that has no event on the bus. */
+  tell(event: PageEvent): void
   share: Share
   counts(): Counts
   /** Ends every stream; resolves when all are closed, after 1 s at most. */
@@ -59,6 +63,7 @@ export const createLive = (app: LiveContext): Live => {
   const conversations = createConversationPanels(app, hub)
   const jobs = createJobPanels(app, hub)
   const refetches = createRefetchCache(app)
+  const pageEvents = createPageEvents(app, hub)
   const checks = new Set([streams.check, screens.check])
   const recheckAll = () => {
     for (const check of checks) check()
@@ -114,6 +119,7 @@ export const createLive = (app: LiveContext): Live => {
       feed.prepare(names)
       return hub.lastId()
     },
+    tell: pageEvents.tell,
     share: refetches.share,
     counts: hub.counts,
     async close() {
@@ -122,6 +128,7 @@ export const createLive = (app: LiveContext): Live => {
       streams.close()
       conversations.close()
       jobs.close()
+      pageEvents.close()
       await Promise.all([screens.close(), feed.close()])
     },
   }

@@ -106,6 +106,20 @@ approvals('a card expires after two minutes, keeps its text, and can be reopened
   await page.context().close()
 })
 
+approvals('the page of an approval follows its action to the end', async ({ browser, jarvis }) => {
+  jarvis.lab.world.guest(302)!.ignoresShutdown = true
+  const { page, said } = await sitDown(browser, jarvis, '/guests/302')
+  await page.click('form[action="/guests/302/shutdown"] button')
+  await page.click('#approval-verb')
+  await page.waitForSelector('.outcome .g-working')
+  await page.evaluate('window.stayed = true')
+  await holds(page, `document.querySelector('.outcome .g-failed')`, 60_000)
+  assert.is(await page.evaluate('window.stayed'), true)
+  assert.equal(said, [])
+  jarvis.lab.world.guest(302)!.ignoresShutdown = false
+  await page.context().close()
+})
+
 approvals('an approval works without JavaScript', async ({ browser, jarvis }) => {
   const { page } = await sitDown(browser, jarvis, '/guests/302', { javaScriptEnabled: false })
   await page.click('form[action="/guests/302/shutdown"] button')

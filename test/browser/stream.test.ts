@@ -108,6 +108,21 @@ streams('a silent stream is reported, closed and opened again', async (t) => {
     return asked > 0
   })
   await holds(page, `document.querySelector('#live .word').textContent === 'live'`)
+  await page.clock.runFor(9000)
+  await until(async () => (await viewers(t.jarvis)) === 1)
+  assert.is(asked, 1)
+  await page.context().close()
+})
+
+streams('a page that opens in the background keeps no stream until it is shown', async (t) => {
+  const { page } = await sitDown(t.browser, t.jarvis, '/settings')
+  await page.addInitScript(
+    `Object.defineProperty(document, 'hidden', { value: true, configurable: true })`,
+  )
+  await Promise.all([page.waitForResponse('**/live?*nodes*'), page.goto(t.jarvis.url)])
+  await until(async () => (await viewers(t.jarvis)) === 0)
+  await setHidden(page, false)
+  await until(async () => (await viewers(t.jarvis)) === 1)
   await page.context().close()
 })
 

@@ -9,6 +9,7 @@ import type { State } from '../components/icons.ts'
 import { iso, isoOr } from '../components/panel-frame.ts'
 import { shown } from '../components/safe-text.ts'
 import type { Html } from '../layout.ts'
+import { updating as updatingOn } from '../live/updating.ts'
 
 /** An environment with what it has spent today, in US dollars. */
 export type ShownTarget = ClaudeTarget & { today: { spent: number; limit: number } }
@@ -16,9 +17,8 @@ export type ShownTarget = ClaudeTarget & { today: { spent: number; limit: number
 /** For panels of what Jarvis stores itself, which has no age. */
 export const stored = { limit: Number.POSITIVE_INFINITY, state: 'fresh' } as const
 
-/** Updates `part` (a selector) in place. Forms have `hx-morph-skip`, so that what is being typed stays. */
-export const updating = (href: string, part = '#main', seconds = 2): Html =>
-  html`<p class="unseen" hx-get="${href}" hx-trigger="every ${seconds}s" hx-target="${part}" hx-select="${part}" hx-swap="outerMorph">This page updates itself.</p>`
+/** Updates `part` (a selector) when a run changes. */
+export const updating = (href: string, part?: string): Html => updatingOn('runs', href, part)
 
 /** Changes with everything that the page of a run shows, and once a minute. */
 export const versionOf = (run: Run, questions: readonly Question[], now: number): string =>

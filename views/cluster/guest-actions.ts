@@ -8,6 +8,7 @@ import { glyph, type Icon, icon } from '../components/icons.ts'
 import { panel } from '../components/panel.ts'
 import { shown } from '../components/safe-text.ts'
 import type { Html } from '../layout.ts'
+import { updating } from '../live/updating.ts'
 import { PAGE_LIMIT_MS } from './loaded.ts'
 
 /** The actions that the tools offer for a guest. */
@@ -98,10 +99,9 @@ export const actionsPanel = (d: ActionStore, m: Moment): Html =>
     )}</ul>`,
   })
 
-/** The page reloads itself while an action runs. */
+/** The page updates itself while an action runs. */
 const underWay = (vmid: string, busy: string) =>
-  html`<p class="under-way" role="status" hx-get="${paths.guest(vmid)}" hx-trigger="every 3s" hx-target="#main"
-  hx-select="#main" hx-swap="outerMorph">${glyph('working')} It is ${shown(busy)}.</p>`
+  html`<p class="under-way" role="status">${glyph('working')} It is ${shown(busy)}.</p>${updating('actions', paths.guest(vmid))}`
 
 const action = (
   d: ActionStore,

@@ -131,7 +131,7 @@ const goneBlock = ({ isDemo }: EnvironmentPage): Html =>
 const claudePart = (m: EnvironmentPage): Html => {
   const { name } = m.row.environment
   const isOpen = m.runs.some(({ endedAt }) => endedAt === undefined)
-  return html`<div id="claude-here">${m.questions.map((question) => questionCard(question, m))}${runsBlock(m, name)}${isOpen ? updating(paths.environment(name), '#claude-here', 5) : ''}</div>`
+  return html`<div id="claude-here">${m.questions.map((question) => questionCard(question, m))}${runsBlock(m, name)}${isOpen ? updating(paths.environment(name), '#claude-here') : ''}</div>`
 }
 
 const logPart = (m: EnvironmentPage, job: Job): Html =>

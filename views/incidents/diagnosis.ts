@@ -19,7 +19,7 @@ export const diagnosisBlock = (m: IncidentPage, { job, diagnosis }: Investigatio
   const link = html`<a href="${paths.job(job.id)}">job ${job.id}</a>`
   const frame = (body: Html) => block('diagnosis', 'Diagnosis', body)
   if (job.state === 'running')
-    return html`<div id="diagnosis" hx-get="${paths.incident(m.incident.id)}" hx-trigger="every 3s" hx-select="#diagnosis" hx-swap="outerHTML">${frame(html`<p>A model is looking for the cause (${link}).</p>`)}</div>`
+    return html`<div id="diagnosis">${frame(html`<p>A model is looking for the cause (${link}).</p>`)}</div>`
   const body = diagnosis
     ? html`<p>${withLinks(diagnosis)}</p>
 <p class="note">Written by ${shown(diagnosis.model)} (${link}). A model can be wrong, or misled by a log: check its readings.</p>

@@ -17,6 +17,7 @@ import { panel } from '../components/panel.ts'
 import { iso } from '../components/panel-frame.ts'
 import { shown } from '../components/safe-text.ts'
 import type { Html } from '../layout.ts'
+import { updating } from '../live/updating.ts'
 import { CLEARING, incidentJson, isClearing, signOf, stateOf } from '../panels/incidents.ts'
 import { curvesFor, incidentAssets, marksFor, type Readings } from './curves.ts'
 import { diagnosisBlock } from './diagnosis.ts'
@@ -62,6 +63,7 @@ export const incidentPage = (m: IncidentPage): PageBody => {
     })}
 <div class="columns aside"><div>${i.endedAt === undefined ? nextPanel(m) : ''}${m.investigation ? diagnosisBlock(m, m.investigation) : ''}${timelinePanel(m)}${m.mayAct ? keptNotesPanel(m.notes, m) : ''}</div>
 <div>${evidencePanel(m)}${m.readings ? curvePanels(m, m.readings) : ''}${earlierPanel(m)}</div></div>
+${updating('incidents', paths.incident(i.id))}
 ${formLinks([
   { text: 'text', href: `${paths.incident(i.id)}?as=text` },
   { text: 'JSON', href: `${paths.incident(i.id)}?as=json` },

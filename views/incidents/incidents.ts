@@ -15,6 +15,7 @@ import { iso } from '../components/panel-frame.ts'
 import { shown } from '../components/safe-text.ts'
 import { createTable } from '../components/table.ts'
 import type { Html } from '../layout.ts'
+import { updating } from '../live/updating.ts'
 import { CLEARING, incidentJson, signOf, stateOf } from '../panels/incidents.ts'
 import type { RunbookRow } from '../runbooks/runbooks.ts'
 import { curvesFor, incidentAssets, isShownByCurve, marksFor, type Readings } from './curves.ts'
@@ -27,6 +28,8 @@ import { weekPanel } from './week.ts'
 export type IncidentsPage = {
   now: number
   timeZone: string
+  /** The site that the address chooses. */
+  site?: string | undefined
   /** The most urgent first; with those that are only worth knowing. */
   open: readonly Incident[]
   /** Their problem is gone, but not for long yet. */
@@ -53,6 +56,7 @@ export const incidentsPage = (m: IncidentsPage): PageBody => {
     body: html`${head([{ text: 'Incidents' }], { title: 'Incidents', facts: [factsOf(m)] })}
 <div class="columns aside"><div>${openPanel(urgent, m)}${clearingPanel(m)}${notes.length > 0 ? notesPanel(notes, m) : ''}${endedPanel(m)}</div>
 <div>${weekPanel(m)}${quietPanel(m)}${runbooksPanel(m)}</div></div>
+${updating('incidents', paths.incidents({ site: m.site }))}
 ${formLinks([
   { text: 'text', href: `${paths.incidents()}?as=text` },
   { text: 'JSON', href: `${paths.incidents()}?as=json` },

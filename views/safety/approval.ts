@@ -19,6 +19,7 @@ import { glyph, type State } from '../components/icons.ts'
 import { iso } from '../components/panel-frame.ts'
 import { shown } from '../components/safe-text.ts'
 import type { Html } from '../layout.ts'
+import { updating } from '../live/updating.ts'
 import { waitingJson } from '../panels/approvals.ts'
 import type { PendingApproval } from '../panels/types.ts'
 import { type Evidence, evidencePanels } from './approval-evidence.ts'
@@ -68,7 +69,7 @@ export const approvalPage = (m: ApprovalPage): PageBody => {
         ? { seconds: LOOK_AGAIN_S, href: paths.approval(f.id) }
         : undefined,
     body: html`${head([{ text: 'Approvals', href: paths.approvals() }, { text: String(f.id) }], { title: titleOf(m) })}
-${evidence ? sideBySide([card, evidencePanels(evidence, m)]) : card}`,
+${evidence ? sideBySide([card, evidencePanels(evidence, m)]) : card}${m.outcome?.is === 'running' ? updating('actions', paths.approval(f.id)) : ''}`,
   }
 }
 
@@ -90,13 +91,8 @@ const signs: Record<Outcome['is'], State> = {
   gone: 'off',
 }
 
-/** The page reloads itself while the action runs. */
 const outcomeOf = (m: ApprovalPage, o: Outcome): Html =>
-  html`<div class="outcome" role="status"${
-    o.is === 'running'
-      ? html` hx-get="${paths.approval(m.facts.id)}" hx-trigger="every 1s" hx-target="#main" hx-select="#main" hx-swap="outerMorph"`
-      : ''
-  }>${glyph(signs[o.is])}<p><strong>${o.text}</strong>${
+  html`<div class="outcome" role="status">${glyph(signs[o.is])}<p><strong>${o.text}</strong>${
     m.ended?.by ? html` <span class="note">${decidedBy(m)}</span>` : ''
   }${o.next ? html` ${o.next}` : ''}${o.link ? html` <a href="${o.link.href}">${o.link.text}</a>` : ''}</p></div>`
 

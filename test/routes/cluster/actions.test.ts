@@ -130,7 +130,7 @@ actions('a page that is requested as its action ends reloads itself', async ({ j
   const page = await (await jarvis.get('/guests/303', 'alice', 'text/html')).text()
   assert.is(jarvis.cluster.guest(303)?.condition, 'stopped')
   assert.match(page, /class="subject"><[^>]+g-well/, 'it shows the state at its request')
-  assert.match(page, /class="under-way"[^>]+hx-trigger="every 3s"/)
+  assert.match(page, /class="under-way".*hx-trigger="actions from:#feed/)
 })
 
 actions(

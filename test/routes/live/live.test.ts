@@ -308,6 +308,20 @@ live('a session that was ended elsewhere ends its stream within 30 s', async (t)
   assert.not.ok(again.response.headers.location)
 })
 
+live('pages hear once that incidents changed, and nothing of an idle poll', async (t) => {
+  const stream = await read(t, '?panels=sentence')
+  await stream.sees('event: beat')
+  await polled(t.site)
+  await t.site.clock.advance(1000)
+  for (const incident of [1, 2])
+    t.site.bus.emit('incident.changed', { incident, target: 'guest/303', text: '' })
+  await t.site.clock.advance(1000)
+  t.site.bus.emit('node.lost', { node: 'agent1' })
+  await stream.sees('agent1 is offline.')
+  assert.equal(stream.text().match(/^event: (incidents|actions|runs)$/gm), ['event: incidents'])
+  stream.leave()
+})
+
 live('a wall key may read the panels', async (t) => {
   const { secret } = t.site.needs.auth.wallKeys.create({ name: 'hall', scope: 'view', by: 'alice' })
   const headers = { accept: 'text/event-stream', cookie: `jv_wall=${secret}` }

@@ -1,0 +1,95 @@
+/** The list of incidents and the page of one follow the stream. */
+import type { Browser, Page } from 'playwright-core'
+import * as assert from 'uvu/assert'
+import { paths } from '../../lib/base/urls.ts'
+import { openTestJarvis, type TestJarvis } from '../support/whole-product.ts'
+import { browserSuite, holds, isLive, openChromium, sitDown } from './browser.ts'
+import { post } from './demo.ts'
+
+const pages = browserSuite<{ browser: Browser; jarvis: TestJarvis }>('incidents without a reload')
+
+pages.before(async (t) => {
+  t.browser = await openChromium()
+})
+pages.before.each(async (t) => {
+  t.jarvis = await openTestJarvis()
+})
+pages.after.each(async ({ browser, jarvis }) => {
+  for (const context of browser.contexts()) await context.close()
+  await jarvis.close()
+})
+pages.after(({ browser }) => browser.close())
+
+const crashIn = (page: Page, panel: string) =>
+  page.locator(`#${panel} :is(li, tr)[id]`, { hasText: /303 homeassistant.*crashed/ })
+const pathOfCrash = async (page: Page) =>
+  (await crashIn(page, 'open').locator('h3 a').getAttribute('href'))!
+
+pages('an incident appears with its buttons, changes and is resolved', async (t) => {
+  const { page, said } = await sitDown(t.browser, t.jarvis, paths.incidents())
+  await isLive(page)
+  await page.evaluate('window.stayed = true')
+  t.jarvis.lab.scenarios.on('guest-crashed', '303')
+  await crashIn(page, 'open').getByRole('button', { name: 'Start' }).waitFor()
+  const path = await pathOfCrash(page)
+  await post(page, `${path}/note`, { text: 'Looking into it.' })
+  await crashIn(page, 'open').getByText('Looking into it.').waitFor()
+  await post(page, `${path}/off`)
+  await crashIn(page, 'over').waitFor({ timeout: 60_000 })
+  assert.is(await crashIn(page, 'open').count(), 0)
+  assert.is(await page.evaluate('window.stayed'), true)
+  assert.equal(said, [])
+})
+
+pages('the page of an incident keeps what is typed and the cursor of its graph', async (t) => {
+  const { page, said } = await sitDown(t.browser, t.jarvis, paths.incidents())
+  t.jarvis.lab.scenarios.on('guest-crashed', '303')
+  await page.goto(t.jarvis.url + (await pathOfCrash(page)))
+  await page.fill('#kept-note', 'Half a sent')
+  t.jarvis.lab.scenarios.off('guest-crashed')
+  await page.getByRole('heading', { name: 'Recovered, monitoring' }).waitFor()
+  assert.is(await page.inputValue('#kept-note'), 'Half a sent')
+  assert.is(await page.evaluate('document.activeElement.id'), 'kept-note')
+  await page.locator('.graph .plot').first().hover()
+  await page.locator('.graph-reading').first().waitFor()
+  assert.equal(said, [])
+})
+
+pages('a change between the page and its stream is not missed', async (t) => {
+  const { page } = await sitDown(t.browser, t.jarvis, paths.incidents())
+  const late = await page.context().newPage()
+  await late.route('**/live?*', (route) => route.abort())
+  await late.goto(t.jarvis.url + paths.incidents({ site: 'default' }))
+  t.jarvis.lab.scenarios.on('guest-crashed', '303')
+  await crashIn(page, 'open').waitFor()
+  const refetch = late.waitForRequest('**/incidents?site=default')
+  await late.unrouteAll()
+  await refetch
+  await crashIn(late, 'open').waitFor()
+})
+
+pages('an update waits while the pointer is on a button of the list', async (t) => {
+  const { page } = await sitDown(t.browser, t.jarvis, paths.incidents())
+  t.jarvis.lab.scenarios.on('guest-crashed', '303')
+  await crashIn(page, 'open').getByRole('button', { name: 'Start' }).hover()
+  await post(page, `${await pathOfCrash(page)}/note`, { text: 'Looking into it.' })
+  await holds(page, `document.querySelector('.problems [data-waiting]')`)
+  assert.is(await page.getByText('Looking into it.').count(), 0)
+  await page.mouse.move(0, 0)
+  await page.getByText('Looking into it.').waitFor()
+})
+
+pages('an error in place of an update does not replace the page', async (t) => {
+  const { page } = await sitDown(t.browser, t.jarvis, paths.incidents())
+  await page.route('**/incidents', (route) => route.fulfill({ status: 502, body: 'Bad gateway' }))
+  await page.evaluate(`{
+    addEventListener('htmx:finally:request', ({ detail }) => {
+      window.failed ||= detail.ctx.response?.status === 502
+    })
+  }`)
+  t.jarvis.lab.scenarios.on('guest-crashed', '303')
+  await holds(page, 'window.failed')
+  assert.is(await page.locator('#open').count(), 1)
+})
+
+pages.run()
