@@ -224,10 +224,20 @@
     }, POLL)
   }
 
+  /** The wall is drawn for 1024 × 768. Old WebKit knows `zoom`; a browser without it keeps that size. */
+  function fit() {
+    var root = document.documentElement
+    page.style.zoom = Math.min(root.clientWidth / 1024, root.clientHeight / 768)
+  }
+
   heard = now()
   read()
   tick()
   if (page.getAttribute('data-end')) toEnd()
+  else {
+    fit()
+    window.onresize = fit
+  }
   setInterval(tick, 1000)
   if (window.EventSource) listen()
   else poll()

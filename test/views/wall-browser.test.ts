@@ -117,6 +117,29 @@ walls('it follows the stream without reloading, and the policy is not violated',
   assert.is(await t.page.evaluate('document.documentElement.scrollHeight'), 768)
 })
 
+walls('it grows and shrinks with the screen', async (t) => {
+  await look(t)
+  const bottom = `document.querySelector('.news').getBoundingClientRect().bottom`
+  const share = (await t.page.evaluate<number>(bottom)) / 768
+  for (const [width, height] of [
+    [1280, 800],
+    [1920, 1080],
+    [1024, 600],
+  ] as const) {
+    await t.page.setViewportSize({ width, height })
+    await holds(t.page, `Math.abs(${bottom} / ${height} - ${share}) < 0.015`)
+    assert.is(await t.page.evaluate('document.documentElement.scrollHeight'), height)
+    assert.is(await t.page.evaluate('document.documentElement.scrollWidth'), width)
+  }
+})
+
+walls('a list that begins with a stopped guest cuts no figures', async (t) => {
+  await look(t, '/wall/guests')
+  assert.match(await t.page.innerText('.list tr'), 'stopped')
+  const isWhole = `[...document.querySelectorAll('td.n')].every((n) => n.scrollWidth <= n.clientWidth)`
+  assert.ok(await t.page.evaluate(isWhole))
+})
+
 walls('without support for streams it polls', async (t) => {
   await t.page.addInitScript('delete window.EventSource')
   await stopClock(t.page, NOON)

@@ -104,7 +104,7 @@ ${w.note ? html`<p class="note">${plain(w.note)}</p>\n` : ''}${
   w.rows.length === 0
     ? ''
     : html`<table
-  class="${isWide(w.rows) ? 'list wide' : 'list'}" role="presentation"><tbody>\n${w.rows.map(listRow)}${w.more ? moreRow(w.more) : ''}</tbody></table>\n`
+  class="${isWide(w.rows) ? 'list wide' : 'list'}" role="presentation"><tbody>\n${withColumns(w.rows).map(listRow)}${w.more ? moreRow(w.more) : ''}</tbody></table>\n`
 }</div>
 `
 
@@ -167,6 +167,12 @@ const listRow = (r: WallRow) =>
       : html`<td class="words">${plain(cut(r.words, 30))}</td>
 <td class="n">${r.figures.map((f, i) => html`${i > 0 ? html`&nbsp; ` : ''}${plain(f)}`)}</td>`
   }</tr>\n`
+
+/** A fixed table takes its widths from the first row, so that row needs the cell of the figures. */
+const withColumns = (rows: readonly WallRow[]): readonly WallRow[] =>
+  rows.some((r) => r.figures.length > 0)
+    ? rows.map((r, i) => (i === 0 && r.figures.length === 0 ? { ...r, figures: [''] } : r))
+    : rows
 
 /** Two figures in a row take more of it. */
 const isWide = (rows: readonly WallRow[]) => rows.some((r) => r.figures.length > 1)

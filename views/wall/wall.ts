@@ -73,10 +73,13 @@ export const headOf = (snapshot: ClusterSnapshot, extra: PanelData): WallHead =>
   const rest = [...since, ...left.filter((s) => since.length === 0 || !s.startsWith('Updated'))]
   return {
     band: bands[sentence.tone],
-    sentence: cut(headline, 92),
-    rest: fitted(rest),
+    sentence: cut(withShortNames(headline), 92),
+    rest: fitted(rest.map(withShortNames)),
   }
 }
+
+/** A long name would push what is said about it off the screen. */
+const withShortNames = (text: string): string => text.replace(/\S{29,}/g, (name) => cut(name, 24))
 
 /** Whole sentences, as many as there is room for. */
 const fitted = ([first = '', ...others]: string[]): string => {
@@ -173,7 +176,7 @@ const fullest = (
 
 const newsOf = (snapshot: ClusterSnapshot, extra: PanelData, band: Band): string[] => {
   const lines = [...runningWords(snapshot, extra), ...eventLines(extra)].slice(0, 2)
-  if (lines.length > 0) return lines.map((line) => cut(line, NEWS_COLUMNS))
+  if (lines.length > 0) return lines.map((line) => cut(withShortNames(line), NEWS_COLUMNS))
   return band === 'well' ? ['Nothing to report.'] : []
 }
 
