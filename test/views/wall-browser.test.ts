@@ -118,7 +118,9 @@ walls('it follows the stream without reloading, and the policy is not violated',
 })
 
 walls('it grows and shrinks with the screen', async (t) => {
+  await t.site.clock.advance(3_600_000)
   await look(t)
+  await t.page.waitForSelector('.shift1')
   const bottom = `document.querySelector('.news').getBoundingClientRect().bottom`
   const share = (await t.page.evaluate<number>(bottom)) / 768
   for (const [width, height] of [
