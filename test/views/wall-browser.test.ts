@@ -137,7 +137,7 @@ walls('it grows and shrinks with the screen', async (t) => {
 
 walls('a list that begins with a stopped guest cuts no figures', async (t) => {
   await look(t, '/wall/guests')
-  assert.match(await t.page.innerText('.list tr'), 'stopped')
+  assert.match(await t.page.innerText('.list .words'), 'stopped')
   const isWhole = `[...document.querySelectorAll('td.n')].every((n) => n.scrollWidth <= n.clientWidth)`
   assert.ok(await t.page.evaluate(isWhole))
 })

@@ -104,7 +104,7 @@ ${w.note ? html`<p class="note">${plain(w.note)}</p>\n` : ''}${
   w.rows.length === 0
     ? ''
     : html`<table
-  class="${isWide(w.rows) ? 'list wide' : 'list'}" role="presentation"><tbody>\n${withColumns(w.rows).map(listRow)}${w.more ? moreRow(w.more) : ''}</tbody></table>\n`
+  class="${isWide(w.rows) ? 'list wide' : 'list'}" role="presentation"><tbody>\n${widthsRow(w.rows)}${w.rows.map(listRow)}${w.more ? moreRow(w.more) : ''}</tbody></table>\n`
 }</div>
 `
 
@@ -168,11 +168,11 @@ const listRow = (r: WallRow) =>
 <td class="n">${r.figures.map((f, i) => html`${i > 0 ? html`&nbsp; ` : ''}${plain(f)}`)}</td>`
   }</tr>\n`
 
-/** A fixed table takes its widths from the first row, so that row needs the cell of the figures. */
-const withColumns = (rows: readonly WallRow[]): readonly WallRow[] =>
-  rows.some((r) => r.figures.length > 0)
-    ? rows.map((r, i) => (i === 0 && r.figures.length === 0 ? { ...r, figures: [''] } : r))
-    : rows
+/** A fixed table takes its widths from the first row; an empty one has the cell that a row without figures lacks. */
+const widthsRow = (rows: readonly WallRow[]) =>
+  rows[0]?.figures.length === 0 && rows.some((r) => r.figures.length > 0)
+    ? html`<tr class="widths"><td class="sign"></td><td class="name"></td><td></td><td class="n"></td></tr>\n`
+    : ''
 
 /** Two figures in a row take more of it. */
 const isWide = (rows: readonly WallRow[]) => rows.some((r) => r.figures.length > 1)
