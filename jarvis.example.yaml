@@ -94,7 +94,7 @@ sessions:
 #     # connected their own account under Settings, Login.
 #     roles: { admin: [admins], operate: [family], view: [] }
 
-# SSH access to the nodes, for commands, temperatures and terminals. Everything else works without it.
+# SSH access to the nodes, for terminals, commands, environments, temperatures and most repairs of nodes.
 ssh:
   user: root
   port: 22

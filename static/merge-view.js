@@ -44,6 +44,7 @@ const sideOf = (lines, name, comment) => {
     doc: lines.map(({ text }) => text).join('\n'),
     extensions: [
       look,
+      EditorView.lineWrapping,
       lineNumbers({ formatNumber: numberOf, domEventHandlers: { click } }),
       EditorState.readOnly.of(true),
       EditorView.editable.of(false),

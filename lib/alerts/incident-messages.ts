@@ -57,7 +57,7 @@ export const recoveryMessage = (incident: Incident, repair: string | undefined):
   subject: `Resolved: ${causeOf(incident)}`,
   text: linesOf(
     resolutionOf(incident, repair),
-    ...(incident.evidence.length > 0 ? ['While it lasted:'] : []),
+    ...(incident.evidence.length > 0 ? ['During the incident:'] : []),
     ...evidenceOf(incident),
   ),
 })

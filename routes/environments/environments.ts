@@ -2,7 +2,6 @@
 
 import * as z from 'zod'
 import { covers } from '../../lib/auth/auth.ts'
-import { AppError } from '../../lib/base/errors.ts'
 import { type EnvironmentAction, environmentActions, paths } from '../../lib/base/urls.ts'
 import { CLEAN_STATE } from '../../lib/environments/build/find-container.ts'
 import { hostNameOf } from '../../lib/environments/build/services.ts'
@@ -31,7 +30,7 @@ import { pageTypes, type Route, route } from '../http/route.ts'
 import { assetsOf } from '../http/static-files.ts'
 import { logOf, logQuery, viewOf } from '../jobs/jobs.ts'
 import { terminalFiles } from '../terminals/terminals.ts'
-import { panelOf, rowOf, runsIn, usageOf } from './rows.ts'
+import { needsSsh, panelOf, rowOf, runsIn, usageOf } from './rows.ts'
 import * as schemas from './schemas.ts'
 import { serviceRows } from './services.ts'
 
@@ -40,9 +39,7 @@ const SHOWN_RUNS = 5
 
 const environmentsOf = ({ environments }: AppContext): Environments => {
   if (environments) return environments
-  throw new AppError('not-found', 'Environments need an SSH key.', {
-    next: 'Create one at /settings/ssh.',
-  })
+  throw needsSsh()
 }
 
 const params = { name: 'The name of the environment.' }

@@ -34,7 +34,7 @@ import { type Ctx, formOf, sendJson, sendPage, varies } from '../http/respond.ts
 import { pageTypes, route } from '../http/route.ts'
 import { assetsOf } from '../http/static-files.ts'
 import { changeFile, fileOutcomes } from './change-file.ts'
-import { lastWorkedIn, panelOf, usageOf } from './rows.ts'
+import { lastWorkedIn, needsSsh, panelOf, usageOf } from './rows.ts'
 import * as schemas from './schemas.ts'
 
 const mayAct = (c: Ctx) => covers(c.get('caller')?.scope ?? 'view', 'operate')
@@ -103,8 +103,9 @@ const planFor = async (
   { environments }: AppContext,
   { environment: settings, isAbstract }: Reading,
 ): Promise<Plan | undefined> => {
-  if (!environments || !settings || isAbstract) return undefined
+  if (!settings || isAbstract) return undefined
   const { name } = settings
+  if (!environments) return { name, error: needsSsh() }
   const built = environments.list().find((one) => one.name === name)
   if (built) return { name, differences: differencesOf(built.settings, settings) }
   try {

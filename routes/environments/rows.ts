@@ -1,6 +1,7 @@
 /** What the pages and the panel tell of each environment. */
 
 import { days } from '../../lib/base/clock.ts'
+import { AppError } from '../../lib/base/errors.ts'
 import type { Run } from '../../lib/claude/types.ts'
 import { hostNameOf } from '../../lib/environments/build/services.ts'
 import type { Environment } from '../../lib/environments/build/store.ts'
@@ -81,3 +82,8 @@ const attentionFor = ({ services }: Environments, environment: Environment, runs
   const down = servicesOf(environment).find((one) => services.healthOf(one)?.isUp === false)
   return down && `running, but its service ${down.name} is down`
 }
+
+export const needsSsh = (): AppError =>
+  new AppError('not-found', 'Environments need an SSH key.', {
+    next: 'Create one at /settings/ssh.',
+  })

@@ -70,6 +70,7 @@ phone(
     const lines = page.locator('.diff .lines').first()
     assert.is(await lines.evaluate((e) => e.scrollWidth - e.clientWidth), 0, 'long lines wrap')
     await follow('Side by side')
+    await page.locator('.cm-merge-b .cm-lineWrapping').waitFor()
     await page.locator('.cm-merge-b .cm-lineNumbers').getByText('10').last().click()
     assert.is(await page.getByLabel('Comment on this file').inputValue(), 'New line 10: ')
     await press('Commit to branch')

@@ -285,7 +285,7 @@ const incidentsPanel = panel({
   id: 'panel-incidents',
   title: 'Incidents',
   count: '2 open, 1 closed today',
-  body: html`<ul class="incidents"><li>${glyph('proven', 'closed')}<div><p><strong>303 homeassistant crashed</strong> <span class="when">today 14:18:31</span></p><p>Restarted by <a href="#runbook">restart-crashed-guest</a>, verified in 14 s. Cause: out of memory.</p></div>${timeline(
+  body: html`<ul class="problems"><li>${glyph('proven', 'closed')}<div><p><strong>303 homeassistant crashed</strong> <span class="when">today 14:18:31</span></p><p>Restarted by <a href="#runbook">restart-crashed-guest</a>, verified in 14 s. Cause: out of memory.</p></div>${timeline(
     [
       { at: 0, text: 'crashed', way: 'down' },
       { at: 1, way: 'down' },
@@ -371,4 +371,4 @@ status: <span class="ok">running</span>
 <span class="dim">Nov 20 14:18:35</span> agent1 pvedaemon[1190]: starting CT 303
 <span class="dim">Nov 20 14:18:40</span> agent1 systemd[1]: Started pve-container@303.service
 <span class="dim">Nov 20 14:18:40</span> agent1 pvedaemon[1190]: <span class="ok">end task vzstart 303: OK</span>
-<span class="dim">-- following, 1 line a minute --</span></pre></div><p class="status-line"><b>[ha]</b> <span>0:sh-</span> <b>1:watch*</b> <span>2:htop</span> <span>agent1 14:32</span></p></div></section>`
+<span class="dim">-- following, 1 line a minute --</span></pre></div></div></section>`

@@ -244,7 +244,7 @@ view('a storage that fills up says when it will be full', () => {
   gone.storages[1] = { ...gone.storages[1]!, condition: 'unknown', why: 'node lost' }
   assert.match(
     line(forms('storage', gone).text, 'cluster-backup'),
-    /unknown \(node lost\)\s+–\s+–\s+–/,
+    /unknown \(node offline\)\s+–\s+–\s+–/,
   )
 })
 view('a failed task keeps the error text of Proxmox; a running one shows its duration', () => {

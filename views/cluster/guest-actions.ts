@@ -1,5 +1,7 @@
 /** The actions of a guest as forms; a disabled one shows its reason. */
+
 import { html } from 'hono/html'
+import { tierLabels } from '../../lib/base/display-names.ts'
 import { dateTime } from '../../lib/base/format.ts'
 import { type GuestAction, paths } from '../../lib/base/urls.ts'
 import { type TierName, tierBadge } from '../components/badge.ts'
@@ -157,6 +159,6 @@ export const actionLines = (d: ActionStore): string[] => [
     const how = against
       ? `not now: ${shown(against)}`
       : `POST ${paths.guestAction(d.vmid, verb)}${field ? ` ${field}` : ''}`
-    return [`  ${text.padEnd(9)}  ${offer.tier.padEnd(6)}  ${how}`]
+    return [`  ${text.padEnd(9)}  ${tierLabels[offer.tier].padEnd(10)}  ${how}`]
   }),
 ]

@@ -30,7 +30,7 @@ export type FileCheck = {
 }
 
 export type FilePage = FileCheck & {
-  /** Undefined with mistakes, for abstract files, and without an SSH key. */
+  /** Undefined with mistakes, and for abstract files. */
   plan: Plan | undefined
   now: number
   timeZone: string

@@ -60,7 +60,7 @@ const model = (snapshot: ClusterSnapshot, extra: PanelData): BackupsModel => {
       count:
         bare > 0
           ? `${bare} of ${count(rows.length, 'guest')} without a recent one`
-          : `${count(rows.length, 'guest')}${sure ? `, each has a recent one${disposable.size > 0 ? ' or needs none' : ''}` : ''}`,
+          : `${count(rows.length, 'guest')}${sure && rows.length > 0 ? `, each has a recent one${disposable.size > 0 ? ' or needs none' : ''}` : ''}`,
       empty: 'No guests.',
       notes: [
         mention,

@@ -50,7 +50,7 @@ export const guestsFrame = (snapshot: ClusterSnapshot, extra: PanelData, words: 
     moment: extra,
     rows: snapshot.guests.length,
     count: words,
-    empty: 'No guests. All is tidy, and rather quiet.',
+    empty: 'No guests.',
   })
 
 /** More rows than this are grouped by node. */

@@ -1,6 +1,7 @@
 /** The storages: how full they are, and when they will be full. */
 
 import { html } from 'hono/html'
+import { reasonWords } from '../../lib/base/display-names.ts'
 import { count, DASH, type Figure, percent } from '../../lib/base/format.ts'
 import { siteField } from '../../lib/base/sites.ts'
 import { paths } from '../../lib/base/urls.ts'
@@ -59,12 +60,12 @@ const rowOf = (s: StorageState): StorageRow => {
     name: shown(s.storage),
     href: paths.storage(s.id),
     where: s.shared
-      ? `shared, ${count(s.nodes.length, 'node')}`
+      ? `shared${s.site ? ` in ${s.site}` : ''}, ${count(s.nodes.length, 'node')}`
       : listed(s.nodes.map((n) => shown(n))),
     plugin: shown(s.plugin),
     content: s.content.map((c) => shown(c)).join(' '),
     is: s.condition,
-    state: s.why && !here ? `${s.condition} (${shown(s.why)})` : s.condition,
+    state: s.why && !here ? `${s.condition} (${shown(reasonWords(s.why))})` : s.condition,
     use: here ? use(s.use) : DASH,
     part: here ? percent(part(s.use)) : DASH,
     forecast:

@@ -11,7 +11,7 @@ import type { SetupPage } from './setup.ts'
 
 export const sshForm = (m: SetupPage): Html => {
   const { ssh } = m.agreed
-  return html`<p>Temperatures, commands and terminals need SSH. Everything else works without it.</p>
+  return html`<p>Terminals, commands, environments, temperatures and most repairs of nodes need SSH. Monitoring, alerts and power actions on guests work without it.</p>
 ${ssh ? agreement(ssh, m.agreed.site?.id) : ''}
 ${keyForm(m, ssh)}`
 }

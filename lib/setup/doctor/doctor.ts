@@ -77,7 +77,7 @@ const tryConfig = async (
 
 const configuration = ({ mode, file }: Config): Finding =>
   mode === 'real'
-    ? ok('configuration', `${file} is valid.`)
+    ? ok('configuration', `${file ?? 'The configuration'} is valid.`)
     : warn(
         'configuration',
         mode === 'lab'

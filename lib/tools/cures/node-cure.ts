@@ -136,7 +136,7 @@ export const requireSsh = ({ ssh }: Pick<ToolContext, 'ssh'>): Ssh => {
     'ssh',
     'conflict',
     'This needs access to the nodes over SSH.',
-    'Give Jarvis a key: ./jarvis setup',
+    'Connect SSH at /settings/ssh.',
   )
 }
 

@@ -46,7 +46,12 @@ export const networkCheck = defineReadOnlyTool({
   read: async (context, { node, to, port: wanted }) => {
     const { ssh, snapshot, clock } = context
     if (!ssh)
-      throw refusal('ssh', 'conflict', 'This test needs an SSH key.', 'Add a key: ./jarvis setup')
+      throw refusal(
+        'ssh',
+        'conflict',
+        'This test needs an SSH key.',
+        'Connect SSH at /settings/ssh.',
+      )
     const { name } = findOnlineNode(snapshot(), node, clock.now())
     const tests = createNetworkTests(ssh, ssh.host(name).name)
     const services = await checkServices(context, to)

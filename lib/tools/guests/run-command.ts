@@ -91,7 +91,7 @@ const inContainer = ({ ssh }: ToolContext, { ref, label }: GuestTarget): Command
       'ssh',
       'conflict',
       `Commands in ${label} need SSH to ${ref.node}, but no SSH key is configured.`,
-      'Add a key: ./jarvis setup',
+      'Connect SSH at /settings/ssh.',
     )
   const host = ssh.host(ref.node).name
   const prefix = ['pct', 'exec', String(ref.vmid), '--']

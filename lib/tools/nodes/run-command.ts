@@ -53,7 +53,7 @@ export const runCommand = defineActionTool({
         'ssh',
         'conflict',
         'No SSH key is configured, so commands cannot run.',
-        'Add a key: ./jarvis setup',
+        'Connect SSH at /settings/ssh.',
       )
     const node = findOnlineNode(snapshot(), wanted, clock.now())
     const host = ssh.host(node.name).name

@@ -141,7 +141,7 @@ timing('a quick repair is one message with cause and repair', async (t) => {
   assert.equal(await t.pass(hours(1)), ['12 Resolved: 303 web crashed'])
   assert.is(
     t.got[0]!.text,
-    'Repaired by Jarvis. 303 web is running.\nWhile it lasted:\nCause: out of memory',
+    'Repaired by Jarvis. 303 web is running.\nDuring the incident:\nCause: out of memory',
   )
 })
 

@@ -23,6 +23,12 @@ const send = (
     body: new URLSearchParams(fields),
   })
 
+files('without SSH, the page of a file says why it cannot be built', async ({ site }) => {
+  await send(site, '', { name: 'blog', extends: 'dev-web' })
+  const page = await site.ask('/environments/blog/file', { headers: { accept: 'text/html' } })
+  assert.match(await page.text(), 'It cannot be built now: Environments need an SSH key.')
+})
+
 files('a few answers become a file that can be changed, copied, renamed, deleted', async (t) => {
   const { site } = t
   const made = await send(site, '', { name: 'blog', extends: 'dev-web', memory: '1024', cores: '' })
