@@ -80,6 +80,7 @@ export type WatchedSite = {
   ends: Pick<GuestEnds, 'all' | 'crashes' | 'accept'>
   boots?: Pick<NodeBoots, 'all'>
   reportOf?: Scene['reportOf']
+  inside?: Scene['inside']
   /** Reads the quick probes of a node again with the next poll. */
   probeAgain?(node: string): void
 }
@@ -135,6 +136,7 @@ export const createIncidents = (options: IncidentsOptions): Incidents => {
     boots: watch.boots?.all(),
     restartPolicy: (vmid) => restartPolicies.of(vmid, watch.id),
     reportOf: watch.reportOf,
+    inside: watch.inside,
     sinceOf(id) {
       const entry = watch.tracked.get(id.replace(/ (\S+)/, (_, key) => ` ${keyIn(watch.id, key)}`))
       return entry && entry.phase !== 'pending' ? (entry.problem.since ?? entry.since) : undefined

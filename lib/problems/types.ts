@@ -3,6 +3,7 @@
  * Texts contain names from the cluster, reduced to harmless characters; they are still untrusted.
  */
 
+import type { Insides } from '../cluster/inside/types.ts'
 import type { OwnProbe } from '../cluster/probes/command.ts'
 import type { ProbeResults } from '../cluster/probes/results.ts'
 import type { ClusterFacts, NodeFacts } from '../cluster/probes/topics.ts'
@@ -61,6 +62,8 @@ export type Scene<Own extends string = never> = {
   reportOf?: ((upid: Upid, status?: string) => TaskReport | undefined) | undefined
   /** When the problem with this id began (ms); undefined unless it has an open incident. */
   sinceOf?: ((problem: string) => number | undefined) | undefined
+  /** The last look into a guest. */
+  inside?: Insides['of'] | undefined
   /** Of times in texts; UTC by default. */
   timeZone?: string | undefined
   /** Why Jarvis itself does not work as it should. */

@@ -4,6 +4,7 @@ import type { Cluster } from '../cluster/cluster.ts'
 import type { GuestAddresses } from '../cluster/guest-addresses.ts'
 import type { Inventory } from '../cluster/guest-inventory.ts'
 import type { GuestUpdates } from '../cluster/guest-updates.ts'
+import type { Insides } from '../cluster/inside/types.ts'
 import type { Self } from '../cluster/own-location.ts'
 import type { SiteConfig } from '../config/cluster.ts'
 import type { Events } from '../events/types.ts'
@@ -28,6 +29,8 @@ export type Site = {
   hasSsh: boolean
   /** Undefined without SSH. */
   guestUpdates: GuestUpdates | undefined
+  /** Undefined if Jarvis cannot look into guests. */
+  insides?: Insides | undefined
   /** Whether Jarvis itself runs there. */
   self: Self
   containerHosts: readonly string[]

@@ -57,7 +57,8 @@ const watchSite = ({ db, clock, log }: Watched, site: Site, onStop: OnStop): Wat
   })
   onStop(() => reports.close())
   const { probes, probeAgain } = cluster
-  return { id, snapshot: shared.snapshot, probes, probeAgain, ends, boots, reportOf: reports.of }
+  const reads = { reportOf: reports.of, inside: site.insides?.of }
+  return { id, snapshot: shared.snapshot, probes, probeAgain, ends, boots, ...reads }
 }
 
 /** Looks for problems after every poll, and as soon as a read has explained one. */
