@@ -1,5 +1,6 @@
 /** How a file in subjects/ declares its problems. */
 import { minutes, seconds } from '../base/clock.ts'
+import type { ManualFor, Reasoned } from './manual.ts'
 import type { Repair } from './repair.ts'
 import type { Threshold } from './thresholds.ts'
 import type { Rule } from './types.ts'
@@ -30,8 +31,10 @@ export const twice = (every: number): Timing => lasting(minutes(every + 1))
 export const RECHECKED: Timing = { ...lasting(seconds(25)), isRechecked: true }
 export const ONE_OFF: Timing = { ...FACT, isOneOff: true }
 
-type More = {
-  repair?: Repair
+/** No dead ends: each kind has its commands, and a runbook or the reason why there is none. */
+type Fixes = { repair: Repair; manual: ManualFor } | { repair?: undefined; manual: Reasoned }
+
+type More = Fixes & {
   /** Its probe reads a log, but the rule judges only what was measured beside it. */
   isMeasured?: true
 }
@@ -45,7 +48,7 @@ const problem =
     title: string,
     rule: Rule<Own>,
     timing: Timing,
-    more?: More,
+    more: More,
   ): Definition<Own> => ({ title, isAdvice, rule, ...timing, ...more })
 
 /** Something has failed already. Its warnings also reach channels that take only failures. */

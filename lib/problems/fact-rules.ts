@@ -63,10 +63,11 @@ export const settingRule = <K extends NodeTopic>(
   find(scene) {
     const nodes = onlineNodes(scene).flatMap(({ name }) => {
       const read = factOn(scene.probes, topic, name)
-      return read.isKnown && isMeant(read.value, name, scene) ? [nameOf(name)] : []
+      return read.isKnown && isMeant(read.value, name, scene) ? [name] : []
     })
     if (nodes.length === 0) return []
-    return [{ object: 'cluster', severity: 'info', evidence: [], ...describe(list(nodes), scene) }]
+    const words = describe(list(nodes.map((name) => nameOf(name))), scene)
+    return [{ object: 'cluster', severity: 'info', evidence: [], nodes, ...words }]
   },
   // A node that is off keeps its settings.
   sees: (scene) =>

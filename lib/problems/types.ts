@@ -36,6 +36,8 @@ export type Finding = {
   detail?: string | undefined
   /** For runbooks, which never decide by a text: `oom-kill`, `unauthorized`. */
   cause?: string | undefined
+  /** Of one finding for several nodes: their names. */
+  nodes?: readonly string[] | undefined
   /** False: its runbook runs only when a person starts it. */
   mayRepair?: boolean | undefined
 }

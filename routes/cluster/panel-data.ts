@@ -26,6 +26,7 @@ import { rowsOf } from '../environments/rows.ts'
 import { formIn } from '../http/page-formats.ts'
 import { siteIn } from '../http/request.ts'
 import type { Ctx } from '../http/respond.ts'
+import { repairOffers } from '../incidents/fixes.ts'
 import { safetyNow } from '../safety/status.ts'
 import { curvesOf } from './load-history.ts'
 import { versionOf } from './node-versions.ts'
@@ -102,6 +103,7 @@ export const extraOf = (
     costs: app.llm.costs(),
     environments: () => rowsOf(app),
     claude: () => claudeOf(app),
+    repairOf: repairOffers(app),
     approvalOf(incident) {
       const status = app.runbooks.statusOf(incident)
       const id = status?.is === 'approval' ? status.approval : undefined

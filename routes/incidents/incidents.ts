@@ -24,6 +24,7 @@ import type { Ctx } from '../http/respond.ts'
 import { pageTypes, route } from '../http/route.ts'
 import { runbookRow } from '../runbooks/runbooks.ts'
 import { awaitedApproval } from './awaited-approval.ts'
+import { manualFix, repairOffers } from './fixes.ts'
 import { readingsFor } from './readings.ts'
 import * as schemas from './schemas.ts'
 
@@ -62,6 +63,7 @@ export const listOf = (c: Ctx, app: AppContext): IncidentsPage => {
     ended,
     log: incidents.entries,
     approval: (incident) => awaitedApproval(c, app, incident),
+    repairOf: repairOffers(app),
     readings: (incident) => readingsFor(app, incident),
     runbooks: runbooks.all().map((runbook) => runbookRow(runbook, [...open, ...ended])),
     holds: incidents.holds.list(),
@@ -109,6 +111,7 @@ const pageOf = (c: Ctx, app: AppContext, incident: Incident): IncidentPage => {
     // Its readings hold text of strangers, which a machine must not get without being tainted.
     investigation: isPerson(c) ? app.investigations.of(incident.id) : undefined,
     approval: awaitedApproval(c, app, incident.id),
+    manual: manualFix(app, incident),
     ...repairOf(app, incident),
   }
 }

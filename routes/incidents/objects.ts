@@ -18,6 +18,7 @@ import { idFrom } from '../http/request.ts'
 import type { Ctx } from '../http/respond.ts'
 import { route } from '../http/route.ts'
 import { awaitedApproval } from './awaited-approval.ts'
+import { repairOffers } from './fixes.ts'
 import { recoveryOf } from './guest-recovery.ts'
 import { listOf, mayAct, nameOf } from './incidents.ts'
 import * as schemas from './schemas.ts'
@@ -38,6 +39,7 @@ export const problemsOf = (
   guest: recoveryOf({ incidents, cluster, sites }, object),
   open: incidents.active().filter((i) => i.object === object && i.state !== 'dismissed'),
   approval: (incident) => awaitedApproval(c, { runbooks, safety }, incident),
+  repairOf: repairOffers({ incidents, runbooks }),
   hold: incidents.holds
     .list()
     .find((hold) => hold.object === object && !hold.kind && !hold.repeats),

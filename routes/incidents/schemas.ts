@@ -26,6 +26,16 @@ export const incidents = () =>
 
 export const incidentDetail = () =>
   incident().extend({
+    repair: z.string().nullable().meta({ description: 'Title of the runbook that can start now' }),
+    manual: z
+      .strictObject({
+        why: z.string().nullable().meta({ description: 'Why no runbook can fix it' }),
+        on: z.string().meta({ description: 'Where the commands run' }),
+        commands: z.array(z.strictObject({ does: z.string(), command: z.string() })),
+        proxmox: z.strictObject({ title: z.string(), url: z.string() }).nullable(),
+      })
+      .nullable()
+      .meta({ description: 'How a person fixes it; null once the problem is gone' }),
     notes: z
       .array(z.strictObject({ id: z.number(), text: z.string(), by: z.string(), at: moment() }))
       .meta({ description: 'Kept for this problem on this object; empty with the scope view' }),

@@ -22,6 +22,7 @@ import { CLEARING, incidentJson, isClearing, signOf, stateOf } from '../panels/i
 import { curvesFor, incidentAssets, marksFor, type Readings } from './curves.ts'
 import { diagnosisBlock } from './diagnosis.ts'
 import { keptNotesPanel } from './kept-notes.ts'
+import { fixJson, fixLines, type ManualFix, manualPanel } from './manual-fix.ts'
 import { muteForm, offForm, speakAgainForm } from './object-problems.ts'
 import { type AwaitedApproval, approvalForm, objectPage, remedyFor } from './remedy.ts'
 import { entryText, steps } from './story.ts'
@@ -42,6 +43,8 @@ export type IncidentPage = {
   mayAct: boolean
   /** What the runbook for it does, if there is one. */
   repair?: string | undefined
+  /** Undefined once its problem is gone. */
+  manual?: ManualFix | undefined
   /** A language model can look for the reason. */
   canAsk: boolean
   investigation?: Investigation | undefined
@@ -61,7 +64,7 @@ export const incidentPage = (m: IncidentPage): PageBody => {
       title: `${shown(i.name)} ${shown(i.says)}`,
       facts: [factsOf(m)],
     })}
-<div class="columns aside"><div>${i.endedAt === undefined ? nextPanel(m) : ''}${m.investigation ? diagnosisBlock(m, m.investigation) : ''}${timelinePanel(m)}${m.mayAct ? keptNotesPanel(m.notes, m) : ''}</div>
+<div class="columns aside"><div>${i.endedAt === undefined ? nextPanel(m) : ''}${manualPanel(m)}${m.investigation ? diagnosisBlock(m, m.investigation) : ''}${timelinePanel(m)}${m.mayAct ? keptNotesPanel(m.notes, m) : ''}</div>
 <div>${evidencePanel(m)}${m.readings ? curvePanels(m, m.readings) : ''}${earlierPanel(m)}</div></div>
 ${updating('incidents', paths.incident(i.id))}
 ${formLinks([
@@ -180,6 +183,7 @@ export const incidentText = (m: IncidentPage): string =>
     ...(m.incident.nextStep && !isClearing(m.incident) && m.incident.endedAt === undefined
       ? [shown(m.incident.nextStep)]
       : []),
+    ...fixLines(m),
     ...m.notes.map(({ text, madeBy }) => `Note by ${shown(madeBy)}: ${text}`),
     '',
     ...m.log.map((e) => `${whenOf(e.at, m)}  ${entryText(e)}${e.who ? ` (${shown(e.who)})` : ''}`),
@@ -187,6 +191,7 @@ export const incidentText = (m: IncidentPage): string =>
 
 export const incidentDetailJson = (m: IncidentPage) => ({
   ...incidentJson(m.incident),
+  ...fixJson(m),
   notes: m.notes.map(({ id, text, madeBy, madeAt }) => ({ id, text, by: madeBy, at: iso(madeAt) })),
   log: m.log.map(({ at, what, text, who }) => ({
     at: iso(at),

@@ -21,7 +21,13 @@ import type { RunbookRow } from '../runbooks/runbooks.ts'
 import { curvesFor, incidentAssets, isShownByCurve, marksFor, type Readings } from './curves.ts'
 import { windowText } from './maintenance.ts'
 import { offForm } from './object-problems.ts'
-import { type AwaitedApproval, approvalForm, objectPage, remedyFor } from './remedy.ts'
+import {
+  type AwaitedApproval,
+  approvalForm,
+  objectPage,
+  type RepairOffers,
+  remedyFor,
+} from './remedy.ts'
 import { steps, storyLine } from './story.ts'
 import { weekPanel } from './week.ts'
 
@@ -39,6 +45,7 @@ export type IncidentsPage = {
   /** What happened during an incident. */
   log(incident: number): readonly LogEntry[]
   approval(incident: number): AwaitedApproval | undefined
+  repairOf?: RepairOffers | undefined
   readings(incident: Incident): Readings | undefined
   runbooks: readonly RunbookRow[]
   /** Objects about which nothing is said now. */
@@ -136,7 +143,7 @@ const openIncident = (i: Incident, m: IncidentsPage, curve: Html | '' = ''): Htm
 <div><h3><a href="${paths.incident(i.id)}">${shown(i.name)} ${shown(i.says)}</a></h3>
 <p class="note">Since <time datetime="${iso(i.seenSince)}">${whenOf(i.seenSince, m)}</time>. ${about.filter(Boolean).join(' · ')}</p>
 ${i.nextStep ? html`<p>${shown(i.nextStep)}</p>` : ''}${awaited ? approvalForm(awaited, paths.incidents(), m.mayAct) : ''}${doneSoFar(i, m)}</div>
-${m.mayAct && !awaited ? html`<div class="steps">${remedyFor(i, paths.incident(i.id))}${offForm(i)}</div>` : ''}${curve}</li>
+${m.mayAct && !awaited ? html`<div class="steps">${remedyFor(i, paths.incident(i.id), m.repairOf?.(i.id, i.object))}${offForm(i)}</div>` : ''}${curve}</li>
 `
 }
 

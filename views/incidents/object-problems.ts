@@ -18,7 +18,7 @@ import type { Html } from '../layout.ts'
 import { signOf, stateOf } from '../panels/incidents.ts'
 import { type GuestRecovery, restartPolicyForm, staleLockLine } from './guest-recovery.ts'
 import { maintenanceForm } from './maintenance.ts'
-import { type AwaitedApproval, approvalForm, remedyFor } from './remedy.ts'
+import { type AwaitedApproval, approvalForm, type RepairOffers, remedyFor } from './remedy.ts'
 
 export type ObjectProblems = {
   /** Key: `guest/303`. */
@@ -26,6 +26,7 @@ export type ObjectProblems = {
   /** What is wrong with it now, the most urgent first. */
   open: readonly Incident[]
   approval(incident: number): AwaitedApproval | undefined
+  repairOf?: RepairOffers | undefined
   notes: readonly KeptNote[]
   hold: Hold | undefined
   maintenance?: Hold['repeats']
@@ -89,7 +90,7 @@ export const problemsPanel = (p: ObjectProblems, m: Now): Html => {
   })
 }
 
-const lineOf = (i: Incident, { mayAct, approval }: ObjectProblems, m: Now): Html => {
+const lineOf = (i: Incident, { mayAct, approval, repairOf }: ObjectProblems, m: Now): Html => {
   const awaited = approval(i.id)
   const [state, label] = i.severity === 'info' ? (['off', 'recommendation'] as const) : signOf(i)
   const about = stateOf(i)
@@ -98,7 +99,7 @@ const lineOf = (i: Incident, { mayAct, approval }: ObjectProblems, m: Now): Html
     awaited
       ? approvalForm(awaited, paths.incident(i.id), mayAct)
       : mayAct
-        ? html`<div class="steps">${remedyFor(i, paths.incident(i.id))}${offForm(i)}</div>`
+        ? html`<div class="steps">${remedyFor(i, paths.incident(i.id), repairOf?.(i.id, i.object))}${offForm(i)}</div>`
         : ''
   }</div></li>
 `

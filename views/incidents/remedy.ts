@@ -48,9 +48,22 @@ export const objectPage = (object: string): string | undefined => {
 
 type Problem = Pick<PresentProblem, 'kind' | 'object' | 'name' | 'severity'>
 
+/** The runbook that a click would start for an incident. */
+export type OfferedRepair = { incident: number; title: string }
+export type RepairOffers = (incident: number, object: string) => OfferedRepair | undefined
+
+const remedyOf = ({ incident, title }: OfferedRepair): Remedy => ({
+  text: shown(title),
+  action: () => paths.incidentAction(incident, 'repair'),
+})
+
 /** A form with one button, or a link: to `page`, else to the page of the object if it has one. */
-export const remedyFor = ({ kind, object, name, severity }: Problem, page?: string): Html | '' => {
-  const remedy = remedies[kind]
+export const remedyFor = (
+  { kind, object, name, severity }: Problem,
+  page?: string,
+  repair?: OfferedRepair,
+): Html | '' => {
+  const remedy = remedies[kind] ?? (repair && remedyOf(repair))
   if (remedy) {
     const label = `${remedy.text}: ${shown(name)}`
     return html`<form method="post" action="${remedy.action(parseKey(object).ref)}">${button({ text: remedy.text, kind: severity === 'info' ? 'plain' : 'primary', label })}</form>`

@@ -13,13 +13,14 @@ import { frameOf } from '../components/panel-state.ts'
 import { cut, shown } from '../components/safe-text.ts'
 import { createTable } from '../components/table.ts'
 import { timeline } from '../components/timeline.ts'
-import { remedyFor } from '../incidents/remedy.ts'
+import { type OfferedRepair, remedyFor } from '../incidents/remedy.ts'
 import { type Story, storyOf } from '../incidents/story.ts'
 import type { Html } from '../layout.ts'
 import type { Drawn, Model, Panel, PanelData } from './types.ts'
 
 type Fix = Pick<Incident, 'kind' | 'object' | 'name' | 'severity'> & {
   approval: number | undefined
+  repair: OfferedRepair | undefined
 }
 
 export type IncidentRow = {
@@ -91,16 +92,17 @@ const rowOf = (incident: Incident, extra: PanelData): IncidentRow => {
   }
 }
 
-const fixOf = (incident: Incident, { approvalOf }: PanelData): Fix | undefined => {
+const fixOf = (incident: Incident, { approvalOf, repairOf }: PanelData): Fix | undefined => {
   const { id, kind, object, name, severity, state, endedAt } = incident
   const approval = approvalOf?.(id)
   const isBusy = approval === undefined && (state === 'acting' || state === 'verifying')
   if (endedAt !== undefined || isClearing(incident) || isBusy) return undefined
-  return { kind, object, name, severity, approval }
+  return { kind, object, name, severity, approval, repair: repairOf?.(id, object) }
 }
 
 const fixCell = ({ fix, incident }: Drawn<IncidentRow>): Html | '' => {
-  if (fix?.approval === undefined) return fix ? remedyFor(fix, paths.incident(incident)) : ''
+  if (fix?.approval === undefined)
+    return fix ? remedyFor(fix, paths.incident(incident), fix.repair) : ''
   const label = `Review the fix: ${shown(fix.name)}`
   return linkButton({ text: 'Review', kind: 'primary', label, href: paths.approval(fix.approval) })
 }

@@ -119,7 +119,7 @@ const softwareOf = ({ name, address }: NodeState, m: PanelData): Software => {
 }
 
 /** The address comes from the cluster, so only an IP address becomes a link. */
-const webInterfaceAt = (address = ''): string | undefined => {
+export const webInterfaceAt = (address = ''): string | undefined => {
   if (/^\d+(\.\d+){3}$/.test(address)) return `https://${address}:8006/`
   return /^[\da-f]*(:[\da-f]*){2,7}$/i.test(address) ? `https://[${address}]:8006/` : undefined
 }

@@ -24,11 +24,11 @@ const noticedIn = ({ problems = [], incidents, now }: PanelData): PresentProblem
 /** An element that the live stream replaces; empty if there is nothing to say. */
 export const noticed = (extra: PanelData): Html => {
   const found = noticedIn(extra)
-  return html`<div id="noticed">${found.length === 0 ? '' : panelOf(found)}</div>
+  return html`<div id="noticed">${found.length === 0 ? '' : panelOf(found, extra)}</div>
 `
 }
 
-const panelOf = (found: readonly PresentProblem[]): Html =>
+const panelOf = (found: readonly PresentProblem[], extra: PanelData): Html =>
   panel({
     id: 'noticed-list',
     title: 'Recommendations',
@@ -39,7 +39,7 @@ const panelOf = (found: readonly PresentProblem[]): Html =>
     count: String(found.length),
     tools: html`<a class="further" href="${paths.incidents()}#noticed">all ${found.length}<span class="unseen"> recommendations</span></a>`,
     action: html`<form method="post" action="${paths.acceptNoticed()}">${button({ text: 'Dismiss all' })}</form>`,
-    body: html`<ul class="problems">${linesOf(found).slice(0, MOST)}</ul>`,
+    body: html`<ul class="problems">${linesOf(found, extra).slice(0, MOST)}</ul>`,
   })
 
 /** Kinds of which several are one line. */
@@ -48,12 +48,14 @@ const together: { [kind in ProblemKind]?: string } = {
   'guest.old-backup': 'guests have no recent backup',
 }
 
-const linesOf = (found: readonly PresentProblem[]): Html[] => {
+const linesOf = (found: readonly PresentProblem[], extra: PanelData): Html[] => {
   const kinds = new Set(found.map(({ kind }) => kind))
   return [...kinds].flatMap((kind) => {
     const same = found.filter((p) => p.kind === kind)
     const words = together[kind]
-    return words && same.length > 2 ? [groupLine(same, words)] : same.slice(0, MOST).map(lineOf)
+    return words && same.length > 2
+      ? [groupLine(same, words)]
+      : same.slice(0, MOST).map((p) => lineOf(p, extra))
   })
 }
 
@@ -68,10 +70,11 @@ const groupLine = (same: readonly PresentProblem[], words: string): Html =>
     step: linkButton({ text: 'View all', href: `${paths.incidents()}#noticed` }),
   })
 
-const lineOf = (p: PresentProblem): Html => {
+const lineOf = (p: PresentProblem, { repairOf }: PanelData): Html => {
   const href = paths.incident(p.incident)
   const title = `${shown(p.name)} ${shown(p.says)}`
-  return lineWith({ title, note: shown(p.nextStep, ''), href, step: remedyFor(p, href) })
+  const step = remedyFor(p, href, repairOf?.(p.incident, p.object))
+  return lineWith({ title, note: shown(p.nextStep, ''), href, step })
 }
 
 type Line = { title: string; note: string; href: string; step: Html | '' }

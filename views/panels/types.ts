@@ -14,6 +14,7 @@ import type { Safety } from '../components/automation-badge.ts'
 import type { TierName } from '../components/badge.ts'
 import type { Frame, Moment } from '../components/panel-state.ts'
 import type { EnvironmentRow } from '../environments/state.ts'
+import type { RepairOffers } from '../incidents/remedy.ts'
 import type { Html } from '../layout.ts'
 
 /** One stored event as the panel needs it. */
@@ -125,6 +126,7 @@ export type PanelData = Moment & {
   claude?: (() => { logins: readonly Login[]; runs: readonly Run[] }) | undefined
   /** The open approval that the repair of an incident waits for. */
   approvalOf?: ((incident: number) => number | undefined) | undefined
+  repairOf?: RepairOffers | undefined
 }
 
 export type Today = {

@@ -3,6 +3,7 @@ import { harmless, nameOf } from '../../base/sanitize.ts'
 import type { Failure, NodeState } from '../../cluster/state/types.ts'
 import { failure, RECHECKED, subject, twice } from '../define.ts'
 import { about, isKnownOn, list } from '../fact-rules.ts'
+import type { ManualFor, Reasoned } from '../manual.ts'
 import { nodeOf, type Repair } from '../repair.ts'
 import { onlineNodes, seesNode } from '../scene.ts'
 import type { Rule, Scene } from '../types.ts'
@@ -48,6 +49,7 @@ const ssh: Rule = {
         name: 'Jarvis',
         says: `cannot log in over SSH to ${list(closed.map(({ node }) => nameOf(node.name)))}`,
         severity: 'info',
+        nodes: closed.map(({ node }) => node.name),
         evidence: [{ label: 'Reason', value: harmless(first.failure.text) }],
         nextStep: first.failure.next ?? 'Run: jarvis doctor',
       },
@@ -76,7 +78,38 @@ export const startApi: Repair = {
   onRealNode: 'yes',
 }
 
+export const JARVIS_HOST = 'the machine of Jarvis'
+export const DOCTOR = ['Test every connection, and see what to change', 'jarvis doctor'] as const
+
+/** `unreachable`: nothing answers. Otherwise the node refuses the token, or shows another certificate. */
+export const restartApi: ManualFor = ({ problem: { cause } }) =>
+  cause === 'unreachable'
+    ? {
+        why: 'Jarvis knows no node on which it could start the API.',
+        commands: [
+          ['See why it is down', 'systemctl status pvedaemon pveproxy pve-cluster'],
+          ['Restart it', 'systemctl restart pvedaemon pveproxy'],
+        ],
+        tab: 'node/services',
+      }
+    : {
+        why: 'Jarvis cannot give itself access, and trusts a new certificate only if you do.',
+        commands: [DOCTOR, ['Connect again', 'jarvis setup']],
+        on: JARVIS_HOST,
+        tab: 'dc/apitokens',
+      }
+
+const admitKey: Reasoned = () => ({
+  why: 'Jarvis cannot give itself access, and trusts a new host key only if you do.',
+  commands: [DOCTOR],
+  on: JARVIS_HOST,
+  tab: 'node/jsconsole',
+})
+
 export const accessProblems = subject({
-  'node.api': failure('Node API not responding', api, RECHECKED, { repair: startApi }),
-  'node.ssh': failure('SSH login failed', ssh, twice(5)),
+  'node.api': failure('Node API not responding', api, RECHECKED, {
+    repair: startApi,
+    manual: restartApi,
+  }),
+  'node.ssh': failure('SSH login failed', ssh, twice(5), { manual: admitKey }),
 })

@@ -11,6 +11,7 @@ import type { Vmid } from '../../proxmox/types.ts'
 import { advice, FACT, failure, subject } from '../define.ts'
 import { about, isKnownOn } from '../fact-rules.ts'
 import { reportOf } from '../history.ts'
+import { type ManualFor, type Reasoned, sh } from '../manual.ts'
 import type { Repair } from '../repair.ts'
 import {
   guestKey,
@@ -231,14 +232,57 @@ const runReplication: Repair = {
   onRealNode: 'no; only its check and its command',
 }
 
+const readBackupLog: ManualFor = ({ problem, vmid }) =>
+  isKeyOf('guest', problem.object)
+    ? {
+        commands: [
+          ['Find the task', 'pvenode task list --typefilter vzdump --errors 1'],
+          ['Back it up again', sh`vzdump ${vmid} --storage STORAGE`],
+        ],
+        tab: 'guest/backup',
+      }
+    : {
+        why: 'The job failed before it reached a guest, so its settings or its storage need a change.',
+        commands: [
+          ['Find the task', 'pvenode task list --typefilter vzdump --errors 1'],
+          ['Check the storages', 'pvesm status --content backup'],
+        ],
+        tab: 'dc/backup',
+      }
+
+const replicate: ManualFor = ({ detail }) => ({
+  why: 'Its guest no longer exists, so only you know whether the job is still needed.',
+  commands: [
+    ['See the error', 'pvesr status'],
+    ['Run it again', sh`pvesr schedule-now ${detail}`],
+  ],
+  tab: 'guest/replication',
+})
+
+const schedule: Reasoned = ({ vmid }) => ({
+  why: 'One backup does not last: when, where and for how long to keep backups is your choice.',
+  commands: [
+    ['List the backup jobs', 'pvesh get /cluster/backup'],
+    [
+      'Back it up every night',
+      sh`pvesh create /cluster/backup --vmid ${vmid} --schedule 02:00 --storage STORAGE`,
+    ],
+  ],
+  tab: 'dc/backup',
+})
+
 export const backupProblems = subject(
   {
-    'backup.failed': failure('Backup failed', backupFailed, FACT, { repair: retryBackup }),
+    'backup.failed': failure('Backup failed', backupFailed, FACT, {
+      repair: retryBackup,
+      manual: readBackupLog,
+    }),
     'replication.failed': failure('Replication failed', replicationFailed, FACT, {
       repair: runReplication,
+      manual: replicate,
     }),
-    'guest.old-backup': failure('Backup too old', old, FACT),
-    'guest.no-backup': advice('Guest without a backup', missing, FACT),
+    'guest.old-backup': failure('Backup too old', old, FACT, { manual: schedule }),
+    'guest.no-backup': advice('Guest without a backup', missing, FACT, { manual: schedule }),
   },
   { backupDays: { unit: 'days', usual: 8, labels: { guest: 'Age of the last backup' } } },
 )

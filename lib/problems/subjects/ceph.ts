@@ -1,5 +1,6 @@
 import { failure, subject, twice } from '../define.ts'
 import { clusterFactRule } from '../fact-rules.ts'
+import type { Reasoned } from '../manual.ts'
 import type { Finding } from '../types.ts'
 
 const ceph = { object: 'cluster', name: 'Ceph' }
@@ -33,6 +34,15 @@ const health = clusterFactRule('ceph', (found): Finding[] => {
   ]
 })
 
+const inspect: Reasoned = () => ({
+  why: 'Ceph recovers by itself where that is safe. A wrong step beyond that can lose data.',
+  commands: [
+    ['See what is wrong', 'ceph health detail'],
+    ['See which OSDs are down', 'ceph osd tree'],
+  ],
+  tab: 'dc/ceph',
+})
+
 export const cephProblems = subject({
-  'ceph.unhealthy': failure('Ceph', health, twice(5)),
+  'ceph.unhealthy': failure('Ceph', health, twice(5), { manual: inspect }),
 })

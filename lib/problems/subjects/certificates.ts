@@ -5,6 +5,7 @@ import { nameOf } from '../../base/sanitize.ts'
 import type { Certificate } from '../../proxmox/health.ts'
 import { FACT, failure, subject } from '../define.ts'
 import { nodeFactRule } from '../fact-rules.ts'
+import type { ManualFor } from '../manual.ts'
 import { onNode, type Repair } from '../repair.ts'
 import { nodeKey } from '../scene.ts'
 import type { Rule } from '../types.ts'
@@ -84,13 +85,40 @@ const renewCertificate: Repair = {
   onRealNode: 'in part: `certificate_restore`',
 }
 
+const REGENERATE = [
+  'Create a new certificate',
+  'pvecm updatecerts --force && systemctl restart pveproxy',
+] as const
+
+const regenerate: ManualFor = ({ problem }) => ({
+  commands: problem.evidence.some(({ value }) => value === 'pveproxy-ssl.key')
+    ? [['Go back to the certificate of the cluster', 'pvenode cert delete 1']]
+    : [['Set the key aside', 'mv /etc/pve/local/pve-ssl.key /root/pve-ssl.key.broken'], REGENERATE],
+  tab: 'node/certificates',
+})
+
+const renew: ManualFor = ({ problem, detail }) => ({
+  why: 'Jarvis cannot issue this certificate: it comes from your own authority, or is that of the cluster CA.',
+  commands: [
+    ['See its dates', 'pvenode cert info'],
+    problem.cause === 'acme'
+      ? ['Renew it', 'pvenode acme cert renew']
+      : detail === 'pveproxy-ssl.pem'
+        ? ['Install a new one', 'pvenode cert set CERTIFICATE KEY --force 1 --restart 1']
+        : REGENERATE,
+  ],
+  tab: 'node/certificates',
+})
+
 export const certificateProblems = subject(
   {
     'certificate.key': failure('Certificate key unreadable', key, FACT, {
       repair: replaceKey,
+      manual: regenerate,
     }),
     'certificate.expiring': failure('Certificate expires', certificate, FACT, {
       repair: renewCertificate,
+      manual: renew,
     }),
   },
   { certificateDays: { unit: 'days', usual: 14, labels: { node: 'Certificate expires within' } } },

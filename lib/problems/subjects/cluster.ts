@@ -5,8 +5,9 @@ import { keyOf } from '../../base/keys.ts'
 import { harmless, nameOf } from '../../base/sanitize.ts'
 import type { ClusterState } from '../../cluster/state/types.ts'
 import { advice, failure, lasting, STATE, subject } from '../define.ts'
+import type { Reasoned } from '../manual.ts'
 import type { Rule } from '../types.ts'
-import { startApi } from './access.ts'
+import { DOCTOR, JARVIS_HOST, restartApi, startApi } from './access.ts'
 
 const named = ({ name }: ClusterState) => (name ? `Cluster ${nameOf(name)}` : 'The cluster')
 
@@ -147,12 +148,33 @@ const votesOf = ({ votes }: ClusterState) =>
     ? [{ label: 'Votes', value: `${votes.online} of ${votes.total}, ${votes.needed} needed` }]
     : []
 
+const regainVotes: Reasoned = () => ({
+  why: 'The missing nodes must come back. Lowering the expected votes can start a guest twice.',
+  commands: [
+    ['See which votes are missing', 'pvecm status'],
+    ['Check the links to the other nodes', 'corosync-cfgtool -s'],
+  ],
+  tab: 'dc/cluster',
+})
+
+const grant: Reasoned = () => ({
+  why: 'Jarvis cannot change its own permissions, or repair what it cannot read.',
+  commands: [DOCTOR],
+  on: JARVIS_HOST,
+  tab: 'dc/permissions',
+})
+
 export const clusterProblems = subject({
   'cluster.unreachable': failure('Cluster not responding', unreachable, STATE, {
     repair: startApi,
+    manual: restartApi,
   }),
-  'quorum.lost': failure('Quorum lost', quorumLost, STATE),
-  'quorum.thin': advice('Quorum at risk', quorumThin, STATE),
-  'quorum.unknown': failure('Quorum unknown', quorumUnknown, lasting(seconds(20))),
-  'cluster.hidden': failure('Incomplete cluster data', hidden, lasting(seconds(20))),
+  'quorum.lost': failure('Quorum lost', quorumLost, STATE, { manual: regainVotes }),
+  'quorum.thin': advice('Quorum at risk', quorumThin, STATE, { manual: regainVotes }),
+  'quorum.unknown': failure('Quorum unknown', quorumUnknown, lasting(seconds(20)), {
+    manual: grant,
+  }),
+  'cluster.hidden': failure('Incomplete cluster data', hidden, lasting(seconds(20)), {
+    manual: grant,
+  }),
 })

@@ -13,6 +13,7 @@ import {
 } from '../../cluster/probes/command.ts'
 import { advice, FACT, failure, subject, twice } from '../define.ts'
 import { nodeFactRule } from '../fact-rules.ts'
+import { type ManualFor, type Reasoned, sh } from '../manual.ts'
 import { onNode, type Repair } from '../repair.ts'
 import { nodeKey } from '../scene.ts'
 import type { Assessment, Scene } from '../types.ts'
@@ -178,12 +179,59 @@ const resetUsb: Repair = {
   onRealNode: 'no; its commands on an emulated disk',
 }
 
+const HARDWARE = 'Somebody has to check its cable or replace the disk.'
+
+const replaceDisk: Reasoned = ({ detail }) => ({
+  why: HARDWARE,
+  commands: [
+    ['Read its serial number and errors', sh`smartctl -x /dev/${detail}`],
+    ['See what is stored on it', sh`lsblk -o NAME,SIZE,FSTYPE,MOUNTPOINT /dev/${detail}`],
+  ],
+  tab: 'node/storage',
+})
+
+const replaceInPool: Reasoned = ({ detail }) => ({
+  why: `${HARDWARE} A boot disk also needs its partitions and proxmox-boot-tool.`,
+  commands: [
+    ['See which disk it is', sh`zpool status -Pv ${detail}`],
+    ['Replace it', sh`zpool replace ${detail} OLD_DISK NEW_DISK`],
+  ],
+  tab: 'node/zfs',
+})
+
+const replaceInArray: Reasoned = ({ detail }) => ({
+  why: HARDWARE,
+  commands: [
+    ['See which disk it is', sh`mdadm --detail /dev/${detail}`],
+    ['Add the new one', sh`mdadm --manage /dev/${detail} --add NEW_DISK`],
+  ],
+  tab: 'node/storage',
+})
+
+const growPool: Reasoned = ({ detail }) => ({
+  why: 'A thin pool cannot shrink again, so giving it the free space of its volume group is your choice.',
+  commands: [
+    ['See the free space', sh`vgs ${detail.split('/')[0]!}`],
+    ['Enlarge its metadata', sh`lvextend --poolmetadatasize +1G ${detail}`],
+    ['Enlarge its data', sh`lvextend -L +10G ${detail}`],
+  ],
+  tab: 'node/lvmthin',
+})
+
+const replug: ManualFor = ({ detail }) => ({
+  commands: [['See what the kernel says', sh`journalctl -k -b --grep ${`usb ${detail}`}`]],
+  tab: 'node/storage',
+})
+
 export const diskProblems = subject({
-  'disk.failing': failure('Disk about to fail', failing, FACT),
-  'disk.errors': failure('Disk I/O errors', broken, FACT),
-  'pool.degraded': failure('ZFS pool degraded', zfs, FACT),
-  'raid.degraded': failure('RAID degraded', raid, FACT),
-  'pool.full': advice('Thin pool full', thinPoolFull, FACT),
-  'disk.worn': advice('SSD worn out', worn, FACT),
-  'disk.hidden': failure('USB disk not recognised', hiddenUsb, twice(15), { repair: resetUsb }),
+  'disk.failing': failure('Disk about to fail', failing, FACT, { manual: replaceDisk }),
+  'disk.errors': failure('Disk I/O errors', broken, FACT, { manual: replaceDisk }),
+  'pool.degraded': failure('ZFS pool degraded', zfs, FACT, { manual: replaceInPool }),
+  'raid.degraded': failure('RAID degraded', raid, FACT, { manual: replaceInArray }),
+  'pool.full': advice('Thin pool full', thinPoolFull, FACT, { manual: growPool }),
+  'disk.worn': advice('SSD worn out', worn, FACT, { manual: replaceDisk }),
+  'disk.hidden': failure('USB disk not recognised', hiddenUsb, twice(15), {
+    repair: resetUsb,
+    manual: replug,
+  }),
 })

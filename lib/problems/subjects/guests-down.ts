@@ -8,6 +8,7 @@ import { findGuest } from '../../cluster/state/find-guest.ts'
 import type { GuestState } from '../../cluster/state/types.ts'
 import { FACT, failure, STATE, subject } from '../define.ts'
 import { DEFAULT_POLICY, type GuestEnd, isCrash } from '../history.ts'
+import { type ManualFor, sh, type Target } from '../manual.ts'
 import { type Repair, type RepairScene, vmidOf } from '../repair.ts'
 import { guestKey, guestName, guestRule, seesGuest, taskReport } from '../scene.ts'
 import type { Assessment, Finding, Rule, Scene } from '../types.ts'
@@ -200,12 +201,38 @@ const startGuest: Repair = {
   onRealNode: 'yes',
 }
 
+/** Containers have a unit of their own; QEMU and qmeventd name a machine by its number. */
+const readLog = ({ cli, vmid }: Target) =>
+  [
+    'Read its log',
+    cli === 'pct'
+      ? sh`journalctl -e -u pve-container@${vmid}`
+      : sh`journalctl -e --grep ${`\\b${vmid}\\b`}`,
+  ] as const
+
+const findCause: ManualFor = (target) => ({
+  why: 'Another start would only hide the cause, and Jarvis found none that it can remove.',
+  commands: [readLog(target), ['Check its settings', sh`${target.cli} config ${target.vmid}`]],
+  tab: 'guest/tasks',
+})
+
+const start: ManualFor = (target) => ({
+  why: 'It keeps crashing, or is not set to run, so starting it is your choice.',
+  commands: [readLog(target), ['Start it', sh`${target.cli} start ${target.vmid}`]],
+  tab: 'guest/summary',
+})
+
 export const guestDownProblems = subject({
   'guest.crash-loop': failure('Guest crash loop', crashLoop, FACT, {
     repair: raiseMemory,
+    manual: findCause,
   }),
   'guest.crashed': failure('Guest crashed', downRule('guest.crashed'), STATE, {
     repair: startGuest,
+    manual: start,
   }),
-  'guest.stopped': failure('Guest down', downRule('guest.stopped'), STATE, { repair: startGuest }),
+  'guest.stopped': failure('Guest down', downRule('guest.stopped'), STATE, {
+    repair: startGuest,
+    manual: start,
+  }),
 })

@@ -10,6 +10,7 @@ import { hasStaleLock } from '../../cluster/state/locks.ts'
 import type { GuestState } from '../../cluster/state/types.ts'
 import { advice, failure, LOAD, lasting, STATE, subject, twice } from '../define.ts'
 import { nodeFactRule } from '../fact-rules.ts'
+import { type ManualFor, onlineNode, type Reasoned, sh } from '../manual.ts'
 import { type Repair, vmidOf } from '../repair.ts'
 import {
   guestKey,
@@ -201,25 +202,112 @@ const unlockGuest: Repair = {
   onRealNode: 'yes',
 }
 
+const resume: ManualFor = ({ vmid }) => ({
+  commands: [
+    ['Find the storage that is full or offline', 'pvesm status'],
+    ['Resume it', sh`qm resume ${vmid}`],
+  ],
+  tab: 'guest/hardware',
+})
+
+const reset: ManualFor = ({ vmid }) => ({
+  commands: [['Reset it', sh`qm reset ${vmid}`]],
+  tab: 'guest/console',
+})
+
+const recoverInHa: Reasoned = ({ cli, vmid }) => {
+  const id = `${cli === 'pct' ? 'ct' : 'vm'}:${vmid}`
+  return {
+    why: 'HA manages this guest. In its error state, it waits for a person to remove the cause.',
+    commands: [
+      ['See what HA tried', 'journalctl -e -u pve-ha-lrm -u pve-ha-crm'],
+      ['Clear the error state; this stops the guest', sh`ha-manager set ${id} --state disabled`],
+      ['Start it once the cause is gone', sh`ha-manager set ${id} --state started`],
+    ],
+    tab: 'dc/ha',
+  }
+}
+
+const resize: ManualFor = ({ cli, vmid }) => ({
+  why: 'The partition and file system of a VM must be enlarged inside it.',
+  commands:
+    cli === 'pct'
+      ? [
+          ['See what is large', sh`pct exec ${vmid} -- du -xh -d 2 -t 200M /`],
+          ['Enlarge its root disk', sh`pct resize ${vmid} rootfs +4G`],
+        ]
+      : [
+          ['Find the disk', sh`qm config ${vmid}`],
+          ['Enlarge it', sh`qm disk resize ${vmid} DISK +4G`],
+        ],
+  tab: 'guest/hardware',
+})
+
+const unlock: ManualFor = ({ cli, vmid }) => ({
+  commands: [
+    ['Check that no task works on it', 'pvenode task list --source active'],
+    ['Unlock it', sh`${cli} unlock ${vmid}`],
+  ],
+  tab: 'guest/tasks',
+})
+
+const addMemory: ManualFor = ({ cli, vmid }) => ({
+  commands: [['Set its memory, in MiB', sh`${cli} set ${vmid} --memory SIZE`]],
+  tab: 'guest/hardware',
+})
+
+const adopt: Reasoned = ({ cli, vmid, node, snapshot }) => {
+  const [on, folder] = [onlineNode(snapshot), cli === 'pct' ? 'lxc' : 'qemu-server']
+  return {
+    why: 'Only you know that the old node is off for good, and which node has the disks of the guest.',
+    commands: [
+      [
+        'Move it to this node',
+        sh`mv /etc/pve/nodes/${node}/${folder}/${vmid}.conf /etc/pve/nodes/${on}/${folder}/`,
+      ],
+    ],
+    on,
+    tab: 'dc/cluster',
+  }
+}
+
+const endStray: Reasoned = ({ detail }) => ({
+  why: 'Its process is the last record of its settings, and ending it cuts its power.',
+  commands: [
+    ['Save its settings', sh`ps -ww -o args= -p "$(cat /run/qemu-server/${detail}.pid)"`],
+    ['End it', sh`kill "$(cat /run/qemu-server/${detail}.pid)"`],
+  ],
+  tab: 'node/jsconsole',
+})
+
 export const guestProblems = subject({
   'guest.io-error': failure('Guest frozen on an I/O error', ioError, STATE, {
     repair: resumeGuest,
+    manual: resume,
   }),
-  'guest.panicked': failure('Guest kernel panic', panicked, STATE, { repair: resetGuest }),
-  'guest.ha-error': failure('HA error state', haError, STATE),
+  'guest.panicked': failure('Guest kernel panic', panicked, STATE, {
+    repair: resetGuest,
+    manual: reset,
+  }),
+  'guest.ha-error': failure('HA error state', haError, STATE, { manual: recoverInHa }),
   'guest.disk': advice(
     'Guest disk full',
     whileMeasured(disk, (guest) => guest.condition === 'running' && guest.disk !== undefined),
     lasting(minutes(2), minutes(5)),
-    { repair: growDisk },
+    { repair: growDisk, manual: resize },
   ),
-  'guest.locked': failure('Guest locked', locked, lasting(seconds(30)), { repair: unlockGuest }),
+  'guest.locked': failure('Guest locked', locked, lasting(seconds(30)), {
+    repair: unlockGuest,
+    manual: unlock,
+  }),
   'guest.memory': advice(
     'Guest memory full',
     whileMeasured(memory, (guest, scene) => !guest.lock && !unwantedEnd(guest, scene)),
     LOAD,
-    { repair: raiseMemory },
+    { repair: raiseMemory, manual: addMemory },
   ),
-  'guest.orphaned': failure('Guest without a node', homeless, lasting(minutes(5))),
-  'guest.stray': failure('VM without a configuration', stray, twice(15)),
+  'guest.orphaned': failure('Guest without a node', homeless, lasting(minutes(5)), {
+    manual: adopt,
+  }),
+  'guest.stray': failure('VM without a configuration', stray, twice(15), { manual: endStray }),
 })

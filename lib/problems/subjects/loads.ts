@@ -2,6 +2,7 @@
 import { bytes, count, percent } from '../../base/format.ts'
 import { advice, FACT, failure, LOAD, subject } from '../define.ts'
 import { judgeNodes, nodeFactRule } from '../fact-rules.ts'
+import type { ManualFor, Reasoned } from '../manual.ts'
 import { onNode, type Repair } from '../repair.ts'
 import { nodeKey, seesLoad, seesNode, shareOf, usage } from '../scene.ts'
 import type { Rule } from '../types.ts'
@@ -122,14 +123,49 @@ const trimLog: Repair = {
   onRealNode: 'yes',
 }
 
+const YOUR_CHOICE = 'Which guest to limit, stop or migrate is your choice.'
+
+const relieveMemory: Reasoned = () => ({
+  why: YOUR_CHOICE,
+  commands: [['See what uses the memory', 'ps -eo rss,pid,args --sort=-rss | cut -c -120 | head']],
+  tab: 'node/summary',
+})
+
+const relieveCpu: Reasoned = () => ({
+  why: YOUR_CHOICE,
+  commands: [['See what uses the CPU', 'top -bc -n 1 -w 120 | head -n 20']],
+  tab: 'node/summary',
+})
+
+const relieveDisks: Reasoned = () => ({
+  why: YOUR_CHOICE,
+  commands: [
+    ['Look for a backup or a migration', 'pvenode task list --source active'],
+    ['Compare what the guests have written', 'pvesh get /cluster/resources --type vm'],
+    ['Look for disk errors', 'journalctl -k -b -p err'],
+  ],
+  tab: 'node/summary',
+})
+
+const vacuum: ManualFor = () => ({
+  commands: [['Delete the oldest entries', 'journalctl --rotate --vacuum-size=500M']],
+  tab: 'node/syslog',
+})
+
 export const loadProblems = subject(
   {
-    'node.memory': advice('High memory usage', memory, LOAD),
-    'node.out-of-memory': failure('Node ran out of memory', outOfMemory, FACT),
-    'node.swap': advice('High swap usage', swap, LOAD),
-    'node.io-wait': advice('High IO delay', ioWait, LOAD),
-    'node.cpu': advice('High CPU usage', cpu, LOAD),
-    'node.log': advice('Journal too large', log, FACT, { repair: trimLog, isMeasured: true }),
+    'node.memory': advice('High memory usage', memory, LOAD, { manual: relieveMemory }),
+    'node.out-of-memory': failure('Node ran out of memory', outOfMemory, FACT, {
+      manual: relieveMemory,
+    }),
+    'node.swap': advice('High swap usage', swap, LOAD, { manual: relieveMemory }),
+    'node.io-wait': advice('High IO delay', ioWait, LOAD, { manual: relieveDisks }),
+    'node.cpu': advice('High CPU usage', cpu, LOAD, { manual: relieveCpu }),
+    'node.log': advice('Journal too large', log, FACT, {
+      repair: trimLog,
+      isMeasured: true,
+      manual: vacuum,
+    }),
   },
   {
     cpu: { unit: 'percent', usual: 0.95, labels: { node: 'CPU' } },

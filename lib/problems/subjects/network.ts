@@ -5,6 +5,7 @@ import { defineProbe, plainName } from '../../cluster/probes/command.ts'
 import type { NodeState } from '../../cluster/state/types.ts'
 import { FACT, failure, subject, twice } from '../define.ts'
 import { nodeFactRule } from '../fact-rules.ts'
+import { type ManualFor, sh } from '../manual.ts'
 import { nodeOf, onNode, type Repair } from '../repair.ts'
 
 export type NetworkMount = {
@@ -109,9 +110,27 @@ const releaseShare: Repair = {
   onRealNode: 'yes',
 }
 
+const offloadOff: ManualFor = ({ detail }) => ({
+  commands: [['Disable offloading until the next boot', sh`ethtool -K ${detail} tso off gso off`]],
+  tab: 'node/network',
+})
+
+const remount: ManualFor = ({ detail }) => ({
+  why: 'The share is on another machine, and unmounting it can lose what guests have not written yet.',
+  commands: [
+    ['See its server', sh`grep -F ${` ${detail} `} /proc/mounts`],
+    [
+      'If it stays stale, unmount it; Proxmox mounts its storages again',
+      sh`umount -f -l ${detail}`,
+    ],
+  ],
+  tab: 'dc/storage',
+})
+
 export const networkProblems = subject({
-  'network.hangs': failure('NIC hang', hungCard, FACT, { repair: relieveCard }),
+  'network.hangs': failure('NIC hang', hungCard, FACT, { repair: relieveCard, manual: offloadOff }),
   'share.silent': failure('Network share not responding', share, twice(5), {
     repair: releaseShare,
+    manual: remount,
   }),
 })

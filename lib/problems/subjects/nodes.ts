@@ -8,6 +8,7 @@ import { nameOf } from '../../base/sanitize.ts'
 import type { GuestState, NodeState, Sensor } from '../../cluster/state/types.ts'
 import { advice, FACT, failure, lasting, ONE_OFF, STATE, subject } from '../define.ts'
 import { about, judgeNodes, nodeFactRule } from '../fact-rules.ts'
+import { type ManualFor, onlineNode, type Reasoned, sh } from '../manual.ts'
 import { nodeOf, onNode, type Repair } from '../repair.ts'
 import {
   guestName,
@@ -20,6 +21,7 @@ import {
   usage,
 } from '../scene.ts'
 import type { Evidence, Rule, Scene } from '../types.ts'
+import { JARVIS_HOST } from './access.ts'
 import { unwantedEnd } from './guests-down.ts'
 
 const titleOf = (node: NodeState) => ({ object: nodeKey(node), name: nameOf(node.name) })
@@ -273,17 +275,68 @@ export const addCrashEvidence: Repair = {
   onRealNode: 'yes',
 }
 
+const powerOn: Reasoned = ({ node, snapshot }) => ({
+  why: 'Unless it wakes on LAN, somebody has to check its power and its network cable.',
+  commands: [['Wake it, if its options hold its MAC address', sh`pvenode wakeonlan ${node}`]],
+  on: onlineNode(snapshot),
+  tab: 'dc/cluster',
+})
+
+const readLastBoot: ManualFor = () => ({
+  why: 'The node is back. The cause is usually its power supply, its memory or a watchdog.',
+  commands: [['Read the end of its last journal', 'journalctl -b -1 -e']],
+  tab: 'node/syslog',
+})
+
+const restartPvestatd: ManualFor = () => ({
+  commands: [['Restart it', 'systemctl restart pvestatd']],
+  tab: 'node/services',
+})
+
+const makeRoom: Reasoned = () => ({
+  why: 'Only you know which files are no longer needed.',
+  commands: [
+    ['See what is large', 'du -xh -d 4 -t 500M / | sort -h'],
+    ['Delete downloaded packages', 'apt-get clean'],
+    ['Remove old kernels; read the list before you agree', 'apt-get autoremove --purge'],
+  ],
+  tab: 'node/jsconsole',
+})
+
+const cool: Reasoned = () => ({
+  why: 'Somebody has to check its fans, dust and airflow.',
+  commands: [['See whether load is the cause', 'top -bc -n 1 -w 120 | head -n 20']],
+  tab: 'node/summary',
+})
+
+const endMaintenance: Reasoned = ({ node }) => ({
+  why: 'Only you know when the work on it is done.',
+  commands: [['End maintenance mode', sh`ha-manager crm-command node-maintenance disable ${node}`]],
+  tab: 'dc/ha',
+})
+
+const enableEvidence: ManualFor = ({ node }) => ({
+  commands: [['Add the two files', sh`jarvis tool crash_evidence --node=${node}`]],
+  on: JARVIS_HOST,
+  tab: 'node/syslog',
+})
+
 export const nodeProblems = subject({
-  'node.lost': failure('Node offline', lost, STATE, { repair: wakeNode }),
-  'node.down': advice('Node down as requested', asked, FACT),
+  'node.lost': failure('Node offline', lost, STATE, { repair: wakeNode, manual: powerOn }),
+  'node.down': advice('Node down as requested', asked, FACT, { manual: powerOn }),
   'node.restarted': failure('Node restarted unexpectedly', restarted, ONE_OFF, {
     repair: startGuests,
+    manual: readLastBoot,
   }),
   'node.silent': failure('Node sends no readings', silent, lasting(seconds(10)), {
     repair: restartStatistics,
+    manual: restartPvestatd,
   }),
-  'node.disk': advice('Root disk full', disk, lasting(0, minutes(2))),
-  'node.hot': failure('High temperature', hot, lasting(minutes(1), minutes(5))),
-  'node.maintenance': advice('Node in maintenance', maintenance, FACT),
-  'node.no-evidence': advice('Crash evidence off', noEvidence, FACT, { repair: addCrashEvidence }),
+  'node.disk': advice('Root disk full', disk, lasting(0, minutes(2)), { manual: makeRoom }),
+  'node.hot': failure('High temperature', hot, lasting(minutes(1), minutes(5)), { manual: cool }),
+  'node.maintenance': advice('Node in maintenance', maintenance, FACT, { manual: endMaintenance }),
+  'node.no-evidence': advice('Crash evidence off', noEvidence, FACT, {
+    repair: addCrashEvidence,
+    manual: enableEvidence,
+  }),
 })

@@ -1,7 +1,9 @@
 /** Jarvis itself. */
 import { harmless } from '../../base/sanitize.ts'
 import { FACT, failure, subject } from '../define.ts'
+import type { Reasoned } from '../manual.ts'
 import type { Rule } from '../types.ts'
+import { DOCTOR, JARVIS_HOST } from './access.ts'
 
 const failing: Rule = {
   reads: 'poll',
@@ -40,6 +42,13 @@ const nextSteps = {
   heartbeat: 'Check the monitor, and heartbeat-url in Settings, Secrets.',
 }
 
+const examine: Reasoned = () => ({
+  why: 'Jarvis does not change its own machine, settings or secrets.',
+  commands: [DOCTOR],
+  on: JARVIS_HOST,
+  tab: undefined,
+})
+
 export const ownProblems = subject({
-  'jarvis.failing': failure('Jarvis health problem', failing, FACT),
+  'jarvis.failing': failure('Jarvis health problem', failing, FACT, { manual: examine }),
 })

@@ -4,6 +4,7 @@ import { hours } from '../../base/clock.ts'
 import { defineProbe, unreadable } from '../../cluster/probes/command.ts'
 import { advice, FACT, subject } from '../define.ts'
 import { clusterFactRule, nodeFactRule, settingRule } from '../fact-rules.ts'
+import { type Reasoned, sh } from '../manual.ts'
 
 /** Whether the SSH server of the node accepts passwords. */
 export const acceptsPasswords = defineProbe<boolean>({
@@ -55,8 +56,42 @@ const firewall = clusterFactRule('hasFirewall', (hasFirewall) =>
       ],
 )
 
+const closeShare: Reasoned = ({ detail }) => ({
+  why: 'Everybody who uses the share needs a password first, or loses access.',
+  commands: [
+    ['See its settings', sh`testparm -s --section-name=${detail}`],
+    ['Give a user a password', 'smbpasswd -a USER'],
+    ['Set guest ok = no', 'nano /etc/samba/smb.conf && smbcontrol smbd reload-config'],
+  ],
+  tab: 'node/jsconsole',
+})
+
+const keysOnly: Reasoned = () => ({
+  why: 'You need a key of your own on the node first.',
+  commands: [
+    [
+      'Once you have logged in with a key, disable passwords',
+      "printf 'PasswordAuthentication no\\nKbdInteractiveAuthentication no\\n' >/etc/ssh/sshd_config.d/00-keys-only.conf",
+    ],
+    ['Check and apply it', 'sshd -t && systemctl reload ssh'],
+  ],
+  tab: 'node/jsconsole',
+})
+
+const enableFirewall: Reasoned = () => ({
+  why: 'Only you know which networks need access. A missing rule locks out you and Jarvis.',
+  commands: [
+    ['See which network keeps access to SSH and the web interface', 'pve-firewall localnet'],
+    ['Enable it, with an SSH session open', 'pvesh set /cluster/firewall/options --enable 1'],
+  ],
+  tab: 'dc/firewall',
+})
+
 export const securityProblems = subject({
-  'samba.open': advice('Samba share open to anybody', openShares, FACT, { isMeasured: true }),
-  'ssh.passwords': advice('SSH accepts passwords', passwords, FACT),
-  'firewall.off': advice('No firewall', firewall, FACT),
+  'samba.open': advice('Samba share open to anybody', openShares, FACT, {
+    isMeasured: true,
+    manual: closeShare,
+  }),
+  'ssh.passwords': advice('SSH accepts passwords', passwords, FACT, { manual: keysOnly }),
+  'firewall.off': advice('No firewall', firewall, FACT, { manual: enableFirewall }),
 })

@@ -7,9 +7,11 @@ import { nameOf } from '../../base/sanitize.ts'
 import { defineProbe, plainName, unreadable } from '../../cluster/probes/command.ts'
 import { FACT, failure, lasting, RECHECKED, subject } from '../define.ts'
 import { about, isKnownOn, nodeFactRule } from '../fact-rules.ts'
+import { type ManualFor, type Reasoned, sh } from '../manual.ts'
 import { onNode, type Repair } from '../repair.ts'
 import { onlineNodes, realGuestsOn, seesNode } from '../scene.ts'
 import type { Rule, Scene } from '../types.ts'
+import { JARVIS_HOST } from './access.ts'
 
 /**
  * Whether Docker on the node drops the traffic of guests: it sets the policy of forwarded packets to DROP,
@@ -249,13 +251,81 @@ const setClock: Repair = {
   onRealNode: 'yes',
 }
 
+const acceptBridge: ManualFor = () => ({
+  commands: [
+    [
+      'Accept bridged packets until the next boot',
+      'iptables -I DOCKER-USER -i vmbr0 -o vmbr0 -j ACCEPT',
+    ],
+  ],
+  tab: 'node/jsconsole',
+})
+
+const findStuck: Reasoned = () => ({
+  why: 'These processes cannot be killed. Their disk or share must answer, or the node must restart.',
+  commands: [
+    ['See what they wait for', "ps -eo state,pid,wchan:32,comm | grep '^D'"],
+    ['See what the kernel says', 'journalctl -k -e'],
+  ],
+  tab: 'node/syslog',
+})
+
+const restartUnit: ManualFor = ({ detail }) => ({
+  commands: [
+    ['See why it failed', sh`journalctl -e --unit=${detail}`],
+    ['Start it', sh`systemctl restart -- ${detail}`],
+  ],
+  tab: 'node/services',
+})
+
+const restartInDocker: ManualFor = ({ problem }) => {
+  const [on, name = ''] = parseKey(problem.object).ref.split('/')
+  return {
+    commands: [
+      ['Read its log', sh`docker logs --tail 100 ${name}`],
+      ['Restart it', sh`docker restart ${name}`],
+    ],
+    on,
+    tab: undefined,
+  }
+}
+
+const syncClock: ManualFor = ({ problem }) =>
+  problem.object === 'jarvis'
+    ? {
+        why: 'Jarvis does not change its own machine. In a container, the clock is that of its host.',
+        commands: [['Enable time synchronisation', 'timedatectl set-ntp true']],
+        on: JARVIS_HOST,
+        tab: undefined,
+      }
+    : {
+        commands: [
+          ['Check its time servers', 'chronyc sources'],
+          ['Set the clock now', 'chronyc makestep'],
+        ],
+        tab: 'node/time',
+      }
+
+const readSambaLog: Reasoned = () => ({
+  why: 'Clients write into this log, so Jarvis only counts its errors.',
+  commands: [['Read them', 'tail -n 100 /var/log/samba/log.smbd']],
+  tab: 'node/jsconsole',
+})
+
 export const serviceProblems = subject({
-  'docker.blocks': failure('Docker blocks guests', dockerBridges, FACT, { repair: openBridge }),
-  'process.stuck': failure('Processes stuck', stuck, lasting(minutes(5))),
-  'service.failed': failure('Service failed', failed, FACT, { repair: startService }),
+  'docker.blocks': failure('Docker blocks guests', dockerBridges, FACT, {
+    repair: openBridge,
+    manual: acceptBridge,
+  }),
+  'process.stuck': failure('Processes stuck', stuck, lasting(minutes(5)), { manual: findStuck }),
+  'service.failed': failure('Service failed', failed, FACT, {
+    repair: startService,
+    manual: restartUnit,
+  }),
   'container.unhealthy': failure('Docker container unhealthy', unhealthy, FACT, {
     repair: restartContainer,
+    manual: restartInDocker,
   }),
-  'clock.wrong': failure('Clock drift', clocks, RECHECKED, { repair: setClock }),
-  'samba.errors': failure('Samba errors', sambaErrors, FACT),
+  'clock.wrong': failure('Clock drift', clocks, RECHECKED, { repair: setClock, manual: syncClock }),
+  'samba.errors': failure('Samba errors', sambaErrors, FACT, { manual: readSambaLog }),
 })

@@ -8,6 +8,7 @@ import type { StorageState } from '../../cluster/state/types.ts'
 import type { StorageConfig } from '../../proxmox/storage.ts'
 import { advice, FACT, failure, lasting, subject } from '../define.ts'
 import { clusterFactRule, list } from '../fact-rules.ts'
+import { type ManualFor, type Reasoned, sh } from '../manual.ts'
 import type { Repair } from '../repair.ts'
 import { onlineNodes, seesStorage, shareOf, storageKey } from '../scene.ts'
 import type { Rule, Scene } from '../types.ts'
@@ -107,6 +108,7 @@ const poolMissing = clusterFactRule('storageConfigs', (configs, scene) =>
       name: `Storage ${nameOf(config.storage)}`,
       says: `has no thin pool on ${list(without.map((name) => nameOf(name)))}`,
       severity: 'warn' as const,
+      nodes: having,
       evidence: [{ label: 'Thin pool', value: nameOf(config.thinPool) }],
       nextStep:
         having.length > 0
@@ -151,15 +153,56 @@ const scanStorage: Repair = {
   onRealNode: 'in part: on a storage that was available',
 }
 
+const reconnect: ManualFor = ({ storage }) => ({
+  commands: [['See why it is not available', sh`pvesm status --storage ${storage}`]],
+  tab: 'dc/storage',
+})
+
+const makeRoom: Reasoned = ({ storage, problem, snapshot }) => {
+  const { content = [] } = snapshot.storages.find((s) => storageKey(s) === problem.object) ?? {}
+  const prune = sh`pvesm prune-backups ${storage} --keep-last 3 --dry-run 1`
+  return {
+    why: 'Only you know which backups, images and disks are no longer needed.',
+    commands: [
+      ['See what it holds', sh`pvesm list ${storage}`],
+      ...(content.includes('backup') ? [['See what pruning would delete', prune] as const] : []),
+      ['Delete a volume for good', 'pvesm free VOLUME'],
+    ],
+    tab: 'storage/summary',
+  }
+}
+
+const limitNodes: Reasoned = ({ storage, problem: { nodes = [] } }) => ({
+  why: 'Only you know whether the pool was lost, or was never meant to be on that node.',
+  commands: [
+    nodes.length > 0
+      ? [
+          'Limit it to the nodes that have the pool',
+          sh`pvesm set ${storage} --nodes ${nodes.join(',')}`,
+        ]
+      : ['Disable it', sh`pvesm set ${storage} --disable 1`],
+  ],
+  tab: 'dc/storage',
+})
+
+const enable: Reasoned = ({ storage }) => ({
+  why: 'Somebody disabled it, perhaps on purpose.',
+  commands: [['Enable it', sh`pvesm set ${storage} --disable 0`]],
+  tab: 'dc/storage',
+})
+
 export const storageProblems = subject(
   {
     'storage.away': failure('Storage not available', away, lasting(seconds(40), seconds(20)), {
       repair: scanStorage,
+      manual: reconnect,
     }),
-    'storage.full': advice('Storage full', full, lasting(0, minutes(2))),
-    'storage.filling': advice('Storage filling up', filling, lasting(minutes(5), minutes(30))),
-    'storage.no-pool': failure('Thin pool missing', poolMissing, FACT),
-    'storage.disabled': advice('Storage disabled', switchedOff, FACT),
+    'storage.full': advice('Storage full', full, lasting(0, minutes(2)), { manual: makeRoom }),
+    'storage.filling': advice('Storage filling up', filling, lasting(minutes(5), minutes(30)), {
+      manual: makeRoom,
+    }),
+    'storage.no-pool': failure('Thin pool missing', poolMissing, FACT, { manual: limitNodes }),
+    'storage.disabled': advice('Storage disabled', switchedOff, FACT, { manual: enable }),
   },
   { fullInDays: { unit: 'days', usual: 14, labels: { storage: 'Full within' } } },
 )

@@ -7,6 +7,7 @@ import { isConsoleTask, isStartTask, taskTypeIn } from '../../base/task-types.ts
 import { findGuest } from '../../cluster/state/find-guest.ts'
 import type { TaskState } from '../../cluster/state/types.ts'
 import { failure, ONE_OFF, subject } from '../define.ts'
+import { type Reasoned, sh } from '../manual.ts'
 import { guestName, taskReport } from '../scene.ts'
 import type { Rule, Scene } from '../types.ts'
 
@@ -74,6 +75,15 @@ const objectOf = ({ snapshot }: Scene, { type, object, node }: TaskState) => {
     : { object: keyOf('node', node), name: `${what} on ${nameOf(node)}` }
 }
 
+const readTaskLog: Reasoned = ({ detail, problem }) => ({
+  why: 'The task is over, and only the person who started it knows whether it should run again.',
+  commands: [
+    ['Find the task', sh`pvenode task list --typefilter ${detail}`],
+    ['Read its log', 'pvenode task log UPID'],
+  ],
+  tab: problem.object.startsWith('guest/') ? 'guest/tasks' : 'node/tasks',
+})
+
 export const taskProblems = subject({
-  'task.failed': failure('Task failed', failed, ONE_OFF),
+  'task.failed': failure('Task failed', failed, ONE_OFF, { manual: readTaskLog }),
 })

@@ -5,6 +5,7 @@ import { nameOf } from '../../base/sanitize.ts'
 import { defineProbe, matches, type OwnProbe, unreadable } from '../../cluster/probes/command.ts'
 import { advice, FACT, subject } from '../define.ts'
 import { factOn, settingRule } from '../fact-rules.ts'
+import type { Reasoned } from '../manual.ts'
 import { onlineNodes } from '../scene.ts'
 import type { Scene } from '../types.ts'
 
@@ -66,8 +67,26 @@ const noUpdates = settingRule(
   }),
 )
 
+const switchRepository: Reasoned = () => ({
+  why: 'Buying a subscription, or using less tested packages, is your choice.',
+  commands: [
+    ['Enter a subscription key', 'pvesubscription set KEY'],
+    [
+      'Or add the free repository, then disable the enterprise ones in Proxmox',
+      'pvesh set /nodes/localhost/apt/repositories --handle no-subscription',
+    ],
+  ],
+  tab: 'node/aptrepositories',
+})
+
+const upgrade: Reasoned = () => ({
+  why: 'An upgrade of a node can ask questions and need a reboot.',
+  commands: [['Install them, on one node after the other', 'apt update && apt dist-upgrade']],
+  tab: 'node/apt',
+})
+
 export const updateProblems = subject({
-  'updates.none': advice('No updates', noUpdates, FACT),
-  'updates.security': advice('Security updates', security, FACT),
-  'updates.waiting': advice('Updates available', updates, FACT),
+  'updates.none': advice('No updates', noUpdates, FACT, { manual: switchRepository }),
+  'updates.security': advice('Security updates', security, FACT, { manual: upgrade }),
+  'updates.waiting': advice('Updates available', updates, FACT, { manual: upgrade }),
 })

@@ -1,0 +1,42 @@
+/** What pages offer against an incident: its runbook, and the commands for a person. */
+import { siteOfKey } from '../../lib/base/sites.ts'
+import { asItsSiteSees } from '../../lib/incidents/in-site.ts'
+import type { Incident } from '../../lib/incidents/store.ts'
+import { list } from '../../lib/problems/fact-rules.ts'
+import { onlineNode, placeInProxmox, targetOf } from '../../lib/problems/manual.ts'
+import { kindInfo } from '../../lib/problems/registry.ts'
+import type { ManualFix } from '../../views/incidents/manual-fix.ts'
+import type { RepairOffers } from '../../views/incidents/remedy.ts'
+import { webInterfaceAt } from '../../views/panels/nodes.ts'
+import type { AppContext } from '../context.ts'
+
+/** None while a repair runs. */
+export const repairOffers =
+  ({ incidents, runbooks }: Pick<AppContext, 'incidents' | 'runbooks'>): RepairOffers =>
+  (incident, object) => {
+    const problem = incidents.problemsOf(object).find((p) => p.incident === incident)
+    const title = problem && runbooks.planFor(problem)?.runbook.title
+    if (!title || runbooks.jobOf(incident, object)?.state === 'running') return undefined
+    return { incident, title }
+  }
+
+export const manualFix = (
+  { incidents, runbooks, sites }: Pick<AppContext, 'incidents' | 'runbooks' | 'sites'>,
+  { id, object }: Incident,
+): ManualFix | undefined => {
+  const problem = incidents.problemsOf(object).find((p) => p.incident === id)
+  const snapshot = sites.find(siteOfKey(object))?.cluster.snapshot()
+  if (!problem || !snapshot) return undefined
+  const target = targetOf(asItsSiteSees(problem), snapshot)
+  const { why, commands, on, tab } = kindInfo(problem.kind).manual(target)
+  // Every node serves the interface of the whole cluster, and the one with the problem may not.
+  const entry = snapshot.cluster.entry ?? onlineNode(snapshot)
+  const address = webInterfaceAt(snapshot.nodes.find(({ name }) => name === entry)?.address)
+  const place = tab && placeInProxmox(tab, target)
+  return {
+    why: runbooks.planFor(problem) ? undefined : why,
+    on: on ?? (list(problem.nodes ?? []) || target.node),
+    commands: commands.map(([does, command]) => ({ does, command })),
+    proxmox: place && address ? { title: place.title, url: address + place.hash } : undefined,
+  }
+}
