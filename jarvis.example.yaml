@@ -72,6 +72,7 @@ poll:
   fastSeconds: 2 # while an action runs
   storageSeconds: 30
   backupMinutes: 10
+  insideMinutes: 5 # look inside guests over SSH; 0 = never
 
 # timeZone: Europe/Berlin   (default: the time zone of the server)
 

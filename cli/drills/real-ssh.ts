@@ -1,7 +1,8 @@
 /** Sends the commands of cures through a real sshd, whose stub programs act on the simulated cluster. */
-import { answerTo, DOCKER_IN } from '../../lab/ssh/commands.ts'
+import { answerTo } from '../../lab/ssh/commands.ts'
 import { answerToProbe } from '../../lab/ssh/probe-commands.ts'
 import { type SshdOptions, startSshd } from '../../lab/sshd/sshd.ts'
+import { DOCKER_IN } from '../../lab/world/insides.ts'
 import { type Answer, inGuest, onNode } from '../../lab/world/place.ts'
 import type { World } from '../../lab/world/world.ts'
 import { systemClock } from '../../lib/base/clock.ts'

@@ -3,6 +3,7 @@
  * current state of the simulated cluster.
  */
 
+import { DOCKER_IN } from '../world/insides.ts'
 import {
   type Answer,
   type Command,
@@ -17,6 +18,7 @@ import type { World } from '../world/world.ts'
 import { cureCommands } from './cure-commands.ts'
 import { dockerCommands } from './docker-cli.ts'
 import { filterCommands } from './filters.ts'
+import { answerInside } from './inside-commands.ts'
 import { pveCommands } from './pve-commands.ts'
 import { pipelines, quoted, withoutSandbox } from './shell-words.ts'
 import { systemCommands } from './system-commands.ts'
@@ -96,7 +98,6 @@ const commandsOf = ({ guest }: Place): Record<string, Command> => {
   if (!guest) return { ...common, ...pveCommands(guestAnswer), ...cureCommands }
   return { ...common, apt, ...(guest.vmid === DOCKER_IN && dockerCommands) }
 }
-export const DOCKER_IN = 103
 
 /** Runs one simple command; the caller handles `sleep` and `exit`. */
 export const answerTo = (command: string[], place: Place, world: World, input = ''): Answer => {
@@ -181,6 +182,8 @@ export const guestAnswer = (words: string[], guest: Guest, world: World, input =
   const [program, flag, script] = words
   const shell = /^(?:\/bin\/)?(?:ba|da)?sh$/.test(program ?? '') && flag === '-c'
   const line = shell ? (script ?? '') : words.map(quoted).join(' ')
-  const said: Answer = runScript(line, inGuest(guest, world), world, input)
+  const place = inGuest(guest, world)
+  const said: Answer =
+    answerInside(line, words.slice(4), place, world) ?? runScript(line, place, world, input)
   return { out: said.out ?? '', err: said.err ?? '', code: said.code ?? 0, takes: said.takes ?? 0 }
 }

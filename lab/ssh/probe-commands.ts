@@ -9,7 +9,7 @@ import type { World } from '../world/world.ts'
 
 /** Undefined: the script is none of them. */
 export const answerToProbe = (script: string, place: Place, world: World): string | undefined => {
-  if (place.guest || script.startsWith('pct exec ')) return undefined
+  if (place.guest || /^(?:pct exec|lxc-attach|qm guest exec) /.test(script)) return undefined
   const found = answers.find(([part]) => script.includes(part))
   return found?.[1](place.node, world)
 }

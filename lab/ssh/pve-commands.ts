@@ -211,6 +211,8 @@ const pvesm: Command = ([verb, name], { node }, world) => {
 export const pveCommands = (runInGuest: RunInGuest): Record<string, Command> => ({
   qm: guestTool('qemu', runInGuest),
   pct: guestTool('lxc', runInGuest),
+  'lxc-attach': ([, vmid = '', ...rest], place, world, input) =>
+    guestTool('lxc', runInGuest)(['exec', vmid, ...rest], place, world, input),
   pvecm,
   pvesm,
   'ha-manager': (_, __, world) =>

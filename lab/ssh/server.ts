@@ -6,10 +6,10 @@ import { type AddressInfo, createServer } from 'node:net'
 import type { Duplex } from 'node:stream'
 import type { Connection, ParsedKey, Server, ServerChannel, Session, utils as Utils } from 'ssh2'
 import type { Clock } from '../../lib/base/clock.ts'
+import { DOCKER_IN } from '../world/insides.ts'
 import { inGuest, onNode, type Place } from '../world/place.ts'
 import { isRunning, isUp, type Node } from '../world/types.ts'
 import type { World } from '../world/world.ts'
-import { DOCKER_IN } from './commands.ts'
 import { createJobs, type Scene, serveShell } from './shell.ts'
 
 export type LabSshHost = {

@@ -184,12 +184,15 @@ const intervals = {
   fastSeconds: inUnit('seconds', whole(1, 60)),
   storageSeconds: inUnit('seconds', whole(5, 3600)),
   backupMinutes: inUnit('minutes', whole(1, 1440)),
+  /** 0 = never look inside guests. */
+  insideMinutes: inUnit('minutes', whole(0, 1440)),
 }
 const poll = z.strictObject({
   seconds: intervals.seconds.default(5),
   fastSeconds: intervals.fastSeconds.default(2),
   storageSeconds: intervals.storageSeconds.default(30),
   backupMinutes: intervals.backupMinutes.default(10),
+  insideMinutes: intervals.insideMinutes.default(5),
 })
 
 /** `upid:` would read as the id of a Proxmox task. */

@@ -65,6 +65,13 @@ import { guestRollback } from './guests/rollback.ts'
 import { guestCommand } from './guests/run-command.ts'
 import { guestSnapshot } from './guests/snapshot.ts'
 import { guestStatus } from './guests/status.ts'
+import {
+  guestDockerLogs,
+  guestDockerRestart,
+  guestDockerStart,
+  guestDockerStop,
+} from './inside/docker.ts'
+import { guestUnitRestart } from './inside/unit-restart.ts'
 import { forget } from './memory/forget.ts'
 import { remember } from './memory/remember.ts'
 import { memorySearch } from './memory/search.ts'
@@ -154,6 +161,11 @@ export const tools: readonly Tool[] = [
   sendMail,
   publishContext,
   forget,
+  guestUnitRestart,
+  guestDockerRestart,
+  guestDockerStart,
+  guestDockerStop,
+  guestDockerLogs,
   guestResume,
   guestReset,
   guestUnlock,

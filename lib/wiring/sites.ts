@@ -1,10 +1,12 @@
 import type { OnStop } from '../base/cleanup.ts'
+import { minutes } from '../base/clock.ts'
 import { openKnownSecrets } from '../base/mask/mask.ts'
 import { DEFAULT_SITE, keyIn, keysOf, parseRef, type SiteId, unknownSite } from '../base/sites.ts'
 import { createCluster } from '../cluster/cluster.ts'
 import { createGuestAddresses } from '../cluster/guest-addresses.ts'
 import { createInventory } from '../cluster/guest-inventory.ts'
 import { createGuestUpdates } from '../cluster/guest-updates.ts'
+import { createInsides } from '../cluster/inside/insides.ts'
 import { createSelf, type Self } from '../cluster/own-location.ts'
 import { type SiteConfig, tokenFor } from '../config/cluster.ts'
 import { ownProbes } from '../problems/registry.ts'
@@ -118,6 +120,16 @@ const openSite = (needs: ForSites, given: SiteConfig | undefined, onStop: OnStop
   const guestAddresses = createGuestAddresses({ ...known, inventory, source: proxmox.guests })
   onStop(() => guestAddresses.close())
   const guestUpdates = hasSsh ? createGuestUpdates({ ...known, ssh }) : undefined
+  const { insideMinutes } = { ...config.poll, ...place.poll }
+  const insides =
+    hasSsh && insideMinutes
+      ? createInsides({
+          ...{ ...known, ssh, site: id, actions: needs.bus, source: proxmox.guests },
+          everyMs: minutes(insideMinutes),
+          onRead: cluster.lookAgain,
+        })
+      : undefined
+  onStop(() => insides?.close())
   const self = createSelf({
     interfaces: machines.networkCards,
     inventory,
@@ -128,6 +140,6 @@ const openSite = (needs: ForSites, given: SiteConfig | undefined, onStop: OnStop
   const name = place.name ?? id ?? DEFAULT_SITE
   return {
     ...{ id, name, place, bus, proxmox, cluster, macs, inventory },
-    ...{ guestAddresses, guestUpdates, self, containerHosts, hasSsh },
+    ...{ guestAddresses, guestUpdates, insides, self, containerHosts, hasSsh },
   }
 }

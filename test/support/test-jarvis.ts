@@ -35,6 +35,8 @@ import { namedSitesOf } from './sites.ts'
 const root = join(import.meta.dirname ?? '.', '../..')
 
 export type Given = {
+  /** Jarvis looks inside guests, if it has SSH. */
+  inside?: boolean
   lab?: Lab
   /** The token for actions; by default the lab's operate token. */
   operate?: (lab: Lab) => Token
@@ -233,10 +235,16 @@ export const openTestJarvis = async (given: Given = {}) => {
 /** The defaults of the product for a real cluster; models only if a test adds them. */
 const configFor = (
   folder: string,
-  { env, file, models, repairs, server, voice }: Given,
+  { env, file, inside, models, repairs, server, voice }: Given,
 ): Config => {
   const base = loadConfig({ root, env: { JARVIS_LAB: '1', ...env } })
-  const poll = { seconds: 5, fastSeconds: 1, storageSeconds: 60, backupMinutes: 60 }
+  const poll = {
+    seconds: 5,
+    fastSeconds: 1,
+    storageSeconds: 60,
+    backupMinutes: 60,
+    insideMinutes: inside ? 5 : 0,
+  }
   const own = {
     mode: 'real',
     file,

@@ -1,5 +1,6 @@
 /** What a look into a running guest finds. Names are reduced to harmless characters, and still untrusted. */
 import type { Vmid } from '../../proxmox/types.ts'
+import type { Use } from '../state/types.ts'
 
 /** What runs a service: a systemd unit (`nginx.service`) or a Docker container, by its name. */
 export type Owner = { kind: 'unit' | 'container'; name: string }
@@ -13,14 +14,40 @@ export type ListeningPort = {
   owner?: Owner | undefined
 }
 
+export type GuestUnit = {
+  name: string
+  state: 'active' | 'activating' | 'failed'
+  /** Only of a failed unit. `result` as systemd names it: exit-code, signal, oom-kill. */
+  end?: { result: string; status: number; isOneShot: boolean } | undefined
+}
+
+export type GuestContainer = {
+  name: string
+  /** As Docker names it: running, restarting, exited. */
+  state: string
+  exitCode?: number | undefined
+  health?: 'healthy' | 'unhealthy' | 'starting' | undefined
+  /** Docker waits to restart it, or has just done so for at least the third time. */
+  isLooping?: boolean | undefined
+}
+
+/** `inodes` is undefined where their number has no limit, as on btrfs. */
+export type FileSystem = { mount: string; bytes: Use; inodes?: Use | undefined }
+
+export type InsidePart = 'units' | 'containers' | 'fileSystems'
+
 export type Inside = {
   /** When the look began (ms). */
   at: number
   ports: readonly ListeningPort[]
   /** Services that are not inactive. Undefined without systemd. */
-  units?: readonly { name: string; state: 'active' | 'activating' | 'failed' }[] | undefined
-  /** `state` as Docker names it: running, restarting, exited. Undefined without Docker. */
-  containers?: readonly { name: string; state: string; exitCode?: number | undefined }[] | undefined
+  units?: readonly GuestUnit[] | undefined
+  /** Undefined without a running Docker. */
+  containers?: readonly GuestContainer[] | undefined
+  /** Local and writable ones. */
+  fileSystems?: readonly FileSystem[] | undefined
+  /** Parts that did not answer or were too long: what they lack may still exist. */
+  incomplete?: readonly InsidePart[] | undefined
   /** Whether a network card of the guest itself, not a bridge or tunnel, is up and has a carrier. */
   hasLink: boolean
 }

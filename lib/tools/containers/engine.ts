@@ -6,6 +6,7 @@ import * as z from 'zod'
 import { seconds } from '../../base/clock.ts'
 import { AppError, toAppError } from '../../base/errors.ts'
 import { harmless, nameOf } from '../../base/sanitize.ts'
+import { stateIn } from '../../cluster/inside/parse.ts'
 import type { Outcome } from '../../proxmox/types.ts'
 import type { ExecResult } from '../../ssh/exec.ts'
 import { type ReadBack, refusal, type ToolContext } from '../define-tool.ts'
@@ -188,6 +189,7 @@ export const parseContainer = (line: string): ContainerState | undefined => {
   const [, health] = /\((?:health: )?(healthy|unhealthy|starting)\)/.exec(status) ?? []
   const name = textOf(Array.isArray(row.Names) ? row.Names[0] : row.Names).split(',')[0]
   const exit = code ?? (row.Exited === true ? textOf(row.ExitCode) : undefined)
+  // Docker before 20.10 lists no `State`.
   const state = nameOf(textOf(row.State), 20).toLowerCase() || stateIn(status)
   if (!name || !state) return undefined
   return {
@@ -202,13 +204,6 @@ export const parseContainer = (line: string): ContainerState | undefined => {
     project: nameOr(labels['com.docker.compose.project'] ?? labels['io.podman.compose.project']),
     service: nameOr(labels['com.docker.compose.service']),
   }
-}
-
-/** Docker before 20.10 lists no `State`, only these words (moby container/state.go). */
-const stateIn = (status: string): string | undefined => {
-  if (status.startsWith('Up ')) return status.endsWith('(Paused)') ? 'paused' : 'running'
-  if (status === 'Removal In Progress') return 'removing'
-  return /^(?:Exited|Restarting|Created|Dead)\b/.exec(status)?.[0].toLowerCase()
 }
 
 const textOf = (value: unknown): string =>

@@ -1,0 +1,127 @@
+/**
+ * Output of the scripts that Jarvis runs inside guests, each recognised by the name in its first line.
+ * The formats are those of test/recordings/inside/.
+ */
+import { DATA_MOUNT, DOCKER_IN, insideOf, type LabUnit } from '../world/insides.ts'
+import { type Answer, failure, figuresOf, lines, type Place } from '../world/place.ts'
+import type { Guest } from '../world/types.ts'
+import type { World } from '../world/world.ts'
+import { dockerCommands } from './docker-cli.ts'
+import { portsOf, statusOf } from './docker-text.ts'
+
+type Script = (args: string[], guest: Guest, place: Place, world: World) => Answer
+
+const part = (name: string, rows: string[]): string[] => ['', `== ${name}`, ...rows, 'ok']
+
+const properties = (unit: LabUnit): string[] => [
+  `Type=${unit.isOneShot ? 'oneshot' : 'simple'}`,
+  `Result=${unit.state === 'failed' ? 'exit-code' : 'success'}`,
+  `ExecMainStatus=${unit.state === 'failed' ? 1 : 0}`,
+  `Id=${unit.name}`,
+]
+
+const unitRows = (units: LabUnit[]): string[] => [
+  ...units.filter((u) => u.state !== 'inactive').map((u) => `${u.name} loaded ${u.state}`),
+  ...units
+    .filter((u) => u.state === 'failed')
+    .flatMap((u, i) => [...(i > 0 ? [''] : []), ...properties(u)]),
+]
+
+const portRows = (unit: LabUnit): string[] =>
+  (['tcp', 'udp'] as const).flatMap((protocol) =>
+    unit[protocol].map((port) => {
+      const hex = port.toString(16).toUpperCase().padStart(4, '0')
+      return `${protocol} 00000000:${hex} 0::/system.slice/${unit.name}`
+    }),
+  )
+
+const BLOCK = 4096
+const GiB = 1024 ** 3
+
+const fileSystemRows = (guest: Guest, place: Place, world: World): string[] => {
+  const { full } = insideOf(guest)
+  const row = (mount: string, { used, total }: { used: number; total: number }) => {
+    const blocks = Math.round(total / BLOCK)
+    const free = full.get(mount) === 'bytes' ? 0 : Math.max(0, Math.round((total - used) / BLOCK))
+    const inodes = Math.round(blocks / 4)
+    const freeInodes = full.get(mount) === 'inodes' ? 0 : Math.round(inodes * 0.93)
+    return [BLOCK, blocks, free, free, inodes, freeInodes, mount].join(' ')
+  }
+  const hasData = guest.name === 'homeassistant' || full.has(DATA_MOUNT)
+  return [
+    row('/', figuresOf(place, world).root),
+    ...(hasData ? [row(DATA_MOUNT, { used: 23 * GiB, total: 64 * GiB })] : []),
+  ]
+}
+
+export const containerPart = ({ docker, now }: World): string[] =>
+  part(
+    'containers',
+    docker.containers.map((c) =>
+      [c.id, c.name, statusOf(c, docker, now()), docker.stateOf(c).running ? portsOf(c) : ''].join(
+        '|',
+      ),
+    ),
+  )
+
+const hasDockerd = (guest: Guest): boolean =>
+  guest.vmid === DOCKER_IN && insideOf(guest).units[0]?.state === 'active'
+
+const look: Script = (_, guest, place, world) => {
+  const { units, hasLink } = insideOf(guest)
+  return lines(
+    ...(guest.busybox ? [] : part('units', unitRows(units))),
+    ...part('ports', units.filter((u) => u.state === 'active').flatMap(portRows)),
+    ...part('fileSystems', fileSystemRows(guest, place, world)),
+    ...(hasDockerd(guest) ? containerPart(world) : []),
+    ...part('links', [`carrier ${Number(hasLink)}`]),
+    '',
+    '== end',
+  )
+}
+
+const findUnit = (guest: Guest, name: string | undefined) =>
+  insideOf(guest).units.find((unit) => unit.name === name)
+
+const unitState: Script = ([name], guest) => {
+  if (guest.busybox) return failure('sh: systemctl: not found', 127)
+  const unit = findUnit(guest, name)
+  if (!unit) return lines('LoadState=not-found', 'ActiveState=inactive')
+  return lines(
+    ...properties(unit),
+    `LoadState=${unit.isMasked ? 'masked' : 'loaded'}`,
+    `ActiveState=${unit.state}`,
+    `UnitFileState=${unit.isMasked ? 'masked' : 'enabled'}`,
+    `InvocationID=${String(unit.runs).padStart(32, '0')}`,
+  )
+}
+
+const unitRestart: Script = ([name], guest) => {
+  const unit = findUnit(guest, name)
+  if (!unit) return failure(`Failed to restart ${name}: Unit ${name} not found.`, 5)
+  unit.runs += 1
+  unit.state = unit.isBroken ? 'failed' : 'active'
+  return unit.isBroken
+    ? failure(`Job for ${name} failed because the control process exited with error code.`)
+    : { takes: 1000 }
+}
+
+const docker: Script = ([, ...words], guest, place, world) =>
+  hasDockerd(guest) ? dockerCommands.docker!(words, place, world, '') : { code: 69 }
+
+const scripts = new Map<string | undefined, Script>([
+  ['look', look],
+  ['unit-state', unitState],
+  ['unit-restart', unitRestart],
+  ['docker', docker],
+])
+
+/** Undefined: the script is none of them. */
+export const answerInside = (
+  script: string,
+  args: string[],
+  place: Place,
+  world: World,
+): Answer | undefined =>
+  place.guest &&
+  scripts.get(/^# jarvis (\S+)\n/.exec(script)?.[1])?.(args, place.guest, place, world)

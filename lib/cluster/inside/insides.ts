@@ -1,0 +1,174 @@
+/** Looks into each running guest at intervals, soon after its start, and on request. */
+import { type Clock, hours, isWithin, minutes, seconds } from '../../base/clock.ts'
+import { messageOf } from '../../base/errors.ts'
+import type { Bus } from '../../base/event-bus.ts'
+import { parseKey } from '../../base/keys.ts'
+import type { Log } from '../../base/log.ts'
+import { type SiteId, splitKey } from '../../base/sites.ts'
+import type { Events } from '../../events/types.ts'
+import type { Proxmox } from '../../proxmox/client.ts'
+import type { Vmid } from '../../proxmox/types.ts'
+import type { Ssh } from '../../ssh/ssh.ts'
+import { findGuest } from '../state/find-guest.ts'
+import type { ClusterSnapshot, GuestState } from '../state/types.ts'
+import { parseLook } from './parse.ts'
+import { runInside } from './run.ts'
+import { LOOK } from './script.ts'
+import type { Inside, Insides } from './types.ts'
+
+export type InsidesOptions = {
+  clock: Pick<Clock, 'now'>
+  log: Pick<Log, 'debug'>
+  /** Of the site. */
+  bus: Pick<Bus<Events>, 'on'>
+  /** Of all sites. */
+  actions: Pick<Bus<Events>, 'on'>
+  site?: SiteId
+  ssh: Pick<Ssh, 'exec'>
+  source: Pick<Proxmox['guests'], 'status'>
+  snapshot(): Pick<ClusterSnapshot, 'guests'>
+  everyMs: number
+  /** After a look on request. The next poll judges the others. */
+  onRead(): void
+}
+
+const TIME_LIMIT_MS = seconds(25)
+/** Of the five commands that SSH runs on a node at once, two stay free for everything else. */
+const PER_NODE = 3
+/** Services need a moment after the start. Until `BOOT_S`, a guest is looked at every minute. */
+const FIRST_LOOK_S = 20
+const BOOT_S = 180
+const SOON_MS = minutes(1)
+const MAX_PAUSE_MS = hours(1)
+/** Nodes report the uptime of a guest with different delays. */
+const UPTIME_JITTER_S = 15
+const CHANGES_INSIDE = /^guest_(?:unit|docker|disk)_/
+
+/** What is known of one run of a guest. */
+type Entry = {
+  node: string
+  uptime: number
+  last?: Inside
+  tried?: { at: number; pauseMs: number }
+  failures: number
+}
+
+const canBeAsked = (guest: GuestState | undefined): guest is GuestState =>
+  guest?.condition === 'running' && !guest.lock
+
+const troublesOf = (inside: Inside | undefined): string =>
+  [
+    ...(inside?.units ?? []).filter(({ state }) => state === 'failed'),
+    ...(inside?.containers ?? []).filter(({ isLooping }) => isLooping),
+  ]
+    .map(({ name }) => name)
+    .join()
+
+export const createInsides = (options: InsidesOptions): Insides & { close(): void } => {
+  const { clock, log, ssh, source, snapshot, everyMs } = options
+  const entries = new Map<Vmid, Entry>()
+  const running = new Map<Vmid, { node: string; done: Promise<void> }>()
+  const closing = new AbortController()
+
+  const entryOf = ({ vmid, node, uptime = 0 }: GuestState): Entry => {
+    if (!entries.has(vmid)) entries.set(vmid, { node, uptime, failures: 0 })
+    return entries.get(vmid)!
+  }
+  const read = async ({ vmid, node, kind }: GuestState, at: number): Promise<Inside> => {
+    const ref = { vmid, node, kind }
+    if (kind === 'qemu' && !(await source.status(ref)).agent) throw new Error('no guest agent')
+    const call = { script: LOOK, timeoutMs: TIME_LIMIT_MS, signal: closing.signal }
+    return parseLook((await runInside(ssh, ref, call)).stdout, at)
+  }
+  const update = async (guest: GuestState): Promise<void> => {
+    const entry = entryOf(guest)
+    const at = clock.now()
+    let isSoon = entry.uptime < BOOT_S
+    try {
+      const inside = await read(guest, at)
+      // A second look confirms what is new before it counts as a problem.
+      isSoon ||= troublesOf(inside) !== troublesOf(entry.last)
+      Object.assign(entry, { last: inside, failures: 0 })
+    } catch (error) {
+      if (!isSoon) entry.failures += 1
+      log.debug('inside: a guest did not answer', { vmid: guest.vmid, reason: messageOf(error) })
+    }
+    const pauseMs = Math.min(everyMs * 2 ** Math.max(0, entry.failures - 1), MAX_PAUSE_MS)
+    entry.tried = { at, pauseMs: isSoon ? SOON_MS : Math.max(pauseMs, everyMs) }
+  }
+  const start = (guest: GuestState): Promise<void> => {
+    const done = update(guest).then(() => {
+      running.delete(guest.vmid)
+      startDue(guest.node)
+    })
+    running.set(guest.vmid, { node: guest.node, done })
+    return done
+  }
+  const isDue = (guest: GuestState): boolean => {
+    if (!canBeAsked(guest) || running.has(guest.vmid)) return false
+    const tried = entries.get(guest.vmid)?.tried
+    if (tried) return !isWithin(tried.at, tried.pauseMs, clock.now())
+    return (guest.uptime ?? 0) >= FIRST_LOOK_S
+  }
+  const failuresOf = ({ vmid }: GuestState): number => entries.get(vmid)?.failures ?? 0
+  /** Guests that did not answer last time come last, and take only a node that is idle. */
+  const startDue = (only?: string): void => {
+    if (closing.signal.aborted) return
+    const busy = new Map<string, number>()
+    const occupy = (node: string) => busy.set(node, (busy.get(node) ?? 0) + 1)
+    for (const { node } of running.values()) occupy(node)
+    const due = snapshot().guests.filter(
+      (guest) => (only ?? guest.node) === guest.node && isDue(guest),
+    )
+    for (const guest of due.sort((a, b) => failuresOf(a) - failuresOf(b))) {
+      if ((busy.get(guest.node) ?? 0) >= (failuresOf(guest) > 0 ? 1 : PER_NODE)) continue
+      occupy(guest.node)
+      void start(guest)
+    }
+  }
+  const forgetEndedRuns = (): void => {
+    for (const [vmid, entry] of entries) {
+      const guest = findGuest(snapshot(), vmid)
+      const uptime = guest?.uptime ?? entry.uptime
+      const isSameRun =
+        guest?.node === entry.node &&
+        guest.condition !== 'stopped' &&
+        uptime >= entry.uptime - UPTIME_JITTER_S
+      if (isSameRun) entry.uptime = uptime
+      else entries.delete(vmid)
+    }
+  }
+  const look = async (vmid: Vmid): Promise<void> => {
+    const guest = findGuest(snapshot(), vmid)
+    if (closing.signal.aborted || !canBeAsked(guest)) return
+    await (running.get(vmid)?.done ?? start(guest))
+    if (!closing.signal.aborted) options.onRead()
+  }
+  const stopListening = [
+    options.bus.on('cluster.polled', () => {
+      forgetEndedRuns()
+      startDue()
+    }),
+    options.actions.on('action.finished', ({ tool, target }) => {
+      const { site, key } = splitKey(target)
+      if (site !== options.site || !CHANGES_INSIDE.test(tool)) return
+      const vmid = Number(parseKey(key).ref)
+      // A look that is under way may have begun before the change.
+      const before = running.get(vmid)?.done
+      void (before ? before.then(() => look(vmid)) : look(vmid))
+    }),
+  ]
+
+  return {
+    of(vmid) {
+      const last = entries.get(vmid)?.last
+      const isRunning = findGuest(snapshot(), vmid)?.condition === 'running'
+      return last && isRunning && isWithin(last.at, 3 * everyMs, clock.now()) ? last : undefined
+    },
+    look,
+    close() {
+      closing.abort()
+      for (const stop of stopListening) stop()
+    },
+  }
+}

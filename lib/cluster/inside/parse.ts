@@ -1,0 +1,206 @@
+/** Reduces what a guest prints to numbers, states and names. Lines in any other format are dropped. */
+import { END, unreadable } from '../probes/command.ts'
+import type {
+  FileSystem,
+  GuestContainer,
+  GuestUnit,
+  Inside,
+  InsidePart,
+  ListeningPort,
+  Owner,
+} from './types.ts'
+
+const MAX = { units: 500, containers: 200, fileSystems: 100, ports: 200 }
+
+/** Neither can be a flag. */
+export const UNIT_NAME = /^[a-zA-Z0-9][\w@.:-]{0,119}\.service$/
+const CONTAINER_NAME = /^[a-zA-Z0-9][\w.-]{0,127}$/
+
+/** The text of each part by its name. */
+export const partsOf = (output: string): Map<string, string> =>
+  new Map(
+    output
+      .split(/^== /m)
+      .slice(1, 10)
+      .map((part) => [part.split('\n', 1)[0]!, part]),
+  )
+
+export const isComplete = (part: string): boolean => part.trimEnd().endsWith('\nok')
+
+/** Throws `failed` unless the script ran to its end. */
+export const parseLook = (output: string, at: number): Inside => {
+  const parts = partsOf(output)
+  if (!output.endsWith(`\n${END}`) || !parts.has('links')) throw unreadable('the guest')
+  const incomplete: InsidePart[] = []
+  const read = <Row>(name: InsidePart, parse: (text: string) => Row[]): Row[] | undefined => {
+    const text = parts.get(name)
+    if (text === undefined) return undefined
+    const rows = parse(text)
+    const isWhole = isComplete(text) && rows.length <= MAX[name]
+    if (!isWhole) incomplete.push(name)
+    return isWhole || rows.length > 0 ? rows.slice(0, MAX[name]) : undefined
+  }
+  const docker = read('containers', parseContainers)
+  return {
+    at,
+    ports: parsePorts(parts.get('ports') ?? '', docker ?? []),
+    units: read('units', parseUnits),
+    containers: docker?.map(({ id: _, published: __, ...container }) => container),
+    fileSystems: read('fileSystems', parseFileSystems),
+    hasLink: /^carrier 1$/m.test(parts.get('links')!),
+    incomplete,
+  }
+}
+
+const uniqueBy = <Row>(rows: Row[], key: (row: Row) => string): Row[] => [
+  ...new Map(rows.map((row) => [key(row), row])).values(),
+]
+
+const UNIT_STATES: Record<string, GuestUnit['state']> = {
+  active: 'active',
+  reloading: 'active',
+  refreshing: 'active',
+  activating: 'activating',
+  deactivating: 'activating',
+  failed: 'failed',
+}
+
+/** A unit that was masked or removed after it failed is not meant to run. */
+const parseUnits = (text: string): GuestUnit[] => {
+  const ends = new Map(text.split('\n\n').map((block) => [propertiesOf(block).Id, block]))
+  const rows = [...text.matchAll(/^(\S{1,128}) ([a-z-]{1,20}) ([a-z]{1,20})$/gm)]
+  const units = rows.flatMap(([, name = '', load, word = '']): GuestUnit[] => {
+    const state = Object.hasOwn(UNIT_STATES, word) ? UNIT_STATES[word] : undefined
+    if (!state || !UNIT_NAME.test(name)) return []
+    if (state !== 'failed') return [{ name, state }]
+    return load === 'loaded' ? [{ name, state, end: endOf(ends.get(name)) }] : []
+  })
+  return uniqueBy(units, ({ name }) => name)
+}
+
+/** The lines of `systemctl show`. */
+export const propertiesOf = (text: string): Record<string, string | undefined> =>
+  Object.fromEntries(
+    [...text.matchAll(/^([A-Z]\w{1,30})=([\w@.:-]{0,128})$/gm)].map(([, ...pair]) => pair),
+  )
+
+/** man systemd.exec, $SERVICE_RESULT. */
+const RESULT =
+  /^(?:exit-code|signal|core-dump|timeout|watchdog|oom-kill|start-limit-hit|resources|protocol)$/
+
+const endOf = (block = ''): GuestUnit['end'] => {
+  const { Type, Result = '', ExecMainStatus = '' } = propertiesOf(block)
+  if (!Type || !/^\d{1,3}$/.test(ExecMainStatus)) return undefined
+  const result = RESULT.test(Result) ? Result : 'unknown'
+  return { result, status: Number(ExecMainStatus), isOneShot: Type === 'oneshot' }
+}
+
+type Listed = GuestContainer & { id: string; published: ListeningPort[] }
+
+const LOOP_RESTARTS = 3
+
+export const parseContainers = (text: string): Listed[] => {
+  const restarts = new Map(
+    [...text.matchAll(/^restarts (\w{64}) (\d{1,9})$/gm)].map(([, id, n]) => [id, Number(n)]),
+  )
+  const rows = [...text.matchAll(/^([0-9a-f]{64})\|([^|\n]*)\|([^|\n]{1,80})\|(.*)$/gm)]
+  const listed = rows.flatMap(([, id = '', names = '', status = '', ports = '']): Listed[] => {
+    // Legacy links add names such as `web/db`.
+    const name = names.split(',').find((one) => CONTAINER_NAME.test(one))
+    const state = stateIn(status)
+    if (!name || !state) return []
+    const code = /^\w+ \((\d{1,3})\)/.exec(status)?.[1]
+    const health = /\((?:health: )?(healthy|unhealthy|starting)\)/.exec(status)?.[1]
+    return [
+      {
+        ...{ id, name, state, published: publishedIn(ports, name) },
+        exitCode: code === undefined ? undefined : Number(code),
+        health: health as GuestContainer['health'],
+        isLooping: state === 'restarting' || (restarts.get(id) ?? 0) >= LOOP_RESTARTS,
+      },
+    ]
+  })
+  return uniqueBy(listed, ({ name }) => name).sort((a, b) => (a.name < b.name ? -1 : 1))
+}
+
+/** The state in the `Status` of `docker ps` (moby container/state.go). */
+export const stateIn = (status: string): string | undefined => {
+  if (status.startsWith('Up ')) return status.endsWith('(Paused)') ? 'paused' : 'running'
+  if (status === 'Removal In Progress') return 'removing'
+  return /^(?:Exited|Restarting|Created|Dead)\b/.exec(status)?.[0].toLowerCase()
+}
+
+const MAX_RANGE = 20
+
+/** `0.0.0.0:8080->80/tcp, [::]:9000-9001->9000-9001/udp` */
+const publishedIn = (ports: string, name: string): ListeningPort[] =>
+  ports.split(', ', MAX.ports).flatMap((entry) => {
+    const [, address = '', first, last = first, protocol] =
+      /^(\S{1,50}):(\d{1,5})(?:-(\d{1,5}))?->[\d-]{1,11}\/(tcp|udp)$/.exec(entry) ?? []
+    if (!protocol) return []
+    const length = Math.min(Number(last) - Number(first) + 1, MAX_RANGE)
+    return Array.from({ length }, (_, i) => ({
+      port: Number(first) + i,
+      protocol: protocol as ListeningPort['protocol'],
+      isLocal: /^(?:127\.|\[?::1\]?$)/.test(address),
+      owner: { kind: 'container' as const, name },
+    }))
+  })
+
+/** 127.0.0.0/8, also mapped into IPv6, and ::1, in the little-endian words of /proc/net. */
+const LOOPBACK = /^(?:(?:0{16}FFFF0000)?\w{6}7F|0{24}01000000)$/
+
+/** Docker's own list comes first: without its proxy, a published port has no socket. */
+const parsePorts = (text: string, containers: Listed[]): ListeningPort[] => {
+  const rows = text.matchAll(/^(tcp|udp)6? ([0-9A-F]{8,32}):([0-9A-F]{4}) ?(.{0,400})$/gm)
+  const sockets = [...rows].map(([, protocol, address = '', port = '', cgroup = '']) => ({
+    port: Number.parseInt(port, 16),
+    protocol: protocol as ListeningPort['protocol'],
+    isLocal: LOOPBACK.test(address),
+    owner: ownerOf(cgroup, containers),
+  }))
+  const all = [...containers.flatMap(({ published }) => published), ...sockets]
+  const ports = new Map<string, ListeningPort>()
+  // The stub of systemd-resolved shares port 53 with a DNS server, which is the one that counts.
+  for (const one of all.sort((a, b) => Number(a.isLocal) - Number(b.isLocal))) {
+    const key = `${one.port}/${one.protocol}`
+    if (one.port > 0 && one.port < 65_536 && !ports.has(key)) ports.set(key, one)
+  }
+  return [...ports.values()]
+    .sort((a, b) => a.port - b.port || a.protocol.localeCompare(b.protocol))
+    .slice(0, MAX.ports)
+}
+
+/** docker.service holds the ports of all containers, so it is never the owner of one. */
+const ownerOf = (cgroup: string, containers: Listed[]): Owner | undefined => {
+  const id = /docker[/-]([0-9a-f]{64})/.exec(cgroup)?.[1]
+  const container = containers.find((one) => one.id === id)
+  if (id) return container && { kind: 'container', name: container.name }
+  const steps = cgroup.split('/')
+  const name = steps.includes('system.slice') && steps.find((step) => UNIT_NAME.test(step))
+  return name && !/^(?:docker|snap\.docker\.dockerd)\.service$/.test(name)
+    ? { kind: 'unit', name }
+    : undefined
+}
+
+/** Like df, leaves the blocks that are reserved for root out of the total. */
+const parseFileSystems = (text: string): FileSystem[] => {
+  const rows = [...text.matchAll(/^((?:\d{1,20} ){6})(\/.*)$/gm)]
+  const found = rows.flatMap(([, figures = '', path = '']): FileSystem[] => {
+    const [size = 0, blocks = 0, free = 0, available = 0, files = 0, freeFiles = 0] = figures
+      .split(' ')
+      .map(Number)
+    const used = (blocks - free) * size
+    const total = used + available * size
+    if (used < 0 || total <= 0 || total > Number.MAX_SAFE_INTEGER) return []
+    const hasInodes = files > 0 && freeFiles <= files
+    return [
+      {
+        mount: path.slice(0, 100).replace(/[^\w./@-]/g, '_'),
+        bytes: { used, total },
+        inodes: hasInodes ? { used: files - freeFiles, total: files } : undefined,
+      },
+    ]
+  })
+  return uniqueBy(found, ({ mount }) => mount)
+}

@@ -1,0 +1,110 @@
+/**
+ * The read-only script of a look, for dash, bash and BusyBox. Each part begins with `== NAME`, and
+ * ends with `ok` if it is complete. A part is absent if the guest lacks its program.
+ */
+import { guestScript } from './run.ts'
+
+/** A client would start a socket-activated dockerd. The daemon of a user (rootless) does not count. */
+export const HAS_DOCKERD = `has_dockerd() {
+  for comm in $(grep -lsx dockerd /proc/[0-9]*/comm); do [ -O "$comm" ] && return; done
+  return 1
+}`
+
+/** The guest agent cannot end what it has started, so each program that may hang has its own limit. */
+export const PARTS = `limit=; command -v timeout >/dev/null && limit='timeout -s KILL 5'
+part() { printf '\\n== %s\\n' "$1"; { "$1" && echo ok; } 2>/dev/null | head -c 50000; }`
+
+/** A container that crashes after some seconds is "Up" most of the time; only its count tells. */
+export const CONTAINERS = `containers() {
+  all=$($limit docker ps --all --no-trunc --format '{{.ID}}|{{.Names}}|{{.Status}}|{{.Ports}}') || return
+  printf '%s\\n' "$all"
+  young=$(printf '%s\\n' "$all" | awk -F'|' '$3 ~ /^Up .*(second|a minute)/ && n++ < 50 { print $1 }')
+  [ -z "$young" ] || $limit docker inspect --format 'restarts {{.Id}} {{.RestartCount}}' $young
+  return 0
+}`
+
+const UNITS = `units() {
+  all=$($limit systemctl list-units --type=service --plain --no-legend --no-pager --full) || return
+  printf '%s\\n' "$all" | awk '{ print $1, $2, $3 }'
+  failed=$(printf '%s\\n' "$all" | awk '$3 == "failed" && n++ < 50 { print $1 }')
+  [ -z "$failed" ] || $limit systemctl show --property=Id,Type,Result,ExecMainStatus -- $failed
+}`
+
+/**
+ * Prints `tcp 00000000:0050 CGROUP`. The kernel lists listening sockets (0A) first, so the
+ * connections are not read. Process 1 holds the sockets of the units that it activates.
+ */
+const PORTS = `ports() {
+  $limit ls -ln /proc/[0-9]*/fd/ | awk '
+    BEGIN {
+      split("tcp tcp6 udp udp6", kinds)
+      for (i = 1; i <= 4; i++) {
+        file = "/proc/net/" kinds[i]
+        while ((getline < file) > 0)
+          if ($4 == (i < 3 ? "0A" : "07")) at["socket:[" $10 "]"] = kinds[i] " " $2
+          else if (i < 3 && $4 != "st") break
+      }
+    }
+    /^.proc/ { split($0, path, "/"); pid = path[3]; next }
+    ($NF in at) && pid != 1 && !($NF in by) { by[$NF] = pid }
+    END {
+      for (socket in at) {
+        group = ""
+        if (socket in by) {
+          file = "/proc/" by[socket] "/cgroup"
+          while ((getline line < file) > 0)
+            if (line ~ /^(0:|[0-9]+:name=systemd):/ && length(line) > length(group)) group = line
+          close(file)
+        }
+        print at[socket], group
+      }
+    }'
+}`
+
+/**
+ * Asks only local file systems, which answer statfs from memory and wake no disk; once per device,
+ * and none at or below a network or FUSE mount, whose path may block.
+ */
+const FILE_SYSTEMS = `fileSystems() {
+  mounts=$(awk '
+    $3 ~ /^(nfs4?|cifs|smb3|ceph|9p|virtiofs|fuse|fuseblk|fuse[.].*)$/ { remote[$2 "/"] = 1 }
+    $4 !~ /^rw/ || $2 ~ /^.var.lib.(docker|containers|kubelet).(zfs|btrfs|storage|pods)/ { next }
+    ($3 ~ /^(ext[234]|xfs|btrfs|zfs|f2fs|bcachefs|jfs|vfat|exfat|ntfs3)$/ || $2 $3 == "/overlay") && !seen[$1]++ { all[++n] = $2 }
+    END {
+      for (i = 1; i <= n; i++) {
+        mount = all[i]
+        for (above in remote) if (index(mount "/", above) == 1) mount = ""
+        gsub(/[\\\\]040/, " ", mount)
+        if (mount != "" && mount !~ /[\\\\]/ && shown++ < 100) print mount
+      }
+    }' /proc/mounts) || return
+  set -f; IFS='
+'
+  set -- $mounts; unset IFS
+  [ $# = 0 ] || $limit stat -f -c '%S %b %f %a %c %d %n' "$@"
+}`
+
+/** A card has a device, or in a container its peer outside. Bridges and tunnels have neither. */
+const LINKS = `links() {
+  for card in /sys/class/net/*; do
+    case \${card##*/} in veth*|cali*|lxc*) continue; esac
+    read -r own <"$card/ifindex" && read -r peer <"$card/iflink" && read -r type <"$card/type" || continue
+    [ -e "$card/device" ] || { [ "$own" != "$peer" ] && [ "$type" = 1 ]; } || continue
+    read -r carrier <"$card/carrier" && echo "carrier $carrier"
+  done
+  return 0
+}`
+
+/** A process that cannot be killed keeps the lock, so that later looks add no more of them. */
+export const LOOK = guestScript(
+  'look',
+  `exec 9</proc/1
+if command -v flock >/dev/null; then flock -n 9 || exit 75; fi
+${[PARTS, HAS_DOCKERD, UNITS, PORTS, FILE_SYSTEMS, CONTAINERS, LINKS].join('\n')}
+[ -d /run/systemd/system ] && part units
+part ports
+part fileSystems
+has_dockerd && part containers
+part links
+printf '\\n== end\\n'`,
+)

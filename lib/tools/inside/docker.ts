@@ -1,0 +1,107 @@
+/** The tools for Docker hosts, run inside a guest instead of on a configured host. */
+import * as z from 'zod'
+import { seconds } from '../../base/clock.ts'
+import { keyOf } from '../../base/keys.ts'
+import { guestScript } from '../../cluster/inside/run.ts'
+import { HAS_DOCKERD } from '../../cluster/inside/script.ts'
+import { containerInput, requireSsh } from '../containers/engine.ts'
+import { dockerLogs } from '../containers/logs.ts'
+import { dockerRestart, dockerStart, dockerStop } from '../containers/power.ts'
+import {
+  type ActionTool,
+  defineActionTool,
+  defineReadOnlyTool,
+  refusal,
+  type ToolContext,
+} from '../define-tool.ts'
+import { linesInput } from '../find-target.ts'
+import { vmidInput } from '../guests/target.ts'
+import { type ReachedGuest, reachGuest } from './reach.ts'
+
+const NO_DAEMON = 69
+
+export const DOCKER = guestScript(
+  'docker',
+  `${HAS_DOCKERD}\nhas_dockerd || exit ${NO_DAEMON}\nexec "$@"`,
+)
+
+/** A context whose only container host is the guest, under its label. */
+const within = (context: ToolContext, { label, run }: ReachedGuest): ToolContext => ({
+  ...context,
+  containerHosts: [label],
+  ssh: {
+    ...requireSsh(context),
+    async exec(_host, words, { timeoutMs = seconds(15), signal } = {}) {
+      const done = await run({ script: DOCKER, args: [words].flat(), timeoutMs, signal })
+      if (done.code !== NO_DAEMON) return done
+      throw refusal('state', 'conflict', `Docker does not run in ${label}.`)
+    },
+  },
+})
+
+const inGuest = (
+  tool: ActionTool,
+  verb: 'start' | 'stop' | 'restart',
+  doing: string,
+): ActionTool => {
+  const { button } = tool.words
+  return defineActionTool({
+    name: `guest_docker_${verb}`,
+    title: `${button} a Docker container in a guest`,
+    description: `${button}s a Docker container inside a running guest.`,
+    topic: 'guests',
+    hidden: true,
+    proof: tool.proof,
+    idempotent: tool.idempotent,
+    rules: tool.rules,
+    words: {
+      action: `${button} [{container} in ]{label}`,
+      button,
+      event: `${verb} of a Docker container in`,
+      tag: `${doing} a container`,
+      noun: `${button} of a Docker container`,
+      doing: `${doing} a Docker container`,
+      afterFailure: 'Read its log on the page of the guest.',
+    },
+    tasks: [],
+    input: () => z.strictObject({ vmid: vmidInput, container: containerInput }),
+    key: ({ vmid }) => keyOf('guest', vmid),
+    async prepare(context, { vmid, container }) {
+      const guest = await reachGuest(context, vmid)
+      const { label, targets, via } = guest
+      const prepared = await tool.prepare(within(context, guest), { host: label, container })
+      const undo = prepared.plan.undo.replace(/^docker_/, 'guest_docker_')
+      return {
+        ...prepared,
+        label,
+        targets,
+        fingerprint: `${guest.fingerprint}|${prepared.fingerprint}`,
+        plan: { ...prepared.plan, undo, calls: [`${via} docker ${verb} ${container}`] },
+      }
+    },
+  })
+}
+
+export const guestDockerStart = inGuest(dockerStart, 'start', 'starting')
+export const guestDockerStop = inGuest(dockerStop, 'stop', 'stopping')
+export const guestDockerRestart = inGuest(dockerRestart, 'restart', 'restarting')
+
+export const guestDockerLogs = defineReadOnlyTool({
+  name: 'guest_docker_logs',
+  title: 'Log of a Docker container in a guest',
+  description: 'Reads the newest log lines of a Docker container inside a running guest.',
+  topic: 'guests',
+  hidden: true,
+  // Logs of applications can hold passwords, and no owner has listed this guest as a container host.
+  scope: 'operate',
+  rules: {
+    tier: { lowest: 'GREEN', highest: 'GREEN', reason: 'reads the log of a container' },
+    taint: 'always',
+  },
+  input: () =>
+    z.strictObject({ vmid: vmidInput, container: containerInput, lines: linesInput.optional() }),
+  async read(context, { vmid, ...asked }) {
+    const guest = await reachGuest(context, vmid)
+    return dockerLogs.read(within(context, guest), { ...asked, host: guest.label })
+  },
+})

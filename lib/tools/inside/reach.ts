@@ -1,0 +1,40 @@
+/** Finds a guest in which the fixed scripts of a tool can run. */
+import { type InsideCall, runInside } from '../../cluster/inside/run.ts'
+import type { ExecResult } from '../../ssh/exec.ts'
+import { refusal, type ToolContext } from '../define-tool.ts'
+import { type GuestTarget, guestTarget } from '../guests/target.ts'
+
+export type ReachedGuest = GuestTarget & {
+  /** How commands get there, for plans. */
+  via: string
+  run(call: InsideCall): Promise<ExecResult>
+}
+
+/** Throws `not-found`, or `conflict` with what is missing. */
+export const reachGuest = async (context: ToolContext, vmid: number): Promise<ReachedGuest> => {
+  const target = await guestTarget(context, vmid)
+  const { ref, label, state, status, guest } = target
+  const { ssh } = context
+  if (!ssh)
+    throw refusal(
+      'ssh',
+      'conflict',
+      `Services in ${label} need SSH to ${ref.node}, but no SSH key is configured.`,
+      'Connect SSH at /settings/ssh.',
+    )
+  if (guest.lock)
+    throw refusal('state', 'conflict', `${label} is locked.`, 'Wait until its task has ended.')
+  if (state !== 'running') throw refusal('state', 'conflict', `${label} is ${state}.`)
+  if (ref.kind === 'qemu' && !status?.agent)
+    throw refusal(
+      'agent',
+      'conflict',
+      `${label} has no guest agent.`,
+      'Install qemu-guest-agent in the guest and enable it in its options (agent: 1).',
+    )
+  return {
+    ...target,
+    via: `ssh ${ref.node} ${ref.kind === 'lxc' ? 'lxc-attach -n' : 'qm guest exec'} ${vmid} --`,
+    run: (call) => runInside(ssh, ref, call),
+  }
+}
