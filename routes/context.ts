@@ -44,7 +44,10 @@ type Withheld = 'db' | 'buffer' | 'rights' | 'sites' | 'proxmox' | 'ssh'
 export type RouteServices = Omit<Services, Withheld> & {
   proxmox: ClusterReads
   sites: Sites<
-    Pick<Site, 'id' | 'name' | 'place' | 'hasSsh' | 'cluster' | 'guestAddresses' | 'guestUpdates'>
+    Pick<
+      Site,
+      'id' | 'name' | 'place' | 'hasSsh' | 'cluster' | 'guestAddresses' | 'guestUpdates' | 'insides'
+    >
   >
   /** Hosts and their keys. */
   ssh: Pick<Services['ssh'], 'host' | 'state' | 'accept'>

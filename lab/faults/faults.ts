@@ -6,6 +6,7 @@
 import { AppError } from '../../lib/base/errors.ts'
 import { ailmentFaults } from './ailment-faults.ts'
 import { guestFaults } from './guest-faults.ts'
+import { insideFaults } from './inside-faults.ts'
 import { nodeFaults } from './node-faults.ts'
 import { type FaultOptions, type FaultSwitch, type Finders, findersOf, nothing } from './targets.ts'
 
@@ -14,6 +15,7 @@ export const faults = (options: FaultOptions): Record<string, FaultSwitch> => {
   return {
     ...nodeFaults(options, finders),
     ...guestFaults(options, finders),
+    ...insideFaults(options, finders),
     ...storageFaults(options, finders),
     ...callFaults(options, finders),
     ...ailmentFaults(finders),

@@ -44,6 +44,11 @@ const matches = (c: Container, docker: Docker, filter: string | undefined): bool
   return true
 }
 
+const stateWord = ({ crashes }: Container, isRunning: boolean): string => {
+  if (!isRunning) return 'exited'
+  return crashes ? 'restarting' : 'running'
+}
+
 type Row = Record<string, string>
 const rowOf = (c: Container, docker: Docker, now: number, whole: boolean): Row => {
   const state = docker.stateOf(c)
@@ -62,7 +67,7 @@ const rowOf = (c: Container, docker: Docker, now: number, whole: boolean): Row =
     Ports: state.running ? portsOf(c) : '',
     RunningFor: `${ago(now - c.createdAt)} ago`,
     Size: '0B',
-    State: state.running ? 'running' : 'exited',
+    State: stateWord(c, state.running),
     Status: statusOf(c, docker, now),
   }
 }
@@ -128,7 +133,7 @@ const inspected = (c: Container, docker: Docker) => {
     Name: `/${c.name}`,
     RestartCount: c.restarts,
     State: {
-      Status: running ? 'running' : 'exited',
+      Status: stateWord(c, running),
       Running: running,
       ExitCode: running ? 0 : code,
       StartedAt: running ? time : new Date(since - 3_600_000).toISOString(),

@@ -18,6 +18,8 @@ export type Container = {
   restart: 'no' | 'unless-stopped'
   health?: 'healthy' | 'unhealthy'
   restarts: number
+  /** It ends right after each start, and Docker restarts it until it is stopped. */
+  crashes?: boolean
   /** Memory in use, in bytes. */
   memory: number
   state: { running: boolean; since: number; code: number }

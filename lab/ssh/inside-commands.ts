@@ -18,6 +18,7 @@ const properties = (unit: LabUnit): string[] => [
   `Result=${unit.state === 'failed' ? 'exit-code' : 'success'}`,
   `ExecMainStatus=${unit.state === 'failed' ? 1 : 0}`,
   `Id=${unit.name}`,
+  `UnitFileState=${unit.isMasked ? 'masked' : 'enabled'}`,
 ]
 
 const unitRows = (units: LabUnit[]): string[] => [
@@ -91,7 +92,6 @@ const unitState: Script = ([name], guest) => {
     ...properties(unit),
     `LoadState=${unit.isMasked ? 'masked' : 'loaded'}`,
     `ActiveState=${unit.state}`,
-    `UnitFileState=${unit.isMasked ? 'masked' : 'enabled'}`,
     `InvocationID=${String(unit.runs).padStart(32, '0')}`,
   )
 }

@@ -6,9 +6,11 @@ import { type Ailment, hasAilment } from '../world/ailments.ts'
 import type { Place } from '../world/place.ts'
 import { isRunning, type Node } from '../world/types.ts'
 import type { World } from '../world/world.ts'
+import { containerPart } from './inside-commands.ts'
 
 /** Undefined: the script is none of them. */
 export const answerToProbe = (script: string, place: Place, world: World): string | undefined => {
+  if (script.endsWith('\npart containers')) return `${containerPart(world).join('\n')}\n`
   if (place.guest || /^(?:pct exec|lxc-attach|qm guest exec) /.test(script)) return undefined
   const found = answers.find(([part]) => script.includes(part))
   return found?.[1](place.node, world)

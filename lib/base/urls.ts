@@ -161,6 +161,10 @@ export const paths = {
   power: () => '/power',
   guestComparison: (vmid: number | string, query: { with?: string; span?: string } = {}) =>
     asked(`/guests/${part(String(vmid))}/compare`, query),
+  guestUnitRestart: (vmid: number | string) => `/guests/${part(String(vmid))}/units/restart`,
+  guestDocker: (vmid: number | string) => `/guests/${part(String(vmid))}/docker`,
+  guestDockerLog: (vmid: number | string, query: { container?: string } = {}) =>
+    asked(`/guests/${part(String(vmid))}/docker/log`, query),
   guestsTogetherReview: () => '/guests/bulk/review',
   guestsTogether: () => '/guests/bulk',
   nodeAction: (name: string, verb: 'reboot' | 'shutdown') => `/nodes/${part(name)}/${verb}`,

@@ -100,7 +100,8 @@ export const loadConfig = (options: LoadOptions): Config => {
     server: serverOf(shape.server, env, reading && dirname(file!), mistakes),
     cluster: clusters.find(({ id }) => id === undefined),
     clusters,
-    poll: shape.poll,
+    // A fault of the demo should show while its visitor waits.
+    poll: reading ? shape.poll : { ...shape.poll, insideMinutes: 1 },
     timeZone: shape.timeZone ?? Intl.DateTimeFormat().resolvedOptions().timeZone,
     sessions: shape.sessions,
     login: loginOf(reading, mistakes),

@@ -81,7 +81,13 @@ export type OwnFailure = {
 export type NodeTopic = keyof NodeFacts | OwnProbe<unknown>
 
 /** `poll`, or a part of the snapshot that is read less often. */
-export type SnapshotPart = 'poll' | 'storageStates' | 'rates' | 'backupLists' | 'temperatures'
+export type SnapshotPart =
+  | 'poll'
+  | 'storageStates'
+  | 'rates'
+  | 'backupLists'
+  | 'temperatures'
+  | 'inside'
 
 /**
  * Finds one kind of problem. Pure: no clock, no reads. A rule that throws is skipped until the next

@@ -1,4 +1,5 @@
 import * as actions from '../cluster/actions.ts'
+import * as inside from '../cluster/guest-inside.ts'
 import { actOnGuests, reviewGuests } from '../cluster/guests-bulk.ts'
 import * as power from '../cluster/power.ts'
 import type { Route } from '../http/route.ts'
@@ -10,6 +11,9 @@ export const routes = (): Route[] => [
   actOnGuests,
   ...actions.onGuest,
   ...actions.onNode,
+  inside.restartUnit,
+  inside.actOnContainer,
+  inside.showLog,
   recovery.showPolicy,
   recovery.setPolicy,
   recovery.unlock,

@@ -33,6 +33,7 @@ import { undescribed } from '../http/schemas.ts'
 import { problemsOf } from '../incidents/objects.ts'
 import { deferring, deferringQuery } from './deferred-reads.ts'
 import { pastOf } from './graph-data.ts'
+import { insideOf } from './guest-inside-data.ts'
 import { createReader, notAsked, type Read } from './live-reads.ts'
 
 const SHOWN_EVENTS = 12
@@ -89,6 +90,7 @@ export const showGuest = route(
         snapshots: namesOf(asked.snapshots),
       },
       mayOpenConsole: caller.scope === 'admin' && !guest.template,
+      inside: await insideOf(app, guest, caller),
       config: asked.config,
       addresses: asked.addresses,
       snapshots: asked.snapshots,

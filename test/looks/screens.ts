@@ -44,6 +44,12 @@ const cluster: Screen[] = [
   ),
   ...plain('/guests', '/nodes', '/storage', '/tasks', '/power', '/help', '/more'),
   screen('guest', '/guests/:vmid', '/guests/303'),
+  screen('guest-docker', '/guests/:vmid', '/guests/103'),
+  screen(
+    'guest-docker-log',
+    '/guests/:vmid/docker/log',
+    '/guests/103/docker/log?container=ai-llama-1',
+  ),
   screen('guest-stopped', '/guests/:vmid', '/guests/100?span=month'),
   screen('guests-compared', '/guests/:vmid/compare', '/guests/303/compare?with=103'),
   screen('node', '/nodes/:node', '/nodes/pve'),

@@ -26,6 +26,8 @@ export const changes: Record<string, Change> = {
   ...guest('stop'),
   ...guest('delete'),
   ...guest('unlock'),
+  '/guests/:vmid/units/restart': { json: { unit: 'cron' }, needs: 'SSH' },
+  '/guests/:vmid/docker': { json: { container: 'web', action: 'stop' }, needs: 'SSH' },
   '/guests/bulk': { json: { verb: 'shutdown', vmid: [303] } },
   '/nodes/:node/reboot': { path: '/nodes/agent/reboot' },
   '/nodes/:node/shutdown': { path: '/nodes/agent/shutdown' },

@@ -13,6 +13,7 @@ import { curveLines, pastJson } from './graphs.ts'
 import { addressWords, factWords, type GuestPage, guestCurves, neverWords } from './guest.ts'
 import { actionLines } from './guest-actions.ts'
 import { configPairs } from './guest-config.ts'
+import { insideBlocks, insideJson } from './guest-inside.ts'
 import { block, gotJson } from './loaded.ts'
 import { pairLines } from './page-header.ts'
 import { guardedJson, guardedWords } from './protected-badge.ts'
@@ -31,6 +32,7 @@ export const guestText = (m: GuestPage): string => {
     block(ranges[m.past.range].words, { value: m.past }, (past) =>
       curveLines(past, guestCurves(m), m),
     ),
+    ...insideBlocks(m.inside),
     block('Actions', { value: m.actions }, actionLines),
     block('Settings', m.config, (config) => pairLines(configPairs(g.kind, config))),
     block('Snapshots', m.snapshots, (list) =>
@@ -67,6 +69,7 @@ export const guestPageJson = (m: GuestPage) => ({
   actions: m.actions.offers.map((o) => ({ verb: o.verb, whyNot: o.whyNot ?? null })),
   busy: m.actions.busy ?? null,
   protected: guardedJson(m.protectedObject),
+  inside: insideJson(m.inside),
   config: gotJson(m.config, (config) => config.all),
   addresses: gotJson(m.addresses, (list) =>
     list.map((n) => ({ name: n.name, mac: n.mac ?? null, addresses: n.addresses })),

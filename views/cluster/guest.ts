@@ -30,6 +30,7 @@ import { type ActionStore, actionsPanel } from './guest-actions.ts'
 import { compareForm } from './guest-comparison.ts'
 import { configPairs } from './guest-config.ts'
 import { dependenciesPanel } from './guest-dependencies.ts'
+import { type InsideView, insidePanels } from './guest-inside.ts'
 import { type Got, gotPanel, nothing, PAGE_LIMIT_MS, withDeferred } from './loaded.ts'
 import { head, type PageBody, type Pair, pairs } from './page-header.ts'
 import { type Guarded, guardedFact } from './protected-badge.ts'
@@ -52,6 +53,7 @@ export type GuestPage = {
   storages?: readonly StorageState[] | undefined
   past: Past
   actions: ActionStore
+  inside?: InsideView | undefined
   config: Got<GuestConfig>
   addresses: Got<NetworkAddress[]>
   snapshots: Got<Snapshot[]>
@@ -113,7 +115,7 @@ export const guestPage = (m: GuestPage): PageBody => {
       },
     )}
 <div class="columns three${g.condition === 'stopped' ? ' stopped-guest' : ''}">
-<div>${cpu}${disk}${dependenciesPanel(m)}${eventsPanel(m)}</div>
+<div>${cpu}${disk}${insidePanels(m.inside, m.now)}${dependenciesPanel(m)}${eventsPanel(m)}</div>
 <div>${memory}${network}${snapshotsPanel(m)}${backupsPanel(m)}</div>
 <div>${problemsPanel(m.problems, m)}${keptNotesPanel(m.problems.notes, m)}${actionsPanel(m.actions, m)}${settingsPanel(m)}</div>
 </div>`,

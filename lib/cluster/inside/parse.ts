@@ -13,11 +13,11 @@ import type {
 const MAX = { units: 500, containers: 200, fileSystems: 100, ports: 200 }
 
 /** Neither can be a flag. */
-export const UNIT_NAME = /^[a-zA-Z0-9][\w@.:-]{0,119}\.service$/
+const UNIT_NAME = /^[a-zA-Z0-9][\w@.:-]{0,119}\.service$/
 const CONTAINER_NAME = /^[a-zA-Z0-9][\w.-]{0,127}$/
 
 /** The text of each part by its name. */
-export const partsOf = (output: string): Map<string, string> =>
+const partsOf = (output: string): Map<string, string> =>
   new Map(
     output
       .split(/^== /m)
@@ -25,7 +25,7 @@ export const partsOf = (output: string): Map<string, string> =>
       .map((part) => [part.split('\n', 1)[0]!, part]),
   )
 
-export const isComplete = (part: string): boolean => part.trimEnd().endsWith('\nok')
+const isComplete = (part: string): boolean => part.trimEnd().endsWith('\nok')
 
 /** Throws `failed` unless the script ran to its end. */
 export const parseLook = (output: string, at: number): Inside => {
@@ -45,11 +45,18 @@ export const parseLook = (output: string, at: number): Inside => {
     at,
     ports: parsePorts(parts.get('ports') ?? '', docker ?? []),
     units: read('units', parseUnits),
-    containers: docker?.map(({ id: _, published: __, ...container }) => container),
+    containers: docker?.map(({ published: _, ...container }) => container),
     fileSystems: read('fileSystems', parseFileSystems),
     hasLink: /^carrier 1$/m.test(parts.get('links')!),
     incomplete,
   }
+}
+
+/** The part `containers` alone. Throws `failed` if it is incomplete. */
+export const parseContainerPart = (output: string): GuestContainer[] => {
+  const part = partsOf(output).get('containers') ?? ''
+  if (!isComplete(part)) throw unreadable('docker ps')
+  return parseContainers(part).slice(0, MAX.containers)
 }
 
 const uniqueBy = <Row>(rows: Row[], key: (row: Row) => string): Row[] => [
@@ -89,17 +96,22 @@ const RESULT =
   /^(?:exit-code|signal|core-dump|timeout|watchdog|oom-kill|start-limit-hit|resources|protocol)$/
 
 const endOf = (block = ''): GuestUnit['end'] => {
-  const { Type, Result = '', ExecMainStatus = '' } = propertiesOf(block)
+  const { Type, Result = '', ExecMainStatus = '', UnitFileState } = propertiesOf(block)
   if (!Type || !/^\d{1,3}$/.test(ExecMainStatus)) return undefined
   const result = RESULT.test(Result) ? Result : 'unknown'
-  return { result, status: Number(ExecMainStatus), isOneShot: Type === 'oneshot' }
+  const kind = { isOneShot: Type === 'oneshot', isEnabled: isEnabled(UnitFileState) }
+  return { result, status: Number(ExecMainStatus), ...kind }
 }
+
+/** Generated units come from init scripts and Podman's quadlets. */
+export const isEnabled = (unitFileState = ''): boolean =>
+  /^(?:enabled|generated)/.test(unitFileState)
 
 type Listed = GuestContainer & { id: string; published: ListeningPort[] }
 
 const LOOP_RESTARTS = 3
 
-export const parseContainers = (text: string): Listed[] => {
+const parseContainers = (text: string): Listed[] => {
   const restarts = new Map(
     [...text.matchAll(/^restarts (\w{64}) (\d{1,9})$/gm)].map(([, id, n]) => [id, Number(n)]),
   )

@@ -27,7 +27,7 @@ const UNITS = `units() {
   all=$($limit systemctl list-units --type=service --plain --no-legend --no-pager --full) || return
   printf '%s\\n' "$all" | awk '{ print $1, $2, $3 }'
   failed=$(printf '%s\\n' "$all" | awk '$3 == "failed" && n++ < 50 { print $1 }')
-  [ -z "$failed" ] || $limit systemctl show --property=Id,Type,Result,ExecMainStatus -- $failed
+  [ -z "$failed" ] || $limit systemctl show --property=Id,Type,Result,ExecMainStatus,UnitFileState -- $failed
 }`
 
 /**

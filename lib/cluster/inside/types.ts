@@ -18,10 +18,12 @@ export type GuestUnit = {
   name: string
   state: 'active' | 'activating' | 'failed'
   /** Only of a failed unit. `result` as systemd names it: exit-code, signal, oom-kill. */
-  end?: { result: string; status: number; isOneShot: boolean } | undefined
+  end?: { result: string; status: number; isOneShot: boolean; isEnabled: boolean } | undefined
 }
 
 export type GuestContainer = {
+  /** 64 hex digits. */
+  id?: string | undefined
   name: string
   /** As Docker names it: running, restarting, exited. */
   state: string

@@ -9,7 +9,7 @@ import type { OwnProbe, ProbeCommand } from './command.ts'
 import { failedUnits } from './commands/failed-units.ts'
 import { journal } from './commands/journal.ts'
 import { samba } from './commands/samba.ts'
-import type { UnhealthyContainers } from './containers.ts'
+import type { HostContainers, UnhealthyContainers } from './containers.ts'
 import { crashEvidence } from './crash-evidence.ts'
 
 export type Timing = { every: number; limit: number }
@@ -56,4 +56,7 @@ type Answers<T> = {
 type Outputs<T> = { [K in keyof T]: T[K] extends ProbeCommand<infer V> ? V : never }
 
 export type NodeFacts = Answers<NodeHealth> & Outputs<typeof commandTopics>
-export type ClusterFacts = Answers<ClusterHealth> & { unhealthyContainers: UnhealthyContainers }
+export type ClusterFacts = Answers<ClusterHealth> & {
+  unhealthyContainers: UnhealthyContainers
+  hostContainers: HostContainers
+}

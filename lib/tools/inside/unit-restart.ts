@@ -3,7 +3,7 @@ import * as z from 'zod'
 import { seconds } from '../../base/clock.ts'
 import { AppError } from '../../base/errors.ts'
 import { keyOf } from '../../base/keys.ts'
-import { propertiesOf } from '../../cluster/inside/parse.ts'
+import { isEnabled, propertiesOf } from '../../cluster/inside/parse.ts'
 import { guestScript } from '../../cluster/inside/run.ts'
 import type { TierRule } from '../../safety/tiers.ts'
 import { outcomeAfterRestart, outcomeOf } from '../containers/engine.ts'
@@ -56,10 +56,10 @@ const whyNot = ({ LoadState }: Unit, name: string, label: string): string | unde
 }
 
 /** Such units include systemd-poweroff, debug-shell, and the jobs of timers. */
-const minimumFor = ({ Type, ActiveState, UnitFileState = '' }: Unit): TierRule | undefined => {
+const minimumFor = ({ Type, ActiveState, UnitFileState }: Unit): TierRule | undefined => {
   if (Type === 'oneshot')
     return { tier: 'RED', reason: 'this unit is a job, which would run again' }
-  return ActiveState === 'inactive' && !/^(?:enabled|generated)/.test(UnitFileState)
+  return ActiveState === 'inactive' && !isEnabled(UnitFileState)
     ? { tier: 'RED', reason: 'this service is off and not enabled' }
     : undefined
 }

@@ -21,12 +21,14 @@ const time = (ms: number): string => duration(ms / 1000).replace('\u2009', ' ')
 
 type Source = [needs: string, every: string]
 
-const otherSources: Record<SnapshotPart | 'unhealthyContainers', Source> = {
+const otherSources: Record<SnapshotPart | 'unhealthyContainers' | 'hostContainers', Source> = {
   poll: ['API', 'poll'],
   storageStates: ['API', '`poll.storageSeconds`'],
   backupLists: ['API', '`poll.backupMinutes`'],
   rates: ['API', '1 min'],
   temperatures: ['SSH', '30 s; disks 5 min'],
+  inside: ['SSH; in a VM its agent', '`poll.insideMinutes`'],
+  hostContainers: ['SSH, `containers.hosts`', '1 min'],
   unhealthyContainers: ['SSH, `containers.hosts`', '1 min'],
 }
 const commands = [...sharedCommands, ...ownProbes]

@@ -1,0 +1,56 @@
+/** Faults inside guests, which Proxmox does not show. */
+import { AppError } from '../../lib/base/errors.ts'
+import { DATA_MOUNT, insideOf } from '../world/insides.ts'
+import type { FaultOptions, FaultSwitch, Finders } from './targets.ts'
+
+export const insideFaults = (
+  { world }: FaultOptions,
+  { guest, vmids }: Finders,
+): Record<string, FaultSwitch> => {
+  const onGuest = {
+    targets: () => vmids().sort((a, b) => Number(b === '303') - Number(a === '303')),
+    check: guest,
+  }
+  const mainUnit = (vmid: string) => insideOf(guest(vmid)).units[0]!
+  const full = (title: string, mount: string, of: 'bytes' | 'inodes'): FaultSwitch => ({
+    ...{ ...onGuest, title },
+    on: (target) => void insideOf(guest(target)).full.set(mount, of),
+    off: (target) => void insideOf(guest(target)).full.delete(mount),
+  })
+  const container = (name: string) => {
+    const found = world.docker.find(name)
+    if (found) return found
+    throw new AppError('invalid', `There is no Docker container "${name}" in the lab.`)
+  }
+  return {
+    'unit-failed': {
+      ...onGuest,
+      title: 'The main service of a guest fails while the guest keeps running.',
+      on: (target) => {
+        mainUnit(target).state = 'failed'
+      },
+      off: (target) => {
+        mainUnit(target).state = 'active'
+      },
+      holds: (target) => mainUnit(target).state === 'failed',
+    },
+    'data-disk-full': full(
+      'The data disk of a guest is full; its root is not.',
+      DATA_MOUNT,
+      'bytes',
+    ),
+    'no-inodes': full('A guest has no inodes left on a root disk with free space.', '/', 'inodes'),
+    'docker-loop': {
+      title: 'A Docker container in the management VM crashes after each start.',
+      targets: () => world.docker.containers.filter((c) => c.state.running).map((c) => c.name),
+      check: container,
+      on: (target) => {
+        const crashing = Object.assign(container(target), { crashes: true })
+        crashing.log.push({ at: world.now(), text: 'fatal: cannot read /config/settings.json' })
+      },
+      off: (target) => {
+        container(target).crashes = false
+      },
+    },
+  }
+}

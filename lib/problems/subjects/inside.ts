@@ -1,0 +1,275 @@
+/** What a look inside guests finds: failed units, Docker restart loops, full file systems. */
+import { minutes, seconds } from '../../base/clock.ts'
+import { percent } from '../../base/format.ts'
+import { keyOf, parseKey } from '../../base/keys.ts'
+import { nameOf } from '../../base/sanitize.ts'
+import type {
+  FileSystem,
+  GuestContainer,
+  GuestUnit,
+  Inside,
+  InsidePart,
+} from '../../cluster/inside/types.ts'
+import { findGuest } from '../../cluster/state/find-guest.ts'
+import type { GuestState } from '../../cluster/state/types.ts'
+import { advice, FACT, failure, lasting, subject } from '../define.ts'
+import { type ManualFor, type Reasoned, sh, type Target } from '../manual.ts'
+import { type Repair, vmidOf } from '../repair.ts'
+import { guestKey, guestName, seesGuest, shareOf, usage } from '../scene.ts'
+import type { Assessment, Finding, Rule, Scene } from '../types.ts'
+
+/** Per kind, so that one guest cannot flood the incidents. */
+const MAX_PER_GUEST = 5
+
+const insideRule = (
+  part: InsidePart,
+  judge: (inside: Inside, guest: GuestState, scene: Scene) => Assessment[],
+): Rule => ({
+  reads: 'inside',
+  find: (scene) =>
+    scene.snapshot.guests.flatMap((guest) => {
+      const inside = scene.inside?.(guest.vmid)
+      const found = inside ? judge(inside, guest, scene).slice(0, MAX_PER_GUEST) : []
+      return found.map(
+        (one): Finding => ({
+          object: guestKey(guest),
+          name: guestName(guest),
+          severity: 'warn',
+          ...one,
+        }),
+      )
+    }),
+  sees(scene, object) {
+    if (!seesGuest(scene, object)) return false
+    const guest = findGuest(scene.snapshot, Number(parseKey(object).ref))
+    if (!guest || !scene.inside) return true
+    // Services end with their guest, while a disk stays full.
+    if (guest.condition === 'stopped') return part !== 'fileSystems'
+    const inside = scene.inside(guest.vmid)
+    return inside !== undefined && !inside.incomplete?.includes(part)
+  },
+})
+
+/** Waits for a network, consoles, sessions, one-off commands, news, and drivers of absent hardware. */
+const HARMLESS =
+  /^(?:.*-wait-online|(?:console-|container-|serial-)?getty|user(?:-runtime-dir)?|run-[a-z]\w*\d[\w-]*|motd-news|fwupd(?:-refresh)?|plymouth[\w-]*|openipmi|nvmf-autoconnect|smartd|smartmontools)(?:@.*)?\.service$|^[^@]+@\d+-.*:\d+/
+
+/** They need the kernel, the clock or devices, which belong to the node. */
+const NOT_IN_CONTAINERS =
+  /^(?:systemd-(?:modules-load|sysctl|remount-fs|binfmt|timesyncd|oomd|pstore|udev[\w-]*)|kmod[\w-]*|(?:snapd\.)?apparmor|auditd|audit-rules|chronyd?|ntpd?|ntpsec|e2scrub\w*|fstrim|(?:console|keyboard)-setup|setvtrgb|multipathd|irqbalance|lm-sensors|rpc-gssd|auth-rpcgss-module)\.service$/
+
+/** Without the feature `nesting`, these cannot set up their sandbox. Others that cannot are missed. */
+const SANDBOXED = /^(?:systemd-(?:logind|hostnamed|timedated|localed)|man-db)\.service$/
+/** man systemd.exec: EXIT_NAMESPACE, EXIT_CREDENTIALS. */
+const NO_SANDBOX = [226, 243]
+
+const isByDesign = ({ name, end }: GuestUnit, { kind }: GuestState): boolean =>
+  HARMLESS.test(name) ||
+  (kind === 'lxc' &&
+    (NOT_IN_CONTAINERS.test(name) ||
+      (SANDBOXED.test(name) && NO_SANDBOX.includes(end?.status ?? 0))))
+
+/** `systemctl stop` leaves a unit failed if it is too slow, or exits with 128 + SIGINT or SIGTERM. */
+const mayBeStopped = ({ result, status }: NonNullable<GuestUnit['end']>): boolean =>
+  result === 'timeout' || (result === 'exit-code' && (status === 130 || status === 143))
+
+const endEvidence = ({ end }: GuestUnit) => {
+  if (!end) return []
+  const label = { 'exit-code': 'Exit code', signal: 'Signal', 'core-dump': 'Signal' }[end.result]
+  return [{ label: label ?? 'Result', value: label ? String(end.status) : end.result }]
+}
+
+const unitFailed = insideRule('units', ({ units = [] }, guest) =>
+  units
+    .filter((unit) => unit.state === 'failed' && !isByDesign(unit, guest))
+    .map((unit) => {
+      const { name, end } = unit
+      const shouldRun = end?.isEnabled && !end.isOneShot && !mayBeStopped(end)
+      return {
+        says: `has a failed service (${nameOf(name)})`,
+        evidence: [{ label: 'Service', value: nameOf(name) }, ...endEvidence(unit)],
+        nextStep: 'Read its log in the guest, then restart it.',
+        detail: name,
+        ...(!shouldRun && { mayRepair: false }),
+      }
+    }),
+)
+
+const loopOf = ({ exitCode }: GuestContainer) => ({
+  // Docker tells the code only while the container waits for its next start.
+  evidence: exitCode === undefined ? [] : [{ label: 'Exit code', value: String(exitCode) }],
+  nextStep: 'Read its log and remove the cause. Another restart does not help.',
+})
+
+const dockerLoop = insideRule('containers', ({ containers = [] }) =>
+  containers
+    .filter(({ isLooping }) => isLooping)
+    .map((container) => ({
+      says: `has a Docker container in a restart loop (${nameOf(container.name)})`,
+      detail: container.name,
+      ...loopOf(container),
+    })),
+)
+
+const hostContainers = ({ probes }: Scene) => {
+  const read = probes.cluster('hostContainers')
+  return read.isKnown ? Object.entries(read.value) : []
+}
+
+/** A host is a guest if a look into one has found any of its containers. */
+const isGuest = (containers: GuestContainer[], { snapshot, inside }: Scene): boolean => {
+  const ids = new Set(containers.map(({ id }) => id))
+  return snapshot.guests.some(({ vmid }) =>
+    inside?.(vmid)?.containers?.some(({ id }) => ids.has(id)),
+  )
+}
+
+const hostLoop: Rule = {
+  reads: 'hostContainers',
+  find: (scene) =>
+    hostContainers(scene).flatMap(([host, containers]) => {
+      const looping = containers.filter(({ isLooping }) => isLooping).slice(0, MAX_PER_GUEST)
+      if (looping.length === 0 || isGuest(containers, scene)) return []
+      return looping.map((container) => ({
+        object: keyOf('container', host.toLowerCase(), container.name),
+        name: `${nameOf(container.name)} on ${nameOf(host)}`,
+        says: 'is in a restart loop',
+        severity: 'warn',
+        ...loopOf(container),
+      }))
+    }),
+  sees: (scene, object) =>
+    hostContainers(scene).some(([host]) =>
+      object.startsWith(keyOf('container', host.toLowerCase(), '')),
+    ),
+}
+
+/** The figures leave out the reserve of root, so a full disk is above 99 %. */
+const FULL = 0.98
+
+const judgeFileSystem = (
+  { mount, bytes, inodes }: FileSystem,
+  guest: GuestState,
+  warnAt: number,
+): Assessment[] => {
+  const [space = 0, files = 0] = [shareOf(bytes), shareOf(inodes)]
+  // A full ZFS dataset reports no free inodes either.
+  const isInodes = inodes !== undefined && files > space && space < FULL
+  const share = isInodes ? files : space
+  const isGuestDisk = !isInodes && mount === '/' && guest.kind === 'lxc'
+  if (share < warnAt || isGuestDisk) return []
+  const common = { detail: mount, severity: share >= FULL ? ('crit' as const) : ('warn' as const) }
+  const evidence = [{ label: 'Mount point', value: mount }, usage('Space', bytes)]
+  return [
+    isInodes
+      ? {
+          ...common,
+          cause: 'inodes',
+          says: `has too many files on ${mount}: ${percent(share)} of its inodes are used`,
+          evidence: [...evidence, { label: 'Inodes', value: `${inodes.used} of ${inodes.total}` }],
+          nextStep: 'Delete small files in it, such as sessions, caches or queued mail.',
+        }
+      : {
+          ...common,
+          cause: 'space',
+          says: `has a file system that is ${percent(share)} full (${mount})`,
+          evidence,
+          nextStep: 'Delete files in it, or make its disk larger.',
+        },
+  ]
+}
+
+const fileSystemFull = insideRule('fileSystems', ({ fileSystems = [] }, guest, { thresholds }) => {
+  const { diskWarn } = thresholds(guestKey(guest))
+  return fileSystems.flatMap((fileSystem) => judgeFileSystem(fileSystem, guest, diskWarn))
+})
+
+const restartUnit: Repair = {
+  name: 'restart-guest-unit',
+  title: 'Restart service',
+  when: 'An enabled service inside a guest has failed. A one-shot unit, and one that may have been stopped on purpose, waits for a click.',
+  tools: ['guest_unit_restart'],
+  steps: (problem) => [
+    { tool: 'guest_unit_restart', args: { vmid: vmidOf(problem), unit: problem.detail } },
+  ],
+  overWithinMs: minutes(2),
+  onRealNode: 'in part: in a real LXC container, without Proxmox',
+}
+
+const enter = ({ cli, vmid }: Target): string =>
+  cli === 'pct' ? sh`pct exec ${vmid} --` : sh`qm guest exec ${vmid} --`
+
+const unitCommands: ManualFor = (target) => {
+  const inGuest = (line: string) => `${enter(target)} ${line}`
+  return {
+    commands: [
+      ['See why it failed', inGuest(sh`journalctl --no-pager -n 50 --unit=${target.detail}`)],
+      ['Start it', inGuest(sh`systemctl restart ${target.detail}`)],
+      ['Or clear its failed state', inGuest(sh`systemctl reset-failed ${target.detail}`)],
+    ],
+    tab: 'guest/console',
+  }
+}
+
+const loopCommands = (name: string, prefix = '') => ({
+  why: 'Docker restarts it already, and it crashes again. Its log tells what to change.',
+  commands: [
+    ['Read its log', prefix + sh`docker logs --tail 100 ${name}`],
+    ['Stop it until then', prefix + sh`docker stop ${name}`],
+  ] as const,
+})
+
+const loopInGuest: Reasoned = (target) => ({
+  ...loopCommands(target.detail, `${enter(target)} `),
+  tab: 'guest/console',
+})
+
+const loopOnHost: Reasoned = ({ problem }) => {
+  const [on, name = ''] = parseKey(problem.object).ref.split('/')
+  return { ...loopCommands(name), on, tab: undefined }
+}
+
+const makeRoom: Reasoned = (target) => {
+  const { cli, vmid, detail, problem } = target
+  const [what, du] =
+    problem.cause === 'inodes'
+      ? ['See where the files are', sh`du -x --inodes -d 3 -t 5000 ${detail}`]
+      : ['See what is large', sh`du -xh -d 2 -t 200M ${detail}`]
+  return {
+    why: 'Only you know which files can go, and which disk of the guest holds this file system.',
+    commands: [
+      [what, `${enter(target)} ${du}`],
+      ['Find its disk', sh`${cli} config ${vmid}`],
+      [
+        'Enlarge it',
+        cli === 'pct' ? sh`pct resize ${vmid} DISK +4G` : sh`qm disk resize ${vmid} DISK +4G`,
+      ],
+    ],
+    tab: 'guest/hardware',
+  }
+}
+
+/** The look that confirms a new finding follows after a minute. */
+const CONFIRMED = lasting(seconds(90), minutes(2))
+
+export const insideProblems = subject({
+  'guest.unit-failed': failure('Service in a guest failed', unitFailed, FACT, {
+    repair: restartUnit,
+    manual: unitCommands,
+  }),
+  'guest.docker-loop': failure('Docker restart loop in a guest', dockerLoop, CONFIRMED, {
+    manual: loopInGuest,
+  }),
+  // Longer than it takes to find the container in a guest, which then has the incident.
+  'container.loop': failure('Docker restart loop', hostLoop, lasting(minutes(6), minutes(2)), {
+    manual: loopOnHost,
+  }),
+  'guest.filesystem': advice(
+    'File system in a guest full',
+    fileSystemFull,
+    lasting(0, minutes(5)),
+    {
+      manual: makeRoom,
+    },
+  ),
+})

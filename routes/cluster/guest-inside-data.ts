@@ -1,0 +1,28 @@
+import type { Caller } from '../../lib/auth/auth.ts'
+import { seconds } from '../../lib/base/clock.ts'
+import { keyOf } from '../../lib/base/keys.ts'
+import { guestRef } from '../../lib/base/sites.ts'
+import type { GuestState } from '../../lib/cluster/state/types.ts'
+import type { InsideView } from '../../views/cluster/guest-inside.ts'
+import type { AppContext } from '../context.ts'
+
+const PATIENCE_MS = seconds(3)
+
+/** The last look into a guest, for its page. After an action, it waits briefly for the next one. */
+export const insideOf = async (
+  { sites, tools, clock }: AppContext,
+  guest: GuestState,
+  { scope }: Caller,
+): Promise<InsideView> => {
+  const { insides, hasSsh } = sites.of(guest.site)
+  const ref = guestRef(guest)
+  const changedAt = tools.last(keyOf('guest', ref))?.endedAt ?? 0
+  const last = insides?.of(guest.vmid)
+  if (insides && last && last.at < changedAt)
+    await new Promise<void>((resolve) => {
+      const cancel = clock.after(PATIENCE_MS, resolve)
+      void insides.look(guest.vmid).then(cancel).then(resolve)
+    })
+  const source = insides ? 'on' : hasSsh ? 'off' : 'no SSH'
+  return { guest, source, look: insides?.of(guest.vmid), mayAct: scope !== 'view' }
+}

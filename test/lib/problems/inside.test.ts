@@ -1,0 +1,126 @@
+/** Problems inside guests, from recordings of real containers and in the simulated cluster. */
+import { suite } from 'uvu'
+import * as assert from 'uvu/assert'
+import { insideOf } from '../../../lab/world/insides.ts'
+import { parseLook } from '../../../lib/cluster/inside/parse.ts'
+import type { Inside } from '../../../lib/cluster/inside/types.ts'
+import { lookForProblems } from '../../../lib/problems/problems.ts'
+import { type Facts, probed, sceneOf } from '../../support/incidents.ts'
+import { recorded } from '../../support/recordings.ts'
+import { calmEvening } from '../../support/snapshots.ts'
+import { openTestJarvis, type TestJarvis, until } from '../../support/test-jarvis.ts'
+
+const inside = suite<{ jarvis?: TestJarvis | undefined }>('problems inside guests')
+inside.after.each(async (t) => {
+  await t.jarvis?.close()
+  t.jarvis = undefined
+})
+
+const [CONTAINER, VM] = [303, 103]
+const KINDS = /^(?:guest\.(?:unit-failed|docker-loop|filesystem)|container\.loop)$/
+const read = (name: string) => parseLook(recorded(`inside/${name}`), 0)
+const judge = (look: Inside | undefined, vmid = CONTAINER, facts: Facts = {}) => {
+  const more = { inside: (id: number) => (id === vmid ? look : undefined), probes: probed(facts) }
+  const { problems, isOver } = lookForProblems(sceneOf(calmEvening(), more))
+  return { isOver, found: problems.filter(({ kind }) => KINDS.test(kind)) }
+}
+
+inside('a killed service is repaired, a failed job waits, and a loop has its exit code', () => {
+  assert.equal(judge(read('debian-calm')).found, [])
+  assert.equal(
+    judge(read('debian-faults')).found.map((p) => [p.id, p.mayRepair, p.evidence.at(-1)]),
+    [
+      ['guest.unit-failed guest/303 backup.service', false, { label: 'Exit code', value: '1' }],
+      ['guest.unit-failed guest/303 dnsmasq.service', undefined, { label: 'Signal', value: '9' }],
+      ['guest.docker-loop guest/303 crasher', undefined, { label: 'Exit code', value: '3' }],
+      ['guest.docker-loop guest/303 slow-crasher', undefined, undefined],
+    ],
+  )
+})
+
+inside('units that cannot work in a container count only in a VM', () => {
+  const names = ['systemd-networkd-wait-online', 'getty@tty1', 'chrony', 'systemd-modules-load']
+  const units = names.map((name) => ({ name: `${name}.service`, state: 'failed' as const }))
+  const look = { ...read('debian-calm'), units }
+  assert.equal(judge(look).found, [])
+  assert.equal(
+    judge(look, VM).found.map(({ detail }) => detail),
+    ['chrony.service', 'systemd-modules-load.service'],
+  )
+})
+
+inside('a service that may have been stopped on purpose waits for a click', () => {
+  const end = { result: 'exit-code', status: 143, isOneShot: false, isEnabled: true }
+  const units = [{ name: 'minecraft.service', state: 'failed' as const, end }]
+  assert.is(judge({ ...read('debian-calm'), units }).found[0]?.mayRepair, false)
+})
+
+inside('a full data disk and one without inodes are named', () => {
+  assert.equal(
+    judge(read('busybox')).found.map(({ says, severity }) => [says, severity]),
+    [
+      ['has a file system that is 100 % full (/srv/my_data)', 'crit'],
+      ['has too many files on /srv/mail: 100 % of its inodes are used', 'crit'],
+    ],
+  )
+})
+
+inside('the space of a root counts only in a VM, its inodes also in a container', () => {
+  const look = read('busybox')
+  const causes = (at: number, vmid: number) =>
+    judge({ ...look, fileSystems: [{ ...look.fileSystems![at]!, mount: '/' }] }, vmid).found.map(
+      (p) => p.cause,
+    )
+  assert.equal(
+    [causes(1, CONTAINER), causes(1, VM), causes(2, CONTAINER)],
+    [[], ['space'], ['inodes']],
+  )
+})
+
+inside('no answer does not end a loop', () => {
+  const isOver = (look?: Inside) =>
+    judge(look).isOver({ kind: 'guest.docker-loop', object: 'guest/303' })
+  assert.equal(
+    [isOver(), isOver(read('docker-hangs')), isOver(read('debian-calm'))],
+    [false, false, true],
+  )
+})
+
+inside('a loop on a container host is reported once, also if the host is a guest', () => {
+  const look = read('debian-faults')
+  const facts = { hostContainers: { nas: look.containers!.slice(0, 1) } }
+  const loops = (seen?: Inside) =>
+    judge(seen, VM, facts).found.flatMap(({ id }) => (/[/ ]crasher$/.test(id) ? [id] : []))
+  assert.equal(loops(), ['container.loop container/nas/crasher'])
+  assert.equal(loops(look), ['guest.docker-loop guest/103 crasher'])
+})
+
+inside('at level 3, the runbook restarts a failed unit without asking', async (t) => {
+  const jarvis = await openTestJarvis({
+    ssh: true,
+    inside: true,
+    repairs: true,
+    safety: { level: 3 },
+  })
+  t.jarvis = jarvis
+  const insides = jarvis.services.sites.home.insides!
+  await insides.look(CONTAINER)
+  jarvis.lab.scenarios.on('unit-failed', '303')
+  await insides.look(CONTAINER)
+  await until(() => jarvis.news.some(({ kind }) => kind === 'incident.repaired'))
+  const { state, runs } = insideOf(jarvis.lab.world.guest(CONTAINER)!).units[0]!
+  assert.equal([state, runs, jarvis.safety.approvals.waiting()], ['active', 2, []])
+})
+
+inside('the container host of the lab is read', async (t) => {
+  t.jarvis = await openTestJarvis({ ssh: true })
+  const { probes } = t.jarvis.cluster
+  await until(() => probes.cluster('hostContainers').isKnown)
+  const found = probes.cluster('hostContainers')
+  assert.is(
+    found.isKnown && found.value.docker?.length,
+    t.jarvis.lab.world.docker.containers.length,
+  )
+})
+
+inside.run()

@@ -1,0 +1,59 @@
+/** What the page of a guest shows of its inside, and its buttons. */
+import { suite } from 'uvu'
+import * as assert from 'uvu/assert'
+import { openTestJarvis, type TestJarvis, until } from '../../support/test-jarvis.ts'
+
+const page = suite<{ jarvis: TestJarvis }>('the inside on the page of a guest')
+page.before(async (t) => {
+  t.jarvis = await openTestJarvis({ ssh: true, inside: true })
+  const { lab, services } = t.jarvis
+  const lookAll = () =>
+    Promise.all([103, 303].map((vmid) => services.sites.home.insides!.look(vmid)))
+  await lookAll()
+  lab.scenarios.on('unit-failed', '303')
+  lab.scenarios.on('data-disk-full', '303')
+  lab.scenarios.on('docker-loop', 'uptime-kuma')
+  await lookAll()
+})
+page.after((t) => t.jarvis.close())
+
+const read = async (jarvis: TestJarvis, path: string, as: 'alice' | 'view' = 'alice') =>
+  (await jarvis.get(path, as, 'text/html')).text()
+
+page('containers have buttons and a log, but not for viewers', async ({ jarvis }) => {
+  const own = await read(jarvis, '/guests/103')
+  for (const part of ['restart loop, exit code 1', 'Stop uptime-kuma', 'Start old-import'])
+    assert.match(own, part)
+  const viewed = await read(jarvis, '/guests/103', 'view')
+  assert.match(viewed, 'restart loop')
+  assert.not.match(viewed, 'Stop uptime-kuma')
+  const log = '/guests/103/docker/log?container=uptime-kuma'
+  assert.match(await read(jarvis, log), 'fatal: cannot read')
+  assert.is((await jarvis.get(log, 'view')).status, 403)
+  assert.is((await jarvis.get(`${log}x`, 'operate')).status, 404)
+})
+
+page('an action on a container of a protected guest asks first', async ({ jarvis }) => {
+  const json = { container: 'uptime-kuma', action: 'stop' }
+  assert.is((await jarvis.post('/guests/103/docker', { json })).status, 202)
+  assert.is(jarvis.safety.approvals.waiting()[0]?.tool, 'guest_docker_stop')
+})
+
+page('text and JSON name the file systems', async ({ jarvis }) => {
+  assert.match(
+    await (await jarvis.get('/guests/303', 'view', 'text/plain')).text(),
+    /FILE SYSTEMS\n.*\n +\/srv\/data/,
+  )
+  const { inside } = await (await jarvis.get('/guests/303')).json()
+  assert.equal(inside.fileSystems[1].bytes, { used: 64 * 2 ** 30, total: 64 * 2 ** 30 })
+})
+
+page('a failed service leaves the page with its restart', async ({ jarvis }) => {
+  assert.match(await read(jarvis, '/guests/303'), 'id="failed-units"')
+  const form = { unit: 'homeassistant.service' }
+  assert.is((await jarvis.post('/guests/303/units/restart', { as: 'alice', form })).status, 303)
+  await until(() => jarvis.tools.running().length === 0)
+  assert.not.match(await read(jarvis, '/guests/303'), 'id="failed-units"')
+})
+
+page.run()

@@ -1,0 +1,168 @@
+/** What a look into a guest found: failed units, Docker containers and file systems. */
+import { html } from 'hono/html'
+import { percent } from '../../lib/base/format.ts'
+import { guestRef } from '../../lib/base/sites.ts'
+import { paths } from '../../lib/base/urls.ts'
+import type { FileSystem, GuestContainer, Inside } from '../../lib/cluster/inside/types.ts'
+import type { GuestState } from '../../lib/cluster/state/types.ts'
+import { iconButton, linkButton } from '../components/button.ts'
+import { glyph, type State } from '../components/icons.ts'
+import { use } from '../components/labels.ts'
+import { meter } from '../components/meter.ts'
+import { panel } from '../components/panel.ts'
+import { iso } from '../components/panel-frame.ts'
+import { shown } from '../components/safe-text.ts'
+import type { Html } from '../layout.ts'
+import { block, nothing, PAGE_LIMIT_MS } from './loaded.ts'
+import { head, type PageBody, pairLines } from './page-header.ts'
+
+export type InsideView = {
+  guest: GuestState
+  source: 'on' | 'off' | 'no SSH'
+  look: Inside | undefined
+  mayAct: boolean
+}
+
+/** Three missed looks at the usual interval. */
+const LOOK_LIMIT_MS = 900_000
+
+const whyNoLook = ({ guest, source }: InsideView): Html => {
+  if (source === 'no SSH')
+    return html`Services and file systems need <a href="${paths.sshSettings()}">SSH to its node</a>.`
+  if (source === 'off') return html`Turned off by <code>poll.insideMinutes</code>.`
+  if (guest.lock) return html`Not read while the guest is locked.`
+  return guest.kind === 'qemu'
+    ? html`No reading yet. It needs Linux with qemu-guest-agent, turned on in the options of the VM.`
+    : html`No reading yet.`
+}
+
+const failedUnits = ({ units = [] }: Inside) => units.filter(({ state }) => state === 'failed')
+
+export const insidePanels = (view: InsideView | undefined, now: number): Html | '' => {
+  if (view?.guest.condition !== 'running') return ''
+  const { look } = view
+  if (!look) {
+    const body = html`<p class="empty">${whyNoLook(view)}</p>`
+    return panel({ id: 'inside', title: 'Inside', state: 'empty', now, limit: LOOK_LIMIT_MS, body })
+  }
+  const list = (id: string, title: string, rows: Html[], isCut = false) =>
+    rows.length === 0 && !isCut
+      ? ''
+      : panel({
+          ...{ id, title, now, at: look.at, limit: LOOK_LIMIT_MS },
+          state: isCut ? 'unknown' : 'fresh',
+          count: rows.length > 0 ? String(rows.length) : undefined,
+          body: html`${rows.length > 0 ? html`<ul class="inside">${rows}</ul>` : ''}${
+            isCut ? html`<p class="note">The guest did not give the whole list.</p>` : ''
+          }`,
+        })
+  const { containers = [], fileSystems = [], incomplete = [] } = look
+  const units = failedUnits(look).map(({ name }) => unitRow(name, view))
+  const docker = containers.map((container) => containerRow(container, view))
+  return html`${list('failed-units', 'Failed services', units, incomplete.includes('units'))}${list(
+    'docker',
+    'Docker containers',
+    docker,
+    incomplete.includes('containers'),
+  )}${list('file-systems', 'File systems', fileSystems.map(fileSystemRow), incomplete.includes('fileSystems'))}`
+}
+
+const row = (sign: Html | '', name: string, words: string, right: Html | '') =>
+  html`<li>${sign}<div><b>${shown(name)}</b> <span>${words}</span></div>${right}</li>`
+
+const unitRow = (name: string, { guest, mayAct }: InsideView) =>
+  row(
+    glyph('failed'),
+    name,
+    'failed',
+    mayAct
+      ? html`<form method="post" action="${paths.guestUnitRestart(guestRef(guest))}">${iconButton('restart', `Restart ${name}`, { name: 'unit', value: name })}</form>`
+      : '',
+  )
+
+const containerWords = ({ state, exitCode, health, isLooping }: GuestContainer): string =>
+  [isLooping ? 'restart loop' : state, exitCode === undefined ? health : `exit code ${exitCode}`]
+    .filter(Boolean)
+    .join(', ')
+
+const signOf = ({ state, health, isLooping }: GuestContainer): State => {
+  if (isLooping) return 'failed'
+  if (state !== 'running') return 'off'
+  return health === 'unhealthy' ? 'attention' : 'well'
+}
+
+const containerRow = (container: GuestContainer, { guest, mayAct }: InsideView) => {
+  const { name, state } = container
+  const ref = guestRef(guest)
+  const act = (sign: 'play' | 'stop' | 'restart', verb: string) =>
+    iconButton(sign, `${verb} ${name}`, { name: 'action', value: verb.toLowerCase() })
+  const isAlive = ['running', 'restarting', 'paused'].includes(state)
+  const form = html`<form method="post" action="${paths.guestDocker(ref)}"><input type="hidden" name="container" value="${name}"><a
+  href="${paths.guestDockerLog(ref, { container: name })}" aria-label="Log of ${name}">Log</a>${
+    isAlive ? [act('restart', 'Restart'), act('stop', 'Stop')] : act('play', 'Start')
+  }</form>`
+  return row(glyph(signOf(container)), name, containerWords(container), mayAct ? form : '')
+}
+
+const fileSystemWords = ({ bytes, inodes }: FileSystem): string =>
+  `${use(bytes)}${inodes ? `, ${percent(inodes.used / inodes.total)} of inodes` : ''}`
+
+const fileSystemRow = (fileSystem: FileSystem) => {
+  const { mount, bytes, inodes } = fileSystem
+  const value = Math.max(bytes.used / bytes.total, inodes ? inodes.used / inodes.total : 0)
+  const bar = meter({ value, limit: 0.85, crit: 0.98, size: 'middle' })
+  return row('', mount, fileSystemWords(fileSystem), bar)
+}
+
+export const insideBlocks = (view: InsideView | undefined): string[] => {
+  if (!view?.look) return []
+  const { containers = [], fileSystems = [] } = view.look
+  const lists: Record<string, [string, string][]> = {
+    'Failed services': failedUnits(view.look).map(({ name }) => [name, 'failed']),
+    'Docker containers': containers.map((one) => [one.name, containerWords(one)]),
+    'File systems': fileSystems.map((one) => [one.mount, fileSystemWords(one)]),
+  }
+  return Object.entries(lists).flatMap(([title, value]) =>
+    value.length > 0 ? [block(title, { value }, pairLines)] : [],
+  )
+}
+
+/** Null without a look, and for a part that the guest lacks. */
+export const insideJson = (view: InsideView | undefined) => {
+  if (!view?.look) return null
+  const { at, ports, units, containers, fileSystems, incomplete = [] } = view.look
+  return {
+    at: iso(at),
+    ports: ports.map(({ owner, ...port }) => ({ ...port, owner: owner ?? null })),
+    units: units?.map(({ name, state }) => ({ name, state })) ?? null,
+    containers:
+      containers?.map(({ name, state, exitCode, health, isLooping = false }) => ({
+        ...{ name, state, isLooping },
+        exitCode: exitCode ?? null,
+        health: health ?? null,
+      })) ?? null,
+    fileSystems: fileSystems?.map((one) => ({ ...one, inodes: one.inodes ?? null })) ?? null,
+    incomplete,
+  }
+}
+
+type DockerLog = { guest: GuestState; container: string; lines: string[]; now: number }
+
+export const dockerLogPage = ({ guest, container, lines, now }: DockerLog): PageBody => {
+  const ref = guestRef(guest)
+  const title = `Log of ${shown(container)}`
+  const path = [
+    { text: 'Guests', href: paths.guests() },
+    { text: `${ref} ${shown(guest.name, '')}`, href: paths.guest(ref) },
+    { text: shown(container) },
+  ]
+  const right = linkButton({ text: 'Refresh', href: paths.guestDockerLog(ref, { container }) })
+  return {
+    title,
+    assets: ['guest.css'],
+    body: html`${head(path, { title, facts: ['newest last, times in UTC'], right })}${panel({
+      ...{ id: 'docker-log', title: 'Output', state: 'fresh', at: now, now, limit: PAGE_LIMIT_MS },
+      body: lines.length > 0 ? html`<pre>${lines.join('\n')}</pre>` : nothing('The log is empty.'),
+    })}`,
+  }
+}
