@@ -56,7 +56,7 @@ type Entry = {
 const canBeAsked = (guest: GuestState | undefined): guest is GuestState =>
   guest?.condition === 'running' && !guest.lock
 
-const troublesOf = (inside: Inside | undefined): string =>
+const failuresIn = (inside: Inside | undefined): string =>
   [
     ...(inside?.units ?? []).filter(({ state }) => state === 'failed'),
     ...(inside?.containers ?? []).filter(({ isLooping }) => isLooping),
@@ -87,7 +87,7 @@ export const createInsides = (options: InsidesOptions): Insides & { close(): voi
     try {
       const inside = await read(guest, at)
       // A second look confirms what is new before it counts as a problem.
-      isSoon ||= troublesOf(inside) !== troublesOf(entry.last)
+      isSoon ||= failuresIn(inside) !== failuresIn(entry.last)
       Object.assign(entry, { last: inside, failures: 0 })
     } catch (error) {
       if (!isSoon) entry.failures += 1
