@@ -46,7 +46,15 @@ export type RouteServices = Omit<Services, Withheld> & {
   sites: Sites<
     Pick<
       Site,
-      'id' | 'name' | 'place' | 'hasSsh' | 'cluster' | 'guestAddresses' | 'guestUpdates' | 'insides'
+      | 'id'
+      | 'name'
+      | 'place'
+      | 'hasSsh'
+      | 'cluster'
+      | 'guestAddresses'
+      | 'guestUpdates'
+      | 'insides'
+      | 'changes'
     >
   >
   /** Hosts and their keys. */

@@ -1,5 +1,6 @@
 /** Guests that crash, that QEMU holds, or that a dead backup has left locked. */
 import { AppError } from '../../lib/base/errors.ts'
+import { applyConfig, configOf } from '../proxmox/endpoints/guests.ts'
 import { type Guest, type Halt, haltOf, isRunning } from '../world/types.ts'
 import { type Ending, endGuest } from './guest-ends.ts'
 import type { FaultOptions, FaultSwitch, Finders } from './targets.ts'
@@ -18,6 +19,9 @@ export const guestFaults = (
       if (!isRunning(g)) world.become(g, 'running')
     },
   })
+  const cardOf = (g: Guest) => String(configOf(g).net0)
+  const plugInto = (g: Guest, bridge: string) =>
+    applyConfig(g, { net0: cardOf(g).replace(/bridge=\w+/, `bridge=${bridge}`) }, world.random)
   return {
     'guest-crashed': ending(
       'A guest runs out of memory and ends without any task. It can be started again.',
@@ -59,6 +63,22 @@ export const guestFaults = (
         delete guest(target).lock
       },
       holds: (target) => world.guest(target)?.lock !== undefined,
+    },
+    'wrong-bridge': {
+      ...ending(
+        'Somebody has set a bridge that does not exist. The guest crashes and cannot start until its incident reverts the change.',
+        'killed',
+      ),
+      on: (target) => {
+        plugInto(guest(target), 'vmbr9')
+        endGuest(world, guest(target), 'killed')
+      },
+      off: (target) => {
+        plugInto(guest(target), 'vmbr0')
+        if (!isRunning(guest(target))) world.become(guest(target), 'running')
+      },
+      holds: (target) =>
+        world.guests.some((g) => `${g.vmid}` === target && cardOf(g).includes('vmbr9')),
     },
   }
 }

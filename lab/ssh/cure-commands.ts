@@ -1,10 +1,10 @@
 /** Commands that mend what ails a simulated node. Each ends the fault that the real one would end. */
+import { applyConfig, configOf } from '../proxmox/endpoints/guests.ts'
 import { hasAilment, setAilment } from '../world/ailments.ts'
 import { type Command, columns, failure, lines } from '../world/place.ts'
 import { replicationOn } from '../world/replication.ts'
 import type { Guest, Node } from '../world/types.ts'
 
-const MiB = 1024 ** 2
 const GiB = 1024 ** 3
 
 const chronyc: Command = (words, { node }) => {
@@ -111,12 +111,23 @@ const pvesr: Command = ([verb], { node }, world) => {
   )
 }
 
-/** `pct set 303 --memory 3072`, `pct resize 303 rootfs +4G` */
-export const changeSize = (guest: Guest, verb: string, words: readonly string[]) => {
-  const memory = words[words.indexOf('--memory') + 1]
-  if (verb === 'set' && words.includes('--memory')) guest.memory = Number(memory) * MiB
-  const more = /^\+(\d+)G$/.exec(words.at(-1) ?? '')?.[1]
-  if (verb === 'resize' && more) guest.disk.size += Number(more) * GiB
+/** `pct set 303 --memory 3072`, `pct resize 303 rootfs +4G`; either may end with `--digest`. */
+export const changeSize = (
+  guest: Guest,
+  verb: string,
+  words: readonly string[],
+  random: () => number,
+) => {
+  const values = Object.fromEntries(
+    words.flatMap((word, i) =>
+      word.startsWith('--') ? [[word.slice(2), words[i + 1] ?? '']] : [],
+    ),
+  )
+  if (values.digest && values.digest !== configOf(guest).digest)
+    return failure('detected modified configuration - file changed by other user? Try again.', 255)
+  if (verb === 'set') applyConfig(guest, values, random)
+  const [, plus, size] = /^(\+?)(\d+)G$/.exec(words[2] ?? '') ?? []
+  if (verb === 'resize' && size) guest.disk.size = (plus ? guest.disk.size : 0) + Number(size) * GiB
   return {}
 }
 

@@ -11,9 +11,20 @@ import { containerPart } from './inside-commands.ts'
 /** Undefined: the script is none of them. */
 export const answerToProbe = (script: string, place: Place, world: World): string | undefined => {
   if (script.endsWith('\npart containers')) return `${containerPart(world).join('\n')}\n`
+  if (script.includes('/var/log/dpkg.log') && !script.startsWith('qm '))
+    return dpkgLog(script, world)
   if (place.guest || /^(?:pct exec|lxc-attach|qm guest exec) /.test(script)) return undefined
   const found = answers.find(([part]) => script.includes(part))
   return found?.[1](place.node, world)
+}
+
+/** Containers were upgraded at the last midnight, UTC; nodes have no entries. */
+const dpkgLog = (script: string, world: World): string => {
+  const now = Math.floor(world.now() / 1000)
+  const midnight = now - (now % 86_400)
+  const time = `${new Date(midnight * 1000).toISOString().slice(0, 10)} 00:00:00`
+  const upgrade = `${time} upgrade tzdata:all 2025b-4 2025b-4+deb13u1\n${time} = ${midnight}\n`
+  return `${script.startsWith('lxc-attach ') ? upgrade : ''}now ${now}\n`
 }
 
 type Answer = (node: Node, world: World) => string

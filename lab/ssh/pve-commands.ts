@@ -32,7 +32,7 @@ const guestTool =
     }
     if (verb === 'set' && guest.own && words.at(-2) === '--features')
       guest.own.features = words.at(-1)!
-    if (verb === 'set' || verb === 'resize') return changeSize(guest, verb, words)
+    if (verb === 'set' || verb === 'resize') return changeSize(guest, verb, words, world.random)
     if (kind === 'lxc' && verb === 'exec') return execIn(guest, words, world, runInGuest)
     if (kind === 'qemu' && verb === 'agent')
       return guest.agent ? {} : failure('No QEMU guest agent configured', 255)

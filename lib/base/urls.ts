@@ -118,6 +118,8 @@ export const paths = {
   /** From which values on something is a problem of an object. */
   maintenance: () => '/incidents/maintenance',
   limits: () => '/incidents/limits',
+  revertChange: (id: Id) => `/incidents/${id}/revert`,
+  guestEdit: (vmid: number | string) => `/guests/${part(String(vmid))}/edit`,
   restartPolicy: (vmid: number | string) => `/guests/${part(String(vmid))}/restart-policy`,
   /** Runs of Claude Code. `as`: text or json. */
   claude: (query?: Query) => asked('/claude', query),

@@ -1,15 +1,17 @@
 /**
  * MAC addresses, IP addresses and storages of each guest, from its configuration. Reads one guest
- * at a time: when it appears or moves, and once an hour. Guests on offline nodes keep their last
- * values.
+ * at a time: when it appears or moves, after a task or an action on it, when an incident opens on
+ * it, and once an hour. Guests on offline nodes keep their last values.
  */
 
 import { type Clock, hours, isWithin, minutes } from '../base/clock.ts'
 import { messageOf } from '../base/errors.ts'
 import type { Bus } from '../base/event-bus.ts'
+import { isKeyOf, parseKey } from '../base/keys.ts'
 import type { Log } from '../base/log.ts'
 import type { Events } from '../events/types.ts'
 import type { Proxmox } from '../proxmox/client.ts'
+import type { GuestConfig } from '../proxmox/guest-decode.ts'
 import type { GuestKind, Vmid } from '../proxmox/types.ts'
 import type { ClusterSnapshot, GuestState } from './state/types.ts'
 
@@ -24,6 +26,9 @@ export type Hardware = {
   startsAtBoot: boolean
 }
 
+/** `askedAt`: when the request was sent (ms). */
+export type ConfigReading = { vmid: Vmid; config: GuestConfig; askedAt: number }
+
 export type Inventory = {
   /** Undefined = not read yet. */
   of(vmid: Vmid): Hardware | undefined
@@ -32,6 +37,8 @@ export type Inventory = {
   isComplete(): boolean
   /** Called when the hardware of a guest changed. */
   onChange(listener: () => void): void
+  /** Called with every configuration that was read. */
+  onRead(listener: (reading: ConfigReading) => void): void
   close(): void
 }
 
@@ -51,6 +58,7 @@ type ReadAttempt = { at: number; validMs: number; node: string }
 export const createInventory = (options: InventoryOptions): Inventory => {
   const { clock, log, source, snapshot } = options
   const listeners: (() => void)[] = []
+  const readers: ((reading: ConfigReading) => void)[] = []
   const known = new Map<Vmid, Hardware>()
   const attempts = new Map<Vmid, ReadAttempt>()
   let isReading = false
@@ -61,13 +69,15 @@ export const createInventory = (options: InventoryOptions): Inventory => {
     return !last || last.node !== node || !isWithin(last.at, last.validMs, clock.now())
   }
   const readConfig = async ({ vmid, node, kind }: GuestState): Promise<void> => {
-    attempts.set(vmid, { at: clock.now(), validMs: REFRESH_MS, node })
+    const askedAt = clock.now()
+    attempts.set(vmid, { at: askedAt, validMs: REFRESH_MS, node })
     try {
-      const { all } = await source.config({ node, kind, vmid })
-      const found = hardwareOf(kind, all)
+      const config = await source.config({ node, kind, vmid })
+      const found = hardwareOf(kind, config.all)
       const hasChanged = JSON.stringify(known.get(vmid)) !== JSON.stringify(found)
       known.set(vmid, found)
       if (hasChanged && !closed) for (const listener of listeners) listener()
+      if (!closed) for (const reader of readers) reader({ vmid, config, askedAt })
     } catch (error) {
       attempts.set(vmid, { at: clock.now(), validMs: RETRY_MS, node })
       log.debug('inventory: the configuration of a guest was not read', {
@@ -102,12 +112,18 @@ export const createInventory = (options: InventoryOptions): Inventory => {
     for (const guest of snapshot().guests)
       if (guest.node === node && guest.condition !== 'running') attempts.delete(guest.vmid)
   }
+  const readAgain = ({ target }: { target: string }): void => {
+    if (isKeyOf('guest', target) && attempts.delete(Number(parseKey(target).ref))) void readDue()
+  }
   const stopListening = [
     options.bus.on('cluster.polled', () => {
       removeMissing()
       void readDue()
     }),
     options.bus.on('task.finished', expireStopped),
+    options.bus.on('task.finished', ({ object }) => void attempts.delete(Number(object))),
+    options.bus.on('action.finished', readAgain),
+    options.bus.on('incident.opened', readAgain),
   ]
 
   return {
@@ -116,6 +132,7 @@ export const createInventory = (options: InventoryOptions): Inventory => {
     isComplete: () =>
       !isReading && snapshot().guests.length > 0 && dueGuests().every((g) => attempts.has(g.vmid)),
     onChange: (listener) => void listeners.push(listener),
+    onRead: (listener) => void readers.push(listener),
     close() {
       closed = true
       for (const stop of stopListening) stop()

@@ -1,4 +1,5 @@
 /** Decodes status, configuration, snapshots and addresses of a guest. */
+import { createHash } from 'node:crypto'
 import { filled, flag, maybeFlag, number, row, rows, sorted, tags, text } from './decode.ts'
 import type { GuestStatus, NetworkAddress, Snapshot, Vmid } from './types.ts'
 
@@ -11,6 +12,8 @@ export type GuestConfig = {
   template: boolean
   lock?: string | undefined
   digest?: string | undefined
+  /** Changes with the raw `lxc.*` lines of a container, which can hold secrets. */
+  rawHash?: string | undefined
   /** Every key as text: net0, rootfs, cores, … */
   all: Record<string, string>
 }
@@ -50,6 +53,9 @@ export const guestConfig = (data: unknown): GuestConfig => {
     template: flag(r.template),
     lock: filled(r.lock),
     digest: filled(r.digest),
+    ...(Array.isArray(r.lxc) && {
+      rawHash: createHash('sha256').update(JSON.stringify(r.lxc)).digest('hex'),
+    }),
     all: Object.fromEntries(
       sorted(
         Object.entries(r).flatMap(([key, v]) => {
@@ -61,6 +67,12 @@ export const guestConfig = (data: unknown): GuestConfig => {
     ),
   }
 }
+
+/** Rows with a new value have `pending`; `delete` is 1, or 2 if forced. */
+export const pendingKeys = (data: unknown): string[] =>
+  rows(data)
+    .flatMap((r) => (r.pending !== undefined || number(r.delete) ? (filled(r.key) ?? []) : []))
+    .sort()
 
 export const snapshots = (data: unknown): Snapshot[] =>
   sorted(

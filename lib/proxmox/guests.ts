@@ -10,6 +10,7 @@ import {
   guestConfig,
   guestStatus,
   networkAddresses,
+  pendingKeys,
   snapshots,
 } from './guest-decode.ts'
 import { type Params, path } from './path.ts'
@@ -79,6 +80,8 @@ type Verb = (ref: GuestRef, options?: WriteOptions) => Promise<Write>
 export type Guests = Agent & {
   list(node: string, kind: GuestKind, options?: CallOptions): Promise<GuestResource[]>
   config(ref: GuestRef, options?: CallOptions): Promise<GuestConfig>
+  /** The keys whose new value waits for the next start. `config` has the new values already. */
+  pending(ref: GuestRef, options?: CallOptions): Promise<string[]>
   /** At most a second old, unlike `/cluster/resources`. */
   status(ref: GuestRef, options?: CallOptions): Promise<GuestStatus>
   /** Any node can answer, even if the guest's node is dead. */
@@ -121,7 +124,12 @@ export type Guests = Agent & {
   configure(ref: GuestRef, changes: Params, options?: WriteOptions): Promise<Write>
   /** Cannot be undone. Refused while the guest runs or has snapshots. */
   makeTemplate(ref: GuestRef, options?: WriteOptions): Promise<Write>
-  resize(ref: GuestRef, disk: string, size: string, options?: WriteOptions): Promise<Write>
+  resize(
+    ref: GuestRef,
+    disk: string,
+    size: string,
+    options?: WriteOptions & { digest?: string | undefined },
+  ): Promise<Write>
   destroy(ref: GuestRef, what?: Destroy, options?: WriteOptions): Promise<Write>
 }
 
@@ -147,8 +155,8 @@ export const createGuests = (
   },
   makeTemplate: (ref, options) =>
     write('POST', `${at(ref)}/template`, {}, { role: 'environments', ...options }),
-  resize: (ref, disk, size, options) =>
-    write('PUT', `${at(ref)}/resize`, { disk, size }, { role: 'environments', ...options }),
+  resize: (ref, disk, size, { digest, ...options } = {}) =>
+    write('PUT', `${at(ref)}/resize`, { disk, size, digest }, { role: 'environments', ...options }),
   async destroy(ref, { purge = true, unreferencedDisks = false, force } = {}, options) {
     await proveWritable(ref.node)
     const what = { purge, 'destroy-unreferenced-disks': unreferencedDisks, force }
@@ -161,10 +169,14 @@ const DISKS = /(?:^|,)(?:rootfs|(?:mp|unused|ide|sata|scsi|virtio|efidisk|tpmsta
 
 const reads = ({
   read,
-}: Calls): Pick<Guests, 'list' | 'config' | 'status' | 'rrd' | 'snapshots' | 'interfaces'> => ({
+}: Calls): Pick<
+  Guests,
+  'list' | 'config' | 'pending' | 'status' | 'rrd' | 'snapshots' | 'interfaces'
+> => ({
   list: async (node, kind, options) =>
     guestRows(await read(path`/nodes/${node}/${kind}`, {}, options), node, kind),
   config: async (ref, options) => guestConfig(await read(`${at(ref)}/config`, {}, options)),
+  pending: async (ref, options) => pendingKeys(await read(`${at(ref)}/pending`, {}, options)),
   status: async (ref, options) =>
     guestStatus(ref.vmid, await read(`${at(ref)}/status/current`, {}, options)),
   rrd: async (ref, timeframe, options) =>

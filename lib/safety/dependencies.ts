@@ -76,7 +76,7 @@ const ANY_ROLE = new RegExp(ROLE_PATTERNS.map(([, { source }]) => source).join('
 const roleOf = (name: string): Role | undefined =>
   ANY_ROLE.test(name) ? ROLE_PATTERNS.find(([, pattern]) => pattern.test(name))?.[0] : undefined
 
-const PROTECTING_TAG =
+export const PROTECTING_TAG =
   /^(?:protected?|critical|vital|infra(?:structure)?|do-?not-?touch|jarvis-protected)$/i
 
 /** Where a reason comes from. The operator can remove only `name`, `tag` and `mark`. */

@@ -1,5 +1,6 @@
 import type { Bus } from '../base/event-bus.ts'
 import type { SiteId } from '../base/sites.ts'
+import type { Changes } from '../changes/changes.ts'
 import type { Cluster } from '../cluster/cluster.ts'
 import type { GuestAddresses } from '../cluster/guest-addresses.ts'
 import type { Inventory } from '../cluster/guest-inventory.ts'
@@ -24,6 +25,7 @@ export type Site = {
   cluster: Cluster
   macs: Macs
   inventory: Inventory
+  changes: Changes
   guestAddresses: GuestAddresses
   /** Whether its probes log in over SSH. Decided at the start. */
   hasSsh: boolean

@@ -10,6 +10,7 @@ import { clean } from '../base/log.ts'
 import { keyIn } from '../base/sites.ts'
 import type { ActionRules, ReadRules, ToolRules, Wording } from '../base/tools/types.ts'
 import type { ToolTopic } from '../base/topic-words.ts'
+import type { Changes } from '../changes/changes.ts'
 import type { Claude } from '../claude/claude.ts'
 import type { Cluster } from '../cluster/cluster.ts'
 import type { ClusterSnapshot } from '../cluster/state/types.ts'
@@ -33,11 +34,14 @@ import { takeSite, withoutSite } from './site-arguments.ts'
 
 /** What a tool works with: one site, with the names that Proxmox has there. */
 export type ToolContext = {
-  proxmox: Pick<Proxmox, 'cluster' | 'guests' | 'nodes' | 'permissions' | 'storages' | 'tasks'>
+  proxmox: Pick<Proxmox, 'cluster' | 'guests' | 'nodes' | 'permissions' | 'storages' | 'tasks'> &
+    Partial<Pick<Proxmox, 'tokenId'>>
   /** The last cluster snapshot, for tools that need no fresh data. */
   snapshot(): ClusterSnapshot
   probes: Cluster['probes']
   history: Pick<Cluster['history'], 'series'>
+  /** Undefined in some tests. */
+  changes?: Pick<Changes, 'revertOf'> | undefined
   /** What is wrong now, the most urgent first. */
   problems(): readonly PresentProblem[]
   /** Undefined in some tests. */

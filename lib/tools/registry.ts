@@ -53,14 +53,14 @@ import {
   environmentStart,
   environmentStop,
 } from './environments/power.ts'
-
 import { defineFindTools } from './find-tools.ts'
-
 import { guestBackup } from './guests/backup.ts'
+import { guestConfigure } from './guests/configure.ts'
 import { guestDelete } from './guests/delete.ts'
 import { guestList } from './guests/list.ts'
 import { guestMigrate } from './guests/migrate.ts'
 import { guestReboot, guestShutdown, guestStart, guestStop } from './guests/power.ts'
+import { guestRevertChange } from './guests/revert-change.ts'
 import { guestRollback } from './guests/rollback.ts'
 import { guestCommand } from './guests/run-command.ts'
 import { guestSnapshot } from './guests/snapshot.ts'
@@ -171,6 +171,8 @@ export const tools: readonly Tool[] = [
   guestUnlock,
   guestMemoryRaise,
   guestDiskGrow,
+  guestConfigure,
+  guestRevertChange,
   serviceStart,
   journalTrim,
   crashEvidenceSet,

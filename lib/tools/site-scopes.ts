@@ -202,6 +202,7 @@ const contextOf = (options: Options, site: ToolSite): ToolContext => {
     ownToken: site.ownToken,
     hasRole: site.hasRole ?? ((role) => role !== 'destroy'),
     wake: site.wake,
+    changes: site.changes,
     ssh: site.ssh,
     containerHosts: site.containerHosts ?? [],
     shell: safety.shell,

@@ -119,6 +119,7 @@ export type ToolSite = {
   hasRole?: ToolContext['hasRole'] | undefined
   /** Undefined without an SSH key. */
   ssh?: ToolContext['ssh']
+  changes?: ToolContext['changes']
   containerHosts?: readonly string[] | undefined
   /** Wake-on-LAN. Without it, no node can be woken. */
   wake?: Waker | undefined

@@ -2,6 +2,7 @@ import type { OnStop } from '../base/cleanup.ts'
 import { minutes } from '../base/clock.ts'
 import { openKnownSecrets } from '../base/mask/mask.ts'
 import { DEFAULT_SITE, keyIn, keysOf, parseRef, type SiteId, unknownSite } from '../base/sites.ts'
+import { createChanges } from '../changes/changes.ts'
 import { createCluster } from '../cluster/cluster.ts'
 import { createGuestAddresses } from '../cluster/guest-addresses.ts'
 import { createInventory } from '../cluster/guest-inventory.ts'
@@ -44,6 +45,7 @@ export const openSites = (needs: ForSites, onStop: OnStop): Readers => {
   needs.schedule.at('history: delete old samples', '27 * * * *', () =>
     all.reduce((rows, { cluster }) => rows + cluster.history.sweep(), 0),
   )
+  needs.schedule.at('changes: delete old ones', '49 4 * * *', () => home.changes.sweep())
   const isOne = named.length === 0
   return {
     sites,
@@ -117,6 +119,14 @@ const openSite = (needs: ForSites, given: SiteConfig | undefined, onStop: OnStop
   onStop(() => macs.close())
   const inventory = createInventory({ ...known, source: proxmox.guests })
   onStop(() => inventory.close())
+  const changes = createChanges({
+    ...known,
+    site: id,
+    db,
+    inventory,
+    ssh: hasSsh ? ssh : undefined,
+  })
+  onStop(() => changes.close())
   const guestAddresses = createGuestAddresses({ ...known, inventory, source: proxmox.guests })
   onStop(() => guestAddresses.close())
   const guestUpdates = hasSsh ? createGuestUpdates({ ...known, ssh }) : undefined
@@ -139,7 +149,7 @@ const openSite = (needs: ForSites, given: SiteConfig | undefined, onStop: OnStop
   })
   const name = place.name ?? id ?? DEFAULT_SITE
   return {
-    ...{ id, name, place, bus, proxmox, cluster, macs, inventory },
+    ...{ id, name, place, bus, proxmox, cluster, macs, inventory, changes },
     ...{ guestAddresses, guestUpdates, insides, self, containerHosts, hasSsh },
   }
 }

@@ -43,6 +43,7 @@ const accessTo = (site: Site, { config, machines, ssh, hasSshKey }: ForAccess): 
   const { id, place, proxmox, cluster, macs, containerHosts } = site
   return {
     ...{ id, proxmox, cluster, containerHosts },
+    changes: site.changes,
     ssh: hasSshKey ? sshOfSite(ssh, id) : undefined,
     ownToken: () => tokenFor(place, 'operate')?.id,
     hasRole: (role) => tokenFor(place, role) !== undefined,

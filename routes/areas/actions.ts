@@ -1,4 +1,5 @@
 import * as actions from '../cluster/actions.ts'
+import { editGuest } from '../cluster/guest-edit.ts'
 import * as inside from '../cluster/guest-inside.ts'
 import { actOnGuests, reviewGuests } from '../cluster/guests-bulk.ts'
 import * as power from '../cluster/power.ts'
@@ -10,6 +11,7 @@ export const routes = (): Route[] => [
   reviewGuests,
   actOnGuests,
   ...actions.onGuest,
+  editGuest,
   ...actions.onNode,
   inside.restartUnit,
   inside.actOnContainer,

@@ -1,4 +1,5 @@
 import type { Route } from '../http/route.ts'
+import * as changes from '../incidents/changes.ts'
 import * as incidents from '../incidents/incidents.ts'
 import * as investigations from '../incidents/investigations.ts'
 import * as objects from '../incidents/objects.ts'
@@ -20,6 +21,7 @@ export const routes = (): Route[] => [
   objects.deleteNote,
   incidents.hold,
   incidents.repair,
+  changes.revert,
   investigations.start,
   investigations.runPlan,
   investigations.converse,

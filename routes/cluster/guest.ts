@@ -33,6 +33,7 @@ import { undescribed } from '../http/schemas.ts'
 import { problemsOf } from '../incidents/objects.ts'
 import { deferring, deferringQuery } from './deferred-reads.ts'
 import { pastOf } from './graph-data.ts'
+import { editOf } from './guest-edit.ts'
 import { insideOf } from './guest-inside-data.ts'
 import { createReader, notAsked, type Read } from './live-reads.ts'
 
@@ -92,6 +93,11 @@ export const showGuest = route(
       mayOpenConsole: caller.scope === 'admin' && !guest.template,
       inside: await insideOf(app, guest, caller),
       config: asked.config,
+      changes: { changes: app.sites.of(guest.site).changes.of(keyOf('guest', guest.vmid)) },
+      edit:
+        caller.scope === 'view' || guest.template || asked.config.error
+          ? undefined
+          : editOf(guest, asked.config.value),
       addresses: asked.addresses,
       snapshots: asked.snapshots,
       backups: asked.backups,

@@ -24,6 +24,7 @@ import type { Ctx } from '../http/respond.ts'
 import { pageTypes, route } from '../http/route.ts'
 import { runbookRow } from '../runbooks/runbooks.ts'
 import { awaitedApproval } from './awaited-approval.ts'
+import { changesBefore } from './changes.ts'
 import { manualFix, repairOffers } from './fixes.ts'
 import { readingsFor } from './readings.ts'
 import * as schemas from './schemas.ts'
@@ -101,6 +102,7 @@ const pageOf = (c: Ctx, app: AppContext, incident: Incident): IncidentPage => {
     incident,
     readings: readingsFor(app, incident),
     log: incidents.entries(incident.id),
+    changes: changesBefore(app, incident, mayAct(c)),
     notes: mayAct(c) ? incidents.keptNotes.about(incident) : [],
     hold: holdsOn(app, incident.object)[0],
     earlier: incidents

@@ -36,6 +36,26 @@ export const incidentDetail = () =>
       })
       .nullable()
       .meta({ description: 'How a person fixes it; null once the problem is gone' }),
+    changes: z
+      .array(
+        z.strictObject({
+          id: z.number(),
+          object: z.string(),
+          kind: z.enum(['configuration', 'packages']),
+          earliest: moment(),
+          latest: moment(),
+          items: z.array(
+            z.strictObject({
+              name: z.string(),
+              before: z.string().nullable(),
+              after: z.string().nullable(),
+              hidden: z.boolean(),
+            }),
+          ),
+          revertible: z.boolean(),
+        }),
+      )
+      .meta({ description: 'Of the week before it began, on its guest and its node' }),
     notes: z
       .array(z.strictObject({ id: z.number(), text: z.string(), by: z.string(), at: moment() }))
       .meta({ description: 'Kept for this problem on this object; empty with the scope view' }),

@@ -120,6 +120,7 @@ scenarios('the remote control works for scripts, not for browsers', async ({ lab
     'guest-powered-off',
     'guest-halted',
     'stale-lock',
+    'wrong-bridge',
     'unit-failed',
     'data-disk-full',
     'no-inodes',

@@ -28,6 +28,8 @@ export const changes: Record<string, Change> = {
   ...guest('unlock'),
   '/guests/:vmid/units/restart': { json: { unit: 'cron' }, needs: 'SSH' },
   '/guests/:vmid/docker': { json: { container: 'web', action: 'stop' }, needs: 'SSH' },
+  ...guest('edit', { cores: 1 }),
+  '/incidents/:id/revert': { json: { change: 1 }, needs: 'a change before an incident' },
   '/guests/bulk': { json: { verb: 'shutdown', vmid: [303] } },
   '/nodes/:node/reboot': { path: '/nodes/agent/reboot' },
   '/nodes/:node/shutdown': { path: '/nodes/agent/shutdown' },

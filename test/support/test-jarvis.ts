@@ -40,6 +40,8 @@ export type Given = {
   lab?: Lab
   /** The token for actions; by default the lab's operate token. */
   operate?: (lab: Lab) => Token
+  /** Adds a token with the role manage. */
+  manage?: ((lab: Lab) => Token) | undefined
   folder?: string
   /** Further settings of the server, such as host names. */
   server?: Partial<Config['server']>
@@ -286,6 +288,7 @@ const machinesOf = (lab: Lab, folder: string, given: Given, packets: string[]): 
             { ...audit, roles: ['audit'] },
             { ...(given.operate?.(lab) ?? operate), roles: ['operate'] },
             ...(given.ssh ? [{ ...environments, roles: ['environments' as const] }] : []),
+            ...(given.manage ? [{ ...given.manage(lab), roles: ['manage' as const] }] : []),
             ...(given.destroy ? [{ ...destroy, roles: ['destroy' as const] }] : []),
           ],
         },

@@ -4,6 +4,7 @@ import { bytes } from '../../lib/base/format.ts'
 import { guestRef } from '../../lib/base/sites.ts'
 import { iso } from '../components/panel-frame.ts'
 import { shown } from '../components/safe-text.ts'
+import { changeLines, changesJson } from '../incidents/changes.ts'
 import { problemLines } from '../incidents/object-problems.ts'
 import { eventJson } from '../panels/events.ts'
 import { guestJson } from '../panels/guests.ts'
@@ -54,6 +55,7 @@ export const guestText = (m: GuestPage): string => {
             ]),
           ),
     ),
+    ...(m.changes?.changes.length ? [changeLines(m.changes, m).join('\n')] : []),
     block('Events', { value: m.events }, (events) => feedLines(events, m)),
   ].join('\n\n')
 }
@@ -94,5 +96,6 @@ export const guestPageJson = (m: GuestPage) => ({
     })),
   ),
   uncovered: m.backup?.uncovered ?? null,
+  changes: changesJson(m.changes),
   events: m.events.map(eventJson),
 })

@@ -20,6 +20,7 @@ import { guestWords, reachWords } from '../components/labels.ts'
 import { panel } from '../components/panel.ts'
 import { iso } from '../components/panel-frame.ts'
 import { shown } from '../components/safe-text.ts'
+import { type ChangeList, changesPanel } from '../incidents/changes.ts'
 import { keptNotesPanel } from '../incidents/kept-notes.ts'
 import { type ObjectProblems, problemsPanel, worstSign } from '../incidents/object-problems.ts'
 import type { Html } from '../layout.ts'
@@ -30,6 +31,7 @@ import { type ActionStore, actionsPanel } from './guest-actions.ts'
 import { compareForm } from './guest-comparison.ts'
 import { configPairs } from './guest-config.ts'
 import { dependenciesPanel } from './guest-dependencies.ts'
+import { editPanel, type GuestEdit } from './guest-edit.ts'
 import { type InsideView, insidePanels } from './guest-inside.ts'
 import { type Got, gotPanel, nothing, PAGE_LIMIT_MS, withDeferred } from './loaded.ts'
 import { head, type PageBody, type Pair, pairs } from './page-header.ts'
@@ -62,6 +64,9 @@ export type GuestPage = {
   protectedObject: Guarded
   problems: ObjectProblems
   mayOpenConsole?: boolean
+  changes?: ChangeList | undefined
+  /** Undefined if the viewer may not edit it. */
+  edit?: GuestEdit | undefined
   events: EventLine[]
 }
 
@@ -99,7 +104,7 @@ export const guestPage = (m: GuestPage): PageBody => {
   const [cpu, memory, disk, network] = guestCurves(m).map((c) => curvePanel(past, c, marks, m))
   const page = {
     title: `${guestRef(g)} ${name}`,
-    assets: [...graphAssets, 'guest.css'],
+    assets: [...graphAssets, 'guest.css', 'changes.css'],
     body: html`${head(
       [
         { text: 'Guests', href: paths.guests() },
@@ -116,8 +121,8 @@ export const guestPage = (m: GuestPage): PageBody => {
     )}
 <div class="columns three${g.condition === 'stopped' ? ' stopped-guest' : ''}">
 <div>${cpu}${disk}${insidePanels(m.inside, m.now)}${dependenciesPanel(m)}${eventsPanel(m)}</div>
-<div>${memory}${network}${snapshotsPanel(m)}${backupsPanel(m)}</div>
-<div>${problemsPanel(m.problems, m)}${keptNotesPanel(m.problems.notes, m)}${actionsPanel(m.actions, m)}${settingsPanel(m)}</div>
+<div>${memory}${network}${snapshotsPanel(m)}${backupsPanel(m)}${changesPanel(m.changes, m)}</div>
+<div>${problemsPanel(m.problems, m)}${keptNotesPanel(m.problems.notes, m)}${actionsPanel(m.actions, m)}${settingsPanel(m)}${editPanel(m.edit, m.now)}</div>
 </div>`,
   }
   return withDeferred(page, { backups: m.backups, settings: m.addresses, addresses: m.addresses })

@@ -19,6 +19,7 @@ import { shown } from '../components/safe-text.ts'
 import type { Html } from '../layout.ts'
 import { updating } from '../live/updating.ts'
 import { CLEARING, incidentJson, isClearing, signOf, stateOf } from '../panels/incidents.ts'
+import { type ChangeList, changeLines, changesJson, changesPanel } from './changes.ts'
 import { curvesFor, incidentAssets, marksFor, type Readings } from './curves.ts'
 import { diagnosisBlock } from './diagnosis.ts'
 import { keptNotesPanel } from './kept-notes.ts'
@@ -32,6 +33,7 @@ export type IncidentPage = {
   timeZone: string
   incident: Incident
   log: readonly LogEntry[]
+  changes?: ChangeList | undefined
   /** Empty for those who may only look: a note may hold a command. */
   notes: readonly KeptNote[]
   /** Earlier incidents of the same object, the newest first. */
@@ -58,13 +60,13 @@ export const incidentPage = (m: IncidentPage): PageBody => {
   const [state, label] = signOf(i)
   return {
     title: `${shown(i.name)} ${shown(i.says)}`,
-    assets: incidentAssets,
+    assets: [...incidentAssets, 'changes.css'],
     body: html`${head([{ text: 'Incidents', href: paths.incidents() }, { text: `#${i.id}` }], {
       sign: { state, label },
       title: `${shown(i.name)} ${shown(i.says)}`,
       facts: [factsOf(m)],
     })}
-<div class="columns aside"><div>${i.endedAt === undefined ? nextPanel(m) : ''}${manualPanel(m)}${m.investigation ? diagnosisBlock(m, m.investigation) : ''}${timelinePanel(m)}${m.mayAct ? keptNotesPanel(m.notes, m) : ''}</div>
+<div class="columns aside"><div>${i.endedAt === undefined ? nextPanel(m) : ''}${manualPanel(m)}${m.investigation ? diagnosisBlock(m, m.investigation) : ''}${changesPanel(m.changes, m)}${timelinePanel(m)}${m.mayAct ? keptNotesPanel(m.notes, m) : ''}</div>
 <div>${evidencePanel(m)}${m.readings ? curvePanels(m, m.readings) : ''}${earlierPanel(m)}</div></div>
 ${updating('incidents', paths.incident(i.id))}
 ${formLinks([
@@ -185,12 +187,14 @@ export const incidentText = (m: IncidentPage): string =>
       : []),
     ...fixLines(m),
     ...m.notes.map(({ text, madeBy }) => `Note by ${shown(madeBy)}: ${text}`),
+    ...changeLines(m.changes, m),
     '',
     ...m.log.map((e) => `${whenOf(e.at, m)}  ${entryText(e)}${e.who ? ` (${shown(e.who)})` : ''}`),
   ].join('\n')
 
 export const incidentDetailJson = (m: IncidentPage) => ({
   ...incidentJson(m.incident),
+  changes: changesJson(m.changes),
   ...fixJson(m),
   notes: m.notes.map(({ id, text, madeBy, madeAt }) => ({ id, text, by: madeBy, at: iso(madeAt) })),
   log: m.log.map(({ at, what, text, who }) => ({

@@ -80,6 +80,10 @@ const defaultsOf = ({ net }: Guest): Config => ({
 
 /** Without `hwaddr` the card gets a new address (recorded). */
 const setNetwork = (guest: Guest, net0: string, random: () => number) => {
+  if (guest.kind === 'qemu') {
+    guest.own = { ...guest.own, net0 }
+    return
+  }
   const byte = () =>
     Math.floor(random() * 256)
       .toString(16)
@@ -90,6 +94,42 @@ const setNetwork = (guest: Guest, net0: string, random: () => number) => {
   const text = Object.entries(card).map(([key, value]) => `${key}=${value}`)
   guest.net.hwaddr = hwaddr
   guest.own = { ...(guest.own ?? defaultsOf(guest)), net0: text.join(',') }
+}
+
+/** Cores and memory with which a virtual machine was started, and the state that began then. */
+const startedWith = new WeakMap<Guest, { state: unknown; config: Config }>()
+
+const runningConfigOf = (guest: Guest): Config => {
+  const started = startedWith.get(guest)
+  return started && started.state === guest.states.at(-1) ? started.config : {}
+}
+
+/** Sets the parameters of `PUT config`, or the options of `pct set` and `qm set`. */
+export const applyConfig = (guest: Guest, values: Call['values'], random: () => number): void => {
+  if (guest.kind === 'qemu' && isRunning(guest)) {
+    const config = {
+      cores: guest.cores,
+      memory: String(guest.memory / MiB),
+      ...runningConfigOf(guest),
+    }
+    startedWith.set(guest, { state: guest.states.at(-1), config })
+  }
+  const gone = items(values.delete)
+  const name = guest.kind === 'lxc' ? values.hostname : values.name
+  if (values.unprivileged !== undefined)
+    throw died("unable to modify read-only option: 'unprivileged'")
+  if (name !== undefined) guest.name = name
+  if (values.net0 !== undefined) setNetwork(guest, values.net0, random)
+  if (values.tags !== undefined) guest.tags = items(values.tags)
+  if (values.description !== undefined) guest.description = `${values.description}\n`
+  if (values.onboot !== undefined) guest.onboot = values.onboot === '1'
+  if (values.protection !== undefined) guest.protection = values.protection === '1'
+  if (values.cores !== undefined) guest.cores = Number(values.cores)
+  if (values.memory !== undefined) guest.memory = Number(values.memory) * MiB
+  if (gone.includes('tags')) guest.tags = []
+  if (gone.includes('description')) delete guest.description
+  if (gone.includes('onboot')) guest.onboot = false
+  if (gone.includes('protection')) delete guest.protection
 }
 
 export const guestRoutes = (kit: Kit, kind: Kind): Route[] => {
@@ -122,8 +162,15 @@ export const guestRoutes = (kit: Kit, kind: Kind): Route[] => {
     }
   }
 
-  const pending = (call: Call) =>
-    Object.entries(configOf(guestIn(kit, kind, call))).map(([key, value]) => ({ key, value }))
+  const pending = (call: Call) => {
+    const guest = guestIn(kit, kind, call)
+    const running = runningConfigOf(guest)
+    return Object.entries(configOf(guest)).map(([key, value]) =>
+      (running[key] ?? value) === value
+        ? { key, value }
+        : { key, value: running[key], pending: value },
+    )
+  }
 
   const update = async (call: Call) => {
     const guest = guestIn(kit, kind, call)
@@ -132,22 +179,7 @@ export const guestRoutes = (kit: Kit, kind: Kind): Route[] => {
     if (values.digest && values.digest !== configOf(guest).digest)
       throw died('detected modified configuration - file changed by other user? Try again.')
     await writeFile(configPath(kind, guest.node, guest.vmid))
-    const gone = items(values.delete)
-    const name = kind === 'lxc' ? values.hostname : values.name
-    if (values.unprivileged !== undefined)
-      throw died("unable to modify read-only option: 'unprivileged'")
-    if (name !== undefined) guest.name = name
-    if (kind === 'lxc' && values.net0 !== undefined) setNetwork(guest, values.net0, world.random)
-    if (values.tags !== undefined) guest.tags = items(values.tags)
-    if (values.description !== undefined) guest.description = `${values.description}\n`
-    if (values.onboot !== undefined) guest.onboot = values.onboot === '1'
-    if (values.protection !== undefined) guest.protection = values.protection === '1'
-    if (values.cores !== undefined) guest.cores = Number(values.cores)
-    if (values.memory !== undefined) guest.memory = Number(values.memory) * MiB
-    if (gone.includes('tags')) guest.tags = []
-    if (gone.includes('description')) delete guest.description
-    if (gone.includes('onboot')) guest.onboot = false
-    if (gone.includes('protection')) delete guest.protection
+    applyConfig(guest, values, world.random)
     return null
   }
 

@@ -1,15 +1,13 @@
-/** Gives a guest more memory or a larger disk, over SSH: the tokens of Jarvis may not change sizes. */
+/** Gives a guest more memory or a larger disk, over SSH. */
 import * as z from 'zod'
 import { bytes } from '../../base/format.ts'
 import { keyOf } from '../../base/keys.ts'
 import type { GuestConfig } from '../../proxmox/guest-decode.ts'
+import { diskIn, GiB, MiB, memoryIn } from '../../proxmox/guest-sizes.ts'
 import { defineActionTool, type PreparedAction, type ToolContext } from '../define-tool.ts'
 import { type GuestTarget, guestTarget, vmidInput } from '../guests/target.ts'
 import { readUntilExpected } from '../verify.ts'
 import { requireSsh, runAll } from './node-cure.ts'
-
-const MiB = 1024 ** 2
-const GiB = 1024 ** 3
 
 type Growth = {
   /** `Memory`, `Disk` */
@@ -29,14 +27,16 @@ type Growth = {
 const moreMemory = (config: GuestConfig): number =>
   Math.ceil((memoryIn(config) * 1.5) / (256 * MiB)) * 256 * MiB
 
-/** `2048`, or `current=2048` for a virtual machine; in MiB. */
-const memoryIn = ({ all: { memory = '512' } }: GuestConfig): number =>
-  Number(/^(?:current=)?(\d+)(?:,|$)/.exec(memory)?.[1]) * MiB
-
-/** `local-lvm:vm-103-disk-0,size=8G`; a size without a unit is in bytes (PVE/JSONSchema.pm). */
-const diskIn = (config: GuestConfig): number => {
-  const [, size, unit = ''] = /\bsize=([\d.]+)([KMGT]?)(?:,|$)/.exec(config.all.rootfs ?? '') ?? []
-  return Number(size) * 1024 ** ['', 'K', 'M', 'G', 'T'].indexOf(unit)
+/** `pct resize` only warns if the file system does not follow (PVE/API2/LXC.pm). */
+export const whyFileSystemIsSmall = async (
+  { proxmox }: ToolContext,
+  { state, ref, status, label }: GuestTarget,
+): Promise<string | undefined> => {
+  if (state !== 'running') return undefined
+  const { maxdisk = 0 } = await proxmox.guests.status(ref)
+  return maxdisk > (status?.maxdisk ?? 0)
+    ? undefined
+    : `The disk of ${label} is larger, but its file system is not.`
 }
 
 const growth = async (
@@ -171,14 +171,7 @@ export const guestDiskGrow = defineActionTool({
             ? `${target.label} is a virtual machine; its file system has to be enlarged inside.`
             : undefined,
         read: diskIn,
-        // `pct resize` only warns if the file system does not follow (PVE/API2/LXC.pm).
-        async whyUnused() {
-          if (target.state !== 'running') return undefined
-          const { maxdisk = 0 } = await context.proxmox.guests.status(target.ref)
-          return maxdisk > (target.status?.maxdisk ?? 0)
-            ? undefined
-            : `The disk of ${target.label} is larger, but its file system is not.`
-        },
+        whyUnused: () => whyFileSystemIsSmall(context, target),
       }
     })
   },

@@ -61,6 +61,8 @@ const ARGS: Record<string, Record<string, unknown>> = {
   guest_unlock: { vmid: 303 },
   guest_memory_raise: { vmid: 303 },
   guest_disk_grow: { vmid: 303 },
+  guest_configure: { vmid: 303, cores: 1 },
+  guest_revert_change: { vmid: 303, change: 1 },
   service_start: { node: 'agent1', service: 'smbd' },
   journal_trim: { node: 'agent1' },
   crash_evidence: { node: 'agent1' },

@@ -1,0 +1,129 @@
+/** What has changed on the guests and nodes of one site: configurations and packages. */
+import { type Clock, days } from '../base/clock.ts'
+import { messageOf } from '../base/errors.ts'
+import type { Bus } from '../base/event-bus.ts'
+import { keyOf } from '../base/keys.ts'
+import type { Log } from '../base/log.ts'
+import { keyIn, type SiteId } from '../base/sites.ts'
+import type { ConfigReading, Inventory } from '../cluster/guest-inventory.ts'
+import type { ClusterSnapshot } from '../cluster/state/types.ts'
+import type { Db } from '../db/db.ts'
+import type { Events } from '../events/types.ts'
+import type { Ssh } from '../ssh/ssh.ts'
+import { RUN_GAP_MS } from './dpkg-log.ts'
+import { createPackageReader, nodeIn } from './package-reader.ts'
+import { changedSettings, isRevertible, type Reading, readingOf } from './settings.ts'
+import { createChangeStore, KEPT_MS } from './store.ts'
+import type { Change, PackageRun, Revert } from './types.ts'
+
+/** Objects are keys without the site, such as `guest/303`; the `object` of a change has it. */
+export type Changes = {
+  /** The newest first. */
+  of(object: string): Change[]
+  /**
+   * The changes of the week before `at` (ms) on an object and its node, the newest first, and the keys of
+   * those whose package log could not be read. Undefined for objects that are on no node.
+   */
+  before(object: string, at: number): { changes: Change[]; unread: string[] } | undefined
+  /** Undefined unless `id` is a configuration change of this guest. */
+  revertOf(vmid: number, id: number): Revert | undefined
+  /** Deletes what is too old, of all sites. Returns the number of rows. */
+  sweep(): number
+  close(): void
+}
+
+export type ChangesOptions = {
+  site: SiteId
+  db: Db
+  clock: Pick<Clock, 'now'>
+  log: Pick<Log, 'debug' | 'warn'>
+  bus: Pick<Bus<Events>, 'on'>
+  inventory: Pick<Inventory, 'onRead'>
+  /** Without it, no package logs are read. */
+  ssh: Pick<Ssh, 'exec'> | undefined
+  snapshot(): Pick<ClusterSnapshot, 'guests' | 'nodes'>
+}
+
+const BEFORE_MS = days(7)
+/** The configuration is incomplete under these locks. */
+const UNFINISHED = ['create', 'clone', 'destroyed']
+
+export const createChanges = (options: ChangesOptions): Changes => {
+  const { site, clock, log, bus, ssh, snapshot } = options
+  const store = createChangeStore(options.db)
+  const hashes = new Map<string, Reading['hashes']>()
+  const unread = new Set<string>()
+  const of: Changes['of'] = (object) => store.of(keyIn(site, object))
+
+  const tryToStore = (work: () => void) => {
+    try {
+      work()
+    } catch (error) {
+      log.warn('changes: not stored', { reason: messageOf(error) })
+    }
+  }
+  const recordConfig = ({ vmid, config, askedAt }: ConfigReading) => {
+    if (UNFINISHED.includes(config.lock ?? '')) return
+    const object = keyIn(site, keyOf('guest', vmid))
+    const [last, now] = [store.settingsOf(object), readingOf(config)]
+    const items = last ? changedSettings({ ...last, hashes: hashes.get(object) }, now) : []
+    const change = last && items.length > 0 && { earliest: last.readAt, latest: clock.now(), items }
+    store.saveSettings(object, now.settings, askedAt, change || undefined)
+    hashes.set(object, now.hashes)
+  }
+  const recordPackages = (object: string, runs: PackageRun[] | undefined) => {
+    if (!runs) return void unread.add(object)
+    unread.delete(object)
+    const recent = runs.filter(({ latest }) => latest > clock.now() - KEPT_MS)
+    if (recent.length === 0) return
+    const since = Math.min(...recent.map(({ earliest }) => earliest)) - RUN_GAP_MS
+    tryToStore(() => store.replacePackages(keyIn(site, object), since, recent))
+  }
+  const packages = ssh && createPackageReader({ ...options, ssh, onRead: recordPackages })
+
+  options.inventory.onRead((reading) => tryToStore(() => recordConfig(reading)))
+  const stopListening = [
+    bus.on('incident.opened', ({ target, severity }) => {
+      // Advice, such as a missing backup, comes for hundreds of guests at once.
+      if (severity !== 'info') packages?.readFor(target)
+    }),
+    // The next guest with this number is another one.
+    bus.on('guest.vanished', ({ vmid }) => {
+      const object = keyOf('guest', vmid)
+      hashes.delete(keyIn(site, object))
+      unread.delete(object)
+      tryToStore(() => store.forget(keyIn(site, object)))
+    }),
+  ]
+
+  return {
+    of,
+    before(object, at) {
+      const guest = snapshot().guests.find(({ vmid }) => keyOf('guest', vmid) === object)
+      const node = guest?.node ?? nodeIn(object)
+      if (node === undefined) return undefined
+      const objects = [...(guest ? [object] : []), keyOf('node', node)]
+      const changes = objects
+        .flatMap(of)
+        .filter(({ earliest, latest }) => earliest < at && latest > at - BEFORE_MS)
+        .sort((a, b) => b.latest - a.latest)
+      const missing = objects.filter((key) => !packages || unread.has(key))
+      return { changes, unread: missing.map((key) => keyIn(site, key)) }
+    },
+    revertOf(vmid, id) {
+      const all = of(keyOf('guest', vmid)).filter((change) => change.kind === 'configuration')
+      const items = all.find((change) => change.id === id)?.items
+      if (!items) return undefined
+      const later = all.flatMap((change) => (change.id > id ? change.items : []))
+      const settings = items.filter(
+        ({ key, isHidden }) => !isHidden && isRevertible(key) && !later.some((s) => s.key === key),
+      )
+      return { settings, left: items.filter((s) => !settings.includes(s)).map(({ key }) => key) }
+    },
+    sweep: () => store.deleteBefore(clock.now() - KEPT_MS),
+    close() {
+      packages?.close()
+      for (const stop of stopListening) stop()
+    },
+  }
+}

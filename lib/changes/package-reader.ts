@@ -1,0 +1,93 @@
+/** Reads the package logs of a guest and its node when an incident opens: over SSH, one at a time. */
+import { type Clock, isWithin, minutes, seconds } from '../base/clock.ts'
+import { messageOf } from '../base/errors.ts'
+import { keyOf, parseKey } from '../base/keys.ts'
+import type { Log } from '../base/log.ts'
+import { runInside } from '../cluster/inside/run.ts'
+import { runOnNode } from '../cluster/probes/command.ts'
+import type { ClusterSnapshot, GuestState } from '../cluster/state/types.ts'
+import type { Ssh } from '../ssh/ssh.ts'
+import { dpkgScript, parseDpkg } from './dpkg-log.ts'
+import type { PackageRun } from './types.ts'
+
+type Options = {
+  clock: Pick<Clock, 'now'>
+  log: Pick<Log, 'debug'>
+  ssh: Pick<Ssh, 'exec'>
+  snapshot(): Pick<ClusterSnapshot, 'guests' | 'nodes'>
+  /** `runs` is undefined if the log could not be read. */
+  onRead(object: string, runs: PackageRun[] | undefined): void
+}
+
+export type PackageReader = { readFor(object: string): void; close(): void }
+
+const LIMIT_MS = seconds(10)
+/** Incidents come in bursts, and each would read the log of the same node. */
+const AGAIN_MS = minutes(1)
+const MOST_WAITING = 50
+
+export const createPackageReader = (options: Options): PackageReader => {
+  const { clock, log, ssh, snapshot, onRead } = options
+  const waiting = new Set<string>()
+  const readAt = new Map<string, number>()
+  let isClosed = false
+
+  const guestOf = (object: string) =>
+    snapshot().guests.find(({ vmid }) => keyOf('guest', vmid) === object)
+  const runOn = (node: string): Promise<string> => {
+    if (!snapshot().nodes.some((n) => n.name === node && n.reach === 'online'))
+      throw new Error('the node is not online')
+    return runOnNode(ssh, node, dpkgScript(), LIMIT_MS)
+  }
+  const runIn = async (guest: GuestState): Promise<string> => {
+    // A backup may have frozen its file systems.
+    if (guest.condition !== 'running' || guest.lock) throw new Error('it is not running, or locked')
+    return (await runInside(ssh, guest, { script: dpkgScript(), timeoutMs: LIMIT_MS })).stdout
+  }
+  const read = async (object: string): Promise<PackageRun[] | undefined> => {
+    try {
+      const guest = guestOf(object)
+      const output = await (guest ? runIn(guest) : runOn(parseKey(object).ref))
+      const runs = parseDpkg(output, clock.now())
+      readAt.set(object, clock.now())
+      return runs
+    } catch (error) {
+      log.debug('changes: a package log was not read', { object, reason: messageOf(error) })
+      return undefined
+    }
+  }
+  /** Also reaches what is added to the set meanwhile. */
+  const readWaiting = async () => {
+    for (const object of waiting) {
+      const runs = await read(object)
+      if (isClosed) return
+      waiting.delete(object)
+      onRead(object, runs)
+    }
+  }
+  const enqueue = (object: string) => {
+    for (const [key, at] of readAt) if (!isWithin(at, AGAIN_MS, clock.now())) readAt.delete(key)
+    if (readAt.has(object) || waiting.has(object)) return
+    if (waiting.size >= MOST_WAITING) return onRead(object, undefined)
+    waiting.add(object)
+    if (waiting.size === 1) void readWaiting()
+  }
+
+  return {
+    readFor(object) {
+      const guest = guestOf(object)
+      if (guest) enqueue(object)
+      const node = guest?.node ?? nodeIn(object)
+      if (node) enqueue(keyOf('node', node))
+    },
+    close() {
+      isClosed = true
+    },
+  }
+}
+
+/** The node of `node/pve` and of `service/pve/pveproxy`. */
+export const nodeIn = (object: string): string | undefined => {
+  const { kind, ref } = parseKey(object)
+  return kind === 'node' || kind === 'service' ? ref.split('/')[0] : undefined
+}

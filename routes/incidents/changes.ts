@@ -1,0 +1,75 @@
+/** The changes before an incident, and the revert of one of them. */
+import * as z from 'zod'
+import { minutes } from '../../lib/base/clock.ts'
+import { AppError } from '../../lib/base/errors.ts'
+import { parseKey } from '../../lib/base/keys.ts'
+import { splitKey } from '../../lib/base/sites.ts'
+import { paths } from '../../lib/base/urls.ts'
+import type { Incident } from '../../lib/incidents/store.ts'
+import type { ChangeList } from '../../views/incidents/changes.ts'
+import { guestArgs } from '../cluster/actions.ts'
+import type { AppContext } from '../context.ts'
+import { whole } from '../http/fields.ts'
+import { idFrom } from '../http/request.ts'
+import { route } from '../http/route.ts'
+
+/** Undefined for an object that is on no node, such as a shared storage. */
+export const changesBefore = (
+  { sites, incidents }: Pick<AppContext, 'sites' | 'incidents'>,
+  { id, object, seenSince, endedAt }: Incident,
+  mayAct: boolean,
+): ChangeList | undefined => {
+  const { site, key } = splitKey(object)
+  const known = sites.find(site)?.changes
+  // An incident that comes back keeps its first beginning.
+  const began = incidents.entries(id).findLast((e) => e.what === 'returned')?.at ?? seenSince
+  const found = known?.before(key, began)
+  if (!known || !found) return undefined
+  const changes = found.changes.map((change) => ({
+    ...change,
+    canRevert:
+      mayAct &&
+      endedAt === undefined &&
+      change.kind === 'configuration' &&
+      Boolean(known.revertOf(Number(parseKey(key).ref), change.id)?.settings.length),
+  }))
+  return { changes, unread: found.unread, incident: { id, began } }
+}
+
+/** Time for a guest to boot, and for a check to pass again. */
+const runbook = { name: 'revert change', title: 'Revert a change', overWithinMs: minutes(10) }
+
+export const revert = route(
+  {
+    method: 'post',
+    path: paths.revertChange(':id'),
+    scope: 'operate',
+    person: 'Only a person reverts a change.',
+    summary: 'Starts a job that asks to revert a change, and then waits for the problem to end.',
+    params: { id: 'The number of the incident.' },
+    body: () => z.strictObject({ change: whole(1, Number.MAX_SAFE_INTEGER) }),
+    response: () => z.strictObject({ job: z.int() }),
+    outcomes: { 404: 'There is no such incident.', 409: 'This change cannot be reverted now.' },
+  },
+  async ({ caller, params, body: { change }, done }, app) => {
+    const { incidents, runbooks, jobs, tools } = app
+    const incident = incidents.find(idFrom(params.id))
+    if (!incident) throw new AppError('not-found', 'There is no such incident.')
+    const next = `Open the incident again: ${paths.incident(incident.id)}`
+    if (!changesBefore(app, incident, true)?.changes.some((c) => c.id === change && c.canRevert))
+      throw new AppError('conflict', 'This change cannot be reverted, or no longer.', { next })
+    const args = { ...guestArgs(parseKey(incident.object).ref), change }
+    const step = { tool: 'guest_revert_change', args }
+    const { whyNot, verdict } = await tools.dryRun({ ...step, caller: { ...caller, via: 'job' } })
+    const why = verdict.verdict === 'refuse' ? verdict.reason : whyNot
+    if (why) throw new AppError('conflict', why, { next })
+    // One job at a time works on an incident. The person has chosen this fix over the one that asks.
+    const other = runbooks.jobOf(incident.id, incident.object)
+    if (other && runbooks.statusOf(incident.id)?.is === 'approval') {
+      jobs.cancel(other.id, caller)
+      await jobs.ended(other.id)
+    }
+    const job = runbooks.start(incident.id, caller, { runbook, steps: [step] })
+    return done(paths.job(job.id), { json: () => ({ job: job.id }) })
+  },
+)

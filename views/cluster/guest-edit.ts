@@ -1,0 +1,69 @@
+/** The form that edits a guest: on its page, and alone after a mistake. */
+import { html } from 'hono/html'
+import { bytes } from '../../lib/base/format.ts'
+import { paths } from '../../lib/base/urls.ts'
+import { button } from '../components/button.ts'
+import { check, field } from '../components/field.ts'
+import { glyph } from '../components/icons.ts'
+import { panel } from '../components/panel.ts'
+import { shown } from '../components/safe-text.ts'
+import type { Html } from '../layout.ts'
+import { head, type PageBody } from './page-header.ts'
+
+export type GuestEdit = {
+  /** With its site: `berlin:303`. */
+  vmid: string
+  isContainer: boolean
+  /** Sizes in bytes. */
+  disks: readonly { disk: string; size: number }[]
+  /** By the names of the fields, also of the hidden ones. */
+  values: Readonly<Record<string, string | undefined>>
+  errors?: Readonly<Record<string, string>> | undefined
+}
+
+const editForm = ({ vmid, isContainer, disks, values, errors }: GuestEdit): Html => {
+  const input = (name: string, label: string, hint: string) =>
+    field({ id: `edit-${name}`, name, label, hint, value: values[name], error: errors?.[name] })
+  const options = disks.map(
+    ({ disk, size }) =>
+      html`<option value="${disk}"${disk === values.disk ? ' selected' : ''}>${disk}, ${bytes(size)}</option>`,
+  )
+  return html`<form class="stack guest-edit" method="post" action="${paths.guestEdit(vmid)}">
+${['digest', 'opened'].map((name) => html`<input type="hidden" name="${name}" value="${values[name]}">`)}
+${input('cores', 'Cores', isContainer ? 'Empty: all of the node' : 'Per socket')}
+${input('memory', 'Memory', 'In MiB, or such as 4G')}
+${
+  disks.length > 0
+    ? html`<div class="field"><label for="edit-disk">Disk</label><select class="input" id="edit-disk" name="disk">${options}</select></div>
+${input('size', 'New disk size', 'In GiB. It can only grow')}`
+    : ''
+}
+${input('tags', 'Tags', 'Separated by commas')}
+${check({ id: 'edit-onboot', name: 'onboot', label: 'Start at boot', checked: values.onboot === 'on' })}
+<div class="steps">${button({ text: 'Review changes' })}</div></form>`
+}
+
+const editFrame = (now: number, body: Html): Html =>
+  panel({ id: 'edit', title: 'Edit', state: 'fresh', now, limit: Number.POSITIVE_INFINITY, body })
+
+export const editPanel = (edit: GuestEdit | undefined, now: number): Html | '' =>
+  edit
+    ? editFrame(
+        now,
+        html`<details><summary>Cores, memory, disk size, tags, start at boot</summary>${editForm(edit)}</details>`,
+      )
+    : ''
+
+export const editPage = (edit: GuestEdit, mistake: string, now: number): PageBody => ({
+  title: `Edit ${edit.vmid}`,
+  assets: ['guest.css'],
+  body: html`${head(
+    [
+      { text: 'Guests', href: paths.guests() },
+      { text: edit.vmid, href: paths.guest(edit.vmid) },
+      { text: 'Edit' },
+    ],
+    { title: `Edit ${edit.vmid}`, facts: [] },
+  )}
+<div class="columns aside"><div>${editFrame(now, html`<p class="mistake" role="alert">${glyph('attention')} ${shown(mistake)}</p>${editForm(edit)}`)}</div></div>`,
+})

@@ -1,0 +1,131 @@
+/** Changes of configurations and packages: on the page of a guest, and before an incident. */
+import { html } from 'hono/html'
+import { parseKey } from '../../lib/base/keys.ts'
+import { paths } from '../../lib/base/urls.ts'
+import type { Change, PackageChange, SettingChange } from '../../lib/changes/types.ts'
+import { whenOf } from '../cluster/time-range.ts'
+import { button } from '../components/button.ts'
+import { panel } from '../components/panel.ts'
+import { iso } from '../components/panel-frame.ts'
+import { shown } from '../components/safe-text.ts'
+import type { Html } from '../layout.ts'
+
+export type ChangeList = {
+  /** The newest first. */
+  changes: readonly (Change & { canRevert?: boolean })[]
+  /** Keys of the objects whose package log could not be read. */
+  unread?: readonly string[]
+  /** Set for the changes before an incident. `began` in ms. */
+  incident?: { id: number; began: number }
+}
+
+type Moment = { now: number; timeZone: string }
+
+const MOST_CHANGES = 10
+const MOST_LINES = 6
+
+const titleOf = ({ incident }: ChangeList) => (incident ? 'Changes before it began' : 'Changes')
+
+const nameOf = (object: string): string => {
+  const { kind, ref } = parseKey(object)
+  return `${kind} ${shown(ref)}`
+}
+
+const headingOf = ({ kind, object }: Change, { incident }: ChangeList): string =>
+  `${kind === 'packages' ? 'Packages' : 'Configuration'}${incident ? ` of ${nameOf(object)}` : ''}`
+
+/** Proxmox does not record when a configuration changed; Jarvis knows the readings around it. */
+const timeOf = ({ kind, earliest, latest }: Change, list: ChangeList, m: Moment): string => {
+  const [from, to] = [whenOf(earliest, m), whenOf(latest, m)]
+  if (kind === 'packages') return from === to ? from : `${from} to ${to}`
+  const span = from === to ? `at ${from}` : `between ${from} and ${to}`
+  return latest > (list.incident?.began ?? latest) ? `${span}, noticed after it began` : span
+}
+
+/** Of a list such as `net0`, only the parts that differ. */
+const settingLine = ({ key, before, after, isHidden }: SettingChange): string => {
+  if (isHidden) return `${key}: changed (the value is not stored)`
+  const [was, is] = [before?.split(','), after?.split(',')]
+  if (!was || !is) return `${key}: ${before ?? 'not set'} → ${after ?? 'not set'}`
+  const gone = was.filter((part) => !is.includes(part)).join(',')
+  const added = is.filter((part) => !was.includes(part)).join(',')
+  if (gone && added) return `${key}: ${gone} → ${added}`
+  if (gone || added) return `${key}: ${gone ? `${gone} removed` : `${added} added`}`
+  return `${key}: ${before} → ${after}`
+}
+
+const packageLine = ({ name, before, after }: PackageChange): string => {
+  if (before && after) return `${name} ${before} → ${after}`
+  return after ? `${name} ${after} installed` : `${name} ${before} removed`
+}
+
+const linesOf = (change: Change): string[] =>
+  (change.kind === 'packages' ? change.items.map(packageLine) : change.items.map(settingLine)).map(
+    (line) => shown(line),
+  )
+
+const notesOf = ({ changes, unread = [], incident }: ChangeList): string[] => [
+  ...(changes.length > 0 ? [] : [`None recorded${incident ? ' in the week before' : ''}.`]),
+  ...(changes.length > MOST_CHANGES ? [`And ${changes.length - MOST_CHANGES} older ones.`] : []),
+  ...(unread.length > 0
+    ? [`Package log not read: ${unread.map(nameOf).join(', ')}. It needs SSH and a running system.`]
+    : []),
+]
+
+const lineList = (lines: string[]): Html =>
+  html`<ul>${lines.map((line) => html`<li><code>${line}</code></li>`)}</ul>`
+
+const changeBlock = (change: ChangeList['changes'][number], list: ChangeList, m: Moment): Html => {
+  const lines = linesOf(change)
+  const rest = change.kind === 'packages' ? lines.splice(MOST_LINES) : []
+  const time = timeOf(change, list, m)
+  return html`<div class="change"><h3>${headingOf(change, list)} <span class="note">${time}</span></h3>
+${lineList(lines)}${rest.length > 0 ? html`<details><summary>${rest.length} more</summary>${lineList(rest)}</details>` : ''}${
+  change.canRevert && list.incident
+    ? html`<form method="post" action="${paths.revertChange(list.incident.id)}"><input type="hidden" name="change" value="${change.id}">${button({ text: 'Revert…', label: `Revert the change ${time}` })}</form>`
+    : ''
+}</div>`
+}
+
+export const changesPanel = (list: ChangeList | undefined, m: Moment): Html | '' =>
+  list
+    ? panel({
+        id: 'changes',
+        title: titleOf(list),
+        state: 'fresh',
+        now: m.now,
+        limit: Number.POSITIVE_INFINITY,
+        body: html`${list.changes.slice(0, MOST_CHANGES).map((change) => changeBlock(change, list, m))}${notesOf(list).map((note) => html`<p class="note">${note}</p>`)}`,
+      })
+    : ''
+
+/** With its title; empty without a change. */
+export const changeLines = (list: ChangeList | undefined, m: Moment): string[] =>
+  list?.changes.length
+    ? [
+        titleOf(list),
+        ...list.changes
+          .slice(0, MOST_CHANGES)
+          .flatMap((change) => [
+            `  ${headingOf(change, list)}, ${timeOf(change, list, m)}`,
+            ...linesOf(change).map((line) => `    ${line}`),
+          ]),
+        ...notesOf(list).map((note) => `  ${note}`),
+      ]
+    : []
+
+export const changesJson = (list: ChangeList | undefined) =>
+  (list?.changes ?? []).map((change) => ({
+    id: change.id,
+    object: change.object,
+    kind: change.kind,
+    earliest: iso(change.earliest),
+    latest: iso(change.latest),
+    items: change.items.map((item) => ({
+      name: 'key' in item ? item.key : item.name,
+      before: item.before ?? null,
+      after: item.after ?? null,
+      hidden: 'isHidden' in item,
+    })),
+    revertible: change.canRevert ?? false,
+  }))
