@@ -19,7 +19,7 @@ export type SshdOptions = {
 }
 
 const STUBS =
-  'chronyc docker ethtool ip iptables journalctl openssl pct pvecm pvenode pvesr qm systemctl tee umount'.split(
+  'chronyc docker ethtool ip iptables journalctl lxc-attach openssl pct pvecm pvenode pvesr qm systemctl tee umount'.split(
     ' ',
   )
 const NAMESPACES = ['--mount', '--pid', '--net', '--uts', '--ipc', '--fork', '--kill-child']
