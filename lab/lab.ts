@@ -106,6 +106,7 @@ export const startLab = async ({
     signal,
     boot: (node) => power.boot(node),
     tokens: () => Object.values(tokens).map((t) => t.id),
+    tasks: () => tasks,
   })
   const access = createAccess({
     now: world.now,

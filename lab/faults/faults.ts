@@ -5,6 +5,7 @@
  */
 import { AppError } from '../../lib/base/errors.ts'
 import { ailmentFaults } from './ailment-faults.ts'
+import { backupHangs } from './backup-hangs.ts'
 import { guestFaults } from './guest-faults.ts'
 import { insideFaults } from './inside-faults.ts'
 import { nodeFaults } from './node-faults.ts'
@@ -19,6 +20,7 @@ export const faults = (options: FaultOptions): Record<string, FaultSwitch> => {
     ...storageFaults(options, finders),
     ...callFaults(options, finders),
     ...ailmentFaults(finders),
+    'backup-hangs': backupHangs(options, finders),
   }
 }
 

@@ -1,5 +1,6 @@
 /** What a fault is, and how its targets are found. */
 import { AppError } from '../../lib/base/errors.ts'
+import type { Tasks } from '../proxmox/tasks.ts'
 import type { Guest, Node } from '../world/types.ts'
 import type { World } from '../world/world.ts'
 
@@ -20,6 +21,7 @@ export type FaultOptions = {
   world: World
   boot: (node: Node) => void
   tokens: () => string[]
+  tasks: () => Tasks
 }
 
 /** For faults that are checked by the code they affect. */

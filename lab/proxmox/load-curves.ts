@@ -2,7 +2,9 @@
  * Computes all load values as functions of time: nothing runs in the background, and the same seed
  * and time give the same value. Units: fractions from 0 to 1, bytes, bytes per second, ms.
  */
+
 import { days, hours, minutes, seconds } from '../../lib/base/clock.ts'
+import { hasAilment, rootUsed } from '../world/ailments.ts'
 import { noise } from '../world/random.ts'
 import { type Guest, type Node, runAt, type Storage, stateAt } from '../world/types.ts'
 
@@ -42,7 +44,7 @@ export const createFigures = (seed: number, start: number) => {
       cpu,
       mem,
       uptime: Math.floor((at - run.from) / 1000),
-      disk: Math.round(n.root.used * (1 + 0.004 * wave(`${n.name}/root`, at))),
+      disk: Math.round(rootUsed(n) * (1 + 0.004 * wave(`${n.name}/root`, at))),
       netin: around(`${n.name}/in`, at, n.load.in),
       netout: around(`${n.name}/out`, at, n.load.out),
       iowait: 0.01 * wave(`${n.name}/wait`, at),
@@ -103,7 +105,8 @@ export const createFigures = (seed: number, start: number) => {
     const usable = total - (s.type === 'dir' ? reservedOf(total) : 0)
     const base = s.used === undefined ? n.root.used : s.used
     const grown = Math.max(0, base + (s.growth * (at - start)) / days(1))
-    const used = Math.round(s.full ? usable : Math.min(usable, grown))
+    const isUntrimmed = s.type === 'lvmthin' && hasAilment(n, 'pool-untrimmed')
+    const used = Math.round(s.full ? usable : Math.min(usable, isUntrimmed ? total * 0.93 : grown))
     return { total, used, avail: usable - used }
   }
 

@@ -2,6 +2,7 @@
  * Tasks like those of pve-common: a UPID immediately, a growing log, and the result in its last
  * line. All waiting uses the clock; a lost node ends its tasks.
  */
+import { once } from 'node:events'
 import { type Clock, days, hours, minutes, seconds, sleep } from '../../lib/base/clock.ts'
 import { messageOf } from '../../lib/base/errors.ts'
 import { type Guest, inBrief, type Node, runAt } from '../world/types.ts'
@@ -34,6 +35,8 @@ export type Work = {
   warn(line: string): void
   /** Waits as long as the real work takes (ms, multiplied by the lab's pace). */
   take(ms: number): Promise<void>
+  /** Waits until the task is stopped. */
+  hang(): Promise<unknown>
   /** Runs `work` with the guest's file lock; waits up to 10 s for it. */
   locked<T>(guest: Guest, work: () => Promise<T>): Promise<T>
   /**
@@ -141,6 +144,7 @@ export const createTasks = ({ world, clock, pace, signal, taskError }: Options) 
         work.log(`WARN: ${line}`)
       },
       take: (ms) => sleep(clock, ms * pace, ended),
+      hang: () => once(ended, 'abort'),
       locked: (guest, body) => locked(guest, body, (ms) => sleep(clock, ms, ended)),
       async marked(guest, lock, body) {
         guest.lock = lock

@@ -1,7 +1,7 @@
 /** Commands that mend what ails a simulated node. Each ends the fault that the real one would end. */
 import { applyConfig, configOf } from '../proxmox/endpoints/guests.ts'
-import { hasAilment, setAilment } from '../world/ailments.ts'
-import { type Command, columns, failure, lines } from '../world/place.ts'
+import { hasAilment, marksOf, setAilment } from '../world/ailments.ts'
+import { type Answer, type Command, columns, failure, lines } from '../world/place.ts'
 import { replicationOn } from '../world/replication.ts'
 import type { Guest, Node } from '../world/types.ts'
 
@@ -46,7 +46,7 @@ const ethtool: Command = ([flag, card, ...change], { node }, world) => {
   const isStuck = hasAilment(node, 'card-stuck')
   const hangs = hasAilment(node, 'card-hangs')
   if (flag === '-K') {
-    if (change.includes('tso')) setAilment(node, 'card-hangs', false)
+    if (change.includes('tso')) setAilment(node, 'card-hangs', change.includes('on'))
     return {}
   }
   return flag === '-S'
@@ -69,7 +69,8 @@ const setsid: Command = (words, { node }) => {
 }
 
 const iptables: Command = (words, { node }) => {
-  if (words[0] === '-I') setAilment(node, 'docker-blocks', false)
+  if (words[0] === '-C') return { code: hasAilment(node, 'docker-blocks') ? 1 : 0 }
+  if (words[0] === '-I' || words[0] === '-D') setAilment(node, 'docker-blocks', words[0] === '-D')
   return {}
 }
 
@@ -131,19 +132,64 @@ export const changeSize = (
   return {}
 }
 
-/** `install` and `rm`, only for the files of crash evidence. */
-const changeEvidence =
+/** `install` and `rm`, only for the files that Jarvis writes. */
+const changeFile =
   (isRemoved: boolean): Command =>
   (words, { node }) => {
-    if (!words.at(-1)?.endsWith('jarvis.conf'))
+    const path = words.at(-1) ?? ''
+    if (path.endsWith('/00-jarvis.conf')) setAilment(node, 'ssh-passwords', isRemoved)
+    else if (path.endsWith('jarvis.conf')) setAilment(node, 'no-evidence', isRemoved)
+    else if (!path.includes('/jarvis-'))
       return failure(`sh: ${isRemoved ? 'rm' : 'install'}: not found`, 127)
-    setAilment(node, 'no-evidence', isRemoved)
     return {}
   }
 
+/** `systemctl` for the units that keep a fix of the network. */
+export const ownUnit = (node: Node, verb: string, unit: string): Answer => {
+  const marks = marksOf(node)
+  if (verb === 'is-enabled')
+    return marks.has(unit) ? lines('enabled') : { out: 'not-found\n', code: 4 }
+  if (verb === 'enable') marks.add(unit)
+  if (verb === 'disable') marks.delete(unit)
+  if (verb === 'restart')
+    setAilment(node, unit.includes('bridge') ? 'docker-blocks' : 'card-hangs', false)
+  return {}
+}
+
+const CACHE = '/var/cache/apt/archives'
+
+const du: Command = (words, { node }) =>
+  words.at(-1) === CACHE
+    ? lines(`${marksOf(node).has('package cache') ? 14_680_064 : 24}\t${CACHE}`)
+    : failure(`The lab's du knows only ${CACHE}.`)
+
+const aptGet: Command = ([first, verb, ...names], { node }) => {
+  if (first === '-s' && verb === 'purge') return lines(...names.map((name) => `Purg ${name} [1]`))
+  if (first !== 'clean') return failure('E: This apt-get knows only: clean, -s purge', 100)
+  marksOf(node).delete('package cache')
+  return { takes: 500 }
+}
+
+const dpkg: Command = ([verb], { node }) => {
+  if (verb !== '--purge') return failure('dpkg: error: the lab knows only --purge', 2)
+  setAilment(node, 'root-full', false)
+  return { takes: 3000 }
+}
+
+/** `pct fstrim`, `qm guest cmd … fstrim` */
+export const trimGuest = (node: Node): Answer => {
+  setAilment(node, 'pool-untrimmed', false)
+  return { takes: 2000 }
+}
+
 export const cureCommands: Record<string, Command> = {
-  install: changeEvidence(false),
-  rm: changeEvidence(true),
+  install: changeFile(false),
+  rm: changeFile(true),
+  du,
+  'apt-get': aptGet,
+  dpkg,
+  // Its configuration is always valid.
+  sshd: () => ({}),
   chronyc,
   // The key of the cluster's certificate is always readable.
   openssl: () => ({}),

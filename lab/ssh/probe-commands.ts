@@ -94,9 +94,54 @@ const uploaded: Answer = (node) => {
 const ownCertificate = (node: Node) =>
   `${hasAilment(node, 'certificate-old') ? 'ending' : 'valid'}\nanswers\n`
 
+const smart: Answer = (node) => `disk nvme0n1 0
+Serial Number:                      S5LAB${node.nodeid}
+SMART overall-health self-assessment test result: ${hasAilment(node, 'disk-failing') ? 'FAILED!' : 'PASSED'}
+Media and Data Integrity Errors:    0
+${hasAilment(node, 'sectors-pending') ? pendingSectors : ''}`
+
+const pendingSectors = `disk sda 0
+Serial Number:    LAB-HDD-1
+SMART overall-health self-assessment test result: PASSED
+197 Current_Pending_Sector  0x0012   100   100   000    Old_age   Always       -       8
+`
+
+const largeFolders =
+  '14680064\t/var/cache/apt/archives\n52428800\t/var/lib/vz/dump\n18874368\t/usr/lib/modules\n'
+
+const kernels: Answer = (node) =>
+  [
+    'running 6.14.11-4-pve',
+    'selected 6.14.11-4-pve',
+    ...(hasAilment(node, 'root-full') ? [2, 3, 4] : [3, 4]).map(
+      (build) => `ii  proxmox-kernel-6.14.11-${build}-pve-signed 588000`,
+    ),
+    '',
+  ].join('\n')
+
+const thinPools: Answer = (node, world) =>
+  world
+    .storagesOn(node.name)
+    .filter(({ type }) => type === 'lvmthin')
+    .flatMap((storage) => {
+      const { total, used } = world.figures.storage(storage, node, world.now())
+      const guests = world
+        .guestsOn(node.name)
+        .filter((g) => isRunning(g) && !g.lock && (g.kind === 'lxc' || g.agent))
+      return [
+        `pool ${total} ${((used / total) * 100).toFixed(2)}\n`,
+        ...guests.map((g) => `${g.kind === 'lxc' ? 'ct' : 'vm'} ${g.vmid}\n`),
+      ]
+    })
+    .join('')
+
 const answers: [part: string, answer: Answer][] = [
   ['systemctl list-units --state=failed', either('service-failed', failedUnit, '[]\n')],
   ['journalctl --disk-usage', journal],
+  ['smartctl -n $mode', smart],
+  ['du -xk -d 4', either('root-full', largeFolders)],
+  ['proxmox-boot-tool kernel list', kernels],
+  ['lv_attr,lv_name,lv_size', thinPools],
   ['voluntary_ctxt_switches', either('nfs-stuck', `${nfsd}==\n${nfsd}`, '==\n')],
   ['/proc/mdstat', either('raid-degraded', array('[2/1] [U_]'))],
   ['/proc/mounts', mounts],

@@ -4,7 +4,7 @@ import { configOf } from '../proxmox/endpoints/guests.ts'
 import { type Answer, type Command, columns, failure, lines } from '../world/place.ts'
 import { configPath, type Guest, haltOf, isRunning, type Kind } from '../world/types.ts'
 import type { World } from '../world/world.ts'
-import { changeSize, updateCertificates } from './cure-commands.ts'
+import { changeSize, trimGuest, updateCertificates } from './cure-commands.ts'
 
 const MiB = 1024 ** 2
 
@@ -26,6 +26,8 @@ const guestTool =
     if (verb === 'status') return lines(`status: ${wordOf(guest)}`)
     if (verb === 'config' || verb === 'pending') return configLines(guest, verb)
     if (verb === 'listsnapshot') return snapshotTree(guest)
+    if (verb === 'fstrim' || (verb === 'guest' && rest[0] === 'cmd' && words[1] === 'fstrim'))
+      return trimGuest(node)
     if (verb === 'unlock') {
       delete guest.lock
       return {}

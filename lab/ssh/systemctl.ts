@@ -13,6 +13,7 @@ import {
 import type { LogLine, Node, Service } from '../world/types.ts'
 import { stamp } from '../world/volumes.ts'
 import type { World } from '../world/world.ts'
+import { ownUnit } from './cure-commands.ts'
 
 /** Guests have only a few common services. */
 const servicesIn = ({ node, guest }: Place): Service[] =>
@@ -45,6 +46,8 @@ export const systemctl: Command = (words, place, world) => {
   if (verb === 'is-system-running') return lines('running')
   if (verb === 'daemon-reload') return {}
   const name = (rest[0] ?? '').replace(/\.service$/, '')
+  if (name.startsWith('jarvis-') && !place.guest) return ownUnit(place.node, verb, name)
+  if (name === 'ssh' && verb === 'try-restart') return { takes: 300 }
   // Samba is installed here, and listed only while it fails.
   if (name === 'smbd' && !place.guest) return failedSamba(place.node, verb)
   const unit = all.find((s) => s.name === name)

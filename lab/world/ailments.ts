@@ -5,6 +5,10 @@ import type { Node } from './types.ts'
 export const ailments = {
   'disk-failing': 'has a disk that SMART gives up',
   'pool-degraded': 'has lost a disk of its ZFS pool',
+  'pool-errors': 'has a ZFS pool that is online, with checksum errors on a disk',
+  'sectors-pending': 'has a disk with unreadable sectors that SMART still passes',
+  'root-full': 'has a root disk full of old kernels and downloaded packages',
+  'pool-untrimmed': 'has a thin pool full of blocks that its guests have deleted',
   'raid-degraded': 'has lost a disk of its software RAID',
   'metadata-full': 'has a thin pool without room for metadata',
   'service-failed': 'has a failed service',
@@ -53,7 +57,20 @@ export const setAilment = (node: Node, ailment: Ailment, isOn: boolean): void =>
   if (isOn) all.add(ailment)
   else all.delete(ailment)
   ailing.set(node, all)
+  if (ailment === 'root-full' && isOn) marksOf(node).add('package cache')
   if (ailment !== 'clock-wrong') return
   if (isOn) node.clockOff = CLOCK_AHEAD_MS
   else delete node.clockOff
 }
+
+/** What repairs have left on a node, or removed: paths of files, names of units and packages. */
+const marks = new WeakMap<Node, Set<string>>()
+
+export const marksOf = (node: Node): Set<string> => {
+  if (!marks.has(node)) marks.set(node, new Set())
+  return marks.get(node)!
+}
+
+/** Bytes in use on the root disk. */
+export const rootUsed = (node: Node): number =>
+  hasAilment(node, 'root-full') ? node.root.total * 0.88 : node.root.used

@@ -134,6 +134,7 @@ export const paths = {
   ) => `/claude/${id}/${action}`,
   incidentAction: (id: Id, action: 'dismiss' | 'note' | 'keep' | 'hold' | 'off' | 'repair') =>
     `/incidents/${id}/${action}`,
+  incidentFix: (id: Id) => `/incidents/${id}/fix`,
   deleteKeptNote: (id: Id) => `/incidents/notes/${id}/delete`,
   report: () => '/report',
   investigation: (id: Id, action?: 'plan' | 'conversation') =>

@@ -157,10 +157,15 @@ export const createCluster = (options: ClusterOptions): Cluster => {
       ...factProbes({
         health: background.health,
         ssh: options.ssh,
+        clock,
         ownProbes: options.ownProbes,
         store,
         results,
         online,
+        isBackingUp: (node) =>
+          current.tasks.some(
+            (t) => t.type === 'vzdump' && t.node === node && t.outcome === 'running',
+          ),
       }),
     ],
   })
@@ -171,6 +176,7 @@ export const createCluster = (options: ClusterOptions): Cluster => {
     bus.on('action.finished', ({ tool, target }) => {
       const node = parseKey(target).ref.split('/')[0]!
       probes.expire(node, ...(tool === 'crash_evidence' ? ['crashEvidence'] : []))
+      if (tool === 'ssh_passwords_off') probes.expireOne('acceptsPasswords', node)
       if (tool === 'guest_backup') void probes.readNow('backups').then(updateSnapshot)
     }),
     // Hints of the poll that something else on the node may have changed too.

@@ -1,5 +1,6 @@
 /** How a file in subjects/ declares its problems. */
 import { minutes, seconds } from '../base/clock.ts'
+import type { ToolName } from '../base/tools/generated.ts'
 import type { ManualFor, Reasoned } from './manual.ts'
 import type { Repair } from './repair.ts'
 import type { Threshold } from './thresholds.ts'
@@ -35,6 +36,8 @@ export const ONE_OFF: Timing = { ...FACT, isOneOff: true }
 type Fixes = { repair: Repair; manual: ManualFor } | { repair?: undefined; manual: Reasoned }
 
 type More = Fixes & {
+  /** Its repair ends with a reboot. This tool keeps it or undoes it, by its argument `state`. */
+  persist?: (detail: string) => { tool: ToolName; args: Record<string, unknown> }
   /** Its probe reads a log, but the rule judges only what was measured beside it. */
   isMeasured?: true
 }

@@ -7,6 +7,7 @@ import { backupProblems } from './subjects/backups.ts'
 import { cephProblems } from './subjects/ceph.ts'
 import { certificateProblems } from './subjects/certificates.ts'
 import { clusterProblems } from './subjects/cluster.ts'
+import { diskCounterProblems } from './subjects/disk-counters.ts'
 import { diskProblems } from './subjects/disks.ts'
 import { guestProblems } from './subjects/guests.ts'
 import { guestDownProblems } from './subjects/guests-down.ts'
@@ -17,6 +18,7 @@ import { nodeProblems } from './subjects/nodes.ts'
 import { ownProblems } from './subjects/own.ts'
 import { securityProblems } from './subjects/security.ts'
 import { serviceProblems } from './subjects/services.ts'
+import { stalledBackupProblems } from './subjects/stalled-backups.ts'
 import { storageProblems } from './subjects/storages.ts'
 import { taskProblems } from './subjects/tasks.ts'
 import { updateProblems } from './subjects/updates.ts'
@@ -31,10 +33,12 @@ export const subjects = [
   guestDownProblems,
   guestProblems,
   diskProblems,
+  diskCounterProblems,
   storageProblems,
   networkProblems,
   serviceProblems,
   insideProblems,
+  stalledBackupProblems,
   backupProblems,
   taskProblems,
   accessProblems,

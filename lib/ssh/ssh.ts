@@ -28,6 +28,8 @@ export type ExecOptions = {
   input?: string | Uint8Array
   /** No secrets: every user of the host can read them. */
   env?: Env
+  /** Logs in anew for this command, instead of using the shared connection. */
+  isFresh?: boolean
 }
 
 export type PtyOptions = {
@@ -128,16 +130,12 @@ export const createSsh = ({ hosts, identity, db, clock, log, limits }: SshOption
     const known = connections.get(host.name)
     if (known && sameAddress(known.host, host)) return known.connection
     known?.connection.close()
-    const connection = createHostConnection({
-      name: host.name,
-      connect: connectTo(host),
-      clock,
-      log,
-      limits: all,
-    })
+    const connection = newConnection(host)
     connections.set(host.name, { host, connection })
     return connection
   }
+  const newConnection = (host: SshHost): HostConnection =>
+    createHostConnection({ name: host.name, connect: connectTo(host), clock, log, limits: all })
   /**
    * From ten unauthenticated connections on, sshd drops new ones at random (MaxStartups 10:30:100).
    */
@@ -155,7 +153,11 @@ export const createSsh = ({ hosts, identity, db, clock, log, limits }: SshOption
   }
 
   return {
-    exec: async (host, command, options = {}) => connectionTo(host).exec(command, options),
+    async exec(host, command, options = {}) {
+      if (!options.isFresh) return connectionTo(host).exec(command, options)
+      const own = newConnection(findHost(hosts(), host))
+      return own.exec(command, options).finally(() => own.close())
+    },
     pty: async (host, options) => connectionTo(host).pty(options),
     tunnel: async (host, port, signal) => connectionTo(host).tunnel(port, signal),
     host: (name) => findHost(hosts(), name),

@@ -28,8 +28,12 @@ import { guestUnlock } from './cures/guest-unlock.ts'
 import { journalTrim } from './cures/journal-trim.ts'
 import { linkReset } from './cures/link-reset.ts'
 import { bridgeAllow, offloadOff } from './cures/network.ts'
+import { bridgePersist, offloadPersist } from './cures/network-persist.ts'
 import { replicationRun } from './cures/replication-run.ts'
+import { kernelsRemove, packageCacheClean } from './cures/root-disk.ts'
 import { serviceStart } from './cures/service-start.ts'
+import { sshPasswordsOff } from './cures/ssh-passwords.ts'
+import { thinTrim } from './cures/thin-trim.ts'
 import { timeSync } from './cures/time-sync.ts'
 import type { Tool } from './define-tool.ts'
 import { guestConfig } from './diagnosis/guest-config.ts'
@@ -176,6 +180,12 @@ export const tools: readonly Tool[] = [
   serviceStart,
   journalTrim,
   crashEvidenceSet,
+  packageCacheClean,
+  kernelsRemove,
+  thinTrim,
+  sshPasswordsOff,
+  offloadPersist,
+  bridgePersist,
   timeSync,
   replicationRun,
   certificateRenew,

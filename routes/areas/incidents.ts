@@ -3,6 +3,7 @@ import * as changes from '../incidents/changes.ts'
 import * as incidents from '../incidents/incidents.ts'
 import * as investigations from '../incidents/investigations.ts'
 import * as objects from '../incidents/objects.ts'
+import { persistFix } from '../incidents/persist-fix.ts'
 import * as drills from '../runbooks/drills.ts'
 import * as runbooks from '../runbooks/runbooks.ts'
 
@@ -22,6 +23,7 @@ export const routes = (): Route[] => [
   incidents.hold,
   incidents.repair,
   changes.revert,
+  persistFix,
   investigations.start,
   investigations.runPlan,
   investigations.converse,

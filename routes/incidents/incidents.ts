@@ -5,6 +5,7 @@ import { days, hours } from '../../lib/base/clock.ts'
 import { AppError } from '../../lib/base/errors.ts'
 import { paths } from '../../lib/base/urls.ts'
 import type { Incident } from '../../lib/incidents/store.ts'
+import { kindInfo } from '../../lib/problems/registry.ts'
 import {
   type IncidentPage,
   incidentDetailJson,
@@ -114,6 +115,7 @@ const pageOf = (c: Ctx, app: AppContext, incident: Incident): IncidentPage => {
     investigation: isPerson(c) ? app.investigations.of(incident.id) : undefined,
     approval: awaitedApproval(c, app, incident.id),
     manual: manualFix(app, incident),
+    isTemporary: kindInfo(incident.kind).persist !== undefined,
     ...repairOf(app, incident),
   }
 }

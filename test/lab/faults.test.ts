@@ -132,6 +132,7 @@ scenarios('the remote control works for scripts, not for browsers', async ({ lab
     'slow-node',
     'api-flaps',
     'node-ails',
+    'backup-hangs',
   ])
   const post = (name: string, body: unknown, headers = {}) =>
     fetch(`${at}/${name}`, { method: 'POST', body: JSON.stringify(body), headers })

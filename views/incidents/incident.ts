@@ -23,7 +23,7 @@ import { type ChangeList, changeLines, changesJson, changesPanel } from './chang
 import { curvesFor, incidentAssets, marksFor, type Readings } from './curves.ts'
 import { diagnosisBlock } from './diagnosis.ts'
 import { keptNotesPanel } from './kept-notes.ts'
-import { fixJson, fixLines, type ManualFix, manualPanel } from './manual-fix.ts'
+import { fixJson, fixLines, type ManualFix, manualPanel, persistPanel } from './manual-fix.ts'
 import { muteForm, offForm, speakAgainForm } from './object-problems.ts'
 import { type AwaitedApproval, approvalForm, objectPage, remedyFor } from './remedy.ts'
 import { entryText, steps } from './story.ts'
@@ -47,6 +47,8 @@ export type IncidentPage = {
   repair?: string | undefined
   /** Undefined once its problem is gone. */
   manual?: ManualFix | undefined
+  /** Its repair ends with a reboot of the node. */
+  isTemporary?: boolean | undefined
   /** A language model can look for the reason. */
   canAsk: boolean
   investigation?: Investigation | undefined
@@ -66,7 +68,7 @@ export const incidentPage = (m: IncidentPage): PageBody => {
       title: `${shown(i.name)} ${shown(i.says)}`,
       facts: [factsOf(m)],
     })}
-<div class="columns aside"><div>${i.endedAt === undefined ? nextPanel(m) : ''}${manualPanel(m)}${m.investigation ? diagnosisBlock(m, m.investigation) : ''}${changesPanel(m.changes, m)}${timelinePanel(m)}${m.mayAct ? keptNotesPanel(m.notes, m) : ''}</div>
+<div class="columns aside"><div>${i.endedAt === undefined ? nextPanel(m) : ''}${persistPanel(m)}${manualPanel(m)}${m.investigation ? diagnosisBlock(m, m.investigation) : ''}${changesPanel(m.changes, m)}${timelinePanel(m)}${m.mayAct ? keptNotesPanel(m.notes, m) : ''}</div>
 <div>${evidencePanel(m)}${m.readings ? curvePanels(m, m.readings) : ''}${earlierPanel(m)}</div></div>
 ${updating('incidents', paths.incident(i.id))}
 ${formLinks([

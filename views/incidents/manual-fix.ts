@@ -1,5 +1,9 @@
 /** How a person fixes an incident: why no runbook does, the commands, and the link into Proxmox. */
 import { html } from 'hono/html'
+import { paths } from '../../lib/base/urls.ts'
+import type { Incident } from '../../lib/incidents/store.ts'
+import type { Job } from '../../lib/jobs/types.ts'
+import { button } from '../components/button.ts'
 import { panel } from '../components/panel.ts'
 import { shown } from '../components/safe-text.ts'
 import type { Html } from '../layout.ts'
@@ -33,6 +37,28 @@ export const manualPanel = ({ manual, now }: Fixes & { now: number }): Html | ''
     }`,
   })
 }
+
+type Repaired = {
+  incident: Incident
+  job?: Job | undefined
+  isTemporary?: boolean | undefined
+  mayAct: boolean
+  now: number
+}
+
+/** After a repair that a reboot would take back. */
+export const persistPanel = ({ incident, job, isTemporary, mayAct, now }: Repaired): Html | '' =>
+  mayAct && job?.state === 'done' && isTemporary
+    ? panel({
+        id: 'persist',
+        title: 'After a reboot',
+        state: 'fresh',
+        now,
+        limit: Number.POSITIVE_INFINITY,
+        body: html`<p>Unless you keep it, this fix ends when the node reboots. Keeping it adds one systemd unit to the node.</p>
+<form class="steps" method="post" action="${paths.incidentFix(incident.id)}">${button({ text: 'Keep after reboot', name: 'state', value: 'permanent' })}${button({ text: 'Undo fix', name: 'state', value: 'undone' })}</form>`,
+      })
+    : ''
 
 export const fixLines = ({ manual, repair }: Fixes): string[] => {
   if (!manual) return []

@@ -1,13 +1,15 @@
 /** Makes a probe of every topic. */
-import { seconds } from '../../base/clock.ts'
-import type { Health } from '../../proxmox/health.ts'
+import { type Clock, seconds } from '../../base/clock.ts'
+import type { DiskHealth, Health } from '../../proxmox/health.ts'
 import { type OwnProbe, runOnNode, type SshAccess } from './command.ts'
+import { smart } from './commands/smart.ts'
 import type { createProbeResults, ProbeResults } from './results.ts'
 import type { Probe } from './scheduler.ts'
 import { clusterTopics, nodeTopics, sharedCommands, type Timing } from './topics.ts'
 
 export type FactProbesOptions = {
   health: Health
+  clock: Pick<Clock, 'now'>
   /** Without it, nothing is read by commands. */
   ssh?: SshAccess | undefined
   /** Commands beside the shared ones. */
@@ -16,6 +18,8 @@ export type FactProbesOptions = {
   results?: ProbeResults | undefined
   /** Names of the nodes that are on. */
   online(): string[]
+  /** Whether the poll shows a running backup on the node. Without it, no backup is followed. */
+  isBackingUp?(node: string): boolean
 }
 
 /** The services that the API lists (pve-manager, PVE/API2/Services.pm). */
@@ -23,7 +27,7 @@ const OF_PROXMOX =
   /^((?:pve|proxmox-)[\w-]+|chrony|corosync|cron|ksmtuned|lxcfs|postfix|qmeventd|spiceproxy|sshd?|systemd-(?:journald|timesyncd))(?:\.service)?$/
 
 export const factProbes = (options: FactProbesOptions): Probe[] => {
-  const { health, ssh, ownProbes = [], store, results, online } = options
+  const { health, clock, ssh, ownProbes = [], store, results, online } = options
   const commands = [...sharedCommands, ...ownProbes].sort((a, b) => a.every - b.every)
   const probe = (
     [name, { every }]: [string, Timing],
@@ -46,22 +50,45 @@ export const factProbes = (options: FactProbesOptions): Probe[] => {
       return units.value.flatMap((unit) => OF_PROXMOX.exec(unit)?.[1] ?? [])
     })
   }
+  /** The API wakes every disk. While one sleeps, smartctl tells the health of the others. */
+  const disks = (timing: Timing): Probe =>
+    probe(['disks', timing], { ...byApi, nodes: online }, async (node) => {
+      const reading = ssh && runOnNode(ssh, node, smart.script, timing.limit).then(smart.parse)
+      const found = await reading?.catch(() => undefined)
+      if (!found?.some(({ isAsleep }) => isAsleep))
+        return health.node.disks(node, { timeout: timing.limit })
+      const last = results?.node('disks', node)
+      const all = new Map<string, DiskHealth>(
+        last?.isKnown ? last.value.map((d) => [d.name, d]) : [],
+      )
+      for (const { name, state } of found)
+        if (state !== 'unknown') all.set(name, { ...all.get(name), name, state })
+      return [...all.values()]
+    })
+  const command = (own: OwnProbe<unknown>): Probe => {
+    const { name, every, limit = seconds(15), script, parse, withEarlier } = own
+    const earlier = new Map<string, unknown>()
+    return probe([name, { every, limit }], bySsh, async (node) => {
+      const value = parse(await runOnNode(ssh!, node, script, limit))
+      if (!withEarlier) return value
+      earlier.set(node, withEarlier(value, earlier.get(node) ?? value, clock.now()))
+      return earlier.get(node)
+    })
+  }
   return [
     ...entriesOf(clusterTopics).map(([name, timing]) =>
       probe([name, timing], byApi, () => health.cluster[name]({ timeout: timing.limit })),
     ),
-    ...entriesOf(nodeTopics).map(([name, timing]) =>
-      name === 'failedServices'
-        ? failedServices(timing)
-        : probe([name, timing], { ...byApi, nodes: online }, (node) =>
-            health.node[name](node, { timeout: timing.limit }),
-          ),
-    ),
-    ...(ssh ? commands : []).map(({ name, every, limit = seconds(15), script, parse }) =>
-      probe([name, { every, limit }], bySsh, async (node) =>
-        parse(await runOnNode(ssh!, node, script, limit)),
-      ),
-    ),
+    ...entriesOf(nodeTopics).map(([name, timing]) => {
+      if (name === 'failedServices') return failedServices(timing)
+      if (name === 'disks') return disks(timing)
+      return probe([name, timing], { ...byApi, nodes: online }, async (node) =>
+        name === 'runningBackups' && !options.isBackingUp?.(node)
+          ? []
+          : health.node[name](node, { timeout: timing.limit }),
+      )
+    }),
+    ...(ssh ? commands : []).map(command),
   ]
 }
 

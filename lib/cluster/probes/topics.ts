@@ -8,7 +8,9 @@ import type { ClusterHealth, NodeHealth } from '../../proxmox/health.ts'
 import type { OwnProbe, ProbeCommand } from './command.ts'
 import { failedUnits } from './commands/failed-units.ts'
 import { journal } from './commands/journal.ts'
+import { largeFolders } from './commands/large-folders.ts'
 import { samba } from './commands/samba.ts'
+import { smart, withEarlier } from './commands/smart.ts'
 import type { HostContainers, UnhealthyContainers } from './containers.ts'
 import { crashEvidence } from './crash-evidence.ts'
 
@@ -20,11 +22,13 @@ export const nodeTopics: Record<keyof NodeHealth, Timing> = {
   thinPools: { every: minutes(5), limit: seconds(10) },
   zfsPools: { every: minutes(5), limit: seconds(10) },
   replication: { every: minutes(5), limit: seconds(10) },
+  runningBackups: { every: minutes(5), limit: seconds(10) },
+  zfsErrors: { every: minutes(15), limit: seconds(10) },
   backups: { every: minutes(10), limit: seconds(10) },
   // Took 1 to 17 s; with SSH the failed units tell more.
   failedServices: { every: minutes(30), limit: seconds(20) },
   updates: { every: hours(1), limit: seconds(20) },
-  // Can wake sleeping disks.
+  // Without SSH, it can wake sleeping disks.
   disks: { every: hours(6), limit: seconds(60) },
   certificates: { every: hours(6), limit: seconds(10) },
   lacksSubscription: { every: hours(12), limit: seconds(10) },
@@ -42,6 +46,8 @@ export const clusterTopics: Record<keyof ClusterHealth, Timing> = {
 const commandTopics = {
   failedUnits: { ...failedUnits, every: minutes(5), readsLog: false },
   journal: { ...journal, every: minutes(5), readsLog: true },
+  largeFolders: { ...largeFolders, every: minutes(15), limit: seconds(30), readsLog: false },
+  smart: { ...smart, withEarlier, every: hours(1), limit: seconds(60), readsLog: false },
   samba: { ...samba, every: hours(1), readsLog: true },
   crashEvidence: { ...crashEvidence, every: hours(6), readsLog: false },
 }

@@ -2,6 +2,7 @@
 
 import { minutes } from '../../base/clock.ts'
 import { percent } from '../../base/format.ts'
+import { isKeyOf, parseKey } from '../../base/keys.ts'
 import { nameOf } from '../../base/sanitize.ts'
 import {
   defineProbe,
@@ -15,7 +16,7 @@ import { advice, FACT, failure, subject, twice } from '../define.ts'
 import { nodeFactRule } from '../fact-rules.ts'
 import { type ManualFor, type Reasoned, sh } from '../manual.ts'
 import { onNode, type Repair } from '../repair.ts'
-import { nodeKey } from '../scene.ts'
+import { nodeKey, storageKey } from '../scene.ts'
 import type { Assessment, Scene } from '../types.ts'
 
 /**
@@ -170,6 +171,21 @@ const isStorage = ({ probes }: Scene, pool: string): boolean => {
   return configs.isKnown && configs.value.some((s) => s.thinPool === pool && !s.disabled)
 }
 
+export const trimPools: Repair = {
+  name: 'trim-thin-pools',
+  title: 'Trim guests',
+  when: 'An LVM thin pool is full or filling up.',
+  tools: ['thin_trim'],
+  steps: ({ object }, { snapshot }) => {
+    const storage = snapshot.storages.find((one) => storageKey(one) === object)
+    const node = storage?.plugin === 'lvmthin' ? storage.nodes[0] : undefined
+    const on = isKeyOf('node', object) ? parseKey(object).ref : node
+    return on === undefined ? undefined : [{ tool: 'thin_trim', args: { node: on } }]
+  },
+  needsClick: true,
+  onRealNode: 'no',
+}
+
 const resetUsb: Repair = {
   name: 'reset-usb',
   title: 'Reset USB device',
@@ -181,7 +197,7 @@ const resetUsb: Repair = {
 
 const HARDWARE = 'Somebody has to check its cable or replace the disk.'
 
-const replaceDisk: Reasoned = ({ detail }) => ({
+export const replaceDisk: Reasoned = ({ detail }) => ({
   why: HARDWARE,
   commands: [
     ['Read its serial number and errors', sh`smartctl -x /dev/${detail}`],
@@ -208,12 +224,11 @@ const replaceInArray: Reasoned = ({ detail }) => ({
   tab: 'node/storage',
 })
 
-const growPool: Reasoned = ({ detail }) => ({
-  why: 'A thin pool cannot shrink again, so giving it the free space of its volume group is your choice.',
+const growPool: ManualFor = ({ detail }) => ({
   commands: [
     ['See the free space', sh`vgs ${detail.split('/')[0]!}`],
     ['Enlarge its metadata', sh`lvextend --poolmetadatasize +1G ${detail}`],
-    ['Enlarge its data', sh`lvextend -L +10G ${detail}`],
+    ['Enlarge its data; it cannot shrink again', sh`lvextend -L +10G ${detail}`],
   ],
   tab: 'node/lvmthin',
 })
@@ -228,7 +243,10 @@ export const diskProblems = subject({
   'disk.errors': failure('Disk I/O errors', broken, FACT, { manual: replaceDisk }),
   'pool.degraded': failure('ZFS pool degraded', zfs, FACT, { manual: replaceInPool }),
   'raid.degraded': failure('RAID degraded', raid, FACT, { manual: replaceInArray }),
-  'pool.full': advice('Thin pool full', thinPoolFull, FACT, { manual: growPool }),
+  'pool.full': advice('Thin pool full', thinPoolFull, FACT, {
+    repair: trimPools,
+    manual: growPool,
+  }),
   'disk.worn': advice('SSD worn out', worn, FACT, { manual: replaceDisk }),
   'disk.hidden': failure('USB disk not recognised', hiddenUsb, twice(15), {
     repair: resetUsb,

@@ -54,7 +54,7 @@ const hungCard = nodeFactRule('journal', ({ hungCards }) =>
     says: `has repeated NIC hangs (${card})`,
     severity: 'crit',
     evidence: [{ label: 'Kernel log', value: 'Detected Hardware Unit Hang' }],
-    nextStep: `Switch its offloading off: ethtool -K ${card} tso off gso off. If that helps, add it to /etc/network/interfaces.`,
+    nextStep: `Switch its offloading off: ethtool -K ${card} tso off gso off. If that helps, keep it after a reboot.`,
     detail: card,
   })),
 )
@@ -128,7 +128,11 @@ const remount: ManualFor = ({ detail }) => ({
 })
 
 export const networkProblems = subject({
-  'network.hangs': failure('NIC hang', hungCard, FACT, { repair: relieveCard, manual: offloadOff }),
+  'network.hangs': failure('NIC hang', hungCard, FACT, {
+    repair: relieveCard,
+    manual: offloadOff,
+    persist: (card) => ({ tool: 'offload_persist', args: { card } }),
+  }),
   'share.silent': failure('Network share not responding', share, twice(5), {
     repair: releaseShare,
     manual: remount,

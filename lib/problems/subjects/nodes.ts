@@ -2,7 +2,7 @@
 
 import { hours, isFresh, minutes, seconds } from '../../base/clock.ts'
 import { sensorLabel } from '../../base/display-names.ts'
-import { count, dateTime, percent } from '../../base/format.ts'
+import { bytes, count, dateTime, percent } from '../../base/format.ts'
 import { keyOf, parseKey } from '../../base/keys.ts'
 import { nameOf } from '../../base/sanitize.ts'
 import type { GuestState, NodeState, Sensor } from '../../cluster/state/types.ts'
@@ -147,10 +147,17 @@ const disk: Rule = {
     judgeNodes(scene, (node, { diskWarn, diskCrit }) => {
       const share = shareOf(node.root)
       if (share === undefined || share < Math.min(DISK_INFO, diskWarn)) return undefined
+      const large = scene.probes.node('largeFolders', node.name)
       return {
         says: `has a root disk that is ${percent(share)} full`,
         severity: share >= diskCrit ? 'crit' : share >= diskWarn ? 'warn' : 'info',
-        evidence: [usage('Root disk', node.root!)],
+        evidence: [
+          usage('Root disk', node.root!),
+          ...(large.isKnown ? large.value : []).map(({ path, size }) => ({
+            label: path,
+            value: bytes(size),
+          })),
+        ],
         nextStep: 'Delete old kernels, logs or backups on it.',
       }
     }),
@@ -266,6 +273,18 @@ const restartStatistics: Repair = {
   onRealNode: 'yes',
 }
 
+const CLEANERS = ['package_cache_clean', 'kernels_remove'] as const
+
+const cleanRootDisk: Repair = {
+  name: 'clean-root-disk',
+  title: 'Clean up',
+  when: 'The root disk of a node is filling up.',
+  tools: CLEANERS,
+  steps: (problem) => CLEANERS.map((tool) => ({ tool, args: { node: nodeOf(problem) } })),
+  needsClick: true,
+  onRealNode: 'no; its commands on Debian 13, with empty kernel packages',
+}
+
 export const addCrashEvidence: Repair = {
   name: 'crash-evidence',
   title: 'Enable crash evidence',
@@ -293,8 +312,7 @@ const restartPvestatd: ManualFor = () => ({
   tab: 'node/services',
 })
 
-const makeRoom: Reasoned = () => ({
-  why: 'Only you know which files are no longer needed.',
+const makeRoom: ManualFor = () => ({
   commands: [
     ['See what is large', 'du -xh -d 4 -t 500M / | sort -h'],
     ['Delete downloaded packages', 'apt-get clean'],
@@ -332,7 +350,10 @@ export const nodeProblems = subject({
     repair: restartStatistics,
     manual: restartPvestatd,
   }),
-  'node.disk': advice('Root disk full', disk, lasting(0, minutes(2)), { manual: makeRoom }),
+  'node.disk': advice('Root disk full', disk, lasting(0, minutes(2)), {
+    repair: cleanRootDisk,
+    manual: makeRoom,
+  }),
   'node.hot': failure('High temperature', hot, lasting(minutes(1), minutes(5)), { manual: cool }),
   'node.maintenance': advice('Node in maintenance', maintenance, FACT, { manual: endMaintenance }),
   'node.no-evidence': advice('Crash evidence off', noEvidence, FACT, {

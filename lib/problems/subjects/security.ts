@@ -4,7 +4,11 @@ import { hours } from '../../base/clock.ts'
 import { defineProbe, unreadable } from '../../cluster/probes/command.ts'
 import { advice, FACT, subject } from '../define.ts'
 import { clusterFactRule, nodeFactRule, settingRule } from '../fact-rules.ts'
-import { type Reasoned, sh } from '../manual.ts'
+import { type ManualFor, type Reasoned, sh } from '../manual.ts'
+import type { Repair } from '../repair.ts'
+
+export const SSHD_METHODS =
+  "/usr/sbin/sshd -T | grep -E '^(passwordauthentication|kbdinteractiveauthentication) '"
 
 /** Whether the SSH server of the node accepts passwords. */
 export const acceptsPasswords = defineProbe<boolean>({
@@ -13,7 +17,7 @@ export const acceptsPasswords = defineProbe<boolean>({
   readsLog: false,
   program: 'sshd',
   lines: /^\w+authentication (?:yes|no)$/,
-  script: "/usr/sbin/sshd -T | grep -E '^(passwordauthentication|kbdinteractiveauthentication) '",
+  script: SSHD_METHODS,
   parse(output) {
     if (!/^passwordauthentication /m.test(output)) throw unreadable('sshd')
     return / yes$/m.test(output)
@@ -36,7 +40,7 @@ const passwords = settingRule(
     name: `SSH on ${nodes}`,
     says: 'accepts passwords, which can be guessed',
     nextStep:
-      'Once you can log in with a key, set PasswordAuthentication no in /etc/ssh/sshd_config, then: systemctl reload ssh',
+      'Check that you can log in with a key of your own, then disable passwords (PasswordAuthentication no).',
   }),
 )
 
@@ -66,14 +70,23 @@ const closeShare: Reasoned = ({ detail }) => ({
   tab: 'node/jsconsole',
 })
 
-const keysOnly: Reasoned = () => ({
-  why: 'You need a key of your own on the node first.',
+const disablePasswords: Repair = {
+  name: 'disable-ssh-passwords',
+  title: 'Disable passwords',
+  when: 'SSH on a node accepts passwords.',
+  tools: ['ssh_passwords_off'],
+  steps: ({ nodes = [] }) => nodes.map((node) => ({ tool: 'ssh_passwords_off', args: { node } })),
+  needsClick: true,
+  onRealNode: 'no; with the sshd of Debian 13',
+}
+
+const keysOnly: ManualFor = () => ({
   commands: [
     [
       'Once you have logged in with a key, disable passwords',
       "printf 'PasswordAuthentication no\\nKbdInteractiveAuthentication no\\n' >/etc/ssh/sshd_config.d/00-keys-only.conf",
     ],
-    ['Check and apply it', 'sshd -t && systemctl reload ssh'],
+    ['Check and apply it', 'sshd -t && systemctl restart ssh'],
   ],
   tab: 'node/jsconsole',
 })
@@ -92,6 +105,9 @@ export const securityProblems = subject({
     isMeasured: true,
     manual: closeShare,
   }),
-  'ssh.passwords': advice('SSH accepts passwords', passwords, FACT, { manual: keysOnly }),
+  'ssh.passwords': advice('SSH accepts passwords', passwords, FACT, {
+    repair: disablePasswords,
+    manual: keysOnly,
+  }),
   'firewall.off': advice('No firewall', firewall, FACT, { manual: enableFirewall }),
 })

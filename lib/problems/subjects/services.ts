@@ -316,6 +316,7 @@ export const serviceProblems = subject({
   'docker.blocks': failure('Docker blocks guests', dockerBridges, FACT, {
     repair: openBridge,
     manual: acceptBridge,
+    persist: () => ({ tool: 'bridge_persist', args: {} }),
   }),
   'process.stuck': failure('Processes stuck', stuck, lasting(minutes(5)), { manual: findStuck }),
   'service.failed': failure('Service failed', failed, FACT, {

@@ -12,6 +12,7 @@ import { type ManualFor, type Reasoned, sh } from '../manual.ts'
 import type { Repair } from '../repair.ts'
 import { onlineNodes, seesStorage, shareOf, storageKey } from '../scene.ts'
 import type { Rule, Scene } from '../types.ts'
+import { trimPools } from './disks.ts'
 
 const titleOf = (storage: StorageState) => ({
   object: storageKey(storage),
@@ -197,8 +198,12 @@ export const storageProblems = subject(
       repair: scanStorage,
       manual: reconnect,
     }),
-    'storage.full': advice('Storage full', full, lasting(0, minutes(2)), { manual: makeRoom }),
+    'storage.full': advice('Storage full', full, lasting(0, minutes(2)), {
+      repair: trimPools,
+      manual: makeRoom,
+    }),
     'storage.filling': advice('Storage filling up', filling, lasting(minutes(5), minutes(30)), {
+      repair: trimPools,
       manual: makeRoom,
     }),
     'storage.no-pool': failure('Thin pool missing', poolMissing, FACT, { manual: limitNodes }),

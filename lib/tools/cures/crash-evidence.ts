@@ -1,14 +1,9 @@
 import * as z from 'zod'
 import { crashEvidence, LXC_FILE, QEMU_FILE } from '../../cluster/probes/crash-evidence.ts'
 import { nodeInput } from '../find-target.ts'
-import { type NodeCommand, nodeCure } from './node-cure.ts'
+import { installFile, nodeCure } from './node-cure.ts'
 
 const FILES = [LXC_FILE, QEMU_FILE]
-
-const write = ({ path, text }: (typeof FILES)[number]): NodeCommand => ({
-  words: ['install', '-D', '-m', '644', '/dev/stdin', path],
-  input: text,
-})
 
 export const crashEvidenceSet = nodeCure({
   name: 'crash_evidence',
@@ -47,7 +42,7 @@ export const crashEvidenceSet = nodeCure({
   },
   commands: ({ state }) => [
     ...(state === 'on'
-      ? FILES.map(write)
+      ? FILES.map(({ path, text }) => installFile(path, text))
       : [{ words: ['rm', '-f', ...FILES.map(({ path }) => path)] }]),
     { words: ['systemctl', 'daemon-reload'] },
     { words: ['systemctl', 'restart', 'qmeventd'] },

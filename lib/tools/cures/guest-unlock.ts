@@ -85,7 +85,11 @@ export const guestUnlock = defineActionTool({
  * The programs that lock guests. `-f`: also those that a task of Proxmox runs. The pattern must not match
  * itself, because it is in the command line of the `timeout` that runs it.
  */
-const WORKERS = ['pgrep', '-fc', 'vz(dump|migrate|restore)|qm(igrate|restore)|(qm|pct) clone']
+const WORKERS = [
+  'pgrep',
+  '-fc',
+  'vz(dump|migrate|restore)|qm(igrate|restore)|(qm|pct) (clone|fstrim)',
+]
 
 const whyStillLocked = async (
   context: ToolContext,

@@ -17,6 +17,23 @@ export const readCounters = async (read: ReadOnNode, card: string) => {
   return { sent: Number(sent), hangs: Number(hangs) }
 }
 
+export const isOffloading = async (read: ReadOnNode, card: string): Promise<boolean> =>
+  (await readMatch(read, ['ethtool', '-k', card], /^tcp-segmentation-offload: (on|off)/m))[1] ===
+  'on'
+
+export const setOffloading = (card: string, to: 'on' | 'off'): string[] =>
+  `ethtool -K ${card} tso ${to} gso ${to}`.split(' ')
+
+export const bridgeInput = z
+  .string()
+  .regex(/^vmbr\d{1,4}$/, 'expected the name of a bridge')
+  .default('vmbr0')
+  .meta({ description: 'Name of the bridge, such as vmbr0.' })
+
+/** Inserts, checks or deletes the rule. */
+export const bridgeRule = (verb: '-I' | '-C' | '-D', bridge: string): string[] =>
+  `iptables ${verb} DOCKER-USER -i ${bridge} -o ${bridge} -j ACCEPT`.split(' ')
+
 export const offloadOff = nodeCure({
   name: 'offload_off',
   title: 'Disable NIC offloading',
@@ -45,12 +62,7 @@ export const offloadOff = nodeCure({
   undo: 'ethtool -K CARD tso on gso on',
   stays: 'The connection',
   async look(read, { node, card }) {
-    const [, offload] = await readMatch(
-      read,
-      ['ethtool', '-k', card],
-      /^tcp-segmentation-offload: (on|off)/m,
-    )
-    if (offload === 'off')
+    if (!(await isOffloading(read, card)))
       return { isWell: true, says: `The offloading of ${card} on ${node} is off.` }
     // Anybody with a login can write a line into the log, but not into the counter of the card.
     const { hangs } = await readCounters(read, card)
@@ -60,7 +72,7 @@ export const offloadOff = nodeCure({
       whyNot: hangs === 0 ? `The counter of ${card} knows of no hang.` : undefined,
     }
   },
-  commands: ({ card }) => [{ words: ['ethtool', '-K', card, 'tso', 'off', 'gso', 'off'] }],
+  commands: ({ card }) => [{ words: setOffloading(card, 'off') }],
 })
 
 export const bridgeAllow = nodeCure({
@@ -88,11 +100,7 @@ export const bridgeAllow = nodeCure({
   input: () =>
     z.strictObject({
       node: nodeInput,
-      bridge: z
-        .string()
-        .regex(/^vmbr\d{1,4}$/, 'expected the name of a bridge')
-        .default('vmbr0')
-        .meta({ description: 'Name of the bridge, such as vmbr0.' }),
+      bridge: bridgeInput,
     }),
   part: ({ bridge }) => bridge,
   expected: 'The guests of the bridge reach each other.',
@@ -105,7 +113,5 @@ export const bridgeAllow = nodeCure({
       says: `Docker on ${node} ${isBlocked ? 'blocks' : 'does not block'} the guests of ${bridge}.`,
     }
   },
-  commands: ({ bridge }) => [
-    { words: ['iptables', '-I', 'DOCKER-USER', '-i', bridge, '-o', bridge, '-j', 'ACCEPT'] },
-  ],
+  commands: ({ bridge }) => [{ words: bridgeRule('-I', bridge) }],
 })

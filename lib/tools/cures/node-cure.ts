@@ -4,11 +4,13 @@
  */
 import type * as z from 'zod'
 import { minutes, seconds } from '../../base/clock.ts'
+import { messageOf } from '../../base/errors.ts'
 import { keyOf } from '../../base/keys.ts'
 import { clean } from '../../base/log.ts'
 import type { Outcome } from '../../proxmox/types.ts'
 import type { TierRule } from '../../safety/tiers.ts'
 import type { ExecResult } from '../../ssh/exec.ts'
+import type { ExecOptions } from '../../ssh/ssh.ts'
 import {
   type ActionTool,
   defineActionTool,
@@ -22,10 +24,38 @@ import { findNode, findOnlineNode } from '../find-target.ts'
 import { readUntilExpected } from '../verify.ts'
 
 /** A fixed command; `input` is written to its standard input. */
-export type NodeCommand = { words: string[]; input?: string }
+export type NodeCommand = {
+  words: string[]
+  input?: string
+  /** It runs over a new connection, and so proves a login. */
+  isFresh?: boolean
+  /** The commands after it run also if it fails. */
+  mayFail?: boolean
+  /** Ending it halfway does harm, so STOP waits for it, up to this long. */
+  mustFinishWithinMs?: number
+}
+
+export const installFile = (path: string, text: string): NodeCommand => ({
+  words: ['install', '-D', '-m', '644', '/dev/stdin', path],
+  input: text,
+})
+
+/** The rules of most repairs, without their tier. */
+export const CURE_RULES = {
+  taint: 'if suspicious',
+  approver: 'operate',
+  destroysGuest: false,
+  takesNodeDown: false,
+  hiddenFromViewers: 'nothing',
+  proposable: true,
+  exemptions: [],
+} as const
 
 /** Runs a command that only reads. */
-export type ReadOnNode = (words: string | string[]) => Promise<ExecResult>
+export type ReadOnNode = (
+  words: string | string[],
+  options?: Pick<ExecOptions, 'isFresh'>,
+) => Promise<ExecResult>
 
 export type Reading = {
   isWell: boolean
@@ -35,9 +65,11 @@ export type Reading = {
   whyNot?: string | undefined
   /** Why a person must approve the commands in this state. */
   whyAsk?: string | undefined
+  /** What an approval depends on, if `says` has figures that keep changing. */
+  fingerprint?: string | undefined
 }
 
-type NodeCure<Args extends { node: string }> = Pick<
+type NodeCure<Args extends { node: string }, Read extends Reading> = Pick<
   ActionTool,
   'name' | 'title' | 'description' | 'rules' | 'words' | 'proof'
 > &
@@ -45,9 +77,11 @@ type NodeCure<Args extends { node: string }> = Pick<
     input(): z.ZodType<Args>
     /** The part of the node that it works on, for limits and for one action at a time. */
     part(args: Args): string
-    /** `hasRun`: the commands have just ended well. */
-    look(read: ReadOnNode, args: Args, hasRun?: boolean): Promise<Reading>
-    commands(args: Args): NodeCommand[]
+    /** `hasRun`: the commands have just ended well; `before` is then the reading that led to them. */
+    look(read: ReadOnNode, args: Args, hasRun?: boolean, before?: Read): Promise<Read>
+    commands(args: Args, reading: Read): NodeCommand[]
+    /** Runs if a command fails or STOP is pressed. */
+    rollback?: readonly NodeCommand[]
     expected: string
     minimum?(args: Args): TierRule | undefined
     /** It repairs the API, so it cannot wait for the API to tell the state of the node. */
@@ -64,9 +98,11 @@ const READ_MS = seconds(20)
 const COMMAND_MS = minutes(2)
 const PROOF_MS = seconds(30)
 
-export const nodeCure = <Args extends { node: string }>(cure: NodeCure<Args>): ActionTool => {
-  const { input, part, look, commands, expected, minimum, isForApi, undo, goes, stays, ...tool } =
-    cure
+export const nodeCure = <Args extends { node: string }, Read extends Reading = Reading>(
+  cure: NodeCure<Args, Read>,
+): ActionTool => {
+  const { input, part, look, commands, rollback, minimum, isForApi, ...described } = cure
+  const { expected, undo, goes, stays, ...tool } = described
   return defineActionTool<Args>({
     ...tool,
     topic: 'nodes',
@@ -85,18 +121,20 @@ export const nodeCure = <Args extends { node: string }>(cure: NodeCure<Args>): A
           : findOnlineNode(snapshot(), args.node, clock.now()).name
       const ssh = requireSsh(context)
       const host = ssh.host(node).name
-      const read: ReadOnNode = (words) => ssh.exec(host, words, { timeoutMs: READ_MS })
-      const now = await look(async (words) => requireAnswer(await read(words), node), args)
+      const read: ReadOnNode = (words, more) =>
+        ssh.exec(host, words, { timeoutMs: READ_MS, ...more })
+      const now = await look(async (...call) => requireAnswer(await read(...call), node), args)
+      const planned = commands(args, now)
       const label = `${part(args)} on ${clean(node)}`
       return {
         label,
         withoutQuorum,
         targets: [{ kind: 'service', id: part(args), node }],
         minimum: raisedBy(now, minimum?.(args)),
-        fingerprint: `${node}|${now.says}`,
+        fingerprint: `${node}|${now.fingerprint ?? now.says}`,
         plan: {
           before: now.says,
-          calls: commands(args).map(({ words }) => `ssh ${clean(node)} ${words.join(' ')}`),
+          calls: planned.map(({ words }) => `ssh ${clean(node)} ${words.join(' ')}`),
           expected,
           undo,
           goes,
@@ -104,13 +142,13 @@ export const nodeCure = <Args extends { node: string }>(cure: NodeCure<Args>): A
         },
         ...(now.isWell ? nothingToMend(now.says) : { whyNot: now.whyNot }),
         run: async (signals) => ({
-          outcome: runAll(ssh, host, commands(args), signals),
+          outcome: runAll(ssh, host, planned, signals, rollback),
         }),
         readBack: (_since, retry) =>
           readUntilExpected(
             { clock, label, retry, timeoutMs: PROOF_MS, everyMs: 1000 },
             async () => {
-              const { isWell, says } = await look(read, args, true)
+              const { isWell, says } = await look(read, args, true, now)
               return { asExpected: isWell, text: says }
             },
           ),
@@ -140,25 +178,48 @@ export const requireSsh = ({ ssh }: Pick<ToolContext, 'ssh'>): Ssh => {
   )
 }
 
-/** Runs the commands in turn, until one fails or STOP is pressed. */
+/** Runs the commands in turn, until one fails or STOP is pressed; then those of `rollback`. */
 export const runAll = async (
   ssh: Ssh,
   host: string,
   commands: readonly NodeCommand[],
   { stopped }: Signals,
+  rollback?: readonly NodeCommand[],
 ): Promise<Outcome> => {
-  for (const { words, input } of commands) {
+  const outcome = runEach(ssh, host, commands, stopped)
+  if (!rollback) return outcome
+  const first = await outcome.catch(failedWith)
+  if (first.result !== 'failed') return first
+  const second = await runEach(ssh, host, rollback, new AbortController().signal).catch(failedWith)
+  return second.result === 'failed'
+    ? { ...first, unknown: true, text: `${first.text}. Undoing it failed too: ${second.text}` }
+    : { result: 'failed', text: `${first.text}. The change was undone` }
+}
+
+const failedWith = (error: unknown): Outcome => ({
+  result: 'failed',
+  text: messageOf(error).replace(/\.$/, ''),
+})
+
+const runEach = async (
+  ssh: Ssh,
+  host: string,
+  commands: readonly NodeCommand[],
+  stopped: AbortSignal,
+): Promise<Outcome> => {
+  const warnings: string[] = []
+  for (const { words, mayFail, mustFinishWithinMs, ...more } of commands) {
     if (stopped.aborted) return { result: 'failed', text: 'STOP was pressed' }
-    const options = {
-      timeoutMs: COMMAND_MS,
-      signal: stopped,
-      ...(input !== undefined && { input }),
-    }
+    const timeoutMs = mustFinishWithinMs ?? COMMAND_MS
+    const options = { ...more, timeoutMs, ...(!mustFinishWithinMs && { signal: stopped }) }
     const { code, stdout, stderr, lost, timedOut } = await ssh.exec(host, words, options)
     if (lost) return { result: 'failed', unknown: true, text: 'The connection was lost' }
     const last = clean(`${stdout}\n${stderr}`.trim().split('\n').at(-1) ?? '').slice(0, 200)
-    if (timedOut) return { result: 'failed', text: `${words[0]} took longer than 2 min` }
-    if (code !== 0) return { result: 'failed', text: `${words[0]}: ${last}` }
+    if (timedOut)
+      return { result: 'failed', text: `${words[0]} took longer than ${timeoutMs / 60_000} min` }
+    if (code === 0) continue
+    if (!mayFail) return { result: 'failed', text: `${words[0]}: ${last}` }
+    warnings.push(`${words.join(' ')}: ${last}`)
   }
-  return { result: 'ok' }
+  return warnings.length > 0 ? { result: 'warnings', text: warnings.join('; ') } : { result: 'ok' }
 }

@@ -24,6 +24,8 @@ const commands = {
 
 const calm = { hungCards: [], outOfMemory: 0, brokenDisks: [], unreadableKey: undefined }
 const MiB = 1024 ** 2
+const counters = { pending: 0, uncorrectable: 0, reallocated: 0, readErrors: 0, mediaErrors: 0 }
+const disk = { isAsleep: false, state: 'ok', ...counters }
 const share = { server: '10.77.0.12', path: '/mnt/share' }
 
 /** For each probe: its recordings, and what was true on the machine. */
@@ -55,6 +57,28 @@ const cases: Record<keyof typeof commands, Record<string, unknown>> = {
   samba: {
     'samba/default': { openShares: [], errors: 0 },
     'samba/open-share': { openShares: ['media_files'], errors: 2 },
+  },
+  largeFolders: {
+    'du/room-left': [],
+    'du/full': [
+      { path: '/var/lib/vz/dump', size: 700 * MiB },
+      { path: '/root/old_files', size: 520 * MiB },
+    ],
+  },
+  smart: {
+    'smartctl/three-disks': [
+      {
+        ...disk,
+        name: 'sda',
+        serial: 'TEST1',
+        pending: 8,
+        uncorrectable: 2,
+        reallocated: 24,
+        readErrors: 3,
+      },
+      { ...disk, name: 'sdb', serial: undefined, isAsleep: true, state: 'unknown' },
+      { ...disk, name: 'sdc', serial: 'TEST2' },
+    ],
   },
   securityUpdates: { 'apt/current': 0, 'apt/security-update': 1 },
   crashEvidence: { 'ps/evidence-on': 'on', 'ps/evidence-off': 'off' },

@@ -56,6 +56,7 @@ ailing('every fault of a node is found at the first look', async (t) => {
   assert.equal(found(jarvis), [
     'certificate.expiring node/pve',
     'certificate.key node/pve',
+    'disk.counters node/pve',
     'disk.failing node/pve',
     'docker.blocks node/pve',
     'firewall.off cluster',
@@ -63,6 +64,7 @@ ailing('every fault of a node is found at the first look', async (t) => {
     'network.hangs node/pve',
     'node.log node/pve',
     'node.out-of-memory node/pve',
+    'pool.degraded node/pve',
     'pool.full node/pve',
     'raid.degraded node/pve',
     'samba.errors node/pve',

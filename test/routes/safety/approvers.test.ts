@@ -73,6 +73,7 @@ approvers('deleting a guest and shell commands stay with admins', async (t) => {
     'guest_command',
     'run_command',
     'environment_reset',
+    'ssh_passwords_off',
   ])
 })
 

@@ -1,0 +1,146 @@
+/** Makes the fixes of network.ts survive a reboot with a systemd unit, or undoes them. */
+import * as z from 'zod'
+import { unreadable } from '../../cluster/probes/command.ts'
+import { nodeInput } from '../find-target.ts'
+import { bridgeInput, bridgeRule, cardInput, isOffloading, setOffloading } from './network.ts'
+import {
+  CURE_RULES,
+  installFile,
+  type NodeCommand,
+  nodeCure,
+  type Reading,
+  type ReadOnNode,
+} from './node-cure.ts'
+
+const stateInput = z
+  .enum(['permanent', 'undone'])
+  .meta({ description: 'permanent: also after a reboot. undone: as before the fix.' })
+
+type State = z.infer<typeof stateInput>
+type Now = Reading & { isEnabled: boolean; isApplied: boolean }
+
+const pathOf = (unit: string): string => `/etc/systemd/system/${unit}`
+
+const reading = async (
+  read: ReadOnNode,
+  { unit, state, isApplied }: { unit: string; state: State; isApplied: boolean },
+  what: string,
+): Promise<Now> => {
+  const isEnabled = (await read(['systemctl', 'is-enabled', unit])).code === 0
+  const isWanted = state === 'permanent'
+  return {
+    isWell: isEnabled === isWanted && isApplied === isWanted,
+    says: `${what} is ${isApplied ? '' : 'not '}in effect, and is ${isEnabled ? '' : 'not '}set at boot.`,
+    isEnabled,
+    isApplied,
+  }
+}
+
+type Fix = { unit: string; text: string; revert: string[] }
+
+const commandsFor = (state: State, now: Now, { unit, text, revert }: Fix): NodeCommand[] => {
+  const reload = { words: ['systemctl', 'daemon-reload'] }
+  if (state === 'permanent')
+    return [
+      installFile(pathOf(unit), `# Written by Jarvis.\n${text}`),
+      reload,
+      { words: ['systemctl', 'restart', unit] },
+      { words: ['systemctl', 'enable', unit] },
+    ]
+  return [
+    ...(now.isEnabled ? [{ words: ['systemctl', 'disable', '--now', unit] }] : []),
+    { words: ['rm', '-f', pathOf(unit)] },
+    reload,
+    ...(now.isApplied ? [{ words: revert }] : []),
+  ]
+}
+
+const shared = {
+  proof: 'the setting and its unit are both there, or both gone',
+  rules: {
+    ...CURE_RULES,
+    tier: { lowest: 'RED', highest: 'RED', reason: 'changes the network of a node for good' },
+    proposable: false,
+  },
+  words: {
+    action: 'Keep the fix for {label} after a reboot',
+    variant: { argument: 'state', is: 'undone', action: 'Undo the fix for {label}' },
+    button: 'Apply',
+    noun: 'Change',
+    doing: 'being changed',
+  },
+  expected:
+    'A systemd unit sets the fix at every boot; or fix and unit are gone, and the problem can return.',
+  undo: 'the same tool with the other state',
+  stays: '/etc/network/interfaces, and all other settings',
+} as const
+
+const offloadUnit = (card: string): string => `jarvis-offload-${card}.service`
+
+export const offloadPersist = nodeCure<{ node: string; card: string; state: State }, Now>({
+  ...shared,
+  name: 'offload_persist',
+  title: 'Keep or undo the NIC offloading fix',
+  description:
+    'Disables segmentation offloading of a network card at every boot, or removes that and enables it again.',
+  input: () => z.strictObject({ node: nodeInput, card: cardInput, state: stateInput }),
+  part: ({ card }) => card,
+  async look(read, { node, card, state }) {
+    const isApplied = !(await isOffloading(read, card))
+    const what = `The offloading fix for ${card} on ${node}`
+    return reading(read, { unit: offloadUnit(card), state, isApplied }, what)
+  },
+  commands: ({ card, state }, now) =>
+    commandsFor(state, now, {
+      unit: offloadUnit(card),
+      revert: setOffloading(card, 'on'),
+      text: `[Unit]
+Description=Disable segmentation offloading of ${card}
+After=network.target
+
+[Service]
+Type=oneshot
+RemainAfterExit=yes
+ExecStart=${setOffloading(card, 'off').join(' ')}
+
+[Install]
+WantedBy=multi-user.target
+`,
+    }),
+})
+
+const bridgeUnit = (bridge: string): string => `jarvis-bridge-${bridge}.service`
+
+export const bridgePersist = nodeCure<{ node: string; bridge: string; state: State }, Now>({
+  ...shared,
+  name: 'bridge_persist',
+  title: 'Keep or undo the Docker firewall fix',
+  description:
+    'Adds the rule that accepts packets between the guests of a bridge whenever Docker starts, or removes it.',
+  input: () => z.strictObject({ node: nodeInput, bridge: bridgeInput, state: stateInput }),
+  part: ({ bridge }) => bridge,
+  async look(read, { node, bridge, state }) {
+    const { code } = await read(bridgeRule('-C', bridge))
+    if (code !== 0 && code !== 1) throw unreadable('iptables')
+    const what = `The rule for ${bridge} on ${node}`
+    return reading(read, { unit: bridgeUnit(bridge), state, isApplied: code === 0 }, what)
+  },
+  commands: ({ bridge, state }, now) =>
+    commandsFor(state, now, {
+      unit: bridgeUnit(bridge),
+      revert: bridgeRule('-D', bridge),
+      text: `[Unit]
+Description=Let the guests of ${bridge} pass the firewall of Docker
+After=docker.service
+PartOf=docker.service
+
+[Service]
+Type=oneshot
+RemainAfterExit=yes
+ExecStart=/bin/sh -c '${bridgeRule('-C', bridge).join(' ')} || ${bridgeRule('-I', bridge).join(' ')}'
+
+[Install]
+WantedBy=docker.service
+`,
+    }),
+})
