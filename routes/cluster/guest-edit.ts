@@ -1,6 +1,6 @@
 /** `POST /guests/:vmid/edit`: the form for cores, memory, disk size, tags and start at boot. */
 import * as z from 'zod'
-import { errorText } from '../../lib/base/errors.ts'
+import { AppError, errorText } from '../../lib/base/errors.ts'
 import { guestRef } from '../../lib/base/sites.ts'
 import { paths } from '../../lib/base/urls.ts'
 import type { GuestState } from '../../lib/cluster/state/types.ts'
@@ -58,6 +58,8 @@ const editedIn = ({ opened, ...now }: z.output<ReturnType<typeof body>>) => {
   const was = opened ? new URLSearchParams(opened) : undefined
   const isEdited = (name: string, value: unknown, text = String(value ?? '')) =>
     was ? was.get(name) !== text : value !== undefined
+  if (was && now.memory === undefined)
+    throw new AppError('invalid', 'memory: missing.', { details: { memory: 'missing' } })
   const [tags, onboot] = [tagsIn(now.tags), now.onboot === 'on']
   return {
     ...(isEdited('cores', now.cores) && { cores: now.cores ?? null }),

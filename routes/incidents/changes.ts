@@ -1,16 +1,17 @@
 /** The changes before an incident, and the revert of one of them. */
 import * as z from 'zod'
-import { minutes } from '../../lib/base/clock.ts'
+import { minutes, sleep } from '../../lib/base/clock.ts'
 import { AppError } from '../../lib/base/errors.ts'
 import { parseKey } from '../../lib/base/keys.ts'
 import { splitKey } from '../../lib/base/sites.ts'
 import { paths } from '../../lib/base/urls.ts'
 import type { Incident } from '../../lib/incidents/store.ts'
 import type { ChangeList } from '../../views/incidents/changes.ts'
-import { guestArgs } from '../cluster/actions.ts'
+import { guestArgs, PATIENCE_OF_PAGES_MS } from '../cluster/actions.ts'
 import type { AppContext } from '../context.ts'
 import { whole } from '../http/fields.ts'
 import { idFrom } from '../http/request.ts'
+import { formOf } from '../http/respond.ts'
 import { route } from '../http/route.ts'
 
 /** Undefined for an object that is on no node, such as a shared storage. */
@@ -39,6 +40,18 @@ export const changesBefore = (
 /** Time for a guest to boot, and for a check to pass again. */
 const runbook = { name: 'revert change', title: 'Revert a change', overWithinMs: minutes(10) }
 
+const LOOK_EVERY_MS = 50
+
+/** The approval that a job has just begun to request; undefined if it fails or takes long. */
+const approvalOf = async ({ runbooks, clock }: AppContext, incident: number) => {
+  for (let waited = 0; waited < PATIENCE_OF_PAGES_MS; waited += LOOK_EVERY_MS) {
+    const status = runbooks.statusOf(incident)
+    if (status?.is !== 'repairing') return status?.is === 'approval' ? status.approval : undefined
+    await sleep(clock, LOOK_EVERY_MS)
+  }
+  return undefined
+}
+
 export const revert = route(
   {
     method: 'post',
@@ -49,14 +62,20 @@ export const revert = route(
     params: { id: 'The number of the incident.' },
     body: () => z.strictObject({ change: whole(1, Number.MAX_SAFE_INTEGER) }),
     response: () => z.strictObject({ job: z.int() }),
-    outcomes: { 404: 'There is no such incident.', 409: 'This change cannot be reverted now.' },
+    outcomes: {
+      307: 'For a form: repeat the POST at this URL to open the approval.',
+      404: 'There is no such incident.',
+      409: 'This change cannot be reverted now.',
+    },
   },
-  async ({ caller, params, body: { change }, done }, app) => {
+  async ({ c, caller, params, body: { change }, done }, app) => {
     const { incidents, runbooks, jobs, tools } = app
     const incident = incidents.find(idFrom(params.id))
     if (!incident) throw new AppError('not-found', 'There is no such incident.')
     const next = `Open the incident again: ${paths.incident(incident.id)}`
-    if (!changesBefore(app, incident, true)?.changes.some((c) => c.id === change && c.canRevert))
+    if (
+      !changesBefore(app, incident, true)?.changes.some((one) => one.id === change && one.canRevert)
+    )
       throw new AppError('conflict', 'This change cannot be reverted, or no longer.', { next })
     const args = { ...guestArgs(parseKey(incident.object).ref), change }
     const step = { tool: 'guest_revert_change', args }
@@ -70,6 +89,8 @@ export const revert = route(
       await jobs.ended(other.id)
     }
     const job = runbooks.start(incident.id, caller, { runbook, steps: [step] })
+    const approval = formOf(c) === 'html' ? await approvalOf(app, incident.id) : undefined
+    if (approval) return c.redirect(paths.approvalOpen(approval), 307)
     return done(paths.job(job.id), { json: () => ({ job: job.id }) })
   },
 )

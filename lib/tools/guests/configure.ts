@@ -107,7 +107,13 @@ export const guestConfigure = defineActionTool({
     const calls = [set, resize].filter((call) => call !== undefined)
     const sizes =
       grow && disk
-        ? [{ key: disk.disk, before: bytes(disk.size), after: bytes(grow.toGiB * GiB) }]
+        ? [
+            {
+              key: disk.disk,
+              before: `${+(disk.size / GiB).toFixed(2)} GiB`,
+              after: `${grow.toGiB} GiB`,
+            },
+          ]
         : []
     const waits =
       ref.kind === 'qemu' && state !== 'stopped' && settings.some((s) => SIZES.includes(s.key))

@@ -62,6 +62,7 @@ changes('a mistake is named, and what was typed stays', async ({ jarvis }) => {
   const form = { ...formIn(await pageOf(jarvis, '/guests/303')), disk: 'rootfs', tags: 'kept' }
   const mistakes: [Record<string, string>, number, string][] = [
     [{ memory: 'lots' }, 422, 'memory: expected 16 to'],
+    [{ memory: '' }, 422, 'memory: missing'],
     [{ cores: '0' }, 422, 'cores: expected 1 to'],
     [{ tags: 'no!' }, 422, 'tags: a tag has'],
     [{ size: '1' }, 409, 'a disk can only grow'],
@@ -143,7 +144,8 @@ changes('an incident shows the change before it, and reverts it', async ({ jarvi
   applyConfig(g, { cores: '5' }, Math.random)
   const revert = async () => {
     const form = { change: `${change}` }
-    assert.is((await jarvis.post(`${path}/revert`, { as: 'alice', form })).status, 303)
+    const { headers } = await jarvis.post(`${path}/revert`, { as: 'alice', form })
+    assert.match(headers.get('location')!, /^\/(approvals\/\d+\/open|jobs\/\d+)$/)
     await until(() => runbooks.statusOf(id)?.is === 'approval')
   }
   await revert()
@@ -164,6 +166,24 @@ changes('an incident on a running guest reads its package log', async ({ jarvis 
   jarvis.bus.emit('incident.opened', opened)
   await until(() => recorded(jarvis, 302).some(({ kind }) => kind === 'packages'))
   assert.match(await pageOf(jarvis, '/guests/302'), 'tzdata 2025b-4 → 2025b-4+deb13u1')
+})
+
+changes('a disconnected card is connected again without a restart', async ({ jarvis }) => {
+  const g = guest(jarvis, 302)
+  const { net0 } = configOf(g)
+  applyConfig(g, { net0: `${net0},link_down=1` }, Math.random)
+  jarvis.bus.emit('incident.opened', {
+    incident: 0,
+    target: 'guest/302',
+    text: '',
+    severity: 'warn',
+  })
+  const found = () => recorded(jarvis, 302).find((c) => JSON.stringify(c).includes('link_down'))
+  await until(() => found() !== undefined)
+  assert.match(await pageOf(jarvis, '/guests/302'), 'net0: link_down=1 added')
+  const [args, writes] = [{ vmid: 302, change: found()!.id }, jarvis.writes.length]
+  assert.is((await callAllowed(jarvis, 'guest_revert_change', args)).state, 'done')
+  assert.equal([configOf(g).net0, jarvis.writes.length], [net0, writes])
 })
 
 changes('without SSH it needs the role manage, with the privileges', async () => {
