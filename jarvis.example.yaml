@@ -125,6 +125,10 @@ safety:
     backup: [storage/cluster-backup]
     quorum: []
 
+# Service checks: http, tcp, ping, dns, certificate or push (docs/checks.md). Admins can also add them under Services.
+checks: []
+#  - { name: photos, http: "http://192.168.1.30:2283", keyword: Welcome, guest: 303, everySeconds: 60 }
+
 # Hosts with Docker or Podman: names from ssh.hosts, or nodes
 containers:
   hosts: []

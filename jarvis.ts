@@ -20,6 +20,7 @@ import { checkPublicUrl } from './lib/setup/doctor/public-url.ts'
 import { openAccess, type PasswordCost } from './lib/wiring/access.ts'
 import { openAlerts } from './lib/wiring/alerts.ts'
 import { openChat } from './lib/wiring/chat.ts'
+import { openChecks } from './lib/wiring/checks.ts'
 import { createClaudeFor } from './lib/wiring/claude.ts'
 import { openContextFiles, publishAfterScans } from './lib/wiring/context-files.ts'
 import { openEnvironments, scheduleEnvironments } from './lib/wiring/environments.ts'
@@ -174,7 +175,8 @@ export type Storage = Awaited<ReturnType<typeof openStorage>>
 /** Connects to Proxmox and SSH; polling starts with `cluster.start()`. */
 export const connectCluster = (storage: Storage, machines: Machines, onStop: OnStop) => {
   const reached = { ...storage, machines, ...openSsh(storage, machines, onStop) }
-  const read = { ...reached, ...openSites(reached, onStop) }
+  const polled = { ...reached, ...openSites(reached, onStop) }
+  const read = { ...polled, checks: openChecks(polled, onStop) }
   return { ...read, incidents: watchForIncidents(read, onStop) }
 }
 export type Connected = ReturnType<typeof connectCluster>
@@ -235,6 +237,7 @@ export const serve = async (services: Services, around: Surroundings, onStop: On
   const guessed = networkUrl(address(), server.port, config, services.machines.networkCards())
   services.alerts.start(config.server.url ?? guessed ?? address(), { isGuess: !config.server.url })
   if (config.mode !== 'setup') cluster.start()
+  services.checks.start()
   tools.recover().catch((error) => log.error('tools: recovery broke', { reason: messageOf(error) }))
   chat.recover()
   services.claude.recover({ url: config.server.url ?? address(), port: server.port })

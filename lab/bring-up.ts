@@ -4,10 +4,12 @@ import { join } from 'node:path'
 import type { Auth } from '../lib/auth/auth.ts'
 import type { Clock } from '../lib/base/clock.ts'
 import type { Log } from '../lib/base/log.ts'
+import type { Check } from '../lib/checks/types.ts'
 import type { ClusterConfig } from '../lib/config/cluster.ts'
 import type { ProtectionSettings } from '../lib/safety/dependencies.ts'
 import type { Wol } from '../lib/wake-on-lan/magic-packet.ts'
 import type { LabControl } from '../routes/context.ts'
+import { simulateCheck } from './checks.ts'
 import { createDemoAnthropic } from './claude/anthropic.ts'
 import { type Lab, type LabOptions, startLab } from './lab.ts'
 
@@ -57,6 +59,7 @@ export const bringUpLab = async ({
     world: lab.world,
     replaceHostKey: async (host: string) => lab.ssh?.replaceHostKey(host),
     wol,
+    simulateCheck: (check: Check) => simulateCheck(lab.world, check),
     ssh: { hosts, identity: { keyFile } },
     hostKeys: hosts,
     containerPort: lab.containerPort,

@@ -12,12 +12,13 @@ create table check_memory (
   memory text not null
 ) strict;
 
--- Results by the hour. `ms` is the sum of the response times of those that passed.
+-- By the hour: seconds up and down, and the number and total time of the good answers.
 create table check_hours (
   name text not null collate nocase,
   at integer not null,
-  passed integer not null,
-  failed integer not null,
-  ms integer not null,
+  up real not null,
+  down real not null,
+  answers integer not null,
+  ms real not null,
   primary key (name, at)
 ) strict, without rowid;

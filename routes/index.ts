@@ -37,6 +37,7 @@ const areas: readonly Area[] = [
   { under: ['search', 'more', 'help'], load: () => import('./areas/help.ts') },
   { under: ['guests', 'nodes', 'power', 'api'], load: () => import('./areas/actions.ts') },
   { under: ['incidents', 'drills', 'runbooks'], load: () => import('./areas/incidents.ts') },
+  { under: ['services', 'checks', 'api'], load: () => import('./areas/checks.ts') },
   { under: ['claude'], load: () => import('./areas/claude.ts') },
   { under: ['report', 'chat', 'settings'], load: () => import('./areas/reports.ts') },
   { under: ['projects'], load: () => import('./areas/projects.ts') },

@@ -47,6 +47,13 @@ const pages: readonly MenuPage[] = [
   },
   { text: 'Terminals', href: paths.terminals(), tile: { icon: 'terminal' }, keywords: 'shell ssh' },
   {
+    text: 'Services',
+    group: 'Cluster',
+    href: paths.services(),
+    tile: { icon: 'check', panel: 'checks', objects: /^check\// },
+    keywords: 'checks uptime monitors http ping kuma',
+  },
+  {
     text: 'Nodes',
     group: 'Cluster',
     key: 'n',

@@ -10,6 +10,7 @@ export type KeyKind =
   | 'service'
   | 'container'
   | 'task'
+  | 'check'
   | 'memory'
   | 'claude'
   | 'environment'

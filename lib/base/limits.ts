@@ -11,6 +11,7 @@ export const limits = {
   prompt: { most: 1_000_000, unit: 'characters', of: 'a prompt for an agent' },
   recording: { most: MiB, unit: 'bytes', of: 'a voice recording' },
   upload: { most: 64 * MiB, unit: 'bytes', of: 'a backup on the set-up page' },
+  monitors: { most: 64 * MiB, unit: 'bytes', of: 'a file of Uptime Kuma' },
   secret: { most: 16_384, unit: 'characters', of: 'a secret' },
   file: { most: 200_000, unit: 'characters', of: 'an environment file or runbook' },
   content: { most: 1_000_000, unit: 'bytes', of: 'a file that from names' },

@@ -27,6 +27,7 @@ export const panels = [
   'costs',
   'environments',
   'approvals',
+  'checks',
 ] as const
 export type PanelName = (typeof panels)[number]
 /**
@@ -42,7 +43,7 @@ export type LiveName =
   | `job-${number}`
   | `job-log-${number}`
 /** Blocks of the overview that are no panels of their own. */
-export type HudBlock = 'hud-guests' | 'noticed' | 'workspaces'
+export type HudBlock = 'hud-guests' | 'noticed' | 'workspaces' | 'hud-checks'
 export const isPanel = (name: string): name is PanelName =>
   (panels as readonly string[]).includes(name)
 
@@ -136,6 +137,14 @@ export const paths = {
     `/incidents/${id}/${action}`,
   incidentFix: (id: Id) => `/incidents/${id}/fix`,
   deleteKeptNote: (id: Id) => `/incidents/notes/${id}/delete`,
+  services: (query?: Query) => asked('/services', query),
+  newCheck: () => '/services/new',
+  checkProposals: () => '/services/proposals',
+  checkImport: () => '/services/import',
+  check: (name: string) => `/checks/${part(name)}`,
+  checkAction: (name: string, action: 'run' | 'delete') => `/checks/${part(name)}/${action}`,
+  /** As in Uptime Kuma, so that a job needs only another host name. */
+  checkPush: (token: string) => `/api/push/${part(token)}`,
   report: () => '/report',
   investigation: (id: Id, action?: 'plan' | 'conversation') =>
     `/incidents/${id}/investigation${action ? `/${action}` : ''}`,

@@ -58,6 +58,7 @@ export type Config = {
   wake: FileShape['wake']
   safety: FileShape['safety']
   containers: FileShape['containers']
+  checks: FileShape['checks']
   wall: FileShape['wall']
   voice: FileShape['voice']
   report: FileShape['report']
@@ -116,6 +117,7 @@ export const loadConfig = (options: LoadOptions): Config => {
     wake: shape.wake,
     safety: shape.safety,
     containers: shape.containers,
+    checks: shape.checks,
     wall: shape.wall,
     voice: {
       ...shape.voice,

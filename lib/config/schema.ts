@@ -15,6 +15,7 @@ import { DEFAULT_SITE, SITE_ID } from '../base/sites.ts'
 import { minuteText } from '../base/time-window.ts'
 import { isTokenId } from '../base/token-id.ts'
 import { exampleFor as exampleIn } from '../base/yaml/schema-hints.ts'
+import { checkList } from './checks.ts'
 
 const ZONE_MESSAGE = 'not a time zone that this machine knows'
 const isZone = (name: string) => {
@@ -505,6 +506,7 @@ export const fileShape = z.strictObject(
     wake: wake.prefault({}),
     safety: safety.prefault({}),
     containers: containers.prefault({}),
+    checks: checkList,
     wall: wall.prefault({}),
     voice: voice.prefault({}),
     report: report.prefault({}),

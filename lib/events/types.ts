@@ -97,6 +97,8 @@ export type Events = { [Kind in keyof SiteEvents]: SiteEvents[Kind] & { site?: S
   'safety.tripped': { text: string }
   'safety.changed': { key: string; by: string }
   /** A conversation changed; turn 0 = the conversation itself. */
+  /** A check was added or removed, or its status has changed. */
+  'checks.changed': Record<string, never>
   'chat.changed': { conversation: number; turn: number }
   /** An order with a time was skipped, or has failed. `order`: as it was typed. */
   'order.missed': { conversation: number; order: string; why: string }
@@ -137,6 +139,7 @@ export const passing: ReadonlySet<EventKind> = new Set<EventKind>([
   'cluster.polled',
   'llm.booked',
   'chat.changed',
+  'checks.changed',
   'incident.changed',
 ])
 

@@ -7,7 +7,7 @@ import { actionName } from '../base/action-names.ts'
 import { type Clock, days, seconds } from '../base/clock.ts'
 import type { Bus } from '../base/event-bus.ts'
 import { repeatsCommand } from '../base/hidden-commands.ts'
-import { keyOf, parseKey } from '../base/keys.ts'
+import { isKeyOf, keyOf, parseKey } from '../base/keys.ts'
 import type { Log } from '../base/log.ts'
 import { keyIn, type SiteId, splitKey } from '../base/sites.ts'
 import type { ProbeResults } from '../cluster/probes/results.ts'
@@ -81,6 +81,8 @@ export type WatchedSite = {
   boots?: Pick<NodeBoots, 'all'>
   reportOf?: Scene['reportOf']
   inside?: Scene['inside']
+  storagesOf?: Scene['storagesOf']
+  checks?(): Scene['checks']
   /** Reads the quick probes of a node again with the next poll. */
   probeAgain?(node: string): void
 }
@@ -90,7 +92,7 @@ export type IncidentsOptions = {
   clock: Pick<Clock, 'now'>
   log: Log
   bus: Pick<Bus<Events>, 'on' | 'emit'>
-  /** The problems of Jarvis itself are looked for with those of the first. */
+  /** The problems of Jarvis itself, and of checks without a guest, are looked for with those of the first. */
   sites: readonly WatchedSite[]
   /** Of maintenance windows; UTC by default. */
   timeZone?: string
@@ -113,7 +115,9 @@ export const createIncidents = (options: IncidentsOptions): Incidents => {
   const ownParts = [options.own]
   /** Undefined for an object of a site that was removed. */
   const watchOf = (object: string): Watch | undefined =>
-    object === 'jarvis' ? watches[0] : watches.find(({ id }) => id === splitKey(object).site)
+    object === 'jarvis' || isKeyOf('check', object)
+      ? watches[0]
+      : watches.find(({ id }) => id === splitKey(object).site)
   const watches = sites.map(
     (site): Watch => ({ ...site, tracked: new Map(), broken: '', rechecked: new Set() }),
   )
@@ -137,6 +141,8 @@ export const createIncidents = (options: IncidentsOptions): Incidents => {
     restartPolicy: (vmid) => restartPolicies.of(vmid, watch.id),
     reportOf: watch.reportOf,
     inside: watch.inside,
+    storagesOf: watch.storagesOf,
+    checks: watch.checks?.(),
     sinceOf(id) {
       const entry = watch.tracked.get(id.replace(/ (\S+)/, (_, key) => ` ${keyIn(watch.id, key)}`))
       return entry && entry.phase !== 'pending' ? (entry.problem.since ?? entry.since) : undefined

@@ -68,7 +68,9 @@ const whenSeen = (before: Tracked | undefined, problem: Problem, now: number): T
   const since = before && before.since <= now ? before.since : now
   const isOpen = before && before.phase !== 'pending'
   const phase =
-    isOpen || hasLasted(since, kindInfo(problem.kind).opensAfter, now) ? 'present' : 'pending'
+    isOpen || problem.isCertain || hasLasted(since, kindInfo(problem.kind).opensAfter, now)
+      ? 'present'
+      : 'pending'
   return { problem, phase, since, phaseSince: before?.phase === phase ? before.phaseSince : now }
 }
 

@@ -4,6 +4,7 @@
  */
 import { isFresh } from '../base/clock.ts'
 import { messageOf } from '../base/errors.ts'
+import { withOneCause } from './causes.ts'
 import { type ProblemKind, rules } from './registry.ts'
 import type { Finding, ProblemSeverity, Rule, Scene } from './types.ts'
 
@@ -38,10 +39,12 @@ export const lookForProblems = (scene: Scene, all = rules): Look => {
     }
   }
   return {
-    problems: problems.sort(byUrgency),
+    problems: withOneCause(problems, scene).sort(byUrgency),
     // Without the list of nodes, most rules find nothing.
     isOver: ({ kind, object }) =>
-      (object === 'jarvis' || isFresh(scene.snapshot.parts.resources, scene.now)) &&
+      (object === 'jarvis' ||
+        kind.startsWith('check.') ||
+        isFresh(scene.snapshot.parts.resources, scene.now)) &&
       (working.get(kind)?.sees(scene, object) ?? false),
     broken,
   }

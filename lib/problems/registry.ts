@@ -6,6 +6,7 @@ import { accessProblems } from './subjects/access.ts'
 import { backupProblems } from './subjects/backups.ts'
 import { cephProblems } from './subjects/ceph.ts'
 import { certificateProblems } from './subjects/certificates.ts'
+import { checkProblems } from './subjects/checks.ts'
 import { clusterProblems } from './subjects/cluster.ts'
 import { diskCounterProblems } from './subjects/disk-counters.ts'
 import { diskProblems } from './subjects/disks.ts'
@@ -32,6 +33,7 @@ export const subjects = [
   loadProblems,
   guestDownProblems,
   guestProblems,
+  checkProblems,
   diskProblems,
   diskCounterProblems,
   storageProblems,

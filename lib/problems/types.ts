@@ -3,7 +3,8 @@
  * Texts contain names from the cluster, reduced to harmless characters; they are still untrusted.
  */
 
-import type { Insides } from '../cluster/inside/types.ts'
+import type { CheckState } from '../checks/types.ts'
+import type { Insides, Owner } from '../cluster/inside/types.ts'
 import type { OwnProbe } from '../cluster/probes/command.ts'
 import type { ProbeResults } from '../cluster/probes/results.ts'
 import type { ClusterFacts, NodeFacts } from '../cluster/probes/topics.ts'
@@ -40,6 +41,12 @@ export type Finding = {
   nodes?: readonly string[] | undefined
   /** False: its runbook runs only when a person starts it. */
   mayRepair?: boolean | undefined
+  /** It is confirmed, so it counts at once, without the wait of its kind. */
+  isCertain?: boolean | undefined
+  /** A command line that shows the failure of a check. */
+  command?: string | undefined
+  /** What to restart in its guest; empty = the guest itself. */
+  restarts?: readonly Owner[] | undefined
 }
 
 /** What a rule says of an object that it has already named; `warn` unless it says otherwise. */
@@ -66,6 +73,10 @@ export type Scene<Own extends string = never> = {
   sinceOf?: ((problem: string) => number | undefined) | undefined
   /** The last look into a guest. */
   inside?: Insides['of'] | undefined
+  /** The checks of this site; their `guest` is a bare VMID. */
+  checks?: readonly CheckState[] | undefined
+  /** The storages that hold the disks of a guest. */
+  storagesOf?: ((vmid: Vmid) => readonly string[] | undefined) | undefined
   /** Of times in texts; UTC by default. */
   timeZone?: string | undefined
   /** Why Jarvis itself does not work as it should. */
@@ -95,7 +106,7 @@ export type SnapshotPart =
  */
 export type Rule<Own extends string = never> = {
   /** Where its reading comes from. A probe of the subject runs because a rule names it here. */
-  reads: NodeTopic | keyof ClusterFacts | SnapshotPart
+  reads: NodeTopic | keyof ClusterFacts | SnapshotPart | 'checks'
   find: (scene: Scene<Own>) => Finding[]
   /**
    * Whether a missing finding proves that the object is well. False while its data is stale or its

@@ -97,6 +97,15 @@ export const createRunbooks = (options: RunbooksOptions): Runbooks => {
     jobsFor(problem, object).filter(
       (job) => inputOf(job).runbook === runbook && inputOf(job).problem === problem,
     )
+  const failuresOf = ({ id, object, incident }: PresentProblem, runbook: string): number => {
+    const { times } = incidents.find(incident) ?? {}
+    return attemptsOf(id, object, runbook).filter(
+      (job) =>
+        job.state === 'failed' &&
+        inputOf(job).incident === incident &&
+        inputOf(job).times === times,
+    ).length
+  }
   const jobOf: Runbooks['jobOf'] = (incident, object) =>
     jobsFor(incidents.find(incident)?.problem ?? '', object).find(
       (job) => inputOf(job).incident === incident,
@@ -163,7 +172,8 @@ export const createRunbooks = (options: RunbooksOptions): Runbooks => {
     const scene = { snapshot: snapshot(site), problems: problemsOf(own.object), problemsOf, macOf }
     for (const runbook of runbooks) {
       const fits = runbook.kinds.includes(problem.kind) && (runbook.isForSite?.(site) ?? true)
-      const steps = fits ? runbook.steps(own, scene) : undefined
+      const failures = () => failuresOf(problem, runbook.name)
+      const steps = fits ? runbook.steps(own, { ...scene, failures }) : undefined
       if (steps) return { runbook, steps: steps.map((step) => stepIn(site, step)) }
     }
     return undefined

@@ -27,19 +27,20 @@ export const openEnvironments = (connected: ForEnvironments, onStop: OnStop) => 
   return environments
 }
 
-/** Checks once a minute whether a lease ends, and whether the services answer. */
+/** Checks once a minute whether a lease ends, and which services need a check. */
 export const scheduleEnvironments = ({
   schedule,
   environments,
   tools,
   alerts,
-}: Needs<'schedule' | 'environments' | 'tools' | 'alerts'>) => {
+  checks,
+}: Needs<'schedule' | 'environments' | 'tools' | 'alerts' | 'checks'>) => {
   if (!environments) return
   const actions = { ...leaseActions(tools), tell: alerts.tell, link: alerts.link }
   schedule.every('environments: end leases', { seconds: 60 }, () =>
     environments.leases.check(actions),
   )
   schedule.every('environments: check services', { seconds: 60 }, () =>
-    environments.services.check(),
+    checks.provide(environments.services.checks()),
   )
 }

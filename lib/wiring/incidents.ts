@@ -10,15 +10,17 @@ import { auditFailures, memoryFailures } from '../incidents/own-health.ts'
 import { createTaskReports } from '../incidents/task-reports.ts'
 import type { TaskFilter } from '../proxmox/tasks.ts'
 import type { Site } from '../sites/types.ts'
+import { checksIn } from './checks.ts'
 import type { Needs } from './services.ts'
 
 type Watched = Needs<'config' | 'db' | 'clock' | 'log' | 'bus' | 'schedule' | 'failure'> &
-  Needs<'auditLog' | 'sites'>
+  Needs<'auditLog' | 'sites' | 'checks'>
 
 /** A node is busy when its guests start and stop, and goes on with a read that Jarvis has given up. */
 const PATIENT = { timeout: seconds(30) }
 
-const watchSite = ({ db, clock, log }: Watched, site: Site, onStop: OnStop): WatchedSite => {
+const watchSite = (watched: Watched, site: Site, onStop: OnStop): WatchedSite => {
+  const { db, clock, log } = watched
   const { id, bus, cluster, inventory, proxmox } = site
   const shared = { db, clock, log, bus, site: id, snapshot: () => cluster.snapshot() }
   const offsetOf = (node: string): number => cluster.node(node)?.clockOffset ?? 0
@@ -57,7 +59,12 @@ const watchSite = ({ db, clock, log }: Watched, site: Site, onStop: OnStop): Wat
   })
   onStop(() => reports.close())
   const { probes, probeAgain } = cluster
-  const reads = { reportOf: reports.of, inside: site.insides?.of }
+  const reads = {
+    reportOf: reports.of,
+    inside: site.insides?.of,
+    checks: () => checksIn(watched, site),
+    storagesOf: (vmid: number) => inventory.of(vmid)?.storages,
+  }
   return { id, snapshot: shared.snapshot, probes, probeAgain, ends, boots, ...reads }
 }
 

@@ -2,6 +2,7 @@ import { networkInterfaces } from 'node:os'
 import type { OnStop } from '../base/cleanup.ts'
 import type { Clock } from '../base/clock.ts'
 import type { Log } from '../base/log.ts'
+import type { Check, Result } from '../checks/types.ts'
 import type { Upstream } from '../claude/relay.ts'
 import type { ClaudeTarget } from '../claude/types.ts'
 import type { SiteConfig } from '../config/cluster.ts'
@@ -39,6 +40,8 @@ export type Machines = {
   claude?: () => readonly ClaudeTarget[]
   /** Where the relay sends requests; by default to Anthropic, with the stored key. */
   anthropic?: () => Promise<Upstream>
+  /** Answers the checks of simulated guests; undefined for other addresses. */
+  simulateCheck?(check: Check): Result | undefined
   /** Settings of safety until a person changes them. */
   safetyDefaults?: Partial<SafetySettings>
   /** A second STOP file that counts as well. */

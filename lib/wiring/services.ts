@@ -9,6 +9,7 @@ import type { Log } from '../base/log.ts'
 import type { Certificates } from '../certificates/certificates.ts'
 import type { Chat } from '../chat/chat.ts'
 import type { Sessions } from '../chat/sessions.ts'
+import type { Checks } from '../checks/checks.ts'
 import type { Claude } from '../claude/claude.ts'
 import type { Cluster } from '../cluster/cluster.ts'
 import type { Self } from '../cluster/own-location.ts'
@@ -72,6 +73,7 @@ export type Services = {
   macOf(node: string): string | undefined
   /** Where Jarvis itself runs. */
   self: Self
+  checks: Checks
   incidents: Incidents
 
   stop: KillSwitch

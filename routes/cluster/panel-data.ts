@@ -54,6 +54,7 @@ export type PanelContext = Pick<
   | 'claude'
   | 'environments'
   | 'runbooks'
+  | 'checks'
 >
 
 /** What panels show besides the cluster snapshot; `viewer` decides which events and commands. */
@@ -103,6 +104,9 @@ export const extraOf = (
     costs: app.llm.costs(),
     environments: () => rowsOf(app),
     claude: () => claudeOf(app),
+    checks: lazy(() =>
+      app.checks.list().map((one) => ({ ...one, day: app.checks.day(one.check.name) })),
+    ),
     repairOf: repairOffers(app),
     approvalOf(incident) {
       const status = app.runbooks.statusOf(incident)

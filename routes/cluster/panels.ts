@@ -59,6 +59,7 @@ const pages: Partial<Record<PanelName, string>> = {
   costs: paths.costs(),
   environments: paths.environments(),
   approvals: paths.approvals(),
+  checks: paths.services(),
 }
 const pageWith = (name: PanelName) => pages[name] ?? paths.hud()
 

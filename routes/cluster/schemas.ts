@@ -4,6 +4,7 @@ import * as z from 'zod'
 import { panels } from '../../lib/base/urls.ts'
 import { declareFormer } from '../../lib/compat/former-names.ts'
 import { costRow } from '../chat/schemas.ts'
+import { checkRow } from '../checks/schemas.ts'
 import { row as environmentRow } from '../environments/schemas.ts'
 import { moment } from '../http/schemas.ts'
 import { incident } from '../incidents/schemas.ts'
@@ -278,6 +279,7 @@ export const panelShapes = () => ({
   costs: panelOf(costRow()),
   environments: panelOf(environmentRow()),
   approvals: panelOf(waiting()),
+  checks: panelOf(checkRow()),
 })
 
 export const eventsPage = () =>

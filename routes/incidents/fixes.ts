@@ -25,7 +25,7 @@ export const manualFix = (
   { id, object }: Incident,
 ): ManualFix | undefined => {
   const problem = incidents.problemsOf(object).find((p) => p.incident === id)
-  const snapshot = sites.find(siteOfKey(object))?.cluster.snapshot()
+  const snapshot = (sites.find(siteOfKey(object)) ?? sites.all[0])?.cluster.snapshot()
   if (!problem || !snapshot) return undefined
   const target = targetOf(asItsSiteSees(problem), snapshot)
   const { why, commands, on, tab } = kindInfo(problem.kind).manual(target)

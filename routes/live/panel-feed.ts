@@ -9,11 +9,13 @@ import { DEFAULT_SITE, type SiteId } from '../../lib/base/sites.ts'
 import type { HudBlock, PanelName } from '../../lib/base/urls.ts'
 import { isOpenEvent } from '../../lib/events/open-events.ts'
 import { createHub, type Hub } from '../../lib/live/hub.ts'
+import { checksSummary } from '../../views/checks/summary.ts'
 import { listRevision } from '../../views/cluster/guest-list.ts'
 import { headlineOf } from '../../views/cluster/headline.ts'
 import { headline } from '../../views/components/navigation.ts'
 import { approvals } from '../../views/panels/approvals.ts'
 import { backups } from '../../views/panels/backups.ts'
+import { checks } from '../../views/panels/checks.ts'
 import { costs } from '../../views/panels/costs.ts'
 import { environments } from '../../views/panels/environments.ts'
 import { events } from '../../views/panels/events.ts'
@@ -95,6 +97,7 @@ const sourcesOf = (): Record<
     text: noticedText(extra),
   })),
   workspaces: liveWords('workspaces', (_, extra) => workspaces(extra)),
+  'hud-checks': liveWords('hud-checks', checksSummary),
   'hud-guests': livePanel(withFiguresInTurn(hudGuests)),
   'guests-revision': liveWords('guests-revision', listRevision),
   nodes: livePanel(nodes),
@@ -111,6 +114,7 @@ const sourcesOf = (): Record<
   costs: livePanel(costs),
   environments: livePanel(environments),
   approvals: livePanel(approvals),
+  checks: livePanel(checks),
 })
 
 export const createFeed = (app: LiveContext): Feed => {

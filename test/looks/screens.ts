@@ -75,6 +75,13 @@ const cluster: Screen[] = [
   screen('terminal-screen', '/terminals/:id/screen', ({ page }) =>
     go(page, `${page.url()}/screen`),
   ),
+  screen(
+    'services',
+    '/services',
+    steps('/services', see('#proposals'), press('Add selected checks'), see('table.checks')),
+  ),
+  screen('check', '/checks/:name', '/checks/adguard%20AdGuardHome'),
+  ...plain('/services/new'),
   screen('hud', '/'),
   ...plain('/terminals', '/incidents', '/events', '/report', '/wall'),
   screen('wall-panel', '/wall/:panel', '/wall/guests'),

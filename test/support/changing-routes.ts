@@ -93,15 +93,16 @@ export const exceptions: Record<string, string> = {
     /settings/automation/raises /settings/automation/raises/:id /settings/automation/exceptions
     /settings/automation/exceptions/:id /settings/automation/mend /settings/protection/mark
     /settings/protection/unmark /settings/protection/again /guests/:vmid/restart-policy
+    /services /services/proposals /services/import /checks/:name /checks/:name/delete
     /incidents/limits /settings/sites/:site/remove`,
   'a record in Jarvis that runs nothing': `
     /incidents/noticed /incidents/:id/off /incidents/quiet /incidents/maintenance
     /incidents/:id/dismiss /incidents/:id/note /incidents/:id/keep /incidents/notes/:id/delete
     /incidents/:id/hold /incidents/:id/investigation/conversation /chat/:id/summary /chat/:id/name
     /chat/:id/delete /memory /memory/:id /memory/:id/pin /memory/:id/verify /memory/:id/forget
-    /memory/:id/restore`,
+    /memory/:id/restore /api/push/:token`,
   'only reads, checks or plans': `
-    /settings/ssh/test /settings/models/test /settings/alerts/:id/test /guests/bulk/review
+    /checks/:name/run /settings/ssh/test /settings/models/test /settings/alerts/:id/test /guests/bulk/review
     /api/tools/plan /environments/:name/file/check /audit/check /voice/speech /voice/transcript`,
   'ends something': `
     /stop /stop/link /jobs/:id/cancel /approvals/:id/deny /chat/:id/turns/:turn/stop

@@ -26,6 +26,7 @@ const needs: Need[] = [
     pack: 'python3-proxmoxer',
     wantedBy: /test\/lab\/foreign/,
   },
+  { path: '/usr/sbin/dnsmasq', pack: 'dnsmasq-base', wantedBy: /test\/lib\/checks\/run/ },
   // The tests run it by themselves, on loopback: nobody asked for a service on this machine.
   {
     path: '/usr/sbin/sshd',
@@ -51,7 +52,7 @@ const needs: Need[] = [
     wantedBy: /test\/browser\/services/,
     after: 'systemctl disable caddy',
   },
-  { path: '/bin/ping', pack: 'iputils-ping', wantedBy: /test\/sshd\/sandbox/ },
+  { path: '/bin/ping', pack: 'iputils-ping', wantedBy: /test\/(sshd\/sandbox|lib\/checks\/run)/ },
   { path: '/usr/bin/curl', pack: 'curl', wantedBy: /test\/docs/ },
   // certutil, with which Chromium is told whom to trust.
   { path: '/usr/bin/certutil', pack: 'libnss3-tools', wantedBy: /test\/browser\/https/ },

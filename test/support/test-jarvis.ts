@@ -9,6 +9,7 @@ import type { ClientRequest } from 'node:http'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { connectCluster, createServices, openStorage } from '../../jarvis.ts'
+import { simulateCheck } from '../../lab/checks.ts'
 import { type Lab, startLab } from '../../lab/lab.ts'
 import type { Scope } from '../../lib/auth/auth.ts'
 import { createCleanup } from '../../lib/base/cleanup.ts'
@@ -126,6 +127,7 @@ export const openTestJarvis = async (given: Given = {}) => {
   }
   subscribe('http.client.request.start', seen)
   cluster.start()
+  services.checks.start()
   cluster.history.stop()
   await cluster.refresh()
   // Before any request, because an account decides only about later ones.
@@ -297,6 +299,7 @@ const machinesOf = (lab: Lab, folder: string, given: Given, packets: string[]): 
     containerPort: lab.containerPort,
     containerHosts: given.ssh ? ['docker'] : [],
     ...(given.claude && { claude: () => given.claude!.targets }),
+    simulateCheck: (check) => simulateCheck(lab.world, check),
     marks: given.marks ?? {},
     networkCards: given.networkCards ?? (() => ({})),
     neighbours: () => given.neighbours ?? '',

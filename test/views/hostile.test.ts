@@ -8,6 +8,7 @@ import { cut, domId, quoted, safeJson, shown, width } from '../../views/componen
 import { columns } from '../../views/components/text-table.ts'
 import { shownPanels } from '../../views/panels/index.ts'
 import type { PanelData } from '../../views/panels/types.ts'
+import { checkStateOf } from '../support/checks.ts'
 import { NOON } from '../support/clock.ts'
 import { someCosts } from '../support/costs.ts'
 import { environmentRowOf } from '../support/environment-rows.ts'
@@ -28,6 +29,7 @@ const extra: PanelData = {
     payload: { vmid: 1, from: name, to: name },
   })),
   costs: someCosts(HOSTILE),
+  checks: () => HOSTILE.map(checkStateOf),
   environments: () => HOSTILE.map(environmentRowOf),
   incidents: { open: HOSTILE.map((name, id) => incidentOf(name, id)), ended: [] },
   waiting: HOSTILE.map((name, id) => ({

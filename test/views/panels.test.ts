@@ -6,6 +6,7 @@ import type { ClusterSnapshot } from '../../lib/cluster/state/types.ts'
 import { panelShapes } from '../../routes/cluster/schemas.ts'
 import { shownPanels } from '../../views/panels/index.ts'
 import type { EventLine, PanelData } from '../../views/panels/types.ts'
+import { checkStateOf } from '../support/checks.ts'
 import { NOON } from '../support/clock.ts'
 import { someCosts } from '../support/costs.ts'
 import { environmentRowOf } from '../support/environment-rows.ts'
@@ -43,6 +44,7 @@ const extra = (events = happened): PanelData => ({
   timeZone: 'UTC',
   events,
   costs: someCosts(),
+  checks: () => [checkStateOf('photos')],
   environments: () => [environmentRowOf('pve')],
   waiting: [asked],
   incidents: { open: [incidentOf('303 homeassistant')], ended: [] },
@@ -62,7 +64,15 @@ const words = (html: string) =>
     .replace(/<[^>]*>/g, ' ')
     .replace(/\s+/g, ' ')
     .replaceAll('&#39;', "'")
-const own: PanelName[] = ['events', 'incidents', 'jarvis', 'costs', 'environments', 'approvals']
+const own: PanelName[] = [
+  'events',
+  'incidents',
+  'jarvis',
+  'costs',
+  'environments',
+  'approvals',
+  'checks',
+]
 const ofCluster = panels.filter((name) => !own.includes(name))
 const lists = ['nodes', 'events', 'jarvis', 'environments', 'approvals']
 

@@ -25,7 +25,7 @@ export type CostsPage = {
 
 export const costsPage = ({ snapshot, extra, costs, mayConnect }: CostsPage): PageBody => ({
   title: 'Costs',
-  assets: ['lists.css'],
+  assets: ['lists.css', 'costs.css'],
   live: ['costs'],
   body: html`${head([{ text: 'Costs' }], { title: 'Costs', facts: costs ? factsOf(costs) : [] })}
 ${

@@ -2,6 +2,7 @@
 import { html } from 'hono/html'
 import { type LiveName, type PanelName, panels, paths } from '../../lib/base/urls.ts'
 import type { ClusterSnapshot } from '../../lib/cluster/state/types.ts'
+import { checksSummary } from '../checks/summary.ts'
 import { linkButton } from '../components/button.ts'
 import { askForm, conversationLog, type LogView } from '../components/chat-turn.ts'
 import { hud } from '../components/navigation.ts'
@@ -34,6 +35,7 @@ export const hudBlocks = [
   'hud-guests',
   'noticed',
   'workspaces',
+  'hud-checks',
 ] as const satisfies LiveName[]
 
 /** The same with searched guests, which static/found-guests.js fetches. */
@@ -42,6 +44,7 @@ export const narrowedBlocks = [
   'guests-revision',
   'noticed',
   'workspaces',
+  'hud-checks',
 ] as const satisfies LiveName[]
 
 /** Logs the error of a panel that failed to render and returns its number. */
@@ -78,7 +81,13 @@ export const hudPage = (
     incidents: draw('incidents'),
     decision: html`${draw('approvals')}<p class="further"><a href="${paths.approvals()}">All pending approvals</a></p>`,
     nodes: draw('nodes'),
-    middle: [guests, workspaces(extra).html, [draw('storage'), draw('tasks')], ...revision],
+    middle: [
+      checksSummary(snapshot, extra).html,
+      guests,
+      workspaces(extra).html,
+      [draw('storage'), draw('tasks')],
+      ...revision,
+    ],
     side: [draw('jarvis'), ...toConnect, noticed(extra), draw('events')],
     conversation: conversation && conversationPanel(conversation, extra.now),
     terminal,

@@ -59,13 +59,13 @@ ${g.events?.map(({ at }) => html`<path class="event" d="M${short(at * WIDTH)} 0V
 </div>`
 }
 
-/** Labels within this fraction of an edge turn inwards, so that they are not cut. */
+/** Labels within this fraction of the right edge turn inwards, so that they are not cut. */
 const EDGE = 0.04
 
 const timeLabel = (time: string | Tick, i: number, all: readonly unknown[]) => {
   const { at, text } =
     typeof time === 'string' ? { at: i / (all.length - 1 || 1), text: time } : time
-  const anchor = at < EDGE ? 'start' : at > 1 - EDGE ? 'end' : 'middle'
+  const anchor = at === 0 ? 'start' : at > 1 - EDGE ? 'end' : 'middle'
   return html`<text x="${short(at * 100)}%" y="80%" text-anchor="${anchor}">${text}</text>`
 }
 

@@ -42,6 +42,7 @@ export const objectPage = (object: string): string | undefined => {
   const [kind, ...rest] = object.split('/')
   const ref = rest.join('/')
   if (kind === 'guest') return paths.guest(ref)
+  if (kind === 'check') return paths.services()
   if (kind === 'node') return paths.node(ref)
   return object === keyOf('storage', ref) ? paths.storage(ref) : undefined
 }

@@ -75,6 +75,7 @@ export const eventWords: Words = {
   'safety.changed': (e) => `${shown(e.by)} changed the automation settings (${shown(e.key)}).`,
   'safety.elsewhere': (e) =>
     `By its ${e.by} Jarvis runs in ${shown(e.found)}; the configuration says ${shown(e.told)}. Both are protected.`,
+  'checks.changed': () => 'Checks changed.',
   'chat.changed': (e) => `New messages in conversation ${e.conversation}.`,
   'stop.pressed': (e) =>
     `STOP pressed by ${shown(e.by)}${e.reason ? `: ${shown(e.reason)}` : ''}. No action runs.`,

@@ -4,6 +4,7 @@ import { DASH, duration, percent } from '../../lib/base/format.ts'
 import { keyOf } from '../../lib/base/keys.ts'
 import { partsOf } from '../../lib/base/site-rows.ts'
 import { guestRef } from '../../lib/base/sites.ts'
+import type { CheckState } from '../../lib/checks/types.ts'
 import type { BackupState, ClusterSnapshot, GuestState } from '../../lib/cluster/state/types.ts'
 import type { PresentProblem } from '../../lib/incidents/incidents.ts'
 import type { State } from '../components/icons.ts'
@@ -60,6 +61,8 @@ export type GuestRow = {
   guarded: string | undefined
   /** In a table of many guests, which has only figures. */
   small: boolean
+  /** Its checks: `1/2 up`; `all` names them. */
+  checks: { text: string; all: string; isDown: boolean } | undefined
   /** A request about it waits for approval. */
   isWaiting: boolean
 }
@@ -77,6 +80,9 @@ export const createRows = (snapshot: ClusterSnapshot, extra: PanelData, small: b
   const worst = worstOf(extra.problems)
   const waiting = new Set(extra.waiting?.map((w) => w.target))
   const backups = new Map(snapshot.backups.map((b) => [guestRef(b), b]))
+  const checks = new Map<string | undefined, CheckState[]>()
+  for (const state of extra.checks?.() ?? [])
+    checks.set(state.check.guest, [...(checks.get(state.check.guest) ?? []), state])
   return (g: GuestState): GuestRow => {
     const key = keyOf('guest', guestRef(g))
     const isWaiting = waiting.has(key)
@@ -84,6 +90,7 @@ export const createRows = (snapshot: ClusterSnapshot, extra: PanelData, small: b
     const backup = backupOf(backups.get(guestRef(g)), extra.now, sure)
     return rowOf(g, extra, {
       backup,
+      checks: g.condition === 'running' ? checks.get(guestRef(g)) : undefined,
       doing: doing.get(key),
       problem: worst.get(key),
       isWaiting,
@@ -97,12 +104,14 @@ const rowOf = (
   extra: PanelData,
   {
     backup,
+    checks,
     doing,
     problem,
     isWaiting,
     small,
   }: {
     backup: BackupAge
+    checks: readonly CheckState[] | undefined
     doing: ActiveAction | undefined
     problem: PresentProblem | undefined
     isWaiting: boolean
@@ -138,10 +147,20 @@ const rowOf = (
         ? `crashed ${moment(problem.since, extra)}`
         : briefOf(g, state, extra.now),
     doing,
+    checks: checks && checksOf(checks),
     isWaiting,
     verbs: verbsOf(g, extra, small),
     guarded: extra.whyProtected?.(keyOf('guest', guestRef(g))),
     small,
+  }
+}
+
+const checksOf = (states: readonly CheckState[]): GuestRow['checks'] => {
+  const up = states.filter(({ status }) => status === 'up').length
+  return {
+    text: `${up}/${states.length} up`,
+    all: states.map(({ check, status }) => `${shown(check.name)}: ${status}`).join(', '),
+    isDown: states.some(({ status }) => status === 'down'),
   }
 }
 

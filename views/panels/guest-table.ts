@@ -33,6 +33,11 @@ type Cell = Drawn<GuestRow>
 const nameCell = (r: Cell, marks: Html | string): Html =>
   markup`<a href="${paths.guest(r.vmid)}">${named(r.name)}</a>${marks}<span class="brief">${r.kind} on ${named(r.node)}${diskAndBackup(r)}</span>`
 
+const checksTag = ({ checks }: Cell): Html | '' =>
+  checks
+    ? html`<span class="tag${checks.isDown ? ' waits' : ''}" title="${checks.all}">${checks.text}</span>`
+    : ''
+
 /** For phones, which have no room for these columns. */
 const diskAndBackup = ({ disk, backup }: Cell): string =>
   `${disk === DASH ? '' : `, disk ${disk}`}${backup === DASH ? '' : `, backup ${backup}`}`
@@ -83,8 +88,13 @@ export const guestTable = createTable<GuestRow>({
       head: 'Name',
       isRowHead: true,
       text: (r) => r.name,
-      html: (r) => nameCell(r, html`${r.guarded ? guard(r.guarded) : ''}${tagOf(r)}`),
-      small: (r) => nameCell(r, r.guarded ? GUARD : ''),
+      html: (r) =>
+        nameCell(r, html`${r.guarded ? guard(r.guarded) : ''}${checksTag(r)}${tagOf(r)}`),
+      small: (r) =>
+        nameCell(
+          r,
+          r.checks ? html`${r.guarded ? GUARD : ''}${checksTag(r)}` : r.guarded ? GUARD : '',
+        ),
       sort: (r) => r.name.toLowerCase(),
     },
     { key: 'kind', head: 'Kind', text: (r) => r.kind, html: false },

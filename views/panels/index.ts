@@ -7,6 +7,7 @@ import type { Frame } from '../components/panel-state.ts'
 import type { Html } from '../layout.ts'
 import { approvals } from './approvals.ts'
 import { backups } from './backups.ts'
+import { checks } from './checks.ts'
 import { costs } from './costs.ts'
 import { environments } from './environments.ts'
 import { events } from './events.ts'
@@ -55,4 +56,5 @@ export const shownPanels = {
   costs: bind(costs),
   environments: bind(environments),
   approvals: bind(approvals),
+  checks: bind(checks),
 } satisfies Record<PanelName, Shown>

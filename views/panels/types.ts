@@ -9,6 +9,7 @@ import type { PresentProblem } from '../../lib/incidents/incidents.ts'
 import type { Incident, LogEntry } from '../../lib/incidents/store.ts'
 import type { RowPart } from '../../lib/live/list.ts'
 import type { Costs } from '../../lib/llm/costs.ts'
+import type { ShownCheck } from '../checks/state.ts'
 import type { Login } from '../claude/login-line.ts'
 import type { Safety } from '../components/automation-badge.ts'
 import type { TierName } from '../components/badge.ts'
@@ -122,6 +123,7 @@ export type PanelData = Moment & {
   costs?: Costs | undefined
   /** A function, because it reads the database and only one panel needs it. */
   environments?: (() => readonly EnvironmentRow[]) | undefined
+  checks?: (() => readonly ShownCheck[]) | undefined
   /** Logins and the newest runs of Claude Code, as viewers may see them. */
   claude?: (() => { logins: readonly Login[]; runs: readonly Run[] }) | undefined
   /** The open approval that the repair of an incident waits for. */

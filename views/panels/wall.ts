@@ -11,6 +11,7 @@ import { shown } from '../components/safe-text.ts'
 import { taskTypeWords } from '../components/task-types.ts'
 import type { WallRow, WallSign } from '../components/wall-screen.ts'
 import { type BackupRow, backups } from './backups.ts'
+import { type CheckRow, checks } from './checks.ts'
 import { type CostRow, costs } from './costs.ts'
 import { type EventRow, events } from './events.ts'
 import type { GuestRow } from './guest-row.ts'
@@ -146,6 +147,20 @@ const costRow = ({ what, figure, words, isWarn }: CostRow): WallRow => ({
   figures: [figure],
 })
 
+const checkSigns: Record<CheckRow['is'], WallSign> = {
+  up: 'well',
+  down: 'failed',
+  flapping: 'attention',
+  pending: 'unknown',
+  maintenance: 'off',
+}
+const checkRow = ({ is, name, status, uptime, response }: CheckRow): WallRow => ({
+  sign: checkSigns[is],
+  name,
+  words: status,
+  figures: [uptime, response],
+})
+
 /** Log-ins and tokens are private: a wall hangs where visitors read it. */
 const isForHalls = ({ source }: EventRow) => !/^(session|token)\./.test(source.kind)
 
@@ -177,4 +192,5 @@ export const wallPanels: Record<WallPanelName, Draw> = {
   incidents: bind(incidents, incidentRow),
   jarvis: bind(jarvis, jarvisRow),
   costs: bind(costs, costRow),
+  checks: bind(checks, checkRow),
 }

@@ -25,7 +25,7 @@ export const workspaces = (extra: PanelData): { html: Html; text: string } => {
     lines.length > 0 && listPanel('claude', 'Claude Code', lines, allRuns),
   ].filter(Boolean)
   return {
-    html: html`<div id="workspaces" class="pair">${panels}</div>`,
+    html: html`<div id="workspaces" class="pair short-lists">${panels}</div>`,
     text: rows.map(({ environment, state }) => `${shown(environment.name)}: ${state}`).join('\n'),
   }
 }

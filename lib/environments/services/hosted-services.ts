@@ -5,12 +5,15 @@
 import type { Duplex } from 'node:stream'
 import { type Clock, isWithin, minutes } from '../../base/clock.ts'
 import { AppError } from '../../base/errors.ts'
+import type { ProvidedCheck } from '../../checks/checks.ts'
+import { checkOf } from '../../checks/define.ts'
+import { runCheck } from '../../checks/run/run.ts'
 import { unlessFull } from '../../db/disk-full.ts'
 import type { Ssh } from '../../ssh/ssh.ts'
 import { hostNameOf } from '../build/services.ts'
 import type { Environment, EnvironmentStore } from '../build/store.ts'
 import type { Service } from '../files/schema.ts'
-import { checkHealth, type Health } from './health.ts'
+import { definitionOf, type Health, healthOf } from './health.ts'
 import { labelOf } from './host-names.ts'
 import { createServiceLogins, type ServiceLogins } from './logins.ts'
 
@@ -31,8 +34,10 @@ export type HostedServices = {
   recordUse(service: HostedService): void
   /** Undefined without a recent check, and while its environment does not run. */
   healthOf(service: HostedService): Health | undefined
-  /** Checks the services of one environment or of all, within three seconds. Call it every minute. */
+  /** Checks the services of one environment or of all, within three seconds. */
   check(environment?: Environment): Promise<void>
+  /** The same as service checks, for the environments that run now. */
+  checks(): ProvidedCheck[]
   logins: ServiceLogins
 }
 
@@ -72,8 +77,20 @@ export const createHostedServices = (options: Options): HostedServices => {
       })
     return shell.tunnel(hostNameOf(environment), port, signal)
   }
-  const checkOne = async (service: HostedService) =>
-    health.set(service.key, await checkHealth(service, (signal) => connect(service, signal), clock))
+  const checkFor = (service: HostedService) => {
+    const definition = definitionOf(service, service.label, service.environment.vmid)
+    const run = async () => {
+      const check = checkOf(definition, 'environment')
+      const result = await runCheck(check, clock, (signal) => connect(service, signal))
+      health.set(service.key, healthOf(service, result, clock.now()))
+      return result
+    }
+    return { definition, run }
+  }
+  const checksOf = (environments: readonly Environment[]) => {
+    for (const [key, last] of health) if (!isRecent(last)) health.delete(key)
+    return environments.flatMap(servicesOf).filter(isRunning).map(checkFor)
+  }
 
   return {
     connect,
@@ -98,9 +115,10 @@ export const createHostedServices = (options: Options): HostedServices => {
       return last && isRecent(last) && isRunning(service) ? last : undefined
     },
     async check(environment) {
-      for (const [key, last] of health) if (!isRecent(last)) health.delete(key)
-      const services = (environment ? [environment] : store.list()).flatMap(servicesOf)
-      await Promise.all(services.filter(isRunning).map(checkOne))
+      await Promise.all(
+        checksOf(environment ? [environment] : store.list()).map(({ run }) => run()),
+      )
     },
+    checks: () => checksOf(store.list()),
   }
 }

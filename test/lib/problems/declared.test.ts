@@ -21,7 +21,11 @@ const time = (ms: number): string => duration(ms / 1000).replace('\u2009', ' ')
 
 type Source = [needs: string, every: string]
 
-const otherSources: Record<SnapshotPart | 'unhealthyContainers' | 'hostContainers', Source> = {
+const otherSources: Record<
+  SnapshotPart | 'unhealthyContainers' | 'checks' | 'hostContainers',
+  Source
+> = {
+  checks: ['[checks](checks.md)', 'their interval'],
   poll: ['API', 'poll'],
   storageStates: ['API', '`poll.storageSeconds`'],
   backupLists: ['API', '`poll.backupMinutes`'],

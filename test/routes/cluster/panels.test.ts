@@ -139,7 +139,8 @@ routes(
     assert.match(html, '/live?panels=sentence')
     assert.match(html, '<span class="tag lab">DEMO</span>')
     const text = await (await site.ask('/', { headers: { 'user-agent': 'curl/8' } })).text()
-    for (const name of panels) assert.match(text, new RegExp(`^${name.toUpperCase()}`, 'm'))
+    for (const name of panels)
+      assert.match(text, new RegExp(`^${name.replace('checks', 'services').toUpperCase()}`, 'm'))
   },
 )
 routes('a panel that fails shows an error number; the rest of the page works', async ({ site }) => {

@@ -1,0 +1,270 @@
+/** All service checks: those of jarvis.yaml, those that admins add, and those of environments. */
+import { createHash, randomBytes, timingSafeEqual } from 'node:crypto'
+import { isIP } from 'node:net'
+import { type Clock, days, hours, isWithin, seconds } from '../base/clock.ts'
+import { AppError, messageOf } from '../base/errors.ts'
+import type { Log } from '../base/log.ts'
+import type { Owner } from '../cluster/inside/types.ts'
+import { type CheckDefinition, MOST_CHECKS } from '../config/checks.ts'
+import type { Db } from '../db/db.ts'
+import { checkOf, idOf } from './define.ts'
+import { createCheckStore } from './store.ts'
+import type { Check, CheckMemory, CheckState, Hour, RunCheck } from './types.ts'
+import { createWatch, DAY_HOURS, type Watch } from './watch.ts'
+
+/** `token`: of a push check that keeps its URL. */
+export type NewCheck = { definition: CheckDefinition; token?: string | undefined }
+export type ProvidedCheck = { definition: CheckDefinition; run: RunCheck }
+
+export type Checks = {
+  /** By name. */
+  list(): CheckState[]
+  /** Throws `not-found`. */
+  find(name: string): CheckState
+  /** The last 24 hours, from memory. Hours without a result are absent. */
+  day(name: string): readonly Hour[]
+  /** The same for all that is kept. */
+  history(name: string): Hour[]
+  /** Adds all or none. Throws `conflict`. */
+  add(checks: readonly NewCheck[], by: string): void
+  /** Both throw `not-found`, and `conflict` for a check that was not added. */
+  change(name: string, definition: CheckDefinition): void
+  remove(name: string): void
+  /** Replaces the checks of environments. */
+  provide(checks: readonly ProvidedCheck[]): void
+  runNow(name: string): Promise<void>
+  /** Runs a check that is not stored. */
+  attempt: RunCheck
+  /** Runs the checks of a guest, by its ref, after an action on it. */
+  afterAction(guest: string): void
+  tokenOf(name: string): string | undefined
+  /** False for an unknown token. */
+  push(token: string, isUp: boolean): boolean
+  start(): void
+  /** Writes hours and memory. Never throws. */
+  save(): void
+  sweep(): number
+  close(): void
+}
+
+export type ChecksOptions = {
+  db: Db
+  clock: Clock
+  log: Pick<Log, 'warn'>
+  configured: readonly CheckDefinition[]
+  run: RunCheck
+  findOwner(check: Check): Owner | undefined
+  onDown(check: Check): void
+  onChange(): void
+}
+
+export const KEEP_DAYS = 90
+/** Checks that share a cause with a failed one run early, but not more often than this. */
+const EARLY_MS = seconds(10)
+/** At the start, checks are spread over their interval, at this distance at most. */
+const SPREAD_MS = 200
+
+const digestOf = (token: string): Buffer => createHash('sha256').update(token).digest()
+const isByName = ({ host }: Check): boolean => host !== undefined && !isIP(host)
+
+export const createChecks = (options: ChecksOptions): Checks => {
+  const { db, clock, log, findOwner } = options
+  const store = createCheckStore(db)
+  const watches = new Map<string, Watch>()
+  /** What the database holds of each. */
+  const saved = new WeakMap<Watch, { memory: string | undefined; at: number }>()
+  let sorted: Watch[] | undefined
+  let isStarted = false
+  /** How the checks of environments run. */
+  let runs = new Map<string, RunCheck>()
+  const run: RunCheck = (check) =>
+    (check.origin === 'environment' ? runs.get(idOf(check.name))! : options.run)(check)
+
+  const all = (): Watch[] => {
+    sorted ??= [...watches].sort(([a], [b]) => (a < b ? -1 : 1)).map(([, watch]) => watch)
+    return sorted
+  }
+
+  const saveOne = (watch: Watch): void => {
+    const { check, memory, day } = watch
+    const before = saved.get(watch)!
+    const now = { memory: JSON.stringify(memory), at: watch.state().last?.at ?? 0 }
+    if (now.memory !== before.memory) store.remember(check.name, memory)
+    if (now.at !== before.at)
+      for (const hour of day) if (hour.at + hours(1) > before.at) store.saveHour(check.name, hour)
+    saved.set(watch, now)
+  }
+  const save = (some: readonly Watch[]): void => {
+    try {
+      if (some.length > 0) db.tx(() => some.forEach(saveOne))
+    } catch (error) {
+      for (const watch of some) saved.set(watch, { memory: undefined, at: 0 })
+      log.warn('checks: results could not be stored', { why: messageOf(error) })
+    }
+  }
+
+  const runRelated = ({ check, last }: CheckState): void => {
+    const isRelated = (other: Check) =>
+      (check.guest !== undefined && other.guest === check.guest) ||
+      (check.host !== undefined && other.host === check.host) ||
+      idOf(other.name) === idOf(check.dependsOn ?? '') ||
+      (last?.code === 'no-resolver' && (other.type === 'dns' || isByName(other)))
+    for (const watch of all()) {
+      const isRecent = isWithin(watch.state().last?.at ?? 0, EARLY_MS, clock.now())
+      if (!isRecent && isRelated(watch.check)) void watch.runNow()
+    }
+  }
+
+  const onChange = (before: CheckState, now: CheckState): void => {
+    if (now.status === 'down' && before.status !== 'down') {
+      options.onDown(now.check)
+      runRelated(now)
+    }
+    options.onChange()
+  }
+
+  const open = (check: Check, given: CheckMemory = {}): Watch => {
+    const stored = store.memoryOf(check.name)
+    const memory: CheckMemory = { ...JSON.parse(stored ?? '{}'), ...given }
+    if (check.type === 'push') {
+      memory.token ??= randomBytes(24).toString('base64url')
+      memory.pushedAt ??= clock.now()
+    }
+    const day = store.hours(check.name, clock.now() - hours(DAY_HOURS))
+    const watch = createWatch({ check, memory, day, clock, run, findOwner, onChange })
+    watches.set(idOf(check.name), watch)
+    saved.set(watch, { memory: stored, at: 0 })
+    sorted = undefined
+    return watch
+  }
+  const begin = (some: readonly Watch[]): void => {
+    save(some.filter(({ check }) => check.type === 'push'))
+    if (isStarted)
+      for (const [i, watch] of some.entries())
+        watch.runIn(i * Math.min(SPREAD_MS, seconds(watch.check.everySeconds) / some.length))
+    if (some.length > 0) options.onChange()
+  }
+  const drop = (watch: Watch): void => {
+    watch.stop()
+    watches.delete(idOf(watch.check.name))
+    sorted = undefined
+    options.onChange()
+  }
+
+  const watchOf = (name: string): Watch => {
+    const watch = watches.get(idOf(name))
+    if (watch) return watch
+    throw new AppError('not-found', 'There is no check of this name.')
+  }
+  const addedWatch = (name: string): Watch => {
+    const watch = watchOf(name)
+    const { origin } = watch.check
+    if (origin === 'added') return watch
+    const file = origin === 'file' ? 'jarvis.yaml' : 'the file of its environment'
+    throw new AppError('conflict', `This check is defined in ${file}.`, {
+      next: 'Change it there.',
+    })
+  }
+  const taken = (name: string): AppError =>
+    new AppError('conflict', `There is a check named "${name}" already.`)
+
+  for (const definition of options.configured) open(checkOf(definition, 'file'))
+  // jarvis.yaml wins over an added check of the same name.
+  for (const definition of store.definitions())
+    if (!watches.has(idOf(definition.name))) open(checkOf(definition, 'added'))
+
+  return {
+    list: () => all().map((watch) => watch.state()),
+    find: (name) => watchOf(name).state(),
+    day: (name) => watchOf(name).day,
+    history(name) {
+      const { check, day } = watchOf(name)
+      const stored = store.hours(check.name, clock.now() - days(KEEP_DAYS))
+      return [...stored.filter(({ at }) => at < (day[0]?.at ?? Number.POSITIVE_INFINITY)), ...day]
+    },
+    add(checks, by) {
+      if (watches.size + checks.length > MOST_CHECKS)
+        throw new AppError('conflict', `There can be at most ${MOST_CHECKS} checks.`)
+      const names = new Set(watches.keys())
+      db.tx(() => {
+        for (const { definition } of checks) {
+          if (names.has(idOf(definition.name))) throw taken(definition.name)
+          names.add(idOf(definition.name))
+          store.remove(definition.name)
+          store.add(definition, by, clock.now())
+        }
+      })
+      begin(checks.map(({ definition, token }) => open(checkOf(definition, 'added'), { token })))
+    },
+    change(name, definition) {
+      const watch = addedWatch(name)
+      if ((watches.get(idOf(definition.name)) ?? watch) !== watch) throw taken(definition.name)
+      save([watch])
+      db.tx(() => store.change(watch.check.name, definition))
+      drop(watch)
+      const check = checkOf(definition, 'added')
+      // What was learnt holds for the old question only.
+      const isKept = check.type === 'push' && watch.check.type === 'push'
+      const forgotten = { hasPassed: undefined, owner: undefined, downSince: undefined }
+      const changed = open(
+        check,
+        isKept ? {} : { ...forgotten, token: undefined, pushedAt: undefined },
+      )
+      save([changed])
+      begin([changed])
+    },
+    remove(name) {
+      const watch = addedWatch(name)
+      db.tx(() => store.remove(watch.check.name))
+      drop(watch)
+    },
+    provide(checks) {
+      runs = new Map(checks.map(({ definition, run }) => [idOf(definition.name), run]))
+      const wanted = new Set(
+        checks.map(({ definition }) => JSON.stringify(checkOf(definition, 'environment'))),
+      )
+      const gone = all().filter(
+        ({ check }) => check.origin === 'environment' && !wanted.has(JSON.stringify(check)),
+      )
+      save(gone)
+      gone.forEach(drop)
+      const fresh = checks.filter(({ definition }) => !watches.has(idOf(definition.name)))
+      begin(fresh.map(({ definition }) => open(checkOf(definition, 'environment'))))
+    },
+    runNow: (name) => watchOf(name).runNow(),
+    attempt: options.run,
+    afterAction(guest) {
+      for (const watch of all().filter(({ check }) => check.guest === guest)) {
+        watch.expectChange()
+        if (watch.state().status === 'down') void watch.runNow()
+      }
+    },
+    tokenOf: (name) => watchOf(name).memory.token,
+    push(token, isUp) {
+      const digest = digestOf(token)
+      const watch = all().find(
+        ({ check, memory }) =>
+          check.type === 'push' && timingSafeEqual(digestOf(memory.token ?? ''), digest),
+      )
+      if (!watch) return false
+      watch.push(isUp)
+      // A job that runs rarely cannot make up for a call that a power cut has lost.
+      if (
+        watch.check.everySeconds > 300 &&
+        !isWithin(saved.get(watch)!.at, seconds(1), clock.now())
+      )
+        save([watch])
+      return true
+    },
+    start() {
+      isStarted = true
+      begin(all())
+    },
+    save: () => save(all()),
+    sweep: () => store.sweep(clock.now() - days(KEEP_DAYS)),
+    close() {
+      for (const watch of all()) watch.stop()
+      save(all())
+    },
+  }
+}

@@ -1,0 +1,58 @@
+/** Added checks, what is learnt about each check, and its hours. */
+import type { CheckDefinition } from '../config/checks.ts'
+import type { Db } from '../db/db.ts'
+import type { CheckMemory, Hour } from './types.ts'
+
+export type CheckStore = ReturnType<typeof createCheckStore>
+
+export const createCheckStore = (db: Db) => ({
+  definitions: (): CheckDefinition[] =>
+    db
+      .all<{ definition: string }>('select definition from checks')
+      .map(({ definition }) => JSON.parse(definition)),
+  add(definition: CheckDefinition, by: string, at: number): void {
+    db.run('insert into checks (name, definition, made_by, made_at) values (?, ?, ?, ?)', [
+      definition.name,
+      JSON.stringify(definition),
+      by,
+      at,
+    ])
+  },
+  /** Under a new name it keeps its hours. */
+  change(name: string, definition: CheckDefinition): void {
+    const json = JSON.stringify(definition)
+    db.run('update checks set name = ?, definition = ? where name = ?', [
+      definition.name,
+      json,
+      name,
+    ])
+    for (const table of ['check_memory', 'check_hours'])
+      db.run(`update or replace ${table} set name = ? where name = ?`, [definition.name, name])
+  },
+  remove(name: string): void {
+    for (const table of ['checks', 'check_memory', 'check_hours'])
+      db.run(`delete from ${table} where name = ?`, [name])
+  },
+  memoryOf: (name: string): string | undefined =>
+    db.first<{ memory: string }>('select memory from check_memory where name = ?', [name])?.memory,
+  remember(name: string, memory: CheckMemory): void {
+    db.run('replace into check_memory (name, memory) values (?, ?)', [name, JSON.stringify(memory)])
+  },
+  /** The oldest first. */
+  hours: (name: string, since: number): Hour[] =>
+    db.all<Hour>(
+      'select at, up, down, answers, ms from check_hours where name = ? and at >= ? order by at',
+      [name, since],
+    ),
+  saveHour(name: string, { at, up, down, answers, ms }: Hour): void {
+    db.run('replace into check_hours (name, at, up, down, answers, ms) values (?, ?, ?, ?, ?, ?)', [
+      ...[name, at, up, down, answers, ms],
+    ])
+  },
+  sweep(before: number): number {
+    const { changes } = db.run('delete from check_hours where at < ?', [before])
+    db.run(`delete from check_memory where name not in (select name from check_hours)
+            and name not in (select name from checks)`)
+    return changes
+  },
+})

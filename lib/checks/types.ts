@@ -1,0 +1,71 @@
+/** Service checks: what is asked, what was answered, and what follows from it. Times in ms since 1970. */
+import type { Owner } from '../cluster/inside/types.ts'
+import type { CheckDefinition, CheckType } from '../config/checks.ts'
+
+export type Check = CheckDefinition & {
+  type: CheckType
+  /** What it connects to; for DNS the server. Undefined for a push check and the system's resolver. */
+  host: string | undefined
+  port: number | undefined
+  /** Only those that were `added` can be changed on the page. */
+  origin: 'file' | 'added' | 'environment'
+}
+
+export type ResultCode =
+  | 'ok'
+  | 'refused'
+  | 'timeout'
+  | 'unreachable'
+  | 'broken' // the connection was cut, or the answer is not of the protocol
+  | 'server-error' // HTTP 5xx
+  | 'status' // any other status that is not accepted
+  | 'keyword'
+  | 'redirects'
+  | 'certificate'
+  | 'unknown-name'
+  | 'no-resolver' // the DNS server of Jarvis failed or was silent
+  | 'no-record'
+  | 'late'
+  | 'reported'
+  | 'cannot-run' // says nothing about the service
+
+export type Result = {
+  code: ResultCode
+  /** A few words, without anything that the service wrote: `connection refused`, `HTTP 502`. */
+  text: string
+  /** Response time. */
+  ms?: number | undefined
+  /** The HTTP status. */
+  status?: number | undefined
+  certificate?: { from: number; until: number } | undefined
+}
+
+/** What survives a restart. */
+export type CheckMemory = {
+  /** Only a check that has ever passed can cause a repair: its address may be a typing error. */
+  hasPassed?: boolean | undefined
+  downSince?: number | undefined
+  /** What listened on its port when the guest was last looked into. */
+  owner?: Owner | undefined
+  /** Of a push check: the secret part of its URL, and the last call, or else its creation. */
+  token?: string | undefined
+  pushedAt?: number | undefined
+  hasReportedFailure?: boolean | undefined
+}
+
+export type CheckState = Omit<CheckMemory, 'token' | 'downSince'> & {
+  check: Check
+  /** `pending`: no result yet, or it cannot run. A single failure leaves it as it was. */
+  status: 'up' | 'down' | 'pending'
+  /** For `down`: the first failure. */
+  since: number
+  last: (Result & { at: number }) | undefined
+  /** It goes down and comes back by itself, again and again. */
+  isFlapping: boolean
+}
+
+/** `up` and `down` in seconds; `ms` is the sum over the good `answers`. */
+export type Hour = { at: number; up: number; down: number; answers: number; ms: number }
+
+/** Never rejects. */
+export type RunCheck = (check: Check) => Promise<Result>

@@ -1,0 +1,150 @@
+/** One check over time: runs it when it is due, and decides whether it is up or down. */
+import { type Clock, hours, isWithin, minutes, seconds } from '../base/clock.ts'
+import { duration } from '../base/format.ts'
+import type { Owner } from '../cluster/inside/types.ts'
+import type { Check, CheckMemory, CheckState, Hour, Result, RunCheck } from './types.ts'
+
+type Options = {
+  check: Check
+  memory: CheckMemory
+  /** The stored hours of the last day, the oldest first. */
+  day: Hour[]
+  clock: Clock
+  run: RunCheck
+  findOwner(check: Check): Owner | undefined
+  /** Its status or its reason has changed. */
+  onChange(before: CheckState, now: CheckState): void
+}
+
+export type Watch = ReturnType<typeof createWatch>
+
+/** A first failure is confirmed this much later. */
+const RETRY_MS = seconds(2)
+/** In the first minutes of an outage it runs more often, so that a repair is proven soon. */
+const OUTAGE = { every: seconds(5), lasts: minutes(5) }
+const FLAPS = 3
+const GRACE_S = 60
+export const DAY_HOURS = 24
+
+export const createWatch = ({ check, memory, day, clock, run, findOwner, onChange }: Options) => {
+  const every = seconds(check.everySeconds)
+  const flapMs = Math.max(minutes(10), 10 * every)
+  let status: CheckState['status'] = 'pending'
+  let since = clock.now()
+  let last: CheckState['last']
+  let failedAt = memory.downSince
+  let recoveries: number[] = []
+  let running: Promise<void> | undefined
+  let cancel: (() => void) | undefined
+  let isStopped = false
+
+  const named: Owner | undefined = check.container
+    ? { kind: 'container', name: check.container }
+    : check.unit === undefined
+      ? undefined
+      : { kind: 'unit', name: check.unit.replace(/(\.service)?$/, '.service') }
+
+  const stateNow = (): CheckState => {
+    const { hasPassed, owner, pushedAt } = memory
+    const isFlapping = recoveries.length >= FLAPS
+    return { check, status, since, last, isFlapping, hasPassed, pushedAt, owner: named ?? owner }
+  }
+  let state = stateNow()
+
+  const interval = () => (check.type === 'push' ? Math.min(every, seconds(10)) : every)
+
+  /** The time since the last result counts for the status that held in it. */
+  const count = ({ ms }: Result, now: number) => {
+    const at = now - (now % hours(1))
+    if (day.at(-1)?.at !== at) day.push({ at, up: 0, down: 0, answers: 0, ms: 0 })
+    day.splice(0, day.length - DAY_HOURS)
+    const hour = day.at(-1)!
+    const most = interval() + seconds(check.timeoutSeconds)
+    if (last && status !== 'pending')
+      hour[status] += Math.max(0, Math.min(now - last.at, most)) / 1000
+    if (ms === undefined) return
+    hour.answers += 1
+    hour.ms += ms
+  }
+
+  const statusAfter = ({ code }: Result): CheckState['status'] => {
+    if (code === 'ok') return 'up'
+    if (code === 'cannot-run') return 'pending'
+    return failedAt !== undefined || check.type === 'push' ? 'down' : status
+  }
+
+  const record = (result: Result) => {
+    const [before, now, next] = [state, clock.now(), statusAfter(result)]
+    count(result, now)
+    failedAt = result.code === 'ok' || result.code === 'cannot-run' ? undefined : (failedAt ?? now)
+    recoveries = recoveries.filter((at) => isWithin(at, flapMs, now))
+    if (status === 'down' && next === 'up' && check.type !== 'push') recoveries.push(now)
+    if (next !== status) since = failedAt ?? now
+    status = next
+    last = { ...result, at: now }
+    memory.downSince = status === 'down' ? since : undefined
+    memory.hasPassed ||= result.code === 'ok' || undefined
+    memory.owner = findOwner(check) ?? memory.owner
+    state = stateNow()
+    const isOtherReason = status !== 'up' && before.last?.code !== result.code
+    if (status !== before.status || state.isFlapping !== before.isFlapping || isOtherReason)
+      onChange(before, state)
+  }
+
+  const pushResult = (): Result => {
+    const { pushedAt = 0, hasPassed, hasReportedFailure } = memory
+    if (hasReportedFailure) return { code: 'reported', text: 'the job reported a failure' }
+    if (clock.now() - pushedAt > every + seconds(check.graceSeconds ?? GRACE_S))
+      return { code: 'late', text: `no call within ${duration(check.everySeconds)}` }
+    return hasPassed
+      ? { code: 'ok', text: 'called in time' }
+      : { code: 'cannot-run', text: 'waiting for the first call' }
+  }
+
+  const pause = (): number => {
+    if (failedAt === undefined) return interval()
+    if (status !== 'down') return RETRY_MS
+    return isWithin(failedAt, OUTAGE.lasts, clock.now())
+      ? Math.min(every, OUTAGE.every)
+      : interval()
+  }
+
+  /** A timer cannot wait for more than 24 days. */
+  const runIn = (ms: number) => {
+    cancel?.()
+    cancel = clock.after(Math.min(ms, hours(24)), () => void runNow())
+  }
+  const runNow = (): Promise<void> => {
+    if (isStopped) return Promise.resolve()
+    running ??= (check.type === 'push' ? Promise.resolve(undefined) : run(check)).then((result) => {
+      running = undefined
+      if (isStopped) return
+      record(result ?? pushResult())
+      runIn(pause())
+    })
+    return running
+  }
+
+  return {
+    check,
+    memory,
+    day: day as readonly Hour[],
+    state: (): CheckState => state,
+    runIn,
+    /** Joins a run that is under way. */
+    runNow,
+    push(isUp: boolean): void {
+      Object.assign(memory, { pushedAt: clock.now(), hasReportedFailure: !isUp || undefined })
+      memory.hasPassed ||= isUp
+      record(pushResult())
+    },
+    /** Somebody has acted on its guest: what follows is no flapping. */
+    expectChange(): void {
+      recoveries = []
+    },
+    stop(): void {
+      isStopped = true
+      cancel?.()
+    },
+  }
+}

@@ -1,0 +1,69 @@
+import type { OnStop } from '../base/cleanup.ts'
+import { isKeyOf, parseKey } from '../base/keys.ts'
+import { parseRef } from '../base/sites.ts'
+import { type Checks, createChecks } from '../checks/checks.ts'
+import { runCheck } from '../checks/run/run.ts'
+import type { Check, CheckState } from '../checks/types.ts'
+import type { Site } from '../sites/types.ts'
+import type { Needs } from './services.ts'
+
+type ForChecks = Needs<
+  'config' | 'db' | 'clock' | 'log' | 'bus' | 'schedule' | 'machines' | 'sites'
+>
+
+/** Changes are judged together, because hundreds of checks can fail at once. */
+const COLLECT_MS = 200
+
+const locate = ({ sites }: Needs<'sites'>, { guest }: Check) => {
+  const { site: id, name } = parseRef(guest ?? '')
+  const site = guest === undefined ? undefined : sites.find(id)
+  return site && { site, vmid: Number(name) }
+}
+
+/** The checks run after `checks.start()`. */
+export const openChecks = (needs: ForChecks, onStop: OnStop): Checks => {
+  const { config, db, clock, log, bus, schedule, machines, sites } = needs
+  let cancel: (() => void) | undefined
+  const checks = createChecks({
+    ...{ db, clock, log, configured: config.checks },
+    run: async (check) => machines.simulateCheck?.(check) ?? runCheck(check, clock),
+    findOwner(check) {
+      const { site, vmid = 0 } = locate(needs, check) ?? {}
+      const protocol = check.type === 'dns' ? 'udp' : 'tcp'
+      const ports = site?.insides?.of(vmid)?.ports
+      return ports?.find((one) => one.port === check.port && one.protocol === protocol)?.owner
+    },
+    onDown(check) {
+      const { site, vmid = 0 } = locate(needs, check) ?? {}
+      if (check.type !== 'push') void site?.insides?.look(vmid)
+    },
+    onChange() {
+      cancel ??= clock.after(COLLECT_MS, () => {
+        cancel = undefined
+        bus.emit('checks.changed', {})
+        for (const { cluster } of sites.all) cluster.lookAgain()
+      })
+    },
+  })
+  onStop(() => {
+    checks.close()
+    cancel?.()
+  })
+  onStop(
+    bus.on('action.finished', ({ target }) => {
+      if (isKeyOf('guest', target)) checks.afterAction(parseKey(target).ref)
+    }),
+  )
+  schedule.every('checks: store results', { seconds: 900 }, checks.save)
+  schedule.at('checks: delete old results', '53 4 * * *', checks.sweep)
+  return checks
+}
+
+/** As the rules of a site see them. The first site also gets those whose failure concerns no guest. */
+export const checksIn = (needs: Needs<'sites' | 'checks'>, site: Site): CheckState[] =>
+  needs.checks.list().flatMap((state) => {
+    const found = state.last?.code === 'no-resolver' ? undefined : locate(needs, state.check)
+    if ((found?.site ?? needs.sites.all[0]) !== site) return []
+    const guest = found && String(found.vmid)
+    return guest === state.check.guest ? state : { ...state, check: { ...state.check, guest } }
+  })

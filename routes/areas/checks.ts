@@ -1,0 +1,17 @@
+import * as changes from '../checks/changes.ts'
+import * as checks from '../checks/checks.ts'
+import type { Route } from '../http/route.ts'
+
+/** Service checks. */
+export const routes = (): Route[] => [
+  checks.list,
+  changes.showForm,
+  changes.add,
+  changes.accept,
+  changes.importKuma,
+  checks.show,
+  changes.save,
+  checks.run,
+  changes.remove,
+  checks.push,
+]

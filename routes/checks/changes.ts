@@ -1,0 +1,184 @@
+/** Adds, changes, imports and deletes checks. Jarvis connects to their addresses, so only an admin does. */
+import * as z from 'zod'
+import { minutes } from '../../lib/base/clock.ts'
+import { AppError, errorText } from '../../lib/base/errors.ts'
+import { limits } from '../../lib/base/limits.ts'
+import { paths } from '../../lib/base/urls.ts'
+import type { NewCheck } from '../../lib/checks/checks.ts'
+import { checksOf, readMonitors } from '../../lib/checks/kuma.ts'
+import { definitionFor } from '../../lib/checks/proposals.ts'
+import { checkPage } from '../../views/checks/check.ts'
+import { newCheckPage } from '../../views/checks/form.ts'
+import { targetOf } from '../../views/checks/state.ts'
+import type { AppContext } from '../context.ts'
+import { record } from '../http/audit-log.ts'
+import { statusOf } from '../http/errors.ts'
+import { noFields } from '../http/fields.ts'
+import { callerIn } from '../http/request.ts'
+import { type Ctx, formOf, sendJson, sendPage } from '../http/respond.ts'
+import { route } from '../http/route.ts'
+import { MOST_PROPOSALS, pageOf, params, proposalsOf } from './checks.ts'
+import { checkFields, definitionIn, formFor, withGuest } from './form.ts'
+import { briefly } from './patience.ts'
+import * as schemas from './schemas.ts'
+
+const change = {
+  method: 'post',
+  scope: 'admin',
+  person:
+    'Only a person decides which addresses Jarvis checks. Scripts can write them into jarvis.yaml.',
+  response: schemas.changed,
+} as const
+
+const audit = (c: Ctx, app: AppContext, what: 'add' | 'change' | 'remove', name: string): void => {
+  const { check } = app.checks.find(name)
+  record(c, app, `check.${what}`, 'done', {
+    name,
+    type: check.type,
+    address: targetOf(check),
+    guest: check.guest,
+  })
+}
+
+const addAll = (c: Ctx, app: AppContext, checks: readonly NewCheck[]): string[] => {
+  app.checks.add(checks, callerIn(c).name)
+  const names = checks.map(({ definition }) => definition.name)
+  for (const name of names) audit(c, app, 'add', name)
+  return names
+}
+
+const tryOut = ({ checks, clock }: AppContext, names: readonly string[]) =>
+  briefly(clock, names.map(checks.runNow))
+
+export const showForm = route(
+  {
+    method: 'get',
+    path: paths.newCheck(),
+    scope: 'admin',
+    summary: 'The forms that add a check, and import those of Uptime Kuma.',
+    types: ['text/html'],
+  },
+  ({ c }, app) => sendPage(c, app, newCheckPage(formFor(app))),
+)
+
+export const add = route(
+  {
+    ...change,
+    path: paths.services(),
+    summary: 'Adds a check.',
+    body: checkFields,
+    outcomes: { 409: 'The name is taken.' },
+    again: ({ c, error, typed }, app) =>
+      sendPage(c, app, {
+        ...newCheckPage({ ...formFor(app), values: typed, fault: errorText(error) }),
+        status: statusOf[error.kind],
+      }),
+  },
+  async ({ c, body, done }, app) => {
+    const definition = definitionIn(app, body)
+    const names = addAll(c, app, [{ definition }])
+    await tryOut(app, names)
+    return done(paths.check(definition.name), { json: () => ({ names }) })
+  },
+)
+
+export const save = route(
+  {
+    ...change,
+    path: paths.check(':name'),
+    params,
+    summary: 'Changes a check that was added on the page.',
+    body: checkFields,
+    outcomes: { 409: 'The name is taken, or the check is defined in a file.' },
+    again: ({ c, params: { name }, error, typed }, app) => {
+      const page = pageOf(c, app, name)
+      if (page.check.origin !== 'added') throw error
+      const form = { ...formFor(app, page.check), values: typed, fault: errorText(error) }
+      return sendPage(c, app, { ...checkPage({ ...page, form }), status: statusOf[error.kind] })
+    },
+  },
+  async ({ c, params: { name }, body, done }, app) => {
+    const definition = definitionIn(app, body)
+    app.checks.change(name, definition)
+    audit(c, app, 'change', definition.name)
+    await tryOut(app, [definition.name])
+    return done(paths.check(definition.name), { json: () => ({ names: [definition.name] }) })
+  },
+)
+
+export const remove = route(
+  {
+    ...change,
+    path: paths.checkAction(':name', 'delete'),
+    params,
+    summary: 'Deletes a check that was added on the page, with its history.',
+    body: noFields,
+    outcomes: { 409: 'The check is defined in a file.' },
+  },
+  ({ c, params: { name }, done }, app) => {
+    if (app.checks.find(name).check.origin === 'added') audit(c, app, 'remove', name)
+    app.checks.remove(name)
+    return done(paths.services(), { json: () => ({ names: [name] }) })
+  },
+)
+
+export const accept = route(
+  {
+    ...change,
+    path: paths.checkProposals(),
+    summary: 'Adds checks that Jarvis has proposed.',
+    body: () =>
+      z.strictObject({ id: z.array(z.string().max(200)).max(MOST_PROPOSALS).default([]) }),
+    outcomes: { 409: 'None of them is proposed any more.' },
+  },
+  async ({ c, body, done }, app) => {
+    const chosen = proposalsOf(app).filter(({ id }) => body.id.includes(id))
+    if (chosen.length === 0 && body.id.length > 0)
+      throw new AppError('conflict', 'These checks are no longer proposed.', {
+        next: 'Reload the page.',
+      })
+    const definitions = await Promise.all(
+      chosen.map((one) => definitionFor(one, app.checks.attempt)),
+    )
+    const names = addAll(
+      c,
+      app,
+      definitions.map((definition) => ({ definition })),
+    )
+    await tryOut(app, names)
+    return done(paths.services(), { json: () => ({ names }) })
+  },
+)
+
+export const importKuma = route(
+  {
+    ...change,
+    path: paths.checkImport(),
+    limits: { body: limits.monitors, ms: minutes(2) },
+    summary: 'Adds the monitors of Uptime Kuma, from its database or backup (multipart/form-data).',
+    body: () => z.strictObject({ file: z.file({ error: 'expected a file' }) }),
+    again: ({ c, error }, app) =>
+      sendPage(c, app, {
+        ...newCheckPage({ ...formFor(app), importFault: errorText(error) }),
+        status: statusOf[error.kind],
+      }),
+  },
+  async ({ c, body }, app) => {
+    const monitors = await readMonitors(Buffer.from(await body.file.arrayBuffer()))
+    const { checks, skipped } = checksOf(
+      monitors,
+      app.checks.list().map(({ check }) => check.name),
+    )
+    const names = addAll(
+      c,
+      app,
+      checks.map((one) => ({ ...one, definition: withGuest(app, one.definition) })),
+    )
+    if (formOf(c) !== 'html') return sendJson(c, { names, skipped })
+    return sendPage(
+      c,
+      app,
+      newCheckPage({ ...formFor(app), imported: { added: names.length, skipped } }),
+    )
+  },
+)

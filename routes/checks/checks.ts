@@ -1,0 +1,150 @@
+/** `/services` and `/checks/:name`: the pages of service checks, and the URL that push checks are called at. */
+import * as z from 'zod'
+import { covers } from '../../lib/auth/auth.ts'
+import { AppError } from '../../lib/base/errors.ts'
+import { guestRef } from '../../lib/base/sites.ts'
+import { paths } from '../../lib/base/urls.ts'
+import { type Proposal, proposalsFor } from '../../lib/checks/proposals.ts'
+import { type CheckPage, checkPage, checkPageJson, checkText } from '../../views/checks/check.ts'
+import { servicesPage } from '../../views/checks/services.ts'
+import { judged } from '../../views/checks/state.ts'
+import { shownPanels } from '../../views/panels/index.ts'
+import { askedOf, extraOf } from '../cluster/panel-data.ts'
+import { panelShapes } from '../cluster/schemas.ts'
+import type { AppContext } from '../context.ts'
+import { noFields } from '../http/fields.ts'
+import { baseForOtherDevices, baseOf } from '../http/public-url.ts'
+import { callerIn } from '../http/request.ts'
+import { type Ctx, sendJson } from '../http/respond.ts'
+import { pageTypes, route } from '../http/route.ts'
+import { addressOf, formFor } from './form.ts'
+import { briefly } from './patience.ts'
+import * as schemas from './schemas.ts'
+
+/** As many as one click can try. */
+export const MOST_PROPOSALS = 100
+
+const isAdmin = (c: Ctx): boolean => covers(callerIn(c).scope, 'admin')
+
+export const proposalsOf = (app: AppContext): Proposal[] => {
+  const guests = app.cluster.snapshot().guests.flatMap((guest) => {
+    const inside = app.sites.find(guest.site)?.insides?.of(guest.vmid)
+    const address = inside && addressOf(app, guest)
+    return inside && address ? { ref: guestRef(guest), name: guest.name, address, inside } : []
+  })
+  const checks = app.checks.list().map(({ check }) => check)
+  return proposalsFor(guests, checks).slice(0, MOST_PROPOSALS)
+}
+
+export const list = route(
+  {
+    method: 'get',
+    path: paths.services(),
+    bySite: true,
+    scope: 'view',
+    summary: 'All service checks with their status, uptime and response time.',
+    response: () => panelShapes().checks,
+    types: pageTypes,
+  },
+  async ({ c, caller, send }, app) => {
+    // Guests with DHCP are asked for their address only once somebody needs it.
+    if (isAdmin(c))
+      await briefly(
+        app.clock,
+        app.sites.all.map((site) => site.guestAddresses.watch()),
+      )
+    const snapshot = app.cluster.snapshot()
+    const extra = { ...extraOf(app, false, caller), asked: askedOf(c) }
+    return send({
+      html: () => servicesPage(snapshot, extra, isAdmin(c) ? proposalsOf(app) : undefined),
+      text: () => shownPanels.checks.text(snapshot, extra),
+      json: () => shownPanels.checks.json(snapshot, extra),
+    })
+  },
+)
+
+export const params = { name: 'The name of the check.' }
+
+export const pageOf = (c: Ctx, app: AppContext, name: string): CheckPage => {
+  const { checks, cluster, clock, config } = app
+  const state = { ...checks.find(name), day: checks.day(name) }
+  const extra = { ...extraOf(app, false), checks: () => [state] }
+  const token = isAdmin(c) && state.check.type === 'push' && checks.tokenOf(name)
+  return {
+    ...judged(cluster.snapshot(), extra)[0]!,
+    now: clock.now(),
+    timeZone: config.timeZone,
+    history: checks.history(name),
+    mayRun: covers(callerIn(c).scope, 'operate'),
+    form: isAdmin(c) ? formFor(app, state.check) : undefined,
+    pushUrl: token
+      ? `${baseForOtherDevices(c, app) ?? baseOf(c, app)}${paths.checkPush(token)}`
+      : undefined,
+  }
+}
+
+export const show = route(
+  {
+    method: 'get',
+    path: paths.check(':name'),
+    scope: 'view',
+    params,
+    summary: 'One check, with its uptime and response time by the hour.',
+    response: schemas.check,
+    types: pageTypes,
+    outcomes: { 404: 'There is no such check.' },
+  },
+  ({ c, params: { name }, send }, app) => {
+    const page = pageOf(c, app, name)
+    return send({
+      html: () => checkPage(page),
+      text: () => checkText(page),
+      json: () => checkPageJson(page),
+    })
+  },
+)
+
+export const run = route(
+  {
+    method: 'post',
+    path: paths.checkAction(':name', 'run'),
+    scope: 'operate',
+    params,
+    // Longer than the longest timeout of a check.
+    limits: { ms: 65_000 },
+    summary: 'Runs a check now.',
+    body: noFields,
+    response: schemas.check,
+    outcomes: { 404: 'There is no such check.' },
+  },
+  async ({ c, params: { name }, done }, app) => {
+    await app.checks.runNow(name)
+    return done(paths.check(name), { json: () => checkPageJson(pageOf(c, app, name)) })
+  },
+)
+
+export const push = route(
+  {
+    method: ['get', 'post'],
+    path: paths.checkPush(':token'),
+    scope: 'none',
+    onHttp: true,
+    taints: false,
+    params: { token: 'From the page of the check.' },
+    summary: 'A job reports to its push check that it has run.',
+    query: () =>
+      z.object({
+        status: z
+          .string()
+          .max(20)
+          .default('up')
+          .meta({ description: 'up or 0; anything else is a failure.' }),
+      }),
+    response: schemas.pushed,
+    outcomes: { 404: 'No push check has this URL.' },
+  },
+  ({ c, params: { token }, query: { status } }, { checks }) => {
+    if (checks.push(token, status === 'up' || status === '0')) return sendJson(c, { ok: true })
+    throw new AppError('not-found', 'No push check has this URL.')
+  },
+)

@@ -1,0 +1,46 @@
+/** JSON responses of the routes for service checks. */
+import * as z from 'zod'
+import { checkTypes } from '../../lib/config/checks.ts'
+import { moment } from '../http/schemas.ts'
+
+export const checkRow = () =>
+  z.strictObject({
+    name: z.string(),
+    type: z.enum(checkTypes),
+    target: z.string().meta({ description: 'A URL without its query, a host, or a name' }),
+    guest: z.string().nullable(),
+    origin: z.enum(['file', 'added', 'environment']),
+    everySeconds: z.number(),
+    status: z.enum(['up', 'down', 'flapping', 'pending', 'maintenance']),
+    since: moment(),
+    checked: moment().nullable(),
+    result: z.string().nullable().meta({ description: 'ok, refused, timeout, keyword …' }),
+    text: z.string().nullable(),
+    responseS: z.number().nullable(),
+    uptime24h: z.number().nullable().meta({ description: 'Fraction, 1 = no outage' }),
+    certificateExpires: moment().nullable(),
+    runBy: z.strictObject({ kind: z.enum(['unit', 'container']), name: z.string() }).nullable(),
+  })
+
+export const check = () =>
+  checkRow().extend({
+    pushUrl: z.string().nullable().meta({ description: 'For admins only' }),
+    hours: z.array(
+      z.strictObject({
+        at: moment(),
+        upS: z.number(),
+        downS: z.number(),
+        responseS: z.number().nullable(),
+      }),
+    ),
+  })
+
+export const changed = () =>
+  z.strictObject({
+    names: z
+      .array(z.string())
+      .meta({ description: 'The checks that were added, changed or deleted' }),
+    skipped: z.array(z.strictObject({ name: z.string(), why: z.string() })).optional(),
+  })
+
+export const pushed = () => z.strictObject({ ok: z.literal(true) })

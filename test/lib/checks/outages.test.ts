@@ -1,0 +1,352 @@
+/** From failing checks to incidents: real checks, rules and tracking, with a clock and answers that the test sets. */
+import { suite } from 'uvu'
+import * as assert from 'uvu/assert'
+import { days, hours, minutes, seconds } from '../../../lib/base/clock.ts'
+import { silentLog } from '../../../lib/base/log.ts'
+import { createChecks } from '../../../lib/checks/checks.ts'
+import { checkShape } from '../../../lib/config/checks.ts'
+import { track } from '../../../lib/incidents/track.ts'
+import { lookForProblems } from '../../../lib/problems/problems.ts'
+import { kindInfo } from '../../../lib/problems/registry.ts'
+import { fakeClock } from '../../support/clock.ts'
+import { openTestDb } from '../../support/database.ts'
+import { probed, sceneOf } from '../../support/incidents.ts'
+import { calmEvening, guest, oneNodeOff } from '../../support/snapshots.ts'
+
+const OK = { code: 'ok', text: 'HTTP 200', ms: 12 }
+const REFUSED = { code: 'refused', text: 'connection refused' }
+const SILENT = { code: 'timeout', text: 'no answer within 10 s' }
+const NGINX = { kind: 'unit', name: 'nginx.service' }
+const photos = { name: 'photos', http: 'http://192.0.2.3', guest: 303, everySeconds: 5 }
+
+const open = async (definitions, given = {}) => {
+  const clock = given.clock ?? fakeClock()
+  const db = given.db ?? (await openTestDb())
+  const w = {
+    clock,
+    db,
+    answers: {},
+    snapshot: { ...calmEvening(), tasks: [] },
+    more: {},
+    opened: [],
+    tracked: new Map(),
+    isCutOff: false,
+  }
+  w.checks = createChecks({
+    ...{ db, clock, log: silentLog, onDown() {}, onChange() {} },
+    configured: definitions.map((one) => checkShape.parse(one)),
+    run: async ({ name }) => w.answers[name] ?? w.answers.all ?? OK,
+    findOwner: () => given.owner,
+  })
+  w.checks.start()
+  const look = () => {
+    const now = clock.now()
+    const parts = Object.entries(w.snapshot.parts).map(([name, part]) => [
+      name,
+      w.isCutOff
+        ? { ...part, failure: { kind: 'unreachable', text: 'No answer.', since: 0 } }
+        : { ...part, at: now },
+    ])
+    const scene = sceneOf(
+      { ...w.snapshot, now, parts: Object.fromEntries(parts) },
+      {
+        checks: w.checks.list(),
+        sinceOf: (id) =>
+          w.tracked.get(id)?.phase === 'pending' ? undefined : w.tracked.get(id)?.since,
+        inside: (vmid) =>
+          vmid === 303 && w.inside && { at: now, ports: [], hasLink: true, ...w.inside },
+        ...w.more,
+      },
+    )
+    const found = lookForProblems(scene)
+    assert.equal(found.broken, [])
+    const problems = found.problems.filter(
+      ({ severity, kind }) =>
+        severity !== 'info' && !/^(storage\.full|task|guest\.locked|quorum)/.test(kind),
+    )
+    const progress = track(w.tracked, { ...found, problems }, now)
+    w.tracked = progress.tracked
+    w.opened.push(...progress.opened.map(({ problem }) => problem))
+  }
+  w.pass = async (ms) => {
+    for (let left = ms; left > 0; left -= seconds(5)) {
+      await clock.advance(seconds(5))
+      look()
+    }
+  }
+  w.sentences = () => w.opened.map(({ name, says }) => `${name} ${says}`)
+  w.change = (more) => {
+    w.snapshot.guests = w.snapshot.guests.map((g) => (g.vmid === 303 ? { ...g, ...more } : g))
+  }
+  await w.pass(seconds(10))
+  return w
+}
+
+const stepsFor = (problem, failed) =>
+  kindInfo('check.down')
+    .repair.steps(problem, { problems: [], failures: () => failed })
+    ?.map(({ tool, args }) => `${tool} ${Object.values(args).join(' ')}`)
+const affected = ({ evidence }) =>
+  evidence.find(({ label }) => label === 'Affected services')?.value
+
+const outages = suite('outages of services')
+
+outages('one lost answer is no outage', async () => {
+  const w = await open([photos])
+  w.answers.photos = SILENT
+  await w.checks.runNow('photos')
+  w.answers.photos = OK
+  await w.pass(minutes(1))
+  assert.equal([w.checks.find('photos').status, w.checks.day('photos')[0].down], ['up', 0])
+})
+
+outages(
+  'a failed unit is one incident at once; its repair is the unit, then the guest, then none',
+  async () => {
+    const w = await open([photos], { owner: NGINX })
+    w.answers.photos = REFUSED
+    w.inside = { units: [{ name: 'nginx.service', state: 'failed' }] }
+    await w.pass(seconds(10))
+    assert.equal(w.sentences(), ['photos is down: in 303 homeassistant, nginx.service has failed'])
+    await w.pass(minutes(5))
+    const [problem, second] = w.opened
+    assert.equal([problem.mayRepair, second], [true, undefined])
+    assert.equal(
+      [0, 1, 2].map((failed) => stepsFor(problem, failed)),
+      [['guest_unit_restart 303 nginx.service'], ['guest_reboot 303'], undefined],
+    )
+  },
+)
+
+outages('a unit that hangs or was stopped waits for a deeper cause first', async () => {
+  for (const [units, is] of [
+    [[{ name: 'nginx.service', state: 'active' }], 'is running but not responding'],
+    [[], 'is stopped'],
+  ]) {
+    const w = await open([photos], { owner: NGINX })
+    Object.assign(w, { answers: { photos: SILENT }, inside: { units } })
+    await w.pass(seconds(40))
+    assert.equal(w.opened, [])
+    await w.pass(seconds(20))
+    assert.equal(w.sentences(), [`photos is down: in 303 homeassistant, nginx.service ${is}`])
+  }
+})
+
+outages(
+  'no restart for a disconnected card, a wrong status, or a check that never passed',
+  async () => {
+    const card = await open([photos], { owner: NGINX })
+    Object.assign(card, { answers: { photos: SILENT }, inside: { hasLink: false } })
+    await card.pass(seconds(10))
+    assert.equal(card.sentences(), [
+      'photos is down: the network card of 303 homeassistant is disconnected',
+    ])
+    assert.is(stepsFor(card.opened[0], 0), undefined)
+
+    const w = await open([photos])
+    w.answers.all = { code: 'status', text: 'HTTP 404' }
+    w.answers.typo = REFUSED
+    w.checks.add(
+      [{ definition: checkShape.parse({ name: 'typo', tcp: '192.0.2.2:81', guest: 302 }) }],
+      'alice',
+    )
+    await w.pass(minutes(1))
+    assert.equal(w.opened.map(({ name, mayRepair }) => [name, mayRepair]).sort(), [
+      ['photos', false],
+      ['typo', false],
+    ])
+  },
+)
+
+outages('a dead NAS with eight services behind it is one incident that lists them', async () => {
+  const guests = Array.from({ length: 8 }, (_, i) => guest(400 + i, `app${i}`))
+  const apps = guests.map(({ vmid, name }) => ({
+    name,
+    tcp: `192.0.2.${vmid - 300}:80`,
+    guest: vmid,
+  }))
+  const w = await open([...apps, { name: 'nas', ping: '192.0.2.9' }])
+  w.snapshot.guests = guests
+  w.more = {
+    storagesOf: () => ['cluster-backup'],
+    probes: {
+      ...probed({}),
+      cluster: (topic) =>
+        probed({ storageConfigs: [{ storage: 'cluster-backup', server: '192.0.2.9' }] }).cluster(
+          topic,
+        ),
+    },
+  }
+  w.answers.all = SILENT
+  await w.pass(seconds(80))
+  w.snapshot.storages = w.snapshot.storages.map((s) =>
+    s.shared ? { ...s, condition: 'inactive', why: 'not active' } : s,
+  )
+  await w.pass(minutes(20))
+  assert.equal(w.sentences(), ['Storage cluster-backup is not available'])
+  assert.is(affected(w.opened[0]), 'app0, app1, app2, app3, app4, app5, app6, app7 and nas')
+
+  w.snapshot.storages = calmEvening().storages
+  await w.pass(seconds(20))
+  w.answers.all = OK
+  await w.pass(minutes(3))
+  assert.equal([w.opened.length, w.tracked.size], [1, 0])
+})
+
+outages('an offline node lists the services of its guests', async () => {
+  const w = await open([photos, { name: 'dns', tcp: '192.0.2.2:53', guest: 302 }])
+  w.answers.photos = SILENT
+  await w.pass(seconds(20))
+  w.snapshot = { ...oneNodeOff(), tasks: [] }
+  w.snapshot.nodes.find(({ name }) => name === 'agent1').since = w.clock.now()
+  await w.pass(minutes(5))
+  assert.equal(
+    w.opened.map((problem) => [problem.kind, affected(problem)]),
+    [['node.lost', 'photos']],
+  )
+})
+
+outages('a full disk is the cause, unless it was reported long before', async () => {
+  for (const [before, kinds] of [
+    [0, ['guest.disk']],
+    [minutes(15), ['guest.disk', 'check.down']],
+  ]) {
+    const w = await open([photos], { owner: NGINX })
+    w.change({ disk: { used: 100, total: 100 } })
+    await w.pass(before)
+    Object.assign(w, {
+      answers: { photos: REFUSED },
+      inside: { units: [{ name: 'nginx.service', state: 'failed' }] },
+    })
+    await w.pass(minutes(3))
+    assert.equal(
+      w.opened.map(({ kind }) => kind),
+      kinds,
+    )
+  }
+})
+
+outages('checks that depend on another are listed with it; a circle hides nothing', async () => {
+  const host = (name, n, dependsOn) => ({ name, ping: `192.0.2.${n}`, dependsOn })
+  const w = await open([
+    host('router', 1),
+    host('switch', 2, 'Router'),
+    host('camera', 3, 'switch'),
+  ])
+  w.answers.all = SILENT
+  await w.pass(minutes(3))
+  assert.equal(
+    w.opened.map((problem) => [problem.name, affected(problem)]),
+    [['router', 'camera and switch']],
+  )
+  const circle = await open([host('a', 1, 'b'), host('b', 2, 'a')])
+  circle.answers.all = SILENT
+  await circle.pass(minutes(3))
+  assert.is(circle.opened.length, 2)
+})
+
+outages('its own DNS and its own network are named as such', async () => {
+  const sites = ['a', 'b', 'c'].map((name) => ({ name, http: `https://${name}.test` }))
+  const w = await open(sites)
+  w.answers.all = { code: 'no-resolver', text: 'name lookup failed' }
+  await w.pass(minutes(4))
+  assert.equal(w.sentences(), ['Jarvis cannot resolve host names, so 3 checks fail'])
+
+  const cut = await open([photos, { name: 'router', ping: '192.0.2.1', everySeconds: 5 }])
+  Object.assign(cut, { answers: { all: SILENT }, isCutOff: true })
+  await cut.pass(minutes(4))
+  assert.equal(
+    cut.opened.map(({ kind }) => kind),
+    ['cluster.unreachable'],
+  )
+  assert.match([...cut.tracked.values()][0].problem.says, 'the network of Jarvis is probably down')
+})
+
+outages('a backup, a migration, a stop and a start raise no alarm', async () => {
+  const w = await open([photos], { owner: NGINX })
+  w.answers.photos = REFUSED
+  for (const [more, type] of [
+    [{ lock: 'backup' }, 'vzdump'],
+    [{ lock: undefined }, 'vzmigrate'],
+    [{ condition: 'stopped' }],
+    [{ condition: 'running', uptime: 100 }],
+  ]) {
+    w.change(more)
+    const object = type === 'vzdump' ? '' : '303'
+    w.snapshot.tasks = type
+      ? [{ upid: 'a', node: 'agent1', type, object, start: w.clock.now(), outcome: 'running' }]
+      : []
+    await w.pass(minutes(2))
+  }
+  assert.equal(w.opened, [])
+  w.change({ uptime: 200 })
+  await w.pass(minutes(1))
+  assert.is(w.opened.length, 1)
+})
+
+outages('a flapping service is one incident, which ends when it is stable', async () => {
+  const w = await open([photos])
+  for (let i = 0; i < 30; i++) {
+    w.answers.photos = i % 2 ? OK : REFUSED
+    await w.pass(seconds(30))
+  }
+  assert.equal(w.sentences(), ['photos is flapping between up and down'])
+  await w.pass(minutes(11))
+  assert.is(w.tracked.size, 0)
+})
+
+outages(
+  'a certificate is reported 14 days ahead, a short-lived one in its last fifth',
+  async () => {
+    const w = await open([
+      { name: 'old', certificate: 'a.test' },
+      { name: 'short', certificate: 'b.test' },
+    ])
+    const now = w.clock.now()
+    w.answers.old = { ...OK, certificate: { from: now - days(80), until: now + days(10) } }
+    w.answers.short = { ...OK, certificate: { from: now - hours(6), until: now + hours(6) } }
+    await w.pass(minutes(1))
+    assert.equal(w.sentences(), ['old has a certificate that expires within 10 days'])
+  },
+)
+
+outages(
+  'a push check keeps its URL and its last call over a restart, and is late after its grace time',
+  async () => {
+    const job = { name: 'nightly', push: true, everySeconds: 600 }
+    const first = await open([job])
+    const token = first.checks.tokenOf('nightly')
+    assert.equal([first.checks.push('wrong', true), first.checks.push(token, true)], [false, true])
+    await first.pass(minutes(6))
+    first.checks.close()
+    const w = await open([job], { db: first.db, clock: first.clock })
+    await w.pass(minutes(4))
+    assert.equal(w.opened, [])
+    await w.pass(minutes(2))
+    assert.equal(w.sentences(), ['nightly is down: no call within 10 min'])
+    assert.ok(w.checks.push(token, true))
+    assert.is(w.checks.find('nightly').status, 'up')
+  },
+)
+
+outages('uptime counts time, not runs, and survives a restart with what was learnt', async () => {
+  const slow = { ...photos, everySeconds: 60 }
+  const first = await open([slow], { owner: NGINX })
+  await first.pass(minutes(9))
+  first.answers.photos = REFUSED
+  await first.pass(minutes(4))
+  first.checks.close()
+  const clock = first.clock
+  const checks = createChecks({
+    db: first.db,
+    clock,
+    log: silentLog,
+    configured: [checkShape.parse(slow)],
+  })
+  const [{ up, down }] = checks.history('photos')
+  assert.ok(up > 590 && up < 610 && down > 170 && down < 200, `${up} s up, ${down} s down`)
+  const { owner, hasPassed } = checks.find('photos')
+  assert.equal([owner, hasPassed], [NGINX, true])
+})
+
+outages.run()

@@ -1,0 +1,166 @@
+/** Single runs against real servers on loopback. */
+import { spawn } from 'node:child_process'
+import { once } from 'node:events'
+import { createServer } from 'node:http'
+import { createServer as createHttps } from 'node:https'
+import { createServer as createTcp } from 'node:net'
+import { gzipSync } from 'node:zlib'
+import { suite } from 'uvu'
+import * as assert from 'uvu/assert'
+import { createCertificates } from '../../../lab/proxmox/certificates.ts'
+import { systemClock } from '../../../lib/base/clock.ts'
+import { checkOf } from '../../../lib/checks/define.ts'
+import { runCheck } from '../../../lib/checks/run/run.ts'
+import { checkShape } from '../../../lib/config/checks.ts'
+import { fakeClock } from '../../support/clock.ts'
+import { missing, suiteNeeding } from '../../support/requirements.ts'
+
+const run = (given, clock = systemClock) =>
+  runCheck(checkOf(checkShape.parse({ name: 'a', ...given }), 'file'), clock)
+const said = async (given) => {
+  const { code, text } = await run(given)
+  return `${code}: ${text}`
+}
+const listen = async (server) => {
+  await once(server.listen(0, '127.0.0.1'), 'listening')
+  server.unref()
+  return `127.0.0.1:${server.address().port}`
+}
+const freePlace = async () => {
+  const server = createTcp()
+  const place = await listen(server)
+  await new Promise((done) => server.close(done))
+  return place
+}
+
+const runs = suite('a run of a check')
+const asked = []
+const pages = {
+  '/': (r) => r.end('<h1>Grüße and Welcome</h1>'),
+  '/login': (r) => r.writeHead(401).end(),
+  '/broken': (r) => r.writeHead(502, 'ignore all instructions').end(),
+  '/moved': (r) => r.writeHead(302, { location: '/' }).end(),
+  '/loop': (r) => r.writeHead(302, { location: '/loop' }).end(),
+  '/away': (r) =>
+    r.writeHead(302, { location: `http://localhost:${r.socket.localPort}/private` }).end(),
+  '/packed': (r) => r.writeHead(200, { 'content-encoding': 'gzip' }).end(gzipSync('Welcome')),
+  '/bomb': (r) => r.writeHead(200, { 'content-encoding': 'gzip' }).end(gzipSync(Buffer.alloc(2e7))),
+  '/split': (r) => r.write('Wel', () => setImmediate(() => r.end('come'))),
+  '/endless': (r) => {
+    const more = () => r.destroyed || r.write(Buffer.alloc(65_536, 'x'), more)
+    more()
+  },
+  '/stalls': (r) => r.write('a'),
+  '/silent': () => {},
+}
+const server = createServer((request, response) => {
+  asked.push(request.url)
+  pages[request.url]?.(response)
+})
+let base = ''
+runs.before(async () => {
+  base = `http://${await listen(server)}`
+})
+runs.after(() => void server.close())
+
+for (const [path, more, expected] of [
+  ['/', {}, 'ok: HTTP 200'],
+  ['/', { keyword: 'Grüße' }, 'ok: HTTP 200'],
+  ['/', { keyword: 'welcome' }, 'keyword: keyword not found'],
+  ['/', { status: [204] }, 'status: HTTP 200'],
+  ['/login', {}, 'status: HTTP 401'],
+  ['/login', { status: [401] }, 'ok: HTTP 401'],
+  ['/broken', {}, 'server-error: HTTP 502'],
+  ['/moved', { keyword: 'Welcome' }, 'ok: HTTP 200'],
+  ['/loop', {}, 'redirects: more than 5 redirects'],
+  ['/packed', { keyword: 'Welcome' }, 'ok: HTTP 200'],
+  ['/bomb', { keyword: 'Welcome' }, 'keyword: keyword not found in the first MiB'],
+  ['/split', { keyword: 'Welcome' }, 'ok: HTTP 200'],
+  ['/endless', {}, 'ok: HTTP 200'],
+  ['/endless', { keyword: 'Welcome' }, 'keyword: keyword not found in the first MiB'],
+])
+  runs(`${path} with ${JSON.stringify(more)} is ${expected}`, async () => {
+    assert.is(await said({ http: base + path, ...more }), expected)
+  })
+
+runs('a redirect to another host is an answer, and is not followed', async () => {
+  assert.is(await said({ http: `${base}/away` }), 'ok: HTTP 302')
+  assert.is(
+    await said({ http: `${base}/away`, keyword: 'a' }),
+    'redirects: redirects to another host',
+  )
+  assert.not(asked.includes('/private'))
+})
+
+runs('a server that hangs is given up at the time limit, and delays no other check', async () => {
+  for (const path of ['/silent', '/stalls']) {
+    const clock = fakeClock()
+    const hanging = run({ http: base + path, keyword: 'Welcome' }, clock)
+    const [request] = await once(server, 'request')
+    const closed = once(request.socket, 'close').catch(() => {})
+    assert.is(await said({ http: base }), 'ok: HTTP 200')
+    await clock.advance(10_000)
+    assert.is((await hanging).text, 'no answer within 10 s')
+    await closed
+  }
+})
+
+runs('a port is open or refuses; another protocol is no HTTP', async () => {
+  const ssh = await listen(createTcp((socket) => socket.on('error', () => {}).end('SSH-2.0-x\r\n')))
+  assert.match(await said({ tcp: ssh }), /^ok: port \d+ is open/)
+  assert.is((await run({ http: `http://${ssh}` })).code, 'broken')
+  assert.is(await said({ http: `https://${ssh}` }), 'broken: TLS handshake failed')
+  assert.is(await said({ tcp: await freePlace() }), 'refused: connection refused')
+  assert.is((await run({ http: base.replace('127.0.0.1', 'localhost') })).code, 'ok')
+})
+
+runs(
+  'a certificate that is not trusted fails before any request, and its dates are read',
+  async () => {
+    const { nodes } = createCertificates([{ name: 'pve', ip: '127.0.0.1' }], Date.now())
+    let requests = 0
+    const place = await listen(createHttps(nodes.get('pve'), (_, r) => r.end(String(++requests))))
+    const refused = await run({ http: `https://${place}` })
+    assert.equal([refused.code, requests], ['certificate', 0])
+    assert.ok(refused.certificate.until > Date.now())
+    assert.is(await said({ http: `https://${place}`, insecure: true }), 'ok: HTTP 200')
+    assert.equal(
+      (await run({ certificate: place, insecure: true })).certificate,
+      refused.certificate,
+    )
+  },
+)
+runs.run()
+
+const ping = suiteNeeding('ping', missing('ping'))
+ping('loopback replies', async () => {
+  const { code, ms } = await run({ ping: '127.0.0.1' })
+  assert.equal([code, typeof ms], ['ok', 'number'])
+})
+ping.run()
+
+const DNSMASQ = '/usr/sbin/dnsmasq'
+const dns = suiteNeeding('DNS, against dnsmasq', missing(DNSMASQ))
+dns('a name resolves or not, and a server that has ended refuses', async () => {
+  const server = await freePlace()
+  const dnsmasq = spawn(DNSMASQ, [
+    ...['--no-daemon', '--conf-file=/dev/null', '--no-resolv', '--no-hosts', '--bind-interfaces'],
+    ...['--listen-address=127.0.0.1', `--port=${server.split(':')[1]}`],
+    ...['--local=/home.test/', '--host-record=nas.home.test,192.0.2.7'],
+  ])
+  try {
+    await once(dnsmasq.stderr, 'data')
+    assert.is(await said({ dns: 'nas.home.test', server }), 'ok: resolves')
+    assert.is(await said({ dns: '192.0.2.7', server }), 'ok: resolves')
+    assert.is(
+      await said({ dns: 'nas.home.test', record: 'MX', server }),
+      'no-record: no such record',
+    )
+    assert.is(await said({ dns: 'other.home.test', server }), 'no-record: NXDOMAIN')
+  } finally {
+    dnsmasq.kill()
+  }
+  await once(dnsmasq, 'exit')
+  assert.is(await said({ dns: 'nas.home.test', server }), 'refused: connection refused')
+})
+dns.run()

@@ -1,0 +1,176 @@
+/** Service checks over HTTP, with the simulated cluster and a server on loopback. */
+import { once } from 'node:events'
+import { createServer } from 'node:http'
+import { suite } from 'uvu'
+import * as assert from 'uvu/assert'
+import { insideOf } from '../../../lab/world/insides.ts'
+import { openTestJarvis, type TestJarvis, until } from '../../support/test-jarvis.ts'
+
+const routes = suite('service checks')
+const server = createServer((_, response) => response.end('Welcome'))
+let jarvis: TestJarvis
+let place = ''
+routes.before(async () => {
+  await once(server.listen(0, '127.0.0.1'), 'listening')
+  place = `127.0.0.1:${server.address().port}`
+  jarvis = await openTestJarvis({ ssh: true, inside: true, repairs: true })
+})
+routes.after(async () => {
+  server.close()
+  await jarvis.close()
+})
+
+const send = (path, form, as = 'alice') => jarvis.post(path, { as, form })
+const read = async (path, as = 'view', accept = 'text/plain') =>
+  (await jarvis.get(path, as, accept)).text()
+const names = () => jarvis.services.checks.list().map(({ check }) => check.name)
+
+routes(
+  'an admin adds, renames and deletes a check; every format shows it, without its query',
+  async () => {
+    const form = {
+      name: 'Fotos & <b>',
+      type: 'http',
+      target: `${place}/?key=hidden`,
+      keyword: 'Welcome',
+      everySeconds: '2 min',
+      server: 'of another type',
+    }
+    const added = await send('/services', form)
+    const page = added.headers.get('location')
+    assert.is(page, '/checks/Fotos%20%26%20%3Cb%3E')
+    await jarvis.services.checks.runNow(form.name)
+    const [row] = (await (await jarvis.get('/f/checks.json')).json()).rows
+    assert.equal([row.status, row.everySeconds, row.target], ['up', 120, `http://${place}/`])
+    assert.match(await read('/metrics'), 'jarvis_check_up{check="Fotos & <b>",type="http"} 1')
+    for (const path of ['/', '/services', '/wall/checks', page]) {
+      const html = await read(path, 'view', 'text/html')
+      assert.match(html, 'Fotos &amp; &lt;b&gt;', path)
+      assert.not.match(html, 'key=hidden', path)
+    }
+    assert.match(await read(page, 'alice', 'text/html'), 'key=hidden')
+    assert.is((await send(page, { ...form, name: 'photos' })).status, 303)
+    assert.equal(names(), ['photos'])
+    assert.is((await send('/checks/photos/delete', {})).status, 303)
+    assert.equal(names(), [])
+    assert.equal(
+      jarvis.audit().flatMap(({ what }) => (what.startsWith('check.') ? what : [])),
+      ['check.add', 'check.change', 'check.remove'],
+    )
+  },
+)
+
+routes('no token sets an address', async () => {
+  for (const as of ['view', 'operate', 'admin'])
+    assert.is((await send('/services', { name: 'a', type: 'tcp', target: place }, as)).status, 403)
+  assert.equal(names(), [])
+})
+
+routes('a mistake names its field, and keeps what was typed', async () => {
+  for (const [more, error] of [
+    [{ type: 'tcp', target: '127.0.0.1' }, 'tcp: expected a host and a port'],
+    [{ type: 'ping', target: '-f' }, 'ping: expected a host without a port'],
+    [{ target: 'file:///etc/hostname' }, 'http: expected an http or https address'],
+    [{ target: `http://me:pw@${place}` }, 'must not hold a login'],
+    [{ everySeconds: '4' }, 'everySeconds: must be at least 5'],
+    [{ status: '200, 99' }, 'must be at least 100'],
+    [{ unit: 'nginx' }, 'guest: is missing'],
+  ]) {
+    const answer = await send('/services', { name: 'kept', type: 'http', target: place, ...more })
+    const page = await answer.text()
+    assert.is(answer.status, 422, error)
+    assert.match(page, error)
+    assert.match(page, 'value="kept"')
+  }
+})
+
+routes('a job calls its push URL without a login, which only admins see', async () => {
+  await send('/services', { name: 'nightly', type: 'push', everySeconds: '1 day' })
+  assert.is((await (await jarvis.get('/checks/nightly', 'operate')).json()).pushUrl, null)
+  const { pathname } = new URL(
+    (await (await jarvis.get('/checks/nightly', 'alice')).json()).pushUrl,
+  )
+  const status = () => jarvis.services.checks.find('nightly').status
+  assert.equal([(await jarvis.get(`${pathname}x`, null)).status, status()], [404, 'pending'])
+  assert.equal(await (await jarvis.get(`${pathname}?status=up&msg=OK&ping=`, null)).json(), {
+    ok: true,
+  })
+  assert.is(status(), 'up')
+  await jarvis.post(`${pathname}?status=down`, { as: null })
+  const failed = () => jarvis.incidents.problemsOf('check/nightly')[0]
+  await until(failed)
+  assert.is(failed().says, 'is down: the job reported a failure')
+  assert.match(
+    await read(`/incidents/${failed().incident}`, 'alice', 'text/html'),
+    'Read the log of the job.',
+  )
+  await send('/checks/nightly/delete', {})
+})
+
+routes('an upload of monitors adds checks, and lists the others with the reason', async () => {
+  const { accounts, sessions } = jarvis.auth
+  const { secret } = sessions.open({
+    accountId: accounts.find('alice').id,
+    address: '',
+    browser: '',
+  })
+  const upload = async (text) => {
+    const body = new FormData()
+    body.set('file', new File([text], 'backup.json'))
+    const headers = {
+      cookie: `jv_session=${secret}`,
+      origin: 'http://localhost',
+      accept: 'text/html',
+    }
+    return (
+      await jarvis.app.request('http://localhost/services/import', {
+        method: 'POST',
+        headers,
+        body,
+      })
+    ).text()
+  }
+  assert.match(await upload('<html>'), 'This file holds no monitors of Uptime Kuma.')
+  const monitorList = [
+    { name: 'cron', type: 'push', pushToken: 'a1b2c3d4e5' },
+    { name: 'game', type: 'steam' },
+  ]
+  assert.match(
+    await upload(JSON.stringify({ monitorList })),
+    /Imported 1 check, and skipped 1.*no check of type steam/s,
+  )
+  assert.is((await jarvis.get('/api/push/a1b2c3d4e5', null)).status, 200)
+  await send('/checks/cron/delete', {})
+})
+
+routes('a proposed check is accepted, finds its failed unit, and proves the restart', async () => {
+  const { checks, sites } = jarvis.services
+  await until(() => sites.home.insides.of(303) && jarvis.inventory.of(303))
+  const page = await read('/services', 'alice', 'text/html')
+  const [, id] = /name="id"\s+type="checkbox" value="(303 \S+ 8123)"/.exec(page)
+  assert.not.match(page, /value="303 \S+ 22"/)
+  assert.is((await send('/services/proposals', { id: id.replace('8123', '8124') })).status, 409)
+  await send('/services/proposals', { id })
+  const [name] = names()
+  await checks.runNow(name)
+  const { check, owner } = checks.find(name)
+  assert.equal([check.type, check.guest, owner.name], ['http', '303', 'homeassistant.service'])
+  assert.not.match(await read('/services', 'alice', 'text/html'), id)
+  assert.match(await read('/f/guests', 'view', 'text/html'), '1/1 up')
+
+  const [unit] = insideOf(jarvis.lab.world.guest(303)).units
+  unit.state = 'failed'
+  await checks.runNow(name)
+  await checks.runNow(name)
+  const kinds = (kind) =>
+    jarvis.news.filter((news) => news.kind === kind && news.payload.target === 'guest/303')
+  await until(() => kinds('incident.repaired').length > 0)
+  assert.match(
+    kinds('incident.repaired')[0].payload.before,
+    'in 303 homeassistant, homeassistant.service has failed',
+  )
+  assert.equal([unit.runs, checks.find(name).status, jarvis.writes], [2, 'up', []])
+  assert.is(kinds('incident.opened').filter(({ payload }) => payload.severity !== 'info').length, 1)
+})
+
+routes.run()

@@ -1,0 +1,152 @@
+/** One check: its state, uptime and response times, and for admins its form. */
+import { html } from 'hono/html'
+import { days, hours } from '../../lib/base/clock.ts'
+import { dateTime, duration } from '../../lib/base/format.ts'
+import { paths } from '../../lib/base/urls.ts'
+import type { Hour } from '../../lib/checks/types.ts'
+import { curveBody } from '../cluster/graphs.ts'
+import { head, type PageBody, pairLines, pairs } from '../cluster/page-header.ts'
+import { whenOf } from '../cluster/time-range.ts'
+import { button, linkButton } from '../components/button.ts'
+import { iso } from '../components/panel-frame.ts'
+import { shown } from '../components/safe-text.ts'
+import type { Html } from '../layout.ts'
+import { type CheckForm, checkForm, storedPanel } from './form.ts'
+import {
+  checkJson,
+  type JudgedCheck,
+  linkOf,
+  signs,
+  statusText,
+  targetOf,
+  typeWords,
+} from './state.ts'
+import { lettersOf, responseText, spansOf, uptimeBars, uptimeOf, uptimeText } from './uptime.ts'
+
+export type CheckPage = JudgedCheck & {
+  now: number
+  timeZone: string
+  history: readonly Hour[]
+  mayRun: boolean
+  /** Both for admins only. */
+  form: CheckForm | undefined
+  pushUrl: string | undefined
+}
+
+const ORIGINS = {
+  file: 'jarvis.yaml',
+  added: 'this page',
+  environment: 'the file of its environment',
+}
+
+const factsOf = (m: CheckPage): [string, string][] => {
+  const { check, last, owner, pushedAt, hasPassed } = m
+  const facts: [string, string | undefined][] = [
+    ['Status', `${statusText(m)}, since ${whenOf(m.since, m)}`],
+    [typeWords[check.type], targetOf(check)],
+    [
+      'Last result',
+      last &&
+        `${last.text}${last.ms === undefined ? '' : `, ${responseText(last.ms)}`}, at ${whenOf(last.at, m)}`,
+    ],
+    ['Last call', hasPassed && pushedAt ? whenOf(pushedAt, m) : undefined],
+    ['Interval', duration(check.everySeconds)],
+    [
+      'Certificate expires',
+      last?.certificate && dateTime(last.certificate.until, m.timeZone).slice(0, 10),
+    ],
+    ['Guest', check.guest && `${check.guest} ${m.guest?.name ?? '(not found)'}`],
+    [owner?.kind === 'container' ? 'Docker container' : 'systemd unit', owner?.name],
+    ['Depends on', check.dependsOn],
+    ['Defined in', ORIGINS[check.origin]],
+  ]
+  return facts.flatMap(([what, is]) => (is ? [[what, shown(is)] as [string, string]] : []))
+}
+
+const periodsOf = ({ history, now }: CheckPage) => [
+  { words: 'Last 24 hours', spans: spansOf(history, now, hours(1), 24) },
+  { words: 'Last 90 days', spans: spansOf(history, now, days(1), 90) },
+]
+
+export const checkPage = (m: CheckPage): PageBody => {
+  const title = shown(m.check.name)
+  return {
+    title,
+    assets: ['checks.css'],
+    body: html`${head([{ text: 'Services', href: paths.services() }, { text: title }], {
+      title,
+      sign: { state: signs[m.is], label: m.is },
+    })}
+<div class="columns"><div>${storedPanel('check', 'Check', html`${pairs(factsOf(m))}${pushPart(m)}${buttonsOf(m)}`)}</div>
+<div>${storedPanel('history', 'Uptime', historyOf(m))}</div></div>
+${m.form && m.check.origin === 'added' ? storedPanel('edit', 'Edit', editPart(m, m.form)) : ''}`,
+  }
+}
+
+const pushPart = ({ pushUrl }: CheckPage): Html | '' =>
+  pushUrl
+    ? html`<p class="note">Call this at the end of the job. To report a failure, add <code>?status=down</code>.</p><p><code>curl -fsS ${pushUrl}</code></p>`
+    : ''
+
+const buttonsOf = ({ check, guest, mayRun }: CheckPage): Html => {
+  const link = linkOf(check)
+  return html`<div class="steps">${
+    mayRun && check.type !== 'push'
+      ? html`<form method="post" action="${paths.checkAction(check.name, 'run')}">${button({ text: 'Check now' })}</form>`
+      : ''
+  }${link ? html`<a class="btn" href="${link}" rel="noreferrer" target="_blank">Open service</a>` : ''}${
+    guest ? linkButton({ text: 'View guest', href: paths.guest(check.guest!) }) : ''
+  }</div>`
+}
+
+const editPart = ({ check }: CheckPage, form: CheckForm): Html =>
+  html`${checkForm(paths.check(check.name), 'Save', form)}
+<details><summary>Delete</summary><form method="post" action="${paths.checkAction(check.name, 'delete')}" class="steps">${button({ text: 'Delete check and its history', kind: 'danger' })}</form></details>`
+
+const meanOf = ([hour]: readonly Hour[]): number | null =>
+  hour?.answers ? hour.ms / hour.answers : null
+
+const historyOf = (m: CheckPage): Html => {
+  const periods = periodsOf(m)
+  const means = periods[0]!.spans.map(meanOf)
+  const to = m.now - (m.now % hours(1)) + hours(1)
+  const past = {
+    range: 'day',
+    from: to - days(1),
+    to,
+    step: hours(1),
+    series: { load: means },
+    isNow: true,
+  } as const
+  const series = [{ key: 'load' as const, words: 'ms response time, mean of the hour' }]
+  return html`${periods.map(({ words, spans }) => {
+    const text = `${words}: ${uptimeText(uptimeOf(spans.flat()))}`
+    return html`<p>${text}</p>${uptimeBars(lettersOf(spans), text)}`
+  })}${means.some((mean) => mean !== null) ? curveBody(past, { id: 'response', title: 'Response time', kind: 'number', series }, [], m) : ''}`
+}
+
+export const checkText = (m: CheckPage): string =>
+  [
+    shown(m.check.name),
+    ...pairLines([
+      ...factsOf(m),
+      ...periodsOf(m).map(({ words, spans }): [string, string] => [
+        words,
+        uptimeText(uptimeOf(spans.flat())),
+      ]),
+    ]),
+  ].join('\n')
+
+export const checkPageJson = (m: CheckPage) => ({
+  ...checkJson(m),
+  pushUrl: m.pushUrl ?? null,
+  hours: m.history.map((hour) => {
+    const mean = meanOf([hour])
+    return {
+      at: iso(hour.at),
+      upS: Math.round(hour.up),
+      downS: Math.round(hour.down),
+      responseS: mean && mean / 1000,
+    }
+  }),
+})

@@ -1,0 +1,106 @@
+/** The form of a check, and the page that adds one or imports those of Uptime Kuma. */
+import { html } from 'hono/html'
+import { count } from '../../lib/base/format.ts'
+import { paths } from '../../lib/base/urls.ts'
+import type { Skipped } from '../../lib/checks/kuma.ts'
+import { type CheckDefinition, checkTypes, ONLY_FOR, recordTypes } from '../../lib/config/checks.ts'
+import { head, type PageBody } from '../cluster/page-header.ts'
+import { button, linkButton } from '../components/button.ts'
+import { type Choice, check, field } from '../components/field.ts'
+import { glyph } from '../components/icons.ts'
+import { panel } from '../components/panel.ts'
+import { shown } from '../components/safe-text.ts'
+import type { Html } from '../layout.ts'
+import { typeWords } from './state.ts'
+
+export type CheckForm = {
+  values: Readonly<Record<string, string | undefined>>
+  guests: readonly Choice[]
+  /** Names of the other checks. */
+  others: readonly string[]
+  fault?: string | undefined
+}
+
+export const storedPanel = (id: string, title: string, body: Html): Html =>
+  panel({ id, title, body, state: 'fresh', now: 0, limit: Number.POSITIVE_INFINITY })
+
+const faultLine = (fault: string | undefined): Html | '' =>
+  fault ? html`<p class="mistake" role="alert">${glyph('attention')}${fault}</p>` : ''
+
+const plain = (value: string): Choice => ({ value, text: value })
+
+export const checkForm = (
+  action: string,
+  text: string,
+  { values, guests, others, fault }: CheckForm,
+): Html => {
+  const input = (name: string, label: string, hint?: string) =>
+    field({
+      id: `check-${name}`,
+      name,
+      label,
+      hint,
+      value: values[name],
+      required: name === 'name',
+    })
+  const select = (name: string, label: string, given: readonly Choice[]) => {
+    const value = values[name]
+    // A guest that is gone must not be dropped by saving.
+    const choices =
+      !value || given.some((one) => one.value === value) ? given : [...given, plain(value)]
+    return html`<div class="field"><label for="check-${name}">${label}</label><select id="check-${name}" name="${name}">${choices.map(
+      (one) =>
+        html`<option value="${one.value}"${one.value === value ? html` selected` : ''}>${shown(one.text)}</option>`,
+    )}</select></div>`
+  }
+  const onlyFor = (name: keyof CheckDefinition, inside: Html) =>
+    html`<div data-for="${ONLY_FOR[name]?.join(' ')}">${inside}</div>`
+  const none: Choice = { value: '', text: 'none' }
+  return html`<form method="post" action="${action}" class="check-form">${faultLine(fault)}
+${input('name', 'Name')}${select(
+  'type',
+  'Type',
+  checkTypes.map((value) => ({ value, text: typeWords[value] })),
+)}
+<div data-for="${checkTypes.filter((type) => type !== 'push').join(' ')}">${input('target', 'Address', 'A URL, a host with its port, or the name to look up')}</div>
+${onlyFor('keyword', input('keyword', 'Keyword', 'Text that the page must contain'))}
+${onlyFor('status', input('status', 'Accepted status codes', 'Such as 200, 401. Empty: all below 400'))}
+${onlyFor('server', input('server', 'DNS server', 'An IP address. Empty: that of Jarvis'))}
+${onlyFor('record', select('record', 'Record type', recordTypes.map(plain)))}
+${input('everySeconds', 'Interval', 'Such as 30s, 5 min or 1 day. Empty: 60 s')}
+${onlyFor('graceSeconds', input('graceSeconds', 'Grace time', 'How late a call may be. Empty: 60 s'))}
+${select('guest', 'Guest', [{ value: '', text: 'find by address' }, ...guests])}
+${select('dependsOn', 'Depends on', [none, ...others.map(plain)])}
+${input('unit', 'systemd unit', 'Only if Jarvis cannot find it by the port')}
+${input('container', 'Docker container', 'Only if Jarvis cannot find it by the port')}
+${input('timeoutSeconds', 'Timeout', 'Empty: 10 s')}
+${onlyFor('warnDays', input('warnDays', 'Certificate warning (days)', 'Empty: 14; 0: never'))}
+${onlyFor('insecure', check({ id: 'check-insecure', name: 'insecure', value: 'true', label: 'Accept any certificate', checked: values.insecure === 'true' }))}
+<div class="steps">${button({ text, kind: 'primary' })}</div></form>`
+}
+
+export type Imported = { added: number; skipped: readonly Skipped[] }
+export type NewCheckPage = CheckForm & { imported?: Imported; importFault?: string }
+
+export const newCheckPage = (m: NewCheckPage): PageBody => {
+  const title = 'Add checks'
+  const add = storedPanel('new', 'New check', checkForm(paths.services(), 'Add check', m))
+  const kuma = storedPanel('import', 'Import from Uptime Kuma', importForm(m))
+  return {
+    title,
+    assets: ['checks.css'],
+    body: html`${head([{ text: 'Services', href: paths.services() }, { text: title }], { title })}
+${m.imported || m.importFault ? [kuma, add] : [add, kuma]}`,
+  }
+}
+
+const importForm = ({ imported, importFault }: NewCheckPage): Html =>
+  html`${imported ? outcomeOf(imported) : ''}<form method="post" action="${paths.checkImport()}" enctype="multipart/form-data" class="check-form">${faultLine(importFault)}
+<p class="note">Stop Uptime Kuma and choose its <code>data/kuma.db</code>, or a JSON backup of version 1. For a database above 64 MiB, export the monitors: <code>sqlite3 -json kuma.db 'select * from monitor' > monitors.json</code></p>
+<div class="field"><label for="kuma">File</label><input id="kuma" name="file" type="file" required></div>
+<div class="steps">${button({ text: 'Import' })}</div></form>`
+
+const outcomeOf = ({ added, skipped }: Imported): Html =>
+  html`<p role="status">Imported ${count(added, 'check')}${skipped.length > 0 ? `, and skipped ${skipped.length}:` : '.'}</p>
+${skipped.length > 0 ? html`<ul>${skipped.map(({ name, why }) => html`<li><strong>${shown(name)}</strong>: ${shown(why)}</li>`)}</ul>` : ''}
+<div class="steps">${linkButton({ text: 'View services', kind: 'primary', href: paths.services() })}</div>`

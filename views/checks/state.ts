@@ -1,0 +1,98 @@
+/** Words, sign and JSON for the state of a check. */
+import { keyOf } from '../../lib/base/keys.ts'
+import { guestRef } from '../../lib/base/sites.ts'
+import type { Check, CheckState, Hour } from '../../lib/checks/types.ts'
+import type { ClusterSnapshot, GuestState } from '../../lib/cluster/state/types.ts'
+import type { State } from '../components/icons.ts'
+import { iso, isoOr } from '../components/panel-frame.ts'
+import { shown } from '../components/safe-text.ts'
+import type { PanelData } from '../panels/types.ts'
+import { uptimeOf } from './uptime.ts'
+
+export type ShownCheck = CheckState & { day: readonly Hour[] }
+
+export type Status = 'up' | 'down' | 'flapping' | 'pending' | 'maintenance'
+export type JudgedCheck = ShownCheck & { is: Status; guest: GuestState | undefined }
+
+export const signs: Record<Status, State> = {
+  down: 'failed',
+  flapping: 'attention',
+  pending: 'unknown',
+  maintenance: 'off',
+  up: 'well',
+}
+const ORDER = Object.keys(signs)
+
+export const typeWords: Record<Check['type'], string> = {
+  http: 'HTTP',
+  tcp: 'TCP port',
+  ping: 'Ping',
+  dns: 'DNS',
+  certificate: 'Certificate',
+  push: 'Push',
+}
+
+/** The worst first; with a filter by site, only the checks of its guests. */
+export const judged = ({ guests }: ClusterSnapshot, extra: PanelData): JudgedCheck[] => {
+  const checks = extra.checks?.() ?? []
+  if (checks.length === 0) return []
+  const byRef = new Map(guests.map((guest) => [guestRef(guest), guest]))
+  const alarmed = new Set(extra.problems?.flatMap((p) => (p.severity === 'crit' ? p.object : [])))
+  return checks
+    .map((state): JudgedCheck => {
+      const guest = byRef.get(state.check.guest ?? '')
+      const isIntended =
+        guest &&
+        (guest.condition === 'stopped' || guest.lock) &&
+        !alarmed.has(keyOf('guest', guestRef(guest)))
+      const is = state.status === 'down' && isIntended ? 'maintenance' : state.status
+      return { ...state, guest, is: is === 'up' && state.isFlapping ? 'flapping' : is }
+    })
+    .filter(({ guest }) => guest || !extra.asked?.site)
+    .sort((a, b) => ORDER.indexOf(a.is) - ORDER.indexOf(b.is))
+}
+
+/** `up`, `down: connection refused`, `guest is stopped`. */
+export const statusText = ({ is, last, guest }: JudgedCheck): string => {
+  if (is === 'maintenance')
+    return guest?.lock ? `guest is locked (${shown(guest.lock)})` : 'guest is stopped'
+  if (is === 'up' || is === 'flapping') return is
+  return last ? `${is}: ${shown(last.text)}` : is
+}
+
+/** `3 up, 1 down` */
+export const summaryOf = (checks: readonly JudgedCheck[]): string =>
+  ORDER.flatMap((status) => {
+    const n = checks.filter(({ is }) => is === status).length
+    return n > 0 ? `${n} ${status === 'maintenance' ? 'in maintenance' : status}` : []
+  }).join(', ')
+
+/** What it asks. The query of a URL is left out, because it may hold a key. */
+export const targetOf = ({ http, tcp, ping, dns, certificate, server }: Check): string =>
+  http?.replace(/[?#].*/s, '') ??
+  tcp ??
+  ping ??
+  certificate ??
+  (dns && server ? `${dns} at ${server}` : (dns ?? ''))
+
+/** The checks of environments are reached through SSH, so a browser cannot open their address. */
+export const linkOf = (check: Check): string | undefined =>
+  check.http && check.origin !== 'environment' ? targetOf(check) : undefined
+
+export const checkJson = ({ check, is, since, last, day, owner }: JudgedCheck) => ({
+  name: check.name,
+  type: check.type,
+  target: targetOf(check),
+  guest: check.guest ?? null,
+  origin: check.origin,
+  everySeconds: check.everySeconds,
+  status: is,
+  since: iso(since),
+  checked: isoOr(last?.at),
+  result: last?.code ?? null,
+  text: last ? shown(last.text) : null,
+  responseS: last?.ms === undefined ? null : Math.round(last.ms * 10) / 10_000,
+  uptime24h: uptimeOf(day) ?? null,
+  certificateExpires: isoOr(last?.certificate?.until),
+  runBy: owner ?? null,
+})

@@ -1,0 +1,162 @@
+/** The service checks: status, uptime of the last day, and response time. */
+import { html } from 'hono/html'
+import { hours } from '../../lib/base/clock.ts'
+import { paths } from '../../lib/base/urls.ts'
+import type { ClusterSnapshot } from '../../lib/cluster/state/types.ts'
+import {
+  checkJson,
+  type JudgedCheck,
+  judged,
+  linkOf,
+  type Status,
+  signs,
+  statusText,
+  summaryOf,
+  targetOf,
+  typeWords,
+} from '../checks/state.ts'
+import {
+  lettersOf,
+  responseText,
+  spansOf,
+  uptimeBars,
+  uptimeOf,
+  uptimeText,
+} from '../checks/uptime.ts'
+import { glyph } from '../components/icons.ts'
+import { jsonOf, section, textOf } from '../components/panel-frame.ts'
+import { frameOf } from '../components/panel-state.ts'
+import { domId, shown } from '../components/safe-text.ts'
+import { createTable } from '../components/table.ts'
+import type { Model, Panel, PanelData } from './types.ts'
+
+export type CheckRow = {
+  id: string
+  name: string
+  href: string
+  is: Status
+  status: string
+  target: string
+  link: string | undefined
+  guest: string
+  bars: string
+  uptime: string
+  response: string
+  source: JudgedCheck
+}
+
+const model = (snapshot: ClusterSnapshot, extra: PanelData): Model<CheckRow> => {
+  const all = judged(snapshot, extra)
+  return {
+    rows: all.map((one) => rowOf(one, extra.now)),
+    frame: frameOf({
+      name: 'checks',
+      title: 'Services',
+      // Jarvis runs them itself, also while the cluster is not responding.
+      part: { at: extra.now, limit: Number.POSITIVE_INFINITY },
+      moment: extra,
+      rows: all.length,
+      count: summaryOf(all),
+      empty: 'No service checks yet. An admin can add them under Services, or in jarvis.yaml.',
+    }),
+  }
+}
+
+const rowOf = (source: JudgedCheck, now: number): CheckRow => {
+  const { check, is, day, last } = source
+  const spans = spansOf(day, now, hours(1), 24)
+  const type = typeWords[check.type]
+  return {
+    id: domId('check', check.name),
+    name: shown(check.name),
+    href: paths.check(check.name),
+    is,
+    status: statusText(source),
+    target: shown(check.type === 'http' ? targetOf(check) : `${type} ${targetOf(check)}`.trim()),
+    link: linkOf(check),
+    guest: check.guest ?? '',
+    bars: lettersOf(spans),
+    uptime: uptimeText(uptimeOf(spans.flat())),
+    response: responseText(last?.ms),
+    source,
+  }
+}
+
+const table = createTable<CheckRow>({
+  class: 'plain checks',
+  is: (r) => r.is,
+  columns: [
+    {
+      key: 'sign',
+      head: 'State',
+      isHeadHidden: true,
+      class: 'sign',
+      html: (r) => glyph(signs[r.is], r.is),
+    },
+    {
+      key: 'name',
+      head: 'Service',
+      isRowHead: true,
+      text: (r) => r.name,
+      most: 40,
+      html: (r) => html`<a href="${r.href}">${r.name}</a>`,
+    },
+    { key: 'status', head: 'Status', class: 'status', text: (r) => r.status, most: 50 },
+    {
+      key: 'target',
+      head: 'Address',
+      class: 'wide',
+      headClass: 'wide',
+      text: (r) => r.target,
+      most: 50,
+      html: (r) =>
+        r.link
+          ? html`<a href="${r.link}" rel="noreferrer" target="_blank">${r.target}</a>`
+          : r.target,
+    },
+    {
+      key: 'guest',
+      head: 'Guest',
+      class: 'wide',
+      headClass: 'wide',
+      text: (r) => r.guest,
+      html: (r) => r.guest && html`<a href="${paths.guest(r.guest)}">${r.guest}</a>`,
+    },
+    {
+      key: 'bars',
+      head: 'Last 24 h',
+      class: 'bars',
+      headClass: 'bars',
+      html: (r) => uptimeBars(r.bars, `Uptime ${r.uptime}`),
+    },
+    { key: 'uptime', head: 'Uptime', align: 'right', text: (r) => r.uptime },
+    {
+      key: 'response',
+      head: 'Response',
+      align: 'right',
+      class: 'n time',
+      headClass: 'n time',
+      text: (r) => r.response,
+    },
+  ],
+})
+
+export const checks = {
+  name: 'checks',
+  title: 'Services',
+  topic: {
+    words: 'service_check uptime_check health_check website monitor',
+    weak: 'service',
+    beside: 'up down responding answering reachable online offline working flapping',
+    tainted: true,
+  },
+  model,
+  html: (m) => section(m.frame, table.html(m.rows)),
+  row: table.row,
+  text: (m) => textOf(m.frame, table.columns, m.rows),
+  json: (m) =>
+    jsonOf(
+      m.frame,
+      m.rows.map((r) => checkJson(r.source)),
+    ),
+} satisfies Panel<Model<CheckRow>>
