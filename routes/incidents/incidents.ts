@@ -97,10 +97,12 @@ export const show = route(
 
 const pageOf = (c: Ctx, app: AppContext, incident: Incident): IncidentPage => {
   const { incidents, clock, config } = app
+  const problem = incidents.problemsOf(incident.object).find((p) => p.incident === incident.id)
   return {
     now: clock.now(),
     timeZone: config.timeZone,
-    incident,
+    // The stored evidence is renewed only with the sentence; the largest folders are read later.
+    incident: { ...incident, evidence: problem?.evidence ?? incident.evidence },
     readings: readingsFor(app, incident),
     log: incidents.entries(incident.id),
     changes: changesBefore(app, incident, mayAct(c)),

@@ -118,6 +118,8 @@ test('so does every fault that only a probe finds', async () => {
       .join('\n'),
   )
   assert.equal(await deadEndsIn(demo, added()), [])
+  const rootDisk = added().find(({ kind }) => kind === 'node.disk')!
+  assert.match(await demo.read(`/incidents/${rootDisk.incident}`), '/var/lib/vz/dump')
 })
 
 const approveAll = async (stage: Stage) => {
