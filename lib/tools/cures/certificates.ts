@@ -3,7 +3,7 @@ import * as z from 'zod'
 import { clean } from '../../base/log.ts'
 import { probeCommand, unreadable } from '../../cluster/probes/command.ts'
 import { nodeInput } from '../find-target.ts'
-import { nodeCure, type Reading, type ReadOnNode } from './node-cure.ts'
+import { CURE_RULES, nodeCure, type Reading, type ReadOnNode } from './node-cure.ts'
 import { readProbe } from './reading.ts'
 
 const DAYS_LEFT = 30
@@ -68,13 +68,7 @@ export const certificateRenew = nodeCure({
   proof: 'the new certificate lasts longer than 30 days',
   rules: {
     tier: { lowest: 'YELLOW', highest: 'YELLOW', reason: 'the new certificate has the same names' },
-    taint: 'if suspicious',
-    approver: 'operate',
-    destroysGuest: false,
-    takesNodeDown: false,
-    hiddenFromViewers: 'nothing',
-    proposable: true,
-    exemptions: [],
+    ...CURE_RULES,
   },
   words: {
     action: 'Renew the {label}',
@@ -102,13 +96,7 @@ export const certificateRestore = nodeCure({
   proof: 'the certificate of the cluster is valid, its key fits, and pveproxy answers',
   rules: {
     tier: { lowest: 'RED', highest: 'RED', reason: 'an uploaded certificate is removed' },
-    taint: 'if suspicious',
-    approver: 'operate',
-    destroysGuest: false,
-    takesNodeDown: false,
-    hiddenFromViewers: 'nothing',
-    proposable: true,
-    exemptions: [],
+    ...CURE_RULES,
   },
   words: {
     action: 'Replace the {label}',

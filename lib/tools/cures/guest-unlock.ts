@@ -11,7 +11,7 @@ import { isConsoleTask } from '../../base/task-types.ts'
 import { defineActionTool, type PreparedAction, type ToolContext } from '../define-tool.ts'
 import { type GuestTarget, guestTarget, vmidInput } from '../guests/target.ts'
 import { readUntilExpected } from '../verify.ts'
-import { requireSsh, runAll } from './node-cure.ts'
+import { CURE_RULES, requireSsh, runAll } from './node-cure.ts'
 
 export const guestUnlock = defineActionTool({
   name: 'guest_unlock',
@@ -29,13 +29,7 @@ export const guestUnlock = defineActionTool({
       when: 'if the lock is not that of a backup',
       reason: 'no job needs the lock any more',
     },
-    taint: 'if suspicious',
-    approver: 'operate',
-    destroysGuest: false,
-    takesNodeDown: false,
-    hiddenFromViewers: 'nothing',
-    proposable: true,
-    exemptions: [],
+    ...CURE_RULES,
   },
   words: { action: 'Unlock {label}', button: 'Unlock', noun: 'Unlocking', doing: 'being unlocked' },
   tasks: [],

@@ -2,7 +2,7 @@ import * as z from 'zod'
 import { bytes } from '../../base/format.ts'
 import { journal } from '../../cluster/probes/commands/journal.ts'
 import { nodeInput } from '../find-target.ts'
-import { nodeCure } from './node-cure.ts'
+import { CURE_RULES, nodeCure } from './node-cure.ts'
 import { readProbe } from './reading.ts'
 
 /** Enough for weeks of a calm node. */
@@ -22,13 +22,7 @@ export const journalTrim = nodeCure({
       highest: 'YELLOW',
       reason: 'deletes only old entries, which journald would drop later',
     },
-    taint: 'if suspicious',
-    approver: 'operate',
-    destroysGuest: false,
-    takesNodeDown: false,
-    hiddenFromViewers: 'nothing',
-    proposable: true,
-    exemptions: [],
+    ...CURE_RULES,
   },
   words: { action: 'Trim the {label}', button: 'Trim', noun: 'Trim', doing: 'being trimmed' },
   input: () => z.strictObject({ node: nodeInput }),

@@ -2,7 +2,7 @@
 import * as z from 'zod'
 import { nodeInput } from '../find-target.ts'
 import { cardInput, readCounters } from './network.ts'
-import { nodeCure, type ReadOnNode } from './node-cure.ts'
+import { CURE_RULES, nodeCure, type ReadOnNode } from './node-cure.ts'
 
 /** Prints the cards that this SSH session may use, also below a VLAN, bridge or bond. */
 const SESSION_CARDS = `below() { echo "$1"; for l in /sys/class/net/"$1"/lower_*; do [ ! -e "$l" ] || below "\${l##*/lower_}"; done; }
@@ -41,13 +41,7 @@ export const linkReset = nodeCure({
       highest: 'RED',
       reason: 'everything that uses the card is cut off for some seconds',
     },
-    taint: 'if suspicious',
-    approver: 'operate',
-    destroysGuest: false,
-    takesNodeDown: false,
-    hiddenFromViewers: 'nothing',
-    proposable: true,
-    exemptions: [],
+    ...CURE_RULES,
   },
   words: {
     action: 'Reset the link of {label}',

@@ -2,7 +2,7 @@
 import * as z from 'zod'
 import { dockerBlocksGuests } from '../../problems/subjects/services.ts'
 import { nodeInput } from '../find-target.ts'
-import { nodeCure, type ReadOnNode } from './node-cure.ts'
+import { CURE_RULES, nodeCure, type ReadOnNode } from './node-cure.ts'
 import { readMatch, readProbe } from './reading.ts'
 
 export const cardInput = z
@@ -42,13 +42,7 @@ export const offloadOff = nodeCure({
   proof: 'the card reports the setting as off',
   rules: {
     tier: { lowest: 'YELLOW', highest: 'YELLOW', reason: 'the setting can be switched on again' },
-    taint: 'if suspicious',
-    approver: 'operate',
-    destroysGuest: false,
-    takesNodeDown: false,
-    hiddenFromViewers: 'nothing',
-    proposable: true,
-    exemptions: [],
+    ...CURE_RULES,
   },
   words: {
     action: 'Switch off the offloading of {label}',
@@ -83,13 +77,7 @@ export const bridgeAllow = nodeCure({
   proof: 'Docker no longer blocks bridged packets',
   rules: {
     tier: { lowest: 'YELLOW', highest: 'YELLOW', reason: 'the rule can be removed again' },
-    taint: 'if suspicious',
-    approver: 'operate',
-    destroysGuest: false,
-    takesNodeDown: false,
-    hiddenFromViewers: 'nothing',
-    proposable: true,
-    exemptions: [],
+    ...CURE_RULES,
   },
   words: {
     action: 'Restore guest networking on {label}',

@@ -14,7 +14,7 @@ import {
 } from '../define-tool.ts'
 import { findOnlineNode, nodeInput } from '../find-target.ts'
 import { readUntilExpected } from '../verify.ts'
-import { nothingToMend, requireSsh, runAll } from './node-cure.ts'
+import { CURE_RULES, nothingToMend, requireSsh, runAll } from './node-cure.ts'
 
 /** pvescheduler looks for due jobs once a minute, and runs them in turn. */
 const START_MS = minutes(3)
@@ -31,13 +31,7 @@ export const replicationRun = defineActionTool({
       highest: 'YELLOW',
       reason: 'replaces a copy that the next run replaces anyway',
     },
-    taint: 'if suspicious',
-    approver: 'operate',
-    destroysGuest: false,
-    takesNodeDown: false,
-    hiddenFromViewers: 'nothing',
-    proposable: true,
-    exemptions: [],
+    ...CURE_RULES,
   },
   words: {
     action: 'Run {label}',

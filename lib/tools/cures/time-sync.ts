@@ -1,6 +1,6 @@
 import * as z from 'zod'
 import { nodeInput } from '../find-target.ts'
-import { nodeCure, type Reading, type ReadOnNode } from './node-cure.ts'
+import { CURE_RULES, nodeCure, type Reading, type ReadOnNode } from './node-cure.ts'
 import { readMatch } from './reading.ts'
 
 const TRACKING =
@@ -44,13 +44,7 @@ export const timeSync = nodeCure({
       highest: 'YELLOW',
       reason: 'the time servers of the node keep its clock right',
     },
-    taint: 'if suspicious',
-    approver: 'operate',
-    destroysGuest: false,
-    takesNodeDown: false,
-    hiddenFromViewers: 'nothing',
-    proposable: true,
-    exemptions: [],
+    ...CURE_RULES,
   },
   words: { action: 'Set the {label}', button: 'Set', noun: 'Setting', doing: 'being set' },
   input: () => z.strictObject({ node: nodeInput }),
