@@ -1,6 +1,6 @@
 /** Answers the service checks of simulated guests, which have an address but no servers. */
 import type { Check, Result } from '../lib/checks/types.ts'
-import { DOCKER_IN, insideOf } from './world/insides.ts'
+import { DOCKER_IN, hasLink, insideOf } from './world/insides.ts'
 import { isRunning, isUp } from './world/types.ts'
 import type { World } from './world/world.ts'
 
@@ -12,8 +12,8 @@ export const simulateCheck = (
   const guest = world.guests.find(({ net }) => net.ip === host)
   if (!guest) return undefined
   const node = world.node(guest.node)
-  const { units, hasLink, full } = insideOf(guest)
-  if (!node || !isUp(node) || !isRunning(guest) || !hasLink)
+  const { units, full } = insideOf(guest)
+  if (!node || !isUp(node) || !isRunning(guest) || !hasLink(guest))
     return { code: 'unreachable', text: 'host unreachable' }
   const ms = 2 + (guest.vmid % 7)
   if (type === 'ping') return { code: 'ok', text: 'replies', ms }

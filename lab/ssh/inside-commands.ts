@@ -2,7 +2,7 @@
  * Output of the scripts that Jarvis runs inside guests, each recognised by the name in its first line.
  * The formats are those of test/recordings/inside/.
  */
-import { DATA_MOUNT, DOCKER_IN, insideOf, type LabUnit } from '../world/insides.ts'
+import { DATA_MOUNT, DOCKER_IN, hasLink, insideOf, type LabUnit } from '../world/insides.ts'
 import { type Answer, failure, figuresOf, lines, type Place } from '../world/place.ts'
 import type { Guest } from '../world/types.ts'
 import type { World } from '../world/world.ts'
@@ -69,13 +69,13 @@ const hasDockerd = (guest: Guest): boolean =>
   guest.vmid === DOCKER_IN && insideOf(guest).units[0]?.state === 'active'
 
 const look: Script = (_, guest, place, world) => {
-  const { units, hasLink } = insideOf(guest)
+  const { units } = insideOf(guest)
   return lines(
     ...(guest.busybox ? [] : part('units', unitRows(units))),
     ...part('ports', units.filter((u) => u.state === 'active').flatMap(portRows)),
     ...part('fileSystems', fileSystemRows(guest, place, world)),
     ...(hasDockerd(guest) ? containerPart(world) : []),
-    ...part('links', [`carrier ${Number(hasLink)}`]),
+    ...part('links', [`carrier ${Number(hasLink(guest))}`]),
     '',
     '== end',
   )

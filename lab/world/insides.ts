@@ -21,7 +21,6 @@ export type LabInside = {
   units: LabUnit[]
   /** Mount points without space, or without inodes. */
   full: Map<string, 'bytes' | 'inodes'>
-  hasLink: boolean
 }
 
 /** Its disk beside the root file system. */
@@ -44,13 +43,16 @@ const servicesOf = ({ vmid, name }: Guest): LabUnit[] => {
 
 const known = new WeakMap<Guest, { since: number | undefined; inside: LabInside }>()
 
+/** "Disconnect" in the options of its card takes the carrier away. */
+export const hasLink = (guest: Guest): boolean => !/link_down=1/.test(String(guest.own?.net0 ?? ''))
+
 /** A restart of the guest starts all its services again. */
 export const insideOf = (guest: Guest): LabInside => {
   const since = guest.states.at(-1)?.since
   const last = known.get(guest)
   if (last && last.since === since) return last.inside
   const units = [...servicesOf(guest), unit('ssh', [22]), unit('cron'), unit('systemd-journald')]
-  const inside = { full: new Map(), hasLink: true, ...last?.inside, units }
+  const inside = { full: new Map(), ...last?.inside, units }
   known.set(guest, { since, inside })
   return inside
 }

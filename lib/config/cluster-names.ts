@@ -46,7 +46,7 @@ export const lookUp = (typed: string, objects: Objects): { keys: string[]; why?:
  * mistakes: a guest may be deleted at any time.
  */
 export const unknownNames = (
-  { safety, projects, ssh }: Pick<Config, 'safety' | 'projects' | 'ssh'>,
+  { safety, projects, ssh, checks = [] }: Pick<Config, 'safety' | 'projects' | 'ssh' | 'checks'>,
   objects: Objects,
   site?: SiteId,
 ): string[] => {
@@ -68,6 +68,9 @@ export const unknownNames = (
     ...ofObjects('safety.runsIn', safety.runsIn ? [safety.runsIn] : []),
     ...Object.entries(safety.roles).flatMap(([role, keys]) =>
       ofObjects(`safety.roles.${role}`, keys),
+    ),
+    ...checks.flatMap(({ name, guest }) =>
+      ofObjects(`check ${name}`, guest ? [keyOf('guest', guest)] : []),
     ),
     ...ofHosts('hosts', Object.keys(projects.hosts)),
     ...ofHosts(

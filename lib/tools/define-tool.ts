@@ -11,6 +11,7 @@ import { keyIn } from '../base/sites.ts'
 import type { ActionRules, ReadRules, ToolRules, Wording } from '../base/tools/types.ts'
 import type { ToolTopic } from '../base/topic-words.ts'
 import type { Changes } from '../changes/changes.ts'
+import type { Checks } from '../checks/checks.ts'
 import type { Claude } from '../claude/claude.ts'
 import type { Cluster } from '../cluster/cluster.ts'
 import type { ClusterSnapshot } from '../cluster/state/types.ts'
@@ -78,6 +79,7 @@ export type ToolContext = {
   /** Undefined without an SSH key. */
   environments?: Environments | undefined
   environmentFiles?: EnvironmentFiles | undefined
+  checks?: Pick<Checks, 'list'> | undefined
   projects?: Pick<ProjectStore, 'search' | 'scans'> | undefined
   /** Undefined without an SSH key. */
   contextFiles?: ContextFiles | undefined

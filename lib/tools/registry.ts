@@ -8,6 +8,7 @@ import { claudeDispatch } from './claude/dispatch.ts'
 import { claudeStatus } from './claude/status.ts'
 import { claudeStop } from './claude/stop.ts'
 import { cancelTask } from './cluster/cancel-task.ts'
+import { checkList } from './cluster/checks.ts'
 import { queryEvents } from './cluster/events.ts'
 import { incidentList } from './cluster/incidents.ts'
 import { recentTasks } from './cluster/recent-tasks.ts'
@@ -108,6 +109,7 @@ export const tools: readonly Tool[] = [
   recentTasks,
   backupStatus,
   backupJobs,
+  checkList,
   temperatures,
   networkStatus,
   networkCheck,

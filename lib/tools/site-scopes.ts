@@ -213,6 +213,7 @@ const contextOf = (options: Options, site: ToolSite): ToolContext => {
     environments: id === undefined ? options.environments : undefined,
     environmentFiles: options.environmentFiles,
     projects: options.projects,
+    checks: options.checks,
     contextFiles: options.contextFiles,
     mail: options.mail,
     describeEvent: options.tell ?? (({ kind }) => kind),

@@ -144,6 +144,7 @@ export type ToolExecutorOptions = {
   memory?: ToolContext['memory']
   claude?: ToolContext['claude']
   projects?: ToolContext['projects']
+  checks?: ToolContext['checks']
   contextFiles?: ToolContext['contextFiles']
   mail?: ToolContext['mail']
   environments?: ToolContext['environments']

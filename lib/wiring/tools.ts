@@ -13,7 +13,7 @@ type ForAccess = Needs<'config' | 'machines' | 'ssh' | 'hasSshKey'>
 type ForTools = ForAccess &
   Needs<'db' | 'clock' | 'log' | 'bus' | 'schedule' | 'auditLog' | 'events' | 'rights'> &
   Needs<'sites' | 'incidents' | 'stop' | 'safety' | 'memory' | 'alerts' | 'claude'> &
-  Needs<'projects' | 'contextFiles' | 'environments' | 'environmentFiles'>
+  Needs<'checks' | 'projects' | 'contextFiles' | 'environments' | 'environmentFiles'>
 
 /** The executor, and the approvals that other services request or end. */
 export const openTools = (
@@ -30,6 +30,7 @@ export const openTools = (
     home: accessTo(sites.home, needs),
     sites: sites.all.map((site) => accessTo(site, needs)),
     mail: alerts.mail,
+    checks: needs.checks,
   })
   const { approvals } = safety
   onStop(connectQuestions({ claude, tools, approvals, bus, log }))

@@ -4,6 +4,7 @@ import { covers } from '../../lib/auth/auth.ts'
 import { AppError } from '../../lib/base/errors.ts'
 import { guestRef } from '../../lib/base/sites.ts'
 import { paths } from '../../lib/base/urls.ts'
+import { idOf } from '../../lib/checks/define.ts'
 import { type Proposal, proposalsFor } from '../../lib/checks/proposals.ts'
 import { type CheckPage, checkPage, checkPageJson, checkText } from '../../views/checks/check.ts'
 import { servicesPage } from '../../views/checks/services.ts'
@@ -75,6 +76,9 @@ export const pageOf = (c: Ctx, app: AppContext, name: string): CheckPage => {
     now: clock.now(),
     timeZone: config.timeZone,
     history: checks.history(name),
+    hasParent: checks
+      .list()
+      .some(({ check }) => idOf(check.name) === idOf(state.check.dependsOn ?? '')),
     mayRun: covers(callerIn(c).scope, 'operate'),
     form: isAdmin(c) ? formFor(app, state.check) : undefined,
     pushUrl: token

@@ -75,7 +75,16 @@ dashboard('an outage, its fix and the chat field are visible without scrolling',
   const fix = '#panel-incidents [data-is=failed] .advice'
   await page.waitForSelector(fix)
   for (const [width, height, ...selectors] of [
-    [1440, 900, fix, '#panel-incidents .btn', '#sentence .btn', '.ask', '.waiting', '#panel-storage'],
+    [
+      1440,
+      900,
+      fix,
+      '#panel-incidents .btn',
+      '#sentence .btn',
+      '.ask',
+      '.waiting',
+      '#panel-storage',
+    ],
     [1280, 800, fix, '#sentence .btn', '.ask', '.waiting'],
     [390, 844, fix, '#panel-incidents .btn', '#sentence .btn'],
   ] as const) {

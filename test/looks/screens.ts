@@ -80,7 +80,11 @@ const cluster: Screen[] = [
     '/services',
     steps('/services', see('#proposals'), press('Add selected checks'), see('table.checks')),
   ),
-  screen('check', '/checks/:name', '/checks/adguard%20AdGuardHome'),
+  screen(
+    'check',
+    '/checks/:name',
+    steps('/services', ({ page }) => page.click('table.checks tbody th a'), see('#edit')),
+  ),
   ...plain('/services/new'),
   screen('hud', '/'),
   ...plain('/terminals', '/incidents', '/events', '/report', '/wall'),

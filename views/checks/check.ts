@@ -4,7 +4,7 @@ import { days, hours } from '../../lib/base/clock.ts'
 import { dateTime, duration } from '../../lib/base/format.ts'
 import { paths } from '../../lib/base/urls.ts'
 import type { Hour } from '../../lib/checks/types.ts'
-import { curveBody } from '../cluster/graphs.ts'
+import { curveBody, graphAssets } from '../cluster/graphs.ts'
 import { head, type PageBody, pairLines, pairs } from '../cluster/page-header.ts'
 import { whenOf } from '../cluster/time-range.ts'
 import { button, linkButton } from '../components/button.ts'
@@ -27,6 +27,8 @@ export type CheckPage = JudgedCheck & {
   now: number
   timeZone: string
   history: readonly Hour[]
+  /** The check that it depends on exists. */
+  hasParent: boolean
   mayRun: boolean
   /** Both for admins only. */
   form: CheckForm | undefined
@@ -57,7 +59,7 @@ const factsOf = (m: CheckPage): [string, string][] => {
     ],
     ['Guest', check.guest && `${check.guest} ${m.guest?.name ?? '(not found)'}`],
     [owner?.kind === 'container' ? 'Docker container' : 'systemd unit', owner?.name],
-    ['Depends on', check.dependsOn],
+    ['Depends on', check.dependsOn && `${check.dependsOn}${m.hasParent ? '' : ' (not found)'}`],
     ['Defined in', ORIGINS[check.origin]],
   ]
   return facts.flatMap(([what, is]) => (is ? [[what, shown(is)] as [string, string]] : []))
@@ -72,7 +74,7 @@ export const checkPage = (m: CheckPage): PageBody => {
   const title = shown(m.check.name)
   return {
     title,
-    assets: ['checks.css'],
+    assets: ['checks.css', ...graphAssets],
     body: html`${head([{ text: 'Services', href: paths.services() }, { text: title }], {
       title,
       sign: { state: signs[m.is], label: m.is },

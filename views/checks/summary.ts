@@ -9,7 +9,7 @@ import type { Html } from '../layout.ts'
 import type { PanelData } from '../panels/types.ts'
 import { type JudgedCheck, judged, signs, summaryOf } from './state.ts'
 
-const MOST = 10
+const MOST = 6
 
 /** An element that the live stream replaces. It holds no figures, so that it is sent only on a change. */
 export const checksSummary = (

@@ -144,12 +144,7 @@ const table = createTable<CheckRow>({
 export const checks = {
   name: 'checks',
   title: 'Services',
-  topic: {
-    words: 'service_check uptime_check health_check website monitor',
-    weak: 'service',
-    beside: 'up down responding answering reachable online offline working flapping',
-    tainted: true,
-  },
+  topic: false,
   model,
   html: (m) => section(m.frame, table.html(m.rows)),
   row: table.row,

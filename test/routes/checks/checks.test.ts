@@ -3,7 +3,9 @@ import { once } from 'node:events'
 import { createServer } from 'node:http'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
+import { applyConfig, configOf } from '../../../lab/proxmox/endpoints/guests.ts'
 import { insideOf } from '../../../lab/world/insides.ts'
+import { allow, call } from '../../support/actions.ts'
 import { openTestJarvis, type TestJarvis, until } from '../../support/test-jarvis.ts'
 
 const routes = suite('service checks')
@@ -23,6 +25,11 @@ routes.after(async () => {
 const send = (path, form, as = 'alice') => jarvis.post(path, { as, form })
 const read = async (path, as = 'view', accept = 'text/plain') =>
   (await jarvis.get(path, as, accept)).text()
+const ask = async (text) => {
+  const messages = [{ role: 'user', content: text }]
+  const answer = await jarvis.post('/v1/chat/completions', { json: { model: 'jarvis', messages } })
+  return (await answer.json()).choices[0].message.content
+}
 const names = () => jarvis.services.checks.list().map(({ check }) => check.name)
 
 routes(
@@ -172,5 +179,38 @@ routes('a proposed check is accepted, finds its failed unit, and proves the rest
   assert.equal([unit.runs, checks.find(name).status, jarvis.writes], [2, 'up', []])
   assert.is(kinds('incident.opened').filter(({ payload }) => payload.severity !== 'info').length, 1)
 })
+
+routes(
+  'a card that was disconnected is the cause; its revert is one approval, proven by the check',
+  async () => {
+    const { checks, runbooks, jobs, safety, incidents, sites } = jarvis.services
+    const name = 'dns'
+    const guest = jarvis.lab.world.guest(302)
+    await send('/services', { name, type: 'tcp', target: `${guest.net.ip}:53` })
+    applyConfig(guest, { net0: `${configOf(guest).net0},link_down=1` }, Math.random)
+    await checks.runNow(name)
+    await checks.runNow(name)
+    const down = () => incidents.problemsOf('guest/302').find(({ says }) => says.includes('card'))
+    const change = () => sites.home.changes.of('guest/302').find(({ kind }) => kind !== 'packages')
+    await until(() => down() && change())
+    const { incident, says } = down()
+    assert.is(says, 'is down: the network card of 302 adguard is disconnected')
+    assert.match(
+      await read(`/incidents/${incident}`, 'alice', 'text/html'),
+      'net0: link_down=1 added',
+    )
+    assert.match(
+      await ask('which services are down?'),
+      /Service checks: 1 down, 1 up.*is down: host unreachable/s,
+    )
+    assert.match((await call(jarvis, 'check_list', {})).text, '2 checks, 1 down')
+
+    await send(`/incidents/${incident}/revert`, { change: String(change().id) })
+    await until(() => safety.approvals.waiting().length > 0)
+    await allow(jarvis, safety.approvals.waiting()[0].id)
+    const { state, steps } = await jobs.ended(runbooks.jobOf(incident, 'guest/302').id)
+    assert.equal([state, steps.length, checks.find(name).status], ['done', 2, 'up'])
+  },
+)
 
 routes.run()
