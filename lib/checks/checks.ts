@@ -10,7 +10,7 @@ import type { Db } from '../db/db.ts'
 import { checkOf, idOf } from './define.ts'
 import { createCheckStore } from './store.ts'
 import type { Check, CheckMemory, CheckState, Hour, RunCheck } from './types.ts'
-import { createWatch, DAY_HOURS, type Watch } from './watch.ts'
+import { createWatch, DAY_HOURS, FREQUENT_S, type Watch } from './watch.ts'
 
 /** `token`: of a push check that keeps its URL. */
 export type NewCheck = { definition: CheckDefinition; token?: string | undefined }
@@ -250,7 +250,7 @@ export const createChecks = (options: ChecksOptions): Checks => {
       watch.push(isUp)
       // A job that runs rarely cannot make up for a call that a power cut has lost.
       if (
-        watch.check.everySeconds > 300 &&
+        watch.check.everySeconds > FREQUENT_S &&
         !isWithin(saved.get(watch)!.at, seconds(1), clock.now())
       )
         save([watch])
@@ -261,7 +261,11 @@ export const createChecks = (options: ChecksOptions): Checks => {
       begin(all())
     },
     save: () => save(all()),
-    sweep: () => store.sweep(clock.now() - days(KEEP_DAYS)),
+    sweep() {
+      // The memory of a check without stored hours counts as left over.
+      save(all())
+      return store.sweep(clock.now() - days(KEEP_DAYS))
+    },
     close() {
       for (const watch of all()) watch.stop()
       save(all())

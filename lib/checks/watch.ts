@@ -25,6 +25,8 @@ const OUTAGE = { every: seconds(5), lasts: minutes(5) }
 const FLAPS = 3
 const GRACE_S = 60
 export const DAY_HOURS = 24
+/** Jobs that call this often get a full interval after a start of Jarvis, which may have missed calls. */
+export const FREQUENT_S = 300
 
 export const createWatch = ({ check, memory, day, clock, run, findOwner, onChange }: Options) => {
   const every = seconds(check.everySeconds)
@@ -37,6 +39,7 @@ export const createWatch = ({ check, memory, day, clock, run, findOwner, onChang
   let running: Promise<void> | undefined
   let cancel: (() => void) | undefined
   let isStopped = false
+  const awaitedSince = check.everySeconds <= FREQUENT_S && failedAt === undefined ? since : 0
 
   const named: Owner | undefined = check.container
     ? { kind: 'container', name: check.container }
@@ -94,7 +97,10 @@ export const createWatch = ({ check, memory, day, clock, run, findOwner, onChang
   const pushResult = (): Result => {
     const { pushedAt = 0, hasPassed, hasReportedFailure } = memory
     if (hasReportedFailure) return { code: 'reported', text: 'the job reported a failure' }
-    if (clock.now() - pushedAt > every + seconds(check.graceSeconds ?? GRACE_S))
+    if (
+      clock.now() - Math.max(pushedAt, awaitedSince) >
+      every + seconds(check.graceSeconds ?? GRACE_S)
+    )
       return { code: 'late', text: `no call within ${duration(check.everySeconds)}` }
     return hasPassed
       ? { code: 'ok', text: 'called in time' }

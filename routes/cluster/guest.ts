@@ -12,6 +12,7 @@ import type { GuestState, NodeState } from '../../lib/cluster/state/types.ts'
 import type { GuestRef } from '../../lib/proxmox/guests.ts'
 import type { Sample, Snapshot } from '../../lib/proxmox/types.ts'
 import { availableActions } from '../../lib/tools/available-actions.ts'
+import { judged } from '../../views/checks/state.ts'
 import { type BackupFile, type GuestPage, guestPage } from '../../views/cluster/guest.ts'
 import {
   type Comparison,
@@ -36,6 +37,7 @@ import { pastOf } from './graph-data.ts'
 import { editOf } from './guest-edit.ts'
 import { insideOf } from './guest-inside-data.ts'
 import { createReader, notAsked, type Read } from './live-reads.ts'
+import { extraOf } from './panel-data.ts'
 
 const SHOWN_EVENTS = 12
 /** Most storages that are read for backups. */
@@ -92,6 +94,9 @@ export const showGuest = route(
       },
       mayOpenConsole: caller.scope === 'admin' && !guest.template,
       inside: await insideOf(app, guest, caller),
+      checks: judged(app.cluster.snapshot(), extraOf(app, false)).filter(
+        ({ check }) => check.guest === guestRef(guest),
+      ),
       config: asked.config,
       changes: { changes: app.sites.of(guest.site).changes.of(keyOf('guest', guest.vmid)) },
       edit:

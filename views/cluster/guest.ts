@@ -13,6 +13,8 @@ import type {
 } from '../../lib/cluster/state/types.ts'
 import type { GuestConfig } from '../../lib/proxmox/guest-decode.ts'
 import type { NetworkAddress, Snapshot, StorageContent } from '../../lib/proxmox/types.ts'
+import { checksPanel } from '../checks/of-guest.ts'
+import type { JudgedCheck } from '../checks/state.ts'
 import { tag } from '../components/badge.ts'
 import { linkButton } from '../components/button.ts'
 import type { State } from '../components/icons.ts'
@@ -56,6 +58,7 @@ export type GuestPage = {
   past: Past
   actions: ActionStore
   inside?: InsideView | undefined
+  checks?: readonly JudgedCheck[] | undefined
   config: Got<GuestConfig>
   addresses: Got<NetworkAddress[]>
   snapshots: Got<Snapshot[]>
@@ -120,7 +123,7 @@ export const guestPage = (m: GuestPage): PageBody => {
       },
     )}
 <div class="columns three${g.condition === 'stopped' ? ' stopped-guest' : ''}">
-<div>${cpu}${disk}${insidePanels(m.inside, m.now)}${dependenciesPanel(m)}${eventsPanel(m)}</div>
+<div>${cpu}${disk}${checksPanel(m.checks)}${insidePanels(m.inside, m.now)}${dependenciesPanel(m)}${eventsPanel(m)}</div>
 <div>${memory}${network}${snapshotsPanel(m)}${backupsPanel(m)}${changesPanel(m.changes, m)}</div>
 <div>${problemsPanel(m.problems, m)}${keptNotesPanel(m.problems.notes, m)}${actionsPanel(m.actions, m)}${settingsPanel(m)}${editPanel(m.edit, m.now)}</div>
 </div>`,

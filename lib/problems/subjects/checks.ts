@@ -220,7 +220,10 @@ const findingOf = (object: string, states: CheckState[], scene: Scene): Finding[
 /** After a start of Jarvis, a check without a result proves nothing. */
 const hasResults: Rule['sees'] = ({ checks = [] }, object) =>
   !checks.some(
-    (state) => state.status === 'pending' && (object === 'jarvis' || ownObjectOf(state) === object),
+    (state) =>
+      state.status === 'pending' &&
+      state.last?.code !== 'cannot-run' &&
+      (object === 'jarvis' || ownObjectOf(state) === object),
   )
 
 const down: Rule = {
@@ -261,7 +264,12 @@ const expiring: Rule = {
       }
     }),
   sees: ({ checks = [] }, object) =>
-    checks.every((state) => ownObjectOf(state) !== object || state.last?.code === 'ok'),
+    checks.every(
+      (state) =>
+        ownObjectOf(state) !== object ||
+        state.last?.code === 'ok' ||
+        !/http|certificate/.test(state.check.type),
+    ),
 }
 
 const restartService: Repair = {

@@ -349,4 +349,31 @@ outages('uptime counts time, not runs, and survives a restart with what was lear
   assert.equal([owner, hasPassed], [NGINX, true])
 })
 
+outages('a check that cannot run does not keep the incident of its guest open', async () => {
+  const w = await open([photos])
+  w.answers = { ping: { code: 'cannot-run', text: 'ping is not installed' }, photos: REFUSED }
+  const definition = checkShape.parse({ name: 'ping', ping: '192.0.2.3', guest: 303 })
+  w.checks.add([{ definition }], 'alice')
+  await w.pass(minutes(1))
+  w.answers.photos = OK
+  await w.pass(minutes(1))
+  assert.equal([w.opened.length, w.tracked.size], [1, 0])
+})
+
+outages(
+  'a frequent job is not late because Jarvis was off, and a sweep keeps its URL',
+  async () => {
+    const job = { name: 'heartbeat', push: true }
+    const first = await open([job])
+    const token = first.checks.tokenOf('heartbeat')
+    first.checks.sweep()
+    first.checks.close()
+    await first.clock.advance(minutes(10))
+    const w = await open([job], { db: first.db, clock: first.clock })
+    assert.equal([w.opened, w.checks.tokenOf('heartbeat')], [[], token])
+    await w.pass(minutes(3))
+    assert.is(w.opened.length, 1)
+  },
+)
+
 outages.run()

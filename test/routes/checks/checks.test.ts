@@ -164,6 +164,7 @@ routes('a proposed check is accepted, finds its failed unit, and proves the rest
   assert.equal([check.type, check.guest, owner.name], ['http', '303', 'homeassistant.service'])
   assert.not.match(await read('/services', 'alice', 'text/html'), id)
   assert.match(await read('/f/guests', 'view', 'text/html'), '1/1 up')
+  assert.match(await read('/guests/303', 'view', 'text/html'), 'Service checks')
 
   const [unit] = insideOf(jarvis.lab.world.guest(303)).units
   unit.state = 'failed'

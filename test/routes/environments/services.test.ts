@@ -220,6 +220,23 @@ services('the page tells the health and the address of each service', async () =
   assert.match(await check.text(), /Service web: down.*Service wiki: up/)
 })
 
+services(
+  'the services of an environment are checks, asked through its SSH connection',
+  async () => {
+    const { checks } = t.jarvis.services
+    t.pages['/healthz'] = (_, response) => response.writeHead(503).end()
+    checks.provide(t.environments.services.checks())
+    for (const name of ['web-blog', 'web-blog', 'wiki-blog']) await checks.runNow(name)
+    assert.equal(
+      [checks.find('web-blog').last?.text, checks.find('wiki-blog').status],
+      ['HTTP 503', 'up'],
+    )
+    assert.throws(() => checks.remove('web-blog'), /defined in the file of its environment/)
+    checks.provide([])
+    assert.equal(checks.list(), [])
+  },
+)
+
 services('visits put off the idle stop, refusals and health checks do not', async () => {
   createEnvironmentStore(t.jarvis.db).change(t.environments.named('blog').id, { usedAt: 1 })
   await Promise.all([t.environments.services.check(), t.ask('web')])

@@ -346,7 +346,8 @@ live('a wall key gets no approvals and log-ins', async (t) => {
   await log.ended
   assert.match(log.text(), 'agent1 is offline.')
   assert.not.match(log.text(), 'mallory')
-  assert.is((await reader(t.port, '/live?panels=events', headers)).response.statusCode, 403)
+  for (const name of ['events', 'workspaces'])
+    assert.is((await reader(t.port, `/live?panels=${name}`, headers)).response.statusCode, 403)
   stream.leave()
 })
 
