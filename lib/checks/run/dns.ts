@@ -10,14 +10,19 @@ const REFUSALS: Record<string, string> = {
   EREFUSED: 'query refused',
 }
 
-/** UDP loses packets, so the question is repeated until the time limit of the check. */
-const RETRIES = { timeout: 2000, tries: 6 }
+/**
+ * A closed port uses up all tries at once, and Linux refuses only six packets in a row, then one a
+ * second (icmp_ratelimit). With more tries, the run that confirms a failure would wait for time-outs.
+ */
+const RETRIES = { timeout: 2000, tries: 2 }
 
-export const askDns = async ({ check, signal }: Attempt): Promise<Result> => {
+export const askDns = async (attempt: Attempt): Promise<Result> => {
+  const { check, signal } = attempt
   const { dns: name = '', record = 'A', host, port } = check
   const resolver = new Resolver(RETRIES)
   if (host) resolver.setServers([`${isIPv6(host) ? `[${host}]` : host}:${port}`])
-  signal.addEventListener('abort', () => resolver.cancel(), { once: true })
+  const cancel = () => resolver.cancel()
+  signal.addEventListener('abort', cancel, { once: true })
   try {
     const answer = await (isIP(name) ? resolver.reverse(name) : resolver.resolve(name, record))
     return [answer].flat().length > 0
@@ -25,8 +30,11 @@ export const askDns = async ({ check, signal }: Attempt): Promise<Result> => {
       : { code: 'no-record', text: 'no such record' }
   } catch (error) {
     const { code = '' } = error as NodeJS.ErrnoException
-    if (code === 'ETIMEOUT') return { code: 'timeout', text: 'no answer' }
+    // UDP loses packets, so the question is repeated until the time limit of the check.
+    if (code === 'ETIMEOUT' && !signal.aborted) return askDns(attempt)
     if (code in REFUSALS) return { code: 'no-record', text: REFUSALS[code]! }
     throw error
+  } finally {
+    signal.removeEventListener('abort', cancel)
   }
 }

@@ -1,5 +1,5 @@
 /** Single runs against real servers on loopback. */
-import { spawn } from 'node:child_process'
+import { spawn, spawnSync } from 'node:child_process'
 import { once } from 'node:events'
 import { createServer } from 'node:http'
 import { createServer as createHttps } from 'node:https'
@@ -164,3 +164,24 @@ dns('a name resolves or not, and a server that has ended refuses', async () => {
   assert.is(await said({ dns: 'nas.home.test', server }), 'refused: connection refused')
 })
 dns.run()
+
+/** In a network of its own, where the kernel's counters hold only the packets of this command. */
+const alone = (script, ...args) =>
+  spawnSync('unshare', ['-rn', 'sh', '-c', `ip link set lo up && ${script}`, 'sh', ...args], {
+    encoding: 'utf8',
+  })
+const closedPort = suiteNeeding(
+  'DNS, against a closed port',
+  alone('true').status === 0 ? undefined : 'no network namespace can be created',
+)
+closedPort('a failure and its confirmation stay within the six refusals that Linux sends', () => {
+  const module = new URL('../../../lib/checks/run/dns.ts', import.meta.url)
+  const ask = `const { askDns } = await import('${module}')
+    const check = { dns: 'nas.home.test', host: '127.0.0.1', port: 53 }
+    await askDns({ check, signal: new AbortController().signal }).catch(() => {})`
+  const node = [process.execPath, '--import', 'tsx', '--input-type=module', '-e', ask]
+  const { stdout } = alone('"$@" && cat /proc/net/snmp', ...node)
+  const refusals = Number(/^Udp: \d+ (\d+)/m.exec(stdout)[1])
+  assert.ok(refusals > 0 && 2 * refusals <= 6, `${refusals} refusals in one run`)
+})
+closedPort.run()
