@@ -55,7 +55,7 @@ const inGuest = (
     idempotent: tool.idempotent,
     rules: tool.rules,
     words: {
-      action: `${button} [{container} in ]{label}`,
+      action: `${button} container[ {container}] in {label}`,
       button,
       event: `${verb} of a Docker container in`,
       tag: `${doing} a container`,

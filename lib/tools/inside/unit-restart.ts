@@ -93,7 +93,7 @@ export const guestUnitRestart = defineActionTool({
     exemptions: ['asking at level 3'],
   },
   words: {
-    action: 'Restart [{unit} in ]{label}',
+    action: 'Restart service[ {unit}] in {label}',
     button: 'Restart',
     event: 'restart of a service in',
     tag: 'restarting a service',

@@ -56,6 +56,11 @@ declared('every action names its target, and no button is cut off', () => {
   }
 })
 
+declared('no name of an action shows its template', () => {
+  for (const { name: tool } of tools)
+    assert.not.match(actionName({ tool, label: '303 nas' }), /[[\]{}]/, tool)
+})
+
 declared('a label is never read as a template', () => {
   const label = '[ {name}] $&'
   assert.is(actionName({ tool: 'guest_snapshot', label }), `Take a snapshot of ${label}`)
