@@ -55,6 +55,8 @@ export type ChecksOptions = {
   run: RunCheck
   findOwner(check: Check): Owner | undefined
   onDown(check: Check): void
+  /** It was down, and passes again. */
+  onBack(check: Check): void
   onChange(): void
 }
 
@@ -120,6 +122,7 @@ export const createChecks = (options: ChecksOptions): Checks => {
       options.onDown(now.check)
       runRelated(now)
     }
+    if (now.status === 'up' && before.status === 'down') options.onBack(now.check)
     options.onChange()
   }
 

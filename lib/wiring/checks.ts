@@ -24,6 +24,10 @@ const locate = ({ sites }: Needs<'sites'>, { guest }: Check) => {
 export const openChecks = (needs: ForChecks, onStop: OnStop): Checks => {
   const { config, db, clock, log, bus, schedule, machines, sites } = needs
   let cancel: (() => void) | undefined
+  const lookInside = (check: Check): void => {
+    const { site, vmid = 0 } = locate(needs, check) ?? {}
+    if (check.type !== 'push') void site?.insides?.look(vmid)
+  }
   const checks = createChecks({
     ...{ db, clock, log, configured: config.checks },
     run: async (check) => machines.simulateCheck?.(check) ?? runCheck(check, clock),
@@ -33,10 +37,8 @@ export const openChecks = (needs: ForChecks, onStop: OnStop): Checks => {
       const ports = site?.insides?.of(vmid)?.ports
       return ports?.find((one) => one.port === check.port && one.protocol === protocol)?.owner
     },
-    onDown(check) {
-      const { site, vmid = 0 } = locate(needs, check) ?? {}
-      if (check.type !== 'push') void site?.insides?.look(vmid)
-    },
+    onDown: lookInside,
+    onBack: lookInside,
     onChange() {
       cancel ??= clock.after(COLLECT_MS, () => {
         cancel = undefined

@@ -64,6 +64,10 @@ const failuresIn = (inside: Inside | undefined): string =>
     .map(({ name }) => name)
     .join()
 
+/** A container counts as looping until it has run for a while. */
+const mayHaveRecovered = ({ containers = [] }: Inside): boolean =>
+  containers.some(({ isLooping, state }) => isLooping && state === 'running')
+
 export const createInsides = (options: InsidesOptions): Insides & { close(): void } => {
   const { clock, log, ssh, source, snapshot, everyMs } = options
   const entries = new Map<Vmid, Entry>()
@@ -88,6 +92,7 @@ export const createInsides = (options: InsidesOptions): Insides & { close(): voi
       const inside = await read(guest, at)
       // A second look confirms what is new before it counts as a problem.
       isSoon ||= failuresIn(inside) !== failuresIn(entry.last)
+      isSoon ||= mayHaveRecovered(inside)
       Object.assign(entry, { last: inside, failures: 0 })
     } catch (error) {
       if (!isSoon) entry.failures += 1

@@ -134,7 +134,10 @@ const inGuest = (
   return {
     reason: diagnosis && `in ${guestName(guest)}, ${diagnosis.says}`,
     isCertain: certain !== undefined,
-    ...(failing.length > 0 && { restarts: owners, nextStep: `Restart ${restart}.` }),
+    ...(failing.length > 0 && {
+      restarts: owners,
+      nextStep: `Restart ${restart}. If that does not help, read its log.`,
+    }),
     mayRepair: isWanted && !isExcused,
   }
 }
@@ -172,6 +175,9 @@ const evidenceOf = (states: readonly CheckState[]) =>
     value: harmless(last?.text),
   }))
 
+const staysDown = ({ status, since }: CheckState, { now }: Scene): boolean =>
+  status === 'down' && now - since >= WAIT_FOR_CAUSE_MS
+
 const findingOf = (object: string, states: CheckState[], scene: Scene): Finding[] => {
   const [first] = states as [CheckState]
   const { code = 'ok', text } = first.last ?? {}
@@ -200,7 +206,7 @@ const findingOf = (object: string, states: CheckState[], scene: Scene): Finding[
   const found = guest ? inGuest(guest, states, scene, isOpen) : {}
   if (!found) return []
   const { reason = harmless(text), ...detail } = found
-  const isFlapping = states.every((state) => state.isFlapping)
+  const isFlapping = states.every((state) => state.isFlapping && !staysDown(state, scene))
   const is = states.length > 1 ? 'are' : 'is'
   const isMinor = states.every(({ check }) => check.origin === 'environment')
   return [
@@ -210,9 +216,10 @@ const findingOf = (object: string, states: CheckState[], scene: Scene): Finding[
       says: isFlapping ? `${is} flapping between up and down` : `${is} down: ${reason}`,
       nextStep: NEXT_STEPS[code] ?? 'Check the service and its host.',
       ...detail,
-      ...(isFlapping && { severity: 'warn', isCertain: true }),
+      ...(isFlapping && { severity: 'warn', isCertain: true, mayRepair: false }),
       ...(isMinor && { severity: 'info' }),
-      ...(first.check.type === 'push' && { isCertain: true }),
+      // No lost node or storage explains these.
+      ...((first.check.type === 'push' || code === 'certificate') && { isCertain: true }),
     },
   ]
 }
@@ -238,8 +245,9 @@ const expiring: Rule = {
   reads: 'checks',
   find: ({ checks = [], now }) =>
     checks.flatMap((state) => {
-      const { check, last, status } = state
-      if (!last?.certificate || (status !== 'up' && last.code !== 'ok')) return []
+      const { check, last } = state
+      // A certificate that fails the check is an outage.
+      if (!last?.certificate || last.code !== 'ok') return []
       // For a page whose certificate is not verified, the date does not matter either.
       if (check.insecure && check.type === 'http' && check.warnDays === undefined) return []
       const { from, until } = last.certificate

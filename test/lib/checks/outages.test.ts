@@ -29,11 +29,14 @@ const open = async (definitions, given = {}) => {
     snapshot: { ...calmEvening(), tasks: [] },
     more: {},
     opened: [],
+    looks: [],
     tracked: new Map(),
     isCutOff: false,
   }
   w.checks = createChecks({
-    ...{ db, clock, log: silentLog, onDown() {}, onChange() {} },
+    ...{ db, clock, log: silentLog, onChange() {} },
+    onDown: () => w.looks.push('down'),
+    onBack: () => w.looks.push('back'),
     configured: definitions.map((one) => checkShape.parse(one)),
     run: async ({ name }) => w.answers[name] ?? w.answers.all ?? OK,
     findOwner: () => given.owner,
@@ -309,6 +312,40 @@ outages(
     assert.equal(w.sentences(), ['old has a certificate that expires within 10 days'])
   },
 )
+
+outages('a flapping service is restarted, and critical, only once it stays down', async () => {
+  const w = await open([photos], { owner: NGINX })
+  w.inside = { units: [] }
+  for (const answer of [REFUSED, OK, REFUSED, OK, REFUSED, OK, REFUSED]) {
+    w.answers.photos = answer
+    await w.pass(seconds(15))
+  }
+  const now = () =>
+    [...w.tracked.values()].map(({ problem }) => [problem.severity, problem.mayRepair])
+  assert.equal(now(), [['warn', false]])
+  await w.pass(seconds(45))
+  assert.equal(now(), [['crit', true]])
+})
+
+outages('the end of an outage asks for a look, as its beginning does', async () => {
+  const w = await open([photos])
+  for (const answer of [REFUSED, OK]) {
+    w.answers.photos = answer
+    await w.pass(seconds(15))
+  }
+  assert.equal(w.looks, ['down', 'back'])
+})
+
+outages('an expired certificate is one incident, at once', async () => {
+  const w = await open([{ ...photos, http: 'https://192.0.2.3' }], { owner: NGINX })
+  const certificate = { from: w.clock.now() - days(91), until: w.clock.now() - days(1) }
+  w.answers.photos = { code: 'certificate', text: 'certificate has expired', certificate }
+  await w.pass(seconds(15))
+  const soon = w.sentences()
+  await w.pass(minutes(2))
+  assert.equal(w.sentences(), ['photos is down: certificate has expired'])
+  assert.equal(soon, w.sentences())
+})
 
 outages(
   'a push check keeps its URL and its last call over a restart, and is late after its grace time',

@@ -157,7 +157,7 @@ looks('a restart voids the last look, and the next follows soon', async () => {
 
 looks('a new fault is confirmed after a minute, and then read at the usual interval', async () => {
   const { world, after } = open([{}])
-  world.stdout = recorded('inside/debian-faults')
+  world.stdout = recorded('inside/debian-faults').replace(/^restarts .*\n/m, '')
   assert.equal([await after(0), await after(1.1), await after(1.1)], [[100], [100], []])
 })
 
@@ -173,6 +173,12 @@ looks('concurrent callers share one look', async () => {
   const { world, insides } = open([{}])
   await Promise.all([insides.look(100), insides.look(100), insides.look(999)])
   assert.equal(world.asked, [100])
+})
+
+looks('a container that runs again after a loop is looked at every minute', async () => {
+  const { world, after } = open([{}])
+  world.stdout = recorded('inside/debian-faults')
+  for (const passed of [0, 1, 1]) assert.equal(await after(passed), [100])
 })
 
 looks.run()
