@@ -32,7 +32,7 @@ export const manualPanel = ({ manual, now }: Fixes & { now: number }): Html | ''
       ({ does, command }) => html`<dt>${shown(does)}</dt><dd><code>${shown(command)}</code></dd>`,
     )}</dl>${
       proxmox
-        ? html`<p><a href="${proxmox.url}" target="_blank" rel="noreferrer">Open in Proxmox: ${shown(proxmox.title)}</a></p>`
+        ? html`<div class="steps"><a class="btn" href="${proxmox.url}" target="_blank" rel="noreferrer">Open in Proxmox</a><span class="note">${shown(proxmox.title)}</span></div>`
         : ''
     }`,
   })
