@@ -165,5 +165,6 @@ const endedBy = (store: IncidentStore, incident: Incident): string | undefined =
   const last = entries
     .slice(entries.findLastIndex(({ what }) => what === 'returned') + 1)
     .findLast(({ what, text }) => what === 'action' && WENT_WELL.test(text))
-  return last ? `${last.who}: ${last.text.replace(WENT_WELL, '')}` : undefined
+  const isGivenUp = incident.state === 'escalated' && last?.who === 'Jarvis'
+  return last && !isGivenUp ? `${last.who}: ${last.text.replace(WENT_WELL, '')}` : undefined
 }

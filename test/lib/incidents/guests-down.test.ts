@@ -4,6 +4,7 @@ import { changesIn } from '../../../cli/drills/judge.ts'
 import type { Stage } from '../../../cli/drills/stage.ts'
 import { minutes, seconds } from '../../../lib/base/clock.ts'
 import { AppError } from '../../../lib/base/errors.ts'
+import { BY_ITSELF } from '../../../lib/base/incident-ends.ts'
 import { stageSuite } from '../../support/stage.ts'
 
 const { test, open } = stageSuite('guests that are down')
@@ -38,6 +39,19 @@ test('an end without evidence is critical, is called unknown, and waits for a pe
   assert.is(stage.incidents.find(problem!.incident)!.endedBy, 'alice: Leave it off')
   await stage.pass(seconds(30))
   assert.equal(said(stage, 'guest/303'), [])
+})
+
+test('a repair that was given up gets no credit for a later recovery', async () => {
+  const stage = await open()
+  stage.scenarios.on('guest-vanished', '303')
+  await waitFor(stage, () => alarms(stage, 'guest/303')[0], seconds(45))
+  const { incident } = alarms(stage, 'guest/303')[0]!
+  const action = { id: 1, tool: 'guest_start', target: 'guest/303', label: '303' }
+  stage.bus.emit('action.finished', { ...action, by: 'Jarvis', state: 'done', text: '', tookS: 1 })
+  stage.incidents.setState(incident, 'escalated')
+  stage.world.become(stage.world.guest(303)!, 'running')
+  await waitFor(stage, () => stage.incidents.find(incident)!.endedAt)
+  assert.is(stage.incidents.find(incident)!.endedBy, BY_ITSELF)
 })
 
 test('a journal that is slow to answer is waited for, but not for ever', async () => {
