@@ -49,6 +49,8 @@ const beyond = [
   'GET /nodes/{node}/disks/lvmthin',
   'GET /nodes/{node}/disks/zfs',
   'GET /cluster/ceph/status',
+  // In neither; from pve-storage, PVE/API2/Disks/ZFS.pm.
+  'GET /nodes/{node}/disks/zfs/{name}',
 ]
 
 schema.before.each(async (t) => {
@@ -93,6 +95,7 @@ const examples: Record<string, string> = {
   tokenid: 'audit',
   roleid: 'PVEAuditor',
   snapname: 'before',
+  name: 'tank',
 }
 const queries: Record<string, string> = {
   rrddata: '?timeframe=hour',
@@ -155,6 +158,7 @@ else {
     )
     // Without Ceph its status is an error.
     lab.scenarios.on('node-ails', 'pve/ceph-empty')
+    lab.scenarios.on('node-ails', 'pve/pool-errors')
     const faults: string[] = []
     let excused = 0
     for (const { path } of reads) {

@@ -105,7 +105,7 @@ const resultBlock = (m: FilePage): Html => {
     'result',
     'Build plan',
     html`${needs(m)}${m.plan ? planPart(m.plan, environment, canBuild(m)) : ''}
-<details${m.plan ? '' : html` open`}><summary>All settings, with those of the files that it extends</summary><pre class="log" tabindex="0" aria-label="All settings">${stringify(settings)}</pre></details>`,
+<details${m.plan && !m.plan.error ? '' : html` open`}><summary>All settings, with those of the files that it extends</summary><pre class="log" tabindex="0" aria-label="All settings">${stringify(settings)}</pre></details>`,
   )
 }
 

@@ -101,6 +101,7 @@ const reads: Record<string, (px: Proxmox) => Promise<unknown>> = {
   'guests.config': (px) => both((ref) => px.guests.config(ref))(),
   'guests.status': (px) => both((ref) => px.guests.status(ref))(),
   'guests.rrd': (px) => both((ref) => px.guests.rrd(ref, 'hour'))(),
+  'guests.pending': (px) => both((ref) => px.guests.pending(ref))(),
   'guests.snapshots': (px) => both((ref) => px.guests.snapshots(ref))(),
   'guests.interfaces': (px) => both((ref) => px.guests.interfaces(ref))(),
   'guests.execStatus': (px) => px.guests.execStatus(vm, 7),
