@@ -95,7 +95,7 @@ const examples: Record<string, string> = {
   tokenid: 'audit',
   roleid: 'PVEAuditor',
   snapname: 'before',
-  name: 'tank',
+  name: 'nvme1',
 }
 const queries: Record<string, string> = {
   rrddata: '?timeframe=hour',
@@ -107,6 +107,7 @@ const addressOf = (path: string, upid: string): string => {
   const kind = path.includes('/qemu') ? 'qemu' : 'lxc'
   const filled = path.replace(/\{(\w+)\}/g, (_, name: string) => {
     if (name === 'vmid') return kind === 'qemu' ? '103' : '302'
+    if (name === 'node' && path.includes('/zfs/')) return 'agent1'
     if (name === 'upid') return upid
     if (name === 'volume') return 'local:iso%2Fubuntu-24.04.3-live-server-amd64.iso'
     return examples[name] ?? name
@@ -158,7 +159,6 @@ else {
     )
     // Without Ceph its status is an error.
     lab.scenarios.on('node-ails', 'pve/ceph-empty')
-    lab.scenarios.on('node-ails', 'pve/pool-errors')
     const faults: string[] = []
     let excused = 0
     for (const { path } of reads) {
