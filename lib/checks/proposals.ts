@@ -48,7 +48,7 @@ export const proposalsFor = (
       .slice(0, MOST_PER_GUEST)
       .map(({ port, owner }): Proposal => {
         const guestName = nameOf(name, 25).replace(/^[\W_]+|…/g, '') || 'guest'
-        const part = owner && nameOf(owner.name.replace(/\.service$/, '')).slice(0, 20)
+        const part = owner && nameOf(owner.name.replace(/\.service$/, '')).slice(0, 28)
         const withPart = part ? `${guestName} ${part}` : guestName
         const usual = ports.length === 1 ? guestName : withPart
         const free = [usual, withPart, `${usual} ${port}`].find((one) => !names.has(idOf(one)))

@@ -159,6 +159,7 @@ routes('a proposed check is accepted, finds its failed unit, and proves the rest
   assert.is((await send('/services/proposals', { id: id.replace('8123', '8124') })).status, 409)
   await send('/services/proposals', { id })
   const [name] = names()
+  assert.is(name, 'homeassistant')
   await checks.runNow(name)
   const { check, owner } = checks.find(name)
   assert.equal([check.type, check.guest, owner.name], ['http', '303', 'homeassistant.service'])
