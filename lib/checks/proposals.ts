@@ -49,7 +49,7 @@ export const proposalsFor = (
       .map(({ port, owner }): Proposal => {
         const guestName = nameOf(name, 25).replace(/^[\W_]+|…/g, '') || 'guest'
         const part = owner && nameOf(owner.name.replace(/\.service$/, '')).slice(0, 28)
-        const withPart = part ? `${guestName} ${part}` : guestName
+        const withPart = part && idOf(part) !== idOf(guestName) ? `${guestName} ${part}` : guestName
         const usual = ports.length === 1 ? guestName : withPart
         const free = [usual, withPart, `${usual} ${port}`].find((one) => !names.has(idOf(one)))
         const chosen = free ?? `${guestName} ${port} (${ref})`.slice(0, 60)
