@@ -57,6 +57,7 @@ const TOLD_APART = /^(?:CERT_HAS_EXPIRED|CERT_NOT_YET_VALID|ERR_TLS_CERT_ALTNAME
 export const connectSecurely = async (attempt: Attempt, port: number): Promise<Duplex> => {
   const { host = '', insecure } = attempt.check
   const name = isIP(host) ? {} : { servername: host }
+  // Node still verifies chain and name. `authorized` is tested below, so that the dates can be read first.
   const options = { host: attempt.address ?? '', port, ...name, rejectUnauthorized: false }
   const secure = endingWith(attempt.signal, connectTls(options))
   await once(secure, 'connect')
