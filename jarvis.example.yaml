@@ -21,7 +21,7 @@ cluster:
   tokens:
     # Roles of tokens; one token can have several.
     # audit reads. operate starts, stops, backs up and migrates guests. environments creates containers in one
-    # resource pool. manage opens consoles. destroy deletes guests; without it, Jarvis cannot delete any.
+    # resource pool. manage opens consoles and edits guests. destroy deletes guests; without it, Jarvis cannot delete any.
     - id: "jarvis@pve!audit"
       # secret: 00000000-0000-0000-0000-000000000000
       # secretFile: secrets/audit

@@ -48,7 +48,21 @@ export const privilegesOf = (
       }),
       ...onPath('/storage', { 'Datastore.AllocateSpace': 'write backups' }),
     ]
-  if (role === 'manage') return onPath('/vms', { 'VM.Console': 'open the consoles of guests' })
+  // `check_ct_modify_config_perm` of pve-container, `$check_vm_modify_config_perm` of qemu-server,
+  // and `resize_vm` and `check_bridge_access` of both.
+  if (role === 'manage')
+    return [
+      ...onPath('/vms', {
+        'VM.Console': 'open the consoles of guests',
+        'VM.Config.CPU': 'edit cores without SSH',
+        'VM.Config.Memory': 'edit memory without SSH',
+        'VM.Config.Options': 'edit tags and start at boot without SSH',
+        'VM.Config.Disk': 'enlarge disks and revert the boot order without SSH',
+        'VM.Config.Network': 'revert network changes without SSH',
+      }),
+      ...onPath('/storage', { 'Datastore.AllocateSpace': 'enlarge disks without SSH' }),
+      ...onPath('/sdn/zones', { 'SDN.Use': 'revert changes of network cards without SSH' }),
+    ]
   if (role === 'destroy')
     return [
       ...onPath('/vms', {

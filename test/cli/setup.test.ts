@@ -5,6 +5,7 @@ import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { type Lab, startLab } from '../../lab/lab.ts'
 import { LAB_PASSWORD } from '../../lab/proxmox/access.ts'
+import { ask } from '../lab/request.ts'
 import { launch, run, withFolder } from './driver.ts'
 
 const setup = suite<{ lab: Lab }>('setup against the lab')
@@ -147,7 +148,7 @@ setup('an existing installation gets the role for environments, and keeps all el
   }),
 )
 
-setup('an existing installation gets the role manage, which only opens consoles', (t) =>
+setup('an existing installation gets the role manage, or what an older one lacks', (t) =>
   withFolder(async (folder) => {
     const file = join(folder, 'jarvis.yaml')
     const env = { JARVIS_CONFIG: file, JARVIS_DATA: join(folder, 'data'), JARVIS_PORT: '0' }
@@ -155,7 +156,17 @@ setup('an existing installation gets the role manage, which only opens consoles'
     await run(['setup', ...at(t.lab), '--yes'], given)
     const { code, err } = await run(['setup', '--add', 'manage', '--yes'], given)
     assert.is(code, 0, err)
-    assert.match(err, /pveum role add JarvisManage --privs '?VM\.Console'?$/m)
+    assert.match(err, /pveum role add JarvisManage --privs .*VM\.Config\.CPU.*VM\.Console/)
+    assert.match((await run(['doctor'], { env })).out, 'all privileges for manage')
+
+    await ask(t.lab, 'PUT', '/access/roles/JarvisManage', { form: { privs: 'VM.Console' } })
+    const older = (await run(['doctor'], { env })).out
+    assert.is(older.match(/Lacks VM\.Config\.CPU.*SDN\.Use.*only over SSH/g)?.length, 1, older)
+    const written = readFileSync(file, 'utf8')
+    const extended = await run(['setup', '--add', 'manage', '--yes'], given)
+    assert.is(extended.code, 0, extended.err)
+    assert.match(extended.err, 'pveum role modify JarvisManage --append 1')
+    assert.is(readFileSync(file, 'utf8'), written)
     assert.match((await run(['doctor'], { env })).out, 'all privileges for manage')
   }),
 )

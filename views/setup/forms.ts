@@ -14,7 +14,7 @@ const roles: [TokenRole, string][] = [
   ['audit', 'read everything; required'],
   ['operate', 'start, stop, snapshot, back up, migrate guests; reboot nodes'],
   ['environments', 'create and delete containers in one pool'],
-  ['manage', 'open the consoles of guests, for admins'],
+  ['manage', 'open the consoles of guests, and edit their settings'],
   ['destroy', 'delete any guest; without it, Jarvis cannot'],
 ]
 

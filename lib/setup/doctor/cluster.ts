@@ -10,7 +10,7 @@ import { type ClusterConfig, tokenFor } from '../../config/cluster.ts'
 import type { Config } from '../../config/config.ts'
 import { optionsFor } from '../configured-nodes.ts'
 import { loginByToken, type Session, type SessionOptions } from '../first-connection.ts'
-import { checkToken } from '../verify-token.ts'
+import { checkToken, type Missing } from '../verify-token.ts'
 import { checkEnvironments } from './environments.ts'
 import { bad, checked, type Finding, ok, warn } from './finding.ts'
 import { checkApiProbes } from './probes.ts'
@@ -141,14 +141,27 @@ const checkRights = async (
     const rows = await checked(name, async () => {
       const missing = await checkToken(reachable, token)
       if (missing.length === 0) return ok(name, `Has all privileges for ${token.roles.join(', ')}.`)
-      return missing.map(({ role, privilege, path, why, partly, mend }) => {
-        const text = `${partly ? 'Only partly has' : 'Lacks'} ${privilege} on ${path}: ${why}.`
-        return role === 'audit' && !partly ? bad(name, text, mend) : warn(name, text, mend)
-      })
+      const toEdit = missing.filter((m) => m.role === 'manage' && m.privilege !== 'VM.Console')
+      return [
+        ...missing
+          .filter((m) => !toEdit.includes(m))
+          .map(({ role, privilege, path, why, partly, mend }) => {
+            const text = `${partly ? 'Only partly has' : 'Lacks'} ${privilege} on ${path}: ${why}.`
+            return role === 'audit' && !partly ? bad(name, text, mend) : warn(name, text, mend)
+          }),
+        ...cannotEdit(name, toEdit),
+      ]
     })
     findings.push(...rows)
   }
   return findings
+}
+
+/** One finding for all of them: a token that was made for consoles lacks seven. */
+const cannotEdit = (name: string, missing: Missing[]): Finding[] => {
+  const privileges = missing.map(({ privilege }) => privilege).join(', ')
+  const text = `Lacks ${privileges} on some or all paths: edits of guests that need them work only over SSH.`
+  return missing.slice(0, 1).map(({ mend }) => warn(name, text, mend))
 }
 
 const checkState = async (

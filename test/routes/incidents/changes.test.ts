@@ -2,6 +2,8 @@
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { applyConfig, configOf } from '../../../lab/proxmox/endpoints/guests.ts'
+import { grantsOf } from '../../../lib/setup/rights.ts'
+import { ask } from '../../lab/request.ts'
 import { allow, call, callAllowed } from '../../support/actions.ts'
 import { openTestJarvis, type TestJarvis, until } from '../../support/test-jarvis.ts'
 
@@ -195,8 +197,25 @@ changes('without SSH it needs the role manage, with the privileges', async () =>
     return [text, error?.next, ...jarvis.writes].join('\n')
   }
   assert.match(await answerWith(), /Jarvis has neither.*setup --add manage$/s)
-  assert.match(await answerWith('manage'), /VM.Config.CPU.*pveum acl modify.*ops@pve!manage/s)
+  assert.match(
+    await answerWith('manage'),
+    /VM.Config.CPU.*setup --add manage.*pveum acl modify.*ops@pve!manage/s,
+  )
   assert.match(await answerWith('root'), /^Edit done.*PUT \S+303\/config\nPUT \S+303\/resize$/s)
+})
+
+changes('the privileges that the set-up gives the role manage are enough to edit', async () => {
+  const jarvis = await openTestJarvis({ manage: (lab) => lab.tokens.manage })
+  const privs = grantsOf('manage')[0]!.roles[0]!.privileges!.join()
+  await ask(jarvis.lab, 'POST', '/access/roles', { form: { roleid: 'Edit', privs } })
+  const to = { roles: 'Edit', users: 'ops@pve', tokens: jarvis.lab.tokens.manage.id }
+  for (const path of ['/', '/vms'])
+    await ask(jarvis.lab, 'PUT', '/access/acl', { form: { path, ...to } })
+  const settings = { cores: 3, memoryMiB: 3000, onboot: false, tags: ['new'] }
+  const edit = { vmid: 303, ...settings, grow: { disk: 'rootfs', toGiB: 100 } }
+  const { state, text } = await callAllowed(jarvis, 'guest_configure', edit)
+  await jarvis.close()
+  assert.is(state, 'done', text)
 })
 
 changes.run()
