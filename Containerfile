@@ -12,6 +12,9 @@ COPY . .
 RUN npm run build
 
 FROM ${BASE}
+# For ping checks. The copy has no file capability: with one, Linux refuses to start it under --cap-drop=all.
+RUN apt-get update && apt-get install -y --no-install-recommends iputils-ping \
+ && rm -rf /var/lib/apt/lists/* && install -m 755 "$(command -v ping)" /usr/local/bin/ping
 WORKDIR /app
 # The database is native, so it is not in the bundle. test/container.test.ts tries these files in an empty root.
 COPY --from=build /src/node_modules/libsql ./node_modules/libsql

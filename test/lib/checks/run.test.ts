@@ -1,9 +1,12 @@
 /** Single runs against real servers on loopback. */
-import { spawn, spawnSync } from 'node:child_process'
+import { execFile, spawn, spawnSync } from 'node:child_process'
 import { once } from 'node:events'
+import { chmodSync, writeFileSync } from 'node:fs'
 import { createServer } from 'node:http'
 import { createServer as createHttps } from 'node:https'
 import { createServer as createTcp } from 'node:net'
+import { join } from 'node:path'
+import { promisify } from 'node:util'
 import { gzipSync } from 'node:zlib'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
@@ -12,6 +15,7 @@ import { systemClock } from '../../../lib/base/clock.ts'
 import { checkOf } from '../../../lib/checks/define.ts'
 import { runCheck } from '../../../lib/checks/run/run.ts'
 import { checkShape } from '../../../lib/config/checks.ts'
+import { withFolder } from '../../cli/driver.ts'
 import { fakeClock } from '../../support/clock.ts'
 import { missing, suiteNeeding } from '../../support/requirements.ts'
 
@@ -20,6 +24,18 @@ const run = (given, clock = systemClock) =>
 const said = async (given) => {
   const { code, text } = await run(given)
   return `${code}: ${text}`
+}
+/** The arguments of a Node process that runs these checks and prints a line for each. */
+const saying = (...checks) => {
+  const url = (path) => new URL(`../../../lib/${path}.ts`, import.meta.url)
+  const script = `const { runCheck } = await import('${url('checks/run/run')}')
+    const { checkOf } = await import('${url('checks/define')}')
+    const { systemClock } = await import('${url('base/clock')}')
+    for (const given of ${JSON.stringify(checks)}) {
+      const { code, text } = await runCheck(checkOf({ ...given, timeoutSeconds: 60 }), systemClock)
+      console.log(code + ': ' + text)
+    }`
+  return ['--import', 'tsx', '--input-type=module', '-e', script]
 }
 const listen = async (server) => {
   await once(server.listen(0, '127.0.0.1'), 'listening')
@@ -130,6 +146,48 @@ runs(
     )
   },
 )
+
+runs('a trusted certificate for another name fails before any request', () =>
+  withFolder(async (folder) => {
+    const requests = []
+    const serve = async (fault) => {
+      const { ca, nodes } = createCertificates([{ name: 'a', ip: '127.0.0.1' }], Date.now(), fault)
+      const answer = (_, r) => r.end(String(requests.push(fault ?? 'right')))
+      return { ca, place: await listen(createHttps(nodes.get('a'), answer)) }
+    }
+    const [right, wrong] = [await serve(), await serve('wrong-host')]
+    // Node reads this file only at its start.
+    const env = { ...process.env, NODE_EXTRA_CA_CERTS: join(folder, 'ca.pem') }
+    writeFileSync(env.NODE_EXTRA_CA_CERTS, right.ca + wrong.ca)
+    const checks = [right, wrong].flatMap(({ place }) => [
+      { http: `https://${place}` },
+      { http: `https://${place.replace('127.0.0.1', 'localhost')}` },
+      { certificate: place },
+    ])
+    const { stdout } = await promisify(execFile)(process.execPath, saying(...checks), { env })
+    assert.equal(stdout.trim().split('\n'), [
+      ...['ok: HTTP 200', 'ok: HTTP 200', 'ok: certificate accepted'],
+      ...Array(3).fill('certificate: certificate is for another name'),
+    ])
+    assert.equal(requests, ['right', 'right'])
+  }),
+)
+
+runs('a ping that is missing, cannot start or fails by itself says nothing about the host', () =>
+  withFolder(async (folder) => {
+    const { PATH } = process.env
+    process.env.PATH = folder
+    try {
+      assert.match(await said({ ping: '127.0.0.1' }), /^cannot-run: ping is not installed/)
+      writeFileSync(join(folder, 'ping'), '#!/bin/sh\nexit 64\n', { mode: 0o644 })
+      assert.match(await said({ ping: '127.0.0.1' }), /^cannot-run: Jarvis may not start ping/)
+      chmodSync(join(folder, 'ping'), 0o755)
+      assert.is(await said({ ping: '127.0.0.1' }), 'cannot-run: ping failed to run (64)')
+    } finally {
+      process.env.PATH = PATH
+    }
+  }),
+)
 runs.run()
 
 const ping = suiteNeeding('ping', missing('ping'))
@@ -170,10 +228,20 @@ const alone = (script, ...args) =>
   spawnSync('unshare', ['-rn', 'sh', '-c', `ip link set lo up && ${script}`, 'sh', ...args], {
     encoding: 'utf8',
   })
-const closedPort = suiteNeeding(
-  'DNS, against a closed port',
-  alone('true').status === 0 ? undefined : 'no network namespace can be created',
+const noNamespace = alone('true').status === 0 ? undefined : 'no network namespace can be created'
+
+const confined = suiteNeeding(
+  'ping, without capabilities',
+  noNamespace ?? missing('ping') ?? missing('setpriv'),
 )
+confined('as in the service and the container, a refusal is no outage', () => {
+  const node = [process.execPath, ...saying({ ping: '127.0.0.1' })]
+  const { stdout, stderr } = alone('setpriv --bounding-set -all --no-new-privs "$@"', ...node)
+  assert.match(stdout, /^cannot-run: Jarvis may not/, stdout + stderr)
+})
+confined.run()
+
+const closedPort = suiteNeeding('DNS, against a closed port', noNamespace)
 closedPort('a failure and its confirmation stay within the six refusals that Linux sends', () => {
   const module = new URL('../../../lib/checks/run/dns.ts', import.meta.url)
   const ask = `const { askDns } = await import('${module}')
