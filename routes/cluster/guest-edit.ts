@@ -92,7 +92,9 @@ export const editGuest = route(
         values: { ...typed, digest: config?.digest ?? typed.digest },
         errors: error.details,
       }
-      const page = editPage(edit, errorText(error), app.clock.now())
+      // The advice to check the state of the guest does not fit a refused value.
+      const fault = error.details?.rule === 'state' ? error.message : errorText(error)
+      const page = editPage(edit, fault, app.clock.now())
       return sendPage(c, app, { ...page, status: statusOf[error.kind] })
     },
   },

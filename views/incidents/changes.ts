@@ -75,6 +75,13 @@ const notesOf = ({ changes, unread = [], incident }: ChangeList): string[] => [
 const lineList = (lines: string[]): Html =>
   html`<ul>${lines.map((line) => html`<li><code>${line}</code></li>`)}</ul>`
 
+export const revertForm = (
+  incident: number,
+  { id }: Change,
+  how: Parameters<typeof button>[0],
+): Html =>
+  html`<form method="post" action="${paths.revertChange(incident)}"><input type="hidden" name="change" value="${id}">${button(how)}</form>`
+
 const changeBlock = (change: ChangeList['changes'][number], list: ChangeList, m: Moment): Html => {
   const lines = linesOf(change)
   const rest = change.kind === 'packages' ? lines.splice(MOST_LINES) : []
@@ -82,7 +89,7 @@ const changeBlock = (change: ChangeList['changes'][number], list: ChangeList, m:
   return html`<div class="change"><h3>${headingOf(change, list)} <span class="note">${time}</span></h3>
 ${lineList(lines)}${rest.length > 0 ? html`<details><summary>${rest.length} more</summary>${lineList(rest)}</details>` : ''}${
   change.canRevert && list.incident
-    ? html`<form method="post" action="${paths.revertChange(list.incident.id)}"><input type="hidden" name="change" value="${change.id}">${button({ text: 'Revert…', label: `Revert the change ${time}` })}</form>`
+    ? revertForm(list.incident.id, change, { text: 'Revert…', label: `Revert the change ${time}` })
     : ''
 }</div>`
 }

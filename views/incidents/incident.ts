@@ -19,7 +19,7 @@ import { shown } from '../components/safe-text.ts'
 import type { Html } from '../layout.ts'
 import { updating } from '../live/updating.ts'
 import { CLEARING, incidentJson, isClearing, signOf, stateOf } from '../panels/incidents.ts'
-import { type ChangeList, changeLines, changesJson, changesPanel } from './changes.ts'
+import { type ChangeList, changeLines, changesJson, changesPanel, revertForm } from './changes.ts'
 import { curvesFor, incidentAssets, marksFor, type Readings } from './curves.ts'
 import { diagnosisBlock } from './diagnosis.ts'
 import { keptNotesPanel } from './kept-notes.ts'
@@ -118,8 +118,8 @@ const evidencePanel = ({ incident: i, now }: IncidentPage): Html => {
 const reasonForm = ({ id }: Incident): Html =>
   html`<form method="post" action="${paths.investigation(id)}">${button({ text: 'Investigate' })}</form>`
 
-const repairForm = ({ id }: Incident, repair: string): Html =>
-  html`<form method="post" action="${paths.incidentAction(id, 'repair')}">${button({ text: `Run repair: ${shown(repair)}`, kind: 'primary' })}</form>`
+const repairForm = ({ id }: Incident, repair: string, isMain = true): Html =>
+  html`<form method="post" action="${paths.incidentAction(id, 'repair')}">${button({ text: `Run repair: ${shown(repair)}`, ...(isMain && { kind: 'primary' }) })}</form>`
 
 const MOST_CURVES = 2
 
@@ -144,8 +144,17 @@ const nextPanel = (m: IncidentPage): Html => {
 }
 
 /** None while a repair runs or waits for its approval. */
-const mainButton = ({ incident, repair, job }: IncidentPage): Html | '' => {
+const mainButton = ({ incident, repair, job, changes }: IncidentPage): Html | '' => {
   if (job?.state === 'running') return ''
+  // A repair that has failed will fail again while the change stands.
+  const suspect = job?.state === 'failed' && changes?.changes.find(({ canRevert }) => canRevert)
+  if (suspect) {
+    const revert = revertForm(incident.id, suspect, {
+      text: 'Revert the configuration change…',
+      kind: 'primary',
+    })
+    return html`${revert}${repair ? repairForm(incident, repair, false) : ''}`
+  }
   return repair ? repairForm(incident, repair) : remedyFor(incident)
 }
 

@@ -77,6 +77,7 @@ changes('a mistake is named, and what was typed stays', async ({ jarvis }) => {
     const page = await answer.text()
     assert.is(answer.status, status, words)
     assert.match(page, words)
+    assert.not.match(page, 'Check the state of')
     assert.equal({ ...formIn(page), disk: 'rootfs' }, { ...form, ...typed })
   }
 })
@@ -142,6 +143,12 @@ changes('an incident shows the change before it, and reverts it', async ({ jarvi
   assert.match(await (await jarvis.get(path, 'view', 'text/plain')).text(), `cores: ${cores} → 7`)
   const [{ id: change }] = (await (await jarvis.get(path)).json()).changes
   assert.is((await jarvis.post(`${path}/revert`, { json: { change } })).status, 403)
+
+  const leads = async () => (await pageOf(jarvis, path)).includes('Revert the configuration change')
+  assert.not.ok(await leads())
+  await jarvis.post(`${path}/repair`, { as: 'alice', form: {} })
+  await poll(jarvis, () => runbooks.jobOf(id, 'guest/303')?.state === 'failed')
+  assert.ok(await leads(), 'after a failed repair, the revert is the next step')
 
   applyConfig(g, { cores: '5' }, Math.random)
   const revert = async () => {
