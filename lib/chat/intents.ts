@@ -7,6 +7,7 @@ import { en } from './intents/languages/en.ts'
 import type { Language } from './intents/languages/language.ts'
 import { asksForNoChange, looseOrders } from './intents/loose-orders.ts'
 import { readMemoryOrder } from './intents/memory-orders.ts'
+import { thingAskedIn } from './intents/named-things.ts'
 import { type OrderCall, type OrderReading, readOrder } from './intents/orders.ts'
 import { isOnly, type Question, questionBefore, questionsIn } from './intents/question.ts'
 import { createReader, hasTag, joined, type Reading } from './intents/reading.ts'
@@ -15,7 +16,7 @@ import { answerOf, choose, fitsOf, strangerIn } from './intents/topics.ts'
 import { translate } from './intents/translate.ts'
 import { foldCase } from './intents/vocabulary.ts'
 import { snapshotLookups } from './lookups/index.ts'
-import { type Lookup, type Said, together } from './lookups/lookup.ts'
+import { type Lookup, type NamedThing, type Said, together } from './lookups/lookup.ts'
 import { type IntentContext, plainText } from './lookups/saying.ts'
 import type { PageLink } from './text.ts'
 
@@ -118,10 +119,16 @@ export const createIntents = (
     answer(message, world) {
       const readings = read(message, world)
       const before = readings.length > 0 ? questionBefore(world, read) : undefined
+      const things = readings.length > 0 ? lookups.flatMap((one) => one.things?.(world) ?? []) : []
+      const thing = thingAskedIn(message, things, (rest) => read(rest, world))
       for (const question of readings.flatMap((reading) => questionsIn(reading, before))) {
         const answer = answerTo(message.trim(), question, world)
-        if (answer) return answer
+        if (answer && !thing) return answer
+        // Its name is also that of a guest, node or topic: both may be meant.
+        const isShared = thing && question.unknown.length === 0 && !thing.name.includes(' ')
+        if (answer && isShared && !answer.offers) return withThing(answer, thing)
       }
+      if (thing) return { intent: 'status', text: thing.say(), tainted: false, page: thing.page }
       return world.isAlone && readings[0] ? offerOrders(readings[0], before, world) : undefined
     },
     asksForNoChange: (message, world) => read(message, world).slice(0, 1).some(asksForNoChange),
@@ -171,6 +178,13 @@ const offering = (
   tainted: false,
   offers,
 })
+
+const withThing = (answer: IntentAnswer, { say }: NamedThing): IntentAnswer => {
+  const { text, read } = answer
+  return read
+    ? { ...answer, read: async () => `${await read()}\n\n${say()}` }
+    : { ...answer, text: `${text}\n\n${say()}` }
+}
 
 const answerOrder = ({ call, offers, why, language }: OrderReading): IntentAnswer => {
   if (call) return { intent: 'order', text: '', tainted: false, call }

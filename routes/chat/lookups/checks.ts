@@ -1,28 +1,52 @@
 /** Service checks, for questions about services. */
+import { age } from '../../../lib/base/format.ts'
 import { guestRef } from '../../../lib/base/sites.ts'
 import { paths } from '../../../lib/base/urls.ts'
 import { guestLabel } from '../../../lib/chat/lookups/guests.ts'
 import { type Asked, forEach, type Lookup, together } from '../../../lib/chat/lookups/lookup.ts'
 import { plainText } from '../../../lib/chat/lookups/saying.ts'
 import { type JudgedCheck, judged, statusText, summaryOf } from '../../../views/checks/state.ts'
+import { responseText, uptimeOf, uptimeText } from '../../../views/checks/uptime.ts'
 import { extraOf, type PanelContext } from '../../cluster/panel-data.ts'
 
 const MOST = 24
 
-const listOf = (checks: readonly JudgedCheck[]): string =>
+const listOf = (checks: readonly JudgedCheck[], hidesUp = false): string =>
   checks.length === 0
     ? 'No service checks.'
     : [
         `Service checks: ${summaryOf(checks)}.\n`,
         ...checks
+          .filter(({ is }) => !hidesUp || is !== 'up')
           .slice(0, MOST)
           .map((one) => `- ${plainText(`${one.check.name} is ${statusText(one)}`)}`),
-      ].join('\n')
+      ]
+        .join('\n')
+        .trim()
+
+const stateOf = (one: JudgedCheck, now: number): string => {
+  const { check, is, since, last, day } = one
+  const uptime = uptimeOf(day)
+  const name = plainText(check.name)
+  const status = plainText(statusText(one))
+  // Of the other states, `since` starts again with Jarvis.
+  const lasted = is === 'down' ? `, for ${age(since, now)}` : ''
+  const time = last?.ms === undefined ? '' : ` in ${responseText(last.ms).replace('<', 'under')}`
+  return [
+    is === 'maintenance'
+      ? `The check ${name} fails, because its ${status}.`
+      : `The check ${name} is ${status}${lasted}.`,
+    is === 'up' && last && `Last result: ${plainText(last.text)}${time}, ${age(last.at, now)} ago.`,
+    uptime !== undefined && `Uptime in the last 24 hours: ${uptimeText(uptime)}.`,
+  ]
+    .filter(Boolean)
+    .join(' ')
+}
 
 /** Adds the checks to the look-up of the services of nodes: "which services are down?" means both. */
 export const withChecks = (app: PanelContext, ofNodes: Lookup): Lookup => {
-  const checksIn = ({ snapshot }: Asked) => judged(snapshot, extraOf(app, false))
-  const words = 'service_check uptime_check health_check website'
+  const checksIn = ({ snapshot }: Pick<Asked, 'snapshot'>) => judged(snapshot, extraOf(app, false))
+  const words = 'service_check uptime_check health_check which_check any_check list_check website'
   return {
     ...ofNodes,
     words: `${ofNodes.words} ${words}`,
@@ -30,10 +54,20 @@ export const withChecks = (app: PanelContext, ofNodes: Lookup): Lookup => {
     page: paths.services(),
     all(asked) {
       const checks = checksIn(asked)
-      if (asked.says(words)) return listOf(checks)
+      const list = listOf(checks, asked.says('down offline failed failing broken'))
+      if (asked.says(words)) return list
       const nodes = forEach(asked.snapshot.nodes, (node) => ofNodes.node?.(asked, node))
-      return checks.length > 0 && asked.says('service') ? together([listOf(checks), nodes]) : nodes
+      return checks.length > 0 && asked.says('service') ? together([list, nodes]) : nodes
     },
+    things: (world) =>
+      app.checks.list().map(({ check: { name } }) => ({
+        name,
+        page: { text: `Check ${plainText(name)}`, href: paths.check(name) },
+        say() {
+          const one = checksIn(world).find(({ check }) => check.name === name)
+          return one ? stateOf(one, app.clock.now()) : 'This check was deleted.'
+        },
+      })),
     guest(asked, guest) {
       const own = checksIn(asked).filter(({ check }) => check.guest === guestRef(guest))
       return `${guestLabel(guest)}. ${listOf(own)}`
