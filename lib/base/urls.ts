@@ -138,11 +138,12 @@ export const paths = {
   incidentFix: (id: Id) => `/incidents/${id}/fix`,
   deleteKeptNote: (id: Id) => `/incidents/notes/${id}/delete`,
   services: (query?: Query) => asked('/services', query),
-  newCheck: () => '/services/new',
+  newCheck: (query?: Query) => asked('/services/new', query),
   checkProposals: () => '/services/proposals',
   checkImport: () => '/services/import',
   check: (name: string) => `/checks/${part(name)}`,
-  checkAction: (name: string, action: 'run' | 'delete') => `/checks/${part(name)}/${action}`,
+  checkAction: (name: string, action: 'run' | 'pause' | 'delete') =>
+    `/checks/${part(name)}/${action}`,
   /** As in Uptime Kuma, so that a job needs only another host name. */
   checkPush: (token: string) => `/api/push/${part(token)}`,
   report: () => '/report',

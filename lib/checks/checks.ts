@@ -30,6 +30,8 @@ export type Checks = {
   /** Both throw `not-found`, and `conflict` for a check that was not added. */
   change(name: string, definition: CheckDefinition): void
   remove(name: string): void
+  /** Throws `not-found`. The pause survives a restart. */
+  setPaused(name: string, isPaused: boolean): void
   /** Replaces the checks of environments. */
   provide(checks: readonly ProvidedCheck[]): void
   runNow(name: string): Promise<void>
@@ -220,6 +222,12 @@ export const createChecks = (options: ChecksOptions): Checks => {
       const watch = addedWatch(name)
       db.tx(() => store.remove(watch.check.name))
       drop(watch)
+    },
+    setPaused(name, isPaused) {
+      const watch = watchOf(name)
+      watch.setPaused(isPaused)
+      save([watch])
+      options.onChange()
     },
     provide(checks) {
       runs = new Map(checks.map(({ definition, run }) => [idOf(definition.name), run]))

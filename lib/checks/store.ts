@@ -52,7 +52,7 @@ export const createCheckStore = (db: Db) => ({
   sweep(before: number): number {
     const { changes } = db.run('delete from check_hours where at < ?', [before])
     db.run(`delete from check_memory where name not in (select name from check_hours)
-            and name not in (select name from checks)`)
+            and name not in (select name from checks) and json_extract(memory, '$.isPaused') is null`)
     return changes
   },
 })

@@ -45,6 +45,8 @@ export type CheckMemory = {
   /** Only a check that has ever passed can cause a repair: its address may be a typing error. */
   hasPassed?: boolean | undefined
   downSince?: number | undefined
+  /** By an admin. It does not run, and is `pending`. */
+  isPaused?: boolean | undefined
   /** What listened on its port when the guest was last looked into. */
   owner?: Owner | undefined
   /** Of a push check: the secret part of its URL, and the last call, or else its creation. */

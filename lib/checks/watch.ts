@@ -22,6 +22,7 @@ export type Watch = ReturnType<typeof createWatch>
 const RETRY_MS = seconds(2)
 /** In the first minutes of an outage it runs more often, so that a repair is proven soon. */
 const OUTAGE = { every: seconds(5), lasts: minutes(5) }
+const PAUSED: Result = { code: 'cannot-run', text: 'paused' }
 const FLAPS = 3
 const GRACE_S = 60
 export const DAY_HOURS = 24
@@ -39,7 +40,7 @@ export const createWatch = ({ check, memory, day, clock, run, findOwner, onChang
   let running: Promise<void> | undefined
   let cancel: (() => void) | undefined
   let isStopped = false
-  const awaitedSince = check.everySeconds <= FREQUENT_S && failedAt === undefined ? since : 0
+  let awaitedSince = check.everySeconds <= FREQUENT_S && failedAt === undefined ? since : 0
 
   const named: Owner | undefined = check.container
     ? { kind: 'container', name: check.container }
@@ -48,9 +49,10 @@ export const createWatch = ({ check, memory, day, clock, run, findOwner, onChang
       : { kind: 'unit', name: check.unit.replace(/(\.service)?$/, '.service') }
 
   const stateNow = (): CheckState => {
-    const { hasPassed, owner, pushedAt } = memory
+    const { hasPassed, owner, pushedAt, isPaused } = memory
     const isFlapping = recoveries.length >= FLAPS
-    return { check, status, since, last, isFlapping, hasPassed, pushedAt, owner: named ?? owner }
+    const known = { hasPassed, pushedAt, isPaused, owner: named ?? owner }
+    return { check, status, since, last, isFlapping, ...known }
   }
   let state = stateNow()
 
@@ -76,7 +78,8 @@ export const createWatch = ({ check, memory, day, clock, run, findOwner, onChang
     return failedAt !== undefined || check.type === 'push' ? 'down' : status
   }
 
-  const record = (result: Result) => {
+  const record = (given: Result) => {
+    const result = memory.isPaused ? PAUSED : given
     const [before, now, next] = [state, clock.now(), statusAfter(result)]
     count(result, now)
     failedAt = result.code === 'ok' || result.code === 'cannot-run' ? undefined : (failedAt ?? now)
@@ -121,7 +124,8 @@ export const createWatch = ({ check, memory, day, clock, run, findOwner, onChang
     cancel = clock.after(Math.min(ms, hours(24)), () => void runNow())
   }
   const runNow = (): Promise<void> => {
-    if (isStopped) return Promise.resolve()
+    if (memory.isPaused && !isStopped) record(PAUSED)
+    if (memory.isPaused || isStopped) return Promise.resolve()
     running ??= (check.type === 'push' ? Promise.resolve(undefined) : run(check)).then((result) => {
       running = undefined
       if (isStopped) return
@@ -143,6 +147,16 @@ export const createWatch = ({ check, memory, day, clock, run, findOwner, onChang
       Object.assign(memory, { pushedAt: clock.now(), hasReportedFailure: !isUp || undefined })
       memory.hasPassed ||= isUp
       record(pushResult())
+    },
+    /** A job gets a full interval after the pause. */
+    setPaused(isPaused: boolean): void {
+      if (isPaused === Boolean(memory.isPaused)) return
+      memory.isPaused = isPaused || undefined
+      recoveries = []
+      since = awaitedSince = clock.now()
+      if (!isPaused) last = undefined
+      state = stateNow()
+      void runNow()
     },
     /** Somebody has acted on its guest: what follows is no flapping. */
     expectChange(): void {

@@ -12,6 +12,7 @@ export const routes = (): Route[] => [
   checks.show,
   changes.save,
   checks.run,
+  changes.pause,
   changes.remove,
   checks.push,
 ]

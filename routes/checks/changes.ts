@@ -13,12 +13,12 @@ import { targetOf } from '../../views/checks/state.ts'
 import type { AppContext } from '../context.ts'
 import { record } from '../http/audit-log.ts'
 import { statusOf } from '../http/errors.ts'
-import { noFields } from '../http/fields.ts'
-import { callerIn } from '../http/request.ts'
+import { maybe, next, noFields } from '../http/fields.ts'
+import { backTo, callerIn } from '../http/request.ts'
 import { type Ctx, formOf, sendJson, sendPage } from '../http/respond.ts'
 import { route } from '../http/route.ts'
 import { MOST_PROPOSALS, pageOf, params, proposalsOf } from './checks.ts'
-import { checkFields, definitionIn, formFor, withGuest } from './form.ts'
+import { checkFields, definitionIn, faultsOf, formFor, withGuest } from './form.ts'
 import { briefly } from './patience.ts'
 import * as schemas from './schemas.ts'
 
@@ -30,7 +30,12 @@ const change = {
   response: schemas.changed,
 } as const
 
-const audit = (c: Ctx, app: AppContext, what: 'add' | 'change' | 'remove', name: string): void => {
+const audit = (
+  c: Ctx,
+  app: AppContext,
+  what: 'add' | 'change' | 'remove' | 'pause' | 'resume',
+  name: string,
+): void => {
   const { check } = app.checks.find(name)
   record(c, app, `check.${what}`, 'done', {
     name,
@@ -56,9 +61,10 @@ export const showForm = route(
     path: paths.newCheck(),
     scope: 'admin',
     summary: 'The forms that add a check, and import those of Uptime Kuma.',
+    query: () => z.object({ guest: maybe(100).meta({ description: 'Preselects this guest.' }) }),
     types: ['text/html'],
   },
-  ({ c }, app) => sendPage(c, app, newCheckPage(formFor(app))),
+  ({ c, query }, app) => sendPage(c, app, newCheckPage({ ...formFor(app), values: query })),
 )
 
 export const add = route(
@@ -70,7 +76,7 @@ export const add = route(
     outcomes: { 409: 'The name is taken.' },
     again: ({ c, error, typed }, app) =>
       sendPage(c, app, {
-        ...newCheckPage({ ...formFor(app), values: typed, fault: errorText(error) }),
+        ...newCheckPage({ ...formFor(app), values: typed, ...faultsOf(error) }),
         status: statusOf[error.kind],
       }),
   },
@@ -93,7 +99,7 @@ export const save = route(
     again: ({ c, params: { name }, error, typed }, app) => {
       const page = pageOf(c, app, name)
       if (page.check.origin !== 'added') throw error
-      const form = { ...formFor(app, page.check), values: typed, fault: errorText(error) }
+      const form = { ...formFor(app, page.check), values: typed, ...faultsOf(error) }
       return sendPage(c, app, { ...checkPage({ ...page, form }), status: statusOf[error.kind] })
     },
   },
@@ -103,6 +109,24 @@ export const save = route(
     audit(c, app, 'change', definition.name)
     await tryOut(app, [definition.name])
     return done(paths.check(definition.name), { json: () => ({ names: [definition.name] }) })
+  },
+)
+
+export const pause = route(
+  {
+    ...change,
+    person: 'Only a person decides which services Jarvis does not watch.',
+    path: paths.checkAction(':name', 'pause'),
+    params,
+    summary: 'Pauses or resumes a check.',
+    body: () => z.strictObject({ paused: z.boolean() }),
+    outcomes: { 404: 'There is no such check.' },
+  },
+  async ({ c, params: { name }, body: { paused }, done }, app) => {
+    app.checks.setPaused(name, paused)
+    audit(c, app, paused ? 'pause' : 'resume', name)
+    await tryOut(app, [name])
+    return done(paths.check(name), { json: () => ({ names: [name] }) })
   },
 )
 
@@ -128,7 +152,10 @@ export const accept = route(
     path: paths.checkProposals(),
     summary: 'Adds checks that Jarvis has proposed.',
     body: () =>
-      z.strictObject({ id: z.array(z.string().max(200)).max(MOST_PROPOSALS).default([]) }),
+      z.strictObject({
+        id: z.array(z.string().max(200)).max(MOST_PROPOSALS).default([]),
+        next: next(),
+      }),
     outcomes: { 409: 'None of them is proposed any more.' },
   },
   async ({ c, body, done }, app) => {
@@ -146,7 +173,7 @@ export const accept = route(
       definitions.map((definition) => ({ definition })),
     )
     await tryOut(app, names)
-    return done(paths.services(), { json: () => ({ names }) })
+    return done(backTo(c, body.next ?? paths.services()), { json: () => ({ names }) })
   },
 )
 

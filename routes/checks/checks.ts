@@ -6,6 +6,7 @@ import { guestRef } from '../../lib/base/sites.ts'
 import { paths } from '../../lib/base/urls.ts'
 import { idOf } from '../../lib/checks/define.ts'
 import { type Proposal, proposalsFor } from '../../lib/checks/proposals.ts'
+import type { GuestState } from '../../lib/cluster/state/types.ts'
 import { type CheckPage, checkPage, checkPageJson, checkText } from '../../views/checks/check.ts'
 import { servicesPage } from '../../views/checks/services.ts'
 import { judged } from '../../views/checks/state.ts'
@@ -27,14 +28,17 @@ export const MOST_PROPOSALS = 100
 
 const isAdmin = (c: Ctx): boolean => covers(callerIn(c).scope, 'admin')
 
-export const proposalsOf = (app: AppContext): Proposal[] => {
-  const guests = app.cluster.snapshot().guests.flatMap((guest) => {
+export const proposalsOf = (
+  app: AppContext,
+  among: readonly GuestState[] = app.cluster.snapshot().guests,
+): Proposal[] => {
+  const guests = among.flatMap((guest) => {
     const inside = app.sites.find(guest.site)?.insides?.of(guest.vmid)
     const address = inside && addressOf(app, guest)
     return inside && address ? { ref: guestRef(guest), name: guest.name, address, inside } : []
   })
   const checks = app.checks.list().map(({ check }) => check)
-  return proposalsFor(guests, checks).slice(0, MOST_PROPOSALS)
+  return proposalsFor(guests, checks)
 }
 
 export const list = route(
@@ -57,7 +61,12 @@ export const list = route(
     const snapshot = app.cluster.snapshot()
     const extra = { ...extraOf(app, false, caller), asked: askedOf(c) }
     return send({
-      html: () => servicesPage(snapshot, extra, isAdmin(c) ? proposalsOf(app) : undefined),
+      html: () =>
+        servicesPage(
+          snapshot,
+          extra,
+          isAdmin(c) ? proposalsOf(app).slice(0, MOST_PROPOSALS) : undefined,
+        ),
       text: () => shownPanels.checks.text(snapshot, extra),
       json: () => shownPanels.checks.json(snapshot, extra),
     })

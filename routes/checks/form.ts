@@ -1,10 +1,11 @@
 /** Turns the form of a check into its definition, and back. */
 import * as z from 'zod'
+import { type AppError, errorText } from '../../lib/base/errors.ts'
 import { guestRef } from '../../lib/base/sites.ts'
 import { checkOf } from '../../lib/checks/define.ts'
 import type { Check } from '../../lib/checks/types.ts'
-import { type CheckDefinition, checkShape, checkTypes, ONLY_FOR } from '../../lib/config/checks.ts'
-import type { CheckForm } from '../../views/checks/form.ts'
+import { type CheckDefinition, checkShape, checkTypes, placeOf } from '../../lib/config/checks.ts'
+import { ASKED_FOR, type CheckForm } from '../../views/checks/form.ts'
 import type { AppContext } from '../context.ts'
 import { maybe } from '../http/fields.ts'
 import { checkBody } from '../http/validate.ts'
@@ -29,11 +30,30 @@ export const definitionIn = (app: AppContext, fields: Fields): CheckDefinition =
   const { type, target = '' } = fields
   const given = SETTINGS.flatMap((name) => {
     const value = fields[name]?.trim()
-    if (!value || ONLY_FOR[name]?.includes(type) === false) return []
+    if (!value || ASKED_FOR[name]?.includes(type) === false) return []
     return [[name, name === 'status' ? value.split(/[\s,;]+/).filter(Boolean) : value]]
   })
   const asked = { [type]: type === 'push' ? true : target.trim() }
-  return withGuest(app, checkBody(checkShape, { ...Object.fromEntries(given), ...asked }))
+  // Found first, because a unit or container needs a guest.
+  const address = type === 'dns' ? fields.server : type === 'push' ? undefined : target
+  const guest = guestAt(app, placeOf(address?.trim() ?? '', 0)?.host)
+  return checkBody(checkShape, { ...(guest && { guest }), ...Object.fromEntries(given), ...asked })
+}
+
+/** Mistakes by the field of the form; any other error as a whole. */
+export const faultsOf = (error: AppError): Pick<CheckForm, 'fault' | 'mistakes'> => {
+  const mistakes = Object.entries(error.kind === 'invalid' ? (error.details ?? {}) : {}).flatMap(
+    ([path, what]) => {
+      const key = path.split('.')[0]
+      const name = checkTypes.some((type) => type === key)
+        ? 'target'
+        : SETTINGS.find((one) => one === key)
+      return name ? [[name, String(what)]] : []
+    },
+  )
+  return mistakes.length > 0
+    ? { mistakes: Object.fromEntries(mistakes) }
+    : { fault: errorText(error) }
 }
 
 export const addressOf = (
@@ -41,12 +61,25 @@ export const addressOf = (
   guest: { site?: string | undefined; vmid: number },
 ) => sites.find(guest.site)?.guestAddresses.of(guest.vmid)
 
-/** Adds the guest that has its address, if exactly one has. */
-export const withGuest = (app: AppContext, definition: CheckDefinition): CheckDefinition => {
-  const { host } = checkOf(definition, 'added')
-  if (definition.guest || !host) return definition
+/** The guest that has this address, if exactly one has. */
+const guestAt = (app: AppContext, host: string | undefined): string | undefined => {
+  if (!host) return undefined
   const [guest, other] = app.cluster.snapshot().guests.filter((one) => addressOf(app, one) === host)
-  return guest && !other ? { ...definition, guest: guestRef(guest) } : definition
+  return guest && !other ? guestRef(guest) : undefined
+}
+
+export const withGuest = (app: AppContext, definition: CheckDefinition): CheckDefinition => {
+  const guest = definition.guest ?? guestAt(app, checkOf(definition, 'added').host)
+  return guest ? { ...definition, guest } : definition
+}
+
+const UNITS = Object.entries({ d: 86_400, h: 3600, min: 60 })
+
+/** In the largest unit that loses nothing. */
+const timeText = (seconds: number | undefined): string => {
+  if (seconds === undefined) return ''
+  const [unit, size] = UNITS.find(([, size]) => seconds > 0 && seconds % size === 0) ?? ['s', 1]
+  return `${seconds / size} ${unit}`
 }
 
 export const formFor = ({ cluster, checks }: AppContext, check?: Check): CheckForm => ({
@@ -55,6 +88,9 @@ export const formFor = ({ cluster, checks }: AppContext, check?: Check): CheckFo
         ...Object.fromEntries(
           SETTINGS.map((name) => [name, [check[name] ?? []].flat().join(', ')]),
         ),
+        everySeconds: timeText(check.everySeconds),
+        timeoutSeconds: timeText(check.timeoutSeconds),
+        graceSeconds: timeText(check.graceSeconds),
         type: check.type,
         target: check.type === 'push' ? '' : check[check.type],
       }

@@ -25,6 +25,7 @@ import type { Got } from '../../views/cluster/loaded.ts'
 import { type RangeName, ranges } from '../../views/cluster/time-range.ts'
 import { reachWords } from '../../views/components/labels.ts'
 import { shown } from '../../views/components/safe-text.ts'
+import { proposalsOf } from '../checks/checks.ts'
 import type { AppContext } from '../context.ts'
 import { guestIn, protectedObjectOf } from '../http/find-or-404.ts'
 import { formIn, spanQuery } from '../http/page-formats.ts'
@@ -97,6 +98,8 @@ export const showGuest = route(
       checks: judged(app.cluster.snapshot(), extraOf(app, false)).filter(
         ({ check }) => check.guest === guestRef(guest),
       ),
+      proposals:
+        caller.scope === 'admin' && !guest.template ? proposalsOf(app, [guest]) : undefined,
       config: asked.config,
       changes: { changes: app.sites.of(guest.site).changes.of(keyOf('guest', guest.vmid)) },
       edit:

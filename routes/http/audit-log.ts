@@ -14,6 +14,8 @@ export type Action =
   | 'check.add'
   | 'check.change'
   | 'check.remove'
+  | 'check.pause'
+  | 'check.resume'
   | 'database.restore'
   | 'https.authority'
   | 'https.off'

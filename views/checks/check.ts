@@ -48,8 +48,9 @@ const factsOf = (m: CheckPage): [string, string][] => {
     [typeWords[check.type], targetOf(check)],
     [
       'Last result',
-      last &&
-        `${last.text}${last.ms === undefined ? '' : `, ${responseText(last.ms)}`}, at ${whenOf(last.at, m)}`,
+      last && !m.isPaused
+        ? `${last.text}${last.ms === undefined ? '' : `, ${responseText(last.ms)}`}, at ${whenOf(last.at, m)}`
+        : undefined,
     ],
     ['Last call', hasPassed && pushedAt ? whenOf(pushedAt, m) : undefined],
     ['Interval', duration(check.everySeconds)],
@@ -90,11 +91,15 @@ const pushPart = ({ pushUrl }: CheckPage): Html | '' =>
     ? html`<p class="note">Call this at the end of the job. To report a failure, add <code>?status=down</code>.</p><p><code>curl -fsS ${pushUrl}</code></p>`
     : ''
 
-const buttonsOf = ({ check, guest, mayRun }: CheckPage): Html => {
+const buttonsOf = ({ check, guest, mayRun, isPaused, form }: CheckPage): Html => {
   const link = linkOf(check)
   return html`<div class="steps">${
-    mayRun && check.type !== 'push'
+    mayRun && !isPaused && check.type !== 'push'
       ? html`<form method="post" action="${paths.checkAction(check.name, 'run')}">${button({ text: 'Check now' })}</form>`
+      : ''
+  }${
+    form
+      ? html`<form method="post" action="${paths.checkAction(check.name, 'pause')}"><input type="hidden" name="paused" value="${String(!isPaused)}">${button(isPaused ? { text: 'Resume', kind: 'primary' } : { text: 'Pause' })}</form>`
       : ''
   }${link ? html`<a class="btn" href="${link}" rel="noreferrer" target="_blank">Open service</a>` : ''}${
     guest ? linkButton({ text: 'View guest', href: paths.guest(check.guest!) }) : ''

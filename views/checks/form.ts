@@ -19,6 +19,37 @@ export type CheckForm = {
   /** Names of the other checks. */
   others: readonly string[]
   fault?: string | undefined
+  /** By the name of the field. */
+  mistakes?: Readonly<Record<string, string>> | undefined
+}
+
+const LABELS = {
+  type: 'Type',
+  name: 'Name',
+  target: 'Address',
+  keyword: 'Keyword',
+  status: 'Accepted status codes',
+  server: 'DNS server',
+  record: 'Record type',
+  everySeconds: 'Interval',
+  graceSeconds: 'Grace time',
+  guest: 'Guest',
+  dependsOn: 'Depends on',
+  unit: 'systemd unit',
+  container: 'Docker container',
+  timeoutSeconds: 'Timeout',
+  warnDays: 'Certificate warning (days)',
+}
+type Name = keyof typeof LABELS
+
+const WITH_ADDRESS = checkTypes.filter((type) => type !== 'push')
+
+/** A push check connects to nothing and restarts nothing. */
+export const ASKED_FOR: typeof ONLY_FOR = {
+  ...ONLY_FOR,
+  unit: WITH_ADDRESS,
+  container: WITH_ADDRESS,
+  timeoutSeconds: WITH_ADDRESS,
 }
 
 export const storedPanel = (id: string, title: string, body: Html): Html =>
@@ -32,49 +63,61 @@ const plain = (value: string): Choice => ({ value, text: value })
 export const checkForm = (
   action: string,
   text: string,
-  { values, guests, others, fault }: CheckForm,
+  { values, guests, others, fault, mistakes = {} }: CheckForm,
 ): Html => {
-  const input = (name: string, label: string, hint?: string) =>
+  const wrong = Object.entries(LABELS).flatMap(([name, label]) => (mistakes[name] ? label : []))
+  const summary =
+    wrong.length > 0
+      ? `Not saved. Correct ${wrong.length > 1 ? 'these fields' : 'this field'}: ${wrong.join(', ')}.`
+      : fault
+  const errorOf = (name: Name): string | undefined => {
+    const text = mistakes[name]
+    if (text && name === 'guest' && !values.guest)
+      return 'Choose the guest of this unit or container.'
+    return text && `${text.charAt(0).toUpperCase()}${text.slice(1)}.`
+  }
+  const input = (name: Name, hint?: string) =>
     field({
       id: `check-${name}`,
       name,
-      label,
+      label: LABELS[name],
       hint,
+      error: errorOf(name),
       value: values[name],
       required: name === 'name',
     })
-  const select = (name: string, label: string, given: readonly Choice[]) => {
+  const select = (name: Name, given: readonly Choice[]) => {
+    const error = errorOf(name)
     const value = values[name]
     // A guest that is gone must not be dropped by saving.
     const choices =
       !value || given.some((one) => one.value === value) ? given : [...given, plain(value)]
-    return html`<div class="field"><label for="check-${name}">${label}</label><select id="check-${name}" name="${name}">${choices.map(
+    return html`<div class="field"><label for="check-${name}">${LABELS[name]}</label><select id="check-${name}" name="${name}"${error ? html` aria-invalid="true" aria-describedby="check-${name}-error"` : ''}>${choices.map(
       (one) =>
         html`<option value="${one.value}"${one.value === value ? html` selected` : ''}>${shown(one.text)}</option>`,
-    )}</select></div>`
+    )}</select>${error ? html`<p class="mistake" id="check-${name}-error">${glyph('attention')}${error}</p>` : ''}</div>`
   }
   const onlyFor = (name: keyof CheckDefinition, inside: Html) =>
-    html`<div data-for="${ONLY_FOR[name]?.join(' ')}">${inside}</div>`
+    html`<div data-for="${ASKED_FOR[name]?.join(' ')}">${inside}</div>`
   const none: Choice = { value: '', text: 'none' }
-  return html`<form method="post" action="${action}" class="check-form">${faultLine(fault)}
-${input('name', 'Name')}${select(
+  return html`<form method="post" action="${action}" class="check-form">${faultLine(summary)}
+${input('name')}${select(
   'type',
-  'Type',
   checkTypes.map((value) => ({ value, text: typeWords[value] })),
 )}
-<div data-for="${checkTypes.filter((type) => type !== 'push').join(' ')}">${input('target', 'Address', 'A URL, a host with its port, or the name to look up')}</div>
-${onlyFor('keyword', input('keyword', 'Keyword', 'Text that the page must contain'))}
-${onlyFor('status', input('status', 'Accepted status codes', 'Such as 200, 401. Empty: all below 400'))}
-${onlyFor('server', input('server', 'DNS server', 'An IP address. Empty: that of Jarvis'))}
-${onlyFor('record', select('record', 'Record type', recordTypes.map(plain)))}
-${input('everySeconds', 'Interval', 'Such as 30s, 5 min or 1 day. Empty: 60 s')}
-${onlyFor('graceSeconds', input('graceSeconds', 'Grace time', 'How late a call may be. Empty: 60 s'))}
-${select('guest', 'Guest', [{ value: '', text: 'find by address' }, ...guests])}
-${select('dependsOn', 'Depends on', [none, ...others.map(plain)])}
-${input('unit', 'systemd unit', 'Only if Jarvis cannot find it by the port')}
-${input('container', 'Docker container', 'Only if Jarvis cannot find it by the port')}
-${input('timeoutSeconds', 'Timeout', 'Empty: 10 s')}
-${onlyFor('warnDays', input('warnDays', 'Certificate warning (days)', 'Empty: 14; 0: never'))}
+<div data-for="${WITH_ADDRESS.join(' ')}">${input('target', 'A URL, a host with its port, or the name to look up')}</div>
+${onlyFor('keyword', input('keyword', 'Text that the page must contain'))}
+${onlyFor('status', input('status', 'Such as 200, 401. Empty: all below 400'))}
+${onlyFor('server', input('server', 'An IP address. Empty: that of Jarvis'))}
+${onlyFor('record', select('record', recordTypes.map(plain)))}
+${input('everySeconds', 'Such as 30s, 5 min or 1 day. Empty: 60 s')}
+${onlyFor('graceSeconds', input('graceSeconds', 'How late a call may be. Empty: 60 s'))}
+${select('guest', [{ value: '', text: 'find by address' }, ...guests])}
+${select('dependsOn', [none, ...others.map(plain)])}
+${onlyFor('unit', input('unit', 'Only if Jarvis cannot find it by the port'))}
+${onlyFor('container', input('container', 'Only if Jarvis cannot find it by the port'))}
+${onlyFor('timeoutSeconds', input('timeoutSeconds', 'Empty: 10 s'))}
+${onlyFor('warnDays', input('warnDays', 'Empty: 14; 0: never'))}
 ${onlyFor('insecure', check({ id: 'check-insecure', name: 'insecure', value: 'true', label: 'Accept any certificate', checked: values.insecure === 'true' }))}
 <div class="steps">${button({ text, kind: 'primary' })}</div></form>`
 }

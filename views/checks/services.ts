@@ -6,13 +6,12 @@ import type { Proposal } from '../../lib/checks/proposals.ts'
 import type { ClusterSnapshot } from '../../lib/cluster/state/types.ts'
 import { formLinks } from '../cluster/filters.ts'
 import { head, type PageBody } from '../cluster/page-header.ts'
-import { button, linkButton } from '../components/button.ts'
-import { check } from '../components/field.ts'
+import { linkButton } from '../components/button.ts'
 import { panel } from '../components/panel.ts'
-import { shown } from '../components/safe-text.ts'
 import type { Html } from '../layout.ts'
 import { shownPanels } from '../panels/index.ts'
 import type { PanelData } from '../panels/types.ts'
+import { proposalsForm } from './proposals.ts'
 
 /** `proposals` is undefined for those who may not add checks. */
 export const servicesPage = (
@@ -45,14 +44,5 @@ const proposalsPanel = (proposals: readonly Proposal[], now: number): Html =>
     state: 'fresh',
     now,
     limit: Number.POSITIVE_INFINITY,
-    body: html`<form method="post" action="${paths.checkProposals()}"><p class="note">Jarvis tries each port, and chooses an HTTP, DNS or TCP check.</p>
-<ul>${proposals.map(
-      ({ id, name, guest, address, port, owner }, i) =>
-        html`<li>${check({
-          ...{ id: `proposal-${i}`, name: 'id', value: id, checked: true },
-          label: shown(
-            `${name}: ${address}, port ${port}, ${owner ? `${owner} in` : 'guest'} ${guest}`,
-          ),
-        })}</li>`,
-    )}</ul><div class="steps">${button({ text: 'Add selected checks', kind: 'primary' })}</div></form>`,
+    body: proposalsForm(proposals, paths.services()),
   })

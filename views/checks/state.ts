@@ -11,7 +11,7 @@ import { uptimeOf } from './uptime.ts'
 
 export type ShownCheck = CheckState & { day: readonly Hour[] }
 
-export type Status = 'up' | 'down' | 'flapping' | 'pending' | 'maintenance'
+export type Status = 'up' | 'down' | 'flapping' | 'pending' | 'maintenance' | 'paused'
 export type JudgedCheck = ShownCheck & { is: Status; guest: GuestState | undefined }
 
 export const signs: Record<Status, State> = {
@@ -19,6 +19,7 @@ export const signs: Record<Status, State> = {
   flapping: 'attention',
   pending: 'unknown',
   maintenance: 'off',
+  paused: 'off',
   up: 'well',
 }
 const ORDER = Object.keys(signs)
@@ -41,6 +42,7 @@ export const judged = ({ guests }: ClusterSnapshot, extra: PanelData): JudgedChe
   return checks
     .map((state): JudgedCheck => {
       const guest = byRef.get(state.check.guest ?? '')
+      if (state.isPaused) return { ...state, guest, is: 'paused' }
       const isIntended =
         guest &&
         (guest.condition === 'stopped' || guest.lock) &&
@@ -56,7 +58,7 @@ export const judged = ({ guests }: ClusterSnapshot, extra: PanelData): JudgedChe
 export const statusText = ({ is, last, guest }: JudgedCheck): string => {
   if (is === 'maintenance')
     return guest?.lock ? `guest is locked (${shown(guest.lock)})` : 'guest is stopped'
-  if (is === 'up' || is === 'flapping') return is
+  if (is === 'up' || is === 'flapping' || is === 'paused') return is
   return last ? `${is}: ${shown(last.text)}` : is
 }
 

@@ -8,7 +8,9 @@ import type { Html } from '../layout.ts'
 export const uptimeOf = (hours: readonly Hour[]): number | undefined => {
   const up = hours.reduce((sum, hour) => sum + hour.up, 0)
   const all = hours.reduce((sum, hour) => sum + hour.down, up)
-  return all > 0 ? up / all : undefined
+  if (all > 0) return up / all
+  // No time is counted before the second result.
+  return hours.some(({ answers }) => answers > 0) ? 1 : undefined
 }
 
 /** Rounded down, so that 100 % means no outage. */

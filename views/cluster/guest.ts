@@ -5,6 +5,7 @@ import { age, bytes, count, duration } from '../../lib/base/format.ts'
 import { keyOf } from '../../lib/base/keys.ts'
 import { guestRef } from '../../lib/base/sites.ts'
 import { paths } from '../../lib/base/urls.ts'
+import type { Proposal } from '../../lib/checks/proposals.ts'
 import type {
   BackupState,
   GuestState,
@@ -59,6 +60,8 @@ export type GuestPage = {
   actions: ActionStore
   inside?: InsideView | undefined
   checks?: readonly JudgedCheck[] | undefined
+  /** For admins only. */
+  proposals?: readonly Proposal[] | undefined
   config: Got<GuestConfig>
   addresses: Got<NetworkAddress[]>
   snapshots: Got<Snapshot[]>
@@ -123,7 +126,7 @@ export const guestPage = (m: GuestPage): PageBody => {
       },
     )}
 <div class="columns three${g.condition === 'stopped' ? ' stopped-guest' : ''}">
-<div>${cpu}${disk}${checksPanel(m.checks)}${insidePanels(m.inside, m.now)}${dependenciesPanel(m)}${eventsPanel(m)}</div>
+<div>${cpu}${disk}${checksPanel(guestRef(g), m.checks, m.proposals)}${insidePanels(m.inside, m.now)}${dependenciesPanel(m)}${eventsPanel(m)}</div>
 <div>${memory}${network}${snapshotsPanel(m)}${backupsPanel(m)}${changesPanel(m.changes, m)}</div>
 <div>${problemsPanel(m.problems, m)}${keptNotesPanel(m.problems.notes, m)}${actionsPanel(m.actions, m)}${settingsPanel(m)}${editPanel(m.edit, m.now)}</div>
 </div>`,

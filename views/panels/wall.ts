@@ -153,6 +153,7 @@ const checkSigns: Record<CheckRow['is'], WallSign> = {
   flapping: 'attention',
   pending: 'unknown',
   maintenance: 'off',
+  paused: 'off',
 }
 const checkRow = ({ is, name, status, uptime, response }: CheckRow): WallRow => ({
   sign: checkSigns[is],

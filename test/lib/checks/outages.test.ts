@@ -413,4 +413,36 @@ outages(
   },
 )
 
+outages('a pause ends the incident, and survives a sweep and a restart', async () => {
+  const first = await open([photos])
+  first.answers.photos = REFUSED
+  await first.pass(minutes(1))
+  first.checks.setPaused('photos', true)
+  await first.pass(minutes(1))
+  assert.equal([first.opened.length, first.tracked.size], [1, 0])
+  await first.clock.advance(minutes(91 * 24 * 60))
+  first.checks.sweep()
+  first.checks.close()
+  const w = await open([photos], { db: first.db, clock: first.clock })
+  w.answers.photos = REFUSED
+  await w.pass(minutes(1))
+  const down = () => w.opened.filter(({ kind }) => kind === 'check.down').length
+  assert.equal([down(), w.checks.find('photos').isPaused], [0, true])
+  w.checks.setPaused('photos', false)
+  await w.pass(minutes(1))
+  assert.is(down(), 1)
+})
+
+outages('a job gets a full interval after a pause', async () => {
+  const w = await open([{ name: 'hourly', push: true, everySeconds: 3600 }])
+  w.checks.setPaused('hourly', true)
+  await w.clock.advance(minutes(600))
+  w.checks.setPaused('hourly', false)
+  await w.pass(minutes(1))
+  assert.equal(w.opened, [])
+  await w.clock.advance(minutes(61))
+  await w.pass(minutes(1))
+  assert.is(w.opened.length, 1)
+})
+
 outages.run()

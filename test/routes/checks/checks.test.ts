@@ -75,20 +75,131 @@ routes('no token sets an address', async () => {
 
 routes('a mistake names its field, and keeps what was typed', async () => {
   for (const [more, error] of [
-    [{ type: 'tcp', target: '127.0.0.1' }, 'tcp: expected a host and a port'],
-    [{ type: 'ping', target: '-f' }, 'ping: expected a host without a port'],
-    [{ target: 'file:///etc/hostname' }, 'http: expected an http or https address'],
-    [{ target: `http://me:pw@${place}` }, 'must not hold a login'],
-    [{ everySeconds: '4' }, 'everySeconds: must be at least 5'],
-    [{ status: '200, 99' }, 'must be at least 100'],
-    [{ unit: 'nginx' }, 'guest: is missing'],
+    [{ type: 'tcp', target: '127.0.0.1' }, /target-error">.*Expected a host and a port/],
+    [{ type: 'ping', target: '-f' }, /target-error">.*Expected a host without a port/],
+    [{ target: 'file:///etc/hostname' }, /target-error">.*Expected an http or https address/],
+    [{ target: `http://me:pw@${place}` }, 'Must not hold a login'],
+    [{ everySeconds: '4' }, /everySeconds-error">.*Must be at least 5/],
+    [{ status: '200, 99' }, /status-error">.*Must be at least 100/],
+    [{ unit: 'nginx' }, /guest-error">.*Choose the guest/],
+    [
+      { target: '', status: 'ok', everySeconds: '1', timeoutSeconds: '900' },
+      'Correct these fields: Address, Accepted status codes, Interval, Timeout.',
+    ],
   ]) {
     const answer = await send('/services', { name: 'kept', type: 'http', target: place, ...more })
     const page = await answer.text()
-    assert.is(answer.status, 422, error)
+    assert.is(answer.status, 422, String(error))
     assert.match(page, error)
     assert.match(page, 'value="kept"')
   }
+})
+
+routes('the form shows times with their unit, and saves them unchanged', async () => {
+  await send('/services', {
+    name: 'job',
+    type: 'push',
+    everySeconds: '1 day',
+    graceSeconds: '5400',
+  })
+  const page = await read('/checks/job', 'alice', 'text/html')
+  const [everySeconds, graceSeconds] = ['everySeconds', 'graceSeconds'].map(
+    (name) => new RegExp(`name="${name}" type="text" value="(.*?)"`).exec(page)[1],
+  )
+  await send('/checks/job', { name: 'job', type: 'push', everySeconds, graceSeconds })
+  const { check } = jarvis.services.checks.find('job')
+  await send('/checks/job/delete', {})
+  assert.equal([everySeconds, graceSeconds], ['1 d', '90 min'])
+  assert.equal([check.everySeconds, check.graceSeconds], [86_400, 5400])
+})
+
+routes('a check with a unit finds its guest by the address', async () => {
+  await until(() => jarvis.inventory.of(303))
+  const target = `${jarvis.lab.world.guest(303).net.ip}:1883`
+  await send('/services', { name: 'mqtt', type: 'tcp', target, unit: 'mosquitto' })
+  assert.is(jarvis.services.checks.find('mqtt').check.guest, '303')
+  await send('/checks/mqtt/delete', {})
+})
+
+routes('the chat answers about a check by its name', async () => {
+  const added = ['photos', 'Home DNS', 'adguard']
+  for (const name of added)
+    await send('/services', { name, type: 'http', target: place, keyword: 'Welcome' })
+  await send('/checks/adguard', { name: 'adguard', type: 'http', target: place, keyword: 'Bye' })
+  for (const name of added) await jarvis.services.checks.runNow(name)
+  try {
+    for (const question of [
+      'is photos up?',
+      'Photos',
+      'is photos down',
+      'does photos work?',
+      "what's the status of the photos check?",
+      'response time of photos',
+      'is photos still reachable?',
+      'läuft photos?',
+      'did photos run?',
+    ])
+      assert.match(await ask(question), /^The check photos is up\. .*HTTP 200/, question)
+    assert.match(await ask('uptime of home dns'), /^The check Home DNS is up.*24 hours: 100/)
+    assert.match(
+      await ask('is adguard up?'),
+      /302 adguard is running.*The check adguard is down: keyword not found/s,
+    )
+    for (const other of [
+      'restart photos',
+      'is photoshop up?',
+      'memory of adguard',
+      'is photos backed up?',
+    ])
+      assert.not.match(await ask(other), 'The check', other)
+    for (const question of ['which services are down?', 'which checks are down?']) {
+      const answer = await ask(question)
+      assert.match(answer, 'adguard is down: keyword', question)
+      assert.not.match(answer, 'photos is up', question)
+    }
+  } finally {
+    for (const name of added) await send(`/checks/${encodeURIComponent(name)}/delete`, {})
+  }
+})
+
+routes('a paused check sends nothing and is not down, also after an edit', async () => {
+  const { checks } = jarvis.services
+  const form = { name: 'wiki', type: 'http', target: place, keyword: 'Bye' }
+  const status = async () => (await (await jarvis.get('/checks/wiki')).json()).status
+  await send('/services', form)
+  await checks.runNow('wiki')
+  let requests = 0
+  server.on('request', () => requests++)
+  try {
+    assert.is(await status(), 'down')
+    assert.is((await send('/checks/wiki/pause', { paused: 'true' }, 'admin')).status, 403)
+    assert.is((await send('/checks/wiki/pause', { paused: 'true' })).status, 303)
+    assert.equal([await status(), checks.find('wiki').status], ['paused', 'pending'])
+    await send('/checks/wiki', { ...form, keyword: 'Welcome' })
+    await checks.runNow('wiki')
+    assert.equal([await status(), requests], ['paused', 0])
+    assert.match(await read('/checks/wiki', 'alice', 'text/html'), 'Resume')
+    await send('/checks/wiki/pause', { paused: 'false' })
+    await checks.runNow('wiki')
+    assert.is(await status(), 'up')
+  } finally {
+    await send('/checks/wiki/delete', {})
+  }
+})
+
+routes('the page of a guest proposes its own checks to an admin, and is returned to', async () => {
+  await until(() => jarvis.services.sites.home.insides.of(303) && jarvis.inventory.of(303))
+  const page = await read('/guests/303', 'alice', 'text/html')
+  const ids = [...page.matchAll(/name="id"\s+type="checkbox" value="(.*?)"/g)].map(([, id]) => id)
+  assert.equal(
+    ids.map((id) => id.replace(/ .* /, ' ')),
+    ['303 1883', '303 8123'],
+  )
+  assert.not.match(await read('/guests/303', 'operate', 'text/html'), 'Service checks')
+  assert.match(await read('/services/new?guest=303', 'alice', 'text/html'), 'value="303" selected')
+  const answer = await send('/services/proposals', { id: ids[0], next: '/guests/303' })
+  assert.is(answer.headers.get('location'), '/guests/303')
+  await send(`/checks/${encodeURIComponent(names()[0])}/delete`, {})
 })
 
 routes('a job calls its push URL without a login, which only admins see', async () => {

@@ -1,0 +1,20 @@
+import { html } from 'hono/html'
+import { paths } from '../../lib/base/urls.ts'
+import type { Proposal } from '../../lib/checks/proposals.ts'
+import { button } from '../components/button.ts'
+import { check } from '../components/field.ts'
+import { shown } from '../components/safe-text.ts'
+import type { Html } from '../layout.ts'
+
+/** `next`: the page to return to. */
+export const proposalsForm = (proposals: readonly Proposal[], next: string): Html =>
+  html`<form method="post" action="${paths.checkProposals()}"><input type="hidden" name="next" value="${next}"><p class="note">These ports have no check yet. Jarvis tries each, and chooses HTTP, DNS or TCP.</p>
+<ul>${proposals.map(
+    ({ id, name, guest, address, port, owner }, i) =>
+      html`<li>${check({
+        ...{ id: `proposal-${i}`, name: 'id', value: id, checked: true },
+        label: shown(
+          `${name}: ${address}, port ${port}, ${owner ? `${owner} in` : 'guest'} ${guest}`,
+        ),
+      })}</li>`,
+  )}</ul><div class="steps">${button({ text: 'Add selected checks', kind: 'primary' })}</div></form>`
