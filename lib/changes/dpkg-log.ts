@@ -1,4 +1,4 @@
-/** Reads what dpkg has installed, upgraded and removed. A guest can write anything into its log. */
+/** Reads what dpkg or apk has installed, upgraded and removed. A guest can write anything there. */
 import { minutes } from '../base/clock.ts'
 import { unreadable } from '../cluster/probes/command.ts'
 import type { PackageChange, PackageRun } from './types.ts'
@@ -10,6 +10,21 @@ export const RUN_GAP_MS = minutes(2)
 const LEAST_SKEW_MS = minutes(1)
 
 /**
+ * Prints the log of apk in the words of dpkg. Since version 3, apk logs each command with its time in
+ * UTC, then lines such as `( 2/11) Upgrading nginx@edge (1.28.0-r3 -> 1.28.1-r0)` (src/print.c, src/commit.c).
+ */
+const apkScript = (log: string): string => `lines=$(tail -c 2000000 ${log} | awk '
+  /. at [0-9-]+ [0-9:]+$/ { at = $(NF - 1) " " $NF }
+  at && sub(/^[(] *[0-9]+.[0-9]+[)] /, "") {
+    gsub(/[()]|@[^ ]*/, "")
+    if ($1 == "Installing") print at, "install", $2, "<none>", $3
+    if ($1 == "Purging") print at, "remove", $2, $3, "<none>"
+    if ($1 ~ /^(Up|Down)grading$/) print at, "upgrade", $2, $3, $5
+  }' | tail -n ${MOST_LINES} | cut -c 1-250)
+printf '%s\\n' "$lines"
+printf '%s\\n' "$lines" | cut -c 1-19 | uniq | while read -r at; do date -u -d "$at" '+%F %T = %s'; done 2>/dev/null`
+
+/**
  * dpkg logs local times without a zone, so `date` of the same machine converts them: it knows the
  * daylight saving time of each day.
  */
@@ -19,13 +34,15 @@ lines=$(for log in ${folder}/dpkg.log.1 ${folder}/dpkg.log; do [ -f "$log" ] && 
 if [ -n "$lines" ]; then
   printf '%s\\n' "$lines"
   printf '%s\\n' "$lines" | cut -c 1-19 | uniq | date -f - '+%F %T = %s' 2>/dev/null
+elif [ -f ${folder}/apk.log ]; then
+${apkScript(`${folder}/apk.log`)}
 fi
 date '+now %s'`
 
 const TIME = /^(\d{4}-\d\d-\d\d \d\d:\d\d:\d\d) = (\d{1,11})$/gm
-/** Names and versions as in Debian Policy 5.6.1 and 5.6.12. */
+/** Names and versions as in Debian Policy 5.6.1 and 5.6.12; apk adds capitals and `_`. */
 const LINE =
-  /^(.{19}) (install|upgrade|remove) ([a-z0-9][a-z0-9+.-]{0,79})(?::[a-z0-9-]+)? (<none>|[\w.+:~-]{1,64}) (<none>|[\w.+:~-]{1,64})$/gm
+  /^(.{19}) (install|upgrade|remove) (\w[\w+.-]{0,79})(?::[a-z0-9-]+)? (<none>|[\w.+:~-]{1,64}) (<none>|[\w.+:~-]{1,64})$/gm
 
 /** The oldest first, with times of our own clock. Throws `failed` if the output is incomplete. */
 export const parseDpkg = (output: string, now: number): PackageRun[] => {

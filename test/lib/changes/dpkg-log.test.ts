@@ -78,4 +78,34 @@ dpkg('skips lines that dpkg would not write, and refuses output that is cut off'
   assert.equal(parseDpkg(outputFor({}), Date.now()), [])
 })
 
+/** Written by apk-tools 3.0.6; the commands are shortened. */
+const APK = `
+Running \`apk add nginx libSvt_Av1\` at 2025-12-26 13:37:33
+apk-tools 3.0.6, compiled for x86_64.
+( 1/11) Installing libSvt_Av1 (3.1.2_git20250101-r0)
+OK: 0 B in 11 packages
+
+Running \`apk add nginx\` at 2025-12-26 13:37:33
+(1/1) Upgrading nginx (1.28.0-r3 -> 1.28.1-r0)
+
+Running \`apk add nginx\` at 2025-12-26 13:37:33
+(1/1) Downgrading nginx (1.28.1-r0 -> 1.28.0-r3)
+
+Running \`apk del libSvt_Av1\` at 2025-12-26 13:37:33
+(1/1) Purging libSvt_Av1 (3.1.2_git20250101-r0)
+`
+
+dpkg('reads the log of apk, whose times are UTC in every zone', () => {
+  const at = Date.parse('2025-12-26T13:37:33Z')
+  const items = [
+    { name: 'libSvt_Av1', after: '3.1.2_git20250101-r0' },
+    { name: 'nginx', before: '1.28.0-r3', after: '1.28.1-r0' },
+    { name: 'nginx', before: '1.28.1-r0', after: '1.28.0-r3' },
+    { name: 'libSvt_Av1', before: '3.1.2_git20250101-r0' },
+  ]
+  const runs = parseDpkg(outputFor({ 'apk.log': APK }, 'CET-1'), Date.now())
+  assert.equal(runs, [{ earliest: at, latest: at, items }])
+  assert.equal(parseDpkg(outputFor({ 'apk.log': '' }), Date.now()), [])
+})
+
 dpkg.run()
