@@ -66,6 +66,8 @@ const pages = {
     const more = () => r.destroyed || r.write(Buffer.alloc(65_536, 'x'), more)
     more()
   },
+  '/cut': (r) => r.write('Wel', () => r.destroy()),
+  '/garbled': (r) => r.writeHead(200, { 'content-encoding': 'gzip' }).end('Welcome'),
   '/stalls': (r) => r.write('a'),
   '/silent': () => {},
 }
@@ -92,6 +94,8 @@ for (const [path, more, expected] of [
   ['/packed', { keyword: 'Welcome' }, 'ok: HTTP 200'],
   ['/bomb', { keyword: 'Welcome' }, 'keyword: keyword not found in the first MiB'],
   ['/split', { keyword: 'Welcome' }, 'ok: HTTP 200'],
+  ['/cut', { keyword: 'Welcome' }, 'broken: connection reset'],
+  ['/garbled', { keyword: 'Welcome' }, 'broken: invalid response'],
   ['/endless', {}, 'ok: HTTP 200'],
   ['/endless', { keyword: 'Welcome' }, 'keyword: keyword not found in the first MiB'],
 ])
