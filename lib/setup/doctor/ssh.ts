@@ -98,7 +98,8 @@ export const acceptHostKey = async (
 
 const databaseFile = (config: Config) => join(config.data, 'jarvis.db')
 
-const withSsh = async <T>(
+/** With the host keys that the installation has confirmed. */
+export const withSsh = async <T>(
   config: Config,
   clock: Clock,
   work: (ssh: Ssh) => Promise<T>,
