@@ -28,5 +28,5 @@ export const askPing = ({ check, address = '', signal }: Attempt): Promise<Resul
     const words = ['-n', '-c', '1', '-w', String(check.timeoutSeconds), address]
     const env = { PATH: process.env.PATH, LC_ALL: 'C' }
     execFile('ping', words, { env, signal }, (...ended) => resolve(resultOf(...ended)))
-    // `execFile` throws some errors, EPERM among them, and hands the others to its callback.
+    // `execFile` throws some errors, EPERM among them, and passes the others to its callback.
   }).catch(resultOf)
