@@ -31,6 +31,11 @@ const liveOptions: Command['options'] = {
     help: 'live: container template (Debian or Ubuntu)',
   },
   storage: { type: 'string', value: 'NAME', help: 'live: storage for the disks of containers' },
+  network: {
+    type: 'string',
+    value: 'CARD',
+    help: 'live: also break services, in guests with this card (bridge=vmbr0,ip=dhcp)',
+  },
   'at-once': { type: 'string', value: 'N', help: 'live: drills in parallel (3)' },
   disposable: {
     type: 'string',

@@ -9,9 +9,11 @@ import {
   compareRestarts,
   findAlarm,
   findDisorder,
+  findSurplus,
   findTrespasses,
   type LiveResult,
 } from '../../cli/drills/live/judge.ts'
+import { cardsOf } from '../../cli/drills/live/network.ts'
 import type { Job } from '../../cli/drills/live/observer.ts'
 import { isOwnBackup, isOwnGuest, isOwnStorage, MARKER } from '../../cli/drills/live/ownership.ts'
 import { chooseDrills, liveDrills } from '../../cli/drills/live/schedule.ts'
@@ -143,6 +145,29 @@ live('each crash is compared with the start by hand of its own guest', () => {
   ].map(([byHandS, repairS]) => ({ byHandS, repairS }) as LiveResult)
   assert.equal(compareRestarts(results), { crashes: 3, byHandS: 4, repairS: 30, extraS: 11 })
   assert.is(compareRestarts([]), undefined)
+})
+
+live('--network gives each guest an address of its own, and takes nothing else', async () => {
+  assert.equal(cardsOf('vmbr0'), Array(3).fill('name=eth0,ip=dhcp,bridge=vmbr0'))
+  assert.is(
+    cardsOf('bridge=vmbr1, ip=10.0.0.9/24, gw=10.0.0.1')[2],
+    'name=eth0,ip=10.0.0.11/24,bridge=vmbr1,gw=10.0.0.1',
+  )
+  const bad = ['', 'ip=dhcp', 'vmbr0;id', 'vmbr0,ip=10.0.0.253/24', 'vmbr0,ip=1/8', 'vmbr0,mtu=9']
+  for (const typed of bad) assert.throws(() => cardsOf(typed), /--network/, typed)
+  const { code, err } = await run(['drill', '--live', '--network', 'vmbr0,ip=10.0.0.9'])
+  assert.is(code, 2)
+  assert.match(err, /invalid ip.*Examples/s)
+})
+
+live('a second incident or alert for one cause is a surplus', () => {
+  const about = { object: 'guest/1', at: 5000 }
+  const incident = { ...about, id: 1, kind: 'check.down', says: 'is down' }
+  const alert = { ...about, topic: 'critical', subject: 'Down' }
+  const surplus = (incidents, alerts) => findSurplus({ incidents, alerts }, ['guest/1'], 5000, 1)
+  assert.not.ok(surplus([incident, incident], [alert, { ...alert, topic: 'over' }]))
+  assert.match(surplus([incident, { ...incident, id: 2 }], []), 'two incidents')
+  assert.match(surplus([incident], [alert, alert]), 'too many alerts')
 })
 
 live.run()

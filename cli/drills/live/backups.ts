@@ -10,7 +10,7 @@ import type { LiveDrill, Trial } from './trial.ts'
 const guest = container('second')
 
 /** No mail to the owner, and none of the node's defaults that would run a script or delete backups. */
-const vzdump = (vmids: string | number, storage: string): string =>
+export const vzdump = (vmids: string | number, storage: string): string =>
   `vzdump ${vmids} --storage ${storage} --compress zstd --remove 0 --script '' --notification-mode legacy-sendmail --mailto ''`
 
 const isLocked = ({ vmid }: Trial): string => `grep -qx 'lock: backup' /etc/pve/lxc/${vmid}.conf`

@@ -12,7 +12,8 @@ import { type Args, numberOf, textOf } from '../../command.ts'
 import { exit, type Io } from '../../io.ts'
 import { createChild } from './child.ts'
 import { discover } from './discover.ts'
-import { compareRestarts, type LiveResult } from './judge.ts'
+import { compareRestarts, compareServices, type LiveResult } from './judge.ts'
+import { cardsOf } from './network.ts'
 import { HEADER, lineOf, planText, summaryText } from './report.ts'
 import { runLive } from './run.ts'
 import { chooseDrills, liveDrills } from './schedule.ts'
@@ -25,6 +26,8 @@ export const drillLive = async (args: Args, io: Io): Promise<number> => {
   if (args.values.list) return list(args, io)
   const disposable = textOf(args, 'disposable')
   const drills = chooseDrills(args.words, disposable !== undefined)
+  const network = textOf(args, 'network')
+  const cards = network === undefined ? undefined : cardsOf(network)
   const config = realConfig(args, io)
   const node = chooseNode(config, textOf(args, 'node'), disposable)
   const folder = mkdtempSync(join(tmpdir(), 'jarvis-drill-'))
@@ -32,7 +35,7 @@ export const drillLive = async (args: Args, io: Io): Promise<number> => {
     const db = await copyHostKeys(config, folder, io)
     const target = openTarget(config, node, db, io.clock)
     try {
-      return await askAndRun({ config, target, folder, drills }, args, io)
+      return await askAndRun({ config, target, folder, drills, cards }, args, io)
     } finally {
       target.close()
       db.close()
@@ -47,7 +50,7 @@ const list = (args: Args, io: Io): number => {
   if (args.values.json) io.out(JSON.stringify(rows, null, 2))
   else
     for (const { name, is, touchesNode } of rows)
-      io.out(`${name.padEnd(26)}${is}${touchesNode ? ', needs --disposable' : ''}`)
+      io.out(`${name.padEnd(28)}${is}${touchesNode ? ', needs --disposable' : ''}`)
   return exit.ok
 }
 
@@ -93,10 +96,16 @@ const copyHostKeys = async (
   return db
 }
 
-type Prepared = { config: RealConfig; target: Target; folder: string; drills: LiveDrill[] }
+type Prepared = {
+  config: RealConfig
+  target: Target
+  folder: string
+  drills: LiveDrill[]
+  cards: string[] | undefined
+}
 
 const askAndRun = async (
-  { config, target, folder, drills }: Prepared,
+  { config, target, folder, drills, cards }: Prepared,
   args: Args,
   io: Io,
 ): Promise<number> => {
@@ -107,6 +116,7 @@ const askAndRun = async (
   const site = await discover(target, {
     template: textOf(args, 'template'),
     storage: textOf(args, 'storage'),
+    cards,
   })
   io.err(planText(node, site, drills, isDisposable))
   if (!args.values.yes && !(io.isTTY && /^y/i.test(await io.ask('Go on? (yes or no)', 'no'))))
@@ -142,6 +152,7 @@ const askAndRun = async (
     crashEvidence: isDisposable ? 'on' : site.evidence,
     results,
     restarts: compareRestarts(results) ?? null,
+    services: compareServices(results) ?? null,
     problems,
     incidents: seen?.incidents ?? [],
     alerts: seen?.alerts ?? [],

@@ -11,9 +11,14 @@ export type Site = {
   hasKvm: boolean
   evidence: CrashEvidence
   firstVmid: number
+  /** `net0` of each guest with services. Without `--network` no guest has a card. */
+  cards?: string[] | undefined
 }
 
-export type Wanted = { template?: string | undefined; storage?: string | undefined }
+export type Wanted = Pick<Site, 'cards'> & {
+  template?: string | undefined
+  storage?: string | undefined
+}
 type Storage = { storage: string; type: string; content: string; active?: number; avail?: number }
 
 const WITH_SNAPSHOTS = new Set(['lvmthin', 'zfspool', 'rbd', 'btrfs'])
@@ -73,5 +78,6 @@ export const discover = async (target: Target, wanted: Wanted): Promise<Site> =>
     hasKvm: await target.holds('test -c /dev/kvm && grep -qwE "vmx|svm" /proc/cpuinfo'),
     evidence: await readEvidence(target),
     firstVmid,
+    cards: wanted.cards,
   }
 }

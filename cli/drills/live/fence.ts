@@ -11,6 +11,8 @@ const FOR_GUESTS = [
   'raise-memory',
   'grow-disk',
   'retry-backup',
+  'restart-checked-service',
+  'restart-guest-unit',
 ]
 const FOR_NODES = ['restart-pvestatd', 'start-api', 'start-service']
 

@@ -12,6 +12,9 @@ export type LiveResult = {
   repairS?: number | undefined
   /** Seconds that a start by hand of the same guest took just before. */
   byHandS?: number | undefined
+  /** Of a killed service: seconds until its check passed, and those of a restart by hand. */
+  passS?: number | undefined
+  restartS?: number | undefined
   /** Titles of the runbooks that repaired it. */
   repairs: string[]
   approvals: number
@@ -66,6 +69,24 @@ export const findDisorder = (
   return late && `sent after the recovery: ${late.subject}`
 }
 
+/** One cause is one incident, with at most `mostAlerts` messages before its recovery. */
+export const findSurplus = (
+  seen: Pick<Observed, 'incidents' | 'alerts'>,
+  objects: readonly string[],
+  since: number,
+  mostAlerts: number,
+): string | undefined => {
+  const concerns = ({ object = '', at }: { object?: string; at: number }): boolean =>
+    at >= since && objects.includes(object)
+  const incidents = seen.incidents.filter((i) => concerns(i) && !isAboutSetUp(i))
+  const other = incidents.find(({ id }) => id !== incidents[0]?.id)
+  if (other) return `two incidents: ${incidents[0]?.says}; ${other.says}`
+  const alerts = seen.alerts.filter((alert) => concerns(alert) && alert.topic !== 'over')
+  return alerts.length > mostAlerts
+    ? `too many alerts: ${alerts.map(({ subject }) => subject).join('; ')}`
+    : undefined
+}
+
 export const findTrespasses = (jobs: Iterable<Job>, own: ReadonlySet<string>): string[] =>
   [...jobs].filter((job) => !own.has(objectOf(job))).map(({ title }) => title)
 
@@ -91,5 +112,20 @@ export const compareRestarts = (results: readonly LiveResult[]): Restarts | unde
     byHandS: median(pairs.map(({ byHandS }) => byHandS)),
     repairS: median(pairs.map(({ repairS }) => repairS)),
     extraS: median(pairs.map(({ byHandS, repairS }) => repairS - byHandS)),
+  }
+}
+
+export type ServiceRestarts = { kills: number; passS: number; restartS: number }
+
+/** Medians over the killed services whose check passed again; undefined if there are none. */
+export const compareServices = (results: readonly LiveResult[]): ServiceRestarts | undefined => {
+  const pairs = results.flatMap(({ passS, restartS }) =>
+    passS === undefined || restartS === undefined ? [] : { passS, restartS },
+  )
+  if (pairs.length === 0) return undefined
+  return {
+    kills: pairs.length,
+    passS: median(pairs.map(({ passS }) => passS)),
+    restartS: median(pairs.map(({ restartS }) => restartS)),
   }
 }

@@ -17,6 +17,8 @@ export type Incident = {
   object: string
   says: string
   severity: string
+  state: string
+  evidence: { label: string; value: string }[]
 }
 export type Alert = Seen & {
   id: string

@@ -22,6 +22,8 @@ export type GuestSpec = {
   /** Drills with the same name share the guest, one after the other. */
   name: string
   type: 'lxc' | 'qemu'
+  /** Of a container; 1 if left out. */
+  diskGiB?: number
   /** More options of Proxmox. */
   options?: Record<string, string | number>
   /** A virtual machine that keeps writing to a storage of its own, in memory. */
@@ -91,7 +93,7 @@ export const addStorage = async (
 export const addGuest = async (
   target: Target,
   site: Site,
-  { name, type, options, writes }: GuestSpec,
+  { name, type, diskGiB = 1, options, writes }: GuestSpec,
   vmid: number,
 ): Promise<Guest> => {
   const path = `/nodes/${target.node}/${type}`
@@ -102,7 +104,7 @@ export const addGuest = async (
     await target.write('post', path, {
       hostname: `drill-${name}`,
       ostemplate: site.template,
-      rootfs: `${storage}:1`,
+      rootfs: `${storage}:${diskGiB}`,
       ...{ memory: 128, swap: 0, unprivileged: 1, features: 'nesting=1' },
       ...common,
     })

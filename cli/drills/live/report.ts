@@ -1,8 +1,9 @@
 /** What `jarvis drill --live` prints: its plan, a line for each drill, and the summary. */
 import type { Site } from './discover.ts'
-import { compareRestarts, type LiveResult, MOST_EXTRA_S } from './judge.ts'
+import { compareRestarts, compareServices, type LiveResult, MOST_EXTRA_S } from './judge.ts'
 import { FOLDER, NAME, USER } from './ownership.ts'
 import { guestKeyOf } from './schedule.ts'
+import { EVERY_S } from './service-guest.ts'
 import type { LiveDrill } from './trial.ts'
 
 export const planText = (
@@ -11,15 +12,24 @@ export const planText = (
   drills: readonly LiveDrill[],
   isDisposable: boolean,
 ): string => {
-  const guests = [...new Set(drills.map(guestKeyOf))]
+  const keysOf = (chosen: readonly LiveDrill[]) => [
+    ...new Set(chosen.filter((drill) => !drill.whyNot?.(site)).map(guestKeyOf)),
+  ]
+  const withServices = keysOf(drills.filter(({ guest }) => guest.diskGiB))
+  const guests = keysOf(drills.filter(({ guest }) => !guest.diskGiB))
   const containers = guests.filter((key) => key.startsWith('lxc')).length
   return [
     `Live drills on ${node} (Proxmox VE ${site.version}): ${drills.length}. They create, and remove again:`,
     `- the pool ${NAME}, and the user ${USER} with a token for that pool and the storages`,
     `- containers: ${containers}, each with 128 MiB of memory and 1 GiB on ${site.storage}, from ${site.template}`,
-    `- virtual machines: about ${guests.length - containers}, each with 64 MiB of memory; all guests have numbers from ${site.firstVmid} and no network`,
+    `- virtual machines: about ${guests.length - containers}, each with 64 MiB of memory; these guests have no network`,
+    ...(withServices.length > 0
+      ? [
+          `- containers with services: ${withServices.length}, each with 512 MiB and 2 GiB; they install nginx, dnsmasq and Docker with apt, and have the cards ${site.cards?.join(' and ')}`,
+        ]
+      : []),
     `- small storages named ${NAME}… in ${FOLDER}, and backups of these guests`,
-    'What a killed drill has left in that pool is removed first.',
+    `Guests have numbers from ${site.firstVmid}. What a killed drill has left in that pool is removed first.`,
     isDisposable
       ? `${node} is disposable: crash evidence is switched on for the run, and drills may stop its services, reboot it and reset it.`
       : `Your guests and the node's services are not touched. Crash evidence is ${site.evidence}.`,
@@ -30,13 +40,13 @@ export const planText = (
 const time = (s: number | undefined): string =>
   (s === undefined ? '-' : `${Math.round(s)} s`).padStart(9)
 
-export const HEADER = `${''.padEnd(8)}${'drill'.padEnd(25)}${['incident', 'alert', 'repair', 'by hand'].map((title) => title.padStart(9)).join('')}`
+export const HEADER = `${''.padEnd(8)}${'drill'.padEnd(27)}${['incident', 'alert', 'repair', 'by hand'].map((title) => title.padStart(9)).join('')}`
 
 export const lineOf = (result: LiveResult): string => {
   const { verdict, name, incidentS, alertS, repairS, byHandS, repairs, approvals, why } = result
   const notes = [...new Set(repairs), approvals > 0 && 'approved', why].filter(Boolean).join('; ')
   const times = [incidentS, alertS, repairS, byHandS].map(time).join('')
-  return `${(verdict === 'wrong' ? 'WRONG' : verdict).padEnd(8)}${name.padEnd(25)}${times}  ${notes}`.trimEnd()
+  return `${(verdict === 'wrong' ? 'WRONG' : verdict).padEnd(8)}${name.padEnd(27)}${times}  ${notes}`.trimEnd()
 }
 
 export const summaryText = (results: readonly LiveResult[]): string => {
@@ -50,5 +60,12 @@ export const summaryText = (results: readonly LiveResult[]): string => {
     lines.push(
       `Crash to verified running guest: ${restarts.repairS} s. Start by hand: ${restarts.byHandS} s. Difference: ${restarts.extraS} s (medians of ${restarts.crashes}; target ${MOST_EXTRA_S} s${restarts.extraS > MOST_EXTRA_S ? ', MISSED' : ''}).`,
     )
+  const services = compareServices(results)
+  if (services) {
+    const mostS = 2 * EVERY_S + services.restartS
+    lines.push(
+      `Killed service to passing check: ${services.passS} s. Restart by hand: ${services.restartS} s (medians of ${services.kills}; target ${mostS} s${services.passS > mostS ? ', MISSED' : ''}).`,
+    )
+  }
   return lines.join('\n')
 }

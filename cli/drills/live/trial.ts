@@ -204,11 +204,13 @@ export const createTrial = (stage: Stage, guest: Guest, result: LiveResult) => {
       result.repairS = secondsTo(Date.parse(job.steps.at(-1)?.ended ?? ''))
       result.repairs.push(job.title.split(' (')[0]!)
     },
+    /** The title of a repair that has begun since the last one. */
+    repairBegun: (): string | undefined =>
+      jobsOn(seen, [object], since).find(({ id }) => id > usedJob)?.title,
     /** No further repair begins, and the guest stays off. */
     async leftOff(): Promise<void> {
       await pause(seconds(20))
-      const job = jobsOn(seen, [object], since).find(({ id }) => id > usedJob)
-      demand(!job, `false repair: ${job?.title}`)
+      demand(!this.repairBegun(), `false repair: ${this.repairBegun()}`)
       demand(!(await target.holds(isRunning)), 'the guest runs again')
     },
     async pressStart(): Promise<void> {
