@@ -25,7 +25,7 @@ export const planText = (
     `- virtual machines: about ${guests.length - containers}, each with 64 MiB of memory; these guests have no network`,
     ...(withServices.length > 0
       ? [
-          `- containers with services: ${withServices.length}, each with 512 MiB and 2 GiB; they install nginx, dnsmasq and Docker with apt, and have the cards ${site.cards?.join(' and ')}`,
+          `- containers with services: ${withServices.length}, each with 512 MiB and 2 GiB; they install nginx, dnsmasq and Docker with apt, and have cards from ${site.cards?.[0]}`,
         ]
       : []),
     `- small storages named ${NAME}… in ${FOLDER}, and backups of these guests`,

@@ -32,6 +32,8 @@ const drill = (name: string, index: 0 | 1 | 2, run: Run, mostAlerts = 1): LiveDr
     await run(t, services)
     const surplus = findSurplus(t.seen, [t.object, storageKeyOf(t)], since, mostAlerts)
     t.demand(!surplus, `${surplus}`)
+    // For 20 s after a recovery, the next fault of this guest would continue its incident.
+    await t.pause(seconds(30))
   },
 })
 
@@ -78,7 +80,7 @@ const full =
     await leftToOwner(t, inside(t, `rm -r ${DATA}/filler`))
   }
 
-type Detail = { changes: { id: number; items: { name: string }[] }[] | null }
+type Detail = { changes: { id: number; items: { after: string | null }[] }[] | null }
 
 export const serviceDrills: LiveDrill[] = [
   drill(
@@ -123,7 +125,7 @@ export const serviceDrills: LiveDrill[] = [
     await t.alerted()
     const change = await t.until('the incident shows the change', async () =>
       (await t.child.json<Detail>(paths.incident(id))).changes?.find(({ items }) =>
-        items.some(({ name }) => name === 'net0'),
+        items.some(({ after }) => after?.includes('link_down=1')),
       ),
     )
     await t.child.json(paths.revertChange(id), { change: change.id })
