@@ -70,6 +70,7 @@ export type PresentProblem = Problem & {
   since: number
   /** Its object cannot be seen now. */
   isUncertain: boolean
+  state?: Incident['state'] | undefined
 }
 
 /** What the rules read about one site. */
@@ -206,6 +207,7 @@ export const createIncidents = (options: IncidentsOptions): Incidents => {
       .map(({ problem, since, phase }) => ({
         // Not after the spread: Node 20 is four times slower if a literal starts with one and adds keys.
         incident: active().get(problem.id)?.id ?? 0,
+        state: active().get(problem.id)?.state,
         isUncertain: phase === 'uncertain',
         ...problem,
         since: problem.since ?? since,

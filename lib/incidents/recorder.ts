@@ -130,8 +130,12 @@ export const createRecorder = ({ db, clock, log, bus, store }: Options): Recorde
       }
     },
     follow(target, what, by, state) {
-      for (const { id, object, state: now } of active.values()) {
-        if (object !== target || now === 'dismissed') continue
+      const open = [...active.values()].filter(
+        (i) => i.object === target && i.state !== 'dismissed',
+      )
+      // Beside a fault, an action is not meant for advice such as a missing backup.
+      const faults = open.filter(({ severity }) => severity !== 'info')
+      for (const { id, state: now } of faults.length > 0 ? faults : open) {
         store.log(id, { at: clock.now(), what: 'action', text: what, who: by })
         // The end of an action does not take an incident back from the person who has it now.
         if (now !== 'escalated') store.setState(id, state)

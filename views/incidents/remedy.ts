@@ -47,7 +47,7 @@ export const objectPage = (object: string): string | undefined => {
   return object === keyOf('storage', ref) ? paths.storage(ref) : undefined
 }
 
-type Problem = Pick<PresentProblem, 'kind' | 'object' | 'name' | 'severity'>
+type Problem = Pick<PresentProblem, 'kind' | 'object' | 'name' | 'severity' | 'state'>
 
 /** The runbook that a click would start for an incident. */
 export type OfferedRepair = { incident: number; title: string }
@@ -60,12 +60,13 @@ const remedyOf = ({ incident, title }: OfferedRepair): Remedy => ({
 
 /** A form with one button, or a link: to `page`, else to the page of the object if it has one. */
 export const remedyFor = (
-  { kind, object, name, severity }: Problem,
+  { kind, object, name, severity, state }: Problem,
   page?: string,
   repair?: OfferedRepair,
 ): Html | '' => {
   const remedy = remedies[kind] ?? (repair && remedyOf(repair))
-  if (remedy) {
+  // The same fix has failed. The page of the incident has what is left, such as a revert.
+  if (remedy && !(page && state === 'escalated')) {
     const label = `${remedy.text}: ${shown(name)}`
     return html`<form method="post" action="${remedy.action(parseKey(object).ref)}">${button({ text: remedy.text, kind: severity === 'info' ? 'plain' : 'primary', label })}</form>`
   }

@@ -18,7 +18,7 @@ import { type Story, storyOf } from '../incidents/story.ts'
 import type { Html } from '../layout.ts'
 import type { Drawn, Model, Panel, PanelData } from './types.ts'
 
-type Fix = Pick<Incident, 'kind' | 'object' | 'name' | 'severity'> & {
+type Fix = Pick<Incident, 'kind' | 'object' | 'name' | 'severity' | 'state'> & {
   approval: number | undefined
   repair: OfferedRepair | undefined
 }
@@ -97,7 +97,7 @@ const fixOf = (incident: Incident, { approvalOf, repairOf }: PanelData): Fix | u
   const approval = approvalOf?.(id)
   const isBusy = approval === undefined && (state === 'acting' || state === 'verifying')
   if (endedAt !== undefined || isClearing(incident) || isBusy) return undefined
-  return { kind, object, name, severity, approval, repair: repairOf?.(id, object) }
+  return { kind, object, name, severity, state, approval, repair: repairOf?.(id, object) }
 }
 
 const fixCell = ({ fix, incident }: Drawn<IncidentRow>): Html | '' => {

@@ -180,7 +180,7 @@ const staysDown = ({ status, since }: CheckState, { now }: Scene): boolean =>
 
 const findingOf = (object: string, states: CheckState[], scene: Scene): Finding[] => {
   const [first] = states as [CheckState]
-  const { code = 'ok', text } = first.last ?? {}
+  const { code = 'ok' } = first.last ?? {}
   const since = Math.min(...states.map((state) => state.since))
   const common = {
     object,
@@ -205,7 +205,8 @@ const findingOf = (object: string, states: CheckState[], scene: Scene): Finding[
   const isOpen = scene.sinceOf?.(`check.down ${object}`) !== undefined
   const found = guest ? inGuest(guest, states, scene, isOpen) : {}
   if (!found) return []
-  const { reason = harmless(text), ...detail } = found
+  const texts = [...new Set(states.slice(0, 3).map(({ last }) => harmless(last?.text)))]
+  const { reason = texts.join('; '), ...detail } = found
   const isFlapping = states.every((state) => state.isFlapping && !staysDown(state, scene))
   const is = states.length > 1 ? 'are' : 'is'
   const isMinor = states.every(({ check }) => check.origin === 'environment')

@@ -121,6 +121,13 @@ outages(
   },
 )
 
+outages('checks of one host that fail differently each keep their reason', async () => {
+  const w = await open(['shop', 'wiki'].map((name) => ({ name, http: `http://192.0.2.9/${name}` })))
+  w.answers = { shop: REFUSED, wiki: { code: 'keyword', text: 'keyword not found' } }
+  await w.pass(minutes(3))
+  assert.equal(w.sentences(), ['shop and wiki are down: connection refused; keyword not found'])
+})
+
 outages('a unit that hangs or was stopped waits for a deeper cause first', async () => {
   for (const [units, is] of [
     [[{ name: 'nginx.service', state: 'active' }], 'is running but not responding'],

@@ -1,6 +1,7 @@
 /** Incidents over the simulated cluster, from the fault to its end. */
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
+import { remedyFor } from '../../../views/incidents/remedy.ts'
 import { openTestJarvis, type TestJarvis, until } from '../../support/test-jarvis.ts'
 
 const incidents = suite<{ jarvis: TestJarvis }>('incidents')
@@ -85,6 +86,21 @@ incidents('a node under maintenance and everything on it is quiet', async ({ jar
   jarvis.incidents.holds.remove(hold.id)
   assert.ok(about(jarvis, 'node/agent'))
   jarvis.lab.scenarios.off('node-down')
+})
+
+incidents('a repair is not noted at the advice for the same guest', async ({ jarvis }) => {
+  const { object } = jarvis.incidents.active().find(({ kind }) => kind === 'guest.no-backup')!
+  const of = (kind) => jarvis.incidents.active().find((i) => i.object === object && i.kind === kind)
+  jarvis.lab.scenarios.on('guest-crashed', object.slice('guest/'.length), { settled: true })
+  await poll(jarvis, () => of('guest.crashed') !== undefined)
+  const action = { id: 0, tool: 'guest_start', target: object, label: 'it', by: 'anna' }
+  jarvis.bus.emit('action.finished', { ...action, state: 'failed', text: '', tookS: 1 })
+  assert.equal([of('guest.crashed').state, of('guest.no-backup').state], ['verifying', 'open'])
+
+  const button = () => String(remedyFor(about(jarvis, object), '/incidents/1'))
+  assert.match(button(), 'Start')
+  jarvis.incidents.setState(of('guest.crashed').id, 'escalated')
+  assert.match(button(), 'View details', 'after a failed repair its page leads on')
 })
 
 incidents.run()
