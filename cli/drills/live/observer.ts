@@ -87,7 +87,13 @@ export const observe = async (
   })
 
   const poll = async (): Promise<void> => {
-    const { open } = await child.json<{ open: Incident[] }>(paths.incidents())
+    const { open, ended } = await child.json<Record<'open' | 'ended', Incident[]>>(
+      paths.incidents(),
+    )
+    // A service can fail and be repaired between two polls.
+    for (const incident of ended)
+      if (!seen.incidents.some(({ id, times }) => id === incident.id && times === incident.times))
+        seen.incidents.push({ ...incident, at: clock.now() })
     for (const incident of open) {
       const last = seen.incidents.findLast(({ id }) => id === incident.id)
       if (
