@@ -315,7 +315,7 @@ remove_jarvis() {
     done < <(sed -n 's/^user:jarvis-\([a-z]*\)@pve:.*:Jarvis%3A \1:.*/\1/p' $users 2>/dev/null | sort)
     while read -r pool; do
       grep -q "^acl:.:/pool/$pool:" $users || run pveum pool delete "$pool" </dev/null
-    done < <(sed -n 's/^pool:\([^:]*\):Jarvis%3A environments:::$/\1/p' $users 2>/dev/null)
+    done < <(sed -n 's/^pool:\([^:]*\):Jarvis%3A \(environments\|restore\):::$/\1/p' $users 2>/dev/null)
   fi
   # Last, because its notes tell the next run what is left to do.
   run pct destroy "$vmid" --purge

@@ -17,6 +17,7 @@ import { createEnvironmentFiles } from './lib/environments/files/environment-fil
 import { addShipped } from './lib/environments/files/folder.ts'
 import { createAdmin } from './lib/setup/admin.ts'
 import { checkPublicUrl } from './lib/setup/doctor/public-url.ts'
+import { createRecords } from './lib/upkeep/records.ts'
 import { openAccess, type PasswordCost } from './lib/wiring/access.ts'
 import { openAlerts } from './lib/wiring/alerts.ts'
 import { openChat } from './lib/wiring/chat.ts'
@@ -38,6 +39,7 @@ import { openSites } from './lib/wiring/sites.ts'
 import { openDatabase, openLogs } from './lib/wiring/storage.ts'
 import { openTerminals } from './lib/wiring/terminals.ts'
 import { openTools } from './lib/wiring/tools.ts'
+import { openUpkeep, scheduleUpkeep } from './lib/wiring/upkeep.ts'
 import { createMailHtml } from './routes/alerts/mail.ts'
 import { createRules } from './routes/chat/rule-answers.ts'
 import type { Env } from './routes/context.ts'
@@ -176,7 +178,7 @@ export type Storage = Awaited<ReturnType<typeof openStorage>>
 export const connectCluster = (storage: Storage, machines: Machines, onStop: OnStop) => {
   const reached = { ...storage, machines, ...openSsh(storage, machines, onStop) }
   const polled = { ...reached, ...openSites(reached, onStop) }
-  const read = { ...polled, checks: openChecks(polled, onStop) }
+  const read = { ...polled, checks: openChecks(polled, onStop), records: createRecords(storage.db) }
   return { ...read, incidents: watchForIncidents(read, onStop) }
 }
 export type Connected = ReturnType<typeof connectCluster>
@@ -198,7 +200,14 @@ export const createServices = (connected: Connected, onStop: OnStop): Services =
   const claude = createClaudeFor(core)
   onStop(() => claude.close())
   const environments = openEnvironments(core, onStop)
-  const features = { ...core, projects, contextFiles, claude, environments }
+  const features = {
+    ...core,
+    projects,
+    contextFiles,
+    claude,
+    environments,
+    upkeep: openUpkeep(core, onStop),
+  }
   const tools = openTools(features, ({ kind, payload }) => wordsOf(kind, payload), onStop)
   const acting = { ...features, tools, terminals: openTerminals(core) }
   reportScans(acting)
@@ -245,6 +254,7 @@ export const serve = async (services: Services, around: Surroundings, onStop: On
   scheduleReports(services)
   scheduleSelfCare(services)
   scheduleEnvironments(services)
+  scheduleUpkeep(services)
   scheduleProjects(services, onStop)
   services.schedule.start()
   onStop(() => services.schedule.stop())

@@ -19,6 +19,7 @@ import { createRouter, type Kit } from './proxmox/routing.ts'
 import { createHandler } from './proxmox/server.ts'
 import { createTasks, recordHistory } from './proxmox/tasks.ts'
 import { type LabTokens, populate } from './proxmox/tokens.ts'
+import { routers } from './ssh/node-scripts.ts'
 import { type LabSsh, openSsh } from './ssh/server.ts'
 import type { QuorumOptions } from './world/membership.ts'
 import { createPower } from './world/power.ts'
@@ -126,6 +127,7 @@ export const startLab = async ({
   const kit: Kit = { world, access, tasks, power, certificates, writeFile, disks, wait }
   const consoles = createConsoleProxies(kit)
   const router = createRouter([...allRoutes(kit), ...consoles.routes])
+  routers.set(world, router)
   const handle = createHandler({ world, access, router, faults, log, signal, keepsConnections })
   const listeners = await openNodes({
     world,

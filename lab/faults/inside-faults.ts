@@ -22,7 +22,45 @@ export const insideFaults = (
     if (found) return found
     throw new AppError('invalid', `There is no Docker container "${name}" in the lab.`)
   }
+  const backupsOf = (vmid: string) =>
+    world.storages
+      .flatMap(({ volumes }) => volumes.filter((volume) => String(volume.vmid) === vmid))
+      .sort((a, b) => b.at - a.at)
+  const withBackups = {
+    targets: () =>
+      vmids()
+        .filter((vmid) => backupsOf(vmid).length > 1)
+        .reverse(),
+    check: guest,
+  }
+  const setBroken = (isServiceBroken: boolean) => (target: string) => {
+    const broken = Object.assign(guest(target), {
+      data: { ...guest(target).data, isServiceBroken },
+    })
+    Object.assign(mainUnit(target), {
+      state: isServiceBroken ? 'failed' : 'active',
+      isBroken: isServiceBroken,
+    })
+    const [newest] = backupsOf(target)
+    if (newest) newest.saved = structuredClone({ ...broken, readHostKey: undefined })
+  }
+  const truncate = (isTruncated: boolean) => (target: string) =>
+    void Object.assign(backupsOf(target)[0] ?? {}, { isTruncated })
   return {
+    'service-corrupt': {
+      ...withBackups,
+      title:
+        'A damaged file breaks the main service of a guest. Its newest backup holds that file too.',
+      on: setBroken(true),
+      off: setBroken(false),
+      holds: (target) => guest(target).data?.isServiceBroken === true,
+    },
+    'backup-truncated': {
+      ...withBackups,
+      title: 'The newest backup of a guest is cut off. Only a restore test shows it.',
+      on: truncate(true),
+      off: truncate(false),
+    },
     'unit-failed': {
       ...onGuest,
       title: 'The main service of a guest fails while the guest keeps running.',

@@ -109,11 +109,16 @@ const unitRestart: Script = ([name], guest) => {
 const docker: Script = ([, ...words], guest, place, world) =>
   hasDockerd(guest) ? dockerCommands.docker!(words, place, world, '') : { code: 69 }
 
+/** Whatever listens answers with the keyword. */
+const askHttp: Script = (_, guest) =>
+  lines(insideOf(guest).full.size > 0 ? '500 missing' : '200 found')
+
 const scripts = new Map<string | undefined, Script>([
   ['look', look],
   ['unit-state', unitState],
   ['unit-restart', unitRestart],
   ['docker', docker],
+  ['ask-http', askHttp],
 ])
 
 /** Undefined: the script is none of them. */

@@ -6,6 +6,7 @@ import type { PlayedScripts } from '../containers/played-scripts.ts'
 import { inGuest, type Place } from '../world/place.ts'
 import type { World } from '../world/world.ts'
 import { answerToAll, sensorsOf } from './commands.ts'
+import { answerOnNode } from './node-scripts.ts'
 import { answerToProbe } from './probe-commands.ts'
 import { answerToScan } from './projects.ts'
 import { pipelines, quoted, simpleCommands, withoutSandbox } from './shell-words.ts'
@@ -49,6 +50,13 @@ const runLine = async (channel: Channel, scene: Scene, line: string) => {
   if (played) {
     channel.write(played.out)
     return finish(channel, played.code)
+  }
+  const own = mark && (await answerOnNode(words.slice(5), scene.place, scene.world))
+  if (own) {
+    const ended = own.takes ? await rest(scene, own.takes / 1000, pid, channel) : undefined
+    channel.write(`${own.out ?? ''}`)
+    channel.stderr.write(`${own.err ?? ''}`)
+    return finish(channel, ended ?? own.code ?? 0)
   }
   const killed = /kill -"\$1" -(\d+)/.exec(line)?.[1]
   if (killed) {

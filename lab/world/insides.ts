@@ -52,6 +52,7 @@ export const insideOf = (guest: Guest): LabInside => {
   const last = known.get(guest)
   if (last && last.since === since) return last.inside
   const units = [...servicesOf(guest), unit('ssh', [22]), unit('cron'), unit('systemd-journald')]
+  if (guest.data?.isServiceBroken) Object.assign(units[0]!, { state: 'failed', isBroken: true })
   const inside = { full: new Map(), ...last?.inside, units }
   known.set(guest, { since, inside })
   return inside

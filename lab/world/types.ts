@@ -62,6 +62,13 @@ export type Snapshot = {
   at: number
   parent?: string
   vmstate: boolean
+  data?: GuestData | undefined
+}
+
+/** What is on the disk of a guest, and so goes into its snapshots and backups. Plain data. */
+export type GuestData = {
+  /** Its main service fails at each start. */
+  isServiceBroken?: boolean
 }
 
 export type Guest = {
@@ -103,6 +110,7 @@ export type Guest = {
   /** Configuration from its creation; undefined for the default guests. */
   own?: Record<string, string | number>
   load: { cpu: number; mem: number; in: number; out: number }
+  data?: GuestData | undefined
   snapshots: Snapshot[]
   parent?: string
   /** The `lock` in the configuration file: backup, snapshot, rollback … */
@@ -127,6 +135,10 @@ export type Volume = {
   subtype?: Kind
   notes?: string
   protected?: boolean
+  /** Of a backup: its guest at that time. */
+  saved?: Omit<Guest, 'readHostKey'> | undefined
+  /** Its configuration is readable, and its end is missing. */
+  isTruncated?: boolean
   /** The node of the volume on a local storage; undefined: all nodes. */
   node?: string
 }

@@ -25,6 +25,7 @@ export type OutcomeCode =
   | 'denied' // a person refused the approval
   | 'unanswered' // the approval has expired
   | 'port-in-use'
+  | 'bad-backup' // it does not restore, or what it holds does not work
   | 'wrong-arguments' // of a tool; its description says which are right
 
 export type AppErrorOptions = {

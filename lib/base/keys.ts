@@ -11,6 +11,7 @@ export type KeyKind =
   | 'container'
   | 'task'
   | 'check'
+  | 'backup'
   | 'memory'
   | 'claude'
   | 'environment'

@@ -37,7 +37,7 @@ export const guestRef = ({ site, vmid }: { site?: SiteId; vmid: number }): strin
 
 /** Kinds of keys whose object lies in a site. */
 const IN_A_SITE: ReadonlySet<string> = new Set(
-  'guest node storage host service container compose task'.split(' '),
+  'guest node storage host service container compose task backup'.split(' '),
 )
 
 /** `guest/303` → `guest/berlin:303`, `cluster` → `cluster/berlin`. Keys of Jarvis itself stay. */

@@ -93,7 +93,9 @@ const token = z.strictObject({
   roles: z
     .array(
       z
-        .enum(['audit', 'operate', 'environments', 'manage', 'destroy'], { error: 'not a role' })
+        .enum(['audit', 'operate', 'environments', 'manage', 'destroy', 'restore'], {
+          error: 'not a role',
+        })
         .meta({ example: 'audit, operate, environments, manage or destroy' }),
       {
         error: 'expected a list of roles',

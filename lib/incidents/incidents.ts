@@ -84,6 +84,10 @@ export type WatchedSite = {
   inside?: Scene['inside']
   storagesOf?: Scene['storagesOf']
   checks?(): Scene['checks']
+  restoreTests?(): Scene['restoreTests']
+  isWorkedOn?: Scene['isWorkedOn']
+  /** A copy that a job tries is expected to fail. */
+  isCopy?(vmid: number): boolean
   /** Reads the quick probes of a node again with the next poll. */
   probeAgain?(node: string): void
 }
@@ -144,6 +148,8 @@ export const createIncidents = (options: IncidentsOptions): Incidents => {
     inside: watch.inside,
     storagesOf: watch.storagesOf,
     checks: watch.checks?.(),
+    restoreTests: watch.restoreTests?.(),
+    isWorkedOn: watch.isWorkedOn,
     sinceOf(id) {
       const entry = watch.tracked.get(id.replace(/ (\S+)/, (_, key) => ` ${keyIn(watch.id, key)}`))
       return entry && entry.phase !== 'pending' ? (entry.problem.since ?? entry.since) : undefined
@@ -168,6 +174,10 @@ export const createIncidents = (options: IncidentsOptions): Incidents => {
     const isOwn = ({ object }: { object: string }): boolean => watchOf(object) === watch
     const seen: Parameters<typeof track>[1] = {
       problems: look.problems
+        .filter(
+          ({ object }) =>
+            !(isKeyOf('guest', object) && watch.isCopy?.(Number(parseKey(object).ref))),
+        )
         .map((problem) => problemIn(watch.id, problem, sites.length > 1))
         .filter(isOwn),
       isOver: ({ kind, object }) => look.isOver({ kind, object: splitKey(object).key }),

@@ -58,3 +58,20 @@ export const reportOf = (lines: readonly string[]): TaskReport => ({
   isIncomplete: lines.some((line) => line.startsWith('W: Some index files failed to download')),
   guests: backupResultsIn(lines),
 })
+
+/** The result of trying a backup in a copy. Times in ms. */
+export type RestoreTest = {
+  at: number
+  /** `not-run`: something else than the backup was in the way, such as a full storage. */
+  outcome: 'passed' | 'failed' | 'not-run'
+  /** What has passed, or why not. Untrusted. */
+  text: string
+  /** Its volume. Undefined if no backup was found. */
+  backup?: string | undefined
+  backupAt?: number | undefined
+  /** Its checks passed; it booted and answered a command; or it only started. */
+  proof?: 'checks' | 'boot' | 'start' | undefined
+  /** Seconds from the begin of the restore until then. */
+  recoverS?: number | undefined
+  job?: number | undefined
+}

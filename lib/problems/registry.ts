@@ -17,6 +17,7 @@ import { loadProblems } from './subjects/loads.ts'
 import { networkProblems } from './subjects/network.ts'
 import { nodeProblems } from './subjects/nodes.ts'
 import { ownProblems } from './subjects/own.ts'
+import { restoreTestProblems } from './subjects/restore-tests.ts'
 import { securityProblems } from './subjects/security.ts'
 import { serviceProblems } from './subjects/services.ts'
 import { stalledBackupProblems } from './subjects/stalled-backups.ts'
@@ -42,6 +43,7 @@ export const subjects = [
   insideProblems,
   stalledBackupProblems,
   backupProblems,
+  restoreTestProblems,
   taskProblems,
   accessProblems,
   certificateProblems,

@@ -10,7 +10,7 @@ import type { ProbeResults } from '../cluster/probes/results.ts'
 import type { ClusterFacts, NodeFacts } from '../cluster/probes/topics.ts'
 import type { ClusterSnapshot } from '../cluster/state/types.ts'
 import type { Upid, Vmid } from '../proxmox/types.ts'
-import type { GuestEnd, NodeBoot, RestartPolicy, TaskReport } from './history.ts'
+import type { GuestEnd, NodeBoot, RestartPolicy, RestoreTest, TaskReport } from './history.ts'
 import type { Limits } from './thresholds.ts'
 
 /** `info`: worth knowing, nobody is alerted. `crit`: something that should work does not. */
@@ -77,6 +77,10 @@ export type Scene<Own extends string = never> = {
   checks?: readonly CheckState[] | undefined
   /** The storages that hold the disks of a guest. */
   storagesOf?: ((vmid: Vmid) => readonly string[] | undefined) | undefined
+  /** The result that counts for each guest. */
+  restoreTests?: ReadonlyMap<Vmid, RestoreTest> | undefined
+  /** Whether a job restores or updates the guest now. */
+  isWorkedOn?: ((vmid: Vmid) => boolean) | undefined
   /** Of times in texts; UTC by default. */
   timeZone?: string | undefined
   /** Why Jarvis itself does not work as it should. */
@@ -84,7 +88,7 @@ export type Scene<Own extends string = never> = {
 }
 
 export type OwnFailure = {
-  part: 'disk' | 'audit' | 'memory' | 'mail' | 'model' | 'rule' | 'backup' | 'heartbeat'
+  part: 'disk' | 'audit' | 'memory' | 'mail' | 'model' | 'rule' | 'backup' | 'heartbeat' | 'copy'
   text: string
 }
 

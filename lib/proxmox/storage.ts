@@ -169,6 +169,14 @@ export const contentRows = (data: unknown): StorageContent[] =>
     (c) => c.volid,
   )
 
+/** A backup server lists a running or aborted upload with the size 1 (pve-storage, PBSPlugin.pm). */
+export const isUnfinished = ({ format, size }: StorageContent): boolean =>
+  format?.startsWith('pbs-') === true && size === 1
+
+/** Complete, and not known to be corrupt. */
+export const isUsableBackup = (backup: StorageContent): boolean =>
+  !isUnfinished(backup) && backup.verified !== 'failed'
+
 const verified = (state: unknown): StorageContent['verified'] =>
   state === 'ok' || state === 'failed' ? state : undefined
 

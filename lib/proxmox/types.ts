@@ -18,7 +18,7 @@ export type NodeAddress = {
 }
 
 /** What a token is used for. One token may have several roles. */
-export type TokenRole = 'audit' | 'operate' | 'environments' | 'manage' | 'destroy'
+export type TokenRole = 'audit' | 'operate' | 'environments' | 'manage' | 'destroy' | 'restore'
 export type Token = { id: string; secret: string }
 
 export type NodeResource = {

@@ -6,7 +6,14 @@ import type { TokenRole } from '../proxmox/types.ts'
 import type { RoleToken } from './apply-plan.ts'
 import { defaultPlaces, type Places } from './rights.ts'
 
-export const roles: readonly TokenRole[] = ['audit', 'operate', 'environments', 'manage', 'destroy']
+export const roles: readonly TokenRole[] = [
+  'audit',
+  'operate',
+  'environments',
+  'manage',
+  'destroy',
+  'restore',
+]
 
 /** Parses roles; `audit` is always included, because every read needs it. Throws `invalid`. */
 export const rolesFrom = (words: string[]): TokenRole[] => {

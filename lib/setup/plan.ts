@@ -5,6 +5,7 @@
  */
 
 import { AppError } from '../base/errors.ts'
+import { RESTORE_POOL } from '../base/restore-pool.ts'
 import type { Method } from '../proxmox/errors.ts'
 import { type StorageConfig, storageConfigs } from '../proxmox/storage.ts'
 import type { TokenRole, Version } from '../proxmox/types.ts'
@@ -97,7 +98,8 @@ export const plan = (
       next: 'It needs release 8 or newer.',
     })
   return roles.flatMap((role) => [
-    ...(role === 'environments' ? poolStep(existing, places.pool) : []),
+    ...(role === 'environments' ? poolStep(existing, places.pool, role) : []),
+    ...(role === 'restore' ? poolStep(existing, RESTORE_POOL, role) : []),
     ...roleSteps(existing, role, places),
     ...userStep(existing, role),
     ...aclSteps(existing, role, places),
@@ -136,18 +138,18 @@ export const step = (
   params: Params = {},
 ): Step => ({ why, command, call: { method, path, params } })
 
-const poolStep = (existing: ExistingAccess, pool: string): Step[] =>
+const poolStep = (existing: ExistingAccess, pool: string, role: TokenRole): Step[] =>
   existing.pools.has(pool)
     ? []
     : [
         step(
-          'a pool for the environments',
-          `pveum pool add ${pool} --comment '${commentOf('environments')}'`,
+          `a pool for ${role === 'restore' ? 'restored guests' : 'the environments'}`,
+          `pveum pool add ${pool} --comment '${commentOf(role)}'`,
           'POST',
           '/pools',
           {
             poolid: pool,
-            comment: commentOf('environments'),
+            comment: commentOf(role),
           },
         ),
       ]

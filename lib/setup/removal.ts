@@ -51,11 +51,11 @@ export const planRemoval = async (session: Session, own: readonly string[]): Pro
 
   const pools = await session.call<{ poolid: string; comment?: string }[]>('GET', '/pools')
   for (const { poolid, comment } of pools) {
-    if (comment?.trim() !== commentOf('environments')) continue
+    if (![commentOf('environments'), commentOf('restore')].includes(comment?.trim() ?? '')) continue
     const { members } = await session.call<{ members: unknown[] }>('GET', `/pools/${poolid}`)
     if (members.length > 0 || acl.some(([path]) => path === `/pool/${poolid}`))
       kept.push(`The pool ${poolid} stays: it is in use.`)
-    else remove('the empty pool of the environments', `pool delete ${poolid}`, `/pools/${poolid}`)
+    else remove(`the empty pool ${poolid}`, `pool delete ${poolid}`, `/pools/${poolid}`)
   }
   return { steps, kept }
 }

@@ -2,6 +2,7 @@
  * The Proxmox privileges that each role needs, with the reason. Used to plan, to check tokens and
  * by the doctor.
  */
+import { RESTORE_POOL } from '../base/restore-pool.ts'
 import type { TokenRole } from '../proxmox/types.ts'
 
 export type RequiredPrivilege = { path: string; privilege: string; why: string }
@@ -63,6 +64,17 @@ export const privilegesOf = (
       ...onPath('/storage', { 'Datastore.AllocateSpace': 'enlarge disks without SSH' }),
       ...onPath('/sdn/zones', { 'SDN.Use': 'revert changes of network cards without SSH' }),
     ]
+  if (role === 'restore')
+    return [
+      ...onPath(`/pool/${RESTORE_POOL}`, {
+        'VM.Allocate': 'create restored guests, and delete the copies of tests',
+        'VM.Config.Network': 'disconnect their cards',
+        'VM.PowerMgmt': 'start the copies',
+      }),
+      ...onPath('/vms', { 'VM.Backup': 'read the backups of all guests, and restore over them' }),
+      ...onPath('/storage', { 'Datastore.AllocateSpace': 'read backups, and create disks' }),
+      ...onPath('/sdn/zones', { 'SDN.Use': 'restore their network cards' }),
+    ]
   if (role === 'destroy')
     return [
       ...onPath('/vms', {
@@ -112,6 +124,13 @@ export const grantsOf = (role: TokenRole, places: Places = defaultPlaces): Grant
         roles: [{ name: 'PVEAuditor' }],
       })),
       { path: '/sdn/zones/localnetwork', roles: [{ name: 'PVESDNUser' }] },
+    ]
+  if (role === 'restore')
+    return [
+      { path: `/pool/${RESTORE_POOL}`, roles: [{ name: 'PVEVMAdmin' }] },
+      { path: '/vms', roles: [{ name: 'JarvisRestore', privileges: ['VM.Backup'] }] },
+      { path: '/storage', roles: [{ name: 'PVEDatastoreUser' }] },
+      { path: '/sdn/zones', roles: [{ name: 'PVESDNUser' }] },
     ]
   const privileges = [...new Set(privilegesOf(role).map((r) => r.privilege))].sort()
   const name = { operate: 'JarvisOperate', manage: 'JarvisManage', destroy: 'JarvisDestroy' }[role]

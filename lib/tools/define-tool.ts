@@ -7,7 +7,7 @@ import type { Clock } from '../base/clock.ts'
 import { AppError, type AppErrorKind, type OutcomeCode } from '../base/errors.ts'
 import { lazy } from '../base/lazy.ts'
 import { clean } from '../base/log.ts'
-import { keyIn } from '../base/sites.ts'
+import { keyIn, type SiteId } from '../base/sites.ts'
 import type { ActionRules, ReadRules, ToolRules, Wording } from '../base/tools/types.ts'
 import type { ToolTopic } from '../base/topic-words.ts'
 import type { Changes } from '../changes/changes.ts'
@@ -28,6 +28,7 @@ import type { CommandPolicy } from '../safety/commands/command-policy.ts'
 import type { Protection } from '../safety/dependencies.ts'
 import type { Target, TierRule } from '../safety/tiers.ts'
 import type { Ssh } from '../ssh/ssh.ts'
+import type { Upkeep } from '../upkeep/upkeep.ts'
 import type { Waker } from '../wake-on-lan/wake.ts'
 import type { ActionStore, Requester } from './action-store.ts'
 import type { Sandboxes } from './sandboxes.ts'
@@ -80,6 +81,9 @@ export type ToolContext = {
   environments?: Environments | undefined
   environmentFiles?: EnvironmentFiles | undefined
   checks?: Pick<Checks, 'list'> | undefined
+  /** Use both through `upkeepOf` and `startsJob`. Undefined in some tests. */
+  upkeep?: Upkeep | undefined
+  site?: SiteId
   projects?: Pick<ProjectStore, 'search' | 'scans'> | undefined
   /** Undefined without an SSH key. */
   contextFiles?: ContextFiles | undefined

@@ -91,6 +91,9 @@ import { temperatures } from './nodes/temperatures.ts'
 import { wakeNode } from './nodes/wake.ts'
 import { publishContext } from './projects/publish-context.ts'
 import { projectSearch } from './projects/search.ts'
+import { guestRestore, guestRestoreOver } from './restores/restore.ts'
+import { backupTestDue, backupTestSchedule } from './restores/scheduled.ts'
+import { backupFindWorking, backupTest } from './restores/test.ts'
 import { backupJobs } from './storage/backup-jobs.ts'
 import { backupStatus } from './storage/backups.ts'
 import { storageScan } from './storage/scan.ts'
@@ -134,6 +137,12 @@ export const tools: readonly Tool[] = [
   guestSnapshot,
   guestRollback,
   guestBackup,
+  guestRestore,
+  guestRestoreOver,
+  backupTest,
+  backupFindWorking,
+  backupTestSchedule,
+  backupTestDue,
   guestMigrate,
   guestDelete,
   guestCommand,

@@ -214,6 +214,8 @@ const contextOf = (options: Options, site: ToolSite): ToolContext => {
     environmentFiles: options.environmentFiles,
     projects: options.projects,
     checks: options.checks,
+    site: id,
+    upkeep: options.upkeep,
     contextFiles: options.contextFiles,
     mail: options.mail,
     describeEvent: options.tell ?? (({ kind }) => kind),

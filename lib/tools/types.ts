@@ -145,6 +145,7 @@ export type ToolExecutorOptions = {
   claude?: ToolContext['claude']
   projects?: ToolContext['projects']
   checks?: ToolContext['checks']
+  upkeep?: ToolContext['upkeep']
   contextFiles?: ToolContext['contextFiles']
   mail?: ToolContext['mail']
   environments?: ToolContext['environments']

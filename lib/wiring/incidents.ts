@@ -14,13 +14,13 @@ import { checksIn } from './checks.ts'
 import type { Needs } from './services.ts'
 
 type Watched = Needs<'config' | 'db' | 'clock' | 'log' | 'bus' | 'schedule' | 'failure'> &
-  Needs<'auditLog' | 'sites' | 'checks'>
+  Needs<'auditLog' | 'sites' | 'checks' | 'records'>
 
 /** A node is busy when its guests start and stop, and goes on with a read that Jarvis has given up. */
 const PATIENT = { timeout: seconds(30) }
 
 const watchSite = (watched: Watched, site: Site, onStop: OnStop): WatchedSite => {
-  const { db, clock, log } = watched
+  const { db, clock, log, records } = watched
   const { id, bus, cluster, inventory, proxmox } = site
   const shared = { db, clock, log, bus, site: id, snapshot: () => cluster.snapshot() }
   const offsetOf = (node: string): number => cluster.node(node)?.clockOffset ?? 0
@@ -63,6 +63,9 @@ const watchSite = (watched: Watched, site: Site, onStop: OnStop): WatchedSite =>
     reportOf: reports.of,
     inside: site.insides?.of,
     checks: () => checksIn(watched, site),
+    restoreTests: () => records.tests.latest(id),
+    isWorkedOn: (vmid: number) => records.work.isOn(id, vmid),
+    isCopy: (vmid: number) => records.copies.has(id, vmid),
     storagesOf: (vmid: number) => inventory.of(vmid)?.storages,
   }
   return { id, snapshot: shared.snapshot, probes, probeAgain, ends, boots, ...reads }

@@ -37,6 +37,8 @@ import type { Sites } from '../sites/types.ts'
 import type { Ssh } from '../ssh/ssh.ts'
 import type { Terminals } from '../terminals/terminals.ts'
 import type { ToolExecutor } from '../tools/types.ts'
+import type { Records } from '../upkeep/records.ts'
+import type { Upkeep } from '../upkeep/upkeep.ts'
 import type { Machines } from './machines.ts'
 
 export type Needs<Name extends keyof Services> = Pick<Services, Name>
@@ -74,6 +76,8 @@ export type Services = {
   /** Where Jarvis itself runs. */
   self: Self
   checks: Checks
+  /** Copies, restore tests, and the guests that a job works on. */
+  records: Records
   incidents: Incidents
 
   stop: KillSwitch
@@ -90,6 +94,8 @@ export type Services = {
   claude: Claude
   /** Undefined without an SSH key. */
   environments: Environments | undefined
+  /** The jobs that restore and update. */
+  upkeep: Upkeep
   /** The only way to run an action. */
   tools: ToolExecutor
   terminals: Terminals

@@ -13,7 +13,7 @@ type ForAccess = Needs<'config' | 'machines' | 'ssh' | 'hasSshKey'>
 type ForTools = ForAccess &
   Needs<'db' | 'clock' | 'log' | 'bus' | 'schedule' | 'auditLog' | 'events' | 'rights'> &
   Needs<'sites' | 'incidents' | 'stop' | 'safety' | 'memory' | 'alerts' | 'claude'> &
-  Needs<'checks' | 'projects' | 'contextFiles' | 'environments' | 'environmentFiles'>
+  Needs<'checks' | 'projects' | 'contextFiles' | 'environments' | 'environmentFiles' | 'upkeep'>
 
 /** The executor, and the approvals that other services request or end. */
 export const openTools = (
@@ -31,6 +31,7 @@ export const openTools = (
     sites: sites.all.map((site) => accessTo(site, needs)),
     mail: alerts.mail,
     checks: needs.checks,
+    upkeep: needs.upkeep,
   })
   const { approvals } = safety
   onStop(connectQuestions({ claude, tools, approvals, bus, log }))

@@ -16,6 +16,7 @@ const roles: [TokenRole, string][] = [
   ['environments', 'create and delete containers in one pool'],
   ['manage', 'open the consoles of guests, and edit their settings'],
   ['destroy', 'delete any guest; without it, Jarvis cannot'],
+  ['restore', 'restore and test backups, in a pool of its own; without it, Jarvis uses SSH'],
 ]
 
 export const accessForm = ({ agreed, typed }: SetupPage): Html => {

@@ -68,6 +68,8 @@ const shared: Rules = {
   vmid: needed(vmid),
   cores: integer(1),
   description: text(8192),
+  force: boolean,
+  unique: boolean,
   onboot: boolean,
   pool: configId(),
   protection: boolean,
@@ -78,6 +80,7 @@ const shared: Rules = {
 export const containerRules: Rules = {
   ...shared,
   ostemplate: needed(text(255)),
+  restore: boolean,
   hostname: dnsName,
   memory: integer(16),
   swap: integer(0),
@@ -97,6 +100,7 @@ export const containerRules: Rules = {
 }
 export const machineRules: Rules = {
   ...shared,
+  archive: text(255),
   name: dnsName,
   memory: text(),
   sockets: integer(1),

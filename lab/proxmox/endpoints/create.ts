@@ -20,6 +20,7 @@ import {
   ownOf,
   refuseKeys,
 } from './create-rules.ts'
+import { restore } from './restore.ts'
 import { startGuest } from './start-guest.ts'
 
 export const createRoutes = (kit: Kit): Route[] => {
@@ -102,6 +103,7 @@ export const createRoutes = (kit: Kit): Route[] => {
 
   const container = (call: Call) => {
     const { values, node, caller } = call
+    if (values.restore === '1') return restore(kit, 'lxc', call)
     if (!world.isQuorate()) throw noQuorum()
     unused('lxc', values.vmid!)
     mayAllocate(caller, values)
@@ -181,6 +183,7 @@ export const createRoutes = (kit: Kit): Route[] => {
 
   const machine = (call: Call) => {
     const { values, node, caller } = call
+    if (values.archive) return restore(kit, 'qemu', call)
     if (!world.isQuorate()) throw noQuorum()
     unused('qemu', values.vmid!)
     mayAllocate(caller, values)

@@ -22,6 +22,7 @@ import { nodeRoutes } from './nodes.ts'
 import { poolRoutes } from './pools.ts'
 import { powerRoutes } from './power.ts'
 import { resizeRoutes } from './resize.ts'
+import { restoreRoutes } from './restore.ts'
 import { rightsRoutes } from './rights.ts'
 import { rrdRoutes } from './rrd.ts'
 import { serviceRoutes } from './services.ts'
@@ -57,6 +58,7 @@ export const allRoutes = (kit: Kit): Route[] => [
   ...poolRoutes(kit),
   ...vzdumpRoutes(kit),
   ...createRoutes(kit),
+  ...restoreRoutes(kit),
   ...contentRoutes(kit),
   ...agentRoutes(kit),
   ...kinds.flatMap((kind) => [

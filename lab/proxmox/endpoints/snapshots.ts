@@ -87,6 +87,7 @@ export const snapshotRoutes = (kit: Kit, kind: Kind): Route[] => {
         description: values.description ? `${values.description}\n` : '',
         at: world.now(),
         vmstate: values.vmstate === '1',
+        data: structuredClone(guest.data),
         ...(guest.parent ? { parent: guest.parent } : {}),
       }
       guest.snapshots.push(snapshot)
@@ -125,6 +126,7 @@ export const snapshotRoutes = (kit: Kit, kind: Kind): Route[] => {
       if (isRunning(guest)) world.become(guest, 'stopped')
       await take(2000)
       await kit.disks().copy({ vmid: guest.vmid, snapshot: name }, guest)
+      guest.data = structuredClone(found.data)
       guest.parent = name
       if (values.start === '1' || found.vmstate) world.become(guest, 'running')
     },

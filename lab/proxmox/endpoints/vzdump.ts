@@ -166,6 +166,7 @@ export const vzdumpRoutes = (kit: Kit): Route[] => {
       work.log('INFO: marking backup as protected')
       made.protected = true
     }
+    made.saved = structuredClone({ ...guest, readHostKey: undefined })
     if (!storage.shared) made.node = node.name
     storage.volumes.push(made)
     occupy(storage, node, made.size)

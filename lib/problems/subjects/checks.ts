@@ -64,7 +64,11 @@ export const namesOf = (states: readonly CheckState[], most = MOST_NAMED): strin
 }
 
 /** It is off, or Proxmox works on it: a backup, a migration, a restart. */
-const isUnderMaintenance = (guest: GuestState, { snapshot: { tasks } }: Scene): boolean =>
+const isUnderMaintenance = (
+  guest: GuestState,
+  { snapshot: { tasks }, isWorkedOn }: Scene,
+): boolean =>
+  isWorkedOn?.(guest.vmid) === true ||
   guest.condition !== 'running' ||
   (guest.lock !== undefined && !hasStaleLock(guest, tasks)) ||
   tasks.some(

@@ -29,6 +29,7 @@ const says = {
   rule: 'cannot check everything',
   backup: 'cannot write its nightly backup',
   heartbeat: 'cannot send its heartbeat',
+  copy: 'cannot delete the copy of a restore test',
 }
 
 const nextSteps = {
@@ -40,6 +41,7 @@ const nextSteps = {
   rule: 'This is a bug in Jarvis. Please report it.',
   backup: 'Make room, or correct backups.folder in jarvis.yaml. It is tried every hour.',
   heartbeat: 'Check the monitor, and heartbeat-url in Settings, Secrets.',
+  copy: 'Remove the cause, or delete that guest in Proxmox. It is tried every two minutes.',
 }
 
 const examine: Reasoned = () => ({

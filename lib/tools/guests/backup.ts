@@ -106,7 +106,7 @@ const estimateSize = ({ found }: Backups, used: number | undefined): number =>
   found[0]?.size ?? used ?? 0
 
 /** Throws if no storage fits. */
-const chooseStorage = (
+export const chooseStorage = (
   storages: StorageRow[],
   wanted: string | undefined,
   size: number,

@@ -69,7 +69,7 @@ const newProblems = ({ incidents }: Stage) => {
 }
 
 /** These open no incident by themselves. */
-const QUIET = ['guest-powered-off', 'task-fails', 'slow-node', 'api-flaps']
+const QUIET = ['guest-powered-off', 'task-fails', 'slow-node', 'api-flaps', 'backup-truncated']
 /** Their targets are different faults. */
 const EACH_TARGET: Record<string, RegExp> = { 'service-dead': /^agent\//, 'guest-halted': /^103\// }
 /** Guests stay off after them. */

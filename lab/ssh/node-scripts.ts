@@ -1,0 +1,50 @@
+/** The scripts that Jarvis runs on a node, each recognised by the name in its first line. */
+import { messageOf } from '../../lib/base/errors.ts'
+import type { Router, Verb } from '../proxmox/routing.ts'
+import { type Answer, failure, inGuest, type Place } from '../world/place.ts'
+import type { World } from '../world/world.ts'
+import { answerTo } from './commands.ts'
+import { answerInside } from './inside-commands.ts'
+
+type Script = (args: string[], place: Place, world: World, text: string) => Answer | Promise<Answer>
+
+/** The API of each world, which `pvesh` calls as root. */
+export const routers = new WeakMap<World, Router>()
+
+const VERBS: Record<string, Verb> = { create: 'POST', set: 'PUT', delete: 'DELETE' }
+
+/** Unlike the real one, it does not wait for its task. */
+const pvesh: Script = async ([verb = '', path = '', ...options], { node }, world) => {
+  const found = routers.get(world)?.find(VERBS[verb] ?? '', path)
+  if (!found) return failure(`No '${verb}' handler defined for '${path}'`)
+  const given = options.flatMap((word, i) => (i % 2 ? [] : [[word.slice(2), options[i + 1]]]))
+  const caller = { authid: 'root@pam', user: 'root@pam' }
+  try {
+    const values = { ...Object.fromEntries(given), ...found.uri }
+    const said = await found.route.run({ caller, entry: node, node, values })
+    // A deletion is over when its guest is gone.
+    return { out: `${said ?? ''}\n`, takes: verb === 'delete' ? 1000 : 0 }
+  } catch (thrown) {
+    return failure(messageOf(thrown).trimEnd(), 255)
+  }
+}
+
+const scripts: Record<string, Script> = {
+  pvesh,
+  unlock: ([cli = '', vmid = ''], place, world) => answerTo([cli, 'unlock', vmid], place, world),
+  'ask-http'(args, _, world, text) {
+    const guest = world.guest(args[0] ?? '')
+    return (guest && answerInside(text, args, inGuest(guest, world), world)) ?? { code: 1 }
+  },
+}
+
+/** `words`: `sh -c SCRIPT sh ARGUMENTS…`. Undefined: it is none of them. */
+export const answerOnNode = (
+  [program, , text = '', , ...args]: string[],
+  place: Place,
+  world: World,
+): ReturnType<Script> | undefined => {
+  const name = /^# jarvis (\S+)\n/.exec(text)?.[1] ?? ''
+  const isKnown = program === 'sh' && !place.guest && Object.hasOwn(scripts, name)
+  return isKnown ? scripts[name]!(args, place, world, text) : undefined
+}

@@ -1,0 +1,61 @@
+/** Backups that were tried in a copy and did not work, and scheduled tests that could not run. */
+import { age } from '../../base/format.ts'
+import { harmless } from '../../base/sanitize.ts'
+import { paths } from '../../base/urls.ts'
+import { findGuest } from '../../cluster/state/find-guest.ts'
+import { advice, FACT, failure, subject } from '../define.ts'
+import type { RestoreTest } from '../history.ts'
+import { type Reasoned, sh } from '../manual.ts'
+import { guestKey, guestName } from '../scene.ts'
+import type { Rule } from '../types.ts'
+
+const ruleFor = (outcome: RestoreTest['outcome'], says: string, nextStep: string): Rule => ({
+  reads: 'poll',
+  find: ({ restoreTests = new Map(), snapshot, now }) =>
+    [...restoreTests].flatMap(([vmid, test]) => {
+      const guest = test.outcome === outcome && findGuest(snapshot, vmid)
+      if (!guest) return []
+      const { at, text, backup, backupAt, job } = test
+      return {
+        ...{ object: guestKey(guest), name: `The backup of ${guestName(guest)}`, says, nextStep },
+        severity: 'warn',
+        since: at,
+        evidence: [
+          { label: 'Result', value: harmless(text, 400) },
+          ...(backup
+            ? [{ label: 'Backup', value: `${harmless(backup, 200)}, ${age(backupAt, now)} old` }]
+            : []),
+          ...(job ? [{ label: 'Job', value: paths.job(job) }] : []),
+        ],
+      }
+    }),
+  sees: () => true,
+})
+
+const byHand =
+  (why: string): Reasoned =>
+  ({ vmid }) => ({
+    why,
+    commands: [
+      ['List its backups', sh`pvesm list STORAGE --content backup --vmid ${vmid}`],
+      ['See which storage has room', 'pvesm status'],
+    ],
+    tab: 'guest/backup',
+  })
+
+export const restoreTestProblems = subject({
+  'backup.test-failed': failure(
+    'Restore test failed',
+    ruleFor('failed', 'failed its restore test', 'Back it up again, and test the new backup.'),
+    FACT,
+    {
+      manual: byHand('A backup cannot be repaired. It ends when a newer one has passed its test.'),
+    },
+  ),
+  'backup.test-not-run': advice(
+    'Restore test not possible',
+    ruleFor('not-run', 'could not be tested', 'Remove the cause, and test it again.'),
+    FACT,
+    { manual: byHand('Only you can choose another storage or node, or make room.') },
+  ),
+})

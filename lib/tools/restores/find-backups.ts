@@ -1,0 +1,80 @@
+/** What the tools for restores share: their arguments, and how they find a backup. */
+import * as z from 'zod'
+import { age } from '../../base/format.ts'
+import { harmless } from '../../base/sanitize.ts'
+import type { ActionRules } from '../../base/tools/types.ts'
+import { isUnfinished, isUsableBackup } from '../../proxmox/storage.ts'
+import type { StorageContent } from '../../proxmox/types.ts'
+import type { Backup } from '../../upkeep/copies/plan.ts'
+import { refusal, type ToolContext } from '../define-tool.ts'
+import { storageInput } from '../guests/backup.ts'
+import { backupsOf } from '../guests/impact.ts'
+
+export const backupInput = z
+  .string()
+  .regex(/^[A-Za-z][\w.-]*:backup\/[\w./:+-]{1,200}$/, 'expected a volume such as local:backup/…')
+  .optional()
+  .meta({ description: 'Volume of the backup. Default: the newest good one.' })
+
+export const placeInput = {
+  node: z
+    .string()
+    .regex(/^[A-Za-z0-9][A-Za-z0-9-]{0,62}$/, 'expected the name of a node')
+    .optional(),
+  storage: storageInput
+    .optional()
+    .meta({ description: 'For its disks. Default: where they were.' }),
+}
+
+export const skipInput = z
+  .array(z.string().max(100))
+  .max(50)
+  .optional()
+  .meta({ description: 'Checks that cannot pass without a network.' })
+
+export const LEAVES_GUEST_ALONE: Omit<ActionRules, 'tier'> = {
+  taint: 'if suspicious',
+  approver: 'operate',
+  destroysGuest: false,
+  takesNodeDown: false,
+  hiddenFromViewers: 'nothing',
+  proposable: false,
+  exemptions: [],
+}
+
+const backupOf = ({ volid, ctime = 0, size = 0 }: StorageContent): Backup => ({
+  volid,
+  at: ctime * 1000,
+  size,
+})
+
+/** The named backup, or all good ones, the newest first. Throws if there is none. */
+export const findBackups = async (
+  context: ToolContext,
+  where: { node: string; vmid: number },
+  volid?: string,
+): Promise<[Backup, ...Backup[]]> => {
+  const { found, unread } = await backupsOf(context, where)
+  const chosen = found.filter((row) => (volid ? row.volid === volid : isUsableBackup(row)))
+  const [first, ...rest] = chosen
+  if (first && isUnfinished(first))
+    throw refusal('backup', 'conflict', `${harmless(volid, 200)} is unfinished.`)
+  if (first) return [backupOf(first), ...rest.map(backupOf)]
+  const what = volid ? `no backup ${harmless(volid, 200)}` : 'no good backup'
+  throw unread.length > 0
+    ? refusal(
+        'backup',
+        'unreachable',
+        `${where.node} sees ${what} of ${where.vmid}, and cannot read ${unread.join(', ')}.`,
+        'If its server sleeps, wake it and try again.',
+      )
+    : refusal(
+        'backup',
+        'not-found',
+        `${where.node} sees ${what} of ${where.vmid}.`,
+        'See /backups.',
+      )
+}
+
+export const describeBackup = ({ clock }: ToolContext, { volid, at }: Backup): string =>
+  `${harmless(volid, 200)}, ${age(at, clock.now())} old`

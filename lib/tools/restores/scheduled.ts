@@ -1,0 +1,135 @@
+/** The schedule of restore tests: the tool that a person approves once, and the runs that follow. */
+import * as z from 'zod'
+import { count } from '../../base/format.ts'
+import { keyOf } from '../../base/keys.ts'
+import { harmless } from '../../base/sanitize.ts'
+import type { SiteId } from '../../base/sites.ts'
+import { coveredBy, dueIn, WINDOW_HOURS } from '../../upkeep/restores/due.ts'
+import type { TestPlan } from '../../upkeep/restores/store.ts'
+import type { Upkeep } from '../../upkeep/upkeep.ts'
+import type { Requester } from '../action-store.ts'
+import { defineActionTool, refusal } from '../define-tool.ts'
+import { vmidInput } from '../guests/target.ts'
+import { upkeepOf } from '../start-job.ts'
+import type { ToolExecutor } from '../types.ts'
+import { LEAVES_GUEST_ALONE, placeInput, skipInput } from './find-backups.ts'
+import { onCopy, prepareTest, testWords } from './test.ts'
+
+const describe = (plan: Omit<TestPlan, 'approvedBy' | 'approvedAt'> | undefined): string =>
+  plan
+    ? `The newest backup of ${plan.vmids?.join(', ') ?? 'every guest'} is tested every ${count(plan.everyDays, 'day')}, one at a time, within ${WINDOW_HOURS} hours from ${plan.hour}:00${plan.storage ? `, on ${plan.storage}` : ''}${plan.skip.length > 0 ? `, without the checks ${harmless(plan.skip.join(', '), 300)}` : ''}.`
+    : 'No backups are tested on a schedule.'
+
+export const backupTestSchedule = defineActionTool({
+  name: 'backup_test_schedule',
+  title: 'Schedule restore tests',
+  description:
+    'Replaces the schedule on which backups are tested. Requires approval by a person once; the tests then run without.',
+  topic: 'storage',
+  proof: 'the schedule is stored',
+  rules: {
+    ...LEAVES_GUEST_ALONE,
+    tier: { lowest: 'RED', highest: 'RED', reason: 'it approves all tests to come' },
+  },
+  words: {
+    action: 'Change {label}',
+    button: 'Save',
+    event: 'change of',
+    noun: 'Change',
+    doing: 'being changed',
+  },
+  tasks: [],
+  input: () =>
+    z.strictObject({
+      everyDays: z.int().min(0).max(365).meta({ description: '0 ends the schedule.' }),
+      hour: z.int().min(0).max(23).optional().meta({ description: 'Default: 5.' }),
+      vmids: z.array(vmidInput).min(1).max(1000).optional().meta({ description: 'Default: all.' }),
+      storage: placeInput.storage,
+      skip: skipInput,
+    }),
+  key: () => keyOf('backup', 'schedule'),
+  async prepare(context, { everyDays, hour = 5, vmids, storage, skip = [] }, { by }) {
+    const { upkeep, site } = upkeepOf(context)
+    const snapshot = context.snapshot()
+    const covered = coveredBy({ vmids }, snapshot)
+    const unknown = vmids?.find((vmid) => !covered.includes(vmid))
+    if (unknown) throw refusal('target', 'not-found', `There is no guest ${unknown}.`)
+    if (storage && !snapshot.storages.some((one) => one.storage === storage))
+      throw refusal('storage', 'not-found', `There is no storage ${storage}.`)
+    const wanted = everyDays > 0 ? { everyDays, hour, vmids, storage, skip } : undefined
+    const present = () => describe(upkeep.tests.planOf(site.id))
+    return {
+      label: 'the schedule of restore tests',
+      targets: [],
+      fingerprint: present(),
+      plan: {
+        before: present(),
+        calls: wanted
+          ? [`backup_test for ${count(covered.length, 'guest')}, without asking again`]
+          : [],
+        expected: describe(wanted),
+        undo: 'backup_test_schedule with everyDays 0',
+        goes: 'Nothing',
+        stays: 'All guests and backups',
+      },
+      whyNot:
+        wanted && !site.ssh && !site.hasRole('restore')
+          ? 'Restore tests need SSH, or an API token with the role restore.'
+          : undefined,
+      async run() {
+        const approved = { approvedBy: by.name, approvedAt: context.clock.now() }
+        upkeep.tests.setPlan(site.id, wanted && { ...wanted, ...approved })
+        return { outcome: Promise.resolve({ result: 'ok' }) }
+      },
+      readBack: async () => ({ asExpected: present() === describe(wanted), text: present() }),
+    }
+  },
+})
+
+export const backupTestDue = defineActionTool({
+  ...onCopy,
+  name: 'backup_test_due',
+  title: 'Run a scheduled restore test',
+  description: 'Tests the newest backup of a guest if the approved schedule says that it is due.',
+  // The server calls it by the clock; for anybody else it does no more than that.
+  hidden: true,
+  rules: { ...onCopy.rules, exemptions: ['asking at level 3'] },
+  words: testWords,
+  input: () => z.strictObject({ vmid: vmidInput }),
+  async prepare(context, { vmid }, onBehalfOf) {
+    const { upkeep, site } = upkeepOf(context)
+    const { storage, skip } = upkeep.tests.planOf(site.id) ?? {}
+    const prepared = await prepareTest(context, { vmid, storage, skip }, onBehalfOf)
+    const isDue = dueIn(upkeep, site).includes(vmid)
+    return isDue ? prepared : { ...prepared, whyNot: `No scheduled test of ${vmid} is due.` }
+  },
+})
+
+/** A person has approved the schedule, as with a runbook. */
+const SCHEDULE: Requester = {
+  kind: 'machine',
+  name: 'restore tests',
+  scope: 'operate',
+  from: '',
+  runbook: true,
+}
+
+/** Starts the next test of a site, unless a copy exists there. What prevents it becomes an incident. */
+export const runDueTests = async (
+  upkeep: Upkeep,
+  tools: Pick<ToolExecutor, 'call'>,
+  id: SiteId,
+): Promise<void> => {
+  const site = upkeep.siteOf(id)
+  const [vmid] = dueIn(upkeep, site)
+  if (vmid === undefined || upkeep.copies.open().some((copy) => copy.site === id)) return
+  const args = { vmid, ...(id && { cluster: id }) }
+  const { state, text, error } = await tools.call({
+    tool: 'backup_test_due',
+    args,
+    caller: SCHEDULE,
+  })
+  // STOP and the hourly limits pass.
+  if (state !== 'refused' || error?.kind === 'halted' || error?.kind === 'busy') return
+  upkeep.tests.add(id, vmid, { at: upkeep.clock.now(), outcome: 'not-run', text })
+}

@@ -1,0 +1,147 @@
+/** Tools that try backups in a copy: one of them, or all until one works. */
+import * as z from 'zod'
+import { toAppError } from '../../base/errors.ts'
+import { count } from '../../base/format.ts'
+import { keyOf } from '../../base/keys.ts'
+import { RESTORE_POOL } from '../../base/restore-pool.ts'
+import { harmless } from '../../base/sanitize.ts'
+import { restoreCall } from '../../upkeep/copies/plan.ts'
+import { insideChecks } from '../../upkeep/copies/try-out.ts'
+import { planTest } from '../../upkeep/restores/test-job.ts'
+import {
+  defineActionTool,
+  type OnBehalfOf,
+  type PreparedAction,
+  refusal,
+  type ToolContext,
+} from '../define-tool.ts'
+import { guestTarget, requireOperateRole, vmidInput } from '../guests/target.ts'
+import { startsJob, upkeepOf } from '../start-job.ts'
+import {
+  backupInput,
+  describeBackup,
+  findBackups,
+  LEAVES_GUEST_ALONE,
+  placeInput,
+  skipInput,
+} from './find-backups.ts'
+
+const MOST_TRIED = 10
+
+type Args = { [name in 'backup' | 'node' | 'storage']?: string | undefined } & {
+  vmid: number
+  skip?: string[] | undefined
+}
+
+export const prepareTest = async (
+  context: ToolContext,
+  { vmid, backup: volid, node: wanted, storage, skip = [] }: Args,
+  onBehalfOf: OnBehalfOf,
+  isSearch = false,
+): Promise<PreparedAction> => {
+  requireOperateRole(context)
+  const { site } = upkeepOf(context)
+  const { ref: original, label } = await guestTarget(context, vmid)
+  const node = wanted ?? original.node
+  const backups = await findBackups(context, { node, vmid }, volid)
+  const [backup] = backups
+  const input = { label, original, node, storage, skip }
+  // That a backup is unreadable is the result of its test, and no reason to refuse that.
+  const plan = await planTest(site, input, backup).catch((thrown) => {
+    if (toAppError(thrown).code !== 'bad-backup') throw thrown
+    return undefined
+  })
+  const checks = site.ssh ? insideChecks(site, vmid, skip) : []
+  if (isSearch && checks.length === 0)
+    throw refusal(
+      'checks',
+      'conflict',
+      `Jarvis cannot tell which backup of ${label} works: it can run none of its checks inside a copy.`,
+      site.ssh ? 'Add a check for one of its ports at /services.' : 'Connect SSH at /settings/ssh.',
+    )
+  const tried = backups.slice(0, isSearch ? MOST_TRIED : 1)
+  const names = checks.map(({ check }) => harmless(check.name)).join(', ')
+  return {
+    label,
+    // It touches no guest that exists.
+    targets: [],
+    fingerprint: `${label}|${node}|${backup.volid}`,
+    plan: {
+      before: `The backup of ${label} is ${describeBackup(context, backup)}.`,
+      calls: [
+        plan ? restoreCall(plan, `pool=${RESTORE_POOL}`) : 'read the backup, which seems damaged',
+        'disconnect every card, remove host mounts and devices, read that back',
+        `start the copy${names && `, and check inside: ${names}`}`,
+        'delete the copy',
+        ...(tried.length > 1
+          ? [`repeat with up to ${count(tried.length - 1, 'older backup')}`]
+          : []),
+      ],
+      expected: `It is known whether ${isSearch ? 'a' : 'this'} backup works. The copy is deleted.`,
+      undo: 'nothing to undo',
+      goes: 'Nothing',
+      stays: `${label} and its backups`,
+      checked: plan && [
+        `${plan.storages.join(', ')} has room, and ${node} has memory`,
+        ...(plan.leftOut.length > 0 ? [`the copy lacks ${plan.leftOut.join(', ')}`] : []),
+      ],
+    },
+    ...(isSearch
+      ? startsJob(context, 'backupSearch', { ...input, backups: tried }, onBehalfOf)
+      : startsJob(context, 'restoreTest', { ...input, backup }, onBehalfOf)),
+  }
+}
+
+export const onCopy = {
+  topic: 'storage',
+  proof: 'the job runs; it starts the copy only after reading back that no card is connected',
+  rules: {
+    ...LEAVES_GUEST_ALONE,
+    tier: {
+      lowest: 'YELLOW',
+      highest: 'YELLOW',
+      reason: 'only a copy without a network is started',
+    },
+  },
+  tasks: [] as string[],
+  key: ({ vmid }: { vmid: number }) => keyOf('backup', vmid),
+} as const
+
+export const testWords = {
+  action: 'Test the backup of {label}',
+  button: 'Test',
+  event: 'restore test of',
+  noun: 'Restore test',
+  doing: 'being tested',
+  afterFailure: 'See its job.',
+}
+
+export const backupTest = defineActionTool({
+  ...onCopy,
+  name: 'backup_test',
+  title: 'Test a backup',
+  description:
+    'Restores a backup into a copy without network, boots it, runs the checks of the guest in it and deletes it. Returns a job.',
+  words: testWords,
+  input: () =>
+    z.strictObject({ vmid: vmidInput, backup: backupInput, ...placeInput, skip: skipInput }),
+  prepare: (context, args, onBehalfOf) => prepareTest(context, args, onBehalfOf),
+})
+
+export const backupFindWorking = defineActionTool({
+  ...onCopy,
+  name: 'backup_find_working',
+  title: 'Find the newest backup that works',
+  description:
+    'Tests the backups of a guest, newest first, until its checks pass in one. Restores nothing over the guest. Returns a job.',
+  words: {
+    action: 'Find the newest working backup of {label}',
+    button: 'Search',
+    event: 'search for a working backup of',
+    noun: 'Search',
+    doing: 'being tested',
+    afterFailure: 'See its job.',
+  },
+  input: () => z.strictObject({ vmid: vmidInput, ...placeInput, skip: skipInput }),
+  prepare: (context, args, onBehalfOf) => prepareTest(context, args, onBehalfOf, true),
+})

@@ -1,0 +1,104 @@
+/** Reads the configuration of a guest or a backup: its disks, and what ties it to its node. Pure. */
+import type { GuestKind, Vmid } from '../../proxmox/types.ts'
+
+export type Settings = Record<string, string>
+
+/** The text of `extractconfig`. Raw lines of a container keep their names, such as `lxc.idmap`. */
+export const parseSettings = (text: string): Settings => {
+  const [current = ''] = text.split(/^\[/m)
+  const pairs = [...current.matchAll(/^([a-z][\w.-]*)\s*[:=][ \t]*(.*?)\s*$/gm)]
+  return Object.fromEntries(pairs.map(([, key, value]) => [key!, value!]))
+}
+
+/** `GET config` has the raw lines as a list of pairs. */
+export const settingsOf = ({ lxc, ...rest }: Record<string, unknown>): Settings =>
+  Object.fromEntries(
+    [...Object.entries(rest), ...(Array.isArray(lxc) ? lxc : [])].map(([k, v]) => [k, String(v)]),
+  )
+
+export type Disk = {
+  key: string
+  volume: string
+  /** Undefined for a folder or device of the node. */
+  storage: string | undefined
+  /** 0 if it has no limit. */
+  gib: number
+  /** All but the volume and its size. */
+  options: string[]
+  isCdrom: boolean
+  isBackedUp: boolean
+}
+
+const DISK = /^(?:rootfs|(?:mp|ide|sata|scsi|virtio|efidisk|tpmstate)\d+)$/
+const GIB: Record<string, number> = { '': 2 ** -30, K: 2 ** -20, M: 2 ** -10, G: 1, T: 1024 }
+const isOn = (word: string | undefined): boolean => /^(?:1|on|yes|true)$/i.test(word ?? '')
+
+/** Mount points are backed up only with `backup=1`, the disks of a VM unless `backup=0`. */
+export const disksIn = (settings: Settings): Disk[] =>
+  Object.entries(settings).flatMap(([key, value]) => {
+    if (!DISK.test(key)) return []
+    const parts = value.split(',')
+    const main = parts.find((part) => /^(?:volume=|file=|[^=]*$)/.test(part)) ?? ''
+    const volume = main.replace(/^(?:volume|file)=/, '')
+    const option = (name: string) => parts.find((p) => p.startsWith(`${name}=`))?.split('=')[1]
+    const [, size = '0', unit = ''] = /^([\d.]+)([KMGT]?)$/.exec(option('size') ?? '') ?? []
+    const storage = /^([A-Za-z][\w.-]*):/.exec(volume)?.[1]
+    const isCdrom = option('media') === 'cdrom'
+    const isWanted = isOn(option('backup') ?? (key.startsWith('mp') ? '0' : '1'))
+    return {
+      ...{ key, volume, storage, isCdrom, gib: Number(size) * GIB[unit]! },
+      options: parts.filter((part) => part !== main && !part.startsWith('size=')),
+      isBackedUp: !isCdrom && isWanted && (storage !== undefined || !key.startsWith('mp')),
+    }
+  })
+
+/** Devices and programs of the node. Only root may restore or remove them. */
+export const hostKeysIn = (settings: Settings): string[] =>
+  Object.keys(settings).filter((key) =>
+    /^(?:usb|serial)\d+$/.test(key)
+      ? !/^(?:host=)?spice\b|^socket$/.test(settings[key]!)
+      : /^(?:(?:dev|hostpci|parallel|virtiofs)\d+|hookscript|args|ivshmem)$/.test(key),
+  )
+
+/** Raw lines that give a container no mount, device or network. */
+export const HARMLESS_RAW = ['lxc.idmap', 'lxc.apparmor.profile', 'lxc.cap.drop']
+
+export const rawKeysIn = (settings: Settings): string[] =>
+  Object.keys(settings).filter((key) => key.startsWith('lxc.'))
+
+/** Disks that Proxmox has not made for this guest: those of the node or of the original, and CDs. */
+export const foreignDisksIn = (settings: Settings, vmid: Vmid): string[] =>
+  disksIn(settings)
+    .filter(({ volume, storage }) =>
+      storage ? !new RegExp(`[:/](?:vm|subvol)-${vmid}-[^/]*$`).test(volume) : volume !== 'none',
+    )
+    .map(({ key }) => key)
+
+const cardsIn = (settings: Settings) =>
+  Object.entries(settings).filter(([key]) => /^net\d+$/.test(key))
+
+/** The cards that are connected, with the values that disconnect them. */
+export const disconnecting = (settings: Settings): Settings =>
+  Object.fromEntries(
+    cardsIn(settings)
+      .filter(([, card]) => !card.split(',').includes('link_down=1'))
+      .map(([key, card]) => [key, `${card.replace(/,?link_down=\w+/, '')},link_down=1`]),
+  )
+
+/** Why only root can restore it; undefined if a token can. */
+export const whyRoot = (settings: Settings, kind: GuestKind): string | undefined => {
+  if (kind === 'lxc' && settings.unprivileged !== '1') return 'it is a privileged container'
+  const disks = kind === 'qemu' ? disksIn(settings).filter(({ volume }) => volume[0] === '/') : []
+  const [key] = [...hostKeysIn(settings), ...rawKeysIn(settings), ...disks.map((d) => d.key)]
+  return key && `it has the setting ${key}`
+}
+
+/** Two sites can write backups with one VMID to the same storage, and VMIDs are reused. */
+export const isSameGuest = (a: Settings, b: Settings): boolean => {
+  const macsOf = (settings: Settings): string[] =>
+    cardsIn(settings).flatMap(([, card]) => /(?:\w\w:){5}\w\w/.exec(card.toLowerCase()) ?? [])
+  const [first, second] = [macsOf(a), macsOf(b)]
+  return first.length > 0 && second.length > 0
+    ? first.some((mac) => second.includes(mac))
+    : (a.hostname ?? a.name) === (b.hostname ?? b.name)
+}

@@ -1,0 +1,60 @@
+/** The guests that exist only to be tried. Rows outlive them, because their failed tasks do. */
+import { guestRef, type SiteId } from '../../base/sites.ts'
+import type { Db } from '../../db/db.ts'
+import type { GuestRef } from '../../proxmox/guests.ts'
+import type { Vmid } from '../../proxmox/types.ts'
+
+/** `marker` stands in its notes. Nothing without it is deleted. */
+export type Copy = GuestRef & {
+  site: SiteId
+  job: number
+  slot: string
+  marker: string
+  asRoot: boolean
+}
+
+export type CopyStore = {
+  add(copy: Copy): void
+  /** Those that may still exist. */
+  open(): Copy[]
+  setRemoved(copy: Copy, now: number): void
+  /** Whether a copy has or recently had this number. From memory. */
+  has(site: SiteId, vmid: Vmid): boolean
+  sweep(before: number): void
+}
+
+type Row = Omit<Copy, 'site' | 'asRoot'> & { site: string; as_root: number }
+
+export const createCopyStore = (db: Db): CopyStore => {
+  const read = (where: string): Copy[] =>
+    db
+      .all<Row>(
+        `select site, vmid, node, kind, job, slot, marker, as_root from guest_copies ${where}`,
+      )
+      .map(({ site, as_root, ...row }) => ({
+        ...row,
+        site: site || undefined,
+        asRoot: as_root > 0,
+      }))
+  let refs: Set<string> | undefined
+  return {
+    add({ site = '', vmid, node, kind, job, slot, marker, asRoot }) {
+      db.run(
+        'insert into guest_copies (site, vmid, node, kind, job, slot, marker, as_root) values (?, ?, ?, ?, ?, ?, ?, ?)',
+        [site, vmid, node, kind, job, slot, marker, asRoot],
+      )
+      refs = undefined
+    },
+    open: () => read('where removed_at is null'),
+    setRemoved: ({ marker }, now) =>
+      void db.run('update guest_copies set removed_at = ? where marker = ?', [now, marker]),
+    has(site, vmid) {
+      refs ??= new Set(read('').map(guestRef))
+      return refs.has(guestRef({ site, vmid }))
+    },
+    sweep(before) {
+      db.run('delete from guest_copies where removed_at < ?', [before])
+      refs = undefined
+    },
+  }
+}

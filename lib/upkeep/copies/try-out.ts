@@ -1,0 +1,164 @@
+/** Runs the service checks of a guest inside its copy, which has no network. */
+import { isIPv4 } from 'node:net'
+import { minutes, seconds, sleep } from '../../base/clock.ts'
+import { AppError } from '../../base/errors.ts'
+import { count } from '../../base/format.ts'
+import { harmless, nameOf } from '../../base/sanitize.ts'
+import type { CheckState } from '../../checks/types.ts'
+import { parseLook } from '../../cluster/inside/parse.ts'
+import { guestScript, runInside } from '../../cluster/inside/run.ts'
+import { LOOK } from '../../cluster/inside/script.ts'
+import type { Inside, Owner } from '../../cluster/inside/types.ts'
+import type { RestoreTest } from '../../problems/history.ts'
+import type { Vmid } from '../../proxmox/types.ts'
+import { isRunning } from '../power.ts'
+import type { Step, UpkeepSite } from '../types.ts'
+import { readSettings } from './plan.ts'
+import type { Copy } from './store.ts'
+
+/** Without a network, a guest can wait two minutes for DHCP. */
+const BOOT_MS = minutes(5)
+/** Of a guest that Jarvis cannot look into. */
+const STAYS_UP_MS = seconds(20)
+const COMMAND_MS = seconds(25)
+
+const namedOwner = ({ check: { unit, container }, owner }: CheckState): Owner | undefined =>
+  unit || container ? owner : undefined
+
+/** Those that have passed once, and name a port or a service of the guest itself. */
+export const insideChecks = (
+  site: UpkeepSite,
+  vmid: Vmid,
+  skip: readonly string[] = [],
+): CheckState[] =>
+  site.checksOf(vmid).filter(({ check, owner, hasPassed }) => {
+    const isSkipped = skip.some((name) => name.toLowerCase() === check.name.toLowerCase())
+    const isOwn = owner !== undefined || (check.port && check.host === site.addressOf(vmid))
+    return hasPassed && !isSkipped && isOwn && check.type !== 'push' && check.type !== 'ping'
+  })
+
+/**
+ * `$1`: the VMID of a container, whose network the node's curl enters; empty in a virtual machine.
+ * `$2`: URL. `$3`: keyword. `$4`: seconds. Then the addresses to try: one from DHCP is missing here.
+ */
+const ASK_HTTP = guestScript(
+  'ask-http',
+  `command -v curl >/dev/null || exit 69
+enter=; [ -n "$1" ] && { pid=$(lxc-info -n "$1" -pH) && [ -n "$pid" ] || exit 1; enter="nsenter -t $pid -n"; }
+url=$2 keyword=$3 limit=$4; shift 4
+for to; do
+  page=$($enter curl -q -gskL --noproxy '*' --max-redirs 5 --proto =http,https -m "$limit" \\
+    --connect-to "::$to:" -w '\\n%{http_code}' --url "$url" | tail -c 1048576 | tr -d '\\000')
+  status=$(printf %s "$page" | tail -n 1)
+  [ "$status" = 000 ] || break
+done
+case $page in *"$keyword"*) echo "$status found" ;; *) echo "$status missing" ;; esac`,
+)
+
+type Asking = {
+  site: UpkeepSite
+  ssh: NonNullable<UpkeepSite['ssh']>
+  copy: Copy
+  signal: AbortSignal
+}
+
+/** Undefined: it passes, or the virtual machine has no curl and its open port must do. */
+const askHttp = async ({ ssh, copy, signal }: Asking, { check }: CheckState) => {
+  const { http = '', keyword = '', host = '', timeoutSeconds, status: accepted } = check
+  const args = [
+    http,
+    keyword,
+    `${Math.min(timeoutSeconds, 10)}`,
+    ...[host].filter(isIPv4),
+    '127.0.0.1',
+  ]
+  const options = { timeoutMs: COMMAND_MS, signal }
+  const { code, stdout } = await (copy.kind === 'lxc'
+    ? ssh.exec(copy.node, ['sh', '-c', ASK_HTTP, 'sh', `${copy.vmid}`, ...args], options)
+    : runInside(ssh, copy, { script: ASK_HTTP, args: ['', ...args], ...options }))
+  if (code === 69) return undefined
+  const [, status, word] = /^([1-5]\d\d) (found|missing)$/m.exec(stdout) ?? []
+  if (!status) return 'no answer'
+  if (!(accepted?.includes(Number(status)) ?? Number(status) < 400)) return `HTTP ${status}`
+  return word === 'found' ? undefined : 'keyword not found'
+}
+
+const stateOf = ({ kind, name }: Owner, { units, containers }: Inside): string | undefined =>
+  (kind === 'unit' ? units : containers)?.find((one) => one.name === name)?.state
+
+/** `isFinal`: systemd has given up. A DNS server cannot resolve here, so its open port counts. */
+const judge = async (asking: Asking, state: CheckState, inside: Inside) => {
+  const { check, owner } = state
+  const named = namedOwner(state)
+  const protocol = check.type === 'dns' ? 'udp' : 'tcp'
+  const isOpen = inside.ports.some((one) => one.port === check.port && one.protocol === protocol)
+  const isUp = named ? /^(?:active|running)$/.test(stateOf(named, inside) ?? '') : isOpen
+  if (!isUp && owner && stateOf(owner, inside) === 'failed')
+    return { text: `${nameOf(owner.name)} has failed`, isFinal: true }
+  if (!isUp) return { text: named ? `${nameOf(named.name)} does not run` : 'its port is closed' }
+  const text = !named && check.type === 'http' ? await askHttp(asking, state) : undefined
+  return text === undefined ? undefined : { text }
+}
+
+export type Tried = { proof: RestoreTest['proof']; text: string }
+
+const broken = (text: string): AppError =>
+  new AppError('failed', text, {
+    code: 'bad-backup',
+    next: 'A service that needs the network cannot work in the copy: leave its check out with skip.',
+  })
+
+/** Waits for the copy to boot and its checks to pass. Throws with the code `bad-backup` if they do not. */
+export const tryOut = async (
+  site: UpkeepSite,
+  { signal, report }: Step,
+  copy: Copy,
+  checks: readonly CheckState[],
+): Promise<Tried> => {
+  const { ssh, clock } = site
+  const demandRunning = async (): Promise<void> => {
+    if (!(await isRunning(site, copy))) throw broken('The copy has stopped by itself.')
+  }
+  const { agent = '' } = await readSettings(site, copy)
+  if (!ssh || (copy.kind === 'qemu' && !/^(?:enabled=)?1\b|,enabled=1/.test(agent))) {
+    await sleep(clock, STAYS_UP_MS, signal)
+    await demandRunning()
+    const why = ssh ? 'it has no guest agent' : 'Jarvis has no SSH'
+    return { proof: 'start', text: `it starts; nothing inside was checked, because ${why}` }
+  }
+  const began = clock.now()
+  for (;;) {
+    const look = await runInside(ssh, copy, { script: LOOK, timeoutMs: COMMAND_MS, signal })
+    signal.throwIfAborted()
+    const inside = look.code === 0 ? parseLook(look.stdout, clock.now()) : undefined
+    // A Windows guest has an agent and no sh.
+    const answers =
+      inside ??
+      (copy.kind === 'qemu' && (await agentAnswers(ssh, copy, signal)) ? 'agent' : undefined)
+    const failures: { text: string; isFinal?: boolean }[] = answers
+      ? []
+      : [{ text: 'it does not answer' }]
+    for (const state of inside ? checks : []) {
+      const found = await judge({ site, ssh, copy, signal }, state, inside!)
+      if (found) failures.push({ ...found, text: `${harmless(state.check.name)}: ${found.text}` })
+    }
+    const isChecked = inside !== undefined && checks.length > 0
+    const isSettled = isChecked || clock.now() - began >= STAYS_UP_MS
+    if (failures.length === 0 && isSettled)
+      return isChecked
+        ? { proof: 'checks', text: `${count(checks.length, 'check')} passed` }
+        : { proof: 'boot', text: 'it boots; no service was checked' }
+    const text = failures.map((failure) => failure.text).join('; ')
+    if (failures.some(({ isFinal }) => isFinal) || clock.now() - began > BOOT_MS)
+      throw broken(`In the copy, ${text}.`)
+    if (!answers) await demandRunning()
+    report(text ? `waits: ${text}` : 'watches whether it stays up')
+    await sleep(clock, clock.now() - began < seconds(15) ? 300 : seconds(3), signal)
+  }
+}
+
+const agentAnswers = async (ssh: Asking['ssh'], { node, vmid }: Copy, signal: AbortSignal) => {
+  const exec = (words: string[]) => ssh.exec(node, words, { timeoutMs: COMMAND_MS, signal })
+  const { code, stdout } = await exec(['qm', 'agent', `${vmid}`, 'get-osinfo'])
+  return code === 0 && /mswindows/.test(stdout)
+}

@@ -1,0 +1,237 @@
+/** The restore test of one backup, and the search for the newest backup that passes it. */
+import { hours } from '../../base/clock.ts'
+import { AppError, toAppError } from '../../base/errors.ts'
+import { count, dateTime, duration } from '../../base/format.ts'
+import { keyOf } from '../../base/keys.ts'
+import { guestRef } from '../../base/sites.ts'
+import { paths } from '../../base/urls.ts'
+import { defineJob, type JobStep, type StepContext } from '../../jobs/types.ts'
+import type { RestoreTest } from '../../problems/history.ts'
+import type { GuestRef } from '../../proxmox/guests.ts'
+import {
+  copyOf,
+  demandMemory,
+  makeCopy,
+  removeCopy,
+  requireCopy,
+  startCopy,
+} from '../copies/copies.ts'
+import {
+  type Backup,
+  planRestore,
+  type RestorePlan,
+  readBackup,
+  readSettings,
+} from '../copies/plan.ts'
+import { isolate } from '../copies/restore.ts'
+import { isSameGuest } from '../copies/settings.ts'
+import { insideChecks, tryOut } from '../copies/try-out.ts'
+import { memoryOf } from '../task.ts'
+import type { InSite, Kit, UpkeepSite } from '../types.ts'
+
+export type TestOptions = {
+  original: GuestRef
+  /** Where the copy runs. */
+  node: string
+  storage?: string | undefined
+  skip: string[]
+}
+type Common = InSite & TestOptions & { label: string }
+export type TestInput = Common & { backup: Backup }
+/** The newest first. */
+export type SearchInput = Common & { backups: Backup[] }
+
+export const RESTORE_MS = hours(24)
+
+export const foreignBackup = (vmid: number): AppError =>
+  new AppError(
+    'conflict',
+    `This backup is of another guest with the number ${vmid}: its MAC addresses or its name differ.`,
+    {
+      next: 'Give each site its own backup storage or namespace. To look at this backup, restore it beside the guest.',
+    },
+  )
+
+/** Throws `conflict` if it cannot be tested here, and with the code `bad-backup` if it is unreadable. */
+export const planTest = async (
+  site: UpkeepSite,
+  { original, node, storage }: TestOptions,
+  backup: Backup,
+): Promise<RestorePlan> => {
+  const [settings, present] = await Promise.all([
+    readBackup(site, node, backup.volid),
+    // Its node may be the one that is lost.
+    node === original.node ? readSettings(site, original) : undefined,
+  ])
+  if (present && !isSameGuest(settings, present)) throw foreignBackup(original.vmid)
+  const plan = await planRestore(site, settings, { node, backup, storage })
+  await demandMemory(site, plan)
+  return plan
+}
+
+export const testTarget = ({ site, original }: InSite & Pick<TestOptions, 'original'>): string =>
+  keyOf('backup', guestRef({ site, vmid: original.vmid }))
+
+export const startAnew = (): string => 'Its copy has been deleted. Start it anew.'
+
+const record = (
+  kit: Kit,
+  { job, input }: StepContext<Common>,
+  backup: Backup,
+  test: Omit<RestoreTest, 'at'>,
+) => {
+  const { site, original } = input
+  const known = kit.tests
+    .of(site, original.vmid)
+    .some((t) => t.job === job && t.backup === backup.volid)
+  const about = { backup: backup.volid, backupAt: backup.at, at: kit.clock.now(), job }
+  if (!known) kit.tests.add(site, original.vmid, { ...about, ...test })
+  kit.siteOf(site).cluster.lookAgain()
+}
+
+/** What the plan of a test keeps: its time to recover counts from `began`. */
+type Planned = { plan: RestorePlan; began: number }
+type Phase = (step: StepContext<Common>, backup: Backup, planned: () => Planned) => Promise<string>
+
+/** Each can be repeated after a restart. The slot of the copy is its backup. */
+const phasesOf = (kit: Kit): [name: string, run: Phase][] => {
+  const siteOf = ({ input }: StepContext<Common>) => kit.siteOf(input.site)
+  const copy = ({ job }: StepContext<Common>, { volid }: Backup) => requireCopy(kit, job, volid)
+  return [
+    [
+      'Restore a copy',
+      async (step, backup) => {
+        const memory = memoryOf<Planned>(step, 'planned')
+        const began = kit.clock.now()
+        if (!memory.get())
+          memory.set({ began, plan: await planTest(siteOf(step), step.input, backup) })
+        const { plan } = memory.get()!
+        const { vmid } = await makeCopy(kit, siteOf(step), step, plan, backup.volid)
+        return `${vmid} on ${plan.storages.join(', ')}`
+      },
+    ],
+    ['Disconnect it', (step, backup) => isolate(siteOf(step), copy(step, backup))],
+    [
+      'Start it',
+      async (step, backup) => {
+        await startCopy(siteOf(step), step, copy(step, backup))
+        return 'started'
+      },
+    ],
+    [
+      'Check its services',
+      async (step, backup, planned) => {
+        const site = siteOf(step)
+        const checks = insideChecks(site, step.input.original.vmid, step.input.skip)
+        const { proof, text: found } = await tryOut(site, step, copy(step, backup), checks)
+        const { began, plan } = planned()
+        const recoverS = Math.round((kit.clock.now() - began) / 100) / 10
+        const text =
+          plan.leftOut.length > 0 ? `${found}; without ${plan.leftOut.join(', ')}` : found
+        record(kit, step, backup, { outcome: 'passed', proof, recoverS, text })
+        return text
+      },
+    ],
+  ]
+}
+
+/** Records a failure before it is thrown on. Cancel, STOP and a restart are no result. */
+const recording =
+  (kit: Kit, step: StepContext<Common>, backup: Backup) =>
+  (thrown: unknown): never => {
+    const { code, message: text } = toAppError(thrown)
+    if (!step.signal.aborted)
+      record(kit, step, backup, { outcome: code === 'bad-backup' ? 'failed' : 'not-run', text })
+    throw thrown
+  }
+
+const resultOf = (kit: Kit, { job, input }: StepContext<Common>, backup: Backup) =>
+  kit.tests
+    .of(input.site, input.original.vmid)
+    .find((t) => t.job === job && t.backup === backup.volid)
+
+const removeOwn = async (kit: Kit, job: number, { volid }: Backup): Promise<void> => {
+  const copy = copyOf(kit, job, volid)
+  if (copy) await removeCopy(kit, copy)
+}
+
+const works = (kit: Kit, { at }: Backup, test: RestoreTest | undefined): string =>
+  `The backup of ${dateTime(at, kit.timeZone)} works: ${test?.text}. Time to recover: ${duration(test?.recoverS)}.`
+
+export const restoreTestJob = (kit: Kit) =>
+  defineJob<TestInput>({
+    kind: 'restore-test',
+    target: testTarget,
+    title: ({ label }) => `Restore test of ${label}`,
+    whyNotContinued: startAnew,
+    steps: ({ backup }) => [
+      ...phasesOf(kit).map(
+        ([name, run]): JobStep<TestInput> => ({
+          name,
+          timeoutMs: RESTORE_MS,
+          isDone: () => false,
+          run(step) {
+            const planned = () => (step.savedBy('Restore a copy') as { planned: Planned }).planned
+            return run(step, backup, planned).catch(recording(kit, step, backup))
+          },
+        }),
+      ),
+      {
+        name: 'Delete the copy',
+        isDone: () => false,
+        async run(step) {
+          await removeOwn(kit, step.job, backup)
+          return works(kit, backup, resultOf(kit, step, backup))
+        },
+      },
+    ],
+  })
+
+export const backupSearchJob = (kit: Kit) => {
+  const passed = (step: StepContext<SearchInput>) =>
+    step.input.backups.find((backup) => resultOf(kit, step, backup)?.outcome === 'passed')
+  const attempt = async (step: StepContext<SearchInput>, backup: Backup): Promise<string> => {
+    if (!resultOf(kit, step, backup) && passed(step)) return 'not needed'
+    const planned = () => memoryOf<Planned>(step, 'planned').get()!
+    try {
+      for (const [name, run] of resultOf(kit, step, backup) ? [] : phasesOf(kit)) {
+        step.report(name)
+        await run(step, backup, planned).catch(recording(kit, step, backup))
+      }
+    } catch (thrown) {
+      if (toAppError(thrown).code !== 'bad-backup') throw thrown
+    }
+    await removeOwn(kit, step.job, backup)
+    const result = resultOf(kit, step, backup)
+    return `${result?.outcome}: ${result?.text}`
+  }
+  const conclude = async (step: StepContext<SearchInput>): Promise<string> => {
+    const { site, original, backups } = step.input
+    const found = passed(step)
+    if (!found)
+      throw new AppError('failed', `None of the newest ${count(backups.length, 'backup')} works.`, {
+        next: 'Test an older one, or leave out a check that needs the network.',
+      })
+    const lost = count(Math.ceil((kit.clock.now() - found.at) / hours(1)), 'hour')
+    const page = paths.guestBackups(guestRef({ site, vmid: original.vmid }))
+    return `${works(kit, found, resultOf(kit, step, found))} A restore loses up to ${lost} of data. See ${page}`
+  }
+  return defineJob<SearchInput>({
+    kind: 'backup-search',
+    target: testTarget,
+    title: ({ label }) => `Search for a working backup of ${label}`,
+    whyNotContinued: startAnew,
+    steps: ({ backups }) => [
+      ...backups.map(
+        (backup, i): JobStep<SearchInput> => ({
+          name: `Test backup ${i + 1}`,
+          title: `Test the backup of ${dateTime(backup.at, kit.timeZone)}`,
+          timeoutMs: RESTORE_MS,
+          isDone: () => false,
+          run: (step) => attempt(step, backup),
+        }),
+      ),
+      { name: 'Result', isDone: () => false, run: conclude },
+    ],
+  })
+}

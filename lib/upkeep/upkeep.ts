@@ -1,0 +1,79 @@
+/** The jobs that restore and update, and the removal of the copies that they leave. */
+import { errorText, toAppError } from '../base/errors.ts'
+import type { Log } from '../base/log.ts'
+import type { Jobs } from '../jobs/jobs.ts'
+import type { Job, JobKind, JobRequester } from '../jobs/types.ts'
+import type { KillSwitch } from '../safety/kill-switch.ts'
+import { removeCopy } from './copies/copies.ts'
+import { restoreBesideJob, restoreOverJob } from './restores/restore-job.ts'
+import { backupSearchJob, restoreTestJob } from './restores/test-job.ts'
+import type { Kit } from './types.ts'
+
+const kindsOf = (kit: Kit) => ({
+  restoreTest: restoreTestJob(kit),
+  backupSearch: backupSearchJob(kit),
+  restoreBeside: restoreBesideJob(kit),
+  restoreOver: restoreOverJob(kit),
+})
+
+type Kinds = ReturnType<typeof kindsOf>
+export type KindName = keyof Kinds
+export type InputOf<Name extends KindName> = Parameters<Kinds[Name]['target']>[0]
+
+export type Upkeep = Kit & {
+  jobs: Pick<Jobs, 'find' | 'list' | 'openOn' | 'ended' | 'saved'>
+  /** Only tools call it. Throws like `Jobs.start`. */
+  start<Name extends KindName>(name: Name, input: InputOf<Name>, by: JobRequester): Job
+  targetOf<Name extends KindName>(name: Name, input: InputOf<Name>): string
+  /** Deletes the copies whose job has ended, unless STOP is pressed. Never rejects. */
+  removeLeftovers(): Promise<void>
+  /** Copies that could not be deleted, as sentences. */
+  stuck(): string[]
+}
+
+type Options = Kit & { jobs: Jobs; stop: Pick<KillSwitch, 'state'>; log: Pick<Log, 'warn'> }
+
+export const createUpkeep = ({ jobs, stop, log, ...kit }: Options): Upkeep => {
+  const stuck = new Map<string, string>()
+  let removing = Promise.resolve()
+  const remove = async (): Promise<void> => {
+    for (const copy of kit.copies.open()) {
+      if (stop.state().pressed || jobs.find(copy.job)?.state === 'running') continue
+      try {
+        await removeCopy(kit, copy)
+        stuck.delete(copy.marker)
+      } catch (thrown) {
+        const reason = errorText(toAppError(thrown))
+        stuck.set(
+          copy.marker,
+          `The copy ${copy.vmid} on ${copy.node} is not deleted yet. ${reason}`,
+        )
+        log.warn('restores: a copy is not deleted yet', { vmid: copy.vmid, reason })
+      }
+    }
+  }
+  const removeLeftovers = (): Promise<void> => {
+    // It rejects only if the database has been closed.
+    removing = removing.then(remove).catch(() => undefined)
+    return removing
+  }
+
+  const kinds = kindsOf(kit) as unknown as Record<KindName, JobKind<unknown>>
+  for (const kind of Object.values(kinds))
+    jobs.register({
+      ...kind,
+      onEnd(job, code) {
+        kit.work.end(job.id)
+        void removeLeftovers()
+        kind.onEnd?.(job, code)
+      },
+    })
+  return {
+    ...kit,
+    jobs,
+    start: (name, input, by) => jobs.start(kinds[name], input, by),
+    targetOf: (name, input) => kinds[name].target(input),
+    removeLeftovers,
+    stuck: () => [...stuck.values()],
+  }
+}
