@@ -86,8 +86,7 @@ export type WatchedSite = {
   checks?(): Scene['checks']
   restoreTests?(): Scene['restoreTests']
   isWorkedOn?: Scene['isWorkedOn']
-  /** A copy that a job tries is expected to fail. */
-  isCopy?(vmid: number): boolean
+  isCopy?: Scene['isCopy']
   /** Reads the quick probes of a node again with the next poll. */
   probeAgain?(node: string): void
 }
@@ -150,6 +149,7 @@ export const createIncidents = (options: IncidentsOptions): Incidents => {
     checks: watch.checks?.(),
     restoreTests: watch.restoreTests?.(),
     isWorkedOn: watch.isWorkedOn,
+    isCopy: watch.isCopy,
     sinceOf(id) {
       const entry = watch.tracked.get(id.replace(/ (\S+)/, (_, key) => ` ${keyIn(watch.id, key)}`))
       return entry && entry.phase !== 'pending' ? (entry.problem.since ?? entry.since) : undefined

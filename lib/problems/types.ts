@@ -79,6 +79,8 @@ export type Scene<Own extends string = never> = {
   storagesOf?: ((vmid: Vmid) => readonly string[] | undefined) | undefined
   /** The result that counts for each guest. */
   restoreTests?: ReadonlyMap<Vmid, RestoreTest> | undefined
+  /** A copy that a job tries is expected to fail. */
+  isCopy?: ((vmid: Vmid) => boolean) | undefined
   /** Whether a job restores or updates the guest now. */
   isWorkedOn?: ((vmid: Vmid) => boolean) | undefined
   /** Of times in texts; UTC by default. */

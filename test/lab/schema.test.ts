@@ -154,6 +154,8 @@ else {
       form: { command: 'hostname' },
     })
     queries['exec-status'] = `?pid=${(ran.data as { pid: number }).pid}`
+    const { volid } = lab.world.storage('cluster-backup')!.volumes.find(({ vmid }) => vmid === 302)!
+    queries.extractconfig = `?volume=${volid}`
     const reads = allRoutes({ world: {}, access: {}, tasks: {} } as Kit).filter(
       (r) => r.verb === 'GET',
     )

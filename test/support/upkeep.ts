@@ -1,7 +1,14 @@
 /** Calls tools as a person who confirms their cards, and follows the jobs that they start. */
 import * as assert from 'uvu/assert'
 
-const caller = { kind: 'person', name: 'alice', scope: 'admin', from: '', session: 's', approvesAfter: 0 }
+const caller = {
+  kind: 'person',
+  name: 'alice',
+  scope: 'admin',
+  from: '',
+  session: 's',
+  approvesAfter: 0,
+}
 
 export const approveCall = async ({ tools }, tool, args) => {
   const result = await tools.call({ tool, args, caller })

@@ -12,6 +12,7 @@ import { pairs, type Values } from '../parameters.ts'
 import { died, forbidden, noQuorum, Refusal, wrongParameters } from '../response.ts'
 import { type Call, type Kit, type Route, route } from '../routing.ts'
 import type { Work } from '../tasks.ts'
+import { restore } from './backups/restore.ts'
 import {
   common,
   containerRules,
@@ -20,7 +21,6 @@ import {
   ownOf,
   refuseKeys,
 } from './create-rules.ts'
-import { restore } from './restore.ts'
 import { startGuest } from './start-guest.ts'
 
 export const createRoutes = (kit: Kit): Route[] => {

@@ -31,7 +31,7 @@ const isRepeated = (task: TaskState, all: readonly TaskState[]) =>
   )
 
 /** Failed backups and starts are problems of their own, which last until they are fixed. */
-const suspects = ({ snapshot: { tasks }, now }: Scene): TaskState[] =>
+const suspects = ({ snapshot: { tasks }, now, isCopy }: Scene): TaskState[] =>
   tasks.filter(
     (t) =>
       (t.outcome === 'failed' || (t.type === 'aptupdate' && t.outcome === 'ok')) &&
@@ -39,6 +39,7 @@ const suspects = ({ snapshot: { tasks }, now }: Scene): TaskState[] =>
       !isConsoleTask(t) &&
       !isStartTask(t) &&
       t.type !== 'vzdump' &&
+      !isCopy?.(Number(t.object)) &&
       !isRepeated(t, tasks),
   )
 

@@ -12,7 +12,6 @@ import {
   defineActionTool,
   type OnBehalfOf,
   type PreparedAction,
-  refusal,
   type ToolContext,
 } from '../define-tool.ts'
 import { guestTarget, requireOperateRole, vmidInput } from '../guests/target.ts'
@@ -52,14 +51,10 @@ export const prepareTest = async (
     return undefined
   })
   const checks = site.ssh ? insideChecks(site, vmid, skip) : []
-  if (isSearch && checks.length === 0)
-    throw refusal(
-      'checks',
-      'conflict',
-      `Jarvis cannot tell which backup of ${label} works: it can run none of its checks inside a copy.`,
-      site.ssh ? 'Add a check for one of its ports at /services.' : 'Connect SSH at /settings/ssh.',
-    )
   const tried = backups.slice(0, isSearch ? MOST_TRIED : 1)
+  const job = isSearch
+    ? startsJob(context, 'backupSearch', { ...input, backups: tried }, onBehalfOf)
+    : startsJob(context, 'restoreTest', { ...input, backup }, onBehalfOf)
   const names = checks.map(({ check }) => harmless(check.name)).join(', ')
   return {
     label,
@@ -86,9 +81,11 @@ export const prepareTest = async (
         ...(plan.leftOut.length > 0 ? [`the copy lacks ${plan.leftOut.join(', ')}`] : []),
       ],
     },
-    ...(isSearch
-      ? startsJob(context, 'backupSearch', { ...input, backups: tried }, onBehalfOf)
-      : startsJob(context, 'restoreTest', { ...input, backup }, onBehalfOf)),
+    ...job,
+    whyNot:
+      isSearch && checks.length === 0
+        ? `Jarvis cannot tell which backup of ${label} works, because it can run none of its checks inside a copy. ${site.ssh ? 'Add a check for one of its ports' : 'Connect SSH at /settings/ssh'}.`
+        : job.whyNot,
   }
 }
 

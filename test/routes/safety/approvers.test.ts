@@ -69,6 +69,7 @@ approvers('deleting a guest and shell commands stay with admins', async (t) => {
     .filter((tool) => roleToApprove({ tool }) === 'admin')
   assert.equal(forAdmins, [
     'guest_rollback',
+    'guest_restore_over',
     'guest_delete',
     'guest_command',
     'run_command',

@@ -2,8 +2,8 @@
  * Restores backups. Over a guest, its disk is deleted before the archive is read, so a failure leaves
  * neither. Follows pve-container's API2/LXC.pm and qemu-server's API2/Qemu.pm.
  */
-import { messageOf } from '../../../lib/base/errors.ts'
-import { createGuest, hwaddrOf } from '../../world/new-guests.ts'
+import { messageOf } from '../../../../lib/base/errors.ts'
+import { createGuest, hwaddrOf } from '../../../world/new-guests.ts'
 import {
   configPath,
   type Guest,
@@ -11,16 +11,16 @@ import {
   isRunning,
   type Kind,
   type Node,
-} from '../../world/types.ts'
-import { copying, freeDisk, hasRoom, occupy, storageOn } from '../../world/volumes.ts'
-import type { Caller } from '../access.ts'
-import { needed, text } from '../parameters.ts'
-import { died, forbidden, noQuorum, Refusal } from '../response.ts'
-import { type Call, type Kit, type Route, remote } from '../routing.ts'
-import type { Work } from '../tasks.ts'
-import { applyConfig, configOf } from './guests.ts'
+} from '../../../world/types.ts'
+import { copying, freeDisk, hasRoom, occupy, storageOn } from '../../../world/volumes.ts'
+import type { Caller } from '../../access.ts'
+import { needed, text } from '../../parameters.ts'
+import { died, forbidden, noQuorum, Refusal } from '../../response.ts'
+import { type Call, type Kit, type Route, remote } from '../../routing.ts'
+import type { Work } from '../../tasks.ts'
+import { applyConfig, configOf } from '../guests.ts'
 
-/** Backups that the lab starts with hold their guest as it is when they are first read. */
+/** Backups that the lab starts with take the state of their guest when they are first read. */
 const archiveOf = ({ world, access }: Kit, caller: Caller, node: Node, volid: string) => {
   const storage = storageOn(world, volid.split(':')[0]!, node)
   const volume = storage.volumes.find(

@@ -1,9 +1,9 @@
 /** `/cluster/backup`: the nightly job, and the guests that it does not cover. */
 
-import type { World } from '../../world/world.ts'
-import { items } from '../parameters.ts'
-import { wrongParameters } from '../response.ts'
-import { type Call, type Kit, type Route, route } from '../routing.ts'
+import type { World } from '../../../world/world.ts'
+import { items } from '../../parameters.ts'
+import { wrongParameters } from '../../response.ts'
+import { type Call, type Kit, type Route, route } from '../../routing.ts'
 
 const audit = ['/', ['Sys.Audit']] as const
 

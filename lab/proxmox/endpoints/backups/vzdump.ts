@@ -3,8 +3,8 @@
  * task with "job errors"; the reason is in the log. Follows pve-manager's API2/VZDump.pm and
  * VZDump.pm.
  */
-import { messageOf } from '../../../lib/base/errors.ts'
-import { type Guest, inBrief, isRunning, type Node, type Storage } from '../../world/types.ts'
+import { messageOf } from '../../../../lib/base/errors.ts'
+import { type Guest, inBrief, isRunning, type Node, type Storage } from '../../../world/types.ts'
 import {
   backupVolume,
   copying,
@@ -14,11 +14,11 @@ import {
   stamp,
   storageOn,
   unmountedText,
-} from '../../world/volumes.ts'
-import { boolean, integer, items, oneOf, storageId, text } from '../parameters.ts'
-import { forbidden, wrongParameters } from '../response.ts'
-import { type Call, type Kit, type Route, route } from '../routing.ts'
-import type { Work } from '../tasks.ts'
+} from '../../../world/volumes.ts'
+import { boolean, integer, items, oneOf, storageId, text } from '../../parameters.ts'
+import { forbidden, wrongParameters } from '../../response.ts'
+import { type Call, type Kit, type Route, route } from '../../routing.ts'
+import type { Work } from '../../tasks.ts'
 
 type Job = { storage: Storage; node: Node; values: Call['values']; command: string }
 
