@@ -25,10 +25,10 @@ export type Child = {
   json<T>(path: string, body?: object): Promise<T>
   html(path: string, body?: object): Promise<string>
   /** Opens an approval and confirms it, without waiting for the end of its action. */
-  approve(id: number): Promise<void>
+  approve(id: number, typed?: string): Promise<void>
 }
 
-/** Only what repairs need: no models, channels, schedules, or tokens that create and delete. */
+/** Only what repairs need: no models, channels, schedules, or tokens that delete the owner's guests. */
 export const childConfig = (config: RealConfig, { off, audit }: ChildSettings): object => ({
   cluster: {
     ca: config.cluster.ca,
@@ -39,6 +39,9 @@ export const childConfig = (config: RealConfig, { off, audit }: ChildSettings): 
     tokens: [
       { ...(audit ?? tokenFor(config.cluster, 'audit')), roles: ['audit'] },
       { ...tokenFor(config.cluster, 'operate'), roles: ['operate'] },
+      ...config.cluster.tokens
+        .filter(({ roles }) => roles.includes('restore'))
+        .map((token) => ({ ...token, roles: ['restore'] })),
     ],
   },
   ssh: config.ssh.identity,
@@ -128,12 +131,13 @@ export const createChild = (config: RealConfig, folder: string, io: Io): Child =
     },
     json: async (path, body) => JSON.parse(await read(path, 'application/json', body)),
     html: (path, body) => read(path, 'text/html', body),
-    async approve(id) {
+    async approve(id, typed) {
       const form = await read(paths.approvalOpen(id), 'text/html', {})
       const field = (name: string) => new RegExp(`name="${name}" value="([^"]*)"`).exec(form)?.[1]
       await read(paths.approvalConfirm(id), 'text/html', {
         nonce: field('nonce'),
         hash: field('hash'),
+        ...(form.includes('name="typed"') && { typed }),
       })
     },
   }

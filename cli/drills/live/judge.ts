@@ -95,7 +95,7 @@ export const MOST_EXTRA_S = 15
 
 export type Restarts = { crashes: number; byHandS: number; repairS: number; extraS: number }
 
-const median = (values: number[]): number => {
+export const median = (values: number[]): number => {
   const sorted = values.sort((a, b) => a - b)
   const middle = (sorted.length - 1) / 2
   return Math.round(5 * (sorted[Math.floor(middle)]! + sorted[Math.ceil(middle)]!)) / 10

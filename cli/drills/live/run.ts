@@ -104,7 +104,7 @@ const withJarvis = async (options: RunOptions, outcome: Outcome): Promise<void> 
       site: isDisposable ? { ...site, evidence: 'on' } : site,
       reset: resetCommand ? async () => void (await promisify(exec)(resetCommand)) : undefined,
       takeVmid(isOwn = true) {
-        if (isOwn) own.add(`guest/${nextVmid}`)
+        if (isOwn) own.add(`guest/${nextVmid}`).add(`backup/${nextVmid}`)
         return nextVmid++
       },
       timed: createQueue(signal),

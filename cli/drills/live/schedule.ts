@@ -7,12 +7,14 @@ import type { LiveResult } from './judge.ts'
 import { nodeDrills } from './node-faults.ts'
 import { NAME } from './ownership.ts'
 import { addGuest, type Guest, removeGuests, removeStorages } from './pool.ts'
+import { restoreDrills } from './restores.ts'
 import { serviceDrills } from './service-faults.ts'
 import { createTrial, type LiveDrill, type Stage } from './trial.ts'
 
 /** The guests with the most to do come first. */
 export const liveDrills: readonly LiveDrill[] = [
   ...serviceDrills,
+  ...restoreDrills,
   ...backupDrills,
   ...intendedDrills,
   ...guestFaults,
