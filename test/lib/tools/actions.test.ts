@@ -6,6 +6,7 @@ import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
+import { checkShape } from '../../../lib/config/checks.ts'
 import { createEnvironmentStore } from '../../../lib/environments/build/store.ts'
 import { toolNamed, tools } from '../../../lib/tools/registry.ts'
 import { call, person } from '../../support/actions.ts'
@@ -128,6 +129,10 @@ acts('without quorum every action is refused, and nothing reaches the cluster', 
     { node: 'agent1', kind: 'lxc', vmid: 303 },
     { seconds: 900 },
   )
+  const web = { name: 'web', tcp: `${jarvis.lab.world.guest(302)!.net.ip}:80`, guest: '302' }
+  jarvis.services.checks.add([{ definition: checkShape.parse(web) }], 'test')
+  await jarvis.services.checks.runNow('web')
+  await until(() => jarvis.inventory.isComplete())
   const args = { ...ARGS, cancel_task: { upid } }
   assert.equal(Object.keys(args).sort(), [...acting].sort(), 'each tool that acts has arguments')
   jarvis.lab.scenarios.on('no-quorum', 'Home,agent', { settled: true })
