@@ -140,6 +140,14 @@ export const paths = {
   services: (query?: Query) => asked('/services', query),
   backups: () => '/backups',
   guestBackups: (ref: string | number) => `/backups/${part(String(ref))}`,
+  backupServers: () => '/backup-servers',
+  backupServerAction: (name: string, action: 'run' | 'verify') =>
+    `/backup-servers/${part(name)}/${action}`,
+  /** `path` is base64, as Proxmox lists it. */
+  backupFiles: (guest: string | number, volid?: string, path?: string) =>
+    asked(`/backup-files/${part(String(guest))}`, { backup: volid, path }),
+  backupDownload: (guest: string | number, volid?: string, path?: string) =>
+    asked(`/backup-files/${part(String(guest))}/download`, { backup: volid, path }),
   newCheck: (query?: Query) => asked('/services/new', query),
   checkProposals: () => '/services/proposals',
   checkImport: () => '/services/import',
