@@ -55,7 +55,8 @@ export type RouteServices = Omit<Services, Withheld> & {
       | 'guestUpdates'
       | 'insides'
       | 'changes'
-    >
+      | 'inventory'
+    > & { proxmox: { cluster: Pick<Proxmox['cluster'], 'backupJobs'> } }
   >
   /** Hosts and their keys. */
   ssh: Pick<Services['ssh'], 'host' | 'state' | 'accept'>

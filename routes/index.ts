@@ -38,6 +38,7 @@ const areas: readonly Area[] = [
   { under: ['guests', 'nodes', 'power', 'api'], load: () => import('./areas/actions.ts') },
   { under: ['incidents', 'drills', 'runbooks'], load: () => import('./areas/incidents.ts') },
   { under: ['services', 'checks', 'api'], load: () => import('./areas/checks.ts') },
+  { under: ['backups'], load: () => import('./areas/backups.ts') },
   { under: ['claude'], load: () => import('./areas/claude.ts') },
   { under: ['report', 'chat', 'settings'], load: () => import('./areas/reports.ts') },
   { under: ['projects'], load: () => import('./areas/projects.ts') },

@@ -33,7 +33,7 @@ const pages: readonly MenuPage[] = [
     key: 'g',
     href: paths.guests(),
     icon: 'rack',
-    keywords: 'virtual machines vms containers lxc backups updates',
+    keywords: 'virtual machines vms containers lxc updates',
   },
   { text: 'Incidents', key: 'i', href: paths.incidents(), icon: 'eye', keywords: 'problems' },
   { text: 'Approvals', href: paths.approvals(), icon: 'hand' },
@@ -66,6 +66,13 @@ const pages: readonly MenuPage[] = [
     key: 's',
     href: paths.storages(),
     tile: { icon: 'box', panel: 'storage', objects: /^storage\// },
+  },
+  {
+    text: 'Backups',
+    group: 'Cluster',
+    href: paths.backups(),
+    tile: { icon: 'box' },
+    keywords: 'restore tests prune vzdump',
   },
   {
     text: 'Tasks',

@@ -90,7 +90,7 @@ export const command: Command = {
     roles: {
       type: 'string',
       value: 'LIST',
-      help: 'from audit,operate,environments,manage,destroy (default: audit,operate)',
+      help: 'from audit,operate,environments,manage,destroy,restore,backups (default: audit,operate)',
     },
     add: { type: 'string', value: 'ROLE', help: 'add a role to an existing installation' },
     pool: { type: 'string', value: 'NAME', help: 'pool for environments (jarvis)' },

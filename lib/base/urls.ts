@@ -43,6 +43,16 @@ export type LiveName =
   | `job-${number}`
   | `job-log-${number}`
 /** Blocks of the overview that are no panels of their own. */
+export const backupActions = [
+  'test',
+  'find',
+  'restore',
+  'restore-over',
+  'add-to-job',
+  'prune',
+] as const
+export type BackupAction = (typeof backupActions)[number]
+
 export type HudBlock = 'hud-guests' | 'noticed' | 'workspaces' | 'hud-checks'
 export const isPanel = (name: string): name is PanelName =>
   (panels as readonly string[]).includes(name)
@@ -148,6 +158,8 @@ export const paths = {
     asked(`/backup-files/${part(String(guest))}`, { backup: volid, path }),
   backupDownload: (guest: string | number, volid?: string, path?: string) =>
     asked(`/backup-files/${part(String(guest))}/download`, { backup: volid, path }),
+  backupAction: (ref: string, action: BackupAction) => `/backups/${part(ref)}/${action}`,
+  backupSchedule: () => '/backups/schedule',
   newCheck: (query?: Query) => asked('/services/new', query),
   checkProposals: () => '/services/proposals',
   checkImport: () => '/services/import',

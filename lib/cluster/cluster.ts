@@ -177,7 +177,8 @@ export const createCluster = (options: ClusterOptions): Cluster => {
       const node = parseKey(target).ref.split('/')[0]!
       probes.expire(node, ...(tool === 'crash_evidence' ? ['crashEvidence'] : []))
       if (tool === 'ssh_passwords_off') probes.expireOne('acceptsPasswords', node)
-      if (tool === 'guest_backup') void probes.readNow('backups').then(updateSnapshot)
+      if (['guest_backup', 'backup_prune', 'backup_job_add'].includes(tool))
+        void probes.readNow('backups').then(updateSnapshot)
     }),
     // Hints of the poll that something else on the node may have changed too.
     bus.on('task.finished', ({ node, outcome }) => {

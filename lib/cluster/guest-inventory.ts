@@ -12,6 +12,7 @@ import type { Log } from '../base/log.ts'
 import type { Events } from '../events/types.ts'
 import type { Proxmox } from '../proxmox/client.ts'
 import type { GuestConfig } from '../proxmox/guest-decode.ts'
+import { disksIn } from '../proxmox/guest-disks.ts'
 import type { GuestKind, Vmid } from '../proxmox/types.ts'
 import type { ClusterSnapshot, GuestState } from './state/types.ts'
 
@@ -22,6 +23,8 @@ export type Hardware = {
   addresses: string[]
   /** Storages of the disks, without CD images and bind mounts. */
   storages: string[]
+  /** Keys of the disks and mounts that no backup holds. */
+  leftOut?: string[]
   /** Proxmox starts it when its node boots. */
   startsAtBoot: boolean
 }
@@ -165,6 +168,9 @@ export const hardwareOf = (kind: GuestKind, all: Record<string, string>): Hardwa
         .filter((disk) => !/(?:^|,)media=cdrom(?:,|$)/.test(disk))
         .map((disk) => /^(?:file=|volume=)?([A-Za-z][\w.-]*):/.exec(disk)?.[1]),
     ),
+    leftOut: disksIn(all)
+      .filter(({ isCdrom, isBackedUp }) => !isCdrom && !isBackedUp)
+      .map(({ key }) => key),
     startsAtBoot: all.onboot === '1',
   }
 }

@@ -93,7 +93,7 @@ const token = z.strictObject({
   roles: z
     .array(
       z
-        .enum(['audit', 'operate', 'environments', 'manage', 'destroy', 'restore'], {
+        .enum(['audit', 'operate', 'environments', 'manage', 'destroy', 'restore', 'backups'], {
           error: 'not a role',
         })
         .meta({ example: 'audit, operate, environments, manage or destroy' }),

@@ -127,6 +127,9 @@ export const backupJobs = (data: unknown): BackupJob[] =>
             .filter(Number.isFinite)
             .sort((a, b) => a - b),
           all: flag(r.all),
+          ...(filled(r.exclude) && { exclude: commas(r.exclude).map(Number) }),
+          ...(filled(r.pool) && { pool: String(r.pool) }),
+          ...(filled(r.node) && { node: String(r.node) }),
           nextRun: number(r['next-run']),
         },
       ]

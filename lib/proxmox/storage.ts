@@ -51,7 +51,8 @@ export type Storages = {
     node: string,
     storage: string,
     content?: ContentKind,
-    options?: CallOptions,
+    /** With `vmid`, a backup server lists one group instead of its whole namespace. */
+    options?: CallOptions & { vmid?: number },
   ): Promise<StorageContent[]>
   /** `used` and `total` in bytes. The node must be on. */
   storageRrd(
@@ -88,7 +89,13 @@ export const createStorages = (
   proveWritable: ProveWritable,
 ): Storages => {
   const storageContent: Storages['storageContent'] = async (node, storage, content, options) =>
-    contentRows(await read(path`/nodes/${node}/storage/${storage}/content`, { content }, options))
+    contentRows(
+      await read(
+        path`/nodes/${node}/storage/${storage}/content`,
+        { content, vmid: options?.vmid },
+        options,
+      ),
+    )
   return {
     storages: async (node, options) =>
       storageRows(await read(path`/nodes/${node}/storage`, {}, options)),

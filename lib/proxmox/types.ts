@@ -18,7 +18,14 @@ export type NodeAddress = {
 }
 
 /** What a token is used for. One token may have several roles. */
-export type TokenRole = 'audit' | 'operate' | 'environments' | 'manage' | 'destroy' | 'restore'
+export type TokenRole =
+  | 'audit'
+  | 'operate'
+  | 'environments'
+  | 'manage'
+  | 'destroy'
+  | 'restore'
+  | 'backups'
 export type Token = { id: string; secret: string }
 
 export type NodeResource = {
@@ -236,6 +243,11 @@ export type BackupJob = {
   storage?: string | undefined
   vmids: Vmid[]
   all: boolean
+  /** With `all`. */
+  exclude?: Vmid[]
+  pool?: string
+  /** It runs only there. */
+  node?: string
   nextRun?: number | undefined
 }
 export type NetworkAddress = { name: string; mac?: string | undefined; addresses: string[] }

@@ -13,6 +13,7 @@ export const roles: readonly TokenRole[] = [
   'manage',
   'destroy',
   'restore',
+  'backups',
 ]
 
 /** Parses roles; `audit` is always included, because every read needs it. Throws `invalid`. */

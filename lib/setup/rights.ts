@@ -75,6 +75,11 @@ export const privilegesOf = (
       ...onPath('/storage', { 'Datastore.AllocateSpace': 'read backups, and create disks' }),
       ...onPath('/sdn/zones', { 'SDN.Use': 'restore their network cards' }),
     ]
+  if (role === 'backups')
+    return [
+      ...onPath('/', { 'Sys.Modify': 'add guests to backup jobs' }),
+      ...onPath('/storage', { 'Datastore.Allocate': 'the same, for the storage of the job' }),
+    ]
   if (role === 'destroy')
     return [
       ...onPath('/vms', {
@@ -133,6 +138,11 @@ export const grantsOf = (role: TokenRole, places: Places = defaultPlaces): Grant
       { path: '/sdn/zones', roles: [{ name: 'PVESDNUser' }] },
     ]
   const privileges = [...new Set(privilegesOf(role).map((r) => r.privilege))].sort()
-  const name = { operate: 'JarvisOperate', manage: 'JarvisManage', destroy: 'JarvisDestroy' }[role]
+  const name = {
+    operate: 'JarvisOperate',
+    manage: 'JarvisManage',
+    destroy: 'JarvisDestroy',
+    backups: 'JarvisBackups',
+  }[role]
   return [{ path: '/', roles: [{ name, privileges }] }]
 }

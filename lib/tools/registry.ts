@@ -91,6 +91,8 @@ import { temperatures } from './nodes/temperatures.ts'
 import { wakeNode } from './nodes/wake.ts'
 import { publishContext } from './projects/publish-context.ts'
 import { projectSearch } from './projects/search.ts'
+import { backupJobAdd } from './restores/job-add.ts'
+import { backupPrune } from './restores/prune.ts'
 import { guestRestore, guestRestoreOver } from './restores/restore.ts'
 import { backupTestDue, backupTestSchedule } from './restores/scheduled.ts'
 import { backupFindWorking, backupTest } from './restores/test.ts'
@@ -143,6 +145,8 @@ export const tools: readonly Tool[] = [
   backupFindWorking,
   backupTestSchedule,
   backupTestDue,
+  backupJobAdd,
+  backupPrune,
   guestMigrate,
   guestDelete,
   guestCommand,

@@ -16,9 +16,8 @@ export const saveState = async (
 ): Promise<Backup> => {
   const { guests, nodes } = site.proxmox
   const list = async () => {
-    const options = { role: 'operate', timeout: minutes(2) } as const
-    const rows = await nodes.storageContent(ref.node, what.storage, 'backup', options)
-    return rows.filter(({ vmid }) => vmid === ref.vmid)
+    const options = { role: 'operate', timeout: minutes(2), vmid: ref.vmid } as const
+    return nodes.storageContent(ref.node, what.storage, 'backup', options)
   }
   const before = memoryOf<string[]>(step, 'backups before')
   if (!before.get()) before.set((await list()).map(({ volid }) => volid))

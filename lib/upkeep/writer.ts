@@ -1,9 +1,9 @@
-/** Writes to Proxmox with the token of the role restore, or over SSH for what only root may do. */
+/** Writes to Proxmox with a token, or over SSH for what only root may do. */
 import { hours } from '../base/clock.ts'
 import { AppError, errorText, toAppError } from '../base/errors.ts'
 import { guestScript } from '../cluster/inside/run.ts'
 import type { Params } from '../proxmox/path.ts'
-import type { Outcome, Write } from '../proxmox/types.ts'
+import type { Outcome, TokenRole, Write } from '../proxmox/types.ts'
 import type { UpkeepSite } from './types.ts'
 
 const VERBS = { POST: 'create', PUT: 'set', DELETE: 'delete' }
@@ -41,8 +41,12 @@ export const runOnNode = async (
 }
 
 export const writerOf =
-  (site: UpkeepSite, { node, asRoot }: { node: string; asRoot: boolean }): Writer =>
+  (
+    site: UpkeepSite,
+    { node, asRoot }: { node: string; asRoot: boolean },
+    role: TokenRole = 'restore',
+  ): Writer =>
   async (method, path, params = {}) =>
     asRoot
       ? { outcome: runOnNode(site, node, PVESH, [VERBS[method], path, ...optionsOf(params)]) }
-      : site.proxmox.write(method, path, params, { role: 'restore' })
+      : site.proxmox.write(method, path, params, { role })

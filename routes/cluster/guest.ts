@@ -249,10 +249,11 @@ const whyNotAsked = (
 }
 
 /** Newest first, of all storages that answer. Returns an error only if none does. */
-const backupsOf = async (
+export const backupsOf = async (
   app: AppContext,
   read: Read,
-  { site, vmid }: GuestState,
+  { site, vmid }: Pick<GuestState, 'site' | 'vmid'>,
+  onUnread?: (storage: string) => void,
 ): Promise<Got<BackupFile[]>> => {
   const { nodes, storages } = onlySite(app.cluster.snapshot(), site)
   const online = new Set(nodes.filter((n) => n.reach === 'online').map((n) => n.name))
@@ -266,8 +267,9 @@ const backupsOf = async (
   const lists = await Promise.all(
     places.slice(0, MOST_STORES).map(async ({ id, node, storage }): Promise<Got<BackupFile[]>> => {
       const got = await read((o) =>
-        app.proxmox.nodes.storageContent(node, storage, 'backup', { ...o, role: 'operate' }),
+        app.proxmox.nodes.storageContent(node, storage, 'backup', { ...o, role: 'operate', vmid }),
       )
+      if (got.error) onUnread?.(id)
       if (got.error) return got
       const files = got.value
         .filter((f) => f.vmid === vmid)

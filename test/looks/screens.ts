@@ -86,6 +86,8 @@ const cluster: Screen[] = [
     steps('/services', ({ page }) => page.click('table.checks tbody th a'), see('#edit')),
   ),
   ...plain('/services/new'),
+  ...plain('/backups'),
+  screen('guest-backups', '/backups/:vmid', '/backups/302'),
   screen('hud', '/'),
   ...plain('/terminals', '/incidents', '/events', '/report', '/wall'),
   screen('wall-panel', '/wall/:panel', '/wall/guests'),

@@ -26,6 +26,17 @@ export const changes: Record<string, Change> = {
   ...guest('stop'),
   ...guest('delete'),
   ...guest('unlock'),
+  ...Object.fromEntries(
+    ['test', 'find', 'restore', 'restore-over', 'add-to-job', 'prune'].map((action) => [
+      `/backups/:vmid/${action}`,
+      {
+        path: `/backups/302/${action}`,
+        json: action === 'prune' ? { storage: 'cluster-backup', last: 1 } : {},
+        needs: 'SSH',
+      },
+    ]),
+  ),
+  '/backups/schedule': { json: { everyDays: 7 }, needs: 'SSH' },
   '/guests/:vmid/units/restart': { json: { unit: 'cron' }, needs: 'SSH' },
   '/guests/:vmid/docker': { json: { container: 'web', action: 'stop' }, needs: 'SSH' },
   ...guest('edit', { cores: 1 }),

@@ -249,6 +249,7 @@ const backupsPanel = (m: GuestPage) =>
     id: 'backups',
     title: 'Backups',
     now: m.now,
+    action: html`<a href="${paths.guestBackups(guestRef(m.guest))}">Restore and test</a>`,
     count: (files) => (files.length ? String(files.length) : undefined),
     body: (files) =>
       files.length === 0
@@ -260,7 +261,7 @@ ${files.slice(0, 12).map(
     f.ctime === undefined
       ? '–'
       : html`<time datetime="${iso(f.ctime * 1000)}">${whenOf(f.ctime * 1000, m)}</time>`
-  }</th><td>${shown(f.storage)}${f.protected ? ', protected' : ''}</td>
+  }</th><td>${shown(f.storage)}${f.protected ? ', protected' : ''}${f.verified === 'failed' ? ', corrupt' : ''}</td>
 <td class="n">${bytes(f.size)}</td></tr>\n`,
 )}</tbody></table>${files.length > 12 ? html`<p class="note">and ${files.length - 12} older</p>` : ''}`,
   })

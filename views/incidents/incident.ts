@@ -2,12 +2,14 @@
 
 import { html } from 'hono/html'
 import { duration } from '../../lib/base/format.ts'
+import { isKeyOf, parseKey } from '../../lib/base/keys.ts'
 import { paths } from '../../lib/base/urls.ts'
 import type { Hold } from '../../lib/incidents/holds.ts'
 import type { KeptNote } from '../../lib/incidents/kept-notes.ts'
 import type { Incident, LogEntry } from '../../lib/incidents/store.ts'
 import type { Job } from '../../lib/jobs/types.ts'
 import type { Investigation } from '../../lib/runbooks/investigations/investigations.ts'
+import { actionForm } from '../backups/forms.ts'
 import { formLinks } from '../cluster/filters.ts'
 import { curvePanel } from '../cluster/graphs.ts'
 import { head, type PageBody, type Pair, pairs } from '../cluster/page-header.ts'
@@ -158,9 +160,15 @@ const mainButton = ({ incident, repair, job, changes }: IncidentPage): Html | ''
   return repair ? repairForm(incident, repair) : remedyFor(incident)
 }
 
+/** When no restart has helped a service, a backup may. */
+const searchButton = ({ kind, state, object }: IncidentPage['incident']): Html | '' =>
+  kind === 'check.down' && state === 'escalated' && isKeyOf('guest', object)
+    ? actionForm(parseKey(object).ref, 'find', { text: 'Find the newest backup that works' })
+    : ''
+
 const answersTo = (m: IncidentPage): Html => {
   const { incident: i, canAsk } = m
-  return html`<div class="steps">${mainButton(m)}${canAsk && m.investigation?.job.state !== 'running' ? reasonForm(i) : ''}${offForm(i)}
+  return html`<div class="steps">${mainButton(m)}${searchButton(i)}${canAsk && m.investigation?.job.state !== 'running' ? reasonForm(i) : ''}${offForm(i)}
 <form method="post" action="${paths.incidentAction(i.id, 'dismiss')}">${button({ text: 'Acknowledge', label: 'Acknowledge: no more alerts until it is resolved' })}</form></div>
 ${holdForm(m)}`
 }

@@ -10,7 +10,7 @@ import { button, linkButton } from '../components/button.ts'
 import { shown } from '../components/safe-text.ts'
 import type { Html } from '../layout.ts'
 
-type Remedy = { text: string; action: (ref: string) => string }
+type Remedy = { text: string; action: (ref: string) => string; isPage?: true }
 
 const start: Remedy = { text: 'Start', action: (ref) => paths.guestAction(ref, 'start') }
 const backUp: Remedy = { text: 'Back up now', action: (ref) => paths.guestAction(ref, 'backup') }
@@ -22,6 +22,8 @@ const remedies: { [kind in ProblemKind]?: Remedy } = {
   'guest.locked': { text: 'Unlock', action: (ref) => paths.guestAction(ref, 'unlock') },
   'guest.no-backup': backUp,
   'guest.old-backup': backUp,
+  'backup.test-failed': { text: 'Show backups', action: paths.guestBackups, isPage: true },
+  'backup.test-not-run': { text: 'Test again', action: (ref) => paths.backupAction(ref, 'test') },
   'node.down': wake,
   'node.lost': wake,
 }
@@ -68,6 +70,8 @@ export const remedyFor = (
   // The same fix has failed. The page of the incident has what is left, such as a revert.
   if (remedy && !(page && state === 'escalated')) {
     const label = `${remedy.text}: ${shown(name)}`
+    if (remedy.isPage)
+      return linkButton({ text: remedy.text, label, href: remedy.action(parseKey(object).ref) })
     return html`<form method="post" action="${remedy.action(parseKey(object).ref)}">${button({ text: remedy.text, kind: severity === 'info' ? 'plain' : 'primary', label })}</form>`
   }
   const href = page ?? objectPage(object)

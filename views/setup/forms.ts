@@ -17,6 +17,7 @@ const roles: [TokenRole, string][] = [
   ['manage', 'open the consoles of guests, and edit their settings'],
   ['destroy', 'delete any guest; without it, Jarvis cannot'],
   ['restore', 'restore and test backups, in a pool of its own; without it, Jarvis uses SSH'],
+  ['backups', 'add guests to backup jobs; it may change storages too; without it, Jarvis uses SSH'],
 ]
 
 export const accessForm = ({ agreed, typed }: SetupPage): Html => {

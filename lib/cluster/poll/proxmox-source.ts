@@ -33,7 +33,7 @@ export type ProxmoxSource = {
       node: string,
       storage: string,
       content?: string,
-      options?: { role?: TokenRole },
+      options?: { role?: TokenRole; timeout?: number },
     ): Promise<StorageContent[]>
   }
   guests: {

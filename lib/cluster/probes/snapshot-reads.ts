@@ -81,7 +81,8 @@ const createReaders = ({ source, clock, readings, online, onSilent }: SnapshotRe
       const files = new Map(readings.backups.value?.files)
       let failure: unknown
       let read = 0
-      const options = backupRole && { role: backupRole }
+      // Proxmox gives a backup server this long (pve-storage, PBSPlugin.pm).
+      const options = { timeout: minutes(2), ...(backupRole && { role: backupRole }) }
       for (const { id, node, storage } of backupStorages(readings, online()))
         try {
           files.set(id, await source.nodes.storageContent(node, storage, 'backup', options))

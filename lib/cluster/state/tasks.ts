@@ -1,4 +1,6 @@
 /** Outcome of each task, and the backups of each guest. */
+
+import { isUsableBackup } from '../../proxmox/storage.ts'
 import type { StorageContent, TaskRow, Vmid } from '../../proxmox/types.ts'
 import type { Readings } from '../poll/readings.ts'
 import type { BackupState, ClusterSnapshot, GuestState, TaskState } from './types.ts'
@@ -48,7 +50,7 @@ const byUrgency = (a: TaskState, b: TaskState) =>
   b.start - a.start ||
   (a.upid < b.upid ? -1 : 1)
 
-type GuestBackups = { last: NonNullable<BackupState['last']>; count: number }
+type GuestBackups = { last?: BackupState['last']; count: number; corruptAt: number }
 
 /** One row per guest, and per template that has a backup; empty until the storages were read. */
 export const backupStates = (
@@ -68,6 +70,9 @@ export const backupStates = (
     last: found.get(vmid)?.last,
     count: found.get(vmid)?.count ?? 0,
     uncovered: uncovered.has(vmid),
+    ...((found.get(vmid)?.corruptAt ?? 0) > (found.get(vmid)?.last?.at ?? 0) && {
+      isNewestCorrupt: true as const,
+    }),
     ...(vmids && !vmids.has(vmid) && !uncovered.has(vmid) && { isJobUnknown: true as const }),
   }))
 }
@@ -79,12 +84,14 @@ const newest = (files: Map<string, StorageContent[]>) => {
   for (const [where, rows] of files)
     for (const row of rows) {
       if (row.vmid === undefined || row.content !== 'backup') continue
-      const file = { at: (row.ctime ?? 0) * 1000, storage: where, size: row.size }
-      const old = found.get(row.vmid)
-      found.set(row.vmid, {
-        last: old && old.last.at >= file.at ? old.last : file,
-        count: (old?.count ?? 0) + 1,
-      })
+      const at = (row.ctime ?? 0) * 1000
+      const own = found.get(row.vmid) ?? { count: 0, corruptAt: 0 }
+      found.set(row.vmid, own)
+      if (row.verified === 'failed') own.corruptAt = Math.max(own.corruptAt, at)
+      if (!isUsableBackup(row)) continue
+      own.count += 1
+      if (!own.last || own.last.at < at)
+        own.last = { at, storage: where, size: row.size, ...(row.verified && { isVerified: true }) }
     }
   newestOf.set(files, found)
   return found

@@ -210,8 +210,10 @@ export type BackupState = InSite & {
   vmid: Vmid
   name: string
   node: string
-  /** The newest backup on the readable storages; undefined = none. */
-  last?: { at: number; storage: string; size?: number | undefined } | undefined
+  /** The newest complete one that is not known to be corrupt, on the readable storages; undefined = none. */
+  last?: { at: number; storage: string; size?: number | undefined; isVerified?: true } | undefined
+  /** A newer one has failed its verification. */
+  isNewestCorrupt?: true
   count: number
   /** Not part of any backup job. */
   uncovered: boolean

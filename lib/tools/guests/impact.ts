@@ -3,10 +3,12 @@
  * approval card. Says so if something could not be read.
  */
 
+import { seconds } from '../../base/clock.ts'
 import { age, bytes, count } from '../../base/format.ts'
 import { parseKey } from '../../base/keys.ts'
 import { clean } from '../../base/log.ts'
 import type { GuestConfig } from '../../proxmox/guest-decode.ts'
+import { isUnfinished } from '../../proxmox/storage.ts'
 import type { StorageContent } from '../../proxmox/types.ts'
 import type { ToolContext } from '../define-tool.ts'
 
@@ -45,6 +47,9 @@ export const describeVolumes = (
         })
         .join(', ')
 
+/** A backup server may take a while, as when its disks spin up. */
+const LIST_MS = seconds(20)
+
 export type Backups = {
   /** Newest first. */
   found: (StorageContent & { storage: string })[]
@@ -65,7 +70,11 @@ export const backupsOf = async (
       .filter((s) => s.enabled && s.active)
       .map(async ({ storage }) => {
         try {
-          const rows = await proxmox.nodes.storageContent(node, storage, 'backup', { role })
+          const rows = await proxmox.nodes.storageContent(node, storage, 'backup', {
+            role,
+            vmid,
+            timeout: LIST_MS,
+          })
           return rows.map((row) => ({ ...row, storage }))
         } catch {
           unread.push(storage)
@@ -82,7 +91,7 @@ export const backupsOf = async (
 
 /** `the last of 3 backups is 8 d old, on cluster-backup (not verified)` */
 export const describeBackups = ({ found, unread }: Backups, now: number): string => {
-  const [last] = found
+  const [last] = found.filter((one) => !isUnfinished(one))
   const unreadable = unread.length > 0 ? `; ${unread.map(clean).join(', ')} could not be read` : ''
   if (!last) return unread.length > 0 ? `no backup found${unreadable}` : 'never backed up'
   const old = last.ctime === undefined ? 'of unknown age' : `${age(last.ctime * 1000, now)} old`

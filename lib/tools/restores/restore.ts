@@ -1,5 +1,6 @@
 /** Tools that restore a backup: beside its guest, or over it. */
 import * as z from 'zod'
+import { type AppError, toAppError } from '../../base/errors.ts'
 import { age, bytes, count } from '../../base/format.ts'
 import { keyOf } from '../../base/keys.ts'
 import { RESTORE_POOL } from '../../base/restore-pool.ts'
@@ -21,16 +22,29 @@ import {
   placeInput,
 } from './find-backups.ts'
 
-/** A deleted guest has no node, so each is asked until one sees its backup. */
-const locate = async (context: ToolContext, nodes: string[], vmid: number, volid?: string) => {
-  let failure: unknown = refusal('state', 'conflict', 'No node is online.')
+type Wanted = { vmid: number; backup?: string | undefined; storage?: string | undefined }
+
+/** A deleted guest has no node, so each is tried until one sees its backup and has its storage. */
+const planOnAny = async (
+  context: ToolContext,
+  nodes: string[],
+  { vmid, backup: volid, storage }: Wanted,
+) => {
+  const { site } = upkeepOf(context)
+  const failures: AppError[] = []
   for (const node of nodes)
     try {
-      return { node, backup: (await findBackups(context, { node, vmid }, volid))[0] }
-    } catch (error) {
-      failure = error
+      const [backup] = await findBackups(context, { node, vmid }, volid)
+      const settings = await readBackup(site, node, backup.volid)
+      return { settings, plan: await planRestore(site, settings, { node, backup, storage }) }
+    } catch (thrown) {
+      failures.push(toAppError(thrown))
     }
-  throw failure
+  throw (
+    failures.find(({ kind }) => kind !== 'not-found') ??
+    failures[0] ??
+    refusal('state', 'conflict', 'No node is online.')
+  )
 }
 
 export const guestRestore = defineActionTool({
@@ -63,7 +77,6 @@ export const guestRestore = defineActionTool({
   key: ({ vmid }) => keyOf('backup', vmid),
   async prepare(context, args, onBehalfOf) {
     requireOperateRole(context)
-    const { site } = upkeepOf(context)
     const { cluster } = context.proxmox
     const [{ guests }, members] = await Promise.all([cluster.resources(), cluster.status()])
     const original = guests.find(({ vmid }) => vmid === args.vmid)
@@ -71,14 +84,8 @@ export const guestRestore = defineActionTool({
     if (args.node && !online.includes(args.node))
       throw refusal('target', 'conflict', `There is no node ${args.node} that is online.`)
     const own = online.filter((name) => name === (args.node ?? original?.node))
-    const { node, backup } = await locate(
-      context,
-      own.length > 0 ? own : online,
-      args.vmid,
-      args.backup,
-    )
-    const settings = await readBackup(site, node, backup.volid)
-    const plan = await planRestore(site, settings, { node, backup, storage: args.storage })
+    const { settings, plan } = await planOnAny(context, own.length > 0 ? own : online, args)
+    const { node, backup } = plan
     const vmid = args.newVmid ?? (original ? await cluster.nextid() : args.vmid)
     const label = `${args.vmid} ${harmless(settings.hostname ?? settings.name, 80)}`.trim()
     const input = { label, plan, vmid, isUnique: original !== undefined }

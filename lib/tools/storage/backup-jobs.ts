@@ -3,6 +3,7 @@ import { seconds } from '../../base/clock.ts'
 import { count, duration } from '../../base/format.ts'
 import { nameOf } from '../../base/sanitize.ts'
 import { paths } from '../../base/urls.ts'
+import { includes } from '../../proxmox/backup-jobs.ts'
 import type { BackupJob } from '../../proxmox/types.ts'
 import { defineReadOnlyTool } from '../define-tool.ts'
 import { vmidInput } from '../guests/target.ts'
@@ -15,7 +16,7 @@ export const backupJobs = defineReadOnlyTool({
   name: 'backup_jobs',
   title: 'Backup jobs',
   description:
-    'Lists the backup jobs of Proxmox with schedule, next run, storage and guests: all, or those that may cover one guest.',
+    'Lists the backup jobs of Proxmox with schedule, next run, storage and guests: all, or those that cover one guest.',
   topic: 'storage',
   rules: {
     tier: { lowest: 'GREEN', highest: 'GREEN', reason: 'reads the backup jobs' },
@@ -29,14 +30,14 @@ export const backupJobs = defineReadOnlyTool({
       weak: 'backup_job schedule scheduled',
       beside: 'backup backed_up job run',
       of: ['site', 'guest'],
-      page: paths.storages(),
+      page: paths.backups(),
     },
   ],
   input: () => z.strictObject({ vmid: vmidInput.optional() }),
-  read: async ({ proxmox, clock }, { vmid }) => {
-    // A job without VMIDs takes all guests, or those of a pool.
+  read: async ({ proxmox, clock, snapshot }, { vmid }) => {
+    const guest = snapshot().guests.find((one) => one.vmid === vmid)
     const all = (await proxmox.cluster.backupJobs({ timeout: TIMEOUT_MS })).filter(
-      ({ vmids }) => vmid === undefined || vmids.length === 0 || vmids.includes(vmid),
+      (job) => vmid === undefined || (guest ? includes(job, guest) : job.vmids.includes(vmid)),
     )
     const jobs = all.slice(0, MAX_JOBS)
     return {

@@ -3,19 +3,12 @@ import { minutes } from '../../base/clock.ts'
 import { AppError, toAppError } from '../../base/errors.ts'
 import { bytes } from '../../base/format.ts'
 import { harmless } from '../../base/sanitize.ts'
+import { type Disk, disksIn } from '../../proxmox/guest-disks.ts'
 import type { GuestRef } from '../../proxmox/guests.ts'
 import { path } from '../../proxmox/path.ts'
 import type { GuestKind, StorageRow } from '../../proxmox/types.ts'
 import type { UpkeepSite } from '../types.ts'
-import {
-  type Disk,
-  disksIn,
-  hostKeysIn,
-  parseSettings,
-  type Settings,
-  settingsOf,
-  whyRoot,
-} from './settings.ts'
+import { hostKeysIn, parseSettings, type Settings, settingsOf, whyRoot } from './settings.ts'
 
 /** `at` in ms; `size` in bytes, compressed unless it is on a backup server. */
 export type Backup = { volid: string; at: number; size: number }
@@ -111,8 +104,13 @@ export const planRestore = async (
   const all = disksIn(settings).filter(({ isCdrom }) => !isCdrom)
   const disks = all.filter(({ isBackedUp }) => isBackedUp)
   const binds = kind === 'lxc' ? all.filter((disk) => !disk.storage) : []
+  const placeOf = (disk: Disk): string => storage ?? disk.storage ?? ''
+  const storages = [...new Set(disks.map(placeOf))]
+  // Over a guest, the token may name one storage, and no mounts.
+  const isPlain = isOver && binds.length === 0 && storages.length === 1
   const reason =
-    whyRoot(settings, kind) ?? (isOver && binds[0] && `it has the host mount ${binds[0].key}`)
+    whyRoot(settings, kind) ??
+    (isOver && kind === 'lxc' && !isPlain && 'it has a host mount, or disks on several storages')
   const asRoot = Boolean(reason) || !site.hasRole('restore')
   if (asRoot && !site.ssh) throw noAccess(reason)
 
@@ -120,8 +118,6 @@ export const planRestore = async (
   const usable = (await site.proxmox.nodes.storages(node)).filter(
     (row) => row.active && row.content.includes(content),
   )
-  const placeOf = (disk: Disk): string => storage ?? disk.storage ?? ''
-  const storages = [...new Set(disks.map(placeOf))]
   const choices = usable.map((row) => `${row.storage} (${bytes(row.avail)} free)`).join(', ')
   for (const name of storages) {
     const row = usable.find((one) => one.storage === name)
@@ -144,10 +140,11 @@ export const planRestore = async (
     disk.key,
     [`${placeOf(disk)}:${Number(disk.gib.toFixed(9))}`, ...disk.options].join(','),
   ])
+  const ofContainer = isPlain ? { storage: storages[0] } : Object.fromEntries(mounts)
   const missing = all.filter((disk) => !disks.includes(disk)).map(({ key }) => key)
   return {
     ...{ node, kind, backup, asRoot, storages },
-    params: kind === 'lxc' ? Object.fromEntries(mounts) : storage ? { storage } : {},
+    params: kind === 'lxc' ? ofContainer : storage ? { storage } : {},
     leftOut: [...missing, ...hostKeysIn(settings)],
     binds: Object.fromEntries(binds.map(({ key }) => [key, settings[key]!])),
     memoryMiB: Number(/\d+/.exec(settings.memory ?? '')?.[0] ?? 512),

@@ -6,12 +6,13 @@ import { keyOf } from '../../base/keys.ts'
 import { harmless } from '../../base/sanitize.ts'
 import { guestRef } from '../../base/sites.ts'
 import { defineJob, type JobStep, type StepContext } from '../../jobs/types.ts'
+import { disksIn } from '../../proxmox/guest-disks.ts'
 import type { GuestRef } from '../../proxmox/guests.ts'
 import type { Vmid } from '../../proxmox/types.ts'
 import { copyOf, makeCopy, removeCopy } from '../copies/copies.ts'
 import { type RestorePlan, readSettings } from '../copies/plan.ts'
 import { isolate, pathOf, restoreAs, restoreNew } from '../copies/restore.ts'
-import { disksIn, type Settings } from '../copies/settings.ts'
+import type { Settings } from '../copies/settings.ts'
 import { setPower } from '../power.ts'
 import { saveState } from '../save-state.ts'
 import { demandSuccess } from '../task.ts'
@@ -109,7 +110,10 @@ const overSteps = (kit: Kit, input: OverInput): JobStep<OverInput>[] => {
       const site = begin(step)
       const refusal = !step.saved && whyNotOver(await readSettings(site, original), original)
       if (refusal) throw new AppError('conflict', refusal)
-      await restoreAs(site, step, plan, original.vmid, { force: 1 }).catch((thrown) => {
+      await restoreAs(site, step, plan, original.vmid, { force: 1 }).catch(async (thrown) => {
+        // Proxmox may have refused before it deleted anything.
+        if (wasRunning && !step.signal.aborted)
+          await setPower(site, step, original, 'start').catch(() => undefined)
         const { kind, message } = toAppError(thrown)
         const next = `Its state from before is in ${savedState(step)}.`
         throw step.signal.aborted ? thrown : new AppError(kind, message, { next })

@@ -40,6 +40,8 @@ const ARGS: Record<string, Record<string, unknown>> = {
   guest_backup: { vmid: 303 },
   guest_restore: { vmid: 302 },
   guest_restore_over: { vmid: 302 },
+  backup_job_add: { vmid: 303 },
+  backup_prune: { vmid: 302, storage: 'cluster-backup', keep: { last: 1 } },
   backup_test: { vmid: 302 },
   backup_test_due: { vmid: 302 },
   backup_find_working: { vmid: 302 },

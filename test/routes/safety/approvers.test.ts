@@ -70,6 +70,7 @@ approvers('deleting a guest and shell commands stay with admins', async (t) => {
   assert.equal(forAdmins, [
     'guest_rollback',
     'guest_restore_over',
+    'backup_prune',
     'guest_delete',
     'guest_command',
     'run_command',

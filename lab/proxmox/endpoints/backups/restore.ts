@@ -59,6 +59,8 @@ export const restore = async (
     may(`/vms/${vmid}`, 'VM.Allocate') || may(`/pool/${values.pool}`, 'VM.Allocate')
   if (!mayAllocate && !(old && may(`/vms/${vmid}`, 'VM.Backup')))
     throw new Refusal(403, 'Permission check failed\n')
+  if (old && values.rootfs && !may(`/vms/${vmid}`, 'VM.Config.Disk'))
+    throw forbidden(`/vms/${vmid}`, ['VM.Config.Disk'])
   const { saved, volid, isTruncated } = archiveOf(
     kit,
     caller,

@@ -1,0 +1,93 @@
+import * as z from 'zod'
+import { keyOf } from '../../base/keys.ts'
+import { nameOf } from '../../base/sanitize.ts'
+import { adding, canTake, includes } from '../../proxmox/backup-jobs.ts'
+import { path } from '../../proxmox/path.ts'
+import { writerOf } from '../../upkeep/writer.ts'
+import { defineActionTool, refusal } from '../define-tool.ts'
+import { guestTarget, vmidInput } from '../guests/target.ts'
+import { upkeepOf } from '../start-job.ts'
+import { LEAVES_GUEST_ALONE } from './find-backups.ts'
+
+export const backupJobAdd = defineActionTool({
+  name: 'backup_job_add',
+  title: 'Add a guest to a backup job',
+  description: 'Adds a guest to an existing backup job of Proxmox.',
+  topic: 'storage',
+  proof: 'the job includes the guest',
+  rules: {
+    ...LEAVES_GUEST_ALONE,
+    // The retention of the job then applies to the backups that the guest has.
+    tier: {
+      lowest: 'RED',
+      highest: 'RED',
+      reason: 'the job will prune older backups of the guest',
+    },
+  },
+  words: {
+    action: 'Add {label} to a backup job',
+    button: 'Add',
+    event: 'scheduling of backups of',
+    noun: 'Scheduling of backups',
+    doing: 'being added to a backup job',
+  },
+  tasks: [],
+  input: () =>
+    z.strictObject({
+      vmid: vmidInput,
+      job: z.string().max(100).optional().meta({ description: 'Its id. Default: the only one.' }),
+    }),
+  key: ({ vmid }) => keyOf('backup', vmid),
+  async prepare(context, { vmid, job: id }) {
+    const { site } = upkeepOf(context)
+    const { label, row } = await guestTarget(context, vmid)
+    const read = () => context.proxmox.cluster.backupJobs()
+    const jobs = await read()
+    const open = jobs.filter((one) => one.enabled && canTake(one, row))
+    const job = id ? jobs.find((one) => one.id === id) : open.length === 1 ? open[0] : undefined
+    if (!job)
+      throw refusal(
+        'target',
+        id ? 'not-found' : 'conflict',
+        id
+          ? 'There is no such backup job.'
+          : `${open.length || 'No'} backup jobs can take ${label}.`,
+        open.length > 0
+          ? `Name one as job: ${open.map((one) => nameOf(one.id)).join(', ')}.`
+          : 'Create one in Proxmox under Datacenter, Backup.',
+      )
+    const asRoot = !site.hasRole('backups')
+    if (asRoot && !site.ssh)
+      throw refusal(
+        'role',
+        'conflict',
+        'Changing a backup job needs SSH, or an API token with the role backups.',
+        'Connect SSH at /settings/ssh, or create the token: ./jarvis setup --add backups',
+      )
+    const [name, at, params] = [nameOf(job.id), path`/cluster/backup/${job.id}`, adding(job, vmid)]
+    const isIn = includes(job, row)
+    return {
+      label,
+      targets: [],
+      // Proxmox has no digest for jobs, so a list that has changed must be read again.
+      fingerprint: JSON.stringify([job.id, job.storage, params]),
+      plan: {
+        before: `The job ${name} writes to ${nameOf(job.storage) || 'local'}.`,
+        calls: [
+          `${asRoot ? `ssh ${row.node} pvesh set` : 'PUT'} ${at} ${Object.entries(params)[0]!.join('=')}`,
+        ],
+        expected: `${name} backs up ${label} from its next run on.`,
+        undo: 'remove it from the job in Proxmox',
+        goes: 'From its next run on, backups of the guest on that storage that the retention of the job does not keep',
+      },
+      whyNot: canTake(job, row)
+        ? undefined
+        : `${name} ${isIn ? `includes ${label} already` : 'is for a pool, or for another node'}.`,
+      run: () => writerOf(site, { node: row.node, asRoot }, 'backups')('PUT', at, params),
+      async readBack() {
+        const asExpected = (await read()).some((one) => one.id === job.id && includes(one, row))
+        return { asExpected, text: `${name} ${asExpected ? 'includes' : 'lacks'} ${label}.` }
+      },
+    }
+  },
+})

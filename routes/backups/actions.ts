@@ -1,0 +1,122 @@
+/** The forms of the pages of backups. Each calls one tool. */
+import * as z from 'zod'
+import { AppError, errorText } from '../../lib/base/errors.ts'
+import { type BackupAction, backupActions, paths } from '../../lib/base/urls.ts'
+import { guestBackupsPage } from '../../views/backups/guest.ts'
+import { backupsPage } from '../../views/backups/overview.ts'
+import { actionOutcomes, answerAction, guestArgs, patienceFor } from '../cluster/actions.ts'
+import { actionDone } from '../cluster/schemas.ts'
+import { statusOf } from '../http/errors.ts'
+import { maybe, maybeWhole, whole } from '../http/fields.ts'
+import { sendPage } from '../http/respond.ts'
+import { type Route, route } from '../http/route.ts'
+import { overviewOf, pageOf, params } from './backups.ts'
+
+const filled = (fields: Record<string, unknown>): Record<string, unknown> =>
+  Object.fromEntries(
+    Object.entries(fields).filter(([, value]) => value !== undefined && value !== ''),
+  )
+
+const chosen = () => ({ backup: maybe(300), storage: maybe(100) })
+const kept = () => maybeWhole(1, 1000)
+
+const FORMS: Record<BackupAction, [tool: string, summary: string, fields: () => z.ZodRawShape]> = {
+  test: ['backup_test', 'Starts a restore test.', chosen],
+  find: ['backup_find_working', 'Starts the search for the newest backup that works.', () => ({})],
+  restore: ['guest_restore', 'Restores a backup as a new guest.', chosen],
+  'restore-over': ['guest_restore_over', 'Asks to restore a backup over its guest.', chosen],
+  'add-to-job': [
+    'backup_job_add',
+    'Asks to add the guest to a backup job.',
+    () => ({ job: maybe(100) }),
+  ],
+  prune: [
+    'backup_prune',
+    'Asks to delete old backups; the approval lists them.',
+    () => ({ storage: maybe(100), last: kept(), daily: kept(), weekly: kept(), monthly: kept() }),
+  ],
+}
+
+const acting = {
+  method: 'post',
+  scope: 'operate',
+  response: actionDone,
+  outcomes: actionOutcomes,
+  againAtStop: true,
+} as const
+
+const onGuest = (action: BackupAction): Route => {
+  const [tool, summary, fields] = FORMS[action]
+  return route(
+    {
+      ...acting,
+      ...{ path: paths.backupAction(':vmid', action), summary, params },
+      body: () => z.strictObject(fields()),
+      async again({ c, params: { vmid }, error, typed }, app) {
+        const refused = { form: action, fault: errorText(error), typed }
+        const page = guestBackupsPage({ ...(await pageOf(c, app, vmid)), refused })
+        return sendPage(c, app, { ...page, status: statusOf[error.kind] })
+      },
+    },
+    async ({ c, caller, params: { vmid }, body }, { tools }) => {
+      const { storage, ...keep } = filled(body)
+      const args = {
+        ...guestArgs(vmid),
+        ...(action === 'prune' ? { storage, keep } : filled(body)),
+      }
+      const result = await tools.call({ tool, args, caller, waitMs: patienceFor(c) })
+      const job = result.data?.job
+      return answerAction(
+        c,
+        result,
+        () => '',
+        job ? paths.job(Number(job)) : paths.guestBackups(vmid),
+      )
+    },
+  )
+}
+
+export const onGuests: readonly Route[] = backupActions.map(onGuest)
+
+const listIn = (text: string | undefined, between: RegExp): string[] | undefined => {
+  const words = (text ?? '')
+    .split(between)
+    .map((word) => word.trim())
+    .filter(Boolean)
+  return words.length > 0 ? words : undefined
+}
+
+export const schedule = route(
+  {
+    ...acting,
+    path: paths.backupSchedule(),
+    summary: 'Asks to change the schedule of restore tests.',
+    body: () =>
+      z.strictObject({
+        everyDays: whole(0, 365),
+        hour: maybeWhole(0, 23),
+        vmids: maybe(10_000),
+        storage: maybe(100),
+        skip: maybe(2000),
+        cluster: maybe(30),
+      }),
+    async again({ c, error, typed }, app) {
+      const refused = { form: `schedule-${typed.cluster ?? ''}`, fault: errorText(error), typed }
+      const page = backupsPage({ ...(await overviewOf(c, app)), refused })
+      return sendPage(c, app, { ...page, status: statusOf[error.kind] })
+    },
+  },
+  async ({ c, caller, body }, { tools }) => {
+    const vmids = listIn(body.vmids, /[\s,;]+/)
+    if (vmids?.some((word) => !/^[1-9]\d{2,8}$/.test(word)))
+      throw new AppError('invalid', 'Guests are numbers from 100 on, such as 100, 302.')
+    const args = filled({ ...body, vmids: vmids?.map(Number), skip: listIn(body.skip, /[,;]/) })
+    const result = await tools.call({
+      tool: 'backup_test_schedule',
+      args,
+      caller,
+      waitMs: patienceFor(c),
+    })
+    return answerAction(c, result, () => '', paths.backups())
+  },
+)

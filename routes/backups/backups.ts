@@ -1,0 +1,207 @@
+/** `/backups` and `/backups/:vmid`. */
+import * as z from 'zod'
+import { covers } from '../../lib/auth/auth.ts'
+import { AppError } from '../../lib/base/errors.ts'
+import { partsOf } from '../../lib/base/site-rows.ts'
+import { guestRef } from '../../lib/base/sites.ts'
+import { paths } from '../../lib/base/urls.ts'
+import type { GuestState } from '../../lib/cluster/state/types.ts'
+import { canTake, includes } from '../../lib/proxmox/backup-jobs.ts'
+import { isUnfinished } from '../../lib/proxmox/storage.ts'
+import type { BackupJob } from '../../lib/proxmox/types.ts'
+import {
+  type GuestBackupsPage,
+  guestBackupsJson,
+  guestBackupsPage,
+  guestBackupsText,
+  type ListedBackup,
+} from '../../views/backups/guest.ts'
+import type { Scheduled } from '../../views/backups/model.ts'
+import {
+  type BackupsPage,
+  backupsJson,
+  backupsPage,
+  backupsText,
+} from '../../views/backups/overview.ts'
+import type { BackupFile } from '../../views/cluster/guest.ts'
+import { hasAllBackups } from '../../views/panels/backups.ts'
+import { guestArgs } from '../cluster/actions.ts'
+import { backupsOf } from '../cluster/guest.ts'
+import { createReader } from '../cluster/live-reads.ts'
+import { extraOf } from '../cluster/panel-data.ts'
+import type { AppContext } from '../context.ts'
+import { maybe, maybeWhole } from '../http/fields.ts'
+import { callerIn } from '../http/request.ts'
+import type { Ctx } from '../http/respond.ts'
+import { pageTypes, route } from '../http/route.ts'
+import * as schemas from './schemas.ts'
+
+type Site = AppContext['sites']['home']
+
+const jobsIn = async (app: AppContext, { proxmox, cluster }: Site): Promise<BackupJob[]> =>
+  cluster.snapshot().parts.resources.failure
+    ? []
+    : (
+        (await createReader(app)((options) => proxmox.cluster.backupJobs(options))).value ?? []
+      ).filter(({ enabled }) => enabled)
+
+const scheduledOf = (
+  site: Site,
+  jobs: readonly BackupJob[],
+  guest: GuestState | undefined,
+): Scheduled => {
+  const runs = jobs.flatMap((job) =>
+    guest && job.nextRun && includes(job, guest) ? job.nextRun * 1000 : [],
+  )
+  return {
+    nextRun: runs.length > 0 ? Math.min(...runs) : undefined,
+    leftOut: guest && site.inventory.of(guest.vmid)?.leftOut,
+  }
+}
+
+const diskStoragesIn = ({ cluster }: Site): string[] => [
+  ...new Set(
+    cluster
+      .snapshot()
+      .storages.filter(({ content }) => content.includes('rootdir') || content.includes('images'))
+      .map(({ storage }) => storage),
+  ),
+]
+
+const may = (c: Ctx, scope: 'operate' | 'admin'): boolean => covers(callerIn(c).scope, scope)
+
+export const overviewOf = async (c: Ctx, app: AppContext, from = 0): Promise<BackupsPage> => {
+  const { sites, records, clock } = app
+  const jobs = new Map(
+    await Promise.all(sites.all.map(async (site) => [site.id, await jobsIn(app, site)] as const)),
+  )
+  const snapshot = app.cluster.snapshot()
+  const { isEnvironment } = extraOf(app, false)
+  const guests = new Map(snapshot.guests.map((guest) => [guestRef(guest), guest]))
+  // On a backup server the name of a backup does not tell which storage of which site holds it.
+  const identity = ({ vmid, last }: (typeof snapshot.backups)[number]) =>
+    last && `${vmid} ${last.at} ${last.size}`
+  const owners = new Map<string | undefined, number>()
+  for (const state of snapshot.backups)
+    owners.set(identity(state), (owners.get(identity(state)) ?? 0) + 1)
+  return {
+    ...{ now: clock.now(), mayAct: may(c, 'operate'), from },
+    guests: snapshot.backups
+      .filter(({ site, vmid }) => !records.copies.has(site, vmid))
+      .map((state) => {
+        const guest = guests.get(guestRef(state))
+        return {
+          ...scheduledOf(sites.of(state.site), jobs.get(state.site) ?? [], guest),
+          state,
+          isSure: hasAllBackups({ parts: partsOf(snapshot, state.site) }),
+          test: records.tests.latest(state.site).get(state.vmid),
+          isShared: state.last !== undefined && owners.get(identity(state))! > 1,
+          isEnvironment: Boolean(guest && isEnvironment?.(guest)),
+        }
+      }),
+    schedules: sites.all.map((site) => ({
+      ...{ site: site.id, name: site.name },
+      plan: records.tests.planOf(site.id),
+      storages: diskStoragesIn(site),
+    })),
+  }
+}
+
+export const list = route(
+  {
+    method: 'get',
+    path: paths.backups(),
+    bySite: true,
+    scope: 'view',
+    summary:
+      'For each guest: its last complete backup, restore test, left-out volumes and next run.',
+    query: () =>
+      z.object({
+        from: maybeWhole(0, 1_000_000).meta({ description: 'The first row of the page' }),
+        guest: maybe(40).meta({ description: 'Redirects to the backups of this guest' }),
+      }),
+    response: schemas.overview,
+    types: pageTypes,
+  },
+  async ({ c, query: { from, guest }, send }, app) => {
+    if (guest?.trim()) return c.redirect(paths.guestBackups(guest.trim()), 303)
+    const page = await overviewOf(c, app, from)
+    return send({
+      html: () => backupsPage(page),
+      text: () => backupsText(page),
+      json: () => backupsJson(page),
+    })
+  },
+)
+
+const listed = (one: BackupFile): ListedBackup => {
+  const state = one.verified === 'failed' ? 'corrupt' : one.verified ? 'verified' : 'complete'
+  return {
+    ...{
+      volid: one.volid,
+      storage: one.volid.split(':')[0]!,
+      at: (one.ctime ?? 0) * 1000,
+      size: one.size,
+    },
+    state: isUnfinished(one) ? 'unfinished' : state,
+    isProtected: one.protected,
+    hasFiles: one.format?.startsWith('pbs-') === true,
+  }
+}
+
+const readBackups = async (
+  app: AppContext,
+  { id, cluster }: Site,
+  vmid: number,
+): Promise<GuestBackupsPage['backups']> => {
+  const unread = cluster
+    .snapshot()
+    .storages.filter(
+      ({ content, condition }) => content.includes('backup') && condition !== 'available',
+    )
+    .map((storage) => storage.id)
+  const got = await backupsOf(app, createReader(app), { site: id, vmid }, (one) => unread.push(one))
+  return got.error ? got : { value: { found: got.value.map(listed), unread } }
+}
+
+export const pageOf = async (c: Ctx, app: AppContext, ref: string): Promise<GuestBackupsPage> => {
+  const { vmid, cluster: id } = guestArgs(ref)
+  const site = app.sites.of(id)
+  const guest = site.cluster.guest(vmid)
+  const [jobs, backups] = await Promise.all([jobsIn(app, site), readBackups(app, site, vmid)])
+  if (!guest && backups.value?.found.length === 0 && backups.value.unread.length === 0)
+    throw new AppError('not-found', `There is no guest ${ref}, and no backup of one.`)
+  return {
+    ...{ now: app.clock.now(), timeZone: app.config.timeZone, ref, name: guest?.name, backups },
+    ...scheduledOf(site, jobs, guest),
+    isUncovered: guest !== undefined && !jobs.some((job) => includes(job, guest)),
+    tests: app.records.tests.of(id, vmid),
+    jobs: jobs.filter((job) => guest && canTake(job, guest)),
+    storages: diskStoragesIn(site),
+    mayAct: may(c, 'operate'),
+    isAdmin: may(c, 'admin'),
+  }
+}
+
+export const params = { vmid: 'The number of the guest, which may have been deleted.' }
+
+export const show = route(
+  {
+    method: 'get',
+    path: paths.guestBackups(':vmid'),
+    scope: 'view',
+    params,
+    summary: 'The backups of a guest, with the results of their restore tests.',
+    response: schemas.ofGuest,
+    types: pageTypes,
+    outcomes: { 404: 'There is no such guest, and no backup of one.' },
+  },
+  async ({ c, params: { vmid }, send }, app) => {
+    const page = await pageOf(c, app, vmid)
+    return send({
+      html: () => guestBackupsPage(page),
+      text: () => guestBackupsText(page),
+      json: () => guestBackupsJson(page),
+    })
+  },
+)

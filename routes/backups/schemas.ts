@@ -1,0 +1,66 @@
+/** JSON responses of the routes for backups. */
+import * as z from 'zod'
+import { moment } from '../http/schemas.ts'
+
+const test = () =>
+  z
+    .strictObject({
+      at: moment(),
+      outcome: z.enum(['passed', 'failed', 'not-run']),
+      proof: z.enum(['checks', 'boot', 'start']).nullable(),
+      recoverS: z.number().nullable(),
+      text: z.string(),
+      backup: z.string().nullable(),
+      job: z.number().nullable(),
+    })
+    .nullable()
+
+export const overview = () =>
+  z.strictObject({
+    guests: z.array(
+      z.strictObject({
+        guest: z.string().meta({ description: '303, or berlin:303' }),
+        vmid: z.number(),
+        name: z.string(),
+        answer: z
+          .string()
+          .meta({ description: 'tested, untested, partly, old, corrupt, failed, none …' }),
+        last: z
+          .strictObject({ at: moment(), storage: z.string(), size: z.number().nullable() })
+          .nullable(),
+        verified: z.boolean(),
+        kept: z.number(),
+        test: test(),
+        leftOut: z.array(z.string()).nullable(),
+        uncovered: z.boolean(),
+        nextRun: moment().nullable(),
+      }),
+    ),
+    schedules: z.array(
+      z.strictObject({
+        site: z.string().nullable(),
+        everyDays: z.number(),
+        hour: z.number(),
+        vmids: z.array(z.number()).nullable(),
+      }),
+    ),
+  })
+
+export const ofGuest = () =>
+  z.strictObject({
+    guest: z.string(),
+    name: z.string().nullable().meta({ description: 'null for a deleted guest' }),
+    error: z.string().nullable(),
+    unread: z.array(z.string()).meta({ description: 'Storages that could not be read' }),
+    backups: z.array(
+      z.strictObject({
+        volid: z.string(),
+        storage: z.string(),
+        at: moment(),
+        size: z.number().nullable(),
+        state: z.enum(['complete', 'verified', 'corrupt', 'unfinished']),
+        protected: z.boolean(),
+        test: test(),
+      }),
+    ),
+  })

@@ -1,0 +1,117 @@
+/** The pages of backups and their fixes, over the simulated cluster. */
+import { suite } from 'uvu'
+import * as assert from 'uvu/assert'
+import { backupStates } from '../../../lib/cluster/state/tasks.ts'
+import { contentRows } from '../../../lib/proxmox/storage.ts'
+import { openTestJarvis, until } from '../../support/test-jarvis.ts'
+import { approveCall, runJob } from '../../support/upkeep.ts'
+
+const backups = suite('pages of backups')
+backups.before.each(async (t) => {
+  t.jarvis = await openTestJarvis({ ssh: true })
+  t.volumes = () =>
+    t.jarvis.lab.world
+      .storage('cluster-backup')
+      .volumes.filter((v) => v.vmid === 302)
+      .sort((a, b) => b.at - a.at)
+  t.rows = async () =>
+    Object.fromEntries(
+      (await (await t.jarvis.get('/backups')).json()).guests.map((row) => [row.vmid, row]),
+    )
+  await until(
+    () => t.jarvis.inventory.isComplete() && t.jarvis.cluster.snapshot().backups.length > 0,
+  )
+})
+backups.after.each((t) => t.jarvis.close())
+
+backups('an unfinished or corrupt backup is not the last one', () => {
+  const row = (ctime, more) => ({
+    volid: `pbs:backup/ct/100/${ctime}`,
+    content: 'backup',
+    format: 'pbs-ct',
+    vmid: 100,
+    size: 900,
+    ctime,
+    ...more,
+  })
+  const files = contentRows([
+    row(1, { verification: { state: 'ok' } }),
+    row(2, { verification: { state: 'failed' } }),
+    row(3, { size: 1 }),
+  ])
+  const readings = { backups: { value: { files: new Map([['pbs', files]]) } } }
+  const [{ last, count, isNewestCorrupt }] = backupStates({}, readings, [{ vmid: 100 }])
+  assert.equal([last.at, last.isVerified, count, isNewestCorrupt], [1000, true, 1, true])
+})
+
+backups('the page answers for each guest, and a job takes a new one', async (t) => {
+  const before = await t.rows()
+  assert.equal(
+    [before[303].answer, before[303].nextRun, before[302].answer],
+    ['none', null, 'untested'],
+  )
+  assert.match(before[302].nextRun, 'T02:00:00')
+  assert.match((await approveCall(t.jarvis, 'backup_job_add', { vmid: 303 })).text, 'includes 303')
+  assert.is((await t.rows())[303].nextRun, before[302].nextRun)
+  assert.ok(t.jarvis.lab.world.nightly.includes(302), 'the others stay in it')
+
+  t.volumes()[0].isTruncated = true
+  await runJob(t.jarvis, 'backup_test', { vmid: 302 })
+  assert.is((await t.rows())[302].answer, 'failed')
+  const page = await (await t.jarvis.get('/backups/302', 'alice', 'text/html')).text()
+  assert.match(page, `value="${t.volumes()[1].volid}" selected`)
+})
+
+backups('a prune spares the last good backup, and deletes only what its card listed', async (t) => {
+  const [newest, good, oldest] = t.volumes()
+  newest.isTruncated = true
+  await runJob(t.jarvis, 'backup_test', { vmid: 302 })
+  const args = { vmid: 302, storage: 'cluster-backup', keep: { last: 1 } }
+  const caller = { kind: 'person', name: 'alice', scope: 'admin', from: '', session: 's' }
+  const { approval } = await t.jarvis.tools.call({ tool: 'backup_prune', args, caller })
+  assert.equal(t.jarvis.safety.approvals.find(approval.id).plan.calls, [`DELETE ${oldest.volid}`])
+
+  const older = {
+    ...oldest,
+    at: oldest.at - 1000,
+    volid: oldest.volid.replace('02_00_00', '01_59_59'),
+  }
+  t.jarvis.lab.world.storage('cluster-backup').volumes.push(older)
+  const opened = await t.jarvis.tools
+    .open(approval.id, { account: 'alice', session: 's' })
+    .catch((error) => error)
+  assert.is(opened.kind, 'conflict')
+  assert.is(t.volumes().length, 4)
+  assert.match(
+    (await approveCall(t.jarvis, 'backup_prune', args)).text,
+    '2 backups of 302 adguard deleted',
+  )
+  assert.equal(t.volumes(), [newest, good])
+})
+
+backups('a refused form keeps what was typed, and a deleted guest keeps its page', async (t) => {
+  const form = { everyDays: '7', vmids: '302, adguard' }
+  const refused = await t.jarvis.post('/backups/schedule', { as: 'alice', form })
+  assert.is(refused.status, 422)
+  assert.match(await refused.text(), /Guests are numbers.*value="302, adguard"/s)
+
+  await t.jarvis.tools.dryRun({
+    tool: 'backup_test',
+    args: { vmid: 302 },
+    caller: { kind: 'person', name: 'alice', scope: 'admin', from: '' },
+  })
+  t.jarvis.lab.world.remove(t.jarvis.lab.world.guest('302'))
+  await t.jarvis.cluster.refresh()
+  const { name, backups: left } = await (await t.jarvis.get('/backups/302')).json()
+  assert.equal([name, left.length], [null, 3])
+  const started = await t.jarvis.post('/backups/302/restore', {
+    as: 'alice',
+    form: { backup: '', storage: '' },
+  })
+  assert.is(started.status, 303, /role="alert">.*?<\/p>/s.exec(await started.text())?.[0])
+  const job = await t.jarvis.jobs.ended(Number(started.headers.get('location').split('/').at(-1)))
+  assert.match(job.text, '302 is restored and stopped')
+  assert.is((await t.jarvis.get('/backups/999')).status, 404)
+})
+
+backups.run()

@@ -1,0 +1,191 @@
+/** `/backups/:vmid`: the backups of one guest, and what can be done with them. */
+import { html } from 'hono/html'
+import { bytes, DASH } from '../../lib/base/format.ts'
+import { type BackupAction, paths } from '../../lib/base/urls.ts'
+import type { RestoreTest } from '../../lib/problems/history.ts'
+import type { BackupJob } from '../../lib/proxmox/types.ts'
+import { storedPanel } from '../checks/form.ts'
+import { type Got, gotPanel } from '../cluster/loaded.ts'
+import { head, type PageBody, pairLines, pairs } from '../cluster/page-header.ts'
+import { whenOf } from '../cluster/time-range.ts'
+import { button, linkButton } from '../components/button.ts'
+import { field } from '../components/field.ts'
+import { iso } from '../components/panel-frame.ts'
+import { shown } from '../components/safe-text.ts'
+import { createTable } from '../components/table.ts'
+import type { Html } from '../layout.ts'
+import { actionForm, backUpForm, faultOf, named, type Refused, select } from './forms.ts'
+import { nextWords, type Scheduled, testJson, testWords } from './model.ts'
+
+export type ListedBackup = {
+  volid: string
+  storage: string
+  /** ms */
+  at: number
+  size: number | undefined
+  state: 'complete' | 'verified' | 'corrupt' | 'unfinished'
+  isProtected: boolean
+  /** It is on a backup server, which lists its files. */
+  hasFiles: boolean
+}
+
+export type GuestBackupsPage = Scheduled & {
+  now: number
+  timeZone: string
+  ref: string
+  /** Undefined if the guest was deleted. */
+  name: string | undefined
+  isUncovered: boolean
+  /** The newest first, and the storages that could not be read. */
+  backups: Got<{ found: ListedBackup[]; unread: string[] }>
+  tests: readonly RestoreTest[]
+  /** Those that could take it. */
+  jobs: readonly BackupJob[]
+  /** For disks. */
+  storages: readonly string[]
+  mayAct: boolean
+  isAdmin: boolean
+  refused?: Refused | undefined
+}
+
+const MOST_SHOWN = 200
+const titleOf = ({ ref, name }: GuestBackupsPage): string => `${ref} ${shown(name, '(deleted)')}`
+
+const testOf = ({ tests }: GuestBackupsPage, { volid }: ListedBackup) =>
+  tests.find(({ backup, outcome }) => backup === volid && outcome !== 'not-run')
+
+const tableOf = (m: GuestBackupsPage) =>
+  createTable<ListedBackup>({
+    class: 'plain backup-list',
+    columns: [
+      { key: 'taken', head: 'Taken', isRowHead: true, text: ({ at }) => whenOf(at, m) },
+      { key: 'storage', head: 'Storage', text: ({ storage }) => shown(storage) },
+      {
+        key: 'size',
+        head: 'Size',
+        text: ({ size, state }) => (state === 'unfinished' ? DASH : bytes(size)),
+      },
+      {
+        key: 'state',
+        head: 'State',
+        text: (one) => `${one.state}${one.isProtected ? ', protected' : ''}`,
+      },
+      {
+        key: 'test',
+        head: 'Restore test',
+        most: 50,
+        text: (one) => testWords(testOf(m, one), m.now),
+      },
+      { key: 'volume', head: 'Volume', most: 200, text: ({ volid }) => shown(volid), html: false },
+    ],
+  })
+
+const factsOf = (m: GuestBackupsPage): [string, string][] => {
+  const [last] = m.tests
+  return [
+    ['Next run', m.name === undefined ? DASH : nextWords(m, m.isUncovered, m.now)],
+    ['Left out', m.leftOut ? m.leftOut.join(', ') || 'nothing' : DASH],
+    ['Last restore test', last ? `${testWords(last, m.now)}: ${shown(last.text)}` : 'never'],
+  ]
+}
+
+const submit = (ref: string, action: BackupAction, text: string, kind = ''): Html =>
+  html`<button class="btn ${kind}" formaction="${paths.backupAction(ref, action)}">${text}</button>`
+
+const restoreForm = (m: GuestBackupsPage, found: readonly ListedBackup[]): Html => {
+  const { ref, refused } = m
+  const actions = ['restore', 'test', 'restore-over']
+  const typed = refused && actions.includes(refused.form) ? refused.typed : {}
+  const choices = found.map((one) => ({
+    value: one.volid,
+    text: [whenOf(one.at, m), one.storage, testOf(m, one)?.outcome ?? one.state].join(', '),
+  }))
+  const good = found.find((one) => one.state !== 'corrupt' && testOf(m, one)?.outcome !== 'failed')
+  return html`<form method="post" action="${paths.backupAction(ref, 'restore')}" class="backup-form">${faultOf(refused, ...actions)}
+${select('restore-backup', 'backup', 'Backup', choices, typed.backup ?? good?.volid)}${select('restore-storage', 'storage', 'Storage for the new guest or copy', [{ value: '', text: 'where its disks were' }, ...m.storages.map(named)], typed.storage)}
+<div class="steps">${submit(ref, 'restore', m.name === undefined ? 'Restore' : 'Restore beside it', 'primary')}${
+    m.name === undefined
+      ? ''
+      : html`${submit(ref, 'test', 'Test')}${submit(ref, 'restore-over', 'Restore over it…', 'danger')}`
+  }</div>
+<p class="note">A new guest stays stopped, with its network cards disconnected.${m.name === undefined ? '' : ' A restore over the guest needs an approval, and saves its present state first.'}</p></form>`
+}
+
+const pruneForm = ({ ref, refused }: GuestBackupsPage, found: readonly ListedBackup[]): Html => {
+  const typed = refused?.form === 'prune' ? refused.typed : {}
+  const storages = [...new Set(found.map(({ storage }) => storage))]
+  return html`<form method="post" action="${paths.backupAction(ref, 'prune')}" class="backup-form">${faultOf(refused, 'prune')}
+${select('prune-storage', 'storage', 'Storage', storages.map(named), typed.storage)}${[
+  'last',
+  'daily',
+  'weekly',
+  'monthly',
+].map((name) => field({ id: `prune-${name}`, name, label: `Keep ${name}`, value: typed[name] }))}
+<div class="steps">${button({ text: 'Preview…' })}</div><p class="note">Without a number, the retention of the storage counts. The last good backup always stays.</p></form>`
+}
+
+const jobForm = ({ ref, jobs, refused }: GuestBackupsPage): Html => {
+  if (jobs.length === 0)
+    return html`<p class="note">No backup job can take it. Create one in Proxmox under Datacenter, Backup.</p>`
+  const choices = jobs.map(({ id, schedule, storage = 'local' }) => ({
+    value: id,
+    text: `${schedule ?? id} to ${storage}`,
+  }))
+  return html`<form method="post" action="${paths.backupAction(ref, 'add-to-job')}" class="backup-form">${faultOf(refused, 'add-to-job')}
+${select('backup-job', 'job', 'Backup job', choices)}<div class="steps">${button({ text: 'Add to this job…', kind: 'primary' })}</div></form>`
+}
+
+const unreadWords = (unread: readonly string[]): string =>
+  unread.length > 0 ? `Could not be read: ${shown(unread.join(', '))}.` : ''
+
+export const guestBackupsPage = (m: GuestBackupsPage): PageBody => {
+  const { ref, mayAct } = m
+  const title = titleOf(m)
+  const exists = m.name !== undefined
+  const found = (m.backups.value?.found ?? [])
+    .filter(({ state }) => state !== 'unfinished')
+    .slice(0, MOST_SHOWN)
+  const steps = html`<div class="steps">${mayAct ? backUpForm(ref, title, paths.guestBackups(ref)) : ''}${
+    mayAct && found.length > 0
+      ? actionForm(ref, 'find', { text: 'Find the newest that works' })
+      : ''
+  }${linkButton({ text: 'View guest', href: paths.guest(ref) })}</div>`
+  const list = gotPanel(m.backups, {
+    ...{ id: 'list', title: 'Backups', now: m.now },
+    count: (read) => String(read.found.length),
+    body: (read) =>
+      html`${read.found.length > 0 ? tableOf(m).html(read.found.slice(0, MOST_SHOWN)) : html`<p class="empty">No backup was found.</p>`}${read.unread.length > 0 ? html`<p class="note">${unreadWords(read.unread)}</p>` : ''}`,
+  })
+  const canUse = mayAct && found.length > 0
+  return {
+    title: `Backups of ${title}`,
+    assets: ['backups.css'],
+    body: html`${head([{ text: 'Backups', href: paths.backups() }, { text: title }], { title })}
+${exists ? storedPanel('state', 'State', html`${pairs(factsOf(m))}${faultOf(m.refused, 'find')}${steps}`) : ''}${
+  exists && mayAct && (m.isUncovered || m.refused?.form === 'add-to-job')
+    ? storedPanel('schedule', 'Schedule', jobForm(m))
+    : ''
+}${canUse ? storedPanel('restore', 'Restore', restoreForm(m, found)) : faultOf(m.refused, 'restore', 'test', 'restore-over', 'prune')}${list}${
+  canUse && exists ? storedPanel('prune', 'Prune', pruneForm(m, found)) : ''
+}`,
+  }
+}
+
+export const guestBackupsText = (m: GuestBackupsPage): string => {
+  const { value, error } = m.backups
+  const list = value
+    ? [...tableOf(m).text(value.found), unreadWords(value.unread)]
+    : [error?.message]
+  return [`Backups of ${titleOf(m)}`, ...pairLines(factsOf(m)), '', ...list].join('\n').trimEnd()
+}
+
+export const guestBackupsJson = (m: GuestBackupsPage) => ({
+  guest: m.ref,
+  name: m.name ?? null,
+  error: m.backups.error?.message ?? null,
+  unread: m.backups.value?.unread ?? [],
+  backups: (m.backups.value?.found ?? []).map((one) => ({
+    ...{ volid: one.volid, storage: one.storage, at: iso(one.at), size: one.size ?? null },
+    ...{ state: one.state, protected: one.isProtected, test: testJson(testOf(m, one)) },
+  })),
+})

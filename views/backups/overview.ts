@@ -1,0 +1,256 @@
+/** `/backups`: for each guest, whether it can be got back. */
+import { html } from 'hono/html'
+import { age, count, DASH } from '../../lib/base/format.ts'
+import { guestRef } from '../../lib/base/sites.ts'
+import { paths } from '../../lib/base/urls.ts'
+import type { BackupState } from '../../lib/cluster/state/types.ts'
+import type { RestoreTest } from '../../lib/problems/history.ts'
+import type { TestPlan } from '../../lib/upkeep/restores/store.ts'
+import { storedPanel } from '../checks/form.ts'
+import { formLinks } from '../cluster/filters.ts'
+import { head, type PageBody } from '../cluster/page-header.ts'
+import { button, linkButton } from '../components/button.ts'
+import { field } from '../components/field.ts'
+import { glyph, type State } from '../components/icons.ts'
+import { isoOr } from '../components/panel-frame.ts'
+import { domId, shown } from '../components/safe-text.ts'
+import { createTable } from '../components/table.ts'
+import type { Html } from '../layout.ts'
+import { backupCondition, backupJson } from '../panels/backups.ts'
+import { actionForm, backUpForm, faultOf, named, type Refused, select } from './forms.ts'
+import { nextWords, type Scheduled, testJson, testWords } from './model.ts'
+
+export type GuestBackups = Scheduled & {
+  state: BackupState
+  /** All backup storages of its site were read. */
+  isSure: boolean
+  test: RestoreTest | undefined
+  /** A guest of another site has the same number and the same newest backup. */
+  isShared: boolean
+  isEnvironment: boolean
+}
+
+export type SiteSchedule = {
+  site: string | undefined
+  name: string
+  plan: TestPlan | undefined
+  storages: string[]
+}
+
+export type BackupsPage = {
+  now: number
+  guests: GuestBackups[]
+  schedules: SiteSchedule[]
+  mayAct: boolean
+  /** Rows from this one on are on the page. */
+  from: number
+  refused?: Refused | undefined
+}
+
+/** The worst first. */
+const ANSWERS = {
+  none: ['failed', 'no backup'],
+  failed: ['failed', 'its test failed'],
+  corrupt: ['attention', 'the newest is corrupt'],
+  shared: ['attention', 'owner unknown'],
+  old: ['attention', 'only an old state'],
+  unknown: ['unknown', 'not known'],
+  partly: ['attention', 'not all volumes'],
+  untested: ['unknown', 'probably; untested'],
+  tested: ['well', 'yes, tested'],
+  exempt: ['off', 'from its file'],
+} as const satisfies Record<string, [State, string]>
+type Answer = keyof typeof ANSWERS
+
+const answerOf = (guest: GuestBackups, now: number): Answer => {
+  const { state, isSure, test, leftOut } = guest
+  const is = backupCondition(state, now, isSure)
+  if (guest.isEnvironment && is !== 'kept') return 'exempt'
+  if (is === 'unknown') return is
+  if (is === 'never') return 'none'
+  if (test?.outcome === 'failed') return 'failed'
+  if (state.isNewestCorrupt) return 'corrupt'
+  if (guest.isShared) return 'shared'
+  if (is === 'old') return is
+  if (leftOut?.length) return 'partly'
+  return test?.outcome === 'passed' ? 'tested' : 'untested'
+}
+
+type Row = {
+  id: string
+  ref: string
+  name: string
+  answer: Answer
+  guest: GuestBackups
+  now: number
+  mayAct: boolean
+}
+
+const rowsOf = ({ guests, now, mayAct }: BackupsPage): Row[] => {
+  const order = Object.keys(ANSWERS)
+  return guests
+    .map((guest): Row => {
+      const ref = guestRef(guest.state)
+      const name = `${ref} ${shown(guest.state.name, '')}`.trim()
+      return {
+        id: domId('backups', ref),
+        ref,
+        name,
+        answer: answerOf(guest, now),
+        guest,
+        now,
+        mayAct,
+      }
+    })
+    .sort((a, b) => order.indexOf(a.answer) - order.indexOf(b.answer))
+}
+
+const fixOf = ({
+  ref,
+  name,
+  answer,
+  guest: { state },
+  mayAct,
+}: Pick<Row, 'ref' | 'name' | 'answer' | 'mayAct'> & {
+  guest: { state: Pick<BackupState, 'uncovered'> }
+}): Html | '' => {
+  if (!mayAct || answer === 'exempt') return ''
+  const first = ['none', 'failed', 'corrupt', 'old', 'unknown'].includes(answer)
+    ? backUpForm(ref, name, paths.backups())
+    : actionForm(ref, 'test', { text: 'Test', label: `Test the backup: ${name}` })
+  const add = {
+    text: 'Add to a job',
+    label: `Add to a job: ${name}`,
+    href: `${paths.guestBackups(ref)}#schedule`,
+  }
+  return html`<div class="steps">${first}${state.uncovered ? linkButton(add) : ''}</div>`
+}
+
+/** On a phone each cell carries its head. */
+const labelled = (key: string, title: string, text: (row: Row) => string) => ({
+  ...{ key, head: title, text },
+  html: (row: unknown) =>
+    html`<span class="label" aria-hidden="true">${title}</span>${text(row as Row)}`,
+})
+
+const table = createTable<Row>({
+  class: 'plain backup-rows',
+  is: ({ answer }) => answer,
+  columns: [
+    {
+      ...{ key: 'guest', head: 'Guest', isRowHead: true, text: (row: Row) => row.name },
+      html: ({ answer, ref, name }) =>
+        html`${glyph(ANSWERS[answer][0])} <a href="${paths.guestBackups(ref)}">${name}</a>`,
+    },
+    labelled('answer', 'Restorable', ({ answer }) => ANSWERS[answer][1]),
+    labelled('last', 'Last complete', ({ guest: { state }, now }) =>
+      state.last ? `${age(state.last.at, now)} ago` : DASH,
+    ),
+    labelled('verified', 'Verified', ({ guest: { state } }) =>
+      state.last?.isVerified ? 'yes' : state.last ? 'no' : DASH,
+    ),
+    labelled('test', 'Restore test', ({ guest, now }) => testWords(guest.test, now)),
+    labelled('left', 'Left out', ({ guest: { leftOut } }) =>
+      leftOut ? leftOut.join(', ') || 'nothing' : DASH,
+    ),
+    labelled('next', 'Next run', ({ guest, now }) => nextWords(guest, guest.state.uncovered, now)),
+    { key: 'fix', head: 'Actions', isHeadHidden: true, class: 'fix', html: fixOf },
+  ],
+})
+
+export const ROWS_ON_PAGE = 100
+
+const summaryOf = (rows: readonly Row[]): string => {
+  const having = (answer: Answer) => rows.filter((row) => row.answer === answer).length
+  return `${count(rows.length, 'guest')}: ${having('tested')} tested, ${having('none')} without a backup.`
+}
+
+const planWords = (plan: TestPlan | undefined): string =>
+  plan
+    ? `Every ${count(plan.everyDays, 'day')} from ${plan.hour}:00: ${plan.vmids?.join(', ') ?? 'every guest with a backup'}. Approved by ${shown(plan.approvedBy)}.`
+    : 'No schedule.'
+
+const scheduleForm = (
+  { site, plan, storages }: SiteSchedule,
+  refused: Refused | undefined,
+): Html => {
+  const form = `schedule-${site ?? ''}`
+  const values: Refused['typed'] =
+    refused?.form === form
+      ? refused.typed
+      : {
+          everyDays: String(plan?.everyDays ?? 30),
+          hour: String(plan?.hour ?? 5),
+          vmids: plan?.vmids?.join(', '),
+          storage: plan?.storage,
+          skip: plan?.skip.join(', '),
+        }
+  const input = (name: string, label: string, hint: string) =>
+    field({ id: `${form}-${name}`, name, label, hint, value: values[name] })
+  return html`<form method="post" action="${paths.backupSchedule()}" class="backup-form">${faultOf(refused, form)}
+${site ? html`<input type="hidden" name="cluster" value="${site}">` : ''}${input('everyDays', 'Every (days)', '0 ends the schedule')}${input('hour', 'From (hour)', '0 to 23; after your backup jobs')}
+${input('vmids', 'Guests', 'Such as 100, 302. Empty: all')}${select(`${form}-storage`, 'storage', 'Storage for the copies', [{ value: '', text: 'that of each guest' }, ...storages.map(named)], values.storage)}
+${input('skip', 'Checks to leave out', 'Those that need a network')}<div class="steps">${button({ text: 'Save schedule…', kind: 'primary' })}</div></form>`
+}
+
+const schedulesOf = ({ schedules, mayAct, refused }: BackupsPage): Html =>
+  html`<p class="note">A test restores the newest backup into a copy without network, runs the checks of the guest in it, and deletes it.</p>
+${schedules.map((one) => html`<p>${schedules.length > 1 ? `${shown(one.name)}: ` : ''}${planWords(one.plan)}</p>${mayAct ? scheduleForm(one, refused) : ''}`)}`
+
+const deletedForm = html`<form method="get" action="${paths.backups()}" class="backup-form">${field({ id: 'deleted-guest', name: 'guest', label: 'Its VMID', required: true })}<div class="steps">${button({ text: 'Show its backups' })}</div></form>`
+
+export const backupsPage = (m: BackupsPage): PageBody => {
+  const rows = rowsOf(m)
+  const next = m.from + ROWS_ON_PAGE
+  const unsure = m.guests.some(({ isSure }) => !isSure)
+    ? ' Not every backup storage has been read.'
+    : ''
+  const list = html`<p class="note">${summaryOf(rows)}${unsure}</p>${table.html(rows.slice(m.from, next))}${
+    next < rows.length
+      ? html`<div class="steps">${linkButton({ text: `${rows.length - next} more`, href: `${paths.backups()}?from=${next}` })}</div>`
+      : ''
+  }`
+  return {
+    title: 'Backups',
+    assets: ['backups.css'],
+    body: html`${head([{ text: 'Backups' }], { title: 'Backups' })}
+${storedPanel('restorable', 'Can I get it back?', list)}${storedPanel('tests', 'Restore tests', schedulesOf(m))}${storedPanel('deleted', 'A deleted guest', deletedForm)}
+${formLinks([
+  { text: 'text', href: `${paths.backups()}.txt` },
+  { text: 'JSON', href: `${paths.backups()}.json` },
+])}`,
+  }
+}
+
+export const backupsText = (m: BackupsPage): string => {
+  const rows = rowsOf(m)
+  return [
+    summaryOf(rows),
+    ...table.text(rows),
+    '',
+    ...m.schedules.map(({ plan }) => `Restore tests: ${planWords(plan)}`),
+  ].join('\n')
+}
+
+export const backupsJson = (m: BackupsPage) => ({
+  guests: rowsOf(m).map(({ guest, answer }) => {
+    const { vmid, name, last, count: kept, uncovered } = backupJson(guest.state)
+    return {
+      ...{ guest: guestRef(guest.state), vmid, name, last, kept, uncovered, answer },
+      verified: guest.state.last?.isVerified === true,
+      test: testJson(guest.test),
+      leftOut: guest.leftOut ? [...guest.leftOut] : null,
+      nextRun: isoOr(guest.nextRun),
+    }
+  }),
+  schedules: m.schedules.flatMap(({ site, plan }) =>
+    plan
+      ? {
+          site: site ?? null,
+          everyDays: plan.everyDays,
+          hour: plan.hour,
+          vmids: plan.vmids ?? null,
+        }
+      : [],
+  ),
+})
