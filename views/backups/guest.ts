@@ -48,6 +48,8 @@ export type GuestBackupsPage = Scheduled & {
   refused?: Refused | undefined
 }
 
+/** Columns that a phone leaves out. */
+const MINOR = { class: 'minor', headClass: 'minor' }
 const MOST_SHOWN = 200
 const titleOf = ({ ref, name }: GuestBackupsPage): string => `${ref} ${shown(name, '(deleted)')}`
 
@@ -58,10 +60,20 @@ const tableOf = (m: GuestBackupsPage) =>
   createTable<ListedBackup>({
     class: 'plain backup-list',
     columns: [
-      { key: 'taken', head: 'Taken', isRowHead: true, text: ({ at }) => whenOf(at, m) },
-      { key: 'storage', head: 'Storage', text: ({ storage }) => shown(storage) },
+      {
+        key: 'taken',
+        head: 'Taken',
+        isRowHead: true,
+        text: ({ at }) => whenOf(at, m),
+        html: ({ at, volid, hasFiles, state }) =>
+          hasFiles && m.isAdmin && state !== 'unfinished'
+            ? html`${whenOf(at, m)} <a href="${paths.backupFiles(m.ref, volid)}" aria-label="Files of ${whenOf(at, m)}">Files</a>`
+            : whenOf(at, m),
+      },
+      { key: 'storage', head: 'Storage', ...MINOR, text: ({ storage }) => shown(storage) },
       {
         key: 'size',
+        ...MINOR,
         head: 'Size',
         text: ({ size, state }) => (state === 'unfinished' ? DASH : bytes(size)),
       },

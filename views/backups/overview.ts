@@ -213,7 +213,7 @@ export const backupsPage = (m: BackupsPage): PageBody => {
   return {
     title: 'Backups',
     assets: ['backups.css'],
-    body: html`${head([{ text: 'Backups' }], { title: 'Backups' })}
+    body: html`${head([{ text: 'Backups' }], { title: 'Backups', right: linkButton({ text: 'Backup servers', href: paths.backupServers() }) })}
 ${storedPanel('restorable', 'Can I get it back?', list)}${storedPanel('tests', 'Restore tests', schedulesOf(m))}${storedPanel('deleted', 'A deleted guest', deletedForm)}
 ${formLinks([
   { text: 'text', href: `${paths.backups()}.txt` },

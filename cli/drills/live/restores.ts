@@ -13,7 +13,7 @@ const drill = (name: string, run: LiveDrill['run'], is: LiveDrill['is'] = 'fault
   ...{ name, is, guest: serviceGuest(0), runs: 'alone' },
   whyNot: ({ cards }) => !cards && 'needs --network',
   async run(t) {
-    await upWithChecks(t, serviceGuest(0))
+    await upWithChecks(t, serviceGuest(0), { isForAlarms: false })
     await run(t)
     await t.untilNode('no copy is left', '! grep -qs jarvis-copy- /etc/pve/lxc/*.conf', minutes(3))
   },

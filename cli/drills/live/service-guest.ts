@@ -72,7 +72,7 @@ export type Services = {
 }
 
 /** Returns once the three checks pass, and Jarvis knows what runs them. They end with the drill. */
-export const upWithChecks = async (t: Trial, guest: GuestSpec): Promise<Services> => {
+export const upWithChecks = async (t: Trial, guest: GuestSpec, { isForAlarms = true } = {}): Promise<Services> => {
   if (!installed.has(t.guest)) await install(t, t.site.cards![NAMES.indexOf(guest.name)]!)
   await t.up()
   const address = await t.sh(inside(t, `hostname -I | cut -d ' ' -f 1`))
@@ -87,7 +87,7 @@ export const upWithChecks = async (t: Trial, guest: GuestSpec): Promise<Services
   // In its first 3 minutes a guest is excused.
   const uptime = async () =>
     (await t.target.get<{ uptime: number }>(`${t.guest.path}/status/current`)).uptime
-  await t.pause(Math.max(0, minutes(3) + seconds(15) - seconds(await uptime())))
+  if (isForAlarms) await t.pause(Math.max(0, minutes(3) + seconds(15) - seconds(await uptime())))
   for (const service of services) {
     const timing = { everySeconds: `${EVERY_S}`, timeoutSeconds: '3' }
     const fields = { name: nameOf(service), guest: `${t.vmid}`, ...timing, ...checks[service] }

@@ -305,7 +305,7 @@ const restartService: Repair = {
     )
   },
   overWithinMs: minutes(2),
-  onRealNode: 'no',
+  onRealNode: 'yes, for containers',
 }
 
 const examine: Reasoned = ({ problem: { object, cause, command }, vmid, cli }) => {
