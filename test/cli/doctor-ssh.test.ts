@@ -1,9 +1,11 @@
 /** The doctor and SSH: a missing key, a host key that needs consent, and a changed host key. */
+import { spawnSync } from 'node:child_process'
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { type Lab, startLab } from '../../lab/lab.ts'
+import { smart } from '../../lib/cluster/probes/commands/smart.ts'
 import { openDb } from '../../lib/db/db.ts'
 import { migrate, readMigrations } from '../../lib/db/migrate.ts'
 import type { Finding } from '../../lib/setup/doctor/finding.ts'
@@ -86,6 +88,25 @@ doctor('a host key is shown, and stored after consent', (t) =>
       ],
     )
     assert.match((await ask(['pve'], [])).out, /already/)
+  }),
+)
+
+doctor('a program that is missing or fails is named', () =>
+  withFolder(async (folder) => {
+    const exec = async (_: string, script: string) => {
+      const options = { env: { PATH: folder }, encoding: 'utf8' } as const
+      const ran =
+        script === smart.script ? spawnSync('/bin/sh', ['-c', script], options) : undefined
+      return { stdout: ran?.stdout ?? '', code: ran?.status ?? 0, lost: false, timedOut: false }
+    }
+    const told = async () =>
+      (await checkCommandProbes({ exec }, 'pve', { isNode: true, hasContainers: false }))
+        .map(({ text }) => text)
+        .join('\n')
+    assert.match(await told(), 'smartctl is not installed on pve.')
+    for (const name of ['smartctl', 'lsblk'])
+      writeFileSync(join(folder, name), '#!/bin/sh\nexit 1', { mode: 0o755 })
+    assert.match(await told(), 'lsblk failed on pve.')
   }),
 )
 

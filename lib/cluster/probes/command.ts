@@ -17,6 +17,22 @@ export const END = '== end\n'
 export const unreadable = (program: string): AppError =>
   new AppError('failed', `Could not read the output of ${program}.`)
 
+/** Ends a script with an error that `runOnNode` explains. */
+export const giveUp = (how: 'missing' | 'failed', program: string): string =>
+  `{ echo '== ${how} ${program}'; exit 3; }`
+
+const failureOf = (node: string, code: number | null, output: string): AppError => {
+  const [, how, program] = /^== (missing|failed) ([\w-]{1,32})$/m.exec(output) ?? []
+  if (!how) return new AppError('failed', `The command on ${node} failed with code ${code}.`)
+  return how === 'missing'
+    ? new AppError('failed', `${program} is not installed on ${node}.`, {
+        next: `Install the package that contains ${program}.`,
+      })
+    : new AppError('failed', `${program} failed on ${node}.`, {
+        next: `Run ${program} there to see why.`,
+      })
+}
+
 type Definition<T> = ProbeCommand<T> & {
   /** For errors: `mdstat`, `apt`. */
   program: string
@@ -83,7 +99,7 @@ export const runOnNode = async (
   if (timedOut)
     throw new AppError('timeout', `${node} did not answer within ${timeoutMs / 1000} s.`)
   if (lost) throw new AppError('unreachable', `The connection to ${node} was lost.`)
-  if (code !== 0) throw new AppError('failed', `The command on ${node} failed with code ${code}.`)
+  if (code !== 0) throw failureOf(node, code, stdout)
   return stdout
 }
 

@@ -1,5 +1,5 @@
 /** The error counters of SATA, SAS and NVMe disks, read without waking a disk that sleeps. */
-import { plainName, probeCommand } from '../command.ts'
+import { giveUp, plainName, probeCommand } from '../command.ts'
 
 export type SmartDisk = {
   name: string
@@ -58,7 +58,8 @@ const diskIn = (text: string): SmartDisk => {
 export const smart = probeCommand<SmartDisk[]>({
   program: 'smartctl',
   lines: new RegExp(`^disk \\w+ \\d+$|${WANTED.join('|')}`),
-  script: `command -v smartctl >/dev/null && disks=$(lsblk -dnro NAME,ROTA,TRAN) || exit 3
+  script: `command -v smartctl >/dev/null || ${giveUp('missing', 'smartctl')}
+disks=$(lsblk -dnro NAME,ROTA,TRAN) || ${giveUp('failed', 'lsblk')}
 echo "$disks" | while read -r name spins via; do
   case $via in sata|ata|sas|nvme) ;; *) continue ;; esac
   [ "$spins" = 1 ] && mode=standby,3,5 || mode=never
