@@ -183,7 +183,7 @@ export const trimPools: Repair = {
     return on === undefined ? undefined : [{ tool: 'thin_trim', args: { node: on } }]
   },
   needsClick: true,
-  onRealNode: 'no',
+  onRealNode: 'no; only its dry run, without a thin pool',
 }
 
 const resetUsb: Repair = {

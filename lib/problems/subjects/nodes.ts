@@ -282,7 +282,8 @@ const cleanRootDisk: Repair = {
   tools: CLEANERS,
   steps: (problem) => CLEANERS.map((tool) => ({ tool, args: { node: nodeOf(problem) } })),
   needsClick: true,
-  onRealNode: 'no; its commands on Debian 13, with empty kernel packages',
+  onRealNode:
+    'in part: `package_cache_clean`; `kernels_remove` only on Debian 13, with empty kernel packages',
 }
 
 export const addCrashEvidence: Repair = {

@@ -77,7 +77,7 @@ const disablePasswords: Repair = {
   tools: ['ssh_passwords_off'],
   steps: ({ nodes = [] }) => nodes.map((node) => ({ tool: 'ssh_passwords_off', args: { node } })),
   needsClick: true,
-  onRealNode: 'no; with the sshd of Debian 13',
+  onRealNode: 'yes',
 }
 
 const keysOnly: ManualFor = () => ({

@@ -78,7 +78,7 @@ const cancelBackup: Repair = {
   tools: ['cancel_task'],
   steps: ({ detail }) => [{ tool: 'cancel_task', args: { upid: detail } }],
   needsClick: true,
-  onRealNode: 'no',
+  onRealNode: 'in part: progress and `cancel_task`, for a container whose tar was stopped',
 }
 
 const stopTask: ManualFor = ({ node, vmid, detail, problem: { object, cause } }) => ({
