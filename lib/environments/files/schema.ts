@@ -111,11 +111,13 @@ const access = section({
   sudo: flag.default(true),
 })
 
+const commit = text.regex(/^[0-9a-f]{40}$/, 'expected a commit: 40 digits and letters a to f')
+
 const helperScript = section({
   name: label.meta({ example: 'docker' }),
-  ref: text
-    .regex(/^[0-9a-f]{40}$/, 'expected a commit: 40 digits and letters a to f')
-    .meta({ example: '8386465a927ac72f518d1c54ce21fe3c2df03407' }),
+  ref: commit.meta({ example: '8386465a927ac72f518d1c54ce21fe3c2df03407' }),
+  /** A commit of their library. Without it, the older library in `misc/` of `ref` is used. */
+  core_ref: commit.optional().meta({ example: 'a495a118a08ffb9969114d0adf6ad8d4e022eac4' }),
   env: variables.default({}),
   /** Lines for its questions, in their order. */
   answers: listOf(

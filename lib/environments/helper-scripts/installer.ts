@@ -6,6 +6,9 @@ import { quote } from '../../ssh/command.ts'
 import type { HelperScript } from '../files/schema.ts'
 
 const REPOSITORY = 'community-scripts/ProxmoxVE'
+/** The functions that installers call; formerly `misc/` of the repository. */
+const LIBRARY = 'community-scripts/core'
+const RAW = 'https://raw.githubusercontent.com'
 
 /** What the installers take for granted. */
 export const INSTALLER_PACKAGES = [
@@ -20,9 +23,11 @@ export const INSTALLER_PACKAGES = [
 
 const pathOf = ({ name }: HelperScript) => `install/${name}-install.sh`
 
-/** The page on which a person can read the script at its commit. */
-export const sourceOf = (script: HelperScript): string =>
-  `https://github.com/${REPOSITORY}/blob/${script.ref}/${pathOf(script)}`
+/** The pages on which a person can read the script and its library at their commits. */
+export const sourceOf = (script: HelperScript): string => {
+  const library = script.core_ref && ` with https://github.com/${LIBRARY}/tree/${script.core_ref}`
+  return `https://github.com/${REPOSITORY}/blob/${script.ref}/${pathOf(script)}${library ?? ''}`
+}
 
 /** What their half for the node would export. The installers run with `set -u`. */
 const DEFAULTS = {
@@ -49,23 +54,31 @@ const DEFAULTS = {
  * so pinning the first would pin nothing else.
  */
 const PINNED_DOWNLOAD = `#!/bin/bash
-main='^https://[^/]+/${REPOSITORY}/(raw/)?(refs/heads/|branch/)?main/(.*)'
+main='(raw/)?(refs/heads/|branch/)?main/(.*)'
 words=()
 for word; do
-  [[ $word =~ $main ]] && word=$COMMUNITY_SCRIPTS_URL/\${BASH_REMATCH[3]}
+  [[ $word =~ ^https://[^/]+/${REPOSITORY}/$main ]] && word=$COMMUNITY_SCRIPTS_URL/\${BASH_REMATCH[3]}
+  [[ $JARVIS_CORE_URL && $word =~ ^https://[^/]+/${LIBRARY}/$main ]] && word=$JARVIS_CORE_URL/\${BASH_REMATCH[3]}
   words+=("$word")
 done
 PATH=$JARVIS_PATH exec "\${0##*/}" "\${words[@]}"`
 
 /** A script for `sh` that passes its standard input to the installer. `fill` puts secrets in. */
 export const installerScript = (script: HelperScript, fill: (text: string) => string): string => {
-  const { name, ref, env } = script
+  const { name, ref, core_ref, env } = script
+  const scripts = `${RAW}/${REPOSITORY}/${ref}`
+  const core = core_ref ? `${RAW}/${LIBRARY}/${core_ref}` : ''
+  const library = core
+    ? `${core} lxc/install.func 'Check core_ref of helper_script, and the network.'`
+    : `${scripts} misc/install.func 'Newer commits have their library in ${LIBRARY}: add one of its commits to helper_script as core_ref.'`
   const variables = {
     ...DEFAULTS,
     APPLICATION: name,
     app: name,
     ...env,
-    COMMUNITY_SCRIPTS_URL: `https://raw.githubusercontent.com/${REPOSITORY}/${ref}`,
+    COMMUNITY_SCRIPTS_URL: scripts,
+    ...(core && { COMMUNITY_SCRIPTS_CORE_URL: core }),
+    JARVIS_CORE_URL: core,
     // It would replace the key of Jarvis.
     SSH_AUTHORIZED_KEY: '',
   }
@@ -81,12 +94,11 @@ ${exports.join('\n')}
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
 fetch() {
-  curl -fsSL --retry 3 "$COMMUNITY_SCRIPTS_URL/$1" ||
-    { echo "Cannot fetch $1. Check name and ref of helper_script, and the network." >&2; exit 1; }
+  curl -fsSL --retry 3 "$1/$2" || { echo "Cannot fetch $2. $3" >&2; exit 1; }
 }
 echo ${quote(`Source: ${sourceOf(script)}`)}
-fetch ${quote(pathOf(script))} >"$work/installer"
-FUNCTIONS_FILE_PATH=$(fetch misc/install.func)
+fetch ${scripts} ${quote(pathOf(script))} 'Check name and ref of helper_script, and the network.' >"$work/installer"
+FUNCTIONS_FILE_PATH=$(fetch ${library})
 cat >"$work/curl" <<'END'
 ${PINNED_DOWNLOAD}
 END

@@ -8,7 +8,7 @@ import * as assert from 'uvu/assert'
 import { provisionSteps } from '../../../lib/environments/build/provision-scripts.ts'
 import { allow, call, person } from '../../support/actions.ts'
 import { settingsOf } from '../../support/environments.ts'
-import { playedRepository, REF } from '../../support/helper-scripts.ts'
+import { CORE_REF, playedRepository, REF } from '../../support/helper-scripts.ts'
 import { openTestJarvis } from '../../support/test-jarvis.ts'
 
 const scripts = suite('community scripts')
@@ -18,12 +18,13 @@ const scriptOf = (helper: object) =>
     .at(-1)!
     .script((text) => text.replace('SECRET', "it's $(secret)"), [])
 
-const run = (helper: object) => {
+const run = (helper: object, without?: string) => {
   const folder = mkdtempSync(join(tmpdir(), 'jarvis-installer-'))
   for (const { path, content } of playedRepository(folder)) {
     mkdirSync(dirname(path), { recursive: true })
     writeFileSync(path, content, { mode: 0o755 })
   }
+  if (without) rmSync(join(folder, without), { recursive: true })
   const { text, answers = '' } = scriptOf(helper)
   const input = `${answers}\n`
   const env = { PATH: `${folder}/bin:${process.env.PATH}` }
@@ -39,11 +40,20 @@ scripts('all its files come from the commit, and it gets its answers and variabl
   assert.is.not(scriptOf({ answers: ['n'] }).hash, scriptOf({ answers: ['y'] }).hash)
 })
 
+scripts('with core_ref, the whole library comes from that commit', () => {
+  const env = { COMMUNITY_SCRIPTS_CORE_URL: 'https://elsewhere.example' }
+  const { status, output } = run({ core_ref: CORE_REF, answers: ['1', 'y'], env }, 'misc')
+  assert.is(status, 0, output)
+  assert.match(output, 'core for wiki: answers [1] [y], telemetry no')
+  assert.match(run({}, 'misc').output, 'add one of its commits to helper_script as core_ref')
+})
+
 scripts('a missing answer, script or commit fails with the next step', () => {
   for (const [helper, told] of [
     [{ answers: ['n'] }, 'add a line to helper_script.answers'],
     [{ name: 'wikki' }, 'Cannot fetch install/wikki-install.sh'],
     [{ ref: 'b'.repeat(40) }, 'Check name and ref'],
+    [{ core_ref: 'b'.repeat(40) }, 'Check core_ref'],
   ] as const) {
     const { status, output } = run(helper)
     assert.is(status, 1)
@@ -65,18 +75,22 @@ scripts('the first use of a script at a commit is RED, with licence and source',
     await write('wiki', 'wiki', REF)
     await write('newer', 'wiki', 'b'.repeat(40))
     await write('other', 'shop', REF)
+    await write('core', 'wiki', `${REF}, core_ref: ${CORE_REF}`)
     const { approval } = await call(jarvis, 'environment_create', { file: 'wiki' })
     for (const path of [`/approvals/${approval!.id}`, '/environments/wiki/file']) {
       const page = await (await jarvis.get(path, 'alice', 'text/html')).text()
       assert.match(page, 'MIT licence', path)
       assert.match(page, `/blob/${REF}/install/wiki-install.sh`, path)
     }
+    const core = await jarvis.get('/environments/core/file', 'alice', 'text/html')
+    assert.match(await core.text(), `community-scripts/core/tree/${CORE_REF}`)
     assert.is(await tierOf('wiki'), 'RED', 'asking approves nothing')
     await allow(jarvis, approval!.id)
     const { steps } = await jarvis.jobs.ended(jarvis.environments!.job({ name: 'wiki' })!.id)
     assert.is(steps.find(({ name }) => name === 'Run the community script wiki')?.state, 'done')
-    assert.equal(await Promise.all(['wiki', 'newer', 'other'].map(tierOf)), [
+    assert.equal(await Promise.all(['wiki', 'newer', 'other', 'core'].map(tierOf)), [
       'YELLOW',
+      'RED',
       'RED',
       'RED',
     ])
