@@ -3,6 +3,7 @@
 import { AppError } from '../lib/base/errors.ts'
 import { type ClusterConfig, type SiteConfig, tokenFor } from '../lib/config/cluster.ts'
 import type { Config } from '../lib/config/config.ts'
+import { allowDownloads } from '../lib/proxmox/template-rights.ts'
 import type { TokenRole } from '../lib/proxmox/types.ts'
 import { applyPlan, type RoleToken } from '../lib/setup/apply-plan.ts'
 import type { SiteLabel } from '../lib/setup/config-text.ts'
@@ -77,6 +78,12 @@ export const makeTokens = async (
   const steps = plan(existing, roles, places, name).filter(
     (step) => !kept.includes(step.token?.id ?? step.replaces ?? ''),
   )
+  if (roles.includes('environments') && !isKept) {
+    const holder = existing.storages.find(({ content }) => content.includes('vztmpl'))?.storage
+    io.err(
+      `Optional, afterwards: ${allowDownloads(tokenIdOf('environments', name), holder ?? 'local')}`,
+    )
+  }
   if (steps.length === 0) return []
   io.err(`These changes are needed in Proxmox:\n${asText(steps)}`)
   const replaced = steps.filter((s) => s.replaces)

@@ -63,6 +63,8 @@ export type Lab = {
   controlUrl: string
   scenarios: LabScenarios
   world: World
+  /** Permissions, which tests can extend. */
+  access: Pick<ReturnType<typeof createAccess>, 'grant'>
   /** Tasks with their logs, which tests can change. */
   tasks: Pick<ReturnType<typeof createTasks>, 'on' | 'find' | 'kill' | 'start'>
   /** Receives a magic packet for this MAC address; returns whether a node wakes up. */
@@ -170,6 +172,7 @@ export const startLab = async ({
     controlUrl: control.url,
     scenarios: switches,
     world,
+    access,
     tasks,
     wake: power.wake,
     containerPort: machines?.port,

@@ -1,4 +1,5 @@
 /** Plans the removal of what `plan.ts` has made in Proxmox. What anything else still uses stays. */
+import { TEMPLATES_ROLE } from '../proxmox/template-rights.ts'
 import type { Session } from './first-connection.ts'
 import { roles } from './options.ts'
 import { commentOf, deleteWord, readExistingAccess, type Step, step, userOf } from './plan.ts'
@@ -45,7 +46,8 @@ export const planRemoval = async (session: Session, own: readonly string[]): Pro
     .filter(([, who]) => !users.includes(who!) || staying.has(who!))
   for (const { name, privileges } of roles
     .flatMap((role) => grantsOf(role))
-    .flatMap((g) => g.roles))
+    .flatMap((g) => g.roles)
+    .concat(TEMPLATES_ROLE))
     if (privileges && existing.roles.has(name) && !acl.some(([, , role]) => role === name))
       remove('a role that nobody has any more', `role delete ${name}`, `/access/roles/${name}`)
 

@@ -138,13 +138,14 @@ setup('an existing installation gets the role for environments, and keeps all el
     const { code, err } = await run(add, given)
     assert.is(code, 0, err)
     assert.match(err, /pveum pool add boxes.*acl modify \/storage\/local-lvm /s)
+    assert.match(err, /Optional.*Datastore.AllocateTemplate/)
     const after = readFileSync(file, 'utf8')
     for (const line of before.split('\n')) assert.ok(after.includes(line), line)
     assert.match(await doctor(), /all privileges for environments.*a template are on .*agent1/s)
     assert.is((await run(add, given)).code, 0)
     assert.is(readFileSync(file, 'utf8'), after, 'a second run keeps the token')
     t.lab.world.storage('local')!.volumes = []
-    assert.match(await doctor(), 'pveam download')
+    assert.match(await doctor(), /pveam download.*--roles JarvisTemplates/)
   }),
 )
 

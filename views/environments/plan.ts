@@ -33,6 +33,9 @@ ${canBuild ? (placement.source?.isTemplate ? '' : prepareForm(m.name)) : html`<p
 
 const summaryOf = ({ platform, provision }: ResolvedEnvironment, placement: Placement): Pair[] => [
   ['System', shown(platform.template)],
+  ...(placement.download
+    ? [['Download', shown(`${placement.download.file} to ${placement.download.storage}`)] as Pair]
+    : []),
   ['Cores', String(platform.cores)],
   ['Memory', bytes(platform.memory * 1024 ** 2)],
   ['Disk', `${bytes(platform.disk * 1024 ** 3)} on ${shown(placement.storage)}`],

@@ -1,5 +1,5 @@
 /**
- * Notes, protection and deletion of volumes. Deleting a protected volume is accepted and fails in the
+ * Download, notes, protection and deletion of volumes. Deleting a protected volume is accepted and fails in the
  * task; deleting one that is gone succeeds (recorded on PVE 9.2.11).
  */
 
@@ -8,6 +8,7 @@ import { occupy, storageOn } from '../../world/volumes.ts'
 import { boolean, integer, text } from '../parameters.ts'
 import { died, forbidden } from '../response.ts'
 import { type Call, type Kit, type Route, route } from '../routing.ts'
+import { templates } from './hardware.ts'
 
 export const contentRoutes = (kit: Kit): Route[] => {
   const { world, access, tasks } = kit
@@ -69,9 +70,49 @@ export const contentRoutes = (kit: Kit): Route[] => {
     return null
   }
 
+  /** `apl_download` of PVE/API2/Nodes.pm. */
+  const download = ({ values, node, caller }: Call) => {
+    const storage = storageOn(world, values.storage!, node)
+    const offer = templates.find(({ template }) => template === values.template)
+    if (!offer) throw died('no such template')
+    const volid = `${storage.name}:vztmpl/${offer.template}`
+    return tasks.start({
+      node: node.name,
+      type: 'download',
+      id: offer.template,
+      authid: caller.authid,
+      run: async ({ take, log }) => {
+        log(`downloading ${offer.location}`)
+        await take(4000)
+        log('calculating checksum...OK, checksum verified')
+        const size = 129_000_000
+        const place = storage.shared ? {} : { node: node.name }
+        storage.volumes.push({
+          volid,
+          content: 'vztmpl',
+          format: 'tzst',
+          size,
+          at: world.now(),
+          ...place,
+        })
+        occupy(storage, node, size)
+      },
+    })
+  }
+
   const at = '/nodes/{node}/storage/{storage}/content/{volume}'
   const far = { remote: true, privileged: true }
   return [
+    route(
+      'POST',
+      '/nodes/{node}/aplinfo',
+      ['/storage/{storage}', ['Datastore.AllocateTemplate']],
+      download,
+      {
+        ...far,
+        rules: { storage: text(255), template: text(255) },
+      },
+    ),
     route('DELETE', at, 'all', remove, { ...far, rules: { delay: integer(1, 30) } }),
     route('PUT', at, 'all', describe, {
       ...far,

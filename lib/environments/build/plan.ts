@@ -44,7 +44,7 @@ export const placeBuild = async (
   const { node, storage, isLinked } = source
   const platform = { ...settings.platform, node, ...(isLinked && { storage }) }
   return findPlacement(services.proxmox, { ...settings, platform }).then(
-    (placement) => ({ ...placement, source }),
+    (placement) => ({ ...placement, source, download: undefined }),
     () => findPlacement(services.proxmox, settings),
   )
 }
@@ -77,13 +77,16 @@ export const planBuild = async (
   const { proxmox } = services
   const placement = await placeBuild(services, settings)
   const vmid = settings.platform.vmid ?? (await proxmox.cluster.nextid())
-  const { node } = placement
+  const { node, download } = placement
   const container = containerOf({ id: 'ID', vmid, settings, placement, keys: ['KEY'] })
   const at = `/nodes/${node}/lxc/${vmid}`
   const root = featuresOfRoot(settings)
   return {
     placement,
     calls: [
+      ...(download
+        ? [`POST /nodes/${node}/aplinfo storage=${download.storage} template=${download.file}`]
+        : []),
       creationCall(placement, container),
       `PUT ${at}/config ${describe(changesAfterCreation(settings, placement))}`,
       ...(root.length > 0

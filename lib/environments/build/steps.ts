@@ -10,6 +10,7 @@ import { fillSecrets, secretsOf } from '../files/secret-references.ts'
 import { snapshotStep } from './clean-state.ts'
 import { changesAfterCreation, featureList, featuresOfRoot } from './container-settings.ts'
 import { createContainer, finishOrCancel, requireSuccess, wasCreated } from './create-container.ts'
+import { getTemplate } from './download-template.ts'
 import { findContainer } from './find-container.ts'
 import { findAddress, logIn, renewHostKey } from './first-login.ts'
 import { cancelScript, hasSucceeded, runScript } from './guest-script.ts'
@@ -30,6 +31,7 @@ export const LOG_IN = 'Log in'
 export const buildSteps = (services: BuildServices, { settings }: BuildInput): Step[] => [
   ...inPhase('Container', [
     planStep(services),
+    templateStep(services),
     createStep(services),
     markStep(services),
     ...(featuresOfRoot(settings).length > 0 ? [featureStep(services)] : []),
@@ -63,6 +65,13 @@ const planStep = (services: BuildServices): Step => ({
 })
 
 const placementOf = ({ savedBy }: Pick<Context, 'savedBy'>) => savedBy(PLAN) as Placement
+
+const templateStep = (services: BuildServices): Step => ({
+  name: 'Get the template',
+  timeoutMs: minutes(60),
+  isDone: () => false,
+  run: (context) => getTemplate(services, placementOf(context), context),
+})
 
 const createStep = (services: BuildServices): Step => ({
   name: 'Create the container',

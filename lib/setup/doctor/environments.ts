@@ -4,6 +4,7 @@ import { type ClusterConfig, tokenFor } from '../../config/cluster.ts'
 import { path } from '../../proxmox/path.ts'
 import { holds } from '../../proxmox/rights.ts'
 import { contentRows, storageRows } from '../../proxmox/storage.ts'
+import { allowDownloads, DOWNLOAD_PRIVILEGE } from '../../proxmox/template-rights.ts'
 import { loginByToken, type Session, type SessionOptions } from '../first-connection.ts'
 import { flagsOf } from '../verify-token.ts'
 import { type Finding, ok, warn } from './finding.ts'
@@ -33,11 +34,18 @@ export const checkEnvironments = async (
       )
     if (nodes.length === 0) return warn(NAME, 'Its token may use no storage for containers.', ADD)
     const ready = nodes.filter((node) => node.hasTemplate).map((node) => clean(node.name))
-    if (ready.length > 0) return ok(NAME, `Storage and a template are on ${ready.join(', ')}.`)
+    const holders = nodes.flatMap((node) => node.holders)
+    const target = holders.find((s) => holds(rights, `/storage/${s}`, DOWNLOAD_PRIVILEGE))
+    const downloads = target
+      ? `Missing templates are downloaded to ${clean(target)}.`
+      : allowDownloads(token.id, holders[0] ?? 'local')
+    if (ready.length > 0)
+      return ok(NAME, `Storage and a template are on ${ready.join(', ')}. ${downloads}`)
+    if (target) return ok(NAME, downloads)
     return warn(
       NAME,
       'Its token finds no Debian or Ubuntu template.',
-      `${DOWNLOAD}. If there is one: ${ADD}`,
+      `${DOWNLOAD}. If there is one: ${ADD}. ${downloads}`,
     )
   } finally {
     session.close()
@@ -56,5 +64,5 @@ const readNode = async (session: Session, name: string) => {
   const hasTemplate = lists
     .flatMap(contentRows)
     .some(({ volid }) => /\/(debian|ubuntu)-/.test(volid))
-  return { name, disks: holding('rootdir'), hasTemplate }
+  return { name, disks: holding('rootdir'), holders: holding('vztmpl'), hasTemplate }
 }
