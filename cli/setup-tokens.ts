@@ -3,7 +3,7 @@
 import { AppError } from '../lib/base/errors.ts'
 import { type ClusterConfig, type SiteConfig, tokenFor } from '../lib/config/cluster.ts'
 import type { Config } from '../lib/config/config.ts'
-import { allowDownloads } from '../lib/proxmox/template-rights.ts'
+import { allowDownloads } from '../lib/proxmox/grants.ts'
 import type { TokenRole } from '../lib/proxmox/types.ts'
 import { applyPlan, type RoleToken } from '../lib/setup/apply-plan.ts'
 import type { SiteLabel } from '../lib/setup/config-text.ts'

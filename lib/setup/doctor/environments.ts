@@ -1,10 +1,10 @@
 /** Checks that the token for environments finds a storage and a template. */
 import { clean } from '../../base/log.ts'
 import { type ClusterConfig, tokenFor } from '../../config/cluster.ts'
+import { allowDownloads, DOWNLOAD_PRIVILEGE } from '../../proxmox/grants.ts'
 import { path } from '../../proxmox/path.ts'
 import { holds } from '../../proxmox/rights.ts'
 import { contentRows, storageRows } from '../../proxmox/storage.ts'
-import { allowDownloads, DOWNLOAD_PRIVILEGE } from '../../proxmox/template-rights.ts'
 import { loginByToken, type Session, type SessionOptions } from '../first-connection.ts'
 import { flagsOf } from '../verify-token.ts'
 import { type Finding, ok, warn } from './finding.ts'
