@@ -75,6 +75,13 @@ const pages: readonly MenuPage[] = [
     keywords: 'restore tests prune vzdump',
   },
   {
+    text: 'Updates',
+    group: 'Cluster',
+    href: paths.updates(),
+    tile: { icon: 'down' },
+    keywords: 'upgrade patch packages apt rehearse',
+  },
+  {
     text: 'Tasks',
     group: 'Cluster',
     key: 't',

@@ -1,6 +1,7 @@
 /** Faults inside guests, which Proxmox does not show. */
 import { AppError } from '../../lib/base/errors.ts'
 import { DATA_MOUNT, insideOf } from '../world/insides.ts'
+import type { GuestData } from '../world/types.ts'
 import type { FaultOptions, FaultSwitch, Finders } from './targets.ts'
 
 export const insideFaults = (
@@ -44,6 +45,8 @@ export const insideFaults = (
     const [newest] = backupsOf(target)
     if (newest) newest.saved = structuredClone({ ...broken, readHostKey: undefined })
   }
+  const setData = (data: GuestData) => (target: string) =>
+    void Object.assign(guest(target), { data: { ...guest(target).data, ...data } })
   const truncate = (isTruncated: boolean) => (target: string) =>
     void Object.assign(backupsOf(target)[0] ?? {}, { isTruncated })
   return {
@@ -60,6 +63,12 @@ export const insideFaults = (
       title: 'The newest backup of a guest is cut off. Only a restore test shows it.',
       on: truncate(true),
       off: truncate(false),
+    },
+    'update-breaks': {
+      ...onGuest,
+      title: 'A waiting update breaks the main service of a guest. Try it on the page Updates.',
+      on: setData({ isUpdateBad: true, isUpdated: false }),
+      off: setData({ isUpdateBad: false }),
     },
     'unit-failed': {
       ...onGuest,

@@ -22,6 +22,7 @@ import { answerInside } from './inside-commands.ts'
 import { pveCommands } from './pve-commands.ts'
 import { pipelines, quoted, withoutSandbox } from './shell-words.ts'
 import { systemCommands } from './system-commands.ts'
+import { waitingIn } from './update-commands.ts'
 
 const files = ({ name, node, guest }: Place, world: World): Record<string, string> => ({
   '/etc/hostname': name,
@@ -80,16 +81,12 @@ const common: Record<string, Command> = {
     lines(`This shell knows: ${Object.keys(commandsOf(place)).sort().join(' ')} exit sleep`),
 }
 
-const OUTDATED = ['openssl', 'libssl3t64', 'curl']
-
-/** The number of a guest decides how many of its packages are outdated. */
-const apt: Command = (words, { guest }) => {
+const apt: Command = (words, place) => {
   if (words.join(' ') !== 'list --upgradable')
     return failure('E: This apt knows only: list --upgradable', 100)
-  const names = OUTDATED.slice(0, (guest?.vmid ?? 0) % (OUTDATED.length + 1))
   return lines(
     'Listing...',
-    ...names.map((name) => `${name}/stable 1.1 amd64 [upgradable from: 1.0]`),
+    ...waitingIn(place).map(({ name }) => `${name}/stable 1.1 amd64 [upgradable from: 1.0]`),
   )
 }
 

@@ -8,6 +8,7 @@ import type { Guest } from '../world/types.ts'
 import type { World } from '../world/world.ts'
 import { dockerCommands } from './docker-cli.ts'
 import { portsOf, statusOf } from './docker-text.ts'
+import { updateScripts } from './update-commands.ts'
 
 type Script = (args: string[], guest: Guest, place: Place, world: World) => Answer
 
@@ -119,6 +120,10 @@ const scripts = new Map<string | undefined, Script>([
   ['unit-restart', unitRestart],
   ['docker', docker],
   ['ask-http', askHttp],
+  ...Object.entries(updateScripts).map(([name, run]): [string, Script] => [
+    name,
+    (args, _, place, world) => run(args, place, world),
+  ]),
 ])
 
 /** Undefined: the script is none of them. */

@@ -5,6 +5,7 @@ import { type Answer, failure, inGuest, type Place } from '../world/place.ts'
 import type { World } from '../world/world.ts'
 import { answerTo } from './commands.ts'
 import { answerInside } from './inside-commands.ts'
+import { updateScripts } from './update-commands.ts'
 
 type Script = (args: string[], place: Place, world: World, text: string) => Answer | Promise<Answer>
 
@@ -31,6 +32,7 @@ const pvesh: Script = async ([verb = '', path = '', ...options], { node }, world
 
 const scripts: Record<string, Script> = {
   pvesh,
+  ...updateScripts,
   unlock: ([cli = '', vmid = ''], place, world) => answerTo([cli, 'unlock', vmid], place, world),
   'ask-http'(args, _, world, text) {
     const guest = world.guest(args[0] ?? '')

@@ -41,6 +41,8 @@ export type Node = {
   mute: boolean
   services: Service[]
   syslog: LogLine[]
+  /** What `apt-get dist-upgrade` would change. */
+  waiting?: { name: string; from?: string; to?: string }[]
 }
 
 /** Why QEMU holds a virtual machine although its process runs. */
@@ -69,6 +71,11 @@ export type Snapshot = {
 export type GuestData = {
   /** Its main service fails at each start. */
   isServiceBroken?: boolean
+  isUpdated?: boolean
+  /** Its waiting update breaks its main service. */
+  isUpdateBad?: boolean
+  /** Another program holds the lock of dpkg. */
+  isAptLocked?: boolean
 }
 
 export type Guest = {

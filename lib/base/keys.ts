@@ -12,6 +12,7 @@ export type KeyKind =
   | 'task'
   | 'check'
   | 'backup'
+  | 'updates'
   | 'memory'
   | 'claude'
   | 'environment'

@@ -171,6 +171,8 @@ export const paths = {
   report: () => '/report',
   investigation: (id: Id, action?: 'plan' | 'conversation') =>
     `/incidents/${id}/investigation${action ? `/${action}` : ''}`,
+  updates: () => '/updates',
+  updatesOf: (what: 'guests' | 'nodes') => `/updates/${what}`,
   drills: () => '/drills',
   runbooks: () => '/runbooks',
   runbook: (name: string) => `/runbooks/${part(name)}`,

@@ -10,7 +10,8 @@ export type GuestUpdates = {
   /** Undefined = not known: a VM, a container without apt, or no count of the last day. */
   of(vmid: Vmid): number | undefined
   /** Asks a few containers whose count is oldest, one at a time. Never rejects. */
-  readDue(): Promise<void>
+  readDue(most?: number): Promise<void>
+  forget(vmid: Vmid): void
 }
 
 type Options = {
@@ -53,12 +54,12 @@ export const createGuestUpdates = ({ clock, log, ssh, snapshot }: Options): Gues
       log.debug('updates: a container did not answer', { vmid, reason: messageOf(error) })
     }
   }
-  const askDue = async () => {
+  const askDue = async (most: number) => {
     const { guests } = snapshot()
     const present = new Set(guests.map((g) => g.vmid))
     for (const vmid of counts.keys()) if (!present.has(vmid)) counts.delete(vmid)
     const due = guests.filter(isDue).sort((a, b) => askedAt(a) - askedAt(b))
-    for (const guest of due.slice(0, PER_ROUND)) await ask(guest)
+    for (const guest of due.slice(0, most)) await ask(guest)
   }
 
   return {
@@ -66,8 +67,9 @@ export const createGuestUpdates = ({ clock, log, ssh, snapshot }: Options): Gues
       const known = counts.get(vmid)
       return known && isWithin(known.at, days(1), clock.now()) ? known.waiting : undefined
     },
-    readDue() {
-      round ??= askDue().finally(() => {
+    forget: (vmid) => void counts.delete(vmid),
+    readDue(most = PER_ROUND) {
+      round ??= askDue(most).finally(() => {
         round = undefined
       })
       return round

@@ -100,6 +100,8 @@ import { backupJobs } from './storage/backup-jobs.ts'
 import { backupStatus } from './storage/backups.ts'
 import { storageScan } from './storage/scan.ts'
 import { storageStatus } from './storage/status.ts'
+import { guestUpdate, guestUpdateRehearse } from './updates/guests.ts'
+import { nodeUpdate } from './updates/nodes.ts'
 
 const findTools = defineFindTools(() => tools)
 
@@ -141,6 +143,9 @@ export const tools: readonly Tool[] = [
   guestBackup,
   guestRestore,
   guestRestoreOver,
+  guestUpdate,
+  guestUpdateRehearse,
+  nodeUpdate,
   backupTest,
   backupFindWorking,
   backupTestSchedule,

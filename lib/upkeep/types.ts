@@ -23,6 +23,8 @@ export type UpkeepSite = {
   checksOf(vmid: Vmid): CheckState[]
   /** Runs them now, and returns their new states. */
   runChecks(vmid: Vmid): Promise<CheckState[]>
+  /** Its waiting packages are counted anew. */
+  forgetUpdates(vmid: Vmid): void
 }
 
 export type Kit = Records & {

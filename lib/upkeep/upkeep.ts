@@ -8,12 +8,18 @@ import { removeCopy } from './copies/copies.ts'
 import { restoreBesideJob, restoreOverJob } from './restores/restore-job.ts'
 import { backupSearchJob, restoreTestJob } from './restores/test-job.ts'
 import type { Kit } from './types.ts'
+import { guestUpdateJob } from './updates/guest-job.ts'
+import { nodeUpdateJob } from './updates/node-job.ts'
+import { rehearsalJob } from './updates/rehearsal-job.ts'
 
 const kindsOf = (kit: Kit) => ({
   restoreTest: restoreTestJob(kit),
   backupSearch: backupSearchJob(kit),
   restoreBeside: restoreBesideJob(kit),
   restoreOver: restoreOverJob(kit),
+  guestUpdate: guestUpdateJob(kit),
+  updateRehearsal: rehearsalJob(kit),
+  nodeUpdate: nodeUpdateJob(kit),
 })
 
 type Kinds = ReturnType<typeof kindsOf>

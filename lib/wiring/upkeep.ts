@@ -19,6 +19,7 @@ const siteOf = ({ sites, ssh, hasSshKey, checks, clock }: ForUpkeep, id: SiteId)
     ...{ id, clock, proxmox, cluster, checksOf },
     ssh: hasSshKey ? sshOfSite(ssh, id) : undefined,
     hasRole: (role) => tokenFor(place, role) !== undefined,
+    forgetUpdates: (vmid) => sites.of(id).guestUpdates?.forget(vmid),
     addressOf: guestAddresses.of,
     async runChecks(vmid) {
       await Promise.all(checksOf(vmid).map(({ check }) => checks.runNow(check.name)))

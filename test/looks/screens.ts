@@ -175,7 +175,7 @@ const assistant: Screen[] = [
   screen('memory-search', '/memory', '/memory?q=plum'),
   screen('runbook', '/runbooks/:name', steps(writeRunbook, '/runbooks/media')),
   screen('drills', '/drills', steps(saveDrill, '/drills')),
-  ...plain('/runbooks', '/approvals', '/chat', '/costs', '/audit'),
+  ...plain('/updates', '/runbooks', '/approvals', '/chat', '/costs', '/audit'),
 ]
 
 const tabs =

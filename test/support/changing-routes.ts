@@ -41,6 +41,8 @@ export const changes: Record<string, Change> = {
   '/guests/:vmid/docker': { json: { container: 'web', action: 'stop' }, needs: 'SSH' },
   ...guest('edit', { cores: 1 }),
   '/incidents/:id/revert': { json: { change: 1 }, needs: 'a change before an incident' },
+  '/updates/guests': { json: { verb: 'update', vmid: [303] }, needs: 'SSH' },
+  '/updates/nodes': { json: { node: ['agent'] }, needs: 'SSH' },
   '/guests/bulk': { json: { verb: 'shutdown', vmid: [303] } },
   '/nodes/:node/reboot': { path: '/nodes/agent/reboot' },
   '/nodes/:node/shutdown': { path: '/nodes/agent/shutdown' },

@@ -45,6 +45,7 @@ export const objectPage = (object: string): string | undefined => {
   const ref = rest.join('/')
   if (kind === 'guest') return paths.guest(ref)
   if (kind === 'check') return paths.services()
+  if (kind === 'updates') return paths.updates()
   if (kind === 'node') return paths.node(ref)
   return object === keyOf('storage', ref) ? paths.storage(ref) : undefined
 }
@@ -74,6 +75,8 @@ export const remedyFor = (
       return linkButton({ text: remedy.text, label, href: remedy.action(parseKey(object).ref) })
     return html`<form method="post" action="${remedy.action(parseKey(object).ref)}">${button({ text: remedy.text, kind: severity === 'info' ? 'plain' : 'primary', label })}</form>`
   }
+  if (kind === 'updates.security' || kind === 'updates.waiting')
+    return linkButton({ text: 'Update…', label: `Update: ${shown(name)}`, href: paths.updates() })
   const href = page ?? objectPage(object)
   const text = `View ${page ? 'details' : parseKey(object).kind}`
   return href ? linkButton({ text, label: `${text}: ${shown(name)}`, href }) : ''

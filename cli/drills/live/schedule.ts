@@ -10,11 +10,13 @@ import { addGuest, type Guest, removeGuests, removeStorages } from './pool.ts'
 import { restoreDrills } from './restores.ts'
 import { serviceDrills } from './service-faults.ts'
 import { createTrial, type LiveDrill, type Stage } from './trial.ts'
+import { updateDrills } from './updates.ts'
 
 /** The guests with the most to do come first. */
 export const liveDrills: readonly LiveDrill[] = [
   ...serviceDrills,
   ...restoreDrills,
+  ...updateDrills,
   ...backupDrills,
   ...intendedDrills,
   ...guestFaults,

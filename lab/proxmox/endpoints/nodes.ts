@@ -54,7 +54,12 @@ export const nodeRoutes = (kit: Kit): Route[] => {
       url: 'https://www.proxmox.com/en/proxmox-virtual-environment/pricing',
     })),
     remote('aplinfo', 'all', () => templates),
-    remote('apt/update', ['/nodes/{node}', ['Sys.Modify']], () => updates, { privileged: true }),
+    remote(
+      'apt/update',
+      ['/nodes/{node}', ['Sys.Modify']],
+      ({ node }) => (node.waiting?.length === 0 ? [] : updates),
+      { privileged: true },
+    ),
     remote('hardware/pci', ['/', ['Sys.Audit', 'Sys.Modify'], 'any'], () => pciDevices, {
       privileged: true,
     }),

@@ -252,6 +252,10 @@ const callOf = (
   to: string | undefined,
   snapshot: ClusterSnapshot,
 ): OrderCall | undefined => {
+  if (verb === 'update')
+    return target.kind === 'node'
+      ? { tool: 'node_update', args: { nodes: [target.node.name] } }
+      : { tool: 'guest_update', args: { vmids: [target.guest.vmid] } }
   if (target.kind === 'node') {
     const tool = nodeTools[verb]
     return tool && to === undefined ? { tool, args: { node: target.node.name } } : undefined

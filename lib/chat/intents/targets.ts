@@ -72,12 +72,13 @@ export const findTarget = (
 export const namesOtherGuest = (
   { guests }: ClusterSnapshot,
   message: string,
-  { vmid, cluster: site }: Record<string, unknown>,
+  { vmid, vmids, cluster: site }: Record<string, unknown>,
 ): boolean =>
   guests
     .filter(
       (guest) =>
-        guest.vmid !== vmid && (site === undefined || (guest.site ?? DEFAULT_SITE) === site),
+        ![vmid, vmids].flat().includes(guest.vmid) &&
+        (site === undefined || (guest.site ?? DEFAULT_SITE) === site),
     )
     .map(({ name }) => partsOf(name))
     .some((parts) => parts.length > 1 && ` ${message} `.includes(` ${parts.join(' ')} `))

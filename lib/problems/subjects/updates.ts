@@ -34,7 +34,7 @@ const withCounts = (scene: Scene, topic: OwnProbe<number> | 'updates'): string =
     })
     .join(', ')
 
-const INSTALL = 'Install them under Updates of the node, one node after the other.'
+const INSTALL = 'Install them on the page Updates, one node after the other.'
 
 const security = settingRule(
   securityUpdates,
@@ -80,7 +80,7 @@ const switchRepository: Reasoned = () => ({
 })
 
 const upgrade: Reasoned = () => ({
-  why: 'An upgrade of a node can ask questions and need a reboot.',
+  why: 'The update of a node cannot be undone and may need a reboot, so you start it.',
   commands: [['Install them, on one node after the other', 'apt update && apt dist-upgrade']],
   tab: 'node/apt',
 })

@@ -106,7 +106,7 @@ export const guestLookups = (app: LiveContext & Pick<RouteServices, 'sites'>): L
       title: 'Updates in guests',
       words: UPDATES,
       beside: 'pending waiting',
-      page: paths.guests(),
+      page: paths.updates(),
       guest: updatesIn,
       all: (asked) =>
         asked.has('guest', 'vm', 'ct')

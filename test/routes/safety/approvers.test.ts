@@ -71,6 +71,8 @@ approvers('deleting a guest and shell commands stay with admins', async (t) => {
     'guest_rollback',
     'guest_restore_over',
     'backup_prune',
+    'guest_update',
+    'node_update',
     'guest_delete',
     'guest_command',
     'run_command',

@@ -118,6 +118,7 @@ export const de: Language = {
       migrate:
         'verschiebe X nach Y | verschieb X nach Y | migriere X nach Y | X nach Y verschieben | X nach Y migrieren | verschiebe X auf Y | verschieb X auf Y | zieh X auf Y um',
       delete: 'loesche X | losche X | X loeschen | entferne X',
+      update: 'aktualisiere X | X aktualisieren | X updaten',
       wake: 'wecke X | weck X | wecke X auf | weck X auf | X aufwecken | X wecken',
     },
     polite: [

@@ -73,6 +73,7 @@ export const looseVerbs: Readonly<Record<Verb, RegExp>> = {
   start: /\b(start|boot|(turn|switch|power|fire|spin|bring)\b.* (on|up|running))\b/,
   migrate: /\b(move|migrate)\b/,
   delete: /\b(delete|destroy)\b/,
+  update: /^(please |just |now )*(update|upgrade|patch)\b(?! me\b| on\b)/,
 }
 
 export const en: Language = {
@@ -194,6 +195,7 @@ export const en: Language = {
         'snapshot X | snapshot X as Y | snapshot X called Y | snapshot X named Y | snapshot X and call it Y | take a snapshot of X called Y | take a snapshot of X named Y | take a snapshot of X | make a snapshot of X | create a snapshot of X',
       migrate: 'move X to Y | migrate X to Y | move X over to Y | X to Y migrate',
       delete: 'delete X | destroy X | remove X',
+      update: 'update X | upgrade X | patch X | install updates on X | install updates in X',
       wake: 'wake X | wake up X | wake X up',
     },
     polite: [

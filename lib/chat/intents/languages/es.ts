@@ -104,6 +104,7 @@ export const es: Language = {
         'haz un snapshot de X | crea un snapshot de X | haz una instantanea de X | crea una instantanea de X',
       migrate: 'mueve X a Y | migra X a Y | mover X a Y | migrar X a Y',
       delete: 'borra X | elimina X | borrar X | eliminar X',
+      update: 'actualiza X | actualizar X',
       wake: 'despierta X | despierta a X | despertar X',
     },
     // "para" also means "for", so that "para adguard" can be the answer to a question.

@@ -104,6 +104,7 @@ export const fr: Language = {
       migrate:
         'deplace X vers Y | migre X vers Y | deplacer X vers Y | migrer X vers Y | deplace X sur Y',
       delete: 'supprime X | efface X | supprimer X | effacer X',
+      update: 'mets X a jour | mets a jour X | mettre a jour X',
       wake: 'reveille X | reveiller X',
     },
     polite: [

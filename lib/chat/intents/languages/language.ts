@@ -18,6 +18,7 @@ export type Verb =
   | 'migrate'
   | 'delete'
   | 'wake'
+  | 'update'
 
 export type Language = {
   code: LanguageCode

@@ -1,0 +1,261 @@
+/** Tools that update the packages of guests, or rehearse that in a copy. */
+import * as z from 'zod'
+import { age, count } from '../../base/format.ts'
+import { keyOf } from '../../base/keys.ts'
+import { guestRef } from '../../base/sites.ts'
+import { paths } from '../../base/urls.ts'
+import { whyNot } from '../../proxmox/guest-actions.ts'
+import { planRestore, readSettings } from '../../upkeep/copies/plan.ts'
+import { disksIn } from '../../upkeep/copies/settings.ts'
+import { whyNotOver } from '../../upkeep/restores/restore-job.ts'
+import { newRunName, readWaiting } from '../../upkeep/updates/manager.ts'
+import { countPackages, describePackage, whyNoUpdate } from '../../upkeep/updates/packages.ts'
+import { isRehearsalOf, lastResults, type UpdateResult } from '../../upkeep/updates/results.ts'
+import { canSnapshot } from '../../upkeep/updates/way-back.ts'
+import { defineActionTool, type Listing, refusal, type ToolContext } from '../define-tool.ts'
+import { chooseStorage, storageInput } from '../guests/backup.ts'
+import { guestTarget, requireOperateRole, vmidInput } from '../guests/target.ts'
+import { LEAVES_GUEST_ALONE, placeInput, skipInput } from '../restores/find-backups.ts'
+import { startsJob, upkeepOf } from '../start-job.ts'
+
+const MOST_GUESTS = 30
+const AT_ONCE = 4
+
+const vmidsInput = z
+  .array(vmidInput.meta({ description: undefined }))
+  .min(1)
+  .max(MOST_GUESTS)
+const saveToInput = storageInput.optional().meta({ description: 'Backup storage.' })
+
+/** Throws why the guest cannot be updated. */
+const readGuest = async (context: ToolContext, vmid: number) => {
+  const { upkeep, site } = upkeepOf(context)
+  const target = await guestTarget(context, vmid)
+  const { ref, label } = target
+  const open = upkeep.jobs.openOn(keyOf('guest', guestRef({ site: site.id, vmid })))
+  const busy = whyNot('shutdown', target.guest) ?? (open && `${open.title} is still running.`)
+  if (busy) throw refusal('state', 'conflict', busy)
+  const [waiting, settings] = await Promise.all([
+    readWaiting(site, ref, label),
+    readSettings(site, ref),
+  ])
+  const major = whyNoUpdate(waiting.packages)
+  if (major) throw refusal('state', 'conflict', `${label} is not updated: ${major}`)
+  return { ...target, ...waiting, settings }
+}
+type Guest = Awaited<ReturnType<typeof readGuest>>
+
+const inBatches = async <T>(vmids: number[], read: (vmid: number) => Promise<T>): Promise<T[]> => {
+  const [unique, all] = [[...new Set(vmids)], [] as T[]]
+  while (unique.length > 0) all.push(...(await Promise.all(unique.splice(0, AT_ONCE).map(read))))
+  return all
+}
+
+/** The storage for its backup. Throws unless there is room for that and for a copy. */
+const planBackup = async (
+  context: ToolContext,
+  { ref: { node, kind }, row, settings }: Guest,
+  { saveTo, storage }: { saveTo?: string | undefined; storage?: string | undefined },
+): Promise<string> => {
+  const used = row.disk ?? 0
+  const stores = await context.proxmox.nodes.storages(node)
+  const { store, whyNot: full } = chooseStorage(stores, saveTo, used, node)
+  if (full) throw refusal('storage', 'conflict', full)
+  // Named as on a backup server, where the size is that of the data.
+  const volid = `${store.storage}:backup/${kind === 'lxc' ? 'ct' : 'vm'}/`
+  const backup = { volid, at: 0, size: used }
+  await planRestore(upkeepOf(context).site, settings, { node, backup, storage })
+  return store.storage
+}
+
+const labelOf = (guests: readonly Guest[]): string =>
+  guests.length > 3 ? count(guests.length, 'guest') : guests.map(({ label }) => label).join(', ')
+
+const waitingIn = (guests: readonly Guest[]): string =>
+  `Waiting, by the last package lists: ${guests.map((g) => `${countPackages(g.packages)} in ${g.label}`).join(', ')}.`
+
+type Planned = Guest & { saveTo: string | undefined; rehearsal: UpdateResult | undefined }
+
+const listingOf = ({ label, packages, rehearsal }: Planned): Listing[] => {
+  const isPinned = rehearsal?.outcome === 'passed'
+  const lines = (isPinned ? rehearsal.packages : packages).map(describePackage)
+  const title = `${label}: ${isPinned ? 'exactly these versions, as rehearsed' : 'these, and what new package lists add'}`
+  return lines.length > 0 ? [{ title, lines }] : []
+}
+
+const factsOf = (context: ToolContext, guest: Planned): string[] => {
+  const { label, ref, saveTo, rehearsal, settings } = guest
+  const checks = upkeepOf(context).site.checksOf(ref.vmid)
+  const unsaved = disksIn(settings).filter((disk) => !disk.isCdrom && !disk.isBackedUp)
+  return [
+    rehearsal
+      ? `${rehearsal.outcome === 'broke' ? 'CAREFUL, its rehearsal failed' : 'Rehearsed'} ${age(rehearsal.at, context.clock.now())} ago (${paths.job(rehearsal.job)}): ${rehearsal.text}`
+      : `${label} was not rehearsed`,
+    ...(checks.length > 0
+      ? []
+      : [
+          `${label} has no service check, so only a failed unit or container or a closed port undoes its update`,
+        ]),
+    ...(saveTo
+      ? [
+          `${label} can take no snapshot. It is backed up to ${saveTo}; a rollback restores over it${unsaved.length > 0 ? `, except ${unsaved.map(({ key }) => key).join(', ')}` : ''}, and deletes any snapshots that it has`,
+        ]
+      : []),
+  ]
+}
+
+export const guestUpdate = defineActionTool({
+  name: 'guest_update',
+  title: 'Update the packages of guests',
+  description:
+    'Updates running guests with apt or apk, in turn: snapshot or backup, update, rollback if services fail. Requires approval by a person. Returns a job.',
+  topic: 'guests',
+  proof: 'the job runs; it ends when all that worked before works again',
+  rules: {
+    ...LEAVES_GUEST_ALONE,
+    tier: {
+      lowest: 'RED',
+      highest: 'RED',
+      reason: 'services restart, and a rollback loses what was written since the snapshot',
+    },
+    approver: 'admin',
+    destroysGuest: true,
+  },
+  words: {
+    action: 'Update {label}',
+    button: 'Update',
+    event: 'update of',
+    tag: 'updating',
+    noun: 'Update',
+    doing: 'being updated',
+    afterFailure: 'See its job.',
+  },
+  tasks: [],
+  input: () =>
+    z.strictObject({
+      vmids: vmidsInput,
+      keepSnapshot: z.boolean().optional(),
+      saveTo: saveToInput,
+    }),
+  key: ({ vmids }) => keyOf('guest', vmids[0]!),
+  async prepare(context, { vmids, keepSnapshot = false, saveTo }, onBehalfOf) {
+    requireOperateRole(context)
+    const { upkeep, site } = upkeepOf(context)
+    const results = lastResults(upkeep.jobs, site.id)
+    const planned = await inBatches(vmids, async (vmid): Promise<Planned> => {
+      const guest = await readGuest(context, vmid)
+      const last = results.get(vmid)
+      const isRehearsed = last && isRehearsalOf(last, guest.packages, context.clock.now())
+      const known = { ...guest, rehearsal: isRehearsed ? last : undefined }
+      if (await canSnapshot(site, guest.ref)) return { ...known, saveTo: undefined }
+      const why = whyNotOver(guest.settings, guest.ref)
+      const text = `${guest.label} can take no snapshot, and a restore could not undo its update: ${why}`
+      if (why) throw refusal('state', 'conflict', text)
+      return { ...known, saveTo: await planBackup(context, guest, { saveTo }) }
+    })
+    const label = labelOf(planned)
+    const guests = planned.map(({ label, ref, saveTo, rehearsal }) => ({
+      ...{ label, ref, saveTo, run: newRunName() },
+      wanted: rehearsal?.outcome === 'passed' ? rehearsal.packages : undefined,
+    }))
+    const broke = planned.find(({ rehearsal }) => rehearsal?.outcome === 'broke')
+    return {
+      ...startsJob(context, 'guestUpdate', { label, guests, keepSnapshot }, onBehalfOf),
+      label,
+      targets: planned.flatMap(({ targets }) => targets),
+      fingerprint: planned.map((g) => [g.fingerprint, g.saveTo, g.rehearsal?.job]).join('|'),
+      notForMachines: broke?.rehearsal?.text,
+      plan: {
+        before: waitingIn(planned),
+        calls: [
+          'download the packages, and note which checks, units, ports and containers work',
+          'take a snapshot, or else make a backup and prove it in a copy',
+          'install them without questions, keeping changed configuration files',
+          'check again, and roll back if something that worked now fails',
+          ...(planned.length > 1 ? ['go on to the next guest; stop at the first failure'] : []),
+        ],
+        expected: `${label}: updated and working, or rolled back.`,
+        undo: 'guest_rollback, while the snapshot exists',
+        goes: 'Updated services restart. A rollback loses what the guest has written since the snapshot or backup',
+        stays: keepSnapshot
+          ? 'The snapshot, until the next update of its guest; backups'
+          : 'Backups. The snapshot is deleted once the checks pass; without a check it stays until the next update',
+        checked: planned.flatMap((guest) => factsOf(context, guest)),
+        listings: planned.flatMap(listingOf),
+      },
+    }
+  },
+})
+
+export const guestUpdateRehearse = defineActionTool({
+  name: 'guest_update_rehearse',
+  title: 'Rehearse the update of containers',
+  description:
+    'Tries the apt update of containers in copies without network. guest_update then installs the same versions. Returns a job.',
+  topic: 'guests',
+  proof: 'the job runs; it starts the copy only after reading back that no card is connected',
+  rules: {
+    ...LEAVES_GUEST_ALONE,
+    tier: {
+      lowest: 'YELLOW',
+      highest: 'YELLOW',
+      reason: 'the container only downloads packages; they are installed in a copy',
+    },
+  },
+  words: {
+    action: 'Rehearse the update of {label}',
+    button: 'Rehearse',
+    event: 'rehearsal of the update of',
+    noun: 'Rehearsal',
+    doing: 'being rehearsed',
+    afterFailure: 'See its job.',
+  },
+  tasks: [],
+  input: () =>
+    z.strictObject({
+      vmids: vmidsInput,
+      saveTo: saveToInput,
+      storage: placeInput.storage,
+      skip: skipInput,
+    }),
+  key: ({ vmids }) => keyOf('backup', vmids[0]!),
+  async prepare(context, { vmids, saveTo, storage, skip = [] }, onBehalfOf) {
+    requireOperateRole(context)
+    const planned = await inBatches(vmids, async (vmid) => {
+      const guest = await readGuest(context, vmid)
+      if (guest.ref.kind !== 'lxc' || guest.manager !== 'apt')
+        throw refusal(
+          'state',
+          'conflict',
+          `${guest.label} is no container with apt, so its update cannot be rehearsed.`,
+          'An update without a rehearsal is rolled back if it fails.',
+        )
+      return { ...guest, saveTo: await planBackup(context, guest, { saveTo, storage }) }
+    })
+    const label = labelOf(planned)
+    const guests = planned.map(({ label, ref, saveTo }) => ({
+      ...{ label, ref, saveTo },
+      run: newRunName(),
+    }))
+    const stores = [...new Set(guests.map((guest) => guest.saveTo))].join(', ')
+    return {
+      ...startsJob(context, 'updateRehearsal', { label, guests, storage, skip }, onBehalfOf),
+      label,
+      targets: planned.flatMap(({ targets }) => targets),
+      fingerprint: planned.map((g) => [g.fingerprint, g.saveTo]).join('|'),
+      plan: {
+        before: waitingIn(planned),
+        calls: [
+          'refresh the package lists of the container, and download its updates',
+          `back it up to ${stores}, and restore a copy without network`,
+          'check the copy, install the packages in it, check it, reboot it and check it again',
+          'delete the copy',
+        ],
+        expected: `It is known whether the update breaks ${label}.`,
+        undo: 'nothing to undo',
+        goes: 'Nothing',
+        stays: `The installed packages of ${label}; the new backup on ${stores}`,
+      },
+    }
+  },
+})

@@ -1,0 +1,169 @@
+/** `/updates`: what waits in guests and on nodes, and the buttons that install it. */
+import * as z from 'zod'
+import { seconds, sleep } from '../../lib/base/clock.ts'
+import { guestRef } from '../../lib/base/sites.ts'
+import { paths } from '../../lib/base/urls.ts'
+import { factOn } from '../../lib/problems/fact-rules.ts'
+import { securityUpdates } from '../../lib/problems/subjects/updates.ts'
+import type { Result } from '../../lib/tools/types.ts'
+import { lastResults, updatesTarget } from '../../lib/upkeep/updates/results.ts'
+import {
+  type SiteUpdates,
+  updatesJson,
+  updatesPage,
+  updatesText,
+} from '../../views/updates/updates.ts'
+import { actionOutcomes, answerAction, patienceFor } from '../cluster/actions.ts'
+import { actionDone } from '../cluster/schemas.ts'
+import type { AppContext } from '../context.ts'
+import { maybe } from '../http/fields.ts'
+import { pageTypes, route } from '../http/route.ts'
+
+const counted = () => z.int().nullable().meta({ description: 'Packages; null = not counted' })
+const response = () =>
+  z.strictObject({
+    sites: z.array(
+      z.strictObject({
+        site: z.string().nullable(),
+        job: z.int().nullable().meta({ description: 'The update or rehearsal that runs' }),
+        guests: z.array(
+          z.strictObject({
+            ...{ vmid: z.int(), name: z.string(), waiting: counted(), checks: z.int() },
+            last: z
+              .strictObject({ outcome: z.string(), job: z.int(), at: z.string(), text: z.string() })
+              .nullable(),
+          }),
+        ),
+        nodes: z.array(
+          z.strictObject({ name: z.string(), waiting: counted(), security: counted() }),
+        ),
+      }),
+    ),
+  })
+
+const updatesIn = (app: AppContext): SiteUpdates[] => {
+  const checks = new Map<string | undefined, number>()
+  for (const { check } of app.checks.list())
+    checks.set(check.guest, (checks.get(check.guest) ?? 0) + 1)
+  return app.sites.all.map(({ id: site, hasSsh, cluster, guestUpdates }) => {
+    const { guests, nodes } = cluster.snapshot()
+    const results = lastResults(app.jobs, site)
+    const known = (topic: 'updates' | typeof securityUpdates, node: string) => {
+      const read = factOn(cluster.probes, topic, node)
+      return read.isKnown ? read.value : undefined
+    }
+    return {
+      ...{ site, hasSsh, running: app.jobs.openOn(updatesTarget({ site })) },
+      guests: guests
+        .filter(
+          ({ vmid, condition }) => condition === 'running' && !app.records.copies.has(site, vmid),
+        )
+        .map(({ vmid, name }) => ({
+          ...{ vmid, name, waiting: guestUpdates?.of(vmid), last: results.get(vmid) },
+          checks: checks.get(guestRef({ site, vmid })) ?? 0,
+        })),
+      nodes: nodes
+        .filter(({ reach }) => reach === 'online')
+        .map(({ name }) => ({
+          ...{ name, waiting: known('updates', name) },
+          security: known(securityUpdates, name),
+        })),
+    }
+  })
+}
+
+export const show = route(
+  {
+    method: 'get',
+    path: paths.updates(),
+    scope: 'view',
+    summary: 'Waiting packages of guests and nodes, and how the last updates ended.',
+    response,
+    types: pageTypes,
+  },
+  async ({ caller, send }, app) => {
+    const mayAct = caller.scope !== 'view'
+    // Counting runs a program of the container as root.
+    if (caller.session && mayAct && !app.stop.state().pressed) {
+      const rounds = app.sites.all.map((site) => site.guestUpdates?.readDue(Infinity))
+      await Promise.race([Promise.all(rounds), sleep(app.clock, COUNT_MS)])
+    }
+    const page = { now: app.clock.now(), mayAct, sites: updatesIn(app) }
+    return send({
+      html: () => updatesPage(page),
+      text: () => updatesText(page),
+      json: () => updatesJson(page),
+    })
+  },
+)
+
+/** How long the page waits for counts. The others are there at the next visit. */
+const COUNT_MS = seconds(1.5)
+
+const several = <T>(one: z.ZodType<T>, what: string) =>
+  z
+    .preprocess(
+      (given) => [given ?? []].flat(),
+      z.array(one).min(1, `Select at least one ${what}.`),
+    )
+    .meta({ description: 'Repeated in a form' })
+const ticked = () => z.union([z.literal('yes'), z.boolean()]).optional()
+
+const action = {
+  method: 'post',
+  scope: 'operate',
+  response: actionDone,
+  outcomes: actionOutcomes,
+} as const
+const pageAfter = ({ data }: Result): string =>
+  typeof data?.url === 'string' ? data.url : paths.updates()
+
+export const updateGuests = route(
+  {
+    ...action,
+    path: paths.updatesOf('guests'),
+    summary: 'Updates guests, or rehearses their update in a copy.',
+    body: () =>
+      z.strictObject({
+        verb: z.enum(['update', 'rehearse']),
+        vmid: several(z.coerce.number(), 'guest'),
+        keepSnapshot: ticked(),
+        cluster: maybe(24),
+      }),
+  },
+  async ({ c, caller, body: { verb, vmid: vmids, keepSnapshot, cluster } }, app) => {
+    const isUpdate = verb === 'update'
+    const result = await app.tools.call({
+      ...{ caller, waitMs: patienceFor(c) },
+      tool: isUpdate ? 'guest_update' : 'guest_update_rehearse',
+      args: {
+        vmids,
+        ...(isUpdate && keepSnapshot && { keepSnapshot: true }),
+        ...(cluster && { cluster }),
+      },
+    })
+    return answerAction(c, result, () => '', pageAfter(result))
+  },
+)
+
+export const updateNodes = route(
+  {
+    ...action,
+    path: paths.updatesOf('nodes'),
+    summary: 'Updates nodes, one at a time.',
+    body: () =>
+      z.strictObject({
+        node: several(z.string(), 'node'),
+        noReboot: ticked(),
+        migrate: ticked(),
+        cluster: maybe(24),
+      }),
+  },
+  async ({ c, caller, body: { node: nodes, noReboot, migrate, cluster } }, app) => {
+    const result = await app.tools.call({
+      ...{ tool: 'node_update', caller, waitMs: patienceFor(c) },
+      args: { nodes, reboot: !noReboot, migrate: Boolean(migrate), ...(cluster && { cluster }) },
+    })
+    return answerAction(c, result, () => '', pageAfter(result))
+  },
+)
