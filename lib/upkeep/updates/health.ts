@@ -16,7 +16,7 @@ export type Health = { checks: string[]; units: string[]; containers: string[]; 
 
 const RECOVERS_MS = minutes(2)
 /** A service that crashes right after its start must not pass. */
-const HOLDS_MS = seconds(5)
+const HOLDS_MS = seconds(4)
 /** Started by timers or logins, and no service of the guest. */
 const TRANSIENT = /^(?:run-|user(?:-runtime-dir)?@|apt-daily)/
 
@@ -103,7 +103,7 @@ export const findBroken = async (
 ): Promise<string | undefined> => {
   const { clock } = site
   const began = clock.now()
-  for (let wellSince: number | undefined; ; await sleep(clock, seconds(2), step.signal)) {
+  for (let wellSince: number | undefined; ; await sleep(clock, seconds(clock.now() - began < 2 * HOLDS_MS ? 1 : 3), step.signal)) {
     const faults: Fault[] = await findFaults(site, step, ref, before)
     wellSince = faults.length > 0 ? undefined : (wellSince ?? clock.now())
     if (wellSince !== undefined && clock.now() - wellSince >= HOLDS_MS) return undefined

@@ -153,7 +153,8 @@ updates('nodes go in turn, the own one last, and their guests come back', async 
 
 updates('guests can be migrated for the reboot', async (t) => {
   const jarvis = await open(t)
-  const { node } = t.guest(303)
+  const { node, disk } = t.guest(303)
+  jarvis.lab.world.storage(disk.storage).nodes = undefined
   setAilment(jarvis.lab.world.node(node), 'updates-waiting', true)
   const job = await runJob(jarvis, 'node_update', { nodes: [node], migrate: true })
   assert.is(job.state, 'done', job.text)
