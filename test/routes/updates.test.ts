@@ -21,7 +21,7 @@ page('lists what waits, and offers a viewer no form', async ({ jarvis }) => {
 
 page('several guests make one approval, and none make an error', async ({ jarvis }) => {
   const post = (vmid: number[]) =>
-    jarvis.post('/updates/guests', { json: { verb: 'update', vmid } })
+    jarvis.post('/updates/guests', { as: 'alice', json: { verb: 'update', vmid } })
   assert.match(await (await post([])).text(), 'Select at least one guest')
   assert.is((await post([302, 303])).status, 202)
   assert.is(jarvis.safety.approvals.waiting().length, 1)

@@ -37,7 +37,7 @@ export type GuestUpdate = {
 }
 export type GuestsInput = InSite & { label: string; guests: GuestUpdate[]; keepSnapshot: boolean }
 
-/** If Jarvis was away for longer, a rollback would lose more than the approver had in mind. */
+/** If Jarvis was away for longer, a rollback would lose more than its approver expected. */
 const ROLLS_BACK_MS = hours(6)
 
 type Kept = { health: Health; way: WayBack; failure: Failure; broken: string; stillBroken: string }

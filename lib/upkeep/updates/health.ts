@@ -103,7 +103,11 @@ export const findBroken = async (
 ): Promise<string | undefined> => {
   const { clock } = site
   const began = clock.now()
-  for (let wellSince: number | undefined; ; await sleep(clock, seconds(clock.now() - began < 2 * HOLDS_MS ? 1 : 3), step.signal)) {
+  for (
+    let wellSince: number | undefined;
+    ;
+    await sleep(clock, seconds(clock.now() - began < 2 * HOLDS_MS ? 1 : 3), step.signal)
+  ) {
     const faults: Fault[] = await findFaults(site, step, ref, before)
     wellSince = faults.length > 0 ? undefined : (wellSince ?? clock.now())
     if (wellSince !== undefined && clock.now() - wellSince >= HOLDS_MS) return undefined

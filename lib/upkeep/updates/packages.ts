@@ -25,7 +25,10 @@ export const parsePlan = (output: string): Package[] => {
       const { name = '', from, to } = groups
       found.set(name, { ...found.get(name), name, ...(from && { from }), ...(to && { to }) })
     } else if (/^(?:Inst|Remv|Purg|\([\d /]+\) (?:Upgrading|Installing|Purging)) /.test(line))
-      throw new AppError('failed', 'The package manager has planned a change that Jarvis cannot read.')
+      throw new AppError(
+        'failed',
+        'The package manager has planned a change that Jarvis cannot read.',
+      )
   }
   return [...found.values()].sort((a, b) => (a.name < b.name ? -1 : 1))
 }

@@ -70,9 +70,9 @@ approvers('deleting a guest and shell commands stay with admins', async (t) => {
   assert.equal(forAdmins, [
     'guest_rollback',
     'guest_restore_over',
-    'backup_prune',
     'guest_update',
     'node_update',
+    'backup_prune',
     'guest_delete',
     'guest_command',
     'run_command',
