@@ -23,7 +23,7 @@ page('several guests make one approval, and none make an error', async ({ jarvis
   const post = (vmid: number[]) =>
     jarvis.post('/updates/guests', { as: 'alice', json: { verb: 'update', vmid } })
   assert.match(await (await post([])).text(), 'Select at least one guest')
-  assert.is((await post([302, 303])).status, 202)
+  assert.is((await post([302, 303])).status, 307)
   assert.is(jarvis.safety.approvals.waiting().length, 1)
 })
 

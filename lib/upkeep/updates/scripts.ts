@@ -16,7 +16,7 @@ elif command -v apk >/dev/null; then echo 'manager apk'; apk upgrade --simulate
 else exit ${NO_MANAGER}; fi`,
 )
 
-/** needrestart could restart the unit that runs dpkg. */
+/** needrestart could restart the unit that runs dpkg. A node keeps apt's cache, for a downgrade by hand. */
 const WORK = guestScript(
   'updates-work',
   `dir=$1 verb=$2; shift 2
@@ -38,7 +38,7 @@ apt_install() {
   get -o Dpkg::Options::=--force-confdef -o Dpkg::Options::=--force-confold \\
     -o "DPkg::Pre-Invoke::=touch $dir/began" install "$@" || { [ -e "$dir/began" ] && return 1; return ${UNCHANGED}; }
   apt-mark showmanual | grep -vxF "$manual" | xargs -r apt-mark auto
-  apt-get clean; return 0
+  [ -d /etc/pve ] || apt-get clean; return 0
 }
 apk_download() { apk update && apk upgrade --simulate >"$dir/plan"; }
 apk_install() {
