@@ -22,6 +22,7 @@ cluster:
     # Roles of tokens; one token can have several.
     # audit reads. operate starts, stops, backs up and migrates guests. environments creates containers in one
     # resource pool. manage opens consoles and edits guests. destroy deletes guests; without it, Jarvis cannot delete any.
+    # restore and backups let it restore guests and change backup jobs without SSH.
     - id: "jarvis@pve!audit"
       # secret: 00000000-0000-0000-0000-000000000000
       # secretFile: secrets/audit

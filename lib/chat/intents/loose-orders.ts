@@ -9,13 +9,15 @@ import { type Question, subjectsOf } from './question.ts'
 import { type Clause, hasTag, isQuestion, joined, type Reading, withoutLead } from './reading.ts'
 import { uniqueName } from './site-names.ts'
 
+type LooseVerb = keyof typeof looseVerbs
+
 const MOST_OFFERS = 4
 /** With these words the order is about something in a guest, or about more than its verb. */
 const OTHER_OBJECT =
   /\b(at boot|on boot|autostart|service|roll|rollback|restore|job|snapshot .*(call|called|name|named)|(delete|remove) .*(snapshot|backup))\b/
 
 /** Not in "shut adguard off, the site will not load", where the comma is often missing. */
-const isNegated = (text: string, verb: Verb): boolean =>
+const isNegated = (text: string, verb: LooseVerb): boolean =>
   new RegExp(
     `\\bnot\\b.*${looseVerbs[verb].source}|${looseVerbs[verb].source}( \\S+){0,2} not\\b`,
   ).test(text)
@@ -35,7 +37,7 @@ export const looseOrders = (
         : [uniqueName(snapshot, s.guest.site, guestRef(s.guest))]
   const offers = reading.clauses.flatMap((clause) => {
     const text = clause.words.join(' ')
-    const verb = (Object.keys(looseVerbs) as Verb[]).find((one) => looseVerbs[one].test(text))
+    const verb = (Object.keys(looseVerbs) as LooseVerb[]).find((one) => looseVerbs[one].test(text))
     if (!verb || isQuestion(clause) || isNegated(text, verb) || OTHER_OBJECT.test(text)) return []
     const meant = [
       clause.subjects,

@@ -240,6 +240,8 @@ const guestTools: Partial<Record<Verb, string>> = {
   reboot: 'guest_reboot',
   force: 'guest_stop',
   backup: 'guest_backup',
+  test: 'backup_test',
+  restore: 'guest_restore',
   snapshot: 'guest_snapshot',
   migrate: 'guest_migrate',
   delete: 'guest_delete',

@@ -86,7 +86,7 @@ export const backupLookups: Lookup[] = [
     words: 'backup backed_up back_up vzdump unbacked nightly_job',
     weak: 'unprotected covered',
     beside: 'backup_job job size big status storage included stored outdated',
-    page: paths.storages(),
+    page: paths.backups(),
     all: (asked) => (asked.has('failed') ? undefined : withBackupAge(asked, ofAll(asked))),
     guest: (asked, guest) =>
       asked.has('failed') ? undefined : withBackupAge(asked, ofGuest(asked, guest)),
@@ -96,7 +96,7 @@ export const backupLookups: Lookup[] = [
     words: '',
     weak: 'backup backed_up back_up vzdump backup_job nightly_job',
     beside: `${RUNS} task job failed error problem running in_progress why`,
-    page: paths.storages(),
+    page: paths.backups(),
     knowsPast: true,
     tainted: true,
     all: (asked) => withBackupAge(asked, runsOf(asked) + ofAll(asked)),

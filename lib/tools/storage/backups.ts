@@ -1,6 +1,7 @@
 import * as z from 'zod'
 import { age, bytes, count } from '../../base/format.ts'
 import { nameOf } from '../../base/sanitize.ts'
+import { paths } from '../../base/urls.ts'
 import type { BackupState } from '../../cluster/state/types.ts'
 import { defineReadOnlyTool } from '../define-tool.ts'
 import { unknownName } from '../find-target.ts'
@@ -11,12 +12,21 @@ export const backupStatus = defineReadOnlyTool({
   name: 'backup_status',
   title: 'State of backups',
   description:
-    'Newest backup of each guest with age, storage and size, and whether a backup job covers it. Guests without a backup come first.',
+    'Newest backup of each guest with age, storage and size, whether a backup job covers it, and its restore test. Guests without a backup come first.',
   topic: 'storage',
   rules: {
     tier: { lowest: 'GREEN', highest: 'GREEN', reason: 'reads the list of backups' },
     taint: 'if suspicious',
   },
+  asked: [
+    {
+      title: 'Restore tests',
+      words: 'restore restorable restore_test',
+      beside: 'backup test tested last',
+      of: ['site', 'guest'],
+      page: paths.backups(),
+    },
+  ],
   input: () => z.strictObject({ vmid: vmidInput.optional() }),
   read: async (context, { vmid }) => {
     const now = context.clock.now()
@@ -31,11 +41,12 @@ export const backupStatus = defineReadOnlyTool({
       )
     // A backup can be missing from the list only because a storage could not be read.
     const isComplete = parts.backups.at !== undefined && parts.backups.failure === undefined
+    const tests = context.upkeep?.tests.latest(context.site)
     const sorted = [...found].sort((a, b) => (a.last?.at ?? 0) - (b.last?.at ?? 0))
     const never = found.filter((b) => !b.last).length
     const head = `${count(found.length, 'guest')}, ${never} without a backup${isComplete ? '' : ' (some storages could not be read)'}; ${dataAge(parts.backups, now)}.`
     const { text, shown } = renderTable([head], {
-      titles: ['ID#', 'NAME', 'NODE', 'LAST', 'STORAGE', 'SIZE#', 'KEPT#', 'JOB'],
+      titles: ['ID#', 'NAME', 'NODE', 'LAST', 'STORAGE', 'SIZE#', 'KEPT#', 'JOB', 'RESTORE TEST'],
       rows: sorted,
       cells: (b) => [
         String(b.vmid),
@@ -46,6 +57,9 @@ export const backupStatus = defineReadOnlyTool({
         bytes(b.last?.size),
         String(b.count),
         b.isJobUnknown ? 'unknown' : b.uncovered ? 'in no job' : 'in a job',
+        tests?.has(b.vmid)
+          ? `${tests.get(b.vmid)!.outcome} ${age(tests.get(b.vmid)!.at, now)} ago`
+          : 'never',
       ],
     })
     return { text, data: { total: found.length, backups: shown.map(summaryOf) } }

@@ -100,7 +100,8 @@ const judge = async (asking: Asking, state: CheckState, inside: Inside) => {
   return text === undefined ? undefined : { text }
 }
 
-export type Tried = { proof: RestoreTest['proof']; text: string }
+/** `at`: since when it works (ms), without the time for which it was watched. */
+export type Tried = { proof: RestoreTest['proof']; text: string; at: number }
 
 const broken = (text: string): AppError =>
   new AppError('failed', text, {
@@ -119,14 +120,19 @@ export const tryOut = async (
   const demandRunning = async (): Promise<void> => {
     if (!(await isRunning(site, copy))) throw broken('The copy has stopped by itself.')
   }
+  const began = clock.now()
   const { agent = '' } = await readSettings(site, copy)
   if (!ssh || (copy.kind === 'qemu' && !/^(?:enabled=)?1\b|,enabled=1/.test(agent))) {
     await sleep(clock, STAYS_UP_MS, signal)
     await demandRunning()
     const why = ssh ? 'it has no guest agent' : 'Jarvis has no SSH'
-    return { proof: 'start', text: `it starts; nothing inside was checked, because ${why}` }
+    return {
+      proof: 'start',
+      at: began,
+      text: `it starts; nothing inside was checked, because ${why}`,
+    }
   }
-  const began = clock.now()
+  let upAt: number | undefined
   for (;;) {
     const look = await runInside(ssh, copy, { script: LOOK, timeoutMs: COMMAND_MS, signal })
     signal.throwIfAborted()
@@ -142,18 +148,20 @@ export const tryOut = async (
       const found = await judge({ site, ssh, copy, signal }, state, inside!)
       if (found) failures.push({ ...found, text: `${harmless(state.check.name)}: ${found.text}` })
     }
+    if (answers) upAt ??= clock.now()
     const isChecked = inside !== undefined && checks.length > 0
     const isSettled = isChecked || clock.now() - began >= STAYS_UP_MS
     if (failures.length === 0 && isSettled)
       return isChecked
-        ? { proof: 'checks', text: `${count(checks.length, 'check')} passed` }
-        : { proof: 'boot', text: 'it boots; no service was checked' }
+        ? { proof: 'checks', at: clock.now(), text: `${count(checks.length, 'check')} passed` }
+        : { proof: 'boot', at: upAt ?? began, text: 'it boots; no service was checked' }
     const text = failures.map((failure) => failure.text).join('; ')
     if (failures.some(({ isFinal }) => isFinal) || clock.now() - began > BOOT_MS)
       throw broken(`In the copy, ${text}.`)
     if (!answers) await demandRunning()
     report(text ? `waits: ${text}` : 'watches whether it stays up')
-    await sleep(clock, clock.now() - began < seconds(15) ? 300 : seconds(3), signal)
+    const isEager = text && clock.now() - began < seconds(15)
+    await sleep(clock, isEager ? 300 : seconds(3), signal)
   }
 }
 

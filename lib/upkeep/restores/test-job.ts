@@ -123,9 +123,9 @@ const phasesOf = (kit: Kit): [name: string, run: Phase][] => {
       async (step, backup, planned) => {
         const site = siteOf(step)
         const checks = insideChecks(site, step.input.original.vmid, step.input.skip)
-        const { proof, text: found } = await tryOut(site, step, copy(step, backup), checks)
+        const { proof, at, text: found } = await tryOut(site, step, copy(step, backup), checks)
         const { began, plan } = planned()
-        const recoverS = Math.round((kit.clock.now() - began) / 100) / 10
+        const recoverS = Math.round((at - began) / 100) / 10
         const text =
           plan.leftOut.length > 0 ? `${found}; without ${plan.leftOut.join(', ')}` : found
         record(kit, step, backup, { outcome: 'passed', proof, recoverS, text })

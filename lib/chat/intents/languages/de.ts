@@ -113,6 +113,8 @@ export const de: Language = {
       force: 'erzwinge das ende von X | schalte X hart aus | X hart ausschalten | wuerge X ab',
       backup:
         'sichere X | X sichern | mach ein backup von X | mache ein backup von X | erstelle ein backup von X | mach eine sicherung von X | mache eine sicherung von X | erstelle eine sicherung von X',
+      test: 'teste das backup von X | teste die sicherung von X',
+      restore: 'stelle X als neuen gast wieder her',
       snapshot:
         'mach einen snapshot von X | mache einen snapshot von X | erstelle einen snapshot von X',
       migrate:

@@ -61,7 +61,7 @@ export const tags = {
 export type Tag = keyof typeof tags
 
 /** Finds an order among other words. It is then offered as a button. */
-export const looseVerbs: Readonly<Record<Verb, RegExp>> = {
+export const looseVerbs: Readonly<Record<Exclude<Verb, 'test' | 'restore'>, RegExp>> = {
   reboot: /\b(restart|reboot|bounce|kick|cycle)\b/,
   force: /\b(kill|force)\b/,
   shutdown:
@@ -191,6 +191,8 @@ export const en: Language = {
       force: 'force stop X | force X off | force off X | hard stop X | kill X',
       backup:
         'back up X | back X up | backup X | make a backup of X | take a backup of X | create a backup of X | do a backup of X',
+      test: 'test the backup of X | test the last backup of X | run a restore test of X | run a restore test for X',
+      restore: 'restore X as a new guest | restore a copy of X',
       snapshot:
         'snapshot X | snapshot X as Y | snapshot X called Y | snapshot X named Y | snapshot X and call it Y | take a snapshot of X called Y | take a snapshot of X named Y | take a snapshot of X | make a snapshot of X | create a snapshot of X',
       migrate: 'move X to Y | migrate X to Y | move X over to Y | X to Y migrate',

@@ -100,6 +100,8 @@ export const es: Language = {
       force: 'fuerza el apagado de X | forzar el apagado de X',
       backup:
         'haz una copia de seguridad de X | haz una copia de X | haz un backup de X | crea una copia de seguridad de X | hacer una copia de seguridad de X | respalda X',
+      test: 'prueba la copia de seguridad de X | prueba el backup de X',
+      restore: 'restaura una copia de X',
       snapshot:
         'haz un snapshot de X | crea un snapshot de X | haz una instantanea de X | crea una instantanea de X',
       migrate: 'mueve X a Y | migra X a Y | mover X a Y | migrar X a Y',

@@ -99,6 +99,8 @@ export const fr: Language = {
       force: "force l'arret de X | forcer l'arret de X",
       backup:
         'sauvegarde X | sauvegarder X | fais une sauvegarde de X | fais un backup de X | faire une sauvegarde de X',
+      test: 'teste la sauvegarde de X | teste le backup de X',
+      restore: 'restaure une copie de X',
       snapshot:
         'fais un snapshot de X | prends un snapshot de X | fais un instantane de X | prends un instantane de X',
       migrate:

@@ -14,6 +14,8 @@ export type Verb =
   | 'reboot'
   | 'force'
   | 'backup'
+  | 'test'
+  | 'restore'
   | 'snapshot'
   | 'migrate'
   | 'delete'
