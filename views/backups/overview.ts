@@ -216,8 +216,8 @@ export const backupsPage = (m: BackupsPage): PageBody => {
     body: html`${head([{ text: 'Backups' }], { title: 'Backups', right: linkButton({ text: 'Backup servers', href: paths.backupServers() }) })}
 ${storedPanel('restorable', 'Can I get it back?', list)}${storedPanel('tests', 'Restore tests', schedulesOf(m))}${storedPanel('deleted', 'A deleted guest', deletedForm)}
 ${formLinks([
-  { text: 'text', href: `${paths.backups()}.txt` },
-  { text: 'JSON', href: `${paths.backups()}.json` },
+  { text: 'text', href: `${paths.backups()}?as=text` },
+  { text: 'JSON', href: `${paths.backups()}?as=json` },
 ])}`,
   }
 }

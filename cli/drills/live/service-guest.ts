@@ -72,7 +72,11 @@ export type Services = {
 }
 
 /** Returns once the three checks pass, and Jarvis knows what runs them. They end with the drill. */
-export const upWithChecks = async (t: Trial, guest: GuestSpec, { isForAlarms = true } = {}): Promise<Services> => {
+export const upWithChecks = async (
+  t: Trial,
+  guest: GuestSpec,
+  { isForAlarms = true } = {},
+): Promise<Services> => {
   if (!installed.has(t.guest)) await install(t, t.site.cards![NAMES.indexOf(guest.name)]!)
   await t.up()
   const address = await t.sh(inside(t, `hostname -I | cut -d ' ' -f 1`))

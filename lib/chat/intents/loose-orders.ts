@@ -2,7 +2,6 @@
 import { guestRef } from '../../base/sites.ts'
 import type { IntentContext } from '../lookups/saying.ts'
 import { en, looseVerbs } from './languages/en.ts'
-import type { Verb } from './languages/language.ts'
 import type { Subject } from './names.ts'
 import { readOrder } from './orders.ts'
 import { type Question, subjectsOf } from './question.ts'
