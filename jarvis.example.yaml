@@ -130,6 +130,15 @@ safety:
 checks: []
 #  - { name: photos, http: "http://192.168.1.30:2283", keyword: Welcome, guest: 303, everySeconds: 60 }
 
+# Proxmox Backup Servers (docs/backup-servers.md); ./jarvis setup --add backup-server writes this. Without fingerprint and
+# ca, the CAs of the system verify the server. sleeps: true is for one that is often off.
+backupServers: []
+#  - name: pbs
+#    address: 192.168.1.70
+#    fingerprint: "20:c9:…"
+#    token: { id: "jarvis@pbs!jarvis", secretFile: secrets/pbs }
+#    sleeps: false
+
 # Hosts with Docker or Podman: names from ssh.hosts, or nodes
 containers:
   hosts: []

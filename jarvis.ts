@@ -20,6 +20,7 @@ import { checkPublicUrl } from './lib/setup/doctor/public-url.ts'
 import { createRecords } from './lib/upkeep/records.ts'
 import { openAccess, type PasswordCost } from './lib/wiring/access.ts'
 import { openAlerts } from './lib/wiring/alerts.ts'
+import { openBackupServers } from './lib/wiring/backup-servers.ts'
 import { openChat } from './lib/wiring/chat.ts'
 import { openChecks } from './lib/wiring/checks.ts'
 import { createClaudeFor } from './lib/wiring/claude.ts'
@@ -150,7 +151,7 @@ const startOnce = async (options: Options, onStop: OnStop, restart: Surroundings
   // Before an owner makes the folder for a first file, which would then stay without them.
   addShipped(join(config.data, 'environments'))
   const lab = config.mode === 'lab' ? await import('./lab/bring-up.ts') : undefined
-  const simulated = await lab?.bringUpLab({ data: config.data, clock, log })
+  const simulated = await lab?.bringUpLab({ data: config.data, clock, log, hasBackupServer: true })
   if (simulated) onStop(simulated.stop)
   const machines = simulated ?? configuredMachines(config, clock)
   const cluster = connectCluster(storage, machines, onStop)
@@ -178,7 +179,12 @@ export type Storage = Awaited<ReturnType<typeof openStorage>>
 export const connectCluster = (storage: Storage, machines: Machines, onStop: OnStop) => {
   const reached = { ...storage, machines, ...openSsh(storage, machines, onStop) }
   const polled = { ...reached, ...openSites(reached, onStop) }
-  const read = { ...polled, checks: openChecks(polled, onStop), records: createRecords(storage.db) }
+  const read = {
+    ...polled,
+    backupServers: openBackupServers(polled, onStop),
+    checks: openChecks(polled, onStop),
+    records: createRecords(storage.db),
+  }
   return { ...read, incidents: watchForIncidents(read, onStop) }
 }
 export type Connected = ReturnType<typeof connectCluster>
@@ -247,6 +253,7 @@ export const serve = async (services: Services, around: Surroundings, onStop: On
   services.alerts.start(config.server.url ?? guessed ?? address(), { isGuess: !config.server.url })
   if (config.mode !== 'setup') cluster.start()
   services.checks.start()
+  services.backupServers.start()
   tools.recover().catch((error) => log.error('tools: recovery broke', { reason: messageOf(error) }))
   chat.recover()
   services.claude.recover({ url: config.server.url ?? address(), port: server.port })

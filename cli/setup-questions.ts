@@ -20,11 +20,14 @@ import { readPassword, readSecretFile } from './secret-input.ts'
 export const rolesOf = (args: Args): TokenRole[] =>
   rolesFrom((textOf(args, 'roles') ?? 'audit,operate').split(/[,\s]+/).filter(Boolean))
 
+const ON_NODE = 'pvenode cert info on the node'
+
 /** Throws `untrusted` unless the certificate matches `named` or the operator confirms it. */
 export const confirmFingerprint = async (
   shown: string,
   named: string | undefined,
   io: Io,
+  source = ON_NODE,
 ): Promise<void> => {
   if (named !== undefined) {
     if (fingerprintOf(named) === shown) return
@@ -32,7 +35,7 @@ export const confirmFingerprint = async (
       'untrusted',
       `The certificate does not match --fingerprint: it is ${shown}.`,
       {
-        next: 'No password was sent. Compare it with the output of pvenode cert info on the node.',
+        next: `No password was sent. Compare it with the output of ${source}.`,
       },
     )
   }
@@ -41,12 +44,14 @@ export const confirmFingerprint = async (
       'untrusted',
       'The certificate has to be confirmed, and there is no terminal to ask on.',
       {
-        next: `Compare it with the output of pvenode cert info on the node, then add --fingerprint ${shown}`,
+        next: `Compare it with the output of ${source}, then add --fingerprint ${shown}`,
         details: { fingerprint: shown },
       },
     )
-  io.err('Compare it with the output of this command on the node: pvenode cert info')
-  io.err('It is the fingerprint of pveproxy-ssl.pem if there is one, else of pve-ssl.pem.')
+  if (source === ON_NODE) {
+    io.err('Compare it with the output of this command on the node: pvenode cert info')
+    io.err('It is the fingerprint of pveproxy-ssl.pem if there is one, else of pve-ssl.pem.')
+  } else io.err(`Compare it with the output of ${source}.`)
   if (/^y(es)?$/i.test(await io.ask('Do the fingerprints match? (yes/no)', 'no'))) return
   throw new AppError(
     'untrusted',

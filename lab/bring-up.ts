@@ -12,17 +12,20 @@ import type { LabControl } from '../routes/context.ts'
 import { simulateCheck } from './checks.ts'
 import { createDemoAnthropic } from './claude/anthropic.ts'
 import { type Lab, type LabOptions, startLab } from './lab.ts'
+import { startPbs } from './pbs/server.ts'
 
 /** Starts it in this process; `stop` ends it. */
 export const bringUpLab = async ({
   data,
   clock,
   log,
+  hasBackupServer = false,
   ...options
 }: Pick<LabOptions, 'random' | 'cast' | 'keepsConnections'> & {
   data: string
   clock: Clock
   log: Log
+  hasBackupServer?: boolean
 }) => {
   const lab = await startLab({ ...options, clock, log, ssh: true })
   addTemplates(lab.world, clock.now())
@@ -38,7 +41,13 @@ export const bringUpLab = async ({
       { ...destroy, roles: ['destroy'] },
     ],
   }
-  const control: LabControl = lab.scenarios
+  const pbs = hasBackupServer ? await startPbs({ clock }) : undefined
+  const boardOf = (name: string) => (name.startsWith('pbs-') && pbs?.scenarios) || lab.scenarios
+  const control: LabControl = {
+    list: () => [...lab.scenarios.list(), ...(pbs?.scenarios.list() ?? [])],
+    on: (name, target) => boardOf(name).on(name, target),
+    off: (name) => boardOf(name).off(name),
+  }
   const keyFile = join(data, 'ssh_key')
   rmSync(keyFile, { force: true })
   writeFileSync(keyFile, lab.ssh?.key ?? '', { mode: 0o600 })
@@ -55,6 +64,7 @@ export const bringUpLab = async ({
     anthropic: anthropic.upstream,
     cluster,
     control,
+    backupServers: pbs ? [pbs.config] : [],
     /** For drills, which judge the state and not what tools say. */
     world: lab.world,
     replaceHostKey: async (host: string) => lab.ssh?.replaceHostKey(host),
@@ -75,7 +85,7 @@ export const bringUpLab = async ({
     // The data of demo mode lies one folder below; a STOP file of the whole installation counts as
     // well.
     stopFile: join(data, '..', 'STOP'),
-    stop: () => lab.stop().finally(anthropic.close),
+    stop: () => lab.stop().finally(anthropic.close).finally(pbs?.stop),
   }
 }
 

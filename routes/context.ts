@@ -3,6 +3,7 @@
 import type { HttpBindings } from '@hono/node-server'
 import type { Hono } from 'hono'
 import type { Caller } from '../lib/auth/auth.ts'
+import type { SiteId } from '../lib/base/sites.ts'
 import type { Consoles } from '../lib/consoles/consoles.ts'
 import type { Proxmox } from '../lib/proxmox/client.ts'
 import type { WizardLock } from '../lib/setup/wizard/session-lock.ts'
@@ -66,6 +67,8 @@ export type AppContext = RouteServices & {
   /** Counts refused requests. */
   refusals: RefusalLog
   consoles: Consoles
+  /** Reads single files from the backups of a site. */
+  backupFiles(site: SiteId): Proxmox['files']
   live: Live
   mcp: McpEndpoint
   /** The state of the set-up wizard. */

@@ -40,6 +40,7 @@ const areas: readonly Area[] = [
   { under: ['services', 'checks', 'api'], load: () => import('./areas/checks.ts') },
   { under: ['backups'], load: () => import('./areas/backups.ts') },
   { under: ['updates'], load: () => import('./areas/updates.ts') },
+  { under: ['backup-servers', 'backup-files'], load: () => import('./backup-servers/servers.ts') },
   { under: ['claude'], load: () => import('./areas/claude.ts') },
   { under: ['report', 'chat', 'settings'], load: () => import('./areas/reports.ts') },
   { under: ['projects'], load: () => import('./areas/projects.ts') },

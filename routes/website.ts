@@ -45,7 +45,8 @@ export const createWebsite = (
     onStop(() => part.close())
   const voice = config.voice.enabled ? createVoice(services) : undefined
   onStop(() => voice?.close())
+  const backupFiles: AppContext['backupFiles'] = (site) => services.sites.of(site).proxmox.files
   // One object, so that routes, streams and MCP see the same services.
-  const context: AppContext = Object.assign(base, { live, mcp, consoles, voice })
+  const context: AppContext = Object.assign(base, { live, mcp, consoles, voice, backupFiles })
   return { site: createSite(context), live, mcp, context }
 }

@@ -11,6 +11,7 @@ const architecture = suite('architecture')
 const arrows: Record<string, string[]> = {
   base: [],
   proxmox: ['base'],
+  pbs: ['base', 'proxmox'],
   live: ['base'],
   db: ['base'],
   'wake-on-lan': ['base', 'db'],
@@ -28,6 +29,7 @@ const arrows: Record<string, string[]> = {
   jobs: ['base', 'db'],
   setup: [
     'base',
+    'pbs',
     'db',
     'proxmox',
     'ssh',
@@ -51,6 +53,7 @@ const arrows: Record<string, string[]> = {
   consoles: ['base', 'proxmox', 'terminals'],
   tools: [
     'base',
+    'pbs',
     'db',
     'proxmox',
     'ssh',

@@ -26,6 +26,7 @@ import { type Args, type Command, numberOf, textOf } from '../command.ts'
 import { exit, type Io } from '../io.ts'
 import { passwordOption } from '../secret-input.ts'
 import { VERSIONS } from '../service/layout.ts'
+import { addBackupServer } from '../setup-backup-server.ts'
 import { confirmFingerprint, logIn, rolesOf } from '../setup-questions.ts'
 import { removeAccess, removeSiteFrom } from '../setup-remove.ts'
 import { demandUsableKey, setUpSsh, sshJson, sshOptions, storeConfirmedKeys } from '../setup-ssh.ts'
@@ -48,6 +49,7 @@ export const command: Command = {
     '--address HOST --fingerprint SHA256 --token-id ID --token-file FILE',
     '--add environments [--pool NAME] [--storage NAME]',
     '--add manage',
+    '--add backup-server [--name NAME] [--roles verify|maintain] [--sleeps]',
     '--site ID [--site-name NAME]',
     '--remove-site ID',
     '--reconnect',
@@ -93,6 +95,12 @@ export const command: Command = {
       help: 'from audit,operate,environments,manage,destroy,restore,backups (default: audit,operate)',
     },
     add: { type: 'string', value: 'ROLE', help: 'add a role to an existing installation' },
+    name: {
+      type: 'string',
+      value: 'NAME',
+      help: 'name of the backup server to add or renew (pbs)',
+    },
+    sleeps: { type: 'boolean', help: 'that backup server is often off, which is then no problem' },
     pool: { type: 'string', value: 'NAME', help: 'pool for environments (jarvis)' },
     storage: {
       type: 'string',
@@ -120,6 +128,8 @@ export const command: Command = {
   words: 0,
   notes: 'The password is used for one login and never stored. The tokens are stored in the file.',
   async run(args, io) {
+    if (textOf(args, 'add') === 'backup-server')
+      return addBackupServer(configFile(args, io), args, io)
     if (args.values.plan) return showPlan(args, io)
     const file = configFile(args, io)
     const removed = textOf(args, 'remove-site')

@@ -38,7 +38,7 @@ export const createScenarios = (options: Options) => {
 type Switchboard = ReturnType<typeof createSwitchboard>
 
 /** Which scenarios are on, with their targets. */
-const createSwitchboard = (scenarios: Record<string, FaultSwitch>) => {
+export const createSwitchboard = (scenarios: Record<string, FaultSwitch>) => {
   const active = new Map<string, string>()
 
   const find = (name: string): FaultSwitch => {

@@ -8,21 +8,23 @@ export type Place = { host: string; port: number }
 
 /** The port of Proxmox VE. */
 export const PORT = 8006
+/** Of Proxmox Backup Server. */
+export const PBS_PORT = 8007
 
 /**
  * Parses `host`, `host:port`, `[v6]:port` or a bare IPv6 address, also as `https://…/…`. Undefined if
  * it is none of them.
  */
-export const parsePlace = (address: string): Place | undefined => {
+export const parsePlace = (address: string, usualPort = PORT): Place | undefined => {
   const bare = address
     .trim()
     .replace(/^https:\/\//i, '')
     .replace(/[/?#].*$/, '')
   // Node needs 5 ms to compile its pattern for IPv6.
-  if (/:.*:/.test(bare) && isIP(bare) === 6) return { host: bare, port: PORT }
+  if (/:.*:/.test(bare) && isIP(bare) === 6) return { host: bare, port: usualPort }
   const found = /^(?:\[([^\]\s]+)\]|([\w.-]+))(?::(\d{1,5}))?$/.exec(bare)
   if (!found || (found[1] !== undefined && isIP(found[1]) !== 6)) return undefined
-  const port = Number(found[3] ?? PORT)
+  const port = Number(found[3] ?? usualPort)
   return port < 1 || port > 65_535 ? undefined : { host: (found[1] ?? found[2])!, port }
 }
 

@@ -13,6 +13,7 @@ export type KeyKind =
   | 'check'
   | 'backup'
   | 'updates'
+  | 'backup-server'
   | 'memory'
   | 'claude'
   | 'environment'

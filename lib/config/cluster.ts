@@ -127,9 +127,9 @@ const lenientCluster = (cluster: Record<string, unknown>, at: Path): LenientClus
   } as LenientCluster
 }
 
-const readCa = (
+export const readCa = (
   ca: string,
-  { at }: LenientCluster,
+  { at }: { at: Path },
   base: string,
   { where }: FileReading,
 ): FileText => {
@@ -151,21 +151,31 @@ const readCa = (
 const tokenVariable = (site: string | undefined, role = 'role'): string =>
   `JARVIS_TOKEN_${site ? `${site.replaceAll('-', '_')}_` : ''}${role}`.toUpperCase()
 
-/**
- * A file is safer than an environment variable, so `_FILE` wins. An unreadable file is a mistake.
- */
 const secretOf = (
   { at, id, tokens }: LenientCluster,
   i: number,
   base: string,
   env: Env,
+  reading: FileReading,
+): FileText => {
+  const role = tokens[i]!.roles[0]
+  const example = `${id ? `${id}-` : ''}${role ?? 'token'}`
+  const source = { at: [...at, 'tokens', i], variable: tokenVariable(id, role), example }
+  return readTokenSecret(tokens[i]!, source, base, env, reading)
+}
+
+/**
+ * A file is safer than an environment variable, so `_FILE` wins. An unreadable file is a mistake.
+ */
+export const readTokenSecret = (
+  token: Partial<Record<'id' | 'secret' | 'secretFile', string | undefined>>,
+  { at, variable: name, example }: { at: Path; variable: string; example: string },
+  base: string,
+  env: Env,
   { where }: FileReading,
 ): FileText => {
-  const token = tokens[i]!
-  const line = where([...at, 'tokens', i])
-  const role = token.roles[0]
-  const name = tokenVariable(id, role)
-  const path = `${at.join('.')}.tokens.${i}.secret`
+  const line = where(at)
+  const path = `${at.join('.')}.secret`
   const file = env[`${name}_FILE`] ?? (token.secretFile && resolve(base, token.secretFile))
   if (file) {
     const found = readText(file, path, line)
@@ -176,7 +186,7 @@ const secretOf = (
   }
   const value = env[name] ?? token.secret
   if (value) return { value, mistakes: [] }
-  const good = `secretFile: secrets/${id ? `${id}-` : ''}${role ?? 'token'}, or the variable ${name}_FILE`
+  const good = `secretFile: secrets/${example}, or the variable ${name}_FILE`
   return { mistakes: [{ line, path, text: `${token.id ?? 'the token'} has no secret`, good }] }
 }
 

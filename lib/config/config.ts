@@ -5,6 +5,7 @@ import type { Mistake } from '../base/yaml/parse-yaml.ts'
 import type { LlmConfig } from '../llm/llm.ts'
 import type { GivenSecret } from '../secrets/secrets.ts'
 import { type AcmeConfig, acmeOf } from './acme.ts'
+import { type BackupServerConfig, backupServersOf } from './backup-servers.ts'
 import { type ClusterConfig, clustersOf, type SiteConfig } from './cluster.ts'
 import { llmOf } from './llm.ts'
 import { exists, inContainer, locate } from './locate.ts'
@@ -46,6 +47,7 @@ export type Config = {
   cluster?: ClusterConfig | undefined
   /** All sites: the one without an id, then the others as in the file. None in set-up and demo mode. */
   clusters: SiteConfig[]
+  backupServers: BackupServerConfig[]
   poll: FileShape['poll']
   timeZone: string
   sessions: FileShape['sessions']
@@ -101,6 +103,7 @@ export const loadConfig = (options: LoadOptions): Config => {
     server: serverOf(shape.server, env, reading && dirname(file!), mistakes),
     cluster: clusters.find(({ id }) => id === undefined),
     clusters,
+    backupServers: reading ? backupServersOf(reading, file!, env) : [],
     // A fault of the demo should show while its visitor waits.
     poll: reading ? shape.poll : { ...shape.poll, insideMinutes: 1 },
     timeZone: shape.timeZone ?? Intl.DateTimeFormat().resolvedOptions().timeZone,

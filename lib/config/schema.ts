@@ -215,6 +215,29 @@ const site = z.strictObject(
   { error: 'expected a site: its id, nodes and tokens' },
 )
 
+export const backupServerName = anyCase(
+  text.regex(SITE_ID, 'a name has up to 24 letters, digits and hyphens, and begins with a letter'),
+).meta({ example: 'pbs' })
+
+const backupServer = z.strictObject(
+  {
+    name: backupServerName,
+    address: parsed(
+      nodeAddress,
+      'expected a host name or address, with a port if it is not 8007',
+    ).meta({ example: '192.168.1.70' }),
+    fingerprint: parsed(parseFingerprint, 'not a SHA-256 fingerprint')
+      .optional()
+      .meta({ example: '32 pairs like ab:cd:…, as proxmox-backup-manager cert info prints them' }),
+    ca: text.optional().meta({ example: 'ca: home-ca.pem' }),
+    token: token
+      .omit({ roles: true })
+      .meta({ example: '{ id: jarvis@pbs!jarvis, secretFile: secrets/pbs }' }),
+    sleeps: z.boolean({ error: 'expected true or false' }).default(false),
+  },
+  { error: 'expected a backup server: its name, address and token' },
+)
+
 const keep = z.strictObject({
   eventsDays: inUnit('days', whole(1, 3650)).default(90),
   /** 0 = for ever. */
@@ -498,6 +521,10 @@ export const fileShape = z.strictObject(
       .array(site, { error: 'expected a list of sites' })
       .default([])
       .meta({ example: 'a list like "- { id: berlin, ca: …, nodes: […], tokens: […] }"' }),
+    backupServers: z
+      .array(backupServer, { error: 'expected a list of backup servers' })
+      .default([])
+      .meta({ example: 'a list like "- { name: pbs, address: …, fingerprint: …, token: … }"' }),
     poll: poll.prefault({}),
     timeZone: text.refine(isZone, ZONE_MESSAGE).optional().meta({ example: 'Europe/Berlin' }),
     sessions: sessions.prefault({}),

@@ -12,7 +12,7 @@ import type { Attached } from './attachments.ts'
 /** No path in the data folder begins with a slash. After it comes the setting that names the file. */
 const PREFIX = '/config/'
 const ITSELF = `${PREFIX}jarvis.yaml`
-const SETTING = /^[a-z]+(?:\.[a-zA-Z0-9]+)+$/
+const SETTING = /^[a-zA-Z]+(?:\.[a-zA-Z0-9]+)+$/
 /** The only places that a backup may write to; in a checkout, the program lies beside jarvis.yaml. */
 const BESIDE = /^(?:secrets\/\w[\w.@!-]*|\w[\w.-]*\.(?:pem|crt|key))$/
 
@@ -21,7 +21,7 @@ export const isConfigFile = ({ path }: Attached): boolean => path.startsWith(PRE
 /** `value`: what is in use, if it may come from a variable. */
 type Named = { setting: string; file?: string | undefined; value?: string | undefined }
 
-const namedBy = ({ file, clusters, ssh, server }: Config): Named[] => {
+const namedBy = ({ file, clusters, backupServers, ssh, server }: Config): Named[] => {
   const { shape } = readConfigFile(file!)
   if (!shape) throw new Error(`${file} has mistakes, which ./jarvis doctor shows`)
   const at = (name: string | undefined) =>
@@ -36,6 +36,14 @@ const namedBy = ({ file, clusters, ssh, server }: Config): Named[] => {
         return { setting: `${path.join('.')}.tokens.${i}.secretFile`, file: at(secretFile), value }
       }),
     ]),
+    ...shape.backupServers.flatMap(({ name, ca, token: { secret, secretFile } }, i) => {
+      const used = backupServers.find((one) => one.name === name)?.token.secret
+      const value = secretFile || used === secret ? undefined : used
+      return [
+        { setting: `backupServers.${i}.ca`, file: at(ca) },
+        { setting: `backupServers.${i}.token.secretFile`, file: at(secretFile), value },
+      ]
+    }),
     { setting: 'ssh.keyFile', file: ssh.identity.keyFile },
     { setting: 'ssh.passphraseFile', file: ssh.identity.passphraseFile },
     { setting: 'server.tls.cert', file: server.tls?.cert },

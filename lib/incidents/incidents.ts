@@ -100,6 +100,7 @@ export type IncidentsOptions = {
   sites: readonly WatchedSite[]
   /** Of maintenance windows; UTC by default. */
   timeZone?: string
+  backupServers?(): Scene['backupServers']
   /** Why Jarvis itself does not work as it should. */
   own(): readonly OwnFailure[]
 }
@@ -119,7 +120,7 @@ export const createIncidents = (options: IncidentsOptions): Incidents => {
   const ownParts = [options.own]
   /** Undefined for an object of a site that was removed. */
   const watchOf = (object: string): Watch | undefined =>
-    object === 'jarvis' || isKeyOf('check', object)
+    object === 'jarvis' || isKeyOf('check', object) || isKeyOf('backup-server', object)
       ? watches[0]
       : watches.find(({ id }) => id === splitKey(object).site)
   const watches = sites.map(
@@ -147,6 +148,7 @@ export const createIncidents = (options: IncidentsOptions): Incidents => {
     inside: watch.inside,
     storagesOf: watch.storagesOf,
     checks: watch.checks?.(),
+    backupServers: watch === watches[0] ? options.backupServers?.() : undefined,
     restoreTests: watch.restoreTests?.(),
     isWorkedOn: watch.isWorkedOn,
     isCopy: watch.isCopy,

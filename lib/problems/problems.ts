@@ -44,6 +44,7 @@ export const lookForProblems = (scene: Scene, all = rules): Look => {
     isOver: ({ kind, object }) =>
       (object === 'jarvis' ||
         kind.startsWith('check.') ||
+        kind.startsWith('pbs.') ||
         isFresh(scene.snapshot.parts.resources, scene.now)) &&
       (working.get(kind)?.sees(scene, object) ?? false),
     broken,

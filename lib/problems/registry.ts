@@ -3,6 +3,7 @@ import type { OwnProbe } from '../cluster/probes/command.ts'
 import { sharedCommands } from '../cluster/probes/topics.ts'
 import type { Definition } from './define.ts'
 import { accessProblems } from './subjects/access.ts'
+import { backupServerProblems } from './subjects/backup-servers.ts'
 import { backupProblems } from './subjects/backups.ts'
 import { cephProblems } from './subjects/ceph.ts'
 import { certificateProblems } from './subjects/certificates.ts'
@@ -43,6 +44,7 @@ export const subjects = [
   insideProblems,
   stalledBackupProblems,
   backupProblems,
+  backupServerProblems,
   restoreTestProblems,
   taskProblems,
   accessProblems,

@@ -9,6 +9,7 @@ import type { OwnProbe } from '../cluster/probes/command.ts'
 import type { ProbeResults } from '../cluster/probes/results.ts'
 import type { ClusterFacts, NodeFacts } from '../cluster/probes/topics.ts'
 import type { ClusterSnapshot } from '../cluster/state/types.ts'
+import type { BackupServerState } from '../pbs/types.ts'
 import type { Upid, Vmid } from '../proxmox/types.ts'
 import type { GuestEnd, NodeBoot, RestartPolicy, RestoreTest, TaskReport } from './history.ts'
 import type { Limits } from './thresholds.ts'
@@ -75,6 +76,8 @@ export type Scene<Own extends string = never> = {
   inside?: Insides['of'] | undefined
   /** The checks of this site; their `guest` is a bare VMID. */
   checks?: readonly CheckState[] | undefined
+  /** Only the first site has them. */
+  backupServers?: readonly BackupServerState[] | undefined
   /** The storages that hold the disks of a guest. */
   storagesOf?: ((vmid: Vmid) => readonly string[] | undefined) | undefined
   /** The result that counts for each guest. */
@@ -112,7 +115,7 @@ export type SnapshotPart =
  */
 export type Rule<Own extends string = never> = {
   /** Where its reading comes from. A probe of the subject runs because a rule names it here. */
-  reads: NodeTopic | keyof ClusterFacts | SnapshotPart | 'checks'
+  reads: NodeTopic | keyof ClusterFacts | SnapshotPart | 'checks' | 'backupServers'
   find: (scene: Scene<Own>) => Finding[]
   /**
    * Whether a missing finding proves that the object is well. False while its data is stale or its

@@ -9,6 +9,7 @@ import { createConsoleOpener, type OpenConsole } from './console.ts'
 import { flag, row, text } from './decode.ts'
 import type { Method } from './errors.ts'
 import { type Broken, createFailover, type Failover } from './failover.ts'
+import { createFileRestore, type FileRestore } from './files/file-restore.ts'
 import { createGuests, type Guests } from './guests.ts'
 import { createHealth, type Health } from './health.ts'
 import { createLimit } from './limit.ts'
@@ -60,6 +61,7 @@ type Api = {
   nodes: Nodes
   guests: Guests
   openConsole: OpenConsole
+  files: FileRestore
   health: Health
   tasks: Tasks
   /** The id of a role's token, as Proxmox reports it; undefined = not configured. */
@@ -120,6 +122,7 @@ const createApi = (
     nodes: createNodes(calls, failover, write, proveWritable),
     guests: createGuests(calls, write, proveWritable),
     openConsole: createConsoleOpener(calls, failover, () => options.token('manage')),
+    files: createFileRestore(calls, failover, () => options.token('operate')),
     health: createHealth({ read: calls.read, clock }),
     tasks,
     tokenId: (role) => options.token(role)?.id,

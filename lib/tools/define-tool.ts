@@ -20,6 +20,7 @@ import type { EnvironmentFiles } from '../environments/files/environment-files.t
 import type { EventRow, EventStore } from '../events/events.ts'
 import type { Incidents, PresentProblem } from '../incidents/incidents.ts'
 import type { Memory } from '../memory/memory.ts'
+import type { BackupServers } from '../pbs/servers.ts'
 import type { ContextFiles } from '../projects/context/context-files.ts'
 import type { ProjectStore } from '../projects/store.ts'
 import type { Proxmox } from '../proxmox/client.ts'
@@ -81,6 +82,7 @@ export type ToolContext = {
   environments?: Environments | undefined
   environmentFiles?: EnvironmentFiles | undefined
   checks?: Pick<Checks, 'list'> | undefined
+  backupServers?: Pick<BackupServers, 'list' | 'find'> | undefined
   /** Use both through `upkeepOf` and `startsJob`. Undefined in some tests. */
   upkeep?: Upkeep | undefined
   site?: SiteId

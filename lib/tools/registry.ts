@@ -2,6 +2,8 @@
 
 import { nearest } from '../base/suggest.ts'
 import type { Requester } from './action-store.ts'
+import { backupServerRun, backupServerVerify } from './backup-servers/run.ts'
+import { backupServerStatus } from './backup-servers/status.ts'
 import { claudeAnswer } from './claude/answer.ts'
 import { claudeCommit, claudeDiscard } from './claude/changes.ts'
 import { claudeDispatch } from './claude/dispatch.ts'
@@ -116,6 +118,7 @@ export const tools: readonly Tool[] = [
   recentTasks,
   backupStatus,
   backupJobs,
+  backupServerStatus,
   checkList,
   temperatures,
   networkStatus,
@@ -166,6 +169,8 @@ export const tools: readonly Tool[] = [
   dockerRestart,
   composeUp,
   storageScan,
+  backupServerRun,
+  backupServerVerify,
   tmuxInstall,
   environmentCreate,
   environmentPrepare,

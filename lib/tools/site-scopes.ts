@@ -214,6 +214,7 @@ const contextOf = (options: Options, site: ToolSite): ToolContext => {
     environmentFiles: options.environmentFiles,
     projects: options.projects,
     checks: options.checks,
+    backupServers: options.backupServers,
     site: id,
     upkeep: options.upkeep,
     contextFiles: options.contextFiles,

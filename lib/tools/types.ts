@@ -145,6 +145,7 @@ export type ToolExecutorOptions = {
   claude?: ToolContext['claude']
   projects?: ToolContext['projects']
   checks?: ToolContext['checks']
+  backupServers?: ToolContext['backupServers']
   upkeep?: ToolContext['upkeep']
   contextFiles?: ToolContext['contextFiles']
   mail?: ToolContext['mail']

@@ -14,7 +14,7 @@ import { checksIn } from './checks.ts'
 import type { Needs } from './services.ts'
 
 type Watched = Needs<'config' | 'db' | 'clock' | 'log' | 'bus' | 'schedule' | 'failure'> &
-  Needs<'auditLog' | 'sites' | 'checks' | 'records'>
+  Needs<'auditLog' | 'sites' | 'checks' | 'backupServers' | 'records'>
 
 /** A node is busy when its guests start and stop, and goes on with a read that Jarvis has given up. */
 const PATIENT = { timeout: seconds(30) }
@@ -78,6 +78,7 @@ export const watchForIncidents = (connected: Watched, onStop: OnStop) => {
     ...{ db, clock, log, bus },
     sites: sites.all.map((site) => watchSite(connected, site, onStop)),
     timeZone: connected.config.timeZone,
+    backupServers: connected.backupServers.list,
     own: () => {
       const text = failure()
       const others = [

@@ -5,6 +5,7 @@ import type { Log } from '../base/log.ts'
 import type { Check, Result } from '../checks/types.ts'
 import type { Upstream } from '../claude/relay.ts'
 import type { ClaudeTarget } from '../claude/types.ts'
+import type { BackupServerConfig } from '../config/backup-servers.ts'
 import type { SiteConfig } from '../config/cluster.ts'
 import type { Config } from '../config/config.ts'
 import type { SshConfig } from '../config/ssh.ts'
@@ -24,6 +25,7 @@ export type Machines = {
   cluster: SiteConfig | undefined
   /** The sites that have an id. */
   namedSites?: readonly SiteConfig[]
+  backupServers?: readonly BackupServerConfig[]
   ssh: SshConfig
   /** Host keys that are accepted without a question. */
   hostKeys?: readonly { name: string; fingerprint: string }[]
@@ -52,6 +54,7 @@ export type Machines = {
 export const configuredMachines = (config: Config, clock: Clock): Machines => ({
   cluster: config.cluster,
   namedSites: config.clusters.filter(({ id }) => id !== undefined),
+  backupServers: config.backupServers,
   ssh: config.ssh,
   containerHosts: config.containers.hosts,
   marks: { self: config.safety.runsIn, roles: config.safety.roles },

@@ -24,6 +24,7 @@ import type { Incidents } from '../incidents/incidents.ts'
 import type { Jobs } from '../jobs/jobs.ts'
 import type { Llm } from '../llm/llm.ts'
 import type { Memory } from '../memory/memory.ts'
+import type { BackupServers } from '../pbs/servers.ts'
 import type { ContextFiles } from '../projects/context/context-files.ts'
 import type { Projects } from '../projects/projects.ts'
 import type { Proxmox } from '../proxmox/client.ts'
@@ -76,6 +77,7 @@ export type Services = {
   /** Where Jarvis itself runs. */
   self: Self
   checks: Checks
+  backupServers: BackupServers
   /** Copies, restore tests, and the guests that a job works on. */
   records: Records
   incidents: Incidents

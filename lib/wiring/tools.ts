@@ -12,7 +12,9 @@ import type { Needs } from './services.ts'
 type ForAccess = Needs<'config' | 'machines' | 'ssh' | 'hasSshKey'>
 type ForTools = ForAccess &
   Needs<'db' | 'clock' | 'log' | 'bus' | 'schedule' | 'auditLog' | 'events' | 'rights'> &
-  Needs<'sites' | 'incidents' | 'stop' | 'safety' | 'memory' | 'alerts' | 'claude'> &
+  Needs<
+    'sites' | 'incidents' | 'stop' | 'safety' | 'memory' | 'alerts' | 'claude' | 'backupServers'
+  > &
   Needs<'checks' | 'projects' | 'contextFiles' | 'environments' | 'environmentFiles' | 'upkeep'>
 
 /** The executor, and the approvals that other services request or end. */
@@ -31,6 +33,7 @@ export const openTools = (
     sites: sites.all.map((site) => accessTo(site, needs)),
     mail: alerts.mail,
     checks: needs.checks,
+    backupServers: needs.backupServers,
     upkeep: needs.upkeep,
   })
   const { approvals } = safety

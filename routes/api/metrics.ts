@@ -6,6 +6,7 @@ import { isFresh } from '../../lib/base/clock.ts'
 import { eachSite } from '../../lib/base/site-rows.ts'
 import { paths } from '../../lib/base/urls.ts'
 import type { ClusterSnapshot, NodeState } from '../../lib/cluster/state/types.ts'
+import { backupServerMetrics } from '../backup-servers/metrics.ts'
 import { checkMetrics } from '../checks/metrics.ts'
 import type { AppContext, Env } from '../context.ts'
 import { type Ctx, sendFile } from '../http/respond.ts'
@@ -76,6 +77,7 @@ const createMetrics = (app: AppContext): Metrics => {
         ...siteMetrics(snapshot, app.clock.now()),
         problemMetric(app),
         ...checkMetrics(app.checks),
+        ...backupServerMetrics(app.backupServers.list()),
       ]
       return sendFile(c, all.map(written).join(''), 'text/plain; version=0.0.4')
     },

@@ -10,6 +10,8 @@ export type Action =
   | 'alert-channel.change'
   | 'alert-channel.remove'
   | 'alert-quiet-hours.change'
+  | 'backup-file.download'
+  | 'backup-file.list'
   | 'chat.delete'
   | 'check.add'
   | 'check.change'

@@ -90,6 +90,23 @@ export const sendJson: <Json>(c: Ctx<Json>, value: NoInfer<Json>, status?: Statu
 export const sendSound = (c: Ctx, sound: Uint8Array<ArrayBuffer>) =>
   c.body(sound, 200, { 'Content-Type': 'audio/mpeg' })
 
+/** Bytes from a stranger, under a name from a stranger: browsers save them, and never show or run them. */
+export const sendDownload = (c: Ctx, body: ReadableStream | null, name: string, size?: number) => {
+  const safe =
+    withoutInvisible(name)
+      .replace(/[\p{C}/\\:*?"<>|]/gu, '_')
+      .slice(-200) || 'file'
+  const coded = encodeURIComponent(safe.replace(/\p{Cs}/gu, '_')).replace(/['()]/g, '_')
+  return c.newResponse(body, 200, {
+    'Content-Type': 'application/octet-stream',
+    'Content-Disposition': `attachment; filename="${safe.replace(/[^\w.-]/g, '_')}"; filename*=UTF-8''${coded}`,
+    'Cache-Control': 'no-store',
+    // Without it, a proxy may collect gigabytes before it passes them on.
+    'X-Accel-Buffering': 'no',
+    ...(size !== undefined && { 'Content-Length': String(size) }),
+  })
+}
+
 /** The common parts of every page: mode, appearance, banner, user. */
 export const around = (c: Ctx, app: AppContext): Surroundings => {
   const { config, clock } = app

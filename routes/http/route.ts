@@ -25,6 +25,7 @@ export type MediaType =
   | 'text/x-diff'
   | 'text/event-stream'
   | 'application/jsonl'
+  | 'application/octet-stream'
   | 'audio/mpeg'
 
 /** Pages that exist as text too; `?as=` chooses. */

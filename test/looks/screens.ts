@@ -25,6 +25,8 @@ import {
 export const notPages = [
   '/f/:panel',
   '/login/provider/answer',
+  // The simulated cluster has no storage on a backup server.
+  '/backup-files/:guest',
   '/environments/:name/services/:service',
 ]
 
@@ -86,6 +88,7 @@ const cluster: Screen[] = [
     steps('/services', ({ page }) => page.click('table.checks tbody th a'), see('#edit')),
   ),
   ...plain('/services/new'),
+  ...plain('/backup-servers'),
   ...plain('/backups'),
   screen('guest-backups', '/backups/:vmid', '/backups/302'),
   screen('hud', '/'),

@@ -43,6 +43,8 @@ export const changes: Record<string, Change> = {
   '/incidents/:id/revert': { json: { change: 1 }, needs: 'a change before an incident' },
   '/updates/guests': { json: { verb: 'update', vmid: [303] }, needs: 'SSH' },
   '/updates/nodes': { json: { node: ['agent'] }, needs: 'SSH' },
+  '/backup-servers/:server/run': { json: { kind: 'gc', id: 'main' }, needs: 'a backup server' },
+  '/backup-servers/:server/verify': { json: { datastore: 'main' }, needs: 'a backup server' },
   '/guests/bulk': { json: { verb: 'shutdown', vmid: [303] } },
   '/nodes/:node/reboot': { path: '/nodes/agent/reboot' },
   '/nodes/:node/shutdown': { path: '/nodes/agent/shutdown' },

@@ -38,6 +38,8 @@ const root = join(import.meta.dirname ?? '.', '../..')
 export type Given = {
   /** Jarvis looks inside guests, if it has SSH. */
   inside?: boolean
+  /** They are polled only by `refresh`. */
+  backupServers?: Machines['backupServers']
   lab?: Lab
   /** The token for actions; by default the lab's operate token. */
   operate?: (lab: Lab) => Token
@@ -281,6 +283,7 @@ const machinesOf = (lab: Lab, folder: string, given: Given, packets: string[]): 
   if (hasSsh) writeFileSync(keyFile, ssh?.key ?? '', { mode: 0o600 })
   return {
     namedSites: namedSitesOf(given.sites),
+    backupServers: given.backupServers ?? [],
     cluster: given.withoutDefault
       ? undefined
       : {

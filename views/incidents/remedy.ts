@@ -46,6 +46,7 @@ export const objectPage = (object: string): string | undefined => {
   if (kind === 'guest') return paths.guest(ref)
   if (kind === 'check') return paths.services()
   if (kind === 'updates') return paths.updates()
+  if (kind === 'backup-server') return paths.backupServers()
   if (kind === 'node') return paths.node(ref)
   return object === keyOf('storage', ref) ? paths.storage(ref) : undefined
 }
@@ -78,6 +79,6 @@ export const remedyFor = (
   if (kind === 'updates.security' || kind === 'updates.waiting')
     return linkButton({ text: 'Update…', label: `Update: ${shown(name)}`, href: paths.updates() })
   const href = page ?? objectPage(object)
-  const text = `View ${page ? 'details' : parseKey(object).kind}`
+  const text = `View ${page ? 'details' : parseKey(object).kind.replace('-', ' ')}`
   return href ? linkButton({ text, label: `${text}: ${shown(name)}`, href }) : ''
 }

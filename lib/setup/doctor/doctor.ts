@@ -8,6 +8,7 @@ import type { ChainResult } from '../../audit/chain.ts'
 import type { Clock } from '../../base/clock.ts'
 import { type AppError, toAppError } from '../../base/errors.ts'
 import type { Config } from '../../config/config.ts'
+import { checkBackupServer } from './backup-servers.ts'
 import { checkCertificate } from './certificate.ts'
 import { checkClusters } from './cluster.ts'
 import { bad, checked, type Finding, ok, warn } from './finding.ts'
@@ -60,6 +61,9 @@ export const runChecks = async (options: DoctorOptions): Promise<Finding[]> => {
     ...(await checked('https', () => checkCertificate(config, options.clock.now()))),
     ...(await checked('services', () => checkServiceDomain(config))),
     ...(await checkClusters(config, options.clock)),
+    ...(
+      await Promise.all(config.backupServers.map((one) => checkBackupServer(one, options.clock)))
+    ).flat(),
     ...(await checked('ssh', () => checkSsh(config, options.clock))),
     ...(await checked('time zone', () => checkTimeZone(config))),
   ]

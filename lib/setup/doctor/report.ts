@@ -77,6 +77,7 @@ const hiddenIn = async (config: Config): Promise<Hidden> => {
       ...stored,
       ...config.secrets.given.map(({ value }) => value),
       ...clusters.flatMap(({ tokens }) => tokens).map(({ secret }) => secret),
+      ...config.backupServers.map(({ token }) => token.secret),
     ],
     names: [
       ...ssh.hosts.flatMap(({ name, aliases, address, user }) => [name, ...aliases, address, user]),
@@ -84,6 +85,7 @@ const hiddenIn = async (config: Config): Promise<Hidden> => {
       ...clusters
         .flatMap(({ nodes }) => nodes)
         .flatMap(({ name, aliases, address }) => [name, ...aliases, hostOf(address)]),
+      ...config.backupServers.flatMap(({ name, place }) => [name, place.host]),
       ...urls.map((url) => new URL(url).hostname),
       ...server.hosts,
       ...channels,

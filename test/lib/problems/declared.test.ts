@@ -22,10 +22,11 @@ const time = (ms: number): string => duration(ms / 1000).replace('\u2009', ' ')
 type Source = [needs: string, every: string]
 
 const otherSources: Record<
-  SnapshotPart | 'unhealthyContainers' | 'checks' | 'hostContainers',
+  SnapshotPart | 'unhealthyContainers' | 'checks' | 'backupServers' | 'hostContainers',
   Source
 > = {
   checks: ['[checks](checks.md)', 'their interval'],
+  backupServers: ['[backup server](backup-servers.md)', '1 min'],
   poll: ['API', 'poll'],
   storageStates: ['API', '`poll.storageSeconds`'],
   backupLists: ['API', '`poll.backupMinutes`'],

@@ -1,0 +1,222 @@
+/** Starts jobs and verifications on a backup server, and follows their tasks. */
+import * as z from 'zod'
+import { groupName, jobKinds, jobName, lastRunText, totalsOf } from '../../base/backup-words.ts'
+import { seconds, sleep } from '../../base/clock.ts'
+import { messageOf } from '../../base/errors.ts'
+import { count } from '../../base/format.ts'
+import { keyOf } from '../../base/keys.ts'
+import { SET_UP } from '../../pbs/client.ts'
+import { roleToRun } from '../../pbs/rights.ts'
+import type { BackupServer } from '../../pbs/servers.ts'
+import { followTask } from '../../pbs/tasks.ts'
+import type { Job, Reading } from '../../pbs/types.ts'
+import { path } from '../../proxmox/path.ts'
+import type { Outcome } from '../../proxmox/types.ts'
+import {
+  defineActionTool,
+  type PreparedAction,
+  refusal,
+  type Signals,
+  type ToolContext,
+} from '../define-tool.ts'
+
+/** One task each, so the newest come first. */
+const MOST_VERIFIED = 50
+
+const nameInput = z.string().regex(/^\w[\w.-]{0,63}$/, 'expected a name')
+
+const RULES = {
+  taint: 'if suspicious',
+  approver: 'operate',
+  destroysGuest: false,
+  takesNodeDown: false,
+  hiddenFromViewers: 'nothing',
+  proposable: false,
+  exemptions: ['quorum', 'protection'],
+} as const
+
+const AFTER_FAILURE = 'Read the log of the task on the backup server.'
+
+const serverIn = ({ backupServers }: ToolContext, name: string): BackupServer => {
+  if (backupServers) return backupServers.find(name)
+  throw refusal('target', 'not-found', 'No backup server is connected.', SET_UP)
+}
+
+const readNow = async (server: BackupServer): Promise<Reading> => {
+  const { name, condition, failure, reading } = await server.refresh()
+  if (condition === 'online') return reading!
+  throw condition === 'asleep'
+    ? refusal('target', 'unreachable', `${name} is asleep.`, 'Wake it, and try again.')
+    : refusal('target', 'unreachable', failure?.text ?? `${name} was not read.`, failure?.next)
+}
+
+const whyNotAllowed = (
+  { permissions }: Reading,
+  what: Parameters<typeof roleToRun>[1],
+): string | undefined => {
+  const role = roleToRun(permissions, what)
+  return role && `The token of Jarvis may not do this. Allow it: ${SET_UP} --roles ${role}`
+}
+
+export const backupServerRun = defineActionTool({
+  name: 'backup_server_run',
+  title: 'Run a job of a backup server',
+  description: 'Runs a job of a Proxmox Backup Server now. For gc, id is the datastore.',
+  topic: 'jarvis',
+  proof: 'the job has ended without an error',
+  rules: {
+    tier: {
+      lowest: 'YELLOW',
+      highest: 'RED',
+      reason: 'runs a job that deletes no backup',
+      when: 'a prune job, or a sync job that removes vanished backups',
+    },
+    ...RULES,
+  },
+  words: {
+    action: 'Run the {label}',
+    button: 'Run',
+    noun: 'Run',
+    doing: 'being run',
+    afterFailure: AFTER_FAILURE,
+  },
+  tasks: [],
+  input: () => z.strictObject({ server: nameInput, kind: z.enum(jobKinds), id: nameInput }),
+  key: ({ server, kind, id }) => keyOf('backup-server', server.toLowerCase(), kind, id),
+  async prepare(context, { server: name, kind, id }): Promise<PreparedAction> {
+    const { clock } = context
+    const server = serverIn(context, name)
+    const label = `${jobName({ kind, id })} on ${name}`
+    const jobIn = ({ jobs }: Reading): Job => {
+      const found = jobs.find((job) => job.kind === kind && job.id === id)
+      if (found) return found
+      const next = `It has: ${jobs.map(jobName).join(', ') || 'none'}.`
+      throw refusal('target', 'not-found', `${name} shows no ${jobName({ kind, id })}.`, next)
+    }
+    const reading = await readNow(server)
+    const job = jobIn(reading)
+    const call = kind === 'gc' ? path`/admin/datastore/${id}/gc` : path`/admin/${kind}/${id}/run`
+    const scope = `${job.store}${job.namespace && `/${job.namespace}`}`
+    const goes = `Backups in ${scope}, as the job decides (${job.about}). It does not spare the last good one`
+    return {
+      label,
+      targets: [],
+      fingerprint: [scope, job.about, job.deletes].join(),
+      plan: {
+        before: `Last run: ${job.last?.result ?? 'none'}.`,
+        calls: [`POST ${call}`],
+        expected: 'Its task ends with OK.',
+        undo: job.deletes ? 'none: deleted backups are gone' : 'not needed',
+        ...(job.deletes && { goes, stays: 'What the job keeps', needsAdmin: true }),
+      },
+      minimum: job.deletes ? { tier: 'RED', reason: 'deletes backups' } : undefined,
+      whyNot: job.isRunning ? `The ${label} is running already.` : whyNotAllowed(reading, job),
+      async run(signals) {
+        const upid = String(await server.pbs.call('POST', call))
+        void server.refresh()
+        return { outcome: followTask(server.pbs, upid, clock, signals) }
+      },
+      async resume(_, { closing }) {
+        try {
+          while (jobIn(await readNow(server)).isRunning) await sleep(clock, seconds(30), closing)
+          return { result: 'ok' }
+        } catch (error) {
+          return { result: 'failed', unknown: true, text: messageOf(error) }
+        }
+      },
+      async readBack(since) {
+        try {
+          const now = jobIn(await readNow(server))
+          // The clock of the server may differ, so a changed result counts too.
+          const isNew = now.last && (now.last.at !== job.last?.at || now.last.at >= since - 1000)
+          return {
+            asExpected: Boolean(isNew) && !now.isRunning && now.last?.result !== 'failed',
+            text: `The ${label}: ${lastRunText(now, clock.now())}.`,
+          }
+        } catch (error) {
+          return { asExpected: false, text: messageOf(error) }
+        }
+      },
+    }
+  },
+})
+
+export const backupServerVerify = defineActionTool({
+  name: 'backup_server_verify',
+  title: 'Verify failed backups again',
+  description: 'Verifies the backups of a datastore again that have failed verification.',
+  topic: 'jarvis',
+  hidden: true,
+  idempotent: true,
+  proof: 'no backup of the datastore is marked as failed',
+  rules: {
+    tier: { lowest: 'YELLOW', highest: 'YELLOW', reason: 'reads backups and marks them' },
+    ...RULES,
+  },
+  words: {
+    action: 'Verify {label} again',
+    button: 'Verify',
+    noun: 'Verification',
+    doing: 'being verified',
+    afterFailure: AFTER_FAILURE,
+  },
+  tasks: [],
+  input: () => z.strictObject({ server: nameInput, datastore: nameInput }),
+  key: ({ server, datastore }) => keyOf('backup-server', server.toLowerCase(), datastore),
+  async prepare(context, { server: name, datastore: store }): Promise<PreparedAction> {
+    const server = serverIn(context, name)
+    const groupsIn = ({ datastores }: Reading) => {
+      const found = datastores.find((one) => one.name === store && one.condition === 'available')
+      if (found?.contents) return found.contents.groups
+      throw refusal('target', 'not-found', `${name} shows no available datastore ${store}.`)
+    }
+    const reading = await readNow(server)
+    const failed = groupsIn(reading)
+      .flatMap((group) => group.snapshots?.failed.map((at) => ({ ...group, at })) ?? [])
+      .sort((a, b) => b.at - a.at)
+      .slice(0, MOST_VERIFIED)
+    const call = path`/admin/datastore/${store}/verify`
+    const verifyAll = async (signals: Signals): Promise<Outcome> => {
+      let result: Outcome = { result: 'ok' }
+      for (const { namespace, type, id, at } of failed) {
+        if (signals.stopped.aborted) return { result: 'failed', text: 'stopped' }
+        const snapshot = { 'backup-type': type, 'backup-id': id, 'backup-time': at / 1000 }
+        const params = { ...snapshot, ns: namespace || undefined, 'ignore-verified': false }
+        const upid = String(await server.pbs.call('POST', call, params))
+        const outcome = await followTask(server.pbs, upid, context.clock, signals)
+        if (outcome.result === 'failed' && outcome.unknown) return outcome
+        if (outcome.result === 'failed') result = outcome
+      }
+      return result
+    }
+    return {
+      label: `the failed backups in ${store} on ${name}`,
+      targets: [],
+      fingerprint: store,
+      plan: {
+        before: `${count(failed.length, 'backup')} failed verification.`,
+        calls: failed.map((one) => `POST ${call}: ${groupName(one)}/${one.at / 1000}`),
+        expected: 'They pass, if their chunks have been replaced.',
+        undo: 'not needed',
+      },
+      whyNot: failed[0]
+        ? whyNotAllowed(reading, { kind: 'verify', store, namespace: failed[0].namespace })
+        : `No backup in ${store} has failed verification.`,
+      code: failed[0] ? undefined : 'nothing-to-mend',
+      run: async (signals) => ({
+        outcome: verifyAll(signals).catch((error) => ({
+          result: 'failed',
+          text: messageOf(error),
+        })),
+      }),
+      async readBack() {
+        try {
+          const { failed: left } = totalsOf(groupsIn(await readNow(server)))
+          return { asExpected: left === 0, text: `Failed backups in ${store}: ${left}.` }
+        } catch (error) {
+          return { asExpected: false, text: messageOf(error) }
+        }
+      },
+    }
+  },
+})

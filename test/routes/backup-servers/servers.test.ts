@@ -1,0 +1,91 @@
+import * as assert from 'uvu/assert'
+import { type LabPbs, startPbs } from '../../../lab/pbs/server.ts'
+import { systemClock } from '../../../lib/base/clock.ts'
+import { servers } from '../../../routes/backup-servers/schemas.ts'
+import { openTestJarvis } from '../../support/test-jarvis.ts'
+import { suite } from '../../support/uvu.ts'
+
+const test = suite('the page and the tools of backup servers')
+let pbs: LabPbs
+let jarvis: Awaited<ReturnType<typeof openTestJarvis>>
+
+const poll = async () => {
+  await jarvis.services.backupServers.find('pbs').refresh()
+  jarvis.incidents.check()
+  return jarvis.incidents.problems().filter(({ kind }) => kind.startsWith('pbs.'))
+}
+const asPerson = { as: 'alice', headers: { accept: 'application/json' } } as const
+const run = (kind: string, id: string) =>
+  jarvis.post('/backup-servers/pbs/run', { ...asPerson, json: { kind, id } })
+
+test.before(async () => {
+  pbs = await startPbs({ clock: systemClock, taskMs: 0 })
+  jarvis = await openTestJarvis({ backupServers: [pbs.config] })
+  await poll()
+})
+test.after(async () => {
+  await jarvis.close()
+  await pbs.stop()
+})
+
+test('shows datastores as page, text, JSON and metrics, and buttons only to operators', async () => {
+  const {
+    servers: [server],
+  } = servers().parse(await (await jarvis.get('/backup-servers')).json())
+  assert.equal(
+    server?.datastores?.map(({ groups }) => groups?.length),
+    [4, 0],
+  )
+  const page = async (as: 'view' | 'alice') =>
+    (await jarvis.get('/backup-servers', as, 'text/html')).text()
+  assert.match(await page('alice'), 'Run: verify job verify-main')
+  assert.not.match(await page('view'), '/backup-servers/pbs/run')
+  const text = await (await jarvis.get('/backup-servers', 'view', 'text/plain')).text()
+  assert.match(text, /office\/vm\/500 .* 7 +verified/)
+  const metrics = await (await jarvis.get('/metrics', 'view', 'text/plain')).text()
+  assert.match(metrics, 'jarvis_pbs_snapshots{server="pbs",datastore="main"} 28')
+})
+
+test('a failed job is an incident; running it fails with its error until the cause is gone', async () => {
+  pbs.scenarios.on('pbs-sync-fails')
+  const [problem] = await poll()
+  const incident = await (
+    await jarvis.get(`/incidents/${problem!.incident}`, 'alice', 'text/html')
+  ).text()
+  assert.match(incident, 'proxmox-backup-manager sync-job run sync-offsite')
+  const failed = await run('sync', 'sync-offsite')
+  assert.is(failed.status, 502)
+  assert.match(await failed.text(), 'sync failed with some errors')
+  pbs.scenarios.off('pbs-sync-fails')
+  assert.is((await run('sync', 'sync-offsite')).status, 200)
+  assert.equal(await poll(), [])
+})
+
+test('verifies only the failed backups again', async () => {
+  pbs.scenarios.on('pbs-verify-fails')
+  assert.is((await poll())[0]?.severity, 'crit')
+  pbs.scenarios.off('pbs-verify-fails')
+  const verify = () =>
+    jarvis.post('/backup-servers/pbs/verify', { ...asPerson, json: { datastore: 'main' } })
+  assert.is((await verify()).status, 200)
+  assert.is(pbs.world.tasks.filter(({ type }) => type === 'verify_snapshot').length, 1)
+  assert.equal(await poll(), [])
+  assert.is((await verify()).status, 409)
+})
+
+test('what deletes backups waits for an approval, and a token that only reads starts nothing', async () => {
+  const before = jarvis.writes.length
+  pbs.world.jobs.at(-1)!.settings['remove-vanished'] = true
+  for (const [kind, id] of [
+    ['prune', 'prune-main'],
+    ['sync', 'sync-offsite'],
+  ] as const)
+    assert.match(await (await run(kind, id)).text(), 'Needs confirmation: deletes backups')
+  for (const entry of pbs.world.acl)
+    if (entry.path === '/datastore') entry.roleid = 'DatastoreAudit'
+  assert.match(await (await run('gc', 'main')).text(), '--roles maintain')
+  assert.is((await run('gc', '../main')).status, 422)
+  assert.is(jarvis.writes.length, before)
+})
+
+test.run()
