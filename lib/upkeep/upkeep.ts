@@ -37,9 +37,15 @@ export type Upkeep = Kit & {
   stuck(): string[]
 }
 
-type Options = Kit & { jobs: Jobs; stop: Pick<KillSwitch, 'state'>; log: Pick<Log, 'warn'> }
+type Options = Kit & {
+  /** Stores which checks have passed. Without that, a job would go on without them after `kill -9`. */
+  saveChecks(): void
+  jobs: Jobs
+  stop: Pick<KillSwitch, 'state'>
+  log: Pick<Log, 'warn'>
+}
 
-export const createUpkeep = ({ jobs, stop, log, ...kit }: Options): Upkeep => {
+export const createUpkeep = ({ jobs, stop, log, saveChecks, ...kit }: Options): Upkeep => {
   const stuck = new Map<string, string>()
   let removing = Promise.resolve()
   const remove = async (): Promise<void> => {
@@ -77,7 +83,10 @@ export const createUpkeep = ({ jobs, stop, log, ...kit }: Options): Upkeep => {
   return {
     ...kit,
     jobs,
-    start: (name, input, by) => jobs.start(kinds[name], input, by),
+    start(name, input, by) {
+      saveChecks()
+      return jobs.start(kinds[name], input, by)
+    },
     targetOf: (name, input) => kinds[name].target(input),
     removeLeftovers,
     stuck: () => [...stuck.values()],

@@ -32,6 +32,7 @@ export const openUpkeep = (needs: ForUpkeep, onStop: OnStop): Upkeep => {
   const { config, clock, log, bus, records, jobs, stop, incidents } = needs
   const upkeep = createUpkeep({
     ...{ ...records, clock, log, jobs, stop, timeZone: config.timeZone },
+    saveChecks: needs.checks.save,
     siteOf: (id) => siteOf(needs, id),
   })
   onStop(bus.on('stop.released', () => void upkeep.removeLeftovers()))

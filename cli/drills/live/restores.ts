@@ -156,7 +156,7 @@ export const restoreDrills: LiveDrill[] = [
       await t.child.kill()
       await t.child.start()
       t.result.why = `killed ${kills + 1} times`
-      await t.pause(1500 + Math.random() * 2500)
+      await t.pause(1500 + Math.random() * 4500)
     }
     const { text } = await ended(t, id)
     t.demand(WORKS.test(text ?? ''), `${text}`)

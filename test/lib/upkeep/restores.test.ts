@@ -151,6 +151,12 @@ restores('after a restart at any step the test goes on, with one copy', async (t
   const { lab, folder } = t.jarvis
   const first = t.jarvis
   const { data } = await approveCall(first, 'backup_test', { vmid: VMID })
+  const stored = first.db.first('select memory from check_memory')
+  assert.match(
+    stored?.memory ?? '',
+    '"hasPassed":true',
+    'kill -9 would leave the test without checks',
+  )
   let jarvis = first
   for (let step = 0; step < 5; step++) {
     await until(() => jarvis.jobs.find(data.job).steps[step].state !== 'waiting')
