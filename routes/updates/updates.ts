@@ -83,12 +83,13 @@ export const show = route(
   },
   async ({ caller, send }, app) => {
     const mayAct = caller.scope !== 'view'
+    let isCounting = false
     // Counting runs a program of the container as root.
     if (caller.session && mayAct && !app.stop.state().pressed) {
       const rounds = app.sites.all.map((site) => site.guestUpdates?.readDue(Infinity))
-      await Promise.race([Promise.all(rounds), sleep(app.clock, COUNT_MS)])
+      isCounting = !(await Promise.race([Promise.all(rounds), sleep(app.clock, COUNT_MS)]))
     }
-    const page = { now: app.clock.now(), mayAct, sites: updatesIn(app) }
+    const page = { now: app.clock.now(), mayAct, isCounting, sites: updatesIn(app) }
     return send({
       html: () => updatesPage(page),
       text: () => updatesText(page),

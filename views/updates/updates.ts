@@ -31,7 +31,12 @@ export type SiteUpdates = {
   guests: GuestRow[]
   nodes: NodeRow[]
 }
-export type UpdatesPage = { now: number; mayAct: boolean; sites: SiteUpdates[] }
+export type UpdatesPage = {
+  now: number
+  mayAct: boolean
+  isCounting: boolean
+  sites: SiteUpdates[]
+}
 
 const outcomes: Record<UpdateResult['outcome'], [State, string]> = {
   updated: ['proven', 'Updated'],
@@ -90,7 +95,7 @@ const tablesOf = ({ now, mayAct }: UpdatesPage, { site, hasSsh }: SiteUpdates) =
   }
 }
 
-const NOT_COUNTED = `${DASH} means not counted: Jarvis counts in containers with apt, in the background. Others can be updated too.`
+const NOT_COUNTED = `${DASH} means not counted: Jarvis counts only in containers with apt. Others can be updated too.`
 
 const siteBlocks = (m: UpdatesPage, one: SiteUpdates): Html => {
   const { site, hasSsh, running, guests, nodes } = one
@@ -124,7 +129,7 @@ export const updatesPage = (m: UpdatesPage): PageBody => ({
   title: 'Updates',
   assets: ['updates.css'],
   body: html`${head([], { title: 'Updates', facts: ['A guest is rolled back if its update breaks a service.'] })}
-${m.sites.map((site) => siteBlocks(m, site))}`,
+${m.isCounting ? html`<p role="status">${glyph('working')} Packages are still being counted. <a href="${paths.updates()}">Reload</a></p>` : ''}${m.sites.map((site) => siteBlocks(m, site))}`,
 })
 
 export const updatesText = (m: UpdatesPage): string =>

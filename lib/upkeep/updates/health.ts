@@ -27,10 +27,18 @@ const portsIn = ({ ports }: Inside): number[] => [
   ),
 ]
 
+/** Only one look runs in a guest at a time, and Jarvis also looks by itself. */
+const LOOKS = 6
+
 const look = async (site: UpkeepSite, { signal }: Step, ref: GuestRef) => {
-  const ran = await runOn(site, ref, LOOK, [], signal).catch(() => undefined)
-  signal.throwIfAborted()
-  return ran?.code === 0 ? parseLook(ran.stdout, site.clock.now()) : undefined
+  for (let left = LOOKS; left > 0; left--) {
+    const inside = await runOn(site, ref, LOOK, [], signal)
+      .then(({ stdout }) => parseLook(stdout, site.clock.now()))
+      .catch(() => undefined)
+    if (inside && !inside.incomplete?.includes('units')) return inside
+    await sleep(site.clock, seconds(1), signal)
+  }
+  return undefined
 }
 
 /** A copy has no checks of its own. */

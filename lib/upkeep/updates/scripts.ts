@@ -42,8 +42,8 @@ apt_install() {
 }
 apk_download() { apk update && apk upgrade --simulate >"$dir/plan"; }
 apk_install() {
-  before=$(cksum /lib/apk/db/installed)
-  apk upgrade || { [ "$before" = "$(cksum /lib/apk/db/installed)" ] && return ${UNCHANGED}; return 1; }
+  cp /lib/apk/db/installed "$dir/before"
+  apk upgrade || { cmp -s /lib/apk/db/installed "$dir/before" && return ${UNCHANGED}; return 1; }
 }
 if command -v apt-get >/dev/null; then manager=apt; else manager=apk; fi
 "\${manager}_$verb" "$@" >"$dir/log" 2>&1 </dev/null
@@ -70,7 +70,7 @@ END
     { setsid sh "$dir.sh" "$dir" "$@" >/dev/null 2>&1 </dev/null & }
 fi
 tries=0; until [ -s "$dir/pid" ]; do [ $((tries += 1)) -le 100 ] || exit ${CANNOT_WRITE}; sleep 0.1; done
-if grep -qsF "$dir" "/proc/$(cat "$dir/pid")/cmdline"; then state=running; else state=died; fi
+case $(cat "/proc/$(cat "$dir/pid")/cmdline" 2>/dev/null | tr '\\000' ' ') in *"$dir"*) state=running ;; *) state=died ;; esac
 [ -s "$dir/exit" ] && state="exit $(cat "$dir/exit")"
 echo "$state"
 tail -c +$((known + 1)) "$dir/log" 2>/dev/null | head -c ${LOG_BYTES} | base64 | tr -d '\\n'; echo

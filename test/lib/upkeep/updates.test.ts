@@ -3,6 +3,7 @@ import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { setAilment } from '../../../lab/world/ailments.ts'
 import { readOrder } from '../../../lib/chat/intents/orders.ts'
+import { readHealth } from '../../../lib/upkeep/updates/health.ts'
 import { parsePlan, pinsOf, whyNoUpdate } from '../../../lib/upkeep/updates/packages.ts'
 import { openTestJarvis, until } from '../../support/test-jarvis.ts'
 import { approveCall, runJob } from '../../support/upkeep.ts'
@@ -174,6 +175,15 @@ updates('a node is refused if Proxmox, its release or quorum would go', async (t
   scenarios.on('node-down', 'agent')
   await until(() => jarvis.cluster.node('agent').reach === 'offline')
   assert.match(await refusal(), 'would lose quorum')
+})
+
+updates('a look that meets the lock of another one is repeated', async (t) => {
+  const site = (await open(t)).services.upkeep.siteOf(undefined)
+  let looks = 0
+  const exec = (...args) => (looks++ === 0 ? Promise.resolve({ code: 75 }) : site.ssh.exec(...args))
+  const step = { signal: new AbortController().signal }
+  const { ports } = await readHealth({ ...site, ssh: { exec } }, step, t.guest(303))
+  assert.ok(ports.includes(8123))
 })
 
 updates('the chat takes an update as an order', async (t) => {
