@@ -99,7 +99,9 @@ export const goBack = async (
   try {
     if (!isBack.get())
       await ('snapshot' in way
-        ? runTask(site, step, task, () => site.proxmox.guests.rollback(ref, way.snapshot))
+        ? runTask(site, step, task, () =>
+            site.proxmox.guests.rollback(ref, way.snapshot, { signal: step.signal }),
+          )
         : restoreOver(site, step, ref, way.restore))
   } catch (thrown) {
     if (step.signal.aborted) throw thrown
@@ -123,6 +125,6 @@ export const deleteSnapshots = async (
   for (const { name } of await guests.snapshots(ref)) {
     if (!new RegExp(`^${PREFIX}[0-9a-f]{16}$`).test(name) || !which(name)) continue
     const task = { ...ref, name: `delete ${name}`, type: taskType(ref, 'delsnapshot') }
-    await runTask(site, step, task, () => guests.deleteSnapshot(ref, name))
+    await runTask(site, step, task, () => guests.deleteSnapshot(ref, name, { signal: step.signal }))
   }
 }
