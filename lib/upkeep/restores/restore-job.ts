@@ -42,7 +42,7 @@ export const restoreBesideJob = (kit: Kit) =>
     steps: ({ site, label, plan, vmid, isUnique: unique }) => [
       repeatable('Restore it', async (step) => {
         const made = dateTime(plan.backup.at, kit.timeZone)
-        const description = `Restored by Jarvis from the backup of ${label}, ${made}. Its network cards are disconnected.`
+        const description = `Restored by Jarvis from the backup of ${label}, ${made}. Check its addresses before you connect its network cards.`
         await restoreNew(kit.siteOf(site), step, plan, { vmid, description, unique })
       }),
       repeatable('Disconnect it', async () => {
