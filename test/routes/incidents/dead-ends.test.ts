@@ -69,7 +69,14 @@ const newProblems = ({ incidents }: Stage) => {
 }
 
 /** These open no incident by themselves. */
-const QUIET = ['guest-powered-off', 'task-fails', 'slow-node', 'api-flaps', 'backup-truncated']
+const QUIET = [
+  'guest-powered-off',
+  'task-fails',
+  'slow-node',
+  'api-flaps',
+  'backup-truncated',
+  'update-breaks',
+]
 /** Their targets are different faults. */
 const EACH_TARGET: Record<string, RegExp> = { 'service-dead': /^agent\//, 'guest-halted': /^103\// }
 /** Guests stay off after them. */
