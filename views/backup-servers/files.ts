@@ -51,7 +51,7 @@ const tableOf = ({ guest, volid, timeZone }: FilesPage) =>
       },
       { key: 'path', head: 'Path', text: ({ path }) => path, html: false, most: 6000 },
       {
-        ...{ key: 'action', head: 'Action', isHeadHidden: true },
+        ...{ key: 'action', head: 'Action', isHeadHidden: true, class: 'does' },
         html: ({ canDownload, kind, name, path }) =>
           canDownload
             ? html`<a class="btn" href="${paths.backupDownload(guest, volid, path)}">Download${kind === 'folder' ? ' zip' : ''}<span class="unseen"> ${shown(name, '?')}</span></a>`

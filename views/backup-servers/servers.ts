@@ -45,7 +45,7 @@ const nameColumn = <Row>(head: string, text: (row: Row) => string): Column<Row> 
 })
 
 const actionColumn = <Row>(form: (row: Row) => Html | ''): Column<Row> => ({
-  ...{ key: 'action', head: 'Action', isHeadHidden: true },
+  ...{ key: 'action', head: 'Action', isHeadHidden: true, class: 'does' },
   html: (row) => form(row as Row),
 })
 
