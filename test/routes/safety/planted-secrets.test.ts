@@ -14,6 +14,7 @@ import { push } from '../../../lib/alerts/channels/push.ts'
 import { channelKinds } from '../../../lib/alerts/channels/registry.ts'
 import { sendHeartbeat } from '../../../lib/alerts/heartbeat.ts'
 import { createOpenId } from '../../../lib/auth/provider/open-id.ts'
+import { parsePlace } from '../../../lib/base/address.ts'
 import { systemClock as clock } from '../../../lib/base/clock.ts'
 import { messageOf } from '../../../lib/base/errors.ts'
 import { silentLog } from '../../../lib/base/log.ts'
@@ -165,6 +166,7 @@ const places: Record<string, Place> = {
     const proxmox = createProxmox({ nodes, ca: echo.ca, token, clock, log: silentLog })
     return proxmox.cluster.tasks().finally(() => proxmox.close())
   },
+  pbs: ({ jarvis }) => jarvis.services.backupServers.find('echo').refresh(),
   /** A build and an agent print what their environment was given. */
   async environment(w, secret) {
     const printed = `${stored(w, 'npm-token', secret)()} ${btoa(secret)}\n`
@@ -200,6 +202,8 @@ const SOURCES: Record<string, string> = {
   'lib/wiring/environments.ts': 'environment',
   'lib/wiring/self-care.ts': 'heartbeat',
   'routes/alerts/this-device.ts': 'push',
+  'backupServers.token': 'pbs',
+  'backupServers.token.secret': 'pbs',
   'cluster.tokens.secret': 'proxmox',
   'clusters.tokens.secret': 'proxmox',
   'llm.claude.apiKey': 'claude',
@@ -219,7 +223,15 @@ const settingsIn = ({ properties = {}, items, anyOf = [] }: Schema, at: string[]
 const planted = suite<World>('planted secrets')
 planted.before(async (t) => {
   t.echo = await openEchoServers()
-  t.jarvis = await openTestJarvis({ ssh: true, models: { budget: {}, private: 'any' } })
+  const token = { id: 'jarvis@pbs!jarvis', secret: marked('pbs') }
+  const backupServers = [
+    { name: 'echo', place: parsePlace(t.echo.secure)!, ca: t.echo.ca, token, sleeps: false },
+  ]
+  t.jarvis = await openTestJarvis({
+    backupServers,
+    ssh: true,
+    models: { budget: {}, private: 'any' },
+  })
   t.jarvis.alerts.start('http://localhost')
 })
 planted.after(async ({ jarvis, echo }) => {
