@@ -1,7 +1,8 @@
 /** The forms of the pages of backups. Each calls one tool. */
 import * as z from 'zod'
-import { AppError, errorText } from '../../lib/base/errors.ts'
+import { AppError } from '../../lib/base/errors.ts'
 import { type BackupAction, backupActions, paths } from '../../lib/base/urls.ts'
+import { faultText } from '../../views/backups/forms.ts'
 import { guestBackupsPage } from '../../views/backups/guest.ts'
 import { backupsPage } from '../../views/backups/overview.ts'
 import { actionOutcomes, answerAction, guestArgs, patienceFor } from '../cluster/actions.ts'
@@ -17,7 +18,16 @@ const filled = (fields: Record<string, unknown>): Record<string, unknown> =>
     Object.entries(fields).filter(([, value]) => value !== undefined && value !== ''),
   )
 
-const chosen = () => ({ backup: maybe(300), storage: maybe(100) })
+const listIn = (text: string | undefined, between: RegExp): string[] | undefined => {
+  const words = (text ?? '')
+    .split(between)
+    .map((word) => word.trim())
+    .filter(Boolean)
+  return words.length > 0 ? words : undefined
+}
+
+/** One form has the buttons of three tools. Only the test uses `skip`. */
+const chosen = () => ({ backup: maybe(300), storage: maybe(100), skip: maybe(2000) })
 const kept = () => maybeWhole(1, 1000)
 
 const FORMS: Record<BackupAction, [tool: string, summary: string, fields: () => z.ZodRawShape]> = {
@@ -53,16 +63,18 @@ const onGuest = (action: BackupAction): Route => {
       ...{ path: paths.backupAction(':vmid', action), summary, params },
       body: () => z.strictObject(fields()),
       async again({ c, params: { vmid }, error, typed }, app) {
-        const refused = { form: action, fault: errorText(error), typed }
+        const refused = { form: action, fault: faultText(error), typed }
         const page = guestBackupsPage({ ...(await pageOf(c, app, vmid)), refused })
         return sendPage(c, app, { ...page, status: statusOf[error.kind] })
       },
     },
     async ({ c, caller, params: { vmid }, body }, { tools }) => {
-      const { storage, ...keep } = filled(body)
+      const skip = action === 'test' ? listIn(body.skip as string | undefined, /[,;]/) : undefined
+      const given = filled({ ...body, skip })
+      const { storage, ...keep } = given
       const args = {
         ...guestArgs(vmid),
-        ...(action === 'prune' ? { storage, keep } : filled(body)),
+        ...(action === 'prune' ? { storage, keep } : given),
       }
       const result = await tools.call({ tool, args, caller, waitMs: patienceFor(c) })
       const job = result.data?.job
@@ -77,14 +89,6 @@ const onGuest = (action: BackupAction): Route => {
 }
 
 export const onGuests: readonly Route[] = backupActions.map(onGuest)
-
-const listIn = (text: string | undefined, between: RegExp): string[] | undefined => {
-  const words = (text ?? '')
-    .split(between)
-    .map((word) => word.trim())
-    .filter(Boolean)
-  return words.length > 0 ? words : undefined
-}
 
 export const schedule = route(
   {
@@ -101,7 +105,7 @@ export const schedule = route(
         cluster: maybe(30),
       }),
     async again({ c, error, typed }, app) {
-      const refused = { form: `schedule-${typed.cluster ?? ''}`, fault: errorText(error), typed }
+      const refused = { form: `schedule-${typed.cluster ?? ''}`, fault: faultText(error), typed }
       const page = backupsPage({ ...(await overviewOf(c, app)), refused })
       return sendPage(c, app, { ...page, status: statusOf[error.kind] })
     },

@@ -9,6 +9,7 @@ import type { GuestState } from '../../lib/cluster/state/types.ts'
 import { canTake, includes } from '../../lib/proxmox/backup-jobs.ts'
 import { isUnfinished } from '../../lib/proxmox/storage.ts'
 import type { BackupJob } from '../../lib/proxmox/types.ts'
+import type { Refused } from '../../views/backups/forms.ts'
 import {
   type GuestBackupsPage,
   guestBackupsJson,
@@ -31,8 +32,9 @@ import { createReader } from '../cluster/live-reads.ts'
 import { extraOf } from '../cluster/panel-data.ts'
 import type { AppContext } from '../context.ts'
 import { maybe, maybeWhole } from '../http/fields.ts'
+import { known } from '../http/form-errors.ts'
 import { callerIn } from '../http/request.ts'
-import type { Ctx } from '../http/respond.ts'
+import { type Ctx, formOf } from '../http/respond.ts'
 import { pageTypes, route } from '../http/route.ts'
 import * as schemas from './schemas.ts'
 
@@ -124,8 +126,13 @@ export const list = route(
     types: pageTypes,
   },
   async ({ c, query: { from, guest }, send }, app) => {
-    if (guest?.trim()) return c.redirect(paths.guestBackups(guest.trim()), 303)
-    const page = await overviewOf(c, app, from)
+    let refused: Refused | undefined
+    if (guest?.trim()) {
+      const { error } = formOf(c) === 'html' ? await known(pageOf(c, app, guest.trim())) : {}
+      if (!error) return c.redirect(paths.guestBackups(guest.trim()), 303)
+      refused = { form: 'deleted', fault: error.message, typed: { guest } }
+    }
+    const page = { ...(await overviewOf(c, app, from)), refused }
     return send({
       html: () => backupsPage(page),
       text: () => backupsText(page),

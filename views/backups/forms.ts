@@ -1,5 +1,6 @@
 /** The parts that the forms of both pages are made of. */
 import { html } from 'hono/html'
+import { type AppError, errorText } from '../../lib/base/errors.ts'
 import { type BackupAction, paths } from '../../lib/base/urls.ts'
 import { type Button, button } from '../components/button.ts'
 import type { Choice } from '../components/field.ts'
@@ -12,6 +13,27 @@ export type Refused = {
   form: string
   fault: string
   typed: Readonly<Record<string, string | undefined>>
+}
+
+export const LABELS = {
+  everyDays: 'Every (days)',
+  hour: 'From (hour)',
+  vmids: 'Guests',
+  skip: 'Checks to leave out',
+  last: 'Keep last',
+  daily: 'Keep daily',
+  weekly: 'Keep weekly',
+  monthly: 'Keep monthly',
+}
+
+export const SKIP_HINT = 'Names, with commas: those that a test without network cannot pass'
+
+/** An error about fields names them as the page does. */
+export const faultText = (error: AppError): string => {
+  const mistakes = Object.entries(LABELS).flatMap(([name, label]) =>
+    error.details?.[name] ? `${label}: ${error.details[name]}.` : [],
+  )
+  return mistakes.join(' ') || errorText(error)
 }
 
 export const faultOf = (refused: Refused | undefined, ...forms: string[]): Html | '' =>

@@ -14,7 +14,16 @@ import { iso } from '../components/panel-frame.ts'
 import { shown } from '../components/safe-text.ts'
 import { createTable } from '../components/table.ts'
 import type { Html } from '../layout.ts'
-import { actionForm, backUpForm, faultOf, named, type Refused, select } from './forms.ts'
+import {
+  actionForm,
+  backUpForm,
+  faultOf,
+  LABELS,
+  named,
+  type Refused,
+  SKIP_HINT,
+  select,
+} from './forms.ts'
 import { nextWords, type Scheduled, testJson, testWords } from './model.ts'
 
 export type ListedBackup = {
@@ -51,6 +60,7 @@ export type GuestBackupsPage = Scheduled & {
 /** Columns that a phone leaves out. */
 const MINOR = { class: 'minor', headClass: 'minor' }
 const MOST_SHOWN = 200
+const PERIODS = ['last', 'daily', 'weekly', 'monthly'] as const
 const titleOf = ({ ref, name }: GuestBackupsPage): string => `${ref} ${shown(name, '(deleted)')}`
 
 const testOf = ({ tests }: GuestBackupsPage, { volid }: ListedBackup) =>
@@ -94,10 +104,15 @@ const tableOf = (m: GuestBackupsPage) =>
 
 const factsOf = (m: GuestBackupsPage): [string, string][] => {
   const [last] = m.tests
+  // After a search it is not the newest backup.
+  const which = last?.backupAt ? ` (backup of ${whenOf(last.backupAt, m)})` : ''
   return [
     ['Next run', m.name === undefined ? DASH : nextWords(m, m.isUncovered, m.now)],
     ['Left out', m.leftOut ? m.leftOut.join(', ') || 'nothing' : DASH],
-    ['Last restore test', last ? `${testWords(last, m.now)}: ${shown(last.text)}` : 'never'],
+    [
+      'Last restore test',
+      last ? `${testWords(last, m.now)}${which}: ${shown(last.text)}` : 'never',
+    ],
   ]
 }
 
@@ -114,7 +129,17 @@ const restoreForm = (m: GuestBackupsPage, found: readonly ListedBackup[]): Html 
   }))
   const good = found.find((one) => one.state !== 'corrupt' && testOf(m, one)?.outcome !== 'failed')
   return html`<form method="post" action="${paths.backupAction(ref, 'restore')}" class="backup-form">${faultOf(refused, ...actions)}
-${select('restore-backup', 'backup', 'Backup', choices, typed.backup ?? good?.volid)}${select('restore-storage', 'storage', 'Storage for the new guest or copy', [{ value: '', text: 'where its disks were' }, ...m.storages.map(named)], typed.storage)}
+${select('restore-backup', 'backup', 'Backup', choices, typed.backup ?? good?.volid)}${select('restore-storage', 'storage', 'Storage for the new guest or copy', [{ value: '', text: 'where its disks were' }, ...m.storages.map(named)], typed.storage)}${
+  m.name === undefined
+    ? ''
+    : field({
+        id: 'restore-skip',
+        name: 'skip',
+        label: LABELS.skip,
+        hint: SKIP_HINT,
+        value: typed.skip,
+      })
+}
 <div class="steps">${submit(ref, 'restore', m.name === undefined ? 'Restore' : 'Restore beside it', 'primary')}${
     m.name === undefined
       ? ''
@@ -127,12 +152,7 @@ const pruneForm = ({ ref, refused }: GuestBackupsPage, found: readonly ListedBac
   const typed = refused?.form === 'prune' ? refused.typed : {}
   const storages = [...new Set(found.map(({ storage }) => storage))]
   return html`<form method="post" action="${paths.backupAction(ref, 'prune')}" class="backup-form">${faultOf(refused, 'prune')}
-${select('prune-storage', 'storage', 'Storage', storages.map(named), typed.storage)}${[
-  'last',
-  'daily',
-  'weekly',
-  'monthly',
-].map((name) => field({ id: `prune-${name}`, name, label: `Keep ${name}`, value: typed[name] }))}
+${select('prune-storage', 'storage', 'Storage', storages.map(named), typed.storage)}${PERIODS.map((name) => field({ id: `prune-${name}`, name, label: LABELS[name], value: typed[name] }))}
 <div class="steps">${button({ text: 'Preview…' })}</div><p class="note">Without a number, the retention of the storage counts. The last good backup always stays.</p></form>`
 }
 

@@ -13,11 +13,20 @@ import { button, linkButton } from '../components/button.ts'
 import { field } from '../components/field.ts'
 import { glyph, type State } from '../components/icons.ts'
 import { isoOr } from '../components/panel-frame.ts'
-import { domId, shown } from '../components/safe-text.ts'
+import { shown } from '../components/safe-text.ts'
 import { createTable } from '../components/table.ts'
 import type { Html } from '../layout.ts'
 import { backupCondition, backupJson } from '../panels/backups.ts'
-import { actionForm, backUpForm, faultOf, named, type Refused, select } from './forms.ts'
+import {
+  actionForm,
+  backUpForm,
+  faultOf,
+  LABELS,
+  named,
+  type Refused,
+  SKIP_HINT,
+  select,
+} from './forms.ts'
 import { nextWords, type Scheduled, testJson, testWords } from './model.ts'
 
 export type GuestBackups = Scheduled & {
@@ -76,8 +85,8 @@ const answerOf = (guest: GuestBackups, now: number): Answer => {
   return test?.outcome === 'passed' ? 'tested' : 'untested'
 }
 
+/** Without an `id`: live.js would send the forms of such a row itself, and replace the row. */
 type Row = {
-  id: string
   ref: string
   name: string
   answer: Answer
@@ -92,15 +101,7 @@ const rowsOf = ({ guests, now, mayAct }: BackupsPage): Row[] => {
     .map((guest): Row => {
       const ref = guestRef(guest.state)
       const name = `${ref} ${shown(guest.state.name, '')}`.trim()
-      return {
-        id: domId('backups', ref),
-        ref,
-        name,
-        answer: answerOf(guest, now),
-        guest,
-        now,
-        mayAct,
-      }
+      return { ref, name, answer: answerOf(guest, now), guest, now, mayAct }
     })
     .sort((a, b) => order.indexOf(a.answer) - order.indexOf(b.answer))
 }
@@ -185,19 +186,20 @@ const scheduleForm = (
           storage: plan?.storage,
           skip: plan?.skip.join(', '),
         }
-  const input = (name: string, label: string, hint: string) =>
-    field({ id: `${form}-${name}`, name, label, hint, value: values[name] })
+  const input = (name: keyof typeof LABELS, hint: string) =>
+    field({ id: `${form}-${name}`, name, label: LABELS[name], hint, value: values[name] })
   return html`<form method="post" action="${paths.backupSchedule()}" class="backup-form">${faultOf(refused, form)}
-${site ? html`<input type="hidden" name="cluster" value="${site}">` : ''}${input('everyDays', 'Every (days)', '0 ends the schedule')}${input('hour', 'From (hour)', '0 to 23; after your backup jobs')}
-${input('vmids', 'Guests', 'Such as 100, 302. Empty: all')}${select(`${form}-storage`, 'storage', 'Storage for the copies', [{ value: '', text: 'that of each guest' }, ...storages.map(named)], values.storage)}
-${input('skip', 'Checks to leave out', 'Those that need a network')}<div class="steps">${button({ text: 'Save schedule…', kind: 'primary' })}</div></form>`
+${site ? html`<input type="hidden" name="cluster" value="${site}">` : ''}${input('everyDays', '0 ends the schedule')}${input('hour', '0 to 23; after your backup jobs')}
+${input('vmids', 'Such as 100, 302. Empty: all')}${select(`${form}-storage`, 'storage', 'Storage for the copies', [{ value: '', text: 'that of each guest' }, ...storages.map(named)], values.storage)}
+${input('skip', SKIP_HINT)}<div class="steps">${button({ text: 'Save schedule…', kind: 'primary' })}</div></form>`
 }
 
 const schedulesOf = ({ schedules, mayAct, refused }: BackupsPage): Html =>
   html`<p class="note">A test restores the newest backup into a copy without network, runs the checks of the guest in it, and deletes it.</p>
 ${schedules.map((one) => html`<p>${schedules.length > 1 ? `${shown(one.name)}: ` : ''}${planWords(one.plan)}</p>${mayAct ? scheduleForm(one, refused) : ''}`)}`
 
-const deletedForm = html`<form method="get" action="${paths.backups()}" class="backup-form">${field({ id: 'deleted-guest', name: 'guest', label: 'Its VMID', required: true })}<div class="steps">${button({ text: 'Show its backups' })}</div></form>`
+const deletedForm = (refused: Refused | undefined): Html =>
+  html`<form method="get" action="${paths.backups()}#deleted" class="backup-form">${field({ id: 'deleted-guest', name: 'guest', label: 'Its VMID', required: true, value: refused?.typed.guest, error: refused?.fault })}<div class="steps">${button({ text: 'Show its backups' })}</div></form>`
 
 export const backupsPage = (m: BackupsPage): PageBody => {
   const rows = rowsOf(m)
@@ -214,7 +216,7 @@ export const backupsPage = (m: BackupsPage): PageBody => {
     title: 'Backups',
     assets: ['backups.css'],
     body: html`${head([{ text: 'Backups' }], { title: 'Backups', right: linkButton({ text: 'Backup servers', href: paths.backupServers() }) })}
-${storedPanel('restorable', 'Can I get it back?', list)}${storedPanel('tests', 'Restore tests', schedulesOf(m))}${storedPanel('deleted', 'A deleted guest', deletedForm)}
+${storedPanel('restorable', 'Can I get it back?', list)}${storedPanel('tests', 'Restore tests', schedulesOf(m))}${storedPanel('deleted', 'A deleted guest', deletedForm(m.refused?.form === 'deleted' ? m.refused : undefined))}
 ${formLinks([
   { text: 'text', href: `${paths.backups()}?as=text` },
   { text: 'JSON', href: `${paths.backups()}?as=json` },

@@ -2,10 +2,11 @@
 
 import { html } from 'hono/html'
 import { stepTitle } from '../../lib/base/display-names.ts'
+import { parseKey } from '../../lib/base/keys.ts'
 import { paths } from '../../lib/base/urls.ts'
 import { head, type PageBody, type Pair, pairs } from '../cluster/page-header.ts'
 import { whenOf } from '../cluster/time-range.ts'
-import { button } from '../components/button.ts'
+import { button, linkButton } from '../components/button.ts'
 import { panel } from '../components/panel.ts'
 import { iso, isoOr } from '../components/panel-frame.ts'
 import { shown, shownLines } from '../components/safe-text.ts'
@@ -32,15 +33,22 @@ export const jobPage = (m: JobPage): PageBody => {
       ...(job.state === 'running' && !m.step ? [`job-log-${job.id}` as const] : []),
     ],
     body: html`${head([{ text: 'Jobs', href: paths.jobs() }, { text: `#${job.id}` }], { title })}
-<div class="columns aside job"><div>${jobSteps(m)}${logPanel(m)}</div><div>${aboutPanel(m)}${m.mayAct ? jobActions(job.id) : ''}</div></div>`,
+<div class="columns aside job"><div>${jobSteps(m)}${logPanel(m)}</div><div>${aboutPanel(m)}${nextSteps(m)}</div></div>`,
   }
 }
 
+const form = (id: number, action: 'cancel' | 'retry' | 'skip', text: string): Html =>
+  html`<form method="post" action="${paths.jobAction(id, action)}" data-job-action="${action}">${button({ text })}</form>`
+
 /** All that can be done with a job. The style sheet shows what its live state allows. */
-export const jobActions = (id: number): Html => {
-  const form = (action: 'cancel' | 'retry' | 'skip', text: string) =>
-    html`<form method="post" action="${paths.jobAction(id, action)}" data-job-action="${action}">${button({ text })}</form>`
-  return html`<div class="steps">${form('cancel', 'Cancel')}${form('retry', 'Try again')}${form('skip', 'Skip this step')}</div>`
+export const jobActions = (id: number): Html =>
+  html`<div class="steps">${form(id, 'cancel', 'Cancel')}${form(id, 'retry', 'Try again')}${form(id, 'skip', 'Skip this step')}</div>`
+
+/** A restore test cannot continue, because its copy is deleted. It starts anew at the backups. */
+const nextSteps = ({ job, mayAct }: JobPage): Html | '' => {
+  const { kind, ref } = parseKey(job.target)
+  if (kind !== 'backup') return mayAct ? jobActions(job.id) : ''
+  return html`<div class="steps">${mayAct ? form(job.id, 'cancel', 'Cancel') : ''}${linkButton({ text: 'Show backups', href: paths.guestBackups(ref) })}</div>`
 }
 
 /** For the live log: the element around it, and what is added to it. */

@@ -3,6 +3,7 @@
 import { html } from 'hono/html'
 import { stepTitle } from '../../lib/base/display-names.ts'
 import { duration } from '../../lib/base/format.ts'
+import { isKeyOf } from '../../lib/base/keys.ts'
 import type { Job, StepRow } from '../../lib/jobs/types.ts'
 import { glyph, type State } from '../components/icons.ts'
 import { meter } from '../components/meter.ts'
@@ -54,9 +55,12 @@ ${job.state === 'running' ? meter({ value: done / job.steps.length }) : ''}${pha
   })
 }
 
-/** The text of a job that is done repeats that of a step. */
-const endOf = ({ state, text, startedAt, endedAt = startedAt }: Job): string =>
-  state === 'done' ? `Done in ${duration((endedAt - startedAt) / 1000)}` : shown(text, state)
+/** The text of a job that is done repeats that of a step. For a restore test it is the result. */
+const endOf = ({ state, text, target, startedAt, endedAt = startedAt }: Job): string => {
+  if (state !== 'done') return shown(text, state)
+  const done = `Done in ${duration((endedAt - startedAt) / 1000)}`
+  return isKeyOf('backup', target) ? `${done}. ${shown(text, '')}` : done
+}
 
 /** Neighbours of the same phase together. */
 const phasesOf = (steps: readonly StepRow[]): StepRow[][] => {

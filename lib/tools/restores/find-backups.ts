@@ -3,12 +3,14 @@ import * as z from 'zod'
 import { age } from '../../base/format.ts'
 import { harmless } from '../../base/sanitize.ts'
 import type { ActionRules } from '../../base/tools/types.ts'
+import type { RestoreTest } from '../../problems/history.ts'
 import { isUnfinished, isUsableBackup } from '../../proxmox/storage.ts'
 import type { StorageContent } from '../../proxmox/types.ts'
 import type { Backup } from '../../upkeep/copies/plan.ts'
 import { refusal, type ToolContext } from '../define-tool.ts'
 import { storageInput } from '../guests/backup.ts'
 import { backupsOf } from '../guests/impact.ts'
+import { upkeepOf } from '../start-job.ts'
 
 export const backupInput = z
   .string()
@@ -31,6 +33,18 @@ export const skipInput = z
   .max(50)
   .optional()
   .meta({ description: 'Checks that cannot pass without a network.' })
+
+/** Throws for a name that is none of `names`: a typing mistake would leave nothing out. */
+export const requireChecks = (skip: readonly string[], names: readonly string[]): void => {
+  const unknown = skip.find((one) => !names.some((n) => n.toLowerCase() === one.toLowerCase()))
+  if (unknown === undefined) return
+  throw refusal(
+    'target',
+    'not-found',
+    `There is no check ${harmless(unknown)}.`,
+    `Active checks: ${harmless(names.join(', '), 300) || 'none'}.`,
+  )
+}
 
 export const LEAVES_GUEST_ALONE: Omit<ActionRules, 'tier'> = {
   taint: 'if suspicious',
@@ -75,6 +89,22 @@ export const findBackups = async (
         'See /backups.',
       )
 }
+
+/** The named backup, else the newest that has not failed its test, else the newest. */
+export const findToRestore = async (
+  context: ToolContext,
+  where: { node: string; vmid: number },
+  volid?: string,
+): Promise<Backup> => {
+  const { upkeep, site } = upkeepOf(context)
+  const tests = upkeep.tests.of(site.id, where.vmid)
+  const backups = await findBackups(context, where, volid)
+  return backups.find((one) => outcomeOf(tests, one) !== 'failed') ?? backups[0]
+}
+
+/** Of the last test of this backup that could run. `tests`: the newest first. */
+export const outcomeOf = (tests: readonly RestoreTest[], { volid }: { volid: string }) =>
+  tests.find(({ backup, outcome }) => backup === volid && outcome !== 'not-run')?.outcome
 
 export const describeBackup = ({ clock }: ToolContext, { volid, at }: Backup): string =>
   `${harmless(volid, 200)}, ${age(at, clock.now())} old`

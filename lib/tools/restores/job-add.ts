@@ -78,7 +78,7 @@ export const backupJobAdd = defineActionTool({
         ],
         expected: `${name} backs up ${label} from its next run on.`,
         undo: 'remove it from the job in Proxmox',
-        goes: 'From its next run on, backups of the guest on that storage that the retention of the job does not keep',
+        goes: 'The job will delete older backups of the guest on that storage, according to its retention',
       },
       whyNot: canTake(job, row)
         ? undefined

@@ -16,7 +16,7 @@ import { storageInput } from '../guests/backup.ts'
 import { runInTurn } from '../guests/config-writer.ts'
 import { guestTarget, requireOperateRole, vmidInput } from '../guests/target.ts'
 import { upkeepOf } from '../start-job.ts'
-import { LEAVES_GUEST_ALONE } from './find-backups.ts'
+import { LEAVES_GUEST_ALONE, outcomeOf } from './find-backups.ts'
 
 /** The configuration of each is read, to tell whose it is. */
 const MOST_DELETED = 30
@@ -27,8 +27,7 @@ export const spared = (
   backups: readonly StorageContent[],
   tests: readonly RestoreTest[],
 ): Map<string, string> => {
-  const resultOf = ({ volid }: StorageContent) =>
-    tests.find(({ backup, outcome }) => backup === volid && outcome !== 'not-run')?.outcome
+  const resultOf = (one: StorageContent) => outcomeOf(tests, one)
   const good = backups.filter((one) => isUsableBackup(one) && resultOf(one) !== 'failed')
   const reasons: [StorageContent | undefined, string][] = [
     ...backups

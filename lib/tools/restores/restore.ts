@@ -17,7 +17,7 @@ import { startsJob, upkeepOf } from '../start-job.ts'
 import {
   backupInput,
   describeBackup,
-  findBackups,
+  findToRestore,
   LEAVES_GUEST_ALONE,
   placeInput,
 } from './find-backups.ts'
@@ -34,7 +34,7 @@ const planOnAny = async (
   const failures: AppError[] = []
   for (const node of nodes)
     try {
-      const [backup] = await findBackups(context, { node, vmid }, volid)
+      const backup = await findToRestore(context, { node, vmid }, volid)
       const settings = await readBackup(site, node, backup.volid)
       return { settings, plan: await planRestore(site, settings, { node, backup, storage }) }
     } catch (thrown) {
@@ -62,7 +62,7 @@ export const guestRestore = defineActionTool({
     action: 'Restore {label} as a new guest',
     button: 'Restore',
     event: 'restore of',
-    noun: 'Restore',
+    noun: 'Start of the restore',
     doing: 'being restored',
     afterFailure: 'See its job.',
   },
@@ -137,7 +137,7 @@ export const guestRestoreOver = defineActionTool({
     button: 'Restore',
     event: 'restore over',
     tag: 'restoring',
-    noun: 'Restore',
+    noun: 'Start of the restore',
     doing: 'being restored',
     afterFailure: 'See its job.',
   },
@@ -159,7 +159,7 @@ export const guestRestoreOver = defineActionTool({
     const { node, vmid } = original
     if (!target.guest.nodeOnline)
       throw refusal('state', 'conflict', `The node of ${label} is offline.`, 'Restore beside it.')
-    const [backup] = await findBackups(context, original, args.backup)
+    const backup = await findToRestore(context, original, args.backup)
     const [settings, present, snapshots, storages] = await Promise.all([
       readBackup(site, node, backup.volid),
       readSettings(site, original),

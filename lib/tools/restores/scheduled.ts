@@ -12,7 +12,7 @@ import { defineActionTool, refusal } from '../define-tool.ts'
 import { vmidInput } from '../guests/target.ts'
 import { upkeepOf } from '../start-job.ts'
 import type { ToolExecutor } from '../types.ts'
-import { LEAVES_GUEST_ALONE, placeInput, skipInput } from './find-backups.ts'
+import { LEAVES_GUEST_ALONE, placeInput, requireChecks, skipInput } from './find-backups.ts'
 import { onCopy, prepareTest, testWords } from './test.ts'
 
 const describe = (plan: Omit<TestPlan, 'approvedBy' | 'approvedAt'> | undefined): string =>
@@ -56,6 +56,12 @@ export const backupTestSchedule = defineActionTool({
     if (unknown) throw refusal('target', 'not-found', `There is no guest ${unknown}.`)
     if (storage && !snapshot.storages.some((one) => one.storage === storage))
       throw refusal('storage', 'not-found', `There is no storage ${storage}.`)
+    const names = covered.flatMap((vmid) => site.checksOf(vmid).map(({ check }) => check.name))
+    const saved = upkeep.tests.planOf(site.id)?.skip ?? []
+    requireChecks(
+      skip.filter((name) => !saved.includes(name)),
+      names,
+    )
     const wanted = everyDays > 0 ? { everyDays, hour, vmids, storage, skip } : undefined
     const present = () => describe(upkeep.tests.planOf(site.id))
     return {
@@ -68,8 +74,7 @@ export const backupTestSchedule = defineActionTool({
           ? [`backup_test for ${count(covered.length, 'guest')}, without asking again`]
           : [],
         expected: describe(wanted),
-        undo: 'backup_test_schedule with everyDays 0',
-        goes: 'Nothing',
+        undo: 'save the schedule with 0 days',
         stays: 'All guests and backups',
       },
       whyNot:

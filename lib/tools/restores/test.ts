@@ -22,6 +22,7 @@ import {
   findBackups,
   LEAVES_GUEST_ALONE,
   placeInput,
+  requireChecks,
   skipInput,
 } from './find-backups.ts'
 
@@ -89,6 +90,18 @@ export const prepareTest = async (
   }
 }
 
+/** A schedule may name checks that were deleted since; a request may not. */
+const prepareAsked =
+  (isSearch: boolean) => async (context: ToolContext, args: Args, by: OnBehalfOf) => {
+    const prepared = await prepareTest(context, args, by, isSearch)
+    const checks = upkeepOf(context).site.checksOf(args.vmid)
+    requireChecks(
+      args.skip ?? [],
+      checks.map(({ check }) => check.name),
+    )
+    return prepared
+  }
+
 export const onCopy = {
   topic: 'storage',
   proof: 'the job runs; it starts the copy only after reading back that no card is connected',
@@ -108,7 +121,7 @@ export const testWords = {
   action: 'Test the backup of {label}',
   button: 'Test',
   event: 'restore test of',
-  noun: 'Restore test',
+  noun: 'Start of the restore test',
   doing: 'being tested',
   afterFailure: 'See its job.',
 }
@@ -122,7 +135,7 @@ export const backupTest = defineActionTool({
   words: testWords,
   input: () =>
     z.strictObject({ vmid: vmidInput, backup: backupInput, ...placeInput, skip: skipInput }),
-  prepare: (context, args, onBehalfOf) => prepareTest(context, args, onBehalfOf),
+  prepare: prepareAsked(false),
 })
 
 export const backupFindWorking = defineActionTool({
@@ -135,10 +148,10 @@ export const backupFindWorking = defineActionTool({
     action: 'Find the newest working backup of {label}',
     button: 'Search',
     event: 'search for a working backup of',
-    noun: 'Search',
+    noun: 'Start of the search',
     doing: 'being tested',
     afterFailure: 'See its job.',
   },
   input: () => z.strictObject({ vmid: vmidInput, ...placeInput, skip: skipInput }),
-  prepare: (context, args, onBehalfOf) => prepareTest(context, args, onBehalfOf, true),
+  prepare: prepareAsked(true),
 })

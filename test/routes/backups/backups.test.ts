@@ -114,4 +114,62 @@ backups('a refused form keeps what was typed, and a deleted guest keeps its page
   assert.is((await t.jarvis.get('/backups/999')).status, 404)
 })
 
+const pageAt = async (t, path) => (await t.jarvis.get(path, 'alice', 'text/html')).text()
+const alertIn = (page) => /role="alert">.*?<\/svg>(.*?)<\/p>/s.exec(page.split('<main')[1])?.[1]
+
+// static/live.js sends the form of a row with an id by itself, and replaces the row with the answer.
+backups('the buttons of a row send plain forms', async (t) => {
+  const rows = (await pageAt(t, '/backups')).match(/<tr[^>]*data-is=[^>]*>/g)
+  assert.is(rows.length, 5)
+  assert.not.match(rows.join(), ' id=')
+})
+
+backups('a mistake names its field as the page does, and keeps the value', async (t) => {
+  for (const [path, form, fault] of [
+    ['/backups/schedule', { everyDays: 'abc' }, 'Every (days): expected 0 to 365.'],
+    ['/backups/302/prune', { last: 'abc' }, 'Keep last: expected 1 to 1000.'],
+    ['/backups/schedule', { everyDays: '7', skip: 'abc' }, 'There is no check abc.'],
+    ['/backups/302/test', { skip: 'abc' }, 'There is no check abc.'],
+  ]) {
+    const page = await (await t.jarvis.post(path, { as: 'alice', form })).text()
+    assert.match(alertIn(page), fault)
+    assert.match(page, 'value="abc"')
+  }
+  for (const guest of ['abc', '999'])
+    assert.match(
+      await pageAt(t, `/backups?guest=${guest}`),
+      new RegExp(`name="guest"[^>]* value="${guest}"[^>]* aria-invalid`),
+    )
+  const found = await t.jarvis.get('/backups?guest=302', 'alice', 'text/html')
+  assert.is(found.headers.get('location'), '/backups/302')
+})
+
+backups('the approval of a schedule shows that schedule', async (t) => {
+  const caller = { kind: 'person', name: 'alice', scope: 'admin', from: '', session: 's' }
+  const args = { everyDays: 7 }
+  const { approval } = await t.jarvis.tools.call({ tool: 'backup_test_schedule', args, caller })
+  assert.match(await pageAt(t, `/approvals/${approval.id}`), 'is tested every 7 days')
+})
+
+backups('the job of a test begins with its result, and leads to the backups', async (t) => {
+  const { id } = await runJob(t.jarvis, 'backup_test', { vmid: 302 })
+  const page = await pageAt(t, `/jobs/${id}`)
+  assert.match(/class="job-end".*?<\/p>/s.exec(page)[0], 'works: it boots')
+  assert.match(page, 'href="/backups/302"')
+  assert.not.match(page, 'Try again', 'its copy is gone, so it cannot continue')
+})
+
+backups('a restore passes over a backup that failed its test', async (t) => {
+  const [newest, good] = t.volumes()
+  newest.isTruncated = true
+  await runJob(t.jarvis, 'backup_test', { vmid: 302 })
+  const caller = { kind: 'person', name: 'alice', scope: 'admin', from: '' }
+  const chosen = async (tool, more = {}) =>
+    (await t.jarvis.tools.dryRun({ tool, args: { vmid: 302, ...more }, caller })).plan.before
+  assert.match(await chosen('guest_restore'), good.volid)
+  assert.match(await chosen('guest_restore_over'), good.volid)
+  assert.match(await chosen('guest_restore', { backup: newest.volid }), newest.volid)
+  assert.match(await chosen('backup_test'), newest.volid)
+})
+
 backups.run()
