@@ -140,10 +140,11 @@ ${select('restore-backup', 'backup', 'Backup', choices, typed.backup ?? good?.vo
         value: typed.skip,
       })
 }
-<div class="steps">${submit(ref, 'restore', m.name === undefined ? 'Restore' : 'Restore beside it', 'primary')}${
+<div class="steps">${
+    // Enter in a field presses the first button, so that is the one that changes nothing.
     m.name === undefined
-      ? ''
-      : html`${submit(ref, 'test', 'Test')}${submit(ref, 'restore-over', 'Restore over it…', 'danger')}`
+      ? submit(ref, 'restore', 'Restore', 'primary')
+      : html`${submit(ref, 'test', 'Test', 'primary')}${submit(ref, 'restore', 'Restore beside it')}${submit(ref, 'restore-over', 'Restore over it…', 'danger')}`
   }</div>
 <p class="note">A new guest stays stopped, with its network cards disconnected.${m.name === undefined ? '' : ' A restore over the guest needs an approval, and saves its present state first.'}</p></form>`
 }
