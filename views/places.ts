@@ -72,7 +72,7 @@ const pages: readonly MenuPage[] = [
     group: 'Cluster',
     href: paths.backups(),
     tile: { icon: 'box' },
-    keywords: 'restore tests prune vzdump',
+    keywords: 'restore tests prune vzdump pbs server',
   },
   {
     text: 'Updates',

@@ -27,6 +27,7 @@ export type TaskSpec = { name: string; node: string; vmid: Vmid; type: string }
 type Begun = { before: Upid[]; upid?: Upid | undefined }
 
 const LOOK_MS = seconds(0.5)
+const LATE_MS = seconds(3)
 const LINES_IN_ERROR = 2
 
 /**
@@ -49,6 +50,9 @@ export const runTask = async (
   const before = earlier?.before ?? (await list())
   const findNew = async () => (await list()).find((upid) => !before.includes(upid))
 
+  /** A request that was under way when Jarvis stopped may not have its task yet. */
+  const findLate = async () => (await findNew()) ?? sleep(clock, LATE_MS, signal).then(findNew)
+
   /** A command over SSH tells no task, and ends only with it. */
   const start = async (): Promise<Upid | Outcome> => {
     signal.throwIfAborted()
@@ -61,7 +65,7 @@ export const runTask = async (
       if (found) return found
     }
   }
-  const upid = earlier?.upid ?? (earlier && (await findNew())) ?? (await start())
+  const upid = earlier?.upid ?? (earlier && (await findLate())) ?? (await start())
   if (typeof upid !== 'string') return demandSuccess(upid, [])
   memory.set({ before, upid })
 

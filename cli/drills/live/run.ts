@@ -4,6 +4,7 @@ import { promisify } from 'node:util'
 import { type Clock, seconds, sleep } from '../../../lib/base/clock.ts'
 import { AppError, messageOf } from '../../../lib/base/errors.ts'
 import { paths } from '../../../lib/base/urls.ts'
+import { updatesTarget } from '../../../lib/upkeep/updates/results.ts'
 import type { Child } from './child.ts'
 import { readEvidence, type Site } from './discover.ts'
 import { allowRepairs, createFence, runbooksOff } from './fence.ts'
@@ -78,7 +79,7 @@ export const runLive = async (options: RunOptions): Promise<Outcome> => {
 const withJarvis = async (options: RunOptions, outcome: Outcome): Promise<void> => {
   const { target, site, child, clock, signal, isDisposable, resetCommand } = options
   const { node } = target
-  const own = new Set(isDisposable ? [`node/${node}`, 'cluster'] : [])
+  const own = new Set([updatesTarget({}), ...(isDisposable ? [`node/${node}`, 'cluster'] : [])])
   const undo: (() => Promise<unknown>)[] = [child.kill]
   try {
     // It starts with all repairs off, until the guests of the owner are fenced.

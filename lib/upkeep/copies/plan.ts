@@ -121,7 +121,7 @@ export const planRestore = async (
   const choices = usable.map((row) => `${row.storage} (${bytes(row.avail)} free)`).join(', ')
   for (const name of storages) {
     const row = usable.find((one) => one.storage === name)
-    const next = `Choose a storage: ${choices || 'none takes such disks'}.`
+    const next = `Make room, or choose another storage. ${node} has: ${choices || 'none for such disks'}.`
     if (!row)
       throw new AppError('conflict', `${node} has no storage ${harmless(name)} for its disks.`, {
         next,

@@ -38,6 +38,7 @@ self('cards and disks are read out of both kinds of configuration', () => {
       addresses: ['192.168.1.103', 'fd00::7'],
       storages: ['local-lvm', 'tank'],
       startsAtBoot: true,
+      leftOut: ['mp0', 'mp1'],
     },
   )
   assert.equal(
@@ -54,6 +55,7 @@ self('cards and disks are read out of both kinds of configuration', () => {
       macs: ['bc:24:11:00:00:01'],
       addresses: ['10.0.0.5'],
       storages: ['local-lvm', 'nvme1'],
+      leftOut: [],
       startsAtBoot: false,
     },
   )

@@ -130,7 +130,7 @@ restores('without room nothing is made', async (t) => {
   t.backups()[0].size = t.guest.disk.size = 2 ** 50
   const { state, text, error } = await approveCall(t.jarvis, 'backup_test', { vmid: VMID })
   assert.equal([state, t.copies()], ['refused', []])
-  assert.match(`${text} ${error.next}`, /no room for the copy.*Choose a storage/s)
+  assert.match(`${text} ${error.next}`, /no room for the copy.*choose another storage/s)
 })
 
 restores('STOP ends a test, and its copy is deleted after the release', async (t) => {
@@ -166,7 +166,7 @@ restores('after a restart at any step the test goes on, with one copy', async (t
   }
   const job = await jarvis.jobs.ended(data.job)
   t.jarvis = jarvis
-  assert.match(job.text, 'works: 1 check passed')
+  assert.match(job.text, 'works: 1 check passed', job.text)
   assert.equal(t.copies(), [])
   assert.is(lab.tasks.on(t.guest.node).filter(({ type }) => type === 'vzrestore').length, 1)
 })
