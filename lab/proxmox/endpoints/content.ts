@@ -5,7 +5,7 @@
 
 import type { Storage, Volume } from '../../world/types.ts'
 import { occupy, storageOn } from '../../world/volumes.ts'
-import { boolean, integer, text } from '../parameters.ts'
+import { boolean, integer, needed, text } from '../parameters.ts'
 import { died, forbidden } from '../response.ts'
 import { type Call, type Kit, type Route, route } from '../routing.ts'
 import { templates } from './hardware.ts'
@@ -110,7 +110,7 @@ export const contentRoutes = (kit: Kit): Route[] => {
       download,
       {
         ...far,
-        rules: { storage: text(255), template: text(255) },
+        rules: { storage: needed(text(255)), template: needed(text(255)) },
       },
     ),
     route('DELETE', at, 'all', remove, { ...far, rules: { delay: integer(1, 30) } }),

@@ -146,7 +146,7 @@ const issues: Issue[] = [
       ),
     },
     says: 'Security updates are available on Home (1).',
-    next: /Updates of the node/,
+    next: /on the page Updates/,
   },
   {
     issue: 'USB disks are invisible',
