@@ -26,13 +26,14 @@ export const endWorkWithRights = (
   let cancel: (() => void) | undefined
   const check = () => {
     cancel?.()
+    // Read first: a token that expires during the loop would be in neither.
+    const next = auth.tokens.nextExpiry() ?? Number.POSITIVE_INFINITY
     for (const service of services)
       try {
         service.endWithoutRights()
       } catch (error) {
         log.error('auth: cannot end the work of a former owner', { reason: messageOf(error) })
       }
-    const next = auth.tokens.nextExpiry() ?? Number.POSITIVE_INFINITY
     cancel?.()
     cancel = clock.after(Math.min(LONGEST_WAIT_MS, next - clock.now()), check)
   }
