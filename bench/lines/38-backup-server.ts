@@ -1,7 +1,9 @@
+import { startLab } from '../../lab/lab.ts'
 import { startPbs } from '../../lab/pbs/server.ts'
-import { systemClock as clock } from '../../lib/base/clock.ts'
-import { openTestJarvis } from '../../test/support/test-jarvis.ts'
-import { atMost, type Line } from '../frame.ts'
+import { backupVolume } from '../../lab/world/volumes.ts'
+import { systemClock as clock, days } from '../../lib/base/clock.ts'
+import { openTestJarvis, until } from '../../test/support/test-jarvis.ts'
+import { atMost, type Line, median } from '../frame.ts'
 
 const SIZE = { groups: 1000, snapshots: 50 }
 
@@ -11,6 +13,37 @@ const cpuOf = async (work: () => Promise<unknown>): Promise<number> => {
   await work()
   const { user, system } = process.cpuUsage(before)
   return (user + system) / 1000
+}
+
+/** The median of nine requests, and the first, which loads the code of the page. */
+const costOf = async (show: () => Promise<void>) => {
+  const first = await cpuOf(show)
+  const costs: number[] = []
+  for (let i = 0; i < 9; i++) costs.push(await cpuOf(show))
+  return { unit: 'ms', value: median(costs), note: `the first: ${Math.round(first)} ms` }
+}
+
+/** `/backups` reads the storages of the cluster, not the backup server. */
+const backupsPage = async () => {
+  const lab = await startLab({ nodes: 16, guests: SIZE.groups })
+  lab.world.storage('cluster-backup')!.volumes = lab.nodes
+    .flatMap(({ name }) => lab.world.guestsOn(name))
+    .flatMap((guest) =>
+      Array.from({ length: SIZE.snapshots }, (_, night) =>
+        backupVolume('cluster-backup', guest, clock.now() - days(night)),
+      ),
+    )
+  const jarvis = await openTestJarvis({ lab })
+  try {
+    await until(() => jarvis.cluster.snapshot().backups.some(({ count }) => count > 0))
+    return await costOf(async () => {
+      const page = await (await jarvis.get('/backups', 'alice', 'text/html')).text()
+      if (!page.includes(' 0 without a backup')) throw new Error('The page lacks the backups.')
+    })
+  } finally {
+    await jarvis.close()
+    await lab.stop()
+  }
 }
 
 export const line: Line = {
@@ -35,18 +68,14 @@ export const line: Line = {
         const page = await (await jarvis.get('/backup-servers', 'alice', 'text/html')).text()
         if (!page.includes('50000 verified')) throw new Error('The page lacks the snapshots.')
       }
-      const first = await cpuOf(show)
-      const costs: number[] = []
-      for (let i = 0; i < 9; i++) costs.push(await cpuOf(show))
       return [
         atMost(200, {
-          ...{
-            id: '38a',
-            what: 'CPU of the page of a backup server with 50,000 snapshots',
-            unit: 'ms',
-          },
-          value: costs.sort((a, b) => a - b)[4]!,
-          note: `the first, which loads its code: ${Math.round(first)} ms`,
+          ...{ id: '38a', what: 'CPU of the page of a backup server with 50,000 snapshots' },
+          ...(await costOf(show)),
+        }),
+        atMost(200, {
+          ...{ id: '38c', what: 'CPU of the page Backups with 50,000 backups of 1,000 guests' },
+          ...(await backupsPage()),
         }),
         atMost(0, {
           ...{ id: '38b', what: 'listings of snapshots in a quiet poll', unit: 'requests' },

@@ -29,7 +29,7 @@ export const describeEnding = ({ tool, action, outcome, back, stop }: Observed):
   if (back?.asExpected)
     return {
       state: outcome.result === 'ok' ? 'done' : 'warnings',
-      text: `${tool.words.noun} done: ${state}${warnings}`,
+      text: `${back.goesOn ? '' : `${tool.words.noun} done: `}${state}${warnings}`,
     }
   // The task succeeded but the target is not in the expected state: report both.
   const doubt = back

@@ -91,7 +91,7 @@ export const requirePossible = (
   const { whyNot, code, notForMachines, label } = prepared
   if (whyNot !== undefined)
     throw new AppError('conflict', whyNot, {
-      next: `Check the state of ${label}.`,
+      ...(code !== 'nothing-to-mend' && { next: `Check the state of ${label}.` }),
       code,
       details: { rule: 'state' },
     })

@@ -44,6 +44,7 @@ export const startsJob = <Name extends KindName>(
       const { id, title, state } = job
       return {
         asExpected: state === 'running' || state === 'done',
+        goesOn: true,
         text: `${title} is ${state}. See ${paths.job(id)}.`,
         data: { job: id, state, url: paths.job(id) },
       }

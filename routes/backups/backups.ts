@@ -2,6 +2,7 @@
 import * as z from 'zod'
 import { covers } from '../../lib/auth/auth.ts'
 import { AppError } from '../../lib/base/errors.ts'
+import { keyOf } from '../../lib/base/keys.ts'
 import { partsOf } from '../../lib/base/site-rows.ts'
 import { guestRef } from '../../lib/base/sites.ts'
 import { paths } from '../../lib/base/urls.ts'
@@ -47,7 +48,12 @@ const jobsIn = async (app: AppContext, { proxmox, cluster }: Site): Promise<Back
         (await createReader(app)((options) => proxmox.cluster.backupJobs(options))).value ?? []
       ).filter(({ enabled }) => enabled)
 
+/** The keys of the guests that are being backed up. */
+const runningIn = ({ tools }: AppContext): Set<string> =>
+  new Set(tools.running().flatMap(({ tool, target }) => (tool === 'guest_backup' ? target : [])))
+
 const scheduledOf = (
+  running: Set<string>,
   site: Site,
   jobs: readonly BackupJob[],
   guest: GuestState | undefined,
@@ -57,6 +63,7 @@ const scheduledOf = (
   )
   return {
     nextRun: runs.length > 0 ? Math.min(...runs) : undefined,
+    isRunning: guest !== undefined && running.has(keyOf('guest', guestRef(guest))),
     leftOut: guest && site.inventory.of(guest.vmid)?.leftOut,
   }
 }
@@ -79,6 +86,7 @@ export const overviewOf = async (c: Ctx, app: AppContext, from = 0): Promise<Bac
   )
   const snapshot = app.cluster.snapshot()
   const { isEnvironment } = extraOf(app, false)
+  const running = runningIn(app)
   const guests = new Map(snapshot.guests.map((guest) => [guestRef(guest), guest]))
   // On a backup server the name of a backup does not tell which storage of which site holds it.
   const identity = ({ vmid, last }: (typeof snapshot.backups)[number]) =>
@@ -93,7 +101,7 @@ export const overviewOf = async (c: Ctx, app: AppContext, from = 0): Promise<Bac
       .map((state) => {
         const guest = guests.get(guestRef(state))
         return {
-          ...scheduledOf(sites.of(state.site), jobs.get(state.site) ?? [], guest),
+          ...scheduledOf(running, sites.of(state.site), jobs.get(state.site) ?? [], guest),
           state,
           isSure: hasAllBackups({ parts: partsOf(snapshot, state.site) }),
           test: records.tests.latest(state.site).get(state.vmid),
@@ -180,7 +188,7 @@ export const pageOf = async (c: Ctx, app: AppContext, ref: string): Promise<Gues
     throw new AppError('not-found', `There is no guest ${ref}, and no backup of one.`)
   return {
     ...{ now: app.clock.now(), timeZone: app.config.timeZone, ref, name: guest?.name, backups },
-    ...scheduledOf(site, jobs, guest),
+    ...scheduledOf(runningIn(app), site, jobs, guest),
     isUncovered: guest !== undefined && !jobs.some((job) => includes(job, guest)),
     tests: app.records.tests.of(id, vmid),
     jobs: jobs.filter((job) => guest && canTake(job, guest)),

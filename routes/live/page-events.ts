@@ -27,6 +27,7 @@ export const createPageEvents = (app: LiveContext, hub: Hub) => {
   }
 
   /** Goes on while a run is open and somebody has a stream. */
+  let knownListing: number | undefined
   const compareRuns = () => {
     cancelRuns = undefined
     if (!hub.isWatched()) return
@@ -48,6 +49,10 @@ export const createPageEvents = (app: LiveContext, hub: Hub) => {
     if (/^(approval|action)\./.test(kind) || (isPoll && app.tools.running().length > 0))
       tell('actions')
     if (kind === 'job.ended') tell('runs')
+    const listedAt = isPoll ? app.cluster.snapshot().parts.backups.at : knownListing
+    if (kind === 'action.finished' || kind === 'job.ended' || listedAt !== knownListing)
+      tell('backups')
+    knownListing = listedAt
     if (!cancelRuns && (isPoll || kind === 'job.started')) compareRuns()
   })
 

@@ -333,7 +333,8 @@ const pageOf = (c: Ctx, app: AppContext, approval: Approval): ApprovalPage => {
 const outcomeOf = (c: Ctx, app: AppContext, a: Approval): Outcome => {
   const { clock } = app
   const action = actionOf(c, app, a)
-  const link = linkTo(a.target)
+  const [, job] = /\/jobs\/(\d+)\.$/.exec(action?.text ?? '') ?? []
+  const link = job ? { href: paths.job(Number(job)), text: 'View job' } : linkTo(a.target)
   const left = stillThere({ label: shown(a.label), typed: a.typed })
   if (action?.state === 'running') {
     const since = Math.max(0, Math.round((clock.now() - action.startedAt) / 1000))

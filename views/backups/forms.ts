@@ -58,5 +58,8 @@ export const named = (value: string): Choice => ({ value, text: value })
 export const actionForm = (ref: string, action: BackupAction, b: Button): Html =>
   html`<form method="post" action="${paths.backupAction(ref, action)}">${button(b)}</form>`
 
+export const backingUp = (): Html =>
+  html`<span role="status">${glyph('working')} Backing up…</span>`
+
 export const backUpForm = (ref: string, name: string, next: string): Html =>
   html`<form method="post" action="${paths.guestAction(ref, 'backup')}"><input type="hidden" name="next" value="${next}">${button({ text: 'Back up now', label: `Back up now: ${name}` })}</form>`

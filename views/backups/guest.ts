@@ -14,8 +14,10 @@ import { iso } from '../components/panel-frame.ts'
 import { shown } from '../components/safe-text.ts'
 import { createTable } from '../components/table.ts'
 import type { Html } from '../layout.ts'
+import { updating } from '../live/updating.ts'
 import {
   actionForm,
+  backingUp,
   backUpForm,
   faultOf,
   LABELS,
@@ -128,7 +130,7 @@ const restoreForm = (m: GuestBackupsPage, found: readonly ListedBackup[]): Html 
     text: [whenOf(one.at, m), one.storage, testOf(m, one)?.outcome ?? one.state].join(', '),
   }))
   const good = found.find((one) => one.state !== 'corrupt' && testOf(m, one)?.outcome !== 'failed')
-  return html`<form method="post" action="${paths.backupAction(ref, 'restore')}" class="backup-form">${faultOf(refused, ...actions)}
+  return html`<form method="post" action="${paths.backupAction(ref, 'restore')}" class="backup-form" id="restore-${found.length}" hx-morph-skip>${faultOf(refused, ...actions)}
 ${select('restore-backup', 'backup', 'Backup', choices, typed.backup ?? good?.volid)}${select('restore-storage', 'storage', 'Storage for the new guest or copy', [{ value: '', text: 'where its disks were' }, ...m.storages.map(named)], typed.storage)}${
   m.name === undefined
     ? ''
@@ -152,7 +154,7 @@ ${select('restore-backup', 'backup', 'Backup', choices, typed.backup ?? good?.vo
 const pruneForm = ({ ref, refused }: GuestBackupsPage, found: readonly ListedBackup[]): Html => {
   const typed = refused?.form === 'prune' ? refused.typed : {}
   const storages = [...new Set(found.map(({ storage }) => storage))]
-  return html`<form method="post" action="${paths.backupAction(ref, 'prune')}" class="backup-form">${faultOf(refused, 'prune')}
+  return html`<form method="post" action="${paths.backupAction(ref, 'prune')}" class="backup-form" hx-morph-skip>${faultOf(refused, 'prune')}
 ${select('prune-storage', 'storage', 'Storage', storages.map(named), typed.storage)}${PERIODS.map((name) => field({ id: `prune-${name}`, name, label: LABELS[name], value: typed[name] }))}
 <div class="steps">${button({ text: 'Preview…' })}</div><p class="note">Without a number, the retention of the storage counts. The last good backup always stays.</p></form>`
 }
@@ -178,7 +180,7 @@ export const guestBackupsPage = (m: GuestBackupsPage): PageBody => {
   const found = (m.backups.value?.found ?? [])
     .filter(({ state }) => state !== 'unfinished')
     .slice(0, MOST_SHOWN)
-  const steps = html`<div class="steps">${mayAct ? backUpForm(ref, title, paths.guestBackups(ref)) : ''}${
+  const steps = html`<div class="steps">${m.isRunning ? backingUp() : mayAct ? backUpForm(ref, title, paths.guestBackups(ref)) : ''}${
     mayAct && found.length > 0
       ? actionForm(ref, 'find', { text: 'Find the newest that works' })
       : ''
@@ -200,7 +202,7 @@ ${exists ? storedPanel('state', 'State', html`${pairs(factsOf(m))}${faultOf(m.re
     : ''
 }${canUse ? storedPanel('restore', 'Restore', restoreForm(m, found)) : faultOf(m.refused, 'restore', 'test', 'restore-over', 'prune')}${list}${
   canUse && exists ? storedPanel('prune', 'Prune', pruneForm(m, found)) : ''
-}`,
+}${m.refused ? '' : updating('backups', paths.guestBackups(ref))}`,
   }
 }
 

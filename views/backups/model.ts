@@ -6,6 +6,8 @@ import { isoOr } from '../components/panel-frame.ts'
 export type Scheduled = {
   /** The next run of a job that includes the guest (ms). Undefined: none, or not known. */
   nextRun: number | undefined
+  /** Somebody has asked Jarvis for a backup, which has not ended. */
+  isRunning: boolean
   /** Keys of volumes that no backup holds. Undefined until its configuration was read. */
   leftOut: readonly string[] | undefined
 }

@@ -16,9 +16,11 @@ import { isoOr } from '../components/panel-frame.ts'
 import { shown } from '../components/safe-text.ts'
 import { createTable } from '../components/table.ts'
 import type { Html } from '../layout.ts'
+import { updating } from '../live/updating.ts'
 import { backupCondition, backupJson } from '../panels/backups.ts'
 import {
   actionForm,
+  backingUp,
   backUpForm,
   faultOf,
   LABELS,
@@ -110,11 +112,12 @@ const fixOf = ({
   ref,
   name,
   answer,
-  guest: { state },
+  guest: { state, isRunning },
   mayAct,
 }: Pick<Row, 'ref' | 'name' | 'answer' | 'mayAct'> & {
-  guest: { state: Pick<BackupState, 'uncovered'> }
+  guest: { state: Pick<BackupState, 'uncovered'>; isRunning: boolean }
 }): Html | '' => {
+  if (isRunning) return backingUp()
   if (!mayAct || answer === 'exempt') return ''
   const first = ['none', 'failed', 'corrupt', 'old', 'unknown'].includes(answer)
     ? backUpForm(ref, name, paths.backups())
@@ -217,7 +220,7 @@ export const backupsPage = (m: BackupsPage): PageBody => {
     assets: ['backups.css'],
     body: html`${head([{ text: 'Backups' }], { title: 'Backups', right: linkButton({ text: 'Backup servers', href: paths.backupServers() }) })}
 ${storedPanel('restorable', 'Can I get it back?', list)}${storedPanel('tests', 'Restore tests', schedulesOf(m))}${storedPanel('deleted', 'A deleted guest', deletedForm(m.refused?.form === 'deleted' ? m.refused : undefined))}
-${formLinks([
+${updating('backups', `${paths.backups()}?from=${m.from}`, '#panel-restorable')}${formLinks([
   { text: 'text', href: `${paths.backups()}?as=text` },
   { text: 'JSON', href: `${paths.backups()}?as=json` },
 ])}`,

@@ -90,10 +90,14 @@ const phaseList = (steps: readonly StepRow[], m: JobView): Html => {
   }<ol class="job-steps">${steps.map((step) => stepItem(step, m))}</ol>`
 }
 
+/** A step that tests something is done even if the test fails. Its text starts with the outcome. */
+const signOfStep = ({ state, text }: StepRow) =>
+  stepSigns[text?.startsWith('failed:') ? 'failed' : state]
+
 const stepItem = (step: StepRow, { job, now, href = '' }: JobView): Html => {
   const name = html`<strong>${shown(stepTitle(step))}</strong>`
   const hasLog = step.log?.to !== undefined && step.state !== 'waiting'
-  return html`<li data-state="${step.state}">${glyph(...stepSigns[step.state])}<div>${
+  return html`<li data-state="${step.state}">${glyph(...signOfStep(step))}<div>${
     hasLog ? html`<a href="${href}?step=${job.steps.indexOf(step) + 1}#output">${name}</a>` : name
   }${step.text ? html`<p>${shown(step.text)}</p>` : ''}</div><span class="fig">${timeOf([step], now)}</span></li>
 `

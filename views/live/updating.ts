@@ -3,7 +3,7 @@ import { html } from 'hono/html'
 import type { Html } from '../layout.ts'
 
 /** The events of `routes/live/page-events.ts`. */
-export type PageEvent = 'incidents' | 'actions' | 'runs'
+export type PageEvent = 'incidents' | 'actions' | 'runs' | 'backups'
 
 /**
  * Updates `part` (a selector) in place after `event`, and after each connection of the stream, which

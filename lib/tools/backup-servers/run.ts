@@ -58,6 +58,22 @@ const whyNotAllowed = (
   return role && `The token of Jarvis may not do this. Allow it: ${SET_UP} --roles ${role}`
 }
 
+/** Pruning keeps the newest backup even if it is corrupt, and so may delete the last good one. */
+const whyNotPruned = ({ datastores }: Reading, job: Job): string | undefined => {
+  if (job.kind !== 'prune') return undefined
+  const groups = datastores.find(({ name }) => name === job.store)?.contents?.groups
+  const reached = groups?.filter(
+    ({ namespace }) => !job.namespace || `${namespace}/`.startsWith(`${job.namespace}/`),
+  )
+  if (!reached?.every(({ snapshots }) => snapshots))
+    return `The backups in ${job.store} have not been listed yet.`
+  const corrupt = reached.find(({ snapshots }) => snapshots?.newest?.verification === 'failed')
+  return (
+    corrupt &&
+    `The newest backup of ${groupName(corrupt)} has failed verification, so this job could delete its last good one. Back it up first.`
+  )
+}
+
 export const backupServerRun = defineActionTool({
   name: 'backup_server_run',
   title: 'Run a job of a backup server',
@@ -97,7 +113,7 @@ export const backupServerRun = defineActionTool({
     const job = jobIn(reading)
     const call = kind === 'gc' ? path`/admin/datastore/${id}/gc` : path`/admin/${kind}/${id}/run`
     const scope = `${job.store}${job.namespace && `/${job.namespace}`}`
-    const goes = `Backups in ${scope}, as the job decides (${job.about}). It does not spare the last good one`
+    const goes = `Backups in ${scope}, as the job decides (${job.about})`
     return {
       label,
       targets: [],
@@ -110,7 +126,9 @@ export const backupServerRun = defineActionTool({
         ...(job.deletes && { goes, stays: 'What the job keeps', needsAdmin: true }),
       },
       minimum: job.deletes ? { tier: 'RED', reason: 'deletes backups' } : undefined,
-      whyNot: job.isRunning ? `The ${label} is running already.` : whyNotAllowed(reading, job),
+      whyNot: job.isRunning
+        ? `The ${label} is running already.`
+        : (whyNotAllowed(reading, job) ?? whyNotPruned(reading, job)),
       async run(signals) {
         const upid = String(await server.pbs.call('POST', call))
         void server.refresh()

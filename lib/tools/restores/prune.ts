@@ -125,6 +125,7 @@ export const backupPrune = defineActionTool({
         (going.length > 0
           ? undefined
           : `Nothing to delete: the retention keeps every backup of ${label} that may go.`),
+      code: going.length > 0 || busy ? undefined : 'nothing-to-mend',
       run: (signals) =>
         runInTurn(
           going.map(({ volid }) => ({

@@ -191,7 +191,7 @@ export const guestRestoreOver = defineActionTool({
           ...(wasRunning ? [`start ${vmid}, and wait for its checks`] : []),
         ],
         expected: `${label} has the disks and settings of the backup${wasRunning ? ', and runs' : ''}.`,
-        undo: 'restore the backup of the present state',
+        undo: 'none; the present state is backed up first, and can be restored in turn',
         goes: `What ${label} has written in the last ${age(backup.at, clock.now())}${lost}`,
         stays: `The present state, as a backup on ${store.storage}; folders of the node that it mounts`,
         checked: [`${store.storage} has ${bytes(store.avail)} free`, 'the backup is of this guest'],

@@ -87,6 +87,8 @@ restores(
       found.steps.slice(0, 3).map(({ text }) => text.split(':')[0]),
       ['failed', 'failed', 'passed'],
     )
+    const page = await (await t.jarvis.get(`/jobs/${found.id}`, 'alice', 'text/html')).text()
+    assert.is(page.match(/<li data-state="done"><svg[^>]*failed/g).length, 2)
     assert.match(found.steps[0].text, 'AdGuardHome.service has failed')
     assert.match(
       found.text,

@@ -64,6 +64,7 @@ test('a failed job is an incident; running it fails with its error until the cau
 test('verifies only the failed backups again', async () => {
   pbs.scenarios.on('pbs-verify-fails')
   assert.is((await poll())[0]?.severity, 'crit')
+  assert.match(await (await run('prune', 'prune-main')).text(), 'could delete its last good one')
   pbs.scenarios.off('pbs-verify-fails')
   const verify = () =>
     jarvis.post('/backup-servers/pbs/verify', { ...asPerson, json: { datastore: 'main' } })

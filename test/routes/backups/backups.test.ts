@@ -44,6 +44,21 @@ backups('an unfinished or corrupt backup is not the last one', () => {
   assert.equal([last.at, last.isVerified, count, isNewestCorrupt], [1000, true, 1, true])
 })
 
+backups('both pages say that a backup runs; an approval leads to its job', async (t) => {
+  const page = async (path) => (await t.jarvis.get(path, 'alice', 'text/html')).text()
+  const backup = approveCall(t.jarvis, 'guest_backup', { vmid: 303 })
+  await until(() => t.jarvis.tools.running().length > 0)
+  for (const path of ['/backups', '/backups/303']) assert.match(await page(path), 'Backing up…')
+  await backup
+  assert.not.match(await page('/backups'), 'Backing up…')
+
+  const { text, data } = await approveCall(t.jarvis, 'guest_restore_over', { vmid: 302 })
+  assert.match(text, /^Restore .* is (running|done)\./)
+  const { id } = t.jarvis.db.first('select max(id) as id from approvals')
+  assert.match(await page(`/approvals/${id}`), `<a href="/jobs/${data.job}">`)
+  await t.jarvis.jobs.ended(data.job)
+})
+
 backups('the page answers for each guest, and a job takes a new one', async (t) => {
   const before = await t.rows()
   assert.equal(
