@@ -220,7 +220,7 @@ export const backupsPage = (m: BackupsPage): PageBody => {
     assets: ['backups.css'],
     body: html`${head([{ text: 'Backups' }], { title: 'Backups', right: linkButton({ text: 'Backup servers', href: paths.backupServers() }) })}
 ${storedPanel('restorable', 'Can I get it back?', list)}${storedPanel('tests', 'Restore tests', schedulesOf(m))}${storedPanel('deleted', 'A deleted guest', deletedForm(m.refused?.form === 'deleted' ? m.refused : undefined))}
-${updating('backups', `${paths.backups()}?from=${m.from}`, '#panel-restorable')}${formLinks([
+${updating('backups', `${paths.backups()}?from=${m.from}`, '#restorable')}${formLinks([
   { text: 'text', href: `${paths.backups()}?as=text` },
   { text: 'JSON', href: `${paths.backups()}?as=json` },
 ])}`,
