@@ -129,7 +129,7 @@ export const startLab = async ({
   const kit: Kit = { world, access, tasks, power, certificates, writeFile, disks, wait }
   const consoles = createConsoleProxies(kit)
   const router = createRouter([...allRoutes(kit), ...consoles.routes])
-  routers.set(world, router)
+  routers.set(world, { ...router, tasks, wait })
   const handle = createHandler({ world, access, router, faults, log, signal, keepsConnections })
   const listeners = await openNodes({
     world,

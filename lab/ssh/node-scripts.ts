@@ -1,6 +1,6 @@
 /** The scripts that Jarvis runs on a node, each recognised by the name in its first line. */
 import { messageOf } from '../../lib/base/errors.ts'
-import type { Router, Verb } from '../proxmox/routing.ts'
+import type { Kit, Router, Verb } from '../proxmox/routing.ts'
 import { type Answer, failure, inGuest, type Place } from '../world/place.ts'
 import type { World } from '../world/world.ts'
 import { answerTo } from './commands.ts'
@@ -10,21 +10,24 @@ import { updateScripts } from './update-commands.ts'
 type Script = (args: string[], place: Place, world: World, text: string) => Answer | Promise<Answer>
 
 /** The API of each world, which `pvesh` calls as root. */
-export const routers = new WeakMap<World, Router>()
+export const routers = new WeakMap<World, Router & Pick<Kit, 'tasks' | 'wait'>>()
 
 const VERBS: Record<string, Verb> = { create: 'POST', set: 'PUT', delete: 'DELETE' }
 
-/** Unlike the real one, it does not wait for its task. */
+/** Ends with its task, as the real one does. */
 const pvesh: Script = async ([verb = '', path = '', ...options], { node }, world) => {
-  const found = routers.get(world)?.find(VERBS[verb] ?? '', path)
-  if (!found) return failure(`No '${verb}' handler defined for '${path}'`)
+  const api = routers.get(world)
+  const found = api?.find(VERBS[verb] ?? '', path)
+  if (!api || !found) return failure(`No '${verb}' handler defined for '${path}'`)
   const given = options.flatMap((word, i) => (i % 2 ? [] : [[word.slice(2), options[i + 1]]]))
   const caller = { authid: 'root@pam', user: 'root@pam' }
   try {
     const values = { ...Object.fromEntries(given), ...found.uri }
     const said = await found.route.run({ caller, entry: node, node, values })
-    // A deletion is over when its guest is gone.
-    return { out: `${said ?? ''}\n`, takes: verb === 'delete' ? 1000 : 0 }
+    const task = api.tasks.find(String(said))
+    while (task && task.status === undefined) await api.wait(50)
+    if (task && !/^(OK|WARNINGS)/.test(task.status!)) return failure(task.status!, 255)
+    return { out: `${said ?? ''}\n` }
   } catch (thrown) {
     return failure(messageOf(thrown).trimEnd(), 255)
   }
