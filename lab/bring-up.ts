@@ -13,19 +13,23 @@ import { simulateCheck } from './checks.ts'
 import { createDemoAnthropic } from './claude/anthropic.ts'
 import { type Lab, type LabOptions, startLab } from './lab.ts'
 import { startPbs } from './pbs/server.ts'
+import { addPbsStorage } from './pbs/storage.ts'
+import { GiB } from './world/types.ts'
+import { backupVolume } from './world/volumes.ts'
 
 /** Starts it in this process; `stop` ends it. */
 export const bringUpLab = async ({
   data,
   clock,
   log,
-  hasBackupServer = false,
+  isDemo = false,
   ...options
 }: Pick<LabOptions, 'random' | 'cast' | 'keepsConnections'> & {
   data: string
   clock: Clock
   log: Log
-  hasBackupServer?: boolean
+  /** Adds a backup server, and room for a copy of each guest. */
+  isDemo?: boolean
 }) => {
   const lab = await startLab({ ...options, clock, log, ssh: true })
   addTemplates(lab.world, clock.now())
@@ -41,7 +45,9 @@ export const bringUpLab = async ({
       { ...destroy, roles: ['destroy'] },
     ],
   }
-  const pbs = hasBackupServer ? await startPbs({ clock }) : undefined
+  const pbs = isDemo ? await startPbs({ clock }) : undefined
+  if (pbs) addPbsStorage(lab.world, pbs.world)
+  if (isDemo) shrinkManagement(lab.world)
   const boardOf = (name: string) => (name.startsWith('pbs-') && pbs?.scenarios) || lab.scenarios
   const control: LabControl = {
     list: () => [...lab.scenarios.list(), ...(pbs?.scenarios.list() ?? [])],
@@ -87,6 +93,16 @@ export const bringUpLab = async ({
     stopFile: join(data, '..', 'STOP'),
     stop: () => lab.stop().finally(anthropic.close).finally(pbs?.stop),
   }
+}
+
+/** At its usual size, its node has neither the space nor the memory for a restore test. */
+const shrinkManagement = (world: Lab['world']): void => {
+  const guest = world.guest('103')!
+  guest.memory = 4 * GiB
+  guest.disk.used = 32 * GiB
+  for (const { name, volumes } of world.storages)
+    for (const volume of volumes.filter(({ vmid }) => vmid === guest.vmid))
+      volume.size = backupVolume(name, guest, volume.at).size
 }
 
 /** What the environment files of a new installation ask for. */

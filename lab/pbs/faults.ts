@@ -1,6 +1,6 @@
 /** The faults of the simulated backup server. */
 import type { FaultSwitch } from '../faults/targets.ts'
-import type { PbsWorld } from './world.ts'
+import { type PbsWorld, setGarbage } from './world.ts'
 
 const toggle = (title: string, set: (isOn: boolean) => void): FaultSwitch => ({
   title,
@@ -20,17 +20,20 @@ export const pbsFaults = (world: PbsWorld): Record<string, FaultSwitch> => {
     'pbs-token-revoked': toggle('The backup server refuses the token of Jarvis.', (isOn) => {
       world.isRevoked = isOn
     }),
-    'pbs-datastore-full': toggle('A datastore of the backup server is nearly full.', (isOn) => {
-      main.used = isOn ? Math.round(main.total * 0.97) : usual
-    }),
+    'pbs-datastore-full': toggle(
+      'A datastore of the backup server is nearly full. Garbage collection frees it.',
+      (isOn) => {
+        setGarbage(main, isOn ? Math.round(main.total * 0.97) - usual : 0)
+      },
+    ),
     'pbs-verify-fails': toggle(
       'A backup has a damaged chunk. Switch this off, then press Verify again.',
       (isOn) => {
-        const newest = main.groups[0]!.snapshots[0]!
-        newest.isDamaged = isOn
+        const all = main.groups.flatMap(({ snapshots }) => snapshots)
+        for (const one of all) one.isDamaged = isOn && one === all[0]
         if (!isOn) return
         const task = world.startTask('verify', main.name)
-        Object.assign(task, { end: world.now(), status: world.verify([newest]) })
+        Object.assign(task, { end: world.now(), status: world.verify(all.slice(0, 1)) })
       },
     ),
     'pbs-sync-fails': toggle('The sync job fails. Switch this off, then run the job.', (isOn) => {

@@ -5,7 +5,7 @@ const GIB = 2 ** 30
 
 export type Snapshot = {
   time: number
-  state?: 'ok' | 'failed'
+  state?: 'ok' | 'failed' | undefined
   isDamaged?: boolean
   isUnfinished?: boolean
 }
@@ -15,6 +15,8 @@ export type Store = {
   name: string
   total: number
   used: number
+  /** The part of `used` that garbage collection frees. */
+  garbage?: number
   groups: Group[]
   maintenance?: string | undefined
   isUnplugged?: boolean
@@ -55,6 +57,11 @@ const TYPES = {
 
 const hex = (n: number): string => n.toString(16).toUpperCase().padStart(8, '0')
 
+export const setGarbage = (store: Store, bytes: number): void => {
+  store.used += bytes - (store.garbage ?? 0)
+  store.garbage = bytes
+}
+
 export const createPbsWorld = (now: () => number, size: Size = { groups: 4, snapshots: 7 }) => {
   const night = now() - 3600
   const groups = (): Group[] =>
@@ -90,7 +97,7 @@ export const createPbsWorld = (now: () => number, size: Size = { groups: 4, snap
       ? 'verification failed - please check the log for details'
       : 'OK'
   }
-  /** Returns the task and the function that ends it. Only verify jobs change the datastore. */
+  /** Returns the task and the function that ends it. Prune and sync jobs change nothing. */
   const startJob = (job: Job, start = now()) => {
     const { kind, id, store } = job
     const name = {
@@ -102,10 +109,13 @@ export const createPbsWorld = (now: () => number, size: Size = { groups: 4, snap
     const task = startTask(TYPES[kind], name[kind], start)
     job.last = task
     const finish = (end = now()): void => {
-      const all = () => stores.find((one) => one.name === store)!.groups.flatMap((g) => g.snapshots)
+      const own = stores.find((one) => one.name === store)!
+      const all = () => own.groups.flatMap((g) => g.snapshots)
       const status = job.error ?? (kind === 'verify' ? verify(all().filter((s) => !s.state)) : 'OK')
       Object.assign(task, { end, status })
-      if (status === 'OK') job.lastGood = task
+      if (status !== 'OK') return
+      job.lastGood = task
+      if (kind === 'gc') setGarbage(own, 0)
     }
     return { task, finish }
   }

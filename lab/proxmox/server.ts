@@ -34,7 +34,7 @@ type Reply = {
   status: number
   reason: string
   headers: [string, string][]
-  body: string
+  body: string | Buffer
   /** Compressed even if the client did not ask for it. */
   zip?: boolean
 }
@@ -140,6 +140,7 @@ export const createHandler = ({
         throw died('failed to read from command socket: Connection reset by peer')
       const done = await serve(request, entry, asked, fault)
       const { data, total, hops, route } = done
+      if (Buffer.isBuffer(data)) return file(data)
       const extra = asked.extjs || route.download ? { success: 1 } : {}
       const body = encode(
         { data, ...(total === undefined ? {} : { total }), ...extra },
@@ -231,6 +232,14 @@ const json = (status: number, reason: string, body: string, connection: string[]
     ['Content-Type', 'application/json;charset=UTF-8'],
   ],
   body,
+})
+
+const file = (body: Buffer): Reply => ({
+  ...{ status: 200, reason: 'OK', body },
+  headers: [
+    ['Connection', 'close'],
+    ['Content-Type', 'application/octet-stream'],
+  ],
 })
 
 const closing = (headers: [string, string][]): [string, string][] => [

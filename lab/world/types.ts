@@ -146,13 +146,15 @@ export type Volume = {
   saved?: Omit<Guest, 'readHostKey'> | undefined
   /** Its configuration is readable, and its end is missing. */
   isTruncated?: boolean
+  /** On a backup server. */
+  verification?: { state: 'ok' | 'failed'; upid: string } | undefined
   /** The node of the volume on a local storage; undefined: all nodes. */
   node?: string
 }
 
 export type Storage = {
   name: string
-  type: 'dir' | 'btrfs' | 'lvmthin' | 'zfspool' | 'nfs'
+  type: 'dir' | 'btrfs' | 'lvmthin' | 'zfspool' | 'nfs' | 'pbs'
   content: string[]
   shared: boolean
   /** Undefined: on every node. */

@@ -100,6 +100,17 @@ export const backupVolume = (storage: string, g: Guest, at: number): Volume => {
   }
 }
 
+/** A backup on a backup server, whose size is that of the data. */
+export const pbsVolume = (storage: string, g: Guest, at: number): Volume => {
+  const type = g.kind === 'qemu' ? 'vm' : 'ct'
+  return {
+    ...backupVolume(storage, g, at),
+    volid: `${storage}:backup/${type}/${g.vmid}/${stamp(at).replace(' ', 'T')}Z`,
+    format: `pbs-${type}`,
+    size: Math.round(g.disk.used),
+  }
+}
+
 /** `00:00:22` */
 export const lasted = (ms: number): string => {
   const s = Math.round(ms / 1000)

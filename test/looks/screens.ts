@@ -25,8 +25,6 @@ import {
 export const notPages = [
   '/f/:panel',
   '/login/provider/answer',
-  // The simulated cluster has no storage on a backup server.
-  '/backup-files/:guest',
   '/environments/:name/services/:service',
 ]
 
@@ -91,6 +89,17 @@ const cluster: Screen[] = [
   ...plain('/backup-servers'),
   ...plain('/backups'),
   screen('guest-backups', '/backups/:vmid', '/backups/302'),
+  screen(
+    'backup-files',
+    '/backup-files/:guest',
+    steps(
+      '/backups/302',
+      follow('/backup-files/'),
+      press('root.pxar.didx/'),
+      press('etc/'),
+      see('text=hostname'),
+    ),
+  ),
   screen('hud', '/'),
   ...plain('/terminals', '/incidents', '/events', '/report', '/wall'),
   screen('wall-panel', '/wall/:panel', '/wall/guests'),

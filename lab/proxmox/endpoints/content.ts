@@ -28,7 +28,7 @@ export const contentRoutes = (kit: Kit): Route[] => {
   /** Backups may be deleted by callers who may create them. */
   const mayRemove = ({ caller, values }: Call, volid: string) => {
     const at = `/storage/${values.storage}`
-    const backupOf = /:backup\/vzdump-\w+-(\d+)-/.exec(volid)?.[1]
+    const backupOf = /:backup\/(?:vzdump-\w+-|ct\/|vm\/)(\d+)[-/]/.exec(volid)?.[1]
     const asBackup =
       backupOf !== undefined &&
       access.can(caller, at, ['Datastore.AllocateSpace']) &&

@@ -4,6 +4,7 @@ import type { Kind } from '../../world/types.ts'
 import type { Kit, Route } from '../routing.ts'
 import { agentRoutes } from './agent.ts'
 import { backupJobRoutes } from './backups/backup-jobs.ts'
+import { fileRestoreRoutes } from './backups/file-restore.ts'
 import { restoreRoutes } from './backups/restore.ts'
 import { vzdumpRoutes } from './backups/vzdump.ts'
 import { cloneRoutes } from './clone.ts'
@@ -59,6 +60,7 @@ export const allRoutes = (kit: Kit): Route[] => [
   ...vzdumpRoutes(kit),
   ...createRoutes(kit),
   ...restoreRoutes(kit),
+  ...fileRestoreRoutes(kit),
   ...contentRoutes(kit),
   ...agentRoutes(kit),
   ...kinds.flatMap((kind) => [

@@ -21,7 +21,7 @@ import type { Work } from '../../tasks.ts'
 import { applyConfig, configOf } from '../guests.ts'
 
 /** Backups that the lab starts with take the state of their guest when they are first read. */
-const archiveOf = ({ world, access }: Kit, caller: Caller, node: Node, volid: string) => {
+export const archiveOf = ({ world, access }: Kit, caller: Caller, node: Node, volid: string) => {
   const storage = storageOn(world, volid.split(':')[0]!, node)
   const volume = storage.volumes.find(
     (v) => v.volid === volid && (v.node ?? node.name) === node.name,

@@ -11,6 +11,7 @@ import {
   hasRoom,
   lasted,
   occupy,
+  pbsVolume,
   stamp,
   storageOn,
   unmountedText,
@@ -149,9 +150,15 @@ export const vzdumpRoutes = (kit: Kit): Route[] => {
     values: Call['values'],
     work: Work,
   ) => {
-    const made = backupVolume(storage.name, guest, world.now())
+    const isPbs = storage.type === 'pbs'
+    const made = (isPbs ? pbsVolume : backupVolume)(storage.name, guest, world.now())
     const folder = `${storage.options.path ?? '/mnt'}/dump`
-    work.log(`INFO: creating vzdump archive '${folder}/${made.volid.split('/')[1]}'`)
+    const name = made.volid.split(':backup/')[1]
+    work.log(
+      isPbs
+        ? `INFO: creating Proxmox Backup Server archive '${name}'`
+        : `INFO: creating vzdump archive '${folder}/${name}'`,
+    )
     await work.take(copying(guest.disk.used))
     if (storage.full || !hasRoom(world, storage, node, made.size))
       throw new Error(
