@@ -1,13 +1,15 @@
 /** `/updates`: what waits in guests and on nodes, and the buttons that install it. */
 import * as z from 'zod'
 import { seconds, sleep } from '../../lib/base/clock.ts'
+import { errorText } from '../../lib/base/errors.ts'
 import { guestRef } from '../../lib/base/sites.ts'
 import { paths } from '../../lib/base/urls.ts'
 import { factOn } from '../../lib/problems/fact-rules.ts'
 import { securityUpdates } from '../../lib/problems/subjects/updates.ts'
 import type { Result } from '../../lib/tools/types.ts'
-import { lastResults, updatesTarget } from '../../lib/upkeep/updates/results.ts'
+import { updatesTarget } from '../../lib/upkeep/updates/results.ts'
 import {
+  type Refused,
   type SiteUpdates,
   updatesJson,
   updatesPage,
@@ -16,10 +18,16 @@ import {
 import { actionOutcomes, answerAction, patienceFor } from '../cluster/actions.ts'
 import { actionDone } from '../cluster/schemas.ts'
 import type { AppContext } from '../context.ts'
+import { statusOf } from '../http/errors.ts'
 import { maybe } from '../http/fields.ts'
-import { pageTypes, route } from '../http/route.ts'
+import { sendPage } from '../http/respond.ts'
+import { type Mistake, pageTypes, route } from '../http/route.ts'
+import { readBody } from '../http/validate.ts'
+import { lastRuns } from './last-runs.ts'
 
 const counted = () => z.int().nullable().meta({ description: 'Packages; null = not counted' })
+const last = () =>
+  z.strictObject({ outcome: z.string(), job: z.int(), at: z.string(), text: z.string() }).nullable()
 const response = () =>
   z.strictObject({
     sites: z.array(
@@ -29,13 +37,16 @@ const response = () =>
         guests: z.array(
           z.strictObject({
             ...{ vmid: z.int(), name: z.string(), waiting: counted(), checks: z.int() },
-            last: z
-              .strictObject({ outcome: z.string(), job: z.int(), at: z.string(), text: z.string() })
-              .nullable(),
+            last: last(),
           }),
         ),
         nodes: z.array(
-          z.strictObject({ name: z.string(), waiting: counted(), security: counted() }),
+          z.strictObject({
+            name: z.string(),
+            waiting: counted(),
+            security: counted(),
+            last: last(),
+          }),
         ),
       }),
     ),
@@ -47,7 +58,8 @@ const updatesIn = (app: AppContext): SiteUpdates[] => {
     checks.set(check.guest, (checks.get(check.guest) ?? 0) + 1)
   return app.sites.all.map(({ id: site, hasSsh, cluster, guestUpdates }) => {
     const { guests, nodes } = cluster.snapshot()
-    const results = lastResults(app.jobs, site)
+    const runs = lastRuns(app.jobs, site)
+    const protection = app.safety.protectionIn(site)
     const known = (topic: 'updates' | typeof securityUpdates, node: string) => {
       const read = factOn(cluster.probes, topic, node)
       return read.isKnown ? read.value : undefined
@@ -58,14 +70,16 @@ const updatesIn = (app: AppContext): SiteUpdates[] => {
         .filter(
           ({ vmid, condition }) => condition === 'running' && !app.records.copies.has(site, vmid),
         )
-        .map(({ vmid, name }) => ({
-          ...{ vmid, name, waiting: guestUpdates?.of(vmid), last: results.get(vmid) },
+        .map(({ vmid, name, kind }) => ({
+          ...{ vmid, name, waiting: guestUpdates?.of(vmid), last: runs.guests.get(vmid) },
+          isContainer: kind === 'lxc',
+          isVital: protection?.of({ kind: 'guest', id: String(vmid) })?.vital === true,
           checks: checks.get(guestRef({ site, vmid })) ?? 0,
         })),
       nodes: nodes
         .filter(({ reach }) => reach === 'online')
         .map(({ name }) => ({
-          ...{ name, waiting: known('updates', name) },
+          ...{ name, waiting: known('updates', name), last: runs.nodes.get(name) },
           security: known(securityUpdates, name),
         })),
     }
@@ -103,10 +117,7 @@ const COUNT_MS = seconds(1.5)
 
 const several = <T>(one: z.ZodType<T>, what: string) =>
   z
-    .preprocess(
-      (given) => [given ?? []].flat(),
-      z.array(one).min(1, `Select at least one ${what}.`),
-    )
+    .preprocess((given) => [given ?? []].flat(), z.array(one).min(1, `Select at least one ${what}`))
     .meta({ description: 'Repeated in a form' })
 const ticked = () => z.union([z.literal('yes'), z.boolean()]).optional()
 
@@ -115,7 +126,27 @@ const action = {
   scope: 'operate',
   response: actionDone,
   outcomes: actionOutcomes,
+  againAtStop: true,
 } as const
+
+const showAgain =
+  (form: Refused['form']) =>
+  async ({ c, error, typed }: Mistake, app: AppContext): Promise<Response> => {
+    // `typed` has no repeated fields.
+    const ticked = Object.entries(await readBody(c)).flatMap(([name, values]) =>
+      [values].flat().map((value) => `${name}=${value}`),
+    )
+    const unselected = error.kind === 'invalid' && !ticked.some((one) => /^(vmid|node)=/.test(one))
+    const fault = unselected ? `Select one or more ${form} first.` : errorText(error)
+    const sites = updatesIn(app)
+    const { site } = sites.find((one) => one.site === typed.cluster) ?? sites[0]!
+    const page = updatesPage({
+      ...{ now: app.clock.now(), mayAct: true, isCounting: false, sites },
+      refused: { site, form, fault, ticked },
+    })
+    return sendPage(c, app, { ...page, status: statusOf[error.kind] })
+  }
+
 const pageAfter = ({ data }: Result): string =>
   typeof data?.url === 'string' ? data.url : paths.updates()
 
@@ -123,6 +154,7 @@ export const updateGuests = route(
   {
     ...action,
     path: paths.updatesOf('guests'),
+    again: showAgain('guests'),
     summary: 'Updates guests, or rehearses their update in a copy.',
     body: () =>
       z.strictObject({
@@ -151,6 +183,7 @@ export const updateNodes = route(
   {
     ...action,
     path: paths.updatesOf('nodes'),
+    again: showAgain('nodes'),
     summary: 'Updates nodes, one at a time.',
     body: () =>
       z.strictObject({

@@ -1,10 +1,11 @@
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import { openTestJarvis, type TestJarvis } from '../support/test-jarvis.ts'
+import { openTestJarvis, type TestJarvis, until } from '../support/test-jarvis.ts'
+import { approveCall, runJob } from '../support/upkeep.ts'
 
 const page = suite<{ jarvis: TestJarvis }>('the page of updates')
 page.before(async (t) => {
-  t.jarvis = await openTestJarvis({ ssh: true })
+  t.jarvis = await openTestJarvis({ ssh: true, inside: true, marks: { self: 'guest/103' } })
   await t.jarvis.guestUpdates!.readDue(Infinity)
 })
 page.after((t) => t.jarvis.close())
@@ -22,9 +23,40 @@ page('lists what waits, and offers a viewer no form', async ({ jarvis }) => {
 page('several guests make one approval, and none make an error', async ({ jarvis }) => {
   const post = (vmid: number[]) =>
     jarvis.post('/updates/guests', { as: 'alice', json: { verb: 'update', vmid } })
-  assert.match(await (await post([])).text(), 'Select at least one guest')
+  assert.match(
+    await (await post([])).text(),
+    /Select one or more guests.*action="\/updates\/guests"/s,
+  )
   assert.is((await post([302, 303])).status, 307)
   assert.is(jarvis.safety.approvals.waiting().length, 1)
+})
+
+page(
+  'a refusal keeps the selection, and the VM of Jarvis cannot be selected',
+  async ({ jarvis }) => {
+    const json = { verb: 'update', vmid: [302, 303, 100] }
+    const refused = await jarvis.post('/updates/guests', { as: 'alice', json })
+    const html = await refused.text()
+    assert.is(refused.status, 409)
+    assert.match(html, '100 Ubuntu-Desktop is stopped')
+    assert.equal(html.match(/\d+(?=" checked)/g), ['302', '303'])
+    assert.not.match(html, 'value="103"')
+  },
+)
+
+page('shows what runs, what STOP has interrupted, and the result of a node', async ({ jarvis }) => {
+  const read = async () => (await jarvis.get('/updates', 'view', 'text/plain')).text()
+  await runJob(jarvis, 'node_update', { nodes: ['agent'] })
+  assert.match(await read(), /^agent .* Updated, /m)
+  jarvis.lab.scenarios.on('update-breaks', '303')
+  const { job } = (await approveCall(jarvis, 'guest_update', { vmids: [303, 300] })).data
+  assert.match(await read(), /^303 .* Running/m)
+  assert.match(await (await jarvis.get('/updates', 'alice', 'text/html')).text(), 'data-follows')
+  await until(() => jarvis.lab.world.guest('303')!.data?.isUpdated)
+  jarvis.stop.press({ by: 'alice', from: '', kind: 'person' })
+  await jarvis.jobs.ended(job)
+  assert.match(await read(), /^303 .* Interrupted, /m)
+  assert.match(await read(), /^300 .* –$/m)
 })
 
 page.run()

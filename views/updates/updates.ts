@@ -5,6 +5,8 @@ import { refIn, type SiteId } from '../../lib/base/sites.ts'
 import { paths } from '../../lib/base/urls.ts'
 import type { UpdateResult } from '../../lib/upkeep/updates/results.ts'
 import { block } from '../account/block.ts'
+import { faultLine } from '../account/login.ts'
+import { formLinks } from '../cluster/filters.ts'
 import { head, type PageBody } from '../cluster/page-header.ts'
 import { button } from '../components/button.ts'
 import { check } from '../components/field.ts'
@@ -13,16 +15,21 @@ import { iso } from '../components/panel-frame.ts'
 import { shown } from '../components/safe-text.ts'
 import { type Column, createTable } from '../components/table.ts'
 import type { Html } from '../layout.ts'
+import { updating } from '../live/updating.ts'
+
+/** `interrupted`: it ended after the installation had begun. `unfinished`: before that. */
+export type LastRun = Pick<UpdateResult, 'job' | 'at' | 'text'> & {
+  outcome: UpdateResult['outcome'] | 'running' | 'interrupted' | 'unfinished'
+}
 
 /** `waiting` is undefined if it was not counted. */
-type GuestRow = {
-  vmid: number
-  name: string
-  waiting: number | undefined
-  checks: number
-  last: UpdateResult | undefined
-}
-type NodeRow = { name: string; waiting: number | undefined; security: number | undefined }
+type Row = { name: string; waiting: number | undefined; last: LastRun | undefined }
+/** `isVital`: Jarvis depends on it, and so refuses its update. */
+type GuestRow = Row & { vmid: number; checks: number; isContainer: boolean; isVital: boolean }
+type NodeRow = Row & { security: number | undefined }
+
+/** A form that was refused. `ticked` has `name=value` of its checkboxes. */
+export type Refused = { site: SiteId; form: 'guests' | 'nodes'; fault: string; ticked: string[] }
 
 export type SiteUpdates = {
   site: SiteId
@@ -36,48 +43,79 @@ export type UpdatesPage = {
   mayAct: boolean
   isCounting: boolean
   sites: SiteUpdates[]
+  refused?: Refused | undefined
 }
 
-const outcomes: Record<UpdateResult['outcome'], [State, string]> = {
+const outcomes: Record<LastRun['outcome'], [State, string]> = {
   updated: ['proven', 'Updated'],
   current: ['proven', 'Up to date'],
   'rolled-back': ['attention', 'Rolled back'],
   failed: ['failed', 'Update failed'],
   passed: ['proven', 'Rehearsal passed'],
   broke: ['failed', 'Rehearsal failed'],
+  running: ['working', 'Running'],
+  interrupted: ['failed', 'Interrupted'],
+  unfinished: ['attention', 'Did not finish'],
 }
 
-const figure = <Row>(head: string, of: (row: Row) => number | undefined): Column<Row> => ({
+const figure = <R>(head: string, of: (row: R) => number | undefined): Column<R> => ({
   ...{ key: head, head, align: 'right' },
   text: (row) => String(of(row) ?? DASH),
 })
 
-const checkbox = (site: SiteId, name: string, value: string | number, label: string): Html =>
-  check({ id: `${name}-${refIn(site, value)}`, name, value: `${value}`, label })
+const VITAL = 'Jarvis depends on it. Update it in a terminal.'
+const INTERRUPTED = 'Packages may have been installed, and the result was not checked. See the job.'
 
-const tablesOf = ({ now, mayAct }: UpdatesPage, { site, hasSsh }: SiteUpdates) => {
+const whyOf = ({ outcome, text }: LastRun): string => {
+  if (outcome === 'interrupted') return INTERRUPTED
+  return outcomes[outcome][0] === 'proven' ? '' : shown(text, '')
+}
+
+const lastColumn = <R extends Row & { isVital?: boolean }>(now: number): Column<R> => {
+  const said = ({ outcome, at }: LastRun) =>
+    `${outcomes[outcome][1]}${outcome === 'running' ? '' : `, ${age(at, now)} ago`}`
+  const note = (text: string) => text && html`<span class="note">${text}</span>`
+  return {
+    ...{ key: 'last', head: 'Last result', headClass: 'last' },
+    class: ({ last, isVital }) => (last || isVital ? 'last' : 'last none'),
+    text: ({ last }) => (last ? said(last) : DASH),
+    html: ({ last, isVital }) => {
+      const vital = note(isVital ? VITAL : '')
+      if (!last) return vital || DASH
+      return html`${glyph(outcomes[last.outcome][0])} <a href="${paths.job(last.job)}">${said(last)}</a>${note(whyOf(last))}${vital}`
+    },
+  }
+}
+
+/** A site runs one update at a time. */
+const canStart = ({ mayAct }: UpdatesPage, { hasSsh, running }: SiteUpdates): boolean =>
+  mayAct && hasSsh && !running
+
+const checkboxIn =
+  ({ refused }: UpdatesPage, site: SiteId) =>
+  (name: string, value: string | number, label: string): Html =>
+    check({
+      ...{ id: `${name}-${refIn(site, value)}`, name, value: `${value}`, label },
+      checked: refused?.site === site && refused?.ticked.includes(`${name}=${value}`) === true,
+    })
+
+const tablesOf = (m: UpdatesPage, one: SiteUpdates) => {
   const choice = (name: string, value: string | number, label: string) =>
-    mayAct && hasSsh ? checkbox(site, name, value, label) : label
+    canStart(m, one) ? checkboxIn(m, one.site)(name, value, label) : label
   const labelOf = ({ vmid, name }: GuestRow) => `${vmid} ${shown(name, '')}`
-  const said = ({ outcome, at }: UpdateResult) => `${outcomes[outcome][1]}, ${age(at, now)} ago`
   return {
     guests: createTable<GuestRow>({
       class: 'plain',
       columns: [
         {
           ...{ key: 'guest', head: 'Guest', isRowHead: true, text: labelOf },
-          html: (row) => choice('vmid', row.vmid, labelOf(row)),
+          // The update of a container can still be rehearsed.
+          html: (row) =>
+            row.isVital && !row.isContainer ? labelOf(row) : choice('vmid', row.vmid, labelOf(row)),
         },
         figure('Waiting', (row) => row.waiting),
         figure('Checks', (row) => row.checks),
-        {
-          ...{ key: 'last', head: 'Last result', class: 'what' },
-          text: ({ last }) => (last ? said(last) : DASH),
-          html: ({ last }) =>
-            last
-              ? html`${glyph(outcomes[last.outcome][0])} <a href="${paths.job(last.job)}">${said(last)}</a>`
-              : DASH,
-        },
+        lastColumn(m.now),
       ],
     }),
     nodes: createTable<NodeRow>({
@@ -90,37 +128,50 @@ const tablesOf = ({ now, mayAct }: UpdatesPage, { site, hasSsh }: SiteUpdates) =
         },
         figure('Waiting', (row) => row.waiting),
         figure('Security', (row) => row.security),
+        lastColumn(m.now),
       ],
     }),
   }
 }
 
-const NOT_COUNTED = `${DASH} means not counted: Jarvis counts only in containers with apt. Others can be updated too.`
+const NOT_COUNTED = `Waiting packages are counted only in containers with apt; the others (${DASH}) can be updated too.`
+
+const guestNotes = (guests: readonly GuestRow[]): Html =>
+  html`${guests.some(({ waiting }) => waiting === undefined) ? html`<p class="note">${NOT_COUNTED}</p>` : ''}${
+    guests.some(({ checks }) => checks === 0)
+      ? html`<p class="note">Without a <a href="${paths.services()}">service check</a>, only a failed unit or container or a closed port causes a rollback.</p>`
+      : ''
+  }`
 
 const siteBlocks = (m: UpdatesPage, one: SiteUpdates): Html => {
   const { site, hasSsh, running, guests, nodes } = one
   const tables = tablesOf(m, one)
-  const form = (what: 'guests' | 'nodes', table: Html, controls: Html) =>
+  const checkbox = checkboxIn(m, site)
+  const faultOf = (what: Refused['form']) =>
+    faultLine(m.refused?.site === site && m.refused?.form === what ? m.refused.fault : undefined)
+  const form = (what: Refused['form'], table: Html, controls: Html) =>
     block(
       `updates-${what}${site ? `-${site}` : ''}`,
       refIn(site, what === 'guests' ? 'Running guests' : 'Nodes').replace(':', ': '),
-      m.mayAct && hasSsh
-        ? html`<form class="stack" method="post" action="${paths.updatesOf(what)}">${site ? html`<input type="hidden" name="cluster" value="${site}">` : ''}${table}${controls}</form>`
-        : table,
+      html`${faultOf(what)}${
+        canStart(m, one)
+          ? html`<form class="stack" method="post" action="${paths.updatesOf(what)}">${site ? html`<input type="hidden" name="cluster" value="${site}">` : ''}${table}${controls}</form>`
+          : table
+      }`,
     )
   return html`${hasSsh ? '' : html`<p class="note">Updates need SSH. <a href="${paths.sshSettings()}">Connect SSH</a></p>`}${
     running
-      ? html`<p role="status">${glyph('working')} <a href="${paths.job(running.id)}">${shown(running.title)}</a> is running.</p>`
+      ? html`<p role="status">${glyph('working')} <a href="${paths.job(running.id)}">${shown(running.title)}</a> is running. The next can start after it.</p>`
       : ''
   }<div class="columns aside updates"><div>${form(
     'guests',
-    html`${tables.guests.html(guests)}<p class="note">${NOT_COUNTED}</p>`,
-    html`${checkbox(site, 'keepSnapshot', 'yes', 'Keep the snapshot until the next update')}
+    html`${tables.guests.html(guests)}${guestNotes(guests)}`,
+    html`${checkbox('keepSnapshot', 'yes', 'Keep the snapshot until the next update')}
 <div class="steps">${button({ text: 'Update…', kind: 'primary', name: 'verb', value: 'update', label: 'Update the selected guests' })}${button({ text: 'Rehearse in a copy', name: 'verb', value: 'rehearse' })}</div>`,
   )}</div><div>${form(
     'nodes',
-    tables.nodes.html(nodes),
-    html`${checkbox(site, 'noReboot', 'yes', 'Do not reboot for a new kernel')}${checkbox(site, 'migrate', 'yes', 'Migrate guests before a reboot')}
+    html`${tables.nodes.html(nodes)}<p class="note">Nothing undoes the update of a node.</p>`,
+    html`${checkbox('noReboot', 'yes', 'Do not reboot for a new kernel')}${checkbox('migrate', 'yes', 'Migrate guests before a reboot')}
 <div class="steps">${button({ text: 'Update…', label: 'Update the selected nodes' })}</div>`,
   )}</div></div>`
 }
@@ -128,8 +179,14 @@ const siteBlocks = (m: UpdatesPage, one: SiteUpdates): Html => {
 export const updatesPage = (m: UpdatesPage): PageBody => ({
   title: 'Updates',
   assets: ['updates.css'],
-  body: html`${head([], { title: 'Updates', facts: ['A guest is rolled back if its update breaks a service.'] })}
-${m.isCounting ? html`<p role="status">${glyph('working')} Packages are still being counted. <a href="${paths.updates()}">Reload</a></p>` : ''}${m.sites.map((site) => siteBlocks(m, site))}`,
+  body: html`${head([], { title: 'Updates', facts: ['You see the packages before you approve. A guest is rolled back if its update breaks a service.'] })}
+${m.isCounting ? html`<p role="status">${glyph('working')} Packages are still being counted. <a href="${paths.updates()}">Reload</a></p>` : ''}${m.sites.map((site) => siteBlocks(m, site))}
+${!m.refused && m.sites.some(({ running }) => running) ? updating('incidents', paths.updates()) : ''}${formLinks(
+  [
+    { text: 'text', href: `${paths.updates()}?as=text` },
+    { text: 'JSON', href: `${paths.updates()}?as=json` },
+  ],
+)}`,
 })
 
 export const updatesText = (m: UpdatesPage): string =>
@@ -144,16 +201,20 @@ export const updatesText = (m: UpdatesPage): string =>
     })
     .join('\n')
 
+const lastJson = (last: LastRun | undefined) =>
+  last ? { outcome: last.outcome, job: last.job, at: iso(last.at), text: last.text } : null
+
 export const updatesJson = ({ sites }: UpdatesPage) => ({
   sites: sites.map(({ site, running, guests, nodes }) => ({
     site: site ?? null,
     job: running?.id ?? null,
     guests: guests.map(({ vmid, name, waiting = null, checks, last }) => ({
       ...{ vmid, name: shown(name, ''), waiting, checks },
-      last: last
-        ? { outcome: last.outcome, job: last.job, at: iso(last.at), text: last.text }
-        : null,
+      last: lastJson(last),
     })),
-    nodes: nodes.map(({ name, waiting = null, security = null }) => ({ name, waiting, security })),
+    nodes: nodes.map(({ name, waiting = null, security = null, last }) => ({
+      ...{ name, waiting, security },
+      last: lastJson(last),
+    })),
   })),
 })

@@ -1,0 +1,49 @@
+/** What the newest job did to each guest and node, also if it ended before it had a result. */
+import type { SiteId } from '../../lib/base/sites.ts'
+import type { Jobs } from '../../lib/jobs/jobs.ts'
+import type { Job, StepRow } from '../../lib/jobs/types.ts'
+import type { GuestsInput } from '../../lib/upkeep/updates/guest-job.ts'
+import type { NodesInput } from '../../lib/upkeep/updates/node-job.ts'
+import { resultIn, resultStep, updatesTarget } from '../../lib/upkeep/updates/results.ts'
+import type { LastRun } from '../../views/updates/updates.ts'
+
+const MOST_JOBS = 50
+
+const stepsIn = ({ steps }: Job, phase: string): StepRow[] =>
+  steps.filter((step) => step.phase === phase)
+
+/** Undefined if the job ended before it came to these steps. */
+const withoutResult = (job: Job, steps: readonly StepRow[]): LastRun | undefined => {
+  const run = { job: job.id, at: job.endedAt ?? job.startedAt, text: job.text ?? '' }
+  if (job.state === 'running') return { ...run, outcome: 'running' }
+  const begun = steps.filter(({ attempt }) => attempt > 0)
+  if (begun.length === 0) return undefined
+  const mayHaveInstalled =
+    job.kind !== 'update-rehearsal' && begun.some(({ name }) => name.startsWith('Install '))
+  return { ...run, outcome: mayHaveInstalled ? 'interrupted' : 'unfinished' }
+}
+
+const ofNode = (job: Job, node: string): LastRun | undefined => {
+  const steps = stepsIn(job, node)
+  const last = steps.at(-1)
+  return last?.state === 'done'
+    ? { outcome: 'updated', job: job.id, at: last.endedAt!, text: last.text ?? '' }
+    : withoutResult(job, steps)
+}
+
+export const lastRuns = (jobs: Pick<Jobs, 'list' | 'saved'>, site: SiteId) => {
+  const guests = new Map<number, LastRun | undefined>()
+  const nodes = new Map<string, LastRun | undefined>()
+  for (const job of jobs.list({ target: updatesTarget({ site }), limit: MOST_JOBS })) {
+    const input = job.input as Partial<GuestsInput & NodesInput>
+    for (const { node } of input.nodes ?? []) nodes.set(node, nodes.get(node) ?? ofNode(job, node))
+    for (const { label, ref } of input.guests ?? [])
+      guests.set(
+        ref.vmid,
+        guests.get(ref.vmid) ??
+          resultIn(jobs.saved(job.id, resultStep(ref.vmid))) ??
+          withoutResult(job, stepsIn(job, label)),
+      )
+  }
+  return { guests, nodes }
+}
