@@ -72,7 +72,14 @@ const pages: readonly MenuPage[] = [
     group: 'Cluster',
     href: paths.backups(),
     tile: { icon: 'box' },
-    keywords: 'restore tests prune vzdump pbs server',
+    keywords: 'restore tests prune vzdump single files',
+  },
+  {
+    text: 'Backup servers',
+    group: 'Cluster',
+    href: paths.backupServers(),
+    tile: { icon: 'rack' },
+    keywords: 'pbs datastores verify verification garbage collection gc sync prune',
   },
   {
     text: 'Updates',

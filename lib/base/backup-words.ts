@@ -18,7 +18,7 @@ export const groupName = ({ namespace, type, id }: Group): string =>
 export const lastRunText = (job: { isRunning: boolean; last?: Run | undefined }, now: number) => {
   const { isRunning, last } = job
   if (isRunning || !last) return isRunning ? 'running' : 'never run'
-  return `${last.result === 'failed' ? `failed: ${last.text}` : last.text}, ${age(last.at, now)} ago`
+  return `${last.result === 'failed' ? `failed: ${last.text.replace(/\.$/, '')}` : last.text}, ${age(last.at, now)} ago`
 }
 
 export const useText = ({ used, total }: { used: number; total: number }): string =>

@@ -10,7 +10,7 @@ import { filesJson, filesPage, filesText } from '../../views/backup-servers/file
 import { guestArgs } from '../cluster/actions.ts'
 import type { AppContext } from '../context.ts'
 import { record } from '../http/audit-log.ts'
-import { sendDownload } from '../http/respond.ts'
+import { formOf, sendDownload } from '../http/respond.ts'
 import { pageTypes, route } from '../http/route.ts'
 import * as schemas from './schemas.ts'
 
@@ -92,6 +92,8 @@ export const browse = route(
     types: pageTypes,
   },
   async ({ c, params, query, send }, app) => {
+    if (!query.backup && formOf(c) === 'html')
+      return c.redirect(paths.guestBackups(params.guest), 303)
     const folders = foldersOf(query.path)
     const { reader, node, volid, guest } = locate(app, params.guest, query.backup)
     const path = folders.at(-1)?.path ?? '/'

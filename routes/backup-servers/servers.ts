@@ -1,7 +1,8 @@
 /** `/backup-servers`: shows the last poll, and starts jobs through the tool executor. */
 import * as z from 'zod'
-import { covers } from '../../lib/auth/auth.ts'
+import { type Caller, covers } from '../../lib/auth/auth.ts'
 import { jobKinds } from '../../lib/base/backup-words.ts'
+import { errorText } from '../../lib/base/errors.ts'
 import { paths } from '../../lib/base/urls.ts'
 import { roleToRun } from '../../lib/pbs/rights.ts'
 import {
@@ -12,10 +13,26 @@ import {
 } from '../../views/backup-servers/servers.ts'
 import { actionOutcomes, answerAction, patienceFor } from '../cluster/actions.ts'
 import { actionDone } from '../cluster/schemas.ts'
+import type { AppContext } from '../context.ts'
+import { statusOf } from '../http/errors.ts'
 import { text } from '../http/fields.ts'
+import { formOf, sendPage } from '../http/respond.ts'
 import { pageTypes, type Route, route } from '../http/route.ts'
 import * as files from './files.ts'
 import * as schemas from './schemas.ts'
+
+const pageOf = ({ backupServers, clock, tools }: AppContext, caller: Caller): ServersPage => ({
+  now: clock.now(),
+  servers: backupServers.list(),
+  running: tools
+    .running()
+    .filter(({ tool }) => tool.startsWith('backup_server_'))
+    .map(({ label }) => label),
+  mayRun: ({ condition, reading }, what) =>
+    covers(caller.scope, 'operate') &&
+    condition === 'online' &&
+    !roleToRun(reading!.permissions, what),
+})
 
 const list = route(
   {
@@ -26,15 +43,8 @@ const list = route(
     response: schemas.servers,
     types: pageTypes,
   },
-  ({ caller, send }, { backupServers, clock }) => {
-    const page: ServersPage = {
-      now: clock.now(),
-      servers: backupServers.list(),
-      mayRun: ({ condition, reading }, what) =>
-        covers(caller.scope, 'operate') &&
-        condition === 'online' &&
-        !roleToRun(reading!.permissions, what),
-    }
+  ({ caller, send }, app) => {
+    const page = pageOf(app, caller)
     return send({
       html: () => serversPage(page),
       text: () => serversText(page),
@@ -55,9 +65,13 @@ const act = (action: 'run' | 'verify', summary: string, body: () => z.ZodType<ob
       response: actionDone,
       outcomes: actionOutcomes,
     },
-    async ({ c, caller, params, body: fields }, { tools }) => {
+    async ({ c, caller, params, body: fields }, app) => {
       const request = { tool: `backup_server_${action}`, args: { ...fields, ...params }, caller }
-      const result = await tools.call({ ...request, waitMs: patienceFor(c) })
+      const result = await app.tools.call({ ...request, waitMs: patienceFor(c) })
+      if (result.error && !result.approval && formOf(c) === 'html') {
+        const page = serversPage({ ...pageOf(app, caller), fault: errorText(result.error) })
+        return sendPage(c, app, { ...page, status: statusOf[result.error.kind] })
+      }
       return answerAction(c, result, () => '', paths.backupServers())
     },
   )

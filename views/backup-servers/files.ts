@@ -79,12 +79,14 @@ export const filesPage = (m: FilesPage): PageBody => {
     title: `Files of ${guest}`,
     assets: ['backup-servers.css'],
     body: html`${head(path, { title: `Files of ${guest}`, facts: [volid] })}
-${panel({
-  ...{ id: 'files', title: 'Folder', state: 'fresh', now, limit: Number.POSITIVE_INFINITY },
-  count: `${files.length > MOST_ROWS ? `the first ${MOST_ROWS} of ` : ''}${count(files.length, 'entry', 'entries')}`,
-  action: folders.length > 0 ? up : undefined,
-  body: files.length > 0 ? tableOf(m).html(files.slice(0, MOST_ROWS)) : nothing('It is empty.'),
-})}`,
+${folders.length === 0 && files.some(({ name }) => name.endsWith('pxar.didx')) ? html`<p class="note">The files of a container are in the archive below. Open it as a folder.</p>` : ''}${panel(
+  {
+    ...{ id: 'files', title: 'Folder', state: 'fresh', now, limit: Number.POSITIVE_INFINITY },
+    count: `${files.length > MOST_ROWS ? `the first ${MOST_ROWS} of ` : ''}${count(files.length, 'entry', 'entries')}`,
+    action: folders.length > 0 ? up : undefined,
+    body: files.length > 0 ? tableOf(m).html(files.slice(0, MOST_ROWS)) : nothing('It is empty.'),
+  },
+)}`,
   }
 }
 

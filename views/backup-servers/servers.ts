@@ -11,6 +11,7 @@ import {
 import { age, count, DASH, duration } from '../../lib/base/format.ts'
 import { paths } from '../../lib/base/urls.ts'
 import type { BackupServerState, Datastore, Group, Job } from '../../lib/pbs/types.ts'
+import { faultLine } from '../account/login.ts'
 import { formLinks } from '../cluster/filters.ts'
 import { head, type PageBody } from '../cluster/page-header.ts'
 import { button } from '../components/button.ts'
@@ -21,10 +22,15 @@ import { iso, isoOr } from '../components/panel-frame.ts'
 import { domId, shown } from '../components/safe-text.ts'
 import { type Column, createTable } from '../components/table.ts'
 import type { Html } from '../layout.ts'
+import { updating } from '../live/updating.ts'
 
 export type ServersPage = {
   now: number
   servers: readonly BackupServerState[]
+  /** The labels of the actions that Jarvis runs on them now. */
+  running: readonly string[]
+  /** Why the button that was pressed did not work. */
+  fault?: string | undefined
   /** Whether the viewer may start it, and the token of Jarvis too. */
   mayRun(server: BackupServerState, what: Pick<Job, 'kind' | 'store' | 'namespace'>): boolean
 }
@@ -69,20 +75,31 @@ const usageOf = ({ condition, why, use, isCache }: Datastore): string => {
 
 const failedIn = ({ contents }: Datastore): number => totalsOf(contents?.groups ?? []).failed
 
+/** Shares of a datastore from which it is a problem. */
+const FULL = { limit: 0.85, crit: 0.95 }
+
+const stateOfStore = (store: Datastore): [State, string] => {
+  const { condition, use, isCache, contents } = store
+  if (condition === 'failing') return ['failed', 'not readable']
+  if (condition !== 'available') return ['off', CONDITIONS[condition]]
+  const share = use && !isCache ? use.used / use.total : 0
+  if (share >= FULL.crit) return ['failed', 'nearly full']
+  if (contents?.groups.some(({ snapshots }) => snapshots?.newest?.verification === 'failed'))
+    return ['failed', 'has failed backups']
+  if (failedIn(store) > 0) return ['attention', 'has failed backups']
+  return share >= FULL.limit ? ['attention', 'filling up'] : ['well', 'available']
+}
+
 const storeTable = (m: ServersPage, server: BackupServerState) =>
   createTable<Datastore>({
     class: 'plain pbs',
     columns: [
-      signColumn((store) => {
-        if (store.condition === 'failing') return ['failed', 'not readable']
-        if (store.condition !== 'available') return ['off', CONDITIONS[store.condition]]
-        return failedIn(store) > 0 ? ['attention', 'has failed backups'] : ['well', 'available']
-      }),
+      signColumn(stateOfStore),
       nameColumn('Datastore', ({ name }) => name),
       {
         ...{ key: 'used', head: 'Used', text: usageOf, most: 120 },
         html: (store) =>
-          html`${store.use ? meter({ value: store.use.used / store.use.total, limit: 0.85, crit: 0.95, size: 'middle' }) : ''} ${usageOf(store as Datastore)}`,
+          html`${store.use ? meter({ value: store.use.used / store.use.total, ...FULL, size: 'middle' }) : ''} ${usageOf(store as Datastore)}`,
       },
       { key: 'holds', head: 'Holds', text: ({ contents }) => contentsText(contents), most: 100 },
       actionColumn((store) =>
@@ -109,7 +126,8 @@ const nextOf = ({ schedule, nextRun }: Job, now: number): string => {
 const jobTable = (m: ServersPage, server: BackupServerState) =>
   createTable<Job>({
     class: 'plain pbs',
-    id: ({ kind, id }) => domId(`job-${server.name}-${kind}`, id),
+    // In a row with an id, static/live.js would replace the row with the answer to its form.
+    id: () => '',
     columns: [
       signColumn(({ isRunning, last }) => {
         if (isRunning) return ['working', 'running']
@@ -226,7 +244,9 @@ export const serversPage = (m: ServersPage): PageBody => ({
   title: 'Backup servers',
   assets: ['backup-servers.css'],
   body: html`${head([{ text: 'Backups', href: paths.backups() }, { text: 'Backup servers' }], { title: 'Backup servers' })}
+${faultLine(m.fault)}${m.running.map((label) => html`<p role="status">${glyph('working')} Running: ${shown(label)}.</p>`)}${m.running.length > 0 && !m.fault ? updating('actions', paths.backupServers()) : ''}
 ${m.servers.length > 0 ? m.servers.map((server) => serverPanel(m, server)) : nonePanel(m.now)}
+<p class="note">To restore a guest or single files, choose the guest on <a href="${paths.backups()}">Backups</a>.</p>
 ${formLinks([
   { text: 'text', href: `${paths.backupServers()}?as=text` },
   { text: 'JSON', href: `${paths.backupServers()}?as=json` },

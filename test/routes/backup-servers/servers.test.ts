@@ -74,6 +74,25 @@ test('verifies only the failed backups again', async () => {
   assert.is((await verify()).status, 409)
 })
 
+test('a button that fails leads back to the page, with the reason', async () => {
+  const form = { datastore: 'main' }
+  const page = await (await jarvis.post('/backup-servers/pbs/verify', { as: 'alice', form })).text()
+  assert.match(page, /No backup in main has failed.*Run: verify job verify-main/s)
+  assert.not.match(page, '<tr id=', 'the answer to a form would replace such a row')
+})
+
+test('a full datastore is marked, and garbage collection frees it', async () => {
+  pbs.scenarios.on('pbs-datastore-full')
+  await poll()
+  assert.match(
+    await (await jarvis.get('/backup-servers', 'view', 'text/html')).text(),
+    'nearly full',
+  )
+  assert.is((await run('gc', 'main')).status, 200)
+  assert.equal(await poll(), [])
+  pbs.scenarios.off('pbs-datastore-full')
+})
+
 test('what deletes backups waits for an approval, and a token that only reads starts nothing', async () => {
   const before = jarvis.writes.length
   pbs.world.jobs.at(-1)!.settings['remove-vanished'] = true
