@@ -18,6 +18,7 @@ export const playedRepository = (folder: string) => {
     'lxc/install.func': `set -eu; source <(curl -fsSL "$COMMUNITY_SCRIPTS_CORE_URL/lib/first.func")`,
     'lib/first.func': `source <(wget -qO- ${CORE}/main/lib/second.func)`,
     'lib/second.func': `report() { echo "core for $app: $1, telemetry $DIAGNOSTICS"; }`,
+    'install/newer-install.sh': 'eval "$FUNCTIONS_FILE_PATH"; run_os_setup',
     'install/wiki-install.sh': `eval "$FUNCTIONS_FILE_PATH"
 read -r -p 'Port? ' port
 read -r -p 'With search? ' search

@@ -9,6 +9,9 @@ const REPOSITORY = 'community-scripts/ProxmoxVE'
 /** The functions that installers call; formerly `misc/` of the repository. */
 const LIBRARY = 'community-scripts/core'
 const RAW = 'https://raw.githubusercontent.com'
+/** The exit code of bash for an unknown command. It is not passed on: the job would blame a package. */
+const NOT_FOUND = 127
+const LACKS_COMMAND = `If the missing command is a function, set helper_script.core_ref to a commit of ${LIBRARY} that is as new as ref. If it is a program, add its package to provision.packages.`
 
 /** What the installers take for granted. */
 export const INSTALLER_PACKAGES = [
@@ -105,6 +108,9 @@ END
 chmod +x "$work/curl"
 ln -s curl "$work/wget"
 export FUNCTIONS_FILE_PATH JARVIS_PATH="$PATH"
-PATH="$work:$PATH" bash "$work/installer" ||
-  { code=$?; echo 'If the installer asked a question, add a line to helper_script.answers.'; exit $code; }`
+PATH="$work:$PATH" bash "$work/installer" || {
+  code=$?
+  [ $code != ${NOT_FOUND} ] || { echo ${quote(LACKS_COMMAND)}; exit 1; }
+  echo 'If the installer asked a question, add a line to helper_script.answers.'; exit $code
+}`
 }

@@ -51,6 +51,7 @@ scripts('with core_ref, the whole library comes from that commit', () => {
 scripts('a missing answer, script or commit fails with the next step', () => {
   for (const [helper, told] of [
     [{ answers: ['n'] }, 'add a line to helper_script.answers'],
+    [{ name: 'newer' }, 'set helper_script.core_ref to a commit'],
     [{ name: 'wikki' }, 'Cannot fetch install/wikki-install.sh'],
     [{ ref: 'b'.repeat(40) }, 'Check name and ref'],
     [{ core_ref: 'b'.repeat(40) }, 'Check core_ref'],
