@@ -64,7 +64,8 @@ const begin = (verb: string, place: Place, world: World): Run => {
 type Script = (args: string[], place: Place, world: World) => Answer
 
 export const updateScripts: Record<string, Script> = {
-  'updates-waiting': (_, place) => lines('manager apt', ...planOf(place)),
+  'updates-waiting': (_, place) =>
+    lines(`manager ${place.guest?.data?.hasApk ? 'apk' : 'apt'}`, ...planOf(place)),
   'updates-run'([name = '', known, verb = ''], place, world) {
     const all = runs.get(world) ?? new Map<string, Run>()
     const run = all.get(name) ?? begin(verb, place, world)

@@ -76,6 +76,8 @@ export type GuestData = {
   isUpdateBad?: boolean
   /** Another program holds the lock of dpkg. */
   isAptLocked?: boolean
+  /** Names apk as its package manager; its plan keeps the form of apt. */
+  hasApk?: boolean
 }
 
 export type Guest = {

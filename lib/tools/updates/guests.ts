@@ -96,6 +96,11 @@ const factsOf = (context: ToolContext, guest: Planned): string[] => {
       : [
           `${label} has no service check, so only a failed unit or container or a closed port undoes its update`,
         ]),
+    ...(guest.manager === 'apk'
+      ? [
+          `${label} has apk, which restarts no services. The checks cannot test their new versions, so its snapshot or backup stays`,
+        ]
+      : []),
     ...(saveTo
       ? [
           `${label} can take no snapshot. It is backed up to ${saveTo}; a rollback restores over it${unsaved.length > 0 ? `, except ${unsaved.map(({ key }) => key).join(', ')}` : ''}, and deletes any snapshots that it has`,
@@ -154,8 +159,8 @@ export const guestUpdate = defineActionTool({
       return { ...known, saveTo: await planBackup(context, guest, { saveTo }) }
     })
     const label = labelOf(planned)
-    const guests = planned.map(({ label, ref, saveTo, rehearsal }) => ({
-      ...{ label, ref, saveTo, run: newRunName() },
+    const guests = planned.map(({ label, ref, saveTo, rehearsal, manager }) => ({
+      ...{ label, ref, saveTo, run: newRunName(), isApk: manager === 'apk' },
       wanted: rehearsal?.outcome === 'passed' ? rehearsal.packages : undefined,
     }))
     const broke = planned.find(({ rehearsal }) => rehearsal?.outcome === 'broke')

@@ -34,6 +34,8 @@ export type GuestUpdate = {
   saveTo?: string | undefined
   /** What its rehearsal installed. */
   wanted?: Package[] | undefined
+  /** apk restarts no service, so the checks after it may have tested the old programs. */
+  isApk?: boolean | undefined
 }
 export type GuestsInput = InSite & { label: string; guests: GuestUpdate[]; keepSnapshot: boolean }
 
@@ -43,7 +45,7 @@ const ROLLS_BACK_MS = hours(6)
 type Kept = { health: Health; way: WayBack; failure: Failure; broken: string; stillBroken: string }
 
 const stepsOf = (kit: Kit, input: GuestsInput, guest: GuestUpdate): JobStep<GuestsInput>[] => {
-  const { label, ref, run, saveTo, wanted } = guest
+  const { label, ref, run, saveTo, wanted, isApk } = guest
   const { vmid } = ref
   const nameOf = (title: string): string => `${title} ${vmid}`
   const [DOWNLOAD, BEFORE, INSTALL] = ['Download', 'Check before', 'Install']
@@ -87,12 +89,16 @@ const stepsOf = (kit: Kit, input: GuestsInput, guest: GuestUpdate): JobStep<Gues
     const [fault, stillBroken] = [faultOf(step), kept(step, BACK, 'stillBroken')]
     const own = 'snapshot' in way ? way.snapshot : undefined
     // Without a check, only its owner can tell whether the guest works.
-    const stays = fault ? stillBroken : input.keepSnapshot || health.checks.length === 0
+    const stays = fault ? stillBroken : input.keepSnapshot || isApk || health.checks.length === 0
     await deleteSnapshots(site(), step, ref, (name) => (name === own ? !stays : !fault))
     const left = stays || !own ? ` Its state from before is in ${nameOfWay(way)}.` : ''
     if (!fault) {
       const kernel = ref.kind === 'qemu' && hasKernel(packages) ? ' Reboot it for its kernel.' : ''
-      return ['updated', `${label} is updated: ${countPackages(packages)}.${kernel}${left}`]
+      const restart = isApk ? ' apk restarts no services: restart them, or the guest.' : ''
+      return [
+        'updated',
+        `${label} is updated: ${countPackages(packages)}.${kernel || restart}${left}`,
+      ]
     }
     if (!needsUndo(step)) return ['failed', `${label} is unchanged: ${fault}.`]
     const back = `${label} is rolled back to ${dateTime(way.at, kit.timeZone)}, because ${fault}.`

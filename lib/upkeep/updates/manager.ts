@@ -47,7 +47,9 @@ export const runOn = (
 /** The lines that name the cause. */
 const causeIn = (log: string): string => {
   const lines = log.split('\n').filter((line) => line.trim())
-  const errors = lines.filter((line) => /^(?:E: |ERROR: |dpkg: error)/.test(line))
+  const errors = lines.filter((line) =>
+    /^(?:E: |ERROR: |WARNING: updating |dpkg: error)/.test(line),
+  )
   const cause = errors.length > 0 ? errors.slice(0, 2) : lines.slice(-1)
   return cause.map((line) => harmless(line, 200)).join(' ') || 'no answer'
 }

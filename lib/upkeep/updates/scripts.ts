@@ -6,15 +6,46 @@ export const NO_MANAGER = 69
 export const CANNOT_WRITE = 73
 export const UNCHANGED = 75
 
-/** `$1`: `guest`, where nothing is removed, or `node`. Reads the present lists, and takes no lock. */
+const APK_DB = '/lib/apk/db/installed'
+
+/** Once a package is marked as broken (`f:`), every run of apk fails, and says only "1 error". */
+const APK_PLAN = `apk_plan() {
+  apk upgrade --simulate "$@" && return
+  awk '/^P:/ { name = substr($0, 3) }
+    /^f:.*[fs]/ { print "ERROR: An earlier installation of " name " has failed. Run: apk fix" }' ${APK_DB} >&2
+  return 1
+}`
+
+/**
+ * `$1`: `guest`, where apt removes nothing, or `node`. Reads the present lists, and takes no lock.
+ * Since 2.14, apk needs an option to go on without lists, as after `apk add --no-cache`.
+ */
 export const WAITING = guestScript(
   'updates-waiting',
-  `if command -v apt-get >/dev/null; then
+  `${APK_PLAN}
+if command -v apt-get >/dev/null; then
   echo 'manager apt'
   if [ "$1" = node ]; then apt-get -s dist-upgrade; else apt-get -s --with-new-pkgs upgrade; fi
-elif command -v apk >/dev/null; then echo 'manager apk'; apk upgrade --simulate
+elif command -v apk >/dev/null; then
+  echo 'manager apk'; apk upgrade --simulate 2>/dev/null || apk_plan --force-missing-repositories
 else exit ${NO_MANAGER}; fi`,
 )
+
+/**
+ * Without `-U`, apk 2.14.10 keeps lists that are under 4 hours old. That version also says OK when it
+ * has replaced files and finds no room for its database, so only the log tells that nothing began.
+ */
+const APK_WORK = `${APK_PLAN}
+apk_download() { apk --wait 60 -U update && apk_plan >"$dir/plan"; }
+apk_install() {
+  before=$(md5sum <${APK_DB})
+  apk --wait 60 upgrade; code=$?
+  [ "$(md5sum <${APK_DB})" = "$before" ] || return $((code != 0))
+  if [ ! -s "$dir/log" ] || grep -q '^([ 0-9/]*) ' "$dir/log"; then
+    [ $code != 0 ] || echo 'ERROR: apk has not written its database. Is the disk full?'; return 1
+  fi
+  [ $code = 0 ] || return ${UNCHANGED}
+}`
 
 /** needrestart could restart the unit that runs dpkg. A node keeps apt's cache, for a downgrade by hand. */
 const WORK = guestScript(
@@ -40,11 +71,7 @@ apt_install() {
   apt-mark showmanual | grep -vxF "$manual" | xargs -r apt-mark auto
   [ -d /etc/pve ] || apt-get clean; return 0
 }
-apk_download() { apk update && apk upgrade --simulate >"$dir/plan"; }
-apk_install() {
-  cp /lib/apk/db/installed "$dir/before"
-  apk upgrade || { cmp -s /lib/apk/db/installed "$dir/before" && return ${UNCHANGED}; return 1; }
-}
+${APK_WORK}
 if command -v apt-get >/dev/null; then manager=apt; else manager=apk; fi
 "\${manager}_$verb" "$@" >"$dir/log" 2>&1 </dev/null
 echo $? >"$dir/exit"`,

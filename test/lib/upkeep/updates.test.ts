@@ -47,6 +47,17 @@ Conf new (1:2.0~rc1 localhost [all])`)
   assert.not.ok(whyNoUpdate([{ name: 'proxmox-kernel-6.8.12-1-pve', from: '6.8.12-1' }]))
 })
 
+updates('after apk, which restarts no services, the snapshot stays despite a check', async (t) => {
+  const jarvis = await open(t)
+  await t.addCheck(302)
+  t.guest(302).data = { hasApk: true }
+  const args = { vmids: [302] }
+  assert.match((await t.plan('guest_update', args)).checked.join(), 'restarts no services')
+  const job = await runJob(jarvis, 'guest_update', args)
+  assert.match(job.text, /is updated.* restart them.* is in the snapshot/)
+  assert.is(snapshotsOf(t.guest(302)).length, 1)
+})
+
 updates('guests go in turn; a broken one is rolled back and ends the job', async (t) => {
   const jarvis = await open(t)
   await t.addCheck(302)
