@@ -15,6 +15,7 @@ type Property = {
   enum?: unknown[]
   default?: unknown
   anyOf?: Property[]
+  items?: Property
 }
 type Schema = { properties?: Record<string, Property>; required?: string[] }
 
@@ -55,15 +56,16 @@ const readAs = (property: Property, text: string | true): unknown => {
   const choice = property.enum?.find((one) => String(one).toLowerCase() === text.toLowerCase())
   const value = number ?? flag ?? choice
   if (value !== undefined) return value
-  if (types.includes('object') || types.includes('array')) return fromJson(text, types)
-  return text
+  if (types.includes('array') && !/^\s*(?:[[{"]|null$)/.test(text))
+    return text.split(',').map((item) => readAs(property.items ?? {}, item.trim()))
+  return types.includes('object') || types.includes('array') ? fromJson(text) : text
 }
 
-const fromJson = (text: string, types: (string | undefined)[]): unknown => {
+const fromJson = (text: string): unknown => {
   try {
     return JSON.parse(text)
   } catch {
-    return types.includes('array') ? text.split(',') : text
+    return text
   }
 }
 

@@ -260,6 +260,8 @@ const decideForMachine = (
   // A repair that stops silently is worse than one more question.
   if (limit?.rule === 'rate' && caller.runbook)
     return ask(tier, limit.rule, `Needs approval at the hourly limit. ${limit.reason}`)
+  if (limit?.rule === 'blast-radius')
+    return refuse(tier, limit.rule, limit.reason, 'Call it for each, or ask a person to do it.')
   if (limit) return refuse(tier, limit.rule, limit.reason, 'Wait, or ask a person to do it.')
   if (tier !== 'YELLOW') return ask(tier, rule, sentence('Needs approval', reason))
   if (tainted)

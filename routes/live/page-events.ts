@@ -26,8 +26,15 @@ export const createPageEvents = (app: LiveContext, hub: Hub) => {
     pending.set(event, clock.after(COLLECT_MS, send))
   }
 
+  let knownBackups: string | undefined
+  const hasOtherBackups = (): boolean => {
+    const before = knownBackups
+    const { backups } = app.cluster.snapshot()
+    knownBackups = backups.map(({ count, last }) => count + (last?.at ?? 0)).join()
+    return before !== undefined && before !== knownBackups
+  }
+
   /** Goes on while a run is open and somebody has a stream. */
-  let knownListing: number | undefined
   const compareRuns = () => {
     cancelRuns = undefined
     if (!hub.isWatched()) return
@@ -49,10 +56,8 @@ export const createPageEvents = (app: LiveContext, hub: Hub) => {
     if (/^(approval|action)\./.test(kind) || (isPoll && app.tools.running().length > 0))
       tell('actions')
     if (kind === 'job.ended') tell('runs')
-    const listedAt = isPoll ? app.cluster.snapshot().parts.backups.at : knownListing
-    if (kind === 'action.finished' || kind === 'job.ended' || listedAt !== knownListing)
+    if (kind === 'action.finished' || kind === 'job.ended' || (isPoll && hasOtherBackups()))
       tell('backups')
-    knownListing = listedAt
     if (!cancelRuns && (isPoll || kind === 'job.started')) compareRuns()
   })
 

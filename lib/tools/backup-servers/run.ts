@@ -35,7 +35,8 @@ const RULES = {
   exemptions: ['quorum', 'protection'],
 } as const
 
-const AFTER_FAILURE = 'Read the log of the task on the backup server.'
+const AFTER_FAILURE =
+  'Its log is in the web interface of the backup server, under Administration, Tasks.'
 
 const serverIn = ({ backupServers }: ToolContext, name: string): BackupServer => {
   if (backupServers) return backupServers.find(name)
@@ -149,7 +150,11 @@ export const backupServerRun = defineActionTool({
           const isNew = now.last && (now.last.at !== job.last?.at || now.last.at >= since - 1000)
           return {
             asExpected: Boolean(isNew) && !now.isRunning && now.last?.result !== 'failed',
-            text: `The ${label}: ${lastRunText(now, clock.now())}.`,
+            // The outcome of the task has told its error.
+            text:
+              isNew && now.last?.result === 'failed'
+                ? `The ${label} has failed.`
+                : `The ${label}: ${lastRunText(now, clock.now())}.`,
           }
         } catch (error) {
           return { asExpected: false, text: messageOf(error) }

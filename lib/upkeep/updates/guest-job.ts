@@ -164,5 +164,10 @@ export const guestUpdateJob = (kit: Kit) =>
     target: updatesTarget,
     title: ({ label }) => `Update of ${label}`,
     whyNotContinued: whyNotResumed(kit),
+    onEnd({ input, state }) {
+      const { site, guests } = input as GuestsInput
+      // An installation may have ended without its result.
+      if (state !== 'done') for (const { ref } of guests) kit.siteOf(site).forgetUpdates(ref.vmid)
+    },
     steps: (input) => input.guests.flatMap((guest) => stepsOf(kit, input, guest)),
   })
