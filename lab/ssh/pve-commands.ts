@@ -36,8 +36,7 @@ const guestTool =
       guest.own.features = words.at(-1)!
     if (verb === 'set' || verb === 'resize') return changeSize(guest, verb, words, world.random)
     if (kind === 'lxc' && verb === 'exec') return execIn(guest, words, world, runInGuest)
-    if (kind === 'qemu' && verb === 'agent')
-      return guest.agent ? {} : failure('No QEMU guest agent configured', 255)
+    if (kind === 'qemu' && verb === 'agent') return whyNoAgent(guest, world) ?? {}
     if (kind === 'qemu' && verb === 'guest' && rest[0] === 'exec')
       return agentExec(guest, words, world, runInGuest)
     return failure(`The lab's ${kind === 'qemu' ? 'qm' : 'pct'} does not know ${verb}.`, 255)
@@ -109,15 +108,24 @@ const execIn = (guest: Guest, words: string[], world: World, runInGuest: RunInGu
   )
 }
 
-const agentExec = (guest: Guest, words: string[], world: World, runInGuest: RunInGuest): Answer => {
+const whyNoAgent = (guest: Guest, world: World): Answer | undefined => {
   if (!guest.agent) return failure('No QEMU guest agent configured', 255)
   if (!isRunning(guest)) return failure(`VM ${guest.vmid} is not running`, 255)
+  const { agentAfterMs: after } = guest.data ?? {}
+  const isLate = after !== undefined && world.now() - guest.states.at(-1)!.at < after
+  return isLate ? failure('QEMU guest agent is not running', 255) : undefined
+}
+
+/** The fields are as recorded with qemu-guest-agent 10.0. */
+const agentExec = (guest: Guest, words: string[], world: World, runInGuest: RunInGuest): Answer => {
+  const refusal = whyNoAgent(guest, world)
+  if (refusal) return refusal
   const { out, err, code, takes } = runInGuest(commandIn(words), guest, world)
   const result = {
+    ...(err ? { 'err-data': err, 'err-truncated': 0 } : {}),
     exitcode: code,
     exited: 1,
-    ...(err ? { 'err-data': err } : {}),
-    ...(out ? { 'out-data': out } : {}),
+    ...(out ? { 'out-data': out, 'out-truncated': 0 } : {}),
   }
   return { ...lines(JSON.stringify(result, null, 3)), takes }
 }

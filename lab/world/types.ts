@@ -78,6 +78,8 @@ export type GuestData = {
   isAptLocked?: boolean
   /** Names apk as its package manager; its plan keeps the form of apt. */
   hasApk?: boolean
+  /** How long after the start of a virtual machine its guest agent begins to answer. */
+  agentAfterMs?: number
 }
 
 export type Guest = {
@@ -91,6 +93,8 @@ export type Guest = {
   tags: string[]
   description?: string
   protection?: boolean
+  /** A VM whose restore has failed: Proxmox leaves it with one setting, and in no pool. */
+  isEmpty?: boolean
   pool?: string
   /** The QEMU guest agent is configured and answers while the guest runs. */
   agent: boolean

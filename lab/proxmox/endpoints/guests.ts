@@ -30,6 +30,7 @@ export const guestIn = ({ world }: Kit, kind: Kind, { values }: Call): Guest => 
 type Config = Record<string, string | number>
 
 export const configOf = (guest: Guest): Config => {
+  if (guest.isEmpty) return { memory: '128', digest: '0'.repeat(40) }
   const { disk } = guest
   const size = `${disk.volid},size=${Math.round(disk.size / 1024 ** 3)}G`
   const common: Config = {
@@ -96,6 +97,11 @@ const setNetwork = (guest: Guest, net0: string, random: () => number) => {
   guest.own = { ...(guest.own ?? defaultsOf(guest)), net0: text.join(',') }
 }
 
+const attachDisk = (guest: Guest, key: string, disk: string): void => {
+  const others = Object.entries(guest.own ?? {}).filter(([, value]) => value !== disk.split(',')[0])
+  guest.own = { ...Object.fromEntries(others), [key]: disk }
+}
+
 /** Cores and memory with which a virtual machine was started, and the state that began then. */
 const startedWith = new WeakMap<Guest, { state: unknown; config: Config }>()
 
@@ -120,6 +126,8 @@ export const applyConfig = (guest: Guest, values: Call['values'], random: () => 
     throw died("unable to modify read-only option: 'unprivileged'")
   if (name !== undefined) guest.name = name
   if (values.net0 !== undefined) setNetwork(guest, values.net0, random)
+  for (const [key, disk = ''] of Object.entries(values))
+    if (/^(?:ide|sata|scsi|virtio)\d+$/.test(key)) attachDisk(guest, key, disk)
   if (values.tags !== undefined) guest.tags = items(values.tags)
   if (values.description !== undefined) guest.description = `${values.description}\n`
   if (values.onboot !== undefined) guest.onboot = values.onboot === '1'

@@ -39,6 +39,20 @@ export const archiveOf = ({ world, access }: Kit, caller: Caller, node: Node, vo
   return { ...volume, saved: volume.saved }
 }
 
+const VMA_FULL = 'blk_pwrite to drive-scsi0 failed (-28)'
+
+/** A VM loses its disks with `backup=0`; over the original they stay as unused (seen on PVE 9.2.11). */
+const withoutExcluded = (own: NonNullable<Guest['own']>, isOver: boolean) => {
+  let unused = 0
+  return Object.fromEntries(
+    Object.entries(own).flatMap(([key, value]) => {
+      const [volume = '', ...options] = String(value).split(',')
+      if (!options.includes('backup=0')) return [[key, value]]
+      return isOver && volume[0] !== '/' ? [[`unused${unused++}`, volume]] : []
+    }),
+  )
+}
+
 export const restore = async (
   kit: Kit,
   kind: Kind,
@@ -86,6 +100,13 @@ export const restore = async (
       const fits = !storage.full && hasRoom(world, storage, node, used)
       occupy(storage, node, used)
       await work.take(copying(used))
+      if (kind === 'qemu' && (!fits || isTruncated)) {
+        const why = fits ? 'short vma extent (515618 < 1049088)' : VMA_FULL
+        work.log(`vma: restore failed - ${why}`)
+        throw new Error(
+          "command 'set -o pipefail && zstd -q -d -c | vma extract' failed: exit code 133",
+        )
+      }
       if (!fits) throw new Error('unable to write: No space left on device')
       if (isTruncated) {
         work.log('tar: Unexpected EOF in archive')
@@ -93,10 +114,18 @@ export const restore = async (
       }
     } catch (thrown) {
       freeDisk(world, made)
+      if (kind === 'qemu') {
+        made.isEmpty = true
+        delete made.lock
+        work.log(
+          `error before or during data restore, some or all disks were not completely restored. VM ${vmid} state is NOT cleaned up.`,
+        )
+        throw thrown
+      }
       world.remove(made)
       throw new Error(`unable to restore ${who} - ${messageOf(thrown).trimEnd()}`)
     }
-    if (own) made.own = own
+    if (own) made.own = kind === 'qemu' ? withoutExcluded(own, old !== undefined) : own
     const card = String(configOf(saved).net0)
     const net0 = values.unique === '1' ? card.replace(net.hwaddr, hwaddrOf(vmid)) : card
     applyConfig(made, { ...values, ...(configOf(saved).net0 && { net0 }) }, world.random)
@@ -104,6 +133,7 @@ export const restore = async (
     if (values.pool) made.pool = values.pool
     made.completedAt = world.now()
     delete made.lock
+    delete made.isEmpty
   }
   const type = kind === 'lxc' ? 'vzrestore' : 'qmrestore'
   return tasks.start({ node: node.name, type, id: String(vmid), authid: caller.authid, run })
