@@ -77,7 +77,8 @@ const stepsOf = (kit: Kit, input: GuestsInput, guest: GuestUpdate): JobStep<Gues
         next: `That would lose over 6 hours of data. To do it anyway, use ${nameOfWay(way)}.`,
       })
     await goBack(site(), step, ref, way)
-    const broken = await findBroken(site(), step, ref, kept(step, BEFORE, 'health')!)
+    const health = kept(step, BEFORE, 'health')!
+    const broken = await findBroken(site(), step, ref, health, { hasBooted: true })
     keep(step, 'stillBroken', broken)
     return broken ?? 'its services work again'
   }

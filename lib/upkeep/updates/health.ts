@@ -15,6 +15,8 @@ import { runOn } from './manager.ts'
 export type Health = { checks: string[]; units: string[]; containers: string[]; ports: number[] }
 
 const RECOVERS_MS = minutes(2)
+/** A virtual machine must first boot, and check its file systems. */
+const BOOTS_MS = minutes(5)
 /** A service that crashes right after its start must not pass. */
 const HOLDS_MS = seconds(4)
 /** Started by timers or logins, and no service of the guest. */
@@ -108,8 +110,10 @@ export const findBroken = async (
   step: Step,
   ref: GuestRef,
   before: Health,
+  { hasBooted = false } = {},
 ): Promise<string | undefined> => {
   const { clock } = site
+  const patience = hasBooted && ref.kind === 'qemu' ? BOOTS_MS : RECOVERS_MS
   const began = clock.now()
   for (
     let wellSince: number | undefined;
@@ -123,7 +127,7 @@ export const findBroken = async (
     const text = faults.map((fault) => fault.text).join('; ')
     const waited = clock.now() - began
     step.report(`waits: ${text}`)
-    if (waited < (faults.some(({ isFinal }) => isFinal) ? HOLDS_MS : RECOVERS_MS)) continue
+    if (waited < (faults.some(({ isFinal }) => isFinal) ? HOLDS_MS : patience)) continue
     if (faults.some(({ isUnknown }) => !isUnknown)) return text
     throw new AppError('unreachable', `Whether ${ref.vmid} works is unknown: ${text}.`, {
       next: 'Look at the guest, then retry this step.',
