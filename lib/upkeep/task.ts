@@ -29,6 +29,8 @@ type Begun = { before: Upid[]; upid?: Upid | undefined }
 const LOOK_MS = seconds(0.5)
 const LATE_MS = seconds(3)
 const LINES_IN_ERROR = 2
+/** Every failed restore of a VM ends with "error before or during data restore", which names none. */
+const NAMES_CAUSE = /error(?! before or during)|unexpected|corrupt|no space|premature|^vma: /i
 
 /**
  * Calls `begin` unless an earlier attempt has started the task, and copies its log to that of the job.
@@ -72,8 +74,7 @@ export const runTask = async (
   const said: string[] = []
   const onLine = ({ t }: { t: string }): void => {
     step.log(t)
-    if (/error|unexpected|corrupt|no space|premature/i.test(t) && said.length < LINES_IN_ERROR)
-      said.push(t)
+    if (NAMES_CAUSE.test(t) && said.length < LINES_IN_ERROR) said.push(t)
   }
   const outcome = await proxmox.tasks.follow(upid, { role: 'audit', signal, onLine })
   // A server that stops gives no AppError, and follows the task again after its start.

@@ -5,7 +5,13 @@ import { age, bytes, count } from '../../base/format.ts'
 import { keyOf } from '../../base/keys.ts'
 import { RESTORE_POOL } from '../../base/restore-pool.ts'
 import { harmless } from '../../base/sanitize.ts'
-import { planRestore, readBackup, readSettings, restoreCall } from '../../upkeep/copies/plan.ts'
+import {
+  kindOf,
+  planRestore,
+  readBackup,
+  readSettings,
+  restoreCall,
+} from '../../upkeep/copies/plan.ts'
 import { isSameGuest } from '../../upkeep/copies/settings.ts'
 import { whyNotOver } from '../../upkeep/restores/restore-job.ts'
 import { foreignBackup } from '../../upkeep/restores/test-job.ts'
@@ -166,8 +172,9 @@ export const guestRestoreOver = defineActionTool({
       proxmox.guests.snapshots(original),
       proxmox.nodes.storages(node),
     ])
-    const plan = await planRestore(site, settings, { node, backup, isOver: true })
-    if (plan.kind !== original.kind || !isSameGuest(settings, present)) throw foreignBackup(vmid)
+    if (kindOf(backup.volid) !== original.kind || !isSameGuest(settings, present))
+      throw foreignBackup(vmid)
+    const plan = await planRestore(site, settings, { node, backup, over: present })
     const trial = await planRestore(site, settings, { node, backup, storage: args.storage })
     const saveTo = args.saveTo ?? backup.volid.split(':')[0]
     const { store, whyNot: full } = chooseStorage(storages, saveTo, backup.size, node)
@@ -181,7 +188,7 @@ export const guestRestoreOver = defineActionTool({
       label,
       targets: target.targets,
       typed: String(vmid),
-      fingerprint: `${target.fingerprint}|${backup.volid}|${store.storage}|${snapshots.length}`,
+      fingerprint: `${target.fingerprint}|${backup.volid}|${store.storage}|${snapshots.length}|${Object.values(plan.binds)}`,
       plan: {
         before: `${label} is ${state} on ${node}. Its backup is ${describeBackup(context, backup)}.`,
         calls: [
@@ -193,7 +200,7 @@ export const guestRestoreOver = defineActionTool({
         expected: `${label} has the disks and settings of the backup${wasRunning ? ', and runs' : ''}.`,
         undo: 'none; the present state is backed up first, and can be restored in turn',
         goes: `What ${label} has written in the last ${age(backup.at, clock.now())}${lost}`,
-        stays: `The present state, as a backup on ${store.storage}; folders of the node that it mounts`,
+        stays: `The present state, as a backup on ${store.storage}; ${plan.kind === 'lxc' ? 'folders of the node that it mounts' : 'disks that backups leave out'}`,
         checked: [`${store.storage} has ${bytes(store.avail)} free`, 'the backup is of this guest'],
       },
       whyNot: job.whyNot ?? whyUnchangeable(target) ?? whyNotOver(present, original) ?? full,

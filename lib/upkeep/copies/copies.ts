@@ -9,7 +9,7 @@ import { demandSuccess, runTask } from '../task.ts'
 import type { Kit, Step, UpkeepSite } from '../types.ts'
 import { runOnNode, writerOf } from '../writer.ts'
 import { blameBackup, type RestorePlan, readSettings } from './plan.ts'
-import { demandIsolated, pathOf, restoreNew } from './restore.ts'
+import { demandIsolated, isEmptyVm, pathOf, removeEmptyVm, restoreNew } from './restore.ts'
 import type { Copy } from './store.ts'
 
 /** Far from the numbers that Proxmox suggests, so that the owner's next guest takes none of them. */
@@ -102,7 +102,8 @@ export const removeCopy = async (kit: Kit, copy: Copy): Promise<void> => {
   } = ref ? await readSettings(site, ref) : ({} as Record<string, string>)
   // A restore that was killed leaves nothing but its lock.
   const isRemnant = lock === 'create' && Object.keys(settings).length === 0
-  if (ref && (isRemnant || settings.description?.includes(copy.marker))) {
+  if (ref && !lock && isEmptyVm(ref, settings)) await removeEmptyVm(site, ref)
+  else if (ref && (isRemnant || settings.description?.includes(copy.marker))) {
     const write = writerOf(site, { node: ref.node, asRoot: copy.asRoot || lock !== undefined })
     const cli = ref.kind === 'lxc' ? 'pct' : 'qm'
     if (lock) demandSuccess(await runOnNode(site, ref.node, UNLOCK, [cli, `${ref.vmid}`]))

@@ -23,7 +23,10 @@ export type RestorePlan = {
   storages: string[]
   /** Keys of what the backup lacks, and of what a restore beside the original does without. */
   leftOut: string[]
-  /** Mounts of the node's folders, which are set after the restore, so that nothing is unpacked into them. */
+  /**
+   * Set after a restore over the guest: a container's mounts of the node's folders, so that nothing is
+   * unpacked into them, and the disks of a VM that backups leave out, which Proxmox detaches.
+   */
   binds: Settings
   memoryMiB: number
 }
@@ -31,9 +34,9 @@ export type RestorePlan = {
 export const kindOf = (volid: string): GuestKind =>
   /vzdump-(?:lxc|openvz)-|:backup\/ct\//.test(volid) ? 'lxc' : 'qemu'
 
-/** Failures that say nothing about the backup. */
+/** Failures that say nothing about the backup. `vma` reports a full storage as a failed `blk_pwrite`. */
 const NOT_THE_BACKUP =
-  /no space|out of space|quota|free space|not online|not available|activate storage|connect|timed? ?out|time-out|permission|quorum|lock|already exists|interrupt|does not exist|certificate/i
+  /no space|out of space|quota|free space|not online|not available|activate storage|connect|timed? ?out|time-out|permission|quorum|\block|blk_(?:pwrite|flush)|already exists|interrupt|does not exist|certificate/i
 
 /** Gives a failure of Proxmox the code `bad-backup`, unless it names another cause. */
 export const blameBackup = (thrown: unknown): never => {
@@ -86,15 +89,27 @@ export type Wanted = {
   backup: Backup
   /** Default: where the disks were. */
   storage?: string | undefined
-  /** Over the original, whose host mounts stay, and whose room is freed. */
-  isOver?: boolean | undefined
+  /** The present settings of the guest to restore over. Its host mounts stay, and its room is freed. */
+  over?: Settings | undefined
+}
+
+/** Throws `conflict` if the restore would delete one of them. */
+const excludedDisks = (present: Settings, restored: readonly Disk[]): Disk[] => {
+  const excluded = disksIn(present).filter(({ isCdrom, isBackedUp }) => !isCdrom && !isBackedUp)
+  const lost = excluded.filter(({ key }) => restored.some((disk) => disk.key === key))
+  if (lost.length === 0) return excluded
+  throw new AppError(
+    'conflict',
+    `The restore would replace ${lost.map(({ key }) => key).join(', ')}, whose present state no backup holds.`,
+    { next: 'Include it in backups, or restore beside the guest.' },
+  )
 }
 
 /** Throws `conflict` with what is missing. */
 export const planRestore = async (
   site: UpkeepSite,
   settings: Settings,
-  { node, backup, storage, isOver = false }: Wanted,
+  { node, backup, storage, over }: Wanted,
 ): Promise<RestorePlan> => {
   const kind = kindOf(backup.volid)
   if (settings.template === '1')
@@ -103,14 +118,19 @@ export const planRestore = async (
     })
   const all = disksIn(settings).filter(({ isCdrom }) => !isCdrom)
   const disks = all.filter(({ isBackedUp }) => isBackedUp)
-  const binds = kind === 'lxc' ? all.filter((disk) => !disk.storage) : []
+  const [bindsFrom, binds] =
+    kind === 'qemu' && over
+      ? [over, excludedDisks(over, disks)]
+      : [settings, kind === 'lxc' ? all.filter((disk) => !disk.storage) : []]
   const placeOf = (disk: Disk): string => storage ?? disk.storage ?? ''
   const storages = [...new Set(disks.map(placeOf))]
   // Over a guest, the token may name one storage, and no mounts.
-  const isPlain = isOver && binds.length === 0 && storages.length === 1
-  const reason =
-    whyRoot(settings, kind) ??
-    (isOver && kind === 'lxc' && !isPlain && 'it has a host mount, or disks on several storages')
+  const isPlain = over && binds.length === 0 && (kind === 'qemu' || storages.length === 1)
+  const notPlain =
+    kind === 'lxc'
+      ? 'it has a host mount, or disks on several storages'
+      : 'its disks without backup must be attached again'
+  const reason = whyRoot(settings, kind) ?? (over && !isPlain && notPlain)
   const asRoot = Boolean(reason) || !site.hasRole('restore')
   if (asRoot && !site.ssh) throw noAccess(reason)
 
@@ -128,7 +148,7 @@ export const planRestore = async (
       })
     const here = disks.filter((disk) => placeOf(disk) === name)
     const needed = neededOn(row, here, backup)
-    if (!isOver && needed + RESERVE * (row.total ?? 0) > (row.avail ?? 0))
+    if (!over && needed + RESERVE * (row.total ?? 0) > (row.avail ?? 0))
       throw new AppError(
         'conflict',
         `There is no room for the copy: it needs about ${bytes(needed)}, and ${name} has ${bytes(row.avail)} free, of which ${bytes(RESERVE * (row.total ?? 0))} are kept in reserve.`,
@@ -146,7 +166,7 @@ export const planRestore = async (
     ...{ node, kind, backup, asRoot, storages },
     params: kind === 'lxc' ? ofContainer : storage ? { storage } : {},
     leftOut: [...missing, ...hostKeysIn(settings)],
-    binds: Object.fromEntries(binds.map(({ key }) => [key, settings[key]!])),
+    binds: Object.fromEntries(binds.map(({ key }) => [key, bindsFrom[key]!])),
     memoryMiB: Number(/\d+/.exec(settings.memory ?? '')?.[0] ?? 512),
   }
 }

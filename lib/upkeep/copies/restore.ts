@@ -57,6 +57,20 @@ export const restoreNew = async (
   await restoreAs(site, step, plan, vmid, more).catch(blameBackup)
 }
 
+/** All that a failed restore leaves of a VM (qemu-server, `restore_vma_archive`). */
+export const isEmptyVm = ({ kind }: GuestRef, { digest: _, ...settings }: Settings): boolean =>
+  kind === 'qemu' && settings.memory === '128' && Object.keys(settings).length === 1
+
+/** It has not joined the pool, so the token cannot delete it. */
+export const removeEmptyVm = async (site: UpkeepSite, ref: GuestRef): Promise<void> => {
+  if (!site.ssh)
+    throw new AppError('conflict', `The failed restore has left the empty VM ${ref.vmid}.`, {
+      next: 'Delete it in Proxmox, or connect SSH at /settings/ssh.',
+    })
+  const write = writerOf(site, { node: ref.node, asRoot: true })
+  demandSuccess(await (await write('DELETE', pathOf(ref))).outcome)
+}
+
 /** The API cannot change raw lines. `$1`: the VMID. */
 const DROP_RAW = guestScript(
   'drop-raw-lines',

@@ -4,7 +4,7 @@ import type { Db } from '../../db/db.ts'
 import type { GuestRef } from '../../proxmox/guests.ts'
 import type { Vmid } from '../../proxmox/types.ts'
 
-/** `marker` stands in its notes. Nothing without it is deleted. */
+/** `marker` stands in its notes. Nothing without it is deleted, except what a failed restore leaves. */
 export type Copy = GuestRef & {
   site: SiteId
   job: number

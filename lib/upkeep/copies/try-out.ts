@@ -10,6 +10,7 @@ import { guestScript, runInside } from '../../cluster/inside/run.ts'
 import { LOOK } from '../../cluster/inside/script.ts'
 import type { Inside, Owner } from '../../cluster/inside/types.ts'
 import type { RestoreTest } from '../../problems/history.ts'
+import type { GuestRef } from '../../proxmox/guests.ts'
 import type { Vmid } from '../../proxmox/types.ts'
 import { isRunning } from '../power.ts'
 import type { Step, UpkeepSite } from '../types.ts'
@@ -109,12 +110,24 @@ const broken = (text: string): AppError =>
     next: 'A service that needs the network cannot work in the copy: leave its check out with skip.',
   })
 
-/** Waits for the copy to boot and its checks to pass. Throws with the code `bad-backup` if they do not. */
+/** The option is often set for a VM in which no agent is installed. */
+const lacksAgent = async (site: UpkeepSite, ssh: Asking['ssh'], vm: GuestRef): Promise<boolean> => {
+  if (!(await isRunning(site, vm).catch(() => false))) return false
+  const ping = ['qm', 'agent', `${vm.vmid}`, 'ping']
+  const { stderr } = await ssh.exec(vm.node, ping, { timeoutMs: COMMAND_MS })
+  return /guest agent is not running/i.test(stderr)
+}
+
+/**
+ * Waits for the copy to boot and its checks to pass. Throws with the code `bad-backup` if they do not.
+ * Without checks, no answer is demanded of a VM whose running `original` gives none either.
+ */
 export const tryOut = async (
   site: UpkeepSite,
   { signal, report }: Step,
   copy: Copy,
   checks: readonly CheckState[],
+  original?: GuestRef,
 ): Promise<Tried> => {
   const { ssh, clock } = site
   const demandRunning = async (): Promise<void> => {
@@ -122,10 +135,17 @@ export const tryOut = async (
   }
   const began = clock.now()
   const { agent = '' } = await readSettings(site, copy)
-  if (!ssh || (copy.kind === 'qemu' && !/^(?:enabled=)?1\b|,enabled=1/.test(agent))) {
+  const whyBlind = async (): Promise<string | undefined> => {
+    if (!ssh) return 'Jarvis has no SSH'
+    if (copy.kind === 'lxc') return undefined
+    if (!/^(?:enabled=)?1\b|,enabled=1/.test(agent)) return 'it has no guest agent'
+    const isMute = original && checks.length === 0 && (await lacksAgent(site, ssh, original))
+    return isMute ? 'its guest agent does not run' : undefined
+  }
+  const why = await whyBlind()
+  if (!ssh || why) {
     await sleep(clock, STAYS_UP_MS, signal)
     await demandRunning()
-    const why = ssh ? 'it has no guest agent' : 'Jarvis has no SSH'
     return {
       proof: 'start',
       at: began,

@@ -11,12 +11,19 @@ import type { GuestRef } from '../../proxmox/guests.ts'
 import type { Vmid } from '../../proxmox/types.ts'
 import { copyOf, makeCopy, removeCopy } from '../copies/copies.ts'
 import { type RestorePlan, readSettings } from '../copies/plan.ts'
-import { isolate, pathOf, restoreAs, restoreNew } from '../copies/restore.ts'
+import {
+  isEmptyVm,
+  isolate,
+  pathOf,
+  removeEmptyVm,
+  restoreAs,
+  restoreNew,
+} from '../copies/restore.ts'
 import type { Settings } from '../copies/settings.ts'
 import { setPower } from '../power.ts'
 import { saveState } from '../save-state.ts'
 import { demandSuccess } from '../task.ts'
-import type { InSite, Kit } from '../types.ts'
+import type { InSite, Kit, UpkeepSite } from '../types.ts'
 import { writerOf } from '../writer.ts'
 import { RESTORE_MS, startAnew } from './test-job.ts'
 
@@ -34,6 +41,16 @@ export type BesideInput = InSite & {
   isUnique: boolean
 }
 
+/** Throws `failure` with a hint if an empty VM stays. */
+const tidyUp = async (site: UpkeepSite, ref: GuestRef, failure: unknown): Promise<void> => {
+  const settings = await readSettings(site, ref).catch(() => undefined)
+  if (!settings || !isEmptyVm(ref, settings)) return
+  await removeEmptyVm(site, ref).catch(() => {
+    const { kind, message } = toAppError(failure)
+    throw new AppError(kind, message, { next: `Delete the empty VM ${ref.vmid} in Proxmox.` })
+  })
+}
+
 export const restoreBesideJob = (kit: Kit) =>
   defineJob<BesideInput>({
     kind: 'restore-beside',
@@ -43,7 +60,12 @@ export const restoreBesideJob = (kit: Kit) =>
       repeatable('Restore it', async (step) => {
         const made = dateTime(plan.backup.at, kit.timeZone)
         const description = `Restored by Jarvis from the backup of ${label}, ${made}. Check its addresses before you connect its network cards.`
-        await restoreNew(kit.siteOf(site), step, plan, { vmid, description, unique })
+        await restoreNew(kit.siteOf(site), step, plan, { vmid, description, unique }).catch(
+          async (thrown) => {
+            if (!step.signal.aborted) await tidyUp(kit.siteOf(site), { ...plan, vmid }, thrown)
+            throw thrown
+          },
+        )
       }),
       repeatable('Disconnect it', async () => {
         const done = await isolate(kit.siteOf(site), { ...plan, vmid })

@@ -123,7 +123,10 @@ const phasesOf = (kit: Kit): [name: string, run: Phase][] => {
       async (step, backup, planned) => {
         const site = siteOf(step)
         const checks = insideChecks(site, step.input.original.vmid, step.input.skip)
-        const { proof, at, text: found } = await tryOut(site, step, copy(step, backup), checks)
+        // A search begins with a broken original, whose silence excuses no backup.
+        const original = 'backups' in step.input ? undefined : step.input.original
+        const tried = await tryOut(site, step, copy(step, backup), checks, original)
+        const { proof, at, text: found } = tried
         const { began, plan } = planned()
         const recoverS = Math.round((at - began) / 100) / 10
         const text =

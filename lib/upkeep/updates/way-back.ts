@@ -60,7 +60,7 @@ export const takeBackup = async (
     const backup = await saveState(site, step, ref, { storage, notes })
     const wanted = { node: ref.node, backup }
     const settings = await readBackup(site, ref.node, backup.volid)
-    const over = await planRestore(site, settings, { ...wanted, isOver: true })
+    const over = await planRestore(site, settings, { ...wanted, over: settings })
     const trial = memoryOf<RestorePlan>(step, 'trial')
     if (!trial.get()) trial.set(await planRestore(site, settings, wanted))
     step.report('proves that the backup restores')

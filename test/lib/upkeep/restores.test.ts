@@ -2,7 +2,9 @@
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { days } from '../../../lib/base/clock.ts'
+import { AppError } from '../../../lib/base/errors.ts'
 import { runDueTests } from '../../../lib/tools/restores/scheduled.ts'
+import { blameBackup } from '../../../lib/upkeep/copies/plan.ts'
 import { openTestJarvis, until } from '../../support/test-jarvis.ts'
 import { approveCall, runJob } from '../../support/upkeep.ts'
 
@@ -19,6 +21,11 @@ restores.before.each(async (t) => {
       .flatMap((s) => s.volumes.filter((v) => v.vmid === VMID))
       .sort((a, b) => b.at - a.at)
   t.copies = () => lab.world.guests.filter(({ vmid }) => vmid >= 980_000)
+  t.smallVm = () => {
+    const vm = lab.world.guest('103')
+    Object.assign(vm.disk, { size: 2 ** 31, used: 2 ** 30 })
+    return vm
+  }
   t.problems = () => {
     t.jarvis.incidents.check()
     return t.jarvis.incidents.problems().filter(({ kind }) => kind.startsWith('backup.test'))
@@ -126,6 +133,63 @@ restores('beside the original it is stopped, disconnected and has another addres
   assert.not.match(own.net0, t.guest.net.hwaddr)
   const again = await approveCall(t.jarvis, 'guest_restore', { vmid: VMID, newVmid: 777 })
   assert.match(again.text, 'The VMID 777 is taken')
+})
+
+const DATA = 'local-lvm:vm-103-disk-1,backup=0,size=500G'
+const PASSED = '/dev/disk/by-id/ata-WDC_1,backup=0,size=4T'
+
+restores('over a VM, the disks that backups leave out are attached again', async (t) => {
+  const vm = t.smallVm()
+  vm.own = { scsi1: DATA.replace('disk-1', 'disk-9') }
+  await approveCall(t.jarvis, 'guest_backup', { vmid: 103 })
+  vm.own = { scsi1: DATA, scsi2: PASSED }
+  const job = await runJob(t.jarvis, 'guest_restore_over', { vmid: 103 })
+  assert.is(job.state, 'done', job.text)
+  assert.equal([vm.own.scsi1, vm.own.scsi2], [DATA, PASSED])
+})
+
+restores('a disk that backups no longer take is not replaced by its old state', async (t) => {
+  const vm = t.smallVm()
+  vm.own = { scsi1: DATA.replace(',backup=0', '') }
+  await approveCall(t.jarvis, 'guest_backup', { vmid: 103 })
+  vm.own = { scsi1: DATA }
+  const { text } = await approveCall(t.jarvis, 'guest_restore_over', { vmid: 103 })
+  assert.match(text, 'would replace scsi1')
+})
+
+restores('the empty VM that Proxmox leaves of a truncated archive is deleted', async (t) => {
+  t.smallVm()
+  await approveCall(t.jarvis, 'guest_backup', { vmid: 103 })
+  t.jarvis.lab.scenarios.on('backup-truncated', '103')
+  const beside = await runJob(t.jarvis, 'guest_restore', { vmid: 103, newVmid: 777 })
+  assert.match(beside.text, /cannot be restored.*short vma extent \(515618 < 1049088\)\.?$/)
+  assert.not.ok(t.world.guest('777'))
+
+  await runJob(t.jarvis, 'backup_test', { vmid: 103 })
+  await until(() => t.copies().length === 0)
+  assert.equal([t.problems().length, t.copies()], [1, []])
+})
+
+restores('a storage that fills up is no fault of the backup of a VM, but a bad block is', () => {
+  const isBlamed = (why) => {
+    try {
+      blameBackup(new AppError('failed', `Proxmox says: vma: restore failed - ${why}`))
+    } catch ({ code }) {
+      return code === 'bad-backup'
+    }
+  }
+  const said = ['blk_pwrite to drive-virtio0 failed (-28)', 'vma extent error - missing blocks']
+  assert.equal(said.map(isBlamed), [false, true])
+})
+
+restores('a VM whose agent is set but does not run is not blamed for its silence', async (t) => {
+  t.smallVm().data = { agentAfterMs: Infinity }
+  await approveCall(t.jarvis, 'guest_backup', { vmid: 103 })
+  const job = await runJob(t.jarvis, 'backup_test', { vmid: 103 })
+  assert.match(
+    job.text,
+    /it starts; nothing inside was checked, because its guest agent does not run/,
+  )
 })
 
 restores('without room nothing is made', async (t) => {

@@ -2,9 +2,12 @@
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { setAilment } from '../../../lab/world/ailments.ts'
+import { minutes } from '../../../lib/base/clock.ts'
 import { readOrder } from '../../../lib/chat/intents/orders.ts'
-import { readHealth } from '../../../lib/upkeep/updates/health.ts'
+import { LOOK } from '../../../lib/cluster/inside/script.ts'
+import { findBroken, readHealth } from '../../../lib/upkeep/updates/health.ts'
 import { parsePlan, pinsOf, whyNoUpdate } from '../../../lib/upkeep/updates/packages.ts'
+import { fakeClock } from '../../support/clock.ts'
 import { openTestJarvis, until } from '../../support/test-jarvis.ts'
 import { approveCall, runJob } from '../../support/upkeep.ts'
 
@@ -97,6 +100,40 @@ updates('without snapshots it is backed up, and restored from that backup', asyn
   const refused = await approveCall(jarvis, 'guest_update', { vmids: [303] })
   assert.match(refused.text, /no snapshot, and a restore could not undo/)
 })
+
+updates('a VM is updated through its agent, which is silent after a rollback', async (t) => {
+  const jarvis = await open(t)
+  const vm = t.guest(103)
+  vm.data = { agentAfterMs: Infinity }
+  const { text } = await approveCall(jarvis, 'guest_update', { vmids: [103] })
+  assert.match(text, 'cannot be read: QEMU guest agent is not running')
+
+  vm.data = { agentAfterMs: 3000 }
+  t.breaks(103)
+  const bad = await runJob(jarvis, 'guest_update', { vmids: [103] })
+  assert.match(bad.text, /rolled back.*docker.service has failed.*works again/)
+  assert.equal([t.tasks(vm.node, 'qmrollback').length, snapshotsOf(vm)], [1, []])
+
+  jarvis.lab.scenarios.off('update-breaks', '103')
+  assert.match(
+    (await runJob(jarvis, 'guest_update', { vmids: [103] })).text,
+    'is updated: 3 packages',
+  )
+})
+
+updates(
+  'a VM that is rolled back from a backup keeps the disk that is passed through',
+  async (t) => {
+    const jarvis = await open(t)
+    const [vm, scsi1] = [t.guest(103), '/dev/disk/by-id/ata-WDC_1,backup=0,size=4T']
+    jarvis.lab.world.storage(vm.disk.storage).type = 'dir'
+    vm.own = { scsi1 }
+    Object.assign(vm.disk, { size: 2 ** 31, used: 2 ** 30 })
+    t.breaks(103)
+    assert.match((await runJob(jarvis, 'guest_update', { vmids: [103] })).text, 'works again')
+    assert.is(vm.own.scsi1, scsi1)
+  },
+)
 
 updates('a lock of dpkg is named, and nothing is changed', async (t) => {
   const jarvis = await open(t)
@@ -195,6 +232,34 @@ updates('a look that meets the lock of another one is repeated', async (t) => {
   const step = { signal: new AbortController().signal }
   const { ports } = await readHealth({ ...site, ssh: { exec } }, step, t.guest(303))
   assert.ok(ports.includes(8123))
+})
+
+updates('a VM that has just been started gets longer to work again', async (t) => {
+  const site = (await open(t)).services.upkeep.siteOf(undefined)
+  const step = { signal: new AbortController().signal, report() {} }
+  const ref = t.guest(103)
+  const health = await readHealth(site, step, ref)
+  const answer = await site.ssh.exec(ref.node, [
+    'qm',
+    'guest',
+    'exec',
+    '103',
+    '--',
+    'sh',
+    '-c',
+    LOOK,
+  ])
+  const clock = fakeClock()
+  const upAt = clock.now() + minutes(4)
+  const silent = { code: 255, stdout: '', stderr: 'QEMU guest agent is not running' }
+  const booting = {
+    ...{ clock, runChecks: async () => [] },
+    ssh: { exec: async () => (clock.now() < upAt ? silent : answer) },
+    proxmox: { guests: { status: async () => ({ status: 'running' }) } },
+  }
+  const found = findBroken(booting, step, ref, health, { hasBooted: true }).catch((error) => error)
+  await clock.advance(minutes(5))
+  assert.is(await found, undefined)
 })
 
 updates('the chat takes an update as an order', async (t) => {
