@@ -113,7 +113,7 @@ const whyNoAgent = (guest: Guest, world: World): Answer | undefined => {
   if (!isRunning(guest)) return failure(`VM ${guest.vmid} is not running`, 255)
   const { agentAfterMs: after } = guest.data ?? {}
   const isLate = after !== undefined && world.now() - guest.states.at(-1)!.at < after
-  return isLate ? failure('QEMU guest agent is not running', 255) : undefined
+  return isLate || haltOf(guest) ? failure('QEMU guest agent is not running', 255) : undefined
 }
 
 /** The fields are as recorded with qemu-guest-agent 10.0. */

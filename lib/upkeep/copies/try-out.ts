@@ -112,7 +112,9 @@ const broken = (text: string): AppError =>
 
 /** The option is often set for a VM in which no agent is installed. */
 const lacksAgent = async (site: UpkeepSite, ssh: Asking['ssh'], vm: GuestRef): Promise<boolean> => {
-  if (!(await isRunning(site, vm).catch(() => false))) return false
+  // A paused VM has the status running, too.
+  const state = await site.proxmox.guests.status(vm).catch(() => undefined)
+  if (state?.qmp !== 'running') return false
   const ping = ['qm', 'agent', `${vm.vmid}`, 'ping']
   const { stderr } = await ssh.exec(vm.node, ping, { timeoutMs: COMMAND_MS })
   return /guest agent is not running/i.test(stderr)

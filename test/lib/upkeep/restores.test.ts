@@ -192,6 +192,13 @@ restores('a VM whose agent is set but does not run is not blamed for its silence
   )
 })
 
+restores('the silence of a paused VM does not weaken the test of its backup', async (t) => {
+  const vm = t.smallVm()
+  await approveCall(t.jarvis, 'guest_backup', { vmid: 103 })
+  vm.states.at(-1).halt = 'paused'
+  assert.match((await runJob(t.jarvis, 'backup_test', { vmid: 103 })).text, 'it boots')
+})
+
 restores('without room nothing is made', async (t) => {
   t.backups()[0].size = t.guest.disk.size = 2 ** 50
   const { state, text, error } = await approveCall(t.jarvis, 'backup_test', { vmid: VMID })
