@@ -178,7 +178,7 @@ restores('a storage that fills up is no fault of the backup of a VM, but a bad b
       return code === 'bad-backup'
     }
   }
-  const said = ['blk_pwrite to drive-virtio0 failed (-28)', 'vma extent error - missing blocks']
+  const said = ['blk_pwrite to  failed (-28)', 'vma extent error - missing blocks']
   assert.equal(said.map(isBlamed), [false, true])
 })
 

@@ -39,7 +39,7 @@ export const archiveOf = ({ world, access }: Kit, caller: Caller, node: Node, vo
   return { ...volume, saved: volume.saved }
 }
 
-const VMA_FULL = 'blk_pwrite to drive-scsi0 failed (-28)'
+const VMA_FULL = 'blk_pwrite to  failed (-28)'
 
 /** A VM loses its disks with `backup=0`; over the original they stay as unused (seen on PVE 9.2.11). */
 const withoutExcluded = (own: NonNullable<Guest['own']>, isOver: boolean) => {
