@@ -188,7 +188,7 @@ export const guestRestoreOver = defineActionTool({
       label,
       targets: target.targets,
       typed: String(vmid),
-      fingerprint: `${target.fingerprint}|${backup.volid}|${store.storage}|${snapshots.length}|${Object.values(plan.binds)}`,
+      fingerprint: `${target.fingerprint}|${backup.volid}|${store.storage}|${snapshots.length}|${Object.values(plan.binds).sort()}`,
       plan: {
         before: `${label} is ${state} on ${node}. Its backup is ${describeBackup(context, backup)}.`,
         calls: [
