@@ -141,7 +141,10 @@ const PASSED = '/dev/disk/by-id/ata-WDC_1,backup=0,size=4T'
 restores('over a VM, the disks that backups leave out are attached again', async (t) => {
   const vm = t.smallVm()
   vm.own = { scsi1: DATA.replace('disk-1', 'disk-9') }
-  await approveCall(t.jarvis, 'guest_backup', { vmid: 103 })
+  const { data } = await approveCall(t.jarvis, 'guest_backup', { vmid: 103 })
+  // The present state may be saved within the same second, and would get the same name.
+  const made = t.world.storages.flatMap((s) => s.volumes).find((v) => v.volid === data.volid)
+  made.volid = made.volid.replace(/-\d{4}_/, '-2020_')
   vm.own = { scsi1: DATA, scsi2: PASSED }
   const job = await runJob(t.jarvis, 'guest_restore_over', { vmid: 103 })
   assert.is(job.state, 'done', job.text)
