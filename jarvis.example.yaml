@@ -69,7 +69,7 @@ server:
 
 # How often Jarvis reads the cluster, once for all viewers
 poll:
-  seconds: 5
+  seconds: 4.5 # from 5 on, each poll needs new TLS connections
   fastSeconds: 2 # while an action runs
   storageSeconds: 30
   backupMinutes: 10

@@ -273,6 +273,8 @@ const send = (
   if (zip) response.setHeader('Content-Encoding', 'gzip')
   if (body) response.setHeader('Content-Length', bytes.length)
   response.writeHead(status, Buffer.from(reason.slice(0, 500)).toString('latin1'))
+  // Node would close after any `close`; pveproxy does what its own, last header says.
+  if (connection.at(-1) === 'Keep-Alive') Object.assign(response, { _last: false })
   response.end(bytes)
 }
 

@@ -183,7 +183,13 @@ const server = z.strictObject({
 })
 
 const intervals = {
-  seconds: inUnit('seconds', whole(2, 300)),
+  seconds: inUnit(
+    'seconds',
+    z
+      .number({ error: 'expected a number' })
+      .min(2, 'must be at least 2')
+      .max(300, 'must be at most 300'),
+  ),
   fastSeconds: inUnit('seconds', whole(1, 60)),
   storageSeconds: inUnit('seconds', whole(5, 3600)),
   backupMinutes: inUnit('minutes', whole(1, 1440)),
@@ -191,7 +197,8 @@ const intervals = {
   insideMinutes: inUnit('minutes', whole(0, 1440)),
 }
 const poll = z.strictObject({
-  seconds: intervals.seconds.default(5),
+  // Proxmox closes a connection after five idle seconds, and a new one costs more than a poll.
+  seconds: intervals.seconds.default(4.5),
   fastSeconds: intervals.fastSeconds.default(2),
   storageSeconds: intervals.storageSeconds.default(30),
   backupMinutes: intervals.backupMinutes.default(10),

@@ -22,7 +22,7 @@ export const MAX_BODY = 32 * 1024 * 1024
 /** Bytes. pveproxy refuses larger forms with 501 (measured). */
 export const MAX_FORM = 512 * 1024
 /** pveproxy closes idle connections after 5 s (measured); reusing one at that moment would fail. */
-export const IDLE_MS = 4000
+export const IDLE_MS = 4800
 /** A handshake takes 10 to 50 ms; the operating system would wait for two minutes. */
 const CONNECT_MS = 5000
 /** Each node has three pvedaemon workers. */
@@ -146,6 +146,7 @@ const exchangeWith = (place: Place, agent: Agent, exchange: Exchange, clock: Clo
       agent,
       headers: {
         Accept: 'application/json',
+        'Accept-Encoding': 'gzip',
         ...headers,
         // With a length, because pveproxy answers chunked bodies with 501.
         ...(body === undefined
@@ -159,6 +160,9 @@ const exchangeWith = (place: Place, agent: Agent, exchange: Exchange, clock: Clo
     request.once('socket', () => (sent = true))
     request.on('error', (error) => end({ fault: firstFault ?? faultOf(error, sent) }))
     request.once('response', (response) => {
+      // pveproxy passes on the `close` of pvedaemon, and then adds what it does itself (measured).
+      if (method === 'GET' && /keep-alive$/i.test(response.headers.connection ?? ''))
+        request.shouldKeepAlive = true
       readAll(response).then(
         (answer) => end({ answer }),
         (error) => {

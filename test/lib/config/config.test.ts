@@ -42,7 +42,7 @@ config('a small file becomes a whole, frozen configuration', ({ dir }) => {
   const c = load(dir, GOOD)
   assert.is(c.mode, 'real')
   assert.is(c.server.port, 4000)
-  assert.is(c.poll.seconds, 5)
+  assert.is(c.poll.seconds, 4.5)
   assert.is(tokenFor(c.cluster!, 'audit')?.secret, 'from-the-file')
   assert.is(tokenFor(c.cluster!, 'destroy'), undefined)
   assert.ok(Object.isFrozen(c.cluster!.nodes[0]))

@@ -29,6 +29,19 @@ connection(
   },
 )
 
+connection('reads ask for gzip, and only the last Connection header counts', async (t) => {
+  const body = '{"data":{"version":"9.2.11"}}'
+  t.server.answer(() =>
+    say(200, 'OK', body, [
+      ['Connection', 'close'],
+      ['Connection', 'Keep-Alive'],
+    ]),
+  )
+  for (let i = 0; i < 3; i++) await t.px.version()
+  assert.is(t.server.connections(), 1)
+  assert.is(t.server.asked[0].headers.get('accept-encoding'), 'gzip')
+})
+
 connection('a read is retried once if its reused connection was reset', async ({ server, px }) => {
   await px.version()
   let cuts = 1
