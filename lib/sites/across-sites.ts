@@ -38,6 +38,10 @@ export const clusterAcross = (sites: Sites): Cluster => {
         const { site, key } = splitKey(subject)
         return (sites.find(site) ?? home).cluster.history.series(key, metric, span)
       },
+      load(subject, from) {
+        const { site, key } = splitKey(subject)
+        return sites.find(site)?.cluster.history.load(key, from)
+      },
       fillCount: () => clusters.reduce((sum, { history }) => sum + history.fillCount(), 0),
     },
     probes: {

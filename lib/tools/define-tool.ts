@@ -42,7 +42,7 @@ export type ToolContext = {
   /** The last cluster snapshot, for tools that need no fresh data. */
   snapshot(): ClusterSnapshot
   probes: Cluster['probes']
-  history: Pick<Cluster['history'], 'series'>
+  history: Pick<Cluster['history'], 'series' | 'load'>
   /** Undefined in some tests. */
   changes?: Pick<Changes, 'revertOf'> | undefined
   /** What is wrong now, the most urgent first. */

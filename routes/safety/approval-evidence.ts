@@ -1,17 +1,22 @@
 import type { Caller } from '../../lib/auth/auth.ts'
-import { isFresh } from '../../lib/base/clock.ts'
+import { hours, isFresh } from '../../lib/base/clock.ts'
 import { keyOf } from '../../lib/base/keys.ts'
 import { guestRef } from '../../lib/base/sites.ts'
+import type { Approval } from '../../lib/safety/approvals.ts'
 import type { Evidence } from '../../views/safety/approval-evidence.ts'
 import { pastOf } from '../cluster/graph-data.ts'
 import type { AppContext } from '../context.ts'
 
 const SHOWN_EVENTS = 5
 
-/**
- * The last hour of a guest or node, from stored samples: a card must not wait for a slow node.
- * Undefined for other targets.
- */
+/** Fills gaps in the graphs of an open approval; a slow node delays the card by at most 2 s. */
+export const loadEvidence = (
+  { cluster, clock }: AppContext,
+  { state, target }: Approval,
+): Promise<void> | undefined =>
+  state === 'open' ? cluster.history.load(target, clock.now() - hours(1)) : undefined
+
+/** The last hour of a guest or node, from stored samples. Undefined for other targets. */
 export const evidenceOf = (
   app: AppContext,
   subject: string,

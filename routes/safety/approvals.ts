@@ -38,7 +38,7 @@ import { statusOf } from '../http/errors.ts'
 import { approverIn, backTo, callerIn, idFrom, isPerson } from '../http/request.ts'
 import { type Ctx, formOf, sendJson, sendPage, sendText } from '../http/respond.ts'
 import { pageTypes, route } from '../http/route.ts'
-import { evidenceOf } from './approval-evidence.ts'
+import { evidenceOf, loadEvidence } from './approval-evidence.ts'
 import { factsOf } from './approval-facts.ts'
 import * as schemas from './schemas.ts'
 
@@ -141,7 +141,8 @@ export const show = route(
     response: schemas.approval,
     types: pageTypes,
   },
-  ({ c, params, send }, app) => {
+  async ({ c, params, send }, app) => {
+    if (formOf(c) === 'html') await loadEvidence(app, find(app, params.id))
     const page = pageOf(c, app, find(app, params.id))
     return send({
       html: () => approvalPage(page),
@@ -199,6 +200,7 @@ const armed = async (c: Ctx, app: AppContext, asked: Approval, { typed, mistake 
     const { caller, session } = approverIn(c)
     const whyNot = whyNotApprove(asked, caller)
     if (whyNot) throw whyNot
+    await loadEvidence(app, asked)
     const opened = await app.tools.open(id, { account: caller.name, session })
     const { approval, nonce, expiresAt } = opened
     const page = pageOf(c, app, approval)

@@ -1,10 +1,10 @@
 /**
- * Fills gaps in the history from Proxmox's RRD data after a start: all nodes, and a limited number
- * of storages and guests. Never overwrites our own samples.
+ * Fills gaps in the history from Proxmox's RRD data: slowly after a start for nodes and storages,
+ * on demand for guests. Never overwrites our own samples.
  */
 
 import { type Clock, sleep } from '../../base/clock.ts'
-import { isKeyOf, keyOf } from '../../base/keys.ts'
+import { isKeyOf, keyOf, parseKey } from '../../base/keys.ts'
 import type { Log } from '../../base/log.ts'
 import type { Sample, Timeframe } from '../../proxmox/types.ts'
 import type { ProxmoxSource } from '../poll/proxmox-source.ts'
@@ -15,16 +15,20 @@ import { type Block, indexOf, MINUTE, QUARTER, type Step, slotOf } from './block
 /**
  * At most two requests per second: pvedaemon has three workers per node, which people need as well.
  */
-const PAUSE_MS = 600
-/** One day of a guest is 1440 rows, so more guests would be too much load. */
-const GUEST_BUDGET = 100
+export const PAUSE_MS = 600
+/**
+ * Pause after a start for each value read, which makes about 50 kB of JSON per second. A day of a
+ * node has some 28,000 values.
+ */
+const MS_PER_VALUE = 0.5
 const STORAGE_BUDGET = 50
 
 export type BackfillOptions = {
   source: ProxmoxSource
   clock: Clock
   log: Log
-  snapshot: ClusterSnapshot
+  /** Of the last successful poll. */
+  snapshot(): ClusterSnapshot
   /** Whether the subject has enough gaps to justify a request. */
   hasGaps(subject: string, timeframe: Timeframe): boolean
   store(subject: string, samples: Sample[]): void
@@ -33,59 +37,73 @@ export type BackfillOptions = {
   signal: AbortSignal
 }
 
-type RrdRead = { subject: string; timeframe: Timeframe; read(t: Timeframe): Promise<Sample[]> }
-
 /**
  * Reads and stores one subject after the other. Ends without an error when the signal is aborted.
  */
 export const backfill = async (options: BackfillOptions): Promise<void> => {
-  const { clock, log, hasGaps, store, signal, sites = 1 } = options
-  for (const { subject, timeframe, read } of plannedReads(options)) {
-    if (signal.aborted) return
-    if (!hasGaps(subject, timeframe)) continue
-    try {
-      const samples = await read(timeframe)
-      if (signal.aborted) return
-      store(subject, samples)
-    } catch (error) {
-      log.debug(`history: RRD data of ${subject} could not be read: ${failureText(error)}`)
-    }
-    try {
-      await sleep(clock, PAUSE_MS * sites, signal)
-    } catch {
-      return
-    }
-  }
-}
-
-const plannedReads = ({ snapshot, source }: BackfillOptions): RrdRead[] => {
-  const online = snapshot.nodes.filter((n) => n.reach === 'online').map((n) => n.name)
-  const ofNode = (timeframe: Timeframe) =>
-    online.map((name) => ({
-      subject: keyOf('node', name),
-      timeframe,
-      read: (t: Timeframe) => source.nodes.rrd(name, t),
-    }))
-  const guests = snapshot.guests
-    .filter((g) => !g.template && online.includes(g.node))
-    .sort((a, b) => Number(b.condition === 'running') - Number(a.condition === 'running'))
-    .slice(0, GUEST_BUDGET)
-    .map(({ vmid, node, kind }) => ({
-      subject: keyOf('guest', vmid),
-      timeframe: 'day' as const,
-      read: (t: Timeframe) => source.guests.rrd({ node, kind, vmid }, t),
-    }))
-  // Storages come before guests: the "full in 9 days" forecast matters more than graphs, and a
-  // month is one request.
-  const storages = snapshot.storages
+  const { snapshot, sites = 1 } = options
+  const { nodes, storages } = snapshot()
+  const ofNodes = nodes.map(({ name }) => keyOf('node', name))
+  const ofStorages = storages
     .filter((s) => s.condition === 'available')
     .slice(0, STORAGE_BUDGET)
-    .flatMap(({ id, storage, nodes }) => {
-      const node = nodes.find((n) => online.includes(n))
-      const read = (t: Timeframe) => source.nodes.storageRrd(node!, storage, t)
-      return node ? [{ subject: keyOf('storage', id), timeframe: 'month' as const, read }] : []
-    })
-  return [...ofNode('day'), ...storages, ...guests, ...ofNode('month')]
+    .map(({ id }) => keyOf('storage', id))
+  const plan = [
+    [ofNodes, 'day'],
+    [ofStorages, 'month'],
+    [ofNodes, 'month'],
+  ] as const
+  for (const [subjects, timeframe] of plan)
+    for (const subject of subjects) {
+      const values = await readGaps(options, subject, timeframe)
+      if (values !== undefined)
+        await pause(options, Math.max(PAUSE_MS, values * MS_PER_VALUE) * sites)
+    }
+}
+
+/** Ends early when the signal is aborted. */
+export const pause = ({ clock, signal }: BackfillOptions, ms: number): Promise<void> =>
+  sleep(clock, ms, signal).catch(() => undefined)
+
+/**
+ * Reads and stores RRD data; resolves to the number of values, 0 after a failure. Undefined without
+ * a request: there are no gaps, or no node can answer.
+ */
+export const readGaps = (
+  options: BackfillOptions,
+  subject: string,
+  timeframe: Timeframe,
+): Promise<number> | undefined => {
+  const { log, hasGaps, store, signal } = options
+  const read = !signal.aborted && hasGaps(subject, timeframe) && readerOf(options, subject)
+  if (!read) return undefined
+  const readAndStore = async () => {
+    const samples = await read(timeframe)
+    if (!signal.aborted) store(subject, samples)
+    return samples.reduce((sum, sample) => sum + Object.keys(sample).length, 0)
+  }
+  return readAndStore().catch((error) => {
+    log.debug(`history: RRD data of ${subject} could not be read: ${failureText(error)}`)
+    return 0
+  })
+}
+
+const readerOf = (
+  { snapshot, source }: BackfillOptions,
+  subject: string,
+): ((timeframe: Timeframe) => Promise<Sample[]>) | undefined => {
+  const { nodes, guests, storages } = snapshot()
+  const { kind, ref } = parseKey(subject)
+  const isOnline = (name: string) => nodes.some((n) => n.name === name && n.reach === 'online')
+  if (kind === 'node') return isOnline(ref) ? (t) => source.nodes.rrd(ref, t) : undefined
+  if (kind === 'storage') {
+    const found = storages.find(({ id }) => id === ref)
+    const node = found?.nodes.find(isOnline)
+    return found && node ? (t) => source.nodes.storageRrd(node, found.storage, t) : undefined
+  }
+  const guest = guests.find(({ vmid }) => keyOf('guest', vmid) === subject)
+  if (!guest || guest.template || !isOnline(guest.node)) return undefined
+  return (t) => source.guests.rrd({ node: guest.node, kind: guest.kind, vmid: guest.vmid }, t)
 }
 
 /**

@@ -3,7 +3,7 @@
  * 30 d. Missed minutes stay gaps. Survives restarts.
  */
 
-import { type Clock, days, isWithin, minutes } from '../../base/clock.ts'
+import { type Clock, days, hours, isWithin, minutes } from '../../base/clock.ts'
 import { messageOf } from '../../base/errors.ts'
 import { isKeyOf, keyOf } from '../../base/keys.ts'
 import type { Log } from '../../base/log.ts'
@@ -26,6 +26,7 @@ import {
   storeBlocks,
 } from './blocks.ts'
 import { daysUntilFull } from './forecast.ts'
+import { createOnDemand, isLastHour, type OnDemand } from './on-demand.ts'
 import { createSamples, KEEP_MS, type Metric, metricsOf, type Samples } from './samples.ts'
 
 /** `from` and `to` in ms; `step` in seconds, rounded up to whole minutes. */
@@ -37,9 +38,15 @@ export type History = {
   /**
    * Samples of `node/Home`, `guest/303` or `storage/Home/local`. Units: cpu as a fraction, memory
    * and used in bytes, netin and netout in bytes per second, temperature in °C (the processor of a
-   * node). At most 3000 steps.
+   * node). At most 3000 steps. Gaps in a span of the last hour are filled from Proxmox afterwards,
+   * one subject after the other; see `fillCount`.
    */
   series(subject: string, metric: Metric, span: Span): Series
+  /**
+   * Fills gaps since `from` (ms; at most a day) from Proxmox, for an answer that is given only once.
+   * Waits at most 2 s. Undefined if nothing is read: there are no gaps, or too many have asked.
+   */
+  load: OnDemand['load']
   /** Increases when old data was filled in, so that cached graphs can be redrawn. */
   fillCount(): number
   /** Records the snapshot of a successful poll; `net` holds the exact rates of guests. */
@@ -63,13 +70,12 @@ export type HistoryOptions = {
   sites?: BackfillOptions['sites']
 }
 
-/**
- * 800 guests write 1.5 MB each time. 5 minutes limit both the loss after a crash and the wear of SD
- * cards.
- */
+/** Limits both the loss after a crash and the wear of SD cards. */
 const WRITE_EVERY_MS = minutes(5)
 const FORECAST_EVERY_MS = minutes(10)
 const MAX_STEPS = 3000
+/** The time in which gaps justify a request. The forecast needs a week. */
+const CHECKED_MS: Partial<Record<Timeframe, number>> = { hour: hours(1), day: days(1) }
 
 export const createHistory = ({ db, clock, log, source, site, sites }: HistoryOptions): History => {
   const samples = createSamples({ db, clock, log, site })
@@ -77,41 +83,49 @@ export const createHistory = ({ db, clock, log, source, site, sites }: HistoryOp
   let forecasts = new Map<string, number>()
   let forecastAt = 0
   let stopTimer: (() => void) | undefined
-  let backfillAbort: AbortController | undefined
+  const abort = new AbortController()
+  let latest: ClusterSnapshot | undefined
+  let onDemand: OnDemand | undefined
   let started = false
   let fillCount = 0
 
   const series: History['series'] = (subject, metric, span) =>
     seriesOf(samples, subject, metric, span)
 
-  const backfillGaps = async (snapshot: ClusterSnapshot, signal: AbortSignal) => {
-    const gaps = (subject: string, timeframe: Timeframe) => {
-      const now = clock.now()
-      const from = now - (timeframe === 'day' ? days(1) : days(7))
-      const past = series(subject, metricsOf(subject)[0]!, { from, to: now, step: 900 })
-      return past.values.filter((v) => v === null).length > past.values.length / 20
-    }
-    const fill = (subject: string, rows: Sample[]) => {
-      fillGaps({ db, samples, now: clock.now() }, subject, rows)
-      fillCount += 1
-      // With old data a forecast may be possible now.
-      if (isKeyOf('storage', subject)) forecastAt = 0
-    }
-    try {
-      await backfill({ source, clock, log, snapshot, hasGaps: gaps, store: fill, signal, sites })
-    } catch (error) {
-      log.warn(`history: reading old data from Proxmox failed: ${messageOf(error)}`)
-    }
+  const hasGaps = (subject: string, timeframe: Timeframe) => {
+    const to = clock.now()
+    const from = to - (CHECKED_MS[timeframe] ?? days(7))
+    const step = timeframe === 'hour' ? MINUTE : QUARTER
+    const { values } = series(subject, metricsOf(subject)[0]!, { from, to, step })
+    return values.filter((v) => v === null).length > values.length / 20
+  }
+  const store = (subject: string, rows: Sample[]) => {
+    fillGaps({ db, samples, now: clock.now() }, subject, rows)
+    fillCount += 1
+    // With old data a forecast may be possible now.
+    if (isKeyOf('storage', subject)) forecastAt = 0
+  }
+  const startBackfill = () => {
+    const snapshot = () => latest!
+    const options = { source, clock, log, snapshot, hasGaps, store, signal: abort.signal, sites }
+    onDemand = createOnDemand(options)
+    backfill(options).catch((error) =>
+      log.warn(`history: reading old data from Proxmox failed: ${messageOf(error)}`),
+    )
   }
   const tick = () => {
     stopTimer = clock.after(WRITE_EVERY_MS, () => {
-      samples.flush()
+      samples.saveRecent()
       tick()
     })
   }
 
   return {
-    series,
+    series(subject, metric, span) {
+      if (isLastHour(span.from, clock.now())) onDemand?.queue(subject)
+      return series(subject, metric, span)
+    },
+    load: (subject, from) => onDemand?.load(subject, from),
     fillCount: () => fillCount,
     flush: samples.flush,
     sweep: samples.sweep,
@@ -119,9 +133,8 @@ export const createHistory = ({ db, clock, log, source, site, sites }: HistoryOp
       recordNodes(snapshot, at, samples.add)
       recordGuests(snapshot, net, at, samples.add)
       recordStorages(snapshot, at, samples.add, totals)
-      if (backfillAbort || !started) return
-      backfillAbort = new AbortController()
-      void backfillGaps(snapshot, backfillAbort.signal)
+      latest = snapshot
+      if (started && !onDemand) startBackfill()
     },
     forecasts() {
       const now = clock.now()
@@ -132,12 +145,14 @@ export const createHistory = ({ db, clock, log, source, site, sites }: HistoryOp
     },
     start() {
       started = true
+      // Brings back the minutes that a crash has left.
+      samples.flush()
       tick()
     },
     stop() {
       started = false
       stopTimer?.()
-      backfillAbort?.abort(new Error('stopped'))
+      abort.abort(new Error('stopped'))
       samples.flush()
     },
   }
@@ -224,6 +239,7 @@ const fillGaps = (
   subject: string,
   rows: Sample[],
 ) => {
+  samples.updateDay(subject)
   const blocks = new Map<string, Block>()
   const blockFor = (step: Step, at: number): Block | undefined => {
     if (at < now - KEEP_MS[step] || at > now) return undefined

@@ -1,4 +1,4 @@
-/** The current hour and day of each subject, kept in memory and written together. */
+/** The current hour and day of each subject, kept in memory and written once an hour. */
 
 import { type Clock, days, hours } from '../../base/clock.ts'
 import { messageOf } from '../../base/errors.ts'
@@ -20,6 +20,7 @@ import {
   startOf,
   storeBlocks,
 } from './blocks.ts'
+import { dropRecent, fillFromRecent, type Minutes, recentHours, storeRecent } from './recent.ts'
 
 export type Metric = 'cpu' | 'memory' | 'netin' | 'netout' | 'used' | 'temperature'
 
@@ -34,8 +35,9 @@ export const metricsOf = (subject: string): Metric[] =>
 /** How long blocks are kept, in ms. */
 export const KEEP_MS: Record<Step, number> = { 60: hours(24), 900: days(30) }
 
+type HourAndDay = { hour: Block; day: Block }
 /** The current blocks of a subject, and the number of readings per metric in the current minute. */
-type OpenBlocks = { hour: Block; day: Block; minute: number; counts: number[] }
+type OpenBlocks = HourAndDay & { minute: number; counts: number[] }
 
 export type Samples = {
   /** Adds a reading to the average of its minute; values in the order of `metricsOf`. */
@@ -44,7 +46,9 @@ export type Samples = {
   block(subject: string, step: Step, at: number): Block
   /** Updates the quarters of the current day from its minutes. */
   updateDay(subject: string): void
-  /** Writes all changes in one transaction. A failure is logged, and the next flush tries again. */
+  /** Writes the minutes since the last call as one row. After a failure the next call has them too. */
+  saveRecent(): void
+  /** Writes all changed blocks, with the minutes of `saveRecent`. A failure is logged. */
   flush(): void
   /** Deletes expired blocks; returns the number of rows. */
   sweep(): number
@@ -55,6 +59,7 @@ type Options = { db: Db; clock: Clock; log: Log; site?: SiteId }
 export const createSamples = ({ db, clock, log, site }: Options): Samples => {
   const open = new Map<string, OpenBlocks>()
   let hourNow = 0
+  let unsaved: Minutes | undefined
 
   const block = (subject: string, step: Step, at: number): Block => {
     const start = startOf(step, at)
@@ -65,16 +70,58 @@ export const createSamples = ({ db, clock, log, site }: Options): Samples => {
     const key = keyIn(site, subject)
     return loadBlock(db, key, step, start, metrics) ?? emptyBlock(key, step, start, metrics)
   }
-  const pending = ({ hour, day }: OpenBlocks): Block[] => {
-    if (hour.dirty) addHourToDay(hour, day, metricsOf(hour.subject).length)
-    return [hour, day].filter((b) => b.dirty)
+  const store = (all: HourAndDay[]) => {
+    all.forEach(updateDay)
+    // Hours and days expire at different times, so they should not share pages.
+    const blocks = [...all.map(({ hour }) => hour), ...all.map(({ day }) => day)]
+    storeBlocks(
+      db,
+      blocks.filter((b) => b.dirty),
+    )
   }
-  const flush = () => {
+  const logFailure = (write: () => void) => () => {
     try {
-      storeBlocks(db, [...open.values()].flatMap(pending))
+      write()
     } catch (error) {
       log.error(`history: samples could not be stored: ${messageOf(error)}`)
     }
+  }
+  /** Finds something new only after a crash or a failed flush. */
+  const recover = (start: number) => {
+    const found = new Map<string, HourAndDay>()
+    fillFromRecent(db, site, start, (subject) => {
+      if (!found.has(subject))
+        found.set(subject, {
+          hour: block(subject, MINUTE, start),
+          day: block(subject, QUARTER, start),
+        })
+      return found.get(subject)!.hour
+    })
+    store([...found.values()])
+  }
+  const flush = logFailure(() => {
+    store([...open.values()])
+    unsaved = undefined
+    const starts = recentHours(db, site)
+    starts.forEach(recover)
+    if (starts.length > 0) dropRecent(db, site, clock.now() - KEEP_MS[QUARTER])
+  })
+  const saveRecent = logFailure(() => {
+    if (!unsaved) return
+    const { start } = unsaved
+    const hours = [...open].map(([subject, { hour }]): [string, Block] => [subject, hour])
+    storeRecent(
+      db,
+      site,
+      unsaved,
+      hours.filter(([, hour]) => hour.start === start),
+    )
+    unsaved = undefined
+  })
+  const markUnsaved = (slot: number) => {
+    if (unsaved?.start !== hourNow) unsaved = { start: hourNow, first: slot, last: slot }
+    unsaved.first = Math.min(unsaved.first, slot)
+    unsaved.last = Math.max(unsaved.last, slot)
   }
   const openBlocks = (subject: string, at: number): OpenBlocks => {
     const existing = open.get(subject)
@@ -88,14 +135,16 @@ export const createSamples = ({ db, clock, log, site }: Options): Samples => {
   return {
     block,
     flush,
+    saveRecent,
     updateDay(subject) {
       const existing = open.get(subject)
-      if (existing) pending(existing)
+      if (existing) updateDay(existing)
     },
     add(subject, at, values) {
       // All subjects change to the next hour together, in one transaction.
       if (hourNow !== startOf(MINUTE, at)) flush()
       hourNow = startOf(MINUTE, at)
+      markUnsaved(slotOf(MINUTE, at))
       const existing = openBlocks(subject, at)
       const minute = Math.floor(at / 60_000)
       if (existing.minute !== minute) {
@@ -107,14 +156,19 @@ export const createSamples = ({ db, clock, log, site }: Options): Samples => {
       })
     },
     sweep() {
-      flush()
       const now = clock.now()
+      // Without polls, nothing else ends the hour.
+      if (hourNow !== startOf(MINUTE, now)) flush()
       // Remove subjects that no longer exist from memory.
       for (const [subject, { hour }] of open)
         if (hour.start < startOf(MINUTE, now - hours(1))) open.delete(subject)
       return dropBlocks(db, MINUTE, now - KEEP_MS[60]) + dropBlocks(db, QUARTER, now - KEEP_MS[900])
     },
   }
+}
+
+const updateDay = ({ hour, day }: HourAndDay) => {
+  if (hour.dirty) addHourToDay(hour, day, metricsOf(hour.subject).length)
 }
 
 /** After a restart the stored value of the current minute counts as one reading. */

@@ -44,6 +44,7 @@ export const loadHistory = defineReadOnlyTool({
     const to = clock.now()
     const length = Math.min(sinceMs(since), LONGEST_MS)
     const span = { from: to - length, to, step: Math.ceil(length / STEPS / minutes(1)) * 60 }
+    await history.load(key, span.from)
     const curves = metricsOf(key).map((metric) => ({
       metric,
       ...history.series(key, metric, span),

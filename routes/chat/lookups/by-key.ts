@@ -2,7 +2,7 @@
 import { keyOf } from '../../../lib/base/keys.ts'
 import { guestRef } from '../../../lib/base/sites.ts'
 import { guestLabel } from '../../../lib/chat/lookups/guests.ts'
-import type { Asked, Lookup } from '../../../lib/chat/lookups/lookup.ts'
+import type { Asked, Lookup, Said } from '../../../lib/chat/lookups/lookup.ts'
 import { plainText } from '../../../lib/chat/lookups/saying.ts'
 import type { Moment } from '../../../views/components/panel-state.ts'
 
@@ -10,7 +10,7 @@ export const momentOf = ({ snapshot, timeZone }: Asked): Moment => ({ now: snaps
 
 /** The same answer about a node and about a guest, by its key. */
 export const byKey = (
-  say: (asked: Asked, key: string, label: string) => string | undefined,
+  say: (asked: Asked, key: string, label: string) => Said,
 ): Pick<Lookup, 'node' | 'guest'> => ({
   node: (asked, { name }) => say(asked, keyOf('node', name), plainText(name)),
   guest: (asked, guest) => say(asked, keyOf('guest', guestRef(guest)), guestLabel(guest)),

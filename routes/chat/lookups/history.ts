@@ -3,7 +3,7 @@ import { bytes, percent, rate } from '../../../lib/base/format.ts'
 import { keyOf } from '../../../lib/base/keys.ts'
 import { paths } from '../../../lib/base/urls.ts'
 import { lastHours } from '../../../lib/chat/intents/spans.ts'
-import { type Asked, forEach, type Lookup } from '../../../lib/chat/lookups/lookup.ts'
+import { type Asked, forEach, type Lookup, type Said } from '../../../lib/chat/lookups/lookup.ts'
 import { storeLabel } from '../../../lib/chat/lookups/stores.ts'
 import { type Metric, metricsOf } from '../../../lib/cluster/history/samples.ts'
 import { whenOf } from '../../../views/cluster/time-range.ts'
@@ -30,13 +30,13 @@ const HISTORY = 'graph chart trend peak spike spiked average avg'
 const STEPS = 96
 
 export const historyLookups = (app: Pick<RouteServices, 'cluster'>): Lookup[] => {
-  const historyOf = (asked: Asked, key: string, label: string): string | undefined => {
+  const historyOf = (asked: Asked, key: string, label: string): Said => {
     if (!asked.span && !asked.says(`${HISTORY} history`)) return undefined
     const { name, from, to } = asked.span ?? lastHours(24, asked.snapshot.now)
     const step = Math.max(1, Math.ceil((to - from) / STEPS / 60_000)) * 60
     const named = metricsOf(key).filter((metric) => asked.says(curves[metric].words))
     if (named.length === 0 && asked.says(CURVE_WORDS)) return undefined
-    const said = (named.length > 0 ? named : metricsOf(key)).map((metric) => {
+    const sayCurve = (metric: Metric) => {
       const { title, format } = curves[metric]
       const { times, values } = app.cluster.history.series(key, metric, { from, to, step })
       const known = values.filter((value) => value !== null)
@@ -46,8 +46,11 @@ export const historyLookups = (app: Pick<RouteServices, 'cluster'>): Lookup[] =>
       const gaps = known.length < values.length / 2 ? ', but mostly not measured' : ''
       const when = whenOf(times[values.indexOf(peak)]!, momentOf(asked))
       return `${title} ${format(mean)} on average, lowest ${format(Math.min(...known))}, peak ${format(peak)} (${when})${gaps}`
-    })
-    return `${label}. ${name}: ${said.join('; ')}.`
+    }
+    const metrics = named.length > 0 ? named : metricsOf(key)
+    const say = () => `${label}. ${name}: ${metrics.map(sayCurve).join('; ')}.`
+    const loading = app.cluster.history.load(key, from)
+    return loading ? () => loading.then(say) : say()
   }
 
   return [

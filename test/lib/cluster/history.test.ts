@@ -135,6 +135,7 @@ history('RRD data fills the time before the start and never overwrites samples',
   )
   const span = { from: NOON, to: NOON + MINUTE, step: 60 }
   assert.ok(Math.abs(series('node/Home', 'cpu', span).values[0]! - 0.2) < 1e-6, 'measured here')
+  await s.cluster.history.load('guest/100', NOON - DAY)
   const day = series('guest/100', 'cpu', { from: NOON - 23 * HOUR, to: NOON, step: 900 })
   assert.is(day.values.filter((v) => v === 0.5).length, 92)
   await s.end()
@@ -156,18 +157,73 @@ history('coarse RRD data of a month fills only the samples per quarter of an hou
   await s.end()
 })
 
-history('loading RRD data makes at most two calls per second', async () => {
+const guestReads = (w: { calls: string[] }) => w.calls.filter((c) => /^rrd guest/.test(c))
+
+const crowded = (count: number) => {
   const w = world()
-  w.resources.guests = Array.from({ length: 300 }, (_, i) => guestRow(1000 + i))
+  w.resources.guests = Array.from({ length: count }, (_, i) => guestRow(1000 + i))
+  w.rrd = (subject, timeframe) =>
+    subject.startsWith('guest') ? rrd(NOON - (timeframe === 'day' ? DAY : HOUR), NOON, 60, 0.5) : []
+  return stage(w)
+}
+
+history('the RRD data of guests is not read while nobody looks', async () => {
+  const s = await crowded(30)
+  await s.clock.advance(5 * MINUTE)
+  assert.equal(guestReads(s.w), [])
+  await s.end()
+})
+
+history('a long answer delays the next read after a start', async () => {
+  const w = world()
+  w.rrd = (_, timeframe) => (timeframe === 'day' ? rrd(NOON - DAY, NOON, 60, 0.5) : [])
   const s = await stage(w)
-  let most = 0
-  for (let second = 0; second < 90; second++) {
-    const before = w.calls.filter((c) => /^rrd .* (day|month)$/.test(c)).length
+  const reads = () => w.calls.filter((c) => /^rrd .* (day|month)$/.test(c)).length
+  await s.clock.advance(4000)
+  assert.is(reads(), 1)
+  await s.clock.advance(1000)
+  assert.is(reads(), 2)
+  await s.end()
+})
+
+history('sparklines fill one after the other, however often they are drawn', async () => {
+  const s = await crowded(60)
+  const draw = () => curvesOf(s.cluster, s.cluster.snapshot(), s.clock.now(), 'UTC').guests
+  assert.is(draw().get('1059')![0], null)
+  for (let second = 0; second < 45; second++) {
+    const before = guestReads(s.w).length
+    draw()
     await s.clock.advance(1000)
-    most = Math.max(most, w.calls.filter((c) => /^rrd .* (day|month)$/.test(c)).length - before)
+    assert.ok(guestReads(s.w).length - before <= 2)
   }
-  assert.ok(most <= 2, `${most} calls in one second`)
-  assert.is(w.calls.filter((c) => /^rrd guest/.test(c)).length, 100, 'within the budget')
+  assert.is(draw().get('1059')![0], 0.5)
+  assert.is(guestReads(s.w).filter((c) => c.endsWith(' hour')).length, 60)
+  assert.is(guestReads(s.w).length, 60)
+  await s.end()
+})
+
+history('any guest is loaded on demand: once for all who ask, five guests a minute', async () => {
+  const s = await crowded(300)
+  const { load, series } = s.cluster.history
+  const span = { from: NOON - 2 * HOUR, to: NOON - 2 * HOUR + MINUTE, step: 60 }
+  await Promise.all([1, 2, 3].map(() => load('guest/1299', span.from)))
+  assert.equal(series('guest/1299', 'cpu', span).values, [0.5])
+  assert.equal(guestReads(s.w), ['rrd guest/1299 day'])
+  await Promise.all(s.w.resources.guests.map(({ vmid }) => load(`guest/${vmid}`, span.from)))
+  assert.is(guestReads(s.w).length, 5)
+  await s.clock.advance(MINUTE)
+  await load('guest/1200', span.from)
+  assert.equal(series('guest/1200', 'cpu', span).values, [0.5])
+  await s.end()
+})
+
+history('a failed read is not repeated at once, and an offline node is not asked', async () => {
+  const s = await stage()
+  nodeGoes(s.w, 'pve', false)
+  await s.clock.advance(MINUTE)
+  s.w.faults.all = appError('unreachable')
+  for (const vmid of [100, 100, 300, 9]) await s.cluster.history.load(`guest/${vmid}`, NOON - DAY)
+  assert.equal(guestReads(s.w), ['rrd guest/100 day'])
   await s.end()
 })
 
@@ -183,6 +239,14 @@ const alone = async () => {
     db,
     clock,
     room,
+    snapshot,
+    /** What a start on the same database finds, while `room` was not stopped. */
+    afterCrash(site?: string) {
+      const next = createHistory({ db, clock, log: silentLog, source: fakeSource(s.w), site })
+      next.start()
+      next.stop()
+      return next
+    },
     note: () => room.record(snapshot, new Map(), clock.now()),
     local: snapshot.storages[0]!.use!,
     end: () => {
@@ -191,6 +255,62 @@ const alone = async () => {
     },
   }
 }
+
+/** Records twice a minute; the load of guest 100 is the number of the half minute, in 1/1024. */
+const recordFor = async (h: Awaited<ReturnType<typeof alone>>, minutes: number) => {
+  for (let i = 0; i < minutes * 2; i++) {
+    h.snapshot.guests.find(({ vmid }) => vmid === 100)!.cpu = (h.clock.now() - NOON) / 30_000 / 1024
+    h.note()
+    await h.clock.advance(30_000)
+  }
+}
+
+history(
+  'a crash keeps all but the last five minutes, also if the start is days later',
+  async () => {
+    const h = await alone()
+    // So that each write falls into the middle of a minute.
+    await recordFor(h, 0.5)
+    h.room.start()
+    await recordFor(h, 79)
+    const spans = [60, 900].map((step) => ({ from: NOON, to: NOON + 75 * MINUTE, step }))
+    const read = ({ series }: typeof h.room) =>
+      spans.flatMap((span) => [series('guest/100', 'cpu', span), series('node/Home', 'cpu', span)])
+    const before = read(h.room)
+    assert.not.ok(before.some(({ values }) => values.includes(null)))
+    h.clock.jump(2 * DAY)
+    h.afterCrash('berlin')
+    assert.equal(read(h.afterCrash()), before)
+    assert.equal(h.db.all('select id from recent_samples'), [])
+    h.end()
+  },
+)
+
+history('within an hour, one row is written every five minutes and no block', async () => {
+  const h = await alone()
+  h.room.start()
+  const changes = () => h.db.first<{ n: number }>('select total_changes() n')!.n
+  const before = changes()
+  await recordFor(h, 27)
+  h.room.sweep()
+  await recordFor(h, 32)
+  assert.is(changes() - before, 11)
+  h.end()
+})
+
+history('an hour whose blocks could not be written is stored later', async () => {
+  const h = await alone()
+  h.room.start()
+  await recordFor(h, 59)
+  const span = { from: NOON, to: NOON + 55 * MINUTE, step: 60 }
+  const before = h.room.series('guest/100', 'cpu', span)
+  h.db.exec('pragma query_only = on')
+  await recordFor(h, 2)
+  h.db.exec('pragma query_only = off')
+  h.room.flush()
+  assert.equal(h.room.series('guest/100', 'cpu', span), before)
+  h.end()
+})
 
 history('a storage that fills steadily gets a forecast, a steady one gets none', async () => {
   const h = await alone()
@@ -225,8 +345,6 @@ history('a storage with RRD data has a forecast from the start', async () => {
     1,
     'a shared one once',
   )
-  const order = w.calls.filter((c) => /^rrd (storage|guest)/.test(c))
-  assert.match(order[0]!, 'storage/', 'before the guests')
   await s.end()
 })
 
