@@ -1,60 +1,88 @@
-/** `npm run bench:peers [-- --pulse BINARY] [--pegaprox FOLDER] [--python PROGRAM] [--quick]` */
+/** Measures Jarvis beside Pulse and PegaProx. docs/figures.md describes the method. */
+import { writeFileSync } from 'node:fs'
+import { cpus } from 'node:os'
 import { resolve } from 'node:path'
 import { parseArgs } from 'node:util'
-import { startLab } from '../../lab/lab.ts'
-import { createCleanup } from '../../lib/base/cleanup.ts'
 import { messageOf } from '../../lib/base/errors.ts'
-import { silentLog } from '../../lib/base/log.ts'
-import { openChromium } from '../../test/browser/browser.ts'
-import { DESK } from '../browser.ts'
-import { measure } from './measure.ts'
+import { isolate } from './isolate.ts'
+import { FULL, measureTogether, QUICK } from './measure.ts'
 import { jarvis, pegaprox, pulse } from './programs.ts'
+import { type Run, report } from './report.ts'
 
-const { values } = parseArgs({
-  options: {
-    pulse: { type: 'string' },
-    pegaprox: { type: 'string' },
-    python: { type: 'string', default: 'python3' },
-    quick: { type: 'boolean', default: false },
-  },
-})
-const { quick } = values
+const USAGE = `npm run bench:peers -- [--pulse BINARY] [--pegaprox FOLDER [--python PROGRAM]]
+  [--guests 30|800] [--runs N] [--quick] [--json FILE]`
 
-// The port of Proxmox, because the cluster names its other nodes without one.
-const lab = await startLab({ nodes: 16, guests: 800, port: 8006, keepsConnections: true })
-const names = lab.nodes.flatMap((node) => lab.world.guestsOn(node.name).map(({ name }) => name))
-// Only numbered names, which no heading or logo has.
-const guestNames = new RegExp(`^(${names.filter((name) => /\d$/.test(name)).join('|')})$`)
-const programs = [
-  jarvis(lab),
-  ...(values.pulse ? [pulse(lab, resolve(values.pulse))] : []),
-  ...(values.pegaprox ? [pegaprox(lab, resolve(values.pegaprox), values.python)] : []),
-]
-const browser = await openChromium()
-const table: Record<string, object> = {}
-for (const program of programs) {
-  const cleanup = createCleanup(silentLog)
-  const page = await browser.newPage({ ...DESK, ignoreHTTPSErrors: true })
-  try {
-    const figures = await measure(program, {
-      page,
-      guestNames,
-      quick,
-      rounds: quick ? 1 : 5,
-      onStop: cleanup.add,
-    })
-    table[program.name] = Object.fromEntries(
-      Object.entries(figures).map(([what, value]) => [what, Number(value.toPrecision(3))]),
-    )
-  } catch (error) {
-    process.exitCode = 1
-    console.error(`${program.name} was not measured. ${messageOf(error)}`)
+const readOptions = () => {
+  const text = { type: 'string' } as const
+  const { values } = parseArgs({
+    options: {
+      pulse: text,
+      pegaprox: text,
+      python: { ...text, default: 'python3' },
+      guests: text,
+      runs: text,
+      json: text,
+      quick: { type: 'boolean', default: false },
+    },
+  })
+  const { quick, guests, python, runs = quick ? '1' : '3' } = values
+  if (guests !== undefined && !['30', '800'].includes(guests))
+    throw new Error(`--guests is 30 or 800.\n${USAGE}`)
+  if (!/^[1-9]\d*$/.test(runs)) throw new Error(`--runs is a whole number from 1.\n${USAGE}`)
+  // npm runs a script in the folder of the package.
+  const path = (given: string) => resolve(process.env.INIT_CWD ?? '.', given)
+  return {
+    quick,
+    sizes: guests ? [Number(guests)] : [30, 800],
+    rounds: Number(runs),
+    json: values.json && path(values.json),
+    programs: [
+      jarvis,
+      ...(values.pulse ? [pulse(path(values.pulse))] : []),
+      ...(values.pegaprox
+        ? [pegaprox(path(values.pegaprox), python.includes('/') ? path(python) : python)]
+        : []),
+    ],
   }
-  await page.close()
-  await cleanup.run()
 }
-await browser.close()
-await lab.stop()
-console.table(table)
-if (!values.pulse) console.log('To measure Pulse, add --pulse BINARY.')
-if (!values.pegaprox) console.log('To measure PegaProx, add --pegaprox FOLDER.')
+
+const main = async (): Promise<boolean> => {
+  const { quick, sizes, rounds, json, programs } = readOptions()
+  const folder = await isolate()
+  const machine = `Node ${process.version}, ${cpus().length} × ${cpus()[0]?.model}`
+  const runs: Run[] = []
+  const keep = () =>
+    json && writeFileSync(json, `${JSON.stringify({ machine, quick, runs }, null, 1)}\n`)
+  keep()
+  let hasFailed = false
+  for (let round = 1; round <= rounds; round++)
+    for (const guests of sizes) {
+      const say = (text: string) =>
+        console.error(
+          `${new Date().toISOString().slice(11, 19)} ${guests} guests, run ${round} of ${rounds}: ${text}`,
+        )
+      try {
+        const windows = quick ? QUICK : FULL
+        runs.push(await measureTogether(programs, { guests, windows, folder, say }))
+        keep()
+      } catch (error) {
+        hasFailed = true
+        say(`failed. ${messageOf(error)}`)
+      }
+    }
+  if (runs.length === 0) return false
+  const { text, isMet } = report(runs)
+  console.log(`${text}\n\n${machine}.`)
+  if (quick) console.log('With --quick the windows are too short for these figures to be quoted.')
+  return isMet && !hasFailed
+}
+
+process.exit(
+  await main().then(
+    (isGood) => (isGood ? 0 : 1),
+    (error) => {
+      console.error(messageOf(error))
+      return 1
+    },
+  ),
+)
