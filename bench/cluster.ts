@@ -5,8 +5,6 @@ import { emptySnapshot, readSnapshot } from '../lib/cluster/state/build.ts'
 import { emptyLastKnown } from '../lib/cluster/state/last-known.ts'
 import type { ClusterSnapshot } from '../lib/cluster/state/types.ts'
 import { resources } from '../lib/proxmox/resources.ts'
-import type { PanelData } from '../views/panels/types.ts'
-import { createWorld, resourcesBody } from './fixtures.ts'
 
 const HOUR = 3_600_000
 const NOON = Date.parse('2026-11-20T12:00:00Z')
@@ -25,12 +23,3 @@ export const createReader = (): ((body: string) => ClusterSnapshot) => {
     return snapshot
   }
 }
-
-export const createCluster800 = (): ClusterSnapshot =>
-  createReader()(resourcesBody(createWorld(16, 800).things))
-
-export const momentOf = ({ now }: ClusterSnapshot): PanelData => ({
-  now,
-  timeZone: 'UTC',
-  events: [],
-})

@@ -81,14 +81,6 @@ export const alternate = async <Name extends string, Figure>(
   return figures
 }
 
-/** CPU of this process for `work`, milliseconds, user and system. */
-export const cpuOf = (work: () => void): number => {
-  const before = process.cpuUsage()
-  work()
-  const { user, system } = process.cpuUsage(before)
-  return (user + system) / 1000
-}
-
 /** Only PATH is passed on to child processes. */
 export const bareEnv = (): NodeJS.ProcessEnv => ({
   PATH: process.env.PATH,
@@ -102,7 +94,7 @@ export type Helper = {
 
 const LIMIT_MS = 120_000
 
-const native = ['libsql', 'ssh2', 'better-sqlite3', 'express', 'socket.io', 'react', 'react-dom']
+const native = ['libsql', 'ssh2']
 const besideBundle = ['lib/chat/persona.md', 'lib/llm/prices.yaml']
 const builtAs = new Map<string, string>()
 

@@ -21,8 +21,7 @@ const { values, positionals } = parseArgs({
   },
 })
 
-/** Lines 19 and 20 use the same starts. */
-const fileOf = (word: string) => (word === '20' ? 19 : Number.parseInt(word, 10))
+const fileOf = (word: string) => Number.parseInt(word, 10)
 
 const isWanted = (file: string): boolean => {
   const [number, name] = [Number.parseInt(file, 10), file.slice(3, -3)]

@@ -56,21 +56,6 @@ export const withRivals = async <T>(work: (rivals: Rivals) => Promise<T>): Promi
   }
 }
 
-/** Runs `work` with a host that can isolate commands, like a node. */
-export const withHost = async <T>(work: (ssh: Ssh) => Promise<T>): Promise<T> => {
-  const why = noSshd()
-  if (why) throw new Error(`no sshd to measure with: ${why}`)
-  const sshd = await startSshd({ canIsolate: true })
-  const s = await stage({ hosts: { pve: sshd }, identity: { keyFile: sshd.keyFile } })
-  try {
-    await s.ssh.exec('pve', ['true'])
-    return await work(s.ssh)
-  } finally {
-    s.close()
-    await sshd.stop()
-  }
-}
-
 /** Milliseconds of one run. */
 export const timed = async (work: () => Promise<unknown>): Promise<number> => {
   const from = performance.now()

@@ -6,8 +6,8 @@ export const line: Line = {
   id: 5,
   name: 'silence when nothing changed',
   run: ({ quick }) =>
-    withServer('hub', home, async (hub, clients) => {
-      await clients.ask('open', { port: hub.port, kind: 'hub', gzip: false, n: 20 })
+    withServer('identity', home, async (hub, clients) => {
+      await clients.ask('open', { port: hub.port, gzip: false, n: 20 })
       const polls = quick ? 5 : 50
       await hub.server.ask('run', { ticks: polls, everyMs: 20, churn: 'none' })
       const bytes = await clients.ask<number>('excess', { ms: 1000 })

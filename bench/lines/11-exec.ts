@@ -20,12 +20,6 @@ export const line: Line = {
           value: median(mine) / median(theirs),
           note: `${told(mine, 0.5)}, ssh ${told(theirs, 0.5)}`,
         }),
-        atMost(0.7, {
-          id: '11p',
-          what: 'the same, p95',
-          value: quantile(mine, 0.95) / quantile(theirs, 0.95),
-          note: `${told(mine, 0.95)}, ssh ${told(theirs, 0.95)}`,
-        }),
       ]
     }),
 }

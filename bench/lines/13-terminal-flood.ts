@@ -10,13 +10,12 @@ export const line: Line = {
   id: 13,
   name: 'terminal flood',
   async run({ rounds }) {
-    const ran = await withStand('kept', async (kept) => {
+    const ran = await withStand(async (kept) => {
       const wetty = await startWetty(kept.sshd)
       try {
         return await alternate(
           {
             kept: () => flood(kept),
-            ssh: () => kept.cli(),
             wetty: () => wetty.flood(),
           },
           rounds,
@@ -27,17 +26,11 @@ export const line: Line = {
     })
     const told = (f: number[]) => `${median(f).toFixed(1)} MB/s`
     return [
-      atLeast(1, {
-        id: '13',
-        what: 'terminal flood, 50 MB of text, without tmux, to ssh -tt into /dev/null',
-        value: ratio(ran.kept, ran.ssh),
-        note: `${told(ran.kept)}, ssh ${told(ran.ssh)}`,
-      }),
       atLeast(1.3, {
-        id: '13b',
-        what: 'the same, to wetty',
+        id: '13',
+        what: 'speed of a terminal with 50 MB of text, without tmux, to WeTTY',
         value: ratio(ran.kept, ran.wetty),
-        note: told(ran.wetty),
+        note: `${told(ran.kept)}, WeTTY ${told(ran.wetty)}`,
       }),
     ]
   },

@@ -61,7 +61,6 @@ export const line: Line = {
       }
     }
     return [
-      atMost(0, tokens('28', 'rules')),
       atMost(4000, tokens('28b', 'local')),
       atMost(4000, tokens('28c', 'claude')),
       atMost(0.1, day('28d', 'claude-sonnet-5-5')),

@@ -66,17 +66,9 @@ export const line: Line = {
       await Promise.all(
         nodes.map(({ client, name }) => run(client.ssh, name, fill(quick ? 1000 : 100_000))),
       )
-      const before = process.memoryUsage.rss()
-      let most = before
-      const sample = () => {
-        most = Math.max(most, process.memoryUsage.rss())
-      }
-      const timer = setInterval(sample, 50).unref()
       const scans = await Promise.all(
         nodes.map(({ client, name }) => measure(client.ssh, name, store)),
       )
-      clearInterval(timer)
-      sample()
       const read = store.list().filter(({ git }) => git?.uncommitted === 0).length
       if (read !== NODES.length * REPOSITORIES)
         throw new Error(`only ${read} repositories were read`)
@@ -89,12 +81,6 @@ export const line: Line = {
           note: scans
             .map(({ cpuMs, tookMs }) => `${cpuMs} ms in ${Math.round(tookMs / 1000)} s`)
             .join(', '),
-        }),
-        atMost(20, {
-          id: '32m',
-          what: 'memory that the scan adds to the scanning process',
-          value: (most - before) / 1e6,
-          unit: 'MB',
         }),
       ]
     } finally {

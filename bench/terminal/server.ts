@@ -1,7 +1,4 @@
-/**
- * The server side of a terminal, in a child process so that its memory can be measured: the
- * product, or a plain server that sends every byte of the PTY at once, over the same SSH pool.
- */
+/** The server side of a terminal, in a process of its own, as WeTTY has one. */
 import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { join } from 'node:path'
@@ -12,13 +9,13 @@ import { silentLog as log } from '../../lib/base/log.ts'
 import { openDb } from '../../lib/db/db.ts'
 import { migrate, readMigrations } from '../../lib/db/migrate.ts'
 import { createIdentity } from '../../lib/ssh/identity.ts'
-import { createSsh, type Ssh } from '../../lib/ssh/ssh.ts'
+import { createSsh } from '../../lib/ssh/ssh.ts'
 import { createTerminals } from '../../lib/terminals/terminals.ts'
-import { answering, here, rss } from '../frame.ts'
+import { answering, here } from '../frame.ts'
 
 type Host = { address: string; port: number; keyFile: string; fingerprint: string }
 
-const start = async ({ host, plain }: { host: Host; plain: boolean }) => {
+const start = async ({ host }: { host: Host }) => {
   const db = await openDb(':memory:')
   migrate(db, readMigrations(join(here, '../migrations')))
   const hosts = [{ name: 'pve', aliases: [], address: host.address, port: host.port, user: 'root' }]
@@ -41,8 +38,7 @@ const start = async ({ host, plain }: { host: Host; plain: boolean }) => {
   http.on('upgrade', (request, socket, head) =>
     sockets.handleUpgrade(request, socket, head, (ws) => {
       ws.on('error', () => {})
-      if (plain) void sendPlainly(ws, ssh)
-      else attach(ws, terminals)
+      attach(ws, terminals)
     }),
   )
   await new Promise<void>((done) => http.listen(0, '127.0.0.1', done))
@@ -68,14 +64,4 @@ const attach = (ws: WebSocket, terminals: ReturnType<typeof createTerminals>) =>
   ws.on('close', () => visitor.leave())
 }
 
-const sendPlainly = async (ws: WebSocket, ssh: Ssh) => {
-  const opened = ssh.pty('pve', { cols: 120, rows: 40 })
-  ws.on('message', async (data: Buffer) => {
-    if (data[0] === 0) (await opened).stream.write(data.subarray(1))
-  })
-  const pty = await opened
-  pty.stream.on('data', (chunk: Buffer) => ws.send(Buffer.concat([Buffer.from([0]), chunk])))
-  ws.on('close', () => pty.close())
-}
-
-answering({ start, rss: () => rss(), live: () => process.memoryUsage.rss() })
+answering({ start })
