@@ -1,5 +1,6 @@
 /** What has changed on the guests and nodes of one site: configurations and packages. */
-import { type Clock, days } from '../base/clock.ts'
+import { isDeepStrictEqual } from 'node:util'
+import { type Clock, days, isWithin, minutes } from '../base/clock.ts'
 import { messageOf } from '../base/errors.ts'
 import type { Bus } from '../base/event-bus.ts'
 import { keyOf } from '../base/keys.ts'
@@ -45,6 +46,8 @@ export type ChangesOptions = {
 }
 
 const BEFORE_MS = days(7)
+/** A crash in between only makes the time span of the next change longer. */
+const SAVE_TIMES_MS = minutes(10)
 /** The configuration is incomplete under these locks. */
 const UNFINISHED = ['create', 'clone', 'destroyed']
 
@@ -52,6 +55,9 @@ export const createChanges = (options: ChangesOptions): Changes => {
   const { site, clock, log, bus, ssh, snapshot } = options
   const store = createChangeStore(options.db)
   const hashes = new Map<string, Reading['hashes']>()
+  /** Times of readings without a change, which are stored together. */
+  const readTimes = new Map<string, number>()
+  let savedAt = clock.now()
   const unread = new Set<string>()
   const of: Changes['of'] = (object) => store.of(keyIn(site, object))
 
@@ -62,14 +68,26 @@ export const createChanges = (options: ChangesOptions): Changes => {
       log.warn('changes: not stored', { reason: messageOf(error) })
     }
   }
+  const saveReadTimes = () => {
+    if (readTimes.size > 0) store.saveReadTimes(readTimes)
+    readTimes.clear()
+    savedAt = clock.now()
+  }
   const recordConfig = ({ vmid, config, askedAt }: ConfigReading) => {
     if (UNFINISHED.includes(config.lock ?? '')) return
     const object = keyIn(site, keyOf('guest', vmid))
     const [last, now] = [store.settingsOf(object), readingOf(config)]
     const items = last ? changedSettings({ ...last, hashes: hashes.get(object) }, now) : []
-    const change = last && items.length > 0 && { earliest: last.readAt, latest: clock.now(), items }
-    store.saveSettings(object, now.settings, askedAt, change || undefined)
+    if (last && items.length === 0 && isDeepStrictEqual(last.settings, now.settings)) {
+      readTimes.set(object, askedAt)
+    } else {
+      const earliest = readTimes.get(object) ?? last?.readAt ?? askedAt
+      const change = items.length > 0 ? { earliest, latest: clock.now(), items } : undefined
+      store.saveSettings(object, now.settings, askedAt, change)
+      readTimes.delete(object)
+    }
     hashes.set(object, now.hashes)
+    if (!isWithin(savedAt, SAVE_TIMES_MS, clock.now())) saveReadTimes()
   }
   const recordPackages = (object: string, runs: PackageRun[] | undefined) => {
     if (!runs) return void unread.add(object)
@@ -91,6 +109,7 @@ export const createChanges = (options: ChangesOptions): Changes => {
     bus.on('guest.vanished', ({ vmid }) => {
       const object = keyOf('guest', vmid)
       hashes.delete(keyIn(site, object))
+      readTimes.delete(keyIn(site, object))
       unread.delete(object)
       tryToStore(() => store.forget(keyIn(site, object)))
     }),
@@ -122,6 +141,7 @@ export const createChanges = (options: ChangesOptions): Changes => {
     },
     sweep: () => store.deleteBefore(clock.now() - KEPT_MS),
     close() {
+      tryToStore(saveReadTimes)
       packages?.close()
       for (const stop of stopListening) stop()
     },

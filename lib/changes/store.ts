@@ -14,6 +14,8 @@ export type ChangeStore = {
   settingsOf(object: string): { settings: Settings; readAt: number } | undefined
   /** Stores a reading that began at `readAt`, with its difference to the one before. */
   saveSettings(object: string, settings: Settings, readAt: number, change?: SettingRun): void
+  /** Stores when settings were found unchanged, by object. */
+  saveReadTimes(times: ReadonlyMap<string, number>): void
   /** Replaces the runs that end at `since` or later. */
   replacePackages(object: string, since: number, runs: readonly PackageRun[]): void
   /** The newest first. */
@@ -53,6 +55,11 @@ export const createChangeStore = (db: Db): ChangeStore => {
           [object, JSON.stringify(settings), readAt],
         )
         if (change) add(object, 'configuration', change)
+      }),
+    saveReadTimes: (times) =>
+      db.tx(() => {
+        for (const [object, at] of times)
+          db.run('update guest_settings set read_at = ? where object = ?', [at, object])
       }),
     replacePackages: (object, since, runs) =>
       db.tx(() => {

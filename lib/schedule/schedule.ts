@@ -3,7 +3,7 @@
  * next time; a task that is still running is not started twice.
  */
 import { Cron } from 'croner'
-import type { Clock } from '../base/clock.ts'
+import { type Clock, isWithin } from '../base/clock.ts'
 import { AppError, messageOf } from '../base/errors.ts'
 import { dateTime } from '../base/format.ts'
 import type { Log } from '../base/log.ts'
@@ -29,9 +29,15 @@ export type ScheduledTaskState = {
 export type Schedule = {
   /**
    * Adds a task; on a running schedule it is active immediately. Throws `invalid` for a wrong
-   * pattern.
+   * pattern. A run with the same result as the stored one is stored only after 30 minutes or at the
+   * stop, so a crash can make a frequent task run early; `storesEveryRun` switches that off.
    */
-  every(name: string, interval: Interval, work: () => unknown): void
+  every(
+    name: string,
+    interval: Interval,
+    work: () => unknown,
+    options?: { storesEveryRun?: boolean },
+  ): void
   /** `every` with a cron pattern in the schedule's time zone. Choose a minute that no other task has. */
   at(name: string, cron: string, work: () => unknown): void
   list(): ScheduledTaskState[]
@@ -43,6 +49,8 @@ export type Schedule = {
 type ScheduledTask = ScheduledTaskState & {
   nextAfter(at: number): number | undefined
   work: () => unknown
+  storesEveryRun: boolean
+  stored: Partial<ScheduledTaskState>
   cancel?: (() => void) | undefined
   current?: Promise<void> | undefined
 }
@@ -54,6 +62,8 @@ type ScheduledTask = ScheduledTaskState & {
 const MAX_WAIT_MS = 3_600_000
 /** Overdue tasks start this long after the server, in ms. */
 const START_DELAY_MS = 5000
+/** Each stored run writes 8 kB to the disk. */
+const STORE_EVERY_MS = 1_800_000
 
 export const createSchedule = ({
   clock,
@@ -83,10 +93,14 @@ export const createSchedule = ({
     job.running = false
     job.lastRun = began
     job.took = clock.now() - began
-    remember(job)
+    const { lastRun = 0, lastResult } = job.stored
+    const isKnown = lastResult === job.lastResult && isWithin(lastRun, STORE_EVERY_MS, began)
+    // A repeated run of a cron pattern could send a report twice.
+    if (!isKnown || job.storesEveryRun || 'cron' in job.interval) remember(job)
   }
 
-  const remember = ({ name, lastRun, lastResult, took }: ScheduledTask) => {
+  const remember = (job: ScheduledTask) => {
+    const { name, lastRun, lastResult, took } = job
     try {
       db?.run(
         `insert into schedule (name, last_run, result, took) values (?, ?, ?, ?)
@@ -94,6 +108,7 @@ export const createSchedule = ({
          set last_run = excluded.last_run, result = excluded.result, took = excluded.took`,
         [name, lastRun, lastResult, took],
       )
+      job.stored = { lastRun, lastResult }
     } catch (error) {
       log.warn(`schedule: the run of ${name} could not be stored: ${messageOf(error)}`)
     }
@@ -125,16 +140,19 @@ export const createSchedule = ({
 
   const schedule: Schedule = {
     at: (name, cron, work) => schedule.every(name, { cron, timeZone }, work),
-    every(name, interval, work) {
+    every(name, interval, work, { storesEveryRun = false } = {}) {
       if (jobs.has(name)) throw new AppError('broken', `The task ${name} is already scheduled.`)
       const nextAfter = timesOf(interval)
+      const stored = lastOf(db, name)
       const job: ScheduledTask = {
         name,
         interval,
         nextAfter,
         work,
         running: false,
-        ...lastOf(db, name),
+        storesEveryRun,
+        stored,
+        ...stored,
       }
       jobs.set(name, job)
       if (started) plan(job)
@@ -161,6 +179,7 @@ export const createSchedule = ({
         job.nextRun = undefined
       }
       await Promise.all([...jobs.values()].map((job) => job.current))
+      for (const job of jobs.values()) if (job.lastRun !== job.stored.lastRun) remember(job)
     },
   }
   return schedule

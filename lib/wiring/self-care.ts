@@ -69,13 +69,14 @@ const scheduleHeartbeat = (services: ForSelfCare): void => {
     return at !== undefined && !failure && isWithin(at, limit, clock.now())
   }
 
-  schedule.every(HEARTBEAT, { seconds: 60 }, async () => {
+  const beat = async () => {
     reportOutage()
     if (!isPolling() || !secrets.has(HEARTBEAT_URL)) return
     missed += 1
     await sendHeartbeat(secrets.read(HEARTBEAT_URL, { usedBy: 'heartbeat', isUrgent: true })!)
     missed = 0
-  })
+  }
+  schedule.every(HEARTBEAT, { seconds: 60 }, beat, { storesEveryRun: true })
   incidents.watchOwn(() =>
     missed >= MISSED_HEARTBEATS ? failureOf(services, HEARTBEAT, 'heartbeat') : [],
   )

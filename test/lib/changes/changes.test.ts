@@ -29,8 +29,8 @@ const start = (t: { db: Db; now: number }, site?: string) => {
     inventory: { onRead: (reader) => void readers.push(reader) },
     snapshot: () => ({ guests: [], nodes: [] }),
   })
-  const read = (answer: object) => {
-    t.now += hours(1)
+  const read = (answer: object, after = hours(1)) => {
+    t.now += after
     readers[0]!({ vmid: 303, config: guestConfig(answer), askedAt: t.now })
   }
   return { changes, bus, read, all: () => changes.of('guest/303') }
@@ -46,6 +46,22 @@ history('a change lies between the last two readings, also across a restart', (t
     all().map(({ earliest, latest, items }) => [earliest, latest, items]),
     [[t.now - hours(1), t.now, [{ key: 'net0', before: NET, after: `${NET},link_down=1` }]]],
   )
+})
+
+history('readings without a change are not written one by one, but their time counts', (t) => {
+  const writes = () => t.db.first<{ n: number }>('select total_changes() n')!.n
+  const first = start(t)
+  first.read({ net0: NET, description: 'x' })
+  const before = writes()
+  for (let i = 0; i < 5; i++) first.read({ net0: NET, description: 'x' }, 1000)
+  assert.is(writes(), before)
+  first.read({ cores: 2 }, 1000)
+  assert.is(first.all()[0]!.earliest, t.now - 1000)
+  first.read({ cores: 2 }, 1000)
+  first.changes.close()
+  const second = start(t)
+  second.read({ cores: 4 }, 1000)
+  assert.is(second.all()[0]!.earliest, t.now - 1000)
 })
 
 history('of a value that may be a secret, only the change is stored', (t) => {

@@ -1,7 +1,7 @@
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { silentLog } from '../../../lib/base/log.ts'
-import { createSchedule } from '../../../lib/schedule/schedule.ts'
+import { createSchedule, lastOf } from '../../../lib/schedule/schedule.ts'
 import { fakeClock, NOON } from '../../support/clock.ts'
 import { freshDb } from '../cluster/fake-cluster.ts'
 
@@ -150,6 +150,25 @@ schedule('the interval survives a restart', async () => {
   await clock.advance(10_000)
   assert.is(runs, 2, 'what is overdue runs soon')
   await third.stop()
+  drop()
+})
+
+schedule('a frequent task is stored when its result changes, and at the stop', async () => {
+  const { db, drop } = await freshDb()
+  const clock = fakeClock()
+  const plan = createSchedule({ clock, log: silentLog, db })
+  const stored = (name: string) => (lastOf(db, name).lastRun! - NOON) / 60_000
+  let fails = false
+  plan.every('often', { seconds: 60 }, () => assert.not.ok(fails))
+  plan.every('alive', { seconds: 60 }, () => {}, { storesEveryRun: true })
+  plan.start()
+  await clock.advance(40 * 60_000)
+  assert.equal([stored('often'), stored('alive')], [31, 40])
+  fails = true
+  await clock.advance(3 * 60_000)
+  assert.is(stored('often'), 41)
+  await plan.stop()
+  assert.is(stored('often'), 43)
   drop()
 })
 
