@@ -4,7 +4,6 @@ import { basename, join } from 'node:path'
 import { parseArgs } from 'node:util'
 import { here, type Result, root } from './frame.ts'
 import { type Outcome, runPass, summarise } from './passes.ts'
-import { installPeers } from './peers.ts'
 import { spreadOf, tableIn, withFailure, withResults } from './table.ts'
 
 const FIGURES = join(root, 'docs', 'figures.md')
@@ -84,7 +83,6 @@ const record = (outcome: Outcome) => {
   if (values.write) writeFileSync(FIGURES, withLine(readFileSync(FIGURES, 'utf8'), file))
 }
 
-installPeers()
 for (let run = 1; run <= runs; run++) {
   if (runs > 1) say(`\nRun ${run} of ${runs}`)
   await runPass(wanted, { quick: values.quick, rounds: values.quick ? 2 : 5 }, record)
