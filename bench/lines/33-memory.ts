@@ -4,6 +4,8 @@ import { buildBundle, createToken, startServer, withInstallation } from '../load
 import { createViewers, HUD_STREAM, times } from '../load/viewers.ts'
 
 const POLL_MS = 5000
+/** Jarvis is told that it has 1 GiB, and so keeps its heap small (cli/small-heap.ts). */
+const SMALL = { NODE_OPTIONS: '--import=data:text/javascript,process.constrainedMemory=()=>2**30' }
 
 /** 150 viewers follow the HUD; 50 follow the list of guests, which is fetched after each poll. */
 export const line: Line = {
@@ -12,7 +14,7 @@ export const line: Line = {
   run: ({ quick }) =>
     withInstallation({ nodes: 16, guests: 800 }, async (installation) => {
       buildBundle()
-      const server = await startServer(installation)
+      const server = await startServer({ ...installation, env: { ...installation.env, ...SMALL } })
       const { load, follow } = createViewers(server.url, createToken(installation))
       const streams = [
         ...(await times(150, () => follow(HUD_STREAM, 'guest-box'))),
@@ -26,7 +28,7 @@ export const line: Line = {
       return [
         atMost(150, {
           id: '33',
-          what: 'highest RSS with 800 guests and 200 viewers',
+          what: 'highest RSS with 800 guests and 200 viewers, on a machine with 1 GiB',
           value: server.peakMb(),
           unit: 'MB',
           note: `${((server.cpuMs() - before) / polls).toFixed(0)} ms of CPU from poll to poll`,

@@ -1,5 +1,6 @@
 /** Events without data, after which pages fetch themselves again (`views/live/updating.ts`). */
 import { seconds } from '../../lib/base/clock.ts'
+import type { SiteId } from '../../lib/base/sites.ts'
 import type { Hub } from '../../lib/live/hub.ts'
 import { versionOf } from '../../views/claude/state.ts'
 import type { PageEvent } from '../../views/live/updating.ts'
@@ -26,12 +27,12 @@ export const createPageEvents = (app: LiveContext, hub: Hub) => {
     pending.set(event, clock.after(COLLECT_MS, send))
   }
 
-  let knownBackups: string | undefined
-  const hasOtherBackups = (): boolean => {
-    const before = knownBackups
-    const { backups } = app.cluster.snapshot()
-    knownBackups = backups.map(({ count, last }) => count + (last?.at ?? 0)).join()
-    return before !== undefined && before !== knownBackups
+  const knownBackups = new Map<SiteId, string>()
+  const hasOtherBackups = (site: SiteId): boolean => {
+    const before = knownBackups.get(site)
+    const { backups } = app.sites.of(site).cluster.snapshot()
+    knownBackups.set(site, backups.map(({ count, last }) => count + (last?.at ?? 0)).join())
+    return before !== undefined && before !== knownBackups.get(site)
   }
 
   /** Goes on while a run is open and somebody has a stream. */
@@ -48,7 +49,8 @@ export const createPageEvents = (app: LiveContext, hub: Hub) => {
     if (runs) cancelRuns = clock.after(RUNS_MS, compareRuns)
   }
 
-  const stopListening = bus.onAny(({ kind }) => {
+  const stopListening = bus.onAny((news) => {
+    const { kind } = news
     if (!hub.isWatched()) return
     const isPoll = kind === 'cluster.polled'
     if (/^(incident|approval|action|job)\./.test(kind)) tell('incidents')
@@ -56,7 +58,11 @@ export const createPageEvents = (app: LiveContext, hub: Hub) => {
     if (/^(approval|action)\./.test(kind) || (isPoll && app.tools.running().length > 0))
       tell('actions')
     if (kind === 'job.ended') tell('runs')
-    if (kind === 'action.finished' || kind === 'job.ended' || (isPoll && hasOtherBackups()))
+    if (
+      kind === 'action.finished' ||
+      kind === 'job.ended' ||
+      (isPoll && hasOtherBackups(news.payload.site))
+    )
       tell('backups')
     if (!cancelRuns && (isPoll || kind === 'job.started')) compareRuns()
   })
