@@ -11,15 +11,12 @@ import { openChromium } from '../../test/browser/browser.ts'
 import { DESK } from '../browser.ts'
 import { bareEnv, moment, pause } from '../frame.ts'
 import { killOnStop, openProxy, openWebhook, startCluster, usageOf } from './meters.ts'
-import { call, type Program } from './programs.ts'
+import { call, eventually, PATIENCE_MS, type Program } from './programs.ts'
 import { type Figures, judgeAlerts, type Run } from './report.ts'
 
-/** Seconds. `disk` starts after the warm-up, and spans whole cycles of Jarvis' history (5 min). */
+/** Seconds. `disk` starts after the warm-up, and spans whole cycles of five minutes. */
 export const FULL = { warmUp: 180, idle: 120, settle: 10, viewer: 120, faults: 200, disk: 600 }
 export const QUICK = { warmUp: 20, idle: 10, settle: 2, viewer: 10, faults: 90, disk: 0 }
-
-/** For a start, a request or a page, while the other products keep the processor busy. */
-const PATIENCE_MS = 90_000
 
 type Setting = { guests: number; windows: typeof FULL; folder: string; say(text: string): void }
 
@@ -146,12 +143,21 @@ export const measureTogether = async (programs: Program[], setting: Setting): Pr
     await wait('no viewer', windows.idle)
     const idle = await sample()
 
-    const viewers = await each(products, (product) => openViewer(product, cleanup.add))
+    await each(products, (product) => eventually(() => demandAllGuests(product), 5000))
+    // One after the other: a page that loads slowly would count updates as its own bytes.
+    let turn: Promise<unknown> = Promise.resolve()
+    const viewers = await each(products, (product) => {
+      const viewer = turn.then(() => {
+        say(`${product.program.name} has all guests; opening its page`)
+        return openViewer(product, cleanup.add)
+      })
+      turn = viewer
+      return viewer
+    })
     await pause(windows.settle * 1000)
     const [opened, pagesBefore] = [await sample(), viewers.map((viewer) => viewer.sample())]
     await wait('one viewer', windows.viewer)
     const [viewed, pagesAfter] = [await sample(), viewers.map((viewer) => viewer.sample())]
-    await each(products, demandAllGuests)
     // The browsers of the peers would take the processor from the servers, and delay alerts.
     await each(viewers, (viewer) => viewer.close())
 

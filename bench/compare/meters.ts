@@ -7,7 +7,7 @@ import { type AddressInfo, connect, createServer, type Server } from 'node:net'
 import { pipeline } from 'node:stream'
 import { text } from 'node:stream/consumers'
 import type { OnStop } from '../../lib/base/cleanup.ts'
-import { moment } from '../frame.ts'
+import { moment, root } from '../frame.ts'
 import type { Cluster, Order, Served } from './cluster.ts'
 
 const TICKS_A_SECOND = 100
@@ -93,6 +93,8 @@ export const killOnStop = (child: ChildProcess, onStop: OnStop): void => {
 /** `network` is the second byte of the addresses of its nodes. */
 export const startCluster = async (guests: number, network: number, onStop: OnStop) => {
   const child = fork(new URL('cluster.ts', import.meta.url), [`${guests}`, `${network}`], {
+    cwd: root,
+    execArgv: ['--import', 'tsx'],
     stdio: ['ignore', 'ignore', 'inherit', 'ipc'],
     detached: true,
   })

@@ -5,7 +5,7 @@ import { appendFileSync, cpSync, readFileSync, writeFileSync } from 'node:fs'
 import { join, relative } from 'node:path'
 import type { APIRequestContext, Page } from 'playwright-core'
 import { paths } from '../../lib/base/urls.ts'
-import { bareEnv, root } from '../frame.ts'
+import { bareEnv, moment, pause, root } from '../frame.ts'
 import type { Cluster } from './cluster.ts'
 import type { Alert } from './report.ts'
 
@@ -36,6 +36,9 @@ const CLUSTER = 'simulated'
 const USER = 'bench'
 const password = `Aa1${randomBytes(16).toString('hex')}`
 
+/** Kinds of alerts about high usage and old backups, which the simulated guests really have. */
+const READINGS = /cpu|memory|disk|filesystem|network|backup|snapshot/
+
 type Request = Parameters<APIRequestContext['fetch']>[1]
 
 /** Throws unless the answer is a success. */
@@ -53,12 +56,29 @@ const read = async <T>(...request: Parameters<typeof call>): Promise<T> =>
 
 const versionIn = (file: string): string => JSON.parse(readFileSync(file, 'utf8')).version
 
+/** For a start, a request or a page, while the other products keep the processor busy. */
+export const PATIENCE_MS = 180_000
+
+/** Repeats `check` until it no longer throws. Throws its last error after PATIENCE_MS. */
+export const eventually = async (check: () => Promise<unknown>, everyMs: number): Promise<void> => {
+  const until = moment() + PATIENCE_MS
+  for (;;) {
+    try {
+      return void (await check())
+    } catch (error) {
+      if (moment() > until) throw error
+    }
+    await pause(everyMs)
+  }
+}
+
 const showsOneOf = (page: Page, things: { name: string }[]) =>
-  page
-    .getByText(new RegExp(`^\\s*(${things.map(({ name }) => name).join('|')})\\s*$`))
-    .filter({ visible: true })
-    .first()
-    .waitFor()
+  eventually(async () => {
+    const text = await page.locator('body').innerText()
+    const words = new Set(text.split(/\s+/))
+    if (!things.some(({ name }) => words.has(name)))
+      throw new Error(`Its page does not show the cluster, but: ${text.slice(0, 500)}`)
+  }, 200)
 
 type JarvisMessage = { topic?: string; kind?: string; object?: string; parts?: JarvisMessage[] }
 
@@ -100,8 +120,9 @@ export const jarvis: Program = {
     const message: JarvisMessage = JSON.parse(body)
     return (message.parts ?? [message]).flatMap(({ topic, kind = '', object = '' }): Alert[] => {
       const [type, id = ''] = object.split('/')
-      if (topic === 'over' || /disk|memory|cpu|backup/.test(kind)) return []
-      return type === 'guest' ? [{ guest: Number(id) }] : type === 'node' ? [{ node: id }] : []
+      if (topic === 'over' || READINGS.test(kind)) return []
+      if (type === 'guest') return [{ guest: Number(id) }]
+      return kind === 'node.lost' ? [{ node: id }] : []
     })
   },
 }
@@ -167,9 +188,10 @@ export const pulse = (binary: string): Program => ({
     const { event, alerts = [] }: PulseMessage = JSON.parse(body)
     if (event === 'resolved') return []
     return alerts.flatMap(({ type, resourceName }): Alert[] => {
-      if (/disk|memory|cpu|backup|network|snapshot|usage/i.test(type)) return []
+      if (READINGS.test(type)) return []
       const guest = guests.find(({ name }) => name === resourceName)
-      return [guest ? { guest: guest.vmid } : { node: resourceName }]
+      if (guest) return [{ guest: guest.vmid }]
+      return type === 'connectivity' ? [{ node: resourceName }] : []
     })
   },
 })

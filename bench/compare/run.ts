@@ -10,7 +10,7 @@ import { jarvis, pegaprox, pulse } from './programs.ts'
 import { type Run, report } from './report.ts'
 
 const USAGE = `npm run bench:peers -- [--pulse BINARY] [--pegaprox FOLDER [--python PROGRAM]]
-  [--guests 30|800] [--runs N] [--quick] [--json FILE]`
+  [--guests 30|800] [--runs N] [--quick] [--disk-minutes N] [--json FILE]`
 
 const readOptions = () => {
   const text = { type: 'string' } as const
@@ -22,6 +22,7 @@ const readOptions = () => {
       guests: text,
       runs: text,
       json: text,
+      'disk-minutes': text,
       quick: { type: 'boolean', default: false },
     },
   })
@@ -29,10 +30,15 @@ const readOptions = () => {
   if (guests !== undefined && !['30', '800'].includes(guests))
     throw new Error(`--guests is 30 or 800.\n${USAGE}`)
   if (!/^[1-9]\d*$/.test(runs)) throw new Error(`--runs is a whole number from 1.\n${USAGE}`)
+  const windows = quick ? QUICK : FULL
+  const minutes = values['disk-minutes']
+  if (minutes !== undefined && !(Number(minutes) > 0 && Number(minutes) % 5 === 0))
+    throw new Error(`--disk-minutes is a multiple of 5.\n${USAGE}`)
   // npm runs a script in the folder of the package.
   const path = (given: string) => resolve(process.env.INIT_CWD ?? '.', given)
   return {
     quick,
+    windows: minutes ? { ...windows, disk: Number(minutes) * 60 } : windows,
     sizes: guests ? [Number(guests)] : [30, 800],
     rounds: Number(runs),
     json: values.json && path(values.json),
@@ -47,12 +53,12 @@ const readOptions = () => {
 }
 
 const main = async (): Promise<boolean> => {
-  const { quick, sizes, rounds, json, programs } = readOptions()
+  const { quick, windows, sizes, rounds, json, programs } = readOptions()
   const folder = await isolate()
   const machine = `Node ${process.version}, ${cpus().length} × ${cpus()[0]?.model}`
   const runs: Run[] = []
   const keep = () =>
-    json && writeFileSync(json, `${JSON.stringify({ machine, quick, runs }, null, 1)}\n`)
+    json && writeFileSync(json, `${JSON.stringify({ machine, windows, runs }, null, 1)}\n`)
   keep()
   let hasFailed = false
   for (let round = 1; round <= rounds; round++)
@@ -62,7 +68,6 @@ const main = async (): Promise<boolean> => {
           `${new Date().toISOString().slice(11, 19)} ${guests} guests, run ${round} of ${rounds}: ${text}`,
         )
       try {
-        const windows = quick ? QUICK : FULL
         runs.push(await measureTogether(programs, { guests, windows, folder, say }))
         keep()
       } catch (error) {
