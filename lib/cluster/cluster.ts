@@ -112,6 +112,7 @@ export const createCluster = (options: ClusterOptions): Cluster => {
   let current = emptySnapshot(readings, clock.now())
   let stopRefresh: (() => void) | undefined
   let stopped = false
+  let backupChanges = 0
 
   /** Builds a new snapshot from the readings and emits what changed. */
   const updateSnapshot = () => {
@@ -149,6 +150,7 @@ export const createCluster = (options: ClusterOptions): Cluster => {
         poll,
         online,
         onSilent: (node) => probes.expireOne('thinPools', node),
+        backupChanges: () => backupChanges,
       }),
       ...(options.ssh ? [temperatureProbe({ ...shared, ssh: options.ssh, nodes: reachable })] : []),
       ...(options.ssh
@@ -162,6 +164,8 @@ export const createCluster = (options: ClusterOptions): Cluster => {
         store,
         results,
         online,
+        hasLvmStorage: (node) =>
+          current.storages.some((s) => s.plugin.startsWith('lvm') && s.nodes.includes(node)),
         isBackingUp: (node) =>
           current.tasks.some(
             (t) => t.type === 'vzdump' && t.node === node && t.outcome === 'running',
@@ -177,11 +181,13 @@ export const createCluster = (options: ClusterOptions): Cluster => {
       const node = parseKey(target).ref.split('/')[0]!
       probes.expire(node, ...(tool === 'crash_evidence' ? ['crashEvidence'] : []))
       if (tool === 'ssh_passwords_off') probes.expireOne('acceptsPasswords', node)
+      if (['guest_backup', 'backup_prune', 'backup_server_run'].includes(tool)) backupChanges += 1
       if (['guest_backup', 'backup_prune', 'backup_job_add'].includes(tool))
         void probes.readNow('backups').then(updateSnapshot)
     }),
     // Hints of the poll that something else on the node may have changed too.
-    bus.on('task.finished', ({ node, outcome }) => {
+    bus.on('task.finished', ({ node, type, outcome }) => {
+      if (['vzdump', 'imgdel', 'prunebackups'].includes(type)) backupChanges += 1
       if (outcome === 'failed') probes.expire(node)
     }),
     bus.on('node.back', ({ node }) => probes.expire(node)),

@@ -44,6 +44,7 @@ export const createContentsReader = ({ pbs, store, clock, sleeps }: Options) => 
   let namespaces: string[] = []
   let at: number | undefined
   let isDue = true
+  let usedWhenListed: number | undefined
 
   const list = async (what: string, params: Params = {}): Promise<Row[]> =>
     rows(await pbs.call('GET', path`/admin/datastore/${store}/${what}`, params, LISTING_MS))
@@ -89,11 +90,17 @@ export const createContentsReader = ({ pbs, store, clock, sleeps }: Options) => 
         if (!kind || (entry.group.type === kind && entry.group.id === id))
           entry.listedAt = undefined
     },
-    /** Deleting a snapshot starts no task, so groups are also listed by time. */
-    async read(seesTasks: boolean): Promise<void> {
+    /**
+     * Deleting a snapshot starts no task, but frees its index files. While `used` (bytes) stands still,
+     * the disks may sleep, and a listing would wake them.
+     */
+    async read(seesTasks: boolean, used: number): Promise<void> {
       const started = clock.now()
-      const groupsMs = sleeps && seesTasks ? hours(24) : minutes(10)
-      if (isDue || !isWithin(at ?? 0, groupsMs, started)) await listGroups()
+      const mayRest = seesTasks && (sleeps || used === usedWhenListed)
+      if (isDue || !isWithin(at ?? 0, mayRest ? hours(24) : minutes(10), started)) {
+        await listGroups()
+        usedWhenListed = used
+      }
       const snapshotsMs = seesTasks ? hours(24) : hours(1)
       const until = clock.now() + BUDGET_MS
       for (const entry of entries.values()) {

@@ -45,7 +45,7 @@ const createStoreReader = (options: Options, name: string) => {
     const status = row(await pbs.call('GET', path`/admin/datastore/${name}/status`))
     const [used = 0, free = 0] = [number(status.used), number(status.avail)]
     const gc = await readGc(pbs, name)
-    await reader.read(seesTasks)
+    await reader.read(seesTasks, used)
     // As on the page of the server: blocks that are reserved for root are no room.
     return { use: used + free > 0 ? { used, total: used + free } : undefined, gc }
   }

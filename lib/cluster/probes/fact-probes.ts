@@ -1,5 +1,6 @@
 /** Makes a probe of every topic. */
 import { type Clock, seconds } from '../../base/clock.ts'
+import { toAppError } from '../../base/errors.ts'
 import type { DiskHealth, Health } from '../../proxmox/health.ts'
 import { type OwnProbe, runOnNode, type SshAccess } from './command.ts'
 import { smart } from './commands/smart.ts'
@@ -20,6 +21,8 @@ export type FactProbesOptions = {
   online(): string[]
   /** Whether the poll shows a running backup on the node. Without it, no backup is followed. */
   isBackingUp?(node: string): boolean
+  /** Whether an LVM storage is enabled on the node. Default: yes. */
+  hasLvmStorage?(node: string): boolean
 }
 
 /** The services that the API lists (pve-manager, PVE/API2/Services.pm). */
@@ -65,6 +68,25 @@ export const factProbes = (options: FactProbesOptions): Probe[] => {
         if (state !== 'unknown') all.set(name, { ...all.get(name), name, state })
       return [...all.values()]
     })
+  /**
+   * `lvs` reads the label of every disk, which pvestatd does only for an LVM storage. A node without
+   * storage and pool gets another call to pvedaemon, because this probe also tells whether that runs.
+   */
+  const thinPools = (timing: Timing): Probe => {
+    const withoutPool = new Set<string>()
+    return probe(['thinPools', timing], { ...byApi, nodes: online }, async (node) => {
+      const patience = { timeout: timing.limit }
+      if (withoutPool.has(node) && options.hasLvmStorage?.(node) === false) {
+        await health.node.zfsPools(node, patience).catch((error: unknown) => {
+          if (toAppError(error).kind !== 'failed') throw error
+        })
+        return []
+      }
+      const pools = await health.node.thinPools(node, patience)
+      withoutPool[pools.length === 0 ? 'add' : 'delete'](node)
+      return pools
+    })
+  }
   const command = (own: OwnProbe<unknown>): Probe => {
     const { name, every, limit = seconds(15), script, parse, withEarlier } = own
     const earlier = new Map<string, unknown>()
@@ -81,6 +103,7 @@ export const factProbes = (options: FactProbesOptions): Probe[] => {
     ),
     ...entriesOf(nodeTopics).map(([name, timing]) => {
       if (name === 'failedServices') return failedServices(timing)
+      if (name === 'thinPools') return thinPools(timing)
       if (name === 'disks') return disks(timing)
       return probe([name, timing], { ...byApi, nodes: online }, async (node) =>
         name === 'runningBackups' && !options.isBackingUp?.(node)

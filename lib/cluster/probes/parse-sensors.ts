@@ -8,7 +8,7 @@ import { type ProbeCommand, probeCommand } from './command.ts'
 /**
  * A single `grep` reads all files; one process per file would be about 60. Skips the kernel's disk
  * sensors, because reading them can keep a drive from sleeping (kernel docs, hwmon/drivetemp).
- * `drives` also asks smartctl, which skips sleeping drives.
+ * `drives` also asks smartctl, which skips drives that sleep or cannot tell (`,3,5`).
  */
 export const sensorCommand = ({ drives }: { drives: boolean }): string => `cd /sys/class || exit 0
 set --
@@ -23,7 +23,7 @@ ${drives ? DRIVES : ''}exit 0`
 const DRIVES = `command -v smartctl >/dev/null && for disk in /sys/block/sd*; do
   [ -e "$disk" ] || continue
   echo "drive:\${disk##*/}:$(cat "$disk/device/model" 2>/dev/null)"
-  timeout 5 smartctl -n standby -A "/dev/\${disk##*/}" 2>/dev/null </dev/null | grep -E '^(19[04] |Current Drive Temperature|Current Temperature)'
+  timeout 5 smartctl -n standby,3,5 -A "/dev/\${disk##*/}" 2>/dev/null </dev/null | grep -E '^(19[04] |Current Drive Temperature|Current Temperature)'
 done
 `
 

@@ -2,10 +2,16 @@
  * What the snapshot needs beside the poll: storage details, backups, permissions, votes and rates
  * of nodes.
  */
-import { type Clock, minutes, seconds } from '../../base/clock.ts'
+import { type Clock, hours, isWithin, minutes, seconds } from '../../base/clock.ts'
 import { toAppError } from '../../base/errors.ts'
 import { held } from '../../proxmox/rights.ts'
-import type { Permissions, Sample, StorageContent, StorageRow } from '../../proxmox/types.ts'
+import type {
+  Permissions,
+  Sample,
+  StorageContent,
+  StorageResource,
+  StorageRow,
+} from '../../proxmox/types.ts'
 import type { ProxmoxSource } from '../poll/proxmox-source.ts'
 import { failed, type NodeRates, type Readings, succeeded } from '../poll/readings.ts'
 import { useOf } from '../state/nodes.ts'
@@ -24,6 +30,8 @@ export type SnapshotReadsOptions = {
   onRead(): void
   /** A node that is online has stopped answering. */
   onSilent?(node: string): void
+  /** A number that grows whenever a task or an action may have changed backups. */
+  backupChanges(): number
 }
 
 export const snapshotReads = (options: SnapshotReadsOptions): Probe[] => {
@@ -39,8 +47,14 @@ export const snapshotReads = (options: SnapshotReadsOptions): Probe[] => {
   ]
 }
 
-const createReaders = ({ source, clock, readings, online, onSilent }: SnapshotReadsOptions) => {
+/** Longer than a day, so that the listing after a nightly backup is the only one. */
+const LIST_ANYWAY_MS = hours(25)
+
+const createReaders = (options: SnapshotReadsOptions) => {
+  const { source, clock, readings, online, onSilent, backupChanges } = options
   let backupRole: 'operate' | undefined
+  /** By storage: when its backups were listed, and the signs of a change at that time. */
+  const listed = new Map<string, { at: number; signs: string }>()
 
   return {
     async permissions() {
@@ -82,10 +96,17 @@ const createReaders = ({ source, clock, readings, online, onSilent }: SnapshotRe
       let failure: unknown
       let read = 0
       // Proxmox gives a backup server this long (pve-storage, PBSPlugin.pm).
-      const options = { timeout: minutes(2), ...(backupRole && { role: backupRole }) }
-      for (const { id, node, storage } of backupStorages(readings, online()))
+      const patient = { timeout: minutes(2), ...(backupRole && { role: backupRole }) }
+      for (const { id, node, storage, disk } of backupStorages(readings, online()))
         try {
-          files.set(id, await source.nodes.storageContent(node, storage, 'backup', options))
+          // A listing opens files and so wakes disks. pvestatd has the usage without that.
+          const signs = JSON.stringify([disk, backupChanges(), readings.backupPermissions])
+          const last = files.has(id) ? listed.get(id) : undefined
+          if (last?.signs !== signs || !isWithin(last.at, LIST_ANYWAY_MS, clock.now())) {
+            listed.delete(id)
+            files.set(id, await source.nodes.storageContent(node, storage, 'backup', patient))
+            listed.set(id, { at: clock.now(), signs })
+          }
           read += 1
         } catch (error) {
           failure ??= error
@@ -148,12 +169,11 @@ const maySeeBackups = (own: Permissions) => held(own, '/vms', 'VM.Backup') !== '
 
 /** Storages that hold backups and are available; a shared one is read through one node. */
 const backupStorages = ({ resources }: Readings, online: string[]) => {
-  const storages = new Map<string, { id: string; node: string; storage: string }>()
+  const storages = new Map<string, StorageResource & { id: string }>()
   for (const row of resources.value?.storages ?? []) {
     if (!row.content.includes('backup') || row.status !== 'available') continue
     const id = storageId(row)
-    if (online.includes(row.node) && !storages.has(id))
-      storages.set(id, { id, node: row.node, storage: row.storage })
+    if (online.includes(row.node) && !storages.has(id)) storages.set(id, { ...row, id })
   }
   return [...storages.values()]
 }

@@ -204,7 +204,7 @@ sensors('drives are asked by smartctl only when it is their turn, and never woke
     'block/sdb/device/model': 'Old',
   }
   const smartctl = `#!/bin/sh
-[ "$1 $2" = "-n standby" ] || exit 9
+[ "$1 $2" = "-n standby,3,5" ] || exit 9
 [ "$4" = /dev/sdb ] && { echo "Device is in STANDBY mode, exit(2)"; exit 2; }
 echo "194 Temperature_Celsius     0x0022   116   103   000    Old_age   Always       -       34"
 `

@@ -3,7 +3,7 @@ import * as assert from 'uvu/assert'
 import { isFresh } from '../../../lib/base/clock.ts'
 import { createPollTimer } from '../../../lib/cluster/poll/poll-timer.ts'
 import { fakeClock } from '../../support/clock.ts'
-import { appError, nodeGoes, stage, type World, world } from './fake-cluster.ts'
+import { appError, nodeGoes, stage, taskRow, type World, world } from './fake-cluster.ts'
 
 const poll = suite('cluster poll')
 
@@ -264,11 +264,45 @@ poll('slow readings keep their own intervals', async () => {
   const count = (name: string) => s.w.calls.filter((c) => c.startsWith(name)).length
   await s.clock.advance(20 * 60_000 + 1000)
   assert.is(count('storages Home'), 41)
-  assert.is(count('content '), 3, 'the shared storage is asked once, through one node')
+  assert.is(count('content '), 1, 'the shared storage is asked once, through one node')
   assert.is(count('notBackedUp'), 3)
   assert.is(count('permissions'), 3)
   assert.is(count('rrd node/Home hour'), 21)
   assert.is(count('votes'), 5)
+  await s.end()
+})
+
+poll(
+  'backups are listed only after a sign of change, and daily, so that disks can sleep',
+  async () => {
+    const s = await stage()
+    const listingsAfter = async (minutes: number) => {
+      s.w.calls.length = 0
+      await s.clock.advance(minutes * 60_000)
+      return s.w.calls.filter((c) => c.startsWith('content ')).length
+    }
+    assert.is(await listingsAfter(35), 0)
+    assert.ok(isFresh(s.cluster.snapshot().parts.backups, s.clock.now()))
+    for (const storage of s.w.resources.storages) storage.disk! -= 4096
+    assert.is(await listingsAfter(20), 1, 'a file was deleted by hand')
+    s.w.tasks.push(taskRow(Math.floor(s.clock.now() / 1000), { type: 'vzdump' }))
+    assert.is(await listingsAfter(20), 1, 'a backup has run')
+    s.clock.jump(25 * 3_600_000)
+    assert.is(await listingsAfter(10), 1, 'a day has passed')
+    await s.end()
+  },
+)
+
+poll('lvs, which reads every disk, is repeated only on a node with LVM', async () => {
+  const w = world()
+  w.resources.storages[0]!.plugin = 'lvmthin'
+  const s = await stage(w)
+  await s.clock.advance(11 * 60_000)
+  const count = (call: string) => w.calls.filter((c) => c === call).length
+  assert.equal([count('thinPools Home'), count('thinPools pve')], [3, 1])
+  w.faults['zfsPools pve'] = appError('unreachable')
+  await s.clock.advance(5 * 60_000)
+  assert.is(s.cluster.probes.node('thinPools', 'pve').failure?.kind, 'unreachable', 'pvedaemon')
   await s.end()
 })
 
@@ -359,6 +393,7 @@ poll(
     const s = await stage(w)
     await s.clock.advance(5000)
     w.faults['content Home cluster-backup'] = appError('timeout', 'The storage does not answer.')
+    for (const storage of w.resources.storages) storage.disk! += 1
     await s.clock.advance(10 * 60_000)
     const { backups, parts } = s.cluster.snapshot()
     assert.is(backups.find((b) => b.vmid === 100)?.count, 1)

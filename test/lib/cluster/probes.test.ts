@@ -204,7 +204,7 @@ probing('nothing is asked through a node that is off', async () => {
     s.w.calls.filter((call) => call.endsWith(' agent')),
     [],
   )
-  assert.ok(s.w.calls.includes('thinPools pve'))
+  assert.ok(s.w.calls.includes('clockAhead pve'))
   await s.end()
 })
 

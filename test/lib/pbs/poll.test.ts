@@ -59,6 +59,8 @@ check('lists snapshots once, and then only those of a group that has changed', a
   const quiet = await t.poll()
   assert.equal([quiet('groups'), quiet('snapshots')], [0, 0])
   await t.clock.advance(minutes(11))
+  assert.is((await t.poll())('groups'), 0, 'the disks may sleep while the usage stands still')
+  for (const store of t.world.stores) store.used -= 4096
   const later = await t.poll()
   assert.equal([later('groups'), later('snapshots')], [3, 0])
 
