@@ -4,7 +4,7 @@
  * it, and once an hour. Guests on offline nodes keep their last values.
  */
 
-import { type Clock, hours, isWithin, minutes } from '../base/clock.ts'
+import { type Clock, hours, isWithin, minutes, seconds } from '../base/clock.ts'
 import { messageOf } from '../base/errors.ts'
 import type { Bus } from '../base/event-bus.ts'
 import { isKeyOf, parseKey } from '../base/keys.ts'
@@ -55,6 +55,9 @@ export type InventoryOptions = {
 
 const REFRESH_MS = hours(1)
 const RETRY_MS = minutes(5)
+/** Of incidents that open together, so many guests are read at once; the others follow one by one. */
+const PROMPT_READS = 10
+const SPACING_MS = seconds(1)
 
 type ReadAttempt = { at: number; validMs: number; node: string }
 
@@ -118,6 +121,18 @@ export const createInventory = (options: InventoryOptions): Inventory => {
   const readAgain = ({ target }: { target: string }): void => {
     if (isKeyOf('guest', target) && attempts.delete(Number(parseKey(target).ref))) void readDue()
   }
+  let lastTurn = 0
+  const readInTurn = ({ target, severity }: Events['incident.opened']): void => {
+    const last = isKeyOf('guest', target) && attempts.get(Number(parseKey(target).ref))
+    // Advice comes for hundreds of guests at once, and must not take the turns of failures.
+    if (!last || severity === 'info') return
+    const now = clock.now()
+    // The clock was set back.
+    if (lastTurn > now + REFRESH_MS) lastTurn = 0
+    lastTurn = Math.max(lastTurn + SPACING_MS, now - PROMPT_READS * SPACING_MS)
+    if (lastTurn <= now) readAgain({ target })
+    else last.validMs = Math.min(last.validMs, lastTurn - last.at)
+  }
   const stopListening = [
     options.bus.on('cluster.polled', () => {
       removeMissing()
@@ -126,7 +141,7 @@ export const createInventory = (options: InventoryOptions): Inventory => {
     options.bus.on('task.finished', expireStopped),
     options.bus.on('task.finished', ({ object }) => void attempts.delete(Number(object))),
     options.bus.on('action.finished', readAgain),
-    options.bus.on('incident.opened', readAgain),
+    options.bus.on('incident.opened', readInTurn),
   ]
 
   return {

@@ -38,8 +38,8 @@ export type GuestEndsOptions = {
   shouldRun(vmid: Vmid): boolean
   /** Looks for the reason in the journal of the guest's node; may fail. */
   readSign(vmid: Vmid, since: number): Promise<JournalSign | undefined>
-  /** The newest tasks of the guest from its node; the cluster lists only 25 of each node. May fail. */
-  readTasks?(guest: GuestState): Promise<TaskState[]>
+  /** The newest tasks of a node, or of one guest there; the cluster lists only 25 of each node. May fail. */
+  readTasks?(of: { node: string; vmid?: Vmid }): Promise<TaskState[]>
   /** Asks the node, because the list of the cluster lags by up to 12 s. May fail. */
   isRunning?(guest: GuestState): Promise<boolean>
   boots?(): ReadonlyMap<string, NodeBoot>
@@ -61,8 +61,16 @@ const READ_AGAIN_MS = seconds(4)
 const JOURNAL_MS = hours(1)
 /** How long after a restart of its node a guest that starts at boot is looked at again. */
 const AFTER_BOOT_MS = minutes(30)
-/** Ends that are explained at once; hundreds would keep the poll from reaching Proxmox. */
-const AT_ONCE = 8
+/** Guests of a node in one round that were never seen running: each needs its own list of tasks. */
+const UNSEEN_AT_ONCE = 8
+/** From so many on, guests that have just stopped share the list of tasks of their node. */
+const SHARED_FROM = 3
+
+/** Reads about one guest. They wait for the others of its round. */
+type Reads = {
+  tasks(): Promise<TaskState[]> | undefined
+  isRunning(): Promise<boolean> | undefined
+}
 
 export const createGuestEnds = (options: GuestEndsOptions): GuestEnds => {
   const { clock, log, bus, snapshot } = options
@@ -70,7 +78,8 @@ export const createGuestEnds = (options: GuestEndsOptions): GuestEnds => {
   const bootOf = ({ node }: GuestState) => options.boots?.().get(node)
   /** When each guest was last listed as running (ms). */
   const seenRunning = new Map<Vmid, number>()
-  const reading = new Set<Vmid>()
+  /** Nodes with a round under way. */
+  const reading = new Set<string>()
   /** When each pending end was last read (ms), so that all get their turn. */
   const readAt = new Map<Vmid, number>()
   /** Reported with an unknown cause only because their journal could not be read. */
@@ -100,7 +109,7 @@ export const createGuestEnds = (options: GuestEndsOptions): GuestEnds => {
       return undefined
     })
 
-  const explain = async (guest: GuestState, end: GuestEnd): Promise<void> => {
+  const explain = async (guest: GuestState, end: GuestEnd, reads: Reads): Promise<void> => {
     const { vmid } = guest
     const boot = bootOf(guest)
     const since = Math.max(end.since ?? 0, boot?.at ?? 0, end.at - JOURNAL_MS)
@@ -116,14 +125,13 @@ export const createGuestEnds = (options: GuestEndsOptions): GuestEnds => {
         throw error
       },
     )
-    const [told, history] = await Promise.all([
-      orNothing(vmid, readSign),
-      orNothing(vmid, options.readTasks?.(guest)),
-    ])
+    const told = await orNothing(vmid, readSign)
+    const history = await orNothing(vmid, reads.tasks())
     const found = told === 'starting' ? undefined : told
     const patience = told === 'starting' ? REBOOT_MS : isSlow ? SLOW_JOURNAL_MS : UNKNOWN_AFTER_MS
     const isOverdue = !isWithin(end.at, patience, clock.now())
-    const isBack = !found && isOverdue && (await orNothing(vmid, options.isRunning?.(guest)))
+    const isBack =
+      !found && isOverdue && end.isPending && (await orNothing(vmid, reads.isRunning()))
     if (isClosed || isBack || ends.get(vmid) !== end) return
     const { tasks: listed, parts } = snapshot()
     const tasks = [...(history ?? []), ...listed.filter((t) => !history?.some(isSame(t)))]
@@ -140,17 +148,41 @@ export const createGuestEnds = (options: GuestEndsOptions): GuestEnds => {
     save(vmid, { ...end, sign: isSinceBoot ? 'node-restart' : sign, isPending: false })
   }
 
-  const startExplaining = (guest: GuestState, end: GuestEnd): void => {
-    reading.add(guest.vmid)
-    readAt.set(guest.vmid, clock.now())
-    void explain(guest, end)
-      .catch((error) => log.error('incidents: an end was not judged', { why: messageOf(error) }))
-      .then(() => {
-        reading.delete(guest.vmid)
-        if (isClosed || reading.size > 0) return
-        explainPending((vmid) => !readAt.has(vmid))
-        if (reading.size === 0) options.onExplained?.()
-      })
+  /** One request at a time, so that a slow node leaves room for the poll and for other nodes. */
+  const explainRound = async (node: string, guests: GuestState[]): Promise<void> => {
+    const { readTasks, isRunning } = options
+    let last: Promise<unknown> = Promise.resolve()
+    const inTurn = <T>(read: () => Promise<T>): Promise<T> => {
+      const result = last.then(() => (isClosed ? Promise.reject(new Error('closed')) : read()))
+      last = result.catch(() => undefined)
+      return result
+    }
+    const seen = guests.filter(({ vmid }) => ends.get(vmid)?.since)
+    const unseen = guests.filter(({ vmid }) => !ends.get(vmid)?.since).slice(0, UNSEEN_AT_ONCE)
+    let ofNode: Promise<TaskState[]> | undefined
+    const readsFor = (guest: GuestState): Reads => ({
+      tasks() {
+        if (!readTasks) return undefined
+        if (seen.length < SHARED_FROM || unseen.includes(guest))
+          return inTurn(() => readTasks(guest))
+        ofNode ??= inTurn(() => readTasks({ node }))
+        return ofNode.then((all) => all.filter(({ object }) => object === String(guest.vmid)))
+      },
+      isRunning: () => isRunning && inTurn(() => isRunning(guest)),
+    })
+    reading.add(node)
+    await Promise.all(
+      [...seen, ...unseen].map((guest) => {
+        readAt.set(guest.vmid, clock.now())
+        return explain(guest, ends.get(guest.vmid)!, readsFor(guest)).catch((error) =>
+          log.error('incidents: an end was not judged', { why: messageOf(error) }),
+        )
+      }),
+    )
+    reading.delete(node)
+    if (isClosed) return
+    explainPending((vmid) => !readAt.has(vmid))
+    if (!reading.has(node)) options.onExplained?.()
   }
 
   const needsRead = (vmid: Vmid, end: GuestEnd | undefined): boolean =>
@@ -164,13 +196,16 @@ export const createGuestEnds = (options: GuestEndsOptions): GuestEnds => {
     const current = snapshot()
     const pending = [...ends].filter(([vmid, end]) => needsRead(vmid, end) && isDue(vmid))
     pending.sort(([a], [b]) => (readAt.get(a) ?? 0) - (readAt.get(b) ?? 0))
+    const rounds = new Map<string, GuestState[]>()
     for (const [vmid, end] of pending) {
       const guest = findGuest(current, vmid)
-      if (guest?.condition !== 'stopped' || reading.has(vmid) || reading.size >= AT_ONCE) continue
+      if (guest?.condition !== 'stopped' || reading.has(guest.node)) continue
       const boot = bootOf(guest)
       const isStarting = boot !== undefined && boot.readyAt === undefined
-      if (!isStarting && !judge(guest, end, current.tasks)) startExplaining(guest, end)
+      if (isStarting || judge(guest, end, current.tasks)) continue
+      if (!rounds.get(guest.node)?.push(guest)) rounds.set(guest.node, [guest])
     }
+    for (const [node, guests] of rounds) void explainRound(node, guests)
   }
 
   /** Compares a guest that is off with what is known of it. */

@@ -9,7 +9,12 @@ import type { ToolExecutor } from '../tools/types.ts'
 import { RUNBOOK_CALLER } from './tool-step.ts'
 import type { ToolStep } from './types.ts'
 
-type Options = { tools: Pick<ToolExecutor, 'dryRun'>; clock: Pick<Clock, 'monotonic'> }
+type Options = {
+  tools: Pick<ToolExecutor, 'dryRun'>
+  clock: Pick<Clock, 'monotonic'>
+  /** The node of a guest, else the object itself. */
+  placeOf(object: string): string
+}
 
 const FIRST_PAUSE_MS = seconds(5)
 const LONGEST_PAUSE_MS = minutes(2)
@@ -20,17 +25,27 @@ const AFTER_TIME_OUT_MS = seconds(10)
  * keep the poll from reaching Proxmox.
  */
 const MOST_CHECKS = 3
+/** Checks in a minute for one kind of problem on one node, however many guests have it. */
+const CHECKS_PER_NODE = 8
 
 /** Ages and sizes change from check to check, while the obstacle stays the same. */
 const withoutFigures = (text: string): string => text.replace(/[\d.]+\s?\w*/g, '')
 
-export const createPreconditions = ({ tools, clock }: Options) => {
+export const createPreconditions = ({ tools, clock, placeOf }: Options) => {
   const waiting = new Map<number, { checks: number; nextAt: number; why?: string | undefined }>()
   const running = new Set<PresentProblem>()
 
   const nextAt = ({ incident }: PresentProblem) => waiting.get(incident)?.nextAt ?? 0
-  const hasRoom = ({ kind }: PresentProblem) =>
-    [...running].filter((other) => other.kind === kind).length < MOST_CHECKS
+  /** The checks of the last minute, oldest first. */
+  const recent: { at: number; kind: string; place: string }[] = []
+  const checksNear = ({ kind, object }: PresentProblem): number => {
+    while (recent[0] && clock.monotonic() - recent[0].at >= minutes(1)) recent.shift()
+    const place = placeOf(object)
+    return recent.filter((check) => check.kind === kind && check.place === place).length
+  }
+  const hasRoom = (problem: PresentProblem) =>
+    [...running].filter((other) => other.kind === problem.kind).length < MOST_CHECKS &&
+    checksNear(problem) < CHECKS_PER_NODE
 
   const findObstacle = async (incident: number, step: ToolStep): Promise<string | undefined> => {
     const request = { ...step, caller: RUNBOOK_CALLER, context: `incident/${incident}` }
@@ -42,14 +57,19 @@ export const createPreconditions = ({ tools, clock }: Options) => {
   return {
     /** False while its check or too many others run, and for a growing time after an obstacle. */
     isDue: (problem: PresentProblem) => nextAt(problem) <= clock.monotonic() && hasRoom(problem),
-    /** Sorts problems that were never checked first, then those that have been due the longest. */
-    byTurn: (a: PresentProblem, b: PresentProblem) => nextAt(a) - nextAt(b) || 0,
+    /** Problems of the nodes with the fewest checks first; there, those that have been due the longest. */
+    inTurn: (problems: PresentProblem[]): PresentProblem[] =>
+      problems
+        .map((problem) => ({ problem, checks: checksNear(problem) }))
+        .sort((a, b) => a.checks - b.checks || nextAt(a.problem) - nextAt(b.problem) || 0)
+        .map(({ problem }) => problem),
     /** Undefined if the step can run or ask. `isNew`: the check before found another obstacle or none. */
     async check(problem: PresentProblem, step: ToolStep) {
       const { incident } = problem
       const { checks = 0, why: before } = waiting.get(incident) ?? {}
       waiting.set(incident, { checks, nextAt: Number.POSITIVE_INFINITY, why: before })
       running.add(problem)
+      recent.push({ at: clock.monotonic(), kind: problem.kind, place: placeOf(problem.object) })
       let longest = LONGEST_PAUSE_MS
       const why = await findObstacle(incident, step).catch((error: unknown) => {
         if (toAppError(error).kind === 'timeout') longest = AFTER_TIME_OUT_MS

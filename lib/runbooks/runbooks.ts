@@ -6,8 +6,10 @@
 import { isWithin, minutes } from '../base/clock.ts'
 import { AppError, messageOf, type OutcomeCode } from '../base/errors.ts'
 import type { Bus } from '../base/event-bus.ts'
+import { isKeyOf, parseKey } from '../base/keys.ts'
 import type { Log } from '../base/log.ts'
-import { keyIn, refIn, type SiteId, siteOfKey } from '../base/sites.ts'
+import { keyIn, refIn, type SiteId, siteOfKey, splitKey } from '../base/sites.ts'
+import { findGuest } from '../cluster/state/find-guest.ts'
 import type { ClusterSnapshot } from '../cluster/state/types.ts'
 import type { Events } from '../events/types.ts'
 import { asItsSiteSees } from '../incidents/in-site.ts'
@@ -84,7 +86,12 @@ const NO_TOKEN = 'Jarvis has no operate token, so it cannot repair this. Run: ja
 export const createRunbooks = (options: RunbooksOptions): Runbooks => {
   const { jobs, incidents, tools, clock, log, bus, snapshot } = options
 
-  const preconditions = createPreconditions(options)
+  const placeOf = (object: string): string => {
+    const { site, key } = splitKey(object)
+    const guest = isKeyOf('guest', key) && findGuest(snapshot(site), Number(parseKey(key).ref))
+    return guest ? refIn(site, guest.node) : object
+  }
+  const preconditions = createPreconditions({ ...options, placeOf })
   let isClosed = false
 
   /** The newest first. */
@@ -269,7 +276,7 @@ export const createRunbooks = (options: RunbooksOptions): Runbooks => {
     const problems = incidents
       .problems()
       .filter((p) => kinds.has(p.kind) && siteOfKey(p.object) === site)
-    for (const problem of problems.sort(preconditions.byTurn))
+    for (const problem of preconditions.inTurn(problems))
       consider(problem, runbooks).catch((error) =>
         log.warn('runbooks: not started', { problem: problem.id, reason: messageOf(error) }),
       )

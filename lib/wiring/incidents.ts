@@ -44,7 +44,7 @@ const watchSite = (watched: Watched, site: Site, onStop: OnStop): WatchedSite =>
     shouldRun: (vmid) =>
       inventory.of(vmid)?.startsAtBoot === true || cluster.guest(vmid)?.ha === 'started',
     readSign: createSignReader({ ...shared, journal }),
-    readTasks: ({ node, vmid }) => tasksOn(node, { vmid, limit: 500 }),
+    readTasks: ({ node, vmid }) => tasksOn(node, vmid ? { vmid, limit: 500 } : { limit: 2000 }),
     isRunning: async (guest) => (await proxmox.guests.status(guest)).status === 'running',
     boots: boots.all,
     onExplained: cluster.lookAgain,
