@@ -9,7 +9,6 @@ import type { Bus } from '../base/event-bus.ts'
 import { isKeyOf, parseKey } from '../base/keys.ts'
 import type { Log } from '../base/log.ts'
 import { keyIn, refIn, type SiteId, siteOfKey, splitKey } from '../base/sites.ts'
-import { findGuest } from '../cluster/state/find-guest.ts'
 import type { ClusterSnapshot } from '../cluster/state/types.ts'
 import type { Events } from '../events/types.ts'
 import { asItsSiteSees } from '../incidents/in-site.ts'
@@ -65,6 +64,7 @@ export type RunbooksOptions = ToolStepOptions & {
   log: Log
   bus: Pick<Bus<Events>, 'on' | 'emit'>
   snapshot(site: SiteId): ClusterSnapshot
+  nodeOf(site: SiteId, vmid: number): string | undefined
   refresh(site: SiteId): Promise<void>
   /** The level that holds now; 1 while the circuit breaker is open. */
   level(): Level
@@ -88,8 +88,8 @@ export const createRunbooks = (options: RunbooksOptions): Runbooks => {
 
   const placeOf = (object: string): string => {
     const { site, key } = splitKey(object)
-    const guest = isKeyOf('guest', key) && findGuest(snapshot(site), Number(parseKey(key).ref))
-    return guest ? refIn(site, guest.node) : object
+    const node = isKeyOf('guest', key) && options.nodeOf(site, Number(parseKey(key).ref))
+    return node ? refIn(site, node) : object
   }
   const preconditions = createPreconditions({ ...options, placeOf })
   let isClosed = false
