@@ -35,13 +35,13 @@ export const command: Command = {
     if (isPackage(io.root))
       log.info('serve: files', { data: config.data, config: placesOf(io).config })
     const stopped = listenForStop(io)
+    keepHeapSmall()
     const { startJarvis } = await import('../../jarvis.ts')
     const { version, clock } = io
     const start = startJarvis({ config, log, version, clock, reload, onFatal: stopped.fatal })
     const jarvis = await Promise.race([start, stopped.again])
     if (!jarvis) return exit.failure
     io.out(args.values.json ? JSON.stringify(readyOf(jarvis)) : readyLine(jarvis, config.mode))
-    keepHeapSmall()
     const why = await stopped.asked
     return close(jarvis, why, stopped.again, io, log)
   },

@@ -51,7 +51,6 @@ export const backfill = async (options: BackfillOptions): Promise<void> => {
   const plan = [
     [ofNodes, 'day'],
     [ofStorages, 'month'],
-    [ofNodes, 'month'],
   ] as const
   for (const [subjects, timeframe] of plan)
     for (const subject of subjects) {

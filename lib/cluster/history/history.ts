@@ -241,12 +241,14 @@ const fillGaps = (
 ) => {
   samples.updateDay(subject)
   const blocks = new Map<string, Block>()
+  let last: Block | undefined
   const blockFor = (step: Step, at: number): Block | undefined => {
     if (at < now - KEEP_MS[step] || at > now) return undefined
+    if (last?.step === step && last.start === startOf(step, at)) return last
     const key = `${step} ${startOf(step, at)}`
-    const known = blocks.get(key) ?? samples.block(subject, step, at)
-    blocks.set(key, known)
-    return known
+    last = blocks.get(key) ?? samples.block(subject, step, at)
+    blocks.set(key, last)
+    return last
   }
   fillFromRrd(subject, rows, blockFor)
   storeBlocks(

@@ -149,6 +149,8 @@ history('coarse RRD data of a month fills only the samples per quarter of an hou
       : []
   const s = await stage(w)
   await s.clock.advance(MINUTE)
+  assert.not.ok(w.calls.includes('rrd node/Home month'))
+  await s.cluster.history.load('node/Home', NOON - 7 * DAY)
   const { series } = s.cluster.history
   const week = series('node/Home', 'cpu', { from: NOON - 7 * DAY, to: NOON - 3 * HOUR, step: 900 })
   assert.is(week.values.filter((v) => v !== 0.25).length, 0)
