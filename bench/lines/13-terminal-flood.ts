@@ -1,4 +1,5 @@
 import { alternate, atLeast, type Line, median, ratio } from '../frame.ts'
+import { installPeers } from '../peers.ts'
 import { flood, withStand } from '../terminal/terminal.ts'
 import { startWetty } from '../terminal/wetty.ts'
 
@@ -10,6 +11,8 @@ export const line: Line = {
   id: 13,
   name: 'terminal flood',
   async run({ rounds }) {
+    // First, because it empties the folder in which the server is built.
+    installPeers()
     const ran = await withStand(async (kept) => {
       const wetty = await startWetty(kept.sshd)
       try {

@@ -7,7 +7,7 @@ import { join } from 'node:path'
 import { setTimeout as pause } from 'node:timers/promises'
 import { freePort, type Sshd } from '../../test/sshd/servers.ts'
 import { here } from '../frame.ts'
-import { installPeers, peer } from '../peers.ts'
+import { peer } from '../peers.ts'
 import { TEXT } from './terminal.ts'
 
 export type Wetty = { flood(): Promise<number>; stop(): Promise<void> }
@@ -23,7 +23,6 @@ type Client = { io(url: string, options: object): Socket }
 const COMMIT = 262_144
 
 export const startWetty = async ({ address, port, keyFile }: Sshd): Promise<Wetty> => {
-  installPeers()
   const at = await freePort('127.0.0.1')
   const words = [
     ['--host', '127.0.0.1', '--port', String(at), '--base', '/', '--force-ssh'],
