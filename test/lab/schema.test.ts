@@ -51,6 +51,9 @@ const beyond = [
   'GET /cluster/ceph/status',
   // In neither; from pve-storage, PVE/API2/Disks/ZFS.pm.
   'GET /nodes/{node}/disks/zfs/{name}',
+  // In neither; from pve-storage, PVE/API2/Storage/FileRestore.pm.
+  'GET /nodes/{node}/storage/{storage}/file-restore/list',
+  'GET /nodes/{node}/storage/{storage}/file-restore/download',
 ]
 
 schema.before.each(async (t) => {
@@ -157,7 +160,8 @@ else {
     const { volid } = lab.world.storage('cluster-backup')!.volumes.find(({ vmid }) => vmid === 302)!
     queries.extractconfig = `?volume=${volid}`
     const reads = allRoutes({ world: {}, access: {}, tasks: {} } as Kit).filter(
-      (r) => r.verb === 'GET',
+      // Only demo mode has a backup server; files.test.ts reads from it.
+      (r) => r.verb === 'GET' && !r.path.includes('/file-restore/'),
     )
     // Without Ceph its status is an error.
     lab.scenarios.on('node-ails', 'pve/ceph-empty')

@@ -156,13 +156,15 @@ export const openTestJarvis = async (options: TestJarvisOptions = {}): Promise<T
   const { url } = jarvis
   const port = Number(new URL(url).port)
   const secret = await becomeAlice(url, jarvis.welcomeCode!)
+  const token = await tokenFor(url, secret)
+  await untilPolled(url, token)
   return {
     url,
     data,
     lab,
     cookie: { name: 'jv_session', value: secret, url },
     logIn: async () => ({ name: 'jv_session', value: await loggedIn(url), url }),
-    token: await tokenFor(url, secret),
+    token,
     async auditLog() {
       const db = await openDb(join(data, 'jarvis.db'))
       const rows = createAuditLog({ db, clock }).list({ limit: 200 })
@@ -180,6 +182,15 @@ export const openTestJarvis = async (options: TestJarvisOptions = {}): Promise<T
       await lab.stop()
       rmSync(data, { recursive: true, force: true })
     },
+  }
+}
+
+/** Until then Jarvis knows no node or guest. */
+const untilPolled = async (url: string, token: string) => {
+  const headers = { authorization: `Bearer ${token}` }
+  for (const signal = AbortSignal.timeout(60_000); ; ) {
+    const text = await (await fetch(url + paths.ready(), { headers, signal })).text()
+    if (!text.includes('no data yet')) return
   }
 }
 
