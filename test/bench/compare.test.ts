@@ -77,6 +77,7 @@ compare('the cluster counts the bytes that a client receives below TLS', async (
     const { cluster, order } = await startCluster(30, 200, cleanup.add)
     const [host, port] = cluster.nodes[0]!.address.split(':')
     const socket = connect(Number(port), host!)
+    // Only bytes are counted, from a simulated cluster that this test has started on loopback.
     const tls = connectTls({ socket, rejectUnauthorized: false })
     const { id, secret } = cluster.token
     tls.write(
