@@ -72,7 +72,7 @@ poll:
   seconds: 4.5 # from 5 on, each poll needs new TLS connections
   fastSeconds: 2 # while an action runs
   storageSeconds: 30
-  backupMinutes: 10
+  backupMinutes: 10 # backups are listed only if their storage may have changed
   insideMinutes: 5 # look inside guests over SSH; 0 = never
 
 # timeZone: Europe/Berlin   (default: the time zone of the server)
