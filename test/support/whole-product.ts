@@ -3,8 +3,10 @@
  * it reports each second; Jarvis keeps real time.
  */
 import { mkdtempSync, rmSync } from 'node:fs'
+import { get, type IncomingMessage } from 'node:http'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { text } from 'node:stream/consumers'
 import * as assert from 'uvu/assert'
 import { startJarvis } from '../../jarvis.ts'
 import { type Lab, type LabOptions, startLab } from '../../lab/lab.ts'
@@ -53,7 +55,7 @@ export type TestJarvis = {
   token: string
   /** The audit log, newest first. */
   auditLog(): Promise<AuditRow[]>
-  /** Ends the server and starts it again on the same port and data, `away` milliseconds later. */
+  /** Ends the server and starts it again on the same port and data, `away` milliseconds later; waits for its first poll. */
   restart(away?: number, version?: string): Promise<void>
   stop(): Promise<void>
   close(): Promise<void>
@@ -175,6 +177,7 @@ export const openTestJarvis = async (options: TestJarvisOptions = {}): Promise<T
       await jarvis.stop()
       await new Promise<void>((done) => setTimeout(done, away))
       jarvis = await start(port, version)
+      await untilPolled(url, token)
     },
     stop: () => jarvis.stop(),
     async close() {
@@ -185,12 +188,17 @@ export const openTestJarvis = async (options: TestJarvisOptions = {}): Promise<T
   }
 }
 
-/** Until then Jarvis knows no node or guest. */
+/**
+ * Until then Jarvis knows no node or guest. Asks over new connections: right after a restart, `fetch`
+ * has not yet seen that those it keeps are closed.
+ */
 const untilPolled = async (url: string, token: string) => {
   const headers = { authorization: `Bearer ${token}` }
   for (const signal = AbortSignal.timeout(60_000); ; ) {
-    const text = await (await fetch(url + paths.ready(), { headers, signal })).text()
-    if (!text.includes('no data yet')) return
+    const answer = await new Promise<IncomingMessage>((done, fail) =>
+      get(url + paths.ready(), { headers, signal, agent: false }, done).on('error', fail),
+    )
+    if (!(await text(answer)).includes('no data yet')) return
   }
 }
 

@@ -328,8 +328,6 @@ terminals('a server that stops logs who left', async ({ jarvis }) => {
   await jarvis.restart()
   const left = (await jarvis.auditLog()).find((r) => r.args?.terminal === id)
   assert.equal([left?.what, left?.who], ['terminal.leave', 'alice'])
-  const nodes = () => open(jarvis).catch(() => undefined)
-  await until('the cluster is seen again', async () => (await nodes()) !== undefined)
 })
 terminals('a log-out ends the shells of the session at once', async ({ jarvis }) => {
   const session = { ...jarvis, cookie: await jarvis.logIn() }
