@@ -30,6 +30,8 @@ export type Block = {
 export const indexOf = (step: Step, metric: number, slot: number): number =>
   metric * SLOTS[step] + slot
 
+export const metricsIn = ({ step, data }: Block): number => data.length / SLOTS[step]
+
 export const emptyBlock = (subject: string, step: Step, start: number, metrics: number): Block => ({
   subject,
   step,
@@ -83,14 +85,15 @@ export const dropBlocks = (db: Db, step: Step, before: number): number =>
  * Writes the averages of an hour's minutes into the quarters of the day; keeps quarters without
  * samples.
  */
-export const addHourToDay = (hour: Block, day: Block, metrics: number): void => {
+export const addHourToDay = (hour: Block, day: Block): void => {
   const first = slotOf(QUARTER, hour.start)
-  for (let metric = 0; metric < metrics; metric++)
+  for (let metric = 0; metric < metricsIn(hour); metric++)
     for (let quarter = 0; quarter < 4; quarter++) {
       const at = indexOf(MINUTE, metric, quarter * 15)
       const mean = meanOf(hour.data.subarray(at, at + 15))
-      if (mean === undefined) continue
-      day.data[indexOf(QUARTER, metric, first + quarter)] = mean
+      const i = indexOf(QUARTER, metric, first + quarter)
+      if (mean === undefined || day.data[i] === Math.fround(mean)) continue
+      day.data[i] = mean
       day.dirty = true
     }
 }

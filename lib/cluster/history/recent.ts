@@ -4,7 +4,7 @@
  */
 import type { SiteId } from '../../base/sites.ts'
 import type { Db } from '../../db/db.ts'
-import { type Block, indexOf, MINUTE } from './blocks.ts'
+import { type Block, indexOf, MINUTE, metricsIn } from './blocks.ts'
 
 /** Slots `first` to `last` of the hour that begins at `start` (ms). */
 export type Minutes = { start: number; first: number; last: number }
@@ -12,8 +12,6 @@ export type Minutes = { start: number; first: number; last: number }
 /** With the number of metrics, which a later version may raise. */
 type Subjects = [subject: string, metrics: number][]
 type Row = { start: number; first: number; slots: number; subjects: string; data: ArrayBuffer }
-
-const metricsIn = ({ data }: Block) => data.length / indexOf(MINUTE, 1, 0)
 
 /** `hours` holds the block of each subject for that hour. */
 export const storeRecent = (

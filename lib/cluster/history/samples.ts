@@ -1,4 +1,4 @@
-/** The current hour and day of each subject, kept in memory and written once an hour. */
+/** The current hour and day of each subject, kept in memory and written seldom. */
 
 import { type Clock, days, hours } from '../../base/clock.ts'
 import { messageOf } from '../../base/errors.ts'
@@ -35,6 +35,9 @@ export const metricsOf = (subject: string): Metric[] =>
 /** How long blocks are kept, in ms. */
 export const KEEP_MS: Record<Step, number> = { 60: hours(24), 900: days(30) }
 
+/** Days are the larger blocks, and can be rebuilt from their hours. Divides a day. */
+const DAYS_EVERY_MS = hours(6)
+
 type HourAndDay = { hour: Block; day: Block }
 /** The current blocks of a subject, and the number of readings per metric in the current minute. */
 type OpenBlocks = HourAndDay & { minute: number; counts: number[] }
@@ -60,6 +63,7 @@ export const createSamples = ({ db, clock, log, site }: Options): Samples => {
   const open = new Map<string, OpenBlocks>()
   let hourNow = 0
   let unsaved: Minutes | undefined
+  let hasFailed = false
 
   const block = (subject: string, step: Step, at: number): Block => {
     const start = startOf(step, at)
@@ -83,6 +87,7 @@ export const createSamples = ({ db, clock, log, site }: Options): Samples => {
     try {
       write()
     } catch (error) {
+      hasFailed = true
       log.error(`history: samples could not be stored: ${messageOf(error)}`)
     }
   }
@@ -97,6 +102,7 @@ export const createSamples = ({ db, clock, log, site }: Options): Samples => {
         })
       return found.get(subject)!.hour
     })
+    for (const { hour, day } of found.values()) addHourToDay(hour, day)
     store([...found.values()])
   }
   const flush = logFailure(() => {
@@ -105,7 +111,25 @@ export const createSamples = ({ db, clock, log, site }: Options): Samples => {
     const starts = recentHours(db, site)
     starts.forEach(recover)
     if (starts.length > 0) dropRecent(db, site, clock.now() - KEEP_MS[QUARTER])
+    hasFailed = false
   })
+  /** Keeps the rows of `saveRecent`: after a crash they name the hours that the days lack. */
+  const storeHours = logFailure(() => {
+    const all = [...open.values()]
+    all.forEach(updateDay)
+    storeBlocks(
+      db,
+      all.map(({ hour }) => hour).filter((b) => b.dirty),
+    )
+    unsaved = undefined
+  })
+  /** All subjects change to the next hour together, in one transaction. */
+  const endHour = (now: number) => {
+    if (hourNow === startOf(MINUTE, now)) return
+    const areDaysDue = Math.floor(hourNow / DAYS_EVERY_MS) !== Math.floor(now / DAYS_EVERY_MS)
+    if (areDaysDue || hasFailed) flush()
+    else storeHours()
+  }
   const saveRecent = logFailure(() => {
     if (!unsaved) return
     const { start } = unsaved
@@ -141,8 +165,7 @@ export const createSamples = ({ db, clock, log, site }: Options): Samples => {
       if (existing) updateDay(existing)
     },
     add(subject, at, values) {
-      // All subjects change to the next hour together, in one transaction.
-      if (hourNow !== startOf(MINUTE, at)) flush()
+      endHour(at)
       hourNow = startOf(MINUTE, at)
       markUnsaved(slotOf(MINUTE, at))
       const existing = openBlocks(subject, at)
@@ -158,17 +181,17 @@ export const createSamples = ({ db, clock, log, site }: Options): Samples => {
     sweep() {
       const now = clock.now()
       // Without polls, nothing else ends the hour.
-      if (hourNow !== startOf(MINUTE, now)) flush()
+      endHour(now)
       // Remove subjects that no longer exist from memory.
-      for (const [subject, { hour }] of open)
-        if (hour.start < startOf(MINUTE, now - hours(1))) open.delete(subject)
+      for (const [subject, { hour, day }] of open)
+        if (!day.dirty && hour.start < startOf(MINUTE, now - hours(1))) open.delete(subject)
       return dropBlocks(db, MINUTE, now - KEEP_MS[60]) + dropBlocks(db, QUARTER, now - KEEP_MS[900])
     },
   }
 }
 
 const updateDay = ({ hour, day }: HourAndDay) => {
-  if (hour.dirty) addHourToDay(hour, day, metricsOf(hour.subject).length)
+  if (hour.dirty) addHourToDay(hour, day)
 }
 
 /** After a restart the stored value of the current minute counts as one reading. */

@@ -300,6 +300,24 @@ history('within an hour, one row is written every five minutes and no block', as
   h.end()
 })
 
+history('days are written every six hours, also of a guest that has vanished', async () => {
+  const h = await alone()
+  const days = () => h.db.all(`select 1 from samples where step = 900 and subject = 'guest/100'`)
+  const span = { from: NOON, to: NOON + HOUR, step: 900 }
+  h.room.start()
+  await recordFor(h, 60)
+  const before = h.room.series('guest/100', 'cpu', span)
+  assert.not.ok(before.values.includes(null))
+  await h.clock.advance(4 * HOUR)
+  h.room.sweep()
+  assert.equal([days().length, h.room.series('guest/100', 'cpu', span)], [0, before])
+  await h.clock.advance(HOUR)
+  h.room.sweep()
+  assert.equal([days().length, h.room.series('guest/100', 'cpu', span)], [1, before])
+  assert.equal(h.db.all('select id from recent_samples'), [])
+  h.end()
+})
+
 history('an hour whose blocks could not be written is stored later', async () => {
   const h = await alone()
   h.room.start()
