@@ -94,9 +94,14 @@ export const rememberTask = (memory: LastKnown, upid: Upid, stage: 'running' | '
 
 type StoredState = Pick<LastKnown, 'staleSince' | 'quorate'> & {
   nodes: [string, KnownReach][]
-  guests: [Vmid, KnownGuest][]
+  /** Only in data of earlier releases; see `GUEST_PARTS`. */
+  guests?: StoredGuests
   storages: [string, { available: boolean; filling: boolean }][]
 }
+type StoredGuests = [Vmid, KnownGuest][]
+
+/** 800 guests are 70 kB, and the change of one rewrites only its part. */
+const GUEST_PARTS = Array.from({ length: 16 }, (_, part) => `known-guests-${part}`)
 
 /** Loads the state stored by the last run, and the tasks named in stored events. */
 export const loadLastKnown = (db: Db, site?: SiteId): LastKnown => {
@@ -105,13 +110,16 @@ export const loadLastKnown = (db: Db, site?: SiteId): LastKnown => {
   memory.tasksUntil = readMark<LastKnown['tasksUntil']>(db, refIn(site, 'tasks'))
   const known = readMark<StoredState>(db, refIn(site, 'known'))
   if (!known) return memory
+  const guests =
+    known.guests ??
+    GUEST_PARTS.flatMap((name) => readMark<StoredGuests>(db, refIn(site, name)) ?? [])
   return {
     ...memory,
     isInitialised: true,
     staleSince: known.staleSince,
     quorate: known.quorate,
     nodes: new Map(known.nodes),
-    guests: new Map(known.guests),
+    guests: new Map(guests),
     storages: new Map(known.storages),
   }
 }
@@ -124,7 +132,7 @@ const readMark = <T>(db: Db, name: string): T | undefined => {
 /**
  * Returns a function that stores the memory if it changed. Written through the buffer of the
  * events, so that after a crash both are there or both are missing. Tasks are stored separately
- * because they change often and the rest is 70 kB for 800 guests.
+ * because they change often.
  */
 export const createLastKnownWriter = (
   db: Db,
@@ -145,11 +153,13 @@ export const createLastKnownWriter = (
     const { isInitialised, staleSince, quorate, tasksUntil, nodes, guests, storages } = memory
     if (tasksUntil) write(refIn(site, 'tasks'), tasksUntil)
     if (!isInitialised) return
+    const parts = GUEST_PARTS.map((): StoredGuests => [])
+    for (const guest of guests) parts[guest[0] % parts.length]!.push(guest)
+    for (const [i, name] of GUEST_PARTS.entries()) write(refIn(site, name), parts[i])
     const known: StoredState = {
       staleSince,
       quorate,
       nodes: [...nodes],
-      guests: [...guests],
       storages: [...storages],
     }
     write(refIn(site, 'known'), known)
