@@ -13,12 +13,18 @@ import { basename, dirname, join, resolve } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { parseArgs } from 'node:util'
 import { build } from 'esbuild'
+import { COMMON_PASSWORDS } from '../lib/auth/password.ts'
 import { BROWSER_FOLDER, filesOfPackages } from '../routes/http/static-files.ts'
 import { collectLicences } from './licences.ts'
 
 const SHIPPED = 'lib/environments/files/shipped'
 /** Files that modules expect beside themselves. */
-const DATA = ['lib/llm/prices.yaml', 'lib/chat/persona.md', SHIPPED]
+const DATA = [
+  'lib/llm/prices.yaml',
+  'lib/chat/persona.md',
+  SHIPPED,
+  `node_modules/${COMMON_PASSWORDS}`,
+]
 /** What CommonJS packages expect of their module. */
 const COMMONJS = [
   'import{createRequire as __requireOf}from"node:module";import{fileURLToPath as __pathOf}from"node:url";',
@@ -80,7 +86,7 @@ for (const file of forBrowsers)
   cpSync(join(root, 'node_modules', file), join(folder, BROWSER_FOLDER, file))
 writeFileSync(
   inFolder('LICENCES.txt'),
-  collectLicences(root, [...inputs, ...forBrowsers.map((file) => `node_modules/${file}`)]),
+  collectLicences(root, [...inputs, ...DATA, ...forBrowsers.map((file) => `node_modules/${file}`)]),
 )
 const sources = [
   ...['package-lock.json', ...DATA],

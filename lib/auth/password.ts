@@ -4,8 +4,10 @@
  */
 
 import { type ScryptOptions, scrypt, timingSafeEqual } from 'node:crypto'
+import { existsSync } from 'node:fs'
+import { readFile } from 'node:fs/promises'
+import { createRequire } from 'node:module'
 import { AppError } from '../base/errors.ts'
-import { exportsOf } from '../base/exports-of.ts'
 import type { Random } from './secret.ts'
 
 export type Cost = { N: number; r: number; p: number }
@@ -132,16 +134,26 @@ const LOOKALIKES: Record<string, string> = {
   $: 's',
 }
 
-/** Also typed twice, with lookalikes, or with a few signs and digits around it. The list takes 0.1 s to load. */
+/** A JSON array; the build copies it beside the bundle. */
+export const COMMON_PASSWORDS = '@zxcvbn-ts/language-common/src/passwords.json'
+
+/** As text, with a comma before and after each entry. Imported, the list would keep 4 MB for good. */
+const readCommon = async (): Promise<string> => {
+  const copy = new URL('./passwords.json', import.meta.url)
+  const file = existsSync(copy) ? copy : createRequire(import.meta.url).resolve(COMMON_PASSWORDS)
+  return `,${(await readFile(file, 'utf8')).trim().slice(1, -1)},`
+}
+
+/** Also typed twice, with lookalikes, or with a few signs and digits around it. */
 const commonFault = async (password: string): Promise<string | undefined> => {
-  const { dictionary } = exportsOf(await import('@zxcvbn-ts/language-common'))
+  const common = await readCommon()
   const bare = password.replace(/^[\p{P}\p{S}]{1,3}|[\p{P}\p{S}]{1,3}$/gu, '')
   const stem = bare.replace(/[\p{P}\p{S}]?\d{1,4}$/u, '')
   const forms = [password, bare, stem, password.replace(/^(.+?)\1+$/, '$1')].flatMap((form) => [
     form,
     form.replace(/[01345@$]/g, (sign) => LOOKALIKES[sign]!),
   ])
-  return forms.some((form) => dictionary['passwords-common'].includes(form))
+  return forms.some((form) => common.includes(`,${JSON.stringify(form)},`))
     ? 'The password is among the most common ones, or close to one.'
     : undefined
 }
