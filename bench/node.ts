@@ -67,7 +67,10 @@ const report = async (ssh: Ssh, node: string, env: NodeJS.ProcessEnv): Promise<b
 
 try {
   const [file, node] = process.argv.slice(2)
-  if (!file || !node) throw new Error('Stop Jarvis, then: npm run bench:node -- FILE NODE')
+  if (!file || !node)
+    throw new Error(
+      'Stop Jarvis, then name its configuration and a node: npm run bench:node -- jarvis.yaml pve1',
+    )
   const env = { ...process.env, JARVIS_CONFIG: resolve(file) }
   const config = loadConfig({ root, env })
   process.exit((await withSsh(config, systemClock, (ssh) => report(ssh, node, env))) ? 0 : 1)

@@ -18,6 +18,9 @@ import { type Figures, judgeAlerts, type Run } from './report.ts'
 export const FULL = { warmUp: 180, idle: 120, settle: 10, viewer: 120, faults: 200, disk: 600 }
 export const QUICK = { warmUp: 20, idle: 10, settle: 2, viewer: 10, faults: 90, disk: 0 }
 
+/** A single reading of RSS depends on when garbage was last collected. */
+const IDLE_SAMPLES = 24
+
 type Setting = { guests: number; windows: typeof FULL; folder: string; say(text: string): void }
 
 const prepare = async (program: Program, network: number, setting: Setting, onStop: OnStop) => {
@@ -140,8 +143,13 @@ export const measureTogether = async (programs: Program[], setting: Setting): Pr
 
     await wait('warm-up', windows.warmUp)
     const warm = await sample()
-    await wait('no viewer', windows.idle)
-    const idle = await sample()
+    say(`no viewer, ${windows.idle} s`)
+    const idleSamples: (typeof warm)[] = []
+    for (let i = 0; i < IDLE_SAMPLES; i++) {
+      await pause((windows.idle * 1000) / IDLE_SAMPLES)
+      idleSamples.push(await sample())
+    }
+    const idle = idleSamples.at(-1)!
 
     await each(products, (product) => eventually(() => demandAllGuests(product), 5000))
     // One after the other: a page that loads slowly would count updates as its own bytes.
@@ -180,6 +188,7 @@ export const measureTogether = async (programs: Program[], setting: Setting): Pr
       }))
       const figures: Figures = {
         rss: warm[i]!.rss / 1e6,
+        rssMean: idleSamples.reduce((sum, all) => sum + all[i]!.rss, 0) / IDLE_SAMPLES / 1e6,
         peak: viewed[i]!.peak / 1e6,
         cpuIdle: perMinute('cpu', ...quiet),
         cpuViewer: perMinute('cpu', ...watched),

@@ -4,6 +4,7 @@ import type { Cluster } from './cluster.ts'
 
 const HEADINGS = {
   rss: 'RSS after the warm-up, MB',
+  rssMean: 'mean RSS in the next two minutes, MB',
   peak: 'peak RSS before the faults, MB',
   cpuIdle: 'CPU without a viewer, s/min',
   cpuViewer: 'CPU with a viewer, s/min',
@@ -15,7 +16,7 @@ const HEADINGS = {
   trafficWarmUp: 'from Proxmox during the warm-up, MB',
   disk: 'disk writes, MB/h',
   firstPage: 'first page, kB',
-  updates: 'to the viewer, kB/min',
+  updates: 'updates to the viewer, kB/min',
   browserCpu: 'browser CPU, s/min',
   crash: 'crash of a guest to webhook, s',
   lostNode: 'lost node to webhook, s',
@@ -109,7 +110,8 @@ const judge = (runs: Run[]): string[][] => {
       const isSilent = !Number.isFinite(best.value)
       const ratio = medianOf(runs, 'Jarvis', key) / (isSilent ? limit : best.value)
       const against = isSilent ? `the limit of ${limit} s` : best.name
-      return [...row, `≤ ${factor} × ${against}`, shown(ratio), verdict(ratio <= factor)]
+      const result = Number.isFinite(ratio) ? `${shown(ratio)} ×` : 'none'
+      return [...row, `≤ ${factor} × ${against}`, result, verdict(ratio <= factor)]
     },
   )
   // A median would hide a false alarm in one run of three.
@@ -133,7 +135,7 @@ export const report = (runs: Run[]): { text: string; isMet: boolean } => {
   ])
   const targets = groups.flatMap(judge)
   const text = [
-    `Each cell: ${sizes.join(' / ')} guests, the median of ${groups.map((g) => g.length).join(' / ')} runs. "none": no alert within ${limit} s.`,
+    `Each cell: ${sizes.join(' / ')} guests. Median of runs: ${groups.map((g) => g.length).join(' / ')}. "none": no alert within ${limit} s.`,
     table(['figure', ...products.map(({ name, version }) => `${name} ${version}`)], figures),
     table(['figure', 'guests', 'target', 'Jarvis', 'result'], targets),
   ].join('\n\n')

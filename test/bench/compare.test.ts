@@ -5,6 +5,7 @@ import { connect as connectTls } from 'node:tls'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { startCluster } from '../../bench/compare/meters.ts'
+import { readOptions } from '../../bench/compare/options.ts'
 import { type Figures, judgeAlerts, type Run, report } from '../../bench/compare/report.ts'
 import { root } from '../../bench/frame.ts'
 import { createCleanup } from '../../lib/base/cleanup.ts'
@@ -48,20 +49,20 @@ compare('judges against the peer that the target names for the size', () => {
   assert.ok(report([runOf(products)]).isMet)
   const { text, isMet } = report([runOf(products), runOf(products, 800)])
   assert.not.ok(isMet)
-  assert.match(text, '| 30 | ≤ 1.5 × Pulse | 0.3 | met |')
-  assert.match(text, '| 800 | ≤ 0.8 × PegaProx | 0.9 | missed |')
+  assert.match(text, '| 30 | ≤ 1.5 × Pulse | 0.3 × | met |')
+  assert.match(text, '| 800 | ≤ 0.8 × PegaProx | 0.9 × | missed |')
 })
 
 compare('takes the median of runs, also where one had no alert', () => {
   const textFor = (...delays: number[]) =>
     report(delays.map((crash) => runOf({ Jarvis: { crash }, Pulse: { crash: 60 } }))).text
-  assert.match(textFor(Infinity, 12, 15), '≤ 0.5 × Pulse | 0.25 | met |')
+  assert.match(textFor(Infinity, 12, 15), '≤ 0.5 × Pulse | 0.25 × | met |')
   assert.match(textFor(Infinity, 12, Infinity), '≤ 0.5 × Pulse | none | missed |')
 })
 
 compare('compares with the limit where no peer sent an alert', () => {
   const { text } = report([runOf({ Jarvis: { crash: 120 }, PegaProx: { crash: Infinity } })])
-  assert.match(text, '≤ 0.5 × the limit of 200 s | 0.6 | missed |')
+  assert.match(text, '≤ 0.5 × the limit of 200 s | 0.6 × | missed |')
 })
 
 compare('without peers, only a false alarm in any run is a miss', () => {
@@ -91,6 +92,17 @@ compare('the cluster counts the bytes that a client receives below TLS', async (
   } finally {
     await cleanup.run()
   }
+})
+
+compare('a wrong option is named before anything starts', () => {
+  const cases: [string[], RegExp][] = [
+    [['--pulse', '/nonexistent'], /^--pulse: .* not an executable file/],
+    [['--pulse', root], /^--pulse: .* not an executable file/],
+    [['--pegaprox', root], /^--pegaprox: .* has no /],
+    [['--json', '/nonexistent/a.json'], /^--json: there is no folder/],
+    [['--frobnicate'], /frobnicate[\s\S]*--guests 30\|800/],
+  ]
+  for (const [args, message] of cases) assert.throws(() => readOptions(args), message)
 })
 
 compare('starts nothing without a network namespace', () => {
