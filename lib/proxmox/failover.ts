@@ -1,7 +1,7 @@
 /**
- * Chooses the node to ask: the one that answered last, until it fails. A failed node is skipped for
- * 5 s, doubled with each failure up to 60 s, so that a dead node costs one timeout instead of one
- * per call.
+ * Chooses the node to ask: the one that answered last, until it fails or another proves faster. A
+ * failed node is skipped for 5 s, doubled with each failure up to 60 s, so that a dead node costs one
+ * timeout instead of one per call.
  */
 
 import type { Place } from '../base/address.ts'
@@ -29,7 +29,10 @@ export type Failover = {
   /** Nodes to try, best first. Failed ones are left out while another is available. */
   order(): Entry[]
   named(name: string): Entry | undefined
-  served(entry: Entry): void
+  /** `before` served when the call began. A late answer does not undo a change since then. */
+  served(entry: Entry, before?: Entry): void
+  /** A node to compare with a slow one: each in turn, and at most one in 30 s. */
+  rival(): Entry | undefined
   failed(entry: Entry, reason: string): void
   broken(): Broken[]
   /** Takes the complete member list from `/nodes` or `/cluster/status`. */
@@ -46,6 +49,7 @@ type Options = { nodes: NodeAddress[]; ca?: string | undefined; clock: Clock }
 type State = { failures: number; at: number; rest: number; reason: string }
 
 const OFFLINE_COUNTS_MS = seconds(15)
+const RIVAL_EVERY_MS = seconds(30)
 
 export const createFailover = ({ nodes, ca, clock }: Options): Failover => {
   const entries = new Map<string, Entry>()
@@ -67,6 +71,8 @@ export const createFailover = ({ nodes, ca, clock }: Options): Failover => {
   const first = entries.values().next().value
   if (!first) throw new Error('a cluster needs at least one node address')
   let serving = first
+  let rivals = 0
+  let rivalAt = 0
 
   /** Also uses nodes that are not configured, if their certificate can be verified. */
   const addMember = ({ name, ip, fingerprint }: Member) => {
@@ -96,9 +102,17 @@ export const createFailover = ({ nodes, ca, clock }: Options): Failover => {
       return [...all].sort((a, b) => pausedUntil(a) - pausedUntil(b)).slice(0, 1)
     },
     named: (name) => entries.get(name.toLowerCase()),
-    served(entry) {
-      serving = entry
+    served(entry, before = serving) {
+      if (serving === before) serving = entry
       states.delete(entry.name)
+    },
+    rival() {
+      if (isWithin(rivalAt, RIVAL_EVERY_MS, clock.now())) return undefined
+      rivalAt = clock.now()
+      const others = [...entries.values()].filter(
+        (e) => e !== serving && !isOffline(e.name) && pausedUntil(e) === 0,
+      )
+      return others[rivals++ % others.length]
     },
     failed(entry, reason) {
       const failures = (states.get(entry.name)?.failures ?? 0) + 1

@@ -53,6 +53,9 @@ type Options = {
  */
 const temporaryErrors = /failed to read from command socket|Connection reset by peer/
 const RETRY_AFTER_MS = 200
+/** Every poll reads it, and it costs the same on each node: a few ms. */
+const PACE_PATH = '/cluster/status'
+const SLOW_MS = 2000
 
 export const createCalls = (options: Options): Calls => {
   const { failover, limit, clock, log, timeouts, token: tokenFor, isBackground = false } = options
@@ -102,10 +105,15 @@ export const createCalls = (options: Options): Calls => {
   /** Tries the nodes in order until one answers. */
   const ask = async (exchange: Exchange, path: string, options: CallOptions) => {
     const faults: { entry: Entry; fault: Fault }[] = []
+    const before = failover.current()
     for (const entry of entriesFor(options)) {
+      const began = clock.monotonic()
       const { answer, fault } = await askOne(entry, exchange, path)
       if (answer) {
-        if (!options.node && !options.notNode) failover.served(entry)
+        if (options.node || options.notNode) return { answer, entry }
+        failover.served(entry, before)
+        const took = clock.monotonic() - began
+        if (path === PACE_PATH && took > SLOW_MS) void tryRival(entry, exchange, took)
         return { answer, entry }
       }
       if (fault.what === 'aborted') throw stopped(options.signal)
@@ -119,6 +127,17 @@ export const createCalls = (options: Options): Calls => {
       if (!dead) break
     }
     throw unanswered(exchange.method, path, faults)
+  }
+
+  /** A slow entry delays every alert. Nobody waits for the trial, so a firewall costs no time. */
+  const tryRival = async (slow: Entry, exchange: Exchange, took: number) => {
+    const rival = failover.rival()
+    if (!rival) return
+    const trial = { ...exchange, timeout: Math.round(took / 2) }
+    const reply = await askOne(rival, trial, PACE_PATH).catch(() => undefined)
+    if (reply?.answer?.status !== 200) return
+    failover.served(rival, slow)
+    log.info('proxmox: changed to a faster node', { from: slow.host, to: rival.host })
   }
 
   const entriesFor = ({ node, notNode }: CallOptions): Entry[] => {

@@ -3,7 +3,7 @@ import { once } from 'node:events'
 import { type AddressInfo, createServer as createNetServer, type Socket } from 'node:net'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import { fakeClock } from '../../support/clock.ts'
+import { type FakeClock, fakeClock } from '../../support/clock.ts'
 import {
   by,
   certificates,
@@ -375,6 +375,48 @@ failover(
     px.close()
     await clock.advance(60_000)
     await Promise.all(slow)
+  },
+)
+
+/** Lets the entry `a` take four seconds for the status of the cluster. */
+const slowStatus = async (px: ReturnType<typeof clientOf>, a: Server, clock: FakeClock) => {
+  let resolve = () => {}
+  const late = new Promise<void>((done) => (resolve = done))
+  const before = a.asked.length
+  a.answer(() => late.then(() => data([])))
+  const reads = [px.get('/cluster/status'), px.get('/cluster/tasks')]
+  await until(() => a.asked.length === before + 2)
+  await clock.advance(4000)
+  resolve()
+  await Promise.all(reads)
+}
+
+failover('a slow entry is replaced by a node that answers twice as fast', async ({ a, b }) => {
+  const clock = fakeClock()
+  const px = clientOf({ pve1: a, pve2: b }, { clock })
+  let answer = () => {}
+  a.answer(() => new Promise((done) => (answer = () => done(version))))
+  const inFlight = px.version()
+  await until(() => a.asked.length === 1)
+  await slowStatus(px, a, clock)
+  await until(() => px.reach.entry() === 'pve2')
+  answer()
+  await inFlight
+  assert.equal([px.reach.entry(), px.reach.broken()], ['pve2', []])
+  px.close()
+})
+
+failover(
+  'a slow entry stays if the other is no faster, which is asked seldom',
+  async ({ a, b }) => {
+    const clock = fakeClock()
+    const px = clientOf({ pve1: a, pve2: b }, { clock })
+    b.answer(() => 'hang')
+    await slowStatus(px, a, clock)
+    await until(() => b.asked.length === 1)
+    for (let i = 0; i < 5; i++) await slowStatus(px, a, clock)
+    assert.equal([px.reach.entry(), px.reach.broken(), b.asked.length], ['pve1', [], 1])
+    px.close()
   },
 )
 
