@@ -237,9 +237,10 @@ export const createIncidents = (options: IncidentsOptions): Incidents => {
     bus.on('action.started', ({ tool, target, label, by }) =>
       recorder.follow(target, publicName(tool, label), by, 'acting'),
     ),
-    bus.on('action.finished', ({ tool, target, label, by, state }) =>
-      recorder.follow(target, `${publicName(tool, label)}: ${state}`, by, 'verifying'),
-    ),
+    bus.on('action.finished', ({ tool, target, label, by, state }) => {
+      const next = state === 'failed' || state === 'stopped' ? 'open' : 'verifying'
+      recorder.follow(target, `${publicName(tool, label)}: ${state}`, by, next)
+    }),
   ]
 
   return {

@@ -24,7 +24,7 @@ export type Recorder = {
   /** Ends incidents that nobody looks at any more. No event tells that they are resolved. */
   endAll(which: Filter, why: string): void
   /** Adds an action on an object to its incidents, and their new state. */
-  follow(target: string, what: string, by: string, state: 'acting' | 'verifying'): void
+  follow(target: string, what: string, by: string, state: 'acting' | 'verifying' | 'open'): void
   /** Names who repaired it, where no action on its object tells. Before or after its end. */
   credit(id: number, by: string): void
   /** Reads an incident again after a change. */

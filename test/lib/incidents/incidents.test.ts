@@ -94,8 +94,10 @@ incidents('a repair is not noted at the advice for the same guest', async ({ jar
   jarvis.lab.scenarios.on('guest-crashed', object.slice('guest/'.length), { settled: true })
   await poll(jarvis, () => of('guest.crashed') !== undefined)
   const action = { id: 0, tool: 'guest_start', target: object, label: 'it', by: 'anna' }
-  jarvis.bus.emit('action.finished', { ...action, state: 'failed', text: '', tookS: 1 })
+  jarvis.bus.emit('action.finished', { ...action, state: 'done', text: '', tookS: 1 })
   assert.equal([of('guest.crashed').state, of('guest.no-backup').state], ['verifying', 'open'])
+  jarvis.bus.emit('action.finished', { ...action, state: 'failed', text: '', tookS: 1 })
+  assert.is(of('guest.crashed').state, 'open', 'a failed action leaves nothing to verify')
 
   const button = () => String(remedyFor(about(jarvis, object), '/incidents/1'))
   assert.match(button(), 'Start')
