@@ -25,10 +25,11 @@ export const line: Line = {
     return [
       atMost(8, {
         id: '8',
-        what: `RSS growth with one stalled reader, ${updates} updates of 800 guests`,
-        value: median(ran.with),
+        what: `RSS that one stalled reader adds in ${updates} updates of 800 guests`,
+        // The heap grows and shrinks by tens of MB without that reader too.
+        value: median(ran.with) - median(ran.without),
         unit: 'MB',
-        note: `without it ${median(ran.without).toFixed(1)} MB`,
+        note: `growth without it ${median(ran.without).toFixed(1)} MB`,
       }),
     ]
   },
