@@ -219,8 +219,9 @@ terminals(
   async ({ jarvis }) => {
     const line = await connect(jarvis, await open(jarvis))
     await line.isOpen()
-    line.type("head -c 200000 /bin/bash; printf '\\xe2\\x82'; sleep 0.1; printf '\\xac\\n'\r")
-    await line.until('binary output', () => line.bytes() > 2000)
+    // The printf ends an escape sequence that the bytes left open, and resets the screen.
+    line.type("head -c 200000 /bin/bash; printf '\\033\\\\\\033c'; echo sur''vived\r")
+    await line.says('survived')
     line.control({ do: 'new' })
     await line.until(
       'a window',
