@@ -2,7 +2,7 @@
  * SSH servers for the nodes of the lab, with a real protocol and a simulated shell. One key opens
  * all of them. A node that is off refuses connections.
  */
-import { type AddressInfo, createServer } from 'node:net'
+import { type AddressInfo, createServer, type Socket } from 'node:net'
 import type { Duplex } from 'node:stream'
 import type { Connection, ParsedKey, Server, ServerChannel, Session, utils as Utils } from 'ssh2'
 import type { Clock } from '../../lib/base/clock.ts'
@@ -184,16 +184,21 @@ export type ServerOptions = {
 export const openServer = async (options: ServerOptions): Promise<Open & { port: number }> => {
   const ssh2 = ((await import('ssh2')) as unknown as { default: typeof import('ssh2') }).default
   const clients = new Set<Connection>()
+  const sockets = new Set<Socket>()
   const protocol: Server = new ssh2.Server({ hostKeys: [options.hostKey] }, (client) => {
     clients.add(client)
     client.on('error', () => {})
     client.once('close', () => clients.delete(client))
     const scene = options.scene()
     if (scene) serveClient(client, scene, options)
-    else client.end()
+    // A machine that is off says no goodbye, which during the handshake would be a protocol error.
+    else for (const socket of sockets) socket.destroy()
   })
   // Small packets would otherwise wait 40 ms for each other.
-  const server = createServer({ noDelay: true }, (socket) => protocol.injectSocket(socket))
+  const server = createServer({ noDelay: true }, (socket) => {
+    sockets.add(socket.once('close', () => sockets.delete(socket)))
+    protocol.injectSocket(socket)
+  })
   server.on('error', () => {})
   await new Promise<void>((resolve, reject) => {
     server.once('error', reject)
