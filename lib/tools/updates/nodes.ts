@@ -37,8 +37,13 @@ const refOf = ({ node, type: kind, vmid }: GuestResource) => ({ node, kind, vmid
 const namesOf = (guests: readonly GuestResource[]): string =>
   guests.map(({ vmid, name }) => `${vmid} ${harmless(name, 40)}`.trim()).join(', ')
 
-/** Each to the node with the most free memory among those that have its storages. */
-const planMoves = async (context: ToolContext, node: string, guests: GuestResource[]) => {
+/**
+ * Moves the `running` guests of a node, each to a node with its storages and enough free memory. Of
+ * those it takes the one with the most memory that no running guest may claim. Free memory changes
+ * by the second, and another target would void the approval.
+ */
+const planMoves = async (context: ToolContext, node: string, running: GuestResource[]) => {
+  const on = (name: string) => running.filter((guest) => guest.node === name)
   const { site } = upkeepOf(context)
   const others = (await site.proxmox.nodes.list()).filter(
     (row) => row.node !== node && row.status === 'online',
@@ -46,11 +51,12 @@ const planMoves = async (context: ToolContext, node: string, guests: GuestResour
   const places = await Promise.all(
     others.map(async ({ node, mem = 0, maxmem = 0 }) => ({
       ...{ node, free: maxmem - mem },
+      unclaimed: on(node).reduce((rest, guest) => rest - (guest.maxmem ?? 0), maxmem),
       storages: (await site.proxmox.nodes.storages(node)).filter(({ active }) => active),
     })),
   )
   const moves: NodeUpdate['moves'] = []
-  for (const guest of guests) {
+  for (const guest of on(node)) {
     const ref = refOf(guest)
     const [settings, { ha }] = await Promise.all([
       readSettings(site, ref),
@@ -61,13 +67,14 @@ const planMoves = async (context: ToolContext, node: string, guests: GuestResour
     const disks = disksIn(settings).filter(({ volume }) => volume !== 'none')
     const needs = guest.maxmem ?? 0
     const place = places
-      .sort((a, b) => b.free - a.free)
+      .sort((a, b) => b.unclaimed - a.unclaimed || a.node.localeCompare(b.node))
       .find(
         ({ free, storages }) =>
           free > needs && disks.every((disk) => storages.some((s) => s.storage === disk.storage)),
       )
     if (!place) continue
     place.free -= needs
+    place.unclaimed -= needs
     moves.push({ ...ref, to: place.node })
   }
   return moves
@@ -89,7 +96,8 @@ const planNode = async (context: ToolContext, node: string, { reboot, migrate }:
   const votes = await readVotes(context, node)
   requireQuorumWithout(votes, node, 'systemctl reboot, after an update with reboot=false')
   const { guests } = await site.proxmox.cluster.resources()
-  const running = guests.filter((guest) => guest.node === node && guest.status === 'running')
+  const allRunning = guests.filter(({ status }) => status === 'running')
+  const running = allRunning.filter((guest) => guest.node === node)
   const own = running.find(({ vmid }) => isOwn(context, 'guest', vmid))
   if (own && (await readSettings(site, refOf(own))).onboot !== '1')
     throw refusal(
@@ -98,7 +106,7 @@ const planNode = async (context: ToolContext, node: string, { reboot, migrate }:
       `Jarvis runs in ${namesOf([own])}, which would stay off after the reboot of ${node}.`,
       'Switch on its option "Start at boot".',
     )
-  const moves = migrate ? await planMoves(context, node, running) : []
+  const moves = migrate ? await planMoves(context, node, allRunning) : []
   const staying = running.filter(({ vmid }) => !moves.some((move) => move.vmid === vmid))
   return {
     update: { ...update, reboots: true, moves },

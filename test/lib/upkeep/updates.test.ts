@@ -211,6 +211,25 @@ updates('guests can be migrated for the reboot', async (t) => {
   assert.equal([t.guest(303).node, t.guest(303).states.at(-1).status], [node, 'running'])
 })
 
+updates('the target of a migration does not change with the load of the nodes', async (t) => {
+  const jarvis = await open(t)
+  const { node, disk } = t.guest(303)
+  jarvis.lab.world.storage(disk.storage).nodes = undefined
+  setAilment(jarvis.lab.world.node(node), 'updates-waiting', true)
+  const { nodes } = jarvis.services.upkeep.siteOf(undefined).proxmox
+  const rows = await nodes.list()
+  const movesIfIdle = async (idle) => {
+    const free = (row) => (row.node === idle ? 9 : 8) * 2 ** 30
+    nodes.list = async () =>
+      rows.map((row) => ({ ...row, mem: Math.max(0, row.maxmem - free(row)) }))
+    const { checked } = await t.plan('node_update', { nodes: [node], migrate: true })
+    return checked.filter((line) => line.startsWith('303 migrates'))
+  }
+  const moves = await movesIfIdle('Home')
+  assert.is(moves.length, 1)
+  assert.equal(await movesIfIdle('pve'), moves)
+})
+
 updates('a node is refused if Proxmox, its release or quorum would go', async (t) => {
   const jarvis = await open(t)
   const { world, scenarios } = jarvis.lab
