@@ -184,19 +184,22 @@ export type ServerOptions = {
 export const openServer = async (options: ServerOptions): Promise<Open & { port: number }> => {
   const ssh2 = ((await import('ssh2')) as unknown as { default: typeof import('ssh2') }).default
   const clients = new Set<Connection>()
-  const sockets = new Set<Socket>()
-  const protocol: Server = new ssh2.Server({ hostKeys: [options.hostKey] }, (client) => {
+  /** Connections before their login, by port. A goodbye would reach them as a bad packet. */
+  const early = new Map<number | undefined, Socket>()
+  const protocol: Server = new ssh2.Server({ hostKeys: [options.hostKey] }, (client, { port }) => {
     clients.add(client)
+    client.once('ready', () => early.delete(port))
     client.on('error', () => {})
     client.once('close', () => clients.delete(client))
     const scene = options.scene()
     if (scene) serveClient(client, scene, options)
-    // A machine that is off says no goodbye, which during the handshake would be a protocol error.
-    else for (const socket of sockets) socket.destroy()
+    else early.get(port)?.destroy()
   })
   // Small packets would otherwise wait 40 ms for each other.
   const server = createServer({ noDelay: true }, (socket) => {
-    sockets.add(socket.once('close', () => sockets.delete(socket)))
+    const port = socket.remotePort
+    early.set(port, socket)
+    socket.once('close', () => early.delete(port))
     protocol.injectSocket(socket)
   })
   server.on('error', () => {})
@@ -209,6 +212,7 @@ export const openServer = async (options: ServerOptions): Promise<Open & { port:
     close: () =>
       new Promise((resolve) => {
         server.close(() => resolve())
+        for (const socket of early.values()) socket.destroy()
         for (const client of clients) client.end()
       }),
   }

@@ -243,11 +243,14 @@ const skipped = (name: string) =>
     next: 'Its start-up files (such as ~/.bashrc) must not use exit or exec without a terminal.',
   })
 
-const toStartError = (name: string, error: unknown): AppError =>
-  error instanceof AppError
-    ? error
-    : error instanceof NoAnswer
-      ? new AppError('timeout', `${name} does not answer.`, { next: 'Try again.', cause: error })
-      : new AppError('failed', `${name} could not start the command: ${messageOf(error)}.`, {
-          cause: error,
-        })
+const toStartError = (name: string, error: unknown): AppError => {
+  if (error instanceof AppError) return error
+  if (error instanceof NoAnswer)
+    return new AppError('timeout', `${name} does not answer.`, { next: 'Try again.', cause: error })
+  // The words of ssh2 for a connection that has just ended.
+  if (/Not connected$/.test(messageOf(error)))
+    return new AppError('unreachable', `The SSH connection to ${name} was lost.`, { cause: error })
+  return new AppError('failed', `${name} could not start the command: ${messageOf(error)}.`, {
+    cause: error,
+  })
+}
