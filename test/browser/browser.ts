@@ -32,13 +32,28 @@ const DISABLED_FEATURES = [
   'DestroyProfileOnBrowserClose,HttpsUpgrades,HttpsFirstBalancedModeAutoEnable',
 ]
 
+/** Longer than a commit takes on a busy machine. */
+const CLOSE_AGAIN_MS = 5000
+
 /** What goes wrong in its pages becomes part of the message of a test that fails. */
 export const openChromium = async (options: LaunchOptions = {}): Promise<Browser> => {
   const browser = await launch(options)
   const newContext = browser.newContext.bind(browser)
   // `newPage` calls it too.
-  browser.newContext = async (options) => collectClues(await newContext(options))
+  browser.newContext = async (options) => closesSurely(collectClues(await newContext(options)))
   return browser
+}
+
+/** Chromium forgets a request to close a page whose navigation is just committing: microsoft/playwright#42366. */
+const closesSurely = (context: BrowserContext): BrowserContext => {
+  const close = context.close.bind(context)
+  context.close = async (options) => {
+    const again = setTimeout(() => {
+      for (const page of context.pages()) page.close().catch(() => {})
+    }, CLOSE_AGAIN_MS)
+    await close(options).finally(() => clearTimeout(again))
+  }
+  return context
 }
 
 const collectClues = (context: BrowserContext): BrowserContext =>
