@@ -53,6 +53,8 @@ cookies('STOP works whatever cookies a service has set', async () => {
       await service.evaluate(
         `for (const line of ${JSON.stringify(lines)}) document.cookie = line + '; domain=example.test'`,
       )
+      // Chromium stores cookies in the background, also after they were cleared. Reading waits for that.
+      await service.evaluate('document.cookie.length')
       await page.bringToFront()
     }
     const whoStops = async () => {
