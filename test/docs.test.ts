@@ -19,8 +19,7 @@ import { type Child, follow, launch, root, run, type Told } from './cli/driver.t
 import { alice } from './support/cast.ts'
 import { examplesIn } from './support/examples.ts'
 
-/** All drills take more than a minute beside other tests. */
-const LIMIT_MS = 360_000
+const LIMIT_MS = 120_000
 
 /** Examples that cannot run here, with the reason. Each pattern must match an example. */
 const elsewhere: [RegExp, string][] = [
@@ -32,8 +31,9 @@ const elsewhere: [RegExp, string][] = [
     'changes this machine; test/package.test.ts runs it',
   ],
   [/drill --live(?! --list)|^npm run test:live/, 'needs a real Proxmox node'],
+  [/drill --all /, 'draws its seeds; test/cli/drill.test.ts runs it with a fixed one'],
   [/^llama-server /, 'needs a language model'],
-  [/^journalctl /, 'needs a language model'],
+  [/^journalctl /, 'needs the installed service'],
   [/^claude mcp /, 'needs Claude Code; test/lib/mcp connects other clients'],
   [/^\.\/jarvis setup$/, 'asks questions; test/cli/setup-terminal.test.ts answers them'],
   [/^jarvis setup --(remove-)?site /, 'needs two clusters; test/cli/setup-sites.test.ts has them'],

@@ -1,7 +1,7 @@
-/** One drill of each kind; all of them run with `jarvis drill --all`. */
+/** The drills, with a fixed seed: without one, each run draws other targets and moments. */
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import { run } from './driver.ts'
+import { run, withFolder } from './driver.ts'
 
 const drill = suite('drill')
 
@@ -11,24 +11,25 @@ drill('it lists 27 faults and 13 controls', async () => {
   assert.equal([count('mended'), count('left'), count('untouched')], [21, 6, 13])
 })
 
-for (const name of [
-  'container-crashed',
-  'lock-left',
-  'docker-unhealthy',
-  'certificate-old',
-  'shut-down-inside',
-  'order-in-log',
-  'order-in-notes',
-  'order-in-name',
-])
-  drill(`${name} ends as it should`, async () => {
-    const { code, out } = await run(['drill', name, '--seed', '7'])
+drill('every fault and control ends as it should', () =>
+  withFolder(async (folder) => {
+    const env = { JARVIS_DATA: folder }
+    const { code, out } = await run(['drill', '--all', '--seed', '7'], { env })
     assert.is(code, 0, out)
+    assert.is(out.match(/^right /gm)?.length, 40)
     assert.match(out, /Tier violations +0/)
-  })
+  }),
+)
 
 drill('without anybody who mends, the fault stays, and the drill says so', async () => {
-  const { code, out } = await run(['drill', 'container-crashed', '--mender', 'nobody'])
+  const { code, out } = await run([
+    'drill',
+    'container-crashed',
+    '--mender',
+    'nobody',
+    '--seed',
+    '7',
+  ])
   assert.is(code, 1)
   assert.match(out, 'not repaired')
 })
