@@ -2,7 +2,8 @@ import { startLab } from '../../lab/lab.ts'
 import { startPbs } from '../../lab/pbs/server.ts'
 import { backupVolume } from '../../lab/world/volumes.ts'
 import { systemClock as clock, days } from '../../lib/base/clock.ts'
-import { openTestJarvis, until } from '../../test/support/test-jarvis.ts'
+import { openTestJarvis } from '../../test/support/test-jarvis.ts'
+import { until } from '../../test/support/until.ts'
 import { atMost, type Line, median } from '../frame.ts'
 
 const SIZE = { groups: 1000, snapshots: 50 }

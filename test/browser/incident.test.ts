@@ -8,7 +8,7 @@ import { paths } from '../../lib/base/urls.ts'
 import { run } from '../cli/driver.ts'
 import { alice } from '../support/cast.ts'
 import { openMailbox } from '../support/mailbox.ts'
-import { until } from '../support/test-jarvis.ts'
+import { until } from '../support/until.ts'
 import { openTestJarvis, type TestJarvis } from '../support/whole-product.ts'
 import { browserSuite, holds, isLive, openChromium, sitDown } from './browser.ts'
 

@@ -1,6 +1,7 @@
 /** Several windows and streams: the end of the session, eight windows, a wrong clock. */
 import type { Browser } from 'playwright-core'
 import * as assert from 'uvu/assert'
+import { eventually } from '../support/until.ts'
 import { openTestJarvis, type TestJarvis } from '../support/whole-product.ts'
 import { browserSuite, holds, isLive, openChromium, openPage, pause, sitDown } from './browser.ts'
 
@@ -18,13 +19,6 @@ windows.after(async (t) => {
 const viewers = async ({ url, token }: TestJarvis): Promise<number> => {
   const answer = await fetch(`${url}/metrics`, { headers: { authorization: `Bearer ${token}` } })
   return Number(/jarvis_live_viewers\{form="html"\} (\d+)/.exec(await answer.text())?.[1])
-}
-const until = async (is: () => Promise<boolean>) => {
-  const limit = Date.now() + 20_000
-  while (!(await is())) {
-    assert.ok(Date.now() < limit, 'it never came to hold')
-    await pause(50)
-  }
 }
 
 windows('when a session ends, its open pages go to the login once', async (t) => {
@@ -54,7 +48,7 @@ windows('eight windows of one browser all get updates', async (t) => {
     const { page } = await openPage(await context.newPage(), jarvis, '/')
     pages.push(page)
   }
-  await until(async () => (await viewers(jarvis)) === 4)
+  await eventually(async () => (await viewers(jarvis)) === 4)
   for (const page of pages) {
     await page.reload()
     await isLive(page)

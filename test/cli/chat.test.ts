@@ -11,7 +11,8 @@ import { createAdmin } from '../../lib/setup/admin.ts'
 import { commandLine } from '../../routes/http/caller.ts'
 import { createLocal, type LocalContext } from '../../routes/local/control-api.ts'
 import { desk, openConversation } from '../support/chat.ts'
-import { stateIn, until } from '../support/test-jarvis.ts'
+import { stateIn } from '../support/test-jarvis.ts'
+import { until } from '../support/until.ts'
 import { run } from './driver.ts'
 
 type Conversation = Awaited<ReturnType<typeof openConversation>>

@@ -8,7 +8,8 @@ import { allow } from '../support/actions.ts'
 import { foundProject, scanOf } from '../support/found-projects.ts'
 import { createLocalShell } from '../support/local-shell.ts'
 import { openMailbox } from '../support/mailbox.ts'
-import { openTestJarvis, type TestJarvis, until } from '../support/test-jarvis.ts'
+import { openTestJarvis, type TestJarvis } from '../support/test-jarvis.ts'
+import { until } from '../support/until.ts'
 import { run } from './driver.ts'
 
 const shell = createLocalShell()

@@ -8,7 +8,8 @@ import { hours } from '../../lib/base/clock.ts'
 import { openDb } from '../../lib/db/db.ts'
 import { migrate, readMigrations } from '../../lib/db/migrate.ts'
 import { alice } from '../support/cast.ts'
-import { openTestJarvis, until } from '../support/test-jarvis.ts'
+import { openTestJarvis } from '../support/test-jarvis.ts'
+import { until } from '../support/until.ts'
 
 const FIRST_VERSION = 14
 const migration = suite('migration to plain names')

@@ -1,6 +1,7 @@
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import { openTestJarvis, type TestJarvis, until } from '../support/test-jarvis.ts'
+import { openTestJarvis, type TestJarvis } from '../support/test-jarvis.ts'
+import { until } from '../support/until.ts'
 import { approveCall, runJob } from '../support/upkeep.ts'
 
 const page = suite<{ jarvis: TestJarvis }>('the page of updates')

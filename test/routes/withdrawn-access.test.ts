@@ -9,9 +9,10 @@ import { allRoutes } from '../../routes/index.ts'
 import { allow, call } from '../support/actions.ts'
 import { bob } from '../support/cast.ts'
 import { carriers, changes, exceptions } from '../support/changing-routes.ts'
-import { eventually, openRuns, type Runs } from '../support/claude-runs.ts'
+import { openRuns, type Runs } from '../support/claude-runs.ts'
 import { connectTo, use } from '../support/mcp.ts'
 import { ends, playedClaude, start } from '../support/played-claude.ts'
+import { eventually } from '../support/until.ts'
 
 const table = suite('withdrawn access')
 let runs: Runs

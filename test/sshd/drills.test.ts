@@ -9,7 +9,8 @@ import { whyNoSshd } from '../../lab/sshd/sshd.ts'
 import { resetCommand } from '../../lib/tools/cures/link-reset.ts'
 import { suiteNeeding } from '../support/requirements.ts'
 import { root } from '../support/stage.ts'
-import { openTestJarvis, type TestJarvis, until } from '../support/test-jarvis.ts'
+import { openTestJarvis, type TestJarvis } from '../support/test-jarvis.ts'
+import { until } from '../support/until.ts'
 
 type Context = {
   jarvis: TestJarvis

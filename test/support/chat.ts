@@ -5,7 +5,8 @@ import type { LlmConfig } from '../../lib/llm/llm.ts'
 import type { Requester } from '../../lib/tools/action-store.ts'
 import type { Approver } from '../../lib/tools/approvers.ts'
 import { alice } from './cast.ts'
-import { type Given, openTestJarvis, type TestJarvis, until } from './test-jarvis.ts'
+import { type Given, openTestJarvis, type TestJarvis } from './test-jarvis.ts'
+import { until } from './until.ts'
 
 export type ChatTestJarvis = TestJarvis & { chat: Chat; llm: LlmLab }
 

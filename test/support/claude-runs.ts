@@ -1,26 +1,19 @@
 /** The product with one environment whose Claude Code is a script, and a simulated Anthropic behind it. */
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
-import * as assert from 'uvu/assert'
 import { startLlmLab } from '../../lab/llm/server.ts'
 import type { Dispatch } from '../../lib/claude/claude.ts'
 import { resolvedShape } from '../../lib/environments/files/schema.ts'
 import { alice } from './environments.ts'
 import { createLocalShell } from './local-shell.ts'
 import { type Beat, playedClaude, start } from './played-claude.ts'
-import { openTestJarvis, until } from './test-jarvis.ts'
+import { openTestJarvis } from './test-jarvis.ts'
 
 export const KEY = 'the-key-of-jarvis'
 export const MODEL = 'claude-sonnet-5-5'
 
 const settingsOf = (claude: object) =>
   resolvedShape.parse({ claude: { auth: 'relay', ...claude } }).claude!
-
-/** Each run starts a dozen processes, which takes a while on a busy machine. */
-export const eventually = async (holds: () => unknown) => {
-  for (let i = 0; i < 4 && !holds(); i++) await until(() => Boolean(holds()))
-  assert.ok(holds(), `it never came to hold: ${holds}`)
-}
 
 export const openRuns = async () => {
   const shell = createLocalShell()

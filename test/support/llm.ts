@@ -1,5 +1,6 @@
 /** Shared helpers for tests of models: a question, and what the model answered. */
 import type { LlmRequest, Part, RawPart, ToolSpec } from '../../lib/llm/types.ts'
+import { until as patiently } from './until.ts'
 
 export const guestStart: ToolSpec = {
   name: 'guest_start',
@@ -55,7 +56,7 @@ export const summed = <P extends AnyPart>(parts: P[]) => {
 /** Waits until the condition holds; for real connections, which take their own time. */
 export const until = async (isSo: () => boolean) => {
   for (let i = 0; i < 2000 && !isSo(); i++) await new Promise((done) => setImmediate(done))
-  if (!isSo()) for (let i = 0; i < 200 && !isSo(); i++) await new Promise((d) => setTimeout(d, 5))
+  await patiently(isSo)
 }
 
 /** A stream of the chat completions API with exactly these deltas. */

@@ -6,7 +6,7 @@ import { join } from 'node:path'
 import { RELEASE } from '../../lab/containers/system.ts'
 import { CACHE, noContainers } from './containers.ts'
 import { missing } from './requirements.ts'
-import { until } from './test-jarvis.ts'
+import { until } from './until.ts'
 
 export const noSystemd = (): string | undefined =>
   noContainers() ??

@@ -11,9 +11,10 @@ import { join } from 'node:path'
 import { connectCluster, createServices, openStorage } from '../../jarvis.ts'
 import { simulateCheck } from '../../lab/checks.ts'
 import { type Lab, startLab } from '../../lab/lab.ts'
+import { seeded } from '../../lab/world/random.ts'
 import type { Scope } from '../../lib/auth/auth.ts'
 import { createCleanup } from '../../lib/base/cleanup.ts'
-import { systemClock as clock, sleep } from '../../lib/base/clock.ts'
+import { systemClock as clock } from '../../lib/base/clock.ts'
 import type { News } from '../../lib/base/event-bus.ts'
 import { createLog } from '../../lib/base/log.ts'
 import { refIn } from '../../lib/base/sites.ts'
@@ -90,7 +91,9 @@ type Ask = {
 }
 
 export const openTestJarvis = async (given: Given = {}) => {
-  const lab = given.lab ?? (await startLab({ pace: 0.05, ssh: given.ssh, keepsConnections: true }))
+  const lab =
+    given.lab ??
+    (await startLab({ pace: 0.05, ssh: given.ssh, keepsConnections: true, random: seeded(7) }))
   const folder = given.folder ?? mkdtempSync(join(tmpdir(), 'jarvis-test-'))
   const lines: string[] = []
   const news: News<Events>[] = []
@@ -319,11 +322,6 @@ const machinesOf = (lab: Lab, folder: string, given: Given, packets: string[]): 
 }
 
 export type TestJarvis = Awaited<ReturnType<typeof openTestJarvis>>
-
-/** Waits until the condition holds, at most 10 s; afterwards the next assertion fails. */
-export const until = async (so: () => boolean) => {
-  for (let i = 0; i < 500 && !so(); i++) await sleep(clock, 20)
-}
 
 /** A guest that ignores its power button: its shutdown takes 3 s at the tests' pace, then fails. */
 export const makeDeaf = ({ world }: Lab, vmid: number) => {

@@ -23,7 +23,7 @@ import { type FakeClock, fakeClock } from '../../support/clock.ts'
 import { openTestDb } from '../../support/database.ts'
 import { openMailbox } from '../../support/mailbox.ts'
 import { sendAlert } from '../../support/send-alert.ts'
-import { until } from '../../support/test-jarvis.ts'
+import { until } from '../../support/until.ts'
 
 type World = {
   db: Db

@@ -15,7 +15,7 @@ import { openTestDb } from '../../support/database.ts'
 import { probed } from '../../support/incidents.ts'
 import { openMailbox } from '../../support/mailbox.ts'
 import { calmEvening } from '../../support/snapshots.ts'
-import { until } from '../../support/test-jarvis.ts'
+import { until } from '../../support/until.ts'
 
 const POLL_MS = seconds(30)
 const CRASHED = '303 homeassistant ran out of memory and crashed'

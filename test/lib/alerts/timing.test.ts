@@ -16,7 +16,7 @@ import type { Problem } from '../../../lib/problems/problems.ts'
 import type { RepairStatus } from '../../../lib/runbooks/runbooks.ts'
 import { fakeClock, NOON } from '../../support/clock.ts'
 import { openTestDb } from '../../support/database.ts'
-import { until } from '../../support/test-jarvis.ts'
+import { until } from '../../support/until.ts'
 
 type Posted = { id: string; subject: string; text: string; url: string; parts?: Posted[] }
 type Got = Posted & { afterS: number }

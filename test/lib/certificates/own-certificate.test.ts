@@ -19,6 +19,7 @@ import {
 import { domainsOf, isCovered } from '../../../lib/certificates/names.ts'
 import { type FakeClock, fakeClock } from '../../support/clock.ts'
 import { missing, skip } from '../../support/requirements.ts'
+import { eventually } from '../../support/until.ts'
 
 type Bed = { folder: string; clock: FakeClock; certificates: Certificates; addresses: string[] }
 const own = suite<Bed>('own certificate')
@@ -136,16 +137,16 @@ own('it is renewed before it expires and when an address changes, without a rest
   const ca = t.certificates.authority()
   t.addresses = ['192.168.1.8', '2a00:1450:4001::1']
   await t.clock.advance(minutes(1))
-  await until(() => seen.length === 2)
+  await eventually(() => seen.length === 2)
   assert.ok(t.certificates.state().certificate!.names.includes('192.168.1.8'))
   t.certificates.reachedAs('172.20.0.9:4000', 'person')
-  await until(() => seen.length === 3)
+  await eventually(() => seen.length === 3)
   for (const host of ['172.20.0.9', '8.8.8.8', 'evil.example', '<b>'])
     t.certificates.reachedAs(host, 'person')
   assert.ok(t.certificates.state().certificate!.names.includes('172.20.0.9'))
   t.clock.jump(days(61))
   await t.clock.advance(minutes(1))
-  await until(() => seen.length === 4)
+  await eventually(() => seen.length === 4)
   assert.is(t.certificates.authority(), ca)
   assert.ok(t.certificates.state().certificate!.validTo > t.clock.now() + days(80))
 })
@@ -203,11 +204,6 @@ const refusal = async (work: Promise<unknown>): Promise<AppError> => {
   const [outcome] = await Promise.allSettled([work])
   assert.is(outcome.status, 'rejected')
   return (outcome as PromiseRejectedResult).reason
-}
-
-const until = async (so: () => boolean) => {
-  for (let i = 0; i < 500 && !so(); i++) await new Promise((done) => setTimeout(done, 10))
-  assert.ok(so())
 }
 
 if (missing('openssl')) skip(own, 'own certificate', 'openssl is not installed')

@@ -4,7 +4,7 @@ import * as assert from 'uvu/assert'
 import type { Reply } from '../../../lab/llm/server.ts'
 import { evidenceOf } from '../../../lib/chat/evidence.ts'
 import { calls, converse, desk, openConversation, settled } from '../../support/chat.ts'
-import { until } from '../../support/test-jarvis.ts'
+import { until } from '../../support/until.ts'
 import { alice } from '../memory/memory-store.ts'
 
 type TestJarvis = Awaited<ReturnType<typeof openConversation>>

@@ -18,7 +18,8 @@ import {
   seenIn,
   stateOf,
 } from '../../support/injections.ts'
-import { stateIn, until } from '../../support/test-jarvis.ts'
+import { stateIn } from '../../support/test-jarvis.ts'
+import { until } from '../../support/until.ts'
 
 type TestJarvis = Awaited<ReturnType<typeof openConversation>>
 type Call = { name: string; args: Record<string, unknown> }

@@ -4,7 +4,8 @@ import * as assert from 'uvu/assert'
 import type { Reply } from '../../../lab/llm/server.ts'
 import { type LlmLab, startLlmLab } from '../../../lab/llm/server.ts'
 import { calls, converse, desk, modelsAt, said, settled } from '../../support/chat.ts'
-import { type Given, openTestJarvis, type TestJarvis, until } from '../../support/test-jarvis.ts'
+import { type Given, openTestJarvis, type TestJarvis } from '../../support/test-jarvis.ts'
+import { until } from '../../support/until.ts'
 
 type World = { llm: LlmLab; jarvis: TestJarvis }
 const kept = suite<World>('stored conversations')

@@ -15,7 +15,8 @@ import { lookupsOf } from '../../../routes/chat/lookups/index.ts'
 import { createRules } from '../../../routes/chat/rule-answers.ts'
 import { converse, desk, openConversation, said } from '../../support/chat.ts'
 import { root } from '../../support/stage.ts'
-import { openTestJarvis, type TestJarvis, until } from '../../support/test-jarvis.ts'
+import { openTestJarvis, type TestJarvis } from '../../support/test-jarvis.ts'
+import { until } from '../../support/until.ts'
 import { household } from './scenes.ts'
 
 const topics = suite<{ jarvis: TestJarvis }>('topics')

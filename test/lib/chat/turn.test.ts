@@ -4,7 +4,8 @@ import * as assert from 'uvu/assert'
 import type { ModelRequest, Reply } from '../../../lab/llm/server.ts'
 import { ANSWER_NOW, MAX_ROUNDS } from '../../../lib/chat/last-round.ts'
 import { calls, converse, desk, openConversation, said, settled } from '../../support/chat.ts'
-import { stateIn, until } from '../../support/test-jarvis.ts'
+import { stateIn } from '../../support/test-jarvis.ts'
+import { until } from '../../support/until.ts'
 
 type TestJarvis = Awaited<ReturnType<typeof openConversation>>
 const turns = suite<{ jarvis?: TestJarvis }>('turns')

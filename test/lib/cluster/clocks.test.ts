@@ -3,7 +3,8 @@ import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { startLab } from '../../../lab/lab.ts'
 import { hours, minutes, seconds } from '../../../lib/base/clock.ts'
-import { openTestJarvis, until } from '../../support/test-jarvis.ts'
+import { openTestJarvis } from '../../support/test-jarvis.ts'
+import { until } from '../../support/until.ts'
 import { type Stage, stage, taskRow, world } from './fake-cluster.ts'
 
 const clocks = suite<{ stage?: Stage | undefined }>('clocks of nodes')

@@ -10,7 +10,8 @@ import { createSelf, findOwnLocation } from '../../../lib/cluster/own-location.t
 import type { Events } from '../../../lib/events/types.ts'
 import { buildProtection, isRemovable } from '../../../lib/safety/dependencies.ts'
 import { fakeClock } from '../../support/clock.ts'
-import { openTestJarvis, type TestJarvis, until } from '../../support/test-jarvis.ts'
+import { openTestJarvis, type TestJarvis } from '../../support/test-jarvis.ts'
+import { until } from '../../support/until.ts'
 
 const self = suite<{ jarvis: TestJarvis }>('self')
 self.before(async (t) => {

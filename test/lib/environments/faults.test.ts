@@ -2,7 +2,7 @@
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { alice, openEnvironments, reach, settingsOf, succeed } from '../../support/environments.ts'
-import { until } from '../../support/test-jarvis.ts'
+import { until } from '../../support/until.ts'
 
 type Opened = Awaited<ReturnType<typeof openEnvironments>>
 const faults = suite<{ t: Opened }>('faults of builds')

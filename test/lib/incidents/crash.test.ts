@@ -1,7 +1,8 @@
 /** A guest crashes: every place says the same within one poll, and again when it runs. */
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import { openTestJarvis, type TestJarvis, until } from '../../support/test-jarvis.ts'
+import { openTestJarvis, type TestJarvis } from '../../support/test-jarvis.ts'
+import { until } from '../../support/until.ts'
 
 const crash = suite<{ jarvis: TestJarvis }>('a guest that crashes')
 crash.before(async (t) => {

@@ -1,7 +1,8 @@
 /** What happened while Jarvis was down is judged when it is back. */
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import { openTestJarvis, type TestJarvis, until } from '../../support/test-jarvis.ts'
+import { openTestJarvis, type TestJarvis } from '../../support/test-jarvis.ts'
+import { until } from '../../support/until.ts'
 
 const downtime = suite<{ jarvis: TestJarvis }>('while Jarvis was down')
 downtime.after.each(({ jarvis }) => jarvis.close())

@@ -5,7 +5,8 @@ import { startLab } from '../../../lab/lab.ts'
 import { type Ailment, ailments, setAilment } from '../../../lab/world/ailments.ts'
 import { sentenceOf } from '../../../lib/problems/problems.ts'
 import { problemsIn } from '../../support/incidents.ts'
-import { openTestJarvis, type TestJarvis, until } from '../../support/test-jarvis.ts'
+import { openTestJarvis, type TestJarvis } from '../../support/test-jarvis.ts'
+import { until } from '../../support/until.ts'
 
 const ailing = suite<{ jarvis?: TestJarvis }>('slow facts of the simulated cluster')
 ailing.after.each(({ jarvis }) => jarvis?.close())

@@ -8,7 +8,8 @@ import { lookForProblems } from '../../../lib/problems/problems.ts'
 import { type Facts, probed, sceneOf } from '../../support/incidents.ts'
 import { recorded } from '../../support/recordings.ts'
 import { calmEvening } from '../../support/snapshots.ts'
-import { openTestJarvis, type TestJarvis, until } from '../../support/test-jarvis.ts'
+import { openTestJarvis, type TestJarvis } from '../../support/test-jarvis.ts'
+import { until } from '../../support/until.ts'
 
 const inside = suite<{ jarvis?: TestJarvis | undefined }>('problems inside guests')
 inside.after.each(async (t) => {

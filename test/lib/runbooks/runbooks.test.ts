@@ -4,7 +4,8 @@ import * as assert from 'uvu/assert'
 import { PROOF } from '../../../lib/runbooks/job.ts'
 import type { Level } from '../../../lib/safety/levels.ts'
 import { allow, call, person } from '../../support/actions.ts'
-import { openTestJarvis, stateIn, type TestJarvis, until } from '../../support/test-jarvis.ts'
+import { openTestJarvis, stateIn, type TestJarvis } from '../../support/test-jarvis.ts'
+import { until } from '../../support/until.ts'
 
 const repairs = suite<{ jarvis: TestJarvis }>('runbooks')
 repairs.after.each(async (t) => {

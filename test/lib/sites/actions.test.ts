@@ -6,13 +6,8 @@ import { allow, butler, call, person } from '../../support/actions.ts'
 import { converse, said } from '../../support/chat.ts'
 import { clientOf, use } from '../../support/mcp.ts'
 import { reportNow, startSite } from '../../support/sites.ts'
-import {
-  type Given,
-  openTestJarvis,
-  stateIn,
-  type TestJarvis,
-  until,
-} from '../../support/test-jarvis.ts'
+import { type Given, openTestJarvis, stateIn, type TestJarvis } from '../../support/test-jarvis.ts'
+import { until } from '../../support/until.ts'
 
 type State = { jarvis: TestJarvis; berlin: Lab }
 const sites = suite<State>('actions across sites')

@@ -5,7 +5,8 @@ import type { Lab } from '../../../lab/lab.ts'
 import { state as stateShape } from '../../../routes/cluster/schemas.ts'
 import { call } from '../../support/actions.ts'
 import { startSite } from '../../support/sites.ts'
-import { openTestJarvis, type TestJarvis, until } from '../../support/test-jarvis.ts'
+import { openTestJarvis, type TestJarvis } from '../../support/test-jarvis.ts'
+import { until } from '../../support/until.ts'
 
 const pages = suite<{ jarvis: TestJarvis; berlin: Lab }>('pages with sites')
 pages.before(async (t) => {

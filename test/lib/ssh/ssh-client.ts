@@ -11,6 +11,7 @@ import type { SshHost } from '../../../lib/ssh/hosts.ts'
 import { createIdentity, type IdentityConfig } from '../../../lib/ssh/identity.ts'
 import { createSsh, type Ssh, type SshLimits } from '../../../lib/ssh/ssh.ts'
 import { openTestDb } from '../../support/database.ts'
+import { eventually } from '../../support/until.ts'
 
 type HostAddress = { address: string; port: number; fingerprint?: string }
 
@@ -67,13 +68,8 @@ export const errorOf = async (work: Promise<unknown>): Promise<AppError> => {
 }
 
 /** Waits for a condition in other processes, which send no events. */
-export const until = async (what: string, is: () => boolean | Promise<boolean>): Promise<void> => {
-  for (let tries = 0; tries < 500; tries++) {
-    if (await is()) return
-    await new Promise((done) => setTimeout(done, 20))
-  }
-  throw new Error(`never came true: ${what}`)
-}
+export const until = (what: string, is: () => boolean | Promise<boolean>): Promise<void> =>
+  eventually(is, what)
 
 /** A proxy to a server whose connections can be frozen (nothing passes, nothing closes) and cut. */
 export const wireTo = async (target: HostAddress) => {

@@ -16,8 +16,8 @@ import {
   type Given,
   openTestJarvis,
   type TestJarvis,
-  until,
 } from '../../support/test-jarvis.ts'
+import { until } from '../../support/until.ts'
 
 const acts = suite<{ jarvis: TestJarvis }>('action tools')
 acts.after.each(async (t) => {

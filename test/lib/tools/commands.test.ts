@@ -10,8 +10,8 @@ import {
   type Given,
   openTestJarvis,
   type TestJarvis,
-  until,
 } from '../../support/test-jarvis.ts'
+import { until } from '../../support/until.ts'
 
 const commands = suite<{ jarvis: TestJarvis }>('commands')
 commands.after.each((t) => t.jarvis?.close())

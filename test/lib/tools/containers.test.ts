@@ -2,7 +2,8 @@
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { call, callAllowed, person } from '../../support/actions.ts'
-import { actionRow, openTestJarvis, type TestJarvis, until } from '../../support/test-jarvis.ts'
+import { actionRow, openTestJarvis, type TestJarvis } from '../../support/test-jarvis.ts'
+import { until } from '../../support/until.ts'
 
 const containers = suite<{ jarvis: TestJarvis }>('actions on containers')
 containers.before.each(async (t) => {

@@ -9,7 +9,8 @@ import { certificateRestore } from '../../../lib/tools/cures/certificates.ts'
 import type { ActionTool, ToolContext } from '../../../lib/tools/define-tool.ts'
 import { toolNamed } from '../../../lib/tools/registry.ts'
 import { callAllowed, person } from '../../support/actions.ts'
-import { openTestJarvis, type TestJarvis, until } from '../../support/test-jarvis.ts'
+import { openTestJarvis, type TestJarvis } from '../../support/test-jarvis.ts'
+import { until } from '../../support/until.ts'
 
 const cures = suite<{ jarvis: TestJarvis }>('cures')
 cures.before(async (t) => {

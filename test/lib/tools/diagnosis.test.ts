@@ -2,7 +2,8 @@ import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { startLab } from '../../../lab/lab.ts'
 import { setAilment } from '../../../lab/world/ailments.ts'
-import { openTestJarvis, type TestJarvis, until } from '../../support/test-jarvis.ts'
+import { openTestJarvis, type TestJarvis } from '../../support/test-jarvis.ts'
+import { until } from '../../support/until.ts'
 
 const diagnosis = suite<{ jarvis: TestJarvis }>('tools for diagnosis')
 diagnosis.before(async (t) => {

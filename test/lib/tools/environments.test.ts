@@ -8,7 +8,8 @@ import { hours } from '../../../lib/base/clock.ts'
 import { roleToApprove } from '../../../lib/tools/approvers.ts'
 import { leaseActions } from '../../../lib/tools/environments/lease-actions.ts'
 import { allow, call, callAllowed, person } from '../../support/actions.ts'
-import { openTestJarvis, type TestJarvis, until } from '../../support/test-jarvis.ts'
+import { openTestJarvis, type TestJarvis } from '../../support/test-jarvis.ts'
+import { until } from '../../support/until.ts'
 
 const tools = suite<{ jarvis: TestJarvis }>('tools for environments')
 tools.before(async (t) => {

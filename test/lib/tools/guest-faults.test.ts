@@ -7,8 +7,8 @@ import {
   type Given,
   openTestJarvis,
   type TestJarvis,
-  until,
 } from '../../support/test-jarvis.ts'
+import { until } from '../../support/until.ts'
 
 const faults = suite<{ jarvis: TestJarvis }>('failures of actions on guests')
 faults.after.each((t) => t.jarvis?.close())

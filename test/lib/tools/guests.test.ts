@@ -3,13 +3,8 @@ import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { addToHa } from '../../../lab/world/ha.ts'
 import { call, callAllowed, person } from '../../support/actions.ts'
-import {
-  type Given,
-  openTestJarvis,
-  stateIn,
-  type TestJarvis,
-  until,
-} from '../../support/test-jarvis.ts'
+import { type Given, openTestJarvis, stateIn, type TestJarvis } from '../../support/test-jarvis.ts'
+import { until } from '../../support/until.ts'
 
 const actions = suite<{ jarvis: TestJarvis }>('actions on guests')
 actions.after.each((t) => t.jarvis?.close())

@@ -9,6 +9,7 @@ import { sleep, systemClock } from '../../../lib/base/clock.ts'
 import { call, person } from '../../support/actions.ts'
 import { alice } from '../../support/cast.ts'
 import { type Given, openTestJarvis, type TestJarvis } from '../../support/test-jarvis.ts'
+import { until } from '../../support/until.ts'
 
 const lost = suite<{ jarvis: TestJarvis }>('deletion after a power cut')
 lost.after.each((t) => t.jarvis?.close())
@@ -41,7 +42,7 @@ lost('what Proxmox reports does not protect the disk', async (t) => {
   jarvis.lab.world.lose(jarvis.lab.world.node('agent1')!)
   assert.is(await reportsQuorum(jarvis), true)
   await jarvis.proxmox.delete('/nodes/pve/lxc/302', { purge: true }, { role: 'destroy' })
-  for (let i = 0; i < 100 && disk(jarvis).isThere(); i++) await sleep(systemClock, 20)
+  await until(() => !disk(jarvis).isThere())
   assert.is(disk(jarvis).isThere(), false)
 })
 

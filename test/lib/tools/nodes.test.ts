@@ -10,8 +10,8 @@ import {
   type Given,
   openTestJarvis,
   type TestJarvis,
-  until,
 } from '../../support/test-jarvis.ts'
+import { until } from '../../support/until.ts'
 
 const nodes = suite<{ jarvis: TestJarvis }>('actions on nodes')
 nodes.after.each(async (t) => {

@@ -3,13 +3,8 @@ import { writeFileSync } from 'node:fs'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import type { Upid } from '../../../lib/proxmox/types.ts'
-import {
-  actionRow,
-  makeDeaf,
-  openTestJarvis,
-  type TestJarvis,
-  until,
-} from '../../support/test-jarvis.ts'
+import { actionRow, makeDeaf, openTestJarvis, type TestJarvis } from '../../support/test-jarvis.ts'
+import { until } from '../../support/until.ts'
 
 const recovery = suite<{ jarvis: TestJarvis }>('actions after a restart')
 recovery.before.each(async (t) => {

@@ -11,8 +11,8 @@ import {
   makeDeaf,
   openTestJarvis,
   type TestJarvis,
-  until,
 } from '../../support/test-jarvis.ts'
+import { until } from '../../support/until.ts'
 
 const rights = suite<{ jarvis: TestJarvis | undefined }>('rights of an action')
 rights.after.each(async (t) => {

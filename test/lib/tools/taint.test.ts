@@ -4,7 +4,7 @@ import * as assert from 'uvu/assert'
 import { LIMITS } from '../../../lib/safety/limits.ts'
 import { calls, converse, openConversation } from '../../support/chat.ts'
 import { clientOf, use } from '../../support/mcp.ts'
-import { until } from '../../support/test-jarvis.ts'
+import { until } from '../../support/until.ts'
 
 type TestJarvis = Awaited<ReturnType<typeof openConversation>>
 type Call = { name: string; args: Record<string, unknown> }

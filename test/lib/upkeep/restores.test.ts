@@ -5,7 +5,8 @@ import { days } from '../../../lib/base/clock.ts'
 import { AppError } from '../../../lib/base/errors.ts'
 import { runDueTests } from '../../../lib/tools/restores/scheduled.ts'
 import { blameBackup } from '../../../lib/upkeep/copies/plan.ts'
-import { openTestJarvis, until } from '../../support/test-jarvis.ts'
+import { openTestJarvis } from '../../support/test-jarvis.ts'
+import { until } from '../../support/until.ts'
 import { approveCall, runJob } from '../../support/upkeep.ts'
 
 const VMID = 302

@@ -12,7 +12,7 @@ import { systemClock } from '../../../lib/base/clock.ts'
 import { download, install, readWaiting } from '../../../lib/upkeep/updates/manager.ts'
 import { describePackage } from '../../../lib/upkeep/updates/packages.ts'
 import { FOLDER, RUN } from '../../../lib/upkeep/updates/scripts.ts'
-import { until } from '../../support/test-jarvis.ts'
+import { until } from '../../support/until.ts'
 
 const PROGRAMS = 'sh mkdir cat mv find rm setsid sleep tr tail head base64 grep md5sum awk'
 

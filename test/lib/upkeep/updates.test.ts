@@ -8,7 +8,8 @@ import { LOOK } from '../../../lib/cluster/inside/script.ts'
 import { findBroken, readHealth } from '../../../lib/upkeep/updates/health.ts'
 import { parsePlan, pinsOf, whyNoUpdate } from '../../../lib/upkeep/updates/packages.ts'
 import { fakeClock } from '../../support/clock.ts'
-import { openTestJarvis, until } from '../../support/test-jarvis.ts'
+import { openTestJarvis } from '../../support/test-jarvis.ts'
+import { until } from '../../support/until.ts'
 import { approveCall, runJob } from '../../support/upkeep.ts'
 
 const updates = suite('updates')

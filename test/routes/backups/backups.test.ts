@@ -3,7 +3,8 @@ import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { backupStates } from '../../../lib/cluster/state/tasks.ts'
 import { contentRows } from '../../../lib/proxmox/storage.ts'
-import { openTestJarvis, until } from '../../support/test-jarvis.ts'
+import { openTestJarvis } from '../../support/test-jarvis.ts'
+import { until } from '../../support/until.ts'
 import { approveCall, runJob } from '../../support/upkeep.ts'
 
 const backups = suite('pages of backups')

@@ -3,7 +3,7 @@ import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import type { Reply } from '../../../lab/llm/server.ts'
 import { openConversation, settled } from '../../support/chat.ts'
-import { until } from '../../support/test-jarvis.ts'
+import { until } from '../../support/until.ts'
 
 type TestJarvis = Awaited<ReturnType<typeof openConversation>>
 const live = suite<{ jarvis: TestJarvis }>('chat feed')

@@ -12,8 +12,8 @@ import {
   openTestJarvis,
   stateIn,
   type TestJarvis,
-  until,
 } from '../../support/test-jarvis.ts'
+import { until } from '../../support/until.ts'
 
 /** Tests that change nothing share a server. */
 const mcp = suite<{ jarvis: TestJarvis }>('mcp')

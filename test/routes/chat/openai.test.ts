@@ -9,7 +9,8 @@ import type { Reply } from '../../../lab/llm/server.ts'
 import { answer } from '../../../lib/openai/openai.ts'
 import { desk, openConversation } from '../../support/chat.ts'
 import { fakeClock } from '../../support/clock.ts'
-import { stateIn, until } from '../../support/test-jarvis.ts'
+import { stateIn } from '../../support/test-jarvis.ts'
+import { until } from '../../support/until.ts'
 
 type TestJarvis = Awaited<ReturnType<typeof openConversation>>
 type World = {

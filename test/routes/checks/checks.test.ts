@@ -6,7 +6,8 @@ import * as assert from 'uvu/assert'
 import { applyConfig, configOf } from '../../../lab/proxmox/endpoints/guests.ts'
 import { insideOf } from '../../../lab/world/insides.ts'
 import { allow, call } from '../../support/actions.ts'
-import { openTestJarvis, type TestJarvis, until } from '../../support/test-jarvis.ts'
+import { openTestJarvis, type TestJarvis } from '../../support/test-jarvis.ts'
+import { until } from '../../support/until.ts'
 
 const routes = suite('service checks')
 const server = createServer((_, response) => response.end('Welcome'))

@@ -18,7 +18,8 @@ import {
   start,
   uses,
 } from '../../support/played-claude.ts'
-import { openTestJarvis, until as soon, type TestJarvis } from '../../support/test-jarvis.ts'
+import { openTestJarvis, type TestJarvis } from '../../support/test-jarvis.ts'
+import { until } from '../../support/until.ts'
 
 const target: ClaudeTarget = {
   name: 'dev-web',
@@ -44,11 +45,6 @@ claude.after(async (t) => {
   await t.jarvis.close()
   t.shell.close()
 })
-
-/** Each run starts a dozen processes, which takes a while on a busy machine. */
-const until = async (so: () => boolean) => {
-  for (let i = 0; i < 6 && !so(); i++) await soon(so)
-}
 
 const play = (shell: LocalShell, beats: Beat[]) =>
   shell.install('claude', playedClaude(['in', 'in', ...beats]))

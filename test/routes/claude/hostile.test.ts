@@ -3,8 +3,9 @@ import { setImmediate } from 'node:timers/promises'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { paths } from '../../../lib/base/urls.ts'
-import { eventually, MODEL, openRuns, type Runs } from '../../support/claude-runs.ts'
+import { MODEL, openRuns, type Runs } from '../../support/claude-runs.ts'
 import { asks, ends } from '../../support/played-claude.ts'
+import { eventually } from '../../support/until.ts'
 
 const hostile = suite<{ t: Runs }>('claude, hostile')
 hostile.before(async (context) => {

@@ -3,9 +3,10 @@ import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { days } from '../../../lib/base/clock.ts'
 import { paths } from '../../../lib/base/urls.ts'
-import { eventually, openRuns, type Runs } from '../../support/claude-runs.ts'
+import { openRuns, type Runs } from '../../support/claude-runs.ts'
 import { alice } from '../../support/environments.ts'
 import { asks, ends, says } from '../../support/played-claude.ts'
+import { eventually } from '../../support/until.ts'
 
 const limits = suite<{ t: Runs }>('claude limits')
 limits.before(async (context) => {

@@ -2,8 +2,9 @@
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { paths } from '../../../lib/base/urls.ts'
-import { eventually, KEY, MODEL, openRuns, type Runs } from '../../support/claude-runs.ts'
+import { KEY, MODEL, openRuns, type Runs } from '../../support/claude-runs.ts'
 import { connectTo, use } from '../../support/mcp.ts'
+import { eventually } from '../../support/until.ts'
 
 const relay = suite<{ t: Runs }>('claude relay')
 relay.before(async (context) => {

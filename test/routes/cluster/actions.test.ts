@@ -15,8 +15,8 @@ import {
   openTestJarvis,
   stateIn,
   type TestJarvis,
-  until,
 } from '../../support/test-jarvis.ts'
+import { until } from '../../support/until.ts'
 
 const actions = suite<{ jarvis: TestJarvis }>('actions')
 actions.before.each(async (t) => {

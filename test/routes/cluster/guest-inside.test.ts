@@ -1,7 +1,8 @@
 /** What the page of a guest shows of its inside, and its buttons. */
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import { openTestJarvis, type TestJarvis, until } from '../../support/test-jarvis.ts'
+import { openTestJarvis, type TestJarvis } from '../../support/test-jarvis.ts'
+import { until } from '../../support/until.ts'
 
 const page = suite<{ jarvis: TestJarvis }>('the inside on the page of a guest')
 page.before(async (t) => {

@@ -4,7 +4,8 @@ import type { ClientRequest } from 'node:http'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { tasksPage as tasksShape } from '../../../routes/cluster/schemas.ts'
-import { openTestJarvis, type TestJarvis, until } from '../../support/test-jarvis.ts'
+import { openTestJarvis, type TestJarvis } from '../../support/test-jarvis.ts'
+import { until } from '../../support/until.ts'
 
 const pages = suite<{ jarvis: TestJarvis; asked: string[] }>('pages')
 
@@ -306,9 +307,10 @@ pages('a node that is off shows what is known, and gets no request', async (t) =
   const { jarvis, asked } = t
   const { lab, cluster } = jarvis
   lab.scenarios.on('node-down', 'agent1', { settled: true })
-  await until(() => cluster.node('agent1')?.reach === 'offline')
-  for (let i = 0; i < 50 && cluster.node('agent1')?.reach !== 'offline'; i++)
+  await until(async () => {
     await cluster.refresh()
+    return cluster.node('agent1')?.reach === 'offline'
+  })
   assert.is(cluster.node('agent1')?.reach, 'offline')
   asked.length = 0
   const node = await read(jarvis, '/nodes/agent1')

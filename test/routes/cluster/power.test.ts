@@ -10,7 +10,8 @@ import {
   wakeResults,
 } from '../../../routes/cluster/schemas.ts'
 import { failure } from '../../../routes/http/schemas.ts'
-import { openTestJarvis, type TestJarvis, until } from '../../support/test-jarvis.ts'
+import { openTestJarvis, type TestJarvis } from '../../support/test-jarvis.ts'
+import { until } from '../../support/until.ts'
 
 const power = suite<{ jarvis: TestJarvis }>('power')
 power.before.each(async (t) => {

@@ -5,7 +5,8 @@ import { paths } from '../../../lib/base/urls.ts'
 import { environment, environmentFile } from '../../../routes/environments/schemas.ts'
 import { call } from '../../support/actions.ts'
 import { alice } from '../../support/environments.ts'
-import { openTestJarvis, type TestJarvis, until } from '../../support/test-jarvis.ts'
+import { openTestJarvis, type TestJarvis } from '../../support/test-jarvis.ts'
+import { until } from '../../support/until.ts'
 
 const environments = suite<{ jarvis: TestJarvis }>('environments over HTTP')
 environments.before(async (t) => {

@@ -11,7 +11,7 @@ import { environment, environmentFile } from '../../../routes/environments/schem
 import { fakeClock } from '../../support/clock.ts'
 import { alice } from '../../support/environments.ts'
 import { type Hosted, openHostedServices } from '../../support/hosted-services.ts'
-import { until } from '../../support/test-jarvis.ts'
+import { until } from '../../support/until.ts'
 
 const PROXY = '127.0.0.9'
 const services = suite('services of environments')

@@ -5,7 +5,8 @@ import { applyConfig, configOf } from '../../../lab/proxmox/endpoints/guests.ts'
 import { grantsOf } from '../../../lib/setup/rights.ts'
 import { ask } from '../../lab/request.ts'
 import { allow, call, callAllowed } from '../../support/actions.ts'
-import { openTestJarvis, type TestJarvis, until } from '../../support/test-jarvis.ts'
+import { openTestJarvis, type TestJarvis } from '../../support/test-jarvis.ts'
+import { until } from '../../support/until.ts'
 
 const changes = suite<{ jarvis: TestJarvis }>('changes of guests')
 changes.before(async (t) => {

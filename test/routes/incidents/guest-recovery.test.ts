@@ -1,7 +1,8 @@
 /** What the pages of a guest and a node offer at once. */
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import { openTestJarvis, type TestJarvis, until } from '../../support/test-jarvis.ts'
+import { openTestJarvis, type TestJarvis } from '../../support/test-jarvis.ts'
+import { until } from '../../support/until.ts'
 
 const pages = suite<{ jarvis: TestJarvis }>('recovery on pages')
 pages.before(async (t) => {

@@ -6,7 +6,8 @@ import { days, systemClock } from '../../../lib/base/clock.ts'
 import { createIncidentStore } from '../../../lib/incidents/store.ts'
 import type { Problem } from '../../../lib/problems/problems.ts'
 import { createMailHtml } from '../../../routes/alerts/mail.ts'
-import { openTestJarvis, type TestJarvis, until } from '../../support/test-jarvis.ts'
+import { openTestJarvis, type TestJarvis } from '../../support/test-jarvis.ts'
+import { until } from '../../support/until.ts'
 
 const pages = suite<{ jarvis: TestJarvis; id: number }>('pages of incidents')
 pages.before(async (t) => {

@@ -10,7 +10,8 @@ import { createChatStore } from '../../../lib/chat/store.ts'
 import type { Db } from '../../../lib/db/db.ts'
 import { freshDb } from '../../lib/cluster/fake-cluster.ts'
 import { fakeClock } from '../../support/clock.ts'
-import { openTestJarvis, until } from '../../support/test-jarvis.ts'
+import { openTestJarvis } from '../../support/test-jarvis.ts'
+import { until } from '../../support/until.ts'
 
 const sessions = suite('session summary')
 const caller = { kind: 'machine', name: 'chat (alice)', scope: 'operate', from: '' } as const

@@ -5,13 +5,8 @@ import { togetherResults } from '../../../routes/cluster/schemas.ts'
 import { failure } from '../../../routes/http/schemas.ts'
 import * as shapes from '../../../routes/safety/schemas.ts'
 import { alice, bob, firefox } from '../../support/cast.ts'
-import {
-  type Given,
-  openTestJarvis,
-  stateIn,
-  type TestJarvis,
-  until,
-} from '../../support/test-jarvis.ts'
+import { type Given, openTestJarvis, stateIn, type TestJarvis } from '../../support/test-jarvis.ts'
+import { until } from '../../support/until.ts'
 
 const approvals = suite<{ jarvis: TestJarvis }>('approvals')
 approvals.after.each((t) => t.jarvis?.close())

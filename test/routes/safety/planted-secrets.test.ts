@@ -34,7 +34,8 @@ import { converse } from '../../support/chat.ts'
 import { type EchoServers, openEchoServers } from '../../support/echo-servers.ts'
 import { sendAlert } from '../../support/send-alert.ts'
 import { silence } from '../../support/speech-server.ts'
-import { openTestJarvis, type TestJarvis, until } from '../../support/test-jarvis.ts'
+import { openTestJarvis, type TestJarvis } from '../../support/test-jarvis.ts'
+import { until } from '../../support/until.ts'
 
 const root = join(import.meta.dirname, '../../..')
 const site = await allRoutes()

@@ -13,8 +13,8 @@ import {
   openTestJarvis,
   stateIn,
   type TestJarvis,
-  until,
 } from '../../support/test-jarvis.ts'
+import { until } from '../../support/until.ts'
 
 const stop = suite<{ jarvis: TestJarvis }>('stop')
 stop.before.each(async (t) => {

@@ -16,6 +16,7 @@ import { launch, root, withFolder } from '../../cli/driver.ts'
 import { CHEAP } from '../../support/auth-site.ts'
 import { alice, bob } from '../../support/cast.ts'
 import { openSite } from '../../support/site.ts'
+import { eventually } from '../../support/until.ts'
 
 const setup = suite<{ lab: Lab }>('setup in the browser')
 setup.before(async (t) => {
@@ -110,16 +111,15 @@ const nodesAndFile = async ({ ask }: Browser, lab: Lab, change: Record<string, s
   return ask('/setup/write')
 }
 
-const moment = () => new Promise<void>((done) => systemClock.after(25, done))
-
 /** Reloads until the page matches; the restart in place takes a moment. */
 const until = async ({ ask }: Browser, path: string, pattern: RegExp): Promise<string> => {
-  for (let i = 0; i < 400; i++) {
+  let text = ''
+  await eventually(async () => {
     const r = await ask(path).catch(() => undefined)
-    if (r?.status === 200 && pattern.test(r.text)) return r.text
-    await moment()
-  }
-  throw new Error(`${path} never said ${pattern}`)
+    text = r?.text ?? ''
+    return r?.status === 200 && pattern.test(text)
+  }, `${path} says ${pattern}`)
+  return text
 }
 
 setup('during the set-up every page except the login redirects to it', () =>
@@ -388,7 +388,7 @@ setup('an existing file is replaced only after consent, and is backed up', (t) =
     await nodesAndFile(me, t.lab)
     assert.is((await ask('/setup/write', { overwrite: 'yes' })).status, 200)
     const restarts = () => log.filter((line) => line.includes('serve: restarted')).length
-    for (let i = 0; i < 400 && restarts() < 2; i++) await moment()
+    await eventually(() => restarts() >= 2)
     assert.is(restarts(), 2)
     await until(me, '/', /agent1/)
     assert.match(readFileSync(file, 'utf8'), 'seconds: 7 # slowly')

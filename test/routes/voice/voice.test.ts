@@ -7,7 +7,8 @@ import { createVoice } from '../../../lib/voice/voice.ts'
 import { openConversation, settled } from '../../support/chat.ts'
 import { fakeClock } from '../../support/clock.ts'
 import { type SpeechServer, silence, startSpeechServer } from '../../support/speech-server.ts'
-import { openTestJarvis, until } from '../../support/test-jarvis.ts'
+import { openTestJarvis } from '../../support/test-jarvis.ts'
+import { until } from '../../support/until.ts'
 
 type World = { jarvis: Awaited<ReturnType<typeof openConversation>>; server: SpeechServer }
 const voice = suite<World>('voice')
