@@ -20,6 +20,9 @@ export type ProveWritable = (node: string) => Promise<void>
 /** Milliseconds. A write takes 0.1 to 1 s, and blocks while the nodes agree on a new membership. */
 const WRITE_MS = 5000
 
+/** A busy node, or Jarvis itself, can miss the time limit. A longer one would let the other answers age. */
+const TRIES = 3
+
 type Options = {
   /** Time limit for each node (ms). */
   witnessMs: number
@@ -55,7 +58,7 @@ export const createWriteProof = (calls: Calls, { witnessMs }: Options): ProveWri
     )
   }
 
-  return async (node) => {
+  const prove: ProveWritable = async (node) => {
     const { cluster, nodes } = clusterStatus(await calls.read('/cluster/status'))
     if (!cluster) return
     if (!cluster.quorate) throw unproven('the cluster has no quorum')
@@ -70,6 +73,20 @@ export const createWriteProof = (calls: Calls, { witnessMs }: Options): ProveWri
       ended.abort()
     }
   }
+
+  return async (node) => {
+    for (let left = TRIES - 1; ; left--)
+      try {
+        return await prove(node)
+      } catch (thrown) {
+        if (left === 0 || !isUnanswered(thrown)) throw thrown
+      }
+  }
+}
+
+const isUnanswered = (thrown: unknown): boolean => {
+  const { cause } = toAppError(thrown)
+  return cause instanceof AppError && (cause.kind === 'timeout' || cause.kind === 'unreachable')
 }
 
 const unproven = (reason: string, cause?: unknown): AppError => {

@@ -30,6 +30,13 @@ const disk = ({ lab }: TestJarvis) => {
 const reportsQuorum = async ({ proxmox }: TestJarvis) =>
   (await proxmox.cluster.status()).cluster?.quorate
 
+/** The other nodes do not detect it, however long the test takes. */
+const cutPower = ({ lab: { world } }: TestJarvis) => {
+  const node = world.node('agent1')!
+  world.lose(node)
+  Object.defineProperty(node.runs.at(-1)!, 'to', { get: () => world.now() - 1000 })
+}
+
 /** Opens the card of a request; the returned function confirms it. */
 const arm = async ({ tools }: TestJarvis, id: number, typed?: string) => {
   const { approval, nonce } = await tools.open(id, { account: alice.name, session: 'desk' })
@@ -50,7 +57,7 @@ lost('an approved deletion is refused, also if its card was open before', async 
   const jarvis = await open(t)
   const { approval } = await call(jarvis, 'guest_delete', { vmid: 302 })
   const confirm = await arm(jarvis, approval!.id, '302')
-  jarvis.lab.world.lose(jarvis.lab.world.node('agent1')!)
+  cutPower(jarvis)
   const { state, text, error } = await confirm()
   assert.ok(disk(jarvis).isThere(), 'the disk is destroyed')
   assert.is(await reportsQuorum(jarvis), true, 'the cluster has not noticed yet')
@@ -73,7 +80,7 @@ lost('so are a rollback and a command that destroys a guest', async (t) => {
     await arm(jarvis, rollback.approval!.id),
     await arm(jarvis, command.approval!.id, '302'),
   ]
-  jarvis.lab.world.lose(jarvis.lab.world.node('agent1')!)
+  cutPower(jarvis)
   for (const confirm of cards) {
     const { state, text } = await confirm()
     assert.is(state, 'failed', text)
