@@ -50,12 +50,15 @@ export const settingsOf = (
 export const explain = ({ text, steps }: Job): string =>
   [text, ...steps.map((s) => `${s.name}: ${s.state} ${s.text ?? ''}`)].join('\n')
 
+/** Waits are shorter than this. Limits of commands are not, and a busy machine needs them whole. */
+const LIMIT_MS = 10_000
+
 const fastClock = (speed: number): Clock => {
   const start = clock.now()
   return {
     ...clock,
     now: () => start + (clock.now() - start) * speed,
-    after: (ms, work) => clock.after(ms / speed, work),
+    after: (ms, work) => clock.after(ms < LIMIT_MS ? ms / speed : ms, work),
   }
 }
 
