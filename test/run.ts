@@ -15,7 +15,7 @@ import { BUILT, outputOf, programs } from './support/programs.ts'
 import { createWorkers } from './support/workers.ts'
 
 /** Only against hangs: a busy machine takes three times as long as a quiet one. */
-const LIMIT_MS = 480_000
+const LIMIT_MS = 900_000
 /** Most files end before optimised code pays off, and no core is free for V8's threads: 10 % less CPU. */
 const V8_FLAGS = [
   '--single-threaded-gc',

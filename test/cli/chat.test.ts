@@ -12,7 +12,7 @@ import { commandLine } from '../../routes/http/caller.ts'
 import { createLocal, type LocalContext } from '../../routes/local/control-api.ts'
 import { desk, openConversation } from '../support/chat.ts'
 import { stateIn } from '../support/test-jarvis.ts'
-import { until } from '../support/until.ts'
+import { eventually, until } from '../support/until.ts'
 import { run } from './driver.ts'
 
 type Conversation = Awaited<ReturnType<typeof openConversation>>
@@ -220,7 +220,7 @@ chat('Ctrl-C stops the turn; while an approval is pending it only stops waiting'
   jarvis.llm.play({ llama: [call('guest_shutdown', { vmid: 302 }), { text: 'Done.' }] })
   const two = terminal(env)
   const waiting = run(['chat', '--new', 'I want adguard to be off'], two.given)
-  await until(() => two.screen().includes('I wait'))
+  await eventually(() => two.screen().includes('Waiting for the decision'))
   two.press()
   assert.is((await waiting).code, 1)
   assert.match(two.screen(), 'Changed: nothing. Waiting for approval: guest_shutdown 302.')
@@ -232,7 +232,7 @@ chat('Ctrl-C stops the turn; while an approval is pending it only stops waiting'
 
   const three = terminal(env, [])
   const back = run(['chat', '--conversation', '2'], three.given)
-  await until(() => three.screen().includes('I wait'))
+  await eventually(() => three.screen().includes('Waiting for the decision'))
   jarvis.tools.deny(jarvis.safety.approvals.waiting()[0]!.id, desk)
   assert.is((await back).code, 0)
   assert.match(

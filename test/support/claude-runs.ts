@@ -8,6 +8,7 @@ import { alice } from './environments.ts'
 import { createLocalShell } from './local-shell.ts'
 import { type Beat, playedClaude, start } from './played-claude.ts'
 import { openTestJarvis } from './test-jarvis.ts'
+import { eventually } from './until.ts'
 
 export const KEY = 'the-key-of-jarvis'
 export const MODEL = 'claude-sonnet-5-5'

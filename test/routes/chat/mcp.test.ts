@@ -13,7 +13,7 @@ import {
   stateIn,
   type TestJarvis,
 } from '../../support/test-jarvis.ts'
-import { until } from '../../support/until.ts'
+import { eventually, until } from '../../support/until.ts'
 
 /** Tests that change nothing share a server. */
 const mcp = suite<{ jarvis: TestJarvis }>('mcp')
@@ -280,7 +280,9 @@ actions('a session belongs to one token, and ends with it', async (t) => {
   const id = transport.sessionId!
   const list = { jsonrpc: '2.0', id: 2, method: 'tools/list' }
   const headers = { 'mcp-session-id': id, 'mcp-protocol-version': '2025-11-25' }
-  assert.is((await raw(jarvis, list, headers)).status, 200)
+  const listed = await raw(jarvis, list, headers)
+  assert.is(listed.status, 200)
+  await listed.text()
   const other = { ...headers, authorization: `Bearer ${jarvis.tokenOf('admin')}` }
   assert.is((await raw(jarvis, list, other)).status, 404)
   const ended = await jarvis.app.request('http://localhost/mcp', {
@@ -291,7 +293,7 @@ actions('a session belongs to one token, and ends with it', async (t) => {
   assert.is((await raw(jarvis, list, { ...headers, 'mcp-session-id': 'f'.repeat(32) })).status, 404)
 
   assert.is(jarvis.mcp.sessions.list().length, 1)
-  await until(() => jarvis.mcp.sessions.list()[0]?.open === 1) // the stream of news
+  await eventually(() => jarvis.mcp.sessions.list()[0]?.open === 1) // the stream of news
   jarvis.auth.tokens.revoke('test operate', 'alice')
   assert.is(jarvis.mcp.sessions.list().length, 0)
   assert.is((await raw(jarvis, list, headers)).status, 401)
