@@ -23,7 +23,6 @@ const takePhone = async (browser: Browser, jarvis: TestJarvis) => {
     hasTouch: true,
     isMobile: true,
   })
-  context.setDefaultTimeout(20_000)
   await context.addCookies([await jarvis.logIn()])
   return openPage(await context.newPage(), jarvis, '/')
 }
@@ -113,7 +112,7 @@ approvals('the page of an approval follows its action to the end', async ({ brow
   await page.click('#approval-verb')
   await page.waitForSelector('.outcome .g-working')
   await page.evaluate('window.stayed = true')
-  await holds(page, `document.querySelector('.outcome .g-failed')`, 60_000)
+  await holds(page, `document.querySelector('.outcome .g-failed')`)
   assert.is(await page.evaluate('window.stayed'), true)
   assert.equal(said, [])
   jarvis.lab.world.guest(302)!.ignoresShutdown = false

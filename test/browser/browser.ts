@@ -12,6 +12,7 @@ import * as assert from 'uvu/assert'
 import { paths } from '../../lib/base/urls.ts'
 import { clues } from '../support/failures.ts'
 import { CHROMIUM, missing, suiteNeeding } from '../support/requirements.ts'
+import { LIMIT_MS } from '../support/until.ts'
 import type { TestJarvis } from '../support/whole-product.ts'
 
 /** Real time, only where a person or a heartbeat would really wait. */
@@ -40,7 +41,11 @@ export const openChromium = async (options: LaunchOptions = {}): Promise<Browser
   const browser = await launch(options)
   const newContext = browser.newContext.bind(browser)
   // `newPage` calls it too.
-  browser.newContext = async (options) => closesSurely(collectClues(await newContext(options)))
+  browser.newContext = async (options) => {
+    const context = await newContext(options)
+    context.setDefaultTimeout(LIMIT_MS)
+    return closesSurely(collectClues(context))
+  }
   return browser
 }
 
@@ -97,7 +102,6 @@ export const sitDown = async (
     viewport: { width: 1366, height: 900 },
     ...options,
   })
-  context.setDefaultTimeout(20_000)
   await context.addCookies([jarvis.cookie])
   return openPage(await context.newPage(), jarvis, path)
 }
@@ -125,14 +129,19 @@ export const stopClock = async (page: Page, time: number): Promise<void> => {
 /** Waits for the first heartbeat: the stream is open. */
 export const isLive = (page: Page) => page.waitForSelector('html[data-live="open"]')
 
+const SHOWN = `(document.querySelector('main') ?? document.body).innerText.replace(/\\s+/g, ' ').slice(0, 280)`
+
 /**
  * Waits until an expression of the page is true. Asked from here again and again: playwright's own
  * waiting evaluates inside the page, which the policy of the product forbids.
  */
-export const holds = async (page: Page, what: string, within = 20_000): Promise<void> => {
+export const holds = async (page: Page, what: string, within = LIMIT_MS): Promise<void> => {
   const limit = Date.now() + within
   while (!(await page.evaluate<boolean>(`Boolean(${what})`))) {
-    assert.ok(Date.now() < limit, `it never came to hold: ${what}`)
+    if (Date.now() > limit) {
+      const shown = await page.evaluate<string>(SHOWN)
+      assert.unreachable(`it never came to hold: ${what}\nThe page shows: ${shown}`)
+    }
     await pause(50)
   }
 }

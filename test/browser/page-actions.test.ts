@@ -58,7 +58,7 @@ pages('the page follows an action that takes long', async ({ browser, jarvis }) 
   assert.match(await page.locator('.under-way').innerText(), 'being shut down by')
   assert.match(await page.locator('#action-reboot-why').innerText(), 'being shut down by')
   await page.evaluate('window.stayed = true')
-  await holds(page, "!document.querySelector('.under-way')", 60_000)
+  await holds(page, "!document.querySelector('.under-way')")
   assert.is(await page.evaluate('window.stayed'), true)
   assert.ok((await page.locator('.actions form button').count()) > 0, 'something may be done again')
   jarvis.lab.world.guest(303)!.ignoresShutdown = false

@@ -26,7 +26,6 @@ type Device = { page: Page; said: string[]; cdp: CDPSession; authenticator: stri
 /** A browser with an authenticator that knows its owner by a fingerprint. */
 const openDevice = async ({ browser, jarvis }: Context): Promise<Device> => {
   const context = await browser.newContext({ viewport: { width: 1366, height: 900 } })
-  context.setDefaultTimeout(20_000)
   const page = await context.newPage()
   const cdp = await context.newCDPSession(page)
   await cdp.send('WebAuthn.enable')

@@ -41,7 +41,6 @@ logins.after(async (t) => {
 for (const javaScriptEnabled of [true, false])
   logins(`it leads there and back, JavaScript: ${javaScriptEnabled}`, async (t) => {
     const context = await t.browser.newContext({ javaScriptEnabled })
-    context.setDefaultTimeout(20_000)
     // The page of the provider wants a font from the internet, and waits for it.
     await context.route(/^https:/, (route) => route.abort())
     const start = paths.login(paths.nodes())

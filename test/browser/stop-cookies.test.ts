@@ -42,7 +42,6 @@ cookies('STOP works whatever cookies a service has set', async () => {
   try {
     await auth.accounts.create({ ...bob, role: 'view' })
     const context = await browser.newContext()
-    context.setDefaultTimeout(10_000)
     const [page, service] = [await context.newPage(), await context.newPage()]
     const openAndPlant = async (port: number, lines: string[]) => {
       const url = `http://jarvis.example.test:${port}`

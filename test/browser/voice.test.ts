@@ -22,7 +22,10 @@ voice.after(async (t) => {
   t.server.close()
 })
 
-/** Notes the caption of each sound. Headless Chromium has no voices and no recognition, so these are played. */
+/**
+ * Notes the caption of each sound, and how much was recorded. Headless Chromium has no voices and no
+ * recognition, so these are played.
+ */
 const LISTEN_IN = `
   window.played = []
   window.uttered = []
@@ -31,6 +34,19 @@ const LISTEN_IN = `
     const caption = document.querySelector('#voice-caption, #says').textContent
     if (this.buffer.length > 1) this.addEventListener('ended', () => played.push(caption))
     start.call(this)
+  }
+  const { start: record } = MediaRecorder.prototype
+  MediaRecorder.prototype.start = function () {
+    record.call(this)
+    window.sinceBeepMs = 0
+    const write = (frame) => {
+      const samples = new Float32Array(frame.numberOfFrames)
+      frame.copyTo(samples, { planeIndex: 0, format: 'f32-planar' })
+      if (sinceBeepMs > 0 || samples.some((sample) => sample > 0.01)) sinceBeepMs += frame.duration / 1000
+      frame.close()
+    }
+    const [track] = this.stream.getAudioTracks()
+    new MediaStreamTrackProcessor({ track }).readable.pipeTo(new WritableStream({ write }))
   }
   window.SpeechSynthesisUtterance = class { constructor(text) { this.text = text } }
   speechSynthesis.getVoices = () => [{ name: 'online', lang: 'en-GB' }, { name: 'local', lang: 'en-US', localService: true }]
@@ -51,8 +67,8 @@ const dictate = async (page: Page) => {
   await page.hover('[data-ready] #voice-speak')
   await page.mouse.down()
   await status(page, 'Listening')
-  // As long as a person speaks.
-  await page.waitForTimeout(700)
+  // Long enough to be a hold, and to carry the beep through the encoder.
+  await holds(page, 'sinceBeepMs > 700')
   await page.mouse.up()
 }
 
@@ -136,7 +152,7 @@ voice('after a tap, the wall reads a new problem', async (t) => {
   await page.click('text=Tap to hear alerts')
   await holds(page, 'played.length > 0')
   t.jarvis.lab.scenarios.on('guest-crashed', '303')
-  await holds(page, `played.some((caption) => caption.includes('crashed'))`, 40_000)
+  await holds(page, `played.some((caption) => caption.includes('crashed'))`)
   assert.match(t.server.said.at(-1)!, 'homeassistant')
   assert.equal(said, [])
 })

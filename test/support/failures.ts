@@ -7,13 +7,20 @@ const MOST_CLUES = 10
 const MOST_LINES = 5
 const MOST_CHARACTERS = 300
 
-/** Adds the latest clues as the second line of the message. */
-export const withClues = (error: Error): Error => {
-  if (clues.size === 0) return error
-  const line = `    Pages reported: ${[...clues].slice(-MOST_CLUES).join(' | ')}`
+/** Adds the latest clues, and the text that did not match, after the first line of the message. */
+export const withClues = (error: Error & { operator?: string; actual?: unknown }): Error => {
+  const lines = [
+    error.operator?.endsWith('match') &&
+      `    It was: ${JSON.stringify(error.actual)?.slice(0, MOST_CHARACTERS)}`,
+    clues.size > 0 && `    Pages reported: ${[...clues].slice(-MOST_CLUES).join(' | ')}`,
+  ].filter(Boolean)
+  if (lines.length === 0) return error
   // The stack is read first, or it would repeat the new message.
   const { stack, message } = error
-  return Object.assign(error, { stack, message: message.replace(/$/m, () => `\n${line}`) })
+  return Object.assign(error, {
+    stack,
+    message: message.replace(/$/m, () => `\n${lines.join('\n')}`),
+  })
 }
 
 /** The name, first lines and position of each failure in the output of a file; else how that ends. */

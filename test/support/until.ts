@@ -2,7 +2,7 @@
 import { setTimeout as pause } from 'node:timers/promises'
 
 /** Only against hangs: beside other files, a step of a second can take ten. */
-const LIMIT_MS = 60_000
+export const LIMIT_MS = 60_000
 const EVERY_MS = 10
 
 /** Waits until the condition holds. If it never does, the next assertion says what is wrong. */

@@ -25,6 +25,8 @@ topics.before(async (t) => {
   await t.jarvis.cluster.refresh()
   await until(() => t.jarvis.services.sites.find(undefined)!.guestAddresses.of(300) !== undefined)
 })
+// A test that computes for long holds up the polls, and answers would then begin with "Stale".
+topics.before.each((t) => t.jarvis.cluster.refresh())
 topics.after((t) => t.jarvis.close())
 
 const extras = (turn: LiveTurn) => extrasOf(turn.steps[0]!)
