@@ -86,7 +86,8 @@ bad('a dashboard that is higher than its window still lists guests', async (t) =
 
 bad('the wall shortens a name, not what is wrong with it', async ({ browser, jarvis }) => {
   const { page } = await sitDown(browser, jarvis, '/wall', { viewport: TABLET })
-  assert.match(await page.innerText('#says'), /^\S+ \S{1,23}… \w.*\.$/)
+  // On a busy machine the wall may first say that the cluster is not responding.
+  await holds(page, `${/^\S+ \S{1,23}… \w.*\.$/}.test(document.getElementById('says').innerText)`)
   await page.context().close()
 })
 
