@@ -137,6 +137,9 @@ export const openTestJarvis = async (options: TestJarvisOptions = {}): Promise<T
     ...(voice && { voice }),
     ...(login && { login }),
     ...(secrets && { secrets: { given: secrets, needed: [] } }),
+    // Both are due at a time of day, and would add a mail or an audit row to whichever test runs then.
+    backups: { ...base.backups, count: 0 },
+    report: { ...base.report, at: 'off' },
     // Faults last until a test ends them.
     repairs: { ...base.repairs, off: repairs ? [] : ['all'] },
     poll: isRealTime
