@@ -97,11 +97,14 @@ incident('a crash is told in the same words everywhere, and so is its end', asyn
   for (const [place, text] of await places()) assert.not.match(text, SENTENCE, `${place}: ${text}`)
   clock.skip(seconds(20))
   // If the jump falls into a poll, its reading counts as old, and the wait begins again.
-  await holds(page, `document.body.textContent.includes('Resolved: ${SENTENCE}')`, seconds(60))
-  const isOver = () =>
-    mailbox.mails.some(({ subject }) => subject?.includes(`Resolved: ${SENTENCE}`))
-  await until(isOver)
-  assert.ok(isOver())
+  await holds(page, `document.body.textContent.includes('Resolved: ${SENTENCE}')`)
+  // The jump opens other incidents too, so the recovery can be a line of a digest.
+  const mailed = () =>
+    mailbox.mails
+      .flatMap(({ subject, text = '' }) => [subject, ...(text.match(/^- .*/gm) ?? [])])
+      .join(' | ')
+  await until(() => mailed().includes(`Resolved: ${SENTENCE}`))
+  assert.match(mailed(), `Resolved: ${SENTENCE}`)
 })
 
 incident.run()
