@@ -15,15 +15,16 @@ import type { Config } from './lib/config/config.ts'
 import { lockFolder } from './lib/db/lock.ts'
 import { createEnvironmentFiles } from './lib/environments/files/environment-files.ts'
 import { addShipped } from './lib/environments/files/folder.ts'
+import { createRecords } from './lib/restores/records.ts'
 import { createAdmin } from './lib/setup/admin.ts'
 import { checkPublicUrl } from './lib/setup/doctor/public-url.ts'
-import { createRecords } from './lib/upkeep/records.ts'
 import { openAccess, type PasswordCost } from './lib/wiring/access.ts'
 import { openAlerts } from './lib/wiring/alerts.ts'
 import { openBackupServers } from './lib/wiring/backup-servers.ts'
 import { openChat } from './lib/wiring/chat.ts'
 import { openChecks } from './lib/wiring/checks.ts'
 import { createClaudeFor } from './lib/wiring/claude.ts'
+import { openClusterJobs, scheduleClusterJobs } from './lib/wiring/cluster-jobs.ts'
 import { openContextFiles, publishAfterScans } from './lib/wiring/context-files.ts'
 import { openEnvironments, scheduleEnvironments } from './lib/wiring/environments.ts'
 import { watchForIncidents } from './lib/wiring/incidents.ts'
@@ -40,7 +41,6 @@ import { openSites } from './lib/wiring/sites.ts'
 import { openDatabase, openLogs } from './lib/wiring/storage.ts'
 import { openTerminals } from './lib/wiring/terminals.ts'
 import { openTools } from './lib/wiring/tools.ts'
-import { openUpkeep, scheduleUpkeep } from './lib/wiring/upkeep.ts'
 import { createMailHtml } from './routes/alerts/mail.ts'
 import { createRules } from './routes/chat/rule-answers.ts'
 import type { Env } from './routes/context.ts'
@@ -212,7 +212,7 @@ export const createServices = (connected: Connected, onStop: OnStop): Services =
     contextFiles,
     claude,
     environments,
-    upkeep: openUpkeep(core, onStop),
+    clusterJobs: openClusterJobs(core, onStop),
   }
   const tools = openTools(features, ({ kind, payload }) => wordsOf(kind, payload), onStop)
   const acting = { ...features, tools, terminals: openTerminals(core) }
@@ -261,7 +261,7 @@ export const serve = async (services: Services, around: Surroundings, onStop: On
   scheduleReports(services)
   scheduleSelfCare(services)
   scheduleEnvironments(services)
-  scheduleUpkeep(services)
+  scheduleClusterJobs(services)
   scheduleProjects(services, onStop)
   services.schedule.start()
   onStop(() => services.schedule.stop())

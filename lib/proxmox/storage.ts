@@ -184,6 +184,13 @@ export const isUnfinished = ({ format, size }: StorageContent): boolean =>
 export const isUsableBackup = (backup: StorageContent): boolean =>
   !isUnfinished(backup) && backup.verified !== 'failed'
 
+/** Ends the notes of the backup that Jarvis makes of a guest before it restores over it. */
+export const SAVED_STATE_NOTE = 'before a restore by Jarvis'
+
+/** It holds the state that a restore has replaced, which is usually a broken one. */
+export const isSavedState = ({ notes }: Pick<StorageContent, 'notes'>): boolean =>
+  notes?.includes(SAVED_STATE_NOTE) === true
+
 const verified = (state: unknown): StorageContent['verified'] =>
   state === 'ok' || state === 'failed' ? state : undefined
 

@@ -29,9 +29,9 @@ import type { CommandPolicy } from '../safety/commands/command-policy.ts'
 import type { Protection } from '../safety/dependencies.ts'
 import type { Target, TierRule } from '../safety/tiers.ts'
 import type { Ssh } from '../ssh/ssh.ts'
-import type { Upkeep } from '../upkeep/upkeep.ts'
 import type { Waker } from '../wake-on-lan/wake.ts'
 import type { ActionStore, Requester } from './action-store.ts'
+import type { ClusterJobs } from './cluster-jobs.ts'
 import type { Sandboxes } from './sandboxes.ts'
 import { takeSite, withoutSite } from './site-arguments.ts'
 
@@ -83,8 +83,8 @@ export type ToolContext = {
   environmentFiles?: EnvironmentFiles | undefined
   checks?: Pick<Checks, 'list'> | undefined
   backupServers?: Pick<BackupServers, 'list' | 'find'> | undefined
-  /** Use both through `upkeepOf` and `startsJob`. Undefined in some tests. */
-  upkeep?: Upkeep | undefined
+  /** Use both through `clusterJobsOf` and `startsJob`. Undefined in some tests. */
+  clusterJobs?: ClusterJobs | undefined
   site?: SiteId
   projects?: Pick<ProjectStore, 'search' | 'scans'> | undefined
   /** Undefined without an SSH key. */

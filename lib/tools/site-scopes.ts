@@ -216,7 +216,7 @@ const contextOf = (options: Options, site: ToolSite): ToolContext => {
     checks: options.checks,
     backupServers: options.backupServers,
     site: id,
-    upkeep: options.upkeep,
+    clusterJobs: options.clusterJobs,
     contextFiles: options.contextFiles,
     mail: options.mail,
     describeEvent: options.tell ?? (({ kind }) => kind),

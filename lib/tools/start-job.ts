@@ -1,17 +1,20 @@
-/** The part of an action that starts a job of lib/upkeep/, and tells where to follow it. */
+/** The part of an action that starts a job of lib/restores/ or lib/updates/, and tells where to follow it. */
 import { seconds, sleep } from '../base/clock.ts'
 import { paths } from '../base/urls.ts'
+import type { JobSite } from '../job-steps/types.ts'
 import type { Outcome } from '../proxmox/types.ts'
-import type { UpkeepSite } from '../upkeep/types.ts'
-import type { InputOf, KindName, Upkeep } from '../upkeep/upkeep.ts'
+import type { ClusterJobs, InputOf, KindName } from './cluster-jobs.ts'
 import { type OnBehalfOf, type PreparedAction, refusal, type ToolContext } from './define-tool.ts'
 import { jobRequester } from './environments/target.ts'
 
 /** The jobs take minutes. Only a failure at once is worth waiting for. */
 const WAIT_MS = seconds(1)
 
-export const upkeepOf = ({ upkeep, site }: ToolContext): { upkeep: Upkeep; site: UpkeepSite } => {
-  if (upkeep) return { upkeep, site: upkeep.siteOf(site) }
+export const clusterJobsOf = ({
+  clusterJobs,
+  site,
+}: ToolContext): { clusterJobs: ClusterJobs; site: JobSite } => {
+  if (clusterJobs) return { clusterJobs, site: clusterJobs.siteOf(site) }
   throw refusal('state', 'conflict', 'This server runs no jobs.')
 }
 
@@ -22,16 +25,16 @@ export const startsJob = <Name extends KindName>(
   given: Omit<InputOf<Name>, 'site'>,
   onBehalfOf: OnBehalfOf,
 ): Pick<PreparedAction, 'run' | 'resume' | 'readBack' | 'whyNot'> => {
-  const { upkeep, site } = upkeepOf(context)
+  const { clusterJobs, site } = clusterJobsOf(context)
   const input = { ...given, site: site.id } as InputOf<Name>
-  const target = upkeep.targetOf(name, input)
-  const open = upkeep.jobs.openOn(target)
+  const target = clusterJobs.targetOf(name, input)
+  const open = clusterJobs.jobs.openOn(target)
   return {
     whyNot: open && `${open.title} is still running. See ${paths.job(open.id)}.`,
     async run({ closing }) {
-      const { id } = upkeep.start(name, input, jobRequester(onBehalfOf))
+      const { id } = clusterJobs.start(name, input, jobRequester(onBehalfOf))
       const waited = sleep(context.clock, WAIT_MS, closing).catch(() => undefined)
-      const outcome = Promise.race([upkeep.jobs.ended(id), waited]).then(
+      const outcome = Promise.race([clusterJobs.jobs.ended(id), waited]).then(
         (job): Outcome =>
           job?.state === 'failed' ? { result: 'failed', text: job.text ?? '' } : { result: 'ok' },
       )
@@ -39,7 +42,7 @@ export const startsJob = <Name extends KindName>(
     },
     resume: async () => ({ result: 'ok' }),
     async readBack(since) {
-      const [job] = upkeep.jobs.list({ target, limit: 1 })
+      const [job] = clusterJobs.jobs.list({ target, limit: 1 })
       if (!job || job.startedAt < since) return { asExpected: false, text: 'No job was started.' }
       const { id, title, state } = job
       return {

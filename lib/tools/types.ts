@@ -146,7 +146,7 @@ export type ToolExecutorOptions = {
   projects?: ToolContext['projects']
   checks?: ToolContext['checks']
   backupServers?: ToolContext['backupServers']
-  upkeep?: ToolContext['upkeep']
+  clusterJobs?: ToolContext['clusterJobs']
   contextFiles?: ToolContext['contextFiles']
   mail?: ToolContext['mail']
   environments?: ToolContext['environments']

@@ -28,6 +28,7 @@ import type { BackupServers } from '../pbs/servers.ts'
 import type { ContextFiles } from '../projects/context/context-files.ts'
 import type { Projects } from '../projects/projects.ts'
 import type { Proxmox } from '../proxmox/client.ts'
+import type { Records } from '../restores/records.ts'
 import type { Investigations } from '../runbooks/investigations/investigations.ts'
 import type { Runbooks } from '../runbooks/runbooks.ts'
 import type { KillSwitch } from '../safety/kill-switch.ts'
@@ -37,9 +38,8 @@ import type { Secrets } from '../secrets/secrets.ts'
 import type { Sites } from '../sites/types.ts'
 import type { Ssh } from '../ssh/ssh.ts'
 import type { Terminals } from '../terminals/terminals.ts'
+import type { ClusterJobs } from '../tools/cluster-jobs.ts'
 import type { ToolExecutor } from '../tools/types.ts'
-import type { Records } from '../upkeep/records.ts'
-import type { Upkeep } from '../upkeep/upkeep.ts'
 import type { Machines } from './machines.ts'
 
 export type Needs<Name extends keyof Services> = Pick<Services, Name>
@@ -97,7 +97,7 @@ export type Services = {
   /** Undefined without an SSH key. */
   environments: Environments | undefined
   /** The jobs that restore and update. */
-  upkeep: Upkeep
+  clusterJobs: ClusterJobs
   /** The only way to run an action. */
   tools: ToolExecutor
   terminals: Terminals

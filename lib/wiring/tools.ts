@@ -15,7 +15,9 @@ type ForTools = ForAccess &
   Needs<
     'sites' | 'incidents' | 'stop' | 'safety' | 'memory' | 'alerts' | 'claude' | 'backupServers'
   > &
-  Needs<'checks' | 'projects' | 'contextFiles' | 'environments' | 'environmentFiles' | 'upkeep'>
+  Needs<
+    'checks' | 'projects' | 'contextFiles' | 'environments' | 'environmentFiles' | 'clusterJobs'
+  >
 
 /** The executor, and the approvals that other services request or end. */
 export const openTools = (
@@ -34,7 +36,7 @@ export const openTools = (
     mail: alerts.mail,
     checks: needs.checks,
     backupServers: needs.backupServers,
-    upkeep: needs.upkeep,
+    clusterJobs: needs.clusterJobs,
   })
   const { approvals } = safety
   onStop(connectQuestions({ claude, tools, approvals, bus, log }))

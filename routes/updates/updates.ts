@@ -7,7 +7,7 @@ import { paths } from '../../lib/base/urls.ts'
 import { factOn } from '../../lib/problems/fact-rules.ts'
 import { securityUpdates } from '../../lib/problems/subjects/updates.ts'
 import type { Result } from '../../lib/tools/types.ts'
-import { updatesTarget } from '../../lib/upkeep/updates/results.ts'
+import { updatesTarget } from '../../lib/updates/results.ts'
 import {
   type Refused,
   type SiteUpdates,

@@ -1,8 +1,8 @@
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
+import { approveCall, runJob } from '../support/run-job.ts'
 import { openTestJarvis, type TestJarvis } from '../support/test-jarvis.ts'
 import { until } from '../support/until.ts'
-import { approveCall, runJob } from '../support/upkeep.ts'
 
 const page = suite<{ jarvis: TestJarvis }>('the page of updates')
 page.before(async (t) => {

@@ -6,11 +6,11 @@ import type { ActionRules } from '../../base/tools/types.ts'
 import type { RestoreTest } from '../../problems/history.ts'
 import { isUnfinished, isUsableBackup } from '../../proxmox/storage.ts'
 import type { StorageContent } from '../../proxmox/types.ts'
-import type { Backup } from '../../upkeep/copies/plan.ts'
+import type { Backup } from '../../restores/plan.ts'
 import { refusal, type ToolContext } from '../define-tool.ts'
 import { storageInput } from '../guests/backup.ts'
 import { backupsOf } from '../guests/impact.ts'
-import { upkeepOf } from '../start-job.ts'
+import { clusterJobsOf } from '../start-job.ts'
 
 export const backupInput = z
   .string()
@@ -96,8 +96,8 @@ export const findToRestore = async (
   where: { node: string; vmid: number },
   volid?: string,
 ): Promise<Backup> => {
-  const { upkeep, site } = upkeepOf(context)
-  const tests = upkeep.tests.of(site.id, where.vmid)
+  const { clusterJobs, site } = clusterJobsOf(context)
+  const tests = clusterJobs.tests.of(site.id, where.vmid)
   const backups = await findBackups(context, where, volid)
   return backups.find((one) => outcomeOf(tests, one) !== 'failed') ?? backups[0]
 }

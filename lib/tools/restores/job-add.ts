@@ -1,12 +1,12 @@
 import * as z from 'zod'
 import { keyOf } from '../../base/keys.ts'
 import { nameOf } from '../../base/sanitize.ts'
+import { writerOf } from '../../job-steps/writer.ts'
 import { adding, canTake, includes } from '../../proxmox/backup-jobs.ts'
 import { path } from '../../proxmox/path.ts'
-import { writerOf } from '../../upkeep/writer.ts'
 import { defineActionTool, refusal } from '../define-tool.ts'
 import { guestTarget, vmidInput } from '../guests/target.ts'
-import { upkeepOf } from '../start-job.ts'
+import { clusterJobsOf } from '../start-job.ts'
 import { LEAVES_GUEST_ALONE } from './find-backups.ts'
 
 export const backupJobAdd = defineActionTool({
@@ -39,7 +39,7 @@ export const backupJobAdd = defineActionTool({
     }),
   key: ({ vmid }) => keyOf('backup', vmid),
   async prepare(context, { vmid, job: id }) {
-    const { site } = upkeepOf(context)
+    const { site } = clusterJobsOf(context)
     const { label, row } = await guestTarget(context, vmid)
     const read = () => context.proxmox.cluster.backupJobs()
     const jobs = await read()

@@ -4,18 +4,18 @@ import { minutes } from '../../base/clock.ts'
 import { bytes, count } from '../../base/format.ts'
 import { keyOf } from '../../base/keys.ts'
 import { harmless } from '../../base/sanitize.ts'
+import { isSameGuest } from '../../job-steps/settings.ts'
 import type { RestoreTest } from '../../problems/history.ts'
 import { path } from '../../proxmox/path.ts'
 import { isUnfinished, isUsableBackup } from '../../proxmox/storage.ts'
 import type { StorageContent } from '../../proxmox/types.ts'
-import { readBackup, readSettings } from '../../upkeep/copies/plan.ts'
-import { isSameGuest } from '../../upkeep/copies/settings.ts'
-import { testTarget } from '../../upkeep/restores/test-job.ts'
+import { readBackup, readSettings } from '../../restores/plan.ts'
+import { testTarget } from '../../restores/test-job.ts'
 import { defineActionTool, refusal } from '../define-tool.ts'
 import { storageInput } from '../guests/backup.ts'
 import { runInTurn } from '../guests/config-writer.ts'
 import { guestTarget, requireOperateRole, vmidInput } from '../guests/target.ts'
-import { upkeepOf } from '../start-job.ts'
+import { clusterJobsOf } from '../start-job.ts'
 import { LEAVES_GUEST_ALONE, outcomeOf } from './find-backups.ts'
 
 /** The configuration of each is read, to tell whose it is. */
@@ -71,7 +71,7 @@ export const backupPrune = defineActionTool({
   key: ({ vmid }) => keyOf('backup', vmid),
   async prepare(context, { vmid, storage, keep: wanted = {} }) {
     requireOperateRole(context)
-    const { upkeep, site } = upkeepOf(context)
+    const { clusterJobs, site } = clusterJobsOf(context)
     const { nodes } = site.proxmox
     const { ref, label, guest } = await guestTarget(context, vmid)
     if (!guest.nodeOnline) throw refusal('state', 'conflict', `The node of ${label} is offline.`)
@@ -90,7 +90,7 @@ export const backupPrune = defineActionTool({
       patient,
     )
     const marked = new Set(marks.filter(({ mark }) => mark === 'remove').map(({ volid }) => volid))
-    const stays = spared(backups, upkeep.tests.of(site.id, vmid))
+    const stays = spared(backups, clusterJobs.tests.of(site.id, vmid))
     const present = await readSettings(site, ref)
     const going: StorageContent[] = []
     for (const one of backups
@@ -105,7 +105,7 @@ export const backupPrune = defineActionTool({
       return `${going.includes(one) ? '-' : ' '} ${harmless(one.volid, 200)}${why ? ` (stays: ${why})` : ''}`
     }
     const freed = bytes(going.reduce((sum, { size = 0 }) => sum + size, 0))
-    const busy = upkeep.jobs.openOn(testTarget({ site: site.id, original: ref }))
+    const busy = clusterJobs.jobs.openOn(testTarget({ site: site.id, original: ref }))
     return {
       label,
       targets: [],

@@ -5,21 +5,15 @@ import { age, bytes, count } from '../../base/format.ts'
 import { keyOf } from '../../base/keys.ts'
 import { RESTORE_POOL } from '../../base/restore-pool.ts'
 import { harmless } from '../../base/sanitize.ts'
-import {
-  kindOf,
-  planRestore,
-  readBackup,
-  readSettings,
-  restoreCall,
-} from '../../upkeep/copies/plan.ts'
-import { isSameGuest } from '../../upkeep/copies/settings.ts'
-import { whyNotOver } from '../../upkeep/restores/restore-job.ts'
-import { foreignBackup } from '../../upkeep/restores/test-job.ts'
+import { isSameGuest } from '../../job-steps/settings.ts'
+import { kindOf, planRestore, readBackup, readSettings, restoreCall } from '../../restores/plan.ts'
+import { whyNotOver } from '../../restores/restore-job.ts'
+import { foreignBackup } from '../../restores/test-job.ts'
 import { defineActionTool, refusal, type ToolContext } from '../define-tool.ts'
 import { chooseStorage, storageInput } from '../guests/backup.ts'
 import { whyUnchangeable } from '../guests/config-writer.ts'
 import { guestTarget, requireOperateRole, vmidInput } from '../guests/target.ts'
-import { startsJob, upkeepOf } from '../start-job.ts'
+import { clusterJobsOf, startsJob } from '../start-job.ts'
 import {
   backupInput,
   describeBackup,
@@ -36,7 +30,7 @@ const planOnAny = async (
   nodes: string[],
   { vmid, backup: volid, storage }: Wanted,
 ) => {
-  const { site } = upkeepOf(context)
+  const { site } = clusterJobsOf(context)
   const failures: AppError[] = []
   for (const node of nodes)
     try {
@@ -158,7 +152,7 @@ export const guestRestoreOver = defineActionTool({
   key: ({ vmid }) => keyOf('guest', vmid),
   async prepare(context, args, onBehalfOf) {
     requireOperateRole(context)
-    const { site } = upkeepOf(context)
+    const { site } = clusterJobsOf(context)
     const { proxmox, clock } = context
     const target = await guestTarget(context, args.vmid)
     const { ref: original, label, state } = target

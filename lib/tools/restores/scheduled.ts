@@ -4,13 +4,13 @@ import { count } from '../../base/format.ts'
 import { keyOf } from '../../base/keys.ts'
 import { harmless } from '../../base/sanitize.ts'
 import type { SiteId } from '../../base/sites.ts'
-import { coveredBy, dueIn, WINDOW_HOURS } from '../../upkeep/restores/due.ts'
-import type { TestPlan } from '../../upkeep/restores/store.ts'
-import type { Upkeep } from '../../upkeep/upkeep.ts'
+import { coveredBy, dueIn, WINDOW_HOURS } from '../../restores/due-tests.ts'
+import type { TestPlan } from '../../restores/test-store.ts'
 import type { Requester } from '../action-store.ts'
+import type { ClusterJobs } from '../cluster-jobs.ts'
 import { defineActionTool, refusal } from '../define-tool.ts'
 import { vmidInput } from '../guests/target.ts'
-import { upkeepOf } from '../start-job.ts'
+import { clusterJobsOf } from '../start-job.ts'
 import type { ToolExecutor } from '../types.ts'
 import { LEAVES_GUEST_ALONE, placeInput, requireChecks, skipInput } from './find-backups.ts'
 import { onCopy, prepareTest, testWords } from './test.ts'
@@ -49,7 +49,7 @@ export const backupTestSchedule = defineActionTool({
     }),
   key: () => keyOf('backup', 'schedule'),
   async prepare(context, { everyDays, hour = 5, vmids, storage, skip = [] }, { by }) {
-    const { upkeep, site } = upkeepOf(context)
+    const { clusterJobs, site } = clusterJobsOf(context)
     const snapshot = context.snapshot()
     const covered = coveredBy({ vmids }, snapshot)
     const unknown = vmids?.find((vmid) => !covered.includes(vmid))
@@ -57,13 +57,13 @@ export const backupTestSchedule = defineActionTool({
     if (storage && !snapshot.storages.some((one) => one.storage === storage))
       throw refusal('storage', 'not-found', `There is no storage ${storage}.`)
     const names = covered.flatMap((vmid) => site.checksOf(vmid).map(({ check }) => check.name))
-    const saved = upkeep.tests.planOf(site.id)?.skip ?? []
+    const saved = clusterJobs.tests.planOf(site.id)?.skip ?? []
     requireChecks(
       skip.filter((name) => !saved.includes(name)),
       names,
     )
     const wanted = everyDays > 0 ? { everyDays, hour, vmids, storage, skip } : undefined
-    const present = () => describe(upkeep.tests.planOf(site.id))
+    const present = () => describe(clusterJobs.tests.planOf(site.id))
     return {
       label: 'the schedule of restore tests',
       targets: [],
@@ -83,7 +83,7 @@ export const backupTestSchedule = defineActionTool({
           : undefined,
       async run() {
         const approved = { approvedBy: by.name, approvedAt: context.clock.now() }
-        upkeep.tests.setPlan(site.id, wanted && { ...wanted, ...approved })
+        clusterJobs.tests.setPlan(site.id, wanted && { ...wanted, ...approved })
         return { outcome: Promise.resolve({ result: 'ok' }) }
       },
       readBack: async () => ({ asExpected: present() === describe(wanted), text: present() }),
@@ -102,10 +102,10 @@ export const backupTestDue = defineActionTool({
   words: testWords,
   input: () => z.strictObject({ vmid: vmidInput }),
   async prepare(context, { vmid }, onBehalfOf) {
-    const { upkeep, site } = upkeepOf(context)
-    const { storage, skip } = upkeep.tests.planOf(site.id) ?? {}
+    const { clusterJobs, site } = clusterJobsOf(context)
+    const { storage, skip } = clusterJobs.tests.planOf(site.id) ?? {}
     const prepared = await prepareTest(context, { vmid, storage, skip }, onBehalfOf)
-    const isDue = dueIn(upkeep, site).includes(vmid)
+    const isDue = dueIn(clusterJobs, site).includes(vmid)
     return isDue ? prepared : { ...prepared, whyNot: `No scheduled test of ${vmid} is due.` }
   },
 })
@@ -121,13 +121,13 @@ const SCHEDULE: Requester = {
 
 /** Starts the next test of a site, unless a copy exists there. What prevents it becomes an incident. */
 export const runDueTests = async (
-  upkeep: Upkeep,
+  clusterJobs: ClusterJobs,
   tools: Pick<ToolExecutor, 'call'>,
   id: SiteId,
 ): Promise<void> => {
-  const site = upkeep.siteOf(id)
-  const [vmid] = dueIn(upkeep, site)
-  if (vmid === undefined || upkeep.copies.open().some((copy) => copy.site === id)) return
+  const site = clusterJobs.siteOf(id)
+  const [vmid] = dueIn(clusterJobs, site)
+  if (vmid === undefined || clusterJobs.copies.open().some((copy) => copy.site === id)) return
   const args = { vmid, ...(id && { cluster: id }) }
   const { state, text, error } = await tools.call({
     tool: 'backup_test_due',
@@ -136,5 +136,5 @@ export const runDueTests = async (
   })
   // STOP and the hourly limits pass.
   if (state !== 'refused' || error?.kind === 'halted' || error?.kind === 'busy') return
-  upkeep.tests.add(id, vmid, { at: upkeep.clock.now(), outcome: 'not-run', text })
+  clusterJobs.tests.add(id, vmid, { at: clusterJobs.clock.now(), outcome: 'not-run', text })
 }

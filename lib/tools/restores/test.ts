@@ -5,9 +5,9 @@ import { count } from '../../base/format.ts'
 import { keyOf } from '../../base/keys.ts'
 import { RESTORE_POOL } from '../../base/restore-pool.ts'
 import { harmless } from '../../base/sanitize.ts'
-import { restoreCall } from '../../upkeep/copies/plan.ts'
-import { insideChecks } from '../../upkeep/copies/try-out.ts'
-import { planTest } from '../../upkeep/restores/test-job.ts'
+import { insideChecks } from '../../restores/copies/try-out.ts'
+import { restoreCall } from '../../restores/plan.ts'
+import { planTest } from '../../restores/test-job.ts'
 import {
   defineActionTool,
   type OnBehalfOf,
@@ -15,7 +15,7 @@ import {
   type ToolContext,
 } from '../define-tool.ts'
 import { guestTarget, requireOperateRole, vmidInput } from '../guests/target.ts'
-import { startsJob, upkeepOf } from '../start-job.ts'
+import { clusterJobsOf, startsJob } from '../start-job.ts'
 import {
   backupInput,
   describeBackup,
@@ -40,7 +40,7 @@ export const prepareTest = async (
   isSearch = false,
 ): Promise<PreparedAction> => {
   requireOperateRole(context)
-  const { site } = upkeepOf(context)
+  const { site } = clusterJobsOf(context)
   const { ref: original, label } = await guestTarget(context, vmid)
   const node = wanted ?? original.node
   const backups = await findBackups(context, { node, vmid }, volid)
@@ -94,7 +94,7 @@ export const prepareTest = async (
 const prepareAsked =
   (isSearch: boolean) => async (context: ToolContext, args: Args, by: OnBehalfOf) => {
     const prepared = await prepareTest(context, args, by, isSearch)
-    const checks = upkeepOf(context).site.checksOf(args.vmid)
+    const checks = clusterJobsOf(context).site.checksOf(args.vmid)
     requireChecks(
       args.skip ?? [],
       checks.map(({ check }) => check.name),

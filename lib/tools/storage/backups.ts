@@ -41,7 +41,7 @@ export const backupStatus = defineReadOnlyTool({
       )
     // A backup can be missing from the list only because a storage could not be read.
     const isComplete = parts.backups.at !== undefined && parts.backups.failure === undefined
-    const tests = context.upkeep?.tests.latest(context.site)
+    const tests = context.clusterJobs?.tests.latest(context.site)
     const sorted = [...found].sort((a, b) => (a.last?.at ?? 0) - (b.last?.at ?? 0))
     const never = found.filter((b) => !b.last).length
     const head = `${count(found.length, 'guest')}, ${never} without a backup${isComplete ? '' : ' (some storages could not be read)'}; ${dataAge(parts.backups, now)}.`

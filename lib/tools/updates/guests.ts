@@ -6,17 +6,17 @@ import { guestRef } from '../../base/sites.ts'
 import { paths } from '../../base/urls.ts'
 import { whyNot } from '../../proxmox/guest-actions.ts'
 import { disksIn } from '../../proxmox/guest-disks.ts'
-import { planRestore, readSettings } from '../../upkeep/copies/plan.ts'
-import { whyNotOver } from '../../upkeep/restores/restore-job.ts'
-import { newRunName, readWaiting } from '../../upkeep/updates/manager.ts'
-import { countPackages, describePackage, whyNoUpdate } from '../../upkeep/updates/packages.ts'
-import { isRehearsalOf, lastResults, type UpdateResult } from '../../upkeep/updates/results.ts'
-import { canSnapshot } from '../../upkeep/updates/way-back.ts'
+import { planRestore, readSettings } from '../../restores/plan.ts'
+import { whyNotOver } from '../../restores/restore-job.ts'
+import { newRunName, readWaiting } from '../../updates/manager.ts'
+import { countPackages, describePackage, whyNoUpdate } from '../../updates/packages.ts'
+import { isRehearsalOf, lastResults, type UpdateResult } from '../../updates/results.ts'
+import { canSnapshot } from '../../updates/way-back.ts'
 import { defineActionTool, type Listing, refusal, type ToolContext } from '../define-tool.ts'
 import { chooseStorage, storageInput } from '../guests/backup.ts'
 import { guestTarget, requireOperateRole, vmidInput } from '../guests/target.ts'
 import { LEAVES_GUEST_ALONE, placeInput, skipInput } from '../restores/find-backups.ts'
-import { startsJob, upkeepOf } from '../start-job.ts'
+import { clusterJobsOf, startsJob } from '../start-job.ts'
 
 const MOST_GUESTS = 30
 const AT_ONCE = 4
@@ -29,10 +29,10 @@ const saveToInput = storageInput.optional().meta({ description: 'Backup storage.
 
 /** Throws why the guest cannot be updated. */
 const readGuest = async (context: ToolContext, vmid: number) => {
-  const { upkeep, site } = upkeepOf(context)
+  const { clusterJobs, site } = clusterJobsOf(context)
   const target = await guestTarget(context, vmid)
   const { ref, label } = target
-  const open = upkeep.jobs.openOn(keyOf('guest', guestRef({ site: site.id, vmid })))
+  const open = clusterJobs.jobs.openOn(keyOf('guest', guestRef({ site: site.id, vmid })))
   const busy = whyNot('shutdown', target.guest) ?? (open && `${open.title} is still running.`)
   if (busy) throw refusal('state', 'conflict', busy)
   const [waiting, settings] = await Promise.all([
@@ -64,7 +64,7 @@ const planBackup = async (
   // Named as on a backup server, where the size is that of the data.
   const volid = `${store.storage}:backup/${kind === 'lxc' ? 'ct' : 'vm'}/`
   const backup = { volid, at: 0, size: used }
-  await planRestore(upkeepOf(context).site, settings, { node, backup, storage })
+  await planRestore(clusterJobsOf(context).site, settings, { node, backup, storage })
   return store.storage
 }
 
@@ -85,7 +85,7 @@ const listingOf = ({ label, packages, rehearsal }: Planned): Listing[] => {
 
 const factsOf = (context: ToolContext, guest: Planned): string[] => {
   const { label, ref, saveTo, rehearsal, settings } = guest
-  const checks = upkeepOf(context).site.checksOf(ref.vmid)
+  const checks = clusterJobsOf(context).site.checksOf(ref.vmid)
   const unsaved = disksIn(settings).filter((disk) => !disk.isCdrom && !disk.isBackedUp)
   return [
     rehearsal
@@ -145,8 +145,8 @@ export const guestUpdate = defineActionTool({
   key: ({ vmids }) => keyOf('guest', vmids[0]!),
   async prepare(context, { vmids, keepSnapshot = false, saveTo }, onBehalfOf) {
     requireOperateRole(context)
-    const { upkeep, site } = upkeepOf(context)
-    const results = lastResults(upkeep.jobs, site.id)
+    const { clusterJobs, site } = clusterJobsOf(context)
+    const results = lastResults(clusterJobs.jobs, site.id)
     const planned = await inBatches(vmids, async (vmid): Promise<Planned> => {
       const guest = await readGuest(context, vmid)
       const last = results.get(vmid)

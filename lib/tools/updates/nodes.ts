@@ -3,18 +3,13 @@ import { createHash } from 'node:crypto'
 import * as z from 'zod'
 import { keyOf } from '../../base/keys.ts'
 import { harmless } from '../../base/sanitize.ts'
+import { hostKeysIn, rawKeysIn } from '../../job-steps/settings.ts'
 import { disksIn } from '../../proxmox/guest-disks.ts'
 import type { GuestResource } from '../../proxmox/types.ts'
-import { readSettings } from '../../upkeep/copies/plan.ts'
-import { hostKeysIn, rawKeysIn } from '../../upkeep/copies/settings.ts'
-import { newRunName, readWaiting } from '../../upkeep/updates/manager.ts'
-import type { NodeUpdate } from '../../upkeep/updates/node-job.ts'
-import {
-  countPackages,
-  describePackage,
-  hasKernel,
-  whyNoUpdate,
-} from '../../upkeep/updates/packages.ts'
+import { readSettings } from '../../restores/plan.ts'
+import { newRunName, readWaiting } from '../../updates/manager.ts'
+import type { NodeUpdate } from '../../updates/node-job.ts'
+import { countPackages, describePackage, hasKernel, whyNoUpdate } from '../../updates/packages.ts'
 import { defineActionTool, refusal, type ToolContext } from '../define-tool.ts'
 import { findNode, nodeInput } from '../find-target.ts'
 import { requireOperateRole } from '../guests/target.ts'
@@ -25,7 +20,7 @@ import {
   requireQuorumWithout,
 } from '../nodes/quorum-check.ts'
 import { LEAVES_GUEST_ALONE } from '../restores/find-backups.ts'
-import { startsJob, upkeepOf } from '../start-job.ts'
+import { clusterJobsOf, startsJob } from '../start-job.ts'
 
 const MOST_NODES = 32
 
@@ -44,7 +39,7 @@ const namesOf = (guests: readonly GuestResource[]): string =>
  */
 const planMoves = async (context: ToolContext, node: string, running: GuestResource[]) => {
   const on = (name: string) => running.filter((guest) => guest.node === name)
-  const { site } = upkeepOf(context)
+  const { site } = clusterJobsOf(context)
   const others = (await site.proxmox.nodes.list()).filter(
     (row) => row.node !== node && row.status === 'online',
   )
@@ -83,7 +78,7 @@ const planMoves = async (context: ToolContext, node: string, running: GuestResou
 type Options = { reboot: boolean; migrate: boolean }
 
 const planNode = async (context: ToolContext, node: string, { reboot, migrate }: Options) => {
-  const { site } = upkeepOf(context)
+  const { site } = clusterJobsOf(context)
   const { packages } = await readWaiting(site, node, node)
   const why = whyNoUpdate(packages)
   if (why) throw refusal('state', 'conflict', `${node} is not updated: ${why}`)

@@ -3,9 +3,9 @@ import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { backupStates } from '../../../lib/cluster/state/tasks.ts'
 import { contentRows } from '../../../lib/proxmox/storage.ts'
+import { approveCall, runJob } from '../../support/run-job.ts'
 import { openTestJarvis } from '../../support/test-jarvis.ts'
 import { until } from '../../support/until.ts'
-import { approveCall, runJob } from '../../support/upkeep.ts'
 
 const backups = suite('pages of backups')
 backups.before.each(async (t) => {

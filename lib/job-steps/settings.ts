@@ -1,0 +1,69 @@
+/** Reads the configuration of a guest or a backup: what ties it to its node. Pure. */
+import { disksIn } from '../proxmox/guest-disks.ts'
+import type { GuestKind, Vmid } from '../proxmox/types.ts'
+
+export type Settings = Record<string, string>
+
+/** The text of `extractconfig`. Raw lines of a container keep their names, such as `lxc.idmap`. */
+export const parseSettings = (text: string): Settings => {
+  const [current = ''] = text.split(/^\[/m)
+  const pairs = [...current.matchAll(/^([a-z][\w.-]*)\s*[:=][ \t]*(.*?)\s*$/gm)]
+  return Object.fromEntries(pairs.map(([, key, value]) => [key!, value!]))
+}
+
+/** `GET config` has the raw lines as a list of pairs. */
+export const settingsOf = ({ lxc, ...rest }: Record<string, unknown>): Settings =>
+  Object.fromEntries(
+    [...Object.entries(rest), ...(Array.isArray(lxc) ? lxc : [])].map(([k, v]) => [k, String(v)]),
+  )
+
+/** Devices and programs of the node. Only root may restore or remove them. */
+export const hostKeysIn = (settings: Settings): string[] =>
+  Object.keys(settings).filter((key) =>
+    /^(?:usb|serial)\d+$/.test(key)
+      ? !/^(?:host=)?spice\b|^socket$/.test(settings[key]!)
+      : /^(?:(?:dev|hostpci|parallel|virtiofs)\d+|hookscript|args|ivshmem)$/.test(key),
+  )
+
+/** Raw lines that give a container no mount, device or network. */
+export const HARMLESS_RAW = ['lxc.idmap', 'lxc.apparmor.profile', 'lxc.cap.drop']
+
+export const rawKeysIn = (settings: Settings): string[] =>
+  Object.keys(settings).filter((key) => key.startsWith('lxc.'))
+
+/** Disks that Proxmox has not made for this guest: those of the node or of the original, and CDs. */
+export const foreignDisksIn = (settings: Settings, vmid: Vmid): string[] =>
+  disksIn(settings)
+    .filter(({ volume, storage }) =>
+      storage ? !new RegExp(`[:/](?:vm|subvol)-${vmid}-[^/]*$`).test(volume) : volume !== 'none',
+    )
+    .map(({ key }) => key)
+
+const cardsIn = (settings: Settings) =>
+  Object.entries(settings).filter(([key]) => /^net\d+$/.test(key))
+
+/** The cards that are connected, with the values that disconnect them. */
+export const disconnecting = (settings: Settings): Settings =>
+  Object.fromEntries(
+    cardsIn(settings)
+      .filter(([, card]) => !card.split(',').includes('link_down=1'))
+      .map(([key, card]) => [key, `${card.replace(/,?link_down=\w+/, '')},link_down=1`]),
+  )
+
+/** Why only root can restore it; undefined if a token can. */
+export const whyRoot = (settings: Settings, kind: GuestKind): string | undefined => {
+  if (kind === 'lxc' && settings.unprivileged !== '1') return 'it is a privileged container'
+  const disks = kind === 'qemu' ? disksIn(settings).filter(({ volume }) => volume[0] === '/') : []
+  const [key] = [...hostKeysIn(settings), ...rawKeysIn(settings), ...disks.map((d) => d.key)]
+  return key && `it has the setting ${key}`
+}
+
+/** Two sites can write backups with one VMID to the same storage, and VMIDs are reused. */
+export const isSameGuest = (a: Settings, b: Settings): boolean => {
+  const macsOf = (settings: Settings): string[] =>
+    cardsIn(settings).flatMap(([, card]) => /(?:\w\w:){5}\w\w/.exec(card.toLowerCase()) ?? [])
+  const [first, second] = [macsOf(a), macsOf(b)]
+  return first.length > 0 && second.length > 0
+    ? first.some((mac) => second.includes(mac))
+    : (a.hostname ?? a.name) === (b.hostname ?? b.name)
+}

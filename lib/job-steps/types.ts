@@ -1,0 +1,33 @@
+/** What the jobs for restores and updates work with. */
+import type { Clock } from '../base/clock.ts'
+import type { SiteId } from '../base/sites.ts'
+import type { CheckState } from '../checks/types.ts'
+import type { Cluster } from '../cluster/cluster.ts'
+import type { StepContext } from '../jobs/types.ts'
+import type { Proxmox } from '../proxmox/client.ts'
+import type { TokenRole, Vmid } from '../proxmox/types.ts'
+import type { Ssh } from '../ssh/ssh.ts'
+
+/** One site, with the names that Proxmox has there. */
+export type JobSite = {
+  id: SiteId
+  clock: Clock
+  proxmox: Proxmox
+  cluster: Cluster
+  /** Undefined without an SSH key. */
+  ssh: Pick<Ssh, 'exec'> | undefined
+  hasRole(role: TokenRole): boolean
+  addressOf(vmid: Vmid): string | undefined
+  /** The checks of a guest that are not paused. */
+  checksOf(vmid: Vmid): CheckState[]
+  /** Runs them now, and returns their new states. */
+  runChecks(vmid: Vmid): Promise<CheckState[]>
+  /** Its waiting packages are counted anew. */
+  forgetUpdates(vmid: Vmid): void
+}
+
+/** The input of each job has its site. */
+export type InSite = { site?: SiteId }
+
+/** What building blocks need of the step that calls them. */
+export type Step = Omit<StepContext<unknown>, 'input'>

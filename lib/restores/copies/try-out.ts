@@ -1,0 +1,194 @@
+/** Runs the service checks of a guest inside its copy, which has no network. */
+import { isIPv4 } from 'node:net'
+import { minutes, seconds, sleep } from '../../base/clock.ts'
+import { AppError } from '../../base/errors.ts'
+import { count } from '../../base/format.ts'
+import { harmless, nameOf } from '../../base/sanitize.ts'
+import type { CheckState } from '../../checks/types.ts'
+import { parseLook } from '../../cluster/inside/parse.ts'
+import { guestScript, runInside } from '../../cluster/inside/run.ts'
+import { LOOK } from '../../cluster/inside/script.ts'
+import type { Inside, Owner } from '../../cluster/inside/types.ts'
+import { isRunning } from '../../job-steps/power.ts'
+import type { JobSite, Step } from '../../job-steps/types.ts'
+import type { RestoreTest } from '../../problems/history.ts'
+import type { GuestRef } from '../../proxmox/guests.ts'
+import type { Vmid } from '../../proxmox/types.ts'
+import { readSettings } from '../plan.ts'
+import type { Copy } from './store.ts'
+
+/** Without a network, a guest can wait two minutes for DHCP. */
+const BOOT_MS = minutes(5)
+/** Of a guest that Jarvis cannot look into. */
+const STAYS_UP_MS = seconds(20)
+const COMMAND_MS = seconds(25)
+
+const namedOwner = ({ check: { unit, container }, owner }: CheckState): Owner | undefined =>
+  unit || container ? owner : undefined
+
+/** Those that have passed once, and name a port or a service of the guest itself. */
+export const insideChecks = (
+  site: JobSite,
+  vmid: Vmid,
+  skip: readonly string[] = [],
+): CheckState[] =>
+  site.checksOf(vmid).filter(({ check, owner, hasPassed }) => {
+    const isSkipped = skip.some((name) => name.toLowerCase() === check.name.toLowerCase())
+    const isOwn = owner !== undefined || (check.port && check.host === site.addressOf(vmid))
+    return hasPassed && !isSkipped && isOwn && check.type !== 'push' && check.type !== 'ping'
+  })
+
+/**
+ * `$1`: the VMID of a container, whose network the node's curl enters; empty in a virtual machine.
+ * `$2`: URL. `$3`: keyword. `$4`: seconds. Then the addresses to try: one from DHCP is missing here.
+ */
+const ASK_HTTP = guestScript(
+  'ask-http',
+  `command -v curl >/dev/null || exit 69
+enter=; [ -n "$1" ] && { pid=$(lxc-info -n "$1" -pH) && [ -n "$pid" ] || exit 1; enter="nsenter -t $pid -n"; }
+url=$2 keyword=$3 limit=$4; shift 4
+for to; do
+  page=$($enter curl -q -gskL --noproxy '*' --max-redirs 5 --proto =http,https -m "$limit" \\
+    --connect-to "::$to:" -w '\\n%{http_code}' --url "$url" | tail -c 1048576 | tr -d '\\000')
+  status=$(printf %s "$page" | tail -n 1)
+  [ "$status" = 000 ] || break
+done
+case $page in *"$keyword"*) echo "$status found" ;; *) echo "$status missing" ;; esac`,
+)
+
+type Asking = {
+  site: JobSite
+  ssh: NonNullable<JobSite['ssh']>
+  copy: Copy
+  signal: AbortSignal
+}
+
+/** Undefined: it passes, or the virtual machine has no curl and its open port must do. */
+const askHttp = async ({ ssh, copy, signal }: Asking, { check }: CheckState) => {
+  const { http = '', keyword = '', host = '', timeoutSeconds, status: accepted } = check
+  const args = [
+    http,
+    keyword,
+    `${Math.min(timeoutSeconds, 10)}`,
+    ...[host].filter(isIPv4),
+    '127.0.0.1',
+  ]
+  const options = { timeoutMs: COMMAND_MS, signal }
+  const { code, stdout } = await (copy.kind === 'lxc'
+    ? ssh.exec(copy.node, ['sh', '-c', ASK_HTTP, 'sh', `${copy.vmid}`, ...args], options)
+    : runInside(ssh, copy, { script: ASK_HTTP, args: ['', ...args], ...options }))
+  if (code === 69) return undefined
+  const [, status, word] = /^([1-5]\d\d) (found|missing)$/m.exec(stdout) ?? []
+  if (!status) return 'no answer'
+  if (!(accepted?.includes(Number(status)) ?? Number(status) < 400)) return `HTTP ${status}`
+  return word === 'found' ? undefined : 'keyword not found'
+}
+
+const stateOf = ({ kind, name }: Owner, { units, containers }: Inside): string | undefined =>
+  (kind === 'unit' ? units : containers)?.find((one) => one.name === name)?.state
+
+/** `isFinal`: systemd has given up. A DNS server cannot resolve here, so its open port counts. */
+const judge = async (asking: Asking, state: CheckState, inside: Inside) => {
+  const { check, owner } = state
+  const named = namedOwner(state)
+  const protocol = check.type === 'dns' ? 'udp' : 'tcp'
+  const isOpen = inside.ports.some((one) => one.port === check.port && one.protocol === protocol)
+  const isUp = named ? /^(?:active|running)$/.test(stateOf(named, inside) ?? '') : isOpen
+  if (!isUp && owner && stateOf(owner, inside) === 'failed')
+    return { text: `${nameOf(owner.name)} has failed`, isFinal: true }
+  if (!isUp) return { text: named ? `${nameOf(named.name)} does not run` : 'its port is closed' }
+  const text = !named && check.type === 'http' ? await askHttp(asking, state) : undefined
+  return text === undefined ? undefined : { text }
+}
+
+/** `at`: since when it works (ms), without the time for which it was watched. */
+export type Tried = { proof: RestoreTest['proof']; text: string; at: number }
+
+const broken = (text: string): AppError =>
+  new AppError('failed', text, {
+    code: 'bad-backup',
+    next: 'A service that needs the network cannot work in the copy: leave its check out with skip.',
+  })
+
+/** The option is often set for a VM in which no agent is installed. */
+const lacksAgent = async (site: JobSite, ssh: Asking['ssh'], vm: GuestRef): Promise<boolean> => {
+  // A paused VM has the status running, too.
+  const state = await site.proxmox.guests.status(vm).catch(() => undefined)
+  if (state?.qmp !== 'running') return false
+  const ping = ['qm', 'agent', `${vm.vmid}`, 'ping']
+  const { stderr } = await ssh.exec(vm.node, ping, { timeoutMs: COMMAND_MS })
+  return /guest agent is not running/i.test(stderr)
+}
+
+/**
+ * Waits for the copy to boot and its checks to pass. Throws with the code `bad-backup` if they do not.
+ * Without checks, no answer is demanded of a VM whose running `original` gives none either.
+ */
+export const tryOut = async (
+  site: JobSite,
+  { signal, report }: Step,
+  copy: Copy,
+  checks: readonly CheckState[],
+  original?: GuestRef,
+): Promise<Tried> => {
+  const { ssh, clock } = site
+  const demandRunning = async (): Promise<void> => {
+    if (!(await isRunning(site, copy))) throw broken('The copy has stopped by itself.')
+  }
+  const began = clock.now()
+  const { agent = '' } = await readSettings(site, copy)
+  const whyBlind = async (): Promise<string | undefined> => {
+    if (!ssh) return 'Jarvis has no SSH'
+    if (copy.kind === 'lxc') return undefined
+    if (!/^(?:enabled=)?1\b|,enabled=1/.test(agent)) return 'it has no guest agent'
+    const isMute = original && checks.length === 0 && (await lacksAgent(site, ssh, original))
+    return isMute ? 'its guest agent does not run' : undefined
+  }
+  const why = await whyBlind()
+  if (!ssh || why) {
+    await sleep(clock, STAYS_UP_MS, signal)
+    await demandRunning()
+    return {
+      proof: 'start',
+      at: began,
+      text: `it starts; nothing inside was checked, because ${why}`,
+    }
+  }
+  let upAt: number | undefined
+  for (;;) {
+    const look = await runInside(ssh, copy, { script: LOOK, timeoutMs: COMMAND_MS, signal })
+    signal.throwIfAborted()
+    const inside = look.code === 0 ? parseLook(look.stdout, clock.now()) : undefined
+    // A Windows guest has an agent and no sh.
+    const answers =
+      inside ??
+      (copy.kind === 'qemu' && (await agentAnswers(ssh, copy, signal)) ? 'agent' : undefined)
+    const failures: { text: string; isFinal?: boolean }[] = answers
+      ? []
+      : [{ text: 'it does not answer' }]
+    for (const state of inside ? checks : []) {
+      const found = await judge({ site, ssh, copy, signal }, state, inside!)
+      if (found) failures.push({ ...found, text: `${harmless(state.check.name)}: ${found.text}` })
+    }
+    if (answers) upAt ??= clock.now()
+    const isChecked = inside !== undefined && checks.length > 0
+    const isSettled = isChecked || clock.now() - began >= STAYS_UP_MS
+    if (failures.length === 0 && isSettled)
+      return isChecked
+        ? { proof: 'checks', at: clock.now(), text: `${count(checks.length, 'check')} passed` }
+        : { proof: 'boot', at: upAt ?? began, text: 'it boots; no service was checked' }
+    const text = failures.map((failure) => failure.text).join('; ')
+    if (failures.some(({ isFinal }) => isFinal) || clock.now() - began > BOOT_MS)
+      throw broken(`In the copy, ${text}.`)
+    if (!answers) await demandRunning()
+    report(text ? `waits: ${text}` : 'watches whether it stays up')
+    const isEager = text && clock.now() - began < seconds(15)
+    await sleep(clock, isEager ? 300 : seconds(3), signal)
+  }
+}
+
+const agentAnswers = async (ssh: Asking['ssh'], { node, vmid }: Copy, signal: AbortSignal) => {
+  const exec = (words: string[]) => ssh.exec(node, words, { timeoutMs: COMMAND_MS, signal })
+  const { code, stdout } = await exec(['qm', 'agent', `${vmid}`, 'get-osinfo'])
+  return code === 0 && /mswindows/.test(stdout)
+}

@@ -1,0 +1,191 @@
+/** Plans a restore from the configuration in the backup. Only reads. */
+import { minutes } from '../base/clock.ts'
+import { AppError, toAppError } from '../base/errors.ts'
+import { bytes } from '../base/format.ts'
+import { harmless } from '../base/sanitize.ts'
+import {
+  hostKeysIn,
+  parseSettings,
+  type Settings,
+  settingsOf,
+  whyRoot,
+} from '../job-steps/settings.ts'
+import type { JobSite } from '../job-steps/types.ts'
+import { type Disk, disksIn } from '../proxmox/guest-disks.ts'
+import type { GuestRef } from '../proxmox/guests.ts'
+import { path } from '../proxmox/path.ts'
+import type { GuestKind, StorageRow } from '../proxmox/types.ts'
+
+/** `at` in ms; `size` in bytes, compressed unless it is on a backup server. */
+export type Backup = { volid: string; at: number; size: number }
+
+export type RestorePlan = {
+  node: string
+  kind: GuestKind
+  backup: Backup
+  asRoot: boolean
+  /** Where its disks go. */
+  params: Record<string, string>
+  storages: string[]
+  /** Keys of what the backup lacks, and of what a restore beside the original does without. */
+  leftOut: string[]
+  /**
+   * Set after a restore over the guest: a container's mounts of the node's folders, so that nothing is
+   * unpacked into them, and the disks of a VM that backups leave out, which Proxmox detaches.
+   */
+  binds: Settings
+  memoryMiB: number
+}
+
+export const kindOf = (volid: string): GuestKind =>
+  /vzdump-(?:lxc|openvz)-|:backup\/ct\//.test(volid) ? 'lxc' : 'qemu'
+
+/** Failures that say nothing about the backup. `vma` reports a full storage as a failed `blk_pwrite`. */
+const NOT_THE_BACKUP =
+  /no space|out of space|quota|free space|not online|not available|activate storage|connect|timed? ?out|time-out|permission|quorum|\block|blk_(?:pwrite|flush)|already exists|interrupt|does not exist|certificate/i
+
+/** Gives a failure of Proxmox the code `bad-backup`, unless it names another cause. */
+export const blameBackup = (thrown: unknown): never => {
+  const error = toAppError(thrown)
+  if (error.kind !== 'failed' || NOT_THE_BACKUP.test(error.message)) throw thrown
+  throw new AppError('failed', `The backup cannot be restored. ${error.message}`, {
+    code: 'bad-backup',
+  })
+}
+
+export const readSettings = async (
+  { proxmox }: JobSite,
+  { node, kind, vmid }: GuestRef,
+): Promise<Settings> => settingsOf(await proxmox.get(path`/nodes/${node}/${kind}/${vmid}/config`))
+
+export const readBackup = async (
+  { proxmox }: JobSite,
+  node: string,
+  volume: string,
+): Promise<Settings> => {
+  const options = { role: 'operate', timeout: minutes(2) } as const
+  const text = await proxmox
+    .get<string>(path`/nodes/${node}/vzdump/extractconfig`, { volume }, options)
+    .catch(blameBackup)
+  const settings = parseSettings(String(text ?? ''))
+  // Proxmox ignores an error of the decompressor here.
+  if (Object.keys(settings).length > 0) return settings
+  throw new AppError('failed', 'The backup cannot be restored: it has no readable configuration.', {
+    code: 'bad-backup',
+  })
+}
+
+/** Archives were rarely seen to unpack to more than this many times their size. */
+const UNPACKS_TO = 3
+/** A full thin pool stops every guest on it, so this share stays free. */
+const RESERVE = 0.05
+
+const neededOn = (
+  { type }: StorageRow,
+  disks: readonly Disk[],
+  { volid, size }: Backup,
+): number => {
+  const declared = disks.reduce((sum, { gib }) => sum + gib * 2 ** 30, 0)
+  const data = /:backup\/(?:ct|vm)\//.test(volid) ? size : size * UNPACKS_TO
+  return type === 'lvm' ? declared : Math.min(data, declared || data)
+}
+
+export type Wanted = {
+  node: string
+  backup: Backup
+  /** Default: where the disks were. */
+  storage?: string | undefined
+  /** The present settings of the guest to restore over. Its host mounts stay, and its room is freed. */
+  over?: Settings | undefined
+}
+
+/** Throws `conflict` if the restore would delete one of them. */
+const excludedDisks = (present: Settings, restored: readonly Disk[]): Disk[] => {
+  const excluded = disksIn(present).filter(({ isCdrom, isBackedUp }) => !isCdrom && !isBackedUp)
+  const lost = excluded.filter(({ key }) => restored.some((disk) => disk.key === key))
+  if (lost.length === 0) return excluded
+  throw new AppError(
+    'conflict',
+    `The restore would replace ${lost.map(({ key }) => key).join(', ')}, whose present state no backup holds.`,
+    { next: 'Include it in backups, or restore beside the guest.' },
+  )
+}
+
+/** Throws `conflict` with what is missing. */
+export const planRestore = async (
+  site: JobSite,
+  settings: Settings,
+  { node, backup, storage, over }: Wanted,
+): Promise<RestorePlan> => {
+  const kind = kindOf(backup.volid)
+  if (settings.template === '1')
+    throw new AppError('conflict', 'This is the backup of a template.', {
+      next: 'Restore it in Proxmox.',
+    })
+  const all = disksIn(settings).filter(({ isCdrom }) => !isCdrom)
+  const disks = all.filter(({ isBackedUp }) => isBackedUp)
+  const [bindsFrom, binds] =
+    kind === 'qemu' && over
+      ? [over, excludedDisks(over, disks)]
+      : [settings, kind === 'lxc' ? all.filter((disk) => !disk.storage) : []]
+  const placeOf = (disk: Disk): string => storage ?? disk.storage ?? ''
+  const storages = [...new Set(disks.map(placeOf))]
+  // Over a guest, the token may name one storage, and no mounts.
+  const isPlain = over && binds.length === 0 && (kind === 'qemu' || storages.length === 1)
+  const notPlain =
+    kind === 'lxc'
+      ? 'it has a host mount, or disks on several storages'
+      : 'its disks without backup must be attached again'
+  const reason = whyRoot(settings, kind) ?? (over && !isPlain && notPlain)
+  const asRoot = Boolean(reason) || !site.hasRole('restore')
+  if (asRoot && !site.ssh) throw noAccess(reason)
+
+  const content = kind === 'lxc' ? 'rootdir' : 'images'
+  const usable = (await site.proxmox.nodes.storages(node)).filter(
+    (row) => row.active && row.content.includes(content),
+  )
+  const choices = usable.map((row) => `${row.storage} (${bytes(row.avail)} free)`).join(', ')
+  for (const name of storages) {
+    const row = usable.find((one) => one.storage === name)
+    const next = `Make room, or choose another storage. ${node} has: ${choices || 'none for such disks'}.`
+    if (!row)
+      throw new AppError('conflict', `${node} has no storage ${harmless(name)} for its disks.`, {
+        next,
+      })
+    const here = disks.filter((disk) => placeOf(disk) === name)
+    const needed = neededOn(row, here, backup)
+    if (!over && needed + RESERVE * (row.total ?? 0) > (row.avail ?? 0))
+      throw new AppError(
+        'conflict',
+        `There is no room for the copy: it needs about ${bytes(needed)}, and ${name} has ${bytes(row.avail)} free, of which ${bytes(RESERVE * (row.total ?? 0))} are kept in reserve.`,
+        { next },
+      )
+  }
+  // A container gets only the mounts that are named, once `rootfs` is.
+  const mounts = disks.map((disk) => [
+    disk.key,
+    [`${placeOf(disk)}:${Number(disk.gib.toFixed(9))}`, ...disk.options].join(','),
+  ])
+  const ofContainer = isPlain ? { storage: storages[0] } : Object.fromEntries(mounts)
+  const missing = all.filter((disk) => !disks.includes(disk)).map(({ key }) => key)
+  return {
+    ...{ node, kind, backup, asRoot, storages },
+    params: kind === 'lxc' ? ofContainer : storage ? { storage } : {},
+    leftOut: [...missing, ...hostKeysIn(settings)],
+    binds: Object.fromEntries(binds.map(({ key }) => [key, bindsFrom[key]!])),
+    memoryMiB: Number(/\d+/.exec(settings.memory ?? '')?.[0] ?? 512),
+  }
+}
+
+const noAccess = (reason: string | false | undefined): AppError =>
+  reason
+    ? new AppError('conflict', `Only root can restore this backup, because ${reason}.`, {
+        next: 'Connect SSH at /settings/ssh.',
+      })
+    : new AppError('conflict', 'A restore needs SSH, or an API token with the role restore.', {
+        next: 'Connect SSH at /settings/ssh, or create the token: ./jarvis setup --add restore',
+      })
+
+/** For approval cards and dry runs. */
+export const restoreCall = ({ node, kind, backup, asRoot }: RestorePlan, more: string): string =>
+  `${asRoot ? `ssh ${node} pvesh create` : 'POST'} /nodes/${node}/${kind} ${harmless(backup.volid, 200)} ${more}`

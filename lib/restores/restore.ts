@@ -1,0 +1,109 @@
+/** Restores a backup as a new guest that is cut off from the network and from its node. */
+import { AppError } from '../base/errors.ts'
+import { RESTORE_POOL, RESTORE_POOL_COMMENT } from '../base/restore-pool.ts'
+import { guestScript } from '../cluster/inside/run.ts'
+import { taskType } from '../job-steps/power.ts'
+import {
+  disconnecting,
+  foreignDisksIn,
+  HARMLESS_RAW,
+  hostKeysIn,
+  rawKeysIn,
+  type Settings,
+} from '../job-steps/settings.ts'
+import { demandSuccess, runTask } from '../job-steps/task.ts'
+import type { JobSite, Step } from '../job-steps/types.ts'
+import { runOnNode, writerOf } from '../job-steps/writer.ts'
+import type { GuestRef } from '../proxmox/guests.ts'
+import { type Params, path } from '../proxmox/path.ts'
+import type { Vmid } from '../proxmox/types.ts'
+import { blameBackup, type RestorePlan, readSettings } from './plan.ts'
+
+export const pathOf = ({ node, kind, vmid }: GuestRef): string =>
+  path`/nodes/${node}/${kind}/${vmid}`
+
+/** Never starts the guest: `unique` would reconnect the cards of a container. */
+export const restoreAs = (
+  site: JobSite,
+  step: Step,
+  plan: RestorePlan,
+  vmid: Vmid,
+  more: Params,
+): Promise<void> => {
+  const { node, kind, backup } = plan
+  const source =
+    kind === 'lxc' ? { ostemplate: backup.volid, restore: 1 } : { archive: backup.volid }
+  const task = { name: `restore ${vmid}`, node, vmid, type: taskType(plan, 'restore') }
+  return runTask(site, step, task, async () => {
+    await site.proxmox.cluster.proveWritable(node)
+    const params = { vmid, ...source, ...plan.params, ...more }
+    return writerOf(site, plan)('POST', path`/nodes/${node}/${kind}`, params)
+  })
+}
+
+/** Otherwise it would inherit the start at boot, the protection and the marks of the original. */
+export const restoreNew = async (
+  site: JobSite,
+  step: Step,
+  plan: RestorePlan,
+  { vmid, description, unique }: { vmid: Vmid; description: string; unique: boolean },
+): Promise<void> => {
+  const pools = await site.proxmox.get<{ poolid: string }[]>('/pools')
+  if (plan.asRoot && !pools.some(({ poolid }) => poolid === RESTORE_POOL)) {
+    const pool = { poolid: RESTORE_POOL, comment: RESTORE_POOL_COMMENT }
+    demandSuccess(await (await writerOf(site, plan)('POST', '/pools', pool)).outcome)
+  }
+  const more = { pool: RESTORE_POOL, onboot: 0, protection: 0, description, unique }
+  await restoreAs(site, step, plan, vmid, more).catch(blameBackup)
+}
+
+/** All that a failed restore leaves of a VM (qemu-server, `restore_vma_archive`). */
+export const isEmptyVm = ({ kind }: GuestRef, { digest: _, ...settings }: Settings): boolean =>
+  kind === 'qemu' && settings.memory === '128' && Object.keys(settings).length === 1
+
+/** It has not joined the pool, so the token cannot delete it. */
+export const removeEmptyVm = async (site: JobSite, ref: GuestRef): Promise<void> => {
+  if (!site.ssh)
+    throw new AppError('conflict', `The failed restore has left the empty VM ${ref.vmid}.`, {
+      next: 'Delete it in Proxmox, or connect SSH at /settings/ssh.',
+    })
+  const write = writerOf(site, { node: ref.node, asRoot: true })
+  demandSuccess(await (await write('DELETE', pathOf(ref))).outcome)
+}
+
+/** The API cannot change raw lines. `$1`: the VMID. */
+const DROP_RAW = guestScript(
+  'drop-raw-lines',
+  `sed -i -E '/^lxc\\./{/^(${HARMLESS_RAW.join('|')}) *[:=]/!d}' "/etc/pve/lxc/$1.conf"`,
+)
+
+const tiesIn = (settings: Settings, vmid: Vmid) => ({
+  cards: disconnecting(settings),
+  keys: [...hostKeysIn(settings), ...foreignDisksIn(settings, vmid)],
+  raw: rawKeysIn(settings).filter((key) => !HARMLESS_RAW.includes(key)),
+})
+
+/** Reads the configuration back. Throws `conflict` unless nothing connects the guest to anything. */
+export const demandIsolated = async (site: JobSite, ref: GuestRef): Promise<void> => {
+  const { cards, keys, raw } = tiesIn(await readSettings(site, ref), ref.vmid)
+  const left = [...Object.keys(cards), ...keys, ...raw]
+  if (left.length > 0)
+    throw new AppError('conflict', `${ref.vmid} is not started: it still has ${left.join(', ')}.`)
+}
+
+/** Returns what it has done, in a few words. */
+export const isolate = async (
+  site: JobSite,
+  guest: GuestRef & { asRoot: boolean },
+): Promise<string> => {
+  const { cards, keys, raw } = tiesIn(await readSettings(site, guest), guest.vmid)
+  if (raw.length > 0) demandSuccess(await runOnNode(site, guest.node, DROP_RAW, [`${guest.vmid}`]))
+  const changes = { ...cards, ...(keys.length > 0 && { delete: keys.join(',') }) }
+  if (Object.keys(changes).length > 0) {
+    const write = await writerOf(site, guest)('PUT', `${pathOf(guest)}/config`, changes)
+    demandSuccess(await write.outcome)
+  }
+  await demandIsolated(site, guest)
+  const removed = [...keys, ...raw]
+  return `no card is connected${removed.length > 0 ? `; removed ${removed.join(', ')}` : ''}`
+}

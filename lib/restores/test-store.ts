@@ -1,0 +1,93 @@
+/** The results of restore tests, and the approved schedule of each site. Times in ms. */
+import { guestRef, parseRef, type SiteId } from '../base/sites.ts'
+import type { Db } from '../db/db.ts'
+import type { RestoreTest } from '../problems/history.ts'
+import type { Vmid } from '../proxmox/types.ts'
+
+export type TestPlan = {
+  /** Undefined: every guest that has a backup. */
+  vmids?: Vmid[] | undefined
+  everyDays: number
+  /** In the time zone of Jarvis. Tests begin in this hour and the next two. */
+  hour: number
+  storage?: string | undefined
+  /** Names of checks that cannot pass without a network. */
+  skip: string[]
+  approvedBy: string
+  approvedAt: number
+}
+
+export type TestStore = {
+  add(site: SiteId, vmid: Vmid, test: RestoreTest): void
+  /** The newest first. */
+  of(site: SiteId, vmid: Vmid): RestoreTest[]
+  /** Of each guest, the last test of the newest backup that was tried, or a later one that could not run. */
+  latest(site: SiteId): ReadonlyMap<Vmid, RestoreTest>
+  /** The next guest with this number is another one. */
+  forget(site: SiteId, vmid: Vmid): void
+  planOf(site: SiteId): TestPlan | undefined
+  setPlan(site: SiteId, plan: TestPlan | undefined): void
+}
+
+const KEPT_PER_GUEST = 50
+const COLUMNS = `guest, backup, backup_at as backupAt, at, outcome, proof, recover_s as recoverS, text, job`
+
+export const createTestStore = (db: Db): TestStore => {
+  const read = (rest: string, params: string[] = []) =>
+    db
+      .all(`select ${COLUMNS} from restore_tests ${rest}`, params)
+      .map((row) => Object.entries(row).filter(([, value]) => value !== null))
+      .map((pairs) => Object.fromEntries(pairs) as RestoreTest & { guest: string })
+  const latest = new Map<SiteId, Map<Vmid, RestoreTest>>()
+  const readLatest = (site: SiteId): Map<Vmid, RestoreTest> => {
+    const found = new Map<Vmid, RestoreTest>()
+    for (const test of read('order by id')) {
+      const ref = parseRef(test.guest)
+      const last = found.get(Number(ref.name))
+      const isOlder = (test.backupAt ?? Number.POSITIVE_INFINITY) < (last?.backupAt ?? 0)
+      // A test that could not run does not take back a failure.
+      const isVoid = test.outcome === 'not-run' && last?.outcome === 'failed'
+      if (ref.site === site && !isOlder && !isVoid) found.set(Number(ref.name), test)
+    }
+    return found
+  }
+  return {
+    add(site, vmid, { backup, backupAt, at, outcome, proof, recoverS, text, job }) {
+      const guest = guestRef({ site, vmid })
+      db.tx(() => {
+        db.run(
+          'insert into restore_tests (guest, backup, backup_at, at, outcome, proof, recover_s, text, job) values (?, ?, ?, ?, ?, ?, ?, ?, ?)',
+          [guest, backup, backupAt, at, outcome, proof, recoverS, text, job],
+        )
+        db.run(
+          'delete from restore_tests where guest = ? and id not in (select id from restore_tests where guest = ? order by id desc limit ?)',
+          [guest, guest, KEPT_PER_GUEST],
+        )
+      })
+      latest.delete(site)
+    },
+    of: (site, vmid) => read('where guest = ? order by id desc', [guestRef({ site, vmid })]),
+    latest(site) {
+      if (!latest.has(site)) latest.set(site, readLatest(site))
+      return latest.get(site)!
+    },
+    forget(site, vmid) {
+      db.run('delete from restore_tests where guest = ?', [guestRef({ site, vmid })])
+      latest.delete(site)
+    },
+    planOf(site = '') {
+      const row = db.first<{ plan: string }>('select plan from restore_test_plans where site = ?', [
+        site,
+      ])
+      return row && JSON.parse(row.plan)
+    },
+    setPlan(site = '', plan = undefined) {
+      if (plan)
+        db.run('insert or replace into restore_test_plans values (?, ?)', [
+          site,
+          JSON.stringify(plan),
+        ])
+      else db.run('delete from restore_test_plans where site = ?', [site])
+    },
+  }
+}

@@ -1,0 +1,73 @@
+/** How the last update or rehearsal of each guest ended. It is read from their jobs. */
+import { days, hours } from '../base/clock.ts'
+import { keyOf } from '../base/keys.ts'
+import { DEFAULT_SITE, type SiteId } from '../base/sites.ts'
+import { memoryOf } from '../job-steps/task.ts'
+import type { InSite, Step } from '../job-steps/types.ts'
+import type { Jobs } from '../jobs/jobs.ts'
+import type { Job, JobRequester } from '../jobs/types.ts'
+import type { Vmid } from '../proxmox/types.ts'
+import type { JobServices } from '../restores/services.ts'
+import type { Package } from './packages.ts'
+
+export type UpdateResult = {
+  /** `passed` and `broke` are those of a rehearsal. */
+  outcome: 'updated' | 'current' | 'rolled-back' | 'failed' | 'passed' | 'broke'
+  vmid: Vmid
+  job: number
+  at: number
+  text: string
+  packages: Package[]
+}
+
+/** One target for all of them: a site runs one update or rehearsal at a time. */
+export const updatesTarget = ({ site }: InSite): string => keyOf('updates', site ?? DEFAULT_SITE)
+
+export const resultStep = (vmid: Vmid): string => `Result of ${vmid}`
+
+/** Call it in the step `resultStep`. */
+export const keepResult = (
+  { clock }: JobServices,
+  step: Step,
+  result: Omit<UpdateResult, 'job' | 'at'>,
+): void => memoryOf(step, 'result').set({ ...result, job: step.job, at: clock.now() })
+
+export const resultIn = (saved: unknown): UpdateResult | undefined =>
+  (saved as { result?: UpdateResult } | undefined)?.result
+
+const MOST_JOBS = 50
+
+export const lastResults = (
+  jobs: Pick<Jobs, 'list' | 'saved'>,
+  site: SiteId,
+): Map<Vmid, UpdateResult> => {
+  const results = new Map<Vmid, UpdateResult>()
+  for (const { id, steps } of jobs.list({ target: updatesTarget({ site }), limit: MOST_JOBS }))
+    for (const { name } of steps) {
+      const result = name.startsWith('Result of ') && resultIn(jobs.saved(id, name))
+      if (result && !results.has(result.vmid)) results.set(result.vmid, result)
+    }
+  return results
+}
+
+const REHEARSAL_MS = days(3)
+
+/** Whether it is a recent rehearsal that began from the versions that the guest still has. */
+export const isRehearsalOf = (
+  { outcome, at, packages }: UpdateResult,
+  waiting: readonly Package[],
+  now: number,
+): boolean =>
+  (outcome === 'passed' || outcome === 'broke') &&
+  now - at < REHEARSAL_MS &&
+  packages.every((p) => !p.from || waiting.some((w) => w.name === p.name && w.from === p.from))
+
+/** Its approval was for then, and for an admin to give. */
+export const whyNotResumed =
+  ({ clock }: JobServices) =>
+  ({ endedAt = 0, steps }: Job, by: JobRequester): string | undefined => {
+    if (steps.some(({ name, state }) => state === 'failed' && name.startsWith('Result of ')))
+      return 'This update has its result. Start a new one.'
+    if (clock.now() - endedAt > hours(1)) return 'It ended over an hour ago. Start a new update.'
+    return by.scope === 'admin' ? undefined : 'Only an admin can continue an update.'
+  }

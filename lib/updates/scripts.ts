@@ -1,0 +1,106 @@
+/** The shell scripts that drive apt and apk, the same in a guest and on a node. */
+import { guestScript } from '../cluster/inside/run.ts'
+
+/** Exit codes of sysexits.h. */
+export const NO_MANAGER = 69
+export const CANNOT_WRITE = 73
+export const UNCHANGED = 75
+
+const APK_DB = '/lib/apk/db/installed'
+
+/** Once a package is marked as broken (`f:`), every run of apk fails, and says only "1 error". */
+const APK_PLAN = `apk_plan() {
+  apk upgrade --simulate "$@" && return
+  awk '/^P:/ { name = substr($0, 3) }
+    /^f:.*[fs]/ { print "ERROR: An earlier installation of " name " has failed. Run: apk fix" }' ${APK_DB} >&2
+  return 1
+}`
+
+/**
+ * `$1`: `guest`, where apt removes nothing, or `node`. Reads the present lists, and takes no lock.
+ * Since 2.14, apk needs an option to go on without lists, as after `apk add --no-cache`.
+ */
+export const WAITING = guestScript(
+  'updates-waiting',
+  `${APK_PLAN}
+if command -v apt-get >/dev/null; then
+  echo 'manager apt'
+  if [ "$1" = node ]; then apt-get -s dist-upgrade; else apt-get -s --with-new-pkgs upgrade; fi
+elif command -v apk >/dev/null; then
+  echo 'manager apk'; apk upgrade --simulate 2>/dev/null || apk_plan --force-missing-repositories
+else exit ${NO_MANAGER}; fi`,
+)
+
+/**
+ * Without `-U`, apk 2.14.10 keeps lists that are under 4 hours old. That version also says OK when it
+ * has replaced files and finds no room for its database, so only the log tells that nothing began.
+ */
+const APK_WORK = `${APK_PLAN}
+apk_download() { apk --wait 60 -U update && apk_plan >"$dir/plan"; }
+apk_install() {
+  before=$(md5sum <${APK_DB})
+  apk --wait 60 upgrade; code=$?
+  [ "$(md5sum <${APK_DB})" = "$before" ] || return $((code != 0))
+  if [ ! -s "$dir/log" ] || grep -q '^([ 0-9/]*) ' "$dir/log"; then
+    [ $code != 0 ] || echo 'ERROR: apk has not written its database. Is the disk full?'; return 1
+  fi
+  [ $code = 0 ] || return ${UNCHANGED}
+}`
+
+/** needrestart could restart the unit that runs dpkg. A node keeps apt's cache, for a downgrade by hand. */
+const WORK = guestScript(
+  'updates-work',
+  `dir=$1 verb=$2; shift 2
+mkdir "$dir" || exit; echo $$ >"$dir/pid"
+export DEBIAN_FRONTEND=noninteractive UCF_FORCE_CONFFOLD=1 NEEDRESTART_SUSPEND=1
+export APT_LISTCHANGES_FRONTEND=none APT_LISTBUGS_FRONTEND=none
+get() { apt-get -qy -o DPkg::Lock::Timeout=60 -o Dpkg::Use-Pty=0 "$@"; }
+apt_download() {
+  if [ $# = 0 ]; then get -o APT::Update::Error-Mode=any update || return; set -- --with-new-pkgs upgrade
+  else set -- install "$@"; fi
+  get --download-only "$@" || return
+  if dpkg-query -W -f '\${db:Status-Abbrev}\\n' | grep -q '^.[HUF]'; then
+    echo 'E: An earlier installation is unfinished. Run: dpkg --configure -a'; return 1
+  fi
+  get -s "$@" >"$dir/plan"
+}
+apt_install() {
+  manual=$(apt-mark showmanual)
+  get -o Dpkg::Options::=--force-confdef -o Dpkg::Options::=--force-confold \\
+    -o "DPkg::Pre-Invoke::=touch $dir/began" install "$@" || { [ -e "$dir/began" ] && return 1; return ${UNCHANGED}; }
+  apt-mark showmanual | grep -vxF "$manual" | xargs -r apt-mark auto
+  [ -d /etc/pve ] || apt-get clean; return 0
+}
+${APK_WORK}
+if command -v apt-get >/dev/null; then manager=apt; else manager=apk; fi
+"\${manager}_$verb" "$@" >"$dir/log" 2>&1 </dev/null
+echo $? >"$dir/exit"`,
+)
+
+export const FOLDER = '/var/log/jarvis-updates'
+export const LOG_BYTES = 60_000
+
+/**
+ * `$1`: the name of the run. `$2`: the bytes of its log that are known. `$3`: `download` or `install`.
+ * Then the packages. Starts the run unless it has begun, in a unit or session of its own.
+ * Prints `running`, `died` or `exit CODE`, then more of the log in base64, then the plan of a download.
+ */
+export const RUN = guestScript(
+  'updates-run',
+  `dir=${FOLDER}/$1 known=$2; shift 2
+if [ ! -d "$dir" ]; then
+  mkdir -p ${FOLDER} && cat >"$dir.$$" <<'END' && mv "$dir.$$" "$dir.sh" || exit ${CANNOT_WRITE}
+${WORK}
+END
+  find ${FOLDER} -mindepth 1 -maxdepth 1 -mtime +30 -exec rm -r {} +
+  systemd-run -q -p KillMode=process /bin/sh "$dir.sh" "$dir" "$@" 2>/dev/null ||
+    { setsid sh "$dir.sh" "$dir" "$@" >/dev/null 2>&1 </dev/null & }
+fi
+tries=0; until [ -s "$dir/pid" ]; do [ $((tries += 1)) -le 100 ] || exit ${CANNOT_WRITE}; sleep 0.1; done
+case $(cat "/proc/$(cat "$dir/pid")/cmdline" 2>/dev/null | tr '\\000' ' ') in *"$dir"*) state=running ;; *) state=died ;; esac
+[ -s "$dir/exit" ] && state="exit $(cat "$dir/exit")"
+echo "$state"
+tail -c +$((known + 1)) "$dir/log" 2>/dev/null | head -c ${LOG_BYTES} | base64 | tr -d '\\n'; echo
+[ "$state" != 'exit 0' ] || [ ! -e "$dir/plan" ] || grep -v '^Conf ' "$dir/plan"
+exit 0`,
+)
