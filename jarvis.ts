@@ -28,7 +28,7 @@ import { openClusterJobs, scheduleClusterJobs } from './lib/wiring/cluster-jobs.
 import { openContextFiles, publishAfterScans } from './lib/wiring/context-files.ts'
 import { openEnvironments, scheduleEnvironments } from './lib/wiring/environments.ts'
 import { watchForIncidents } from './lib/wiring/incidents.ts'
-import { openJobs } from './lib/wiring/jobs.ts'
+import { openJobs, recoverJobs } from './lib/wiring/jobs.ts'
 import { configuredMachines, type Machines, openSsh } from './lib/wiring/machines.ts'
 import { openModels } from './lib/wiring/models.ts'
 import { openProjects, scheduleProjects } from './lib/wiring/projects.ts'
@@ -257,7 +257,7 @@ export const serve = async (services: Services, around: Surroundings, onStop: On
   tools.recover().catch((error) => log.error('tools: recovery broke', { reason: messageOf(error) }))
   chat.recover()
   services.claude.recover({ url: config.server.url ?? address(), port: server.port })
-  services.jobs.recover()
+  recoverJobs(services)
   scheduleReports(services)
   scheduleSelfCare(services)
   scheduleEnvironments(services)

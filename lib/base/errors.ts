@@ -24,6 +24,8 @@ export type OutcomeCode =
   | 'nothing-to-mend' // the state is right already
   | 'denied' // a person refused the approval
   | 'unanswered' // the approval has expired
+  | 'held' // a job has reserved the target
+  | 'lapsed' // Jarvis was away from the job for too long, or its database was restored
   | 'port-in-use'
   | 'bad-backup' // it does not restore, or what it holds does not work
   | 'wrong-arguments' // of a tool; its description says which are right

@@ -170,6 +170,7 @@ export const createRunJobs = (options: RunJobsOptions, parts: Parts) => {
   const agentIn = (run: number) => agentOf(store.find(run)?.options)
   const kind = defineJob<Input>({
     kind: 'claude',
+    continuesAfterAbsence: true,
     target: ({ run }) => targetOf(store.require(run)),
     title: ({ run }) => `${agentIn(run).shortName} in ${store.require(run).environment}`,
     steps: ({ run }) => [

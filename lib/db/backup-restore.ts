@@ -18,6 +18,7 @@ import { declaredSize, isDataPath } from './backup-files.ts'
 import { type Db, removeDb } from './db.ts'
 import { isDiskFull } from './disk-full.ts'
 import { schemaVersion } from './migrate.ts'
+import { markRestored } from './restored-mark.ts'
 
 export type RestoreOptions = {
   /** Where jarvis.yaml belongs; without it, the configuration in a backup is passed over. */
@@ -98,6 +99,7 @@ export const prepareRestore = async (
       async apply() {
         try {
           const kept = existsSync(target) ? await keepCopy(target) : undefined
+          markRestored(target)
           // The old write-ahead log must never be applied to the new file.
           for (const end of ['-wal', '-shm']) rmSync(target + end, { force: true })
           renameSync(fresh, target)

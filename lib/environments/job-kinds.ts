@@ -22,6 +22,7 @@ export const defineKinds = (services: BuildServices) => {
       kind: `environment-${name}`,
       target: ({ settings }) => targetOf(settings.name),
       title: ({ settings }) => `${noun} of ${settings.name}`,
+      continuesAfterAbsence: name === 'build' || name === 'prepare',
       steps: (input) => stepsOf(services, input),
       whyNotContinued: (job) =>
         store.find((job.input as Input).id)

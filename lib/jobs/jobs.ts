@@ -9,19 +9,24 @@ import { AppError, errorText, messageOf, type OutcomeCode, toAppError } from '..
 import type { Bus } from '../base/event-bus.ts'
 import type { Log } from '../base/log.ts'
 import { byOf } from '../base/requester.ts'
+import { paths } from '../base/urls.ts'
 import type { Db } from '../db/db.ts'
 import type { Events } from '../events/types.ts'
 import type { KillSwitch } from '../safety/kill-switch.ts'
+import { createAttention } from './attention.ts'
+import { contestedKey, type Holds } from './holds.ts'
 import { createJobLogs, type JobLogs } from './job-log.ts'
-import { createStepRunner } from './steps.ts'
-import { createJobStore, type JobQuery, type JobStore } from './store.ts'
-import type { Job, JobKind, JobRequester, JobState, JobStep, StepState } from './types.ts'
+import { createPresence } from './presence.ts'
+import { createStepRunner, ifPossible } from './steps.ts'
+import { createJobStore, type JobEnd, type JobQuery, type JobStore } from './store.ts'
+import type { FollowUp, Job, JobKind, JobRequester, JobStep, StepState } from './types.ts'
+import { windUp } from './wind-up.ts'
 
 export type Jobs = {
   /** Adds a kind of job. Call it before `recover`. */
   register<Input>(kind: JobKind<Input>): void
   /**
-   * Records the job and starts it. Throws `conflict` if another job works on the target, `halted`
+   * Records the job and starts it. Throws `conflict` if another job holds what it needs, `halted`
    * while STOP is pressed.
    */
   start<Input>(kind: JobKind<Input>, input: Input, by: JobRequester): Job
@@ -30,6 +35,18 @@ export type Jobs = {
   list(query?: JobQuery): Job[]
   /** The open job of a target. */
   openOn(target: string): Job | undefined
+  /** The open jobs, the oldest first. */
+  open(): Job[]
+  /** The refusal for a change that would get in the way of an open job. It names the job. */
+  whyHeld(wanted: Holds): AppError | undefined
+  /** The keys of what it works on or worked on. */
+  holdsOf(job: Job): string[]
+  /** Those that ended badly, until they are tried again, dismissed or made good. From memory. */
+  needingAttention(): Job[]
+  dismiss(id: number): void
+  followUp(job: Job): FollowUp | undefined
+  /** Whether an admin can try it again. */
+  canRetry(job: Job): boolean
   log: JobLogs['read']
   /** What a step has stored with `save`. */
   saved(id: number, step: string): unknown
@@ -45,8 +62,8 @@ export type Jobs = {
   skip(id: number, by: JobRequester): Job
   /** Aborts the open-ended steps of owners who lost their rights. Other jobs end before their next step. */
   endWithoutRights(): void
-  /** After a restart: continues what was running. */
-  recover(): void
+  /** After a restart: continues what was running. The jobs of a restored database end instead. */
+  recover(database?: { isRestored: boolean }): void
   /** Calls back after each change of a job or its log. */
   onChange(listener: (id: number) => void): () => void
   sweep(): number
@@ -65,6 +82,8 @@ export type JobsOptions = {
 
 const KEEP_MS = days(90)
 const WRITE_RETRY_MS = seconds(5)
+const RESTORED =
+  'Jarvis was restored from a backup that was made during this job, so the job is not continued.'
 
 type Running = { controller: AbortController; over?: Promise<void> }
 
@@ -83,16 +102,33 @@ export const createJobs = (options: JobsOptions): Jobs => {
       }
   }
   const logs = createJobLogs({ db, clock, log, onGrow: changed })
-  let isClosing = false
+  const closing = new AbortController()
+  const presence = createPresence({ store, clock, running: () => [...running.keys()] })
   const runSteps = createStepRunner({
     store,
     logs,
     kinds,
     clock,
     changed,
-    isClosing: () => isClosing,
+    isClosing: () => closing.signal.aborted,
+    whyLapsed: presence.whyLapsed,
     beforeStep: (job) => endIfWithoutRights(job),
   })
+
+  const heldBy = ({ id, kind, input }: Job): Holds | undefined =>
+    kinds.get(kind)?.holds?.(input, id)
+  const holdsOf = (job: Job): string[] => {
+    const holds = heldBy(job)
+    return holds ? [...holds.changes, ...holds.needs] : [job.target]
+  }
+  const whyHeld = (wanted: Holds | undefined): AppError | undefined => {
+    const holder = store.open().find((job) => {
+      const holds = heldBy(job)
+      return wanted && holds && contestedKey(wanted, holds)
+    })
+    return holder && isBusy(holder)
+  }
+  const attention = createAttention(store, holdsOf)
 
   const endIfWithoutRights = (job: Job) => {
     const { controller } = running.get(job.id) ?? {}
@@ -122,20 +158,22 @@ export const createJobs = (options: JobsOptions): Jobs => {
     })
 
   /** The work is over, so its end is stored as soon as the database takes it. */
-  const finish = (
-    id: number,
-    state: Exclude<JobState, 'running'>,
-    text: string,
-    code?: OutcomeCode,
-  ): void => {
-    if (isClosing) return
+  const finish = (id: number, end: JobEnd, code?: OutcomeCode): void => {
+    if (closing.signal.aborted) return
+    const { state, text } = end
     logs.flush(id)
     try {
-      if (!store.end(id, state, text, clock.now())) return
+      const isNew = db.tx(() => {
+        if (state === 'done') attention.settleEarlier(store.find(id)!)
+        return store.end(id, end, clock.now())
+      })
+      if (!isNew) return
     } catch (error) {
       log.error('jobs: cannot record the end of a job', { job: id, reason: messageOf(error) })
-      clock.after(WRITE_RETRY_MS, () => finish(id, state, text, code))
+      clock.after(WRITE_RETRY_MS, () => finish(id, end, code))
       return
+    } finally {
+      attention.refresh()
     }
     const job = store.find(id)!
     const { kind, target, title } = job
@@ -148,17 +186,40 @@ export const createJobs = (options: JobsOptions): Jobs => {
     }
   }
 
+  const endBadly = async (id: number, state: 'failed' | 'cancelled', error: AppError) => {
+    const failure = errorText(error)
+    ifPossible(() => store.setFailure(id, failure))
+    const job = store.find(id)!
+    const kind = kinds.get(job.kind)
+    const context = {
+      job,
+      input: job.input,
+      savedBy: (step: string) => store.saved(id, step),
+      log: (text: string) => logs.add(id, `${text}\n`),
+      mayAct: () => !stop.state().pressed && failure !== RESTORED,
+      signal: closing.signal,
+    }
+    const left = await windUp(kind, context, clock)
+    const text = left?.text ? `${failure} ${left.text}` : failure
+    const isBad = state === 'failed' || (left !== undefined && !left.isAsBefore)
+    const needsAttention = isBad && !kind?.reportsItself?.({ ...job, state }, error.code)
+    finish(id, { state, text, left, needsAttention }, error.code)
+  }
+
   const run = async (job: Job, signal: AbortSignal) => {
     try {
+      if (job.text !== undefined) throw new AppError('failed', job.text)
       const last = await runSteps(job, signal)
-      finish(job.id, 'done', last ?? 'Done.')
+      finish(job.id, { state: 'done', text: last ?? 'Done.' })
     } catch (thrown) {
       // Rows stay as they are when the server stops: `recover` continues them.
-      if (isClosing) return
+      if (closing.signal.aborted) return
       const error = toAppError(thrown)
       if (error.kind === 'broken')
         log.error('jobs: a step failed', { job: job.id, reason: messageOf(error.cause ?? error) })
-      finish(job.id, signal.aborted ? 'cancelled' : 'failed', errorText(error), error.code)
+      await endBadly(job.id, signal.aborted ? 'cancelled' : 'failed', error).catch((cause) =>
+        log.error('jobs: cannot end a job', { job: job.id, reason: messageOf(cause) }),
+      )
     }
   }
 
@@ -167,7 +228,11 @@ export const createJobs = (options: JobsOptions): Jobs => {
     const signal = AbortSignal.any([controller.signal, stop.signal()])
     const current: Running = { controller }
     running.set(job.id, current)
-    current.over = run(job, signal).finally(() => running.delete(job.id))
+    presence.attend()
+    current.over = run(job, signal).finally(() => {
+      // Its end may have led to a retry already.
+      if (running.get(job.id) === current) running.delete(job.id)
+    })
     changed(job.id)
     return job
   }
@@ -190,12 +255,19 @@ export const createJobs = (options: JobsOptions): Jobs => {
     }
   }
 
+  const whyNotContinued = (job: Job, by: JobRequester): string | undefined =>
+    job.text?.startsWith(RESTORED)
+      ? 'It is from a restored backup of Jarvis. Start it anew.'
+      : kinds.get(job.kind)?.whyNotContinued?.(job, by)
+
   /** Reopens an ended job after `prepare` has changed its steps. */
   const reopen = (id: number, by: JobRequester, what: string, prepare: (job: Job) => void): Job => {
     requireNotStopped(stop)
     const job = requireJob(store, id)
-    const reason = kinds.get(job.kind)?.whyNotContinued?.(job, by)
+    const reason = whyNotContinued(job, by)
     if (reason) throw new AppError('conflict', reason)
+    const held = job.state !== 'running' && whyHeld(heldBy(job))
+    if (held) throw held
     db.tx(() => {
       if (!store.reopen(id)) throw cannotReopen(job, store.openOn(job.target))
       prepare(job)
@@ -203,6 +275,8 @@ export const createJobs = (options: JobsOptions): Jobs => {
       store.setRequester(id, { ...job.by, continuedBy: { kind, name, scope, token } })
       audit(what, job, by)
     })
+    presence.renew(id)
+    attention.refresh()
     return launch(store.find(id)!)
   }
 
@@ -211,6 +285,8 @@ export const createJobs = (options: JobsOptions): Jobs => {
     start(kind, input, by) {
       requireNotStopped(stop)
       if (!kinds.has(kind.kind)) throw new Error(`The job ${kind.kind} is not registered.`)
+      const held = whyHeld(kind.holds?.(input))
+      if (held) throw held
       const target = kind.target(input)
       const { session: _, ...requester } = by as JobRequester & { session?: unknown }
       const job = db.tx(() => {
@@ -234,6 +310,16 @@ export const createJobs = (options: JobsOptions): Jobs => {
       const job = store.openOn(target)
       return job && withTitles(job)
     },
+    open: () => store.open().map(withTitles),
+    whyHeld,
+    holdsOf,
+    needingAttention: attention.list,
+    dismiss: attention.dismiss,
+    followUp: (job) => job.left?.followUp ?? kinds.get(job.kind)?.followUp?.(job),
+    canRetry: (job) =>
+      (job.state === 'failed' || job.state === 'cancelled') &&
+      whyNotContinued(job, job.by.kind === 'person' ? job.by : { ...job.by, scope: 'admin' }) ===
+        undefined,
     saved: store.saved,
     log(job, from, to) {
       logs.flush(job)
@@ -272,16 +358,22 @@ export const createJobs = (options: JobsOptions): Jobs => {
         if (job && stepThatIs('running', job)?.isOpenEnded) endIfWithoutRights(job)
       }
     },
-    recover() {
+    recover(database) {
+      if (database?.isRestored) for (const { id } of store.open()) store.setFailure(id, RESTORED)
+      presence.returnToOpenJobs()
       for (const job of store.open()) launch(job)
     },
     onChange(listener) {
       listeners.add(listener)
       return () => void listeners.delete(listener)
     },
-    sweep: () => store.sweep(clock.now() - KEEP_MS),
+    sweep() {
+      attention.refresh()
+      return store.sweep(clock.now() - KEEP_MS)
+    },
     close() {
-      isClosing = true
+      closing.abort(new Error('closing'))
+      presence.close()
       for (const { controller } of running.values()) controller.abort(new Error('closing'))
       logs.flush()
     },
@@ -300,7 +392,9 @@ const requireJob = (store: JobStore, id: number): Job => {
 
 const isBusy = (open: Job | undefined) =>
   new AppError('conflict', `Not started: ${open?.title ?? 'another job'} is still running.`, {
-    next: open ? `See /jobs/${open.id}.` : 'Try again.',
+    next: open ? `Wait for its end, or cancel it. See ${paths.job(open.id)}.` : 'Try again.',
+    code: 'held',
+    details: { rule: 'job' },
   })
 
 const cannotReopen = (job: Job, open: Job | undefined) =>

@@ -1,8 +1,9 @@
 /** Runs one step of a job: with a time limit, and without waiting for a step that ignores its signal. */
 
-import { type Clock, minutes, seconds, sleep } from '../base/clock.ts'
+import { minutes, seconds, sleep } from '../base/clock.ts'
 import { stepTitle } from '../base/display-names.ts'
 import { AppError } from '../base/errors.ts'
+import { type Patience, patiently } from './patience.ts'
 import type { JobStep, StepContext } from './types.ts'
 
 const DEFAULT_TIMEOUT_MS = minutes(10)
@@ -11,13 +12,14 @@ const GRACE_MS = seconds(0.8)
 
 /**
  * Resolves with the text of the step. Rejects with its error, with `timeout`, or with the reason of
- * `ended` (cancel, STOP, shutdown), at the latest 0.8 s after it.
+ * the signal (cancel, STOP, shutdown), at the latest 0.8 s after it.
  */
 export const runStep = async <Input>(
   step: JobStep<Input>,
   context: Omit<StepContext<Input>, 'signal'>,
-  { clock, ended }: { clock: Clock; ended: AbortSignal },
+  patience: Patience,
 ): Promise<string | undefined> => {
+  const { clock, signal: ended } = patience
   const limitMs = step.timeoutMs ?? DEFAULT_TIMEOUT_MS
   const limit = new AbortController()
   const stopTimer = clock.after(limitMs, () => limit.abort(tooSlow(stepTitle(step), limitMs)))
@@ -33,7 +35,8 @@ export const runStep = async <Input>(
     else signal.addEventListener('abort', abandon, { once: true })
   })
   try {
-    const text = await Promise.race([step.run({ ...context, signal }), giveUp])
+    const run = patiently({ ...patience, signal }, () => step.run({ ...context, signal }))
+    const text = await Promise.race([run, giveUp])
     signal.throwIfAborted()
     return typeof text === 'string' ? text : undefined
   } catch (error) {

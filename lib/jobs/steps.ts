@@ -3,6 +3,7 @@ import { stepTitle } from '../base/display-names.ts'
 import { AppError, errorText, toAppError } from '../base/errors.ts'
 import { disarmed } from '../base/sanitize.ts'
 import type { JobLogs } from './job-log.ts'
+import { mayPass, patiently } from './patience.ts'
 import { runStep } from './run-step.ts'
 import type { JobStore } from './store.ts'
 import type { Job, JobKind, JobStep, StepContext } from './types.ts'
@@ -10,6 +11,8 @@ import type { Job, JobKind, JobStep, StepContext } from './types.ts'
 /** After a restart, the cluster may not answer yet. */
 const RECOVER_MS = minutes(2)
 const RECOVER_EVERY_MS = seconds(3)
+/** As long as a node may take to reboot, or a backup to release a guest. */
+const PATIENCE_MS = minutes(10)
 
 type StepsOptions = {
   store: JobStore
@@ -21,6 +24,7 @@ type StepsOptions = {
   isClosing(): boolean
   /** Called before each step; it may abort the signal of the job. */
   beforeStep(job: Job): void
+  whyLapsed(job: number): string | undefined
 }
 
 /** The returned function runs the open steps and gives the text of the last. It throws what a step throws. */
@@ -32,6 +36,7 @@ export const createStepRunner = ({
   changed,
   isClosing,
   beforeStep,
+  whyLapsed,
 }: StepsOptions) => {
   const runSteps = async (job: Job, signal: AbortSignal): Promise<string | undefined> => {
     const kind = kinds.get(job.kind)
@@ -44,12 +49,22 @@ export const createStepRunner = ({
       if (!step) throw new AppError('failed', `This version of Jarvis has no step "${name}".`)
       beforeStep(job)
       signal.throwIfAborted()
-      text = (await perform(job, step, signal)) ?? text
+      const lapsed = !kind.continuesAfterAbsence && whyLapsed(job.id)
+      if (lapsed)
+        throw new AppError('conflict', `${lapsed} The job is not continued unasked.`, {
+          code: 'lapsed',
+        })
+      text = (await perform(job, step, signal, kind.isPatient ? PATIENCE_MS : 0)) ?? text
     }
     return text
   }
 
-  const perform = async (job: Job, step: JobStep<unknown>, signal: AbortSignal) => {
+  const perform = async (
+    job: Job,
+    step: JobStep<unknown>,
+    signal: AbortSignal,
+    limitMs: number,
+  ) => {
     const { id } = job
     const row = store.find(id)!.steps.find((s) => s.name === step.name)!
     const context = contextOf(job, step.name, row.attempt + 1)
@@ -63,14 +78,16 @@ export const createStepRunner = ({
         endStep('done', 'already done')
         return undefined
       }
-      store.startStep(id, step.name, clock.now())
+      const onPause = ({ message }: AppError) => context.report(`tries again: ${message}`)
+      const patience = { clock, signal, limitMs, onPause }
+      await patiently(patience, async () => store.startStep(id, step.name, clock.now()))
       logs.add(id, `== ${stepTitle(step)}\n`)
       changed(id)
-      const text = await runStep(step, context, { clock, ended: signal })
-      endStep('done', text)
+      const text = await runStep(step, context, patience)
+      await patiently(patience, async () => endStep('done', text))
       return text
     } catch (error) {
-      if (!isClosing()) endStep('failed', errorText(toAppError(error)))
+      if (!isClosing()) ifPossible(() => endStep('failed', errorText(toAppError(error))))
       throw error
     }
   }
@@ -87,12 +104,22 @@ export const createStepRunner = ({
     savedBy: (other: string) => store.saved(job.id, other),
     log: (text: string) => logs.add(job.id, text.endsWith('\n') ? text : `${text}\n`),
     report(text: string) {
-      store.report(job.id, step, disarmed(text).slice(0, 500))
+      ifPossible(() => store.report(job.id, step, disarmed(text).slice(0, 500)))
       changed(job.id)
     },
+    whyLapsed: () => whyLapsed(job.id),
   })
 
   return runSteps
+}
+
+/** For notes that must not end the work when the disk is full. */
+export const ifPossible = (write: () => void): void => {
+  try {
+    write()
+  } catch (thrown) {
+    if (!mayPass(toAppError(thrown))) throw thrown
+  }
 }
 
 /** Reads the state first. It may take a moment until the cluster answers after a restart. */
@@ -108,12 +135,12 @@ const hadEffect = async (
       next: 'Check the target, then retry or skip this step.',
     })
   }
-  const until = clock.now() + RECOVER_MS
+  const until = clock.monotonic() + RECOVER_MS
   for (;;) {
     try {
       return await step.isDone(context)
     } catch (error) {
-      if (state !== 'running' || clock.now() >= until) throw error
+      if (state !== 'running' || clock.monotonic() >= until) throw error
       await sleep(clock, RECOVER_EVERY_MS, context.signal)
     }
   }

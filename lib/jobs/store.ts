@@ -1,6 +1,6 @@
 /** The tables of jobs and their steps. */
 import type { Db } from '../db/db.ts'
-import type { Job, JobRequester, JobState, StepRow, StepState } from './types.ts'
+import type { Job, JobRequester, JobState, Left, StepRow, StepState } from './types.ts'
 
 type JobData = {
   id: number
@@ -14,6 +14,9 @@ type JobData = {
   started_at: number
   ended_at: number | null
   log_size: number
+  left_behind: string | null
+  needs_attention: number
+  lapsed: string | null
 }
 type StepData = {
   name: string
@@ -39,6 +42,11 @@ export type JobQuery = {
   before?: number | undefined
   /** Default: 50. */
   limit?: number | undefined
+}
+
+export type JobEnd = Pick<Job, 'left' | 'needsAttention'> & {
+  state: Exclude<JobState, 'running'>
+  text: string
 }
 
 export type JobStore = ReturnType<typeof createJobStore>
@@ -102,19 +110,53 @@ export const createJobStore = (db: Db) => {
     /** Opens an ended job again. False if it runs, or if its target has another open job. */
     reopen: (id: number): boolean =>
       db.run(
-        `update jobs set state = 'running', ended_at = null, text = null
+        `update jobs set state = 'running', ended_at = null, text = null, left_behind = null,
+           needs_attention = 0, lapsed = null
          where id = :id and ended_at is not null and state <> 'done' and not exists
            (select 1 from jobs o where o.target = jobs.target and o.ended_at is null)`,
         { id },
       ).changes === 1,
     setRequester: (id: number, by: JobRequester): void =>
       void db.run('update jobs set requester = ? where id = ?', [JSON.stringify(by), id]),
+    /** An open job with a text has failed, and is being wound up. */
+    setFailure: (id: number, text: string): void =>
+      void db.run('update jobs set text = ? where id = ?', [text, id]),
     /** Returns false if it had ended already. */
-    end: (id: number, state: Exclude<JobState, 'running'>, text: string, now: number): boolean =>
-      db.run(
-        'update jobs set state = ?, text = ?, ended_at = ? where id = ? and ended_at is null',
-        [state, text, now, id],
-      ).changes === 1,
+    end: (
+      id: number,
+      { state, text, left, needsAttention = false }: JobEnd,
+      now: number,
+    ): boolean =>
+      db.tx(() => {
+        db.run(
+          "update job_steps set state = 'failed', ended_at = ? where job = ? and state = 'running'",
+          [now, id],
+        )
+        const { changes } = db.run(
+          `update jobs set state = ?, text = ?, left_behind = ?, needs_attention = ?, ended_at = ?
+           where id = ? and ended_at is null`,
+          [state, text, left && JSON.stringify(left), needsAttention, now, id],
+        )
+        return changes === 1
+      }),
+    needingAttention: (): Job[] =>
+      db
+        .all<JobData>('select * from jobs where needs_attention = 1 order by id')
+        .map((row) => decoded(row)!),
+    clearAttention: (id: number): void =>
+      void db.run('update jobs set needs_attention = 0 where id = ?', [id]),
+    setSeen: (id: number, now: number, lapsed: string | undefined): void =>
+      void db.run('update jobs set seen_at = ?, lapsed = coalesce(lapsed, ?) where id = ?', [
+        now,
+        lapsed,
+        id,
+      ]),
+    /** Of the open jobs. Those of earlier releases have only the times of their steps. */
+    lastSeen: () =>
+      db.all<{ id: number; seenAt: number }>(
+        `select id, coalesce(seen_at, (select max(started_at) from job_steps where job = jobs.id),
+           started_at) as seenAt from jobs where ended_at is null`,
+      ),
     /** Marks the step as running, before it has any effect. */
     startStep: (job: number, name: string, now: number) =>
       void db.run(
@@ -170,6 +212,9 @@ const decodeJob = (row: JobData, steps: StepRow[]): Job => ({
   by: JSON.parse(row.requester) as JobRequester,
   state: row.state as JobState,
   text: row.text ?? undefined,
+  left: row.left_behind === null ? undefined : (JSON.parse(row.left_behind) as Left),
+  lapsed: row.lapsed ?? undefined,
+  needsAttention: row.needs_attention === 1,
   startedAt: row.started_at,
   endedAt: row.ended_at ?? undefined,
   steps,

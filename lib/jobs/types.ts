@@ -4,6 +4,7 @@
  */
 import type { OutcomeCode } from '../base/errors.ts'
 import type { Requester } from '../tools/action-store.ts'
+import type { Holds } from './holds.ts'
 
 export type JobState = 'running' | 'done' | 'failed' | 'cancelled'
 export type StepState = 'waiting' | 'running' | 'done' | 'failed' | 'skipped'
@@ -30,6 +31,20 @@ export type StepRow = {
   endedAt?: number | undefined
 }
 
+/** The one button after a bad end: a call of a tool, with `cluster` if its site has an id. */
+export type FollowUp = { text: string; tool: string; args: Record<string, unknown> }
+
+/** What a job left when it ended badly. */
+export type Left = {
+  /** Whole sentences: `302 adguard is unchanged, and runs again.` */
+  text: string
+  /** The object that they are about, if the job has several. */
+  key?: string | undefined
+  /** Nothing is left to do, so a job that was cancelled needs no attention. */
+  isAsBefore?: boolean | undefined
+  followUp?: FollowUp | undefined
+}
+
 export type Job = {
   id: number
   kind: string
@@ -39,8 +54,13 @@ export type Job = {
   input: unknown
   by: JobRequester
   state: JobState
-  /** How it ended. */
+  /** How it ended: the error, and then the state that it left. */
   text?: string | undefined
+  left?: Left | undefined
+  /** Why its approval no longer holds. */
+  lapsed?: string | undefined
+  /** It ended badly, and nobody has dealt with that yet. */
+  needsAttention?: boolean | undefined
   startedAt: number
   endedAt?: number | undefined
   steps: StepRow[]
@@ -66,6 +86,17 @@ export type StepContext<Input> = {
   /** Says in a few words what the step does now. */
   report(text: string): void
   /** Aborted on cancel, STOP, time-out and when the server stops. The step must end then. */
+  signal: AbortSignal
+  /** Why the approval of the job no longer holds, as a sentence. */
+  whyLapsed(): string | undefined
+}
+
+export type WindUpContext<Input> = Pick<StepContext<Input>, 'savedBy' | 'log'> & {
+  job: Job
+  input: Input
+  /** False during STOP and with a restored database. It may then only read. */
+  mayAct(): boolean
+  /** Aborted when the server stops. */
   signal: AbortSignal
 }
 
@@ -97,6 +128,18 @@ export type JobKind<Input = never> = {
   title(input: Input): string
   /** Pure: the same input gives the same steps, also after a restart. */
   steps(input: Input): JobStep<Input>[]
+  /** The executor refuses other changes to these until the job has ended. No `job` before its start. */
+  holds?(input: Input, job?: number): Holds
+  /** Its steps can be repeated at any point, so they wait for slow nodes and for room on the disk. */
+  isPatient?: boolean | undefined
+  /** Otherwise it ends after an absence of over an hour. Steps that do harm must then ask `whyLapsed`. */
+  continuesAfterAbsence?: boolean | undefined
+  /** After a failure or a cancellation, while the job still has its holds. It can be repeated. */
+  windUp?(context: WindUpContext<Input>): Promise<Left | undefined>
+  /** Used if `windUp` has named none. */
+  followUp?(job: Job): FollowUp | undefined
+  /** Whether another incident tells of this failure, so that the job needs no attention of its own. */
+  reportsItself?(job: Job, code?: OutcomeCode): boolean
   /** Why a job that has ended must not go on, as a sentence; undefined if it may. */
   whyNotContinued?(job: Job, by: JobRequester): string | undefined
   /** Called once for each end, also after a retry. `code`: that of the error that ended it. */

@@ -1,4 +1,5 @@
 import type { OnStop } from '../base/cleanup.ts'
+import { forgetRestored, isRestored } from '../db/restored-mark.ts'
 import { createJobs, type Jobs } from '../jobs/jobs.ts'
 import type { Needs } from './services.ts'
 
@@ -11,4 +12,9 @@ export const openJobs = (
   onStop(() => jobs.close())
   schedule.at('jobs: delete old ones', '52 3 * * *', () => jobs.sweep())
   return jobs
+}
+
+export const recoverJobs = ({ db, jobs }: Needs<'db' | 'jobs'>): void => {
+  jobs.recover({ isRestored: isRestored(db.file) })
+  forgetRestored(db.file)
 }
