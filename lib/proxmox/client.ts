@@ -32,9 +32,10 @@ export type ProxmoxOptions = {
   clock: Clock
   log: Log
   /**
-   * Milliseconds, including the wait for a free slot. Reads 5 s, because a 401 takes 3 s. Writes 15
-   * s, because Proxmox waits up to 10 s for a lock. `witness`: 1 s for each node that must confirm
-   * quorum before a disk is freed.
+   * Milliseconds, including the wait for a free slot. Reads 5 s, because a 401 takes 3 s. Reads
+   * about one node 20 s unless `read` is given, because no other node can answer for a busy one. Writes 15 s, because Proxmox
+   * waits up to 10 s for a lock. `witness`: 10 s for each node that confirms quorum before a disk is
+   * freed.
    */
   timeouts?: { read?: number; write?: number; witness?: number }
 }
@@ -86,7 +87,12 @@ export const createProxmox = (options: ProxmoxOptions): Proxmox => {
     clock,
     log,
     token: (role: TokenRole) => options.token(role),
-    timeouts: { read: 5000, write: 15_000, ...options.timeouts },
+    timeouts: {
+      read: 5000,
+      nodeRead: options.timeouts?.read ?? 20_000,
+      write: 15_000,
+      ...options.timeouts,
+    },
   }
   const closing = new AbortController()
   const apiOver = (calls: Calls): Api => createApi(calls, failover, closing.signal, options)
@@ -109,7 +115,7 @@ const createApi = (
   const { clock } = options
   const tasks = createTasks(calls, clock, closing)
   const write = createWrites(calls, tasks)
-  const witnessMs = options.timeouts?.witness ?? 1000
+  const witnessMs = options.timeouts?.witness ?? 10_000
   const proveWritable = createWriteProof(calls, { witnessMs })
   return {
     get: raw(calls, 'GET'),

@@ -43,7 +43,7 @@ type Options = {
   clock: Clock
   log: Log
   token: (role: TokenRole) => Token | undefined
-  timeouts: { read: number; write: number }
+  timeouts: { read: number; nodeRead: number; write: number }
   /** Its calls let others go first, so the wait for a slot does not count towards their limit. */
   isBackground?: boolean
 }
@@ -60,6 +60,11 @@ const SLOW_MS = 2000
 export const createCalls = (options: Options): Calls => {
   const { failover, limit, clock, log, timeouts, token: tokenFor, isBackground = false } = options
 
+  const timeoutOf = (method: Method, path: string): number => {
+    if (method !== 'GET') return timeouts.write
+    return nodeInPath(path) === undefined ? timeouts.read : timeouts.nodeRead
+  }
+
   const page: Calls['page'] = async (method, given, params = {}, options = {}) => {
     const path = await withKnownNode(checkedPath(given), options)
     const role = options.role ?? (method === 'GET' ? 'audit' : 'operate')
@@ -67,7 +72,7 @@ export const createCalls = (options: Options): Calls => {
     const headers = authorization(role, token)
     const exchange = exchangeOf(method, path, params, {
       headers,
-      timeout: options.timeout ?? (method === 'GET' ? timeouts.read : timeouts.write),
+      timeout: options.timeout ?? timeoutOf(method, path),
       signal: options.signal,
     })
     const { answer, entry } = await ask(exchange, path, options)
@@ -106,9 +111,17 @@ export const createCalls = (options: Options): Calls => {
   const ask = async (exchange: Exchange, path: string, options: CallOptions) => {
     const faults: { entry: Entry; fault: Fault }[] = []
     const before = failover.current()
-    for (const entry of entriesFor(options)) {
+    const entries = entriesFor(options)
+    const isForAnyNode = exchange.method === 'GET' && nodeInPath(path) === undefined
+    for (const entry of entries) {
       const began = clock.monotonic()
-      const { answer, fault } = await askOne(entry, exchange, path)
+      const reply = await askOne(entry, exchange, path).catch((thrown) => {
+        // Reads about one node can fill the slots of a dead entry for longer than a poll may wait.
+        const isQueued = thrown instanceof AppError && thrown.details?.sent === 'no'
+        if (!isForAnyNode || !isQueued || entry === entries.at(-1)) throw thrown
+      })
+      if (!reply) continue
+      const { answer, fault } = reply
       if (answer) {
         if (options.node || options.notNode) return { answer, entry }
         failover.served(entry, before)
@@ -124,7 +137,8 @@ export const createCalls = (options: Options): Calls => {
         log.warn('proxmox: a node does not serve', { node: entry.host, reason: fault.text })
       }
       if (fault.sent && exchange.method !== 'GET') throw lost(exchange, path, entry, fault)
-      if (!dead) break
+      const wasReplaced = entry === before && failover.current() !== before
+      if (!dead && !wasReplaced && !(isForAnyNode && fault.isHurried)) break
     }
     throw unanswered(exchange.method, path, faults)
   }
@@ -151,7 +165,7 @@ export const createCalls = (options: Options): Calls => {
   /** Asks one node; a read is repeated once. */
   const askOne = async (entry: Entry, exchange: Exchange, path: string) => {
     const claims = claimsOf(entry.name.toLowerCase(), nodeInPath(path)?.toLowerCase())
-    const since = clock.now()
+    const since = clock.monotonic()
     const send = () => sendWhenFree(claims, entry, exchange, since)
     const reply = await send()
     if (exchange.method !== 'GET') return reply
@@ -165,7 +179,7 @@ export const createCalls = (options: Options): Calls => {
   const sendWhenFree = async (claims: Claim[], entry: Entry, exchange: Exchange, since: number) => {
     if (isBackground)
       return limit.run({ claims, isBackground }, exchange.signal, () => entry.line.send(exchange))
-    const left = () => Math.max(1, exchange.timeout - Math.max(0, Math.floor(clock.now() - since)))
+    const left = () => Math.max(1, exchange.timeout - Math.floor(clock.monotonic() - since))
     const patience = new AbortController()
     const leave = () => patience.abort(exchange.signal?.reason)
     const cancel = clock.after(left(), () => patience.abort(queueTimeout(exchange, entry)))

@@ -58,9 +58,10 @@ export type Line = {
   close(): void
 }
 
-/** Closing it also closes sockets that are still being opened. */
+/** Closing it ends its requests, and closes sockets that are still being opened. */
 export const createLine = (node: NodeAddress, place: Place, trust: Trust, clock: Clock): Line => {
   const opening = new Set<() => void>()
+  const closed = new AbortController()
   let context: SecureContext | undefined
   const connect = (_options: unknown, done: (error: Error | null, socket?: unknown) => void) => {
     context ??= contextFor(trust)
@@ -92,18 +93,16 @@ export const createLine = (node: NodeAddress, place: Place, trust: Trust, clock:
   return {
     agent: fresh,
     send: async (exchange) => {
-      const reply = await exchangeWith(
-        place,
-        exchange.method === 'GET' ? kept : fresh,
-        exchange,
-        clock,
-      )
+      if (closed.signal.aborted) return { fault: { what: 'aborted', sent: false, text: 'stopped' } }
+      const agent = exchange.method === 'GET' ? kept : fresh
+      const reply = await exchangeWith({ place, agent, clock, closed: closed.signal }, exchange)
       const code = reply.fault && verificationCode(reply.fault.error?.cause)
       if (!code) return reply
       const appError = await untrusted(node, place, trust, code, clock)
       return { fault: { what: 'untrusted', sent: false, text: appError.message, error: appError } }
     },
     close() {
+      closed.abort()
       for (const drop of opening) drop()
       kept.destroy()
       fresh.destroy()
@@ -121,7 +120,9 @@ const neverSent = new Set([
   'EADDRNOTAVAIL',
 ])
 
-const exchangeWith = (place: Place, agent: Agent, exchange: Exchange, clock: Clock) =>
+type Route = { place: Place; agent: Agent; clock: Clock; closed: AbortSignal }
+
+const exchangeWith = ({ place, agent, clock, closed }: Route, exchange: Exchange) =>
   new Promise<Reply>((resolve) => {
     const { method, target, headers, body, timeout, signal } = exchange
     let sent = false
@@ -129,6 +130,7 @@ const exchangeWith = (place: Place, agent: Agent, exchange: Exchange, clock: Clo
     const end = (reply: Reply) => {
       cancel()
       signal?.removeEventListener('abort', onAbort)
+      closed.removeEventListener('abort', onAbort)
       resolve(reply)
     }
     const giveUp = (what: Fault['what'], text: string) => {
@@ -173,6 +175,7 @@ const exchangeWith = (place: Place, agent: Agent, exchange: Exchange, clock: Clo
     })
     if (signal?.aborted) return onAbort()
     signal?.addEventListener('abort', onAbort, { once: true })
+    closed.addEventListener('abort', onAbort, { once: true })
     request.end(body)
   })
 

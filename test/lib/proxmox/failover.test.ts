@@ -186,7 +186,7 @@ failover('a late answer about another node does not speak against the entry', as
   a.answer(by({ '/nodes/pve3/status': 'hang', '/version': version }))
   const status = errorOf(px.nodes.status('pve3'))
   await until(() => a.asked.length === 2)
-  await clock.advance(5000)
+  await clock.advance(20_000)
   const error = await status
   assert.is(error.kind, 'timeout')
   assert.match(error.message, /Node pve3 is too slow/)
@@ -377,6 +377,53 @@ failover(
     await Promise.all(slow)
   },
 )
+
+failover('a read about one node has 20 s', async ({ a, b }) => {
+  const clock = fakeClock()
+  const px = clientOf({ pve1: a, pve2: b }, { clock })
+  let answer = () => {}
+  const late = new Promise((resolve) => (answer = () => resolve(data({ uptime: 5 }))))
+  a.answer(by({ '/nodes/pve3/status': () => late }))
+  const read = px.get('/nodes/pve3/status')
+  await until(() => a.asked.length === 2)
+  await clock.advance(19_000)
+  answer()
+  assert.equal(await read, { uptime: 5 })
+  px.close()
+})
+
+failover(
+  'such reads do not keep a dead entry in place, and go on at the next',
+  async ({ a, b }) => {
+    const clock = fakeClock()
+    const px = clientOf({ pve1: a, pve2: b }, { clock })
+    a.answer(({ path }) =>
+      path === '/nodes' ? members() : path === '/nodes/pve1' ? version : 'hang',
+    )
+    await px.get('/nodes/pve1')
+    const reads = ['pve1', 'pve1', 'pve3'].map((node) => px.get(`/nodes/${node}/status`))
+    await until(() => a.asked.length === 5)
+    const poll = px.version()
+    await clock.advance(5000)
+    await until(() => b.asked.length === 1)
+    await poll
+    assert.is(px.reach.entry(), 'pve2')
+    await clock.advance(15_000)
+    await Promise.all(reads)
+    px.close()
+  },
+)
+
+failover('closing the client ends its calls and their timers', async ({ a }) => {
+  const clock = fakeClock()
+  const px = clientOf({ pve1: a }, { clock })
+  a.answer(() => 'hang')
+  const calls = [1, 2, 3, 4].map(() => errorOf(px.get('/version', {}, { timeout: 120_000 })))
+  await until(() => a.asked.length === 3)
+  px.close()
+  await Promise.all(calls)
+  assert.equal([clock.waiting(), a.asked.length], [0, 3])
+})
 
 /** Lets the entry `a` take four seconds for the status of the cluster. */
 const slowStatus = async (px: ReturnType<typeof clientOf>, a: Server, clock: FakeClock) => {

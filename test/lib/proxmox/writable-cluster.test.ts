@@ -4,7 +4,7 @@ import * as assert from 'uvu/assert'
 import { fakeClock } from '../../support/clock.ts'
 import { eventually } from '../../support/until.ts'
 import { by, clientOf, errorOf, names, serverFor } from './client.ts'
-import { data } from './server.ts'
+import { data, say } from './server.ts'
 
 const proof = suite('the proof of writes')
 proof.after.each(async ({ px, servers }) => {
@@ -17,45 +17,95 @@ const status = data([
   ...names.map((name) => ({ type: 'node', name, online: 1 })),
 ])
 
-/** pve3 leaves its first `silences` questions unanswered. Resolves when they have timed out. */
-const proveWith = async (t, silences: number) => {
+const minority = data([{ type: 'cluster', name: 'home', quorate: 0, nodes: 3 }])
+
+/** Starts the proof for pve1. `own` replaces answers of a node. */
+const proveWith = async (t, own = {}, votes = [1, 1, 1]) => {
   const clock = fakeClock()
-  const asked = { pve1: 0, pve2: 0, pve3: 0, writes: 0 }
+  const writes: string[] = []
   const answersOf = (name) =>
     by({
-      '/cluster/status': () => (++asked[name] <= silences && name === 'pve3' ? 'hang' : status),
+      '/cluster/status': status,
+      '/cluster/config/nodes': data(names.map((node, i) => ({ node, quorum_votes: votes[i] }))),
       'GET /nodes/pve1/config': data({ digest: 'a1' }),
       'PUT /nodes/pve1/config': () => {
-        asked.writes += 1
+        writes.push(name)
         return data(null)
       },
+      ...own[name],
     })
   t.servers = await Promise.all(names.map((name) => serverFor(name, answersOf(name))))
   t.px = clientOf(Object.fromEntries(names.map((name, i) => [name, t.servers[i]])), { clock })
   const proven = t.px.cluster.proveWritable('pve1')
-  let hasEnded = false
-  proven.catch(() => (hasEnded = true))
-  for (let round = 1; round <= silences; round++) {
-    // The one timer that is left is the time limit of pve3.
-    await eventually(
-      () => hasEnded || (asked.pve3 === round && asked.writes === round && clock.waiting() === 1),
+  proven.catch(() => undefined)
+  /** Resolves when only the time limits of the nodes that do not answer are left. */
+  const waitsFor = (silent: number) =>
+    eventually(
+      () =>
+        t.servers.every((server) => server.asked.length > 0) &&
+        t.servers[0].asked.some(({ path }) => path === '/nodes/pve1/config') &&
+        clock.waiting() === silent,
     )
-    await clock.advance(1000)
-  }
-  return { proven, asked }
+  return { proven, writes, clock, waitsFor }
 }
+const silent = { '/cluster/status': 'hang' }
 
-proof('after a late answer all of it is repeated, so that no answer is old', async (t) => {
-  const { proven, asked } = await proveWith(t, 2)
+proof('a majority is enough, and nobody waits for the third node', async (t) => {
+  const { proven, writes } = await proveWith(t, { pve3: silent })
   await proven
-  assert.equal([asked.pve2, asked.pve3, asked.writes], [3, 3, 3])
+  assert.equal(writes, ['pve1'])
 })
 
-proof('a node that is late three times is the reason for a refusal', async (t) => {
-  const { proven, asked } = await proveWith(t, 3)
+proof('a slow node has ten seconds, and the write comes after its answer', async (t) => {
+  let answer = () => {}
+  const late = new Promise((resolve) => (answer = () => resolve(status)))
+  const own = { pve2: { '/cluster/status': () => late }, pve3: silent }
+  const { proven, writes, clock, waitsFor } = await proveWith(t, own)
+  await waitsFor(2)
+  await clock.advance(9000)
+  assert.equal(writes, [])
+  answer()
+  await proven
+  assert.equal(writes, ['pve1'])
+})
+
+proof('without a majority it fails in a way that a job repeats', async (t) => {
+  const own = { pve2: { '/cluster/status': minority }, pve3: silent }
+  const { proven, writes, clock, waitsFor } = await proveWith(t, own)
+  await waitsFor(1)
+  await clock.advance(10_000)
+  const { kind, message, details } = await errorOf(proven)
+  assert.equal([kind, details?.sent, writes], ['unreachable', 'no', []])
+  assert.match(message, 'pve2 sees no quorum, and pve3 does not answer')
+})
+
+proof('votes count, not nodes', async (t) => {
+  const { proven, clock, waitsFor } = await proveWith(t, { pve3: silent }, [1, 1, 2])
+  await waitsFor(1)
+  await clock.advance(10_000)
+  assert.match((await errorOf(proven)).message, 'pve3 does not answer')
+})
+
+proof('if the votes cannot be read, every online node must answer', async (t) => {
+  const own = { pve1: { '/cluster/config/nodes': data([]) }, pve3: { '/cluster/status': minority } }
+  const { proven } = await proveWith(t, own)
+  assert.match((await errorOf(proven)).message, 'pve3 sees no quorum')
+})
+
+proof('the answers of all nodes do not replace the write', async (t) => {
+  const refused = say(500, "unable to open file '/etc/pve/nodes/pve1/config' - Permission denied")
+  const { proven } = await proveWith(t, { pve1: { 'PUT /nodes/pve1/config': refused } })
   const { kind, message } = await errorOf(proven)
-  assert.equal([kind, asked.pve3], ['conflict', 3])
-  assert.match(message, 'pve3 does not answer within 1 s')
+  assert.is(kind, 'unreachable')
+  assert.match(message, 'pve1 does not accept a test write')
+})
+
+proof('a missing permission is not worth waiting for', async (t) => {
+  const refused = say(403, 'Permission check failed (/, Sys.Modify)')
+  const { proven } = await proveWith(t, { pve1: { 'PUT /nodes/pve1/config': refused } })
+  const { kind, message } = await errorOf(proven)
+  assert.is(kind, 'conflict')
+  assert.not.match(message, 'majority')
 })
 
 proof.run()
