@@ -26,6 +26,8 @@ export type Task = {
   /** Its process died, so that it cleaned nothing up. */
   killed?: boolean
   stop: (reason: string) => void
+  /** Resolves once it has its status; undefined for a task of the past. */
+  ended?: Promise<void>
 }
 
 export type Work = {
@@ -161,7 +163,7 @@ export const createTasks = ({ world, clock, pace, signal, taskError }: Options) 
       if (broken) throw new Error(broken)
       await run(work)
     }
-    script().then(
+    task.ended = script().then(
       () => finish(task, warnings ? `WARNINGS: ${warnings}` : 'OK'),
       (thrown) => finish(task, messageOf(thrown).trimEnd()),
     )

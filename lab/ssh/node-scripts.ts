@@ -1,6 +1,7 @@
 /** The scripts that Jarvis runs on a node, each recognised by the name in its first line. */
 import { messageOf } from '../../lib/base/errors.ts'
-import type { Kit, Router, Verb } from '../proxmox/routing.ts'
+import { callAsRoot } from '../proxmox/as-root.ts'
+import type { Verb } from '../proxmox/routing.ts'
 import { type Answer, failure, inGuest, type Place } from '../world/place.ts'
 import type { World } from '../world/world.ts'
 import { answerTo } from './commands.ts'
@@ -9,25 +10,15 @@ import { updateScripts } from './update-commands.ts'
 
 type Script = (args: string[], place: Place, world: World, text: string) => Answer | Promise<Answer>
 
-/** The API of each world, which `pvesh` calls as root. */
-export const routers = new WeakMap<World, Router & Pick<Kit, 'tasks' | 'wait'>>()
-
 const VERBS: Record<string, Verb> = { create: 'POST', set: 'PUT', delete: 'DELETE' }
 
 /** Ends with its task, as the real one does. */
-const pvesh: Script = async ([verb = '', path = '', ...options], { node }, world) => {
-  const api = routers.get(world)
-  const found = api?.find(VERBS[verb] ?? '', path)
-  if (!api || !found) return failure(`No '${verb}' handler defined for '${path}'`)
+const pvesh: Script = async ([verb = '', path = '', ...options], _, world) => {
+  const method = VERBS[verb]
+  if (!method) return failure(`No '${verb}' handler defined for '${path}'`)
   const given = options.flatMap((word, i) => (i % 2 ? [] : [[word.slice(2), options[i + 1]]]))
-  const caller = { authid: 'root@pam', user: 'root@pam' }
   try {
-    const values = { ...Object.fromEntries(given), ...found.uri }
-    const said = await found.route.run({ caller, entry: node, node, values })
-    const task = api.tasks.find(String(said))
-    while (task && task.status === undefined) await api.wait(50)
-    if (task && !/^(OK|WARNINGS)/.test(task.status!)) return failure(task.status!, 255)
-    return { out: `${said ?? ''}\n` }
+    return { out: `${(await callAsRoot(world, method, path, Object.fromEntries(given))) ?? ''}\n` }
   } catch (thrown) {
     return failure(messageOf(thrown).trimEnd(), 255)
   }

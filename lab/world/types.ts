@@ -41,6 +41,8 @@ export type Node = {
   mute: boolean
   services: Service[]
   syslog: LogLine[]
+  /** `exclude-path` of its vzdump.conf. */
+  excludePaths?: string[]
   /** What `apt-get dist-upgrade` would change. */
   waiting?: { name: string; from?: string; to?: string }[]
 }
@@ -58,12 +60,20 @@ export type GuestState = {
   since: number
 }
 
+/** A piece of data. `path` matters only for `exclude-path`. */
+export type LabRecord = { id: number; path?: string }
+/** By volid. The lists are replaced, never changed. */
+export type Records = Record<string, LabRecord[]>
+
 export type Snapshot = {
   name: string
   description: string
   at: number
   parent?: string
   vmstate: boolean
+  records?: Records
+  /** What a rollback sets again. */
+  settings?: Pick<Guest, 'cores' | 'memory'> & { own: Guest['own'] }
   data?: GuestData | undefined
 }
 
@@ -124,6 +134,7 @@ export type Guest = {
   own?: Record<string, string | number>
   load: { cpu: number; mem: number; in: number; out: number }
   data?: GuestData | undefined
+  records?: Records
   snapshots: Snapshot[]
   parent?: string
   /** The `lock` in the configuration file: backup, snapshot, rollback … */
@@ -160,7 +171,7 @@ export type Volume = {
 
 export type Storage = {
   name: string
-  type: 'dir' | 'btrfs' | 'lvmthin' | 'zfspool' | 'nfs' | 'pbs'
+  type: 'dir' | 'btrfs' | 'lvm' | 'lvmthin' | 'zfspool' | 'nfs' | 'pbs'
   content: string[]
   shared: boolean
   /** Undefined: on every node. */
@@ -175,6 +186,11 @@ export type Storage = {
   /** When the disk of a directory was unplugged. */
   unpluggedAt?: number
   volumes: Volume[]
+}
+
+export type Sdn = {
+  zones: { zone: string; type: string; ipam?: string; dhcp?: string }[]
+  vnets: { vnet: string; zone: string }[]
 }
 
 export type Pool = { poolid: string; comment: string }

@@ -5,11 +5,10 @@ import type { World } from './world.ts'
 
 export type Content = Storage['content'][number]
 
-/** The first disk of a guest on this storage. */
-export const volidFor = ({ name, type }: Storage, kind: Kind, vmid: number): string => {
-  if (isFiles(type)) return `${name}:${vmid}/vm-${vmid}-disk-0.raw`
+export const volidFor = ({ name, type }: Storage, kind: Kind, vmid: number, index = 0): string => {
+  if (isFiles(type)) return `${name}:${vmid}/vm-${vmid}-disk-${index}.raw`
   const word = kind === 'lxc' && type === 'zfspool' ? 'subvol' : 'vm'
-  return `${name}:${word}-${vmid}-disk-0`
+  return `${name}:${word}-${vmid}-disk-${index}`
 }
 
 /** Disks are files in a folder. */
@@ -39,15 +38,6 @@ export const hasRoom = (world: World, storage: Storage, node: Node, bytes: numbe
   return world.figures.storage(storage, node, world.now()).avail > bytes
 }
 
-/** Deletes the disk and its snapshots. */
-export const freeDisk = (world: World, guest: Guest): void => {
-  const storage = world.storage(guest.disk.storage)
-  if (storage && !guest.disk.destroyed) occupy(storage, world.node(guest.node)!, -guest.disk.used)
-  guest.disk.destroyed = true
-  guest.snapshots = []
-  delete guest.parent
-}
-
 /** Log lines of creating a disk image with a file system. */
 export const formatting = (storage: Storage, volid: string, bytes: number, ext4: boolean) => {
   const [, file = ''] = volid.split(':')
@@ -55,7 +45,7 @@ export const formatting = (storage: Storage, volid: string, bytes: number, ext4:
     ? [
         `Formatting '${storage.options.path}/images/${file}', fmt=raw size=${bytes} preallocation=off`,
       ]
-    : storage.type === 'lvmthin'
+    : storage.type.startsWith('lvm')
       ? [`  Logical volume "${file}" created.`]
       : []
   const blocks = Math.floor(bytes / 4096)

@@ -16,6 +16,7 @@ import {
   isUp,
   type Kind,
   type Node,
+  type Sdn,
   type Storage,
 } from './types.ts'
 
@@ -196,6 +197,7 @@ export const createWorld = (options: WorldOptions) => {
     docker: createDocker({ now: () => clock.now(), host: () => byVmid.get(103) }),
     /** The guests in the nightly backup job, by vmid; deleted guests stay unless purged. */
     nightly: [103, 300, 302],
+    sdn: { zones: [], vnets: [] } as Sdn,
     lose,
     boot,
     mute,

@@ -3,6 +3,16 @@
  * on its node. Also turns containers into templates, whose clones are linked.
  */
 
+import {
+  allocate,
+  disksOf,
+  freeDisks,
+  furtherDisks,
+  isUnused,
+  printDisk,
+  roomFor,
+  withoutDisks,
+} from '../../world/disks.ts'
 import { createGuest } from '../../world/new-guests.ts'
 import {
   configPath,
@@ -13,7 +23,7 @@ import {
   type Node,
   type Storage,
 } from '../../world/types.ts'
-import { copying, formatting, freeDisk, occupy, storageOn } from '../../world/volumes.ts'
+import { copying, formatting, occupy, storageOn } from '../../world/volumes.ts'
 import {
   boolean,
   configId,
@@ -63,7 +73,7 @@ export const cloneRoutes = (kit: Kit, kind: Kind): Route[] => {
     const copy = copyOf(guest, values, to, target)
     if (isLinked) copy.disk.used = 0
     world.settle(copy)
-    occupy(target, to, copy.disk.used)
+    occupy(target, to, roomFor(target, kind, copy.disk))
     return tasks.start({
       node: node.name,
       type: kind === 'lxc' ? 'vzclone' : 'qmclone',
@@ -110,9 +120,22 @@ export const cloneRoutes = (kit: Kit, kind: Kind): Route[] => {
     if (guest.keys !== undefined) copy.keys = guest.keys
     if (guest.own) {
       const net0 = String(guest.own.net0 ?? '').replace(/hwaddr=[^,]+/, `hwaddr=${copy.net.hwaddr}`)
-      copy.own = { ...guest.own, ...(net0 ? { net0 } : {}) }
+      copy.own = { ...withoutDisks(guest.own), ...(net0 ? { net0 } : {}) }
     }
     return copy
+  }
+
+  /** A clone gets every attached volume, whether backups take it or not, and no snapshot. */
+  const copyVolumes = (guest: Guest, copy: Guest, snapname: string | undefined) => {
+    const snapshot = guest.snapshots.find(({ name }) => name === snapname)
+    const { records = {} } = snapshot ?? guest
+    copy.records = { [copy.disk.volid]: records[guest.disk.volid] ?? [] }
+    for (const disk of furtherDisks({ own: (snapshot?.settings ?? guest).own ?? {} })) {
+      if (isUnused(disk) || !disk.storage) continue
+      const made = allocate(world, copy, { ...disk, storage: copy.disk.storage }, disksOf(copy))
+      copy.own = { ...copy.own, [disk.key]: printDisk(made) }
+      copy.records[made.volid] = records[disk.volid] ?? []
+    }
   }
 
   type Copying = { work: Work; snapshot: string | undefined }
@@ -132,6 +155,7 @@ export const cloneRoutes = (kit: Kit, kind: Kind): Route[] => {
           : `create full clone of drive scsi0 (${volid})`,
       )
       for (const line of formatting(storage, copy.disk.volid, size, kind === 'lxc')) work.log(line)
+      copyVolumes(guest, copy, snapshot)
       await work.take(copying(used))
       await kit.disks().copy({ vmid: guest.vmid, snapshot }, { vmid: copy.vmid })
       if (storage.full) throw new Error('copy failed: No space left on device')
@@ -140,7 +164,7 @@ export const cloneRoutes = (kit: Kit, kind: Kind): Route[] => {
       delete copy.lock
       copy.completedAt = world.now()
     } catch (thrown) {
-      freeDisk(world, copy)
+      freeDisks(world, copy)
       world.remove(copy)
       throw new Error(`clone failed: ${thrown instanceof Error ? thrown.message : thrown}`)
     }
@@ -149,6 +173,7 @@ export const cloneRoutes = (kit: Kit, kind: Kind): Route[] => {
   const link = async (template: Guest, clone: Guest, work: Work) => {
     work.log(`creating a clone of container ${template.vmid} with ID ${clone.vmid}`)
     work.log(`create linked clone of mount point rootfs (${template.disk.volid})`)
+    copyVolumes(template, clone, undefined)
     await kit.disks().copy({ vmid: template.vmid }, { vmid: clone.vmid })
     delete clone.lock
     clone.completedAt = world.now()

@@ -3,6 +3,7 @@
  * task; deleting one that is gone succeeds (recorded on PVE 9.2.11).
  */
 
+import { groupOf, whyNotProtected } from '../../world/retention.ts'
 import type { Storage, Volume } from '../../world/types.ts'
 import { occupy, storageOn } from '../../world/volumes.ts'
 import { boolean, integer, needed, text } from '../parameters.ts'
@@ -25,8 +26,8 @@ export const contentRoutes = (kit: Kit): Route[] => {
     return { storage, volid, volume }
   }
 
-  /** Backups may be deleted by callers who may create them. */
-  const mayRemove = ({ caller, values }: Call, volid: string) => {
+  /** Backups may be changed and deleted by callers who may create them. */
+  const mayChange = ({ caller, values }: Call, volid: string) => {
     const at = `/storage/${values.storage}`
     const backupOf = /:backup\/(?:vzdump-\w+-|ct\/|vm\/)(\d+)[-/]/.exec(volid)?.[1]
     const asBackup =
@@ -39,7 +40,7 @@ export const contentRoutes = (kit: Kit): Route[] => {
 
   const remove = (call: Call) => {
     const { storage, volid, volume } = find(call)
-    mayRemove(call, volid)
+    mayChange(call, volid)
     const { node, caller } = call
     return tasks.start({
       node: node.name,
@@ -51,7 +52,7 @@ export const contentRoutes = (kit: Kit): Route[] => {
         const name = volid.slice(volid.indexOf(':') + 1)
         if (volume?.protected)
           throw new Error(`cannot remove protected volume '${name}' on '${storage.name}'`)
-        if (volume) {
+        if (volume && storage.volumes.includes(volume)) {
           storage.volumes.splice(storage.volumes.indexOf(volume), 1)
           occupy(storage, node, -volume.size)
         } else log(`disk image '${storage.options.path}/template/${name}' does not exist`)
@@ -61,11 +62,17 @@ export const contentRoutes = (kit: Kit): Route[] => {
   }
 
   const describe = (call: Call) => {
-    const { volid, volume } = find(call)
-    mayRemove(call, volid)
+    const { storage, volid, volume } = find(call)
+    mayChange(call, volid)
     if (!volume) throw died(`volume '${volid}' does not exist`)
     const { notes, protected: kept } = call.values
     if (notes !== undefined) volume.notes = notes
+    if (kept === '1' && !volume.protected && volume.subtype) {
+      const group = groupOf(storage, call.node, volume.subtype, volume.vmid!)
+      const isAdmin = access.can(call.caller, `/storage/${storage.name}`, ['Datastore.Allocate'])
+      const refusal = whyNotProtected(storage, group, isAdmin)
+      if (refusal) throw died(refusal)
+    }
     if (kept !== undefined) volume.protected = kept === '1'
     return null
   }

@@ -19,7 +19,7 @@ import {
   vmid,
 } from '../parameters.ts'
 import { died } from '../response.ts'
-import { containerNet } from './guests.ts'
+import { containerNet, diskRules } from './guests.ts'
 
 export const common = (v: Values) => ({
   ...(v.cores ? { cores: Number(v.cores) } : {}),
@@ -85,6 +85,7 @@ export const containerRules: Rules = {
   memory: integer(16),
   swap: integer(0),
   rootfs: text(),
+  ...diskRules('lxc'),
   net0: property('net0', containerNet, ['name']),
   nameserver: text(),
   searchdomain: text(),

@@ -4,9 +4,10 @@
  * (recorded on PVE 9.2.11). Permissions follow pve-container's API2/LXC.pm.
  */
 import { messageOf } from '../../../lib/base/errors.ts'
+import { freeDisks, roomFor } from '../../world/disks.ts'
 import { createGuest } from '../../world/new-guests.ts'
 import { configPath, GiB, type Guest, inBrief, type Kind, type Storage } from '../../world/types.ts'
-import { formatting, freeDisk, occupy, storageOn } from '../../world/volumes.ts'
+import { formatting, occupy, storageOn } from '../../world/volumes.ts'
 import type { Caller } from '../access.ts'
 import { pairs, type Values } from '../parameters.ts'
 import { died, forbidden, noQuorum, Refusal, wrongParameters } from '../response.ts'
@@ -21,7 +22,7 @@ import {
   ownOf,
   refuseKeys,
 } from './create-rules.ts'
-import { startGuest } from './start-guest.ts'
+import { startInTask } from './start-guest.ts'
 
 export const createRoutes = (kit: Kit): Route[] => {
   const { world, access, tasks, writeFile } = kit
@@ -66,13 +67,13 @@ export const createRoutes = (kit: Kit): Route[] => {
     const { pool } = guest
     delete guest.pool
     world.settle(guest)
-    const { storage: name, used } = guest.disk
-    occupy(world.storage(name)!, node, used)
+    const storage = world.storage(guest.disk.storage)!
+    occupy(storage, node, roomFor(storage, guest.kind, guest.disk))
     const run = async (w: Work) => {
       try {
         await work(w)
       } catch (thrown) {
-        freeDisk(world, guest)
+        freeDisks(world, guest)
         world.remove(guest)
         throw new Error(
           `unable to create ${inBrief(guest.kind)} ${guest.vmid} - ${messageOf(thrown).trimEnd()}`,
@@ -81,7 +82,7 @@ export const createRoutes = (kit: Kit): Route[] => {
       delete guest.lock
       guest.completedAt = world.now()
       if (pool) guest.pool = pool
-      if (values.start === '1') startLater(guest, caller)
+      if (values.start === '1') startInTask(kit, guest, caller.authid)
     }
     return tasks.start({
       node: node.name,
@@ -91,15 +92,6 @@ export const createRoutes = (kit: Kit): Route[] => {
       run,
     })
   }
-  /** A separate task that the first one does not wait for. */
-  const startLater = (guest: Guest, caller: Caller) =>
-    tasks.start({
-      node: guest.node,
-      type: guest.kind === 'lxc' ? 'vzstart' : 'qmstart',
-      id: String(guest.vmid),
-      authid: caller.authid,
-      run: (w) => w.locked(guest, () => startGuest(world, guest, w)),
-    })
 
   const container = (call: Call) => {
     const { values, node, caller } = call
@@ -199,6 +191,7 @@ export const createRoutes = (kit: Kit): Route[] => {
       ...(values.name ? { name: values.name } : {}),
       ...common(values),
       agent: values.agent?.startsWith('1') ?? false,
+      hwaddr: /(?:\w\w:){5}\w\w/.exec(values.net0 ?? '')?.[0],
     })
     return make(guest, call, async (w) => {
       for (const line of formatting(storage, guest.disk.volid, size, false)) w.log(line)

@@ -4,8 +4,8 @@
  * seconds in which `/cluster/status` still reports quorum.
  */
 
+import { freeDisks } from '../../world/disks.ts'
 import { configPath, type Guest, inBrief, isRunning, type Kind } from '../../world/types.ts'
-import { freeDisk } from '../../world/volumes.ts'
 import { boolean, type Rules } from '../parameters.ts'
 import { died } from '../response.ts'
 import { type Call, type Kit, type Route, route } from '../routing.ts'
@@ -51,7 +51,7 @@ export const destroyRoutes = (kit: Kit, kind: Kind): Route[] => {
       world.become(guest, 'stopped')
     }
     await work.take(400)
-    freeDisk(world, guest)
+    freeDisks(world, guest)
     await writeFile(configPath(kind, node.name, guest.vmid), work.task.pid)
     access.forgetPath(`/vms/${guest.vmid}`)
     if (values.purge === '1') {

@@ -1,6 +1,7 @@
 /** Lists, state, configuration and addresses of guests. */
 
 import { createHash } from 'node:crypto'
+import { disksOf, furtherDisks, isDiskKey, isUnused } from '../../world/disks.ts'
 import { isHaManaged } from '../../world/ha.ts'
 import { configPath, type Guest, inBrief, isRunning, type Kind, MiB } from '../../world/types.ts'
 import {
@@ -12,11 +13,13 @@ import {
   oneOf,
   pairs,
   property,
+  type Rules,
   tagList,
   text,
 } from '../parameters.ts'
 import { died, noSuchGuest } from '../response.ts'
 import { type Call, type Kit, type Route, route } from '../routing.ts'
+import { changeDisks } from './disk-changes.ts'
 import { haStateOf } from './ha.ts'
 import { liveRow, tagsOf } from './rows.ts'
 
@@ -71,7 +74,7 @@ export const configOf = (guest: Guest): Config => {
   return { ...config, digest }
 }
 
-const defaultsOf = ({ net }: Guest): Config => ({
+export const defaultsOf = ({ net }: Guest): Config => ({
   swap: 0,
   ostype: 'debian',
   unprivileged: 1,
@@ -95,11 +98,6 @@ const setNetwork = (guest: Guest, net0: string, random: () => number) => {
   const text = Object.entries(card).map(([key, value]) => `${key}=${value}`)
   guest.net.hwaddr = hwaddr
   guest.own = { ...(guest.own ?? defaultsOf(guest)), net0: text.join(',') }
-}
-
-const attachDisk = (guest: Guest, key: string, disk: string): void => {
-  const others = Object.entries(guest.own ?? {}).filter(([, value]) => value !== disk.split(',')[0])
-  guest.own = { ...Object.fromEntries(others), [key]: disk }
 }
 
 /** Cores and memory with which a virtual machine was started, and the state that began then. */
@@ -126,8 +124,6 @@ export const applyConfig = (guest: Guest, values: Call['values'], random: () => 
     throw died("unable to modify read-only option: 'unprivileged'")
   if (name !== undefined) guest.name = name
   if (values.net0 !== undefined) setNetwork(guest, values.net0, random)
-  for (const [key, disk = ''] of Object.entries(values))
-    if (/^(?:ide|sata|scsi|virtio)\d+$/.test(key)) attachDisk(guest, key, disk)
   if (values.tags !== undefined) guest.tags = items(values.tags)
   if (values.description !== undefined) guest.description = `${values.description}\n`
   if (values.onboot !== undefined) guest.onboot = values.onboot === '1'
@@ -138,6 +134,7 @@ export const applyConfig = (guest: Guest, values: Call['values'], random: () => 
   if (gone.includes('description')) delete guest.description
   if (gone.includes('onboot')) guest.onboot = false
   if (gone.includes('protection')) delete guest.protection
+  for (const key of gone) delete guest.own?.[key]
 }
 
 export const guestRoutes = (kit: Kit, kind: Kind): Route[] => {
@@ -184,9 +181,13 @@ export const guestRoutes = (kit: Kit, kind: Kind): Route[] => {
     const guest = guestIn(kit, kind, call)
     const { values } = call
     if (guest.lock) throw died(`${inBrief(kind)} is locked (${guest.lock})`)
+    if (call.caller.authid !== 'root@pam' && furtherDisks({ own: values }).some((d) => !d.storage))
+      throw died('Only root can pass arbitrary filesystem paths.')
     if (values.digest && values.digest !== configOf(guest).digest)
       throw died('detected modified configuration - file changed by other user? Try again.')
     await writeFile(configPath(kind, guest.node, guest.vmid))
+    if (kind === 'lxc' && Object.keys(values).some(isDiskKey)) guest.own ??= defaultsOf(guest)
+    changeDisks(world, guest, values)
     applyConfig(guest, values, world.random)
     return null
   }
@@ -241,9 +242,16 @@ export const guestRoutes = (kit: Kit, kind: Kind): Route[] => {
   ]
 }
 
-/** Raw images in directories do not support snapshots (measured); thin LVM, ZFS and btrfs do. */
+/**
+ * Every attached disk must support snapshots. Thin LVM, ZFS and btrfs do; raw images in directories
+ * (measured), thick LVM and folders of the node do not.
+ */
 export const canSnapshot = ({ world }: Kit, guest: Guest): boolean =>
-  ['lvmthin', 'zfspool', 'btrfs'].includes(world.storage(guest.disk.storage)?.type ?? '')
+  disksOf(guest)
+    .filter((disk) => !isUnused(disk))
+    .every(({ storage = '' }) =>
+      ['lvmthin', 'zfspool', 'btrfs'].includes(world.storage(storage)?.type ?? ''),
+    )
 
 const sub = (...names: string[]) => names.map((name) => ({ subdir: name, name }))
 
@@ -254,7 +262,14 @@ const configRights = [
   'VM.Config.Network',
   'VM.Config.Options',
 ]
+/** The lab knows three further disks. */
+export const diskRules = (kind: Kind): Rules =>
+  kind === 'lxc'
+    ? { mp0: text(), mp1: text(), mp2: text() }
+    : { scsi1: text(), scsi2: text(), scsi3: text() }
+
 const configRules = (kind: Kind) => ({
+  ...diskRules(kind),
   [kind === 'lxc' ? 'hostname' : 'name']: dnsName,
   ...(kind === 'lxc' ? { swap: integer(0), unprivileged: boolean } : {}),
   cores: integer(1),

@@ -27,6 +27,7 @@ import { powerRoutes } from './power.ts'
 import { resizeRoutes } from './resize.ts'
 import { rightsRoutes } from './rights.ts'
 import { rrdRoutes } from './rrd.ts'
+import { sdnRoutes } from './sdn.ts'
 import { serviceRoutes } from './services.ts'
 import { snapshotRoutes } from './snapshots.ts'
 import { storageRoutes } from './storage.ts'
@@ -41,6 +42,7 @@ export const allRoutes = (kit: Kit): Route[] => [
   ...clusterRoutes(kit),
   ...backupJobRoutes(kit),
   ...haRoutes(kit),
+  ...sdnRoutes(kit),
   ...nodeRoutes(kit),
   ...nodeNetworkRoutes(),
   ...nodeLogRoutes(),

@@ -178,6 +178,11 @@ export const migrateRoutes = (kit: Kit, kind: Kind): Route[] => {
     if (!source.shared) {
       occupy(source, from, -guest.disk.used)
       occupy(target, to, guest.disk.used)
+      for (const { records } of [guest, ...guest.snapshots]) {
+        const moved = records?.[guest.disk.volid]
+        delete records?.[guest.disk.volid]
+        if (moved) records[there] = moved
+      }
       Object.assign(guest.disk, { storage: target.name, volid: there })
     }
     world.move(guest, to)

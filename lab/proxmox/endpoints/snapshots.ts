@@ -3,19 +3,22 @@
  * raw files do not.
  */
 
+import { disksOf, furtherDisks, isUnused, keepAsUnused } from '../../world/disks.ts'
 import {
   configPath,
   type Guest,
   inBrief,
   isRunning,
   type Kind,
+  type Records,
   type Snapshot,
 } from '../../world/types.ts'
 import { boolean, configId, needed, type Rules, text } from '../parameters.ts'
 import { died } from '../response.ts'
 import { type Call, type Kit, type Route, route } from '../routing.ts'
 import type { Work } from '../tasks.ts'
-import { canSnapshot, configOf, guestIn } from './guests.ts'
+import { canSnapshot, configOf, defaultsOf, guestIn } from './guests.ts'
+import { startInTask } from './start-guest.ts'
 
 /** Snapshots whose task has not reached its end; one that is killed leaves them so. */
 const incomplete = new WeakSet<Snapshot>()
@@ -88,6 +91,8 @@ export const snapshotRoutes = (kit: Kit, kind: Kind): Route[] => {
         at: world.now(),
         vmstate: values.vmstate === '1',
         data: structuredClone(guest.data),
+        records: recordsOn(guest),
+        settings: { cores: guest.cores, memory: guest.memory, own: structuredClone(guest.own) },
         ...(guest.parent ? { parent: guest.parent } : {}),
       }
       guest.snapshots.push(snapshot)
@@ -115,7 +120,7 @@ export const snapshotRoutes = (kit: Kit, kind: Kind): Route[] => {
   const rollback = begin(
     `${prefix}rollback`,
     'rollback',
-    async (guest, name, { values }, { take }) => {
+    async (guest, name, { values, caller }, { take }) => {
       const found = snapshotOf(guest, name)
       // ZFS can only roll back to the newest snapshot.
       const newest = [...guest.snapshots].sort((a, b) => b.at - a.at)[0]
@@ -126,9 +131,10 @@ export const snapshotRoutes = (kit: Kit, kind: Kind): Route[] => {
       if (isRunning(guest)) world.become(guest, 'stopped')
       await take(2000)
       await kit.disks().copy({ vmid: guest.vmid, snapshot: name }, guest)
-      guest.data = structuredClone(found.data)
+      returnTo(guest, found)
       guest.parent = name
-      if (values.start === '1' || found.vmstate) world.become(guest, 'running')
+      if (found.vmstate) world.become(guest, 'running')
+      else if (values.start === '1') startInTask(kit, guest, caller.authid)
     },
   )
 
@@ -165,6 +171,28 @@ export const snapshotRoutes = (kit: Kit, kind: Kind): Route[] => {
     route('GET', `${one}/config`, see, config, { remote: true }),
     route('PUT', `${one}/config`, may, describe, { ...far, rules: { description: text(8192) } }),
   ]
+}
+
+const recordsOn = (guest: Guest): Records => {
+  const attached = disksOf(guest).filter((disk) => !isUnused(disk))
+  return Object.fromEntries(attached.map(({ volid }) => [volid, guest.records?.[volid] ?? []]))
+}
+
+/** A volume that is newer than the snapshot keeps its data, and becomes unused. */
+const returnTo = (guest: Guest, { data, records, settings }: Snapshot): void => {
+  guest.data = structuredClone(data)
+  guest.records = { ...guest.records, [guest.disk.volid]: [], ...records }
+  if (!settings) return
+  const before = furtherDisks(guest)
+  const { cores, memory, own } = settings
+  Object.assign(guest, { cores, memory })
+  const attached = Object.entries(own ?? {}).filter(([key]) => !key.startsWith('unused'))
+  if (own || before.length > 0) {
+    const defaults = !own && guest.kind === 'lxc' ? defaultsOf(guest) : {}
+    guest.own = { ...defaults, ...Object.fromEntries(attached) }
+  } else delete guest.own
+  const volids = furtherDisks(guest).map(({ volid }) => volid)
+  for (const disk of before) if (!volids.includes(disk.volid)) keepAsUnused(guest, disk)
 }
 
 const snapshotOf = (guest: Guest, name: string): Snapshot => {

@@ -2,6 +2,7 @@
 import { type Guest, inBrief, isRunning, type Kind } from '../../world/types.ts'
 import type { World } from '../../world/world.ts'
 import { pairs } from '../parameters.ts'
+import type { Kit } from '../routing.ts'
 import type { Work } from '../tasks.ts'
 
 const STARTING: Record<Kind, number> = { lxc: 1200, qemu: 1500 }
@@ -15,11 +16,22 @@ export const startGuest = async (world: World, guest: Guest, { take }: Work): Pr
   if (world.storage(disk.storage)?.unpluggedAt !== undefined)
     throw new Error(`storage '${disk.storage}' is not online`)
   const { bridge } = pairs(String(guest.own?.net0 ?? ''))
-  if (bridge && !BRIDGES.includes(bridge)) throw new Error(`bridge '${bridge}' does not exist`)
+  const bridges = [...BRIDGES, ...world.sdn.vnets.map(({ vnet }) => vnet)]
+  if (bridge && !bridges.includes(bridge)) throw new Error(`bridge '${bridge}' does not exist`)
   await take(STARTING[kind])
   if (disk.damaged || (kind === 'lxc' && !world.hasMajority())) throw notRunning(guest)
   world.become(guest, 'running')
 }
+
+/** A separate task, which the one that asks for it does not wait for. */
+export const startInTask = ({ world, tasks }: Kit, guest: Guest, authid: string): string =>
+  tasks.start({
+    node: guest.node,
+    type: guest.kind === 'lxc' ? 'vzstart' : 'qmstart',
+    id: String(guest.vmid),
+    authid,
+    run: (work) => work.locked(guest, () => startGuest(world, guest, work)),
+  })
 
 /** The message says CT for virtual machines as well. */
 export const notRunning = ({ vmid }: Guest) =>

@@ -1,5 +1,6 @@
 /** Configuration, state and content of storages. */
 
+import { disksOf } from '../../world/disks.ts'
 import type { Node, Storage } from '../../world/types.ts'
 import { unmountedText } from '../../world/volumes.ts'
 import type { Caller } from '../access.ts'
@@ -61,19 +62,21 @@ export const storageRoutes = (kit: Kit): Route[] => {
     s.volumes.filter((v) => v.node === undefined || v.node === node.name)
   const disksOn = (s: Storage, node: Node) =>
     world.guests
-      .filter(
-        (g) => g.disk.storage === s.name && !g.disk.destroyed && (s.shared || g.node === node.name),
+      .filter((g) => s.shared || g.node === node.name)
+      .flatMap((g) =>
+        disksOf(g)
+          .filter((disk) => disk.storage === s.name)
+          .map((disk) => ({
+            volid: disk.volid,
+            content: g.kind === 'qemu' ? 'images' : 'rootdir',
+            format: s.type === 'zfspool' && g.kind === 'lxc' ? 'subvol' : 'raw',
+            size: disk.size,
+            used: Math.round(disk.used),
+            ctime: Math.floor(g.states[0]!.at / 1000),
+            vmid: g.vmid,
+            parent: null,
+          })),
       )
-      .map((g) => ({
-        volid: g.disk.volid,
-        content: g.kind === 'qemu' ? 'images' : 'rootdir',
-        format: s.type === 'zfspool' && g.kind === 'lxc' ? 'subvol' : 'raw',
-        size: g.disk.size,
-        used: Math.round(g.disk.used),
-        ctime: Math.floor(g.states[0]!.at / 1000),
-        vmid: g.vmid,
-        parent: null,
-      }))
 
   /** Volumes that the caller may not use are left out (pve-storage, check_volume_access). */
   const maySee = (caller: Caller, s: Storage) => {
@@ -92,11 +95,13 @@ export const storageRoutes = (kit: Kit): Route[] => {
     const s = here(call)
     if (s.unpluggedAt !== undefined) throw died(unmountedText(s))
     const { values } = call
-    const files = filesOn(s, call.node).map(({ at, node: _, protected: kept, ...v }) => ({
-      ...v,
-      ...(kept ? { protected: 1 } : {}),
-      ctime: Math.floor(at / 1000),
-    }))
+    const files = filesOn(s, call.node).map(
+      ({ at, node: _, saved: _saved, isTruncated: _cut, protected: kept, ...v }) => ({
+        ...v,
+        ...(kept ? { protected: 1 } : {}),
+        ctime: Math.floor(at / 1000),
+      }),
+    )
     return [...files, ...disksOn(s, call.node)]
       .filter(maySee(call.caller, s))
       .filter((v) => !values.content || v.content === values.content)
@@ -114,6 +119,8 @@ export const storageRoutes = (kit: Kit): Route[] => {
     if (!found) throw died(`volume '${wanted}' does not exist`)
     const { format, size } = found
     return {
+      ...('notes' in found && { notes: found.notes }),
+      ...('protected' in found && found.protected && { protected: 1 }),
       format,
       size,
       used: 'used' in found ? found.used : size,

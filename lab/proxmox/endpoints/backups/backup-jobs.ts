@@ -1,5 +1,6 @@
 /** `/cluster/backup`: the nightly job, and the guests that it does not cover. */
 
+import { groupOf, prunedBy, ruleOf } from '../../../world/retention.ts'
 import { storageOn } from '../../../world/volumes.ts'
 import type { World } from '../../../world/world.ts'
 import { items, oneOf, text, vmid } from '../../parameters.ts'
@@ -50,17 +51,18 @@ export const backupJobRoutes = ({ world, access }: Kit): Route[] => {
   ]
 }
 
-/** The lab has one backup a day, and counts every `keep-` option as `keep-last`. */
 const pruneMarks = (world: World, { values, node }: Call) => {
-  const { volumes, options } = storageOn(world, values.storage!, node)
-  const rule = values['prune-backups'] ?? String(options['prune-backups'] ?? 'keep-all=1')
-  const most = items(rule).reduce((sum, part) => sum + Number(part.split('=')[1]), 0)
-  const own = volumes
-    .filter((one) => one.content === 'backup' && String(one.vmid) === values.vmid)
-    .sort((a, b) => b.at - a.at)
-  const going = rule.includes('keep-all=1') ? [] : own.filter((one) => !one.protected).slice(most)
+  const storage = storageOn(world, values.storage!, node)
+  const rule = values['prune-backups'] ?? ruleOf(storage)
+  const kinds = (['lxc', 'qemu'] as const).filter((kind) => (values.type ?? kind) === kind)
+  const groups = kinds.map((kind) => groupOf(storage, node, kind, Number(values.vmid)))
+  const own = groups.flat()
+  const going = groups.flatMap((group) => prunedBy(rule, group))
   return own.map((one) => ({
-    ...{ volid: one.volid, vmid: one.vmid, type: one.subtype, ctime: Math.floor(one.at / 1000) },
+    volid: one.volid,
+    vmid: one.vmid,
+    type: one.subtype,
+    ctime: Math.floor(one.at / 1000),
     mark: one.protected ? 'protected' : going.includes(one) ? 'remove' : 'keep',
   }))
 }

@@ -1,7 +1,4 @@
-/**
- * Restores backups. Over a guest, its disk is deleted before the archive is read, so a failure leaves
- * neither. Follows pve-container's API2/LXC.pm and qemu-server's API2/Qemu.pm.
- */
+/** Restores backups. Follows pve-container's API2/LXC.pm and qemu-server's API2/Qemu.pm. */
 import { messageOf } from '../../../../lib/base/errors.ts'
 import { createGuest, hwaddrOf } from '../../../world/new-guests.ts'
 import {
@@ -12,13 +9,14 @@ import {
   type Kind,
   type Node,
 } from '../../../world/types.ts'
-import { copying, freeDisk, hasRoom, occupy, storageOn } from '../../../world/volumes.ts'
+import { storageOn } from '../../../world/volumes.ts'
 import type { Caller } from '../../access.ts'
 import { needed, text } from '../../parameters.ts'
 import { died, forbidden, noQuorum, Refusal } from '../../response.ts'
 import { type Call, type Kit, type Route, remote } from '../../routing.ts'
 import type { Work } from '../../tasks.ts'
-import { applyConfig, configOf } from '../guests.ts'
+import { applyConfig, configOf, defaultsOf } from '../guests.ts'
+import { unpackContainer, unpackVm, wantedMounts } from './unpack.ts'
 
 /** Backups that the lab starts with take the state of their guest when they are first read. */
 export const archiveOf = ({ world, access }: Kit, caller: Caller, node: Node, volid: string) => {
@@ -28,7 +26,12 @@ export const archiveOf = ({ world, access }: Kit, caller: Caller, node: Node, vo
   )
   const guest = world.guest(String(volume?.vmid))
   if (volume && guest)
-    volume.saved ??= structuredClone({ ...guest, data: undefined, readHostKey: undefined })
+    volume.saved ??= structuredClone({
+      ...guest,
+      data: undefined,
+      records: {},
+      readHostKey: undefined,
+    })
   if (!volume?.saved) throw died(`volume '${volid}' does not exist`)
   const needs = [
     [`/storage/${storage.name}`, 'Datastore.AllocateSpace'],
@@ -39,18 +42,19 @@ export const archiveOf = ({ world, access }: Kit, caller: Caller, node: Node, vo
   return { ...volume, saved: volume.saved }
 }
 
-const VMA_FULL = 'blk_pwrite to  failed (-28)'
-
-/** A VM loses its disks with `backup=0`; over the original they stay as unused (seen on PVE 9.2.11). */
-const withoutExcluded = (own: NonNullable<Guest['own']>, isOver: boolean) => {
-  let unused = 0
-  return Object.fromEntries(
-    Object.entries(own).flatMap(([key, value]) => {
-      const [volume = '', ...options] = String(value).split(',')
-      if (!options.includes('backup=0')) return [[key, value]]
-      return isOver && volume[0] !== '/' ? [[`unused${unused++}`, volume]] : []
-    }),
-  )
+/** The settings of the archive, Protection included, unless the call names others. */
+const takeSettings = ({ world }: Kit, guest: Guest, saved: Guest, values: Call['values']) => {
+  const { name, cores, memory, onboot, tags, agent, data, protection, description } =
+    structuredClone(saved)
+  Object.assign(guest, { name, cores, memory, onboot, tags, agent, data, protection, description })
+  const card = String(configOf(saved).net0 ?? '')
+  const hwaddr = values.unique === '1' ? hwaddrOf(guest.vmid) : saved.net.hwaddr
+  const net0 = card.replace(saved.net.hwaddr, hwaddr)
+  applyConfig(guest, { ...values, ...(card && { net0 }) }, world.random)
+  guest.net.hwaddr = hwaddr
+  if (values.pool) guest.pool = values.pool
+  guest.completedAt = world.now()
+  delete guest.isEmpty
 }
 
 export const restore = async (
@@ -65,6 +69,8 @@ export const restore = async (
   const old = world.guest(String(vmid))
   if (old && values.force !== '1') throw died(`${who} already exists on node '${old.node}'`)
   if (old && isRunning(old)) throw died("can't overwrite running container")
+  if (old && old.kind !== kind) throw died(`${who} already exists on node '${old.node}'`)
+  if (old?.lock) throw died(`unable to restore ${who} - ${inBrief(kind)} is locked (${old.lock})`)
   if (old?.protection) throw died(`unable to restore ${who} - protection mode enabled`)
   const may = (path: string, privilege: string) => access.can(caller, path, [privilege])
   if (values.pool && !world.pools.some(({ poolid }) => poolid === values.pool))
@@ -75,66 +81,46 @@ export const restore = async (
     throw new Refusal(403, 'Permission check failed\n')
   if (old && values.rootfs && !may(`/vms/${vmid}`, 'VM.Config.Disk'))
     throw forbidden(`/vms/${vmid}`, ['VM.Config.Disk'])
-  const { saved, volid, isTruncated } = archiveOf(
-    kit,
-    caller,
-    node,
-    values.ostemplate ?? values.archive!,
-  )
+  const archive = archiveOf(kit, caller, node, values.ostemplate ?? values.archive!)
+  const saved = { ...archive.saved }
+  if (kind === 'lxc') saved.own ??= defaultsOf(saved)
   const usual = kind === 'lxc' ? 'local' : saved.disk.storage
   const storage = storageOn(world, values.rootfs?.split(':')[0] ?? values.storage ?? usual, node)
   await writeFile(configPath(kind, node.name, vmid))
 
   const { size, used } = saved.disk
-  const fresh = createGuest({ vmid, kind, node, storage, size, used, now: world.now() })
-  const { name, cores, memory, onboot, tags, agent, own, net, data } = structuredClone(saved)
-  const guest: Guest = { ...fresh, name, cores, memory, onboot, tags, agent, data }
-  if (old) {
-    freeDisk(world, old)
-    Object.assign(old, guest, { states: old.states })
-  } else world.settle(guest)
-  const made = old ?? guest
-  const run = async (work: Work): Promise<void> => {
+  const guest = old ?? createGuest({ vmid, kind, node, storage, size, used, now: world.now() })
+  guest.lock = 'create'
+  if (!old) {
+    guest.disk.destroyed = true
+    world.settle(guest)
+  }
+  const container = async (work: Work): Promise<void> => {
+    const bind = wantedMounts(saved, values).find((disk) => !disk.storage)
+    const isRefused = bind !== undefined && caller.authid !== 'root@pam'
     try {
-      work.log(`restoring '${volid}' now..`)
-      const fits = !storage.full && hasRoom(world, storage, node, used)
-      occupy(storage, node, used)
-      await work.take(copying(used))
-      if (kind === 'qemu' && (!fits || isTruncated)) {
-        const why = fits ? 'short vma extent (515618 < 1049088)' : VMA_FULL
-        work.log(`vma: restore failed - ${why}`)
-        throw new Error(
-          "command 'set -o pipefail && zstd -q -d -c | vma extract' failed: exit code 133",
-        )
-      }
-      if (!fits) throw new Error('unable to write: No space left on device')
-      if (isTruncated) {
-        work.log('tar: Unexpected EOF in archive')
-        throw new Error("command 'tar xpf - --zstd' failed: exit code 2")
-      }
+      if (isRefused)
+        throw new Error(`restoring '${bind.key}' to bind mount is only possible for root`)
+      await unpackContainer({ world, work, guest, archive: { ...archive, saved }, values })
     } catch (thrown) {
-      freeDisk(world, made)
-      if (kind === 'qemu') {
-        made.isEmpty = true
-        delete made.lock
-        work.log(
-          `error before or during data restore, some or all disks were not completely restored. VM ${vmid} state is NOT cleaned up.`,
-        )
-        throw thrown
-      }
-      world.remove(made)
+      // Once Proxmox has begun to make volumes, a failure costs the configuration too.
+      if (!old || !isRefused) world.remove(guest)
       throw new Error(`unable to restore ${who} - ${messageOf(thrown).trimEnd()}`)
     }
-    if (own) made.own = kind === 'qemu' ? withoutExcluded(own, old !== undefined) : own
-    const card = String(configOf(saved).net0)
-    const net0 = values.unique === '1' ? card.replace(net.hwaddr, hwaddrOf(vmid)) : card
-    applyConfig(made, { ...values, ...(configOf(saved).net0 && { net0 }) }, world.random)
-    if (old) made.net = net
-    if (values.pool) made.pool = values.pool
-    made.completedAt = world.now()
-    delete made.lock
-    delete made.isEmpty
   }
+  const vm = (work: Work): Promise<void> =>
+    unpackVm({ world, work, guest, archive, values }).catch((thrown) => {
+      guest.isEmpty = true
+      work.log(
+        `error before or during data restore, some or all disks were not completely restored. VM ${vmid} state is NOT cleaned up.`,
+      )
+      throw thrown
+    })
+  const run = (work: Work): Promise<void> =>
+    work.marked(guest, 'create', async () => {
+      await (kind === 'lxc' ? container(work) : vm(work))
+      takeSettings(kit, guest, saved, values)
+    })
   const type = kind === 'lxc' ? 'vzrestore' : 'qmrestore'
   return tasks.start({ node: node.name, type, id: String(vmid), authid: caller.authid, run })
 }

@@ -4,6 +4,8 @@
  * VZDump.pm.
  */
 import { messageOf } from '../../../../lib/base/errors.ts'
+import { recordsForBackup } from '../../../world/records.ts'
+import { groupOf, limitOf, prunedBy, ruleOf, whyNotProtected } from '../../../world/retention.ts'
 import { type Guest, inBrief, isRunning, type Node, type Storage } from '../../../world/types.ts'
 import {
   backupVolume,
@@ -18,10 +20,19 @@ import {
 } from '../../../world/volumes.ts'
 import { boolean, integer, items, oneOf, storageId, text } from '../../parameters.ts'
 import { forbidden, wrongParameters } from '../../response.ts'
-import { type Call, type Kit, type Route, route } from '../../routing.ts'
+import { type Call, type Kit, type Route, remote, route } from '../../routing.ts'
 import type { Work } from '../../tasks.ts'
 
-type Job = { storage: Storage; node: Node; values: Call['values']; command: string }
+type Job = {
+  storage: Storage
+  node: Node
+  values: Call['values']
+  command: string
+  /** The retention of the call, or else that of the storage. */
+  rule: string
+  /** The caller has Datastore.Allocate on the storage. */
+  isAdmin: boolean
+}
 
 export const vzdumpRoutes = (kit: Kit): Route[] => {
   const { world, access, tasks } = kit
@@ -40,6 +51,11 @@ export const vzdumpRoutes = (kit: Kit): Route[] => {
     const mine = ids.filter((id) => (world.guest(id)?.node ?? node.name) === node.name)
     if (mine.length === 0 && values.all !== '1') return 'OK'
     const name = values.storage ?? 'local'
+    const isAdmin = access.can(caller, `/storage/${name}`, ['Datastore.Allocate'])
+    if (values['prune-backups'] !== undefined && !isAdmin)
+      throw forbidden(`/storage/${name}`, ['Datastore.Allocate'])
+    const mistake = mistakeIn(values['notes-template'] ?? '')
+    if (mistake) throw wrongParameters({ 'notes-template': mistake })
     if (!access.can(caller, `/storage/${name}`, ['Datastore.AllocateSpace']))
       throw forbidden(`/storage/${name}`, ['Datastore.AllocateSpace'])
     return tasks.start({
@@ -53,7 +69,8 @@ export const vzdumpRoutes = (kit: Kit): Route[] => {
           throw new Error(
             `could not get storage information for '${name}': can't use storage '${name}' for backups - wrong content type`,
           )
-        const job = { storage, node, values, command: commandOf(mine, values) }
+        const rule = values['prune-backups'] ?? ruleOf(storage)
+        const job = { storage, node, values, command: commandOf(mine, values), rule, isAdmin }
         await alone(node, work, () => all(mine, call, job, work))
       },
     })
@@ -117,12 +134,13 @@ export const vzdumpRoutes = (kit: Kit): Route[] => {
   }
 
   const dump = async (guest: Guest, job: Job, work: Work) => {
-    const { storage, node, values } = job
     const running = isRunning(guest)
-    const mode = running ? (values.mode ?? 'snapshot') : 'stop'
+    const mode = running ? (job.values.mode ?? 'snapshot') : 'stop'
     work.log(`INFO: Starting Backup of VM ${guest.vmid} (${guest.kind})`)
     work.log(`INFO: Backup started at ${stamp(world.now())}`)
     work.log(`INFO: status = ${running ? 'running' : 'stopped'}`)
+    const refusal = whyOverLimit(guest, job)
+    if (refusal) throw new Error(refusal)
     if (guest.lock) throw new Error(`${inBrief(guest.kind)} is locked (${guest.lock})`)
     if (!world.isQuorate()) throw new Error('cluster not ready - no quorum?')
     await work.marked(guest, 'backup', async () => {
@@ -133,7 +151,7 @@ export const vzdumpRoutes = (kit: Kit): Route[] => {
         world.become(guest, 'stopped')
       }
       try {
-        await archive(guest, storage, node, values, work)
+        await archive(guest, job, work)
       } finally {
         if (halts) {
           work.log('INFO: restarting vm')
@@ -143,13 +161,8 @@ export const vzdumpRoutes = (kit: Kit): Route[] => {
     })
   }
 
-  const archive = async (
-    guest: Guest,
-    storage: Storage,
-    node: Node,
-    values: Call['values'],
-    work: Work,
-  ) => {
+  const archive = async (guest: Guest, job: Job, work: Work) => {
+    const { storage, node, values } = job
     const isPbs = storage.type === 'pbs'
     const made = (isPbs ? pbsVolume : backupVolume)(storage.name, guest, world.now())
     const folder = `${storage.options.path ?? '/mnt'}/dump`
@@ -159,6 +172,11 @@ export const vzdumpRoutes = (kit: Kit): Route[] => {
         ? `INFO: creating Proxmox Backup Server archive '${name}'`
         : `INFO: creating vzdump archive '${folder}/${name}'`,
     )
+    if (guest.disk.destroyed && !guest.isEmpty)
+      throw new Error(`volume '${guest.disk.volid}' does not exist`)
+    // What the guest writes from now on is not in the backup.
+    const records = recordsForBackup(guest, node.excludePaths)
+    made.saved = structuredClone({ ...guest, records, snapshots: [], readHostKey: undefined })
     await work.take(copying(guest.disk.used))
     if (storage.full || !hasRoom(world, storage, node, made.size))
       throw new Error(
@@ -173,33 +191,41 @@ export const vzdumpRoutes = (kit: Kit): Route[] => {
       work.log('INFO: marking backup as protected')
       made.protected = true
     }
-    made.saved = structuredClone({ ...guest, readHostKey: undefined })
     if (!storage.shared) made.node = node.name
     storage.volumes.push(made)
     occupy(storage, node, made.size)
-    if (values.remove === '1') prune(guest, storage, node, work)
+    if (values.remove !== '0' && limitOf(job.rule) > 0) prune(guest, job, work)
   }
 
-  /** Deletes the oldest backups above the storage's retention. */
-  const prune = (guest: Guest, storage: Storage, node: Node, work: Work) => {
-    const rule = String(storage.options['prune-backups'] ?? 'keep-all=1')
+  const prune = ({ kind, vmid }: Guest, { storage, node, rule }: Job, work: Work) => {
     work.log(`INFO: prune older backups with retention: ${rule.replaceAll(',', ', ')}`)
-    const most = rule.includes('keep-all=1')
-      ? Number.POSITIVE_INFINITY
-      : items(rule).reduce((sum, part) => sum + Number(part.split('=')[1]), 0)
-    const own = storage.volumes
-      .filter((v) => v.content === 'backup' && v.vmid === guest.vmid && !v.protected)
-      .sort((a, b) => b.at - a.at)
-    for (const old of own.slice(most)) {
+    const going = prunedBy(rule, groupOf(storage, node, kind, vmid))
+    for (const old of going) {
       work.log(`INFO: removing backup '${old.volid}'`)
       storage.volumes.splice(storage.volumes.indexOf(old), 1)
       occupy(storage, node, -old.size)
     }
-    const gone = Math.max(0, own.length - most)
+    const gone = going.length
     work.log(`INFO: pruned ${gone} backup(s)${gone ? ' not covered by keep-retention policy' : ''}`)
   }
 
+  const defaults = ({ values, node, caller }: Call) => {
+    const name = values.storage ?? 'local'
+    const needs = ['Datastore.Audit', 'Datastore.AllocateSpace']
+    if (!access.can(caller, `/storage/${name}`, needs, 'any'))
+      throw forbidden(`/storage/${name}`, needs)
+    return {
+      storage: name,
+      mode: 'snapshot',
+      remove: 1,
+      stdexcludes: 1,
+      'prune-backups': ruleOf(storageOn(world, name, node)),
+      ...(node.excludePaths && { 'exclude-path': node.excludePaths.join(',') }),
+    }
+  }
+
   return [
+    remote('vzdump/defaults', 'all', defaults, { rules: { storage: storageId } }),
     route('POST', '/nodes/{node}/vzdump', 'all', begin, {
       remote: true,
       privileged: true,
@@ -210,6 +236,7 @@ export const vzdumpRoutes = (kit: Kit): Route[] => {
         mode: oneOf('snapshot', 'suspend', 'stop'),
         'notes-template': text(1024),
         protected: boolean,
+        'prune-backups': text(),
         quiet: boolean,
         remove: boolean,
         storage: storageId,
@@ -218,6 +245,23 @@ export const vzdumpRoutes = (kit: Kit): Route[] => {
       },
     }),
   ]
+}
+
+/** A protected backup counts against the limit of protected ones instead of the retention. */
+const whyOverLimit = ({ kind, vmid }: Guest, job: Job): string | undefined => {
+  const group = groupOf(job.storage, job.node, kind, vmid)
+  if (job.values.protected === '1') return whyNotProtected(job.storage, group, job.isAdmin)
+  const limit = limitOf(job.rule)
+  const isReached = limit > 0 && group.filter((one) => !one.protected).length >= limit
+  return job.values.remove === '0' && isReached
+    ? `There is a max backup limit of ${limit} enforced by the target storage or the vzdump parameters. Either increase the limit or delete old backups.`
+    : undefined
+}
+
+const mistakeIn = (template: string): string | undefined => {
+  if (template.includes('\n')) return 'contains a line feed'
+  const unknown = /\{\{(?!(?:cluster|guestname|node|vmid)\}\})[^\s{}]+\}\}/.exec(template)
+  return unknown ? `found unknown: variable '${unknown[0]}'` : undefined
 }
 
 const about = (guest: Guest, mode: string): string[] => {
