@@ -1,6 +1,6 @@
 /** What needs no real node: the refusals of `jarvis drill --live`, its judge, and what it may remove. */
 import { writeFileSync } from 'node:fs'
-import { join } from 'node:path'
+import { basename, join } from 'node:path'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import type { Child } from '../../cli/drills/live/child.ts'
@@ -16,7 +16,9 @@ import {
 import { cardsOf } from '../../cli/drills/live/network.ts'
 import type { Job } from '../../cli/drills/live/observer.ts'
 import { isOwnBackup, isOwnGuest, isOwnStorage, MARKER } from '../../cli/drills/live/ownership.ts'
+import { removeGuests } from '../../cli/drills/live/pool.ts'
 import { chooseDrills, liveDrills } from '../../cli/drills/live/schedule.ts'
+import type { Target } from '../../cli/drills/live/target.ts'
 import { runbooks } from '../../lib/runbooks/registry.ts'
 import { run, withFolder } from './driver.ts'
 
@@ -73,6 +75,35 @@ live('only what has both the pool and the marker is removed', () => {
   assert.ok(isOwnBackup(backup, guest))
   assert.not.ok(isOwnBackup({ ...backup, notes: 'mail, by Jarvis' }, guest))
   assert.not.ok(isOwnBackup({ ...backup, vmid: 100 }, guest))
+  assert.not.ok(isOwnBackup({ ...backup, notes: 'drill-a, by Jarvis; keep it' }, guest))
+})
+
+live('only the backups of its own guests lose their protection and are deleted', async () => {
+  const saved = 'before a restore by Jarvis (protected until 2026-11-27 13:00:00)'
+  const answers: Record<string, unknown> = {
+    resources: [{ vmid: 990000, node: 'pve', type: 'lxc', pool: 'jarvis-drill' }],
+    config: { hostname: 'drill-a', description: MARKER },
+    current: { status: 'stopped' },
+    storage: [{ storage: 'local', active: 1 }],
+    content: [
+      { volid: 'saved', vmid: 990000, notes: `drill-a, ${saved}`, protected: 1 },
+      { volid: 'foreign', vmid: 990000, notes: `mail, ${saved}`, protected: 1 },
+      { volid: 'plain', vmid: 990000, notes: 'drill-a, by Jarvis' },
+    ],
+  }
+  const writes: unknown[] = []
+  const target = {
+    get: async (path: string) => answers[basename(path)],
+    write: async (method: string, path: string, params?: object) =>
+      void writes.push([method, basename(path), params]),
+  } as Target
+  assert.equal(await removeGuests(target), [])
+  assert.equal(writes, [
+    ['put', 'saved', { protected: 0 }],
+    ['delete', 'saved', undefined],
+    ['delete', 'plain', undefined],
+    ['delete', '990000', { purge: 1 }],
+  ])
 })
 
 live('other guests and nodes are fenced once, and no runbook for a node is on', async () => {

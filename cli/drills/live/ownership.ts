@@ -7,9 +7,11 @@ export const FOLDER = `/var/lib/${NAME}`
 /** The notes of each guest, and the comment of the pool and the user. */
 export const MARKER = 'Made by jarvis drill --live. Safe to delete.'
 
+const BY_JARVIS = /\bby Jarvis(?: \(protected .*\))?$/
+
 export type PoolGuest = { vmid: number; name?: string; pool?: string; description?: string }
 export type StorageEntry = { storage: string; type: string; path?: string; nodes?: string }
-export type Backup = { volid: string; vmid?: number; notes?: string }
+export type Backup = { volid: string; vmid?: number; notes?: string; protected?: number }
 
 export const isOwnGuest = ({ pool, description }: PoolGuest): boolean =>
   pool === NAME && description?.trim() === MARKER
@@ -20,5 +22,5 @@ export const isOwnStorage = ({ storage, type, path }: StorageEntry): boolean =>
   path === `${FOLDER}/${storage}`
 
 /** A repair backs up to a storage of the owner, where an earlier guest may have had the same number. */
-export const isOwnBackup = ({ vmid, notes }: Backup, guest: PoolGuest): boolean =>
-  vmid === guest.vmid && notes === `${guest.name}, by Jarvis`
+export const isOwnBackup = ({ vmid, notes = '' }: Backup, guest: PoolGuest): boolean =>
+  vmid === guest.vmid && notes.startsWith(`${guest.name}, `) && BY_JARVIS.test(notes)

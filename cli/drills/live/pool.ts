@@ -138,9 +138,12 @@ const removeGuest = async (target: Target, member: Member): Promise<void> => {
   const stores = await target.get<{ storage: string; active?: number }[]>(storages, filter)
   for (const { storage } of type === 'lxc' ? stores.filter(({ active }) => active) : []) {
     const content = `${storages}/${storage}/content`
-    for (const backup of await target.get<Backup[]>(content, { ...filter, vmid }, 'drill'))
-      if (isOwnBackup(backup, guest))
-        await target.write('delete', `${content}/${encodeURIComponent(backup.volid)}`)
+    for (const backup of await target.get<Backup[]>(content, { ...filter, vmid }, 'drill')) {
+      if (!isOwnBackup(backup, guest)) continue
+      const volume = `${content}/${encodeURIComponent(backup.volid)}`
+      if (backup.protected) await target.write('put', volume, { protected: 0 })
+      await target.write('delete', volume)
+    }
   }
   await target.write('delete', path, { purge: 1 })
 }
