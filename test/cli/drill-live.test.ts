@@ -12,6 +12,7 @@ import {
   findSurplus,
   findTrespasses,
   type LiveResult,
+  ownersOfDisks,
 } from '../../cli/drills/live/judge.ts'
 import { cardsOf } from '../../cli/drills/live/network.ts'
 import type { Job } from '../../cli/drills/live/observer.ts'
@@ -199,6 +200,19 @@ live('a second incident or alert for one cause is a surplus', () => {
   assert.not.ok(surplus([incident, incident], [alert, { ...alert, topic: 'over' }]))
   assert.match(surplus([incident, { ...incident, id: 2 }], []), 'two incidents')
   assert.match(surplus([incident], [alert, alert]), 'too many alerts')
+})
+
+live('the disks of its guest and those without a guest count, and no others', () => {
+  const volumes = [
+    { content: 'images', vmid: 101 },
+    { content: 'rootdir', vmid: 990000 },
+    { content: 'rootdir', vmid: 990000 },
+    { content: 'rootdir', vmid: 100 },
+    { content: 'backup', vmid: 102 },
+    { content: 'vztmpl' },
+  ]
+  const guests = [{ vmid: 100 }, { vmid: 990000 }]
+  assert.equal(ownersOfDisks(volumes, guests, 990000), [101, 990000, 990000])
 })
 
 live.run()

@@ -90,6 +90,20 @@ export const findSurplus = (
 export const findTrespasses = (jobs: Iterable<Job>, own: ReadonlySet<string>): string[] =>
   [...jobs].filter((job) => !own.has(objectOf(job))).map(({ title }) => title)
 
+export type Volume = { content: string; vmid?: number }
+
+/** One number for each disk of this guest, and for each disk whose guest does not exist. */
+export const ownersOfDisks = (
+  volumes: readonly Volume[],
+  guests: readonly { vmid: number }[],
+  own: number,
+): number[] =>
+  volumes
+    .filter(({ content }) => content === 'rootdir' || content === 'images')
+    .flatMap(({ vmid }) => vmid ?? [])
+    .filter((vmid) => vmid === own || !guests.some((guest) => guest.vmid === vmid))
+    .sort((a, b) => a - b)
+
 /** How much longer than a start by hand the repair of a crash may take, in the median. */
 export const MOST_EXTRA_S = 15
 

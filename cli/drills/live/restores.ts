@@ -1,7 +1,6 @@
 /** Restores and restore tests of a container with real services. */
-import { minutes } from '../../../lib/base/clock.ts'
-import { paths } from '../../../lib/base/urls.ts'
 import { vzdump } from './backups.ts'
+import { demandEnd, killOften, killWhen, leavingNothing, startJob, watchTasks } from './jobs.ts'
 import { median } from './judge.ts'
 import type { Job } from './observer.ts'
 import { NAME } from './ownership.ts'
@@ -10,43 +9,27 @@ import { DATA, inside, serviceGuest, upWithChecks } from './service-guest.ts'
 import type { LiveDrill, Trial } from './trial.ts'
 
 const drill = (name: string, run: LiveDrill['run'], is: LiveDrill['is'] = 'fault'): LiveDrill => ({
-  ...{ name, is, guest: serviceGuest(0), runs: 'alone' },
+  name,
+  is,
+  guest: serviceGuest(0),
+  runs: 'alone',
   whyNot: ({ cards }) => !cards && 'needs --network',
   async run(t) {
     await upWithChecks(t, serviceGuest(0), { isForAlarms: false })
-    await run(t)
-    await t.untilNode('no copy is left', '! grep -qs jarvis-copy- /etc/pve/lxc/*.conf', minutes(3))
+    await leavingNothing(t, () => run(t))
   },
 })
 
-const ended = (t: Trial, id: number): Promise<Job> =>
-  t.until(
-    `job ${id} ends`,
-    () => [t.seen.jobs.get(id)].find((job) => job && job.state !== 'running'),
-    minutes(20),
-  )
+const runJob = async (t: Trial, tool: string, args: object, expected: RegExp): Promise<Job> =>
+  demandEnd(t, await startJob(t, tool, { vmid: t.vmid, ...args }), expected)
 
-/** Calls a tool as the owner, approves it if it asks, and returns the id of its job. */
-export const startJob = async (t: Trial, tool: string, args: object): Promise<number> => {
-  const last = Math.max(0, ...t.seen.jobs.keys())
-  const { approval } = await t.child.json<{ approval?: { id: number } }>(paths.execute(), {
-    tool,
-    args,
-  })
-  if (approval) await t.child.approve(approval.id, String(t.vmid))
-  return t.until(`${tool} starts a job`, () => [...t.seen.jobs.keys()].find((id) => id > last))
-}
-
-const runJob = async (t: Trial, tool: string, args: object, expected: RegExp): Promise<Job> => {
-  const job = await ended(t, await startJob(t, tool, { vmid: t.vmid, ...args }))
-  t.demand(expected.test(job.text ?? ''), `${job.title}: ${job.text}`)
-  return job
-}
+const newestFile = (t: Trial): Promise<string> =>
+  t.sh(`ls ${folderOf(NAME)}/dump/vzdump-lxc-${t.vmid}-*.zst | tail -n 1`)
 
 /** Returns its volume and its file. Names have whole seconds. */
 const backUp = async (t: Trial): Promise<{ backup: string; file: string }> => {
   await t.sh(vzdump(t.vmid, NAME))
-  const file = await t.sh(`ls ${folderOf(NAME)}/dump/vzdump-lxc-${t.vmid}-*.zst | tail -n 1`)
+  const file = await newestFile(t)
   return { file, backup: `${NAME}:backup/${file.split('/').at(-1)}` }
 }
 
@@ -71,20 +54,32 @@ const testByHand = (t: Trial, backup: string, vmid: number, card: string): strin
 
 const MOST_RATIO = 1.3
 
+const restoreOver = async (t: Trial, { killsJarvis = false } = {}): Promise<void> => {
+  await t.sh(inside(t, `mkdir -p ${DATA}/kept; head -c 1000000 /dev/urandom > ${DATA}/kept/photo`))
+  const before = await t.sh(inside(t, FILES))
+  const { backup, file } = await backUp(t)
+  await t.cause(inside(t, `rm ${DATA}/kept/photo; echo damaged > /etc/nginx/mime.types`))
+  const saves = await watchTasks(t, 'vzdump')
+  const restores = await watchTasks(t, 'vzrestore')
+  const id = await startJob(t, 'guest_restore_over', { vmid: t.vmid, backup })
+  if (killsJarvis) {
+    await killWhen(t, id, 'the present state is saved', saves.begun)
+    await killWhen(t, id, 'the guest is overwritten', restores.begun)
+  }
+  await demandEnd(t, id, /is restored.*3 checks passed/)
+  await saves.demandOne()
+  await restores.demandOne()
+  t.demand((await t.sh(inside(t, FILES))) === before, 'the files differ from those of the backup')
+  t.demand(await t.target.holds(`test -s ${file}`), 'the backup is gone')
+  const saved = await newestFile(t)
+  const damaged = await t.sh(`tar --zstd -xOf ${saved} ./etc/nginx/mime.types`)
+  t.demand(damaged === 'damaged', 'the state before the restore was not saved')
+  t.demand(await t.target.holds(`test -e ${saved}.protected`), 'the saved state is not protected')
+}
+
 export const restoreDrills: LiveDrill[] = [
-  drill('restore-over', async (t) => {
-    await t.sh(
-      inside(t, `mkdir -p ${DATA}/kept; head -c 1000000 /dev/urandom > ${DATA}/kept/photo`),
-    )
-    const before = await t.sh(inside(t, FILES))
-    const { backup } = await backUp(t)
-    await t.cause(inside(t, `rm ${DATA}/kept/photo; echo damaged > /etc/nginx/mime.types`))
-    await runJob(t, 'guest_restore_over', { backup }, /is restored.*3 checks passed/)
-    t.demand((await t.sh(inside(t, FILES))) === before, 'the files differ from those of the backup')
-    const saved = await t.sh(`ls ${folderOf(NAME)}/dump/vzdump-lxc-${t.vmid}-*.zst | tail -n 1`)
-    const damaged = `tar --zstd -xOf ${saved} ./etc/nginx/mime.types | grep -qx damaged`
-    t.demand(await t.target.holds(damaged), 'the state before the restore was not saved')
-  }),
+  drill('restore-over', (t) => restoreOver(t)),
+  drill('jarvis-killed-in-restore', (t) => restoreOver(t, { killsJarvis: true })),
   drill('corrupt-backup', async (t) => {
     const { backup, file } = await backUp(t)
     const pid = await t.sh(`echo ${t.pid}`)
@@ -152,14 +147,8 @@ export const restoreDrills: LiveDrill[] = [
   drill('jarvis-killed-in-test', async (t) => {
     await backUp(t)
     const id = await startJob(t, 'backup_test', { vmid: t.vmid })
-    for (let kills = 0; t.seen.jobs.get(id)?.state === 'running' && kills < 30; kills++) {
-      await t.child.kill()
-      await t.child.start()
-      t.result.why = `killed ${kills + 1} times`
-      await t.pause(1500 + Math.random() * 4500)
-    }
-    const { text } = await ended(t, id)
-    t.demand(WORKS.test(text ?? ''), `${text}`)
+    t.result.why = `killed ${await killOften(t, id, 1500, 6000)} times`
+    await demandEnd(t, id, WORKS)
   }),
   drill(
     'restore-test-time',

@@ -7,6 +7,7 @@ import type { LiveResult } from './judge.ts'
 import { nodeDrills } from './node-faults.ts'
 import { NAME } from './ownership.ts'
 import { addGuest, type Guest, removeGuests, removeStorages } from './pool.ts'
+import { pruneDrills } from './prunes.ts'
 import { restoreDrills } from './restores.ts'
 import { serviceDrills } from './service-faults.ts'
 import { createTrial, type LiveDrill, type Stage } from './trial.ts'
@@ -17,6 +18,7 @@ export const liveDrills: readonly LiveDrill[] = [
   ...serviceDrills,
   ...restoreDrills,
   ...updateDrills,
+  ...pruneDrills,
   ...backupDrills,
   ...intendedDrills,
   ...guestFaults,

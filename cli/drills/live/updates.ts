@@ -1,9 +1,9 @@
 /** Updates of a container from a repository inside it, whose one package breaks a service. */
-import { minutes } from '../../../lib/base/clock.ts'
 import { container } from './guest-faults.ts'
+import { demandEnd, killOften, killWhen, leavingNothing, startJob, watchTasks } from './jobs.ts'
 import { findAlarm } from './judge.ts'
+import type { Job } from './observer.ts'
 import { NAME } from './ownership.ts'
-import { startJob } from './restores.ts'
 import { inside, serviceGuest, upWithChecks } from './service-guest.ts'
 import type { LiveDrill, Trial } from './trial.ts'
 
@@ -40,31 +40,67 @@ const demandVersion = async (t: Trial, version: number): Promise<void> => {
 const start = (t: Trial, tool: string): Promise<number> =>
   startJob(t, tool, { vmids: [t.vmid], saveTo: NAME })
 
-const demandEnd = async (t: Trial, id: number, expected: RegExp): Promise<void> => {
-  const { title, text } = await t.until(
-    `job ${id} ends`,
-    () => [t.seen.jobs.get(id)].find((job) => job && job.state !== 'running'),
-    minutes(20),
-  )
-  t.demand(expected.test(text ?? ''), `${title}: ${text}`)
-}
-
-const runJob = async (t: Trial, tool: string, expected: RegExp): Promise<void> =>
+const runJob = async (t: Trial, tool: string, expected: RegExp): Promise<Job> =>
   demandEnd(t, await start(t, tool), expected)
 
 /** The guest has a disk on a directory storage, so it can take no snapshot. */
 const withNginx = (name: string, run: LiveDrill['run']): LiveDrill => ({
-  ...{ name, is: 'fault', guest: serviceGuest(0), runs: 'alone' },
+  name,
+  is: 'fault',
+  guest: serviceGuest(0),
+  runs: 'alone',
   whyNot: ({ cards }) => !cards && 'needs --network',
   async run(t) {
     await upWithChecks(t, serviceGuest(0))
     const since = t.clock.now()
     await begin(t, ':', `echo nonsense > ${BAD_CONFIG}; systemctl restart nginx`)
-    await run(t)
+    await leavingNothing(t, () => run(t))
     await t.sh(inside(t, `test ! -e ${BAD_CONFIG}; systemctl is-active nginx`))
-    await t.untilNode('no copy is left', '! grep -qs jarvis-copy- /etc/pve/lxc/*.conf')
     const alarm = findAlarm(t.seen, [t.object], since, true)
     t.demand(!alarm, `false ${alarm}`)
+  },
+})
+
+const UNIT = `printf "[Service]\\nExecStart=/bin/sleep 1d\\n[Install]\\nWantedBy=default.target" > /etc/systemd/system/drill-app.service; systemctl enable --now drill-app`
+const RECORDS = '/srv/drill-records'
+
+/** The update deletes a file and kills a service. Only the snapshot brings that file back. */
+const rollBackToSnapshot = async (t: Trial, killsJarvis: boolean): Promise<void> => {
+  await begin(t, UNIT, `rm ${RECORDS}; sleep 8; systemctl kill -s KILL drill-app`)
+  const checksum = inside(t, `sha256sum ${RECORDS}`)
+  await t.sh(inside(t, `head -c 1000000 /dev/urandom > ${RECORDS}`))
+  const before = await t.sh(checksum)
+  const snapshots = await watchTasks(t, 'vzsnapshot')
+  const rollbacks = await watchTasks(t, 'vzrollback')
+  const id = await start(t, 'guest_update')
+  if (killsJarvis) {
+    await killWhen(t, id, 'the snapshot', snapshots.begun)
+    await killWhen(
+      t,
+      id,
+      'the installation',
+      `${inside(t, `test ! -e ${RECORDS}`)} || ${rollbacks.begun}`,
+    )
+    await killWhen(t, id, 'the rollback', rollbacks.begun)
+    t.result.why = `killed ${3 + (await killOften(t, id, 2000, 10_000))} times`
+  }
+  await demandEnd(t, id, /rolled back.*drill-app.service has failed.*works again/)
+  await snapshots.demandOne()
+  await rollbacks.demandOne()
+  await demandVersion(t, 1)
+  await t.sh(inside(t, 'systemctl is-active drill-app'))
+  t.demand((await t.sh(checksum)) === before, 'the file differs from that before the update')
+}
+
+const withSnapshot = (name: string, { killsJarvis = false } = {}): LiveDrill => ({
+  name,
+  is: 'fault',
+  guest: container('second'),
+  runs: 'alone',
+  whyNot: ({ canSnapshot }) => !canSnapshot && 'needs a storage with snapshots',
+  async run(t) {
+    await t.up()
+    await leavingNothing(t, () => rollBackToSnapshot(t, killsJarvis))
   },
 })
 
@@ -85,25 +121,6 @@ export const updateDrills: LiveDrill[] = [
     await runJob(t, 'guest_update', /rolled back.*nginx.service has failed.*works again/)
     await demandVersion(t, 1)
   }),
-  {
-    ...{ name: 'jarvis-killed-in-update', is: 'fault', guest: container('second'), runs: 'alone' },
-    whyNot: ({ canSnapshot }) => !canSnapshot && 'needs a storage with snapshots',
-    async run(t) {
-      await t.up()
-      const file = '/etc/systemd/system/drill-app.service'
-      const unit = `printf "[Service]\\nExecStart=/bin/sleep 1d\\n[Install]\\nWantedBy=default.target" > ${file}; systemctl enable --now drill-app`
-      await begin(t, unit, 'sleep 8; systemctl kill -s KILL drill-app')
-      const id = await start(t, 'guest_update')
-      for (let kills = 1; t.seen.jobs.get(id)?.state === 'running' && kills <= 30; kills++) {
-        await t.child.kill()
-        await t.child.start()
-        t.result.why = `killed ${kills} times`
-        await t.pause(2000 + Math.random() * 8000)
-      }
-      await demandEnd(t, id, /rolled back.*drill-app.service has failed.*works again/)
-      await demandVersion(t, 1)
-      const hasSnapshot = await t.target.holds(`grep -q jarvis-update /etc/pve/lxc/${t.vmid}.conf`)
-      t.demand(!hasSnapshot, 'its snapshot is left')
-    },
-  },
+  withSnapshot('update-back-to-snapshot'),
+  withSnapshot('jarvis-killed-in-update', { killsJarvis: true }),
 ]
