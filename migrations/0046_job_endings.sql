@@ -9,9 +9,10 @@ create index jobs_attention on jobs (id) where needs_attention = 1;
 -- Backups that Jarvis has protected in Proxmox, and releases at `until` (ms).
 create table protected_backups (
   site text not null,
-  volid text not null,
   node text not null,
+  storage text not null,
   vmid integer not null,
+  note text not null,
   until integer not null,
-  primary key (site, volid)
+  primary key (site, storage, vmid, note)
 ) strict;

@@ -235,6 +235,18 @@ architecture('the time comes from the injected clock', () => {
   assert.equal(wrong, [])
 })
 
+architecture('restores, updates and prunes destroy only through lib/job-steps/destroy.ts', () => {
+  const destroys =
+    /\.(?:rollback|destroy|deleteSnapshot|deleteVolume|shutdown|reset|power)\(ref|\.(?:deleteVolume|power|destroy)\(|proxmox\.delete\(|\('DELETE'|\bforce:/
+  const files = sources.filter((f) =>
+    /^lib\/(?:job-steps|(?:tools\/)?(?:restores|updates))\//.test(f),
+  )
+  assert.equal(
+    files.filter((f) => destroys.test(textOf(f))),
+    ['lib/job-steps/destroy.ts'],
+  )
+})
+
 architecture('no view polls: pages follow the stream', () => {
   const wrong = sources.filter((f) => /hx-trigger="[^"]*\b(every\s|delay:)/.test(textOf(f)))
   assert.equal(wrong, [])

@@ -1,30 +1,68 @@
-/** Starts and shuts down one of the owner's guests within a step. Both do nothing if it is so already. */
+/** Starts one of the owner's guests, within a step or after a job has ended badly. */
+import { errorText, toAppError } from '../base/errors.ts'
+import type { SiteId } from '../base/sites.ts'
+import { mayPass } from '../jobs/patience.ts'
+import type { FollowUp, Left, WindUpContext } from '../jobs/types.ts'
 import type { GuestRef } from '../proxmox/guests.ts'
-import { runTask } from './task.ts'
+import { demandSuccess, runTask, type TaskSpec } from './task.ts'
 import type { JobSite, Step } from './types.ts'
 
-const SHUTDOWN_S = 180
-
+/** The migration of a VM is `qmigrate` (qemu-server, `migrate_vm`). */
 export const taskType = ({ kind }: Pick<GuestRef, 'kind'>, verb: string): string =>
-  `${kind === 'lxc' ? 'vz' : 'qm'}${verb}`
+  `${kind === 'lxc' ? 'vz' : 'qm'}${verb}`.replace('qmmigrate', 'qmigrate')
 
 export const isRunning = async ({ proxmox }: JobSite, ref: GuestRef): Promise<boolean> =>
   (await proxmox.guests.status(ref)).status === 'running'
 
-export const setPower = async (
-  site: JobSite,
-  step: Step,
+/** HA takes the request in a task of its own. */
+export const powerTask = async (
+  { proxmox }: JobSite,
   ref: GuestRef,
   verb: 'start' | 'shutdown',
-): Promise<void> => {
+): Promise<TaskSpec> => {
+  const { ha } = await proxmox.guests.status(ref)
+  const ofHa = verb === 'start' ? 'hastart' : 'hastop'
+  return { ...ref, name: `${verb} ${ref.vmid}`, type: ha?.managed ? ofHa : taskType(ref, verb) }
+}
+
+/** Does nothing if it runs. */
+export const startGuest = async (site: JobSite, step: Step, ref: GuestRef): Promise<void> => {
   const { guests } = site.proxmox
-  if ((await isRunning(site, ref)) !== (verb === 'start')) {
-    // HA takes the request in a task of its own.
-    const isHa = (await guests.status(ref)).ha?.managed
-    const type = isHa ? (verb === 'start' ? 'hastart' : 'hastop') : taskType(ref, verb)
-    await runTask(site, step, { ...ref, type, name: `${verb} ${ref.vmid}` }, () =>
-      verb === 'start' ? guests.start(ref) : guests.shutdown(ref, { seconds: SHUTDOWN_S }),
-    )
+  if (!(await isRunning(site, ref)))
+    await runTask(site, step, await powerTask(site, ref, 'start'), {
+      begin: () => guests.start(ref),
+    })
+  site.cluster.reportStatus(await guests.status(ref))
+}
+
+export const followUpIn = (
+  site: SiteId,
+  text: string,
+  tool: string,
+  args: FollowUp['args'],
+): FollowUp => ({ text, tool, args: site === undefined ? args : { ...args, cluster: site } })
+
+/**
+ * For a guest that should run after its job has ended badly. `isSafe`: it is whole, and nobody else has
+ * touched it. Without `followUp` in the result, it runs.
+ */
+export const leaveRunning = async (
+  site: JobSite,
+  { mayAct }: Pick<WindUpContext<unknown>, 'mayAct'>,
+  ref: GuestRef,
+  isSafe: boolean,
+): Promise<Pick<Left, 'text' | 'followUp'>> => {
+  const { guests } = site.proxmox
+  if (await isRunning(site, ref)) return { text: 'It is running.' }
+  const followUp = followUpIn(site.id, 'Start it', 'guest_start', { vmid: ref.vmid })
+  if (!isSafe || !mayAct()) return { text: 'It is shut down.', followUp }
+  try {
+    demandSuccess(await (await guests.start(ref)).outcome)
+  } catch (thrown) {
+    const error = toAppError(thrown)
+    if (mayPass(error)) throw thrown
+    return { text: `It is shut down, and does not start. ${errorText(error)}`, followUp }
   }
   site.cluster.reportStatus(await guests.status(ref))
+  return { text: 'Jarvis has started it again.' }
 }

@@ -1,6 +1,9 @@
-/** Reads the configuration of a guest or a backup: what ties it to its node. Pure. */
+/** Reads the configuration of a guest or a backup: whose it is, and what ties it to its node. */
 import { disksIn } from '../proxmox/guest-disks.ts'
+import type { GuestRef } from '../proxmox/guests.ts'
+import { path } from '../proxmox/path.ts'
 import type { GuestKind, Vmid } from '../proxmox/types.ts'
+import type { JobSite } from './types.ts'
 
 export type Settings = Record<string, string>
 
@@ -16,6 +19,16 @@ export const settingsOf = ({ lxc, ...rest }: Record<string, unknown>): Settings 
   Object.fromEntries(
     [...Object.entries(rest), ...(Array.isArray(lxc) ? lxc : [])].map(([k, v]) => [k, String(v)]),
   )
+
+export const pathOf = ({ node, kind, vmid }: GuestRef): string =>
+  path`/nodes/${node}/${kind}/${vmid}`
+
+export const readSettings = async ({ proxmox }: JobSite, ref: GuestRef): Promise<Settings> =>
+  settingsOf(await proxmox.get(`${pathOf(ref)}/config`))
+
+/** All that a failed restore leaves of a VM (qemu-server, `restore_vma_archive`). */
+export const isEmptyVm = ({ kind }: GuestRef, { digest: _, ...settings }: Settings): boolean =>
+  kind === 'qemu' && settings.memory === '128' && Object.keys(settings).length === 1
 
 /** Devices and programs of the node. Only root may restore or remove them. */
 export const hostKeysIn = (settings: Settings): string[] =>
@@ -42,6 +55,9 @@ export const foreignDisksIn = (settings: Settings, vmid: Vmid): string[] =>
 const cardsIn = (settings: Settings) =>
   Object.entries(settings).filter(([key]) => /^net\d+$/.test(key))
 
+export const bridgesIn = (settings: Settings): string[] =>
+  cardsIn(settings).flatMap(([, card]) => /(?:^|,)bridge=([^,]+)/.exec(card)?.[1] ?? [])
+
 /** The cards that are connected, with the values that disconnect them. */
 export const disconnecting = (settings: Settings): Settings =>
   Object.fromEntries(
@@ -58,7 +74,7 @@ export const whyRoot = (settings: Settings, kind: GuestKind): string | undefined
   return key && `it has the setting ${key}`
 }
 
-/** Two sites can write backups with one VMID to the same storage, and VMIDs are reused. */
+/** By a common MAC address, or by the name if one of them has no card. */
 export const isSameGuest = (a: Settings, b: Settings): boolean => {
   const macsOf = (settings: Settings): string[] =>
     cardsIn(settings).flatMap(([, card]) => /(?:\w\w:){5}\w\w/.exec(card.toLowerCase()) ?? [])

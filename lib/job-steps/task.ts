@@ -2,30 +2,26 @@
 import { seconds, sleep } from '../base/clock.ts'
 import { AppError } from '../base/errors.ts'
 import { harmless } from '../base/sanitize.ts'
-import type { Outcome, Upid, Vmid, Write } from '../proxmox/types.ts'
+import type { Outcome, TaskRow, Upid, Vmid, Write } from '../proxmox/types.ts'
+import { memoryOf } from './step.ts'
 import type { JobSite, Step } from './types.ts'
 
-/** `saved` of a step is what it had saved when its attempt began. */
-const savedSince = new WeakMap<Step, Record<string, unknown>>()
+/**
+ * `type` as in the task list: `vzrestore`, `qmstart`. `name` is unique within the step. `asRoot`: it is
+ * started over SSH, and not with a token.
+ */
+export type TaskSpec = { name: string; node: string; vmid: Vmid; type: string; asRoot?: boolean }
 
-/** A named part of what a step has saved, so that building blocks can share the step. */
-export const memoryOf = <T>(step: Step, name: string) => {
-  const all = () => savedSince.get(step) ?? ((step.saved ?? {}) as Record<string, unknown>)
-  return {
-    get: () => all()[name] as T | undefined,
-    set(value: T): void {
-      savedSince.set(step, { ...all(), [name]: value })
-      step.save(all())
-    },
-  }
+export type TaskStart = {
+  /** Runs before each request, and throws if it must not be sent. */
+  prove?(): Promise<void>
+  begin(): Promise<Write>
 }
-
-/** `type` as in the task list: `vzrestore`, `qmstart`. `name` is unique within the step. */
-export type TaskSpec = { name: string; node: string; vmid: Vmid; type: string }
 
 /** `before`: the tasks of its kind that existed already. */
 type Begun = { before: Upid[]; upid?: Upid | undefined }
 
+const ROLES = ['operate', 'restore'] as const
 const LOOK_MS = seconds(0.5)
 const LATE_MS = seconds(3)
 const LINES_IN_ERROR = 2
@@ -39,24 +35,30 @@ const NAMES_CAUSE = /error(?! before or during)|unexpected|corrupt|no space|prem
 export const runTask = async (
   { proxmox, clock }: JobSite,
   step: Step,
-  { name, node, vmid, type }: TaskSpec,
-  begin: () => Promise<Write>,
+  { name, node, vmid, type, asRoot = false }: TaskSpec,
+  { prove, begin }: TaskStart,
 ): Promise<void> => {
   const { signal } = step
   const memory = memoryOf<Begun>(step, name)
-  const list = async (): Promise<Upid[]> =>
-    (await proxmox.nodes.tasks(node, { source: 'all', vmid, type }, { timeout: seconds(30) })).map(
-      ({ upid }) => upid,
-    )
+  const isOurs = ({ user, token }: TaskRow): boolean =>
+    asRoot
+      ? user === 'root@pam'
+      : ROLES.some((role) => proxmox.tokenId(role) === `${user}!${token}`)
+  const list = async (): Promise<Upid[]> => {
+    const filter = { source: 'all', vmid, type } as const
+    const tasks = await proxmox.nodes.tasks(node, filter, { timeout: seconds(30) })
+    return tasks.filter(isOurs).map(({ upid }) => upid)
+  }
   const earlier = memory.get()
   const before = earlier?.before ?? (await list())
   const findNew = async () => (await list()).find((upid) => !before.includes(upid))
 
-  /** A request that was under way when Jarvis stopped may not have its task yet. */
+  /** A request whose answer was lost may not have its task yet. */
   const findLate = async () => (await findNew()) ?? sleep(clock, LATE_MS, signal).then(findNew)
 
   /** A command over SSH tells no task, and ends only with it. */
   const start = async (): Promise<Upid | Outcome> => {
+    await prove?.()
     signal.throwIfAborted()
     memory.set({ before })
     const write = await begin()
@@ -67,7 +69,8 @@ export const runTask = async (
       if (found) return found
     }
   }
-  const upid = earlier?.upid ?? (earlier && (await findLate())) ?? (await start())
+  const started = earlier && (earlier.upid ?? (await findLate()))
+  const upid = started ?? (await start())
   if (typeof upid !== 'string') return demandSuccess(upid, [])
   memory.set({ before, upid })
 

@@ -194,13 +194,15 @@ export const createJobs = (options: JobsOptions): Jobs => {
     const context = {
       job,
       input: job.input,
+      error,
+      isCancelled: state === 'cancelled',
       savedBy: (step: string) => store.saved(id, step),
       log: (text: string) => logs.add(id, `${text}\n`),
       mayAct: () => !stop.state().pressed && failure !== RESTORED,
       signal: closing.signal,
     }
     const left = await windUp(kind, context, clock)
-    const text = left?.text ? `${failure} ${left.text}` : failure
+    const text = left?.text ? `${failure.replace(/[^.!?]$/, '$&.')} ${left.text}` : failure
     const isBad = state === 'failed' || (left !== undefined && !left.isAsBefore)
     const needsAttention = isBad && !kind?.reportsItself?.({ ...job, state }, error.code)
     finish(id, { state, text, left, needsAttention }, error.code)

@@ -2,7 +2,7 @@
  * Jobs: work in named steps that survives a restart of the server. Runbooks, builds of environments
  * and runs of agents are jobs. Times in ms since 1970.
  */
-import type { OutcomeCode } from '../base/errors.ts'
+import type { AppError, OutcomeCode } from '../base/errors.ts'
 import type { Requester } from '../tools/action-store.ts'
 import type { Holds } from './holds.ts'
 
@@ -94,6 +94,9 @@ export type StepContext<Input> = {
 export type WindUpContext<Input> = Pick<StepContext<Input>, 'savedBy' | 'log'> & {
   job: Job
   input: Input
+  /** What ended it. */
+  error: AppError
+  isCancelled: boolean
   /** False during STOP and with a restored database. It may then only read. */
   mayAct(): boolean
   /** Aborted when the server stops. */

@@ -40,7 +40,18 @@ export type StorageConfig = {
   thinPool?: string | undefined
   /** Address or name of the server of a network storage. */
   server?: string | undefined
+  /** ZFS reserves no room for the disks of a VM. */
+  isSparse?: boolean | undefined
+  retention?: Retention | undefined
+  /** For each guest; -1 is no limit. */
+  mostProtected?: number | undefined
 }
+/** In the order in which Proxmox applies them. */
+export const PERIODS = ['last', 'hourly', 'daily', 'weekly', 'monthly', 'yearly'] as const
+/** How many backups are kept for each period. Empty: all. */
+export type Retention = Partial<Record<(typeof PERIODS)[number], number>>
+/** What applies to a backup without options. `excluded`: paths in containers, separated by commas. */
+export type BackupDefaults = { retention: Retention; excluded: string | undefined }
 export type ContentKind = 'backup' | 'images' | 'iso' | 'rootdir' | 'snippets' | 'vztmpl'
 
 export type Storages = {
@@ -54,6 +65,7 @@ export type Storages = {
     /** With `vmid`, a backup server lists one group instead of its whole namespace. */
     options?: CallOptions & { vmid?: number },
   ): Promise<StorageContent[]>
+  backupDefaults(node: string, storage: string, options?: CallOptions): Promise<BackupDefaults>
   /** `used` and `total` in bytes. The node must be on. */
   storageRrd(
     node: string,
@@ -104,6 +116,10 @@ export const createStorages = (
       return storageRow({ ...row(data), storage })!
     },
     storageContent,
+    async backupDefaults(node, storage, options) {
+      const r = row(await read(path`/nodes/${node}/vzdump/defaults`, { storage }, options))
+      return { retention: retentionIn(r['prune-backups']), excluded: filled(r['exclude-path']) }
+    },
     storageRrd: async (node, storage, timeframe, options) =>
       samples(
         await read(
@@ -206,9 +222,20 @@ export const storageConfigs = (data: unknown): StorageConfig[] =>
       nodes: commas(r.nodes),
       thinPool: r.type === 'lvmthin' ? `${text(r.vgname)}/${text(r.thinpool)}` : undefined,
       server: filled(r.server),
+      isSparse: flag(r.sparse),
+      retention: retentionIn(r['prune-backups']),
+      mostProtected: number(r['max-protected-backups']),
     })),
     (s) => s.storage,
   )
+
+/** `keep-last=3,keep-daily=7`, which cannot be combined with `keep-all=1`. */
+const retentionIn = (value: unknown): Retention => {
+  const pairs = [...(text(value) ?? '').matchAll(/keep-(?!all)(\w+)=([1-9]\d*)/g)]
+  return Object.fromEntries(pairs.map(([, period, keep]) => [period, Number(keep)]))
+}
+
+export const storageOf = (volid: string): string => volid.split(':')[0]!
 
 const appliances = (data: unknown): Appliance[] =>
   sorted(

@@ -3,18 +3,18 @@ import { minutes } from '../base/clock.ts'
 import { AppError, toAppError } from '../base/errors.ts'
 import { bytes } from '../base/format.ts'
 import { harmless } from '../base/sanitize.ts'
+import type { Room } from '../job-steps/guard.ts'
 import {
+  bridgesIn,
   hostKeysIn,
   parseSettings,
   type Settings,
-  settingsOf,
   whyRoot,
 } from '../job-steps/settings.ts'
 import type { JobSite } from '../job-steps/types.ts'
 import { type Disk, disksIn } from '../proxmox/guest-disks.ts'
-import type { GuestRef } from '../proxmox/guests.ts'
 import { path } from '../proxmox/path.ts'
-import type { GuestKind, StorageRow } from '../proxmox/types.ts'
+import type { GuestKind, StorageRow, Vmid } from '../proxmox/types.ts'
 
 /** `at` in ms; `size` in bytes, compressed unless it is on a backup server. */
 export type Backup = { volid: string; at: number; size: number }
@@ -35,10 +35,19 @@ export type RestorePlan = {
    */
   binds: Settings
   memoryMiB: number
+  /** This and what follows are absent in jobs of earlier releases. */
+  room?: Room[]
+  /** The archive has Protection on. */
+  isProtected?: boolean
+  /** A copy with its MAC addresses would release the IP addresses of the original. */
+  hasLease?: boolean
 }
 
 export const kindOf = (volid: string): GuestKind =>
   /vzdump-(?:lxc|openvz)-|:backup\/ct\//.test(volid) ? 'lxc' : 'qemu'
+
+export const vmidOf = (volid: string): Vmid =>
+  Number(/(?:vzdump-\w+-|:backup\/(?:ct|vm)\/)(\d+)/.exec(volid)?.[1])
 
 /** Failures that say nothing about the backup. `vma` reports a full storage as a failed `blk_pwrite`. */
 const NOT_THE_BACKUP =
@@ -52,11 +61,6 @@ export const blameBackup = (thrown: unknown): never => {
     code: 'bad-backup',
   })
 }
-
-export const readSettings = async (
-  { proxmox }: JobSite,
-  { node, kind, vmid }: GuestRef,
-): Promise<Settings> => settingsOf(await proxmox.get(path`/nodes/${node}/${kind}/${vmid}/config`))
 
 export const readBackup = async (
   { proxmox }: JobSite,
@@ -80,14 +84,39 @@ const UNPACKS_TO = 3
 /** A full thin pool stops every guest on it, so this share stays free. */
 const RESERVE = 0.05
 
-const neededOn = (
-  { type }: StorageRow,
-  disks: readonly Disk[],
-  { volid, size }: Backup,
-): number => {
-  const declared = disks.reduce((sum, { gib }) => sum + gib * 2 ** 30, 0)
+export const reserveOf = ({ total = 0 }: StorageRow): number => RESERVE * total
+
+export const declaredSize = (disks: readonly Disk[]): number =>
+  disks.reduce((sum, { gib }) => sum + gib * 2 ** 30, 0)
+
+/** ZFS reserves the disks of a VM, unless it is sparse (pve-storage, `zfs_create_zvol`). */
+const isThick = async (
+  { proxmox }: JobSite,
+  row: StorageRow,
+  kind: GuestKind,
+): Promise<boolean> => {
+  if (row.type !== 'zfspool' || kind === 'lxc') return row.type === 'lvm'
+  return !(await proxmox.storages()).find(({ storage }) => storage === row.storage)?.isSparse
+}
+
+const unpackedSize = (disks: readonly Disk[], { volid, size }: Backup): number => {
   const data = /:backup\/(?:ct|vm)\//.test(volid) ? size : size * UNPACKS_TO
-  return type === 'lvm' ? declared : Math.min(data, declared || data)
+  return Math.min(data, declaredSize(disks) || data)
+}
+
+/** Deleting a guest frees the addresses of its MACs in an SDN zone with DHCP (pve-network, `del_ips_from_mac`). */
+const hasLease = async ({ proxmox }: JobSite, settings: Settings): Promise<boolean> => {
+  // These names are those of a node's own bridges.
+  const networks = bridgesIn(settings).filter((bridge) => !/^vmbr\d+$/.test(bridge))
+  if (networks.length === 0) return false
+  const [vnets, zones] = await Promise.all([
+    proxmox.get<{ vnet: string; zone?: string }[]>('/cluster/sdn/vnets'),
+    proxmox.get<{ zone: string; dhcp?: string }[]>('/cluster/sdn/zones'),
+  ])
+  return vnets.some(
+    ({ vnet, zone }) =>
+      networks.includes(vnet) && zones.some((one) => one.zone === zone && one.dhcp),
+  )
 }
 
 export type Wanted = {
@@ -95,7 +124,7 @@ export type Wanted = {
   backup: Backup
   /** Default: where the disks were. */
   storage?: string | undefined
-  /** The present settings of the guest to restore over. Its host mounts stay, and its room is freed. */
+  /** The present settings of the guest to restore over. Its host mounts stay. */
   over?: Settings | undefined
 }
 
@@ -128,6 +157,15 @@ export const planRestore = async (
     kind === 'qemu' && over
       ? [over, excludedDisks(over, disks)]
       : [settings, kind === 'lxc' ? all.filter((disk) => !disk.storage) : []]
+  const passedThrough = disks.find((disk) => !disk.storage)
+  if (passedThrough && !storage)
+    throw new AppError(
+      'conflict',
+      `The backup holds ${passedThrough.key}, a disk of the node, which Proxmox would restore as a volume.`,
+      {
+        next: `Restore beside the guest, and name a storage. For new backups, set backup=0 on ${passedThrough.key}.`,
+      },
+    )
   const placeOf = (disk: Disk): string => storage ?? disk.storage ?? ''
   const storages = [...new Set(disks.map(placeOf))]
   // Over a guest, the token may name one storage, and no mounts.
@@ -145,6 +183,7 @@ export const planRestore = async (
     (row) => row.active && row.content.includes(content),
   )
   const choices = usable.map((row) => `${row.storage} (${bytes(row.avail)} free)`).join(', ')
+  const room: Room[] = []
   for (const name of storages) {
     const row = usable.find((one) => one.storage === name)
     const next = `Make room, or choose another storage. ${node} has: ${choices || 'none for such disks'}.`
@@ -153,12 +192,25 @@ export const planRestore = async (
         next,
       })
     const here = disks.filter((disk) => placeOf(disk) === name)
-    const needed = neededOn(row, here, backup)
-    if (!over && needed + RESERVE * (row.total ?? 0) > (row.avail ?? 0))
+    const thick = await isThick(site, row, kind)
+    // The disks of a VM are freed first; a container gets its new volumes beside the old ones.
+    const replaced = kind === 'qemu' && over ? disksIn(over) : []
+    const freed = replaced.filter(
+      (old) => old.storage === name && here.some(({ key }) => key === old.key),
+    )
+    const size = thick ? declaredSize(here) : unpackedSize(here, backup)
+    const needed = size - declaredSize(freed)
+    if (needed <= 0) continue
+    room.push({ storage: name, bytes: needed + reserveOf(row) })
+    if (needed + reserveOf(row) > (row.avail ?? 0))
       throw new AppError(
         'conflict',
-        `There is no room for the copy: it needs about ${bytes(needed)}, and ${name} has ${bytes(row.avail)} free, of which ${bytes(RESERVE * (row.total ?? 0))} are kept in reserve.`,
-        { next },
+        `There is no room for the ${over ? 'restore' : 'copy'}: it needs about ${bytes(needed)}, and ${name} has ${bytes(row.avail)} free, of which ${bytes(reserveOf(row))} are kept in reserve.`,
+        {
+          next: over
+            ? `Make room on ${name}, or restore beside the guest on another storage.`
+            : next,
+        },
       )
   }
   // A container gets only the mounts that are named, once `rootfs` is.
@@ -169,7 +221,14 @@ export const planRestore = async (
   const ofContainer = isPlain ? { storage: storages[0] } : Object.fromEntries(mounts)
   const missing = all.filter((disk) => !disks.includes(disk)).map(({ key }) => key)
   return {
-    ...{ node, kind, backup, asRoot, storages },
+    node,
+    kind,
+    backup,
+    asRoot,
+    storages,
+    room,
+    isProtected: settings.protection === '1',
+    hasLease: !over && (await hasLease(site, settings)),
     params: kind === 'lxc' ? ofContainer : storage ? { storage } : {},
     leftOut: [...missing, ...hostKeysIn(settings)],
     binds: Object.fromEntries(binds.map(({ key }) => [key, bindsFrom[key]!])),

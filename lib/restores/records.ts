@@ -3,6 +3,7 @@ import { guestRef, type SiteId } from '../base/sites.ts'
 import type { Db } from '../db/db.ts'
 import type { Vmid } from '../proxmox/types.ts'
 import { type CopyStore, createCopyStore } from './copies/store.ts'
+import { createProtectionStore, type ProtectionStore } from './protected-backups.ts'
 import { createTestStore, type TestStore } from './test-store.ts'
 
 /** Guests that a job shuts down or changes on purpose. Their services raise no alarm. */
@@ -14,13 +15,19 @@ export type Work = {
   isOn(site: SiteId, vmid: Vmid): boolean
 }
 
-export type Records = { copies: CopyStore; tests: TestStore; work: Work }
+export type Records = {
+  copies: CopyStore
+  tests: TestStore
+  protections: ProtectionStore
+  work: Work
+}
 
 export const createRecords = (db: Db): Records => {
   const working = new Map<string, { job: number; vmid: Vmid }>()
   return {
     copies: createCopyStore(db),
     tests: createTestStore(db),
+    protections: createProtectionStore(db),
     work: {
       begin: (job, site, vmid) => void working.set(guestRef({ site, vmid }), { job, vmid }),
       end(job, vmid) {

@@ -2,13 +2,17 @@
 import { AppError } from '../base/errors.ts'
 import { RESTORE_POOL, RESTORE_POOL_COMMENT } from '../base/restore-pool.ts'
 import { guestScript } from '../cluster/inside/run.ts'
+import { restoreTaskName } from '../job-steps/destroy.ts'
+import { requireRoom } from '../job-steps/guard.ts'
 import { taskType } from '../job-steps/power.ts'
 import {
   disconnecting,
   foreignDisksIn,
   HARMLESS_RAW,
   hostKeysIn,
+  pathOf,
   rawKeysIn,
+  readSettings,
   type Settings,
 } from '../job-steps/settings.ts'
 import { demandSuccess, runTask } from '../job-steps/task.ts'
@@ -17,29 +21,13 @@ import { runOnNode, writerOf } from '../job-steps/writer.ts'
 import type { GuestRef } from '../proxmox/guests.ts'
 import { type Params, path } from '../proxmox/path.ts'
 import type { Vmid } from '../proxmox/types.ts'
-import { blameBackup, type RestorePlan, readSettings } from './plan.ts'
-
-export const pathOf = ({ node, kind, vmid }: GuestRef): string =>
-  path`/nodes/${node}/${kind}/${vmid}`
+import { blameBackup, type RestorePlan } from './plan.ts'
 
 /** Never starts the guest: `unique` would reconnect the cards of a container. */
-export const restoreAs = (
-  site: JobSite,
-  step: Step,
-  plan: RestorePlan,
-  vmid: Vmid,
-  more: Params,
-): Promise<void> => {
-  const { node, kind, backup } = plan
-  const source =
-    kind === 'lxc' ? { ostemplate: backup.volid, restore: 1 } : { archive: backup.volid }
-  const task = { name: `restore ${vmid}`, node, vmid, type: taskType(plan, 'restore') }
-  return runTask(site, step, task, async () => {
-    await site.proxmox.cluster.proveWritable(node)
-    const params = { vmid, ...source, ...plan.params, ...more }
-    return writerOf(site, plan)('POST', path`/nodes/${node}/${kind}`, params)
-  })
-}
+export const restoreParams = ({ kind, backup, params }: RestorePlan): Params =>
+  kind === 'lxc'
+    ? { ostemplate: backup.volid, restore: 1, ...params }
+    : { archive: backup.volid, ...params }
 
 /** Otherwise it would inherit the start at boot, the protection and the marks of the original. */
 export const restoreNew = async (
@@ -53,22 +41,25 @@ export const restoreNew = async (
     const pool = { poolid: RESTORE_POOL, comment: RESTORE_POOL_COMMENT }
     demandSuccess(await (await writerOf(site, plan)('POST', '/pools', pool)).outcome)
   }
-  const more = { pool: RESTORE_POOL, onboot: 0, protection: 0, description, unique }
-  await restoreAs(site, step, plan, vmid, more).catch(blameBackup)
-}
-
-/** All that a failed restore leaves of a VM (qemu-server, `restore_vma_archive`). */
-export const isEmptyVm = ({ kind }: GuestRef, { digest: _, ...settings }: Settings): boolean =>
-  kind === 'qemu' && settings.memory === '128' && Object.keys(settings).length === 1
-
-/** It has not joined the pool, so the token cannot delete it. */
-export const removeEmptyVm = async (site: JobSite, ref: GuestRef): Promise<void> => {
-  if (!site.ssh)
-    throw new AppError('conflict', `The failed restore has left the empty VM ${ref.vmid}.`, {
-      next: 'Delete it in Proxmox, or connect SSH at /settings/ssh.',
-    })
-  const write = writerOf(site, { node: ref.node, asRoot: true })
-  demandSuccess(await (await write('DELETE', pathOf(ref))).outcome)
+  const { node, kind, asRoot, room = [] } = plan
+  const own = { vmid, pool: RESTORE_POOL, onboot: 0, protection: 0, description, unique }
+  const task = {
+    node,
+    vmid,
+    asRoot,
+    name: restoreTaskName({ vmid }),
+    type: taskType(plan, 'restore'),
+  }
+  await runTask(site, step, task, {
+    async prove() {
+      await Promise.all([site.proxmox.cluster.proveWritable(node), requireRoom(site, node, room)])
+    },
+    begin: () =>
+      writerOf(site, plan)('POST', path`/nodes/${node}/${kind}`, {
+        ...restoreParams(plan),
+        ...own,
+      }),
+  }).catch(blameBackup)
 }
 
 /** The API cannot change raw lines. `$1`: the VMID. */

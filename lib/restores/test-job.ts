@@ -2,25 +2,25 @@
 import { hours } from '../base/clock.ts'
 import { AppError, toAppError } from '../base/errors.ts'
 import { count, dateTime, duration } from '../base/format.ts'
-import { keyOf } from '../base/keys.ts'
-import { guestRef } from '../base/sites.ts'
+import { guestRef, refIn } from '../base/sites.ts'
 import { paths } from '../base/urls.ts'
-import { isSameGuest } from '../job-steps/settings.ts'
-import { memoryOf } from '../job-steps/task.ts'
+import { backupsKey, holdsIn } from '../job-steps/holds.ts'
+import { followUpIn } from '../job-steps/power.ts'
+import { memoryOf, once, recall, repeatable } from '../job-steps/step.ts'
 import type { InSite, JobSite } from '../job-steps/types.ts'
-import { defineJob, type JobStep, type StepContext } from '../jobs/types.ts'
+import {
+  defineJob,
+  type JobKind,
+  type Left,
+  type StepContext,
+  type WindUpContext,
+} from '../jobs/types.ts'
 import type { RestoreTest } from '../problems/history.ts'
 import type { GuestRef } from '../proxmox/guests.ts'
-import {
-  copyOf,
-  demandMemory,
-  makeCopy,
-  removeCopy,
-  requireCopy,
-  startCopy,
-} from './copies/copies.ts'
+import { demandMemory, makeCopy, removeCopyOf, requireCopy, startCopy } from './copies/copies.ts'
 import { insideChecks, tryOut } from './copies/try-out.ts'
-import { type Backup, planRestore, type RestorePlan, readBackup, readSettings } from './plan.ts'
+import { foreignBackup, isBackupOf, readIdentity } from './ownership.ts'
+import { type Backup, planRestore, type RestorePlan, readBackup } from './plan.ts'
 import { isolate } from './restore.ts'
 import type { JobServices } from './services.ts'
 
@@ -36,17 +36,6 @@ export type TestInput = Common & { backup: Backup }
 /** The newest first. */
 export type SearchInput = Common & { backups: Backup[] }
 
-export const RESTORE_MS = hours(24)
-
-export const foreignBackup = (vmid: number): AppError =>
-  new AppError(
-    'conflict',
-    `This backup is of another guest with the number ${vmid}: its MAC addresses or its name differ.`,
-    {
-      next: 'Give each site its own backup storage or namespace. To look at this backup, restore it beside the guest.',
-    },
-  )
-
 /** Throws `conflict` if it cannot be tested here, and with the code `bad-backup` if it is unreadable. */
 export const planTest = async (
   site: JobSite,
@@ -55,23 +44,21 @@ export const planTest = async (
 ): Promise<RestorePlan> => {
   const [settings, present] = await Promise.all([
     readBackup(site, node, backup.volid),
-    // Its node may be the one that is lost.
-    node === original.node ? readSettings(site, original) : undefined,
+    readIdentity(site, original),
   ])
-  if (present && !isSameGuest(settings, present)) throw foreignBackup(original.vmid)
+  if (!isBackupOf(backup.volid, settings, present)) throw foreignBackup(original.vmid)
   const plan = await planRestore(site, settings, { node, backup, storage })
   await demandMemory(site, plan)
   return plan
 }
 
-export const testTarget = ({ site, original }: InSite & Pick<TestOptions, 'original'>): string =>
-  keyOf('backup', guestRef({ site, vmid: original.vmid }))
-
 export const startAnew = (): string => 'Its copy has been deleted. Start it anew.'
+
+type InJob = { job: number; input: Common }
 
 const record = (
   services: JobServices,
-  { job, input }: StepContext<Common>,
+  { job, input }: InJob,
   backup: Backup,
   test: Omit<RestoreTest, 'at'>,
 ) => {
@@ -97,11 +84,10 @@ const phasesOf = (services: JobServices): [name: string, run: Phase][] => {
     [
       'Restore a copy',
       async (step, backup) => {
-        const memory = memoryOf<Planned>(step, 'planned')
-        const began = services.clock.now()
-        if (!memory.get())
-          memory.set({ began, plan: await planTest(siteOf(step), step.input, backup) })
-        const { plan } = memory.get()!
+        const { plan } = await once<Planned>(step, 'planned', async () => ({
+          began: services.clock.now(),
+          plan: await planTest(siteOf(step), step.input, backup),
+        }))
         const { vmid } = await makeCopy(services, siteOf(step), step, plan, backup.volid)
         return `${vmid} on ${plan.storages.join(', ')}`
       },
@@ -122,9 +108,10 @@ const phasesOf = (services: JobServices): [name: string, run: Phase][] => {
         // A search begins with a broken original, whose silence excuses no backup.
         const original = 'backups' in step.input ? undefined : step.input.original
         const tried = await tryOut(site, step, copy(step, backup), checks, original)
-        const { proof, at, text: found } = tried
+        const { proof, watchedMs, text: found } = tried
         const { began, plan } = planned()
-        const recoverS = Math.round((at - began) / 100) / 10
+        const tookMs = Math.max(0, services.clock.now() - watchedMs - began)
+        const recoverS = Math.round(tookMs / 100) / 10
         const text =
           plan.leftOut.length > 0 ? `${found}; without ${plan.leftOut.join(', ')}` : found
         record(services, step, backup, { outcome: 'passed', proof, recoverS, text })
@@ -134,62 +121,76 @@ const phasesOf = (services: JobServices): [name: string, run: Phase][] => {
   ]
 }
 
-/** Records a failure before it is thrown on. Cancel, STOP and a restart are no result. */
+/** Records the failure of a backup before it is thrown on. */
 const recording =
   (services: JobServices, step: StepContext<Common>, backup: Backup) =>
   (thrown: unknown): never => {
     const { code, message: text } = toAppError(thrown)
-    if (!step.signal.aborted)
-      record(services, step, backup, {
-        outcome: code === 'bad-backup' ? 'failed' : 'not-run',
-        text,
-      })
+    if (code === 'bad-backup' && !step.signal.aborted)
+      record(services, step, backup, { outcome: 'failed', text })
     throw thrown
   }
 
-const resultOf = (services: JobServices, { job, input }: StepContext<Common>, backup: Backup) =>
+const resultOf = (services: JobServices, { job, input }: InJob, backup: Backup) =>
   services.tests
     .of(input.site, input.original.vmid)
     .find((t) => t.job === job && t.backup === backup.volid)
 
-const removeOwn = async (services: JobServices, job: number, { volid }: Backup): Promise<void> => {
-  const copy = copyOf(services, job, volid)
-  if (copy) await removeCopy(services, copy)
-}
-
 const works = (services: JobServices, { at }: Backup, test: RestoreTest | undefined): string =>
   `The backup of ${dateTime(at, services.timeZone)} works: ${test?.text}. Time to recover: ${duration(test?.recoverS)}.`
 
-export const restoreTestJob = (services: JobServices) =>
+/** A cancellation is no result. */
+const windUp = async (
+  services: JobServices,
+  { job, input, error, isCancelled }: WindUpContext<Common>,
+  backups: readonly Backup[],
+): Promise<Left> => {
+  const inJob = { job: job.id, input }
+  const untested = backups.find((backup) => !resultOf(services, inJob, backup))
+  if (untested && !isCancelled)
+    record(services, inJob, untested, { outcome: 'not-run', text: error.message })
+  const { original, node, storage, skip } = input
+  const args = { vmid: original.vmid, backup: untested?.volid, node, storage, skip }
+  return {
+    text: '',
+    isAsBefore: true,
+    followUp: untested && followUpIn(input.site, 'Test it again', 'backup_test', args),
+  }
+}
+
+const onCopy = {
+  target: ({ site, original }: Common) => backupsKey(site, original.vmid),
+  holds: ({ site, original, node }: Common) =>
+    holdsIn(site, { backupsOf: [original.vmid], onNodes: [node] }),
+  isPatient: true,
+  whyNotContinued: startAnew,
+}
+
+export const restoreTestJob = (services: JobServices): JobKind<TestInput> =>
   defineJob<TestInput>({
+    ...onCopy,
     kind: 'restore-test',
-    target: testTarget,
-    title: ({ label }) => `Restore test of ${label}`,
-    whyNotContinued: startAnew,
+    title: ({ site, label }) => `Restore test of ${refIn(site, label)}`,
+    windUp: (context) => windUp(services, context, [context.input.backup]),
+    reportsItself({ id, input }, code) {
+      const { site, original } = input as TestInput
+      return code === 'bad-backup' && services.tests.latest(site).get(original.vmid)?.job === id
+    },
     steps: ({ backup }) => [
-      ...phasesOf(services).map(
-        ([name, run]): JobStep<TestInput> => ({
-          name,
-          timeoutMs: RESTORE_MS,
-          isDone: () => false,
-          run(step) {
-            const planned = () => (step.savedBy('Restore a copy') as { planned: Planned }).planned
-            return run(step, backup, planned).catch(recording(services, step, backup))
-          },
+      ...phasesOf(services).map(([name, run]) =>
+        repeatable<TestInput>(name, (step) => {
+          const planned = () => recall<Planned>(step, 'Restore a copy', 'planned')!
+          return run(step, backup, planned).catch(recording(services, step, backup))
         }),
       ),
-      {
-        name: 'Delete the copy',
-        isDone: () => false,
-        async run(step) {
-          await removeOwn(services, step.job, backup)
-          return works(services, backup, resultOf(services, step, backup))
-        },
-      },
+      repeatable('Delete the copy', async (step) => {
+        await removeCopyOf(services, step.job, backup.volid)
+        return works(services, backup, resultOf(services, step, backup))
+      }),
     ],
   })
 
-export const backupSearchJob = (services: JobServices) => {
+export const backupSearchJob = (services: JobServices): JobKind<SearchInput> => {
   const passed = (step: StepContext<SearchInput>) =>
     step.input.backups.find((backup) => resultOf(services, step, backup)?.outcome === 'passed')
   const attempt = async (step: StepContext<SearchInput>, backup: Backup): Promise<string> => {
@@ -203,7 +204,7 @@ export const backupSearchJob = (services: JobServices) => {
     } catch (thrown) {
       if (toAppError(thrown).code !== 'bad-backup') throw thrown
     }
-    await removeOwn(services, step.job, backup)
+    await removeCopyOf(services, step.job, backup.volid)
     const result = resultOf(services, step, backup)
     return `${result?.outcome}: ${result?.text}`
   }
@@ -219,21 +220,17 @@ export const backupSearchJob = (services: JobServices) => {
     return `${works(services, found, resultOf(services, step, found))} A restore loses up to ${lost} of data. See ${page}`
   }
   return defineJob<SearchInput>({
+    ...onCopy,
     kind: 'backup-search',
-    target: testTarget,
-    title: ({ label }) => `Search for a working backup of ${label}`,
-    whyNotContinued: startAnew,
+    title: ({ site, label }) => `Search for a working backup of ${refIn(site, label)}`,
+    windUp: (context) => windUp(services, context, context.input.backups),
     steps: ({ backups }) => [
-      ...backups.map(
-        (backup, i): JobStep<SearchInput> => ({
-          name: `Test backup ${i + 1}`,
+      ...backups.map((backup, i) =>
+        repeatable<SearchInput>(`Test backup ${i + 1}`, (step) => attempt(step, backup), {
           title: `Test the backup of ${dateTime(backup.at, services.timeZone)}`,
-          timeoutMs: RESTORE_MS,
-          isDone: () => false,
-          run: (step) => attempt(step, backup),
         }),
       ),
-      { name: 'Result', isDone: () => false, run: conclude },
+      repeatable('Result', conclude),
     ],
   })
 }

@@ -19,6 +19,7 @@ import type { Environments } from '../environments/environments.ts'
 import type { EnvironmentFiles } from '../environments/files/environment-files.ts'
 import type { EventRow, EventStore } from '../events/events.ts'
 import type { Incidents, PresentProblem } from '../incidents/incidents.ts'
+import type { Holds } from '../jobs/holds.ts'
 import type { Memory } from '../memory/memory.ts'
 import type { BackupServers } from '../pbs/servers.ts'
 import type { ContextFiles } from '../projects/context/context-files.ts'
@@ -160,6 +161,8 @@ export type PreparedAction = {
   plan: Plan
   /** Why the action is not possible now. Undefined if it is. */
   whyNot: string | undefined
+  /** What it changes or needs besides its key and targets, such as all that its job will hold. */
+  holds?: Holds | undefined
   /** `whyNot` for code that branches on it. */
   code?: OutcomeCode | undefined
   /**

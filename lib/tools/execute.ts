@@ -12,7 +12,14 @@ import { taintOfResult, taintOfWords } from '../safety/taint-sources.ts'
 import { auditEntry, createActionStore, type Requester } from './action-store.ts'
 import { createApprovalFlow, type GrantedApproval } from './approval-flow.ts'
 import { createClaims } from './claim.ts'
-import type { ActionTool, OnBehalfOf, ReadOnlyTool, ReadResult } from './define-tool.ts'
+import type {
+  ActionTool,
+  OnBehalfOf,
+  PreparedAction,
+  ReadOnlyTool,
+  ReadResult,
+} from './define-tool.ts'
+import { whyHeld } from './held.ts'
 import { decide, decideRead, limitedAs, taintContextOf } from './policy-input.ts'
 import {
   requireNoRunningAction,
@@ -114,6 +121,13 @@ export const createToolExecutor = (options: ToolExecutorOptions): ToolExecutor =
     return { state: 'done', text, data, took, taintedBy } satisfies Result
   }
 
+  const requireFree = (tool: ActionTool, key: string, prepared: PreparedAction): void => {
+    for (const one of [key, ...(prepared.holds?.changes ?? [])])
+      requireNoRunningAction(tool, actions.runningOn(one), clock.now())
+    const held = whyHeld(options, tool, key, prepared)
+    if (held) throw held
+  }
+
   const runActionTool = async (tool: ActionTool, call: ActionCall): Promise<Result> => {
     const { args, key, request, approval, details, since } = call
     const { caller } = request
@@ -156,13 +170,14 @@ export const createToolExecutor = (options: ToolExecutorOptions): ToolExecutor =
       })
     }
     requireNotStopped(stop)
-    requireNoRunningAction(tool, actions.runningOn(key), clock.now())
+    requireFree(tool, key, prepared)
     requirePossible(prepared, caller)
     if (!tool.withoutQuorum && !prepared.withoutQuorum) await requireQuorum(site.proxmox)
     // Check again: nothing is awaited between here and the claim, so no other call can get in
     // between.
     requireRights(tool, caller, options.rights)
     requireNotStopped(stop)
+    requireFree(tool, key, prepared)
     const decided = decide(safety, input)
     requireNotRefused(decided)
     requireUnchanged(prepared, decided, approval)

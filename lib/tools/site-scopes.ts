@@ -1,5 +1,5 @@
 /** Gives a tool the one site that its call is for, and names that site in what comes back. */
-import { AppError } from '../base/errors.ts'
+import { AppError, errorText } from '../base/errors.ts'
 import { isKeyOf } from '../base/keys.ts'
 import { nameOf } from '../base/sanitize.ts'
 import {
@@ -24,6 +24,7 @@ import {
   type Tool,
   type ToolContext,
 } from './define-tool.ts'
+import { whyHeld } from './held.ts'
 import { createSandboxes } from './sandboxes.ts'
 import { siteOfArgs, takeSite, withSiteArgument } from './site-arguments.ts'
 import type { Result, ToolExecutorOptions, ToolSite } from './types.ts'
@@ -170,9 +171,11 @@ const scopeOf = (options: Options, site: ToolSite): SiteScope => {
     ...site,
     context,
     async prepare(tool, args, onBehalfOf) {
-      const prepared = await tool.prepare(context, args, onBehalfOf)
-      if (id === undefined) return prepared
       const { key } = tool.parse(args)
+      const found = await tool.prepare(context, args, onBehalfOf)
+      const held = whyHeld(options, tool, key, found)
+      const prepared = held ? { ...found, whyNot: errorText(held), code: held.code } : found
+      if (id === undefined) return prepared
       const label = labelIn(id, key, prepared.label)
       const plan = isKeyOf('guest', key)
         ? renamed(prepared.plan, prepared.label, label)

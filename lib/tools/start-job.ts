@@ -2,6 +2,7 @@
 import { seconds, sleep } from '../base/clock.ts'
 import { paths } from '../base/urls.ts'
 import type { JobSite } from '../job-steps/types.ts'
+import type { JobState } from '../jobs/types.ts'
 import type { Outcome } from '../proxmox/types.ts'
 import type { ClusterJobs, InputOf, KindName } from './cluster-jobs.ts'
 import { type OnBehalfOf, type PreparedAction, refusal, type ToolContext } from './define-tool.ts'
@@ -9,6 +10,13 @@ import { jobRequester } from './environments/target.ts'
 
 /** The jobs take minutes. Only a failure at once is worth waiting for. */
 const WAIT_MS = seconds(1)
+
+const STATES: Record<JobState, string> = {
+  running: 'is running',
+  done: 'is done',
+  failed: 'has failed',
+  cancelled: 'was cancelled',
+}
 
 export const clusterJobsOf = ({
   clusterJobs,
@@ -24,13 +32,14 @@ export const startsJob = <Name extends KindName>(
   name: Name,
   given: Omit<InputOf<Name>, 'site'>,
   onBehalfOf: OnBehalfOf,
-): Pick<PreparedAction, 'run' | 'resume' | 'readBack' | 'whyNot'> => {
+): Pick<PreparedAction, 'run' | 'resume' | 'readBack' | 'whyNot' | 'holds'> => {
   const { clusterJobs, site } = clusterJobsOf(context)
   const input = { ...given, site: site.id } as InputOf<Name>
   const target = clusterJobs.targetOf(name, input)
   const open = clusterJobs.jobs.openOn(target)
   return {
     whyNot: open && `${open.title} is still running. See ${paths.job(open.id)}.`,
+    holds: clusterJobs.holdsOf(name, input),
     async run({ closing }) {
       const { id } = clusterJobs.start(name, input, jobRequester(onBehalfOf))
       const waited = sleep(context.clock, WAIT_MS, closing).catch(() => undefined)
@@ -48,7 +57,7 @@ export const startsJob = <Name extends KindName>(
       return {
         asExpected: state === 'running' || state === 'done',
         goesOn: true,
-        text: `${title} is ${state}. See ${paths.job(id)}.`,
+        text: `${title} ${STATES[state]}. See ${paths.job(id)}.`,
         data: { job: id, state, url: paths.job(id) },
       }
     },

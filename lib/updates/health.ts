@@ -114,20 +114,22 @@ export const findBroken = async (
 ): Promise<string | undefined> => {
   const { clock } = site
   const patience = hasBooted && ref.kind === 'qemu' ? BOOTS_MS : RECOVERS_MS
-  const began = clock.now()
-  for (
-    let wellSince: number | undefined;
-    ;
-    await sleep(clock, seconds(clock.now() - began < 2 * HOLDS_MS ? 1 : 3), step.signal)
-  ) {
+  const began = clock.monotonic()
+  let wellSince: number | undefined
+  const pause = () =>
+    sleep(clock, seconds(clock.monotonic() - began < 2 * HOLDS_MS ? 1 : 3), step.signal)
+  for (; ; await pause()) {
     const faults: Fault[] = await findFaults(site, step, ref, before)
-    wellSince = faults.length > 0 ? undefined : (wellSince ?? clock.now())
-    if (wellSince !== undefined && clock.now() - wellSince >= HOLDS_MS) return undefined
+    wellSince = faults.length > 0 ? undefined : (wellSince ?? clock.monotonic())
+    if (wellSince !== undefined && clock.monotonic() - wellSince >= HOLDS_MS) return undefined
     if (faults.length === 0) continue
     const text = faults.map((fault) => fault.text).join('; ')
-    const waited = clock.now() - began
+    const waited = clock.monotonic() - began
     step.report(`waits: ${text}`)
     if (waited < (faults.some(({ isFinal }) => isFinal) ? HOLDS_MS : patience)) continue
+    // A backup may have stopped or frozen it.
+    const { lock } = await site.proxmox.guests.status(ref)
+    if (lock) throw new AppError('busy', `${ref.vmid} is locked (${harmless(lock, 40)}).`)
     if (faults.some(({ isUnknown }) => !isUnknown)) return text
     throw new AppError('unreachable', `Whether ${ref.vmid} works is unknown: ${text}.`, {
       next: 'Look at the guest, then retry this step.',

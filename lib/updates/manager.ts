@@ -1,13 +1,12 @@
 /** Runs the package manager of a guest or node. It is detached, so nothing here can interrupt it. */
 import { randomBytes } from 'node:crypto'
-import { hours, minutes, seconds, sleep } from '../base/clock.ts'
+import { minutes, seconds, sleep } from '../base/clock.ts'
 import { AppError, toAppError } from '../base/errors.ts'
 import { harmless } from '../base/sanitize.ts'
 import { runInside } from '../cluster/inside/run.ts'
 import { isRunning } from '../job-steps/power.ts'
-import { memoryOf } from '../job-steps/task.ts'
+import { memoryOf, once, recall } from '../job-steps/step.ts'
 import type { JobSite, Step } from '../job-steps/types.ts'
-import type { JobStep } from '../jobs/types.ts'
 import type { GuestRef } from '../proxmox/guests.ts'
 import type { ExecResult } from '../ssh/exec.ts'
 import { isSamePlan, type Package, parsePlan, pinsOf, whyNoUpdate } from './packages.ts'
@@ -19,11 +18,6 @@ export type Machine = GuestRef | string
 const COMMAND_MS = seconds(45)
 /** An update of sshd, of the guest agent or of the network can cut the connection this long. */
 const SILENCE_MS = minutes(10)
-
-export const repeatable = <Input>(name: string, run: JobStep<Input>['run']): JobStep<Input> => ({
-  ...{ name, run, timeoutMs: hours(24) },
-  isDone: () => false,
-})
 
 export const newRunName = (): string => randomBytes(8).toString('hex')
 
@@ -83,9 +77,10 @@ const follow = async (
   machine: Machine,
   name: string,
   args: string[],
+  onAnswer?: () => void,
 ): Promise<Ended> => {
   const { clock } = site
-  const began = clock.now()
+  const began = clock.monotonic()
   let [known, heardAt, end] = [0, began, '']
   for (;;) {
     const ran = await runOn(site, machine, RUN, [name, `${known}`, ...args], step.signal).catch(
@@ -97,21 +92,22 @@ const follow = async (
     if (ran.code === CANNOT_WRITE)
       return { code: UNCHANGED, cause: `${FOLDER} cannot be written. Is the disk full?`, plan: '' }
     if (ran.code === 0 && head) {
+      onAnswer?.()
       const bytes = Buffer.from(more, 'base64')
       if (bytes.length > 0) step.log(bytes.toString())
       end = (end + bytes.toString()).slice(-LOG_BYTES)
       known += bytes.length
-      heardAt = clock.now()
+      heardAt = clock.monotonic()
       if (bytes.length === LOG_BYTES) continue
       if (state === 'died') return { code: undefined, cause: 'it was killed', plan: '' }
       if (code) return { code: +code, cause: causeIn(end), plan: ran.stdout.slice(head.length) }
     } else if (typeof machine !== 'string' && !(await isRunning(site, machine).catch(() => true)))
       return { code: undefined, cause: 'the guest has stopped', plan: '' }
-    else if (clock.now() - heardAt > SILENCE_MS)
-      throw new AppError('unreachable', `It no longer answers: ${causeIn(ran.stderr)}`, {
+    else if (clock.monotonic() - heardAt > SILENCE_MS)
+      throw new AppError('failed', `It no longer answers: ${causeIn(ran.stderr)}`, {
         next: `The package manager may still run; its log is ${FOLDER}/${name}/log. Retry this step to follow it again.`,
       })
-    await sleep(clock, clock.now() - began < seconds(10) ? 500 : seconds(2), step.signal)
+    await sleep(clock, clock.monotonic() - began < seconds(10) ? 500 : seconds(2), step.signal)
   }
 }
 
@@ -126,10 +122,9 @@ export const download = async (
   label: string,
   wanted?: readonly Package[],
 ): Promise<Package[]> => {
-  const name = memoryOf<string>(step, 'run')
-  if (!name.get()) name.set(newRunName())
+  const name = await once(step, 'run', async () => newRunName())
   const args = ['download', ...pinsOf(wanted ?? [])]
-  const { code, cause, plan } = await follow(site, step, machine, name.get()!, args)
+  const { code, cause, plan } = await follow(site, step, machine, name, args)
   const refuse = (why: string) => new AppError('conflict', `${label} is unchanged: ${why}`)
   if (code !== 0) throw refuse(`the download failed. ${cause}`)
   const packages = parsePlan(plan)
@@ -141,20 +136,32 @@ export const download = async (
   return packages
 }
 
-export const downloadedBy = (step: Step, name: string): Package[] =>
-  (step.savedBy(name) as { packages?: Package[] } | undefined)?.packages ?? []
+export const downloadedBy = (step: Pick<Step, 'savedBy'>, name: string): Package[] =>
+  recall<Package[]>(step, name, 'packages') ?? []
 
 export type Failure = { text: string; isUnchanged: boolean }
 
-/** Once per `name`, however often it is called. Undefined: it worked. */
+/**
+ * Once per `run`, however often it is called. `prove` throws if it must not begin; it is called again
+ * until the machine has confirmed the begin. Undefined: it worked.
+ */
 export const install = async (
   site: JobSite,
   step: Step,
   machine: Machine,
-  name: string,
-  packages: readonly Package[],
+  { run, packages }: { run: string; packages: readonly Package[] },
+  prove: () => Promise<void>,
 ): Promise<Failure | undefined> => {
-  const { code, cause } = await follow(site, step, machine, name, ['install', ...pinsOf(packages)])
+  const isConfirmed = memoryOf<boolean>(step, 'is confirmed')
+  if (!isConfirmed.get()) {
+    await prove()
+    isConfirmed.set(false)
+  }
+  const confirm = (): void => {
+    if (!isConfirmed.get()) isConfirmed.set(true)
+  }
+  const args = ['install', ...pinsOf(packages)]
+  const { code, cause } = await follow(site, step, machine, run, args, confirm)
   if (code === 0) return undefined
   return { text: `the installation failed (${cause})`, isUnchanged: code === UNCHANGED }
 }

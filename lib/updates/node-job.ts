@@ -2,15 +2,26 @@
 import { minutes, seconds, sleep } from '../base/clock.ts'
 import { AppError, toAppError } from '../base/errors.ts'
 import { count } from '../base/format.ts'
+import { textIn } from '../base/sites.ts'
 import type { NodeFacts } from '../cluster/probes/topics.ts'
 import { countVotes } from '../cluster/state/votes.ts'
-import { isRunning, setPower, taskType } from '../job-steps/power.ts'
-import { memoryOf, runTask } from '../job-steps/task.ts'
+import { rebootNode } from '../job-steps/destroy.ts'
+import { requireApproval } from '../job-steps/guard.ts'
+import { holdsIn, nodeKey } from '../job-steps/holds.ts'
+import { followUpIn, isRunning, leaveRunning, startGuest, taskType } from '../job-steps/power.ts'
+import { memoryOf, recall, repeatable } from '../job-steps/step.ts'
+import { runTask } from '../job-steps/task.ts'
 import type { InSite, JobSite, Step } from '../job-steps/types.ts'
-import { defineJob, type JobStep } from '../jobs/types.ts'
+import {
+  defineJob,
+  type JobKind,
+  type JobStep,
+  type Left,
+  type WindUpContext,
+} from '../jobs/types.ts'
 import type { GuestRef } from '../proxmox/guests.ts'
 import type { JobServices } from '../restores/services.ts'
-import { download, install, repeatable } from './manager.ts'
+import { download, install } from './manager.ts'
 import { countPackages, type Package } from './packages.ts'
 import { updatesTarget, whyNotResumed } from './results.ts'
 
@@ -27,7 +38,7 @@ export type NodesInput = InSite & { label: string; nodes: NodeUpdate[] }
 const SERVICES = ['pve-cluster', 'pvedaemon', 'pveproxy', 'pvestatd']
 /** Its guests shut down one after the other, and a server with much memory boots slowly. */
 const BOOT_MS = minutes(30)
-const BUSY = /^(?:vzdump|(?:qm|vz)(?:migrate|restore)|startall)$/
+const BUSY = /^(?:vzdump|(?:q|vz)migrate|(?:qm|vz)restore|startall)$/
 
 /** Asks until `whyNot` has no reason. A failed request is one. */
 const awaitNode = async (
@@ -36,12 +47,14 @@ const awaitNode = async (
   limitMs: number,
   whyNot: () => Promise<string | undefined>,
 ): Promise<void> => {
-  for (const end = clock.now() + limitMs; ; await sleep(clock, seconds(2), step.signal)) {
+  const end = clock.monotonic() + limitMs
+  for (;;) {
     const reason = await whyNot().catch((thrown) => toAppError(thrown).message)
     if (!reason) return
-    if (clock.now() > end)
+    if (clock.monotonic() > end)
       throw new AppError('failed', reason, { next: 'No further node is updated.' })
     step.report(`waits: ${reason}`)
+    await sleep(clock, seconds(2), step.signal)
   }
 }
 
@@ -88,12 +101,19 @@ const runningOn = async ({ proxmox }: JobSite, node: string): Promise<GuestRef[]
 
 const migrate = (site: JobSite, step: Step, ref: GuestRef, target: string): Promise<void> => {
   const task = { ...ref, name: `migrate ${ref.vmid}`, type: taskType(ref, 'migrate') }
-  return runTask(site, step, task, async () => {
-    const running = await isRunning(site, ref)
-    const disks = ref.kind === 'qemu' && running && { withLocalDisks: true }
-    return site.proxmox.guests.migrate(ref, { target, running, ...disks })
+  return runTask(site, step, task, {
+    // A container is restarted for it.
+    prove: async () => requireApproval(step),
+    async begin() {
+      const running = await isRunning(site, ref)
+      const withLocalDisks = ref.kind === 'qemu' && running ? true : undefined
+      return site.proxmox.guests.migrate(ref, { target, running, withLocalDisks })
+    },
   })
 }
+
+/** The reboot: when it was asked for, the uptime then, and the guests that went down with it. */
+type Asked = { at: number; uptime: number; guests: GuestRef[] }
 
 const stepsOf = (
   services: JobServices,
@@ -102,10 +122,8 @@ const stepsOf = (
 ): JobStep<NodesInput>[] => {
   const { node, run, packages, reboots, moves } = update
   const site = () => services.siteOf(input.site)
-  const stage = (title: string, work: (step: Step) => Promise<string>): JobStep<NodesInput> => ({
-    ...repeatable(`${title} ${node}`, work),
-    ...{ title, phase: node },
-  })
+  const stage = (title: string, work: (step: Step) => Promise<string>): JobStep<NodesInput> =>
+    repeatable(`${title} ${node}`, work, { title, phase: node })
   const silence = ({ job }: Step, guests: readonly GuestRef[]): void => {
     for (const { vmid } of guests) services.work.begin(job, input.site, vmid)
   }
@@ -115,20 +133,16 @@ const stepsOf = (
     return `${node} is updated: ${countPackages(packages)}. Its services run.`
   }
 
-  type Asked = { at: number; uptime: number; guests: GuestRef[] }
   const reboot = async (step: Step): Promise<string> => {
-    const { proxmox, cluster, clock } = site()
+    const { proxmox, clock } = site()
     const memory = memoryOf<Asked>(step, 'asked')
     if (!memory.get()) {
       const whyNot = async () => (await whyNeeded(site(), node)) ?? whyBusy(site(), node)
       await awaitNode(site(), step, BOOT_MS, whyNot)
       const guests = await runningOn(site(), node)
       const { uptime } = await proxmox.nodes.status(node)
-      step.signal.throwIfAborted()
       // Stored first: Jarvis may go down with the node, and must never reboot it twice.
-      memory.set({ at: clock.now(), uptime, guests })
-      cluster.expectDown(node, 'reboot')
-      await proxmox.nodes.power(node, 'reboot')
+      await rebootNode(site(), step, node, () => memory.set({ at: clock.now(), uptime, guests }))
     }
     const asked = memory.get()!
     silence(step, asked.guests)
@@ -141,7 +155,7 @@ const stepsOf = (
   }
 
   const bringBack = async (step: Step): Promise<string> => {
-    const { guests } = (step.savedBy(`Reboot ${node}`) as { asked: Asked }).asked
+    const { guests } = recall<Asked>(step, `Reboot ${node}`, 'asked')!
     silence(step, [...guests, ...moves])
     // Proxmox starts those with "Start at boot" in their order.
     await awaitNode(site(), step, BOOT_MS, () => whyBusy(site(), node))
@@ -149,7 +163,7 @@ const stepsOf = (
     // HA places and starts its own guests.
     const own = guests.filter((g) => rows.some((r) => r.vmid === g.vmid && r.node === node))
     for (const ref of own)
-      await setPower(site(), step, ref, 'start').catch(async (thrown) => {
+      await startGuest(site(), step, ref).catch(async (thrown) => {
         if (!(await isRunning(site(), ref))) throw thrown
       })
     for (const { to, ...ref } of moves) await migrate(site(), step, { ...ref, node: to }, node)
@@ -163,9 +177,10 @@ const stepsOf = (
       return countPackages(await download(site(), step, node, node, packages))
     }),
     stage('Install', async (step) => {
-      if (!step.saved) await awaitNode(site(), step, BOOT_MS, () => whyBusy(site(), node))
-      step.save({ hasBegun: true })
-      const failure = await install(site(), step, node, run, packages)
+      const failure = await install(site(), step, node, { run, packages }, async () => {
+        await awaitNode(site(), step, BOOT_MS, () => whyBusy(site(), node))
+        requireApproval(step)
+      })
       if (!failure) return countPackages(packages)
       throw new AppError('failed', `On ${node}, ${failure.text}.`, {
         next: failure.isUnchanged
@@ -184,11 +199,61 @@ const stepsOf = (
   return [...updating, ...(moves.length > 0 ? [moving] : []), ...(reboots ? rebooting : [])]
 }
 
-export const nodeUpdateJob = (services: JobServices) =>
+const windUp = async (
+  site: JobSite,
+  context: WindUpContext<NodesInput>,
+): Promise<Left | undefined> => {
+  const { job, input } = context
+  const isDone = (name: string) => job.steps.some((s) => s.name === name && s.state === 'done')
+  const open = input.nodes.filter(({ node }) =>
+    job.steps.some(({ phase, state }) => phase === node && state !== 'done'),
+  )
+  const [update] = open
+  if (!update) return undefined
+  const { node, reboots, moves } = update
+  const key = nodeKey(site.id, node)
+  if (context.savedBy(`Install ${node}`) === undefined && !job.by.continuedBy) {
+    const args = { nodes: open.map((one) => one.node) }
+    const followUp = followUpIn(site.id, 'Request the update again', 'node_update', args)
+    return { key, text: `Nothing was installed on ${node}.`, isAsBefore: true, followUp }
+  }
+  if (!isDone(`Install ${node}`)) return { key, text: `${node} may be partly updated.` }
+
+  const asked = recall<Asked>(context, `Reboot ${node}`, 'asked')
+  const isPending = reboots && !asked
+  const sentences = [`${node} is updated${isPending ? ', and still needs its reboot' : ''}.`]
+  let followUp = isPending ? followUpIn(site.id, 'Reboot it', 'node_reboot', { node }) : undefined
+  const { guests: rows } = await site.proxmox.cluster.resources()
+  for (const { vmid, to } of moves)
+    if (rows.some((row) => row.vmid === vmid && row.node === to))
+      sentences.push(`${vmid} is still on ${to}.`)
+  if (asked && !isDone(`Reboot ${node}`))
+    sentences.push(
+      `Its reboot was requested, which shuts down ${count(asked.guests.length, 'guest')}.`,
+    )
+  const stayed = isDone(`Reboot ${node}`) ? asked!.guests : []
+  for (const ref of stayed) {
+    if (!rows.some((row) => row.vmid === ref.vmid && row.node === node)) continue
+    const power = await leaveRunning(site, context, ref, job.lapsed === undefined)
+    if (power.followUp) sentences.push(`${ref.vmid} is still shut down.`)
+    followUp ??= power.followUp && { ...power.followUp, text: `Start ${ref.vmid}` }
+  }
+  return { key, text: sentences.join(' '), followUp }
+}
+
+export const nodeUpdateJob = (services: JobServices): JobKind<NodesInput> =>
   defineJob<NodesInput>({
     kind: 'node-update',
     target: updatesTarget,
-    title: ({ label }) => `Update of ${label}`,
+    title: ({ site, label }) => textIn(site, `Update of ${label}`),
+    holds({ site, nodes }) {
+      const moves = nodes.flatMap((update) => update.moves)
+      const onNodes = moves.map(({ to }) => to)
+      return holdsIn(site, { nodes: nodes.map(({ node }) => node), guests: moves, onNodes })
+    },
+    isPatient: true,
+    continuesAfterAbsence: true,
+    windUp: (context) => windUp(services.siteOf(context.input.site), context),
     whyNotContinued: (job, by) =>
       job.steps.some(({ name, state }) => state === 'failed' && name.startsWith('Reboot '))
         ? 'It would reboot the node again. Look at the node, and start its guests yourself.'

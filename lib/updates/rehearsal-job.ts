@@ -1,20 +1,30 @@
 /** Tries the update of a container in a copy. The copy has no network, so the original downloads. */
 import { AppError, toAppError } from '../base/errors.ts'
-import { taskType } from '../job-steps/power.ts'
-import { memoryOf, runTask } from '../job-steps/task.ts'
+import { textIn } from '../base/sites.ts'
+import { guestKey, holdsIn } from '../job-steps/holds.ts'
+import { followUpIn, taskType } from '../job-steps/power.ts'
+import { pathOf } from '../job-steps/settings.ts'
+import { memoryOf, once, recall, repeatable } from '../job-steps/step.ts'
+import { runTask } from '../job-steps/task.ts'
 import type { InSite, Step } from '../job-steps/types.ts'
 import { writerOf } from '../job-steps/writer.ts'
-import { defineJob, type JobStep } from '../jobs/types.ts'
+import {
+  defineJob,
+  type JobKind,
+  type JobStep,
+  type Left,
+  type WindUpContext,
+} from '../jobs/types.ts'
 import type { GuestRef } from '../proxmox/guests.ts'
-import { copyOf, makeCopy, removeCopy, requireCopy, startCopy } from '../restores/copies/copies.ts'
+import { backUp, needsProtection } from '../restores/back-up.ts'
+import { makeCopy, removeCopyOf, requireCopy, startCopy } from '../restores/copies/copies.ts'
 import { insideChecks, tryOut } from '../restores/copies/try-out.ts'
-import type { Backup, RestorePlan } from '../restores/plan.ts'
-import { demandIsolated, isolate, pathOf } from '../restores/restore.ts'
-import { saveState } from '../restores/save-state.ts'
+import type { Backup } from '../restores/plan.ts'
+import { demandIsolated, isolate } from '../restores/restore.ts'
 import type { JobServices } from '../restores/services.ts'
 import { planTest, startAnew } from '../restores/test-job.ts'
 import { describeHealth, findBroken, type Health, readHealth } from './health.ts'
-import { download, downloadedBy, install, repeatable } from './manager.ts'
+import { download, downloadedBy, install } from './manager.ts'
 import { countPackages } from './packages.ts'
 import { keepResult, resultIn, resultStep, updatesTarget } from './results.ts'
 
@@ -42,7 +52,7 @@ const stepsOf = (
   const site = () => services.siteOf(input.site)
   const copy = ({ job }: Step) => requireCopy(services, job, `${vmid}`)
   const kept = <K extends keyof Kept>(step: Step, title: string, key: K) =>
-    (step.savedBy(nameOf(title)) as Partial<Kept> | undefined)?.[key]
+    recall<Kept[K]>(step, nameOf(title), key)
   const packagesOf = (step: Step) => downloadedBy(step, nameOf(DOWNLOAD))
   const faultOf = (step: Step) =>
     [INSTALL, AFTER, REBOOT].map((title) => kept(step, title, 'broken')).find(Boolean)
@@ -52,14 +62,15 @@ const stepsOf = (
   }
   const checks = () => insideChecks(site(), vmid, input.skip)
 
-  const stage = (title: string, work: (step: Step) => Promise<string>) => ({
-    ...repeatable<RehearsalInput>(nameOf(title), async (step) =>
-      title === DOWNLOAD || (packagesOf(step).length > 0 && !faultOf(step))
-        ? work(step)
-        : 'not needed',
-    ),
-    ...{ title, phase: label },
-  })
+  const stage = (title: string, work: (step: Step) => Promise<string>) =>
+    repeatable<RehearsalInput>(
+      nameOf(title),
+      async (step) =>
+        title === DOWNLOAD || (packagesOf(step).length > 0 && !faultOf(step))
+          ? work(step)
+          : 'not needed',
+      { title, phase: label },
+    )
 
   const findFault = async (step: Step): Promise<string | undefined> => {
     try {
@@ -75,8 +86,7 @@ const stepsOf = (
   }
 
   const finish = async (step: Step): Promise<string> => {
-    const left = copyOf(services, step.job, `${vmid}`)
-    if (left) await removeCopy(services, left)
+    await removeCopyOf(services, step.job, `${vmid}`)
     const [packages, fault] = [packagesOf(step), faultOf(step)]
     const health = kept(step, BEFORE, 'health')
     const [outcome, text] = !health
@@ -95,15 +105,19 @@ const stepsOf = (
   return [
     stage(DOWNLOAD, async (step) => countPackages(await download(site(), step, ref, label))),
     stage(SAVE, async (step) => {
-      const notes = '{{guestname}}, for the rehearsal of an update by Jarvis'
-      memoryOf(step, 'backup').set(await saveState(site(), step, ref, { storage: saveTo, notes }))
+      const isProtected = await once(step, 'is protected', () =>
+        needsProtection(site(), ref, saveTo, { isWayBack: false }),
+      )
+      const purpose = 'for the rehearsal of an update by Jarvis'
+      const request = { storage: saveTo, purpose, protectMs: isProtected ? 0 : undefined }
+      memoryOf(step, 'backup').set(await backUp(services, site(), step, ref, request))
       return `to ${saveTo}`
     }),
     stage('Restore a copy', async (step) => {
-      const plan = memoryOf<RestorePlan>(step, 'plan')
       const options = { original: ref, node, storage: input.storage, skip: [] }
-      if (!plan.get()) plan.set(await planTest(site(), options, kept(step, SAVE, 'backup')!))
-      return isolate(site(), await makeCopy(services, site(), step, plan.get()!, `${vmid}`))
+      const backup = kept(step, SAVE, 'backup')!
+      const plan = await once(step, 'plan', () => planTest(site(), options, backup))
+      return isolate(site(), await makeCopy(services, site(), step, plan, `${vmid}`))
     }),
     stage(BEFORE, async (step) => {
       await startCopy(site(), step, copy(step))
@@ -114,7 +128,9 @@ const stepsOf = (
       return `working: ${describeHealth(health)}`
     }),
     stage(INSTALL, async (step) => {
-      const failure = await install(site(), step, copy(step), run, packagesOf(step))
+      const own = copy(step)
+      const what = { run, packages: packagesOf(step) }
+      const failure = await install(site(), step, own, what, () => demandIsolated(site(), own))
       if (failure?.isUnchanged)
         throw new AppError('failed', `Nothing was rehearsed: ${failure.text}.`)
       return judged(step, failure?.text, countPackages(packagesOf(step)))
@@ -124,21 +140,47 @@ const stepsOf = (
     stage(REBOOT, async (step) => {
       const own = copy(step)
       await demandIsolated(site(), own)
-      await runTask(site(), step, { ...own, name: 'reboot', type: taskType(own, 'reboot') }, () =>
-        writerOf(site(), own)('POST', `${pathOf(own)}/status/reboot`),
-      )
+      const task = { ...own, name: 'reboot', type: taskType(own, 'reboot') }
+      await runTask(site(), step, task, {
+        begin: () => writerOf(site(), own)('POST', `${pathOf(own)}/status/reboot`),
+      })
       const fault = await findFault(step)
       return judged(step, fault && `after a reboot, ${fault}`, 'it works')
     }),
-    { ...repeatable(resultStep(vmid), finish), title: 'Delete the copy', phase: label },
+    repeatable(resultStep(vmid), finish, { title: 'Delete the copy', phase: label }),
   ]
 }
 
-export const rehearsalJob = (services: JobServices) =>
+const windUp = async ({ input, savedBy }: WindUpContext<RehearsalInput>): Promise<Left> => {
+  const { site, guests, storage, skip } = input
+  const resultOf = ({ ref }: Rehearsed) => resultIn(savedBy(resultStep(ref.vmid)))
+  const vmids = guests.filter((guest) => !resultOf(guest)).map(({ ref }) => ref.vmid)
+  const vmid = vmids[0] ?? guests.find((guest) => resultOf(guest)?.outcome === 'broke')?.ref.vmid
+  const key = vmid === undefined ? undefined : guestKey(site, vmid)
+  if (vmids.length === 0) return { key, text: '', isAsBefore: true }
+  return {
+    key,
+    text: `Nothing was installed in ${input.label}.`,
+    isAsBefore: true,
+    followUp: followUpIn(site, 'Rehearse it again', 'guest_update_rehearse', {
+      vmids,
+      storage,
+      skip,
+    }),
+  }
+}
+
+export const rehearsalJob = (services: JobServices): JobKind<RehearsalInput> =>
   defineJob<RehearsalInput>({
     kind: 'update-rehearsal',
     target: updatesTarget,
-    title: ({ label }) => `Rehearsal of the update of ${label}`,
+    title: ({ site, label }) => textIn(site, `Rehearsal of the update of ${label}`),
+    holds({ site, guests }) {
+      const refs = guests.map(({ ref }) => ref)
+      return holdsIn(site, { guests: refs, backupsOf: refs.map(({ vmid }) => vmid) })
+    },
+    isPatient: true,
+    windUp,
     whyNotContinued: startAnew,
     steps: (input) => [
       ...input.guests.flatMap((guest) => stepsOf(services, input, guest)),

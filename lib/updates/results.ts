@@ -2,7 +2,7 @@
 import { days, hours } from '../base/clock.ts'
 import { keyOf } from '../base/keys.ts'
 import { DEFAULT_SITE, type SiteId } from '../base/sites.ts'
-import { memoryOf } from '../job-steps/task.ts'
+import { memoryOf } from '../job-steps/step.ts'
 import type { InSite, Step } from '../job-steps/types.ts'
 import type { Jobs } from '../jobs/jobs.ts'
 import type { Job, JobRequester } from '../jobs/types.ts'
@@ -65,9 +65,12 @@ export const isRehearsalOf = (
 /** Its approval was for then, and for an admin to give. */
 export const whyNotResumed =
   ({ clock }: JobServices) =>
-  ({ endedAt = 0, steps }: Job, by: JobRequester): string | undefined => {
-    if (steps.some(({ name, state }) => state === 'failed' && name.startsWith('Result of ')))
-      return 'This update has its result. Start a new one.'
+  ({ state: ending, endedAt = 0, steps, lapsed }: Job, by: JobRequester): string | undefined => {
+    const isAtResult = steps.some(
+      ({ name, state }) => state === 'failed' && name.startsWith('Result of '),
+    )
+    if (isAtResult && ending === 'failed') return 'This update has its result. Start a new one.'
+    if (lapsed) return `${lapsed} Start a new update.`
     if (clock.now() - endedAt > hours(1)) return 'It ended over an hour ago. Start a new update.'
     return by.scope === 'admin' ? undefined : 'Only an admin can continue an update.'
   }

@@ -1,27 +1,39 @@
 /** The snapshot or backup that undoes the update of a guest. Each function can be repeated. */
-import { AppError, toAppError } from '../base/errors.ts'
+import { AppError } from '../base/errors.ts'
 import { harmless } from '../base/sanitize.ts'
-import { setPower, taskType } from '../job-steps/power.ts'
-import { demandSuccess, memoryOf, runTask } from '../job-steps/task.ts'
+import { deleteUpdateSnapshot, rollBack, shutDown } from '../job-steps/destroy.ts'
+import type { Claim, Room } from '../job-steps/guard.ts'
+import { type ApprovedGuest, awaitIdle } from '../job-steps/guest-mark.ts'
+import { startGuest, taskType } from '../job-steps/power.ts'
+import { pathOf } from '../job-steps/settings.ts'
+import { memoryOf, once } from '../job-steps/step.ts'
+import { runTask } from '../job-steps/task.ts'
 import type { JobSite, Step } from '../job-steps/types.ts'
-import { writerOf } from '../job-steps/writer.ts'
 import type { GuestRef } from '../proxmox/guests.ts'
-import { copyOf, makeCopy, removeCopy } from '../restores/copies/copies.ts'
-import { planRestore, type RestorePlan, readBackup, readSettings } from '../restores/plan.ts'
-import { pathOf, restoreAs } from '../restores/restore.ts'
-import { whyNotOver } from '../restores/restore-job.ts'
-import { saveState } from '../restores/save-state.ts'
+import { backUp } from '../restores/back-up.ts'
+import { makeCopy, removeCopyOf } from '../restores/copies/copies.ts'
+import { restoreOver } from '../restores/overwrite.ts'
+import { planRestore, type RestorePlan, readBackup } from '../restores/plan.ts'
 import type { JobServices } from '../restores/services.ts'
 
 /** `at`: from when on writes are lost (ms). */
 export type WayBack = { at: number } & ({ snapshot: string } | { restore: RestorePlan })
 
-const PREFIX = 'jarvis-update-'
+export const snapshotOf = (run: string): string => `jarvis-update-${run}`
 
 export const nameOfWay = (way: WayBack): string =>
   'snapshot' in way
     ? `the snapshot ${way.snapshot}`
     : `the backup ${harmless(way.restore.backup.volid, 200)}`
+
+/** Whoever has shut the guest down in Proxmox wants it neither updated nor started by a rollback. */
+export const claimOf = (guest: ApprovedGuest, way: WayBack, room: readonly Room[] = []): Claim => {
+  const notSince = { mark: guest.mark, events: ['stopped'] } as const
+  if ('snapshot' in way)
+    return { guest, notSince, wayBack: { snapshot: way.snapshot, backups: [] }, room }
+  const { backup, room: forRestore = [] } = way.restore
+  return { guest, notSince, wayBack: { backups: [backup.volid] }, room: forRestore }
+}
 
 export const canSnapshot = async ({ proxmox }: JobSite, ref: GuestRef): Promise<boolean> => {
   const params = { feature: 'snapshot' }
@@ -33,16 +45,21 @@ export const takeSnapshot = async (
   site: JobSite,
   step: Step,
   ref: GuestRef,
-  run: string,
+  name: string,
 ): Promise<WayBack> => {
   const { guests } = site.proxmox
-  const name = `${PREFIX}${run}`
+  const find = async () => (await guests.snapshots(ref)).find((one) => one.name === name)
+  await once(step, 'is free', async () => {
+    // An attempt that was stopped may have left one, which is out of date.
+    if (await find()) await deleteUpdateSnapshot(site, step, ref, name)
+    return true
+  })
   const description = `Before the update by Jarvis, job ${step.job}`
-  await runTask(site, step, { ...ref, name: 'snapshot', type: taskType(ref, 'snapshot') }, () =>
-    guests.snapshot(ref, { name, description }),
-  )
-  const made = (await guests.snapshots(ref)).find((one) => one.name === name && !one.isIncomplete)
-  if (!made) throw new AppError('failed', `${ref.vmid} is not updated: its snapshot is missing.`)
+  const task = { ...ref, name: 'snapshot', type: taskType(ref, 'snapshot') }
+  await runTask(site, step, task, { begin: () => guests.snapshot(ref, { name, description }) })
+  const made = await find()
+  if (!made || made.isIncomplete)
+    throw new AppError('failed', `${ref.vmid} is not updated: its snapshot is missing.`)
   return { snapshot: name, at: made.at ? made.at * 1000 : site.clock.now() }
 }
 
@@ -54,78 +71,58 @@ export const takeBackup = async (
   ref: GuestRef,
   storage: string,
 ): Promise<WayBack> => {
-  const proven = memoryOf<RestorePlan>(step, 'proven')
   const slot = `${ref.vmid}`
-  if (!proven.get()) {
-    const notes = '{{guestname}}, before an update by Jarvis'
-    const backup = await saveState(site, step, ref, { storage, notes })
+  const restore = await once(step, 'proven', async () => {
+    const request = { storage, purpose: 'before an update by Jarvis', protectMs: 0 }
+    const backup = await backUp(services, site, step, ref, request)
     const wanted = { node: ref.node, backup }
     const settings = await readBackup(site, ref.node, backup.volid)
-    const over = await planRestore(site, settings, { ...wanted, over: settings })
-    const trial = memoryOf<RestorePlan>(step, 'trial')
-    if (!trial.get()) trial.set(await planRestore(site, settings, wanted))
+    // Both are planned before the copy takes up room.
+    const over = await once(step, 'over', () =>
+      planRestore(site, settings, { ...wanted, over: settings }),
+    )
+    const trial = await once(step, 'trial', () => planRestore(site, settings, wanted))
     step.report('proves that the backup restores')
-    await makeCopy(services, site, step, trial.get()!, slot)
-    proven.set(over)
-  }
-  const copy = copyOf(services, step.job, slot)
-  if (copy) await removeCopy(services, copy)
-  const restore = proven.get()!
+    await makeCopy(services, site, step, trial, slot)
+    return over
+  })
+  await removeCopyOf(services, step.job, slot)
   return { restore, at: restore.backup.at }
 }
 
-const restoreOver = async (site: JobSite, step: Step, ref: GuestRef, plan: RestorePlan) => {
-  const isOff = memoryOf<boolean>(step, 'off')
-  if (!isOff.get()) {
-    const refusal = whyNotOver(await readSettings(site, ref), ref)
-    if (refusal) throw new AppError('conflict', refusal)
-    await setPower(site, step, ref, 'shutdown')
-    isOff.set(true)
-  }
-  await restoreAs(site, step, plan, ref.vmid, { force: 1 })
-  if (Object.keys(plan.binds).length === 0) return
-  const write = await writerOf(site, plan)('PUT', `${pathOf(ref)}/config`, plan.binds)
-  demandSuccess(await write.outcome)
-}
+/** The step keeps this name once the guest is back in its state from before. */
+export const IS_BACK = 'back'
 
 /** Leaves the guest running. */
 export const goBack = async (
   site: JobSite,
   step: Step,
-  ref: GuestRef,
+  guest: ApprovedGuest,
   way: WayBack,
 ): Promise<void> => {
-  const isBack = memoryOf<boolean>(step, 'back')
-  const task = { ...ref, name: 'rollback', type: taskType(ref, 'rollback') }
-  try {
-    if (!isBack.get())
-      await ('snapshot' in way
-        ? runTask(site, step, task, () =>
-            site.proxmox.guests.rollback(ref, way.snapshot, { signal: step.signal }),
-          )
-        : restoreOver(site, step, ref, way.restore))
-  } catch (thrown) {
-    if (step.signal.aborted) throw thrown
-    const { kind, message } = toAppError(thrown)
-    throw new AppError(kind, `The rollback of ${ref.vmid} failed. ${message}`, {
-      next: `Its state from before the update is in ${nameOfWay(way)}.`,
-    })
+  const claim = claimOf(guest, way)
+  const isBack = memoryOf<boolean>(step, IS_BACK)
+  if (!isBack.get() && 'snapshot' in way) await rollBack(site, step, claim, way.snapshot)
+  if (!isBack.get() && 'restore' in way) {
+    await once(step, 'off', () => shutDown(site, step, claim).then(() => true))
+    const isOff = { ...claim, notSince: { mark: guest.mark, events: [] } }
+    await restoreOver(site, step, isOff, way.restore)
   }
   isBack.set(true)
-  await setPower(site, step, ref, 'start')
+  await once(step, 'is started', async () => {
+    await awaitIdle(site, guest.ref)
+    await startGuest(site, step, guest.ref)
+    return true
+  })
 }
 
-/** Only those that an update has made. */
+/** Those of them that exist. */
 export const deleteSnapshots = async (
   site: JobSite,
   step: Step,
   ref: GuestRef,
-  which: (name: string) => boolean,
+  names: readonly string[],
 ): Promise<void> => {
-  const { guests } = site.proxmox
-  for (const { name } of await guests.snapshots(ref)) {
-    if (!new RegExp(`^${PREFIX}[0-9a-f]{16}$`).test(name) || !which(name)) continue
-    const task = { ...ref, name: `delete ${name}`, type: taskType(ref, 'delsnapshot') }
-    await runTask(site, step, task, () => guests.deleteSnapshot(ref, name, { signal: step.signal }))
-  }
+  for (const { name } of await site.proxmox.guests.snapshots(ref))
+    if (names.includes(name)) await deleteUpdateSnapshot(site, step, ref, name)
 }

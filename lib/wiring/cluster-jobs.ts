@@ -9,7 +9,7 @@ import { runDueTests } from '../tools/restores/scheduled.ts'
 import type { Needs } from './services.ts'
 
 type ForClusterJobs = Needs<'config' | 'clock' | 'log' | 'bus' | 'sites' | 'ssh' | 'hasSshKey'> &
-  Needs<'checks' | 'records' | 'jobs' | 'stop' | 'incidents'>
+  Needs<'checks' | 'records' | 'jobs' | 'stop' | 'incidents' | 'auditLog'>
 
 const siteOf = ({ sites, ssh, hasSshKey, checks, clock }: ForClusterJobs, id: SiteId): JobSite => {
   const { proxmox, cluster, place, guestAddresses } = sites.of(id)
@@ -30,11 +30,10 @@ const siteOf = ({ sites, ssh, hasSshKey, checks, clock }: ForClusterJobs, id: Si
 
 export const openClusterJobs = (needs: ForClusterJobs, onStop: OnStop): ClusterJobs => {
   const { config, clock, log, bus, records, jobs, stop, incidents } = needs
-  const clusterJobs = createClusterJobs({
-    ...{ ...records, clock, log, jobs, stop, timeZone: config.timeZone },
-    saveChecks: needs.checks.save,
-    siteOf: (id) => siteOf(needs, id),
-  })
+  const clusterJobs = createClusterJobs(
+    { ...records, clock, timeZone: config.timeZone, siteOf: (id) => siteOf(needs, id) },
+    { jobs, stop, log, auditLog: needs.auditLog, saveChecks: needs.checks.save },
+  )
   onStop(bus.on('stop.released', () => void clusterJobs.removeLeftovers()))
   onStop(bus.on('guest.vanished', ({ site, vmid }) => records.tests.forget(site, vmid)))
   incidents.watchOwn(() => clusterJobs.stuck().map((text) => ({ part: 'copy', text })))

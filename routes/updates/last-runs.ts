@@ -2,7 +2,7 @@
 import type { SiteId } from '../../lib/base/sites.ts'
 import type { Jobs } from '../../lib/jobs/jobs.ts'
 import type { Job, StepRow } from '../../lib/jobs/types.ts'
-import type { GuestsInput } from '../../lib/updates/guest-job.ts'
+import type { GuestsInput } from '../../lib/updates/guest-notes.ts'
 import type { NodesInput } from '../../lib/updates/node-job.ts'
 import { resultIn, resultStep, updatesTarget } from '../../lib/updates/results.ts'
 import type { LastRun } from '../../views/updates/updates.ts'

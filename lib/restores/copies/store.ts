@@ -15,7 +15,7 @@ export type Copy = GuestRef & {
 
 export type CopyStore = {
   add(copy: Copy): void
-  /** Those that may still exist. */
+  /** Those that may still exist. From memory. */
   open(): Copy[]
   setRemoved(copy: Copy, now: number): void
   /** Whether a copy has or recently had this number. From memory. */
@@ -37,6 +37,7 @@ export const createCopyStore = (db: Db): CopyStore => {
         asRoot: as_root > 0,
       }))
   let refs: Set<string> | undefined
+  let open: Copy[] | undefined
   return {
     add({ site = '', vmid, node, kind, job, slot, marker, asRoot }) {
       db.run(
@@ -44,10 +45,16 @@ export const createCopyStore = (db: Db): CopyStore => {
         [site, vmid, node, kind, job, slot, marker, asRoot],
       )
       refs = undefined
+      open = undefined
     },
-    open: () => read('where removed_at is null'),
-    setRemoved: ({ marker }, now) =>
-      void db.run('update guest_copies set removed_at = ? where marker = ?', [now, marker]),
+    open() {
+      open ??= read('where removed_at is null')
+      return open
+    },
+    setRemoved({ marker }, now) {
+      db.run('update guest_copies set removed_at = ? where marker = ?', [now, marker])
+      open = undefined
+    },
     has(site, vmid) {
       refs ??= new Set(read('').map(guestRef))
       return refs.has(guestRef({ site, vmid }))

@@ -10,11 +10,11 @@ import { guestScript, runInside } from '../../cluster/inside/run.ts'
 import { LOOK } from '../../cluster/inside/script.ts'
 import type { Inside, Owner } from '../../cluster/inside/types.ts'
 import { isRunning } from '../../job-steps/power.ts'
+import { readSettings } from '../../job-steps/settings.ts'
 import type { JobSite, Step } from '../../job-steps/types.ts'
 import type { RestoreTest } from '../../problems/history.ts'
 import type { GuestRef } from '../../proxmox/guests.ts'
 import type { Vmid } from '../../proxmox/types.ts'
-import { readSettings } from '../plan.ts'
 import type { Copy } from './store.ts'
 
 /** Without a network, a guest can wait two minutes for DHCP. */
@@ -101,8 +101,8 @@ const judge = async (asking: Asking, state: CheckState, inside: Inside) => {
   return text === undefined ? undefined : { text }
 }
 
-/** `at`: since when it works (ms), without the time for which it was watched. */
-export type Tried = { proof: RestoreTest['proof']; text: string; at: number }
+/** `watchedMs`: for how long it has worked already. */
+export type Tried = { proof: RestoreTest['proof']; text: string; watchedMs: number }
 
 const broken = (text: string): AppError =>
   new AppError('failed', text, {
@@ -135,7 +135,7 @@ export const tryOut = async (
   const demandRunning = async (): Promise<void> => {
     if (!(await isRunning(site, copy))) throw broken('The copy has stopped by itself.')
   }
-  const began = clock.now()
+  const began = clock.monotonic()
   const { agent = '' } = await readSettings(site, copy)
   const whyBlind = async (): Promise<string | undefined> => {
     if (!ssh) return 'Jarvis has no SSH'
@@ -150,7 +150,7 @@ export const tryOut = async (
     await demandRunning()
     return {
       proof: 'start',
-      at: began,
+      watchedMs: clock.monotonic() - began,
       text: `it starts; nothing inside was checked, because ${why}`,
     }
   }
@@ -170,19 +170,23 @@ export const tryOut = async (
       const found = await judge({ site, ssh, copy, signal }, state, inside!)
       if (found) failures.push({ ...found, text: `${harmless(state.check.name)}: ${found.text}` })
     }
-    if (answers) upAt ??= clock.now()
+    if (answers) upAt ??= clock.monotonic()
     const isChecked = inside !== undefined && checks.length > 0
-    const isSettled = isChecked || clock.now() - began >= STAYS_UP_MS
+    const isSettled = isChecked || clock.monotonic() - began >= STAYS_UP_MS
     if (failures.length === 0 && isSettled)
       return isChecked
-        ? { proof: 'checks', at: clock.now(), text: `${count(checks.length, 'check')} passed` }
-        : { proof: 'boot', at: upAt ?? began, text: 'it boots; no service was checked' }
+        ? { proof: 'checks', watchedMs: 0, text: `${count(checks.length, 'check')} passed` }
+        : {
+            proof: 'boot',
+            watchedMs: clock.monotonic() - (upAt ?? began),
+            text: 'it boots; no service was checked',
+          }
     const text = failures.map((failure) => failure.text).join('; ')
-    if (failures.some(({ isFinal }) => isFinal) || clock.now() - began > BOOT_MS)
+    if (failures.some(({ isFinal }) => isFinal) || clock.monotonic() - began > BOOT_MS)
       throw broken(`In the copy, ${text}.`)
     if (!answers) await demandRunning()
     report(text ? `waits: ${text}` : 'watches whether it stays up')
-    const isEager = text && clock.now() - began < seconds(15)
+    const isEager = text && clock.monotonic() - began < seconds(15)
     await sleep(clock, isEager ? 300 : seconds(3), signal)
   }
 }

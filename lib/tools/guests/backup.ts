@@ -3,7 +3,9 @@ import { bytes } from '../../base/format.ts'
 import { keyOf } from '../../base/keys.ts'
 import { clean } from '../../base/log.ts'
 import { whyNot } from '../../proxmox/guest-actions.ts'
-import type { StorageRow } from '../../proxmox/types.ts'
+import type { GuestRef } from '../../proxmox/guests.ts'
+import type { StorageRow, Write } from '../../proxmox/types.ts'
+import { beginBackup, needsProtection } from '../../restores/back-up.ts'
 import {
   defineActionTool,
   type PreparedAction,
@@ -81,17 +83,29 @@ export const guestBackup = defineActionTool({
         checked: [`${store.storage}: ${freeSpace(store.avail)}`],
       },
       whyNot: whyNot('backup', guest) ?? full,
-      run: ({ closing }) =>
-        proxmox.guests.backup(
-          ref,
-          { storage: store.storage, notes: '{{guestname}}, by Jarvis' },
-          { signal: closing },
-        ),
+      run: ({ closing }) => begin(context, ref, store.storage, closing),
       readBack: (since, retry) =>
         readBack(context, { node: ref.node, vmid, label, storage: store.storage }, since, retry),
     }
   },
 })
+
+/** Where the retention is reached, the backup is protected until it is complete. */
+const begin = async (
+  { proxmox, clusterJobs, site: id }: ToolContext,
+  ref: GuestRef,
+  storage: string,
+  signal: AbortSignal,
+): Promise<Write> => {
+  if (!clusterJobs)
+    return proxmox.guests.backup(ref, { storage, notes: '{{guestname}}, by Jarvis' }, { signal })
+  const site = clusterJobs.siteOf(id)
+  const isProtected = await needsProtection(site, ref, storage, { isWayBack: false })
+  const request = { storage, purpose: 'by Jarvis', protectMs: isProtected ? 0 : undefined }
+  const write = await beginBackup(clusterJobs, site, ref, request, { signal })
+  if (isProtected) void write.outcome.then(clusterJobs.removeLeftovers)
+  return write
+}
 
 /** vzdump falls back from the mode snapshot to suspend (pve-manager, PVE/VZDump.pm). */
 const whatStays = ({ ref, state }: GuestTarget): string => {

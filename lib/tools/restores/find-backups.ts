@@ -1,12 +1,14 @@
 /** What the tools for restores share: their arguments, and how they find a backup. */
 import * as z from 'zod'
-import { age } from '../../base/format.ts'
+import { dateTime } from '../../base/format.ts'
 import { harmless } from '../../base/sanitize.ts'
 import type { ActionRules } from '../../base/tools/types.ts'
-import type { RestoreTest } from '../../problems/history.ts'
-import { isUnfinished, isUsableBackup } from '../../proxmox/storage.ts'
+import type { GuestRef } from '../../proxmox/guests.ts'
+import { isSavedState, isUnfinished, isUsableBackup } from '../../proxmox/storage.ts'
 import type { StorageContent } from '../../proxmox/types.ts'
+import { readIdentity, readOwner } from '../../restores/ownership.ts'
 import type { Backup } from '../../restores/plan.ts'
+import { outcomeOf } from '../../restores/retention.ts'
 import { refusal, type ToolContext } from '../define-tool.ts'
 import { storageInput } from '../guests/backup.ts'
 import { backupsOf } from '../guests/impact.ts'
@@ -62,14 +64,16 @@ const backupOf = ({ volid, ctime = 0, size = 0 }: StorageContent): Backup => ({
   size,
 })
 
-/** The named backup, or all good ones, the newest first. Throws if there is none. */
+/** The named backup, or all good ones but saved states, the newest first. Throws if there is none. */
 export const findBackups = async (
   context: ToolContext,
   where: { node: string; vmid: number },
   volid?: string,
 ): Promise<[Backup, ...Backup[]]> => {
   const { found, unread } = await backupsOf(context, where)
-  const chosen = found.filter((row) => (volid ? row.volid === volid : isUsableBackup(row)))
+  const chosen = found.filter((row) =>
+    volid ? row.volid === volid : isUsableBackup(row) && !isSavedState(row),
+  )
   const [first, ...rest] = chosen
   if (first && isUnfinished(first))
     throw refusal('backup', 'conflict', `${harmless(volid, 200)} is unfinished.`)
@@ -90,21 +94,42 @@ export const findBackups = async (
       )
 }
 
-/** The named backup, else the newest that has not failed its test, else the newest. */
-export const findToRestore = async (
+/** The configuration of each is read. */
+const MOST_FOREIGN = 10
+
+/**
+ * The first `most` that are not of another guest with this number. If all are, it returns them for the
+ * caller to refuse.
+ */
+export const withoutForeign = async (
   context: ToolContext,
-  where: { node: string; vmid: number },
-  volid?: string,
-): Promise<Backup> => {
-  const { clusterJobs, site } = clusterJobsOf(context)
-  const tests = clusterJobs.tests.of(site.id, where.vmid)
-  const backups = await findBackups(context, where, volid)
-  return backups.find((one) => outcomeOf(tests, one) !== 'failed') ?? backups[0]
+  original: GuestRef,
+  backups: readonly Backup[],
+  { node, most }: { node: string; most: number },
+): Promise<Backup[]> => {
+  if (backups.length === 1) return [...backups]
+  const { site } = clusterJobsOf(context)
+  const guest = await readIdentity(site, original)
+  const own: Backup[] = []
+  for (const backup of backups.slice(0, most + MOST_FOREIGN)) {
+    if ((await readOwner(site, node, backup.volid, guest)) !== 'foreign') own.push(backup)
+    if (own.length === most) break
+  }
+  return own.length > 0 ? own : backups.slice(0, 1)
 }
 
-/** Of the last test of this backup that could run. `tests`: the newest first. */
-export const outcomeOf = (tests: readonly RestoreTest[], { volid }: { volid: string }) =>
-  tests.find(({ backup, outcome }) => backup === volid && outcome !== 'not-run')?.outcome
+/** Those that have failed their test come last. */
+export const likelyFirst = (
+  context: ToolContext,
+  vmid: number,
+  backups: readonly Backup[],
+): Backup[] => {
+  const { clusterJobs, site } = clusterJobsOf(context)
+  const tests = clusterJobs.tests.of(site.id, vmid)
+  const hasFailed = (one: Backup): number => Number(outcomeOf(tests, one) === 'failed')
+  return backups.toSorted((a, b) => hasFailed(a) - hasFailed(b))
+}
 
-export const describeBackup = ({ clock }: ToolContext, { volid, at }: Backup): string =>
-  `${harmless(volid, 200)}, ${age(at, clock.now())} old`
+/** The time is absolute, because the card may be read a day later. */
+export const describeBackup = (context: ToolContext, { volid, at }: Backup): string =>
+  `${harmless(volid, 200)}, of ${dateTime(at, clusterJobsOf(context).clusterJobs.timeZone)}`

@@ -4,40 +4,65 @@ import { minutes } from '../../base/clock.ts'
 import { bytes, count } from '../../base/format.ts'
 import { keyOf } from '../../base/keys.ts'
 import { harmless } from '../../base/sanitize.ts'
-import { isSameGuest } from '../../job-steps/settings.ts'
-import type { RestoreTest } from '../../problems/history.ts'
+import { deleteBackup } from '../../job-steps/destroy.ts'
+import { listBackups } from '../../job-steps/guard.ts'
+import type { JobSite } from '../../job-steps/types.ts'
+import type { GuestRef } from '../../proxmox/guests.ts'
 import { path } from '../../proxmox/path.ts'
-import { isUnfinished, isUsableBackup } from '../../proxmox/storage.ts'
+import {
+  isSavedState,
+  isUnfinished,
+  isUsableBackup,
+  type Retention,
+} from '../../proxmox/storage.ts'
 import type { StorageContent } from '../../proxmox/types.ts'
-import { readBackup, readSettings } from '../../restores/plan.ts'
-import { testTarget } from '../../restores/test-job.ts'
+import { type Owner, readIdentity, readOwner } from '../../restores/ownership.ts'
+import { retained, spared } from '../../restores/retention.ts'
 import { defineActionTool, refusal } from '../define-tool.ts'
 import { storageInput } from '../guests/backup.ts'
 import { runInTurn } from '../guests/config-writer.ts'
 import { guestTarget, requireOperateRole, vmidInput } from '../guests/target.ts'
 import { clusterJobsOf } from '../start-job.ts'
-import { LEAVES_GUEST_ALONE, outcomeOf } from './find-backups.ts'
+import { LEAVES_GUEST_ALONE } from './find-backups.ts'
 
 /** The configuration of each is read, to tell whose it is. */
 const MOST_DELETED = 30
-const PERIODS = ['last', 'daily', 'weekly', 'monthly'] as const
+const READ_AT_ONCE = 4
 
-/** What stays whatever the retention says, with the reason. `backups`: the newest first. */
-export const spared = (
+/** Proxmox counts the backups of all guests with this VMID together, so this is only an upper limit. */
+const readRemovable = async (
+  { proxmox }: JobSite,
+  { node, vmid, kind }: GuestRef,
+  storage: string,
+  rule: string,
+): Promise<Set<string>> => {
+  const marks = await proxmox.get<{ volid: string; mark: string }[]>(
+    path`/nodes/${node}/storage/${storage}/prunebackups`,
+    { vmid, type: kind, 'prune-backups': rule || undefined },
+    { role: 'operate', timeout: minutes(2) },
+  )
+  return new Set(marks.filter(({ mark }) => mark === 'remove').map(({ volid }) => volid))
+}
+
+const readOwners = async (
+  site: JobSite,
+  ref: GuestRef,
   backups: readonly StorageContent[],
-  tests: readonly RestoreTest[],
-): Map<string, string> => {
-  const resultOf = (one: StorageContent) => outcomeOf(tests, one)
-  const good = backups.filter((one) => isUsableBackup(one) && resultOf(one) !== 'failed')
-  const reasons: [StorageContent | undefined, string][] = [
-    ...backups
-      .filter(isUnfinished)
-      .map((one): [StorageContent, string] => [one, 'may still be written']),
-    [good.find(({ verified }) => verified === 'ok'), 'the last verified one'],
-    [good.find((one) => resultOf(one) === 'passed'), 'the last that passed a restore test'],
-    [good[0], 'the last good one'],
-  ]
-  return new Map(reasons.flatMap(([one, why]) => (one ? [[one.volid, why]] : [])))
+): Promise<Map<StorageContent, Owner>> => {
+  const guest = await readIdentity(site, ref)
+  const owners = new Map<StorageContent, Owner>()
+  for (let from = 0; from < backups.length; from += READ_AT_ONCE)
+    await Promise.all(
+      backups.slice(from, from + READ_AT_ONCE).map(async (one) => {
+        owners.set(one, await readOwner(site, ref.node, one.volid, guest))
+      }),
+    )
+  return owners
+}
+
+const NOT_OWN: Partial<Record<Owner, string>> = {
+  foreign: 'of another guest with this number',
+  unknown: 'Jarvis cannot read whose it is',
 }
 
 const keep = z.int().min(1).max(1000).optional()
@@ -72,44 +97,46 @@ export const backupPrune = defineActionTool({
   async prepare(context, { vmid, storage, keep: wanted = {} }) {
     requireOperateRole(context)
     const { clusterJobs, site } = clusterJobsOf(context)
-    const { nodes } = site.proxmox
     const { ref, label, guest } = await guestTarget(context, vmid)
     if (!guest.nodeOnline) throw refusal('state', 'conflict', `The node of ${label} is offline.`)
-    const patient = { role: 'operate', timeout: minutes(2), vmid } as const
-    const list = async () =>
-      (await nodes.storageContent(ref.node, storage, 'backup', patient)).sort(
-        (a, b) => (b.ctime ?? 0) - (a.ctime ?? 0),
-      )
-    const rule = PERIODS.flatMap((name) =>
-      wanted[name] ? `keep-${name}=${wanted[name]}` : [],
-    ).join(',')
+    const list = () => listBackups(site, ref, storage)
+    const given = Object.entries(wanted).filter(([, number]) => number !== undefined)
+    const rule = given.map(([period, number]) => `keep-${period}=${number}`).join(',')
     const backups = await list()
-    const marks = await site.proxmox.get<{ volid: string; mark: string }[]>(
-      path`/nodes/${ref.node}/storage/${storage}/prunebackups`,
-      { vmid, type: ref.kind, 'prune-backups': rule || undefined },
-      patient,
+    const removable = await readRemovable(site, ref, storage, rule)
+    const config = (await site.proxmox.storages()).find((one) => one.storage === storage)
+    const retention: Retention = rule ? Object.fromEntries(given) : (config?.retention ?? {})
+
+    // Of a long list, those in the middle wait for the next prune.
+    const waiting = backups
+      .filter(({ volid }) => removable.has(volid))
+      .slice(MOST_DELETED, -MOST_DELETED)
+    const owners = await readOwners(
+      site,
+      ref,
+      backups.filter((one) => !waiting.includes(one)),
     )
-    const marked = new Set(marks.filter(({ mark }) => mark === 'remove').map(({ volid }) => volid))
-    const stays = spared(backups, clusterJobs.tests.of(site.id, vmid))
-    const present = await readSettings(site, ref)
-    const going: StorageContent[] = []
-    for (const one of backups
-      .filter(({ volid }) => marked.has(volid) && !stays.has(volid))
-      .slice(-MOST_DELETED)) {
-      const settings = await readBackup(site, ref.node, one.volid).catch(() => present)
-      if (isSameGuest(settings, present)) going.push(one)
-      else stays.set(one.volid, 'of another guest with this number')
-    }
+    const own = backups.filter((one) => owners.get(one) === 'own')
+    const counted = own.filter((one) => !one.protected && !isSavedState(one) && !isUnfinished(one))
+    const kept = retained(counted, retention, clusterJobs.timeZone)
+    const reasons = spared(own, clusterJobs.tests.of(site.id, vmid), context.clock.now())
+    const going = own
+      .filter((one) => removable.has(one.volid) && !kept.has(one) && !reasons.has(one.volid))
+      .slice(-MOST_DELETED)
+    const staying = own.filter(
+      (one) => isUsableBackup(one) && (kept.has(one) || reasons.has(one.volid)),
+    )
     const lineOf = (one: StorageContent): string => {
-      const why = marked.has(one.volid) && stays.get(one.volid)
-      return `${going.includes(one) ? '-' : ' '} ${harmless(one.volid, 200)}${why ? ` (stays: ${why})` : ''}`
+      const isSpared = removable.has(one.volid) && !kept.has(one)
+      const why = NOT_OWN[owners.get(one) ?? 'own'] ?? (isSpared && reasons.get(one.volid))
+      const state = isSavedState(one) ? ' (the state before a restore)' : ''
+      return `${going.includes(one) ? '-' : ' '} ${harmless(one.volid, 200)}${why ? ` (stays: ${why})` : state}`
     }
     const freed = bytes(going.reduce((sum, { size = 0 }) => sum + size, 0))
-    const busy = clusterJobs.jobs.openOn(testTarget({ site: site.id, original: ref }))
     return {
       label,
       targets: [],
-      fingerprint: going.map(({ volid }) => volid).join('|'),
+      fingerprint: going.map(({ volid, size }) => `${volid} ${size}`).join('|'),
       endsOnChange: true,
       plan: {
         before: `${label} has ${count(backups.length, 'backup')} on ${storage}. Retention: ${rule || 'that of the storage'}.`,
@@ -121,25 +148,24 @@ export const backupPrune = defineActionTool({
         listings: [{ title: `Backups on ${storage}`, isDiff: true, lines: backups.map(lineOf) }],
       },
       whyNot:
-        (busy && `${busy.title} is still running.`) ??
-        (going.length > 0
+        going.length > 0
           ? undefined
-          : `Nothing to delete: the retention keeps every backup of ${label} that may go.`),
-      code: going.length > 0 || busy ? undefined : 'nothing-to-mend',
-      run: (signals) =>
-        runInTurn(
-          going.map(({ volid }) => ({
-            text: volid,
-            run: ({ closing: signal }) => nodes.deleteVolume(ref.node, storage, volid, { signal }),
-          })),
-          signals,
-        ),
+          : `Nothing to delete: the retention keeps every backup of ${label} that may go.`,
+      code: going.length > 0 ? undefined : 'nothing-to-mend',
+      run(signals) {
+        const options = { staying: staying.map(({ volid }) => volid), signal: signals.closing }
+        const calls = going.map(({ volid }) => ({
+          text: volid,
+          run: () => deleteBackup(site, ref, volid, options),
+        }))
+        return runInTurn(calls, signals)
+      },
       async readBack() {
         const left = await list()
-        const kept = going.filter(({ volid }) => left.some((one) => one.volid === volid))
+        const undeleted = going.filter(({ volid }) => left.some((one) => one.volid === volid))
         return {
-          asExpected: kept.length === 0,
-          text: `${count(going.length - kept.length, 'backup')} of ${label} deleted, ${left.length} left on ${storage}.`,
+          asExpected: undeleted.length === 0,
+          text: `${count(going.length - undeleted.length, 'backup')} of ${label} deleted, ${left.length} left on ${storage}.`,
         }
       },
     }

@@ -1,25 +1,22 @@
-/** Tools that restore a backup: beside its guest, or over it. */
+/** Restores a backup beside its guest. */
 import * as z from 'zod'
 import { type AppError, toAppError } from '../../base/errors.ts'
-import { age, bytes, count } from '../../base/format.ts'
 import { keyOf } from '../../base/keys.ts'
 import { RESTORE_POOL } from '../../base/restore-pool.ts'
 import { harmless } from '../../base/sanitize.ts'
-import { isSameGuest } from '../../job-steps/settings.ts'
-import { kindOf, planRestore, readBackup, readSettings, restoreCall } from '../../restores/plan.ts'
-import { whyNotOver } from '../../restores/restore-job.ts'
-import { foreignBackup } from '../../restores/test-job.ts'
+import type { GuestRef } from '../../proxmox/guests.ts'
+import { planRestore, readBackup, restoreCall } from '../../restores/plan.ts'
 import { defineActionTool, refusal, type ToolContext } from '../define-tool.ts'
-import { chooseStorage, storageInput } from '../guests/backup.ts'
-import { whyUnchangeable } from '../guests/config-writer.ts'
-import { guestTarget, requireOperateRole, vmidInput } from '../guests/target.ts'
+import { requireOperateRole, vmidInput } from '../guests/target.ts'
 import { clusterJobsOf, startsJob } from '../start-job.ts'
 import {
   backupInput,
   describeBackup,
-  findToRestore,
+  findBackups,
   LEAVES_GUEST_ALONE,
+  likelyFirst,
   placeInput,
+  withoutForeign,
 } from './find-backups.ts'
 
 type Wanted = { vmid: number; backup?: string | undefined; storage?: string | undefined }
@@ -29,12 +26,15 @@ const planOnAny = async (
   context: ToolContext,
   nodes: string[],
   { vmid, backup: volid, storage }: Wanted,
+  original: GuestRef | undefined,
 ) => {
   const { site } = clusterJobsOf(context)
   const failures: AppError[] = []
   for (const node of nodes)
     try {
-      const backup = await findToRestore(context, { node, vmid }, volid)
+      const all = likelyFirst(context, vmid, await findBackups(context, { node, vmid }, volid))
+      const own = original ? await withoutForeign(context, original, all, { node, most: 1 }) : all
+      const backup = own[0]!
       const settings = await readBackup(site, node, backup.volid)
       return { settings, plan: await planRestore(site, settings, { node, backup, storage }) }
     } catch (thrown) {
@@ -84,7 +84,8 @@ export const guestRestore = defineActionTool({
     if (args.node && !online.includes(args.node))
       throw refusal('target', 'conflict', `There is no node ${args.node} that is online.`)
     const own = online.filter((name) => name === (args.node ?? original?.node))
-    const { settings, plan } = await planOnAny(context, own.length > 0 ? own : online, args)
+    const ref = original && { node: original.node, kind: original.type, vmid: args.vmid }
+    const { settings, plan } = await planOnAny(context, own.length > 0 ? own : online, args, ref)
     const { node, backup } = plan
     const vmid = args.newVmid ?? (original ? await cluster.nextid() : args.vmid)
     const label = `${args.vmid} ${harmless(settings.hostname ?? settings.name, 80)}`.trim()
@@ -111,93 +112,6 @@ export const guestRestore = defineActionTool({
       whyNot: guests.some((guest) => guest.vmid === vmid)
         ? `The VMID ${vmid} is taken.`
         : job.whyNot,
-    }
-  },
-})
-
-export const guestRestoreOver = defineActionTool({
-  name: 'guest_restore_over',
-  title: 'Restore over a guest',
-  description:
-    'Replaces a guest with its backup, after proving the backup and saving the present state. Requires approval by a person. Returns a job.',
-  topic: 'storage',
-  proof: 'the job runs; it ends when the checks of the guest pass',
-  rules: {
-    ...LEAVES_GUEST_ALONE,
-    tier: {
-      lowest: 'RED',
-      highest: 'RED',
-      reason: 'Proxmox deletes its disks and snapshots first',
-    },
-    approver: 'admin',
-    destroysGuest: true,
-  },
-  words: {
-    action: 'Restore over {label}',
-    button: 'Restore',
-    event: 'restore over',
-    tag: 'restoring',
-    noun: 'Start of the restore',
-    doing: 'being restored',
-    afterFailure: 'See its job.',
-  },
-  tasks: [],
-  input: () =>
-    z.strictObject({
-      vmid: vmidInput,
-      backup: backupInput,
-      storage: storageInput.optional().meta({ description: 'For the trial copy.' }),
-      saveTo: storageInput.optional().meta({ description: 'For the backup of the present state.' }),
-    }),
-  key: ({ vmid }) => keyOf('guest', vmid),
-  async prepare(context, args, onBehalfOf) {
-    requireOperateRole(context)
-    const { site } = clusterJobsOf(context)
-    const { proxmox, clock } = context
-    const target = await guestTarget(context, args.vmid)
-    const { ref: original, label, state } = target
-    const { node, vmid } = original
-    if (!target.guest.nodeOnline)
-      throw refusal('state', 'conflict', `The node of ${label} is offline.`, 'Restore beside it.')
-    const backup = await findToRestore(context, original, args.backup)
-    const [settings, present, snapshots, storages] = await Promise.all([
-      readBackup(site, node, backup.volid),
-      readSettings(site, original),
-      proxmox.guests.snapshots(original),
-      proxmox.nodes.storages(node),
-    ])
-    if (kindOf(backup.volid) !== original.kind || !isSameGuest(settings, present))
-      throw foreignBackup(vmid)
-    const plan = await planRestore(site, settings, { node, backup, over: present })
-    const trial = await planRestore(site, settings, { node, backup, storage: args.storage })
-    const saveTo = args.saveTo ?? backup.volid.split(':')[0]
-    const { store, whyNot: full } = chooseStorage(storages, saveTo, backup.size, node)
-    const wasRunning = state !== 'stopped'
-    const input = { label, original, plan, trial, saveTo: store.storage, wasRunning }
-    const job = startsJob(context, 'restoreOver', input, onBehalfOf)
-    const lost =
-      snapshots.length > 0 ? `; its ${count(snapshots.length, 'snapshot')}, for good` : ''
-    return {
-      ...job,
-      label,
-      targets: target.targets,
-      typed: String(vmid),
-      fingerprint: `${target.fingerprint}|${backup.volid}|${store.storage}|${snapshots.length}|${Object.values(plan.binds).sort()}`,
-      plan: {
-        before: `${label} is ${state} on ${node}. Its backup is ${describeBackup(context, backup)}.`,
-        calls: [
-          `restore a trial copy to ${trial.storages.join(', ')}, and delete it`,
-          `shut down ${vmid}, and back it up to ${store.storage}`,
-          restoreCall(plan, `vmid=${vmid} force=1`),
-          ...(wasRunning ? [`start ${vmid}, and wait for its checks`] : []),
-        ],
-        expected: `${label} has the disks and settings of the backup${wasRunning ? ', and runs' : ''}.`,
-        undo: 'none; the present state is backed up first, and can be restored in turn',
-        goes: `What ${label} has written in the last ${age(backup.at, clock.now())}${lost}`,
-        stays: `The present state, as a backup on ${store.storage}; ${plan.kind === 'lxc' ? 'folders of the node that it mounts' : 'disks that backups leave out'}`,
-        checked: [`${store.storage} has ${bytes(store.avail)} free`, 'the backup is of this guest'],
-      },
-      whyNot: job.whyNot ?? whyUnchangeable(target) ?? whyNotOver(present, original) ?? full,
     }
   },
 })

@@ -24,6 +24,7 @@ import {
   placeInput,
   requireChecks,
   skipInput,
+  withoutForeign,
 } from './find-backups.ts'
 
 const MOST_TRIED = 10
@@ -43,8 +44,10 @@ export const prepareTest = async (
   const { site } = clusterJobsOf(context)
   const { ref: original, label } = await guestTarget(context, vmid)
   const node = wanted ?? original.node
-  const backups = await findBackups(context, { node, vmid }, volid)
-  const [backup] = backups
+  const all = await findBackups(context, { node, vmid }, volid)
+  const most = isSearch ? MOST_TRIED : 1
+  const tried = await withoutForeign(context, original, all, { node, most })
+  const backup = tried[0]!
   const input = { label, original, node, storage, skip }
   // That a backup is unreadable is the result of its test, and no reason to refuse that.
   const plan = await planTest(site, input, backup).catch((thrown) => {
@@ -52,7 +55,6 @@ export const prepareTest = async (
     return undefined
   })
   const checks = site.ssh ? insideChecks(site, vmid, skip) : []
-  const tried = backups.slice(0, isSearch ? MOST_TRIED : 1)
   const job = isSearch
     ? startsJob(context, 'backupSearch', { ...input, backups: tried }, onBehalfOf)
     : startsJob(context, 'restoreTest', { ...input, backup }, onBehalfOf)

@@ -2,20 +2,24 @@
 import * as z from 'zod'
 import { age, count } from '../../base/format.ts'
 import { keyOf } from '../../base/keys.ts'
-import { guestRef } from '../../base/sites.ts'
 import { paths } from '../../base/urls.ts'
+import { UPDATE_SNAPSHOT } from '../../job-steps/destroy.ts'
+import { type Room, requireRoom } from '../../job-steps/guard.ts'
+import { fingerprintOf, seeGuest } from '../../job-steps/guest-mark.ts'
+import { holdsIn } from '../../job-steps/holds.ts'
 import { whyNot } from '../../proxmox/guest-actions.ts'
 import { disksIn } from '../../proxmox/guest-disks.ts'
-import { planRestore, readSettings } from '../../restores/plan.ts'
-import { whyNotOver } from '../../restores/restore-job.ts'
+import { filesLeftOut, whyNotOver } from '../../restores/overwrite.ts'
+import { planRestore, reserveOf } from '../../restores/plan.ts'
 import { newRunName, readWaiting } from '../../updates/manager.ts'
 import { countPackages, describePackage, whyNoUpdate } from '../../updates/packages.ts'
 import { isRehearsalOf, lastResults, type UpdateResult } from '../../updates/results.ts'
 import { canSnapshot } from '../../updates/way-back.ts'
 import { defineActionTool, type Listing, refusal, type ToolContext } from '../define-tool.ts'
-import { chooseStorage, storageInput } from '../guests/backup.ts'
+import { storageInput } from '../guests/backup.ts'
 import { guestTarget, requireOperateRole, vmidInput } from '../guests/target.ts'
 import { LEAVES_GUEST_ALONE, placeInput, skipInput } from '../restores/find-backups.ts'
+import { planBackup } from '../restores/plan-backup.ts'
 import { clusterJobsOf, startsJob } from '../start-job.ts'
 
 const MOST_GUESTS = 30
@@ -32,16 +36,15 @@ const readGuest = async (context: ToolContext, vmid: number) => {
   const { clusterJobs, site } = clusterJobsOf(context)
   const target = await guestTarget(context, vmid)
   const { ref, label } = target
-  const open = clusterJobs.jobs.openOn(keyOf('guest', guestRef({ site: site.id, vmid })))
-  const busy = whyNot('shutdown', target.guest) ?? (open && `${open.title} is still running.`)
+  // Its packages cannot be read while a job has it shut down.
+  const held = clusterJobs.jobs.whyHeld(holdsIn(site.id, { guests: [ref] }))
+  if (held) throw held
+  const busy = whyNot('shutdown', target.guest)
   if (busy) throw refusal('state', 'conflict', busy)
-  const [waiting, settings] = await Promise.all([
-    readWaiting(site, ref, label),
-    readSettings(site, ref),
-  ])
+  const [waiting, seen] = await Promise.all([readWaiting(site, ref, label), seeGuest(site, ref)])
   const major = whyNoUpdate(waiting.packages)
   if (major) throw refusal('state', 'conflict', `${label} is not updated: ${major}`)
-  return { ...target, ...waiting, settings }
+  return { ...target, ...waiting, ...seen }
 }
 type Guest = Awaited<ReturnType<typeof readGuest>>
 
@@ -51,21 +54,32 @@ const inBatches = async <T>(vmids: number[], read: (vmid: number) => Promise<T>)
   return all
 }
 
-/** The storage for its backup. Throws unless there is room for that and for a copy. */
-const planBackup = async (
+type Places = { saveTo: string | undefined; storage?: string | undefined; isWayBack: boolean }
+
+/** Throws unless there is room for its backup and for a copy. */
+const planBackupAndCopy = async (
   context: ToolContext,
-  { ref: { node, kind }, row, settings }: Guest,
-  { saveTo, storage }: { saveTo?: string | undefined; storage?: string | undefined },
-): Promise<string> => {
-  const used = row.disk ?? 0
-  const stores = await context.proxmox.nodes.storages(node)
-  const { store, whyNot: full } = chooseStorage(stores, saveTo, used, node)
-  if (full) throw refusal('storage', 'conflict', full)
+  guest: Guest,
+  { saveTo, storage, isWayBack }: Places,
+): Promise<{ saveTo: string; room: Room[] }> => {
+  const { ref, row, settings } = guest
+  const plan = await planBackup(context, guest, settings, { storage: saveTo, isWayBack })
+  if (plan.whyNot) throw refusal('storage', 'conflict', plan.whyNot)
   // Named as on a backup server, where the size is that of the data.
-  const volid = `${store.storage}:backup/${kind === 'lxc' ? 'ct' : 'vm'}/`
-  const backup = { volid, at: 0, size: used }
-  await planRestore(clusterJobsOf(context).site, settings, { node, backup, storage })
-  return store.storage
+  const volid = `${plan.store.storage}:backup/${ref.kind === 'lxc' ? 'ct' : 'vm'}/`
+  const backup = { volid, at: 0, size: row.disk || plan.size }
+  await planRestore(clusterJobsOf(context).site, settings, { node: ref.node, backup, storage })
+  return { saveTo: plan.store.storage, room: plan.room }
+}
+
+/** After a snapshot, all that the guest writes takes new room. Throws unless the reserve is free. */
+const planSnapshot = async (context: ToolContext, { ref, settings }: Guest): Promise<Room[]> => {
+  const disks = disksIn(settings).filter(({ isCdrom }) => !isCdrom)
+  const room = (await context.proxmox.nodes.storages(ref.node))
+    .filter((row) => disks.some(({ storage }) => storage === row.storage))
+    .map((row) => ({ storage: row.storage, bytes: reserveOf(row) }))
+  await requireRoom(clusterJobsOf(context).site, ref.node, room)
+  return room
 }
 
 const labelOf = (guests: readonly Guest[]): string =>
@@ -74,7 +88,22 @@ const labelOf = (guests: readonly Guest[]): string =>
 const waitingIn = (guests: readonly Guest[]): string =>
   `Waiting, by the last package lists: ${guests.map((g) => `${countPackages(g.packages)} in ${g.label}`).join(', ')}.`
 
-type Planned = Guest & { saveTo: string | undefined; rehearsal: UpdateResult | undefined }
+type Planned = Guest & {
+  saveTo: string | undefined
+  room: Room[]
+  leftOut: string[]
+  rehearsal: UpdateResult | undefined
+}
+
+const lossesOf = ({ label, mark, leftOut }: Planned): string[] => {
+  const earlier = Object.keys(mark.snapshots).filter((name) => UPDATE_SNAPSHOT.test(name))
+  return [
+    ...leftOut.map((files) => `In ${label} it also deletes what no backup holds: ${files}`),
+    ...earlier
+      .sort()
+      .map((name) => `If ${label} works afterwards, its earlier snapshot ${name} is deleted`),
+  ]
+}
 
 const listingOf = ({ label, packages, rehearsal }: Planned): Listing[] => {
   const isPinned = rehearsal?.outcome === 'passed'
@@ -152,23 +181,44 @@ export const guestUpdate = defineActionTool({
       const last = results.get(vmid)
       const isRehearsed = last && isRehearsalOf(last, guest.packages, context.clock.now())
       const known = { ...guest, rehearsal: isRehearsed ? last : undefined }
-      if (await canSnapshot(site, guest.ref)) return { ...known, saveTo: undefined }
-      const why = whyNotOver(guest.settings, guest.ref)
+      if (await canSnapshot(site, guest.ref))
+        return {
+          ...known,
+          saveTo: undefined,
+          room: await planSnapshot(context, guest),
+          leftOut: [],
+        }
+      const why = whyNotOver(guest.settings, guest.settings, guest.ref)
       const text = `${guest.label} can take no snapshot, and a restore could not undo its update: ${why}`
       if (why) throw refusal('state', 'conflict', text)
-      return { ...known, saveTo: await planBackup(context, guest, { saveTo }) }
+      const backup = await planBackupAndCopy(context, guest, { saveTo, isWayBack: true })
+      return { ...known, ...backup, leftOut: await filesLeftOut(site, guest.ref, backup.saveTo) }
     })
     const label = labelOf(planned)
-    const guests = planned.map(({ label, ref, saveTo, rehearsal, manager }) => ({
-      ...{ label, ref, saveTo, run: newRunName(), isApk: manager === 'apk' },
-      wanted: rehearsal?.outcome === 'passed' ? rehearsal.packages : undefined,
+    const guests = planned.map((guest) => ({
+      label: guest.label,
+      ref: guest.ref,
+      mark: guest.mark,
+      saveTo: guest.saveTo,
+      room: guest.room,
+      leftOut: guest.leftOut,
+      run: newRunName(),
+      isApk: guest.manager === 'apk',
+      wanted: guest.rehearsal?.outcome === 'passed' ? guest.rehearsal.packages : undefined,
     }))
+    const goes = [
+      'Updated services restart. A rollback loses what the guest has written since the snapshot or backup',
+      ...planned.flatMap(lossesOf),
+    ].join('. ')
     const broke = planned.find(({ rehearsal }) => rehearsal?.outcome === 'broke')
     return {
       ...startsJob(context, 'guestUpdate', { label, guests, keepSnapshot }, onBehalfOf),
       label,
       targets: planned.flatMap(({ targets }) => targets),
-      fingerprint: planned.map((g) => [g.fingerprint, g.saveTo, g.rehearsal?.job]).join('|'),
+      fingerprint: [
+        goes,
+        ...planned.map((g) => [g.fingerprint, fingerprintOf(g), g.saveTo, g.rehearsal?.job]),
+      ].join('|'),
       notForMachines: broke?.rehearsal?.text,
       plan: {
         before: waitingIn(planned),
@@ -181,7 +231,7 @@ export const guestUpdate = defineActionTool({
         ],
         expected: `${label}: updated and working, or rolled back.`,
         undo: 'guest_rollback, while the snapshot exists',
-        goes: 'Updated services restart. A rollback loses what the guest has written since the snapshot or backup',
+        goes,
         stays: keepSnapshot
           ? 'The snapshot, until the next update of its guest; backups'
           : 'Backups. The snapshot is deleted once the checks pass; without a check it stays until the next update',
@@ -235,11 +285,14 @@ export const guestUpdateRehearse = defineActionTool({
           `${guest.label} is no container with apt, so its update cannot be rehearsed.`,
           'An update without a rehearsal is rolled back if it fails.',
         )
-      return { ...guest, saveTo: await planBackup(context, guest, { saveTo, storage }) }
+      const places = { saveTo, storage, isWayBack: false }
+      return { ...guest, ...(await planBackupAndCopy(context, guest, places)) }
     })
     const label = labelOf(planned)
     const guests = planned.map(({ label, ref, saveTo }) => ({
-      ...{ label, ref, saveTo },
+      label,
+      ref,
+      saveTo,
       run: newRunName(),
     }))
     const stores = [...new Set(guests.map((guest) => guest.saveTo))].join(', ')

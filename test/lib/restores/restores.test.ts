@@ -120,7 +120,7 @@ restores('a bad archive or another guest never replaces the original', async (t)
   t.backups()[0].saved.net.hwaddr = 'BC:24:11:AA:AA:AA'
   for (const tool of ['guest_restore_over', 'backup_test'])
     assert.match(
-      (await approveCall(t.jarvis, tool, { vmid: VMID })).text,
+      (await approveCall(t.jarvis, tool, { vmid: VMID, backup: t.backups()[0].volid })).text,
       'of another guest with the number',
     )
 })
@@ -166,7 +166,10 @@ restores('the empty VM that Proxmox leaves of a truncated archive is deleted', a
   await approveCall(t.jarvis, 'guest_backup', { vmid: 103 })
   t.jarvis.lab.scenarios.on('backup-truncated', '103')
   const beside = await runJob(t.jarvis, 'guest_restore', { vmid: 103, newVmid: 777 })
-  assert.match(beside.text, /cannot be restored.*short vma extent \(515618 < 1049088\)\.?$/)
+  assert.match(
+    beside.text,
+    /cannot be restored.*short vma extent \(515618 < 1049088\)\. Nothing was restored\.$/,
+  )
   assert.not.ok(t.world.guest('777'))
 
   await runJob(t.jarvis, 'backup_test', { vmid: 103 })

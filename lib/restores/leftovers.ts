@@ -1,0 +1,104 @@
+/** Finishes what approved jobs have left: deletes their copies, and lifts the protection of their backups. */
+import type { AuditLog } from '../audit/audit-log.ts'
+import { days, minutes } from '../base/clock.ts'
+import { errorText, toAppError } from '../base/errors.ts'
+import type { Log } from '../base/log.ts'
+import { textIn } from '../base/sites.ts'
+import { backupsKey } from '../job-steps/holds.ts'
+import type { Jobs } from '../jobs/jobs.ts'
+import type { KillSwitch } from '../safety/kill-switch.ts'
+import { removeCopy } from './copies/copies.ts'
+import type { Copy } from './copies/store.ts'
+import { type Protection, release } from './protected-backups.ts'
+import type { JobServices } from './services.ts'
+
+export type Leftovers = {
+  /** Does nothing while STOP is pressed. Never rejects. */
+  removeLeftovers(): Promise<void>
+  /** Copies that should be gone and are not, as sentences. */
+  stuck(): string[]
+}
+
+export type LeftoverOptions = {
+  jobs: Pick<Jobs, 'find' | 'whyHeld'>
+  stop: Pick<KillSwitch, 'state'>
+  auditLog: Pick<AuditLog, 'write'>
+  log: Pick<Log, 'warn'>
+}
+
+/** A copy counts as stuck after this time even if no attempt is known, as after a restart. */
+const DELETED_MS = minutes(5)
+/** By then its storage or site is most likely gone. */
+const GIVE_UP_MS = days(30)
+
+export const createLeftovers = (services: JobServices, options: LeftoverOptions): Leftovers => {
+  const { copies, protections, clock } = services
+  const { jobs, stop, auditLog, log } = options
+  const reasons = new Map<string, string>()
+
+  const deleteCopy = async (copy: Copy): Promise<void> => {
+    if (stop.state().pressed || jobs.find(copy.job)?.state === 'running') return
+    try {
+      await removeCopy(services, copy)
+      reasons.delete(copy.marker)
+    } catch (thrown) {
+      const reason = errorText(toAppError(thrown))
+      reasons.set(copy.marker, reason)
+      log.warn('restores: a copy is not deleted yet', { vmid: copy.vmid, reason })
+    }
+  }
+
+  const liftProtection = async (due: Protection): Promise<void> => {
+    const target = backupsKey(due.site, due.vmid)
+    if (stop.state().pressed || jobs.whyHeld({ changes: [target], needs: [] })) return
+    try {
+      const backups = await release(services.siteOf(due.site), due)
+      if (backups) protections.remove(due)
+      for (const backup of backups ?? [])
+        auditLog.write({
+          who: 'Jarvis',
+          kind: 'machine',
+          from: '',
+          what: 'backup.unprotect',
+          args: { backup },
+          target,
+          verdict: 'run',
+          outcome: 'ok',
+        })
+    } catch (thrown) {
+      const reason = errorText(toAppError(thrown))
+      log.warn('restores: a backup is still protected', { vmid: due.vmid, reason })
+      if (clock.now() - due.until > GIVE_UP_MS) protections.remove(due)
+    }
+  }
+
+  const removeAll = async (): Promise<void> => {
+    for (const copy of copies.open()) await deleteCopy(copy)
+    for (const due of protections.due(clock.now())) await liftProtection(due)
+  }
+
+  const isStuck = ({ job: id, marker }: Copy): boolean => {
+    const job = jobs.find(id)
+    if (job?.state === 'running') return false
+    return reasons.has(marker) || clock.now() - (job?.endedAt ?? 0) > DELETED_MS
+  }
+
+  let removing = Promise.resolve()
+  return {
+    removeLeftovers() {
+      // It rejects only if the database has been closed.
+      removing = removing.then(removeAll).catch(() => undefined)
+      return removing
+    },
+    stuck: () =>
+      copies
+        .open()
+        .filter(isStuck)
+        .map(({ site, vmid, node, marker }) =>
+          textIn(
+            site,
+            `The copy ${vmid} on ${node} is not deleted yet. ${reasons.get(marker) ?? ''}`.trim(),
+          ),
+        ),
+  }
+}

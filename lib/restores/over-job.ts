@@ -1,0 +1,205 @@
+/** Restores a backup over its guest, after proving the backup and saving the present state. */
+import { minutes, seconds, sleep } from '../base/clock.ts'
+import { AppError, toAppError } from '../base/errors.ts'
+import { count } from '../base/format.ts'
+import { harmless } from '../base/sanitize.ts'
+import { refIn } from '../base/sites.ts'
+import { restoreTaskName, shutDown } from '../job-steps/destroy.ts'
+import { type Claim, guard, type Room } from '../job-steps/guard.ts'
+import {
+  type ApprovedGuest,
+  awaitIdle,
+  differingKeys,
+  eventsSince,
+  type GuestMark,
+  readTasks,
+  seeGuest,
+} from '../job-steps/guest-mark.ts'
+import { guestKey, holdsIn } from '../job-steps/holds.ts'
+import { followUpIn, leaveRunning, startGuest } from '../job-steps/power.ts'
+import { once, recall, repeatable } from '../job-steps/step.ts'
+import type { InSite, JobSite, Step } from '../job-steps/types.ts'
+import {
+  defineJob,
+  type JobKind,
+  type JobStep,
+  type Left,
+  type WindUpContext,
+} from '../jobs/types.ts'
+import type { GuestRef } from '../proxmox/guests.ts'
+import { SAVED_STATE_NOTE } from '../proxmox/storage.ts'
+import { backUp } from './back-up.ts'
+import { makeCopy, removeCopyOf } from './copies/copies.ts'
+import { IS_WHOLE, requireNotReplaced, requireSameFilesLeftOut, restoreOver } from './overwrite.ts'
+import type { RestorePlan } from './plan.ts'
+import { SAVED_STATE_MS } from './retention.ts'
+import type { JobServices } from './services.ts'
+
+export type OverInput = InSite & {
+  label: string
+  original: GuestRef
+  /** The guest as it was approved. It, `saveRoom` and `leftOut` are absent in jobs of earlier releases. */
+  mark?: GuestMark
+  /** For the copy that proves the archive, and for the restore itself. */
+  trial: RestorePlan
+  plan: RestorePlan
+  /** The storage for the backup of the present state. Undefined for an empty VM, which has none. */
+  saveTo: string | undefined
+  saveRoom?: Room[]
+  /** The files that the card names as lost. */
+  leftOut?: string[]
+  wasRunning: boolean
+}
+
+const CHECKS_MS = minutes(3)
+
+const SHUT_DOWN = 'Shut down the guest'
+const SAVE = 'Save the present state'
+const RESTORE = 'Restore over it'
+
+const guestOf = ({ label, original, mark }: OverInput): ApprovedGuest => ({
+  label,
+  ref: original,
+  mark,
+})
+
+const savedStateOf = (step: Pick<Step, 'savedBy'>): string | undefined =>
+  recall<string>(step, SAVE, 'volid')
+
+const whereSaved = (step: Pick<Step, 'savedBy'>): string => {
+  const volid = savedStateOf(step)
+  return volid ? ` Its state from before is in ${harmless(volid, 200)}.` : ''
+}
+
+/** Returns how many passed. */
+const awaitChecks = async (site: JobSite, step: Step, { vmid }: GuestRef): Promise<number> => {
+  const end = site.clock.monotonic() + CHECKS_MS
+  for (;;) {
+    const checks = (await site.runChecks(vmid)).filter(({ check }) => check.type !== 'push')
+    const failing = checks.filter(({ last }) => last?.code !== 'ok')
+    if (failing.length === 0) return checks.length
+    const names = failing.map(({ check }) => harmless(check.name)).join(', ')
+    if (site.clock.monotonic() > end)
+      throw new AppError('failed', `Still failing: ${names}.`, { code: 'bad-backup' })
+    step.report(`waits for ${names}`)
+    await sleep(site.clock, seconds(2), step.signal)
+  }
+}
+
+const stepsOf = (services: JobServices, input: OverInput): JobStep<OverInput>[] => {
+  const { label, original, mark, trial, plan, saveTo, wasRunning } = input
+  const { room = [] } = plan
+  const guest = guestOf(input)
+  const begin = ({ job }: Step): JobSite => {
+    services.work.begin(job, input.site, original.vmid)
+    return services.siteOf(input.site)
+  }
+  const asApproved: Claim = {
+    guest,
+    notSince: { mark, events: ['started', 'stopped'] },
+    wayBack: { backups: [plan.backup.volid] },
+    room: [...room, ...(input.saveRoom ?? [])],
+  }
+  /** If it has run since the approval, its saved state may be out of date, or somebody uses it. */
+  const stillOff = (step: Step): Claim => ({
+    guest,
+    notSince: { mark, events: ['started'] },
+    wayBack: { backups: [plan.backup.volid, savedStateOf(step) ?? []].flat() },
+    room,
+  })
+  return [
+    repeatable('Prove that the backup restores', async (step) => {
+      await makeCopy(services, services.siteOf(input.site), step, trial)
+    }),
+    repeatable('Delete that copy', ({ job }) => removeCopyOf(services, job)),
+    repeatable(SHUT_DOWN, (step) => shutDown(begin(step), step, asApproved)),
+    repeatable(SAVE, async (step) => {
+      if (!saveTo) return 'it is empty'
+      const site = begin(step)
+      await once(step, 'is proven', async () => {
+        await guard(site, step, stillOff(step))
+        await requireSameFilesLeftOut(site, original, saveTo, input.leftOut)
+        return true
+      })
+      const request = { storage: saveTo, purpose: SAVED_STATE_NOTE, protectMs: SAVED_STATE_MS }
+      return harmless((await backUp(services, site, step, original, request)).volid, 200)
+    }),
+    repeatable(RESTORE, (step) => restoreOver(begin(step), step, stillOff(step), plan)),
+    repeatable('Start it', async (step) => {
+      const site = begin(step)
+      await requireNotReplaced(site, guest, 1)
+      if (!wasRunning) return 'it was off'
+      const events = mark ? eventsSince(mark, await readTasks(site, original)) : []
+      if (events.includes('started') && events[0] === 'stopped')
+        throw new AppError('conflict', `${label} was started and shut down outside this job.`)
+      return startGuest(site, step, original)
+    }),
+    repeatable('Check its services', async (step) => {
+      const site = begin(step)
+      const passed = wasRunning ? await awaitChecks(site, step, original) : 0
+      await requireNotReplaced(site, guest, 1)
+      const checks = passed > 0 ? ` ${count(passed, 'check')} passed.` : ''
+      return `${label} is restored.${whereSaved(step)}${checks}`
+    }),
+  ]
+}
+
+const windUp = async (site: JobSite, context: WindUpContext<OverInput>): Promise<Left> => {
+  const { label, original, mark, plan, wasRunning } = context.input
+  const { vmid } = original
+  const next =
+    context.error.code === 'bad-backup'
+      ? followUpIn(site.id, 'Find a backup that works', 'backup_find_working', { vmid })
+      : followUpIn(site.id, 'Request the restore again', 'guest_restore_over', {
+          vmid,
+          backup: plan.backup.volid,
+        })
+  const untouched = { text: `Jarvis has not changed ${label}.`, isAsBefore: true, followUp: next }
+  if (context.savedBy(SHUT_DOWN) === undefined) return untouched
+
+  await awaitIdle(site, original)
+  const seen = await seeGuest(site, original).catch((thrown) => {
+    if (toAppError(thrown).kind !== 'not-found') throw thrown
+  })
+  const hasBegun = recall(context, RESTORE, restoreTaskName(original)) !== undefined
+  const isWhole = recall(context, RESTORE, IS_WHOLE) === true
+  const back = { vmid, backup: savedStateOf(context) ?? plan.backup.volid }
+  if (!seen && !hasBegun) return untouched
+  if (!seen)
+    return {
+      text: `${label} no longer exists.${whereSaved(context)}`,
+      followUp: followUpIn(site.id, 'Bring it back', 'guest_restore', { ...back, node: plan.node }),
+    }
+
+  const events = mark ? eventsSince(mark, seen.tasks) : []
+  const replacements = events.filter((event) => event === 'replaced').length
+  const isSame = mark && differingKeys(mark.settings, seen.mark.settings).length === 0
+  const isIntact = isWhole || !hasBegun || (isSame && replacements === 0 && !seen.settings.lock)
+  if (!isIntact)
+    return {
+      text: `${label} is incomplete, and must not be started.${whereSaved(context)}`,
+      followUp: followUpIn(site.id, 'Restore that state', 'guest_restore_over', back),
+    }
+  const isLeftAlone = replacements === Number(isWhole) && !events.includes('started')
+  const power = wasRunning ? await leaveRunning(site, context, original, isLeftAlone) : undefined
+  const state = isWhole ? `is restored.${whereSaved(context)}` : 'is not restored.'
+  return {
+    text: `${label} ${state} ${power?.text ?? ''}`.trim(),
+    isAsBefore: !isWhole && !power?.followUp,
+    followUp: power?.followUp ?? next,
+  }
+}
+
+export const restoreOverJob = (services: JobServices): JobKind<OverInput> =>
+  defineJob<OverInput>({
+    kind: 'restore-over',
+    target: ({ site, original }) => guestKey(site, original.vmid),
+    title: ({ site, label }) => `Restore over ${refIn(site, label)}`,
+    holds: ({ site, original }) =>
+      holdsIn(site, { guests: [original], backupsOf: [original.vmid] }),
+    isPatient: true,
+    continuesAfterAbsence: true,
+    whyNotContinued: () => 'Its approval was for one attempt. Request the restore again.',
+    windUp: (context) => windUp(services.siteOf(context.input.site), context),
+    steps: (input) => stepsOf(services, input),
+  })

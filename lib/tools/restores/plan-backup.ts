@@ -1,0 +1,40 @@
+/** Plans the backup that a job makes of a guest. Only reads. */
+import type { Room } from '../../job-steps/guard.ts'
+import type { Settings } from '../../job-steps/settings.ts'
+import { disksIn } from '../../proxmox/guest-disks.ts'
+import { isUsableBackup } from '../../proxmox/storage.ts'
+import type { StorageRow } from '../../proxmox/types.ts'
+import { needsProtection } from '../../restores/back-up.ts'
+import { declaredSize } from '../../restores/plan.ts'
+import type { ToolContext } from '../define-tool.ts'
+import { chooseStorage } from '../guests/backup.ts'
+import { backupsOf } from '../guests/impact.ts'
+import type { GuestTarget } from '../guests/target.ts'
+import { clusterJobsOf } from '../start-job.ts'
+
+/** `size` is an estimate in bytes. `whyNot`: there is no room. */
+export type BackupPlan = {
+  store: StorageRow
+  size: number
+  room: Room[]
+  whyNot: string | undefined
+}
+
+/** Throws if the storage does not exist, or takes no further backup of the guest. */
+export const planBackup = async (
+  context: ToolContext,
+  { ref, row }: GuestTarget,
+  settings: Settings,
+  { storage, isWayBack }: { storage: string | undefined; isWayBack: boolean },
+): Promise<BackupPlan> => {
+  const [storages, { found }] = await Promise.all([
+    context.proxmox.nodes.storages(ref.node),
+    backupsOf(context, ref),
+  ])
+  const disks = disksIn(settings).filter(({ isBackedUp }) => isBackedUp)
+  // Proxmox reports no use of a VM's disks (qemu-server, `vmstatus`), nor of a stopped container's.
+  const size = found.find(isUsableBackup)?.size || row.disk || declaredSize(disks)
+  const { store, whyNot } = chooseStorage(storages, storage, size, ref.node)
+  await needsProtection(clusterJobsOf(context).site, ref, store.storage, { isWayBack })
+  return { store, size, room: [{ storage: store.storage, bytes: size }], whyNot }
+}

@@ -1,0 +1,141 @@
+/** Restores a backup over its guest. */
+import * as z from 'zod'
+import { bytes, dateTime } from '../../base/format.ts'
+import { keyOf } from '../../base/keys.ts'
+import { harmless } from '../../base/sanitize.ts'
+import { fingerprintOf, seeGuest } from '../../job-steps/guest-mark.ts'
+import { isEmptyVm } from '../../job-steps/settings.ts'
+import { storageOf } from '../../proxmox/storage.ts'
+import { filesLeftOut, whyNotOver } from '../../restores/overwrite.ts'
+import { foreignBackup, isBackupOf } from '../../restores/ownership.ts'
+import { kindOf, planRestore, readBackup, restoreCall } from '../../restores/plan.ts'
+import { defineActionTool, refusal } from '../define-tool.ts'
+import { storageInput } from '../guests/backup.ts'
+import { whyUnchangeable } from '../guests/config-writer.ts'
+import { guestTarget, requireOperateRole, vmidInput } from '../guests/target.ts'
+import { clusterJobsOf, startsJob } from '../start-job.ts'
+import {
+  backupInput,
+  describeBackup,
+  findBackups,
+  LEAVES_GUEST_ALONE,
+  likelyFirst,
+  withoutForeign,
+} from './find-backups.ts'
+import { planBackup } from './plan-backup.ts'
+
+export const guestRestoreOver = defineActionTool({
+  name: 'guest_restore_over',
+  title: 'Restore over a guest',
+  description:
+    'Replaces a guest with its backup, after proving the backup and saving the present state. Requires approval by a person. Returns a job.',
+  topic: 'storage',
+  proof: 'the job runs; it ends when the checks of the guest pass',
+  rules: {
+    ...LEAVES_GUEST_ALONE,
+    tier: {
+      lowest: 'RED',
+      highest: 'RED',
+      reason: 'Proxmox deletes its disks and snapshots first',
+    },
+    approver: 'admin',
+    destroysGuest: true,
+  },
+  words: {
+    action: 'Restore over {label}',
+    button: 'Restore',
+    event: 'restore over',
+    tag: 'restoring',
+    noun: 'Start of the restore',
+    doing: 'being restored',
+    afterFailure: 'See its job.',
+  },
+  tasks: [],
+  input: () =>
+    z.strictObject({
+      vmid: vmidInput,
+      backup: backupInput,
+      storage: storageInput.optional().meta({ description: 'For the trial copy.' }),
+      saveTo: storageInput.optional().meta({ description: 'For the backup of the present state.' }),
+    }),
+  key: ({ vmid }) => keyOf('guest', vmid),
+  async prepare(context, args, onBehalfOf) {
+    requireOperateRole(context)
+    const { clusterJobs, site } = clusterJobsOf(context)
+    const target = await guestTarget(context, args.vmid)
+    const { ref: original, label, state } = target
+    const { node, kind, vmid } = original
+    if (!target.guest.nodeOnline)
+      throw refusal('state', 'conflict', `The node of ${label} is offline.`, 'Restore beside it.')
+    const all = likelyFirst(context, vmid, await findBackups(context, original, args.backup))
+    const backup = (await withoutForeign(context, original, all, { node, most: 1 }))[0]!
+    const [archive, seen, replications] = await Promise.all([
+      readBackup(site, node, backup.volid),
+      seeGuest(site, original),
+      site.proxmox.nodes.replication(node),
+    ])
+    const { mark, settings: present } = seen
+    // A failed restore leaves nothing by which to know the VM, and nothing to save.
+    const isEmpty = isEmptyVm(original, present) && kindOf(backup.volid) === kind
+    if (!isEmpty && !isBackupOf(backup.volid, archive, { kind, settings: present }))
+      throw foreignBackup(vmid)
+    const plan = await planRestore(site, archive, { node, backup, over: present })
+    const trial = await planRestore(site, archive, { node, backup, storage: args.storage })
+    const wanted = args.saveTo ?? storageOf(backup.volid)
+    const save = isEmpty
+      ? undefined
+      : await planBackup(context, target, present, { storage: wanted, isWayBack: true })
+    const saveTo = save?.store.storage
+    const leftOut = saveTo ? await filesLeftOut(site, original, saveTo) : []
+    const wasRunning = state !== 'stopped'
+    const saveRoom = save?.room ?? []
+    const input = { label, original, mark, plan, trial, saveTo, saveRoom, leftOut, wasRunning }
+    const job = startsJob(context, 'restoreOver', input, onBehalfOf)
+
+    const snapshots = harmless(Object.keys(mark.snapshots).sort().join(', '), 1000)
+    const replicas = replications.filter(({ guest }) => guest === vmid).map(({ id }) => id)
+    const goes = [
+      `What ${label} has written since ${dateTime(backup.at, clusterJobs.timeZone)}`,
+      ...(snapshots ? [`for good, its snapshots ${snapshots}`] : []),
+      ...leftOut.map((files) => `for good, because no backup holds them: ${files}`),
+      ...replicas.map(
+        (id) =>
+          `its replication ${harmless(id)}: delete that job and create it anew, or a failover starts the old data`,
+      ),
+    ].join('; ')
+    const untouched =
+      kind === 'lxc' ? 'folders of the node that it mounts' : 'disks that backups leave out'
+    return {
+      ...job,
+      label,
+      targets: target.targets,
+      typed: String(vmid),
+      fingerprint: [target.fingerprint, fingerprintOf(seen), backup.volid, saveTo, goes].join('|'),
+      plan: {
+        before: `${label} is ${state} on ${node}. Its backup is ${describeBackup(context, backup)}.`,
+        calls: [
+          `restore a trial copy to ${trial.storages.join(', ')}, and delete it`,
+          ...(saveTo ? [`shut down ${vmid}, and back it up to ${saveTo}`] : []),
+          restoreCall(plan, `vmid=${vmid} force=1`),
+          ...(wasRunning ? [`start ${vmid}, and wait for its checks`] : []),
+        ],
+        expected: `${label} has the disks and settings of the backup${wasRunning ? ', and runs' : ''}.`,
+        undo: saveTo
+          ? 'none; the present state is backed up first, and can be restored in turn'
+          : 'none; the VM is empty',
+        goes,
+        stays: saveTo
+          ? `The present state, as a backup on ${saveTo} that is protected for 7 days; ${untouched}`
+          : 'Its backups',
+        checked: save
+          ? [`${saveTo} has ${bytes(save.store.avail)} free`, 'the backup is of this guest']
+          : ['the VM is empty, so Jarvis cannot tell whether the backup is of it'],
+      },
+      whyNot:
+        job.whyNot ??
+        whyUnchangeable(target) ??
+        whyNotOver(present, archive, original) ??
+        save?.whyNot,
+    }
+  },
+})

@@ -1,0 +1,60 @@
+/** What the steps of a guest's update store for each other. Stored jobs go by these names. */
+import type { Room } from '../job-steps/guard.ts'
+import type { ApprovedGuest } from '../job-steps/guest-mark.ts'
+import { recall } from '../job-steps/step.ts'
+import type { InSite, Step } from '../job-steps/types.ts'
+import type { Health } from './health.ts'
+import { downloadedBy, type Failure } from './manager.ts'
+import type { Package } from './packages.ts'
+import type { WayBack } from './way-back.ts'
+
+export type GuestUpdate = ApprovedGuest & {
+  /** Names its snapshot and its installation. */
+  run: string
+  /** The storage for its backup, if it can take no snapshot. */
+  saveTo?: string | undefined
+  /** For its backup, or else for what it writes after its snapshot. */
+  room?: Room[] | undefined
+  /** The files that a rollback from its backup loses, as the card names them. */
+  leftOut?: string[] | undefined
+  /** What its rehearsal installed. */
+  wanted?: Package[] | undefined
+  /** apk restarts no service, so the checks after it may have tested the old programs. */
+  isApk?: boolean | undefined
+}
+export type GuestsInput = InSite & { label: string; guests: GuestUpdate[]; keepSnapshot: boolean }
+
+export const DOWNLOAD = 'Download'
+export const BEFORE = 'Check before'
+export const INSTALL = 'Install'
+export const AFTER = 'Check after'
+export const BACK = 'Roll back'
+export const saveStage = ({ saveTo }: GuestUpdate): string => (saveTo ? 'Back up' : 'Snapshot')
+
+export const stepName = (stage: string, { ref }: GuestUpdate): string => `${stage} ${ref.vmid}`
+
+export type Notes = {
+  packages: Package[]
+  health: Health | undefined
+  way: WayBack | undefined
+  failure: Failure | undefined
+  /** What the installation or the checks after it have found. */
+  fault: string | undefined
+  needsUndo: boolean
+  stillBroken: string | undefined
+}
+
+export const notesOf = (step: Pick<Step, 'savedBy'>, guest: GuestUpdate): Notes => {
+  const kept = <T>(stage: string, name: string) => recall<T>(step, stepName(stage, guest), name)
+  const failure = kept<Failure>(INSTALL, 'failure')
+  const fault = failure?.text ?? kept<string>(AFTER, 'broken')
+  return {
+    packages: downloadedBy(step, stepName(DOWNLOAD, guest)),
+    health: kept(BEFORE, 'health'),
+    way: kept(saveStage(guest), 'way'),
+    failure,
+    fault,
+    needsUndo: fault !== undefined && !failure?.isUnchanged,
+    stillBroken: kept(BACK, 'stillBroken'),
+  }
+}

@@ -1,0 +1,111 @@
+/** Says in what state an update that ended badly has left its guest, and starts one that it shut down. */
+import { toAppError } from '../base/errors.ts'
+import { awaitIdle, eventsSince, seeGuest } from '../job-steps/guest-mark.ts'
+import { guestKey } from '../job-steps/holds.ts'
+import { followUpIn, leaveRunning } from '../job-steps/power.ts'
+import { isEmptyVm } from '../job-steps/settings.ts'
+import { recall } from '../job-steps/step.ts'
+import type { JobSite } from '../job-steps/types.ts'
+import type { FollowUp, Left, WindUpContext } from '../jobs/types.ts'
+import {
+  AFTER,
+  BACK,
+  type GuestsInput,
+  type GuestUpdate,
+  INSTALL,
+  notesOf,
+  stepName,
+} from './guest-notes.ts'
+import { resultIn, resultStep } from './results.ts'
+import { IS_BACK, nameOfWay, type WayBack } from './way-back.ts'
+
+type Context = WindUpContext<GuestsInput>
+
+export const windUpUpdate = async (site: JobSite, context: Context): Promise<Left | undefined> => {
+  const { job, input } = context
+  const stepOf = (name: string) => job.steps.find((step) => step.name === name)
+  const open = input.guests.filter(({ ref }) => stepOf(resultStep(ref.vmid))?.state !== 'done')
+  const [guest] = open
+  if (!guest) return undefined
+  const { label, ref } = guest
+  const key = guestKey(site.id, ref.vmid)
+  const { way, fault, stillBroken } = notesOf(context, guest)
+  const vmids = open.map((one) => one.ref.vmid)
+  const again = followUpIn(site.id, 'Request the update again', 'guest_update', { vmids })
+
+  const result = resultIn(context.savedBy(resultStep(ref.vmid)))
+  if (result && stillBroken) {
+    const search = { vmid: ref.vmid }
+    const followUp = followUpIn(site.id, 'Find a backup that works', 'backup_find_working', search)
+    return { key, text: '', followUp }
+  }
+  if (result) return { key, text: '', followUp: result.outcome === 'failed' ? again : undefined }
+
+  const install = stepName(INSTALL, guest)
+  // Trying a step again makes it forget that it has begun.
+  const mayHaveInstalled =
+    context.savedBy(install) !== undefined || (job.by.continuedBy && stepOf(install)?.attempt !== 0)
+  if (!way || !mayHaveInstalled) {
+    const text = `Nothing was installed in ${label}.`
+    return { key, text, isAsBefore: true, followUp: again }
+  }
+  const isChecked = !fault && stepOf(stepName(AFTER, guest))?.state === 'done'
+  return { key, ...(await describeChanged(site, context, guest, { way, fault, isChecked })) }
+}
+
+const rollbackOf = ({ id }: JobSite, { ref: { vmid } }: GuestUpdate, way: WayBack): FollowUp =>
+  'snapshot' in way
+    ? followUpIn(id, 'Roll it back', 'guest_rollback', { vmid, snapshot: way.snapshot })
+    : followUpIn(id, 'Roll it back', 'guest_restore_over', {
+        vmid,
+        backup: way.restore.backup.volid,
+      })
+
+type Progress = { way: WayBack; fault: string | undefined; isChecked: boolean }
+
+const describeChanged = async (
+  site: JobSite,
+  context: Context,
+  guest: GuestUpdate,
+  { way, fault, isChecked }: Progress,
+): Promise<Left> => {
+  const { label, ref, mark } = guest
+  const where = `Its state from before the update is in ${nameOfWay(way)}.`
+  await awaitIdle(site, ref)
+  const seen = await seeGuest(site, ref).catch((thrown) => {
+    if (toAppError(thrown).kind !== 'not-found') throw thrown
+  })
+  if (!seen && 'snapshot' in way) return { text: `${label} is no longer on ${ref.node}.` }
+  if (!seen) {
+    const args = { vmid: ref.vmid, backup: 'restore' in way && way.restore.backup.volid }
+    const followUp = followUpIn(site.id, 'Bring it back', 'guest_restore', args)
+    return { text: `${label} no longer exists. ${where}`, followUp }
+  }
+  const rollback = rollbackOf(site, guest, way)
+  if (seen.settings.lock || isEmptyVm(ref, seen.settings))
+    return { text: `${label} is locked or incomplete. ${where}`, followUp: rollback }
+
+  const back = stepName(BACK, guest)
+  const isBack = recall(context, back, IS_BACK) === true
+  const events = mark ? eventsSince(mark, seen.tasks) : []
+  const replacements = events.filter((event) => event === 'replaced').length
+  // Only the rollback shuts a guest down, and the owner may have done so after it.
+  const isOffByJob = context.savedBy(back) !== undefined && !recall(context, back, 'is started')
+  const isSafe = isOffByJob && replacements === Number(isBack)
+  const power = await leaveRunning(site, context, ref, isSafe)
+  if (isBack)
+    return {
+      text: `${label} is rolled back, but its services are not checked. ${power.text}`,
+      followUp: power.followUp,
+    }
+  if (replacements > 0)
+    return { text: `${label} has been replaced since. ${power.text}`, followUp: power.followUp }
+  if (isChecked) {
+    const text = `${label} is updated, and its checks have passed. ${power.text}`
+    return { text, isAsBefore: !power.followUp, followUp: power.followUp }
+  }
+  const state = fault
+    ? `is not rolled back, although ${fault}`
+    : 'may be updated, but its services are not checked'
+  return { text: `${label} ${state}. ${power.text} ${where}`, followUp: power.followUp ?? rollback }
+}
