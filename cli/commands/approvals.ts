@@ -44,7 +44,7 @@ const parseId = (text: string | undefined, verb: string): number => {
 }
 
 type ApprovalList = { waiting: unknown[] }
-type Card = { state: string; outcome: { text: string } | null }
+type Card = { state: string; outcome: { text: string } | null; replacedBy: { id: number } | null }
 
 const list = async ({ values }: Args, io: Io): Promise<number> => {
   const data = dataFolder(io)
@@ -66,6 +66,8 @@ const cardText = async (io: Io, id: number) =>
   cleanLines(await callServer<string>(dataFolder(io), 'GET', paths.approval(id, 'text'))).trimEnd()
 
 type OpenedApproval = {
+  /** Another number than the one that was opened if the plan has changed. */
+  id: number
   session: string
   nonce: string
   hash: string
@@ -74,10 +76,16 @@ type OpenedApproval = {
 }
 
 const approve = async (id: number, args: Args, io: Io): Promise<number> => {
-  const proof = await authenticate(id, args, io)
-  const post = <T>(what: string, more: object = {}) =>
-    callServer<T>(dataFolder(io), 'POST', `/local/approvals/${id}/${what}`, { ...proof, ...more })
-  const { typed: wanted, seconds, ...armed } = await post<OpenedApproval>('open')
+  const current = (await cardOf(io, id)).replacedBy?.id ?? id
+  const answer = await review(current, await authenticate(current, args, io), io)
+  return printAnswer(await waitForAction(answer, io), args, io)
+}
+
+/** Shows the card and confirms it. If its plan changes meanwhile, it shows the new one and asks again. */
+const review = async (asked: number, proof: object, io: Io): Promise<ToolAnswer> => {
+  const post = <T>(path: string, more: object = {}) =>
+    callServer<T>(dataFolder(io), 'POST', `/local/approvals/${path}`, { ...proof, ...more })
+  const { id, typed: wanted, seconds, ...armed } = await post<OpenedApproval>(`${asked}/open`)
   io.err(await cardText(io, id))
   io.err(`You have ${seconds} s to confirm.`)
   const typed = (
@@ -87,8 +95,13 @@ const approve = async (id: number, args: Args, io: Io): Promise<number> => {
     throw new AppError('conflict', 'Not approved: the text does not match.', {
       next: 'The request is still open.',
     })
-  const answer = await post<ToolAnswer>('confirm', { ...armed, ...(wanted !== null && { typed }) })
-  return printAnswer(await waitForAction(answer, io), args, io)
+  try {
+    return await post<ToolAnswer>(`${id}/confirm`, wanted === null ? armed : { ...armed, typed })
+  } catch (thrown) {
+    const { replacedBy } = await cardOf(io, id)
+    if (!replacedBy) throw thrown
+    return review(replacedBy.id, proof, io)
+  }
 }
 
 const deny = async (id: number, args: Args, io: Io): Promise<number> => {

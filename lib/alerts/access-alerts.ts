@@ -45,9 +45,11 @@ export const listenForAccess = (options: Options): (() => void)[] => {
   }
 
   return [
-    bus.on('approval.requested', ({ id, label, tool, by, isByPerson }) => {
+    bus.on('approval.requested', ({ id, label, tool, by, isByPerson, replaces }) => {
       const action = harmless(actionName({ tool, label }))
       const isOwn = by === 'Jarvis' && !isByPerson
+      // A new plan is usually made because a person is looking at the request.
+      const isSeen = isByPerson || replaces !== undefined
       queue(
         {
           topic: 'approval',
@@ -56,9 +58,9 @@ export const listenForAccess = (options: Options): (() => void)[] => {
           text: `Requested by ${harmless(by)}. Open the link to approve or deny it.`,
           url: link(paths.approval(id)),
         },
-        { delay: isByPerson ? OWN_REQUEST_MS : isOwn ? PAIRING_MS : 0 },
+        { delay: isSeen ? OWN_REQUEST_MS : isOwn ? PAIRING_MS : 0 },
       )
-      if (isOwn) options.onOwnRequest(id, action)
+      if (isOwn && !isSeen) options.onOwnRequest(id, action)
     }),
     bus.on('approval.ended', ({ id }) => outbox.cancelApproval(link(paths.approval(id)) ?? '')),
     bus.on('account.created', tellUnconfirmed),

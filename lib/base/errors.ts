@@ -26,6 +26,7 @@ export type OutcomeCode =
   | 'unanswered' // the approval has expired
   | 'held' // a job has reserved the target
   | 'lapsed' // Jarvis was away from the job for too long, or its database was restored
+  | 'plan-changed' // a new approval has taken the place of the one that was confirmed
   | 'port-in-use'
   | 'bad-backup' // it does not restore, or what it holds does not work
   | 'wrong-arguments' // of a tool; its description says which are right

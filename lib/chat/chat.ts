@@ -55,7 +55,7 @@ export type ChatOptions = PlanOptions & {
   problems?(): readonly PresentProblem[]
   rules?: Rules | undefined
   safety: {
-    approvals: Pick<Safety['approvals'], 'find' | 'markReported'>
+    approvals: Pick<Safety['approvals'], 'current' | 'markReported'>
     taint: Pick<Safety['taint'], 'taint' | 'taintedBy' | 'readNames' | 'copy'>
   }
   persona?: string | undefined

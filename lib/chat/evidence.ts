@@ -17,7 +17,7 @@ export type Evidence = {
 }
 type Group = Exclude<keyof Evidence, 'text'>
 
-type Approvals = Pick<Safety['approvals'], 'find'>
+type Approvals = Pick<Safety['approvals'], 'current'>
 
 /** Undefined while the model works, for answers by rules, and for history that a client has sent. */
 export const evidenceOf = (
@@ -60,7 +60,7 @@ const groupOf = (
   // A command that only reads, such as `df -h`, runs without an action.
   if (state === 'done') return known?.mayOnlyRead && action === undefined ? 'lookedUp' : 'changed'
   if (state === 'failed') return 'unconfirmed'
-  const isOpen = approval !== undefined && approvals.find(approval)?.state === 'open'
+  const isOpen = approval !== undefined && approvals.current(approval)?.state === 'open'
   return isOpen ? 'awaitingApproval' : 'running'
 }
 

@@ -9,7 +9,7 @@ import type { Step, Turn } from './store.ts'
 
 type Options = {
   executor: Pick<ToolExecutor, 'action' | 'since'>
-  safety: { approvals: Pick<Safety['approvals'], 'find' | 'markReported'> }
+  safety: { approvals: Pick<Safety['approvals'], 'current' | 'markReported'> }
 }
 
 export type Outcome = Pick<Step, 'state' | 'text'> & Partial<Pick<Step, 'action'>>
@@ -23,14 +23,14 @@ export const outcomeOf = (
   const reader = { caller, context: `conversation/${conversation}` }
   if (approval === undefined)
     return action === undefined ? UNKNOWN_OUTCOME : endOf(executor.action(action, reader))
-  const decision = approvals.find(approval)
+  const decision = approvals.current(approval)
   if (!decision) return UNKNOWN_OUTCOME
   if (decision.state === 'open' || decision.state === 'approved') return undefined
   const ended =
     decision.action === undefined
       ? refusalOf(decision)
       : endOf(executor.action(decision.action, reader))
-  if (ended) approvals.markReported(approval)
+  if (ended) approvals.markReported(decision.id)
   return ended && { ...ended, text: ended.text || text }
 }
 

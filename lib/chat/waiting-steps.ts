@@ -26,12 +26,13 @@ export const watchWaitingSteps = (
   let cancelCheck = scheduleCheck()
   const unsubscribe = [
     bus.on('approval.ended', ({ id }) => {
-      for (const step of store.waiting()) if (step.approval === id) resumeAfter(step)
+      for (const step of store.waiting())
+        if (step.approval && approvals.current(step.approval)?.id === id) resumeAfter(step)
     }),
     bus.on('action.finished', ({ id }) => {
       for (const step of store.waiting()) {
         const { action, approval } = step
-        if (action === id || (approval && approvals.find(approval)?.action === id))
+        if (action === id || (approval && approvals.current(approval)?.action === id))
           resumeAfter(step)
       }
     }),

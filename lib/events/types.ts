@@ -91,6 +91,8 @@ export type Events = { [Kind in keyof SiteEvents]: SiteEvents[Kind] & { site?: S
     label: string
     by: string
     isByPerson?: boolean
+    /** The request whose plan had changed. */
+    replaces?: number | undefined
   }
   'approval.ended': { id: number; tool: string; label: string; state: string; by: string }
   /** The circuit breaker opened: machines may only read until a person resets it. */

@@ -67,8 +67,13 @@ export const createMcp = (options: McpOptions): Mcp => {
         .catch(() => log.debug('mcp: cannot notify a client that has disconnected'))
     }
   }
+  const followReplacement = ({ id, replaces }: Events['approval.requested']) => {
+    for (const { approvals: asked } of sessions.list())
+      if (replaces !== undefined && asked.delete(replaces)) asked.add(id)
+  }
   const unsubscribe = [
     bus?.on('token.revoked', () => sessions.prune()),
+    bus?.on('approval.requested', followReplacement),
     bus?.on('approval.ended', notifyEnd),
   ]
 

@@ -16,7 +16,7 @@ import type { RunbookInput, ToolStep } from './types.ts'
 
 export type ToolStepOptions = {
   tools: Pick<ToolExecutor, 'call' | 'action' | 'since'>
-  approvals: Pick<Approvals, 'find' | 'withdraw' | 'markReported'>
+  approvals: Pick<Approvals, 'current' | 'withdraw' | 'markReported'>
   incidents: Pick<Incidents, 'problemsOf'>
   bus: Pick<Bus<Events>, 'emit'>
   clock: Clock
@@ -91,18 +91,22 @@ export const createToolSteps = (
 
   const withdraw = (id: number, why: string): boolean => {
     if (!approvals.withdraw(id, why)) return false
-    const { tool, label, state } = approvals.find(id)!
+    const { tool, label, state } = approvals.current(id)!
     bus.emit('approval.ended', { id, tool, label, state, by: RUNBOOK_CALLER.name })
     return true
   }
 
   /** Returns the action that a person allowed, or undefined if the problem ended meanwhile. */
-  const waitForApproval = async (id: number, context: Context): Promise<number | undefined> => {
-    context.report(`waits for approval #${id}`)
+  const waitForApproval = async (first: number, context: Context): Promise<number | undefined> => {
     // The step reads the outcome itself. Otherwise the same call would get it again tomorrow.
-    approvals.markReported(id)
+    approvals.markReported(first)
     for (;;) {
-      const approval = approvals.find(id)
+      const approval = approvals.current(first)
+      const id = approval?.id ?? first
+      if (awaited.get(context.job) !== id) {
+        awaited.set(context.job, id)
+        context.report(`waits for approval #${id}`)
+      }
       if (approval?.action !== undefined) return approval.action
       const isPending = approval?.state === 'open' || approval?.state === 'approved'
       if (!isNeeded(context) && (!isPending || withdraw(id, 'the problem is resolved')))
@@ -110,7 +114,7 @@ export const createToolSteps = (
       if (!isPending) throw endOf(approval)
       await sleep(clock, LOOK_EVERY_MS, context.signal).catch((reason) => {
         // A server that stops gives no AppError, and keeps its requests.
-        if (reason instanceof AppError) withdraw(id, reason.message)
+        if (reason instanceof AppError) withdraw(approvals.current(first)?.id ?? id, reason.message)
         throw reason
       })
     }
@@ -139,10 +143,8 @@ export const createToolSteps = (
       context.save(begun)
       const { approval } = begun
       let { action } = begun
-      if (!action && approval) {
-        awaited.set(context.job, approval)
+      if (!action && approval)
         action = await waitForApproval(approval, context).finally(() => awaited.delete(context.job))
-      }
       if (!action) return 'not needed'
       context.save({ ...begun, action } satisfies Begun)
       return follow(action, context.signal)

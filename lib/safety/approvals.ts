@@ -1,6 +1,7 @@
 /**
  * Stores approvals. A request is open for a day. Opening its card checks it again and allows a
- * confirmation for two minutes; confirming checks it once more and works exactly once.
+ * confirmation for two minutes; confirming checks it once more and works exactly once. A request
+ * whose plan has changed meanwhile ends, and a new one with the new plan takes its place.
  */
 import { createHash, randomBytes } from 'node:crypto'
 import { type Clock, hours, seconds } from '../base/clock.ts'
@@ -46,13 +47,15 @@ export type Approval = {
   action?: number | undefined
   /** When the requesting machine was told the outcome. */
   toldAt?: number | undefined
+  /** The earlier request for the same call, which ended because its plan had changed. */
+  replaces?: number | undefined
 }
 
 export type NewApproval = Pick<
   Approval,
   'tool' | 'args' | 'target' | 'label' | 'plan' | 'reason' | 'tier' | 'rule' | 'typed'
 > & {
-  /** A fingerprint of the target: any text that changes when the target does. */
+  /** A fingerprint of the plan: any text that changes when what is done or lost changes. */
   targetState: string
   card?: string | undefined
   by: {
@@ -68,13 +71,10 @@ export type NewApproval = Pick<
 export type Person = { account: string; session: string }
 
 /** The result of checking the request again with current data. */
-export type Rechecked = {
+export type Rechecked = Pick<NewApproval, 'label' | 'plan' | 'typed' | 'targetState'> & {
   verdict: 'run' | 'ask' | 'refuse'
   tier: Tier
   reason: string
-  targetState: string
-  /** The request holds only for the state in which it was made. */
-  endsOnChange?: boolean | undefined
 }
 export type Recheck = (approval: Approval) => Rechecked | Promise<Rechecked>
 
@@ -88,9 +88,11 @@ export type OpenedCard = {
 export type CardAnswer = { nonce: string; hash: string; typed?: string | undefined }
 
 export type Approvals = {
-  /** Creates a request. The same call by the same caller reuses the open one. */
+  /** Creates a request. The same call by the same caller reuses the open one, unless its plan has changed. */
   request(request: NewApproval): Approval
   find(id: number): Approval | undefined
+  /** The request, or the last one that has taken its place. Whoever waits for an outcome asks this. */
+  current(id: number): Approval | undefined
   /** The newest request with the same call, whatever its state. */
   latest(request: Pick<Approval, 'tool' | 'args' | 'target'>, by: string): Approval | undefined
   /** Open requests, oldest first. */
@@ -99,9 +101,12 @@ export type Approvals = {
   /** Requests that are no longer open, the last one to end first. */
   ended(limit: number): Approval[]
   list(limit: number): Approval[]
-  /** Opens the card. Throws `not-found`, or `conflict` with the reason. */
+  /** Opens the card; that of a new request if the plan has changed. Throws `not-found`, or `conflict` with the reason. */
   open(id: number, person: Person, recheck: Recheck): Promise<OpenedCard>
-  /** Approves the request, so that it can be redeemed once. Throws `conflict`, `invalid`. */
+  /**
+   * Approves the request, so that it can be redeemed once. Throws `conflict`, `invalid`; with the code
+   * `plan-changed` if a new request has taken its place.
+   */
   confirm(id: number, person: Person, answer: CardAnswer, recheck: Recheck): Promise<Approval>
   /** Uses the approval for exactly this call. True only once. */
   redeem(id: number, action: Pick<Approval, 'tool' | 'args' | 'target'>): boolean
@@ -157,13 +162,13 @@ type Row = {
   opened_by: string | null
   opened_session: string | null
   state_hash: string
-  opened_hash: string | null
   nonce_expires_at: number | null
   ended_by: string | null
   ended_at: number | null
   ended_why: string | null
   action: number | null
   told_at: number | null
+  replaces: number | null
 }
 
 const sha256 = (text: string) => createHash('sha256').update(text).digest('hex')
@@ -197,19 +202,51 @@ export const createApprovals = ({ db, clock, canonical }: Options): Approvals =>
     return found
   }
 
-  /** Checks the request again. Closes it if its tier has risen, or its plan is outdated. */
+  /** Checks the request again. Closes it if its tier has risen. */
   const checkAgain = async (found: Row, recheck: Recheck): Promise<Rechecked> => {
     const now = await recheck(decodeApproval(found))
     if (now.tier === 'BLACK' || rankOf(now.tier) > rankOf(found.tier as Tier)) {
       close(found.id, 'void', `the risk has increased: ${now.reason}`)
       throw conflict(`The risk has increased since the request: ${now.reason}`)
     }
-    if (now.endsOnChange && sha256(now.targetState) !== found.state_hash) {
-      close(found.id, 'void', 'it has changed since the request')
-      throw conflict(`${clean(found.label)} has changed since the request.`, 'Request it again.')
-    }
     if (now.verdict === 'refuse') throw conflict(`This is not possible now: ${now.reason}`)
     return now
+  }
+
+  const currentId = (id: number): number => {
+    const next = db.first<{ id: number }>('select id from approvals where replaces = ?', [id])
+    return next ? currentId(next.id) : id
+  }
+
+  /**
+   * The open request with the present plan. A new one keeps the requester, the taint and the expiry of
+   * the old one, and the higher tier.
+   */
+  const withPresentPlan = (old: Row, now: Omit<Rechecked, 'verdict' | 'reason'>): Row => {
+    if (sha256(now.targetState) === old.state_hash) return old
+    const { tainted } = decodeApproval(old).plan
+    return db.tx(() => {
+      if (close(old.id, 'void', 'its plan has changed') !== 1)
+        throw conflict('The request has just ended.')
+      const { id } = db.run(
+        `insert into approvals (card, tool, args, target, label, plan, reason, hash, state_hash, tier,
+           rule, typed, asked_by, asked_kind, asked_from, asked_family, asked_token, state, asked_at,
+           expires_at, told_at, replaces)
+         select card, tool, args, target, :label, :plan, reason, hash, :stateHash, :tier,
+           rule, :typed, asked_by, asked_kind, asked_from, asked_family, asked_token, 'open', asked_at,
+           expires_at, told_at, id
+         from approvals where id = :id`,
+        {
+          id: old.id,
+          label: now.label,
+          plan: JSON.stringify(tainted ? { ...now.plan, tainted } : now.plan),
+          stateHash: sha256(now.targetState),
+          tier: rankOf(now.tier) > rankOf(old.tier as Tier) ? now.tier : old.tier,
+          typed: now.typed,
+        },
+      )
+      return row(id)!
+    })
   }
 
   return {
@@ -221,12 +258,16 @@ export const createApprovals = ({ db, clock, canonical }: Options): Approvals =>
           "select * from approvals where hash = ? and asked_by = ? and state = 'open'",
           [hash, request.by.name],
         )
-        if (old) return decodeApproval(old)
+        if (old) return decodeApproval(withPresentPlan(old, request))
         return decodeApproval(row(insert(db, request, hash, clock.now(), canonical))!)
       })
     },
     find(id) {
       const found = row(id)
+      return found && decodeApproval(found)
+    },
+    current(id) {
+      const found = row(currentId(id))
       return found && decodeApproval(found)
     },
     latest(request, by) {
@@ -258,23 +299,15 @@ export const createApprovals = ({ db, clock, canonical }: Options): Approvals =>
       db.all<Row>('select * from approvals order by id desc limit ?', [limit]).map(decodeApproval),
 
     async open(id, person, recheck) {
-      const found = requireOpen(id)
-      const now = await checkAgain(found, recheck)
+      const asked = requireOpen(currentId(id))
+      const found = withPresentPlan(asked, await checkAgain(asked, recheck))
       const nonce = randomBytes(16).toString('hex')
       const expiresAt = Math.min(clock.now() + CONFIRM_TIMEOUT_MS, found.expires_at)
       // Opening the card again invalidates the one that was open elsewhere.
       const { changes } = db.run(
-        `update approvals set nonce_hash = ?, opened_by = ?, opened_session = ?, opened_hash = ?,
-           nonce_expires_at = ? where id = ? and state = 'open' and expires_at > ?`,
-        [
-          sha256(nonce),
-          person.account,
-          sha256(person.session),
-          sha256(now.targetState),
-          expiresAt,
-          id,
-          clock.now(),
-        ],
+        `update approvals set nonce_hash = ?, opened_by = ?, opened_session = ?, nonce_expires_at = ?
+         where id = ? and state = 'open' and expires_at > ?`,
+        [sha256(nonce), person.account, sha256(person.session), expiresAt, found.id, clock.now()],
       )
       if (changes !== 1) throw conflict('The request has just ended.')
       return { approval: decodeApproval(found), nonce, expiresAt }
@@ -286,9 +319,8 @@ export const createApprovals = ({ db, clock, canonical }: Options): Approvals =>
         throw new AppError('invalid', `Type ${found.typed} to confirm.`, {
           details: { typed: `expected ${found.typed}` },
         })
-      const now = await checkAgain(found, recheck)
-      if (sha256(now.targetState) !== found.opened_hash)
-        throw conflict(`${clean(found.label)} has changed since the card was opened.`)
+      const present = withPresentPlan(found, await checkAgain(found, recheck))
+      if (present.id !== id) throw planChanged(present)
       if (!claimApproval(db, id, person, answer, clock.now()))
         throw conflict(whyRefused(found, person, clock.now()))
       return decodeApproval(row(id)!)
@@ -369,6 +401,17 @@ const conflict = (message: string, next = 'Review the approval again.') =>
     details: { rule: 'approval' },
   })
 
+const planChanged = ({ id, label }: Row) =>
+  new AppError(
+    'conflict',
+    `The plan for ${clean(label)} has changed since the card was opened. Nothing was done.`,
+    {
+      next: `Review the new plan in request ${id}.`,
+      code: 'plan-changed',
+      details: { rule: 'approval' },
+    },
+  )
+
 const STATE_TEXTS: Record<ApprovalState, string> = {
   open: 'is open',
   approved: 'is already approved',
@@ -440,4 +483,5 @@ const decodeApproval = (row: Row): Approval => ({
   endedWhy: row.ended_why ?? undefined,
   action: row.action ?? undefined,
   toldAt: row.told_at ?? undefined,
+  replaces: row.replaces ?? undefined,
 })

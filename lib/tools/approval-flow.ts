@@ -10,14 +10,21 @@ import { AppError, toAppError } from '../base/errors.ts'
 import type { Bus } from '../base/event-bus.ts'
 import { clean } from '../base/log.ts'
 import type { Events } from '../events/types.ts'
-import type { Approval, CardAnswer, Recheck, Rechecked } from '../safety/approvals.ts'
+import type {
+  Approval,
+  CardAnswer,
+  OpenedCard,
+  Person,
+  Recheck,
+  Rechecked,
+} from '../safety/approvals.ts'
 import type { KillSwitch } from '../safety/kill-switch.ts'
 import type { Decision } from '../safety/policy.ts'
 import type { Safety } from '../safety/safety.ts'
 import type { Tier } from '../safety/tiers.ts'
 import { type Action, type ActionStore, auditEntry, type Requester } from './action-store.ts'
 import { requireDecider, whyNotApprove } from './approvers.ts'
-import { type ActionTool, type PreparedAction, refusal } from './define-tool.ts'
+import { type ActionTool, type OnBehalfOf, type PreparedAction, refusal } from './define-tool.ts'
 import { limitedAs } from './policy-input.ts'
 import { requireNotStopped, requireQuorum, requireTool } from './preconditions.ts'
 import { scopeFor, toolNamed } from './registry.ts'
@@ -83,7 +90,14 @@ export const createApprovalFlow = (options: Options) => {
     )
   }
 
-  /** Creates the approval request. The same call by the same caller reuses the open one. */
+  /** A replacement comes first, so that whoever waits for the old request can follow. */
+  const announce = ({ id, tool, target, label, askedBy, askedKind, replaces }: Approval) => {
+    const isByPerson = askedKind === 'person'
+    bus.emit('approval.requested', { id, tool, target, label, by: askedBy, isByPerson, replaces })
+    if (replaces !== undefined) announceEnd(replaces, 'Jarvis')
+  }
+
+  /** Creates the approval request. The same call by the same caller with the same plan reuses the open one. */
   const ask = (
     tool: ActionTool,
     { args, key, prepared, verdict, request, tainted }: ApprovalRequest,
@@ -92,6 +106,7 @@ export const createApprovalFlow = (options: Options) => {
     const now = clock.now()
     if (caller.kind === 'machine')
       requirePendingLimit({ tool: tool.name, args, target: key }, caller)
+    const earlier = approvals.latest({ tool: tool.name, args, target: key }, caller.name)
     const approval = approvals.request({
       tool: tool.name,
       args,
@@ -112,7 +127,7 @@ export const createApprovalFlow = (options: Options) => {
         tokenId: caller.token?.id,
       },
     })
-    const { id, label, target } = approval
+    const { id, target } = approval
     const { tier, rule } = verdict
     auditLog.write({
       ...auditEntry({ tool: tool.name, args, target }, caller),
@@ -122,15 +137,7 @@ export const createApprovalFlow = (options: Options) => {
       approval: id,
       reason: verdict.reason,
     })
-    if (approval.askedAt >= now)
-      bus.emit('approval.requested', {
-        id,
-        tool: tool.name,
-        target,
-        label,
-        by: caller.name,
-        isByPerson: caller.kind === 'person',
-      })
+    if (id !== earlier?.id) announce(approval)
     return pendingResult(tool, approval, verdict.reason, (clock.now() - now) / 1000)
   }
 
@@ -183,7 +190,7 @@ export const createApprovalFlow = (options: Options) => {
     const tool = requireTool(name)
     if (tool.kind === 'read') throw new AppError('not-found', `${name} needs no approval.`)
     const site = scopes.of(tool, args)
-    const prepared = await site.prepare(tool, tool.parse(args).args)
+    const prepared = await site.prepare(tool, tool.parse(args).args, requesterOf(approval))
     if (!tool.withoutQuorum && !prepared.withoutQuorum) await requireQuorum(site.proxmox)
     const ended = withdrawIfWithoutRights(approval)
     if (ended) throw refusal('access', 'conflict', `This request was cancelled: ${ended}`)
@@ -197,16 +204,38 @@ export const createApprovalFlow = (options: Options) => {
       caller: { kind: 'person', scope: 'admin' },
       context: { ...safety.policyContext(site.id), tainted: false, quorate: true, stopped: false },
     })
-    const { tier } = verdict
-    if (prepared.whyNot !== undefined)
-      return { verdict: 'refuse', tier, reason: prepared.whyNot, targetState: prepared.fingerprint }
+    const { label, plan, typed, whyNot, fingerprint } = prepared
     return {
-      verdict: verdict.verdict,
-      tier,
-      reason: verdict.reason,
-      targetState: prepared.fingerprint,
-      endsOnChange: prepared.endsOnChange,
+      verdict: whyNot === undefined ? verdict.verdict : 'refuse',
+      tier: verdict.tier,
+      reason: whyNot ?? verdict.reason,
+      targetState: fingerprint,
+      label,
+      plan,
+      typed,
     }
+  }
+
+  /** Records and announces a request that a check has put in the place of another. */
+  const announceReplacement = (approval: Approval) => {
+    const { id, tool, args, target, tier, askedBy: name, askedFrom: from, replaces } = approval
+    const kind = approval.askedKind as Requester['kind']
+    auditLog.write({
+      ...auditEntry({ tool, args, target }, { name, kind, from }),
+      verdict: 'ask',
+      tier,
+      rule: 'approval',
+      approval: id,
+      reason: `The plan of request ${replaces} has changed.`,
+    })
+    announce(approval)
+  }
+
+  const open = async (id: number, person: Person): Promise<OpenedCard> => {
+    const before = approvals.current(id)
+    const opened = await approvals.open(id, person, recheck)
+    if (opened.approval.id !== before?.id) announceReplacement(opened.approval)
+    return opened
   }
 
   /** Throws `forbidden` for machines, and whatever `approvals.confirm` throws. */
@@ -218,10 +247,15 @@ export const createApprovalFlow = (options: Options) => {
     if (whyNot) throw whyNot
     const person = { account: who.caller.name, session: who.session }
     let now: Rechecked | undefined
-    const { tool, args, askedBy, plan } = await approvals.confirm(id, person, answer, async (a) => {
-      now = await recheck(a)
-      return now
-    })
+    const { tool, args, askedBy, plan } = await approvals
+      .confirm(id, person, answer, async (a) => {
+        now = await recheck(a)
+        return now
+      })
+      .catch((thrown) => {
+        if (toAppError(thrown).code === 'plan-changed') announceReplacement(approvals.current(id)!)
+        throw thrown
+      })
     const { targetState: fingerprint, tier } = now!
     return {
       tool,
@@ -240,7 +274,7 @@ export const createApprovalFlow = (options: Options) => {
   return {
     ask,
     outcomeOfEarlierRequest,
-    recheck,
+    open,
     confirm,
     announceEnd,
     endOfRemovedSites() {
@@ -269,6 +303,12 @@ export const createApprovalFlow = (options: Options) => {
     },
   }
 }
+
+const requesterOf = ({ askedBy, askedKind, plan }: Approval): OnBehalfOf => ({
+  by: { name: askedBy, kind: askedKind === 'person' ? 'person' : 'machine' },
+  askedBy,
+  tainted: plan.tainted === true,
+})
 
 const pendingResult = (
   tool: ActionTool,

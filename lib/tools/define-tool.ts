@@ -173,10 +173,11 @@ export type PreparedAction = {
   minimum?: TierRule | undefined
   /** With these arguments it runs without quorum, and when no node answers. */
   withoutQuorum?: boolean | undefined
-  /** Changes whenever the target changes. It invalidates cards that were opened before. */
+  /**
+   * Changes whenever what the plan does or loses changes; an approval then ends and offers the new
+   * plan. Leave out uptime, free bytes, ages and counters, or no approval could ever be given.
+   */
   fingerprint: string
-  /** Another fingerprint means another plan than the stored one, so it ends the whole request. */
-  endsOnChange?: boolean | undefined
   /** What a person must type to confirm, such as the VMID, for actions that cannot be undone. */
   typed?: string | undefined
   /**

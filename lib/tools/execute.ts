@@ -205,7 +205,7 @@ export const createToolExecutor = (options: ToolExecutorOptions): ToolExecutor =
     },
     schemaOf: scopes.schemaOf,
     dryRun: (request) => dryRun({ safety, stop, scopes }, request),
-    open: (id, person) => safety.approvals.open(id, person, approvalFlow.recheck),
+    open: approvalFlow.open,
     async confirm(id, who, answer) {
       const { tool, args, approval } = await approvalFlow.confirm(id, who, answer)
       const { caller, waitMs } = who

@@ -80,7 +80,8 @@ export type ToolExecutor = {
   /** Checks and plans a call without running it. Throws what reading the target throws. */
   dryRun(request: ToolRequest): Promise<DryRun>
   /**
-   * A person opens an approval card; the request is checked again. Throws `not-found`, `conflict`.
+   * A person opens an approval card; the request is checked again. If its plan has changed, the card is
+   * that of a new request. Throws `not-found`, `conflict`.
    */
   open(id: number, person: Person): Promise<OpenedCard>
   /**

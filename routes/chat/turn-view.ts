@@ -33,7 +33,7 @@ export const turnView = (app: ConversationContext, turn: LiveTurn): TurnView => 
 const callView = (app: ConversationContext, step: Step): CallView => {
   const { safety, tools } = app
   const { tool = '', args = '' } = step
-  const approval = step.approval === undefined ? undefined : safety.approvals.find(step.approval)
+  const approval = step.approval === undefined ? undefined : safety.approvals.current(step.approval)
   const action = step.action === undefined ? undefined : tools.action(step.action)
   const waits = step.state === 'waiting' && approval?.state === 'open'
   return {

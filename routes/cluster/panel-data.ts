@@ -111,7 +111,8 @@ export const extraOf = (
     approvalOf(incident) {
       const status = app.runbooks.statusOf(incident)
       const id = status?.is === 'approval' ? status.approval : undefined
-      return id !== undefined && safety.approvals.find(id)?.state === 'open' ? id : undefined
+      const approval = id === undefined ? undefined : safety.approvals.current(id)
+      return approval?.state === 'open' ? approval.id : undefined
     },
     waiting: openOnly ? waitingOf(safety).map(hideCommand) : valueWithoutSecrets(waitingOf(safety)),
   }

@@ -13,7 +13,7 @@ export const awaitedApproval = (
   incident: number,
 ): AwaitedApproval | undefined => {
   const status = runbooks.statusOf(incident)
-  const approval = status?.is === 'approval' ? safety.approvals.find(status.approval) : undefined
+  const approval = status?.is === 'approval' ? safety.approvals.current(status.approval) : undefined
   if (approval?.state !== 'open') return undefined
   const action = actionWords(visibleTo(callerIn(c), approval))
   return { id: approval.id, tier: approval.tier as TierName, action }

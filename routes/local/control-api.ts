@@ -181,6 +181,7 @@ export const createLocal = ({ admin, ...app }: LocalContext): App => {
     const { approval, nonce, expiresAt } = opened
     const seconds = Math.floor((expiresAt - app.clock.now()) / 1000)
     return sendJson(c, {
+      id: approval.id,
       session,
       nonce,
       hash: approval.hash,

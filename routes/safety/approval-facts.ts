@@ -45,6 +45,7 @@ export const factsOf = (app: ApprovalContext, a: Approval): CardFacts => {
     kind: a.askedKind,
     reason: a.reason === undefined ? undefined : shown(a.reason, ''),
     typed: a.typed,
+    replaces: a.replaces,
   }
 }
 

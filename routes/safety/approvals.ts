@@ -192,7 +192,13 @@ export const open = route(
 
 type Typed = { typed?: string | undefined; mistake?: string | undefined }
 
-const armed = async (c: Ctx, app: AppContext, asked: Approval, { typed, mistake }: Typed) => {
+const armed = async (
+  c: Ctx,
+  app: AppContext,
+  asked: Approval,
+  { typed, mistake }: Typed,
+  status: 200 | 409 | 422 = 200,
+) => {
   const { id } = asked
   demandPage(c, id)
   neverCompress(c)
@@ -205,8 +211,9 @@ const armed = async (c: Ctx, app: AppContext, asked: Approval, { typed, mistake 
     const { approval, nonce, expiresAt } = opened
     const page = pageOf(c, app, approval)
     const { hash } = approval
-    const arming = { nonce, hash, now: app.clock.now(), until: expiresAt, given: typed, mistake }
-    const status = mistake ? 422 : 200
+    // What was typed for another plan confirms nothing.
+    const entered = approval.id === id ? { given: typed, mistake } : {}
+    const arming = { nonce, hash, now: app.clock.now(), until: expiresAt, ...entered }
     return sendPage(c, app, { ...approvalPage({ ...page, arming }), status })
   } catch (thrown) {
     return refused(c, app, id, thrown, typed)
@@ -245,7 +252,10 @@ export const confirm = route(
           .meta({ description: 'The number of the target, if the form asks for it' }),
       }),
     response: actionDone,
-    outcomes: { 202: actionOutcomes[202], 409: 'Expired, used, changed, or its tier has risen.' },
+    outcomes: {
+      202: actionOutcomes[202],
+      409: 'Expired, used, replaced by a new plan, or its tier has risen.',
+    },
   },
   async ({ c, params, body, done }, app) => {
     const asked = find(app, params.id)
@@ -258,8 +268,10 @@ export const confirm = route(
     } catch (thrown) {
       if (!isPage) throw thrown
       // After a typing mistake, the approval is opened again with the typed text.
-      const { kind, message } = toAppError(thrown)
-      if (kind === 'invalid') return armed(c, app, asked, { typed: body.typed, mistake: message })
+      const { kind, message, code } = toAppError(thrown)
+      if (kind === 'invalid')
+        return armed(c, app, asked, { typed: body.typed, mistake: message }, 422)
+      if (code === 'plan-changed') return armed(c, app, asked, {}, 409)
       return refused(c, app, id, thrown, body.typed)
     }
     if (!isPage && result.error) throw asFailure(result)
@@ -334,6 +346,15 @@ const pageOf = (c: Ctx, app: AppContext, approval: Approval): ApprovalPage => {
 
 const outcomeOf = (c: Ctx, app: AppContext, a: Approval): Outcome => {
   const { clock } = app
+  const current = app.safety.approvals.current(a.id) ?? a
+  if (current.id !== a.id)
+    return {
+      is: 'gone',
+      text: `Closed: its plan has changed. Request ${current.id} has taken its place.`,
+      link: { href: paths.approval(current.id), text: 'View the new plan' },
+      action: current.action,
+      replacedBy: current.id,
+    }
   const action = actionOf(c, app, a)
   const [, job] = /\/jobs\/(\d+)\.$/.exec(action?.text ?? '') ?? []
   const link = job ? { href: paths.job(Number(job)), text: 'View job' } : linkTo(a.target)

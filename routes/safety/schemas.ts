@@ -147,6 +147,9 @@ export const approval = () =>
     outcome: z.strictObject({ is: z.string(), text: z.string() }).nullable(),
     decided: z.strictObject({ by: z.string().nullable(), at: moment() }).nullable(),
     became: became(),
+    replacedBy: became().meta({
+      description: 'The request with the new plan, if the plan has changed',
+    }),
     together: z.array(z.number()),
   })
 

@@ -63,6 +63,24 @@ approvals('approvals are listed, shown, refused and approved once, each with the
     const no = await say(['deny', '2'], [alice.password])
     assert.is(no.code, 0, no.err)
     assert.match(no.out, 'Denied.')
+
+    // The plan changes while the person reads the card.
+    await ask('guest_delete', '--vmid=100')
+    const snapshot = async () => {
+      assert.match((await ask('guest_snapshot', '--vmid=100', '--name=precious')).out, 'is waiting')
+      assert.match((await say(['approve', '4'], [alice.password, 'yes'])).out, 'Snapshot done')
+    }
+    const answers = ['100', 'no']
+    const changed = await run(['approvals', 'approve', '3'], {
+      env,
+      answers: [alice.password],
+      async ask() {
+        if (answers.length === 2) await snapshot()
+        return answers.shift()
+      },
+    })
+    assert.match(changed.err, /The plan has changed since request 3\..*precious/s)
+    assert.match(changed.err, 'still open')
     server.process.kill('SIGTERM')
     await server.ended
   }),

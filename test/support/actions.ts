@@ -33,7 +33,7 @@ export const call = (
 export const allow = async ({ tools }: TestJarvis, id: number, typed?: string) => {
   const { approval, nonce } = await tools.open(id, { account: alice.name, session: 'desk' })
   return tools.confirm(
-    id,
+    approval.id,
     { caller: person, session: 'desk' },
     { nonce, hash: approval.hash, typed },
   )

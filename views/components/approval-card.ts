@@ -15,6 +15,8 @@ import { shown } from './safe-text.ts'
 /** The contents of a card in every state, safe to show. */
 export type CardFacts = {
   id: number
+  /** The earlier request, whose plan has changed. */
+  replaces?: number | undefined
   tier: TierName
   /** `Delete 100 Ubuntu-Desktop` */
   action: string
@@ -151,8 +153,11 @@ export const effectRows = (f: Effects): [label: string, text: string][] =>
     'Pre-checks': f.checked.join('; '),
   }).filter(([, text]) => text)
 
+const newPlanOf = ({ replaces }: CardFacts): string =>
+  `The plan has changed since request ${replaces}. This is the new plan.`
+
 const rowsOf = (f: CardFacts): Html =>
-  html`${f.typed === undefined ? '' : html`<p class="grave">This cannot be undone. You have to confirm it yourself.</p>`}${leading(f).map(listingFigure)}<dl>${[
+  html`${f.replaces === undefined ? '' : faultOf({ message: newPlanOf(f) })}${f.typed === undefined ? '' : html`<p class="grave">This cannot be undone. You have to confirm it yourself.</p>`}${leading(f).map(listingFigure)}<dl>${[
     ...effectRows(f),
     ...(f.undo ? [['Undo', f.undo]] : []),
   ].map(
@@ -194,6 +199,7 @@ const clock = (seconds: number) =>
 /** The same for a terminal. */
 export const cardLines = (f: CardFacts): string[] => [
   `${tierLabels[f.tier]}  ${f.action}`,
+  ...(f.replaces === undefined ? [] : [`  ${newPlanOf(f)}`]),
   ...(f.typed === undefined ? [] : ['  This cannot be undone. You have to confirm it yourself.']),
   ...leading(f).flatMap(listingLines),
   ...[

@@ -33,6 +33,8 @@ export type Outcome = {
   /** The page of the target. */
   link?: { href: string; text: string } | undefined
   action?: number | undefined
+  /** The request with the new plan. */
+  replacedBy?: number | undefined
 }
 
 export type ApprovalPage = {
@@ -140,6 +142,10 @@ export const approvalJson = (m: ApprovalPage) => {
       outcome?.action === undefined
         ? null
         : { id: outcome.action, url: paths.action(outcome.action) },
+    replacedBy:
+      outcome?.replacedBy === undefined
+        ? null
+        : { id: outcome.replacedBy, url: paths.approval(outcome.replacedBy) },
     together: m.others.map((o) => o.id),
   }
 }

@@ -215,7 +215,7 @@ export const backupServerVerify = defineActionTool({
     return {
       label: `the failed backups in ${store} on ${name}`,
       targets: [],
-      fingerprint: store,
+      fingerprint: [store, ...failed.map((one) => `${groupName(one)}/${one.at}`)].join(),
       plan: {
         before: `${count(failed.length, 'backup')} failed verification.`,
         calls: failed.map((one) => `POST ${call}: ${groupName(one)}/${one.at / 1000}`),

@@ -26,7 +26,6 @@ type Action = {
   minimum?: PreparedAction['minimum']
   /** Changes with the state that the plan describes. */
   fingerprint: string
-  endsOnChange?: boolean
   /** Resolves with what is true now. */
   run(): Done | Promise<Done>
 }

@@ -100,7 +100,6 @@ export const claudeDiscard = defineActionTool({
     return claudeAction({
       about: String(id),
       label: runLabel(run),
-      endsOnChange: true,
       fingerprint: hashOf(files),
       whyNot: whyNotNow(claude.writerOf(run), files),
       plan: {

@@ -21,6 +21,7 @@ import {
   outcomeAfterRestart,
   outcomeOf,
   runEngine,
+  steadyState,
 } from './engine.ts'
 
 /** Images may have to be pulled. */
@@ -75,7 +76,9 @@ export const composeUp = defineActionTool({
     return {
       label,
       targets: [{ kind: 'container', id: `${host}/${project}` }],
-      fingerprint: [words, fingerprint, containers.map((c) => c.id + c.state)].join('|'),
+      fingerprint: [words, fingerprint, containers.map((c) => c.id + steadyState(c.state))].join(
+        '|',
+      ),
       plan: {
         before: `${label}: ${containers.map((c) => `${c.name} ${describeState(c)}`).join('; ')}.`,
         calls: [`ssh ${host} docker ${[...words, 'up', '-d'].join(' ')}`],

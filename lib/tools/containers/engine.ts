@@ -254,3 +254,6 @@ export const outcomeAfterRestart = ({ asExpected }: ReadBack): Outcome =>
   asExpected
     ? { result: 'ok' }
     : { result: 'failed', unknown: true, text: 'The server stopped before the command finished' }
+
+/** For fingerprints: a container that keeps crashing changes between running and restarting. */
+export const steadyState = (state: string): string => (state === 'restarting' ? 'running' : state)

@@ -22,6 +22,7 @@ import {
   outcomeAfterRestart,
   outcomeOf,
   runEngine,
+  steadyState,
   throwUnreadable,
 } from './engine.ts'
 
@@ -70,7 +71,7 @@ const containerPowerTool = ({
       return {
         label,
         targets: [{ kind: 'container', id: `${host}/${container}` }],
-        fingerprint: `${before.id} ${before.state}`,
+        fingerprint: `${before.id} ${steadyState(before.state)}`,
         plan: {
           before: `${label} is ${describeState(row)}.`,
           calls: [`ssh ${host} docker ${verb} ${container}`],

@@ -57,7 +57,7 @@ const growth = async (
   return {
     label,
     targets: target.targets,
-    fingerprint: `${target.fingerprint}|${from}`,
+    fingerprint: `${target.fingerprint}|${from}|${to}`,
     plan: {
       before: says(from),
       calls: [`ssh ${ref.node} ${words.join(' ')}`],

@@ -65,8 +65,6 @@ export type Reading = {
   whyNot?: string | undefined
   /** Why a person must approve the commands in this state. */
   whyAsk?: string | undefined
-  /** What an approval depends on, if `says` has figures that keep changing. */
-  fingerprint?: string | undefined
 }
 
 type NodeCure<Args extends { node: string }, Read extends Reading> = Pick<
@@ -131,7 +129,7 @@ export const nodeCure = <Args extends { node: string }, Read extends Reading = R
         withoutQuorum,
         targets: [{ kind: 'service', id: part(args), node }],
         minimum: raisedBy(now, minimum?.(args)),
-        fingerprint: `${node}|${now.fingerprint ?? now.says}`,
+        fingerprint: JSON.stringify([node, planned]),
         plan: {
           before: now.says,
           calls: planned.map(({ words }) => `ssh ${clean(node)} ${words.join(' ')}`),

@@ -70,7 +70,7 @@ export const replicationRun = defineActionTool({
     return {
       label,
       targets: [{ kind: 'service', id: `replication ${id}`, node }],
-      fingerprint: `${node}|${before}`,
+      fingerprint: label,
       plan: {
         before,
         calls: [`ssh ${clean(node)} ${words.join(' ')}`],

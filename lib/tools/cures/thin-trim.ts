@@ -61,7 +61,6 @@ export const thinTrim = nodeCure<{ node: string }, Reading & ThinPools>({
       ...pools,
       isWell: freed > 0,
       says: `${holds}, ${before ? outcome : `with ${count(guests.length, 'guest')} to trim`}.`,
-      fingerprint: guests.join(),
       whyNot:
         guests.length === 0
           ? `No guest on ${node} can be trimmed. It must run and have no lock; a VM also needs its guest agent, and Discard on its disk.`

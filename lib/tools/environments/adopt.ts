@@ -52,8 +52,7 @@ export const environmentAdopt = defineActionTool({
       label,
       targets,
       typed: String(vmid),
-      endsOnChange: true,
-      fingerprint,
+      fingerprint: `${fingerprint}|${config.digest}`,
       plan: {
         before:
           idInNotes(config) === undefined

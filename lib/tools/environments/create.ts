@@ -147,6 +147,7 @@ const prepareBuild = async (
   const changes = environments.files.unreviewed({ name: file, parents })
   const plan = await environments.plan(settings, options)
   const { node, storage } = plan.placement
+  const isChosenLater = [settings.platform.node, settings.platform.storage].includes('auto')
   const redParts = redPartsOf(settings, environments.isScriptApproved)
   const start = () => {
     const job = environments.create(settings, jobRequester(onBehalfOf), options)
@@ -162,11 +163,10 @@ const prepareBuild = async (
     fingerprint: createHash('sha256')
       .update(JSON.stringify([settings, changes]))
       .digest('hex'),
-    endsOnChange: true,
     plan: {
       before: `There is no environment ${name}.`,
       calls: [...plan.calls, ...plan.scripts.map((script) => `in the container: ${script}`)],
-      expected: `${name} ${options.isTemplate ? 'is a template' : 'runs'} on ${node}, with its disk on ${storage}.`,
+      expected: `${name} ${options.isTemplate ? 'is a template' : 'runs'} on ${node}, with its disk on ${storage}.${isChosenLater ? CHOSEN_LATER : ''}`,
       undo: 'environment_destroy',
       goes: endOf(settings, context.clock.now()),
       stays: 'All other guests',
@@ -184,6 +184,10 @@ const prepareBuild = async (
     ...followJob(context, name, start, WAIT_MS),
   }
 }
+
+/** Free memory and space keep changing, so they cannot be part of the fingerprint. */
+const CHOSEN_LATER =
+  ' Where its file says auto, the build takes the place with the most room at its start.'
 
 const unreviewedListing = ({ actions }: ToolContext, change: FileChange): Listing => {
   const last = actions.latestOn(keyOfFile(change.name))

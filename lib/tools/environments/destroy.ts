@@ -58,7 +58,6 @@ export const environmentReset = defineActionTool({
       label,
       targets: targetsOf(environment),
       fingerprint: fingerprintOf(environments, environment),
-      endsOnChange: true,
       plan: {
         before: `${label} exists.`,
         calls: [
@@ -123,15 +122,20 @@ export const environmentDestroy = defineActionTool({
     const own = found ? await ownBackups(context, environment, found) : []
     const deleted = choice === 'delete' ? own.filter((backup) => !backup.isProtected) : []
     const backups = own.filter((backup) => !deleted.includes(backup))
+    const volumes = found ? disksOf(found.config).volumes : []
     return {
       label,
       targets: targetsOf(environment),
       typed: vmid === undefined ? undefined : String(vmid),
       // Not its job: a build that goes on must not end the approval.
-      fingerprint: [environment.id, vmid, found?.ref.node, ...deleted.map((b) => b.volid)].join(
-        '|',
-      ),
-      endsOnChange: true,
+      fingerprint: [
+        environment.id,
+        vmid,
+        found?.ref.node,
+        volumes.map((v) => v.volid),
+        deleted.map((b) => b.volid),
+        backups.map((b) => b.volid),
+      ].join('|'),
       plan: {
         before: found ? `${label} exists.` : `${label} has no container.`,
         calls: found
@@ -143,7 +147,7 @@ export const environmentDestroy = defineActionTool({
         expected: `${label} no longer exists.`,
         undo: backups[0] ? `restore the backup ${backups[0].volid}` : 'none: there is no backup',
         goes: found
-          ? `${describeVolumes(disksOf(found.config).volumes)}; its snapshots and its configuration${deleted.length > 0 ? `; ${count(deleted.length, 'backup')}` : ''}`
+          ? `${describeVolumes(volumes)}; its snapshots and its configuration${deleted.length > 0 ? `; ${count(deleted.length, 'backup')}` : ''}`
           : 'Only its record in Jarvis',
         stays: backups.length > 0 ? `its backups (${backups.length})` : 'nothing',
       },

@@ -61,7 +61,7 @@ export const environmentExpire = defineActionTool({
     return {
       label,
       targets: targetsOf(environment),
-      fingerprint: fingerprintOf(environments, environment),
+      fingerprint: `${fingerprintOf(environments, environment)}|${isDeleted}`,
       plan: {
         before: `${label} runs.`,
         calls: [isDeleted ? `DELETE ${at} purge=1 force=1` : `POST ${at}/status/shutdown`],

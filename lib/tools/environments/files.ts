@@ -162,7 +162,6 @@ const fileAction = (
     label: `${name}.yaml`,
     targets: [{ kind: 'file', id: `environments/${name}` }],
     fingerprint: JSON.stringify(edit.changes),
-    endsOnChange: true,
     plan: {
       ...plan,
       before: 'The change breaks no other file.',

@@ -251,7 +251,7 @@ export const environmentExtend = defineActionTool({
     return {
       label,
       targets: targetsOf(environment),
-      fingerprint: fingerprintOf(environments, environment),
+      fingerprint: `${environment.id}|${before}`,
       plan: {
         before: lease(),
         calls: [],

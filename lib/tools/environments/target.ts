@@ -46,7 +46,7 @@ export const labelOf = ({ name, vmid, node }: Environment): string =>
 /** Changes when another container is behind the name, or its job has gone on. */
 export const fingerprintOf = (environments: Environments, environment: Environment): string => {
   const job = environments.job(environment)
-  return [environment.id, environment.vmid, job?.id, job?.state].join('|')
+  return [environment.id, environment.vmid, environment.node, job?.id, job?.state].join('|')
 }
 
 /** How long an action waits for its job. Builds take minutes, and a person must be able to act meanwhile. */

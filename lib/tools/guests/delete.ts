@@ -76,12 +76,13 @@ export const guestDelete = defineActionTool({
       label,
       targets: target.targets,
       typed: String(vmid),
-      endsOnChange: true,
       fingerprint: [
         target.fingerprint,
+        // Also tells another guest with the same VMID, name and volume names from this one.
+        config.digest,
         volumes.map((v) => v.volid),
-        names,
-        backups.found[0]?.volid,
+        snapshots.map((s) => [s.name, s.at]),
+        backups.found.map((b) => b.volid),
       ].join('|'),
       plan: {
         before: `${label} is ${state} on ${ref.node}.`,

@@ -41,20 +41,18 @@ const guestPowerTool = ({ verb, expected, undo, card, run, isExpected, ...tool }
       requireOperateRole(context)
       const target = await guestTarget(context, vmid)
       const { ref, label, state, guest } = target
+      const isForced = verb === 'shutdown' && ref.kind === 'qemu' && target.status?.ha?.managed
       return {
         label,
         targets: target.targets,
-        fingerprint: target.fingerprint,
+        fingerprint: isForced ? `${target.fingerprint}|forced` : target.fingerprint,
         plan: {
           before: `${label} is ${state} on ${ref.node}.`,
           calls: [`POST /nodes/${ref.node}/${ref.kind}/${vmid}/status/${verb}`],
           expected: `${label} is ${expected}.`,
           undo,
           ...card,
-          ...(verb === 'shutdown' &&
-            ref.kind === 'qemu' &&
-            target.status?.ha?.managed &&
-            FORCED_BY_HA),
+          ...(isForced && FORCED_BY_HA),
         },
         whyNot: whyNot(verb, guest),
         run: ({ closing }) => run(context.proxmox.guests, ref, { signal: closing }),

@@ -85,7 +85,7 @@ export const guestRevertChange = defineActionTool({
     return {
       label,
       targets: target.targets,
-      fingerprint: `${target.fingerprint}|${JSON.stringify([settings, power?.says])}`,
+      fingerprint: `${target.fingerprint}|${JSON.stringify([settings, left, power?.says])}`,
       plan: {
         before: `${label} is ${state} on ${ref.node}.`,
         calls: calls.map(({ text }) => text),

@@ -71,8 +71,11 @@ export const guestRollback = defineActionTool({
       label,
       targets: target.targets,
       // Another snapshot under the same name invalidates the approval.
-      endsOnChange: true,
-      fingerprint: [target.fingerprint, name, snapshot.at, all.length].join('|'),
+      fingerprint: [
+        target.fingerprint,
+        all.map((s) => [s.name, s.at]),
+        backups.found[0]?.volid,
+      ].join('|'),
       plan: {
         before: `${label} is ${state} on ${ref.node}; the snapshot ${name} was taken ${taken}.`,
         calls: [`POST /nodes/${ref.node}/${ref.kind}/${vmid}/snapshot/${name}/rollback`],

@@ -119,7 +119,8 @@ export const guestUnitRestart = defineActionTool({
     return {
       label,
       targets: guest.targets,
-      fingerprint: `${guest.fingerprint}|${before.ActiveState}`,
+      // A unit that keeps crashing changes between failed and activating.
+      fingerprint: `${guest.fingerprint}|${before.ActiveState === 'active'}`,
       plan: {
         before: describe(before),
         calls: ['reset-failed', 'kill --signal=CONT', 'restart'].map(

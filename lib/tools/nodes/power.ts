@@ -63,9 +63,13 @@ const nodePowerTool = ({ command, byHand, undo, ...tool }: NodePowerTool) =>
       return {
         label: node,
         targets: [{ kind: 'node', id: node, node }],
-        fingerprint: [state, votes.online, ...hazards.map((h) => h.replace(/ \d.*$/, ''))].join(
-          '|',
-        ),
+        fingerprint: [
+          state,
+          votes.online,
+          guests,
+          own.length,
+          ...hazards.map((h) => h.replace(/ \d.*$/, '')),
+        ].join('|'),
         plan: {
           before: `${node} is ${state}.`,
           calls: [`POST /nodes/${node}/status command=${command}`],

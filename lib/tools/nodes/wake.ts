@@ -99,7 +99,7 @@ const prepareWake = async (
   return {
     label: node,
     targets: [{ kind: 'node', id: node }],
-    fingerprint: member?.online ? 'on' : 'off',
+    fingerprint: `${member?.online ? 'on' : 'off'}|${mac}`,
     plan: {
       before: `${node} is ${member?.online ? 'online' : members ? 'offline' : 'in an unknown state'}.`,
       calls: [mac ? `Wake-on-LAN packets to ${mac}` : `POST /nodes/${node}/wakeonlan`],

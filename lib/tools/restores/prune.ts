@@ -137,7 +137,6 @@ export const backupPrune = defineActionTool({
       label,
       targets: [],
       fingerprint: going.map(({ volid, size }) => `${volid} ${size}`).join('|'),
-      endsOnChange: true,
       plan: {
         before: `${label} has ${count(backups.length, 'backup')} on ${storage}. Retention: ${rule || 'that of the storage'}.`,
         calls: going.map(({ volid }) => `DELETE ${harmless(volid, 200)}`),

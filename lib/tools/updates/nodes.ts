@@ -171,7 +171,6 @@ export const nodeUpdate = defineActionTool({
       label,
       targets: nodes.map(({ node }) => ({ kind: 'node', id: node, node })),
       fingerprint: createHash('sha256').update(JSON.stringify(shown)).digest('hex'),
-      endsOnChange: true,
       notForMachines: hazards[0] && `This is a bad time for a reboot: ${hazards.join('; ')}.`,
       plan: {
         before: `Waiting: ${nodes.map((one) => `${countPackages(one.packages)} on ${one.node}`).join(', ')}.`,

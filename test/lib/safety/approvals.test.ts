@@ -47,6 +47,9 @@ const fine = (): Rechecked => ({
   verdict: 'ask',
   tier: 'RED',
   reason: 'still so',
+  label: '303 homeassistant',
+  plan: { undo: 'restore it' },
+  typed: '303',
   targetState: 'stopped on pve',
 })
 
@@ -211,7 +214,12 @@ requester('a confirmation fails if the target changed since the card was opened'
   const moved = () => ({ ...fine(), targetState: 'running on agent1' })
   const attempt = () => t.approvals.confirm(id, alice, { nonce, hash, typed: '303' }, moved)
   assert.match(await kindOf(attempt), 'has changed')
-  assert.is(t.approvals.find(id)?.state, 'open')
+  assert.is(t.approvals.find(id)?.state, 'void')
+  const next = t.approvals.current(id)!
+  assert.equal([next.state, next.replaces, next.plan], ['open', id, { undo: 'restore it' }])
+  const withOldNonce = () =>
+    t.approvals.confirm(next.id, alice, { nonce, hash, typed: '303' }, moved)
+  assert.match(await kindOf(withOldNonce), 'This card was not opened')
 })
 
 requester('a raised tier ends the request; a temporary refusal only delays it', async (t) => {

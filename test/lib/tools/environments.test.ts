@@ -89,7 +89,8 @@ tools('an approval ends when a file that is extended changes', async ({ jarvis }
   writeFileSync(join(jarvis.folder, 'environments/child.yaml'), 'extends: parent')
   const { approval } = await call(jarvis, 'environment_create', { file: 'child' }, { as: person })
   writeFileSync(parent, 'extends: brief\non_start: [{ name: a, run: env }]')
-  assert.match(`${await allow(jarvis, approval!.id).catch(String)}`, /changed/)
+  const card = await jarvis.tools.open(approval!.id, { account: person.name, session: 'desk' })
+  assert.is(card.approval.replaces, approval!.id)
   assert.is(jarvis.environments!.job({ name: 'child' }), undefined)
 })
 
@@ -102,7 +103,8 @@ tools('an approval does not pass to a later environment of the same name', async
   const { approval } = await call(jarvis, 'environment_destroy', { name: 'twice' }, { as: person })
   environments.forget(first)
   await build()
-  assert.match(`${await allow(jarvis, approval!.id, `${first.vmid}`).catch(String)}`, /changed/)
+  assert.match(`${await allow(jarvis, approval!.id, `${first.vmid}`).catch(String)}`, /Type \d+/)
+  assert.is(jarvis.safety.approvals.find(approval!.id)?.state, 'void')
   assert.ok(jarvis.lab.world.guest(environments.named('twice').vmid!))
 })
 

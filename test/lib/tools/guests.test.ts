@@ -288,11 +288,9 @@ actions('a request to delete does not pass to a later guest with the same number
   const jarvis = await open(t, { destroy: true })
   const { approval } = await call(jarvis, 'guest_delete', { vmid: 100 })
   jarvis.lab.world.guest(100)!.name = 'family-photos'
-  const opened = await jarvis.tools
-    .open(approval!.id, { account: 'alice', session: 'desk' })
-    .catch((error) => error)
-  assert.match(String(opened.message), 'has changed since the request')
-  assert.equal(waiting(jarvis), [])
+  const opened = await jarvis.tools.open(approval!.id, { account: 'alice', session: 'desk' })
+  assert.is(jarvis.safety.approvals.find(approval!.id)?.state, 'void')
+  assert.is(opened.approval.label, '100 family-photos')
 })
 
 actions.run()

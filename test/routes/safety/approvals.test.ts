@@ -65,6 +65,23 @@ const hiddenIn = (page: string) => ({
   hash: /name="hash" value="([0-9a-f]{64})"/.exec(page)?.[1] ?? '',
 })
 
+approvals('a confirmation after a change of the plan answers with the new card', async (t) => {
+  const jarvis = await open(t)
+  const id = await ask(jarvis)
+  const desk = await browserOf(jarvis)
+  const card = await (await desk.post(`/approvals/${id}/open`)).text()
+  jarvis.lab.world.guest(302)!.name = 'resolver'
+  const answer = await desk.post(`/approvals/${id}/confirm`, hiddenIn(card))
+  const next = await answer.text()
+  assert.equal([answer.status, jarvis.writes], [409, []])
+  assert.match(next, `The plan has changed since request ${id}.`)
+  assert.match(next, 'Shut down 302 resolver')
+  assert.match(next, `action="/approvals/${id + 1}/confirm"`)
+  assert.is((await desk.post(`/approvals/${id + 1}/confirm`, hiddenIn(next))).status, 303)
+  const old = await (await desk.post(`/approvals/${id}/deny`)).text()
+  assert.match(old, `Request ${id + 1} has taken its place.`)
+})
+
 approvals('a card is opened and confirmed, and its page shows the result', async (t) => {
   const jarvis = await open(t)
   const id = await ask(jarvis, { reason: 'it eats memory' })
