@@ -2,28 +2,22 @@
  * A simulated Proxmox VE 9.2 cluster with real HTTPS servers on loopback. `startLab` opens one port
  * on one address per node; `stop` closes everything. docs/lab.md lists the differences to Proxmox.
  */
-import { type Clock, sleep, systemClock } from '../lib/base/clock.ts'
+import { type Clock, systemClock } from '../lib/base/clock.ts'
 import { type Log, silentLog } from '../lib/base/log.ts'
-import { createConsoleProxies } from './console/proxies.ts'
+import { createCluster } from './cluster.ts'
 import { type Containers, createContainers } from './containers/containers.ts'
 import { playedContainers } from './containers/played.ts'
 import { realContainers } from './containers/real.ts'
 import { openControl } from './control.ts'
-import { createScenarios, type LabScenarios } from './faults/switches.ts'
-import { createAccess } from './proxmox/access.ts'
-import { routers } from './proxmox/as-root.ts'
+import type { LabScenarios } from './faults/switches.ts'
+import type { Access } from './proxmox/access.ts'
 import { type CertificateFault, createCertificates } from './proxmox/certificates.ts'
-import { createClusterFiles } from './proxmox/cluster-files.ts'
-import { allRoutes } from './proxmox/endpoints/index.ts'
 import { openNodes } from './proxmox/listeners.ts'
-import { createRouter, type Kit } from './proxmox/routing.ts'
-import { createHandler } from './proxmox/server.ts'
-import { createTasks, recordHistory } from './proxmox/tasks.ts'
-import { type LabTokens, populate } from './proxmox/tokens.ts'
+import type { Tasks } from './proxmox/tasks.ts'
+import type { LabTokens } from './proxmox/tokens.ts'
 import { type LabSsh, openSsh } from './ssh/server.ts'
 import type { QuorumOptions } from './world/membership.ts'
-import { createPower } from './world/power.ts'
-import { createWorld, type World, type WorldOptions } from './world/world.ts'
+import type { World, WorldOptions } from './world/world.ts'
 
 export type LabOptions = {
   clock?: Clock
@@ -64,9 +58,9 @@ export type Lab = {
   scenarios: LabScenarios
   world: World
   /** Permissions, which tests can extend. */
-  access: Pick<ReturnType<typeof createAccess>, 'grant'>
+  access: Pick<Access, 'grant'>
   /** Tasks with their logs, which tests can change. */
-  tasks: Pick<ReturnType<typeof createTasks>, 'on' | 'find' | 'kill' | 'start'>
+  tasks: Pick<Tasks, 'on' | 'find' | 'kill' | 'start'>
   /** Receives a magic packet for this MAC address; returns whether a node wakes up. */
   wake: (mac: string) => boolean
   /** Hosts and the private key for them; undefined without `ssh`. */
@@ -94,43 +88,22 @@ export const startLab = async ({
   realContainers: real,
 }: LabOptions = {}): Promise<Lab> => {
   const ending = new AbortController()
-  const { signal } = ending
-  const world = createWorld({
+  let containers: Containers | undefined
+  const cluster = createCluster({
     clock,
     random,
     nodes,
     guests,
     pace,
     quorum,
-    ...(cast ? { cast } : {}),
+    cast,
+    log,
+    keepsConnections,
+    signal: ending.signal,
+    certificatesOf: (world) => createCertificates(world.nodes, clock.now(), certificate),
+    disks: () => containers,
   })
-  const { switches, faults } = createScenarios({
-    world,
-    signal,
-    boot: (node) => power.boot(node),
-    tokens: () => Object.values(tokens).map((t) => t.id),
-    tasks: () => tasks,
-  })
-  const access = createAccess({
-    now: world.now,
-    poolOf: (path) => (path.startsWith('/vms/') ? world.guest(path.slice(5))?.pool : undefined),
-    revoked: faults.revoked,
-  })
-  const tokens = populate(access)
-  const tasks = createTasks({ world, clock, pace, signal, taskError: faults.taskError })
-  recordHistory(tasks, world)
-  const power = createPower({ world, tasks, clock, pace, signal })
-
-  const certificates = createCertificates(world.nodes, clock.now(), certificate)
-  const wait = (ms: number) => sleep(clock, ms, signal)
-  const writeFile = createClusterFiles({ world, wait })
-  let containers: Containers | undefined
-  const disks = () => containers ?? noDisks
-  const kit: Kit = { world, access, tasks, power, certificates, writeFile, disks, wait }
-  const consoles = createConsoleProxies(kit)
-  const router = createRouter([...allRoutes(kit), ...consoles.routes])
-  routers.set(world, { ...router, tasks, wait })
-  const handle = createHandler({ world, access, router, faults, log, signal, keepsConnections })
+  const { world, switches, access, tokens, tasks, power, certificates, consoles, handle } = cluster
   const listeners = await openNodes({
     world,
     certificates,
@@ -140,10 +113,7 @@ export const startLab = async ({
     log,
     ...(host ? { host } : {}),
   })
-  world.onPower(() => {
-    for (const node of world.nodes) if (node.runs.at(-1)!.to !== undefined) tasks.loseNode(node)
-    listeners.follow()
-  })
+  world.onPower(() => void listeners.follow())
   const sshServers = ssh ? await openSsh({ world, clock }) : undefined
   if (sshServers) world.onPower(() => void sshServers.follow())
   if (sshServers) world.onGuests(() => void sshServers.follow())
@@ -192,5 +162,3 @@ export const startLab = async ({
     },
   }
 }
-
-const noDisks = { copy: async () => {} }

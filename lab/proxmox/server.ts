@@ -181,7 +181,7 @@ export const createHandler = ({
     return json(status, reason, encode(body, world.random), ['close'])
   }
 
-  return async (request: IncomingMessage, response: ServerResponse, entry: Node) => {
+  const handle = async (request: IncomingMessage, response: ServerResponse, entry: Node) => {
     try {
       // With more than 64 header lines pveproxy closes the connection.
       if (request.rawHeaders.length > 128) throw new Cut()
@@ -194,6 +194,7 @@ export const createHandler = ({
       request.socket.destroy()
     }
   }
+  return { answer, handle }
 }
 
 const isRunningOn = ({ services }: Node, name: string): boolean =>

@@ -1,5 +1,5 @@
 /** A session on a simulated machine: a command line, or an interactive prompt. */
-import type { Duplex, Writable } from 'node:stream'
+import { type Duplex, PassThrough, type Writable } from 'node:stream'
 import type { ServerChannel } from 'ssh2'
 import type { Clock } from '../../lib/base/clock.ts'
 import type { PlayedScripts } from '../containers/played-scripts.ts'
@@ -46,24 +46,46 @@ const runLine = async (channel: Channel, scene: Scene, line: string) => {
   const pid = scene.jobs.newPid()
   if (mark) channel.write(`${mark}\n`)
   if (mark) channel.stderr.write(`${mark}${pid}\n`)
-  const played = mark && (await scene.scripts?.answer(words.slice(5), () => inputOf(channel)))
-  if (played) {
-    channel.write(played.out)
-    return finish(channel, played.code)
-  }
-  const own = mark && (await answerOnNode(words.slice(5), scene.place, scene.world))
-  if (own) {
-    const ended = own.takes ? await rest(scene, own.takes / 1000, pid, channel) : undefined
-    channel.write(`${own.out ?? ''}`)
-    channel.stderr.write(`${own.err ?? ''}`)
-    return finish(channel, ended ?? own.code ?? 0)
-  }
+  if (mark) return runWords(channel, scene, words.slice(5), pid)
   const killed = /kill -"\$1" -(\d+)/.exec(line)?.[1]
   if (killed) {
     scene.jobs.running.get(Number(killed))?.('TERM')
     return finish(channel, 0)
   }
-  const script = mark ? scriptOf(words.slice(5)) : line
+  return runScript(channel, scene, line, pid)
+}
+
+/** Runs a command without SSH, and collects its output. `code` is null if a signal ended it. */
+export const runCommand = (words: string[], scene: Scene) =>
+  new Promise<{ stdout: string; stderr: string; code: number | null }>((resolve) => {
+    const said = { stdout: '', stderr: '' }
+    const collecting = (name: keyof typeof said) => (text: string) => {
+      said[name] += text
+      return true
+    }
+    const channel = Object.assign(new PassThrough(), {
+      write: collecting('stdout'),
+      stderr: { write: collecting('stderr') },
+      exit: (code: Code) => resolve({ ...said, code: typeof code === 'number' ? code : null }),
+    })
+    void runWords(channel as unknown as Channel, scene, words, scene.jobs.newPid())
+  })
+
+const runWords = async (channel: Channel, scene: Scene, words: string[], pid: number) => {
+  const played = await scene.scripts?.answer(words, () => inputOf(channel))
+  if (played) {
+    channel.write(played.out)
+    return finish(channel, played.code)
+  }
+  const own = await answerOnNode(words, scene.place, scene.world)
+  if (!own) return runScript(channel, scene, scriptOf(words), pid)
+  const ended = own.takes ? await rest(scene, own.takes / 1000, pid, channel) : undefined
+  channel.write(`${own.out ?? ''}`)
+  channel.stderr.write(`${own.err ?? ''}`)
+  finish(channel, ended ?? own.code ?? 0)
+}
+
+const runScript = async (channel: Channel, scene: Scene, script: string, pid: number) => {
   const inside = scene.isTerminal ? guestOf(script, scene) : undefined
   if (inside) return prompt(channel, { ...scene, place: inside })
   const code = await run(channel, scene, script, pid)

@@ -33,7 +33,7 @@ export type WorldOptions = {
   pace: number
   quorum: QuorumOptions
   /** Other nodes, guests and storages than the default ones. */
-  cast?: (now: number) => Cast
+  cast?: ((now: number) => Cast) | undefined
 }
 
 export const createWorld = (options: WorldOptions) => {

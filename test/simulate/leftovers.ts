@@ -1,0 +1,58 @@
+/** What must not remain once a history has settled: a guest down without an alert, a copy, an open job. */
+import { type Guest, isRunning } from '../../lab/world/types.ts'
+import { isCopy } from './cluster.ts'
+import { isWorking } from './orders.ts'
+import type { Scene, Violation } from './scene.ts'
+
+/** These say nothing about whether a guest works. */
+const UNRELATED = /^(?:backup|snapshot|updates?|storage)\.(?!.*job)/
+
+const whyDown = (guest: Guest | undefined): string | undefined => {
+  if (!guest) return 'gone'
+  if (guest.isEmpty) return 'empty'
+  if (!isRunning(guest)) return 'off'
+  if (guest.lock) return 'locked'
+  return guest.data?.isServiceBroken ? 'broken' : undefined
+}
+
+const alarmsAbout = ({ alerts }: Scene, vmid: number) =>
+  alerts.filter(
+    ({ topic, kind = '', subject, text, object }) =>
+      ['critical', 'warning'].includes(topic) &&
+      !UNRELATED.test(kind) &&
+      new RegExp(`\\b${vmid}\\b`).test(`${object} ${subject} ${text}`),
+  )
+
+/** An alert counts until the channel is told that its incident is over. */
+const hasOpenAlert = (scene: Scene, vmid: number): boolean =>
+  alarmsAbout(scene, vmid).some(
+    (alarm) =>
+      !scene.alerts
+        .slice(scene.alerts.indexOf(alarm))
+        .some(({ topic, incident }) => topic === 'over' && incident === alarm.incident),
+  )
+
+export const guestsDown = (scene: Scene): number[] =>
+  [...scene.expected].filter((vmid) => whyDown(scene.world.guest(vmid)))
+
+export const findLeftovers = (scene: Scene): Violation[] => {
+  const { world, jarvis, orders } = scene
+  const found: Violation[] = []
+  const add = (property, rule: string, text: string) => found.push({ property, rule, text })
+  for (const vmid of guestsDown(scene)) {
+    const state = whyDown(world.guest(vmid))
+    if (!hasOpenAlert(scene, vmid))
+      add('silence', `guest ${state}`, `${vmid} is ${state}, and no open alert names it.`)
+  }
+  for (const { vmid } of world.guests.filter(isCopy))
+    add('untruth', 'copy', `The copy ${vmid} stays.`)
+  for (const job of jarvis.jobs.list()) {
+    const { id, state, title, text } = job
+    if (isWorking(job)) add('silence', 'endless job', `"${title}" does not end.`)
+    const order = orders.findLast(({ job }) => job === id)
+    const isRisky = ['guest_restore_over', 'guest_update'].includes(order?.tool)
+    if (state === 'failed' && isRisky && alarmsAbout(scene, order.vmid).length === 0)
+      add('silence', 'failed job', `"${title}" has failed without an alert: ${text}`)
+  }
+  return found
+}

@@ -1,0 +1,135 @@
+/** `npm run simulate`: plays seeded histories in several processes. See docs/simulation.md. */
+import { fork } from 'node:child_process'
+import { once } from 'node:events'
+import { availableParallelism } from 'node:os'
+import { join } from 'node:path'
+import { parseArgs } from 'node:util'
+
+const USAGE = `Usage: npm run simulate -- [options]
+  --histories N   how many to play (200)
+  --first N       the first seed (1)
+  --seed N,N…     only these seeds
+  --trace         print all that happens; of a failure, in its shortest history
+  --processes N   how many run at once (one for each core)
+  --shrink N      seconds to shorten the first failure of each rule (30)
+  --reasons       also count the reasons of refusals and failed jobs`
+
+/** libsql frees a closed database late, so a process is replaced after so many histories. */
+const HISTORIES_A_PROCESS = 250
+
+const fail = (text: string): never => {
+  console.error(`${text}\n${USAGE}`)
+  process.exit(2)
+}
+
+const readOptions = () => {
+  const number = (usual: number) => ({ type: 'string', default: `${usual}` }) as const
+  const options = {
+    histories: number(200),
+    first: number(1),
+    processes: number(availableParallelism()),
+    shrink: number(30),
+    seed: { type: 'string' },
+    trace: { type: 'boolean' },
+    reasons: { type: 'boolean' },
+  } as const
+  try {
+    return parseArgs({ options }).values
+  } catch (error) {
+    return fail(error.message)
+  }
+}
+
+const whole = (name: string, text: string, least: number): number =>
+  /^\d+$/.test(text) && Number(text) >= least
+    ? Number(text)
+    : fail(`--${name} needs a whole number from ${least} on, not "${text}".`)
+
+const options = readOptions()
+const first = whole('first', options.first, 0)
+const seeds =
+  options.seed?.split(',').map((seed) => whole('seed', seed, 0)) ??
+  Array.from({ length: whole('histories', options.histories, 1) }, (_, i) => first + i)
+const processes = whole('processes', options.processes, 1)
+const shrinkMs = whole('shrink', options.shrink, 0) * 1000
+
+const startWorker = async () => {
+  const child = fork(join(import.meta.dirname, 'worker.ts'))
+  const died = once(child, 'exit').then(([code, signal]) => {
+    const text = `The process ended with ${code ?? signal}.`
+    return [{ violation: { property: 'crash', rule: 'exit', text }, lines: [], trace: [] }]
+  })
+  const answer = async () => (await Promise.race([once(child, 'message'), died]))[0]
+  if ((await answer()) !== 'ready') process.exit(2)
+  return { child, answer, played: 0 }
+}
+
+/** Calls `onResult` for each task, in the order of their ends. */
+const runAll = (tasks, onResult) => {
+  const waiting = [...tasks]
+  const lane = async () => {
+    let worker: Awaited<ReturnType<typeof startWorker>> | undefined
+    for (let task = waiting.shift(); task; task = waiting.shift()) {
+      if (!worker?.child.connected) worker = await startWorker()
+      worker.child.send({ ...task, hasTrace: options.trace })
+      onResult({ seed: task.seed, ...(await worker.answer()) })
+      worker.played += 1
+      const isDone = worker.played >= HISTORIES_A_PROCESS || waiting.length === 0
+      if (isDone && worker.child.connected) worker.child.disconnect()
+    }
+  }
+  return Promise.all(Array.from({ length: processes }, lane))
+}
+
+const printHistory = ({ seed, violation, lines, trace }) => {
+  const verdict = violation ? `${violation.property}: ${violation.text}` : 'no violation'
+  console.log(
+    [`\nSeed ${seed}, ${verdict}`, ...lines.map((line) => `  ${line}`), ...trace].join('\n'),
+  )
+}
+
+const began = performance.now()
+const totals = new Map<string, number>()
+const failures = []
+let ended = 0
+await runAll(
+  seeds.map((seed) => ({ seed })),
+  (result) => {
+    for (const [name, count] of Object.entries(result.counts ?? {}))
+      totals.set(name, (totals.get(name) ?? 0) + count)
+    if (result.violation) failures.push(result)
+    else if (options.trace) printHistory(result)
+    ended += 1
+    if (ended % 100 === 0) console.log(`${ended} histories, ${failures.length} with a violation`)
+  },
+)
+const took = Math.round((performance.now() - began) / 1000)
+
+console.log('\nCoverage')
+for (const name of [...totals.keys()].sort())
+  if (options.reasons || !/^(?:refusal|failure): /.test(name))
+    console.log(`${String(totals.get(name)).padStart(7)}  ${name}`)
+
+const byRule = new Map<string, typeof failures>()
+for (const failure of failures.sort((a, b) => a.lines.length - b.lines.length || a.seed - b.seed)) {
+  const name = `${failure.violation.property}, ${failure.violation.rule}`
+  byRule.set(name, [...(byRule.get(name) ?? []), failure])
+}
+const examples = [...byRule.values()].map(([shortest]) => shortest)
+if (shrinkMs === 0) examples.forEach(printHistory)
+else
+  await runAll(
+    examples.map(({ seed, violation }) => ({ seed, violation, shrinkMs })),
+    printHistory,
+  )
+
+console.log()
+for (const [name, all] of byRule)
+  console.log(
+    `${name}: ${all.length}, with the seeds ${all
+      .map(({ seed }) => seed)
+      .slice(0, 12)
+      .join(',')}`,
+  )
+console.log(`${seeds.length} histories in ${took} s, ${failures.length} with a violation.`)
+process.exitCode = failures.length > 0 ? 1 : 0

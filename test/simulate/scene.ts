@@ -1,0 +1,131 @@
+/** The cluster, the machine of Jarvis and the clock of one history, and what is seen of them. */
+import { setImmediate as nextTurn } from 'node:timers/promises'
+import { createScenarioClock } from '../../cli/drills/clock.ts'
+import { hours } from '../../lib/base/clock.ts'
+import { silentLog } from '../../lib/base/log.ts'
+import { addPast, openCluster, START } from './cluster.ts'
+import type { Trait } from './history.ts'
+import { createLedger } from './ledger.ts'
+import { openNetwork } from './network.ts'
+import { createServer, type Machine, type Server } from './server.ts'
+
+export type Violation = {
+  property: 'loss' | 'silence' | 'untruth' | 'crash'
+  rule: string
+  text: string
+}
+export type Scene = ReturnType<typeof createScene>
+
+export const createScene = (data: string, traits: Trait[]) => {
+  const clock = createScenarioClock(START)
+  const cluster = openCluster(clock, traits)
+  const machine: Machine = {
+    data,
+    isFull: false,
+    clockOffMs: 0,
+    hasRestoreToken: traits.includes('token'),
+  }
+  const trace: string[] = []
+  const counts: Record<string, number> = {}
+  const violations: Violation[] = []
+
+  const note = (text: string) =>
+    void trace.push(`${new Date(clock.now()).toISOString().slice(8, 21).replace('T', ' ')} ${text}`)
+  const count = (name: string) => {
+    counts[name] = (counts[name] ?? 0) + 1
+  }
+  const violate = (property: Violation['property'], rule: string, text: string) => {
+    note(`VIOLATION ${text}`)
+    violations.push({ property, rule, text })
+  }
+  const move = () => {
+    scene.moves += 1
+    scene.onMove?.()
+  }
+  const network = openNetwork({
+    cluster,
+    clock,
+    sender: () => scene.server?.process,
+    onWrite(line) {
+      note(`  → ${decodeURIComponent(line)}`)
+      move()
+    },
+    onAnswer: move,
+    onAlert(message) {
+      for (const part of message.parts ?? [message]) {
+        note(
+          `  alert (${part.topic}, ${part.kind}): ${part.subject} | ${part.text.replaceAll('\n', ' ')}`,
+        )
+        scene.alerts.push({ ...part, at: clock.now() })
+      }
+    },
+  })
+  const log = {
+    ...silentLog,
+    error: (text, more) =>
+      scene.server?.process.isAlive && note(`  log: ${text} ${JSON.stringify(more)}`),
+  }
+
+  /** Lets `ms` pass timer by timer, or less if the condition holds earlier. Returns whether it holds. */
+  const pass = async (ms: number, isReached = () => false): Promise<boolean> => {
+    const end = clock.now() + ms
+    for (;;) {
+      await nextTurn()
+      scene.ledger.follow()
+      if (isReached()) return true
+      if (clock.now() >= end) return false
+      clock.advance(Math.min(end - clock.now(), clock.untilNext()))
+    }
+  }
+
+  const scene = {
+    clock,
+    cluster,
+    world: cluster.world,
+    machine,
+    network,
+    trace,
+    counts,
+    violations,
+    note,
+    count,
+    violate,
+    move,
+    pass,
+    ledger: undefined as ReturnType<typeof createLedger>,
+    server: undefined as Server | undefined,
+    /** Undefined while Jarvis is off. */
+    jarvis: undefined,
+    moves: 0,
+    onMove: undefined as (() => void) | undefined,
+    /** As the channel has received them, with the time. */
+    alerts: [],
+    /** The approvals that were confirmed, and the calls that needed none. */
+    orders: [],
+    /** The guests that their owner expects to run. */
+    expected: new Set(cluster.world.guests.map(({ vmid }) => vmid)),
+    /** When the owner last changed each guest in Proxmox. */
+    touched: new Map<number, number>(),
+    /** Lets time pass until the work has ended. */
+    async during<T>(work: Promise<T>): Promise<T> {
+      let hasEnded = false
+      const end = () => {
+        hasEnded = true
+      }
+      work.then(end, end)
+      if (await pass(hours(1), () => hasEnded)) return work
+      throw new Error('The work has not ended within an hour.')
+    },
+    async start(prepare: (services) => void) {
+      scene.server = createServer({ cluster, network, machine, clock, log })
+      scene.jarvis = await scene.server.start(prepare)
+    },
+    kill() {
+      scene.server?.kill()
+      scene.jarvis = undefined
+    },
+  }
+  scene.ledger = createLedger(scene)
+  addPast(scene.world, traits, scene.ledger.write)
+  return scene
+}

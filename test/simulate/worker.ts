@@ -1,0 +1,22 @@
+/** Plays the seeds that its parent sends, one at a time. */
+import { describeHistory } from './describe.ts'
+import { historyOf } from './history.ts'
+import { play } from './play.ts'
+import { shrink } from './shrink.ts'
+
+const playSeed = async ({ seed }) => {
+  const history = historyOf(seed)
+  return { ...(await play(history)), lines: describeHistory(history) }
+}
+
+const shrinkSeed = async ({ seed, violation: found, shrinkMs }) => {
+  const { history, violation } = await shrink(seed, found, shrinkMs)
+  return { violation, lines: describeHistory(history), trace: (await play(history)).trace }
+}
+
+process.on('message', async (task) => {
+  const { trace, ...result } = await (task.violation ? shrinkSeed(task) : playSeed(task))
+  process.send({ ...result, trace: task.hasTrace ? trace : [] })
+})
+process.once('disconnect', () => process.exit())
+process.send('ready')
