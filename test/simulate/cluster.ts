@@ -57,6 +57,10 @@ const castWith = (traits: Trait[], now: number) => {
     wiki.own.mp0 = 'local-lvm:vm-302-disk-1,mp=/data,backup=1,size=4G'
     forge.own = { scsi1: 'local-lvm:vm-101-disk-1,size=4G' }
   }
+  if (traits.includes('included'))
+    wiki.own.mp1 = 'local-lvm:vm-302-disk-2,mp=/mail,backup=0,size=4G'
+  if (traits.includes('token'))
+    cast.pools.push({ poolid: 'jarvis-restore', comment: 'by the set-up' })
   if (traits.includes('bind')) photos.own.mp0 = '/srv/photos,mp=/photos'
   return cast
 }
@@ -97,6 +101,7 @@ export const addPast = (world: World, traits: Trait[], write: (guest: Guest) => 
       const backup = addBackup(world, guest, START - hours(10) - days(nights), changes)
       if (nights === 0 && traits.includes('truncated')) backup.isTruncated = true
     }
+    if (guest.own?.mp1) guest.own.mp1 = guest.own.mp1.replace('backup=0', 'backup=1')
     if (traits.includes('foreign')) addForeignBackup(world, guest, START - hours(9))
     write(guest)
   }

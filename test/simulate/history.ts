@@ -10,6 +10,7 @@ export const TRAITS = {
   folder: '303 is in a folder, without snapshots',
   thick: '303 is on thick LVM with little room',
   mount: '302 and 101 have a second volume in their backups',
+  included: '302 has a volume that was included in backups only after the last one',
   bind: '303 mounts a folder of its node',
   protection: 'the guests had Protection on when they were backed up',
   excluded: 'vzdump.conf excludes a path that the containers write to',
@@ -95,7 +96,7 @@ const ownerAct = fc.record({
 
 const request = (what: fc.Arbitrary<string>, isLate: fc.Arbitrary<boolean>) =>
   fc.record({ is: just('request'), what, vmid: target, choice, isLate })
-const anyRequest = oneOf(...Object.keys(REQUESTS))
+const anyRequest = oneOf(...Object.keys(REQUESTS), 'prune', 'snapshot', 'restore over', 'shutdown')
 const mainRequest = oneOf(
   ...Object.entries(REQUESTS).flatMap(([what, [weight]]) => Array(weight).fill(what)),
 )
@@ -111,7 +112,7 @@ const kill = (restoresDatabase: boolean) =>
 const disturbance = weighted<object>(
   [6, ownerAct],
   [7, kill(false)],
-  [5, request(anyRequest, just(false))],
+  [7, request(anyRequest, just(false))],
   [2, fc.record({ is: just('stop'), ms: oneOf(seconds(5), minutes(3)) })],
   [3, fc.record({ is: just('full database'), ms: lasting })],
   [
@@ -146,13 +147,16 @@ const disturbance = weighted<object>(
 /** One request with what happens before it, before its approval, during its job and afterwards. */
 const episode = fc.record({
   vmid: oneOf(302, 302, 303, 303, 101),
-  before: fc.array(ownerAct, { maxLength: 2 }),
+  before: fc.array(ownerAct, { maxLength: 1 }),
   main: request(mainRequest, rarely),
   untilApproval: fc.array(weighted<object>([5, ownerAct], [1, kill(false)]), {
     minLength: 1,
     maxLength: 2,
   }),
-  during: fc.array(fc.record({ percent: fc.nat(100), act: disturbance }), { maxLength: 3 }),
+  during: fc.array(fc.record({ percent: fc.nat(90), act: disturbance }), {
+    minLength: 1,
+    maxLength: 4,
+  }),
   restore: kill(true),
   triesAgain: rarely,
 })
@@ -163,7 +167,9 @@ const stepsOf = ({ vmid, before, main, untilApproval, during, restore, triesAgai
     return act.vmid === 0 ? { ...act, vmid } : act
   }
   const whenIdle = (act): Step => ({ after: 'idle', act: aimed(act) })
-  const steps = [...before, { ...main, vmid }].map(whenIdle)
+  const snapshot =
+    main.what === 'rollback' ? [{ is: 'owner', does: 'snapshot', vmid, choice: 0 }] : []
+  const steps = [...before, ...snapshot, { ...main, vmid }].map(whenIdle)
   if (main.isLate) steps.push(...[...untilApproval, { is: 'approve' }].map(whenIdle))
   let moves = 0
   for (const { percent, act } of during.toSorted((a, b) => a.percent - b.percent)) {
