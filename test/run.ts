@@ -72,9 +72,10 @@ const count = (text: string, label: string) =>
 
 const sourceOf = (file: string): string => readFileSync(join(root, file), 'utf8')
 
-/** A file that changes or measures its process cannot share it. */
+/** A file that changes or measures its process cannot share it. A simulated scene replaces `fetch`. */
 const needsOwnProcess = (file: string): boolean =>
-  /process\.(env\.\w+ = |memoryUsage|getActiveResourcesInfo)/.test(sourceOf(file))
+  /process\.(env\.\w+ = |memoryUsage|getActiveResourcesInfo)/.test(sourceOf(file)) ||
+  /from '.*\/(?:simulate\/[\w-]+|job-scene)\.ts'/.test(sourceOf(file))
 
 /**
  * Real containers and cables add addresses to this machine. Every Chromium on it then aborts waiting

@@ -1,4 +1,4 @@
-/** apt in the simulated guests and nodes, as the scripts of lib/upkeep/updates/ show it. */
+/** apt in the simulated guests and nodes, as the scripts of lib/updates/ show it. */
 import { hasAilment, setAilment } from '../world/ailments.ts'
 import { insideOf } from '../world/insides.ts'
 import { type Answer, lines, type Place } from '../world/place.ts'

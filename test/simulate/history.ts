@@ -23,14 +23,14 @@ export type Trait = keyof typeof TRAITS
 
 /** For each request: its weight, and about how many moves its job makes. */
 const REQUESTS = {
-  'restore over': [8, 40],
-  'bad update': [5, 45],
-  'good update': [3, 32],
+  'restore over': [8, 31],
+  'bad update': [5, 30],
+  'good update': [3, 16],
   prune: [4, 5],
-  'restore test': [2, 28],
-  'restore beside': [1, 12],
-  rehearsal: [1, 45],
-  'node update': [1, 24],
+  'restore test': [2, 18],
+  'restore beside': [1, 10],
+  rehearsal: [1, 32],
+  'node update': [1, 16],
   backup: [1, 2],
   snapshot: [1, 2],
   rollback: [2, 2],

@@ -19,6 +19,7 @@ import { nodeDiskRoutes } from './hardware.ts'
 import { healthRoutes } from './health.ts'
 import { loginRoutes } from './login.ts'
 import { migrateRoutes } from './migrate.ts'
+import { nodeChangeRoutes } from './node-changes.ts'
 import { nodeLogRoutes } from './node-logs.ts'
 import { nodeNetworkRoutes } from './node-network.ts'
 import { nodeRoutes } from './nodes.ts'
@@ -32,7 +33,6 @@ import { serviceRoutes } from './services.ts'
 import { snapshotRoutes } from './snapshots.ts'
 import { storageRoutes } from './storage.ts'
 import { taskRoutes } from './tasks.ts'
-import { upkeepRoutes } from './upkeep.ts'
 import { userTokenRoutes } from './user-tokens.ts'
 import { userRoutes } from './users.ts'
 
@@ -48,7 +48,7 @@ export const allRoutes = (kit: Kit): Route[] => [
   ...nodeLogRoutes(),
   ...nodeDiskRoutes(),
   ...healthRoutes(kit),
-  ...upkeepRoutes(kit),
+  ...nodeChangeRoutes(kit),
   ...serviceRoutes(kit),
   ...taskRoutes(kit),
   ...storageRoutes(kit),

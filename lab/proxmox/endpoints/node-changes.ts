@@ -5,7 +5,7 @@ import { boolean, integer, items, needed, oneOf, text, wakeOption } from '../par
 import { died } from '../response.ts'
 import { type Call, type Kit, type Route, route } from '../routing.ts'
 
-export const upkeepRoutes = (kit: Kit): Route[] => {
+export const nodeChangeRoutes = (kit: Kit): Route[] => {
   const { world, power, tasks, access, writeFile } = kit
   const far = { remote: true, privileged: true }
   const audit = ['/nodes/{node}', ['Sys.Audit']] as const
