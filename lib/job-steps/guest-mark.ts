@@ -41,7 +41,7 @@ const hash = (text: string): string => createHash('sha256').update(text).digest(
 export const readTasks = ({ proxmox }: JobSite, { node, vmid }: GuestRef): Promise<TaskRow[]> =>
   proxmox.nodes.tasks(node, { source: 'all', vmid, limit: MOST_TASKS }, { timeout: seconds(30) })
 
-/** The task of a console runs for as long as it is open. */
+/** The task of a console runs until the console is closed. */
 export const isWorking = ({ endtime, type }: TaskRow): boolean =>
   endtime === undefined && !/proxy|shell/.test(type)
 

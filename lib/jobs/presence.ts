@@ -1,4 +1,4 @@
-/** Notices that Jarvis was away from its open jobs for so long that their approvals have lapsed. */
+/** Detects that Jarvis was away from its open jobs for so long that their approvals have lapsed. */
 import { type Clock, hours, minutes } from '../base/clock.ts'
 import { duration } from '../base/format.ts'
 import type { JobStore } from './store.ts'

@@ -180,7 +180,8 @@ const windUp = async (site: JobSite, context: WindUpContext<OverInput>): Promise
       text: `${label} is incomplete, and must not be started.${whereSaved(context)}`,
       followUp: followUpIn(site.id, 'Restore that state', 'guest_restore_over', back),
     }
-  const isLeftAlone = replacements === Number(isWhole) && !events.includes('started')
+  const isLeftAlone =
+    mark !== undefined && replacements === Number(isWhole) && !events.includes('started')
   const power = wasRunning ? await leaveRunning(site, context, original, isLeftAlone) : undefined
   const state = isWhole ? `is restored.${whereSaved(context)}` : 'is not restored.'
   return {

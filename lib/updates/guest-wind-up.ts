@@ -42,9 +42,10 @@ export const windUpUpdate = async (site: JobSite, context: Context): Promise<Lef
   if (result) return { key, text: '', followUp: result.outcome === 'failed' ? again : undefined }
 
   const install = stepName(INSTALL, guest)
-  // Trying a step again makes it forget that it has begun.
+  // A step that is tried again forgets that it has begun, and earlier releases did not store that.
+  const isUncertain = job.by.continuedBy !== undefined || !guest.mark
   const mayHaveInstalled =
-    context.savedBy(install) !== undefined || (job.by.continuedBy && stepOf(install)?.attempt !== 0)
+    context.savedBy(install) !== undefined || (isUncertain && stepOf(install)?.attempt !== 0)
   if (!way || !mayHaveInstalled) {
     const text = `Nothing was installed in ${label}.`
     return { key, text, isAsBefore: true, followUp: again }
@@ -91,7 +92,7 @@ const describeChanged = async (
   const replacements = events.filter((event) => event === 'replaced').length
   // Only the rollback shuts a guest down, and the owner may have done so after it.
   const isOffByJob = context.savedBy(back) !== undefined && !recall(context, back, 'is started')
-  const isSafe = isOffByJob && replacements === Number(isBack)
+  const isSafe = mark !== undefined && isOffByJob && replacements === Number(isBack)
   const power = await leaveRunning(site, context, ref, isSafe)
   if (isBack)
     return {

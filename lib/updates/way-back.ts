@@ -26,7 +26,7 @@ export const nameOfWay = (way: WayBack): string =>
     ? `the snapshot ${way.snapshot}`
     : `the backup ${harmless(way.restore.backup.volid, 200)}`
 
-/** Whoever has shut the guest down in Proxmox wants it neither updated nor started by a rollback. */
+/** An owner who has shut the guest down in Proxmox wants it neither updated nor started by a rollback. */
 export const claimOf = (guest: ApprovedGuest, way: WayBack, room: readonly Room[] = []): Claim => {
   const notSince = { mark: guest.mark, events: ['stopped'] } as const
   if ('snapshot' in way)

@@ -132,6 +132,7 @@ export const backupPrune = defineActionTool({
       const state = isSavedState(one) ? ' (the state before a restore)' : ''
       return `${going.includes(one) ? '-' : ' '} ${harmless(one.volid, 200)}${why ? ` (stays: ${why})` : state}`
     }
+    let hasRun = false
     const freed = bytes(going.reduce((sum, { size = 0 }) => sum + size, 0))
     return {
       label,
@@ -152,6 +153,7 @@ export const backupPrune = defineActionTool({
           : `Nothing to delete: the retention keeps every backup of ${label} that may go.`,
       code: going.length > 0 ? undefined : 'nothing-to-mend',
       run(signals) {
+        hasRun = true
         const options = { staying: staying.map(({ volid }) => volid), signal: signals.closing }
         const calls = going.map(({ volid }) => ({
           text: volid,
@@ -162,10 +164,11 @@ export const backupPrune = defineActionTool({
       async readBack() {
         const left = await list()
         const undeleted = going.filter(({ volid }) => left.some((one) => one.volid === volid))
-        return {
-          asExpected: undeleted.length === 0,
-          text: `${count(going.length - undeleted.length, 'backup')} of ${label} deleted, ${left.length} left on ${storage}.`,
-        }
+        // After a restart, the plan is made anew from what is left.
+        const text = hasRun
+          ? `${count(going.length - undeleted.length, 'backup')} of ${label} deleted, ${left.length} left on ${storage}.`
+          : `There are ${count(left.length, 'backup')} of ${label} left on ${storage}, and ${undeleted.length} of them should go.`
+        return { asExpected: undeleted.length === 0, text }
       },
     }
   },

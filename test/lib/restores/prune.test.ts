@@ -1,0 +1,95 @@
+/** Whose backups a prune counts and deletes. */
+import * as assert from 'uvu/assert'
+import { days, seconds } from '../../../lib/base/clock.ts'
+import { SAVED_STATE_NOTE } from '../../../lib/proxmox/storage.ts'
+import { addBackup, BACKUPS } from '../../simulate/cluster.ts'
+import { jobSuite } from '../../support/job-scene.ts'
+import { approveCall } from '../../support/run-job.ts'
+
+const { test, open } = jobSuite('prune')
+const keeping = (keep) => ['backup_prune', { vmid: 302, storage: BACKUPS, keep }]
+const volidsOf = (backups) => backups.map(({ volid }) => volid)
+
+test('the backups of another guest with the VMID neither count nor go', async () => {
+  const s = await open('foreign')
+  const [foreign, newest, second] = s.backups()
+  assert.is((await s.call(...keeping({ last: 2 }))).state, 'done')
+  assert.equal(volidsOf(s.backups()), volidsOf([foreign, newest, second]))
+  await s.call(...keeping({ last: 1 }))
+  assert.equal(volidsOf(s.backups()), volidsOf([foreign, newest]))
+})
+
+test('a backup whose owner cannot be read stays', async () => {
+  const s = await open()
+  const [newest, unreadable] = s.backups()
+  const { get } = s.scene.jarvis.sites.home.proxmox
+  s.scene.jarvis.sites.home.proxmox.get = (path, params, options) =>
+    params?.volume === unreadable.volid
+      ? Promise.reject(new Error('wrong key'))
+      : get(path, params, options)
+  await s.call(...keeping({ last: 1 }))
+  assert.equal(volidsOf(s.backups()), volidsOf([newest, unreadable]))
+})
+
+test('a saved state stays for a week even without its protection, and takes no place', async () => {
+  const s = await open()
+  const [saved, good] = s.backups()
+  saved.notes = `wiki, ${SAVED_STATE_NOTE}`
+  const newest = addBackup(s.world, s.world.guest(302), s.scene.clock.now())
+  await s.call(...keeping({ last: 2 }))
+  assert.equal(volidsOf(s.backups()), volidsOf([newest, saved, good]))
+  await s.call(...keeping({ last: 1 }))
+  assert.equal(volidsOf(s.backups()), volidsOf([newest, saved]))
+  await s.away(days(7))
+  await s.call(...keeping({ last: 1 }))
+  assert.equal(volidsOf(s.backups()), [newest.volid])
+})
+
+test('it stops when a backup that should stay has gone', async () => {
+  const s = await open()
+  const [newest, , oldest] = s.backups()
+  const pruning = s.call(...keeping({ last: 1 }))
+  const { volumes } = s.world.storage(BACKUPS)
+  s.scene.onMove = () => volumes.includes(newest) && volumes.splice(volumes.indexOf(newest), 1)
+  assert.match((await pruning).text, 'is gone or damaged')
+  await s.scene.pass(seconds(10))
+  assert.equal(volidsOf(s.backups()), [oldest.volid])
+})
+
+test('one that a restart has cut off claims no deletions that it cannot know of', async () => {
+  const s = await open()
+  s.scene.onMove = () => s.tasksOn().includes('imgdel') && s.scene.kill()
+  approveCall(s.scene.jarvis, ...keeping({ last: 1 })).catch(() => {})
+  await s.scene.pass(seconds(10))
+  s.scene.onMove = undefined
+  await s.away(0)
+  await s.scene.pass(seconds(10))
+  const { state, text } = s.scene.jarvis.tools.last('backup/302')
+  assert.equal([state, s.backups().length], ['unknown', 2])
+  assert.match(text, /2 backups of 302 wiki left on cluster-backup, and 1 of them should go\./)
+})
+
+test('among its own backups it keeps what Proxmox would', async () => {
+  const s = await open()
+  for (let day = 4; day < 120; day += 5)
+    addBackup(s.world, s.world.guest(302), s.scene.clock.now() - days(day))
+  const keep = { last: 1, daily: 2, weekly: 3, monthly: 2 }
+  const marks = await s.asRoot('GET', `/nodes/pve/storage/${BACKUPS}/prunebackups`, {
+    vmid: '302',
+    'prune-backups': 'keep-last=1,keep-daily=2,keep-weekly=3,keep-monthly=2',
+  })
+  await s.call(...keeping(keep))
+  const kept = volidsOf(marks.filter(({ mark }) => mark === 'keep'))
+  assert.equal([kept.length, volidsOf(s.backups()).sort()], [8, kept.sort()])
+})
+
+test('restores and tests pass over a newer backup of another guest, on any node', async () => {
+  const s = await open('foreign')
+  const [foreign, own] = s.backups()
+  for (const tool of ['guest_restore_over', 'guest_restore', 'backup_test'])
+    assert.match((await s.plan(tool, { vmid: 302 })).plan.before, own.volid)
+  const elsewhere = { vmid: 302, node: 'agent1', backup: foreign.volid }
+  assert.match((await s.call('backup_test', elsewhere)).text, 'of another guest')
+})
+
+test.run()
