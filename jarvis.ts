@@ -27,6 +27,7 @@ import { createClaudeFor } from './lib/wiring/claude.ts'
 import { openClusterJobs, scheduleClusterJobs } from './lib/wiring/cluster-jobs.ts'
 import { openContextFiles, publishAfterScans } from './lib/wiring/context-files.ts'
 import { openEnvironments, scheduleEnvironments } from './lib/wiring/environments.ts'
+import { watchFailedJobs } from './lib/wiring/failed-jobs.ts'
 import { watchForIncidents } from './lib/wiring/incidents.ts'
 import { openJobs, recoverJobs } from './lib/wiring/jobs.ts'
 import { configuredMachines, type Machines, openSsh } from './lib/wiring/machines.ts'
@@ -220,6 +221,7 @@ export const createServices = (connected: Connected, onStop: OnStop): Services =
   publishAfterScans(acting)
   const repairs = openRepairs(acting, onStop)
   const services = { ...acting, ...repairs }
+  watchFailedJobs(services, onStop)
   const { chat, sessions } = openChat(services, createRules(services), onStop)
   // Conversations first: the end of an approval would continue the one that waits for it.
   onStop(endWorkWithRights(connected, [chat, core.jobs, tools]))

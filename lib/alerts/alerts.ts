@@ -19,6 +19,7 @@ import { createDelivery } from './deliver.ts'
 import { type FullDiskOptions, listenForFullDisk } from './full-disk.ts'
 import { createIncidentAlerts, type IncidentAlertsOptions, type Queue } from './incident-alerts.ts'
 import { maskedMessage } from './masked-message.ts'
+import { createMissedAlarms } from './missed-alarms.ts'
 import { missedOrderMessage } from './order-alert.ts'
 import { type Alert, createOutbox } from './outbox.ts'
 import { afterQuietHours, type QuietHours } from './quiet-hours.ts'
@@ -205,7 +206,17 @@ export const createAlerts = (options: AlertsOptions): Alerts => {
       delivery.wake()
     })
 
+  const sendMissedAlarms = createMissedAlarms({
+    outbox,
+    problems: options.problems,
+    alarm(id) {
+      const incident = findIncident(id)
+      if (incident) db.tx(() => incidentAlerts.opened(incident))
+    },
+  })
+
   const listen = () => [
+    bus.on('cluster.polled', () => unlessFull(sendMissedAlarms, () => undefined)),
     onIncident('incident.opened', incidentAlerts.opened),
     onIncident('incident.changed', (found, { isWorse }) => incidentAlerts.changed(found, isWorse)),
     onIncident('incident.escalated', (found, { text }) => incidentAlerts.escalated(found, text)),

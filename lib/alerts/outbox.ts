@@ -180,6 +180,10 @@ export const createOutbox = ({ db, clock, mustWait }: OutboxOptions) => {
     /** Cancels the messages that wait about an incident, because newer ones take their place. */
     withdraw: (incident: number): Withdrawn[] =>
       cancelWaiting('incident = :incident', { incident }, 'replaced'),
+    /** Whether a message about the incident was queued at `since` (ms) or later. */
+    hasAbout: (incident: number, since: number): boolean =>
+      db.first('select 1 from alerts where incident = ? and made_at >= ?', [incident, since]) !==
+      undefined,
     /** By channel: what the last message about an incident that has left was about. */
     lastSent: (incident: number): Map<number, Topic> =>
       new Map(

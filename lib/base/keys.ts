@@ -13,6 +13,7 @@ export type KeyKind =
   | 'check'
   | 'backup'
   | 'updates'
+  | 'job'
   | 'backup-server'
   | 'memory'
   | 'claude'

@@ -6,15 +6,15 @@ import { duration } from '../base/format.ts'
 import { paths } from '../base/urls.ts'
 import type { Question, Run, RunState } from './types.ts'
 
-/** Nobody needs to hear of a run that was stopped. */
-const ENDINGS: Partial<Record<RunState, string>> = {
-  done: 'is done',
-  failed: 'has failed',
+const FAILURES: Partial<Record<RunState, string>> = {
   login: 'needs a login',
   budget: 'has reached its budget',
   turns: 'has reached its turn limit',
   lost: 'was interrupted',
 }
+
+/** How a run has ended badly, for the incident of its job. */
+export const failureOf = ({ state }: Run): string => FAILURES[state] ?? 'has failed'
 
 /** Questions of one run within an hour. Those that a person has allowed do not count. */
 const MOST_ALERTS = 10
@@ -54,15 +54,11 @@ export const createRunAlerts = (
     },
     nearLimit: (run: Run, text: string) =>
       about(run, 'is near its limit', { topic: 'warning', severity: 'warn', text }),
+    /** A failure is told by the incident of its job. */
     ended(run: Run) {
-      const what = ENDINGS[run.state]
-      if (!what || run.options.inTerminal) return
+      if (run.state !== 'done' || run.options.inTerminal) return
       const text = `Run ${run.id} has cost $${run.usd.toFixed(2)} and is ready for review.`
-      about(run, what, {
-        topic: 'approval',
-        severity: run.state === 'done' ? 'info' : 'warn',
-        text,
-      })
+      about(run, 'is done', { topic: 'approval', severity: 'info', text })
     },
     loginEnds: (environment: string, leftMs: number) =>
       void tell({

@@ -9,7 +9,7 @@ import { days } from '../base/clock.ts'
 import { AppError, messageOf } from '../base/errors.ts'
 import { createMask } from '../base/mask/mask.ts'
 import type { Db } from '../db/db.ts'
-import type { JobRequester } from '../jobs/types.ts'
+import type { Job, JobRequester } from '../jobs/types.ts'
 import type { CommandPolicy } from '../safety/commands/command-policy.ts'
 import type { KillSwitch } from '../safety/kill-switch.ts'
 import { driverOf, requireSupport } from './agents/driver.ts'
@@ -72,6 +72,8 @@ export type Claude = {
   remove(run: number): Promise<void>
   /** Once the server listens: takes up what a restart has interrupted. Call it before `Jobs.recover`. */
   recover(server: Listening): void
+  /** Undefined if the run was deleted. */
+  runOfJob(job: Pick<Job, 'input'>): Run | undefined
   /** Sends an alert about a question that did not become an approval. */
   announce(question: Question): void
   /** Whether a new question may cause an alert or an approval. */
@@ -262,6 +264,7 @@ export const createClaude = (options: ClaudeOptions): Claude => {
       questions.recover()
       runJobs.recover()
     },
+    runOfJob: ({ input }) => store.find((input as { run: number }).run),
     announce: ({ run }) => alerts.asks(find(run)),
     admitAlert: (asked) => alerts.admit(find(asked.run), asked, store.questions(asked.run)),
     onQuestion(listener) {

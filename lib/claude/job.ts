@@ -184,6 +184,11 @@ export const createRunJobs = (options: RunJobsOptions, parts: Parts) => {
         isOpenEnded: true,
       },
     ],
+    // Somebody has stopped it, or has seen it end in their terminal.
+    reportsItself({ input }) {
+      const run = store.find((input as Input).run)
+      return run?.state === 'interrupted' || run?.options.inTerminal === true
+    },
     onEnd({ input, state, text = '' }) {
       const run = store.find((input as Input).run)
       if (run && !run.endedAt) abandon(run, state === 'failed' ? text : undefined)

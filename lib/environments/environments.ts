@@ -141,7 +141,8 @@ export const createEnvironments = (options: EnvironmentsOptions): Environments =
     findUse: (environment) => findUse(shell, hostNameOf(environment)),
     wasReplaced: (environment) => wasReplaced(services, environment),
   })
-  const kinds = defineKinds(services)
+  const beingDeleted = new Set<string>()
+  const kinds = defineKinds(services, beingDeleted)
   for (const kind of Object.values(kinds)) jobs.register(kind)
 
   const openJob = ({ name }: Pick<Environment, 'name'>) => jobs.openOn(targetOf(name))
@@ -202,7 +203,8 @@ export const createEnvironments = (options: EnvironmentsOptions): Environments =
       if (open?.kind === kinds.destroy.kind) return open
       if (open) {
         jobs.cancel(open.id, by)
-        await jobs.ended(open.id)
+        beingDeleted.add(environment.id)
+        await jobs.ended(open.id).finally(() => beingDeleted.delete(environment.id))
       }
       const { id, settings } = environment
       return jobs.start(kinds.destroy, { id, settings, backups }, by)

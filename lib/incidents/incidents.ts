@@ -17,7 +17,7 @@ import type { Db } from '../db/db.ts'
 import type { Events } from '../events/types.ts'
 import { lookForProblems, type Problem } from '../problems/problems.ts'
 import { kindInfo } from '../problems/registry.ts'
-import type { OwnFailure, Scene } from '../problems/types.ts'
+import type { FailedJob, OwnFailure, Scene } from '../problems/types.ts'
 import type { GuestEnds } from './guest-ends.ts'
 import { createHolds, type Holds } from './holds.ts'
 import { asItsSiteSees, problemIn } from './in-site.ts'
@@ -58,6 +58,10 @@ export type Incidents = {
   isOnHold(problem: Pick<Problem, 'kind' | 'object'>): boolean
   /** Adds a part of Jarvis that is created later to those whose failures are problems. */
   watchOwn(failures: IncidentsOptions['own']): void
+  /** Jobs are created later, too. */
+  watchJobs(failed: () => readonly FailedJob[]): void
+  /** Names what ends the incidents of an object, where no action on it tells. */
+  credit(object: string, by: string): void
   thresholds: ThresholdSettings
   restartPolicies: RestartPolicies
   sweep(): void
@@ -105,6 +109,7 @@ export type IncidentsOptions = {
   own(): readonly OwnFailure[]
 }
 
+const OF_NO_SITE = ['jarvis', 'check', 'backup-server', 'job']
 const KEEP_MS = days(365)
 /** Long enough for a service that restarts; the new reading still arrives before the problem counts. */
 const RECHECK_MS = seconds(10)
@@ -118,9 +123,10 @@ export const createIncidents = (options: IncidentsOptions): Incidents => {
   const recorder = createRecorder({ ...options, store })
   const { active, reload } = recorder
   const ownParts = [options.own]
+  let failedJobs = (): readonly FailedJob[] => []
   /** Undefined for an object of a site that was removed. */
   const watchOf = (object: string): Watch | undefined =>
-    object === 'jarvis' || isKeyOf('check', object) || isKeyOf('backup-server', object)
+    OF_NO_SITE.includes(parseKey(object).kind)
       ? watches[0]
       : watches.find(({ id }) => id === splitKey(object).site)
   const watches = sites.map(
@@ -149,6 +155,7 @@ export const createIncidents = (options: IncidentsOptions): Incidents => {
     storagesOf: watch.storagesOf,
     checks: watch.checks?.(),
     backupServers: watch === watches[0] ? options.backupServers?.() : undefined,
+    failedJobs: watch === watches[0] ? failedJobs() : undefined,
     restoreTests: watch.restoreTests?.(),
     isWorkedOn: watch.isWorkedOn,
     isCopy: watch.isCopy,
@@ -292,6 +299,13 @@ export const createIncidents = (options: IncidentsOptions): Incidents => {
     holds,
     isOnHold,
     watchOwn: (failures) => void ownParts.push(failures),
+    watchJobs(failed) {
+      failedJobs = failed
+    },
+    credit(object, by) {
+      for (const incident of active().values())
+        if (incident.object === object) recorder.credit(incident.id, by)
+    },
     thresholds,
     restartPolicies,
     sweep() {

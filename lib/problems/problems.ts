@@ -43,6 +43,7 @@ export const lookForProblems = (scene: Scene, all = rules): Look => {
     // Without the list of nodes, most rules find nothing.
     isOver: ({ kind, object }) =>
       (object === 'jarvis' ||
+        kind.startsWith('job.') ||
         kind.startsWith('check.') ||
         kind.startsWith('pbs.') ||
         isFresh(scene.snapshot.parts.resources, scene.now)) &&

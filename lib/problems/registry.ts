@@ -14,6 +14,7 @@ import { diskProblems } from './subjects/disks.ts'
 import { guestProblems } from './subjects/guests.ts'
 import { guestDownProblems } from './subjects/guests-down.ts'
 import { insideProblems } from './subjects/inside.ts'
+import { jobProblems } from './subjects/jobs.ts'
 import { loadProblems } from './subjects/loads.ts'
 import { networkProblems } from './subjects/network.ts'
 import { nodeProblems } from './subjects/nodes.ts'
@@ -33,6 +34,7 @@ export const subjects = [
   clusterProblems,
   nodeProblems,
   loadProblems,
+  jobProblems,
   guestDownProblems,
   guestProblems,
   checkProblems,

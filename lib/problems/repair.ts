@@ -13,7 +13,7 @@ export type RepairScene<Problem = Found> = {
   /** Everything that is wrong now with the same object. */
   problems: readonly Problem[]
   problemsOf?: ((object: string) => readonly Problem[]) | undefined
-  /** How often this runbook has run without success since the problem came. */
+  /** How often the calls of this runbook were carried out in vain since the problem came. */
   failures?: (() => number) | undefined
   /** The address that wakes a node: configured or learnt. */
   macOf?: ((node: string) => string | undefined) | undefined

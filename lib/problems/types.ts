@@ -48,6 +48,23 @@ export type Finding = {
   command?: string | undefined
   /** What to restart in its guest; empty = the guest itself. */
   restarts?: readonly Owner[] | undefined
+  /** Its one button, where its kind alone does not tell. */
+  button?: FindingButton | undefined
+}
+
+/** `path` takes a POST, unless it is a page. */
+export type FindingButton = { text: string; path: string; isPage?: true }
+
+/** A job that ended badly, and that nobody has dealt with yet. */
+export type FailedJob = Pick<Finding, 'says' | 'nextStep' | 'button'> & {
+  id: number
+  title: string
+  endedAt: number | undefined
+  reason: string | undefined
+  /** The state that it left, in sentences. */
+  left: string | undefined
+  /** It has left no guest or node off or broken. */
+  isHarmless: boolean
 }
 
 /** What a rule says of an object that it has already named; `warn` unless it says otherwise. */
@@ -78,6 +95,8 @@ export type Scene<Own extends string = never> = {
   checks?: readonly CheckState[] | undefined
   /** Only the first site has them. */
   backupServers?: readonly BackupServerState[] | undefined
+  /** Those of all sites; only the first site has them. */
+  failedJobs?: readonly FailedJob[] | undefined
   /** The storages that hold the disks of a guest. */
   storagesOf?: ((vmid: Vmid) => readonly string[] | undefined) | undefined
   /** The result that counts for each guest. */

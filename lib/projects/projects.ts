@@ -45,6 +45,7 @@ export const createProjects = (options: Options) => {
     kind: 'projects.scan',
     target: () => TARGET,
     title: () => 'Scan for projects',
+    continuesAfterAbsence: true,
     steps: () => [{ name: 'Search the hosts', run, isDone: () => false, timeoutMs: hours(12) }],
   })
   jobs.register(job)

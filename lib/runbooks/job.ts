@@ -7,7 +7,7 @@ import { AppError, type OutcomeCode } from '../base/errors.ts'
 import { type SiteId, siteOfKey } from '../base/sites.ts'
 import type { Incidents } from '../incidents/incidents.ts'
 import { defineJob, type Job, type JobKind, type JobStep } from '../jobs/types.ts'
-import { createToolSteps, LOOK_EVERY_MS, type ToolStepOptions } from './tool-step.ts'
+import { createToolSteps, hasActed, LOOK_EVERY_MS, type ToolStepOptions } from './tool-step.ts'
 import type { RunbookInput } from './types.ts'
 
 export const RUNBOOK_JOB = 'runbook'
@@ -18,6 +18,7 @@ export type RunbookJobOptions = ToolStepOptions & {
   /** Reads a site again now. */
   refresh(site: SiteId): Promise<void>
   onEnd(job: Job, code?: OutcomeCode): void
+  reportsItself(job: Job, code?: OutcomeCode): boolean
   /** Receives the approval that each job waits for, by job. */
   awaited: Map<number, number>
 }
@@ -36,12 +37,12 @@ export const createRunbookJob = (options: RunbookJobOptions): JobKind<RunbookInp
     timeoutMs: hours(2),
     isDone: ({ input }) => isOver(input.problem),
     async run({ input, signal }) {
-      const until = clock.now() + (input.overWithinMs ?? 0)
+      const until = clock.monotonic() + (input.overWithinMs ?? 0)
       for (let next = 0; !isOver(input.problem); ) {
-        if (clock.now() >= until) throw new AppError('failed', 'The problem persists.')
-        if (clock.now() >= next) {
+        if (clock.monotonic() >= until) throw new AppError('failed', 'The problem persists.')
+        if (clock.monotonic() >= next) {
           await options.refresh(siteOfKey(input.object)).catch(() => undefined)
-          next = clock.now() + REFRESH_EVERY_MS
+          next = clock.monotonic() + REFRESH_EVERY_MS
         }
         await sleep(clock, LOOK_EVERY_MS, signal)
       }
@@ -62,6 +63,15 @@ export const createRunbookJob = (options: RunbookJobOptions): JobKind<RunbookInp
       starter.kind === 'person' && (starter.name !== by.name || starter.scope !== by.scope)
         ? `This repair acts in the name of ${starter.name} (${starter.scope}). Start it again from its incident.`
         : undefined,
+    async windUp({ job, input, savedBy }) {
+      const calls = job.steps.slice(0, input.steps.length)
+      const done = calls.filter(({ name, state }) => state === 'done' && hasActed(savedBy(name)))
+      if (done.length === 0 || calls.every(({ state }) => state === 'done')) return undefined
+      return {
+        text: `Only a part of the repair has run. ${done.map(({ text }) => text).join(' ')}`,
+      }
+    },
+    reportsItself: options.reportsItself,
     onEnd: options.onEnd,
   })
 }

@@ -16,6 +16,7 @@ import type { Incidents, PresentProblem } from '../incidents/incidents.ts'
 import type { Jobs } from '../jobs/jobs.ts'
 import type { Job, JobRequester } from '../jobs/types.ts'
 import { sentenceOf } from '../problems/problems.ts'
+import { kindInfo } from '../problems/registry.ts'
 import type { Level } from '../safety/levels.ts'
 import type { ToolExecutor } from '../tools/types.ts'
 import { inputOf, isAwaitingReading, isExhausted } from './attempts.ts'
@@ -25,7 +26,7 @@ import type { OwnRunbook, OwnRunbooks } from './own-runbooks.ts'
 import { createPreconditions } from './preconditions.ts'
 import { runbooks as allRunbooks } from './registry.ts'
 import { stepIn } from './step-in-site.ts'
-import { hasActed, RUNBOOK_CALLER, type ToolStepOptions } from './tool-step.ts'
+import { actionOf, hasActed, RUNBOOK_CALLER, type ToolStepOptions, wasHeld } from './tool-step.ts'
 import type { Runbook, RunbookScene, ToolStep } from './types.ts'
 
 export type RunbookPlan = {
@@ -99,18 +100,28 @@ export const createRunbooks = (options: RunbooksOptions): Runbooks => {
     [object, problem]
       .flatMap((target) => jobs.list({ kind: RUNBOOK_JOB, target, limit: 20 }))
       .sort((a, b) => b.id - a.id)
+  const savedBy = ({ id, steps }: Job): unknown[] => steps.map(({ name }) => jobs.saved(id, name))
+  /** Another job held its target, so it has tried nothing. */
+  const hasGivenWay = (job: Job): boolean =>
+    job.state === 'failed' && savedBy(job).some(wasHeld) && !savedBy(job).some(hasActed)
+  /** Its calls were carried out, and did not help. One that could not run, or may not have, is no reason for a harsher one. */
+  const hasRunInVain = (job: Job): boolean => {
+    const actions = savedBy(job).slice(0, inputOf(job).steps.length).map(actionOf)
+    const states = actions.map((id) => (id === undefined ? undefined : tools.action(id)?.state))
+    const hasRunAll = states.every((state) => state === 'done' || state === 'warnings')
+    return job.state === 'failed' && (hasRunAll || states.includes('failed'))
+  }
   /** Three failed units of a node are three problems, each with attempts of its own. */
   const attemptsOf = (problem: string, object: string, runbook: string): Job[] =>
     jobsFor(problem, object).filter(
-      (job) => inputOf(job).runbook === runbook && inputOf(job).problem === problem,
+      (job) =>
+        inputOf(job).runbook === runbook && inputOf(job).problem === problem && !hasGivenWay(job),
     )
   const failuresOf = ({ id, object, incident }: PresentProblem, runbook: string): number => {
     const { times } = incidents.find(incident) ?? {}
     return attemptsOf(id, object, runbook).filter(
       (job) =>
-        job.state === 'failed' &&
-        inputOf(job).incident === incident &&
-        inputOf(job).times === times,
+        hasRunInVain(job) && inputOf(job).incident === incident && inputOf(job).times === times,
     ).length
   }
   const jobOf: Runbooks['jobOf'] = (incident, object) =>
@@ -119,6 +130,10 @@ export const createRunbooks = (options: RunbooksOptions): Runbooks => {
     )
 
   const awaited = new Map<number, number>()
+  /** By incident: the jobs that were open when its runbook gave way. One of them holds its target. */
+  const holders = new Map<number, number[]>()
+  const isStillHeld = ({ incident }: PresentProblem): boolean =>
+    holders.get(incident)?.every((id) => jobs.find(id)?.state === 'running') ?? false
   /** A job that only waits for an approval does not hold up the other problems of its object. */
   const isTaken = ({ id, object }: PresentProblem): boolean => {
     const open = jobs.openOn(id) ?? jobs.openOn(object)
@@ -152,6 +167,8 @@ export const createRunbooks = (options: RunbooksOptions): Runbooks => {
     if (state === undefined || state === 'resolved' || state === 'dismissed') return
     const text = `${title}: ${job.text ?? job.state} (job ${job.id})`
     incidents.note(incident, text, RUNBOOK_CALLER.name)
+    const others = code === 'held' ? jobs.open().map(({ id }) => id) : []
+    if (others.length > 0) holders.set(incident, others)
     const isVeto = isVetoed(job, code)
     const attempts = attemptsOf(problem, object, runbook)
     if (isVeto || code === 'unanswered' || isExhausted(attempts, clock.now()))
@@ -161,7 +178,18 @@ export const createRunbooks = (options: RunbooksOptions): Runbooks => {
   const onEnd = (job: Job, code?: OutcomeCode) =>
     job.state === 'done' ? reportRepair(job) : reportFailure(job, code)
 
-  const kind = createRunbookJob({ ...options, onEnd, awaited })
+  /** Its incident has the failure in its timeline, and sends the alerts. */
+  const reportsItself = (job: Job, code?: OutcomeCode): boolean => {
+    const incident = incidents.find(inputOf(job).incident)
+    // The problem is gone or accepted, but a half-done repair may have left another one.
+    if (!incident || incident.state === 'resolved' || incident.state === 'dismissed')
+      return !savedBy(job).some(hasActed)
+    if (job.by.kind === 'machine' || code === 'denied' || code === 'unanswered') return true
+    // Nobody was alerted to advice, and nobody tries again what a person has started.
+    return incident.severity !== 'info' && !kindInfo(incident.kind).isAdvice
+  }
+
+  const kind = createRunbookJob({ ...options, onEnd, reportsItself, awaited })
   jobs.register(kind)
 
   // The owner knows best, so what they wrote comes first.
@@ -226,7 +254,7 @@ export const createRunbooks = (options: RunbooksOptions): Runbooks => {
     const plan = planFor(problem, runbooks)
     const incident = plan && startsByItself(plan) ? incidents.find(problem.incident) : undefined
     if (!plan || !incident || incident.state === 'escalated' || !mayRepair()) return undefined
-    if (isTaken(problem) || isWithPerson(problem)) return undefined
+    if (isTaken(problem) || isStillHeld(problem) || isWithPerson(problem)) return undefined
     const attempts = attemptsOf(problem.id, problem.object, plan.runbook.name)
     return isAwaitingReading(attempts, incident) ? undefined : plan
   }
@@ -284,7 +312,10 @@ export const createRunbooks = (options: RunbooksOptions): Runbooks => {
 
   const stopListening = [
     bus.on('cluster.polled', look),
-    bus.on('incident.ended', ({ incident }) => preconditions.forget(incident)),
+    bus.on('incident.ended', ({ incident }) => {
+      preconditions.forget(incident)
+      holders.delete(incident)
+    }),
     // The action may have removed what a repair waits for, such as a lock.
     bus.on('action.finished', ({ target }) => {
       for (const { incident } of incidents.problemsOf(target)) preconditions.hurry(incident)

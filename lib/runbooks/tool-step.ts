@@ -1,12 +1,13 @@
 /** One step of a runbook: calls a tool, waits for its approval, and follows the action to its end. */
 
 import { isDeepStrictEqual } from 'node:util'
-import { type Clock, hours, sleep } from '../base/clock.ts'
-import { AppError } from '../base/errors.ts'
+import { type Clock, hours, minutes, sleep } from '../base/clock.ts'
+import { AppError, errorText } from '../base/errors.ts'
 import type { Bus } from '../base/event-bus.ts'
 import { formerToolTitles } from '../compat/former-tool-titles.ts'
 import type { Events } from '../events/types.ts'
 import type { Incidents } from '../incidents/incidents.ts'
+import { mayPass, patiently } from '../jobs/patience.ts'
 import type { JobRequester, JobStep, StepContext } from '../jobs/types.ts'
 import type { Approval, Approvals } from '../safety/approvals.ts'
 import type { Requester } from '../tools/action-store.ts'
@@ -36,13 +37,23 @@ export const RUNBOOK_CALLER: Requester = {
 export const LOOK_EVERY_MS = 500
 /** An approval is open for a day. */
 const STEP_MS = hours(25)
+/** How long a call is repeated that fails on a read, or on a node that does not answer. */
+const PATIENCE_MS = minutes(10)
 
 /** What a step has begun; stored so that it goes on after a restart. */
-type Begun = { since: number; approval?: number | undefined; action?: number | undefined }
+type Begun = {
+  since: number
+  approval?: number | undefined
+  action?: number | undefined
+  /** It was refused, because another job holds its target. */
+  wasHeld?: true
+}
 type Context = StepContext<RunbookInput>
 
-/** Whether a step has started an action, by what it has saved. */
-export const hasActed = (saved: unknown): boolean => Boolean((saved as Begun | undefined)?.action)
+/** The action that a step has started, by what it has saved. */
+export const actionOf = (saved: unknown): number | undefined => (saved as Begun | undefined)?.action
+export const hasActed = (saved: unknown): boolean => actionOf(saved) !== undefined
+export const wasHeld = (saved: unknown): boolean => (saved as Begun | undefined)?.wasHeld === true
 
 /** `1. Start a guest` */
 const titleOf = ({ tool }: ToolStep) => toolNamed(tool)?.title ?? tool
@@ -73,9 +84,19 @@ export const createToolSteps = (
       context: `job/${context.job}`,
       reason: context.input.text,
     })
-    if (result.state === 'refused' && isNeeded(context) && result.error?.code !== 'nothing-to-mend')
-      throw result.error ?? new AppError('failed', result.text)
+    const { state, text, error = new AppError('failed', text) } = result
+    if (error.code === 'held') context.save({ since, wasHeld: true } satisfies Begun)
+    const hasNotRun = state === 'refused' || (state === 'failed' && mayPass(error))
+    if (hasNotRun && isNeeded(context) && error.code !== 'nothing-to-mend')
+      // An hourly limit does not pass within minutes.
+      throw error.kind === 'busy' ? new AppError('conflict', errorText(error)) : error
     return { since, approval: result.approval?.id, action: result.id }
+  }
+
+  const callPatiently = (step: ToolStep, context: Context): Promise<Begun> => {
+    const onPause = ({ message }: AppError) => context.report(`tries again: ${message}`)
+    const patience = { clock, signal: context.signal, limitMs: PATIENCE_MS, onPause }
+    return patiently(patience, () => call(step, context))
   }
 
   /** An action is recorded before it has an effect, so without a record nothing was done. */
@@ -139,7 +160,7 @@ export const createToolSteps = (
     // `run` goes on with what it has saved.
     isDone: () => false,
     async run(context) {
-      const begun = begunBeforeRestart(step, context) ?? (await call(step, context))
+      const begun = begunBeforeRestart(step, context) ?? (await callPatiently(step, context))
       context.save(begun)
       const { approval } = begun
       let { action } = begun

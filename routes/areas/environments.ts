@@ -13,6 +13,7 @@ export const routes = (): Route[] => [
   jobs.cancel,
   jobs.retry,
   jobs.skip,
+  jobs.followUp,
   live.jobStream,
 
   // Environments

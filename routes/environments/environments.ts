@@ -112,7 +112,9 @@ const pageOf = (
     ...(job ? logOf(app, job, step) : { log: '' }),
     isLogChosen: step !== undefined,
     usage: usageOf(app),
-    canSkip: job ? viewOf(app, job).canSkip : false,
+    canSkip: job ? app.jobs.canSkip(job) : false,
+    canRetry: job ? app.jobs.canRetry(job) : false,
+    followUp: job && viewOf(app, job).followUp,
     jobs: job
       ? jobs
           .list({ target: job.target, limit: SHOWN_JOBS })

@@ -1,5 +1,6 @@
 /** What pages offer against an incident: its runbook, and the commands for a person. */
 import { siteOfKey } from '../../lib/base/sites.ts'
+import { paths } from '../../lib/base/urls.ts'
 import { asItsSiteSees } from '../../lib/incidents/in-site.ts'
 import type { Incident } from '../../lib/incidents/store.ts'
 import { list } from '../../lib/problems/fact-rules.ts'
@@ -15,9 +16,10 @@ export const repairOffers =
   ({ incidents, runbooks }: Pick<AppContext, 'incidents' | 'runbooks'>): RepairOffers =>
   (incident, object) => {
     const problem = incidents.problemsOf(object).find((p) => p.incident === incident)
+    if (problem?.button) return problem.button
     const title = problem && runbooks.planFor(problem)?.runbook.title
     if (!title || runbooks.jobOf(incident, object)?.state === 'running') return undefined
-    return { incident, title }
+    return { text: title, path: paths.incidentAction(incident, 'repair') }
   }
 
 export const manualFix = (

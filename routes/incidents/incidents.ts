@@ -117,6 +117,7 @@ const pageOf = (c: Ctx, app: AppContext, incident: Incident): IncidentPage => {
     investigation: isPerson(c) ? app.investigations.of(incident.id) : undefined,
     approval: awaitedApproval(c, app, incident.id),
     manual: manualFix(app, incident),
+    button: problem?.button,
     isTemporary: kindInfo(incident.kind).persist !== undefined,
     ...repairOf(app, incident),
   }

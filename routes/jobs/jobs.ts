@@ -10,6 +10,8 @@ import type { Job } from '../../lib/jobs/types.ts'
 import { jobJson, jobPage, jobText, type ShownLog } from '../../views/jobs/job.ts'
 import { jobsJson, jobsPage, jobsText } from '../../views/jobs/jobs.ts'
 import type { JobView } from '../../views/jobs/steps.ts'
+import { actionOutcomes, answerAction, patienceFor } from '../cluster/actions.ts'
+import { actionDone } from '../cluster/schemas.ts'
 import type { AppContext } from '../context.ts'
 import { idFrom } from '../http/request.ts'
 import { type Ctx, sendJson, sendText } from '../http/respond.ts'
@@ -88,6 +90,8 @@ export const viewOf = ({ jobs, clock, config }: Shown, job: Job): JobView => ({
   timeZone: config.timeZone,
   job,
   canSkip: jobs.canSkip(job),
+  canRetry: jobs.canRetry(job),
+  followUp: job.needsAttention ? jobs.followUp(job)?.text : undefined,
 })
 
 /** The beginning and the end of the log: of the step with this number if it has begun, else of the whole job. */
@@ -100,7 +104,7 @@ export const logOf = ({ jobs }: Shown, job: Job, number: string | undefined): Sh
   return { log, step: step?.log && stepTitle(step) }
 }
 
-const change = (action: 'cancel' | 'retry' | 'skip') =>
+const change = (action: 'cancel' | 'retry' | 'skip' | 'follow-up') =>
   ({
     method: 'post',
     path: paths.jobAction(':id', action),
@@ -137,6 +141,25 @@ export const retry = route(
   ({ caller, params, body, done }, app) => {
     app.jobs.retry(find(app, params.id).id, caller, body.from)
     return done(...changed(app, params.id))
+  },
+)
+
+export const followUp = route(
+  {
+    ...change('follow-up'),
+    summary: 'Calls the tool that a job offers after it has ended badly. It may need an approval.',
+    response: actionDone,
+    outcomes: { ...actionOutcomes, 404: 'There is no such job.' },
+  },
+  async ({ c, caller, params }, app) => {
+    const job = find(app, params.id)
+    const { tool, args } = (job.needsAttention && app.jobs.followUp(job)) || {}
+    if (!tool)
+      throw new AppError('conflict', `Job ${job.id} offers no next step now.`, {
+        next: `See ${paths.job(job.id)}.`,
+      })
+    const result = await app.tools.call({ tool, args, caller, waitMs: patienceFor(c) })
+    return answerAction(c, result, () => '', paths.jobs())
   },
 )
 

@@ -10,6 +10,7 @@ export const job = () =>
     title: z.string(),
     state: z.enum(['running', 'done', 'failed', 'cancelled']),
     text: z.string().nullable().meta({ description: 'How it ended' }),
+    needsAttention: z.boolean().meta({ description: 'It ended badly, and has an open incident' }),
     by: z.string(),
     started: moment(),
     ended: moment().nullable(),

@@ -61,7 +61,7 @@ export const createJobPanels = (app: LiveContext, hub: Hub): JobPanels => {
 const stepsTopic = (app: LiveContext, id: number): Topic => {
   const block = liveBlock<JobView>({
     target: stepsId(id),
-    shown: ({ job, canSkip }) => [job.state, job.steps, job.text, canSkip],
+    shown: ({ job, canSkip, followUp }) => [job.state, job.steps, job.text, canSkip, followUp],
     html: (view) => String(jobSteps(view)),
     text: jobText,
     json: jobJson,

@@ -47,6 +47,8 @@ export type EnvironmentPage = {
   snapshots?: Got<SnapshotRow[]> | undefined
   usage: Usage
   canSkip: boolean
+  canRetry: boolean
+  followUp?: string | undefined
   /** Seconds that the last job of the same kind and name took. */
   tookBefore: number | undefined
   /** All its jobs, the newest first. */

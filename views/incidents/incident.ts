@@ -14,7 +14,7 @@ import { formLinks } from '../cluster/filters.ts'
 import { curvePanel } from '../cluster/graphs.ts'
 import { head, type PageBody, type Pair, pairs } from '../cluster/page-header.ts'
 import { whenOf } from '../cluster/time-range.ts'
-import { button } from '../components/button.ts'
+import { button, linkButton } from '../components/button.ts'
 import { panel } from '../components/panel.ts'
 import { iso } from '../components/panel-frame.ts'
 import { shown } from '../components/safe-text.ts'
@@ -27,7 +27,13 @@ import { diagnosisBlock } from './diagnosis.ts'
 import { keptNotesPanel } from './kept-notes.ts'
 import { fixJson, fixLines, type ManualFix, manualPanel, persistPanel } from './manual-fix.ts'
 import { muteForm, offForm, speakAgainForm } from './object-problems.ts'
-import { type AwaitedApproval, approvalForm, objectPage, remedyFor } from './remedy.ts'
+import {
+  type AwaitedApproval,
+  approvalForm,
+  type OfferedRepair,
+  objectPage,
+  remedyFor,
+} from './remedy.ts'
 import { entryText, steps } from './story.ts'
 
 export type IncidentPage = {
@@ -47,6 +53,8 @@ export type IncidentPage = {
   mayAct: boolean
   /** What the runbook for it does, if there is one. */
   repair?: string | undefined
+  /** The one button of a job that ended badly. */
+  button?: OfferedRepair | undefined
   /** Undefined once its problem is gone. */
   manual?: ManualFix | undefined
   /** Its repair ends with a reboot of the node. */
@@ -70,7 +78,7 @@ export const incidentPage = (m: IncidentPage): PageBody => {
       title: `${shown(i.name)} ${shown(i.says)}`,
       facts: [factsOf(m)],
     })}
-<div class="columns aside"><div>${i.endedAt === undefined ? nextPanel(m) : ''}${persistPanel(m)}${changesPanel(m.changes, m)}${manualPanel(m)}${m.investigation ? diagnosisBlock(m, m.investigation) : ''}${timelinePanel(m)}${m.mayAct ? keptNotesPanel(m.notes, m) : ''}</div>
+<div class="columns aside"><div>${i.endedAt === undefined ? nextPanel(m) : ''}${persistPanel(m)}${changesPanel(m.changes, m)}${i.kind === 'job.failed' ? '' : manualPanel(m)}${m.investigation ? diagnosisBlock(m, m.investigation) : ''}${timelinePanel(m)}${m.mayAct ? keptNotesPanel(m.notes, m) : ''}</div>
 <div>${evidencePanel(m)}${m.readings ? curvePanels(m, m.readings) : ''}${earlierPanel(m)}</div></div>
 ${updating('incidents', paths.incident(i.id))}
 ${formLinks([
@@ -166,8 +174,16 @@ const searchButton = ({ kind, state, object }: IncidentPage['incident']): Html |
     ? actionForm(parseKey(object).ref, 'find', { text: 'Find the newest backup that works' })
     : ''
 
+/** A job does not recover by itself, so there is nothing to mute or to wait for. */
+const answersToJob = ({ incident: i, button: main }: IncidentPage): Html => {
+  const href = objectPage(i.object) ?? paths.jobs()
+  return html`<div class="steps">${main ? remedyFor(i, undefined, main) : ''}${main?.path === href ? '' : linkButton({ text: 'View job', href })}
+<form method="post" action="${paths.incidentAction(i.id, 'dismiss')}">${button({ text: 'Dismiss', label: 'Dismiss: close this incident' })}</form></div>`
+}
+
 const answersTo = (m: IncidentPage): Html => {
   const { incident: i, canAsk } = m
+  if (i.kind === 'job.failed') return answersToJob(m)
   return html`<div class="steps">${mainButton(m)}${searchButton(i)}${canAsk && m.investigation?.job.state !== 'running' ? reasonForm(i) : ''}${offForm(i)}
 <form method="post" action="${paths.incidentAction(i.id, 'dismiss')}">${button({ text: 'Acknowledge', label: 'Acknowledge: no more alerts until it is resolved' })}</form></div>
 ${holdForm(m)}`

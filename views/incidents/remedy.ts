@@ -4,13 +4,14 @@ import { keyOf, parseKey } from '../../lib/base/keys.ts'
 import { paths } from '../../lib/base/urls.ts'
 import type { PresentProblem } from '../../lib/incidents/incidents.ts'
 import type { ProblemKind } from '../../lib/problems/registry.ts'
+import type { FindingButton } from '../../lib/problems/types.ts'
 import { denyButton } from '../components/approval-card.ts'
 import { type TierName, tierBadge } from '../components/badge.ts'
 import { button, linkButton } from '../components/button.ts'
 import { shown } from '../components/safe-text.ts'
 import type { Html } from '../layout.ts'
 
-type Remedy = { text: string; action: (ref: string) => string; isPage?: true }
+type Remedy = { text: string; action: (ref: string) => string; isPage?: true | undefined }
 
 const start: Remedy = { text: 'Start', action: (ref) => paths.guestAction(ref, 'start') }
 const backUp: Remedy = { text: 'Back up now', action: (ref) => paths.guestAction(ref, 'backup') }
@@ -44,6 +45,7 @@ export const objectPage = (object: string): string | undefined => {
   const [kind, ...rest] = object.split('/')
   const ref = rest.join('/')
   if (kind === 'guest') return paths.guest(ref)
+  if (kind === 'job') return paths.job(Number(ref))
   if (kind === 'check') return paths.services()
   if (kind === 'updates') return paths.updates()
   if (kind === 'backup-server') return paths.backupServers()
@@ -51,22 +53,23 @@ export const objectPage = (object: string): string | undefined => {
   return object === keyOf('storage', ref) ? paths.storage(ref) : undefined
 }
 
-type Problem = Pick<PresentProblem, 'kind' | 'object' | 'name' | 'severity' | 'state'>
+type Problem = Pick<PresentProblem, 'kind' | 'object' | 'name' | 'severity' | 'state' | 'button'>
 
-/** The runbook that a click would start for an incident. */
-export type OfferedRepair = { incident: number; title: string }
+/** What a click would start for an incident: its runbook, or the button of its problem. */
+export type OfferedRepair = FindingButton
 export type RepairOffers = (incident: number, object: string) => OfferedRepair | undefined
 
-const remedyOf = ({ incident, title }: OfferedRepair): Remedy => ({
-  text: shown(title),
-  action: () => paths.incidentAction(incident, 'repair'),
+const remedyOf = ({ text, path, isPage }: FindingButton): Remedy => ({
+  text: shown(text),
+  action: () => path,
+  isPage,
 })
 
 /** A form with one button, or a link: to `page`, else to the page of the object if it has one. */
 export const remedyFor = (
-  { kind, object, name, severity, state }: Problem,
+  { kind, object, name, severity, state, button: own }: Problem,
   page?: string,
-  repair?: OfferedRepair,
+  repair: OfferedRepair | undefined = own,
 ): Html | '' => {
   const remedy = remedies[kind] ?? (repair && remedyOf(repair))
   // The same fix has failed. The page of the incident has what is left, such as a revert.

@@ -92,13 +92,14 @@ export const jobText = (m: JobView): string =>
     '',
   ].join('\n')
 
-export const jobJson = ({ job }: JobView) => ({
+export const jobJson = ({ job }: Pick<JobView, 'job'>) => ({
   id: job.id,
   kind: job.kind,
   target: job.target,
   title: shown(job.title),
   state: job.state,
   text: job.text ? shown(job.text) : null,
+  needsAttention: job.needsAttention === true,
   by: shown(job.by.name),
   started: iso(job.startedAt),
   ended: isoOr(job.endedAt),

@@ -63,5 +63,5 @@ export const jobsText = (m: JobsPage): string =>
   m.jobs.length === 0 ? 'JOBS  None yet.\n' : `${table(m).text(m.jobs).join('\n')}\n`
 
 export const jobsJson = (m: JobsPage) => ({
-  jobs: m.jobs.map((job) => jobJson({ ...m, job, canSkip: false })),
+  jobs: m.jobs.map((job) => jobJson({ job })),
 })

@@ -4,7 +4,9 @@ import { html } from 'hono/html'
 import { stepTitle } from '../../lib/base/display-names.ts'
 import { duration } from '../../lib/base/format.ts'
 import { isKeyOf } from '../../lib/base/keys.ts'
+import { paths } from '../../lib/base/urls.ts'
 import type { Job, StepRow } from '../../lib/jobs/types.ts'
+import { button } from '../components/button.ts'
 import { glyph, type State } from '../components/icons.ts'
 import { meter } from '../components/meter.ts'
 import { panel } from '../components/panel.ts'
@@ -17,6 +19,9 @@ export type JobView = {
   job: Job
   /** The failed step may be skipped. */
   canSkip: boolean
+  canRetry: boolean
+  /** The text of its one button, while it needs attention. */
+  followUp?: string | undefined
   /** The page with its log, if that is another one. */
   href?: string
 }
@@ -40,7 +45,7 @@ export const stepsId = (id: number) => `job-${id}`
 
 /** The part that is sent again whenever a step changes. */
 export const jobSteps = (m: JobView): Html => {
-  const { job, now, canSkip } = m
+  const { job, now, canSkip, canRetry } = m
   const [sign, word] = signs[job.state]
   const done = job.steps.filter((s) => s.state === 'done').length
   return panel({
@@ -50,10 +55,16 @@ export const jobSteps = (m: JobView): Html => {
     limit: Number.POSITIVE_INFINITY,
     state: 'fresh',
     count: `${done} of ${job.steps.length}`,
-    body: html`<p class="job-end" data-job="${job.state}"${canSkip ? ' data-skip' : ''}>${glyph(sign, word)} ${job.state === 'running' ? `Running for ${duration((now - job.startedAt) / 1000)}` : endOf(job)}</p>
+    body: html`<p class="job-end" data-job="${job.state}"${canSkip ? ' data-skip' : ''}${canRetry ? ' data-retry' : ''}>${glyph(sign, word)} ${job.state === 'running' ? `Running for ${duration((now - job.startedAt) / 1000)}` : endOf(job)}</p>${followUpForm(m)}
 ${job.state === 'running' ? meter({ value: done / job.steps.length }) : ''}${phasesOf(job.steps).map((steps) => phaseList(steps, m))}`,
   })
 }
+
+/** All viewers get it. The style sheet shows it to those who have the other buttons of a job. */
+const followUpForm = ({ job, followUp }: JobView): Html | '' =>
+  followUp
+    ? html`<form class="job-follow-up" method="post" action="${paths.jobAction(job.id, 'follow-up')}">${button({ text: shown(followUp), kind: 'primary' })}</form>`
+    : ''
 
 /** The text of a job that is done repeats that of a step. For a restore test it is the result. */
 const endOf = ({ state, text, target, startedAt, endedAt = startedAt }: Job): string => {

@@ -71,7 +71,6 @@ test('uptime, free bytes and ages end no request', async () => {
     ['guest_rollback', { vmid: 303, snapshot: 'good' }],
     ['guest_reboot', { vmid: 302 }],
     ['guest_backup', { vmid: 302 }],
-    ['guest_migrate', { vmid: 302, target: 'agent1' }],
     ['guest_restore_over', { vmid: 302 }],
     ['backup_test', { vmid: 302 }],
     ['node_reboot', { node: 'agent' }],

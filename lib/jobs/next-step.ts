@@ -1,0 +1,15 @@
+/** The one button of a job that ended badly. */
+import { paths } from '../base/urls.ts'
+import type { Jobs } from './jobs.ts'
+import type { Job } from './types.ts'
+
+/** `path` takes a POST, unless it is a page. */
+export type JobButton = { text: string; path: string; isPage?: true }
+
+export const buttonOf = (jobs: Pick<Jobs, 'followUp' | 'canRetry'>, job: Job): JobButton => {
+  const followUp = jobs.followUp(job)
+  if (followUp) return { text: followUp.text, path: paths.jobAction(job.id, 'follow-up') }
+  return jobs.canRetry(job)
+    ? { text: 'Try again', path: paths.jobAction(job.id, 'retry') }
+    : { text: 'View job', path: paths.job(job.id), isPage: true }
+}

@@ -1,0 +1,40 @@
+/** Jobs that ended badly. */
+import { keyOf } from '../../base/keys.ts'
+import { harmless } from '../../base/sanitize.ts'
+import { failure, ONE_OFF, subject } from '../define.ts'
+import type { Reasoned } from '../manual.ts'
+import type { Rule } from '../types.ts'
+import { DOCTOR, JARVIS_HOST } from './access.ts'
+
+const LONGEST_TEXT = 800
+
+const endedBadly: Rule = {
+  reads: 'poll',
+  find: ({ failedJobs = [] }) =>
+    failedJobs.map(({ id, title, says, endedAt, reason, left, isHarmless, nextStep, button }) => ({
+      object: keyOf('job', id),
+      name: harmless(title),
+      says,
+      severity: isHarmless ? 'warn' : 'crit',
+      since: endedAt,
+      evidence: [
+        ...(left ? [{ label: 'State at its end', value: harmless(left, LONGEST_TEXT) }] : []),
+        ...(reason ? [{ label: 'Reason', value: harmless(reason, LONGEST_TEXT) }] : []),
+      ],
+      nextStep,
+      button,
+    })),
+  sees: () => true,
+}
+
+const examine: Reasoned = () => ({
+  why: 'Jarvis does not repeat a job by itself. Its page shows the step that failed, and its log.',
+  commands: [DOCTOR],
+  on: JARVIS_HOST,
+  tab: undefined,
+})
+
+// One-off, because a job that is tried again or dismissed has not recovered: nobody is told so.
+export const jobProblems = subject({
+  'job.failed': failure('Job failed', endedBadly, ONE_OFF, { manual: examine }),
+})

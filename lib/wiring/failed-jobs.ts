@@ -1,0 +1,131 @@
+/** Makes an incident of each job that needs attention, and ends it when nothing is left to do. */
+import type { OnStop } from '../base/cleanup.ts'
+import { isWithin, seconds } from '../base/clock.ts'
+import { keyOf, parseKey } from '../base/keys.ts'
+import { splitKey } from '../base/sites.ts'
+import { paths } from '../base/urls.ts'
+import { failureOf } from '../claude/alerts.ts'
+import { buttonOf } from '../jobs/next-step.ts'
+import type { Job } from '../jobs/types.ts'
+import type { FailedJob } from '../problems/types.ts'
+import { toolNamed } from '../tools/registry.ts'
+import type { Needs } from './services.ts'
+
+type Watched = Needs<'clock' | 'bus' | 'sites' | 'jobs' | 'incidents' | 'claude' | 'environments'>
+
+/** Targets of jobs that can leave a guest or a node broken. */
+const OF_THE_CLUSTER = ['guest', 'node', 'updates']
+/** The list of guests is up to 10 s old, and polled every few seconds. */
+const LIST_LAG_MS = seconds(30)
+
+const describe = ({ jobs, claude }: Watched, job: Job): FailedJob => {
+  const { id, title, state, endedAt, text = '', left } = job
+  const button = buttonOf(jobs, job)
+  const failed: FailedJob = {
+    id,
+    title,
+    says: state === 'cancelled' ? 'was cancelled halfway' : 'failed',
+    endedAt,
+    reason: left?.text ? text.slice(0, -left.text.length) : text,
+    left: left?.text,
+    isHarmless:
+      !left || left.isAsBefore === true || !OF_THE_CLUSTER.includes(parseKey(job.target).kind),
+    nextStep: button.isPage
+      ? `Read the log of job ${id}, and start the work anew.`
+      : `Read the log of job ${id}, then choose "${button.text}".`,
+    button,
+  }
+  if (job.kind === 'investigation')
+    return { ...failed, title: `The investigation of incident ${parseKey(job.target).ref}` }
+  const run = job.kind === 'claude' && claude.runOfJob(job)
+  if (!run) return failed
+  // Its error may quote the environment, whose text goes into no alert.
+  return {
+    ...failed,
+    says: failureOf(run),
+    reason: undefined,
+    left: `Run ${run.id} has cost $${run.usd.toFixed(2)}. Its changes to files stay.`,
+    nextStep: 'Review the run, and resume it or discard its changes.',
+    button: { text: 'Review the run', path: paths.claudeRun(run.id), isPage: true },
+  }
+}
+
+/** The tool of its button, and the key of what that works on. */
+const followUpOf = ({ jobs }: Watched, job: Job) => {
+  const { tool = '', args } = jobs.followUp(job) ?? {}
+  try {
+    return { tool, key: toolNamed(tool)?.parse(args).key }
+  } catch {
+    // Arguments that another release has stored. The button will say what is wrong with them.
+    return { tool, key: undefined }
+  }
+}
+
+/** Why nothing is left to do about it; undefined while something is. */
+const whyMoot = (watched: Watched, job: Job): string | undefined => {
+  const { clock, sites, incidents, environments } = watched
+  const { kind, ref } = parseKey(job.target)
+  if (kind === 'environment' && environments?.list().every(({ name }) => name !== ref))
+    return 'its environment is gone'
+  if (kind === 'incident' && incidents.find(Number(ref))?.endedAt !== undefined)
+    return 'its incident is over'
+  const { tool, key = '' } = followUpOf(watched, job)
+  if (tool !== 'guest_start' || isWithin(job.endedAt ?? 0, LIST_LAG_MS, clock.now()))
+    return undefined
+  const { site, key: own } = splitKey(key)
+  const guest = sites.find(site)?.cluster.guest(Number(parseKey(own).ref))
+  return guest?.condition === 'running' ? 'its guest runs again' : undefined
+}
+
+export const watchFailedJobs = (watched: Watched, onStop: OnStop): void => {
+  const { bus, jobs, incidents } = watched
+  incidents.watchJobs(() => jobs.needingAttention().map((job) => describe(watched, job)))
+  let known = jobs.needingAttention()
+
+  /** `why`: what has ended the jobs that no longer need attention. */
+  const catchUp = (why: (job: Job) => string) => {
+    const before = known
+    known = jobs.needingAttention()
+    const over = before.filter(({ id }) => !known.some((job) => job.id === id))
+    if (over.length === 0 && known.length === before.length) return
+    for (const job of over) incidents.credit(keyOf('job', job.id), why(job))
+    incidents.check()
+  }
+  const settle = (job: Job, why: string) => {
+    jobs.dismiss(job.id)
+    catchUp(() => why)
+  }
+  const whyOver = ({ id }: Job): string => {
+    const job = jobs.find(id)
+    return job?.state === 'running'
+      ? `${job.by.continuedBy?.name}: Try again`
+      : 'a later job has succeeded'
+  }
+
+  onStop(jobs.onChange(() => catchUp(whyOver)))
+  onStop(
+    bus.on('action.finished', ({ tool, target, state, by }) => {
+      if (state !== 'done') return
+      for (const job of jobs.needingAttention()) {
+        const followUp = followUpOf(watched, job)
+        if (followUp.tool === tool && followUp.key === target)
+          settle(job, `${by}: ${jobs.followUp(job)?.text}`)
+      }
+    }),
+  )
+  onStop(
+    bus.on('incident.changed', ({ incident, target }) => {
+      const job = jobs.needingAttention().find(({ id }) => keyOf('job', id) === target)
+      if (job && incidents.find(incident)?.state === 'dismissed')
+        settle(job, `${incidents.entries(incident).at(-1)?.who}: Dismiss`)
+    }),
+  )
+  onStop(
+    bus.on('cluster.polled', () => {
+      for (const job of jobs.needingAttention()) {
+        const why = whyMoot(watched, job)
+        if (why) settle(job, why)
+      }
+    }),
+  )
+}
