@@ -10,6 +10,7 @@ import { roles } from '../lib/setup/options.ts'
 import { tokenIdOf } from '../lib/setup/plan.ts'
 import { planRemoval } from '../lib/setup/removal.ts'
 import { demandRemovable, forgetHostKeys, removeSite } from '../lib/setup/site-file.ts'
+import { demandNoWork, readOpenWork } from '../lib/setup/site-work.ts'
 import type { Args } from './command.ts'
 import { exit, type Io } from './io.ts'
 import { logIn } from './setup-questions.ts'
@@ -85,6 +86,7 @@ export const removeSiteFrom = async (
     throw new AppError('failed', `${name} was not removed.`, {
       next: 'To remove it without a question, add --yes.',
     })
+  demandNoWork(id, await readOpenWork(configIn(file, io)))
   const { site, users, notes } = removeSite(at, id)
   const lines = [`${name} is removed from ${file}. Restart the server.`, ...notes]
   io.out(args.values.json ? JSON.stringify({ file, site: name, users, notes }) : lines.join('\n'))

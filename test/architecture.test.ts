@@ -41,6 +41,8 @@ const arrows: Record<string, string[]> = {
     'environments',
     'alerts',
     'schedule',
+    'jobs',
+    'restores',
   ],
   cluster: ['base', 'db', 'events', 'proxmox', 'ssh'],
   changes: ['base', 'db', 'cluster', 'safety'],

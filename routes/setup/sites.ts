@@ -4,6 +4,7 @@ import { AppError, errorText, toAppError } from '../../lib/base/errors.ts'
 import { DEFAULT_SITE, siteNamed } from '../../lib/base/sites.ts'
 import { paths } from '../../lib/base/urls.ts'
 import { demandChangeable } from '../../lib/setup/site-file.ts'
+import { demandNoWork } from '../../lib/setup/site-work.ts'
 import { type SiteRow, siteRemovedPage, sitesPage } from '../../views/setup/sites.ts'
 import { stateOfSite } from '../../views/sites/state.ts'
 import type { AppContext } from '../context.ts'
@@ -76,7 +77,7 @@ export const remove = route(
     params: { site: 'Its id; `default` for the site without one.' },
     body: () => z.object({ confirm: maybe(100).meta({ description: 'The id again.' }) }),
     outcomes: {
-      409: 'It is the last site, an action runs, or the configuration cannot be changed.',
+      409: 'It is the last site, it has a job or a copy, an action runs, or the configuration cannot be changed.',
     },
     again: ({ c, error }, app) => showSites(c, app, error),
   },
@@ -87,6 +88,10 @@ export const remove = route(
       throw new AppError('invalid', 'The site was not removed.', {
         next: 'Type its id to confirm.',
       })
+    demandNoWork(siteNamed(id), {
+      jobs: app.jobs.open(),
+      copies: app.records.copies.open(),
+    })
     demandIdle(app)
     const { site, users, notes } = app.setup!.removeSite(siteNamed(id))
     const nodes = site.nodes.map(({ name }) => name).join(', ')

@@ -11,6 +11,8 @@ import { loadConfig } from '../../lib/config/config.ts'
 import { configFilesOf, planConfig } from '../../lib/db/backup-config.ts'
 import { openDb } from '../../lib/db/db.ts'
 import { migrate, readMigrations } from '../../lib/db/migrate.ts'
+import { createJobStore } from '../../lib/jobs/store.ts'
+import { createCopyStore } from '../../lib/restores/copies/store.ts'
 import { findAnsweringNode } from '../../lib/setup/configured-nodes.ts'
 import { createWizard } from '../../lib/setup/wizard/wizard.ts'
 import { createHostKeys } from '../../lib/ssh/host-keys.ts'
@@ -110,6 +112,20 @@ sites('a site is added, checked, backed up and removed; the rest of the file sta
     it.edit((text) => `${text}safety: { runsIn: "guest/berlin:303" }\n`)
     await it.refused('--remove-site berlin --yes', 'still refer to berlin: safety.runsIn (line')
     it.edit(() => whole)
+    const db = await openDb(join(it.config().data, 'jarvis.db'))
+    const [jobs, copies] = [createJobStore(db), createCopyStore(db)]
+    const fields = { kind: 'restore-over', title: 'Restore over berlin:302', input: {}, by: {}, steps: [] }
+    for (const target of ['guest/berlin:302', 'updates/berlin']) {
+      const job = jobs.insert({ ...fields, target }, 0)
+      await it.refused('--remove-site berlin --yes', 'Restore over berlin:302 is still running there')
+      jobs.end(job.id, { state: 'done', text: '' }, 0)
+    }
+    const copy = { site: 'berlin', vmid: 980003, node: 'pve', kind: 'lxc', job: 1, slot: '', marker: 'm', asRoot: false }
+    copies.add(copy)
+    await it.refused('--remove-site berlin --yes', 'guest 980003 on pve, a copy that job 1 made')
+    copies.setRemoved(copy, 1)
+    jobs.insert({ ...fields, target: 'guest/302' }, 0)
+    db.close()
     const removed = await it.setup('--remove-site berlin --yes')
     assert.match(
       removed.out,
