@@ -102,10 +102,11 @@ const wake = async (io: Io, { node, power, waking }: Row): Promise<WakeResult> =
 
 /** Polls until every node is on or its attempt has ended. */
 const waitUntilOn = async (io: Io, results: WakeResult[]): Promise<WakeResult[]> => {
-  const until = io.clock.now() + LIMIT_MS
+  const until = io.clock.monotonic() + LIMIT_MS
   let now = results
   while (now.some((t) => t.state === 'waking')) {
-    if (io.clock.now() >= until) return now.map((t) => (t.state === 'waking' ? timedOut(t) : t))
+    if (io.clock.monotonic() >= until)
+      return now.map((t) => (t.state === 'waking' ? timedOut(t) : t))
     await sleep(io.clock, POLL_INTERVAL_MS)
     const { rows } = await statusOf(io)
     now = now.map((t) => (t.state === 'waking' ? updated(t, rows) : t))

@@ -59,12 +59,12 @@ export const startAndCheck = async (
     })
   }
   const within = async (ms: number, check: () => Promise<void>) => {
-    for (const end = clock.now() + ms; ; await sleep(clock, LOOK_EVERY_MS)) {
+    for (const end = clock.monotonic() + ms; ; await sleep(clock, LOOK_EVERY_MS)) {
       requireAlive()
       try {
         return await check()
       } catch (error) {
-        if (clock.now() > end) throw new AppError('failed', messageOf(error))
+        if (clock.monotonic() > end) throw new AppError('failed', messageOf(error))
       }
     }
   }

@@ -47,6 +47,18 @@ export const isFresh = (
   now: number,
 ): boolean => at !== undefined && isWithin(at, limit + 1, now)
 
+/**
+ * Returns a function that tells how many ms have passed since `since` (ms since 1970). The wall clock is
+ * read only once, so setting it neither ends nor prolongs a wait.
+ */
+export const stopwatch = (
+  clock: Pick<Clock, 'now' | 'monotonic'>,
+  since: number,
+): (() => number) => {
+  const start = clock.monotonic() - Math.max(0, clock.now() - since)
+  return () => clock.monotonic() - start
+}
+
 export const seconds = (n: number) => n * 1000
 export const minutes = (n: number) => n * 60_000
 export const hours = (n: number) => n * 3_600_000

@@ -213,7 +213,9 @@ export const createChecks = (options: ChecksOptions): Checks => {
       const forgotten = { hasPassed: undefined, owner: undefined, downSince: undefined }
       const changed = open(
         check,
-        isKept ? {} : { ...forgotten, token: undefined, pushedAt: undefined },
+        isKept
+          ? {}
+          : { ...forgotten, token: undefined, pushedAt: undefined, lateAfterMs: undefined },
       )
       save([changed])
       begin([changed])

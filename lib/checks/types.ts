@@ -52,10 +52,12 @@ export type CheckMemory = {
   /** Of a push check: the secret part of its URL, and the last call, or else its creation. */
   token?: string | undefined
   pushedAt?: number | undefined
+  /** Of a push check that is late: how long it had been silent when it became so. */
+  lateAfterMs?: number | undefined
   hasReportedFailure?: boolean | undefined
 }
 
-export type CheckState = Omit<CheckMemory, 'token' | 'downSince'> & {
+export type CheckState = Omit<CheckMemory, 'token' | 'downSince' | 'lateAfterMs'> & {
   check: Check
   /** `pending`: no result yet, or it cannot run. A single failure leaves it as it was. */
   status: 'up' | 'down' | 'pending'

@@ -1,5 +1,5 @@
 /** One check over time: runs it when it is due, and decides whether it is up or down. */
-import { type Clock, hours, isWithin, minutes, seconds } from '../base/clock.ts'
+import { type Clock, hours, isWithin, minutes, seconds, stopwatch } from '../base/clock.ts'
 import { duration } from '../base/format.ts'
 import type { Owner } from '../cluster/inside/types.ts'
 import type { Check, CheckMemory, CheckState, Hour, Result, RunCheck } from './types.ts'
@@ -40,7 +40,11 @@ export const createWatch = ({ check, memory, day, clock, run, findOwner, onChang
   let running: Promise<void> | undefined
   let cancel: (() => void) | undefined
   let isStopped = false
-  let awaitedSince = check.everySeconds <= FREQUENT_S && failedAt === undefined ? since : 0
+  const getsFullInterval = check.everySeconds <= FREQUENT_S && failedAt === undefined
+  // If the clock was set back, the last call looks more recent than it is.
+  const silentSince = Math.min(memory.pushedAt ?? 0, since - (memory.lateAfterMs ?? 0))
+  /** How long a push check has had no call. */
+  let silentMs = stopwatch(clock, getsFullInterval ? since : silentSince)
 
   const named: Owner | undefined = check.container
     ? { kind: 'container', name: check.container }
@@ -98,16 +102,20 @@ export const createWatch = ({ check, memory, day, clock, run, findOwner, onChang
   }
 
   const pushResult = (): Result => {
-    const { pushedAt = 0, hasPassed, hasReportedFailure } = memory
+    const { hasPassed, hasReportedFailure } = memory
     if (hasReportedFailure) return { code: 'reported', text: 'the job reported a failure' }
-    if (
-      clock.now() - Math.max(pushedAt, awaitedSince) >
-      every + seconds(check.graceSeconds ?? GRACE_S)
-    )
+    if (silentMs() > every + seconds(check.graceSeconds ?? GRACE_S)) {
+      memory.lateAfterMs ??= Math.ceil(silentMs())
       return { code: 'late', text: `no call within ${duration(check.everySeconds)}` }
+    }
     return hasPassed
       ? { code: 'ok', text: 'called in time' }
       : { code: 'cannot-run', text: 'waiting for the first call' }
+  }
+
+  const awaitAnew = () => {
+    silentMs = stopwatch(clock, clock.now())
+    memory.lateAfterMs = undefined
   }
 
   const pause = (): number => {
@@ -146,6 +154,7 @@ export const createWatch = ({ check, memory, day, clock, run, findOwner, onChang
     push(isUp: boolean): void {
       Object.assign(memory, { pushedAt: clock.now(), hasReportedFailure: !isUp || undefined })
       memory.hasPassed ||= isUp
+      awaitAnew()
       record(pushResult())
     },
     /** A job gets a full interval after the pause. */
@@ -153,7 +162,8 @@ export const createWatch = ({ check, memory, day, clock, run, findOwner, onChang
       if (isPaused === Boolean(memory.isPaused)) return
       memory.isPaused = isPaused || undefined
       recoveries = []
-      since = awaitedSince = clock.now()
+      since = clock.now()
+      awaitAnew()
       if (!isPaused) last = undefined
       state = stateNow()
       void runNow()

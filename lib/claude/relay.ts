@@ -97,7 +97,7 @@ export const createRelay = (options: RelayOptions, { store, limits }: Parts): Re
     const meter = createUsageMeter(model, prices)
     const [id, began] = [randomUUID(), clock.now()]
     let isWaived = false
-    let holdAt = began
+    let holdAt = clock.monotonic()
     const soFar = () => ({ model, ...meter.total(sent), tookMs: clock.now() - began })
     onAbort(controller.signal, () => {
       meter.end()
@@ -106,8 +106,8 @@ export const createRelay = (options: RelayOptions, { store, limits }: Parts): Re
     return {
       read(piece: Uint8Array) {
         meter.read(piece)
-        if (isWaived || controller.signal.aborted || clock.now() < holdAt) return
-        holdAt = clock.now() + HOLD_EVERY_MS
+        if (isWaived || controller.signal.aborted || clock.monotonic() < holdAt) return
+        holdAt = clock.monotonic() + HOLD_EVERY_MS
         count(run, () => store.holdCharge(id, run, soFar()))
       },
       waive() {

@@ -97,7 +97,7 @@ export type WatchedSite = {
 
 export type IncidentsOptions = {
   db: Db
-  clock: Pick<Clock, 'now'>
+  clock: Pick<Clock, 'now' | 'monotonic'>
   log: Log
   bus: Pick<Bus<Events>, 'on' | 'emit'>
   /** The problems of Jarvis itself, and of checks without a guest, are looked for with those of the first. */
@@ -133,7 +133,7 @@ export const createIncidents = (options: IncidentsOptions): Incidents => {
     (site): Watch => ({ ...site, tracked: new Map(), broken: '', rechecked: new Set() }),
   )
   for (const [id, incident] of active())
-    watchOf(incident.object)?.tracked.set(id, trackedOf(incident))
+    watchOf(incident.object)?.tracked.set(id, trackedOf(incident, clock.monotonic()))
   recorder.endAll(({ object }) => !watchOf(object), 'its site was removed')
   let index: Index | undefined
   const present = (): Index => {
@@ -191,7 +191,7 @@ export const createIncidents = (options: IncidentsOptions): Incidents => {
         .filter(isOwn),
       isOver: ({ kind, object }) => look.isOver({ kind, object: splitKey(object).key }),
     }
-    watch.tracked = track(watch.tracked, seen, clock.now()).tracked
+    watch.tracked = track(watch.tracked, seen, clock.now(), clock.monotonic()).tracked
     index = undefined
     recorder.record(watch.tracked, isOwn)
     recheck(watch)
@@ -200,10 +200,10 @@ export const createIncidents = (options: IncidentsOptions): Incidents => {
 
   const recheck = (watch: Watch): void => {
     const due = [...watch.tracked.values()].filter(
-      ({ problem, phase, since }) =>
+      ({ problem, phase, phaseSince }) =>
         phase === 'pending' &&
         kindInfo(problem.kind).isRechecked &&
-        clock.now() - since >= RECHECK_MS,
+        clock.monotonic() - phaseSince >= RECHECK_MS,
     )
     for (const { problem } of due)
       if (!watch.rechecked.has(problem.id))
@@ -337,13 +337,13 @@ const indexOf = (tracked: ReadonlyMap<string, Tracked>) => {
   return { all, byObject }
 }
 
-const trackedOf = (incident: Incident): Tracked => {
+const trackedOf = (incident: Incident, phaseSince: number): Tracked => {
   const { kind, object, name, says, severity, evidence, nextStep, phase, seenSince } = incident
   return {
     problem: { id: incident.problem, kind, object, name, says, severity, evidence, nextStep },
     phase,
     since: seenSince,
-    phaseSince: seenSince,
+    phaseSince,
   }
 }
 

@@ -18,7 +18,7 @@ export type Tracked = {
   phase: Phase
   /** Since when it was seen without a break (ms). */
   since: number
-  /** Since when it has been in this phase (ms). */
+  /** Since when it has been in this phase (monotonic ms). */
   phaseSince: number
 }
 
@@ -30,21 +30,22 @@ export type Progress = {
   over: Tracked[]
 }
 
-/** Takes the problems that are seen at `now` (ms) and the ones known so far. */
+/** Takes the problems that are seen at `now` (ms) and the ones known so far. Waits go by `monotonic`. */
 export const track = (
   known: ReadonlyMap<string, Tracked>,
   look: Pick<Look, 'problems' | 'isOver'>,
   now: number,
+  monotonic: number = now,
 ): Progress => {
   const progress: Progress = { tracked: new Map(), opened: [], changed: [], over: [] }
   const seen = new Set<string>()
   for (const problem of look.problems) {
     seen.add(problem.id)
-    keep(progress, known.get(problem.id), whenSeen(known.get(problem.id), problem, now))
+    keep(progress, known.get(problem.id), whenSeen(known.get(problem.id), problem, now, monotonic))
   }
   for (const before of known.values()) {
     if (seen.has(before.problem.id)) continue
-    const next = whenMissing(before, look.isOver(before.problem), now)
+    const next = whenMissing(before, look.isOver(before.problem), monotonic)
     if (next) keep(progress, before, next)
     else if (before.phase !== 'pending') progress.over.push(before)
   }
@@ -61,17 +62,24 @@ const keep = (progress: Progress, before: Tracked | undefined, next: Tracked) =>
 
 const isSame = (a: Problem, b: Problem) => a.says === b.says && a.severity === b.severity
 
-/** A clock that was set back starts the wait again. */
 const hasLasted = (since: number, ms: number, now: number) => now - since >= ms
 
-const whenSeen = (before: Tracked | undefined, problem: Problem, now: number): Tracked => {
+const whenSeen = (
+  before: Tracked | undefined,
+  problem: Problem,
+  now: number,
+  monotonic: number,
+): Tracked => {
   const since = before && before.since <= now ? before.since : now
   const isOpen = before && before.phase !== 'pending'
+  const pendingSince = Math.min(before?.phaseSince ?? monotonic, monotonic)
   const phase =
-    isOpen || problem.isCertain || hasLasted(since, kindInfo(problem.kind).opensAfter, now)
+    isOpen ||
+    problem.isCertain ||
+    hasLasted(pendingSince, kindInfo(problem.kind).opensAfter, monotonic)
       ? 'present'
       : 'pending'
-  return { problem, phase, since, phaseSince: before?.phase === phase ? before.phaseSince : now }
+  return { problem, phase, since, phaseSince: before?.phase === phase ? pendingSince : monotonic }
 }
 
 const whenMissing = (before: Tracked, isOver: boolean, now: number): Tracked | undefined => {

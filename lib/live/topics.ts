@@ -101,7 +101,7 @@ export const createTopics = (options: TopicsOptions): Topics => {
 
   const read = (name: string, entry: Entry): void | Promise<void> => {
     entry.isTouched = false
-    const began = clock.now()
+    const began = clock.monotonic()
     try {
       const change = entry.topic.look()
       if (change instanceof Promise) {
@@ -118,7 +118,7 @@ export const createTopics = (options: TopicsOptions): Topics => {
     } catch (error) {
       failed(name, entry, error)
     }
-    entry.restMs = Math.max(paceMs, (clock.now() - began) * SHARE)
+    entry.restMs = Math.max(paceMs, (clock.monotonic() - began) * SHARE)
   }
 
   return {

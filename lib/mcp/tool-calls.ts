@@ -36,8 +36,8 @@ export const createCalls = ({ tools, clock, log }: Options) => {
     under: Result,
     { caller, signal }: Pick<Call, 'caller' | 'signal'>,
   ): Promise<Result> => {
-    const until = clock.now() + MAX_WAIT_MS
-    while (clock.now() < until && !signal.aborted) {
+    const until = clock.monotonic() + MAX_WAIT_MS
+    while (clock.monotonic() < until && !signal.aborted) {
       const action = tools.action(under.id!, { caller })
       if (action && action.state !== 'running') return endedResult(action)
       await sleep(clock, POLL_INTERVAL_MS, signal).catch(() => undefined)
@@ -47,8 +47,9 @@ export const createCalls = ({ tools, clock, log }: Options) => {
 
   /** Never rejects. Hides the details of internal errors. */
   return async ({ tool, args, caller, signal, progress }: Call): Promise<Result> => {
-    const since = clock.now()
-    const stopProgress = progress && repeat(clock, () => progress((clock.now() - since) / 1000))
+    const since = clock.monotonic()
+    const stopProgress =
+      progress && repeat(clock, () => progress((clock.monotonic() - since) / 1000))
     try {
       const result = await tools.call({ tool, args, caller })
       if (result.state !== 'running' || !progress) return result
@@ -58,7 +59,7 @@ export const createCalls = ({ tools, clock, log }: Options) => {
       return {
         state: 'failed',
         text: appError.message,
-        took: (clock.now() - since) / 1000,
+        took: (clock.monotonic() - since) / 1000,
         error: appError,
       }
     } finally {

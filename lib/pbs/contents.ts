@@ -102,9 +102,9 @@ export const createContentsReader = ({ pbs, store, clock, sleeps }: Options) => 
         usedWhenListed = used
       }
       const snapshotsMs = seesTasks ? hours(24) : hours(1)
-      const until = clock.now() + BUDGET_MS
+      const until = clock.monotonic() + BUDGET_MS
       for (const entry of entries.values()) {
-        if (clock.now() > until) return
+        if (clock.monotonic() > until) return
         if (isWithin(entry.listedAt ?? 0, snapshotsMs, clock.now())) continue
         await listSnapshots(entry).catch((error) => {
           // The group may be gone.

@@ -60,7 +60,7 @@ const createStoreReader = (options: Options, name: string) => {
       const mode = /(?:^|type=)([a-z0-9-]+)(?:,|$)/.exec(filled(listed.maintenance) ?? '')?.[1]
       if (listed['mount-status'] === 'notmounted') return shown('unmounted')
       if (mode && mode !== 'read-only') return shown('maintenance', mode)
-      if (pause && clock.now() < pause.until) return shown('failing', pause.why)
+      if (pause && clock.monotonic() < pause.until) return shown('failing', pause.why)
       try {
         const found = await readOpen(seesTasks)
         pause = undefined
@@ -75,7 +75,7 @@ const createStoreReader = (options: Options, name: string) => {
         await pbs.call('GET', '/version')
         const ms = Math.min(pause ? pause.ms * 2 : FIRST_PAUSE_MS, LONGEST_PAUSE_MS)
         const why = `${harmless(message, 300)} The next try is ${ms / minutes(1)} min later.`
-        pause = { until: clock.now() + ms, ms, why }
+        pause = { until: clock.monotonic() + ms, ms, why }
         return shown('failing', why)
       }
     },

@@ -65,13 +65,13 @@ export const followTask = async (
   const abort = () => void pbs.call('DELETE', task).catch(() => undefined)
   stopped.addEventListener('abort', abort, { once: true })
   if (stopped.aborted) abort()
-  let heardAt = clock.now()
+  let heardAt = clock.monotonic()
   let why = 'Jarvis has stopped'
-  for (let pause = 250; !closing.aborted && clock.now() - heardAt < SILENT_MS; pause *= 2) {
+  for (let pause = 250; !closing.aborted && clock.monotonic() - heardAt < SILENT_MS; pause *= 2) {
     await sleep(clock, Math.min(pause, seconds(5)), closing).catch(() => undefined)
     try {
       const { exitstatus } = row(await pbs.call('GET', `${task}/status`))
-      heardAt = clock.now()
+      heardAt = clock.monotonic()
       const run = runOf(exitstatus, heardAt / 1000, upid)
       if (!run) continue
       stopped.removeEventListener('abort', abort)

@@ -44,7 +44,10 @@ export const followHaRequest = async (
       ? goal.test(type) || MIGRATE.test(type) || (goal === MIGRATE && STOP.test(type))
       : goal.test(type) && (endtime ?? Number.POSITIVE_INFINITY) > request.starttime)
 
-  for (let until = clock.now() + PATIENCE_MS; clock.now() < until && !signal.aborted; ) {
+  for (
+    let until = clock.monotonic() + PATIENCE_MS;
+    clock.monotonic() < until && !signal.aborted;
+  ) {
     const task = (await list().catch(() => [])).findLast(isNext)
     if (!task) {
       await sleep(clock, EVERY_MS, signal).catch(() => undefined)
@@ -55,7 +58,7 @@ export const followHaRequest = async (
     followed.add(task.upid)
     // A running container is shut down for its migration, and started again afterwards.
     if (STOP.test(task.type)) goal = START
-    until = clock.now() + PATIENCE_MS
+    until = clock.monotonic() + PATIENCE_MS
   }
   const text = 'HA has accepted the request, but has not acted on it yet. See: ha-manager status'
   return { result: 'failed', upid, text, unknown: true }

@@ -91,7 +91,7 @@ export const createTasks = (calls: Calls, clock: Clock, closing: AbortSignal): T
   const followOne = async (upid: Upid, options: WriteOptions, signal: AbortSignal) => {
     const reading = { signal, role: options.role }
     const progress = createProgress((start) => log(upid, { start, limit: 500 }, reading), options)
-    const since = clock.now()
+    const since = clock.monotonic()
     let heard = since
     let wait = FIRST_WAIT_MS
     // The log of a task that has just ended may still lack its last line.
@@ -99,21 +99,21 @@ export const createTasks = (calls: Calls, clock: Clock, closing: AbortSignal): T
     for (;;) {
       try {
         const task = await status(upid, reading)
-        heard = clock.now()
+        heard = clock.monotonic()
         await progress.more()
         const halfWritten = task.exitstatus === 'unexpected status' && looks++ < 2
         if (!task.running && !halfWritten) return outcomeOf(upid, task, progress.warnings)
       } catch (thrown) {
         const error = toAppError(thrown)
         if (signal.aborted) return unknown(upid, 'The task is no longer followed, but goes on.')
-        if (!isTemporary(error) || clock.now() - heard > GIVE_UP_AFTER_MS)
+        if (!isTemporary(error) || clock.monotonic() - heard > GIVE_UP_AFTER_MS)
           return unknown(
             upid,
             `The task was started, but its result is unknown. ${errorText(error)}`,
           )
       }
       await sleep(clock, wait, signal).catch(() => undefined)
-      if (clock.now() - since > SHORT_TASK_MS) wait = Math.min(wait * 1.5, MAX_WAIT_MS)
+      if (clock.monotonic() - since > SHORT_TASK_MS) wait = Math.min(wait * 1.5, MAX_WAIT_MS)
     }
   }
 

@@ -46,14 +46,14 @@ export const openChannel = async <T>(
   options: OpenOptions,
 ): Promise<T> => {
   const { clock, retryForMs, signal } = options
-  const until = clock.now() + retryForMs
+  const until = clock.monotonic() + retryForMs
   for (let pause = FIRST_PAUSE_MS; ; pause = Math.min(pause * 2, MAX_PAUSE_MS)) {
     try {
       return await openOnce(client, open, use, options)
     } catch (error) {
       if (!isRefusal(error)) throw error
     }
-    if (clock.now() >= until)
+    if (clock.monotonic() >= until)
       throw new AppError('busy', 'The host refuses more sessions on this connection.', {
         next: 'Raise MaxSessions in its sshd_config (default: 10), or try again later.',
       })

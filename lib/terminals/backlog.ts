@@ -29,7 +29,7 @@ export const createBacklog = ({ clock, lines, draw }: Options): Backlog => {
   let waiting: Buffer[] = []
   let bytes = 0
   let plainRun = 0
-  let lastAt = 0
+  let lastAt = Number.NEGATIVE_INFINITY
   let cancel: (() => void) | undefined
 
   const flush = () => {
@@ -44,7 +44,7 @@ export const createBacklog = ({ clock, lines, draw }: Options): Backlog => {
     if (cancel) return
     cancel = clock.after(QUIET_MS, () => {
       cancel = undefined
-      if (clock.now() - lastAt >= QUIET_MS) flush()
+      if (clock.monotonic() - lastAt >= QUIET_MS) flush()
       else whenQuiet()
     })
   }
@@ -70,7 +70,7 @@ export const createBacklog = ({ clock, lines, draw }: Options): Backlog => {
     add(chunk) {
       const buffer = Buffer.from(chunk.buffer, chunk.byteOffset, chunk.byteLength)
       plainRun = isPlain(buffer) ? plainRun + buffer.length : 0
-      lastAt = clock.now()
+      lastAt = clock.monotonic()
       waiting.push(buffer)
       bytes += buffer.length
       if (plainRun <= FLOOD_BYTES) return flush()

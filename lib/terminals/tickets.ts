@@ -16,7 +16,7 @@ export type Tickets = ReturnType<typeof createTickets>
 export const createTickets = ({ clock }: { clock: Pick<Clock, 'now'> }) => {
   const open = new Map<string, Ticket>()
   const removeExpired = () => {
-    for (const [code, ticket] of open) if (ticket.until < clock.now()) open.delete(code)
+    for (const [code, ticket] of open) if (ticket.until < clock.monotonic()) open.delete(code)
     for (const code of open.keys()) {
       if (open.size < MAX_TICKETS) break
       open.delete(code)
@@ -27,7 +27,7 @@ export const createTickets = ({ clock }: { clock: Pick<Clock, 'now'> }) => {
     issue(ticket: Omit<Ticket, 'until'>): string {
       removeExpired()
       const code = randomBytes(24).toString('base64url')
-      open.set(code, { ...ticket, until: clock.now() + TICKET_LIFE_MS })
+      open.set(code, { ...ticket, until: clock.monotonic() + TICKET_LIFE_MS })
       return code
     },
     /**
@@ -39,7 +39,7 @@ export const createTickets = ({ clock }: { clock: Pick<Clock, 'now'> }) => {
       open.delete(code)
       const isValid =
         ticket &&
-        ticket.until >= clock.now() &&
+        ticket.until >= clock.monotonic() &&
         ticket.terminal === terminal &&
         ticket.session === session
       return isValid ? ticket.mode : undefined

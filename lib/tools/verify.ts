@@ -25,10 +25,10 @@ export const readUntilExpected = async (
   read: () => Promise<ReadBack>,
 ): Promise<ReadBack> => {
   const { clock, label, retry, timeoutMs = READ_BACK_MS, everyMs = READ_EVERY_MS } = options
-  const since = clock.now()
+  const since = clock.monotonic()
   let until = since + timeoutMs
   const goesOn = async () =>
-    clock.now() - since < UNDER_WAY_MS && (await options.isUnderWay?.().catch(() => false))
+    clock.monotonic() - since < UNDER_WAY_MS && (await options.isUnderWay?.().catch(() => false))
   for (;;) {
     const reading = await read().catch(
       (thrown): ReadBack => ({
@@ -37,11 +37,11 @@ export const readUntilExpected = async (
       }),
     )
     if (reading.asExpected || !retry) return reading
-    if (clock.now() >= until) {
+    if (clock.monotonic() >= until) {
       if (!options.isUnderWay) return reading
       // The work may have ended since the last reading.
       if (!(await goesOn())) return readUntilExpected({ ...options, retry: false }, read)
-      until = clock.now() + timeoutMs
+      until = clock.monotonic() + timeoutMs
     }
     await sleep(clock, everyMs)
   }

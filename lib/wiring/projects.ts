@@ -49,8 +49,8 @@ const waitForBackups = async (
     const { at, failure } = cluster.snapshot().parts.backups
     return at === undefined && !failure
   }
-  const until = clock.now() + BACKUPS_WAIT_MS
-  while (isPending() && clock.now() < until) await sleep(clock, 250, signal)
+  const until = clock.monotonic() + BACKUPS_WAIT_MS
+  while (isPending() && clock.monotonic() < until) await sleep(clock, 250, signal)
 }
 
 /** Scans every `projects.everyHours`; demo mode also fills an empty registry at its start. */

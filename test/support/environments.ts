@@ -58,6 +58,7 @@ const fastClock = (speed: number): Clock => {
   return {
     ...clock,
     now: () => start + (clock.now() - start) * speed,
+    monotonic: () => clock.monotonic() * speed,
     after: (ms, work) => clock.after(ms < LIMIT_MS ? ms / speed : ms, work),
   }
 }

@@ -44,7 +44,7 @@ const requestUntilAccepted = async (
 ) => {
   const { clock, store, creations } = services
   const { input, signal, log } = context
-  const until = clock.now() + SOURCE_WAIT_MS
+  const until = clock.monotonic() + SOURCE_WAIT_MS
   let triesLeft = input.settings.platform.vmid === undefined ? TRIES : 1
   for (;;) {
     const release = await creations.take(signal)
@@ -56,7 +56,7 @@ const requestUntilAccepted = async (
       // After other errors the container may exist, so its VMID stays on record.
       if (!isTaken && !/is locked/.test(message)) throw thrown
       store.change(input.id, { vmid: undefined, node: undefined })
-      if (isTaken ? --triesLeft === 0 : clock.now() >= until) throw thrown
+      if (isTaken ? --triesLeft === 0 : clock.monotonic() >= until) throw thrown
       if (isTaken) log('The VMID was taken in the meantime.')
       else await sleep(clock, SOURCE_EVERY_MS, signal)
     }

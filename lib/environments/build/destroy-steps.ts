@@ -98,13 +98,13 @@ const proofStep = (services: BuildServices): Step => ({
     const deletion = savedBy(DELETE) as Deletion | undefined
     if (!deletion) return undefined
     const { clock } = services
-    const until = clock.now() + PROOF_MS
+    const until = clock.monotonic() + PROOF_MS
     for (;;) {
       const left = await findRest(services, deletion)
       if (left.length === 0) return 'no guest, no disk'
       const next = await lookUp(services, deletion.ref)
       if (next && idInNotes(next.config) !== input.id) return 'a new guest has its VMID already'
-      if (clock.now() >= until)
+      if (clock.monotonic() >= until)
         throw new AppError('failed', `Still there: ${left.join(', ')}.`, {
           next: 'See the log of the task in Proxmox, then try this step again.',
         })

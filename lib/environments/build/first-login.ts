@@ -21,7 +21,7 @@ export const findAddress = async (
   ref: GuestRef,
   signal: AbortSignal,
 ): Promise<string> => {
-  const until = clock.now() + ADDRESS_MS
+  const until = clock.monotonic() + ADDRESS_MS
   let hasAnswered = false
   for (;;) {
     // The call fails or hangs now and then while the container starts.
@@ -30,7 +30,7 @@ export const findAddress = async (
     const address = hasFailed ? undefined : usableAddress(networks)
     if (address) return address
     hasAnswered ||= !hasFailed
-    if (clock.now() >= until)
+    if (clock.monotonic() >= until)
       throw hasFailed && !hasAnswered ? unreadable(ref, networks) : noAddress(ref)
     await sleep(clock, EVERY_MS, signal)
   }
@@ -94,14 +94,14 @@ const untilSshAnswers = async (
   signal: AbortSignal,
   attempt: () => Promise<void>,
 ): Promise<void> => {
-  const until = clock.now() + LOGIN_MS
+  const until = clock.monotonic() + LOGIN_MS
   for (;;) {
     try {
       return await attempt()
     } catch (thrown) {
       signal.throwIfAborted()
       const { kind, message, next } = toAppError(thrown)
-      if (clock.now() >= until)
+      if (clock.monotonic() >= until)
         throw new AppError(kind, message, {
           next: next ?? `Check on its node: pct exec ${ref.vmid} -- systemctl status ssh`,
           cause: thrown,

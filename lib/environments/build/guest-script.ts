@@ -170,11 +170,11 @@ export const runScript = async (script: GuestScript, options: RunOptions): Promi
   requireAnswer(started)
   const decoder = new TextDecoder()
   let offset = 0
-  let heard = clock.now()
+  let heard = clock.monotonic()
   for (;;) {
     try {
       const { state, code, output } = await readScript(shell, host, name, offset, signal)
-      heard = clock.now()
+      heard = clock.monotonic()
       offset += output.length
       if (offset > 2 * MAX_OUTPUT)
         throw new AppError('failed', 'The container sends output without end.')
@@ -187,7 +187,7 @@ export const runScript = async (script: GuestScript, options: RunOptions): Promi
     } catch (error) {
       const isTemporary =
         error instanceof AppError && ['unreachable', 'timeout', 'busy'].includes(error.kind)
-      if (signal.aborted || !isTemporary || clock.now() - heard > LOST_AFTER_MS) throw error
+      if (signal.aborted || !isTemporary || clock.monotonic() - heard > LOST_AFTER_MS) throw error
       await sleep(clock, RETRY_MS, signal)
     }
   }

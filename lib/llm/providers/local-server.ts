@@ -112,12 +112,12 @@ export const createLocalServer = ({
         state.at !== undefined &&
         isWithin(state.at, CHECK_VALID_MS, clock.now())
       if (isKnown) return
-      const began = clock.now()
+      const began = clock.monotonic()
       for (let isReported = false; ; isReported = true) {
         const { condition, reason } = await check(watch.signal)
         if (condition === 'ready' || watch.signal.aborted) return
         if (condition === 'away') throw new Unavailable(reason ?? '')
-        if (clock.now() - began >= loadMs)
+        if (clock.monotonic() - began >= loadMs)
           throw new ModelError('loading', 'was not loaded within the time limit.')
         if (!isReported) onLoading()
         watch.onActivity('waiting')

@@ -112,12 +112,12 @@ const watch = async (
   { stopped, closing }: Signals,
 ): Promise<Outcome> => {
   const signal = AbortSignal.any([stopped, closing])
-  for (let until = clock.now() + START_MS; clock.now() < until && !signal.aborted; ) {
+  for (let until = clock.monotonic() + START_MS; clock.monotonic() < until && !signal.aborted; ) {
     const jobs = await read().catch(() => [])
     const job = jobs.find((j) => j.id === id)
     if (job && !job.isRunning && job.lastTry > 0)
       return job.failures === 0 ? { result: 'ok' } : { result: 'failed', text: 'It failed again' }
-    if (jobs.some((j) => j.isRunning)) until = clock.now() + START_MS
+    if (jobs.some((j) => j.isRunning)) until = clock.monotonic() + START_MS
     await sleep(clock, EVERY_MS, signal).catch(() => undefined)
   }
   const text = signal.aborted

@@ -154,10 +154,10 @@ const waitForEnd = async (
   ask: () => Promise<AgentRun>,
   signal: AbortSignal,
 ): Promise<AgentRun> => {
-  const until = clock.now() + RUN_OPTIONS.timeoutMs
+  const until = clock.monotonic() + RUN_OPTIONS.timeoutMs
   for (;;) {
     const run = await ask().catch((): AgentRun => ({ exited: false }))
-    if (run.exited || signal.aborted || clock.now() >= until) return run
+    if (run.exited || signal.aborted || clock.monotonic() >= until) return run
     await sleep(clock, POLL_INTERVAL_MS, signal).catch(() => undefined)
   }
 }

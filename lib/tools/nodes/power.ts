@@ -1,7 +1,7 @@
 /** Reboots nodes and shuts them down, if the cluster keeps its quorum. */
 
 import * as z from 'zod'
-import { minutes, seconds, sleep } from '../../base/clock.ts'
+import { minutes, seconds, sleep, stopwatch } from '../../base/clock.ts'
 import { toAppError } from '../../base/errors.ts'
 import { duration } from '../../base/format.ts'
 import { keyOf } from '../../base/keys.ts'
@@ -124,16 +124,10 @@ const read = async ({ proxmox }: ToolContext, node: string): Promise<NodePower> 
 }
 
 /** For a reboot, being online proves nothing: the uptime must have restarted. */
-const isComplete = (
-  { clock }: ToolContext,
-  { command, since }: PowerChange,
-  { online, uptime }: NodePower,
-) =>
+const isComplete = ({ command }: PowerChange, { online, uptime }: NodePower, waitedMs: number) =>
   command === 'shutdown'
     ? online === false
-    : online === true &&
-      uptime !== undefined &&
-      uptime <= (clock.now() - since) / 1000 + MAX_CLOCK_DIFFERENCE_S
+    : online === true && uptime !== undefined && uptime <= waitedMs / 1000 + MAX_CLOCK_DIFFERENCE_S
 
 const waitFor = async (
   context: ToolContext,
@@ -142,17 +136,17 @@ const waitFor = async (
 ): Promise<Outcome> => {
   const { clock } = context
   const ended = AbortSignal.any([stopped, closing])
-  const until = change.since + TIME_LIMIT_MS
+  const waitedMs = stopwatch(clock, change.since)
   for (;;) {
     const seen = await read(context, change.node).catch((): NodePower => ({ online: undefined }))
-    if (isComplete(context, change, seen)) return { result: 'ok' }
+    if (isComplete(change, seen, waitedMs())) return { result: 'ok' }
     if (ended.aborted)
       return {
         result: 'failed',
         unknown: true,
         text: 'The wait was cancelled, but the node continues to go down',
       }
-    if (clock.now() >= until) return timedOut(change, seen)
+    if (waitedMs() >= TIME_LIMIT_MS) return timedOut(change, seen)
     await sleep(clock, POLL_INTERVAL_MS, ended).catch(() => undefined)
   }
 }
@@ -179,7 +173,7 @@ const readBack = async (context: ToolContext, change: PowerChange): Promise<Read
     return { asExpected: false, text: `The state of ${node} is unknown.` }
   const since = seen.uptime === undefined ? '' : `, up for ${duration(seen.uptime)}`
   return {
-    asExpected: isComplete(context, change, seen),
+    asExpected: isComplete(change, seen, context.clock.now() - change.since),
     text: `${node} is ${seen.online ? `online${since}` : 'offline'}.`,
     data: { node, online: seen.online, ...(seen.uptime !== undefined && { uptimeS: seen.uptime }) },
   }

@@ -4,7 +4,7 @@
  */
 
 import * as z from 'zod'
-import { minutes, seconds, sleep } from '../../base/clock.ts'
+import { minutes, seconds, sleep, stopwatch } from '../../base/clock.ts'
 import { messageOf, toAppError } from '../../base/errors.ts'
 import { keyOf } from '../../base/keys.ts'
 import { clean } from '../../base/log.ts'
@@ -111,10 +111,10 @@ const prepareWake = async (
       if (mac) await wake.send(node, member?.ip)
       else await sendThroughCluster(wake, node)
       return {
-        outcome: waitUntilOnline(context, node, context.clock.now() + WAKE_LIMIT_MS, signals),
+        outcome: waitUntilOnline(context, node, context.clock.now(), signals),
       }
     },
-    resume: (since, signals) => waitUntilOnline(context, node, since + WAKE_LIMIT_MS, signals),
+    resume: (since, signals) => waitUntilOnline(context, node, since, signals),
     readBack: () => readBack(context, node),
   }
 }
@@ -132,15 +132,16 @@ const sendThroughCluster = async (wake: Waker, node: string) => {
 const waitUntilOnline = async (
   context: ToolContext,
   node: string,
-  until: number,
+  since: number,
   { stopped, closing }: Signals,
 ): Promise<Outcome> => {
   const ended = AbortSignal.any([stopped, closing])
+  const waitedMs = stopwatch(context.clock, since)
   for (;;) {
     const members = await readMembers(context).catch(() => undefined)
     if (members?.some((m) => m.name === node && m.online)) return { result: 'ok' }
     if (ended.aborted) return { result: 'failed', text: 'the wait was cancelled' }
-    if (context.clock.now() >= until)
+    if (waitedMs() >= WAKE_LIMIT_MS)
       return { result: 'failed', text: 'the node is not online after 3 min' }
     await sleep(context.clock, POLL_INTERVAL_MS, ended).catch(() => undefined)
   }

@@ -373,6 +373,22 @@ outages(
   },
 )
 
+outages('setting the clock neither ends nor begins the silence of a push check', async () => {
+  const job = { name: 'nightly', push: true, everySeconds: 600 }
+  const first = await open([job])
+  first.checks.push(first.checks.tokenOf('nightly'), true)
+  first.clock.jump(hours(1))
+  await first.pass(minutes(1))
+  assert.is(first.checks.find('nightly').status, 'up')
+  first.clock.jump(-hours(2))
+  await first.pass(minutes(11))
+  assert.is(first.checks.find('nightly').status, 'down')
+  first.checks.close()
+  const w = await open([job], { db: first.db, clock: first.clock })
+  await w.pass(minutes(1))
+  assert.is(w.checks.find('nightly').status, 'down')
+})
+
 outages('uptime counts time, not runs, and survives a restart with what was learnt', async () => {
   const slow = { ...photos, everySeconds: 60 }
   const first = await open([slow], { owner: NGINX })
