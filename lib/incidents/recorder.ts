@@ -81,7 +81,7 @@ export const createRecorder = ({ db, clock, log, bus, store }: Options): Recorde
       // A person has accepted the problem as it was.
       const isOpenAgain =
         incident.state === 'dismissed' ? isWorse : hasOutlastedAction(incident, entry)
-      if (!isOpenAgain && !hasChanged(incident, entry)) continue
+      if (!isOpenAgain && !hasChanged(incident, entry) && !hasOtherAdvice(incident, entry)) continue
       store.update(incident.id, entry.problem, entry.phase)
       if (isOpenAgain) store.setState(incident.id, 'open')
       if (isOpenAgain && isWorse)
@@ -154,6 +154,10 @@ const hasChanged = (
   { says, severity, phase }: Incident,
   { problem, phase: now }: Tracked,
 ): boolean => says !== problem.says || severity !== problem.severity || phase !== now
+
+/** Figures in a next step may change with each poll, and are not worth a write. */
+const hasOtherAdvice = ({ nextStep = '' }: Incident, { problem }: Tracked): boolean =>
+  nextStep.replace(/[\d.]/g, '') !== (problem.nextStep ?? '').replace(/[\d.]/g, '')
 
 const about = ({ id, object, name, says }: Incident) => ({
   incident: id,

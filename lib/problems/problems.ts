@@ -4,6 +4,7 @@
  */
 import { isFresh } from '../base/clock.ts'
 import { messageOf } from '../base/errors.ts'
+import { withoutHarmfulAdvice } from './backup-advice.ts'
 import { withOneCause } from './causes.ts'
 import { type ProblemKind, rules } from './registry.ts'
 import type { Finding, ProblemSeverity, Rule, Scene } from './types.ts'
@@ -39,7 +40,9 @@ export const lookForProblems = (scene: Scene, all = rules): Look => {
     }
   }
   return {
-    problems: withOneCause(problems, scene).sort(byUrgency),
+    problems: withOneCause(problems, scene)
+      .map((problem) => withoutHarmfulAdvice(problem, scene))
+      .sort(byUrgency),
     // Without the list of nodes, most rules find nothing.
     isOver: ({ kind, object }) =>
       (object === 'jarvis' ||

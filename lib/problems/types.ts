@@ -48,7 +48,7 @@ export type Finding = {
   command?: string | undefined
   /** What to restart in its guest; empty = the guest itself. */
   restarts?: readonly Owner[] | undefined
-  /** Its one button, where its kind alone does not tell. */
+  /** Its one button. It takes the place of the usual one, the runbook and the commands of its kind. */
   button?: FindingButton | undefined
 }
 

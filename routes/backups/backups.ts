@@ -160,6 +160,7 @@ const listed = (one: BackupFile): ListedBackup => {
     },
     state: isUnfinished(one) ? 'unfinished' : state,
     isProtected: one.protected,
+    isSavedState: one.isSavedState === true,
     hasFiles: one.format?.startsWith('pbs-') === true,
   }
 }

@@ -60,6 +60,9 @@ export const ofGuest = () =>
         size: z.number().nullable(),
         state: z.enum(['complete', 'verified', 'corrupt', 'unfinished']),
         protected: z.boolean(),
+        savedState: z
+          .boolean()
+          .meta({ description: 'It holds the state that a restore has replaced' }),
         test: test(),
       }),
     ),

@@ -10,6 +10,7 @@ import { paths } from '../../lib/base/urls.ts'
 import { hardwareOf } from '../../lib/cluster/guest-inventory.ts'
 import type { GuestState, NodeState } from '../../lib/cluster/state/types.ts'
 import type { GuestRef } from '../../lib/proxmox/guests.ts'
+import { isSavedState } from '../../lib/proxmox/storage.ts'
 import type { Sample, Snapshot } from '../../lib/proxmox/types.ts'
 import { availableActions } from '../../lib/tools/available-actions.ts'
 import { judged } from '../../views/checks/state.ts'
@@ -273,7 +274,7 @@ export const backupsOf = async (
       if (got.error) return got
       const files = got.value
         .filter((f) => f.vmid === vmid)
-        .map((f): BackupFile => ({ ...f, storage: id }))
+        .map((f): BackupFile => ({ ...f, storage: id, isSavedState: isSavedState(f) }))
       return { value: files }
     }),
   )

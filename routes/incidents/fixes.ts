@@ -28,7 +28,7 @@ export const manualFix = (
 ): ManualFix | undefined => {
   const problem = incidents.problemsOf(object).find((p) => p.incident === id)
   const snapshot = (sites.find(siteOfKey(object)) ?? sites.all[0])?.cluster.snapshot()
-  if (!problem || !snapshot) return undefined
+  if (!problem || problem.button || !snapshot) return undefined
   const target = targetOf(asItsSiteSees(problem), snapshot)
   const { why, commands, on, tab } = kindInfo(problem.kind).manual(target)
   // Every node serves the interface of the whole cluster, and the one with the problem may not.

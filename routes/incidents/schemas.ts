@@ -35,7 +35,10 @@ export const incidentDetail = () =>
         proxmox: z.strictObject({ title: z.string(), url: z.string() }).nullable(),
       })
       .nullable()
-      .meta({ description: 'How a person fixes it; null once the problem is gone' }),
+      .meta({
+        description:
+          'How a person fixes it; null once the problem is gone, and where only its next step helps',
+      }),
     changes: z
       .array(
         z.strictObject({

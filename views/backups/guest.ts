@@ -26,7 +26,7 @@ import {
   SKIP_HINT,
   select,
 } from './forms.ts'
-import { nextWords, type Scheduled, testJson, testWords } from './model.ts'
+import { nextWords, SAVED_STATE, type Scheduled, testJson, testWords } from './model.ts'
 
 export type ListedBackup = {
   volid: string
@@ -36,6 +36,8 @@ export type ListedBackup = {
   size: number | undefined
   state: 'complete' | 'verified' | 'corrupt' | 'unfinished'
   isProtected: boolean
+  /** Jarvis made it before a restore, so it usually holds a fault. */
+  isSavedState: boolean
   /** It is on a backup server, which lists its files. */
   hasFiles: boolean
 }
@@ -65,6 +67,11 @@ const MOST_SHOWN = 200
 const PERIODS = ['last', 'daily', 'weekly', 'monthly'] as const
 const titleOf = ({ ref, name }: GuestBackupsPage): string => `${ref} ${shown(name, '(deleted)')}`
 
+const stateWords = ({ state, isSavedState }: ListedBackup): string => {
+  if (!isSavedState) return state
+  return state === 'corrupt' || state === 'unfinished' ? `${SAVED_STATE}, ${state}` : SAVED_STATE
+}
+
 const testOf = ({ tests }: GuestBackupsPage, { volid }: ListedBackup) =>
   tests.find(({ backup, outcome }) => backup === volid && outcome !== 'not-run')
 
@@ -92,7 +99,8 @@ const tableOf = (m: GuestBackupsPage) =>
       {
         key: 'state',
         head: 'State',
-        text: (one) => `${one.state}${one.isProtected ? ', protected' : ''}`,
+        most: 50,
+        text: (one) => `${stateWords(one)}${one.isProtected ? ', protected' : ''}`,
       },
       {
         key: 'test',
@@ -127,11 +135,19 @@ const restoreForm = (m: GuestBackupsPage, found: readonly ListedBackup[]): Html 
   const typed = refused && actions.includes(refused.form) ? refused.typed : {}
   const choices = found.map((one) => ({
     value: one.volid,
-    text: [whenOf(one.at, m), one.storage, testOf(m, one)?.outcome ?? one.state].join(', '),
+    text: [
+      whenOf(one.at, m),
+      one.storage,
+      (!one.isSavedState && testOf(m, one)?.outcome) || stateWords(one),
+    ].join(', '),
   }))
-  const good = found.find((one) => one.state !== 'corrupt' && testOf(m, one)?.outcome !== 'failed')
+  const own = found.filter((one) => !one.isSavedState)
+  const good = own.find((one) => one.state !== 'corrupt' && testOf(m, one)?.outcome !== 'failed')
+  const chosen = typed.backup || (good ?? own[0])?.volid
+  // A browser would choose the first.
+  if (!chosen) choices.unshift({ value: '', text: 'Choose one' })
   return html`<form method="post" action="${paths.backupAction(ref, 'restore')}" class="backup-form" id="restore-${found.length}" hx-morph-skip>${faultOf(refused, ...actions)}
-${select('restore-backup', 'backup', 'Backup', choices, typed.backup ?? good?.volid)}${select('restore-storage', 'storage', 'Storage for the new guest or copy', [{ value: '', text: 'where its disks were' }, ...m.storages.map(named)], typed.storage)}${
+${select('restore-backup', 'backup', 'Backup', choices, chosen)}${select('restore-storage', 'storage', 'Storage for the new guest or copy', [{ value: '', text: 'where its disks were' }, ...m.storages.map(named)], typed.storage)}${
   m.name === undefined
     ? ''
     : field({
@@ -220,7 +236,13 @@ export const guestBackupsJson = (m: GuestBackupsPage) => ({
   error: m.backups.error?.message ?? null,
   unread: m.backups.value?.unread ?? [],
   backups: (m.backups.value?.found ?? []).map((one) => ({
-    ...{ volid: one.volid, storage: one.storage, at: iso(one.at), size: one.size ?? null },
-    ...{ state: one.state, protected: one.isProtected, test: testJson(testOf(m, one)) },
+    volid: one.volid,
+    storage: one.storage,
+    at: iso(one.at),
+    size: one.size ?? null,
+    state: one.state,
+    protected: one.isProtected,
+    savedState: one.isSavedState,
+    test: testJson(testOf(m, one)),
   })),
 })

@@ -44,3 +44,5 @@ export const nextWords = ({ nextRun }: Scheduled, isUncovered: boolean, now: num
       ? 'in no job'
       : 'not known'
     : `in ${duration(Math.max(0, nextRun - now) / 1000)}`
+
+export const SAVED_STATE = 'saved before a restore'

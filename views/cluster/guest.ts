@@ -14,6 +14,7 @@ import type {
 } from '../../lib/cluster/state/types.ts'
 import type { GuestConfig } from '../../lib/proxmox/guest-decode.ts'
 import type { NetworkAddress, Snapshot, StorageContent } from '../../lib/proxmox/types.ts'
+import { SAVED_STATE } from '../backups/model.ts'
 import { checksPanel } from '../checks/of-guest.ts'
 import type { JudgedCheck } from '../checks/state.ts'
 import { tag } from '../components/badge.ts'
@@ -41,7 +42,7 @@ import { head, type PageBody, type Pair, pairs } from './page-header.ts'
 import { type Guarded, guardedFact } from './protected-badge.ts'
 import { rangeSwitch, whenOf } from './time-range.ts'
 
-export type BackupFile = StorageContent & { storage: string }
+export type BackupFile = StorageContent & { storage: string; isSavedState?: boolean | undefined }
 
 export type GuestPage = {
   now: number
@@ -261,7 +262,7 @@ ${files.slice(0, 12).map(
     f.ctime === undefined
       ? '–'
       : html`<time datetime="${iso(f.ctime * 1000)}">${whenOf(f.ctime * 1000, m)}</time>`
-  }</th><td>${shown(f.storage)}${f.protected ? ', protected' : ''}${f.verified === 'failed' ? ', corrupt' : ''}</td>
+  }</th><td>${shown(f.storage)}${f.isSavedState ? `, ${SAVED_STATE}` : ''}${f.protected ? ', protected' : ''}${f.verified === 'failed' ? ', corrupt' : ''}</td>
 <td class="n">${bytes(f.size)}</td></tr>\n`,
 )}</tbody></table>${files.length > 12 ? html`<p class="note">and ${files.length - 12} older</p>` : ''}`,
   })

@@ -53,7 +53,7 @@ export type IncidentPage = {
   mayAct: boolean
   /** What the runbook for it does, if there is one. */
   repair?: string | undefined
-  /** The one button of a job that ended badly. */
+  /** The button that its problem brings along. */
   button?: OfferedRepair | undefined
   /** Undefined once its problem is gone. */
   manual?: ManualFix | undefined
@@ -78,7 +78,7 @@ export const incidentPage = (m: IncidentPage): PageBody => {
       title: `${shown(i.name)} ${shown(i.says)}`,
       facts: [factsOf(m)],
     })}
-<div class="columns aside"><div>${i.endedAt === undefined ? nextPanel(m) : ''}${persistPanel(m)}${changesPanel(m.changes, m)}${i.kind === 'job.failed' ? '' : manualPanel(m)}${m.investigation ? diagnosisBlock(m, m.investigation) : ''}${timelinePanel(m)}${m.mayAct ? keptNotesPanel(m.notes, m) : ''}</div>
+<div class="columns aside"><div>${i.endedAt === undefined ? nextPanel(m) : ''}${persistPanel(m)}${changesPanel(m.changes, m)}${manualPanel(m)}${m.investigation ? diagnosisBlock(m, m.investigation) : ''}${timelinePanel(m)}${m.mayAct ? keptNotesPanel(m.notes, m) : ''}</div>
 <div>${evidencePanel(m)}${m.readings ? curvePanels(m, m.readings) : ''}${earlierPanel(m)}</div></div>
 ${updating('incidents', paths.incident(i.id))}
 ${formLinks([
@@ -154,8 +154,9 @@ const nextPanel = (m: IncidentPage): Html => {
 }
 
 /** None while a repair runs or waits for its approval. */
-const mainButton = ({ incident, repair, job, changes }: IncidentPage): Html | '' => {
+const mainButton = ({ incident, repair, job, changes, button: own }: IncidentPage): Html | '' => {
   if (job?.state === 'running') return ''
+  if (own) return remedyFor(incident, undefined, own)
   // A repair that has failed will fail again while the change stands.
   const suspect = job?.state === 'failed' && changes?.changes.find(({ canRevert }) => canRevert)
   if (suspect) {

@@ -71,7 +71,8 @@ export const remedyFor = (
   page?: string,
   repair: OfferedRepair | undefined = own,
 ): Html | '' => {
-  const remedy = remedies[kind] ?? (repair && remedyOf(repair))
+  const offered = repair && remedyOf(repair)
+  const remedy = offered?.isPage ? offered : (remedies[kind] ?? offered)
   // The same fix has failed. The page of the incident has what is left, such as a revert.
   if (remedy && !(page && state === 'escalated')) {
     const label = `${remedy.text}: ${shown(name)}`

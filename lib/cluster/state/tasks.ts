@@ -1,6 +1,6 @@
 /** Outcome of each task, and the backups of each guest. */
 
-import { isUsableBackup } from '../../proxmox/storage.ts'
+import { isSavedState, isUsableBackup } from '../../proxmox/storage.ts'
 import type { StorageContent, TaskRow, Vmid } from '../../proxmox/types.ts'
 import type { Readings } from '../poll/readings.ts'
 import type { BackupState, ClusterSnapshot, GuestState, TaskState } from './types.ts'
@@ -87,6 +87,7 @@ const newest = (files: Map<string, StorageContent[]>) => {
       const at = (row.ctime ?? 0) * 1000
       const own = found.get(row.vmid) ?? { count: 0, corruptAt: 0 }
       found.set(row.vmid, own)
+      if (isSavedState(row)) continue
       if (row.verified === 'failed') own.corruptAt = Math.max(own.corruptAt, at)
       if (!isUsableBackup(row)) continue
       own.count += 1

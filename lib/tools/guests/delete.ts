@@ -19,6 +19,7 @@ import {
   describeSnapshots,
   describeVolumes,
   disksOf,
+  lastGoodOf,
   type Volume,
 } from './impact.ts'
 import { type GuestTarget, guestTarget, vmidInput } from './target.ts'
@@ -123,8 +124,11 @@ const requireDestroyRole = ({ hasRole }: ToolContext): void => {
   )
 }
 
-const undoOf = ({ found }: Backups): string =>
-  found[0] ? `restore the backup ${clean(found[0].volid)}` : 'none: there is no backup'
+const undoOf = (backups: Backups): string => {
+  const last = lastGoodOf(backups)
+  if (last) return `restore the backup ${clean(last.volid)}`
+  return `none: there is no ${backups.found.length > 0 ? 'good ' : ''}backup`
+}
 
 const whatStays = ({ found }: Backups, passedThrough: string[]): string => {
   const backups = found.length > 0 ? `its backups (${found.length})` : 'nothing'

@@ -8,7 +8,7 @@ import { age, bytes, count } from '../../base/format.ts'
 import { parseKey } from '../../base/keys.ts'
 import { clean } from '../../base/log.ts'
 import type { GuestConfig } from '../../proxmox/guest-decode.ts'
-import { isUnfinished } from '../../proxmox/storage.ts'
+import { isSavedState, isUnfinished, isUsableBackup } from '../../proxmox/storage.ts'
 import type { StorageContent } from '../../proxmox/types.ts'
 import type { ToolContext } from '../define-tool.ts'
 
@@ -91,6 +91,16 @@ export const backupsOf = async (
 
 /** `the last of 3 backups is 8 d old, on cluster-backup (not verified)` */
 export const describeBackups = ({ found, unread }: Backups, now: number): string => {
+  const own = describeOwn({ found: found.filter((one) => !isSavedState(one)), unread }, now)
+  const saved = found.filter(isSavedState).length
+  return saved > 0 ? `${own}; ${count(saved, 'state')} saved before a restore` : own
+}
+
+/** The backup that a restore would begin with. */
+export const lastGoodOf = ({ found }: Backups): Backups['found'][number] | undefined =>
+  found.find((one) => isUsableBackup(one) && !isSavedState(one))
+
+const describeOwn = ({ found, unread }: Backups, now: number): string => {
   const [last] = found.filter((one) => !isUnfinished(one))
   const unreadable = unread.length > 0 ? `; ${unread.map(clean).join(', ')} could not be read` : ''
   if (!last) return unread.length > 0 ? `no backup found${unreadable}` : 'never backed up'

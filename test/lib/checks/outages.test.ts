@@ -389,6 +389,17 @@ outages('setting the clock neither ends nor begins the silence of a push check',
   assert.is(w.checks.find('nightly').status, 'down')
 })
 
+outages('no new backup is advised of a guest whose checks fail', async () => {
+  const w = await open([photos])
+  w.more.restoreTests = new Map([[303, { outcome: 'failed', at: 1, text: 'it does not boot' }]])
+  const advice = () => w.tracked.get('backup.test-failed guest/303').problem.nextStep
+  await w.pass(seconds(10))
+  assert.match(advice(), 'Back it up again')
+  w.answers.photos = REFUSED
+  await w.pass(seconds(20))
+  assert.match(advice(), 'Repair or restore the guest first.')
+})
+
 outages('uptime counts time, not runs, and survives a restart with what was learnt', async () => {
   const slow = { ...photos, everySeconds: 60 }
   const first = await open([slow], { owner: NGINX })

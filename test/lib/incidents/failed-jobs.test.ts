@@ -119,12 +119,8 @@ test('a runbook that fails is told by its own incident alone', async () => {
 test('a failed restore test is one alert', async () => {
   const stage = await open({ isIdle: true })
   const alerts = await listenForAlerts(stage)
-  const { proxmox } = stage.sites.home
-  const start = proxmox.guests.start
-  proxmox.guests.start = (ref, ...rest) => {
-    stage.world.guest(ref.vmid).disk.damaged = true
-    return start(ref, ...rest)
-  }
+  const volumes = stage.world.storages.flatMap((storage) => storage.volumes)
+  for (const backup of volumes.filter(({ vmid }) => vmid === 302)) backup.isTruncated = true
   const call = { tool: 'backup_test', args: { vmid: 302 }, caller: owner }
   await stage.during(stage.tools.call(call))
   const job = await stage.during(stage.jobs.ended(stage.jobs.list()[0].id))

@@ -2,7 +2,8 @@
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { backupStates } from '../../../lib/cluster/state/tasks.ts'
-import { contentRows } from '../../../lib/proxmox/storage.ts'
+import { contentRows, SAVED_STATE_NOTE } from '../../../lib/proxmox/storage.ts'
+import { person } from '../../support/actions.ts'
 import { approveCall, runJob } from '../../support/run-job.ts'
 import { openTestJarvis } from '../../support/test-jarvis.ts'
 import { until } from '../../support/until.ts'
@@ -24,6 +25,31 @@ backups.before.each(async (t) => {
   )
 })
 backups.after.each((t) => t.jarvis.close())
+
+backups('a state saved before a restore is labelled, and is never the default', async (t) => {
+  const [saved, good] = t.volumes()
+  saved.notes = `adguard, ${SAVED_STATE_NOTE}`
+  const page = await (await t.jarvis.get('/backups/302', 'alice', 'text/html')).text()
+  assert.match(page, `<option value="${good.volid}" selected>`)
+  assert.match(page, /<option value="[^"]+">[^<]*saved before a restore</)
+  const { backups: listed } = await (await t.jarvis.get('/backups/302')).json()
+  assert.equal(
+    listed.slice(0, 2).map(({ savedState }) => savedState),
+    [true, false],
+  )
+  const files = await t.jarvis.proxmox.nodes.storageContent('pve', 'cluster-backup', 'backup', {
+    role: 'operate',
+  })
+  const readings = { backups: { value: { files: new Map([['cluster-backup', files]]) } } }
+  const [{ last }] = backupStates({}, readings, [{ vmid: 302 }])
+  assert.is(last.at, Math.floor(good.at / 1000) * 1000)
+  const { plan } = await t.jarvis.tools.dryRun({
+    tool: 'guest_backup',
+    args: { vmid: 302 },
+    caller: person,
+  })
+  assert.match(plan.before, '1 state saved before a restore')
+})
 
 backups('an unfinished or corrupt backup is not the last one', () => {
   const row = (ctime, more) => ({

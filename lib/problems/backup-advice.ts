@@ -1,0 +1,26 @@
+/** A backup of a guest whose checks fail would keep the fault, and push good backups out of the retention. */
+import { isKeyOf, parseKey } from '../base/keys.ts'
+import { paths } from '../base/urls.ts'
+import type { Problem } from './problems.ts'
+import type { ProblemKind } from './registry.ts'
+import type { Scene } from './types.ts'
+
+const ADVISE_A_BACKUP: readonly ProblemKind[] = [
+  'guest.no-backup',
+  'guest.old-backup',
+  'backup.failed',
+  'backup.test-failed',
+]
+
+export const withoutHarmfulAdvice = (problem: Problem, { checks = [] }: Scene): Problem => {
+  if (!ADVISE_A_BACKUP.includes(problem.kind) || !isKeyOf('guest', problem.object)) return problem
+  const { ref } = parseKey(problem.object)
+  if (!checks.some(({ check, status }) => check.guest === ref && status === 'down')) return problem
+  return {
+    ...problem,
+    nextStep:
+      'Its checks fail, so a new backup would keep the fault. Repair or restore the guest first.',
+    mayRepair: false,
+    button: { text: 'View services', path: paths.services(), isPage: true },
+  }
+}
