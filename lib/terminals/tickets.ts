@@ -13,7 +13,7 @@ const MAX_TICKETS = 1000
 
 export type Tickets = ReturnType<typeof createTickets>
 
-export const createTickets = ({ clock }: { clock: Pick<Clock, 'now'> }) => {
+export const createTickets = ({ clock }: { clock: Pick<Clock, 'monotonic'> }) => {
   const open = new Map<string, Ticket>()
   const removeExpired = () => {
     for (const [code, ticket] of open) if (ticket.until < clock.monotonic()) open.delete(code)

@@ -32,6 +32,7 @@ export const openRuns = async () => {
   secrets.set('claude-key', KEY, 'alice')
   const settings = { url: anthropic.llamaUrl }
   alerts.add({ kind: 'webhook', name: 'phone', settings, topics: ['approval', 'warning'] }, 'alice')
+  alerts.start('http://localhost')
   const read = (file: string) => readFileSync(join(shell.home, file), 'utf8')
   const ended = async (id: number) => {
     await eventually(() => claude.run(id).endedAt)

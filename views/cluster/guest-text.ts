@@ -2,6 +2,7 @@
 
 import { bytes } from '../../lib/base/format.ts'
 import { guestRef } from '../../lib/base/sites.ts'
+import { SAVED_STATE } from '../backups/model.ts'
 import { iso } from '../components/panel-frame.ts'
 import { shown } from '../components/safe-text.ts'
 import { changeLines, changesJson } from '../incidents/changes.ts'
@@ -51,7 +52,7 @@ export const guestText = (m: GuestPage): string => {
         : pairLines(
             files.map((f) => [
               f.ctime === undefined ? '–' : whenOf(f.ctime * 1000, m),
-              `${bytes(f.size)} on ${shown(f.storage)}${f.protected ? ', protected' : ''}`,
+              `${bytes(f.size)} on ${shown(f.storage)}${f.isSavedState ? `, ${SAVED_STATE}` : ''}${f.protected ? ', protected' : ''}`,
             ]),
           ),
     ),

@@ -119,10 +119,8 @@ backups('a prune spares the last good backup, and deletes only what its card lis
     volid: oldest.volid.replace('02_00_00', '01_59_59'),
   }
   t.jarvis.lab.world.storage('cluster-backup').volumes.push(older)
-  const opened = await t.jarvis.tools
-    .open(approval.id, { account: 'alice', session: 's' })
-    .catch((error) => error)
-  assert.is(opened.kind, 'conflict')
+  const opened = await t.jarvis.tools.open(approval.id, { account: 'alice', session: 's' })
+  assert.equal([opened.approval.replaces, opened.approval.plan.calls.length], [approval.id, 2])
   assert.is(t.volumes().length, 4)
   assert.match(
     (await approveCall(t.jarvis, 'backup_prune', args)).text,
