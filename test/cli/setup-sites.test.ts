@@ -114,13 +114,31 @@ sites('a site is added, checked, backed up and removed; the rest of the file sta
     it.edit(() => whole)
     const db = await openDb(join(it.config().data, 'jarvis.db'))
     const [jobs, copies] = [createJobStore(db), createCopyStore(db)]
-    const fields = { kind: 'restore-over', title: 'Restore over berlin:302', input: {}, by: {}, steps: [] }
+    const fields = {
+      kind: 'restore-over',
+      title: 'Restore over berlin:302',
+      input: {},
+      by: {},
+      steps: [],
+    }
     for (const target of ['guest/berlin:302', 'updates/berlin']) {
       const job = jobs.insert({ ...fields, target }, 0)
-      await it.refused('--remove-site berlin --yes', 'Restore over berlin:302 is still running there')
+      await it.refused(
+        '--remove-site berlin --yes',
+        'Restore over berlin:302 is still running there',
+      )
       jobs.end(job.id, { state: 'done', text: '' }, 0)
     }
-    const copy = { site: 'berlin', vmid: 980003, node: 'pve', kind: 'lxc', job: 1, slot: '', marker: 'm', asRoot: false }
+    const copy = {
+      site: 'berlin',
+      vmid: 980003,
+      node: 'pve',
+      kind: 'lxc',
+      job: 1,
+      slot: '',
+      marker: 'm',
+      asRoot: false,
+    }
     copies.add(copy)
     await it.refused('--remove-site berlin --yes', 'guest 980003 on pve, a copy that job 1 made')
     copies.setRemoved(copy, 1)

@@ -35,7 +35,10 @@ limits('a spent budget has to be raised, and only a person goes beyond the file'
   t.configure({ auth: 'env' })
   const { id } = await t.ended(t.dispatch([ends({ subtype: 'error_max_budget_usd' }, 2.1)]))
   await eventually(() => t.alerted(/has reached its budget/).length > 0)
-  assert.equal(t.alerted(/has reached|has failed/).map(({ subject }) => subject), ['Claude in dev-web has reached its budget'])
+  assert.equal(
+    t.alerted(/has reached|has failed/).map(({ subject }) => subject),
+    ['Claude in dev-web has reached its budget'],
+  )
   assert.throws(() => t.claude.resume(id, {}, alice), /has spent its \$2\.00/)
   for (const more of [{ budgetUsd: 3 }, { mode: 'acceptEdits' }]) {
     const json = { environment: 'dev-web', prompt: 'More.', ...more }
