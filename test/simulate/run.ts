@@ -1,9 +1,12 @@
 /** `npm run simulate`: plays seeded histories in several processes. See docs/simulation.md. */
 import { fork } from 'node:child_process'
 import { once } from 'node:events'
+import { mkdirSync, mkdtempSync, rmSync } from 'node:fs'
 import { availableParallelism } from 'node:os'
 import { join } from 'node:path'
 import { parseArgs } from 'node:util'
+import { buildTests } from '../support/build.ts'
+import { outputOf } from '../support/programs.ts'
 
 const USAGE = `Usage: npm run simulate -- [options]
   --histories N   how many to play (200)
@@ -16,6 +19,9 @@ const USAGE = `Usage: npm run simulate -- [options]
 
 /** libsql frees a closed database late, so a process is replaced after so many histories. */
 const HISTORIES_A_PROCESS = 250
+
+/** Every core plays histories, so none is free for the threads of the collector. */
+const V8_FLAGS = ['--single-threaded-gc', '--min-semi-space-size=32']
 
 const fail = (text: string): never => {
   console.error(`${text}\n${USAGE}`)
@@ -53,8 +59,20 @@ const seeds =
 const processes = whole('processes', options.processes, 1)
 const shrinkMs = whole('shrink', options.shrink, 0) * 1000
 
+/** A bundle starts and runs faster than the sources, and does not change while they are edited. */
+const buildWorker = async (): Promise<string> => {
+  const [root, source] = [join(import.meta.dirname, '..', '..'), 'test/simulate/worker.ts']
+  mkdirSync(join(root, 'dist-test'), { recursive: true })
+  const folder = mkdtempSync(join(root, 'dist-test', 'simulate-'))
+  process.once('exit', () => rmSync(folder, { recursive: true, force: true }))
+  for (const signal of ['SIGINT', 'SIGTERM']) process.once(signal, () => process.exit(1))
+  await buildTests(root, [source], folder)
+  return join(folder, outputOf(source))
+}
+const program = await buildWorker()
+
 const startWorker = async () => {
-  const child = fork(join(import.meta.dirname, 'worker.ts'))
+  const child = fork(program, { execArgv: V8_FLAGS })
   const died = once(child, 'exit').then(([code, signal]) => {
     const text = `The process ended with ${code ?? signal}.`
     return [{ violation: { property: 'crash', rule: 'exit', text }, lines: [], trace: [] }]
