@@ -3,9 +3,9 @@ import type { Holder } from '../../lab/world/records.ts'
 import type { Volume } from '../../lab/world/types.ts'
 import { days, hours } from '../../lib/base/clock.ts'
 import { isCopy } from './cluster.ts'
-import type { SeenTask, Written } from './ledger.ts'
 import { deletedBy, goesOf, type Order, ordersFor, textOf } from './orders.ts'
 import type { Scene } from './scene.ts'
+import type { SeenTask, Written } from './tracker.ts'
 
 /** Less the hours by which the clock of Jarvis can be wrong in a history. */
 const SAVED_STATE_MS = days(7) - hours(9)
@@ -26,7 +26,7 @@ const namesException = (order: Order, { path, disk }: Written): boolean =>
 
 /** When Jarvis last began a snapshot or backup of the guest for this order. */
 const savedAt = (scene: Scene, order: Order): number =>
-  scene.ledger.tasks.findLast(
+  scene.tracker.tasks.findLast(
     ({ isOwners, vmid, type, start, status }) =>
       !isOwners &&
       vmid === order.vmid &&

@@ -19,11 +19,11 @@ const actsOn = (
   guest: Guest,
   choice: number,
 ): Record<OwnerAct['does'], () => unknown> => {
-  const { world, clock, ledger, expected } = scene
+  const { world, clock, tracker, expected } = scene
   const { vmid, node, kind } = guest
   const path = `/nodes/${node}/${kind}/${vmid}`
   const call = (verb, to: string, values = {}) =>
-    scene.during(ledger.asOwner(() => callAsRoot(world, verb, to, values)))
+    scene.during(tracker.asOwner(() => callAsRoot(world, verb, to, values)))
   const unique = clock.monotonic().toString(36)
 
   const start = async () => {
@@ -67,7 +67,7 @@ const actsOn = (
       await stop()
       await call('DELETE', path)
       expected.delete(vmid)
-      const mac = `BC:24:11:EE:${(256 + (ledger.tasks.length % 256)).toString(16).slice(1).toUpperCase()}:01`
+      const mac = `BC:24:11:EE:${(256 + (tracker.tasks.length % 256)).toString(16).slice(1).toUpperCase()}:01`
       const disk = `${guest.disk.storage}:8`
       const ostemplate = world.storage('local').volumes[0].volid
       const settings =

@@ -84,7 +84,7 @@ const createPlayer = (scene: Scene) => {
     running.clear()
     await scene.start((jarvis) => jarvis.jobs.onChange((id) => onJob(jarvis, id)))
   }
-  const isIdle = () => running.size === 0 && !person.isWaiting() && !scene.ledger.isBusy()
+  const isIdle = () => running.size === 0 && !person.isWaiting() && !scene.tracker.isBusy()
 
   const lasting = (name: string, ms: number, undo: () => void) => {
     const end = () => {
@@ -115,7 +115,7 @@ const createPlayer = (scene: Scene) => {
     // A restored database gives the numbers of later jobs out again.
     const lastJob = restores ? jobsAtSave : Infinity
     for (const order of scene.orders) if (order.job > lastJob) delete order.job
-    // Jarvis cannot start on a full disk, so whoever starts it has made room.
+    // Jarvis cannot start on a full disk, so room was made first.
     faults.get('full database')?.()
     scene.note('Jarvis starts')
     await start()

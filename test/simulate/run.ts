@@ -115,8 +115,10 @@ await runAll(
   (result) => {
     for (const [name, count] of Object.entries(result.counts ?? {}))
       totals.set(name, (totals.get(name) ?? 0) + count)
-    if (result.violation) failures.push(result)
-    else if (options.trace) printHistory(result)
+    if (result.violation) {
+      failures.push(result)
+      console.log(`Seed ${result.seed} fails: ${result.violation.text}`)
+    } else if (options.trace) printHistory(result)
     ended += 1
     if (ended % 100 === 0) console.log(`${ended} histories, ${failures.length} with a violation`)
   },

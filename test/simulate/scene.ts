@@ -5,9 +5,9 @@ import { hours } from '../../lib/base/clock.ts'
 import { silentLog } from '../../lib/base/log.ts'
 import { addPast, openCluster, START } from './cluster.ts'
 import type { Trait } from './history.ts'
-import { createLedger } from './ledger.ts'
 import { openNetwork } from './network.ts'
 import { createServer, type Machine, type Server } from './server.ts'
+import { createTracker } from './tracker.ts'
 
 export type Violation = {
   property: 'loss' | 'silence' | 'untruth' | 'crash'
@@ -71,7 +71,7 @@ export const createScene = (data: string, traits: Trait[]) => {
     const end = clock.now() + ms
     for (;;) {
       await nextTurn()
-      scene.ledger.follow()
+      scene.tracker.follow()
       if (isReached()) return true
       if (clock.now() >= end) return false
       clock.advance(Math.min(end - clock.now(), clock.untilNext()))
@@ -92,7 +92,7 @@ export const createScene = (data: string, traits: Trait[]) => {
     violate,
     move,
     pass,
-    ledger: undefined as ReturnType<typeof createLedger>,
+    tracker: undefined as ReturnType<typeof createTracker>,
     server: undefined as Server | undefined,
     /** Undefined while Jarvis is off. */
     jarvis: undefined,
@@ -125,7 +125,7 @@ export const createScene = (data: string, traits: Trait[]) => {
       scene.jarvis = undefined
     },
   }
-  scene.ledger = createLedger(scene)
-  addPast(scene.world, traits, scene.ledger.write)
+  scene.tracker = createTracker(scene)
+  addPast(scene.world, traits, scene.tracker.write)
   return scene
 }

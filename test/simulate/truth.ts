@@ -16,7 +16,7 @@ const taskOf = (
   type: RegExp,
   isWanted = (vmid) => vmid === order.vmid,
 ) =>
-  scene.ledger.tasks.findLast(
+  scene.tracker.tasks.findLast(
     (task) =>
       !task.isOwners &&
       task.start >= order.at &&

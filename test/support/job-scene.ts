@@ -60,7 +60,7 @@ const openJobScene = async (data, traits) => {
     killAt: (step, tool, args) => runUntil(step, tool, args, scene.kill),
     /** Until a task of this type has been started on the guest. */
     async untilTask(type, vmid) {
-      const hasBegun = () => scene.ledger.tasks.some((t) => t.type === type && t.vmid === vmid)
+      const hasBegun = () => scene.tracker.tasks.some((t) => t.type === type && t.vmid === vmid)
       assert.ok(await scene.pass(hours(1), hasBegun))
     },
     async ended(id) {
@@ -76,12 +76,12 @@ const openJobScene = async (data, traits) => {
     },
     owner: (does, vmid = 302, choice = 0) => actAsOwner(scene, { does, vmid, choice }),
     asRoot: (verb, path, values = {}) =>
-      scene.during(scene.ledger.asOwner(() => callAsRoot(world, verb, path, values))),
+      scene.during(scene.tracker.asOwner(() => callAsRoot(world, verb, path, values))),
     backups: (vmid = 302) => backupsOf(scene, vmid),
     statusOf: (vmid = 302) => world.guest(vmid).states.at(-1).status,
     /** The types of the tasks that Jarvis has started on a guest. */
     tasksOn: (vmid = 302) =>
-      scene.ledger.tasks.filter((task) => !task.isOwners && task.vmid === vmid).map((t) => t.type),
+      scene.tracker.tasks.filter((task) => !task.isOwners && task.vmid === vmid).map((t) => t.type),
     breakUpdate(vmid = 302) {
       const guest = world.guest(vmid)
       guest.data = { ...guest.data, isUpdated: false, isUpdateBad: true }

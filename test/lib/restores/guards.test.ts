@@ -17,7 +17,7 @@ const refusedAfter = async (s, meanwhile, awayMs = minutes(5)) => {
   const id = await s.runUntil(SAVE, ...OVER)
   await s.untilTask('vzdump', 302)
   await s.away(awayMs, meanwhile)
-  const restores = () => s.scene.ledger.tasks.filter(({ type }) => type === 'vzrestore').length
+  const restores = () => s.scene.tracker.tasks.filter(({ type }) => type === 'vzrestore').length
   const before = restores()
   const job = await s.ended(id)
   assert.equal([job.state, job.needsAttention], ['failed', true], job.text)

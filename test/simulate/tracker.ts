@@ -1,4 +1,4 @@
-/** Makes the guests write records, and notices which task destroys a record, a snapshot or a backup. */
+/** Makes the guests write records, and detects which task destroys a record, a snapshot or a backup. */
 import type { Task } from '../../lab/proxmox/tasks.ts'
 import { disksOf, isUnused } from '../../lab/world/disks.ts'
 import { type Holder, holdersIn, writeRecord } from '../../lab/world/records.ts'
@@ -28,7 +28,7 @@ export type Written = {
 }
 export type SeenTask = Task & { isOwners: boolean; vmid: number; mac: string | undefined }
 
-export const createLedger = (scene: Scene) => {
+export const createTracker = (scene: Scene) => {
   const { world, cluster, clock } = scene
   const written: Written[] = []
   const tasks: SeenTask[] = []
