@@ -7,7 +7,14 @@ import { AppError, type OutcomeCode } from '../base/errors.ts'
 import { type SiteId, siteOfKey } from '../base/sites.ts'
 import type { Incidents } from '../incidents/incidents.ts'
 import { defineJob, type Job, type JobKind, type JobStep } from '../jobs/types.ts'
-import { createToolSteps, hasActed, LOOK_EVERY_MS, type ToolStepOptions } from './tool-step.ts'
+import {
+  approvalOf,
+  createToolSteps,
+  hasActed,
+  LOOK_EVERY_MS,
+  type ToolStepOptions,
+  withdrawRequest,
+} from './tool-step.ts'
 import type { RunbookInput } from './types.ts'
 
 export const RUNBOOK_JOB = 'runbook'
@@ -65,6 +72,9 @@ export const createRunbookJob = (options: RunbookJobOptions): JobKind<RunbookInp
         : undefined,
     async windUp({ job, input, savedBy }) {
       const calls = job.steps.slice(0, input.steps.length)
+      // After an absence, the step that waited for a request does not run again.
+      for (const approval of calls.flatMap(({ name }) => approvalOf(savedBy(name)) ?? []))
+        withdrawRequest(options, approval, 'its repair has ended')
       const done = calls.filter(({ name, state }) => state === 'done' && hasActed(savedBy(name)))
       if (done.length === 0 || calls.every(({ state }) => state === 'done')) return undefined
       return {

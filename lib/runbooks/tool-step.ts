@@ -52,6 +52,8 @@ type Context = StepContext<RunbookInput>
 
 /** The action that a step has started, by what it has saved. */
 export const actionOf = (saved: unknown): number | undefined => (saved as Begun | undefined)?.action
+export const approvalOf = (saved: unknown): number | undefined =>
+  (saved as Begun | undefined)?.approval
 export const hasActed = (saved: unknown): boolean => actionOf(saved) !== undefined
 export const wasHeld = (saved: unknown): boolean => (saved as Begun | undefined)?.wasHeld === true
 
@@ -63,6 +65,19 @@ const stepName = (step: ToolStep, i: number) =>
 /** A person who starts a runbook acts in person; their click is the consent for what can be undone. */
 const callerOf = (by: JobRequester): Requester =>
   by.kind === 'person' ? { ...by, via: 'job' } : RUNBOOK_CALLER
+
+/** Also the request that has taken its place. False if it has ended. */
+export const withdrawRequest = (
+  { approvals, bus }: Pick<ToolStepOptions, 'approvals' | 'bus'>,
+  first: number,
+  why: string,
+): boolean => {
+  const { id = first } = approvals.current(first) ?? {}
+  if (!approvals.withdraw(id, why)) return false
+  const { tool, label, state } = approvals.current(id)!
+  bus.emit('approval.ended', { id, tool, label, state, by: RUNBOOK_CALLER.name })
+  return true
+}
 
 /** Returns a function that makes the job step for the tool call at an index. */
 export const createToolSteps = (
@@ -110,12 +125,7 @@ export const createToolSteps = (
     return action && { ...begun, action: action.id }
   }
 
-  const withdraw = (id: number, why: string): boolean => {
-    if (!approvals.withdraw(id, why)) return false
-    const { tool, label, state } = approvals.current(id)!
-    bus.emit('approval.ended', { id, tool, label, state, by: RUNBOOK_CALLER.name })
-    return true
-  }
+  const withdraw = (id: number, why: string) => withdrawRequest({ approvals, bus }, id, why)
 
   /** Returns the action that a person allowed, or undefined if the problem ended meanwhile. */
   const waitForApproval = async (first: number, context: Context): Promise<number | undefined> => {
@@ -135,7 +145,7 @@ export const createToolSteps = (
       if (!isPending) throw endOf(approval)
       await sleep(clock, LOOK_EVERY_MS, context.signal).catch((reason) => {
         // A server that stops gives no AppError, and keeps its requests.
-        if (reason instanceof AppError) withdraw(approvals.current(first)?.id ?? id, reason.message)
+        if (reason instanceof AppError) withdraw(id, reason.message)
         throw reason
       })
     }

@@ -91,7 +91,7 @@ export type Approvals = {
   /** Creates a request. The same call by the same caller reuses the open one, unless its plan has changed. */
   request(request: NewApproval): Approval
   find(id: number): Approval | undefined
-  /** The request, or the last one that has taken its place. Whoever waits for an outcome asks this. */
+  /** The request, or the last one that has taken its place. Use it to wait for an outcome. */
   current(id: number): Approval | undefined
   /** The newest request with the same call, whatever its state. */
   latest(request: Pick<Approval, 'tool' | 'args' | 'target'>, by: string): Approval | undefined

@@ -90,7 +90,7 @@ export const createApprovalFlow = (options: Options) => {
     )
   }
 
-  /** A replacement comes first, so that whoever waits for the old request can follow. */
+  /** A replacement comes first, so that listeners can follow the old request to it. */
   const announce = ({ id, tool, target, label, askedBy, askedKind, replaces }: Approval) => {
     const isByPerson = askedKind === 'person'
     bus.emit('approval.requested', { id, tool, target, label, by: askedBy, isByPerson, replaces })

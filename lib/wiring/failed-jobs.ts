@@ -2,7 +2,7 @@
 import type { OnStop } from '../base/cleanup.ts'
 import { isWithin, seconds } from '../base/clock.ts'
 import { keyOf, parseKey } from '../base/keys.ts'
-import { splitKey } from '../base/sites.ts'
+import { siteNamed, siteOfKey, splitKey } from '../base/sites.ts'
 import { paths } from '../base/urls.ts'
 import { failureOf } from '../claude/alerts.ts'
 import { buttonOf } from '../jobs/next-step.ts'
@@ -32,7 +32,7 @@ const describe = ({ jobs, claude }: Watched, job: Job): FailedJob => {
       !left || left.isAsBefore === true || !OF_THE_CLUSTER.includes(parseKey(job.target).kind),
     nextStep: button.isPage
       ? `Read the log of job ${id}, and start the work anew.`
-      : `Read the log of job ${id}, then choose "${button.text}".`,
+      : `Choose "${button.text}", or read the log of job ${id} first.`,
     button,
   }
   if (job.kind === 'investigation')
@@ -65,6 +65,8 @@ const followUpOf = ({ jobs }: Watched, job: Job) => {
 const whyMoot = (watched: Watched, job: Job): string | undefined => {
   const { clock, sites, incidents, environments } = watched
   const { kind, ref } = parseKey(job.target)
+  const itsSite = kind === 'updates' ? siteNamed(ref) : siteOfKey(job.target)
+  if (itsSite !== undefined && !sites.find(itsSite)) return 'its site was removed'
   if (kind === 'environment' && environments?.list().every(({ name }) => name !== ref))
     return 'its environment is gone'
   if (kind === 'incident' && incidents.find(Number(ref))?.endedAt !== undefined)

@@ -78,7 +78,7 @@ export const incidentPage = (m: IncidentPage): PageBody => {
       title: `${shown(i.name)} ${shown(i.says)}`,
       facts: [factsOf(m)],
     })}
-<div class="columns aside"><div>${i.endedAt === undefined ? nextPanel(m) : ''}${persistPanel(m)}${changesPanel(m.changes, m)}${manualPanel(m)}${m.investigation ? diagnosisBlock(m, m.investigation) : ''}${timelinePanel(m)}${m.mayAct ? keptNotesPanel(m.notes, m) : ''}</div>
+<div class="columns aside"><div>${i.endedAt === undefined ? nextPanel(m) : ''}${persistPanel(m)}${changesPanel(m.changes, m)}${manualPanel(m)}${m.investigation ? diagnosisBlock(m, m.investigation) : ''}${timelinePanel(m)}${m.mayAct && i.kind !== 'job.failed' ? keptNotesPanel(m.notes, m) : ''}</div>
 <div>${evidencePanel(m)}${m.readings ? curvePanels(m, m.readings) : ''}${earlierPanel(m)}</div></div>
 ${updating('incidents', paths.incident(i.id))}
 ${formLinks([

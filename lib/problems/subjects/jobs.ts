@@ -17,11 +17,9 @@ const endedBadly: Rule = {
       says,
       severity: isHarmless ? 'warn' : 'crit',
       since: endedAt,
-      evidence: [
-        ...(left ? [{ label: 'State at its end', value: harmless(left, LONGEST_TEXT) }] : []),
-        ...(reason ? [{ label: 'Reason', value: harmless(reason, LONGEST_TEXT) }] : []),
-      ],
-      nextStep,
+      evidence: reason ? [{ label: 'Reason', value: harmless(reason, LONGEST_TEXT) }] : [],
+      // Beside the button, also on the dashboard: nobody should press it without knowing the state.
+      nextStep: `${harmless(left, LONGEST_TEXT)} ${nextStep}`.trim(),
       button,
     })),
   sees: () => true,

@@ -44,7 +44,7 @@ test('it alerts once with the state that it left, and its button ends it', async
     [severity, button],
     ['crit', { text: 'Start it', path: `/jobs/${job.id}/follow-up` }],
   )
-  assert.match(alerts()[0].text, /303 is shut down\.\nReason: The disk is full\./)
+  assert.match(alerts()[0].text, /Reason: The disk is full\.\n303 is shut down\. Choose "Start it"/)
   await stage.during(stage.tools.call({ ...START, caller: owner }))
   assert.is(stage.incidents.find(incident).endedBy, 'owner: Start it')
   await stage.pass(minutes(1))
@@ -73,6 +73,14 @@ test('a new try ends it without a word of recovery, and a new failure alerts aga
   work.fails = false
   await start()
   assert.is(stage.incidents.find(incident).endedBy, 'a later job has succeeded')
+})
+
+test('it ends with its site', async () => {
+  const { stage, start, problem } = await begin({ target: () => 'guest/berlin:303' })
+  await start()
+  const { incident } = problem()
+  await stage.pass(seconds(15))
+  assert.is(stage.incidents.find(incident).endedBy, 'its site was removed')
 })
 
 test('dismissing its incident settles the job', async () => {

@@ -1,6 +1,8 @@
 /** Runbooks mend what fell over, by the level, and leave alone what is somebody's intention. */
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
+import { hours } from '../../../lib/base/clock.ts'
+import { createJobStore } from '../../../lib/jobs/store.ts'
 import { PROOF } from '../../../lib/runbooks/job.ts'
 import type { Level } from '../../../lib/safety/levels.ts'
 import { allow, call, person } from '../../support/actions.ts'
@@ -130,6 +132,29 @@ repairs(
     assert.is(lastJob(t.jarvis)?.state, 'done', lastJob(t.jarvis)?.text)
     assert.equal(t.jarvis.writes, [])
     assert.is(stateIn(lab, 303), 'running')
+  },
+)
+
+repairs(
+  'after a long absence it withdraws its request, tells its incident, and asks anew',
+  async (t) => {
+    const jarvis = await open(t, 2)
+    jarvis.lab.scenarios.on('guest-crashed', '303')
+    await polled(jarvis, () => lastJob(jarvis)?.steps[0].text?.includes('waits for approval'))
+    const [{ id: request }] = jarvis.safety.approvals.waiting()
+    const { id, input } = lastJob(jarvis)
+    const { lab, folder } = jarvis
+    await jarvis.drop()
+    t.jarvis = await openTestJarvis({ lab, folder, ssh: true, repairs: true, safety: { level: 2 } })
+    const { jobs, incidents, safety, services } = t.jarvis
+    createJobStore(services.db).setSeen(id, Date.now() - hours(2), undefined)
+    jobs.recover()
+    assert.is((await jobs.ended(id)).state, 'failed')
+    assert.is(safety.approvals.find(request).state, 'void')
+    assert.match(JSON.stringify(incidents.entries(input.incident)), 'not continued unasked')
+    assert.equal(jobs.needingAttention(), [])
+    await polled(t.jarvis, () => safety.approvals.waiting().length === 1)
+    assert.is(safety.approvals.waiting().length, 1)
   },
 )
 
