@@ -75,6 +75,7 @@ const sourceOf = (file: string): string => readFileSync(join(root, file), 'utf8'
 /** A file that changes or measures its process cannot share it. A simulated scene replaces `fetch`. */
 const needsOwnProcess = (file: string): boolean =>
   /process\.(env\.\w+ = |memoryUsage|getActiveResourcesInfo)/.test(sourceOf(file)) ||
+  file.startsWith('test/simulate/') ||
   /from '.*\/(?:simulate\/[\w-]+|job-scene)\.ts'/.test(sourceOf(file))
 
 /**

@@ -4,8 +4,11 @@ import { isCopy } from './cluster.ts'
 import { isWorking } from './orders.ts'
 import type { Scene, Violation } from './scene.ts'
 
-/** These say nothing about whether a guest works. */
-const UNRELATED = /^(?:backup|snapshot|updates?|storage)\.(?!.*job)/
+/** The kinds of alert that tell that a guest does not work. One about an old backup does not. */
+const TELLS_OUTAGE = /^(?:job\.failed|check\.down|guest\.(?:crash.*|stopped|locked|unit-failed))$/
+
+const tellsOutage = ({ kind = '', subject }): boolean =>
+  TELLS_OUTAGE.test(kind) || (kind === 'task.failed' && /Start|Restore|Rollback/.test(subject))
 
 const whyDown = (guest: Guest | undefined): string | undefined => {
   if (!guest) return 'gone'
@@ -17,9 +20,9 @@ const whyDown = (guest: Guest | undefined): string | undefined => {
 
 const alarmsAbout = ({ alerts }: Scene, vmid: number) =>
   alerts.filter(
-    ({ topic, kind = '', subject, text, object }) =>
+    ({ topic, kind, subject, text, object }) =>
       ['critical', 'warning'].includes(topic) &&
-      !UNRELATED.test(kind) &&
+      tellsOutage({ kind, subject }) &&
       new RegExp(`\\b${vmid}\\b`).test(`${object} ${subject} ${text}`),
   )
 
@@ -51,7 +54,8 @@ export const findLeftovers = (scene: Scene): Violation[] => {
     if (isWorking(job)) add('silence', 'endless job', `"${title}" does not end.`)
     const order = orders.findLast(({ job }) => job === id)
     const isRisky = ['guest_restore_over', 'guest_update'].includes(order?.tool)
-    if (state === 'failed' && isRisky && alarmsAbout(scene, order.vmid).length === 0)
+    if (state !== 'failed' || !isRisky) continue
+    if (!alarmsAbout(scene, order.vmid).some(({ at }) => at >= order.at))
       add('silence', 'failed job', `"${title}" has failed without an alert: ${text}`)
   }
   return found

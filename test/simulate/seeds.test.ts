@@ -1,0 +1,56 @@
+/** Twenty histories of `npm run simulate`, chosen to cover every kind of job and disturbance. */
+import { suite } from 'uvu'
+import * as assert from 'uvu/assert'
+import { historyOf } from './history.ts'
+import { play } from './play.ts'
+
+const SEEDS = [
+  1003, 1004, 1006, 1009, 1016, 1020, 1031, 1033, 1037, 1046, 1048, 1051, 1054, 1055, 1061, 1065,
+  1066, 1072, 1073, 1078,
+]
+const JOBS = [
+  'restore-over',
+  'restore-beside',
+  'restore-test',
+  'guest-update',
+  'update-rehearsal',
+  'node-update',
+]
+const DISTURBANCES = [
+  'kill',
+  'owner',
+  'request',
+  'stop',
+  'slow node',
+  'lost answer',
+  'full database',
+  'full storage',
+  'clock jump',
+]
+
+const seeds = suite('simulated histories')
+const covered = new Set<string>()
+
+for (const seed of SEEDS)
+  seeds(`seed ${seed} violates no property`, async () => {
+    const { violation, counts } = await play(historyOf(seed))
+    for (const name of Object.keys(counts)) covered.add(name)
+    assert.not.ok(violation, `${violation?.text} See: npm run simulate -- --seed ${seed} --trace`)
+  })
+
+seeds('the seeds still reach every kind of job and disturbance', () => {
+  const wanted = [
+    ...JOBS.map((kind) => `job ${kind}: done`),
+    ...DISTURBANCES.map((name) => `step ${name}, inside a job`),
+    'action backup_prune: done',
+    'late approval: new plan',
+    'owner: recreate',
+    'restored database',
+  ]
+  assert.equal(
+    wanted.filter((name) => !covered.has(name)),
+    [],
+  )
+})
+
+seeds.run()
