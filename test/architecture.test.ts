@@ -78,7 +78,7 @@ const arrows: Record<string, string[]> = {
   updates: ['base', 'proxmox', 'cluster', 'jobs', 'job-steps', 'restores'],
   runbooks: ['base', 'problems', 'incidents', 'tools', 'jobs'],
   claude: ['base', 'db', 'jobs'],
-  projects: ['base', 'db', 'safety', 'jobs'],
+  projects: ['base', 'db', 'proxmox', 'safety', 'jobs'],
   environments: ['base', 'db', 'proxmox', 'ssh', 'jobs', 'checks'],
   mcp: ['base', 'llm', 'tools', 'auth'],
   openai: ['base', 'tools', 'chat', 'auth'],

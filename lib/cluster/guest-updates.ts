@@ -2,6 +2,7 @@
 import { type Clock, days, hours, isWithin, seconds } from '../base/clock.ts'
 import { messageOf } from '../base/errors.ts'
 import type { Log } from '../base/log.ts'
+import { enterContainer } from '../proxmox/enter-guest.ts'
 import type { Vmid } from '../proxmox/types.ts'
 import { matches, runOnNode, type SshAccess } from './probes/command.ts'
 import type { ClusterSnapshot, GuestState } from './state/types.ts'
@@ -45,7 +46,7 @@ export const createGuestUpdates = ({ clock, log, ssh, snapshot }: Options): Gues
       const output = await runOnNode(
         ssh,
         node,
-        `pct exec ${vmid} -- apt list --upgradable`,
+        `${enterContainer(vmid).join(' ')} apt list --upgradable`,
         seconds(30),
       )
       counts.set(vmid, { at, waiting: matches(output, /^([^\s/]+)\/\S+ /gm).length })

@@ -44,6 +44,11 @@ export const defineKinds = (services: BuildServices, beingDeleted: ReadonlySet<s
       kind: `environment-${name}`,
       target: ({ settings }) => targetOf(settings.name),
       title: ({ settings }) => `${noun} of ${settings.name}`,
+      holds({ id }) {
+        const { vmid, node } = store.find(id) ?? {}
+        if (vmid === undefined || node === undefined) return { changes: [], needs: [] }
+        return { changes: [keyOf('guest', vmid)], needs: [keyOf('node', node)] }
+      },
       continuesAfterAbsence: name === 'build' || name === 'prepare',
       steps: (input) => stepsOf(services, input),
       whyNotContinued: (job) =>

@@ -7,12 +7,13 @@ import { guestScript } from '../cluster/inside/run.ts'
 import type { GuestRef } from '../proxmox/guests.ts'
 import { type Params, path } from '../proxmox/path.ts'
 import { storageOf } from '../proxmox/storage.ts'
+import { requireSuccess } from '../proxmox/tasks/own-tasks.ts'
 import type { Write } from '../proxmox/types.ts'
 import { type Claim, guard, requireApproval, requireBackups } from './guard.ts'
 import { awaitIdle } from './guest-mark.ts'
 import { isRunning, powerTask, taskType } from './power.ts'
 import { isEmptyVm, pathOf, readSettings } from './settings.ts'
-import { demandSuccess, runTask } from './task.ts'
+import { runTask } from './task.ts'
 import type { JobSite, Step } from './types.ts'
 import { runOnNode, writerOf } from './writer.ts'
 
@@ -150,10 +151,10 @@ export const deleteOwnGuest = async (
   const asRoot = own.asRoot || isEmpty || lock !== undefined
   const write = writerOf(site, { node: ref.node, asRoot })
   const cli = ref.kind === 'lxc' ? 'pct' : 'qm'
-  if (lock) demandSuccess(await runOnNode(site, ref.node, UNLOCK, [cli, `${ref.vmid}`]))
+  if (lock) requireSuccess(await runOnNode(site, ref.node, UNLOCK, [cli, `${ref.vmid}`]))
   if (ref.kind === 'qemu' && (await isRunning(site, ref)))
-    demandSuccess(await (await write('POST', `${pathOf(ref)}/status/stop`)).outcome)
+    requireSuccess(await (await write('POST', `${pathOf(ref)}/status/stop`)).outcome)
   await cluster.proveWritable(ref.node)
   const options = { purge: 1, force: ref.kind === 'lxc' ? 1 : undefined }
-  demandSuccess(await (await write('DELETE', pathOf(ref), options)).outcome)
+  requireSuccess(await (await write('DELETE', pathOf(ref), options)).outcome)
 }

@@ -4,7 +4,8 @@ import type { SiteId } from '../base/sites.ts'
 import { mayPass } from '../jobs/patience.ts'
 import type { FollowUp, Left, WindUpContext } from '../jobs/types.ts'
 import type { GuestRef } from '../proxmox/guests.ts'
-import { demandSuccess, runTask, type TaskSpec } from './task.ts'
+import { requireSuccess } from '../proxmox/tasks/own-tasks.ts'
+import { runTask, type TaskSpec } from './task.ts'
 import type { JobSite, Step } from './types.ts'
 
 /** The migration of a VM is `qmigrate` (qemu-server, `migrate_vm`). */
@@ -57,7 +58,7 @@ export const leaveRunning = async (
   const followUp = followUpIn(site.id, 'Start it', 'guest_start', { vmid: ref.vmid })
   if (!isSafe || !mayAct()) return { text: 'It is shut down.', followUp }
   try {
-    demandSuccess(await (await guests.start(ref)).outcome)
+    requireSuccess(await (await guests.start(ref)).outcome)
   } catch (thrown) {
     const error = toAppError(thrown)
     if (mayPass(error)) throw thrown

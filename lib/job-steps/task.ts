@@ -1,8 +1,7 @@
 /** Runs a Proxmox task from a step of a job, once, also if Jarvis is killed at any point. */
 import { seconds, sleep } from '../base/clock.ts'
-import { AppError } from '../base/errors.ts'
-import { harmless } from '../base/sanitize.ts'
-import type { Outcome, TaskRow, Upid, Vmid, Write } from '../proxmox/types.ts'
+import { findOwnTask, finishOrCancel, requireSuccess } from '../proxmox/tasks/own-tasks.ts'
+import type { Outcome, Upid, Vmid, Write } from '../proxmox/types.ts'
 import { memoryOf } from './step.ts'
 import type { JobSite, Step } from './types.ts'
 
@@ -21,7 +20,6 @@ export type TaskStart = {
 /** `before`: the tasks of its kind that existed already. */
 type Begun = { before: Upid[]; upid?: Upid | undefined }
 
-const ROLES = ['operate', 'restore'] as const
 const LOOK_MS = seconds(0.5)
 const LATE_MS = seconds(3)
 const LINES_IN_ERROR = 2
@@ -40,18 +38,13 @@ export const runTask = async (
 ): Promise<void> => {
   const { signal } = step
   const memory = memoryOf<Begun>(step, name)
-  const isOurs = ({ user, token }: TaskRow): boolean =>
-    asRoot
-      ? user === 'root@pam'
-      : ROLES.some((role) => proxmox.tokenId(role) === `${user}!${token}`)
-  const list = async (): Promise<Upid[]> => {
-    const filter = { source: 'all', vmid, type } as const
-    const tasks = await proxmox.nodes.tasks(node, filter, { timeout: seconds(30) })
-    return tasks.filter(isOurs).map(({ upid }) => upid)
-  }
+  const starters = asRoot ? ['root@pam'] : [proxmox.tokenId('operate'), proxmox.tokenId('restore')]
+  const list = () =>
+    proxmox.nodes.tasks(node, { source: 'all', vmid, type }, { timeout: seconds(30) })
   const earlier = memory.get()
-  const before = earlier?.before ?? (await list())
-  const findNew = async () => (await list()).find((upid) => !before.includes(upid))
+  const before = earlier?.before ?? (await list()).map(({ upid }) => upid)
+  const sought = { types: [type], id: `${vmid}`, starters, after: before }
+  const findNew = async () => findOwnTask(await list(), sought)
 
   /** A request whose answer was lost may not have its task yet. */
   const findLate = async () => (await findNew()) ?? sleep(clock, LATE_MS, signal).then(findNew)
@@ -71,7 +64,7 @@ export const runTask = async (
   }
   const started = earlier && (earlier.upid ?? (await findLate()))
   const upid = started ?? (await start())
-  if (typeof upid !== 'string') return demandSuccess(upid, [])
+  if (typeof upid !== 'string') return requireSuccess(upid, [])
   memory.set({ before, upid })
 
   const said: string[] = []
@@ -79,20 +72,13 @@ export const runTask = async (
     step.log(t)
     if (NAMES_CAUSE.test(t) && said.length < LINES_IN_ERROR) said.push(t)
   }
-  const outcome = await proxmox.tasks.follow(upid, { role: 'audit', signal, onLine })
-  // A server that stops gives no AppError, and follows the task again after its start.
-  if (signal.reason instanceof AppError) await proxmox.tasks.stop(upid).catch(() => undefined)
+  const following = proxmox.tasks.follow(upid, { role: 'audit', signal, onLine })
+  const outcome = await finishOrCancel(
+    proxmox.tasks,
+    { upid, outcome: following },
+    signal,
+    'operate',
+  )
   signal.throwIfAborted()
-  demandSuccess(outcome, said)
-}
-
-/** The exit status often names only the command that failed, and the log the reason. */
-export const demandSuccess = (outcome: Outcome, said: readonly string[] = []): void => {
-  if (outcome.result !== 'failed') return
-  const reasons = said.filter((line) => !line.includes(outcome.text))
-  const status = outcome.text.replace(/command '.*' failed/s, 'a command failed')
-  const text = [status, ...reasons].map((line) => harmless(line, 200)).join('; ')
-  throw new AppError(outcome.unknown ? 'unreachable' : 'failed', `Proxmox says: ${text}`, {
-    ...(outcome.upid && { details: { task: outcome.upid } }),
-  })
+  requireSuccess(outcome, said)
 }

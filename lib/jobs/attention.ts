@@ -12,7 +12,10 @@ export type Attention = {
   refresh(): void
 }
 
-export const createAttention = (store: JobStore, keysOf: (job: Job) => string[]): Attention => {
+export const createAttention = (
+  store: JobStore,
+  keysOf: (job: Job) => readonly string[],
+): Attention => {
   let cached: Job[] | undefined
   const list = (): Job[] => {
     cached ??= store.needingAttention()

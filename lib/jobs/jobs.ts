@@ -37,10 +37,8 @@ export type Jobs = {
   openOn(target: string): Job | undefined
   /** The open jobs, the oldest first. */
   open(): Job[]
-  /** The refusal for a change that would get in the way of an open job. It names the job. */
-  whyHeld(wanted: Holds): AppError | undefined
-  /** The keys of what it works on or worked on. */
-  holdsOf(job: Job): string[]
+  /** The refusal for a change that would get in the way of an open job. It names the job. `except`: a target whose job does not count. */
+  whyHeld(wanted: Holds, except?: string): AppError | undefined
   /** Those that ended badly, until they are tried again, dismissed or made good. From memory. */
   needingAttention(): Job[]
   dismiss(id: number): void
@@ -117,18 +115,14 @@ export const createJobs = (options: JobsOptions): Jobs => {
 
   const heldBy = ({ id, kind, input }: Job): Holds | undefined =>
     kinds.get(kind)?.holds?.(input, id)
-  const holdsOf = (job: Job): string[] => {
-    const holds = heldBy(job)
-    return holds ? [...holds.changes, ...holds.needs] : [job.target]
-  }
-  const whyHeld = (wanted: Holds | undefined): AppError | undefined => {
+  const whyHeld = (wanted: Holds | undefined, except?: string): AppError | undefined => {
     const holder = store.open().find((job) => {
       const holds = heldBy(job)
-      return wanted && holds && contestedKey(wanted, holds)
+      return wanted && holds && job.target !== except && contestedKey(wanted, holds)
     })
     return holder && isBusy(holder)
   }
-  const attention = createAttention(store, holdsOf)
+  const attention = createAttention(store, (job) => heldBy(job)?.changes ?? [])
 
   const endIfWithoutRights = (job: Job) => {
     const { controller } = running.get(job.id) ?? {}
@@ -314,7 +308,6 @@ export const createJobs = (options: JobsOptions): Jobs => {
     },
     open: () => store.open().map(withTitles),
     whyHeld,
-    holdsOf,
     needingAttention: attention.list,
     dismiss: attention.dismiss,
     followUp: (job) => job.left?.followUp ?? kinds.get(job.kind)?.followUp?.(job),

@@ -212,7 +212,7 @@ const decodeJob = (row: JobData, steps: StepRow[]): Job => ({
   by: JSON.parse(row.requester) as JobRequester,
   state: row.state as JobState,
   text: row.text ?? undefined,
-  left: row.left_behind === null ? undefined : (JSON.parse(row.left_behind) as Left),
+  left: row.left_behind ? (JSON.parse(row.left_behind) as Left) : undefined,
   lapsed: row.lapsed ?? undefined,
   needsAttention: row.needs_attention === 1,
   startedAt: row.started_at,

@@ -5,7 +5,7 @@
 import type { Clock } from '../base/clock.ts'
 import { path } from './path.ts'
 import type { CallOptions, Calls } from './request.ts'
-import { logLines } from './tasks.ts'
+import { logLines } from './tasks/tasks.ts'
 import type { Upid, Vmid } from './types.ts'
 
 /** The first that matches a line counts. A line that matches none leaves the step unchanged. */

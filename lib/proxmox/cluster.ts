@@ -4,7 +4,7 @@ import { commas, filled, flag, number, row, rows, sorted, tags, text } from './d
 import type { Failover } from './failover.ts'
 import type { CallOptions, Calls } from './request.ts'
 import { clusterStatus, resources } from './resources.ts'
-import { taskRows } from './tasks.ts'
+import { taskRows } from './tasks/tasks.ts'
 import type {
   BackupJob,
   ClusterLogRow,

@@ -17,7 +17,7 @@ import { type Params, path } from './path.ts'
 import type { CallOptions, Calls } from './request.ts'
 import { guestRows } from './resources.ts'
 import { samples } from './samples.ts'
-import type { StartWrite } from './start-task.ts'
+import type { StartWrite } from './tasks/start-task.ts'
 import type {
   GuestKind,
   GuestResource,

@@ -10,9 +10,9 @@ import { path } from './path.ts'
 import type { CallOptions, Calls } from './request.ts'
 import { nodeRows } from './resources.ts'
 import { samples } from './samples.ts'
-import type { StartWrite } from './start-task.ts'
 import { createStorages, type Storages } from './storage.ts'
-import { type TaskFilter, taskQuery, taskRows } from './tasks.ts'
+import type { StartWrite } from './tasks/start-task.ts'
+import { type TaskFilter, taskQuery, taskRows } from './tasks/tasks.ts'
 import type {
   CertificateInfo,
   NodeConfig,

@@ -15,7 +15,7 @@ import {
 import { path } from './path.ts'
 import type { CallOptions, Calls } from './request.ts'
 import { samples } from './samples.ts'
-import type { StartWrite } from './start-task.ts'
+import type { StartWrite } from './tasks/start-task.ts'
 import type { Sample, StorageContent, StorageRow, Timeframe, Write, WriteOptions } from './types.ts'
 import type { ProveWritable } from './writable-cluster.ts'
 

@@ -6,11 +6,11 @@ import type { Claim } from '../job-steps/guard.ts'
 import { type ApprovedGuest, eventsSince, readTasks } from '../job-steps/guest-mark.ts'
 import { pathOf, type Settings } from '../job-steps/settings.ts'
 import { memoryOf } from '../job-steps/step.ts'
-import { demandSuccess } from '../job-steps/task.ts'
 import type { JobSite, Step } from '../job-steps/types.ts'
 import { writerOf } from '../job-steps/writer.ts'
 import { type Disk, disksIn } from '../proxmox/guest-disks.ts'
 import type { GuestRef } from '../proxmox/guests.ts'
+import { requireSuccess } from '../proxmox/tasks/own-tasks.ts'
 import type { RestorePlan } from './plan.ts'
 import { restoreParams } from './restore.ts'
 
@@ -102,7 +102,7 @@ export const restoreOver = async (
   await requireNotReplaced(site, claim.guest, 1)
   const configure = async (settings: Settings): Promise<void> => {
     const write = await writerOf(site, plan)('PUT', `${pathOf(claim.guest.ref)}/config`, settings)
-    demandSuccess(await write.outcome)
+    requireSuccess(await write.outcome)
   }
   const isAttached = memoryOf<boolean>(step, 'is attached')
   if (hasBinds && !isAttached.get()) await configure(plan.binds)

@@ -15,11 +15,12 @@ import {
   readSettings,
   type Settings,
 } from '../job-steps/settings.ts'
-import { demandSuccess, runTask } from '../job-steps/task.ts'
+import { runTask } from '../job-steps/task.ts'
 import type { JobSite, Step } from '../job-steps/types.ts'
 import { runOnNode, writerOf } from '../job-steps/writer.ts'
 import type { GuestRef } from '../proxmox/guests.ts'
 import { type Params, path } from '../proxmox/path.ts'
+import { requireSuccess } from '../proxmox/tasks/own-tasks.ts'
 import type { Vmid } from '../proxmox/types.ts'
 import { blameBackup, type RestorePlan } from './plan.ts'
 
@@ -39,7 +40,7 @@ export const restoreNew = async (
   const pools = await site.proxmox.get<{ poolid: string }[]>('/pools')
   if (plan.asRoot && !pools.some(({ poolid }) => poolid === RESTORE_POOL)) {
     const pool = { poolid: RESTORE_POOL, comment: RESTORE_POOL_COMMENT }
-    demandSuccess(await (await writerOf(site, plan)('POST', '/pools', pool)).outcome)
+    requireSuccess(await (await writerOf(site, plan)('POST', '/pools', pool)).outcome)
   }
   const { node, kind, asRoot, room = [] } = plan
   const own = { vmid, pool: RESTORE_POOL, onboot: 0, protection: 0, description, unique }
@@ -88,11 +89,11 @@ export const isolate = async (
   guest: GuestRef & { asRoot: boolean },
 ): Promise<string> => {
   const { cards, keys, raw } = tiesIn(await readSettings(site, guest), guest.vmid)
-  if (raw.length > 0) demandSuccess(await runOnNode(site, guest.node, DROP_RAW, [`${guest.vmid}`]))
+  if (raw.length > 0) requireSuccess(await runOnNode(site, guest.node, DROP_RAW, [`${guest.vmid}`]))
   const changes = { ...cards, ...(keys.length > 0 && { delete: keys.join(',') }) }
   if (Object.keys(changes).length > 0) {
     const write = await writerOf(site, guest)('PUT', `${pathOf(guest)}/config`, changes)
-    demandSuccess(await write.outcome)
+    requireSuccess(await write.outcome)
   }
   await demandIsolated(site, guest)
   const removed = [...keys, ...raw]

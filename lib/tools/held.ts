@@ -9,7 +9,9 @@ import type { ToolExecutorOptions } from './types.ts'
 
 const wantedBy = (tool: ActionTool, key: string, { targets, holds }: PreparedAction): Holds => {
   const site = siteOfKey(key)
-  const guests = targets.filter(({ kind }) => kind === 'guest').map(({ id }) => guestKey(site, +id))
+  // What needs no quorum, such as stopping Claude Code, does not change the guest itself.
+  const touched = tool.withoutQuorum ? [] : targets.filter(({ kind }) => kind === 'guest')
+  const guests = touched.map(({ id }) => guestKey(site, Number(id)))
   // Waking a node must work during its update, and a command on a node disturbs no restore there.
   const isOnNode = isKeyOf('node', key) && !tool.rules.takesNodeDown
   return {
@@ -24,4 +26,8 @@ export const whyHeld = (
   tool: ActionTool,
   key: string,
   prepared: PreparedAction,
-): AppError | undefined => clusterJobs?.jobs.whyHeld(wantedBy(tool, key, prepared))
+): AppError | undefined => {
+  // The tools of an environment know its job, and deleting it cancels that.
+  const ownJob = isKeyOf('environment', key) ? key : undefined
+  return clusterJobs?.jobs.whyHeld(wantedBy(tool, key, prepared), ownJob)
+}

@@ -7,7 +7,8 @@ import { sleep } from '../base/clock.ts'
 import { type AppError, errorText, messageOf, toAppError } from '../base/errors.ts'
 import { parseKey } from '../base/keys.ts'
 import { splitKey, textIn } from '../base/sites.ts'
-import type { Outcome, TaskRow, Upid, Write } from '../proxmox/types.ts'
+import { findOwnTask } from '../proxmox/tasks/own-tasks.ts'
+import type { Outcome, Upid, Write } from '../proxmox/types.ts'
 import type { Action, ActionStore } from './action-store.ts'
 import { runningResult } from './approval-flow.ts'
 import type { ActionTool, PreparedAction, ReadBack } from './define-tool.ts'
@@ -29,8 +30,6 @@ const CANCEL_TRIES = 3
 const CANCEL_RETRY_MS = 500
 /** Retry interval while the database cannot be written, such as on a full disk. */
 const WRITE_RETRY_MS = 5000
-/** Allowed clock difference between nodes when looking for a lost task. */
-const MAX_CLOCK_DIFFERENCE_S = 60
 
 export const createRunner = (options: Options) => {
   const { scopes, stop, actions, clock, log, bus } = options
@@ -253,17 +252,12 @@ const findLostTask = async (
   tool: ActionTool,
   action: Action,
 ): Promise<Upid | undefined> => {
-  const own = ownToken()
   // `guest/303`, or with a node: `service/pve/pveproxy`.
   const place = parseKey(splitKey(action.target).key).ref.split('/')
-  const object = place.at(-1)
   const node = place.length > 1 ? place[0] : undefined
-  const isIt = (t: TaskRow) =>
-    tool.tasks.includes(t.type) &&
-    t.id === object &&
-    (node === undefined || t.node === node) &&
-    `${t.user}!${t.token}` === own &&
-    Math.abs(t.starttime - action.startedAt / 1000) <= MAX_CLOCK_DIFFERENCE_S
   const rows = await proxmox.cluster.tasks().catch(() => [])
-  return rows.find(isIt)?.upid
+  return findOwnTask(
+    rows.filter((row) => node === undefined || row.node === node),
+    { types: tool.tasks, id: place.at(-1), starters: [ownToken()], after: action.startedAt },
+  )
 }

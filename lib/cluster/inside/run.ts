@@ -1,5 +1,5 @@
 /** Runs a fixed script as root inside a guest, over SSH on its node. */
-import { agentRun } from '../../proxmox/agent.ts'
+import { agentRunIn, enterGuest } from '../../proxmox/enter-guest.ts'
 import type { GuestRef } from '../../proxmox/guests.ts'
 import type { ExecResult } from '../../ssh/exec.ts'
 import type { Ssh } from '../../ssh/ssh.ts'
@@ -20,33 +20,20 @@ export type InsideCall = {
 /** Time for `qm` to start, and to report that the agent has not answered. */
 const QM_MS = 5000
 
-/**
- * `pct exec` loads Perl and then replaces itself with lxc-attach (pve-container, PVE/CLI/pct.pm), so
- * containers get that directly. Throws like `Ssh.exec`.
- */
+/** Throws like `Ssh.exec`. */
 export const runInside = async (
   ssh: Pick<Ssh, 'exec'>,
-  { node, kind, vmid }: GuestRef,
+  guest: GuestRef,
   { script, args = [], timeoutMs, signal }: InsideCall,
 ): Promise<ExecResult> => {
-  const words = ['--', 'sh', '-c', script, 'sh', ...args]
+  const words = [...enterGuest(guest, timeoutMs), 'sh', '-c', script, 'sh', ...args]
   const options = { timeoutMs, ...(signal && { signal }) }
-  if (kind === 'lxc')
-    return ssh.exec(node, ['lxc-attach', '-n', String(vmid), '--clear-env', ...words], options)
-  const limit = String(Math.ceil(timeoutMs / 1000))
-  const qm = ['qm', 'guest', 'exec', String(vmid), '--timeout', limit, ...words]
-  return unwrapAgent(await ssh.exec(node, qm, { ...options, timeoutMs: timeoutMs + QM_MS }))
-}
-
-/** `qm guest exec` prints the agent's answer as JSON. Anything else is an error of `qm` itself. */
-const unwrapAgent = (ran: ExecResult): ExecResult => {
+  if (guest.kind === 'lxc') return ssh.exec(guest.node, words, options)
+  const ran = await ssh.exec(guest.node, words, { ...options, timeoutMs: timeoutMs + QM_MS })
   if (ran.code !== 0) return ran
-  try {
-    const end = agentRun(JSON.parse(ran.stdout))
-    if (!end.exited) return { ...ran, stdout: '', code: null, timedOut: true }
-    const { out: stdout, err: stderr, code = null, truncated } = end
-    return { ...ran, stdout, stderr, code, truncated }
-  } catch {
-    return { ...ran, stdout: '', code: 1 }
-  }
+  const end = agentRunIn(ran.stdout)
+  if (!end) return { ...ran, stdout: '', code: 1 }
+  if (!end.exited) return { ...ran, stdout: '', code: null, timedOut: true }
+  const { out: stdout, err: stderr, code = null, truncated } = end
+  return { ...ran, stdout, stderr, code, truncated }
 }

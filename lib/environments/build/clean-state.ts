@@ -3,8 +3,8 @@ import { minutes } from '../../base/clock.ts'
 import { toAppError } from '../../base/errors.ts'
 import type { JobStep, StepContext } from '../../jobs/types.ts'
 import type { GuestRef } from '../../proxmox/guests.ts'
+import { findOwnTask, requireSuccess } from '../../proxmox/tasks/own-tasks.ts'
 import type { Upid } from '../../proxmox/types.ts'
-import { findTask, requireSuccess } from './create-container.ts'
 import { CLEAN_STATE, findContainer, lookUpUnlocked } from './find-container.ts'
 import type { BuildServices } from './services.ts'
 import { shutDown } from './shut-down.ts'
@@ -67,9 +67,9 @@ export const snapshotStep = (
       // Nothing is saved if a person repeats steps before this one: the old state is outdated.
       if (!snapshot) return false
       const ref = await refOf(input)
-      const { since } = snapshot
-      const task = { type: 'vzsnapshot', vmid: ref.vmid, since }
-      const upid = snapshot.upid ?? (await findTask(proxmox, task))
+      const starters = [proxmox.tokenId('environments')]
+      const sought = { types: ['vzsnapshot'], id: `${ref.vmid}`, starters, after: snapshot.since }
+      const upid = snapshot.upid ?? findOwnTask(await proxmox.cluster.tasks(), sought)
       if (upid) await proxmox.tasks.follow(upid, { role: 'environments', signal })
       const hasSnapshot = await exists(ref)
       store.change(input.id, { hasSnapshot })

@@ -3,9 +3,10 @@
  * creation can take it first; then the next one is tried.
  */
 import { minutes, sleep } from '../../base/clock.ts'
-import { AppError, toAppError } from '../../base/errors.ts'
+import { toAppError } from '../../base/errors.ts'
 import type { StepContext } from '../../jobs/types.ts'
-import type { Outcome, Upid, Write, WriteOptions } from '../../proxmox/types.ts'
+import { finishOrCancel, requireSuccess } from '../../proxmox/tasks/own-tasks.ts'
+import type { Upid, Write, WriteOptions } from '../../proxmox/types.ts'
 import { containerOf } from './container-settings.ts'
 import { copyContainer } from './copy-container.ts'
 import { lookUpUnlocked } from './find-container.ts'
@@ -32,7 +33,7 @@ export const createContainer = async (
   const { vmid, write } = await requestUntilAccepted(services, placement, context)
   context.save({ upid: write.upid })
   services.store.claim(input.id, vmid)
-  requireSuccess(await finishOrCancel(services, write, signal))
+  requireSuccess(await finishOrCancel(services.proxmox.tasks, write, signal, 'environments'))
   const origin = source && `, ${source.isLinked ? 'a linked clone' : 'a copy'} of ${source.name}`
   return `container ${vmid} on ${node}${origin ?? ''}`
 }
@@ -96,44 +97,4 @@ export const wasCreated = async (
   if (!found || idInNotes(found.config) !== input.id) return false
   services.store.claim(input.id, found.ref.vmid)
   return true
-}
-
-/** The task of a request whose answer was lost. `since`: when it was sent, in ms since 1970. */
-export const findTask = async (
-  proxmox: BuildServices['proxmox'],
-  { type, vmid, since }: { type: string; vmid: number; since: number },
-): Promise<Upid | undefined> => {
-  const own = proxmox.tokenId('environments')
-  const tasks = await proxmox.cluster.tasks()
-  return tasks.find(
-    (t) =>
-      t.type === type &&
-      t.id === String(vmid) &&
-      `${t.user}!${t.token}` === own &&
-      Math.abs(t.starttime - since / 1000) < 60,
-  )?.upid
-}
-
-export const requireSuccess = (outcome: Outcome): void => {
-  if (outcome.result !== 'failed') return
-  throw new AppError('failed', outcome.text, { next: 'See the log of the task in Proxmox.' })
-}
-
-/** A cancelled build also stops its task. A server that stops leaves it: the build goes on later. */
-export const finishOrCancel = async (
-  { proxmox }: Pick<BuildServices, 'proxmox'>,
-  { upid, outcome }: Write,
-  signal: AbortSignal,
-): Promise<Outcome> => {
-  const cancel = () => {
-    if (upid && signal.reason instanceof AppError)
-      void proxmox.tasks.stop(upid, { role: 'environments' }).catch(() => undefined)
-  }
-  if (signal.aborted) cancel()
-  else signal.addEventListener('abort', cancel, { once: true })
-  try {
-    return await outcome
-  } finally {
-    signal.removeEventListener('abort', cancel)
-  }
 }

@@ -4,8 +4,8 @@ import type { StepContext } from '../../jobs/types.ts'
 import type { Proxmox } from '../../proxmox/client.ts'
 import { sentence } from '../../proxmox/grants.ts'
 import { path } from '../../proxmox/path.ts'
+import { finishOrCancel } from '../../proxmox/tasks/own-tasks.ts'
 import type { Upid } from '../../proxmox/types.ts'
-import { finishOrCancel } from './create-container.ts'
 import type { Placement } from './placement.ts'
 import type { BuildServices } from './services.ts'
 
@@ -55,7 +55,7 @@ export const getTemplate = async (
       onLine: ({ t }) => log(t),
     })
     save(write.upid)
-    const outcome = await finishOrCancel({ proxmox }, write, signal)
+    const outcome = await finishOrCancel(proxmox.tasks, write, signal, 'environments')
     if (outcome.result === 'failed')
       throw new AppError(
         'failed',

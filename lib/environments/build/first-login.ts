@@ -1,8 +1,10 @@
 /** Finds the address of a new container, and logs in to it for the first time. */
+
 import { createHash } from 'node:crypto'
 import { isIPv4 } from 'node:net'
 import { sleep } from '../../base/clock.ts'
 import { AppError, toAppError } from '../../base/errors.ts'
+import { enterContainer } from '../../proxmox/enter-guest.ts'
 import type { GuestRef } from '../../proxmox/guests.ts'
 import type { NetworkAddress } from '../../proxmox/types.ts'
 import type { HostKey } from '../../ssh/host-keys.ts'
@@ -122,7 +124,7 @@ const readKeyThroughNode = async (
   if (!nodes) return undefined
   try {
     const host = nodes.host(node).name
-    const command = ['pct', 'exec', String(vmid), '--', 'cat', '/etc/ssh/ssh_host_ed25519_key.pub']
+    const command = [...enterContainer(vmid), 'cat', '/etc/ssh/ssh_host_ed25519_key.pub']
     const { stdout, code } = await nodes.exec(host, command, { timeoutMs: 15_000 })
     return code === 0 ? hostKeyIn(stdout) : undefined
   } catch {

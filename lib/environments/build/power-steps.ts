@@ -1,7 +1,7 @@
 /** The steps that stop an environment, and that return it to the state after its build. */
 import { minutes } from '../../base/clock.ts'
 import type { JobStep } from '../../jobs/types.ts'
-import { finishOrCancel, requireSuccess } from './create-container.ts'
+import { finishOrCancel, requireSuccess } from '../../proxmox/tasks/own-tasks.ts'
 import { CLEAN_STATE, findContainer } from './find-container.ts'
 import type { BuildServices } from './services.ts'
 import { shutDown } from './shut-down.ts'
@@ -39,7 +39,7 @@ export const resetSteps = (services: BuildServices, input: BuildInput): Step[] =
       const write = await services.proxmox.guests.rollback(ref, CLEAN_STATE, {
         role: 'environments',
       })
-      requireSuccess(await finishOrCancel(services, write, signal))
+      requireSuccess(await finishOrCancel(services.proxmox.tasks, write, signal, 'environments'))
     },
   },
   ...startSteps(services, input),

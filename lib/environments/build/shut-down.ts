@@ -1,5 +1,5 @@
 import type { GuestRef } from '../../proxmox/guests.ts'
-import { finishOrCancel, requireSuccess } from './create-container.ts'
+import { finishOrCancel, requireSuccess } from '../../proxmox/tasks/own-tasks.ts'
 import type { BuildServices } from './services.ts'
 
 /** Shuts a container down, by force if it takes too long. False if it was stopped already. */
@@ -13,7 +13,7 @@ export const shutDown = async (
   if (await isStopped()) return false
   try {
     const write = await guests.shutdown(ref, { thenStop: true, role: 'environments' })
-    requireSuccess(await finishOrCancel(services, write, signal))
+    requireSuccess(await finishOrCancel(services.proxmox.tasks, write, signal, 'environments'))
   } catch (thrown) {
     // A shutdown that was requested before a restart of the server may have ended meanwhile.
     if (signal.aborted || !(await isStopped())) throw thrown

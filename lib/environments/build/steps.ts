@@ -4,12 +4,13 @@ import { AppError, toAppError } from '../../base/errors.ts'
 import { createLineMask } from '../../base/mask/mask.ts'
 import type { JobStep, StepContext } from '../../jobs/types.ts'
 import type { GuestRef } from '../../proxmox/guests.ts'
+import { finishOrCancel, requireSuccess } from '../../proxmox/tasks/own-tasks.ts'
 import type { HostKey } from '../../ssh/host-keys.ts'
 import type { ResolvedEnvironment } from '../files/schema.ts'
 import { fillSecrets, secretsOf } from '../files/secret-references.ts'
 import { snapshotStep } from './clean-state.ts'
 import { changesAfterCreation, featureList, featuresOfRoot } from './container-settings.ts'
-import { createContainer, finishOrCancel, requireSuccess, wasCreated } from './create-container.ts'
+import { createContainer, wasCreated } from './create-container.ts'
 import { getTemplate } from './download-template.ts'
 import { findContainer } from './find-container.ts'
 import { findAddress, logIn, renewHostKey } from './first-login.ts'
@@ -140,7 +141,9 @@ const startStep = (services: BuildServices): Step => ({
     if (status === 'running') return 'it was running already'
     try {
       const write = await services.proxmox.guests.start(ref, { role: 'environments' })
-      requireSuccess(await finishOrCancel(services, write, context.signal))
+      requireSuccess(
+        await finishOrCancel(services.proxmox.tasks, write, context.signal, 'environments'),
+      )
       return undefined
     } catch (thrown) {
       // The state lags behind a start that was requested before a restart of the server.

@@ -1,8 +1,10 @@
 /** Runs the scan script on hosts and stores what it finds. */
+
 import { type Clock, minutes } from '../../base/clock.ts'
 import { errorText, toAppError } from '../../base/errors.ts'
 import { count } from '../../base/format.ts'
 import { harmless } from '../../base/sanitize.ts'
+import { enterContainer } from '../../proxmox/enter-guest.ts'
 import type { ExecResult } from '../../ssh/exec.ts'
 import type { Ssh } from '../../ssh/ssh.ts'
 import type { ProjectStore } from '../store.ts'
@@ -84,14 +86,8 @@ const runScript = async (
   }
 }
 
-/**
- * `pct exec` runs the same program, but first loads the Proxmox libraries without any CPU limit.
- * The variables of root on the node may hold passwords, and `perl` is the container's own program.
- */
 const enter = ({ host: { kind, vmid } }: ScanTarget): string[] =>
-  kind === 'container' || kind === 'environment'
-    ? ['lxc-attach', '-n', String(vmid), '--clear-env', '--']
-    : []
+  kind === 'container' || kind === 'environment' ? enterContainer(vmid!) : []
 
 const endingOf = (result: ExecResult, { hasEnded, cut }: ScanOutput): Ending => {
   if (hasEnded && result.code === 0) return { outcome: cut ? 'partial' : 'complete', reason: cut }

@@ -1,10 +1,12 @@
 /** Starts jobs and verifications on a backup server, and follows their tasks. */
+
 import * as z from 'zod'
 import { groupName, jobKinds, jobName, lastRunText, totalsOf } from '../../base/backup-words.ts'
 import { seconds, sleep } from '../../base/clock.ts'
 import { messageOf } from '../../base/errors.ts'
 import { count } from '../../base/format.ts'
 import { keyOf } from '../../base/keys.ts'
+import { ALL_BACKUPS } from '../../job-steps/holds.ts'
 import { SET_UP } from '../../pbs/client.ts'
 import { roleToRun } from '../../pbs/rights.ts'
 import type { BackupServer } from '../../pbs/servers.ts'
@@ -126,6 +128,7 @@ export const backupServerRun = defineActionTool({
         undo: job.deletes ? 'none: deleted backups are gone' : 'not needed',
         ...(job.deletes && { goes, stays: 'What the job keeps', needsAdmin: true }),
       },
+      holds: job.deletes ? { changes: [ALL_BACKUPS], needs: [] } : undefined,
       minimum: job.deletes ? { tier: 'RED', reason: 'deletes backups' } : undefined,
       whyNot: job.isRunning
         ? `The ${label} is running already.`

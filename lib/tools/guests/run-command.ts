@@ -1,12 +1,13 @@
 /**
- * Runs a command in a guest: in a container with `pct exec`, in a virtual machine through its guest
+ * Runs a command in a guest: in a container with `lxc-attach`, in a virtual machine through its guest
  * agent. The command policy is the same as for nodes.
  */
 
 import * as z from 'zod'
 import { type Clock, sleep } from '../../base/clock.ts'
 import { keyOf } from '../../base/keys.ts'
-import { type AgentRun, agentRun } from '../../proxmox/agent.ts'
+import type { AgentRun } from '../../proxmox/agent.ts'
+import { agentRunIn, enterContainer, enterGuest } from '../../proxmox/enter-guest.ts'
 import { RUN_OPTIONS } from '../../safety/commands/command-policy.ts'
 import { defineActionTool, type PreparedAction, refusal, type ToolContext } from '../define-tool.ts'
 import {
@@ -94,7 +95,7 @@ const inContainer = ({ ssh }: ToolContext, { ref, label }: GuestTarget): Command
       'Connect SSH at /settings/ssh.',
     )
   const host = ssh.host(ref.node).name
-  const prefix = ['pct', 'exec', String(ref.vmid), '--']
+  const prefix = enterContainer(ref.vmid)
   return {
     via: `ssh ${host} ${prefix.join(' ')}`,
     run: (words, signal) => runOverSsh(ssh, host, [...prefix, ...words], signal),
@@ -116,8 +117,7 @@ const inVirtualMachine = (
     )
   if (!ssh) return throughAgent(context, ref)
   const host = ssh.host(ref.node).name
-  const seconds = String(RUN_OPTIONS.timeoutMs / 1000 - 2)
-  const prefix = ['qm', 'guest', 'exec', String(ref.vmid), '--timeout', seconds, '--']
+  const prefix = enterGuest(ref, RUN_OPTIONS.timeoutMs - 2000)
   return {
     via: `ssh ${host} ${prefix.join(' ')}`,
     run: async (words, signal) =>
@@ -125,14 +125,10 @@ const inVirtualMachine = (
   }
 }
 
-/** `qm guest exec` prints the agent's answer as JSON. Anything else is an error of `qm` itself. */
 const parseQmOutput = (ran: CommandResult): CommandResult => {
   if (ran.code !== 0) return ran
-  try {
-    return commandResult(agentRun(JSON.parse(ran.stdout)))
-  } catch {
-    return { ...ran, code: 1 }
-  }
+  const end = agentRunIn(ran.stdout)
+  return end ? commandResult(end) : { ...ran, code: 1 }
 }
 
 const throughAgent = (

@@ -9,6 +9,7 @@ import { seconds, sleep } from '../../base/clock.ts'
 import { toAppError } from '../../base/errors.ts'
 import { keyOf } from '../../base/keys.ts'
 import { clean } from '../../base/log.ts'
+import { findOwnTask } from '../../proxmox/tasks/own-tasks.ts'
 import type { Service, Upid, Write } from '../../proxmox/types.ts'
 import { isClusterStack, unitName } from '../../safety/tiers.ts'
 import {
@@ -24,6 +25,7 @@ import { readUntilExpected } from '../verify.ts'
 
 /** The API proxy of a node needs some seconds until it answers again. */
 const READ_BACK_MS = seconds(15)
+const TASKS = ['srvrestart', 'srvreload']
 const FIND_TRIES = 8
 const FIND_INTERVAL_MS = seconds(1)
 
@@ -57,7 +59,7 @@ export const serviceRestart = defineActionTool({
     noun: 'Restart',
     doing: 'being restarted',
   },
-  tasks: ['srvrestart', 'srvreload'],
+  tasks: TASKS,
   input: () =>
     z.strictObject({
       node: nodeInput,
@@ -156,14 +158,12 @@ const findRestartTask = async (
     const rows = await proxmox.nodes
       .tasks(node, { source: 'all', limit: 50 }, { role: 'operate' })
       .catch(() => [])
-    const own = rows.find(
-      (t) =>
-        t.type.startsWith('srv') &&
-        t.id === service &&
-        `${t.user}!${t.token}` === ownToken() &&
-        t.starttime >= since / 1000 - 5,
+    const own = findOwnTask(
+      // An earlier restart of this minute is not the one.
+      rows.filter(({ starttime }) => starttime >= since / 1000 - 5),
+      { types: TASKS, id: service, starters: [ownToken()], after: since },
     )
-    if (own) return own.upid
+    if (own) return own
     await sleep(clock, FIND_INTERVAL_MS, closing).catch(() => undefined)
   }
   return undefined

@@ -187,11 +187,11 @@ for (const step of ['read_folder', 'report_project'])
 test('a container does not get the environment of root on its node', async (t) => {
   let start = ''
   const exec: Ssh['exec'] = (host, words) => {
-    start = [...words].slice(0, 6).join(' ')
+    start = [...words].slice(0, 8).join(' ')
     return t.answer('')(host, words)
   }
   await t.scan({ exec, host: adguard })
-  assert.is(start, 'lxc-attach -n 302 --clear-env -- perl')
+  assert.is(start, 'lxc-attach -n 302 --clear-env --set-var HOME=/root -- perl')
 })
 
 test('the description, which viewers see, comes only from the introduction of a README', async (t) => {

@@ -2,9 +2,9 @@
  * For a guest under HA, start, stop and migration only file a request. Its task ends at once, and HA
  * does the work later, in tasks of root@pam (pve-ha-manager PVE/HA/LRM.pm).
  */
-import { type Clock, minutes, seconds, sleep } from '../base/clock.ts'
-import type { Outcome, TaskRow, Upid } from './types.ts'
-import { parseUpid } from './upid.ts'
+import { type Clock, minutes, seconds, sleep } from '../../base/clock.ts'
+import type { Outcome, TaskRow, Upid } from '../types.ts'
+import { parseUpid } from '../upid.ts'
 
 const START = /^(?:qm|vz)start$/
 const STOP = /^(?:qm|vz)(?:stop|shutdown)$/

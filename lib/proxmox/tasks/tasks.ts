@@ -3,16 +3,16 @@
  * or an error). It is read through the node in the UPID.
  */
 
-import { type Clock, sleep } from '../base/clock.ts'
-import { type AppError, errorText, toAppError } from '../base/errors.ts'
-import { clean } from '../base/log.ts'
-import { withoutSecrets } from '../base/mask/mask.ts'
-import { filled, number, row, rows, sorted, text } from './decode.ts'
+import { type Clock, sleep } from '../../base/clock.ts'
+import { type AppError, errorText, toAppError } from '../../base/errors.ts'
+import { clean } from '../../base/log.ts'
+import { withoutSecrets } from '../../base/mask/mask.ts'
+import { filled, number, row, rows, sorted, text } from '../decode.ts'
+import { path } from '../path.ts'
+import type { Calls } from '../request.ts'
+import type { LogLine, Outcome, TaskRow, TaskStatus, Upid, WriteOptions } from '../types.ts'
+import { isUpid, parseUpid } from '../upid.ts'
 import { followHaRequest, isHaRequest } from './ha-requests.ts'
-import { path } from './path.ts'
-import type { Calls } from './request.ts'
-import type { LogLine, Outcome, TaskRow, TaskStatus, Upid, WriteOptions } from './types.ts'
-import { isUpid, parseUpid } from './upid.ts'
 
 export type LogPage = { lines: LogLine[]; total: number }
 export type TaskFilter = {

@@ -1,11 +1,11 @@
 /** Starts a write. If Proxmox returns a task (UPID), the outcome is the end of that task. */
 
-import type { Method } from './errors.ts'
-import type { Params } from './path.ts'
-import type { CallOptions, Calls } from './request.ts'
+import type { Method } from '../errors.ts'
+import type { Params } from '../path.ts'
+import type { CallOptions, Calls } from '../request.ts'
+import type { Write, WriteOptions } from '../types.ts'
+import { isUpid } from '../upid.ts'
 import type { Tasks } from './tasks.ts'
-import type { Write, WriteOptions } from './types.ts'
-import { isUpid } from './upid.ts'
 
 export type StartWrite = (
   method: Exclude<Method, 'GET'>,
