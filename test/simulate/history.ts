@@ -161,6 +161,10 @@ const episode = fc.record({
   triesAgain: rarely,
 })
 
+/** These change nothing while a guest runs, so a waiting card gets a change of its plan instead. */
+const INSTEAD = { use: 'nightly job', start: 'snapshot' }
+const changingPlan = (act) => (INSTEAD[act.does] ? { ...act, does: INSTEAD[act.does] } : act)
+
 const stepsOf = ({ vmid, before, main, untilApproval, during, restore, triesAgain }): Step[] => {
   const aimed = (act): Act => {
     if (act.meanwhile) return { ...act, meanwhile: act.meanwhile.map(aimed) }
@@ -170,7 +174,8 @@ const stepsOf = ({ vmid, before, main, untilApproval, during, restore, triesAgai
   const snapshot =
     main.what === 'rollback' ? [{ is: 'owner', does: 'snapshot', vmid, choice: 0 }] : []
   const steps = [...before, ...snapshot, { ...main, vmid }].map(whenIdle)
-  if (main.isLate) steps.push(...[...untilApproval, { is: 'approve' }].map(whenIdle))
+  if (main.isLate)
+    steps.push(...[...untilApproval.map(changingPlan), { is: 'approve' }].map(whenIdle))
   let moves = 0
   for (const { percent, act } of during.toSorted((a, b) => a.percent - b.percent)) {
     const at = Math.round((REQUESTS[main.what][1] * percent) / 100)

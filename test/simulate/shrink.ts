@@ -14,6 +14,10 @@ const shorterThan = ({ traits, steps }: History): History[] => [
 
 const sizeOf = ({ traits, steps }: History): number => traits.length + steps.length
 
+/** A history ends at its first violation, so the steps after these do not matter. */
+const stepsIn = (counts: Record<string, number>): number =>
+  Object.entries(counts).reduce((sum, [name, n]) => sum + (name.startsWith('step ') ? n : 0), 0)
+
 export const shrink = async (seed: number, found: Violation, limitMs: number) => {
   const end = performance.now() + limitMs
   const results = new Map<string, boolean>()
@@ -21,14 +25,15 @@ export const shrink = async (seed: number, found: Violation, limitMs: number) =>
   const fails = async (history: History, until: number): Promise<boolean> => {
     const key = JSON.stringify(history)
     if (results.has(key) || performance.now() > until) return results.get(key) ?? false
-    const { violation } = await play(history)
+    const { violation, counts } = await play(history)
     const isSame = violation?.rule === found.rule
     results.set(key, isSame)
-    if (isSame && sizeOf(history) <= sizeOf(best.history)) best = { history, violation }
+    const played = { ...history, steps: history.steps.slice(0, stepsIn(counts)) }
+    if (isSame && sizeOf(played) <= sizeOf(best.history)) best = { history: played, violation }
     return isSame
   }
 
-  results.set(JSON.stringify(best.history), true)
+  await fails(best.history, end)
   const holds = async (history: History) => !(await fails(history, end - limitMs / 2))
   await fc.check(fc.asyncProperty(histories, holds), drawing(seed))
   let candidates = shorterThan(best.history)
