@@ -8,7 +8,7 @@ const UNITS: [string, number][] = [
 ]
 
 const span = (ms: number): string => {
-  const [unit, size] = UNITS.find(([, size]) => Math.abs(ms) >= size) ?? ['s', 1000]
+  const [unit, size] = UNITS.find(([, size]) => ms % size === 0) ?? ['s', 1000]
   return `${ms / size} ${unit}`
 }
 
