@@ -15,7 +15,7 @@ export const approve = async ({ tools }: Stage, id: number) => {
   const session = 'drill'
   const { approval, nonce } = await tools.open(id, { account: owner.name, session })
   const { hash, typed } = approval
-  return tools.confirm(id, { caller: owner, session }, { nonce, hash, typed })
+  return tools.confirm(approval.id, { caller: owner, session }, { nonce, hash, typed })
 }
 
 /** Returns the times of the approvals (ms), in a list that grows. */

@@ -67,7 +67,7 @@ export const createToolExecutor = (options: ToolExecutorOptions): ToolExecutor =
     approval: GrantedApproval | undefined,
     details: RequestDetails,
   ): Promise<Result> => {
-    const since = clock.now()
+    const since = clock.monotonic()
     try {
       const tool = requireTool(request.tool)
       // An approval is for the site that it was requested for.
@@ -82,7 +82,7 @@ export const createToolExecutor = (options: ToolExecutorOptions): ToolExecutor =
       const appError = notCallers(toAppError(thrown))
       auditRefusal(options, { tool: request.tool, ...details }, request.caller, appError)
       if (appError.kind === 'broken') throw appError
-      const took = (clock.now() - since) / 1000
+      const took = (clock.monotonic() - since) / 1000
       return { state: 'refused', text: appError.message, took, error: appError }
     }
   }
@@ -114,7 +114,7 @@ export const createToolExecutor = (options: ToolExecutorOptions): ToolExecutor =
     const { args, request, verdict, since } = call
     const { caller } = request
     const { text, data, taintedBy } = await work()
-    const took = (clock.now() - since) / 1000
+    const took = (clock.monotonic() - since) / 1000
     const { tier, rule } = verdict
     const entry = auditEntry({ tool, args }, caller)
     auditLog.write({ ...entry, verdict: 'run', tier, rule, outcome: 'done', tookS: took })
@@ -192,7 +192,7 @@ export const createToolExecutor = (options: ToolExecutorOptions): ToolExecutor =
       })
     const action = claim(tool, { args, key, prepared, request, verdict: decided, approval })
     // The checks before count too, so that the answer comes before the time limit of a request.
-    const waited = Math.max(0, clock.now() - since)
+    const waited = Math.max(0, clock.monotonic() - since)
     const waitMs = Math.max(0, (request.waitMs ?? MAX_WAIT_MS) - waited)
     return await runner.runAction(tool, action, prepared, waitMs)
   }

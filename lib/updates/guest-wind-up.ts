@@ -39,7 +39,10 @@ export const windUpUpdate = async (site: JobSite, context: Context): Promise<Lef
     const followUp = followUpIn(site.id, 'Find a backup that works', 'backup_find_working', search)
     return { key, text: '', followUp }
   }
-  if (result) return { key, text: '', followUp: result.outcome === 'failed' ? again : undefined }
+  if (result) {
+    const followUp = result.outcome === 'failed' ? again : undefined
+    return { key, text: '', isAsBefore: true, followUp }
+  }
 
   const install = stepName(INSTALL, guest)
   // A step that is tried again forgets that it has begun, and earlier releases did not store that.

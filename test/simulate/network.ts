@@ -15,7 +15,7 @@ import type { Cluster } from './cluster.ts'
 
 /** Long enough for a kill between a write and its answer. */
 const ANSWER_MS = 20
-/** SSH notices a dead connection by its missing keep-alives. */
+/** SSH detects a dead connection by its missing keep-alives. */
 const SSH_LOST_MS = minutes(2.5)
 const WRITING_SCRIPT = /^# jarvis (?:pvesh|updates-run|unlock|drop-raw-lines)\n/
 const never = new Promise<never>(() => {})

@@ -16,7 +16,7 @@ export const approveCall = async ({ tools }, tool, args) => {
   const { id } = result.approval
   const { nonce, approval } = await tools.open(id, { account: 'alice', session: 's' })
   return tools.confirm(
-    id,
+    approval.id,
     { caller, session: 's' },
     { nonce, hash: approval.hash, typed: approval.typed },
   )

@@ -119,12 +119,12 @@ test('an unchanged database of apk proves nothing once a package was begun', asy
     [says('ERROR: Unable to lock database: Interrupted system call', 99), true, 'Unable to lock'],
   ] as const) {
     const { site, step } = machineWith(apk)
-    const failure = await install(site, step, 'a', 'run', [])
+    const failure = await install(site, step, 'a', { run: 'run', packages: [] }, async () => {})
     assert.is(failure?.isUnchanged, isUnchanged, apk)
     assert.match(failure.text, cause)
   }
   const { site, step } = machineWith(`echo V:7.0-r0 >installed; ${says(`${begun}OK`)}`)
-  assert.is(await install(site, step, 'a', 'run', []), undefined)
+  assert.is(await install(site, step, 'a', { run: 'run', packages: [] }, async () => {}), undefined)
 })
 
 test.run()
