@@ -4,8 +4,8 @@
  */
 import type { AuditLog, Entry } from '../audit/audit-log.ts'
 import type { Rights } from '../auth/rights.ts'
-import { type Clock, days, seconds } from '../base/clock.ts'
-import { AppError, errorText, messageOf, type OutcomeCode, toAppError } from '../base/errors.ts'
+import { type Clock, days } from '../base/clock.ts'
+import { AppError, messageOf, toAppError } from '../base/errors.ts'
 import type { Bus } from '../base/event-bus.ts'
 import type { Log } from '../base/log.ts'
 import { byOf } from '../base/requester.ts'
@@ -14,13 +14,13 @@ import type { Db } from '../db/db.ts'
 import type { Events } from '../events/types.ts'
 import type { KillSwitch } from '../safety/kill-switch.ts'
 import { createAttention } from './attention.ts'
+import { createEndings, RESTORED } from './endings.ts'
 import { contestedKey, type Holds } from './holds.ts'
 import { createJobLogs, type JobLogs } from './job-log.ts'
 import { createPresence } from './presence.ts'
-import { createStepRunner, ifPossible } from './steps.ts'
-import { createJobStore, type JobEnd, type JobQuery, type JobStore } from './store.ts'
+import { createStepRunner } from './steps.ts'
+import { createJobStore, type JobQuery, type JobStore } from './store.ts'
 import type { FollowUp, Job, JobKind, JobRequester, JobStep, StepState } from './types.ts'
-import { windUp } from './wind-up.ts'
 
 export type Jobs = {
   /** Adds a kind of job. Call it before `recover`. */
@@ -79,9 +79,6 @@ export type JobsOptions = {
 }
 
 const KEEP_MS = days(90)
-const WRITE_RETRY_MS = seconds(5)
-const RESTORED =
-  'Jarvis was restored from a backup that was made during this job, so the job is not continued.'
 
 type Running = { controller: AbortController; over?: Promise<void> }
 
@@ -124,6 +121,9 @@ export const createJobs = (options: JobsOptions): Jobs => {
   }
   const attention = createAttention(store, (job) => heldBy(job)?.changes ?? [])
 
+  const shared = { store, logs, kinds, attention, changed, closing: closing.signal }
+  const { finish, endBadly } = createEndings(options, shared)
+
   const endIfWithoutRights = (job: Job) => {
     const { controller } = running.get(job.id) ?? {}
     const owner = job.by.continuedBy ?? job.by
@@ -150,57 +150,6 @@ export const createJobs = (options: JobsOptions): Jobs => {
       outcome: 'ok',
       ...more,
     })
-
-  /** The work is over, so its end is stored as soon as the database takes it. */
-  const finish = (id: number, end: JobEnd, code?: OutcomeCode): void => {
-    if (closing.signal.aborted) return
-    const { state, text } = end
-    logs.flush(id)
-    try {
-      const isNew = db.tx(() => {
-        if (state === 'done') attention.settleEarlier(store.find(id)!)
-        return store.end(id, end, clock.now())
-      })
-      if (!isNew) return
-    } catch (error) {
-      log.error('jobs: cannot record the end of a job', { job: id, reason: messageOf(error) })
-      clock.after(WRITE_RETRY_MS, () => finish(id, end, code))
-      return
-    } finally {
-      attention.refresh()
-    }
-    const job = store.find(id)!
-    const { kind, target, title } = job
-    bus.emit('job.ended', { id, kind, target, title, state, text, ...byOf(job.by) })
-    changed(id)
-    try {
-      kinds.get(kind)?.onEnd?.(job, code)
-    } catch (error) {
-      log.error('jobs: the end of a job was not handled', { job: id, reason: messageOf(error) })
-    }
-  }
-
-  const endBadly = async (id: number, state: 'failed' | 'cancelled', error: AppError) => {
-    const failure = errorText(error)
-    ifPossible(() => store.setFailure(id, failure))
-    const job = store.find(id)!
-    const kind = kinds.get(job.kind)
-    const context = {
-      job,
-      input: job.input,
-      error,
-      isCancelled: state === 'cancelled',
-      savedBy: (step: string) => store.saved(id, step),
-      log: (text: string) => logs.add(id, `${text}\n`),
-      mayAct: () => !stop.state().pressed && failure !== RESTORED,
-      signal: closing.signal,
-    }
-    const left = await windUp(kind, context, clock)
-    const text = left?.text ? `${failure.replace(/[^.!?]$/, '$&.')} ${left.text}` : failure
-    const isBad = state === 'failed' || (left !== undefined && !left.isAsBefore)
-    const needsAttention = isBad && !kind?.reportsItself?.({ ...job, state }, error.code)
-    finish(id, { state, text, left, needsAttention }, error.code)
-  }
 
   const run = async (job: Job, signal: AbortSignal) => {
     try {

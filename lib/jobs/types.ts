@@ -91,7 +91,7 @@ export type StepContext<Input> = {
   whyLapsed(): string | undefined
 }
 
-export type WindUpContext<Input> = Pick<StepContext<Input>, 'savedBy' | 'log'> & {
+export type WindUpContext<Input> = Pick<StepContext<Input>, 'savedBy'> & {
   job: Job
   input: Input
   /** What ended it. */
@@ -99,8 +99,6 @@ export type WindUpContext<Input> = Pick<StepContext<Input>, 'savedBy' | 'log'> &
   isCancelled: boolean
   /** False during STOP and with a restored database. It may then only read. */
   mayAct(): boolean
-  /** Aborted when the server stops. */
-  signal: AbortSignal
 }
 
 export type JobStep<Input> = {

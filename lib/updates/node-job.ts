@@ -7,21 +7,16 @@ import type { NodeFacts } from '../cluster/probes/topics.ts'
 import { countVotes } from '../cluster/state/votes.ts'
 import { rebootNode } from '../job-steps/destroy.ts'
 import { requireApproval } from '../job-steps/guard.ts'
-import { holdsIn, nodeKey } from '../job-steps/holds.ts'
-import { followUpIn, isRunning, leaveRunning, startGuest, taskType } from '../job-steps/power.ts'
+import { holdsIn } from '../job-steps/holds.ts'
+import { isRunning, startGuest, taskType } from '../job-steps/power.ts'
 import { memoryOf, recall, repeatable } from '../job-steps/step.ts'
 import { runTask } from '../job-steps/task.ts'
 import type { InSite, JobSite, Step } from '../job-steps/types.ts'
-import {
-  defineJob,
-  type JobKind,
-  type JobStep,
-  type Left,
-  type WindUpContext,
-} from '../jobs/types.ts'
+import { defineJob, type JobKind, type JobStep } from '../jobs/types.ts'
 import type { GuestRef } from '../proxmox/guests.ts'
 import type { JobServices } from '../restores/services.ts'
 import { download, install } from './manager.ts'
+import { windUpNodes } from './node-wind-up.ts'
 import { countPackages, type Package } from './packages.ts'
 import { updatesTarget, whyNotResumed } from './results.ts'
 
@@ -113,7 +108,7 @@ const migrate = (site: JobSite, step: Step, ref: GuestRef, target: string): Prom
 }
 
 /** The reboot: when it was asked for, the uptime then, and the guests that went down with it. */
-type Asked = { at: number; uptime: number; guests: GuestRef[] }
+export type Asked = { at: number; uptime: number; guests: GuestRef[] }
 
 const stepsOf = (
   services: JobServices,
@@ -199,48 +194,6 @@ const stepsOf = (
   return [...updating, ...(moves.length > 0 ? [moving] : []), ...(reboots ? rebooting : [])]
 }
 
-const windUp = async (
-  site: JobSite,
-  context: WindUpContext<NodesInput>,
-): Promise<Left | undefined> => {
-  const { job, input } = context
-  const isDone = (name: string) => job.steps.some((s) => s.name === name && s.state === 'done')
-  const open = input.nodes.filter(({ node }) =>
-    job.steps.some(({ phase, state }) => phase === node && state !== 'done'),
-  )
-  const [update] = open
-  if (!update) return undefined
-  const { node, reboots, moves } = update
-  const key = nodeKey(site.id, node)
-  if (context.savedBy(`Install ${node}`) === undefined && !job.by.continuedBy) {
-    const args = { nodes: open.map((one) => one.node) }
-    const followUp = followUpIn(site.id, 'Request the update again', 'node_update', args)
-    return { key, text: `Nothing was installed on ${node}.`, isAsBefore: true, followUp }
-  }
-  if (!isDone(`Install ${node}`)) return { key, text: `${node} may be partly updated.` }
-
-  const asked = recall<Asked>(context, `Reboot ${node}`, 'asked')
-  const isPending = reboots && !asked
-  const sentences = [`${node} is updated${isPending ? ', and still needs its reboot' : ''}.`]
-  let followUp = isPending ? followUpIn(site.id, 'Reboot it', 'node_reboot', { node }) : undefined
-  const { guests: rows } = await site.proxmox.cluster.resources()
-  for (const { vmid, to } of moves)
-    if (rows.some((row) => row.vmid === vmid && row.node === to))
-      sentences.push(`${vmid} is still on ${to}.`)
-  if (asked && !isDone(`Reboot ${node}`))
-    sentences.push(
-      `Its reboot was requested, which shuts down ${count(asked.guests.length, 'guest')}.`,
-    )
-  const stayed = isDone(`Reboot ${node}`) ? asked!.guests : []
-  for (const ref of stayed) {
-    if (!rows.some((row) => row.vmid === ref.vmid && row.node === node)) continue
-    const power = await leaveRunning(site, context, ref, job.lapsed === undefined)
-    if (power.followUp) sentences.push(`${ref.vmid} is still shut down.`)
-    followUp ??= power.followUp && { ...power.followUp, text: `Start ${ref.vmid}` }
-  }
-  return { key, text: sentences.join(' '), followUp }
-}
-
 export const nodeUpdateJob = (services: JobServices): JobKind<NodesInput> =>
   defineJob<NodesInput>({
     kind: 'node-update',
@@ -253,7 +206,7 @@ export const nodeUpdateJob = (services: JobServices): JobKind<NodesInput> =>
     },
     isPatient: true,
     continuesAfterAbsence: true,
-    windUp: (context) => windUp(services.siteOf(context.input.site), context),
+    windUp: (context) => windUpNodes(services.siteOf(context.input.site), context),
     whyNotContinued: (job, by) =>
       job.steps.some(({ name, state }) => state === 'failed' && name.startsWith('Reboot '))
         ? 'It would reboot the node again. Look at the node, and start its guests yourself.'

@@ -217,6 +217,28 @@ test('in an SDN zone with DHCP, a copy gets MAC addresses of its own', async () 
   assert.is.not(s.world.guest(980_000).net.hwaddr, net.hwaddr)
 })
 
+test('the card says that a replication has to be created anew', async () => {
+  const s = await open()
+  assert.match((await s.plan(...OVER)).plan.goes, /its replication 302-0: delete that job/)
+})
+
+test('a disk of the node in the backup of a VM is named', async () => {
+  const s = await open()
+  await s.asRoot('PUT', '/nodes/pve/qemu/101/config', { scsi1: '/dev/disk/by-id/ata-A,size=1G' })
+  await s.owner('nightly job', 101)
+  const { text, error } = await s.call('guest_restore_over', { vmid: 101 })
+  assert.match(`${text} ${error.next}`, /holds scsi1, a disk of the node.*backup=0/)
+})
+
+test('a job that only makes a copy ends after an absence, and its copy goes', async () => {
+  const s = await open()
+  const id = await s.runUntil('Start it', 'backup_test', { vmid: 302 })
+  await s.away(hours(2))
+  assert.match((await s.ended(id)).text, 'is not continued unasked')
+  await s.scene.pass(minutes(1))
+  assert.not.ok(s.world.guest(980_000))
+})
+
 test('after STOP in the restore of a VM, one button brings its saved state back', async () => {
   const s = await open()
   const id = await s.runUntil(RESTORE, 'guest_restore_over', { vmid: 101 })

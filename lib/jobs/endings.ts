@@ -1,0 +1,112 @@
+/** Ends jobs. After a failure or a cancellation, their kind first puts things right and says what it left. */
+import { type Clock, minutes, seconds } from '../base/clock.ts'
+import { type AppError, errorText, messageOf, type OutcomeCode } from '../base/errors.ts'
+import type { Bus } from '../base/event-bus.ts'
+import type { Log } from '../base/log.ts'
+import { byOf } from '../base/requester.ts'
+import type { Db } from '../db/db.ts'
+import type { Events } from '../events/types.ts'
+import type { KillSwitch } from '../safety/kill-switch.ts'
+import type { Attention } from './attention.ts'
+import type { JobLogs } from './job-log.ts'
+import { patiently } from './patience.ts'
+import { ifPossible } from './steps.ts'
+import type { JobEnd, JobStore } from './store.ts'
+import type { JobKind, Left, WindUpContext } from './types.ts'
+
+export const RESTORED =
+  'Jarvis was restored from a backup that was made during this job, so the job is not continued.'
+const WRITE_RETRY_MS = seconds(5)
+/** The alert waits for it. */
+const WIND_UP_MS = minutes(2)
+
+type Options = {
+  db: Db
+  clock: Clock
+  log: Log
+  bus: Pick<Bus<Events>, 'emit'>
+  stop: Pick<KillSwitch, 'state'>
+}
+
+type Shared = {
+  store: JobStore
+  logs: JobLogs
+  kinds: ReadonlyMap<string, JobKind<unknown>>
+  attention: Attention
+  changed(id: number): void
+  /** Aborted when the server stops. */
+  closing: AbortSignal
+}
+
+export type Endings = {
+  finish(id: number, end: JobEnd): void
+  endBadly(id: number, state: 'failed' | 'cancelled', error: AppError): Promise<void>
+}
+
+export const createEndings = (
+  { db, clock, log, bus, stop }: Options,
+  { store, logs, kinds, attention, changed, closing }: Shared,
+): Endings => {
+  const windUp = async (
+    kind: JobKind<unknown> | undefined,
+    context: WindUpContext<unknown>,
+  ): Promise<Left | undefined> => {
+    const patience = { clock, signal: closing, limitMs: context.mayAct() ? WIND_UP_MS : 0 }
+    try {
+      return await patiently(patience, async () => kind?.windUp?.(context))
+    } catch (thrown) {
+      return { text: `The state that it left is unknown: ${messageOf(thrown)}` }
+    }
+  }
+
+  /** The work is over, so its end is stored as soon as the database takes it. */
+  const finish = (id: number, end: JobEnd, code?: OutcomeCode): void => {
+    if (closing.aborted) return
+    const { state, text } = end
+    logs.flush(id)
+    try {
+      const isNew = db.tx(() => {
+        if (state === 'done') attention.settleEarlier(store.find(id)!)
+        return store.end(id, end, clock.now())
+      })
+      if (!isNew) return
+    } catch (error) {
+      log.error('jobs: cannot record the end of a job', { job: id, reason: messageOf(error) })
+      clock.after(WRITE_RETRY_MS, () => finish(id, end, code))
+      return
+    } finally {
+      attention.refresh()
+    }
+    const job = store.find(id)!
+    const { kind, target, title } = job
+    bus.emit('job.ended', { id, kind, target, title, state, text, ...byOf(job.by) })
+    changed(id)
+    try {
+      kinds.get(kind)?.onEnd?.(job, code)
+    } catch (error) {
+      log.error('jobs: the end of a job was not handled', { job: id, reason: messageOf(error) })
+    }
+  }
+
+  const endBadly = async (id: number, state: 'failed' | 'cancelled', error: AppError) => {
+    const failure = errorText(error)
+    ifPossible(() => store.setFailure(id, failure))
+    const job = store.find(id)!
+    const kind = kinds.get(job.kind)
+    const context = {
+      job,
+      input: job.input,
+      error,
+      isCancelled: state === 'cancelled',
+      savedBy: (step: string) => store.saved(id, step),
+      mayAct: () => !stop.state().pressed && failure !== RESTORED,
+    }
+    const left = await windUp(kind, context)
+    const text = left?.text ? `${failure.replace(/[^.!?]$/, '$&.')} ${left.text}` : failure
+    const isBad = state === 'failed' || (left !== undefined && !left.isAsBefore)
+    const needsAttention = isBad && !kind?.reportsItself?.({ ...job, state }, error.code)
+    finish(id, { state, text, left, needsAttention }, error.code)
+  }
+
+  return { finish, endBadly }
+}
