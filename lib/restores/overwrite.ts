@@ -49,10 +49,11 @@ export const filesLeftOut = async (
   storage: string,
 ): Promise<string[]> => {
   if (kind !== 'lxc') return []
-  const [{ excluded }, { type }] = await Promise.all([
+  const [{ excluded }, configs] = await Promise.all([
     proxmox.nodes.backupDefaults(node, storage),
-    proxmox.nodes.storageStatus(node, storage),
+    proxmox.storages(),
   ])
+  const type = configs.find((one) => one.storage === storage)?.type
   return [
     ...(excluded ? [`${harmless(excluded, 500)} (exclude-path of vzdump.conf)`] : []),
     ...(type === 'pbs' ? ['whatever a file .pxarexclude in the container names'] : []),

@@ -122,6 +122,8 @@ const hasLease = async ({ proxmox }: JobSite, settings: Settings): Promise<boole
 export type Wanted = {
   node: string
   backup: Backup
+  /** Those of the node, if they were just read. */
+  storages?: StorageRow[] | undefined
   /** Default: where the disks were. */
   storage?: string | undefined
   /** The present settings of the guest to restore over. Its host mounts stay. */
@@ -144,7 +146,7 @@ const excludedDisks = (present: Settings, restored: readonly Disk[]): Disk[] => 
 export const planRestore = async (
   site: JobSite,
   settings: Settings,
-  { node, backup, storage, over }: Wanted,
+  { node, backup, storages: rows, storage, over }: Wanted,
 ): Promise<RestorePlan> => {
   const kind = kindOf(backup.volid)
   if (settings.template === '1')
@@ -179,7 +181,7 @@ export const planRestore = async (
   if (asRoot && !site.ssh) throw noAccess(reason)
 
   const content = kind === 'lxc' ? 'rootdir' : 'images'
-  const usable = (await site.proxmox.nodes.storages(node)).filter(
+  const usable = (rows ?? (await site.proxmox.nodes.storages(node))).filter(
     (row) => row.active && row.content.includes(content),
   )
   const choices = usable.map((row) => `${row.storage} (${bytes(row.avail)} free)`).join(', ')

@@ -17,6 +17,7 @@ import {
 } from '../jobs/types.ts'
 import type { RestoreTest } from '../problems/history.ts'
 import type { GuestRef } from '../proxmox/guests.ts'
+import type { StorageRow } from '../proxmox/types.ts'
 import { demandMemory, makeCopy, removeCopyOf, requireCopy, startCopy } from './copies/copies.ts'
 import { insideChecks, tryOut } from './copies/try-out.ts'
 import { foreignBackup, isBackupOf, readIdentity } from './ownership.ts'
@@ -41,13 +42,14 @@ export const planTest = async (
   site: JobSite,
   { original, node, storage }: TestOptions,
   backup: Backup,
+  storages?: StorageRow[],
 ): Promise<RestorePlan> => {
   const [settings, present] = await Promise.all([
     readBackup(site, node, backup.volid),
     readIdentity(site, original),
   ])
   if (!isBackupOf(backup.volid, settings, present)) throw foreignBackup(original.vmid)
-  const plan = await planRestore(site, settings, { node, backup, storage })
+  const plan = await planRestore(site, settings, { node, backup, storages, storage })
   await demandMemory(site, plan)
   return plan
 }

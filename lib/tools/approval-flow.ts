@@ -42,12 +42,13 @@ type Options = {
   rights?: Pick<Rights, 'whyWithdrawn'> | undefined
 }
 
-/** A person's approval of one action, with the target state and tier at the last check. */
+/** A person's approval of one action, with the tier at the last check. */
 export type GrantedApproval = {
   id: number
   askedBy: string
   tainted: boolean
-  fingerprint: string
+  /** The very action that was compared with the card. */
+  prepared: PreparedAction
   tier: Tier
 }
 
@@ -184,13 +185,13 @@ export const createApprovalFlow = (options: Options) => {
     return reason
   }
 
-  const recheck: Recheck = async (approval) => {
+  const check = async (approval: Approval, onBehalfOf: OnBehalfOf) => {
     const { tool: name, args } = approval
     requireNotStopped(options.stop)
     const tool = requireTool(name)
     if (tool.kind === 'read') throw new AppError('not-found', `${name} needs no approval.`)
     const site = scopes.of(tool, args)
-    const prepared = await site.prepare(tool, tool.parse(args).args, requesterOf(approval))
+    const prepared = await site.prepare(tool, tool.parse(args).args, onBehalfOf)
     if (!tool.withoutQuorum && !prepared.withoutQuorum) await requireQuorum(site.proxmox)
     const ended = withdrawIfWithoutRights(approval)
     if (ended) throw refusal('access', 'conflict', `This request was cancelled: ${ended}`)
@@ -205,7 +206,7 @@ export const createApprovalFlow = (options: Options) => {
       context: { ...safety.policyContext(site.id), tainted: false, quorate: true, stopped: false },
     })
     const { label, plan, typed, whyNot, fingerprint } = prepared
-    return {
+    const now: Rechecked = {
       verdict: whyNot === undefined ? verdict.verdict : 'refuse',
       tier: verdict.tier,
       reason: whyNot ?? verdict.reason,
@@ -214,7 +215,9 @@ export const createApprovalFlow = (options: Options) => {
       plan,
       typed,
     }
+    return { now, prepared }
   }
+  const recheck: Recheck = async (approval) => (await check(approval, requesterOf(approval))).now
 
   /** Records and announces a request that a check has put in the place of another. */
   const announceReplacement = (approval: Approval) => {
@@ -246,21 +249,22 @@ export const createApprovalFlow = (options: Options) => {
     const whyNot = asked && whyNotApprove(asked, who.caller)
     if (whyNot) throw whyNot
     const person = { account: who.caller.name, session: who.session }
-    let now: Rechecked | undefined
+    let checked: { now: Rechecked; prepared: PreparedAction } | undefined
     const { tool, args, askedBy, plan } = await approvals
       .confirm(id, person, answer, async (a) => {
-        now = await recheck(a)
-        return now
+        const by = { name: who.caller.name, kind: 'person' } as const
+        checked = await check(a, { by, askedBy: a.askedBy, tainted: a.plan.tainted === true })
+        return checked.now
       })
       .catch((thrown) => {
         if (toAppError(thrown).code === 'plan-changed') announceReplacement(approvals.current(id)!)
         throw thrown
       })
-    const { targetState: fingerprint, tier } = now!
+    const { now, prepared } = checked!
     return {
       tool,
       args,
-      approval: { id, askedBy, tainted: plan.tainted === true, fingerprint, tier },
+      approval: { id, askedBy, tainted: plan.tainted === true, prepared, tier: now.tier },
     }
   }
 

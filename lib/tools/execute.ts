@@ -140,7 +140,7 @@ export const createToolExecutor = (options: ToolExecutorOptions): ToolExecutor =
     if (before) return before
     const onBehalf = onBehalfOf(safety, request, approval)
     const site = scopes.of(tool, args)
-    const prepared = await site.prepare(tool, args, onBehalf)
+    const prepared = approval?.prepared ?? (await site.prepare(tool, args, onBehalf))
     taintReader(safety, request, taintOfWords(prepared.label))
     const input = {
       tool: tool.name,

@@ -99,14 +99,13 @@ export const requirePossible = (
     throw refusal('hazard', 'conflict', notForMachines, 'A person can still do it.')
 }
 
-/** Throws if the target or its tier has changed since a person approved the action. */
+/** Throws if the tier has risen since a person approved the action. */
 export const requireUnchanged = (
-  { fingerprint: state, label }: Pick<PreparedAction, 'fingerprint' | 'label'>,
+  { label }: Pick<PreparedAction, 'label'>,
   { tier }: Pick<Decision, 'tier'>,
-  approval: Pick<GrantedApproval, 'fingerprint' | 'tier'> | undefined,
+  approval: Pick<GrantedApproval, 'tier'> | undefined,
 ): void => {
-  if (!approval) return
-  if (state === approval.fingerprint && rankOf(tier) <= rankOf(approval.tier)) return
+  if (!approval || rankOf(tier) <= rankOf(approval.tier)) return
   throw refusal(
     'approval',
     'conflict',

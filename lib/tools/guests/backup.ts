@@ -64,7 +64,7 @@ export const guestBackup = defineActionTool({
     const target = await guestTarget(context, vmid)
     const { ref, label, state, guest, row } = target
     const storages = await proxmox.nodes.storages(ref.node)
-    const backups = await backupsOf(context, ref)
+    const backups = await backupsOf(context, { ...ref, storages })
     const size = estimateSize(backups, row.disk)
     const { store, whyNot: full } = chooseStorage(storages, wanted, size, ref.node)
     return {

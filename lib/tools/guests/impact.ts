@@ -9,7 +9,7 @@ import { parseKey } from '../../base/keys.ts'
 import { clean } from '../../base/log.ts'
 import type { GuestConfig } from '../../proxmox/guest-decode.ts'
 import { isSavedState, isUnfinished, isUsableBackup } from '../../proxmox/storage.ts'
-import type { StorageContent } from '../../proxmox/types.ts'
+import type { StorageContent, StorageRow } from '../../proxmox/types.ts'
 import type { ToolContext } from '../define-tool.ts'
 
 export type Volume = { key: string; volid: string; storage: string; size?: string | undefined }
@@ -57,13 +57,17 @@ export type Backups = {
   unread: string[]
 }
 
+/** `storages`: those of the node, if they were just read. Proxmox asks LVM and NFS anew for each list. */
+export type GuestOnNode = { node: string; vmid: number; storages?: StorageRow[] | undefined }
+
 /** Finds backups of a guest on every storage of its node. */
 export const backupsOf = async (
   { proxmox, hasRole }: Pick<ToolContext, 'proxmox' | 'hasRole'>,
-  { node, vmid }: { node: string; vmid: number },
+  { node, vmid, storages }: GuestOnNode,
 ): Promise<Backups> => {
   const role = hasRole('operate') ? 'operate' : 'audit'
-  const stores = (await proxmox.nodes.storages(node)).filter((s) => s.content.includes('backup'))
+  const all = storages ?? (await proxmox.nodes.storages(node))
+  const stores = all.filter((s) => s.content.includes('backup'))
   const unread: string[] = stores.filter((s) => s.enabled && !s.active).map((s) => s.storage)
   const lists = await Promise.all(
     stores

@@ -11,7 +11,7 @@ import type { Backup } from '../../restores/plan.ts'
 import { outcomeOf } from '../../restores/retention.ts'
 import { refusal, type ToolContext } from '../define-tool.ts'
 import { storageInput } from '../guests/backup.ts'
-import { backupsOf } from '../guests/impact.ts'
+import { backupsOf, type GuestOnNode } from '../guests/impact.ts'
 import { clusterJobsOf } from '../start-job.ts'
 
 export const backupInput = z
@@ -67,7 +67,7 @@ const backupOf = ({ volid, ctime = 0, size = 0 }: StorageContent): Backup => ({
 /** The named backup, or all good ones but saved states, the newest first. Throws if there is none. */
 export const findBackups = async (
   context: ToolContext,
-  where: { node: string; vmid: number },
+  where: GuestOnNode,
   volid?: string,
 ): Promise<[Backup, ...Backup[]]> => {
   const { found, unread } = await backupsOf(context, where)

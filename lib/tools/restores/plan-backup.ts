@@ -20,17 +20,17 @@ export type BackupPlan = {
   whyNot: string | undefined
 }
 
+/** `storages`: those of the guest's node. */
+type Wanted = { storages: StorageRow[]; storage: string | undefined; isWayBack: boolean }
+
 /** Throws if the storage does not exist, or takes no further backup of the guest. */
 export const planBackup = async (
   context: ToolContext,
   { ref, row }: GuestTarget,
   settings: Settings,
-  { storage, isWayBack }: { storage: string | undefined; isWayBack: boolean },
+  { storages, storage, isWayBack }: Wanted,
 ): Promise<BackupPlan> => {
-  const [storages, { found }] = await Promise.all([
-    context.proxmox.nodes.storages(ref.node),
-    backupsOf(context, ref),
-  ])
+  const { found } = await backupsOf(context, { ...ref, storages })
   const disks = disksIn(settings).filter(({ isBackedUp }) => isBackedUp)
   // Proxmox reports no use of a VM's disks (qemu-server, `vmstatus`), nor of a stopped container's.
   const size = found.find(isUsableBackup)?.size || row.disk || declaredSize(disks)

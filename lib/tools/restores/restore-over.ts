@@ -67,7 +67,9 @@ export const guestRestoreOver = defineActionTool({
     const { node, kind, vmid } = original
     if (!target.guest.nodeOnline)
       throw refusal('state', 'conflict', `The node of ${label} is offline.`, 'Restore beside it.')
-    const all = likelyFirst(context, vmid, await findBackups(context, original, args.backup))
+    const storages = await site.proxmox.nodes.storages(node)
+    const found = await findBackups(context, { node, vmid, storages }, args.backup)
+    const all = likelyFirst(context, vmid, found)
     const backup = (await withoutForeign(context, original, all, { node, most: 1 }))[0]!
     const [archive, seen, replications] = await Promise.all([
       readBackup(site, node, backup.volid),
@@ -79,12 +81,17 @@ export const guestRestoreOver = defineActionTool({
     const isEmpty = isEmptyVm(original, present) && kindOf(backup.volid) === kind
     if (!isEmpty && !isBackupOf(backup.volid, archive, { kind, settings: present }))
       throw foreignBackup(vmid)
-    const plan = await planRestore(site, archive, { node, backup, over: present })
-    const trial = await planRestore(site, archive, { node, backup, storage: args.storage })
+    const plan = await planRestore(site, archive, { node, backup, storages, over: present })
+    const trial = await planRestore(site, archive, {
+      node,
+      backup,
+      storages,
+      storage: args.storage,
+    })
     const wanted = args.saveTo ?? storageOf(backup.volid)
     const save = isEmpty
       ? undefined
-      : await planBackup(context, target, present, { storage: wanted, isWayBack: true })
+      : await planBackup(context, target, present, { storages, storage: wanted, isWayBack: true })
     const saveTo = save?.store.storage
     const leftOut = saveTo ? await filesLeftOut(site, original, saveTo) : []
     const wasRunning = state !== 'stopped'

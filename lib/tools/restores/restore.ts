@@ -32,11 +32,16 @@ const planOnAny = async (
   const failures: AppError[] = []
   for (const node of nodes)
     try {
-      const all = likelyFirst(context, vmid, await findBackups(context, { node, vmid }, volid))
+      const storages = await site.proxmox.nodes.storages(node)
+      const found = await findBackups(context, { node, vmid, storages }, volid)
+      const all = likelyFirst(context, vmid, found)
       const own = original ? await withoutForeign(context, original, all, { node, most: 1 }) : all
       const backup = own[0]!
       const settings = await readBackup(site, node, backup.volid)
-      return { settings, plan: await planRestore(site, settings, { node, backup, storage }) }
+      return {
+        settings,
+        plan: await planRestore(site, settings, { node, backup, storages, storage }),
+      }
     } catch (thrown) {
       failures.push(toAppError(thrown))
     }

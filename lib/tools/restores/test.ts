@@ -44,13 +44,14 @@ export const prepareTest = async (
   const { site } = clusterJobsOf(context)
   const { ref: original, label } = await guestTarget(context, vmid)
   const node = wanted ?? original.node
-  const all = await findBackups(context, { node, vmid }, volid)
+  const storages = await site.proxmox.nodes.storages(node)
+  const all = await findBackups(context, { node, vmid, storages }, volid)
   const most = isSearch ? MOST_TRIED : 1
   const tried = await withoutForeign(context, original, all, { node, most })
   const backup = tried[0]!
   const input = { label, original, node, storage, skip }
   // That a backup is unreadable is the result of its test, and no reason to refuse that.
-  const plan = await planTest(site, input, backup).catch((thrown) => {
+  const plan = await planTest(site, input, backup, storages).catch((thrown) => {
     if (toAppError(thrown).code !== 'bad-backup') throw thrown
     return undefined
   })

@@ -63,12 +63,18 @@ const planBackupAndCopy = async (
   { saveTo, storage, isWayBack }: Places,
 ): Promise<{ saveTo: string; room: Room[] }> => {
   const { ref, row, settings } = guest
-  const plan = await planBackup(context, guest, settings, { storage: saveTo, isWayBack })
+  const storages = await context.proxmox.nodes.storages(ref.node)
+  const plan = await planBackup(context, guest, settings, { storages, storage: saveTo, isWayBack })
   if (plan.whyNot) throw refusal('storage', 'conflict', plan.whyNot)
   // Named as on a backup server, where the size is that of the data.
   const volid = `${plan.store.storage}:backup/${ref.kind === 'lxc' ? 'ct' : 'vm'}/`
   const backup = { volid, at: 0, size: row.disk || plan.size }
-  await planRestore(clusterJobsOf(context).site, settings, { node: ref.node, backup, storage })
+  await planRestore(clusterJobsOf(context).site, settings, {
+    node: ref.node,
+    backup,
+    storages,
+    storage,
+  })
   return { saveTo: plan.store.storage, room: plan.room }
 }
 

@@ -217,6 +217,25 @@ test('in an SDN zone with DHCP, a copy gets MAC addresses of its own', async () 
   assert.is.not(s.world.guest(980_000).net.hwaddr, net.hwaddr)
 })
 
+test('a confirmation plans once, with one list of storages, which is slow on LVM', async () => {
+  const s = await open()
+  const { tools, sites } = s.scene.jarvis
+  const [tool, args] = OVER
+  const { id } = (await s.scene.during(tools.call({ tool, args, caller: owner }))).approval
+  const person = { account: owner.name, session: 's' }
+  const { nonce, approval } = await s.scene.during(tools.open(id, person))
+  const { nodes } = sites.home.proxmox
+  const { storages } = nodes
+  let lists = 0
+  nodes.storages = (...call) => {
+    lists += 1
+    return storages(...call)
+  }
+  const answer = { nonce, hash: approval.hash, typed: approval.typed }
+  const { data } = await s.scene.during(tools.confirm(id, { caller: owner, session: 's' }, answer))
+  assert.equal([data.state, lists], ['running', 1])
+})
+
 test('the card says that a replication has to be created anew', async () => {
   const s = await open()
   assert.match((await s.plan(...OVER)).plan.goes, /its replication 302-0: delete that job/)
