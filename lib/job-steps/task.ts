@@ -1,5 +1,6 @@
 /** Runs a Proxmox task from a step of a job, once, also if Jarvis is killed at any point. */
 import { seconds, sleep } from '../base/clock.ts'
+import { AppError } from '../base/errors.ts'
 import { findOwnTask, finishOrCancel, requireSuccess } from '../proxmox/tasks/own-tasks.ts'
 import type { Outcome, Upid, Vmid, Write } from '../proxmox/types.ts'
 import { memoryOf } from './step.ts'
@@ -20,6 +21,9 @@ export type TaskStart = {
 /** `before`: the tasks of its kind that existed already. */
 type Begun = { before: Upid[]; upid?: Upid | undefined }
 
+/** The task has then done nothing, so the next attempt of the step starts a new one. */
+const IS_LOCKED =
+  /\b(?:CT|VM) is locked \(|can't lock file '\/(?:var|run)\/lock\/(?:lxc|qemu-server)\//
 const LOOK_MS = seconds(0.5)
 const LATE_MS = seconds(3)
 const LINES_IN_ERROR = 2
@@ -80,5 +84,9 @@ export const runTask = async (
     'operate',
   )
   signal.throwIfAborted()
+  if (outcome.result === 'failed' && [outcome.text, ...said].some((line) => IS_LOCKED.test(line))) {
+    memory.set({ before: [...before, upid] })
+    throw new AppError('busy', `Something else had locked ${vmid}.`)
+  }
   requireSuccess(outcome, said)
 }

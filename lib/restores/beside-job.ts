@@ -1,4 +1,5 @@
 /** Restores a backup as a new guest, beside the original. */
+import { hours, isWithin } from '../base/clock.ts'
 import { AppError, toAppError } from '../base/errors.ts'
 import { dateTime } from '../base/format.ts'
 import { refIn } from '../base/sites.ts'
@@ -60,11 +61,17 @@ export const restoreBesideJob = (services: JobServices): JobKind<BesideInput> =>
     holds: ({ site, plan, vmid }) =>
       holdsIn(site, { guests: [{ ...plan, vmid }], backupsOf: [vmidOf(plan.backup.volid)] }),
     isPatient: true,
+    whyNotContinued: ({ endedAt = 0 }) =>
+      isWithin(endedAt, hours(1), services.clock.now())
+        ? undefined
+        : 'It ended over an hour ago, and the guest may be in use by now.',
     windUp,
     steps: (input) => {
       const { site, label, plan, vmid, isUnique: unique } = input
       return [
-        repeatable('Restore it', (step) => {
+        repeatable('Restore it', async (step) => {
+          // STOP may have come too late for its task.
+          if (step.attempt > 1 && !step.saved && (await isRestored(input))) return
           const made = dateTime(plan.backup.at, services.timeZone)
           const description = `${RESTORED} ${label}, ${made}. Check its addresses before you connect its network cards.`
           return restoreNew(services.siteOf(site), step, plan, { vmid, description, unique })

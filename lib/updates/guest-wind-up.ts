@@ -97,13 +97,13 @@ const describeChanged = async (
   const isOffByJob = context.savedBy(back) !== undefined && !recall(context, back, 'is started')
   const isSafe = mark !== undefined && isOffByJob && replacements === Number(isBack)
   const power = await leaveRunning(site, context, ref, isSafe)
+  if (replacements > Number(isBack))
+    return { text: `${label} has been replaced since. ${power.text}`, followUp: power.followUp }
   if (isBack)
     return {
       text: `${label} is rolled back, but its services are not checked. ${power.text}`,
       followUp: power.followUp,
     }
-  if (replacements > 0)
-    return { text: `${label} has been replaced since. ${power.text}`, followUp: power.followUp }
   if (isChecked) {
     const text = `${label} is updated, and its checks have passed. ${power.text}`
     return { text, isAsBefore: !power.followUp, followUp: power.followUp }

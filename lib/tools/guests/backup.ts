@@ -85,7 +85,12 @@ export const guestBackup = defineActionTool({
       whyNot: whyNot('backup', guest) ?? full,
       run: ({ closing }) => begin(context, ref, store.storage, closing),
       readBack: (since, retry) =>
-        readBack(context, { node: ref.node, vmid, label, storage: store.storage }, since, retry),
+        readBack(
+          context,
+          { node: ref.node, vmid, label, storage: store.storage, backups },
+          since,
+          retry,
+        ),
     }
   },
 })
@@ -154,18 +159,22 @@ const noStorage = (message: string, usable: StorageRow[]) =>
       : 'Enable backups on a storage, or bring the storage back online.',
   )
 
-type NewBackup = { node: string; vmid: number; label: string; storage: string }
+type NewBackup = { node: string; vmid: number; label: string; storage: string; backups: Backups }
 
 const readBack = (
   { proxmox, clock }: ToolContext,
-  { node, vmid, label, storage }: NewBackup,
+  { node, vmid, label, storage, backups }: NewBackup,
   since: number,
   retry: boolean,
 ): Promise<ReadBack> =>
   readUntilExpected({ clock, label, retry }, async () => {
     const rows = await proxmox.nodes.storageContent(node, storage, 'backup', { role: 'operate' })
+    const isUnseen = (volid: string): boolean =>
+      !backups.unread.includes(storage) && !backups.found.some((known) => known.volid === volid)
+    // After a restart, the list from before is lost, and only the time tells.
+    const isRecent = (ctime = 0): boolean => ctime >= since / 1000 - MAX_CLOCK_DIFFERENCE_S
     const made = rows
-      .filter((b) => b.vmid === vmid && (b.ctime ?? 0) >= since / 1000 - MAX_CLOCK_DIFFERENCE_S)
+      .filter((b) => b.vmid === vmid && (isUnseen(b.volid) || isRecent(b.ctime)))
       .sort((a, b) => (b.ctime ?? 0) - (a.ctime ?? 0))[0]
     if (!made)
       return { asExpected: false, text: `There is no new backup of ${label} on ${storage}.` }

@@ -274,6 +274,25 @@ test('after STOP in the restore of a VM, one button brings its saved state back'
   assert.is(s.world.guest(101).name, 'forge')
 })
 
+test('a restore beside the guest that STOP ended too late is only disconnected on a retry', async () => {
+  const s = await open()
+  const { jobs, stop, sites } = s.scene.jarvis
+  sites.home.proxmox.tasks.stop = async () => {}
+  const id = await s.runUntil('Restore it', 'guest_restore', { vmid: 302, newVmid: 500 })
+  await s.untilTask('vzrestore', 500)
+  stop.press({ by: 'alice', from: '' })
+  assert.match((await s.ended(id)).text, '500 is restored, but may still have the addresses')
+  stop.release({ by: 'alice', from: '', kind: 'person' })
+  jobs.retry(id, owner)
+  assert.match((await s.ended(id)).text, 'no card is connected')
+})
+
+test('guest_backup finds its backup when the clock of Jarvis is ahead', async () => {
+  const s = await open()
+  s.scene.machine.clockOffMs += hours(1)
+  assert.is((await s.call('guest_backup', { vmid: 302, storage: BACKUPS })).state, 'done')
+})
+
 test('a cancelled restore starts the guest again, and needs no attention', async () => {
   const s = await open()
   const id = await s.runUntil(SAVE, ...OVER)

@@ -93,6 +93,21 @@ test('a slow node and a full disk of Jarvis only delay the rollback', async () =
   assert.match((await s.ended(id)).text, /is rolled back .* It works again/)
 })
 
+test('a backup that locks the guest between the guard and the rollback only delays it', async () => {
+  const s = await open()
+  s.breakUpdate()
+  const id = await s.runUntil('Check after', ...UPDATE)
+  const { guests } = s.scene.jarvis.sites.home.proxmox
+  const { rollback } = guests
+  guests.rollback = (...call) => {
+    guests.rollback = rollback
+    s.world.guest(302).lock = 'backup'
+    s.scene.clock.after(minutes(2), () => delete s.world.guest(302).lock)
+    return rollback(...call)
+  }
+  assert.match((await s.ended(id)).text, /is rolled back .* It works again/)
+})
+
 test('a clock that jumps forward cuts no wait short, and one that jumps back prolongs none', async () => {
   const s = await open()
   for (const jumpMs of [hours(1), -hours(2)]) {
