@@ -148,26 +148,22 @@ requester('nothing runs if the target has changed since the card was opened', as
   assert.equal(jarvis.writes, [])
 })
 
-requester(
-  'nothing runs if the target changes between the last decision and the action',
-  async (t) => {
-    const jarvis = await open(t, withDns)
-    const { approval } = await jarvis.tools.call(shutdown(302))
-    const { guests } = jarvis.proxmox
-    const { status } = guests
-    let readings = 0
-    // Reads: opening the card, the decision on the confirmation, and once more before the action.
-    guests.status = (ref) => {
-      readings += 1
-      if (readings === 3) jarvis.lab.world.guest(302)!.name = 'somebody-else'
-      return status(ref)
-    }
-    const result = await allow(jarvis, approval!.id)
-    assert.equal([result.state, result.error?.details?.rule], ['refused', 'approval'], result.text)
-    assert.equal(jarvis.writes, [])
-    assert.is(jarvis.safety.approvals.find(approval!.id)?.state, 'void')
-  },
-)
+requester('nothing runs if the last reading before the action shows another target', async (t) => {
+  const jarvis = await open(t, withDns)
+  const { approval } = await jarvis.tools.call(shutdown(302))
+  const { guests } = jarvis.proxmox
+  const { status } = guests
+  let readings = 0
+  // Reads: opening the card, and the confirmation, whose reading the action uses.
+  guests.status = (ref) => {
+    readings += 1
+    if (readings === 2) jarvis.lab.world.guest(302)!.name = 'somebody-else'
+    return status(ref)
+  }
+  const { code } = await allow(jarvis, approval!.id).catch((thrown) => thrown)
+  assert.equal([code, readings, jarvis.writes], ['plan-changed', 2, []])
+  assert.is(jarvis.safety.approvals.find(approval!.id)?.state, 'void')
+})
 
 requester(
   'a machine can neither open nor confirm an approval, with any kind of access',
