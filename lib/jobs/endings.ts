@@ -89,7 +89,8 @@ export const createEndings = (
   }
 
   const endBadly = async (id: number, state: 'failed' | 'cancelled', error: AppError) => {
-    const failure = errorText(error)
+    // The text outlasts STOP, so it leaves out how to release that.
+    const failure = error.kind === 'halted' ? error.message : errorText(error)
     ifPossible(() => store.setFailure(id, failure))
     const job = store.find(id)!
     const kind = kinds.get(job.kind)

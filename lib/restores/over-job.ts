@@ -138,8 +138,8 @@ const stepsOf = (services: JobServices, input: OverInput): JobStep<OverInput>[] 
       const site = begin(step)
       const passed = wasRunning ? await awaitChecks(site, step, original) : 0
       await requireNotReplaced(site, guest, 1)
-      const checks = passed > 0 ? ` ${count(passed, 'check')} passed.` : ''
-      return `${label} is restored.${whereSaved(step)}${checks}`
+      const checks = passed > 0 ? `${count(passed, 'check')} passed` : 'No service was checked'
+      return `${label} is restored.${whereSaved(step)} ${checks}.`
     }),
   ]
 }
@@ -183,7 +183,9 @@ const windUp = async (site: JobSite, context: WindUpContext<OverInput>): Promise
   const isLeftAlone =
     mark !== undefined && replacements === Number(isWhole) && !events.includes('started')
   const power = wasRunning ? await leaveRunning(site, context, original, isLeftAlone) : undefined
-  const state = isWhole ? `is restored.${whereSaved(context)}` : 'is not restored.'
+  const state = isWhole
+    ? `is restored.${whereSaved(context)}`
+    : 'is not restored, and its disks are untouched.'
   return {
     text: `${label} ${state} ${power?.text ?? ''}`.trim(),
     isAsBefore: !isWhole && !power?.followUp,

@@ -171,6 +171,7 @@ const stepsOf = (
       silence(step)
       const broken = await findBroken(site(), step, ref, health!)
       memoryOf(step, 'broken').set(broken)
+      if (broken) step.log(broken)
       return broken ?? `working: ${describeHealth(health!)}`
     }),
     stage(BACK, rollBack),

@@ -39,10 +39,11 @@ export const windUpUpdate = async (site: JobSite, context: Context): Promise<Lef
     const followUp = followUpIn(site.id, 'Find a backup that works', 'backup_find_working', search)
     return { key, text: '', followUp }
   }
-  if (result) {
-    const followUp = result.outcome === 'failed' ? again : undefined
-    return { key, text: '', isAsBefore: true, followUp }
+  if (result?.outcome === 'rolled-back') {
+    const text = `${label} runs with its old packages, and the same update may break it again.`
+    return { key, text, isAsBefore: true }
   }
+  if (result) return { key, text: '', isAsBefore: true, followUp: again }
 
   const install = stepName(INSTALL, guest)
   // A step that is tried again forgets that it has begun, and earlier releases did not store that.

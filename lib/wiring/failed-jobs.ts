@@ -31,7 +31,7 @@ const describe = ({ jobs, claude }: Watched, job: Job): FailedJob => {
     isHarmless:
       !left || left.isAsBefore === true || !OF_THE_CLUSTER.includes(parseKey(job.target).kind),
     nextStep: button.isPage
-      ? `Read the log of job ${id}, and start the work anew.`
+      ? `Job ${id} shows what happened. Dismiss this incident once you have dealt with it.`
       : `Choose "${button.text}", or read the log of job ${id} first.`,
     button,
   }

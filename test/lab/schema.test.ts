@@ -51,6 +51,9 @@ const beyond = [
   'GET /cluster/ceph/status',
   // In neither; from pve-storage, PVE/API2/Disks/ZFS.pm.
   'GET /nodes/{node}/disks/zfs/{name}',
+  // In neither; from pve-network, PVE/API2/Network/SDN/Zones.pm and Vnets.pm.
+  'GET /cluster/sdn/zones',
+  'GET /cluster/sdn/vnets',
   // In neither; from pve-storage, PVE/API2/Storage/FileRestore.pm.
   'GET /nodes/{node}/storage/{storage}/file-restore/list',
   'GET /nodes/{node}/storage/{storage}/file-restore/download',

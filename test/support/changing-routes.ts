@@ -67,6 +67,7 @@ export const changes: Record<string, Change> = {
   '/projects/:id/environment': { needs: 'a project' },
   '/jobs/:id/retry': {},
   '/jobs/:id/skip': {},
+  '/jobs/:id/follow-up': { needs: 'a job that has ended badly' },
   '/environments': { json: { name: 'new' } },
   ...environment('file', { text: 'platform: { cores: 2 }\n', version: 'a' }),
   ...environment('file/rename', { name: 'other' }),

@@ -102,14 +102,14 @@ export const guestRestoreOver = defineActionTool({
     const snapshots = harmless(Object.keys(mark.snapshots).sort().join(', '), 1000)
     const replicas = replications.filter(({ guest }) => guest === vmid).map(({ id }) => id)
     const goes = [
-      `What ${label} has written since ${dateTime(backup.at, clusterJobs.timeZone)}`,
-      ...(snapshots ? [`for good, its snapshots ${snapshots}`] : []),
-      ...leftOut.map((files) => `for good, because no backup holds them: ${files}`),
+      `${label} ${wasRunning ? 'is shut down, and loses' : 'loses'} what it has written since ${dateTime(backup.at, clusterJobs.timeZone)}`,
+      ...(snapshots ? [`Its snapshots ${snapshots} are deleted for good`] : []),
+      ...leftOut.map((files) => `No backup holds these files, so they are lost for good: ${files}`),
       ...replicas.map(
         (id) =>
-          `its replication ${harmless(id)}: delete that job and create it anew, or a failover starts the old data`,
+          `Its replication ${harmless(id)} stops: delete that job and create it anew, or a failover starts the old data`,
       ),
-    ].join('; ')
+    ].join('. ')
     const untouched =
       kind === 'lxc' ? 'folders of the node that it mounts' : 'disks that backups leave out'
     return {
@@ -128,7 +128,7 @@ export const guestRestoreOver = defineActionTool({
         ],
         expected: `${label} has the disks and settings of the backup${wasRunning ? ', and runs' : ''}.`,
         undo: saveTo
-          ? 'none; the present state is backed up first, and can be restored in turn'
+          ? 'none, except by restoring the present state, which is backed up first'
           : 'none; the VM is empty',
         goes,
         stays: saveTo

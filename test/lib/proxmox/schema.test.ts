@@ -91,6 +91,7 @@ const reads: Record<string, (px: Proxmox) => Promise<unknown>> = {
   'nodes.disks': (px) => px.nodes.disks('pve1'),
   'nodes.storages': (px) => px.nodes.storages('pve1'),
   'nodes.storageStatus': (px) => px.nodes.storageStatus('pve1', 'local'),
+  'nodes.backupDefaults': (px) => px.nodes.backupDefaults('pve1', 'local'),
   'nodes.storageRrd': (px) => px.nodes.storageRrd('pve1', 'local', 'month'),
   'cluster.votes': (px) => px.cluster.votes(),
   'cluster.quorumDevice': (px) => px.cluster.quorumDevice(),

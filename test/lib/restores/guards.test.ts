@@ -37,7 +37,10 @@ test('after a short absence it goes on, with one task of each kind', async () =>
 test('after a long absence it asks again, and starts the guest that it shut down', async () => {
   const s = await open()
   const { text, left } = await refusedAfter(s, undefined, days(3))
-  assert.match(text, /away for 3.d.*new approval.*not restored\. Jarvis has started it again/)
+  assert.match(
+    text,
+    /away for 3.d.*new approval.*disks are untouched\. Jarvis has started it again/,
+  )
   assert.equal([s.statusOf(), left.followUp.tool], ['running', 'guest_restore_over'])
 })
 
@@ -238,7 +241,7 @@ test('a confirmation plans once, with one list of storages, which is slow on LVM
 
 test('the card says that a replication has to be created anew', async () => {
   const s = await open()
-  assert.match((await s.plan(...OVER)).plan.goes, /its replication 302-0: delete that job/)
+  assert.match((await s.plan(...OVER)).plan.goes, /Its replication 302-0 stops: delete that job/)
 })
 
 test('a disk of the node in the backup of a VM is named', async () => {
