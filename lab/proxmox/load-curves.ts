@@ -24,8 +24,6 @@ const MAX_OFFSET = swing.reduce((sum, [share, period]) => sum + share * period, 
  */
 export const reservedOf = (total: number): number => Math.round(total * 0.0526)
 
-export type Figures = ReturnType<typeof createFigures>
-
 export const createFigures = (seed: number, start: number) => {
   const wave = (key: string, at: number) =>
     0.5 * noise(seed, key, at, seconds(40)) +

@@ -3,8 +3,6 @@ import { died } from '../proxmox/response.ts'
 import type { Guest, Kind, Node, Storage, Volume } from './types.ts'
 import type { World } from './world.ts'
 
-export type Content = Storage['content'][number]
-
 export const volidFor = ({ name, type }: Storage, kind: Kind, vmid: number, index = 0): string => {
   if (isFiles(type)) return `${name}:${vmid}/vm-${vmid}-disk-${index}.raw`
   const word = kind === 'lxc' && type === 'zfspool' ? 'subvol' : 'vm'

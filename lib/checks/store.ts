@@ -3,8 +3,6 @@ import type { CheckDefinition } from '../config/checks.ts'
 import type { Db } from '../db/db.ts'
 import type { CheckMemory, Hour } from './types.ts'
 
-export type CheckStore = ReturnType<typeof createCheckStore>
-
 export const createCheckStore = (db: Db) => ({
   definitions: (): CheckDefinition[] =>
     db

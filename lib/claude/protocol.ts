@@ -223,10 +223,6 @@ export const promptMessage = (prompt: string) =>
     session_id: '',
   })
 
-/** Ends the running turn; its result follows. */
-export const interruptMessage = (id: string) =>
-  lineOf({ type: 'control_request', request_id: id, request: { subtype: 'interrupt' } })
-
 export type Answer =
   | { behavior: 'allow'; updatedInput: Record<string, unknown> }
   /** Claude reads the message. */

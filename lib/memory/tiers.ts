@@ -106,7 +106,6 @@ export const tiers: Record<Tier, TierRule> = {
 }
 
 export const tierNames = Object.keys(tiers) as Tier[]
-export const isTier = (name: string): name is Tier => Object.hasOwn(tiers, name)
 
 /** Tiers that can be requested. Jarvis creates entries in the others itself. */
 export const rememberable = ['preference', 'fact', 'outcome', 'observation'] as const

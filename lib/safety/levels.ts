@@ -55,5 +55,3 @@ export const levels: Readonly<Record<Level, LevelRules>> = {
     RED: 'ask',
   },
 }
-
-export const isLevel = (n: number): n is Level => Object.hasOwn(levels, n)

@@ -47,8 +47,6 @@ type Row = {
 
 const KEEP_ENDED_MS = days(7)
 
-export type TerminalStore = ReturnType<typeof createTerminalStore>
-
 export const createTerminalStore = ({ db, clock }: { db: Db; clock: Pick<Clock, 'now'> }) => ({
   add(target: Target, who: string, name: string): Terminal {
     const id = randomBytes(5).toString('hex')

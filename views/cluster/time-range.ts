@@ -13,8 +13,6 @@ export const ranges = {
 } as const
 export type RangeName = keyof typeof ranges
 export const rangeNames = Object.keys(ranges) as RangeName[]
-export const isRange = (name: string | undefined): name is RangeName =>
-  name !== undefined && Object.hasOwn(ranges, name)
 
 /** Links, so that each range has its own URL. */
 export const rangeSwitch = (

@@ -170,8 +170,6 @@ const table = createTable<CostRow>({
   ],
 })
 
-export const costTable = table.html
-
 export const costs = {
   name: 'costs',
   title: 'Costs',
