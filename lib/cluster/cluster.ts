@@ -28,7 +28,7 @@ import { createScheduler, type Scheduler } from './probes/scheduler.ts'
 import { snapshotReads } from './probes/snapshot-reads.ts'
 import { noSshError, temperatureProbe } from './probes/temperatures.ts'
 import type { NodeFacts } from './probes/topics.ts'
-import { emitEvents } from './state/announce.ts'
+import { emitEvents, type StorageLimit } from './state/announce.ts'
 import { emptySnapshot, readSnapshot } from './state/build.ts'
 import { findGuest } from './state/find-guest.ts'
 import { createLastKnownWriter, expectDown, loadLastKnown } from './state/last-known.ts'
@@ -98,6 +98,8 @@ export type Cluster = {
   probeAgain(node: string, ...topics: (keyof NodeFacts)[]): void
   /** Has everybody look at the snapshot again, without a poll. */
   lookAgain(): void
+  /** Thresholds are created after the cluster. Until this call, no storage is reported as filling up. */
+  reportStoragesFrom(limit: StorageLimit): void
 }
 
 export const createCluster = (options: ClusterOptions): Cluster => {
@@ -113,6 +115,7 @@ export const createCluster = (options: ClusterOptions): Cluster => {
   let stopRefresh: (() => void) | undefined
   let stopped = false
   let backupChanges = 0
+  let storageLimit: StorageLimit = () => Number.POSITIVE_INFINITY
 
   /** Builds a new snapshot from the readings and emits what changed. */
   const updateSnapshot = () => {
@@ -120,7 +123,7 @@ export const createCluster = (options: ClusterOptions): Cluster => {
     if (stopped) return
     readings.clocks = clockOffsets(readings.clocks, results, online())
     current = readSnapshot(current, readings, clock.now())
-    emitEvents(memory, current, bus.emit)
+    emitEvents(memory, current, bus.emit, storageLimit)
     try {
       saveMemory(memory)
     } catch (error) {
@@ -267,6 +270,9 @@ export const createCluster = (options: ClusterOptions): Cluster => {
     probeRuns: probes.list,
     probeAgain: probes.expire,
     lookAgain: readAgain,
+    reportStoragesFrom(limit) {
+      storageLimit = limit
+    },
   }
 }
 

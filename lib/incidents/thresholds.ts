@@ -6,6 +6,9 @@ import { type ThresholdName, thresholds } from '../problems/registry.ts'
 
 export type Thresholds = Record<ThresholdName, number>
 
+/** The thresholds of an object by its key, such as `storage/berlin:pve/local`. */
+export type ThresholdsOf = (object: string) => Thresholds
+
 export const DEFAULTS = Object.fromEntries(
   Object.entries(thresholds).map(([name, { usual }]) => [name, usual]),
 ) as Thresholds
@@ -18,7 +21,7 @@ export const isThreshold = (name: string): name is ThresholdName => Object.hasOw
 export type ThresholdChange = { object: string; name: ThresholdName; value: number; madeBy: string }
 
 export type ThresholdSettings = {
-  of(object: string): Thresholds
+  of: ThresholdsOf
   changes(): ThresholdChange[]
   /** Throws `invalid`. */
   set(change: ThresholdChange): void

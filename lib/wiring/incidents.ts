@@ -1,6 +1,8 @@
 import { failingChannels } from '../alerts/channel-store.ts'
 import type { OnStop } from '../base/cleanup.ts'
 import { seconds } from '../base/clock.ts'
+import { keyOf } from '../base/keys.ts'
+import { keyIn } from '../base/sites.ts'
 import { taskState } from '../cluster/state/tasks.ts'
 import { createSignReader } from '../incidents/end-sign.ts'
 import { createGuestEnds } from '../incidents/guest-ends.ts'
@@ -90,6 +92,10 @@ export const watchForIncidents = (connected: Watched, onStop: OnStop) => {
     },
   })
   onStop(() => incidents.close())
+  for (const { id, cluster } of sites.all)
+    cluster.reportStoragesFrom(
+      (storage) => incidents.thresholds.of(keyIn(id, keyOf('storage', storage))).storageWarn,
+    )
   // The poll checks too; this one also sees that polls have stopped.
   schedule.every('incidents: look for problems', { seconds: 300 }, () => incidents.check())
   schedule.at('incidents: delete old ones', '47 4 * * *', () => incidents.sweep())

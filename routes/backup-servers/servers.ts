@@ -21,9 +21,13 @@ import { pageTypes, type Route, route } from '../http/route.ts'
 import * as files from './files.ts'
 import * as schemas from './schemas.ts'
 
-const pageOf = ({ backupServers, clock, tools }: AppContext, caller: Caller): ServersPage => ({
+const pageOf = (
+  { backupServers, clock, incidents, tools }: AppContext,
+  caller: Caller,
+): ServersPage => ({
   now: clock.now(),
   servers: backupServers.list(),
+  thresholds: incidents.thresholds.of,
   running: tools
     .running()
     .filter(({ tool }) => tool.startsWith('backup_server_'))

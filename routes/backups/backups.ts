@@ -85,7 +85,7 @@ export const overviewOf = async (c: Ctx, app: AppContext, from = 0): Promise<Bac
     await Promise.all(sites.all.map(async (site) => [site.id, await jobsIn(app, site)] as const)),
   )
   const snapshot = app.cluster.snapshot()
-  const { isEnvironment } = extraOf(app, false)
+  const { isEnvironment, thresholds } = extraOf(app, false)
   const running = runningIn(app)
   const guests = new Map(snapshot.guests.map((guest) => [guestRef(guest), guest]))
   // On a backup server the name of a backup does not tell which storage of which site holds it.
@@ -95,7 +95,10 @@ export const overviewOf = async (c: Ctx, app: AppContext, from = 0): Promise<Bac
   for (const state of snapshot.backups)
     owners.set(identity(state), (owners.get(identity(state)) ?? 0) + 1)
   return {
-    ...{ now: clock.now(), mayAct: may(c, 'operate'), from },
+    now: clock.now(),
+    mayAct: may(c, 'operate'),
+    from,
+    thresholds,
     guests: snapshot.backups
       .filter(({ site, vmid }) => !records.copies.has(site, vmid))
       .map((state) => {

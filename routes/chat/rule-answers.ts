@@ -45,6 +45,7 @@ export const createRules = (app: RulesContext): Rules => {
     isAlone,
     listProjects: (risk) => listProjects(app.projects, clock.now(), risk),
     snapshot: cluster.snapshot(),
+    thresholds: app.incidents.thresholds.of,
     problems: app.incidents.problems(),
     events: (wanted) =>
       events
@@ -68,6 +69,7 @@ export const createRules = (app: RulesContext): Rules => {
     asksForNoChange: (message) =>
       intents().asksForNoChange(message, {
         snapshot: cluster.snapshot(),
+        thresholds: app.incidents.thresholds.of,
         timeZone: config.timeZone,
       }),
     suggest: (question, request) => intents().suggest(question, world(request)),

@@ -75,6 +75,7 @@ export const showGuest = route(
       now,
       timeZone: app.config.timeZone,
       guest,
+      thresholds: app.incidents.thresholds.of(subject),
       node,
       at: snapshot.parts.resources.at,
       guests: snapshot.guests,

@@ -161,6 +161,7 @@ const paneOf = (app: AppContext, row: GuestRow, { scope, session }: Caller) => {
     now,
     timeZone: app.config.timeZone,
     hour: lastHourOf(app.cluster.history, row.source, now),
+    thresholds: app.incidents.thresholds.of(subject),
     problem: app.incidents.active().find(({ object }) => object === subject),
     // Events hold free text, and this route does not taint the token that reads it.
     events: session

@@ -49,6 +49,7 @@ export const showNode = route(
       now,
       timeZone: app.config.timeZone,
       node,
+      thresholds: app.incidents.thresholds.of(subject),
       at: snapshot.parts.resources.at,
       guests: snapshot.guests.filter((g) => g.node === node.name),
       storages: snapshot.storages.filter((s) => s.nodes.includes(node.name)),

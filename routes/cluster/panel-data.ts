@@ -72,6 +72,7 @@ export const extraOf = (
     now,
     timeZone: config.timeZone,
     events: withEvents ? events.latest(SHOWN_EVENTS, { openOnly }) : [],
+    thresholds: app.incidents.thresholds.of,
     problems: app.incidents.problems(),
     incidents: {
       open: app.incidents.active(),

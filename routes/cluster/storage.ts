@@ -99,6 +99,7 @@ const pageOf = async (
     now,
     timeZone: app.config.timeZone,
     storage,
+    thresholds: app.incidents.thresholds.of(subject),
     at: snapshot.parts.resources.at,
     past: pastOf(app, {
       subject,

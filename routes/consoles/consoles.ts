@@ -6,6 +6,7 @@ import type { WebSocket } from 'ws'
 import * as z from 'zod'
 import { timeLeftOf } from '../../lib/auth/expiry.ts'
 import { AppError } from '../../lib/base/errors.ts'
+import { keyOf } from '../../lib/base/keys.ts'
 import { guestRef, parseRef } from '../../lib/base/sites.ts'
 import { paths } from '../../lib/base/urls.ts'
 import type { Consoles } from '../../lib/consoles/consoles.ts'
@@ -59,6 +60,7 @@ export const show = route(
       figures: {
         row: createRows(snapshot, extraOf(app, false), true)(guest),
         hour: lastHourOf(app.cluster.history, guest, now),
+        thresholds: app.incidents.thresholds.of(keyOf('guest', guestRef(guest))),
       },
       readAt: snapshot.parts.guests.at,
       viewers: app.consoles.viewers(guestRef(guest)),

@@ -62,11 +62,12 @@ export const usageOf = ({ environments, sites, claude, clock }: Context): Usage 
 }
 
 /** The model of the live list. */
-export const panelOf = (app: Context & Pick<AppContext, 'config'>) =>
+export const panelOf = (app: Context & Pick<AppContext, 'config' | 'incidents'>) =>
   panel.model(app.sites.home.cluster.snapshot(), {
     now: app.clock.now(),
     timeZone: app.config.timeZone,
     events: [],
+    thresholds: app.incidents.thresholds.of,
     environments: () => rowsOf(app),
   })
 

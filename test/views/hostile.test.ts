@@ -1,8 +1,10 @@
 /** Hostile names are shown as text on the page, in the terminal and in JSON. */
+
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { withoutInvisible } from '../../lib/base/invisible.ts'
 import { type PanelName, panels } from '../../lib/base/urls.ts'
+import { DEFAULTS } from '../../lib/incidents/thresholds.ts'
 import { panelShapes } from '../../routes/cluster/schemas.ts'
 import { cut, domId, quoted, safeJson, shown, width } from '../../views/components/safe-text.ts'
 import { columns } from '../../views/components/text-table.ts'
@@ -19,6 +21,7 @@ const hostile = suite('hostile text')
 
 const extra: PanelData = {
   now: NOON,
+  thresholds: () => DEFAULTS,
   timeZone: 'UTC',
   events: HOSTILE.map((name, id) => ({
     id,

@@ -1,8 +1,10 @@
 /** Every panel in every state, in its three formats: unknown is never shown as zero or as good. */
+
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { type PanelName, panels } from '../../lib/base/urls.ts'
 import type { ClusterSnapshot } from '../../lib/cluster/state/types.ts'
+import { DEFAULTS } from '../../lib/incidents/thresholds.ts'
 import { panelShapes } from '../../routes/cluster/schemas.ts'
 import { shownPanels } from '../../views/panels/index.ts'
 import type { EventLine, PanelData } from '../../views/panels/types.ts'
@@ -41,6 +43,7 @@ const asked = {
 }
 const extra = (events = happened): PanelData => ({
   now: NOON,
+  thresholds: () => DEFAULTS,
   timeZone: 'UTC',
   events,
   costs: someCosts(),

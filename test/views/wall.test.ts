@@ -1,4 +1,5 @@
 /** The wall in each state: its text, a page and files that work in browsers of 2012, and its size. */
+
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { parse as parseScript } from 'acorn'
@@ -7,6 +8,7 @@ import * as assert from 'uvu/assert'
 import { wallPanels as panels, type WallPanel } from '../../lib/base/urls.ts'
 import type { ClusterSnapshot } from '../../lib/cluster/state/types.ts'
 import type { Incident } from '../../lib/incidents/store.ts'
+import { DEFAULTS } from '../../lib/incidents/thresholds.ts'
 import { isNight, step, wall, wallList, wallPage } from '../../views/components/wall-screen.ts'
 import type { EventLine, PanelData } from '../../views/panels/types.ts'
 import { wallListOf, wallListText } from '../../views/wall/list.ts'
@@ -18,7 +20,7 @@ import { mistakesOf, textOf } from './old-html.ts'
 
 const walls = suite('the wall')
 
-const extra: PanelData = { now: NOON, timeZone: 'UTC', events: [] }
+const extra: PanelData = { now: NOON, timeZone: 'UTC', events: [], thresholds: () => DEFAULTS }
 const root = join(import.meta.dirname ?? '.', '..', '..')
 const file = (name: string) => readFileSync(join(root, 'static', name), 'utf8')
 

@@ -1,4 +1,5 @@
 /** `/backup-servers`: the datastores, jobs and groups of each Proxmox Backup Server. */
+
 import { html } from 'hono/html'
 import {
   contentsText,
@@ -9,7 +10,9 @@ import {
   useText,
 } from '../../lib/base/backup-words.ts'
 import { age, count, DASH, duration } from '../../lib/base/format.ts'
+import { keyOf } from '../../lib/base/keys.ts'
 import { paths } from '../../lib/base/urls.ts'
+import type { Thresholds, ThresholdsOf } from '../../lib/incidents/thresholds.ts'
 import type { BackupServerState, Datastore, Group, Job } from '../../lib/pbs/types.ts'
 import { faultLine } from '../account/login.ts'
 import { formLinks } from '../cluster/filters.ts'
@@ -27,6 +30,7 @@ import { updating } from '../live/updating.ts'
 export type ServersPage = {
   now: number
   servers: readonly BackupServerState[]
+  thresholds: ThresholdsOf
   /** The labels of the actions that Jarvis runs on them now. */
   running: readonly string[]
   /** Why the button that was pressed did not work. */
@@ -75,31 +79,38 @@ const usageOf = ({ condition, why, use, isCache }: Datastore): string => {
 
 const failedIn = ({ contents }: Datastore): number => totalsOf(contents?.groups ?? []).failed
 
-/** Shares of a datastore from which it is a problem. */
-const FULL = { limit: 0.85, crit: 0.95 }
-
-const stateOfStore = (store: Datastore): [State, string] => {
+const stateOfStore = (
+  store: Datastore,
+  { storageWarn, storageCrit }: Thresholds,
+): [State, string] => {
   const { condition, use, isCache, contents } = store
   if (condition === 'failing') return ['failed', 'not readable']
   if (condition !== 'available') return ['off', CONDITIONS[condition]]
   const share = use && !isCache ? use.used / use.total : 0
-  if (share >= FULL.crit) return ['failed', 'nearly full']
+  if (share >= storageCrit) return ['failed', 'nearly full']
   if (contents?.groups.some(({ snapshots }) => snapshots?.newest?.verification === 'failed'))
     return ['failed', 'has failed backups']
   if (failedIn(store) > 0) return ['attention', 'has failed backups']
-  return share >= FULL.limit ? ['attention', 'filling up'] : ['well', 'available']
+  return share >= storageWarn ? ['attention', 'filling up'] : ['well', 'available']
 }
 
-const storeTable = (m: ServersPage, server: BackupServerState) =>
-  createTable<Datastore>({
+const storeMeter = ({ use }: Datastore, { storageWarn, storageCrit }: Thresholds): Html | '' =>
+  use
+    ? meter({ value: use.used / use.total, limit: storageWarn, crit: storageCrit, size: 'middle' })
+    : ''
+
+const storeTable = (m: ServersPage, server: BackupServerState) => {
+  const thresholdsOf = ({ name }: Datastore): Thresholds =>
+    m.thresholds(keyOf('backup-server', server.name, name))
+  return createTable<Datastore>({
     class: 'plain pbs',
     columns: [
-      signColumn(stateOfStore),
+      signColumn((store) => stateOfStore(store, thresholdsOf(store))),
       nameColumn('Datastore', ({ name }) => name),
       {
         ...{ key: 'used', head: 'Used', text: usageOf, most: 120 },
         html: (store) =>
-          html`${store.use ? meter({ value: store.use.used / store.use.total, ...FULL, size: 'middle' }) : ''} ${usageOf(store as Datastore)}`,
+          html`${storeMeter(store, thresholdsOf(store))} ${usageOf(store as Datastore)}`,
       },
       { key: 'holds', head: 'Holds', text: ({ contents }) => contentsText(contents), most: 100 },
       actionColumn((store) =>
@@ -115,6 +126,7 @@ const storeTable = (m: ServersPage, server: BackupServerState) =>
       ),
     ],
   })
+}
 
 const RESULTS = { ok: 'well', warnings: 'attention', failed: 'failed' } as const
 

@@ -1,9 +1,11 @@
 /** `/backups`: for each guest, whether it can be got back. */
+
 import { html } from 'hono/html'
 import { age, count, DASH } from '../../lib/base/format.ts'
 import { guestRef } from '../../lib/base/sites.ts'
 import { paths } from '../../lib/base/urls.ts'
 import type { BackupState } from '../../lib/cluster/state/types.ts'
+import type { ThresholdsOf } from '../../lib/incidents/thresholds.ts'
 import type { RestoreTest } from '../../lib/problems/history.ts'
 import type { TestPlan } from '../../lib/restores/test-store.ts'
 import { storedPanel } from '../checks/form.ts'
@@ -51,6 +53,7 @@ export type SiteSchedule = {
 export type BackupsPage = {
   now: number
   guests: GuestBackups[]
+  thresholds: ThresholdsOf
   schedules: SiteSchedule[]
   mayAct: boolean
   /** Rows from this one on are on the page. */
@@ -73,9 +76,9 @@ const ANSWERS = {
 } as const satisfies Record<string, [State, string]>
 type Answer = keyof typeof ANSWERS
 
-const answerOf = (guest: GuestBackups, now: number): Answer => {
+const answerOf = (guest: GuestBackups, m: BackupsPage): Answer => {
   const { state, isSure, test, leftOut } = guest
-  const is = backupCondition(state, now, isSure)
+  const is = backupCondition(state, m, isSure)
   if (guest.isEnvironment && is !== 'kept') return 'exempt'
   if (is === 'unknown') return is
   if (is === 'never') return 'none'
@@ -97,13 +100,14 @@ type Row = {
   mayAct: boolean
 }
 
-const rowsOf = ({ guests, now, mayAct }: BackupsPage): Row[] => {
+const rowsOf = (m: BackupsPage): Row[] => {
+  const { guests, now, mayAct } = m
   const order = Object.keys(ANSWERS)
   return guests
     .map((guest): Row => {
       const ref = guestRef(guest.state)
       const name = `${ref} ${shown(guest.state.name, '')}`.trim()
-      return { ref, name, answer: answerOf(guest, now), guest, now, mayAct }
+      return { ref, name, answer: answerOf(guest, m), guest, now, mayAct }
     })
     .sort((a, b) => order.indexOf(a.answer) - order.indexOf(b.answer))
 }

@@ -1,10 +1,12 @@
 /** What a look into a guest found: failed units, Docker containers and file systems. */
+
 import { html } from 'hono/html'
 import { percent } from '../../lib/base/format.ts'
 import { guestRef } from '../../lib/base/sites.ts'
 import { paths } from '../../lib/base/urls.ts'
 import type { FileSystem, GuestContainer, Inside } from '../../lib/cluster/inside/types.ts'
 import type { GuestState } from '../../lib/cluster/state/types.ts'
+import type { Thresholds } from '../../lib/incidents/thresholds.ts'
 import { iconButton, linkButton } from '../components/button.ts'
 import { glyph, type State } from '../components/icons.ts'
 import { use } from '../components/labels.ts'
@@ -38,7 +40,11 @@ const whyNoLook = ({ guest, source }: InsideView): Html => {
 
 const failedUnits = ({ units = [] }: Inside) => units.filter(({ state }) => state === 'failed')
 
-export const insidePanels = (view: InsideView | undefined, now: number): Html | '' => {
+export const insidePanels = (
+  view: InsideView | undefined,
+  { diskWarn }: Thresholds,
+  now: number,
+): Html | '' => {
   if (view?.guest.condition !== 'running') return ''
   const { look } = view
   if (!look) {
@@ -59,12 +65,13 @@ export const insidePanels = (view: InsideView | undefined, now: number): Html | 
   const { containers = [], fileSystems = [], incomplete = [] } = look
   const units = failedUnits(look).map(({ name }) => unitRow(name, view))
   const docker = containers.map((container) => containerRow(container, view))
+  const mounts = fileSystems.map((fileSystem) => fileSystemRow(fileSystem, diskWarn))
   return html`${list('failed-units', 'Failed services', units, incomplete.includes('units'))}${list(
     'docker',
     'Docker containers',
     docker,
     incomplete.includes('containers'),
-  )}${list('file-systems', 'File systems', fileSystems.map(fileSystemRow), incomplete.includes('fileSystems'))}`
+  )}${list('file-systems', 'File systems', mounts, incomplete.includes('fileSystems'))}`
 }
 
 const row = (sign: Html | '', name: string, words: string, right: Html | '') =>
@@ -107,10 +114,10 @@ const containerRow = (container: GuestContainer, { guest, mayAct }: InsideView) 
 const fileSystemWords = ({ bytes, inodes }: FileSystem): string =>
   `${use(bytes)}${inodes ? `, ${percent(inodes.used / inodes.total)} of inodes` : ''}`
 
-const fileSystemRow = (fileSystem: FileSystem) => {
+const fileSystemRow = (fileSystem: FileSystem, limit: number) => {
   const { mount, bytes, inodes } = fileSystem
   const value = Math.max(bytes.used / bytes.total, inodes ? inodes.used / inodes.total : 0)
-  const bar = meter({ value, limit: 0.85, crit: 0.98, size: 'middle' })
+  const bar = meter({ value, limit, crit: 0.98, size: 'middle' })
   return row('', mount, fileSystemWords(fileSystem), bar)
 }
 

@@ -12,6 +12,7 @@ import type {
   NodeState,
   StorageState,
 } from '../../lib/cluster/state/types.ts'
+import type { Thresholds } from '../../lib/incidents/thresholds.ts'
 import type { GuestConfig } from '../../lib/proxmox/guest-decode.ts'
 import type { NetworkAddress, Snapshot, StorageContent } from '../../lib/proxmox/types.ts'
 import { SAVED_STATE } from '../backups/model.ts'
@@ -48,6 +49,7 @@ export type GuestPage = {
   now: number
   timeZone: string
   guest: GuestState
+  thresholds: Thresholds
   /** All guests, to compare with. */
   guests?: readonly GuestState[]
   /** The viewer can open a terminal in it over SSH. */
@@ -77,7 +79,7 @@ export type GuestPage = {
   events: EventLine[]
 }
 
-export const guestCurves = ({ guest: g }: GuestPage): Curve[] => [
+export const guestCurves = ({ guest: g, thresholds }: GuestPage): Curve[] => [
   {
     id: 'cpu',
     title: 'CPU',
@@ -90,7 +92,7 @@ export const guestCurves = ({ guest: g }: GuestPage): Curve[] => [
     kind: 'bytes',
     series: [{ key: 'memory', words: g.memory ? `of ${bytes(g.memory.total)}` : 'used' }],
     top: g.memory?.total,
-    limit: g.memory && g.memory.total * 0.9,
+    limit: g.memory && g.memory.total * thresholds.memory,
   },
   {
     id: 'disk',
@@ -127,7 +129,7 @@ export const guestPage = (m: GuestPage): PageBody => {
       },
     )}
 <div class="columns three${g.condition === 'stopped' ? ' stopped-guest' : ''}">
-<div>${cpu}${disk}${checksPanel(guestRef(g), m.checks, m.proposals)}${insidePanels(m.inside, m.now)}${dependenciesPanel(m)}${eventsPanel(m)}</div>
+<div>${cpu}${disk}${checksPanel(guestRef(g), m.checks, m.proposals)}${insidePanels(m.inside, m.thresholds, m.now)}${dependenciesPanel(m)}${eventsPanel(m)}</div>
 <div>${memory}${network}${snapshotsPanel(m)}${backupsPanel(m)}${changesPanel(m.changes, m)}</div>
 <div>${problemsPanel(m.problems, m)}${keptNotesPanel(m.problems.notes, m)}${actionsPanel(m.actions, m)}${settingsPanel(m)}${editPanel(m.edit, m.now)}</div>
 </div>`,

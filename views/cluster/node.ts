@@ -7,6 +7,7 @@ import { keyOf } from '../../lib/base/keys.ts'
 import { guestRef } from '../../lib/base/sites.ts'
 import { paths } from '../../lib/base/urls.ts'
 import type { GuestState, NodeState, StorageState } from '../../lib/cluster/state/types.ts'
+import type { Thresholds } from '../../lib/incidents/thresholds.ts'
 import type { Disk } from '../../lib/proxmox/nodes.ts'
 import type { NodeStatus, Service } from '../../lib/proxmox/types.ts'
 import { tierBadge } from '../components/badge.ts'
@@ -31,6 +32,7 @@ export type NodePage = {
   now: number
   timeZone: string
   node: NodeState
+  thresholds: Thresholds
   /** Time of the last good reading; undefined = none yet. */
   at: number | undefined
   guests: GuestState[]
@@ -53,13 +55,13 @@ const temperature: Curve = {
   series: [{ key: 'temperature', words: '°C' }],
 }
 
-export const nodeCurves = ({ node: n, past }: NodePage): Curve[] => [
+export const nodeCurves = ({ node: n, past, thresholds }: NodePage): Curve[] => [
   {
     id: 'cpu',
     title: 'CPU',
     kind: 'percent',
     series: [{ key: 'cpu', words: n.cores ? `of ${count(n.cores, 'core')}` : 'used' }],
-    limit: 0.8,
+    limit: thresholds.cpu,
   },
   {
     id: 'memory',
@@ -67,7 +69,7 @@ export const nodeCurves = ({ node: n, past }: NodePage): Curve[] => [
     kind: 'bytes',
     series: [{ key: 'memory', words: n.memory ? `of ${bytes(n.memory.total)}` : 'used' }],
     top: n.memory?.total,
-    limit: n.memory && n.memory.total * 0.9,
+    limit: n.memory && n.memory.total * thresholds.memory,
   },
   { id: 'load', title: 'Load', kind: 'number', series: [{ key: 'load', words: 'processes' }] },
   networkCurve,

@@ -6,6 +6,7 @@ import { age, bytes, count, percent } from '../../lib/base/format.ts'
 import { refIn } from '../../lib/base/sites.ts'
 import { paths } from '../../lib/base/urls.ts'
 import type { StorageState } from '../../lib/cluster/state/types.ts'
+import type { Thresholds } from '../../lib/incidents/thresholds.ts'
 import type { StorageContent } from '../../lib/proxmox/types.ts'
 import type { State } from '../components/icons.ts'
 import { part, use } from '../components/labels.ts'
@@ -37,6 +38,7 @@ export type StoragePage = {
   now: number
   timeZone: string
   storage: StorageState
+  thresholds: Thresholds
   /** Time of the last good reading; undefined = none yet. */
   at: number | undefined
   past: Past
@@ -46,21 +48,21 @@ export type StoragePage = {
   events: EventLine[]
 }
 
-/** An hour is too short to show growth. */
 /** Shown as 100 %. */
 const FULL = 0.995
 
+/** An hour is too short to show growth. */
 export const storageRanges: RangeName[] = ['day', 'week', 'month']
 /** Rows of one kind that a page shows; the figures count all of them. */
 const MOST_ROWS = 200
 
-const curveOf = ({ storage: s }: StoragePage): Curve => ({
+const curveOf = ({ storage: s, thresholds }: StoragePage): Curve => ({
   id: 'growth',
   title: 'Growth',
   kind: 'bytes',
   series: [{ key: 'used', words: s.use ? `of ${bytes(s.use.total)}` : 'used' }],
   top: s.use?.total,
-  limit: s.use && s.use.total * 0.85,
+  limit: s.use && s.use.total * thresholds.storageWarn,
 })
 
 export const storagePage = (m: StoragePage): PageBody => {
@@ -75,7 +77,7 @@ export const storagePage = (m: StoragePage): PageBody => {
         { text: shown(s.storage) },
       ],
       {
-        sign: signOf(s),
+        sign: signOf(m),
         title: shown(s.storage),
         facts: factWords(m),
         right: rangeSwitch(past.range, (range) => paths.storage(s.id, range), storageRanges),
@@ -89,12 +91,12 @@ export const storagePage = (m: StoragePage): PageBody => {
   return withDeferred(page, { content: m.content })
 }
 
-const signOf = (s: StorageState): { state: State; label: string } => {
+const signOf = ({ storage: s, thresholds }: StoragePage): { state: State; label: string } => {
   if (s.condition === 'unknown') return { state: 'unknown', label: 'unknown' }
   if (s.condition === 'inactive') return { state: 'off', label: 'inactive' }
   const used = part(s.use)
   if (used !== undefined && used >= FULL) return { state: 'failed', label: 'full' }
-  return used !== undefined && used >= 0.85
+  return used !== undefined && used >= thresholds.storageWarn
     ? { state: 'attention', label: 'nearly full' }
     : { state: 'well', label: 'available' }
 }
@@ -138,6 +140,7 @@ const usePanel = (m: StoragePage) => {
       }),
     })
   const used = part(s.use)
+  const { storageWarn, storageCrit } = m.thresholds
   return panel({
     ...shape,
     at: m.at,
@@ -145,7 +148,7 @@ const usePanel = (m: StoragePage) => {
     body: html`<p class="graph-head">${figure(
       { figure: used === undefined ? '–' : String(Math.round(used * 100)), unit: '%' },
       s.use ? `of ${bytes(s.use.total)}` : '',
-    )}</p>${meter({ value: used, limit: 0.85, crit: 0.95 })}${pairs(usePairs(s))}`,
+    )}</p>${meter({ value: used, limit: storageWarn, crit: storageCrit })}${pairs(usePairs(s))}`,
   })
 }
 

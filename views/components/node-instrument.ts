@@ -39,6 +39,8 @@ export type NodeInstrument = Reading & {
   /** In place of the figures. */
   says?: Says | undefined
   cpu?: { value: number | undefined; peak?: number | undefined } | undefined
+  /** The threshold of its CPU, 0-1. */
+  cpuLimit?: number | undefined
   meters?: NodeMeter[] | undefined
   hour?: Points | undefined
   net?: { down: Figure; up: Figure } | undefined
@@ -56,8 +58,8 @@ ${n.says ? says(n.says) : figures(n)}${n.software ?? ''}
 const figures = (n: NodeInstrument) =>
   html`<div class="dials">${cpuRing(n)}\n${meterList(n)}\n${lastHour(n)}</div>`
 
-export const cpuRing = ({ cpu }: Pick<NodeInstrument, 'cpu'>): Html =>
-  ring({ caption: 'CPU', value: cpu?.value, peak: cpu?.peak })
+export const cpuRing = ({ cpu, cpuLimit }: Pick<NodeInstrument, 'cpu' | 'cpuLimit'>): Html =>
+  ring({ caption: 'CPU', value: cpu?.value, peak: cpu?.peak, crit: cpuLimit })
 
 export const meterList = (n: Pick<NodeInstrument, 'meters'>): Html =>
   html`<dl class="meters">${n.meters?.map(
@@ -66,8 +68,8 @@ export const meterList = (n: Pick<NodeInstrument, 'meters'>): Html =>
 <dd class="brief" aria-hidden="true">${figure(m.brief)}</dd></div>`,
   )}</dl>`
 
-export const lastHour = (n: Pick<NodeInstrument, 'hour' | 'net'>): Html =>
-  html`<div class="hour">${n.hour ? sparkline({ points: n.hour, limit: 0.8 }) : ''}${
+export const lastHour = (n: Pick<NodeInstrument, 'hour' | 'net' | 'cpuLimit'>): Html =>
+  html`<div class="hour">${n.hour ? sparkline({ points: n.hour, limit: n.cpuLimit }) : ''}${
     n.net
       ? html`<p class="net"><span><span
   class="unseen">in </span><span aria-hidden="true">↓</span> ${figure(n.net.down)}</span> <span><span class="unseen">out </span><span

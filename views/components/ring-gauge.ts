@@ -13,7 +13,7 @@ export type Ring = {
   peak?: number | undefined
   /** From here on amber and red, 0-1. */
   warn?: number
-  crit?: number
+  crit?: number | undefined
 }
 
 const CENTRE = 52
@@ -24,7 +24,7 @@ const tick = (i: number) => spoke(CENTRE, 48, i % 5 === 0 ? 52 : 50.5, angle(i /
 const TRACK = between(41, 0, 1)
 const TICKS = Array.from({ length: 11 }, (_, i) => tick(i)).join('')
 
-export const ring = ({ caption, value, peak, warn = 0.8, crit = 0.95 }: Ring): Html => {
+export const ring = ({ caption, value, peak, warn = 0.8, crit = 1 }: Ring): Html => {
   const known = value !== undefined && Number.isFinite(value)
   const level = known && value >= crit ? 'crit' : known && value >= warn ? 'warn' : 'calm'
   return html`<svg class="ring ${level}" viewBox="0 0 104 104" role="img" aria-label="${sentence(caption, value, peak)}">
@@ -37,8 +37,9 @@ ${known ? bands(warn, crit) : ''}${known && peak !== undefined ? html`<path clas
 
 const stroke = (d: string) => html`<path class="halo" d="${d}"/><path class="value" d="${d}"/>`
 
+/** A ring that turns red early has no amber band. */
 const bands = (warn: number, crit: number) =>
-  html`<path class="band warn" d="${between(48, warn, crit - 0.01)}"/><path class="band crit" d="${between(48, crit, 1)}"/>`
+  html`${warn < crit ? html`<path class="band warn" d="${between(48, warn, crit - 0.01)}"/>` : ''}<path class="band crit" d="${between(48, crit, 1)}"/>`
 
 const sentence = (caption: string, value: number | undefined, peak: number | undefined) =>
   value === undefined || !Number.isFinite(value)

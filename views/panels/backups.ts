@@ -1,7 +1,9 @@
 /** The newest backup of each guest, and guests without one. */
 
 import { html } from 'hono/html'
+import { days } from '../../lib/base/clock.ts'
 import { age, bytes, count, DASH } from '../../lib/base/format.ts'
+import { keyOf } from '../../lib/base/keys.ts'
 import { partsOf } from '../../lib/base/site-rows.ts'
 import { guestFields, guestRef } from '../../lib/base/sites.ts'
 import { paths } from '../../lib/base/urls.ts'
@@ -39,7 +41,7 @@ const model = (snapshot: ClusterSnapshot, extra: PanelData): BackupsModel => {
   // Environments are rebuilt from their file, so they need no backup.
   const disposable = new Set(snapshot.guests.filter((g) => extra.isEnvironment?.(g)).map(guestRef))
   const rows = snapshot.backups
-    .map((b) => rowOf(b, extra.now, hasAllBackups({ parts: partsOf(snapshot, b.site) })))
+    .map((b) => rowOf(b, extra, hasAllBackups({ parts: partsOf(snapshot, b.site) })))
     .map((row) => (disposable.has(row.vmid) && row.is !== 'kept' ? exempted(row) : row))
     .sort((a, b) => urgency.indexOf(a.is) - urgency.indexOf(b.is))
   const bare = rows.filter((r) => r.is === 'never' || r.is === 'old').length
@@ -72,9 +74,6 @@ const model = (snapshot: ClusterSnapshot, extra: PanelData): BackupsModel => {
   }
 }
 
-/** A weekly job and a day of grace. */
-const RECENT_MS = 8 * 86_400_000
-
 /** "Never" needs a reading of all backup storages. */
 export const hasAllBackups = ({
   parts: { backups: part },
@@ -82,12 +81,13 @@ export const hasAllBackups = ({
 
 /** `sure`: all backup storages were read. */
 export const backupCondition = (
-  { last }: BackupState,
-  now: number,
+  state: BackupState,
+  { now, thresholds }: Pick<PanelData, 'now' | 'thresholds'>,
   sure: boolean,
 ): Exclude<BackupRow['is'], 'exempt'> => {
-  if (!last) return sure ? 'never' : 'unknown'
-  return now - last.at > RECENT_MS ? 'old' : 'kept'
+  if (!state.last) return sure ? 'never' : 'unknown'
+  const { backupDays } = thresholds(keyOf('guest', guestRef(state)))
+  return now - state.last.at > days(backupDays) ? 'old' : 'kept'
 }
 
 const urgency: BackupRow['is'][] = ['never', 'old', 'unknown', 'kept', 'exempt']
@@ -99,13 +99,13 @@ const exempted = (row: BackupRow): BackupRow => ({
   isUncovered: false,
 })
 
-const rowOf = (b: BackupState, now: number, sure: boolean): BackupRow => ({
+const rowOf = (b: BackupState, extra: PanelData, sure: boolean): BackupRow => ({
   id: domId('backup', guestRef(b)),
   vmid: guestRef(b),
   name: shown(b.name, guestRef(b)),
   node: shown(b.node),
-  is: backupCondition(b, now, sure),
-  last: b.last ? `${age(b.last.at, now)} ago` : sure ? 'never' : 'none found',
+  is: backupCondition(b, extra, sure),
+  last: b.last ? `${age(b.last.at, extra.now)} ago` : sure ? 'never' : 'none found',
   iso: b.last ? iso(b.last.at) : '',
   storage: b.last ? shown(b.last.storage) : DASH,
   size: bytes(b.last?.size),

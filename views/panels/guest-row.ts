@@ -87,7 +87,7 @@ export const createRows = (snapshot: ClusterSnapshot, extra: PanelData, small: b
     const key = keyOf('guest', guestRef(g))
     const isWaiting = waiting.has(key)
     const sure = hasAllBackups({ parts: partsOf(snapshot, g.site) })
-    const backup = backupOf(backups.get(guestRef(g)), extra.now, sure)
+    const backup = backupOf(backups.get(guestRef(g)), extra, sure)
     return rowOf(g, extra, {
       backup,
       checks: g.condition === 'running' ? checks.get(guestRef(g)) : undefined,
@@ -167,11 +167,11 @@ const checksOf = (states: readonly CheckState[]): GuestRow['checks'] => {
 type BackupAge = { text: string; isDue: boolean }
 
 /** In whole hours or days, so that the row seldom changes. */
-const backupOf = (state: BackupState | undefined, now: number, sure: boolean): BackupAge => {
+const backupOf = (state: BackupState | undefined, extra: PanelData, sure: boolean): BackupAge => {
   if (!state) return { text: DASH, isDue: false }
-  const is = backupCondition(state, now, sure)
+  const is = backupCondition(state, extra, sure)
   if (!state.last) return { text: is, isDue: is === 'never' }
-  const hours = Math.max(0, Math.floor((now - state.last.at) / 3_600_000))
+  const hours = Math.max(0, Math.floor((extra.now - state.last.at) / 3_600_000))
   const text = hours < 48 ? `${hours || '<1'}\u2009h` : `${Math.floor(hours / 24)}\u2009d`
   return { text, isDue: is === 'old' }
 }

@@ -10,9 +10,11 @@ import {
   percent,
   rate,
 } from '../../lib/base/format.ts'
+import { keyOf } from '../../lib/base/keys.ts'
 import { siteField } from '../../lib/base/sites.ts'
 import { paths } from '../../lib/base/urls.ts'
 import type { ClusterSnapshot, NodeState } from '../../lib/cluster/state/types.ts'
+import type { Thresholds } from '../../lib/incidents/thresholds.ts'
 import { linkButton } from '../components/button.ts'
 import type { PanelState } from '../components/freshness-edge.ts'
 import type { State } from '../components/icons.ts'
@@ -60,6 +62,7 @@ type Instrument = {
   uptime: string | undefined
   software: Software | undefined
   cpu: { value: number | undefined; peak: number | undefined } | undefined
+  cpuLimit: number
   meters: NodeMeter[] | undefined
   hour: Curve | undefined
   net: { down: Figure; up: Figure } | undefined
@@ -97,7 +100,8 @@ const instrumentOf = (n: NodeState, m: PanelData, frame: Frame): Instrument => {
   const look = lookOf(n, frame)
   const hasFigures = look === 'fresh' || look === 'stale'
   const hour = hasFigures ? m.past?.nodes.get(n.name) : undefined
-  const meters = hasFigures ? metersOf(n, m) : undefined
+  const thresholds = m.thresholds(keyOf('node', n.name))
+  const meters = hasFigures ? metersOf(n, thresholds, m) : undefined
   return {
     node: n.name,
     role: roleOf(n),
@@ -107,6 +111,7 @@ const instrumentOf = (n: NodeState, m: PanelData, frame: Frame): Instrument => {
     uptime: hasFigures && n.uptime !== undefined ? `up ${upFor(n.uptime)}` : undefined,
     software: hasFigures ? softwareOf(n, m) : undefined,
     cpu: hasFigures ? { value: wholePercent(n.cpu), peak: wholePercent(peakOf(hour)) } : undefined,
+    cpuLimit: thresholds.cpu,
     meters,
     hour,
     net: hasFigures ? n.net && { down: rateParts(n.net.in), up: rateParts(n.net.out) } : undefined,
@@ -180,6 +185,7 @@ const nodeRow = (row: Drawn<NodeRow>): Html => {
     uptime,
     software: row.software && softwareLine(row.software, row.name),
     cpu,
+    cpuLimit: row.cpuLimit,
     meters,
     hour,
     net,
@@ -220,10 +226,13 @@ const rateParts = (n: number): Figure => {
   return { figure, unit: `${unit}/s` }
 }
 
-// High memory use is normal, a nearly full root disk is not: different limits.
-const metersOf = (n: NodeState, { hasSshKey = true }: PanelData): NodeMeter[] => [
-  space('RAM', n.memory, 0.9),
-  space('Root', n.root, 0.85),
+const metersOf = (
+  n: NodeState,
+  thresholds: Thresholds,
+  { hasSshKey = true }: PanelData,
+): NodeMeter[] => [
+  space('RAM', n.memory, thresholds.memory),
+  space('Root', n.root, thresholds.diskWarn),
   // Without SSH there are no temperatures.
   ...(hasSshKey ? [warmth(n)] : swapOf(n)),
 ]
@@ -328,9 +337,9 @@ export const nodes = {
   },
   row: nodeRow,
   parts: [
-    { selector: '.ring', fields: ['cpu'], html: cpuRing },
+    { selector: '.ring', fields: ['cpu', 'cpuLimit'], html: cpuRing },
     { selector: '.meters', fields: ['meters'], html: meterList },
-    { selector: '.hour', fields: ['hour', 'net'], html: lastHour },
+    { selector: '.hour', fields: ['hour', 'net', 'cpuLimit'], html: lastHour },
   ],
   text: (m) => textOf(m.frame, columns, m.rows),
   json: (m) =>

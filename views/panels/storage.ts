@@ -3,9 +3,11 @@
 import { html } from 'hono/html'
 import { reasonWords } from '../../lib/base/display-names.ts'
 import { count, DASH, type Figure, percent } from '../../lib/base/format.ts'
+import { keyOf } from '../../lib/base/keys.ts'
 import { siteField } from '../../lib/base/sites.ts'
 import { paths } from '../../lib/base/urls.ts'
 import type { ClusterSnapshot, StorageState } from '../../lib/cluster/state/types.ts'
+import type { Thresholds } from '../../lib/incidents/thresholds.ts'
 import { listed, part, use, usedOf, wholePart } from '../components/labels.ts'
 import { meter } from '../components/meter.ts'
 import { figure } from '../components/number-with-unit.ts'
@@ -29,13 +31,15 @@ export type StorageRow = {
   forecast: string
   /** Rounded as the page shows it. */
   figures: { used: Figure; rest: string; share: number | undefined } | undefined
+  /** The share from which its bar is amber. */
+  limit: number
   isAmber: boolean
   source: StorageState
 }
 
 const model = (snapshot: ClusterSnapshot, extra: PanelData): Model<StorageRow> => {
   const rows = snapshot.storages
-    .map(rowOf)
+    .map((s) => rowOf(s, extra.thresholds(keyOf('storage', s.id))))
     .sort((a, b) => Number(b.isAmber || !isHere(b)) - Number(a.isAmber || !isHere(a)))
   const gone = rows.filter((r) => r.is !== 'available').length
   return {
@@ -52,7 +56,7 @@ const model = (snapshot: ClusterSnapshot, extra: PanelData): Model<StorageRow> =
   }
 }
 
-const rowOf = (s: StorageState): StorageRow => {
+const rowOf = (s: StorageState, thresholds: Thresholds): StorageRow => {
   const here = s.condition === 'available'
   const { used, rest } = usedOf(s.use)
   return {
@@ -73,18 +77,15 @@ const rowOf = (s: StorageState): StorageRow => {
         ? `full in ${Math.max(0, Math.floor(s.fullInDays))} d`
         : DASH,
     figures: here && s.use ? { used, rest, share: wholePart(s.use) } : undefined,
-    isAmber: isAmber(s),
+    limit: thresholds.storageWarn,
+    isAmber: isAmber(s, thresholds),
     source: s,
   }
 }
 
-/** Amber from this fraction on, whatever the forecast. */
-const LIMIT = 0.85
-const SOON_DAYS = 14
-
-const isAmber = (s: StorageState): boolean =>
+const isAmber = (s: StorageState, { storageWarn, fullInDays }: Thresholds): boolean =>
   s.condition === 'available' &&
-  ((part(s.use) ?? 0) >= LIMIT || (s.fullInDays !== undefined && s.fullInDays <= SOON_DAYS))
+  ((part(s.use) ?? 0) >= storageWarn || (s.fullInDays !== undefined && s.fullInDays <= fullInDays))
 
 const isHere = ({ is }: Drawn<StorageRow>) => is === 'available'
 
@@ -110,7 +111,7 @@ const table = createTable<StorageRow>({
       class: (r) => (isHere(r) ? '' : 'right is'),
       html: (r) =>
         isHere(r)
-          ? meter({ value: r.figures?.share, limit: LIMIT, size: 'middle' })
+          ? meter({ value: r.figures?.share, limit: r.limit, size: 'middle' })
           : named(r.state),
       // The reason why it is not available also takes the column of the figures.
       span: (r) => (isHere(r) ? 1 : 2),

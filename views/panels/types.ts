@@ -7,6 +7,7 @@ import type { ClusterSnapshot, GuestState } from '../../lib/cluster/state/types.
 import type { EventKind, Severity } from '../../lib/events/types.ts'
 import type { PresentProblem } from '../../lib/incidents/incidents.ts'
 import type { Incident, LogEntry } from '../../lib/incidents/store.ts'
+import type { ThresholdsOf } from '../../lib/incidents/thresholds.ts'
 import type { RowPart } from '../../lib/live/list.ts'
 import type { Costs } from '../../lib/llm/costs.ts'
 import type { ShownCheck } from '../checks/state.ts'
@@ -85,6 +86,7 @@ export type GuestQuery = {
 /** What a panel's model needs besides the cluster snapshot. Absent = not known, or not requested. */
 export type PanelData = Moment & {
   events: EventLine[]
+  thresholds: ThresholdsOf
   /** What is wrong now, the most urgent first. */
   problems?: readonly PresentProblem[] | undefined
   /** Incidents that are open, and those that ended today. */

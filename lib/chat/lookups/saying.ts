@@ -7,6 +7,7 @@ import { age, bytes, percent } from '../../base/format.ts'
 import { clean } from '../../base/log.ts'
 import type { ClusterSnapshot, GuestState, Part, Use } from '../../cluster/state/types.ts'
 import type { PresentProblem } from '../../incidents/incidents.ts'
+import type { ThresholdsOf } from '../../incidents/thresholds.ts'
 import type { Risk } from '../../projects/types.ts'
 import type { Reader } from '../../tools/types.ts'
 import type { EnvironmentChoice } from '../intents/environment-orders.ts'
@@ -25,6 +26,7 @@ export type IntentContext = {
   /** As Markdown: all projects, or those with this risk. */
   listProjects?(risk?: Risk): string | undefined
   snapshot: ClusterSnapshot
+  thresholds: ThresholdsOf
   /** What is wrong now, the most urgent first. */
   problems?: readonly PresentProblem[] | undefined
   /** In any order, or a function that finds the newest. Undefined if there is no event log. */

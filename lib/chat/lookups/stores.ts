@@ -2,6 +2,7 @@
 
 import { reasonWords } from '../../base/display-names.ts'
 import { bytes, count } from '../../base/format.ts'
+import { keyOf } from '../../base/keys.ts'
 import { refIn } from '../../base/sites.ts'
 import { paths } from '../../base/urls.ts'
 import type { ClusterSnapshot, StorageState } from '../../cluster/state/types.ts'
@@ -47,11 +48,10 @@ const usageOf = ({ snapshot }: Asked, stores: StorageState[]): string =>
 const shareOf = ({ use }: StorageState): number => use!.used / use!.total
 const freeOf = ({ use }: StorageState): number => use!.total - use!.used
 
-/** The same limits as on the panels. */
-const NEARLY_FULL = 0.85
-const SOON_DAYS = 14
-const isNearlyFull = (s: StorageState): boolean =>
-  shareOf(s) >= NEARLY_FULL || (s.fullInDays ?? Number.POSITIVE_INFINITY) <= SOON_DAYS
+const isNearlyFull = ({ thresholds }: Asked, s: StorageState): boolean => {
+  const { storageWarn, fullInDays } = thresholds(keyOf('storage', s.id))
+  return shareOf(s) >= storageWarn || (s.fullInDays !== undefined && s.fullInDays <= fullInDays)
+}
 
 const usageOfAll = (asked: Asked, stores: StorageState[]): string => {
   const known = stores.filter(hasUsage)
@@ -64,7 +64,7 @@ const usageOfAll = (asked: Asked, stores: StorageState[]): string => {
   }
   if (asked.says('nearly almost running_out running_low low filling')) {
     const some = known
-      .filter(isNearlyFull)
+      .filter((s) => isNearlyFull(asked, s))
       .map((s) => `${storeLabel(s)} at ${formatShare(s.use)}${forecast(s)}`)
     return `${some.length > 0 ? `Nearly full: ${joinNames(some)}.` : 'No storage is nearly full.'}${but}`
   }

@@ -13,13 +13,19 @@ import type { ClusterSnapshot, GuestState, StorageState, TaskState } from './typ
 
 type Emit = Bus<Events>['emit']
 type Comparison = { memory: LastKnown; snapshot: ClusterSnapshot; emit: Emit; isFirst: boolean }
+/** The share from which the storage with this id is reported as filling up. */
+export type StorageLimit = (id: string) => number
 
-/** Fractions. A storage is reported at 90 %, and again only after it was below 85 %. */
-const FILLING_FROM = 0.9
-const FILLING_UNTIL = 0.85
+/** A storage is reported again only after its share was this much below its limit. */
+const RELIEF = 0.05
 
 /** Emits the events for a snapshot and updates the memory. */
-export const emitEvents = (memory: LastKnown, snapshot: ClusterSnapshot, emit: Emit): void => {
+export const emitEvents = (
+  memory: LastKnown,
+  snapshot: ClusterSnapshot,
+  emit: Emit,
+  limitOf: StorageLimit,
+): void => {
   const { parts, now } = snapshot
   const hasRows = isFresh(parts.resources, now) && !parts.resources.failure
   const comparison = { memory, snapshot, emit, isFirst: !memory.isInitialised }
@@ -27,7 +33,7 @@ export const emitEvents = (memory: LastKnown, snapshot: ClusterSnapshot, emit: E
   quorum(comparison)
   nodes(comparison, hasRows)
   guests(comparison, hasRows)
-  storages(comparison)
+  for (const storage of snapshot.storages) storageEvents(comparison, storage, limitOf(storage.id))
   if (isFresh(parts.tasks, now) && parts.tasks.failure?.kind !== 'unreachable') tasks(comparison)
   if (hasRows) memory.isInitialised = true
 }
@@ -118,13 +124,10 @@ const guestEvents = ({ memory, emit, isFirst }: Comparison, guest: GuestState) =
 const isPlaceholder = (name: string, vmid: number) =>
   [String(vmid), `CT${vmid}`, `VM ${vmid}`].includes(name)
 
-const storages = (comparison: Comparison) => {
-  for (const storage of comparison.snapshot.storages) storageEvents(comparison, storage)
-}
-
 const storageEvents = (
   { memory, emit, isFirst }: Comparison,
   { id, condition, use }: StorageState,
+  limit: number,
 ) => {
   const known = memory.storages.get(id)
   const available = condition === 'unknown' ? (known?.available ?? true) : condition === 'available'
@@ -132,7 +135,7 @@ const storageEvents = (
   const filling =
     share === undefined
       ? (known?.filling ?? false)
-      : share >= FILLING_FROM || (known?.filling === true && share >= FILLING_UNTIL)
+      : share >= limit || (known?.filling === true && share >= limit - RELIEF)
   if (filling && !known?.filling && !(isFirst && !known) && use)
     emit('storage.filling', { id, used: use.used, total: use.total })
   if (known?.available && !available) emit('storage.lost', { id })

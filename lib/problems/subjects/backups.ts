@@ -284,5 +284,6 @@ export const backupProblems = subject(
     'guest.old-backup': failure('Backup too old', old, FACT, { manual: schedule }),
     'guest.no-backup': advice('Guest without a backup', missing, FACT, { manual: schedule }),
   },
+  // A weekly job and a day of grace.
   { backupDays: { unit: 'days', usual: 8, labels: { guest: 'Age of the last backup' } } },
 )

@@ -2,8 +2,10 @@
  * The cluster that the hundred questions are about: four nodes, five guests, the storages of a real
  * cluster, a night with an incident. Variants: one node offline, an old snapshot, no snapshot.
  */
+
 import type { ClusterSnapshot, StorageState, TaskState } from '../../../lib/cluster/state/types.ts'
 import type { Severity } from '../../../lib/events/types.ts'
+import { DEFAULTS, type ThresholdsOf } from '../../../lib/incidents/thresholds.ts'
 import { NOON } from '../../support/clock.ts'
 import { calmEvening, nothingYet, oneNodeOff, staleEvening } from '../../support/snapshots.ts'
 
@@ -11,7 +13,12 @@ const GiB = 2 ** 30
 const hour = 3_600_000
 
 export type Happened = { at: number; severity: Severity; text: string }
-export type Scene = { snapshot: ClusterSnapshot; events: Happened[]; timeZone: string }
+export type Scene = {
+  snapshot: ClusterSnapshot
+  events: Happened[]
+  timeZone: string
+  thresholds: ThresholdsOf
+}
 
 const store = (id: string, used: number, total: number, more: Partial<StorageState> = {}) => ({
   id,
@@ -130,7 +137,12 @@ const events: Happened[] = [
   { at: NOON - 52 * hour, severity: 'info', text: NIGHT.earlier },
 ]
 
-const scene = (snapshot: ClusterSnapshot): Scene => ({ snapshot, events, timeZone: 'UTC' })
+const scene = (snapshot: ClusterSnapshot): Scene => ({
+  snapshot,
+  events,
+  timeZone: 'UTC',
+  thresholds: () => DEFAULTS,
+})
 
 export const household = (): Scene => scene(furnished(calmEvening()))
 export const nodeOff = (): Scene => scene(furnished(oneNodeOff()))

@@ -115,6 +115,7 @@ news('after a crash no event is repeated, and only unsaved ones are lost', async
 
 news('a storage that fills is told once, and again only after relief', async () => {
   const s = await stage()
+  s.cluster.reportStoragesFrom(() => 0.9)
   const local = s.w.resources.storages[0]!
   for (const percent of [89, 91, 89, 92, 84, 90]) {
     local.disk = (percent / 100) * (local.maxdisk ?? 0)

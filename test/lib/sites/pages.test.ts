@@ -1,9 +1,12 @@
 /** Pages and JSON with two clusters of equal names. */
+
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import type { Lab } from '../../../lab/lab.ts'
+import { paths } from '../../../lib/base/urls.ts'
 import { state as stateShape } from '../../../routes/cluster/schemas.ts'
 import { call } from '../../support/actions.ts'
+import { converse, said } from '../../support/chat.ts'
 import { startSite } from '../../support/sites.ts'
 import { openTestJarvis, type TestJarvis } from '../../support/test-jarvis.ts'
 import { until } from '../../support/until.ts'
@@ -117,6 +120,55 @@ pages('a private panel cannot be followed by the name of its filtered copy', asy
   )
   await stream.body?.cancel()
   assert.is((await jarvis.get('/live?panels=approvals@berlin')).status, 404)
+})
+
+const setThreshold = async (jarvis: TestJarvis, object: string, own: Record<string, string>) => {
+  const answer = await jarvis.post('/incidents/limits', { as: 'alice', form: { object, ...own } })
+  assert.is(answer.status, 303)
+}
+
+pages('panel, page, chat and events follow the threshold of one storage', async ({ jarvis }) => {
+  const id = 'berlin:pve/local'
+  await setThreshold(jarvis, `storage/${id}`, { storageWarn: '1' })
+  const tick = 'class="limit" x1="1%"'
+  assert.match(await htmlOf(jarvis, '/storage?site=berlin'), tick)
+  assert.not.match(await htmlOf(jarvis, '/storage?site=default'), tick)
+  const page = await htmlOf(jarvis, paths.storage(id))
+  assert.match(page, tick)
+  assert.match(page, 'nearly full')
+  assert.not.match(await htmlOf(jarvis, paths.storage('pve/local')), 'nearly full')
+  const answer = said(await converse(jarvis.services, 'which storage is nearly full?'))
+  assert.match(answer, /^Nearly full: .*local on berlin:pve at/)
+  assert.not.match(answer, 'local on pve')
+  await jarvis.cluster.refresh()
+  const events = jarvis.services.events
+    .query({ limit: 100 })
+    .filter(({ kind }) => kind === 'storage.filling')
+  assert.equal(
+    events.map(({ subject }) => subject),
+    [`storage/${id}`],
+  )
+})
+
+pages('graphs follow the thresholds of their node or guest', async ({ jarvis }) => {
+  const lines = async (path: string) =>
+    (await htmlOf(jarvis, path)).match(/<path class="limit"[^>]*>/g)
+  for (const [object, path, own] of [
+    ['node/berlin:pve', '/nodes/berlin:pve', { memory: '1' }],
+    ['guest/berlin:303', '/guests/berlin:303', { memory: '1' }],
+  ] as const) {
+    const before = await lines(path)
+    await setThreshold(jarvis, object, own)
+    assert.not.equal(await lines(path), before, path)
+  }
+})
+
+pages('a backup is old by the threshold of its guest', async ({ jarvis }) => {
+  const without = async (site: string) =>
+    Number(/(\d+) of \d+ guests without/.exec(await htmlOf(jarvis, `/f/backups?site=${site}`))?.[1])
+  const [berlin, home] = [await without('berlin'), await without('default')]
+  await setThreshold(jarvis, 'guest/berlin:100', { backupDays: '1' })
+  assert.equal([await without('berlin'), await without('default')], [berlin + 1, home])
 })
 
 pages.run()

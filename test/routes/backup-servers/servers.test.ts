@@ -46,6 +46,16 @@ test('shows datastores as page, text, JSON and metrics, and buttons only to oper
   assert.match(metrics, 'jarvis_pbs_snapshots{server="pbs",datastore="main"} 28')
 })
 
+test('marks a datastore by its threshold', async () => {
+  const { thresholds } = jarvis.incidents
+  const object = 'backup-server/pbs/main'
+  thresholds.set({ object, name: 'storageWarn', value: 0.01, madeBy: 'alice' })
+  const page = await (await jarvis.get('/backup-servers', 'view', 'text/html')).text()
+  thresholds.reset(object, 'storageWarn')
+  assert.match(page, 'filling up')
+  assert.match(page, 'class="limit" x1="1%"')
+})
+
 test('a failed job is an incident; running it fails with its error until the cause is gone', async () => {
   pbs.scenarios.on('pbs-sync-fails')
   const [problem] = await poll()

@@ -49,6 +49,12 @@ page('text and JSON name the file systems', async ({ jarvis }) => {
   assert.equal(inside.fileSystems[1].bytes, { used: 64 * 2 ** 30, total: 64 * 2 ** 30 })
 })
 
+page('file systems are marked from the disk threshold of their guest', async ({ jarvis }) => {
+  const form = { object: 'guest/303', diskWarn: '61' }
+  await jarvis.post('/incidents/limits', { as: 'alice', form })
+  assert.match(await read(jarvis, '/guests/303'), 'class="limit" x1="61%"')
+})
+
 page('a failed service leaves the page with its restart', async ({ jarvis }) => {
   assert.match(await read(jarvis, '/guests/303'), 'id="failed-units"')
   const form = { unit: 'homeassistant.service' }

@@ -1,6 +1,8 @@
 /** The panels as live lists: rows are compared before they are rendered. */
+
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
+import { DEFAULTS, type Thresholds } from '../../../lib/incidents/thresholds.ts'
 import { ROWS_PER_UPDATE, withFiguresInTurn } from '../../../routes/live/figures-in-turn.ts'
 import { type LiveSource, livePanel } from '../../../routes/live/panel-source.ts'
 import type { Html } from '../../../views/layout.ts'
@@ -26,6 +28,7 @@ const source = suite('live panels')
 
 const extra: PanelData = {
   now: NOON,
+  thresholds: () => DEFAULTS,
   timeZone: 'UTC',
   costs: someCosts(),
   events: [{ id: 1, at: NOON, kind: 'node.lost', severity: 'crit', payload: { node: 'agent1' } }],
@@ -157,6 +160,19 @@ source('the guests of the dashboard get their figures in turn, and a new state a
   const id = updates[3]![0]!
   const index = big.guests.findIndex(({ vmid }) => `guest-${vmid}` === id)
   assert.match(JSON.stringify(live.look(at(0.6, index), extra)!.patch!()), `"target":"${id}"`)
+})
+
+source('a changed threshold reaches the row of its object, and no other', () => {
+  const snapshot = cast.calmEvening()
+  const rowsAfter = (live: LiveSource, key: string, own: Partial<Thresholds>) => {
+    live.look(snapshot, extra)
+    const thresholds = (object: string) => (object === key ? { ...DEFAULTS, ...own } : DEFAULTS)
+    return live.look(snapshot, { ...extra, thresholds })?.rows
+  }
+  for (const own of [{ cpu: 0.99 }, { memory: 0.99 }, { diskWarn: 0.99 }])
+    assert.equal(rowsAfter(livePanel(nodes), 'node/pve', own), ['node-pve'])
+  const key = `storage/${snapshot.storages[0]!.id}`
+  assert.is(rowsAfter(livePanel(storage), key, { storageWarn: 0.99 })?.length, 1)
 })
 
 source.run()

@@ -41,9 +41,9 @@ parts('a ring gives its figure and peak in one sentence', () => {
   assert.match(said, /aria-label="CPU 67 percent, peak 91 percent in the last hour"/)
 })
 
-parts('a ring is amber from 80 and red from 95 percent', () => {
+parts('a ring is amber from 80 and red from its threshold', () => {
   const level = (value: number) =>
-    /class="ring (\w+)"/.exec(text(ring({ caption: 'CPU', value })))?.[1]
+    /class="ring (\w+)"/.exec(text(ring({ caption: 'CPU', value, crit: 0.95 })))?.[1]
   assert.equal([0, 0.79, 0.8, 0.94, 0.95, 1, 7].map(level), [
     'calm',
     'calm',
