@@ -24,7 +24,7 @@ export const bringUpLab = async ({
   log,
   isDemo = false,
   ...options
-}: Pick<LabOptions, 'random' | 'cast' | 'keepsConnections'> & {
+}: Pick<LabOptions, 'random' | 'cast' | 'keepsConnections' | 'network'> & {
   data: string
   clock: Clock
   log: Log

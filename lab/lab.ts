@@ -8,11 +8,10 @@ import { createCluster } from './cluster.ts'
 import { type Containers, createContainers } from './containers/containers.ts'
 import { playedContainers } from './containers/played.ts'
 import { realContainers } from './containers/real.ts'
-import { openControl } from './control.ts'
 import type { LabScenarios } from './faults/switches.ts'
+import { loopback, type Network } from './network.ts'
 import type { Access } from './proxmox/access.ts'
 import { type CertificateFault, createCertificates } from './proxmox/certificates.ts'
-import { openNodes } from './proxmox/listeners.ts'
 import type { Tasks } from './proxmox/tasks.ts'
 import type { LabTokens } from './proxmox/tokens.ts'
 import { type LabSsh, openSsh } from './ssh/server.ts'
@@ -37,6 +36,7 @@ export type LabOptions = {
   ssh?: boolean
   /** Unlike Proxmox, keeps a connection open after each good answer, which saves TLS handshakes. */
   keepsConnections?: boolean
+  network?: Network
   quorum?: QuorumOptions
   /** Other nodes, guests and storages than the default ones. */
   cast?: WorldOptions['cast']
@@ -83,6 +83,7 @@ export const startLab = async ({
   pace = 1,
   ssh = false,
   keepsConnections = false,
+  network: { openNodes, openControl, listen } = loopback,
   quorum = {},
   cast,
   realContainers: real,
@@ -103,23 +104,24 @@ export const startLab = async ({
     certificatesOf: (world) => createCertificates(world.nodes, clock.now(), certificate),
     disks: () => containers,
   })
-  const { world, switches, access, tokens, tasks, power, certificates, consoles, handle } = cluster
+  const { world, switches, access, tokens, tasks, power, certificates, consoles } = cluster
   const listeners = await openNodes({
     world,
     certificates,
-    handle,
+    api: cluster,
     upgrade: consoles.upgrade,
     port,
     log,
     ...(host ? { host } : {}),
   })
   world.onPower(() => void listeners.follow())
-  const sshServers = ssh ? await openSsh({ world, clock }) : undefined
+  const sshServers = ssh ? await openSsh({ world, clock, listen }) : undefined
   if (sshServers) world.onPower(() => void sshServers.follow())
   if (sshServers) world.onGuests(() => void sshServers.follow())
   const machines = real
     ? await realContainers({ ...real, log, random })
-    : sshServers && (await playedContainers({ world, clock, port: sshServers.hosts[0]!.port }))
+    : sshServers &&
+      (await playedContainers({ world, clock, listen, port: sshServers.hosts[0]!.port }))
   if (machines) {
     containers = createContainers(world, machines, log)
     world.onPower(() => void containers?.follow())

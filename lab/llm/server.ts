@@ -178,11 +178,13 @@ const listen = async (handle: Handle) => {
     handle(request, response).catch(() => response.destroy())
   })
   server.on('connection', (socket) => {
-    sockets.add(socket)
+    sockets.add(socket.unref())
     socket.on('error', () => {})
     socket.once('close', () => sockets.delete(socket))
   })
   await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve))
+  // Only a request keeps the process running, because the clock of tests moves when nothing does.
+  server.unref()
   const { port } = server.address() as AddressInfo
   return {
     url: `http://127.0.0.1:${port}`,

@@ -11,12 +11,12 @@ import type { Upgrade } from '../console/proxies.ts'
 import { isUp, type Node } from '../world/types.ts'
 import type { World } from '../world/world.ts'
 import type { Certificates, Credentials } from './certificates.ts'
+import type { createHandler } from './server.ts'
 
-type Handle = (request: IncomingMessage, response: ServerResponse, entry: Node) => Promise<void>
 type Options = {
   world: World
   certificates: Certificates
-  handle: Handle
+  api: ReturnType<typeof createHandler>
   upgrade: Upgrade
   port: number
   log: Log
@@ -31,7 +31,7 @@ const canSniff = !process.versions.bun && !process.versions.deno
 export const openNodes = async ({
   world,
   certificates,
-  handle,
+  api,
   upgrade,
   port,
   log,
@@ -41,7 +41,7 @@ export const openNodes = async ({
     throw new AppError('invalid', `The lab listens on loopback only, not on ${host}.`)
   const listenOne = (node: Node, at: string, wanted: number) => {
     node.ip = at
-    const serve = (q: IncomingMessage, s: ServerResponse) => void handle(q, s, node)
+    const serve = (q: IncomingMessage, s: ServerResponse) => void api.handle(q, s, node)
     const serveSocket = (request: IncomingMessage, socket: Socket) => {
       socket.on('error', () => {})
       upgrade(request, socket, node).catch(() => socket.destroy())

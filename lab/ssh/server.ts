@@ -2,10 +2,11 @@
  * SSH servers for the nodes of the lab, with a real protocol and a simulated shell. One key opens
  * all of them. A node that is off refuses connections.
  */
-import { type AddressInfo, createServer, type Socket } from 'node:net'
+import type { Socket } from 'node:net'
 import type { Duplex } from 'node:stream'
 import type { Connection, ParsedKey, Server, ServerChannel, Session, utils as Utils } from 'ssh2'
 import type { Clock } from '../../lib/base/clock.ts'
+import type { Listen } from '../network.ts'
 import { DOCKER_IN } from '../world/insides.ts'
 import { inGuest, onNode, type Place } from '../world/place.ts'
 import { isRunning, isUp, type Node } from '../world/types.ts'
@@ -47,13 +48,9 @@ type HostListener = {
 type Open = { close(): Promise<void> }
 type Listener = Pick<HostListener, 'name' | 'aliases' | 'at' | 'place'>
 
-export const openSsh = async ({
-  world,
-  clock,
-}: {
-  world: World
-  clock: Clock
-}): Promise<LabSsh> => {
+type Options = { world: World; clock: Clock; listen: Listen }
+
+export const openSsh = async ({ world, clock, listen }: Options): Promise<LabSsh> => {
   const ssh2 = ((await import('ssh2')) as unknown as { default: typeof import('ssh2') }).default
   const { createHash } = await import('node:crypto')
   const { utils } = ssh2
@@ -67,8 +64,9 @@ export const openSsh = async ({
     const hash = createHash('sha256').update(blob).digest('base64').replace(/=+$/, '')
     return { ...listener, key, fingerprint: `SHA256:${hash}`, port: 0 }
   }
-  const listen = async (host: HostListener): Promise<Open> => {
+  const start = async (host: HostListener): Promise<Open> => {
     const server = await openServer({
+      listen,
       hostKey: host.key,
       address: host.at(),
       port: host.port,
@@ -84,7 +82,7 @@ export const openSsh = async ({
   }
 
   const hosts = [...world.nodes.map(nodeListener), ...dockerListener(world)].map(hostFor)
-  for (const host of hosts) if (host.place()) host.open = await listen(host)
+  for (const host of hosts) if (host.place()) host.open = await start(host)
   let closed = false
   let moves: Promise<unknown> = Promise.resolve()
   const settle = async (host: HostListener) => {
@@ -93,7 +91,7 @@ export const openSsh = async ({
     const { open } = host
     host.open = undefined
     if (open) await open.close()
-    else host.open = await listen(host)
+    else host.open = await start(host)
   }
   const follow = () => {
     moves = moves.then(() => Promise.all(hosts.map(settle))).catch(() => {})
@@ -166,6 +164,7 @@ export const generateKey = (utils: typeof Utils): { private: string; public: str
 }
 
 export type ServerOptions = {
+  listen: Listen
   /** Private key of the host. */
   hostKey: string
   address: string
@@ -185,7 +184,7 @@ export const openServer = async (options: ServerOptions): Promise<Open & { port:
   const ssh2 = ((await import('ssh2')) as unknown as { default: typeof import('ssh2') }).default
   const clients = new Set<Connection>()
   /** Connections before their login, by port. A goodbye would reach them as a bad packet. */
-  const early = new Map<number | undefined, Socket>()
+  const early = new Map<number | undefined, Duplex>()
   const protocol: Server = new ssh2.Server({ hostKeys: [options.hostKey] }, (client, { port }) => {
     clients.add(client)
     client.once('ready', () => early.delete(port))
@@ -195,26 +194,20 @@ export const openServer = async (options: ServerOptions): Promise<Open & { port:
     if (scene) serveClient(client, scene, options)
     else early.get(port)?.destroy()
   })
-  // Small packets would otherwise wait 40 ms for each other.
-  const server = createServer({ noDelay: true }, (socket) => {
+  const server = await options.listen(options.address, options.port, (socket) => {
     const port = socket.remotePort
     early.set(port, socket)
     socket.once('close', () => early.delete(port))
-    protocol.injectSocket(socket)
-  })
-  server.on('error', () => {})
-  await new Promise<void>((resolve, reject) => {
-    server.once('error', reject)
-    server.listen(options.port, options.address, () => resolve())
+    protocol.injectSocket(socket as Socket)
   })
   return {
-    port: (server.address() as AddressInfo).port,
-    close: () =>
-      new Promise((resolve) => {
-        server.close(() => resolve())
-        for (const socket of early.values()) socket.destroy()
-        for (const client of clients) client.end()
-      }),
+    port: server.port,
+    close() {
+      const closed = server.close()
+      for (const socket of early.values()) socket.destroy()
+      for (const client of clients) client.end()
+      return closed
+    },
   }
 }
 
