@@ -1,17 +1,19 @@
 /**
- * Builds the test files once, runs them in several worker processes, the longest first, and
- * closes with the failures and `N passed, N failed[, N skipped]`. A file that ran nothing, or never ended, is one failure:
+ * Builds the test files once, runs them in several worker processes, the longest first, and closes with
+ * the failures and `N passed, N failed[, N skipped]`. A file that ran nothing, or never ended, is one failure:
  * uvu by itself exits 0 for a file without `.run()` and hangs on an open handle.
  */
 import { spawnSync } from 'node:child_process'
 import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs'
 import { join, relative } from 'node:path'
+import { parseArgs } from 'node:util'
 import { buildTests, withSourcePositions } from './support/build.ts'
 import { openDurations } from './support/durations.ts'
 import { failuresIn } from './support/failures.ts'
 import { inLanes } from './support/lanes.ts'
-import { BROWSES, prepareMachine } from './support/packages.ts'
+import { prepareMachine } from './support/packages.ts'
 import { BUILT, outputOf, programs } from './support/programs.ts'
+import { BROWSES, isSystemTest } from './support/sets.ts'
 import { createWorkers } from './support/workers.ts'
 
 /** Only against hangs: a busy machine takes three times as long as a quiet one. */
@@ -38,12 +40,28 @@ type Outcome = {
 }
 
 const durations = openDurations(join(here, 'durations.json'), join(output, 'durations.json'))
-const wanted = process.argv.slice(2)
+const { values: flags, positionals: words } = parseArgs({
+  allowPositionals: true,
+  options: {
+    /** Also the system tests; installs what they need. */
+    all: { type: 'boolean' },
+    /** Only those. */
+    system: { type: 'boolean' },
+    /** A pattern. A skip whose reason does not match it is a failure. */
+    'expected-skips': { type: 'string' },
+  },
+})
+
+const isWanted = (file: string): boolean => {
+  if (words.length > 0) return words.some((word) => file.includes(word))
+  return flags.all || isSystemTest(file) === Boolean(flags.system)
+}
+
 const files = durations.longestFirst(
   readdirSync(here, { recursive: true, encoding: 'utf8' })
     .filter((name) => name.endsWith('.test.ts') && !name.includes('node_modules'))
     .map((name) => relative(root, join(here, name)))
-    .filter((name) => wanted.length === 0 || wanted.some((part) => name.includes(part)))
+    .filter(isWanted)
     .sort(),
 )
 
@@ -84,6 +102,13 @@ const needsOwnProcess = (file: string): boolean =>
  */
 const changesNetwork = (file: string): boolean => /realContainers|layCable/.test(sourceOf(file))
 
+const unexpectedSkips = (text: string, skipped: number): string[] => {
+  const expected = flags['expected-skips']
+  if (expected === undefined) return []
+  const reasons = text.match(/SKIPPED .*$/gm) ?? (skipped > 0 ? ['SKIPPED without a reason'] : [])
+  return reasons.filter((reason) => !new RegExp(expected).test(reason))
+}
+
 const runFile = async (file: string): Promise<Outcome> => {
   const isAlone = needsOwnProcess(file)
   const started = performance.now()
@@ -96,6 +121,10 @@ const runFile = async (file: string): Promise<Outcome> => {
   if (ranNothing || isLate || (code !== 0 && failed === 0)) failed += 1
   if (isLate) text += `\n${file}: not ended after ${LIMIT_MS / 1000} s, killed\n`
   if (ranNothing) text += `\n${file}: ran no test (is .run() missing?)\n`
+  for (const reason of unexpectedSkips(text, skipped)) {
+    failed += 1
+    text += `\nNot expected here: ${reason}\n`
+  }
   return { file, passed, failed, skipped, text, ms: performance.now() - started }
 }
 
@@ -108,7 +137,7 @@ const report = (o: Outcome) => {
   if (o.failed) console.log(withSourcePositions(o.text.trimEnd()))
 }
 
-await prepareMachine(files)
+if (flags.all || flags.system) await prepareMachine(files)
 const built = await buildAll()
 if (files.some((file) => file.startsWith('test/cli/'))) buildProgram()
 const workers = createWorkers({
@@ -152,6 +181,8 @@ const [passed, failed, skipped] = [
 // Again, because a long output is often read only from its end.
 for (const { file, text } of outcomes.filter((o) => o.failed))
   console.log(failuresIn(file, withSourcePositions(text)))
+if (words.length === 0 && !flags.all && !flags.system)
+  console.log('npm run test:all adds the browser suites, real daemons, the package and the manual.')
 const nothing = passed + failed + skipped === 0 ? 1 : 0
 console.log(`${passed} passed, ${failed + nothing} failed${skipped ? `, ${skipped} skipped` : ''}`)
 process.exit(failed + nothing ? 1 : 0)

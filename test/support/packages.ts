@@ -1,5 +1,5 @@
 /**
- * What the tests need beyond Node: installed from the distribution when we are root on a Debian,
+ * What `npm run test:all` needs beyond Node: installed from the distribution when we are root on a Debian,
  * else named together with the command that installs it.
  */
 import { spawnSync } from 'node:child_process'
@@ -9,15 +9,13 @@ import { systemClock } from '../../lib/base/clock.ts'
 import { errorText, toAppError } from '../../lib/base/errors.ts'
 import { createLog } from '../../lib/base/log.ts'
 import { CACHE, noContainers } from './containers.ts'
+import { BROWSES } from './sets.ts'
 
 /** A program, the Debian package that brings it, and the test files that need it. */
 type Need = { path: string; pack: string; wantedBy: RegExp; after?: string }
 
 /** Test files that boot the Debian system of the lab. */
 const BOOTS = /test\/(lib\/environments\/real|package)/
-
-/** Test files that may start Chromium. */
-export const BROWSES = /test\/(browser|views)\//
 
 const needs: Need[] = [
   { path: '/usr/bin/chromium', pack: 'chromium', wantedBy: BROWSES },
@@ -53,6 +51,7 @@ const needs: Need[] = [
     after: 'systemctl disable caddy',
   },
   { path: '/bin/ping', pack: 'iputils-ping', wantedBy: /test\/(sshd\/sandbox|lib\/checks\/run)/ },
+  { path: '/usr/bin/jq', pack: 'jq', wantedBy: /test\/lib\/safety\/languages/ },
   { path: '/usr/bin/curl', pack: 'curl', wantedBy: /test\/docs/ },
   // certutil, with which Chromium is told whom to trust.
   { path: '/usr/bin/certutil', pack: 'libnss3-tools', wantedBy: /test\/browser\/https/ },

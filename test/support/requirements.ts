@@ -3,14 +3,22 @@ import { existsSync } from 'node:fs'
 import { delimiter, join } from 'node:path'
 import { suite, type Test } from 'uvu'
 
-export const CHROMIUM = '/usr/bin/chromium'
+const find = (program: string): string | undefined => {
+  const folders = program.startsWith('/') ? [''] : (process.env.PATH ?? '').split(delimiter)
+  return folders.map((folder) => join(folder, program)).find((path) => existsSync(path))
+}
 
 /** Why a program or file, by its path or by its name in PATH, cannot be used; undefined if it is there. */
-export const missing = (program: string): string | undefined => {
-  const folders = program.startsWith('/') ? [''] : (process.env.PATH ?? '').split(delimiter)
-  const isThere = folders.some((folder) => existsSync(join(folder, program)))
-  return isThere ? undefined : `${program} is not installed`
-}
+export const missing = (program: string): string | undefined =>
+  find(program) ? undefined : `${program} is not installed`
+
+/** The variable CHROMIUM gives the path of another one. */
+export const CHROMIUM =
+  process.env.CHROMIUM ??
+  find('chromium') ??
+  find('chromium-browser') ??
+  find('google-chrome') ??
+  'chromium'
 
 /** Counts one test as skipped and says why. */
 export const skip = (tests: Pick<Test, 'skip'>, name: string, reason: string): void => {
