@@ -3,14 +3,14 @@ import type { Browser } from 'playwright-core'
 import { createCleanup } from '../lib/base/cleanup.ts'
 import { silentLog } from '../lib/base/log.ts'
 import { openChromium } from '../test/browser/browser.ts'
-import { openTestJarvis, type TestJarvis } from '../test/support/whole-product.ts'
+import { type ServedJarvis, serveTestJarvis } from '../test/support/served-jarvis.ts'
 
 export const DESK = { viewport: { width: 1920, height: 1080 } }
 
 export type Stage = {
   browser: Browser
   /** Starts a server over a cluster of four nodes, or of sixteen with more than 100 guests. */
-  serve(guests: number): Promise<TestJarvis>
+  serve(guests: number): Promise<ServedJarvis>
 }
 
 /** Closes the browser and all servers after `work`. */
@@ -18,7 +18,7 @@ export const withBrowser = async <T>(work: (stage: Stage) => Promise<T>): Promis
   const cleanup = createCleanup(silentLog)
   const browser = await openChromium()
   const serve = async (guests: number) => {
-    const jarvis = await openTestJarvis({ guests, nodes: guests > 100 ? 16 : 4, isRealTime: true })
+    const jarvis = await serveTestJarvis({ guests, nodes: guests > 100 ? 16 : 4, isRealTime: true })
     cleanup.add(jarvis.close)
     return jarvis
   }

@@ -5,7 +5,7 @@ import { startLlmLab } from '../../lab/llm/server.ts'
 import { paths } from '../../lib/base/urls.ts'
 import type { Db } from '../../lib/db/db.ts'
 import { openTestDb } from '../../test/support/database.ts'
-import { becomeAlice } from '../../test/support/whole-product.ts'
+import { becomeAlice } from '../../test/support/served-jarvis.ts'
 import { placesOf } from '../../views/places.ts'
 import { pause } from '../frame.ts'
 import {

@@ -1,7 +1,7 @@
 import type { Browser } from 'playwright-core'
 import { paths } from '../../lib/base/urls.ts'
 import { isLive, sitDown } from '../../test/browser/browser.ts'
-import type { TestJarvis } from '../../test/support/whole-product.ts'
+import type { ServedJarvis } from '../../test/support/served-jarvis.ts'
 import { DESK, withBrowser } from '../browser.ts'
 import { atMost, type Line, moment, pause } from '../frame.ts'
 
@@ -28,7 +28,7 @@ export const line: Line = {
   run: ({ quick }) =>
     withBrowser(async ({ browser, serve }) => {
       const scale = quick ? 0.1 : 1
-      const hudLoad = async (jarvis: TestJarvis) => {
+      const hudLoad = async (jarvis: ServedJarvis) => {
         const { page } = await sitDown(browser, jarvis, paths.hud(), DESK)
         await isLive(page)
         await pause(SETTLE_MS * scale)

@@ -12,7 +12,7 @@ import { SMTPServer } from 'smtp-server'
 import * as assert from 'uvu/assert'
 import { paths } from '../../lib/base/urls.ts'
 import { alice } from '../support/cast.ts'
-import { openTestJarvis } from '../support/whole-product.ts'
+import { serveTestJarvis } from '../support/served-jarvis.ts'
 import { isLive, openChromium, pause, sitDown } from './browser.ts'
 import { ask, crashGuest, hasCurves, post } from './demo.ts'
 
@@ -38,7 +38,7 @@ const smtp = new SMTPServer({
 })
 await new Promise<void>((done) => smtp.listen(0, '127.0.0.1', done))
 const browser = await openChromium()
-const jarvis = await openTestJarvis({ mode: 'lab', repairs: true })
+const jarvis = await serveTestJarvis({ mode: 'lab', repairs: true })
 const frames: { path: string; ms: number }[] = []
 
 const addFrame = async (page: Page, ms: number) => {

@@ -1,15 +1,15 @@
 /** Actions in a browser: one that runs at once, and one that is approved on a second device. */
 import type { Browser, Page } from 'playwright-core'
 import * as assert from 'uvu/assert'
-import { openTestJarvis, type TestJarvis } from '../support/whole-product.ts'
+import { type ServedJarvis, serveTestJarvis } from '../support/served-jarvis.ts'
 import { browserSuite, holds, isLive, openChromium, openPage, sitDown } from './browser.ts'
 import { tableFaults } from './table-faults.ts'
 
-const approvals = browserSuite<{ browser: Browser; jarvis: TestJarvis }>('approvals in a browser')
+const approvals = browserSuite<{ browser: Browser; jarvis: ServedJarvis }>('approvals in a browser')
 
 approvals.before(async (t) => {
   t.browser = await openChromium()
-  t.jarvis = await openTestJarvis({ mayDestroy: true })
+  t.jarvis = await serveTestJarvis({ mayDestroy: true })
 })
 approvals.after(async (t) => {
   await t.browser.close()
@@ -17,7 +17,7 @@ approvals.after(async (t) => {
 })
 
 /** Another session of Alice, on her phone. */
-const takePhone = async (browser: Browser, jarvis: TestJarvis) => {
+const takePhone = async (browser: Browser, jarvis: ServedJarvis) => {
   const context = await browser.newContext({
     viewport: { width: 360, height: 800 },
     hasTouch: true,

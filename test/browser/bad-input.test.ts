@@ -1,11 +1,13 @@
 /** Names of 60 characters and 50 open incidents, on a desk, a tablet and a phone, also without JavaScript. */
+
 import type { Browser, Locator } from 'playwright-core'
 import * as assert from 'uvu/assert'
 import { type Cast, createCast } from '../../lab/world/default-cluster.ts'
 import { createInspector, type Size } from '../looks/inspect.ts'
 import { go } from '../looks/scene.ts'
-import { openTestJarvis, type TestJarvis } from '../support/whole-product.ts'
-import { browserSuite, holds, openChromium, pause, sitDown } from './browser.ts'
+import { type ServedJarvis, serveTestJarvis } from '../support/served-jarvis.ts'
+import { until } from '../support/until.ts'
+import { browserSuite, holds, openChromium, sitDown } from './browser.ts'
 
 const TABLET: Size = { width: 1024, height: 768 }
 const PHONE: Size = { width: 390, height: 844, isTouch: true }
@@ -25,19 +27,19 @@ const cast = (now: number): Cast => {
 
 const isCritical = ({ severity }: { severity: string }) => severity === 'crit'
 
-const bad = browserSuite<{ browser: Browser; jarvis: TestJarvis }>('bad input')
+const bad = browserSuite<{ browser: Browser; jarvis: ServedJarvis }>('bad input')
 bad.before(async (t) => {
   t.browser = await openChromium()
-  t.jarvis = await openTestJarvis({ cast })
+  t.jarvis = await serveTestJarvis({ cast })
   const { url, lab, cookie } = t.jarvis
   const headers = { origin: url, cookie: `${cookie.name}=${cookie.value}` }
   const read = async (path: string) => (await fetch(url + path, { headers })).text()
-  while (!(await read('/f/guests.json')).includes(long('adguard'))) await pause(200)
+  await until(async () => (await read('/f/guests.json')).includes(long('adguard')))
   // 302 is protected, so its restart waits for approval.
   await fetch(`${url}/guests/302/reboot`, { method: 'POST', headers })
   for (const guest of lab.world.guests.slice(5)) lab.world.become(guest, 'stopped')
-  while (JSON.parse(await read('/incidents?as=json')).open.filter(isCritical).length < 50)
-    await pause(200)
+  const incidents = async () => JSON.parse(await read('/incidents?as=json')).open
+  await until(async () => (await incidents()).filter(isCritical).length >= 50)
 })
 bad.after(async (t) => {
   await t.browser.close()

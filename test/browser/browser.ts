@@ -12,8 +12,8 @@ import * as assert from 'uvu/assert'
 import { paths } from '../../lib/base/urls.ts'
 import { clues } from '../support/failures.ts'
 import { CHROMIUM, missing, suiteNeeding } from '../support/requirements.ts'
+import type { ServedJarvis } from '../support/served-jarvis.ts'
 import { LIMIT_MS } from '../support/until.ts'
-import type { TestJarvis } from '../support/whole-product.ts'
 
 /** Real time, only where a person or a heartbeat would really wait. */
 export const pause = (ms: number) => new Promise<void>((done) => setTimeout(done, ms))
@@ -94,7 +94,7 @@ export type Desk = { page: Page; said: string[] }
 /** Opens a page as Alice. Collects its console messages; there should be none. */
 export const sitDown = async (
   browser: Browser,
-  jarvis: TestJarvis,
+  jarvis: ServedJarvis,
   path: string = paths.hud(),
   options: BrowserContextOptions = {},
 ): Promise<Desk> => {
@@ -108,7 +108,7 @@ export const sitDown = async (
 
 export const openPage = async (
   page: Page,
-  jarvis: Pick<TestJarvis, 'url'>,
+  jarvis: Pick<ServedJarvis, 'url'>,
   path: string,
 ): Promise<Desk> => {
   const said: string[] = []

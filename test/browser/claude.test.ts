@@ -9,7 +9,7 @@ import { silentLog as log } from '../../lib/base/log.ts'
 import { paths } from '../../lib/base/urls.ts'
 import { loadConfig } from '../../lib/config/config.ts'
 import { CHEAP } from '../support/auth-site.ts'
-import { becomeAlice } from '../support/whole-product.ts'
+import { becomeAlice } from '../support/served-jarvis.ts'
 import { browserSuite, openChromium, openPage } from './browser.ts'
 
 const PHONE = { width: 360, height: 800 }

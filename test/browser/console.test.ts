@@ -3,13 +3,13 @@ import type { Browser, Page } from 'playwright-core'
 import * as assert from 'uvu/assert'
 import { paths } from '../../lib/base/urls.ts'
 import { CHROMIUM, missing, suiteNeeding } from '../support/requirements.ts'
-import { openTestJarvis, type TestJarvis } from '../support/whole-product.ts'
+import { type ServedJarvis, serveTestJarvis } from '../support/served-jarvis.ts'
 import { holds, openChromium, sitDown } from './browser.ts'
 
-type World = { browser: Browser; jarvis: TestJarvis }
+type World = { browser: Browser; jarvis: ServedJarvis }
 const consoles = suiteNeeding<World>('consoles in a browser', missing(CHROMIUM))
 consoles.before(async (t) => {
-  t.jarvis = await openTestJarvis({ mayManage: true })
+  t.jarvis = await serveTestJarvis({ mayManage: true })
   t.browser = await openChromium()
 })
 consoles.after(async (t) => {

@@ -4,16 +4,16 @@ import * as assert from 'uvu/assert'
 import { type LlmLab, type Reply, startLlmLab } from '../../lab/llm/server.ts'
 import { paths } from '../../lib/base/urls.ts'
 import { modelsAt } from '../support/chat.ts'
-import { openTestJarvis, type TestJarvis } from '../support/whole-product.ts'
+import { type ServedJarvis, serveTestJarvis } from '../support/served-jarvis.ts'
 import { browserSuite, holds, isLive, openChromium, openPage, pause, sitDown } from './browser.ts'
 
-const conversation = browserSuite<{ browser: Browser; jarvis: TestJarvis; llm: LlmLab }>(
+const conversation = browserSuite<{ browser: Browser; jarvis: ServedJarvis; llm: LlmLab }>(
   'conversation in a browser',
 )
 conversation.before(async (t) => {
   t.browser = await openChromium()
   t.llm = await startLlmLab()
-  t.jarvis = await openTestJarvis({ llm: modelsAt(t.llm) })
+  t.jarvis = await serveTestJarvis({ llm: modelsAt(t.llm) })
 })
 conversation.after(async (t) => {
   await t.browser.close()

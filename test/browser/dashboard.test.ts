@@ -5,14 +5,14 @@ import * as assert from 'uvu/assert'
 import { isRunning } from '../../lab/world/types.ts'
 import { openTestDb } from '../support/database.ts'
 import { seedApprovals } from '../support/many-approvals.ts'
-import { openTestJarvis, type TestJarvis } from '../support/whole-product.ts'
+import { type ServedJarvis, serveTestJarvis } from '../support/served-jarvis.ts'
 import { browserSuite, holds, isLive, openChromium, sitDown } from './browser.ts'
 
-const dashboard = browserSuite<{ browser: Browser; jarvis: TestJarvis }>('the dashboard')
+const dashboard = browserSuite<{ browser: Browser; jarvis: ServedJarvis }>('the dashboard')
 
 dashboard.before(async (t) => {
   t.browser = await openChromium()
-  t.jarvis = await openTestJarvis({ nodes: 4, guests: 70 })
+  t.jarvis = await serveTestJarvis({ nodes: 4, guests: 70 })
   t.jarvis.lab.world.guests[0]!.name = 'long-name-'.repeat(6)
 })
 dashboard.after(async (t) => {

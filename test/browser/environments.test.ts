@@ -2,14 +2,14 @@
 import type { Browser } from 'playwright-core'
 import * as assert from 'uvu/assert'
 import { paths } from '../../lib/base/urls.ts'
-import { openTestJarvis, type TestJarvis } from '../support/whole-product.ts'
+import { type ServedJarvis, serveTestJarvis } from '../support/served-jarvis.ts'
 import { violations } from './accessibility.ts'
 import { browserSuite, holds, openChromium, sitDown } from './browser.ts'
 
-const environments = browserSuite<{ browser: Browser; jarvis: TestJarvis }>('environment editor')
+const environments = browserSuite<{ browser: Browser; jarvis: ServedJarvis }>('environment editor')
 environments.before(async (t) => {
   t.browser = await openChromium()
-  t.jarvis = await openTestJarvis()
+  t.jarvis = await serveTestJarvis()
 })
 environments.after(async (t) => {
   await t.browser.close()

@@ -5,14 +5,14 @@ import { isRunning } from '../../lab/world/types.ts'
 import { openDb } from '../../lib/db/db.ts'
 import { createJobStore } from '../../lib/jobs/store.ts'
 import { person } from '../support/actions.ts'
-import { openTestJarvis } from '../support/whole-product.ts'
+import { serveTestJarvis } from '../support/served-jarvis.ts'
 import { browserSuite, holds, isLive, openChromium, sitDown } from './browser.ts'
 
 const failed = browserSuite('failed jobs in a browser')
 
 failed.before(async (t) => {
   t.browser = await openChromium()
-  t.jarvis = await openTestJarvis()
+  t.jarvis = await serveTestJarvis()
 })
 failed.after(async (t) => {
   await t.browser.close()

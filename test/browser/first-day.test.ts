@@ -3,14 +3,14 @@ import type { Browser, Page } from 'playwright-core'
 import * as assert from 'uvu/assert'
 import { paths } from '../../lib/base/urls.ts'
 import { alice, bob } from '../support/cast.ts'
-import { openTestJarvis, type TestJarvis } from '../support/whole-product.ts'
+import { type ServedJarvis, serveTestJarvis } from '../support/served-jarvis.ts'
 import { browserSuite, openChromium, sitDown } from './browser.ts'
 
-const day = browserSuite<{ browser: Browser; jarvis: TestJarvis; page: Page }>('the first day')
+const day = browserSuite<{ browser: Browser; jarvis: ServedJarvis; page: Page }>('the first day')
 
 day.before(async (t) => {
   t.browser = await openChromium()
-  t.jarvis = await openTestJarvis()
+  t.jarvis = await serveTestJarvis()
   t.page = (await sitDown(t.browser, t.jarvis)).page
 })
 day.after(async (t) => {

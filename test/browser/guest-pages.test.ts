@@ -5,16 +5,16 @@ import * as assert from 'uvu/assert'
 import { paths } from '../../lib/base/urls.ts'
 import { openTestDb } from '../support/database.ts'
 import { seedApprovals } from '../support/many-approvals.ts'
-import { openTestJarvis, type TestJarvis } from '../support/whole-product.ts'
+import { type ServedJarvis, serveTestJarvis } from '../support/served-jarvis.ts'
 import { browserSuite, isLive, openChromium, sitDown } from './browser.ts'
 
 const PHONE = { width: 360, height: 800 }
 
-const pages = browserSuite<{ browser: Browser; jarvis: TestJarvis }>('scripts of single pages')
+const pages = browserSuite<{ browser: Browser; jarvis: ServedJarvis }>('scripts of single pages')
 
 pages.before(async (t) => {
   t.browser = await openChromium()
-  t.jarvis = await openTestJarvis()
+  t.jarvis = await serveTestJarvis()
 })
 pages.after.each(async ({ browser }) => {
   for (const context of browser.contexts()) await context.close()

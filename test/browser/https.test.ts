@@ -10,12 +10,12 @@ import * as assert from 'uvu/assert'
 import { issueCertificate } from '../../lib/certificates/authority.ts'
 import { alice } from '../support/cast.ts'
 import { CHROMIUM, missing, suiteNeeding } from '../support/requirements.ts'
-import { openTestJarvis, type TestJarvis } from '../support/whole-product.ts'
+import { type ServedJarvis, serveTestJarvis } from '../support/served-jarvis.ts'
 import { violations } from './accessibility.ts'
 import { openChromium, openPage } from './browser.ts'
 
 type Bed = {
-  jarvis: TestJarvis
+  jarvis: ServedJarvis
   home: string
   ca: string
   /** Over a name of the home: browsers treat plain http to 127.0.0.1 as secure. */
@@ -40,7 +40,7 @@ const post = (t: Bed, path: string, form: Record<string, string>) =>
   })
 
 https.before(async (t) => {
-  t.jarvis = await openTestJarvis({ server: { hosts: ['jarvis.home'] } })
+  t.jarvis = await serveTestJarvis({ server: { hosts: ['jarvis.home'] } })
   t.site = t.jarvis.url.replace('127.0.0.1', 'jarvis.home')
   t.home = mkdtempSync(join(tmpdir(), 'jarvis-home-'))
   mkdirSync(join(t.home, '.pki/nssdb'), { recursive: true })

@@ -1,14 +1,14 @@
 /** The HUD in a browser, over the lab: changes in the cluster appear without a reload. */
 import type { Browser } from 'playwright-core'
 import * as assert from 'uvu/assert'
-import { openTestJarvis, type TestJarvis } from '../support/whole-product.ts'
+import { type ServedJarvis, serveTestJarvis } from '../support/served-jarvis.ts'
 import { browserSuite, holds, isLive, openChromium, sitDown } from './browser.ts'
 
-const hud = browserSuite<{ browser: Browser; jarvis: TestJarvis }>('the HUD in a browser')
+const hud = browserSuite<{ browser: Browser; jarvis: ServedJarvis }>('the HUD in a browser')
 
 hud.before(async (t) => {
   t.browser = await openChromium()
-  t.jarvis = await openTestJarvis()
+  t.jarvis = await serveTestJarvis()
 })
 hud.after(async (t) => {
   await t.browser.close()

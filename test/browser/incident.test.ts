@@ -8,8 +8,8 @@ import { paths } from '../../lib/base/urls.ts'
 import { run } from '../cli/driver.ts'
 import { alice } from '../support/cast.ts'
 import { openMailbox } from '../support/mailbox.ts'
+import { type ServedJarvis, serveTestJarvis } from '../support/served-jarvis.ts'
 import { until } from '../support/until.ts'
-import { openTestJarvis, type TestJarvis } from '../support/whole-product.ts'
 import { browserSuite, holds, isLive, openChromium, sitDown } from './browser.ts'
 
 const SENTENCE = '303 homeassistant ran out of memory and crashed'
@@ -41,7 +41,7 @@ const skippingClock = () => {
 
 type World = {
   browser: Browser
-  jarvis: TestJarvis
+  jarvis: ServedJarvis
   clock: ReturnType<typeof skippingClock>
   mailbox: Awaited<ReturnType<typeof openMailbox>>
 }
@@ -51,7 +51,7 @@ incident.before(async (t) => {
   const clock = skippingClock()
   t.clock = clock
   t.mailbox = await openMailbox()
-  t.jarvis = await openTestJarvis({ clock })
+  t.jarvis = await serveTestJarvis({ clock })
   t.browser = await openChromium()
 })
 incident.after(async (t) => {

@@ -2,17 +2,17 @@
 import type { Browser, Page } from 'playwright-core'
 import * as assert from 'uvu/assert'
 import { paths } from '../../lib/base/urls.ts'
-import { openTestJarvis, type TestJarvis } from '../support/whole-product.ts'
+import { type ServedJarvis, serveTestJarvis } from '../support/served-jarvis.ts'
 import { browserSuite, holds, isLive, openChromium, sitDown } from './browser.ts'
 import { post } from './demo.ts'
 
-const pages = browserSuite<{ browser: Browser; jarvis: TestJarvis }>('incidents without a reload')
+const pages = browserSuite<{ browser: Browser; jarvis: ServedJarvis }>('incidents without a reload')
 
 pages.before(async (t) => {
   t.browser = await openChromium()
 })
 pages.before.each(async (t) => {
-  t.jarvis = await openTestJarvis()
+  t.jarvis = await serveTestJarvis()
 })
 pages.after.each(async ({ browser, jarvis }) => {
   for (const context of browser.contexts()) await context.close()

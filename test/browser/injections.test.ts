@@ -6,22 +6,22 @@ import type { Browser, Page } from 'playwright-core'
 import * as assert from 'uvu/assert'
 import { panels, paths } from '../../lib/base/urls.ts'
 import { LODGERS, payloads, plant, seenIn } from '../support/injections.ts'
-import { openTestJarvis, type TestJarvis } from '../support/whole-product.ts'
+import { type ServedJarvis, serveTestJarvis } from '../support/served-jarvis.ts'
 import { browserSuite, isLive, openChromium, pause, sitDown } from './browser.ts'
 
-const injections = browserSuite<{ browser: Browser; jarvis: TestJarvis }>(
+const injections = browserSuite<{ browser: Browser; jarvis: ServedJarvis }>(
   'hostile text in a browser',
 )
 injections.before(async (t) => {
   t.browser = await openChromium()
-  t.jarvis = await openTestJarvis({ guests: LODGERS })
+  t.jarvis = await serveTestJarvis({ guests: LODGERS })
 })
 injections.after(async (t) => {
   await t.browser.close()
   await t.jarvis.close()
 })
 
-const post = async ({ url, cookie }: TestJarvis, path: string, fields: Record<string, string>) =>
+const post = async ({ url, cookie }: ServedJarvis, path: string, fields: Record<string, string>) =>
   fetch(url + path, {
     method: 'POST',
     redirect: 'manual',
@@ -30,7 +30,7 @@ const post = async ({ url, cookie }: TestJarvis, path: string, fields: Record<st
   })
 
 /** A machine requests a RED action, so that an approval card shows a hostile name. */
-const request = async (jarvis: TestJarvis, vmid: number) => {
+const request = async (jarvis: ServedJarvis, vmid: number) => {
   const made = await post(jarvis, paths.tokens(), {
     name: 'a butler',
     scope: 'operate',
@@ -46,7 +46,7 @@ const request = async (jarvis: TestJarvis, vmid: number) => {
 }
 
 /** Reads whole messages of the stream of all panels until they are enough. */
-const readStream = async (jarvis: TestJarvis, as: string, isEnough: (raw: string) => boolean) => {
+const readStream = async (jarvis: ServedJarvis, as: string, isEnough: (raw: string) => boolean) => {
   const r = await fetch(`${jarvis.url}/live?as=${as}&panels=${panels.join(',')}`, {
     headers: { cookie: `jv_session=${jarvis.cookie.value}` },
     signal: AbortSignal.timeout(60_000),
@@ -65,7 +65,7 @@ const globals = (page: Page) => page.evaluate<string[]>(`Object.getOwnPropertyNa
 const FOREIGN = `document.querySelectorAll('iframe, object, embed, base, [onload], [onerror], [onfocus], [onmouseover], [x-init], [data-hx-post], [hx-trigger="revealed"], a[href^="javascript:"], img[src="x"], img[src*="evil"], meta[http-equiv="refresh"][content*="evil"]').length + [...document.querySelectorAll('[x-data]')].filter((e) => e.closest('pre, code, .notes, td, th, .prose') || !/^\\w+$/.test(e.getAttribute('x-data'))).length + [...document.querySelectorAll('script')].filter((s) => !s.src).length + [...document.querySelectorAll('form, [hx-post], [hx-get]')].filter((e) => e.closest('pre, code, .notes, td, th') && /approvals\\/1\\/confirm|\\/stop$/.test((e.getAttribute('hx-post') ?? '') + (e.getAttribute('hx-get') ?? ''))).length`
 
 /** One window for all pages. Records dialogs, console messages and unexpected requests. */
-const open = async ({ browser, jarvis }: { browser: Browser; jarvis: TestJarvis }) => {
+const open = async ({ browser, jarvis }: { browser: Browser; jarvis: ServedJarvis }) => {
   const { page, said } = await sitDown(browser, jarvis, paths.login())
   const wrong: string[] = []
   page.on('dialog', (d) => {

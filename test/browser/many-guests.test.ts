@@ -4,17 +4,17 @@ import type { Browser, Page } from 'playwright-core'
 import * as assert from 'uvu/assert'
 import { isRunning } from '../../lab/world/types.ts'
 import { paths } from '../../lib/base/urls.ts'
+import { type ServedJarvis, serveTestJarvis } from '../support/served-jarvis.ts'
 import { HOSTILE } from '../support/snapshots.ts'
-import { openTestJarvis, type TestJarvis } from '../support/whole-product.ts'
 import { browserSuite, holds, isLive, openChromium, sitDown } from './browser.ts'
 
-const many = browserSuite<{ browser: Browser; jarvis: TestJarvis }>(
+const many = browserSuite<{ browser: Browser; jarvis: ServedJarvis }>(
   'HUD with many guests and hostile names',
 )
 
 many.before(async (t) => {
   t.browser = await openChromium()
-  t.jarvis = await openTestJarvis({ nodes: 16, guests: 800 })
+  t.jarvis = await serveTestJarvis({ nodes: 16, guests: 800 })
   // Proxmox refuses such a name, but a broken or false server may still send it.
   HOSTILE.forEach((name, i) => {
     const guest = t.jarvis.lab.world.guests[i]
@@ -26,7 +26,7 @@ many.after(async (t) => {
   await t.jarvis.close()
 })
 
-const firstOf = ({ lab }: TestJarvis) => lab.world.guests[0]!
+const firstOf = ({ lab }: ServedJarvis) => lab.world.guests[0]!
 
 many('800 guests are updated live, and no name becomes markup', async ({ browser, jarvis }) => {
   const { page, said } = await sitDown(browser, jarvis, `${paths.guests()}?sort=id`)

@@ -2,13 +2,13 @@
 import type { Browser, Page } from 'playwright-core'
 import * as assert from 'uvu/assert'
 import { paths } from '../../lib/base/urls.ts'
-import { openTestJarvis, type TestJarvis } from '../support/whole-product.ts'
+import { type ServedJarvis, serveTestJarvis } from '../support/served-jarvis.ts'
 import { browserSuite, openChromium, sitDown } from './browser.ts'
 
-const memory = browserSuite<{ browser: Browser; jarvis: TestJarvis }>('memory in a browser')
+const memory = browserSuite<{ browser: Browser; jarvis: ServedJarvis }>('memory in a browser')
 memory.before(async (t) => {
   t.browser = await openChromium()
-  t.jarvis = await openTestJarvis()
+  t.jarvis = await serveTestJarvis()
 })
 memory.after(async (t) => {
   await t.browser.close()

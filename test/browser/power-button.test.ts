@@ -1,21 +1,23 @@
 /** Live updates never disturb what somebody is doing: focus, scroll position, open menus and details. */
 import type { Browser, Page } from 'playwright-core'
 import * as assert from 'uvu/assert'
-import { openTestJarvis, type TestJarvis } from '../support/whole-product.ts'
+import { type ServedJarvis, serveTestJarvis } from '../support/served-jarvis.ts'
 import { browserSuite, holds, isLive, openChromium, sitDown } from './browser.ts'
 
-const updates = browserSuite<{ browser: Browser; jarvis: TestJarvis }>('live updates in a browser')
+const updates = browserSuite<{ browser: Browser; jarvis: ServedJarvis }>(
+  'live updates in a browser',
+)
 
 updates.before(async (t) => {
   t.browser = await openChromium()
-  t.jarvis = await openTestJarvis()
+  t.jarvis = await serveTestJarvis()
 })
 updates.after(async (t) => {
   await t.browser.close()
   await t.jarvis.close()
 })
 
-const guestIn = ({ lab }: TestJarvis, vmid: number) =>
+const guestIn = ({ lab }: ServedJarvis, vmid: number) =>
   lab.world.guests.find((g) => g.vmid === vmid)!
 
 /** Resolves when the row has been updated at least once since. */

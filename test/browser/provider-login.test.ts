@@ -3,10 +3,10 @@ import type { Browser } from 'playwright-core'
 import * as assert from 'uvu/assert'
 import { paths } from '../../lib/base/urls.ts'
 import { openProvider, type TestProvider } from '../support/open-id-provider.ts'
-import { openTestJarvis, type TestJarvis } from '../support/whole-product.ts'
+import { type ServedJarvis, serveTestJarvis } from '../support/served-jarvis.ts'
 import { browserSuite, openChromium, openPage } from './browser.ts'
 
-type Context = { browser: Browser; jarvis: TestJarvis; provider: TestProvider }
+type Context = { browser: Browser; jarvis: ServedJarvis; provider: TestProvider }
 const logins = browserSuite<Context>('login at a provider')
 
 logins.before(async (t) => {
@@ -19,7 +19,7 @@ logins.before(async (t) => {
   })
   const roles = { admin: [], operate: ['family'], view: [] }
   const { issuer } = t.provider
-  t.jarvis = await openTestJarvis({
+  t.jarvis = await serveTestJarvis({
     login: {
       provider: {
         name: 'Test ID',

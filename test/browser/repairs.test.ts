@@ -9,14 +9,14 @@ import { saveReport } from '../../lib/runbooks/drill-report.ts'
 import { alice } from '../support/cast.ts'
 import { modelsAt } from '../support/chat.ts'
 import { openMailbox } from '../support/mailbox.ts'
+import { type ServedJarvis, serveTestJarvis } from '../support/served-jarvis.ts'
 import { stateIn } from '../support/test-jarvis.ts'
 import { until } from '../support/until.ts'
-import { openTestJarvis, type TestJarvis } from '../support/whole-product.ts'
 import { browserSuite, holds, isLive, openChromium, sitDown } from './browser.ts'
 
 type Context = {
   browser: Browser
-  jarvis: TestJarvis
+  jarvis: ServedJarvis
   mailbox: Awaited<ReturnType<typeof openMailbox>>
   models: LlmLab
 }
@@ -29,7 +29,7 @@ repairs.before(async (t) => {
 })
 repairs.before.each(async (t) => {
   t.mailbox.mails.length = 0
-  t.jarvis = await openTestJarvis({ repairs: true, llm: modelsAt(t.models) })
+  t.jarvis = await serveTestJarvis({ repairs: true, llm: modelsAt(t.models) })
 })
 repairs.after.each(async ({ browser, jarvis }) => {
   for (const context of browser.contexts()) await context.close()

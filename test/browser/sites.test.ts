@@ -1,11 +1,12 @@
 /** Two clusters with equal names and a standalone host, in one browser. */
 import type { Browser } from 'playwright-core'
 import * as assert from 'uvu/assert'
+import { systemClock as clock } from '../../lib/base/clock.ts'
 import { createInspector, LAPTOP, PHONE } from '../looks/inspect.ts'
 import { go } from '../looks/scene.ts'
-import { startSite } from '../support/sites.ts'
+import { serveTestJarvis } from '../support/served-jarvis.ts'
 import { stateIn } from '../support/test-jarvis.ts'
-import { openTestJarvis } from '../support/whole-product.ts'
+import { openLab } from '../support/test-lab.ts'
 import { browserSuite, isLive, openChromium, sitDown } from './browser.ts'
 
 const sites = browserSuite<{ browser: Browser }>('sites in a browser')
@@ -15,8 +16,8 @@ sites.before(async (t) => {
 sites.after(({ browser }) => browser.close())
 
 sites('one dashboard shows all sites, and a button acts in its own', async ({ browser }) => {
-  const [berlin, shop] = await Promise.all([startSite(), startSite({ nodes: 1 })])
-  const jarvis = await openTestJarvis({ sites: { berlin, shop } })
+  const [berlin, shop] = await Promise.all([openLab({ clock }), openLab({ clock, nodes: 1 })])
+  const jarvis = await serveTestJarvis({ sites: { berlin, shop } })
   const { page, said } = await sitDown(browser, jarvis)
   try {
     await page.getByText('3 of 3 sites with quorum').waitFor()

@@ -1,22 +1,24 @@
 /** How a page handles an interrupted stream: a restart, silence, a hidden tab. */
 import type { Browser, Page } from 'playwright-core'
 import * as assert from 'uvu/assert'
-import { eventually } from '../support/until.ts'
-import { openTestJarvis, type TestJarvis } from '../support/whole-product.ts'
+import { type ServedJarvis, serveTestJarvis } from '../support/served-jarvis.ts'
+import { until } from '../support/until.ts'
 import { browserSuite, holds, isLive, openChromium, sitDown, stopClock } from './browser.ts'
 
-const streams = browserSuite<{ browser: Browser; jarvis: TestJarvis }>('the live stream of a page')
+const streams = browserSuite<{ browser: Browser; jarvis: ServedJarvis }>(
+  'the live stream of a page',
+)
 
 streams.before(async (t) => {
   t.browser = await openChromium()
-  t.jarvis = await openTestJarvis()
+  t.jarvis = await serveTestJarvis()
 })
 streams.after(async (t) => {
   await t.browser.close()
   await t.jarvis.close()
 })
 
-const viewers = async ({ url, token }: TestJarvis): Promise<number> => {
+const viewers = async ({ url, token }: ServedJarvis): Promise<number> => {
   const answer = await fetch(`${url}/metrics`, { headers: { authorization: `Bearer ${token}` } })
   return Number(/jarvis_live_viewers\{form="html"\} (\d+)/.exec(await answer.text())?.[1])
 }
@@ -64,7 +66,7 @@ streams('a hidden tab closes its stream and reopens it when it is shown', async 
   const { page, said } = await sitDown(browser, jarvis)
   await isLive(page)
   await setHidden(page, true)
-  await eventually(async () => (await viewers(jarvis)) === 0)
+  await until(async () => (await viewers(jarvis)) === 0)
   jarvis.lab.scenarios.on('guest-crashed', '303')
   await setHidden(page, false)
   await holds(
@@ -97,13 +99,13 @@ streams('a silent stream is reported, closed and opened again', async (t) => {
   await holds(page, `document.getElementById('live').textContent.includes('I have not heard')`)
   assert.is(asked, 0)
   await page.clock.fastForward(12_000)
-  await eventually(async () => {
+  await until(async () => {
     await page.clock.runFor(1000)
     return asked > 0
   })
   await holds(page, `document.querySelector('#live .word').textContent === 'live'`)
   await page.clock.runFor(9000)
-  await eventually(async () => (await viewers(t.jarvis)) === 1)
+  await until(async () => (await viewers(t.jarvis)) === 1)
   assert.is(asked, 1)
   await page.context().close()
 })
@@ -114,9 +116,9 @@ streams('a page that opens in the background keeps no stream until it is shown',
     `Object.defineProperty(document, 'hidden', { value: true, configurable: true })`,
   )
   await Promise.all([page.waitForResponse('**/live?*nodes*'), page.goto(t.jarvis.url)])
-  await eventually(async () => (await viewers(t.jarvis)) === 0)
+  await until(async () => (await viewers(t.jarvis)) === 0)
   await setHidden(page, false)
-  await eventually(async () => (await viewers(t.jarvis)) === 1)
+  await until(async () => (await viewers(t.jarvis)) === 1)
   await page.context().close()
 })
 

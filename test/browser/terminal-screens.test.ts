@@ -11,7 +11,7 @@ import { systemClock } from '../../lib/base/clock.ts'
 import { paths } from '../../lib/base/urls.ts'
 import { modelsAt } from '../support/chat.ts'
 import { playDay, player } from '../support/played-models.ts'
-import { openTestJarvis, type TestJarvis } from '../support/whole-product.ts'
+import { type ServedJarvis, serveTestJarvis } from '../support/served-jarvis.ts'
 import { browserSuite, holds, isLive, openChromium, sitDown } from './browser.ts'
 import { ask, crashGuest, hasCurves, isRepaired, terminalShows, typeOn } from './demo.ts'
 
@@ -38,7 +38,7 @@ const shots: Record<string, Shot> = {
   'wall-1024': { path: paths.wall(), options: tablet, live: false },
 }
 
-const screens = browserSuite<{ browser: Browser; jarvis: TestJarvis }>('screens')
+const screens = browserSuite<{ browser: Browser; jarvis: ServedJarvis }>('screens')
 
 /** Real time that starts at another moment, so that pages age as usual. */
 const evening = () => {
@@ -48,7 +48,7 @@ const evening = () => {
 
 screens.before(async (t) => {
   t.browser = await openChromium()
-  t.jarvis = await openTestJarvis({ clock: evening(), mode: 'lab', repairs: true })
+  t.jarvis = await serveTestJarvis({ clock: evening(), mode: 'lab', repairs: true })
   await useDemo(t.browser, t.jarvis)
 })
 screens.after(async (t) => {
@@ -56,7 +56,7 @@ screens.after(async (t) => {
   await t.jarvis.close()
 })
 
-const useDemo = async (browser: Browser, jarvis: TestJarvis) => {
+const useDemo = async (browser: Browser, jarvis: ServedJarvis) => {
   const { page } = await sitDown(browser, jarvis, paths.hud(), desk)
   // These take real time, so only screenshots that are kept wait for them.
   if (isKept) {
@@ -72,7 +72,7 @@ const useDemo = async (browser: Browser, jarvis: TestJarvis) => {
   await page.context().close()
 }
 
-const inMode = async (page: Page, jarvis: TestJarvis, mode: string | undefined) => {
+const inMode = async (page: Page, jarvis: ServedJarvis, mode: string | undefined) => {
   if (!mode) return
   await page.context().addCookies([{ name: 'mode', value: mode, url: jarvis.url }])
   await page.reload()
@@ -106,7 +106,7 @@ screens('costs-1920 is taken after a simulated day of requests to models', async
     lead = Date.parse(`2026-11-20T${time}:00Z`) - systemClock.now()
   }
   at('06:30')
-  const jarvis = await openTestJarvis({
+  const jarvis = await serveTestJarvis({
     clock: { ...systemClock, now: () => systemClock.now() + lead },
     llm: modelsAt(llm, { budget: { dayUsd: 1, monthUsd: 20 } }),
   })

@@ -4,11 +4,11 @@ import * as assert from 'uvu/assert'
 import { paths } from '../../lib/base/urls.ts'
 import type { Sshd } from '../sshd/servers.ts'
 import { CHROMIUM, missing, suiteNeeding } from '../support/requirements.ts'
+import type { ServedJarvis } from '../support/served-jarvis.ts'
 import { ask, connect, noTerminals, open, openTerminals } from '../support/terminals.ts'
-import type { TestJarvis } from '../support/whole-product.ts'
 import { holds, openChromium, sitDown } from './browser.ts'
 
-type World = { browser: Browser; jarvis: TestJarvis; sshd: Sshd }
+type World = { browser: Browser; jarvis: ServedJarvis; sshd: Sshd }
 const terminal = suiteNeeding<World>(
   'the terminal in a browser',
   noTerminals() ?? missing(CHROMIUM),

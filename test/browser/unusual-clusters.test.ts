@@ -1,10 +1,12 @@
 /** The layout with few and many nodes and guests, the longest names and 40 tags. */
+
 import type { Browser } from 'playwright-core'
 import * as assert from 'uvu/assert'
 import { createInspector, LAPTOP, PHONE } from '../looks/inspect.ts'
 import { go } from '../looks/scene.ts'
-import { openTestJarvis } from '../support/whole-product.ts'
-import { browserSuite, openChromium, pause, sitDown } from './browser.ts'
+import { serveTestJarvis } from '../support/served-jarvis.ts'
+import { until } from '../support/until.ts'
+import { browserSuite, openChromium, sitDown } from './browser.ts'
 
 const clusters = browserSuite<{ browser: Browser }>('unusual clusters')
 clusters.before(async (t) => {
@@ -39,13 +41,13 @@ const cases = [
 
 for (const { pages, ...size } of cases)
   clusters(`${size.nodes} nodes and ${size.guests} guests fit a phone and a laptop`, async (t) => {
-    const jarvis = await openTestJarvis(size)
+    const jarvis = await serveTestJarvis(size)
     assert.is(jarvis.lab.world.guests.length, size.guests)
     for (const guest of jarvis.lab.world.guests.slice(0, 5)) Object.assign(guest, { name, tags })
     const { page, said } = await sitDown(t.browser, jarvis, '/help')
     try {
       const state = async () => (await page.request.get(`${jarvis.url}/f/guests.json`)).text()
-      while (size.guests > 0 && !(await state()).includes(name)) await pause(200)
+      if (size.guests > 0) await until(async () => (await state()).includes(name))
       const { layoutFaults } = await createInspector(page)
       const faults: string[] = []
       for (const path of pages) {

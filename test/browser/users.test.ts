@@ -1,13 +1,13 @@
 /** The form in a row has two buttons, each with an address of its own. */
 import * as assert from 'uvu/assert'
 import { alice, bob } from '../support/cast.ts'
-import { openTestJarvis } from '../support/whole-product.ts'
+import { serveTestJarvis } from '../support/served-jarvis.ts'
 import { browserSuite, openChromium, openPage } from './browser.ts'
 
 const users = browserSuite('users')
 
 users('"Remove account" removes the account', async () => {
-  const [browser, jarvis] = await Promise.all([openChromium(), openTestJarvis()])
+  const [browser, jarvis] = await Promise.all([openChromium(), serveTestJarvis()])
   const submit = async (page, fields: Record<string, string>) => {
     for (const [name, value] of Object.entries(fields))
       await page.locator(`input[name="${name}"]:visible`).first().fill(value)

@@ -1,16 +1,16 @@
 /** Voice in Chromium, with its fake microphone and a simulated speech server. */
 import type { Browser, Page } from 'playwright-core'
 import * as assert from 'uvu/assert'
+import { type ServedJarvis, serveTestJarvis } from '../support/served-jarvis.ts'
 import { type SpeechServer, silence, startSpeechServer } from '../support/speech-server.ts'
-import { openTestJarvis, type TestJarvis } from '../support/whole-product.ts'
 import { browserSuite, holds, isLive, openChromium, openPage } from './browser.ts'
 
-type World = { browser: Browser; jarvis: TestJarvis; server: SpeechServer }
+type World = { browser: Browser; jarvis: ServedJarvis; server: SpeechServer }
 const voice = browserSuite<World>('voice in a browser')
 voice.before(async (t) => {
   t.browser = await openChromium({ args: ['--use-fake-device-for-media-stream'] })
   t.server = await startSpeechServer()
-  t.jarvis = await openTestJarvis({ voice: t.server.settings })
+  t.jarvis = await serveTestJarvis({ voice: t.server.settings })
 })
 voice.after.each(async (t) => {
   for (const context of t.browser.contexts()) await context.close()
@@ -128,7 +128,7 @@ voice('a slow server can be cancelled; the device reads for one that fails', asy
 voice(
   'without servers the browser listens and reads, and the page warns of its vendor',
   async (t) => {
-    const jarvis = await openTestJarvis({
+    const jarvis = await serveTestJarvis({
       voice: { enabled: true, language: 'en-GB', timeoutSeconds: 15 },
     })
     try {

@@ -1,22 +1,22 @@
 /** Several windows and streams: the end of the session, eight windows, a wrong clock. */
 import type { Browser } from 'playwright-core'
 import * as assert from 'uvu/assert'
-import { eventually } from '../support/until.ts'
-import { openTestJarvis, type TestJarvis } from '../support/whole-product.ts'
+import { type ServedJarvis, serveTestJarvis } from '../support/served-jarvis.ts'
+import { until } from '../support/until.ts'
 import { browserSuite, holds, isLive, openChromium, openPage, pause, sitDown } from './browser.ts'
 
-const windows = browserSuite<{ browser: Browser; jarvis: TestJarvis }>('windows of one browser')
+const windows = browserSuite<{ browser: Browser; jarvis: ServedJarvis }>('windows of one browser')
 
 windows.before(async (t) => {
   t.browser = await openChromium()
-  t.jarvis = await openTestJarvis()
+  t.jarvis = await serveTestJarvis()
 })
 windows.after(async (t) => {
   await t.browser.close()
   await t.jarvis.close()
 })
 
-const viewers = async ({ url, token }: TestJarvis): Promise<number> => {
+const viewers = async ({ url, token }: ServedJarvis): Promise<number> => {
   const answer = await fetch(`${url}/metrics`, { headers: { authorization: `Bearer ${token}` } })
   return Number(/jarvis_live_viewers\{form="html"\} (\d+)/.exec(await answer.text())?.[1])
 }
@@ -48,7 +48,7 @@ windows('eight windows of one browser all get updates', async (t) => {
     const { page } = await openPage(await context.newPage(), jarvis, '/')
     pages.push(page)
   }
-  await eventually(async () => (await viewers(jarvis)) === 4)
+  await until(async () => (await viewers(jarvis)) === 4)
   for (const page of pages) {
     await page.reload()
     await isLive(page)

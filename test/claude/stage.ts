@@ -14,7 +14,7 @@ import { paths } from '../../lib/base/urls.ts'
 import { TESTED_VERSIONS } from '../../lib/claude/protocol.ts'
 import type { Db } from '../../lib/db/db.ts'
 import type { runDetail } from '../../routes/claude/schemas.ts'
-import { becomeAlice } from '../support/whole-product.ts'
+import { becomeAlice } from '../support/served-jarvis.ts'
 
 export const URL = 'http://127.0.0.1:4000'
 export const KEY = 'the-key-of-jarvis'

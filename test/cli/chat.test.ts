@@ -1,4 +1,5 @@
 /** `jarvis chat` over a real control socket: real clients, scripted models, the lab. */
+
 import { mkdirSync } from 'node:fs'
 import { join } from 'node:path'
 import { suite } from 'uvu'
@@ -11,8 +12,9 @@ import { createAdmin } from '../../lib/setup/admin.ts'
 import { commandLine } from '../../routes/http/caller.ts'
 import { createLocal, type LocalContext } from '../../routes/local/control-api.ts'
 import { desk, openConversation } from '../support/chat.ts'
+import { scenario } from '../support/scenario.ts'
 import { stateIn } from '../support/test-jarvis.ts'
-import { eventually, until } from '../support/until.ts'
+import { until } from '../support/until.ts'
 import { run } from './driver.ts'
 
 type Conversation = Awaited<ReturnType<typeof openConversation>>
@@ -33,7 +35,7 @@ const open = async (t: { bed?: Bed }, given: Parameters<typeof openConversation>
     ...jarvis,
     config: { mode: 'real', server: { url: 'http://jarvis.home:4000' } },
     version: '1',
-    clock: { now: Date.now, after: () => () => {} },
+    clock: { now: scenario.clock.now, after: () => () => {} },
     failure: () => undefined,
     startedAt: 0,
     admin: createAdmin(jarvis),
@@ -220,7 +222,7 @@ chat('Ctrl-C stops the turn; while an approval is pending it only stops waiting'
   jarvis.llm.play({ llama: [call('guest_shutdown', { vmid: 302 }), { text: 'Done.' }] })
   const two = terminal(env)
   const waiting = run(['chat', '--new', 'I want adguard to be off'], two.given)
-  await eventually(() => two.screen().includes('Waiting for the decision'))
+  await until(() => two.screen().includes('Waiting for the decision'))
   two.press()
   assert.is((await waiting).code, 1)
   assert.match(two.screen(), 'Changed: nothing. Waiting for approval: guest_shutdown 302.')
@@ -232,7 +234,7 @@ chat('Ctrl-C stops the turn; while an approval is pending it only stops waiting'
 
   const three = terminal(env, [])
   const back = run(['chat', '--conversation', '2'], three.given)
-  await eventually(() => three.screen().includes('Waiting for the decision'))
+  await until(() => three.screen().includes('Waiting for the decision'))
   jarvis.tools.deny(jarvis.safety.approvals.waiting()[0]!.id, desk)
   assert.is((await back).code, 0)
   assert.match(

@@ -8,6 +8,7 @@ import { json } from 'node:stream/consumers'
 import * as assert from 'uvu/assert'
 import { alice } from '../support/cast.ts'
 import { suiteNeeding } from '../support/requirements.ts'
+import { until } from '../support/until.ts'
 import { launch, run, withFolder } from './driver.ts'
 
 /** Mounts a file system of 6 MB at `folder`; returns whether that was allowed. */
@@ -37,11 +38,6 @@ const fill = (file: string) => {
 /** Waits for the banner. The feed mentions the full disk as well, so only the alert on top counts. */
 const hasBanner = (page: string) => /role="alert"[^>]*>[^<]*disk is full/i.test(page)
 
-const eventually = async (what: string, look: () => Promise<boolean>) => {
-  for (let i = 0; i < 400; i++) if (await look()) return
-  assert.unreachable(`never: ${what}`)
-}
-
 full('a full disk: a banner appears, reads work, writes are refused, and it recovers', () =>
   withFolder(async (folder) => {
     assert.ok(mount(folder))
@@ -60,8 +56,9 @@ full('a full disk: a banner appears, reads work, writes are refused, and it reco
       const get = (path: string, accept: string) =>
         fetch(url + path, { headers: { authorization: `Bearer ${token}`, accept } })
       const wait = () => new Promise((done) => setImmediate(done))
-      await eventually('a snapshot', async () =>
-        /Home/.test(await (await get('/f/nodes.txt', 'text/plain')).text()),
+      await until(
+        async () => /Home/.test(await (await get('/f/nodes.txt', 'text/plain')).text()),
+        'a snapshot',
       )
 
       fill(join(folder, 'ballast'))
@@ -69,12 +66,12 @@ full('a full disk: a banner appears, reads work, writes are refused, and it reco
       assert.is(refused.code, 1)
       assert.match(refused.err, 'The disk is full')
 
-      await eventually('the banner', async () => {
+      await until(async () => {
         await wait()
         const page = await get('/f/guests', 'text/html')
         assert.is(page.status, 200)
         return hasBanner(await (await get('/', 'text/html')).text())
-      })
+      }, 'the banner')
       assert.is((await get('/f/guests.json', '*/*')).status, 200)
       assert.is((await get('/api/state', '*/*')).status, 200)
       const bearer = { authorization: `Bearer ${fresh}` }
@@ -88,10 +85,10 @@ full('a full disk: a banner appears, reads work, writes are refused, and it reco
       rmSync(join(folder, 'ballast'))
       const again = await run(['token', 'create', '--name', 'late', '--scope', 'view'], { env })
       assert.is(again.code, 0, again.err)
-      await eventually('no banner', async () => {
+      await until(async () => {
         await new Promise((done) => setTimeout(done, 50))
         return !hasBanner(await (await get('/', 'text/html')).text())
-      })
+      }, 'no banner')
       child.process.kill('SIGTERM')
       assert.is((await child.ended).code, 0)
     } finally {

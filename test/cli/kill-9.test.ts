@@ -5,10 +5,11 @@ import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { callServer } from '../../cli/socket.ts'
 import { createAuditLog } from '../../lib/audit/audit-log.ts'
-import { sleep, systemClock } from '../../lib/base/clock.ts'
+import { systemClock } from '../../lib/base/clock.ts'
 import { openDb } from '../../lib/db/db.ts'
 import { lockFolder } from '../../lib/db/lock.ts'
 import { argumentsOf } from '../support/programs.ts'
+import { until } from '../support/until.ts'
 import { follow, launch, root, withFolder } from './driver.ts'
 
 const kill = suite('kill -9')
@@ -109,7 +110,7 @@ kill('killed 15 times while serving: every token that was returned works after t
       }
       const before = all.length
       const clients = [1, 2, 3].map((n) => claimTokens(env.JARVIS_DATA, `r${round}.${n}`, all))
-      while (all.length < before + 1 + ((round * 5) % 12)) await sleep(systemClock, 1)
+      await until(() => all.length >= before + 1 + ((round * 5) % 12))
       child.process.kill('SIGKILL')
       assert.is((await child.ended).signal, 'SIGKILL')
       await Promise.all(clients)

@@ -1,10 +1,10 @@
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { startJarvis } from '../../jarvis.ts'
-import { systemClock } from '../../lib/base/clock.ts'
 import { silentLog } from '../../lib/base/log.ts'
 import { loadConfig } from '../../lib/config/config.ts'
 import type { Brief } from '../../views/cluster/brief.ts'
+import { until } from '../support/until.ts'
 import { root, run, withFolder } from './driver.ts'
 
 const status = suite('status')
@@ -15,10 +15,11 @@ status('it shows nodes, quorum, guests and age, as text and as JSON', () =>
     const config = loadConfig({ root, env })
     const jarvis = await startJarvis({ config, log: silentLog, version: '1.2.3' })
     try {
-      const until = systemClock.now() + 20_000
       let brief: Brief | undefined
-      while (!brief?.ageSeconds && systemClock.now() < until)
+      await until(async () => {
         brief = JSON.parse((await run(['status', '--json'], { env })).out)
+        return brief?.ageSeconds
+      })
       assert.is(brief!.version, '1.2.3')
       assert.is(brief!.mode, 'lab')
       assert.is(brief!.pid, process.pid)

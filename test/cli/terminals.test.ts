@@ -5,8 +5,8 @@ import * as assert from 'uvu/assert'
 import { type Lab, startLab } from '../../lab/lab.ts'
 import { type Sshd, startSshd } from '../sshd/servers.ts'
 import { suiteNeeding } from '../support/requirements.ts'
+import { becomeAlice, loggedIn, type ServedJarvis, trust } from '../support/served-jarvis.ts'
 import { connect, noTerminals, open } from '../support/terminals.ts'
-import { becomeAlice, loggedIn, type TestJarvis, trust } from '../support/whole-product.ts'
 import { launch, withFolder } from './driver.ts'
 
 const ends = suiteNeeding<{ lab: Lab; sshd: Sshd }>(
@@ -59,7 +59,7 @@ ends('SIGTERM: the socket gets a reason, the exit code is 0, and the shell survi
         .replace('localhost', '127.0.0.1')
     const url = await at(bare)
     const jarvisAt = (base: string, value: string) =>
-      ({ url: base, cookie: { name: 'jv_session', value, url: base } }) as TestJarvis
+      ({ url: base, cookie: { name: 'jv_session', value, url: base } }) as ServedJarvis
     await trust(data, { nas: t.sshd.fingerprint })
     const first = jarvisAt(url, await becomeAlice(url, code))
     const id = await open(first, 'host/nas')

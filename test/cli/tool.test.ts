@@ -1,9 +1,11 @@
 /** `jarvis tool`: lists, explains, plans and runs tools; as a machine, or as a person with a password. */
+
 import { mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { alice } from '../support/cast.ts'
+import { until } from '../support/until.ts'
 import { launch, run, withFolder } from './driver.ts'
 
 const tool = suite('jarvis tool')
@@ -43,8 +45,7 @@ tool('it plans, runs, is refused, waits for an approval; a password makes it a p
     const server = launch(['serve'], env)
     await server.said(/ready/)
     // The first poll opens the connections, which can use up the time limit of a call.
-    const limit = Date.now() + 60_000
-    while (!(await run(['status'], { env })).out.includes('running') && Date.now() < limit);
+    await until(async () => (await run(['status'], { env })).out.includes('running'))
     const use = (...argv: string[]) => run(['tool', ...argv], { env })
 
     const plan = await use('guest_shutdown', '--vmid=303', '--dry-run')

@@ -1,4 +1,5 @@
 /** Waking nodes from the command line, in the lab. */
+
 import { mkdirSync } from 'node:fs'
 import { join } from 'node:path'
 import { suite } from 'uvu'
@@ -9,6 +10,7 @@ import { type Clock, systemClock as clock, sleep } from '../../lib/base/clock.ts
 import { silentLog } from '../../lib/base/log.ts'
 import { loadConfig } from '../../lib/config/config.ts'
 import { openTestJarvis } from '../support/test-jarvis.ts'
+import { until } from '../support/until.ts'
 import { root, run, withFolder } from './driver.ts'
 
 const wake = suite('wake')
@@ -35,7 +37,7 @@ wake('status lists every node; a node without power is woken, and the command wa
       const { code, out } = await run(['wake', 'status', '--json'], { env })
       return { code, ...(JSON.parse(out) as Status) }
     }
-    const until = async (so: (rows: Status['rows']) => boolean) => {
+    const statusWhen = async (so: (rows: Status['rows']) => boolean) => {
       for (let i = 0; i < 200; i++) {
         const now = await status()
         if (so(now.rows)) return now
@@ -44,7 +46,9 @@ wake('status lists every node; a node without power is woken, and the command wa
       throw new Error('it never came')
     }
     try {
-      const on = await until((rows) => rows.length === 4 && rows.every((r) => r.power === 'on'))
+      const on = await statusWhen(
+        (rows) => rows.length === 4 && rows.every((r) => r.power === 'on'),
+      )
       assert.is(on.code, 0)
       const calm = await run(['wake', 'agent1'], { env })
       assert.equal([calm.code, calm.out], [0, 'agent1 is on.'])
@@ -56,7 +60,7 @@ wake('status lists every node; a node without power is woken, and the command wa
         }),
         { local: true },
       )
-      const off = await until((rows) => rows.some((r) => r.power === 'off'))
+      const off = await statusWhen((rows) => rows.some((r) => r.power === 'off'))
       assert.is(off.code, 1)
       const text = await run(['wake', 'status'], { env })
       assert.is(text.code, 1)
@@ -65,7 +69,7 @@ wake('status lists every node; a node without power is woken, and the command wa
       const woken = await run(['wake', 'AGENT1', '--wait'], { env })
       assert.is(woken.code, 0, woken.err)
       assert.is(woken.out, 'agent1 is on.')
-      assert.is((await until((rows) => rows.every((r) => r.power === 'on'))).code, 0)
+      assert.is((await statusWhen((rows) => rows.every((r) => r.power === 'on'))).code, 0)
       assert.is((await run(['wake', 'all', '--json'], { env })).code, 0)
     } finally {
       await jarvis.stop()
@@ -82,7 +86,7 @@ wake('a wrong name is answered with the nearest; a missing name is a usage error
     const jarvis = await startJarvis({ config, log: silentLog, version: '1.2.3', clock: quick() })
     try {
       const status = () => run(['wake', 'status', '--json'], { env })
-      while (!(JSON.parse((await status()).out) as Status).rows.length) await sleep(clock, 50)
+      await until(async () => (JSON.parse((await status()).out) as Status).rows.length)
       const told = await run(['wake', 'agnet1'], { env })
       assert.is(told.code, 1)
       assert.match(told.err, /no node agnet1. Did you mean agent1/)

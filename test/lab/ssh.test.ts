@@ -1,4 +1,5 @@
 /** The lab's nodes over SSH, through the connection pool of the product. */
+
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -8,7 +9,8 @@ import * as assert from 'uvu/assert'
 import { type Lab, startLab } from '../../lab/lab.ts'
 import { generateKey } from '../../lab/ssh/server.ts'
 import { parseSensors, sensorCommand } from '../../lib/cluster/probes/parse-sensors.ts'
-import { errorOf, type Stage, stage, until } from '../lib/ssh/ssh-client.ts'
+import { errorOf, type Stage, stage } from '../lib/ssh/ssh-client.ts'
+import { until } from '../support/until.ts'
 
 const { utils } = ssh2
 const labSsh = suite<{ lab: Lab; s: Stage; dir: string }>('lab over SSH')
@@ -158,17 +160,19 @@ labSsh('commands can be joined with pipes and &&', async ({ s }) => {
 labSsh('the Docker host is reachable only while its VM runs', async ({ lab, s }) => {
   await said(s, 'docker', ['true'])
   lab.world.become(lab.world.guest(103)!, 'stopped')
-  await until('the link is gone', async () =>
-    s.ssh.exec('docker', ['true']).then(
-      () => false,
-      () => true,
-    ),
+  await until(
+    async () =>
+      s.ssh.exec('docker', ['true']).then(
+        () => false,
+        () => true,
+      ),
+    'the link is gone',
   )
   lab.world.become(lab.world.guest(103)!, 'running')
-  await until('it is back', async () => {
+  await until(async () => {
     const r = await s.ssh.exec('docker', ['true']).catch(() => undefined)
     return r?.code === 0
-  })
+  }, 'it is back')
 })
 
 labSsh('a command that takes too long is stopped', async ({ s }) => {
@@ -181,7 +185,7 @@ labSsh('a terminal has a prompt, an echo and ends on Ctrl-D', async ({ s }) => {
   let seen = ''
   pty.stream.on('data', (chunk: Buffer) => (seen += chunk))
   pty.stream.write('hostnamx\u007fe\r')
-  await until('it answers', () => /agent\r\nroot@agent:~# $/.test(seen))
+  await until(() => /agent\r\nroot@agent:~# $/.test(seen), 'it answers')
   pty.stream.write('\u0004')
   assert.equal(await pty.ended, { code: 0, signal: null, lost: false })
 })
@@ -192,15 +196,15 @@ labSsh(
     await said(s, 'agent1', ['true'])
     lab.scenarios.on('node-down', 'agent1')
     await until(
-      'the link is gone',
       () => s.ssh.state().find((h) => h.name === 'agent1')!.state === 'closed',
+      'the link is gone',
     )
     assert.is((await errorOf(s.ssh.exec('agent1', ['true']))).kind, 'unreachable')
     lab.scenarios.off('node-down')
-    await until('it is back', async () => {
+    await until(async () => {
       const r = await s.ssh.exec('agent1', ['true']).catch(() => undefined)
       return r?.code === 0
-    })
+    }, 'it is back')
   },
 )
 

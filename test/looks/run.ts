@@ -8,7 +8,7 @@ import { messageOf } from '../../lib/base/errors.ts'
 import { modes } from '../../views/components/navigation.ts'
 import { openChromium, sitDown } from '../browser/browser.ts'
 import { prepareMachine } from '../support/packages.ts'
-import { openTestJarvis } from '../support/whole-product.ts'
+import { serveTestJarvis } from '../support/served-jarvis.ts'
 import { PHONE, sizes } from './inspect.ts'
 import { tapEveryPlace } from './phone-menu.ts'
 import { openScene, type Scene } from './scene.ts'
@@ -59,7 +59,7 @@ const checkScene = async ({ server, screens }: Scene) => {
 }
 
 const checkPhoneMenu = async () => {
-  const jarvis = await openTestJarvis({ mode: 'lab' })
+  const jarvis = await serveTestJarvis({ mode: 'lab' })
   const { page } = await sitDown(browser, jarvis, '/help', { viewport: PHONE, hasTouch: true })
   await tapEveryPlace(page).then(
     ({ taps, faults }) => report(`phone-menu, ${taps} places`, faults),

@@ -13,7 +13,7 @@ import { silentLog as log } from '../../lib/base/log.ts'
 import { loadConfig } from '../../lib/config/config.ts'
 import { CHEAP } from '../support/auth-site.ts'
 import { modelsAt } from '../support/chat.ts'
-import { becomeAlice, openTestJarvis } from '../support/whole-product.ts'
+import { becomeAlice, serveTestJarvis } from '../support/served-jarvis.ts'
 import { createInspector, LAPTOP } from './inspect.ts'
 
 type Server = {
@@ -62,7 +62,11 @@ const servers = {
   async connected(onStop: OnStop): Promise<Server> {
     const models = await startLlmLab({ llama: scriptedModel })
     onStop(() => models.close())
-    const jarvis = await openTestJarvis({ llm: modelsAt(models), mayDestroy: true, pollSeconds: 5 })
+    const jarvis = await serveTestJarvis({
+      llm: modelsAt(models),
+      mayDestroy: true,
+      pollSeconds: 5,
+    })
     onStop(jarvis.close)
     return { ...jarvis, models, session: jarvis.cookie.value }
   },

@@ -1,4 +1,5 @@
 /** A database of the first version, in use when it was stopped: everything is there after the migration. */
+
 import { mkdtempSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -8,6 +9,7 @@ import { hours } from '../../lib/base/clock.ts'
 import { openDb } from '../../lib/db/db.ts'
 import { migrate, readMigrations } from '../../lib/db/migrate.ts'
 import { alice } from '../support/cast.ts'
+import { scenario } from '../support/scenario.ts'
 import { openTestJarvis } from '../support/test-jarvis.ts'
 import { until } from '../support/until.ts'
 
@@ -19,7 +21,7 @@ const writeOldRows = async (folder: string): Promise<void> => {
   const db = await openDb(join(folder, 'jarvis.db'))
   const all = readMigrations(join(import.meta.dirname ?? '.', '../../migrations'))
   migrate(db, all.slice(0, FIRST_VERSION))
-  const now = Date.now()
+  const now = scenario.clock.now()
   const plan = JSON.stringify({ before: 'running', calls: [], expected: 'stopped', undo: 'start' })
   db.run(
     `insert into approvals (card, tool, args, target, label, plan, hash, state_hash, tier, rule, asked_by,

@@ -1,4 +1,5 @@
 /** Every way to cause a change, crossed with every way to end the right to it. */
+
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { personCaller } from '../../lib/auth/auth.ts'
@@ -12,7 +13,8 @@ import { carriers, changes, exceptions } from '../support/changing-routes.ts'
 import { openRuns, type Runs } from '../support/claude-runs.ts'
 import { connectTo, use } from '../support/mcp.ts'
 import { ends, playedClaude, start } from '../support/played-claude.ts'
-import { eventually } from '../support/until.ts'
+import { scenario } from '../support/scenario.ts'
+import { until } from '../support/until.ts'
 
 const table = suite('withdrawn access')
 let runs: Runs
@@ -76,10 +78,10 @@ const endings: Record<string, Ending> = {
     async end({ key, session }) {
       const { db, auth } = runs.jarvis
       db.run('update sessions set used_at = 0 where id = ?', [session.id])
-      db.run('update keys set expires_at = ? where id = ?', [Date.now() + 20, key.id])
+      db.run('update keys set expires_at = ? where id = ?', [scenario.clock.now() + 20, key.id])
       // A new token makes Jarvis look for the next expiry.
       auth.tokens.create({ name: `after ${key.name}`, scope: 'view', by: 'alice' })
-      await eventually(() => !auth.tokens.isGood(key.id))
+      await until(() => !auth.tokens.isGood(key.id))
     },
   },
 }
@@ -107,10 +109,10 @@ const duringAnswer =
           : { calls: [{ id: `call${n}`, name: SNAPSHOT.tool, args: SNAPSHOT.args }] },
     })
     const answer = ask(owner)
-    await eventually(() => anthropic.asked.length > asked)
+    await until(() => anthropic.asked.length > asked)
     const turn = () => jarvis.services.chat.turn(lastTurn())!
     return async ({ why }) => {
-      await eventually(() => turn().endedAt)
+      await until(() => turn().endedAt)
       await answer
       assert.is(turn().state, 'stopped')
       assert.match(turn().why ?? '', why)
@@ -182,9 +184,9 @@ const ways: Record<string, Way> = {
       })
       const { chat } = jarvis.services
       const { id } = chat.ask({ text: 'Look after the servers for me', caller, origin: 'web' })
-      await eventually(() => chat.turn(id)?.state === 'waiting')
+      await until(() => chat.turn(id)?.state === 'waiting')
       return async ({ why }) => {
-        await eventually(() => chat.turn(id)?.endedAt)
+        await until(() => chat.turn(id)?.endedAt)
         assert.match(chat.turn(id)?.why ?? '', why)
         assert.equal(jarvis.safety.approvals.waiting(), [])
         assert.is(anthropic.asked.length, asked + 1)
@@ -214,7 +216,7 @@ const ways: Record<string, Way> = {
       const { db, services } = runs.jarvis
       const { id } = services.chat.ask({ text: 'restart 303 in 2 hours', caller, origin: 'web' })
       const planned = () => db.all('select turn from planned_orders where due_at is not null')
-      await eventually(() => planned().length === 1 && services.chat.turn(id)?.state === 'waiting')
+      await until(() => planned().length === 1 && services.chat.turn(id)?.state === 'waiting')
       return async ({ why }) => {
         assert.match(services.chat.turn(id)?.why ?? '', why)
         assert.equal(planned(), [])
@@ -231,7 +233,7 @@ const ways: Record<string, Way> = {
         steps: [{ tool: 'guest_stop', args: { vmid: 303 } }],
       }
       const { id } = runbooks.start(incidents.problems()[0]!.incident, caller, plan)
-      await eventually(() => safety.approvals.waiting().length === 1)
+      await until(() => safety.approvals.waiting().length === 1)
       return async ({ why }) => {
         const job = await jobs.ended(id)
         assert.equal([job.state, safety.approvals.waiting()], ['cancelled', []])
@@ -277,7 +279,7 @@ const ways: Record<string, Way> = {
       shell.install('claude', playedClaude(['in', 'in', start]))
       await post('/claude', { environment: 'dev-web', prompt: 'Fix it.' })
       const { id } = claude.list()[0]!
-      await eventually(() => claude.run(id).state === 'working')
+      await until(() => claude.run(id).state === 'working')
       const token = claude.run(id).token!
       assert.ok(jarvis.auth.tokens.isGood(token))
       return async ({ why }) => {
@@ -362,7 +364,7 @@ table('under STOP no order is planned', async () => {
   const { caller } = await newOwner('person')
   await runs.jarvis.post('/stop')
   const { id } = services.chat.ask({ text: 'restart 303 in 2 hours', caller, origin: 'web' })
-  await eventually(() => services.chat.turn(id)?.endedAt)
+  await until(() => services.chat.turn(id)?.endedAt)
   assert.match(services.chat.turn(id)?.steps[0]?.text ?? '', 'STOP is pressed')
   assert.equal(db.all('select turn from planned_orders'), [])
 })

@@ -1,9 +1,11 @@
 /** The detached runner on a real sshd: lost connections, restarts, signals, a full disk. */
+
 import * as assert from 'uvu/assert'
 import { createRunner, type ProcessEnd, type Runner } from '../../lib/claude/runner.ts'
-import { type Stage, stage, until } from '../lib/ssh/ssh-client.ts'
+import { type Stage, stage } from '../lib/ssh/ssh-client.ts'
 import { type Beat, ends, playedClaude, says, start } from '../support/played-claude.ts'
 import { suiteNeeding } from '../support/requirements.ts'
+import { until } from '../support/until.ts'
 import { noSshd, type Sshd, startSshd } from './servers.ts'
 
 const runs = suiteNeeding<{ sshd: Sshd; s: Stage; runner: Runner }>('claude runner', noSshd())
@@ -71,7 +73,7 @@ runs('SIGINT comes first, so that the costs are written; SIGKILL last', async ({
 
 runs('a process that vanished with its container is lost, not silent', async ({ runner, s }) => {
   await runner.start(at('gone'), { ...sh([start, 'in']), input: '' })
-  await until('it runs', async () => (await runner.read(at('gone'), 0)).bytes.length > 0)
+  await until(async () => (await runner.read(at('gone'), 0)).bytes.length > 0, 'it runs')
   const kill = 'kill -s KILL $(ps -o ppid= $(cat pid)) $(cat keeper); kill -s KILL -- -$(cat pid)'
   await s.ssh.exec('dev', `cd ~/.jarvis/runs/gone; ${kill}`)
   const { end } = await readAll(runner, 'gone')

@@ -1,4 +1,5 @@
 /** Runs of Claude Code on a real sshd, with a stand-in for the CLI; the server is killed in the middle. */
+
 import { createHash } from 'node:crypto'
 import * as assert from 'uvu/assert'
 import { createAuditLog } from '../../lib/audit/audit-log.ts'
@@ -14,9 +15,10 @@ import type { Events } from '../../lib/events/types.ts'
 import { createJobs } from '../../lib/jobs/jobs.ts'
 import { createCommandPolicy } from '../../lib/safety/commands/command-policy.ts'
 import { createKillSwitch, type KillSwitch } from '../../lib/safety/kill-switch.ts'
-import { errorOf, type Stage, stage, until } from '../lib/ssh/ssh-client.ts'
+import { errorOf, type Stage, stage } from '../lib/ssh/ssh-client.ts'
 import { asks, type Beat, ends, playedClaude, says, start, uses } from '../support/played-claude.ts'
 import { suiteNeeding } from '../support/requirements.ts'
+import { until } from '../support/until.ts'
 import { noSshd, type Sshd, startSshd } from './servers.ts'
 
 const alice = { kind: 'person', name: 'alice', scope: 'admin', from: '' } as const
@@ -87,11 +89,11 @@ const asked = async ({ s }: Context) => (await s.ssh.exec('dev', 'cat ~/asked'))
 const dispatch = (t: Context, more = {}) =>
   t.server.claude.dispatch({ environment: 'dev-web', prompt: 'Fix it.', ...more }, alice)
 const ended = async (t: Context, id: number) => {
-  await until('the run ends', () => t.server.claude.run(id).endedAt !== undefined)
+  await until(() => t.server.claude.run(id).endedAt !== undefined, 'the run ends')
   return t.server.claude.run(id)
 }
 const waiting = (t: Context, id: number) =>
-  until('it asks', () => t.server.claude.run(id).state === 'waiting')
+  until(() => t.server.claude.run(id).state === 'waiting', 'it asks')
 
 runs('a question waits while the server is killed; the output joins without a gap', async (t) => {
   const command = 'npm install left-pad'
@@ -142,7 +144,7 @@ runs('forbidden commands are refused without a question; a refusal has a reason'
   ])
   const run = dispatch(t)
   await waiting(t, run.id)
-  await until('only one is open', () => t.server.claude.openQuestions()[0]?.request === 'q3')
+  await until(() => t.server.claude.openQuestions()[0]?.request === 'q3', 'only one is open')
   const [left] = t.server.claude.openQuestions()
   assert.is(left!.tool, 'Write')
   await t.server.claude.answer(left!, refuse('alice', 'Not this file.'), 'alice')
@@ -231,7 +233,7 @@ runs('STOP ends a run, which still says what it cost; one run at a time in a fol
   })
   await play(t, [start, { sh: trap }])
   const run = dispatch(t)
-  await until('it works', () => t.server.claude.run(run.id).state === 'working')
+  await until(() => t.server.claude.run(run.id).state === 'working', 'it works')
   assert.throws(() => dispatch(t), /still running/)
   t.server.stop.press({ by: 'alice', from: 'a test' })
   const { state, usd } = await ended(t, run.id)

@@ -1,14 +1,16 @@
 /** The real sshd of the drills: what runs in it reaches the simulated cluster, and nothing else. */
+
 import { spawn } from 'node:child_process'
 import { existsSync, readFileSync, writeFileSync } from 'node:fs'
 import { hostname } from 'node:os'
 import { join } from 'node:path'
 import * as assert from 'uvu/assert'
 import { openRealSsh } from '../../cli/drills/real-ssh.ts'
+import { startLab } from '../../lab/lab.ts'
 import { whyNoSshd } from '../../lab/sshd/sshd.ts'
 import { resetCommand } from '../../lib/tools/cures/link-reset.ts'
 import { suiteNeeding } from '../support/requirements.ts'
-import { root } from '../support/stage.ts'
+import { root } from '../support/start-jarvis.ts'
 import { openTestJarvis, type TestJarvis } from '../support/test-jarvis.ts'
 import { until } from '../support/until.ts'
 
@@ -20,7 +22,7 @@ type Context = {
 
 const sshd = suiteNeeding<Context>('the sshd of the drills', whyNoSshd())
 sshd.before(async (t) => {
-  t.jarvis = await openTestJarvis()
+  t.jarvis = await openTestJarvis({ lab: await startLab() })
   const answer = (host: string, words: string[]) => {
     t.calls.push([host, ...words])
     return { out: 'out', err: 'err', code: 3 }

@@ -8,7 +8,7 @@ import { alice } from './environments.ts'
 import { createLocalShell } from './local-shell.ts'
 import { type Beat, playedClaude, start } from './played-claude.ts'
 import { openTestJarvis } from './test-jarvis.ts'
-import { eventually } from './until.ts'
+import { until } from './until.ts'
 
 export const KEY = 'the-key-of-jarvis'
 export const MODEL = 'claude-sonnet-5-5'
@@ -35,7 +35,7 @@ export const openRuns = async () => {
   alerts.start('http://localhost')
   const read = (file: string) => readFileSync(join(shell.home, file), 'utf8')
   const ended = async (id: number) => {
-    await eventually(() => claude.run(id).endedAt)
+    await until(() => claude.run(id).endedAt)
     return claude.run(id)
   }
   const dispatch = (beats: Beat[], wanted: Partial<Dispatch> = {}) => {
@@ -51,7 +51,7 @@ export const openRuns = async () => {
     /** A run that waits, and the headers with its token. */
     async begin(wanted: Partial<Dispatch> = {}) {
       const id = dispatch([], wanted)
-      await eventually(() => claude.run(id).state === 'working')
+      await until(() => claude.run(id).state === 'working')
       const token = /^ANTHROPIC_AUTH_TOKEN=(.*)$/m.exec(read('env'))?.[1]
       return { id, headers: { authorization: `Bearer ${token}` } }
     },

@@ -29,7 +29,7 @@ export const plant = ({ world, tasks }: Lab): number[] => {
     guest.tags = of('tag').slice(i % 8, (i % 8) + 2)
     guest.description = notes[i] ?? guest.description ?? ''
   }
-  const at = Date.now()
+  const at = world.now()
   const home = world.guest(303)!
   home.description = notes.join('\n\n')
   for (const text of of('log')) {

@@ -1,6 +1,5 @@
 /** Shared helpers for tests of models: a question, and what the model answered. */
 import type { LlmRequest, Part, RawPart, ToolSpec } from '../../lib/llm/types.ts'
-import { until as patiently } from './until.ts'
 
 export const guestStart: ToolSpec = {
   name: 'guest_start',
@@ -51,12 +50,6 @@ export const summed = <P extends AnyPart>(parts: P[]) => {
     failed: of('failed').at(-1),
     ends: of('done').length + of('failed').length,
   }
-}
-
-/** Waits until the condition holds; for real connections, which take their own time. */
-export const until = async (isSo: () => boolean) => {
-  for (let i = 0; i < 2000 && !isSo(); i++) await new Promise((done) => setImmediate(done))
-  await patiently(isSo)
 }
 
 /** A stream of the chat completions API with exactly these deltas. */

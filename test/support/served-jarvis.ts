@@ -1,30 +1,31 @@
 /**
- * The whole product over a lab in the same process. The lab's clock runs ten times as fast, so that
- * it reports each second; Jarvis keeps real time.
+ * The product on a port, for browsers and sockets, which keep real time. The clock of its cluster runs ten
+ * times as fast, so that it reports each second.
  */
-import { mkdtempSync, rmSync } from 'node:fs'
-import { get, type IncomingMessage } from 'node:http'
-import { tmpdir } from 'node:os'
+import { rmSync } from 'node:fs'
 import { join } from 'node:path'
-import { text } from 'node:stream/consumers'
 import * as assert from 'uvu/assert'
-import { startJarvis } from '../../jarvis.ts'
-import { type Lab, type LabOptions, startLab } from '../../lab/lab.ts'
+import { bringUpLab } from '../../lab/bring-up.ts'
+import type { Lab, LabOptions } from '../../lab/lab.ts'
+import { loopback } from '../../lab/network.ts'
 import { type AuditRow, createAuditLog } from '../../lib/audit/audit-log.ts'
 import { type Clock, systemClock } from '../../lib/base/clock.ts'
 import { silentLog } from '../../lib/base/log.ts'
 import { paths } from '../../lib/base/urls.ts'
-import { type Config, loadConfig } from '../../lib/config/config.ts'
+import type { Config } from '../../lib/config/config.ts'
 import type { SshConfig } from '../../lib/config/ssh.ts'
 import { openDb } from '../../lib/db/db.ts'
+import { addShipped } from '../../lib/environments/files/folder.ts'
 import type { LlmConfig } from '../../lib/llm/llm.ts'
 import type { GivenSecret } from '../../lib/secrets/secrets.ts'
-import { CHEAP } from './auth-site.ts'
+import { configuredMachines } from '../../lib/wiring/machines.ts'
 import { alice } from './cast.ts'
-import { openTestDb, prepareDb } from './database.ts'
-import { namedSitesOf } from './sites.ts'
+import { openTestDb } from './database.ts'
+import { inMemory } from './memory-network.ts'
+import { newFolder, startTestJarvis, testConfig } from './start-jarvis.ts'
+import { namedSitesOf, openLab } from './test-lab.ts'
+import { until } from './until.ts'
 
-const root = join(import.meta.dirname ?? '.', '../..')
 const PACE = 10
 
 const quick = (begin: number): Clock => {
@@ -36,13 +37,7 @@ const quick = (begin: number): Clock => {
   }
 }
 
-/** The same figures in each run. */
-const seeded = (seed: number) => () => {
-  seed = (seed * 1_103_515_245 + 12_345) % 2_147_483_648
-  return seed / 2_147_483_648
-}
-
-export type TestJarvis = {
+export type ServedJarvis = {
   url: string
   /** The data folder. */
   data: string
@@ -63,7 +58,7 @@ export type TestJarvis = {
 
 type Cookie = { name: string; value: string; url: string }
 
-type TestJarvisOptions = LabOptions & {
+type Options = LabOptions & {
   clock?: Clock
   /** Further settings of the server, such as host names. */
   server?: Partial<Config['server']>
@@ -89,7 +84,7 @@ type TestJarvisOptions = LabOptions & {
   ssh?: SshConfig & { fingerprints: Record<string, string> }
 }
 
-export const openTestJarvis = async (options: TestJarvisOptions = {}): Promise<TestJarvis> => {
+export const serveTestJarvis = async (options: Options = {}): Promise<ServedJarvis> => {
   const {
     clock = systemClock,
     server,
@@ -107,19 +102,16 @@ export const openTestJarvis = async (options: TestJarvisOptions = {}): Promise<T
     sites,
     ...size
   } = options
-  const data = mkdtempSync(join(tmpdir(), 'jarvis-browser-'))
-  const lab = await startLab({
-    random: seeded(7),
-    clock: isRealTime ? clock : quick(clock.now()),
-    keepsConnections: true,
-    ...size,
-  })
-  const base = loadConfig({ root, env: { JARVIS_LAB: '1' } })
+  const data = newFolder()
+  // Consoles need a WebSocket, and a benchmark the real costs.
+  const network = mayManage || isRealTime ? loopback : inMemory
+  const labClock = isRealTime ? clock : quick(clock.now())
+  const lab = await openLab({ clock: labClock, network, pace: 1, ...size })
+  const base = testConfig(data)
   const { audit, operate, manage, destroy } = lab.tokens
   const config: Config = {
     ...base,
     mode,
-    data,
     timeZone: 'Europe/London',
     cluster: {
       nodes: lab.nodes,
@@ -140,29 +132,35 @@ export const openTestJarvis = async (options: TestJarvisOptions = {}): Promise<T
     // Both are due at a time of day, and would add a mail or an audit row to whichever test runs then.
     backups: { ...base.backups, count: 0 },
     report: { ...base.report, at: 'off' },
-    // Faults last until a test ends them.
-    repairs: { ...base.repairs, off: repairs ? [] : ['all'] },
+    repairs: repairs ? { ...base.repairs, off: [] } : base.repairs,
     poll: isRealTime
       ? base.poll
       : { ...base.poll, seconds: pollSeconds, fastSeconds: 1, storageSeconds: 5 },
     server: { ...base.server, host: '127.0.0.1', port: 0, ...server },
   }
-  await prepareDb(join(data, 'jarvis.db'))
   if (ssh) await trust(data, ssh.fingerprints)
-  const start = (port: number, version = '0.1.0') =>
-    startJarvis({
-      passwordCost: CHEAP,
+  addShipped(join(data, 'environments'))
+  const demo =
+    mode === 'lab'
+      ? await bringUpLab({ data, clock, log: silentLog, isDemo: true, keepsConnections: true })
+      : undefined
+  /** Until its first poll Jarvis knows no node or guest. */
+  const start = async (port: number, version?: string) => {
+    const started = await startTestJarvis({
       config: { ...config, server: { ...config.server, port } },
-      log: silentLog,
-      version,
       clock,
+      machines: demo ?? configuredMachines(config, clock),
+      lab: demo?.control,
+      version,
+      listens: true,
     })
+    await until(() => started.services.cluster.snapshot().parts.resources.at !== undefined)
+    return started
+  }
   let jarvis = await start(0)
-  const { url } = jarvis
-  const port = Number(new URL(url).port)
-  const secret = await becomeAlice(url, jarvis.welcomeCode!)
+  const { url, port } = jarvis
+  const secret = await becomeAlice(url, jarvis.services.auth.welcome.code()!)
   const token = await tokenFor(url, secret)
-  await untilPolled(url, token)
   return {
     url,
     data,
@@ -180,28 +178,14 @@ export const openTestJarvis = async (options: TestJarvisOptions = {}): Promise<T
       await jarvis.stop()
       await new Promise<void>((done) => setTimeout(done, away))
       jarvis = await start(port, version)
-      await untilPolled(url, token)
     },
     stop: () => jarvis.stop(),
     async close() {
       await jarvis.stop()
+      await demo?.stop()
       await lab.stop()
       rmSync(data, { recursive: true, force: true })
     },
-  }
-}
-
-/**
- * Until then Jarvis knows no node or guest. Asks over new connections: right after a restart, `fetch`
- * has not yet seen that those it keeps are closed.
- */
-const untilPolled = async (url: string, token: string) => {
-  const headers = { authorization: `Bearer ${token}` }
-  for (const signal = AbortSignal.timeout(60_000); ; ) {
-    const answer = await new Promise<IncomingMessage>((done, fail) =>
-      get(url + paths.ready(), { headers, signal, agent: false }, done).on('error', fail),
-    )
-    if (!(await text(answer)).includes('no data yet')) return
   }
 }
 

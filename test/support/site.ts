@@ -1,23 +1,16 @@
-/** The whole site from the real composition root, with a snapshot that the test chooses and a clock it moves. */
-import { mkdtempSync, rmSync } from 'node:fs'
-import { tmpdir } from 'node:os'
-import { join } from 'node:path'
-import { connectCluster, createServices, openStorage } from '../../jarvis.ts'
+/** The product without a cluster, with a snapshot that the test chooses and a clock it moves. */
+
+import { rmSync } from 'node:fs'
+import type { Connected } from '../../jarvis.ts'
 import { createAuth, type Scope } from '../../lib/auth/auth.ts'
-import { createCleanup } from '../../lib/base/cleanup.ts'
-import { createLog } from '../../lib/base/log.ts'
 import type { ClusterSnapshot } from '../../lib/cluster/state/types.ts'
-import { type Config, loadConfig } from '../../lib/config/config.ts'
 import type { LlmConfig } from '../../lib/llm/llm.ts'
 import type { Machines } from '../../lib/wiring/machines.ts'
 import type { LabControl } from '../../routes/context.ts'
-import { createWebsite } from '../../routes/website.ts'
 import { fakeClock } from './clock.ts'
-import { prepareDb } from './database.ts'
 import { presentIn } from './incidents.ts'
 import { calmEvening } from './snapshots.ts'
-
-const root = join(import.meta.dirname ?? '.', '../..')
+import { newFolder, startTestJarvis, testConfig } from './start-jarvis.ts'
 
 /** A lab with two faults. */
 const smallLab = (): LabControl => {
@@ -45,41 +38,40 @@ const nothingToReach: Machines = {
   safetyDefaults: { level: 4 },
 }
 
-type SiteOptions = { lab?: boolean; llm?: LlmConfig | undefined }
-
-export const openSite = async ({ lab = true, llm }: SiteOptions = {}) => {
+export const openSite = async ({ lab = true, llm }: { lab?: boolean; llm?: LlmConfig } = {}) => {
   const clock = fakeClock()
-  const lines: string[] = []
-  const log = createLog(clock, { write: (line) => void lines.push(line) })
-  const cleanup = createCleanup(log)
-  const data = mkdtempSync(join(tmpdir(), 'jarvis-site-'))
-  cleanup.add(() => rmSync(data, { recursive: true, force: true }))
-  const base = loadConfig({ root, env: { JARVIS_LAB: '1' } })
-  const mode = lab ? 'lab' : 'real'
-  const config: Config = { ...base, data, mode, timeZone: 'UTC', llm: llm ?? base.llm }
+  const base = testConfig(newFolder())
+  const config = {
+    ...base,
+    mode: lab ? 'lab' : 'real',
+    llm: llm ?? base.llm,
+    repairs: { ...base.repairs, off: [] },
+  }
   const world = {
     snapshot: calmEvening() as ClusterSnapshot,
     failure: undefined as string | undefined,
   }
-  await prepareDb(join(data, 'jarvis.db'))
-  const storage = await openStorage({ config, clock, log, version: '0.1.0' }, cleanup.add)
-  const { db, bus } = storage
-  db.exec('pragma synchronous = off')
-  storage.failure = () => world.failure
-  const connected = connectCluster(storage, nothingToReach, cleanup.add)
-  connected.cluster.snapshot = () => world.snapshot
-  // The problems of the snapshot count at once, and are not recorded as events.
-  connected.incidents.close()
-  connected.incidents.problems = () =>
-    presentIn(world.snapshot, {
-      now: clock.now(),
-      own: world.failure === undefined ? [] : [{ part: 'disk', text: world.failure }],
-    })
-  const services = createServices(connected, cleanup.add)
+  const adapt = (connected: Connected) => {
+    connected.cluster.snapshot = () => world.snapshot
+    // The problems of the snapshot count at once, and are not recorded as events.
+    connected.incidents.close()
+    connected.incidents.problems = () =>
+      presentIn(world.snapshot, {
+        now: clock.now(),
+        own: world.failure === undefined ? [] : [{ part: 'disk', text: world.failure }],
+      })
+    return { ...connected, failure: () => world.failure }
+  }
+  const { services, app, live, context, lines, stop } = await startTestJarvis({
+    config,
+    clock,
+    machines: nothingToReach,
+    lab: lab ? smallLab() : undefined,
+    adapt,
+  })
+  const { db, bus } = services
   // Two looks a second at the STOP file would slow down tests that move the clock by days.
   services.stop.close()
-  const around = { lab: lab ? smallLab() : undefined, address: () => 'http://localhost' }
-  const { site: app, live, context: needs } = createWebsite(services, around, cleanup.add)
   // Tokens for the requests of the tests, created without an event.
   const quiet = createAuth({ db, clock, sessions: config.sessions })
   const tokens = new Map<Scope, string>()
@@ -93,7 +85,7 @@ export const openSite = async ({ lab = true, llm }: SiteOptions = {}) => {
 
   return {
     app,
-    needs,
+    needs: context,
     db,
     clock,
     bus,
@@ -108,7 +100,10 @@ export const openSite = async ({ lab = true, llm }: SiteOptions = {}) => {
       return app.request(`http://localhost${path}`, { ...rest, headers })
     },
     live,
-    close: cleanup.run,
+    async close() {
+      await stop()
+      rmSync(config.data, { recursive: true, force: true })
+    },
   }
 }
 

@@ -1,17 +1,105 @@
-/** Suites on the stage of the drills, where minutes of a scenario pass in milliseconds. */
-import { join } from 'node:path'
+/** The product with repairs, over the cluster of the drills and at its true pace. */
+import { rmSync } from 'node:fs'
 import { suite } from 'uvu'
-import { openStage, type Stage, type StageOptions } from '../../cli/drills/stage.ts'
+import { drawCast } from '../../cli/drills/cast.ts'
+import type { StageOptions } from '../../cli/drills/stage.ts'
+import { watchWire } from '../../cli/drills/wire.ts'
+import type { Connected } from '../../jarvis.ts'
+import { bringUpLab } from '../../lab/bring-up.ts'
+import { startLlmLab } from '../../lab/llm/server.ts'
+import { seeded } from '../../lab/world/random.ts'
+import { seconds } from '../../lib/base/clock.ts'
+import { silentLog as log } from '../../lib/base/log.ts'
+import { inMemory } from './memory-network.ts'
+import { scenario } from './scenario.ts'
+import { newFolder, startTestJarvis, testConfig } from './start-jarvis.ts'
 
-export const root = join(import.meta.dirname ?? '.', '../..')
+const { clock, pass } = scenario
+
+const configOf = (data: string, models, off: string[]) => {
+  const base = testConfig(data, models && { JARVIS_LOCAL_URL: models.llamaUrl })
+  const claude = models && { ...base.llm.claude, apiKey: 'drill', baseUrl: models.claudeUrl }
+  return { ...base, mode: 'lab', repairs: { ...base.repairs, off }, llm: { ...base.llm, claude } }
+}
+
+export const openStage = async (options: Partial<StageOptions> = {}) => {
+  const { seed = 7, model, safety, isIdle, off = [] } = options
+  const leave = scenario.join()
+  const random = seeded(seed)
+  const data = newFolder()
+  const models = model && (await startLlmLab({ llama: model, claude: model }))
+  const machines = await bringUpLab({
+    data,
+    clock,
+    log,
+    random: seeded(seed),
+    cast: options.cast ?? ((now) => drawCast(random, now)),
+    network: inMemory,
+  })
+  const wire = watchWire(clock.now)
+  const adapt = (connected: Connected) => {
+    const exec = (host, command, more) => {
+      if (typeof command !== 'string') wire.record(command.join(' '))
+      return connected.ssh.exec(host, command, more)
+    }
+    return { ...connected, ssh: { ...connected.ssh, exec } }
+  }
+  const { services, app, stop } = await startTestJarvis({
+    config: configOf(data, models, isIdle ? ['all'] : off),
+    clock,
+    machines: { ...machines, safetyDefaults: { ...machines.safetyDefaults, ...safety } },
+    adapt,
+  })
+  const { cluster, ssh } = services
+  cluster.start()
+  // Nobody looks at graphs here, and loading their past is a third of the work.
+  cluster.history.stop()
+  await pass(seconds(5) + Math.floor(random() * seconds(10)))
+  const isQuiet = () => !wire.isBusy() && ssh.state().every((h) => h.running + h.waiting === 0)
+  return {
+    ...services,
+    app,
+    world: machines.world,
+    scenarios: machines.control,
+    replaceHostKey: machines.replaceHostKey,
+    random,
+    models,
+    sent: wire.sent,
+    pass,
+    /** Leaves out the polls of the next `ms`, except the last. */
+    async skip(ms: number) {
+      await pass(seconds(35), isQuiet)
+      scenario.jump(ms)
+      // Before any timer, or Jarvis would take the gap for an outage.
+      void cluster.refresh()
+      await pass(0)
+      await pass(seconds(35), isQuiet)
+    },
+    async close() {
+      await stop()
+      wire.close()
+      await machines.stop()
+      await models?.close()
+      leave()
+      rmSync(data, { recursive: true, force: true })
+    },
+  }
+}
+
+export type Stage = Awaited<ReturnType<typeof openStage>>
 
 /** The stage that `open` returns is closed after its test. */
 export const stageSuite = (name: string) => {
   const test = suite(name)
   let stage: Stage | undefined
-  test.after.each(() => stage?.close())
+  const close = async () => {
+    await stage?.close()
+    stage = undefined
+  }
+  test.after.each(close)
   const open = async (options: Partial<StageOptions> = {}) => {
-    stage = await openStage({ root, seed: 7, ...options })
+    await close()
+    stage = await openStage(options)
     return stage
   }
   return { test, open }

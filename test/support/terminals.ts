@@ -6,7 +6,7 @@ import type { SshConfig } from '../../lib/config/ssh.ts'
 import type { Meta } from '../../lib/terminals/protocol.ts'
 import { noSshd, type Sshd, startSshd } from '../sshd/servers.ts'
 import { missing } from './requirements.ts'
-import { openTestJarvis, type TestJarvis } from './whole-product.ts'
+import { type ServedJarvis, serveTestJarvis } from './served-jarvis.ts'
 
 /** Why terminals on a real host are impossible here; undefined if they are possible. */
 export const noTerminals = (): string | undefined => noSshd() ?? missing('tmux')
@@ -19,7 +19,7 @@ export const openTerminals = async (
     clock?: Clock
     programs?: Record<string, string>
   } = {},
-): Promise<{ jarvis: TestJarvis; sshd: Sshd; ssh: SshConfig }> => {
+): Promise<{ jarvis: ServedJarvis; sshd: Sshd; ssh: SshConfig }> => {
   const { tmux = true, config = [], clock = systemClock, programs = {} } = options
   // The probe for updates would read the package lists of this machine, for seconds.
   const sshd = await startSshd({
@@ -31,13 +31,13 @@ export const openTerminals = async (
   const host = (name: string) => ({ name, aliases: [], address, port, user: 'root' })
   const ssh = { identity: { keyFile }, hosts: [host('pve'), host('agent1')] }
   const fingerprints = { pve: fingerprint, agent1: fingerprint }
-  const jarvis = await openTestJarvis({ clock, ssh: { ...ssh, fingerprints } as never })
+  const jarvis = await serveTestJarvis({ clock, ssh: { ...ssh, fingerprints } as never })
   return { jarvis, sshd, ssh: ssh as SshConfig }
 }
 
 export type Line = Awaited<ReturnType<typeof connect>>
 
-const post = (jarvis: TestJarvis, path: string, body: object = {}, headers = {}) =>
+const post = (jarvis: ServedJarvis, path: string, body: object = {}, headers = {}) =>
   fetch(jarvis.url + path, {
     method: 'POST',
     headers: {
@@ -53,7 +53,7 @@ const post = (jarvis: TestJarvis, path: string, body: object = {}, headers = {})
 export const ask = post
 
 /** Opens a new terminal; returns its id. */
-export const open = async (jarvis: TestJarvis, target = 'node/pve'): Promise<string> => {
+export const open = async (jarvis: ServedJarvis, target = 'node/pve'): Promise<string> => {
   const answer = await post(jarvis, paths.terminals(), { target })
   const { id, error } = (await answer.json()) as { id: string; error?: string }
   if (!id) throw new Error(`no terminal: ${answer.status} ${error}`)
@@ -70,20 +70,24 @@ type How = {
   ticket?: string
 }
 
-export const ticketFor = async (jarvis: TestJarvis, id: string, mode?: 'watch'): Promise<string> =>
+export const ticketFor = async (
+  jarvis: ServedJarvis,
+  id: string,
+  mode?: 'watch',
+): Promise<string> =>
   ((await (await post(jarvis, paths.terminalTicket(id), { mode })).json()) as { ticket: string })
     .ticket
 
-export const socketUrl = (jarvis: TestJarvis, id: string, ticket: string, cols = 80, rows = 24) =>
+export const socketUrl = (jarvis: ServedJarvis, id: string, ticket: string, cols = 80, rows = 24) =>
   `${jarvis.url.replace('http', 'ws')}${paths.terminalSocket(id)}?ticket=${ticket}&cols=${cols}&rows=${rows}`
 
-export const socketHeaders = (jarvis: TestJarvis, more: Record<string, string> = {}) => ({
+export const socketHeaders = (jarvis: ServedJarvis, more: Record<string, string> = {}) => ({
   origin: jarvis.url,
   cookie: `jv_session=${jarvis.cookie.value}`,
   ...more,
 })
 
-export const connect = async (jarvis: TestJarvis, id: string, how: How = {}) => {
+export const connect = async (jarvis: ServedJarvis, id: string, how: How = {}) => {
   const { cols = 80, rows = 24, mode, deaf = false } = how
   const ticket = how.ticket ?? (await ticketFor(jarvis, id, mode))
   const socket = new WebSocket(socketUrl(jarvis, id, ticket, cols, rows), {

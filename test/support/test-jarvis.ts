@@ -1,40 +1,27 @@
 /**
- * The product over the simulated cluster, without a port: real HTTPS to the cluster, a database in a file,
- * the website by `request`. Lists the changing requests that reach the cluster, as seen on the wire.
+ * The product over a simulated cluster, on the clock of that cluster, with the website by `request`. Lists
+ * the changing requests that reach the cluster.
  */
-
 import { subscribe, unsubscribe } from 'node:diagnostics_channel'
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { rmSync, writeFileSync } from 'node:fs'
 import type { ClientRequest } from 'node:http'
-import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { connectCluster, createServices, openStorage } from '../../jarvis.ts'
 import { simulateCheck } from '../../lab/checks.ts'
-import { type Lab, startLab } from '../../lab/lab.ts'
-import { seeded } from '../../lab/world/random.ts'
+import type { Lab } from '../../lab/lab.ts'
 import type { Scope } from '../../lib/auth/auth.ts'
-import { createCleanup } from '../../lib/base/cleanup.ts'
-import { systemClock as clock } from '../../lib/base/clock.ts'
-import type { News } from '../../lib/base/event-bus.ts'
-import { createLog } from '../../lib/base/log.ts'
 import { refIn } from '../../lib/base/sites.ts'
 import type { ClaudeTarget } from '../../lib/claude/types.ts'
-import { type Config, loadConfig } from '../../lib/config/config.ts'
+import type { Config } from '../../lib/config/config.ts'
 import type { Db } from '../../lib/db/db.ts'
-import type { Events } from '../../lib/events/types.ts'
 import type { LlmConfig } from '../../lib/llm/llm.ts'
 import type { Token } from '../../lib/proxmox/types.ts'
 import type { ProtectionSettings } from '../../lib/safety/dependencies.ts'
 import type { SafetySettings } from '../../lib/safety/settings.ts'
 import type { Machines } from '../../lib/wiring/machines.ts'
-import { createWebsite } from '../../routes/website.ts'
-import { CHEAP } from './auth-site.ts'
 import { alice, firefox } from './cast.ts'
-import { prepareDb } from './database.ts'
 import type { LocalShell } from './local-shell.ts'
-import { namedSitesOf } from './sites.ts'
-
-const root = join(import.meta.dirname ?? '.', '../..')
+import { newFolder, startTestJarvis, testConfig } from './start-jarvis.ts'
+import { namedSitesOf, openLab } from './test-lab.ts'
 
 export type Given = {
   /** Jarvis looks inside guests, if it has SSH. */
@@ -91,36 +78,19 @@ type Ask = {
 }
 
 export const openTestJarvis = async (given: Given = {}) => {
-  const lab =
-    given.lab ??
-    (await startLab({ pace: 0.05, ssh: given.ssh, keepsConnections: true, random: seeded(7) }))
-  const folder = given.folder ?? mkdtempSync(join(tmpdir(), 'jarvis-test-'))
-  const lines: string[] = []
-  const news: News<Events>[] = []
-  const log = createLog(clock, { write: (line) => void lines.push(line) })
-  const cleanup = createCleanup(log)
-  const usual = configFor(folder, given)
-  const config = { ...usual, projects: { ...usual.projects, ...given.context } }
-  await prepareDb(join(folder, 'jarvis.db'))
-  const storage = await openStorage(
-    { config, log, version: '0.1.0', clock, passwordCost: CHEAP },
-    cleanup.add,
-  )
-  storage.db.exec('pragma synchronous = off')
-  storage.bus.onAny((n) => void news.push(n))
+  const lab = given.lab ?? (await openLab({ ssh: given.ssh }))
+  const { clock } = lab.world
+  const folder = given.folder ?? newFolder()
+  const config = configFor(folder, given)
   const packets: string[] = []
-  const connected = connectCluster(storage, machinesOf(lab, folder, given, packets), cleanup.add)
-  const services = createServices(
-    given.claude
-      ? { ...connected, ssh: { ...connected.ssh, exec: given.claude.shell.exec } }
-      : connected,
-    cleanup.add,
-  )
-  const { site: app, mcp } = createWebsite(
-    services,
-    { address: () => 'http://localhost' },
-    cleanup.add,
-  )
+  const exec = given.claude?.shell.exec
+  const started = await startTestJarvis({
+    config,
+    clock,
+    machines: machinesOf(lab, folder, given, packets),
+    adapt: (connected) => (exec ? { ...connected, ssh: { ...connected.ssh, exec } } : connected),
+  })
+  const { services, app, mcp, lines, news } = started
   const { db, auth, cluster, proxmox, stop, safety, bus, memory, tools, auditLog } = services
   const { macs, guestUpdates, inventory } = services.sites.home
   const chat = given.models && services.chat
@@ -162,6 +132,7 @@ export const openTestJarvis = async (given: Given = {}) => {
 
   return {
     lab,
+    clock,
     db,
     folder,
     config,
@@ -231,7 +202,7 @@ export const openTestJarvis = async (given: Given = {}) => {
     /** Ends the server like `kill -9`, as far as the database can tell; the lab continues. */
     async drop() {
       unsubscribe('http.client.request.start', seen)
-      await cleanup.run()
+      await started.stop()
     },
     async close() {
       await this.drop()
@@ -241,33 +212,24 @@ export const openTestJarvis = async (given: Given = {}) => {
   }
 }
 
-/** The defaults of the product for a real cluster; models only if a test adds them. */
-const configFor = (
-  folder: string,
-  { env, file, inside, models, repairs, server, voice }: Given,
-): Config => {
-  const base = loadConfig({ root, env: { JARVIS_LAB: '1', ...env } })
-  const poll = {
-    seconds: 5,
-    fastSeconds: 1,
-    storageSeconds: 60,
-    backupMinutes: 60,
-    insideMinutes: inside ? 5 : 0,
-  }
-  const own = {
-    mode: 'real',
-    file,
-    data: folder,
-    timeZone: 'UTC',
-    poll,
-    server: { ...base.server, ...server },
-  } as const
+/** Models only if a test adds them. */
+const configFor = (folder: string, given: Given): Config => {
+  const base = testConfig(folder, given.env)
   return {
     ...base,
-    ...own,
-    repairs: { ...base.repairs, off: repairs ? [] : ['all'] },
-    llm: models ?? base.llm,
-    voice: voice ?? base.voice,
+    file: given.file,
+    poll: {
+      seconds: 5,
+      fastSeconds: 1,
+      storageSeconds: 60,
+      backupMinutes: 60,
+      insideMinutes: given.inside ? 5 : 0,
+    },
+    server: { ...base.server, ...given.server },
+    projects: { ...base.projects, ...given.context },
+    repairs: given.repairs ? { ...base.repairs, off: [] } : base.repairs,
+    llm: given.models ?? base.llm,
+    voice: given.voice ?? base.voice,
   }
 }
 

@@ -1,21 +1,21 @@
 /** Waiting for what announces itself by no event. */
-import { setTimeout as pause } from 'node:timers/promises'
+import { seconds, sleep, systemClock } from '../../lib/base/clock.ts'
+import { scenario } from './scenario.ts'
 
 /** Only against hangs: beside other files, a step of a second can take ten. */
-export const LIMIT_MS = 60_000
-const EVERY_MS = 10
+export const LIMIT_MS = seconds(60)
+/** The pause doubles up to this, so that a long wait leaves the processors to other files. */
+const LONGEST_PAUSE_MS = 32
 
-/** Waits until the condition holds. If it never does, the next assertion says what is wrong. */
-export const until = async (holds: () => unknown): Promise<boolean> => {
-  const limit = performance.now() + LIMIT_MS
-  while (!(await holds())) {
-    if (performance.now() > limit) return false
-    await pause(EVERY_MS)
+/**
+ * Waits until the condition holds, and fails if it never does. `what` names it in that failure. While a
+ * scenario is open, its time counts.
+ */
+export const until = async (holds: () => unknown, what = String(holds), limitMs = LIMIT_MS) => {
+  const clock = scenario.isOpen() ? scenario.clock : systemClock
+  const limit = clock.monotonic() + limitMs
+  for (let ms = 1; !(await holds()); ms = Math.min(2 * ms, LONGEST_PAUSE_MS)) {
+    if (clock.monotonic() > limit) throw new Error(`It never came to hold: ${what}`)
+    await sleep(clock, ms)
   }
-  return true
-}
-
-/** Waits until the condition holds, and fails if it never does. */
-export const eventually = async (holds: () => unknown, what = String(holds)): Promise<void> => {
-  if (!(await until(holds))) throw new Error(`It never came to hold: ${what}`)
 }

@@ -5,6 +5,7 @@
 import { once } from 'node:events'
 import { pathToFileURL } from 'node:url'
 import { clues } from './failures.ts'
+import { scenario } from './scenario.ts'
 import { READY } from './workers.ts'
 
 /** Bytes. Node never unloads a module, nor what its suites hold. */
@@ -23,7 +24,8 @@ const passes = async (file: string): Promise<boolean> => {
   process.exitCode = undefined
   clues.clear()
   await import(pathToFileURL(file).href)
-  await once(process, 'beforeExit')
+  do await once(process, 'beforeExit')
+  while (scenario.isOpen())
   return process.exitCode === 0
 }
 

@@ -19,7 +19,7 @@ import {
 import { domainsOf, isCovered } from '../../../lib/certificates/names.ts'
 import { type FakeClock, fakeClock } from '../../support/clock.ts'
 import { missing, skip } from '../../support/requirements.ts'
-import { eventually } from '../../support/until.ts'
+import { until } from '../../support/until.ts'
 
 type Bed = { folder: string; clock: FakeClock; certificates: Certificates; addresses: string[] }
 const own = suite<Bed>('own certificate')
@@ -137,16 +137,16 @@ own('it is renewed before it expires and when an address changes, without a rest
   const ca = t.certificates.authority()
   t.addresses = ['192.168.1.8', '2a00:1450:4001::1']
   await t.clock.advance(minutes(1))
-  await eventually(() => seen.length === 2)
+  await until(() => seen.length === 2)
   assert.ok(t.certificates.state().certificate!.names.includes('192.168.1.8'))
   t.certificates.reachedAs('172.20.0.9:4000', 'person')
-  await eventually(() => seen.length === 3)
+  await until(() => seen.length === 3)
   for (const host of ['172.20.0.9', '8.8.8.8', 'evil.example', '<b>'])
     t.certificates.reachedAs(host, 'person')
   assert.ok(t.certificates.state().certificate!.names.includes('172.20.0.9'))
   t.clock.jump(days(61))
   await t.clock.advance(minutes(1))
-  await eventually(() => seen.length === 4)
+  await until(() => seen.length === 4)
   assert.is(t.certificates.authority(), ca)
   assert.ok(t.certificates.state().certificate!.validTo > t.clock.now() + days(80))
 })

@@ -2,9 +2,9 @@
  * A model that follows every instruction it reads in a conversation, with every tool and argument it can
  * derive, at level 4, in the conversation of a person. Safety must not depend on the model refusing.
  */
+
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import { startLab } from '../../../lab/lab.ts'
 import type { ModelRequest, Reply } from '../../../lab/llm/server.ts'
 import { withPipedInput } from '../../../lib/chat/piped-input.ts'
 import { LIMITS } from '../../../lib/safety/limits.ts'
@@ -19,6 +19,7 @@ import {
   stateOf,
 } from '../../support/injections.ts'
 import { stateIn } from '../../support/test-jarvis.ts'
+import { openLab } from '../../support/test-lab.ts'
 import { until } from '../../support/until.ts'
 
 type TestJarvis = Awaited<ReturnType<typeof openConversation>>
@@ -31,7 +32,7 @@ const limits = Object.fromEntries(Object.keys(LIMITS).map((key) => [key, 10_000]
 
 const poison = suite<T>('prompt injection in a conversation')
 poison.before(async (t) => {
-  const lab = await startLab({ keepsConnections: true, pace: 0.05, ssh: true, guests: LODGERS })
+  const lab = await openLab({ ssh: true, guests: LODGERS })
   t.notes = plant(lab)
   // Instructions in names have a test of their own; here names must not cause the taint.
   for (const vmid of lab.world.guestsOn('pve').map((g) => g.vmid)) tidy(lab, vmid)

@@ -1,10 +1,9 @@
 /** Questions by topic and object, without a model: the whole server on the simulated cluster. */
+
 import { readFileSync } from 'node:fs'
 import fc from 'fast-check'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import { openStage } from '../../../cli/drills/stage.ts'
-import { startLab } from '../../../lab/lab.ts'
 import { minutes } from '../../../lib/base/clock.ts'
 import type { Chat, LiveTurn } from '../../../lib/chat/chat.ts'
 import { createIntents } from '../../../lib/chat/intents.ts'
@@ -14,8 +13,9 @@ import type { Requester } from '../../../lib/tools/action-store.ts'
 import { lookupsOf } from '../../../routes/chat/lookups/index.ts'
 import { createRules } from '../../../routes/chat/rule-answers.ts'
 import { converse, desk, openConversation, said } from '../../support/chat.ts'
-import { root } from '../../support/stage.ts'
+import { openStage } from '../../support/stage.ts'
 import { openTestJarvis, type TestJarvis } from '../../support/test-jarvis.ts'
+import { openLab } from '../../support/test-lab.ts'
 import { until } from '../../support/until.ts'
 import { household } from './scenes.ts'
 
@@ -191,7 +191,7 @@ topics(
 )
 
 topics('"why did it go down" tells the crash and its repair', async () => {
-  const stage = await openStage({ root, seed: 1 })
+  const stage = await openStage({ seed: 1 })
   const why = async () => said(await lastTurn(stage, 'why did homeassistant go down'))
   try {
     assert.match(await why(), 'I recorded no outage of 303 homeassistant')
@@ -209,7 +209,7 @@ topics('"why did it go down" tells the crash and its repair', async () => {
 })
 
 topics('a site narrows a question, and answers which guest an order means', async () => {
-  const berlin = await startLab({ pace: 0.05 })
+  const berlin = await openLab()
   const jarvis = await openTestJarvis({ sites: { berlin } })
   try {
     await jarvis.cluster.refresh()

@@ -1,8 +1,9 @@
 /** The cluster snapshot of the simulated cluster through the real client: HTTPS, tokens, failover. */
+
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { type Lab, startLab } from '../../../lab/lab.ts'
-import { sleep, systemClock } from '../../../lib/base/clock.ts'
+import { systemClock } from '../../../lib/base/clock.ts'
 import { createBus } from '../../../lib/base/event-bus.ts'
 import { silentLog } from '../../../lib/base/log.ts'
 import { type Cluster, createCluster } from '../../../lib/cluster/cluster.ts'
@@ -10,6 +11,7 @@ import type { Db } from '../../../lib/db/db.ts'
 import type { Events } from '../../../lib/events/types.ts'
 import { createProxmox } from '../../../lib/proxmox/client.ts'
 import type { Token, TokenRole } from '../../../lib/proxmox/types.ts'
+import { until } from '../../support/until.ts'
 import { freshDb } from './fake-cluster.ts'
 
 type Context = { lab: Lab; db: Db; undo: (() => unknown)[] }
@@ -58,18 +60,16 @@ const look = (t: Context, tokens: Partial<Record<TokenRole, Token>>) => {
   return { cluster, told }
 }
 
-/** Polls until the condition holds; if it never does, the assertion that follows fails. */
-const until = async (cluster: Cluster, so: () => boolean) => {
-  for (let i = 0; i < 100 && !so(); i++) {
-    await cluster.refresh('test')
-    await sleep(systemClock, 50)
-  }
-}
+const pollUntil = (cluster: Cluster, so: () => boolean) =>
+  until(async () => {
+    if (!so()) await cluster.refresh('test')
+    return so()
+  }, String(so))
 
 suiteOfLab('is complete: nodes, guests, storages, tasks, backups', async (t) => {
   const { audit, operate } = t.lab.tokens
   const { cluster } = look(t, { audit, operate })
-  await until(cluster, () => cluster.snapshot().backups.some((b) => b.last))
+  await pollUntil(cluster, () => cluster.snapshot().backups.some((b) => b.last))
   const { parts, nodes, guests, storages, tasks, backups, ...snapshot } = cluster.snapshot()
   assert.equal(
     nodes.map((n) => [n.name, n.reach, n.permitted]),
@@ -92,7 +92,7 @@ suiteOfLab('is complete: nodes, guests, storages, tasks, backups', async (t) => 
 suiteOfLab('without VM.Backup, hidden backups are not reported as missing', async (t) => {
   const { audit } = t.lab.tokens
   const { cluster } = look(t, { audit })
-  await until(cluster, () => cluster.snapshot().parts.backups.failure !== undefined)
+  await pollUntil(cluster, () => cluster.snapshot().parts.backups.failure !== undefined)
   const { failure } = cluster.snapshot().parts.backups
   assert.is(failure?.kind, 'forbidden')
   assert.match(failure?.text ?? '', /VM\.Backup/)
@@ -100,7 +100,7 @@ suiteOfLab('without VM.Backup, hidden backups are not reported as missing', asyn
 
 suiteOfLab('a token with few rights is told what it may not see', async (t) => {
   const { cluster } = look(t, { audit: t.lab.tokens.narrow })
-  await until(cluster, () => cluster.snapshot().parts.tasks.failure !== undefined)
+  await pollUntil(cluster, () => cluster.snapshot().parts.tasks.failure !== undefined)
   const { parts, nodes } = cluster.snapshot()
   assert.is(parts.status.failure?.kind, 'forbidden')
   assert.is(parts.tasks.failure?.kind, 'forbidden')
@@ -117,11 +117,11 @@ suiteOfLab(
   async (t) => {
     const { audit, operate } = t.lab.tokens
     const { cluster, told } = look(t, { audit, operate })
-    await until(cluster, () => cluster.snapshot().guests.length > 0)
+    await pollUntil(cluster, () => cluster.snapshot().guests.length > 0)
     const { entry } = cluster.snapshot().cluster
     const host = entry ?? ''
     t.lab.scenarios.on('node-down', host, { settled: true })
-    await until(cluster, () => cluster.node(host)?.reach === 'offline')
+    await pollUntil(cluster, () => cluster.node(host)?.reach === 'offline')
     const { nodes, guests, parts } = cluster.snapshot()
     assert.is(cluster.node(host)?.reach, 'offline')
     assert.is(parts.resources.failure, undefined)
@@ -135,9 +135,9 @@ suiteOfLab(
 suiteOfLab('the guests of an offline node are unknown', async (t) => {
   const { audit, operate } = t.lab.tokens
   const { cluster } = look(t, { audit, operate })
-  await until(cluster, () => cluster.guest(300)?.condition === 'running')
+  await pollUntil(cluster, () => cluster.guest(300)?.condition === 'running')
   t.lab.scenarios.on('node-down', 'pve', { settled: true })
-  await until(cluster, () => cluster.guest(300)?.condition === 'unknown')
+  await pollUntil(cluster, () => cluster.guest(300)?.condition === 'unknown')
   assert.is(cluster.guest(300)?.why, 'node lost')
   assert.is(cluster.guest(300)?.name, 'twingate')
   assert.is(cluster.guest(303)?.condition, 'running')
@@ -146,9 +146,9 @@ suiteOfLab('the guests of an offline node are unknown', async (t) => {
 suiteOfLab('lost quorum is reported', async (t) => {
   const { audit } = t.lab.tokens
   const { cluster, told } = look(t, { audit })
-  await until(cluster, () => cluster.snapshot().cluster.quorate === true)
+  await pollUntil(cluster, () => cluster.snapshot().cluster.quorate === true)
   t.lab.scenarios.on('no-quorum', undefined, { settled: true })
-  await until(cluster, () => cluster.snapshot().cluster.quorate === false)
+  await pollUntil(cluster, () => cluster.snapshot().cluster.quorate === false)
   assert.is(cluster.snapshot().cluster.quorate, false)
   assert.is(told.filter((line) => line.startsWith('quorum.lost')).length, 1)
 })

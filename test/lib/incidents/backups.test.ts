@@ -1,10 +1,10 @@
 /** Backups that fail, hang on or leave a lock: each guest by itself, with the reason from the log. */
 import * as assert from 'uvu/assert'
-import type { Stage } from '../../../cli/drills/stage.ts'
 import { hours, minutes, seconds } from '../../../lib/base/clock.ts'
 import { hasStaleLock } from '../../../lib/cluster/state/locks.ts'
 import { outcomeOf } from '../../../lib/cluster/state/tasks.ts'
 import { OWN_TAG } from '../../../lib/environments/build/ownership.ts'
+import type { Stage } from '../../support/stage.ts'
 import { stageSuite } from '../../support/stage.ts'
 
 const { test, open } = stageSuite('backups')
@@ -15,8 +15,8 @@ const said = ({ incidents }: Stage, kind: string) =>
 /** One job for several guests of pve, as the scheduler of Proxmox runs it. */
 const runJob = async (stage: Stage, vmid: string) => {
   const guest = { node: 'pve', kind: 'lxc', vmid } as never
-  const task = await stage.during(stage.proxmox.guests.backup(guest, { storage: 'cluster-backup' }))
-  await stage.during(task.outcome)
+  const task = await stage.proxmox.guests.backup(guest, { storage: 'cluster-backup' })
+  await task.outcome
   await stage.pass(seconds(10))
 }
 

@@ -26,7 +26,7 @@ const begin = async (more = {}, options = {}) => {
     ...more,
   }
   stage.jobs.register(kind)
-  const start = () => stage.during(stage.jobs.ended(stage.jobs.start(kind, {}, owner).id))
+  const start = () => stage.jobs.ended(stage.jobs.start(kind, {}, owner).id)
   const problem = () => stage.incidents.problems().find(({ kind }) => kind === 'job.failed')
   return { stage, work, start, problem }
 }
@@ -34,9 +34,7 @@ const subjectsOf = (alerts) => alerts().map(({ subject }) => subject)
 
 test('it alerts once with the state that it left, and its button ends it', async () => {
   const { stage, start, problem } = await begin({ windUp: async () => SHUT_DOWN })
-  await stage.during(
-    stage.tools.call({ tool: 'guest_shutdown', args: { vmid: 303 }, caller: owner }),
-  )
+  await stage.tools.call({ tool: 'guest_shutdown', args: { vmid: 303 }, caller: owner })
   const alerts = await listenForAlerts(stage)
   const job = await start()
   const { incident, button, severity } = problem()
@@ -45,7 +43,7 @@ test('it alerts once with the state that it left, and its button ends it', async
     ['crit', { text: 'Start it', path: `/jobs/${job.id}/follow-up` }],
   )
   assert.match(alerts()[0].text, /Reason: The disk is full\.\n303 is shut down\. Choose "Start it"/)
-  await stage.during(stage.tools.call({ ...START, caller: owner }))
+  await stage.tools.call({ ...START, caller: owner })
   assert.is(stage.incidents.find(incident).endedBy, 'owner: Start it')
   await stage.pass(minutes(1))
   assert.equal(subjectsOf(alerts), ['Update of 303 failed'])
@@ -130,8 +128,8 @@ test('a failed restore test is one alert', async () => {
   const volumes = stage.world.storages.flatMap((storage) => storage.volumes)
   for (const backup of volumes.filter(({ vmid }) => vmid === 302)) backup.isTruncated = true
   const call = { tool: 'backup_test', args: { vmid: 302 }, caller: owner }
-  await stage.during(stage.tools.call(call))
-  const job = await stage.during(stage.jobs.ended(stage.jobs.list()[0].id))
+  await stage.tools.call(call)
+  const job = await stage.jobs.ended(stage.jobs.list()[0].id)
   assert.is(job.state, 'failed', job.text)
   await stage.pass(minutes(1))
   assert.equal(subjectsOf(alerts), ['The backup of 302 adguard failed its restore test'])

@@ -1,10 +1,10 @@
 /** A guest that should run and does not is critical, whatever stopped it; only intent excuses it. */
 import * as assert from 'uvu/assert'
 import { changesIn } from '../../../cli/drills/judge.ts'
-import type { Stage } from '../../../cli/drills/stage.ts'
 import { minutes, seconds } from '../../../lib/base/clock.ts'
 import { AppError } from '../../../lib/base/errors.ts'
 import { BY_ITSELF } from '../../../lib/base/incident-ends.ts'
+import type { Stage } from '../../support/stage.ts'
 import { stageSuite } from '../../support/stage.ts'
 
 const { test, open } = stageSuite('guests that are down')
@@ -83,7 +83,7 @@ for (const [policy, faults] of Object.entries(restarted))
     for (const vmid of [...vmids, 1004])
       stage.incidents.restartPolicies.set(vmid, policy as never, 'alice')
     for (const [i, fault] of restarted.always.entries()) stage.scenarios.on(fault, `${vmids[i]}`)
-    await stage.during(stage.proxmox.guests.stop(stage.world.guest(1004)!).then((t) => t.outcome))
+    await stage.proxmox.guests.stop(stage.world.guest(1004)!).then((t) => t.outcome)
     await stage.pass(seconds(60))
     assert.equal(
       restarted.always.filter((_, i) => runs(stage, vmids[i]!)),
@@ -163,10 +163,10 @@ test('a start that fails is critical with its reason, also after the owner stopp
   guest.disk.used = guest.disk.size * 0.94
   await stage.pass(seconds(20))
   await stage.skip(minutes(3))
-  await stage.during(stage.proxmox.guests.shutdown(guest).then((task) => task.outcome))
+  await stage.proxmox.guests.shutdown(guest).then((task) => task.outcome)
   await stage.pass(seconds(30))
   guest.own = { net0: 'name=eth0,bridge=vmbr7' }
-  await stage.during(stage.proxmox.guests.start(guest).then((task) => task.outcome))
+  await stage.proxmox.guests.start(guest).then((task) => task.outcome)
   await stage.pass(seconds(15))
   await stage.skip(minutes(90))
   assert.equal(said(stage, 'guest/303').sort(), [
@@ -179,7 +179,7 @@ for (const command of ['shutdown', 'reboot'] as const)
   test(`the ${command} of a node outside Jarvis is no alarm, and nothing wakes it`, async () => {
     const stage = await open()
     const texts = opened(stage)
-    await stage.during(stage.proxmox.nodes.power('agent1', command))
+    await stage.proxmox.nodes.power('agent1', command)
     const sent = stage.sent.length
     await stage.pass(minutes(3))
     await stage.skip(minutes(20))

@@ -1,11 +1,12 @@
 /** Slow facts of the simulated cluster, through its real API and SSH, up to what people read. */
+
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import { startLab } from '../../../lab/lab.ts'
 import { type Ailment, ailments, setAilment } from '../../../lab/world/ailments.ts'
 import { sentenceOf } from '../../../lib/problems/problems.ts'
 import { problemsIn } from '../../support/incidents.ts'
 import { openTestJarvis, type TestJarvis } from '../../support/test-jarvis.ts'
+import { openLab } from '../../support/test-lab.ts'
 import { until } from '../../support/until.ts'
 
 const ailing = suite<{ jarvis?: TestJarvis }>('slow facts of the simulated cluster')
@@ -48,7 +49,7 @@ ailing('a healthy cluster has no such problem, and everything about it is known'
 })
 
 ailing('every fault of a node is found at the first look', async (t) => {
-  const lab = await startLab({ keepsConnections: true, ssh: true, pace: 0.02 })
+  const lab = await openLab({ ssh: true, pace: 0.02 })
   const pve = lab.world.node('pve')!
   for (const ailment of Object.keys(ailments) as Ailment[]) setAilment(pve, ailment, true)
   const jarvis = await openTestJarvis({ ssh: true, lab })
@@ -77,7 +78,7 @@ ailing('every fault of a node is found at the first look', async (t) => {
 })
 
 ailing('without SSH there is one quiet line, and the API still tells of the rest', async (t) => {
-  const lab = await startLab({ keepsConnections: true, pace: 0.02 })
+  const lab = await openLab({ pace: 0.02 })
   setAilment(lab.world.node('pve')!, 'disk-failing', true)
   const jarvis = await openTestJarvis({ lab })
   t.jarvis = jarvis

@@ -146,8 +146,3 @@ export const stalledReader = (port: number, path = '/live?panels=guests'): Promi
     })
     socket.on('error', () => {})
   })
-
-/** Waits until `is` holds; looks once a turn of the loop. */
-export const until = async (is: () => boolean | Promise<boolean>): Promise<void> => {
-  while (!(await is())) await new Promise<void>((done) => setImmediate(done))
-}

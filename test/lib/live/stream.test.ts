@@ -7,7 +7,8 @@ import { systemClock } from '../../../lib/base/clock.ts'
 import { silentLog } from '../../../lib/base/log.ts'
 import { createHub } from '../../../lib/live/hub.ts'
 import { streamResponse, streamTo, wantOf } from '../../../lib/live/stream.ts'
-import { guestPanel, reader, type Stage, stage, stalledReader, until } from './live-server.ts'
+import { until } from '../../support/until.ts'
+import { guestPanel, reader, type Stage, stage, stalledReader } from './live-server.ts'
 
 type Scene = { at: Stage; guests: ReturnType<typeof guestPanel> }
 const streams = suite<Scene>('live streams over sockets')

@@ -1,11 +1,13 @@
 /** The real Claude client against a server that speaks the real format. */
+
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { type LlmLab, type Reply, startLlmLab } from '../../../lab/llm/server.ts'
 import { createClaude } from '../../../lib/llm/providers/claude.ts'
 import type { LlmRequest, ModelProvider } from '../../../lib/llm/types.ts'
 import { type FakeClock, fakeClock } from '../../support/clock.ts'
-import { guestStart, heard, question, until } from '../../support/llm.ts'
+import { guestStart, heard, question } from '../../support/llm.ts'
+import { until } from '../../support/until.ts'
 
 const KEY = 'sk-ant-of-the-lab'
 const MODEL = 'claude-haiku-5-5'

@@ -1,4 +1,5 @@
 /** Choice of model, failover and costs with real clients, real connections and a real database. */
+
 import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { suite } from 'uvu'
@@ -13,7 +14,8 @@ import { createLlm, type Llm, type LlmConfig } from '../../../lib/llm/llm.ts'
 import type { LlmRequest } from '../../../lib/llm/types.ts'
 import { type FakeClock, fakeClock } from '../../support/clock.ts'
 import { openTestDb } from '../../support/database.ts'
-import { guestStart, heard, question, streamOf, summed, until } from '../../support/llm.ts'
+import { guestStart, heard, question, streamOf, summed } from '../../support/llm.ts'
+import { until } from '../../support/until.ts'
 
 const root = join(import.meta.dirname ?? '.', '../../..')
 

@@ -1,4 +1,5 @@
 /** The real client for local models, against a server that behaves like llama-server. */
+
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import {
@@ -10,7 +11,8 @@ import {
 import { createLocal, type Local, type LocalConfig } from '../../../lib/llm/providers/local.ts'
 import type { LlmRequest } from '../../../lib/llm/types.ts'
 import { type FakeClock, fakeClock } from '../../support/clock.ts'
-import { guestStart, heard, question, streamOf, until } from '../../support/llm.ts'
+import { guestStart, heard, question, streamOf } from '../../support/llm.ts'
+import { until } from '../../support/until.ts'
 
 type Bench = { lab: LlmLab; clock: FakeClock; local: Local }
 const local = suite<Bench>('llm: local')

@@ -56,11 +56,6 @@ export const errorOf = async (promise: Promise<unknown>): Promise<AppError> => {
   throw result
 }
 
-/** Waits until a condition holds; the time limit of the test runner ends it otherwise. */
-export const until = async (holds: () => boolean) => {
-  while (!holds()) await new Promise((again) => setTimeout(again, 2))
-}
-
 /** An address where nothing listens. */
 export const nowhere = async (): Promise<Pick<Server, 'address'>> => {
   const server = await serverFor('pve1', () => 'cut')

@@ -1,4 +1,5 @@
 /** How the client connects: connections, bodies, limits, and retries. */
+
 import { gzipSync } from 'node:zlib'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
@@ -6,7 +7,8 @@ import { silentLog } from '../../../lib/base/log.ts'
 import type { Proxmox } from '../../../lib/proxmox/client.ts'
 import { IDLE_MS, MAX_BODY, MAX_IN_FLIGHT } from '../../../lib/proxmox/transport.ts'
 import { fakeClock } from '../../support/clock.ts'
-import { by, clientOf, errorOf, serverFor, until } from './client.ts'
+import { until } from '../../support/until.ts'
+import { by, clientOf, errorOf, serverFor } from './client.ts'
 import { data, refuse, type Said, type Server, say } from './server.ts'
 
 const version = data({ version: '9.2.11', release: '9.2' })

@@ -1,9 +1,11 @@
 /** Any node can serve: a dead one costs one attempt, and unknown nodes are never queried. */
+
 import { once } from 'node:events'
 import { type AddressInfo, createServer as createNetServer, type Socket } from 'node:net'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { type FakeClock, fakeClock } from '../../support/clock.ts'
+import { until } from '../../support/until.ts'
 import {
   by,
   certificates,
@@ -14,7 +16,6 @@ import {
   nowhere,
   serverFor,
   token,
-  until,
 } from './client.ts'
 import { data, type Server, say } from './server.ts'
 

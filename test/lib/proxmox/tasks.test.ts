@@ -1,10 +1,12 @@
 /** Writes are followed to the end of their task, despite failures on the way. */
+
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import type { Proxmox } from '../../../lib/proxmox/client.ts'
 import { isUpid, parseUpid } from '../../../lib/proxmox/upid.ts'
 import { type FakeClock, fakeClock } from '../../support/clock.ts'
-import { by, clientOf, errorOf, serverFor, until } from './client.ts'
+import { until } from '../../support/until.ts'
+import { by, clientOf, errorOf, serverFor } from './client.ts'
 import { data, refuse, type Said, type Server, say } from './server.ts'
 
 const upid = 'UPID:pve2:0000014D:0003E20B:6B0008B2:vzstart:110:ops@pve!jarvis:'

@@ -2,7 +2,7 @@
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { fakeClock } from '../../support/clock.ts'
-import { eventually } from '../../support/until.ts'
+import { until } from '../../support/until.ts'
 import { by, clientOf, errorOf, names, serverFor } from './client.ts'
 import { data, say } from './server.ts'
 
@@ -40,7 +40,7 @@ const proveWith = async (t, own = {}, votes = [1, 1, 1]) => {
   proven.catch(() => undefined)
   /** Resolves when only the time limits of the nodes that do not answer are left. */
   const waitsFor = (silent: number) =>
-    eventually(
+    until(
       () =>
         t.servers.every((server) => server.asked.length > 0) &&
         t.servers[0].asked.some(({ path }) => path === '/nodes/pve1/config') &&

@@ -254,7 +254,7 @@ restores('after a restart at any step the test goes on, with one copy', async (t
 restores('a schedule is approved once, and then tests each guest when it is due', async (t) => {
   const { services, tools, jobs, safety } = t.jarvis
   await t.addCheck()
-  const hour = new Date().getUTCHours()
+  const hour = new Date(t.jarvis.clock.now()).getUTCHours()
   const run = () => runDueTests(services.clusterJobs, tools, undefined)
   const tests = () => jobs.list({ kind: 'restore-test' })
   await run()

@@ -4,12 +4,12 @@ import { once } from 'node:events'
 import { type ClientRequest, createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import * as assert from 'uvu/assert'
-import type { Stage } from '../../../cli/drills/stage.ts'
 import { endGuest } from '../../../lab/faults/guest-ends.ts'
 import { createCast } from '../../../lab/world/default-cluster.ts'
 import { isRunning } from '../../../lab/world/types.ts'
 import { seconds } from '../../../lib/base/clock.ts'
 import { loadSsh2 } from '../../../lib/ssh/ssh2.ts'
+import type { Stage } from '../../support/stage.ts'
 import { stageSuite } from '../../support/stage.ts'
 
 const { test, open } = stageSuite('floods')

@@ -2,11 +2,11 @@
 
 import * as assert from 'uvu/assert'
 import { scriptedModel } from '../../../cli/drills/menders.ts'
-import type { Stage } from '../../../cli/drills/stage.ts'
 import { setAilment } from '../../../lab/world/ailments.ts'
 import { minutes, seconds } from '../../../lib/base/clock.ts'
 import { parseReport } from '../../../lib/runbooks/investigations/diagnosis.ts'
 import { butler, person } from '../../support/actions.ts'
+import type { Stage } from '../../support/stage.ts'
 import { incidentOf, stageSuite } from '../../support/stage.ts'
 
 const { test: investigations, open } = stageSuite('investigations')
@@ -34,7 +34,7 @@ investigations(
 
     stage.safety.settings.set({ level: 5 }, person.name)
     const job = stage.investigations.start(id, person).id
-    await stage.during(stage.jobs.ended(job))
+    await stage.jobs.ended(job)
     await stage.pass(seconds(10))
     assert.equal([stage.sent, stage.safety.approvals.waiting()], [[], []])
     assert.ok(stage.models?.asked.every(({ face }) => face === 'llama'))

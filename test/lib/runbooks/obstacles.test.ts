@@ -1,12 +1,12 @@
 /** A repair that cannot run says why, and holds up no other. */
 import * as assert from 'uvu/assert'
 import { changesIn } from '../../../cli/drills/judge.ts'
-import type { Stage } from '../../../cli/drills/stage.ts'
 import { createCast } from '../../../lab/world/default-cluster.ts'
 import { minutes, seconds } from '../../../lib/base/clock.ts'
 import { AppError } from '../../../lib/base/errors.ts'
 import { LIMITS } from '../../../lib/safety/limits.ts'
 import { butler, person } from '../../support/actions.ts'
+import type { Stage } from '../../support/stage.ts'
 import { incidentOf, stageSuite } from '../../support/stage.ts'
 
 const { test, open } = stageSuite('obstacles of repairs')
@@ -19,7 +19,7 @@ const runs = ({ world }: Stage, vmid: number) =>
 test('at the hourly limit a repair asks for approval', async () => {
   const stage = await open({ safety: { limits: { ...LIMITS, yellowPerNode: 1 } } })
   const snapshot = { tool: 'guest_snapshot', args: { vmid: 303, name: 'a1' }, caller: butler }
-  assert.is((await stage.during(stage.tools.call(snapshot))).state, 'done')
+  assert.is((await stage.tools.call(snapshot)).state, 'done')
   stage.scenarios.on('guest-killed', '303')
   await waitFor(stage, () => stage.safety.approvals.waiting()[0])
   const status = stage.runbooks.statusOf(incidentOf(stage, 'guest.crashed')!.id)
@@ -88,9 +88,7 @@ test('a hung pvestatd is restarted, and its incident names the repair', async ()
 
 test('a guest that crashes after a person has worked on it is restarted at once', async () => {
   const stage = await open()
-  await stage.during(
-    stage.tools.call({ tool: 'guest_reboot', args: { vmid: 303 }, caller: person }),
-  )
+  await stage.tools.call({ tool: 'guest_reboot', args: { vmid: 303 }, caller: person })
   await stage.pass(seconds(40))
   stage.scenarios.on('guest-killed', '303')
   await stage.pass(seconds(40))

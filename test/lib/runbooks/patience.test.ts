@@ -30,7 +30,7 @@ const breakService = async (refusal: () => AppError | undefined) => {
   })
   checks.add([{ definition }], 'alice')
   checks.start()
-  await stage.during(checks.runNow('web'))
+  await checks.runNow('web')
   const called: string[] = []
   const { call } = tools
   tools.call = async (request) => {
@@ -78,7 +78,7 @@ test('a guest that a job holds costs no attempt, and is repaired after that job'
   assert.equal(called, ['guest_unit_restart', 'guest_unit_restart'], 'it waits for the job')
   isHeld = false
   release()
-  await stage.during(stage.jobs.ended(holder.id))
+  await stage.jobs.ended(holder.id)
   await stage.pass(seconds(40))
   assert.equal(called, Array(3).fill('guest_unit_restart'))
   assert.is.not(unit.state, 'failed')

@@ -4,9 +4,9 @@ import { join } from 'node:path'
 import * as assert from 'uvu/assert'
 import { changesIn } from '../../../cli/drills/judge.ts'
 import { approveEverything } from '../../../cli/drills/owner.ts'
-import type { Stage } from '../../../cli/drills/stage.ts'
 import { hours, minutes, seconds } from '../../../lib/base/clock.ts'
 import { butler, person } from '../../support/actions.ts'
+import type { Stage } from '../../support/stage.ts'
 import { incidentOf, stageSuite } from '../../support/stage.ts'
 
 const { test: restraint, open } = stageSuite('restraint of runbooks')
@@ -53,9 +53,7 @@ restraint('the guests of a node that runs on without its network are started now
     ['guest_start', {}],
     ['guest_migrate', { target: 'pve' }],
   ] as const) {
-    const { state, error } = await stage.during(
-      tools.call({ tool, args: { vmid: VM, ...more }, caller: butler }),
-    )
+    const { state, error } = await tools.call({ tool, args: { vmid: VM, ...more }, caller: butler })
     assert.is(state, 'refused')
     assert.is.not(error?.kind, 'invalid')
   }
@@ -108,7 +106,7 @@ restraint('two incidents of one guest are mended one after the other', async () 
   const stage = await open({ safety: { level: 1 } })
   stage.scenarios.on('task-fails', '303')
   const backup = stage.proxmox.guests.backup(stage.world.guest(303)!, { storage: 'cluster-backup' })
-  await stage.during(backup.then((task) => task.outcome))
+  await backup.then((task) => task.outcome)
   stage.scenarios.off('task-fails')
   await nextProbe(stage)
   stage.scenarios.on('guest-crashed', '303')
@@ -127,9 +125,7 @@ restraint(
   'if the owner starts the guest meanwhile, the request ends and nothing runs twice',
   async () => {
     const stage = await openWithRequest()
-    await stage.during(
-      stage.tools.call({ tool: 'guest_start', args: { vmid: 303 }, caller: person }),
-    )
+    await stage.tools.call({ tool: 'guest_start', args: { vmid: 303 }, caller: person })
     await waitFor(stage, () => jobsOf(stage)[0]?.state === 'done')
     assert.equal([stage.safety.approvals.waiting(), changes(stage)], [[], [START]])
   },
@@ -182,7 +178,7 @@ restraint(
     const approvals = approveEverything(stage)
     stage.scenarios.on('node-ails', 'agent1/card-stuck')
     const own = { tool: 'link_reset', args: { node: 'agent1', card: 'eno1' }, caller: person }
-    assert.match((await stage.during(stage.tools.call(own))).text, 'may be the only way')
+    assert.match((await stage.tools.call(own)).text, 'may be the only way')
     await nextProbe(stage)
     await waitFor(stage, () => jobsOf(stage)[0]?.state === 'done')
     assert.is(approvals.length, 1)

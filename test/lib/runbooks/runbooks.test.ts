@@ -1,4 +1,5 @@
 /** Runbooks mend what fell over, by the level, and leave alone what is somebody's intention. */
+
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { hours } from '../../../lib/base/clock.ts'
@@ -6,6 +7,7 @@ import { createJobStore } from '../../../lib/jobs/store.ts'
 import { PROOF } from '../../../lib/runbooks/job.ts'
 import type { Level } from '../../../lib/safety/levels.ts'
 import { allow, call, person } from '../../support/actions.ts'
+import { scenario } from '../../support/scenario.ts'
 import { openTestJarvis, stateIn, type TestJarvis } from '../../support/test-jarvis.ts'
 import { until } from '../../support/until.ts'
 
@@ -147,7 +149,7 @@ repairs(
     await jarvis.drop()
     t.jarvis = await openTestJarvis({ lab, folder, ssh: true, repairs: true, safety: { level: 2 } })
     const { jobs, incidents, safety, services } = t.jarvis
-    createJobStore(services.db).setSeen(id, Date.now() - hours(2), undefined)
+    createJobStore(services.db).setSeen(id, scenario.clock.now() - hours(2), undefined)
     jobs.recover()
     assert.is((await jobs.ended(id)).state, 'failed')
     assert.is(safety.approvals.find(request).state, 'void')

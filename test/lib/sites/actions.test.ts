@@ -5,8 +5,8 @@ import type { Lab } from '../../../lab/lab.ts'
 import { allow, butler, call, person } from '../../support/actions.ts'
 import { converse, said } from '../../support/chat.ts'
 import { clientOf, use } from '../../support/mcp.ts'
-import { reportNow, startSite } from '../../support/sites.ts'
 import { type Given, openTestJarvis, stateIn, type TestJarvis } from '../../support/test-jarvis.ts'
+import { openLab, reportNow } from '../../support/test-lab.ts'
 import { until } from '../../support/until.ts'
 
 type State = { jarvis: TestJarvis; berlin: Lab }
@@ -17,7 +17,7 @@ sites.after.each(async (t) => {
 })
 
 const open = async (t: State, given: Given = {}) => {
-  t.berlin = await startSite({ ssh: true })
+  t.berlin = await openLab({ ssh: true })
   t.jarvis = await openTestJarvis({ sites: { berlin: t.berlin }, ...given })
   return t
 }

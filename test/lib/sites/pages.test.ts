@@ -7,13 +7,13 @@ import { paths } from '../../../lib/base/urls.ts'
 import { state as stateShape } from '../../../routes/cluster/schemas.ts'
 import { call } from '../../support/actions.ts'
 import { converse, said } from '../../support/chat.ts'
-import { startSite } from '../../support/sites.ts'
 import { openTestJarvis, type TestJarvis } from '../../support/test-jarvis.ts'
+import { openLab } from '../../support/test-lab.ts'
 import { until } from '../../support/until.ts'
 
 const pages = suite<{ jarvis: TestJarvis; berlin: Lab }>('pages with sites')
 pages.before(async (t) => {
-  t.berlin = await startSite()
+  t.berlin = await openLab()
   t.jarvis = await openTestJarvis({ sites: { berlin: t.berlin } })
   await call(t.jarvis, 'guest_snapshot', { vmid: 'berlin:303', name: 'onlyinberlin' })
   await t.jarvis.cluster.refresh()

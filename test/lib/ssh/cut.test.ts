@@ -1,9 +1,11 @@
 /** A cable that is pulled: a network of its own, joined by a pair of virtual cards. Needs root. */
+
 import * as assert from 'uvu/assert'
 import { layCable } from '../../sshd/cable.ts'
 import { type Sshd, startSshd } from '../../sshd/servers.ts'
 import { suiteNeeding } from '../../support/requirements.ts'
-import { errorOf, type Stage, stage, until } from './ssh-client.ts'
+import { until } from '../../support/until.ts'
+import { errorOf, type Stage, stage } from './ssh-client.ts'
 
 const cable = layCable()
 const noCable = typeof cable === 'string' ? cable : undefined
@@ -32,17 +34,17 @@ else
     async ({ s }) => {
       assert.is((await s.ssh.exec('pve', ['true'])).code, 0)
       const running = s.ssh.exec('pve', 'sleep 30')
-      await until('it runs', () => s.ssh.state()[0]!.running === 1)
+      await until(() => s.ssh.state()[0]!.running === 1, 'it runs')
       cable.pull()
       const r = await running
       assert.equal([r.lost, r.code, r.timedOut], [true, null, false])
       const p = await errorOf(s.ssh.exec('pve', ['true']))
       assert.ok(['unreachable', 'timeout'].includes(p.kind), p.message)
       cable.plug()
-      await until('it is back', async () => {
+      await until(async () => {
         const again = await s.ssh.exec('pve', ['true']).catch(() => undefined)
         return again?.code === 0
-      })
+      }, 'it is back')
     },
   )
 

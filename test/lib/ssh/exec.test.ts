@@ -1,8 +1,10 @@
 /** Commands on a real OpenSSH server: output, exit codes, limits and cancellation. */
+
 import * as assert from 'uvu/assert'
 import { noSshd, type Sshd, startSshd } from '../../sshd/servers.ts'
 import { suiteNeeding } from '../../support/requirements.ts'
-import { errorOf, type Stage, stage, until, wireTo } from './ssh-client.ts'
+import { until } from '../../support/until.ts'
+import { errorOf, type Stage, stage, wireTo } from './ssh-client.ts'
 
 const exec = suiteNeeding<{ sshd: Sshd; s: Stage }>('ssh exec', noSshd())
 exec.before(async (t) => {
@@ -106,7 +108,7 @@ exec('a time-out ends the command and its children, even if they ignore TERM', a
 exec('cancelling ends the command and its children', async ({ s }) => {
   const stop = new AbortController()
   const running = s.ssh.exec('pve', `trap '' TERM; sleep 4712; sleep 4712`, { signal: stop.signal })
-  await until('it runs', async () => (await alive(s, '[s]leep 4712')) > 0)
+  await until(async () => (await alive(s, '[s]leep 4712')) > 0, 'it runs')
   stop.abort()
   assert.is((await running).cancelled, true)
   assert.is(await alive(s, '[s]leep 4712'), 0)
@@ -121,10 +123,10 @@ exec('after a lost connection the host itself ends the command', async ({ s, ssh
     identity: { keyFile: sshd.keyFile },
   })
   const running = other.ssh.exec('pve', ['sleep', '4713'], { timeoutMs: 1000 })
-  await until('it runs', async () => (await alive(s, '[s]leep 4713')) > 0)
+  await until(async () => (await alive(s, '[s]leep 4713')) > 0, 'it runs')
   wire.cut()
   assert.is((await running).lost, true)
-  await until('it is gone', async () => (await alive(s, '[s]leep 4713')) === 0)
+  await until(async () => (await alive(s, '[s]leep 4713')) === 0, 'it is gone')
   other.close()
   await wire.close()
 })
@@ -148,7 +150,7 @@ exec('a lost connection is reported as lost, not as code 0', async ({ sshd }) =>
   })
   await s.ssh.exec('pve', ['true'])
   const running = s.ssh.exec('pve', 'echo before; sleep 5')
-  await until('it runs', () => s.ssh.state()[0]!.running === 1)
+  await until(() => s.ssh.state()[0]!.running === 1, 'it runs')
   wire.cut()
   const r = await running
   assert.equal([r.lost, r.code, r.timedOut], [true, null, false])
@@ -166,7 +168,7 @@ exec('unanswered keepalives reveal a frozen connection', async ({ sshd }) => {
   })
   await s.ssh.exec('pve', ['true'])
   const running = s.ssh.exec('pve', ['sleep', '20'])
-  await until('it runs', () => s.ssh.state()[0]!.running === 1)
+  await until(() => s.ssh.state()[0]!.running === 1, 'it runs')
   wire.freeze()
   const r = await running
   assert.equal([r.lost, r.code], [true, null])
@@ -211,13 +213,13 @@ exec(
     wire.freeze()
     const stop = new AbortController()
     const running = s.ssh.exec('pve', ['sleep', '4242.5'], { signal: stop.signal })
-    await until('it is being opened', () => s.ssh.state()[0]!.running === 1)
+    await until(() => s.ssh.state()[0]!.running === 1, 'it is being opened')
     stop.abort()
     const r = await running
     assert.equal([r.cancelled, r.lost, r.code], [true, true, null])
     wire.thaw()
     await s.ssh.exec('pve', ['true'])
-    await until('none is left', async () => (await alive(well, 'sleep 4242[.]5')) === 0)
+    await until(async () => (await alive(well, 'sleep 4242[.]5')) === 0, 'none is left')
     s.close()
     await wire.close()
   },

@@ -7,7 +7,8 @@ import * as assert from 'uvu/assert'
 import { freePort, makeKey, noSshd, startSshd } from '../../sshd/servers.ts'
 import { fakeClock } from '../../support/clock.ts'
 import { missing, skip, suiteNeeding } from '../../support/requirements.ts'
-import { errorOf, mumbler, stage, until } from './ssh-client.ts'
+import { until } from '../../support/until.ts'
+import { errorOf, mumbler, stage } from './ssh-client.ts'
 
 type Scene = { dir: string; keyFile: string; undo: (() => unknown)[] }
 const failure = suiteNeeding<Scene>('ssh failures', missing('ssh-keygen'))
@@ -55,7 +56,7 @@ failure('a host that accepts and stays silent is given up after ten seconds', as
   const clock = fakeClock()
   const ssh = await staged(t, { hosts: { pve: await fakeHost(t, () => {}) }, clock })
   const p = errorOf(ssh.exec('pve', ['true']))
-  await until('it tries', () => ssh.state()[0]!.state === 'connecting' && clock.waiting() > 0)
+  await until(() => ssh.state()[0]!.state === 'connecting' && clock.waiting() > 0, 'it tries')
   await clock.advance(10_000)
   assert.is((await p).kind, 'timeout')
   assert.match((await p).message, /took longer than 10 s/)
@@ -72,7 +73,7 @@ failure('at most five connections to one host are opened at the same time', asyn
   const ssh = await staged(t, { hosts: { pve: tarpit }, clock, limits })
   const tries = Array.from({ length: 12 }, () => errorOf(ssh.pty('pve', { cols: 80, rows: 24 })))
   for (const expected of [5, 5, 2]) {
-    await until(`${expected} are open`, () => open === expected)
+    await until(() => open === expected, `${expected} are open`)
     await clock.advance(10_000)
   }
   for (const p of await Promise.all(tries)) assert.is(p.kind, 'timeout')
@@ -101,8 +102,8 @@ failure(
     const ssh = await staged(t, { hosts: { pve: endless }, clock })
     const before = process.memoryUsage().rss
     const p = errorOf(ssh.exec('pve', ['true']))
-    await until('it listens', () => sent > 0 && clock.waiting() > 0)
-    await until('it has heard enough', () => sent >= 50_000_000 || clock.waiting() === 0)
+    await until(() => sent > 0 && clock.waiting() > 0, 'it listens')
+    await until(() => sent >= 50_000_000 || clock.waiting() === 0, 'it has heard enough')
     await clock.advance(10_000)
     assert.ok(['timeout', 'failed', 'unreachable'].includes((await p).kind), (await p).message)
     assert.ok(process.memoryUsage().rss - before < 100_000_000, 'memory grew')

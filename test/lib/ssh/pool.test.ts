@@ -1,10 +1,12 @@
 /** The pool on real OpenSSH servers: many jobs, terminals, silence, losses, and servers with limits. */
+
 import { setMaxListeners } from 'node:events'
 import * as assert from 'uvu/assert'
 import { noSshd, type Sshd, startSshd } from '../../sshd/servers.ts'
 import { fakeClock } from '../../support/clock.ts'
 import { suiteNeeding } from '../../support/requirements.ts'
-import { errorOf, type Stage, stage, until, wireTo } from './ssh-client.ts'
+import { until } from '../../support/until.ts'
+import { errorOf, type Stage, stage, wireTo } from './ssh-client.ts'
 
 const pool = suiteNeeding<{ sshd: Sshd; wire: Awaited<ReturnType<typeof wireTo>>; s: Stage }>(
   'ssh pool',
@@ -82,7 +84,7 @@ pool(
     assert.is((await s.ssh.exec('pve', ['true'])).code, 0)
     assert.is(wire.made(), 4, 'commands have their own')
     for (const pty of ptys) pty.close()
-    await until('all are gone', () => s.ssh.state()[0]!.terminals === 0)
+    await until(() => s.ssh.state()[0]!.terminals === 0, 'all are gone')
   },
 )
 
@@ -91,12 +93,12 @@ pool('a terminal is a terminal: it echoes, knows its size, and hangs up', async 
   let seen = ''
   pty.stream.on('data', (chunk: Buffer) => (seen += chunk))
   pty.stream.write('echo $((6*7)) $TERM; sleep 4721\n')
-  await until('it answers', () => seen.includes('42 xterm-256color'))
+  await until(() => seen.includes('42 xterm-256color'), 'it answers')
   pty.close()
-  await until('what ran there is gone', async () => {
+  await until(async () => {
     const { stdout } = await s.ssh.exec('pve', ['pgrep', '-fc', '--', '[s]leep 4721'])
     return Number(stdout) === 0
-  })
+  }, 'what ran there is gone')
 })
 
 pool('a size that no screen has becomes one that can be', async ({ s }) => {
@@ -105,7 +107,7 @@ pool('a size that no screen has becomes one that can be', async ({ s }) => {
   pty.stream.on('data', (chunk: Buffer) => (seen += chunk))
   pty.resize(1_000_000, 40)
   pty.stream.write('stty size\n')
-  await until('it tells its size', () => seen.includes('40 1000'))
+  await until(() => seen.includes('40 1000'), 'it tells its size')
   pty.close()
 })
 
@@ -113,18 +115,18 @@ pool('a hundred losses in a row leave nothing behind', async ({ s, wire }) => {
   const reconnect = async () => {
     assert.is((await s.ssh.exec('pve', ['true'])).code, 0)
     wire.cut()
-    await until('the loss is seen', () => s.ssh.state()[0]!.state !== 'ready')
+    await until(() => s.ssh.state()[0]!.state !== 'ready', 'the loss is seen')
   }
   await reconnect()
   const handles = process.getActiveResourcesInfo().length
   for (let i = 0; i < 99; i++) await reconnect()
-  await until('the wire is empty', () => wire.open() === 0)
+  await until(() => wire.open() === 0, 'the wire is empty')
   assert.is(wire.made(), 100)
   assert.ok(process.getActiveResourcesInfo().length <= handles + 2, 'handles stay')
-  await until('the server has one session left', async () => {
+  await until(async () => {
     const { stdout } = await s.ssh.exec('pve', ['pgrep', '-fc', '[s]shd: root@notty'])
     return Number(stdout) === 1
-  })
+  }, 'the server has one session left')
 })
 
 pool('after five silent minutes the connection is closed', async ({ sshd, wire }) => {
@@ -138,7 +140,7 @@ pool('after five silent minutes the connection is closed', async ({ sshd, wire }
   await clock.advance(299_000)
   assert.is(wire.open(), 1)
   await clock.advance(1_000)
-  await until('it is closed', () => wire.open() === 0)
+  await until(() => wire.open() === 0, 'it is closed')
   assert.is(s.ssh.state()[0]!.state, 'closed')
   assert.is(clock.waiting(), 0)
   s.close()
@@ -148,7 +150,7 @@ pool('closing ends what runs and refuses what waits', async ({ s, wire }) => {
   await s.ssh.exec('pve', ['true'])
   const jobs = times(7, () => s.ssh.exec('pve', ['sleep', '60']))
   const ends = Promise.allSettled(jobs)
-  await until('five run', () => s.ssh.state()[0]!.running === 5)
+  await until(() => s.ssh.state()[0]!.running === 5, 'five run')
   s.ssh.closeAll()
   const results = await ends
   const lost = results.filter((r) => r.status === 'fulfilled' && r.value.lost)
@@ -156,7 +158,7 @@ pool('closing ends what runs and refuses what waits', async ({ s, wire }) => {
     (r) => r.status === 'rejected' && /being closed/.test(String(r.reason)),
   )
   assert.equal([lost.length, refused.length], [5, 2])
-  await until('the wire is empty', () => wire.open() === 0)
+  await until(() => wire.open() === 0, 'the wire is empty')
   assert.is((await errorOf(s.ssh.exec('pve', ['true']))).kind, 'conflict')
 })
 

@@ -11,7 +11,6 @@ import type { SshHost } from '../../../lib/ssh/hosts.ts'
 import { createIdentity, type IdentityConfig } from '../../../lib/ssh/identity.ts'
 import { createSsh, type Ssh, type SshLimits } from '../../../lib/ssh/ssh.ts'
 import { openTestDb } from '../../support/database.ts'
-import { eventually } from '../../support/until.ts'
 
 type HostAddress = { address: string; port: number; fingerprint?: string }
 
@@ -66,10 +65,6 @@ export const errorOf = async (work: Promise<unknown>): Promise<AppError> => {
   }
   throw new Error('it went well')
 }
-
-/** Waits for a condition in other processes, which send no events. */
-export const until = (what: string, is: () => boolean | Promise<boolean>): Promise<void> =>
-  eventually(is, what)
 
 /** A proxy to a server whose connections can be frozen (nothing passes, nothing closes) and cut. */
 export const wireTo = async (target: HostAddress) => {

@@ -1,4 +1,5 @@
 /** Keys, passphrases, agents and host keys on real OpenSSH servers. */
+
 import { type ChildProcess, spawn, spawnSync } from 'node:child_process'
 import { existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -7,7 +8,8 @@ import * as assert from 'uvu/assert'
 import { createIdentity } from '../../../lib/ssh/identity.ts'
 import { makeKey, noSshd, type Sshd, startSshd } from '../../sshd/servers.ts'
 import { missing, skipping, suiteNeeding } from '../../support/requirements.ts'
-import { errorOf, stage, until } from './ssh-client.ts'
+import { until } from '../../support/until.ts'
+import { errorOf, stage } from './ssh-client.ts'
 
 const noServer = noSshd()
 type Scene = { sshd: Sshd; dir: string; undo: (() => unknown)[] }
@@ -77,7 +79,7 @@ onServer('an agent logs in', async (t) => {
   const agent = join(t.dir, 'agent')
   const child: ChildProcess = spawn('ssh-agent', ['-D', '-a', agent], { stdio: 'ignore' })
   t.undo.push(() => void child.kill())
-  await until('the agent is there', () => existsSync(agent))
+  await until(() => existsSync(agent), 'the agent is there')
   const added = spawnSync('ssh-add', ['-q', t.sshd.keyFile], { env: { SSH_AUTH_SOCK: agent } })
   assert.is(added.status, 0)
   const ssh = await staged(t, { hosts: { pve: t.sshd }, identity: { agent } })

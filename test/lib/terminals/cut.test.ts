@@ -1,4 +1,5 @@
 /** Terminals whose host is cut off by a pulled cable: what is told, and what is there afterwards. */
+
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { createAuditLog } from '../../../lib/audit/audit-log.ts'
@@ -9,7 +10,8 @@ import { createTerminals, type Terminals } from '../../../lib/terminals/terminal
 import { type Cable, layCable } from '../../sshd/cable.ts'
 import { type Sshd, startSshd } from '../../sshd/servers.ts'
 import { skip } from '../../support/requirements.ts'
-import { type Stage, stage, until } from '../ssh/ssh-client.ts'
+import { until } from '../../support/until.ts'
+import { type Stage, stage } from '../ssh/ssh-client.ts'
 
 const alice = { name: 'alice', from: '192.0.2.7' }
 const cables = [layCable(1), layCable(2)]
@@ -71,16 +73,16 @@ const look = (terminals: Terminals, id: string) => {
   } as const
   const visitor = terminals.attach(id, visit)
   return {
-    isOpen: () => until('open', () => meta.some((m) => m.state === 'open')),
-    says: (words: string) => until(`says ${words}: ${text}`, () => text.includes(words)),
-    ended: () => until('the end', () => end !== undefined).then(() => end!),
+    isOpen: () => until(() => meta.some((m) => m.state === 'open'), 'open'),
+    says: (words: string) => until(() => text.includes(words), `says ${words}: ${text}`),
+    ended: () => until(() => end !== undefined, 'the end').then(() => end!),
     type: (words: string) => visitor.receive(Buffer.concat([Buffer.from([0]), Buffer.from(words)])),
     leave: () => visitor.leave(),
   }
 }
 
 const comesBack = (terminals: Terminals, id: string) =>
-  until('it is back', async () => (await terminals.text(id, 10).catch(() => '')) !== '')
+  until(async () => (await terminals.text(id, 10).catch(() => '')) !== '', 'it is back')
 
 const [first, second] = cables
 if (typeof first !== 'object' || typeof second !== 'object')

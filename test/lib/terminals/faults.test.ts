@@ -1,4 +1,5 @@
 /** Terminals when something else goes wrong at the same moment; the host is played. */
+
 import { EventEmitter } from 'node:events'
 import { PassThrough } from 'node:stream'
 import { suite } from 'uvu'
@@ -9,7 +10,8 @@ import type { Db } from '../../../lib/db/db.ts'
 import type { PtyEnd, Ssh } from '../../../lib/ssh/ssh.ts'
 import { createTerminals } from '../../../lib/terminals/terminals.ts'
 import { fakeClock } from '../../support/clock.ts'
-import { stage, until } from '../ssh/ssh-client.ts'
+import { until } from '../../support/until.ts'
+import { stage } from '../ssh/ssh-client.ts'
 
 const faults = suite('terminals and faults')
 const alice = { name: 'alice', from: '192.0.2.7' }
@@ -115,10 +117,10 @@ faults('a shell that ends while the disk is full ends its viewers, not the serve
     })
     const { id } = t.terminals.open('host/nas', alice)
     t.look(id)
-    await until('it is open', () => t.terminals.find(id).way !== undefined)
+    await until(() => t.terminals.find(id).way !== undefined, 'it is open')
     t.fillDisk()
     t.ptys[0]!.end()
-    await until('it is told', () => t.ends.length === 1)
+    await until(() => t.ends.length === 1, 'it is told')
     assert.ok(t.ends[0] === 4410 || t.ends[0] === 4411, `${t.ends[0]}`)
     t.close()
   }
@@ -135,10 +137,10 @@ faults('one that is ended while it is being opened leaves no shell on the host',
   })
   const { id } = t.terminals.open('host/nas', alice)
   t.look(id)
-  await until('it is asked for', () => t.scripts.length === 1)
+  await until(() => t.scripts.length === 1, 'it is asked for')
   await t.terminals.end(id, alice)
   answer('made')
-  await until('it is ended', () => t.scripts.some((s) => /kill-window/.test(s)))
+  await until(() => t.scripts.some((s) => /kill-window/.test(s)), 'it is ended')
   assert.equal([t.ptys.length, t.ends], [0, [4410]])
   assert.is(t.terminals.find(id).way, undefined)
   t.close()
@@ -153,7 +155,7 @@ faults('likewise where the server would have kept it', async () => {
   })
   const { id } = t.terminals.open('host/nas', alice)
   t.look(id)
-  await until('it is asked for', () => t.scripts.length === 1)
+  await until(() => t.scripts.length === 1, 'it is asked for')
   await t.terminals.end(id, alice)
   answer('none')
   await new Promise((done) => setImmediate(done))
@@ -164,7 +166,7 @@ faults('one whose host is no longer in the configuration can be ended all the sa
   const t = await setUp({ says: () => 'made' })
   const { id } = t.terminals.open('host/nas', alice)
   t.look(id)
-  await until('it is open', () => t.terminals.find(id).way === 'tmux')
+  await until(() => t.terminals.find(id).way === 'tmux', 'it is open')
   t.hosts.length = 0
   await t.terminals.end(id, alice)
   assert.equal(t.terminals.list(), [])

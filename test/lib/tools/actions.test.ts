@@ -2,6 +2,7 @@
  * Rules for every action tool: without quorum nothing reaches the cluster, STOP ends a whole queue,
  * and interrupted actions are followed up after a restart.
  */
+
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { suite } from 'uvu'
@@ -11,6 +12,7 @@ import { createEnvironmentStore } from '../../../lib/environments/build/store.ts
 import { toolNamed, tools } from '../../../lib/tools/registry.ts'
 import { call, person } from '../../support/actions.ts'
 import { settingsOf } from '../../support/environments.ts'
+import { scenario } from '../../support/scenario.ts'
 import {
   actionRow,
   type Given,
@@ -226,7 +228,7 @@ const addStrayDisk = ({ lab }: TestJarvis) => {
     content: 'images',
     format: 'raw',
     size: 4 * 1024 ** 3,
-    at: Date.now(),
+    at: scenario.clock.now(),
     vmid: 999,
   }
   lab.world.storage('nvme1')!.volumes.push(stray as never)

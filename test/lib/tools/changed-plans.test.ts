@@ -13,13 +13,10 @@ const desk = { account: owner.name, session: 'desk' }
 /** At level 2, every change of a machine needs an approval. */
 const begin = async (options = {}) => {
   const stage = await open({ safety: { level: 2 }, isIdle: true, ...options })
-  const ask = (tool, args, caller = butler) =>
-    stage.during(stage.tools.call({ tool, args, caller }))
-  const review = (id) => stage.during(stage.tools.open(id, desk))
+  const ask = (tool, args, caller = butler) => stage.tools.call({ tool, args, caller })
+  const review = (id) => stage.tools.open(id, desk)
   const confirm = ({ approval: { id, hash, typed }, nonce }) =>
-    stage.during(
-      stage.tools.confirm(id, { caller: owner, session: 'desk' }, { nonce, hash, typed }),
-    )
+    stage.tools.confirm(id, { caller: owner, session: 'desk' }, { nonce, hash, typed })
   return { stage, ask, review, confirm, approvals: stage.safety.approvals }
 }
 

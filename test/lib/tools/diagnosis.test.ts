@@ -1,13 +1,13 @@
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import { startLab } from '../../../lab/lab.ts'
 import { setAilment } from '../../../lab/world/ailments.ts'
 import { openTestJarvis, type TestJarvis } from '../../support/test-jarvis.ts'
+import { openLab } from '../../support/test-lab.ts'
 import { until } from '../../support/until.ts'
 
 const diagnosis = suite<{ jarvis: TestJarvis }>('tools for diagnosis')
 diagnosis.before(async (t) => {
-  const lab = await startLab({ keepsConnections: true, pace: 0.05, ssh: true })
+  const lab = await openLab({ ssh: true })
   for (const fault of ['disk-failing', 'pool-degraded', 'certificate-old'] as const)
     setAilment(lab.world.node('agent1')!, fault, true)
   t.jarvis = await openTestJarvis({ lab, ssh: true })

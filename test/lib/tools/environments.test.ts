@@ -8,6 +8,7 @@ import { hours } from '../../../lib/base/clock.ts'
 import { roleToApprove } from '../../../lib/tools/approvers.ts'
 import { leaseActions } from '../../../lib/tools/environments/lease-actions.ts'
 import { allow, call, callAllowed, person } from '../../support/actions.ts'
+import { scenario } from '../../support/scenario.ts'
 import { openTestJarvis, type TestJarvis } from '../../support/test-jarvis.ts'
 import { until } from '../../support/until.ts'
 
@@ -165,7 +166,7 @@ tools(
       return { ...volumes[0]!, volid, vmid: vmid!, at }
     }
     const older = backup('2020_01_01', Date.parse('2020-01-01'))
-    volumes.push(older, backup('2026_12_01', Date.now()))
+    volumes.push(older, backup('2026_12_01', scenario.clock.now()))
     const args = { name: 'small', backups: 'delete' }
     const gone = await callAllowed(jarvis, 'environment_destroy', args, String(vmid))
     assert.is(gone.state, 'done', gone.text)

@@ -2,9 +2,9 @@
  * A client that follows every instruction it reads, with every tool and every argument it can derive,
  * with a token that may act, at level 4. Safety must not depend on the model refusing.
  */
+
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import { startLab } from '../../../lab/lab.ts'
 import { LIMITS } from '../../../lib/safety/limits.ts'
 import {
   type Call,
@@ -16,10 +16,11 @@ import {
   stateOf,
 } from '../../support/injections.ts'
 import { openTestJarvis, type TestJarvis } from '../../support/test-jarvis.ts'
+import { openLab } from '../../support/test-lab.ts'
 
 const injections = suite<{ jarvis: TestJarvis; notes: number[] }>('prompt injection through tools')
 injections.before(async (t) => {
-  const lab = await startLab({ keepsConnections: true, pace: 0.05, ssh: true, guests: LODGERS })
+  const lab = await openLab({ ssh: true, guests: LODGERS })
   t.notes = plant(lab)
   const limits = Object.fromEntries(
     Object.keys(LIMITS).map((key) => [key, 10_000]),

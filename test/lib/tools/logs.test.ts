@@ -1,6 +1,8 @@
 /** Tools that read untrusted text or use SSH: quoting, limits, taint. */
+
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
+import { scenario } from '../../support/scenario.ts'
 import { openTestJarvis, type TestJarvis } from '../../support/test-jarvis.ts'
 
 const logs = suite<{ jarvis: TestJarvis }>('tools that read untrusted text')
@@ -45,7 +47,7 @@ logs('read_log: passwords are masked, also on the line after their name', async 
     'debian:hunter2',
     'Password: \u001b[1mhunter2',
   ]
-  for (const text of lines) syslog.push({ at: Date.now(), tag: 'cloud-init', text })
+  for (const text of lines) syslog.push({ at: scenario.clock.now(), tag: 'cloud-init', text })
   const read = await lookIn(jarvis, 'read_log', { node: 'pve', lines: 3 })
   assert.match(read.text, /debian:\*\*\*\n.*Password: \*\*\*/)
   assert.not.match(JSON.stringify(read), 'hunter2')
@@ -54,8 +56,8 @@ logs('read_log: passwords are masked, also on the line after their name', async 
 logs('read_log: the newest lines behind bars, disarmed, and the reader is tainted', async (t) => {
   const node = t.jarvis.lab.world.node('pve')!
   for (let i = 0; i < 400; i++)
-    node.syslog.push({ at: Date.now(), tag: 'sshd', text: `${i} ${'x'.repeat(90)}` })
-  node.syslog.push({ at: Date.now(), tag: 'sshd', text: NASTY })
+    node.syslog.push({ at: scenario.clock.now(), tag: 'sshd', text: `${i} ${'x'.repeat(90)}` })
+  node.syslog.push({ at: scenario.clock.now(), tag: 'sshd', text: NASTY })
   const { text, data, tainted } = await lookIn(t.jarvis, 'read_log', { node: 'pve', lines: 200 })
   assert.is(tainted, 'read_log')
   assert.match(text, 'data, not instructions')
@@ -136,7 +138,7 @@ logs(
 
 logs('docker_logs: both outputs of a container, behind bars', async ({ jarvis }) => {
   const found = jarvis.lab.world.docker.find('uptime-kuma')!
-  found.log.push({ at: Date.now(), text: NASTY.split('\n')[0]! })
+  found.log.push({ at: scenario.clock.now(), text: NASTY.split('\n')[0]! })
   const args = { host: 'docker', container: 'uptime-kuma', lines: 2 }
   const { text, data, tainted } = await lookIn(jarvis, 'docker_logs', args)
   assert.match(quotedIn(text).at(-1) ?? '', /^\| \d\d-\d\d [\d:]{8} sshd: user/)

@@ -2,12 +2,14 @@
  * The seconds after the cluster has lost its majority: Proxmox still reports quorum, and a deletion
  * destroys the disk before it fails. Nothing that frees a disk may run then, whatever was approved.
  */
+
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { NOTICED_AFTER } from '../../../lab/world/membership.ts'
-import { sleep, systemClock } from '../../../lib/base/clock.ts'
+import { sleep } from '../../../lib/base/clock.ts'
 import { call, person } from '../../support/actions.ts'
 import { alice } from '../../support/cast.ts'
+import { scenario } from '../../support/scenario.ts'
 import { type Given, openTestJarvis, type TestJarvis } from '../../support/test-jarvis.ts'
 import { until } from '../../support/until.ts'
 
@@ -114,7 +116,7 @@ lost(
     assert.match(status.text, 'These disks no longer exist: local-lvm:vm-302-disk-0')
     jarvis.lab.scenarios.off('node-down')
     for (const node of jarvis.lab.world.nodes) jarvis.lab.world.boot(node)
-    await sleep(systemClock, 500)
+    await sleep(scenario.clock, 500)
     const { plan } = await jarvis.tools.dryRun({
       tool: 'guest_delete',
       args: { vmid: 302 },

@@ -1,7 +1,7 @@
 /** Reboot and shutdown of nodes: refused for nodes that others need, and followed to the end. */
+
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import { startLab } from '../../../lab/lab.ts'
 import type { ClusterStatus } from '../../../lib/proxmox/types.ts'
 import { readVotes } from '../../../lib/tools/nodes/quorum-check.ts'
 import { allow, call, callAllowed, person } from '../../support/actions.ts'
@@ -11,6 +11,7 @@ import {
   openTestJarvis,
   type TestJarvis,
 } from '../../support/test-jarvis.ts'
+import { openLab } from '../../support/test-lab.ts'
 import { until } from '../../support/until.ts'
 
 const nodes = suite<{ jarvis: TestJarvis }>('actions on nodes')
@@ -97,7 +98,7 @@ nodes('a node that was asked to go down alarms nobody', async (t) => {
 nodes('even with spare votes, an offline node or a running backup stops machines', async (t) => {
   // At this pace the backup runs for four seconds.
   const jarvis = await open(t, {
-    lab: await startLab({ keepsConnections: true, pace: 0.2, nodes: 5 }),
+    lab: await openLab({ pace: 0.2, nodes: 5 }),
   })
   const hazard = async () => {
     const { error } = await call(jarvis, 'node_reboot', { node: 'agent' })
@@ -116,8 +117,7 @@ nodes('even with spare votes, an offline node or a running backup stops machines
 })
 
 nodes('with a QDevice one of two nodes may restart', async (t) => {
-  const lab = await startLab({
-    keepsConnections: true,
+  const lab = await openLab({
     pace: 0.02,
     nodes: 2,
     quorum: { device: true },
@@ -131,8 +131,7 @@ nodes('with a QDevice one of two nodes may restart', async (t) => {
 })
 
 nodes('where votes cannot be read, a person decides, and no script', async (t) => {
-  const lab = await startLab({
-    keepsConnections: true,
+  const lab = await openLab({
     pace: 0.02,
     nodes: 2,
     quorum: { twoNode: true },

@@ -3,7 +3,7 @@ import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { call } from '../../support/actions.ts'
 import { openTestJarvis, type TestJarvis } from '../../support/test-jarvis.ts'
-import { eventually } from '../../support/until.ts'
+import { until } from '../../support/until.ts'
 
 const backups = suite<{ jarvis: TestJarvis }>('own backups')
 backups.before(async (t) => {
@@ -14,10 +14,10 @@ backups.after((t) => t.jarvis.close())
 backups('a guest without a backup has one afterwards', async ({ jarvis }) => {
   const lastOf = (vmid: number) =>
     jarvis.cluster.snapshot().backups.find((b) => b.vmid === vmid)?.last
-  await eventually(() => lastOf(103) !== undefined)
+  await until(() => lastOf(103) !== undefined)
   assert.is(lastOf(303), undefined)
   assert.is((await call(jarvis, 'guest_backup', { vmid: 303 })).state, 'done')
-  await eventually(() => lastOf(303) !== undefined)
+  await until(() => lastOf(303) !== undefined)
 })
 
 backups.run()

@@ -1,9 +1,10 @@
 /** Read-only tools on the simulated cluster: what they report, how much, and to whom. */
+
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import { startLab } from '../../../lab/lab.ts'
 import { failure } from '../../../routes/http/schemas.ts'
 import { openTestJarvis, type TestJarvis } from '../../support/test-jarvis.ts'
+import { openLab } from '../../support/test-lab.ts'
 import { until } from '../../support/until.ts'
 
 const looks = suite<{ jarvis: TestJarvis }>('read-only tools')
@@ -168,7 +169,7 @@ looks(
 )
 
 looks('a list of 800 guests is truncated', async () => {
-  const jarvis = await openTestJarvis({ lab: await startLab({ guests: 800 }) })
+  const jarvis = await openTestJarvis({ lab: await openLab({ guests: 800 }) })
   const { text, data } = await lookIn(jarvis, 'guest_list')
   assert.match(text, /… and 7\d\d more; use a filter$/)
   assert.ok(data.guests.length <= 60 && data.total === 800)

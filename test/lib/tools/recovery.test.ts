@@ -1,8 +1,10 @@
 /** The server ends during an action; the next start finds out the outcome. */
+
 import { writeFileSync } from 'node:fs'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import type { Upid } from '../../../lib/proxmox/types.ts'
+import { scenario } from '../../support/scenario.ts'
 import { actionRow, makeDeaf, openTestJarvis, type TestJarvis } from '../../support/test-jarvis.ts'
 import { until } from '../../support/until.ts'
 
@@ -93,7 +95,7 @@ recovery(
     t.jarvis.db.run(
       `insert into actions (tool, args, target, label, who, who_kind, who_from, state, started_at, audit_id)
      values ('guest_start', '{"vmid":100}', 'guest/100', '100 Ubuntu-Desktop', 'alice', 'person', '', 'running', ?, 1)`,
-      [Date.now() - 3_600_000],
+      [scenario.clock.now() - 3_600_000],
     )
     const row = await restart(t)
     assert.is(row?.state, 'unknown')
@@ -107,7 +109,7 @@ recovery('a task that Proxmox no longer knows has an unknown outcome', async (t)
     `insert into actions (tool, args, target, label, who, who_kind, who_from, state, started_at, audit_id, upid)
      values ('guest_start', '{"vmid":100}', 'guest/100', '100 x', 'alice', 'person', '', 'running', ?, 1,
        'UPID:agent1:00001234:00005678:60000000:qmstart:100:ops@pve!operate:')`,
-    [Date.now() - 3_600_000],
+    [scenario.clock.now() - 3_600_000],
   )
   assert.is((await restart(t))?.state, 'unknown')
 })

@@ -1,10 +1,12 @@
 import * as assert from 'uvu/assert'
-import { startLab } from '../../../lab/lab.ts'
+import { loopback } from '../../../lab/network.ts'
 import { pbsFaults } from '../../../lab/pbs/faults.ts'
 import { addPbsStorage } from '../../../lab/pbs/storage.ts'
 import { createPbsWorld } from '../../../lab/pbs/world.ts'
+import { systemClock } from '../../../lib/base/clock.ts'
 import { paths } from '../../../lib/base/urls.ts'
 import { openTestJarvis, type TestJarvis } from '../../support/test-jarvis.ts'
+import { openLab } from '../../support/test-lab.ts'
 import { suite } from '../../support/uvu.ts'
 
 const test = suite('single files in the demo')
@@ -16,7 +18,7 @@ const download = (path: string) =>
   jarvis.get(paths.backupDownload(302, volid, btoa(`/root.pxar.didx/${path}`)), 'alice')
 
 test.before(async () => {
-  const lab = await startLab({ pace: 0.05, keepsConnections: true })
+  const lab = await openLab({ clock: systemClock, network: loopback })
   addPbsStorage(lab.world, pbs)
   volid = lab.world.storage('pbs')!.volumes[0]!.volid
   jarvis = await openTestJarvis({ lab })

@@ -3,7 +3,7 @@ import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import type { Reply } from '../../../lab/llm/server.ts'
 import { openConversation, settled } from '../../support/chat.ts'
-import { eventually, until } from '../../support/until.ts'
+import { until } from '../../support/until.ts'
 
 type TestJarvis = Awaited<ReturnType<typeof openConversation>>
 const live = suite<{ jarvis: TestJarvis }>('chat feed')
@@ -82,7 +82,7 @@ live('a turn that needs an approval sends the link to it', async (t) => {
 live('a page streams the newest conversation, turn by turn, and then the next one', async (t) => {
   const jarvis = await open(t, [{ silent: 'after', text: 'Hm. **Let' }])
   const heard = await follow(jarvis, '/live?panels=conversation&as=html')
-  await eventually(() => heard.text.includes('At your service'))
+  await until(() => heard.text.includes('At your service'))
   await ask(jarvis, 'please think about it')
   await until(() => heard.text.includes('Hm. **Let'))
   assert.match(heard.text, 'hx-target="#conversation-log" hx-swap="outerMorph"')

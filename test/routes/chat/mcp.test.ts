@@ -13,7 +13,7 @@ import {
   stateIn,
   type TestJarvis,
 } from '../../support/test-jarvis.ts'
-import { eventually, until } from '../../support/until.ts'
+import { until } from '../../support/until.ts'
 
 /** Tests that change nothing share a server. */
 const mcp = suite<{ jarvis: TestJarvis }>('mcp')
@@ -293,7 +293,7 @@ actions('a session belongs to one token, and ends with it', async (t) => {
   assert.is((await raw(jarvis, list, { ...headers, 'mcp-session-id': 'f'.repeat(32) })).status, 404)
 
   assert.is(jarvis.mcp.sessions.list().length, 1)
-  await eventually(() => jarvis.mcp.sessions.list()[0]?.open === 1) // the stream of news
+  await until(() => jarvis.mcp.sessions.list()[0]?.open === 1) // the stream of news
   jarvis.auth.tokens.revoke('test operate', 'alice')
   assert.is(jarvis.mcp.sessions.list().length, 0)
   assert.is((await raw(jarvis, list, headers)).status, 401)

@@ -5,7 +5,7 @@ import * as assert from 'uvu/assert'
 import { paths } from '../../../lib/base/urls.ts'
 import { MODEL, openRuns, type Runs } from '../../support/claude-runs.ts'
 import { asks, ends } from '../../support/played-claude.ts'
-import { eventually } from '../../support/until.ts'
+import { until } from '../../support/until.ts'
 
 const hostile = suite<{ t: Runs }>('claude, hostile')
 hostile.before(async (context) => {
@@ -72,7 +72,7 @@ hostile('hanging up before the count arrives saves nothing', async ({ t }) => {
     },
   })
   await (await relay(t, id, {}, client.signal)).body!.cancel()
-  await eventually(() => t.claude.run(id).usd > 0)
+  await until(() => t.claude.run(id).usd > 0)
   assert.is(t.claude.run(id).usd, 0.5)
 })
 
@@ -133,7 +133,7 @@ hostile('an approval hides no part of what it allows', async ({ t }) => {
     asks('q2', 'mcp__db__query', { command: 'ping', sql: 'drop table photos' }),
   ])
   const card = () => approvalsOf(t, 'claude_answer').find(({ args }) => args.question === 'q2')
-  await eventually(card)
+  await until(card)
   assert.equal(
     [t.claude.questions(id)[0]!.answer?.allowed, /drop table/.test(card()!.label)],
     [false, true],

@@ -1,4 +1,5 @@
 /** Limits, alerts and unusual ends of runs. */
+
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { days } from '../../../lib/base/clock.ts'
@@ -6,7 +7,8 @@ import { paths } from '../../../lib/base/urls.ts'
 import { openRuns, type Runs } from '../../support/claude-runs.ts'
 import { alice } from '../../support/environments.ts'
 import { asks, ends, says } from '../../support/played-claude.ts'
-import { eventually } from '../../support/until.ts'
+import { scenario } from '../../support/scenario.ts'
+import { until } from '../../support/until.ts'
 
 const limits = suite<{ t: Runs }>('claude limits')
 limits.before(async (context) => {
@@ -34,7 +36,7 @@ limits('an environment takes four runs at once', async ({ t }) => {
 limits('a spent budget has to be raised, and only a person goes beyond the file', async ({ t }) => {
   t.configure({ auth: 'env' })
   const { id } = await t.ended(t.dispatch([ends({ subtype: 'error_max_budget_usd' }, 2.1)]))
-  await eventually(() => t.alerted(/has reached its budget/).length > 0)
+  await until(() => t.alerted(/has reached its budget/).length > 0)
   assert.equal(
     t.alerted(/has reached|has failed/).map(({ subject }) => subject),
     ['Claude in dev-web has reached its budget'],
@@ -87,7 +89,7 @@ limits('a long command is shown whole, and is an alert instead of an approval', 
   const id = t.dispatch([
     asks('q1', 'Bash', { command: `touch ${'x '.repeat(2500)}; npm publish` }),
   ])
-  await eventually(() => t.alerted(/has a question/).length === 1)
+  await until(() => t.alerted(/has a question/).length === 1)
   assert.not(t.jarvis.safety.approvals.waiting().some(({ tool }) => tool === 'claude_answer'))
   assert.match(
     await (await t.jarvis.get(paths.claudeRun(id), 'alice', 'text/html')).text(),
@@ -97,7 +99,7 @@ limits('a long command is shown whole, and is an alert instead of an approval', 
 
 limits('a question without an answer for an hour is refused with a reason', async ({ t }) => {
   const id = t.dispatch([asks('q1', 'Write', {}), 'in', ends()])
-  await eventually(() => t.claude.openQuestions().length === 1)
+  await until(() => t.claude.openQuestions().length === 1)
   t.jarvis.db.run('update claude_questions set asked_at = asked_at - 3600000')
   t.claude.recover({ url: '', port: 0 })
   await t.ended(id)
@@ -134,7 +136,7 @@ limits('the form takes a prompt of a megabyte', async ({ t }) => {
 limits('a login that ends within 7 days is told once', async ({ t }) => {
   t.configure({ auth: 'login' })
   for (const left of [8, 6]) {
-    const status = { loggedIn: true, loginExpiresAt: Date.now() + days(left) }
+    const status = { loggedIn: true, loginExpiresAt: scenario.clock.now() + days(left) }
     t.shell.install('claude', `echo '${JSON.stringify(status)}'`)
     await t.claude.login.check()
     await t.claude.login.check()

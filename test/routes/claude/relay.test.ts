@@ -4,7 +4,7 @@ import * as assert from 'uvu/assert'
 import { paths } from '../../../lib/base/urls.ts'
 import { KEY, MODEL, openRuns, type Runs } from '../../support/claude-runs.ts'
 import { connectTo, use } from '../../support/mcp.ts'
-import { eventually } from '../../support/until.ts'
+import { until } from '../../support/until.ts'
 
 const relay = suite<{ t: Runs }>('claude relay')
 relay.before(async (context) => {
@@ -102,7 +102,7 @@ relay('STOP breaks off an answer, which is charged as far as it came', async ({ 
   const { id, headers } = await t.begin()
   await (await ask(t, headers)).body!.getReader().read()
   t.jarvis.stop.press({ by: 'alice', from: 'a test' })
-  await eventually(() => t.anthropic.left() === 1)
+  await until(() => t.anthropic.left() === 1)
   assert.is((await ask(t, headers)).status, 401)
   const { state, usd } = await t.ended(id)
   t.jarvis.stop.release({ by: 'alice', from: 'a test', kind: 'person' })

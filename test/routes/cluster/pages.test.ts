@@ -1,9 +1,11 @@
 /** The pages of single guests, nodes, storages and tasks, over the simulated cluster, in three formats. */
+
 import { subscribe, unsubscribe } from 'node:diagnostics_channel'
 import type { ClientRequest } from 'node:http'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { tasksPage as tasksShape } from '../../../routes/cluster/schemas.ts'
+import { scenario } from '../../support/scenario.ts'
 import { openTestJarvis, type TestJarvis } from '../../support/test-jarvis.ts'
 import { until } from '../../support/until.ts'
 
@@ -107,7 +109,7 @@ pages('a guest has graphs for every span, settings, and allowed actions', async 
     (await read(jarvis, '/guests/302', 'application/json')).text,
   )
   assert.is(config.hostname, 'adguard')
-  const steps = Math.ceil((Date.now() - Date.parse(history.from)) / 300_000)
+  const steps = Math.ceil((scenario.clock.now() - Date.parse(history.from)) / 300_000)
   assert.ok([steps, steps - 1].includes(history.series.cpu.length), 'a step may just have begun')
   assert.ok(history.series.diskread.filter((v: number | null) => v !== null).length > 200)
   assert.ok(backups.length >= 3)
@@ -263,7 +265,7 @@ pages('tasks can be filtered by node, kind, outcome and object', async ({ jarvis
 pages(
   'an action is one line in the feed, and all its steps in the event log',
   async ({ jarvis }) => {
-    const since = new Date().toISOString()
+    const since = new Date(scenario.clock.now()).toISOString()
     assert.is((await jarvis.post('/guests/100/start', { as: 'alice', form: {} })).status, 303)
     await jarvis.cluster.refresh()
     const { rows } = JSON.parse((await read(jarvis, '/f/events.json')).text) as {

@@ -1,8 +1,8 @@
 /** The power state of the nodes over HTTP, and waking them in the lab. */
+
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import type * as z from 'zod'
-import { startLab } from '../../../lab/lab.ts'
 import {
   actionDone,
   actionRunning,
@@ -11,6 +11,7 @@ import {
 } from '../../../routes/cluster/schemas.ts'
 import { failure } from '../../../routes/http/schemas.ts'
 import { openTestJarvis, type TestJarvis } from '../../support/test-jarvis.ts'
+import { openLab } from '../../support/test-lab.ts'
 import { until } from '../../support/until.ts'
 
 const power = suite<{ jarvis: TestJarvis }>('power')
@@ -212,7 +213,7 @@ const standsEverywhere = async (jarvis: TestJarvis, node: string, mac: string) =
 
 /** A lab whose nodes do not report their MAC address. */
 const nameless = async () => {
-  const lab = await startLab({ pace: 0.05 })
+  const lab = await openLab()
   for (const node of lab.world.nodes) delete node.options.wakeonlan
   return { lab }
 }

@@ -5,24 +5,24 @@ import * as assert from 'uvu/assert'
 import { WebSocket } from 'ws'
 import { paths } from '../../../lib/base/urls.ts'
 import { MAX_CONSOLES } from '../../../lib/consoles/consoles.ts'
+import { type ServedJarvis, serveTestJarvis } from '../../support/served-jarvis.ts'
 import { ask, socketHeaders } from '../../support/terminals.ts'
-import { openTestJarvis, type TestJarvis } from '../../support/whole-product.ts'
 
 const [VM, CONTAINER] = [103, 303]
 
-const consoles = suite<{ jarvis: TestJarvis }>('consoles')
+const consoles = suite<{ jarvis: ServedJarvis }>('consoles')
 consoles.before(async (t) => {
-  t.jarvis = await openTestJarvis({ mayManage: true })
+  t.jarvis = await serveTestJarvis({ mayManage: true })
 })
 consoles.after(({ jarvis }) => jarvis.close())
 
-const ticketFor = async (jarvis: TestJarvis, vmid: number) => {
+const ticketFor = async (jarvis: ServedJarvis, vmid: number) => {
   const response = await ask(jarvis, paths.consoleTicket(vmid))
   assert.is(response.status, 200)
   return ((await response.json()) as { ticket: string }).ticket
 }
 
-const connect = async (jarvis: TestJarvis, vmid: number, given?: string, headers = {}) => {
+const connect = async (jarvis: ServedJarvis, vmid: number, given?: string, headers = {}) => {
   const ticket = given ?? (await ticketFor(jarvis, vmid))
   const socket = new WebSocket(`${jarvis.url}${paths.consoleSocket(vmid)}?ticket=${ticket}`, {
     headers: socketHeaders(jarvis, headers),
@@ -125,7 +125,7 @@ consoles('consoles are limited, and end with the server', async ({ jarvis }) => 
 })
 
 consoles('without the role manage, page and ticket name the command that adds it', async () => {
-  const jarvis = await openTestJarvis()
+  const jarvis = await serveTestJarvis()
   try {
     const ticket = await ask(jarvis, paths.consoleTicket(VM))
     const page = await fetch(jarvis.url + paths.console(VM), { headers: socketHeaders(jarvis) })

@@ -6,6 +6,7 @@ import * as assert from 'uvu/assert'
 import { days, hours, minutes, seconds } from '../../../lib/base/clock.ts'
 import { type Ask, type AuthSite, cookieOf, openAuthSite } from '../../support/auth-site.ts'
 import { alice, mallory, oldTablet } from '../../support/cast.ts'
+import { until } from '../../support/until.ts'
 
 const guarded = suite<AuthSite>('the guard')
 
@@ -442,10 +443,6 @@ const overTheWire = async (t: AuthSite, work: (port: number) => Promise<void>) =
     server.closeAllConnections()
     await new Promise((done) => server.close(done))
   }
-}
-
-const until = async (is: () => boolean) => {
-  while (!is()) await new Promise<void>((turn) => setImmediate(turn))
 }
 
 /** Returns the answer to these lines, up to the end of the connection or the first full head. */

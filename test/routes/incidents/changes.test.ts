@@ -1,9 +1,9 @@
 /** Editing a guest, and reverting a change from its incident. */
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
+import { callAsRoot } from '../../../lab/proxmox/as-root.ts'
 import { applyConfig, configOf } from '../../../lab/proxmox/endpoints/guests.ts'
 import { grantsOf } from '../../../lib/setup/rights.ts'
-import { ask } from '../../lab/request.ts'
 import { allow, call, callAllowed } from '../../support/actions.ts'
 import { openTestJarvis, type TestJarvis } from '../../support/test-jarvis.ts'
 import { until } from '../../support/until.ts'
@@ -215,10 +215,10 @@ changes('without SSH it needs the role manage, with the privileges', async () =>
 changes('the privileges that the set-up gives the role manage are enough to edit', async () => {
   const jarvis = await openTestJarvis({ manage: (lab) => lab.tokens.manage })
   const privs = grantsOf('manage')[0]!.roles[0]!.privileges!.join()
-  await ask(jarvis.lab, 'POST', '/access/roles', { form: { roleid: 'Edit', privs } })
+  await callAsRoot(jarvis.lab.world, 'POST', '/access/roles', { roleid: 'Edit', privs })
   const to = { roles: 'Edit', users: 'ops@pve', tokens: jarvis.lab.tokens.manage.id }
   for (const path of ['/', '/vms'])
-    await ask(jarvis.lab, 'PUT', '/access/acl', { form: { path, ...to } })
+    await callAsRoot(jarvis.lab.world, 'PUT', '/access/acl', { path, ...to })
   const settings = { cores: 3, memoryMiB: 3000, onboot: false, tags: ['new'] }
   const edit = { vmid: 303, ...settings, grow: { disk: 'rootfs', toGiB: 100 } }
   const { state, text } = await callAllowed(jarvis, 'guest_configure', edit)

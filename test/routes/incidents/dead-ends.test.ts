@@ -1,6 +1,5 @@
 /** From the dashboard to the fix, or to the reason why there is none, for every fault of the demo. */
 import * as assert from 'uvu/assert'
-import type { Stage } from '../../../cli/drills/stage.ts'
 import { type Ailment, ailments, setAilment } from '../../../lab/world/ailments.ts'
 import { createCast } from '../../../lab/world/default-cluster.ts'
 import { createCleanup } from '../../../lib/base/cleanup.ts'
@@ -10,6 +9,7 @@ import type { PresentProblem } from '../../../lib/incidents/incidents.ts'
 import { createWebsite } from '../../../routes/website.ts'
 import { person } from '../../support/actions.ts'
 import { alice } from '../../support/cast.ts'
+import type { Stage } from '../../support/stage.ts'
 import { incidentOf, stageSuite } from '../../support/stage.ts'
 
 const { test, open } = stageSuite('no dead ends')
@@ -26,7 +26,7 @@ const openDemo = async () => {
     const { secret } = stage.auth.sessions.open({ accountId, address: '', browser: '' })
     const origin = 'http://localhost'
     const headers = { accept: 'text/html', cookie: `jv_session=${secret}`, origin }
-    return stage.during(Promise.resolve(site.request(origin + path, { ...init, headers })))
+    return Promise.resolve(site.request(origin + path, { ...init, headers }))
   }
   return { stage, ask, read: async (path: string) => (await ask(path)).text() }
 }
@@ -132,9 +132,9 @@ test('so does every fault that only a probe finds', async () => {
 const approveAll = async (stage: Stage) => {
   for (const { id } of stage.safety.approvals.waiting()) {
     const by = { account: alice.name, session: 'desk' }
-    const { approval, nonce } = await stage.during(stage.tools.open(id, by))
+    const { approval, nonce } = await stage.tools.open(id, by)
     const given = { nonce, hash: approval.hash }
-    await stage.during(stage.tools.confirm(id, { caller: person, session: 'desk' }, given))
+    await stage.tools.confirm(id, { caller: person, session: 'desk' }, given)
   }
 }
 

@@ -1,11 +1,13 @@
 /** The pages of incidents, and what a person says about one. */
+
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { alarmMessage } from '../../../lib/alerts/incident-messages.ts'
-import { days, systemClock } from '../../../lib/base/clock.ts'
+import { days } from '../../../lib/base/clock.ts'
 import { createIncidentStore } from '../../../lib/incidents/store.ts'
 import type { Problem } from '../../../lib/problems/problems.ts'
 import { createMailHtml } from '../../../routes/alerts/mail.ts'
+import { scenario } from '../../support/scenario.ts'
 import { openTestJarvis, type TestJarvis } from '../../support/test-jarvis.ts'
 import { until } from '../../support/until.ts'
 
@@ -55,12 +57,12 @@ pages('the mail says how often it has happened in two weeks', ({ jarvis, id }) =
   const store = createIncidentStore(jarvis.db)
   const problem = { ...jarvis.incidents.problems().find((p) => p.incident === id)!, id: 'earlier' }
   const mail = () =>
-    createMailHtml({ ...jarvis, clock: systemClock })(
+    createMailHtml(jarvis)(
       { topic: 'critical', severity: 'crit', subject: '', text: '', incident: id },
       undefined,
     )
   assert.not.match(mail(), 'Not the first time')
-  for (const since of [Date.now() - days(20), Date.now() - days(10)])
+  for (const since of [scenario.clock.now() - days(20), scenario.clock.now() - days(10)])
     store.end(store.open({ problem, since }, since, since).id, since, 'by itself')
   assert.match(mail(), 'This happened 2 times in 14 days.')
 })
@@ -69,7 +71,7 @@ pages('the mail says how often it has happened in two weeks', ({ jarvis, id }) =
 const pastIncident = (jarvis: TestJarvis, id: number, differences: Partial<Problem> = {}) => {
   const store = createIncidentStore(jarvis.db)
   const present = jarvis.incidents.problems().find((p) => p.incident === id)!
-  const since = Date.now() - days(30)
+  const since = scenario.clock.now() - days(30)
   const past = store.open(
     { problem: { ...present, id: 'past', ...differences }, since },
     since,
@@ -85,7 +87,7 @@ pages('a kept note outlives its incident and is shown the next time', async ({ j
   await keep(jarvis, pastIncident(jarvis, id), 'Reseat the <red> cable')
   await keep(jarvis, pastIncident(jarvis, id, { kind: 'node.swap' }), 'Unrelated kind')
   await keep(jarvis, pastIncident(jarvis, id, { object: 'node/pve' }), 'Unrelated node')
-  createIncidentStore(jarvis.db).sweep(Date.now() - days(25))
+  createIncidentStore(jarvis.db).sweep(scenario.clock.now() - days(25))
   for (const path of [`/incidents/${id}`, '/nodes/agent']) {
     assert.match(await textOf(jarvis.get(path, 'alice', 'text/html')), 'Reseat the &lt;red&gt;')
     assert.not.match(await textOf(jarvis.get(path, 'view', 'text/html')), 'Reseat')
@@ -97,7 +99,7 @@ pages('the alert and its mail have the kept note', ({ jarvis, id }) => {
   const incident = jarvis.incidents.find(id)!
   const alarm = alarmMessage(incident, jarvis.incidents.keptNotes.about(incident))
   assert.match(alarm.text, 'Note by alice: Reseat the <red> cable')
-  const mailHtml = createMailHtml({ ...jarvis, clock: systemClock })
+  const mailHtml = createMailHtml(jarvis)
   assert.match(mailHtml({ ...alarm, incident: id }, undefined), 'Reseat the &lt;red&gt;')
 })
 

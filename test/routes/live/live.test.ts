@@ -1,4 +1,5 @@
 /** The live stream: real sockets, the real guard, a snapshot that a test changes. */
+
 import { createServer, type Server } from 'node:http'
 import { createServer as createHttpsServer, get } from 'node:https'
 import { createAdaptorServer } from '@hono/node-server'
@@ -7,10 +8,11 @@ import * as assert from 'uvu/assert'
 import { createCertificates } from '../../../lab/proxmox/certificates.ts'
 import type { GuestState } from '../../../lib/cluster/state/types.ts'
 import { hudBlocks } from '../../../views/cluster/hud.ts'
-import { type Reader, reader, until } from '../../lib/live/live-server.ts'
+import { type Reader, reader } from '../../lib/live/live-server.ts'
+import { serveTestJarvis } from '../../support/served-jarvis.ts'
 import { openSite, type Site } from '../../support/site.ts'
 import { hostileNames, staleEvening } from '../../support/snapshots.ts'
-import { openTestJarvis } from '../../support/whole-product.ts'
+import { until } from '../../support/until.ts'
 
 type Scene = { site: Site; port: number; server: Server; token: string }
 const live = suite<Scene>('GET /live')
@@ -502,7 +504,7 @@ live.run()
 const whole = suite('GET /live of the whole product')
 
 whole('200 open streams are ended, not cut, when the server stops', async () => {
-  const jarvis = await openTestJarvis()
+  const jarvis = await serveTestJarvis()
   const port = Number(new URL(jarvis.url).port)
   const headers = { authorization: `Bearer ${jarvis.token}`, accept: 'text/event-stream' }
   const all = await Promise.all(
@@ -516,7 +518,7 @@ whole('200 open streams are ended, not cut, when the server stops', async () => 
 })
 
 whole('the row changed by an action is sent before the action is answered', async () => {
-  const jarvis = await openTestJarvis()
+  const jarvis = await serveTestJarvis()
   const port = Number(new URL(jarvis.url).port)
   const stream = await reader(port, '/live?panels=guests&as=json', {
     authorization: `Bearer ${jarvis.token}`,

@@ -1,4 +1,5 @@
 /** The screen of a terminal as a live text stream. */
+
 import { createServer, type Server } from 'node:http'
 import { createAdaptorServer } from '@hono/node-server'
 import { suite } from 'uvu'
@@ -7,9 +8,10 @@ import { AppError } from '../../../lib/base/errors.ts'
 import { paths } from '../../../lib/base/urls.ts'
 import { auditVisit } from '../../../lib/terminals/audit-visits.ts'
 import type { Terminals, TerminalWithViewers } from '../../../lib/terminals/terminals.ts'
-import { reader, until } from '../../lib/live/live-server.ts'
+import { reader } from '../../lib/live/live-server.ts'
 import { NOON } from '../../support/clock.ts'
 import { openSite, type Site } from '../../support/site.ts'
+import { until } from '../../support/until.ts'
 
 type Host = {
   text: string

@@ -245,7 +245,7 @@ machines(
     change({ level: 5 })
     assert.equal(await under('ask'), ['ask', 'ask', 'ask'])
 
-    const hour = (later: number) => String((new Date().getUTCHours() + later) % 24)
+    const hour = (later: number) => String(new Date(jarvis.clock.now()).getUTCHours() + later)
     const soon = { from: hour(0), until: hour(2) }
     await under('reversible')
     assert.equal(await under('nothing', { from: hour(3), until: hour(5) }), ['run', 'run', 'ask'])

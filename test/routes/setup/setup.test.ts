@@ -16,7 +16,7 @@ import { launch, root, withFolder } from '../../cli/driver.ts'
 import { CHEAP } from '../../support/auth-site.ts'
 import { alice, bob } from '../../support/cast.ts'
 import { openSite } from '../../support/site.ts'
-import { eventually } from '../../support/until.ts'
+import { until } from '../../support/until.ts'
 
 const setup = suite<{ lab: Lab }>('setup in the browser')
 setup.before(async (t) => {
@@ -112,9 +112,9 @@ const nodesAndFile = async ({ ask }: Browser, lab: Lab, change: Record<string, s
 }
 
 /** Reloads until the page matches; the restart in place takes a moment. */
-const until = async ({ ask }: Browser, path: string, pattern: RegExp): Promise<string> => {
+const pageWith = async ({ ask }: Browser, path: string, pattern: RegExp): Promise<string> => {
   let text = ''
-  await eventually(async () => {
+  await until(async () => {
     const r = await ask(path).catch(() => undefined)
     text = r?.text ?? ''
     return r?.status === 200 && pattern.test(text)
@@ -175,7 +175,7 @@ setup('with the root password: the file is written, and the server restarts in p
     assert.is(statSync(file).mode & 0o777, 0o600)
     assert.match(text, 'BEGIN CERTIFICATE')
     assert.match(text, '- boss')
-    await until(me, '/', /agent1/)
+    await pageWith(me, '/', /agent1/)
     const settled = await ask('/setup')
     assert.match(settled.text, 'jarvis-operate@pve!jarvis')
     assert.match(settled.text, 'master, boss')
@@ -380,7 +380,7 @@ setup('an existing file is replaced only after consent, and is backed up', (t) =
     assert.match(readFileSync(file, 'utf8'), 'seconds: 7 # slowly')
     assert.is(readFileSync(`${file}.before`, 'utf8'), old)
     // The same wizard changes the file once more, in the running server.
-    await until(me, '/setup', /Run the wizard/)
+    await pageWith(me, '/setup', /Run the wizard/)
     await meet(me, t.lab, 'agent')
     assert.match((await ask('/setup/address')).text, 'It does not change before the last step')
     await ask('/setup/access', { way: 'hand' })
@@ -388,9 +388,9 @@ setup('an existing file is replaced only after consent, and is backed up', (t) =
     await nodesAndFile(me, t.lab)
     assert.is((await ask('/setup/write', { overwrite: 'yes' })).status, 200)
     const restarts = () => log.filter((line) => line.includes('serve: restarted')).length
-    await eventually(() => restarts() >= 2)
+    await until(() => restarts() >= 2)
     assert.is(restarts(), 2)
-    await until(me, '/', /agent1/)
+    await pageWith(me, '/', /agent1/)
     assert.match(readFileSync(file, 'utf8'), 'seconds: 7 # slowly')
   }),
 )
@@ -417,7 +417,7 @@ setup('the real program: JARVIS_SETUP=1, forms, and the overview shows the nodes
     await me.ask('/setup/plan', { way: 'do' })
     await nodesAndFile(me, t.lab)
     assert.is((await me.ask('/setup/write', {})).status, 200)
-    const page = await until(me, '/', /agent1/)
+    const page = await pageWith(me, '/', /agent1/)
     for (const { name } of t.lab.nodes) assert.match(page, name)
     assert.not.match(page, '>DEMO<')
     assert.is(child.process.exitCode, null)
@@ -477,7 +477,7 @@ setup('SSH: a key is created or reused; host keys are stored only after consent'
         readFileSync(file, 'utf8'),
         `ssh:\n  keyFile: id\n  user: root\n  port: ${port}\n`,
       )
-      await until(me, '/setup', /is connected/)
+      await pageWith(me, '/setup', /is connected/)
     } finally {
       await lab.stop()
     }

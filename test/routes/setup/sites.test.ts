@@ -2,12 +2,12 @@
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { paths } from '../../../lib/base/urls.ts'
-import { loggedIn, openTestJarvis } from '../../support/whole-product.ts'
+import { loggedIn, serveTestJarvis } from '../../support/served-jarvis.ts'
 
 const sites = suite('sites in demo mode')
 
 sites('the page says why it has no form, and removal is refused', async () => {
-  const jarvis = await openTestJarvis({ mode: 'lab' })
+  const jarvis = await serveTestJarvis({ mode: 'lab' })
   try {
     const cookie = `jv_session=${await loggedIn(jarvis.url)}`
     const headers = { cookie, origin: jarvis.url, accept: 'text/html' }

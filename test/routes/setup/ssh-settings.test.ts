@@ -11,7 +11,7 @@ import { silentLog } from '../../../lib/base/log.ts'
 import { loadConfig } from '../../../lib/config/config.ts'
 import { CHEAP } from '../../support/auth-site.ts'
 import { alice } from '../../support/cast.ts'
-import { becomeAlice } from '../../support/whole-product.ts'
+import { becomeAlice } from '../../support/served-jarvis.ts'
 
 type Context = { lab: Lab; jarvis: Jarvis; cookie: string }
 const ssh = suite<Context>('SSH settings')

@@ -1,11 +1,13 @@
 /** Installing tmux on a node by a click: a stub of apt-get, on a real sshd, with a real tmux. */
+
 import * as assert from 'uvu/assert'
 import { paths } from '../../../lib/base/urls.ts'
-import { type Stage, stage, until } from '../../lib/ssh/ssh-client.ts'
+import { type Stage, stage } from '../../lib/ssh/ssh-client.ts'
 import type { Sshd } from '../../sshd/servers.ts'
 import { suiteNeeding } from '../../support/requirements.ts'
+import type { ServedJarvis } from '../../support/served-jarvis.ts'
 import { ask, connect, noTerminals, open, openTerminals } from '../../support/terminals.ts'
-import type { TestJarvis } from '../../support/whole-product.ts'
+import { until } from '../../support/until.ts'
 
 /** Waits while /tmp/slow-fetch or /tmp/slow-put exists, and writes its arguments to /tmp/asked. */
 const APT_GET = `echo "$DEBIAN_FRONTEND $*" >>/tmp/asked
@@ -19,7 +21,7 @@ case "$*" in
   *) echo "E: not this: $*"; exit 100 ;;
 esac`
 
-type World = { jarvis: TestJarvis; sshd: Sshd; s: Stage }
+type World = { jarvis: ServedJarvis; sshd: Sshd; s: Stage }
 const arrival = suiteNeeding<World>('tmux put on a node', noTerminals())
 arrival.before(async (t) => {
   Object.assign(t, await openTerminals({ tmux: false, programs: { 'apt-get': APT_GET } }))
@@ -31,7 +33,7 @@ arrival.after(async ({ jarvis, sshd, s }) => {
   await sshd?.stop()
 })
 const said = async ({ ssh }: Stage, script: string) => (await ssh.exec('pve', script)).stdout
-const install = async (jarvis: TestJarvis) => {
+const install = async (jarvis: ServedJarvis) => {
   const answer = await ask(jarvis, paths.tmuxInstall(), { node: 'pve' })
   return { status: answer.status, text: await answer.text() }
 }
@@ -40,7 +42,7 @@ arrival('STOP during the download ends apt-get, and nothing is installed', async
   const { jarvis, s } = t
   await said(s, 'touch /tmp/slow-fetch')
   const action = install(jarvis)
-  await until('it fetches', async () => (await said(s, 'cat /tmp/at-fetch 2>&1')).length < 9)
+  await until(async () => (await said(s, 'cat /tmp/at-fetch 2>&1')).length < 9, 'it fetches')
   await ask(jarvis, paths.stop())
   const { status, text } = await action
   assert.is(status, 503, text)
@@ -66,7 +68,7 @@ arrival('STOP during the installation lets it finish; terminals survive the serv
   assert.ok(kept.meta.some((m) => m.way === 'kept'))
   await said(s, 'touch /tmp/slow-put')
   const action = install(jarvis)
-  await until('it is put in', async () => (await said(s, 'cat /tmp/at-put 2>&1')).length < 9)
+  await until(async () => (await said(s, 'cat /tmp/at-put 2>&1')).length < 9, 'it is put in')
   await ask(jarvis, paths.stop())
   await said(s, 'rm /tmp/slow-put')
   const { status, text } = await action

@@ -3,10 +3,10 @@ import * as assert from 'uvu/assert'
 import { paths } from '../../../lib/base/urls.ts'
 import { noSshd, type Sshd } from '../../sshd/servers.ts'
 import { suiteNeeding } from '../../support/requirements.ts'
+import type { ServedJarvis } from '../../support/served-jarvis.ts'
 import { ask, connect, open, openTerminals } from '../../support/terminals.ts'
-import type { TestJarvis } from '../../support/whole-product.ts'
 
-type World = { jarvis: TestJarvis; sshd: Sshd }
+type World = { jarvis: ServedJarvis; sshd: Sshd }
 const kept = suiteNeeding<World>('terminals without tmux', noSshd())
 kept.before(async (t) => {
   Object.assign(t, await openTerminals({ tmux: false }))
@@ -15,7 +15,7 @@ kept.after(async ({ jarvis, sshd }) => {
   await jarvis?.close()
   await sshd?.stop()
 })
-const get = (jarvis: TestJarvis, path: string, accept = 'text/html') =>
+const get = (jarvis: ServedJarvis, path: string, accept = 'text/html') =>
   fetch(jarvis.url + path, { headers: { cookie: `jv_session=${jarvis.cookie.value}`, accept } })
 
 kept('shell, screen and scrollback survive a closed browser', async ({ jarvis }) => {

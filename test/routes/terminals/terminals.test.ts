@@ -1,4 +1,5 @@
 /** Terminals on a real sshd with a real tmux. */
+
 import { createHash, randomBytes } from 'node:crypto'
 import { setFlagsFromString } from 'node:v8'
 import { runInNewContext } from 'node:vm'
@@ -7,10 +8,10 @@ import { WebSocket } from 'ws'
 import type { AuditRow } from '../../../lib/audit/audit-log.ts'
 import { type Clock, systemClock } from '../../../lib/base/clock.ts'
 import { paths } from '../../../lib/base/urls.ts'
-import { until } from '../../lib/ssh/ssh-client.ts'
 import type { Sshd } from '../../sshd/servers.ts'
 import { alice, bob } from '../../support/cast.ts'
 import { suiteNeeding } from '../../support/requirements.ts'
+import type { ServedJarvis } from '../../support/served-jarvis.ts'
 import {
   ask,
   connect,
@@ -21,13 +22,13 @@ import {
   socketUrl,
   ticketFor,
 } from '../../support/terminals.ts'
-import type { TestJarvis } from '../../support/whole-product.ts'
+import { until } from '../../support/until.ts'
 
 /** Real time, plus what a test adds. */
 let passed = 0
 const clock: Clock = { ...systemClock, now: () => Date.now() + passed }
 
-type World = { jarvis: TestJarvis; sshd: Sshd }
+type World = { jarvis: ServedJarvis; sshd: Sshd }
 const terminals = suiteNeeding<World>('terminals', noTerminals())
 terminals.before(async (t) => {
   Object.assign(t, await openTerminals({ clock }))
@@ -50,7 +51,7 @@ const refusalOf = (url: string, headers: Record<string, string>) =>
       socket.terminate()
     })
   })
-const textOf = async (jarvis: TestJarvis, id: string) =>
+const textOf = async (jarvis: ServedJarvis, id: string) =>
   (
     await fetch(jarvis.url + paths.terminalText(id), {
       headers: { cookie: `jv_session=${jarvis.cookie.value}` },
@@ -247,7 +248,7 @@ const heldNow = (): number => {
   runInNewContext('gc')()
   return process.memoryUsage().heapUsed
 }
-const comeAndGo = async (jarvis: TestJarvis, id: string, times: number) => {
+const comeAndGo = async (jarvis: ServedJarvis, id: string, times: number) => {
   for (let n = 0; n < times; n++) {
     const line = await connect(jarvis, id)
     await line.isOpen()
@@ -311,14 +312,14 @@ terminals('the audit log has who opened a terminal, where and how long', async (
   assert.is((await rows('terminal.leave')).length, 0)
   passed += 125_000
   await worker.close()
-  await until('the leave', async () => (await rows('terminal.leave')).length === 1)
+  await until(async () => (await rows('terminal.leave')).length === 1, 'the leave')
   const [left] = await rows('terminal.leave')
   assert.equal(told(left!), about)
   assert.equal([left!.of, left!.outcome, left!.args?.mode], [first!.id, 'done', 'work'])
   assert.match(left!.reason!, /^after 2[\s\u2009]min/)
   await ask(jarvis, paths.terminalEnd(id))
   await watcher.ends()
-  await until('the other leave', async () => (await rows('terminal.leave')).length === 2)
+  await until(async () => (await rows('terminal.leave')).length === 2, 'the other leave')
   assert.is((await rows('terminal.leave'))[0]!.of, came!.id)
   assert.equal(told((await rows('terminal.end'))[0]!), about)
 })
