@@ -4,7 +4,7 @@
  * uvu by itself exits 0 for a file without `.run()` and hangs on an open handle.
  */
 import { spawnSync } from 'node:child_process'
-import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs'
+import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, statSync } from 'node:fs'
 import { join, relative } from 'node:path'
 import { parseArgs } from 'node:util'
 import { buildTests, withSourcePositions } from './support/build.ts'
@@ -75,7 +75,19 @@ const buildAll = async (): Promise<string> => {
   return folder
 }
 
-/** Tests of commands start the whole program, three times faster from its bundle. */
+/** By the rule of the launcher, which would otherwise start the sources. */
+const isBundleFresh = (): boolean => {
+  const changedAt = (path: string) => statSync(join(root, path), { throwIfNoEntry: false })?.mtimeMs
+  const builtAt = changedAt('dist/jarvis.js')
+  if (builtAt === undefined || changedAt('dist/sources.txt') === undefined) return false
+  const sources = sourceOf('dist/sources.txt').split('\n')
+  return sources.every((path) => (changedAt(path) ?? Infinity) <= builtAt)
+}
+
+const mayStartProgram = (file: string): boolean =>
+  file.startsWith('test/cli/') || /cli\/driver\.ts'|'jarvis'\)/.test(sourceOf(file))
+
+/** The whole program starts three times faster from its bundle. */
 const buildProgram = (): void => {
   const args = ['--import', 'tsx', 'cli/build.ts']
   const { status, stderr } = spawnSync(process.execPath, args, { cwd: root, encoding: 'utf8' })
@@ -139,7 +151,7 @@ const report = (o: Outcome) => {
 
 if (flags.all || flags.system) await prepareMachine(files)
 const built = await buildAll()
-if (files.some((file) => file.startsWith('test/cli/'))) buildProgram()
+if (files.some(mayStartProgram) && !isBundleFresh()) buildProgram()
 const workers = createWorkers({
   args: [...V8_FLAGS, join(built, outputOf('test/support/worker.ts'))],
   cwd: root,
