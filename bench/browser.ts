@@ -2,7 +2,7 @@
 import type { Browser } from 'playwright-core'
 import { createCleanup } from '../lib/base/cleanup.ts'
 import { silentLog } from '../lib/base/log.ts'
-import { openChromium } from '../test/browser/browser.ts'
+import { openWholeChromium } from '../test/browser/browser.ts'
 import { type ServedJarvis, serveTestJarvis } from '../test/support/served-jarvis.ts'
 
 export const DESK = { viewport: { width: 1920, height: 1080 } }
@@ -16,7 +16,7 @@ export type Stage = {
 /** Closes the browser and all servers after `work`. */
 export const withBrowser = async <T>(work: (stage: Stage) => Promise<T>): Promise<T> => {
   const cleanup = createCleanup(silentLog)
-  const browser = await openChromium()
+  const browser = await openWholeChromium()
   const serve = async (guests: number) => {
     const jarvis = await serveTestJarvis({ guests, nodes: guests > 100 ? 16 : 4, isRealTime: true })
     cleanup.add(jarvis.close)

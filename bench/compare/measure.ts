@@ -7,7 +7,7 @@ import { request } from 'playwright-core'
 import { createCleanup, type OnStop } from '../../lib/base/cleanup.ts'
 import { messageOf } from '../../lib/base/errors.ts'
 import { silentLog } from '../../lib/base/log.ts'
-import { openChromium } from '../../test/browser/browser.ts'
+import { openWholeChromium } from '../../test/browser/browser.ts'
 import { DESK } from '../browser.ts'
 import { bareEnv, moment, pause } from '../frame.ts'
 import { killOnStop, openProxy, openWebhook, startCluster, usageOf } from './meters.ts'
@@ -82,7 +82,7 @@ type Product = Awaited<ReturnType<typeof start>>
 /** A Chromium of its own with an empty cache, so that its processes work for one product only. */
 const openViewer = async ({ program, api, cluster }: Product, onStop: OnStop) => {
   const proxy = await openProxy(program.url, onStop)
-  const browser = await openChromium()
+  const browser = await openWholeChromium()
   onStop(() => browser.close())
   const storageState = await api.storageState()
   const page = await browser.newPage({ ...DESK, ignoreHTTPSErrors: true, storageState })

@@ -1,7 +1,7 @@
 /** The HUD with 800 guests at 100 kbit/s, throttled by Chromium. */
 import type { Page } from 'playwright-core'
 import { paths } from '../../lib/base/urls.ts'
-import { holds, isLive, openChromium } from '../../test/browser/browser.ts'
+import { holds, isLive, openWholeChromium } from '../../test/browser/browser.ts'
 import { DESK } from '../browser.ts'
 import { moment, pause } from '../frame.ts'
 import { withSite } from './site.ts'
@@ -25,7 +25,7 @@ const visit = async (page: Page, url: string) => {
 
 export const slowLine = () =>
   withSite({}, async ({ url, cookie, lab, until, onStop }) => {
-    const browser = await openChromium()
+    const browser = await openWholeChromium()
     onStop(() => browser.close())
     const page = await browser.newPage(DESK)
     await page.context().addCookies([cookie])

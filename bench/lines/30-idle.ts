@@ -29,7 +29,7 @@ export const line: Line = {
     withBrowser(async ({ browser, serve }) => {
       const scale = quick ? 0.1 : 1
       const hudLoad = async (jarvis: ServedJarvis) => {
-        const { page } = await sitDown(browser, jarvis, paths.hud(), DESK)
+        const { page } = await sitDown(browser, jarvis, paths.hud(), { ...DESK, isApart: true })
         await isLive(page)
         await pause(SETTLE_MS * scale)
         const load = await loadOf(browser, WINDOW_MS * scale)

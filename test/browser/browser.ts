@@ -5,17 +5,20 @@ import {
   type BrowserContextOptions,
   chromium,
   type LaunchOptions,
+  type Locator,
   type Page,
+  type Request,
 } from 'playwright-core'
 import type { Test } from 'uvu'
 import * as assert from 'uvu/assert'
+import { seconds } from '../../lib/base/clock.ts'
 import { paths } from '../../lib/base/urls.ts'
 import { clues } from '../support/failures.ts'
-import { CHROMIUM, missing, suiteNeeding } from '../support/requirements.ts'
-import type { ServedJarvis } from '../support/served-jarvis.ts'
+import { CHROMIUM, missing, suiteNeeding, WHOLE_CHROMIUM } from '../support/requirements.ts'
+import type { ServedJarvis, SteeredJarvis } from '../support/served-jarvis.ts'
 import { LIMIT_MS } from '../support/until.ts'
 
-/** Real time, only where a person or a heartbeat would really wait. */
+/** Real time, for recordings and measurements. A test waits for a condition instead. */
 export const pause = (ms: number) => new Promise<void>((done) => setTimeout(done, ms))
 
 /** A suite for a browser; without Chromium its tests are skipped. */
@@ -28,6 +31,8 @@ const DISABLED_FEATURES = [
   'PreloadTopChromeWebUI,SpareRendererForSitePerProcess',
   // Requests of its own.
   'OptimizationHints,NetworkTimeServiceQuerying,AimEnabled,PreconnectToSearch,LensOverlay,MediaRouter',
+  // A new frame for each document.
+  'RenderDocument',
   // What Playwright relies on.
   'AvoidUnnecessaryBeforeUnloadCheckSync,AvoidCorsURLLoaderRestartOnRedirect,PaintHolding',
   'DestroyProfileOnBrowserClose,HttpsUpgrades,HttpsFirstBalancedModeAutoEnable',
@@ -49,6 +54,9 @@ export const openChromium = async (options: LaunchOptions = {}): Promise<Browser
   return browser
 }
 
+/** For measurements, which are about the browser that people use. */
+export const openWholeChromium = () => openChromium({ executablePath: WHOLE_CHROMIUM })
+
 /** Chromium forgets a request to close a page whose navigation is just committing: microsoft/playwright#42366. */
 const closesSurely = (context: BrowserContext): BrowserContext => {
   const close = context.close.bind(context)
@@ -58,7 +66,14 @@ const closesSurely = (context: BrowserContext): BrowserContext => {
     }, CLOSE_AGAIN_MS)
     await close(options).finally(() => clearTimeout(again))
   }
-  return context
+  return context.on('page', (page) => {
+    const closePage = page.close.bind(page)
+    const askAgain = async () => (await context.newCDPSession(page)).send('Page.close')
+    page.close = async (options) => {
+      const again = setTimeout(() => askAgain().catch(() => {}), CLOSE_AGAIN_MS)
+      await closePage(options).finally(() => clearTimeout(again))
+    }
+  })
 }
 
 const collectClues = (context: BrowserContext): BrowserContext =>
@@ -83,6 +98,8 @@ const launch = ({ args = [], ...more }: LaunchOptions): Promise<Browser> =>
       '--disable-gpu',
       '--disable-quic',
       '--no-first-run',
+      // The tabs of a context share one process, and with it fonts and compiled scripts.
+      '--process-per-site',
       `--disable-features=${DISABLED_FEATURES.join()}`,
       ...args,
     ],
@@ -91,19 +108,70 @@ const launch = ({ args = [], ...more }: LaunchOptions): Promise<Browser> =>
 
 export type Desk = { page: Page; said: string[] }
 
-/** Opens a page as Alice. Collects its console messages; there should be none. */
+type DeskOptions = BrowserContextOptions & {
+  /** In a context of its own. A test needs that if it sets the clock of the page or installs a worker. */
+  isApart?: boolean
+}
+
+const DESK = { width: 1366, height: 900 }
+
+/** For each browser, an idle tab that keeps the shared context and its process alive. */
+const keepers = new WeakMap<Browser, Page>()
+
+/** A tab costs half as much in a context that has shown pages before. */
+const sharedTab = async (browser: Browser, url: string): Promise<Page> => {
+  if (!keepers.has(browser)) {
+    const keeper = await (await browser.newContext({ viewport: DESK })).newPage()
+    await keeper.goto(url + paths.asset('page.js'))
+    keepers.set(browser, keeper)
+  }
+  const context = keepers.get(browser)!.context()
+  if (context.pages().length === 1) await context.clearCookies()
+  return context.newPage()
+}
+
+/** Opens an empty tab as Alice. Collects its console messages; there should be none. */
+export const openTab = async (
+  browser: Browser,
+  jarvis: ServedJarvis,
+  options: DeskOptions = {},
+): Promise<Desk> => {
+  const { viewport, ...device } = options
+  const { isApart: _, ...settings } = options
+  const isShared = Object.keys(device).length === 0
+  const page = isShared
+    ? await sharedTab(browser, jarvis.url)
+    : await browser.newPage({ viewport: DESK, ...settings })
+  if (isShared && viewport) await page.setViewportSize(viewport)
+  await page.context().addCookies([jarvis.cookie])
+  return { page, said: listenTo(page) }
+}
+
+/** Opens a page as Alice. */
 export const sitDown = async (
   browser: Browser,
   jarvis: ServedJarvis,
   path: string = paths.hud(),
-  options: BrowserContextOptions = {},
+  options: DeskOptions = {},
 ): Promise<Desk> => {
-  const context = await browser.newContext({
-    viewport: { width: 1366, height: 900 },
-    ...options,
+  const desk = await openTab(browser, jarvis, options)
+  await desk.page.goto(jarvis.url + path)
+  return desk
+}
+
+export const closeTabs = async (browser: Browser): Promise<void> => {
+  for (const page of browser.contexts().flatMap((context) => context.pages()))
+    if (page !== keepers.get(browser)) await page.close()
+}
+
+/** The list fills with the warnings and errors of the page. */
+export const listenTo = (page: Page): string[] => {
+  const said: string[] = []
+  page.on('console', (m) => {
+    if (m.type() === 'error' || m.type() === 'warning') said.push(m.text())
   })
-  await context.addCookies([jarvis.cookie])
-  return openPage(await context.newPage(), jarvis, path)
+  page.on('pageerror', (e) => said.push(String(e)))
+  return said
 }
 
 export const openPage = async (
@@ -111,11 +179,7 @@ export const openPage = async (
   jarvis: Pick<ServedJarvis, 'url'>,
   path: string,
 ): Promise<Desk> => {
-  const said: string[] = []
-  page.on('console', (m) => {
-    if (m.type() === 'error' || m.type() === 'warning') said.push(m.text())
-  })
-  page.on('pageerror', (e) => said.push(String(e)))
+  const said = listenTo(page)
   await page.goto(jarvis.url + path)
   return { page, said }
 }
@@ -131,17 +195,55 @@ export const isLive = (page: Page) => page.waitForSelector('html[data-live="open
 
 const SHOWN = `(document.querySelector('main') ?? document.body).innerText.replace(/\\s+/g, ' ').slice(0, 280)`
 
+/** Each look costs the page and Node a few milliseconds. */
+const LONGEST_PAUSE_MS = 160
+
 /**
  * Waits until an expression of the page is true. Asked from here again and again: playwright's own
- * waiting evaluates inside the page, which the policy of the product forbids.
+ * waiting evaluates inside the page, which the policy of the product forbids. The limit is only
+ * against hangs; `showsWithin` proves that something comes in time.
  */
-export const holds = async (page: Page, what: string, within = LIMIT_MS): Promise<void> => {
-  const limit = Date.now() + within
-  while (!(await page.evaluate<boolean>(`Boolean(${what})`))) {
+export const holds = async (page: Page, what: string, limitMs = LIMIT_MS): Promise<void> => {
+  const limit = Date.now() + limitMs
+  const isTrue = () => page.evaluate<boolean>(`Boolean(${what})`)
+  for (let ms = 10; !(await isTrue()); ms = Math.min(2 * ms, LONGEST_PAUSE_MS)) {
     if (Date.now() > limit) {
       const shown = await page.evaluate<string>(SHOWN)
       assert.unreachable(`it never came to hold: ${what}\nThe page shows: ${shown}`)
     }
-    await pause(50)
+    await pause(ms)
   }
 }
+
+/** For what happens in Jarvis itself. */
+export const AT_ONCE = seconds(1)
+/** For what happens in the cluster: nodes report every 10 s, and Jarvis polls every 4.5 s. */
+export const NEXT_POLL = seconds(15)
+
+/**
+ * Lets `ms` pass for Jarvis, after which the page must show `what`: an expression, or an element. While
+ * the browser catches up, the clocks of both stand still. So a slow machine does not fail this, and
+ * neither a later poll, nor a new stream, nor a reload passes it.
+ */
+export const showsWithin = (
+  { clock }: SteeredJarvis,
+  ms: number,
+  page: Page,
+  what: string | Locator,
+): Promise<void> =>
+  clock.hold(async () => {
+    const detours: string[] = []
+    const note = (request: Request) => {
+      const { pathname } = new URL(request.url())
+      if (request.isNavigationRequest() || /^\/(live$|f\/)/.test(pathname)) detours.push(pathname)
+    }
+    page.on('request', note)
+    await page.evaluate(
+      '{ const at = Date.now(); window.runningNow = Date.now; Date.now = () => at }',
+    )
+    await clock.pass(ms)
+    await (typeof what === 'string' ? holds(page, what) : what.waitFor())
+    page.off('request', note)
+    assert.equal(detours, [], 'the open stream did not bring it')
+    await page.evaluate('{ Date.now = runningNow }')
+  })

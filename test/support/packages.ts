@@ -18,7 +18,7 @@ type Need = { path: string; pack: string; wantedBy: RegExp; after?: string }
 const BOOTS = /test\/(lib\/environments\/real|package)/
 
 const needs: Need[] = [
-  { path: '/usr/bin/chromium', pack: 'chromium', wantedBy: BROWSES },
+  { path: '/usr/bin/chromium-headless-shell', pack: 'chromium-headless-shell', wantedBy: BROWSES },
   {
     path: '/usr/lib/python3/dist-packages/proxmoxer',
     pack: 'python3-proxmoxer',

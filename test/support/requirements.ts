@@ -12,13 +12,16 @@ const find = (program: string): string | undefined => {
 export const missing = (program: string): string | undefined =>
   find(program) ? undefined : `${program} is not installed`
 
-/** The variable CHROMIUM gives the path of another one. */
-export const CHROMIUM =
+/** The whole browser, if it is there. The variable CHROMIUM gives the path of another one. */
+export const WHOLE_CHROMIUM =
   process.env.CHROMIUM ??
   find('chromium') ??
   find('chromium-browser') ??
   find('google-chrome') ??
   'chromium'
+
+/** The headless shell has the same engine without the windows around it, and opens a page at half the cost. */
+export const CHROMIUM = process.env.CHROMIUM ?? find('chromium-headless-shell') ?? WHOLE_CHROMIUM
 
 /** Counts one test as skipped and says why. */
 export const skip = (tests: Pick<Test, 'skip'>, name: string, reason: string): void => {

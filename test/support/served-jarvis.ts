@@ -1,7 +1,4 @@
-/**
- * The product on a port, for browsers and sockets, which keep real time. The clock of its cluster runs ten
- * times as fast, so that it reports each second.
- */
+/** The product on a port, for browsers and sockets, which keep real time. */
 import { rmSync } from 'node:fs'
 import { join } from 'node:path'
 import * as assert from 'uvu/assert'
@@ -23,9 +20,11 @@ import { alice } from './cast.ts'
 import { openTestDb } from './database.ts'
 import { inMemory } from './memory-network.ts'
 import { newFolder, startTestJarvis, testConfig } from './start-jarvis.ts'
+import { type SteeredClock, steeredClock } from './steered-clock.ts'
 import { namedSitesOf, openLab } from './test-lab.ts'
 import { until } from './until.ts'
 
+/** By default the clock of the cluster runs ten times as fast, so that it reports each second. */
 const PACE = 10
 
 const quick = (begin: number): Clock => {
@@ -66,6 +65,8 @@ type Options = LabOptions & {
   pollSeconds?: number
   /** The lab reports, and Jarvis polls, as often as in a real installation. */
   isRealTime?: boolean
+  /** The same, but with the cluster in memory. */
+  isSteered?: boolean
   /** Adds a token that may delete guests. */
   mayDestroy?: boolean
   /** Adds a token that may open consoles. */
@@ -91,6 +92,7 @@ export const serveTestJarvis = async (options: Options = {}): Promise<ServedJarv
     mode = 'real',
     pollSeconds = 1,
     isRealTime,
+    isSteered,
     ssh,
     mayDestroy,
     mayManage,
@@ -105,7 +107,8 @@ export const serveTestJarvis = async (options: Options = {}): Promise<ServedJarv
   const data = newFolder()
   // Consoles need a WebSocket, and a benchmark the real costs.
   const network = mayManage || isRealTime ? loopback : inMemory
-  const labClock = isRealTime ? clock : quick(clock.now())
+  const hasRealIntervals = isRealTime || isSteered
+  const labClock = hasRealIntervals ? clock : quick(clock.now())
   const lab = await openLab({ clock: labClock, network, pace: 1, ...size })
   const base = testConfig(data)
   const { audit, operate, manage, destroy } = lab.tokens
@@ -133,7 +136,7 @@ export const serveTestJarvis = async (options: Options = {}): Promise<ServedJarv
     backups: { ...base.backups, count: 0 },
     report: { ...base.report, at: 'off' },
     repairs: repairs ? { ...base.repairs, off: [] } : base.repairs,
-    poll: isRealTime
+    poll: hasRealIntervals
       ? base.poll
       : { ...base.poll, seconds: pollSeconds, fastSeconds: 1, storageSeconds: 5 },
     server: { ...base.server, host: '127.0.0.1', port: 0, ...server },
@@ -187,6 +190,15 @@ export const serveTestJarvis = async (options: Options = {}): Promise<ServedJarv
       rmSync(data, { recursive: true, force: true })
     },
   }
+}
+
+export type SteeredJarvis = ServedJarvis & { clock: SteeredClock }
+
+/** Jarvis and its cluster share one clock that the test steers. Only tasks are quicker than in reality. */
+export const serveSteeredJarvis = async (options: Options = {}): Promise<SteeredJarvis> => {
+  const clock = steeredClock()
+  const jarvis = await serveTestJarvis({ pace: 0.1, ...options, clock, isSteered: true })
+  return { ...jarvis, clock, close: () => jarvis.close().finally(clock.stop) }
 }
 
 /** Accepts the host keys as the operator would. */
