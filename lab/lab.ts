@@ -2,6 +2,7 @@
  * A simulated Proxmox VE 9.2 cluster with real HTTPS servers on loopback. `startLab` opens one port
  * on one address per node; `stop` closes everything. docs/lab.md lists the differences to Proxmox.
  */
+import { setMaxListeners } from 'node:events'
 import { type Clock, systemClock } from '../lib/base/clock.ts'
 import { type Log, silentLog } from '../lib/base/log.ts'
 import { createCluster } from './cluster.ts'
@@ -89,6 +90,8 @@ export const startLab = async ({
   realContainers: real,
 }: LabOptions = {}): Promise<Lab> => {
   const ending = new AbortController()
+  // Each task and each delayed answer listens.
+  setMaxListeners(0, ending.signal)
   let containers: Containers | undefined
   const cluster = createCluster({
     clock,

@@ -2,7 +2,9 @@
  * What changes after a power cut, a crash or a dead daemon, and when: the lab is asked once a second
  * and must tell the same story as a real PVE 9.2.11. PVE_SERIES names the folder of the recordings.
  */
+
 import { readFileSync } from 'node:fs'
+import { Agent } from 'node:https'
 import { join } from 'node:path'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
@@ -228,12 +230,13 @@ const storyOf = (moments: Moment[], ids: string[], fields: string[]): Event[] =>
 
 const inLab = async (r: Replay, length: number): Promise<Event[]> => {
   const clock = fakeClock()
-  const lab = await startLab({ clock, random: seeded(4) })
+  const lab = await startLab({ clock, random: seeded(4), keepsConnections: true })
+  const agent = new Agent({ keepAlive: true })
   const moments: Moment[] = []
   try {
     await r.before?.(lab, clock)
     const read = async (t: number) =>
-      moments.push({ t, rows: rowsOf((await ask(lab, 'GET', r.path)).data) })
+      moments.push({ t, rows: rowsOf((await ask(lab, 'GET', r.path, { agent })).data) })
     await read(-1)
     const every = r.every ?? 1
     for (let t = 0; t <= length; t += every) {
@@ -242,6 +245,7 @@ const inLab = async (r: Replay, length: number): Promise<Event[]> => {
       await clock.advance(seconds(every))
     }
   } finally {
+    agent.destroy()
     await lab.stop()
   }
   return storyOf(moments, Object.values(r.rows), r.fields)

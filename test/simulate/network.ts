@@ -2,6 +2,7 @@
  * Carries HTTPS, SSH and webhooks between Jarvis and the cluster without sockets. Everything then waits
  * for the scenario clock alone, so a history is fast and always runs the same way.
  */
+
 import { EventEmitter } from 'node:events'
 import https from 'node:https'
 import { syncBuiltinESMExports } from 'node:module'
@@ -11,6 +12,7 @@ import { isUp, type Node } from '../../lab/world/types.ts'
 import { type Clock, minutes, seconds, sleep } from '../../lib/base/clock.ts'
 import { AppError } from '../../lib/base/errors.ts'
 import type { Ssh } from '../../lib/ssh/ssh.ts'
+import { incomingOf, responseOf } from '../support/memory-network.ts'
 import type { Cluster } from './cluster.ts'
 
 /** Long enough for a kill between a write and its answer. */
@@ -32,13 +34,6 @@ type Options = {
   onAnswer(): void
   onAlert(message: object): void
 }
-
-const streamOf = (body: string | Buffer | undefined, fields: object) => ({
-  ...fields,
-  async *[Symbol.asyncIterator]() {
-    if (body) yield Buffer.from(body)
-  },
-})
 
 export type Network = ReturnType<typeof openNetwork>
 
@@ -73,14 +68,12 @@ export const openNetwork = ({ cluster, clock, sender, onWrite, onAnswer, onAlert
     const outgoing = new EventEmitter()
     let isDestroyed = false
     const send = async (node: Node, body: string | undefined) => {
-      const names = Object.entries(headers).map(([name, value]) => [name.toLowerCase(), value])
-      const incoming = streamOf(body, { method, url: path, headers: Object.fromEntries(names) })
+      const incoming = incomingOf({ method, path, headers }, body)
       const write = method === 'GET' ? undefined : `${method} ${path.slice(10)} ${body ?? ''}`
       const nodes = [node.name, /\/nodes\/([^/?]+)/.exec(path)?.[1]]
       const reply = await carry(nodes, write, () => cluster.answer(incoming, node))
       if (!reply || isDestroyed || !from.isAlive) return
-      const head = { statusCode: reply.status, statusMessage: reply.reason }
-      outgoing.emit('response', streamOf(reply.body, { ...head, headers: {}, complete: true }))
+      outgoing.emit('response', responseOf(reply))
     }
     const end = (body?: string) => {
       if (!from?.isAlive) return

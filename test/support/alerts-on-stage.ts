@@ -2,18 +2,21 @@
 import { once } from 'node:events'
 import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
-import type { Stage } from '../../cli/drills/stage.ts'
+import type { Stage } from './stage.ts'
 
 /** Returns a function that lists the alerts so far, the oldest first. */
-export const listenForAlerts = async ({ alerts }: Pick<Stage, 'alerts'>) => {
+export const listenForAlerts = async (
+  { alerts }: Pick<Stage, 'alerts'>,
+  topics = ['critical', 'failure', 'approval', 'over'],
+) => {
+  // An open connection would keep the scenario clock at the pace of real time.
   const server = createServer((request, response) =>
-    request.resume().on('end', () => response.end()),
+    request.resume().on('end', () => response.setHeader('connection', 'close').end()),
   )
   await once(server.listen(0, '127.0.0.1').unref(), 'listening')
   const address = `http://127.0.0.1:${(server.address() as AddressInfo).port}`
   const settings = { server: address, topic: 'test' }
-  const topics = ['critical', 'failure', 'approval', 'over'] as const
-  alerts.add({ kind: 'ntfy', name: 'phone', settings, topics: [...topics] }, 'alice')
+  alerts.add({ kind: 'ntfy', name: 'phone', settings, topics }, 'alice')
   alerts.start(address)
-  return () => alerts.latest(100).reverse()
+  return () => alerts.latest(5000).reverse()
 }

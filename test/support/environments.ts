@@ -5,9 +5,10 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import * as assert from 'uvu/assert'
-import { type Lab, type LabOptions, startLab } from '../../lab/lab.ts'
+import type { Lab, LabOptions } from '../../lab/lab.ts'
+import { loopback } from '../../lab/network.ts'
 import { createAuditLog } from '../../lib/audit/audit-log.ts'
-import { type Clock, systemClock as clock } from '../../lib/base/clock.ts'
+import { systemClock } from '../../lib/base/clock.ts'
 import { createBus } from '../../lib/base/event-bus.ts'
 import { createLog } from '../../lib/base/log.ts'
 import { environmentHosts, userOf } from '../../lib/environments/build/hosts.ts'
@@ -22,6 +23,7 @@ import { createKillSwitch } from '../../lib/safety/kill-switch.ts'
 import { createIdentity } from '../../lib/ssh/identity.ts'
 import { createSsh } from '../../lib/ssh/ssh.ts'
 import { openTestDb } from './database.ts'
+import { openLab } from './test-lab.ts'
 
 export const alice: JobRequester = { kind: 'person', name: 'alice', scope: 'admin', from: '' }
 
@@ -29,8 +31,6 @@ type Given = LabOptions & {
   lab?: Lab
   folder?: string
   secrets?: Record<string, string>
-  /** How many times faster the waits of builds pass. */
-  speed?: number
 }
 
 export const settingsOf = (
@@ -50,19 +50,6 @@ export const settingsOf = (
 export const explain = ({ text, steps }: Job): string =>
   [text, ...steps.map((s) => `${s.name}: ${s.state} ${s.text ?? ''}`)].join('\n')
 
-/** Waits are shorter than this. Limits of commands are not, and a busy machine needs them whole. */
-const LIMIT_MS = 10_000
-
-const fastClock = (speed: number): Clock => {
-  const start = clock.now()
-  return {
-    ...clock,
-    now: () => start + (clock.now() - start) * speed,
-    monotonic: () => clock.monotonic() * speed,
-    after: (ms, work) => clock.after(ms < LIMIT_MS ? ms / speed : ms, work),
-  }
-}
-
 const noFiles = {
   list: () => [],
   unreviewed: () => [],
@@ -71,15 +58,10 @@ const noFiles = {
 }
 
 /** `restart` ends this server as a crash would, and opens the next one on the same data. */
-export const openEnvironments = async ({
-  lab: given,
-  folder,
-  secrets = {},
-  speed = 1,
-  ...options
-}: Given) => {
-  const lab =
-    given ?? (await startLab({ keepsConnections: true, pace: 0.05, ssh: true, ...options }))
+export const openEnvironments = async ({ lab: given, folder, secrets = {}, ...options }: Given) => {
+  const real = options.realContainers && { clock: systemClock, network: loopback }
+  const lab = given ?? (await openLab({ ssh: true, ...real, ...options }))
+  const { clock } = lab.world
   const data = folder ?? mkdtempSync(join(tmpdir(), 'jarvis-environments-'))
   const keyFile = join(data, 'ssh_key')
   writeFileSync(keyFile, lab.ssh!.key, { mode: 0o600 })
@@ -98,8 +80,12 @@ export const openEnvironments = async ({
     log,
   })
   const environments = createEnvironments({
-    clock: fastClock(speed),
-    ...{ db, log, jobs, proxmox, sshPort: lab.containerPort },
+    clock,
+    db,
+    log,
+    jobs,
+    proxmox,
+    sshPort: lab.containerPort,
     identity: createIdentity({ keyFile }),
     readSecret: (name) => secrets[name],
     files: noFiles,
@@ -140,7 +126,7 @@ export const openEnvironments = async ({
     ...{ run, rootShell, canLogIn, lab, jobs, environments, proxmox, stop, lines, db },
     async restart() {
       halt()
-      const next = await openEnvironments({ lab, folder: data, secrets, speed })
+      const next = await openEnvironments({ lab, folder: data, secrets })
       next.jobs.recover()
       return next
     },

@@ -1,4 +1,5 @@
 /** One history of test/simulate/, written by hand: a test acts at a named step of a job. */
+
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -9,6 +10,7 @@ import { callAsRoot } from '../../lab/proxmox/as-root.ts'
 import { hours, seconds } from '../../lib/base/clock.ts'
 import { actAsOwner, backupsOf } from '../simulate/owner.ts'
 import { createScene } from '../simulate/scene.ts'
+import { prepareDb } from './database.ts'
 import { approveCall } from './run-job.ts'
 
 const openJobScene = async (data, traits) => {
@@ -103,6 +105,7 @@ export const jobSuite = (name) => {
   const open = async (...traits) => {
     await close()
     data = mkdtempSync(join(tmpdir(), 'jarvis-jobs-'))
+    await prepareDb(join(data, 'jarvis.db'))
     opened = await openJobScene(data, traits)
     return opened
   }

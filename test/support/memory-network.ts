@@ -23,7 +23,7 @@ const listening = new Map()
 const failure = (code: string) => Object.assign(new Error(code), { code })
 
 /** A request or response of `node:http`, as far as its receiver reads it. */
-export const messageOf = (body: string | Buffer | undefined, fields: object) => ({
+const messageOf = (body: string | Buffer | undefined, fields: object) => ({
   ...fields,
   async *[Symbol.asyncIterator]() {
     if (body) yield Buffer.from(body)

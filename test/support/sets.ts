@@ -18,6 +18,10 @@ const SYSTEM_TESTS = [
   // The package, the manual and most commands, which start the program again and again.
   /^test\/(package|container|docs|launcher)\./,
   /^test\/cli\/(?!(run|control|tool-args|judge|status|stop|chat)\.)/,
+  // Long sweeps of what shorter tests cover too.
+  /^test\/simulate\//,
+  /^test\/lib\/(runbooks\/flood|alerts\/week)\./,
+  /^test\/routes\/incidents\/dead-ends\./,
   // Comparisons with recordings that are not in the repository.
   /^test\/lab\/(series|schema|recordings|second-recordings)\./,
   /^test\/lib\/(proxmox\/(replay|schema)|safety\/recorded)\./,

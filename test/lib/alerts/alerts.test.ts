@@ -136,12 +136,12 @@ const end = ({ store, bus, clock }: World, id: number) => {
   store.end(id, clock.now(), 'by itself')
   bus.emit('incident.ended', { incident: id, target: '', text: '', by: 'by itself' })
 }
-/** Lets time pass in steps, so that real requests end in between. */
-const pass = async ({ clock }: World, ms: number, so: () => boolean = () => false) => {
+/** Lets time pass in steps, and the real requests of each step end. */
+const pass = async ({ clock, db }: World, ms: number, so: () => boolean = () => false) => {
   const step = Math.max(seconds(10), ms / 50)
   for (let gone = 0; gone < ms && !so(); gone += step) {
     await clock.advance(step)
-    await new Promise((done) => setTimeout(done, 2))
+    await until(() => !db.first(`select 1 from alerts where state = 'sending'`))
   }
 }
 

@@ -27,6 +27,7 @@ import { fakeClock } from '../../support/clock.ts'
 import { openTestDb } from '../../support/database.ts'
 import { probed } from '../../support/incidents.ts'
 import { calmEvening } from '../../support/snapshots.ts'
+import { until } from '../../support/until.ts'
 
 const root = join(import.meta.dirname, '../../..')
 const MONDAY = Date.parse('2026-11-16T00:00:00Z')
@@ -170,7 +171,7 @@ const playWeek = async (changes: readonly Change[]) => {
     }
     await clock.advance(0)
     bus.emit('cluster.polled', { version: current.version, changed: [] } as never)
-    while (isSending()) await new Promise((done) => setTimeout(done, 1))
+    await until(() => !isSending())
   }
   const memory: number[] = []
   for (let day = 0; day < 7; day++) {

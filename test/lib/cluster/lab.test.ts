@@ -1,9 +1,8 @@
-/** The cluster snapshot of the simulated cluster through the real client: HTTPS, tokens, failover. */
+/** The cluster snapshot of the simulated cluster through the real client: tokens and failover. */
 
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import { type Lab, startLab } from '../../../lab/lab.ts'
-import { systemClock } from '../../../lib/base/clock.ts'
+import type { Lab } from '../../../lab/lab.ts'
 import { createBus } from '../../../lib/base/event-bus.ts'
 import { silentLog } from '../../../lib/base/log.ts'
 import { type Cluster, createCluster } from '../../../lib/cluster/cluster.ts'
@@ -11,6 +10,8 @@ import type { Db } from '../../../lib/db/db.ts'
 import type { Events } from '../../../lib/events/types.ts'
 import { createProxmox } from '../../../lib/proxmox/client.ts'
 import type { Token, TokenRole } from '../../../lib/proxmox/types.ts'
+import { scenario } from '../../support/scenario.ts'
+import { openLab } from '../../support/test-lab.ts'
 import { until } from '../../support/until.ts'
 import { freshDb } from './fake-cluster.ts'
 
@@ -19,7 +20,7 @@ const suiteOfLab = suite<Context>('cluster in the lab')
 
 suiteOfLab.before.each(async (t) => {
   t.undo = []
-  t.lab = await startLab({ pace: 0.05 })
+  t.lab = await openLab()
   t.undo.push(() => t.lab.stop())
   const { db, drop } = await freshDb()
   t.db = db
@@ -39,14 +40,14 @@ const look = (t: Context, tokens: Partial<Record<TokenRole, Token>>) => {
     nodes: t.lab.nodes,
     ca: t.lab.ca,
     token: (role) => tokens[role],
-    clock: systemClock,
+    clock: scenario.clock,
     log: silentLog,
     timeouts: { read: 4000 },
   })
   const cluster = createCluster({
     proxmox,
     bus,
-    clock: systemClock,
+    clock: scenario.clock,
     log: silentLog,
     db: t.db,
     nodes: t.lab.nodes,
@@ -63,7 +64,7 @@ const look = (t: Context, tokens: Partial<Record<TokenRole, Token>>) => {
 const pollUntil = (cluster: Cluster, so: () => boolean) =>
   until(async () => {
     if (!so()) await cluster.refresh('test')
-    return so()
+    return scenario.pass(500, so)
   }, String(so))
 
 suiteOfLab('is complete: nodes, guests, storages, tasks, backups', async (t) => {

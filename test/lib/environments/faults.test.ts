@@ -2,15 +2,18 @@
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { alice, openEnvironments, reach, settingsOf, succeed } from '../../support/environments.ts'
+import { scenario } from '../../support/scenario.ts'
 import { until } from '../../support/until.ts'
 
 type Opened = Awaited<ReturnType<typeof openEnvironments>>
 const faults = suite<{ t: Opened }>('faults of builds')
 faults.before.each(async (context) => {
-  context.t = await openEnvironments({ speed: 20 })
+  context.t = await openEnvironments({})
 })
 faults.after.each(({ t }) => t.close())
 
+/** A simulated task that is stopped earlier leaves its lock, as a killed one does. */
+const WORKER_STARTS_MS = 10
 const CREATE = 'Create the container'
 const STEPS = [
   'Plan',
@@ -44,7 +47,10 @@ const inEachStep = (t: Opened, disturb: (name: string, job: number) => Promise<u
       const name = `box-${n}`
       const { id } = create(t, name)
       await reach(t, id, step)
-      if (step === CREATE) await until(() => t.environments.named(name).vmid !== undefined)
+      if (step === CREATE) {
+        await until(() => t.environments.named(name).vmid !== undefined)
+        await scenario.pass(WORKER_STARTS_MS)
+      }
       await disturb(name, id)
     }),
   )

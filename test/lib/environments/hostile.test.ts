@@ -8,7 +8,7 @@ import { alice, openEnvironments, settingsOf, succeed } from '../../support/envi
 type Opened = Awaited<ReturnType<typeof openEnvironments>>
 const hostile = suite<{ t: Opened }>('hostile environments')
 hostile.before(async (context) => {
-  const t = await openEnvironments({ speed: 20, secrets: { token: 'hunter2-hunter2' } })
+  const t = await openEnvironments({ secrets: { token: 'hunter2-hunter2' } })
   context.t = t
   const on_start = [{ name: 'login', run: 'true', env: { T: `\${TOKEN}` } }]
   await succeed(t, t.environments.create(settingsOf('bank', { on_start }), alice))

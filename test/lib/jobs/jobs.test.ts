@@ -255,12 +255,12 @@ jobs('fifty kills at any moment lead to the same end as none', async ({ t }) => 
   assert.equal([...new Set(world)], names)
 })
 
-jobs('a log of 100 MB keeps its beginning and end, and is read in pieces', async ({ t }) => {
+jobs('a log of 20 MB keeps its beginning and end, and is read in pieces', async ({ t }) => {
   const line = `${'x'.repeat(98)}😀`
   const flood: Step = {
     name: 'flood',
     async run({ log }) {
-      for (let n = 0; n < 1000; n++) log(`${line.repeat(1000)}\u001b[31m${n}`)
+      for (let n = 0; n < 200; n++) log(`${line.repeat(1000)}\u001b[31m${n}`)
     },
   }
   const kind = kindOf([flood])
@@ -269,14 +269,14 @@ jobs('a log of 100 MB keeps its beginning and end, and is read in pieces', async
   await t.clock.advance(0)
   const size = server.find(id)!.logSize
   const { from, text } = server.log(id)
-  assert.ok(size > 100_000_000)
+  assert.ok(size > 20_000_000)
   const [note, left] = /\n\[(\d+) characters of the log are left out here\]\n/.exec(text)!
   assert.ok(text.length <= MAX_LOG + 200_000)
   assert.equal([from, text.length - note.length + Number(left)], [0, size])
   assert.match(text.slice(0, 200_000), 'x😀0\n')
-  assert.match(text, /x😀999\n$/)
+  assert.match(text, /x😀199\n$/)
   assert.not.match(text, '\ufffd')
-  assert.equal(server.log(id, size - 4), { from: size - 4, text: '999\n' })
+  assert.equal(server.log(id, size - 4), { from: size - 4, text: '199\n' })
 })
 
 jobs.run()

@@ -1,14 +1,14 @@
 /** Slow and silent nodes, and hundreds of faults at once, cause no burst and hold up no other alert. */
+
 import { subscribe, unsubscribe } from 'node:diagnostics_channel'
-import { once } from 'node:events'
-import { type ClientRequest, createServer } from 'node:http'
-import type { AddressInfo } from 'node:net'
+import type { ClientRequest } from 'node:http'
 import * as assert from 'uvu/assert'
 import { endGuest } from '../../../lab/faults/guest-ends.ts'
 import { createCast } from '../../../lab/world/default-cluster.ts'
 import { isRunning } from '../../../lab/world/types.ts'
 import { seconds } from '../../../lib/base/clock.ts'
 import { loadSsh2 } from '../../../lib/ssh/ssh2.ts'
+import { listenForAlerts } from '../../support/alerts-on-stage.ts'
 import type { Stage } from '../../support/stage.ts'
 import { stageSuite } from '../../support/stage.ts'
 
@@ -39,25 +39,14 @@ const traffic = async (stage: Stage, ms: number) => {
 }
 
 /** Returns a function that tells when the alert about a guest was delivered (ms). */
-const listenForAlerts = async (stage: Stage) => {
-  const server = createServer((request, response) =>
-    request.resume().on('end', () => response.end()),
-  )
-  await once(server.listen(0, '127.0.0.1').unref(), 'listening')
-  const address = `http://127.0.0.1:${(server.address() as AddressInfo).port}`
-  const settings = { server: address, topic: 'test' }
-  stage.alerts.add(
-    { kind: 'ntfy', name: 'phone', settings, topics: ['critical', 'warning'] },
-    'alice',
-  )
-  stage.alerts.start(address)
+const timeAlerts = async (stage: Stage) => {
+  const alerts = await listenForAlerts(stage, ['critical', 'warning'])
   return (vmid: number) => {
     const { id } =
       stage.incidents
         .active()
         .find((i) => i.object === `guest/${vmid}` && i.kind === 'guest.crashed') ?? {}
-    return stage.alerts.latest(5000).find((a) => id && a.incident === id && a.state === 'sent')
-      ?.endedAt
+    return alerts().findLast((a) => id && a.incident === id && a.state === 'sent')?.endedAt
   }
 }
 
@@ -74,7 +63,7 @@ const openCluster = async (nodes: number, guests: number, off: string[]) => {
 
 /** Kills a guest of `pve`, which has no other fault, and returns the traffic that follows. */
 const crashElsewhere = async (stage: Stage, ms: number) => {
-  const sentAt = await listenForAlerts(stage)
+  const sentAt = await timeAlerts(stage)
   const guest = runningOn(stage, ['pve']).at(-1)!
   const at = stage.clock.now()
   endGuest(stage.world, guest, 'killed')

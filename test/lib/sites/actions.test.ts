@@ -1,10 +1,13 @@
 /** Two clusters with the same names: nothing that is meant for one reaches the other. */
+
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import type { Lab } from '../../../lab/lab.ts'
+import { minutes } from '../../../lib/base/clock.ts'
 import { allow, butler, call, person } from '../../support/actions.ts'
 import { converse, said } from '../../support/chat.ts'
 import { clientOf, use } from '../../support/mcp.ts'
+import { scenario } from '../../support/scenario.ts'
 import { type Given, openTestJarvis, stateIn, type TestJarvis } from '../../support/test-jarvis.ts'
 import { openLab, reportNow } from '../../support/test-lab.ts'
 import { until } from '../../support/until.ts'
@@ -31,12 +34,8 @@ const states = ({ jarvis, berlin }: State, vmid = 303) => [
   stateIn(jarvis.lab, vmid),
   stateIn(berlin, vmid),
 ]
-const polled = ({ jarvis, berlin }: State, so: () => boolean) =>
-  until(() => {
-    for (const lab of [jarvis.lab, berlin]) reportNow(lab)
-    void jarvis.cluster.refresh()
-    return so()
-  })
+const polled = async (so: () => boolean) =>
+  assert.ok(await scenario.pass(minutes(3), so), String(so))
 const urgent = ({ incidents }: TestJarvis) =>
   incidents.problems().flatMap(({ id, severity }) => (severity === 'crit' ? id : []))
 
@@ -129,7 +128,7 @@ sites('each site has its own approval, which ends with that site', async (t) => 
   const home = await call(jarvis, 'guest_shutdown', { vmid: 303 })
   const away = await call(jarvis, 'guest_shutdown', { vmid: 'berlin:303' })
   await allow(jarvis, away.approval!.id)
-  await polled(t, () => jarvis.news.some(({ kind }) => kind === 'guest.condition'))
+  await polled(() => jarvis.news.some(({ kind }) => kind === 'guest.condition'))
   assert.equal(states(t), ['running', 'stopped'])
   assert.equal(
     jarvis.safety.approvals.waiting().map(({ id }) => id),
@@ -148,7 +147,7 @@ sites('each site has its own approval, which ends with that site', async (t) => 
 sites('lost quorum stops changes in its own site only', async (t) => {
   const { jarvis, berlin } = await open(t)
   berlin.scenarios.on('no-quorum')
-  await polled(t, () => urgent(jarvis).includes('quorum.lost cluster/berlin'))
+  await polled(() => urgent(jarvis).includes('quorum.lost cluster/berlin'))
   assert.equal(
     urgent(jarvis).filter((id) => !id.includes('berlin')),
     [],
@@ -168,7 +167,6 @@ sites('"Wake all" on the page of one site wakes no other', async (t) => {
   const { jarvis, berlin } = await open(t)
   for (const lab of [jarvis.lab, berlin]) lab.scenarios.on('no-quorum')
   await polled(
-    t,
     () => jarvis.cluster.snapshot().nodes.filter(({ reach }) => reach === 'offline').length === 4,
   )
   const page = await (await jarvis.get('/power?site=berlin', 'alice', 'text/html')).text()
@@ -185,10 +183,10 @@ sites('a crash is repaired in its site, and a hold in the other does not cover i
   for (const object of ['guest/303', `node/${node}`])
     jarvis.incidents.holds.add({ object, reason: 'work', madeBy: 'alice' })
   jarvis.incidents.restartPolicies.set(303, 'no', 'alice')
-  await polled(t, () => jarvis.services.sites.of('berlin').inventory.of(303) !== undefined)
+  await polled(() => jarvis.services.sites.of('berlin').inventory.of(303) !== undefined)
   berlin.scenarios.on('guest-crashed', '303')
   const job = () => jarvis.jobs.list({ kind: 'runbook' })[0]
-  await polled(t, () => job()?.state === 'done')
+  await polled(() => job()?.state === 'done')
   assert.equal(
     [job()?.target, job()?.state, ...states(t)],
     ['guest/berlin:303', 'done', 'stopped', 'running'],
@@ -201,7 +199,7 @@ sites('a removed site leaves its audit rows, and no open incident', async (t) =>
   const { approval } = await call(jarvis, 'guest_stop', { vmid: 'berlin:303' })
   assert.not.match(JSON.stringify(jarvis.safety.approvals.find(approval!.id)!.plan), /[^:]303 home/)
   berlin.scenarios.on('no-quorum')
-  await polled(t, () => urgent(jarvis).includes('quorum.lost cluster/berlin'))
+  await polled(() => urgent(jarvis).includes('quorum.lost cluster/berlin'))
   const alone = await reopen(t, {})
   await alone.tools.recover()
   assert.is(alone.safety.approvals.find(approval!.id)?.endedWhy, 'its site was removed')
@@ -218,7 +216,7 @@ sites('a removed site leaves its audit rows, and no open incident', async (t) =>
 sites('a restart tells no news about sites that differ', async (t) => {
   const { jarvis, berlin } = await open(t)
   await call(jarvis, 'guest_shutdown', { vmid: 'berlin:303' })
-  await polled(t, () => jarvis.news.some(({ kind }) => kind === 'guest.condition'))
+  await polled(() => jarvis.news.some(({ kind }) => kind === 'guest.condition'))
   reportNow(berlin)
   const again = await reopen(t, { sites: { berlin } })
   assert.equal(
@@ -260,7 +258,7 @@ sites('the chat asks which site is meant, and takes the answer', async (t) => {
   await converse({ chat }, 'shut down 303 in berlin')
   await until(() => states(t)[1] === 'stopped')
   assert.equal(states(t), ['running', 'stopped'])
-  await polled(t, () => jarvis.news.some(({ kind }) => kind === 'guest.condition'))
+  await polled(() => jarvis.news.some(({ kind }) => kind === 'guest.condition'))
   assert.match(
     said(await converse({ chat }, 'is 303 running?')),
     /- 303 .* running.*- berlin:303 .* stopped/s,
@@ -276,7 +274,7 @@ sites('a model that names no site gets the only one that fits, or a question', a
   const { state, text } = await call(jarvis, 'guest_shutdown', { vmid: 303 }, { as })
   assert.equal([state, text], ['refused', '303 can be in several sites: default, berlin.'])
   berlin.world.guests.find(({ vmid }) => vmid === 303)!.vmid = 777
-  await polled(t, () => jarvis.cluster.snapshot().guests.some(({ vmid }) => vmid === 777))
+  await polled(() => jarvis.cluster.snapshot().guests.some(({ vmid }) => vmid === 777))
   assert.is((await call(jarvis, 'guest_status', { vmid: 777 }, { as })).site, 'berlin')
   assert.match((await call(jarvis, 'guest_status', { vmid: 777 })).error!.next!, 'It is in: berlin')
 })

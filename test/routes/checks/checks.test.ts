@@ -14,7 +14,7 @@ const server = createServer((_, response) => response.end('Welcome'))
 let jarvis: TestJarvis
 let place = ''
 routes.before(async () => {
-  await once(server.listen(0, '127.0.0.1'), 'listening')
+  await once(server.listen(0, '127.0.0.1').unref(), 'listening')
   place = `127.0.0.1:${server.address().port}`
   jarvis = await openTestJarvis({ ssh: true, inside: true, repairs: true })
 })

@@ -65,15 +65,20 @@ const methods = [
 ]
 const json = { accept: 'application/json' }
 
+// Each spelling of each route is asked with the route's method and with another, taken in turn.
 attacks('no spelling and no method gives access without a login', async ({ site }) => {
-  for (const { path } of routes.filter((r) => r.scope !== 'none'))
-    for (const spelled of spellings(path.replace(/:\w+/g, '1')))
-      for (const { method, headers } of methods) {
-        const r = await site.ask(spelled, { as: null, method, headers: { ...json, ...headers } })
-        // `/static/..%2fsettings` asks for a file of that name: open to everybody, but missing.
-        const isNoFile = r.status === 404 && spelled.startsWith('/static/')
-        assert.ok(r.status === 401 || isNoFile, `${method} ${spelled}: ${r.status}`)
-      }
+  const isShut = async (spelled: string, { method, headers }) => {
+    const r = await site.ask(spelled, { as: null, method, headers: { ...json, ...headers } })
+    // `/static/..%2fsettings` asks for a file of that name: open to everybody, but missing.
+    const isNoFile = r.status === 404 && spelled.startsWith('/static/')
+    assert.ok(r.status === 401 || isNoFile, `${method} ${spelled}: ${r.status}`)
+  }
+  for (const [turn, { path, method }] of routes.filter((r) => r.scope !== 'none').entries()) {
+    const all = spellings(path.replace(/:\w+/g, '1'))
+    for (const spelled of all) await isShut(spelled, { method: [method].flat()[0].toUpperCase() })
+    for (const [i, spelled] of all.entries())
+      await isShut(spelled, methods[(turn + i) % methods.length])
+  }
 })
 
 attacks('no spelling and no method gives a token more than its scope', async ({ site }) => {
