@@ -12,7 +12,7 @@ export type Threshold = {
 export const sharedThresholds = {
   storageWarn: { unit: 'percent', usual: 0.85, labels: { storage: 'Used' } },
   storageCrit: { unit: 'percent', usual: 0.95, labels: { storage: 'Nearly full' } },
-  diskWarn: { unit: 'percent', usual: 0.85, labels: { guest: 'Disk' } },
+  diskWarn: { unit: 'percent', usual: 0.85, labels: { guest: 'Disk', node: 'Root disk' } },
   // ext4 keeps 5 % for root, so that a full disk is at 93 to 94 % (measured on PVE 9.2.11).
   diskCrit: { unit: 'percent', usual: 0.92, labels: {} },
   memory: { unit: 'percent', usual: 0.95, labels: { guest: 'Memory', node: 'Memory' } },

@@ -24,6 +24,7 @@ import { formIn } from '../http/page-formats.ts'
 import type { Ctx } from '../http/respond.ts'
 import { pageTypes, route } from '../http/route.ts'
 import { undescribed } from '../http/schemas.ts'
+import { problemsOf } from '../incidents/objects.ts'
 import { deferring, deferringQuery } from './deferred-reads.ts'
 import { pastOf } from './graph-data.ts'
 import { createReader, notAsked, type Read } from './live-reads.ts'
@@ -99,6 +100,7 @@ const pageOf = async (
     now,
     timeZone: app.config.timeZone,
     storage,
+    problems: problemsOf(c, app, subject),
     thresholds: app.incidents.thresholds.of(subject),
     at: snapshot.parts.resources.at,
     past: pastOf(app, {

@@ -15,6 +15,7 @@ import { figure } from '../components/number-with-unit.ts'
 import { panel, says } from '../components/panel.ts'
 import { iso } from '../components/panel-frame.ts'
 import { shown } from '../components/safe-text.ts'
+import { type ObjectProblems, problemsPanel } from '../incidents/object-problems.ts'
 import type { Html } from '../layout.ts'
 import { eventJson } from '../panels/events.ts'
 import { storageJson } from '../panels/storage.ts'
@@ -38,6 +39,7 @@ export type StoragePage = {
   now: number
   timeZone: string
   storage: StorageState
+  problems: ObjectProblems
   thresholds: Thresholds
   /** Time of the last good reading; undefined = none yet. */
   at: number | undefined
@@ -85,7 +87,7 @@ export const storagePage = (m: StoragePage): PageBody => {
     )}
 <div class="columns">
 <div>${usePanel(m)}${curvePanel(past, curveOf(m), marksOf(m.events, m.timeZone), m)}${eventsPanel(m)}</div>
-<div>${contentPanel(m)}</div>
+<div>${problemsPanel(m.problems, m)}${contentPanel(m)}</div>
 </div>`,
   }
   return withDeferred(page, { content: m.content })

@@ -350,4 +350,16 @@ pages('each storage in the list links to its own page', async ({ jarvis }) => {
   assert.match((await read(jarvis, '/storage')).text, 'href="/storage/Home/local"')
 })
 
+pages('the page of a storage sets its thresholds, and follows them', async ({ jarvis }) => {
+  const page = async () => (await jarvis.get('/storage/Home/local', 'alice', 'text/html')).text()
+  const object = 'storage/Home/local'
+  assert.match(await page(), /name="storageWarn".*name="storageCrit".*name="fullInDays"/s)
+  assert.not.match(await page(), 'nearly full')
+  const form = { object, storageWarn: '1' }
+  const saved = await jarvis.post('/incidents/limits', { as: 'alice', form })
+  assert.is(saved.headers.get('location'), '/storage/Home/local')
+  assert.match(await page(), 'nearly full')
+  await jarvis.post('/incidents/limits', { as: 'alice', form: { object } })
+})
+
 pages.run()
