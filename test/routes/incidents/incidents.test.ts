@@ -73,7 +73,7 @@ const pastIncident = (jarvis: TestJarvis, id: number, differences: Partial<Probl
   const present = jarvis.incidents.problems().find((p) => p.incident === id)!
   const since = scenario.clock.now() - days(30)
   const past = store.open(
-    { problem: { ...present, id: 'past', ...differences }, since },
+    { problem: { ...present, id: `past ${Object.values(differences)}`, ...differences }, since },
     since,
     since,
   )
