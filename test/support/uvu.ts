@@ -47,7 +47,7 @@ export const suite = <T>(name?: string, context?: T): Test<T> => {
     Object.assign((work: Work<T>) => add(telling(work)), {
       each: (work: Work<T>) => add.each(telling(printable(work))),
     })
-  const test = (title: string, work: Work<T>) => plain(title, async (s) => { const t=performance.now(); const c=process.cpuUsage(); try { await forgetting(printable(work))(s) } finally { const d=process.cpuUsage(c); require('node:fs').appendFileSync(process.env.PROF+'/tests.tsv', [((d.user+d.system)/1e6).toFixed(2),((performance.now()-t)/1000).toFixed(2),name,title].join('\t')+'\n') } })
+  const test = (title: string, work: Work<T>) => plain(title, forgetting(printable(work)))
   return Object.assign(test, plain, {
     before: hook(plain.before),
     after: hook(plain.after),
