@@ -1,6 +1,6 @@
 /**
- * Applies migrations: numbered SQL files, one transaction each. Copies the database before the
- * first change.
+ * Applies migrations: numbered SQL files, one transaction each, or one for all in a new database.
+ * Copies the database before the first change.
  */
 import { existsSync, readdirSync, readFileSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
@@ -48,7 +48,12 @@ export const migrate = (db: Db, migrations: Migration[]): number[] => {
   const missing = migrations.filter((m) => m.version > current)
   if (missing.length === 0) return []
   if (current > 0 && db.file !== ':memory:') copyBefore(db, current)
-  for (const m of missing) apply(db, m, current)
+  const applyAll = (): void => {
+    for (const m of missing) apply(db, m, current)
+  }
+  // A new database has nothing to keep, and each commit waits for the disk.
+  if (current === 0) db.tx(applyAll)
+  else applyAll()
   return missing.map((m) => m.version)
 }
 
