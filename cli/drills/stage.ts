@@ -18,7 +18,7 @@ import { drawCast } from './cast.ts'
 import { createScenarioClock } from './clock.ts'
 import { answerIn, openRealSsh } from './real-ssh.ts'
 import { createTime } from './time.ts'
-import { watchWire } from './wire.ts'
+import { uncompressed, watchWire } from './wire.ts'
 
 export type StageOptions = {
   root: string
@@ -55,6 +55,8 @@ const buildStage = async (options: StageOptions, onStop: OnStop) => {
   const clock = createScenarioClock(systemClock.now() - hours(1))
   const { config, models } = await configure(options, onStop)
   const storage = await openStorage({ config, log, version: '', clock }, onStop)
+  // The folder is removed after the drill.
+  storage.db.exec('pragma synchronous = off')
   const cast = options.cast ?? ((now: number) => drawCast(random, now))
   const machines = await bringUpLab({
     data: config.data,
@@ -63,6 +65,7 @@ const buildStage = async (options: StageOptions, onStop: OnStop) => {
     random: seeded(options.seed),
     cast,
     keepsConnections: true,
+    network: uncompressed,
   })
   onStop(machines.stop)
   const { world, control: scenarios, replaceHostKey } = machines
@@ -86,10 +89,7 @@ const buildStage = async (options: StageOptions, onStop: OnStop) => {
   const time = createTime(clock, {
     poll: () => void services.cluster.refresh(),
     isFrozen: () => wire.isUnpacking() || (real?.isBusy() ?? false),
-    isBusy: () =>
-      wire.isBusy() ||
-      connected.ssh.state().some((h) => h.running + h.waiting > 0) ||
-      isInvestigating,
+    isBusy: () => wire.isBusy() || connected.ssh.isBusy() || isInvestigating,
   })
   services.cluster.start()
   // Nobody looks at graphs here, and loading their past is a third of the work.

@@ -86,6 +86,8 @@ export type Ssh = {
   /** Stores a host key confirmed by `by`. */
   accept(host: string, key: HostKey, by: string): void
   state(): HostState[]
+  /** A command runs or waits on a shared connection. Unlike `state`, it reads no database. */
+  isBusy(): boolean
   /** Closes every connection for good and rejects what is waiting. */
   closeAll(): void
 }
@@ -179,6 +181,11 @@ export const createSsh = ({ hosts, identity, db, clock, log, limits }: SshOption
         ...(connections.get(name)?.connection.state() ?? { ...idle, since: clock.now() }),
         accepted: keys.find(name)?.fingerprint,
       })),
+    isBusy: () =>
+      [...connections.values()].some(({ connection }) => {
+        const { running, waiting } = connection.state()
+        return running + waiting > 0
+      }),
     closeAll() {
       for (const { connection } of connections.values()) connection.close()
     },
