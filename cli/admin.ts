@@ -76,7 +76,7 @@ const overSocket = (data: string): Admin => ({
 
 const inFolder = async <T>(
   config: Config,
-  { clock, err }: Io,
+  { clock, err, passwordCost }: Io,
   commandName: string,
   work: (admin: Admin) => Promise<T>,
 ) => {
@@ -88,7 +88,7 @@ const inFolder = async <T>(
       const log = createLog(clock, { write: err })
       const applied = migrate(db, readMigrations(join(config.root, 'migrations')))
       if (applied[0] !== 1) logMigration(log, db, applied)
-      const auth = createAuth({ db, clock, sessions: config.sessions })
+      const auth = createAuth({ db, clock, sessions: config.sessions, cost: passwordCost })
       const auditLog = createAuditLog({ db, clock })
       const secrets = createSecrets({
         ...config.secrets,

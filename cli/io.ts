@@ -1,4 +1,5 @@
 /** What commands use of the process: streams, environment, clock, signals. Tests pass their own. */
+import type { Cost } from '../lib/auth/password.ts'
 import type { Clock } from '../lib/base/clock.ts'
 import type { Environment } from '../lib/config/config.ts'
 
@@ -29,6 +30,8 @@ export type Io = {
   root: string
   version: string
   clock: Clock
+  /** Only tests lower it; no flag or variable does. */
+  passwordCost?: Cost
   /** Calls `hear` for SIGTERM and SIGINT. Returns a function that stops listening. */
   onSignal(listener: (signal: string) => void): () => void
 }
