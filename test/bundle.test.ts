@@ -1,7 +1,7 @@
 /** The program as `npm ci` has built it. Most other tests run its sources. */
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import { launch, withFolder } from './cli/driver.ts'
+import { demoEnv, launch, withFolder } from './cli/driver.ts'
 import { until } from './support/until.ts'
 
 const bundle = suite('the bundle')
@@ -9,10 +9,7 @@ const bundle = suite('the bundle')
 bundle('the launcher starts it; it serves demo mode and ends on SIGTERM', () =>
   withFolder(async (folder) => {
     const child = launch(['serve', '--json'], {
-      JARVIS_DATA: folder,
-      JARVIS_LAB: '1',
-      JARVIS_HOST: '127.0.0.1',
-      JARVIS_PORT: '0',
+      ...demoEnv(folder),
       // Node then names each module that it loads.
       NODE_DEBUG: 'esm',
     })

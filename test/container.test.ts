@@ -15,14 +15,13 @@ import {
   readFileSync,
   rmSync,
 } from 'node:fs'
-import { createServer } from 'node:net'
 import { tmpdir } from 'node:os'
 import { basename, dirname, join } from 'node:path'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
+import { root } from './cli/driver.ts'
 import { skip } from './support/requirements.ts'
 
-const root = join(import.meta.dirname ?? '.', '..')
 const text = readFileSync(join(root, 'Containerfile'), 'utf8').replace(/\\\n/g, ' ')
 const last = text.slice(text.lastIndexOf('\nFROM'))
 const isRoot = process.getuid?.() === 0
@@ -54,20 +53,12 @@ const assemble = (dir: string) => {
   mkdirSync(app)
   for (const { from, to } of copies)
     for (const path of from) {
-      if (path === 'dist') continue
       const many = from.length > 1 || to === '' || to.endsWith('/')
       cpSync(join(root, path), join(app, many ? join(to, basename(path)) : to), {
         recursive: true,
         dereference: true,
       })
     }
-  const bundle = join(app, 'dist/jarvis.js')
-  const built = spawnSync(
-    process.execPath,
-    ['--import', 'tsx', 'cli/build.ts', '--outfile', bundle],
-    { cwd: root, encoding: 'utf8' },
-  )
-  assert.is(built.status, 0, built.stderr)
   mkdirSync(join(dir, 'data'), { mode: 0o700 })
   mkdirSync(join(dir, 'tmp'), { mode: 0o1777 })
   if (isRoot) {
@@ -91,14 +82,6 @@ const into = (dir: string, file: string) => {
   cpSync(file, join(dir, file), { dereference: true })
 }
 
-const freePort = () =>
-  new Promise<number>((done) => {
-    const probe = createServer().listen(0, '127.0.0.1', () => {
-      const { port } = probe.address() as { port: number }
-      probe.close(() => done(port))
-    })
-  })
-
 /** Runs a command line of the Containerfile inside: in the empty root as uid 1000 where we may. */
 const inside = (dir: string, line: string[], extra: Record<string, string>): ChildProcess => {
   const settings = { ...env, JARVIS_HOST: '127.0.0.1', ...extra }
@@ -120,17 +103,6 @@ const ended = (child: ChildProcess) =>
     child.on('close', (code) => done({ code, text: out }))
   })
 
-const alive = async (port: number, child: ChildProcess) => {
-  while (child.exitCode === null && child.signalCode === null) {
-    try {
-      return await fetch(`http://127.0.0.1:${port}/healthz`)
-    } catch {
-      await new Promise((done) => setImmediate(done))
-    }
-  }
-  return undefined
-}
-
 /** Reads the live stream with the token of the demo, up to `word` or to its end. */
 const liveUntil = async (word: string, port: number, readyLine: string) => {
   const headers = { authorization: /Bearer [^']+/.exec(readyLine)![0] }
@@ -148,8 +120,7 @@ const liveUntil = async (word: string, port: number, readyLine: string) => {
 
 container('the Containerfile names files that exist', () => {
   assert.ok(copies.length > 3)
-  for (const path of copies.flatMap((c) => c.from))
-    if (path !== 'dist') assert.ok(existsSync(join(root, path)), path)
+  for (const path of copies.flatMap((c) => c.from)) assert.ok(existsSync(join(root, path)), path)
 })
 
 container(
@@ -165,15 +136,15 @@ container(
 container(
   'it serves, streams, is found healthy, and stops on SIGTERM with exit 0',
   async ({ dir }) => {
-    const port = await freePort()
-    const child = inside(dir, command, { JARVIS_LAB: '1', JARVIS_PORT: String(port) })
+    const child = inside(dir, command, { JARVIS_LAB: '1', JARVIS_PORT: '0' })
     const end = ended(child)
-    const readyLine = once(child.stdout!, 'data')
     try {
-      const answer = (await alive(port, child)) ?? (await end)
-      if (!(answer instanceof Response)) throw new Error(answer.text)
-      assert.is(answer.status, 200)
-      assert.match(await liveUntil('pve', port, String(await readyLine)), 'pve')
+      const first = await Promise.race([once(child.stdout!, 'data'), end])
+      if (!Array.isArray(first)) throw new Error(first.text)
+      const readyLine = String(first[0])
+      const port = Number(/http:\S+:(\d+)/.exec(readyLine)![1])
+      assert.is((await fetch(`http://127.0.0.1:${port}/healthz`)).status, 200)
+      assert.match(await liveUntil('pve', port, readyLine), 'pve')
       const check = JSON.parse(/HEALTHCHECK.* CMD (\[.*\])/.exec(last)![1]!) as string[]
       const verdict = await ended(inside(dir, check, { JARVIS_LAB: '1' }))
       assert.is(verdict.code, 0, verdict.text)

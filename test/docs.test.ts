@@ -16,6 +16,7 @@ import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { commands } from '../cli/commands.ts'
 import { type Child, follow, launch, root, run, type Told } from './cli/driver.ts'
+import { untilPolled } from './cli/servers.ts'
 import { alice } from './support/cast.ts'
 import { examplesIn } from './support/examples.ts'
 
@@ -94,6 +95,7 @@ docs.before(async (t) => {
   await run(['user', 'add', alice.name], { env: t.env, piped: alice.password })
   t.server = launch(['serve'], t.env)
   t.url = await t.server.said(/ready[^:]*: (http:\S+)/)
+  await untilPolled(t.env)
   const { out } = await run(['token', 'create', '--name', 'mcp', '--scope', 'operate'], {
     env: t.env,
   })
@@ -161,10 +163,19 @@ const check = (example: string, { code, out, err }: Told) => {
 
 const folderOf = (page: string, { folder }: Started) => join(folder, page.replaceAll('/', '-'))
 const isElsewhere = (example: string) => elsewhere.some(([pattern]) => pattern.test(example))
+/** Several pages show the same command. Only one that makes or needs a file of its page runs again. */
+const seen = new Set<string>()
+const isNew = (example: string): boolean => {
+  const isKnown = seen.has(example) && !/token|FILE/.test(example)
+  seen.add(example)
+  return !isKnown
+}
 const later: { page: string; example: string }[] = []
 
 for (const page of pages) {
-  const examples = examplesIn(textOf(page)).filter((example) => !isElsewhere(example))
+  const examples = examplesIn(textOf(page)).filter(
+    (example) => !isElsewhere(example) && isNew(example),
+  )
   for (const example of examples) if (offline.test(example)) later.push({ page, example })
   const now = examples.filter((example) => !offline.test(example))
   if (now.length === 0) continue

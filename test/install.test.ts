@@ -2,12 +2,11 @@
 import { execFileSync, spawnSync } from 'node:child_process'
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { root, withFolder } from './cli/driver.ts'
-import { skipping } from './support/requirements.ts'
+import { missing, skipping, suiteNeeding } from './support/requirements.ts'
 
-const script = suite('install.sh')
+const script = suiteNeeding('install.sh', missing('bash') ?? missing('tar') ?? missing('gzip'))
 const elsewhere = existsSync('/usr/sbin/pct')
   ? skipping(script, 'the refusal', 'this machine is a Proxmox node')
   : script

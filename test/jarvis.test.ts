@@ -1,14 +1,16 @@
 /** Checks the maintenance that `jarvis.ts` starts by itself. */
 import { join } from 'node:path'
+import { setImmediate as nextTurn } from 'node:timers/promises'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
+import { createScenarioClock } from '../cli/drills/clock.ts'
 import { startJarvis } from '../jarvis.ts'
 import { days, hours } from '../lib/base/clock.ts'
 import { silentLog } from '../lib/base/log.ts'
 import { loadConfig } from '../lib/config/config.ts'
 import { type Db, openDb } from '../lib/db/db.ts'
 import { root, withFolder } from './cli/driver.ts'
-import { fakeClock, NOON } from './support/clock.ts'
+import { NOON } from './support/clock.ts'
 
 const maintenance = suite('maintenance')
 
@@ -30,12 +32,23 @@ const leaveOldThings = (db: Db) => {
 
 maintenance('rows past their retention period are deleted within a day', () =>
   withFolder(async (folder) => {
-    const clock = fakeClock()
+    const clock = createScenarioClock(NOON)
     const env = { JARVIS_SETUP: '1', JARVIS_CONFIG: join(folder, 'jarvis.yaml') }
     const base = loadConfig({ root, env: { ...env, JARVIS_DATA: folder } })
-    const config = { ...base, server: { ...base.server, host: '127.0.0.1', port: 0 } }
+    const config = {
+      ...base,
+      timeZone: 'UTC',
+      server: { ...base.server, host: '127.0.0.1', port: 0 },
+    }
     const jarvis = await startJarvis({ config, log: silentLog, version: '0', clock })
     const db = await openDb(join(folder, 'jarvis.db'))
+    // Each task that is due within an hour runs once at its end.
+    const passHours = async (count: number) => {
+      for (let hour = 0; hour < count; hour++) {
+        clock.advance(hours(1))
+        await nextTurn()
+      }
+    }
     try {
       leaveOldThings(db)
       const left = () =>
@@ -46,9 +59,9 @@ maintenance('rows past their retention period are deleted within a day', () =>
           "select 'action' from actions",
         ].flatMap((sql) => db.all<Record<string, string>>(sql).flatMap((r) => Object.values(r)))
       assert.is(left().length, 4)
-      await clock.advance(hours(1))
+      await passHours(1)
       assert.equal(left(), ['event', 'action'], 'each hour')
-      await clock.advance(hours(23))
+      await passHours(23)
       assert.equal(left(), [], 'each night')
     } finally {
       db.close()

@@ -2,26 +2,16 @@ import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import { startJarvis } from '../../jarvis.ts'
 import { createAuditLog } from '../../lib/audit/audit-log.ts'
 import { createAuth } from '../../lib/auth/auth.ts'
 import { systemClock } from '../../lib/base/clock.ts'
-import { silentLog } from '../../lib/base/log.ts'
-import { loadConfig } from '../../lib/config/config.ts'
 import { openDb } from '../../lib/db/db.ts'
 import { lockFolder } from '../../lib/db/lock.ts'
-import { CHEAP } from '../support/auth-site.ts'
 import { alice, bob } from '../support/cast.ts'
-import { root, run, withFolder } from './driver.ts'
+import { demoEnv, run, withFolder } from './driver.ts'
+import { besideDemo } from './servers.ts'
 
 const admin = suite('tokens, users and backups from the command line')
-
-const envOf = (folder: string) => ({
-  JARVIS_DATA: folder,
-  JARVIS_LAB: '1',
-  JARVIS_HOST: '127.0.0.1',
-  JARVIS_PORT: '0',
-})
 
 /** The logins that nobody has confirmed yet. */
 const waiting = (folder: string) =>
@@ -34,15 +24,7 @@ const waiting = (folder: string) =>
 /** Each test runs twice: without a server, and through a running one. */
 const ways = {
   'without a server': <T>(_folder: string, work: () => Promise<T>) => work(),
-  'through the running server': async <T>(folder: string, work: () => Promise<T>) => {
-    const config = loadConfig({ root, env: envOf(folder) })
-    const jarvis = await startJarvis({ config, log: silentLog, version: '0', passwordCost: CHEAP })
-    try {
-      return await work()
-    } finally {
-      await jarvis.stop()
-    }
-  },
+  'through the running server': besideDemo,
 }
 
 const opened = async <T>(folder: string, look: (db: Awaited<ReturnType<typeof openDb>>) => T) => {
@@ -57,7 +39,7 @@ const opened = async <T>(folder: string, look: (db: Awaited<ReturnType<typeof op
 for (const [way, within] of Object.entries(ways)) {
   admin(`${way}: a new token is the only output, works, and can be revoked`, () =>
     withFolder(async (folder) => {
-      const given = { env: envOf(folder) }
+      const given = { env: demoEnv(folder) }
       const made = await within(folder, () =>
         run(['token', 'create', '--name', 'grafana', '--scope', 'view', '--expires', '30d'], given),
       )
@@ -91,7 +73,7 @@ for (const [way, within] of Object.entries(ways)) {
 
   admin(`${way}: accounts and passwords are vouched for by the password of an account`, () =>
     withFolder(async (folder) => {
-      const env = envOf(folder)
+      const env = demoEnv(folder)
       const next = 'a whole new sentence 5'
       await within(folder, async () => {
         const none = await run(['user', 'password'], { env, piped: alice.password })
@@ -133,7 +115,7 @@ for (const [way, within] of Object.entries(ways)) {
 
   admin(`${way}: an account is removed with the password of an admin, never the last`, () =>
     withFolder(async (folder) => {
-      const env = envOf(folder)
+      const env = demoEnv(folder)
       await within(folder, async () => {
         await run(['user', 'add', 'alice'], { env, piped: alice.password })
         const add = ['user', 'add', 'bob']
@@ -153,7 +135,7 @@ for (const [way, within] of Object.entries(ways)) {
 
   admin(`${way}: without a password, a login is made that is not confirmed`, () =>
     withFolder(async (folder) => {
-      const env = envOf(folder)
+      const env = demoEnv(folder)
       await within(folder, async () => {
         await run(['user', 'add', 'alice'], { env, piped: alice.password })
         const agent = await run(['user', 'add', 'agentx'], { env, piped: bob.password })
@@ -169,7 +151,7 @@ for (const [way, within] of Object.entries(ways)) {
   admin(`${way}: a backup is a complete database, is recorded, and never overwrites a file`, () =>
     withFolder(async (folder) => {
       const file = join(folder, 'copy.db')
-      const given = { env: envOf(folder), cwd: folder }
+      const given = { env: demoEnv(folder), cwd: folder }
       await within(folder, async () => {
         await run(['token', 'create', '--name', 'before', '--scope', 'view'], given)
         const made = await run(['backup', 'copy.db'], given)
@@ -195,7 +177,7 @@ for (const [way, within] of Object.entries(ways)) {
 
 admin('a secret never reaches the audit log', () =>
   withFolder(async (folder) => {
-    const env = envOf(folder)
+    const env = demoEnv(folder)
     await run(['user', 'add', 'alice'], { env, piped: alice.password })
     const create = ['token', 'create', '--name', 'a', '--scope', 'admin']
     const refused = await run(create, { env })
@@ -233,7 +215,7 @@ admin('a wrong argument is answered with the valid ones', async () => {
 
 admin('restore replaces the database and keeps the previous one', () =>
   withFolder(async (folder) => {
-    const given = { env: envOf(folder), cwd: folder }
+    const given = { env: demoEnv(folder), cwd: folder }
     const names = async () => {
       const rows: { name: string }[] = JSON.parse(
         (await run(['token', 'list', '--json'], given)).out,
@@ -253,7 +235,7 @@ admin('restore replaces the database and keeps the previous one', () =>
 
 admin('restore is refused while the server runs, with its pid', () =>
   withFolder(async (folder) => {
-    const given = { env: envOf(folder), cwd: folder }
+    const given = { env: demoEnv(folder), cwd: folder }
     const lock = await lockFolder(join(folder, 'lab'), 'serve')
     const { code, err } = await run(['restore', 'copy.db'], given)
     lock.release()

@@ -6,7 +6,7 @@ import { dirname, join } from 'node:path'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { type Services, startJarvis } from '../../jarvis.ts'
-import { type Lab, startLab } from '../../lab/lab.ts'
+import type { Lab } from '../../lab/lab.ts'
 import { createChannelStore } from '../../lib/alerts/channel-store.ts'
 import { HEARTBEAT, sendHeartbeat } from '../../lib/alerts/heartbeat.ts'
 import type { Message } from '../../lib/alerts/types.ts'
@@ -22,6 +22,7 @@ import { scheduleSelfCare } from '../../lib/wiring/self-care.ts'
 import { CHEAP } from '../support/auth-site.ts'
 import { alice } from '../support/cast.ts'
 import { root, run, withFolder } from './driver.ts'
+import { startPromptLab } from './servers.ts'
 
 type Context = { lab: Lab; url: string; calls: string[]; answer: [number, string]; close(): void }
 const backups = suite<Context>('backups')
@@ -37,7 +38,7 @@ backups.before(async (t) => {
   await new Promise<void>((done) => server.listen(0, '127.0.0.1', done))
   t.url = `http://127.0.0.1:${(server.address() as AddressInfo).port}`
   t.close = () => void server.close().closeAllConnections()
-  t.lab = await startLab()
+  t.lab = await startPromptLab()
   shared = t
 })
 backups.before.each((t) => void Object.assign(t, { calls: [], answer: [200, 'OK'] }))

@@ -6,10 +6,11 @@ import type { AddressInfo } from 'node:net'
 import { join } from 'node:path'
 import { json } from 'node:stream/consumers'
 import * as assert from 'uvu/assert'
+import { minutes } from '../../lib/base/clock.ts'
 import { alice } from '../support/cast.ts'
 import { suiteNeeding } from '../support/requirements.ts'
 import { until } from '../support/until.ts'
-import { launch, run, withFolder } from './driver.ts'
+import { demoEnv, launch, run, withFolder } from './driver.ts'
 
 /** Mounts a file system of 6 MB at `folder`; returns whether that was allowed. */
 const mount = (folder: string) =>
@@ -41,12 +42,7 @@ const hasBanner = (page: string) => /role="alert"[^>]*>[^<]*disk is full/i.test(
 full('a full disk: a banner appears, reads work, writes are refused, and it recovers', () =>
   withFolder(async (folder) => {
     assert.ok(mount(folder))
-    const env = {
-      JARVIS_DATA: folder,
-      JARVIS_LAB: '1',
-      JARVIS_HOST: '127.0.0.1',
-      JARVIS_PORT: '0',
-    }
+    const env = demoEnv(folder)
     const child = launch(['serve', '--json'], env)
     try {
       const { url, token } = JSON.parse(await child.said(/^\{.*\}$/m))
@@ -55,7 +51,6 @@ full('a full disk: a banner appears, reads work, writes are refused, and it reco
         .out
       const get = (path: string, accept: string) =>
         fetch(url + path, { headers: { authorization: `Bearer ${token}`, accept } })
-      const wait = () => new Promise((done) => setImmediate(done))
       await until(
         async () => /Home/.test(await (await get('/f/nodes.txt', 'text/plain')).text()),
         'a snapshot',
@@ -67,7 +62,6 @@ full('a full disk: a banner appears, reads work, writes are refused, and it reco
       assert.match(refused.err, 'The disk is full')
 
       await until(async () => {
-        await wait()
         const page = await get('/f/guests', 'text/html')
         assert.is(page.status, 200)
         return hasBanner(await (await get('/', 'text/html')).text())
@@ -86,7 +80,6 @@ full('a full disk: a banner appears, reads work, writes are refused, and it reco
       const again = await run(['token', 'create', '--name', 'late', '--scope', 'view'], { env })
       assert.is(again.code, 0, again.err)
       await until(async () => {
-        await new Promise((done) => setTimeout(done, 50))
         return !hasBanner(await (await get('/', 'text/html')).text())
       }, 'no banner')
       child.process.kill('SIGTERM')
@@ -105,7 +98,7 @@ type Served = { url: string; folder: string; env: Record<string, string>; stop()
 const withServer = (work: (served: Served) => Promise<void>) =>
   withFolder(async (folder) => {
     assert.ok(mount(folder))
-    const env = { JARVIS_DATA: folder, JARVIS_LAB: '1', JARVIS_HOST: '127.0.0.1', JARVIS_PORT: '0' }
+    const env = demoEnv(folder)
     const child = launch(['serve', '--json'], env)
     const end = (signal: NodeJS.Signals) => {
       child.process.kill(signal)
@@ -130,26 +123,14 @@ const post = (url: string, path: string, form: Record<string, string>, cookie = 
   })
 const cookieOf = (login: Response) => (login.headers.getSetCookie()[0] ?? '').split(';')[0]!
 
-full('people can log in on a full disk, to see what is wrong', () =>
-  withServer(async ({ url, folder }) => {
-    fill(join(folder, 'ballast'))
-    for (const password of ['a wrong one', alice.password, alice.password]) {
-      const login = await post(url, '/login', { password })
-      const isRight = password === alice.password
-      assert.is(login.status, isRight ? 303 : 401)
-      const headers = { cookie: cookieOf(login) }
-      if (isRight) assert.match(await (await fetch(`${url}/settings`, { headers })).text(), 'alice')
-    }
-  }),
-)
-
-full('on a full disk alerts leave, refusals name it, and a backup elsewhere succeeds', () =>
+full('on a full disk people log in, alerts leave, refusals name it, and a backup succeeds', () =>
   withServer(async ({ url, folder, env, stop }) => {
     const subjects: string[] = []
     const hook = createServer(async (request, response) => {
-      subjects.push(((await json(request)) as { subject: string }).subject)
+      const { subject, topic } = (await json(request)) as { subject: string; topic: string }
+      // The daily report comes at its hour, whatever the test does.
+      if (topic !== 'report') subjects.push(subject)
       response.writeHead(200, { connection: 'close' }).end()
-      hook.emit('message')
     })
     await once(hook.listen(0, '127.0.0.1').unref(), 'listening')
     const { password } = alice
@@ -160,6 +141,13 @@ full('on a full disk alerts leave, refusals name it, and a backup elsewhere succ
     await send('/lab/scenarios/node-down', { on: '1', target: 'agent1' })
 
     fill(join(folder, 'ballast'))
+    for (const typed of ['a wrong one', password, password]) {
+      const login = await post(url, '/login', { password: typed })
+      const isRight = typed === password
+      assert.is(login.status, isRight ? 303 : 401)
+      const headers = { cookie: cookieOf(login) }
+      if (isRight) assert.match(await (await fetch(`${url}/settings`, { headers })).text(), 'alice')
+    }
     for (const [path, form, status] of [
       // Writing a file is an action, which is refused when it cannot be recorded.
       ['/environments', { name: 'blog', extends: 'dev-web' }, 503],
@@ -169,7 +157,7 @@ full('on a full disk alerts leave, refusals name it, and a backup elsewhere succ
       assert.is(refused.status, status, path)
       assert.match(await refused.text(), 'The disk is full')
     }
-    while (subjects.length < 2) await once(hook, 'message', { signal: AbortSignal.timeout(60_000) })
+    await until(() => subjects.length >= 2, 'two alerts', minutes(2))
     assert.is(subjects[0], 'Jarvis cannot save anything')
     assert.match(subjects[1]!, /^agent1 /)
 

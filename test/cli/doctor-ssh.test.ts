@@ -4,17 +4,18 @@ import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import { type Lab, startLab } from '../../lab/lab.ts'
+import type { Lab } from '../../lab/lab.ts'
 import { smart } from '../../lib/cluster/probes/commands/smart.ts'
 import { openDb } from '../../lib/db/db.ts'
 import { migrate, readMigrations } from '../../lib/db/migrate.ts'
 import type { Finding } from '../../lib/setup/doctor/finding.ts'
 import { checkCommandProbes } from '../../lib/setup/doctor/probes.ts'
 import { root, run, withFolder } from './driver.ts'
+import { startPromptLab } from './servers.ts'
 
 const doctor = suite<{ lab: Lab }>('doctor and SSH')
 doctor.before(async (t) => {
-  t.lab = await startLab({ ssh: true })
+  t.lab = await startPromptLab({ ssh: true })
 })
 doctor.after((t) => t.lab.stop())
 

@@ -13,7 +13,7 @@ import { join } from 'node:path'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import type { Io } from '../../cli/io.ts'
-import { type Lab, startLab } from '../../lab/lab.ts'
+import type { Lab } from '../../lab/lab.ts'
 import { createAuditLog } from '../../lib/audit/audit-log.ts'
 import { systemClock } from '../../lib/base/clock.ts'
 import { factsOf } from '../../lib/certificates/inspect.ts'
@@ -27,11 +27,12 @@ import { createSettings } from '../../lib/safety/settings.ts'
 import type { Finding } from '../../lib/setup/doctor/finding.ts'
 import { checkSafety } from '../../lib/setup/doctor/safety.ts'
 import { root, run, withFolder } from './driver.ts'
+import { startPromptLab } from './servers.ts'
 
 const doctor = suite<{ lab: Lab }>('doctor')
 
 doctor.before(async (t) => {
-  t.lab = await startLab()
+  t.lab = await startPromptLab()
 })
 doctor.after((t) => t.lab.stop())
 
@@ -264,7 +265,7 @@ doctor('a lock that cannot be opened is reported with the owner of the folder', 
 
 doctor('an unknown certificate is reported for each node', (t) =>
   withFolder(async (folder) => {
-    const other = await startLab({ certificate: 'other-ca', nodes: 1 })
+    const other = await startPromptLab({ certificate: 'other-ca', nodes: 1 })
     try {
       const { code, of } = await examine(
         jarvis(folder, t.lab, (y) => y.replace(t.lab.nodes[0]!.address, other.nodes[0]!.address)),

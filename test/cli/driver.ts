@@ -22,6 +22,14 @@ export const withFolder = async <T>(work: (folder: string) => T | Promise<T>): P
   }
 }
 
+/** Demo mode on a free port. */
+export const demoEnv = (folder: string) => ({
+  JARVIS_DATA: folder,
+  JARVIS_LAB: '1',
+  JARVIS_HOST: '127.0.0.1',
+  JARVIS_PORT: '0',
+})
+
 export type Told = { code: number; out: string; err: string }
 type Given = Partial<Io> & { piped?: string; answers?: string[] }
 
@@ -57,6 +65,7 @@ export const run = async (argv: string[], { piped = '', answers, ...given }: Giv
     root,
     version: '9.8.7',
     clock: systemClock,
+    passwordCost: { N: 2 ** 10, r: 8, p: 1 },
     onSignal: () => () => {},
     ...given,
   }

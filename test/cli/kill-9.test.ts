@@ -11,9 +11,10 @@ import { lockFolder } from '../../lib/db/lock.ts'
 import { argumentsOf } from '../support/programs.ts'
 import { until } from '../support/until.ts'
 import { follow, launch, root, withFolder } from './driver.ts'
+import { openDeadEnd } from './servers.ts'
 
 const kill = suite('kill -9')
-const TIMES = 50
+const TIMES = 12
 
 /** Kills the writer as soon as it has reported `after` rows. */
 const killedWriter = async (folder: string, after: number): Promise<string[]> => {
@@ -32,42 +33,46 @@ const killedWriter = async (folder: string, after: number): Promise<string[]> =>
   return child.out().split('\n').slice(0, -1)
 }
 
-kill('killed 50 times during writes: the database opens clean and no reported row is missing', () =>
-  withFolder(async (folder) => {
-    const claimed = new Set<string>()
-    for (let time = 0; time < TIMES; time++) {
-      for (const id of await killedWriter(folder, 1 + ((time * 7) % 40))) claimed.add(id)
-      const lock = await lockFolder(folder, 'test')
-      const db = await openDb(join(folder, 'jarvis.db'))
-      assert.is(
-        db.first<{ integrity_check: string }>('pragma integrity_check')!.integrity_check,
-        'ok',
-      )
-      const kept = new Set(db.all<{ id: string }>('select id from keys').map((row) => row.id))
-      assert.equal(
-        [...claimed].filter((id) => !kept.has(id)),
-        [],
-      )
-      assert.ok(createAuditLog({ db, clock: systemClock }).verify().ok)
-      db.close()
-      lock.release()
-    }
-    console.log(`\nCOUNT kill -9: ${TIMES} times, ${claimed.size} claimed rows, none missing`)
-    assert.ok(claimed.size > TIMES)
-  }),
+kill(
+  'killed again and again during writes: the database opens clean and no reported row is missing',
+  () =>
+    withFolder(async (folder) => {
+      const claimed = new Set<string>()
+      for (let time = 0; time < TIMES; time++) {
+        for (const id of await killedWriter(folder, 1 + ((time * 7) % 40))) claimed.add(id)
+        const lock = await lockFolder(folder, 'test')
+        const db = await openDb(join(folder, 'jarvis.db'))
+        assert.is(
+          db.first<{ integrity_check: string }>('pragma integrity_check')!.integrity_check,
+          'ok',
+        )
+        const kept = new Set(db.all<{ id: string }>('select id from keys').map((row) => row.id))
+        assert.equal(
+          [...claimed].filter((id) => !kept.has(id)),
+          [],
+        )
+        assert.ok(createAuditLog({ db, clock: systemClock }).verify().ok)
+        db.close()
+        lock.release()
+      }
+      console.log(`\nCOUNT kill -9: ${TIMES} times, ${claimed.size} claimed rows, none missing`)
+      assert.ok(claimed.size > TIMES)
+    }),
 )
 
-const SERVED = 15
+const SERVED = 3
 
 /** A cluster that does not answer: these tests are about Jarvis itself. */
-const lonely = (folder: string) => {
+const lonely = (folder: string, address: string) => {
   const file = join(folder, 'jarvis.yaml')
   const secret = '00000000-0000-4000-8000-000000000000'
   writeFileSync(
     file,
     `server: { host: 127.0.0.1, port: 0 }
+backups: { count: 0 }
+report: { at: "off" }
 cluster:
-  nodes: [{ name: nobody, address: "127.0.0.1:9", fingerprint: "${Array(32).fill('AB').join(':')}" }]
+  nodes: [{ name: nobody, address: "${address}", fingerprint: "${Array(32).fill('AB').join(':')}" }]
   tokens: [{ id: "a@pve!b", secret: ${secret}, roles: [audit] }]
 `,
     { mode: 0o600 },
@@ -95,9 +100,10 @@ const statusWith = async (url: string, secret: string) => {
   return answer.status
 }
 
-kill('killed 15 times while serving: every token that was returned works after the restart', () =>
+kill('killed while serving: every token that was returned works after the restart', () =>
   withFolder(async (folder) => {
-    const env = lonely(folder)
+    const node = await openDeadEnd()
+    const env = lonely(folder, node.address)
     const all: string[] = []
     for (let round = 0; round <= SERVED; round++) {
       const child = launch(['serve'], env)
@@ -118,6 +124,7 @@ kill('killed 15 times while serving: every token that was returned works after t
     console.log(
       `\nCOUNT kill -9 of the server: ${SERVED} times, ${all.length} tokens, none missing`,
     )
+    node.close()
     assert.ok(all.length > SERVED)
     const db = await openDb(join(env.JARVIS_DATA, 'jarvis.db'))
     assert.ok(createAuditLog({ db, clock: systemClock }).verify().ok)

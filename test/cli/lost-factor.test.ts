@@ -2,26 +2,16 @@
 import { join } from 'node:path'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import { startJarvis } from '../../jarvis.ts'
 import { createAuditLog } from '../../lib/audit/audit-log.ts'
 import { createAuth } from '../../lib/auth/auth.ts'
 import { codeAt, stepAt } from '../../lib/auth/factors/totp.ts'
 import { systemClock as clock } from '../../lib/base/clock.ts'
-import { silentLog } from '../../lib/base/log.ts'
-import { loadConfig } from '../../lib/config/config.ts'
 import { type Db, openDb } from '../../lib/db/db.ts'
-import { CHEAP } from '../support/auth-site.ts'
 import { alice, bob } from '../support/cast.ts'
-import { root, run, withFolder } from './driver.ts'
+import { demoEnv, run, withFolder } from './driver.ts'
+import { besideDemo } from './servers.ts'
 
 const lost = suite('a lost second factor')
-
-const envOf = (folder: string) => ({
-  JARVIS_DATA: folder,
-  JARVIS_LAB: '1',
-  JARVIS_HOST: '127.0.0.1',
-  JARVIS_PORT: '0',
-})
 
 const inDb = async <T>(folder: string, work: (db: Db) => T): Promise<T> => {
   const db = await openDb(join(folder, 'lab/jarvis.db'))
@@ -36,7 +26,7 @@ const factorsOf = (db: Db) =>
 
 /** Alice is an admin with an app, Bob may only look. */
 const prepare = async (folder: string) => {
-  const env = envOf(folder)
+  const env = demoEnv(folder)
   for (const { name, password } of [alice, bob])
     await run(['user', 'add', name], { env, piped: password })
   await inDb(folder, (db) => {
@@ -103,17 +93,13 @@ lost('a password that is not confirmed yet does not count', () =>
 lost('through the running server it works the same', () =>
   withFolder(async (folder) => {
     const env = await prepare(folder)
-    const config = loadConfig({ root, env })
-    const jarvis = await startJarvis({ config, log: silentLog, version: '0', passwordCost: CHEAP })
-    try {
+    await besideDemo(folder, async () => {
       const done = await run(['user', 'lost-factor', 'alice'], { env, answers: [alice.password] })
       assert.is(done.code, 0, done.err)
       assert.match(done.out, 'alice logs in with the password alone.')
       const again = await run(['user', 'lost-factor', 'alice'], { env, answers: [alice.password] })
       assert.match(again.err, 'alice has no second factor.')
-    } finally {
-      await jarvis.stop()
-    }
+    })
   }),
 )
 

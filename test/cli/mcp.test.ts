@@ -1,4 +1,4 @@
-/** `jarvis mcp` and `/mcp` of the real program, with the client of the official SDK. */
+/** `jarvis mcp` of the real program and `/mcp` of a server, with the client of the official SDK. */
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { Client } from '@modelcontextprotocol/sdk/client/index.js'
@@ -7,23 +7,12 @@ import { StreamableHTTPClientTransport } from '@modelcontextprotocol/sdk/client/
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { use } from '../support/mcp.ts'
-import { launch, root, run, withFolder } from './driver.ts'
+import { demoEnv, root, run, withFolder } from './driver.ts'
+import { besideDemo, untilPolled } from './servers.ts'
 
 const stdio = suite('jarvis mcp')
 
-const envOf = (folder: string) => ({
-  JARVIS_DATA: folder,
-  JARVIS_LAB: '1',
-  JARVIS_HOST: '127.0.0.1',
-  JARVIS_PORT: '0',
-})
 const base = { PATH: process.env.PATH ?? '', HOME: process.env.HOME ?? '' }
-
-const start = async (env: Record<string, string>) => {
-  const server = launch(['serve'], env)
-  const line = await server.said(/^Jarvis is ready.*$/m)
-  return { server, url: /(http:\/\/[^/\s]+)/.exec(line)![1]! }
-}
 
 const tokenOf = async (env: Record<string, string>, scope: string) =>
   (await run(['token', 'create', '--name', `a ${scope}`, '--scope', scope], { env })).out
@@ -43,47 +32,48 @@ const spoken = async (env: Record<string, string>, more: Record<string, string>)
 
 stdio('standard input and HTTP offer the same tools, with the rights of the token', () =>
   withFolder(async (folder) => {
-    const env = envOf(folder)
-    const { server, url } = await start(env)
+    const env = demoEnv(folder)
     const [view, operate] = [await tokenOf(env, 'view'), await tokenOf(env, 'operate')]
     const file = join(folder, 'token')
     writeFileSync(file, `${operate}\n`)
 
     const { client, transport, said } = await spoken(env, { JARVIS_TOKEN_FILE: file })
-    await client.connect(transport as never)
-    const { tools } = await client.listTools()
-    assert.ok(tools.some((t) => t.name === 'guest_start'))
-    const asked = await use(client, 'guest_shutdown', { vmid: 302 })
-    assert.is(asked.structuredContent.state, 'needs-approval')
-    assert.match(
-      asked.structuredContent.approval!.url,
-      new RegExp(`^${url.replace('127.0.0.1', '[^/]+')}/approvals/`),
-    )
-
-    const web = new Client({ name: 'web', version: '1' }, { capabilities: {} })
-    const wire = new StreamableHTTPClientTransport(new URL('/mcp', url), {
-      requestInit: { headers: { Authorization: `Bearer ${operate}` } },
-    })
-    await web.connect(wire as never)
-    assert.equal((await web.listTools()).tools, tools)
-    await wire.terminateSession()
-    await web.close()
-
-    // The server restarts, and the client keeps working.
-    server.process.kill('SIGTERM')
-    await server.ended
-    const again = await start(env)
-    assert.equal((await client.listTools()).tools, tools)
-    await client.close()
-    assert.is(said.join(''), '')
-
     const looking = await spoken(env, { JARVIS_TOKEN: view })
-    await looking.client.connect(looking.transport as never)
-    const seen = (await looking.client.listTools()).tools
-    assert.ok(seen.every((t) => t.annotations?.readOnlyHint))
-    await looking.client.close()
-    again.server.process.kill('SIGTERM')
-    await again.server.ended
+    try {
+      const tools = await besideDemo(folder, async (url) => {
+        await untilPolled(env)
+        await client.connect(transport as never)
+        const { tools } = await client.listTools()
+        assert.ok(tools.some((t) => t.name === 'guest_start'))
+        const asked = await use(client, 'guest_shutdown', { vmid: 302 })
+        assert.is(asked.structuredContent.state, 'needs-approval')
+        assert.match(
+          asked.structuredContent.approval!.url,
+          new RegExp(`^${url.replace('127.0.0.1', '[^/]+')}/approvals/`),
+        )
+
+        const web = new Client({ name: 'web', version: '1' }, { capabilities: {} })
+        const wire = new StreamableHTTPClientTransport(new URL('/mcp', url), {
+          requestInit: { headers: { Authorization: `Bearer ${operate}` } },
+        })
+        await web.connect(wire as never)
+        assert.equal((await web.listTools()).tools, tools)
+        await wire.terminateSession()
+        await web.close()
+        return tools
+      })
+
+      // The server restarts, and the client keeps working.
+      await besideDemo(folder, async () => {
+        assert.equal((await client.listTools()).tools, tools)
+        assert.is(said.join(''), '')
+        await looking.client.connect(looking.transport as never)
+        const seen = (await looking.client.listTools()).tools
+        assert.ok(seen.length > 0 && seen.every((t) => t.annotations?.readOnlyHint))
+      })
+    } finally {
+      await Promise.all([client.close(), looking.client.close()])
+    }
   }),
 )
 
@@ -100,7 +90,7 @@ const hello = JSON.stringify({
 
 stdio('a missing token, a missing server and a wrong token are told apart, in JSON-RPC too', () =>
   withFolder(async (folder) => {
-    const env = envOf(folder)
+    const env = demoEnv(folder)
     const none = await run(['mcp'], { env })
     assert.is(none.code, 2)
     assert.match(none.err, 'There is no token')
@@ -108,27 +98,26 @@ stdio('a missing token, a missing server and a wrong token are told apart, in JS
     assert.is(alone.code, 3)
     assert.match(JSON.parse(alone.out).error.message, /No server is running/)
 
-    const { server } = await start(env)
-    const wrong = await run(['mcp'], { env: { ...env, JARVIS_TOKEN: 'jv_x' }, piped: hello })
-    assert.is(wrong.code, 1)
-    assert.match(JSON.parse(wrong.out).error.message, /unknown, revoked or expired/)
+    await besideDemo(folder, async () => {
+      const wrong = await run(['mcp'], { env: { ...env, JARVIS_TOKEN: 'jv_x' }, piped: hello })
+      assert.is(wrong.code, 1)
+      assert.match(JSON.parse(wrong.out).error.message, /unknown, revoked or expired/)
 
-    const token = await tokenOf(env, 'operate')
-    const ping = JSON.stringify({ jsonrpc: '2.0', id: 'p', method: 'ping' })
-    const piped = [hello, 'no json', ping].join('\n')
-    const script = await run(['mcp'], { env: { ...env, JARVIS_TOKEN: token }, piped })
-    assert.is(script.code, 0, script.err)
-    const answers = script.out.split('\n').map((line) => JSON.parse(line))
-    assert.equal(
-      answers.map((a) => [a.id, a.error?.code]).sort(),
-      [
-        [1, undefined],
-        ['p', undefined],
-        [null, -32_700],
-      ].sort(),
-    )
-    server.process.kill('SIGTERM')
-    await server.ended
+      const token = await tokenOf(env, 'operate')
+      const ping = JSON.stringify({ jsonrpc: '2.0', id: 'p', method: 'ping' })
+      const piped = [hello, 'no json', ping].join('\n')
+      const script = await run(['mcp'], { env: { ...env, JARVIS_TOKEN: token }, piped })
+      assert.is(script.code, 0, script.err)
+      const answers = script.out.split('\n').map((line) => JSON.parse(line))
+      assert.equal(
+        answers.map((a) => [a.id, a.error?.code]).sort(),
+        [
+          [1, undefined],
+          ['p', undefined],
+          [null, -32_700],
+        ].sort(),
+      )
+    })
   }),
 )
 

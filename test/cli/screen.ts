@@ -2,15 +2,10 @@
 import { execFile } from 'node:child_process'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
-import { seconds, sleep, systemClock } from '../../lib/base/clock.ts'
+import { until } from '../support/until.ts'
 import { root } from './driver.ts'
 
 const exec = promisify(execFile)
-
-/** How long a text may take to appear: a start from the sources on a busy machine. */
-const LIMIT_MS = seconds(30)
-/** Milliseconds between two reads of the screen. */
-const POLL_MS = 50
 
 /**
  * Shows the exit code, and keeps the screen until it is closed. tmux 3.3a sometimes misses that a
@@ -36,13 +31,15 @@ export const openScreen = async (folder: string, argv: string[], env: Record<str
   return {
     /** Resolves with the screen once it matches; rejects after the limit. */
     async waitFor(pattern: RegExp): Promise<string> {
-      const until = Date.now() + LIMIT_MS
-      for (;;) {
-        const shown = await text()
-        if (pattern.test(shown)) return shown
-        if (Date.now() > until) throw new Error(`The screen never showed ${pattern}:\n${shown}`)
-        await sleep(systemClock, POLL_MS)
+      let shown = ''
+      const isShown = async () => {
+        shown = await text()
+        return pattern.test(shown)
       }
+      await until(isShown).catch((cause) => {
+        throw new Error(`The screen never showed ${pattern}:\n${shown}`, { cause })
+      })
+      return shown
     },
     /** Types the words and presses Enter. */
     async answer(words: string): Promise<void> {

@@ -3,23 +3,14 @@ import { existsSync, readFileSync, statSync } from 'node:fs'
 import { join } from 'node:path'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import { startJarvis } from '../../jarvis.ts'
-import { silentLog } from '../../lib/base/log.ts'
-import { loadConfig } from '../../lib/config/config.ts'
-import { root, run, withFolder } from './driver.ts'
+import { demoEnv, run, withFolder } from './driver.ts'
+import { besideDemo } from './servers.ts'
 
 const secret = suite('jarvis secret')
 const PLANTED = 'planted-0123456789'
 
-const envOf = (folder: string) => ({
-  JARVIS_DATA: folder,
-  JARVIS_LAB: '1',
-  JARVIS_HOST: '127.0.0.1',
-  JARVIS_PORT: '0',
-})
-
 const storeAndRemove = async (folder: string) => {
-  const env = envOf(folder)
+  const env = demoEnv(folder)
   const set = await run(['secret', 'set', 'claude-key'], { env, piped: `${PLANTED}\n` })
   assert.equal([set.code, set.out], [0, 'claude-key is stored.'])
   const file = join(folder, 'lab/secrets.json')
@@ -40,16 +31,12 @@ secret('without a server: set from a pipe or a prompt, list, remove', () =>
 )
 
 secret('through the running server: the same', () =>
-  withFolder(async (folder) => {
-    const config = loadConfig({ root, env: envOf(folder) })
-    const jarvis = await startJarvis({ config, log: silentLog, version: '0' })
-    await storeAndRemove(folder).finally(() => jarvis.stop())
-  }),
+  withFolder((folder) => besideDemo(folder, () => storeAndRemove(folder))),
 )
 
 secret('a secret as an argument is refused and not repeated', () =>
   withFolder(async (folder) => {
-    const env = envOf(folder)
+    const env = demoEnv(folder)
     for (const words of [
       ['set', 'claude-key', PLANTED],
       ['set', 'claude-key', `--value=${PLANTED}`],
@@ -67,7 +54,7 @@ secret('a secret as an argument is refused and not repeated', () =>
 
 secret('a backup holds secrets only if asked, and restore puts them back privately', () =>
   withFolder(async (folder) => {
-    const env = envOf(folder)
+    const env = demoEnv(folder)
     const file = join(folder, 'lab/secrets.json')
     await run(['secret', 'set', 'claude-key'], { env, piped: PLANTED })
     const [plain, whole] = [join(folder, 'plain.db'), join(folder, 'whole.db')]

@@ -8,20 +8,13 @@ import { close, listenForStop, readyLine } from '../../cli/commands/serve.ts'
 import { silentLog } from '../../lib/base/log.ts'
 import { fakeClock } from '../support/clock.ts'
 import { missing, skipping } from '../support/requirements.ts'
-import { follow, launch, root, run, withFolder } from './driver.ts'
+import { demoEnv, follow, launch, root, run, withFolder } from './driver.ts'
 
 const serve = suite('serve')
 
-const envOf = (folder: string) => ({
-  JARVIS_DATA: folder,
-  JARVIS_LAB: '1',
-  JARVIS_HOST: '127.0.0.1',
-  JARVIS_PORT: '0',
-})
-
-serve('it prints the address, the one-time link and a working curl, each on its line', () =>
+serve('it prints its links, refuses a second server, and unlocks the folder on SIGTERM', () =>
   withFolder(async (folder) => {
-    const child = launch(['serve'], envOf(folder))
+    const child = launch(['serve'], demoEnv(folder))
     const line = await child.said(/^Jarvis is ready.*(?:\n {2}.*)*/m)
     assert.is(child.out().trim().split('\n').length, line.includes('other devices') ? 4 : 3)
     assert.match(line, 'demo mode')
@@ -35,8 +28,19 @@ serve('it prints the address, the one-time link and a working curl, each on its 
     assert.is(panel.status, 200)
     assert.match(await panel.text(), /guest|GUEST/)
     assert.ok(existsSync(join(folder, 'lab/environments/dev-web.yaml')))
+
+    const second = launch([], demoEnv(folder))
+    assert.is((await second.ended).code, 1)
+    assert.match(second.err(), `process ${child.process.pid} `)
+    assert.is(second.out(), '')
+
+    // An open connection.
+    const held = await fetch(`${url}/healthz`)
     child.process.kill('SIGTERM')
     assert.equal(await child.ended, { code: 0, signal: null })
+    await held.text()
+    assert.is((await run(['token', 'list'], { env: demoEnv(folder) })).code, 0)
+    assert.is((await run(['status'], { env: demoEnv(folder) })).code, 3)
   }),
 )
 
@@ -47,58 +51,16 @@ serve('the ready line has a link for other devices, if they can reach the server
   assert.not.match(readyLine({ ...local, networkUrl: undefined }, 'lab'), 'other devices')
 })
 
-serve('SIGTERM saves everything, exits with 0, and unlocks the folder', () =>
-  withFolder(async (folder) => {
-    const child = launch(['serve'], envOf(folder))
-    const url = await child.said(/: (http:\/\/\S+)/)
-    // An open connection.
-    const held = await fetch(`${url}/healthz`)
-    child.process.kill('SIGTERM')
-    const { code } = await child.ended
-    await held.text()
-    assert.is(code, 0)
-    assert.is((await run(['token', 'list'], { env: envOf(folder) })).code, 0)
-    assert.is((await run(['status'], { env: envOf(folder) })).code, 3)
-  }),
-)
-
-serve('a second server on the same folder is refused with the pid of the first', () =>
-  withFolder(async (folder) => {
-    const first = launch(['serve'], envOf(folder))
-    await first.said(/ready/)
-    const second = launch([], envOf(folder))
-    assert.is((await second.ended).code, 1)
-    assert.match(second.err(), `process ${first.process.pid} `)
-    assert.is(second.out(), '')
-    first.process.kill('SIGTERM')
-    await first.ended
-  }),
-)
-
-serve('after kill -9 the next start works unaided', () =>
-  withFolder(async (folder) => {
-    const first = launch(['serve'], envOf(folder))
-    await first.said(/ready/)
-    first.process.kill('SIGKILL')
-    await first.ended
-    assert.is((await run(['status'], { env: envOf(folder) })).code, 3)
-    const second = launch(['serve'], envOf(folder))
-    await second.said(/ready/)
-    second.process.kill('SIGTERM')
-    assert.is((await second.ended).code, 0)
-  }),
-)
-
 serve('a port in use is reported, and no files remain', () =>
   withFolder(async (folder) => {
     const other = createServer()
     await new Promise<void>((done) => other.listen(0, '127.0.0.1', done))
     const port = String((other.address() as { port: number }).port)
-    const child = launch(['serve'], { ...envOf(folder), JARVIS_PORT: port })
+    const child = launch(['serve'], { ...demoEnv(folder), JARVIS_PORT: port })
     assert.is((await child.ended).code, 1)
     assert.match(child.err(), `Port ${port} is in use by another program`)
     other.close()
-    assert.is((await run(['token', 'list'], { env: envOf(folder) })).code, 0)
+    assert.is((await run(['token', 'list'], { env: demoEnv(folder) })).code, 0)
   }),
 )
 
@@ -151,11 +113,16 @@ serve('a missing configuration file exits with 2 and names the three ways to con
   }),
 )
 
-serve('it works from another folder, and with spaces and a long path', () =>
+serve('after kill -9 the next start works unaided, also with spaces and a long path', () =>
   withFolder(async (folder) => {
     const data = join(folder, `a folder ${'long '.repeat(20)}`)
     mkdirSync(data)
-    const env = envOf(data)
+    const env = demoEnv(data)
+    const killed = launch(['serve'], env)
+    await killed.said(/ready/)
+    killed.process.kill('SIGKILL')
+    await killed.ended
+    assert.is((await run(['status'], { env })).code, 3)
     const child = launch(['serve', '--json'], env)
     const ready = JSON.parse(await child.said(/^\{.*\}$/m))
     assert.is(ready.ready, true)
@@ -194,7 +161,7 @@ onTerminal('a password typed on a terminal is not shown', () =>
     const typed = 'slow lanterns over Kyoto 7'
     const command = `${process.execPath} ${join(root, 'jarvis')} user add alice`
     const terminal = spawn('script', ['-qec', command, join(folder, 'typescript')], {
-      env: { PATH: process.env.PATH ?? '', TERM: 'xterm', ...envOf(data) },
+      env: { PATH: process.env.PATH ?? '', TERM: 'xterm', ...demoEnv(data) },
       stdio: ['pipe', 'pipe', 'pipe'],
     })
     const child = follow(terminal)
@@ -205,24 +172,26 @@ onTerminal('a password typed on a terminal is not shown', () =>
     await child.said(/Welcome, alice\./)
     await child.ended
     assert.not.match(child.out(), 'lanterns')
-    assert.match((await run(['user', 'list'], { env: envOf(data) })).out, /^admin +alice$/)
+    assert.match((await run(['user', 'list'], { env: demoEnv(data) })).out, /^admin +alice$/)
   }),
 )
 
 serve('--watch restarts when a source changes, and ends with its child', () =>
   withFolder(async (folder) => {
-    const child = launch(['serve', '--watch'], envOf(folder))
-    await child.said(/ready/)
+    const child = launch(['serve', '--watch'], demoEnv(folder))
     const file = join(root, 'static/.watched')
-    writeFileSync(file, '')
     try {
+      await child.said(/ready/)
+      writeFileSync(file, '')
       await child.said(/ready[\s\S]*ready/)
     } finally {
-      rmSync(file)
+      // SIGKILL would leave its server running.
+      child.process.kill('SIGTERM')
+      await child.ended
+      rmSync(file, { force: true })
     }
-    child.process.kill('SIGTERM')
     assert.is((await child.ended).code, 0)
-    assert.is((await run(['status'], { env: envOf(folder) })).code, 3)
+    assert.is((await run(['status'], { env: demoEnv(folder) })).code, 3)
   }),
 )
 

@@ -4,18 +4,19 @@ import { join } from 'node:path'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { parse } from 'yaml'
-import { type Lab, startLab } from '../../lab/lab.ts'
+import type { Lab } from '../../lab/lab.ts'
 import { LAB_PASSWORD } from '../../lab/proxmox/access.ts'
 import { systemClock } from '../../lib/base/clock.ts'
 import { placeOf } from '../../lib/proxmox/tls.ts'
 import { loginByPassword, loginByToken } from '../../lib/setup/first-connection.ts'
 import { readExistingAccess } from '../../lib/setup/plan.ts'
 import { run, withFolder } from './driver.ts'
+import { startPromptLab } from './servers.ts'
 
 const shared = suite('two installations on one cluster')
 let lab: Lab
 shared.before.each(async () => {
-  lab = await startLab()
+  lab = await startPromptLab()
 })
 shared.after.each(() => lab.stop())
 

@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { parse } from 'yaml'
-import { type Lab, startLab } from '../../lab/lab.ts'
+import type { Lab } from '../../lab/lab.ts'
 import { LAB_PASSWORD } from '../../lab/proxmox/access.ts'
 import { systemClock } from '../../lib/base/clock.ts'
 import { loadConfig } from '../../lib/config/config.ts'
@@ -17,13 +17,14 @@ import { findAnsweringNode } from '../../lib/setup/configured-nodes.ts'
 import { createWizard } from '../../lib/setup/wizard/wizard.ts'
 import { createHostKeys } from '../../lib/ssh/host-keys.ts'
 import { root, run, withFolder } from './driver.ts'
+import { startPromptLab } from './servers.ts'
 
 const sites = suite('set-up of several sites')
 let home: Lab
 let berlin: Lab
 sites.before(async () => {
-  home = await startLab({ nodes: 2 })
-  berlin = await startLab({ nodes: 2, ssh: true })
+  home = await startPromptLab({ nodes: 2 })
+  berlin = await startPromptLab({ nodes: 2, ssh: true })
 })
 sites.after(() => Promise.all([home.stop(), berlin.stop()]).then(() => undefined))
 

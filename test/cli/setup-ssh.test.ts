@@ -4,16 +4,17 @@ import { existsSync, readFileSync, statSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import { type Lab, startLab } from '../../lab/lab.ts'
+import type { Lab } from '../../lab/lab.ts'
 import { LAB_PASSWORD } from '../../lab/proxmox/access.ts'
 import { withFormer } from '../../lib/compat/former-names.ts'
 import { openDb } from '../../lib/db/db.ts'
 import type { Finding } from '../../lib/setup/doctor/finding.ts'
 import { run, withFolder } from './driver.ts'
+import { startPromptLab } from './servers.ts'
 
 const setup = suite<{ lab: Lab }>('setup and SSH')
 setup.before(async (t) => {
-  t.lab = await startLab({ ssh: true })
+  t.lab = await startPromptLab({ ssh: true })
 })
 setup.after((t) => t.lab.stop())
 

@@ -1,16 +1,17 @@
 /** `jarvis setup` on a real terminal, against the lab: questions are shown, passwords are not. */
 import { existsSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import { type Lab, startLab } from '../../lab/lab.ts'
+import type { Lab } from '../../lab/lab.ts'
 import { LAB_PASSWORD } from '../../lab/proxmox/access.ts'
+import { missing, suiteNeeding } from '../support/requirements.ts'
 import { withFolder } from './driver.ts'
 import { openScreen, type Screen } from './screen.ts'
+import { startPromptLab } from './servers.ts'
 
-const setup = suite<{ lab: Lab }>('setup on a terminal')
+const setup = suiteNeeding<{ lab: Lab }>('setup on a terminal', missing('tmux'))
 setup.before(async (t) => {
-  t.lab = await startLab()
+  t.lab = await startPromptLab()
 })
 setup.after((t) => t.lab.stop())
 

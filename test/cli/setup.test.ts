@@ -3,15 +3,16 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import { type Lab, startLab } from '../../lab/lab.ts'
+import type { Lab } from '../../lab/lab.ts'
 import { LAB_PASSWORD } from '../../lab/proxmox/access.ts'
 import { ask } from '../lab/request.ts'
 import { launch, run, withFolder } from './driver.ts'
+import { closedAddress, startPromptLab, untilPolled } from './servers.ts'
 
 const setup = suite<{ lab: Lab }>('setup against the lab')
 
 setup.before(async (t) => {
-  t.lab = await startLab()
+  t.lab = await startPromptLab()
 })
 setup.after((t) => t.lab.stop())
 
@@ -54,20 +55,12 @@ setup(
       const line = await child.said(/^Jarvis is ready.*(?:\n {2}.*)*/m)
       assert.not.match(line, 'demo mode')
       assert.not.match(line, 'curl')
-      for (let i = 0; i < 100; i++) {
-        const brief = JSON.parse((await run(['status', '--json'], { env })).out)
-        if (brief.nodes.some((n: { reach: string }) => n.reach === 'online')) {
-          assert.equal(brief.nodes.map((n: { name: string }) => n.name).sort(), [
-            'Home',
-            'agent',
-            'agent1',
-            'pve',
-          ])
-          assert.is(brief.guests.total, 5)
-          break
-        }
-        if (i === 99) assert.unreachable('the nodes never came')
-      }
+      await untilPolled(env)
+      const brief = JSON.parse((await run(['status', '--json'], { env })).out)
+      const nodes: { name: string; reach: string }[] = brief.nodes
+      assert.equal(nodes.map((n) => n.name).sort(), ['Home', 'agent', 'agent1', 'pve'])
+      assert.ok(nodes.some((n) => n.reach === 'online'))
+      assert.is(brief.guests.total, 5)
       const beside = await run(['doctor', '--json'], { env })
       assert.is(beside.code, 0, beside.out)
       child.process.kill('SIGTERM')
@@ -302,7 +295,7 @@ setup(
   () =>
     withFolder(async (folder) => {
       // All nodes share one address: the entry node answers at the address of pve.
-      const crowded = await startLab({ host: '127.0.9.1' })
+      const crowded = await startPromptLab({ host: '127.0.9.1' })
       try {
         const file = join(folder, 'jarvis.yaml')
         const argv = ['setup', ...at(crowded, 'Home'), '--yes', '--file', file, '--json']
@@ -326,7 +319,7 @@ setup(
 )
 
 setup('an address without a server exits with 3', async () => {
-  const { code } = await run(['setup', '--address', '127.0.0.99:1', '--file', never])
+  const { code } = await run(['setup', '--address', await closedAddress(), '--file', never])
   assert.is(code, 3)
 })
 

@@ -18,7 +18,7 @@ status('it shows nodes, quorum, guests and age, as text and as JSON', () =>
       let brief: Brief | undefined
       await until(async () => {
         brief = JSON.parse((await run(['status', '--json'], { env })).out)
-        return brief?.ageSeconds
+        return typeof brief?.ageSeconds === 'number'
       })
       assert.is(brief!.version, '1.2.3')
       assert.is(brief!.mode, 'lab')

@@ -2,19 +2,20 @@
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import * as assert from 'uvu/assert'
-import { type Lab, startLab } from '../../lab/lab.ts'
+import type { Lab } from '../../lab/lab.ts'
 import { type Sshd, startSshd } from '../sshd/servers.ts'
 import { suiteNeeding } from '../support/requirements.ts'
 import { becomeAlice, loggedIn, type ServedJarvis, trust } from '../support/served-jarvis.ts'
 import { connect, noTerminals, open } from '../support/terminals.ts'
 import { launch, withFolder } from './driver.ts'
+import { startPromptLab } from './servers.ts'
 
 const ends = suiteNeeding<{ lab: Lab; sshd: Sshd }>(
   'server that ends with open terminals',
   noTerminals(),
 )
 ends.before(async (t) => {
-  Object.assign(t, { lab: await startLab(), sshd: await startSshd() })
+  Object.assign(t, { lab: await startPromptLab(), sshd: await startSshd() })
 })
 ends.after(async ({ lab, sshd }) => {
   await sshd?.stop()

@@ -6,7 +6,7 @@ import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { listenControl } from '../../cli/control.ts'
 import { startJarvis } from '../../jarvis.ts'
-import { type Clock, systemClock as clock, sleep } from '../../lib/base/clock.ts'
+import { type Clock, systemClock as clock } from '../../lib/base/clock.ts'
 import { silentLog } from '../../lib/base/log.ts'
 import { loadConfig } from '../../lib/config/config.ts'
 import { openTestJarvis } from '../support/test-jarvis.ts'
@@ -38,12 +38,12 @@ wake('status lists every node; a node without power is woken, and the command wa
       return { code, ...(JSON.parse(out) as Status) }
     }
     const statusWhen = async (so: (rows: Status['rows']) => boolean) => {
-      for (let i = 0; i < 200; i++) {
-        const now = await status()
-        if (so(now.rows)) return now
-        await sleep(clock, 100)
-      }
-      throw new Error('it never came')
+      let now = await status()
+      await until(async () => {
+        now = await status()
+        return so(now.rows)
+      }, String(so))
+      return now
     }
     try {
       const on = await statusWhen(
@@ -66,33 +66,25 @@ wake('status lists every node; a node without power is woken, and the command wa
       assert.is(text.code, 1)
       assert.match(text.out, /^agent1 +offline +.* by bc:24:11/im)
 
-      const woken = await run(['wake', 'AGENT1', '--wait'], { env })
+      const woken = await run(['wake', 'AGENT1', '--wait'], { env, clock: quick() })
       assert.is(woken.code, 0, woken.err)
       assert.is(woken.out, 'agent1 is on.')
       assert.is((await statusWhen((rows) => rows.every((r) => r.power === 'on'))).code, 0)
       assert.is((await run(['wake', 'all', '--json'], { env })).code, 0)
+      const wrong = await run(['wake', 'agnet1'], { env })
+      assert.is(wrong.code, 1)
+      assert.match(wrong.err, /no node agnet1. Did you mean agent1/)
     } finally {
       await jarvis.stop()
     }
   }),
 )
 
-wake('a wrong name is answered with the nearest; a missing name is a usage error', () =>
+wake('a missing name is a usage error, and a missing server has its own exit code', () =>
   withFolder(async (folder) => {
     const env = { JARVIS_DATA: folder, JARVIS_LAB: '1', JARVIS_HOST: '127.0.0.1', JARVIS_PORT: '0' }
     assert.is((await run(['wake'], { env })).code, 2)
     assert.is((await run(['wake', 'status'], { env })).code, 3)
-    const config = loadConfig({ root, env })
-    const jarvis = await startJarvis({ config, log: silentLog, version: '1.2.3', clock: quick() })
-    try {
-      const status = () => run(['wake', 'status', '--json'], { env })
-      await until(async () => (JSON.parse((await status()).out) as Status).rows.length)
-      const told = await run(['wake', 'agnet1'], { env })
-      assert.is(told.code, 1)
-      assert.match(told.err, /no node agnet1. Did you mean agent1/)
-    } finally {
-      await jarvis.stop()
-    }
   }),
 )
 

@@ -5,7 +5,7 @@
  */
 import { existsSync, mkdirSync, readdirSync, rmdirSync } from 'node:fs'
 import { join } from 'node:path'
-import { setTimeout as pause } from 'node:timers/promises'
+import { until } from '../support/until.ts'
 
 const SYSTEMD = '/lib/systemd/systemd'
 const ROOT = '/sys/fs/cgroup'
@@ -52,12 +52,14 @@ export const removeGroup = async (name: string): Promise<void> => {
     hierarchies()
       .map((hierarchy) => join(hierarchy, groupOf(name)))
       .filter(existsSync)
-  for (let tries = 0; tries < 250 && left().length > 0; tries++)
+  await until(() => {
     try {
       left().forEach(remove)
     } catch {
-      await pause(20)
+      // A group stays busy until its last process has ended.
     }
+    return left().length === 0
+  }, `the control group ${name} is removed`)
 }
 
 const service = (start: string) => `[Unit]

@@ -7,6 +7,7 @@ import type { Meta } from '../../lib/terminals/protocol.ts'
 import { noSshd, type Sshd, startSshd } from '../sshd/servers.ts'
 import { missing } from './requirements.ts'
 import { type ServedJarvis, serveTestJarvis } from './served-jarvis.ts'
+import { LIMIT_MS } from './until.ts'
 
 /** Why terminals on a real host are impossible here; undefined if they are possible. */
 export const noTerminals = (): string | undefined => noSshd() ?? missing('tmux')
@@ -125,7 +126,7 @@ export const connect = async (jarvis: ServedJarvis, id: string, how: How = {}) =
     end = { code, reason: reason.toString() }
     tell()
   })
-  const until = (what: string, is: () => boolean, withinMs = 20_000) =>
+  const until = (what: string, is: () => boolean, withinMs = LIMIT_MS) =>
     new Promise<void>((done, fail) => {
       const look = () => {
         if (!is()) return

@@ -27,25 +27,24 @@ cut.after(async (t) => {
   cable.remove()
 })
 
-if (typeof cable === 'string') cut.skip()
-else
-  cut(
-    'a pulled cable is lost within the keepalives, and all is well when it is back',
-    async ({ s }) => {
-      assert.is((await s.ssh.exec('pve', ['true'])).code, 0)
-      const running = s.ssh.exec('pve', 'sleep 30')
-      await until(() => s.ssh.state()[0]!.running === 1, 'it runs')
-      cable.pull()
-      const r = await running
-      assert.equal([r.lost, r.code, r.timedOut], [true, null, false])
-      const p = await errorOf(s.ssh.exec('pve', ['true']))
-      assert.ok(['unreachable', 'timeout'].includes(p.kind), p.message)
-      cable.plug()
-      await until(async () => {
-        const again = await s.ssh.exec('pve', ['true']).catch(() => undefined)
-        return again?.code === 0
-      }, 'it is back')
-    },
-  )
+cut(
+  'a pulled cable is lost within the keepalives, and all is well when it is back',
+  async ({ s }) => {
+    if (typeof cable === 'string') throw new Error(cable)
+    assert.is((await s.ssh.exec('pve', ['true'])).code, 0)
+    const running = s.ssh.exec('pve', 'sleep 30')
+    await until(() => s.ssh.state()[0]!.running === 1, 'it runs')
+    cable.pull()
+    const r = await running
+    assert.equal([r.lost, r.code, r.timedOut], [true, null, false])
+    const p = await errorOf(s.ssh.exec('pve', ['true']))
+    assert.ok(['unreachable', 'timeout'].includes(p.kind), p.message)
+    cable.plug()
+    await until(async () => {
+      const again = await s.ssh.exec('pve', ['true']).catch(() => undefined)
+      return again?.code === 0
+    }, 'it is back')
+  },
+)
 
 cut.run()

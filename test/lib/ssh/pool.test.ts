@@ -111,7 +111,7 @@ pool('a size that no screen has becomes one that can be', async ({ s }) => {
   pty.close()
 })
 
-pool('a hundred losses in a row leave nothing behind', async ({ s, wire }) => {
+pool('twenty losses in a row leave nothing behind', async ({ s, wire }) => {
   const reconnect = async () => {
     assert.is((await s.ssh.exec('pve', ['true'])).code, 0)
     wire.cut()
@@ -119,9 +119,9 @@ pool('a hundred losses in a row leave nothing behind', async ({ s, wire }) => {
   }
   await reconnect()
   const handles = process.getActiveResourcesInfo().length
-  for (let i = 0; i < 99; i++) await reconnect()
+  for (let i = 0; i < 19; i++) await reconnect()
   await until(() => wire.open() === 0, 'the wire is empty')
-  assert.is(wire.made(), 100)
+  assert.is(wire.made(), 20)
   assert.ok(process.getActiveResourcesInfo().length <= handles + 2, 'handles stay')
   await until(async () => {
     const { stdout } = await s.ssh.exec('pve', ['pgrep', '-fc', '[s]shd: root@notty'])

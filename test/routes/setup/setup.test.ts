@@ -5,7 +5,7 @@ import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { callServer } from '../../../cli/socket.ts'
 import { startJarvis } from '../../../jarvis.ts'
-import { type Lab, startLab } from '../../../lab/lab.ts'
+import type { Lab } from '../../../lab/lab.ts'
 import { LAB_PASSWORD } from '../../../lab/proxmox/access.ts'
 import { systemClock } from '../../../lib/base/clock.ts'
 import { createLog } from '../../../lib/base/log.ts'
@@ -13,6 +13,7 @@ import { loadConfig } from '../../../lib/config/config.ts'
 import { openDb } from '../../../lib/db/db.ts'
 import { demandNode } from '../../../lib/setup/address.ts'
 import { launch, root, withFolder } from '../../cli/driver.ts'
+import { closedAddress, startPromptLab } from '../../cli/servers.ts'
 import { CHEAP } from '../../support/auth-site.ts'
 import { alice, bob } from '../../support/cast.ts'
 import { openSite } from '../../support/site.ts'
@@ -20,7 +21,7 @@ import { until } from '../../support/until.ts'
 
 const setup = suite<{ lab: Lab }>('setup in the browser')
 setup.before(async (t) => {
-  t.lab = await startLab()
+  t.lab = await startPromptLab()
 })
 setup.after((t) => t.lab.stop())
 
@@ -254,12 +255,12 @@ setup('a wrong password is reported, and is not put back into the form', (t) =>
 setup('a certificate other than the accepted one ends the set-up before a password is sent', () =>
   withSetup(async ({ ask }) => {
     const place = { nodes: 1, host: '127.0.0.71' }
-    const first = await startLab(place)
+    const first = await startPromptLab(place)
     const port = Number(first.nodes[0]!.address.split(':')[1])
     const { name } = first.nodes[0]!
     await meet({ ask }, first, name)
     await first.stop()
-    const second = await startLab({ ...place, port })
+    const second = await startPromptLab({ ...place, port })
     const refused = await ask('/setup/access', { ...usual, password: LAB_PASSWORD })
     assert.is(refused.status, 502)
     assert.match(refused.text, 'another certificate than the accepted one')
@@ -273,22 +274,30 @@ setup('a certificate other than the accepted one ends the set-up before a passwo
   }),
 )
 
-setup('an address that does not answer or is not allowed is reported in a sentence', () =>
+setup('an address that does not answer or is not allowed is reported in a sentence', (t) =>
   withSetup(async ({ ask }) => {
     const tried = async (address: string) => {
       const r = await ask('/setup/address', { address })
       assert.match(r.text, 'role="alert"', address)
       return r.status
     }
-    assert.is(await tried('127.0.0.99:8006'), 503)
-    assert.is(await tried('http://127.0.0.1:8006'), 422)
-    assert.is(await tried('root@127.0.0.1'), 422)
-    assert.is(await tried('127.0.0.1:22'), 403)
-    for (const address of ['169.254.169.254', '[fe80::1]', '[::ffff:a9fe:a9fe]', '0.0.0.0'])
-      assert.is(await tried(address), 403, address)
+    const own = at(t.lab)
+    assert.is(await tried(await closedAddress()), 503)
+    assert.is(await tried(`http://${own}`), 422)
+    assert.is(await tried(`root@${own}`), 422)
+    assert.is(await tried(`0.0.0.0:${own.split(':')[1]}`), 403)
     assert.is((await ask('/setup/certificate')).to, '/setup/address')
   }),
 )
+
+// Not through the form: if the check failed there, the server would connect to them.
+setup('low ports, and link-local and metadata addresses are refused', async () => {
+  for (const bad of ['127.0.0.1:22', '169.254.169.254', '[fe80::1]', '[::ffff:a9fe:a9fe]'])
+    await demandNode(bad, async () => []).then(
+      () => assert.unreachable(bad),
+      (e) => assert.is(e.kind, 'forbidden', bad),
+    )
+})
 
 setup('a host name is refused if any of its addresses is not allowed', async () => {
   const behind = (...found: string[]) => demandNode('pve.lan', async () => found)
@@ -434,7 +443,7 @@ setup('the real program: JARVIS_SETUP=1, forms, and the overview shows the nodes
 setup('SSH: a key is created or reused; host keys are stored only after consent', () =>
   withSetup(async (me) => {
     const { ask, file, folder } = me
-    const lab = await startLab({ ssh: true })
+    const lab = await startPromptLab({ ssh: true })
     try {
       await meet(me, lab)
       await ask('/setup/access', { ...usual, password: LAB_PASSWORD })

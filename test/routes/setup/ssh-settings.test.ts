@@ -6,9 +6,10 @@ import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { stringify } from 'yaml'
 import { type Jarvis, startJarvis } from '../../../jarvis.ts'
-import { type Lab, startLab } from '../../../lab/lab.ts'
+import type { Lab } from '../../../lab/lab.ts'
 import { silentLog } from '../../../lib/base/log.ts'
 import { loadConfig } from '../../../lib/config/config.ts'
+import { startPromptLab } from '../../cli/servers.ts'
 import { CHEAP } from '../../support/auth-site.ts'
 import { alice } from '../../support/cast.ts'
 import { becomeAlice } from '../../support/served-jarvis.ts'
@@ -30,7 +31,7 @@ const log = { ...silentLog, info: (line: string) => line === 'serve: restarted' 
 const home = ({ lab }: Context) => lab.ssh!.hosts[0]!
 
 ssh.before(async (t) => {
-  t.lab = await startLab({ ssh: true, nodes: 1 })
+  t.lab = await startPromptLab({ ssh: true, nodes: 1 })
   const { name, address } = t.lab.nodes[0]!
   const node = { name, address, fingerprint: t.lab.fingerprints[name] }
   const cluster = {

@@ -79,17 +79,22 @@ terminals(
     assert.match(await textOf(jarvis, id), /kept-42\nline-1\nline-2\nline-3/)
   },
 )
-terminals('a stopped server tells the socket, and tmux continues', async ({ jarvis }) => {
-  const id = await open(jarvis)
-  const line = await connect(jarvis, id)
-  await line.isOpen()
-  await jarvis.restart()
-  await line.ends()
-  assert.is(line.end()?.code, 1001)
-  const back = await connect(jarvis, id)
-  await back.isOpen()
-  await back.close()
-})
+terminals(
+  'a stopped server tells the socket and logs who left; tmux continues',
+  async ({ jarvis }) => {
+    const id = await open(jarvis)
+    const line = await connect(jarvis, id)
+    await line.isOpen()
+    await jarvis.restart()
+    await line.ends()
+    assert.is(line.end()?.code, 1001)
+    const left = (await jarvis.auditLog()).find((r) => r.args?.terminal === id)
+    assert.equal([left?.what, left?.who], ['terminal.leave', 'alice'])
+    const back = await connect(jarvis, id)
+    await back.isOpen()
+    await back.close()
+  },
+)
 
 terminals(
   'without a cookie, from another site, with a used ticket or with a token no socket opens',
@@ -161,7 +166,7 @@ terminals('impossible sizes are ignored; the last valid one stays', async ({ jar
   line.resize(100, 40)
   line.resize(0, 0)
   line.forget()
-  line.type('sleep 0.3; stty size\r')
+  line.type('until [ "$(stty size)" != "24 80" ]; do sleep 0.05; done; stty size\r')
   await line.says('40 100')
   await line.close()
 })
@@ -268,9 +273,7 @@ terminals(
     const line = await connect(jarvis, id)
     await line.isOpen()
     const sessions = `tmux -L jarvis ls -F '#{session_name}' | grep -c '^jarvis-${id}'`
-    line.type(
-      `for i in 1 2 3 4 5 6 7 8 9; do n=$(${sessions}); [ $n -le 2 ] && break; sleep 0.3; done; echo sess''ions=$n\r`,
-    )
+    line.type(`until n=$(${sessions}); [ $n -le 2 ]; do sleep 0.1; done; echo sess''ions=$n\r`)
     await line.says('sessions=2')
     line.type("echo chan''nels=$(pgrep -fc '^tmux .*-L jarvis .*new-session')\r")
     await line.until('one client', () => /channels=[012]\b/.test(line.text()))
@@ -322,14 +325,6 @@ terminals('the audit log has who opened a terminal, where and how long', async (
   await until(async () => (await rows('terminal.leave')).length === 2, 'the other leave')
   assert.is((await rows('terminal.leave'))[0]!.of, came!.id)
   assert.equal(told((await rows('terminal.end'))[0]!), about)
-})
-terminals('a server that stops logs who left', async ({ jarvis }) => {
-  const id = await open(jarvis)
-  const line = await connect(jarvis, id)
-  await line.isOpen()
-  await jarvis.restart()
-  const left = (await jarvis.auditLog()).find((r) => r.args?.terminal === id)
-  assert.equal([left?.what, left?.who], ['terminal.leave', 'alice'])
 })
 terminals('a log-out ends the shells of the session at once', async ({ jarvis }) => {
   const session = { ...jarvis, cookie: await jarvis.logIn() }
