@@ -37,10 +37,13 @@ packaged.before(async () => {
   folder = mkdtempSync(join(tmpdir(), 'jarvis-package-'))
   chmodSync(folder, 0o755)
   // A repository of the working tree, so that changes are tested before their commit.
-  const git = `git --git-dir ${folder}/repo.git --work-tree ${root} -c user.name=test -c user.email=test@example.org`
+  const git = `git -c core.compression=0 --git-dir ${folder}/repo.git --work-tree ${root} -c user.name=test -c user.email=test@example.org`
   await sh(`git init -q --bare repo.git; ${git} add -A; ${git} commit -qm test`)
   // In a clone, because packing builds anew the bundle that other tests are running.
-  await sh(`git clone -q repo.git clone; cd clone; cp -a ${root}/node_modules .
+  // Packing only reads the packages, so hard links will do where the file system allows them.
+  const packages = `${root}/node_modules/. node_modules`
+  await sh(`git clone -q repo.git clone; cd clone
+    cp -al ${packages} 2>/dev/null || { rm -rf node_modules; cp -a ${packages}; }
     npm pack --silent; mv jarvis-*.tgz ../jarvis.tgz; cd ..; rm -rf clone`)
   await sh('tar xzf jarvis.tgz; chmod -R a+rX .')
 })
@@ -63,7 +66,9 @@ packaged('it holds no tests and no sources, and unpacks to less than 80 MB', asy
 packaged('npm installs it from a git URL', async () => {
   // Another prefix would hide the settings of this machine, such as its registry.
   const settings = `--globalconfig "$(npm config get globalconfig)" --prefix ${folder}/from-git`
-  await sh(`npm install -g --prefer-offline ${settings} git+file://${folder}/repo.git`)
+  await sh(
+    `npm install -g --prefer-offline --no-audit --no-fund ${settings} git+file://${folder}/repo.git`,
+  )
   assert.match(await sh('from-git/bin/jarvis --version'), version)
   assert.equal(await sh('ls from-git/lib/node_modules/jarvis'), await sh('ls package'))
 })

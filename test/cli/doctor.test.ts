@@ -29,12 +29,17 @@ import { checkSafety } from '../../lib/setup/doctor/safety.ts'
 import { root, run, withFolder } from './driver.ts'
 import { startPromptLab } from './servers.ts'
 
-const doctor = suite<{ lab: Lab }>('doctor')
+/** `single` is one node, a quarter of the work, for checks that do not concern the cluster. */
+const doctor = suite<{ lab: Lab; single: Lab }>('doctor')
 
 doctor.before(async (t) => {
   t.lab = await startPromptLab()
+  t.single = await startPromptLab({ nodes: 1 })
 })
-doctor.after((t) => t.lab.stop())
+doctor.after(async (t) => {
+  await t.lab.stop()
+  await t.single.stop()
+})
 
 const examine = async (env: Record<string, string>, given: Partial<Io> = {}) => {
   const { code, out } = await run(['doctor', '--json'], { env, ...given })
@@ -79,7 +84,7 @@ doctor('the certificate: off, on with the fingerprint to compare, expired, for a
   withFolder(async (folder) => {
     const told = (finding: Finding | undefined) => `${finding?.state}: ${finding?.text}`
     const at = (server: string) =>
-      jarvis(folder, t.lab, (yaml) => yaml.replace('{ host: 127.0.0.1, port: 0 }', server))
+      jarvis(folder, t.single, (yaml) => yaml.replace('{ host: 127.0.0.1, port: 0 }', server))
     const look = async (server: string, given: Partial<Io> = {}) =>
       (await examine(at(server), given)).of('https')[0]
     assert.equal((await look('{ host: 0.0.0.0 }'))!.state, 'warn')
@@ -109,7 +114,7 @@ doctor('the certificate: off, on with the fingerprint to compare, expired, for a
 
 doctor('a key that is needed and missing, and a damaged secret store, are named', (t) =>
   withFolder(async (folder) => {
-    const env = jarvis(folder, t.lab, (yaml) => `${yaml}\nllm: { claude: {} }\n`)
+    const env = jarvis(folder, t.single, (yaml) => `${yaml}\nllm: { claude: {} }\n`)
     const [missing] = (await examine(env)).of('secrets')
     assert.equal([missing!.state, missing!.mend], ['warn', './jarvis secret set claude-key'])
     mkdirSync(env.JARVIS_DATA, { recursive: true })
@@ -212,7 +217,7 @@ const treeOf = (folder: string) =>
 
 doctor('it changes nothing, neither in a missing folder nor in one of another user', (t) =>
   withFolder(async (folder) => {
-    const env = jarvis(folder, t.lab)
+    const env = jarvis(folder, t.single)
     const { data } = { data: env.JARVIS_DATA }
     const before = treeOf(folder)
     const first = await examine(env)
@@ -304,7 +309,7 @@ doctor('lost quorum is an error', async (t) => {
 
 doctor('a damaged database and a changed audit row are errors; an old backup is a warning', (t) =>
   withFolder(async (folder) => {
-    const env = jarvis(folder, t.lab)
+    const env = jarvis(folder, t.single)
     await run(['user', 'add', 'alice'], { env, piped: 'slow lanterns over Kyoto 7' })
     await run(['backup', join(folder, 'copy.db')], { env })
     assert.is((await examine(env)).of('backup')[0]!.state, 'ok')
@@ -333,7 +338,7 @@ doctor('a damaged database and a changed audit row are errors; an old backup is 
 
 doctor('rows removed by retention are reported, and so is a row that somebody else removed', (t) =>
   withFolder(async (folder) => {
-    const env = jarvis(folder, t.lab)
+    const env = jarvis(folder, t.single)
     for (const name of ['alice', 'bob', 'charlie'])
       await run(['user', 'add', name], { env, piped: 'slow lanterns over Kyoto 7' })
     const db = await openDb(join(folder, 'data/jarvis.db'))
@@ -363,7 +368,7 @@ doctor('a port that is in use and a folder that others may read are reported', (
     const other = createServer()
     await new Promise<void>((done) => other.listen(0, '127.0.0.1', done))
     const { port } = other.address() as { port: number }
-    const env = jarvis(folder, t.lab, (y) => y.replace('port: 0', `port: ${port}`))
+    const env = jarvis(folder, t.single, (y) => y.replace('port: 0', `port: ${port}`))
     mkdirSync(env.JARVIS_DATA)
     chmodSync(env.JARVIS_DATA, 0o755)
     const { code, of } = await examine(env)
@@ -378,7 +383,7 @@ doctor(
   'without a running server, the level and a tripped breaker are read from the database',
   (t) =>
     withFolder(async (folder) => {
-      const env = jarvis(folder, t.lab, (y) => `${y}safety: { runsIn: guest/103 }\n`)
+      const env = jarvis(folder, t.single, (y) => `${y}safety: { runsIn: guest/103 }\n`)
       mkdirSync(env.JARVIS_DATA, { mode: 0o700 })
       const db = await openDb(join(env.JARVIS_DATA, 'jarvis.db'))
       migrate(db, readMigrations(join(root, 'migrations')))

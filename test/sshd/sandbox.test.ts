@@ -9,6 +9,7 @@ import { sandboxed } from '../../lib/ssh/sandbox.ts'
 import { createNetworkTests } from '../../lib/tools/diagnosis/network-tests.ts'
 import { type Stage, stage } from '../lib/ssh/ssh-client.ts'
 import { suiteNeeding } from '../support/requirements.ts'
+import { until } from '../support/until.ts'
 import { asRoot, calm, isolated, prepare, read } from './run-command.ts'
 import { noSshd, type Sshd, startSshd } from './servers.ts'
 
@@ -164,7 +165,7 @@ sandbox('a cancelled command ends at once, with all of its steps', async (t) => 
   const prepared = await prepare(t.s, 'sleep 9.75 | sleep 9.75')
   const reading = prepared.read!({ stopped: stop.signal, closing: calm().closing })
   const sleeping = async () => (await t.s.ssh.exec('pve', ['pgrep', '-fxc', 'sleep 9.75'])).stdout
-  while ((await sleeping()) !== '2\n');
+  await until(async () => (await sleeping()) === '2\n', 'both steps run')
   stop.abort()
   await reading.then(
     () => assert.unreachable(),

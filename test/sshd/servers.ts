@@ -257,7 +257,7 @@ const end = (child: ChildProcess) =>
   })
 
 const answers = async (address: string, port: number, child: ChildProcess) => {
-  for (let tries = 0; tries < 500; tries++) {
+  for (let tries = 0; tries < 3000; tries++) {
     if (child.exitCode !== null) throw new Error('sshd ended')
     if (await greets(address, port)) return
     await pause(20)

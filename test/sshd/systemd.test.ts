@@ -2,6 +2,7 @@
 import * as assert from 'uvu/assert'
 import { type Stage, stage } from '../lib/ssh/ssh-client.ts'
 import { suiteNeeding } from '../support/requirements.ts'
+import { until } from '../support/until.ts'
 import { asRoot, isolated, read } from './run-command.ts'
 import { noSshd, type Sshd, startSshd } from './servers.ts'
 import { noSystemd } from './systemd.ts'
@@ -46,7 +47,7 @@ for (const [name, script] of Object.entries(attacks))
     assert.is.not(unreachable, 0, 'without the bus not even that')
     assert.is(await pid(), before)
     assert.is((await asRoot(s, script)).code, 0, 'as root it works')
-    while ((await pid()) === before);
+    await until(async () => (await pid()) !== before, 'the service has restarted')
   })
 
 services.run()

@@ -51,13 +51,17 @@ export const bootSystem = async (shared: string) => {
     })
   const isSystemd = (pid: string) =>
     /^\d+$/.test(pid) && readFileSync(`/proc/${pid}/comm`, 'utf8') === 'systemd\n'
-  await until(() => isSystemd(init()))
-  await sh('timeout 60 sh -c "until systemctl is-active -q multi-user.target; do sleep 0.1; done"')
-  return {
-    sh,
-    async close() {
-      nspawn.kill()
-      await ended
-    },
+  const close = async () => {
+    nspawn.kill()
+    await ended
   }
+  try {
+    await until(() => isSystemd(init()))
+    const isUp = async () => (await sh('systemctl is-active -q multi-user.target')).code === 0
+    await until(isUp, 'the system has booted')
+  } catch (error) {
+    await close()
+    throw error
+  }
+  return { sh, close }
 }
