@@ -1,7 +1,6 @@
 /** Pages rendered from fixed figures, in a browser and under the security policy of the product. */
 import type { Browser, Page } from 'playwright-core'
 import type { Test } from 'uvu'
-import * as assert from 'uvu/assert'
 import { type Mode, modes } from '../../views/components/navigation.ts'
 import type { Html } from '../../views/layout.ts'
 import { browserSuite, openChromium } from '../browser/browser.ts'
@@ -10,6 +9,7 @@ import { NOW } from './figures.ts'
 import { guestPage, loginPage } from './guest-page.ts'
 import { hudPage } from './hud-page.ts'
 import { document, openStage } from './page-server.ts'
+import { createViewer, type Viewer } from './viewer.ts'
 
 export const drawn: Record<string, (mode: Mode) => Html> = {
   hud: hudPage,
@@ -19,7 +19,7 @@ export const drawn: Record<string, (mode: Mode) => Html> = {
 }
 
 type Stage = Awaited<ReturnType<typeof openStage>>
-type Context = { browser: Browser; stage: Stage }
+type Context = { browser: Browser; view: Viewer; stage: Stage }
 
 /** `/hud/calm` renders the page hud in the mode calm; the mode `none` leaves the choice to the system. */
 const draw = async (path: string) => {
@@ -42,6 +42,7 @@ export const drawnSuite = (name: string): Test<Context> => {
       }
     t.stage = await openStage((path) => pages.get(path))
     t.browser = await openChromium()
+    t.view = createViewer(t.browser, NOW)
   })
   looks.after(async (t) => {
     await t.browser.close()
@@ -52,23 +53,9 @@ export const drawnSuite = (name: string): Test<Context> => {
 
 export type Options = NonNullable<Parameters<Browser['newPage']>[0]>
 /** Opens a page for `look`; a console message fails the test. */
-export const opened = async (
-  { browser, stage }: Context,
+export const opened = (
+  { view, stage }: Context,
   path: string,
   options: Options,
   look: (page: Page) => Promise<void>,
-) => {
-  const context = await browser.newContext(options)
-  const page = await context.newPage()
-  const said: string[] = []
-  page.on('console', (m) => {
-    if (m.type() === 'error' || m.type() === 'warning') said.push(m.text())
-  })
-  page.on('pageerror', (e) => said.push(e.message))
-  await page.clock.setFixedTime(NOW)
-  await page.goto(stage.url + path)
-  await page.evaluate('document.fonts.ready')
-  await look(page)
-  await context.close()
-  assert.equal(said, [], `${path} said something in the console`)
-}
+) => view(stage.url + path, options, look)

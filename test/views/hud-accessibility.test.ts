@@ -1,4 +1,4 @@
-/** The HUD passes the accessibility check in each mode and in every state of a cluster. */
+/** The HUD passes the accessibility check in each mode and in every state of a cluster, and fits its window. */
 import * as assert from 'uvu/assert'
 import { modes } from '../../views/components/navigation.ts'
 import { violations } from '../browser/accessibility.ts'
@@ -18,12 +18,17 @@ for (const mode of modes)
       )
   })
 
-hud('every other state passes the check too', async (t) => {
-  const { calm: _, 'node off': __, ...others } = scenes
-  for (const [name, snapshot] of Object.entries(others))
-    await opened(t, snapshot(), 'hud', DESK, async (page) =>
-      assert.equal((await violations(page)).slice(0, 5), [], name),
-    )
-})
+for (const [name, snapshot] of Object.entries(scenes))
+  hud(`the state "${name}" passes the check, and is no wider than its window`, (t) =>
+    opened(t, snapshot(), 'hud', DESK, async (page) => {
+      // The tests above have checked this one.
+      if (name !== 'calm') assert.equal((await violations(page)).slice(0, 5), [])
+      for (const width of [1920, 1366, 1100, 768, 360, 320]) {
+        await page.setViewportSize({ width, height: 900 })
+        const needed = await page.evaluate<number>('document.documentElement.scrollWidth')
+        assert.ok(needed <= width, `at ${width} it needs ${needed}`)
+      }
+    }),
+  )
 
 hud.run()

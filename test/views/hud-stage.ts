@@ -3,12 +3,12 @@ import type { AddressInfo } from 'node:net'
 import { serve } from '@hono/node-server'
 import type { Browser, Page } from 'playwright-core'
 import type { Test } from 'uvu'
-import * as assert from 'uvu/assert'
 import type { ClusterSnapshot } from '../../lib/cluster/state/types.ts'
 import type { Mode } from '../../views/components/navigation.ts'
 import { browserSuite, openChromium } from '../browser/browser.ts'
 import { openSite, type Site } from '../support/site.ts'
 import * as cast from '../support/snapshots.ts'
+import { createViewer, type Viewer } from './viewer.ts'
 
 const longName = (): ClusterSnapshot => {
   const calm = cast.calmEvening()
@@ -46,7 +46,7 @@ export const scenes = {
   'long name': longName,
 } satisfies Record<string, () => ClusterSnapshot>
 
-type Stage = { browser: Browser; site: Site; url: string; close(): Promise<void> }
+type Stage = { browser: Browser; view: Viewer; site: Site; url: string; close(): Promise<void> }
 
 /** One browser and one site for all tests of a file. */
 export const hudSuite = (name: string): Test<Stage> => {
@@ -55,6 +55,9 @@ export const hudSuite = (name: string): Test<Stage> => {
     t.site = await openSite()
     const fetch = (request: Request) => {
       const { pathname, search } = new URL(request.url)
+      // The live stream has tests of its own; here a page does not change.
+      if (/\/htmx\..*\.js$/.test(pathname))
+        return new Response('', { headers: { 'content-type': 'text/javascript' } })
       const accept = {
         accept: request.headers.get('accept') ?? '',
         cookie: request.headers.get('cookie') ?? '',
@@ -65,6 +68,7 @@ export const hudSuite = (name: string): Test<Stage> => {
     await new Promise<void>((done) => server.once('listening', done))
     t.url = `http://127.0.0.1:${(server.address() as AddressInfo).port}`
     t.browser = await openChromium()
+    t.view = createViewer(t.browser, t.site.clock.now())
     t.close = () => new Promise<void>((done) => server.close(() => done()))
   })
   hud.after(async (t) => {
@@ -78,32 +82,14 @@ export const hudSuite = (name: string): Test<Stage> => {
 type Options = NonNullable<Parameters<Browser['newPage']>[0]>
 /** Opens a page on a snapshot for `look`; a console message fails the test. */
 export const opened = async (
-  { browser, site, url }: Stage,
+  { view, site, url }: Stage,
   snapshot: ClusterSnapshot,
   mode: Mode,
   options: Options,
   look: (page: Page) => Promise<void>,
-  path = '/',
 ) => {
   site.world.snapshot = snapshot
-  const context = await browser.newContext(options)
-  await context.addCookies([{ name: 'mode', value: mode, url }])
-  // The live stream has tests of its own; here a page does not change.
-  await context.route('**/htmx.*.js', (route) =>
-    route.fulfill({ contentType: 'text/javascript', body: '' }),
-  )
-  const page = await context.newPage()
-  const said: string[] = []
-  page.on('console', (m) => {
-    if (m.type() === 'error' || m.type() === 'warning') said.push(m.text())
-  })
-  page.on('pageerror', (e) => said.push(e.message))
-  await page.clock.setFixedTime(site.clock.now())
-  await page.goto(url + path)
-  await page.evaluate('document.fonts.ready')
-  await look(page)
-  await context.close()
-  assert.equal(said, [], 'said something in the console')
+  await view(`${url}/`, options, look, mode)
 }
 
 export const DESK: Options = { viewport: { width: 1920, height: 1080 } }

@@ -1,4 +1,4 @@
-/** The HUD in a browser: it fits its window in every state, and tables and menus work by key and pointer. */
+/** The HUD in a browser: the overview is one screen, and tables and menus work by key and pointer. */
 import type { Page } from 'playwright-core'
 import * as assert from 'uvu/assert'
 import { modes } from '../../views/components/navigation.ts'
@@ -7,19 +7,6 @@ import * as cast from '../support/snapshots.ts'
 import { DESK, hudSuite, opened, scenes } from './hud-stage.ts'
 
 const hud = hudSuite('HUD in a browser')
-
-hud('no state is wider than its window, at any width', async (t) => {
-  const wide: string[] = []
-  for (const [name, snapshot] of Object.entries(scenes))
-    await opened(t, snapshot(), 'hud', {}, async (page) => {
-      for (const width of [320, 360, 768, 1100, 1366, 1920]) {
-        await page.setViewportSize({ width, height: 900 })
-        const needed = await page.evaluate<number>('document.documentElement.scrollWidth')
-        if (needed > width) wide.push(`${name} at ${width} needs ${needed}`)
-      }
-    })
-  assert.equal(wide, [])
-})
 
 hud('the overview is one screen of 1920 × 1080, with 5 guests and with 60', async (t) => {
   const isOneScreen = async (page: Page) =>

@@ -1,24 +1,23 @@
-/** The rendered pages pass the accessibility check in each mode, with enough contrast on every background. */
+/** The rendered pages have enough contrast on every background, and all components are accessible. */
 import * as assert from 'uvu/assert'
 import { violations } from '../browser/accessibility.ts'
 import { drawn, drawnSuite, opened } from './drawn-pages.ts'
 
 const looks = drawnSuite('accessibility of the drawn pages')
 
-// The colours of the two dark modes on a desktop are the subject of the last test.
-for (const name of Object.keys(drawn))
-  looks(`${name} passes the accessibility check`, async (t) => {
-    for (const [mode, width] of [
-      ['calm', 1920],
-      ['hud', 360],
-    ] as const)
-      await opened(
-        t,
-        `/${name}/${mode}`,
-        { viewport: { width, height: 1080 }, hasTouch: width === 360 },
-        async (page) => assert.equal(await violations(page), [], `${name} ${mode} ${width}`),
-      )
-  })
+// The real pages of the other drawings have this check in hud-accessibility and browser/pages*.
+looks('the specimen of all components passes the accessibility check', async (t) => {
+  for (const [mode, width] of [
+    ['calm', 1920],
+    ['hud', 360],
+  ] as const)
+    await opened(
+      t,
+      `/specimen/${mode}`,
+      { viewport: { width, height: 1080 }, hasTouch: width === 360 },
+      async (page) => assert.equal(await violations(page), [], `${mode} ${width}`),
+    )
+})
 
 looks(
   'text is readable on the brightest background, with a contrast of 7:1 in the contrast mode',

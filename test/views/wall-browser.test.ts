@@ -7,6 +7,7 @@ import { browserSuite, holds, openChromium, stopClock } from '../browser/browser
 import { NOON } from '../support/clock.ts'
 import { openSite, type Site } from '../support/site.ts'
 import { oneNodeOff } from '../support/snapshots.ts'
+import { until } from '../support/until.ts'
 
 type Screen = {
   browser: Browser
@@ -86,17 +87,14 @@ const look = async (t: Screen, path = '/wall') => {
 }
 const text = (page: Page, id: string) => page.textContent(`#${id}`)
 /** Polls from here: the page's policy forbids a wait inside the page. */
-const becomes = async (page: Page, id: string, words: string) => {
-  const limit = Date.now() + 20_000
-  while ((await text(page, id)) !== words && Date.now() < limit);
-  assert.is(await text(page, id), words)
-}
+const becomes = (page: Page, id: string, words: string) =>
+  until(async () => (await text(page, id)) === words, `#${id} says: ${words}`)
 /** Each step lets a poll or a retry come due; the answer takes its own time. */
-const runsUntil = async (page: Page, words: string) => {
-  const limit = Date.now() + 20_000
-  while ((await text(page, 'says')) !== words && Date.now() < limit) await page.clock.runFor(250)
-  assert.is(await text(page, 'says'), words)
-}
+const runsUntil = (page: Page, words: string) =>
+  until(async () => {
+    await page.clock.runFor(250)
+    return (await text(page, 'says')) === words
+  }, `the wall says: ${words}`)
 /** A poll that found a change. */
 const polled = async (t: Screen, snapshot: Site['world']['snapshot']) => {
   t.site.world.snapshot = snapshot
