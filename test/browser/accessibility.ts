@@ -1,7 +1,7 @@
 /** Checks the accessibility of a page with axe-core. */
 import { readFileSync } from 'node:fs'
 import { createRequire } from 'node:module'
-import type { Page } from 'playwright-core'
+import type { CDPSession, Page } from 'playwright-core'
 
 const axe = readFileSync(createRequire(import.meta.url).resolve('axe-core/axe.min.js'), 'utf8')
 /** WCAG 2.2, levels A and AA. */
@@ -9,14 +9,24 @@ const STANDARD = ['wcag2a', 'wcag2aa', 'wcag21aa', 'wcag22aa']
 
 type Violation = { id: string; nodes: { target: unknown[]; failureSummary?: string }[] }
 
+const sessions = new WeakMap<Page, CDPSession>()
+
+/**
+ * Not through a script element, so that the security policy stays in force. Nor through `page.evaluate`,
+ * whose `eval` would compile it again for each page.
+ */
+const loadAxe = async (page: Page) => {
+  if (!sessions.has(page)) sessions.set(page, await page.context().newCDPSession(page))
+  await sessions.get(page)!.send('Runtime.evaluate', { expression: axe })
+}
+
 /** Lists violations of the standard, or of some axe rules: rule, element and reason. `within`: a selector. */
 export const violations = async (
   page: Page,
   rules?: string | string[],
   within?: string,
 ): Promise<string[]> => {
-  // Evaluated from here, not through a script element, so that the security policy stays in force.
-  if (!(await page.evaluate('Boolean(window.axe)'))) await page.evaluate(axe)
+  if (!(await page.evaluate('Boolean(window.axe)'))) await loadAxe(page)
   const runOnly = rules ? { type: 'rule', values: [rules].flat() } : STANDARD
   // Only violations are described: describing what passes takes most of the time.
   const options = { runOnly, resultTypes: ['violations'] }

@@ -1,23 +1,25 @@
 /** Actions in a browser: one that runs at once, and one that is approved on a second device. */
 import type { Browser, Page } from 'playwright-core'
 import * as assert from 'uvu/assert'
-import { type ServedJarvis, serveTestJarvis } from '../support/served-jarvis.ts'
-import { browserSuite, holds, isLive, openChromium, openPage, sitDown } from './browser.ts'
+import { seconds } from '../../lib/base/clock.ts'
+import type { SteeredJarvis } from '../support/served-jarvis.ts'
+import {
+  AT_ONCE,
+  holds,
+  isLive,
+  NEXT_POLL,
+  openPage,
+  send,
+  showsWithin,
+  sitDown,
+} from './browser.ts'
+import { pagesSuite } from './pages-suite.ts'
 import { tableFaults } from './table-faults.ts'
 
-const approvals = browserSuite<{ browser: Browser; jarvis: ServedJarvis }>('approvals in a browser')
-
-approvals.before(async (t) => {
-  t.browser = await openChromium()
-  t.jarvis = await serveTestJarvis({ mayDestroy: true })
-})
-approvals.after(async (t) => {
-  await t.browser.close()
-  await t.jarvis.close()
-})
+const approvals = pagesSuite('approvals in a browser', { mayDestroy: true, pace: 1 })
 
 /** Another session of Alice, on her phone. */
-const takePhone = async (browser: Browser, jarvis: ServedJarvis) => {
+const takePhone = async (browser: Browser, jarvis: SteeredJarvis) => {
   const context = await browser.newContext({
     viewport: { width: 360, height: 800 },
     hasTouch: true,
@@ -35,12 +37,21 @@ approvals('shutting down 303 shows the task, then the result', async ({ browser,
   await isLive(page)
   await page.evaluate('window.stayed = true')
   await page.click('#guest-303 details.menu summary')
-  await page.click('#guest-303 details.menu button:has-text("Shut down")')
-  await holds(page, `document.querySelector('#panel-tasks').textContent.includes('Shutdown')`)
-  await holds(page, `document.querySelector('#guest-303[data-is="stopped"]')`)
+  await send(page, '#guest-303 details.menu button:has-text("Shut down")')
+  await showsWithin(
+    jarvis,
+    seconds(5),
+    page,
+    `document.querySelector('#panel-tasks').textContent.includes('Shutdown')`,
+  )
+  await showsWithin(
+    jarvis,
+    NEXT_POLL,
+    page,
+    `document.querySelector('#guest-303[data-is="stopped"]')`,
+  )
   assert.is(await page.evaluate('window.stayed'), true)
   assert.equal(said, [])
-  await page.context().close()
 })
 
 approvals('a delete is requested on one device, approved on another, shown on both', async (t) => {
@@ -51,8 +62,18 @@ approvals('a delete is requested on one device, approved on another, shown on bo
   await desk.page.click('#action-delete button')
   await desk.page.waitForSelector('#approval[data-until]')
   assert.match(await textOf(desk.page, '#approval'), 'Delete 100 Ubuntu-Desktop')
-  await holds(screen.page, `document.querySelector('#alarm').textContent.includes('approval')`)
-  await holds(screen.page, `document.querySelector('.bar .waits b').textContent === '1'`)
+  await showsWithin(
+    jarvis,
+    AT_ONCE,
+    screen.page,
+    `document.querySelector('#alarm').textContent.includes('approval')`,
+  )
+  await showsWithin(
+    jarvis,
+    AT_ONCE,
+    screen.page,
+    `document.querySelector('.bar .waits b').textContent === '1'`,
+  )
 
   const phone = await takePhone(browser, jarvis)
   await phone.page.click('.waiting button')
@@ -67,9 +88,10 @@ approvals('a delete is requested on one device, approved on another, shown on bo
   assert.is(wide, 360, 'no sideways scrolling')
   await verb.click()
   await phone.page.waitForSelector('.approval.over')
+  await jarvis.clock.pass(NEXT_POLL)
   await holds(phone.page, `document.querySelector('.outcome').textContent.includes('is deleted')`)
-  await holds(screen.page, `!document.getElementById('guest-100')`)
-  await holds(screen.page, `document.querySelector('.bar .waits').hidden`)
+  await showsWithin(jarvis, NEXT_POLL, screen.page, `!document.getElementById('guest-100')`)
+  await showsWithin(jarvis, AT_ONCE, screen.page, `document.querySelector('.bar .waits').hidden`)
 
   await phone.page.goto(`${jarvis.url}/approvals`)
   await phone.page.waitForSelector('.ended')
@@ -82,12 +104,11 @@ approvals('a delete is requested on one device, approved on another, shown on bo
   await desk.page.waitForSelector('.approval.over .fault')
   assert.match(await textOf(desk.page, '.fault'), 'was already carried out')
   assert.equal([screen.said, phone.said], [[], []])
-  for (const { page } of [screen, desk, phone]) await page.context().close()
 })
 
 approvals('a card expires after two minutes, keeps its text, and can be reopened', async (t) => {
   const { browser, jarvis } = t
-  const { page } = await sitDown(browser, jarvis, '/guests/302')
+  const { page } = await sitDown(browser, jarvis, '/guests/302', { isApart: true })
   await page.clock.install()
   await page.click('form[action="/guests/302/shutdown"] button')
   await page.waitForSelector('#approval[data-until]')
@@ -102,7 +123,6 @@ approvals('a card expires after two minutes, keeps its text, and can be reopened
   await page.click('.refuse')
   await page.waitForSelector('#panel-approvals')
   assert.match(await textOf(page, '#ended'), 'Denied by alice.')
-  await page.context().close()
 })
 
 approvals('the page of an approval follows its action to the end', async ({ browser, jarvis }) => {
@@ -112,11 +132,12 @@ approvals('the page of an approval follows its action to the end', async ({ brow
   await page.click('#approval-verb')
   await page.waitForSelector('.outcome .g-working')
   await page.evaluate('window.stayed = true')
+  // Proxmox gives up after a minute.
+  await jarvis.clock.pass(seconds(70))
   await holds(page, `document.querySelector('.outcome .g-failed')`)
   assert.is(await page.evaluate('window.stayed'), true)
   assert.equal(said, [])
   jarvis.lab.world.guest(302)!.ignoresShutdown = false
-  await page.context().close()
 })
 
 approvals('an approval works without JavaScript', async ({ browser, jarvis }) => {
@@ -124,8 +145,8 @@ approvals('an approval works without JavaScript', async ({ browser, jarvis }) =>
   await page.click('form[action="/guests/302/shutdown"] button')
   await page.click('#approval-verb')
   await page.waitForURL(/\/approvals\/\d+$/)
+  await jarvis.clock.pass(NEXT_POLL)
   await page.waitForSelector('.approval.over .outcome:has-text("302 adguard is stopped.")')
-  await page.context().close()
 })
 
 approvals.run()

@@ -1,13 +1,13 @@
 /** Names of 60 characters and 50 open incidents, on a desk, a tablet and a phone, also without JavaScript. */
 
-import type { Browser, Locator } from 'playwright-core'
+import type { Locator } from 'playwright-core'
 import * as assert from 'uvu/assert'
 import { type Cast, createCast } from '../../lab/world/default-cluster.ts'
+import { minutes } from '../../lib/base/clock.ts'
 import { createInspector, type Size } from '../looks/inspect.ts'
 import { go } from '../looks/scene.ts'
-import { type ServedJarvis, serveTestJarvis } from '../support/served-jarvis.ts'
-import { until } from '../support/until.ts'
-import { browserSuite, holds, openChromium, sitDown } from './browser.ts'
+import { holds, openTab, sitDown } from './browser.ts'
+import { pagesSuite } from './pages-suite.ts'
 
 const TABLET: Size = { width: 1024, height: 768 }
 const PHONE: Size = { width: 390, height: 844, isTouch: true }
@@ -27,27 +27,22 @@ const cast = (now: number): Cast => {
 
 const isCritical = ({ severity }: { severity: string }) => severity === 'crit'
 
-const bad = browserSuite<{ browser: Browser; jarvis: ServedJarvis }>('bad input')
+const bad = pagesSuite('bad input', { cast })
 bad.before(async (t) => {
-  t.browser = await openChromium()
-  t.jarvis = await serveTestJarvis({ cast })
-  const { url, lab, cookie } = t.jarvis
+  const { url, lab, cookie, clock } = t.jarvis
   const headers = { origin: url, cookie: `${cookie.name}=${cookie.value}` }
   const read = async (path: string) => (await fetch(url + path, { headers })).text()
-  await until(async () => (await read('/f/guests.json')).includes(long('adguard')))
+  assert.match(await read('/f/guests.json'), long('adguard'))
   // 302 is protected, so its restart waits for approval.
   await fetch(`${url}/guests/302/reboot`, { method: 'POST', headers })
   for (const guest of lab.world.guests.slice(5)) lab.world.become(guest, 'stopped')
-  const incidents = async () => JSON.parse(await read('/incidents?as=json')).open
-  await until(async () => (await incidents()).filter(isCritical).length >= 50)
-})
-bad.after(async (t) => {
-  await t.browser.close()
-  await t.jarvis.close()
+  await clock.pass(minutes(1))
+  const { open } = JSON.parse(await read('/incidents?as=json'))
+  assert.ok(open.filter(isCritical).length >= 50)
 })
 
 bad('no page scrolls sideways or has text over text', async ({ browser, jarvis }) => {
-  const { page } = await sitDown(browser, jarvis, '/help')
+  const { page } = await openTab(browser, jarvis)
   const { layoutFaults } = await createInspector(page)
   const faults: string[] = []
   for (const path of ['/', '/guests', '/nodes', '/storage', '/incidents', '/approvals/1']) {
@@ -55,7 +50,6 @@ bad('no page scrolls sideways or has text over text', async ({ browser, jarvis }
     for (const size of sizes)
       for (const fault of await layoutFaults(size)) faults.push(`${fault} (${path} ${size.width})`)
   }
-  await page.context().close()
   assert.equal(faults, [])
 })
 
@@ -65,7 +59,7 @@ const isInView = async (what: Locator, { width, height }: Size) => {
 }
 
 bad('without JavaScript the first incident and its button are in view', async (t) => {
-  const { page } = await sitDown(t.browser, t.jarvis, '/help', { javaScriptEnabled: false })
+  const { page } = await openTab(t.browser, t.jarvis, { javaScriptEnabled: false })
   for (const [path, incident, button] of [
     ['/', '#panel-incidents tbody tr', '#sentence .btn'],
     ['/incidents', '.problems h3', '.problems .btn'],
@@ -77,20 +71,16 @@ bad('without JavaScript the first incident and its button are in view', async (t
         assert.ok(await isInView(page.locator(part), size), `${part} at ${size.width}`)
     }
   }
-  await page.context().close()
 })
 
 bad('a dashboard that is higher than its window still lists guests', async (t) => {
   const { page } = await sitDown(t.browser, t.jarvis, '/', { viewport: TABLET })
   await holds(page, `document.querySelector('.guest-box > div').clientHeight > 90`)
-  await page.context().close()
 })
 
 bad('the wall shortens a name, not what is wrong with it', async ({ browser, jarvis }) => {
   const { page } = await sitDown(browser, jarvis, '/wall', { viewport: TABLET })
-  // On a busy machine the wall may first say that the cluster is not responding.
-  await holds(page, `${/^\S+ \S{1,23}… \w.*\.$/}.test(document.getElementById('says').innerText)`)
-  await page.context().close()
+  assert.match(await page.innerText('#says'), /^\S+ \S{1,23}… \w.*\.$/)
 })
 
 bad.run()

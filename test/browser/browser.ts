@@ -31,8 +31,6 @@ const DISABLED_FEATURES = [
   'PreloadTopChromeWebUI,SpareRendererForSitePerProcess',
   // Requests of its own.
   'OptimizationHints,NetworkTimeServiceQuerying,AimEnabled,PreconnectToSearch,LensOverlay,MediaRouter',
-  // A new frame for each document.
-  'RenderDocument',
   // What Playwright relies on.
   'AvoidUnnecessaryBeforeUnloadCheckSync,AvoidCorsURLLoaderRestartOnRedirect,PaintHolding',
   'DestroyProfileOnBrowserClose,HttpsUpgrades,HttpsFirstBalancedModeAutoEnable',
@@ -41,9 +39,19 @@ const DISABLED_FEATURES = [
 /** Longer than a commit takes on a busy machine. */
 const CLOSE_AGAIN_MS = 5000
 
+const SAVINGS = [
+  // The tabs of a context share one process, and with it fonts and compiled scripts.
+  '--process-per-site',
+  // A page is gone before optimised code pays off: 10 % less processor time.
+  '--js-flags=--no-turbofan --no-maglev --single-threaded-gc --min-semi-space-size=32',
+]
+
 /** What goes wrong in its pages becomes part of the message of a test that fails. */
-export const openChromium = async (options: LaunchOptions = {}): Promise<Browser> => {
-  const browser = await launch(options)
+export const openChromium = async ({
+  args = [],
+  ...more
+}: LaunchOptions = {}): Promise<Browser> => {
+  const browser = await launch({ args: [...SAVINGS, ...args], ...more })
   const newContext = browser.newContext.bind(browser)
   // `newPage` calls it too.
   browser.newContext = async (options) => {
@@ -55,7 +63,7 @@ export const openChromium = async (options: LaunchOptions = {}): Promise<Browser
 }
 
 /** For measurements, which are about the browser that people use. */
-export const openWholeChromium = () => openChromium({ executablePath: WHOLE_CHROMIUM })
+export const openWholeChromium = () => launch({ executablePath: WHOLE_CHROMIUM })
 
 /** Chromium forgets a request to close a page whose navigation is just committing: microsoft/playwright#42366. */
 const closesSurely = (context: BrowserContext): BrowserContext => {
@@ -98,8 +106,6 @@ const launch = ({ args = [], ...more }: LaunchOptions): Promise<Browser> =>
       '--disable-gpu',
       '--disable-quic',
       '--no-first-run',
-      // The tabs of a context share one process, and with it fonts and compiled scripts.
-      '--process-per-site',
       `--disable-features=${DISABLED_FEATURES.join()}`,
       ...args,
     ],
@@ -192,6 +198,17 @@ export const stopClock = async (page: Page, time: number): Promise<void> => {
 
 /** Waits for the first heartbeat: the stream is open. */
 export const isLive = (page: Page) => page.waitForSelector('html[data-live="open"]')
+
+/** Clicks a button, and waits until Jarvis has answered its form. */
+export const send = (page: Page, button: string) =>
+  Promise.all([
+    page.waitForResponse((response) => response.request().method() === 'POST'),
+    page.click(button),
+  ])
+
+/** Waits until the page has drawn what it has now, which also starts the requests of that content. */
+export const isDrawn = (page: Page) =>
+  page.evaluate('new Promise((done) => requestAnimationFrame(() => requestAnimationFrame(done)))')
 
 const SHOWN = `(document.querySelector('main') ?? document.body).innerText.replace(/\\s+/g, ' ').slice(0, 280)`
 

@@ -37,7 +37,6 @@ phone(
       { name: 'jv_session', value: await becomeAlice(url, welcomeCode!), url },
     ])
     const { page, said } = await openPage(await context.newPage(), jarvis, paths.claude())
-    page.setDefaultTimeout(60_000)
     const press = (name: string) => page.getByRole('button', { name, exact: true }).tap()
     const follow = (name: string) => page.getByRole('link', { name, exact: true }).tap()
 

@@ -48,7 +48,7 @@ consoles(
     await reaches(page, 'off')
     world.become(world.guest(103)!, 'running')
     await reaches(page, 'open')
-    await page.context().close()
+    await page.close()
   },
 )
 
@@ -60,7 +60,7 @@ consoles('a container has a console without SSH, on a phone too', async ({ brows
   await holds(page, "document.querySelector('.xterm-rows').textContent.includes('hello')")
   assert.is(await page.evaluate('document.documentElement.scrollWidth'), viewport.width)
   assert.equal(said, [])
-  await page.context().close()
+  await page.close()
 })
 
 consoles('the console of a stopped guest offers to start it', async ({ browser, jarvis }) => {
@@ -68,7 +68,7 @@ consoles('the console of a stopped guest offers to start it', async ({ browser, 
   await page.getByText('The guest is off. The console opens when it starts.').waitFor()
   await page.getByRole('button', { name: 'Start', exact: true }).click()
   await reaches(page, 'open')
-  await page.context().close()
+  await page.close()
 })
 
 consoles.run()

@@ -4,17 +4,29 @@ import * as assert from 'uvu/assert'
 import { type LlmLab, type Reply, startLlmLab } from '../../lab/llm/server.ts'
 import { paths } from '../../lib/base/urls.ts'
 import { modelsAt } from '../support/chat.ts'
-import { type ServedJarvis, serveTestJarvis } from '../support/served-jarvis.ts'
-import { browserSuite, holds, isLive, openChromium, openPage, pause, sitDown } from './browser.ts'
+import { type SteeredJarvis, serveSteeredJarvis } from '../support/served-jarvis.ts'
+import {
+  browserSuite,
+  closeTabs,
+  holds,
+  isDrawn,
+  isLive,
+  NEXT_POLL,
+  openChromium,
+  openPage,
+  showsWithin,
+  sitDown,
+} from './browser.ts'
 
-const conversation = browserSuite<{ browser: Browser; jarvis: ServedJarvis; llm: LlmLab }>(
+const conversation = browserSuite<{ browser: Browser; jarvis: SteeredJarvis; llm: LlmLab }>(
   'conversation in a browser',
 )
 conversation.before(async (t) => {
   t.browser = await openChromium()
   t.llm = await startLlmLab()
-  t.jarvis = await serveTestJarvis({ llm: modelsAt(t.llm) })
+  t.jarvis = await serveSteeredJarvis({ llm: modelsAt(t.llm) })
 })
+conversation.after.each(({ browser }) => closeTabs(browser))
 conversation.after(async (t) => {
   await t.browser.close()
   await t.jarvis.close()
@@ -63,7 +75,12 @@ conversation(
     await other.page.click('#approval-verb')
     await page.bringToFront()
     await holds(page, lastTurn('done'))
-    await holds(page, `document.querySelector('#guest-303[data-is="stopped"]')`)
+    await showsWithin(
+      jarvis,
+      NEXT_POLL,
+      page,
+      `document.querySelector('#guest-303[data-is="stopped"]')`,
+    )
     assert.match(await textOf(page, '.turn:last-child'), '303 is stopped. It was running well')
     assert.match(await textOf(page, '.turn:last-child .model'), /^local .* tokens, 0\.00/)
     await holds(
@@ -72,7 +89,6 @@ conversation(
     )
     assert.is(await page.evaluate('window.stayed'), true)
     assert.equal(said, [])
-    await page.context().close()
   },
 )
 
@@ -103,8 +119,6 @@ conversation('an answer streams into both windows, and one of them can stop it',
   await two.page.reload()
   assert.is(await two.page.inputValue('#ask-text'), 'a draft')
   assert.equal([...one.said, ...two.said], [])
-  await one.page.context().close()
-  await two.page.context().close()
 })
 
 const morphMain =
@@ -122,7 +136,6 @@ conversation('the form keeps its draft and still sends after a morph of the page
   assert.is(await page.inputValue('#ask-text'), '')
   assert.is(await page.evaluate('window.stayed'), true)
   assert.equal(said, [])
-  await page.context().close()
 })
 
 conversation(
@@ -146,7 +159,6 @@ conversation(
     await page.click('.subject summary')
     await page.click('text="Delete conversation"')
     assert.is(await page.locator('.conversations a', { hasText: 'The yard' }).count(), 0)
-    await page.context().close()
   },
 )
 
@@ -176,7 +188,7 @@ conversation('a hostile answer runs no script, loads nothing, has no unsafe link
     page,
     "document.querySelector('.turn:last-child').textContent.includes('That is all.')",
   )
-  await pause(300)
+  await isDrawn(page)
   assert.is(await page.evaluate('window.hurt'), false)
   assert.equal(
     asked.filter((url) => !url.startsWith(jarvis.url)),
@@ -191,7 +203,6 @@ conversation('a hostile answer runs no script, loads nothing, has no unsafe link
   )
   for (const link of links) assert.match(link, /^https?:noopener noreferrer nofollow$/)
   assert.equal(said, [])
-  await page.context().close()
 })
 
 conversation(
@@ -203,7 +214,6 @@ conversation(
     await page.click('button:text-is("Test")')
     await page.waitForSelector('#model-result:has-text("It calls tools.")')
     assert.is(await page.inputValue('#model-key'), 'typed')
-    await page.context().close()
   },
 )
 

@@ -1,23 +1,19 @@
 /** The dashboard of 70 guests: search, filters and pages, and the layout during an outage. */
 import { join } from 'node:path'
-import type { Browser, Page } from 'playwright-core'
+import type { Page } from 'playwright-core'
 import * as assert from 'uvu/assert'
 import { isRunning } from '../../lab/world/types.ts'
+import { seconds } from '../../lib/base/clock.ts'
 import { openTestDb } from '../support/database.ts'
 import { seedApprovals } from '../support/many-approvals.ts'
-import { type ServedJarvis, serveTestJarvis } from '../support/served-jarvis.ts'
-import { browserSuite, holds, isLive, openChromium, sitDown } from './browser.ts'
+import { isLive, NEXT_POLL, showsWithin, sitDown } from './browser.ts'
+import { pagesSuite } from './pages-suite.ts'
 
-const dashboard = browserSuite<{ browser: Browser; jarvis: ServedJarvis }>('the dashboard')
+const dashboard = pagesSuite('the dashboard', { nodes: 4, guests: 70 })
 
-dashboard.before(async (t) => {
-  t.browser = await openChromium()
-  t.jarvis = await serveTestJarvis({ nodes: 4, guests: 70 })
-  t.jarvis.lab.world.guests[0]!.name = 'long-name-'.repeat(6)
-})
-dashboard.after(async (t) => {
-  await t.browser.close()
-  await t.jarvis.close()
+dashboard.before(async ({ jarvis }) => {
+  jarvis.lab.world.guests[0]!.name = 'long-name-'.repeat(6)
+  await jarvis.clock.pass(NEXT_POLL)
 })
 
 const idsOn = (page: Page, more = '') =>
@@ -36,7 +32,6 @@ dashboard('pages and filters reach every guest without JavaScript', async ({ bro
   await follow(page, '.guest-filters a:text("Stopped")')
   assert.ok((await idsOn(page)).length > 0)
   assert.equal(await idsOn(page, ':not([data-is=stopped])'), [])
-  await page.context().close()
 })
 
 dashboard('a search survives updates while it is typed, and its results stay live', async (t) => {
@@ -48,32 +43,36 @@ dashboard('a search survives updates while it is typed, and its results stay liv
   // A new guest on the first page makes the stream send the whole panel.
   const last = (await idsOn(page)).at(-1)
   world.guests.find(({ vmid }) => `guest-${vmid}` === last)!.vmid += 5000
-  await page.waitForSelector(`#${last}`, { state: 'detached' })
+  await showsWithin(t.jarvis, NEXT_POLL, page, `!document.getElementById('${last}')`)
   await Promise.all([page.waitForEvent('load'), page.keyboard.press('Enter')])
   await isLive(page)
   assert.equal(await idsOn(page), [`guest-${guest.vmid}`])
   world.become(guest, 'stopped')
-  await holds(page, `document.querySelector('#guest-${guest.vmid}:not([data-is=running])')`)
+  await showsWithin(
+    t.jarvis,
+    NEXT_POLL,
+    page,
+    `document.querySelector('#guest-${guest.vmid}:not([data-is=running])')`,
+  )
   assert.equal(await idsOn(page), [`guest-${guest.vmid}`])
   assert.equal(said, [])
-  await page.context().close()
 })
 
 dashboard('a node shows its version, and links to Proxmox', async ({ browser, jarvis }) => {
   const { page } = await sitDown(browser, jarvis)
   const link = page.locator('.software a', { hasText: /^PVE \d+\.\d+/ }).first()
   assert.match((await link.getAttribute('href'))!, /^https:\/\/[\d.]+:8006\/$/)
-  await page.context().close()
 })
 
 dashboard('an outage, its fix and the chat field are visible without scrolling', async (t) => {
   const db = await openTestDb(join(t.jarvis.data, 'jarvis.db'))
-  seedApprovals(db, 4)
+  seedApprovals(db, 4, t.jarvis.clock)
   db.close()
   const { page } = await sitDown(t.browser, t.jarvis)
+  await isLive(page)
   t.jarvis.lab.scenarios.on('node-down', t.jarvis.lab.world.guests.at(-1)!.node)
   const fix = '#panel-incidents [data-is=failed] .advice'
-  await page.waitForSelector(fix)
+  await showsWithin(t.jarvis, seconds(30), page, page.locator(fix).first())
   for (const [width, height, ...selectors] of [
     [
       1440,
@@ -104,7 +103,6 @@ dashboard('an outage, its fix and the chat field are visible without scrolling',
       .filter(({ top, bottom }) => top < end - 2 && bottom > end + 2).length
   }`)
   assert.is(cut, 0)
-  await page.context().close()
 })
 
 dashboard.run()

@@ -1,20 +1,10 @@
-/** The editor of environment files in a real browser, with and without JavaScript. */
-import type { Browser } from 'playwright-core'
 import * as assert from 'uvu/assert'
 import { paths } from '../../lib/base/urls.ts'
-import { type ServedJarvis, serveTestJarvis } from '../support/served-jarvis.ts'
 import { violations } from './accessibility.ts'
-import { browserSuite, holds, openChromium, sitDown } from './browser.ts'
+import { holds, sitDown } from './browser.ts'
+import { pagesSuite } from './pages-suite.ts'
 
-const environments = browserSuite<{ browser: Browser; jarvis: ServedJarvis }>('environment editor')
-environments.before(async (t) => {
-  t.browser = await openChromium()
-  t.jarvis = await serveTestJarvis()
-})
-environments.after(async (t) => {
-  await t.browser.close()
-  await t.jarvis.close()
-})
+const environments = pagesSuite('environment editor')
 
 environments(
   'a mistake stands under its line while one types, and one click mends it',
@@ -41,7 +31,6 @@ environments(
     await page.locator('.done').waitFor()
     assert.is(await page.inputValue('#text'), 'extends: dev-web\nplatform:\n  memory: 1024\n')
     assert.equal(said, [])
-    await page.context().close()
   },
 )
 
@@ -51,7 +40,6 @@ environments('Escape and Tab leave the editor', async (t) => {
   await page.keyboard.press('Escape')
   await page.keyboard.press('Tab')
   await holds(page, `document.activeElement.textContent === 'Save'`)
-  await page.context().close()
 })
 
 environments('without JavaScript the same file is written in a text area', async (t) => {
@@ -65,7 +53,6 @@ environments('without JavaScript the same file is written in a text area', async
   await page.fill('#text', 'extends: base\nlifetime: 4h')
   await page.click('text="Save"')
   assert.match(await page.locator('.done').innerText(), 'Saved')
-  await page.context().close()
 })
 
 environments.run()

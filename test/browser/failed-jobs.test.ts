@@ -2,22 +2,14 @@
 import { join } from 'node:path'
 import * as assert from 'uvu/assert'
 import { isRunning } from '../../lab/world/types.ts'
+import { seconds } from '../../lib/base/clock.ts'
 import { openDb } from '../../lib/db/db.ts'
 import { createJobStore } from '../../lib/jobs/store.ts'
 import { person } from '../support/actions.ts'
-import { serveTestJarvis } from '../support/served-jarvis.ts'
-import { browserSuite, holds, isLive, openChromium, sitDown } from './browser.ts'
+import { holds, isLive, NEXT_POLL, sitDown } from './browser.ts'
+import { pagesSuite } from './pages-suite.ts'
 
-const failed = browserSuite('failed jobs in a browser')
-
-failed.before(async (t) => {
-  t.browser = await openChromium()
-  t.jarvis = await serveTestJarvis()
-})
-failed.after(async (t) => {
-  await t.browser.close()
-  await t.jarvis.close()
-})
+const failed = pagesSuite('failed jobs in a browser')
 
 const left = {
   text: '303 homeassistant is unchanged. It is shut down.',
@@ -25,17 +17,18 @@ const left = {
 }
 
 /** As after a crash right behind the end of the job: only its row tells of it. */
-const storeFailure = async ({ data, lab, stop, restart }) => {
+const storeFailure = async ({ data, lab, clock, stop, restart }) => {
   await stop()
   lab.world.become(lab.world.guest(303), 'stopped')
   const db = await openDb(join(data, 'jarvis.db'))
   const store = createJobStore(db)
   const fields = { kind: 'trial', target: 'guest/303', title: 'Restore over 303 homeassistant' }
   const steps = [{ name: 'Restore the backup' }]
-  const { id } = store.insert({ ...fields, input: {}, by: person, steps }, Date.now())
+  const { id } = store.insert({ ...fields, input: {}, by: person, steps }, clock.now())
   const text = `The storage local-lvm is full. ${left.text}`
-  store.end(id, { state: 'failed', text, left, needsAttention: true }, Date.now())
+  store.end(id, { state: 'failed', text, left, needsAttention: true }, clock.now())
   db.close()
+  await clock.pass(NEXT_POLL)
   await restart()
   return id
 }
@@ -54,7 +47,8 @@ failed('its button starts the guest that it left off', async ({ browser, jarvis 
     assert.match(await page.locator(button).first().textContent(), 'Start it')
   }
   await page.click(button)
-  await holds(page, `location.pathname === '/jobs'`)
+  await page.waitForURL(({ pathname }) => pathname === '/jobs')
+  await jarvis.clock.pass(seconds(45))
   await page.goto(jarvis.url + incident)
   await holds(page, `document.body.textContent.includes('resolved (')`)
   assert.ok(isRunning(jarvis.lab.world.guest(303)))

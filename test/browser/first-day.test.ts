@@ -3,14 +3,15 @@ import type { Browser, Page } from 'playwright-core'
 import * as assert from 'uvu/assert'
 import { paths } from '../../lib/base/urls.ts'
 import { alice, bob } from '../support/cast.ts'
-import { type ServedJarvis, serveTestJarvis } from '../support/served-jarvis.ts'
-import { browserSuite, openChromium, sitDown } from './browser.ts'
+import { type SteeredJarvis, serveSteeredJarvis } from '../support/served-jarvis.ts'
+import { browserSuite, isLive, NEXT_POLL, openChromium, showsWithin, sitDown } from './browser.ts'
 
-const day = browserSuite<{ browser: Browser; jarvis: ServedJarvis; page: Page }>('the first day')
+const day = browserSuite<{ browser: Browser; jarvis: SteeredJarvis; page: Page }>('the first day')
 
 day.before(async (t) => {
   t.browser = await openChromium()
-  t.jarvis = await serveTestJarvis()
+  t.jarvis = await serveSteeredJarvis()
+  await t.jarvis.clock.pass(NEXT_POLL)
   t.page = (await sitDown(t.browser, t.jarvis)).page
 })
 day.after(async (t) => {
@@ -63,8 +64,9 @@ day('the overview leads to alerts until a channel exists', async ({ page, jarvis
 day('on a phone a sign stays beside its words, and the next step comes first', async (t) => {
   const { page, jarvis } = t
   await page.setViewportSize({ width: 360, height: 800 })
+  await isLive(page)
   jarvis.lab.scenarios.on('guest-crashed', '303')
-  await page.waitForSelector('#sentence a.failed')
+  await showsWithin(jarvis, NEXT_POLL, page, page.locator('#sentence a.failed'))
   assert.ok((await boxOf(page, 'h1 a')).x > (await boxOf(page, 'h1 .glyph')).x)
   await page.goto(jarvis.url + (await page.getAttribute('h1 a', 'href')))
   assert.ok((await boxOf(page, 'h1')).x > (await boxOf(page, '.subject .glyph')).x)

@@ -1,28 +1,18 @@
 /** Scripts of single pages: filter chips, the cursor of graphs, the copy button, the way to a card. */
 import { join } from 'node:path'
-import type { Browser } from 'playwright-core'
 import * as assert from 'uvu/assert'
 import { paths } from '../../lib/base/urls.ts'
 import { openTestDb } from '../support/database.ts'
 import { seedApprovals } from '../support/many-approvals.ts'
-import { type ServedJarvis, serveTestJarvis } from '../support/served-jarvis.ts'
-import { browserSuite, isLive, openChromium, sitDown } from './browser.ts'
+import { isLive, NEXT_POLL, openTab, send, showsWithin, sitDown } from './browser.ts'
+import { pagesSuite } from './pages-suite.ts'
 
 const PHONE = { width: 360, height: 800 }
 
-const pages = browserSuite<{ browser: Browser; jarvis: ServedJarvis }>('scripts of single pages')
+const pages = pagesSuite('scripts of single pages')
 
-pages.before(async (t) => {
-  t.browser = await openChromium()
-  t.jarvis = await serveTestJarvis()
-})
-pages.after.each(async ({ browser }) => {
-  for (const context of browser.contexts()) await context.close()
-})
-pages.after(async (t) => {
-  await t.browser.close()
-  await t.jarvis.close()
-})
+// Backups and addresses are read after the first poll.
+pages.before(({ jarvis }) => jarvis.clock.pass(NEXT_POLL))
 
 pages('on a phone each chip shows as many guests as the server counted', async (t) => {
   const { page, said } = await sitDown(t.browser, t.jarvis, paths.guests(), { viewport: PHONE })
@@ -110,8 +100,8 @@ pages('a row keeps its checkbox through its own action', async (t) => {
   const { page, said } = await sitDown(t.browser, t.jarvis, paths.guests())
   await isLive(page)
   await page.check('#guest-100 .pick input')
-  await page.click('#guest-100 button[aria-label^="Start"]')
-  await page.waitForSelector('#guest-100[data-is=running] :checked')
+  await send(page, '#guest-100 button[aria-label^="Start"]')
+  await showsWithin(t.jarvis, NEXT_POLL, page, page.locator('#guest-100[data-is=running] :checked'))
   assert.equal(said, [])
 })
 
@@ -122,7 +112,7 @@ pages('a page comes before its slow readings, which follow even without JavaScri
     [paths.storage('pve/local'), '#content[data-state=fresh]'],
   ] as const
   for (const javaScriptEnabled of [true, false]) {
-    const { page, said } = await sitDown(t.browser, t.jarvis, paths.more(), { javaScriptEnabled })
+    const { page, said } = await openTab(t.browser, t.jarvis, { javaScriptEnabled })
     for (const [path, reading] of slow) {
       const first = await page.goto(t.jarvis.url + path, { waitUntil: 'commit' })
       if (javaScriptEnabled) assert.match(await first!.text(), 'Asking Proxmox')
@@ -138,6 +128,7 @@ pages('the address of a guest follows into the head of its page', async (t) => {
   const { net } = t.jarvis.lab.world.guests.find(({ vmid }) => vmid === 302)!
   // The head leaves out the loopback addresses of the lab, unless they are written like this.
   net.ip = `::ffff:${net.ip}`
+  await t.jarvis.clock.pass(NEXT_POLL)
   const { page } = await sitDown(t.browser, t.jarvis, paths.guest(302))
   await page.waitForSelector('main:not(:has-text("Asking Proxmox"))')
   assert.match(await page.innerText('.subject'), net.ip)
@@ -145,7 +136,7 @@ pages('the address of a guest follows into the head of its page', async (t) => {
 
 pages('among many approvals on the HUD, no button lies over another card', async (t) => {
   const db = await openTestDb(join(t.jarvis.data, 'jarvis.db'))
-  seedApprovals(db, 21)
+  seedApprovals(db, 21, t.jarvis.clock)
   db.close()
   const { page } = await sitDown(t.browser, t.jarvis)
   for (const width of [360, 768, 1920]) {

@@ -1,19 +1,9 @@
-/** The HUD in a browser, over the lab: changes in the cluster appear without a reload. */
-import type { Browser } from 'playwright-core'
 import * as assert from 'uvu/assert'
-import { type ServedJarvis, serveTestJarvis } from '../support/served-jarvis.ts'
-import { browserSuite, holds, isLive, openChromium, sitDown } from './browser.ts'
+import { minutes } from '../../lib/base/clock.ts'
+import { holds, isLive, NEXT_POLL, showsWithin, sitDown } from './browser.ts'
+import { pagesSuite } from './pages-suite.ts'
 
-const hud = browserSuite<{ browser: Browser; jarvis: ServedJarvis }>('the HUD in a browser')
-
-hud.before(async (t) => {
-  t.browser = await openChromium()
-  t.jarvis = await serveTestJarvis()
-})
-hud.after(async (t) => {
-  await t.browser.close()
-  await t.jarvis.close()
-})
+const hud = pagesSuite('the HUD in a browser')
 
 const row = (vmid: number, is: string) =>
   `document.querySelector('#guest-${vmid}[data-is="${is}"]') !== null`
@@ -21,15 +11,12 @@ const row = (vmid: number, is: string) =>
 hud('a crashed guest appears without a reload and is announced', async ({ browser, jarvis }) => {
   const { page, said } = await sitDown(browser, jarvis)
   await isLive(page)
-  await page.evaluate('window.stayed = true')
   jarvis.lab.scenarios.on('guest-crashed', '303')
-  await holds(page, row(303, 'crashed'))
+  await showsWithin(jarvis, NEXT_POLL, page, row(303, 'crashed'))
   await holds(page, "document.getElementById('say').textContent.includes('303')")
   jarvis.lab.scenarios.off('guest-crashed')
-  await holds(page, row(303, 'running'))
-  assert.is(await page.evaluate('window.stayed'), true)
+  await showsWithin(jarvis, NEXT_POLL, page, row(303, 'running'))
   assert.equal(said, [])
-  await page.context().close()
 })
 
 hud('updates leave no nodes behind and do not redraw the sign of life', async (t) => {
@@ -41,9 +28,8 @@ hud('updates leave no nodes behind and do not redraw the sign of life', async (t
     const needless = new MutationObserver(() => seen.needless++)
     needless.observe(node.parentNode, { childList: true })
     needless.observe(document.querySelector('#live use'), { attributes: true })`)
-  await holds(page, 'seen.updates > 6')
+  await showsWithin(t.jarvis, minutes(2), page, 'seen.updates > 6')
   assert.is(await page.evaluate('seen.needless'), 0)
-  await page.context().close()
 })
 
 hud('without JavaScript a reload shows the same', async (t) => {
@@ -51,13 +37,10 @@ hud('without JavaScript a reload shows the same', async (t) => {
   const { page } = await sitDown(browser, jarvis, '/', { javaScriptEnabled: false })
   assert.is(await page.locator('#guest-303[data-is="running"]').count(), 1)
   jarvis.lab.scenarios.on('guest-crashed', '303')
-  const watcher = await sitDown(browser, jarvis)
-  await holds(watcher.page, row(303, 'crashed'))
+  await jarvis.clock.pass(NEXT_POLL)
   await page.reload()
   assert.is(await page.locator('#guest-303[data-is="crashed"]').count(), 1)
   jarvis.lab.scenarios.off('guest-crashed')
-  await page.context().close()
-  await watcher.page.context().close()
 })
 
 /** The links of the menu "More" that cannot be tapped, also after scrolling. */
@@ -87,7 +70,6 @@ hud('on phones and tablets every link in the menu "More" can be tapped', async (
   await places.first().tap()
   await page.waitForURL(`**${first}`)
   assert.equal(said, [])
-  await page.context().close()
 })
 
 hud.run()

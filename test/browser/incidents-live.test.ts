@@ -2,20 +2,32 @@
 import type { Browser, Page } from 'playwright-core'
 import * as assert from 'uvu/assert'
 import { paths } from '../../lib/base/urls.ts'
-import { type ServedJarvis, serveTestJarvis } from '../support/served-jarvis.ts'
-import { browserSuite, holds, isLive, openChromium, sitDown } from './browser.ts'
+import { type SteeredJarvis, serveSteeredJarvis } from '../support/served-jarvis.ts'
+import {
+  AT_ONCE,
+  browserSuite,
+  closeTabs,
+  holds,
+  isLive,
+  NEXT_POLL,
+  openChromium,
+  showsWithin,
+  sitDown,
+} from './browser.ts'
 import { post } from './demo.ts'
 
-const pages = browserSuite<{ browser: Browser; jarvis: ServedJarvis }>('incidents without a reload')
+const pages = browserSuite<{ browser: Browser; jarvis: SteeredJarvis }>(
+  'incidents without a reload',
+)
 
 pages.before(async (t) => {
   t.browser = await openChromium()
 })
 pages.before.each(async (t) => {
-  t.jarvis = await serveTestJarvis()
+  t.jarvis = await serveSteeredJarvis()
 })
 pages.after.each(async ({ browser, jarvis }) => {
-  for (const context of browser.contexts()) await context.close()
+  await closeTabs(browser)
   await jarvis.close()
 })
 pages.after(({ browser }) => browser.close())
@@ -28,25 +40,30 @@ const pathOfCrash = async (page: Page) =>
 pages('an incident appears with its buttons, changes and is resolved', async (t) => {
   const { page, said } = await sitDown(t.browser, t.jarvis, paths.incidents())
   await isLive(page)
-  await page.evaluate('window.stayed = true')
   t.jarvis.lab.scenarios.on('guest-crashed', '303')
-  await crashIn(page, 'open').getByRole('button', { name: 'Start' }).waitFor()
+  await showsWithin(
+    t.jarvis,
+    NEXT_POLL,
+    page,
+    crashIn(page, 'open').getByRole('button', { name: 'Start' }),
+  )
   const path = await pathOfCrash(page)
   await post(page, `${path}/note`, { text: 'Looking into it.' })
-  await crashIn(page, 'open').getByText('Looking into it.').waitFor()
+  await showsWithin(t.jarvis, AT_ONCE, page, crashIn(page, 'open').getByText('Looking into it.'))
   await post(page, `${path}/off`)
-  await crashIn(page, 'over').waitFor()
+  await showsWithin(t.jarvis, AT_ONCE, page, crashIn(page, 'over'))
   assert.is(await crashIn(page, 'open').count(), 0)
-  assert.is(await page.evaluate('window.stayed'), true)
   assert.equal(said, [])
 })
 
 pages('the page of an incident keeps what is typed and the cursor of its graph', async (t) => {
   const { page, said } = await sitDown(t.browser, t.jarvis, paths.incidents())
   t.jarvis.lab.scenarios.on('guest-crashed', '303')
+  await t.jarvis.clock.pass(NEXT_POLL)
   await page.goto(t.jarvis.url + (await pathOfCrash(page)))
   await page.fill('#kept-note', 'Half a sent')
   t.jarvis.lab.scenarios.off('guest-crashed')
+  await t.jarvis.clock.pass(NEXT_POLL)
   await page.getByRole('heading', { name: 'Recovered, monitoring' }).waitFor()
   assert.is(await page.inputValue('#kept-note'), 'Half a sent')
   assert.is(await page.evaluate('document.activeElement.id'), 'kept-note')
@@ -61,6 +78,7 @@ pages('a change between the page and its stream is not missed', async (t) => {
   await late.route('**/live?*', (route) => route.abort())
   await late.goto(t.jarvis.url + paths.incidents({ site: 'default' }))
   t.jarvis.lab.scenarios.on('guest-crashed', '303')
+  await t.jarvis.clock.pass(NEXT_POLL)
   await crashIn(page, 'open').waitFor()
   const refetch = late.waitForRequest('**/incidents?site=default')
   await late.unrouteAll()
@@ -71,6 +89,7 @@ pages('a change between the page and its stream is not missed', async (t) => {
 pages('an update waits while the pointer is on a button of the list', async (t) => {
   const { page } = await sitDown(t.browser, t.jarvis, paths.incidents())
   t.jarvis.lab.scenarios.on('guest-crashed', '303')
+  await t.jarvis.clock.pass(NEXT_POLL)
   await crashIn(page, 'open').getByRole('button', { name: 'Start' }).hover()
   await post(page, `${await pathOfCrash(page)}/note`, { text: 'Looking into it.' })
   await holds(page, `document.querySelector('.problems [data-waiting]')`)
@@ -88,6 +107,7 @@ pages('an error in place of an update does not replace the page', async (t) => {
     })
   }`)
   t.jarvis.lab.scenarios.on('guest-crashed', '303')
+  await t.jarvis.clock.pass(NEXT_POLL)
   await holds(page, 'window.failed')
   assert.is(await page.locator('#open').count(), 1)
 })

@@ -7,7 +7,7 @@ import * as assert from 'uvu/assert'
 import { panels, paths } from '../../lib/base/urls.ts'
 import { LODGERS, payloads, plant, seenIn } from '../support/injections.ts'
 import { type ServedJarvis, serveTestJarvis } from '../support/served-jarvis.ts'
-import { browserSuite, isLive, openChromium, pause, sitDown } from './browser.ts'
+import { browserSuite, isDrawn, isLive, openChromium, openTab } from './browser.ts'
 
 const injections = browserSuite<{ browser: Browser; jarvis: ServedJarvis }>(
   'hostile text in a browser',
@@ -66,7 +66,7 @@ const FOREIGN = `document.querySelectorAll('iframe, object, embed, base, [onload
 
 /** One window for all pages. Records dialogs, console messages and unexpected requests. */
 const open = async ({ browser, jarvis }: { browser: Browser; jarvis: ServedJarvis }) => {
-  const { page, said } = await sitDown(browser, jarvis, paths.login())
+  const { page, said } = await openTab(browser, jarvis)
   const wrong: string[] = []
   page.on('dialog', (d) => {
     wrong.push(`a dialog says ${d.message()}`)
@@ -78,8 +78,9 @@ const open = async ({ browser, jarvis }: { browser: Browser; jarvis: ServedJarvi
   })
   return async (path: string) => {
     await page.goto(jarvis.url + path)
-    if (path === '/') await isLive(page)
-    await pause(150)
+    if (path !== paths.wall()) await isLive(page)
+    await page.waitForSelector('text=Asking Proxmox…', { state: 'detached' })
+    await isDrawn(page)
     const at = new URL(page.url()).pathname
     const foreign = await page.evaluate<number>(FOREIGN)
     return {

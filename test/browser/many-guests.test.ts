@@ -1,32 +1,28 @@
 /** The HUD and the list of guests under hard conditions: 800 guests, hostile names, no fonts, 320 pixels, no mouse. */
 
-import type { Browser, Page } from 'playwright-core'
+import type { Page } from 'playwright-core'
 import * as assert from 'uvu/assert'
 import { isRunning } from '../../lab/world/types.ts'
 import { paths } from '../../lib/base/urls.ts'
-import { type ServedJarvis, serveTestJarvis } from '../support/served-jarvis.ts'
+import { createInspector, LAPTOP, PHONE } from '../looks/inspect.ts'
+import { go } from '../looks/scene.ts'
+import type { SteeredJarvis } from '../support/served-jarvis.ts'
 import { HOSTILE } from '../support/snapshots.ts'
-import { browserSuite, holds, isLive, openChromium, sitDown } from './browser.ts'
+import { isLive, NEXT_POLL, openTab, showsWithin, sitDown } from './browser.ts'
+import { pagesSuite } from './pages-suite.ts'
 
-const many = browserSuite<{ browser: Browser; jarvis: ServedJarvis }>(
-  'HUD with many guests and hostile names',
-)
+const many = pagesSuite('HUD with many guests and hostile names', { nodes: 16, guests: 800 })
 
 many.before(async (t) => {
-  t.browser = await openChromium()
-  t.jarvis = await serveTestJarvis({ nodes: 16, guests: 800 })
   // Proxmox refuses such a name, but a broken or false server may still send it.
   HOSTILE.forEach((name, i) => {
     const guest = t.jarvis.lab.world.guests[i]
     if (guest) guest.name = name
   })
-})
-many.after(async (t) => {
-  await t.browser.close()
-  await t.jarvis.close()
+  await t.jarvis.clock.pass(NEXT_POLL)
 })
 
-const firstOf = ({ lab }: ServedJarvis) => lab.world.guests[0]!
+const firstOf = ({ lab }: SteeredJarvis) => lab.world.guests[0]!
 
 many('800 guests are updated live, and no name becomes markup', async ({ browser, jarvis }) => {
   const { page, said } = await sitDown(browser, jarvis, `${paths.guests()}?sort=id`)
@@ -35,22 +31,20 @@ many('800 guests are updated live, and no name becomes markup', async ({ browser
   const { vmid } = firstOf(jarvis)
   const was = await page.getAttribute(`#guest-${vmid}`, 'data-is')
   jarvis.lab.world.become(firstOf(jarvis), was === 'running' ? 'stopped' : 'running')
-  await holds(page, `document.getElementById('guest-${vmid}').dataset.is !== '${was}'`)
+  await showsWithin(
+    jarvis,
+    NEXT_POLL,
+    page,
+    `document.getElementById('guest-${vmid}').dataset.is !== '${was}'`,
+  )
   assert.is(await page.locator('#main script, #main img, #main iframe').count(), 0)
   assert.equal(said, [])
-  await page.context().close()
 })
 
 many('/incidents lists thirty minor problems and counts the rest', async ({ browser, jarvis }) => {
   const { page } = await sitDown(browser, jarvis, paths.incidents())
-  for (
-    let tries = 0;
-    tries < 50 && (await page.getByText('See all as text').count()) === 0;
-    tries++
-  )
-    await page.reload()
+  await page.getByText('See all as text').waitFor()
   assert.is(await page.locator('.problems > [data-severity=info]').count(), 30)
-  await page.context().close()
 })
 
 many('a search stays in effect while the stream redraws rows', async ({ browser, jarvis }) => {
@@ -59,14 +53,19 @@ many('a search stays in effect while the stream redraws rows', async ({ browser,
   const guest = jarvis.lab.world.guests[700]!
   await page.fill('.find input[name=q]', String(guest.vmid))
   const was = await page.getAttribute(`#guest-${guest.vmid}`, 'data-is')
+  await isLive(page)
   const next = was === 'running' ? 'stopped' : 'running'
   jarvis.lab.world.become(guest, next)
-  await holds(page, `document.querySelector('#guest-${guest.vmid}[data-is="${next}"]')`)
+  await showsWithin(
+    jarvis,
+    NEXT_POLL,
+    page,
+    `document.querySelector('#guest-${guest.vmid}[data-is="${next}"]')`,
+  )
   const visible = page.locator('#panel-guests tbody tr[id]:not([hidden])')
   assert.equal(await visible.evaluateAll((rows) => rows.map((row) => row.id)), [
     `guest-${guest.vmid}`,
   ])
-  await page.context().close()
 })
 
 many(
@@ -85,7 +84,8 @@ many(
     }
     const stopped = await checkLastRunning()
     jarvis.lab.world.become(stopped, 'stopped')
-    await page.waitForSelector(`#guest-${stopped.vmid}:not([data-is=running]) :checked`)
+    const box = page.locator(`#guest-${stopped.vmid}:not([data-is=running]) :checked`)
+    await showsWithin(jarvis, NEXT_POLL, page, box)
     await page.click('[rel=next]')
     await page.waitForSelector('text=51 to 100 of 800')
     const running = await checkLastRunning()
@@ -98,7 +98,6 @@ many(
     await page.click('#review button')
     assert.is(await page.innerText('#results li a'), `${running.vmid} ${running.name}`)
     assert.equal(said, [])
-    await page.context().close()
   },
 )
 
@@ -114,16 +113,14 @@ many('the overview of 800 guests is one screen', async ({ browser, jarvis }) => 
     assert.ok(high <= height, `${high} points on ${width} × ${height}`)
   }
   assert.equal(said, [])
-  await page.context().close()
 })
 
 many('a page without its fonts works', async ({ browser, jarvis }) => {
-  const { page } = await sitDown(browser, jarvis, '/settings')
+  const { page } = await openTab(browser, jarvis, { isApart: true })
   await page.route('**/*.woff2', (route) => route.abort())
   await page.goto(jarvis.url)
   await isLive(page)
   assert.ok(await page.isVisible('#panel-guests'))
-  await page.context().close()
 })
 
 /** 1280 pixels at 400 %, as WCAG 1.4.10 requires. */
@@ -132,7 +129,6 @@ many('at 400 % zoom nothing needs horizontal scrolling', async ({ browser, jarvi
   await isLive(page)
   const width = await page.evaluate<number>('document.documentElement.scrollWidth')
   assert.ok(width <= 320, `${width} points`)
-  await page.context().close()
 })
 
 const here = (page: Page) =>
@@ -155,7 +151,25 @@ many('the keyboard alone reaches the content, a row and its menu, and leaves the
     await page.evaluate<string>('getComputedStyle(document.activeElement).outlineStyle'),
     'none',
   )
-  await page.context().close()
 })
+
+many(
+  'with the longest names and 40 tags, they fit a phone and a laptop',
+  async ({ browser, jarvis }) => {
+    const name = 'warehouse'.repeat(7)
+    const tags = Array.from({ length: 40 }, (_, i) => `department${i}`)
+    for (const guest of jarvis.lab.world.guests.slice(0, 5)) Object.assign(guest, { name, tags })
+    await jarvis.clock.pass(NEXT_POLL)
+    const { page, said } = await openTab(browser, jarvis)
+    assert.match(await (await page.request.get(`${jarvis.url}/f/guests.json`)).text(), name)
+    const { layoutFaults } = await createInspector(page)
+    for (const path of ['/', '/nodes']) {
+      await go(page, jarvis.url + path)
+      for (const size of [LAPTOP, PHONE])
+        assert.equal(await layoutFaults(size), [], `${path} ${size.width}`)
+    }
+    assert.equal(said, [])
+  },
+)
 
 many.run()

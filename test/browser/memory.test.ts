@@ -1,19 +1,11 @@
 /** The memory in a real browser, without JavaScript. */
-import type { Browser, Page } from 'playwright-core'
+import type { Page } from 'playwright-core'
 import * as assert from 'uvu/assert'
 import { paths } from '../../lib/base/urls.ts'
-import { type ServedJarvis, serveTestJarvis } from '../support/served-jarvis.ts'
-import { browserSuite, openChromium, sitDown } from './browser.ts'
+import { sitDown } from './browser.ts'
+import { pagesSuite } from './pages-suite.ts'
 
-const memory = browserSuite<{ browser: Browser; jarvis: ServedJarvis }>('memory in a browser')
-memory.before(async (t) => {
-  t.browser = await openChromium()
-  t.jarvis = await serveTestJarvis()
-})
-memory.after(async (t) => {
-  await t.browser.close()
-  await t.jarvis.close()
-})
+const memory = pagesSuite('memory in a browser')
 
 const tell = async (
   page: Page,
@@ -56,7 +48,6 @@ memory(
     assert.is(await page.locator('#memory-fact').count(), 0)
     await page.click('text="Restore"')
     assert.match(await page.locator('#memory-fact').innerText(), 'felled in autumn')
-    await page.context().close()
   },
 )
 

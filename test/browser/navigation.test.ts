@@ -3,8 +3,8 @@ import type { Page } from 'playwright-core'
 import * as assert from 'uvu/assert'
 import { paths } from '../../lib/base/urls.ts'
 import { violations } from './accessibility.ts'
-import { holds, isLive, sitDown } from './browser.ts'
-import { pagesSuite } from './page-check.ts'
+import { AT_ONCE, holds, isLive, openTab, showsWithin, sitDown } from './browser.ts'
+import { pagesSuite } from './pages-suite.ts'
 
 const navigation = pagesSuite('navigation')
 
@@ -39,7 +39,6 @@ navigation('Ctrl+K opens a guest with one Enter, and runs an action only with tw
   await page.waitForURL('**/guests/100')
   assert.equal(posts, [t.jarvis.url + paths.guestAction(100, 'start')])
   assert.equal(said, [])
-  await page.context().close()
 })
 
 navigation('tour and search work without JavaScript', async ({ browser, jarvis }) => {
@@ -57,7 +56,6 @@ navigation('tour and search work without JavaScript', async ({ browser, jarvis }
   await page.fill('[name="q"]', 'stop 303')
   await page.keyboard.press('Enter')
   assert.is(await page.getAttribute('.results form', 'action'), paths.guestAction(303, 'stop'))
-  await page.context().close()
 })
 
 navigation('a phone folds unused filters, and / leads into the message field', async (t) => {
@@ -69,7 +67,6 @@ navigation('a phone folds unused filters, and / leads into the message field', a
   assert.ok(await page.isVisible('#filter-type'))
   await page.keyboard.press('/')
   await page.waitForSelector('#ask-text:focus')
-  await page.context().close()
 })
 
 navigation('in landscape the menu is beside the page', async ({ browser, jarvis }) => {
@@ -82,11 +79,10 @@ navigation('in landscape the menu is beside the page', async ({ browser, jarvis 
   assert.is(await page.evaluate('document.documentElement.scrollWidth'), viewport.width)
   await page.tap('.tiles a[href="/help"]')
   await page.waitForURL('**/help')
-  await page.context().close()
 })
 
 navigation('the installed app shows a badge, and since when Jarvis is away', async (t) => {
-  const { page } = await sitDown(t.browser, t.jarvis, paths.health())
+  const { page } = await openTab(t.browser, t.jarvis, { isApart: true })
   // Headless Chromium installs no apps and has no icon for a badge.
   await page.addInitScript(
     'navigator.standalone = true; navigator.setAppBadge = (n) => { window.badge = n }',
@@ -97,7 +93,7 @@ navigation('the installed app shows a badge, and since when Jarvis is away', asy
   await holds(page, 'navigator.serviceWorker.controller && window.badge === 0')
   const headers = { origin: t.jarvis.url, accept: 'application/json' }
   await page.request.post(t.jarvis.url + paths.nodeAction('agent', 'reboot'), { headers, form: {} })
-  await holds(page, 'window.badge === 1')
+  await showsWithin(t.jarvis, AT_ONCE, page, 'window.badge === 1')
   const manifest = await page.request.get(t.jarvis.url + paths.asset('app.webmanifest'))
   for (const { src, sizes } of (await manifest.json()).icons) {
     const png = await (await page.request.get(t.jarvis.url + src)).body()
@@ -112,7 +108,6 @@ navigation('the installed app shows a badge, and since when Jarvis is away', asy
   await t.jarvis.restart()
   await page.evaluate(`dispatchEvent(new Event('online'))`)
   await page.waitForSelector('h1:text("Help")')
-  await page.context().close()
 })
 
 navigation.run()

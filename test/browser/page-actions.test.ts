@@ -1,9 +1,10 @@
 /** What a person does on the pages, without JavaScript and with the keyboard alone. */
 import * as assert from 'uvu/assert'
-import { holds, sitDown } from './browser.ts'
-import { pagesSuite } from './page-check.ts'
+import { seconds } from '../../lib/base/clock.ts'
+import { holds, NEXT_POLL, send, sitDown } from './browser.ts'
+import { pagesSuite } from './pages-suite.ts'
 
-const pages = pagesSuite('actions on pages in a browser')
+const pages = pagesSuite('actions on pages in a browser', { pace: 1 })
 
 pages('without JavaScript time spans, filters and tabs are links and forms', async (t) => {
   const { page } = await sitDown(t.browser, t.jarvis, '/guests/303', { javaScriptEnabled: false })
@@ -21,19 +22,14 @@ pages('without JavaScript time spans, filters and tabs are links and forms', asy
   await page.check('#mode-calm')
   await page.locator('form', { hasText: 'Density' }).locator('button').click()
   assert.is(await page.locator('html').getAttribute('data-mode'), 'calm')
-  await page.context().close()
 })
 
 pages('the look chosen in the bar is kept for the next page', async ({ browser, jarvis }) => {
   const { page } = await sitDown(browser, jarvis, '/settings')
-  await Promise.all([
-    page.waitForResponse((r) => r.request().method() === 'POST'),
-    page.click('.modes button[value=calm]'),
-  ])
+  await send(page, '.modes button[value=calm]')
   await page.goto(`${jarvis.url}/tasks`)
   assert.is(await page.getAttribute('html', 'data-mode'), 'calm')
   assert.is(await page.getAttribute('.modes button[value=calm]', 'aria-pressed'), 'true')
-  await page.context().close()
 })
 
 pages('a guest is started from its page with the keyboard alone', async ({ browser, jarvis }) => {
@@ -41,11 +37,11 @@ pages('a guest is started from its page with the keyboard alone', async ({ brows
   const start = page.locator('form[action="/guests/100/start"] button')
   await start.focus()
   await Promise.all([page.waitForEvent('load'), page.keyboard.press('Enter')])
+  await jarvis.clock.pass(NEXT_POLL)
   await holds(page, "document.querySelector('.subject .g-well')")
   assert.is(await page.locator('.subject .g-well').count(), 1)
   assert.is(await page.locator('#action-start[disabled]').count(), 1)
   assert.equal(said, [])
-  await page.context().close()
 })
 
 pages('the page follows an action that takes long', async ({ browser, jarvis }) => {
@@ -58,11 +54,12 @@ pages('the page follows an action that takes long', async ({ browser, jarvis }) 
   assert.match(await page.locator('.under-way').innerText(), 'being shut down by')
   assert.match(await page.locator('#action-reboot-why').innerText(), 'being shut down by')
   await page.evaluate('window.stayed = true')
+  // Proxmox gives up after a minute.
+  await jarvis.clock.pass(seconds(70))
   await holds(page, "!document.querySelector('.under-way')")
   assert.is(await page.evaluate('window.stayed'), true)
   assert.ok((await page.locator('.actions form button').count()) > 0, 'something may be done again')
   jarvis.lab.world.guest(303)!.ignoresShutdown = false
-  await page.context().close()
 })
 
 pages('single-key shortcuts open pages, except while typing or when switched off', async (t) => {
@@ -82,7 +79,6 @@ pages('single-key shortcuts open pages, except while typing or when switched off
   await page.context().addCookies([{ name: 'keys', value: 'off', url: t.jarvis.url }])
   await page.keyboard.press('?')
   assert.is(await help.isVisible(), false)
-  await page.context().close()
 })
 
 pages.run()

@@ -1,3 +1,3 @@
 import { screenSuite } from './screen-tests.ts'
 
-screenSuite('demo').run()
+screenSuite('cluster').run()

@@ -1,17 +1,21 @@
 import type { Browser } from 'playwright-core'
 import type { Test } from 'uvu'
-import { type ServedJarvis, serveTestJarvis } from '../support/served-jarvis.ts'
-import { browserSuite, openChromium } from './browser.ts'
+import { type SteeredJarvis, serveSteeredJarvis } from '../support/served-jarvis.ts'
+import { browserSuite, closeTabs, openChromium } from './browser.ts'
 
-type Context = { browser: Browser; jarvis: ServedJarvis }
+type Context = { browser: Browser; jarvis: SteeredJarvis }
 
-/** One browser and one server for all tests of a file. */
-export const pagesSuite = (name: string): Test<Context> => {
+/** One browser and one server for all tests of a file. The tabs of a test are closed after it. */
+export const pagesSuite = (
+  name: string,
+  options?: Parameters<typeof serveSteeredJarvis>[0],
+): Test<Context> => {
   const pages = browserSuite<Context>(name)
   pages.before(async (t) => {
     t.browser = await openChromium()
-    t.jarvis = await serveTestJarvis({ mode: 'lab' })
+    t.jarvis = await serveSteeredJarvis(options)
   })
+  pages.after.each(({ browser }) => closeTabs(browser))
   pages.after(async (t) => {
     await t.browser.close()
     await t.jarvis.close()

@@ -1,3 +1,3 @@
 import { screenSuite } from './screen-tests.ts'
 
-screenSuite('connected', 'fresh').run()
+screenSuite('settings', 'setup').run()

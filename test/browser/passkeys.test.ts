@@ -3,15 +3,15 @@ import type { Browser, CDPSession, Page } from 'playwright-core'
 import * as assert from 'uvu/assert'
 import { paths } from '../../lib/base/urls.ts'
 import { alice } from '../support/cast.ts'
-import { type ServedJarvis, serveTestJarvis } from '../support/served-jarvis.ts'
+import { type SteeredJarvis, serveSteeredJarvis } from '../support/served-jarvis.ts'
 import { browserSuite, openChromium, openPage } from './browser.ts'
 
-type Context = { browser: Browser; jarvis: ServedJarvis }
+type Context = { browser: Browser; jarvis: SteeredJarvis }
 const passkeys = browserSuite<Context>('passkeys')
 
 passkeys.before(async (t) => {
   t.browser = await openChromium()
-  t.jarvis = await serveTestJarvis()
+  t.jarvis = await serveSteeredJarvis()
 })
 passkeys.after(async (t) => {
   await t.browser.close()
@@ -19,7 +19,7 @@ passkeys.after(async (t) => {
 })
 
 /** Browsers allow passkeys at localhost without https, but at no IP address. */
-const localhost = ({ url }: ServedJarvis) => url.replace('127.0.0.1', 'localhost')
+const localhost = ({ url }: SteeredJarvis) => url.replace('127.0.0.1', 'localhost')
 
 type Device = { page: Page; said: string[]; cdp: CDPSession; authenticator: string }
 
@@ -106,7 +106,7 @@ passkeys('a passkey logs in alone, or after the password', async (t) => {
   await typePassword(page)
   await isIn(page)
   assert.equal(said, [])
-  await page.context().close()
+  await page.close()
 })
 
 /** After the password the passkey needs no fingerprint. */

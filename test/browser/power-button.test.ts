@@ -1,33 +1,36 @@
 /** Live updates never disturb what somebody is doing: focus, scroll position, open menus and details. */
-import type { Browser, Page } from 'playwright-core'
+import type { Page } from 'playwright-core'
 import * as assert from 'uvu/assert'
-import { type ServedJarvis, serveTestJarvis } from '../support/served-jarvis.ts'
-import { browserSuite, holds, isLive, openChromium, sitDown } from './browser.ts'
+import { minutes } from '../../lib/base/clock.ts'
+import type { SteeredJarvis } from '../support/served-jarvis.ts'
+import {
+  AT_ONCE,
+  holds,
+  isLive,
+  NEXT_POLL,
+  openTab,
+  send,
+  showsWithin,
+  sitDown,
+} from './browser.ts'
+import { pagesSuite } from './pages-suite.ts'
 
-const updates = browserSuite<{ browser: Browser; jarvis: ServedJarvis }>(
-  'live updates in a browser',
-)
+const updates = pagesSuite('live updates in a browser')
 
-updates.before(async (t) => {
-  t.browser = await openChromium()
-  t.jarvis = await serveTestJarvis()
-})
-updates.after(async (t) => {
-  await t.browser.close()
-  await t.jarvis.close()
-})
+// Jarvis learns what a test has put back.
+updates.after.each(({ jarvis }) => jarvis.clock.pass(NEXT_POLL))
 
-const guestIn = ({ lab }: ServedJarvis, vmid: number) =>
+const guestIn = ({ lab }: SteeredJarvis, vmid: number) =>
   lab.world.guests.find((g) => g.vmid === vmid)!
 
 /** Resolves when the row has been updated at least once since. */
-const updated = async (page: Page, vmid: number) => {
+const updated = async (jarvis: SteeredJarvis, page: Page, vmid: number) => {
   await page.evaluate(`{
     const row = document.getElementById('guest-${vmid}')
     window.changes = 0
     new MutationObserver(() => window.changes++).observe(row, { subtree: true, childList: true, characterData: true, attributes: true })
   }`)
-  await holds(page, 'window.changes > 0')
+  await showsWithin(jarvis, minutes(1), page, 'window.changes > 0')
 }
 
 const focused = (page: Page) =>
@@ -46,12 +49,11 @@ updates('focus, scroll position and open details survive updates', async ({ brow
   await page.focus('#guest-303 summary')
   await page.evaluate('window.scrollTo(0, 240)')
   const before = await page.evaluate('scrollY')
-  await updated(page, 303)
+  await updated(jarvis, page, 303)
   assert.is(await focused(page), 'guest-303 SUMMARY')
   assert.is(await page.evaluate('scrollY'), before)
   assert.ok(await page.evaluate(`document.querySelector('#panel-quorum details').open`))
   assert.equal(said, [])
-  await page.context().close()
 })
 
 updates('a row with an open menu shows that its update waits for the menu', async (t) => {
@@ -59,12 +61,21 @@ updates('a row with an open menu shows that its update waits for the menu', asyn
   const { page } = await sitDown(browser, jarvis)
   await isLive(page)
   await page.click(`${menuOf(303)} summary`)
-  await holds(page, `document.getElementById('guest-303').dataset.waiting === ''`)
+  await showsWithin(
+    jarvis,
+    minutes(1),
+    page,
+    `document.getElementById('guest-303').dataset.waiting === ''`,
+  )
   assert.ok(await page.evaluate(`document.querySelector('${menuOf(303)}').open`))
   await page.click(`${menuOf(303)} summary`)
-  await holds(page, `document.getElementById('guest-303').dataset.waiting === undefined`)
-  await updated(page, 303)
-  await page.context().close()
+  await showsWithin(
+    jarvis,
+    0,
+    page,
+    `document.getElementById('guest-303').dataset.waiting === undefined`,
+  )
+  await updated(jarvis, page, 303)
 })
 
 updates('parts of rows and the count arrive in their places', async ({ browser, jarvis }) => {
@@ -73,14 +84,18 @@ updates('parts of rows and the count arrive in their places', async ({ browser, 
   const parts = `[...document.querySelectorAll('#guest-303 > td.cpu, #node-agent1 .dials > svg.ring, #panel-guests > header > .count')]`
   await page.evaluate(`for (const part of ${parts}) part.replaceChildren()`)
   jarvis.lab.scenarios.on('guest-crashed', '302')
-  await holds(page, `${parts}.filter((part) => /\\d/.test(part.textContent)).length === 3`)
+  await showsWithin(
+    jarvis,
+    minutes(1),
+    page,
+    `${parts}.filter((part) => /\\d/.test(part.textContent)).length === 3`,
+  )
   jarvis.lab.scenarios.off('guest-crashed')
   assert.equal(said, [])
-  await page.context().close()
 })
 
 updates('the clock of the dial runs without the stream', async ({ browser, jarvis }) => {
-  const { page } = await sitDown(browser, jarvis, '/settings')
+  const { page } = await openTab(browser, jarvis, { isApart: true })
   await page.route('**/live?*', (route) => route.abort())
   await page.clock.install()
   await page.goto(jarvis.url)
@@ -91,7 +106,6 @@ updates('the clock of the dial runs without the stream', async ({ browser, jarvi
   assert.match((await page.getAttribute('.day-dial', 'aria-label'))!, time)
   const degrees = Number(time.slice(0, 2)) * 15 + Number(time.slice(3)) / 4
   assert.is(await page.getAttribute('.day-dial .hand', 'transform'), `rotate(${degrees} 120 120)`)
-  await page.context().close()
 })
 
 updates('a change of state appears although the menu is open, and leaves it open', async (t) => {
@@ -100,14 +114,20 @@ updates('a change of state appears although the menu is open, and leaves it open
   await isLive(page)
   await page.click(`${menuOf(303)} summary`)
   jarvis.lab.scenarios.on('guest-crashed', '303')
-  await holds(
+  await showsWithin(
+    jarvis,
+    NEXT_POLL,
     page,
     `document.querySelector('#guest-303:is([data-is="stopped"], [data-is="crashed"])')`,
   )
   assert.ok(await page.evaluate(`document.querySelector('${menuOf(303)}').open`))
   jarvis.lab.scenarios.off('guest-crashed')
-  await holds(page, `document.querySelector('#guest-303[data-is="running"]')`)
-  await page.context().close()
+  await showsWithin(
+    jarvis,
+    NEXT_POLL,
+    page,
+    `document.querySelector('#guest-303[data-is="running"]')`,
+  )
 })
 
 updates('a late answer to an action does not bring back an older row', async (t) => {
@@ -118,6 +138,7 @@ updates('a late answer to an action does not bring back an older row', async (t)
   const body = await page.locator('#guest-303').evaluate((row) => row.outerHTML)
   await page.route('**/303/reboot', async (route) => {
     guest.name = 'newer'
+    await t.jarvis.clock.pass(NEXT_POLL)
     await page.waitForSelector('#guest-303 th :text("newer")')
     await route.fulfill({ body, contentType: 'text/html' })
   })
@@ -128,7 +149,6 @@ updates('a late answer to an action does not bring back an older row', async (t)
   await holds(page, 'window.shown')
   guest.name = name
   assert.is(await page.evaluate('window.shown'), 'newer')
-  await page.context().close()
 })
 
 updates('a guest appears, is renamed, moves and vanishes while its row has focus', async (t) => {
@@ -138,22 +158,31 @@ updates('a guest appears, is renamed, moves and vanishes while its row has focus
   await isLive(page)
   const base = guestIn(jarvis, 303)
   world.guests.push({ ...structuredClone(base), vmid: 304, name: 'newcomer' })
-  await holds(page, `document.getElementById('guest-304')`)
+  await showsWithin(jarvis, NEXT_POLL, page, `document.getElementById('guest-304')`)
   await page.focus('#guest-304 th a')
   guestIn(jarvis, 304).name = 'renamed'
-  await holds(page, `document.querySelector('#guest-304 th a').textContent === 'renamed'`)
+  await showsWithin(
+    jarvis,
+    NEXT_POLL,
+    page,
+    `document.querySelector('#guest-304 th a').textContent === 'renamed'`,
+  )
   assert.is(await focused(page), 'guest-304 A')
   guestIn(jarvis, 304).node = 'pve'
-  await holds(page, `document.querySelector('#guest-304 .node').textContent.includes('pve')`)
+  await showsWithin(
+    jarvis,
+    NEXT_POLL,
+    page,
+    `document.querySelector('#guest-304 .node').textContent.includes('pve')`,
+  )
   assert.is(await focused(page), 'guest-304 A')
   const neighbours = await page
     .locator('#guest-304 + tr, tr:has(+ #guest-304)')
     .evaluateAll((rows) => rows.map((row) => `${row.id} A`))
   world.guests.splice(world.guests.indexOf(guestIn(jarvis, 304)), 1)
-  await holds(page, `!document.getElementById('guest-304')`)
+  await showsWithin(jarvis, NEXT_POLL, page, `!document.getElementById('guest-304')`)
   assert.is(await focused(page), neighbours.at(-1))
   assert.equal(said, [])
-  await page.context().close()
 })
 
 updates('a guest vanishes while its menu is open', async ({ browser, jarvis }) => {
@@ -162,13 +191,12 @@ updates('a guest vanishes while its menu is open', async ({ browser, jarvis }) =
   const base = guestIn(jarvis, 303)
   world.guests.push({ ...structuredClone(base), vmid: 304, name: 'short-lived' })
   await isLive(page)
-  await holds(page, `document.getElementById('guest-304')`)
+  await showsWithin(jarvis, NEXT_POLL, page, `document.getElementById('guest-304')`)
   await page.click(`${menuOf(304)} summary`)
   world.guests.splice(world.guests.indexOf(guestIn(jarvis, 304)), 1)
-  await holds(page, `!document.getElementById('guest-304')`)
+  await showsWithin(jarvis, NEXT_POLL, page, `!document.getElementById('guest-304')`)
   assert.not.match(await focused(page), / BODY$/)
   assert.equal(said, [])
-  await page.context().close()
 })
 
 updates('an action runs without leaving the page, and its row shows the result', async (t) => {
@@ -176,15 +204,24 @@ updates('an action runs without leaving the page, and its row shows the result',
   const { page, said } = await sitDown(browser, jarvis)
   await isLive(page)
   await page.evaluate('window.stayed = true')
-  await page.click('#guest-100 form[action$="/start"] button')
-  await holds(page, `document.querySelector('#guest-100[data-is="running"]')`)
+  await send(page, '#guest-100 form[action$="/start"] button')
+  await showsWithin(
+    jarvis,
+    NEXT_POLL,
+    page,
+    `document.querySelector('#guest-100[data-is="running"]')`,
+  )
   assert.is(await page.evaluate('window.stayed'), true)
   await page.click(`${menuOf(100)} summary`)
-  await page.click(`${menuOf(100)} button:has-text("Shut down")`)
-  await holds(page, `document.querySelector('#guest-100[data-is="stopped"]')`)
+  await send(page, `${menuOf(100)} button:has-text("Shut down")`)
+  await showsWithin(
+    jarvis,
+    NEXT_POLL,
+    page,
+    `document.querySelector('#guest-100[data-is="stopped"]')`,
+  )
   assert.is(await page.evaluate('window.stayed'), true)
   assert.equal(said, [])
-  await page.context().close()
 })
 
 updates('lines of the feed do not move under the pointer', async ({ browser, jarvis }) => {
@@ -195,12 +232,21 @@ updates('lines of the feed do not move under the pointer', async ({ browser, jar
   await page.hover('#panel-events header')
   const before = await first()
   jarvis.lab.scenarios.on('guest-crashed', '302')
-  await holds(page, `document.getElementById('panel-events').dataset.waiting === ''`)
+  await showsWithin(
+    jarvis,
+    NEXT_POLL,
+    page,
+    `document.getElementById('panel-events').dataset.waiting === ''`,
+  )
   assert.is(await first(), before)
   await page.hover('#panel-guests header')
-  await holds(page, `document.querySelector('#panel-events [id^="event-"]').id !== '${before}'`)
+  await showsWithin(
+    jarvis,
+    0,
+    page,
+    `document.querySelector('#panel-events [id^="event-"]').id !== '${before}'`,
+  )
   jarvis.lab.scenarios.off('guest-crashed')
-  await page.context().close()
 })
 
 updates('STOP pressed by somebody else appears on every page', async ({ browser, jarvis }) => {
@@ -208,30 +254,41 @@ updates('STOP pressed by somebody else appears on every page', async ({ browser,
   const other = await sitDown(browser, jarvis, '/settings')
   await isLive(page)
   await isLive(other.page)
-  await other.page.click('.bar form.stop button')
-  await holds(page, `document.querySelector('.bar .stop').textContent.includes('STOPPED')`)
-  await holds(page, `document.getElementById('alarm').textContent.includes('STOP')`)
+  await send(other.page, '.bar form.stop button')
+  await showsWithin(
+    jarvis,
+    AT_ONCE,
+    page,
+    `document.querySelector('.bar .stop').textContent.includes('STOPPED')`,
+  )
+  await showsWithin(
+    jarvis,
+    0,
+    page,
+    `document.getElementById('alarm').textContent.includes('STOP')`,
+  )
   await other.page.locator('.bar .stop', { hasText: 'STOPPED' }).waitFor()
   await isLive(other.page)
-  await page.click('.bar form.stop button')
-  await holds(other.page, `!document.querySelector('.bar .stop').textContent.includes('STOPPED')`)
+  await send(page, '.bar form.stop button')
+  await showsWithin(
+    jarvis,
+    AT_ONCE,
+    other.page,
+    `!document.querySelector('.bar .stop').textContent.includes('STOPPED')`,
+  )
   assert.equal(said, [])
-  await page.context().close()
-  await other.page.context().close()
 })
 
 updates('STOP pressed while a page has no stream appears with it', async ({ browser, jarvis }) => {
-  const { page } = await sitDown(browser, jarvis)
+  const { page } = await openTab(browser, jarvis)
   await page.route('**/live?*', (route) => route.abort())
-  await page.reload()
+  await page.goto(jarvis.url)
   const other = await sitDown(browser, jarvis, '/settings')
   await other.page.click('.bar form.stop button')
   await other.page.locator('.bar .stop.pressed').waitFor()
   await page.unrouteAll()
   await page.click('.bar .stop.pressed button')
   await page.locator('.bar .stop:not(.pressed)').waitFor()
-  await page.context().close()
-  await other.page.context().close()
 })
 
 updates.run()

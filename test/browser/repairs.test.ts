@@ -4,19 +4,28 @@ import type { Browser } from 'playwright-core'
 import * as assert from 'uvu/assert'
 import { scriptedModel } from '../../cli/drills/menders.ts'
 import { type LlmLab, startLlmLab } from '../../lab/llm/server.ts'
+import { seconds } from '../../lib/base/clock.ts'
 import { paths } from '../../lib/base/urls.ts'
 import { saveReport } from '../../lib/runbooks/drill-report.ts'
 import { alice } from '../support/cast.ts'
 import { modelsAt } from '../support/chat.ts'
 import { openMailbox } from '../support/mailbox.ts'
-import { type ServedJarvis, serveTestJarvis } from '../support/served-jarvis.ts'
+import { type SteeredJarvis, serveSteeredJarvis } from '../support/served-jarvis.ts'
 import { stateIn } from '../support/test-jarvis.ts'
 import { until } from '../support/until.ts'
-import { browserSuite, holds, isLive, openChromium, sitDown } from './browser.ts'
+import {
+  browserSuite,
+  closeTabs,
+  isLive,
+  NEXT_POLL,
+  openChromium,
+  showsWithin,
+  sitDown,
+} from './browser.ts'
 
 type Context = {
   browser: Browser
-  jarvis: ServedJarvis
+  jarvis: SteeredJarvis
   mailbox: Awaited<ReturnType<typeof openMailbox>>
   models: LlmLab
 }
@@ -29,10 +38,12 @@ repairs.before(async (t) => {
 })
 repairs.before.each(async (t) => {
   t.mailbox.mails.length = 0
-  t.jarvis = await serveTestJarvis({ repairs: true, llm: modelsAt(t.models) })
+  t.jarvis = await serveSteeredJarvis({ repairs: true, llm: modelsAt(t.models) })
+  // The standing problems of the simulated cluster are open before there is a channel for them.
+  await t.jarvis.clock.pass(NEXT_POLL)
 })
 repairs.after.each(async ({ browser, jarvis }) => {
-  for (const context of browser.contexts()) await context.close()
+  await closeTabs(browser)
   await jarvis.close()
 })
 repairs.after(async ({ browser, models, mailbox }) => {
@@ -70,11 +81,11 @@ for (const level of [4, 3])
     `at level ${level} a crashed guest runs again and a mail says so, without a click`,
     async (t) => {
       const page = await crashAt(level, t)
-      await holds(page, `!${row('running')}`)
-      await holds(page, row('running'))
-      await page
-        .locator('#panel-incidents .timeline', { hasText: /detected.*Start.*done/ })
-        .waitFor()
+      const timeline = page.locator('#panel-incidents .timeline', {
+        hasText: /detected.*Start.*done/,
+      })
+      await showsWithin(t.jarvis, seconds(30), page, timeline)
+      await showsWithin(t.jarvis, seconds(10), page, row('running'))
       const report = () => t.mailbox.mails.find(({ subject }) => subject?.includes('Resolved: 303'))
       await until(() => report() !== undefined)
       assert.match(String(report()?.html), /Repaired by Jarvis. .*running/)
@@ -87,8 +98,13 @@ for (const level of [4, 3])
 
 repairs('at level 2 the start is proposed, and waits', async (t) => {
   const page = await crashAt(2, t)
-  await holds(page, `document.querySelector('[action^="/approvals/1"], [href^="/approvals/1"]')`)
-  await holds(page, row('crashed'))
+  await showsWithin(
+    t.jarvis,
+    seconds(20),
+    page,
+    `document.querySelector('[action^="/approvals/1"], [href^="/approvals/1"]')`,
+  )
+  await showsWithin(t.jarvis, 0, page, row('crashed'))
   const { mails } = t.mailbox
   await until(() => mails.length > 0)
   assert.match(mails[0]!.subject!, /^303 homeassistant .*crashed\. Approval required: Start 303/)

@@ -3,7 +3,7 @@ import type { Browser } from 'playwright-core'
 import * as assert from 'uvu/assert'
 import { modes } from '../../views/components/navigation.ts'
 import { PHONE, sizes, type View } from '../looks/inspect.ts'
-import { type OpenScene, openScene, type Scene } from '../looks/scene.ts'
+import { type OpenScene, openScene } from '../looks/scene.ts'
 import { scenes } from '../looks/screens.ts'
 import { browserSuite, openChromium } from './browser.ts'
 
@@ -12,8 +12,8 @@ const viewsOf = (turn: number): View[] => {
   return [...new Set([size, PHONE])].map((size) => ({ size, mode }))
 }
 
-/** A suite with a test for each screen of the scenes on these servers. */
-export const screenSuite = (...servers: Scene['server'][]) => {
+/** A suite with a test for each screen of these scenes. */
+export const screenSuite = (...names: string[]) => {
   const pages = browserSuite<{ browser: Browser }>('every page')
   let scene: OpenScene | undefined
   pages.before(async (t) => {
@@ -25,7 +25,7 @@ export const screenSuite = (...servers: Scene['server'][]) => {
   })
 
   const all = scenes.flatMap(({ screens }) => screens)
-  for (const { server, screens } of scenes.filter(({ server }) => servers.includes(server)))
+  for (const { server, screens } of scenes.filter(({ name }) => names.includes(name)))
     for (const screen of screens)
       pages(screen.name, async ({ browser }) => {
         if (screen === screens[0]) {

@@ -5,7 +5,7 @@ import { paths } from '../../lib/base/urls.ts'
 import { alice } from '../support/cast.ts'
 import { codeOf, fromBase32 } from '../support/factors.ts'
 import { sitDown } from './browser.ts'
-import { pagesSuite } from './page-check.ts'
+import { pagesSuite } from './pages-suite.ts'
 
 const pages = pagesSuite('second factor')
 
@@ -39,7 +39,7 @@ pages('with the keyboard, from the settings to the next login', async (t) => {
   await press(page, 'Set up an authenticator app')
   await page.waitForSelector('.qr')
   const secret = fromBase32((await page.innerText('.secret')).replace(/\s/g, ''))
-  await type(page, 'Code', codeOf(secret, Date.now()))
+  await type(page, 'Code', codeOf(secret, t.jarvis.clock.now()))
   await page.waitForSelector('.recovery-codes')
   const [code = ''] = await page.$$eval('.recovery-codes code', (all) =>
     all.map((one) => one.textContent ?? ''),
@@ -62,7 +62,6 @@ pages('with the keyboard, from the settings to the next login', async (t) => {
     said.filter((text) => !text.includes('401')),
     [],
   )
-  await page.context().close()
 })
 
 pages.run()

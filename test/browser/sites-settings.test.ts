@@ -12,6 +12,7 @@ import { loadConfig } from '../../lib/config/config.ts'
 import { root, withFolder } from '../cli/driver.ts'
 import { CHEAP } from '../support/auth-site.ts'
 import { alice } from '../support/cast.ts'
+import { until } from '../support/until.ts'
 import { browserSuite, openChromium } from './browser.ts'
 
 const sites = browserSuite<{ browser: Browser; home: Lab; berlin: Lab }>('sites in the settings')
@@ -62,8 +63,7 @@ sites('add and remove', ({ browser, home, berlin }) =>
           () => '',
         )
       await page.goto('about:blank')
-      const end = Date.now() + 60_000
-      while (!isReady(await read())) assert.ok(Date.now() < end, 'the server did not restart')
+      await until(async () => isReady(await read()), 'the server has restarted')
       await open()
     }
     const logIn = async (id: string, { nodes }: Lab, node: number) => {

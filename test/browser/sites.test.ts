@@ -1,13 +1,14 @@
 /** Two clusters with equal names and a standalone host, in one browser. */
 import type { Browser } from 'playwright-core'
 import * as assert from 'uvu/assert'
-import { systemClock as clock } from '../../lib/base/clock.ts'
+import { seconds } from '../../lib/base/clock.ts'
 import { createInspector, LAPTOP, PHONE } from '../looks/inspect.ts'
 import { go } from '../looks/scene.ts'
-import { serveTestJarvis } from '../support/served-jarvis.ts'
+import { serveSteeredJarvis } from '../support/served-jarvis.ts'
+import { steeredClock } from '../support/steered-clock.ts'
 import { stateIn } from '../support/test-jarvis.ts'
 import { openLab } from '../support/test-lab.ts'
-import { browserSuite, isLive, openChromium, sitDown } from './browser.ts'
+import { browserSuite, isLive, openChromium, showsWithin, sitDown } from './browser.ts'
 
 const sites = browserSuite<{ browser: Browser }>('sites in a browser')
 sites.before(async (t) => {
@@ -16,8 +17,9 @@ sites.before(async (t) => {
 sites.after(({ browser }) => browser.close())
 
 sites('one dashboard shows all sites, and a button acts in its own', async ({ browser }) => {
+  const clock = steeredClock()
   const [berlin, shop] = await Promise.all([openLab({ clock }), openLab({ clock, nodes: 1 })])
-  const jarvis = await serveTestJarvis({ sites: { berlin, shop } })
+  const jarvis = await serveSteeredJarvis({ sites: { berlin, shop } }, clock)
   const { page, said } = await sitDown(browser, jarvis)
   try {
     await page.getByText('3 of 3 sites with quorum').waitFor()
@@ -58,7 +60,8 @@ sites('one dashboard shows all sites, and a button acts in its own', async ({ br
     await isLive(page)
     jarvis.lab.scenarios.on('node-down', 'agent1')
     berlin.scenarios.on('node-down', 'agent')
-    await page.locator('#sentence').getByText('berlin:agent', { exact: true }).waitFor()
+    const lost = page.locator('#sentence').getByText('berlin:agent', { exact: true })
+    await showsWithin(jarvis, seconds(30), page, lost)
     assert.not.match(await page.locator('#panel-nodes').innerText(), 'shop:')
 
     await page.goto(`${jarvis.url}/`)
@@ -69,15 +72,14 @@ sites('one dashboard shows all sites, and a button acts in its own', async ({ br
         headers: { accept: 'application/json' },
       })
     ).json()
-    // The fast clock of the simulated cluster may count as clock drift of Jarvis.
-    const urgent = open.filter(({ severity, object }) => severity === 'crit' && object !== 'jarvis')
+    const urgent = open.filter(({ severity }) => severity === 'crit')
     assert.equal(
       urgent.map(({ object }: { object: string }) => object),
       ['cluster/shop'],
     )
     assert.equal(said, [])
   } finally {
-    await page.context().close()
+    await page.close()
     await Promise.all([jarvis.close(), berlin.stop(), shop.stop()])
   }
 })

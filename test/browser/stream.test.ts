@@ -1,24 +1,17 @@
 /** How a page handles an interrupted stream: a restart, silence, a hidden tab. */
-import type { Browser, Page } from 'playwright-core'
+import type { Page } from 'playwright-core'
 import * as assert from 'uvu/assert'
-import { type ServedJarvis, serveTestJarvis } from '../support/served-jarvis.ts'
+import type { SteeredJarvis } from '../support/served-jarvis.ts'
 import { until } from '../support/until.ts'
-import { browserSuite, holds, isLive, openChromium, sitDown, stopClock } from './browser.ts'
+import { holds, isLive, NEXT_POLL, openTab, showsWithin, sitDown, stopClock } from './browser.ts'
+import { pagesSuite } from './pages-suite.ts'
 
-const streams = browserSuite<{ browser: Browser; jarvis: ServedJarvis }>(
-  'the live stream of a page',
-)
+const streams = pagesSuite('the live stream of a page')
 
-streams.before(async (t) => {
-  t.browser = await openChromium()
-  t.jarvis = await serveTestJarvis()
-})
-streams.after(async (t) => {
-  await t.browser.close()
-  await t.jarvis.close()
-})
+// Jarvis learns what a test has put back.
+streams.after.each(({ jarvis }) => jarvis.clock.pass(NEXT_POLL))
 
-const viewers = async ({ url, token }: ServedJarvis): Promise<number> => {
+const viewers = async ({ url, token }: SteeredJarvis): Promise<number> => {
   const answer = await fetch(`${url}/metrics`, { headers: { authorization: `Bearer ${token}` } })
   return Number(/jarvis_live_viewers\{form="html"\} (\d+)/.exec(await answer.text())?.[1])
 }
@@ -34,22 +27,23 @@ streams('a page shows that its server restarts, and reconnects by itself', async
   const { browser, jarvis } = t
   const { page } = await sitDown(browser, jarvis)
   await isLive(page)
-  const away = jarvis.restart(5000)
+  await jarvis.stop()
   await holds(page, `document.getElementById('live').textContent.includes('I have not heard')`)
   assert.match((await life(page)) ?? '', /I have not heard from Jarvis for\s+\d+\u2009s/)
-  await away
+  await jarvis.restart()
   await holds(page, `document.querySelector('#live .word').textContent === 'live'`)
   jarvis.lab.scenarios.on('guest-crashed', '303')
-  await holds(
+  await showsWithin(
+    jarvis,
+    NEXT_POLL,
     page,
     `document.querySelector('#guest-303:is([data-is="stopped"], [data-is="crashed"])')`,
   )
   jarvis.lab.scenarios.off('guest-crashed')
-  await page.context().close()
 })
 
 streams('the first connection is retried until it succeeds', async ({ browser, jarvis }) => {
-  const { page } = await sitDown(browser, jarvis, '/settings')
+  const { page } = await openTab(browser, jarvis)
   let refused = 0
   await page.route('**/live?*', (route) =>
     ++refused < 3 ? route.fulfill({ status: 503, body: 'busy' }) : route.continue(),
@@ -58,7 +52,6 @@ streams('the first connection is retried until it succeeds', async ({ browser, j
   await isLive(page)
   assert.is(refused, 3)
   assert.is(await page.locator('#panel-guests').count(), 1)
-  await page.context().close()
 })
 
 streams('a hidden tab closes its stream and reopens it when it is shown', async (t) => {
@@ -68,6 +61,7 @@ streams('a hidden tab closes its stream and reopens it when it is shown', async 
   await setHidden(page, true)
   await until(async () => (await viewers(jarvis)) === 0)
   jarvis.lab.scenarios.on('guest-crashed', '303')
+  await jarvis.clock.pass(NEXT_POLL)
   await setHidden(page, false)
   await holds(
     page,
@@ -75,12 +69,11 @@ streams('a hidden tab closes its stream and reopens it when it is shown', async 
   )
   jarvis.lab.scenarios.off('guest-crashed')
   assert.equal(said, [])
-  await page.context().close()
 })
 
 streams('a silent stream is reported, closed and opened again', async (t) => {
-  const { page } = await sitDown(t.browser, t.jarvis, '/settings')
-  await stopClock(page, Date.now())
+  const { page } = await openTab(t.browser, t.jarvis, { isApart: true })
+  await stopClock(page, t.jarvis.clock.now())
   await page.goto(t.jarvis.url)
   await page.clock.runFor(1000)
   await isLive(page)
@@ -107,11 +100,10 @@ streams('a silent stream is reported, closed and opened again', async (t) => {
   await page.clock.runFor(9000)
   await until(async () => (await viewers(t.jarvis)) === 1)
   assert.is(asked, 1)
-  await page.context().close()
 })
 
 streams('a page that opens in the background keeps no stream until it is shown', async (t) => {
-  const { page } = await sitDown(t.browser, t.jarvis, '/settings')
+  const { page } = await openTab(t.browser, t.jarvis)
   await page.addInitScript(
     `Object.defineProperty(document, 'hidden', { value: true, configurable: true })`,
   )
@@ -119,7 +111,6 @@ streams('a page that opens in the background keeps no stream until it is shown',
   await until(async () => (await viewers(t.jarvis)) === 0)
   await setHidden(page, false)
   await until(async () => (await viewers(t.jarvis)) === 1)
-  await page.context().close()
 })
 
 streams.run()

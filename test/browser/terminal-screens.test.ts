@@ -1,6 +1,6 @@
 /**
- * The screenshots of the README: demo mode at a fixed moment. They are taken in each run
- * and written to docs/screens when SCREENS=1, so that a run of the tests leaves no trace.
+ * The screenshots of the README: demo mode at a fixed moment. With SCREENS=1 all are taken and written
+ * to docs/screens. A run of the tests takes two and keeps none; pages*.test.ts open the other pages.
  */
 import { mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -12,7 +12,7 @@ import { paths } from '../../lib/base/urls.ts'
 import { modelsAt } from '../support/chat.ts'
 import { playDay, player } from '../support/played-models.ts'
 import { type ServedJarvis, serveTestJarvis } from '../support/served-jarvis.ts'
-import { browserSuite, holds, isLive, openChromium, sitDown } from './browser.ts'
+import { browserSuite, holds, isLive, openChromium, openTab, sitDown } from './browser.ts'
 import { ask, crashGuest, hasCurves, isRepaired, terminalShows, typeOn } from './demo.ts'
 
 const folder = join(import.meta.dirname ?? '.', '..', '..', 'docs', 'screens')
@@ -69,24 +69,28 @@ const useDemo = async (browser: Browser, jarvis: ServedJarvis) => {
     await ask(page, question)
   await page.click('#guest-302 form[action$="/reboot"] button')
   await page.waitForURL(/approvals/)
-  await page.context().close()
+  await page.close()
 }
 
-const inMode = async (page: Page, jarvis: ServedJarvis, mode: string | undefined) => {
-  if (!mode) return
-  await page.context().addCookies([{ name: 'mode', value: mode, url: jarvis.url }])
-  await page.reload()
+const openInMode = async (
+  browser: Browser,
+  jarvis: ServedJarvis,
+  { path, options, mode }: Shot,
+) => {
+  const tab = await openTab(browser, jarvis, options)
+  if (mode) await tab.page.context().addCookies([{ name: 'mode', value: mode, url: jarvis.url }])
+  await tab.page.goto(jarvis.url + path)
+  return tab
 }
 
-for (const [name, { path, options, mode, live }] of Object.entries(shots))
+for (const [name, shot] of Object.entries(shots).slice(0, isKept ? undefined : 1))
   screens(`${name} is taken, and the console stays empty`, async ({ browser, jarvis }) => {
-    const { page, said } = await sitDown(browser, jarvis, path, options)
-    await inMode(page, jarvis, mode)
-    if (live) await isLive(page)
-    if (path === paths.hud() && options === desk) await terminalShows(page, 'adguard')
+    const { page, said } = await openInMode(browser, jarvis, shot)
+    if (shot.live) await isLive(page)
+    if (shot.path === paths.hud() && shot.options === desk) await terminalShows(page, 'adguard')
     await taken(name, page)
     assert.equal(said, [])
-    await page.context().close()
+    await page.close()
   })
 
 const taken = async (name: string, page: Page) => {
@@ -114,12 +118,12 @@ screens('costs-1920 is taken after a simulated day of requests to models', async
     const { url, cookie } = jarvis
     await playDay({ url, cookie: `${cookie.name}=${cookie.value}`, at })
     at('14:32')
-    const { page, said } = await sitDown(t.browser, jarvis, paths.costs(), desk)
-    await inMode(page, jarvis, 'hud')
+    const shot = { path: paths.costs(), options: desk, mode: 'hud', live: false }
+    const { page, said } = await openInMode(t.browser, jarvis, shot)
     assert.match(await page.innerText('main'), /claude-sonnet-5-5/)
     await taken('costs-1920', page)
     assert.equal(said, [])
-    await page.context().close()
+    await page.close()
   } finally {
     await jarvis.close()
     await llm.close()

@@ -14,7 +14,9 @@ const terminal = suiteNeeding<World>(
   noTerminals() ?? missing(CHROMIUM),
 )
 terminal.before(async (t) => {
-  Object.assign(t, await openTerminals(), { browser: await openChromium() })
+  // Without optimised code, xterm.js falls far behind a flood.
+  const browser = await openChromium({ args: ['--js-flags='] })
+  Object.assign(t, await openTerminals(), { browser })
 })
 terminal.after(async (t) => {
   await t.browser?.close()
@@ -24,11 +26,10 @@ terminal.after(async (t) => {
 
 const isOpen = (page: Page) =>
   holds(page, "document.querySelector('#terminal').dataset.state === 'open'")
-const says = (page: Page, words: string, within?: number) =>
+const says = (page: Page, words: string) =>
   holds(
     page,
     `(document.querySelector('.xterm-rows')?.textContent ?? '').includes(${JSON.stringify(words)})`,
-    within,
   )
 const phone = { viewport: { width: 390, height: 800 }, hasTouch: true, isMobile: true }
 
@@ -39,7 +40,7 @@ terminal('a shell survives a closed browser and a restart, and continues on a ph
   await isOpen(desk.page)
   await desk.page.keyboard.type('MARK=kept-$((6*7)); echo $MARK\n')
   await says(desk.page, 'kept-42')
-  await desk.page.context().close()
+  await desk.page.close()
   await jarvis.restart()
   const { page, said } = await sitDown(browser, jarvis, paths.terminal(id), phone)
   await isOpen(page)
@@ -48,7 +49,7 @@ terminal('a shell survives a closed browser and a restart, and continues on a ph
   await says(page, 'again-kept-42')
   assert.is(await page.locator('#way').textContent(), 'keeps running when you leave')
   assert.equal(said, [])
-  await page.context().close()
+  await page.close()
 })
 terminal(
   'an open page reconnects by itself when the server is back',
@@ -57,12 +58,14 @@ terminal(
     await isOpen(page)
     await page.keyboard.type('echo be""fore\n')
     await says(page, 'before')
-    await jarvis.restart(1000)
+    await jarvis.stop()
+    await holds(page, "document.querySelector('#terminal').dataset.state !== 'open'")
+    await jarvis.restart()
     await isOpen(page)
     await says(page, 'before')
     await page.keyboard.type('echo af""ter\n')
     await says(page, 'after')
-    await page.context().close()
+    await page.close()
   },
 )
 terminal('tabs for windows, the wheel for the scrollback, a key to leave', async (t) => {
@@ -80,7 +83,7 @@ terminal('tabs for windows, the wheel for the scrollback, a key to leave', async
   await page.keyboard.press('Control+Shift+Escape')
   await holds(page, "document.activeElement.dataset.do === 'copy'")
   assert.equal(said, [])
-  await page.context().close()
+  await page.close()
 })
 terminal('colours beyond the palette are drawn, and dark ones are made readable', async (t) => {
   const { browser, jarvis } = t
@@ -95,7 +98,7 @@ terminal('colours beyond the palette are drawn, and dark ones are made readable'
   await holds(page, `${colourOf('pink')} === 'rgb(255, 0, 128)'`)
   await holds(page, `!['rgb(0, 0, 0)', 'rgb(230, 240, 246)'].includes(${colourOf('black')})`)
   assert.equal(said, [])
-  await page.context().close()
+  await page.close()
 })
 terminal('on-screen keys work, and Ctrl applies to the next key', async ({ browser, jarvis }) => {
   const { page } = await sitDown(browser, jarvis, paths.terminal(await open(jarvis)), phone)
@@ -107,7 +110,7 @@ terminal('on-screen keys work, and Ctrl applies to the next key', async ({ brows
   await says(page, 'lives')
   await page.getByRole('button', { name: 'Up', exact: true }).tap()
   await says(page, '# echo li""ves')
-  await page.context().close()
+  await page.close()
 })
 terminal('on a small phone nothing exceeds the screen, and no bar covers the keys', async (t) => {
   const { browser, jarvis } = t
@@ -121,7 +124,7 @@ terminal('on a small phone nothing exceeds the screen, and no bar covers the key
   const keys = await page.locator('#terminal .keys').boundingBox()
   const foot = await page.locator('body > nav').last().boundingBox()
   assert.ok(keys!.y + keys!.height <= foot!.y + 1, JSON.stringify({ keys, foot }))
-  await page.context().close()
+  await page.close()
 })
 terminal('a watcher sees and cannot type', async ({ browser, jarvis }) => {
   const id = await open(jarvis)
@@ -133,8 +136,8 @@ terminal('a watcher sees and cannot type', async ({ browser, jarvis }) => {
   await worker.page.keyboard.type('echo se""en\n')
   await says(watcher.page, 'seen')
   assert.not.match((await worker.page.locator('.xterm-rows').textContent()) ?? '', /nev/)
-  await worker.page.context().close()
-  await watcher.page.context().close()
+  await worker.page.close()
+  await watcher.page.close()
 })
 terminal(
   'a logged-out browser and an ended shell each get their own message',
@@ -146,22 +149,27 @@ terminal(
     await holds(page, "document.querySelector('.says').textContent.includes('has ended')")
     await page.goto(jarvis.url + paths.terminal(id))
     assert.match((await page.locator('main').textContent()) ?? '', /has ended/)
-    await page.context().close()
+    await page.close()
   },
 )
-terminal('cat of 100 MB in one tab leaves the other responsive', async ({ browser, jarvis }) => {
-  const flood = await sitDown(browser, jarvis, paths.terminal(await open(jarvis)))
+terminal('endless output in one tab leaves the other responsive', async ({ browser, jarvis }) => {
+  const flood = await sitDown(browser, jarvis, paths.terminal(await open(jarvis)), {
+    isApart: true,
+  })
   const calm = await sitDown(browser, jarvis, paths.terminal(await open(jarvis)))
   await isOpen(flood.page)
   await isOpen(calm.page)
-  await flood.page.keyboard.type("seq 1 12500000 | cat; echo flo''oded\n")
+  await flood.page.keyboard.type('seq 1 inf\n')
+  await holds(flood.page, "/\\d{4}/.test(document.querySelector('.xterm-rows').innerText)")
   for (let n = 0; n < 5; n++) {
     await calm.page.keyboard.type(`echo cal""m-${n}\n`)
     await says(calm.page, `calm-${n}`)
   }
-  await says(flood.page, 'flooded', 120_000)
-  await flood.page.context().close()
-  await calm.page.context().close()
+  await flood.page.keyboard.press('Control+c')
+  await flood.page.keyboard.type("echo flo''oded\n")
+  await says(flood.page, 'flooded')
+  await flood.page.close()
+  await calm.page.close()
 })
 terminal(
   'the HUD opens the newest terminal by itself, and gives it the focus only on a click',
@@ -177,7 +185,7 @@ terminal(
     await page.keyboard.type('echo st""rip\n')
     await says(page, 'strip')
     assert.equal(said, [])
-    await page.context().close()
+    await page.close()
   },
 )
 terminal('without JavaScript the screen is text that reloads', async ({ browser, jarvis }) => {
@@ -191,8 +199,8 @@ terminal('without JavaScript the screen is text that reloads', async ({ browser,
   })
   assert.match((await page.locator('pre').textContent()) ?? '', /<b>text<\/b>/)
   assert.is(await page.locator('noscript meta[http-equiv=refresh]').count(), 1)
-  await desk.page.context().close()
-  await page.context().close()
+  await desk.page.close()
+  await page.close()
 })
 for (const width of [1024, 360])
   terminal(
@@ -223,7 +231,7 @@ for (const width of [1024, 360])
         said.filter((words) => !words.includes('404')),
         [],
       )
-      await page.context().close()
+      await page.close()
     },
   )
 terminal('nothing runs on the host for a terminal without viewers', async ({ jarvis }) => {

@@ -1,14 +1,29 @@
 /** Browsers that lack something, and pages that stay open for long. */
-import type { Page } from 'playwright-core'
+import type { Browser, Page } from 'playwright-core'
 import * as assert from 'uvu/assert'
 import { days } from '../../lib/base/clock.ts'
 import { paths } from '../../lib/base/urls.ts'
-import { holds, isLive, sitDown } from './browser.ts'
-import { pagesSuite } from './page-check.ts'
+import { type ServedJarvis, serveTestJarvis } from '../support/served-jarvis.ts'
+import {
+  browserSuite,
+  closeTabs,
+  holds,
+  isLive,
+  openChromium,
+  openTab,
+  sitDown,
+} from './browser.ts'
 
-const browsers = pagesSuite('unusual browsers')
-browsers.after.each(async ({ browser }) => {
-  for (const context of browser.contexts()) await context.close()
+const browsers = browserSuite<{ browser: Browser; jarvis: ServedJarvis }>('unusual browsers')
+browsers.before(async (t) => {
+  t.browser = await openChromium()
+  // Demo mode has terminals and consoles.
+  t.jarvis = await serveTestJarvis({ mode: 'lab', pollSeconds: 5 })
+})
+browsers.after.each(({ browser }) => closeTabs(browser))
+browsers.after(async (t) => {
+  await t.browser.close()
+  await t.jarvis.close()
 })
 
 /** As Chromium does where a site may keep no data: asking for a storage throws. */
@@ -25,7 +40,7 @@ const openTerminal = async (page: Page, url: string) => {
 }
 
 browsers('with all storage forbidden, conversations, terminals and settings work', async (t) => {
-  const { page, said } = await sitDown(t.browser, t.jarvis, paths.help())
+  const { page, said } = await openTab(t.browser, t.jarvis)
   await page.addInitScript(FORBID_STORAGE)
   await page.goto(t.jarvis.url)
   await isLive(page)
@@ -41,7 +56,7 @@ browsers('with all storage forbidden, conversations, terminals and settings work
 browsers(
   'without WebSocket pages are live, and consoles and terminals say what they lack',
   async (t) => {
-    const { page, said } = await sitDown(t.browser, t.jarvis, paths.help())
+    const { page, said } = await openTab(t.browser, t.jarvis)
     await page.addInitScript('delete window.WebSocket')
     await page.goto(t.jarvis.url + paths.console(103))
     await isLive(page)
@@ -56,7 +71,7 @@ browsers(
 browsers(
   'after two days of sleep old figures are not called live, and new ones come',
   async (t) => {
-    const { page } = await sitDown(t.browser, t.jarvis, paths.help())
+    const { page } = await openTab(t.browser, t.jarvis, { isApart: true })
     await page.clock.install()
     await page.goto(t.jarvis.url)
     await isLive(page)
@@ -81,10 +96,10 @@ browsers(
 browsers(
   'after an update a page loads again, unless that would lose input or a new token',
   async (t) => {
-    const idle = (await sitDown(t.browser, t.jarvis, paths.help())).page
+    const idle = (await openTab(t.browser, t.jarvis)).page
     // It never hears from the old version, like a tab opened in the background.
     await idle.route('**/live?*', (route) => route.abort())
-    await idle.reload()
+    await idle.goto(t.jarvis.url + paths.help())
     const { page } = await sitDown(t.browser, t.jarvis, paths.memory())
     await isLive(page)
     await page.fill('#tell-text', 'The plum tree is in the yard.')
@@ -96,7 +111,7 @@ browsers(
     const token = keys.getByText(/jv_[\w-]{20,}/).first()
     const shown = await token.textContent()
 
-    await t.jarvis.restart(0, '0.2.0')
+    await t.jarvis.restart('0.2.0')
     await Promise.all([idle.waitForEvent('load'), idle.unrouteAll()])
     await keys.getByText('Jarvis was updated.').waitFor()
     assert.is(await token.textContent(), shown)

@@ -1,12 +1,11 @@
-/** The layout with few and many nodes and guests, the longest names and 40 tags. */
+/** The layout with few nodes and guests, the longest names and 40 tags. many-guests.test.ts has 800. */
 
 import type { Browser } from 'playwright-core'
 import * as assert from 'uvu/assert'
 import { createInspector, LAPTOP, PHONE } from '../looks/inspect.ts'
 import { go } from '../looks/scene.ts'
-import { serveTestJarvis } from '../support/served-jarvis.ts'
-import { until } from '../support/until.ts'
-import { browserSuite, openChromium, sitDown } from './browser.ts'
+import { serveSteeredJarvis } from '../support/served-jarvis.ts'
+import { browserSuite, NEXT_POLL, openChromium, openTab } from './browser.ts'
 
 const clusters = browserSuite<{ browser: Browser }>('unusual clusters')
 clusters.before(async (t) => {
@@ -36,18 +35,18 @@ const cases = [
     ],
   },
   { nodes: 4, guests: 60, pages: ['/guests', '/', '/guests/100/compare?with=103'] },
-  { nodes: 16, guests: 800, pages: ['/', '/nodes'] },
 ]
 
 for (const { pages, ...size } of cases)
   clusters(`${size.nodes} nodes and ${size.guests} guests fit a phone and a laptop`, async (t) => {
-    const jarvis = await serveTestJarvis(size)
+    const jarvis = await serveSteeredJarvis(size)
     assert.is(jarvis.lab.world.guests.length, size.guests)
     for (const guest of jarvis.lab.world.guests.slice(0, 5)) Object.assign(guest, { name, tags })
-    const { page, said } = await sitDown(t.browser, jarvis, '/help')
+    await jarvis.clock.pass(NEXT_POLL)
+    const { page, said } = await openTab(t.browser, jarvis)
     try {
       const state = async () => (await page.request.get(`${jarvis.url}/f/guests.json`)).text()
-      if (size.guests > 0) await until(async () => (await state()).includes(name))
+      if (size.guests > 0) assert.match(await state(), name)
       const { layoutFaults } = await createInspector(page)
       const faults: string[] = []
       for (const path of pages) {
@@ -58,7 +57,7 @@ for (const { pages, ...size } of cases)
       }
       assert.equal([...faults, ...said], [])
     } finally {
-      await page.context().close()
+      await page.close()
       await jarvis.close()
     }
   })

@@ -1,16 +1,18 @@
 /** Voice in Chromium, with its fake microphone and a simulated speech server. */
 import type { Browser, Page } from 'playwright-core'
 import * as assert from 'uvu/assert'
-import { type ServedJarvis, serveTestJarvis } from '../support/served-jarvis.ts'
+import { type SteeredJarvis, serveSteeredJarvis } from '../support/served-jarvis.ts'
 import { type SpeechServer, silence, startSpeechServer } from '../support/speech-server.ts'
-import { browserSuite, holds, isLive, openChromium, openPage } from './browser.ts'
+import { browserSuite, holds, isLive, NEXT_POLL, openChromium, openPage } from './browser.ts'
 
-type World = { browser: Browser; jarvis: ServedJarvis; server: SpeechServer }
+type World = { browser: Browser; jarvis: SteeredJarvis; server: SpeechServer }
 const voice = browserSuite<World>('voice in a browser')
 voice.before(async (t) => {
-  t.browser = await openChromium({ args: ['--use-fake-device-for-media-stream'] })
+  t.browser = await openChromium({
+    args: ['--use-fake-device-for-media-stream', '--use-fake-ui-for-media-stream'],
+  })
   t.server = await startSpeechServer()
-  t.jarvis = await serveTestJarvis({ voice: t.server.settings })
+  t.jarvis = await serveSteeredJarvis({ voice: t.server.settings })
 })
 voice.after.each(async (t) => {
   for (const context of t.browser.contexts()) await context.close()
@@ -128,7 +130,7 @@ voice('a slow server can be cancelled; the device reads for one that fails', asy
 voice(
   'without servers the browser listens and reads, and the page warns of its vendor',
   async (t) => {
-    const jarvis = await serveTestJarvis({
+    const jarvis = await serveSteeredJarvis({
       voice: { enabled: true, language: 'en-GB', timeoutSeconds: 15 },
     })
     try {
@@ -152,6 +154,7 @@ voice('after a tap, the wall reads a new problem', async (t) => {
   await page.click('text=Tap to hear alerts')
   await holds(page, 'played.length > 0')
   t.jarvis.lab.scenarios.on('guest-crashed', '303')
+  await t.jarvis.clock.pass(NEXT_POLL)
   await holds(page, `played.some((caption) => caption.includes('crashed'))`)
   assert.match(t.server.said.at(-1)!, 'homeassistant')
   assert.equal(said, [])

@@ -1,22 +1,13 @@
-/** Several windows and streams: the end of the session, eight windows, a wrong clock. */
-import type { Browser } from 'playwright-core'
 import * as assert from 'uvu/assert'
-import { type ServedJarvis, serveTestJarvis } from '../support/served-jarvis.ts'
+import { minutes } from '../../lib/base/clock.ts'
+import type { SteeredJarvis } from '../support/served-jarvis.ts'
 import { until } from '../support/until.ts'
-import { browserSuite, holds, isLive, openChromium, openPage, pause, sitDown } from './browser.ts'
+import { isLive, openPage, openTab, sitDown, stopClock } from './browser.ts'
+import { pagesSuite } from './pages-suite.ts'
 
-const windows = browserSuite<{ browser: Browser; jarvis: ServedJarvis }>('windows of one browser')
+const windows = pagesSuite('windows of one browser')
 
-windows.before(async (t) => {
-  t.browser = await openChromium()
-  t.jarvis = await serveTestJarvis()
-})
-windows.after(async (t) => {
-  await t.browser.close()
-  await t.jarvis.close()
-})
-
-const viewers = async ({ url, token }: ServedJarvis): Promise<number> => {
+const viewers = async ({ url, token }: SteeredJarvis): Promise<number> => {
   const answer = await fetch(`${url}/metrics`, { headers: { authorization: `Bearer ${token}` } })
   return Number(/jarvis_live_viewers\{form="html"\} (\d+)/.exec(await answer.text())?.[1])
 }
@@ -33,10 +24,9 @@ windows('when a session ends, its open pages go to the login once', async (t) =>
   await other.goto(`${jarvis.url}/settings`)
   await other.click('text="Log out"')
   await page.waitForURL('**/login?next=%2F')
-  await pause(2000)
+  assert.is(await page.locator('#feed').count(), 0, 'the login has no stream that could lead on')
   assert.equal(asked, [])
   jarvis.cookie = await jarvis.logIn()
-  await page.context().close()
 })
 
 windows('eight windows of one browser all get updates', async (t) => {
@@ -45,7 +35,7 @@ windows('eight windows of one browser all get updates', async (t) => {
   const context = first.context()
   const pages = [first]
   for (let i = 1; i < 8; i++) {
-    const { page } = await openPage(await context.newPage(), jarvis, '/')
+    const { page } = await openPage(await context.newPage(), jarvis, '/help')
     pages.push(page)
   }
   await until(async () => (await viewers(jarvis)) === 4)
@@ -54,19 +44,20 @@ windows('eight windows of one browser all get updates', async (t) => {
     await isLive(page)
   }
   assert.ok((await viewers(jarvis)) <= 4)
-  await context.close()
 })
 
 windows('a browser with a wrong clock shows the right ages', async ({ browser, jarvis }) => {
-  const { page: ahead } = await sitDown(browser, jarvis, '/settings')
-  await ahead.addInitScript('{ const now = Date.now; Date.now = () => now() + 600_000 }')
-  await ahead.goto(jarvis.url)
-  await isLive(ahead)
-  await holds(ahead, `/^<\\s10\\ss$/.test(document.querySelector('#live .age').textContent)`)
-  await pause(7000)
+  const { page: ahead } = await openTab(browser, jarvis, { isApart: true })
+  await stopClock(ahead, jarvis.clock.now() + minutes(10))
+  await jarvis.clock.hold(async () => {
+    await ahead.goto(jarvis.url)
+    await ahead.clock.runFor(1000)
+    await isLive(ahead)
+    assert.match((await ahead.textContent('#live .age')) ?? '', /^<\s10\ss$/)
+    await ahead.clock.runFor(7000)
+  })
   assert.match((await ahead.textContent('#live .age')) ?? '', /^<\s10\ss$/)
   assert.is(await ahead.getAttribute('#panel-guests', 'data-state'), 'fresh')
-  await ahead.context().close()
 })
 
 windows.run()

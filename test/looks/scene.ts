@@ -34,7 +34,7 @@ export type Screen = {
   open?: string | ((visit: Visit) => Promise<unknown>)
 }
 
-export type Scene = { server: keyof typeof servers; screens: Screen[] }
+export type Scene = { name: string; server: keyof typeof servers; screens: Screen[] }
 
 const startWith = async (mode: Record<string, string>, onStop: OnStop): Promise<Server> => {
   const data = mkdtempSync(join(tmpdir(), 'jarvis-looks-'))

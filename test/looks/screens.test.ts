@@ -1,6 +1,9 @@
+import { readdirSync, readFileSync } from 'node:fs'
+import { join } from 'node:path'
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { allRoutes } from '../../routes/index.ts'
+import { root } from '../support/start-jarvis.ts'
 import { notPages, scenes } from './screens.ts'
 
 const site = await allRoutes()
@@ -17,6 +20,13 @@ test('every route that answers a page is in the list of screens, and no other', 
 
 test('each screen has a name of its own', () => {
   assert.is(new Set(screens.map(({ name }) => name)).size, screens.length)
+})
+
+test('each scene is shown by a test file', () => {
+  const folder = join(root, 'test/browser')
+  const files = readdirSync(folder).filter((name) => /^pages.*\.test\.ts$/.test(name))
+  const sources = files.map((name) => readFileSync(join(folder, name), 'utf8')).join()
+  for (const { name } of scenes) assert.match(sources, `'${name}'`)
 })
 
 test.run()

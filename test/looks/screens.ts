@@ -241,9 +241,9 @@ const setup: Screen[] = [
 ]
 
 export const scenes: Scene[] = [
-  { server: 'demo', screens: cluster },
-  { server: 'demo', screens: environments },
-  { server: 'connected', screens: assistant },
-  { server: 'connected', screens: settings },
-  { server: 'fresh', screens: setup },
+  { name: 'cluster', server: 'demo', screens: cluster },
+  { name: 'environments', server: 'demo', screens: environments },
+  { name: 'assistant', server: 'connected', screens: assistant },
+  { name: 'settings', server: 'connected', screens: settings },
+  { name: 'setup', server: 'fresh', screens: setup },
 ]

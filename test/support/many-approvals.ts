@@ -1,10 +1,10 @@
 import { canonical } from '../../lib/audit/canonical.ts'
-import { systemClock as clock } from '../../lib/base/clock.ts'
+import { systemClock } from '../../lib/base/clock.ts'
 import type { Db } from '../../lib/db/db.ts'
 import { createApprovals } from '../../lib/safety/approvals.ts'
 
 /** Stores open requests, each from another script. */
-export const seedApprovals = (db: Db, count: number): void => {
+export const seedApprovals = (db: Db, count: number, clock = systemClock): void => {
   const store = createApprovals({ db, clock, canonical: canonical as (value: unknown) => string })
   for (let i = 0; i < count; i++)
     store.request({

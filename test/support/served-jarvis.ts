@@ -49,8 +49,8 @@ export type ServedJarvis = {
   token: string
   /** The audit log, newest first. */
   auditLog(): Promise<AuditRow[]>
-  /** Ends the server and starts it again on the same port and data, `away` milliseconds later; waits for its first poll. */
-  restart(away?: number, version?: string): Promise<void>
+  /** Ends the server and starts it again on the same port and data; waits for its first poll. */
+  restart(version?: string): Promise<void>
   stop(): Promise<void>
   close(): Promise<void>
 }
@@ -177,9 +177,8 @@ export const serveTestJarvis = async (options: Options = {}): Promise<ServedJarv
       db.close()
       return rows
     },
-    async restart(away = 0, version) {
+    async restart(version) {
       await jarvis.stop()
-      await new Promise<void>((done) => setTimeout(done, away))
       jarvis = await start(port, version)
     },
     stop: () => jarvis.stop(),
@@ -195,8 +194,10 @@ export const serveTestJarvis = async (options: Options = {}): Promise<ServedJarv
 export type SteeredJarvis = ServedJarvis & { clock: SteeredClock }
 
 /** Jarvis and its cluster share one clock that the test steers. Only tasks are quicker than in reality. */
-export const serveSteeredJarvis = async (options: Options = {}): Promise<SteeredJarvis> => {
-  const clock = steeredClock()
+export const serveSteeredJarvis = async (
+  options: Options = {},
+  clock = steeredClock(),
+): Promise<SteeredJarvis> => {
   const jarvis = await serveTestJarvis({ pace: 0.1, ...options, clock, isSteered: true })
   return { ...jarvis, clock, close: () => jarvis.close().finally(clock.stop) }
 }

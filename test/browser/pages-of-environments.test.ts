@@ -1,0 +1,3 @@
+import { screenSuite } from './screen-tests.ts'
+
+screenSuite('environments').run()
