@@ -9,6 +9,7 @@ import {
   utimesSync,
   writeFileSync,
 } from 'node:fs'
+import { totalmem } from 'node:os'
 import { basename, dirname, join, resolve } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { parseArgs } from 'node:util'
@@ -47,7 +48,9 @@ const removeOldChunks = (): void => {
 }
 
 // A soft limit for esbuild, whose garbage would otherwise overfill a machine with 512 MB.
-process.env.GOMEMLIMIT ??= '160MiB'
+// It makes the build several times as costly, so larger machines go without it.
+const memoryBytes = Math.min(totalmem(), process.constrainedMemory() || Infinity)
+if (memoryBytes <= 2 * 2 ** 30) process.env.GOMEMLIMIT ??= '160MiB'
 
 const started = new Date()
 mkdirSync(folder, { recursive: true })

@@ -16,7 +16,8 @@ const sessionMb = (pid: number) =>
 
 const build = async () => {
   const [program, ...args] = SMALL
-  const child = spawn(program, [...args, 'npm', 'run', 'build'], {
+  // The build sets this limit by itself only on a machine that really is small.
+  const child = spawn(program, [...args, 'GOMEMLIMIT=160MiB', 'npm', 'run', 'build'], {
     cwd: root,
     detached: true,
     stdio: ['ignore', 'ignore', 'inherit'],
