@@ -11,12 +11,9 @@ import { openWholeChromium } from '../../test/browser/browser.ts'
 import { DESK } from '../browser.ts'
 import { bareEnv, moment, pause } from '../frame.ts'
 import { killOnStop, openProxy, openWebhook, startCluster, usageOf } from './meters.ts'
+import type { FULL } from './options.ts'
 import { call, eventually, PATIENCE_MS, type Program } from './programs.ts'
 import { type Figures, judgeAlerts, type Run } from './report.ts'
-
-/** Seconds. `disk` starts after the warm-up, and spans whole cycles of five minutes. */
-export const FULL = { warmUp: 180, idle: 120, settle: 10, viewer: 120, faults: 200, disk: 600 }
-export const QUICK = { warmUp: 20, idle: 10, settle: 2, viewer: 10, faults: 90, disk: 0 }
 
 /** A single reading of RSS depends on when garbage was last collected. */
 const IDLE_SAMPLES = 24

@@ -4,8 +4,11 @@ import { existsSync, statSync } from 'node:fs'
 import { dirname, join, resolve } from 'node:path'
 import { parseArgs } from 'node:util'
 import { messageOf } from '../../lib/base/errors.ts'
-import { FULL, QUICK } from './measure.ts'
 import { jarvis, pegaprox, pulse } from './programs.ts'
+
+/** Seconds. `disk` starts after the warm-up, and spans whole cycles of five minutes. */
+export const FULL = { warmUp: 180, idle: 120, settle: 10, viewer: 120, faults: 200, disk: 600 }
+export const QUICK = { warmUp: 20, idle: 10, settle: 2, viewer: 10, faults: 90, disk: 0 }
 
 export const USAGE = `npm run bench:peers -- [OPTIONS]
 

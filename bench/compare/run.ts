@@ -5,7 +5,6 @@ import { cpus } from 'node:os'
 import { messageOf } from '../../lib/base/errors.ts'
 import { root } from '../frame.ts'
 import { isolate } from './isolate.ts'
-import { measureTogether } from './measure.ts'
 import { readOptions, USAGE } from './options.ts'
 import { type Run, report } from './report.ts'
 
@@ -17,6 +16,8 @@ const main = async (): Promise<boolean> => {
   }
   const { quick, windows, sizes, rounds, json, programs } = options
   const folder = await isolate()
+  // Playwright takes seconds to load, and the outer process never needs it.
+  const { measureTogether } = await import('./measure.ts')
   execFileSync(process.execPath, ['--import', 'tsx', 'cli/build.ts'], { cwd: root, stdio: 'pipe' })
   const machine = `Node ${process.version}, ${cpus().length} × ${cpus()[0]?.model}`
   const runs: Run[] = []
