@@ -37,8 +37,10 @@ packaged.before(async () => {
   folder = mkdtempSync(join(tmpdir(), 'jarvis-package-'))
   chmodSync(folder, 0o755)
   // A repository of the working tree, so that changes are tested before their commit.
-  const git = `git -c core.compression=0 --git-dir ${folder}/repo.git --work-tree ${root} -c user.name=test -c user.email=test@example.org`
-  await sh(`git init -q --bare repo.git; ${git} add -A; ${git} commit -qm test`)
+  const git = `git --git-dir ${folder}/repo.git --work-tree ${root} -c user.name=test -c user.email=test@example.org`
+  // npm clones it three times, and each clone would compress it anew.
+  await sh(`git init -q --bare repo.git; ${git} config core.compression 0; ${git} config pack.window 0
+    ${git} add -A; ${git} commit -qm test`)
   // In a clone, because packing builds anew the bundle that other tests are running.
   // Packing only reads the packages, so hard links will do where the file system allows them.
   const packages = `${root}/node_modules/. node_modules`
