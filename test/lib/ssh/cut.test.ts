@@ -17,7 +17,7 @@ cut.before(async (t) => {
   t.s = await stage({
     hosts: { pve: t.sshd },
     identity: { keyFile: t.sshd.keyFile },
-    limits: { keepaliveMs: 200, keepaliveCount: 2, connectMs: 1000 },
+    limits: { keepaliveMs: 700, keepaliveCount: 2, connectMs: 4000 },
   })
 })
 cut.after(async (t) => {

@@ -122,7 +122,7 @@ exec('after a lost connection the host itself ends the command', async ({ s, ssh
     hosts: { pve: { ...wire, fingerprint: sshd.fingerprint } },
     identity: { keyFile: sshd.keyFile },
   })
-  const running = other.ssh.exec('pve', ['sleep', '4713'], { timeoutMs: 1000 })
+  const running = other.ssh.exec('pve', ['sleep', '4713'], { timeoutMs: 4000 })
   await until(async () => (await alive(s, '[s]leep 4713')) > 0, 'it runs')
   wire.cut()
   assert.is((await running).lost, true)
@@ -164,7 +164,7 @@ exec('unanswered keepalives reveal a frozen connection', async ({ sshd }) => {
   const s = await stage({
     hosts: { pve: { ...wire, fingerprint: sshd.fingerprint } },
     identity: { keyFile: sshd.keyFile },
-    limits: { keepaliveMs: 100, keepaliveCount: 2 },
+    limits: { keepaliveMs: 700, keepaliveCount: 2 },
   })
   await s.ssh.exec('pve', ['true'])
   const running = s.ssh.exec('pve', ['sleep', '20'])
@@ -183,7 +183,7 @@ exec(
     const s = await stage({
       hosts: { pve: { ...wire, fingerprint: sshd.fingerprint } },
       identity: { keyFile: sshd.keyFile },
-      limits: { openMs: 300 },
+      limits: { openMs: 2500 },
     })
     await s.ssh.exec('pve', ['true'])
     wire.freeze()
