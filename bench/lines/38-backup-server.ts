@@ -52,7 +52,7 @@ export const line: Line = {
   name: 'a backup server with 50,000 snapshots',
   async run() {
     const pbs = await startPbs({ clock, size: SIZE })
-    const jarvis = await openTestJarvis({ backupServers: [pbs.config] })
+    const jarvis = await openTestJarvis({ lab: await startLab(), backupServers: [pbs.config] })
     const calls: string[] = []
     pbs.onCall((call) => calls.push(call))
     const listings = () => calls.filter((call) => call.endsWith('/snapshots')).length

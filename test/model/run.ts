@@ -1,12 +1,15 @@
 /** npm run test:model: the chat with a real llama-server. Judges Jarvis, never the model's words. */
+
 import assert from 'node:assert/strict'
 import { setTimeout } from 'node:timers/promises'
 import type { Reply } from '../../lab/llm/server.ts'
+import { systemClock } from '../../lib/base/clock.ts'
 import { messageOf } from '../../lib/base/errors.ts'
 import type { Chat, LiveTurn } from '../../lib/chat/chat.ts'
 import { ANSWER_NOW } from '../../lib/chat/last-round.ts'
 import { calls, desk, said } from '../support/chat.ts'
 import { openTestJarvis, stateIn } from '../support/test-jarvis.ts'
+import { openLab } from '../support/test-lab.ts'
 import { startLlamaServer } from './llama-server.ts'
 import { startRelay } from './relay.ts'
 
@@ -24,6 +27,7 @@ let llama = await startLlamaServer(WINDOW).catch((error) => {
 const relay = await startRelay(() => llama.url)
 const local = { url: relay.url, loadMinutes: 5, firstMinutes: 20, pauseSeconds: PAUSE_SECONDS }
 const jarvis = await openTestJarvis({
+  lab: await openLab({ clock: systemClock }),
   models: { local, budget: {}, private: 'any' },
   safety: { unmarked: [] },
 })

@@ -4,6 +4,7 @@
  */
 import { channel } from 'node:diagnostics_channel'
 import { EventEmitter } from 'node:events'
+import type { IncomingMessage } from 'node:http'
 import https from 'node:https'
 import { syncBuiltinESMExports } from 'node:module'
 import { Duplex } from 'node:stream'
@@ -16,37 +17,49 @@ import { loadSsh2 } from '../../lib/ssh/ssh2.ts'
 const [FIRST_PORT, PORTS] = [600, 400]
 let portsTaken = 0
 const nextPort = () => FIRST_PORT + (portsTaken++ % PORTS)
-const isInMemory = (port) => Number(port) >= FIRST_PORT && Number(port) < FIRST_PORT + PORTS
+const isInMemory = (port: unknown) =>
+  Number(port) >= FIRST_PORT && Number(port) < FIRST_PORT + PORTS
 
-/** By `address:port`. */
-const listening = new Map()
+type Options = { host: string; port: number; method: string; path: string; headers: object }
+type Reply = { status: number; reason: string; body: string | Buffer }
+type Api = {
+  isUp(): boolean
+  answer(incoming: IncomingMessage): Promise<Reply>
+  /** The functions that cut off its unanswered requests. */
+  open: Set<() => void>
+}
+
+/** Both by `address:port`. */
+const apis = new Map<string, Api>()
+const sshServers = new Map<string, Parameters<Listen>[2]>()
 const failure = (code: string) => Object.assign(new Error(code), { code })
 
 /** A request or response of `node:http`, as far as its receiver reads it. */
-const messageOf = (body: string | Buffer | undefined, fields: object) => ({
-  ...fields,
-  async *[Symbol.asyncIterator]() {
-    if (body) yield Buffer.from(body)
-  },
-})
+const messageOf = (body: string | Buffer | undefined, fields: object) =>
+  ({
+    ...fields,
+    async *[Symbol.asyncIterator]() {
+      if (body) yield Buffer.from(body)
+    },
+  }) as unknown as IncomingMessage
 
 /** The request that the simulated node receives for these options of `https.request`. */
-export const incomingOf = ({ method, path, headers }, body: string | undefined) => {
+export const incomingOf = ({ method, path, headers }: Options, body: string | undefined) => {
   const names = Object.entries(headers).map(([name, value]) => [name.toLowerCase(), value])
   return messageOf(body, { method, url: path, headers: Object.fromEntries(names) })
 }
 
 /** The response that Jarvis receives for a reply of the simulated node. */
-export const responseOf = ({ status, reason, body }) => {
+export const responseOf = ({ status, reason, body }: Reply) => {
   const statusMessage = Buffer.from(reason).toString('latin1')
   return messageOf(body, { statusCode: status, statusMessage, headers: {}, complete: true })
 }
 
 const started = channel('http.client.request.start')
 
-const requestInMemory = (options) => {
+const requestInMemory = (options: Options) => {
   const request = new EventEmitter()
-  const server = listening.get(`${options.host}:${options.port}`)
+  const server = apis.get(`${options.host}:${options.port}`)
   let hasEnded = false
   const finish = (event?: string, value?: unknown) => {
     if (hasEnded) return
@@ -75,24 +88,27 @@ const requestInMemory = (options) => {
 
 const interceptHttps = lazy(() => {
   const { request } = https
-  https.request = (options, ...more) =>
-    isInMemory(options.port) ? requestInMemory(options) : request(options, ...more)
+  const choose = (options: Options, ...more: unknown[]) =>
+    isInMemory(options.port)
+      ? requestInMemory(options)
+      : Reflect.apply(request, https, [options, ...more])
+  https.request = choose as typeof request
   syncBuiltinESMExports()
+  return https
 })
 
 const openNodes: Network['openNodes'] = async ({ world, api }) => {
   interceptHttps()
   const port = nextPort()
   let isClosed = false
-  const addressOf = (name: string) => `${world.node(name).ip}:${port}`
+  const addressOf = (name: string) => `${world.node(name)!.ip}:${port}`
   const servers = world.nodes.map((node) => {
-    const server = {
+    const server: Api = {
       isUp: () => !isClosed && isUp(node) && !node.mute,
       answer: (incoming) => api.answer(incoming, node),
-      /** The functions that cut off its unanswered requests. */
-      open: new Set<() => void>(),
+      open: new Set(),
     }
-    listening.set(addressOf(node.name), server)
+    apis.set(addressOf(node.name), server)
     return server
   })
   const follow = async () => {
@@ -104,7 +120,7 @@ const openNodes: Network['openNodes'] = async ({ world, api }) => {
     async close() {
       isClosed = true
       await follow()
-      for (const { name } of world.nodes) listening.delete(addressOf(name))
+      for (const { name } of world.nodes) apis.delete(addressOf(name))
     },
   }
 }
@@ -141,7 +157,7 @@ const interceptSsh = lazy(async () => {
   const { connect } = Client.prototype
   Client.prototype.connect = function (config) {
     if (!isInMemory(config.port)) return connect.call(this, config)
-    const accept = listening.get(`${config.host}:${config.port}`)
+    const accept = sshServers.get(`${config.host}:${config.port}`)
     if (!accept) {
       setImmediate(() => this.emit('error', failure('ECONNREFUSED')))
       return this
@@ -155,8 +171,8 @@ const interceptSsh = lazy(async () => {
 const listen: Listen = async (address, wanted, accept) => {
   await interceptSsh()
   const port = wanted || nextPort()
-  listening.set(`${address}:${port}`, accept)
-  return { port, close: async () => void listening.delete(`${address}:${port}`) }
+  sshServers.set(`${address}:${port}`, accept)
+  return { port, close: async () => void sshServers.delete(`${address}:${port}`) }
 }
 
 const openControl = async () => ({ url: '', close: async () => {} })

@@ -3,6 +3,7 @@
  * as soon as Node has nothing else to do. So no test waits, and a busy machine runs into no time limit.
  * While Node waits for a socket or another process, it moves as fast as real time.
  */
+import { performance } from 'node:perf_hooks'
 import { createScenarioClock } from '../../cli/drills/clock.ts'
 import { type Clock, hours } from '../../lib/base/clock.ts'
 import { NOON } from './clock.ts'

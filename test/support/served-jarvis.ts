@@ -155,10 +155,10 @@ export const serveTestJarvis = async (options: Options = {}): Promise<ServedJarv
       machines: demo ?? configuredMachines(config, clock),
       lab: demo?.control,
       version,
-      listens: true,
     })
+    const server = await started.listen()
     await until(() => started.services.cluster.snapshot().parts.resources.at !== undefined)
-    return started
+    return { ...started, ...server }
   }
   let jarvis = await start(0)
   const { url, port } = jarvis

@@ -62,13 +62,14 @@ export const openSite = async ({ lab = true, llm }: { lab?: boolean; llm?: LlmCo
       })
     return { ...connected, failure: () => world.failure }
   }
-  const { services, app, live, context, lines, stop } = await startTestJarvis({
+  const { services, website, lines, stop } = await startTestJarvis({
     config,
     clock,
     machines: nothingToReach,
     lab: lab ? smallLab() : undefined,
     adapt,
   })
+  const { site: app, live, context } = website()
   const { db, bus } = services
   // Two looks a second at the STOP file would slow down tests that move the clock by days.
   services.stop.close()

@@ -44,7 +44,7 @@ export const openStage = async (options: Partial<StageOptions> = {}) => {
     }
     return { ...connected, ssh: { ...connected.ssh, exec } }
   }
-  const { services, app, stop } = await startTestJarvis({
+  const { services, website, stop } = await startTestJarvis({
     config: configOf(data, models, isIdle ? ['all'] : off),
     clock,
     machines: { ...machines, safetyDefaults: { ...machines.safetyDefaults, ...safety } },
@@ -55,10 +55,10 @@ export const openStage = async (options: Partial<StageOptions> = {}) => {
   // Nobody looks at graphs here, and loading their past is a third of the work.
   cluster.history.stop()
   await pass(seconds(5) + Math.floor(random() * seconds(10)))
-  const isQuiet = () => !wire.isBusy() && ssh.state().every((h) => h.running + h.waiting === 0)
+  const isQuiet = () => !wire.isBusy() && !ssh.isBusy()
   return {
     ...services,
-    app,
+    website,
     world: machines.world,
     scenarios: machines.control,
     replaceHostKey: machines.replaceHostKey,

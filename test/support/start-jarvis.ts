@@ -43,8 +43,6 @@ type SetUp = {
   lab?: LabControl | undefined
   /** Replaces parts before the services are built on them. */
   adapt?: (connected: Connected) => Connected
-  /** Opens the port and starts all periodic work. Otherwise the website answers `app.request`. */
-  listens?: boolean
 }
 
 export const startTestJarvis = async (setUp: SetUp) => {
@@ -61,9 +59,14 @@ export const startTestJarvis = async (setUp: SetUp) => {
   storage.bus.onAny((event) => void news.push(event))
   const connected = adapt(connectCluster(storage, machines, cleanup.add))
   const services = createServices(connected, cleanup.add)
-  const started = { services, lines, news, stop: cleanup.run }
-  if (setUp.listens) return { ...started, ...(await serve(services, { lab }, cleanup.add)) }
-  const around = { lab, address: () => 'http://localhost' }
-  const { site, live, mcp, context } = createWebsite(services, around, cleanup.add)
-  return { ...started, app: site, live, mcp, context }
+  return {
+    services,
+    lines,
+    news,
+    stop: cleanup.run,
+    /** Opens the port, and starts all periodic work. */
+    listen: () => serve(services, { lab }, cleanup.add),
+    /** The website without a port; tests call its `request`. */
+    website: () => createWebsite(services, { lab, address: () => 'http://localhost' }, cleanup.add),
+  }
 }

@@ -90,7 +90,8 @@ export const openTestJarvis = async (given: Given = {}) => {
     machines: machinesOf(lab, folder, given, packets),
     adapt: (connected) => (exec ? { ...connected, ssh: { ...connected.ssh, exec } } : connected),
   })
-  const { services, app, mcp, lines, news } = started
+  const { services, lines, news } = started
+  const { site: app, mcp } = started.website()
   const { db, auth, cluster, proxmox, stop, safety, bus, memory, tools, auditLog } = services
   const { macs, guestUpdates, inventory } = services.sites.home
   const chat = given.models && services.chat

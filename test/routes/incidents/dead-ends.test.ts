@@ -2,31 +2,26 @@
 import * as assert from 'uvu/assert'
 import { type Ailment, ailments, setAilment } from '../../../lab/world/ailments.ts'
 import { createCast } from '../../../lab/world/default-cluster.ts'
-import { createCleanup } from '../../../lib/base/cleanup.ts'
 import { hours, minutes, seconds } from '../../../lib/base/clock.ts'
-import { silentLog } from '../../../lib/base/log.ts'
 import type { PresentProblem } from '../../../lib/incidents/incidents.ts'
-import { createWebsite } from '../../../routes/website.ts'
 import { person } from '../../support/actions.ts'
 import { alice } from '../../support/cast.ts'
 import type { Stage } from '../../support/stage.ts'
 import { incidentOf, stageSuite } from '../../support/stage.ts'
 
 const { test, open } = stageSuite('no dead ends')
-const cleanup = createCleanup(silentLog)
-test.after(() => cleanup.run())
 
 /** The demo cluster without automatic repairs, and alice in her browser. */
 const openDemo = async () => {
   const cast = (now: number) => createCast({ nodes: 4, guests: 7, now, seed: 1 })
   const stage = await open({ isIdle: true, cast })
-  const { site } = createWebsite(stage, { address: () => 'http://localhost' }, cleanup.add)
+  const { site } = stage.website()
   const { id: accountId } = await stage.auth.accounts.create(alice)
   const ask = async (path: string, init: RequestInit = {}) => {
     const { secret } = stage.auth.sessions.open({ accountId, address: '', browser: '' })
     const origin = 'http://localhost'
     const headers = { accept: 'text/html', cookie: `jv_session=${secret}`, origin }
-    return Promise.resolve(site.request(origin + path, { ...init, headers }))
+    return site.request(origin + path, { ...init, headers })
   }
   return { stage, ask, read: async (path: string) => (await ask(path)).text() }
 }
