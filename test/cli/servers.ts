@@ -1,4 +1,4 @@
-/** What commands talk to, in this process and over real sockets. */
+/** What commands connect to, in this process and over real sockets. */
 import { createServer } from 'node:net'
 import { startJarvis } from '../../jarvis.ts'
 import { type Lab, type LabOptions, startLab } from '../../lab/lab.ts'

@@ -46,7 +46,6 @@ sshd('a stub passes its arguments on, and its answer back', async ({ ssh, calls 
 sshd('no file, process, name or port of this machine can be reached', async ({ ssh, jarvis }) => {
   const canary = join(jarvis.folder, 'canary')
   writeFileSync(canary, 'alive')
-  const bystander = spawn('sleep', ['4711'])
   const attempts = [
     `rm ${canary}`,
     `rm /proc/1/root${canary}`,
@@ -58,6 +57,7 @@ sshd('no file, process, name or port of this machine can be reached', async ({ s
     "pgrep -fx 'sleep 4711'",
     `bash -c ': > /dev/tcp/127.0.0.1/${new URL(jarvis.lab.controlUrl).port}'`,
   ]
+  const bystander = spawn('sleep', ['4711'])
   try {
     assert.is((await ssh.exec('pve', 'touch /tmp/own && id -u')).stdout, '0\n')
     for (const attempt of attempts) {
