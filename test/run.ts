@@ -13,6 +13,7 @@ import { failuresIn } from './support/failures.ts'
 import { inLanes } from './support/lanes.ts'
 import { prepareMachine } from './support/packages.ts'
 import { BUILT, outputOf, programs } from './support/programs.ts'
+import { CHROMIUM, missing } from './support/requirements.ts'
 import { BROWSES, isSystemTest } from './support/sets.ts'
 import { createWorkers } from './support/workers.ts'
 
@@ -40,17 +41,32 @@ type Outcome = {
 }
 
 const durations = openDurations(join(here, 'durations.json'), join(output, 'durations.json'))
-const { values: flags, positionals: words } = parseArgs({
-  allowPositionals: true,
-  options: {
-    /** Also the system tests; installs what they need. */
-    all: { type: 'boolean' },
-    /** Only those. */
-    system: { type: 'boolean' },
-    /** A pattern. A skip whose reason does not match it is a failure. */
-    'expected-skips': { type: 'string' },
-  },
-})
+const USAGE = `Usage: npm test -- [--all | --system] [--expected-skips PATTERN] [WORD…]
+  WORD              only the files whose path contains it
+  --all             also the system tests; installs what they need
+  --system          only those
+  --expected-skips  a skip whose reason does not match the pattern is a failure`
+
+const refuse = (why: string): never => {
+  console.log(`${why}\n0 passed, 1 failed`)
+  process.exit(1)
+}
+
+const readArguments = () => {
+  try {
+    return parseArgs({
+      allowPositionals: true,
+      options: {
+        all: { type: 'boolean' },
+        system: { type: 'boolean' },
+        'expected-skips': { type: 'string' },
+      },
+    })
+  } catch {
+    return refuse(USAGE)
+  }
+}
+const { values: flags, positionals: words } = readArguments()
 
 const isWanted = (file: string): boolean => {
   if (words.length > 0) return words.some((word) => file.includes(word))
@@ -149,6 +165,8 @@ const report = (o: Outcome) => {
   if (o.failed) console.log(withSourcePositions(o.text.trimEnd()))
 }
 
+if (files.length === 0) refuse(`No test file has ${words.join(' or ')} in its path.`)
+if (process.env.CHROMIUM && missing(CHROMIUM)) refuse(`CHROMIUM names no program: ${CHROMIUM}`)
 if (flags.all || flags.system) await prepareMachine(files)
 const built = await buildAll()
 if (files.some(mayStartProgram) && !isBundleFresh()) buildProgram()
@@ -195,6 +213,5 @@ for (const { file, text } of outcomes.filter((o) => o.failed))
   console.log(failuresIn(file, withSourcePositions(text)))
 if (words.length === 0 && !flags.all && !flags.system)
   console.log('npm run test:all adds the browser suites, real daemons, the package and the manual.')
-const nothing = passed + failed + skipped === 0 ? 1 : 0
-console.log(`${passed} passed, ${failed + nothing} failed${skipped ? `, ${skipped} skipped` : ''}`)
-process.exit(failed + nothing ? 1 : 0)
+console.log(`${passed} passed, ${failed} failed${skipped ? `, ${skipped} skipped` : ''}`)
+process.exit(failed ? 1 : 0)
