@@ -5,6 +5,7 @@ import type { Verb } from '../proxmox/routing.ts'
 import { type Answer, failure, inGuest, type Place } from '../world/place.ts'
 import type { World } from '../world/world.ts'
 import { answerTo } from './commands.ts'
+import { haMaintenance } from './ha-maintenance.ts'
 import { answerInside } from './inside-commands.ts'
 import { updateScripts } from './update-commands.ts'
 
@@ -26,6 +27,7 @@ const pvesh: Script = async ([verb = '', path = '', ...options], _, world) => {
 
 const scripts: Record<string, Script> = {
   pvesh,
+  'ha-maintenance': haMaintenance,
   ...updateScripts,
   unlock: ([cli = '', vmid = ''], place, world) => answerTo([cli, 'unlock', vmid], place, world),
   'ask-http'(args, _, world, text) {

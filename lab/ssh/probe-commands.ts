@@ -3,6 +3,7 @@
  * simulated one has, so each is recognised by a part of it.
  */
 import { type Ailment, hasAilment } from '../world/ailments.ts'
+import { kernelOf } from '../world/kernels.ts'
 import type { Place } from '../world/place.ts'
 import { isRunning, type Node } from '../world/types.ts'
 import type { World } from '../world/world.ts'
@@ -119,6 +120,12 @@ const kernels: Answer = (node) =>
     '',
   ].join('\n')
 
+const bootKernels: Answer = (node) => {
+  const { running, installed, pinned } = kernelOf(node)
+  const pin = pinned ? `pinned ${pinned}\n` : ''
+  return `running ${running}\ninstalled ${running}\ninstalled ${installed}\n${pin}grub 0\n`
+}
+
 const thinPools: Answer = (node, world) =>
   world
     .storagesOn(node.name)
@@ -141,6 +148,7 @@ const answers: [part: string, answer: Answer][] = [
   ['smartctl -n $mode', smart],
   ['du -xk -d 4', either('root-full', largeFolders)],
   ['proxmox-boot-tool kernel list', kernels],
+  ['/boot/vmlinuz-*', bootKernels],
   ['lv_attr,lv_name,lv_size', thinPools],
   ['voluntary_ctxt_switches', either('nfs-stuck', `${nfsd}==\n${nfsd}`, '==\n')],
   ['/proc/mdstat', either('raid-degraded', array('[2/1] [U_]'))],

@@ -1,6 +1,7 @@
 /** apt in the simulated guests and nodes, as the scripts of lib/updates/ show it. */
 import { hasAilment, setAilment } from '../world/ailments.ts'
 import { insideOf } from '../world/insides.ts'
+import { kernelOf } from '../world/kernels.ts'
 import { type Answer, lines, type Place } from '../world/place.ts'
 import type { World } from '../world/world.ts'
 
@@ -35,6 +36,7 @@ const planOf = (place: Place): string[] =>
 
 const installAll = ({ guest, node }: Place): void => {
   if (!guest) {
+    if (hasAilment(node, 'updates-waiting')) kernelOf(node).installed = '6.17.4-2-pve'
     node.waiting = []
     setAilment(node, 'updates-waiting', false)
     return

@@ -4,8 +4,9 @@
 import { type Clock, seconds } from '../../lib/base/clock.ts'
 import { startGuest } from '../proxmox/endpoints/start-guest.ts'
 import type { Tasks } from '../proxmox/tasks.ts'
+import { isHaManaged } from './ha.ts'
 import { JOINED_AFTER } from './membership.ts'
-import { isRunning, isUp, type Node } from './types.ts'
+import { type Guest, isRunning, isUp, type Node } from './types.ts'
 import type { World } from './world.ts'
 
 /** Proxmox answers `POST /nodes/{n}/status` first and acts 2 s later (pve-manager). */
@@ -23,6 +24,8 @@ type Options = { world: World; tasks: Tasks; clock: Clock; pace: number; signal:
 
 export const createPower = ({ world, tasks, clock, pace, signal }: Options) => {
   const waking = new Set<string>()
+  /** The guests that HA starts again after the reboot of their node. */
+  const frozen = new Set<Guest>()
   const later = (ms: number, work: () => void) => {
     const cancel = clock.after(ms, () => {
       signal.removeEventListener('abort', cancel)
@@ -40,8 +43,21 @@ export const createPower = ({ world, tasks, clock, pace, signal }: Options) => {
         if (run.to === undefined) work()
       })
     whileOn(SERVING_AFTER, () => world.mute(node, false))
-    whileOn(GUESTS_AFTER, () => startGuests(node, 'root@pam'))
+    whileOn(GUESTS_AFTER, () => {
+      for (const guest of world.guestsOn(node.name))
+        if (frozen.delete(guest)) startFor(node, guest, 'root@pam')
+    })
+    whileOn(GUESTS_AFTER + (node.startDelayMs ?? 0), () => startGuests(node, 'root@pam'))
   }
+
+  const startFor = (node: Node, guest: Guest, authid: string): string =>
+    tasks.start({
+      node: node.name,
+      type: guest.kind === 'qemu' ? 'qmstart' : 'vzstart',
+      id: String(guest.vmid),
+      authid,
+      run: (work) => startGuest(world, guest, work),
+    })
 
   /** Starts guests with `onboot`, like pve-guests.service. */
   const startGuests = (node: Node, authid: string): string =>
@@ -53,15 +69,10 @@ export const createPower = ({ world, tasks, clock, pace, signal }: Options) => {
       run: async ({ take, log }) => {
         for (const guest of world.guestsOn(node.name)) {
           if (!guest.onboot || isRunning(guest) || guest.disk.destroyed) continue
+          if (isHaManaged(guest)) continue
           if (!world.isQuorate()) throw new Error('cluster not ready - no quorum?')
           log(`Starting ${guest.kind === 'qemu' ? 'VM' : 'CT'} ${guest.vmid}`)
-          const upid = tasks.start({
-            node: node.name,
-            type: guest.kind === 'qemu' ? 'qmstart' : 'vzstart',
-            id: String(guest.vmid),
-            authid,
-            run: (work) => startGuest(world, guest, work),
-          })
+          const upid = startFor(node, guest, authid)
           // The task ends well even if a guest does not start (pve-manager, PVE/API2/Nodes.pm).
           while (tasks.find(upid)?.status === undefined) await take(300)
         }
@@ -82,8 +93,10 @@ export const createPower = ({ world, tasks, clock, pace, signal }: Options) => {
         id: '',
         authid: 'root@pam',
         run: async () => {
-          for (const guest of world.guestsOn(node.name))
-            if (isRunning(guest)) world.become(guest, 'stopped')
+          for (const guest of world.guestsOn(node.name).filter(isRunning)) {
+            if (isHaManaged(guest)) frozen.add(guest)
+            world.become(guest, 'stopped')
+          }
         },
       })
       later(SHUTTING_DOWN * pace, () => {

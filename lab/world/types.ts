@@ -43,6 +43,12 @@ export type Node = {
   syslog: LogLine[]
   /** `exclude-path` of its vzdump.conf. */
   excludePaths?: string[]
+  /** `installed`: the newest. */
+  kernel?: { running: string; installed: string; pinned?: string }
+  /** `startall-onboot-delay`, in ms. */
+  startDelayMs?: number
+  /** HA keeps its guests away from it. */
+  isInMaintenance?: boolean
   /** What `apt-get dist-upgrade` would change. */
   waiting?: { name: string; from?: string; to?: string }[]
 }

@@ -5,6 +5,7 @@ import { createFigures } from '../proxmox/load-curves.ts'
 import { createDocker } from '../ssh/docker.ts'
 import { endedByBoot, setAilment } from './ailments.ts'
 import { type Cast, createCast } from './default-cluster.ts'
+import { bootKernel } from './kernels.ts'
 import { createMembership, type QuorumOptions } from './membership.ts'
 import type { Random } from './random.ts'
 import { FIRST_REPORT, lastReport } from './reports.ts'
@@ -148,7 +149,7 @@ export const createWorld = (options: WorldOptions) => {
     for (const s of n.services) s.running = s.enabled
     n.runs.push({ from: clock.now() })
     n.reports.push({ from: clock.now() + FIRST_REPORT * pace })
-    note(n, 'kernel', 'Linux version 6.17.4-1-pve (build@proxmox) #1 SMP PREEMPT_DYNAMIC')
+    note(n, 'kernel', `Linux version ${bootKernel(n)} (build@proxmox) #1 SMP PREEMPT_DYNAMIC`)
     changed()
   }
   /** Starts or stops a service of a node, with its effect on the cluster. */

@@ -28,7 +28,8 @@ const LOOK_MS = seconds(0.5)
 const LATE_MS = seconds(3)
 const LINES_IN_ERROR = 2
 /** Every failed restore of a VM ends with "error before or during data restore", which names none. */
-const NAMES_CAUSE = /error(?! before or during)|unexpected|corrupt|no space|premature|^vma: /i
+const NAMES_CAUSE =
+  /error(?! before or during)|unexpected|corrupt|no space|premature|can't migrate local|^vma: /i
 
 /**
  * Calls `begin` unless an earlier attempt has started the task, and copies its log to that of the job.

@@ -13,6 +13,7 @@ import {
   pendingKeys,
   snapshots,
 } from './guest-decode.ts'
+import { type MigrationConditions, migrationConditions } from './migration-conditions.ts'
 import { type Params, path } from './path.ts'
 import type { CallOptions, Calls } from './request.ts'
 import { guestRows } from './resources.ts'
@@ -109,6 +110,8 @@ export type Guests = Agent & {
     options?: WriteOptions & { start?: boolean },
   ): Promise<Write>
   clone(ref: GuestRef, what: Clone, options?: WriteOptions): Promise<Write>
+  /** Virtual machines only. Needs VM.Migrate, and fails while the VM is locked. */
+  migrationConditions(ref: GuestRef, options?: CallOptions): Promise<MigrationConditions>
   migrate(ref: GuestRef, what: Migrate, options?: WriteOptions): Promise<Write>
   /**
    * If the guest is on another node, Proxmox reports "OK" and does nothing; here that is a failure.
@@ -171,7 +174,14 @@ const reads = ({
   read,
 }: Calls): Pick<
   Guests,
-  'list' | 'config' | 'pending' | 'status' | 'rrd' | 'snapshots' | 'interfaces'
+  | 'list'
+  | 'config'
+  | 'pending'
+  | 'status'
+  | 'rrd'
+  | 'snapshots'
+  | 'interfaces'
+  | 'migrationConditions'
 > => ({
   list: async (node, kind, options) =>
     guestRows(await read(path`/nodes/${node}/${kind}`, {}, options), node, kind),
@@ -182,6 +192,8 @@ const reads = ({
   rrd: async (ref, timeframe, options) =>
     samples(await read(`${at(ref)}/rrddata`, { timeframe, cf: 'AVERAGE' }, options)),
   snapshots: async (ref, options) => snapshots(await read(`${at(ref)}/snapshot`, {}, options)),
+  migrationConditions: async (ref, options) =>
+    migrationConditions(await read(`${at(ref)}/migrate`, {}, { role: 'operate', ...options })),
   interfaces: async (ref, options) => {
     const below = ref.kind === 'lxc' ? 'interfaces' : 'agent/network-get-interfaces'
     return networkAddresses(await read(`${at(ref)}/${below}`, {}, options))

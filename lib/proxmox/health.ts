@@ -182,10 +182,14 @@ const CUSTOM = 'pveproxy-ssl.pem'
 /** Recorded on PVE 9.2.11. */
 const NO_ZFS = /zfsutils-linux not installed/
 /** PVE/Ceph/Tools.pm, check_ceph_inited. */
-const NO_CEPH = /binary not installed|configuration not initialized/
+export const NO_CEPH = /binary not installed|configuration not initialized/
 
 /** Proxmox answers with an error where a program is not installed. */
-const unlessMissing = async <T>(missing: RegExp, value: T, call: () => Promise<T>): Promise<T> => {
+export const unlessMissing = async <T>(
+  missing: RegExp,
+  value: T,
+  call: () => Promise<T>,
+): Promise<T> => {
   try {
     return await call()
   } catch (error) {

@@ -1,9 +1,11 @@
 /** Plans a restore from the configuration in the backup. Only reads. */
+
 import { minutes } from '../base/clock.ts'
 import { AppError, toAppError } from '../base/errors.ts'
 import { bytes } from '../base/format.ts'
 import { harmless } from '../base/sanitize.ts'
 import type { Room } from '../job-steps/guard.ts'
+import { isThick, reserveOf } from '../job-steps/room.ts'
 import {
   bridgesIn,
   hostKeysIn,
@@ -81,23 +83,9 @@ export const readBackup = async (
 
 /** Archives were rarely seen to unpack to more than this many times their size. */
 const UNPACKS_TO = 3
-/** A full thin pool stops every guest on it, so this share stays free. */
-const RESERVE = 0.05
-
-export const reserveOf = ({ total = 0 }: StorageRow): number => RESERVE * total
 
 export const declaredSize = (disks: readonly Disk[]): number =>
   disks.reduce((sum, { gib }) => sum + gib * 2 ** 30, 0)
-
-/** ZFS reserves the disks of a VM, unless it is sparse (pve-storage, `zfs_create_zvol`). */
-const isThick = async (
-  { proxmox }: JobSite,
-  row: StorageRow,
-  kind: GuestKind,
-): Promise<boolean> => {
-  if (row.type !== 'zfspool' || kind === 'lxc') return row.type === 'lvm'
-  return !(await proxmox.storages()).find(({ storage }) => storage === row.storage)?.isSparse
-}
 
 const unpackedSize = (disks: readonly Disk[], { volid, size }: Backup): number => {
   const data = /:backup\/(?:ct|vm)\//.test(volid) ? size : size * UNPACKS_TO
@@ -194,7 +182,12 @@ export const planRestore = async (
         next,
       })
     const here = disks.filter((disk) => placeOf(disk) === name)
-    const thick = await isThick(site, row, kind)
+    const configs = row.type === 'zfspool' ? await site.proxmox.storages() : []
+    const thick = isThick(
+      row,
+      configs.some((c) => c.storage === name && c.isSparse),
+      kind,
+    )
     // The disks of a VM are freed first; a container gets its new volumes beside the old ones.
     const replaced = kind === 'qemu' && over ? disksIn(over) : []
     const freed = replaced.filter(

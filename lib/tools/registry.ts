@@ -105,6 +105,7 @@ import { storageScan } from './storage/scan.ts'
 import { storageStatus } from './storage/status.ts'
 import { guestUpdate, guestUpdateRehearse } from './updates/guests.ts'
 import { nodeUpdate } from './updates/nodes.ts'
+import { nodeRollingReboot } from './updates/rolling-reboot.ts'
 
 const findTools = defineFindTools(() => tools)
 
@@ -150,6 +151,7 @@ export const tools: readonly Tool[] = [
   guestUpdate,
   guestUpdateRehearse,
   nodeUpdate,
+  nodeRollingReboot,
   backupTest,
   backupFindWorking,
   backupTestSchedule,

@@ -1,16 +1,51 @@
-/** Says in what state an update that ended badly has left its node, and starts the guests of its reboot. */
-import { count } from '../base/format.ts'
+/** Says in what state a job that ended badly has left its node, and starts the guests of its reboot. */
+import { errorText, toAppError } from '../base/errors.ts'
 import { nodeKey } from '../job-steps/holds.ts'
 import { followUpIn, leaveRunning } from '../job-steps/power.ts'
 import { recall } from '../job-steps/step.ts'
 import type { JobSite } from '../job-steps/types.ts'
-import type { Left, WindUpContext } from '../jobs/types.ts'
-import type { Asked, NodesInput } from './node-job.ts'
+import type { FollowUp, Left, WindUpContext } from '../jobs/types.ts'
+import { setMaintenance } from './node-ha.ts'
+import type { NodesInput, NodeUpdate } from './node-job.ts'
+import { type Asked, beganMaintenance, findAbsent, STEPS } from './node-reboot.ts'
 
-export const windUpNodes = async (
-  site: JobSite,
-  context: WindUpContext<NodesInput>,
-): Promise<Left | undefined> => {
+type Context = WindUpContext<NodesInput>
+
+/** Returns what is left to say. */
+const endMaintenance = async (site: JobSite, context: Context, node: string): Promise<string[]> => {
+  if (!beganMaintenance(context, node)) return []
+  const stays = `${node} may still be in the maintenance mode of HA.`
+  if (!context.mayAct()) return [stays]
+  return setMaintenance(site, node, 'disable').then(
+    () => [],
+    (thrown) => [stays, errorText(toAppError(thrown))],
+  )
+}
+
+const windUpGuests = async (site: JobSite, context: Context, update: NodeUpdate, asked?: Asked) => {
+  const sentences: string[] = []
+  const starts: FollowUp[] = []
+  const returns: FollowUp[] = []
+  for (const { ref, is } of await findAbsent(site, update, asked?.guests ?? [])) {
+    const { vmid, node } = ref
+    if (is === 'unknown') sentences.push(`${vmid} is on ${node}, which does not answer.`)
+    if (is === 'given up by HA') sentences.push(`HA cannot start ${vmid} on ${node}.`)
+    if (is !== 'off' && is !== 'away') continue
+    const isSafe = context.job.lapsed === undefined
+    const { followUp } = is === 'off' ? await leaveRunning(site, context, ref, isSafe) : {}
+    if (followUp) {
+      sentences.push(`${vmid} is still shut down on ${node}.`)
+      starts.push({ ...followUp, text: `Start ${vmid}` })
+    } else if (node !== update.node) {
+      sentences.push(`${vmid} is still on ${node}.`)
+      const args = { vmid, target: update.node }
+      returns.push(followUpIn(site.id, `Migrate ${vmid} back`, 'guest_migrate', args))
+    }
+  }
+  return { sentences, followUp: starts[0] ?? returns[0] }
+}
+
+export const windUpNodes = async (site: JobSite, context: Context): Promise<Left | undefined> => {
   const { job, input } = context
   const isDone = (name: string) => job.steps.some((s) => s.name === name && s.state === 'done')
   const open = input.nodes.filter(({ node }) =>
@@ -18,33 +53,35 @@ export const windUpNodes = async (
   )
   const [update] = open
   if (!update) return undefined
-  const { node, reboots, moves } = update
+  const { node, reboots, packages } = update
   const key = nodeKey(site.id, node)
-  if (context.savedBy(`Install ${node}`) === undefined && !job.by.continuedBy) {
-    const args = { nodes: open.map((one) => one.node) }
-    const followUp = followUpIn(site.id, 'Request the update again', 'node_update', args)
+  const migrate = input.nodes.some(({ moves, movedByHa = [] }) => moves.length + movedByHa.length)
+  const again = (text: string, tool: string, nodes: readonly NodeUpdate[]) =>
+    followUpIn(site.id, text, tool, { nodes: nodes.map((one) => one.node), migrate })
+  const installs = packages.length > 0
+  if (installs && context.savedBy(`Install ${node}`) === undefined && !job.by.continuedBy) {
+    const followUp = again('Request the update again', 'node_update', open)
     return { key, text: `Nothing was installed on ${node}.`, isAsBefore: true, followUp }
   }
-  if (!isDone(`Install ${node}`)) return { key, text: `${node} may be partly updated.` }
+  if (installs && !isDone(`Install ${node}`)) return { key, text: `${node} may be partly updated.` }
 
-  const asked = recall<Asked>(context, `Reboot ${node}`, 'asked')
+  const asked = recall<Asked>(context, `${STEPS.reboot} ${node}`, 'asked')
   const isPending = reboots && !asked
-  const sentences = [`${node} is updated${isPending ? ', and still needs its reboot' : ''}.`]
-  let followUp = isPending ? followUpIn(site.id, 'Reboot it', 'node_reboot', { node }) : undefined
-  const { guests: rows } = await site.proxmox.cluster.resources()
-  for (const { vmid, to } of moves)
-    if (rows.some((row) => row.vmid === vmid && row.node === to))
-      sentences.push(`${vmid} is still on ${to}.`)
-  if (asked && !isDone(`Reboot ${node}`))
-    sentences.push(
-      `Its reboot was requested, which shuts down ${count(asked.guests.length, 'guest')}.`,
-    )
-  const stayed = isDone(`Reboot ${node}`) ? asked!.guests : []
-  for (const ref of stayed) {
-    if (!rows.some((row) => row.vmid === ref.vmid && row.node === node)) continue
-    const power = await leaveRunning(site, context, ref, job.lapsed === undefined)
-    if (power.followUp) sentences.push(`${ref.vmid} is still shut down.`)
-    followUp ??= power.followUp && { ...power.followUp, text: `Start ${ref.vmid}` }
+  const sentences = await endMaintenance(site, context, node)
+  if (installs)
+    sentences.push(`${node} is updated${isPending ? ', and still needs its reboot' : ''}.`)
+  else if (isPending) sentences.push(`${node} has not been rebooted.`)
+  const isAway = asked !== undefined && !isDone(`${STEPS.reboot} ${node}`)
+  if (isAway && asked.guests.length > 0) {
+    const vmids = asked.guests.map(({ vmid }) => vmid).join(', ')
+    sentences.push(`Its reboot was requested, so these guests may be down: ${vmids}.`)
   }
-  return { key, text: sentences.join(' '), followUp }
+  const guests = await windUpGuests(site, context, update, isAway ? undefined : asked)
+  const text = [...sentences, ...guests.sentences].join(' ')
+  if (isAway) return { key, text, followUp: followUpIn(site.id, 'Wake it', 'wake_node', { node }) }
+  const waiting = installs ? [update] : open
+  const followUp = isPending
+    ? again('Request the reboot', 'node_rolling_reboot', waiting)
+    : undefined
+  return { key, text, followUp: guests.followUp ?? followUp }
 }

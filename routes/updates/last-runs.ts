@@ -18,16 +18,20 @@ const withoutResult = (job: Job, steps: readonly StepRow[]): LastRun | undefined
   if (job.state === 'running') return { ...run, outcome: 'running' }
   const begun = steps.filter(({ attempt }) => attempt > 0)
   if (begun.length === 0) return undefined
+  const isVerified = begun.some(({ name, state }) => name.startsWith('Verify ') && state === 'done')
   const mayHaveInstalled =
-    job.kind !== 'update-rehearsal' && begun.some(({ name }) => name.startsWith('Install '))
+    job.kind !== 'update-rehearsal' &&
+    !(job.kind === 'node-update' && isVerified) &&
+    begun.some(({ name }) => name.startsWith('Install '))
   return { ...run, outcome: mayHaveInstalled ? 'interrupted' : 'unfinished' }
 }
 
 const ofNode = (job: Job, node: string): LastRun | undefined => {
   const steps = stepsIn(job, node)
   const last = steps.at(-1)
+  const outcome = steps.some(({ name }) => name.startsWith('Install ')) ? 'updated' : 'rebooted'
   return last?.state === 'done'
-    ? { outcome: 'updated', job: job.id, at: last.endedAt!, text: last.text ?? '' }
+    ? { outcome, job: job.id, at: last.endedAt!, text: last.text ?? '' }
     : withoutResult(job, steps)
 }
 

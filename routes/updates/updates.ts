@@ -4,8 +4,9 @@ import { seconds, sleep } from '../../lib/base/clock.ts'
 import { errorText } from '../../lib/base/errors.ts'
 import { guestRef } from '../../lib/base/sites.ts'
 import { paths } from '../../lib/base/urls.ts'
+import { needsReboot } from '../../lib/cluster/probes/commands/kernel.ts'
 import { factOn } from '../../lib/problems/fact-rules.ts'
-import { securityUpdates } from '../../lib/problems/subjects/updates.ts'
+import { kernelOn, securityUpdates } from '../../lib/problems/subjects/updates.ts'
 import type { Result } from '../../lib/tools/types.ts'
 import { updatesTarget } from '../../lib/updates/results.ts'
 import {
@@ -45,6 +46,15 @@ const response = () =>
             name: z.string(),
             waiting: counted(),
             security: counted(),
+            kernel: z
+              .strictObject({
+                running: z.string(),
+                next: z.string().nullable(),
+                pinned: z.boolean(),
+                rebootRequired: z.boolean(),
+              })
+              .nullable()
+              .meta({ description: 'null = not read; that needs SSH' }),
             last: last(),
           }),
         ),
@@ -78,10 +88,16 @@ const updatesIn = (app: AppContext): SiteUpdates[] => {
         })),
       nodes: nodes
         .filter(({ reach }) => reach === 'online')
-        .map(({ name }) => ({
-          ...{ name, waiting: known('updates', name), last: runs.nodes.get(name) },
-          security: known(securityUpdates, name),
-        })),
+        .map((node) => {
+          const kernel = kernelOn(cluster.probes, node, app.clock.now())
+          return {
+            name: node.name,
+            waiting: known('updates', node.name),
+            security: known(securityUpdates, node.name),
+            kernel: kernel && { ...kernel, needsReboot: needsReboot(kernel) },
+            last: runs.nodes.get(node.name),
+          }
+        }),
     }
   })
 }
@@ -184,19 +200,23 @@ export const updateNodes = route(
     ...action,
     path: paths.updatesOf('nodes'),
     again: showAgain('nodes'),
-    summary: 'Updates nodes, one at a time.',
+    summary: 'Updates or reboots nodes, one at a time.',
     body: () =>
       z.strictObject({
+        verb: z.enum(['update', 'reboot']).optional(),
         node: several(z.string(), 'node'),
         noReboot: ticked(),
         migrate: ticked(),
         cluster: maybe(24),
       }),
   },
-  async ({ c, caller, body: { node: nodes, noReboot, migrate, cluster } }, app) => {
+  async ({ c, caller, body: { verb, node: nodes, noReboot, migrate, cluster } }, app) => {
+    const args = { nodes, migrate: Boolean(migrate), ...(cluster && { cluster }) }
     const result = await app.tools.call({
-      ...{ tool: 'node_update', caller, waitMs: patienceFor(c) },
-      args: { nodes, reboot: !noReboot, migrate: Boolean(migrate), ...(cluster && { cluster }) },
+      caller,
+      waitMs: patienceFor(c),
+      tool: verb === 'reboot' ? 'node_rolling_reboot' : 'node_update',
+      args: verb === 'reboot' ? args : { ...args, reboot: !noReboot },
     })
     return answerAction(c, result, () => '', pageAfter(result))
   },

@@ -49,6 +49,7 @@ const beyond = [
   'GET /nodes/{node}/disks/lvmthin',
   'GET /nodes/{node}/disks/zfs',
   'GET /cluster/ceph/status',
+  'GET /cluster/ceph/metadata',
   // In neither; from pve-storage, PVE/API2/Disks/ZFS.pm.
   'GET /nodes/{node}/disks/zfs/{name}',
   // In neither; from pve-network, PVE/API2/Network/SDN/Zones.pm and Vnets.pm.

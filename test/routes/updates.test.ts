@@ -1,5 +1,6 @@
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
+import { kernelOf } from '../../lab/world/kernels.ts'
 import { approveCall, runJob } from '../support/run-job.ts'
 import { openTestJarvis, type TestJarvis } from '../support/test-jarvis.ts'
 import { until } from '../support/until.ts'
@@ -44,6 +45,17 @@ page(
     assert.not.match(html, 'value="103"')
   },
 )
+
+page('a kernel that waits is shown with its button, here and on the node', async ({ jarvis }) => {
+  const read = async (path, type = 'text/html') => (await jarvis.get(path, 'alice', type)).text()
+  kernelOf(jarvis.lab.world.node('agent1')).installed = '6.17.9-1-pve'
+  jarvis.cluster.probeAgain('agent1', 'kernel')
+  await until(async () => /needs a reboot.*Reboot it/s.test(await read('/nodes/agent1')))
+  assert.match(await read('/updates', 'text/plain'), /^agent1 .*Reboot required for 6.17.9-1-pve/m)
+  const json = { verb: 'reboot', node: ['agent1'] }
+  assert.is((await jarvis.post('/updates/nodes', { as: 'alice', json })).status, 307)
+  assert.ok(jarvis.safety.approvals.waiting().some(({ tool }) => tool === 'node_rolling_reboot'))
+})
 
 page('shows what runs, what STOP has interrupted, and the result of a node', async ({ jarvis }) => {
   const read = async () => (await jarvis.get('/updates', 'view', 'text/plain')).text()

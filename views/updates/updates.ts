@@ -3,6 +3,7 @@ import { html } from 'hono/html'
 import { age, DASH } from '../../lib/base/format.ts'
 import { refIn, type SiteId } from '../../lib/base/sites.ts'
 import { paths } from '../../lib/base/urls.ts'
+import type { Kernel } from '../../lib/cluster/probes/commands/kernel.ts'
 import type { UpdateResult } from '../../lib/updates/results.ts'
 import { block } from '../account/block.ts'
 import { faultLine } from '../account/login.ts'
@@ -17,16 +18,17 @@ import { type Column, createTable } from '../components/table.ts'
 import type { Html } from '../layout.ts'
 import { updating } from '../live/updating.ts'
 
-/** `interrupted`: it ended after the installation had begun. `unfinished`: before that. */
+/** `interrupted`: it ended after the installation had begun. `unfinished`: before that, or after it was verified. */
 export type LastRun = Pick<UpdateResult, 'job' | 'at' | 'text'> & {
-  outcome: UpdateResult['outcome'] | 'running' | 'interrupted' | 'unfinished'
+  outcome: UpdateResult['outcome'] | 'rebooted' | 'running' | 'interrupted' | 'unfinished'
 }
 
 /** `waiting` is undefined if it was not counted. */
 type Row = { name: string; waiting: number | undefined; last: LastRun | undefined }
 /** `isVital`: Jarvis depends on it, and so refuses its update. */
 type GuestRow = Row & { vmid: number; checks: number; isContainer: boolean; isVital: boolean }
-type NodeRow = Row & { security: number | undefined }
+type KernelState = Kernel & { needsReboot: boolean }
+type NodeRow = Row & { security: number | undefined; kernel: KernelState | undefined }
 
 /** A form that was refused. `ticked` has `name=value` of its checkboxes. */
 export type Refused = { site: SiteId; form: 'guests' | 'nodes'; fault: string; ticked: string[] }
@@ -48,6 +50,7 @@ export type UpdatesPage = {
 
 const outcomes: Record<LastRun['outcome'], [State, string]> = {
   updated: ['proven', 'Updated'],
+  rebooted: ['proven', 'Rebooted'],
   current: ['proven', 'Up to date'],
   'rolled-back': ['attention', 'Rolled back'],
   failed: ['failed', 'Update failed'],
@@ -85,6 +88,20 @@ const lastColumn = <R extends Row & { isVital?: boolean }>(now: number): Column<
       return html`${glyph(outcomes[last.outcome][0])} <a href="${paths.job(last.job)}">${said(last)}</a>${note(whyOf(last))}${vital}`
     },
   }
+}
+
+const kernelText = ({ kernel }: NodeRow): string => {
+  if (!kernel) return DASH
+  if (kernel.needsReboot) return `Reboot required for ${shown(kernel.next)}`
+  return `${shown(kernel.running)}${kernel.isPinned ? ' (pinned)' : ''}`
+}
+
+const kernelColumn: Column<NodeRow> = {
+  key: 'kernel',
+  head: 'Kernel',
+  text: kernelText,
+  html: (row) =>
+    row.kernel?.needsReboot ? html`${glyph('attention')} ${kernelText(row)}` : kernelText(row),
 }
 
 /** A site runs one update at a time. */
@@ -128,6 +145,7 @@ const tablesOf = (m: UpdatesPage, one: SiteUpdates) => {
         },
         figure('Waiting', (row) => row.waiting),
         figure('Security', (row) => row.security),
+        kernelColumn,
         lastColumn(m.now),
       ],
     }),
@@ -172,7 +190,7 @@ const siteBlocks = (m: UpdatesPage, one: SiteUpdates): Html => {
     'nodes',
     html`${tables.nodes.html(nodes)}<p class="note">Nothing undoes the update of a node.</p>`,
     html`${checkbox('noReboot', 'yes', 'Do not reboot for a new kernel')}${checkbox('migrate', 'yes', 'Migrate guests before a reboot')}
-<div class="steps">${button({ text: 'Update…', label: 'Update the selected nodes' })}</div>`,
+<div class="steps">${button({ text: 'Update…', label: 'Update the selected nodes' })}${button({ text: 'Reboot…', name: 'verb', value: 'reboot', label: 'Reboot the selected nodes' })}</div>`,
   )}</div></div>`
 }
 
@@ -204,6 +222,12 @@ export const updatesText = (m: UpdatesPage): string =>
 const lastJson = (last: LastRun | undefined) =>
   last ? { outcome: last.outcome, job: last.job, at: iso(last.at), text: last.text } : null
 
+const kernelJson = (kernel: KernelState | undefined) => {
+  if (!kernel) return null
+  const { running, next = null, isPinned, needsReboot } = kernel
+  return { running, next, pinned: isPinned, rebootRequired: needsReboot }
+}
+
 export const updatesJson = ({ sites }: UpdatesPage) => ({
   sites: sites.map(({ site, running, guests, nodes }) => ({
     site: site ?? null,
@@ -212,8 +236,9 @@ export const updatesJson = ({ sites }: UpdatesPage) => ({
       ...{ vmid, name: shown(name, ''), waiting, checks },
       last: lastJson(last),
     })),
-    nodes: nodes.map(({ name, waiting = null, security = null, last }) => ({
+    nodes: nodes.map(({ name, waiting = null, security = null, kernel, last }) => ({
       ...{ name, waiting, security },
+      kernel: kernelJson(kernel),
       last: lastJson(last),
     })),
   })),

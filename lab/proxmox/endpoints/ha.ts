@@ -1,5 +1,5 @@
 /** `/cluster/ha`, and the tasks with which HA fulfils requests. */
-import { isHaManaged } from '../../world/ha.ts'
+import { isHaManaged, isMovedByHa } from '../../world/ha.ts'
 import { type Guest, isRunning } from '../../world/types.ts'
 import { type Call, type Kit, type Route, route } from '../routing.ts'
 import type { ToolRequest } from '../tasks.ts'
@@ -54,6 +54,20 @@ export const haRoutes = ({ world }: Kit): Route[] => {
       'armed-state': 'standby',
       status: 'standby (CRM watchdog standby)',
     },
+    ...world.nodes
+      .filter(({ isInMaintenance }) => isInMaintenance)
+      .map(({ name }) => ({
+        id: `lrm:${name}`,
+        type: 'lrm',
+        node: name,
+        status: `${name} (maintenance mode, watchdog standby, ${new Date(world.now()).toUTCString()})`,
+      })),
+    ...world.guests.filter(isHaManaged).map((guest) => {
+      const sid = `${guest.kind === 'lxc' ? 'ct' : 'vm'}:${guest.vmid}`
+      const state = isMovedByHa(guest) ? 'relocate' : haStateOf(guest)
+      const status = `${sid} (${guest.node}, ${state})`
+      return { id: `service:${sid}`, type: 'service', sid, node: guest.node, state, status }
+    }),
   ]
 
   return [

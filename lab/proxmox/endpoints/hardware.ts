@@ -1,12 +1,13 @@
 /** Properties of a node that never change: hardware, disks, certificates, templates. */
 import { X509Certificate } from 'node:crypto'
 import { hasAilment } from '../../world/ailments.ts'
+import { kernelOf } from '../../world/kernels.ts'
 import type { Node } from '../../world/types.ts'
 import { boolean, oneOf, text } from '../parameters.ts'
 import { type Route, remote } from '../routing.ts'
 import { version } from './cluster.ts'
 
-const KERNEL = { release: '6.17.4-1-pve', version: '#1 SMP PREEMPT_DYNAMIC PMX 6.17.4-1' }
+const BUILD = '#1 SMP PREEMPT_DYNAMIC PMX 6.17.4-1'
 
 type NodeFigures = {
   cpu: number
@@ -19,8 +20,13 @@ type NodeFigures = {
 
 export const statusOf = (node: Node, f: NodeFigures) => ({
   pveversion: `pve-manager/${version.version}/${version.repoid}`,
-  kversion: `Linux ${KERNEL.release} ${KERNEL.version}`,
-  'current-kernel': { sysname: 'Linux', machine: 'x86_64', ...KERNEL },
+  kversion: `Linux ${kernelOf(node).running} ${BUILD}`,
+  'current-kernel': {
+    sysname: 'Linux',
+    machine: 'x86_64',
+    release: kernelOf(node).running,
+    version: BUILD,
+  },
   'boot-info': { mode: 'efi', secureboot: 0 },
   uptime: f.uptime,
   cpu: f.cpu,

@@ -72,6 +72,13 @@ export const healthRoutes = ({ world }: Kit): Route[] => {
     }
   }
 
+  const ofCeph = (part: string, answer: object): Route =>
+    route('GET', `/cluster/ceph/${part}`, root, () => {
+      // PVE/Ceph/Tools.pm, check_ceph_inited.
+      if (!isAnywhere(world, 'ceph-empty')) throw died('binary not installed: /usr/bin/ceph-mon')
+      return answer
+    })
+
   return [
     remote('disks/lvmthin', root, thinPools, disks),
     remote('disks/zfs', root, zfsPools, disks),
@@ -80,11 +87,8 @@ export const healthRoutes = ({ world }: Kit): Route[] => {
     route('GET', '/cluster/firewall/options', root, () => ({
       enable: isAnywhere(world, 'firewall-off') ? 0 : 1,
     })),
-    route('GET', '/cluster/ceph/status', root, () => {
-      // PVE/Ceph/Tools.pm, check_ceph_inited.
-      if (!isAnywhere(world, 'ceph-empty')) throw died('binary not installed: /usr/bin/ceph-mon')
-      return { health: { status: 'HEALTH_WARN', checks: {} }, osdmap: { num_osds: 0 } }
-    }),
+    ofCeph('status', { health: { status: 'HEALTH_WARN', checks: {} }, osdmap: { num_osds: 0 } }),
+    ofCeph('metadata', { node: {}, mon: {}, mgr: {}, mds: {}, osd: [] }),
   ]
 }
 

@@ -269,6 +269,8 @@ const conditions = (kit: Kit, kind: Kind, call: Call) => {
     return { running, 'allowed-nodes': others.map((n) => n.name), 'dependent-ha-resources': [] }
   const { volid, size, storage: name } = guest.disk
   const storage = world.storage(name)!
+  const names = guest.snapshots.map((snapshot) => [snapshot.name, 1])
+  const inSnapshots = names.length > 0 && { referenced_in_snapshot: Object.fromEntries(names) }
   const closed = others.filter((n) => !isOn(storage, n))
   return {
     running,
@@ -279,7 +281,7 @@ const conditions = (kit: Kit, kind: Kind, call: Call) => {
     not_allowed_nodes: Object.fromEntries(
       closed.map((n) => [n.name, { unavailable_storages: [name] }]),
     ),
-    local_disks: storage.shared ? [] : [{ volid, size, cdrom: 0, is_unused: 0 }],
+    local_disks: storage.shared ? [] : [{ volid, size, cdrom: 0, is_unused: 0, ...inSnapshots }],
     local_resources: [],
     'mapped-resources': [],
     'mapped-resource-info': {},

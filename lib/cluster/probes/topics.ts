@@ -8,6 +8,7 @@ import type { ClusterHealth, NodeHealth } from '../../proxmox/health.ts'
 import type { OwnProbe, ProbeCommand } from './command.ts'
 import { failedUnits } from './commands/failed-units.ts'
 import { journal } from './commands/journal.ts'
+import { kernel } from './commands/kernel.ts'
 import { largeFolders } from './commands/large-folders.ts'
 import { samba } from './commands/samba.ts'
 import { smart, withEarlier } from './commands/smart.ts'
@@ -47,6 +48,7 @@ const commandTopics = {
   failedUnits: { ...failedUnits, every: minutes(5), readsLog: false },
   journal: { ...journal, every: minutes(5), readsLog: true },
   largeFolders: { ...largeFolders, every: minutes(15), limit: seconds(30), readsLog: false },
+  kernel: { ...kernel, every: minutes(15), readsLog: false },
   smart: { ...smart, withEarlier, every: hours(1), limit: seconds(60), readsLog: false },
   samba: { ...samba, every: hours(1), readsLog: true },
   crashEvidence: { ...crashEvidence, every: hours(6), readsLog: false },

@@ -31,7 +31,8 @@ export const nodeStates = (
     const isPermitted = hasPermission(name, reach, row, readings)
     const rates = reach === 'offline' ? undefined : ratesOf(name, readings, now)
     const isDown = reach === 'offline' || (reach === 'unknown' && !isFresh(readings.resources, now))
-    const planned = isDown ? plannedDown(readings.memory, name, now) : undefined
+    const asked = plannedDown(readings.memory, name, now)
+    const planned = isDown ? asked : undefined
     // No object spread: it costs 8 µs per node (measured on Node 20.20).
     return {
       name,
@@ -41,6 +42,7 @@ export const nodeStates = (
       justBack: justBack || undefined,
       planned,
       plannedBy: planned && readings.memory.nodes.get(name)?.planned?.by,
+      isGoingDown: (!isDown && asked !== undefined) || undefined,
       isSilent: (reach === 'online' && isSilent(name, readings)) || undefined,
       since: sinceOf(before.get(name), name, reach, row, readings, now),
       permitted: isPermitted,

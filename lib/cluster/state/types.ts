@@ -90,6 +90,8 @@ export type NodeState = InSite & {
   planned?: PlannedDown | undefined
   /** Who did, if a task of Proxmox tells. */
   plannedBy?: string | undefined
+  /** Somebody has asked it to go down, and it is still a member of the cluster. */
+  isGoingDown?: true | undefined
   /** Its uptime stands still, so pvestatd has stopped or hangs, and its figures are old. */
   isSilent?: true | undefined
   /** Since when `reach` has this value, as far as observed. */

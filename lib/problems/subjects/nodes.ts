@@ -93,7 +93,7 @@ const silent: Rule = {
   find: (scene) =>
     isFresh(scene.snapshot.parts.resources, scene.now)
       ? scene.snapshot.nodes
-          .filter((node) => isSilent(node) && !isBooting(scene, node))
+          .filter((node) => isSilent(node) && !node.isGoingDown && !isBooting(scene, node))
           .map((node) => ({
             ...titleOf(node),
             says: 'is in the cluster, but sends no readings',

@@ -1,11 +1,15 @@
-/** Packages that could be newer. */
+/** Packages that could be newer, and kernels that wait for a reboot. */
 
 import { hours, seconds } from '../../base/clock.ts'
 import { nameOf } from '../../base/sanitize.ts'
 import { defineProbe, matches, type OwnProbe, unreadable } from '../../cluster/probes/command.ts'
+import { type Kernel, needsReboot } from '../../cluster/probes/commands/kernel.ts'
+import type { ProbeResults } from '../../cluster/probes/results.ts'
+import type { NodeState } from '../../cluster/state/types.ts'
 import { advice, FACT, subject } from '../define.ts'
-import { factOn, settingRule } from '../fact-rules.ts'
-import type { Reasoned } from '../manual.ts'
+import { factOn, nodeFactRule, settingRule } from '../fact-rules.ts'
+import type { ManualFor, Reasoned } from '../manual.ts'
+import { nodeOf, type Repair } from '../repair.ts'
 import { onlineNodes } from '../scene.ts'
 import type { Scene } from '../types.ts'
 
@@ -67,6 +71,50 @@ const noUpdates = settingRule(
   }),
 )
 
+/** Undefined unless it was read since the node booted. */
+export const kernelOn = (
+  probes: ProbeResults,
+  node: NodeState,
+  now: number,
+): Kernel | undefined => {
+  const read = probes.node('kernel', node.name)
+  return read.isKnown && read.at >= now - seconds(node.uptime ?? Infinity) ? read.value : undefined
+}
+
+const rebootRequired = nodeFactRule('kernel', (_, node, { probes, now }) => {
+  const kernel = kernelOn(probes, node, now)
+  if (!kernel?.next || !needsReboot(kernel)) return []
+  return [
+    {
+      says: `needs a reboot to run kernel ${kernel.next}`,
+      severity: 'info',
+      evidence: [
+        { label: 'Runs', value: kernel.running },
+        { label: 'Boots next', value: `${kernel.next}${kernel.isPinned ? ' (pinned)' : ''}` },
+      ],
+      nextStep: 'Reboot it when its guests can pause, or migrate them first on the page Updates.',
+    },
+  ]
+})
+
+const rollingReboot: Repair = {
+  name: 'rolling-reboot',
+  title: 'Reboot it',
+  when: 'A node boots another kernel than the one that it runs.',
+  tools: ['node_rolling_reboot'],
+  steps: (problem) => [{ tool: 'node_rolling_reboot', args: { nodes: [nodeOf(problem)] } }],
+  needsClick: true,
+  onRealNode: 'no',
+}
+
+const rebootByHand: ManualFor = () => ({
+  commands: [
+    ['See its kernels, and which is pinned', 'proxmox-boot-tool kernel list'],
+    ['Reboot it, which shuts down its guests', 'systemctl reboot'],
+  ],
+  tab: 'node/summary',
+})
+
 const switchRepository: Reasoned = () => ({
   why: 'Buying a subscription, or using less tested packages, is your choice.',
   commands: [
@@ -88,5 +136,9 @@ const upgrade: Reasoned = () => ({
 export const updateProblems = subject({
   'updates.none': advice('No updates', noUpdates, FACT, { manual: switchRepository }),
   'updates.security': advice('Security updates', security, FACT, { manual: upgrade }),
+  'updates.reboot': advice('Reboot required', rebootRequired, FACT, {
+    repair: rollingReboot,
+    manual: rebootByHand,
+  }),
   'updates.waiting': advice('Updates available', updates, FACT, { manual: upgrade }),
 })

@@ -1,5 +1,12 @@
 import * as z from 'zod'
 import { keyOf } from '../../base/keys.ts'
+import {
+  readMover,
+  readPlace,
+  storagesMissing,
+  whyNoMigration,
+  whyTied,
+} from '../../job-steps/migration.ts'
 import { stateOf, whyNot } from '../../proxmox/guest-actions.ts'
 import type { Migrate } from '../../proxmox/guests.ts'
 import { holds } from '../../proxmox/rights.ts'
@@ -12,7 +19,6 @@ import {
 } from '../define-tool.ts'
 import { joinNames, nodeInput, unknownName } from '../find-target.ts'
 import { readUntilExpected } from '../verify.ts'
-import { disksOf } from './impact.ts'
 import { type GuestTarget, guestTarget, requireOperateRole, vmidInput } from './target.ts'
 
 export const guestMigrate = defineActionTool({
@@ -58,7 +64,7 @@ export const guestMigrate = defineActionTool({
     if (!targetNode) throw unknownNode(to, nodes)
     const running = state === 'running'
     const blocked = blockedBy(guest, to, targetNode.online)
-    const place = blocked === undefined ? await targetStorageFor(context, guest, to) : {}
+    const place = blocked === undefined ? await planRoute(context, guest, to) : {}
     const how: Migrate = {
       target: to,
       running,
@@ -78,8 +84,10 @@ export const guestMigrate = defineActionTool({
         undo: `migrate it back to ${ref.node}`,
         goes: whatIsLost(guest, running),
         stays: `Its disks, which migrate too${place.storage === undefined ? '' : `, to ${place.storage}`}`,
+        ...(place.risk && { checked: [`CAREFUL: ${place.risk}`] }),
       },
       whyNot: blocked ?? place.whyNot,
+      notForMachines: place.risk && `${label} may not work on ${to}: ${place.risk}.`,
       run: ({ closing }) => proxmox.guests.migrate(ref, how, { signal: closing }),
       readBack: (_since, retry) => readBack(context, guest, to, retry),
     }
@@ -99,33 +107,34 @@ const blockedBy = ({ ref, label, guest }: GuestTarget, to: string, online: boole
   return whyNot('migrate', guest)
 }
 
-type TargetStorage = { storage?: string | undefined; whyNot?: string | undefined }
+type Planned = Partial<Record<'storage' | 'whyNot' | 'risk', string | undefined>>
 
 /**
  * Uses storages of the same name. If one is missing, all disks go to the storage with the most
  * space.
  */
-const targetStorageFor = async (
+const planRoute = async (
   context: ToolContext,
   guest: GuestTarget,
-  to: string,
-): Promise<TargetStorage> => {
+  node: string,
+): Promise<Planned> => {
   const { proxmox } = context
   const { ref, label } = guest
-  const [config, stores] = await Promise.all([
-    proxmox.guests.config(ref),
-    proxmox.nodes.storages(to),
-  ])
-  const usable = stores.filter((s) => s.enabled && s.active)
-  const { volumes } = disksOf(config)
-  if (volumes.every((v) => usable.some((s) => s.storage === v.storage))) return {}
-  const kind = ref.kind === 'lxc' ? 'rootdir' : 'images'
-  const [largest] = usable
-    .filter((s) => s.content.includes(kind))
-    .sort((a, b) => (b.avail ?? 0) - (a.avail ?? 0))
-  return largest
-    ? { storage: largest.storage, whyNot: await whyNoOtherStorage(context, guest, to) }
-    : { whyNot: `${to} has no storage for the disks of ${label}.` }
+  const [from, to] = await Promise.all([readPlace(proxmox, ref.node), readPlace(proxmox, node)])
+  const mover = await readMover(proxmox, ref, from)
+  let storage: string | undefined
+  if (storagesMissing(mover, to).length > 0) {
+    const kind = ref.kind === 'lxc' ? 'rootdir' : 'images'
+    const [largest] = to.storages
+      .filter((s) => s.content.includes(kind))
+      .sort((a, b) => (b.avail ?? 0) - (a.avail ?? 0))
+    if (!largest) return { whyNot: `${node} has no storage for the disks of ${label}.` }
+    storage = largest.storage
+    const whyNot = await whyNoOtherStorage(context, guest, node)
+    if (whyNot) return { storage, whyNot }
+  }
+  const why = whyNoMigration(mover, { to, storage })
+  return { storage, whyNot: why && `${label} cannot migrate: ${why}.`, risk: whyTied(mover, to) }
 }
 
 /** `migrate_vm` in PVE/API2/Qemu.pm and LXC.pm; its request to HA names no storage. */

@@ -58,6 +58,10 @@ const cases: Record<keyof typeof commands, Record<string, unknown>> = {
     'samba/default': { openShares: [], errors: 0 },
     'samba/open-share': { openShares: ['media_files'], errors: 2 },
   },
+  kernel: {
+    'boot/newer': { running: '6.14.8-2-pve', next: '6.14.11-4-pve', isPinned: false },
+    'boot/pinned': { running: '6.14.8-2-pve', next: '6.14.8-2-pve', isPinned: true },
+  },
   largeFolders: {
     'du/room-left': [],
     'du/full': [

@@ -105,6 +105,7 @@ const reads: Record<string, (px: Proxmox) => Promise<unknown>> = {
   'guests.pending': (px) => both((ref) => px.guests.pending(ref))(),
   'guests.snapshots': (px) => both((ref) => px.guests.snapshots(ref))(),
   'guests.interfaces': (px) => both((ref) => px.guests.interfaces(ref))(),
+  'guests.migrationConditions': (px) => px.guests.migrationConditions(vm),
   'guests.execStatus': (px) => px.guests.execStatus(vm, 7),
   ...healthReads(),
   'tasks.status': (px) => px.tasks.status(upid),

@@ -47,6 +47,7 @@ const ARGS: Record<string, Record<string, unknown>> = {
   guest_update: { vmids: [303] },
   guest_update_rehearse: { vmids: [303] },
   node_update: { nodes: ['agent1'] },
+  node_rolling_reboot: { nodes: ['agent1'] },
   backup_test: { vmid: 302 },
   backup_test_due: { vmid: 302 },
   backup_find_working: { vmid: 302 },

@@ -201,17 +201,6 @@ updates('nodes go in turn, the own one last, and their guests come back', async 
   assert.equal([world.node(own).waiting, world.node(other).waiting], [[], []])
 })
 
-updates('guests can be migrated for the reboot', async (t) => {
-  const jarvis = await open(t)
-  const { node, disk } = t.guest(303)
-  jarvis.lab.world.storage(disk.storage).nodes = undefined
-  setAilment(jarvis.lab.world.node(node), 'updates-waiting', true)
-  const job = await runJob(jarvis, 'node_update', { nodes: [node], migrate: true })
-  assert.is(job.state, 'done', job.text)
-  assert.ok(t.tasks(node, 'vzmigrate').some(({ id }) => id === '303'))
-  assert.equal([t.guest(303).node, t.guest(303).states.at(-1).status], [node, 'running'])
-})
-
 updates('the target of a migration does not change with the load of the nodes', async (t) => {
   const jarvis = await open(t)
   const { node, disk } = t.guest(303)

@@ -72,6 +72,7 @@ approvers('deleting a guest and shell commands stay with admins', async (t) => {
     'guest_restore_over',
     'guest_update',
     'node_update',
+    'node_rolling_reboot',
     'backup_prune',
     'guest_delete',
     'guest_command',

@@ -1,0 +1,195 @@
+/**
+ * Whether a guest can migrate, and whether it fits on another node. Proxmox names only some obstacles
+ * beforehand. It finds the others after it has shut a container down, and checks no room at all.
+ */
+import { bytes } from '../base/format.ts'
+import { harmless } from '../base/sanitize.ts'
+import type { Proxmox } from '../proxmox/client.ts'
+import { disksIn } from '../proxmox/guest-disks.ts'
+import type { GuestRef } from '../proxmox/guests.ts'
+import type { GuestVolume, MigrationConditions } from '../proxmox/migration-conditions.ts'
+import type { GuestStatus, StorageRow } from '../proxmox/types.ts'
+import { isThick, reserveOf } from './room.ts'
+import { bridgesIn, hostKeysIn, type Settings } from './settings.ts'
+
+/** Bytes by the name of a storage. */
+export type Sizes = Record<string, number>
+
+type Api = Pick<Proxmox, 'guests' | 'nodes' | 'storages'>
+
+export type Place = {
+  node: string
+  /** Those that are active. */
+  storages: (StorageRow & { isSparse: boolean })[]
+  interfaces: string[]
+  processor: string
+}
+
+export type Mover = MigrationConditions & {
+  ref: GuestRef
+  from: Place
+  status: GuestStatus
+  settings: Settings
+  /** It has `lxc.` lines, which can mount anything of its node. */
+  hasRawLines: boolean
+  /** The nodes that have a copy of its disks. */
+  replicas: string[]
+}
+
+export const readPlace = async (proxmox: Api, node: string): Promise<Place> => {
+  const [storages, configs, network, status] = await Promise.all([
+    proxmox.nodes.storages(node),
+    proxmox.storages(),
+    proxmox.nodes.network(node),
+    proxmox.nodes.status(node),
+  ])
+  const isSparse = (name: string) => configs.some((c) => c.storage === name && c.isSparse)
+  return {
+    node,
+    storages: storages
+      .filter(({ enabled, active }) => enabled && active)
+      .map((one) => ({ ...one, isSparse: isSparse(one.storage) })),
+    interfaces: network.map(({ name }) => name),
+    processor: status.cpuinfo.model,
+  }
+}
+
+/** Proxmox' preconditions of a container are only the rules of HA, which enforces them itself. */
+const conditionsOfContainer = async (
+  proxmox: Api,
+  ref: GuestRef,
+  settings: Settings,
+): Promise<MigrationConditions> => {
+  const hasSnapshots = (await proxmox.guests.snapshots(ref)).length > 0
+  const volumes = disksIn(settings)
+    .filter(({ storage, options }) => storage || !options.includes('shared=1'))
+    .map(({ volume, gib }) => ({
+      volid: volume,
+      size: gib * 2 ** 30,
+      isCdrom: false,
+      hasSnapshots,
+    }))
+  for (const [key, volid] of Object.entries(settings))
+    if (/^unused\d+$/.test(key))
+      volumes.push({ volid, size: 0, isCdrom: false, hasSnapshots: false })
+  return { volumes, devices: [], barred: [] }
+}
+
+export const readMover = async (proxmox: Api, ref: GuestRef, from: Place): Promise<Mover> => {
+  const status = await proxmox.guests.status(ref)
+  const { all: settings, rawHash } = await proxmox.guests.config(ref)
+  const seen = { ref, from, status, settings, hasRawLines: rawHash !== undefined }
+  // Proxmox tells nothing about a VM that is locked.
+  if (status.lock) return { ...seen, volumes: [], replicas: [], devices: [], barred: [] }
+  const conditions = await (ref.kind === 'qemu'
+    ? proxmox.guests.migrationConditions(ref)
+    : conditionsOfContainer(proxmox, ref, settings))
+  const hasZfs = from.storages.some(({ type }) => type === 'zfspool')
+  const jobs = hasZfs ? await proxmox.nodes.replication(ref.node) : []
+  const replicas = jobs.filter((job) => job.guest === ref.vmid && job.failures === 0)
+  return { ...seen, ...conditions, replicas: replicas.map(({ target }) => target) }
+}
+
+const storageName = (volid: string): string => /^([A-Za-z][\w.-]*):/.exec(volid)?.[1] ?? ''
+const storageIn = ({ storages }: Place, name: string) => storages.find((s) => s.storage === name)
+const isRunning = ({ status }: Mover): boolean => status.status === 'running'
+
+const MOVABLE = ['dir', 'btrfs', 'zfspool', 'lvmthin', 'lvm']
+
+/** `scan_local_volumes` of qemu-server, and `phase1` of pve-container's Migrate.pm. */
+const whyVolumeStays = (mover: Mover, volume: GuestVolume, to: string): string | undefined => {
+  const name = harmless(volume.volid, 80)
+  const storage = storageIn(mover.from, storageName(volume.volid))
+  if (storage?.shared) return undefined
+  if (volume.isCdrom) return `the local CD ${name} is in its drive`
+  if (!storageName(volume.volid)) return `it uses ${name} of its node`
+  if (!storage) return `the storage of ${name} is offline`
+  if (!MOVABLE.includes(storage.type)) return `Proxmox cannot move disks from ${storage.storage}`
+  if (/[:/]base(?:vol)?-\d+-[^/]*\//.test(volume.volid)) return 'it is a linked clone'
+  if (!volume.hasSnapshots) return undefined
+  const isLive = mover.ref.kind === 'qemu' && isRunning(mover)
+  const canTakeThem = isLive
+    ? storage.type === 'zfspool' && mover.replicas.includes(to)
+    : ['zfspool', 'btrfs'].includes(storage.type) || volume.volid.endsWith('.qcow2')
+  return canTakeThem ? undefined : `it has a snapshot on ${storage.storage}`
+}
+
+export type Route = {
+  to: Place
+  /** All local disks go there. Default: the storages of the same names. */
+  storage?: string | undefined
+  /** What the guest freed there when it left. It gets that back without a reserve. */
+  freed?: Sizes | undefined
+}
+
+/** Proxmox does not tell what a thin disk holds: at most its size, and at most what its storage holds. */
+const sizesOn = (mover: Mover, { to, storage: instead }: Route): Sizes => {
+  const sizes: Sizes = {}
+  for (const source of mover.from.storages) {
+    const volumes = mover.volumes.filter(({ volid }) => storageName(volid) === source.storage)
+    const target = storageIn(to, instead ?? source.storage)
+    const isThere = source.type === 'zfspool' && mover.replicas.includes(to.node)
+    if (source.shared || isThere || !target || volumes.length === 0) continue
+    const declared = volumes.reduce((sum, { size }) => sum + size, 0)
+    const held = Math.min(declared || Infinity, source.used ?? Infinity)
+    const size = isThick(target, target.isSparse, mover.ref.kind) ? declared : held
+    sizes[target.storage] = (sizes[target.storage] ?? 0) + size
+  }
+  return sizes
+}
+
+/** The storages of its disks that the node lacks. */
+export const storagesMissing = ({ settings, volumes }: Mover, to: Place): string[] => {
+  const all = [...disksIn(settings).map(({ volume }) => volume), ...volumes.map((v) => v.volid)]
+  return [...new Set(all.map(storageName))].filter((name) => name && !storageIn(to, name))
+}
+
+const whyNoRoom = (mover: Mover, route: Route): string | undefined => {
+  const { to, freed } = route
+  for (const [name, estimate] of Object.entries(sizesOn(mover, route))) {
+    const storage = storageIn(to, name)!
+    const size = freed?.[name] ?? estimate
+    const reserve = freed ? 0 : reserveOf(storage)
+    if (size + reserve > (storage.avail ?? 0))
+      return `its disks need up to ${bytes(size)}, and ${name} on ${to.node} has room for ${bytes(Math.max(0, (storage.avail ?? 0) - reserve))}`
+  }
+  return undefined
+}
+
+/** Why Proxmox would refuse the migration, or it would do harm. The reason continues a sentence. */
+export const whyNoMigration = (mover: Mover, route: Route): string | undefined => {
+  const { to } = route
+  const { status, devices, volumes, settings } = mover
+  if (status.lock) return `it is locked (${harmless(status.lock, 20)})`
+  if (devices.length > 0) return `it uses ${harmless(devices.join(', '), 80)} of its node`
+  if (mover.barred.includes(to.node)) return `Proxmox does not allow it on ${to.node}`
+  const stays = volumes.map((volume) => whyVolumeStays(mover, volume, to.node)).find(Boolean)
+  if (stays) return stays
+  const [storage] = route.storage ? [] : storagesMissing(mover, to)
+  if (storage) return `${to.node} lacks the storage ${storage}`
+  // Networks of SDN are not among the interfaces of either node.
+  const bridge = bridgesIn(settings).find(
+    (name) => mover.from.interfaces.includes(name) && !to.interfaces.includes(name),
+  )
+  if (bridge && isRunning(mover)) return `${to.node} lacks the bridge ${harmless(bridge, 20)}`
+  return whyNoRoom(mover, route)
+}
+
+/** Why the guest may fail on that node, although Proxmox would move it. Only a person may risk that. */
+export const whyTied = ({ settings, hasRawLines, from }: Mover, to: Place): string | undefined => {
+  if (hasRawLines) return 'its lxc settings may depend on its node'
+  const [key] = hostKeysIn(settings)
+  if (key) return `its setting ${harmless(key, 40)} may depend on its node`
+  const usesHostCpu = /^(?:cputype=)?(?:host|max)\b/.test(settings.cpu ?? '')
+  return usesHostCpu && from.processor !== to.processor
+    ? `it uses the processor type host, and ${to.node} has another processor`
+    : undefined
+}
+
+/** Takes the room of the guest from the place, for the plan of the next guest. */
+export const occupy = (mover: Mover, to: Place): void => {
+  for (const [name, size] of Object.entries(sizesOn(mover, { to }))) {
+    const storage = storageIn(to, name)!
+    storage.avail = (storage.avail ?? 0) - size
+  }
+}

@@ -1,0 +1,73 @@
+/** Lets HA move its own guests for the reboot of a node. Jarvis never starts or migrates them itself. */
+import { minutes } from '../base/clock.ts'
+import { AppError } from '../base/errors.ts'
+import { harmless } from '../base/sanitize.ts'
+import { guestScript } from '../cluster/inside/run.ts'
+import type { JobSite, Step } from '../job-steps/types.ts'
+import { runOnNode } from '../job-steps/writer.ts'
+import type { HaStatus } from '../proxmox/cluster.ts'
+import type { Vmid } from '../proxmox/types.ts'
+import { awaitNode } from './node-safety.ts'
+
+/** The API has no call for it. */
+const MAINTENANCE = guestScript('ha-maintenance', 'ha-manager crm-command node-maintenance "$@"')
+
+/** Any node can ask for it, so the mode also ends for one that has not come back. */
+export const setMaintenance = async (
+  site: JobSite,
+  node: string,
+  verb: 'enable' | 'disable',
+): Promise<void> => {
+  const online = (await site.proxmox.cluster.status()).nodes.filter((n) => n.online)
+  const on = online.find(({ name }) => name !== node)?.name ?? node
+  const outcome = await runOnNode(site, on, MAINTENANCE, [verb, node])
+  if (outcome.result !== 'failed') return
+  const text = `HA does not ${verb} the maintenance mode of ${node}: ${harmless(outcome.text, 200)}`
+  throw new AppError(outcome.unknown ? 'unreachable' : 'failed', text)
+}
+
+export type HaGuest = HaStatus['services'][number] & { vmid: Vmid }
+
+/** HA leaves a guest in the state `ignored` to Proxmox. */
+export const haGuests = async ({ proxmox }: JobSite): Promise<HaGuest[]> =>
+  (await proxmox.cluster.haStatus()).services
+    .filter(({ state }) => state !== 'ignored')
+    .map((service) => ({ ...service, vmid: Number(service.sid.split(':')[1]) }))
+
+const AT_REST = ['started', 'stopped', 'disabled', 'error']
+
+const whyRestless = (guests: readonly HaGuest[]): string | undefined => {
+  const busy = guests.find(({ state }) => !AT_REST.includes(state))
+  return busy && `HA is not done with ${busy.vmid} (${harmless(busy.state, 20)}).`
+}
+
+export const whyHaIsBusy = async (site: JobSite): Promise<string | undefined> =>
+  whyRestless(await haGuests(site))
+
+/** HA acts in rounds of 10 s, and needs several of them to begin a move. */
+const QUIET_MS = minutes(2)
+/** Large local disks take long. */
+const MOVE_MS = minutes(180)
+
+/**
+ * Waits until HA has done what it is going to do with these guests. Returns those that it runs in
+ * another place than expected, as its rules may demand.
+ */
+export const awaitHa = async (
+  site: JobSite,
+  step: Step,
+  isMeant: (guest: HaGuest) => boolean,
+  isInPlace: (guest: HaGuest) => boolean,
+): Promise<HaGuest[]> => {
+  let busyAt = site.clock.monotonic()
+  let misplaced: HaGuest[] = []
+  await awaitNode(site, step, MOVE_MS, async () => {
+    const guests = (await haGuests(site)).filter(isMeant)
+    const why = whyRestless(guests)
+    if (why) busyAt = site.clock.monotonic()
+    misplaced = guests.filter((guest) => guest.state === 'started' && !isInPlace(guest))
+    const mayMove = misplaced.length > 0 && site.clock.monotonic() - busyAt < QUIET_MS
+    return why ?? (mayMove ? `HA has not moved ${misplaced[0]!.vmid} yet.` : undefined)
+  })
+  return misplaced
+}

@@ -1,0 +1,203 @@
+/** The steps that take a node through a reboot: its guests leave, it reboots, and they come back. */
+import { minutes } from '../base/clock.ts'
+import { AppError } from '../base/errors.ts'
+import { count } from '../base/format.ts'
+import { rebootNode } from '../job-steps/destroy.ts'
+import { requireApproval } from '../job-steps/guard.ts'
+import { memoryOf, once, recall } from '../job-steps/step.ts'
+import type { JobSite, Step } from '../job-steps/types.ts'
+import type { GuestRef } from '../proxmox/guests.ts'
+import type { Vmid } from '../proxmox/types.ts'
+import {
+  awaitStartall,
+  guestsOn,
+  lastStartall,
+  type Move,
+  type Moved,
+  moveAway,
+  moveBack,
+  startInOrder,
+  wasShutDown,
+} from './node-guests.ts'
+import { awaitHa, haGuests, setMaintenance, whyHaIsBusy } from './node-ha.ts'
+import { whyHaStays } from './node-moves.ts'
+import { awaitNode, whyBusy, whyNeeded, whyUnwell } from './node-safety.ts'
+
+export type NodeReboot = {
+  node: string
+  /** The guests that leave it before the reboot, and where to. The others go down with it. */
+  moves: Move[]
+  /** The guests that HA moves, while the node is in its maintenance mode. */
+  movedByHa?: GuestRef[]
+}
+
+/** The reboot: when it was asked for, the uptime then, and the guests that went down with it. */
+export type Asked = {
+  at: number
+  uptime: number
+  guests: GuestRef[]
+  /** When the `startall` of its last boot began, in seconds by its own clock. */
+  startall?: number
+}
+
+/** Keeps the services of these guests from raising an alarm. */
+export type Silence = (guests: readonly { vmid: Vmid }[]) => void
+
+export const STEPS = {
+  leave: 'Migrate its guests',
+  reboot: 'Reboot',
+  back: 'Bring its guests back',
+}
+
+/** Its guests shut down one after the other, and a server with much memory boots slowly. */
+export const BOOT_MS = minutes(30)
+
+const awaitSafe = (site: JobSite, step: Step, node: string): Promise<void> =>
+  awaitNode(
+    site,
+    step,
+    BOOT_MS,
+    async () => (await whyNeeded(site, node)) ?? (await whyBusy(site, node)) ?? whyHaIsBusy(site),
+  )
+
+/** Whether the job has switched the mode on, and so must switch it off. */
+export const beganMaintenance = (step: Pick<Step, 'savedBy'>, node: string): boolean =>
+  recall<boolean>(step, `${STEPS.leave} ${node}`, 'begins maintenance') === true
+
+const handToHa = async (site: JobSite, step: Step, node: string): Promise<void> => {
+  const begins = await once(step, 'begins maintenance', async () => {
+    if ((await site.proxmox.health.cluster.maintenance()).includes(node)) return false
+    const whyNot = await whyHaStays(site, node)
+    if (whyNot) step.log(`The guests of HA go down with ${node}: ${whyNot}.`)
+    return !whyNot
+  })
+  if (!begins) return
+  requireApproval(step)
+  await setMaintenance(site, node, 'enable')
+  const [stayed] = await awaitHa(
+    site,
+    step,
+    () => true,
+    (guest) => guest.node !== node,
+  )
+  // In that mode, a node shuts down only once it has no guests of HA (pve-ha-manager, LRM.pm).
+  if (stayed)
+    throw new AppError('failed', `HA has not moved ${stayed.vmid} away from ${node}.`, {
+      next: 'Check its rules, or reboot the node without migrating its guests.',
+    })
+}
+
+export const leave = async (site: JobSite, step: Step, plan: NodeReboot, silence: Silence) => {
+  const { node, moves, movedByHa = [] } = plan
+  await awaitSafe(site, step, node)
+  silence([...moves, ...movedByHa])
+  const stayed: string[] = []
+  for (const planned of moves) {
+    const { whyNot } = await moveAway(site, step, planned)
+    if (whyNot) stayed.push(`${planned.vmid} has not moved: ${whyNot}.`)
+  }
+  if (movedByHa.length > 0) await handToHa(site, step, node)
+  const here = (await guestsOn(site, node)).map(({ ref }) => ref.vmid)
+  const gone = [...moves, ...movedByHa].filter(({ vmid }) => !here.includes(vmid))
+  return [`${count(gone.length, 'guest has', 'guests have')} left.`, ...stayed].join(' ')
+}
+
+export const reboot = async (site: JobSite, step: Step, { node }: NodeReboot, silence: Silence) => {
+  const { proxmox, clock } = site
+  const memory = memoryOf<Asked>(step, 'asked')
+  if (!memory.get()) {
+    await awaitSafe(site, step, node)
+    const guests = (await guestsOn(site, node)).filter((g) => g.isRunning).map(({ ref }) => ref)
+    const startall = (await lastStartall(site, node))?.starttime ?? 0
+    const { uptime } = await proxmox.nodes.status(node)
+    // Stored first: Jarvis may go down with the node, and must never reboot it twice.
+    const asking = () => memory.set({ at: clock.now(), uptime, guests, startall })
+    await rebootNode(site, step, node, asking)
+  }
+  const asked = memory.get()!
+  silence(asked.guests)
+  await awaitNode(site, step, BOOT_MS, async () => {
+    const { uptime } = await proxmox.nodes.status(node).catch(() => ({ uptime: undefined }))
+    if (uptime === undefined) return `${node} has not come back.`
+    if (uptime < asked.uptime / 2 + (clock.now() - asked.at) / 1000) return whyUnwell(site, node)
+    // The time that it has for coming back counts from when its guests have shut down.
+    site.cluster.expectDown(node, 'reboot')
+    return `${node} has not rebooted.`
+  })
+  site.cluster.probeAgain(node, 'kernel')
+  return 'it is back'
+}
+
+/** `away`: it runs on the node to which the job has moved it. `unknown`: its node does not answer. */
+export type Absent = { ref: GuestRef; is: 'off' | 'away' | 'given up by HA' | 'unknown' }
+
+/** The guests that ran before the job and are not back. Those that somebody has shut down do not count. */
+export const findAbsent = async (
+  site: JobSite,
+  { moves, movedByHa = [] }: NodeReboot,
+  wentDown: readonly GuestRef[],
+): Promise<Absent[]> => {
+  const vmids = [...moves, ...movedByHa, ...wentDown].map(({ vmid }) => vmid)
+  const { nodes, guests: rows } = await site.proxmox.cluster.resources()
+  const ofHa = await haGuests(site)
+  const judge = async (ref: GuestRef, isRunning: boolean): Promise<Absent['is'] | undefined> => {
+    const ha = ofHa.find(({ vmid }) => vmid === ref.vmid)
+    if (ha) return ha.state === 'error' ? 'given up by HA' : undefined
+    if (!isRunning && !(await wasShutDown(site, ref))) return 'off'
+    return moves.some(({ vmid, to }) => vmid === ref.vmid && to === ref.node) ? 'away' : undefined
+  }
+
+  const absent: Absent[] = []
+  for (const { node } of nodes) {
+    const listed = rows.filter((row) => row.node === node && vmids.includes(row.vmid))
+    if (listed.length === 0) continue
+    const guests = await guestsOn(site, node).catch(() => undefined)
+    for (const { vmid, type: kind } of listed) {
+      const ref = { node, kind, vmid }
+      const seen = guests?.find((guest) => guest.ref.vmid === vmid)
+      const is = seen ? await judge(ref, seen.isRunning) : 'unknown'
+      if (is) absent.push({ ref, is })
+    }
+  }
+  return absent
+}
+
+/** Returns how many guests are back. Throws if one is not. */
+export const bringBack = async (site: JobSite, step: Step, plan: NodeReboot, silence: Silence) => {
+  const { node, moves, movedByHa = [] } = plan
+  const asked = recall<Asked>(step, `${STEPS.reboot} ${node}`, 'asked')!
+  const all = new Set([...asked.guests, ...moves, ...movedByHa].map(({ vmid }) => vmid))
+  silence([...all].map((vmid) => ({ vmid })))
+  await awaitStartall(site, step, node, asked.startall ?? asked.at / 1000)
+
+  const ofHa = (await haGuests(site)).map(({ vmid }) => vmid)
+  const ours: GuestRef[] = []
+  for (const { ref, isRunning } of await guestsOn(site, node)) {
+    const ran = asked.guests.some(({ vmid }) => vmid === ref.vmid)
+    if (ran && !isRunning && !ofHa.includes(ref.vmid) && !(await wasShutDown(site, ref)))
+      ours.push(ref)
+  }
+  await startInOrder(site, step, ours)
+
+  const reasons: string[] = []
+  for (const planned of moves) {
+    const moved = recall<Moved>(step, `${STEPS.leave} ${node}`, `moved ${planned.vmid}`) ?? {}
+    if (moved.whyNot) continue
+    const { whyNot } = await moveBack(site, step, planned, moved)
+    if (whyNot) reasons.push(`${planned.vmid} has not moved back: ${whyNot}.`)
+  }
+
+  const endsMaintenance = beganMaintenance(step, node)
+  if (endsMaintenance) await setMaintenance(site, node, 'disable')
+  await awaitHa(
+    site,
+    step,
+    ({ vmid }) => all.has(vmid),
+    (g) => !endsMaintenance || g.node === node,
+  )
+
+  if ((await findAbsent(site, plan, asked.guests)).length === 0) return all.size
+  throw new AppError('failed', [`Not all guests of ${node} are back.`, ...reasons].join(' '), {
+    next: 'Jarvis leaves the other nodes alone.',
+  })
+}
