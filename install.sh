@@ -14,6 +14,7 @@ Usage, as root on a Proxmox VE node:
   --hostname NAME    default: jarvis
   --storage NAME     default: the local one with the most room; with --ha a shared one
   --bridge NAME      default: vmbr0
+  --vlan TAG         from 1 to 4094; default: untagged
   --ip ADDRESS/BITS  with --gateway ADDRESS; default: DHCP
   --template VOLUME  default: Debian 13, downloaded if this node has none
   --restore FILE     begin with a backup of Jarvis
@@ -63,12 +64,12 @@ drop_login() {
 }
 
 read_options() {
-  package='' vmid='' hostname='' storage='' bridge='' ip='' gateway='' template='' restore=''
+  package='' vmid='' hostname='' storage='' bridge='' vlan='' ip='' gateway='' template='' restore=''
   ha='' ssh=1 dry='' yes='' remove='' id=''
   while (($#)); do
     case $1 in
     --*=*) set -- "${1%%=*}" "${1#*=}" "${@:2}" && continue ;;
-    --vmid | --hostname | --storage | --bridge | --ip | --gateway | --template | --restore)
+    --vmid | --hostname | --storage | --bridge | --vlan | --ip | --gateway | --template | --restore)
       [[ ${2:-} && $2 != -* ]] || wrong "$1 needs a value."
       printf -v "${1#--}" %s "$2" && shift
       ;;
@@ -85,10 +86,13 @@ read_options() {
   done
   local v4='((25[0-5]|2[0-4][0-9]|1[0-9]{2}|[1-9]?[0-9])\.){3}(25[0-5]|2[0-4][0-9]|1[0-9]{2}|[1-9]?[0-9])'
   [[ $package || $remove ]] || wrong 'Name the package: a file from npm pack, or its URL.'
-  [[ ! $remove || ! $package$hostname$storage$bridge$ip$template$restore$ha && $ssh ]] ||
+  [[ ! $remove || ! $package$hostname$storage$bridge$vlan$ip$template$restore$ha && $ssh ]] ||
     wrong '--remove deletes the whole container. It takes only --vmid, --dry-run and --yes.'
   [[ $vmid =~ ^([1-9][0-9]{2,8})?$ ]] || wrong "--vmid is a number from 100 on, not $vmid."
   [[ $hostname =~ ^([[:alnum:]]([[:alnum:].-]*[[:alnum:]])?)?$ ]] || wrong "$hostname is not a host name."
+  [[ ! $vlan || $vlan =~ ^[1-9][0-9]{0,3}$ && $vlan -le 4094 ]] || wrong "--vlan is a number from 1 to 4094, not $vlan."
+  [[ ! $bridge =~ ^([^,.]+)(,tag=|\.)([0-9]+)$ || -d /sys/class/net/$bridge/bridge ]] ||
+    wrong "Name the VLAN by itself: --bridge ${BASH_REMATCH[1]} --vlan ${BASH_REMATCH[3]}"
   [[ $storage$bridge =~ ^[[:alnum:]_.-]*$ ]] || wrong '--storage and --bridge take a plain name.'
   [[ "${ip,,} $gateway" =~ ^((dhcp)? |$v4/([1-9]|[12][0-9]|3[0-2])\ $v4)$ ]] ||
     wrong 'Write a fixed address as: --ip 192.168.1.20/24 --gateway 192.168.1.1'
@@ -127,6 +131,15 @@ find_container() {
   ! grep -q "^\"$vmid\":" /etc/pve/.vmlist || die "The VMID $vmid is taken by another guest. Nothing was changed." 'Choose another --vmid, or leave it out.'
   vmid=${vmid:-$(pvesh get /cluster/nextid)}
   conf=/etc/pve/lxc/$vmid.conf
+}
+
+# Older versions of pve-container refuse every point release of Debian 13 (PVE/LXC/Setup/Debian.pm).
+check_version() {
+  local version needed=6.0.10
+  version=$(dpkg-query -Wf '${Version}' pve-container) || die 'The version of pve-container could not be read.'
+  dpkg --compare-versions "$version" ge '6~' || needed=5.3.1
+  dpkg --compare-versions "$version" ge $needed ||
+    die "Debian 13 needs pve-container $needed, and this node has $version. Nothing was changed." 'Update the node, then run install.sh again.'
 }
 
 # Chooses storage and template for a new container.
@@ -168,12 +181,12 @@ install_program() {
   say 'Installing Node'
   inside 'export DEBIAN_FRONTEND=noninteractive
     for _ in $(seq 90); do ip -4 route | grep -q ^default && break; sleep 1; done
-    ip -4 route | grep -q ^default || { echo "The container has no network. Check --bridge; without DHCP use --ip and --gateway."; exit 1; }
+    ip -4 route | grep -q ^default || { echo "The container has no network. Check --bridge and --vlan; without DHCP use --ip and --gateway."; exit 1; }
     # ifupdown runs the network, so this unit would wait 2 minutes for nothing at every start.
     systemctl --no-reload disable systemd-networkd-wait-online || true
     dpkg --configure -a
     apt-get update -q -o Acquire::Languages=none
-    apt-get install -qy -o DPkg::Lock::Timeout=300 --no-install-recommends nodejs ca-certificates
+    apt-get install -qy -o DPkg::Lock::Timeout=300 --no-install-recommends nodejs ca-certificates iputils-ping
     node -e "process.exit(+(parseInt(process.versions.node) < 20))" ||
       { echo "This template has no Node 20. Run install.sh --remove, then use Debian 13."; exit 1; }'
   say 'Installing Jarvis'
@@ -181,6 +194,11 @@ install_program() {
     tar -xz -C $d --no-same-owner
     [ ! -e /usr/local/lib/jarvis ] || $d/package/jarvis service remove
     $d/package/jarvis service install --no-start' < <(cat "$package" 9>&-)
+  # Each network namespace has its own range, so the setting of the node does not reach the container.
+  inside 'group=$(id -g jarvis); mkdir -p /etc/sysctl.d
+    echo "net.ipv4.ping_group_range = $group $group" >/etc/sysctl.d/60-jarvis-ping.conf
+    echo "$group $group" >/proc/sys/net/ipv4/ping_group_range || echo "Ping checks will not work: net.ipv4.ping_group_range could not be set."'
+  sed -n 's/^Ping checks/  &/p' "$log"
   [[ $restore ]] || return 0
   say 'Restoring the backup'
   inside 'f=/var/tmp/jarvis-restore.db; trap "rm -f $f" EXIT
@@ -224,21 +242,23 @@ connect() {
 
 install_jarvis() {
   grep -q "@libsql/linux-${arch/amd64/x64}-gnu/" <<<"$files" || die "This package was made for another system than Linux on $arch." 'Run npm pack on such a machine.'
-  local unfinished=1 line net_options=$bridge$ip
+  local unfinished=1 line net_options=$bridge$vlan$ip
   if [[ $id ]]; then
     grep -q "^#jarvis-install=$id unfinished" "$conf" || unfinished=''
     [[ $unfinished || ! $restore ]] || die "Container $vmid has a Jarvis already. Nothing was changed." 'To restore into a new container, add a free --vmid.'
     storage=$(setting rootfs | cut -d: -f1)
+    [[ $bridge$vlan ]] || vlan=$(setting net0 | sed -n 's/.*,tag=\([0-9]*\).*/\1/p')
     bridge=${bridge:-$(setting net0 | sed 's/.*bridge=\([^,]*\).*/\1/')}
   fi
-  net=name=eth0,bridge=${bridge:=vmbr0},ip=${ip:-dhcp}${gateway:+,gw=$gateway} net=${net/DHCP/dhcp}
+  net=name=eth0,bridge=${bridge:=vmbr0}${vlan:+,tag=$vlan},ip=${ip:-dhcp}${gateway:+,gw=$gateway} net=${net/DHCP/dhcp}
   [[ -d /sys/class/net/$bridge/bridge || -d /sys/class/net/ovs-system && -d /sys/class/net/$bridge ]] ||
     die "This node has no bridge $bridge." "Choose one with --bridge: $(ip -br link show type bridge | awk '!/^fwbr/ { print $1 }' | xargs)"
   [[ $id ]] || choose
+  [[ $id || $template && $template != *debian-13* ]] || check_version
 
   say "The plan, on the node $node:"
   if [[ ! $id ]]; then
-    say "- Create the unprivileged container $vmid (${hostname:-jarvis}): 1 core, 1 GiB, 4 GiB on $storage, ${ip:-DHCP} on $bridge, starts at boot." \
+    say "- Create the unprivileged container $vmid (${hostname:-jarvis}): 1 core, 1 GiB, 4 GiB on $storage, ${ip:-DHCP} on $bridge${vlan:+ in VLAN $vlan}, starts at boot." \
       "  Template: ${template:-Debian 13, which pveam downloads}"
   elif [[ $unfinished ]]; then
     say "- Go on with container $vmid of an earlier run.${net_options:+ Its network becomes $net.}"

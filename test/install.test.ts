@@ -42,7 +42,12 @@ script('wrong arguments are named, with exit code 2', () => {
     ['a.tgz --storage --yes', '--storage needs a value'],
     ['a.tgz --vmid=99', 'from 100 on, not 99'],
     ['a.tgz --hostname my_box', 'my_box is not a host name'],
-    ['a.tgz --bridge vmbr0,tag=5', 'a plain name'],
+    ['a.tgz --bridge vmbr0,mtu=5', 'a plain name'],
+    ['a.tgz --bridge vmbr1,tag=20', '--bridge vmbr1 --vlan 20'],
+    ['a.tgz --bridge vmbr1.20', '--bridge vmbr1 --vlan 20'],
+    ['a.tgz --vlan 4095', 'from 1 to 4094, not 4095'],
+    ['a.tgz --vlan 0', 'from 1 to 4094'],
+    ['a.tgz --vlan ten', 'from 1 to 4094'],
     ['a.tgz --ip 192.168.1.20 --gateway 192.168.1.1', 'fixed address'],
     ['a.tgz --ip 192.168.1.256/24 --gateway 192.168.1.1', 'fixed address'],
     ['a.tgz --ip 192.168.1.20/24', 'fixed address'],
@@ -65,7 +70,10 @@ script('a truncated package, another archive, a missing file and a wrong backup 
 elsewhere('another machine is told what to use instead', () =>
   withFolder((folder) => {
     writePackages(folder)
-    for (const line of ['good.tgz --ip 192.168.1.20/24 --gateway=192.168.1.1', '--remove'])
+    for (const line of [
+      'good.tgz --vlan 4094 --ip 192.168.1.20/24 --gateway=192.168.1.1',
+      '--remove',
+    ])
       assert.match(install(line, folder), /^1 .*not a Proxmox VE node.*service install/s)
   }),
 )
