@@ -54,6 +54,10 @@ export const demandUsableKey = async (
   shared: IdentityConfig | undefined,
 ): Promise<void> => {
   const named = textOf(args, 'ssh-key')
+  if (args.values['ssh-fingerprint'] && !named && !shared && !io.isTTY)
+    throw new AppError('invalid', '--ssh-fingerprint needs --ssh-key.', {
+      next: 'Add --ssh-key new, which keeps the key that Jarvis has made before.',
+    })
   if (shared && named && named !== 'new') await keyBeside(shared, file, resolve(io.cwd, named))
 }
 

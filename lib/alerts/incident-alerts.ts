@@ -188,8 +188,9 @@ export const createIncidentAlerts = (options: IncidentAlertsOptions) => {
       if (waiting.recovery.has(channel.id) || waiting.undelivered.has(channel.id)) return true
       // The recovery takes the place of an alarm that has not left.
       if (waiting.alarm.has(channel.id) && isWorthTelling) return true
-      // People hear of what Jarvis did by itself, also without an alarm.
-      const isNews = isAlarmed(channel) || (repair !== undefined && !last.has(channel.id))
+      // People hear of what Jarvis did by itself, also without an alarm. Following advice resolves nothing.
+      const isRepair = repair !== undefined && severity !== 'info'
+      const isNews = isAlarmed(channel) || (isRepair && !last.has(channel.id))
       return isNews && channel.topics.includes('over')
     }
     const message = { ...recoveryMessage(incident, repair), url: link(paths.incident(id)) }

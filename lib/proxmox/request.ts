@@ -140,7 +140,7 @@ export const createCalls = (options: Options): Calls => {
       const wasReplaced = entry === before && failover.current() !== before
       if (!dead && !wasReplaced && !(isForAnyNode && fault.isHurried)) break
     }
-    throw unanswered(exchange.method, path, faults)
+    throw unanswered(exchange.method, path, faults, failover.order().length)
   }
 
   /** A slow entry delays every alert. Nobody waits for the trial, so a firewall costs no time. */
@@ -267,7 +267,12 @@ const lost = (exchange: Exchange, path: string, entry: Entry, fault: Fault) =>
     { next: 'Check the current state before you try again.', details: { sent: 'yes' } },
   )
 
-const unanswered = (method: Method, path: string, faults: { entry: Entry; fault: Fault }[]) => {
+const unanswered = (
+  method: Method,
+  path: string,
+  faults: { entry: Entry; fault: Fault }[],
+  nodes: number,
+) => {
   const certificateError = faults.find(({ fault }) => fault.error)?.fault.error
   if (certificateError) return certificateError
   const about = nodeInPath(path)
@@ -279,9 +284,13 @@ const unanswered = (method: Method, path: string, faults: { entry: Entry; fault:
       `Node ${about} is too slow to answer: ${method} ${path}, asked through ${why}.`,
     )
   const slow = faults.length > 0 && faults.every(({ fault }) => fault.what === 'timeout')
+  const isOnlySome = faults.length > 0 && faults.length < nodes
+  const who = isOnlySome
+    ? `Node ${last?.entry.name} does not answer`
+    : 'No node of the cluster answers'
   return new AppError(
     slow ? 'timeout' : 'unreachable',
-    `No node of the cluster answers ${method} ${path}: ${why || 'none is known'}.`,
+    `${who} ${method} ${path}: ${why || 'none is known'}.`,
     { next: 'Check that the nodes are on, and that this machine can reach their port 8006.' },
   )
 }

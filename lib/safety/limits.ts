@@ -189,6 +189,13 @@ const findReachedLimit = (action: MachineAction, limits: Limits, count: Count) =
   )
 }
 
-const keyOf = (target: Target | undefined) => (target ? `${target.kind}/${target.id}` : 'none')
+/** Every node has its own of these under the same name. A guest keeps its count when it migrates. */
+const OF_ONE_NODE: readonly Target['kind'][] = ['service', 'storage', 'container']
+
+const keyOf = (target: Target | undefined): string => {
+  if (!target) return 'none'
+  const { kind, id, node } = target
+  return node && OF_ONE_NODE.includes(kind) ? `${kind}/${node}/${id}` : `${kind}/${id}`
+}
 const nodeOf = (target: Target | undefined) =>
   target?.node ?? (target?.kind === 'node' ? target.id : undefined)

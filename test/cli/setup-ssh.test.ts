@@ -118,6 +118,7 @@ setup('an invalid key, user or port is reported before anything is written', (t)
       [['--ssh-key', key], /is not a usable SSH key/],
       [['--ssh-key', join(folder, 'nowhere')], /cannot be read \(ENOENT\)/],
       [['--ssh-key', 'new', '--ssh-user', 'root; id'], /not a valid user name/],
+      [['--ssh-fingerprint', 'pve=SHA256:A'], /needs --ssh-key/],
       [['--ssh-key', 'new', '--ssh-fingerprint', 'pve'], /not a node with its fingerprint/],
     ]
     for (const [more, words] of wrong) {

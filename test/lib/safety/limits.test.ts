@@ -39,6 +39,17 @@ bounds('the number of changes per hour on a node is limited for a machine', asyn
   assert.is(limits.findLimit(action(106)), undefined)
 })
 
+bounds('a service or storage of the same name counts on each node alone', (t) => {
+  const limits = createLimits(t)
+  for (const kind of ['service', 'storage'] as const) {
+    const on = (node) => action(0, { targets: [{ kind, id: 'same', node }] })
+    limits.started(on('pve1'))
+    limits.started(on('pve1'))
+    assert.is(limits.findLimit(on('pve3')), undefined)
+    assert.match(limits.findLimit(on('pve1')).reason, `${kind}/pve1/same`)
+  }
+})
+
 bounds('the same action on a guest is limited to two, all actions on it to three', (t) => {
   const limits = createLimits(t)
   limits.started(action(303))
