@@ -18,8 +18,8 @@ import { type Disk, disksIn } from '../proxmox/guest-disks.ts'
 import { path } from '../proxmox/path.ts'
 import type { GuestKind, StorageRow, Vmid } from '../proxmox/types.ts'
 
-/** `at` in ms; `size` in bytes, compressed unless it is on a backup server. */
-export type Backup = { volid: string; at: number; size: number }
+/** `at` in ms; `size` in bytes, compressed unless it is on a backup server. `node` sees it; jobs of earlier releases lack it. */
+export type Backup = { volid: string; at: number; size: number; node?: string }
 
 export type RestorePlan = {
   node: string

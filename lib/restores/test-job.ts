@@ -40,10 +40,12 @@ export type SearchInput = Common & { backups: Backup[] }
 /** Throws `conflict` if it cannot be tested here, and with the code `bad-backup` if it is unreadable. */
 export const planTest = async (
   site: JobSite,
-  { original, node, storage }: TestOptions,
+  options: TestOptions,
   backup: Backup,
   storages?: StorageRow[],
 ): Promise<RestorePlan> => {
+  const { original, storage } = options
+  const node = backup.node ?? options.node
   const [settings, present] = await Promise.all([
     readBackup(site, node, backup.volid),
     readIdentity(site, original),
@@ -151,7 +153,8 @@ const windUp = async (
   const untested = backups.find((backup) => !resultOf(services, inJob, backup))
   if (untested && !isCancelled)
     record(services, inJob, untested, { outcome: 'not-run', text: error.message })
-  const { original, node, storage, skip } = input
+  const { original, storage, skip } = input
+  const node = untested?.node ?? input.node
   const args = { vmid: original.vmid, backup: untested?.volid, node, storage, skip }
   return {
     text: '',
@@ -224,6 +227,11 @@ export const backupSearchJob = (services: JobServices): JobKind<SearchInput> => 
   return defineJob<SearchInput>({
     ...onCopy,
     kind: 'backup-search',
+    holds: ({ site, original, node, backups }) =>
+      holdsIn(site, {
+        backupsOf: [original.vmid],
+        onNodes: [...new Set(backups.map((one) => one.node ?? node))],
+      }),
     title: ({ site, label }) => `Search for a working backup of ${refIn(site, label)}`,
     windUp: (context) => windUp(services, context, context.input.backups),
     steps: ({ backups }) => [

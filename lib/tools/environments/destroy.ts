@@ -186,7 +186,7 @@ const ownBackups = async (
 ) =>
   (await backupsOf(context, ref)).found
     .filter(({ ctime = 0 }) => ctime >= Math.floor(createdAt / 1000))
-    .map((b) => ({ node: ref.node, storage: b.storage, volid: b.volid, isProtected: b.protected }))
+    .map((b) => ({ node: b.node, storage: b.storage, volid: b.volid, isProtected: b.protected }))
 
 const deletionCall = ({ node, storage, volid }: Backup) =>
   `DELETE /nodes/${node}/storage/${storage}/content/${volid}`

@@ -7,6 +7,7 @@ import { seconds } from '../../base/clock.ts'
 import { age, bytes, count } from '../../base/format.ts'
 import { parseKey } from '../../base/keys.ts'
 import { clean } from '../../base/log.ts'
+import { storageId } from '../../cluster/state/storages.ts'
 import type { GuestConfig } from '../../proxmox/guest-decode.ts'
 import { isSavedState, isUnfinished, isUsableBackup } from '../../proxmox/storage.ts'
 import type { StorageContent, StorageRow } from '../../proxmox/types.ts'
@@ -50,47 +51,87 @@ export const describeVolumes = (
 /** A backup server may take a while, as when its disks spin up. */
 const LIST_MS = seconds(20)
 
+/** A slow node must not hold up work on a guest of another one. */
+const OTHER_NODE_MS = seconds(8)
+
+/** `node`: the one that has listed it. */
+export type FoundBackup = StorageContent & { storage: string; node: string }
+
 export type Backups = {
   /** Newest first. */
-  found: (StorageContent & { storage: string })[]
-  /** Storages that could not be read. */
+  found: FoundBackup[]
+  /** Storages that could not be read; `pve3/local` for that of another node. */
   unread: string[]
 }
 
 /** `storages`: those of the node, if they were just read. Proxmox asks LVM and NFS anew for each list. */
 export type GuestOnNode = { node: string; vmid: number; storages?: StorageRow[] | undefined }
 
-/** Finds backups of a guest on every storage of its node. */
-export const backupsOf = async (
-  { proxmox, hasRole }: Pick<ToolContext, 'proxmox' | 'hasRole'>,
-  { node, vmid, storages }: GuestOnNode,
+type Reader = Pick<ToolContext, 'proxmox' | 'hasRole'>
+type Place = { name: string; node: string; storage: string; isUp: boolean; timeout: number }
+
+const placesOn = async ({ proxmox }: Reader, { node, storages }: GuestOnNode): Promise<Place[]> =>
+  (storages ?? (await proxmox.nodes.storages(node)))
+    .filter(({ content, enabled }) => enabled && content.includes('backup'))
+    .map(({ storage, active }) => ({
+      name: storage,
+      node,
+      storage,
+      isUp: active,
+      timeout: LIST_MS,
+    }))
+
+const listAll = async (
+  { proxmox, hasRole }: Reader,
+  places: readonly Place[],
+  vmid: number,
 ): Promise<Backups> => {
   const role = hasRole('operate') ? 'operate' : 'audit'
-  const all = storages ?? (await proxmox.nodes.storages(node))
-  const stores = all.filter((s) => s.content.includes('backup'))
-  const unread: string[] = stores.filter((s) => s.enabled && !s.active).map((s) => s.storage)
   const lists = await Promise.all(
-    stores
-      .filter((s) => s.enabled && s.active)
-      .map(async ({ storage }) => {
-        try {
-          const rows = await proxmox.nodes.storageContent(node, storage, 'backup', {
-            role,
-            vmid,
-            timeout: LIST_MS,
-          })
-          return rows.map((row) => ({ ...row, storage }))
-        } catch {
-          unread.push(storage)
-          return []
-        }
-      }),
+    places.map(({ node, storage, isUp, timeout }) =>
+      isUp
+        ? proxmox.nodes
+            .storageContent(node, storage, 'backup', { role, vmid, timeout })
+            .catch(() => undefined)
+        : undefined,
+    ),
   )
-  const found = lists
-    .flat()
-    .filter((b) => b.vmid === vmid)
-    .sort((a, b) => (b.ctime ?? 0) - (a.ctime ?? 0))
-  return { found, unread }
+  // A share that every node mounts as a directory lists the same volume on each.
+  const found = new Map<string, FoundBackup>()
+  for (const [i, { node, storage }] of places.entries())
+    for (const row of lists[i] ?? [])
+      if (row.vmid === vmid && !found.has(row.volid))
+        found.set(row.volid, { ...row, storage, node })
+  return {
+    found: [...found.values()].sort((a, b) => (b.ctime ?? 0) - (a.ctime ?? 0)),
+    unread: places.filter((_, i) => !lists[i]).map(({ name }) => name),
+  }
+}
+
+/** The backups of a guest that one node sees. */
+export const backupsOn = async (context: Reader, where: GuestOnNode): Promise<Backups> =>
+  listAll(context, await placesOn(context, where), where.vmid)
+
+/** The backups of a guest on all nodes. A shared storage is listed once, if possible by `where.node`. */
+export const backupsOf = async (context: Reader, where: GuestOnNode): Promise<Backups> => {
+  const [own, { storages }] = await Promise.all([
+    placesOn(context, where),
+    context.proxmox.cluster.resources(),
+  ])
+  const places = new Map(own.map((place) => [place.name, place]))
+  for (const row of storages) {
+    const { node, storage } = row
+    const name = storageId(row)
+    if (node === where.node || !row.content.includes('backup') || places.get(name)?.isUp) continue
+    places.set(name, {
+      name,
+      node,
+      storage,
+      isUp: row.status === 'available',
+      timeout: OTHER_NODE_MS,
+    })
+  }
+  return listAll(context, [...places.values()], where.vmid)
 }
 
 /** `the last of 3 backups is 8 d old, on cluster-backup (not verified)` */

@@ -5,13 +5,12 @@ import { harmless } from '../../base/sanitize.ts'
 import type { ActionRules } from '../../base/tools/types.ts'
 import type { GuestRef } from '../../proxmox/guests.ts'
 import { isSavedState, isUnfinished, isUsableBackup } from '../../proxmox/storage.ts'
-import type { StorageContent } from '../../proxmox/types.ts'
 import { readIdentity, readOwner } from '../../restores/ownership.ts'
 import type { Backup } from '../../restores/plan.ts'
 import { outcomeOf } from '../../restores/retention.ts'
 import { refusal, type ToolContext } from '../define-tool.ts'
 import { storageInput } from '../guests/backup.ts'
-import { backupsOf, type GuestOnNode } from '../guests/impact.ts'
+import { backupsOf, backupsOn, type FoundBackup, type GuestOnNode } from '../guests/impact.ts'
 import { clusterJobsOf } from '../start-job.ts'
 
 export const backupInput = z
@@ -58,19 +57,20 @@ export const LEAVES_GUEST_ALONE: Omit<ActionRules, 'tier'> = {
   exemptions: [],
 }
 
-const backupOf = ({ volid, ctime = 0, size = 0 }: StorageContent): Backup => ({
+const backupOf = ({ volid, ctime = 0, size = 0, node }: FoundBackup): Backup => ({
+  node,
   volid,
   at: ctime * 1000,
   size,
 })
 
-/** The named backup, or all good ones but saved states, the newest first. Throws if there is none. */
+/** The named backup, or all good ones but saved states, the newest first. Throws if there is none. `isPinned`: only those that the node sees. */
 export const findBackups = async (
   context: ToolContext,
-  where: GuestOnNode,
+  where: GuestOnNode & { isPinned?: boolean },
   volid?: string,
 ): Promise<[Backup, ...Backup[]]> => {
-  const { found, unread } = await backupsOf(context, where)
+  const { found, unread } = await (where.isPinned ? backupsOn : backupsOf)(context, where)
   const chosen = found.filter((row) =>
     volid ? row.volid === volid : isUsableBackup(row) && !isSavedState(row),
   )
@@ -79,19 +79,15 @@ export const findBackups = async (
     throw refusal('backup', 'conflict', `${harmless(volid, 200)} is unfinished.`)
   if (first) return [backupOf(first), ...rest.map(backupOf)]
   const what = volid ? `no backup ${harmless(volid, 200)}` : 'no good backup'
+  const who = where.isPinned ? where.node : 'Jarvis'
   throw unread.length > 0
     ? refusal(
         'backup',
         'unreachable',
-        `${where.node} sees ${what} of ${where.vmid}, and cannot read ${unread.join(', ')}.`,
-        'If its server sleeps, wake it and try again.',
+        `${who} sees ${what} of ${where.vmid}, and cannot read ${unread.join(', ')}.`,
+        'If its node or server sleeps, wake it and try again.',
       )
-    : refusal(
-        'backup',
-        'not-found',
-        `${where.node} sees ${what} of ${where.vmid}.`,
-        'See /backups.',
-      )
+    : refusal('backup', 'not-found', `${who} sees ${what} of ${where.vmid}.`, 'See /backups.')
 }
 
 /** The configuration of each is read. */
@@ -112,7 +108,8 @@ export const withoutForeign = async (
   const guest = await readIdentity(site, original)
   const own: Backup[] = []
   for (const backup of backups.slice(0, most + MOST_FOREIGN)) {
-    if ((await readOwner(site, node, backup.volid, guest)) !== 'foreign') own.push(backup)
+    if ((await readOwner(site, backup.node ?? node, backup.volid, guest)) !== 'foreign')
+      own.push(backup)
     if (own.length === most) break
   }
   return own.length > 0 ? own : backups.slice(0, 1)

@@ -8,7 +8,7 @@ import { needsProtection } from '../../restores/back-up.ts'
 import { declaredSize } from '../../restores/plan.ts'
 import type { ToolContext } from '../define-tool.ts'
 import { chooseStorage } from '../guests/backup.ts'
-import { backupsOf } from '../guests/impact.ts'
+import { backupsOn } from '../guests/impact.ts'
 import type { GuestTarget } from '../guests/target.ts'
 import { clusterJobsOf } from '../start-job.ts'
 
@@ -30,7 +30,7 @@ export const planBackup = async (
   settings: Settings,
   { storages, storage, isWayBack }: Wanted,
 ): Promise<BackupPlan> => {
-  const { found } = await backupsOf(context, { ...ref, storages })
+  const { found } = await backupsOn(context, { ...ref, storages })
   const disks = disksIn(settings).filter(({ isBackedUp }) => isBackedUp)
   // Proxmox reports no use of a VM's disks (qemu-server, `vmstatus`), nor of a stopped container's.
   const size = found.find(isUsableBackup)?.size || row.disk || declaredSize(disks)

@@ -23,7 +23,7 @@ import { storageInput } from '../guests/backup.ts'
 import { runInTurn } from '../guests/config-writer.ts'
 import { guestTarget, requireOperateRole, vmidInput } from '../guests/target.ts'
 import { clusterJobsOf } from '../start-job.ts'
-import { LEAVES_GUEST_ALONE } from './find-backups.ts'
+import { LEAVES_GUEST_ALONE, placeInput } from './find-backups.ts'
 
 /** The configuration of each is read, to tell whose it is. */
 const MOST_DELETED = 30
@@ -47,6 +47,7 @@ const readRemovable = async (
 const readOwners = async (
   site: JobSite,
   ref: GuestRef,
+  node: string,
   backups: readonly StorageContent[],
 ): Promise<Map<StorageContent, Owner>> => {
   const guest = await readIdentity(site, ref)
@@ -54,7 +55,7 @@ const readOwners = async (
   for (let from = 0; from < backups.length; from += READ_AT_ONCE)
     await Promise.all(
       backups.slice(from, from + READ_AT_ONCE).map(async (one) => {
-        owners.set(one, await readOwner(site, ref.node, one.volid, guest))
+        owners.set(one, await readOwner(site, node, one.volid, guest))
       }),
     )
   return owners
@@ -91,14 +92,16 @@ export const backupPrune = defineActionTool({
     z.strictObject({
       vmid: vmidInput,
       storage: storageInput,
+      node: placeInput.node.meta({ description: 'Of the storage. Default: that of the guest.' }),
       keep: z.strictObject({ last: keep, daily: keep, weekly: keep, monthly: keep }).optional(),
     }),
   key: ({ vmid }) => keyOf('backup', vmid),
-  async prepare(context, { vmid, storage, keep: wanted = {} }) {
+  async prepare(context, { vmid, storage, node, keep: wanted = {} }) {
     requireOperateRole(context)
     const { clusterJobs, site } = clusterJobsOf(context)
-    const { ref, label, guest } = await guestTarget(context, vmid)
+    const { ref: original, label, guest } = await guestTarget(context, vmid)
     if (!guest.nodeOnline) throw refusal('state', 'conflict', `The node of ${label} is offline.`)
+    const ref = { ...original, node: node ?? original.node }
     const list = () => listBackups(site, ref, storage)
     const given = Object.entries(wanted).filter(([, number]) => number !== undefined)
     const rule = given.map(([period, number]) => `keep-${period}=${number}`).join(',')
@@ -113,7 +116,8 @@ export const backupPrune = defineActionTool({
       .slice(MOST_DELETED, -MOST_DELETED)
     const owners = await readOwners(
       site,
-      ref,
+      original,
+      ref.node,
       backups.filter((one) => !waiting.includes(one)),
     )
     const own = backups.filter((one) => owners.get(one) === 'own')

@@ -71,6 +71,13 @@ export const guestRestoreOver = defineActionTool({
     const found = await findBackups(context, { node, vmid, storages }, args.backup)
     const all = likelyFirst(context, vmid, found)
     const backup = (await withoutForeign(context, original, all, { node, most: 1 }))[0]!
+    if (backup.node !== node)
+      throw refusal(
+        'backup',
+        'conflict',
+        `${label} is on ${node}, but its backup ${harmless(backup.volid, 200)} is on ${backup.node}.`,
+        `Restore beside it, migrate it to ${backup.node} first, or name a backup that ${node} sees.`,
+      )
     const [archive, seen, replications] = await Promise.all([
       readBackup(site, node, backup.volid),
       seeGuest(site, original),

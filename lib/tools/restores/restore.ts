@@ -19,24 +19,34 @@ import {
   withoutForeign,
 } from './find-backups.ts'
 
-type Wanted = { vmid: number; backup?: string | undefined; storage?: string | undefined }
+type Wanted = {
+  vmid: number
+  node?: string | undefined
+  backup?: string | undefined
+  storage?: string | undefined
+}
 
 /** A deleted guest has no node, so each is tried until one sees its backup and has its storage. */
 const planOnAny = async (
   context: ToolContext,
   nodes: string[],
-  { vmid, backup: volid, storage }: Wanted,
+  { vmid, node: named, backup: volid, storage }: Wanted,
   original: GuestRef | undefined,
 ) => {
   const { site } = clusterJobsOf(context)
   const failures: AppError[] = []
-  for (const node of nodes)
+  for (const first of nodes)
     try {
-      const storages = await site.proxmox.nodes.storages(node)
-      const found = await findBackups(context, { node, vmid, storages }, volid)
+      const rows = await site.proxmox.nodes.storages(first)
+      const where = { node: first, vmid, storages: rows, isPinned: named !== undefined }
+      const found = await findBackups(context, where, volid)
       const all = likelyFirst(context, vmid, found)
-      const own = original ? await withoutForeign(context, original, all, { node, most: 1 }) : all
+      const own = original
+        ? await withoutForeign(context, original, all, { node: first, most: 1 })
+        : all
       const backup = own[0]!
+      const node = backup.node ?? first
+      const storages = node === first ? rows : undefined
       const settings = await readBackup(site, node, backup.volid)
       return {
         settings,

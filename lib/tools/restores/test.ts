@@ -43,12 +43,15 @@ export const prepareTest = async (
   requireOperateRole(context)
   const { site } = clusterJobsOf(context)
   const { ref: original, label } = await guestTarget(context, vmid)
-  const node = wanted ?? original.node
-  const storages = await site.proxmox.nodes.storages(node)
-  const all = await findBackups(context, { node, vmid, storages }, volid)
+  const first = wanted ?? original.node
+  const rows = await site.proxmox.nodes.storages(first)
+  const where = { node: first, vmid, storages: rows, isPinned: wanted !== undefined }
+  const all = await findBackups(context, where, volid)
   const most = isSearch ? MOST_TRIED : 1
-  const tried = await withoutForeign(context, original, all, { node, most })
+  const tried = await withoutForeign(context, original, all, { node: first, most })
   const backup = tried[0]!
+  const node = backup.node ?? first
+  const storages = node === first ? rows : undefined
   const input = { label, original, node, storage, skip }
   // That a backup is unreadable is the result of its test, and no reason to refuse that.
   const plan = await planTest(site, input, backup, storages).catch((thrown) => {

@@ -63,6 +63,20 @@ restores('a test starts only a disconnected copy, runs its checks and deletes it
   )
 })
 
+restores('a backup on the local storage of another node is found and used there', async (t) => {
+  const [newest] = t.backups()
+  const node = 'Home'
+  t.world.storage('local-lvm').nodes.push(node)
+  for (const store of t.world.storages) store.volumes = store.volumes.filter((v) => v.vmid !== VMID)
+  const volid = newest.volid.replace(/^[^:]+/, 'local')
+  t.world.storage('local').volumes.push({ ...newest, volid, node })
+  assert.match((await runJob(t.jarvis, 'backup_test', { vmid: VMID })).text, 'works')
+  assert.match((await runJob(t.jarvis, 'guest_restore', { vmid: VMID })).state, 'done')
+  assert.is(t.world.guests.at(-1).node, node)
+  const over = await approveCall(t.jarvis, 'guest_restore_over', { vmid: VMID })
+  assert.match(over.text, `is on ${node}.`)
+})
+
 restores('a truncated archive is an incident, until a newer backup passes', async (t) => {
   await t.addCheck()
   t.jarvis.lab.scenarios.on('backup-truncated', `${VMID}`)
