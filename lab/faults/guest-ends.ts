@@ -50,5 +50,6 @@ export const endGuest = (world: World, guest: Guest, ending: Ending): void => {
   for (const [tag, text] of lines)
     if (!hasAilment(node, 'no-evidence') || !/^(?:lxc|qmeventd)/.test(tag))
       world.note(node, tag, text)
+  if (guest.kind === 'qemu') world.note(node, 'qmeventd[712]', `Finished cleanup for ${guest.vmid}`)
   world.kill(guest)
 }

@@ -6,6 +6,7 @@ import type { PlayedScripts } from '../containers/played-scripts.ts'
 import { inGuest, type Place } from '../world/place.ts'
 import type { World } from '../world/world.ts'
 import { answerToAll, sensorsOf } from './commands.ts'
+import { followJournal, isFollowing } from './follow-journal.ts'
 import { answerOnNode } from './node-scripts.ts'
 import { answerToProbe } from './probe-commands.ts'
 import { answerToScan } from './projects.ts'
@@ -72,6 +73,7 @@ export const runCommand = (words: string[], scene: Scene) =>
   })
 
 const runWords = async (channel: Channel, scene: Scene, words: string[], pid: number) => {
+  if (isFollowing(words)) return followJournal(channel, words, scene.place.node, scene.world)
   const played = await scene.scripts?.answer(words, () => inputOf(channel))
   if (played) {
     channel.write(played.out)

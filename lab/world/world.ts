@@ -16,6 +16,7 @@ import {
   isRunning,
   isUp,
   type Kind,
+  type LogLine,
   type Node,
   type Sdn,
   type Storage,
@@ -69,9 +70,16 @@ export const createWorld = (options: WorldOptions) => {
     quorum,
   })
 
+  const journalWatchers = new Set<(n: Node, line: LogLine) => void>()
+  /** Returns the function that stops watching. */
+  const watchJournals = (watcher: (n: Node, line: LogLine) => void) => {
+    journalWatchers.add(watcher)
+    return () => void journalWatchers.delete(watcher)
+  }
   const note = (n: Node, tag: string, text: string, at = clock.now()) => {
     n.syslog.push({ at, tag, text })
     if (n.syslog.length > 1000) n.syslog.splice(0, 200)
+    for (const watcher of journalWatchers) watcher(n, { at, tag, text })
   }
 
   const become = (g: Guest, status: GuestState['status'], halt?: Halt) => {
@@ -188,6 +196,7 @@ export const createWorld = (options: WorldOptions) => {
     ...membership,
     lastReport: (n: Node) => lastReport(n, clock.now()),
     note,
+    watchJournals,
     become,
     kill,
     restart,

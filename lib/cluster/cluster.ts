@@ -13,7 +13,11 @@ import type { Db } from '../db/db.ts'
 import type { WriteBuffer } from '../db/write-buffer.ts'
 import type { Events } from '../events/types.ts'
 import type { Vmid } from '../proxmox/types.ts'
+import type { Ssh } from '../ssh/ssh.ts'
+import { createHints } from './hints/hints.ts'
+import { createJournalStreams } from './hints/journal-streams.ts'
 import { createHistory, type History } from './history/history.ts'
+import { addDirectState } from './poll/direct-states.ts'
 import { createPoll } from './poll/poll.ts'
 import { createPollTimer, type PollResult } from './poll/poll-timer.ts'
 import type { ProxmoxSource } from './poll/proxmox-source.ts'
@@ -61,6 +65,8 @@ export type ClusterOptions = {
   random?: (() => number) | undefined
   /** For reading temperatures. Without it the snapshot says why there are none. */
   ssh?: SshAccess | undefined
+  /** For following the journals of the nodes. Without it, only the poll finds that a guest has ended. */
+  follow?: Ssh['follow'] | undefined
   /** Commands that problems define; they run on each node. */
   ownProbes?: readonly OwnProbe<unknown>[] | undefined
   /** SSH hosts with Docker or Podman. */
@@ -85,6 +91,8 @@ export type Cluster = {
    * to the cluster list, which lags, until both agree, at most 15 s.
    */
   reportStatus(status: { vmid: Vmid; status: string; qmp?: string | undefined }): void
+  /** The journal shows that the guest has ended, and that its node is not ready to start it yet. */
+  isCleaningUp(vmid: Vmid): boolean
   /** Somebody has asked a node to go down, so that its absence is no alarm. */
   expectDown(node: string, command: PlannedDown): void
   guest(vmid: Vmid): GuestState | undefined
@@ -197,6 +205,28 @@ export const createCluster = (options: ClusterOptions): Cluster => {
     bus.on('storage.lost', ({ id }) => probes.expire(id.split('/')[0]!)),
   ]
 
+  const hints = createHints({
+    clock,
+    log,
+    guest: (vmid) => findGuest(current, vmid),
+    readStatus: (guest) => proxmox.guests.status(guest),
+    onStopped({ vmid, node }) {
+      addDirectState(readings.directStates, vmid, {
+        word: 'stopped',
+        at: clock.now(),
+        endedOn: node,
+      })
+      readAgain()
+    },
+    onCleanedUp: readAgain,
+    readFailedUnits(node) {
+      probes.expireOne('failedUnits', node)
+      probes.readDue({ hasApi: false })
+    },
+  })
+  const { follow } = options
+  const journals = follow && createJournalStreams({ follow, clock, log, onLine: hints.take })
+
   const readLists = createPoll({
     source: proxmox,
     clock,
@@ -212,6 +242,7 @@ export const createCluster = (options: ClusterOptions): Cluster => {
     if (rows) {
       history.record(current, rates.current, clock.now())
       probes.readDue({ hasApi: true })
+      journals?.keep(reachable())
     }
     bus.emit('cluster.polled', { version: current.version })
     return verdict
@@ -249,6 +280,8 @@ export const createCluster = (options: ClusterOptions): Cluster => {
       for (const stop of stopListening) stop()
       stopRefresh?.()
       pollTimer.stop()
+      journals?.close()
+      hints.close()
       history.stop()
     },
     snapshot: () => ({ ...current, now: clock.now() }),
@@ -259,9 +292,10 @@ export const createCluster = (options: ClusterOptions): Cluster => {
     pollFast: pollTimer.pollFast,
     reportStatus({ vmid, status, qmp }) {
       const word = status === 'running' && qmp ? qmp : status
-      readings.directStates.set(vmid, { word, at: clock.now() })
+      addDirectState(readings.directStates, vmid, { word, at: clock.now() })
       readAgain()
     },
+    isCleaningUp: hints.isCleaningUp,
     expectDown: (node, command) => expectDown(memory, node, command, clock.now()),
     guest: (vmid) => findGuest(current, vmid),
     node: (name) => findNode(current.nodes, name),

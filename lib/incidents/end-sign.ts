@@ -12,11 +12,11 @@ export type JournalSign = EndSign | 'starting'
 
 export type SignReaderOptions = {
   snapshot(): Pick<ClusterSnapshot, 'guests'>
-  /** Lines of a node's journal; `since` in seconds since 1970. */
-  journal(node: string, range: { since: number }): Promise<string[]>
+  /** Lines of a node's journal; times in seconds since 1970. */
+  journal(node: string, range: { since: number; until?: number }): Promise<string[]>
 }
 
-/** Returns a function that reads the sign of a guest's end; `since` in ms since 1970. */
+/** Returns a function that reads the sign of a guest's end; times in ms since 1970. */
 export const createSignReader = ({ snapshot, journal }: SignReaderOptions) => {
   const reads = new Map<string, Promise<string[]>>()
   /** Guests that one poll found stopped share a read of their node; later ones need newer lines. */
@@ -26,9 +26,14 @@ export const createSignReader = ({ snapshot, journal }: SignReaderOptions) => {
     if (!reads.has(key)) reads.set(key, journal(node, { since }))
     return reads.get(key)!
   }
-  return async (vmid: Vmid, since: number): Promise<JournalSign | undefined> => {
+  return async (vmid: Vmid, since: number, until?: number): Promise<JournalSign | undefined> => {
     const guest = findGuest(snapshot(), vmid)
-    return guest && signIn(await linesOf(guest.node, Math.floor(since / 1000)), vmid)
+    if (!guest) return undefined
+    const from = Math.floor(since / 1000)
+    const lines = until
+      ? journal(guest.node, { since: from, until: Math.floor(until / 1000) })
+      : linesOf(guest.node, from)
+    return signIn(await lines, vmid)
   }
 }
 

@@ -37,7 +37,7 @@ export type GuestEndsOptions = {
   /** It starts at boot, or HA keeps it running. */
   shouldRun(vmid: Vmid): boolean
   /** Looks for the reason in the journal of the guest's node; may fail. */
-  readSign(vmid: Vmid, since: number): Promise<JournalSign | undefined>
+  readSign(vmid: Vmid, since: number, until?: number): Promise<JournalSign | undefined>
   /** The newest tasks of a node, or of one guest there; the cluster lists only 25 of each node. May fail. */
   readTasks?(of: { node: string; vmid?: Vmid }): Promise<TaskState[]>
   /** Asks the node, because the list of the cluster lags by up to 12 s. May fail. */
@@ -109,6 +109,33 @@ export const createGuestEnds = (options: GuestEndsOptions): GuestEnds => {
       return undefined
     })
 
+  /** HA tries a start within seconds. If that fails, the end before it still needs its reason. */
+  const hidesEnd = (guest: GuestState, end: GuestEnd, { is }: Stopper): boolean =>
+    is === 'failed' && guest.ha === 'started' && end.isPending === true && Boolean(end.since)
+
+  /** A failed start logs the same as a crash, so only lines and tasks from before it count. */
+  const blameAfterCrash = async (
+    guest: GuestState,
+    end: GuestEnd,
+    stopper: Stopper,
+    tasks: readonly TaskState[],
+  ): Promise<void> => {
+    const { vmid } = guest
+    const before = tasks.filter((task) => !isFailedStart(task))
+    const starts = tasks.filter((task) => isFailedStart(task) && task.object === String(vmid))
+    const since = Math.max(end.since ?? 0, bootOf(guest)?.at ?? 0)
+    const until = Math.min(
+      stopper.task.start,
+      ...starts.map(({ start }) => start).filter((start) => start >= since),
+    )
+    const read = judge(guest, end, before) ? undefined : options.readSign(vmid, since, until)
+    const sign = await orNothing(vmid, read)
+    if (isClosed || ends.get(vmid) !== end) return
+    const hasCrashed = sign !== 'starting' && isCrash(sign)
+    if (hasCrashed) crashes.push({ vmid, at: end.at })
+    blame(vmid, hasCrashed ? { ...end, sign } : end, stopper)
+  }
+
   const explain = async (guest: GuestState, end: GuestEnd, reads: Reads): Promise<void> => {
     const { vmid } = guest
     const boot = bootOf(guest)
@@ -136,9 +163,13 @@ export const createGuestEnds = (options: GuestEndsOptions): GuestEnds => {
     const { tasks: listed, parts } = snapshot()
     const tasks = [...(history ?? []), ...listed.filter((t) => !history?.some(isSame(t)))]
     const stopper = judge(guest, end, tasks)
+    if (stopper && history && hidesEnd(guest, end, stopper))
+      return blameAfterCrash(guest, end, stopper, tasks)
     if (stopper) return blame(vmid, end, stopper)
     // A stop through Proxmox kills the guest too, so a crash is only known if the tasks are.
-    const sign = history || !parts.tasks.failure ? found : undefined
+    // The list of the last poll can be older than an end that the journal has hinted at.
+    const isListed = !parts.tasks.failure && (!options.readTasks || (parts.tasks.at ?? 0) >= end.at)
+    const sign = history || isListed ? found : undefined
     if (!sign && (!isOverdue || !end.isPending)) return
     const starts = tasks.filter((task) => isStartTask(task) && task.object === String(vmid))
     const lastRun = Math.max(end.since ?? 0, ...starts.map(({ start }) => start))
@@ -201,8 +232,10 @@ export const createGuestEnds = (options: GuestEndsOptions): GuestEnds => {
       const guest = findGuest(current, vmid)
       if (guest?.condition !== 'stopped' || reading.has(guest.node)) continue
       const boot = bootOf(guest)
-      const isStarting = boot !== undefined && boot.readyAt === undefined
-      if (isStarting || judge(guest, end, current.tasks)) continue
+      const hasRun = (seenRunning.get(vmid) ?? 0) > (boot?.noticedAt ?? Number.POSITIVE_INFINITY)
+      const awaitsStart = boot !== undefined && boot.readyAt === undefined && !hasRun
+      const stopper = judge(guest, end, current.tasks)
+      if (awaitsStart || (stopper && !hidesEnd(guest, end, stopper))) continue
       if (!rounds.get(guest.node)?.push(guest)) rounds.set(guest.node, [guest])
     }
     for (const [node, guests] of rounds) void explainRound(node, guests)
@@ -228,8 +261,8 @@ export const createGuestEnds = (options: GuestEndsOptions): GuestEnds => {
     const since = known?.since ?? (known ? known.at : clock.now() - days(1))
     const judged = known ?? { at: clock.now(), shouldRun: false, by: '' }
     const stopper = judge(guest, { ...judged, since }, tasks)
-    if (stopper && (stopper.is === 'failed' || (known && known.by === undefined)))
-      blame(vmid, judged, stopper)
+    if (!stopper || hidesEnd(guest, judged, stopper)) return
+    if (stopper.is === 'failed' || (known && known.by === undefined)) blame(vmid, judged, stopper)
   }
 
   const look = (): void => {

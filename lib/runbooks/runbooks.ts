@@ -66,6 +66,8 @@ export type RunbooksOptions = ToolStepOptions & {
   bus: Pick<Bus<Events>, 'on' | 'emit'>
   snapshot(site: SiteId): ClusterSnapshot
   nodeOf(site: SiteId, vmid: number): string | undefined
+  /** The node of a guest that has just ended is not ready to start it; a poll follows when it is. */
+  isCleaningUp(site: SiteId, vmid: number): boolean
   refresh(site: SiteId): Promise<void>
   /** The level that holds now; 1 while the circuit breaker is open. */
   level(): Level
@@ -91,6 +93,10 @@ export const createRunbooks = (options: RunbooksOptions): Runbooks => {
     const { site, key } = splitKey(object)
     const node = isKeyOf('guest', key) && options.nodeOf(site, Number(parseKey(key).ref))
     return node ? refIn(site, node) : object
+  }
+  const isCleaningUp = (object: string): boolean => {
+    const { site, key } = splitKey(object)
+    return isKeyOf('guest', key) && options.isCleaningUp(site, Number(parseKey(key).ref))
   }
   const preconditions = createPreconditions({ ...options, placeOf })
   let isClosed = false
@@ -281,7 +287,7 @@ export const createRunbooks = (options: RunbooksOptions): Runbooks => {
   const consider = async (problem: PresentProblem, runbooks: Runbook[]) => {
     const { incident, id, object } = problem
     const due = preconditions.isDue(problem) && duePlan(problem, runbooks)
-    if (!due || due.steps.length === 0) return
+    if (!due || due.steps.length === 0 || isCleaningUp(object)) return
     if (hasNoAttemptLeft(problem, due)) {
       const text = `${due.runbook.title}: the problem is back after all attempts of this hour.`
       incidents.note(incident, text, RUNBOOK_CALLER.name)

@@ -2,7 +2,7 @@ import { parseRef, refIn, type SiteId } from '../base/sites.ts'
 import { findHost, type SshHost } from '../ssh/hosts.ts'
 import type { Ssh } from '../ssh/ssh.ts'
 
-export type SiteSsh = Pick<Ssh, 'exec' | 'host' | 'hosts'>
+export type SiteSsh = Pick<Ssh, 'exec' | 'follow' | 'host' | 'hosts'>
 
 /** SSH as one site sees it: only its own hosts, by their own names. Others share the connections. */
 export const sshOfSite = (ssh: SiteSsh, site: SiteId): SiteSsh => {
@@ -18,5 +18,7 @@ export const sshOfSite = (ssh: SiteSsh, site: SiteId): SiteSsh => {
     host,
     exec: async (name, command, options) =>
       ssh.exec(refIn(site, host(name).name), command, options),
+    follow: async (name, command, options) =>
+      ssh.follow(refIn(site, host(name).name), command, options),
   }
 }

@@ -21,6 +21,7 @@ import {
   unknownResult,
 } from './exec.ts'
 import type { ExecOptions, Pty, PtyEnd, PtyOptions } from './ssh.ts'
+import { readLines, type Stream, type StreamOptions } from './stream.ts'
 import { createTunnels } from './tunnels.ts'
 
 export type HostLimits = {
@@ -45,6 +46,7 @@ export type HostConnectionOptions = {
 
 export type HostConnection = {
   exec(command: Command, options: ExecOptions): Promise<ExecResult>
+  follow(command: Command, options: StreamOptions): Promise<Stream>
   pty(options: PtyOptions): Promise<Pty>
   tunnel(port: number, signal: AbortSignal): Promise<Duplex>
   resetFailures(): void
@@ -84,6 +86,14 @@ export const createHostConnection = ({
       }),
   })
 
+  const streams = new Set<Stream>()
+  /** A command has found no free session beside a stream, as with `MaxSessions 1`. */
+  let isCrowded = false
+  const giveWay = () => {
+    isCrowded ||= streams.size > 0
+    for (const stream of streams) stream.close()
+  }
+
   const run = async (command: Command, env: Env | undefined, how: RunOptions) => {
     for (let attempt = 1; ; attempt++) {
       const client = await commands.client()
@@ -115,6 +125,7 @@ export const createHostConnection = ({
         if (result.notStarted && result.code === 0) throw skipped(name)
         return result
       } catch (error) {
+        if (error instanceof AppError && error.kind === 'busy') giveWay()
         if (error instanceof NoAnswer && !how.signal?.aborted) commands.retire(client)
         if (!(error instanceof NotStarted) || attempt === 2) throw error
       }
@@ -156,6 +167,27 @@ export const createHostConnection = ({
       } finally {
         stopHolding()
         release?.()
+      }
+    },
+
+    // It does not hold the connection: a retired one would never close.
+    async follow(command, { lifetimeMs, onLine }) {
+      if (isCrowded)
+        throw new AppError('busy', `${name} allows too few SSH sessions (MaxSessions).`)
+      try {
+        const client = await commands.client()
+        const { line, marker } = wrapCommand(command, { timeoutMs: lifetimeMs })
+        const stream = await openChannel(
+          client,
+          (done) => client.exec(line, done),
+          (channel) => readLines(client, channel, marker, onLine),
+          { clock, retryForMs: RETRY_FOR_MS, answerTimeoutMs: limits.openMs },
+        )
+        streams.add(stream)
+        void stream.ended.then(() => streams.delete(stream))
+        return stream
+      } catch (error) {
+        throw toStartError(name, error)
       }
     },
 

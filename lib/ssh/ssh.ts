@@ -17,6 +17,7 @@ import { createHostKeys, type HostKey, type PinnedKey } from './host-keys.ts'
 import { findHost, type SshHost } from './hosts.ts'
 import type { Identity } from './identity.ts'
 import { createHostConnection, type HostConnection, type HostLimits } from './shell-channel.ts'
+import type { Stream, StreamOptions } from './stream.ts'
 
 export type ExecOptions = {
   /** From the start of the command, in ms; default 30 s. */
@@ -72,6 +73,11 @@ export type Ssh = {
    * `invalid`.
    */
   exec(host: string, command: Command, options?: ExecOptions): Promise<ExecResult>
+  /**
+   * Starts a command that runs on, on the connection of commands. It takes none of their places, and
+   * does not count as running. Throws like `exec`.
+   */
+  follow(host: string, command: Command, options: StreamOptions): Promise<Stream>
   /** Opens a terminal on a connection separate from commands. Throws like `exec`. */
   pty(host: string, options: PtyOptions): Promise<Pty>
   /**
@@ -160,6 +166,7 @@ export const createSsh = ({ hosts, identity, db, clock, log, limits }: SshOption
       const own = newConnection(findHost(hosts(), host))
       return own.exec(command, options).finally(() => own.close())
     },
+    follow: async (host, command, options) => connectionTo(host).follow(command, options),
     pty: async (host, options) => connectionTo(host).pty(options),
     tunnel: async (host, port, signal) => connectionTo(host).tunnel(port, signal),
     host: (name) => findHost(hosts(), name),

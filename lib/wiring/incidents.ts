@@ -31,8 +31,15 @@ const watchSite = (watched: Watched, site: Site, onStop: OnStop): WatchedSite =>
     (await proxmox.nodes.tasks(node, { source: 'all', ...filter }, PATIENT)).map((row) =>
       taskState(row, offsetOf(node)),
     )
-  const journal = (node: string, { since }: { since: number }) =>
-    proxmox.nodes.journal(node, { since: onNodeClock(node, since * 1000) }, PATIENT)
+  const journal = (node: string, { since, until }: { since: number; until?: number }) =>
+    proxmox.nodes.journal(
+      node,
+      {
+        since: onNodeClock(node, since * 1000),
+        ...(until && { until: onNodeClock(node, until * 1000) }),
+      },
+      PATIENT,
+    )
 
   const boots = createNodeBoots({
     ...shared,

@@ -23,6 +23,7 @@ export const openRepairs = (services: ForRunbooks, onStop: OnStop) => {
     approvals: safety.approvals,
     snapshot: (id) => (sites.find(id) ?? sites.home).cluster.snapshot(),
     nodeOf: (id, vmid) => sites.find(id)?.cluster.guest(vmid)?.node,
+    isCleaningUp: (id, vmid) => sites.find(id)?.cluster.isCleaningUp(vmid) ?? false,
     refresh: async (id) => sites.find(id)?.cluster.refresh(),
     canOperate: (id) => sites.find(id)?.proxmox.tokenId('operate') !== undefined,
     macOf: services.macOf,

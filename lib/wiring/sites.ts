@@ -105,7 +105,7 @@ const openSite = (needs: ForSites, given: SiteConfig | undefined, onStop: OnStop
     ...{ site: id, proxmox, bus, clock, log, db, nodes, buffer, ownProbes },
     sites: (machines.namedSites?.length ?? 0) + 1,
     poll: { ...config.poll, ...place.poll },
-    ...(hasSsh ? { ssh, containerHosts } : {}),
+    ...(hasSsh ? { ssh, follow: ssh.follow, containerHosts } : {}),
   })
   onStop(() => cluster.stop())
   const snapshot = () => cluster.snapshot()

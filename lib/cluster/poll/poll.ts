@@ -1,15 +1,16 @@
 /**
  * One poll: reads resources, status and tasks in parallel. If one fails, the others are still used.
  */
-import { type Clock, isWithin } from '../../base/clock.ts'
+import type { Clock } from '../../base/clock.ts'
 import { toAppError } from '../../base/errors.ts'
 import type { Resources } from '../../proxmox/types.ts'
 import { coarseRate } from '../state/rounding.ts'
+import { dropOldStates } from './direct-states.ts'
 import { updateNodeReports } from './node-reports.ts'
 import type { PollResult } from './poll-timer.ts'
 import type { ProxmoxSource } from './proxmox-source.ts'
 import type { Rates } from './rates.ts'
-import { DIRECT_STATE_MS, failed, type Reading, type Readings, succeeded } from './readings.ts'
+import { failed, type Reading, type Readings, succeeded } from './readings.ts'
 import { noteShutdowns } from './shutdowns.ts'
 
 export type PollOptions = {
@@ -48,6 +49,7 @@ export const createPoll = (options: PollOptions): (() => Promise<PollOutcome>) =
       updateNodeReports(readings, now)
       noteShutdowns(readings, now)
       updateRates(options, resources.value)
+      dropOldStates(readings.directStates, resources.value.guests, now)
     }
     return { verdict: verdictOf([resources, status]), rows }
   }
@@ -58,16 +60,11 @@ const updated = <T>(old: Reading<T>, result: PromiseSettledResult<T>, now: numbe
     ? succeeded(old, result.value, now)
     : failed(old, result.reason, now)
 
-const updateRates = ({ rates, readings, clock }: PollOptions, { guests }: Resources) => {
+const updateRates = ({ rates, readings }: PollOptions, { guests }: Resources) => {
   rates.update(guests)
   readings.guestNet = new Map()
   for (const [vmid, net] of rates.current)
     readings.guestNet.set(vmid, { in: coarseRate(net.in), out: coarseRate(net.out) })
-  if (readings.directStates.size === 0) return
-  const words = new Map(guests.map((g) => [g.vmid, g.status]))
-  for (const [vmid, { word, at }] of readings.directStates)
-    if (words.get(vmid) === word || !isWithin(at, DIRECT_STATE_MS, clock.now()))
-      readings.directStates.delete(vmid)
 }
 
 /** The poll interval grows only if resources and status both fail. */

@@ -3,6 +3,7 @@ import type { Health } from '../../proxmox/health.ts'
 import type {
   ClusterStatus,
   GuestKind,
+  GuestStatus,
   NotBackedUp,
   Permissions,
   QuorumDevice,
@@ -37,6 +38,7 @@ export type ProxmoxSource = {
     ): Promise<StorageContent[]>
   }
   guests: {
+    status(ref: { node: string; kind: GuestKind; vmid: Vmid }): Promise<GuestStatus>
     rrd(ref: { node: string; kind: GuestKind; vmid: Vmid }, timeframe: Timeframe): Promise<Sample[]>
   }
   health: Health

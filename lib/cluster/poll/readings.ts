@@ -17,6 +17,7 @@ import type {
 import type { ClockOffsets } from '../probes/clocks.ts'
 import type { LastKnown } from '../state/last-known.ts'
 import type { Failure, Temperatures, Use } from '../state/types.ts'
+import type { DirectStates } from './direct-states.ts'
 import type { NodeReport } from './node-reports.ts'
 
 export type Reading<T> = {
@@ -82,17 +83,13 @@ export type Readings = {
   guestNet: Map<Vmid, Net>
   /** By storage id. */
   fullInDays: Map<string, number>
-  /** States read directly from a node (`at` in ms), preferred to the lagging list for a while. */
-  directStates: Map<Vmid, { word: string; at: number }>
+  directStates: DirectStates
   memory: LastKnown
   entry?: string | undefined
 }
 
 /** Three missed readings of 30 s. */
 export const TEMPERATURE_LIMIT_MS = 90_000
-
-/** How long such a state is preferred; the list lags up to 10 s. */
-export const DIRECT_STATE_MS = 15_000
 
 export type Limits = { fast: number; storage: number; backups: number }
 

@@ -2,9 +2,9 @@
  * State of each guest, from its row and the state of its node. Proxmox reports `running` for 290 s
  * after a node died, and then drops the name (measured on PVE 9.2.11), so the node's state decides.
  */
-import { isWithin } from '../../base/clock.ts'
 import type { GuestResource, Vmid } from '../../proxmox/types.ts'
-import { DIRECT_STATE_MS, type Net, type Readings } from '../poll/readings.ts'
+import { statusOf } from '../poll/direct-states.ts'
+import type { Net, Readings } from '../poll/readings.ts'
 import { useOf } from './nodes.ts'
 import type { ClusterSnapshot, GuestCondition, GuestState, NodeState } from './types.ts'
 
@@ -45,7 +45,7 @@ const guestState = (
   now: number,
 ): GuestState => {
   const reach = node?.reach
-  const word = statusOf(row, readings, now)
+  const word = statusOf(row, readings.directStates, now)
   const why = whyUnknown(word, node)
   const condition = why ? 'unknown' : conditionOf(word)
   // A row without a name also lacks its tags and template flag.
@@ -76,12 +76,6 @@ const guestState = (
     uptime: current?.uptime,
     net: isRunning ? netOf(readings.guestNet.get(row.vmid)) : undefined,
   }
-}
-
-/** A state read directly from the node is preferred for `DIRECT_STATE_MS`. */
-const statusOf = (row: GuestResource, { directStates: fresh }: Readings, now: number) => {
-  const read = fresh.get(row.vmid)
-  return read && isWithin(read.at, DIRECT_STATE_MS, now) ? read.word : row.status
 }
 
 const whyUnknown = (

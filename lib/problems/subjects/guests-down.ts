@@ -79,7 +79,10 @@ const failedStartWords = (
 ): Words => {
   const boot = scene.boots?.get(guest.node)
   const isAtBoot =
-    boot?.noticedAt !== undefined && end.at <= (boot.readyAt ?? scene.now) && !end.sign
+    boot?.noticedAt !== undefined &&
+    end.at <= (boot.readyAt ?? scene.now) &&
+    (end.since ?? 0) <= boot.noticedAt &&
+    !end.sign
   // Proxmox writes into a container before it starts it, and says only that the hook failed.
   const isFull = reason.code === 'pre-start' && scene.sinceOf?.(`guest.disk ${guestKey(guest)}`)
   const what = isCrash(end.sign)
@@ -90,6 +93,21 @@ const failedStartWords = (
     says: `${what}: ${why}`,
     evidence: [{ label: 'Reason', value: why }],
     nextStep: isFull ? 'Make its disk larger, then start it.' : reason.nextStep,
+  }
+}
+
+/** HA repeats a start that fails, and has an incident of its own once it gives up. */
+const isRestartedByHa = (guest: GuestState, end: GuestEnd): boolean =>
+  guest.ha === 'started' && isCrash(end.sign)
+
+const wordsOf = (guest: GuestState, end: GuestEnd, scene: Scene, reason?: Reason): Words => {
+  if (!isRestartedByHa(guest, end))
+    return reason ? failedStartWords(guest, end, reason, scene) : wordsFor(guest, end, scene)
+  const { says, evidence } = wordsFor(guest, end, scene)
+  return {
+    says: `${says}; HA restarts it`,
+    evidence: reason ? [...evidence, { label: 'Last start failed', value: reason.says }] : evidence,
+    nextStep: 'Wait for HA. If the guest stays off, run: ha-manager status',
   }
 }
 
@@ -111,7 +129,7 @@ const isObstacleGone = (
 
 const mayRestart = (guest: GuestState, end: GuestEnd, scene: Scene, reason?: Reason): boolean => {
   const policy = scene.restartPolicy?.(guest.vmid) ?? DEFAULT_POLICY
-  if (policy === 'no' || !end.shouldRun) return false
+  if (policy === 'no' || !end.shouldRun || isRestartedByHa(guest, end)) return false
   const isGone = reason && isObstacleGone(guest, end, reason, scene)
   return isGone ?? (isCrash(end.sign) || policy !== 'on-failure')
 }
@@ -127,7 +145,7 @@ const assess = (guest: GuestState, end: GuestEnd, scene: Scene): Finding | undef
     severity: end.shouldRun ? 'crit' : 'warn',
     cause: end.sign,
     mayRepair: mayRestart(guest, end, scene, reason || undefined),
-    ...(reason ? failedStartWords(guest, end, reason, scene) : wordsFor(guest, end, scene)),
+    ...wordsOf(guest, end, scene, reason || undefined),
     ...((scene.crashes.get(guest.vmid) ?? 0) >= LOOP && { nextStep: LEAVE_OFF }),
   }
 }
