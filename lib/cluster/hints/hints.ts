@@ -2,6 +2,7 @@
  * Turns lines of a journal into early reads. A line changes no state: only the answer of the API does,
  * and whatever is dropped here is found by the poll.
  */
+import { setMaxListeners } from 'node:events'
 import { type Clock, minutes, seconds, sleep } from '../../base/clock.ts'
 import { messageOf } from '../../base/errors.ts'
 import type { Log } from '../../base/log.ts'
@@ -42,6 +43,10 @@ type NodeHints = {
 const TRIES = 12
 const ASK_EVERY_MS = 500
 const ASKS_PER_MINUTE = 60
+/** Lines about guests that end together arrive within this time. */
+const GATHER_MS = 100
+/** More guests of a node are left to the poll, after which they share their reads. */
+const MOST_GUESTS = 4
 /** In case the last line never comes. The slowest clean-up took 13 s (test/recordings/guest-ends/). */
 const CLEAN_UP_MS = seconds(20)
 /** A unit that systemd restarts can fail every second. */
@@ -53,6 +58,8 @@ export const createHints = (options: HintsOptions): Hints => {
   /** When the clean-up of each guest began, in monotonic ms. */
   const endingSince = new Map<Vmid, number>()
   const closing = new AbortController()
+  // Up to two pauses for each node.
+  setMaxListeners(0, closing.signal)
   /** Resolves with false once closed. */
   const pause = (ms: number): Promise<boolean> =>
     sleep(clock, ms, closing.signal).then(
@@ -78,8 +85,10 @@ export const createHints = (options: HintsOptions): Hints => {
 
   const askInTurn = async (node: string, hints: NodeHints): Promise<void> => {
     hints.isAsking = true
+    if (!(await pause(GATHER_MS))) return
     // A Map also visits what is added meanwhile.
     for (const [vmid, left] of hints.tries) {
+      if (hints.tries.size > MOST_GUESTS) break
       hints.tries.delete(vmid)
       hints.askedAt = hints.askedAt.filter((at) => clock.monotonic() - at < minutes(1))
       const guest = runningOn(node, vmid)
@@ -92,6 +101,7 @@ export const createHints = (options: HintsOptions): Hints => {
       if (isOpen && left > 1 && !hints.tries.has(vmid)) hints.tries.set(vmid, left - 1)
       if (!(await pause(ASK_EVERY_MS))) return
     }
+    hints.tries.clear()
     hints.isAsking = false
   }
 
