@@ -19,7 +19,7 @@ import type { RestoreTest } from '../problems/history.ts'
 import type { GuestRef } from '../proxmox/guests.ts'
 import type { StorageRow } from '../proxmox/types.ts'
 import { demandMemory, makeCopy, removeCopyOf, requireCopy, startCopy } from './copies/copies.ts'
-import { insideChecks, tryOut } from './copies/try-out.ts'
+import { insideChecks, tryOut, whyUnchecked } from './copies/try-out.ts'
 import { foreignBackup, isBackupOf, readIdentity } from './ownership.ts'
 import { type Backup, planRestore, type RestorePlan, readBackup } from './plan.ts'
 import { isolate } from './restore.ts'
@@ -112,7 +112,10 @@ const phasesOf = (services: JobServices): [name: string, run: Phase][] => {
         // A search begins with a broken original, whose silence excuses no backup.
         const original = 'backups' in step.input ? undefined : step.input.original
         const tried = await tryOut(site, step, copy(step, backup), checks, original)
-        const { proof, watchedMs, text: found } = tried
+        const { proof, watchedMs } = tried
+        const why =
+          proof === 'boot' && whyUnchecked(site, step.input.original.vmid, step.input.skip)
+        const found = why ? `${tried.text}, because ${why}` : tried.text
         const { began, plan } = planned()
         const tookMs = Math.max(0, services.clock.now() - watchedMs - began)
         const recoverS = Math.round(tookMs / 100) / 10

@@ -38,6 +38,22 @@ export const insideChecks = (
     return hasPassed && !isSkipped && isOwn && check.type !== 'push' && check.type !== 'ping'
   })
 
+/** Why `insideChecks` leaves out all checks of a guest; undefined if it has none, or one can run. */
+export const whyUnchecked = (
+  site: JobSite,
+  vmid: Vmid,
+  skip: readonly string[],
+): string | undefined => {
+  const all = site.checksOf(vmid)
+  if (all.length === 0 || insideChecks(site, vmid, skip).length > 0) return undefined
+  if (insideChecks(site, vmid).length > 0) return 'its checks were left out'
+  if (!all.some(({ hasPassed }) => hasPassed)) return 'none of its checks has passed yet'
+  const address = site.addressOf(vmid)
+  return address
+    ? `no check that has passed names a port of its address ${address}`
+    : 'Jarvis does not know the address of the guest'
+}
+
 /**
  * `$1`: the VMID of a container, whose network the node's curl enters; empty in a virtual machine.
  * `$2`: URL. `$3`: keyword. `$4`: seconds. Then the addresses to try: one from DHCP is missing here.

@@ -77,6 +77,12 @@ restores('a backup on the local storage of another node is found and used there'
   assert.match(over.text, `is on ${node}.`)
 })
 
+restores('a test that can run none of the checks says why', async (t) => {
+  await t.addCheck()
+  const job = await runJob(t.jarvis, 'backup_test', { vmid: VMID, skip: ['web'] })
+  assert.match(job.text, 'no service was checked, because its checks were left out')
+})
+
 restores('a truncated archive is an incident, until a newer backup passes', async (t) => {
   await t.addCheck()
   t.jarvis.lab.scenarios.on('backup-truncated', `${VMID}`)
