@@ -170,7 +170,8 @@ export const ROWS_ON_PAGE = 100
 
 const summaryOf = (rows: readonly Row[]): string => {
   const having = (answer: Answer) => rows.filter((row) => row.answer === answer).length
-  return `${count(rows.length, 'guest')}: ${having('tested')} tested, ${having('none')} without a backup.`
+  const unknown = having('unknown') > 0 ? `, ${having('unknown')} not known` : ''
+  return `${count(rows.length, 'guest')}: ${having('tested')} tested, ${having('none')} without a backup${unknown}.`
 }
 
 const planWords = (plan: TestPlan | undefined): string =>

@@ -37,7 +37,9 @@ export type BackupsModel = Model<BackupRow> & { mention: string | undefined }
 
 const model = (snapshot: ClusterSnapshot, extra: PanelData): BackupsModel => {
   const { backups: part } = snapshot.parts
-  const sure = (snapshot.sites ?? [snapshot]).every(hasAllBackups)
+  const sure =
+    (snapshot.sites ?? [snapshot]).every(hasAllBackups) &&
+    !snapshot.backups.some((b) => b.isIncomplete && !b.last)
   // Environments are rebuilt from their file, so they need no backup.
   const disposable = new Set(snapshot.guests.filter((g) => extra.isEnvironment?.(g)).map(guestRef))
   const rows = snapshot.backups
@@ -85,7 +87,7 @@ export const backupCondition = (
   { now, thresholds }: Pick<PanelData, 'now' | 'thresholds'>,
   sure: boolean,
 ): Exclude<BackupRow['is'], 'exempt'> => {
-  if (!state.last) return sure ? 'never' : 'unknown'
+  if (!state.last) return sure && !state.isIncomplete ? 'never' : 'unknown'
   const { backupDays } = thresholds(keyOf('guest', guestRef(state)))
   return now - state.last.at > days(backupDays) ? 'old' : 'kept'
 }
@@ -105,7 +107,11 @@ const rowOf = (b: BackupState, extra: PanelData, sure: boolean): BackupRow => ({
   name: shown(b.name, guestRef(b)),
   node: shown(b.node),
   is: backupCondition(b, extra, sure),
-  last: b.last ? `${age(b.last.at, extra.now)} ago` : sure ? 'never' : 'none found',
+  last: b.last
+    ? `${age(b.last.at, extra.now)} ago`
+    : sure && !b.isIncomplete
+      ? 'never'
+      : 'none found',
   iso: b.last ? iso(b.last.at) : '',
   storage: b.last ? shown(b.last.storage) : DASH,
   size: bytes(b.last?.size),

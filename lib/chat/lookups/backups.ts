@@ -28,7 +28,7 @@ const ofGuest = (asked: Asked, guest: GuestState): string => {
       ? 'Whether it is in a backup job is not known yet.'
       : 'It is in a backup job.'
   if (!last)
-    return `${labelOf(backup)} ${isComplete(asked) ? 'has never been backed up' : 'has no backup that I can find'}. ${job}`
+    return `${labelOf(backup)} ${isComplete(asked) && !backup.isIncomplete ? 'has never been backed up' : 'has no backup that I can find'}. ${job}`
   const size = last.size === undefined ? '' : `${bytes(last.size)}, `
   return `${labelOf(backup)} was last backed up ${age(last.at, now)} ago, on ${plainText(last.storage)} (${size}${count} kept). ${job}`
 }
@@ -49,7 +49,10 @@ const ofAll = (asked: Asked): string => {
       : `Every ${every} ${isComplete(asked) ? 'has' : 'as far as I can see has'} a backup.${jobs}`
   }
   const never = isComplete(asked) ? 'never' : 'none found'
-  const words = backups.map((b) => `${labelOf(b)} ${b.last ? `${age(b.last.at, now)} ago` : never}`)
+  const words = backups.map(
+    (b) =>
+      `${labelOf(b)} ${b.last ? `${age(b.last.at, now)} ago` : b.isIncomplete ? 'none found' : never}`,
+  )
   return `Last backups, the oldest first: ${joinNames(words)}.${jobs}`
 }
 

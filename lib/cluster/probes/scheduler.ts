@@ -24,6 +24,8 @@ export type Probe = {
   lane?: (node: string) => string
   /** Must end by itself within its time limit. */
   read(node: string): Promise<void>
+  /** Milliseconds until the next start, while something is missing that should not wait for `every`. */
+  sooner?: () => number | undefined
   /** Called after every read, whether it succeeded or not. */
   onRead?: () => void
 }
@@ -140,8 +142,8 @@ export const createScheduler = ({
   }
 }
 
-const waitOf = ({ every }: Probe, timeouts: number) =>
-  every * 2 ** Math.min(timeouts, MOST_DOUBLINGS)
+const waitOf = ({ every, sooner }: Probe, timeouts: number) =>
+  Math.min(every, sooner?.() ?? every) * 2 ** Math.min(timeouts, MOST_DOUBLINGS)
 
 const stateOf = (probe: Probe, runs: readonly Run[]): ScheduledTaskState => {
   const ended = runs.filter(({ startedAt, took }) => startedAt !== undefined && took !== undefined)

@@ -41,10 +41,22 @@ export const snapshotReads = (options: SnapshotReadsOptions): Probe[] => {
   return [
     { name: 'permissions', every: minutes(10), read: permissions, ...shared },
     { name: 'storage', every: seconds(poll.storageSeconds), read: storage, ...shared },
-    { name: 'backups', every: minutes(poll.backupMinutes), read: backups, ...shared },
+    {
+      name: 'backups',
+      every: minutes(poll.backupMinutes),
+      read: backups,
+      sooner: () => retryAfter(options),
+      ...shared,
+    },
     { name: 'rates', every: minutes(1), read: rates, ...shared },
     { name: 'votes', every: minutes(5), read: votes, ...shared },
   ]
+}
+
+/** The wait grows with the age of the failure, because a listing wakes disks. */
+const retryAfter = ({ readings, clock }: SnapshotReadsOptions): number | undefined => {
+  const { failure } = readings.backups
+  return failure && Math.max(seconds(30), (clock.now() - failure.since) / 2)
 }
 
 /** Longer than a day, so that the listing after a nightly backup is the only one. */

@@ -3,6 +3,7 @@
 import { isSavedState, isUsableBackup } from '../../proxmox/storage.ts'
 import type { StorageContent, TaskRow, Vmid } from '../../proxmox/types.ts'
 import type { Readings } from '../poll/readings.ts'
+import { storageId } from './storages.ts'
 import type { BackupState, ClusterSnapshot, GuestState, TaskState } from './types.ts'
 
 /** Running tasks first, then the newest. Returns the same array if nothing was read since. */
@@ -55,13 +56,17 @@ type GuestBackups = { last?: BackupState['last']; count: number; corruptAt: numb
 /** One row per guest, and per template that has a backup; empty until the storages were read. */
 export const backupStates = (
   previous: ClusterSnapshot,
-  { backups }: Readings,
+  { backups, resources }: Readings,
   guests: GuestState[],
 ): BackupState[] => {
   if (!backups.value) return previous.backups
   const found = newest(backups.value.files)
   const uncovered = new Set(backups.value.uncovered?.map((row) => row.vmid))
-  const { vmids } = backups.value
+  const { vmids, files } = backups.value
+  const unlisted = resources?.value?.storages.filter(
+    (row) => row.content.includes('backup') && !files.has(storageId(row)),
+  )
+  const unreadNodes = new Set(unlisted?.map(({ node }) => node))
   const listed = guests.filter(({ vmid, template }) => !template || found.has(vmid))
   return listed.map(({ vmid, name, node }) => ({
     vmid,
@@ -70,6 +75,7 @@ export const backupStates = (
     last: found.get(vmid)?.last,
     count: found.get(vmid)?.count ?? 0,
     uncovered: uncovered.has(vmid),
+    ...(unreadNodes.has(node) && { isIncomplete: true as const }),
     ...((found.get(vmid)?.corruptAt ?? 0) > (found.get(vmid)?.last?.at ?? 0) && {
       isNewestCorrupt: true as const,
     }),

@@ -221,4 +221,6 @@ export type BackupState = InSite & {
   uncovered: boolean
   /** The guest is newer than the last reading of the backup jobs. */
   isJobUnknown?: true
+  /** A backup storage of its node has never been listed, so there may be more. */
+  isIncomplete?: true
 }

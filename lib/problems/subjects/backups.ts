@@ -25,8 +25,10 @@ import {
 import type { Finding, Rule, Scene } from '../types.ts'
 
 /** Only a complete list proves that a backup is missing. */
-const seesBackups: Rule['sees'] = ({ snapshot: { parts }, now }) =>
-  isFresh(parts.backups, now) && !parts.backups.failure
+const seesBackups: Rule['sees'] = ({ snapshot: { parts, backups }, now }, object) =>
+  isFresh(parts.backups, now) &&
+  !parts.backups.failure &&
+  !backups.some((b) => b.isIncomplete && keyOf('guest', b.vmid) === object)
 
 /** A new guest has this long until its first backup. */
 const GRACE_MS = days(2)
@@ -39,7 +41,7 @@ const find = (
   const backups = new Map(scene.snapshot.backups.map((b) => [b.vmid, b]))
   return realGuests(scene).flatMap((guest) => {
     const backup = backups.get(guest.vmid)
-    const found = backup && judge(backup, guest)
+    const found = backup && !backup.isIncomplete && judge(backup, guest)
     return found ? [{ object: guestKey(guest), name: guestName(guest), ...found }] : []
   })
 }

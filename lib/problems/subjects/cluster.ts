@@ -59,6 +59,9 @@ const hidden: Rule = {
       const { failure, at } = read[part as keyof typeof parts]
       // If the cluster does not answer, this is reported once.
       if (!failure || read.resources.failure) return []
+      // A failed listing is repeated first.
+      const isRetried = part === 'backups' && failure.kind === 'failed'
+      if (isRetried && now - failure.since < STORAGES_SILENT_MS) return []
       if (failure.kind === 'unreachable') {
         const isKnown = nodes.some(({ name }) => sinceOf?.(`node.api ${keyOf('node', name)}`))
         if (part !== 'storage' || isKnown || now - failure.since < STORAGES_SILENT_MS) return []

@@ -124,7 +124,7 @@ const describeBackup = (
       : 'in a backup job'
   if (b.last)
     return `Last backup ${age(b.last.at, now)} ago on ${nameOf(b.last.storage)} (${b.count} kept, ${job})`
-  return snapshot.parts.backups.failure
+  return snapshot.parts.backups.failure || b.isIncomplete
     ? `No backup found, but not all can be seen; ${job}`
     : `Never backed up; ${job}`
 }

@@ -52,7 +52,11 @@ export const backupStatus = defineReadOnlyTool({
         String(b.vmid),
         nameOf(b.name, 30),
         nameOf(b.node, 24),
-        b.last ? `${age(b.last.at, now)} ago` : isComplete ? 'never' : 'none found',
+        b.last
+          ? `${age(b.last.at, now)} ago`
+          : isComplete && !b.isIncomplete
+            ? 'never'
+            : 'none found',
         nameOf(b.last?.storage) || '–',
         bytes(b.last?.size),
         String(b.count),

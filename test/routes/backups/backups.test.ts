@@ -212,4 +212,20 @@ backups('a restore passes over a backup that failed its test', async (t) => {
   assert.match(await chosen('backup_test'), newest.volid)
 })
 
+backups('a storage that was never listed leaves only the guests of its node unknown', () => {
+  const storages = ['pve1', 'pve2'].map((node) => ({ node, storage: 'local', content: ['backup'] }))
+  const readings = {
+    backups: { value: { files: new Map([['pve1/local', []]]) } },
+    resources: { value: { storages } },
+  }
+  const states = backupStates({}, readings, [
+    { vmid: 101, node: 'pve1' },
+    { vmid: 204, node: 'pve2' },
+  ])
+  assert.equal(
+    states.map((state) => state.isIncomplete),
+    [undefined, true],
+  )
+})
+
 backups.run()
