@@ -42,6 +42,10 @@ const liveOptions: Command['options'] = {
     value: 'NODE',
     help: 'live: also break, reboot and reset this node',
   },
+  'disposable-cluster': {
+    type: 'boolean',
+    help: 'live: also update that node, migrate its guests, and use HA',
+  },
   'reset-command': {
     type: 'string',
     value: 'COMMAND',

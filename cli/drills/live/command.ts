@@ -25,7 +25,11 @@ const DATABASE = 'jarvis.db'
 export const drillLive = async (args: Args, io: Io): Promise<number> => {
   if (args.values.list) return list(args, io)
   const disposable = textOf(args, 'disposable')
-  const drills = chooseDrills(args.words, disposable !== undefined)
+  const drills = chooseDrills(
+    args.words,
+    disposable !== undefined,
+    args.values['disposable-cluster'] === true,
+  )
   const network = textOf(args, 'network')
   const cards = network === undefined ? undefined : cardsOf(network)
   const config = realConfig(args, io)
@@ -46,11 +50,18 @@ export const drillLive = async (args: Args, io: Io): Promise<number> => {
 }
 
 const list = (args: Args, io: Io): number => {
-  const rows = liveDrills.map(({ name, is, touchesNode = false }) => ({ name, is, touchesNode }))
+  const rows = liveDrills.map(({ name, is, touchesNode = false, touchesCluster = false }) => ({
+    name,
+    is,
+    touchesNode,
+    touchesCluster,
+  }))
   if (args.values.json) io.out(JSON.stringify(rows, null, 2))
   else
-    for (const { name, is, touchesNode } of rows)
-      io.out(`${name.padEnd(28)}${is}${touchesNode ? ', needs --disposable' : ''}`)
+    for (const { name, is, touchesNode, touchesCluster } of rows)
+      io.out(
+        `${name.padEnd(28)}${is}${touchesNode ? ', needs --disposable' : ''}${touchesCluster ? ' and --disposable-cluster' : ''}`,
+      )
   return exit.ok
 }
 

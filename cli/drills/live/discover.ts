@@ -11,6 +11,8 @@ export type Site = {
   hasKvm: boolean
   evidence: CrashEvidence
   firstVmid: number
+  /** Those that are online. */
+  otherNodes: string[]
   /** `net0` of each guest with services. Without `--network` no guest has a card. */
   cards?: string[] | undefined
 }
@@ -70,6 +72,7 @@ export const discover = async (target: Target, wanted: Wanted): Promise<Site> =>
   const used = [...guests.map(({ vmid }) => vmid), ...tasks.map(({ id }) => Number(id))]
   let firstVmid = FIRST_VMID
   while (used.some((vmid) => vmid >= firstVmid && vmid < firstVmid + VMIDS)) firstVmid += VMIDS
+  const nodes = await target.get<{ node: string; status: string }[]>('/nodes')
   return {
     version: (await target.get<{ version: string }>('/version')).version,
     template,
@@ -78,6 +81,7 @@ export const discover = async (target: Target, wanted: Wanted): Promise<Site> =>
     hasKvm: await target.holds('test -c /dev/kvm && grep -qwE "vmx|svm" /proc/cpuinfo'),
     evidence: await readEvidence(target),
     firstVmid,
+    otherNodes: nodes.filter((n) => n.status === 'online' && n.node !== node).map((n) => n.node),
     cards: wanted.cards,
   }
 }

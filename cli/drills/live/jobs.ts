@@ -29,8 +29,13 @@ export const startJob = async (t: Trial, tool: string, args: object): Promise<nu
 const endOf = (t: Trial, id: number): Job | undefined =>
   [t.seen.jobs.get(id)].find((job) => job && job.state !== 'running')
 
-export const demandEnd = async (t: Trial, id: number, expected: RegExp): Promise<Job> => {
-  const job = await t.until(`job ${id} ends`, () => endOf(t, id), JOB_MS)
+export const demandEnd = async (
+  t: Trial,
+  id: number,
+  expected: RegExp,
+  ms = JOB_MS,
+): Promise<Job> => {
+  const job = await t.until(`job ${id} ends`, () => endOf(t, id), ms)
   t.demand(expected.test(job.text ?? ''), `${job.title}: ${job.text}`)
   return job
 }

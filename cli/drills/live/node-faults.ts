@@ -7,10 +7,10 @@ import type { LiveDrill, Trial } from './trial.ts'
 
 const guest: GuestSpec = { ...machine('at-boot'), options: { onboot: 1 } }
 const ALONE: Partial<LiveDrill> = { touchesNode: true, runs: 'alone' }
-const BOOT_MS = minutes(15)
-const BOOT_ID = '/proc/sys/kernel/random/boot_id'
+export const BOOT_MS = minutes(15)
+export const BOOT_ID = '/proc/sys/kernel/random/boot_id'
 
-const nodeAndCluster = ({ target }: Trial): string[] => [`node/${target.node}`, 'cluster']
+export const nodeAndCluster = ({ target }: Trial): string[] => [`node/${target.node}`, 'cluster']
 
 /** A node that others depend on is protected, so its repairs may ask. */
 const brokenService = (name: string, unit: string, script: string, kinds: string[]): LiveDrill =>

@@ -33,6 +33,11 @@ export const planText = (
     isDisposable
       ? `${node} is disposable: crash evidence is switched on for the run, and drills may stop its services, reboot it and reset it.`
       : `Your guests and the node's services are not touched. Crash evidence is ${site.evidence}.`,
+    ...(drills.some(({ touchesCluster }) => touchesCluster)
+      ? [
+          `The cluster is disposable: all waiting updates of ${node} are installed, its guests migrate, and HA is used.`,
+        ]
+      : []),
     'Stop your own Jarvis meanwhile: it would report and repair these guests too.',
   ].join('\n')
 }

@@ -1,6 +1,7 @@
 /** Chooses live drills, and runs them in phases: those side by side, the timed ones, those alone. */
 import { AppError, messageOf } from '../../../lib/base/errors.ts'
 import { backupDrills } from './backups.ts'
+import { clusterDrills } from './cluster-faults.ts'
 import { guestFaults } from './guest-faults.ts'
 import { intendedDrills } from './intended.ts'
 import type { LiveResult } from './judge.ts'
@@ -23,10 +24,15 @@ export const liveDrills: readonly LiveDrill[] = [
   ...intendedDrills,
   ...guestFaults,
   ...nodeDrills,
+  ...clusterDrills,
 ]
 
 /** Without names: all that are allowed. Throws `not-found` or `invalid`. */
-export const chooseDrills = (names: readonly string[], isDisposable: boolean): LiveDrill[] => {
+export const chooseDrills = (
+  names: readonly string[],
+  isDisposable: boolean,
+  isClusterDisposable = false,
+): LiveDrill[] => {
   for (const name of names) {
     const drill = liveDrills.find((d) => d.name === name)
     if (!drill)
@@ -37,9 +43,15 @@ export const chooseDrills = (names: readonly string[], isDisposable: boolean): L
       throw new AppError('invalid', `${name} breaks the node itself.`, {
         next: 'If nothing on that node matters, add --disposable NODE.',
       })
+    if (drill.touchesCluster && !isClusterDisposable)
+      throw new AppError('invalid', `${name} changes all nodes, and migrates their guests.`, {
+        next: 'If nothing in the cluster matters, add --disposable-cluster.',
+      })
   }
-  return liveDrills.filter(({ name, touchesNode }) =>
-    names.length > 0 ? names.includes(name) : isDisposable || !touchesNode,
+  return liveDrills.filter(({ name, touchesNode, touchesCluster }) =>
+    names.length > 0
+      ? names.includes(name)
+      : (isDisposable || !touchesNode) && (isClusterDisposable || !touchesCluster),
   )
 }
 

@@ -39,6 +39,8 @@ export type LiveDrill = {
    */
   runs?: 'timed' | 'alone'
   touchesNode?: true
+  /** It also changes the other nodes. */
+  touchesCluster?: true
   /** Why it cannot run here. */
   whyNot?(site: Site): string | false
   run(trial: Trial): Promise<void>
