@@ -48,7 +48,14 @@ live('drills that touch the node are refused without --disposable', async () => 
   assert.is(code, 2)
   assert.match(err, /node-reset breaks the node itself.*--disposable NODE/s)
   assert.not.ok(chooseDrills([], false).some(({ touchesNode }) => touchesNode))
-  assert.equal(chooseDrills([], true), liveDrills)
+  assert.equal(chooseDrills([], true, true), liveDrills)
+})
+
+live('drills that touch the other nodes are refused without --disposable-cluster', async () => {
+  const { code, err } = await run(['drill', '--live', '--disposable', 'pve', 'rolling-update'])
+  assert.is(code, 2)
+  assert.match(err, /rolling-update changes all nodes.*--disposable-cluster/s)
+  assert.not.ok(chooseDrills([], true).some(({ touchesCluster }) => touchesCluster))
 })
 
 live('options of the simulator and of live drills are not mixed', async () => {
