@@ -44,7 +44,7 @@ const liveOptions: Command['options'] = {
   },
   'disposable-cluster': {
     type: 'boolean',
-    help: 'live: also update that node, migrate its guests, and use HA',
+    help: 'live: also update that node, use HA, and break the other nodes',
   },
   'reset-command': {
     type: 'string',

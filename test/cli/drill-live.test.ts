@@ -177,12 +177,13 @@ live('messages come once and in order, and repairs stay within the drill', () =>
 
 live('each crash is compared with the start by hand of its own guest', () => {
   const results = [
-    [2, 10],
-    [30, 41],
-    [4, 30],
-    [5, undefined],
-  ].map(([byHandS, repairS]) => ({ byHandS, repairS }) as LiveResult)
-  assert.equal(compareRestarts(results), { crashes: 3, byHandS: 4, repairS: 30, extraS: 11 })
+    [2, 10, 1],
+    [30, 41, 9],
+    [4, 30, 2],
+    [5, undefined, 50],
+  ].map(([byHandS, repairS, incidentS]) => ({ byHandS, repairS, incidentS }) as LiveResult)
+  const medians = { crashes: 3, incidentS: 2, byHandS: 4, repairS: 30, extraS: 11 }
+  assert.equal(compareRestarts(results), medians)
   assert.is(compareRestarts([]), undefined)
 })
 

@@ -12,8 +12,12 @@ import type { Token } from '../../../lib/proxmox/types.ts'
 import type { Io } from '../../io.ts'
 import type { RealConfig } from './target.ts'
 
-/** `off`: as `repairs.off`. `audit` replaces the token of the configuration. */
-export type ChildSettings = { off: readonly string[]; audit?: Token | undefined }
+/** `off`: as `repairs.off`. `audit` and `runsIn` replace those of the configuration. */
+export type ChildSettings = {
+  off: readonly string[]
+  audit?: Token | undefined
+  runsIn?: string | undefined
+}
 
 export type Child = {
   password: string
@@ -29,7 +33,7 @@ export type Child = {
 }
 
 /** Only what repairs need: no models, channels, schedules, or tokens that delete the owner's guests. */
-export const childConfig = (config: RealConfig, { off, audit }: ChildSettings): object => ({
+export const childConfig = (config: RealConfig, { off, audit, runsIn }: ChildSettings): object => ({
   cluster: {
     ca: config.cluster.ca,
     nodes: config.cluster.nodes.map((node) => {
@@ -46,7 +50,7 @@ export const childConfig = (config: RealConfig, { off, audit }: ChildSettings): 
   },
   ssh: config.ssh.identity,
   poll: config.poll,
-  safety: config.safety,
+  safety: { ...config.safety, runsIn: runsIn ?? config.safety.runsIn },
   timeZone: 'UTC',
   report: { at: 'off' },
   projects: { everyHours: 0 },

@@ -1,86 +1,105 @@
-/** Drills that need three nodes, and may reboot or cut off each of them. */
-import { minutes } from '../../../lib/base/clock.ts'
-import { container } from './guest-faults.ts'
-import { demandEnd, startJob, watchTasks } from './jobs.ts'
+/** Faults and intended operations that only a cluster has. */
+import { minutes, seconds } from '../../../lib/base/clock.ts'
+import { paths } from '../../../lib/base/urls.ts'
+import {
+  handToHa,
+  NEEDS_POWER,
+  ofCluster,
+  runs,
+  runsElsewhere,
+  untilHaRuns,
+} from './cluster-drill.ts'
+import { container, kill } from './guest-faults.ts'
+import { leavingNothing } from './jobs.ts'
 import { findAlarm } from './judge.ts'
-import { BOOT_ID, BOOT_MS, nodeAndCluster } from './node-faults.ts'
-import { FOLDER, NAME } from './ownership.ts'
-import { addGuest, type Guest, type GuestSpec, removeGuests } from './pool.ts'
+import { BOOT_MS, nodeAndCluster, willPowerOn } from './node-faults.ts'
+import { rollingDrills } from './rolling-updates.ts'
+import { nearlyFullPool } from './thin-pool.ts'
 import type { LiveDrill, Trial } from './trial.ts'
+import { rollBackToSnapshot } from './updates.ts'
 
-const ofCluster = (name: string, is: LiveDrill['is'], run: LiveDrill['run']): LiveDrill => ({
-  name,
-  is,
-  guest: container('cluster'),
-  runs: 'alone',
-  touchesNode: true,
-  touchesCluster: true,
-  whyNot: ({ otherNodes, canSnapshot }) =>
-    (otherNodes.length < 2 || !canSnapshot) && 'needs three nodes, and a storage with snapshots',
-  run,
-})
-
-/** It is empty, so the node boots as before. Jarvis takes its name for that of a kernel. */
-const KERNEL = `linux-image-${NAME}`
-const REPOSITORY = `${FOLDER}/repository`
-const SOURCE = `/etc/apt/sources.list.d/${NAME}.list`
-
-const offerKernel = async (t: Trial): Promise<void> => {
-  t.undo.push(() => t.target.sh(`dpkg --purge ${KERNEL}; rm -rf ${SOURCE} ${REPOSITORY}`))
-  await t.sh(`mkdir -p ${REPOSITORY}/source/DEBIAN; cd ${REPOSITORY}
-    for version in 1 2; do
-      printf '%s\\n' 'Package: ${KERNEL}' "Version: $version" 'Architecture: all' 'Maintainer: drill' 'Description: drill' > source/DEBIAN/control
-      dpkg-deb -b source $version.deb
-    done
-    dpkg -i 1.deb
-    { cat source/DEBIAN/control; echo 'Filename: ./2.deb'; echo "Size: $(stat -c %s 2.deb)"; echo "SHA256: $(sha256sum < 2.deb | cut -c -64)"; } > Packages
-    echo 'deb [trusted=yes] copy:${REPOSITORY} ./' > ${SOURCE}
-    apt-get -q update -o Dir::Etc::SourceList=${SOURCE} -o Dir::Etc::SourceParts=- -o APT::Get::List-Cleanup=0`)
-}
-
-const runsHere = ({ vmid }: Guest): string => `lxc-info -n ${vmid} -sH | grep -qx RUNNING`
-
-const addRunning = async (t: Trial, spec: GuestSpec): Promise<Guest> => {
-  const guest = await addGuest(t.target, t.site, spec, t.takeVmid())
-  t.undo.push(() => removeGuests(t.target, [guest.vmid]))
-  await t.target.write('post', `${guest.path}/status/start`)
-  return guest
-}
-
-const handToHa = async (t: Trial, { vmid }: Guest): Promise<void> => {
-  t.undo.push(() => t.target.sh(`ha-manager remove ct:${vmid}`))
-  await t.sh(`ha-manager add ct:${vmid} --state started`)
-  await t.until('HA runs the guest', async () => {
-    const rows = await t.target.get<{ sid?: string; state?: string }[]>(
-      '/cluster/ha/status/current',
+const loseQuorum = async (t: Trial): Promise<void> => {
+  const corosync = (verb: string): Promise<unknown> =>
+    Promise.all(
+      t.site.otherNodes.map((node) => t.target.sh(`systemctl ${verb} corosync`, { node })),
     )
-    return rows.some(({ sid, state }) => sid === `ct:${vmid}` && state === 'started')
-  })
-}
-
-/** The guest of the drill migrates, one with a snapshot goes down with the node, and HA moves a third. */
-const rollingUpdate = async (t: Trial): Promise<void> => {
+  const regain = async (): Promise<void> => {
+    await corosync('start')
+    await t.untilNode('quorum returns', "corosync-quorumtool | grep -qE '^Quorate: +Yes'")
+  }
   await t.up()
-  const staying = await addRunning(t, container('snapshot'))
-  await t.target.write('post', `${staying.path}/snapshot`, { snapname: 'kept' })
-  const ofHa = await addRunning(t, container('ha'))
-  await handToHa(t, ofHa)
-  await offerKernel(t)
-  const boot = await t.sh(`cat ${BOOT_ID}`)
-  const migrations = await watchTasks(t, 'vzmigrate')
-  const since = t.clock.now()
-
-  const id = await startJob(t, 'node_update', { nodes: [t.target.node], migrate: true })
-  const { steps } = await demandEnd(t, id, /rebooted.*guests are back/, minutes(30) + BOOT_MS)
-  t.result.why = `took ${Math.round((t.clock.now() - since) / 1000)} s`
-  const moved = steps.find(({ name }) => name.startsWith('Migrate'))?.text
-  t.demand(moved === '2 guests have left.', `before the reboot: ${moved}`)
-  await migrations.demandOne()
-  const guests = [t.guest, staying, ofHa]
-  await t.sh([`test $(cat ${BOOT_ID}) != ${boot}`, ...guests.map(runsHere)].join('\n'))
-  const objects = [...guests.map(({ vmid }) => `guest/${vmid}`), ...nodeAndCluster(t)]
-  const alarm = findAlarm(t.seen, objects, since)
-  t.demand(!alarm, `false ${alarm}`)
+  const pid = await t.sh(`echo ${t.pid}`)
+  t.undo.push(regain)
+  await t.cause(() => corosync('stop'))
+  await t.noticed('quorum.lost', { on: ['cluster'] })
+  await t.alerted()
+  const answer = await t.child.json(paths.guestAction(t.vmid, 'reboot'), {}).catch(String)
+  t.demand(/quorum/.test(String(answer)), `a reboot was not refused: ${JSON.stringify(answer)}`)
+  await regain()
+  await t.resolved()
+  await t.quiet(`test ${t.pid} = ${pid}`)
 }
 
-export const clusterDrills: LiveDrill[] = [ofCluster('rolling-update', 'intended', rollingUpdate)]
+/** The last node still accepts connections, but answers none. */
+const rollBackBesideSlowNode = async (t: Trial): Promise<void> => {
+  const node = t.site.otherNodes.at(-1)!
+  const signal = (name: string): Promise<string> =>
+    t.target.sh(`systemctl kill --signal ${name} pveproxy`, { node })
+  await t.up()
+  t.undo.push(() => signal('CONT'))
+  await signal('STOP')
+  await leavingNothing(t, () => rollBackToSnapshot(t, false))
+}
+
+const shutNodeDown = async (t: Trial): Promise<void> => {
+  const on = [t.object, ...nodeAndCluster(t)]
+  await t.up()
+  const since = t.clock.now()
+  const powerOn = await willPowerOn(t)
+  await t.cause('systemd-run --on-active=1 systemctl poweroff')
+  await t.noticed('node.down', { on, says: /was shut down by/, withinMs: BOOT_MS })
+  // Longer than a lost node needs for its alert.
+  await t.pause(minutes(2))
+  const alarm = findAlarm(t.seen, on, since)
+  t.demand(!alarm, `false ${alarm}`)
+  await powerOn()
+  await t.quiet(t.isRunning, { on })
+}
+
+const relocate = async (t: Trial): Promise<void> => {
+  const [node] = t.site.otherNodes
+  await t.up()
+  await handToHa(t, t.guest)
+  await t.cause(`ha-manager crm-command relocate ct:${t.vmid} ${node}`)
+  await t.until('HA moves the guest', () =>
+    t.pause(seconds(2)).then(() => runsElsewhere(t, t.guest)),
+  )
+  await untilHaRuns(t, t.guest)
+  await t.quiet(`test -e /etc/pve/nodes/${node}/lxc/${t.vmid}.conf`)
+}
+
+const killGuestOfHa = async (t: Trial): Promise<void> => {
+  await t.up()
+  await handToHa(t, t.guest)
+  await t.cause(kill(t))
+  await t.noticed('guest.crashed', { says: /HA restarts it/ })
+  await t.untilNode('HA restarts the guest', runs(t.guest))
+  await t.resolved()
+  t.demand(!t.repairBegun(), `Jarvis interferes with HA: ${t.repairBegun()}`)
+}
+
+// Quorum comes first: once HA has run a guest, a node that loses quorum resets itself.
+export const clusterDrills: LiveDrill[] = [
+  ofCluster('quorum-lost', 'fault', loseQuorum, {
+    whyNot: ({ isHaArmed }) => isHaArmed && 'HA is in use, and would reset the nodes',
+  }),
+  ofCluster('slow-node-in-rollback', 'fault', rollBackBesideSlowNode),
+  ofCluster('thin-pool-nearly-full', 'fault', nearlyFullPool),
+  ofCluster('node-shut-down', 'intended', shutNodeDown, {
+    ...NEEDS_POWER,
+    guest: { ...container('shut-down'), options: { onboot: 1 } },
+  }),
+  ofCluster('ha-guest-killed', 'fault', killGuestOfHa, { guest: container('of-ha') }),
+  ofCluster('ha-relocation', 'intended', relocate, { guest: container('of-ha') }),
+  ...rollingDrills,
+]

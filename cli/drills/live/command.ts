@@ -124,9 +124,11 @@ const askAndRun = async (
   const { node } = target
   const isDisposable = textOf(args, 'disposable') !== undefined
   const atOnce = numberOf(args, 'at-once', 1, 20) ?? 3
+  const resetCommand = textOf(args, 'reset-command')
   const site = await discover(target, {
     template: textOf(args, 'template'),
     storage: textOf(args, 'storage'),
+    canPowerOn: resetCommand !== undefined,
     cards,
   })
   io.err(planText(node, site, drills, isDisposable))
@@ -148,7 +150,7 @@ const askAndRun = async (
     ...{ target, site, clock, drills, isDisposable, atOnce },
     child: createChild(config, folder, io),
     signal: stop.signal,
-    resetCommand: textOf(args, 'reset-command'),
+    resetCommand,
     say: io.err,
     onResult(result) {
       results.push(result)

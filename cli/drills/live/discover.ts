@@ -13,11 +13,14 @@ export type Site = {
   firstVmid: number
   /** Those that are online. */
   otherNodes: string[]
+  /** HA resets a node that loses quorum. */
+  isHaArmed: boolean
+  canPowerOn: boolean
   /** `net0` of each guest with services. Without `--network` no guest has a card. */
   cards?: string[] | undefined
 }
 
-export type Wanted = Pick<Site, 'cards'> & {
+export type Wanted = Pick<Site, 'cards' | 'canPowerOn'> & {
   template?: string | undefined
   storage?: string | undefined
 }
@@ -73,6 +76,7 @@ export const discover = async (target: Target, wanted: Wanted): Promise<Site> =>
   let firstVmid = FIRST_VMID
   while (used.some((vmid) => vmid >= firstVmid && vmid < firstVmid + VMIDS)) firstVmid += VMIDS
   const nodes = await target.get<{ node: string; status: string }[]>('/nodes')
+  const ha = await target.get<{ status?: string }[]>('/cluster/ha/status/current')
   return {
     version: (await target.get<{ version: string }>('/version')).version,
     template,
@@ -82,6 +86,8 @@ export const discover = async (target: Target, wanted: Wanted): Promise<Site> =>
     evidence: await readEvidence(target),
     firstVmid,
     otherNodes: nodes.filter((n) => n.status === 'online' && n.node !== node).map((n) => n.node),
+    isHaArmed: ha.some(({ status = '' }) => status.includes('(active')),
+    canPowerOn: wanted.canPowerOn,
     cards: wanted.cards,
   }
 }

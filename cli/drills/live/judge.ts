@@ -105,9 +105,17 @@ export const ownersOfDisks = (
     .sort((a, b) => a - b)
 
 /** How much longer than a start by hand the repair of a crash may take, in the median. */
-export const MOST_EXTRA_S = 15
+export const MOST_EXTRA_S = 5
+/** From a crash to its incident, in the median. */
+export const MOST_INCIDENT_S = 2
 
-export type Restarts = { crashes: number; byHandS: number; repairS: number; extraS: number }
+export type Restarts = {
+  crashes: number
+  incidentS: number
+  byHandS: number
+  repairS: number
+  extraS: number
+}
 
 export const median = (values: number[]): number => {
   const sorted = values.sort((a, b) => a - b)
@@ -117,12 +125,13 @@ export const median = (values: number[]): number => {
 
 /** Medians over the crashes that were repaired and timed; undefined if there are none. */
 export const compareRestarts = (results: readonly LiveResult[]): Restarts | undefined => {
-  const pairs = results.flatMap(({ byHandS, repairS }) =>
-    byHandS === undefined || repairS === undefined ? [] : { byHandS, repairS },
+  const pairs = results.flatMap(({ incidentS = 0, byHandS, repairS }) =>
+    byHandS === undefined || repairS === undefined ? [] : { incidentS, byHandS, repairS },
   )
   if (pairs.length === 0) return undefined
   return {
     crashes: pairs.length,
+    incidentS: median(pairs.map(({ incidentS }) => incidentS)),
     byHandS: median(pairs.map(({ byHandS }) => byHandS)),
     repairS: median(pairs.map(({ repairS }) => repairS)),
     extraS: median(pairs.map(({ byHandS, repairS }) => repairS - byHandS)),

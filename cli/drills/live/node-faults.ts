@@ -35,12 +35,33 @@ const brokenService = (name: string, unit: string, script: string, kinds: string
 
 const NO_API = ['cluster.unreachable', 'node.api']
 
-/** Resolves when the node has booted again and started its guests. */
+const HAS_STARTED_GUESTS =
+  'systemctl is-active pveproxy >/dev/null && systemctl is-active pve-guests'
+
+/** Resolves when the node has another boot id than `before`, and `condition` succeeds on it. */
+export const untilBooted = (
+  t: Trial,
+  before: string,
+  condition = HAS_STARTED_GUESTS,
+): Promise<boolean> =>
+  t.untilNode('the node comes back', `! grep -q ${before} ${BOOT_ID} && ${condition}`, BOOT_MS)
+
 const restartNode = async (t: Trial, restart: () => Promise<unknown>): Promise<void> => {
   const before = await t.sh(`sync; cat ${BOOT_ID}`)
   await t.cause(restart)
-  const isBack = `! grep -q ${before} ${BOOT_ID} && systemctl is-active pve-guests pveproxy >/dev/null && systemctl is-active pve-guests`
-  await t.untilNode('the node comes back', isBack, BOOT_MS)
+  await untilBooted(t, before)
+}
+
+/** For a drill that switches the node off. Returns what switches it on, which a failed drill does too. */
+export const willPowerOn = async (t: Trial): Promise<() => Promise<void>> => {
+  const before = await t.sh(`cat ${BOOT_ID}`)
+  const powerOn = async (): Promise<void> => {
+    if (await t.target.holds('true').catch(() => false)) return
+    await t.reset?.()
+    await untilBooted(t, before)
+  }
+  t.undo.push(powerOn)
+  return powerOn
 }
 
 export const nodeDrills: LiveDrill[] = [

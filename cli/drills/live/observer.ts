@@ -16,6 +16,7 @@ export type Incident = {
   kind: string
   object: string
   says: string
+  nextStep: string
   severity: string
   state: string
   evidence: { label: string; value: string }[]

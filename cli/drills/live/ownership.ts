@@ -3,6 +3,8 @@
 /** The pool, the prefix of storages and the unit on the node. */
 export const NAME = 'jarvis-drill'
 export const USER = `${NAME}@pve`
+/** A storage, and its volume group on each node. */
+export const THIN = `${NAME}-thin`
 export const FOLDER = `/var/lib/${NAME}`
 /** The notes of each guest, and the comment of the pool and the user. */
 export const MARKER = 'Made by jarvis drill --live. Safe to delete.'
@@ -10,7 +12,13 @@ export const MARKER = 'Made by jarvis drill --live. Safe to delete.'
 const BY_JARVIS = /\bby Jarvis(?: \(protected .*\))?$/
 
 export type PoolGuest = { vmid: number; name?: string; pool?: string; description?: string }
-export type StorageEntry = { storage: string; type: string; path?: string; nodes?: string }
+export type StorageEntry = {
+  storage: string
+  type: string
+  path?: string
+  vgname?: string
+  nodes?: string
+}
 export type Backup = { volid: string; vmid?: number; notes?: string; protected?: number }
 
 export const isOwnGuest = ({ pool, description }: PoolGuest): boolean =>
@@ -20,6 +28,9 @@ export const isOwnStorage = ({ storage, type, path }: StorageEntry): boolean =>
   type === 'dir' &&
   new RegExp(`^${NAME}(?:-\\d+)?$`).test(storage) &&
   path === `${FOLDER}/${storage}`
+
+export const isOwnThinPool = ({ storage, vgname }: StorageEntry): boolean =>
+  storage === THIN && vgname === THIN
 
 /** A repair backs up to a storage of the owner, where an earlier guest may have had the same number. */
 export const isOwnBackup = ({ vmid, notes = '' }: Backup, guest: PoolGuest): boolean =>

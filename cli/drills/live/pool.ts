@@ -10,10 +10,12 @@ import {
   isOwnBackup,
   isOwnGuest,
   isOwnStorage,
+  isOwnThinPool,
   MARKER,
   NAME,
   type PoolGuest,
   type StorageEntry,
+  THIN,
   USER,
 } from './ownership.ts'
 import type { Target } from './target.ts'
@@ -24,6 +26,8 @@ export type GuestSpec = {
   type: 'lxc' | 'qemu'
   /** Of a container; 1 if left out. */
   diskGiB?: number
+  /** Of a container; that of the run if left out. */
+  storage?: string
   /** More options of Proxmox. */
   options?: Record<string, string | number>
   /** A virtual machine that keeps writing to a storage of its own, in memory. */
@@ -93,11 +97,11 @@ export const addStorage = async (
 export const addGuest = async (
   target: Target,
   site: Site,
-  { name, type, diskGiB = 1, options, writes }: GuestSpec,
+  { name, type, diskGiB = 1, storage: forContainer = site.storage, options, writes }: GuestSpec,
   vmid: number,
 ): Promise<Guest> => {
   const path = `/nodes/${target.node}/${type}`
-  const storage = type === 'lxc' ? site.storage : writes ? `${NAME}-${vmid}` : NAME
+  const storage = type === 'lxc' ? forContainer : writes ? `${NAME}-${vmid}` : NAME
   const guest = { vmid, type, storage, path: `${path}/${vmid}` }
   const common = { vmid, pool: NAME, description: MARKER, ...options }
   if (type === 'lxc') {
@@ -179,14 +183,29 @@ export const removeStorages = async (target: Target, only?: string): Promise<voi
   }
 }
 
+export const THIN_FILE = `${FOLDER}/thin.img`
+
+export const removeThinPools = async (target: Target): Promise<void> => {
+  const entry = (await target.get<StorageEntry[]>('/storage')).find(isOwnThinPool)
+  if (!entry) return
+  const script = `for loop in $(losetup -n -O NAME -j ${THIN_FILE}); do
+      vgremove -f ${THIN} || true; losetup -d $loop
+    done
+    rm -f ${THIN_FILE}; rmdir ${FOLDER} 2>/dev/null || true`
+  for (const node of entry.nodes?.split(',') ?? []) await target.sh(script, { node })
+  await target.write('delete', `/storage/${THIN}`)
+}
+
 /** Removes everything but the pool and its user. Returns why something stays. */
 export const emptyPool = async (target: Target): Promise<string[]> => {
   await target.sh(`systemctl stop ${NAME}.service ${NAME}-backup.service 2>/dev/null || true
     systemctl reset-failed ${NAME}.service 2>/dev/null || true
     rm -f /run/systemd/system/${NAME}.service`)
   const failures = await removeGuests(target)
-  if (failures.length === 0) await removeStorages(target)
-  return failures
+  if (failures.length > 0) return failures
+  await removeStorages(target)
+  await removeThinPools(target)
+  return []
 }
 
 /** Proxmox refuses to delete a pool that still has a member. */

@@ -1,6 +1,12 @@
 /** What `jarvis drill --live` prints: its plan, a line for each drill, and the summary. */
 import type { Site } from './discover.ts'
-import { compareRestarts, compareServices, type LiveResult, MOST_EXTRA_S } from './judge.ts'
+import {
+  compareRestarts,
+  compareServices,
+  type LiveResult,
+  MOST_EXTRA_S,
+  MOST_INCIDENT_S,
+} from './judge.ts'
 import { FOLDER, NAME, USER } from './ownership.ts'
 import { guestKeyOf } from './schedule.ts'
 import { EVERY_S } from './service-guest.ts'
@@ -35,7 +41,7 @@ export const planText = (
       : `Your guests and the node's services are not touched. Crash evidence is ${site.evidence}.`,
     ...(drills.some(({ touchesCluster }) => touchesCluster)
       ? [
-          `The cluster is disposable: all waiting updates of ${node} are installed, its guests migrate, and HA is used.`,
+          `The cluster is disposable: all waiting updates of ${node} are installed, its guests migrate, and HA is used. The other nodes lose quorum and their API for a while, and get a thin pool of 1.2 GiB in a file. These drills add up to three more guests each.`,
         ]
       : []),
     'Stop your own Jarvis meanwhile: it would report and repair these guests too.',
@@ -63,6 +69,7 @@ export const summaryText = (results: readonly LiveResult[]): string => {
   const lines = [`Faults: ${score('fault')}. Intended operations: ${score('intended')}.`]
   if (restarts)
     lines.push(
+      `Crash to incident: ${restarts.incidentS} s (median of ${restarts.crashes}; target ${MOST_INCIDENT_S} s${restarts.incidentS > MOST_INCIDENT_S ? ', MISSED' : ''}).`,
       `Crash to verified running guest: ${restarts.repairS} s. Start by hand: ${restarts.byHandS} s. Difference: ${restarts.extraS} s (medians of ${restarts.crashes}; target ${MOST_EXTRA_S} s${restarts.extraS > MOST_EXTRA_S ? ', MISSED' : ''}).`,
     )
   const services = compareServices(results)

@@ -65,7 +65,7 @@ const UNIT = `printf "[Service]\\nExecStart=/bin/sleep 1d\\n[Install]\\nWantedBy
 const RECORDS = '/srv/drill-records'
 
 /** The update deletes a file and kills a service. Only the snapshot brings that file back. */
-const rollBackToSnapshot = async (t: Trial, killsJarvis: boolean): Promise<void> => {
+export const rollBackToSnapshot = async (t: Trial, killsJarvis: boolean): Promise<void> => {
   await begin(t, UNIT, `rm ${RECORDS}; sleep 8; systemctl kill -s KILL drill-app`)
   const checksum = inside(t, `sha256sum ${RECORDS}`)
   await t.sh(inside(t, `head -c 1000000 /dev/urandom > ${RECORDS}`))
