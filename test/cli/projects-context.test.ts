@@ -8,6 +8,7 @@ import { allow } from '../support/actions.ts'
 import { foundProject, scanOf } from '../support/found-projects.ts'
 import { createLocalShell } from '../support/local-shell.ts'
 import { openMailbox } from '../support/mailbox.ts'
+import { scenario } from '../support/scenario.ts'
 import { openTestJarvis, type TestJarvis } from '../support/test-jarvis.ts'
 import { until } from '../support/until.ts'
 import { run } from './driver.ts'
@@ -82,6 +83,8 @@ test('the page shows advice with its reason, and the edited file', async () => {
 
 test('--scan-only writes nothing, and a tainted caller must ask', async () => {
   fs.rmSync(path)
+  // A scan in the same millisecond would count the news of the first one as its own.
+  await scenario.pass(1000)
   await scan('--scan-only')
   assert.is(jarvis.safety.approvals.waiting().length, 0)
   await scan()
