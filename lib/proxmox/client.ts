@@ -124,7 +124,7 @@ const createApi = (
     delete: raw(calls, 'DELETE'),
     write,
     version: async (options) => version(await calls.read('/version', {}, options)),
-    cluster: { ...createClusterCalls(calls, failover), proveWritable },
+    cluster: { ...createClusterCalls(calls, failover, clock), proveWritable },
     nodes: createNodes(calls, failover, write, proveWritable),
     guests: createGuests(calls, write, proveWritable),
     openConsole: createConsoleOpener(calls, failover, () => options.token('manage')),

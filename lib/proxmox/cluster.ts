@@ -1,9 +1,11 @@
 /** Calls about the cluster as a whole, which any node can answer. */
+import type { Clock } from '../base/clock.ts'
 import { AppError } from '../base/errors.ts'
 import { commas, filled, flag, number, row, rows, sorted, tags, text } from './decode.ts'
 import type { Failover } from './failover.ts'
+import { createStatusReader } from './quorum.ts'
 import type { CallOptions, Calls } from './request.ts'
-import { clusterStatus, resources } from './resources.ts'
+import { resources } from './resources.ts'
 import { taskRows } from './tasks/tasks.ts'
 import type {
   BackupJob,
@@ -52,12 +54,12 @@ export type ClusterCalls = {
   quorumDevice(options?: CallOptions): Promise<QuorumDevice | undefined>
 }
 
-export const createClusterCalls = ({ read }: Calls, failover: Failover): ClusterCalls => ({
-  async status(options) {
-    const status = clusterStatus(await read('/cluster/status', {}, options))
-    failover.updateMembers(status.nodes)
-    return status
-  },
+export const createClusterCalls = (
+  { read }: Calls,
+  failover: Failover,
+  clock: Clock,
+): ClusterCalls => ({
+  status: createStatusReader({ read }, failover, clock),
   resources: async (options) => resources(await read('/cluster/resources', {}, options)),
   tasks: async (options) => taskRows(await read('/cluster/tasks', {}, options)),
   log: async (max = 50, options) => logRows(await read('/cluster/log', { max }, options)),
