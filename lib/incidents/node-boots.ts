@@ -80,7 +80,10 @@ export const createNodeBoots = (options: NodeBootsOptions): NodeBoots => {
   const finishBoot = async (node: string, boot: NodeBoot): Promise<void> => {
     const read = (filter: { type?: string; until?: number }) =>
       readTasks(node, filter).catch(() => undefined)
-    const startall = (await read({ type: 'startall' }))?.findLast(
+    // A reset can leave zero bytes in the node's index of tasks, which hide the next one (PVE 9.2.11).
+    const ofCluster = snapshot().tasks.filter((task) => task.node === node)
+    const ofNode = (await read({ type: 'startall' })) ?? []
+    const startall = [...ofCluster, ...ofNode].findLast(
       ({ type, start }) =>
         type === 'startall' && start >= Math.max(boot.at - LAG_MS, boot.previousAt ?? 0),
     )

@@ -1,0 +1,41 @@
+/** When a node that has restarted counts as ready. */
+import { test } from 'uvu'
+import * as assert from 'uvu/assert'
+import { seconds } from '../../../lib/base/clock.ts'
+import { createBus } from '../../../lib/base/event-bus.ts'
+import { silentLog } from '../../../lib/base/log.ts'
+import { createNodeBoots } from '../../../lib/incidents/node-boots.ts'
+import { fakeClock } from '../../support/clock.ts'
+import { openTestDb } from '../../support/database.ts'
+import { calmEvening } from '../../support/snapshots.ts'
+
+// Seen on PVE 9.2.11: a reset leaves zero bytes in the index of tasks, which spoil the line of the next one.
+test('after a reset, the start of the guests is found in the tasks of the cluster alone', async () => {
+  const clock = fakeClock()
+  const bus = createBus(() => {})
+  const snapshot = { ...calmEvening(), tasks: [] }
+  const [home] = snapshot.nodes
+  const boots = createNodeBoots({
+    db: await openTestDb(),
+    clock,
+    log: silentLog,
+    bus,
+    snapshot: () => snapshot,
+    readTasks: async () => [],
+  })
+  const poll = async (uptime) => {
+    home.uptime = uptime
+    bus.emit('cluster.polled', {})
+    await clock.advance(seconds(10))
+    return boots.all().get(home.name).readyAt !== undefined
+  }
+  await poll(90_000)
+  assert.is(await poll(40), false)
+  const startall = { type: 'startall', start: clock.now(), outcome: 'ok' }
+  snapshot.tasks = [{ ...startall, node: 'pve' }]
+  assert.is(await poll(50), false, 'that of another node')
+  snapshot.tasks = [{ ...startall, node: home.name }]
+  assert.is(await poll(60), true)
+})
+
+test.run()
