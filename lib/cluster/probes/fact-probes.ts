@@ -1,5 +1,5 @@
 /** Makes a probe of every topic. */
-import { type Clock, seconds } from '../../base/clock.ts'
+import { type Clock, minutes, seconds } from '../../base/clock.ts'
 import { toAppError } from '../../base/errors.ts'
 import type { DiskHealth, Health } from '../../proxmox/health.ts'
 import { type OwnProbe, runOnNode, type SshAccess } from './command.ts'
@@ -34,7 +34,7 @@ export const factProbes = (options: FactProbesOptions): Probe[] => {
   const commands = [...sharedCommands, ...ownProbes].sort((a, b) => a.every - b.every)
   const probe = (
     [name, { every }]: [string, Timing],
-    more: Pick<Probe, 'needsApi' | 'nodes' | 'lane'>,
+    more: Pick<Probe, 'needsApi' | 'nodes' | 'lane' | 'sooner'>,
     read: (node: string) => Promise<unknown>,
   ): Probe => ({ name, every, ...more, read: (node) => store(name, node, every, read(node)) })
 
@@ -74,7 +74,9 @@ export const factProbes = (options: FactProbesOptions): Probe[] => {
    */
   const thinPools = (timing: Timing): Probe => {
     const withoutPool = new Set<string>()
-    return probe(['thinPools', timing], { ...byApi, nodes: online }, async (node) => {
+    const sooner = (node: string): number | undefined =>
+      results?.node('thinPools', node).failure?.kind === 'unreachable' ? minutes(1) : undefined
+    return probe(['thinPools', timing], { ...byApi, nodes: online, sooner }, async (node) => {
       const patience = { timeout: timing.limit }
       if (withoutPool.has(node) && options.hasLvmStorage?.(node) === false) {
         await health.node.zfsPools(node, patience).catch((error: unknown) => {

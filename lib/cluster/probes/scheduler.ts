@@ -25,7 +25,7 @@ export type Probe = {
   /** Must end by itself within its time limit. */
   read(node: string): Promise<void>
   /** Milliseconds until the next start, while something is missing that should not wait for `every`. */
-  sooner?: () => number | undefined
+  sooner?: (node: string) => number | undefined
   /** Called after every read, whether it succeeded or not. */
   onRead?: () => void
 }
@@ -44,6 +44,7 @@ export type Scheduler = {
 }
 
 type Run = {
+  node: string
   startedAt?: number
   isBusy: boolean
   /** Why the last read failed. */
@@ -71,13 +72,14 @@ export const createScheduler = ({
   const runs = new Map<string, Run>()
   const runOf = (probe: Probe, node: string): Run => {
     const key = `${probe.name} ${node}`
-    const run = runs.get(key) ?? { isBusy: false, timeouts: 0 }
+    const run = runs.get(key) ?? { node, isBusy: false, timeouts: 0 }
     runs.set(key, run)
     return run
   }
-  const isDue = (probe: Probe, { startedAt, isBusy, timeouts }: Run) => {
+  const isDue = (probe: Probe, run: Run) => {
+    const { startedAt, isBusy } = run
     if (isBusy || startedAt === undefined) return !isBusy
-    return !isWithin(startedAt, waitOf(probe, timeouts), clock.now())
+    return !isWithin(startedAt, waitOf(probe, run), clock.now())
   }
   const lanes = new Map<string, Slots>()
   const enter = (lane: string) => {
@@ -142,8 +144,8 @@ export const createScheduler = ({
   }
 }
 
-const waitOf = ({ every, sooner }: Probe, timeouts: number) =>
-  Math.min(every, sooner?.() ?? every) * 2 ** Math.min(timeouts, MOST_DOUBLINGS)
+const waitOf = ({ every, sooner }: Probe, { node, timeouts }: Run) =>
+  Math.min(every, sooner?.(node) ?? every) * 2 ** Math.min(timeouts, MOST_DOUBLINGS)
 
 const stateOf = (probe: Probe, runs: readonly Run[]): ScheduledTaskState => {
   const ended = runs.filter(({ startedAt, took }) => startedAt !== undefined && took !== undefined)
@@ -155,7 +157,7 @@ const stateOf = (probe: Probe, runs: readonly Run[]): ScheduledTaskState => {
       lastRun: Math.max(...ended.map((run) => run.startedAt!)),
       lastResult: ended.find((run) => run.failure)?.failure ?? 'ok',
       took: Math.max(...ended.map((run) => run.took!)),
-      nextRun: Math.min(...ended.map((run) => run.startedAt! + waitOf(probe, run.timeouts))),
+      nextRun: Math.min(...ended.map((run) => run.startedAt! + waitOf(probe, run))),
     }),
   }
 }

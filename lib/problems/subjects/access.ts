@@ -24,7 +24,8 @@ const api: Rule = {
   reads: 'thinPools',
   find: (scene) =>
     failuresOf(scene, 'thinPools')
-      .filter(({ node }) => !node.justBack && !scene.snapshot.parts.resources.failure)
+      .filter(({ node }) => !node.justBack && !node.isGoingDown)
+      .filter(() => !scene.snapshot.parts.resources.failure)
       .map(({ node, failure }) =>
         about(node, {
           says: 'is online, but its API is not responding',

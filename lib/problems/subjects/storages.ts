@@ -81,10 +81,18 @@ const away: Rule = {
   sees: seesStorage,
 }
 
-/** The nodes on which an enabled storage has no thin pool below it. */
-const withoutPool = (scene: Scene, { nodes, thinPool, disabled }: StorageConfig): string[] =>
+/**
+ * The nodes on which an enabled storage has no thin pool below it. Pools and configuration are minutes
+ * old, so the storage must be inactive too.
+ */
+const withoutPool = (
+  scene: Scene,
+  { storage, nodes, thinPool, disabled }: StorageConfig,
+): string[] =>
   onlineNodes(scene).flatMap(({ name }) => {
     if (!thinPool || disabled || (nodes.length > 0 && !nodes.includes(name))) return []
+    const state = scene.snapshot.storages.find((s) => s.id === `${name}/${storage}`)
+    if (state?.condition !== 'inactive') return []
     const pools = scene.probes.node('thinPools', name)
     return pools.isKnown && !pools.value.some((pool) => pool.name === thinPool) ? [name] : []
   })

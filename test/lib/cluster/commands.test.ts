@@ -147,6 +147,16 @@ scripts('what could not be read ends with an error, so that it is not taken for 
   assert.ok(fails(dockerBlocksGuests.script, docker))
 })
 
+// On PVE 9.2.11, lxcfs fails at every shutdown.
+scripts('units that fail while the node shuts down are not reported', (t) => {
+  const read = (state: string) => {
+    const systemctl = `[ $1 = list-units ] && echo '[{"unit":"lxcfs.service"}]' || { echo ${state}; exit 1; }`
+    return failedUnits.parse(runHere(t.folder, failedUnits.script, { systemctl }))
+  }
+  assert.equal(read('degraded'), ['lxcfs.service'])
+  assert.throws(() => read('stopping'), /shutting down/)
+})
+
 scripts('missing programs and drivers are no problem', (t) => {
   const none = { pgrep: 'exit 1' }
   assert.is(dockerBlocksGuests.parse(runHere(t.folder, dockerBlocksGuests.script, none)), false)

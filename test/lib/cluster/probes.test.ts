@@ -192,6 +192,30 @@ probing('four nodes cost few requests and commands a minute beside the poll', as
   assert.ok(perMinute[1]! < 8, `${perMinute[1]} commands a minute`)
 })
 
+probing('an API that answers again is noticed within a minute', async () => {
+  const clock = fakeClock()
+  const { store, results } = createProbeResults(clock)
+  const silent = new Set(['pve'])
+  const asked: string[] = []
+  const thinPools = async (node: string) => {
+    asked.push(node)
+    if (silent.delete(node)) throw new AppError('unreachable', 'No answer.')
+    return []
+  }
+  const health = { node: { thinPools } } as Health
+  const probes = factProbes({ health, clock, store, results, online: () => ['Home', 'pve'] })
+  const scheduler = createScheduler({
+    probes: probes.filter(({ name }) => name === 'thinPools'),
+    clock,
+    log: silentLog,
+  })
+  for (let i = 0; i < 14; i++) {
+    scheduler.readDue({ hasApi: true })
+    await clock.advance(seconds(5))
+  }
+  assert.equal(asked, ['Home', 'pve', 'pve'])
+})
+
 probing('nothing is asked through a node that is off', async () => {
   const s = await stage()
   await s.clock.advance(seconds(30))

@@ -228,6 +228,9 @@ facts('nodes that do not let Jarvis in: one line for SSH, one for each silent AP
     'Jarvis cannot log in over SSH to Home, pve, agent1 and agent.',
   ])
   assert.is(found.filter((p) => p.kind === 'node.api').length, 4)
+  const rebooting = calmEvening()
+  rebooting.nodes[0]!.isGoingDown = true
+  assert.is(problemsIn(rebooting, closed).filter((p) => p.kind === 'node.api').length, 3)
 })
 
 facts('a repair is chosen by the cause of its problem, whatever the problem says', () => {

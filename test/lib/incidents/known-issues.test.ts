@@ -43,6 +43,12 @@ const certificate = (daysLeft: number, isAcme = true) => ({
 })
 const pool = { vg: 'pve', lv: 'data', lv_size: 100, used: 1, metadata_size: 100, metadata_used: 1 }
 const localLvm = { storage: 'local-lvm', type: 'lvmthin', vgname: 'pve', thinpool: 'data' }
+const withLvm = (condition: 'available' | 'inactive'): ClusterSnapshot => {
+  const snapshot = oneNode()
+  const [local] = snapshot.storages
+  const storages = [{ ...local!, id: 'Home/local-lvm', storage: 'local-lvm', condition }]
+  return { ...snapshot, storages }
+}
 const process = (name: string, switches: number) =>
   `/proc/7/status:Name:\t${name}\n/proc/7/status:voluntary_ctxt_switches:\t${switches}\n`
 const share = (access: string) =>
@@ -110,6 +116,16 @@ const issues: Issue[] = [
     kind: 'storage.no-pool',
     sick: { thinPools: [], storageConfigs: storageConfigs([localLvm]) },
     well: { thinPools: [], storageConfigs: storageConfigs([{ ...localLvm, nodes: 'pve' }]) },
+    snapshots: [withLvm('inactive'), withLvm('inactive')],
+    says: 'Storage local-lvm has no thin pool on Home.',
+    next: /Create the pool, or remove the storage/,
+  },
+  {
+    issue: 'thin pool made after the pools were read',
+    kind: 'storage.no-pool',
+    sick: { thinPools: [], storageConfigs: storageConfigs([localLvm]) },
+    well: { thinPools: [], storageConfigs: storageConfigs([localLvm]) },
+    snapshots: [withLvm('inactive'), withLvm('available')],
     says: 'Storage local-lvm has no thin pool on Home.',
     next: /Create the pool, or remove the storage/,
   },

@@ -1,13 +1,17 @@
+import { AppError } from '../../../base/errors.ts'
 import { plainName, probeCommand, unreadable } from '../command.ts'
 
-/** Names of systemd units that have failed. The end of a guest is judged elsewhere. */
+/** Names of systemd units that have failed. The end of a guest is judged elsewhere. Some units fail at every shutdown. */
 export const failedUnits = probeCommand<string[]>({
   program: 'systemctl',
-  script: 'systemctl list-units --state=failed --output=json --no-pager',
-  parse: (output) =>
-    unitsIn(output)
+  script:
+    'systemctl is-system-running | grep -x stopping || systemctl list-units --state=failed --output=json --no-pager',
+  parse(output) {
+    if (output === 'stopping\n') throw new AppError('conflict', 'The node is shutting down.')
+    return unitsIn(output)
       .filter((name) => !/^(?:pve-container(?:-debug)?@\d+\.service|\d+\.scope)$/.test(name))
-      .map(plainName),
+      .map(plainName)
+  },
 })
 
 const unitsIn = (output: string): string[] => {
