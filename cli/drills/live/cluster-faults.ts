@@ -56,7 +56,7 @@ const shutNodeDown = async (t: Trial): Promise<void> => {
   await t.up()
   const since = t.clock.now()
   const powerOn = await willPowerOn(t)
-  await t.cause('systemd-run --on-active=1 systemctl poweroff')
+  await t.cause('systemd-run --on-active=1 --timer-property=AccuracySec=1 systemctl poweroff')
   await t.noticed('node.down', { on, says: /was shut down by/, withinMs: BOOT_MS })
   // Longer than a lost node needs for its alert.
   await t.pause(minutes(2))

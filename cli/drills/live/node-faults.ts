@@ -117,7 +117,9 @@ export const nodeDrills: LiveDrill[] = [
     guest,
     async run(t) {
       await t.up()
-      await restartNode(t, () => t.sh('systemd-run --on-active=1 systemctl reboot'))
+      await restartNode(t, () =>
+        t.sh('systemd-run --on-active=1 --timer-property=AccuracySec=1 systemctl reboot'),
+      )
       await t.quiet(t.isRunning, { on: [t.object, ...nodeAndCluster(t)] })
     },
   },
@@ -129,7 +131,7 @@ export const nodeDrills: LiveDrill[] = [
       const other = await addGuest(t.target, t.site, guest, t.takeVmid())
       await t.target.write('post', `${other.path}/status/start`)
       await t.up()
-      const sysrq = `systemd-run --on-active=1 sh -c 'echo b > /proc/sysrq-trigger'`
+      const sysrq = `systemd-run --on-active=1 --timer-property=AccuracySec=1 sh -c 'echo b > /proc/sysrq-trigger'`
       await restartNode(t, t.reset ?? (() => t.sh(sysrq)))
       await t.noticed(['cluster.unreachable', 'node.lost'], { on: nodeAndCluster(t) })
       await t.noticed(DOWN, { says: /node .* restarted/ })

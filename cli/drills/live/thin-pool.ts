@@ -51,7 +51,7 @@ export const nearlyFullPool = async (t: Trial): Promise<void> => {
   await t.sh(runs(guest))
 
   const percent = await t.sh(`lvs --noheadings -o data_percent ${THIN}/data`)
-  const mib = Math.round((0.95 - Number(percent) / 100) * POOL_MIB)
+  const mib = Math.round((0.97 - Number(percent) / 100) * POOL_MIB)
   await t.cause(() => fill(t, node, mib), 'end')
   await t.noticed('storage.full', { on: [`storage/${node}/${THIN}`], withinMs: minutes(5) })
   await t.alerted()
