@@ -3,7 +3,7 @@
  * joins or leaves (pve-cluster: cfs_set_quorate, cfs_update). So it misses a loss that follows the leave,
  * the end of corosync on the node itself, and `pvecm expected`. The status of HA asks anew each time.
  */
-import { type Clock, minutes } from '../base/clock.ts'
+import { type Clock, minutes, seconds } from '../base/clock.ts'
 import { flag, rows } from './decode.ts'
 import type { Failover } from './failover.ts'
 import type { CallOptions, Calls } from './request.ts'
@@ -12,25 +12,50 @@ import type { ClusterStatus } from './types.ts'
 
 /** While all nodes are online and both answers agree. */
 const CONFIRM_EVERY_MS = minutes(1)
+const SEARCH_EVERY_MS = seconds(30)
+/** The poll waits for the search, and the other nodes may be dead. */
+const SEARCH_MS = seconds(2)
 
 export const createStatusReader = (
   { read }: Pick<Calls, 'read'>,
-  failover: Pick<Failover, 'updateMembers'>,
+  failover: Failover,
   clock: Pick<Clock, 'monotonic'>,
 ): ((options?: CallOptions) => Promise<ClusterStatus>) => {
   let confirmAt = clock.monotonic() + CONFIRM_EVERY_MS
-  return async (options) => {
-    const status = clusterStatus(await read('/cluster/status', {}, options))
-    const { cluster, nodes } = status
-    failover.updateMembers(nodes)
-    if (!cluster) return status
-    const isWhole = cluster.quorate && nodes.every(({ online }) => online)
-    if (isWhole && clock.monotonic() < confirmAt) return status
+  let searchAt = Number.NEGATIVE_INFINITY
+
+  const readQuorum = async (options?: CallOptions): Promise<boolean | undefined> => {
     // A broken configuration of HA must not block all changes. Proxmox refuses them without quorum anyway.
     const ha = await read('/cluster/ha/status/current', {}, options).catch(() => [])
     const quorum = rows(ha).find(({ type }) => type === 'quorum')
-    if (quorum) cluster.quorate = flag(quorum.quorate)
-    confirmAt = clock.monotonic() + (cluster.quorate ? CONFIRM_EVERY_MS : 0)
+    return quorum && flag(quorum.quorate)
+  }
+
+  /** A node that is cut off speaks only for itself, so one with quorum serves from then on. */
+  const changeToMajority = async (options?: CallOptions): Promise<ClusterStatus | undefined> => {
+    if (options?.node || clock.monotonic() < searchAt) return undefined
+    searchAt = clock.monotonic() + SEARCH_EVERY_MS
+    const others = failover.order().filter((entry) => entry !== failover.current())
+    const searches = others.map(async (entry) => {
+      const there = { ...options, node: entry.name, timeout: SEARCH_MS }
+      if (!(await readQuorum(there))) throw new Error('no quorum')
+      return { entry, status: clusterStatus(await read('/cluster/status', {}, there)) }
+    })
+    const found = await Promise.any(searches).catch(() => undefined)
+    if (found) failover.served(found.entry)
+    return found?.status
+  }
+
+  return async (options) => {
+    let status = clusterStatus(await read('/cluster/status', {}, options))
+    const { cluster, nodes } = status
+    const isWhole = cluster?.quorate && nodes.every(({ online }) => online)
+    if (cluster && (!isWhole || clock.monotonic() >= confirmAt)) {
+      cluster.quorate = (await readQuorum(options)) ?? cluster.quorate
+      confirmAt = clock.monotonic() + (cluster.quorate ? CONFIRM_EVERY_MS : 0)
+      if (!cluster.quorate) status = (await changeToMajority(options)) ?? status
+    }
+    failover.updateMembers(status.nodes)
     return status
   }
 }

@@ -1,37 +1,61 @@
 /** The quorum of a node whose `/cluster/status` is stale. */
-import { test } from 'uvu'
+import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { seconds } from '../../../lib/base/clock.ts'
-import { createStatusReader } from '../../../lib/proxmox/quorum.ts'
 import { fakeClock } from '../../support/clock.ts'
 import { recorded } from '../../support/recordings.ts'
+import { by, clientOf, serverFor } from './client.ts'
+import { data, refuse } from './server.ts'
+
+const test = suite('the quorum')
+test.after.each(async ({ px, servers }) => {
+  px.close()
+  await Promise.all(servers.map((server) => server.close()))
+})
 
 const answer = (name) => JSON.parse(recorded(`proxmox/${name}-without-corosync`)).data
 
-const readerOf = (status, ha = async () => answer('ha')) => {
+/** `isOnline` gets the rows of nodes; `ha` is the answer of HA. */
+const nodeWith = (isOnline, ha = data(answer('ha'))) => {
+  const row = (r) => (r.type === 'node' ? { ...r, online: Number(isOnline(r)) } : r)
+  return by({
+    '/cluster/status': data(answer('status').map(row)),
+    '/cluster/ha/status/current': ha,
+  })
+}
+const withoutCorosync = nodeWith(() => true)
+const isAlone = ({ local }) => local === 1
+
+const open = async (t, first, second = withoutCorosync) => {
   const clock = fakeClock()
-  const read = async (path) => (path === '/cluster/status' ? status : ha())
-  const reader = createStatusReader({ read }, { updateMembers() {} }, clock)
-  return { clock, isQuorate: async () => (await reader()).cluster.quorate }
+  t.servers = [await serverFor('pve1', first), await serverFor('pve2', second)]
+  t.px = clientOf({ pve1: t.servers[0], pve2: t.servers[1] }, { clock })
+  return { clock, isQuorate: async () => (await t.px.cluster.status()).cluster.quorate }
 }
 
-const withNodesOffline = () =>
-  answer('status').map((row) => (row.local === 0 ? { ...row, online: 0 } : row))
-
-test('a node without corosync lists all as online, and is found out within a minute', async () => {
-  const { clock, isQuorate } = readerOf(answer('status'))
+test('a node without corosync lists all as online, and is found out within a minute', async (t) => {
+  const { clock, isQuorate } = await open(t, withoutCorosync)
   assert.is(await isQuorate(), true)
   await clock.advance(seconds(60))
   assert.equal([await isQuorate(), await isQuorate()], [false, false])
+  assert.is(t.servers[1].asked.length, 1, 'the other node is not asked each time')
 })
 
-test('while a node is offline, the quorum is confirmed each time', async () => {
-  assert.is(await readerOf(withNodesOffline()).isQuorate(), false)
+test('while a node is offline, the quorum is confirmed each time', async (t) => {
+  const { isQuorate } = await open(t, nodeWith(isAlone))
+  assert.is(await isQuorate(), false)
 })
 
-test('if the status of HA cannot be read, the first answer stands', async () => {
-  const broken = () => Promise.reject(new Error('500'))
-  assert.is(await readerOf(withNodesOffline(), broken).isQuorate(), true)
+test('if the status of HA cannot be read, the first answer stands', async (t) => {
+  const { isQuorate } = await open(t, nodeWith(isAlone, refuse(500, 'parse error')))
+  assert.is(await isQuorate(), true)
+})
+
+test('a node with quorum takes over from one that is cut off', async (t) => {
+  const ofMajority = nodeWith((row) => !isAlone(row), data([{ type: 'quorum', quorate: 1 }]))
+  const { isQuorate } = await open(t, nodeWith(isAlone), ofMajority)
+  assert.equal([await isQuorate(), await isQuorate()], [true, true])
+  assert.is(t.px.reach.entry(), 'pve2')
 })
 
 test.run()
