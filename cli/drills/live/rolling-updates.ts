@@ -74,8 +74,9 @@ const updateNode = async (
 /** HA moves one guest. One with a snapshot stays, and must wait for one that Proxmox starts first. */
 const rollingUpdate = async (t: Trial): Promise<void> => {
   await t.up()
-  const options = { onboot: 1, startup: 'order=1,up=30' }
-  const first = await addRunning(t, { ...machine('first'), options })
+  const first = await addRunning(t, machine('first'))
+  // The token of the drill may not set a start order.
+  await t.sh(`qm set ${first.vmid} --onboot 1 --startup order=1,up=30`)
   const staying = await addRunning(t, container('snapshot'))
   await t.target.write('post', `${staying.path}/snapshot`, { snapname: 'kept' })
   const ofHa = await addRunning(t, container('ha'))

@@ -146,8 +146,9 @@ const quorumThin: Rule = {
   sees: seesQuorum,
 }
 
+/** A node without corosync lists all as online, so its count means nothing. */
 const votesOf = ({ votes }: ClusterState) =>
-  votes
+  votes && votes.needed <= votes.total
     ? [{ label: 'Votes', value: `${votes.online} of ${votes.total}, ${votes.needed} needed` }]
     : []
 
