@@ -72,6 +72,8 @@ export const createIncidentAlerts = (options: IncidentAlertsOptions) => {
   const requests = new Map<number, { action: string; until: number }>()
   /** What a runbook did about incidents that have not ended yet. */
   const repairs = new Map<number, string>()
+  /** Incidents that were handed to people, who wait for the end. */
+  const escalations = new Set<number>()
   let cancelWatch: (() => void) | undefined
 
   const wanting = (topics: readonly Topic[]) =>
@@ -206,6 +208,7 @@ export const createIncidentAlerts = (options: IncidentAlertsOptions) => {
     // The runbook is about to report what it did.
     if (statusOf(incident.id)?.is === 'repairing') return REPAIR_MS
     if (incident.endedBy?.startsWith('Jarvis:')) return PAIRING_MS
+    if (escalations.has(incident.id)) return 0
     return incident.times >= FLAPS_FROM && !isEndedByAction(incident) ? FLAP_MS : 0
   }
 
@@ -230,6 +233,7 @@ export const createIncidentAlerts = (options: IncidentAlertsOptions) => {
     },
     escalated(incident: Incident, why: string) {
       withdraw(incident.id)
+      escalations.add(incident.id)
       const to = wanting(['critical', 'failure', ...topicsOf(incident)])
       send(incident, escalationMessage(alarmOf(incident), why), { to })
     },
@@ -242,6 +246,7 @@ export const createIncidentAlerts = (options: IncidentAlertsOptions) => {
     ended(incident: Incident) {
       if (outbox.lastTopic(incident.id) !== 'over') resolve(incident, recoveryDelay(incident))
       repairs.delete(incident.id)
+      escalations.delete(incident.id)
     },
     close: () => cancelWatch?.(),
   }

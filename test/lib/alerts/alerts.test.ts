@@ -239,6 +239,24 @@ alerting('a sensor that flaps for hours is told three times, not twenty times', 
   assert.is(t.got[5]?.subject, recovery)
 })
 
+alerting(
+  'the end of what Jarvis could not repair is told at once, also the third time',
+  async (t) => {
+    addHook(t)
+    for (const isEscalated of [false, false, true]) {
+      const incident = begin(t, 303)
+      if (isEscalated) t.bus.emit('incident.escalated', { incident, target: '', text: 'No help.' })
+      await pass(t, minutes(2))
+      end(t, incident)
+      await pass(t, minutes(2))
+    }
+    assert.equal(
+      t.got.slice(-2).map((m) => m.subject),
+      ['Not repaired: 303 web crashed', 'Resolved: 303 web crashed'],
+    )
+  },
+)
+
 alerting('a clock that jumps a year in either direction delays and repeats nothing', async (t) => {
   addHook(t)
   t.clock.jump(days(365))
