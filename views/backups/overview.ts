@@ -212,7 +212,7 @@ const deletedForm = (refused: Refused | undefined): Html =>
 export const backupsPage = (m: BackupsPage): PageBody => {
   const rows = rowsOf(m)
   const next = m.from + ROWS_ON_PAGE
-  const unsure = m.guests.some(({ isSure }) => !isSure)
+  const unsure = m.guests.some(({ isSure, state }) => !isSure || state.isIncomplete)
     ? ' Not every backup storage has been read.'
     : ''
   const list = html`<p class="note">${summaryOf(rows)}${unsure}</p>${table.html(rows.slice(m.from, next))}${

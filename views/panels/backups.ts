@@ -7,6 +7,7 @@ import { keyOf } from '../../lib/base/keys.ts'
 import { partsOf } from '../../lib/base/site-rows.ts'
 import { guestFields, guestRef } from '../../lib/base/sites.ts'
 import { paths } from '../../lib/base/urls.ts'
+import { areBackupsListed } from '../../lib/cluster/state/tasks.ts'
 import type { BackupState, ClusterSnapshot } from '../../lib/cluster/state/types.ts'
 import { glyph, type State } from '../components/icons.ts'
 import { listed } from '../components/labels.ts'
@@ -39,6 +40,7 @@ const model = (snapshot: ClusterSnapshot, extra: PanelData): BackupsModel => {
   const { backups: part } = snapshot.parts
   const sure =
     (snapshot.sites ?? [snapshot]).every(hasAllBackups) &&
+    !part.failure &&
     !snapshot.backups.some((b) => b.isIncomplete && !b.last)
   // Environments are rebuilt from their file, so they need no backup.
   const disposable = new Set(snapshot.guests.filter((g) => extra.isEnvironment?.(g)).map(guestRef))
@@ -76,12 +78,11 @@ const model = (snapshot: ClusterSnapshot, extra: PanelData): BackupsModel => {
   }
 }
 
-/** "Never" needs a reading of all backup storages. */
-export const hasAllBackups = ({
-  parts: { backups: part },
-}: Pick<ClusterSnapshot, 'parts'>): boolean => part.at !== undefined && part.failure === undefined
+/** "Never" needs a reading of the backup storages. */
+export const hasAllBackups = ({ parts }: Pick<ClusterSnapshot, 'parts'>): boolean =>
+  areBackupsListed(parts.backups)
 
-/** `sure`: all backup storages were read. */
+/** `sure`: the backup storages were read, except for guests that are `isIncomplete`. */
 export const backupCondition = (
   state: BackupState,
   { now, thresholds }: Pick<PanelData, 'now' | 'thresholds'>,

@@ -124,6 +124,17 @@ export const failed = <T>(old: Reading<T>, thrown: unknown, now: number): Readin
   failure: failureOf(thrown, old.failure?.since ?? now),
 })
 
+/** Some of it was read. The failure keeps its start. */
+export const partlyFailed = <T>(
+  old: Reading<T>,
+  value: T,
+  thrown: unknown,
+  now: number,
+): Reading<T> & { failure: Failure } => ({
+  ...succeeded(old, value, now),
+  failure: failureOf(thrown, old.failure?.since ?? now),
+})
+
 const failureKinds: Record<string, Failure['kind']> = {
   unreachable: 'unreachable',
   timeout: 'unreachable',

@@ -13,7 +13,7 @@ import type {
   StorageRow,
 } from '../../proxmox/types.ts'
 import type { ProxmoxSource } from '../poll/proxmox-source.ts'
-import { failed, type NodeRates, type Readings, succeeded } from '../poll/readings.ts'
+import { failed, type NodeRates, partlyFailed, type Readings, succeeded } from '../poll/readings.ts'
 import { useOf } from '../state/nodes.ts'
 import { coarseRate } from '../state/rounding.ts'
 import { storageId } from '../state/storages.ts'
@@ -98,15 +98,16 @@ const createReaders = (options: SnapshotReadsOptions) => {
         }),
       )
       const now = clock.now()
-      if (rows.size > 0 || failure === undefined)
-        readings.storage = succeeded(readings.storage, rows, now)
-      if (failure !== undefined) readings.storage = failed(readings.storage, failure, now)
+      if (failure === undefined) readings.storage = succeeded(readings.storage, rows, now)
+      else if (rows.size === 0) readings.storage = failed(readings.storage, failure, now)
+      else readings.storage = partlyFailed(readings.storage, rows, failure, now)
     },
 
     async backups() {
       const files = new Map(readings.backups.value?.files)
       let failure: unknown
       let read = 0
+      let unlisted: string[] | undefined = []
       // Proxmox gives a backup server this long (pve-storage, PBSPlugin.pm).
       const patient = { timeout: minutes(2), ...(backupRole && { role: backupRole }) }
       for (const { id, node, storage, disk } of backupStorages(readings, online()))
@@ -122,18 +123,25 @@ const createReaders = (options: SnapshotReadsOptions) => {
           read += 1
         } catch (error) {
           failure ??= error
+          unlisted.push(id)
         }
       const guests = readings.resources.value?.guests
       const vmids = guests && new Set(guests.map(({ vmid }) => vmid))
       const uncovered = await source.cluster.notBackedUp().catch((error: unknown) => {
         failure ??= error
+        unlisted = undefined
         return readings.backups.value?.uncovered
       })
       removeDeleted(files, readings)
       const now = clock.now()
-      if (read > 0 || failure === undefined)
-        readings.backups = succeeded(readings.backups, { files, uncovered, vmids }, now)
-      if (failure !== undefined) readings.backups = failed(readings.backups, failure, now)
+      const value = { files, uncovered, vmids }
+      if (failure === undefined) readings.backups = succeeded(readings.backups, value, now)
+      else if (read === 0) readings.backups = failed(readings.backups, failure, now)
+      else {
+        const reading = partlyFailed(readings.backups, value, failure, now)
+        reading.failure.storages = unlisted
+        readings.backups = reading
+      }
     },
 
     /**

@@ -87,7 +87,8 @@ const partWithPermissions = (
   readings: Readings,
   missing: (r: Readings) => MissingPermission | undefined,
 ): Part => {
-  if (reading.failure || reading.value === undefined) return part(reading)
+  if ((reading.failure && !reading.failure.storages) || reading.value === undefined)
+    return part(reading)
   const found = missing(readings)
   if (!found) return part(reading)
   return {

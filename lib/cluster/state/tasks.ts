@@ -4,7 +4,7 @@ import { isSavedState, isUsableBackup } from '../../proxmox/storage.ts'
 import type { StorageContent, TaskRow, Vmid } from '../../proxmox/types.ts'
 import type { Readings } from '../poll/readings.ts'
 import { storageId } from './storages.ts'
-import type { BackupState, ClusterSnapshot, GuestState, TaskState } from './types.ts'
+import type { BackupState, ClusterSnapshot, GuestState, Part, TaskState } from './types.ts'
 
 /** Running tasks first, then the newest. Returns the same array if nothing was read since. */
 export const taskStates = (previous: ClusterSnapshot, { tasks, clocks }: Readings): TaskState[] => {
@@ -51,6 +51,10 @@ const byUrgency = (a: TaskState, b: TaskState) =>
   b.start - a.start ||
   (a.upid < b.upid ? -1 : 1)
 
+/** Whether a missing backup is certain for each guest that is not `isIncomplete`. */
+export const areBackupsListed = ({ at, failure }: Part): boolean =>
+  at !== undefined && (!failure || failure.storages !== undefined)
+
 type GuestBackups = { last?: BackupState['last']; count: number; corruptAt: number }
 
 /** One row per guest, and per template that has a backup; empty until the storages were read. */
@@ -64,7 +68,9 @@ export const backupStates = (
   const uncovered = new Set(backups.value.uncovered?.map((row) => row.vmid))
   const { vmids, files } = backups.value
   const unlisted = resources?.value?.storages.filter(
-    (row) => row.content.includes('backup') && !files.has(storageId(row)),
+    (row) =>
+      row.content.includes('backup') &&
+      (!files.has(storageId(row)) || backups.failure?.storages?.includes(storageId(row))),
   )
   const unreadNodes = new Set(unlisted?.map(({ node }) => node))
   const listed = guests.filter(({ vmid, template }) => !template || found.has(vmid))

@@ -20,6 +20,8 @@ export type Failure = {
   next?: string | undefined
   /** Start of the uninterrupted failure (ms). */
   since: number
+  /** Of backups: the ids of the storages that could not be listed, if all else was read. */
+  storages?: string[] | undefined
 }
 
 export type ClusterSnapshot = {
@@ -221,6 +223,6 @@ export type BackupState = InSite & {
   uncovered: boolean
   /** The guest is newer than the last reading of the backup jobs. */
   isJobUnknown?: true
-  /** A backup storage of its node has never been listed, so there may be more. */
+  /** A backup storage of its node could not be listed, so there may be more. */
   isIncomplete?: true
 }

@@ -5,6 +5,7 @@ import { age } from '../../base/format.ts'
 import { isKeyOf, keyOf, parseKey } from '../../base/keys.ts'
 import { harmless, nameOf } from '../../base/sanitize.ts'
 import { findGuest } from '../../cluster/state/find-guest.ts'
+import { areBackupsListed } from '../../cluster/state/tasks.ts'
 import type { BackupState, GuestState, NodeState } from '../../cluster/state/types.ts'
 import type { BackupRun } from '../../proxmox/health.ts'
 import type { Vmid } from '../../proxmox/types.ts'
@@ -27,7 +28,7 @@ import type { Finding, Rule, Scene } from '../types.ts'
 /** Only a complete list proves that a backup is missing. */
 const seesBackups: Rule['sees'] = ({ snapshot: { parts, backups }, now }, object) =>
   isFresh(parts.backups, now) &&
-  !parts.backups.failure &&
+  areBackupsListed(parts.backups) &&
   !backups.some((b) => b.isIncomplete && keyOf('guest', b.vmid) === object)
 
 /** A new guest has this long until its first backup. */

@@ -3,6 +3,7 @@ import * as assert from 'uvu/assert'
 import { isFresh } from '../../../lib/base/clock.ts'
 import { createPollTimer } from '../../../lib/cluster/poll/poll-timer.ts'
 import { fakeClock } from '../../support/clock.ts'
+import { problemsIn } from '../../support/incidents.ts'
 import { appError, nodeGoes, stage, taskRow, type World, world } from './fake-cluster.ts'
 
 const poll = suite('cluster poll')
@@ -401,6 +402,31 @@ poll(
     await s.end()
   },
 )
+
+poll('a failed listing leaves only the guests of its node unknown', async () => {
+  const w = world()
+  w.resources.storages.find(({ node }) => node === 'pve')!.content = ['backup']
+  const s = await stage(w)
+  await s.clock.advance(5000)
+  w.faults['content pve local'] = appError('failed', 'Input/output error')
+  for (const storage of w.resources.storages) storage.disk! += 1
+  await s.clock.advance(10 * 60_000)
+  const snapshot = s.cluster.snapshot()
+  const nodesOf = (guests) => [...new Set(guests.map(({ node }) => node))].sort()
+  assert.equal(nodesOf(snapshot.backups.filter((b) => b.isIncomplete)), ['pve'])
+  const missing = problemsIn(snapshot).filter(({ kind }) => kind === 'guest.no-backup')
+  const guests = missing.map(({ object }) => s.cluster.guest(Number(object.slice(6))))
+  assert.equal(nodesOf(guests), ['Home', 'agent1'])
+  const before = w.calls.length
+  await s.clock.advance(10 * 60_000)
+  const tries = w.calls.slice(before).filter((call) => call === 'content pve local').length
+  assert.ok(tries >= 2 && tries <= 8, `${tries} tries: sooner at first, then less often`)
+  assert.is(
+    s.cluster.snapshot().parts.backups.failure?.since,
+    snapshot.parts.backups.failure?.since,
+  )
+  await s.end()
+})
 
 poll('a database that refuses to write does not delay the snapshot', async () => {
   const s = await stage()
