@@ -28,7 +28,7 @@ const beginBackup = async (t: Trial): Promise<void> => {
 /** The newest task is a backup that worked. */
 const backedUp = async (t: Trial): Promise<void> => {
   const proof = `grep -m 1 ':vzdump:${t.vmid}:' /var/log/pve/tasks/active | grep -qE ' (OK|WARNINGS.*)$'`
-  await t.repaired(proof, { title: /^Back/ })
+  await t.repaired(proof, { title: /^Retry backup/ })
   await t.resolved()
 }
 
