@@ -15,12 +15,12 @@ import { createHealth, type Health } from './health.ts'
 import { createLimit } from './limit.ts'
 import { createNodes, type Nodes } from './nodes.ts'
 import type { Params } from './path.ts'
+import { createWriteProof, type ProveWritable } from './quorum/writable-cluster.ts'
 import { type CallOptions, type Calls, createCalls } from './request.ts'
 import { type StorageConfig, storageConfigs } from './storage.ts'
 import { createWrites, type StartWrite } from './tasks/start-task.ts'
 import { createTasks, type Tasks } from './tasks/tasks.ts'
 import type { NodeAddress, Permissions, Token, TokenRole, Version } from './types.ts'
-import { createWriteProof, type ProveWritable } from './writable-cluster.ts'
 
 export type ProxmoxOptions = {
   /** Configured entry points, in order. */

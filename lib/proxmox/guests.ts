@@ -15,6 +15,7 @@ import {
 } from './guest-decode.ts'
 import { type MigrationConditions, migrationConditions } from './migration-conditions.ts'
 import { type Params, path } from './path.ts'
+import type { ProveWritable } from './quorum/writable-cluster.ts'
 import type { CallOptions, Calls } from './request.ts'
 import { guestRows } from './resources.ts'
 import { samples } from './samples.ts'
@@ -32,7 +33,6 @@ import type {
   Write,
   WriteOptions,
 } from './types.ts'
-import type { ProveWritable } from './writable-cluster.ts'
 
 /**
  * Read the location again before a write: a start on the wrong node returns 200 and a failing task.

@@ -7,6 +7,7 @@ import { filled, flag, number, row, rows, sorted, text } from './decode.ts'
 import type { Failover } from './failover.ts'
 import { type ReplicationState, replicationStates } from './health.ts'
 import { path } from './path.ts'
+import type { ProveWritable } from './quorum/writable-cluster.ts'
 import type { CallOptions, Calls } from './request.ts'
 import { nodeRows } from './resources.ts'
 import { samples } from './samples.ts'
@@ -25,7 +26,6 @@ import type {
   Write,
   WriteOptions,
 } from './types.ts'
-import type { ProveWritable } from './writable-cluster.ts'
 
 export type Interface = {
   name: string

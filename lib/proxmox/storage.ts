@@ -13,11 +13,11 @@ import {
   text,
 } from './decode.ts'
 import { path } from './path.ts'
+import type { ProveWritable } from './quorum/writable-cluster.ts'
 import type { CallOptions, Calls } from './request.ts'
 import { samples } from './samples.ts'
 import type { StartWrite } from './tasks/start-task.ts'
 import type { Sample, StorageContent, StorageRow, Timeframe, Write, WriteOptions } from './types.ts'
-import type { ProveWritable } from './writable-cluster.ts'
 
 /** A template that can be downloaded. */
 export type Appliance = {

@@ -7,7 +7,6 @@ import { keyOf } from '../../lib/base/keys.ts'
 import { partsOf } from '../../lib/base/site-rows.ts'
 import { guestFields, guestRef } from '../../lib/base/sites.ts'
 import { paths } from '../../lib/base/urls.ts'
-import { areBackupsListed } from '../../lib/cluster/state/tasks.ts'
 import type { BackupState, ClusterSnapshot } from '../../lib/cluster/state/types.ts'
 import { glyph, type State } from '../components/icons.ts'
 import { listed } from '../components/labels.ts'
@@ -79,8 +78,10 @@ const model = (snapshot: ClusterSnapshot, extra: PanelData): BackupsModel => {
 }
 
 /** "Never" needs a reading of the backup storages. */
-export const hasAllBackups = ({ parts }: Pick<ClusterSnapshot, 'parts'>): boolean =>
-  areBackupsListed(parts.backups)
+export const hasAllBackups = ({ parts }: Pick<ClusterSnapshot, 'parts'>): boolean => {
+  const { at, failure } = parts.backups
+  return at !== undefined && (!failure || failure.storages !== undefined)
+}
 
 /** `sure`: the backup storages were read, except for guests that are `isIncomplete`. */
 export const backupCondition = (

@@ -3,13 +3,13 @@
  * lost, `/cluster/status` reports quorum for another 7 s, and a deletion in that time destroys the disk
  * before it fails (measured on PVE 9.2.11).
  */
-import { AppError, type AppErrorKind, toAppError } from '../base/errors.ts'
-import { clean } from '../base/log.ts'
-import { votes } from './cluster.ts'
-import { filled, row, text } from './decode.ts'
-import { path } from './path.ts'
-import type { Calls } from './request.ts'
-import { clusterStatus } from './resources.ts'
+import { AppError, type AppErrorKind, toAppError } from '../../base/errors.ts'
+import { clean } from '../../base/log.ts'
+import { votes } from '../cluster.ts'
+import { filled, row, text } from '../decode.ts'
+import { path } from '../path.ts'
+import type { Calls } from '../request.ts'
+import { clusterStatus } from '../resources.ts'
 
 /**
  * `node`: the node that will free the disk. Throws `unreachable` if a later try may work, and

@@ -3,12 +3,12 @@
  * joins or leaves (pve-cluster: cfs_set_quorate, cfs_update). So it misses a loss that follows the leave,
  * the end of corosync on the node itself, and `pvecm expected`. The status of HA asks anew each time.
  */
-import { type Clock, minutes, seconds } from '../base/clock.ts'
-import { flag, rows } from './decode.ts'
-import type { Failover } from './failover.ts'
-import type { CallOptions, Calls } from './request.ts'
-import { clusterStatus } from './resources.ts'
-import type { ClusterStatus } from './types.ts'
+import { type Clock, minutes, seconds } from '../../base/clock.ts'
+import { flag, rows } from '../decode.ts'
+import type { Failover } from '../failover.ts'
+import type { CallOptions, Calls } from '../request.ts'
+import { clusterStatus } from '../resources.ts'
+import type { ClusterStatus } from '../types.ts'
 
 /** While all nodes are online and both answers agree. */
 const CONFIRM_EVERY_MS = minutes(1)
