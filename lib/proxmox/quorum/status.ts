@@ -12,6 +12,8 @@ import type { ClusterStatus } from '../types.ts'
 
 /** While all nodes are online and both answers agree. */
 const CONFIRM_EVERY_MS = minutes(1)
+/** So long a denial by HA stands while its status cannot be read. */
+const DENIAL_MS = minutes(10)
 const SEARCH_EVERY_MS = seconds(30)
 /** The poll waits for the search, and the other nodes may be dead. */
 const SEARCH_MS = seconds(2)
@@ -23,6 +25,7 @@ export const createStatusReader = (
 ): ((options?: CallOptions) => Promise<ClusterStatus>) => {
   let confirmAt = clock.monotonic() + CONFIRM_EVERY_MS
   let searchAt = Number.NEGATIVE_INFINITY
+  let deniedUntil = Number.NEGATIVE_INFINITY
 
   const readQuorum = async (options?: CallOptions): Promise<boolean | undefined> => {
     // A broken configuration of HA must not block all changes. Proxmox refuses them without quorum anyway.
@@ -42,8 +45,10 @@ export const createStatusReader = (
       return { entry, status: clusterStatus(await read('/cluster/status', {}, there)) }
     })
     const found = await Promise.any(searches).catch(() => undefined)
-    if (found) failover.served(found.entry)
-    return found?.status
+    if (!found) return undefined
+    failover.served(found.entry)
+    deniedUntil = Number.NEGATIVE_INFINITY
+    return found.status
   }
 
   return async (options) => {
@@ -51,7 +56,9 @@ export const createStatusReader = (
     const { cluster, nodes } = status
     const isWhole = cluster?.quorate && nodes.every(({ online }) => online)
     if (cluster && (!isWhole || clock.monotonic() >= confirmAt)) {
-      cluster.quorate = (await readQuorum(options)) ?? cluster.quorate
+      const confirmed = await readQuorum(options)
+      if (confirmed !== undefined) deniedUntil = clock.monotonic() + (confirmed ? 0 : DENIAL_MS)
+      cluster.quorate = confirmed ?? (cluster.quorate && clock.monotonic() >= deniedUntil)
       confirmAt = clock.monotonic() + (cluster.quorate ? CONFIRM_EVERY_MS : 0)
       if (!cluster.quorate) status = (await changeToMajority(options)) ?? status
     }

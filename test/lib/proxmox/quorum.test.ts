@@ -1,7 +1,7 @@
 /** The quorum of a node whose `/cluster/status` is stale. */
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import { seconds } from '../../../lib/base/clock.ts'
+import { minutes, seconds } from '../../../lib/base/clock.ts'
 import { fakeClock } from '../../support/clock.ts'
 import { recorded } from '../../support/recordings.ts'
 import { by, clientOf, serverFor } from './client.ts'
@@ -49,6 +49,16 @@ test('while a node is offline, the quorum is confirmed each time', async (t) => 
 test('if the status of HA cannot be read, the first answer stands', async (t) => {
   const { isQuorate } = await open(t, nodeWith(isAlone, refuse(500, 'parse error')))
   assert.is(await isQuorate(), true)
+})
+
+test('a lost quorum does not come back just because the status of HA fails', async (t) => {
+  let node = nodeWith(isAlone)
+  const { clock, isQuorate } = await open(t, (...request) => node(...request))
+  assert.is(await isQuorate(), false)
+  node = nodeWith(() => true, refuse(500, 'parse error'))
+  assert.equal([await isQuorate(), await isQuorate()], [false, false])
+  await clock.advance(minutes(10))
+  assert.is(await isQuorate(), true, 'a broken configuration of HA does not block changes for good')
 })
 
 test('a node with quorum takes over from one that is cut off', async (t) => {
