@@ -4,7 +4,9 @@ import { isFresh } from '../base/clock.ts'
 import { age, bytes, percent } from '../base/format.ts'
 import { harmless, nameOf } from '../base/sanitize.ts'
 import { DEFAULT_SITE, refIn } from '../base/sites.ts'
+import { areBackupsListed, isNeverBackedUp } from '../cluster/state/tasks.ts'
 import type {
+  BackupState,
   ClusterSnapshot,
   GuestState,
   NodeState,
@@ -66,15 +68,21 @@ export const changesSince = (before: ClusterFacts, now: ClusterFacts): string[] 
 
 const MAX_UNSAVED = 8
 
-/** A token that may not see backups gets an empty list, which must not read as "none". */
-const backupLine = ({ backups, parts, now }: ClusterSnapshot, withAge = true): string => {
-  if (parts.backups.at === undefined || parts.backups.failure) return 'Backups: unknown.'
-  const missing = backups.filter(({ last }) => !last)
-  const names = missing
+const namesOf = (backups: BackupState[]): string => {
+  const names = backups
     .slice(0, MAX_UNSAVED)
     .map(({ site, vmid, name }) => `${refIn(site, vmid)} ${nameOf(name)}`)
-  const more = missing.length - names.length
-  const line = `Guests WITHOUT a backup: ${names.join('; ') || 'none'}${more > 0 ? `; and ${more} more` : ''}.`
+  const more = backups.length - names.length
+  return `${names.join('; ') || 'none'}${more > 0 ? `; and ${more} more` : ''}`
+}
+
+/** A token that may not see backups gets an empty list, which must not read as "none". */
+const backupLine = ({ backups, parts, now }: ClusterSnapshot, withAge = true): string => {
+  if (!areBackupsListed(parts.backups)) return 'Backups: unknown.'
+  const missing = backups.filter((b) => isNeverBackedUp(parts.backups, b))
+  const unknown = backups.filter((b) => !b.last && b.isIncomplete)
+  const unsure = unknown.length > 0 ? ` Unknown for: ${namesOf(unknown)}.` : ''
+  const line = `Guests WITHOUT a backup: ${namesOf(missing)}.${unsure}`
   const oldest = Math.min(...backups.map(({ last }) => last?.at ?? Number.POSITIVE_INFINITY))
   return withAge && Number.isFinite(oldest)
     ? `${line} The others have one that is at most ${age(oldest, now)} old.`

@@ -2,6 +2,7 @@
 import { age, bytes } from '../../base/format.ts'
 import { guestRef } from '../../base/sites.ts'
 import { paths } from '../../base/urls.ts'
+import { isNeverBackedUp } from '../../cluster/state/tasks.ts'
 import type { BackupState, GuestState } from '../../cluster/state/types.ts'
 import { isIn } from '../intents/spans.ts'
 import { guestLabel } from './guests.ts'
@@ -9,8 +10,8 @@ import type { Asked, Lookup } from './lookup.ts'
 import { describeTask, isOfGuest } from './records.ts'
 import { joinNames, plainText, withAge } from './saying.ts'
 
-/** "Never" is certain only if every storage could be read. */
-const isComplete = ({ snapshot }: Asked): boolean => snapshot.parts.backups.failure === undefined
+const isNever = ({ snapshot }: Asked, backup: BackupState): boolean =>
+  isNeverBackedUp(snapshot.parts.backups, backup)
 
 const withBackupAge = ({ snapshot: { parts, now } }: Asked, says: string): string =>
   withAge(parts.backups, now, says)
@@ -28,7 +29,7 @@ const ofGuest = (asked: Asked, guest: GuestState): string => {
       ? 'Whether it is in a backup job is not known yet.'
       : 'It is in a backup job.'
   if (!last)
-    return `${labelOf(backup)} ${isComplete(asked) && !backup.isIncomplete ? 'has never been backed up' : 'has no backup that I can find'}. ${job}`
+    return `${labelOf(backup)} ${isNever(asked, backup) ? 'has never been backed up' : 'has no backup that I can find'}. ${job}`
   const size = last.size === undefined ? '' : `${bytes(last.size)}, `
   return `${labelOf(backup)} was last backed up ${age(last.at, now)} ago, on ${plainText(last.storage)} (${size}${count} kept). ${job}`
 }
@@ -42,16 +43,15 @@ const ofAll = (asked: Asked): string => {
   const jobs = uncovered.length > 0 ? ` In no backup job: ${joinNames(uncovered)}.` : ''
   if (backups.length === 0) return 'I see no guest to back up.'
   if (asked.has('not') && !asked.span && !asked.says('recent old current')) {
-    const none = backups.filter(({ last }) => !last).map(labelOf)
+    const none = backups.filter(({ last }) => !last)
     const every = { qemu: 'VM', lxc: 'container', any: 'guest' }[asked.kind ?? 'any']
-    return none.length > 0
-      ? `Without any backup: ${joinNames(none)}.${jobs}`
-      : `Every ${every} ${isComplete(asked) ? 'has' : 'as far as I can see has'} a backup.${jobs}`
+    if (none.length === 0) return `Every ${every} has a backup.${jobs}`
+    const which = none.every((b) => isNever(asked, b)) ? 'any backup' : 'a backup that I can find'
+    return `Without ${which}: ${joinNames(none.map(labelOf))}.${jobs}`
   }
-  const never = isComplete(asked) ? 'never' : 'none found'
   const words = backups.map(
     (b) =>
-      `${labelOf(b)} ${b.last ? `${age(b.last.at, now)} ago` : b.isIncomplete ? 'none found' : never}`,
+      `${labelOf(b)} ${b.last ? `${age(b.last.at, now)} ago` : isNever(asked, b) ? 'never' : 'none found'}`,
   )
   return `Last backups, the oldest first: ${joinNames(words)}.${jobs}`
 }

@@ -55,6 +55,10 @@ const byUrgency = (a: TaskState, b: TaskState) =>
 export const areBackupsListed = ({ at, failure }: Part): boolean =>
   at !== undefined && (!failure || failure.storages !== undefined)
 
+/** False also where a storage that may hold one could not be listed. */
+export const isNeverBackedUp = (part: Part, { last, isIncomplete }: BackupState): boolean =>
+  !last && !isIncomplete && areBackupsListed(part)
+
 type GuestBackups = { last?: BackupState['last']; count: number; corruptAt: number }
 
 /** One row per guest, and per template that has a backup; empty until the storages were read. */

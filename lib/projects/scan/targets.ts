@@ -1,4 +1,5 @@
 /** Which hosts are scanned, how each is reached, and what its backups hold. */
+import { isNeverBackedUp } from '../../cluster/state/tasks.ts'
 import type { ClusterSnapshot, GuestState } from '../../cluster/state/types.ts'
 import type { SshHost } from '../../ssh/hosts.ts'
 import { isInFolder } from '../paths.ts'
@@ -80,9 +81,9 @@ const backupInProxmox = ({ snapshot }: Inventory, host: ProjectHost, location: L
   if (host.kind === 'node') return 'no'
   const backups = snapshot.backups.find(({ vmid }) => vmid === host.vmid)
   if (backups?.last) return location.isOnRootDisk ? 'yes' : 'unknown'
-  const { at, failure } = snapshot.parts.backups
   const isStorageAway = snapshot.storages.some(
     ({ content, condition }) => content.includes('backup') && condition !== 'available',
   )
-  return backups && at !== undefined && !failure && !isStorageAway ? 'no' : 'unknown'
+  const isNever = backups && isNeverBackedUp(snapshot.parts.backups, backups)
+  return isNever && !isStorageAway ? 'no' : 'unknown'
 }

@@ -6,7 +6,7 @@ import * as z from 'zod'
 import { seconds } from '../../base/clock.ts'
 import { age, bytes, count, duration, rate } from '../../base/format.ts'
 import { harmless, nameOf } from '../../base/sanitize.ts'
-import { areBackupsListed } from '../../cluster/state/tasks.ts'
+import { isNeverBackedUp } from '../../cluster/state/tasks.ts'
 import type { ClusterSnapshot, GuestState } from '../../cluster/state/types.ts'
 import type { GuestConfig } from '../../proxmox/guest-decode.ts'
 import { formatCpu } from '../cluster/status.ts'
@@ -125,7 +125,7 @@ const describeBackup = (
       : 'in a backup job'
   if (b.last)
     return `Last backup ${age(b.last.at, now)} ago on ${nameOf(b.last.storage)} (${b.count} kept, ${job})`
-  return !areBackupsListed(snapshot.parts.backups) || b.isIncomplete
-    ? `No backup found, but not all can be seen; ${job}`
-    : `Never backed up; ${job}`
+  return isNeverBackedUp(snapshot.parts.backups, b)
+    ? `Never backed up; ${job}`
+    : `No backup found, but not all can be seen; ${job}`
 }

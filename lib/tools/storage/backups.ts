@@ -2,6 +2,7 @@ import * as z from 'zod'
 import { age, bytes, count } from '../../base/format.ts'
 import { nameOf } from '../../base/sanitize.ts'
 import { paths } from '../../base/urls.ts'
+import { areBackupsListed, isNeverBackedUp } from '../../cluster/state/tasks.ts'
 import type { BackupState } from '../../cluster/state/types.ts'
 import { defineReadOnlyTool } from '../define-tool.ts'
 import { unknownName } from '../find-target.ts'
@@ -40,7 +41,7 @@ export const backupStatus = defineReadOnlyTool({
         'See guest_list.',
       )
     // A backup can be missing from the list only because a storage could not be read.
-    const isComplete = parts.backups.at !== undefined && parts.backups.failure === undefined
+    const isComplete = areBackupsListed(parts.backups) && !found.some((b) => b.isIncomplete)
     const tests = context.clusterJobs?.tests.latest(context.site)
     const sorted = [...found].sort((a, b) => (a.last?.at ?? 0) - (b.last?.at ?? 0))
     const never = found.filter((b) => !b.last).length
@@ -54,7 +55,7 @@ export const backupStatus = defineReadOnlyTool({
         nameOf(b.node, 24),
         b.last
           ? `${age(b.last.at, now)} ago`
-          : isComplete && !b.isIncomplete
+          : isNeverBackedUp(parts.backups, b)
             ? 'never'
             : 'none found',
         nameOf(b.last?.storage) || '–',

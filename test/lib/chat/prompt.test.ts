@@ -110,4 +110,17 @@ prompt('a guest that is gone is a change, and unreadable backups are not "none"'
   assert.match(summaryOf({ ...snapshot, parts, backups: [] }), 'Backups: unknown.')
 })
 
+prompt('a failed listing leaves only the backups of its node unknown', () => {
+  const { snapshot } = household()
+  const failure = { kind: 'failed', message: 'I/O error', since: 0, storages: ['pve/local'] }
+  const parts = { ...snapshot.parts, backups: { ...snapshot.parts.backups, failure } }
+  const backups = snapshot.backups.map((b) =>
+    b.vmid === 300 ? { ...b, last: undefined, isIncomplete: true } : b,
+  )
+  assert.match(
+    summaryOf({ ...snapshot, parts, backups }),
+    /WITHOUT a backup: 100 Ubuntu-Desktop\. Unknown for: 300 /,
+  )
+})
+
 prompt.run()
