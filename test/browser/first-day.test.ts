@@ -2,6 +2,7 @@
 import type { Browser, Page } from 'playwright-core'
 import * as assert from 'uvu/assert'
 import { paths } from '../../lib/base/urls.ts'
+import { updatesPage } from '../../views/updates/updates.ts'
 import { alice, bob } from '../support/cast.ts'
 import { type SteeredJarvis, serveSteeredJarvis } from '../support/served-jarvis.ts'
 import { browserSuite, isLive, NEXT_POLL, openChromium, showsWithin, sitDown } from './browser.ts'
@@ -76,6 +77,24 @@ day('on a phone a sign stays beside its words, and the next step comes first', a
 day('the schedule fits a phone', async ({ page, jarvis }) => {
   await page.goto(`${jarvis.url}/settings/schedule`)
   assert.is(await page.evaluate('document.documentElement.scrollWidth'), 360)
+})
+
+day('a node that needs a reboot fits the page of updates', async ({ page, jarvis }) => {
+  const kernel = { running: '6.17.4-1-pve', next: '6.17.9-1-pve', needsReboot: true }
+  const last = { job: 1, at: 0, text: '', outcome: 'interrupted' }
+  const nodes = [{ name: 'agent1', waiting: 1, security: 0, kernel, last }]
+  const sites = [{ hasSsh: true, guests: [], nodes }]
+  const { body } = updatesPage({ now: 0, mayAct: true, sites })
+  await page.goto(jarvis.url + paths.updates())
+  await page.locator('main').evaluate((main, html) => (main.innerHTML = html), String(body))
+  for (const width of [1280, 800, 360]) {
+    await page.setViewportSize({ width, height: 800 })
+    assert.is(await page.evaluate('document.documentElement.scrollWidth'), width)
+    const name = await boxOf(page, '.updates-nodes tbody th label')
+    assert.ok(name.height < 48, `the name has one line at ${width}`)
+    const state = await boxOf(page, '.updates-nodes td:has-text("Reboot required")')
+    assert.ok(state.width > 200, `the kernel has room at ${width}`)
+  }
 })
 
 day('who may only read is offered no action on the overview', async ({ page, jarvis }) => {

@@ -99,6 +99,8 @@ const kernelText = ({ kernel }: NodeRow): string => {
 const kernelColumn: Column<NodeRow> = {
   key: 'kernel',
   head: 'Kernel',
+  headClass: 'kernel',
+  class: ({ kernel }) => (kernel ? 'kernel' : 'kernel none'),
   text: kernelText,
   html: (row) =>
     row.kernel?.needsReboot ? html`${glyph('attention')} ${kernelText(row)}` : kernelText(row),
@@ -181,17 +183,17 @@ const siteBlocks = (m: UpdatesPage, one: SiteUpdates): Html => {
     running
       ? html`<p role="status">${glyph('working')} <a href="${paths.job(running.id)}">${shown(running.title)}</a> is running. The next can start after it.</p>`
       : ''
-  }<div class="columns aside updates"><div>${form(
+  }<div class="updates">${form(
     'guests',
     html`${tables.guests.html(guests)}${guestNotes(guests)}`,
     html`${checkbox('keepSnapshot', 'yes', 'Keep the snapshot until the next update')}
 <div class="steps">${button({ text: 'Update…', kind: 'primary', name: 'verb', value: 'update', label: 'Update the selected guests' })}${button({ text: 'Rehearse in a copy', name: 'verb', value: 'rehearse' })}</div>`,
-  )}</div><div>${form(
+  )}${form(
     'nodes',
     html`${tables.nodes.html(nodes)}<p class="note">Nothing undoes the update of a node.</p>`,
     html`${checkbox('noReboot', 'yes', 'Do not reboot for a new kernel')}${checkbox('migrate', 'yes', 'Migrate guests before a reboot')}
 <div class="steps">${button({ text: 'Update…', label: 'Update the selected nodes' })}${button({ text: 'Reboot…', name: 'verb', value: 'reboot', label: 'Reboot the selected nodes' })}</div>`,
-  )}</div></div>`
+  )}</div>`
 }
 
 export const updatesPage = (m: UpdatesPage): PageBody => ({
