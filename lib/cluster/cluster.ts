@@ -161,6 +161,7 @@ export const createCluster = (options: ClusterOptions): Cluster => {
         poll,
         online,
         onSilent: (node) => probes.expireOne('thinPools', node),
+        isSilent: (node) => results.node('thinPools', node).failure?.kind === 'unreachable',
         backupChanges: () => backupChanges,
       }),
       ...(options.ssh ? [temperatureProbe({ ...shared, ssh: options.ssh, nodes: reachable })] : []),

@@ -30,6 +30,8 @@ export type SnapshotReadsOptions = {
   onRead(): void
   /** A node that is online has stopped answering. */
   onSilent?(node: string): void
+  /** Whether its API is already known to be down. */
+  isSilent?(node: string): boolean
   /** A number that grows whenever a task or an action may have changed backups. */
   backupChanges(): number
 }
@@ -63,10 +65,12 @@ const retryAfter = ({ readings, clock }: SnapshotReadsOptions): number | undefin
 const LIST_ANYWAY_MS = hours(25)
 
 const createReaders = (options: SnapshotReadsOptions) => {
-  const { source, clock, readings, online, onSilent, backupChanges } = options
+  const { source, clock, readings, online, onSilent, isSilent, backupChanges } = options
   let backupRole: 'operate' | undefined
   /** By storage: when its backups were listed, and the signs of a change at that time. */
   const listed = new Map<string, { at: number; signs: string }>()
+  /** Nodes whose next failure may be a new outage: they have answered, or may have been repaired since. */
+  const watched = new Set<string>()
 
   return {
     async permissions() {
@@ -91,8 +95,10 @@ const createReaders = (options: SnapshotReadsOptions) => {
         online().map(async (node) => {
           try {
             rows.set(node, await source.nodes.storages(node))
+            watched.add(node)
           } catch (error) {
-            if (readings.storage.value?.has(node)) onSilent?.(node)
+            if (watched.delete(node)) onSilent?.(node)
+            if (isSilent?.(node)) watched.add(node)
             failure ??= error
           }
         }),

@@ -307,6 +307,26 @@ poll('lvs, which reads every disk, is repeated only on a node with LVM', async (
   await s.end()
 })
 
+poll('an API that fails again right after its repair is noticed as quickly', async () => {
+  const w = world()
+  const s = await stage(w)
+  const isDown = () => s.cluster.probes.node('thinPools', 'Home').failure !== undefined
+  await s.clock.advance(60_000)
+  w.faults['storages Home'] = appError('unreachable')
+  for (const time of ['first', 'second']) {
+    w.faults['zfsPools Home'] = appError('unreachable')
+    await s.clock.advance(70_000)
+    assert.ok(isDown(), time)
+    w.faults['zfsPools Home'] = undefined
+    while (isDown()) await s.clock.advance(1000)
+  }
+  w.calls.length = 0
+  await s.clock.advance(4 * 60_000)
+  const reads = w.calls.filter((call) => call === 'zfsPools Home').length
+  assert.ok(reads <= 2, `a storage that keeps failing does not repeat the probe: ${reads} reads`)
+  await s.end()
+})
+
 for (const back of [2, 24 * 365])
   poll(
     `after the clock is set back ${back} h everything is read at its interval again`,
