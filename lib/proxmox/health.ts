@@ -111,7 +111,9 @@ const nodeHealth = ({ read, clock }: Options): NodeHealth => {
     async clockAhead(node, o) {
       const askedAt = clock.now()
       const time = needed(number(row(await get(path`/nodes/${node}/time`, o)).time), 'time')
-      return time * 1000 - (askedAt + clock.now()) / 2
+      // The node read its clock at some moment of the call, so only what lies outside is certain.
+      const nearest = Math.min(Math.max(time * 1000, askedAt), clock.now())
+      return time * 1000 - nearest
     },
     thinPools: async (node, o) => thinPools(await get(path`/nodes/${node}/disks/lvmthin`, o)),
     zfsPools: poolsOn,

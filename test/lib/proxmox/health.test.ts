@@ -9,6 +9,7 @@ import {
   backupRuns,
   ceph,
   certificates,
+  createHealth,
   diskHealth,
   failedServices,
   maintenance,
@@ -231,6 +232,20 @@ asking('a clock without a time is unknown, not right', async () => {
       (error) => assert.match(error.message, /no time/),
     )
   })
+})
+
+asking('an answer that waited 26 s does not make a clock wrong', async () => {
+  const aheadWith = (skewMs, waitMs) => {
+    let now = 1_800_000_000_000
+    const read = async () => {
+      now += waitMs
+      return { time: (now + skewMs) / 1000 }
+    }
+    return createHealth({ read, clock: { now: () => now } }).node.clockAhead('pve1')
+  }
+  assert.is(await aheadWith(0, 26_000), 0)
+  assert.is(await aheadWith(60_000, 26_000), 60_000)
+  assert.is(await aheadWith(-60_000, 0), -60_000)
 })
 
 asking.run()
