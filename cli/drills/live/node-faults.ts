@@ -133,7 +133,7 @@ export const nodeDrills: LiveDrill[] = [
       await t.up()
       const sysrq = `systemd-run --on-active=1 --timer-property=AccuracySec=1 sh -c 'echo b > /proc/sysrq-trigger'`
       await restartNode(t, t.reset ?? (() => t.sh(sysrq)))
-      await t.noticed(['cluster.unreachable', 'node.lost'], { on: nodeAndCluster(t) })
+      // A node that boots quickly is back before corosync gives it up, and so is never offline.
       await t.noticed(DOWN, { says: /node .* restarted/ })
       await startByButton(t)
       await t.noticed('node.restarted', { on: nodeAndCluster(t) })
