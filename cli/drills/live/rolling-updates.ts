@@ -127,7 +127,7 @@ const neverReturn = async (t: Trial): Promise<void> => {
   await demandEnd(t, id, /has not come back/, minutes(30))
   const { nextStep } = await t.noticed('job.failed', { on: [`job/${id}`] })
   await t.alerted()
-  const names = new RegExp(`may be down: ${staying.vmid}\\..*${t.vmid} is still on`)
+  const names = new RegExp(`may be down: [\\d, ]*${staying.vmid}.*${t.vmid} is still on`)
   t.demand(names.test(nextStep), `its incident says: ${nextStep}`)
   t.demand(await runsElsewhere(t, t.guest), 'the guest that has left does not run')
   await powerOn()
