@@ -104,7 +104,7 @@ const rollingReboot: Repair = {
   tools: ['node_rolling_reboot'],
   steps: (problem) => [{ tool: 'node_rolling_reboot', args: { nodes: [nodeOf(problem)] } }],
   needsClick: true,
-  onRealNode: 'no',
+  onRealNode: 'in part: its tool, on a node that did not come back',
 }
 
 const rebootByHand: ManualFor = () => ({
