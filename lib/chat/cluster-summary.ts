@@ -2,9 +2,9 @@
 
 import { isFresh } from '../base/clock.ts'
 import { age, bytes, percent } from '../base/format.ts'
+import { areBackupsListed, isNeverBackedUp } from '../base/missing-backups.ts'
 import { harmless, nameOf } from '../base/sanitize.ts'
 import { DEFAULT_SITE, refIn } from '../base/sites.ts'
-import { areBackupsListed, isNeverBackedUp } from '../cluster/state/tasks.ts'
 import type {
   BackupState,
   ClusterSnapshot,

@@ -1,8 +1,8 @@
 /** The backups of guests, and the tasks that made them. */
 import { age, bytes } from '../../base/format.ts'
+import { isNeverBackedUp } from '../../base/missing-backups.ts'
 import { guestRef } from '../../base/sites.ts'
 import { paths } from '../../base/urls.ts'
-import { isNeverBackedUp } from '../../cluster/state/tasks.ts'
 import type { BackupState, GuestState } from '../../cluster/state/types.ts'
 import { isIn } from '../intents/spans.ts'
 import { guestLabel } from './guests.ts'

@@ -4,7 +4,7 @@ import { isSavedState, isUsableBackup } from '../../proxmox/storage.ts'
 import type { StorageContent, TaskRow, Vmid } from '../../proxmox/types.ts'
 import type { Readings } from '../poll/readings.ts'
 import { storageId } from './storages.ts'
-import type { BackupState, ClusterSnapshot, GuestState, Part, TaskState } from './types.ts'
+import type { BackupState, ClusterSnapshot, GuestState, TaskState } from './types.ts'
 
 /** Running tasks first, then the newest. Returns the same array if nothing was read since. */
 export const taskStates = (previous: ClusterSnapshot, { tasks, clocks }: Readings): TaskState[] => {
@@ -50,14 +50,6 @@ const byUrgency = (a: TaskState, b: TaskState) =>
   Number(b.outcome === 'running') - Number(a.outcome === 'running') ||
   b.start - a.start ||
   (a.upid < b.upid ? -1 : 1)
-
-/** Whether a missing backup is certain for each guest that is not `isIncomplete`. */
-export const areBackupsListed = ({ at, failure }: Part): boolean =>
-  at !== undefined && (!failure || failure.storages !== undefined)
-
-/** False also where a storage that may hold one could not be listed. */
-export const isNeverBackedUp = (part: Part, { last, isIncomplete }: BackupState): boolean =>
-  !last && !isIncomplete && areBackupsListed(part)
 
 type GuestBackups = { last?: BackupState['last']; count: number; corruptAt: number }
 
