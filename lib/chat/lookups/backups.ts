@@ -45,7 +45,9 @@ const ofAll = (asked: Asked): string => {
   if (asked.has('not') && !asked.span && !asked.says('recent old current')) {
     const none = backups.filter(({ last }) => !last)
     const every = { qemu: 'VM', lxc: 'container', any: 'guest' }[asked.kind ?? 'any']
-    if (none.length === 0) return `Every ${every} has a backup.${jobs}`
+    // After a failed listing, the known backups may be gone.
+    const has = asked.snapshot.parts.backups.failure ? 'that I could check has' : 'has'
+    if (none.length === 0) return `Every ${every} ${has} a backup.${jobs}`
     const which = none.every((b) => isNever(asked, b)) ? 'any backup' : 'a backup that I can find'
     return `Without ${which}: ${joinNames(none.map(labelOf))}.${jobs}`
   }
