@@ -12,7 +12,7 @@ import type { ClusterStatus } from '../types.ts'
 
 /** While all nodes are online and both answers agree. */
 const CONFIRM_EVERY_MS = minutes(1)
-/** So long a denial by HA stands while its status cannot be read. */
+/** How long a quorum that HA has reported as lost stays lost while its status cannot be read. */
 const DENIAL_MS = minutes(10)
 const SEARCH_EVERY_MS = seconds(30)
 /** The poll waits for the search, and the other nodes may be dead. */
