@@ -160,9 +160,11 @@ export const createIncidents = (options: IncidentsOptions): Incidents => {
     isWorkedOn: watch.isWorkedOn,
     isCopy: watch.isCopy,
     sinceOf(id) {
-      const entry = watch.tracked.get(id.replace(/ (\S+)/, (_, key) => ` ${keyIn(watch.id, key)}`))
-      return entry && entry.phase !== 'pending' ? (entry.problem.since ?? entry.since) : undefined
+      const entry = openIn(watch, id)
+      return entry?.problem.since ?? entry?.since
     },
+    severityOf: (id) => openIn(watch, id)?.problem.severity,
+    isMuted: ({ kind, object }: Problem) => isOnHold({ kind, object: keyIn(watch.id, object) }),
     timeZone: options.timeZone,
     own: watch === watches[0] ? ownFailures() : [],
   })
@@ -326,6 +328,12 @@ type Watch = WatchedSite & {
   rechecked: Set<string>
 }
 type Index = ReturnType<typeof indexOf>
+
+/** `id`: as the site itself names the problem. */
+const openIn = (watch: Watch, id: string): Tracked | undefined => {
+  const entry = watch.tracked.get(id.replace(/ (\S+)/, (_, key) => ` ${keyIn(watch.id, key)}`))
+  return entry?.phase === 'pending' ? undefined : entry
+}
 
 const indexOf = (tracked: ReadonlyMap<string, Tracked>) => {
   const all = presentProblems(tracked)

@@ -7,6 +7,7 @@ import { messageOf } from '../base/errors.ts'
 import { withoutHarmfulAdvice } from './backup-advice.ts'
 import { withOneCause } from './causes.ts'
 import { type ProblemKind, rules } from './registry.ts'
+import { withSharedCauses } from './shared-causes.ts'
 import type { Finding, ProblemSeverity, Rule, Scene } from './types.ts'
 
 export type Problem = Finding & {
@@ -40,7 +41,7 @@ export const lookForProblems = (scene: Scene, all = rules): Look => {
     }
   }
   return {
-    problems: withOneCause(problems, scene)
+    problems: withSharedCauses(withOneCause(problems, scene), scene)
       .map((problem) => withoutHarmfulAdvice(problem, scene))
       .sort(byUrgency),
     // Without the list of nodes, most rules find nothing.

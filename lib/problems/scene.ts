@@ -1,10 +1,13 @@
 /** What rules share: which objects can be judged now, and how they are called. */
+import { hostOf } from '../base/address.ts'
 import { isFresh } from '../base/clock.ts'
 import { bytes } from '../base/format.ts'
 import { keyOf, parseKey } from '../base/keys.ts'
 import { nameOf } from '../base/sanitize.ts'
 import { findGuest } from '../cluster/state/find-guest.ts'
 import type { GuestState, NodeState, StorageState, Use } from '../cluster/state/types.ts'
+import type { Datastore } from '../pbs/types.ts'
+import type { StorageConfig } from '../proxmox/storage.ts'
 import type { Upid } from '../proxmox/types.ts'
 import { reportOf, type TaskReport } from './history.ts'
 import type { Assessment, Finding, Rule, Scene } from './types.ts'
@@ -76,6 +79,37 @@ export const seesStorage = (scene: Scene, object: string): boolean => {
   if (!hasLists(scene)) return false
   const storage = scene.snapshot.storages.find((s) => s.id === parseKey(object).ref)
   return storage ? storage.condition !== 'unknown' : !scene.snapshot.parts.storages.failure
+}
+
+export const storageConfigOf = (
+  { storage }: StorageState,
+  { probes }: Pick<Scene, 'probes'>,
+): StorageConfig | undefined => {
+  const configs = probes.cluster('storageConfigs')
+  return configs.isKnown ? configs.value.find((config) => config.storage === storage) : undefined
+}
+
+/**
+ * The datastore below a storage, if Jarvis reads its backup server. Proxmox may know the server under
+ * another name or address; then the name and the size of the datastore must match.
+ */
+export const datastoreOf = (
+  storage: StorageState,
+  scene: Pick<Scene, 'probes' | 'backupServers'>,
+): { server: string; key: string } | undefined => {
+  const config = storage.plugin === 'pbs' ? storageConfigOf(storage, scene) : undefined
+  if (!config?.datastore) return undefined
+  const { backupServers = [] } = scene
+  const host = hostOf(config.server ?? '').toLowerCase()
+  const isSame = ({ name, use }: Datastore): boolean =>
+    name === config.datastore && use !== undefined && use.total === storage.use?.total
+  const alike = backupServers.filter(({ reading }) => reading?.datastores.some(isSame))
+  const server =
+    backupServers.find(({ address }) => hostOf(address).toLowerCase() === host) ??
+    (alike.length === 1 ? alike[0] : undefined)
+  return (
+    server && { server: server.name, key: keyOf('backup-server', server.name, config.datastore) }
+  )
 }
 
 export const onlineNodes = ({ snapshot }: Scene) =>

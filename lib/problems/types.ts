@@ -89,6 +89,10 @@ export type Scene<Own extends string = never> = {
   reportOf?: ((upid: Upid, status?: string) => TaskReport | undefined) | undefined
   /** When the problem with this id began (ms); undefined unless it has an open incident. */
   sinceOf?: ((problem: string) => number | undefined) | undefined
+  /** Of the open incident of the problem with this id. */
+  severityOf?: ((problem: string) => ProblemSeverity | undefined) | undefined
+  /** Whether a hold covers the problem. */
+  isMuted?(problem: { kind: string; object: string }): boolean
   /** The last look into a guest. */
   inside?: Insides['of'] | undefined
   /** The checks of this site; their `guest` is a bare VMID. */

@@ -40,6 +40,8 @@ export type StorageConfig = {
   thinPool?: string | undefined
   /** Address or name of the server of a network storage. */
   server?: string | undefined
+  /** Of a storage on a backup server. */
+  datastore?: string | undefined
   /** ZFS reserves no room for the disks of a VM. */
   isSparse?: boolean | undefined
   retention?: Retention | undefined
@@ -222,6 +224,7 @@ export const storageConfigs = (data: unknown): StorageConfig[] =>
       nodes: commas(r.nodes),
       thinPool: r.type === 'lvmthin' ? `${text(r.vgname)}/${text(r.thinpool)}` : undefined,
       server: filled(r.server),
+      datastore: filled(r.datastore),
       isSparse: flag(r.sparse),
       retention: retentionIn(r['prune-backups']),
       mostProtected: number(r['max-protected-backups']),

@@ -14,7 +14,7 @@ import type { ClusterSnapshot, GuestState } from '../state/types.ts'
 import { parseLook } from './parse.ts'
 import { runInside } from './run.ts'
 import { LOOK } from './script.ts'
-import type { Inside, Insides } from './types.ts'
+import { FULL, type Inside, type Insides } from './types.ts'
 
 export type InsidesOptions = {
   clock: Pick<Clock, 'now'>
@@ -68,6 +68,12 @@ const failuresIn = (inside: Inside | undefined): string =>
 const mayHaveRecovered = ({ containers = [] }: Inside): boolean =>
   containers.some(({ isLooping, state }) => isLooping && state === 'running')
 
+/** That is critical, so somebody is about to make room and waits for the incident to end. */
+const hasFullFileSystem = ({ fileSystems = [] }: Inside): boolean =>
+  fileSystems.some(({ bytes, inodes }) =>
+    [bytes, inodes].some((use) => use && use.total > 0 && use.used >= use.total * FULL),
+  )
+
 export const createInsides = (options: InsidesOptions): Insides & { close(): void } => {
   const { clock, log, ssh, source, snapshot, everyMs } = options
   const entries = new Map<Vmid, Entry>()
@@ -92,7 +98,7 @@ export const createInsides = (options: InsidesOptions): Insides & { close(): voi
       const inside = await read(guest, at)
       // A second look confirms what is new before it counts as a problem.
       isSoon ||= failuresIn(inside) !== failuresIn(entry.last)
-      isSoon ||= mayHaveRecovered(inside)
+      isSoon ||= mayHaveRecovered(inside) || hasFullFileSystem(inside)
       Object.assign(entry, { last: inside, failures: 0 })
     } catch (error) {
       if (!isSoon) entry.failures += 1

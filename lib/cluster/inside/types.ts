@@ -36,6 +36,9 @@ export type GuestContainer = {
 /** `inodes` is undefined where their number has no limit, as on btrfs. */
 export type FileSystem = { mount: string; bytes: Use; inodes?: Use | undefined }
 
+/** The figures leave out the reserve of root, so a full disk is above 99 %. */
+export const FULL = 0.98
+
 export type InsidePart = 'units' | 'containers' | 'fileSystems'
 
 export type Inside = {

@@ -38,7 +38,8 @@ export type SnapshotReadsOptions = {
 
 export const snapshotReads = (options: SnapshotReadsOptions): Probe[] => {
   const { poll, onRead } = options
-  const { permissions, storage, backups, rates, votes } = createReaders(options)
+  const { permissions, storage, backups, rates, votes, haveStoragesChanged } =
+    createReaders(options)
   const shared = { needsApi: true, onRead }
   return [
     { name: 'permissions', every: minutes(10), read: permissions, ...shared },
@@ -47,7 +48,7 @@ export const snapshotReads = (options: SnapshotReadsOptions): Probe[] => {
       name: 'backups',
       every: minutes(poll.backupMinutes),
       read: backups,
-      sooner: () => retryAfter(options),
+      sooner: () => retryAfter(options, haveStoragesChanged),
       ...shared,
     },
     { name: 'rates', every: minutes(1), read: rates, ...shared },
@@ -56,10 +57,25 @@ export const snapshotReads = (options: SnapshotReadsOptions): Probe[] => {
 }
 
 /** The wait grows with the age of the failure, because a listing wakes disks. */
-const retryAfter = ({ readings, clock }: SnapshotReadsOptions): number | undefined => {
+const retryAfter = (
+  { readings, clock }: SnapshotReadsOptions,
+  haveStoragesChanged: () => boolean,
+): number | undefined => {
   const { failure } = readings.backups
-  return failure && Math.max(seconds(30), (clock.now() - failure.since) / 2)
+  if (!failure) return undefined
+  return haveStoragesChanged() ? 0 : Math.max(seconds(30), (clock.now() - failure.since) / 2)
 }
+
+/** The backup storages that their nodes cannot use, as a text to compare. */
+const inactiveStorages = ({ storage }: Readings): string =>
+  [...(storage.value ?? [])]
+    .flatMap(([node, rows]) =>
+      rows
+        .filter(({ active, content }) => !active && content.includes('backup'))
+        .map((row) => `${node}/${row.storage}`),
+    )
+    .sort()
+    .join()
 
 /** Longer than a day, so that the listing after a nightly backup is the only one. */
 const LIST_ANYWAY_MS = hours(25)
@@ -71,8 +87,12 @@ const createReaders = (options: SnapshotReadsOptions) => {
   const listed = new Map<string, { at: number; signs: string }>()
   /** Nodes whose next failure may be a new outage: they have answered, or may have been repaired since. */
   const watched = new Set<string>()
+  let inactiveAtListing = ''
 
   return {
+    /** Since the last listing of backups began. */
+    haveStoragesChanged: (): boolean => inactiveStorages(readings) !== inactiveAtListing,
+
     async permissions() {
       const own = await source.permissions()
       const differs = JSON.stringify(own) !== JSON.stringify(readings.permissions)
@@ -110,6 +130,7 @@ const createReaders = (options: SnapshotReadsOptions) => {
     },
 
     async backups() {
+      inactiveAtListing = inactiveStorages(readings)
       const files = new Map(readings.backups.value?.files)
       let failure: unknown
       let read = 0

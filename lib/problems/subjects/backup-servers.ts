@@ -10,7 +10,7 @@ import { advice, FACT, failure, lasting, STATE, subject } from '../define.ts'
 import { list } from '../fact-rules.ts'
 import { type Manual, type Reasoned, sh } from '../manual.ts'
 import type { Repair } from '../repair.ts'
-import { shareOf } from '../scene.ts'
+import { datastoreOf, shareOf } from '../scene.ts'
 import type { Assessment, Finding, Rule, Scene } from '../types.ts'
 
 const OVERDUE_MS = hours(1)
@@ -135,10 +135,22 @@ const unreadable = storeRule(
   ({ condition }) => condition !== 'no-rights',
 )
 
-const full = storeRule(({ use, isCache }, { scene, object }) => {
+/** Proxmox reports the use of a storage more often than the backup server is polled. */
+const fullestUse = ({ use }: Datastore, { scene, object }: Around): Datastore['use'] => {
+  let fullest = use
+  for (const storage of scene.snapshot.storages) {
+    const isOnIt = storage.condition === 'available' && datastoreOf(storage, scene)?.key === object
+    if (isOnIt && (shareOf(storage.use) ?? 0) > (shareOf(fullest) ?? 1)) fullest = storage.use
+  }
+  return fullest
+}
+
+const full = storeRule((store, around) => {
+  const { scene, object } = around
+  const use = fullestUse(store, around)
   const { storageWarn, storageCrit } = scene.thresholds(object)
   const share = shareOf(use) ?? 0
-  if (!use || isCache || share < storageWarn) return []
+  if (!use || store.isCache || share < storageWarn) return []
   return [
     {
       says: `is ${percent(share)} full`,

@@ -148,7 +148,7 @@ const raid = nodeFactRule(degradedArrays, (arrays) =>
 const thinPoolFull = nodeFactRule('thinPools', (pools, node, scene) =>
   pools.flatMap(({ name, data, metadata }) => {
     const { storageWarn, storageCrit } = scene.thresholds(nodeKey(node))
-    const share = Math.max(metadata, isStorage(scene, name) ? 0 : data)
+    const share = Math.max(metadata, isStorage(scene, name, nodeKey(node)) ? 0 : data)
     if (share < storageWarn) return []
     return {
       says: `has a thin pool that is ${percent(share)} full (${nameOf(name)})`,
@@ -166,9 +166,11 @@ const thinPoolFull = nodeFactRule('thinPools', (pools, node, scene) =>
   }),
 )
 
-const isStorage = ({ probes }: Scene, pool: string): boolean => {
+const isStorage = ({ probes, sinceOf }: Scene, pool: string, node: string): boolean => {
   const configs = probes.cluster('storageConfigs')
-  return configs.isKnown && configs.value.some((s) => s.thinPool === pool && !s.disabled)
+  if (configs.isKnown) return configs.value.some((s) => s.thinPool === pool && !s.disabled)
+  // After a start of Jarvis, the pools may be read before the storages.
+  return !configs.failure && sinceOf?.(`pool.full ${node} ${nameOf(pool)}`) === undefined
 }
 
 export const trimPools: Repair = {

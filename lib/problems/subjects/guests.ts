@@ -293,7 +293,7 @@ export const guestProblems = subject({
   'guest.disk': advice(
     'Guest disk full',
     whileMeasured(disk, (guest) => guest.condition === 'running' && guest.disk !== undefined),
-    lasting(minutes(2), minutes(5)),
+    lasting(minutes(2), minutes(1)),
     { repair: growDisk, manual: resize },
   ),
   'guest.locked': failure('Guest locked', locked, lasting(seconds(30)), {

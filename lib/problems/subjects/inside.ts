@@ -3,12 +3,13 @@ import { minutes, seconds } from '../../base/clock.ts'
 import { percent } from '../../base/format.ts'
 import { keyOf, parseKey } from '../../base/keys.ts'
 import { nameOf } from '../../base/sanitize.ts'
-import type {
-  FileSystem,
-  GuestContainer,
-  GuestUnit,
-  Inside,
-  InsidePart,
+import {
+  type FileSystem,
+  FULL,
+  type GuestContainer,
+  type GuestUnit,
+  type Inside,
+  type InsidePart,
 } from '../../cluster/inside/types.ts'
 import { findGuest } from '../../cluster/state/find-guest.ts'
 import type { GuestState } from '../../cluster/state/types.ts'
@@ -144,9 +145,6 @@ const hostLoop: Rule = {
     ),
 }
 
-/** The figures leave out the reserve of root, so a full disk is above 99 %. */
-const FULL = 0.98
-
 const judgeFileSystem = (
   { mount, bytes, inodes }: FileSystem,
   guest: GuestState,
@@ -267,7 +265,7 @@ export const insideProblems = subject({
   'guest.filesystem': advice(
     'File system in a guest full',
     fileSystemFull,
-    lasting(0, minutes(5)),
+    lasting(0, minutes(1)),
     {
       manual: makeRoom,
     },

@@ -10,7 +10,7 @@ import { advice, FACT, failure, lasting, subject } from '../define.ts'
 import { clusterFactRule, list } from '../fact-rules.ts'
 import { type ManualFor, type Reasoned, sh } from '../manual.ts'
 import type { Repair } from '../repair.ts'
-import { onlineNodes, seesStorage, shareOf, storageKey } from '../scene.ts'
+import { onlineNodes, seesStorage, shareOf, storageConfigOf, storageKey } from '../scene.ts'
 import type { Rule, Scene } from '../types.ts'
 import { trimPools } from './disks.ts'
 
@@ -97,10 +97,9 @@ const withoutPool = (
     return pools.isKnown && !pools.value.some((pool) => pool.name === thinPool) ? [name] : []
   })
 
-const lacksPool = (scene: Scene, { storage, nodes }: StorageState): boolean => {
-  const configs = scene.probes.cluster('storageConfigs')
-  const config = configs.isKnown && configs.value.find((c) => c.storage === storage)
-  return Boolean(config) && withoutPool(scene, config as StorageConfig).includes(nodes[0] ?? '')
+const lacksPool = (scene: Scene, storage: StorageState): boolean => {
+  const config = storageConfigOf(storage, scene)
+  return config !== undefined && withoutPool(scene, config).includes(storage.nodes[0] ?? '')
 }
 
 /** A storage of the whole cluster, whose pool was made on some nodes only. */
