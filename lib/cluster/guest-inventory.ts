@@ -27,6 +27,8 @@ export type Hardware = {
   leftOut?: string[]
   /** Proxmox starts it when its node boots. */
   startsAtBoot: boolean
+  /** The feature of a container. */
+  hasNesting?: boolean
 }
 
 /** `askedAt`: when the request was sent (ms). */
@@ -187,6 +189,7 @@ export const hardwareOf = (kind: GuestKind, all: Record<string, string>): Hardwa
       .filter(({ isCdrom, isBackedUp }) => !isCdrom && !isBackedUp)
       .map(({ key }) => key),
     startsAtBoot: all.onboot === '1',
+    hasNesting: /(?:^|,)nesting=1(?:,|$)/.test(all.features ?? ''),
   }
 }
 

@@ -87,6 +87,7 @@ export type WatchedSite = {
   reportOf?: Scene['reportOf']
   inside?: Scene['inside']
   storagesOf?: Scene['storagesOf']
+  hasNesting?: Scene['hasNesting']
   checks?(): Scene['checks']
   restoreTests?(): Scene['restoreTests']
   isWorkedOn?: Scene['isWorkedOn']
@@ -153,6 +154,7 @@ export const createIncidents = (options: IncidentsOptions): Incidents => {
     reportOf: watch.reportOf,
     inside: watch.inside,
     storagesOf: watch.storagesOf,
+    hasNesting: watch.hasNesting,
     checks: watch.checks?.(),
     backupServers: watch === watches[0] ? options.backupServers?.() : undefined,
     failedJobs: watch === watches[0] ? failedJobs() : undefined,

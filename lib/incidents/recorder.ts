@@ -11,7 +11,6 @@ import type { Log } from '../base/log.ts'
 import type { Db } from '../db/db.ts'
 import type { Events } from '../events/types.ts'
 import { byUrgency, sentenceOf } from '../problems/problems.ts'
-import { RELATED } from '../problems/shared-causes.ts'
 import type { Incident, IncidentStore } from './store.ts'
 import type { Tracked } from './track.ts'
 
@@ -82,13 +81,8 @@ export const createRecorder = ({ db, clock, log, bus, store }: Options): Recorde
       // A person has accepted the problem as it was.
       const isOpenAgain =
         incident.state === 'dismissed' ? isWorse : hasOutlastedAction(incident, entry)
-      const isNews = isOpenAgain || hasChanged(incident, entry) || hasOtherAdvice(incident, entry)
-      if (!isNews && countRelated(incident) === countRelated(entry.problem)) continue
+      if (!isOpenAgain && !hasChanged(incident, entry) && !hasOtherAdvice(incident, entry)) continue
       store.update(incident.id, entry.problem, entry.phase)
-      if (!isNews) {
-        reload(incident.id)
-        continue
-      }
       if (isOpenAgain) store.setState(incident.id, 'open')
       if (isOpenAgain && isWorse)
         store.log(incident.id, { at: now, what: 'worse', text: entry.problem.says })
@@ -164,9 +158,6 @@ const hasChanged = (
 /** Figures in a next step may change with each poll, and are not worth a write. */
 const hasOtherAdvice = ({ nextStep = '' }: Incident, { problem }: Tracked): boolean =>
   nextStep.replace(/[\d.]/g, '') !== (problem.nextStep ?? '').replace(/[\d.]/g, '')
-
-const countRelated = ({ evidence }: Pick<Incident, 'evidence'>): number =>
-  evidence.filter(({ label }) => label === RELATED).length
 
 const about = ({ id, object, name, says }: Incident) => ({
   incident: id,

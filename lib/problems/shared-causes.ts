@@ -10,8 +10,6 @@ import { kindInfo, type ProblemKind } from './registry.ts'
 import { datastoreOf, storageConfigOf, storageKey } from './scene.ts'
 import type { Evidence, ProblemSeverity, Scene } from './types.ts'
 
-export const RELATED = 'Same cause'
-
 type Member = { id: string; kind: ProblemKind }
 type Leader = Member & Pick<Problem, 'severity'>
 
@@ -104,7 +102,7 @@ export const withSharedCauses = (problems: Problem[], scene: Scene): Problem[] =
   const listed = new Map<string, Evidence[]>()
   const list = (problem: Problem, leader: Leader, isCause: boolean): void => {
     const advice = isCause && problem.nextStep ? ` ${problem.nextStep}` : ''
-    const line = { label: RELATED, value: `${problem.name} ${problem.says}.${advice}` }
+    const line = { label: 'Same cause', value: `${problem.name} ${problem.says}.${advice}` }
     listed.set(leader.id, [...(listed.get(leader.id) ?? []), line])
     found.delete(problem.id)
   }
@@ -128,8 +126,10 @@ export const withSharedCauses = (problems: Problem[], scene: Scene): Problem[] =
   const causes = unlistedStorages(scene).map((s) => leadersOf(whenAway(s, scene), found, scene)[0])
   if (unread && causes[0] && causes.every(Boolean)) list(unread, causes[0], false)
 
-  return [...found.values()].map((problem) => {
-    const lines = listed.get(problem.id)
-    return lines ? { ...problem, evidence: [...problem.evidence, ...lines] } : problem
-  })
+  return problems
+    .filter(({ id }) => found.has(id))
+    .map((problem) => {
+      const lines = listed.get(problem.id)
+      return lines ? { ...problem, evidence: [...problem.evidence, ...lines] } : problem
+    })
 }

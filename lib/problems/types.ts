@@ -103,6 +103,8 @@ export type Scene<Own extends string = never> = {
   failedJobs?: readonly FailedJob[] | undefined
   /** The storages that hold the disks of a guest. */
   storagesOf?: ((vmid: Vmid) => readonly string[] | undefined) | undefined
+  /** Whether a container has the feature `nesting`. */
+  hasNesting?: ((vmid: Vmid) => boolean) | undefined
   /** The result that counts for each guest. */
   restoreTests?: ReadonlyMap<Vmid, RestoreTest> | undefined
   /** A copy that a job tries is expected to fail. */

@@ -1,8 +1,8 @@
 /** What a look inside guests finds: failed units, Docker restart loops, full file systems. */
 import { minutes, seconds } from '../../base/clock.ts'
-import { percent } from '../../base/format.ts'
+import { count, percent } from '../../base/format.ts'
 import { keyOf, parseKey } from '../../base/keys.ts'
-import { nameOf } from '../../base/sanitize.ts'
+import { harmless, nameOf } from '../../base/sanitize.ts'
 import {
   type FileSystem,
   FULL,
@@ -19,19 +19,18 @@ import { type Repair, vmidOf } from '../repair.ts'
 import { guestKey, guestName, seesGuest, shareOf, usage } from '../scene.ts'
 import type { Assessment, Finding, Rule, Scene } from '../types.ts'
 
-/** Per kind, so that one guest cannot flood the incidents. */
+/** Per kind, so that one guest cannot flood the incidents. `guest.many-problems` names the rest. */
 const MAX_PER_GUEST = 5
+const MOST_NAMED = 20
 
-const insideRule = (
-  part: InsidePart,
-  judge: (inside: Inside, guest: GuestState, scene: Scene) => Assessment[],
-): Rule => ({
+type Judge = (inside: Inside, guest: GuestState, scene: Scene) => Assessment[]
+
+const insideRule = (parts: readonly InsidePart[], judge: Judge): Rule => ({
   reads: 'inside',
   find: (scene) =>
     scene.snapshot.guests.flatMap((guest) => {
       const inside = scene.inside?.(guest.vmid)
-      const found = inside ? judge(inside, guest, scene).slice(0, MAX_PER_GUEST) : []
-      return found.map(
+      return (inside ? judge(inside, guest, scene) : []).map(
         (one): Finding => ({
           object: guestKey(guest),
           name: guestName(guest),
@@ -45,11 +44,39 @@ const insideRule = (
     const guest = findGuest(scene.snapshot, Number(parseKey(object).ref))
     if (!guest || !scene.inside) return true
     // Services end with their guest, while a disk stays full.
-    if (guest.condition === 'stopped') return part !== 'fileSystems'
+    if (guest.condition === 'stopped') return !parts.includes('fileSystems')
     const inside = scene.inside(guest.vmid)
-    return inside !== undefined && !inside.incomplete?.includes(part)
+    return inside !== undefined && !parts.some((part) => inside.incomplete?.includes(part))
   },
 })
+
+/** A kind of problem that a guest can have many times. `plural` names its findings. */
+type Repeated = { kind: string; part: InsidePart; plural: string; judge: Judge }
+
+const isOpen = (scene: Scene, ...id: string[]): boolean =>
+  scene.sinceOf?.(id.join(' ')) !== undefined
+
+/** An open incident keeps its place, or it would be reported as resolved. Then the worst come first. */
+const inOrder =
+  ({ kind, judge }: Repeated): Judge =>
+  (inside, guest, scene) => {
+    const rankOf = ({ detail = '', severity, mayRepair }: Assessment): number => {
+      if (isOpen(scene, kind, guestKey(guest), detail)) return 0
+      if (severity === 'crit') return 1
+      return mayRepair === false ? 3 : 2
+    }
+    return judge(inside, guest, scene).sort((a, b) => rankOf(a) - rankOf(b))
+  }
+
+const limitedRule = (repeated: Repeated): Rule =>
+  insideRule([repeated.part], (...look) => inOrder(repeated)(...look).slice(0, MAX_PER_GUEST))
+
+const namesOf = (names: readonly string[]): string => {
+  const shown = names.slice(0, MOST_NAMED).map((name) => harmless(name))
+  return (
+    shown.join(', ') + (names.length > MOST_NAMED ? ` and ${names.length - MOST_NAMED} more` : '')
+  )
+}
 
 /** Waits for a network, consoles, sessions, one-off commands, news, and drivers of absent hardware. */
 const HARMLESS =
@@ -59,16 +86,46 @@ const HARMLESS =
 const NOT_IN_CONTAINERS =
   /^(?:systemd-(?:modules-load|sysctl|remount-fs|binfmt|timesyncd|oomd|pstore|udev[\w-]*)|kmod[\w-]*|(?:snapd\.)?apparmor|auditd|audit-rules|chronyd?|ntpd?|ntpsec|e2scrub\w*|fstrim|(?:console|keyboard)-setup|setvtrgb|multipathd|irqbalance|lm-sensors|rpc-gssd|auth-rpcgss-module)\.service$/
 
-/** Without the feature `nesting`, these cannot set up their sandbox. Others that cannot are missed. */
+/** Without the feature `nesting`, these cannot set up their sandbox, and nobody misses them. */
 const SANDBOXED = /^(?:systemd-(?:logind|hostnamed|timedated|localed)|man-db)\.service$/
 /** man systemd.exec: EXIT_NAMESPACE, EXIT_CREDENTIALS. */
 const NO_SANDBOX = [226, 243]
 
-const isByDesign = ({ name, end }: GuestUnit, { kind }: GuestState): boolean =>
-  HARMLESS.test(name) ||
+const hasNoSandbox = ({ end }: GuestUnit): boolean => NO_SANDBOX.includes(end?.status ?? 0)
+
+const isByDesign = (unit: GuestUnit, { kind }: GuestState): boolean =>
+  HARMLESS.test(unit.name) ||
   (kind === 'lxc' &&
-    (NOT_IN_CONTAINERS.test(name) ||
-      (SANDBOXED.test(name) && NO_SANDBOX.includes(end?.status ?? 0))))
+    (NOT_IN_CONTAINERS.test(unit.name) || (SANDBOXED.test(unit.name) && hasNoSandbox(unit))))
+
+const failedUnits = ({ units = [] }: Inside, guest: GuestState): GuestUnit[] =>
+  units.filter((unit) => unit.state === 'failed' && !isByDesign(unit, guest))
+
+/** The configuration shows the feature at once, but it only works after a reboot. */
+const lacksNesting = (guest: GuestState, scene: Scene): boolean =>
+  guest.kind === 'lxc' &&
+  (!scene.hasNesting?.(guest.vmid) || isOpen(scene, 'guest.no-nesting', guestKey(guest)))
+
+const isOfSystemd = ({ name }: GuestUnit): boolean => name.startsWith('systemd-')
+
+const ENABLE_NESTING =
+  'Enable nesting under Options, Features in Proxmox, then reboot the container.'
+
+const noNesting = insideRule(['units'], (inside, guest, scene) => {
+  const units = failedUnits(inside, guest).filter((unit) => isOfSystemd(unit) && hasNoSandbox(unit))
+  if (units.length === 0 || !lacksNesting(guest, scene)) return []
+  const codes = new Set(units.map(({ end }) => end?.status))
+  return [
+    {
+      says: `needs the feature "nesting": ${count(units.length, 'service')} of systemd cannot start without it`,
+      evidence: [
+        { label: 'Services', value: namesOf(units.map(({ name }) => name)) },
+        { label: 'Exit code', value: [...codes].join(', ') },
+      ],
+      nextStep: ENABLE_NESTING,
+    },
+  ]
+})
 
 /** `systemctl stop` leaves a unit failed if it is too slow, or exits with 128 + SIGINT or SIGTERM. */
 const mayBeStopped = ({ result, status }: NonNullable<GuestUnit['end']>): boolean =>
@@ -80,21 +137,23 @@ const endEvidence = ({ end }: GuestUnit) => {
   return [{ label: label ?? 'Result', value: label ? String(end.status) : end.result }]
 }
 
-const unitFailed = insideRule('units', ({ units = [] }, guest) =>
-  units
-    .filter((unit) => unit.state === 'failed' && !isByDesign(unit, guest))
-    .map((unit) => {
-      const { name, end } = unit
-      const shouldRun = end?.isEnabled && !end.isOneShot && !mayBeStopped(end)
-      return {
-        says: `has a failed service (${nameOf(name)})`,
-        evidence: [{ label: 'Service', value: nameOf(name) }, ...endEvidence(unit)],
-        nextStep: 'Read its log in the guest, then restart it.',
-        detail: name,
-        ...(!shouldRun && { mayRepair: false }),
-      }
-    }),
-)
+const judgeUnits: Judge = (inside, guest, scene) =>
+  failedUnits(inside, guest).flatMap((unit): Assessment | [] => {
+    const { name, end } = unit
+    const needsNesting = hasNoSandbox(unit) && lacksNesting(guest, scene)
+    const isListed = needsNesting && isOfSystemd(unit)
+    if (isListed && !isOpen(scene, 'guest.unit-failed', guestKey(guest), name)) return []
+    const shouldRun = end?.isEnabled && !end.isOneShot && !mayBeStopped(end) && !needsNesting
+    return {
+      says: `has a failed service (${nameOf(name)})`,
+      evidence: [{ label: 'Service', value: nameOf(name) }, ...endEvidence(unit)],
+      nextStep: needsNesting
+        ? `It could not set up its sandbox. ${ENABLE_NESTING}`
+        : 'Read its log in the guest, then restart it.',
+      detail: name,
+      mayRepair: shouldRun ? undefined : false,
+    }
+  })
 
 const loopOf = ({ exitCode }: GuestContainer) => ({
   // Docker tells the code only while the container waits for its next start.
@@ -102,15 +161,14 @@ const loopOf = ({ exitCode }: GuestContainer) => ({
   nextStep: 'Read its log and remove the cause. Another restart does not help.',
 })
 
-const dockerLoop = insideRule('containers', ({ containers = [] }) =>
+const judgeContainers: Judge = ({ containers = [] }) =>
   containers
     .filter(({ isLooping }) => isLooping)
     .map((container) => ({
       says: `has a Docker container in a restart loop (${nameOf(container.name)})`,
       detail: container.name,
       ...loopOf(container),
-    })),
-)
+    }))
 
 const hostContainers = ({ probes }: Scene) => {
   const read = probes.cluster('hostContainers')
@@ -129,12 +187,18 @@ const hostLoop: Rule = {
   reads: 'hostContainers',
   find: (scene) =>
     hostContainers(scene).flatMap(([host, containers]) => {
-      const looping = containers.filter(({ isLooping }) => isLooping).slice(0, MAX_PER_GUEST)
+      const looping = containers.filter(({ isLooping }) => isLooping)
       if (looping.length === 0 || isGuest(containers, scene)) return []
-      return looping.map((container) => ({
-        object: keyOf('container', host.toLowerCase(), container.name),
+      const objectOf = ({ name }: GuestContainer): string =>
+        keyOf('container', host.toLowerCase(), name)
+      const rankOf = (one: GuestContainer): number =>
+        isOpen(scene, 'container.loop', objectOf(one)) ? 0 : 1
+      looping.sort((a, b) => rankOf(a) - rankOf(b))
+      const rest = namesOf(looping.slice(MAX_PER_GUEST).map(({ name }) => name))
+      return looping.slice(0, MAX_PER_GUEST).map((container, i) => ({
+        object: objectOf(container),
         name: `${nameOf(container.name)} on ${nameOf(host)}`,
-        says: 'is in a restart loop',
+        says: `is in a restart loop${rest && i === MAX_PER_GUEST - 1 ? `, like ${rest}` : ''}`,
         severity: 'warn',
         ...loopOf(container),
       }))
@@ -177,10 +241,43 @@ const judgeFileSystem = (
   ]
 }
 
-const fileSystemFull = insideRule('fileSystems', ({ fileSystems = [] }, guest, { thresholds }) => {
+const judgeFileSystems: Judge = ({ fileSystems = [] }, guest, { thresholds }) => {
   const { diskWarn } = thresholds(guestKey(guest))
   return fileSystems.flatMap((fileSystem) => judgeFileSystem(fileSystem, guest, diskWarn))
-})
+}
+
+const UNITS: Repeated = {
+  kind: 'guest.unit-failed',
+  part: 'units',
+  plural: 'failed services',
+  judge: judgeUnits,
+}
+const LOOPS: Repeated = {
+  kind: 'guest.docker-loop',
+  part: 'containers',
+  plural: 'Docker containers in a restart loop',
+  judge: judgeContainers,
+}
+const FILE_SYSTEMS: Repeated = {
+  kind: 'guest.filesystem',
+  part: 'fileSystems',
+  plural: 'full file systems',
+  judge: judgeFileSystems,
+}
+
+const manyProblems = insideRule(['units', 'containers', 'fileSystems'], (...look) =>
+  [UNITS, LOOPS, FILE_SYSTEMS].flatMap((repeated): Assessment | [] => {
+    const rest = inOrder(repeated)(...look).slice(MAX_PER_GUEST)
+    if (rest.length === 0) return []
+    return {
+      says: `has more than ${MAX_PER_GUEST} ${repeated.plural}`,
+      severity: rest.some(({ severity }) => severity === 'crit') ? 'crit' : 'warn',
+      evidence: [{ label: 'Also affected', value: namesOf(rest.map(({ detail = '' }) => detail)) }],
+      nextStep: 'Look for a common cause, such as a full disk or too little memory.',
+      detail: repeated.part,
+    }
+  }),
+)
 
 const restartUnit: Repair = {
   name: 'restart-guest-unit',
@@ -247,15 +344,38 @@ const makeRoom: Reasoned = (target) => {
   }
 }
 
+const enableNesting: Reasoned = ({ vmid }) => ({
+  why: 'Nesting shows a container more of its node, and takes a reboot, so it is your choice.',
+  commands: [
+    ['See its features', sh`pct config ${vmid}`],
+    ['Enable nesting; add the features that it has now', sh`pct set ${vmid} --features nesting=1`],
+    ['Reboot it', sh`pct reboot ${vmid}`],
+  ],
+  tab: 'guest/options',
+})
+
+const findCommonCause: Reasoned = (target) => ({
+  why: 'So many failures usually have one cause, which restarts do not remove.',
+  commands: [
+    ['List the failed services', `${enter(target)} systemctl --failed`],
+    ['See the free space', `${enter(target)} df -h`],
+    ['See the free memory', `${enter(target)} free -m`],
+  ],
+  tab: 'guest/console',
+})
+
 /** The look that confirms a new finding follows after a minute. */
 const CONFIRMED = lasting(seconds(90), minutes(2))
 
 export const insideProblems = subject({
-  'guest.unit-failed': failure('Service in a guest failed', unitFailed, FACT, {
+  'guest.no-nesting': failure('Container needs nesting', noNesting, FACT, {
+    manual: enableNesting,
+  }),
+  'guest.unit-failed': failure('Service in a guest failed', limitedRule(UNITS), FACT, {
     repair: restartUnit,
     manual: unitCommands,
   }),
-  'guest.docker-loop': failure('Docker restart loop in a guest', dockerLoop, CONFIRMED, {
+  'guest.docker-loop': failure('Docker restart loop in a guest', limitedRule(LOOPS), CONFIRMED, {
     manual: loopInGuest,
   }),
   // Longer than it takes to find the container in a guest, which then has the incident.
@@ -264,10 +384,13 @@ export const insideProblems = subject({
   }),
   'guest.filesystem': advice(
     'File system in a guest full',
-    fileSystemFull,
+    limitedRule(FILE_SYSTEMS),
     lasting(0, minutes(1)),
     {
       manual: makeRoom,
     },
   ),
+  'guest.many-problems': failure('Many problems in a guest', manyProblems, CONFIRMED, {
+    manual: findCommonCause,
+  }),
 })

@@ -103,7 +103,7 @@ const open = (changes: Partial<GuestState>[]) => {
     now: 0,
     asked: [] as number[],
     hanging: new Set<number>(),
-    stdout: recorded('inside/busybox'),
+    stdout: recorded('inside/debian-calm'),
   }
   let onPoll = () => {}
   const listen = (_: string, listener: () => void) => {
@@ -179,6 +179,14 @@ looks('a container that runs again after a loop is looked at every minute', asyn
   const { world, after } = open([{}])
   world.stdout = recorded('inside/debian-faults')
   for (const passed of [0, 1, 1]) assert.equal(await after(passed), [100])
+})
+
+looks('a guest with a full file system is looked at every minute, until it has room', async () => {
+  const { world, after } = open([{}])
+  world.stdout = recorded('inside/busybox')
+  assert.equal([await after(0), await after(1.1)], [[100], [100]])
+  world.stdout = recorded('inside/debian-calm')
+  assert.equal([await after(1.1), await after(1.1)], [[100], []])
 })
 
 looks.run()

@@ -33,12 +33,14 @@ self('cards and disks are read out of both kinds of configuration', () => {
       mp0: 'tank:subvol-103,mp=/data',
       mp1: '/mnt/media,mp=/media',
       onboot: '1',
+      features: 'keyctl=1,nesting=1',
     }),
     {
       macs: ['bc:24:11:0a:0b:0c', 'bc:24:11:0a:0b:0d'],
       addresses: ['192.168.1.103', 'fd00::7'],
       storages: ['local-lvm', 'tank'],
       startsAtBoot: true,
+      hasNesting: true,
       leftOut: ['mp0', 'mp1'],
     },
   )
@@ -58,6 +60,7 @@ self('cards and disks are read out of both kinds of configuration', () => {
       storages: ['local-lvm', 'nvme1'],
       leftOut: [],
       startsAtBoot: false,
+      hasNesting: false,
     },
   )
 })

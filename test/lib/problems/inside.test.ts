@@ -5,6 +5,7 @@ import { insideOf } from '../../../lab/world/insides.ts'
 import { parseLook } from '../../../lib/cluster/inside/parse.ts'
 import type { Inside } from '../../../lib/cluster/inside/types.ts'
 import { lookForProblems } from '../../../lib/problems/problems.ts'
+import type { Scene } from '../../../lib/problems/types.ts'
 import { type Facts, probed, sceneOf } from '../../support/incidents.ts'
 import { recorded } from '../../support/recordings.ts'
 import { calmEvening } from '../../support/snapshots.ts'
@@ -18,11 +19,17 @@ inside.after.each(async (t) => {
 })
 
 const [CONTAINER, VM] = [303, 103]
-const KINDS = /^(?:guest\.(?:unit-failed|docker-loop|filesystem)|container\.loop)$/
+const KINDS =
+  /^(?:guest\.(?:unit-failed|docker-loop|filesystem|no-nesting|many-problems)|container\.loop)$/
 const read = (name: string) => parseLook(recorded(`inside/${name}`), 0)
-const judge = (look: Inside | undefined, vmid = CONTAINER, facts: Facts = {}) => {
+const judge = (
+  look: Inside | undefined,
+  vmid = CONTAINER,
+  facts: Facts = {},
+  scene: Partial<Scene> = {},
+) => {
   const more = { inside: (id: number) => (id === vmid ? look : undefined), probes: probed(facts) }
-  const { problems, isOver } = lookForProblems(sceneOf(calmEvening(), more))
+  const { problems, isOver } = lookForProblems(sceneOf(calmEvening(), { ...more, ...scene }))
   return { isOver, found: problems.filter(({ kind }) => KINDS.test(kind)) }
 }
 
@@ -31,8 +38,8 @@ inside('a killed service is repaired, a failed job waits, and a loop has its exi
   assert.equal(
     judge(read('debian-faults')).found.map((p) => [p.id, p.mayRepair, p.evidence.at(-1)]),
     [
-      ['guest.unit-failed guest/303 backup.service', false, { label: 'Exit code', value: '1' }],
       ['guest.unit-failed guest/303 dnsmasq.service', undefined, { label: 'Signal', value: '9' }],
+      ['guest.unit-failed guest/303 backup.service', false, { label: 'Exit code', value: '1' }],
       ['guest.docker-loop guest/303 crasher', undefined, { label: 'Exit code', value: '3' }],
       ['guest.docker-loop guest/303 slow-crasher', undefined, undefined],
     ],
@@ -54,6 +61,77 @@ inside('a service that may have been stopped on purpose waits for a click', () =
   const end = { result: 'exit-code', status: 143, isOneShot: false, isEnabled: true }
   const units = [{ name: 'minecraft.service', state: 'failed' as const, end }]
   assert.is(judge({ ...read('debian-calm'), units }).found[0]?.mayRepair, false)
+})
+
+const failing = (names: string[], status: number) =>
+  names.map((name) => ({
+    name: `${name}.service`,
+    state: 'failed' as const,
+    end: { result: 'exit-code', status, isOneShot: false, isEnabled: true },
+  }))
+const openAre = (...ids: string[]) => ({
+  sinceOf: (id: string) => (ids.includes(id) ? 1 : undefined),
+})
+const SYSTEMD = [
+  'journald',
+  'networkd',
+  'network-generator',
+  'sysusers',
+  'tmpfiles-setup',
+  'tmpfiles-setup-dev',
+].map((name) => `systemd-${name}`)
+const withoutNesting = (status = 1): Inside => ({
+  ...read('debian-calm'),
+  units: [...failing(SYSTEMD, 243), ...failing(['vaultwarden'], status)],
+})
+
+inside('a container without nesting is one incident, and its application has another', () => {
+  assert.equal(
+    judge(withoutNesting()).found.map(({ says }) => says),
+    [
+      'needs the feature "nesting": 6 services of systemd cannot start without it',
+      'has a failed service (vaultwarden.service)',
+    ],
+  )
+  const sandboxed = judge(withoutNesting(226)).found[1]!
+  assert.match(sandboxed.nextStep!, 'Enable nesting')
+  assert.is(sandboxed.mayRepair, false)
+})
+
+inside('nesting is not blamed in a VM, or where it is on, except until the reboot', () => {
+  const first = (vmid: number, scene = {}) =>
+    judge(withoutNesting(), vmid, {}, scene).found[0]?.kind
+  const hasNesting = () => true
+  assert.is(first(VM), 'guest.unit-failed')
+  assert.is(first(CONTAINER, { hasNesting }), 'guest.unit-failed')
+  assert.is(
+    first(CONTAINER, { hasNesting, ...openAre('guest.no-nesting guest/303') }),
+    'guest.no-nesting',
+  )
+})
+
+inside('an open incident of a unit of systemd stays until the unit works', () => {
+  const id = 'guest.unit-failed guest/303 systemd-journald.service'
+  assert.is(judge(withoutNesting(), CONTAINER, {}, openAre(id)).found[1]?.id, id)
+})
+
+inside('services beyond the limit are named, and take no place of an open incident', () => {
+  const look = { ...read('debian-calm'), units: failing([...'abcdefg'], 1) }
+  const { found } = judge(look, CONTAINER, {}, openAre('guest.unit-failed guest/303 g.service'))
+  assert.equal(
+    found.slice(0, 5).map(({ detail }) => detail?.[0]),
+    [...'gabcd'],
+  )
+  assert.equal(
+    found.slice(5).map(({ says, evidence }) => [says, evidence[0]?.value]),
+    [['has more than 5 failed services', 'e.service, f.service']],
+  )
+})
+
+inside('loops beyond the limit of a container host are named', () => {
+  const nas = [...'abcdefg'].map((name) => ({ name, state: 'restarting', isLooping: true }))
+  const { found } = judge(undefined, VM, { hostContainers: { nas } })
+  assert.equal([found.length, found.at(-1)?.says], [5, 'is in a restart loop, like f, g'])
 })
 
 inside('a full data disk and one without inodes are named', () => {

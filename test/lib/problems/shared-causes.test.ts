@@ -150,7 +150,7 @@ const unplugBackupDisk = async () => {
 test('an unplugged backup disk is one incident, and is listed again as soon as it is back', async () => {
   const { stage, added } = await unplugBackupDisk()
   assert.equal(added(), ['storage.away'])
-  const { evidence } = stage.incidents.active().find(({ kind }) => kind === 'storage.away')!
+  const { evidence } = stage.incidents.problems().find(({ kind }) => kind === 'storage.away')!
   assert.is(evidence.at(-1)?.value, 'Jarvis cannot read the backups.')
   delete stage.world.storage('usb-storage')!.unpluggedAt
   await stage.pass(seconds(40))
