@@ -68,6 +68,8 @@ export type Question = {
   context: PolicyContext
   /** The lowest tier that is safe at the target, whatever the call itself has. */
   minimum?: TierRule | undefined
+  /** See `PreparedAction`. */
+  interruptsNothing?: boolean | undefined
   /** A person has approved exactly this call. Set by the tool executor, never by an argument. */
   approved?: boolean | undefined
 }
@@ -144,6 +146,9 @@ const finalTier = (question: Question, line: TierRule, isIrreversible: boolean):
   if (tierDecision.tier === 'GREEN' || isExemptFrom('protection', question)) return tierDecision
   if (!context.protection)
     raise('RED', 'protection', 'the dependencies in the cluster are unknown now')
+  // Protection guards only what works.
+  if (question.interruptsNothing && (caller.runbook || caller.kind === 'person'))
+    return tierDecision
   for (const target of targets) {
     const protectedObject = context.protection?.of(target)
     if (!protectedObject) continue

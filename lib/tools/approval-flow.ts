@@ -201,6 +201,7 @@ export const createApprovalFlow = (options: Options) => {
       args,
       targets: prepared.targets,
       minimum: prepared.minimum,
+      interruptsNothing: prepared.interruptsNothing,
       // Only people open cards. A call that a person may not make either is refused.
       caller: { kind: 'person', scope: 'admin' },
       context: { ...safety.policyContext(site.id), tainted: false, quorate: true, stopped: false },

@@ -171,6 +171,11 @@ export type PreparedAction = {
   notForMachines?: string | undefined
   /** The lowest tier that is safe at this target, if the tool or command alone would have less. */
   minimum?: TierRule | undefined
+  /**
+   * In the state that was just read, it loses no data and interrupts nothing that works, as when it
+   * starts what is down. Persons and runbooks then need no approval for a protected target.
+   */
+  interruptsNothing?: boolean | undefined
   /** With these arguments it runs without quorum, and when no node answers. */
   withoutQuorum?: boolean | undefined
   /**

@@ -23,6 +23,7 @@ export type PolicyInput = {
   approved?: boolean | undefined
   /** See `PreparedAction`. */
   minimum?: TierRule | undefined
+  interruptsNothing?: boolean | undefined
   stopped: boolean
   /** True if quorum was just checked. Dry runs assume it. */
   quorate: boolean
@@ -96,7 +97,17 @@ const questionOf = (safety: Safety, input: PolicyInput): Question => {
     quorate,
     stopped,
   }
-  return { tool, rules, args, targets, caller: policyCaller(caller), context, approved, minimum }
+  return {
+    tool,
+    rules,
+    args,
+    targets,
+    caller: policyCaller(caller),
+    context,
+    approved,
+    minimum,
+    interruptsNothing: input.interruptsNothing,
+  }
 }
 
 const policyCaller = ({ kind, scope, runbook, asked }: Requester): PolicyCaller => ({

@@ -45,6 +45,9 @@ const TIME_LIMIT_MS = minutes(2)
 /** The time comes last, because Podman writes it with spaces. */
 const STATE = '{{.State.Status}} {{.Id}} {{.State.StartedAt}}'
 
+/** `restarting`: it has exited, and waits for its next attempt. `stopped` is a state of Podman. */
+const DOWN = ['created', 'exited', 'stopped', 'dead', 'restarting']
+
 const containerPowerTool = ({
   verb,
   undo,
@@ -81,6 +84,8 @@ const containerPowerTool = ({
           stays: 'Its image, volumes and other data',
         },
         whyNot: whyNot(before.state, label),
+        interruptsNothing:
+          verb !== 'stop' && (DOWN.includes(before.state) || row.health === 'unhealthy'),
         run: async ({ stopped }) => ({
           outcome: runEngine(context, host, [verb, container], {
             timeoutMs: TIME_LIMIT_MS,

@@ -67,6 +67,7 @@ export const guestResume = defineActionTool({
         undo: 'none; it runs on where it stood still',
       },
       whyNot: isHeld ? await whyNoRoom(context, target) : `${label} is not paused.`,
+      interruptsNothing: isHeld,
       run: ({ closing }) => context.proxmox.guests.resume(ref, { signal: closing }),
       readBack: (since, retry) =>
         readGuestBack(context, target, { state: 'running' }, since, retry),

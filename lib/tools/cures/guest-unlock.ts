@@ -30,6 +30,7 @@ export const guestUnlock = defineActionTool({
       reason: 'no job needs the lock any more',
     },
     ...CURE_RULES,
+    exemptions: ['asking at level 3'],
   },
   words: { action: 'Unlock {label}', button: 'Unlock', noun: 'Unlocking', doing: 'being unlocked' },
   tasks: [],
@@ -50,6 +51,7 @@ export const guestUnlock = defineActionTool({
         lock === 'backup'
           ? undefined
           : { tier: 'RED', reason: `its lock (${lock ?? 'none'}) is not that of a backup` },
+      interruptsNothing: lock === 'backup',
       fingerprint: target.fingerprint,
       plan: {
         before: lock ? `${label} is locked (${lock}).` : `${label} is not locked.`,

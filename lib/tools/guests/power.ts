@@ -55,6 +55,7 @@ const guestPowerTool = ({ verb, expected, undo, card, run, isExpected, ...tool }
           ...(isForced && FORCED_BY_HA),
         },
         whyNot: whyNot(verb, guest),
+        interruptsNothing: verb === 'start' && state === 'stopped',
         run: ({ closing }) => run(context.proxmox.guests, ref, { signal: closing }),
         readBack: (since, retry) =>
           readGuestBack(context, target, { state: expected, shows: isExpected }, since, retry),

@@ -16,6 +16,7 @@ import {
 } from '../define-tool.ts'
 import { linesInput } from '../find-target.ts'
 import { vmidInput } from '../guests/target.ts'
+import { failsAllChecks } from './failing-checks.ts'
 import { type ReachedGuest, reachGuest } from './reach.ts'
 
 const NO_DAEMON = 69
@@ -75,6 +76,10 @@ const inGuest = (
         ...prepared,
         label,
         targets,
+        interruptsNothing:
+          prepared.interruptsNothing ||
+          (verb === 'restart' &&
+            failsAllChecks(context, vmid, { kind: 'container', name: container })),
         fingerprint: `${guest.fingerprint}|${prepared.fingerprint}`,
         plan: { ...prepared.plan, undo, calls: [`${via} docker ${verb} ${container}`] },
       }

@@ -10,6 +10,7 @@ import { outcomeAfterRestart, outcomeOf } from '../containers/engine.ts'
 import { defineActionTool, type PreparedAction } from '../define-tool.ts'
 import { vmidInput } from '../guests/target.ts'
 import { readUntilExpected } from '../verify.ts'
+import { failsAllChecks } from './failing-checks.ts'
 import { type ReachedGuest, reachGuest } from './reach.ts'
 
 const unitInput = z
@@ -63,6 +64,12 @@ const minimumFor = ({ Type, ActiveState, UnitFileState }: Unit): TierRule | unde
     ? { tier: 'RED', reason: 'this service is off and not enabled' }
     : undefined
 }
+
+/** Between the attempts of a unit that keeps crashing, it is activating with the last result. */
+const isDown = ({ ActiveState, Result = 'success' }: Unit): boolean =>
+  ActiveState === 'failed' ||
+  ActiveState === 'inactive' ||
+  (ActiveState === 'activating' && Result !== 'success')
 
 const hasRestarted = (now: Unit, before: Unit): boolean =>
   now.ActiveState === 'active'
@@ -132,6 +139,7 @@ export const guestUnitRestart = defineActionTool({
         stays: 'The guest and its data',
       },
       whyNot: whyNot(before, name, label),
+      interruptsNothing: isDown(before) || failsAllChecks(context, vmid, { kind: 'unit', name }),
       minimum: before.LoadState === 'loaded' ? minimumFor(before) : undefined,
       run: async ({ stopped: signal }) => ({
         outcome: guest

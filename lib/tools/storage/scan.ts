@@ -78,6 +78,7 @@ export const storageScan = defineActionTool({
         stays: 'Everything',
       },
       whyNot: undefined,
+      interruptsNothing: true,
       run: async () => ({ outcome: Promise.resolve({ result: 'ok' }) }),
       readBack: () => scan(context, place, label),
     }

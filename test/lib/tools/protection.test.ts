@@ -1,0 +1,77 @@
+/** Protection guards only what works: who may do what on a protected guest, at level 3. */
+import { suite } from 'uvu'
+import * as assert from 'uvu/assert'
+import { insideOf } from '../../../lab/world/insides.ts'
+import type { CheckState } from '../../../lib/checks/types.ts'
+import type { Requester } from '../../../lib/tools/action-store.ts'
+import { failsAllChecks } from '../../../lib/tools/inside/failing-checks.ts'
+import { allow, butler, call, person } from '../../support/actions.ts'
+import { openTestJarvis, type TestJarvis } from '../../support/test-jarvis.ts'
+
+const protection = suite<{ jarvis: TestJarvis }>('actions on protected guests')
+protection.before.each(async (t) => {
+  t.jarvis = await openTestJarvis({ ssh: true, inside: true, safety: { level: 3, unmarked: [] } })
+})
+protection.after.each((t) => t.jarvis.close())
+
+const DNS = 302
+const runbook: Requester = { ...butler, token: undefined, runbook: true }
+const dnsUnit = ({ lab }: TestJarvis) => insideOf(lab.world.guest(DNS)!).units[0]!
+
+/** The verdicts for a runbook, a person and a token. */
+const verdicts = async ({ tools }: TestJarvis, tool: string, args: object): Promise<string> => {
+  const runs = [runbook, person, butler].map((caller) => tools.dryRun({ tool, args, caller }))
+  return (await Promise.all(runs)).map(({ verdict }) => verdict.verdict).join(' ')
+}
+
+protection('a unit is restarted without approval only when it is down', async ({ jarvis }) => {
+  const args = { vmid: DNS, unit: dnsUnit(jarvis).name }
+  assert.is(await verdicts(jarvis, 'guest_unit_restart', args), 'ask ask ask')
+  dnsUnit(jarvis).state = 'failed'
+  assert.is(await verdicts(jarvis, 'guest_unit_restart', args), 'run run ask')
+  assert.is((await call(jarvis, 'guest_unit_restart', args, { as: runbook })).state, 'done')
+})
+
+protection('a container is restarted without approval only when it is down', async ({ jarvis }) => {
+  const args = { vmid: 103, container: 'monitoring-grafana-1' }
+  assert.is(await verdicts(jarvis, 'guest_docker_restart', args), 'run run ask')
+  assert.is((await call(jarvis, 'guest_docker_start', args, { as: person })).state, 'done')
+  assert.is(await verdicts(jarvis, 'guest_docker_restart', args), 'ask ask ask')
+  assert.is(await verdicts(jarvis, 'guest_docker_stop', args), 'ask ask ask')
+})
+
+protection('a stopped guest is started without approval', async ({ jarvis }) => {
+  const stop = await call(jarvis, 'guest_shutdown', { vmid: DNS }, { as: person })
+  await allow(jarvis, stop.approval!.id)
+  assert.is(await verdicts(jarvis, 'guest_start', { vmid: DNS }), 'run run ask')
+})
+
+protection('only the lock of a backup is removed without approval', async ({ jarvis }) => {
+  jarvis.lab.world.guest(DNS)!.lock = 'backup'
+  assert.is(await verdicts(jarvis, 'guest_unlock', { vmid: DNS }), 'run run ask')
+  jarvis.lab.world.guest(DNS)!.lock = 'migrate'
+  assert.is(await verdicts(jarvis, 'guest_unlock', { vmid: DNS }), 'ask ask ask')
+})
+
+protection('a frozen VM is resumed without approval', async ({ jarvis }) => {
+  jarvis.lab.world.guest(103)!.states.at(-1)!.halt = 'io-error'
+  assert.is(await verdicts(jarvis, 'guest_resume', { vmid: 103 }), 'run run ask')
+})
+
+protection('a service counts as down when none of its checks gets an answer', () => {
+  const owner = { kind: 'unit', name: 'dns.service' } as const
+  const check = (status: string, code: string, guest = '302') =>
+    ({ check: { guest, port: 53 }, owner, status, last: { code }, hasPassed: true }) as CheckState
+  const isDown = (...list: CheckState[]) =>
+    failsAllChecks({ checks: { list: () => list } }, DNS, owner)
+  const refused = check('down', 'refused')
+  assert.ok(isDown(refused, check('down', 'timeout'), check('up', 'ok', 'berlin:302')))
+  assert.not(isDown())
+  assert.not(isDown(refused, check('up', 'ok')))
+  assert.not(isDown(refused, check('pending', 'cannot-run')))
+  assert.not(isDown(refused, { ...check('up', 'ok'), owner: undefined }))
+  assert.not(isDown(check('down', 'certificate')))
+  assert.not(isDown({ ...refused, hasPassed: false }))
+})
+
+protection.run()
