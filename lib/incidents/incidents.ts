@@ -60,6 +60,8 @@ export type Incidents = {
   watchOwn(failures: IncidentsOptions['own']): void
   /** Jobs are created later, too. */
   watchJobs(failed: () => readonly FailedJob[]): void
+  /** So is safety. The keys of protected objects decide the order of problems. */
+  watchProtection(keys: () => readonly string[]): void
   /** Names what ends the incidents of an object, where no action on it tells. */
   credit(object: string, by: string): void
   thresholds: ThresholdSettings
@@ -136,9 +138,16 @@ export const createIncidents = (options: IncidentsOptions): Incidents => {
   for (const [id, incident] of active())
     watchOf(incident.object)?.tracked.set(id, trackedOf(incident, clock.monotonic()))
   recorder.endAll(({ object }) => !watchOf(object), 'its site was removed')
+  let readProtected = (): readonly string[] => []
+  /** Read at most once for each poll, because that builds the dependency graph. */
+  let protectedKeys: Set<string> | undefined
+  const isProtected = (object: string): boolean => {
+    protectedKeys ??= new Set(readProtected())
+    return protectedKeys.has(object)
+  }
   let index: Index | undefined
   const present = (): Index => {
-    index ??= indexOf(new Map(watches.flatMap(({ tracked }) => [...tracked])))
+    index ??= indexOf(new Map(watches.flatMap(({ tracked }) => [...tracked])), isProtected)
     return index
   }
 
@@ -197,6 +206,7 @@ export const createIncidents = (options: IncidentsOptions): Incidents => {
     }
     watch.tracked = track(watch.tracked, seen, clock.now(), clock.monotonic()).tracked
     index = undefined
+    protectedKeys = undefined
     recorder.record(watch.tracked, isOwn)
     recheck(watch)
   }
@@ -257,9 +267,9 @@ export const createIncidents = (options: IncidentsOptions): Incidents => {
   return {
     problems: () => shown(present().all),
     problemsIn: (site) =>
-      shown(presentProblems(watches.find(({ id }) => id === site)?.tracked ?? new Map())).map(
-        asItsSiteSees,
-      ),
+      shown(
+        presentProblems(watches.find(({ id }) => id === site)?.tracked ?? new Map(), isProtected),
+      ).map(asItsSiteSees),
     problemsOf: (object) => shown(present().byObject.get(object)),
     active: () => present().all.flatMap(({ problem }) => active().get(problem.id) ?? []),
     clearing: () =>
@@ -306,6 +316,9 @@ export const createIncidents = (options: IncidentsOptions): Incidents => {
     watchJobs(failed) {
       failedJobs = failed
     },
+    watchProtection(keys) {
+      readProtected = keys
+    },
     credit(object, by) {
       for (const incident of active().values())
         if (incident.object === object) recorder.credit(incident.id, by)
@@ -337,8 +350,11 @@ const openIn = (watch: Watch, id: string): Tracked | undefined => {
   return entry?.phase === 'pending' ? undefined : entry
 }
 
-const indexOf = (tracked: ReadonlyMap<string, Tracked>) => {
-  const all = presentProblems(tracked)
+const indexOf = (
+  tracked: ReadonlyMap<string, Tracked>,
+  isProtected: (object: string) => boolean,
+) => {
+  const all = presentProblems(tracked, isProtected)
   const byObject = new Map<string, Tracked[]>()
   for (const entry of all) {
     const { object } = entry.problem

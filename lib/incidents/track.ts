@@ -91,11 +91,22 @@ const whenMissing = (before: Tracked, isOver: boolean, now: number): Tracked | u
   return { ...before, phase, phaseSince }
 }
 
-/** The problems that count now, the most urgent first. */
-export const presentProblems = (tracked: ReadonlyMap<string, Tracked>): Tracked[] =>
+/** The problems that count now, the one that hurts most first. `isProtected` takes the key of a guest. */
+export const presentProblems = (
+  tracked: ReadonlyMap<string, Tracked>,
+  isProtected: (object: string) => boolean = () => false,
+): Tracked[] =>
   [...tracked.values()]
     .filter(({ phase }) => phase === 'present' || phase === 'uncertain')
-    .sort((a, b) => byUrgency(a.problem, b.problem) || rankOf(a) - rankOf(b) || a.since - b.since)
+    .map((entry) => ({ entry, rank: rankOf(entry.problem, isProtected) }))
+    .sort(
+      ({ entry: a, rank: rankOfA }, { entry: b, rank: rankOfB }) =>
+        byUrgency(a.problem, b.problem) ||
+        rankOfA - rankOfB ||
+        (b.problem.services ?? 0) - (a.problem.services ?? 0) ||
+        a.since - b.since,
+    )
+    .map(({ entry }) => entry)
 
 /** What is down and takes much with it, the worst first. */
 const OUTAGES: readonly ProblemKind[] = [
@@ -105,9 +116,18 @@ const OUTAGES: readonly ProblemKind[] = [
   'storage.away',
 ]
 
-/** Among critical problems: outages, then others that concern many guests, then those of one guest. */
-const rankOf = ({ problem: { severity, kind, object } }: Tracked): number => {
-  if (severity !== 'crit') return 0
+/**
+ * Within a severity: outages, failures of protected guests, whatever takes services down, critical
+ * problems that concern many guests, and the rest.
+ */
+const rankOf = (problem: Problem, isProtected: (object: string) => boolean): number => {
+  const { severity, kind, object, services = 0 } = problem
+  if (severity === 'info') return 0
   const outage = OUTAGES.indexOf(kind)
-  return outage >= 0 ? outage : OUTAGES.length + Number(isKeyOf('guest', object))
+  if (outage >= 0) return outage
+  const isGuest = isKeyOf('guest', object)
+  const hasFailed = services > 0 || !kindInfo(kind).isAdvice
+  if (isGuest && hasFailed && isProtected(object)) return OUTAGES.length
+  if (services > 0) return OUTAGES.length + 1
+  return OUTAGES.length + (severity === 'crit' && !isGuest ? 2 : 3)
 }

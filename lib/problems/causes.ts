@@ -45,9 +45,16 @@ export const withOneCause = (problems: Problem[], scene: Scene): Problem[] => {
     if (isExplained || watched.has(problem.id))
       return scene.sinceOf?.(problem.id) === undefined ? [] : { ...problem, mayRepair: false }
     const states = affected.get(problem)
-    return states ? listing(problem, states, isCutOff) : problem
+    const own = problem.kind === 'check.down' ? outages.get(problem.object) : undefined
+    if (!states && !own) return problem
+    const services = countServices([...(own ?? []), ...(states ?? [])])
+    return { ...(states ? listing(problem, states, isCutOff) : problem), services }
   })
 }
+
+/** Environments are for trying things, so nobody misses their services. */
+const countServices = (states: readonly CheckState[]): number =>
+  new Set(states.filter(({ check }) => check.origin !== 'environment')).size
 
 const listing = (problem: Problem, states: readonly CheckState[], isCutOff: boolean): Problem => {
   const matters = states.some((state) => isTroubled(state) && state.check.origin !== 'environment')

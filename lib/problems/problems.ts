@@ -14,6 +14,8 @@ export type Problem = Finding & {
   /** `storage.full storage/nas`: the same as long as the problem lasts. */
   id: string
   kind: ProblemKind
+  /** How many checked services it takes down. */
+  services?: number | undefined
 }
 
 export type Look = {

@@ -13,13 +13,16 @@ type ForSafety = Needs<'config' | 'db' | 'clock' | 'log' | 'bus' | 'schedule' | 
   Needs<'machines' | 'sites'>
 
 /** STOP and the policy. Pressing STOP ends all approvals that wait. */
-export const openSafety = (connected: ForSafety, onStop: OnStop) => {
+export const openSafety = (connected: ForSafety & Needs<'incidents'>, onStop: OnStop) => {
   const stop = startKillSwitch(connected, onStop)
   const safety = createSafetyFor(connected)
   stop.onChange(({ state }) => {
     if (state.pressed) safety.approvals.cancelAll('STOP was pressed')
   })
   connected.schedule.at('safety: delete expired entries', '7 * * * *', () => safety.sweep())
+  connected.incidents.watchProtection(
+    () => safety.protection()?.protectedObjects.map(({ key }) => key) ?? [],
+  )
   return { stop, safety }
 }
 

@@ -236,6 +236,19 @@ outages('a full disk is the cause, unless it was reported long before', async ()
   }
 })
 
+outages('a problem counts the services that it takes down', async () => {
+  for (const more of [{}, { word: 'io-error' }]) {
+    const w = await open([photos, { ...photos, name: 'albums' }])
+    w.change(more)
+    w.answers.all = REFUSED
+    await w.pass(minutes(3))
+    assert.equal(
+      [...w.tracked.values()].map(({ problem }) => problem.services),
+      [2],
+    )
+  }
+})
+
 outages('checks that depend on another are listed with it; a circle hides nothing', async () => {
   const host = (name, n, dependsOn) => ({ name, ping: `192.0.2.${n}`, dependsOn })
   const w = await open([

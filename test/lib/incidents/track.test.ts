@@ -137,4 +137,27 @@ tracking('an outage leads, however old the other critical problems are', () => {
   )
 })
 
+tracking('protected guests lead, then the number of services that are down', () => {
+  const worstFirst: [ProblemKind, string, services?: number][] = [
+    ['node.lost', 'node/pve'],
+    ['guest.io-error', 'guest/103', 4],
+    ['guest.stopped', 'guest/300'],
+    ['check.down', 'guest/303', 2],
+    ['check.down', 'check/nas', 1],
+    ['storage.full', 'storage/nas'],
+    ['guest.stopped', 'guest/100'],
+  ]
+  const all = worstFirst
+    .toReversed()
+    .map(([kind, object, services], since): [string, Tracked] => [
+      object,
+      { problem: { ...problem(kind), object, services }, phase: 'present', since, phaseSince: 0 },
+    ])
+  const isProtected = (object: string) => object === 'guest/103' || object === 'guest/300'
+  assert.equal(
+    presentProblems(new Map(all), isProtected).map((t) => t.problem.object),
+    worstFirst.map(([, object]) => object),
+  )
+})
+
 tracking.run()
