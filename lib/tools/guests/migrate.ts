@@ -130,11 +130,12 @@ const planRoute = async (
       .sort((a, b) => (b.avail ?? 0) - (a.avail ?? 0))
     if (!largest) return { whyNot: `${node} has no storage for the disks of ${label}.` }
     storage = largest.storage
-    const whyNot = await whyNoOtherStorage(context, guest, node)
-    if (whyNot) return { storage, whyNot }
   }
+  // What no grant removes comes first.
   const why = whyNoMigration(mover, { to, storage })
-  return { storage, whyNot: why && `${label} cannot migrate: ${why}.`, risk: whyTied(mover, to) }
+  if (why) return { storage, whyNot: `${label} cannot migrate: ${why}.` }
+  const whyNot = storage && (await whyNoOtherStorage(context, guest, node))
+  return { storage, whyNot, risk: whyTied(mover, to) }
 }
 
 /** `migrate_vm` in PVE/API2/Qemu.pm and LXC.pm; its request to HA names no storage. */
