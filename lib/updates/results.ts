@@ -3,11 +3,12 @@ import { days, hours } from '../base/clock.ts'
 import { keyOf } from '../base/keys.ts'
 import { DEFAULT_SITE, type SiteId } from '../base/sites.ts'
 import { memoryOf } from '../job-steps/step.ts'
-import type { InSite, Step } from '../job-steps/types.ts'
+import type { Step } from '../job-steps/types.ts'
 import type { Jobs } from '../jobs/jobs.ts'
 import type { Job, JobRequester } from '../jobs/types.ts'
 import type { Vmid } from '../proxmox/types.ts'
 import type { JobServices } from '../restores/services.ts'
+import type { Asked } from './node-reboot.ts'
 import type { Package } from './packages.ts'
 
 export type UpdateResult = {
@@ -21,7 +22,8 @@ export type UpdateResult = {
 }
 
 /** One target for all of them: a site runs one update or rehearsal at a time. */
-export const updatesTarget = ({ site }: InSite): string => keyOf('updates', site ?? DEFAULT_SITE)
+export const updatesTarget = ({ site }: { site?: SiteId | undefined }): string =>
+  keyOf('updates', site ?? DEFAULT_SITE)
 
 export const resultStep = (vmid: Vmid): string => `Result of ${vmid}`
 
@@ -48,6 +50,28 @@ export const lastResults = (
       if (result && !results.has(result.vmid)) results.set(result.vmid, result)
     }
   return results
+}
+
+/** `at`: when the job asked for it; undefined while it is still to come. */
+type Reboot = { node: string; at: number | undefined }
+
+/** The reboots of nodes that jobs have asked for after `since`, and those that a running job plans. */
+export const rebootsByJobs = (
+  jobs: Pick<Jobs, 'list' | 'saved'>,
+  site: SiteId | undefined,
+  since: number,
+): Reboot[] => {
+  const reboots: Reboot[] = []
+  for (const job of jobs.list({ target: updatesTarget({ site }), limit: MOST_JOBS })) {
+    if (job.kind !== 'node-update') continue
+    for (const { name } of job.steps) {
+      const node = /^Reboot (.+)/.exec(name)?.[1]
+      if (!node) continue
+      const at = (jobs.saved(job.id, name) as { asked?: Asked } | undefined)?.asked?.at
+      if (at === undefined ? job.state === 'running' : at > since) reboots.push({ node, at })
+    }
+  }
+  return reboots
 }
 
 const REHEARSAL_MS = days(3)

@@ -8,6 +8,7 @@ import { clean } from '../../base/log.ts'
 import { rulesOf } from '../../base/tools/declared.ts'
 import { countVotes } from '../../cluster/state/votes.ts'
 import type { ClusterStatus, QuorumDevice } from '../../proxmox/types.ts'
+import { rebootsByJobs } from '../../updates/results.ts'
 import { refusal, type ToolContext } from '../define-tool.ts'
 import { joinNames } from '../find-target.ts'
 
@@ -131,17 +132,26 @@ export const describeMargin = (votes: Votes): string => {
 const RECENT_MS = minutes(15)
 const BUSY_TASKS = new Set(['vzdump', 'qmigrate', 'vzmigrate'])
 
+/** They only start a job, which may reboot a node much later, or none. */
+const JOB_TOOLS = new Set(['node_update', 'node_rolling_reboot'])
+
 /** Reasons not to take a node down now. They stop machines; a person sees them on the card. */
 export const findHazards = async (
-  { proxmox, clock, actions }: Pick<ToolContext, 'proxmox' | 'clock' | 'actions'>,
+  { proxmox, clock, actions, clusterJobs, site }: ToolContext,
   votes: Votes,
 ): Promise<string[]> => {
   const { down, doubt } = votes
   const now = clock.now()
-  const recent = actions
+  const byActions = actions
     .startedSince(now - RECENT_MS)
-    .filter((d) => rulesOf(d.tool)?.takesNodeDown && d.state !== 'failed')
-    .map((d) => `${clean(d.label)} went down ${age(d.startedAt, now)} ago`)
+    .filter((d) => rulesOf(d.tool)?.takesNodeDown && !JOB_TOOLS.has(d.tool) && d.state !== 'failed')
+    .map((d) => ({ node: d.label, at: d.startedAt }))
+  const byJobs = clusterJobs ? rebootsByJobs(clusterJobs.jobs, site, now - RECENT_MS) : []
+  const recent = [...byActions, ...byJobs].map(({ node, at }) =>
+    at === undefined
+      ? `a running job will reboot ${clean(node)}`
+      : `${clean(node)} went down ${age(at, now)} ago`,
+  )
   const busy = (await proxmox.cluster.tasks())
     .filter((t) => t.endtime === undefined && BUSY_TASKS.has(t.type))
     .map(

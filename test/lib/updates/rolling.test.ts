@@ -53,6 +53,25 @@ test('a guest with a snapshot on LVM-thin is planned to stay, and is not migrate
   }
 })
 
+test('a snapshot is named before the right that a move to another storage needs', async () => {
+  const s = await open('snapshots')
+  const { whyNot } = await s.plan('guest_migrate', { vmid: 302, target: 'agent1' })
+  assert.match(whyNot, 'cannot migrate: it has a snapshot on local-lvm')
+})
+
+test('a card warns of the nodes that a job has rebooted or will reboot, and of no others', async () => {
+  const s = await withKernel()
+  const card = () => checked(s, 'node_reboot', { node: 'agent1' })
+  await run(s, 'node_update', { nodes: ['pve'], reboot: false })
+  assert.not.match(await card(), 'CAREFUL')
+  const job = await s.runUntil('Reboot', 'node_rolling_reboot', { nodes: ['Home', 'pve'] })
+  assert.match(await card(), 'CAREFUL: a running job will reboot pve')
+  await s.ended(job)
+  assert.match(await card(), /CAREFUL: Home went down .* ago\nCAREFUL: pve went down/)
+  await s.scene.pass(minutes(16))
+  assert.not.match(await card(), 'CAREFUL')
+})
+
 test('a snapshot after the approval leaves the guest on its node, and the job ends well', async () => {
   const s = await withKernel()
   const job = await s.ended(
