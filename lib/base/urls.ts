@@ -145,6 +145,7 @@ export const paths = {
   ) => `/claude/${id}/${action}`,
   incidentAction: (id: Id, action: 'dismiss' | 'note' | 'keep' | 'hold' | 'off' | 'repair') =>
     `/incidents/${id}/${action}`,
+  incidentLook: (id: Id, look: 'log' | 'prune') => `/incidents/${id}/${look}`,
   incidentFix: (id: Id) => `/incidents/${id}/fix`,
   deleteKeptNote: (id: Id) => `/incidents/notes/${id}/delete`,
   services: (query?: Query) => asked('/services', query),

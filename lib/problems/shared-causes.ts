@@ -11,6 +11,7 @@ import { datastoreOf, storageConfigOf, storageKey } from './scene.ts'
 import type { Evidence, ProblemSeverity, Scene } from './types.ts'
 
 type Member = { id: string; kind: ProblemKind }
+type Layout = Pick<Scene, 'snapshot' | 'probes' | 'backupServers'>
 type Leader = Member & Pick<Problem, 'severity'>
 
 const member = (kind: ProblemKind, ...rest: string[]): Member => ({
@@ -24,7 +25,7 @@ const UNREAD_BACKUPS = member('cluster.hidden', 'cluster', 'backups')
 const SAME_USE = 0.05
 
 /** Proxmox does not tell on which file system a directory is, but that of the root has its figures. */
-const isOnRootDisk = (storage: StorageState, { snapshot }: Scene): boolean => {
+const isOnRootDisk = (storage: StorageState, { snapshot }: Layout): boolean => {
   const { plugin, shared, nodes, use } = storage
   const root = snapshot.nodes.find(({ name }) => name === nodes[0])?.root
   if (plugin !== 'dir' || shared || !root || !use) return false
@@ -36,7 +37,7 @@ const isOnRootDisk = (storage: StorageState, { snapshot }: Scene): boolean => {
 const isNear = (a: number, b: number): boolean => Math.abs(a - b) <= b * SAME_USE
 
 /** The deepest cause first. */
-const whenFull = (storage: StorageState, scene: Scene): Member[] => {
+const whenFull = (storage: StorageState, scene: Layout): Member[] => {
   const node = keyOf('node', storage.nodes[0] ?? '')
   const datastore = datastoreOf(storage, scene)
   const pool = storageConfigOf(storage, scene)?.thinPool
@@ -47,6 +48,10 @@ const whenFull = (storage: StorageState, scene: Scene): Member[] => {
   const key = storageKey(storage)
   return [...chain, member('storage.full', key), member('storage.filling', key)]
 }
+
+/** The storages that are full or filling up if the problem with this id is there. */
+export const storagesBehind = (problem: string, scene: Layout): StorageState[] =>
+  scene.snapshot.storages.filter((one) => whenFull(one, scene).some(({ id }) => id === problem))
 
 const whenAway = (storage: StorageState, scene: Scene): Member[] => {
   const datastore = datastoreOf(storage, scene)

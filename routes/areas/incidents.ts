@@ -1,5 +1,6 @@
 import type { Route } from '../http/route.ts'
 import * as changes from '../incidents/changes.ts'
+import * as closerLook from '../incidents/closer-look.ts'
 import * as incidents from '../incidents/incidents.ts'
 import * as investigations from '../incidents/investigations.ts'
 import * as objects from '../incidents/objects.ts'
@@ -24,6 +25,8 @@ export const routes = (): Route[] => [
   incidents.repair,
   changes.revert,
   persistFix,
+  closerLook.showLog,
+  closerLook.showPrune,
   investigations.start,
   investigations.runPlan,
   investigations.converse,

@@ -43,7 +43,14 @@ const FORMS: Record<BackupAction, [tool: string, summary: string, fields: () => 
   prune: [
     'backup_prune',
     'Asks to delete old backups; the approval lists them.',
-    () => ({ storage: maybe(100), last: kept(), daily: kept(), weekly: kept(), monthly: kept() }),
+    () => ({
+      storage: maybe(100),
+      node: maybe(100),
+      last: kept(),
+      daily: kept(),
+      weekly: kept(),
+      monthly: kept(),
+    }),
   ],
 }
 
@@ -71,10 +78,10 @@ const onGuest = (action: BackupAction): Route => {
     async ({ c, caller, params: { vmid }, body }, { tools }) => {
       const skip = action === 'test' ? listIn(body.skip as string | undefined, /[,;]/) : undefined
       const given = filled({ ...body, skip })
-      const { storage, ...keep } = given
+      const { storage, node, ...keep } = given
       const args = {
         ...guestArgs(vmid),
-        ...(action === 'prune' ? { storage, keep } : given),
+        ...(action === 'prune' ? { storage, node, keep } : given),
       }
       const result = await tools.call({ tool, args, caller, waitMs: patienceFor(c) })
       const job = result.data?.job

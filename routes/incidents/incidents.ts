@@ -26,6 +26,7 @@ import { pageTypes, route } from '../http/route.ts'
 import { runbookRow } from '../runbooks/runbooks.ts'
 import { awaitedApproval } from './awaited-approval.ts'
 import { changesBefore } from './changes.ts'
+import { closerLookAt } from './closer-look.ts'
 import { manualFix, repairOffers } from './fixes.ts'
 import { readingsFor } from './readings.ts'
 import * as schemas from './schemas.ts'
@@ -116,6 +117,7 @@ const pageOf = (c: Ctx, app: AppContext, incident: Incident): IncidentPage => {
     // Its readings hold text of strangers, which a machine must not get without being tainted.
     investigation: isPerson(c) ? app.investigations.of(incident.id) : undefined,
     approval: awaitedApproval(c, app, incident.id),
+    closerLook: mayAct(c) ? closerLookAt(app, incident) : undefined,
     manual: manualFix(app, incident),
     button: problem?.button,
     isTemporary: kindInfo(incident.kind).persist !== undefined,

@@ -22,6 +22,7 @@ import type { Html } from '../layout.ts'
 import { updating } from '../live/updating.ts'
 import { CLEARING, incidentJson, isClearing, signOf, stateOf } from '../panels/incidents.ts'
 import { type ChangeList, changeLines, changesJson, changesPanel, revertForm } from './changes.ts'
+import { type CloserLook, closerLookPanel } from './closer-look.ts'
 import { curvesFor, incidentAssets, marksFor, type Readings } from './curves.ts'
 import { diagnosisBlock } from './diagnosis.ts'
 import { keptNotesPanel } from './kept-notes.ts'
@@ -55,6 +56,7 @@ export type IncidentPage = {
   repair?: string | undefined
   /** The button that its problem brings along. */
   button?: OfferedRepair | undefined
+  closerLook?: CloserLook | undefined
   /** Undefined once its problem is gone. */
   manual?: ManualFix | undefined
   /** Its repair ends with a reboot of the node. */
@@ -78,7 +80,7 @@ export const incidentPage = (m: IncidentPage): PageBody => {
       title: `${shown(i.name)} ${shown(i.says)}`,
       facts: [factsOf(m)],
     })}
-<div class="columns aside"><div>${i.endedAt === undefined ? nextPanel(m) : ''}${persistPanel(m)}${changesPanel(m.changes, m)}${manualPanel(m)}${m.investigation ? diagnosisBlock(m, m.investigation) : ''}${timelinePanel(m)}${m.mayAct && i.kind !== 'job.failed' ? keptNotesPanel(m.notes, m) : ''}</div>
+<div class="columns aside"><div>${i.endedAt === undefined ? nextPanel(m) : ''}${closerLookPanel(m)}${persistPanel(m)}${changesPanel(m.changes, m)}${manualPanel(m)}${m.investigation ? diagnosisBlock(m, m.investigation) : ''}${timelinePanel(m)}${m.mayAct && i.kind !== 'job.failed' ? keptNotesPanel(m.notes, m) : ''}</div>
 <div>${evidencePanel(m)}${m.readings ? curvePanels(m, m.readings) : ''}${earlierPanel(m)}</div></div>
 ${updating('incidents', paths.incident(i.id))}
 ${formLinks([

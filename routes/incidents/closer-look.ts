@@ -1,0 +1,184 @@
+/** Slow reads that help with an incident. Nothing of them is stored, sent or shown to a model. */
+import * as z from 'zod'
+import { AppError } from '../../lib/base/errors.ts'
+import { parseKey } from '../../lib/base/keys.ts'
+import { refIn, splitKey } from '../../lib/base/sites.ts'
+import { paths } from '../../lib/base/urls.ts'
+import type { StorageState } from '../../lib/cluster/state/types.ts'
+import type { Incident } from '../../lib/incidents/store.ts'
+import { storagesBehind } from '../../lib/problems/shared-causes.ts'
+import type { Got } from '../../views/cluster/loaded.ts'
+import {
+  type CloserLook,
+  type LoggingContainer,
+  logPage,
+  offerLine,
+  type PruneOffer,
+  prunePage,
+} from '../../views/incidents/closer-look.ts'
+import { asFailure, guestArgs } from '../cluster/actions.ts'
+import { createReader } from '../cluster/live-reads.ts'
+import type { AppContext } from '../context.ts'
+import { idFrom } from '../http/request.ts'
+import { pageTypes, route } from '../http/route.ts'
+
+const LOG_LINES = 15
+
+type Container = LoggingContainer & { host?: string | undefined }
+
+const containerOf = ({ incidents }: AppContext, incident: Incident): Container | undefined => {
+  const { id, kind, object, problem } = incident
+  const { site, key } = splitKey(object)
+  const { kind: what, ref } = parseKey(key)
+  if (what === 'container') {
+    const [host, name = ''] = ref.split('/')
+    return { host, name }
+  }
+  if (what !== 'guest') return undefined
+  const owners = incidents.problemsOf(object).find((one) => one.incident === id)?.restarts
+  const name =
+    kind === 'guest.docker-loop'
+      ? problem.split(' ')[2]
+      : owners?.find((owner) => owner.kind === 'container')?.name
+  return name ? { name, guest: refIn(site, ref) } : undefined
+}
+
+type Place = { site: AppContext['sites']['all'][number]; storage: StorageState }
+
+const fullBackupStorages = ({ sites, backupServers }: AppContext, incident: Incident): Place[] => {
+  const { site: id, key } = splitKey(incident.object)
+  const site = sites.find(id) ?? sites.all[0]
+  if (!site) return []
+  const { probes } = site.cluster
+  const scene = { snapshot: site.cluster.snapshot(), probes, backupServers: backupServers.list() }
+  return storagesBehind(
+    incident.problem.replace(incident.object, () => key),
+    scene,
+  )
+    .filter(({ content, condition }) => content.includes('backup') && condition === 'available')
+    .map((storage) => ({ site, storage }))
+}
+
+/** For those who may operate: both reads need that scope. */
+export const closerLookAt = (app: AppContext, incident: Incident): CloserLook | undefined => {
+  if (incident.endedAt !== undefined) return undefined
+  if (containerOf(app, incident)) return 'log'
+  return fullBackupStorages(app, incident).length > 0 ? 'prune' : undefined
+}
+
+const readOffers = async (
+  app: AppContext,
+  { site, storage }: Place,
+): Promise<Got<PruneOffer[]>> => {
+  const { cluster } = site
+  const node = storage.nodes.find((name) => cluster.node(name)?.reach === 'online') ?? ''
+  // PVEAuditor cannot see backups (lib/cluster/state/build.ts).
+  const got = await createReader(app)((options) =>
+    app.proxmox.nodes.storageContent(refIn(site.id, node), storage.storage, 'backup', {
+      ...options,
+      role: 'operate',
+    }),
+  )
+  if (got.error) return got
+  const offers = new Map<number, PruneOffer>()
+  for (const { vmid, size = 0 } of got.value) {
+    const guest = vmid === undefined ? undefined : cluster.guest(vmid)
+    if (!guest) continue
+    const offer = offers.get(guest.vmid) ?? {
+      guest: refIn(site.id, guest.vmid),
+      name: guest.name,
+      storage: storage.storage,
+      node: storage.shared ? undefined : node,
+      count: 0,
+      size: 0,
+    }
+    offer.count += 1
+    offer.size += size
+    offers.set(guest.vmid, offer)
+  }
+  return { value: [...offers.values()].filter(({ count }) => count > 1) }
+}
+
+const reading = {
+  method: 'get',
+  scope: 'operate',
+  params: { id: 'The number of the incident.' },
+  types: pageTypes,
+} as const
+
+/** For text and JSON. A page shows the error in its panel. */
+const required = <T>(got: Got<T>): T => {
+  if (got.error) throw got.error
+  return got.value
+}
+
+export const showLog = route(
+  {
+    ...reading,
+    path: paths.incidentLook(':id', 'log'),
+    summary: 'The last log lines of the Docker container that an incident is about.',
+    response: () => z.strictObject({ container: z.string(), lines: z.array(z.string()) }),
+    outcomes: { 404: 'There is no such incident, or it is not about a container.' },
+  },
+  async ({ caller, params, send }, app) => {
+    const incident = app.incidents.find(idFrom(params.id))
+    const container = incident && containerOf(app, incident)
+    if (!incident || !container)
+      throw new AppError('not-found', 'There is no such incident about a Docker container.')
+    const { name, guest, host } = container
+    const { site } = splitKey(incident.object)
+    const onHost = site ? { host, cluster: site } : { host }
+    const where = guest ? guestArgs(guest) : onHost
+    const args = { ...where, container: name, lines: LOG_LINES }
+    const tool = guest ? 'guest_docker_logs' : 'docker_logs'
+    const result = await app.tools.call({ tool, args, caller })
+    const log: Got<string[]> = result.error
+      ? { error: asFailure(result) }
+      : { value: result.data?.lines as string[] }
+    return send({
+      html: () => logPage({ incident, now: app.clock.now() }, container, log),
+      text: () => required(log).join('\n'),
+      json: () => ({ container: name, lines: required(log) }),
+    })
+  },
+)
+
+const pruneOffers = () =>
+  z.strictObject({
+    guests: z.array(
+      z.strictObject({
+        guest: z.string(),
+        name: z.string(),
+        storage: z.string(),
+        node: z.string().optional().meta({ description: 'Of a storage that is not shared' }),
+        count: z.int(),
+        size: z.number().meta({ description: 'Bytes, before deduplication' }),
+      }),
+    ),
+  })
+
+export const showPrune = route(
+  {
+    ...reading,
+    path: paths.incidentLook(':id', 'prune'),
+    summary:
+      'The guests with several backups on the full storage of an incident, the largest first.',
+    response: pruneOffers,
+    outcomes: { 404: 'There is no such incident, or it is not about a full backup storage.' },
+  },
+  async ({ params, send }, app) => {
+    const incident = app.incidents.find(idFrom(params.id))
+    const places = incident ? fullBackupStorages(app, incident) : []
+    if (!incident || places.length === 0)
+      throw new AppError('not-found', 'There is no such incident about a full backup storage.')
+    const lists = await Promise.all(places.map((place) => readOffers(app, place)))
+    const found = lists.flatMap(({ value = [] }) => value).sort((a, b) => b.size - a.size)
+    const failure = found.length === 0 ? lists.find(({ error }) => error) : undefined
+    const offers = failure ?? { value: found }
+    return send({
+      html: () => prunePage({ incident, now: app.clock.now() }, offers),
+      text: () => required(offers).map(offerLine).join('\n'),
+      json: () => ({ guests: required(offers) }),
+    })
+  },
+)

@@ -1,0 +1,128 @@
+/** Panels of an incident that need a slow read: the log of its container, or backups to prune. */
+import { html } from 'hono/html'
+import { bytes, count } from '../../lib/base/format.ts'
+import { paths } from '../../lib/base/urls.ts'
+import type { Incident } from '../../lib/incidents/store.ts'
+import { LABELS } from '../backups/forms.ts'
+import { errorBody, type Got, nothing } from '../cluster/loaded.ts'
+import { head, type PageBody } from '../cluster/page-header.ts'
+import { button } from '../components/button.ts'
+import { field } from '../components/field.ts'
+import { panel } from '../components/panel.ts'
+import { shown } from '../components/safe-text.ts'
+import type { Html } from '../layout.ts'
+
+export type CloserLook = 'log' | 'prune'
+
+const WORDS: Record<CloserLook, { title: string; link: string }> = {
+  log: { title: 'Last log lines', link: 'Show the last log lines' },
+  prune: { title: 'Prune backups', link: 'Show the backups that can be pruned' },
+}
+
+const panelOf = (look: CloserLook, now: number, body: Html): Html =>
+  panel({
+    id: 'closer-look',
+    title: WORDS[look].title,
+    state: 'fresh',
+    limit: Number.POSITIVE_INFINITY,
+    now,
+    body,
+  })
+
+type Host = { incident: Incident; now: number; closerLook?: CloserLook | undefined }
+
+/** It fetches its content once. Updates of the page neither repeat the read nor clear the fields. */
+export const closerLookPanel = ({ incident, now, closerLook: look }: Host): Html | '' => {
+  if (!look) return ''
+  const href = paths.incidentLook(incident.id, look)
+  return panelOf(
+    look,
+    now,
+    html`<div id="closer-look-slot" hx-morph-skip hx-get="${href}" hx-trigger="load" hx-select="#closer-look-content" hx-swap="innerHTML" hx-status:4xx="swap:none" hx-status:5xx="swap:none"><p><a href="${href}">${WORDS[look].link}</a></p></div>`,
+  )
+}
+
+const pageOf = ({ incident, now }: Host, look: CloserLook, content: Html): PageBody => {
+  const { title } = WORDS[look]
+  const path = [
+    { text: 'Incidents', href: paths.incidents() },
+    { text: `#${incident.id}`, href: paths.incident(incident.id) },
+    { text: title },
+  ]
+  const facts = [`${shown(incident.name)} ${shown(incident.says)}`]
+  return {
+    title,
+    assets: ['incident-pages.css'],
+    body: html`${head(path, { title, facts })}${panelOf(look, now, html`<div id="closer-look-content">${content}</div>`)}`,
+  }
+}
+
+/** `guest`: the ref of the guest in which the container runs, unless it is on a container host. */
+export type LoggingContainer = { name: string; guest?: string | undefined }
+
+export const logPage = (
+  host: Host,
+  { name, guest }: LoggingContainer,
+  log: Got<string[]>,
+): PageBody => {
+  if (log.error) return pageOf(host, 'log', errorBody(log.error))
+  const lines =
+    log.value.length > 0 ? html`<pre>${log.value.join('\n')}</pre>` : nothing('The log is empty.')
+  const link = guest
+    ? html` <a href="${paths.guestDockerLog(guest, { container: name })}">Open its log</a>`
+    : ''
+  return pageOf(
+    host,
+    'log',
+    html`${lines}<p class="note">The newest lines of ${shown(name)} come last, with times in UTC.${link}</p>`,
+  )
+}
+
+/** The backups of one guest on one storage. `size` in bytes; `node` only for a local storage. */
+export type PruneOffer = {
+  guest: string
+  name: string
+  storage: string
+  node?: string | undefined
+  count: number
+  size: number
+}
+
+const USUALLY_KEPT = 3
+const MOST_OFFERS = 10
+
+const holdingsOf = ({ count: number, size, storage }: PruneOffer): string =>
+  `has ${count(number, 'backup')} (${bytes(size)}) on ${shown(storage)}.`
+
+const titleOf = ({ guest, name }: PruneOffer): string => `${guest} ${shown(name, '')}`
+
+export const offerLine = (offer: PruneOffer): string => `${titleOf(offer)} ${holdingsOf(offer)}`
+
+const pruneForm = (offer: PruneOffer, i: number): Html => {
+  const { guest, storage, node } = offer
+  const title = titleOf(offer)
+  const kept = String(Math.min(USUALLY_KEPT, offer.count - 1))
+  return html`<form class="prune-offer" method="post" action="${paths.backupAction(guest, 'prune')}"><input type="hidden" name="storage" value="${storage}">${node ? html`<input type="hidden" name="node" value="${node}">` : ''}
+<p><a href="${paths.guestBackups(guest)}">${title}</a> ${holdingsOf(offer)}</p>
+${field({ id: `prune-last-${i}`, name: 'last', label: LABELS.last, value: kept })}${button({ text: 'Preview…', label: `Preview: prune the backups of ${title}` })}</form>`
+}
+
+/** `offers`: the largest first. */
+export const prunePage = (host: Host, offers: Got<PruneOffer[]>): PageBody => {
+  if (offers.error) return pageOf(host, 'prune', errorBody(offers.error))
+  if (offers.value.length === 0)
+    return pageOf(
+      host,
+      'prune',
+      nothing('No guest has more than one backup here, so there is nothing to prune.'),
+    )
+  const more =
+    offers.value.length > MOST_OFFERS
+      ? html` The other guests are under <a href="${paths.backups()}">Backups</a>.`
+      : ''
+  return pageOf(
+    host,
+    'prune',
+    html`${offers.value.slice(0, MOST_OFFERS).map(pruneForm)}<p class="note">The preview lists each backup that would be deleted, and nothing happens until an admin approves it. The last good backup always stays.${more}</p>`,
+  )
+}
