@@ -12,7 +12,12 @@ import { uptimeOf } from './uptime.ts'
 export type ShownCheck = CheckState & { day: readonly Hour[] }
 
 export type Status = 'up' | 'down' | 'flapping' | 'pending' | 'maintenance' | 'paused'
-export type JudgedCheck = ShownCheck & { is: Status; guest: GuestState | undefined }
+export type JudgedCheck = ShownCheck & {
+  is: Status
+  guest: GuestState | undefined
+  /** Why its last result no longer counts. */
+  reason?: string
+}
 
 export const signs: Record<Status, State> = {
   down: 'failed',
@@ -33,6 +38,18 @@ export const typeWords: Record<Check['type'], string> = {
   push: 'Push',
 }
 
+/** A check that has not passed since its guest went down or out of sight is not up. */
+const overruledBy = (
+  { condition, why, since }: GuestState,
+  { check, status, last }: CheckState,
+): { status: 'down' | 'pending'; reason: string } | undefined => {
+  const hasPassedSince = last?.code === 'ok' && last.at > since
+  if (status !== 'up' || check.type === 'push' || hasPassedSince) return undefined
+  if (condition === 'stopped' || condition === 'paused')
+    return { status: 'down', reason: `guest is ${condition}` }
+  return why === 'node lost' ? { status: 'pending', reason: 'node is offline' } : undefined
+}
+
 /** The worst first; with a filter by site, only the checks of its guests. */
 export const judged = ({ guests }: ClusterSnapshot, extra: PanelData): JudgedCheck[] => {
   const checks = extra.checks?.() ?? []
@@ -47,7 +64,10 @@ export const judged = ({ guests }: ClusterSnapshot, extra: PanelData): JudgedChe
         guest &&
         (guest.condition === 'stopped' || guest.lock) &&
         !alarmed.has(keyOf('guest', guestRef(guest)))
-      const is = state.status === 'down' && isIntended ? 'maintenance' : state.status
+      const overruled = guest && overruledBy(guest, state)
+      const status = overruled?.status ?? state.status
+      const is = status === 'down' && isIntended ? 'maintenance' : status
+      if (overruled) return { ...state, guest, is, since: guest.since, reason: overruled.reason }
       return { ...state, guest, is: is === 'up' && state.isFlapping ? 'flapping' : is }
     })
     .filter(({ guest }) => guest || !extra.asked?.site)
@@ -55,10 +75,11 @@ export const judged = ({ guests }: ClusterSnapshot, extra: PanelData): JudgedChe
 }
 
 /** `up`, `down: connection refused`, `guest is stopped`. */
-export const statusText = ({ is, last, guest }: JudgedCheck): string => {
+export const statusText = ({ is, last, guest, reason }: JudgedCheck): string => {
   if (is === 'maintenance')
     return guest?.lock ? `guest is locked (${shown(guest.lock)})` : 'guest is stopped'
   if (is === 'up' || is === 'flapping' || is === 'paused') return is
+  if (reason) return `${is}: ${reason}`
   return last ? `${is}: ${shown(last.text)}` : is
 }
 
