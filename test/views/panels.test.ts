@@ -324,4 +324,34 @@ view('a task stopped by STOP or a person is not a failure: not red, not counted'
   assert.is(json.rows.filter((r) => 'outcome' in r && r.outcome === 'failed').length, 0)
 })
 
+view('a check is not up on a result from before its guest went down', () => {
+  const snapshot = cast.calmEvening()
+  const guest = snapshot.guests.find(({ vmid }) => vmid === 303)
+  const statusOf = (change, passedAt = NOON - 30_000) => {
+    const state = checkStateOf('photos')
+    const check = { ...state.check, guest: '303' }
+    const last = { code: 'ok', text: 'ok', at: passedAt }
+    const checks = () => [{ ...state, check, status: 'up', last }]
+    const guests = [{ ...guest, since: NOON - 5000, ...change }]
+    const problems = [{ object: 'guest/303', severity: 'crit' }]
+    return forms('checks', { ...snapshot, guests }, { ...extra(), checks, problems }).text
+  }
+  const lost = { condition: 'unknown', why: 'node lost' }
+  assert.match(statusOf({ condition: 'stopped' }), /1 down.*down: guest is stopped/s)
+  assert.match(statusOf(lost), /1 pending.*pending: node is offline/s)
+  assert.match(statusOf(lost, NOON), '1 up')
+  assert.match(statusOf({ condition: 'unknown', why: 'no answer' }), '1 up')
+})
+
+view('the card of a node shows its problem, and a hot disk beside a warmer processor', () => {
+  const snapshot = cast.calmEvening()
+  const hottest = { name: 'k10temp_Tctl', celsius: 78, warn: 85, crit: 95 }
+  const sensors = [hottest, { name: 'nvme_Composite', celsius: 74, warn: 70, crit: 80 }]
+  const nodes = [{ ...snapshot.nodes[0], temperatures: { hottest, sensors } }]
+  const problems = [{ object: `node/${nodes[0].name}`, severity: 'warn', says: 'is too hot' }]
+  const { html } = forms('nodes', { ...snapshot, nodes }, { ...extra(), problems })
+  assert.match(html, 'is too hot')
+  assert.match(words(html), /74.*°C of 70/)
+})
+
 view.run()

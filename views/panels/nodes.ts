@@ -14,6 +14,7 @@ import { keyOf } from '../../lib/base/keys.ts'
 import { siteField } from '../../lib/base/sites.ts'
 import { paths } from '../../lib/base/urls.ts'
 import type { ClusterSnapshot, NodeState } from '../../lib/cluster/state/types.ts'
+import type { PresentProblem } from '../../lib/incidents/incidents.ts'
 import type { Thresholds } from '../../lib/incidents/thresholds.ts'
 import { linkButton } from '../components/button.ts'
 import type { PanelState } from '../components/freshness-edge.ts'
@@ -40,6 +41,7 @@ import { type Frame, frameOf, type Moment } from '../components/panel-state.ts'
 import { cut, domId, shown } from '../components/safe-text.ts'
 import type { TextColumn } from '../components/text-table.ts'
 import type { Html } from '../layout.ts'
+import { worstOf } from './problem-signs.ts'
 import type { Curve, Drawn, Model, Panel, PanelData } from './types.ts'
 
 export type NodeRow = Instrument & {
@@ -106,7 +108,7 @@ const instrumentOf = (n: NodeState, m: PanelData, frame: Frame): Instrument => {
     node: n.name,
     role: roleOf(n),
     look,
-    ...signOf(n, look, meters),
+    ...signOf(n, look, meters, worstOf(m.problems).get(keyOf('node', n.name))),
     says: hasFigures ? undefined : saysOf(n, m),
     uptime: hasFigures && n.uptime !== undefined ? `up ${upFor(n.uptime)}` : undefined,
     software: hasFigures ? softwareOf(n, m) : undefined,
@@ -207,10 +209,12 @@ const signOf = (
   n: NodeState,
   look: PanelState,
   meters: NodeMeter[] = [],
+  problem?: PresentProblem,
 ): { sign: State; signLabel: string } => {
   if (look === 'stale') return { sign: 'old', signLabel: 'an old reading' }
   if (n.reach === 'offline') return { sign: n.planned ? 'off' : 'failed', signLabel: 'offline' }
   if (look !== 'fresh') return { sign: 'unknown', signLabel: 'unknown' }
+  if (problem) return { sign: 'attention', signLabel: shown(problem.says) }
   return meters.some((m) => m.over)
     ? { sign: 'attention', signLabel: 'needs attention' }
     : { sign: 'well', signLabel: 'up' }
@@ -262,7 +266,9 @@ const percentFigure = (value: number | undefined): Figure =>
 const HOTTEST = 100
 
 const warmth = ({ temperatures }: NodeState): NodeMeter => {
-  const top = temperatures?.hottest
+  // A disk over its limit can be cooler than a processor within its own.
+  const top =
+    temperatures?.sensors.find((s) => s.celsius >= s.warn && !s.isUnjudged) ?? temperatures?.hottest
   if (!top) {
     const none = { figure: DASH, unit: '' }
     const rest = temperatures && !temperatures.failure ? 'no sensor' : 'not read'
