@@ -37,10 +37,17 @@ export type EventQuery = {
   limit: number
 }
 
+export type EventCount = Pick<EventQuery, 'kinds' | 'of' | 'openOnly'> & {
+  severity: Exclude<Severity, 'info'>
+  since: number
+}
+
 export type EventStore = {
   /** Newest first. */
   query(wanted: EventQuery): EventRow[]
   latest(n: number, options?: Pick<EventQuery, 'openOnly' | 'of'>): EventRow[]
+  /** How many `query` would find without a limit. */
+  count(wanted: EventCount): number
   /** Writes waiting events now. */
   flush(): void
   /** Deletes expired events; returns their number. */
@@ -107,6 +114,10 @@ export const createEvents = ({ db, bus, clock, buffer, keep }: EventStoreOptions
   return {
     query,
     latest: (limit, options) => query({ ...options, limit }),
+    count(wanted) {
+      buffer.flush()
+      return count(db, wanted)
+    },
     flush: () => buffer.flush(),
     sweep: () => sweep(db, clock.now(), (keep?.eventsDays ?? DEFAULT_DAYS) / DEFAULT_DAYS),
     close() {
@@ -144,11 +155,7 @@ const select = (db: Db, wanted: EventQuery): Stored[] => {
   const from = since === undefined ? 0 : firstSince(db, since)
   const to = before ?? Number.MAX_SAFE_INTEGER
   const least = severityOrder.indexOf(severity)
-  const id = wanted.of?.site ?? '[a-z]*'
-  const patterns = wanted.of ? [`*/${id}:*`, `cluster/${id}`] : []
-  const inSite = wanted.of
-    ? ` and ${wanted.of.site ? '' : 'not '}(subject glob ? or subject glob ?)`
-    : ''
+  const { inSite, patterns } = siteCondition(wanted.of)
   const search = (where: string, params: (string | number)[]) =>
     db.all<Stored>(
       `select id, at, kind, severity, subject, payload from events
@@ -172,6 +179,35 @@ const select = (db: Db, wanted: EventQuery): Stored[] => {
       limit,
     )
   return search('severity >= ?', [least])
+}
+
+const siteCondition = (of: EventQuery['of']): { inSite: string; patterns: string[] } => {
+  if (!of) return { inSite: '', patterns: [] }
+  const id = of.site ?? '[a-z]*'
+  return {
+    inSite: ` and ${of.site ? '' : 'not '}(subject glob ? or subject glob ?)`,
+    patterns: [`*/${id}:*`, `cluster/${id}`],
+  }
+}
+
+const count = (db: Db, wanted: EventCount): number => {
+  const { severity, since, of, openOnly } = wanted
+  // A flood of failed logins is skipped, not read row by row.
+  const kinds = wanted.kinds ?? (openOnly ? kindsStored(db).filter(isOpenKind) : undefined)
+  const { inSite, patterns } = siteCondition(of)
+  const among = kinds ? ` and kind in (${kinds.map(() => '?').join(', ')})` : ''
+  const levels = [1, 2, 3].filter((level) => level >= severityOrder.indexOf(severity))
+  const rows = `from events where severity > 0 and severity in (${levels.join(', ')})
+    and id >= ?${among}${inSite}`
+  const params = [firstSince(db, since), ...(kinds ?? []), ...patterns]
+  if (!openOnly) return db.first<{ n: number }>(`select count(*) as n ${rows}`, params)!.n
+  return db
+    .all<{ kind: string; tool: unknown; n: number }>(
+      `select kind, payload ->> 'tool' as tool, count(*) as n ${rows} group by kind, tool`,
+      params,
+    )
+    .filter(({ kind, tool }) => isOpenEvent({ kind, payload: { tool } }))
+    .reduce((sum, { n }) => sum + n, 0)
 }
 
 const newest = (lists: Stored[][], limit: number) =>

@@ -42,6 +42,7 @@ export type Incidents = {
   clearing(): Incident[]
   find(id: number): Incident | undefined
   ended: IncidentStore['ended']
+  endedCounts: IncidentStore['endedCounts']
   entries: IncidentStore['entries']
   /** Looks again now, for example after an action. */
   check(): void
@@ -278,6 +279,7 @@ export const createIncidents = (options: IncidentsOptions): Incidents => {
       ),
     find: store.find,
     ended: store.ended,
+    endedCounts: store.endedCounts,
     entries: store.entries,
     check,
     dismiss(id, by) {

@@ -105,6 +105,12 @@ export const createIncidentStore = (db: Db) => {
           { endedSince, object, before, limit },
         )
         .map(incidentOf),
+    /** How many have ended at or after this time (ms), for each object. */
+    endedCounts: (since: number): { object: string; count: number }[] =>
+      db.all(
+        'select object, count(*) as count from incidents indexed by incidents_ended where ended_at >= ? group by object',
+        [since],
+      ),
     entries: (incident: number): LogEntry[] =>
       db
         .all<Omit<LogEntry, 'who'> & { who: string | null }>(

@@ -30,7 +30,7 @@ import { repairOffers } from '../incidents/fixes.ts'
 import { safetyNow } from '../safety/status.ts'
 import { curvesOf } from './load-history.ts'
 import { versionOf } from './node-versions.ts'
-import { todayOf } from './today.ts'
+import { midnightOf, todayOf } from './today.ts'
 
 const SHOWN_EVENTS = 50
 const SHOWN_ENDED = 5
@@ -78,6 +78,10 @@ export const extraOf = (
       open: app.incidents.active(),
       ended: app.incidents.ended({ endedSince: now - days(1), limit: SHOWN_ENDED }),
     },
+    resolvedToday: () =>
+      app.incidents
+        .endedCounts(midnightOf(now, config.timeZone))
+        .reduce((sum, { count }) => sum + count, 0),
     clearing: app.incidents.clearing(),
     incidentLog: app.incidents.entries,
     hasSshKey: app.hasSshKey,

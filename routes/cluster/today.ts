@@ -1,7 +1,7 @@
 /** The events of the current day in the configured time zone, for the dial on the HUD. */
 import { hours } from '../../lib/base/clock.ts'
 import { dateTime } from '../../lib/base/format.ts'
-import type { EventKind } from '../../lib/events/types.ts'
+import { isOpenEvent } from '../../lib/events/open-events.ts'
 import type { Today } from '../../views/panels/types.ts'
 import type { AppContext } from '../context.ts'
 
@@ -14,15 +14,23 @@ export const todayOf = (
   openOnly = false,
 ): Today => {
   const midnight = midnightOf(now, config.timeZone)
-  const since = { since: midnight, limit: MOST_EVENTS }
-  const actions: EventKind[] = ['action.finished']
+  const openWarnings = events.count({ since: midnight, severity: 'warn', openOnly: true })
   return {
     midnight,
     minute: Math.floor((now - midnight) / 60_000),
-    actions: events.query({ ...since, kinds: actions, limit: 1000 }).length,
-    events: events.query({ ...since, severity: 'good', openOnly }),
+    actions: events.count({ since: midnight, severity: 'good', kinds: ['action.finished'] }),
+    warnings: openOnly ? openWarnings : events.count({ since: midnight, severity: 'warn' }),
+    openWarnings,
+    events: events.query({ since: midnight, severity: 'good', openOnly, limit: MOST_EVENTS }),
   }
 }
+
+/** The same day without logins, tokens and commands. */
+export const todayForEverybody = (today: Today): Today => ({
+  ...today,
+  warnings: today.openWarnings,
+  events: today.events.filter(isOpenEvent),
+})
 
 /** The last midnight. On days with a clock change, the dial shows the local time. */
 export const midnightOf = (now: number, timeZone: string): number => {

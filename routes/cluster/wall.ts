@@ -33,6 +33,7 @@ import { assetsOf } from '../http/static-files.ts'
 import type { LiveSource } from '../live/panel-source.ts'
 import { extraOf } from './panel-data.ts'
 import * as schemas from './schemas.ts'
+import { todayForEverybody } from './today.ts'
 
 /** Seconds until a page without a script reloads. */
 const REFRESH_S = 15
@@ -134,7 +135,7 @@ export const forHall = (extra: PanelData): PanelData => ({
   ...extra,
   waiting: undefined,
   events: extra.events.filter(isOpenEvent),
-  today: extra.today && { ...extra.today, events: extra.today.events.filter(isOpenEvent) },
+  today: extra.today && todayForEverybody(extra.today),
 })
 
 /** The data (to detect changes) and the rendered screen. */

@@ -25,10 +25,12 @@ export const atSite = <App extends Filtered>(app: App, site: SiteId): App => {
       active: () => incidents.active().filter(isShown),
       clearing: () => incidents.clearing().filter(isShown),
       ended: (query) => incidents.ended(query).filter(isShown),
+      endedCounts: (since) => incidents.endedCounts(since).filter(isShown),
     },
     events: {
       ...events,
       query: (wanted) => events.query({ ...wanted, of: { site } }),
+      count: (wanted) => events.count({ ...wanted, of: { site } }),
       latest: (n, options) => events.latest(n, { ...options, of: { site } }),
     },
   }

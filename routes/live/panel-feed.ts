@@ -32,6 +32,7 @@ import { tasks } from '../../views/panels/tasks.ts'
 import { temperatures } from '../../views/panels/temperatures.ts'
 import { workspaces } from '../../views/panels/workspaces.ts'
 import { extraOf } from '../cluster/panel-data.ts'
+import { todayForEverybody } from '../cluster/today.ts'
 import { wallSources } from '../cluster/wall.ts'
 import type { AppContext, RouteServices } from '../context.ts'
 import { atSite } from '../http/one-site.ts'
@@ -76,7 +77,7 @@ const forEverybody = (name: PanelName, { look, ...source }: LiveSource): LiveSou
     look(snapshot, {
       ...extra,
       events: events.filter(isOpenEvent),
-      today: today && { ...today, events: today.events.filter(isOpenEvent) },
+      today: today && todayForEverybody(today),
       waiting: waiting?.map(hideCommand),
     }),
 })

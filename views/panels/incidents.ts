@@ -64,7 +64,7 @@ const model = (_: ClusterSnapshot, extra: PanelData): Model<IncidentRow> => {
       part: { at: extra.now, limit: Number.POSITIVE_INFINITY },
       moment: extra,
       rows: rows.length,
-      count: `${urgent.length} open, ${ended.length} resolved today`,
+      count: `${urgent.length} open, ${extra.resolvedToday?.() ?? 0} resolved today`,
       empty: 'No open incidents.',
     }),
   }

@@ -95,10 +95,8 @@ const stateWords: Partial<Record<Events['action.finished']['state'], string>> = 
   unknown: 'with unknown outcome',
 }
 
-const notedOf = ({ events }: Today) => {
-  const loud = events.filter((e) => e.severity === 'warn' || e.severity === 'crit').length
-  return loud === 0 ? 'no warnings today' : `${count(loud, 'warning')} today`
-}
+const notedOf = ({ warnings }: Today): string =>
+  warnings === 0 ? 'no warnings today' : `${count(warnings, 'warning')} today`
 
 /** Mean and peak of the day, as far as there are readings. */
 const loadOf = (day: Curve): string | undefined => {

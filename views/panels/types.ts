@@ -89,8 +89,9 @@ export type PanelData = Moment & {
   thresholds: ThresholdsOf
   /** What is wrong now, the most urgent first. */
   problems?: readonly PresentProblem[] | undefined
-  /** Incidents that are open, and those that ended today. */
+  /** Incidents that are open, and the last that have ended. */
   incidents?: { open: readonly Incident[]; ended: readonly Incident[] } | undefined
+  resolvedToday?: (() => number) | undefined
   clearing?: readonly Incident[] | undefined
   incidentLog?: ((id: number) => readonly LogEntry[]) | undefined
   hasSshKey?: boolean | undefined
@@ -138,6 +139,9 @@ export type Today = {
   minute: number
   midnight: number
   actions: number
+  /** Warnings and critical events, and those of them that everybody may see. */
+  warnings: number
+  openWarnings: number
   events: readonly EventLine[]
 }
 

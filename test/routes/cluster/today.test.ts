@@ -2,9 +2,12 @@
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import type { History } from '../../../lib/cluster/history/history.ts'
+import { createIncidentStore } from '../../../lib/incidents/store.ts'
 import { curvesOf } from '../../../routes/cluster/load-history.ts'
-import { midnightOf, todayOf } from '../../../routes/cluster/today.ts'
+import { extraOf } from '../../../routes/cluster/panel-data.ts'
+import { midnightOf, todayForEverybody, todayOf } from '../../../routes/cluster/today.ts'
 import { NOON } from '../../support/clock.ts'
+import { incidentOf } from '../../support/incidents.ts'
 import { openSite } from '../../support/site.ts'
 import { calmEvening, eightHundred } from '../../support/snapshots.ts'
 
@@ -40,6 +43,32 @@ today('events before midnight are left out', async () => {
     ['node.back'],
   )
   assert.is(minute, 60)
+  await site.close()
+})
+today(
+  'warnings are counted beyond the events on the dial, for viewers without logins',
+  async () => {
+    const site = await openSite()
+    const counts = (openOnly = false) => todayOf(site.needs, site.clock.now(), openOnly)
+    for (let n = 0; n < 70; n++) site.bus.emit('node.lost', { node: 'agent1' })
+    for (let n = 0; n < 70; n++) site.bus.emit('node.back', { node: 'agent1' })
+    site.bus.emit('account.password', { name: 'alice', from: '192.0.2.1' })
+    assert.equal(
+      [counts(), counts(true), todayForEverybody(counts())].map(({ warnings }) => warnings),
+      [71, 70, 70],
+    )
+    await site.close()
+  },
+)
+today('resolved incidents are counted since midnight, beyond the rows shown', async () => {
+  const site = await openSite()
+  const store = createIncidentStore(site.db)
+  const midnight = midnightOf(site.clock.now(), 'UTC')
+  for (let n = -1; n < 8; n++) {
+    const problem = { ...incidentOf('303 homeassistant'), id: `problem ${n}` }
+    store.end(store.open({ problem, since: 0 }, 0, 0).id, midnight + n, 'by itself')
+  }
+  assert.is(extraOf(site.needs, false).resolvedToday(), 8)
   await site.close()
 })
 today('curves are read once a minute, and again when a guest appears or goes', () => {

@@ -137,7 +137,7 @@ source('the dial is sent again each quarter of an hour, not each minute', () => 
     live.look(cast.calmEvening(), {
       ...extra,
       now: NOON + minutes * 60_000,
-      today: { minute: 720 + minutes, midnight: 0, actions: 0, events: [] },
+      today: { minute: 720 + minutes, midnight: 0, actions: 0, warnings: 0, events: [] },
     })
   assert.equal([0, 1, 14, 15].filter(after), [0, 15])
 })
