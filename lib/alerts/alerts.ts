@@ -218,8 +218,12 @@ export const createAlerts = (options: AlertsOptions): Alerts => {
   const listen = () => [
     bus.on('cluster.polled', () => unlessFull(sendMissedAlarms, () => undefined)),
     onIncident('incident.opened', incidentAlerts.opened),
-    onIncident('incident.changed', (found, { isWorse }) => incidentAlerts.changed(found, isWorse)),
-    onIncident('incident.escalated', (found, { text }) => incidentAlerts.escalated(found, text)),
+    onIncident('incident.changed', (found, { isWorse, victims }) =>
+      incidentAlerts.changed(found, isWorse, victims),
+    ),
+    onIncident('incident.escalated', (found, { text, decision }) =>
+      incidentAlerts.escalated(found, text, decision),
+    ),
     onIncident('incident.repaired', (found, { after }) => incidentAlerts.repaired(found, after)),
     onIncident('incident.ended', incidentAlerts.ended),
     incidentAlerts.close,

@@ -14,8 +14,11 @@ import {
   escalationMessage,
   isEndedByAction,
   recoveryMessage,
+  reminderMessage,
+  victimMessage,
   withApproval,
 } from './incident-messages.ts'
+import { maskedMessage } from './masked-message.ts'
 import type { NewAlert, Outbox } from './outbox.ts'
 import type { Message, Topic } from './types.ts'
 
@@ -34,7 +37,7 @@ export type Queue = (
 export type IncidentAlertsOptions = {
   db: Pick<Db, 'tx'>
   clock: Clock
-  outbox: Pick<Outbox, 'withdraw' | 'lastSent' | 'lastTopic' | 'cancelApproval'>
+  outbox: Pick<Outbox, 'withdraw' | 'lastSent' | 'lastTopic' | 'cancelApproval' | 'rewordReminders'>
   channels(): readonly Channel[]
   queue: Queue
   findIncident(id: number): Incident | undefined
@@ -90,12 +93,9 @@ export const createIncidentAlerts = (options: IncidentAlertsOptions) => {
     const onlyWhile = isOneOff && !options.isOnHold?.(incident) ? undefined : 'present'
     queue({ ...message, url: url ?? page }, { incident: id, onlyWhile, delay, to })
     if (severity !== 'crit' || isOneOff) return
-    const alarm = alarmOf(incident)
+    const reminder = reminderMessage(alarmOf(incident))
     for (const later of REMINDERS_MS)
-      queue(
-        { ...alarm, subject: `Ongoing: ${alarm.subject}`, url: page },
-        { incident: id, onlyWhile: 'unanswered', delay: later },
-      )
+      queue({ ...reminder, url: page }, { incident: id, onlyWhile: 'unanswered', delay: later })
   }
 
   /** Cancels what waits; returns the channels that were still to get an alarm, or a recovery. */
@@ -133,6 +133,25 @@ export const createIncidentAlerts = (options: IncidentAlertsOptions) => {
   const release = (incident: Incident, status: RepairStatus | undefined) => {
     const { alarm: waiting } = withdraw(incident.id)
     send(incident, alarmOf(incident, status), { to: channels().filter((c) => waiting.has(c.id)) })
+  }
+
+  /** What has not left yet says what is true now. An alarm that has left does not name new victims. */
+  const update = (incident: Incident, victims: readonly string[]) => {
+    const { id } = incident
+    const delay = (held.get(id) ?? 0) - clock.monotonic()
+    if (delay > 0) {
+      const { alarm: waiting } = withdraw(id)
+      const to = channels().filter((channel) => waiting.has(channel.id))
+      send(incident, alarmOf(incident, statusOf(id)), { to, delay })
+      held.set(id, clock.monotonic() + delay)
+    } else if (victims.length > 0 && incident.severity !== 'info') {
+      const message = victimMessage(alarmOf(incident, statusOf(id)), victims)
+      queue(
+        { ...message, url: link(paths.incident(id)) },
+        { incident: id, onlyWhile: 'present', to: wanting(topicsOf(incident)) },
+      )
+    }
+    outbox.rewordReminders(id, maskedMessage(reminderMessage(alarmOf(incident))))
   }
 
   const askForApproval = (incident: Incident, approval: number, action: string) => {
@@ -217,7 +236,7 @@ export const createIncidentAlerts = (options: IncidentAlertsOptions) => {
       repairs.delete(incident.id)
       alarm(incident)
     },
-    changed(incident: Incident, isWorse = false) {
+    changed(incident: Incident, isWorse = false, victims: readonly string[] = []) {
       const { id, phase, severity, state } = incident
       const last = outbox.lastTopic(id)
       if (phase === 'clearing' && repairs.has(id) && last !== 'over') resolve(incident)
@@ -225,17 +244,18 @@ export const createIncidentAlerts = (options: IncidentAlertsOptions) => {
       // It is back although its repair was reported.
       if (last === 'over' && repairs.delete(id)) alarm(incident)
       else if (severity === 'crit' ? last !== 'critical' : isWorse && !last) alarm(incident, true)
+      else update(incident, victims)
     },
     /** A runbook may ask for an approval. If one has, it is sent with its incident. */
     requested(approval: number, action: string) {
       requests.set(approval, { action, until: clock.monotonic() + PAIRING_MS })
       watchSoon()
     },
-    escalated(incident: Incident, why: string) {
+    escalated(incident: Incident, why: string, decision?: string) {
       withdraw(incident.id)
       escalations.add(incident.id)
       const to = wanting(['critical', 'failure', ...topicsOf(incident)])
-      send(incident, escalationMessage(alarmOf(incident), why), { to })
+      send(incident, escalationMessage(alarmOf(incident), why, decision), { to })
     },
     repaired(incident: Incident, repair: string) {
       const hasEnded = incident.endedAt !== undefined

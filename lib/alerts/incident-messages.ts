@@ -3,6 +3,7 @@ import { BY_ITSELF } from '../base/incident-ends.ts'
 import { harmless } from '../base/sanitize.ts'
 import type { KeptNote } from '../incidents/kept-notes.ts'
 import type { Incident } from '../incidents/store.ts'
+import { downToo } from '../problems/problems.ts'
 import type { RepairStatus } from '../runbooks/runbooks.ts'
 import type { Message } from './types.ts'
 
@@ -14,7 +15,8 @@ const evidenceOf = ({ evidence }: Incident): string[] =>
 const linesOf = (...lines: (string | undefined)[]): string => lines.filter(Boolean).join('\n')
 
 const statusLine = (status: RepairStatus | undefined): string | undefined => {
-  if (status?.is === 'repairing') return 'An automatic repair is running.'
+  // The next step names a repair that is running.
+  if (status?.is === 'repairing') return undefined
   if (status?.is === 'approval') return `The repair needs approval #${status.approval}.`
   return status && `No automatic repair: ${harmless(status.why, LONGEST_REASON)}`
 }
@@ -35,6 +37,17 @@ export const alarmMessage = (
   ),
 })
 
+export const reminderMessage = (alarm: Message): Message => ({
+  ...alarm,
+  subject: `Ongoing: ${alarm.subject}`,
+})
+
+export const victimMessage = (alarm: Message, victims: readonly string[]): Message => ({
+  ...alarm,
+  subject: downToo(victims),
+  text: linesOf(`${alarm.subject}.`, alarm.text),
+})
+
 /** An alarm and the request of its runbook as one message. `action`: `Reset 103 web`. */
 export const withApproval = (alarm: Message, action: string): Message => ({
   topic: alarm.topic === 'critical' ? 'critical' : 'approval',
@@ -43,11 +56,14 @@ export const withApproval = (alarm: Message, action: string): Message => ({
   text: linesOf(alarm.text, 'Open the link to approve or deny the repair.'),
 })
 
-export const escalationMessage = (alarm: Message, why: string): Message => ({
+/** `decision`: the button that is left. The next step in the alarm then says what was tried. */
+export const escalationMessage = (alarm: Message, why: string, decision?: string): Message => ({
   topic: 'critical',
   severity: alarm.severity === 'crit' ? 'crit' : 'warn',
   subject: `Not repaired: ${alarm.subject}`,
-  text: linesOf(harmless(why, LONGEST_REASON), 'Jarvis does not try again.', alarm.text),
+  text: decision
+    ? linesOf(alarm.text, harmless(why, LONGEST_REASON), `Open the link and choose "${decision}".`)
+    : linesOf(harmless(why, LONGEST_REASON), 'Jarvis does not try again.', alarm.text),
 })
 
 /** It names the cause too, because it may be the only message. `repair`: what a runbook did. */

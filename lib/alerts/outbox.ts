@@ -180,6 +180,13 @@ export const createOutbox = ({ db, clock, mustWait }: OutboxOptions) => {
     /** Cancels the messages that wait about an incident, because newer ones take their place. */
     withdraw: (incident: number): Withdrawn[] =>
       cancelWaiting('incident = :incident', { incident }, 'replaced'),
+    /** Gives the reminders that wait about an incident another subject and text. */
+    rewordReminders: (incident: number, { subject, text }: Message): void =>
+      void db.run(
+        `update alerts set subject = :subject, text = :text
+         where incident = :incident and state = 'waiting' and only_while = 'unanswered'`,
+        { incident, subject, text },
+      ),
     /** Whether a message about the incident was queued at `since` (ms) or later. */
     hasAbout: (incident: number, since: number): boolean =>
       db.first('select 1 from alerts where incident = ? and made_at >= ?', [incident, since]) !==

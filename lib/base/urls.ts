@@ -143,9 +143,12 @@ export const paths = {
     id: Id,
     action: 'answer' | 'resume' | 'stop' | 'remove' | 'commit' | 'discard' | 'terminal',
   ) => `/claude/${id}/${action}`,
-  incidentAction: (id: Id, action: 'dismiss' | 'note' | 'keep' | 'hold' | 'off' | 'repair') =>
-    `/incidents/${id}/${action}`,
   incidentLook: (id: Id, look: 'log' | 'prune') => `/incidents/${id}/${look}`,
+  incidentAction: (
+    id: Id,
+    action: 'dismiss' | 'note' | 'keep' | 'hold' | 'off' | 'repair' | 'check',
+  ) => `/incidents/${id}/${action}`,
+  incidentRepair: (id: Id, runbook: string) => asked(`/incidents/${id}/repair`, { runbook }),
   incidentFix: (id: Id) => `/incidents/${id}/fix`,
   deleteKeptNote: (id: Id) => `/incidents/notes/${id}/delete`,
   services: (query?: Query) => asked('/services', query),

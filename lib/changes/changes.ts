@@ -15,7 +15,7 @@ import { RUN_GAP_MS } from './dpkg-log.ts'
 import { createPackageReader, nodeIn } from './package-reader.ts'
 import { changedSettings, isRevertible, type Reading, readingOf } from './settings.ts'
 import { createChangeStore, KEPT_MS } from './store.ts'
-import type { Change, PackageRun, Revert } from './types.ts'
+import type { Change, PackageRun, Revert, SettingChange } from './types.ts'
 
 /** Objects are keys without the site, such as `guest/303`; the `object` of a change has it. */
 export type Changes = {
@@ -28,6 +28,11 @@ export type Changes = {
   before(object: string, at: number): { changes: Change[]; unread: string[] } | undefined
   /** Undefined unless `id` is a configuration change of this guest. */
   revertOf(vmid: number, id: number): Revert | undefined
+  /**
+   * What can be set back of the changes of a guest in the week before `at` (ms), the newest first. A change
+   * that undid the one before it is left out: its revert would bring the first one back.
+   */
+  suspects(vmid: number, at: number): { id: number; ageMs: number; settings: SettingChange[] }[]
   /** Deletes what is too old, of all sites. Returns the number of rows. */
   sweep(): number
   close(): void
@@ -115,6 +120,31 @@ export const createChanges = (options: ChangesOptions): Changes => {
     }),
   ]
 
+  const configChanges = (vmid: number) =>
+    of(keyOf('guest', vmid)).filter((change) => change.kind === 'configuration')
+  const revertOf: Changes['revertOf'] = (vmid, id) => {
+    const all = configChanges(vmid)
+    const items = all.find((change) => change.id === id)?.items
+    if (!items) return undefined
+    const later = all.flatMap((change) => (change.id > id ? change.items : []))
+    const settings = items.filter(
+      ({ key, isHidden }) => !isHidden && isRevertible(key) && !later.some((s) => s.key === key),
+    )
+    return { settings, left: items.filter((s) => !settings.includes(s)).map(({ key }) => key) }
+  }
+  const suspects: Changes['suspects'] = (vmid, at) => {
+    const all = configChanges(vmid)
+    return all.flatMap(({ id, earliest, latest }) => {
+      if (earliest >= at || latest <= at - BEFORE_MS) return []
+      const earlier = all.flatMap((change) => (change.id < id ? change.items : []))
+      const settings = (revertOf(vmid, id)?.settings ?? []).filter(({ key, after }) => {
+        const last = earlier.find((setting) => setting.key === key)
+        return !last || last.before !== after
+      })
+      return settings.length > 0 ? { id, ageMs: Math.max(0, at - latest), settings } : []
+    })
+  }
+
   return {
     of,
     before(object, at) {
@@ -129,16 +159,8 @@ export const createChanges = (options: ChangesOptions): Changes => {
       const missing = objects.filter((key) => !packages || unread.has(key))
       return { changes, unread: missing.map((key) => keyIn(site, key)) }
     },
-    revertOf(vmid, id) {
-      const all = of(keyOf('guest', vmid)).filter((change) => change.kind === 'configuration')
-      const items = all.find((change) => change.id === id)?.items
-      if (!items) return undefined
-      const later = all.flatMap((change) => (change.id > id ? change.items : []))
-      const settings = items.filter(
-        ({ key, isHidden }) => !isHidden && isRevertible(key) && !later.some((s) => s.key === key),
-      )
-      return { settings, left: items.filter((s) => !settings.includes(s)).map(({ key }) => key) }
-    },
+    revertOf,
+    suspects,
     sweep: () => store.deleteBefore(clock.now() - KEPT_MS),
     close() {
       tryToStore(saveReadTimes)

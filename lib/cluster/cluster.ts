@@ -104,11 +104,15 @@ export type Cluster = {
   probeRuns: Scheduler['list']
   /** Reads the quick probes of a node again with the next poll, and the named ones however slow. */
   probeAgain(node: string, ...topics: (keyof NodeFacts)[]): void
+  /** Repeats a slow reading now, by the name that rules give it. Never rejects. */
+  readNow(topic: string, node?: string): Promise<void>
   /** Has everybody look at the snapshot again, without a poll. */
   lookAgain(): void
   /** Thresholds are created after the cluster. Until this call, no storage is reported as filling up. */
   reportStoragesFrom(limit: StorageLimit): void
 }
+
+const PROBE_OF: Record<string, string> = { backupLists: 'backups', storageStates: 'storage' }
 
 export const createCluster = (options: ClusterOptions): Cluster => {
   const { proxmox, bus, clock, log, db, poll, site } = options
@@ -304,6 +308,11 @@ export const createCluster = (options: ClusterOptions): Cluster => {
     probes: results,
     probeRuns: probes.list,
     probeAgain: probes.expire,
+    async readNow(topic, node) {
+      if (topic === 'backupLists') backupChanges += 1
+      await probes.readNow(PROBE_OF[topic] ?? topic, node)
+      readAgain()
+    },
     lookAgain: readAgain,
     reportStoragesFrom(limit) {
       storageLimit = limit

@@ -77,12 +77,23 @@ export type Events = { [Kind in keyof SiteEvents]: SiteEvents[Kind] & { site?: S
     text: string
     severity: 'info' | 'warn' | 'crit'
   }
-  /** `isWorse`: its severity has risen. */
-  'incident.changed': { incident: number; target: string; text: string; isWorse?: boolean }
+  /** `isWorse`: its severity has risen. `victims`: the services that are down since the last change. */
+  'incident.changed': {
+    incident: number
+    target: string
+    text: string
+    isWorse?: boolean
+    victims?: string[]
+  }
   /** A runbook has mended it by itself, and proven it. */
   'incident.repaired': { incident: number; target: string; before: string; after: string }
-  /** Its runbook has given up, and the problem is still there. `text`: why. */
-  'incident.escalated': { incident: number; target: string; text: string }
+  /** Its runbook has given up, and the problem is still there. `text`: why. `decision`: the button that is left. */
+  'incident.escalated': {
+    incident: number
+    target: string
+    text: string
+    decision?: string | undefined
+  }
   'incident.ended': { incident: number; target: string; text: string; by: string }
   'approval.requested': {
     id: number

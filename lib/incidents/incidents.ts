@@ -5,6 +5,7 @@
 
 import { actionName } from '../base/action-names.ts'
 import { type Clock, days, seconds } from '../base/clock.ts'
+import { messageOf } from '../base/errors.ts'
 import type { Bus } from '../base/event-bus.ts'
 import { repeatsCommand } from '../base/hidden-commands.ts'
 import { isKeyOf, keyOf, parseKey } from '../base/keys.ts'
@@ -15,13 +16,14 @@ import { findGuest } from '../cluster/state/find-guest.ts'
 import type { ClusterSnapshot } from '../cluster/state/types.ts'
 import type { Db } from '../db/db.ts'
 import type { Events } from '../events/types.ts'
-import { lookForProblems, type Problem } from '../problems/problems.ts'
+import { lookForProblems, type NextStep, type Problem } from '../problems/problems.ts'
 import { kindInfo } from '../problems/registry.ts'
 import type { FailedJob, OwnFailure, Scene } from '../problems/types.ts'
 import type { GuestEnds } from './guest-ends.ts'
 import { createHolds, type Holds } from './holds.ts'
 import { asItsSiteSees, problemIn } from './in-site.ts'
 import { createKeptNotes, type KeptNotes } from './kept-notes.ts'
+import { type StepSource, withNextStep } from './next-step.ts'
 import type { NodeBoots } from './node-boots.ts'
 import { createRecorder } from './recorder.ts'
 import { createRestartPolicies, type RestartPolicies } from './restart-policies.ts'
@@ -44,6 +46,12 @@ export type Incidents = {
   ended: IncidentStore['ended']
   endedCounts: IncidentStore['endedCounts']
   entries: IncidentStore['entries']
+  /** When its problem last came (ms). An incident that comes back keeps its first beginning. */
+  beganAt(incident: Incident): number
+  /** Runbooks are created later. They name the next step of each problem, after each poll. */
+  takeStepsFrom(source: StepSource): void
+  /** Names the next step of one incident again, between two polls. */
+  reviewStep(id: number): NextStep | undefined
   /** Looks again now, for example after an action. */
   check(): void
   /** A person accepts the problem until it is over. Returns false if it is over already. */
@@ -65,6 +73,8 @@ export type Incidents = {
   watchProtection(keys: () => readonly string[]): void
   /** Names what ends the incidents of an object, where no action on it tells. */
   credit(object: string, by: string): void
+  /** The same for one incident. */
+  creditTo(id: number, by: string): void
   thresholds: ThresholdSettings
   restartPolicies: RestartPolicies
   sweep(): void
@@ -127,6 +137,7 @@ export const createIncidents = (options: IncidentsOptions): Incidents => {
   const recorder = createRecorder({ ...options, store })
   const { active, reload } = recorder
   const ownParts = [options.own]
+  let stepSource: StepSource | undefined
   let failedJobs = (): readonly FailedJob[] => []
   /** Undefined for an object of a site that was removed. */
   const watchOf = (object: string): Watch | undefined =>
@@ -208,8 +219,35 @@ export const createIncidents = (options: IncidentsOptions): Incidents => {
     watch.tracked = track(watch.tracked, seen, clock.now(), clock.monotonic()).tracked
     index = undefined
     protectedKeys = undefined
-    recorder.record(watch.tracked, isOwn)
+    nameSteps([...watch.tracked.values()])
+    const opened = recorder.record(watch.tracked, isOwn)
+    // A button needs the number of its incident.
+    for (const { id } of opened) reviewStep(id)
     recheck(watch)
+  }
+
+  /** Entries are changed in place, so the index stays valid. */
+  const nameSteps = (entries: readonly Tracked[]): void => {
+    const stepOf = stepSource?.()
+    for (const entry of entries) {
+      if (entry.phase !== 'present' && entry.phase !== 'uncertain') continue
+      const { problem } = entry
+      try {
+        entry.problem = withNextStep(problem, active().get(problem.id), stepOf)
+      } catch (error) {
+        // The problem is still reported, with the advice of its rule.
+        log.error('incidents: no next step', { problem: problem.id, why: messageOf(error) })
+      }
+    }
+  }
+  const reviewStep: Incidents['reviewStep'] = (id) => {
+    const incident = store.find(id)
+    const isOpen = incident && incident.endedAt === undefined
+    const entry = isOpen ? watchOf(incident.object)?.tracked.get(incident.problem) : undefined
+    if (!entry) return undefined
+    nameSteps([entry])
+    recorder.recordOne(entry)
+    return entry.problem.step
   }
   const check = (): void => watches.forEach(checkSite)
 
@@ -281,6 +319,12 @@ export const createIncidents = (options: IncidentsOptions): Incidents => {
     ended: store.ended,
     endedCounts: store.endedCounts,
     entries: store.entries,
+    beganAt: ({ id, seenSince }) =>
+      store.entries(id).findLast(({ what }) => what === 'returned')?.at ?? seenSince,
+    takeStepsFrom(source) {
+      stepSource = source
+    },
+    reviewStep,
     check,
     dismiss(id, by) {
       const incident = store.find(id)
@@ -325,6 +369,7 @@ export const createIncidents = (options: IncidentsOptions): Incidents => {
       for (const incident of active().values())
         if (incident.object === object) recorder.credit(incident.id, by)
     },
+    creditTo: recorder.credit,
     thresholds,
     restartPolicies,
     sweep() {

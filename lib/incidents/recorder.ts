@@ -10,7 +10,7 @@ import { BY_ITSELF } from '../base/incident-ends.ts'
 import type { Log } from '../base/log.ts'
 import type { Db } from '../db/db.ts'
 import type { Events } from '../events/types.ts'
-import { byUrgency, sentenceOf } from '../problems/problems.ts'
+import { byUrgency, downToo, sentenceOf } from '../problems/problems.ts'
 import type { Incident, IncidentStore } from './store.ts'
 import type { Tracked } from './track.ts'
 
@@ -19,8 +19,10 @@ type Filter = (incident: Incident) => boolean
 export type Recorder = {
   /** Incidents that are not over, by the id of their problem. */
   active(): ReadonlyMap<string, Incident>
-  /** Stores what changed among the incidents of one site, and emits the events. Never throws. */
-  record(tracked: ReadonlyMap<string, Tracked>, isOwn: Filter): void
+  /** Stores what changed among the incidents of one site, emits the events, and returns the new ones. Never throws. */
+  record(tracked: ReadonlyMap<string, Tracked>, isOwn: Filter): Incident[]
+  /** The same for the problem of one open incident. */
+  recordOne(entry: Tracked): void
   /** Ends incidents that nobody looks at any more. No event tells that they are resolved. */
   endAll(which: Filter, why: string): void
   /** Adds an action on an object to its incidents, and their new state. */
@@ -47,7 +49,7 @@ const VERIFY_MS = minutes(5)
 
 type Changes = {
   opened: Incident[]
-  changed: { incident: Incident; isWorse: boolean }[]
+  changed: { incident: Incident; isWorse: boolean; victims: string[] }[]
   ended: Incident[]
 }
 
@@ -59,6 +61,20 @@ export const createRecorder = ({ db, clock, log, bus, store }: Options): Recorde
   }
 
   const credits = new Map<number, string>()
+
+  /** By incident: its victims at the last look. */
+  const victimsOf = new Map<number, Set<string>>()
+  /** After a restart, the evidence of the incident tells which ones it had. */
+  const newVictims = ({ id, evidence }: Incident, { problem }: Tracked): string[] => {
+    const known = victimsOf.get(id) ?? new Set(evidence.map(({ label }) => label))
+    return problem.victims?.filter((name) => !known.has(name)) ?? []
+  }
+  const rememberVictims = (tracked: ReadonlyMap<string, Tracked>): void => {
+    for (const [problem, entry] of tracked) {
+      const id = active.get(problem)?.id
+      if (id && entry.problem.victims) victimsOf.set(id, new Set(entry.problem.victims))
+    }
+  }
 
   const hasOutlastedAction = ({ id, state }: Incident, { phase }: Tracked): boolean =>
     state === 'verifying' &&
@@ -78,20 +94,27 @@ export const createRecorder = ({ db, clock, log, bus, store }: Options): Recorde
         continue
       }
       const isWorse = byUrgency(entry.problem, incident) < 0
+      const victims = newVictims(incident, entry)
       // A person has accepted the problem as it was.
       const isOpenAgain =
-        incident.state === 'dismissed' ? isWorse : hasOutlastedAction(incident, entry)
-      if (!isOpenAgain && !hasChanged(incident, entry) && !hasOtherAdvice(incident, entry)) continue
+        incident.state === 'dismissed'
+          ? isWorse || victims.length > 0
+          : hasOutlastedAction(incident, entry)
+      const isNews = victims.length > 0 || hasChanged(incident, entry)
+      if (!isOpenAgain && !isNews && !hasOtherAdvice(incident, entry)) continue
       store.update(incident.id, entry.problem, entry.phase)
       if (isOpenAgain) store.setState(incident.id, 'open')
       if (isOpenAgain && isWorse)
         store.log(incident.id, { at: now, what: 'worse', text: entry.problem.says })
-      changes.changed.push({ incident: store.find(incident.id)!, isWorse })
+      if (victims.length > 0)
+        store.log(incident.id, { at: now, what: 'worse', text: downToo(victims) })
+      changes.changed.push({ incident: store.find(incident.id)!, isWorse, victims })
     }
     for (const [id, incident] of active) {
       if (tracked.has(id) || !isOwn(incident)) continue
       store.end(incident.id, now, endedBy(store, incident) ?? credits.get(incident.id) ?? BY_ITSELF)
       credits.delete(incident.id)
+      victimsOf.delete(incident.id)
       changes.ended.push(incident)
     }
     return changes
@@ -106,10 +129,23 @@ export const createRecorder = ({ db, clock, log, bus, store }: Options): Recorde
   const emit = ({ opened, changed, ended }: Changes) => {
     for (const incident of opened)
       bus.emit('incident.opened', { ...about(incident), severity: incident.severity })
-    for (const { incident, isWorse } of changed)
-      bus.emit('incident.changed', { ...about(incident), isWorse })
+    for (const { incident, isWorse, victims } of changed)
+      bus.emit('incident.changed', { ...about(incident), isWorse, victims })
     for (const incident of ended)
       bus.emit('incident.ended', { ...about(incident), by: store.find(incident.id)?.endedBy ?? '' })
+  }
+
+  const record: Recorder['record'] = (tracked, isOwn) => {
+    try {
+      const changes = db.tx(() => save(tracked, isOwn))
+      remember(changes)
+      rememberVictims(tracked)
+      emit(changes)
+      return changes.opened
+    } catch (error) {
+      log.error('incidents: changes could not be stored', { why: messageOf(error) })
+      return []
+    }
   }
 
   return {
@@ -120,15 +156,8 @@ export const createRecorder = ({ db, clock, log, bus, store }: Options): Recorde
         active.delete(problem)
       }
     },
-    record(tracked, isOwn) {
-      try {
-        const changes = db.tx(() => save(tracked, isOwn))
-        remember(changes)
-        emit(changes)
-      } catch (error) {
-        log.error('incidents: changes could not be stored', { why: messageOf(error) })
-      }
-    },
+    record,
+    recordOne: (entry) => void record(new Map([[entry.problem.id, entry]]), () => false),
     follow(target, what, by, state) {
       const open = [...active.values()].filter(
         (i) => i.object === target && i.state !== 'dismissed',
@@ -151,13 +180,16 @@ export const createRecorder = ({ db, clock, log, bus, store }: Options): Recorde
 }
 
 const hasChanged = (
-  { says, severity, phase }: Incident,
+  { name, says, severity, phase }: Incident,
   { problem, phase: now }: Tracked,
-): boolean => says !== problem.says || severity !== problem.severity || phase !== now
+): boolean =>
+  name !== problem.name || says !== problem.says || severity !== problem.severity || phase !== now
 
-/** Figures in a next step may change with each poll, and are not worth a write. */
+/** Figures in the advice of a rule may change with each poll, and are not worth a write. */
 const hasOtherAdvice = ({ nextStep = '' }: Incident, { problem }: Tracked): boolean =>
-  nextStep.replace(/[\d.]/g, '') !== (problem.nextStep ?? '').replace(/[\d.]/g, '')
+  problem.step?.text
+    ? nextStep !== problem.nextStep
+    : nextStep.replace(/[\d.]/g, '') !== (problem.nextStep ?? '').replace(/[\d.]/g, '')
 
 const about = ({ id, object, name, says }: Incident) => ({
   incident: id,

@@ -20,6 +20,8 @@ export const withoutHarmfulAdvice = (problem: Problem, { checks = [] }: Scene): 
     ...problem,
     nextStep:
       'Its checks fail, so a new backup would keep the fault. Repair or restore the guest first.',
+    // A backup from after the outage began fails its test for the same reason.
+    severity: problem.kind === 'backup.test-failed' ? 'info' : problem.severity,
     mayRepair: false,
     button: { text: 'View services', path: paths.services(), isPage: true },
   }

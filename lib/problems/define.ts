@@ -4,7 +4,7 @@ import type { ToolName } from '../base/tools/generated.ts'
 import type { ManualFor, Reasoned } from './manual.ts'
 import type { Repair } from './repair.ts'
 import type { Threshold } from './thresholds.ts'
-import type { Rule } from './types.ts'
+import type { FindingButton, Rule } from './types.ts'
 
 type Timing = {
   /** How long it must be seen before it is reported, in ms. */
@@ -36,6 +36,10 @@ export const ONE_OFF: Timing = { ...FACT, isOneOff: true }
 type Fixes = { repair: Repair; manual: ManualFor } | { repair?: undefined; manual: Reasoned }
 
 type More = Fixes & {
+  /** All its repairs, `repair` among them, in the order in which they are tried. */
+  sequence?: readonly Repair[]
+  /** Its button, where one action or page helps. It takes the place of the button of `repair`. */
+  button?: (ref: string) => FindingButton
   /** Its repair ends with a reboot. This tool keeps it or undoes it, by its argument `state`. */
   persist?: (detail: string) => { tool: ToolName; args: Record<string, unknown> }
   /** Its probe reads a log, but the rule judges only what was measured beside it. */

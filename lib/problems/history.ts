@@ -74,4 +74,6 @@ export type RestoreTest = {
   /** Seconds from the begin of the restore until then. */
   recoverS?: number | undefined
   job?: number | undefined
+  /** The same search has found an older backup that works. */
+  hasWorkingOlder?: boolean | undefined
 }

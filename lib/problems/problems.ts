@@ -6,9 +6,20 @@ import { isFresh } from '../base/clock.ts'
 import { messageOf } from '../base/errors.ts'
 import { withoutHarmfulAdvice } from './backup-advice.ts'
 import { withOneCause } from './causes.ts'
+import { list } from './fact-rules.ts'
 import { type ProblemKind, rules } from './registry.ts'
 import { withSharedCauses } from './shared-causes.ts'
-import type { Finding, ProblemSeverity, Rule, Scene } from './types.ts'
+import type { Finding, FindingButton, ProblemSeverity, Rule, Scene } from './types.ts'
+
+/** What happens next about a problem, or what a person can do. */
+export type NextStep = {
+  /** Takes the place of the advice of the rule. */
+  text?: string | undefined
+  /** None while a repair runs, and when nothing is left that has not just failed. */
+  button?: FindingButton | undefined
+  /** A milder repair that Jarvis has left to a person. */
+  otherButton?: FindingButton | undefined
+}
 
 export type Problem = Finding & {
   /** `storage.full storage/nas`: the same as long as the problem lasts. */
@@ -16,6 +27,8 @@ export type Problem = Finding & {
   kind: ProblemKind
   /** How many checked services it takes down. */
   services?: number | undefined
+  /** Set by its incident, which also puts its text into `nextStep`. `advice`: what the rule had there. */
+  step?: (NextStep & { advice: string | undefined }) | undefined
 }
 
 export type Look = {
@@ -78,3 +91,7 @@ export const byUrgency = (a: Pick<Problem, 'severity'>, b: Pick<Problem, 'severi
 /** The problem as a sentence: `303 homeassistant crashed.` */
 export const sentenceOf = ({ name, says }: Pick<Problem, 'name' | 'says'>): string =>
   `${name} ${says}.`
+
+/** `vault is down too` */
+export const downToo = (victims: readonly string[]): string =>
+  `${list(victims)} ${victims.length > 1 ? 'are' : 'is'} down too`

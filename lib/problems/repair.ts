@@ -1,11 +1,27 @@
 /** The runbook that comes with a problem: fixed steps, each an ordinary tool call. */
 import { parseKey } from '../base/keys.ts'
 import type { ToolName } from '../base/tools/generated.ts'
+import type { SettingChange } from '../changes/types.ts'
 import type { ClusterSnapshot } from '../cluster/state/types.ts'
 import type { Finding } from './types.ts'
 
 type Found = Finding & { kind: string }
 type Step = { tool: ToolName; args: Record<string, unknown> }
+
+/** Settings that can be set back. `ageMs`: how long before the problem they were changed. */
+export type GuestChange = { id: number; ageMs: number; settings: readonly SettingChange[] }
+
+/** What is known about the guest of a problem. Times in ms. */
+export type GuestFacts = {
+  now: number
+  timeZone: string
+  /** The newest first. */
+  changes(): readonly GuestChange[]
+  /** The checks have passed in a copy of it since the problem came. */
+  workingBackup(): { volid: string; at: number } | undefined
+  /** Also while that is unknown. */
+  isProtected(): boolean
+}
 
 /** What a runbook may look at besides its problem. */
 export type RepairScene<Problem = Found> = {
@@ -13,11 +29,14 @@ export type RepairScene<Problem = Found> = {
   /** Everything that is wrong now with the same object. */
   problems: readonly Problem[]
   problemsOf?: ((object: string) => readonly Problem[]) | undefined
-  /** How often the calls of this runbook were carried out in vain since the problem came. */
-  failures?: (() => number) | undefined
+  /** A repair was carried out in vain since the problem came. */
+  hasTried?: boolean | undefined
+  guest?: GuestFacts | undefined
   /** The address that wakes a node: configured or learnt. */
   macOf?: ((node: string) => string | undefined) | undefined
 }
+
+export type RepairWords = { action: string; why?: string | undefined }
 
 export type Repair = {
   /** `start-guest` */
@@ -38,8 +57,18 @@ export type Repair = {
    * proof, because the reading behind the problem is only repeated much later.
    */
   overWithinMs?: number | undefined
+  /** `action` names its result, on its button; `why` is a sentence. Without them, the rule advises. */
+  words?(problem: Found, scene: RepairScene): RepairWords
   /** It never starts by itself. */
   needsClick?: boolean | undefined
+  /** Why it must not start by itself now, as a sentence. The repairs after it then go first. */
+  whyAsk?(problem: Found, scene: RepairScene): string | undefined
+  /** Once it has run in vain, the next repair takes its place. */
+  isTriedOnce?: boolean | undefined
+  /** It leaves its object alone, and finds what the next repair needs. */
+  isPreparation?: boolean | undefined
+  /** Its tool starts a job, and its step ends with that job. */
+  startsJob?: boolean | undefined
   /** For the manual: whether it has repaired the fault on a real node. */
   onRealNode: `${'yes' | 'no' | 'in part'}${string}`
 }

@@ -3,6 +3,7 @@
  * Texts contain names from the cluster, reduced to harmless characters; they are still untrusted.
  */
 
+import type { Reason } from '../base/failure-reasons.ts'
 import type { CheckState } from '../checks/types.ts'
 import type { Insides, Owner } from '../cluster/inside/types.ts'
 import type { OwnProbe } from '../cluster/probes/command.ts'
@@ -48,6 +49,14 @@ export type Finding = {
   command?: string | undefined
   /** What to restart in its guest; empty = the guest itself. */
   restarts?: readonly Owner[] | undefined
+  /** The checks of its guest that pass, by name. */
+  stillWorking?: readonly string[] | undefined
+  /** The services that are down, by name. Each new one is worth a message. */
+  victims?: readonly string[] | undefined
+  /** The last start of its guest failed, and its reason still holds. */
+  failedStart?: { at: number; code: Reason['code'] } | undefined
+  /** Its object is being worked on, so what was said of it before is closer to the cause. */
+  keepsWords?: boolean | undefined
   /** Its one button. It takes the place of the usual one, the runbook and the commands of its kind. */
   button?: FindingButton | undefined
 }

@@ -237,6 +237,8 @@ export const backupSearchJob = (services: JobServices): JobKind<SearchInput> => 
       }),
     title: ({ site, label }) => `Search for a working backup of ${refIn(site, label)}`,
     windUp: (context) => windUp(services, context, context.input.backups),
+    // The incident of the service tells its result.
+    reportsItself: ({ by }) => by.runbook === true,
     steps: ({ backups }) => [
       ...backups.map((backup, i) =>
         repeatable<SearchInput>(`Test backup ${i + 1}`, (step) => attempt(step, backup), {

@@ -47,7 +47,10 @@ export const createTestStore = (db: Db): TestStore => {
       const isOlder = (test.backupAt ?? Number.POSITIVE_INFINITY) < (last?.backupAt ?? 0)
       // A test that could not run does not take back a failure.
       const isVoid = test.outcome === 'not-run' && last?.outcome === 'failed'
-      if (ref.site === site && !isOlder && !isVoid) found.set(Number(ref.name), test)
+      if (ref.site !== site) continue
+      if (!isOlder && !isVoid) found.set(Number(ref.name), test)
+      else if (last?.job && last.job === test.job && test.outcome === 'passed')
+        last.hasWorkingOlder = true
     }
     return found
   }

@@ -1,5 +1,6 @@
 /** The runbooks that come with the problems. */
 import { kindInfo, kinds, type ProblemKind } from '../problems/registry.ts'
+import type { Repair } from '../problems/repair.ts'
 import type { Runbook } from './types.ts'
 
 /** Scripts may rely on the order of these in the JSON of `/runbooks`. Others follow without an entry. */
@@ -35,9 +36,19 @@ const FIRST: readonly ProblemKind[] = [
 
 const ordered = [...new Set([...FIRST, ...kinds])]
 
-export const runbooks: readonly Runbook[] = [
-  ...new Set(ordered.flatMap((kind) => kindInfo(kind).repair ?? [])),
-].map((repair) => ({
+const repairsOf = (kind: ProblemKind): readonly Repair[] => {
+  const { repair, sequence } = kindInfo(kind)
+  return sequence ?? (repair ? [repair] : [])
+}
+
+const usual = ordered.flatMap((kind) => kindInfo(kind).repair ?? [])
+export const repairs: readonly Repair[] = [...new Set([...usual, ...ordered.flatMap(repairsOf)])]
+
+export const runbooks: readonly Runbook[] = repairs.map((repair) => ({
   ...repair,
-  kinds: ordered.filter((kind) => kindInfo(kind).repair === repair),
+  kinds: ordered.filter((kind) => repairsOf(kind).includes(repair)),
 }))
+
+/** In the order in which they are tried. */
+export const runbooksFor = (kind: ProblemKind): Runbook[] =>
+  repairsOf(kind).map((repair) => runbooks[repairs.indexOf(repair)]!)

@@ -8,31 +8,26 @@ import { AppError, messageOf, type OutcomeCode } from '../base/errors.ts'
 import type { Bus } from '../base/event-bus.ts'
 import { isKeyOf, parseKey } from '../base/keys.ts'
 import type { Log } from '../base/log.ts'
-import { keyIn, refIn, type SiteId, siteOfKey, splitKey } from '../base/sites.ts'
-import type { ClusterSnapshot } from '../cluster/state/types.ts'
+import { refIn, type SiteId, siteOfKey, splitKey } from '../base/sites.ts'
 import type { Events } from '../events/types.ts'
-import { asItsSiteSees } from '../incidents/in-site.ts'
 import type { Incidents, PresentProblem } from '../incidents/incidents.ts'
-import type { Jobs } from '../jobs/jobs.ts'
+import type { Incident } from '../incidents/store.ts'
 import type { Job, JobRequester } from '../jobs/types.ts'
-import { sentenceOf } from '../problems/problems.ts'
+import { type NextStep, type Problem, sentenceOf } from '../problems/problems.ts'
 import { kindInfo } from '../problems/registry.ts'
 import type { Level } from '../safety/levels.ts'
 import type { ToolExecutor } from '../tools/types.ts'
-import { inputOf, isAwaitingReading, isExhausted } from './attempts.ts'
-import { createRunbookJob, RUNBOOK_JOB } from './job.ts'
+import { createAttempts, inputOf, isExhausted } from './attempts.ts'
+import { createRunbookJob } from './job.ts'
 import { switchedOff } from './names.ts'
-import type { OwnRunbook, OwnRunbooks } from './own-runbooks.ts'
+import { plainButton, REST_MS, stepIn } from './next-step.ts'
+import type { OwnRunbook } from './own-runbooks.ts'
+import { type Course, createPlanner, type PlanOptions } from './plans.ts'
 import { createPreconditions } from './preconditions.ts'
 import { runbooks as allRunbooks } from './registry.ts'
-import { stepIn } from './step-in-site.ts'
-import { actionOf, hasActed, RUNBOOK_CALLER, type ToolStepOptions, wasHeld } from './tool-step.ts'
-import type { Runbook, RunbookScene, ToolStep } from './types.ts'
-
-export type RunbookPlan = {
-  runbook: Pick<Runbook, 'name' | 'title' | 'overWithinMs' | 'needsClick'>
-  steps: ToolStep[]
-}
+import { createReports, type ReportOptions } from './reports.ts'
+import { RUNBOOK_CALLER, type ToolStepOptions } from './tool-step.ts'
+import type { Runbook, RunbookPlan } from './types.ts'
 
 /** `repairing`: a repair is being checked or runs. `blocked`: it cannot run; `why` is a sentence. */
 export type RepairStatus =
@@ -44,42 +39,40 @@ export type Runbooks = {
   all(): readonly Runbook[]
   /** Those that the owner has written, also with mistakes. */
   own(): readonly OwnRunbook[]
-  /** What would mend a problem, if there is a runbook for it. */
-  planFor(problem: PresentProblem): RunbookPlan | undefined
+  /** The runbook that comes next for a problem; if all have failed, the first again. */
+  planFor(problem: PresentProblem, name?: string): RunbookPlan | undefined
   /**
    * Starts the runbook of an incident, or another plan, for a person, whatever was tried before. Throws
    * `conflict`.
    */
   start(incident: number, by: JobRequester, plan?: RunbookPlan): Job
   /** The newest job that worked on an incident. */
-  jobOf(incident: number, object: string): Job | undefined
+  jobOf(incident: number): Job | undefined
   /** What runbooks do about an incident now; undefined = nothing. */
   statusOf(incident: number): RepairStatus | undefined
+  /** A person has had it checked again: what has failed is offered again, and what waits is tried. */
+  reconsider(incident: number): void
   close(): void
 }
 
-export type RunbooksOptions = ToolStepOptions & {
-  jobs: Jobs
-  incidents: Pick<Incidents, 'problems' | 'problemsOf' | 'active' | 'find' | 'setState' | 'note'>
-  tools: Pick<ToolExecutor, 'dryRun' | 'last'>
-  log: Log
-  bus: Pick<Bus<Events>, 'on' | 'emit'>
-  snapshot(site: SiteId): ClusterSnapshot
-  nodeOf(site: SiteId, vmid: number): string | undefined
-  /** The node of a guest that has just ended is not ready to start it; a poll follows when it is. */
-  isCleaningUp(site: SiteId, vmid: number): boolean
-  refresh(site: SiteId): Promise<void>
-  /** The level that holds now; 1 while the circuit breaker is open. */
-  level(): Level
-  isStopped(): boolean
-  /** Without the operate token Jarvis changes nothing. */
-  canOperate(site: SiteId): boolean
-  /** By the ref of the node. */
-  macOf?: RunbookScene['macOf']
-  /** Names of runbooks that never start by themselves, or `all`. */
-  off: readonly string[]
-  own: OwnRunbooks
-}
+export type RunbooksOptions = ToolStepOptions &
+  PlanOptions &
+  ReportOptions & {
+    incidents: Pick<Incidents, 'problems' | 'active' | 'isOnHold' | 'takeStepsFrom'>
+    tools: Pick<ToolExecutor, 'dryRun' | 'last'>
+    log: Log
+    bus: Pick<Bus<Events>, 'on'>
+    nodeOf(site: SiteId, vmid: number): string | undefined
+    /** The node of a guest that has just ended is not ready to start it; a poll follows when it is. */
+    isCleaningUp(site: SiteId, vmid: number): boolean
+    refresh(site: SiteId): Promise<void>
+    /** The level that holds now; 1 while the circuit breaker is open. */
+    level(): Level
+    /** Without the operate token Jarvis changes nothing. */
+    canOperate(site: SiteId): boolean
+    /** Names of runbooks that never start by themselves, or `all`. */
+    off: readonly string[]
+  }
 
 /** While a person acts on an object, runbooks leave it alone. */
 const PERSON_MS = minutes(5)
@@ -87,7 +80,7 @@ const PERSON_MS = minutes(5)
 const NO_TOKEN = 'Jarvis has no operate token, so it cannot repair this. Run: jarvis setup'
 
 export const createRunbooks = (options: RunbooksOptions): Runbooks => {
-  const { jobs, incidents, tools, clock, log, bus, snapshot } = options
+  const { jobs, incidents, tools, clock, log, bus } = options
 
   const placeOf = (object: string): string => {
     const { site, key } = splitKey(object)
@@ -99,128 +92,29 @@ export const createRunbooks = (options: RunbooksOptions): Runbooks => {
     return isKeyOf('guest', key) && options.isCleaningUp(site, Number(parseKey(key).ref))
   }
   const preconditions = createPreconditions({ ...options, placeOf })
+  const attempts = createAttempts(options)
+  const planner = createPlanner(options, attempts)
   let isClosed = false
 
-  /** The newest first. */
-  const jobsFor = (problem: string, object: string): Job[] =>
-    [object, problem]
-      .flatMap((target) => jobs.list({ kind: RUNBOOK_JOB, target, limit: 20 }))
-      .sort((a, b) => b.id - a.id)
-  const savedBy = ({ id, steps }: Job): unknown[] => steps.map(({ name }) => jobs.saved(id, name))
-  /** Another job held its target, so it has tried nothing. */
-  const hasGivenWay = (job: Job): boolean =>
-    job.state === 'failed' && savedBy(job).some(wasHeld) && !savedBy(job).some(hasActed)
-  /** Its calls were carried out, and did not help. One that could not run, or may not have, is no reason for a harsher one. */
-  const hasRunInVain = (job: Job): boolean => {
-    const actions = savedBy(job).slice(0, inputOf(job).steps.length).map(actionOf)
-    const states = actions.map((id) => (id === undefined ? undefined : tools.action(id)?.state))
-    const hasRunAll = states.every((state) => state === 'done' || state === 'warnings')
-    return job.state === 'failed' && (hasRunAll || states.includes('failed'))
-  }
-  /** Three failed units of a node are three problems, each with attempts of its own. */
-  const attemptsOf = (problem: string, object: string, runbook: string): Job[] =>
-    jobsFor(problem, object).filter(
-      (job) =>
-        inputOf(job).runbook === runbook && inputOf(job).problem === problem && !hasGivenWay(job),
-    )
-  const failuresOf = ({ id, object, incident }: PresentProblem, runbook: string): number => {
-    const { times } = incidents.find(incident) ?? {}
-    return attemptsOf(id, object, runbook).filter(
-      (job) =>
-        hasRunInVain(job) && inputOf(job).incident === incident && inputOf(job).times === times,
-    ).length
-  }
-  const jobOf: Runbooks['jobOf'] = (incident, object) =>
-    jobsFor(incidents.find(incident)?.problem ?? '', object).find(
-      (job) => inputOf(job).incident === incident,
-    )
+  const courseOf = (problem: PresentProblem, written?: readonly Runbook[]) =>
+    planner.courseOf(problem, incidents.find(problem.incident), written)
+  const presentOf = ({ id, object }: Incident) =>
+    incidents.problemsOf(object).find(({ incident }) => incident === id)
 
   const awaited = new Map<number, number>()
+  /** By incident: when a person last had it checked again (ms). */
+  const checkedAt = new Map<number, number>()
   /** By incident: the jobs that were open when its runbook gave way. One of them holds its target. */
   const holders = new Map<number, number[]>()
-  const isStillHeld = ({ incident }: PresentProblem): boolean =>
+  const isStillHeld = (incident: number): boolean =>
     holders.get(incident)?.every((id) => jobs.find(id)?.state === 'running') ?? false
   /** A job that only waits for an approval does not hold up the other problems of its object. */
-  const isTaken = ({ id, object }: PresentProblem): boolean => {
+  const isTaken = ({ id, object }: Problem): boolean => {
     const open = jobs.openOn(id) ?? jobs.openOn(object)
     return open !== undefined && (!awaited.has(open.id) || inputOf(open).problem === id)
   }
 
-  /** `isVeto`: a person has said no, and needs no alert about it. */
-  const escalate = (incident: number, target: string, text: string, isVeto = false): void => {
-    incidents.setState(incident, 'escalated')
-    bus.emit('incident.changed', { incident, target, text })
-    if (!isVeto) bus.emit('incident.escalated', { incident, target, text })
-  }
-
-  const reportRepair = (job: Job) => {
-    const { incident, object, text } = inputOf(job)
-    const changes = job.steps.filter((step) => hasActed(jobs.saved(job.id, step.name)))
-    if (changes.length === 0) return
-    const after = changes.map((step) => step.text).join(' ')
-    incidents.note(incident, `Repaired. ${after}`, job.by.name)
-    if (job.by.kind === 'machine')
-      bus.emit('incident.repaired', { incident, target: object, before: text, after })
-  }
-
-  /** A person has said no, so Jarvis does not try or ask again. */
-  const isVetoed = ({ state }: Job, code?: OutcomeCode) =>
-    state === 'cancelled' ? !options.isStopped() : code === 'denied'
-
-  const reportFailure = (job: Job, code?: OutcomeCode) => {
-    const { incident, problem, object, title, runbook } = inputOf(job)
-    const state = incidents.find(incident)?.state
-    if (state === undefined || state === 'resolved' || state === 'dismissed') return
-    const text = `${title}: ${job.text ?? job.state} (job ${job.id})`
-    incidents.note(incident, text, RUNBOOK_CALLER.name)
-    const others = code === 'held' ? jobs.open().map(({ id }) => id) : []
-    if (others.length > 0) holders.set(incident, others)
-    const isVeto = isVetoed(job, code)
-    const attempts = attemptsOf(problem, object, runbook)
-    if (isVeto || code === 'unanswered' || isExhausted(attempts, clock.now()))
-      escalate(incident, object, text, isVeto)
-    else incidents.setState(incident, 'open')
-  }
-  const onEnd = (job: Job, code?: OutcomeCode) =>
-    job.state === 'done' ? reportRepair(job) : reportFailure(job, code)
-
-  /** Its incident has the failure in its timeline, and sends the alerts. */
-  const reportsItself = (job: Job, code?: OutcomeCode): boolean => {
-    const incident = incidents.find(inputOf(job).incident)
-    // The problem is gone or accepted, but a half-done repair may have left another one.
-    if (!incident || incident.state === 'resolved' || incident.state === 'dismissed')
-      return !savedBy(job).some(hasActed)
-    if (job.by.kind === 'machine' || code === 'denied' || code === 'unanswered') return true
-    // Nobody was alerted to advice, and nobody tries again what a person has started.
-    return incident.severity !== 'info' && !kindInfo(incident.kind).isAdvice
-  }
-
-  const kind = createRunbookJob({ ...options, onEnd, reportsItself, awaited })
-  jobs.register(kind)
-
-  // The owner knows best, so what they wrote comes first.
-  const candidates = () => [
-    ...options.own.all().flatMap(({ runbook }) => runbook ?? []),
-    ...allRunbooks,
-  ]
-
-  const planFor = (problem: PresentProblem, runbooks = candidates()): RunbookPlan | undefined => {
-    const site = siteOfKey(problem.object)
-    const own = asItsSiteSees(problem)
-    const problemsOf = (object: string) =>
-      incidents.problemsOf(keyIn(site, object)).map(asItsSiteSees)
-    const macOf = (node: string) => options.macOf?.(refIn(site, node))
-    const scene = { snapshot: snapshot(site), problems: problemsOf(own.object), problemsOf, macOf }
-    for (const runbook of runbooks) {
-      const fits = runbook.kinds.includes(problem.kind) && (runbook.isForSite?.(site) ?? true)
-      const failures = () => failuresOf(problem, runbook.name)
-      const steps = fits ? runbook.steps(own, { ...scene, failures }) : undefined
-      if (steps) return { runbook, steps: steps.map((step) => stepIn(site, step)) }
-    }
-    return undefined
-  }
-
-  const isWithPerson = ({ object, since, mayRepair }: PresentProblem): boolean => {
+  const isWithPerson = ({ object, since = clock.now(), mayRepair }: Problem): boolean => {
     const last = tools.last(object)
     if (last?.whoKind !== 'person') return false
     if (last.state === 'running') return true
@@ -229,89 +123,164 @@ export const createRunbooks = (options: RunbooksOptions): Runbooks => {
     return isWithin(last.endedAt ?? 0, PERSON_MS, clock.now())
   }
 
-  const run = (problem: PresentProblem, { runbook, steps }: RunbookPlan, by: JobRequester): Job =>
-    jobs.start(
-      kind,
-      {
-        runbook: runbook.name,
-        title: runbook.title,
-        incident: problem.incident,
-        times: incidents.find(problem.incident)?.times,
-        problem: problem.id,
-        object: problem.object,
-        isBeside: (!isTaken(problem) && jobs.openOn(problem.object) !== undefined) || undefined,
-        text: sentenceOf(problem),
-        steps,
-        overWithinMs: runbook.overWithinMs,
-      },
-      by,
-    )
-
-  const startsByItself = ({ runbook: { name, needsClick } }: RunbookPlan) => {
-    const off = options.off.length > 0 ? switchedOff(options.off, options.own.all()) : []
-    return !needsClick && !off.includes(name) && !off.includes('all')
-  }
-
   const mayRepair = () => !options.isStopped() && options.level() > 1
 
-  /** The plan that may start by itself now. */
-  const duePlan = (problem: PresentProblem, runbooks?: Runbook[]): RunbookPlan | undefined => {
-    if (isClosed || problem.isUncertain || problem.mayRepair === false) return undefined
-    const plan = planFor(problem, runbooks)
-    const incident = plan && startsByItself(plan) ? incidents.find(problem.incident) : undefined
-    if (!plan || !incident || incident.state === 'escalated' || !mayRepair()) return undefined
-    if (isTaken(problem) || isStillHeld(problem) || isWithPerson(problem)) return undefined
-    const attempts = attemptsOf(problem.id, problem.object, plan.runbook.name)
-    return isAwaitingReading(attempts, incident) ? undefined : plan
+  /** An owner who switches off the usual repair of a problem wants none of the harsher ones either. */
+  const isOff = ({ kind }: Problem, { runbook }: RunbookPlan): boolean => {
+    if (options.off.length === 0) return false
+    const isBuiltIn = allRunbooks.some((one) => one === runbook)
+    const names = ['all', runbook.name, isBuiltIn && kindInfo(kind).repair?.name]
+    return switchedOff(options.off, options.own.all()).some((name) => names.includes(name))
   }
 
-  const hasNoAttemptLeft = ({ id, object }: PresentProblem, { runbook }: RunbookPlan): boolean =>
-    isExhausted(attemptsOf(id, object, runbook.name), clock.now())
+  /** A preparation leaves the guest alone, so it need not wait for its boot, or for a person. */
+  const startsByItself = ({ problem, next }: Course): boolean =>
+    next !== undefined &&
+    !next.runbook.needsClick &&
+    !next.whyAsk &&
+    !isOff(problem, next) &&
+    mayRepair() &&
+    (next.runbook.isPreparation === true || (problem.mayRepair !== false && !isWithPerson(problem)))
 
-  const statusOf: Runbooks['statusOf'] = (incident) => {
-    const object = incidents.find(incident)?.object ?? ''
-    const job = jobOf(incident, object)
-    if (job?.state === 'running') {
-      const approval = awaited.get(job.id)
-      return approval === undefined ? { is: 'repairing' } : { is: 'approval', approval }
-    }
-    const problem = incidents.problemsOf(object).find((p) => p.incident === incident)
-    const plan = problem && duePlan(problem)
-    if (!plan || hasNoAttemptLeft(problem, plan)) return undefined
-    const why = options.canOperate(siteOfKey(object))
-      ? preconditions.obstacleOf(incident)
+  /** The plan that may start by itself now. */
+  const duePlan = (course: Course | undefined): RunbookPlan | undefined => {
+    if (isClosed || !course?.next || !startsByItself(course)) return undefined
+    const { problem, incident, next } = course
+    if (incident?.state === 'escalated' || incident?.phase === 'uncertain') return undefined
+    if (isTaken(problem) || (incident && isStillHeld(incident.id))) return undefined
+    // The cure worked by the proof of its tool, and the slow reading behind the problem is older.
+    const isAwaitingReading = course.attempts.lately.some((job) => {
+      const { runbook, overWithinMs } = inputOf(job)
+      return job.state === 'done' && runbook === next.runbook.name && overWithinMs === undefined
+    })
+    return isAwaitingReading ? undefined : next
+  }
+
+  const hasNoAttemptLeft = (course: Course, { runbook }: RunbookPlan): boolean =>
+    isExhausted(course.attempts.of(runbook.name), clock.now())
+
+  const statusIn = (course: Course | undefined): RepairStatus | undefined => {
+    const plan = duePlan(course)
+    if (!course || !plan || hasNoAttemptLeft(course, plan)) return undefined
+    const why = options.canOperate(siteOfKey(course.problem.object))
+      ? course.incident && preconditions.obstacleOf(course.incident.id)
       : NO_TOKEN
     return why === undefined ? { is: 'repairing' } : { is: 'blocked', why }
   }
 
-  const consider = async (problem: PresentProblem, runbooks: Runbook[]) => {
+  const statusOf: Runbooks['statusOf'] = (id) => {
+    const incident = incidents.find(id)
+    const job = incident && attempts.newestOf(incident)
+    if (job?.state === 'running') {
+      const approval = awaited.get(job.id)
+      return approval === undefined ? { is: 'repairing' } : { is: 'approval', approval }
+    }
+    const problem = incident && presentOf(incident)
+    return problem && statusIn(planner.courseOf(problem, incident))
+  }
+
+  const stepOf = (
+    problem: Problem,
+    incident: Incident | undefined,
+    written: Runbook[],
+  ): NextStep => {
+    const course = planner.courseOf(problem, incident, written)
+    if (!course) return { button: plainButton(problem) }
+    const running = course.attempts.lately.find(({ state }) => state === 'running')
+    const isQuiet = incident?.state === 'dismissed' || incidents.isOnHold(problem)
+    return stepIn(course, {
+      running,
+      approval: running && awaited.get(running.id),
+      isDue: !isQuiet && statusIn(course)?.is === 'repairing',
+      isRecent: (at) =>
+        isWithin(at, REST_MS, clock.now()) && at > (checkedAt.get(incident?.id ?? 0) ?? 0),
+      wasNotApproved: attempts.wasNotApproved,
+    })
+  }
+  incidents.takeStepsFrom(() => {
+    const written = planner.ownRunbooks()
+    return (problem, incident) => stepOf(problem, incident, written)
+  })
+
+  /** While the same runbook is still the next one, it is tried again as often as it may be. */
+  const isAtPerson = (incident: Incident, job: Job): boolean => {
+    const problem = presentOf(incident)
+    const course = problem && planner.courseOf(problem, incident)
+    if (!course || !kindInfo(incident.kind).sequence || course.plans.length === 0) return false
+    return course.next?.runbook.name !== inputOf(job).runbook && !startsByItself(course)
+  }
+  const reports = createReports(options, { attempts, isAtPerson })
+  const onEnd = (job: Job, code?: OutcomeCode) => {
+    const others = code === 'held' ? jobs.open().map(({ id }) => id) : []
+    if (others.length > 0) holders.set(inputOf(job).incident, others)
+    reports.onEnd(job, code)
+  }
+  const kind = createRunbookJob({
+    ...options,
+    onEnd,
+    reportsItself: reports.reportsItself,
+    awaited,
+  })
+  jobs.register(kind)
+
+  const run = (problem: PresentProblem, plan: RunbookPlan, by: JobRequester): Job => {
+    const { runbook, steps, words } = plan
+    const isShared = !isTaken(problem) && jobs.openOn(problem.object) !== undefined
+    const job = jobs.start(
+      kind,
+      {
+        runbook: runbook.name,
+        title: runbook.title,
+        action: words?.action,
+        incident: problem.incident,
+        times: incidents.find(problem.incident)?.times,
+        problem: problem.id,
+        object: problem.object,
+        isBeside: runbook.startsJob || isShared || undefined,
+        text: sentenceOf(problem),
+        steps,
+        overWithinMs: runbook.overWithinMs,
+        isPreparation: runbook.isPreparation,
+        startsJob: runbook.startsJob,
+      },
+      by,
+    )
+    incidents.reviewStep(problem.incident)
+    return job
+  }
+
+  const consider = async (problem: PresentProblem, written: Runbook[]) => {
     const { incident, id, object } = problem
-    const due = preconditions.isDue(problem) && duePlan(problem, runbooks)
-    if (!due || due.steps.length === 0 || isCleaningUp(object)) return
-    if (hasNoAttemptLeft(problem, due)) {
+    const course = preconditions.isDue(problem) ? courseOf(problem, written) : undefined
+    const due = course?.incident && duePlan(course)
+    if (!course || !due || due.steps.length === 0 || isCleaningUp(object)) return
+    if (hasNoAttemptLeft(course, due)) {
       const text = `${due.runbook.title}: the problem is back after all attempts of this hour.`
       incidents.note(incident, text, RUNBOOK_CALLER.name)
-      return escalate(incident, object, text)
+      return reports.escalate(incident, object, text)
     }
+    // What stands in the way of a preparation is its result, and the owner has to hear it.
+    if (due.runbook.isPreparation) return void run(problem, due, RUNBOOK_CALLER)
     const obstacle = await preconditions.check(problem, due.steps[0]!)
     // Anything may have changed during the check.
     const present = !isClosed && incidents.problemsOf(object).find((p) => p.id === id)
-    const plan = present && duePlan(present)
+    const plan = present && duePlan(courseOf(present))
     if (!plan) return
-    if (!obstacle) run(present, plan, RUNBOOK_CALLER)
-    else if (obstacle.isNew)
+    if (!obstacle) return void run(present, plan, RUNBOOK_CALLER)
+    if (obstacle.isNew)
       incidents.note(incident, `The repair waits: ${obstacle.why}`, RUNBOOK_CALLER.name)
+    incidents.reviewStep(incident)
   }
 
   const look = ({ site }: Events['cluster.polled']) => {
     if (!mayRepair() || !options.canOperate(site)) return
-    const runbooks = candidates()
-    const kinds = new Set(runbooks.flatMap((runbook) => runbook.kinds))
+    const written = planner.ownRunbooks()
+    const kinds = new Set([...written, ...allRunbooks].flatMap((runbook) => runbook.kinds))
     const problems = incidents
       .problems()
       .filter((p) => kinds.has(p.kind) && siteOfKey(p.object) === site)
     for (const problem of preconditions.inTurn(problems))
-      consider(problem, runbooks).catch((error) =>
+      consider(problem, written).catch((error) =>
         log.warn('runbooks: not started', { problem: problem.id, reason: messageOf(error) }),
       )
   }
@@ -321,6 +290,7 @@ export const createRunbooks = (options: RunbooksOptions): Runbooks => {
     bus.on('incident.ended', ({ incident }) => {
       preconditions.forget(incident)
       holders.delete(incident)
+      checkedAt.delete(incident)
     }),
     // The action may have removed what a repair waits for, such as a lock.
     bus.on('action.finished', ({ target }) => {
@@ -328,18 +298,32 @@ export const createRunbooks = (options: RunbooksOptions): Runbooks => {
     }),
   ]
 
+  const planFor: Runbooks['planFor'] = (problem, name) => {
+    const { plans = [], next } = courseOf(problem) ?? {}
+    return name ? plans.find(({ runbook }) => runbook.name === name) : (next ?? plans[0])
+  }
+
   return {
     all: () => allRunbooks,
     own: options.own.all,
-    planFor: (problem) => planFor(problem),
+    planFor,
     start(incident, by, given) {
       const problem = incidents.problems().find((p) => p.incident === incident)
       const plan = problem && (given ?? planFor(problem))
       if (!plan) throw new AppError('conflict', 'There is no runbook for this problem.')
+      const beside = jobs.openOn(problem.id)
+      if (beside) throw new AppError('conflict', `${beside.title} is still running.`)
       return run(problem, plan, by)
     },
-    jobOf,
+    jobOf(id) {
+      const incident = incidents.find(id)
+      return incident && attempts.newestOf(incident)
+    },
     statusOf,
+    reconsider(incident) {
+      checkedAt.set(incident, clock.now())
+      preconditions.hurry(incident)
+    },
     close() {
       isClosed = true
       for (const stop of stopListening) stop()

@@ -7,11 +7,13 @@ import type { Bus } from '../base/event-bus.ts'
 import { formerToolTitles } from '../compat/former-tool-titles.ts'
 import type { Events } from '../events/types.ts'
 import type { Incidents } from '../incidents/incidents.ts'
+import type { Jobs } from '../jobs/jobs.ts'
 import { mayPass, patiently } from '../jobs/patience.ts'
 import type { JobRequester, JobStep, StepContext } from '../jobs/types.ts'
 import type { Approval, Approvals } from '../safety/approvals.ts'
 import type { Requester } from '../tools/action-store.ts'
 import { toolNamed } from '../tools/registry.ts'
+import { jobStartedBy } from '../tools/start-job.ts'
 import type { ToolExecutor } from '../tools/types.ts'
 import type { RunbookInput, ToolStep } from './types.ts'
 
@@ -19,6 +21,7 @@ export type ToolStepOptions = {
   tools: Pick<ToolExecutor, 'call' | 'action' | 'since'>
   approvals: Pick<Approvals, 'current' | 'withdraw' | 'markReported'>
   incidents: Pick<Incidents, 'problemsOf'>
+  jobs: Pick<Jobs, 'find' | 'cancel'>
   bus: Pick<Bus<Events>, 'emit'>
   clock: Clock
 }
@@ -81,7 +84,7 @@ export const withdrawRequest = (
 
 /** Returns a function that makes the job step for the tool call at an index. */
 export const createToolSteps = (
-  { tools, approvals, incidents, bus, clock }: ToolStepOptions,
+  { tools, approvals, incidents, jobs, bus, clock }: ToolStepOptions,
   awaited: Map<number, number>,
 ) => {
   /** A runbook that has changed something goes on to its end: a stop may need its start. */
@@ -162,6 +165,20 @@ export const createToolSteps = (
     }
   }
 
+  /** Throws unless the job ends well. Whoever cancels the repair means this job too. */
+  const followJob = async (id: number, { signal, report, by }: Context): Promise<string> => {
+    report(`follows job ${id}`)
+    for (;;) {
+      const job = jobs.find(id)
+      if (job?.state === 'done') return job.steps.at(-1)?.text ?? job.text ?? 'done'
+      if (job?.state !== 'running') throw new AppError('failed', job?.text ?? 'The job is unknown.')
+      await sleep(clock, LOOK_EVERY_MS, signal).catch((reason) => {
+        if (reason instanceof AppError && jobs.find(id)?.state === 'running') jobs.cancel(id, by)
+        throw reason
+      })
+    }
+  }
+
   return (step: ToolStep, i: number): JobStep<RunbookInput> => ({
     name: stepName(step, i),
     title: `${i + 1}. ${titleOf(step)}`,
@@ -178,7 +195,9 @@ export const createToolSteps = (
         action = await waitForApproval(approval, context).finally(() => awaited.delete(context.job))
       if (!action) return 'not needed'
       context.save({ ...begun, action } satisfies Begun)
-      return follow(action, context.signal)
+      const text = await follow(action, context.signal)
+      const job = context.input.startsJob ? jobStartedBy({ text }) : undefined
+      return job === undefined ? text : followJob(job, context)
     },
   })
 }

@@ -26,6 +26,12 @@ export const clusterJobsOf = ({
   throw refusal('state', 'conflict', 'This server runs no jobs.')
 }
 
+/** The job that an action of `startsJob` has started. Its result is stored as a text, which ends with it. */
+export const jobStartedBy = ({ text = '' }: { text?: string | undefined }): number | undefined => {
+  const id = / See \/jobs\/(\d+)\.$/.exec(text)?.[1]
+  return id === undefined ? undefined : Number(id)
+}
+
 /** `whyNot` names a job that works on the same target. The result has `job` and `url`. */
 export const startsJob = <Name extends KindName>(
   context: ToolContext,

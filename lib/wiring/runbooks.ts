@@ -5,11 +5,12 @@ import { createInvestigations } from '../runbooks/investigations/investigations.
 import { switchedOff } from '../runbooks/names.ts'
 import { createOwnRunbooks } from '../runbooks/own-runbooks.ts'
 import { createRunbooks } from '../runbooks/runbooks.ts'
+import { guestFactsOf } from './guest-facts.ts'
 import { warnOfNames } from './names.ts'
 import type { Needs } from './services.ts'
 
 type ForRunbooks = Needs<'config' | 'clock' | 'log' | 'bus' | 'sites' | 'macOf'> &
-  Needs<'incidents' | 'stop' | 'safety' | 'llm' | 'jobs' | 'tools'>
+  Needs<'incidents' | 'stop' | 'safety' | 'llm' | 'jobs' | 'tools' | 'records'>
 
 /** Runbooks, built in and from the data folder, and investigations; bound by level and STOP. */
 export const openRepairs = (services: ForRunbooks, onStop: OnStop) => {
@@ -27,6 +28,7 @@ export const openRepairs = (services: ForRunbooks, onStop: OnStop) => {
     refresh: async (id) => sites.find(id)?.cluster.refresh(),
     canOperate: (id) => sites.find(id)?.proxmox.tokenId('operate') !== undefined,
     macOf: services.macOf,
+    guestFacts: guestFactsOf(services),
     // Nothing is installed on a node without the consent of its owner.
     off: config.repairs.crashEvidence ? off : [...off, addCrashEvidence.name],
     own: createOwnRunbooks(join(config.data, 'runbooks')),

@@ -1,10 +1,12 @@
 import type { Route } from '../http/route.ts'
 import * as changes from '../incidents/changes.ts'
+import { checkAgain } from '../incidents/check-again.ts'
 import * as closerLook from '../incidents/closer-look.ts'
 import * as incidents from '../incidents/incidents.ts'
 import * as investigations from '../incidents/investigations.ts'
 import * as objects from '../incidents/objects.ts'
 import { persistFix } from '../incidents/persist-fix.ts'
+import { repair } from '../incidents/repair.ts'
 import * as drills from '../runbooks/drills.ts'
 import * as runbooks from '../runbooks/runbooks.ts'
 
@@ -22,7 +24,8 @@ export const routes = (): Route[] => [
   incidents.keepNote,
   objects.deleteNote,
   incidents.hold,
-  incidents.repair,
+  repair,
+  checkAgain,
   changes.revert,
   persistFix,
   closerLook.showLog,

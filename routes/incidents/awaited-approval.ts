@@ -1,7 +1,11 @@
+import { sleep } from '../../lib/base/clock.ts'
 import { visibleTo } from '../../lib/base/hidden-commands.ts'
+import type { Job } from '../../lib/jobs/types.ts'
+import { inputOf } from '../../lib/runbooks/attempts.ts'
 import { actionWords } from '../../views/components/action-labels.ts'
 import type { TierName } from '../../views/components/badge.ts'
 import type { AwaitedApproval } from '../../views/incidents/remedy.ts'
+import { PATIENCE_OF_PAGES_MS } from '../cluster/actions.ts'
 import type { AppContext } from '../context.ts'
 import { callerIn } from '../http/request.ts'
 import type { Ctx } from '../http/respond.ts'
@@ -17,4 +21,23 @@ export const awaitedApproval = (
   if (approval?.state !== 'open') return undefined
   const action = actionWords(visibleTo(callerIn(c), approval))
   return { id: approval.id, tier: approval.tier as TierName, action }
+}
+
+const LOOK_EVERY_MS = 50
+
+/** The approval that a job has just begun to request; undefined if it needs none, fails or takes long. */
+export const approvalOf = async (
+  { runbooks, jobs, tools, clock }: AppContext,
+  job: Job,
+): Promise<number | undefined> => {
+  const { incident, object } = inputOf(job)
+  for (let waited = 0; waited < PATIENCE_OF_PAGES_MS; waited += LOOK_EVERY_MS) {
+    const status = runbooks.statusOf(incident)
+    if (status?.is === 'approval') return status.approval
+    const hasBegun = (tools.last(object)?.startedAt ?? 0) >= job.startedAt
+    const [first] = jobs.find(job.id)?.steps ?? []
+    if (hasBegun || first?.text || first?.endedAt !== undefined) return undefined
+    await sleep(clock, LOOK_EVERY_MS)
+  }
+  return undefined
 }

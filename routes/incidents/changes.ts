@@ -1,33 +1,50 @@
 /** The changes before an incident, and the revert of one of them. */
 import * as z from 'zod'
-import { minutes, sleep } from '../../lib/base/clock.ts'
+import { minutes } from '../../lib/base/clock.ts'
 import { AppError } from '../../lib/base/errors.ts'
 import { parseKey } from '../../lib/base/keys.ts'
 import { splitKey } from '../../lib/base/sites.ts'
 import { paths } from '../../lib/base/urls.ts'
 import type { Incident } from '../../lib/incidents/store.ts'
+import type { ProblemKind } from '../../lib/problems/registry.ts'
 import type { ChangeList } from '../../views/incidents/changes.ts'
-import { guestArgs, PATIENCE_OF_PAGES_MS } from '../cluster/actions.ts'
+import { guestArgs } from '../cluster/actions.ts'
 import type { AppContext } from '../context.ts'
 import { whole } from '../http/fields.ts'
 import { idFrom } from '../http/request.ts'
 import { formOf } from '../http/respond.ts'
 import { route } from '../http/route.ts'
+import { approvalOf } from './awaited-approval.ts'
+
+/** Problems that a setting which can be reverted may cause. */
+const SETTINGS_MATTER: readonly ProblemKind[] = [
+  'check.down',
+  'guest.crashed',
+  'guest.stopped',
+  'guest.crash-loop',
+  'guest.memory',
+  'guest.panicked',
+  'guest.unit-failed',
+]
 
 /** Undefined for an object that is on no node, such as a shared storage. */
 export const changesBefore = (
   { sites, incidents }: Pick<AppContext, 'sites' | 'incidents'>,
-  { id, object, seenSince, endedAt }: Incident,
+  incident: Incident,
   mayAct: boolean,
 ): ChangeList | undefined => {
+  const { id, kind, object, endedAt } = incident
   const { site, key } = splitKey(object)
   const known = sites.find(site)?.changes
-  // An incident that comes back keeps its first beginning.
-  const began = incidents.entries(id).findLast((e) => e.what === 'returned')?.at ?? seenSince
+  const began = incidents.beganAt(incident)
   const found = known?.before(key, began)
   if (!known || !found) return undefined
+  const suspects = SETTINGS_MATTER.includes(kind)
+    ? known.suspects(Number(parseKey(key).ref), began)
+    : []
   const changes = found.changes.map((change) => ({
     ...change,
+    isSuspect: suspects.some((suspect) => suspect.id === change.id),
     canRevert:
       mayAct &&
       endedAt === undefined &&
@@ -39,18 +56,6 @@ export const changesBefore = (
 
 /** Time for a guest to boot, and for a check to pass again. */
 const runbook = { name: 'revert change', title: 'Revert a change', overWithinMs: minutes(10) }
-
-const LOOK_EVERY_MS = 50
-
-/** The approval that a job has just begun to request; undefined if it fails or takes long. */
-const approvalOf = async ({ runbooks, clock }: AppContext, incident: number) => {
-  for (let waited = 0; waited < PATIENCE_OF_PAGES_MS; waited += LOOK_EVERY_MS) {
-    const status = runbooks.statusOf(incident)
-    if (status?.is !== 'repairing') return status?.is === 'approval' ? status.approval : undefined
-    await sleep(clock, LOOK_EVERY_MS)
-  }
-  return undefined
-}
 
 export const revert = route(
   {
@@ -83,13 +88,13 @@ export const revert = route(
     const why = verdict.verdict === 'refuse' ? verdict.reason : whyNot
     if (why) throw new AppError('conflict', why, { next })
     // One job at a time works on an incident. The person has chosen this fix over the one that asks.
-    const other = runbooks.jobOf(incident.id, incident.object)
+    const other = runbooks.jobOf(incident.id)
     if (other && runbooks.statusOf(incident.id)?.is === 'approval') {
       jobs.cancel(other.id, caller)
       await jobs.ended(other.id)
     }
     const job = runbooks.start(incident.id, caller, { runbook, steps: [step] })
-    const approval = formOf(c) === 'html' ? await approvalOf(app, incident.id) : undefined
+    const approval = formOf(c) === 'html' ? await approvalOf(app, job) : undefined
     if (approval) return c.redirect(paths.approvalOpen(approval), 307)
     return done(paths.job(job.id), { json: () => ({ job: job.id }) })
   },

@@ -1,6 +1,5 @@
 /** What pages offer against an incident: its runbook, and the commands for a person. */
 import { siteOfKey } from '../../lib/base/sites.ts'
-import { paths } from '../../lib/base/urls.ts'
 import { asItsSiteSees } from '../../lib/incidents/in-site.ts'
 import type { Incident } from '../../lib/incidents/store.ts'
 import { list } from '../../lib/problems/fact-rules.ts'
@@ -11,16 +10,10 @@ import type { RepairOffers } from '../../views/incidents/remedy.ts'
 import { webInterfaceAt } from '../../views/panels/nodes.ts'
 import type { AppContext } from '../context.ts'
 
-/** None while a repair runs. */
 export const repairOffers =
-  ({ incidents, runbooks }: Pick<AppContext, 'incidents' | 'runbooks'>): RepairOffers =>
-  (incident, object) => {
-    const problem = incidents.problemsOf(object).find((p) => p.incident === incident)
-    if (problem?.button) return problem.button
-    const title = problem && runbooks.planFor(problem)?.runbook.title
-    if (!title || runbooks.jobOf(incident, object)?.state === 'running') return undefined
-    return { text: title, path: paths.incidentAction(incident, 'repair') }
-  }
+  ({ incidents }: Pick<AppContext, 'incidents'>): RepairOffers =>
+  (incident, object) =>
+    incidents.problemsOf(object).find((p) => p.incident === incident)?.step?.button
 
 export const manualFix = (
   { incidents, runbooks, sites }: Pick<AppContext, 'incidents' | 'runbooks' | 'sites'>,

@@ -96,7 +96,7 @@ export const show = route(
   },
 )
 
-const pageOf = (c: Ctx, app: AppContext, incident: Incident): IncidentPage => {
+export const pageOf = (c: Ctx, app: AppContext, incident: Incident): IncidentPage => {
   const { incidents, clock, config } = app
   const problem = incidents.problemsOf(incident.object).find((p) => p.incident === incident.id)
   return {
@@ -119,7 +119,7 @@ const pageOf = (c: Ctx, app: AppContext, incident: Incident): IncidentPage => {
     approval: awaitedApproval(c, app, incident.id),
     closerLook: mayAct(c) ? closerLookAt(app, incident) : undefined,
     manual: manualFix(app, incident),
-    button: problem?.button,
+    step: problem?.step,
     isTemporary: kindInfo(incident.kind).persist !== undefined,
     ...repairOf(app, incident),
   }
@@ -130,9 +130,9 @@ const holdsOn = ({ incidents }: AppContext, object: string) =>
   incidents.holds.list().filter((hold) => hold.object === object && !hold.kind && !hold.repeats)
 
 /** The runbook for the incident, and what it has done. */
-const repairOf = ({ incidents, runbooks }: AppContext, { id, object }: Incident) => {
+const repairOf = ({ incidents, runbooks }: AppContext, { id }: Incident) => {
   const problem = incidents.problems().find((p) => p.incident === id)
-  const job = runbooks.jobOf(id, object)
+  const job = runbooks.jobOf(id)
   const isAtWork = job?.state === 'running'
   return {
     repair: problem && !isAtWork ? runbooks.planFor(problem)?.runbook.title : undefined,
@@ -140,7 +140,7 @@ const repairOf = ({ incidents, runbooks }: AppContext, { id, object }: Incident)
   }
 }
 
-const find = ({ incidents }: AppContext, given: string): Incident => {
+export const find = ({ incidents }: AppContext, given: string): Incident => {
   const incident = incidents.find(idFrom(given))
   if (incident) return incident
   throw new AppError(
@@ -152,7 +152,7 @@ const find = ({ incidents }: AppContext, given: string): Incident => {
   )
 }
 
-const change = (action: 'dismiss' | 'note' | 'keep' | 'hold' | 'off' | 'repair') =>
+export const change = (action: Parameters<typeof paths.incidentAction>[1]) =>
   ({
     method: 'post',
     path: paths.incidentAction(':id', action),
@@ -164,7 +164,7 @@ const change = (action: 'dismiss' | 'note' | 'keep' | 'hold' | 'off' | 'repair')
   }) as const
 
 /** Back to the page of the incident, or its new state. */
-const changed = (c: Ctx, app: AppContext, given: string) => {
+export const changed = (c: Ctx, app: AppContext, given: string) => {
   app.live.tell('incidents')
   const page = () => pageOf(c, app, find(app, given))
   return [
@@ -255,18 +255,6 @@ export const hold = route(
     if (body.hours > 0)
       app.incidents.holds.add({ object, until, reason: `incident ${incident}`, madeBy: nameOf(c) })
     return done(...changed(c, app, params.id))
-  },
-)
-
-export const repair = route(
-  {
-    ...change('repair'),
-    summary: 'Starts the runbook for the problem. Steps that may lose data ask first.',
-  },
-  ({ c, caller, params, done }, app) => {
-    const job = app.runbooks.start(find(app, params.id).id, caller)
-    const page = () => pageOf(c, app, find(app, params.id))
-    return done(paths.job(job.id), { json: () => incidentDetailJson(page()) })
   },
 )
 

@@ -39,7 +39,7 @@ export const problemsOf = (
   guest: recoveryOf({ incidents, cluster, sites }, object),
   open: incidents.active().filter((i) => i.object === object && i.state !== 'dismissed'),
   approval: (incident) => awaitedApproval(c, { runbooks, safety }, incident),
-  repairOf: repairOffers({ incidents, runbooks }),
+  repairOf: repairOffers({ incidents }),
   hold: incidents.holds
     .list()
     .find((hold) => hold.object === object && !hold.kind && !hold.repeats),

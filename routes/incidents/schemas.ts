@@ -27,6 +27,10 @@ export const incidents = () =>
 export const incidentDetail = () =>
   incident().extend({
     repair: z.string().nullable().meta({ description: 'Title of the runbook that can start now' }),
+    button: z
+      .strictObject({ text: z.string(), method: z.enum(['GET', 'POST']), url: z.string() })
+      .nullable()
+      .meta({ description: 'Takes the next step; null while a repair runs, and if none is left' }),
     manual: z
       .strictObject({
         why: z.string().nullable().meta({ description: 'Why no runbook can fix it' }),

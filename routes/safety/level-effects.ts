@@ -95,7 +95,7 @@ const untriedRepairs = (
 ): MachineRequest[] => {
   const kinds = new Set(runbooks.all().flatMap((runbook) => runbook.kinds))
   return [...incidents.active(), ...incidents.ended({ endedSince: since, limit: MOST_ROWS })]
-    .filter((i) => kinds.has(i.kind) && runbooks.jobOf(i.id, i.object)?.by.kind !== 'machine')
+    .filter((i) => kinds.has(i.kind) && runbooks.jobOf(i.id)?.by.kind !== 'machine')
     .flatMap((i) => {
       const detail = i.problem.slice(`${i.kind} ${i.object} `.length)
       const problem = {

@@ -73,7 +73,7 @@ const leadOf = (problem: PresentProblem): Lead => {
     name: shown(problem.name),
     sign: signOfProblem(problem),
     href,
-    step: remedyFor(problem, href),
+    step: remedyFor(problem, href, problem.step?.button),
   }
 }
 

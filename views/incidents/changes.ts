@@ -12,7 +12,7 @@ import type { Html } from '../layout.ts'
 
 export type ChangeList = {
   /** The newest first. */
-  changes: readonly (Change & { canRevert?: boolean })[]
+  changes: readonly (Change & { canRevert?: boolean; isSuspect?: boolean })[]
   /** Keys of the objects whose package log could not be read. */
   unread?: readonly string[]
   /** Set for the changes before an incident. `began` in ms. */
@@ -75,11 +75,7 @@ const notesOf = ({ changes, unread = [], incident }: ChangeList): string[] => [
 const lineList = (lines: string[]): Html =>
   html`<ul>${lines.map((line) => html`<li><code>${line}</code></li>`)}</ul>`
 
-export const revertForm = (
-  incident: number,
-  { id }: Change,
-  how: Parameters<typeof button>[0],
-): Html =>
+const revertForm = (incident: number, { id }: Change, how: Parameters<typeof button>[0]): Html =>
   html`<form method="post" action="${paths.revertChange(incident)}"><input type="hidden" name="change" value="${id}">${button(how)}</form>`
 
 const changeBlock = (change: ChangeList['changes'][number], list: ChangeList, m: Moment): Html => {
@@ -88,7 +84,7 @@ const changeBlock = (change: ChangeList['changes'][number], list: ChangeList, m:
   const time = timeOf(change, list, m)
   return html`<div class="change"><h3>${headingOf(change, list)} <span class="note">${time}</span></h3>
 ${lineList(lines)}${rest.length > 0 ? html`<details><summary>${rest.length} more</summary>${lineList(rest)}</details>` : ''}${
-  change.canRevert && list.incident
+  change.canRevert && change.isSuspect && list.incident
     ? revertForm(list.incident.id, change, { text: 'Revert…', label: `Revert the change ${time}` })
     : ''
 }</div>`

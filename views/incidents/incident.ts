@@ -2,14 +2,13 @@
 
 import { html } from 'hono/html'
 import { duration } from '../../lib/base/format.ts'
-import { isKeyOf, parseKey } from '../../lib/base/keys.ts'
 import { paths } from '../../lib/base/urls.ts'
 import type { Hold } from '../../lib/incidents/holds.ts'
 import type { KeptNote } from '../../lib/incidents/kept-notes.ts'
 import type { Incident, LogEntry } from '../../lib/incidents/store.ts'
 import type { Job } from '../../lib/jobs/types.ts'
+import type { NextStep } from '../../lib/problems/problems.ts'
 import type { Investigation } from '../../lib/runbooks/investigations/investigations.ts'
-import { actionForm } from '../backups/forms.ts'
 import { formLinks } from '../cluster/filters.ts'
 import { curvePanel } from '../cluster/graphs.ts'
 import { head, type PageBody, type Pair, pairs } from '../cluster/page-header.ts'
@@ -21,20 +20,14 @@ import { shown } from '../components/safe-text.ts'
 import type { Html } from '../layout.ts'
 import { updating } from '../live/updating.ts'
 import { CLEARING, incidentJson, isClearing, signOf, stateOf } from '../panels/incidents.ts'
-import { type ChangeList, changeLines, changesJson, changesPanel, revertForm } from './changes.ts'
+import { type ChangeList, changeLines, changesJson, changesPanel } from './changes.ts'
 import { type CloserLook, closerLookPanel } from './closer-look.ts'
 import { curvesFor, incidentAssets, marksFor, type Readings } from './curves.ts'
 import { diagnosisBlock } from './diagnosis.ts'
 import { keptNotesPanel } from './kept-notes.ts'
 import { fixJson, fixLines, type ManualFix, manualPanel, persistPanel } from './manual-fix.ts'
 import { muteForm, offForm, speakAgainForm } from './object-problems.ts'
-import {
-  type AwaitedApproval,
-  approvalForm,
-  type OfferedRepair,
-  objectPage,
-  remedyFor,
-} from './remedy.ts'
+import { type AwaitedApproval, approvalForm, objectPage, remedyFor, stepButton } from './remedy.ts'
 import { entryText, steps } from './story.ts'
 
 export type IncidentPage = {
@@ -54,9 +47,8 @@ export type IncidentPage = {
   mayAct: boolean
   /** What the runbook for it does, if there is one. */
   repair?: string | undefined
-  /** The button that its problem brings along. */
-  button?: OfferedRepair | undefined
   closerLook?: CloserLook | undefined
+  step?: NextStep | undefined
   /** Undefined once its problem is gone. */
   manual?: ManualFix | undefined
   /** Its repair ends with a reboot of the node. */
@@ -130,8 +122,8 @@ const evidencePanel = ({ incident: i, now }: IncidentPage): Html => {
 const reasonForm = ({ id }: Incident): Html =>
   html`<form method="post" action="${paths.investigation(id)}">${button({ text: 'Investigate' })}</form>`
 
-const repairForm = ({ id }: Incident, repair: string, isMain = true): Html =>
-  html`<form method="post" action="${paths.incidentAction(id, 'repair')}">${button({ text: `Run repair: ${shown(repair)}`, ...(isMain && { kind: 'primary' }) })}</form>`
+const checkForm = ({ id }: Incident): Html =>
+  html`<form method="post" action="${paths.incidentAction(id, 'check')}">${button({ text: 'Check again' })}</form>`
 
 const MOST_CURVES = 2
 
@@ -156,38 +148,24 @@ const nextPanel = (m: IncidentPage): Html => {
 }
 
 /** None while a repair runs or waits for its approval. */
-const mainButton = ({ incident, repair, job, changes, button: own }: IncidentPage): Html | '' => {
+const mainButtons = ({ incident, job, step }: IncidentPage): Html | '' => {
   if (job?.state === 'running') return ''
-  if (own) return remedyFor(incident, undefined, own)
-  // A repair that has failed will fail again while the change stands.
-  const suspect = job?.state === 'failed' && changes?.changes.find(({ canRevert }) => canRevert)
-  if (suspect) {
-    const revert = revertForm(incident.id, suspect, {
-      text: 'Revert the configuration change…',
-      kind: 'primary',
-    })
-    return html`${revert}${repair ? repairForm(incident, repair, false) : ''}`
-  }
-  return repair ? repairForm(incident, repair) : remedyFor(incident)
+  const other = step?.otherButton ? stepButton(incident, step.otherButton, false) : ''
+  return html`${remedyFor(incident, undefined, step?.button)}${other}`
 }
 
-/** When no restart has helped a service, a backup may. */
-const searchButton = ({ kind, state, object }: IncidentPage['incident']): Html | '' =>
-  kind === 'check.down' && state === 'escalated' && isKeyOf('guest', object)
-    ? actionForm(parseKey(object).ref, 'find', { text: 'Find the newest backup that works' })
-    : ''
-
 /** A job does not recover by itself, so there is nothing to mute or to wait for. */
-const answersToJob = ({ incident: i, button: main }: IncidentPage): Html => {
+const answersToJob = ({ incident: i, step }: IncidentPage): Html => {
+  const main = step?.button
   const href = objectPage(i.object) ?? paths.jobs()
-  return html`<div class="steps">${main ? remedyFor(i, undefined, main) : ''}${main?.path === href ? '' : linkButton({ text: 'View job', href })}
+  return html`<div class="steps">${main ? remedyFor(i, undefined, main) : ''}${main?.path === href ? '' : linkButton({ text: 'View job', href })}${checkForm(i)}
 <form method="post" action="${paths.incidentAction(i.id, 'dismiss')}">${button({ text: 'Dismiss', label: 'Dismiss: close this incident' })}</form></div>`
 }
 
 const answersTo = (m: IncidentPage): Html => {
   const { incident: i, canAsk } = m
   if (i.kind === 'job.failed') return answersToJob(m)
-  return html`<div class="steps">${mainButton(m)}${searchButton(i)}${canAsk && m.investigation?.job.state !== 'running' ? reasonForm(i) : ''}${offForm(i)}
+  return html`<div class="steps">${mainButtons(m)}${checkForm(i)}${canAsk && m.investigation?.job.state !== 'running' ? reasonForm(i) : ''}${offForm(i)}
 <form method="post" action="${paths.incidentAction(i.id, 'dismiss')}">${button({ text: 'Acknowledge', label: 'Acknowledge: no more alerts until it is resolved' })}</form></div>
 ${holdForm(m)}`
 }
@@ -230,10 +208,20 @@ export const incidentText = (m: IncidentPage): string =>
     ...m.log.map((e) => `${whenOf(e.at, m)}  ${entryText(e)}${e.who ? ` (${shown(e.who)})` : ''}`),
   ].join('\n')
 
+const buttonJson = (offered: NextStep['button']) =>
+  offered
+    ? {
+        text: offered.text,
+        method: offered.isPage ? ('GET' as const) : ('POST' as const),
+        url: offered.path,
+      }
+    : null
+
 export const incidentDetailJson = (m: IncidentPage) => ({
   ...incidentJson(m.incident),
   changes: changesJson(m.changes),
   ...fixJson(m),
+  button: buttonJson(m.step?.button),
   notes: m.notes.map(({ id, text, madeBy, madeAt }) => ({ id, text, by: madeBy, at: iso(madeAt) })),
   log: m.log.map(({ at, what, text, who }) => ({
     at: iso(at),

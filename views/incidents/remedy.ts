@@ -3,31 +3,12 @@ import { html } from 'hono/html'
 import { keyOf, parseKey } from '../../lib/base/keys.ts'
 import { paths } from '../../lib/base/urls.ts'
 import type { PresentProblem } from '../../lib/incidents/incidents.ts'
-import type { ProblemKind } from '../../lib/problems/registry.ts'
 import type { FindingButton } from '../../lib/problems/types.ts'
 import { denyButton } from '../components/approval-card.ts'
 import { type TierName, tierBadge } from '../components/badge.ts'
 import { button, linkButton } from '../components/button.ts'
 import { shown } from '../components/safe-text.ts'
 import type { Html } from '../layout.ts'
-
-type Remedy = { text: string; action: (ref: string) => string; isPage?: true | undefined }
-
-const start: Remedy = { text: 'Start', action: (ref) => paths.guestAction(ref, 'start') }
-const backUp: Remedy = { text: 'Back up now', action: (ref) => paths.guestAction(ref, 'backup') }
-const wake: Remedy = { text: 'Wake', action: (ref) => paths.wakeNode(ref) }
-
-const remedies: { [kind in ProblemKind]?: Remedy } = {
-  'guest.crashed': start,
-  'guest.stopped': start,
-  'guest.locked': { text: 'Unlock', action: (ref) => paths.guestAction(ref, 'unlock') },
-  'guest.no-backup': backUp,
-  'guest.old-backup': backUp,
-  'backup.test-failed': { text: 'Show backups', action: paths.guestBackups, isPage: true },
-  'backup.test-not-run': { text: 'Test again', action: (ref) => paths.backupAction(ref, 'test') },
-  'node.down': wake,
-  'node.lost': wake,
-}
 
 /** The approval that the repair of an incident waits for. `action` is safe to show. */
 export type AwaitedApproval = { id: number; tier: TierName; action: string }
@@ -53,35 +34,31 @@ export const objectPage = (object: string): string | undefined => {
   return object === keyOf('storage', ref) ? paths.storage(ref) : undefined
 }
 
-type Problem = Pick<PresentProblem, 'kind' | 'object' | 'name' | 'severity' | 'state' | 'button'>
+type Problem = Pick<PresentProblem, 'object' | 'name' | 'severity'>
 
-/** What a click would start for an incident: its runbook, or the button of its problem. */
+/** The button of the next step of an incident. */
 export type OfferedRepair = FindingButton
 export type RepairOffers = (incident: number, object: string) => OfferedRepair | undefined
 
-const remedyOf = ({ text, path, isPage }: FindingButton): Remedy => ({
-  text: shown(text),
-  action: () => path,
-  isPage,
-})
+export const stepButton = (
+  { name, severity }: Omit<Problem, 'object'>,
+  offered: OfferedRepair,
+  isMain = severity !== 'info',
+): Html => {
+  const text = shown(offered.text)
+  const label = `${text}: ${shown(name)}`
+  if (offered.isPage) return linkButton({ text, label, href: offered.path })
+  return html`<form method="post" action="${offered.path}">${button({ text, kind: isMain ? 'primary' : 'plain', label })}</form>`
+}
 
-/** A form with one button, or a link: to `page`, else to the page of the object if it has one. */
+/** The button of the next step, or else a link: to `page`, else to the page of the object if it has one. */
 export const remedyFor = (
-  { kind, object, name, severity, state, button: own }: Problem,
-  page?: string,
-  repair: OfferedRepair | undefined = own,
+  problem: Problem,
+  page: string | undefined,
+  offered: OfferedRepair | undefined,
 ): Html | '' => {
-  const offered = repair && remedyOf(repair)
-  const remedy = offered?.isPage ? offered : (remedies[kind] ?? offered)
-  // The same fix has failed. The page of the incident has what is left, such as a revert.
-  if (remedy && !(page && state === 'escalated')) {
-    const label = `${remedy.text}: ${shown(name)}`
-    if (remedy.isPage)
-      return linkButton({ text: remedy.text, label, href: remedy.action(parseKey(object).ref) })
-    return html`<form method="post" action="${remedy.action(parseKey(object).ref)}">${button({ text: remedy.text, kind: severity === 'info' ? 'plain' : 'primary', label })}</form>`
-  }
-  if (kind === 'updates.security' || kind === 'updates.waiting')
-    return linkButton({ text: 'Update…', label: `Update: ${shown(name)}`, href: paths.updates() })
+  if (offered) return stepButton(problem, offered)
+  const { object, name } = problem
   const href = page ?? objectPage(object)
   const text = `View ${page ? 'details' : parseKey(object).kind.replace('-', ' ')}`
   return href ? linkButton({ text, label: `${text}: ${shown(name)}`, href }) : ''

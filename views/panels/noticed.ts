@@ -24,11 +24,11 @@ const noticedIn = ({ problems = [], incidents, now }: PanelData): PresentProblem
 /** An element that the live stream replaces; empty if there is nothing to say. */
 export const noticed = (extra: PanelData): Html => {
   const found = noticedIn(extra)
-  return html`<div id="noticed">${found.length === 0 ? '' : panelOf(found, extra)}</div>
+  return html`<div id="noticed">${found.length === 0 ? '' : panelOf(found)}</div>
 `
 }
 
-const panelOf = (found: readonly PresentProblem[], extra: PanelData): Html =>
+const panelOf = (found: readonly PresentProblem[]): Html =>
   panel({
     id: 'noticed-list',
     title: 'Recommendations',
@@ -39,7 +39,7 @@ const panelOf = (found: readonly PresentProblem[], extra: PanelData): Html =>
     count: String(found.length),
     tools: html`<a class="further" href="${paths.incidents()}#noticed">all ${found.length}<span class="unseen"> recommendations</span></a>`,
     action: html`<form method="post" action="${paths.acceptNoticed()}">${button({ text: 'Dismiss all' })}</form>`,
-    body: html`<ul class="problems">${linesOf(found, extra).slice(0, MOST)}</ul>`,
+    body: html`<ul class="problems">${linesOf(found).slice(0, MOST)}</ul>`,
   })
 
 /** Kinds of which several are one line. */
@@ -48,14 +48,12 @@ const together: { [kind in ProblemKind]?: string } = {
   'guest.old-backup': 'guests have no recent backup',
 }
 
-const linesOf = (found: readonly PresentProblem[], extra: PanelData): Html[] => {
+const linesOf = (found: readonly PresentProblem[]): Html[] => {
   const kinds = new Set(found.map(({ kind }) => kind))
   return [...kinds].flatMap((kind) => {
     const same = found.filter((p) => p.kind === kind)
     const words = together[kind]
-    return words && same.length > 2
-      ? [groupLine(same, words)]
-      : same.slice(0, MOST).map((p) => lineOf(p, extra))
+    return words && same.length > 2 ? [groupLine(same, words)] : same.slice(0, MOST).map(lineOf)
   })
 }
 
@@ -70,10 +68,10 @@ const groupLine = (same: readonly PresentProblem[], words: string): Html =>
     step: linkButton({ text: 'View all', href: `${paths.incidents()}#noticed` }),
   })
 
-const lineOf = (p: PresentProblem, { repairOf }: PanelData): Html => {
+const lineOf = (p: PresentProblem): Html => {
   const href = paths.incident(p.incident)
   const title = `${shown(p.name)} ${shown(p.says)}`
-  const step = remedyFor(p, href, repairOf?.(p.incident, p.object))
+  const step = remedyFor(p, href, p.step?.button)
   return lineWith({ title, note: shown(p.nextStep, ''), href, step })
 }
 

@@ -37,8 +37,8 @@ export type Scheduler = {
   expire(node: string, ...slowOnes: string[]): void
   /** The same for one probe, on a node that may be overloaded. */
   expireOne(name: string, node: string): void
-  /** Reads a probe of the cluster now, unless it is being read. Never rejects. */
-  readNow(name: string): Promise<void>
+  /** Reads a probe now, unless it is being read: on `node`, or on all that it is for. Never rejects. */
+  readNow(name: string, node?: string): Promise<void>
   /** One row per probe: its latest start, slowest node and first failure. */
   list(): ScheduledTaskState[]
 }
@@ -136,10 +136,12 @@ export const createScheduler = ({
           delete runOf(probe, node).startedAt
     },
     expireOne: (name, node) => void delete runs.get(`${name} ${node}`)?.startedAt,
-    async readNow(name) {
+    async readNow(name, node) {
       const probe = probes.find((p) => p.name === name)
-      const run = probe && runOf(probe, '')
-      if (run && !run.isBusy) await read(probe, '', run)
+      if (!probe) return
+      const places = probe.nodes?.().filter((one) => (node ?? one) === one) ?? ['']
+      const idle = places.filter((place) => !runOf(probe, place).isBusy)
+      await Promise.all(idle.map((place) => read(probe, place, runOf(probe, place))))
     },
   }
 }

@@ -1,10 +1,12 @@
 /** Backups and copies of guests: missing, old, failed. Templates are not counted. */
+
 import { days, isFresh } from '../../base/clock.ts'
 import type { Reason } from '../../base/failure-reasons.ts'
 import { age } from '../../base/format.ts'
 import { isKeyOf, keyOf, parseKey } from '../../base/keys.ts'
 import { areBackupsListed } from '../../base/missing-backups.ts'
 import { harmless, nameOf } from '../../base/sanitize.ts'
+import { paths } from '../../base/urls.ts'
 import { findGuest } from '../../cluster/state/find-guest.ts'
 import type { BackupState, GuestState, NodeState } from '../../cluster/state/types.ts'
 import type { BackupRun } from '../../proxmox/health.ts'
@@ -274,6 +276,11 @@ const schedule: Reasoned = ({ vmid }) => ({
   tab: 'dc/backup',
 })
 
+const withoutBackup = {
+  manual: schedule,
+  button: (ref: string) => ({ text: 'Back up now', path: paths.guestAction(ref, 'backup') }),
+}
+
 export const backupProblems = subject(
   {
     'backup.failed': failure('Backup failed', backupFailed, FACT, {
@@ -284,8 +291,8 @@ export const backupProblems = subject(
       repair: runReplication,
       manual: replicate,
     }),
-    'guest.old-backup': failure('Backup too old', old, FACT, { manual: schedule }),
-    'guest.no-backup': advice('Guest without a backup', missing, FACT, { manual: schedule }),
+    'guest.old-backup': failure('Backup too old', old, FACT, withoutBackup),
+    'guest.no-backup': advice('Guest without a backup', missing, FACT, withoutBackup),
   },
   // A weekly job and a day of grace.
   { backupDays: { unit: 'days', usual: 8, labels: { guest: 'Age of the last backup' } } },

@@ -11,6 +11,7 @@ import { hasStaleLock } from '../../cluster/state/locks.ts'
 import type { GuestState } from '../../cluster/state/types.ts'
 import { advice, FACT, failure, lasting, subject } from '../define.ts'
 import { list } from '../fact-rules.ts'
+import { findWorkingBackup, rebootGuest, restoreBackup, revertChange } from '../guest-repairs.ts'
 import { type Reasoned, sh } from '../manual.ts'
 import { type Repair, vmidOf } from '../repair.ts'
 import { guestName } from '../scene.ts'
@@ -21,6 +22,8 @@ import { JARVIS_HOST } from './access.ts'
 const WAIT_FOR_CAUSE_MS = seconds(45)
 /** After a start, services get this long to come up. */
 const BOOT_S = 180
+/** Checks that run once a minute notice one outage within this time. */
+const TOGETHER_MS = minutes(2)
 const MOST_NAMED = 12
 const WARN_DAYS = 14
 
@@ -103,6 +106,22 @@ const RESTART_HELPS = new Set<ResultCode | undefined>([
 const mayNeedRestart = ({ status, last, check }: CheckState): boolean =>
   status === 'down' && RESTART_HELPS.has(last?.code) && check.origin !== 'environment'
 
+const passingIn = ({ vmid }: GuestState, { checks = [] }: Scene): string[] =>
+  checks
+    .filter(({ check, status }) => check.guest === String(vmid) && status === 'up')
+    .map(({ check }) => harmless(check.name))
+
+/** Two checks of one program that fail together are one service. */
+const victimsIn = (states: readonly CheckState[]): string[] => {
+  const first = states.reduce((a, b) => (b.since < a.since ? b : a))
+  const isSameService = (state: CheckState): boolean =>
+    state !== first &&
+    state.owner !== undefined &&
+    state.owner.name === first.owner?.name &&
+    state.since - first.since <= TOGETHER_MS
+  return states.filter((state) => !isSameService(state)).map(({ check }) => harmless(check.name))
+}
+
 type Detail = Partial<Assessment> & { reason?: string | undefined }
 
 /** Undefined while it is no alarm. */
@@ -142,7 +161,9 @@ const inGuest = (
       restarts: owners,
       nextStep: `Restart ${restart}. If that does not help, read its log.`,
     }),
+    stillWorking: passingIn(guest, scene),
     mayRepair: isWanted && !isExcused,
+    keepsWords: isExcused,
   }
 }
 
@@ -218,6 +239,7 @@ const findingOf = (object: string, states: CheckState[], scene: Scene): Finding[
     {
       ...common,
       name: namesOf(states, 3),
+      victims: victimsIn(states),
       says: isFlapping ? `${is} flapping between up and down` : `${is} down: ${reason}`,
       nextStep: NEXT_STEPS[code] ?? 'Check the service and its host.',
       ...detail,
@@ -288,22 +310,22 @@ const expiring: Rule = {
 const restartService: Repair = {
   name: 'restart-checked-service',
   title: 'Restart service',
-  when: 'A check of a guest has passed before, and fails now. Its unit or Docker container is restarted; if that does not help, the guest.',
-  tools: ['guest_unit_restart', 'guest_docker_restart', 'guest_reboot'],
-  steps(problem, { failures }) {
-    const { restarts } = problem
-    if (!restarts) return undefined
-    const [vmid, failed] = [vmidOf(problem), failures?.() ?? 0]
-    if (restarts.length === 0 || failed > 0)
-      return failed > Number(restarts.length > 0)
-        ? undefined
-        : [{ tool: 'guest_reboot', args: { vmid } }]
+  when: 'A check of a guest has passed before, and fails now. Its unit or Docker container is restarted.',
+  tools: ['guest_unit_restart', 'guest_docker_restart'],
+  steps(problem) {
+    const { restarts = [] } = problem
+    if (restarts.length === 0) return undefined
+    const vmid = vmidOf(problem)
     return restarts.map(({ kind, name }) =>
       kind === 'unit'
         ? { tool: 'guest_unit_restart', args: { vmid, unit: name } }
         : { tool: 'guest_docker_restart', args: { vmid, container: name } },
     )
   },
+  words: ({ restarts = [] }) => ({
+    action: `Restart ${list(restarts.map(({ name }) => nameOf(name)))}`,
+  }),
+  isTriedOnce: true,
   overWithinMs: minutes(2),
   onRealNode: 'yes, for containers',
 }
@@ -334,6 +356,7 @@ const renew: Reasoned = (target) => ({
 export const checkProblems = subject({
   'check.down': failure('Service down', down, lasting(WAIT_FOR_CAUSE_MS, seconds(20)), {
     repair: restartService,
+    sequence: [revertChange, restartService, rebootGuest, findWorkingBackup, restoreBackup],
     manual: examine,
   }),
   'check.certificate': advice('Service certificate expires', expiring, FACT, { manual: renew }),

@@ -4,9 +4,11 @@ import { minutes } from '../../base/clock.ts'
 import type { Reason } from '../../base/failure-reasons.ts'
 import { parseKey } from '../../base/keys.ts'
 import { nameOf } from '../../base/sanitize.ts'
+import { paths } from '../../base/urls.ts'
 import { findGuest } from '../../cluster/state/find-guest.ts'
 import type { GuestState } from '../../cluster/state/types.ts'
 import { FACT, failure, STATE, subject } from '../define.ts'
+import { revertChange } from '../guest-repairs.ts'
 import { DEFAULT_POLICY, type GuestEnd, isCrash } from '../history.ts'
 import { type ManualFor, sh, type Target } from '../manual.ts'
 import { type Repair, type RepairScene, vmidOf } from '../repair.ts'
@@ -134,6 +136,17 @@ const mayRestart = (guest: GuestState, end: GuestEnd, scene: Scene, reason?: Rea
   return isGone ?? (isCrash(end.sign) || policy !== 'on-failure')
 }
 
+const failedStartOf = (
+  guest: GuestState,
+  end: GuestEnd,
+  scene: Scene,
+  reason: Reason,
+): Finding['failedStart'] => {
+  if (isObstacleGone(guest, end, reason, scene)) return undefined
+  const at = scene.snapshot.tasks.find(({ upid }) => upid === end.failedStart)?.end ?? end.at
+  return { at, code: reason.code }
+}
+
 /** Undefined while the end is being explained. */
 const assess = (guest: GuestState, end: GuestEnd, scene: Scene): Finding | undefined => {
   const reason = end.failedStart && taskReport(scene, end.failedStart)?.reason
@@ -144,6 +157,7 @@ const assess = (guest: GuestState, end: GuestEnd, scene: Scene): Finding | undef
     since: end.at,
     severity: end.shouldRun ? 'crit' : 'warn',
     cause: end.sign,
+    failedStart: reason ? failedStartOf(guest, end, scene, reason) : undefined,
     mayRepair: mayRestart(guest, end, scene, reason || undefined),
     ...wordsOf(guest, end, scene, reason || undefined),
     ...((scene.crashes.get(guest.vmid) ?? 0) >= LOOP && { nextStep: LEAVE_OFF }),
@@ -240,17 +254,18 @@ const start: ManualFor = (target) => ({
   tab: 'guest/summary',
 })
 
+const whenDown = {
+  repair: startGuest,
+  sequence: [revertChange, startGuest],
+  button: (ref: string) => ({ text: 'Start', path: paths.guestAction(ref, 'start') }),
+  manual: start,
+}
+
 export const guestDownProblems = subject({
   'guest.crash-loop': failure('Guest crash loop', crashLoop, FACT, {
     repair: raiseMemory,
     manual: findCause,
   }),
-  'guest.crashed': failure('Guest crashed', downRule('guest.crashed'), STATE, {
-    repair: startGuest,
-    manual: start,
-  }),
-  'guest.stopped': failure('Guest down', downRule('guest.stopped'), STATE, {
-    repair: startGuest,
-    manual: start,
-  }),
+  'guest.crashed': failure('Guest crashed', downRule('guest.crashed'), STATE, whenDown),
+  'guest.stopped': failure('Guest down', downRule('guest.stopped'), STATE, whenDown),
 })

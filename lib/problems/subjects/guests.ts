@@ -4,6 +4,7 @@ import { minutes, seconds } from '../../base/clock.ts'
 import { percent } from '../../base/format.ts'
 import { parseKey } from '../../base/keys.ts'
 import { nameOf } from '../../base/sanitize.ts'
+import { paths } from '../../base/urls.ts'
 import { defineProbe, matches } from '../../cluster/probes/command.ts'
 import { findGuest } from '../../cluster/state/find-guest.ts'
 import { hasStaleLock } from '../../cluster/state/locks.ts'
@@ -298,6 +299,7 @@ export const guestProblems = subject({
   ),
   'guest.locked': failure('Guest locked', locked, lasting(seconds(30)), {
     repair: unlockGuest,
+    button: (ref) => ({ text: 'Unlock', path: paths.guestAction(ref, 'unlock') }),
     manual: unlock,
   }),
   'guest.memory': advice(

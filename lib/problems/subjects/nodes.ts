@@ -5,6 +5,7 @@ import { sensorLabel } from '../../base/display-names.ts'
 import { bytes, count, dateTime, percent } from '../../base/format.ts'
 import { keyOf, parseKey } from '../../base/keys.ts'
 import { nameOf } from '../../base/sanitize.ts'
+import { paths } from '../../base/urls.ts'
 import type { GuestState, NodeState, Sensor } from '../../cluster/state/types.ts'
 import { advice, FACT, failure, lasting, ONE_OFF, STATE, subject } from '../define.ts'
 import { about, judgeNodes, nodeFactRule } from '../fact-rules.ts'
@@ -340,9 +341,15 @@ const enableEvidence: ManualFor = ({ node }) => ({
   tab: 'node/syslog',
 })
 
+const wake = (ref: string) => ({ text: 'Wake', path: paths.wakeNode(ref) })
+
 export const nodeProblems = subject({
-  'node.lost': failure('Node offline', lost, STATE, { repair: wakeNode, manual: powerOn }),
-  'node.down': advice('Node down as requested', asked, FACT, { manual: powerOn }),
+  'node.lost': failure('Node offline', lost, STATE, {
+    repair: wakeNode,
+    button: wake,
+    manual: powerOn,
+  }),
+  'node.down': advice('Node down as requested', asked, FACT, { button: wake, manual: powerOn }),
   'node.restarted': failure('Node restarted unexpectedly', restarted, ONE_OFF, {
     repair: startGuests,
     manual: readLastBoot,

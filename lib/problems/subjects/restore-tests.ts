@@ -18,7 +18,8 @@ const ruleFor = (outcome: RestoreTest['outcome'], says: string, nextStep: string
       const { at, text, backup, backupAt, job } = test
       return {
         ...{ object: guestKey(guest), name: `The backup of ${guestName(guest)}`, says, nextStep },
-        severity: 'warn',
+        // The search of a repair has tried it, and that incident has told the owner.
+        severity: test.hasWorkingOlder ? 'info' : 'warn',
         since: at,
         evidence: [
           { label: 'Result', value: harmless(text, 400) },
@@ -49,6 +50,7 @@ export const restoreTestProblems = subject({
     ruleFor('failed', 'failed its restore test', 'Back it up again, and test the new backup.'),
     FACT,
     {
+      button: (ref) => ({ text: 'Show backups', path: paths.guestBackups(ref), isPage: true }),
       manual: byHand('A backup cannot be repaired. It ends when a newer one has passed its test.'),
     },
   ),
@@ -56,6 +58,9 @@ export const restoreTestProblems = subject({
     'Restore test not possible',
     ruleFor('not-run', 'could not be tested', 'Remove the cause, and test it again.'),
     FACT,
-    { manual: byHand('Only you can choose another storage or node, or make room.') },
+    {
+      button: (ref) => ({ text: 'Test again', path: paths.backupAction(ref, 'test') }),
+      manual: byHand('Only you can choose another storage or node, or make room.'),
+    },
   ),
 })

@@ -156,7 +156,11 @@ const scanStorage: Repair = {
   title: 'Rescan storage',
   when: 'A storage is not available.',
   tools: ['storage_scan'],
-  steps: ({ object }) => [{ tool: 'storage_scan', args: { storage: parseKey(object).ref } }],
+  steps({ object }) {
+    // The ref of a storage that is not shared begins with its node.
+    const [storage, node] = parseKey(object).ref.split('/').reverse()
+    return [{ tool: 'storage_scan', args: node ? { storage, node } : { storage } }]
+  },
   overWithinMs: 60_000,
   onRealNode: 'in part: on a storage that was available',
 }

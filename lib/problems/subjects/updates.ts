@@ -2,6 +2,7 @@
 
 import { hours, seconds } from '../../base/clock.ts'
 import { nameOf } from '../../base/sanitize.ts'
+import { paths } from '../../base/urls.ts'
 import { defineProbe, matches, type OwnProbe, unreadable } from '../../cluster/probes/command.ts'
 import { type Kernel, needsReboot } from '../../cluster/probes/commands/kernel.ts'
 import type { ProbeResults } from '../../cluster/probes/results.ts'
@@ -133,12 +134,17 @@ const upgrade: Reasoned = () => ({
   tab: 'node/apt',
 })
 
+const whenWaiting = {
+  manual: upgrade,
+  button: () => ({ text: 'Update…', path: paths.updates(), isPage: true }) as const,
+}
+
 export const updateProblems = subject({
   'updates.none': advice('No updates', noUpdates, FACT, { manual: switchRepository }),
-  'updates.security': advice('Security updates', security, FACT, { manual: upgrade }),
+  'updates.security': advice('Security updates', security, FACT, whenWaiting),
   'updates.reboot': advice('Reboot required', rebootRequired, FACT, {
     repair: rollingReboot,
     manual: rebootByHand,
   }),
-  'updates.waiting': advice('Updates available', updates, FACT, { manual: upgrade }),
+  'updates.waiting': advice('Updates available', updates, FACT, whenWaiting),
 })

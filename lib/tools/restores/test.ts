@@ -147,6 +147,7 @@ export const backupTest = defineActionTool({
 export const backupFindWorking = defineActionTool({
   ...onCopy,
   name: 'backup_find_working',
+  rules: { ...onCopy.rules, exemptions: ['asking at level 3'] },
   title: 'Find the newest backup that works',
   description:
     'Tests the backups of a guest, newest first, until its checks pass in one. Restores nothing over the guest. Returns a job.',

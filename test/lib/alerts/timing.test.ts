@@ -154,7 +154,6 @@ timing(
     await t.pass(seconds(1))
     t.repair(id)
     assert.equal(await t.pass(hours(1)), ['28 303 web crashed', '51 Resolved: 303 web crashed'])
-    assert.match(t.got[0]!.text, 'An automatic repair is running.')
     assert.match(t.got[1]!.text, 'Repaired by Jarvis')
   },
 )

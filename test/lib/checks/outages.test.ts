@@ -65,7 +65,8 @@ const open = async (definitions, given = {}) => {
     assert.equal(found.broken, [])
     const problems = found.problems.filter(
       ({ severity, kind }) =>
-        severity !== 'info' && !/^(storage\.full|task|guest\.locked|quorum)/.test(kind),
+        (severity !== 'info' || kind === 'backup.test-failed') &&
+        !/^(storage\.full|task|guest\.locked|quorum)/.test(kind),
     )
     const progress = track(w.tracked, { ...found, problems }, now)
     w.tracked = progress.tracked
@@ -85,10 +86,10 @@ const open = async (definitions, given = {}) => {
   return w
 }
 
-const stepsFor = (problem, failed) =>
+const stepsFor = (problem) =>
   kindInfo('check.down')
-    .repair.steps(problem, { problems: [], failures: () => failed })
-    ?.map(({ tool, args }) => `${tool} ${Object.values(args).join(' ')}`)
+    .sequence.flatMap((repair) => repair.steps(problem, { problems: [] }) ?? [])
+    .map(({ tool, args }) => `${tool} ${Object.values(args).join(' ')}`)
 const affected = ({ evidence }) =>
   evidence.find(({ label }) => label === 'Affected services')?.value
 
@@ -104,7 +105,7 @@ outages('one lost answer is no outage', async () => {
 })
 
 outages(
-  'a failed unit is one incident at once; its repair is the unit, then the guest, then none',
+  'a failed unit is one incident at once; its repair is the unit, then the guest',
   async () => {
     const w = await open([photos], { owner: NGINX })
     w.answers.photos = REFUSED
@@ -114,10 +115,7 @@ outages(
     await w.pass(minutes(5))
     const [problem, second] = w.opened
     assert.equal([problem.mayRepair, second], [true, undefined])
-    assert.equal(
-      [0, 1, 2].map((failed) => stepsFor(problem, failed)),
-      [['guest_unit_restart 303 nginx.service'], ['guest_reboot 303'], undefined],
-    )
+    assert.equal(stepsFor(problem), ['guest_unit_restart 303 nginx.service', 'guest_reboot 303'])
   },
 )
 
@@ -151,7 +149,7 @@ outages(
     assert.equal(card.sentences(), [
       'photos is down: the network card of 303 homeassistant is disconnected',
     ])
-    assert.is(stepsFor(card.opened[0], 0), undefined)
+    assert.is(stepsFor(card.opened[0]).length, 0)
 
     const w = await open([photos])
     w.answers.all = { code: 'status', text: 'HTTP 404' }

@@ -1,7 +1,6 @@
 /** Incidents over the simulated cluster, from the fault to its end. */
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import { remedyFor } from '../../../views/incidents/remedy.ts'
 import { openTestJarvis, type TestJarvis } from '../../support/test-jarvis.ts'
 import { until } from '../../support/until.ts'
 
@@ -99,11 +98,6 @@ incidents('a repair is not noted at the advice for the same guest', async ({ jar
   assert.equal([of('guest.crashed').state, of('guest.no-backup').state], ['verifying', 'open'])
   jarvis.bus.emit('action.finished', { ...action, state: 'failed', text: '', tookS: 1 })
   assert.is(of('guest.crashed').state, 'open', 'a failed action leaves nothing to verify')
-
-  const button = () => String(remedyFor(about(jarvis, object), '/incidents/1'))
-  assert.match(button(), 'Start')
-  jarvis.incidents.setState(of('guest.crashed').id, 'escalated')
-  assert.match(button(), 'View details', 'after a failed repair its page leads on')
 })
 
 incidents.run()

@@ -8,7 +8,7 @@ import { clusterTopics, nodeTopics, sharedCommands } from '../../../lib/cluster/
 import { isFromLog, kindInfo, kinds, ownProbes, subjects } from '../../../lib/problems/registry.ts'
 import { sharedThresholds } from '../../../lib/problems/thresholds.ts'
 import type { Rule, SnapshotPart } from '../../../lib/problems/types.ts'
-import { runbooks } from '../../../lib/runbooks/registry.ts'
+import { repairs, runbooks } from '../../../lib/runbooks/registry.ts'
 import { tierOf } from '../../../lib/tools/docs-table.ts'
 import { toolNamed } from '../../../lib/tools/registry.ts'
 import { keepTableCurrent } from '../../support/generated.ts'
@@ -60,8 +60,7 @@ declared('docs/problems.md is up to date', () => {
 })
 
 declared('docs/repairs.md is up to date', () => {
-  const rows = runbooks.flatMap(({ kinds: [kind] }) => {
-    const { name, title, when, needsClick, tools, onRealNode } = kindInfo(kind!).repair!
+  const rows = repairs.flatMap(({ name, title, when, needsClick, tools, onRealNode }) => {
     const head = [`${title}${needsClick ? ', on a click' : ''} (${code(name)})`, when]
     return tools.map((toolName, i) => {
       const tool = toolNamed(toolName)!

@@ -179,7 +179,7 @@ repairs('the pages show what can be mended, and a click mends it at any level', 
   const textOf = async (path: string) => (await jarvis.get(path, 'alice', 'text/html')).text()
   assert.match(await textOf('/runbooks'), 'Start guest')
   const { incident } = problem()!
-  assert.match(await textOf(`/incidents/${incident}`), `action="/incidents/${incident}/repair"`)
+  assert.match(await textOf(`/incidents/${incident}`), 'action="/guests/303/start"')
   const answer = await jarvis.post(`/incidents/${incident}/repair`, { as: 'alice', form: {} })
   assert.is(answer.status, 303)
   await polled(jarvis, () => lastJob(jarvis)?.state === 'done')

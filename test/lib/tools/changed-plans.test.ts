@@ -94,11 +94,11 @@ test('a runbook follows its request to the new plan', async () => {
   const card = await review(approvals.waiting()[0].id)
   assert.ok(card.approval.replaces)
   await stage.pass(seconds(2))
-  const { id, object } = incidentOf(stage, 'guest.crashed')
+  const { id } = incidentOf(stage, 'guest.crashed')
   assert.equal(stage.runbooks.statusOf(id), { is: 'approval', approval: card.approval.id })
   await confirm(card)
   await stage.pass(minutes(1))
-  assert.is(stage.runbooks.jobOf(id, object).state, 'done')
+  assert.is(stage.runbooks.jobOf(id).state, 'done')
 })
 
 test.run()

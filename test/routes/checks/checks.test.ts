@@ -322,7 +322,7 @@ routes(
     await send(`/incidents/${incident}/revert`, { change: String(change().id) })
     await until(() => safety.approvals.waiting().length > 0)
     await allow(jarvis, safety.approvals.waiting()[0].id)
-    const { state, steps } = await jobs.ended(runbooks.jobOf(incident, 'guest/302').id)
+    const { state, steps } = await jobs.ended(runbooks.jobOf(incident).id)
     assert.equal([state, steps.length, checks.find(name).status], ['done', 2, 'up'])
   },
 )

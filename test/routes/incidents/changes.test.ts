@@ -145,11 +145,9 @@ changes('an incident shows the change before it, and reverts it', async ({ jarvi
   const [{ id: change }] = (await (await jarvis.get(path)).json()).changes
   assert.is((await jarvis.post(`${path}/revert`, { json: { change } })).status, 403)
 
-  const leads = async () => (await pageOf(jarvis, path)).includes('Revert the configuration change')
-  assert.not.ok(await leads())
   await jarvis.post(`${path}/repair`, { as: 'alice', form: {} })
-  await poll(jarvis, () => runbooks.jobOf(id, 'guest/303')?.state === 'failed')
-  assert.ok(await leads(), 'after a failed repair, the revert is the next step')
+  await poll(jarvis, () => runbooks.jobOf(id)?.state === 'failed')
+  await poll(jarvis, () => /Next step: Revert the change of .*net0/.test(down()!.nextStep!))
 
   applyConfig(g, { cores: '5' }, Math.random)
   const revert = async () => {
@@ -165,7 +163,7 @@ changes('an incident shows the change before it, and reverts it', async ({ jarvi
   assert.equal(others, [])
   assert.match(JSON.stringify(approval!.plan), /It is started.*Not reverted: cores.*\+ net0/s)
   await allow(jarvis, approval!.id)
-  const job = runbooks.jobOf(id, 'guest/303')!
+  const job = runbooks.jobOf(id)!
   await poll(jarvis, () => jobs.list({ target: 'guest/303' })[0]!.state !== 'running')
   assert.is((await jobs.ended(job.id)).state, 'done')
   assert.equal([configOf(g).net0, g.cores, down()], [net0, 5, undefined])

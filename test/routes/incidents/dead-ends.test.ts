@@ -47,7 +47,7 @@ const deadEndsIn = async ({ read }: Demo, problems: PresentProblem[]): Promise<s
   for (const { incident, kind } of problems) {
     const page = await read(`/incidents/${incident}`)
     const hasEnd =
-      page.includes(`action="/incidents/${incident}/repair"`) || page.includes('class="why"')
+      page.includes(`action="/incidents/${incident}/repair?`) || page.includes('class="why"')
     const isLinked = linked.includes(`href="/incidents/${incident}"`)
     if (!isLinked || !hasEnd || !page.includes('<dd><code>')) found.push(kind)
   }
@@ -143,11 +143,13 @@ test('the button of a row repairs the fault, and the incident ends', async () =>
     stage.scenarios.on(fault, target)
     assert.ok(await waitFor(stage, () => find() !== undefined), target)
     const { incident } = find()!
-    const action = `/incidents/${incident}/repair`
+    const action = find()!.step!.button!.path
     assert.match(await read('/incidents'), `action="${action}"`)
     if (object !== 'cluster') assert.match(await read('/'), `action="${action}"`)
-    assert.is((await ask(action, { method: 'POST' })).status, 303)
-    const job = () => stage.runbooks.jobOf(incident, object)!
+    const answer = ask(action, { method: 'POST' })
+    await stage.pass(seconds(2))
+    assert.ok([303, 307].includes((await answer).status))
+    const job = () => stage.runbooks.jobOf(incident)!
     while (job().state === 'running') {
       await stage.pass(seconds(2))
       await approveAll(stage)

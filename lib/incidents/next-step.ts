@@ -1,0 +1,26 @@
+/** An incident owns its next step. It is stored with it, so that pages, alerts and answers agree. */
+import type { NextStep, Problem } from '../problems/problems.ts'
+import type { Incident } from './store.ts'
+
+/** `incident`: undefined while it is being opened. */
+type StepOf = (problem: Problem, incident: Incident | undefined) => NextStep
+/** Called once for all problems of a poll. */
+export type StepSource = () => StepOf
+
+export const withNextStep = (
+  found: Problem,
+  incident: Incident | undefined,
+  stepOf: StepOf | undefined,
+): Problem => {
+  const advice = found.step ? found.step.advice : found.nextStep
+  const problem = { ...found, nextStep: advice }
+  if (found.keepsWords && incident?.name === found.name) {
+    problem.says = incident.says
+    problem.evidence = incident.evidence
+  }
+  const step = stepOf?.(problem, incident)
+  if (!step) return problem
+  problem.step = { advice, ...step }
+  problem.nextStep = step.text ?? advice
+  return problem
+}

@@ -1,0 +1,94 @@
+/** What an incident and its receivers learn when a runbook has ended. */
+import type { Clock } from '../base/clock.ts'
+import type { OutcomeCode } from '../base/errors.ts'
+import type { Bus } from '../base/event-bus.ts'
+import type { Events } from '../events/types.ts'
+import type { Incidents } from '../incidents/incidents.ts'
+import type { Incident } from '../incidents/store.ts'
+import type { Jobs } from '../jobs/jobs.ts'
+import type { Job } from '../jobs/types.ts'
+import { kindInfo } from '../problems/registry.ts'
+import { type AttemptReader, inputOf, isExhausted } from './attempts.ts'
+import { hasActed, RUNBOOK_CALLER } from './tool-step.ts'
+
+export type ReportOptions = {
+  jobs: Jobs
+  incidents: Pick<Incidents, 'find' | 'setState' | 'note' | 'reviewStep' | 'creditTo'>
+  bus: Pick<Bus<Events>, 'emit'>
+  clock: Pick<Clock, 'now'>
+  isStopped(): boolean
+}
+
+type Needs = {
+  attempts: AttemptReader
+  /** Whether the steps of the problem have come to one that only a person can take, or to their end. */
+  isAtPerson(incident: Incident, job: Job): boolean
+}
+
+const isOver = ({ state }: Incident): boolean => state === 'resolved' || state === 'dismissed'
+
+export const createReports = (options: ReportOptions, { attempts, isAtPerson }: Needs) => {
+  const { jobs, incidents, bus, clock } = options
+
+  /** `isVeto`: a person has said no, and needs no alert about it. */
+  const escalate = (incident: number, target: string, text: string, isVeto = false): void => {
+    incidents.setState(incident, 'escalated')
+    const decision = incidents.reviewStep(incident)?.button?.text
+    bus.emit('incident.changed', { incident, target, text })
+    if (!isVeto) bus.emit('incident.escalated', { incident, target, text, decision })
+  }
+
+  const reportRepair = (job: Job): void => {
+    const { incident, object, text, title, action = title } = inputOf(job)
+    const changes = job.steps.filter((step) => hasActed(jobs.saved(job.id, step.name)))
+    if (changes.length === 0) return
+    const after = changes.map((step) => step.text).join(' ')
+    incidents.note(incident, `Repaired. ${after}`, job.by.name)
+    if (job.by.kind === 'machine')
+      bus.emit('incident.repaired', { incident, target: object, before: text, after })
+    else incidents.creditTo(incident, `${job.by.name}: ${action}`)
+  }
+
+  /** A person has said no, so Jarvis does not try or ask again. */
+  const isVetoed = ({ state }: Job, code?: OutcomeCode): boolean =>
+    state === 'cancelled' ? !options.isStopped() : code === 'denied'
+
+  /** The problem is still there: after a failure, or after a step that only prepares the next one. */
+  const goOn = (job: Job, code?: OutcomeCode): void => {
+    const { incident: id, problem, object, title, runbook } = inputOf(job)
+    const incident = incidents.find(id)
+    if (!incident || isOver(incident)) return
+    const result = job.state === 'done' ? job.steps.at(-1)?.text : job.text
+    const text = `${title}: ${result ?? job.state} (job ${job.id})`
+    incidents.note(id, text, RUNBOOK_CALLER.name)
+    const isVeto = isVetoed(job, code)
+    const own = attempts.on({ id: problem, object }, incident).of(runbook)
+    if (
+      isVeto ||
+      code === 'unanswered' ||
+      isExhausted(own, clock.now()) ||
+      isAtPerson(incident, job)
+    )
+      escalate(id, object, text, isVeto)
+    else incidents.setState(id, 'open')
+  }
+
+  return {
+    escalate,
+    onEnd(job: Job, code?: OutcomeCode): void {
+      if (job.state === 'done' && !inputOf(job).isPreparation) reportRepair(job)
+      else goOn(job, code)
+      incidents.reviewStep(inputOf(job).incident)
+    },
+    /** Its incident has the failure in its timeline, and sends the alerts. */
+    reportsItself(job: Job, code?: OutcomeCode): boolean {
+      const incident = incidents.find(inputOf(job).incident)
+      // The problem is gone or accepted, but a half-done repair may have left another one.
+      if (!incident || isOver(incident))
+        return inputOf(job).isPreparation === true || !attempts.hasChangedAnything(job)
+      if (job.by.kind === 'machine' || code === 'denied' || code === 'unanswered') return true
+      // Nobody was alerted to advice, and nobody tries again what a person has started.
+      return incident.severity !== 'info' && !kindInfo(incident.kind).isAdvice
+    },
+  }
+}

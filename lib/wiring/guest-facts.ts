@@ -1,0 +1,41 @@
+/** What the later repairs of a guest go by: its changes, its tested backups and its protection. */
+import { days, isWithin } from '../base/clock.ts'
+import { parseKey } from '../base/keys.ts'
+import { splitKey } from '../base/sites.ts'
+import type { Incident } from '../incidents/store.ts'
+import type { GuestFacts } from '../problems/repair.ts'
+import type { Needs } from './services.ts'
+
+type Known = Needs<'config' | 'clock' | 'sites' | 'records' | 'safety' | 'incidents'>
+
+/** After that, the backup may have been pruned. */
+const PROOF_MS = days(1)
+
+export const guestFactsOf =
+  ({ config, clock, sites, records, safety, incidents }: Known) =>
+  (object: string, incident: Incident | undefined): GuestFacts | undefined => {
+    const { site, key } = splitKey(object)
+    const { kind, ref } = parseKey(key)
+    if (kind !== 'guest') return undefined
+    const [vmid, now] = [Number(ref), clock.now()]
+    const began = (): number => (incident ? incidents.beganAt(incident) : now)
+    return {
+      now,
+      timeZone: config.timeZone,
+      changes: () => sites.find(site)?.changes.suspects(vmid, began()) ?? [],
+      workingBackup() {
+        const since = began()
+        const { backup, backupAt } =
+          records.tests
+            .of(site, vmid)
+            .find(
+              ({ at, proof }) => proof === 'checks' && at >= since && isWithin(at, PROOF_MS, now),
+            ) ?? {}
+        return backup && backupAt ? { volid: backup, at: backupAt } : undefined
+      },
+      isProtected() {
+        const protection = safety.protectionIn(site)
+        return !protection || protection.of({ kind, id: ref }) !== undefined
+      },
+    }
+  }

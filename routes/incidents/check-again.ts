@@ -1,0 +1,61 @@
+/** "Check again": repeats the reading behind an incident now, however seldom it is due. */
+import { seconds, sleep } from '../../lib/base/clock.ts'
+import { AppError } from '../../lib/base/errors.ts'
+import { parseKey } from '../../lib/base/keys.ts'
+import { splitKey } from '../../lib/base/sites.ts'
+import type { Incident } from '../../lib/incidents/store.ts'
+import { kindInfo } from '../../lib/problems/registry.ts'
+import type { AppContext } from '../context.ts'
+import { route } from '../http/route.ts'
+import { change, changed, find, nameOf } from './incidents.ts'
+
+/** A reading that takes longer arrives on the page by itself. */
+const PATIENCE_MS = seconds(10)
+
+const readAgain = async (app: AppContext, { kind, object }: Incident): Promise<void> => {
+  const { checks, backupServers, sites } = app
+  const { reads } = kindInfo(kind).rule
+  const topic = typeof reads === 'string' ? reads : reads.name
+  const { site: id, key } = splitKey(object)
+  const site = sites.find(id) ?? sites.home
+  const of = parseKey(key)
+  const readings: Promise<unknown>[] = [site.cluster.refresh('check again')]
+  if (topic === 'checks')
+    for (const { check, status, last } of checks.list()) {
+      if (status === 'down' || (kind === 'check.certificate' && last?.certificate))
+        readings.push(checks.runNow(check.name))
+    }
+  else if (topic === 'backupServers')
+    for (const { name } of backupServers.list()) readings.push(backupServers.find(name).refresh())
+  else readings.push(site.cluster.readNow(topic, of.kind === 'node' ? of.ref : undefined))
+  if (of.kind === 'guest' && site.insides && (topic === 'inside' || topic === 'checks'))
+    readings.push(site.insides.look(Number(of.ref)))
+  await Promise.allSettled(readings)
+}
+
+const resultOf = ({ phase, endedAt }: Incident, isRead: boolean): string => {
+  if (endedAt !== undefined || phase === 'clearing') return 'the problem is gone'
+  if (!isRead) return 'the answer has not arrived yet'
+  return phase === 'uncertain' ? 'there is no data' : 'the problem is still there'
+}
+
+export const checkAgain = route(
+  { ...change('check'), summary: 'Repeats the reading behind the problem now.' },
+  async ({ c, params, done }, app) => {
+    const { incidents, runbooks, clock } = app
+    const incident = find(app, params.id)
+    if (incident.endedAt !== undefined)
+      throw new AppError('conflict', 'This incident is already resolved.')
+    runbooks.reconsider(incident.id)
+    const waiting = new AbortController()
+    const isRead = await Promise.race([
+      readAgain(app, incident).then(() => true),
+      sleep(clock, PATIENCE_MS, waiting.signal).then(() => false),
+    ])
+    waiting.abort()
+    incidents.check()
+    const result = resultOf(find(app, params.id), isRead)
+    incidents.note(incident.id, `Checked again: ${result}.`, nameOf(c))
+    return done(...changed(c, app, params.id))
+  },
+)

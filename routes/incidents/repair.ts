@@ -1,0 +1,58 @@
+/** The button of an incident: starts its next step. */
+import * as z from 'zod'
+import { AppError } from '../../lib/base/errors.ts'
+import { paths } from '../../lib/base/urls.ts'
+import type { Incident } from '../../lib/incidents/store.ts'
+import type { Job, JobRequester } from '../../lib/jobs/types.ts'
+import { inputOf } from '../../lib/runbooks/attempts.ts'
+import { incidentDetailJson } from '../../views/incidents/incident.ts'
+import type { AppContext } from '../context.ts'
+import { text } from '../http/fields.ts'
+import { formOf } from '../http/respond.ts'
+import { route } from '../http/route.ts'
+import { approvalOf } from './awaited-approval.ts'
+import { change, find, pageOf } from './incidents.ts'
+
+/** A page may be old, and two people may press the same button. */
+const startOffered = (app: AppContext, incident: Incident, name: string, by: JobRequester): Job => {
+  const { id, object } = incident
+  const running = app.runbooks.jobOf(id)
+  if (running?.state === 'running' && inputOf(running).runbook === name) return running
+  const problem = app.incidents.problemsOf(object).find((p) => p.incident === id)
+  const next = `Open the incident again: ${paths.incident(id)}`
+  if (!problem) throw new AppError('conflict', 'The problem is over or muted.', { next })
+  const step = app.incidents.reviewStep(id)
+  const isOffered = [step?.button, step?.otherButton].some(
+    (button) => button?.path === paths.incidentRepair(id, name),
+  )
+  const plan = isOffered ? app.runbooks.planFor(problem, name) : undefined
+  if (!plan) throw new AppError('conflict', 'This is no longer the next step.', { next })
+  return app.runbooks.start(id, by, plan)
+}
+
+export const repair = route(
+  {
+    ...change('repair'),
+    summary: 'Starts the next runbook for the problem. Steps that may lose data ask first.',
+    query: () =>
+      z.object({
+        runbook: text(100)
+          .optional()
+          .meta({ description: 'Only this one, and only while the incident offers it.' }),
+      }),
+    outcomes: {
+      307: 'For a form with `runbook`: repeat the POST at this URL to open the approval.',
+      404: 'There is no such incident.',
+      409: 'It is over already, or this step is no longer offered.',
+    },
+  },
+  async ({ c, caller, params, query: { runbook }, done }, app) => {
+    const incident = find(app, params.id)
+    const json = () => incidentDetailJson(pageOf(c, app, find(app, params.id)))
+    if (!runbook) return done(paths.job(app.runbooks.start(incident.id, caller).id), { json })
+    const job = startOffered(app, incident, runbook, caller)
+    const approval = formOf(c) === 'html' ? await approvalOf(app, job) : undefined
+    if (approval) return c.redirect(paths.approvalOpen(approval), 307)
+    return done(paths.incident(incident.id), { json })
+  },
+)
