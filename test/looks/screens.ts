@@ -24,6 +24,9 @@ import {
 /** Routes that answer HTML, but no page that a person stays on. */
 export const notPages = [
   '/f/:panel',
+  // The page of an incident loads these two into a panel.
+  '/incidents/:id/log',
+  '/incidents/:id/prune',
   '/login/provider/answer',
   '/environments/:name/services/:service',
 ]

@@ -147,7 +147,7 @@ const unplugBackupDisk = async () => {
   return { stage, added: () => faults(stage).filter((kind) => !before.includes(kind)) }
 }
 
-test('an unplugged backup disk is one incident, and is listed again as soon as it is back', async () => {
+test('an unplugged backup disk is one incident, and is listed again once it is back', async () => {
   const { stage, added } = await unplugBackupDisk()
   assert.equal(added(), ['storage.away'])
   const { evidence } = stage.incidents.problems().find(({ kind }) => kind === 'storage.away')!
