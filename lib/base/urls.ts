@@ -343,6 +343,7 @@ export const paths = {
   approvalsAs: (as: 'txt' | 'json') => `/approvals.${as}`,
   approval: (id: Id, as?: 'text') => asked(`/approvals/${id}`, { as }),
   approvalOpen: (id: Id) => `/approvals/${id}/open`,
+  approvalApprove: (id: Id) => `/approvals/${id}/approve`,
   approvalConfirm: (id: Id) => `/approvals/${id}/confirm`,
   approvalDeny: (id: Id) => `/approvals/${id}/deny`,
   state: () => '/api/state',

@@ -21,7 +21,10 @@ export type Approval = {
   /** `guest/303` */
   target: string
   label: string
-  /** What will run, what it affects, and how to undo it. */
+  /**
+   * What will run, what it affects, and how to undo it. Three fields are about the request: `tainted`,
+   * the sentence `whyAsked`, and the `job` that waits for it.
+   */
   plan: Record<string, unknown>
   /** The reason given by the requester, shown last and marked as theirs. */
   reason?: string | undefined
@@ -219,12 +222,13 @@ export const createApprovals = ({ db, clock, canonical }: Options): Approvals =>
   }
 
   /**
-   * The open request with the present plan. A new one keeps the requester, the taint and the expiry of
-   * the old one, and the higher tier.
+   * The open request with the present plan. A new one keeps the requester, the taint, the job and the
+   * expiry of the old one, and the higher tier with its reason.
    */
   const withPresentPlan = (old: Row, now: Omit<Rechecked, 'verdict' | 'reason'>): Row => {
     if (sha256(now.targetState) === old.state_hash) return old
-    const { tainted } = decodeApproval(old).plan
+    const { tainted, whyAsked, job } = decodeApproval(old).plan
+    const isHigher = rankOf(now.tier) > rankOf(old.tier as Tier)
     return db.tx(() => {
       if (close(old.id, 'void', 'its plan has changed') !== 1)
         throw conflict('The request has just ended.')
@@ -239,9 +243,14 @@ export const createApprovals = ({ db, clock, canonical }: Options): Approvals =>
         {
           id: old.id,
           label: now.label,
-          plan: JSON.stringify(tainted ? { ...now.plan, tainted } : now.plan),
+          plan: JSON.stringify({
+            ...now.plan,
+            tainted,
+            job,
+            whyAsked: isHigher ? now.plan.whyAsked : whyAsked,
+          }),
           stateHash: sha256(now.targetState),
-          tier: rankOf(now.tier) > rankOf(old.tier as Tier) ? now.tier : old.tier,
+          tier: isHigher ? now.tier : old.tier,
           typed: now.typed,
         },
       )

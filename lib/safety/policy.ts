@@ -132,7 +132,11 @@ const shellRefusal = (shell: CommandDecision, tier: Tier): Decision | undefined 
     ? undefined
     : refuse(higher(shell.tier, tier), shell.rule, `Not run: ${shell.reason}.`, shell.next)
 
-type TierDecision = TierRule & { rule: string }
+type TierDecision = TierRule & {
+  rule: string
+  /** Set if protection keeps a script or a model from an action that interrupts nothing. */
+  guardedBecause?: string | undefined
+}
 
 /** Applies overrides and protection, which can only raise the tier. */
 const finalTier = (question: Question, line: TierRule, isIrreversible: boolean): TierDecision => {
@@ -156,7 +160,9 @@ const finalTier = (question: Question, line: TierRule, isIrreversible: boolean):
     // the owner allows it.
     const isAllowed = caller.runbook || permits(exceptionFor([target], context), tool, rules)
     if (isExempt(rules, 'as guest start') && isAllowed) continue
-    raise('RED', 'protection', `${protectedObject.label} is protected: ${protectedObject.why[0]}`)
+    const reason = `${protectedObject.label} is protected: ${protectedObject.why[0]}`
+    if (question.interruptsNothing) tierDecision.guardedBecause = reason
+    else raise('RED', 'protection', reason)
     if (protectedObject.vital && isIrreversible)
       raise(
         'BLACK',
@@ -233,7 +239,11 @@ const refusalForEveryone = (question: Question, tier: Tier): Decision | undefine
 const decideForPerson = ({ tier, rule, reason }: TierDecision): Decision =>
   tier === 'YELLOW'
     ? run(tier, 'consent', 'A person requested it, and it can be undone.')
-    : ask(tier, rule, sentence('Needs confirmation', reason))
+    : ask(tier, rule, whyRed(rule, reason))
+
+/** The reason of an override is free text, which may not be a clause. */
+const whyRed = (rule: string, reason: string): string =>
+  rule === 'settings' ? `an override in the settings asks for it (${reason})` : reason
 
 const exceptionFor = (targets: readonly Target[], { exceptions = [], hour }: PolicyContext) =>
   findException(exceptions, targets, hour)
@@ -242,7 +252,7 @@ const exceptionText = ({ vmid, why }: GuestException) => `the exception for gues
 
 const decideForMachine = (
   { tool, rules, targets, caller, context }: Question,
-  { tier, rule, reason }: TierDecision,
+  { tier, rule, reason, guardedBecause }: TierDecision,
 ): Decision => {
   const { level, limit, tainted, taintedBy } = context
   const line = levels[level] ?? levels[1]
@@ -264,26 +274,28 @@ const decideForMachine = (
     )
   // A repair that stops silently is worse than one more question.
   if (limit?.rule === 'rate' && caller.runbook)
-    return ask(tier, limit.rule, `Needs approval at the hourly limit. ${limit.reason}`)
+    return ask(tier, limit.rule, `an hourly limit is reached (${limit.reason.replace(/\.$/, '')})`)
   if (limit?.rule === 'blast-radius')
     return refuse(tier, limit.rule, limit.reason, 'Call it for each, or ask a person to do it.')
   if (limit) return refuse(tier, limit.rule, limit.reason, 'Wait, or ask a person to do it.')
-  if (tier !== 'YELLOW') return ask(tier, rule, sentence('Needs approval', reason))
+  if (tier !== 'YELLOW') return ask(tier, rule, whyRed(rule, reason))
+  if (guardedBecause) return ask(tier, 'protection', guardedBecause)
+  if (rules?.asksMachines) return ask(tier, 'tier', 'only a person may make this change')
   if (tainted)
     return ask(
       tier,
       'taint',
-      `The requester has read text written by others${taintedBy === undefined ? '' : ` (${clean(taintedBy)})`}, so a person must approve it.`,
+      `the requester has read text written by others${taintedBy === undefined ? '' : ` (${clean(taintedBy)})`}`,
     )
   if (exception)
     return permits(exception, tool, rules)
       ? run(tier, 'exception', `Allowed by ${exceptionText(exception)}.`)
-      : ask(tier, 'exception', `Needs approval by ${exceptionText(exception)}.`)
+      : ask(tier, 'exception', `${exceptionText(exception)} asks for it`)
   if (level === 4 && isNight(context))
-    return ask(tier, 'night', 'At night, level 4 needs approval.')
+    return ask(tier, 'night', 'automation level 4 asks first at night')
   if (may === 'run' || (level === 3 && caller.runbook && isExempt(rules, 'asking at level 3')))
     return run(tier, 'level', `Allowed at level ${level}: ${reason}.`)
-  return ask(tier, 'level', `Level ${level} needs approval.`)
+  return ask(tier, 'level', `automation level ${level} asks before such a change`)
 }
 
 const isNight = ({ night, hour }: PolicyContext): boolean => {
@@ -298,11 +310,11 @@ const run = (tier: Tier, rule: string, reason: string): Decision => ({
   rule,
   reason,
 })
-const ask = (tier: Tier, rule: string, reason: string): Decision => ({
+const ask = (tier: Tier, rule: string, because: string): Decision => ({
   verdict: 'ask',
   tier,
   rule,
-  reason,
+  reason: `This needs approval because ${because}.`,
   next: 'Review the request on /approvals.',
 })
 const refuse = (tier: Tier, rule: string, reason: string, next?: string): Decision => ({

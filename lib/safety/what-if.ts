@@ -10,6 +10,7 @@ export type MachineRequest = {
   args?: Record<string, unknown>
   targets?: readonly Target[]
   minimum?: TierRule | undefined
+  interruptsNothing?: boolean | undefined
   isRunbook: boolean
   isTainted?: boolean
   /** Local hour, 0 to 23. */
@@ -36,6 +37,8 @@ export const createWhatIf = (
     const usual = known.get(site) ?? contextOf(site)
     known.set(site, usual)
     const context = { ...usual, level, hour, tainted: isTainted }
-    return safety.judge({ tool, args, targets, minimum, caller, context }).verdict
+    const { interruptsNothing } = request
+    return safety.judge({ tool, args, targets, minimum, interruptsNothing, caller, context })
+      .verdict
   }
 }

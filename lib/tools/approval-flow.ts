@@ -113,7 +113,12 @@ export const createApprovalFlow = (options: Options) => {
       args,
       target: key,
       label: prepared.label,
-      plan: { ...prepared.plan, ...(tainted && { tainted }) },
+      plan: {
+        ...prepared.plan,
+        tainted: tainted || undefined,
+        whyAsked: verdict.reason,
+        job: jobOf(request),
+      },
       reason: request.reason === undefined ? undefined : clean(request.reason).slice(0, 1000),
       tier: verdict.tier,
       rule: verdict.rule,
@@ -308,6 +313,10 @@ export const createApprovalFlow = (options: Options) => {
     },
   }
 }
+
+/** The job whose step makes the request. */
+const jobOf = ({ context = '' }: ToolRequest): number | undefined =>
+  Number(/^job\/(\d+)$/.exec(context)?.[1]) || undefined
 
 const requesterOf = ({ askedBy, askedKind, plan }: Approval): OnBehalfOf => ({
   by: { name: askedBy, kind: askedKind === 'person' ? 'person' : 'machine' },

@@ -18,7 +18,7 @@ import { runningPhrase, toolNamed } from './registry.ts'
 
 export type AvailableAction = {
   verb: GuestAction
-  /** The tier of its tool; at least RED for a protected guest. */
+  /** The tier of its tool; at least RED if it interrupts a protected guest. */
   tier: Tier
   /** Undefined if the action is possible. */
   whyNot?: string | undefined
@@ -63,9 +63,12 @@ export const availableActions = (guest: GuestState, circumstances: Circumstances
   }
 }
 
+/** Whether a backup freezes a container shows only in its configuration, which the tool reads. */
+const HARMLESS: readonly GuestAction[] = ['start', 'snapshot', 'backup']
+
 const tierOf = (verb: GuestAction, guest: GuestState, { isProtected }: Circumstances): Tier => {
   const tier = toolNamed(`guest_${verb}`)?.rules.tier.lowest ?? 'RED'
-  return isProtected?.(guestRef(guest)) ? higher(tier, 'RED') : tier
+  return isProtected?.(guestRef(guest)) && !HARMLESS.includes(verb) ? higher(tier, 'RED') : tier
 }
 
 /** The most important reason that blocks every action. */

@@ -11,7 +11,9 @@ export const toolsTable = (): string[] =>
     const { taint, approver, exemptions } = tool.rules
     const cells = [
       `\`${tool.name}\``,
-      tierOf(tool),
+      tool.rules.asksMachines
+        ? `${tierOf(tool)}; only a person runs it without approval`
+        : tierOf(tool),
       scopeFor(tool),
       tool.kind === 'action' ? approver : '',
       taint === 'always' ? 'yes' : '',

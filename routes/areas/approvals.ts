@@ -10,5 +10,6 @@ export const routes = (): Route[] => [
   approvals.reopen,
   approvals.open,
   approvals.confirm,
+  approvals.approve,
   approvals.deny,
 ]

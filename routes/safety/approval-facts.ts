@@ -29,6 +29,7 @@ export const factsOf = (app: ApprovalContext, a: Approval): CardFacts => {
     action: actionWords(a),
     verb: verbWords(a.tool),
     label: shown(a.label),
+    why: whyAsked(a),
     goes,
     stays,
     checked: [
@@ -47,6 +48,14 @@ export const factsOf = (app: ApprovalContext, a: Approval): CardFacts => {
     typed: a.typed,
     replaces: a.replaces,
   }
+}
+
+/** Requests of earlier releases have no reason, and viewers see none for a command. */
+const whyAsked = ({ plan, tier }: Approval): string => {
+  if (typeof plan.whyAsked === 'string') return shown(plan.whyAsked)
+  return tier === 'RED'
+    ? 'This needs approval because it can lose data or interrupt something that works.'
+    : 'This needs approval because the automation settings ask for it.'
 }
 
 /** Words that a plan contains if it lists dependants itself (lib/tools/guests/impact.ts). */

@@ -1,6 +1,6 @@
 /**
- * Approvals over HTTP. All callers can read them, but only a person with a session can open one, by
- * a POST. The form that confirms it is only in the response to that POST.
+ * Approvals over HTTP. All callers can read them, but only a person with a session can open or approve
+ * one, by a POST from a page of this site.
  */
 
 import * as z from 'zod'
@@ -9,7 +9,7 @@ import { AppError, errorText, toAppError } from '../../lib/base/errors.ts'
 import { dateTime } from '../../lib/base/format.ts'
 import { visibleTo } from '../../lib/base/hidden-commands.ts'
 import { paths } from '../../lib/base/urls.ts'
-import type { Approval } from '../../lib/safety/approvals.ts'
+import type { Approval, OpenedCard } from '../../lib/safety/approvals.ts'
 import { whyNotApprove } from '../../lib/tools/approvers.ts'
 import type { Result } from '../../lib/tools/types.ts'
 import { actionWords } from '../../views/components/action-labels.ts'
@@ -135,8 +135,7 @@ export const show = route(
     method: 'get',
     path: paths.approval(':id'),
     scope: 'view',
-    summary:
-      'One approval: the planned action, or the result. Contains nothing that could confirm it.',
+    summary: 'One approval: the planned action, or the result.',
     params: id,
     response: schemas.approval,
     types: pageTypes,
@@ -177,7 +176,7 @@ export const open = route(
     scope: 'operate',
     person,
     summary:
-      'Checks the request again and returns the form to confirm it, valid for two minutes in this session.',
+      'Checks the request again and returns its card. For a high risk, its form is valid for two minutes in this session.',
     params: id,
     // The button of an action is redirected here with 307, so its fields are included.
     body: () =>
@@ -189,6 +188,13 @@ export const open = route(
   },
   ({ c, params, body: { typed } }, app) => armed(c, app, find(app, params.id), { typed }),
 )
+
+const openCard = (c: Ctx, app: AppContext, asked: Approval): Promise<OpenedCard> => {
+  const { caller, session } = approverIn(c)
+  const whyNot = whyNotApprove(asked, caller)
+  if (whyNot) throw whyNot
+  return app.tools.open(asked.id, { account: caller.name, session })
+}
 
 type Typed = { typed?: string | undefined; mistake?: string | undefined }
 
@@ -203,13 +209,12 @@ const armed = async (
   demandPage(c, id)
   neverCompress(c)
   try {
-    const { caller, session } = approverIn(c)
-    const whyNot = whyNotApprove(asked, caller)
-    if (whyNot) throw whyNot
     await loadEvidence(app, asked)
-    const opened = await app.tools.open(id, { account: caller.name, session })
-    const { approval, nonce, expiresAt } = opened
+    const { approval, nonce, expiresAt } = await openCard(c, app, asked)
     const page = pageOf(c, app, approval)
+    // What can be undone gets no countdown.
+    if (approval.tier === 'YELLOW' && approval.typed === undefined)
+      return sendPage(c, app, { ...approvalPage(page), status })
     const { hash } = approval
     // What was typed for another plan confirms nothing.
     const entered = approval.id === id ? { given: typed, mistake } : {}
@@ -246,10 +251,7 @@ export const confirm = route(
       z.strictObject({
         nonce: z.string().default('').meta({ description: 'From the form' }),
         hash: z.string().default('').meta({ description: 'From the form' }),
-        typed: z
-          .string()
-          .optional()
-          .meta({ description: 'The number of the target, if the form asks for it' }),
+        typed: typedField(),
       }),
     response: actionDone,
     outcomes: {
@@ -267,17 +269,74 @@ export const confirm = route(
       result = await app.tools.confirm(id, confirming, body)
     } catch (thrown) {
       if (!isPage) throw thrown
-      // After a typing mistake, the approval is opened again with the typed text.
-      const { kind, message, code } = toAppError(thrown)
-      if (kind === 'invalid')
-        return armed(c, app, asked, { typed: body.typed, mistake: message }, 422)
-      if (code === 'plan-changed') return armed(c, app, asked, {}, 409)
-      return refused(c, app, id, thrown, body.typed)
+      return notConfirmed(c, app, asked, thrown, body.typed)
     }
     if (!isPage && result.error) throw asFailure(result)
-    return done(paths.approval(id), { json: () => resultJson(result), status: statusFor(result) })
+    return done(landingOf(app, id), { json: () => resultJson(result), status: statusFor(result) })
   },
 )
+
+export const approve = route(
+  {
+    method: 'post',
+    path: paths.approvalApprove(':id'),
+    scope: 'operate',
+    person,
+    summary:
+      'Opens and confirms an approval in one step, if its plan is still that of its page. Redirects to its job.',
+    params: id,
+    body: () => z.strictObject({ typed: typedField() }),
+    status: 303,
+    outcomes: { 409: 'It is over, not possible now, or replaced by a new plan.' },
+  },
+  async ({ c, params, body: { typed } }, app) => {
+    const asked = find(app, params.id)
+    const { id } = asked
+    demandPage(c, id)
+    // A second click, or a second person, follows the first.
+    if (asked.state === 'approved' || asked.state === 'used')
+      return c.redirect(landingOf(app, id), 303)
+    try {
+      const { approval, nonce } = await openCard(c, app, asked)
+      // The plan of a request never changes, so the same id proves that its page showed this plan.
+      if (approval.id !== id) return armed(c, app, asked, {}, 409)
+      const confirming = { ...approverIn(c), waitMs: PATIENCE_MS }
+      await app.tools.confirm(id, confirming, { nonce, hash: approval.hash, typed })
+    } catch (thrown) {
+      return notConfirmed(c, app, asked, thrown, typed)
+    }
+    return c.redirect(landingOf(app, id), 303)
+  },
+)
+
+const typedField = () =>
+  z.string().optional().meta({ description: 'The number of the target, if the form asks for it' })
+
+/** After a typing mistake, the approval is opened again with the typed text. */
+const notConfirmed = (
+  c: Ctx,
+  app: AppContext,
+  asked: Approval,
+  thrown: unknown,
+  typed?: string,
+) => {
+  const { kind, message, code } = toAppError(thrown)
+  if (kind === 'invalid') return armed(c, app, asked, { typed, mistake: message }, 422)
+  if (code === 'plan-changed') return armed(c, app, asked, {}, 409)
+  return refused(c, app, asked.id, thrown, typed)
+}
+
+/** The job that the approved action has started, or else the job that has waited for it. */
+const jobOf = ({ tools }: AppContext, { action, plan }: Approval): number | undefined => {
+  if (action === undefined) return undefined
+  const [, started] = /\/jobs\/(\d+)\.$/.exec(tools.action(action)?.text ?? '') ?? []
+  return Number(started ?? plan.job) || undefined
+}
+
+const landingOf = (app: AppContext, id: number): string => {
+  const job = jobOf(app, app.safety.approvals.find(id)!)
+  return job === undefined ? paths.approval(id) : paths.job(job)
+}
 
 export const deny = route(
   {
@@ -356,8 +415,8 @@ const outcomeOf = (c: Ctx, app: AppContext, a: Approval): Outcome => {
       replacedBy: current.id,
     }
   const action = actionOf(c, app, a)
-  const [, job] = /\/jobs\/(\d+)\.$/.exec(action?.text ?? '') ?? []
-  const link = job ? { href: paths.job(Number(job)), text: 'View job' } : linkTo(a.target)
+  const job = jobOf(app, a)
+  const link = job ? { href: paths.job(job), text: 'View job' } : linkTo(a.target)
   const left = stillThere({ label: shown(a.label), typed: a.typed })
   if (action?.state === 'running') {
     const since = Math.max(0, Math.round((clock.now() - action.startedAt) / 1000))

@@ -72,6 +72,8 @@ const madeRequests = ({ tools, safety }: AppContext, since: number): MachineRequ
     args,
     targets: targetsOf(target),
     minimum: tier && { tier, reason: 'as recorded' },
+    // Anything else on a protected target was recorded as RED.
+    interruptsNothing: tier === 'YELLOW',
     isRunbook: by === RUNBOOK_CALLER.name,
     hour: safety.hourOf(at),
   })

@@ -133,6 +133,7 @@ export const approval = () =>
   waiting().extend({
     state: state(),
     rule: z.string(),
+    why: z.string().meta({ description: 'Why it needs an approval, in one sentence' }),
     goes: z.string(),
     stays: z.string(),
     checked: z.array(z.string()),

@@ -140,6 +140,20 @@ approvals('the page of an approval follows its action to the end', async ({ brow
   jarvis.lab.world.guest(302)!.ignoresShutdown = false
 })
 
+approvals('the link of an alert needs one button, and the ID where data is lost', async (t) => {
+  const { browser, jarvis } = t
+  // The first test has shut it down, so it can be deleted.
+  const desk = await sitDown(browser, jarvis, '/guests/303')
+  await desk.page.click('#action-delete button')
+  await desk.page.waitForSelector('#approval[data-until]')
+  const phone = await takePhone(browser, jarvis)
+  await phone.page.goto(desk.page.url().replace('/open', ''))
+  await phone.page.fill('#approval-typed', '303')
+  await phone.page.click('#approval-verb')
+  await phone.page.waitForSelector('.approval.over .outcome')
+  assert.equal(phone.said, [])
+})
+
 approvals('an approval works without JavaScript', async ({ browser, jarvis }) => {
   const { page } = await sitDown(browser, jarvis, '/guests/302', { javaScriptEnabled: false })
   await page.click('form[action="/guests/302/shutdown"] button')

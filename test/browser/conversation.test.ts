@@ -71,7 +71,6 @@ conversation(
     // The card is opened and confirmed in another window.
     const other = await openPage(await page.context().newPage(), jarvis, paths.lastConversation())
     await other.page.click('.turn:last-child .approval button:has-text("Approve")')
-    await other.page.waitForSelector('#approval[data-until]')
     await other.page.click('#approval-verb')
     await page.bringToFront()
     await holds(page, lastTurn('done'))

@@ -82,6 +82,9 @@ export const changes: Record<string, Change> = {
   ...environment('destroy'),
   ...environment('forget'),
   '/approvals/:id/open': { needs: 'a browser; the row for approvals opens one' },
+  '/approvals/:id/approve': {
+    needs: 'a browser; it opens and confirms, as the row for approvals does',
+  },
   '/approvals/:id/confirm': { json: { nonce: 'a', hash: 'b' } },
 }
 

@@ -1,6 +1,6 @@
 /**
  * The card of an approval: what is lost, what stays, what was checked, what will run, and last the
- * requester's own words. Only the session that opened the card gets the form that confirms it.
+ * requester's own words. Only the session that opened the card gets a form with a one-time code.
  */
 import { html } from 'hono/html'
 import { paths } from '../../lib/base/urls.ts'
@@ -23,6 +23,8 @@ export type CardFacts = {
   /** `Delete permanently` */
   verb: string
   label: string
+  /** Why it needs an approval, as a sentence. */
+  why: string
   /** Empty if the plan does not say. */
   goes: string
   /** Empty if the plan does not say. */
@@ -68,7 +70,7 @@ ${headOf(
   aria-hidden="true"><rect class="track" width="100%" height="2"/><rect class="value" width="100%" height="2"
   x-bind:width="left / 1.2 + '%'"/></svg><span class="unseen" role="alert" x-text="left > 30 || left === 0 ? '' : '30 seconds are left to decide.'"></span>`,
 )}
-${rowsOf(f)}
+${whyOf(f)}${rowsOf(f)}
 <form method="post" action="${paths.approvalConfirm(f.id)}" autocomplete="off" x-ref="form" x-on:submit="send"><input type="hidden"
   name="nonce" value="${a.nonce}"><input type="hidden" name="hash" value="${a.hash}">${f.typed === undefined ? '' : typing(f.typed, a)}<button
   class="btn armed" id="approval-verb" x-bind:disabled="!isArmed()" x-bind:aria-busy="isSent">Approve: ${f.verb}</button><button
@@ -108,7 +110,7 @@ export const closedCard = (f: CardFacts, c: Closed): Html =>
   html`<section class="approval" id="approval" data-tier="${f.tier}" aria-labelledby="approval-action">
 ${headOf(f, html`<span class="left-time">Expires ${c.until}</span>`)}
 ${faultOf(c.fault)}
-${rowsOf(f)}
+${whyOf(f)}${rowsOf(f)}
 ${
   c.may
     ? deciding(f, c.fault?.typed)
@@ -119,11 +121,17 @@ ${asksOf(f)}
 </section>`
 
 const deciding = (f: CardFacts, typed: string | undefined): Html =>
-  html`<form method="post" action="${paths.approvalOpen(f.id)}">${
-    typed ? html`<input type="hidden" name="typed" value="${typed}">` : ''
-  }${button({ text: 'Approve…', kind: 'primary' })}<button class="btn refuse"
-  formaction="${paths.approvalDeny(f.id)}">Deny</button></form>
-<p class="note">Jarvis repeats the pre-checks, then asks you to confirm.</p>`
+  html`<form method="post" action="${paths.approvalApprove(f.id)}" autocomplete="off">${
+    f.typed === undefined
+      ? ''
+      : html`<label for="approval-typed">Type <b class="fig">${f.typed}</b></label><input class="input mono"
+  id="approval-typed" name="typed" inputmode="numeric" required value="${typed ?? ''}">`
+  }<button class="btn armed" id="approval-verb">Approve: ${f.verb}</button><button class="btn refuse"
+  formaction="${paths.approvalDeny(f.id)}" formnovalidate>Deny</button></form>
+<p class="note">Jarvis repeats the pre-checks first. If the plan has changed, nothing runs.</p>`
+
+export const whyOf = ({ why }: Pick<CardFacts, 'why'>): Html =>
+  html`<p class="why-asked">${why}</p>`
 
 const faultOf = (fault: Closed['fault']): Html | '' =>
   fault ? html`<p class="fault" role="alert">${glyph('attention')}${fault.message}</p>` : ''
@@ -179,12 +187,16 @@ const detailsOf = ({ calls, exact }: CardFacts): Html => {
 const requesterOf = ({ by, kind }: CardFacts): string =>
   `Requested by ${shown(by)}${kind === 'person' ? '' : ' (automation)'}`
 
-/** Last and marked as a quotation: the requester's words are not verified. */
+/** With a person's click, Jarvis writes the reason. */
+const captionOf = ({ kind }: CardFacts): string =>
+  kind === 'person' ? 'Reason' : "The requester's own words, not verified"
+
+/** Last and marked as a quotation: the words of a machine are not verified. */
 const asksOf = (f: CardFacts): Html =>
   html`<footer><p class="note">${requesterOf(f)}</p>${
     f.reason
       ? html`<figure
-  class="their-words"><figcaption>The requester's own words, not verified:</figcaption><blockquote>${f.reason}</blockquote></figure>`
+  class="their-words"><figcaption>${captionOf(f)}:</figcaption><blockquote>${f.reason}</blockquote></figure>`
       : ''
   }</footer>`
 
@@ -199,6 +211,7 @@ const clock = (seconds: number) =>
 /** The same for a terminal. */
 export const cardLines = (f: CardFacts): string[] => [
   `${tierLabels[f.tier]}  ${f.action}`,
+  `  ${f.why}`,
   ...(f.replaces === undefined ? [] : [`  ${newPlanOf(f)}`]),
   ...(f.typed === undefined ? [] : ['  This cannot be undone. You have to confirm it yourself.']),
   ...leading(f).flatMap(listingLines),
@@ -209,5 +222,5 @@ export const cardLines = (f: CardFacts): string[] => [
   ].map(([label, text]) => `  ${label.padEnd(10)}  ${text}`),
   ...trailing(f).flatMap(listingLines),
   `  ${requesterOf(f)}: ${f.exact}`,
-  ...(f.reason ? [`  The requester's own words, not verified: "${f.reason}"`] : []),
+  ...(f.reason ? [`  ${captionOf(f)}: "${f.reason}"`] : []),
 ]

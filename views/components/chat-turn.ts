@@ -10,7 +10,7 @@ import type { Evidence } from '../../lib/chat/evidence.ts'
 import type { PageLink } from '../../lib/chat/text.ts'
 import { withFormer } from '../../lib/compat/former-names.ts'
 import type { Html } from '../layout.ts'
-import { type CardFacts, denyButton, type Effects, effectRows } from './approval-card.ts'
+import { type CardFacts, denyButton, type Effects, effectRows, whyOf } from './approval-card.ts'
 import { type TierName, tierBadge, tierLabels } from './badge.ts'
 import { button } from './button.ts'
 import { glyph, icon, type State } from './icons.ts'
@@ -34,7 +34,7 @@ export type CallView = {
   decision?: Decision | undefined
 }
 /** The head and the three rows of the approval card. The card opens on a page of its own. */
-export type Decision = Pick<CardFacts, 'id' | 'tier' | 'action'> &
+export type Decision = Pick<CardFacts, 'id' | 'tier' | 'action' | 'why'> &
   Effects & {
     /** How long the request stays open, milliseconds since 1970. */
     until: number
@@ -150,13 +150,13 @@ const callWords = ({ state, took }: CallView): Html => {
 }
 const seconds = (s: number) => (s < 9.95 ? `${s.toFixed(1)}\u2009s` : duration(s))
 
-/** A closed card. Opening it checks the request again and gives two minutes to confirm. */
+/** A closed card. Opening it checks the request again and shows the whole plan. */
 const waitingCard = ({ conversation }: TurnView, { decision: d }: CallView): Html | '' =>
   d
     ? html`<section class="approval" id="decision-${d.id}" data-tier="${d.tier}" aria-label="${d.action}"><header>${tierBadge(d.tier)}<a class="name"
   href="${paths.approval(d.id)}">${d.action}</a></header>
-<dl>${effectRows(d).map(([what, is]) => html`<div><dt>${what}</dt><dd>${is}</dd></div>`)}</dl>
-<form method="post" action="${paths.approvalOpen(d.id)}">${button({ text: 'Approve…', kind: 'danger' })}${denyButton(d.id, paths.conversation(conversation))}</form></section>`
+${whyOf(d)}<dl>${effectRows(d).map(([what, is]) => html`<div><dt>${what}</dt><dd>${is}</dd></div>`)}</dl>
+<form method="post" action="${paths.approvalOpen(d.id)}">${button({ text: 'Approve…', kind: d.tier === 'YELLOW' ? 'primary' : 'danger' })}${denyButton(d.id, paths.conversation(conversation))}</form></section>`
     : ''
 
 /** Only an `ending` is read aloud, and the line of a waiting turn will still change. */

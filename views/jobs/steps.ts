@@ -105,11 +105,19 @@ const phaseList = (steps: readonly StepRow[], m: JobView): Html => {
 const signOfStep = ({ state, text }: StepRow) =>
   stepSigns[text?.startsWith('failed:') ? 'failed' : state]
 
+/** A step that waits for an approval links to it. */
+const stepText = ({ state, text }: StepRow): Html | string => {
+  const [, approval] = /\bapproval #(\d+)/.exec(text ?? '') ?? []
+  return approval && state === 'running'
+    ? html`<a href="${paths.approval(Number(approval))}">${shown(text)}</a>`
+    : shown(text)
+}
+
 const stepItem = (step: StepRow, { job, now, href = '' }: JobView): Html => {
   const name = html`<strong>${shown(stepTitle(step))}</strong>`
   const hasLog = step.log?.to !== undefined && step.state !== 'waiting'
   return html`<li data-state="${step.state}">${glyph(...signOfStep(step))}<div>${
     hasLog ? html`<a href="${href}?step=${job.steps.indexOf(step) + 1}#output">${name}</a>` : name
-  }${step.text ? html`<p>${shown(step.text)}</p>` : ''}</div><span class="fig">${timeOf([step], now)}</span></li>
+  }${step.text ? html`<p>${stepText(step)}</p>` : ''}</div><span class="fig">${timeOf([step], now)}</span></li>
 `
 }

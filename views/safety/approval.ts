@@ -11,6 +11,7 @@ import {
   type Arming,
   armedCard,
   type CardFacts,
+  type Closed,
   cardLines,
   closedCard,
   overCard,
@@ -51,7 +52,7 @@ export type ApprovalPage = {
   ended?: { by: string | undefined; at: number | undefined } | undefined
   evidence?: Evidence | undefined
   arming?: Arming | undefined
-  fault?: { message: string; typed?: string | undefined } | undefined
+  fault?: Closed['fault']
   /** Other pending requests of the same card. */
   others: { id: number; action: string }[]
 }
@@ -75,8 +76,16 @@ ${evidence ? sideBySide([card, evidencePanels(evidence, m)]) : card}${m.outcome?
   }
 }
 
-const titleOf = ({ outcome }: ApprovalPage) =>
-  outcome ? (outcome.is === 'running' ? 'Running' : 'Closed') : 'Approval required'
+const titles: Record<Outcome['is'], string> = {
+  running: 'Running',
+  done: 'Done',
+  warnings: 'Done with warnings',
+  failed: 'Failed',
+  refused: 'Denied',
+  gone: 'Closed',
+}
+
+const titleOf = ({ outcome }: ApprovalPage) => (outcome ? titles[outcome.is] : 'Approval required')
 
 const cardOf = (m: ApprovalPage): Html => {
   if (m.arming) return armedCard(m.facts, m.arming)
@@ -127,6 +136,7 @@ export const approvalJson = (m: ApprovalPage) => {
     ...waitingJson(m.waiting),
     state: m.state,
     rule: m.rule,
+    why: f.why,
     goes: f.goes || (f.expected ?? 'Unknown'),
     stays: f.stays,
     checked: f.checked,

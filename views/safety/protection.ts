@@ -208,7 +208,7 @@ const markBlock = (m: ProtectionPage) => {
     )}</select></div>
 ${field({ id: 'mark-id', name: 'id', label: 'ID or name', mono: true, required: true, value: typed.id, hint: '303, pve or tank', error: wrong('id') })}
 ${field({ id: 'mark-why', name: 'why', label: 'Reason', required: true, value: typed.why, hint: 'Shown when a change needs approval.', error: wrong('why') })}
-<div class="steps">${button({ text: 'Protect' })}<span class="reason">Every change to it will need approval.</span></div>
+<div class="steps">${button({ text: 'Protect' })}<span class="reason">Every change that could interrupt it will need approval.</span></div>
 </form>`,
   )
 }

@@ -5,7 +5,7 @@
  */
 export type Tier = 'GREEN' | 'YELLOW' | 'RED' | 'BLACK'
 
-/** `reason` is for the approval card. */
+/** `reason` follows "because" on the approval card. */
 type Fixed<T extends Tier> = { lowest: T; highest: T; reason: string }
 
 /**
@@ -44,6 +44,8 @@ export type ReadRules = {
 export type ActionRules = Pick<ReadRules, 'taint'> & {
   /** Before protection and settings, which can raise it further. Nothing lowers it. */
   tier: Fixed<'YELLOW'> | Fixed<'RED'> | Rising
+  /** Scripts, models and runbooks need an approval at every level, although it can be undone. */
+  asksMachines?: true
   /** The least role that approves it. `admin` for what a terminal can do, and for lost data. */
   approver: 'operate' | 'admin'
   /** It deletes a guest or its data for good, so it is BLACK for a guest that Jarvis depends on. */

@@ -8,13 +8,13 @@ import { secretsOf } from './secret-references.ts'
 export type RedPart = {
   /** `platform.features` */
   setting: string
-  /** `sets keyctl=1 as root of the node` */
+  /** `it sets keyctl=1 as root of the node` */
   reason: string
 }
 
 const firstUseOf = (script: HelperScript): RedPart => ({
   setting: 'helper_script',
-  reason: `runs third-party code as root in the container (community-scripts, MIT licence): ${sourceOf(script)}`,
+  reason: `it runs third-party code as root in the container (community-scripts, MIT licence): ${sourceOf(script)}`,
 })
 
 /** The author of a file can read every secret that its container gets. */
@@ -67,7 +67,7 @@ export const redPartsOf = (
       ? [
           {
             setting: 'platform.features',
-            reason: `sets ${features.join(', ')} as root of the node`,
+            reason: `it sets ${features.join(', ')} as root of the node`,
           },
         ]
       : []),

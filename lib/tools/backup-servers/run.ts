@@ -129,7 +129,7 @@ export const backupServerRun = defineActionTool({
         ...(job.deletes && { goes, stays: 'What the job keeps', needsAdmin: true }),
       },
       holds: job.deletes ? { changes: [ALL_BACKUPS], needs: [] } : undefined,
-      minimum: job.deletes ? { tier: 'RED', reason: 'deletes backups' } : undefined,
+      minimum: job.deletes ? { tier: 'RED', reason: 'it deletes backups' } : undefined,
       whyNot: job.isRunning
         ? `The ${label} is running already.`
         : (whyNotAllowed(reading, job) ?? whyNotPruned(reading, job)),

@@ -57,6 +57,7 @@ const growth = async (
   return {
     label,
     targets: target.targets,
+    interruptsNothing: true,
     fingerprint: `${target.fingerprint}|${from}|${to}`,
     plan: {
       before: says(from),
@@ -86,10 +87,11 @@ export const guestMemoryRaise = defineActionTool({
   proof: 'the configuration of the guest has the new size',
   rules: {
     tier: {
-      lowest: 'RED',
-      highest: 'RED',
-      reason: 'takes memory from the other guests of the node',
+      lowest: 'YELLOW',
+      highest: 'YELLOW',
+      reason: 'the memory can be set back',
     },
+    asksMachines: true,
     taint: 'if suspicious',
     approver: 'operate',
     destroysGuest: false,

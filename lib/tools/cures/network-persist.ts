@@ -59,7 +59,7 @@ const shared = {
   proof: 'the setting and its unit are both there, or both gone',
   rules: {
     ...CURE_RULES,
-    tier: { lowest: 'RED', highest: 'RED', reason: 'changes the network of a node for good' },
+    tier: { lowest: 'RED', highest: 'RED', reason: 'it changes the network of a node for good' },
     proposable: false,
   },
   words: {

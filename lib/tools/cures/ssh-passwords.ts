@@ -32,7 +32,7 @@ export const sshPasswordsOff = nodeCure({
   proof: 'sshd accepts no passwords, and a new login with the key works',
   rules: {
     ...CURE_RULES,
-    tier: { lowest: 'RED', highest: 'RED', reason: 'locks out everybody who has no SSH key' },
+    tier: { lowest: 'RED', highest: 'RED', reason: 'it locks out everybody who has no SSH key' },
     approver: 'admin',
     proposable: false,
   },

@@ -14,7 +14,7 @@ import {
   type ToolContext,
 } from '../define-tool.ts'
 import { readUntilExpected } from '../verify.ts'
-import { type Backups, backupsOf, describeBackups, freeSpace } from './impact.ts'
+import { type Backups, backupsOf, describeBackups, disksOf, freeSpace } from './impact.ts'
 import { type GuestTarget, guestTarget, requireOperateRole, vmidInput } from './target.ts'
 
 export const storageInput = z
@@ -70,6 +70,7 @@ export const guestBackup = defineActionTool({
     return {
       label,
       targets: target.targets,
+      interruptsNothing: !(await mayFreeze(context, target, storages)),
       fingerprint: `${target.fingerprint}|${store.storage}`,
       plan: {
         before: `${label} is ${state} on ${ref.node}; ${describeBackups(backups, clock.now())}.`,
@@ -118,6 +119,21 @@ const whatStays = ({ ref, state }: GuestTarget): string => {
   return ref.kind === 'lxc'
     ? 'The container is not shut down, but if its storage cannot take snapshots, Proxmox freezes it for part of the backup; older backups are kept'
     : 'The guest keeps running; older backups are kept'
+}
+
+/** The types of storage that can always take a snapshot of a container (pve-docs, pvesm). */
+const WITH_SNAPSHOTS = ['lvmthin', 'zfspool', 'rbd']
+
+const mayFreeze = async (
+  { proxmox }: ToolContext,
+  { ref, state }: GuestTarget,
+  storages: readonly StorageRow[],
+): Promise<boolean> => {
+  if (ref.kind === 'qemu' || state === 'stopped') return false
+  const config = await proxmox.guests.config(ref).catch(() => undefined)
+  if (!config) return true
+  const able = storages.filter(({ type }) => WITH_SNAPSHOTS.includes(type)).map((s) => s.storage)
+  return disksOf(config).volumes.some(({ storage }) => !able.includes(storage))
 }
 
 /** Estimated size in bytes: that of the last backup, or the disk space in use. 0 if unknown. */

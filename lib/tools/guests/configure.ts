@@ -7,6 +7,7 @@ import { OWN_TAG } from '../../environments/build/ownership.ts'
 import type { GuestConfig } from '../../proxmox/guest-decode.ts'
 import { diskIn, GiB, growableDisks, MiB, memoryIn } from '../../proxmox/guest-sizes.ts'
 import { PROTECTING_TAG } from '../../safety/dependencies.ts'
+import type { TierRule } from '../../safety/tiers.ts'
 import { whyFileSystemIsSmall } from '../cures/guest-size.ts'
 import { defineActionTool, type ReadBack, type ToolContext } from '../define-tool.ts'
 import { readUntilExpected } from '../verify.ts'
@@ -61,10 +62,12 @@ export const guestConfigure = defineActionTool({
   proof: 'the configuration has the new values; those that wait for a restart are named',
   rules: {
     tier: {
-      lowest: 'RED',
+      lowest: 'YELLOW',
       highest: 'RED',
-      reason: 'changes what the guest gets from its node',
+      when: 'if it takes memory from a running guest, or enlarges a disk',
+      reason: 'the settings can be changed back',
     },
+    asksMachines: true,
     taint: 'if suspicious',
     approver: 'operate',
     destroysGuest: false,
@@ -117,8 +120,11 @@ export const guestConfigure = defineActionTool({
         : []
     const waits =
       ref.kind === 'qemu' && state !== 'stopped' && settings.some((s) => SIZES.includes(s.key))
+    const minimum = minimumFor(edit, target, config)
     return {
       label,
+      minimum,
+      interruptsNothing: minimum === undefined,
       targets: target.targets,
       fingerprint: `${target.fingerprint}|${JSON.stringify([settings, sizes])}`,
       plan: {
@@ -147,6 +153,19 @@ export const guestConfigure = defineActionTool({
 })
 
 const SIZES = ['cores', 'memory']
+
+/** A container loses its memory at once, and so does a virtual machine with memory hotplug. */
+const minimumFor = (
+  { grow, memoryMiB }: Edit,
+  { state }: GuestTarget,
+  config: GuestConfig,
+): TierRule | undefined => {
+  if (grow) return { tier: 'RED', reason: 'a disk cannot be shrunk again' }
+  const isShrunk = memoryMiB !== undefined && memoryMiB * MiB < memoryIn(config)
+  return isShrunk && state !== 'stopped'
+    ? { tier: 'RED', reason: 'the processes of the guest may not fit into less memory' }
+    : undefined
+}
 
 /** Only what differs from the configuration. */
 const settingsOf = (edit: Edit, config: GuestConfig): SettingChange[] => {

@@ -35,7 +35,7 @@ export const guestRevertChange = defineActionTool({
   hidden: true,
   proof: 'the configuration has the former values, and none of them is pending',
   rules: {
-    tier: { lowest: 'RED', highest: 'RED', reason: 'undoes a change that somebody has made' },
+    tier: { lowest: 'RED', highest: 'RED', reason: 'it undoes a change that somebody has made' },
     taint: 'if suspicious',
     approver: 'operate',
     destroysGuest: false,

@@ -61,6 +61,7 @@ export const guestSnapshot = defineActionTool({
     return {
       label,
       targets: target.targets,
+      interruptsNothing: true,
       fingerprint: `${target.fingerprint}|${names.join()}`,
       plan: {
         before: `${label} has ${names.length === 0 ? 'no snapshots' : `the snapshots ${names.map(clean).join(', ')}`}.`,

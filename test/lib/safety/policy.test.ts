@@ -131,6 +131,15 @@ judging('protection raises the tier, and without a dependency graph every change
   assert.is(said(ask('guest_shutdown', { targets: dns, context })), 'ask RED protection')
 })
 
+judging('what interrupts nothing is not RED, but a token still asks for it', () => {
+  const harmless = { targets: dns, interruptsNothing: true, context: { level: 5 } } as const
+  const restart = (over: Over) => said(ask('guest_unit_restart', { ...harmless, ...over }))
+  assert.is(restart({}), 'ask YELLOW protection')
+  assert.is(restart({ caller: { runbook: true } }), 'run YELLOW level')
+  assert.is(restart({ caller: { kind: 'person' } }), 'run YELLOW consent')
+  assert.is(said(ask('guest_configure', { context: { level: 5 } })), 'ask YELLOW tier')
+})
+
 judging('in a tainted context reversible actions need approval too, at every level', () => {
   for (const level of [3, 4, 5] as const) {
     const context = { level, tainted: true }

@@ -58,6 +58,15 @@ protection('a frozen VM is resumed without approval', async ({ jarvis }) => {
   assert.is(await verdicts(jarvis, 'guest_resume', { vmid: 103 }), 'run run ask')
 })
 
+protection('a person edits, snapshots and backs up without approval', async ({ jarvis }) => {
+  const edit = (args: object) => verdicts(jarvis, 'guest_configure', { vmid: DNS, ...args })
+  assert.is(await edit({ tags: ['web'], cores: 2 }), 'ask run ask')
+  assert.is(await edit({ memoryMiB: 64 }), 'ask ask ask')
+  assert.is(await edit({ grow: { disk: 'rootfs', toGiB: 100 } }), 'ask ask ask')
+  assert.is(await verdicts(jarvis, 'guest_snapshot', { vmid: DNS, name: 'good' }), 'ask run ask')
+  assert.is(await verdicts(jarvis, 'guest_backup', { vmid: 103 }), 'ask run ask')
+})
+
 protection('a service counts as down when none of its checks gets an answer', () => {
   const owner = { kind: 'unit', name: 'dns.service' } as const
   const check = (status: string, code: string, guest = '302') =>

@@ -110,7 +110,7 @@ test('what deletes backups waits for an approval, and a token that only reads st
     ['prune', 'prune-main'],
     ['sync', 'sync-offsite'],
   ] as const)
-    assert.match(await (await run(kind, id)).text(), 'Needs confirmation: deletes backups')
+    assert.match(await (await run(kind, id)).text(), 'needs approval because it deletes backups')
   for (const entry of pbs.world.acl)
     if (entry.path === '/datastore') entry.roleid = 'DatastoreAudit'
   assert.match(await (await run('gc', 'main')).text(), '--roles maintain')

@@ -1,9 +1,11 @@
 /** Approvals over HTTP: every login can read them, one person opens and confirms a card. */
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
+import type { Approval } from '../../../lib/safety/approvals.ts'
 import { togetherResults } from '../../../routes/cluster/schemas.ts'
 import { failure } from '../../../routes/http/schemas.ts'
 import * as shapes from '../../../routes/safety/schemas.ts'
+import { person } from '../../support/actions.ts'
 import { alice, bob, firefox } from '../../support/cast.ts'
 import { type Given, openTestJarvis, stateIn, type TestJarvis } from '../../support/test-jarvis.ts'
 import { until } from '../../support/until.ts'
@@ -89,7 +91,7 @@ approvals('a card is opened and confirmed, and its page shows the result', async
   const list = await (await desk.get('/approvals')).text()
   assert.match(list, 'Shut down 302 adguard')
   const closed = await (await desk.get(`/approvals/${id}`)).text()
-  assert.match(closed, 'Approve…')
+  assert.match(closed, 'This needs approval because 302 adguard is protected')
   assert.equal(hiddenIn(closed), { nonce: '', hash: '' })
 
   const opened = await desk.post(`/approvals/${id}/open`)
@@ -125,6 +127,74 @@ approvals('a card is opened and confirmed, and its page shows the result', async
   assert.is(twice.status, 409)
   assert.match(await twice.text(), 'was already carried out')
   assert.is(jarvis.writes.length, 1)
+})
+
+approvals('one button on the page of an approval runs it, once', async (t) => {
+  const jarvis = await open(t)
+  const id = await ask(jarvis)
+  const [desk, phone] = [await browserOf(jarvis), await browserOf(jarvis)]
+  const path = `/approvals/${id}/approve`
+  assert.match(await (await desk.get(`/approvals/${id}`)).text(), `action="${path}"`)
+  await Promise.all([desk.post(path), phone.post(path)])
+  assert.is(jarvis.writes.length, 1)
+  assert.is((await desk.post(path)).headers.get('location'), `/approvals/${id}`)
+  assert.is(jarvis.writes.length, 1)
+  assert.match(await (await desk.get(`/approvals/${id}`)).text(), /<h1[^>]*>Done/)
+})
+
+approvals('that button runs no plan that its page has not shown', async (t) => {
+  const jarvis = await open(t)
+  const id = await ask(jarvis)
+  const desk = await browserOf(jarvis)
+  jarvis.lab.world.guest(302)!.name = 'dns'
+  for (const click of ['first', 'second']) {
+    const answer = await desk.post(`/approvals/${id}/approve`)
+    assert.equal([answer.status, jarvis.writes], [409, []], click)
+    assert.match(await answer.text(), /needs approval because.*The plan has changed/s)
+  }
+})
+
+approvals('that button needs the typed VMID where data is lost', async (t) => {
+  const jarvis = await open(t, { destroy: true })
+  const asked = await jarvis.tools.call({
+    tool: 'guest_delete',
+    args: { vmid: 100 },
+    caller: butler,
+  })
+  const { id } = asked.approval!
+  const desk = await browserOf(jarvis)
+  assert.match(await (await desk.get(`/approvals/${id}`)).text(), 'id="approval-typed"')
+  assert.is((await desk.post(`/approvals/${id}/approve`)).status, 422)
+  assert.is((await desk.post(`/approvals/${id}/approve`, { typed: '10' })).status, 422)
+  assert.equal(jarvis.writes, [])
+  assert.is((await desk.post(`/approvals/${id}/approve`, { typed: '100' })).status, 303)
+})
+
+approvals('a repair links its approval, which leads back to the repair', async (t) => {
+  const jarvis = await open(t, { repairs: true, safety: { level: 2 } })
+  jarvis.lab.scenarios.on('guest-crashed', '303', { settled: true })
+  await until(() => {
+    void jarvis.cluster.refresh()
+    return jarvis.jobs.open().some(({ steps }) => steps[0]?.text?.includes('approval'))
+  })
+  const [job] = jarvis.jobs.open()
+  const [{ id }] = jarvis.safety.approvals.waiting() as [Approval]
+  const desk = await browserOf(jarvis)
+  assert.match(await (await desk.get(`/jobs/${job!.id}`)).text(), `<a href="/approvals/${id}">`)
+  const card = await (await desk.post(`/approvals/${id}/open`)).text()
+  assert.match(card, 'because automation level 2 asks')
+  assert.not.match(card, /role="timer"|High risk/)
+  const done = await desk.post(`/approvals/${id}/approve`)
+  assert.is(done.headers.get('location'), `/jobs/${job!.id}`)
+})
+
+approvals("the reason for a person's own click is not called unverified", async (t) => {
+  const jarvis = await open(t)
+  const request = { tool: 'guest_stop', args: { vmid: 303 }, reason: 'It hangs.' }
+  const { approval } = await jarvis.tools.call({ ...request, caller: person })
+  const card = await (await (await browserOf(jarvis)).get(`/approvals/${approval!.id}`)).text()
+  assert.match(card, /because a forced stop loses unsaved data.*It hangs/s)
+  assert.not.match(card, 'not verified')
 })
 
 approvals('opening a card again makes the earlier one invalid', async (t) => {
@@ -184,7 +254,7 @@ approvals('API calls are folded away, a command is not', async (t) => {
 approvals('tokens and the control socket can read approvals, but not decide', async (t) => {
   const jarvis = await open(t)
   const id = await ask(jarvis, { reason: 'why not' })
-  for (const action of ['open', 'confirm', 'deny'])
+  for (const action of ['open', 'confirm', 'approve', 'deny'])
     for (const as of ['operate', 'admin'] as const) {
       const r = await jarvis.post(`/approvals/${id}/${action}`, { as, form: {} })
       assert.is(r.status, 403, action)
@@ -226,6 +296,7 @@ approvals('a form of another site can neither open nor confirm a card', async (t
   const evil = { origin: 'https://evil.example' }
   assert.is((await desk.post(`/approvals/${id}/open`, {}, evil)).status, 403)
   assert.is((await desk.post(`/approvals/${id}/confirm`, hiddenIn(card), evil)).status, 403)
+  assert.is((await desk.post(`/approvals/${id}/approve`, {}, evil)).status, 403)
   const again = await desk.get(`/approvals/${id}/open`)
   assert.equal([again.status, again.headers.get('location')], [303, `/approvals/${id}`])
   assert.equal(jarvis.writes, [])

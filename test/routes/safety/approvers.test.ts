@@ -61,6 +61,7 @@ approvers('deleting a guest and shell commands stay with admins', async (t) => {
   const refused = await approve(post, id)
   assert.is(refused.status, 403)
   assert.match(refused.text, 'Only a person with the role admin can approve this.')
+  assert.is((await post(`/approvals/${id}/approve`, { typed: '100' })).status, 403)
   assert.is(t.jarvis.safety.approvals.find(id)?.state, 'open')
   assert.is((await post(`/approvals/${id}/deny`)).status, 303, 'refusing harms nothing')
   assert.equal(t.jarvis.writes, [])
@@ -85,7 +86,7 @@ approvers('deleting a guest and shell commands stay with admins', async (t) => {
 approvers('who may only look neither approves nor refuses', async (t) => {
   const post = await bobIn(t.jarvis, { role: 'view' })
   const id = await ask(t.jarvis, 'guest_shutdown', { vmid: 302 })
-  for (const what of ['open', 'confirm', 'deny'])
+  for (const what of ['open', 'confirm', 'approve', 'deny'])
     assert.is((await post(`/approvals/${id}/${what}`)).status, 403)
   assert.is(t.jarvis.safety.approvals.find(id)?.state, 'open')
 })
@@ -106,6 +107,7 @@ approvers('a login that nobody has confirmed acts, but decides nothing', async (
   for (const path of [
     `/approvals/${id}/open`,
     `/approvals/${id}/confirm`,
+    `/approvals/${id}/approve`,
     `/approvals/${id}/deny`,
     '/stop/release',
     '/settings/automation/level',
