@@ -165,7 +165,7 @@ export const createToolSteps = (
     }
   }
 
-  /** Throws unless the job ends well. Whoever cancels the repair means this job too. */
+  /** Throws unless the job ends well. Cancelling the repair cancels this job too. */
   const followJob = async (id: number, { signal, report, by }: Context): Promise<string> => {
     report(`follows job ${id}`)
     for (;;) {

@@ -116,7 +116,7 @@ export const exceptions: Record<string, string> = {
     /incidents/limits /settings/sites/:site/remove`,
   'a record in Jarvis that runs nothing': `
     /incidents/noticed /incidents/:id/off /incidents/quiet /incidents/maintenance
-    /incidents/:id/dismiss /incidents/:id/note /incidents/:id/keep /incidents/notes/:id/delete
+    /incidents/:id/check /incidents/:id/dismiss /incidents/:id/note /incidents/:id/keep /incidents/notes/:id/delete
     /incidents/:id/hold /incidents/:id/investigation/conversation /chat/:id/summary /chat/:id/name
     /chat/:id/delete /memory /memory/:id /memory/:id/pin /memory/:id/verify /memory/:id/forget
     /memory/:id/restore /api/push/:token`,

@@ -22,7 +22,7 @@ import { JARVIS_HOST } from './access.ts'
 const WAIT_FOR_CAUSE_MS = seconds(45)
 /** After a start, services get this long to come up. */
 const BOOT_S = 180
-/** Checks that run once a minute notice one outage within this time. */
+/** Checks that run once a minute see one outage within this time. */
 const TOGETHER_MS = minutes(2)
 const MOST_NAMED = 12
 const WARN_DAYS = 14

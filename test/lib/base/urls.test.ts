@@ -39,6 +39,7 @@ const given: Partial<Record<keyof typeof paths, unknown[][]>> = {
     [12, 'name'],
     [12, 'delete'],
   ],
+  incidentLook: [[12, 'log']],
   conversationFile: [[12]],
   conversationLive: [[12], [12, 'text']],
   turnStop: [[12, 7]],
