@@ -1,5 +1,5 @@
 # Every setting of Jarvis, with its default or an example. Copy this file to jarvis.yaml, or let `./jarvis setup` write one.
-# docs/input.md lists the spellings that it takes, such as 30min, 7:00 and yes.
+# docs/reference/input.md lists the spellings that it takes, such as 30min, 7:00 and yes.
 # Keep secrets in files. For the secret of a Proxmox token, Jarvis reads `secretFile`, the file named in
 # JARVIS_TOKEN_<ROLE>_FILE, or JARVIS_TOKEN_<ROLE>.
 

@@ -1,4 +1,4 @@
-/** `npm run build`: bundles the program and its packages into dist/ (docs/decisions/0033). */
+/** `npm run build`: bundles the program and its packages into dist/ (docs/development/decisions/0033). */
 import {
   cpSync,
   existsSync,

@@ -1,6 +1,6 @@
 /**
  * A simulated Proxmox VE 9.2 cluster with real HTTPS servers on loopback. `startLab` opens one port
- * on one address per node; `stop` closes everything. docs/lab.md lists the differences to Proxmox.
+ * on one address per node; `stop` closes everything. docs/development/lab.md lists the differences to Proxmox.
  */
 import { setMaxListeners } from 'node:events'
 import { type Clock, systemClock } from '../lib/base/clock.ts'

@@ -26,7 +26,7 @@ export const command: Command = {
   },
   words: 0,
   notes:
-    'Runs until SIGINT or SIGTERM. docs/lab.md describes the scenarios and the differences to Proxmox.',
+    'Runs until SIGINT or SIGTERM. docs/development/lab.md describes the scenarios and the differences to Proxmox.',
   async run(args, io) {
     const host = textOf(args, 'host')
     if (host && !/^(127\.\d+\.\d+\.\d+|::1|localhost)$/.test(host))

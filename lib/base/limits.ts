@@ -1,4 +1,4 @@
-/** How much people may send and write. docs/limits.md lists each of these, and a test compares the two. */
+/** How much people may send and write. docs/reference/limits.md lists each of these, and a test compares the two. */
 const KiB = 1024
 const MiB = 1024 * KiB
 
@@ -14,7 +14,7 @@ export const limits = {
   monitors: { most: 64 * MiB, unit: 'bytes', of: 'a file of Uptime Kuma' },
   secret: { most: 16_384, unit: 'characters', of: 'a secret' },
   file: { most: 200_000, unit: 'characters', of: 'an environment file or runbook' },
-  content: { most: 1_000_000, unit: 'bytes', of: 'a file that from names' },
+  content: { most: 1_000_000, unit: 'bytes', of: 'a file included with from' },
   depth: { most: 64, unit: 'levels', of: 'nesting in YAML' },
   aliases: { most: 1000, unit: '', of: 'aliases in a YAML file' },
   repeated: { most: 500_000, unit: 'characters', of: 'what aliases repeat in a YAML file' },

@@ -264,7 +264,7 @@ export type ReadOnlyTool = Common & {
 export type ActionTool = Common & {
   kind: 'action'
   rules: ActionRules
-  /** How success is verified, for the table in docs/tools.md. */
+  /** How success is verified, for the table in docs/reference/tools.md. */
   proof: string
   /** Running it twice has the same effect as running it once. */
   idempotent?: boolean | undefined

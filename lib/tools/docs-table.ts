@@ -1,4 +1,4 @@
-/** Renders the table of docs/tools.md. */
+/** Renders the table of docs/reference/tools.md. */
 import type { Tool } from './define-tool.ts'
 import { scopeFor, tools } from './registry.ts'
 

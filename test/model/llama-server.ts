@@ -1,4 +1,4 @@
-/** Starts the real llama-server on loopback. The settings are in docs/live-tests.md. */
+/** Starts the real llama-server on loopback. The settings are in docs/development/live-tests.md. */
 import { spawn } from 'node:child_process'
 import { existsSync, readdirSync, statSync } from 'node:fs'
 import { join } from 'node:path'

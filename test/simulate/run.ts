@@ -1,4 +1,4 @@
-/** `npm run simulate`: plays seeded histories in several processes. See docs/simulation.md. */
+/** `npm run simulate`: plays seeded histories in several processes. See docs/development/simulation.md. */
 import { fork } from 'node:child_process'
 import { once } from 'node:events'
 import { mkdirSync, mkdtempSync, rmSync } from 'node:fs'

@@ -263,7 +263,7 @@ files('each limit of a file is refused by its name', () => {
     ['#'.repeat(200_001), 'an environment file or runbook is 200,000 characters'],
     [
       'provision: { files: [{ path: /a, from: large.txt }] }',
-      'a file that from names is 1,000,000 bytes',
+      'a file included with from is 1,000,000 bytes',
     ],
     [`a: ${'['.repeat(70)}${']'.repeat(70)}`, 'nesting in YAML is 64 levels'],
     [`a: ${'['.repeat(5000)}${']'.repeat(5000)}`, 'nesting in YAML is 64 levels'],
@@ -283,8 +283,11 @@ files('a file is parsed again only when it has changed', () => {
   assert.equal(open().read('base')!.value?.own, { description: 'new' })
 })
 
-files('docs/limits.md lists exactly the limits', () => {
-  const text = readFileSync(join(import.meta.dirname ?? '.', '../../../docs/limits.md'), 'utf8')
+files('docs/reference/limits.md lists exactly the limits', () => {
+  const text = readFileSync(
+    join(import.meta.dirname ?? '.', '../../../docs/reference/limits.md'),
+    'utf8',
+  )
   const rows = [...text.matchAll(/^\| (.+?) \| (\d.*?) \|/gm)].map(([, of, most]) => [of, most])
   assert.equal(
     rows,

@@ -41,7 +41,9 @@ test('tables, logs and lists with similar or equal lines are none', () => {
 
 test('no page of the manual is a loop', () => {
   const docs = new URL('../../../docs/', import.meta.url)
-  const pages = readdirSync(docs).filter((name) => name.endsWith('.md'))
+  const pages = readdirSync(docs, { recursive: true, encoding: 'utf8' }).filter((name) =>
+    name.endsWith('.md'),
+  )
   assert.ok(pages.length > 10)
   assert.equal(
     pages.filter((name) => isCut(readFileSync(new URL(name, docs), 'utf8'))),

@@ -21,8 +21,8 @@ import { keepCurrent, keepTableCurrent, UPDATE } from '../../support/generated.t
 const declared = suite('what tools declare')
 const root = join(import.meta.dirname ?? '.', '../../..')
 
-declared('docs/tools.md is up to date', () => {
-  keepTableCurrent('docs/tools.md', toolsTable())
+declared('docs/reference/tools.md is up to date', () => {
+  keepTableCurrent('docs/reference/tools.md', toolsTable())
 })
 
 const lineOf = (tool: Tool): string => {
