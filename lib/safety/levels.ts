@@ -42,7 +42,7 @@ export const levels: Readonly<Record<Level, LevelRules>> = {
     name: 'operate',
     title: 'Repairs',
     meaning:
-      'Makes reversible changes within the limits. Needs approval at night and for high-risk changes.',
+      'Makes reversible changes within the limits. At night it acts as level 3. Needs approval for high-risk changes.',
     YELLOW: 'run',
     RED: 'ask',
   },

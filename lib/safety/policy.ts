@@ -291,9 +291,11 @@ const decideForMachine = (
     return permits(exception, tool, rules)
       ? run(tier, 'exception', `Allowed by ${exceptionText(exception)}.`)
       : ask(tier, 'exception', `${exceptionText(exception)} asks for it`)
-  if (level === 4 && isNight(context))
+  const isMildRepair = level >= 3 && caller.runbook && isExempt(rules, 'asking at level 3')
+  // A higher level must not leave a service down that level 3 would restart.
+  if (level === 4 && isNight(context) && !isMildRepair)
     return ask(tier, 'night', 'automation level 4 asks first at night')
-  if (may === 'run' || (level === 3 && caller.runbook && isExempt(rules, 'asking at level 3')))
+  if (may === 'run' || isMildRepair)
     return run(tier, 'level', `Allowed at level ${level}: ${reason}.`)
   return ask(tier, 'level', `automation level ${level} asks before such a change`)
 }

@@ -163,7 +163,7 @@ const nightBlock = (m: MachinesPage) =>
     'Night hours',
     html`${faultOf(m, 'night')}<p>${
       m.night
-        ? `${nightWords(m.night)}: at level 4, Jarvis asks before each change.`
+        ? `${nightWords(m.night)}: at level 4, Jarvis makes only the repairs of level 3 without asking.`
         : 'None: at level 4, Jarvis acts at any hour.'
     }</p>
 ${

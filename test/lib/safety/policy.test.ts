@@ -154,6 +154,16 @@ judging('at night level 4 needs approval and level 5 does not', () => {
   assert.equal([at(4, 23), at(4, 3), at(4, 12), at(5, 23)], ['ask', 'ask', 'run', 'run'])
 })
 
+judging('at night level 4 still runs the repairs that level 3 runs, and no others', () => {
+  const at = (level: Level, tool: string) =>
+    judge(ask(tool, { caller: { runbook: true }, context: { level, hour: 23, night: [22, 6] } }))
+      .verdict
+  for (const tool of ['guest_start', 'guest_resume', 'guest_unit_restart', 'service_start'])
+    assert.equal([at(3, tool), at(4, tool)], ['run', 'run'], tool)
+  for (const tool of ['guest_shutdown', 'journal_trim'])
+    assert.equal([at(3, tool), at(4, tool)], ['ask', 'ask'], tool)
+})
+
 judging('overrides raise a tier by tool, target and hour, and nothing lowers it', () => {
   const overrides = [
     { tier: 'RED', why: 'not in the evening', tool: 'guest_reboot', hours: [18, 23] },
