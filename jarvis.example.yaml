@@ -213,7 +213,7 @@ llm:
   # Who may read private text and text that others wrote: any model, or only the local one
   private: any
 
-# Nightly backups of Jarvis itself (docs/backups.md)
+# Nightly backups of Jarvis itself (docs/install.md)
 backups:
   # folder: /mnt/nas/jarvis # default: backups/ in the data folder
   count: 7 # how many are kept; 0 = no nightly backups

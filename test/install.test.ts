@@ -1,4 +1,4 @@
-/** What install.sh does before it needs Proxmox. docs/install.md lists what ran on a real node. */
+/** What install.sh does before it needs Proxmox. docs/tested.md lists what ran on a real node. */
 import { execFileSync, spawnSync } from 'node:child_process'
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -29,7 +29,7 @@ const writePackages = (cwd: string) => {
 script('the manual has every option of the help', () => {
   const help = install('--help')
   assert.match(help, /^0 Usage/)
-  const manual = readFileSync(join(root, 'docs/install.md'), 'utf8')
+  const manual = readFileSync(join(root, 'docs/reference/deployment.md'), 'utf8')
   for (const option of help.match(/--[a-z-]+/g)!) assert.match(manual, option)
 })
 

@@ -46,7 +46,7 @@ export const beginUpdate = async (source: string): Promise<Update> => {
     const message = `Jarvis ${versionIn(to)} cannot read the data of ${versionIn(from)}, which is newer.`
     removeUnused()
     throw new AppError('conflict', message, {
-      next: 'docs/deploy.md tells how to go back with a backup.',
+      next: 'docs/install.md tells how to go back with a backup.',
     })
   }
   const update: Update = { from, to, expected: await passingChecks(), step: 'backup' }

@@ -7,7 +7,7 @@ services:
   jarvis:
     build: { context: ../.., dockerfile: Containerfile }
     restart: unless-stopped
-    # To wake nodes, replace ports with `network_mode: host` (docs/deploy.md).
+    # To wake nodes, replace ports with `network_mode: host` (docs/reference/deployment.md).
     ports: ["4000:4000"]
     volumes: ["jarvis:/data"]
     environment:

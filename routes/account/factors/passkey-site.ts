@@ -22,7 +22,7 @@ export const passkeySite = (c: Ctx, app: App): PasskeySite | { why: string } => 
   const better = isLoopback(hostname) ? `http://localhost:${port || 80}` : outer?.origin
   const isBetter = better !== undefined && better !== origin
   return {
-    why: `Passkeys need ${what}. ${isBetter ? `Open ${better} for them.` : 'See “TLS and proxies” in docs/deploy.md.'}`,
+    why: `Passkeys need ${what}. ${isBetter ? `Open ${better} for them.` : 'See “TLS and proxies” in docs/install.md.'}`,
   }
 }
 
