@@ -30,7 +30,7 @@ cluster:
     - id: "jarvis@pve!operate"
       roles: [operate]
 
-# Further clusters and standalone hosts (docs/sites.md). An entry is like `cluster:` above, with an id: guest 303 of
+# Further clusters and standalone hosts (docs/reference/sites.md). An entry is like `cluster:` above, with an id: guest 303 of
 # the site berlin is berlin:303. At most one site has no id. Variables for its secrets: JARVIS_TOKEN_BERLIN_AUDIT[_FILE]
 # clusters:
 #   - id: berlin # small letters, digits and hyphens

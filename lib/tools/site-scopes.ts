@@ -108,7 +108,7 @@ const noHome = (): AppError =>
     'site',
     'conflict',
     'Environments are built in the site without an id, and there is none.',
-    'See docs/sites.md.',
+    'See docs/guests.md.',
   )
 
 const errorIn = (site: SiteId, error: AppError, next: string | undefined): AppError => {
