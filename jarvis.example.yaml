@@ -143,7 +143,7 @@ backupServers: []
 containers:
   hosts: []
 
-# Spoken questions, answers read aloud, and alerts on /wall?voice=on (docs/voice.md). Without servers the browser does the
+# Spoken questions, answers read aloud, and alerts on /wall?voice=on (docs/reference/voice.md). Without servers the browser does the
 # work, and its recognition may send your voice to its maker.
 voice:
   enabled: false
@@ -181,7 +181,7 @@ projects:
   maxMinutes: 15 # for each host
   cpuPercent: 4 # of one core of the node
 
-# Language models (optional). docs/models.md explains how to start a local one, and what Claude costs.
+# Language models (optional). docs/assistant.md explains how to start a local one, and how costs are capped.
 # Enter keys at /settings/secrets, or keep them in files: apiKeyFile, JARVIS_CLAUDE_KEY_FILE or JARVIS_LOCAL_KEY_FILE. The variables JARVIS_CLAUDE_KEY and
 # JARVIS_LOCAL_KEY work too. For a local model without a key, JARVIS_LOCAL_URL is enough.
 llm:

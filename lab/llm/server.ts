@@ -1,6 +1,6 @@
 /**
  * Simulated models as real HTTP servers on loopback: Anthropic's Messages API and llama-server.
- * Tests script the answers; requests are recorded. See docs/models.md.
+ * Tests script the answers; requests are recorded. See docs/development/lab.md.
  */
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http'
 import type { AddressInfo, Socket } from 'node:net'

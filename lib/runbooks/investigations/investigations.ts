@@ -97,7 +97,7 @@ export const createInvestigations = (options: Options): Investigations => {
     const incident = incidents.find(id)
     if (!incident) throw new AppError('not-found', `There is no incident ${id}.`)
     if (!hasModel())
-      throw new AppError('conflict', 'No model is connected.', { next: 'See docs/models.md.' })
+      throw new AppError('conflict', 'No model is connected.', { next: 'See docs/assistant.md.' })
     const evidence = incident.evidence.map(({ label, value }) => `${label}: ${value}`)
     return jobs.start(kind, { incident: id, text: sentenceOf(incident), evidence }, by)
   }

@@ -1,12 +1,15 @@
-/** The figures of docs/models.md are computed, not remembered. */
+/** The figures of docs/reference/models.md are computed, not remembered. */
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { readPrices } from '../../../lib/llm/prices.ts'
 
-const text = readFileSync(join(import.meta.dirname ?? '.', '../../../docs/models.md'), 'utf8')
-const doc = suite('docs/models.md')
+const text = readFileSync(
+  join(import.meta.dirname ?? '.', '../../../docs/reference/models.md'),
+  'utf8',
+)
+const doc = suite('docs/reference/models.md')
 
 const cells = (line: string) =>
   line
