@@ -1,9 +1,9 @@
 /** Checks that follow from the ports on which guests listen. */
 import { isIPv6 } from 'node:net'
-import { nameOf } from '../base/sanitize.ts'
 import type { Inside, ListeningPort } from '../cluster/inside/types.ts'
 import type { CheckDefinition } from '../config/checks.ts'
 import { checkOf, idOf } from './define.ts'
+import { applicationOf, partOf, plainName, withParts } from './names.ts'
 import type { Check, RunCheck } from './types.ts'
 
 export type ListeningGuest = { ref: string; name: string; address: string; inside: Inside }
@@ -42,17 +42,25 @@ export const proposalsFor = (
   )
   return guests.flatMap(({ ref, name, address, inside }) => {
     const ports = [...new Map(inside.ports.filter(isService).map((p) => [p.port, p])).values()]
+    const guest = plainName(name) || 'guest'
+    const isAlone = new Set(ports.map(({ owner }) => owner?.name)).size === 1
+    const applications = ports.map(({ owner }) => applicationOf(owner, guest, isAlone))
     return ports
       .filter(({ port }) => !checked.has(`${ref} ${port}`) && !checked.has(`${address} ${port}`))
       .sort((a, b) => a.port - b.port)
       .slice(0, MOST_PER_GUEST)
       .map(({ port, owner }): Proposal => {
-        const guestName = nameOf(name, 25).replace(/^[\W_]+|…/g, '') || 'guest'
-        const part = owner && nameOf(owner.name.replace(/\.service$/, '')).slice(0, 28)
-        const withPart = part && idOf(part) !== idOf(guestName) ? `${guestName} ${part}` : guestName
-        const usual = ports.length === 1 ? guestName : withPart
-        const free = [usual, withPart, `${usual} ${port}`].find((one) => !names.has(idOf(one)))
-        const chosen = free ?? `${guestName} ${port} (${ref})`.slice(0, 60)
+        const application = applicationOf(owner, guest, isAlone)
+        const hasParts = applications.filter((one) => one === application).length > 1
+        const parts = hasParts ? [partOf(port)] : []
+        const placed =
+          idOf(application) === idOf(guest) ? application : `${application} on ${guest}`
+        const free = [
+          withParts(application, parts),
+          withParts(placed, parts),
+          withParts(placed, [partOf(port)]),
+        ].find((one) => !names.has(idOf(one)))
+        const chosen = free ?? `${application} on ${ref} (port ${port})`.slice(0, 60)
         names.add(idOf(chosen))
         const id = `${ref} ${address} ${port}`
         return { id, name: chosen, guest: ref, address, port, owner: owner?.name }

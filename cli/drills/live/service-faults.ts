@@ -19,6 +19,8 @@ import type { LiveDrill, Trial } from './trial.ts'
 
 type Run = (t: Trial, services: Services) => Promise<void>
 
+const UNIT_FAILED = /service (?:\S+ )?has failed/
+
 const storageKeyOf = (t: Trial): string => `storage/${t.target.node}/${storageOf(t)}`
 
 const drill = (name: string, index: 0 | 1 | 2, run: Run, mostAlerts = 1): LiveDrill => ({
@@ -86,22 +88,12 @@ export const serviceDrills: LiveDrill[] = [
   drill(
     'nginx-killed',
     0,
-    killed(
-      'web',
-      'kill -KILL $(pidof nginx)',
-      /nginx.service has failed/,
-      'systemctl restart nginx',
-    ),
+    killed('web', 'kill -KILL $(pidof nginx)', UNIT_FAILED, 'systemctl restart nginx'),
   ),
   drill(
     'dnsmasq-killed',
     1,
-    killed(
-      'dns',
-      'kill -KILL $(pidof dnsmasq)',
-      /dnsmasq.service has failed/,
-      'systemctl restart dnsmasq',
-    ),
+    killed('dns', 'kill -KILL $(pidof dnsmasq)', UNIT_FAILED, 'systemctl restart dnsmasq'),
   ),
   drill(
     'docker-killed',
@@ -152,7 +144,7 @@ export const serviceDrills: LiveDrill[] = [
     async (t) => {
       const file = '/etc/nginx/conf.d/drill.conf'
       await t.cause(inside(t, `echo nonsense > ${file}; kill -KILL $(pidof nginx)`))
-      const { id } = await t.noticed('check.down', { says: /nginx.service has failed/ })
+      const { id } = await t.noticed('check.down', { says: UNIT_FAILED })
       await t.until(
         'Jarvis gives up',
         () => t.seen.open.some((one) => one.id === id && one.state === 'escalated'),

@@ -4,6 +4,7 @@ import { days, minutes, seconds } from '../../base/clock.ts'
 import { count } from '../../base/format.ts'
 import { isKeyOf, keyOf } from '../../base/keys.ts'
 import { harmless, nameOf } from '../../base/sanitize.ts'
+import { byApplication, withParts } from '../../checks/names.ts'
 import type { Check, CheckState, ResultCode } from '../../checks/types.ts'
 import type { Inside, Owner } from '../../cluster/inside/types.ts'
 import { findGuest } from '../../cluster/state/find-guest.ts'
@@ -61,9 +62,15 @@ export const outagesIn = ({ checks = [] }: Scene): Map<string, CheckState[]> => 
   return outages
 }
 
+const applicationsIn = (states: readonly CheckState[]): [string, string[]][] => [
+  ...byApplication(states.map(({ check }) => harmless(check.name))),
+]
+
+/** `AdGuard Home (DNS, web) and photos` */
 export const namesOf = (states: readonly CheckState[], most = MOST_NAMED): string => {
-  const names = states.slice(0, most).map(({ check }) => harmless(check.name))
-  return states.length > most ? `${names.join(', ')} and ${states.length - most} more` : list(names)
+  const names = applicationsIn(states).map(([name, parts]) => withParts(name, parts))
+  const more = names.length - most
+  return more > 0 ? `${names.slice(0, most).join(', ')} and ${more} more` : list(names)
 }
 
 /** It is off, or Proxmox works on it: a backup, a migration, a restart. */
@@ -79,23 +86,31 @@ const isUnderMaintenance = (
       outcome === 'running' && object === String(guest.vmid) && !/proxy|shell/.test(type),
   )
 
-type Diagnosis = { says: string; isCertain?: boolean }
+type Diagnosis = { owner: Owner; says: string; isCertain?: boolean }
 
 /** Only a failure is certain. What has ended cleanly may be part of an upgrade or a shutdown. */
-const diagnose = ({ kind, name }: Owner, { units, containers }: Inside): Diagnosis | undefined => {
+const diagnose = (owner: Owner, { units, containers }: Inside): Diagnosis | undefined => {
+  const { kind, name } = owner
   if (kind === 'unit') {
     const state = units?.find((unit) => unit.name === name)?.state
-    if (state === 'failed') return { says: `${nameOf(name)} has failed`, isCertain: true }
+    if (state === 'failed') return { owner, says: 'has failed', isCertain: true }
     const is = { active: 'is running but not responding', activating: 'is starting' }
-    return units && { says: `${nameOf(name)} ${state ? is[state] : 'is stopped'}` }
+    return units && { owner, says: state ? is[state] : 'is stopped' }
   }
   const { state = 'missing', exitCode } = containers?.find((one) => one.name === name) ?? {}
-  const label = `the container ${nameOf(name)}`
   // 143: ended by SIGTERM, as `docker stop` does.
   if (state === 'exited' && exitCode && exitCode !== 143)
-    return { says: `${label} has exited with code ${exitCode}`, isCertain: true }
-  const is = state === 'running' ? 'running but not responding' : nameOf(state)
-  return containers && { says: `${label} is ${is}` }
+    return { owner, says: `has exited with code ${exitCode}`, isCertain: true }
+  const is = { running: 'running but not responding', exited: 'stopped' }[state] ?? nameOf(state)
+  return containers && { owner, says: `is ${is}` }
+}
+
+/** `Its service has failed`. It is named if some of the checks belong to another one. */
+const diagnosisText = ({ owner, says }: Diagnosis, states: readonly CheckState[]): string => {
+  const noun = owner.kind === 'unit' ? 'service' : 'container'
+  if (states.some((state) => state.owner?.name !== owner.name))
+    return `The ${noun} ${nameOf(owner.name.replace(/\.service$/, ''))} ${says}`
+  return `${applicationsIn(states).length > 1 ? 'Their' : 'Its'} ${noun} ${says}`
 }
 
 /** Failures that a restart can end. */
@@ -122,7 +137,8 @@ const victimsIn = (states: readonly CheckState[]): string[] => {
   return states.filter((state) => !isSameService(state)).map(({ check }) => harmless(check.name))
 }
 
-type Detail = Partial<Assessment> & { reason?: string | undefined }
+/** `reason` follows "is down", with its punctuation. */
+type Detail = Partial<Assessment> & { reason?: string }
 
 /** Undefined while it is no alarm. */
 const inGuest = (
@@ -144,7 +160,7 @@ const inGuest = (
   if (isExcused && !isOpen) return undefined
   if (inside?.hasLink === false)
     return {
-      reason: `the network card of ${guestName(guest)} is disconnected`,
+      reason: `: the network card of ${guestName(guest)} is disconnected`,
       nextStep:
         'Clear "Disconnect" on its network device in Proxmox, or bring the interface up inside.',
       cause: 'no-link',
@@ -155,7 +171,13 @@ const inGuest = (
     scene.restartPolicy?.(guest.vmid) !== 'no' && failing.some(({ hasPassed }) => hasPassed)
   const restart = owners.length > 0 ? list(owners.map(({ name }) => nameOf(name))) : 'the guest'
   return {
-    reason: diagnosis && `in ${guestName(guest)}, ${diagnosis.says}`,
+    ...(diagnosis && {
+      reason: `. ${diagnosisText(diagnosis, states)}`,
+      evidence: [
+        ...evidenceOf(states),
+        { label: 'Runs as', value: `${nameOf(diagnosis.owner.name)} in ${guestName(guest)}` },
+      ],
+    }),
     isCertain: certain !== undefined,
     ...(failing.length > 0 && {
       restarts: owners,
@@ -231,16 +253,20 @@ const findingOf = (object: string, states: CheckState[], scene: Scene): Finding[
   const found = guest ? inGuest(guest, states, scene, isOpen) : {}
   if (!found) return []
   const texts = [...new Set(states.slice(0, 3).map(({ last }) => harmless(last?.text)))]
-  const { reason = texts.join('; '), ...detail } = found
+  const { reason = `: ${texts.join('; ')}`, ...detail } = found
   const isFlapping = states.every((state) => state.isFlapping && !staysDown(state, scene))
-  const is = states.length > 1 ? 'are' : 'is'
+  const applications = applicationsIn(states)
+  const is = applications.length > 1 ? 'are' : 'is'
+  const [application, parts] = applications[0]!
+  const isInParts = applications.length === 1 && parts.length > 1
+  const how = (words: string): string => withParts(`${is} ${words}`, isInParts ? parts : [])
   const isMinor = states.every(({ check }) => check.origin === 'environment')
   return [
     {
       ...common,
-      name: namesOf(states, 3),
+      name: isInParts ? application : namesOf(states, 3),
       victims: victimsIn(states),
-      says: isFlapping ? `${is} flapping between up and down` : `${is} down: ${reason}`,
+      says: isFlapping ? how('flapping between up and down') : `${how('down')}${reason}`,
       nextStep: NEXT_STEPS[code] ?? 'Check the service and its host.',
       ...detail,
       ...(isFlapping && { severity: 'warn', isCertain: true, mayRepair: false }),

@@ -3,8 +3,16 @@ import { age } from '../../../lib/base/format.ts'
 import { guestRef } from '../../../lib/base/sites.ts'
 import { paths } from '../../../lib/base/urls.ts'
 import { guestLabel } from '../../../lib/chat/lookups/guests.ts'
-import { type Asked, forEach, type Lookup, together } from '../../../lib/chat/lookups/lookup.ts'
+import {
+  type Asked,
+  forEach,
+  type Lookup,
+  type NamedThing,
+  together,
+} from '../../../lib/chat/lookups/lookup.ts'
 import { plainText } from '../../../lib/chat/lookups/saying.ts'
+import type { PageLink } from '../../../lib/chat/text.ts'
+import { byApplication, withParts } from '../../../lib/checks/names.ts'
 import { type JudgedCheck, judged, statusText, summaryOf } from '../../../views/checks/state.ts'
 import { responseText, uptimeOf, uptimeText } from '../../../views/checks/uptime.ts'
 import { extraOf, type PanelContext } from '../../cluster/panel-data.ts'
@@ -59,15 +67,31 @@ export const withChecks = (app: PanelContext, ofNodes: Lookup): Lookup => {
       const nodes = forEach(asked.snapshot.nodes, (node) => ofNodes.node?.(asked, node))
       return checks.length > 0 && asked.says('service') ? together([list, nodes]) : nodes
     },
-    things: (world) =>
-      app.checks.list().map(({ check: { name } }) => ({
+    things(world) {
+      const names = app.checks.list().map(({ check }) => check.name)
+      const about = (name: string, own: readonly string[], page: PageLink): NamedThing => ({
         name,
-        page: { text: `Check ${plainText(name)}`, href: paths.check(name) },
-        say() {
-          const one = checksIn(world).find(({ check }) => check.name === name)
-          return one ? stateOf(one, app.clock.now()) : 'This check was deleted.'
-        },
-      })),
+        page,
+        say: () =>
+          checksIn(world)
+            .filter(({ check }) => own.includes(check.name))
+            .map((one) => stateOf(one, app.clock.now()))
+            .join('\n\n') || 'This check was deleted.',
+      })
+      const checks = names.map((name) =>
+        about(name, [name], { text: `Check ${plainText(name)}`, href: paths.check(name) }),
+      )
+      const applications = [...byApplication(names)]
+        .filter(([, parts]) => parts.length > 0)
+        .map(([name, parts]) =>
+          about(
+            name,
+            parts.map((part) => withParts(name, [part])),
+            { text: 'Services', href: paths.services() },
+          ),
+        )
+      return [...checks, ...applications]
+    },
     guest(asked, guest) {
       const own = checksIn(asked).filter(({ check }) => check.guest === guestRef(guest))
       return `${guestLabel(guest)}. ${listOf(own)}`

@@ -6,7 +6,7 @@ import { silentLog } from '../../../lib/base/log.ts'
 import { createChecks } from '../../../lib/checks/checks.ts'
 import { checkShape } from '../../../lib/config/checks.ts'
 import { track } from '../../../lib/incidents/track.ts'
-import { lookForProblems } from '../../../lib/problems/problems.ts'
+import { lookForProblems, sentenceOf } from '../../../lib/problems/problems.ts'
 import { kindInfo } from '../../../lib/problems/registry.ts'
 import { fakeClock } from '../../support/clock.ts'
 import { openTestDb } from '../../support/database.ts'
@@ -111,13 +111,37 @@ outages(
     w.answers.photos = REFUSED
     w.inside = { units: [{ name: 'nginx.service', state: 'failed' }] }
     await w.pass(seconds(10))
-    assert.equal(w.sentences(), ['photos is down: in 303 homeassistant, nginx.service has failed'])
+    assert.equal(w.sentences(), ['photos is down. Its service has failed'])
+    assert.equal(w.opened[0].evidence.at(-1), {
+      label: 'Runs as',
+      value: 'nginx.service in 303 homeassistant',
+    })
     await w.pass(minutes(5))
     const [problem, second] = w.opened
     assert.equal([problem.mayRepair, second], [true, undefined])
     assert.equal(stepsFor(problem), ['guest_unit_restart 303 nginx.service', 'guest_reboot 303'])
   },
 )
+
+outages('the checks of one application are named together', async () => {
+  for (const [others, sentence] of [
+    [[], 'AdGuard Home is down (DNS, web). Its service has failed'],
+    [['wiki'], 'AdGuard Home (DNS, web) and wiki are down. Their service has failed'],
+  ]) {
+    const names = ['AdGuard Home (DNS)', 'AdGuard Home (web)', ...others]
+    const w = await open(
+      names.map((name) => ({ ...photos, name })),
+      { owner: NGINX },
+    )
+    w.answers.all = REFUSED
+    w.inside = { units: [{ name: 'nginx.service', state: 'failed' }] }
+    await w.pass(minutes(2))
+    assert.equal(
+      [...w.tracked.values()].map(({ problem }) => sentenceOf(problem)),
+      [`${sentence}.`],
+    )
+  }
+})
 
 outages('checks of one host that fail differently each keep their reason', async () => {
   const w = await open(['shop', 'wiki'].map((name) => ({ name, http: `http://192.0.2.9/${name}` })))
@@ -136,7 +160,7 @@ outages('a unit that hangs or was stopped waits for a deeper cause first', async
     await w.pass(seconds(40))
     assert.equal(w.opened, [])
     await w.pass(seconds(20))
-    assert.equal(w.sentences(), [`photos is down: in 303 homeassistant, nginx.service ${is}`])
+    assert.equal(w.sentences(), [`photos is down. Its service ${is}`])
   }
 })
 

@@ -123,7 +123,7 @@ routes('a check with a unit finds its guest by the address', async () => {
 })
 
 routes('the chat answers about a check by its name', async () => {
-  const added = ['photos', 'Home DNS', 'adguard']
+  const added = ['photos', 'Home DNS', 'adguard', 'Pi-hole (DNS)', 'Pi-hole (web)']
   for (const name of added)
     await send('/services', { name, type: 'http', target: place, keyword: 'Welcome' })
   await send('/checks/adguard', { name: 'adguard', type: 'http', target: place, keyword: 'Bye' })
@@ -141,6 +141,7 @@ routes('the chat answers about a check by its name', async () => {
       'did photos run?',
     ])
       assert.match(await ask(question), /^The check photos is up\. .*HTTP 200/, question)
+    assert.match(await ask('is pi-hole up?'), /DNS.* is up.*web.* is up/s)
     assert.match(await ask('uptime of home dns'), /^The check Home DNS is up.*24 hours: 100/)
     assert.match(
       await ask('is adguard up?'),
@@ -271,7 +272,7 @@ routes('a proposed check is accepted, finds its failed unit, and proves the rest
   assert.is((await send('/services/proposals', { id: id.replace('8123', '8124') })).status, 409)
   await send('/services/proposals', { id })
   const [name] = names()
-  assert.is(name, 'homeassistant')
+  assert.is(name, 'Home Assistant')
   await checks.runNow(name)
   const { check, owner } = checks.find(name)
   assert.equal([check.type, check.guest, owner.name], ['http', '303', 'homeassistant.service'])
@@ -288,7 +289,7 @@ routes('a proposed check is accepted, finds its failed unit, and proves the rest
   await until(() => kinds('incident.repaired').length > 0)
   assert.match(
     kinds('incident.repaired')[0].payload.before,
-    'in 303 homeassistant, homeassistant.service has failed',
+    'Home Assistant is down. Its service has failed.',
   )
   assert.equal([unit.runs, checks.find(name).status, jarvis.writes], [2, 'up', []])
   assert.is(kinds('incident.opened').filter(({ payload }) => payload.severity !== 'info').length, 1)
