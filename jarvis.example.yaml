@@ -53,7 +53,7 @@ server:
   # address changes, its network
   # proxies: [127.0.0.1, 172.18.0.0/16]
   # Services of environments answer at SERVICE-ENVIRONMENT.env.home; point *.env.home at Jarvis in your DNS.
-  # Default: env. before the host name of url. A domain of their own is safer (docs/services.md)
+  # Default: env. before the host name of url. A domain of their own is safer (docs/environments.md)
   # serviceDomain: env.home
   # HTTPS on the same port, with a certificate that Jarvis signs itself. Default: the switch at /settings/https
   # https: true
@@ -174,7 +174,7 @@ projects:
   hosts: {} # other roots by name or VMID; an empty list skips the host: { pve: [/opt, /mnt/pve/nas/code], adguard: [] }
   exclude: [] # names or paths of folders, besides node_modules and the like: [downloads, /srv/media]
   backedUp: [] # folders that something other than Proxmox backs up: ["pve:/opt"]
-  contextFiles: [] # for agents, see docs/context-files.md: [{ hosts: [pve], path: /root/CLAUDE.md, text: Ask before you reboot. }]
+  contextFiles: [] # for agents, see docs/environments.md: [{ hosts: [pve], path: /root/CLAUDE.md, text: Ask before you reboot. }]
   placement: [] # advice on where projects belong: [{ languages: [Python], belongsOn: [agent1], reason: It has the GPU. }]
   depth: 5 # how many folders below a root a project may begin
   maxFiles: 500000 # for each root

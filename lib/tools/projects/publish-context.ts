@@ -34,7 +34,7 @@ export const publishContext = defineActionTool({
     event: 'update',
     noun: 'Update',
     doing: 'being written',
-    afterFailure: 'See docs/context-files.md.',
+    afterFailure: 'See docs/reference/projects.md.',
   },
   tasks: [],
   input: () => z.strictObject({}),
