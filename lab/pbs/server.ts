@@ -70,6 +70,8 @@ export const startPbs = async ({ clock, size, taskMs = 1500 }: Options) => {
       (error) => send(error instanceof Refusal ? error.status : 400, messageOf(error)),
     )
   })
+  // A simulated clock moves on only while nothing keeps the process alive.
+  server.unref().on('connection', (socket) => socket.unref())
   await once(server.listen(0, HOST), 'listening')
   const place = { host: HOST, port: (server.address() as AddressInfo).port }
   const config: BackupServerConfig = { name: 'pbs', place, fingerprint, token, sleeps: false }

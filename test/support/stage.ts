@@ -22,8 +22,11 @@ const configOf = (data: string, models, off: string[]) => {
   return { ...base, mode: 'lab', repairs: { ...base.repairs, off }, llm: { ...base.llm, claude } }
 }
 
-export const openStage = async (options: Partial<StageOptions> = {}) => {
-  const { seed = 7, model, safety, isIdle, off = [] } = options
+/** `isDemo`: the cluster of demo mode. `marks`: in place of the roles that protect its guests. */
+type Options = Partial<StageOptions> & { isDemo?: boolean; marks?: object }
+
+export const openStage = async (options: Options = {}) => {
+  const { seed = 7, model, safety, isIdle, isDemo, off = [] } = options
   const leave = scenario.join()
   const random = seeded(seed)
   const data = newFolder()
@@ -33,7 +36,8 @@ export const openStage = async (options: Partial<StageOptions> = {}) => {
     clock,
     log,
     random: seeded(seed),
-    cast: options.cast ?? ((now) => drawCast(random, now)),
+    cast: isDemo ? undefined : (options.cast ?? ((now) => drawCast(random, now))),
+    isDemo,
     network: inMemory,
   })
   const wire = watchWire(clock.now)
@@ -47,7 +51,11 @@ export const openStage = async (options: Partial<StageOptions> = {}) => {
   const { services, website, stop } = await startTestJarvis({
     config: configOf(data, models, isIdle ? ['all'] : off),
     clock,
-    machines: { ...machines, safetyDefaults: { ...machines.safetyDefaults, ...safety } },
+    machines: {
+      ...machines,
+      marks: options.marks ?? machines.marks,
+      safetyDefaults: { ...machines.safetyDefaults, ...safety },
+    },
     adapt,
   })
   const { cluster, ssh } = services
@@ -97,7 +105,7 @@ export const stageSuite = (name: string) => {
     stage = undefined
   }
   test.after.each(close)
-  const open = async (options: Partial<StageOptions> = {}) => {
+  const open = async (options: Options = {}) => {
     await close()
     stage = await openStage(options)
     return stage
