@@ -289,25 +289,49 @@ export const approve = route(
     status: 303,
     outcomes: { 409: 'It is over, not possible now, or replaced by a new plan.' },
   },
-  async ({ c, params, body: { typed } }, app) => {
-    const asked = find(app, params.id)
-    const { id } = asked
+  ({ c, params, body: { typed } }, app) => {
+    const { id } = find(app, params.id)
     demandPage(c, id)
-    // A second click, or a second person, follows the first.
-    if (asked.state === 'approved' || asked.state === 'used')
-      return c.redirect(landingOf(app, id), 303)
-    try {
-      const { approval, nonce } = await openCard(c, app, asked)
-      // The plan of a request never changes, so the same id proves that its page showed this plan.
-      if (approval.id !== id) return armed(c, app, asked, {}, 409)
-      const confirming = { ...approverIn(c), waitMs: PATIENCE_MS }
-      await app.tools.confirm(id, confirming, { nonce, hash: approval.hash, typed })
-    } catch (thrown) {
-      return notConfirmed(c, app, asked, thrown, typed)
-    }
-    return c.redirect(landingOf(app, id), 303)
+    return inTurn(app, id, () => approveNow(c, app, find(app, params.id), typed))
   },
 )
+
+/** The newest click on each request, until it is answered. */
+const clicks = new WeakMap<object, Map<number, Promise<Response>>>()
+
+/** Opening a card spoils the one that another click has just opened, so each waits for the one before. */
+const inTurn = async (
+  { safety }: AppContext,
+  id: number,
+  answer: () => Promise<Response>,
+): Promise<Response> => {
+  const newest = clicks.get(safety) ?? new Map<number, Promise<Response>>()
+  const own = newest.get(id)?.then(answer, answer) ?? answer()
+  clicks.set(safety, newest.set(id, own))
+  return own.finally(() => newest.get(id) === own && newest.delete(id))
+}
+
+const approveNow = async (
+  c: Ctx,
+  app: AppContext,
+  asked: Approval,
+  typed: string | undefined,
+): Promise<Response> => {
+  const { id } = asked
+  // A second click, or a second person, follows the first.
+  if (asked.state === 'approved' || asked.state === 'used')
+    return c.redirect(landingOf(app, id), 303)
+  try {
+    const { approval, nonce } = await openCard(c, app, asked)
+    // The plan of a request never changes, so the same id proves that its page showed this plan.
+    if (approval.id !== id) return armed(c, app, asked, {}, 409)
+    const confirming = { ...approverIn(c), waitMs: PATIENCE_MS }
+    await app.tools.confirm(id, confirming, { nonce, hash: approval.hash, typed })
+  } catch (thrown) {
+    return notConfirmed(c, app, asked, thrown, typed)
+  }
+  return c.redirect(landingOf(app, id), 303)
+}
 
 const typedField = () =>
   z.string().optional().meta({ description: 'The number of the target, if the form asks for it' })
