@@ -77,6 +77,12 @@ const leadOf = (problem: PresentProblem): Lead => {
   }
 }
 
+/** The button of the headline, for a screen that has no buttons. A link is no step. */
+export const stepWords = ({ problem }: Sentence): string[] => {
+  const { button } = problem?.step ?? {}
+  return button && !button.isPage ? [`Next step: ${shown(button.text)}.`] : []
+}
+
 const joined = (parts: readonly string[]) => parts.filter(Boolean).join(' ')
 
 const saidOf = ({ name, says }: PresentProblem): string => `${shown(name)} ${says}.`

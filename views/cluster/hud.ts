@@ -14,7 +14,7 @@ import { noticed } from '../panels/noticed.ts'
 import type { PanelData } from '../panels/types.ts'
 import { workspaces } from '../panels/workspaces.ts'
 import { listRevision } from './guest-list.ts'
-import { headlineOf, sentenceOf } from './headline.ts'
+import { headlineOf, sentenceOf, stepWords } from './headline.ts'
 import { type MissingPart, stillToConnect } from './still-to-connect.ts'
 
 /** The panels of the page, which update live. */
@@ -121,9 +121,12 @@ const brokenPanel = (name: PanelName, number: string, now: number): Html =>
   })
 
 export const hudText = (snapshot: ClusterSnapshot, extra: PanelData): string => {
-  const { first, rest } = sentenceOf(snapshot, extra)
+  const sentence = sentenceOf(snapshot, extra)
   return [
-    `${first}\n${rest}`.trim().replace(/\u2009/g, ' '),
+    [sentence.first, ...stepWords(sentence), sentence.rest]
+      .join('\n')
+      .trim()
+      .replace(/\u2009/g, ' '),
     ...panels.map((name) => shownPanels[name].text(snapshot, extra)),
   ].join('\n\n')
 }

@@ -7,7 +7,7 @@ import { DASH, percent, timeOfDay } from '../../lib/base/format.ts'
 import { keyOf } from '../../lib/base/keys.ts'
 import { guestRef } from '../../lib/base/sites.ts'
 import type { ClusterSnapshot, GuestState, StorageState } from '../../lib/cluster/state/types.ts'
-import { type Sentence, sentenceOf, type Tone } from '../cluster/headline.ts'
+import { type Sentence, sentenceOf, stepWords, type Tone } from '../cluster/headline.ts'
 import { moment, part } from '../components/labels.ts'
 import { cut, shown, width } from '../components/safe-text.ts'
 import { taskTypeWords } from '../components/task-types.ts'
@@ -175,7 +175,8 @@ const fullest = (
 }
 
 const newsOf = (snapshot: ClusterSnapshot, extra: PanelData, band: Band): string[] => {
-  const lines = [...runningWords(snapshot, extra), ...eventLines(extra)].slice(0, 2)
+  const step = stepWords(sentenceOf(snapshot, extra))
+  const lines = [...step, ...runningWords(snapshot, extra), ...eventLines(extra)].slice(0, 2)
   if (lines.length > 0) return lines.map((line) => cut(withShortNames(line), NEWS_COLUMNS))
   return band === 'well' ? ['Nothing to report.'] : []
 }
