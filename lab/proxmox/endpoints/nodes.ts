@@ -23,9 +23,11 @@ export const nodeRoutes = (kit: Kit): Route[] => {
   const certificateInfo = ({ node }: Call) => {
     const own = certificateRow('pve-ssl.pem', certificates.nodes.get(node.name)!.pem)
     const soon = Math.floor((world.now() + days(5)) / 1000)
+    const served = node.options.acmedomain0 ? { ...own, filename: 'pveproxy-ssl.pem' } : own
     return [
       certificateRow('pve-root-ca.pem', certificates.ca),
-      hasAilment(node, 'certificate-old') ? { ...own, notafter: soon } : own,
+      ...(served === own ? [] : [own]),
+      hasAilment(node, 'certificate-old') ? { ...served, notafter: soon } : served,
     ]
   }
   const hosts = () => {

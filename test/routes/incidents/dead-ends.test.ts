@@ -6,6 +6,7 @@ import { hours, minutes, seconds } from '../../../lib/base/clock.ts'
 import type { PresentProblem } from '../../../lib/incidents/incidents.ts'
 import { person } from '../../support/actions.ts'
 import { alice } from '../../support/cast.ts'
+import { browserOf, waitFor } from '../../support/people-on-stage.ts'
 import type { Stage } from '../../support/stage.ts'
 import { incidentOf, stageSuite } from '../../support/stage.ts'
 
@@ -15,25 +16,7 @@ const { test, open } = stageSuite('no dead ends')
 const openDemo = async () => {
   const cast = (now: number) => createCast({ nodes: 4, guests: 7, now, seed: 1 })
   const stage = await open({ isIdle: true, cast })
-  const { site } = stage.website()
-  const { id: accountId } = await stage.auth.accounts.create(alice)
-  const ask = async (path: string, init: RequestInit = {}) => {
-    const { secret } = stage.auth.sessions.open({ accountId, address: '', browser: '' })
-    const origin = 'http://localhost'
-    const headers = { accept: 'text/html', cookie: `jv_session=${secret}`, origin }
-    return site.request(origin + path, { ...init, headers })
-  }
-  return { stage, ask, read: async (path: string) => (await ask(path)).text() }
-}
-
-/** Lets ever more time pass: for the poll, for probes, and for what must last. */
-const waitFor = async (stage: Stage, isReached: () => boolean): Promise<boolean> => {
-  await stage.pass(seconds(1))
-  for (const pause of [seconds(45), seconds(45), minutes(6), minutes(31), hours(6)]) {
-    await stage.skip(pause)
-    if (await stage.pass(seconds(6), isReached)) return true
-  }
-  return false
+  return { stage, ...(await browserOf(stage, stage.website().site)) }
 }
 
 type Demo = Awaited<ReturnType<typeof openDemo>>
@@ -44,10 +27,9 @@ const deadEndsIn = async ({ read }: Demo, problems: PresentProblem[]): Promise<s
   const linked =
     dashboard + (dashboard.includes('href="/incidents"') ? await read('/incidents') : '')
   const found: string[] = []
-  for (const { incident, kind } of problems) {
+  for (const { incident, kind, step } of problems) {
     const page = await read(`/incidents/${incident}`)
-    const hasEnd =
-      page.includes(`action="/incidents/${incident}/repair?`) || page.includes('class="why"')
+    const hasEnd = page.includes(`action="${step?.button?.path}"`) || page.includes('class="why"')
     const isLinked = linked.includes(`href="/incidents/${incident}"`)
     if (!isLinked || !hasEnd || !page.includes('<dd><code>')) found.push(kind)
   }

@@ -1,0 +1,363 @@
+/**
+ * No dead button: each runbook, and each button of a problem, is pressed for a problem that the real rules
+ * have found in the simulated cluster. So its arguments meet the schema of its tool, and the simulator.
+ */
+import * as assert from 'uvu/assert'
+import { type Ailment, setAilment } from '../../../lab/world/ailments.ts'
+import { kernelOf } from '../../../lab/world/kernels.ts'
+import { days, minutes, seconds } from '../../../lib/base/clock.ts'
+import { paths } from '../../../lib/base/urls.ts'
+import type { PresentProblem } from '../../../lib/incidents/incidents.ts'
+import { kindInfo, kinds, type ProblemKind } from '../../../lib/problems/registry.ts'
+import { inputOf } from '../../../lib/runbooks/attempts.ts'
+import { runbooks } from '../../../lib/runbooks/registry.ts'
+import { runDueTests } from '../../../lib/tools/restores/scheduled.ts'
+import { person } from '../../support/actions.ts'
+import {
+  addChecks,
+  approveIn,
+  type Browser,
+  browserOf,
+  waitFor,
+} from '../../support/people-on-stage.ts'
+import { type Stage, stageSuite } from '../../support/stage.ts'
+
+const { test, open } = stageSuite('no dead button')
+
+type Cause = (stage: Stage) => unknown
+
+type Case = {
+  kind: ProblemKind
+  cause: Cause
+  /** The end of the key of its object, where the demo has more problems of this kind. */
+  of?: string
+  /** What the owner has to do first, because no button can. */
+  byHand?: Cause
+  /** Runbooks with the tools that they call, in the order in which the incident offers them. */
+  runs?: Record<string, string[]>
+  /** What the `button` of the kind does instead: the tool that it calls, or a page. */
+  button?: string
+  /** The tool behind "Make permanent" and "Undo". */
+  persist?: string
+  /** The tool that is expected to fail. */
+  inVain?: string
+  /** The problem outlasts its button. */
+  stays?: true
+}
+
+const fault =
+  (name: string, target?: string): Cause =>
+  ({ scenarios }) =>
+    scenarios.on(name, target)
+const undo =
+  (name: string): Cause =>
+  ({ scenarios }) =>
+    scenarios.off(name)
+const ails =
+  (ailment: Ailment, node = 'agent1'): Cause =>
+  ({ world }) =>
+    setAilment(world.node(node)!, ailment, true)
+const all =
+  (...causes: Cause[]): Cause =>
+  async (stage) => {
+    for (const cause of causes) await cause(stage)
+  }
+const checked =
+  (vmid: number, port: number): Cause =>
+  (stage) =>
+    addChecks(stage, vmid, { [`port ${port}`]: port })
+const call =
+  (tool: string, args: Record<string, unknown>): Cause =>
+  async (stage) => {
+    const { state, text } = await stage.tools.call({ tool, args, caller: person })
+    assert.is.not(state, 'refused', text)
+  }
+const pause =
+  (ms: number): Cause =>
+  ({ pass }) =>
+    pass(ms)
+const inGuest = (change: (guest: NonNullable<ReturnType<Stage['world']['guest']>>) => unknown) =>
+  (({ world }) => change(world.guest(303)!)) satisfies Cause
+const backupsOf = ({ world }: Stage, vmid: number) =>
+  world.storages.flatMap(({ volumes }) => volumes.filter((volume) => volume.vmid === vmid))
+
+const crash = fault('guest-crashed', '303')
+const crashLoop = all(
+  ...[1, 2].flatMap(() => [crash, pause(seconds(30)), undo('guest-crashed'), pause(seconds(30))]),
+  crash,
+  pause(seconds(30)),
+)
+const powerCut = all(
+  inGuest((guest) => Object.assign(guest, { onboot: false })),
+  fault('node-down', 'agent1'),
+  pause(seconds(60)),
+  undo('node-down'),
+)
+const failedBackup: Cause = async ({ scenarios, proxmox, world }) => {
+  scenarios.on('task-fails', '303')
+  await (await proxmox.guests.backup(world.guest(303)!, { storage: 'cluster-backup' })).outcome
+  scenarios.off('task-fails')
+}
+const oldBackups: Cause = (stage) => {
+  for (const backup of backupsOf(stage, 302)) backup.at -= days(30)
+}
+const failedTest = all(
+  fault('backup-truncated', '300'),
+  call('backup_test', { vmid: 300 }),
+  pause(minutes(1)),
+)
+const testWithoutRoom = all(
+  fault('storage-full', 'local-lvm'),
+  call('backup_test_schedule', { everyDays: 7, hour: 12, vmids: [302], storage: 'local-lvm' }),
+  pause(seconds(30)),
+  ({ clusterJobs, tools, sites }) => runDueTests(clusterJobs, tools, sites.home.id),
+)
+const wrongBridge = all(
+  fault('wrong-bridge', '303'),
+  pause(seconds(30)),
+  call('guest_start', { vmid: 303 }),
+  pause(seconds(30)),
+)
+const fullDisk = inGuest(({ disk }) => Object.assign(disk, { used: disk.size * 0.96 }))
+const failedUnit = all(fault('unit-failed', '303'), ({ sites }) => sites.home.insides.look(303))
+const stoppedContainer: Cause = ({ world: { docker } }) =>
+  docker.stop(docker.find('monitoring-prometheus-1')!)
+const sickContainer: Cause = ({ world: { docker } }) =>
+  Object.assign(docker.find('uptime-kuma')!, { health: 'unhealthy' })
+const oldAcme = all(ails('certificate-old', 'agent'), ({ world }) =>
+  Object.assign(world.node('agent')!.options, { acmedomain0: 'agent.example.org' }),
+)
+const newKernel: Cause = ({ world }) =>
+  Object.assign(kernelOf(world.node('agent')!), { installed: '6.17.9-1-pve' })
+const withoutSsh: Cause = ({ replaceHostKey }) => replaceHostKey('agent1')
+const shutDown = all(call('node_shutdown', { node: 'agent' }), pause(minutes(2)))
+
+/** The case of a problem with one runbook. */
+const runs = (
+  kind: ProblemKind,
+  cause: Cause,
+  runbook: string,
+  tools: string[],
+  more: Partial<Case> = {},
+): Case => ({ kind, cause, runs: { [runbook]: tools }, ...more })
+/** The case of the `button` of a kind. */
+const offers = (
+  kind: ProblemKind,
+  cause: Cause,
+  button: string,
+  more: Partial<Case> = {},
+): Case => ({ kind, cause, button, ...more })
+
+/** The cases of a group follow each other in one cluster, which saves its start. */
+const groups: Record<string, Case[]> = {
+  'guests that are down': [
+    runs('guest.crashed', fault('guest-crashed', '300'), 'start-guest', ['guest_start']),
+    offers('guest.crashed', fault('guest-killed', '302'), 'guest_start'),
+    offers('guest.stopped', fault('guest-vanished', '300'), 'guest_start'),
+    runs('guest.crashed', wrongBridge, 'revert-change', ['guest_revert_change']),
+    runs('guest.io-error', fault('guest-halted', '103/io-error'), 'resume-guest', ['guest_resume']),
+    runs('guest.panicked', fault('guest-halted', '103/guest-panicked'), 'reset-guest', [
+      'guest_reset',
+    ]),
+    runs('guest.locked', fault('stale-lock', '302'), 'unlock-guest', ['guest_unlock']),
+    offers('guest.locked', fault('stale-lock', '300'), 'guest_unlock'),
+    runs('guest.disk', fullDisk, 'grow-disk', ['guest_disk_grow']),
+    runs('guest.crash-loop', crashLoop, 'raise-memory', ['guest_memory_raise', 'guest_start'], {
+      stays: true,
+    }),
+  ],
+  services: [
+    runs('guest.unit-failed', failedUnit, 'restart-guest-unit', ['guest_unit_restart']),
+    runs('container.unhealthy', sickContainer, 'restart-container', ['docker_restart']),
+    runs('check.down', all(checked(103, 9090), stoppedContainer), 'restart-checked-service', [
+      'guest_docker_restart',
+    ]),
+    runs('check.down', all(checked(303, 8123), failedUnit), 'restart-checked-service', [
+      'guest_unit_restart',
+    ]),
+    {
+      kind: 'check.down',
+      cause: all(checked(302, 80), fault('service-corrupt', '302')),
+      runs: {
+        'restart-checked-service': ['guest_unit_restart'],
+        'find-working-backup': ['backup_find_working'],
+        'reboot-guest': ['guest_reboot'],
+        'restore-backup': ['guest_restore_over'],
+      },
+      inVain: 'guest_unit_restart',
+    },
+  ],
+  nodes: [
+    offers('node.down', shutDown, 'wake_node'),
+    runs('node.silent', fault('pvestatd-hangs', 'agent'), 'restart-pvestatd', ['service_restart']),
+    runs('node.api', fault('service-dead', 'agent/pveproxy'), 'start-api', ['service_start']),
+    runs('node.lost', fault('node-down', 'agent'), 'wake-node', ['wake_node']),
+    offers('node.lost', fault('node-down', 'Home'), 'wake_node'),
+    runs('updates.reboot', newKernel, 'rolling-reboot', ['node_rolling_reboot']),
+    runs('node.restarted', powerCut, 'start-guests', ['guest_start'], {
+      of: 'agent1',
+      stays: true,
+    }),
+  ],
+  'what probes find': [
+    runs('service.failed', ails('service-failed'), 'start-service', ['service_start']),
+    runs('node.log', ails('log-large'), 'trim-log', ['journal_trim']),
+    runs('node.disk', ails('root-full'), 'clean-root-disk', [
+      'package_cache_clean',
+      'kernels_remove',
+    ]),
+    runs('clock.wrong', ails('clock-wrong'), 'set-clock', ['time_sync']),
+    runs('certificate.expiring', ails('certificate-old'), 'renew-certificate', [
+      'certificate_restore',
+    ]),
+    runs('certificate.expiring', oldAcme, 'renew-certificate', ['certificate_renew']),
+    runs('certificate.key', ails('key-unreadable'), 'replace-certificate', ['certificate_restore']),
+    runs('network.hangs', ails('card-hangs'), 'relieve-network-card', ['offload_off'], {
+      persist: 'offload_persist',
+    }),
+    runs('network.hangs', ails('card-stuck', 'agent'), 'relieve-network-card', ['link_reset'], {
+      of: 'agent',
+    }),
+    runs('docker.blocks', ails('docker-blocks'), 'open-bridge', ['bridge_allow'], {
+      persist: 'bridge_persist',
+    }),
+    runs('disk.hidden', ails('usb-hidden'), 'reset-usb', ['usb_reset']),
+    runs('share.silent', ails('share-silent'), 'release-share', ['share_release']),
+    runs('node.no-evidence', ails('no-evidence'), 'crash-evidence', ['crash_evidence']),
+    runs('ssh.passwords', ails('ssh-passwords'), 'disable-ssh-passwords', ['ssh_passwords_off']),
+    runs('replication.failed', ails('replication-fails'), 'run-replication', ['replication_run']),
+    offers('updates.security', ails('updates-waiting'), 'page'),
+  ],
+  'updates without SSH': [
+    offers('updates.waiting', all(ails('updates-waiting'), withoutSsh), 'page'),
+  ],
+  'storages and backups': [
+    runs('storage.away', fault('storage-unplugged'), 'scan-storage', ['storage_scan'], {
+      byHand: undo('storage-unplugged'),
+    }),
+    runs('storage.full', ails('pool-untrimmed', 'pve'), 'trim-thin-pools', ['thin_trim'], {
+      of: 'local-lvm',
+    }),
+    offers('guest.no-backup', () => {}, 'guest_backup', { of: '303' }),
+    runs('backup.failed', failedBackup, 'retry-backup', ['guest_backup'], { of: '303' }),
+    offers('backup.test-not-run', testWithoutRoom, 'backup_test', { byHand: undo('storage-full') }),
+    offers('backup.test-failed', failedTest, 'page'),
+    offers('guest.old-backup', oldBackups, 'guest_backup', { of: '302' }),
+    runs('backup.stalled', fault('backup-hangs', '103'), 'cancel-backup', ['cancel_task']),
+  ],
+  'backup servers': [
+    runs('pbs.datastore-full', fault('pbs-datastore-full'), 'collect-garbage', [
+      'backup_server_run',
+    ]),
+    runs(
+      'pbs.job-failed',
+      fault('pbs-sync-fails'),
+      'run-backup-server-job',
+      ['backup_server_run'],
+      { byHand: undo('pbs-sync-fails') },
+    ),
+    runs(
+      'pbs.verification-failed',
+      fault('pbs-verify-fails'),
+      'verify-backups-again',
+      ['backup_server_verify'],
+      { byHand: undo('pbs-verify-fails') },
+    ),
+  ],
+}
+
+test('each tool of each runbook has a case, and so has each button and each lasting fix', () => {
+  const covered = Object.values(groups)
+    .flat()
+    .flatMap(({ kind, runs = {}, button, persist }) => [
+      ...Object.entries(runs).flatMap(([name, tools]) => tools.map((tool) => `${name}: ${tool}`)),
+      button && `button of ${kind}`,
+      persist && `lasting fix of ${kind}`,
+    ])
+  const needed = [
+    ...runbooks.flatMap(({ name, tools }) => tools.map((tool) => `${name}: ${tool}`)),
+    ...kinds.filter((kind) => kindInfo(kind).button).map((kind) => `button of ${kind}`),
+    ...kinds.filter((kind) => kindInfo(kind).persist).map((kind) => `lasting fix of ${kind}`),
+  ]
+  assert.equal(
+    needed.filter((one) => !covered.includes(one)),
+    [],
+  )
+})
+
+/** Waits for all that a button starts. Returns the actions. */
+const press = async (stage: Stage, { post }: Browser, path: string, fields = {}) => {
+  const { tools, jobs, safety } = stage
+  const before = tools.since(0).map(({ id }) => id)
+  const actions = () => tools.since(0).filter(({ id }) => !before.includes(id))
+  const { status } = await post(path, fields)
+  assert.ok(status < 400, `${path} answers ${status}`)
+  const isIdle = () =>
+    jobs.open().length + safety.approvals.waiting().length === 0 &&
+    actions().every(({ state }) => state !== 'running')
+  await stage.pass(seconds(1))
+  assert.ok(await stage.pass(minutes(15), isIdle), `${path} does not end`)
+  return actions()
+}
+
+const play = async (stage: Stage, browser: Browser, one: Case) => {
+  const { kind, of = '', cause, byHand, runs = {}, button, persist, inVain, stays } = one
+  const { incidents } = stage
+  const find = (): PresentProblem | undefined =>
+    incidents.problems().find((p) => p.kind === kind && p.object.endsWith(of))
+  await cause(stage)
+  assert.ok(await waitFor(stage, find), 'the rules do not find it')
+  const { incident } = find()!
+  await byHand?.(stage)
+
+  const calls = async (tools: string[], path: string, fields = {}) => {
+    const actions = await press(stage, browser, path, fields)
+    for (const tool of tools) {
+      const { state, text } = actions.find((action) => action.tool === tool) ?? {}
+      const why = text ?? stage.runbooks.jobOf(incident)?.text
+      assert.is(state, tool === inVain ? 'failed' : 'done', `${tool}: ${why}`)
+    }
+  }
+  const page = () => browser.read(paths.incident(incident))
+
+  for (const [name, tools] of Object.entries(runs)) {
+    // A button of the kind takes the place of that of its runbook, which a script can still start.
+    const isHidden = kindInfo(kind).button && kindInfo(kind).repair?.name === name
+    const path = isHidden
+      ? paths.incidentAction(incident, 'repair')
+      : paths.incidentRepair(incident, name)
+    assert.ok(isHidden || (await page()).includes(`action="${path}"`), `${name} is not offered`)
+    await calls(tools, path)
+    const job = stage.runbooks.jobOf(incident)!
+    assert.is(inputOf(job).runbook, name)
+    if (name === Object.keys(runs).at(-1)) assert.is(job.state, 'done', job.text)
+  }
+  if (button) {
+    const { path, isPage } = find()!.step!.button!
+    assert.ok((await page()).includes(`="${path}"`), `${path} is not offered`)
+    if (isPage) return assert.is((await browser.ask(path)).status, 200)
+    await calls([button], path)
+  }
+  if (!stays) {
+    // Otherwise the next reading of a probe is hours away.
+    await browser.post(paths.incidentAction(incident, 'check'))
+    assert.ok(await waitFor(stage, () => !find()), 'the problem is still there')
+  }
+  for (const state of persist ? ['permanent', 'undone'] : [])
+    await calls([persist!], paths.incidentFix(incident), { state })
+}
+
+for (const [name, cases] of Object.entries(groups))
+  test(`every button works: ${name}`, async () => {
+    const stage = await open({ isDemo: true, isIdle: true })
+    const browser = await browserOf(stage, stage.website().site)
+    stage.bus.on('approval.requested', ({ id }) => void approveIn(stage, browser, id))
+    if (name === 'backup servers') stage.backupServers.start()
+    const dead: string[] = []
+    for (const one of cases) {
+      await play(stage, browser, one).catch(({ message }) => dead.push(`${one.kind}: ${message}`))
+    }
+    assert.equal(dead, [])
+  })
+
+test.run()
