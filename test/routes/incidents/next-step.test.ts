@@ -1,0 +1,273 @@
+/** The next step of an incident under bad input: two people, old pages, failures, flapping and tokens. */
+import * as assert from 'uvu/assert'
+import { insideOf } from '../../../lab/world/insides.ts'
+import { minutes, seconds } from '../../../lib/base/clock.ts'
+import { paths } from '../../../lib/base/urls.ts'
+import { butler } from '../../support/actions.ts'
+import { listenForAlerts } from '../../support/alerts-on-stage.ts'
+import { addChecks, approveIn, browserOf } from '../../support/people-on-stage.ts'
+import { incidentOf, type Stage, stageSuite } from '../../support/stage.ts'
+
+const { test, open } = stageSuite('next step')
+
+const JSON_ANSWER = { accept: 'application/json' }
+
+/** The demo, where 302 is protected and 303 is not, with a check for each of their main services. */
+const openDemo = async (safety = {}, more = {}) => {
+  const stage = await open({ isDemo: true, safety: { level: 3, ...safety }, ...more })
+  const { site } = stage.website()
+  await addChecks(stage, 302, { adguard: 80 })
+  await addChecks(stage, 303, { home: 8123, broker: 1883 })
+  return { stage, site, alice: await browserOf(stage, site) }
+}
+
+const called = ({ tools }: Stage, tool: string) => tools.since(0).filter((a) => a.tool === tool)
+const unitsOf = ({ world }: Stage, vmid: number) => insideOf(world.guest(vmid)!).units
+const stepOf = ({ incidents }: Stage) =>
+  incidents.problems().find(({ kind }) => kind === 'check.down')?.step
+const offers = (stage: Stage, runbook: string): boolean =>
+  stepOf(stage)?.button?.path.endsWith(`=${runbook}`) === true
+const until = async (stage: Stage, isReached: () => unknown, ms = minutes(10)) =>
+  assert.ok(await stage.pass(ms, isReached), `${isReached}: ${JSON.stringify(stepOf(stage))}`)
+
+/** Jarvis has restarted the corrupt service in vain, has found a backup, and waits for a person. */
+const openAtRestore = async (safety = {}) => {
+  const demo = await openDemo(safety)
+  const { stage } = demo
+  stage.scenarios.on('service-corrupt', '302')
+  await until(stage, () => offers(stage, 'restore-backup'))
+  return { ...demo, id: incidentOf(stage, 'check.down')!.id, button: stepOf(stage)!.button! }
+}
+
+test('two people who press and approve at once get one job, one approval and one restore', async () => {
+  const { stage, site, alice, id, button } = await openAtRestore()
+  const both = [alice, await browserOf(stage, site, 'bob')]
+  const before = stage.jobs.list({ kind: 'runbook' }).length
+  const answers = await Promise.all(both.map(({ post }) => post(button.path)))
+  const [approval, ...others] = stage.safety.approvals.waiting()
+  assert.equal([stage.jobs.list({ kind: 'runbook' }).length - before, others], [1, []])
+  const card = paths.approvalOpen(approval.id)
+  assert.equal(
+    answers.map(({ headers }) => headers.get('location')),
+    [card, card],
+  )
+
+  const approved = await Promise.all(both.map((one) => approveIn(stage, one, approval.id)))
+  assert.equal(
+    approved.map(({ status }) => status),
+    [303, 303],
+  )
+  await until(stage, () => stage.incidents.find(id)!.endedAt)
+  assert.is(called(stage, 'guest_restore_over').length, 1)
+})
+
+test('if the problem ends while the card is open, nothing is restored, and the card says why', async () => {
+  const { stage, alice, id, button } = await openAtRestore()
+  await alice.post(button.path)
+  const [approval] = stage.safety.approvals.waiting()
+  assert.is((await alice.post(paths.approvalOpen(approval.id))).status, 200)
+  stage.scenarios.off('service-corrupt')
+  await until(stage, () => stage.checks.find('adguard').status === 'up')
+  await stage.pass(seconds(2))
+
+  const answer = await approveIn(stage, alice, approval.id)
+  assert.is(answer.status, 409)
+  assert.match(await answer.text(), 'the problem is resolved')
+  await until(stage, () => stage.incidents.find(id)!.endedAt && stage.jobs.open().length === 0)
+  assert.equal(called(stage, 'guest_restore_over'), [])
+  assert.is((await alice.post(button.path)).status, 409)
+  const timeline = stage.incidents.entries(id).map(({ text }) => text)
+  assert.not.match([stage.incidents.find(id)!.endedBy, ...timeline].join('\n'), /Restored|Repaired/)
+})
+
+test('the button of an old page starts nothing, and leads back to the incident', async () => {
+  const { stage, alice, id } = await openAtRestore()
+  const before = stage.jobs.list({ kind: 'runbook' }).length
+  for (const runbook of ['restart-checked-service', 'find-working-backup', 'no-such-runbook']) {
+    const answer = await alice.post(paths.incidentRepair(id, runbook))
+    assert.is(answer.status, 409, runbook)
+    assert.match(await answer.text(), paths.incident(id))
+  }
+  assert.is(stage.jobs.list({ kind: 'runbook' }).length, before)
+})
+
+test('after a step that fails, the incident says what is next and does not offer it again', async () => {
+  const { stage, alice, id, button } = await openAtRestore()
+  await alice.post(button.path)
+  stage.scenarios.on('task-fails', 'vzrestore')
+  await approveIn(stage, alice, stage.safety.approvals.waiting()[0].id)
+  await until(stage, () => stage.jobs.open().length === 0)
+  assert.is(stage.runbooks.jobOf(id)!.state, 'failed')
+  stage.scenarios.off('task-fails')
+  await stage.pass(minutes(1))
+  assert.not.ok(offers(stage, 'restore-backup'))
+  assert.match(stepOf(stage)!.text, button.text)
+  assert.is((await alice.post(button.path)).status, 409)
+  assert.is(called(stage, 'guest_restore_over').length, 1)
+})
+
+test('a denied restore stays the next step, and Jarvis does not ask again by itself', async () => {
+  const { stage, alice, button } = await openAtRestore()
+  await alice.post(button.path)
+  await alice.post(paths.approvalDeny(stage.safety.approvals.waiting()[0].id))
+  await stage.pass(minutes(2))
+  assert.equal([stepOf(stage)!.button, stage.safety.approvals.waiting()], [button, []])
+})
+
+test('a service that keeps failing reaches an hourly limit, and then waits for a person', async () => {
+  const { stage, alice } = await openDemo({ level: 4 })
+  const [unit] = unitsOf(stage, 302)
+  const failAgain = async () => {
+    unit.state = 'failed'
+    await stage.pass(minutes(2), () => unit.state === 'active')
+    await stage.pass(minutes(2))
+  }
+  const actions = () => stage.tools.since(0).map(({ tool }) => tool)
+  for (let round = 0; round < 3; round++) await failAgain()
+  assert.equal(actions(), Array(2).fill('guest_unit_restart'))
+  const [approval] = stage.safety.approvals.waiting()
+  assert.equal([approval.rule, stepOf(stage)!.button!.path], ['rate', paths.approval(approval.id)])
+
+  await approveIn(stage, alice, approval.id)
+  await stage.pass(minutes(2))
+  await failAgain()
+  assert.equal(actions(), Array(3).fill('guest_unit_restart'))
+  assert.ok(offers(stage, 'restart-checked-service'), JSON.stringify(stepOf(stage)))
+  await alice.post(stepOf(stage)!.button!.path)
+  await until(stage, () => unit.state === 'active')
+})
+
+test('"Check again" reads a slow probe now, and answers for an incident that is over or unknown', async () => {
+  const { stage, alice } = await openDemo({}, { isIdle: true })
+  stage.scenarios.on('node-ails', 'pve/certificate-old')
+  await stage.cluster.readNow('certificates', 'pve')
+  await until(stage, () => incidentOf(stage, 'certificate.expiring'), minutes(1))
+  const { id } = incidentOf(stage, 'certificate.expiring')!
+  const check = async (incident: number) => {
+    const init = { method: 'POST', headers: JSON_ANSWER }
+    return (await alice.ask(paths.incidentAction(incident, 'check'), init)).status
+  }
+  const rows = stage.incidents.entries(id).length
+  assert.is(await check(id), 200)
+  assert.equal(
+    [stage.incidents.find(id)!.endedAt, stage.incidents.entries(id).length],
+    [undefined, rows + 1],
+  )
+  stage.scenarios.off('node-ails')
+  assert.is(await check(id), 200)
+  assert.ok(stage.incidents.find(id)!.endedAt)
+  assert.equal([await check(id), await check(9999)], [409, 404])
+})
+
+test('"Check again" offers a failed repair once more', async () => {
+  const { stage, alice } = await openDemo({}, { isIdle: true })
+  stage.scenarios.on('storage-unplugged')
+  const offered = () =>
+    stage.incidents.problems().find((p) => p.kind === 'storage.away')?.step?.button
+  await until(stage, offered)
+  const { path } = offered()!
+  await alice.post(path)
+  await until(stage, () => stage.jobs.open().length === 0)
+  assert.is(offered(), undefined)
+  await alice.post(paths.incidentAction(incidentOf(stage, 'storage.away')!.id, 'check'))
+  assert.is(offered()?.path, path)
+})
+
+test('no level reboots a guest unasked while another of its checks passes', async () => {
+  for (const level of [3, 5]) {
+    const { stage, alice } = await openDemo({ level })
+    Object.assign(unitsOf(stage, 303)[0], { state: 'failed', isBroken: true })
+    await until(stage, () => offers(stage, 'reboot-guest'))
+    await stage.pass(minutes(3))
+    assert.equal(called(stage, 'guest_reboot'), [])
+    assert.match(stepOf(stage)!.text, 'broker')
+    await alice.post(stepOf(stage)!.button!.path)
+    await until(stage, () => !incidentOf(stage, 'check.down'))
+    assert.is(called(stage, 'guest_reboot').length, 1)
+  }
+})
+
+test('a second service that fails on one address is sent, and a reminder names what is down now', async () => {
+  const { stage } = await openDemo({}, { isIdle: true })
+  const sent = await listenForAlerts(stage)
+  const [home, broker] = unitsOf(stage, 303)
+  /** The subjects of the messages about the services in the next minutes. */
+  const newsIn = async (ms: number): Promise<string[]> => {
+    const about = () =>
+      sent().filter(
+        (one) => one.state === 'sent' && one.incident === incidentOf(stage, 'check.down')?.id,
+      )
+    const before = about().map(({ id }) => id)
+    await stage.pass(ms)
+    return about().flatMap(({ id, subject }) => (before.includes(id) ? [] : subject))
+  }
+  home.state = 'failed'
+  assert.is((await newsIn(minutes(3))).length, 1)
+  broker.state = 'failed'
+  const [second, ...more] = await newsIn(minutes(3))
+  assert.equal([/broker/.test(second), more], [true, []], second)
+  home.state = 'active'
+  const reminders = await newsIn(minutes(11))
+  assert.is(reminders.length, 1, reminders.join('\n'))
+  assert.match(reminders[0], 'broker')
+  assert.not.match(reminders[0], /\bhome\b/)
+})
+
+test('a token can neither press the buttons of an incident nor call their tools unasked', async () => {
+  const { stage, site, alice, id, button } = await openAtRestore({ level: 5 })
+  const { secret } = stage.auth.tokens.create({ name: 'script', scope: 'admin', by: 'the test' })
+  const post = async (path: string) => {
+    const headers = { ...JSON_ANSWER, authorization: `Bearer ${secret}` }
+    return (await site.request(`http://localhost${path}`, { method: 'POST', headers })).status
+  }
+  const own = [button.path, stepOf(stage)!.otherButton!.path]
+  for (const path of [
+    ...own,
+    paths.incidentAction(id, 'repair'),
+    paths.incidentAction(id, 'check'),
+  ])
+    assert.is(await post(path), 403, path)
+
+  await alice.post(button.path)
+  const [approval] = stage.safety.approvals.waiting()
+  assert.is(await post(`/approvals/${approval.id}/approve`), 403)
+  await alice.post(paths.approvalDeny(approval.id))
+  await until(stage, () => stage.jobs.open().length === 0)
+  for (const [tool, args] of [
+    [approval.tool, approval.args],
+    ['guest_reboot', { vmid: 302 }],
+  ]) {
+    assert.ok((await stage.tools.call({ tool, args, caller: butler })).approval, tool)
+    assert.equal(called(stage, tool), [])
+  }
+})
+
+test('at level 4, a dead service and a crashed guest come back at night without a question', async () => {
+  const { stage } = await openDemo({ level: 4, night: [11, 14] })
+  stage.scenarios.on('unit-failed', '302')
+  stage.scenarios.on('guest-crashed', '300')
+  const isDone = (tool: string) => called(stage, tool)[0]?.state === 'done'
+  await until(stage, () => isDone('guest_unit_restart') && isDone('guest_start'), minutes(2))
+  assert.equal(stage.safety.approvals.waiting(), [])
+})
+
+test('the dashboard, the wall, the chat, the tools and the JSON name the same step', async () => {
+  const { stage, alice, id, button } = await openAtRestore()
+  const places = ['/', '/?as=text', '/wall', '/incidents', '/incidents?as=json', '/guests/302']
+  const missing: string[] = []
+  for (const path of [...places, paths.incident(id), `${paths.incident(id)}?as=text`])
+    if (!(await alice.read(path)).includes(button.text)) missing.push(path)
+  for (const text of ['any incidents?', 'why is adguard down?']) {
+    const conversation = (await alice.post(paths.chat(), { text })).headers.get('location')!
+    await stage.pass(seconds(1))
+    const answer = await alice.read(`${conversation.replace(/[?#].*/, '')}?as=text`)
+    if (!answer.includes(button.text)) missing.push(`${text} ${answer}`)
+  }
+  const { text } = await stage.tools.call({ tool: 'incident_list', args: {}, caller: butler })
+  if (!text.includes(button.text)) missing.push(text)
+  assert.equal(missing, [])
+  const json = JSON.parse(await alice.read(`${paths.incident(id)}?as=json`))
+  assert.equal([json.button.text, json.button.url], [button.text, button.path])
+})
+
+test.run()
