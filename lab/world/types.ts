@@ -32,7 +32,7 @@ export type Node = {
   root: { total: number; used: number }
   /** Typical load: CPU and memory as fractions, traffic in bytes per second, temperature in °C. */
   load: { cpu: number; mem: number; in: number; out: number; celsius: number }
-  options: { wakeonlan?: string; description?: string }
+  options: { wakeonlan?: string; acmedomain0?: string; description?: string }
   runs: Run[]
   reports: Reporting[]
   /** How far its clock is ahead (ms): in its time, its history and its tasks. */
