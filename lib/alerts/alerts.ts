@@ -221,8 +221,8 @@ export const createAlerts = (options: AlertsOptions): Alerts => {
     onIncident('incident.changed', (found, { isWorse, victims }) =>
       incidentAlerts.changed(found, isWorse, victims),
     ),
-    onIncident('incident.escalated', (found, { text, decision }) =>
-      incidentAlerts.escalated(found, text, decision),
+    onIncident('incident.escalated', (found, { failure, decision }) =>
+      incidentAlerts.escalated(found, failure, decision),
     ),
     onIncident('incident.repaired', (found, { after }) => incidentAlerts.repaired(found, after)),
     onIncident('incident.ended', incidentAlerts.ended),

@@ -251,7 +251,7 @@ export const createIncidentAlerts = (options: IncidentAlertsOptions) => {
       requests.set(approval, { action, until: clock.monotonic() + PAIRING_MS })
       watchSoon()
     },
-    escalated(incident: Incident, why: string, decision?: string) {
+    escalated(incident: Incident, why?: string, decision?: string) {
       withdraw(incident.id)
       escalations.add(incident.id)
       const to = wanting(['critical', 'failure', ...topicsOf(incident)])

@@ -56,14 +56,19 @@ export const withApproval = (alarm: Message, action: string): Message => ({
   text: linesOf(alarm.text, 'Open the link to approve or deny the repair.'),
 })
 
-/** `decision`: the button that is left. The next step in the alarm then says what was tried. */
-export const escalationMessage = (alarm: Message, why: string, decision?: string): Message => ({
+/**
+ * `why`: the failure of the last step, if it has failed. `decision`: the button that is left. The
+ * next step in the alarm says what was tried.
+ */
+export const escalationMessage = (alarm: Message, why?: string, decision?: string): Message => ({
   topic: 'critical',
   severity: alarm.severity === 'crit' ? 'crit' : 'warn',
   subject: `Not repaired: ${alarm.subject}`,
-  text: decision
-    ? linesOf(alarm.text, harmless(why, LONGEST_REASON), `Open the link and choose "${decision}".`)
-    : linesOf(harmless(why, LONGEST_REASON), 'Jarvis does not try again.', alarm.text),
+  text: linesOf(
+    why && harmless(why, LONGEST_REASON),
+    alarm.text,
+    decision ? 'Open the link to decide.' : 'Jarvis does not try again.',
+  ),
 })
 
 /** It names the cause too, because it may be the only message. `repair`: what a runbook did. */
@@ -79,7 +84,7 @@ export const recoveryMessage = (incident: Incident, repair: string | undefined):
 })
 
 const resolutionOf = (incident: Incident, repair: string | undefined): string => {
-  if (repair) return `Repaired by Jarvis. ${harmless(repair, LONGEST_REASON)}`
+  if (repair) return harmless(repair, LONGEST_REASON)
   return isEndedByAction(incident)
     ? `Resolved by ${incident.endedBy}.`
     : 'Resolved without a repair.'

@@ -87,11 +87,14 @@ export type Events = { [Kind in keyof SiteEvents]: SiteEvents[Kind] & { site?: S
   }
   /** A runbook has mended it by itself, and proven it. */
   'incident.repaired': { incident: number; target: string; before: string; after: string }
-  /** Its runbook has given up, and the problem is still there. `text`: why. `decision`: the button that is left. */
+  /** Its runbook has given up, and the problem is still there. `text`: why. */
   'incident.escalated': {
     incident: number
     target: string
     text: string
+    /** The error of the step, if one has failed. */
+    failure?: string | undefined
+    /** The button that is left. */
     decision?: string | undefined
   }
   'incident.ended': { incident: number; target: string; text: string; by: string }

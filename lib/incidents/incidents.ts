@@ -187,6 +187,9 @@ export const createIncidents = (options: IncidentsOptions): Incidents => {
       return entry?.problem.since ?? entry?.since
     },
     severityOf: (id) => openIn(watch, id)?.problem.severity,
+    hadIncident: (kind, object, endedSince) =>
+      openIn(watch, `${kind} ${object}`) !== undefined ||
+      store.ended({ object: keyIn(watch.id, object), endedSince }).some((one) => one.kind === kind),
     isMuted: ({ kind, object }: Problem) => isOnHold({ kind, object: keyIn(watch.id, object) }),
     timeZone: options.timeZone,
     own: watch === watches[0] ? ownFailures() : [],
@@ -288,10 +291,6 @@ export const createIncidents = (options: IncidentsOptions): Incidents => {
   const stopListening = [
     bus.on('cluster.polled', ({ site }) =>
       watches.filter(({ id }) => id === site).forEach(checkSite),
-    ),
-    // The action of a repair may have another target than its incident: a service of the node.
-    bus.on('incident.repaired', ({ incident, after }) =>
-      recorder.credit(incident, `Jarvis: ${after.replace(/\.$/, '')}`),
     ),
     bus.on('guest.vanished', ({ site, vmid }) => restartPolicies.forget(vmid, site)),
     bus.on('action.started', ({ tool, target, label, by }) =>

@@ -5,7 +5,13 @@ import { bytes } from '../base/format.ts'
 import { keyOf, parseKey } from '../base/keys.ts'
 import { nameOf } from '../base/sanitize.ts'
 import { findGuest } from '../cluster/state/find-guest.ts'
-import type { GuestState, NodeState, StorageState, Use } from '../cluster/state/types.ts'
+import type {
+  ClusterState,
+  GuestState,
+  NodeState,
+  StorageState,
+  Use,
+} from '../cluster/state/types.ts'
 import type { Datastore } from '../pbs/types.ts'
 import type { StorageConfig } from '../proxmox/storage.ts'
 import type { Upid } from '../proxmox/types.ts'
@@ -145,3 +151,10 @@ const byNode = (guests: readonly GuestState[]) => {
   }
   return groups
 }
+
+/** A vote is missing, and the cluster needs all the others. */
+export const hasNoSpareVote = ({ quorate, votes }: ClusterState): boolean =>
+  quorate === true &&
+  votes !== undefined &&
+  votes.online < votes.total &&
+  votes.online <= votes.needed

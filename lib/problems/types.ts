@@ -100,6 +100,8 @@ export type Scene<Own extends string = never> = {
   sinceOf?: ((problem: string) => number | undefined) | undefined
   /** Of the open incident of the problem with this id. */
   severityOf?: ((problem: string) => ProblemSeverity | undefined) | undefined
+  /** Whether the object has had an incident of this kind that was still open at this time (ms), or later. */
+  hadIncident?(kind: string, object: string, since: number): boolean
   /** Whether a hold covers the problem. */
   isMuted?(problem: { kind: string; object: string }): boolean
   /** The last look into a guest. */

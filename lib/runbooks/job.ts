@@ -30,6 +30,8 @@ export type RunbookJobOptions = ToolStepOptions & {
   awaited: Map<number, number>
 }
 
+export const PERSISTS = 'The problem persists.'
+
 const REFRESH_EVERY_MS = seconds(5)
 
 export const createRunbookJob = (options: RunbookJobOptions): JobKind<RunbookInput> => {
@@ -46,7 +48,7 @@ export const createRunbookJob = (options: RunbookJobOptions): JobKind<RunbookInp
     async run({ input, signal }) {
       const until = clock.monotonic() + (input.overWithinMs ?? 0)
       for (let next = 0; !isOver(input.problem); ) {
-        if (clock.monotonic() >= until) throw new AppError('failed', 'The problem persists.')
+        if (clock.monotonic() >= until) throw new AppError('failed', PERSISTS)
         if (clock.monotonic() >= next) {
           await options.refresh(siteOfKey(input.object)).catch(() => undefined)
           next = clock.monotonic() + REFRESH_EVERY_MS

@@ -8,7 +8,9 @@ import type { Incident } from '../incidents/store.ts'
 import type { Jobs } from '../jobs/jobs.ts'
 import type { Job } from '../jobs/types.ts'
 import { kindInfo } from '../problems/registry.ts'
+import { stateAfter } from '../tools/outcome.ts'
 import { type AttemptReader, inputOf, isExhausted } from './attempts.ts'
+import { PERSISTS } from './job.ts'
 import { hasActed, RUNBOOK_CALLER } from './tool-step.ts'
 
 export type ReportOptions = {
@@ -25,28 +27,37 @@ type Needs = {
   isAtPerson(incident: Incident, job: Job): boolean
 }
 
+type Ending = {
+  text: string
+  /** What the alert says beyond the next step, which names what did not help. */
+  failure: string | undefined
+  /** A person has said no, and needs no alert about it. */
+  isVeto?: boolean
+}
+
 const isOver = ({ state }: Incident): boolean => state === 'resolved' || state === 'dismissed'
 
 export const createReports = (options: ReportOptions, { attempts, isAtPerson }: Needs) => {
   const { jobs, incidents, bus, clock } = options
 
-  /** `isVeto`: a person has said no, and needs no alert about it. */
-  const escalate = (incident: number, target: string, text: string, isVeto = false): void => {
+  const escalate = (incident: number, target: string, ending: Ending): void => {
+    const { text, failure, isVeto } = ending
     incidents.setState(incident, 'escalated')
     const decision = incidents.reviewStep(incident)?.button?.text
     bus.emit('incident.changed', { incident, target, text })
-    if (!isVeto) bus.emit('incident.escalated', { incident, target, text, decision })
+    if (!isVeto) bus.emit('incident.escalated', { incident, target, text, failure, decision })
   }
 
   const reportRepair = (job: Job): void => {
     const { incident, object, text, title, action = title } = inputOf(job)
     const changes = job.steps.filter((step) => hasActed(jobs.saved(job.id, step.name)))
     if (changes.length === 0) return
-    const after = changes.map((step) => step.text).join(' ')
-    incidents.note(incident, `Repaired. ${after}`, job.by.name)
+    const states = changes.map((step) => stateAfter(step.text ?? '')).join(' ')
+    const after = `${job.by.name} ran "${action}". ${states}`
+    // The action of a repair may have another target than its incident: a service of the node.
+    incidents.creditTo(incident, `${job.by.name}: ${action}`)
     if (job.by.kind === 'machine')
       bus.emit('incident.repaired', { incident, target: object, before: text, after })
-    else incidents.creditTo(incident, `${job.by.name}: ${action}`)
   }
 
   /** A person has said no, so Jarvis does not try or ask again. */
@@ -62,6 +73,8 @@ export const createReports = (options: ReportOptions, { attempts, isAtPerson }: 
     const text = `${title}: ${result ?? job.state} (job ${job.id})`
     incidents.note(id, text, RUNBOOK_CALLER.name)
     const isVeto = isVetoed(job, code)
+    const isError = job.state !== 'done' && !job.text?.endsWith(PERSISTS)
+    const failure = isError ? `${title}: ${result ?? job.state}` : undefined
     const own = attempts.on({ id: problem, object }, incident).of(runbook)
     if (
       isVeto ||
@@ -69,7 +82,7 @@ export const createReports = (options: ReportOptions, { attempts, isAtPerson }: 
       isExhausted(own, clock.now()) ||
       isAtPerson(incident, job)
     )
-      escalate(id, object, text, isVeto)
+      escalate(id, object, { text, failure, isVeto })
     else incidents.setState(id, 'open')
   }
 

@@ -257,7 +257,7 @@ export const createRunbooks = (options: RunbooksOptions): Runbooks => {
     if (hasNoAttemptLeft(course, due)) {
       const text = `${due.runbook.title}: the problem is back after all attempts of this hour.`
       incidents.note(incident, text, RUNBOOK_CALLER.name)
-      return reports.escalate(incident, object, text)
+      return reports.escalate(incident, object, { text, failure: text })
     }
     // What stands in the way of a preparation is its result, and the owner has to hear it.
     if (due.runbook.isPreparation) return void run(problem, due, RUNBOOK_CALLER)

@@ -20,7 +20,7 @@ import type { RunbookInput, ToolStep } from './types.ts'
 export type ToolStepOptions = {
   tools: Pick<ToolExecutor, 'call' | 'action' | 'since'>
   approvals: Pick<Approvals, 'current' | 'withdraw' | 'markReported'>
-  incidents: Pick<Incidents, 'problemsOf'>
+  incidents: Pick<Incidents, 'problemsOf' | 'reviewStep'>
   jobs: Pick<Jobs, 'find' | 'cancel'>
   bus: Pick<Bus<Events>, 'emit'>
   clock: Clock
@@ -139,6 +139,7 @@ export const createToolSteps = (
       const id = approval?.id ?? first
       if (awaited.get(context.job) !== id) {
         awaited.set(context.job, id)
+        incidents.reviewStep(context.input.incident)
         context.report(`waits for approval #${id}`)
       }
       if (approval?.action !== undefined) return approval.action

@@ -38,6 +38,9 @@ export const describeEnding = ({ tool, action, outcome, back, stop }: Observed):
   return { state: 'warnings', text: `${what}: ${doubt}${warnings}` }
 }
 
+/** The text of a successful ending without its opening: `302 adguard is running.` */
+export const stateAfter = (text: string): string => text.replace(/^[\w -]+ done: /, '')
+
 type FailureContext = { what: string; next: string | undefined; state: string; stop: AbortSignal }
 
 const describeFailure = (

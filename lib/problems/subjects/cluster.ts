@@ -6,6 +6,7 @@ import { harmless, nameOf } from '../../base/sanitize.ts'
 import type { ClusterState } from '../../cluster/state/types.ts'
 import { advice, failure, lasting, STATE, subject } from '../define.ts'
 import type { Reasoned } from '../manual.ts'
+import { hasNoSpareVote } from '../scene.ts'
 import type { Rule } from '../types.ts'
 import { DOCTOR, JARVIS_HOST, restartApi, startApi } from './access.ts'
 
@@ -128,16 +129,15 @@ const quorumLost: Rule = {
 const quorumThin: Rule = {
   reads: 'poll',
   find({ snapshot: { cluster, nodes } }) {
-    const { quorate, votes } = cluster
-    if (!quorate || !votes || votes.online === votes.total || votes.online > votes.needed) return []
-    const offline = nodes.filter(({ reach }) => reach === 'offline')
-    const isIntended = offline.length > 0 && offline.every(({ planned }) => planned)
+    if (!hasNoSpareVote(cluster)) return []
+    // The incident of the node says so. Otherwise, the missing vote is that of a QDevice.
+    const isExplained = nodes.some(({ reach }) => reach === 'offline')
     return [
       {
         object: 'cluster',
         name: named(cluster),
         says: 'loses its quorum if one more node fails',
-        severity: isIntended ? 'info' : 'warn',
+        severity: isExplained ? 'info' : 'warn',
         evidence: votesOf(cluster),
         nextStep: 'Restart no node until the missing one is back.',
       },

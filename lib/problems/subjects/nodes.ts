@@ -13,6 +13,7 @@ import { type ManualFor, onlineNode, type Reasoned, sh } from '../manual.ts'
 import { nodeOf, onNode, type Repair } from '../repair.ts'
 import {
   guestName,
+  hasNoSpareVote,
   nodeKey,
   onlineNodes,
   realGuestsOn,
@@ -38,7 +39,7 @@ const lost: Rule = {
         since: node.since,
         says: `is offline${guestsOn(scene, node)}`,
         severity: 'crit',
-        evidence: waitingGuests(scene, node),
+        evidence: [...waitingGuests(scene, node), ...quorumAtRisk(scene)],
         nextStep: 'Wake the node, or check its power and network.',
       })),
   sees: ({ snapshot: { parts }, now }) => isFresh(parts.status, now) && !parts.status.failure,
@@ -77,8 +78,11 @@ const restarted: Rule = {
       if (isPending && scene.now - readyAt < GUESTS_MS) return []
       const down = guests.filter((guest) => unwantedEnd(guest, scene)?.isPending === false)
       const time = dateTime(at, scene.timeZone ?? 'UTC').slice(0, 16)
+      // Its owner has heard of the outage already, and has nothing left to do.
+      const isOldNews = down.length === 0 && scene.hadIncident?.('node.lost', nodeKey(node), at)
       return about(node, {
         since: at,
+        severity: isOldNews ? 'info' : 'warn',
         says: `restarted without being shut down${down.length > 0 ? `, and ${count(down.length, 'guest')} stayed off` : ''}`,
         evidence: [{ label: 'Booted', value: time }, ...named('Still off', down)],
         nextStep: 'Check its power supply, and the end of its last journal: journalctl -b -1 -e',
@@ -133,6 +137,9 @@ const waitingGuests = (scene: Scene, node: NodeState) =>
     'Guests that wait for it',
     realGuestsOn(scene, node.name).filter((g) => !g.ha),
   )
+
+const quorumAtRisk = ({ snapshot: { cluster } }: Scene): Evidence[] =>
+  hasNoSpareVote(cluster) ? [{ label: 'Quorum', value: 'lost if one more node fails' }] : []
 
 const guestsOn = (scene: Scene, node: NodeState) => {
   const n = realGuestsOn(scene, node.name).length

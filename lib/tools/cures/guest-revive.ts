@@ -92,19 +92,24 @@ export const guestReset = defineActionTool({
   name: 'guest_reset',
   title: 'Reset a virtual machine',
   description:
-    'Hard-resets a virtual machine after a kernel panic. Unsaved data is lost. Requires approval by a person.',
+    'Hard-resets a virtual machine after a kernel panic. For any other, a person must approve it.',
   topic: 'guests',
   hidden: true,
   proof: 'the guest is running',
   rules: {
-    tier: { lowest: 'RED', highest: 'RED', reason: 'unsaved data is lost' },
+    tier: {
+      lowest: 'YELLOW',
+      highest: 'RED',
+      when: 'unless the machine has a kernel panic',
+      reason: 'after a kernel panic, nothing in it runs or can be saved',
+    },
     taint: 'if suspicious',
     approver: 'operate',
     destroysGuest: false,
     takesNodeDown: false,
     hiddenFromViewers: 'nothing',
     proposable: true,
-    exemptions: [],
+    exemptions: ['asking at level 3'],
   },
   words: { action: 'Reset {label}', button: 'Reset', noun: 'Reset', doing: 'being reset' },
   tasks: ['qmreset'],
@@ -115,9 +120,12 @@ export const guestReset = defineActionTool({
     const target = await guestTarget(context, vmid)
     const { ref, label, guest, state } = target
     const isKind = ref.kind === 'qemu'
+    const hasPanicked = guest.qmp === 'guest-panicked'
     return {
       label,
       targets: target.targets,
+      minimum: hasPanicked ? undefined : { tier: 'RED', reason: 'unsaved data is lost' },
+      interruptsNothing: hasPanicked,
       fingerprint: target.fingerprint,
       plan: {
         before: `${label} is ${clean(guest.qmp ?? guest.status)} on ${ref.node}.`,

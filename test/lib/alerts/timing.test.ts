@@ -84,7 +84,11 @@ const openWorld = async () => {
     },
     repair(id: number) {
       statuses.delete(id)
-      bus.emit('incident.repaired', { ...about(id), before: '', after: '303 web is running.' })
+      bus.emit('incident.repaired', {
+        ...about(id),
+        before: '',
+        after: 'Jarvis ran "Start guest". 303 web is running.',
+      })
     },
     end(id: number) {
       store.end(id, clock.now(), 'by itself')
@@ -141,7 +145,7 @@ timing('a quick repair is one message with cause and repair', async (t) => {
   assert.equal(await t.pass(hours(1)), ['12 Resolved: 303 web crashed'])
   assert.is(
     t.got[0]!.text,
-    'Repaired by Jarvis. 303 web is running.\nDuring the incident:\nCause: out of memory',
+    'Jarvis ran "Start guest". 303 web is running.\nDuring the incident:\nCause: out of memory',
   )
 })
 
@@ -154,7 +158,7 @@ timing(
     await t.pass(seconds(1))
     t.repair(id)
     assert.equal(await t.pass(hours(1)), ['28 303 web crashed', '51 Resolved: 303 web crashed'])
-    assert.match(t.got[1]!.text, 'Repaired by Jarvis')
+    assert.match(t.got[1]!.text, 'Jarvis ran "Start guest"')
   },
 )
 
@@ -235,9 +239,14 @@ timing('a channel for critical alerts hears when the repair of a warning gives u
   t.choose(['critical', 'over'])
   const id = t.open(other('node.silent', 'sends no readings', 'warn'), REPAIRING)
   await t.pass(seconds(40))
-  t.bus.emit('incident.escalated', { incident: id, target: '', text: 'The restart did not help.' })
+  t.bus.emit('incident.escalated', {
+    incident: id,
+    target: '',
+    text: '',
+    failure: 'The restart has failed.',
+  })
   assert.equal(await t.pass(minutes(20)), ['40 Not repaired: pve sends no readings'])
-  assert.match(t.got[0]!.text, 'The restart did not help.')
+  assert.match(t.got[0]!.text, 'The restart has failed.')
 })
 
 timing('a past event is one message, without reminders or a recovery', async (t) => {

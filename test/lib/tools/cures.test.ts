@@ -8,7 +8,7 @@ import { LIMITS } from '../../../lib/safety/limits.ts'
 import { certificateRestore } from '../../../lib/tools/cures/certificates.ts'
 import type { ActionTool, ToolContext } from '../../../lib/tools/define-tool.ts'
 import { toolNamed } from '../../../lib/tools/registry.ts'
-import { callAllowed, person } from '../../support/actions.ts'
+import { call, callAllowed, person } from '../../support/actions.ts'
 import { openTestJarvis, type TestJarvis } from '../../support/test-jarvis.ts'
 import { until } from '../../support/until.ts'
 
@@ -77,9 +77,10 @@ cures('a frozen machine runs on once its storage has room', async ({ jarvis }) =
   assert.is(done.state, 'done', done.text)
 })
 
-cures('a panicked machine is reset only with an approval', async ({ jarvis }) => {
+cures('a machine is reset without an approval only after a kernel panic', async ({ jarvis }) => {
+  assert.is((await call(jarvis, 'guest_reset', { vmid: 103 })).state, 'needs-approval')
   jarvis.lab.scenarios.on('guest-halted', '103/guest-panicked')
-  const asked = await callAllowed(jarvis, 'guest_reset', { vmid: 103 })
+  const asked = await call(jarvis, 'guest_reset', { vmid: 103 }, { as: person })
   assert.is(asked.state, 'done', asked.text)
   assert.equal(
     jarvis.writes.slice(-2).map((write) => write.split('/').at(-1)),
