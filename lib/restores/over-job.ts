@@ -30,6 +30,7 @@ import type { GuestRef } from '../proxmox/guests.ts'
 import { SAVED_STATE_NOTE } from '../proxmox/storage.ts'
 import { backUp } from './back-up.ts'
 import { makeCopy, removeCopyOf } from './copies/copies.ts'
+import { insideChecks } from './copies/try-out.ts'
 import { IS_WHOLE, requireNotReplaced, requireSameFilesLeftOut, restoreOver } from './overwrite.ts'
 import type { RestorePlan } from './plan.ts'
 import { SAVED_STATE_MS } from './retention.ts'
@@ -147,9 +148,14 @@ const stepsOf = (services: JobServices, input: OverInput): JobStep<OverInput>[] 
 const windUp = async (site: JobSite, context: WindUpContext<OverInput>): Promise<Left> => {
   const { label, original, mark, plan, wasRunning } = context.input
   const { vmid } = original
+  // Only checks can tell which backup works.
+  const search =
+    insideChecks(site, vmid).length > 0
+      ? followUpIn(site.id, 'Find a backup that works', 'backup_find_working', { vmid })
+      : undefined
   const next =
     context.error.code === 'bad-backup'
-      ? followUpIn(site.id, 'Find a backup that works', 'backup_find_working', { vmid })
+      ? search
       : followUpIn(site.id, 'Request the restore again', 'guest_restore_over', {
           vmid,
           backup: plan.backup.volid,

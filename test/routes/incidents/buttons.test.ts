@@ -35,7 +35,7 @@ type Case = {
   byHand?: Cause
   /** Runbooks with the tools that they call, in the order in which the incident offers them. */
   runs?: Record<string, string[]>
-  /** What the `button` of the kind does instead: the tool that it calls, or a page. */
+  /** What the problem's own `button` does instead: the tool that it calls, or a page. */
   button?: string
   /** The tool behind "Make permanent" and "Undo". */
   persist?: string
@@ -112,6 +112,13 @@ const testWithoutRoom = all(
   pause(seconds(30)),
   ({ clusterJobs, tools, sites }) => runDueTests(clusterJobs, tools, sites.home.id),
 )
+const failedRestore = all(
+  fault('task-fails', 'vzrestore'),
+  (stage) =>
+    call('guest_restore_over', { vmid: 302, backup: backupsOf(stage, 302).at(-1)!.volid })(stage),
+  pause(minutes(1)),
+  undo('task-fails'),
+)
 const wrongBridge = all(
   fault('wrong-bridge', '303'),
   pause(seconds(30)),
@@ -140,7 +147,7 @@ const runs = (
   tools: string[],
   more: Partial<Case> = {},
 ): Case => ({ kind, cause, runs: { [runbook]: tools }, ...more })
-/** The case of the `button` of a kind. */
+/** The case of a problem with a `button` of its own. */
 const offers = (
   kind: ProblemKind,
   cause: Cause,
@@ -245,6 +252,12 @@ const groups: Record<string, Case[]> = {
     offers('guest.old-backup', oldBackups, 'guest_backup', { of: '302' }),
     runs('backup.stalled', fault('backup-hangs', '103'), 'cancel-backup', ['cancel_task']),
   ],
+  'a failed restore': [
+    offers('job.failed', failedRestore, 'page'),
+    offers('job.failed', all(checked(302, 80), failedRestore), 'backup_find_working', {
+      of: 'job/2',
+    }),
+  ],
   'backup servers': [
     runs('pbs.datastore-full', fault('pbs-datastore-full'), 'collect-garbage', [
       'backup_server_run',
@@ -306,6 +319,9 @@ const play = async (stage: Stage, browser: Browser, one: Case) => {
   const find = (): PresentProblem | undefined =>
     incidents.problems().find((p) => p.kind === kind && p.object.endsWith(of))
   await cause(stage)
+  // Hours until a probe is due would be half of the work.
+  const { reads } = kindInfo(kind).rule
+  await stage.cluster.readNow(typeof reads === 'string' ? reads : reads.name, undefined)
   assert.ok(await waitFor(stage, find), 'the rules do not find it')
   const { incident } = find()!
   await byHand?.(stage)
