@@ -5,7 +5,7 @@ import type { Incident } from '../incidents/store.ts'
 import type { Jobs } from '../jobs/jobs.ts'
 import type { Job } from '../jobs/types.ts'
 import type { ToolExecutor } from '../tools/types.ts'
-import { RUNBOOK_JOB } from './job.ts'
+import { PERSISTS, RUNBOOK_JOB } from './job.ts'
 import { actionOf, approvalOf, hasActed, wasHeld } from './tool-step.ts'
 import type { RunbookInput, RunbookPlan } from './types.ts'
 
@@ -22,6 +22,9 @@ export const isExhausted = (attempts: readonly Job[], now: number): boolean => {
   const failed = recent.filter((job) => job.state === 'failed' || job.state === 'cancelled')
   return recent.length >= MOST_ATTEMPTS || failed.length >= MOST_FAILURES
 }
+
+/** All its steps have worked, and the problem is still there. */
+export const hasOnlyPersisted = (job: Job): boolean => job.text?.endsWith(PERSISTS) === true
 
 export const isOf = (job: Job, { runbook, steps }: RunbookPlan): boolean =>
   inputOf(job).runbook === runbook.name && isDeepStrictEqual(inputOf(job).steps, steps)

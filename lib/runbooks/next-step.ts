@@ -7,7 +7,7 @@ import { list } from '../problems/fact-rules.ts'
 import type { NextStep, Problem } from '../problems/problems.ts'
 import { kindInfo } from '../problems/registry.ts'
 import type { FindingButton } from '../problems/types.ts'
-import { inputOf, isOf } from './attempts.ts'
+import { hasOnlyPersisted, inputOf, isOf } from './attempts.ts'
 import type { Course } from './plans.ts'
 import type { RunbookPlan } from './types.ts'
 
@@ -33,10 +33,18 @@ export const plainButton = ({ kind, object, button }: Problem): FindingButton | 
 
 const atWork = (action: string): NextStep => ({ text: `A repair is running: ${action}.` })
 
+const actionsOf = (jobs: readonly Job[], ending: string): string | undefined => {
+  const actions = new Set(jobs.map(inputOf).map(({ action, title }) => `"${action ?? title}"`))
+  return actions.size > 0 ? `${list([...actions].reverse())} ${ending}.` : undefined
+}
+
 const triedWords = ({ attempts }: Course): string => {
-  const repairs = attempts.inVain.map(inputOf).filter(({ isPreparation }) => !isPreparation)
-  const actions = new Set(repairs.map(({ action, title }) => `"${action ?? title}"`).reverse())
-  return actions.size > 0 ? `${list([...actions])} did not help.` : ''
+  const repairs = attempts.inVain.filter((job) => !inputOf(job).isPreparation)
+  const withErrors = repairs.filter((job) => !hasOnlyPersisted(job))
+  return sentences(
+    actionsOf(repairs.filter(hasOnlyPersisted), 'did not help'),
+    actionsOf(withErrors, 'failed'),
+  )
 }
 
 const sentences = (...parts: (string | undefined)[]): string => parts.filter(Boolean).join(' ')

@@ -9,8 +9,7 @@ import type { Jobs } from '../jobs/jobs.ts'
 import type { Job } from '../jobs/types.ts'
 import { kindInfo } from '../problems/registry.ts'
 import { stateAfter } from '../tools/outcome.ts'
-import { type AttemptReader, inputOf, isExhausted } from './attempts.ts'
-import { PERSISTS } from './job.ts'
+import { type AttemptReader, hasOnlyPersisted, inputOf, isExhausted } from './attempts.ts'
 import { hasActed, RUNBOOK_CALLER } from './tool-step.ts'
 
 export type ReportOptions = {
@@ -73,7 +72,7 @@ export const createReports = (options: ReportOptions, { attempts, isAtPerson }: 
     const text = `${title}: ${result ?? job.state} (job ${job.id})`
     incidents.note(id, text, RUNBOOK_CALLER.name)
     const isVeto = isVetoed(job, code)
-    const isError = job.state !== 'done' && !job.text?.endsWith(PERSISTS)
+    const isError = job.state !== 'done' && !hasOnlyPersisted(job)
     const failure = isError ? `${title}: ${result ?? job.state}` : undefined
     const own = attempts.on({ id: problem, object }, incident).of(runbook)
     if (
