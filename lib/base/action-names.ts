@@ -27,3 +27,33 @@ export const actionName = ({ tool, label, args = {} }: NamedAction): string => {
 
 /** `Delete permanently`; undefined for a tool without words of its own. */
 export const buttonName = (tool: string): string | undefined => wordingOf(tool)?.button
+
+/** The verbs with which actions begin, and their past. The progressive follows a slash where it is irregular. */
+const VERBS = `add:added adopt:adopted allow:allowed answer:answered back:backed bring:brought/bringing
+  cancel:cancelled change:changed commit:committed continue:continued create:created delete:deleted
+  disable:disabled discard:discarded dismiss:dismissed edit:edited empty:emptied/emptying end:ended
+  enlarge:enlarged extend:extended find:found/finding force-stop:force-stopped forget:forgot/forgetting give:gave/giving
+  install:installed keep:kept/keeping leave:left/leaving migrate:migrated pause:paused prepare:prepared
+  prune:pruned reboot:rebooted reconnect:reconnected rehearse:rehearsed release:released
+  remember:remembered remove:removed rename:renamed renew:renewed replace:replaced reset:reset/resetting
+  restart:restarted restore:restored resume:resumed revert:reverted roll:rolled run:ran/running save:saved
+  scan:scanned send:sent/sending set:set/setting shut:shut/shutting start:started stop:stopped
+  switch:switched take:took/taking test:tested trim:trimmed try:tried/trying undo:undid/undoing
+  unlock:unlocked update:updated verify:verified/verifying wake:woke/waking write:wrote/writing`
+
+export type Tense = 'plain' | 'past' | 'progressive'
+
+const tenses = new Map(
+  VERBS.split(/\s+/).map((verb): [string, Record<Tense, string>] => {
+    const [plain = '', past = '', progressive = past.replace(/ed$/, 'ing')] = verb.split(/[:/]/)
+    return [plain, { plain, past, progressive }]
+  }),
+)
+
+/** `Start 303 web` as `started 303 web` or `starting 303 web`. Undefined if its verb is not known. */
+export const inTense = (action: string, tense: Tense): string | undefined => {
+  const [verb = '', ...rest] = action.replace(/^Force stop/, 'force-stop').split(' ')
+  const form = tenses.get(verb.toLowerCase())?.[tense]
+  // Events have no arguments, so the name of the service is missing.
+  return form && `${form} ${rest.join(' ').replace(/^(?=(?:service|container) in )/, 'a ') || 'it'}`
+}

@@ -8,6 +8,7 @@ import { type Clock, days, seconds } from '../base/clock.ts'
 import { messageOf } from '../base/errors.ts'
 import type { Bus } from '../base/event-bus.ts'
 import { repeatsCommand } from '../base/hidden-commands.ts'
+import type { Progress } from '../base/incident-ends.ts'
 import { isKeyOf, keyOf, parseKey } from '../base/keys.ts'
 import type { Log } from '../base/log.ts'
 import { keyIn, type SiteId, splitKey } from '../base/sites.ts'
@@ -26,6 +27,7 @@ import { createKeptNotes, type KeptNotes } from './kept-notes.ts'
 import { type StepSource, withNextStep } from './next-step.ts'
 import type { NodeBoots } from './node-boots.ts'
 import { createRecorder } from './recorder.ts'
+import { isRelated } from './related-actions.ts'
 import { createRestartPolicies, type RestartPolicies } from './restart-policies.ts'
 import { createIncidentStore, type Incident, type IncidentStore } from './store.ts'
 import { createThresholds, type ThresholdSettings } from './thresholds.ts'
@@ -124,6 +126,8 @@ export type IncidentsOptions = {
 }
 
 const OF_NO_SITE = ['jarvis', 'check', 'backup-server', 'job']
+/** How lib/tools/start-job.ts ends the result of an action. */
+const JOB_GOES_ON = / is running\. See \/jobs\/\d+\.$/
 const KEEP_MS = days(365)
 /** Long enough for a service that restarts; the new reading still arrives before the problem counts. */
 const RECHECK_MS = seconds(10)
@@ -288,18 +292,33 @@ export const createIncidents = (options: IncidentsOptions): Incidents => {
         since: problem.since ?? since,
       }))
 
+  const follow = (action: Events['action.started'], state: Progress): void => {
+    const { id, tool, target, label, by } = action
+    const { site, key } = splitKey(target)
+    recorder.follow({ id, target, name: publicName(tool, label), by, state }, (incident) => {
+      const watch = watchOf(incident.object)
+      // A backup server serves all sites.
+      if (!watch || (watch.id !== site && !isKeyOf('backup-server', target))) return false
+      const { key: object } = splitKey(incident.object)
+      const problem = incident.problem.replace(incident.object, object)
+      const scene = {
+        ...watch,
+        snapshot: watch.snapshot(),
+        backupServers: options.backupServers?.(),
+      }
+      return isRelated({ tool, target: key }, { problem, kind: incident.kind, object }, scene)
+    })
+  }
+
   const stopListening = [
     bus.on('cluster.polled', ({ site }) =>
       watches.filter(({ id }) => id === site).forEach(checkSite),
     ),
     bus.on('guest.vanished', ({ site, vmid }) => restartPolicies.forget(vmid, site)),
-    bus.on('action.started', ({ tool, target, label, by }) =>
-      recorder.follow(target, publicName(tool, label), by, 'acting'),
+    bus.on('action.started', (action) => follow(action, 'running')),
+    bus.on('action.finished', (action) =>
+      follow(action, JOB_GOES_ON.test(action.text) ? 'begun' : action.state),
     ),
-    bus.on('action.finished', ({ tool, target, label, by, state }) => {
-      const next = state === 'failed' || state === 'stopped' ? 'open' : 'verifying'
-      recorder.follow(target, `${publicName(tool, label)}: ${state}`, by, next)
-    }),
   ]
 
   return {

@@ -6,7 +6,7 @@
 import { type Clock, isWithin, minutes } from '../base/clock.ts'
 import { messageOf } from '../base/errors.ts'
 import type { Bus } from '../base/event-bus.ts'
-import { BY_ITSELF } from '../base/incident-ends.ts'
+import { BY_ITSELF, joinActions, type Progress } from '../base/incident-ends.ts'
 import type { Log } from '../base/log.ts'
 import type { Db } from '../db/db.ts'
 import type { Events } from '../events/types.ts'
@@ -15,6 +15,9 @@ import type { Incident, IncidentStore } from './store.ts'
 import type { Tracked } from './track.ts'
 
 type Filter = (incident: Incident) => boolean
+
+/** `name`: `Start 303 web`. */
+type FollowedAction = { id: number; target: string; name: string; by: string; state: Progress }
 
 export type Recorder = {
   /** Incidents that are not over, by the id of their problem. */
@@ -25,8 +28,8 @@ export type Recorder = {
   recordOne(entry: Tracked): void
   /** Ends incidents that nobody looks at any more. No event tells that they are resolved. */
   endAll(which: Filter, why: string): void
-  /** Adds an action on an object to its incidents, and their new state. */
-  follow(target: string, what: string, by: string, state: 'acting' | 'verifying' | 'open'): void
+  /** Adds the start or the end of an action to the incidents of its target, and to related ones. */
+  follow(action: FollowedAction, isRelated: Filter): void
   /** Names who repaired it, where no action on its object tells. Before or after its end. */
   credit(id: number, by: string): void
   /** Reads an incident again after a change. */
@@ -47,6 +50,12 @@ const RETURN_MS = minutes(30)
 /** An action has not helped if the problem is still there after this time. */
 const VERIFY_MS = minutes(5)
 
+const STATE_AFTER: Partial<Record<Progress, 'acting' | 'open'>> = {
+  running: 'acting',
+  failed: 'open',
+  stopped: 'open',
+}
+
 type Changes = {
   opened: Incident[]
   changed: { incident: Incident; isWorse: boolean; victims: string[] }[]
@@ -61,6 +70,8 @@ export const createRecorder = ({ db, clock, log, bus, store }: Options): Recorde
   }
 
   const credits = new Map<number, string>()
+  /** By running action: the incidents that have its start. They get its end, even after their own. */
+  const followers = new Map<number, number[]>()
 
   /** By incident: its victims at the last look. */
   const victimsOf = new Map<number, Set<string>>()
@@ -105,7 +116,11 @@ export const createRecorder = ({ db, clock, log, bus, store }: Options): Recorde
       store.update(incident.id, entry.problem, entry.phase)
       if (isOpenAgain) store.setState(incident.id, 'open')
       if (isOpenAgain && isWorse)
-        store.log(incident.id, { at: now, what: 'worse', text: entry.problem.says })
+        store.log(incident.id, {
+          at: now,
+          what: 'worse',
+          text: `${entry.problem.name} ${entry.problem.says}`,
+        })
       if (victims.length > 0)
         store.log(incident.id, { at: now, what: 'worse', text: downToo(victims) })
       changes.changed.push({ incident: store.find(incident.id)!, isWorse, victims })
@@ -158,16 +173,22 @@ export const createRecorder = ({ db, clock, log, bus, store }: Options): Recorde
     },
     record,
     recordOne: (entry) => void record(new Map([[entry.problem.id, entry]]), () => false),
-    follow(target, what, by, state) {
-      const open = [...active.values()].filter(
-        (i) => i.object === target && i.state !== 'dismissed',
-      )
+    follow({ id: action, target, name, by, state }, isRelated) {
+      const open = [...active.values()].filter((i) => i.state !== 'dismissed')
+      const onTarget = open.filter(({ object }) => object === target)
       // Beside a fault, an action is not meant for advice such as a missing backup.
-      const faults = open.filter(({ severity }) => severity !== 'info')
-      for (const { id, state: now } of faults.length > 0 ? faults : open) {
-        store.log(id, { at: clock.now(), what: 'action', text: what, who: by })
+      const faults = onTarget.filter(({ severity }) => severity !== 'info')
+      const own = faults.length > 0 ? faults : onTarget
+      const related = open.filter((one) => one.object !== target && isRelated(one))
+      const ids = [...own, ...related].map(({ id }) => id)
+      const text = state === 'running' ? name : `${name}: ${state}`
+      for (const id of new Set([...ids, ...(followers.get(action) ?? [])]))
+        store.log(id, { at: clock.now(), what: 'action', text, who: by })
+      if (state === 'running') followers.set(action, ids)
+      else followers.delete(action)
+      for (const { id, state: now } of own) {
         // The end of an action does not take an incident back from the person who has it now.
-        if (now !== 'escalated') store.setState(id, state)
+        if (now !== 'escalated') store.setState(id, STATE_AFTER[state] ?? 'verifying')
         reload(id)
       }
     },
@@ -197,14 +218,15 @@ const about = ({ id, object, name, says }: Incident) => ({
   text: sentenceOf({ name, says }),
 })
 
-const WENT_WELL = /: (?:done|warnings)$/
+/** A poll may see the effect of an action before that has ended. */
+const MAY_HAVE_HELPED = new Set<Progress | undefined>(['running', 'begun', 'done', 'warnings'])
 
-/** The last action on the object that went well since the problem came, or nobody. */
+/** The last action that went well since the problem came, or nobody. */
 const endedBy = (store: IncidentStore, incident: Incident): string | undefined => {
   const entries = store.entries(incident.id)
-  const last = entries
-    .slice(entries.findLastIndex(({ what }) => what === 'returned') + 1)
-    .findLast(({ what, text }) => what === 'action' && WENT_WELL.test(text))
+  const last = joinActions(
+    entries.slice(entries.findLastIndex(({ what }) => what === 'returned') + 1),
+  ).findLast(({ outcome }) => MAY_HAVE_HELPED.has(outcome))
   const isGivenUp = incident.state === 'escalated' && last?.who === 'Jarvis'
-  return last && !isGivenUp ? `${last.who}: ${last.text.replace(WENT_WELL, '')}` : undefined
+  return last && !isGivenUp ? `${last.who}: ${last.text}` : undefined
 }

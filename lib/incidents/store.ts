@@ -129,7 +129,11 @@ export const createIncidentStore = (db: Db) => {
         [problem.id, recent],
       )
       const id = last ? reopen(db, last.id, problem) : insert(db, problem, since, now)
-      log(id, { at: now, what: last ? 'returned' : 'opened', text: problem.says })
+      log(id, {
+        at: now,
+        what: last ? 'returned' : 'opened',
+        text: `${problem.name} ${problem.says}`,
+      })
       return find(id)!
     },
     update(id: number, problem: Problem, phase: Incident['phase']) {

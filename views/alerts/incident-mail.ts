@@ -6,6 +6,7 @@ import { paths } from '../../lib/base/urls.ts'
 import type { KeptNote } from '../../lib/incidents/kept-notes.ts'
 import type { Incident, LogEntry } from '../../lib/incidents/store.ts'
 import { shown } from '../components/safe-text.ts'
+import { rowText, timelineOf } from '../incidents/story.ts'
 import type { Html } from '../layout.ts'
 import {
   type MailPlace,
@@ -68,7 +69,14 @@ ${isOver && endedAt !== undefined ? phases(incident, entries, time) : ''}
 ${notes.length > 0 ? html`${mailHeading('Notes')}${mailTable(notes.map(({ text, madeBy }) => mailCell(`${shown(madeBy)}: ${text}`)))}` : ''}
 ${evidence.length > 0 ? html`${mailHeading('Evidence')}${mailTable(evidence.map((e) => html`${mailCell(shown(e.label), { tone: 'quiet', style: 'width:150px' })}${mailCell(shown(e.value))}`))}` : ''}
 ${mailHeading('Timeline', incident.times > 1 ? `reopened ${count(incident.times - 1, 'time')}` : '')}
-${mailTable(entries.slice(-MOST_ENTRIES).map((e) => html`${mailCell(time(e.at), { tone: 'quiet', style: `${MONO};width:80px` })}${mailCell(entryText(e))}`))}
+${mailTable(
+  timelineOf(entries)
+    .slice(-MOST_ENTRIES)
+    .map(
+      (e) =>
+        html`${mailCell(time(e.at), { tone: 'quiet', style: `${MONO};width:80px` })}${mailCell(rowText(e))}`,
+    ),
+)}
 ${repeats > 0 ? html`${mailHeading('Recurring incident')}<p style="margin:0">This happened ${repeats + 1} times in ${RECENT_DAYS} days.</p>` : ''}
 ${link ? mailButton(link.endsWith(page) ? 'View incident' : 'Review the approval', link) : ''}`,
   )
@@ -78,18 +86,6 @@ const WHY_OPEN = {
   info: '',
   warn: WHY,
   crit: 'This alert is critical. Reminders follow until the incident is acknowledged or resolved.',
-}
-
-const entryWords: Partial<Record<LogEntry['what'], string>> = {
-  opened: 'Detected',
-  returned: 'Reopened',
-  worse: 'Changed',
-  ended: 'Resolved',
-}
-
-const entryText = ({ what, text, who }: LogEntry): string => {
-  const words = entryWords[what]
-  return `${who ? `${shown(who)}: ` : ''}${words ? `${words}: ` : ''}${shown(text, '')}`
 }
 
 /** Well, wrong, being repaired, well again: the widths are fixed, the times are true. */

@@ -28,7 +28,7 @@ import { keptNotesPanel } from './kept-notes.ts'
 import { fixJson, fixLines, type ManualFix, manualPanel, persistPanel } from './manual-fix.ts'
 import { muteForm, offForm, speakAgainForm } from './object-problems.ts'
 import { type AwaitedApproval, approvalForm, objectPage, remedyFor, stepButton } from './remedy.ts'
-import { entryText, steps } from './story.ts'
+import { rowText, steps, timelineOf } from './story.ts'
 
 export type IncidentPage = {
   now: number
@@ -102,7 +102,7 @@ const timelinePanel = (m: IncidentPage): Html =>
     title: 'Timeline',
     now: m.now,
     count: lastedWords(m),
-    body: html`${steps(m.log, m)}${m.job ? html`<p>Repair log: <a href="${paths.job(m.job.id)}">job ${m.job.id}</a></p>` : ''}`,
+    body: html`${steps(timelineOf(m.log), m)}${m.job ? html`<p>Repair log: <a href="${paths.job(m.job.id)}">job ${m.job.id}</a></p>` : ''}`,
   })
 
 const lastedWords = ({ incident: { seenSince, endedAt }, now }: IncidentPage): string =>
@@ -205,7 +205,7 @@ export const incidentText = (m: IncidentPage): string =>
     ...m.notes.map(({ text, madeBy }) => `Note by ${shown(madeBy)}: ${text}`),
     ...changeLines(m.changes, m),
     '',
-    ...m.log.map((e) => `${whenOf(e.at, m)}  ${entryText(e)}${e.who ? ` (${shown(e.who)})` : ''}`),
+    ...timelineOf(m.log).map((row) => `${whenOf(row.at, m)}  ${rowText(row)}`),
   ].join('\n')
 
 const buttonJson = (offered: NextStep['button']) =>

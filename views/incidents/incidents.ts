@@ -28,7 +28,7 @@ import {
   type RepairOffers,
   remedyFor,
 } from './remedy.ts'
-import { steps, storyLine } from './story.ts'
+import { steps, storyLine, timelineOf } from './story.ts'
 import { weekPanel } from './week.ts'
 
 export type IncidentsPage = {
@@ -152,7 +152,7 @@ const MOST_STEPS = 4
 /** What happened since it was seen; nothing for what is only worth knowing. */
 const doneSoFar = (i: Incident, m: IncidentsPage): Html | '' => {
   const log = i.severity === 'info' ? [] : m.log(i.id).filter(({ what }) => what !== 'opened')
-  return log.length === 0 ? '' : steps(log.slice(-MOST_STEPS), m)
+  return log.length === 0 ? '' : steps(timelineOf(log).slice(-MOST_STEPS), m)
 }
 
 const MOST_RUNBOOKS = 6

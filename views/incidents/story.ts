@@ -1,7 +1,8 @@
 /** What happened during an incident: as steps with their times, and as a line from down to proven. */
 import { html } from 'hono/html'
+import { inTense } from '../../lib/base/action-names.ts'
 import { duration } from '../../lib/base/format.ts'
-import { BY_ITSELF } from '../../lib/base/incident-ends.ts'
+import { endText, type Joined, joinActions, type Progress } from '../../lib/base/incident-ends.ts'
 import type { Incident, LogEntry } from '../../lib/incidents/store.ts'
 import { whenOf } from '../cluster/time-range.ts'
 import { glyph, type State } from '../components/icons.ts'
@@ -12,34 +13,99 @@ import type { Html } from '../layout.ts'
 
 type Now = { now: number; timeZone: string }
 
-/** `Detected: crashed`, `Start: done`, `Auto-resolved`. */
-export const entryText = ({ what, text }: LogEntry): string => {
-  const words = shown(text)
-  if (what === 'opened') return `Detected: ${words}`
-  if (what === 'returned') return `Reopened: ${words}`
-  if (what !== 'ended') return words
-  return text === BY_ITSELF ? 'Auto-resolved' : `Resolved (${words})`
+/** One thing that happened. `author`: of a note, whose text does not name them. */
+export type TimelineRow = { at: number; text: string; sign: State; author?: string | undefined }
+
+const withStop = (text: string): string => (/[.!?…]$/.test(text) ? text : `${text}.`)
+const capitalised = (text: string): string => text.charAt(0).toUpperCase() + text.slice(1)
+
+/** `Resolved after alice started 303 web.` */
+export const endSentence = (endedBy: string | undefined): string =>
+  withStop(capitalised(shown(endText(endedBy))))
+
+const actionText = ({ who = 'Somebody', text, outcome = 'done' }: Joined<LogEntry>): string => {
+  const [plain, past] = [inTense(text, 'plain'), inTense(text, 'past')]
+  if (!plain) return `${text} (${who}): ${outcome}.`
+  return {
+    running: `${who} is ${inTense(text, 'progressive')}.`,
+    begun: `${who} began to ${plain}.`,
+    done: `${who} ${past}.`,
+    warnings: `${who} ${past}, with warnings.`,
+    failed: `${who} could not ${plain}.`,
+    stopped: `${who} began to ${plain}, but that was stopped.`,
+    unknown: `${who} tried to ${plain}. The outcome is unknown.`,
+  }[outcome]
 }
 
-const signs: { [what in LogEntry['what']]?: State } = {
+/** The notes that a runbook writes at its end, in lib/runbooks/reports.ts. */
+const REPAIRED = /^Repaired\. [\w -]+ done: (.+)/
+const NOT_REPAIRED = /^[^:]+: (.+ \(job \d+\))$/
+
+/** The row of an action, with what a note says of its result. Undefined for any other note. */
+const withResult = (action: Joined<LogEntry>, { text, who }: LogEntry): string | undefined => {
+  const failure = who === 'Jarvis' && NOT_REPAIRED.exec(text)?.[1]
+  if (failure) return `${actionText(action)} ${failure}`
+  const proof = who === action.who && REPAIRED.exec(text)?.[1]
+  if (!proof) return undefined
+  const result = proof.replace(/^.+?(?= (?:is|has) )/, (subject) =>
+    action.text.endsWith(` ${subject}`) ? 'it' : subject,
+  )
+  return `${actionText(action).slice(0, -1)}: ${result}`
+}
+
+/** `isExplained`: a row before the end names the action that brought it. */
+const textOf = (entry: Joined<LogEntry>, isExplained: boolean): string => {
+  const { what, text, who } = entry
+  if (what === 'opened') return withStop(`Detected: ${text}`)
+  if (what === 'returned') return withStop(`Reopened: ${text}`)
+  if (what === 'worse') return withStop(`Worse: ${text}`)
+  if (what === 'state' && text === 'dismissed') return `${who} acknowledged the incident.`
+  if (what === 'action') return actionText(entry)
+  if (what === 'ended') return isExplained ? 'Resolved.' : endSentence(text)
+  return text.replace(REPAIRED, 'Repaired: $1')
+}
+
+const signs: { [key in LogEntry['what'] | Progress]?: State } = {
   opened: 'attention',
   returned: 'attention',
   worse: 'failed',
   ended: 'proven',
+  running: 'working',
+  done: 'proven',
 }
 
-/** Only the last entry can be an action that is still running. */
-const signOf = ({ what, text }: LogEntry, isLast: boolean): State => {
-  if (what !== 'action') return signs[what] ?? 'off'
-  if (/ done$/.test(text)) return 'proven'
-  return isLast ? 'working' : 'off'
+/** The log as people read it, with one row for each action. */
+export const timelineOf = (log: readonly LogEntry[]): TimelineRow[] => {
+  const rows: TimelineRow[] = []
+  let last: { action: Joined<LogEntry>; row: TimelineRow; hasResult?: true } | undefined
+  for (const entry of joinActions(log)) {
+    const { at, what, text, who, outcome } = entry
+    const result = what === 'note' && last && !last.hasResult && withResult(last.action, entry)
+    if (last && result) {
+      last.row.text = shown(result)
+      last.hasResult = true
+      continue
+    }
+    const isExplained = last !== undefined && text.startsWith(`${last.action.who}: `)
+    const author = what === 'note' && who && who !== 'Jarvis' ? shown(who) : undefined
+    const sign = signs[outcome ?? what] ?? 'off'
+    const row = { at, text: shown(textOf(entry, isExplained)), sign, author }
+    rows.push(row)
+    if (outcome) last = { action: entry, row }
+    else if (what === 'returned') last = undefined
+  }
+  return rows
 }
 
-export const steps = (log: readonly LogEntry[], m: Now): Html =>
-  html`<ol class="story">${log.map(
-    (e) => html`<li>${glyph(signOf(e, e === log.at(-1)))}<p>${entryText(e)}${
-      e.who ? html` <span class="note">by ${shown(e.who)}</span>` : ''
-    }</p><time class="fig" datetime="${iso(e.at)}">${whenOf(e.at, m)}</time></li>
+/** For text without markup. */
+export const rowText = ({ text, author }: TimelineRow): string =>
+  author ? `${text} (${author})` : text
+
+export const steps = (rows: readonly TimelineRow[], m: Now): Html =>
+  html`<ol class="story">${rows.map(
+    ({ at, text, sign, author }) => html`<li>${glyph(sign)}<p>${text}${
+      author ? html` <span class="note">by ${author}</span>` : ''
+    }</p><time class="fig" datetime="${iso(at)}">${whenOf(at, m)}</time></li>
 `,
   )}</ol>`
 

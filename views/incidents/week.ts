@@ -21,7 +21,7 @@ export const weekPanel = (m: Week): Html => {
   const alone = m.ended.filter((i) => (i.endedBy ?? BY_ITSELF) === BY_ITSELF).length
   const rows: [string, number][] = [
     ['still open', open.length],
-    ['auto-resolved', alone],
+    ['resolved by themselves', alone],
     ['resolved by an action', m.ended.length - alone],
   ]
   const total = open.length + m.ended.length

@@ -1,7 +1,7 @@
 /** What is wrong now, and what ended today. */
 
 import { html } from 'hono/html'
-import { BY_ITSELF } from '../../lib/base/incident-ends.ts'
+import { endText } from '../../lib/base/incident-ends.ts'
 import { paths } from '../../lib/base/urls.ts'
 import type { ClusterSnapshot } from '../../lib/cluster/state/types.ts'
 import type { Incident } from '../../lib/incidents/store.ts'
@@ -131,10 +131,9 @@ const states: Record<Incident['state'], string> = {
   resolved: '',
 }
 
-/** `auto-resolved`, `resolved (alice: Start)`, `no data`. */
+/** `resolved by itself`, `being repaired`, `no data`. */
 export const stateOf = ({ state, phase, endedBy, times }: Incident): string => {
-  if (state === 'resolved')
-    return !endedBy || endedBy === BY_ITSELF ? 'auto-resolved' : `resolved (${shown(endedBy)})`
+  if (state === 'resolved') return shown(endText(endedBy))
   if (phase === 'clearing') return 'recovered, monitoring'
   const again = times > 1 ? `for the ${ordinal(times)} time` : ''
   const seen = phase === 'uncertain' ? 'no data' : ''

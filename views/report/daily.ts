@@ -15,6 +15,7 @@ import type { ProjectChange } from '../../lib/projects/types.ts'
 import { part } from '../components/labels.ts'
 import { shown } from '../components/safe-text.ts'
 import { columns, type TextColumn } from '../components/text-table.ts'
+import { endSentence } from '../incidents/story.ts'
 import { projectLines } from './projects.ts'
 
 export type ReportInput = {
@@ -175,10 +176,7 @@ const figuresOf = (snapshot: ClusterSnapshot, ended: readonly Incident[]): Repor
   ]
 }
 
-/** `Ended by itself.`, `Ended by alice: Start.` */
-export const endedWords = ({ endedBy }: Pick<Incident, 'endedBy'>): string =>
-  `Ended by ${shown(endedBy, 'itself').replace(/^by /, '')}.`
-
+/** `303 web crashed. It lasted 5 min. Resolved after alice started 303 web.` */
 export const endedLine = ({
   name,
   says,
@@ -186,7 +184,7 @@ export const endedLine = ({
   endedAt = seenSince,
   endedBy,
 }: Incident): string =>
-  `${shown(name)} ${shown(says)} for ${duration((endedAt - seenSince) / 1000)}. ${endedWords({ endedBy })}`
+  `${sentenceOf({ name, says })} It lasted ${duration((endedAt - seenSince) / 1000)}. ${endSentence(endedBy)}`
 
 const jarvisLine = ({ actions, waiting, spent }: ReportInput): string =>
   [

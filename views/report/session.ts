@@ -84,7 +84,8 @@ const partsOf = (input: SessionInput): Parts => {
     problems: linesOf(
       incidents,
       MOST_PROBLEMS,
-      (one) => (one.endedAt === undefined ? `${sentenceOf(one)} It still is.` : endedLine(one)),
+      (one) =>
+        one.endedAt === undefined ? `${sentenceOf(one)} It is not resolved yet.` : endedLine(one),
       (rest) => `Also: ${rest}`,
     ),
     actions: actions.slice(-MOST_ACTIONS).map((action) => ({

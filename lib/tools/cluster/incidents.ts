@@ -1,6 +1,7 @@
 import * as z from 'zod'
 import { days } from '../../base/clock.ts'
 import { age, count } from '../../base/format.ts'
+import { endText } from '../../base/incident-ends.ts'
 import type { Incident } from '../../incidents/store.ts'
 import { sentenceOf } from '../../problems/problems.ts'
 import { defineReadOnlyTool } from '../define-tool.ts'
@@ -37,7 +38,9 @@ export const incidentList = defineReadOnlyTool({
         open.length === 0 ? 'Nothing is wrong now.' : `${count(open.length, 'open incident')}:`,
         ...open.slice(0, MAX_SHOWN).map((i) => openLine(i, now)),
         ended.length > 0 && `Resolved within ${count(back, 'day')}:`,
-        ...ended.map((i) => `- ${sentenceOf(i)} Ended ${age(i.endedAt, now)} ago, ${i.endedBy}.`),
+        ...ended.map(
+          (i) => `- ${sentenceOf(i)} Ended ${age(i.endedAt, now)} ago: ${endText(i.endedBy)}.`,
+        ),
       ]),
       data: { open: open.slice(0, MAX_SHOWN).map(dataOf), ended: ended.map(dataOf) },
     }

@@ -1,5 +1,7 @@
 /** Incidents, and the repairs that Jarvis made. */
+
 import { age } from '../../../lib/base/format.ts'
+import { endText } from '../../../lib/base/incident-ends.ts'
 import { keyOf } from '../../../lib/base/keys.ts'
 import { guestRef } from '../../../lib/base/sites.ts'
 import { paths } from '../../../lib/base/urls.ts'
@@ -10,6 +12,7 @@ import { asLines, plainText, sentence } from '../../../lib/chat/lookups/saying.t
 import type { Incident } from '../../../lib/incidents/store.ts'
 import type { ProblemKind } from '../../../lib/problems/registry.ts'
 import { whenOf } from '../../../views/cluster/time-range.ts'
+import { timelineOf } from '../../../views/incidents/story.ts'
 import type { RouteServices } from '../../context.ts'
 import { byKey, momentOf } from './by-key.ts'
 
@@ -35,10 +38,9 @@ export const incidentLookups = (app: Pick<RouteServices, 'incidents' | 'jobs'>):
         ? isClearing(incident)
           ? 'Recovered; I am monitoring it.'
           : `Open.${nextStep ? ` ${sentence(nextStep)}` : ''}`
-        : `Resolved ${age(endedAt, now)} ago: ${sentence(endedBy ?? 'by itself')}`,
-      ...app.incidents
-        .entries(incident.id)
-        .filter(({ what }) => what === 'action' && endedAt === undefined)
+        : `Ended ${age(endedAt, now)} ago: ${sentence(endText(endedBy))}`,
+      ...timelineOf(app.incidents.entries(incident.id).filter(({ what }) => what === 'action'))
+        .filter(() => endedAt === undefined)
         .slice(-1)
         .map(({ text }) => sentence(text)),
     ].join(' ')

@@ -83,7 +83,7 @@ test('a hung pvestatd is restarted, and its incident names the repair', async ()
   stage.scenarios.on('pvestatd-hangs', 'agent')
   await waitFor(stage, () => stage.jobs.list()[0]?.state === 'done', seconds(90))
   const [ended] = stage.incidents.ended({ object: 'node/agent', limit: 1 })
-  assert.match(ended?.endedBy ?? '', /^Jarvis: Restart pvestatd$/)
+  assert.match(ended?.endedBy ?? '', /^Jarvis: Restart pvestatd on agent$/)
 })
 
 test('a guest that crashes after a person has worked on it is restarted at once', async () => {

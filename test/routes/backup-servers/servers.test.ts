@@ -93,13 +93,17 @@ test('a button that fails leads back to the page, with the reason', async () => 
 
 test('a full datastore is marked, and garbage collection frees it', async () => {
   pbs.scenarios.on('pbs-datastore-full')
-  await poll()
+  const [{ incident }] = await poll()
   assert.match(
     await (await jarvis.get('/backup-servers', 'view', 'text/html')).text(),
     'nearly full',
   )
   assert.is((await run('gc', 'main')).status, 200)
   assert.equal(await poll(), [])
+  assert.match(
+    await (await jarvis.get(`/incidents/${incident}`, 'view', 'text/plain')).text(),
+    /alice ran the garbage collection/,
+  )
   pbs.scenarios.off('pbs-datastore-full')
 })
 

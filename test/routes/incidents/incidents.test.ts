@@ -129,7 +129,7 @@ pages('an incident does not show the line of a command', async ({ jarvis, id }) 
   const command = { tool: 'run_command', target: 'node/agent', label: 'mysql -phunter2 on agent' }
   jarvis.bus.emit('action.started', { ...command, id: 9999, by: 'alice' })
   const text = await textOf(jarvis.get(`/incidents/${id}`, 'view', 'text/plain'))
-  assert.match(text, 'Run a command (alice)')
+  assert.match(text, 'alice is running a command.')
   assert.not.match(text, 'hunter2')
 })
 
@@ -138,7 +138,7 @@ pages('an incident names the action, not only its object', async ({ jarvis, id }
   jarvis.bus.emit('action.started', { ...wake, id: 9998, by: 'alice' })
   assert.match(
     await textOf(jarvis.get(`/incidents/${id}`, 'view', 'text/plain')),
-    'Wake agent (alice)',
+    'alice is waking agent.',
   )
 })
 

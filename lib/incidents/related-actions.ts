@@ -1,0 +1,41 @@
+/** Actions that work on a problem although their target is another object. Pure. */
+import { isKeyOf, keyOf, parseKey } from '../base/keys.ts'
+import { kindInfo } from '../problems/registry.ts'
+import { datastoreOf } from '../problems/scene.ts'
+import { storagesBehind } from '../problems/shared-causes.ts'
+import type { Scene } from '../problems/types.ts'
+import type { Incident } from './store.ts'
+
+/** All keys and ids are in the names of one site. */
+type Call = { tool: string; target: string }
+type Layout = Pick<Scene, 'snapshot' | 'probes' | 'backupServers' | 'storagesOf'>
+type Found = Pick<Incident, 'problem' | 'kind' | 'object'>
+
+/** `pve` of `service/pve/cron` and of `node/pve`; `303` of `backup/303` and of `guest/303`. */
+const placeOf = (key: string): string | undefined => key.split('/')[1]?.toLowerCase()
+
+/** The unit, datastore or task with which a key or the id of a problem ends. */
+const partOf = (key: string): string => key.toLowerCase().replace(/^.*[/ ]|\.service$/g, '')
+
+const freesRoom = ({ tool, target }: Call, { problem }: Found, scene: Layout): boolean =>
+  storagesBehind(problem, scene).some((storage) => {
+    if (tool === 'backup_prune') return storage.content.includes('backup')
+    if (tool === 'guest_delete')
+      return scene.storagesOf?.(Number(parseKey(target).ref))?.includes(storage.storage)
+    const datastore = datastoreOf(storage, scene)
+    return (
+      datastore && target === keyOf('backup-server', datastore.server, 'gc', partOf(datastore.key))
+    )
+  })
+
+export const isRelated = (call: Call, found: Found, scene: Layout): boolean => {
+  const { tool, target } = call
+  const isSamePart = partOf(target) === partOf(found.problem)
+  const isRepair = kindInfo(found.kind).repair?.tools.some((one) => one === tool) === true
+  const isNear = placeOf(target) === placeOf(found.object)
+  if (isKeyOf('task', target)) return isSamePart
+  if (isNear && isKeyOf('service', target)) return isSamePart || isRepair
+  // One tool runs all jobs of a backup server, so the datastore decides.
+  if (isNear && isSamePart && isRepair) return true
+  return freesRoom(call, found, scene)
+}

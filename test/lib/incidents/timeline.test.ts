@@ -1,0 +1,126 @@
+/** What the timeline of an incident tells, and whom its end is credited to. */
+import * as assert from 'uvu/assert'
+import { inTense } from '../../../lib/base/action-names.ts'
+import { minutes } from '../../../lib/base/clock.ts'
+import { endText } from '../../../lib/base/incident-ends.ts'
+import { isRelated } from '../../../lib/incidents/related-actions.ts'
+import { storageKey } from '../../../lib/problems/scene.ts'
+import { tools } from '../../../lib/tools/registry.ts'
+import { timelineOf } from '../../../views/incidents/story.ts'
+import { sceneOf } from '../../support/incidents.ts'
+import { calmEvening } from '../../support/snapshots.ts'
+import { incidentOf, stageSuite } from '../../support/stage.ts'
+
+const { test, open } = stageSuite('the timeline of an incident')
+
+const textsOf = (entries) => timelineOf(entries).map(({ text }) => text)
+const told = (...entries: [what: string, text: string, who?: string][]) =>
+  textsOf(entries.map(([what, text, who], id) => ({ id, at: id, what, text, who })))
+
+test('the start of a crashed guest is one row', async () => {
+  const stage = await open()
+  stage.scenarios.on('guest-crashed', '303')
+  await stage.pass(minutes(2), () => incidentOf(stage, 'guest.crashed') !== undefined)
+  const { id } = incidentOf(stage, 'guest.crashed')!
+  await stage.pass(minutes(3))
+  assert.equal(textsOf(stage.incidents.entries(id)), [
+    'Detected: 303 homeassistant ran out of memory and crashed.',
+    'Jarvis started 303 homeassistant: it is running.',
+    'Resolved.',
+  ])
+})
+
+test('an action that is still running when the problem ends gets the credit', async () => {
+  const stage = await open({ isIdle: true })
+  stage.scenarios.on('guest-crashed', '303')
+  await stage.pass(minutes(2), () => incidentOf(stage, 'guest.crashed') !== undefined)
+  const { id } = incidentOf(stage, 'guest.crashed')!
+  const action = { id: 9, tool: 'guest_start', target: 'guest/303', label: '303 ha', by: 'alice' }
+  stage.bus.emit('action.started', action)
+  stage.scenarios.off('guest-crashed')
+  await stage.pass(minutes(3), () => stage.incidents.find(id)?.endedAt !== undefined)
+  assert.is(stage.incidents.find(id)!.endedBy, 'alice: Start 303 ha')
+  stage.bus.emit('action.finished', { ...action, state: 'warnings', text: '', tookS: 1 })
+  assert.equal(textsOf(stage.incidents.entries(id)).slice(1), [
+    'alice started 303 ha, with warnings.',
+    'Resolved.',
+  ])
+})
+
+test('an action that starts a job has only begun', async () => {
+  const stage = await open({ isIdle: true })
+  stage.scenarios.on('guest-crashed', '303')
+  await stage.pass(minutes(2), () => incidentOf(stage, 'guest.crashed') !== undefined)
+  const { id } = incidentOf(stage, 'guest.crashed')!
+  const action = { id: 9, tool: 'guest_update', target: 'guest/303', label: '303 ha', by: 'alice' }
+  const text = 'Update 303 ha is running. See /jobs/4.'
+  stage.bus.emit('action.started', action)
+  stage.bus.emit('action.finished', { ...action, state: 'done', text, tookS: 1 })
+  assert.equal(textsOf(stage.incidents.entries(id)).slice(1), ['alice began to update 303 ha.'])
+})
+
+test('an action on another target counts only for the problem that it works on', () => {
+  const snapshot = calmEvening()
+  const scene = sceneOf(snapshot)
+  const backups = storageKey(snapshot.storages.find(({ content }) => content.includes('backup')))
+  const disks = storageKey(snapshot.storages.find(({ content }) => !content.includes('backup')))
+  for (const [tool, target, problem, is] of [
+    ['backup_prune', 'backup/303', `storage.full ${backups}`, true],
+    ['backup_prune', 'backup/303', `storage.full ${disks}`, false],
+    ['backup_test', 'backup/303', `storage.full ${backups}`, false],
+    ['service_restart', 'service/pve/cron', 'service.failed node/pve cron.service', true],
+    ['service_restart', 'service/agent/cron', 'service.failed node/pve cron.service', false],
+    ['service_restart', 'service/pve/cron', 'node.disk node/pve', false],
+    ['journal_trim', 'service/pve/log', 'node.log node/pve', true],
+    ['cancel_task', 'task/UPID:pve:1', 'backup.stalled guest/303 UPID:pve:1', true],
+    ['cancel_task', 'task/UPID:pve:2', 'backup.stalled guest/303 UPID:pve:1', false],
+  ]) {
+    const [kind, object] = problem.split(' ')
+    assert.is(
+      isRelated({ tool, target }, { problem, kind, object }, scene),
+      is,
+      `${target} ${problem}`,
+    )
+  }
+})
+
+test('a failed action has its reason, and the note of a person stays as it is', () => {
+  assert.equal(
+    told(
+      ['action', 'Start 303 ha', 'Jarvis'],
+      ['action', 'Start 303 ha: failed', 'Jarvis'],
+      ['note', 'Start guest: The disk is full. (job 4)', 'Jarvis'],
+      ['note', 'Repaired. I hope', 'alice'],
+      ['state', 'dismissed', 'alice'],
+      ['action', 'Shut down 303 ha', 'alice'],
+    ),
+    [
+      'Jarvis could not start 303 ha. The disk is full. (job 4)',
+      'Repaired. I hope',
+      'alice acknowledged the incident.',
+      'alice is shutting down 303 ha.',
+    ],
+  )
+})
+
+test('each stored end is a sentence', () => {
+  assert.equal(
+    ['by itself', 'alice: Dismiss', 'its site was removed', 'bob: My own fix'].map(endText),
+    [
+      'resolved by itself',
+      'resolved after alice dismissed it',
+      'resolved because its site was removed',
+      'resolved by bob: My own fix',
+    ],
+  )
+})
+
+test('the verb of every action has its tenses in lib/base/action-names.ts', () => {
+  const actions = tools.flatMap(({ words }) => [words?.action, words?.variant?.action])
+  assert.equal(
+    actions.filter((action) => action && !inTense(action, 'past')),
+    [],
+  )
+})
+
+test.run()
