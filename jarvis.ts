@@ -170,7 +170,8 @@ const startOnce = async (options: Options, onStop: OnStop, restart: Surroundings
 export const openStorage = async (options: Options, onStop: OnStop) => {
   const { config, clock, log, version, passwordCost } = options
   const base = { config, clock, log, version, ...(await openDatabase(options, onStop)) }
-  const logged = { ...base, ...openLogs(base) }
+  const recorded = { ...base, records: createRecords(base.db) }
+  const logged = { ...recorded, ...openLogs(recorded) }
   const environmentFiles = createEnvironmentFiles({ data: config.data })
   return { ...logged, ...openAccess(logged, passwordCost, onStop), environmentFiles }
 }
@@ -184,7 +185,6 @@ export const connectCluster = (storage: Storage, machines: Machines, onStop: OnS
     ...polled,
     backupServers: openBackupServers(polled, onStop),
     checks: openChecks(polled, onStop),
-    records: createRecords(storage.db),
   }
   return { ...read, incidents: watchForIncidents(read, onStop) }
 }

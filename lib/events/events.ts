@@ -6,7 +6,7 @@ import { type SiteId, siteOfKey } from '../base/sites.ts'
 import type { Db } from '../db/db.ts'
 import type { WriteBuffer } from '../db/write-buffer.ts'
 import { isOpenEvent, isOpenKind } from './open-events.ts'
-import { severityOf, subjectOf } from './severity.ts'
+import { type Copies, isAboutCopy, severityOf, subjectOf } from './severity.ts'
 import { type EventKind, type Events, passing, type Severity } from './types.ts'
 
 export type EventRow = {
@@ -60,6 +60,7 @@ export type EventStoreOptions = {
   bus: Pick<Bus<Events>, 'onAny'>
   clock: Pick<Clock, 'now'>
   buffer: Pick<WriteBuffer, 'add' | 'flush'>
+  copies?: Copies | undefined
   /** `eventsDays` scales the retention of every kind. */
   keep?: { eventsDays: number } | undefined
 }
@@ -83,9 +84,10 @@ const SWEEP_BATCH = 5000
 
 const severityOrder: Severity[] = ['info', 'good', 'warn', 'crit']
 
-export const createEvents = ({ db, bus, clock, buffer, keep }: EventStoreOptions): EventStore => {
+export const createEvents = (options: EventStoreOptions): EventStore => {
+  const { db, bus, clock, buffer, keep, copies } = options
   const store = (news: News<Events>) => {
-    if (passing.has(news.kind)) return
+    if (passing.has(news.kind) || (copies && isAboutCopy(news, copies))) return
     buffer.add('insert into events (at, kind, severity, subject, payload) values (?, ?, ?, ?, ?)', [
       clock.now(),
       news.kind,

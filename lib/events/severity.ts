@@ -1,7 +1,8 @@
 /** Subject and severity of an event. */
 import type { News } from '../base/event-bus.ts'
 import { keyOf } from '../base/keys.ts'
-import { keyIn } from '../base/sites.ts'
+import { keyIn, type SiteId } from '../base/sites.ts'
+import type { Vmid } from '../proxmox/types.ts'
 import { type Events, type Severity, severities } from './types.ts'
 
 /** `node/Home`, `guest/303`, `storage/Home/local`, `cluster` or `jarvis`. */
@@ -18,6 +19,15 @@ const subjectInSite = ({ kind, payload }: News<Events>): string => {
   if ('node' in payload) return keyOf('node', payload.node)
   if (kind.startsWith('storage.') && 'id' in payload) return keyOf('storage', payload.id)
   return /^(cluster|quorum)\./.test(kind) ? 'cluster' : 'jarvis'
+}
+
+export type Copies = { has(site: SiteId, vmid: Vmid): boolean }
+
+/** The temporary guest of a restore test or a rehearsal is no news: its job reports the result. */
+export const isAboutCopy = ({ kind, payload }: News<Events>, copies: Copies): boolean => {
+  if (!kind.startsWith('guest.') && !kind.startsWith('task.')) return false
+  const { site, vmid, object } = payload as { site?: SiteId; vmid?: Vmid; object?: string }
+  return copies.has(site, vmid ?? Number(object))
 }
 
 /** The severity of the kind, unless the payload decides. */

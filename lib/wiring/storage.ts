@@ -36,7 +36,7 @@ export const openDatabase = async (
 
 /** The audit log and the event log. */
 export const openLogs = (
-  needs: Needs<'config' | 'clock' | 'log' | 'bus' | 'db' | 'buffer' | 'schedule'>,
+  needs: Needs<'config' | 'clock' | 'log' | 'bus' | 'db' | 'buffer' | 'schedule' | 'records'>,
 ): Needs<'auditLog' | 'events'> => {
   const { config, clock, log, bus, db, buffer, schedule } = needs
   const { keep } = config
@@ -50,7 +50,7 @@ export const openLogs = (
   })
   schedule.at('audit: delete old rows', '7 3 * * *', () => auditLog.sweep())
   schedule.at('audit: verify the log', '37 4 * * *', () => auditLog.check('the nightly check'))
-  const events = createEvents({ db, bus, clock, buffer, keep })
+  const events = createEvents({ db, bus, clock, buffer, keep, copies: needs.records.copies })
   schedule.at('events: delete old ones', '17 3 * * *', () => events.sweep())
   return { auditLog, events }
 }

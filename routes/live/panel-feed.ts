@@ -8,6 +8,7 @@ import { hideCommand } from '../../lib/base/hidden-commands.ts'
 import { DEFAULT_SITE, type SiteId } from '../../lib/base/sites.ts'
 import type { HudBlock, PanelName } from '../../lib/base/urls.ts'
 import { isOpenEvent } from '../../lib/events/open-events.ts'
+import { isAboutCopy } from '../../lib/events/severity.ts'
 import { createHub, type Hub } from '../../lib/live/hub.ts'
 import { checksSummary } from '../../views/checks/summary.ts'
 import { listRevision } from '../../views/cluster/guest-list.ts'
@@ -201,7 +202,7 @@ export const createFeed = (app: LiveContext): Feed => {
   const stopListening = bus.onAny((news) => {
     // These panels show no conversations, and a model publishes an event for each word.
     if (!hub.isWatched() || news.kind === 'chat.changed') return
-    const said = announcement(news)
+    const said = isAboutCopy(news, app.records.copies) ? undefined : announcement(news)
     const isPrivate = news.kind.startsWith('approval.')
     const except = isPrivate ? { except: isWallKey } : {}
     if (said) hub.tell('say', JSON.stringify(said), { form: 'html', ...except })

@@ -63,6 +63,16 @@ restores('a test starts only a disconnected copy, runs its checks and deletes it
   )
 })
 
+restores('the event log has the test, and nothing about its copy', async (t) => {
+  const { events, bus } = t.jarvis.services
+  await runJob(t.jarvis, 'backup_test', { vmid: VMID })
+  await t.jarvis.cluster.refresh()
+  for (const vmid of [980_000, 980_001]) bus.emit('guest.vanished', { vmid, node: 'pve', name: '' })
+  const count = (subject) => events.query({ subject, limit: 9 }).length
+  assert.equal([count('guest/980000'), count('guest/980001')], [0, 1])
+  assert.is(events.query({ kinds: ['job.ended'], limit: 9 }).length, 1)
+})
+
 restores('a backup on the local storage of another node is found and used there', async (t) => {
   const [newest] = t.backups()
   const node = 'Home'
