@@ -10,6 +10,7 @@ const FORMER: Readonly<Record<string, string>> = {
   'rejects the API token': 'refuses the token',
   'has a degraded disk pool': 'has a disk pool that is not complete',
   'is in a crash loop: stopped': 'stops again and again:',
+  ' for an unknown reason': ', cause unknown',
   'a QEMU error': 'an error of QEMU',
   'is in HA error state': 'was given up by HA',
   'is low on memory': 'has hardly any memory left',

@@ -45,7 +45,7 @@ export const eventWords: Words = {
   'node.appeared': (e) => `${shown(e.node)} joined the cluster (${e.reach}).`,
   'node.vanished': (e) => `${shown(e.node)} is no longer in the cluster.`,
   'guest.condition': (e) =>
-    `${guest(e)} is ${conditionWords(e.to)}, was ${conditionWords(e.from)}.`,
+    `${guest(e)} is ${conditionWords(e.to)}. It was ${conditionWords(e.from)}.`,
   'guest.moved': (e) => `${guest(e)} moved from ${shown(e.from)} to ${shown(e.to)}.`,
   'guest.renamed': (e) => `${e.vmid} was renamed from ${shown(e.from)} to ${shown(e.to)}.`,
   'guest.appeared': (e) => `${guest(e)} is new on ${shown(e.node)}.`,

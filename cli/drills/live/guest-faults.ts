@@ -51,7 +51,7 @@ const crash = (
       // Anywhere in the 10 s between two reports of pvestatd, not just after the one that `up` saw.
       await t.pause(Math.random() * seconds(10))
       await t.cause(script(t))
-      await t.noticed(DOWN, { says: isKnown ? says : /cause unknown/ })
+      await t.noticed(DOWN, { says: isKnown ? says : /unknown reason/ })
       if (isKnown) await t.repaired(t.isRunning)
     })
     await (isKnown ? t.resolved() : startByButton(t))
@@ -148,7 +148,7 @@ export const guestFaults: LiveDrill[] = [
   fault('unknown-cause', container('third'), async (t) => {
     await upWithoutEvidence(t)
     await t.cause(kill(t))
-    await t.noticed('guest.stopped', { says: /cause unknown/ })
+    await t.noticed('guest.stopped', { says: /unknown reason/ })
     await startByButton(t)
   }),
   fault('policy-unless-stopped', container('third'), async (t) => {

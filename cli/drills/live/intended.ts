@@ -35,7 +35,7 @@ const fromInside = (name: string, guest: GuestSpec, script: (t: Trial) => string
     await t.cause(script(t))
     await t.untilNode('the guest powers off', `! ${t.isRunning}`)
     if (t.hasEvidence) return t.quiet(`! ${t.isRunning}`)
-    await t.noticed(DOWN, { says: /cause unknown/ })
+    await t.noticed(DOWN, { says: /unknown reason/ })
     await startByButton(t)
   },
 })

@@ -66,7 +66,10 @@ const wordsFor = ({ node }: GuestState, { sign, since }: GuestEnd, { probes }: S
       }
     default:
       return {
-        says: since === 0 ? 'should run but is down, cause unknown' : 'stopped, cause unknown',
+        says:
+          since === 0
+            ? 'should run but is down for an unknown reason'
+            : 'stopped for an unknown reason',
         evidence: causeIs('Jarvis found no task, crash or shutdown that explains it'),
         nextStep: `Start the guest, or choose "Keep stopped".${hasEvidence ? '' : ` To tell crashes from shutdowns, switch crash evidence on: see the page of ${nameOf(node)}; it needs SSH.`}`,
       }
@@ -215,7 +218,7 @@ export const raiseMemory: Repair = {
   onRealNode: 'yes, for a container',
 }
 
-/** The object is in a crash loop: stopped another start would only hide the reason. */
+/** The object is in a crash loop: another start would only hide the reason. */
 const isLooping = ({ object }: Finding, { problems }: RepairScene): boolean =>
   problems.some((p) => p.kind === 'guest.crash-loop' && p.object === object)
 

@@ -125,7 +125,7 @@ export const NIGHT = {
   lost: 'agent1 is offline.',
   back: 'agent1 is back.',
   failed: 'vzdump 302 on pve failed after 3 min: no space left on device',
-  earlier: '100 Ubuntu-Desktop is stopped, was running.',
+  earlier: '100 Ubuntu-Desktop is stopped. It was running.',
   morning: 'alice logged in from 192.168.1.20.',
 }
 

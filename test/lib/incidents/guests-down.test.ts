@@ -4,6 +4,7 @@ import { changesIn } from '../../../cli/drills/judge.ts'
 import { minutes, seconds } from '../../../lib/base/clock.ts'
 import { AppError } from '../../../lib/base/errors.ts'
 import { BY_ITSELF } from '../../../lib/base/incident-ends.ts'
+import { saysOrSaid } from '../../../lib/compat/former-sentences.ts'
 import type { Stage } from '../../support/stage.ts'
 import { stageSuite } from '../../support/stage.ts'
 
@@ -31,10 +32,14 @@ test('an end without evidence is critical, is called unknown, and waits for a pe
   stage.scenarios.on('guest-vanished', '303')
   await waitFor(stage, () => alarms(stage, 'guest/303')[0], seconds(45))
   const [problem] = alarms(stage, 'guest/303')
-  assert.equal([problem!.says, problem!.severity], ['stopped, cause unknown', 'crit'])
+  assert.equal([problem!.says, problem!.severity], ['stopped for an unknown reason', 'crit'])
+  assert.ok(saysOrSaid(problem!, 'stopped, cause unknown'))
   assert.is(stage.runbooks.planFor(problem!)?.runbook.name, 'start-guest')
   await stage.skip(minutes(90))
-  assert.equal([said(stage, 'guest/303'), changesIn(stage.sent)], [['stopped, cause unknown'], []])
+  assert.equal(
+    [said(stage, 'guest/303'), changesIn(stage.sent)],
+    [['stopped for an unknown reason'], []],
+  )
   assert.ok(stage.incidents.acceptOff(problem!.incident, 'alice'))
   assert.is(stage.incidents.find(problem!.incident)!.endedBy, 'alice: Leave it off')
   await stage.pass(seconds(30))
