@@ -84,7 +84,7 @@ test('an action on another target counts only for the problem that it works on',
   }
 })
 
-test('a failed action has its reason, and the note of a person stays as it is', () => {
+test('a failed action has its reason, and the note of a person is unchanged', () => {
   assert.equal(
     told(
       ['action', 'Start 303 ha', 'Jarvis'],
