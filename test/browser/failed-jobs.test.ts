@@ -50,7 +50,7 @@ failed('its button starts the guest that it left off', async ({ browser, jarvis 
   await page.waitForURL(({ pathname }) => pathname === '/jobs')
   await jarvis.clock.pass(seconds(45))
   await page.goto(jarvis.url + incident)
-  await holds(page, `document.body.textContent.includes('resolved (')`)
+  await holds(page, `document.body.textContent.includes('resolved after ')`)
   assert.ok(isRunning(jarvis.lab.world.guest(303)))
   assert.equal(said, [])
 })

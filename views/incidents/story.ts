@@ -37,8 +37,9 @@ const actionText = ({ who = 'Somebody', text, outcome = 'done' }: Joined<LogEntr
   }[outcome]
 }
 
-/** The notes that a runbook writes at its end, in lib/runbooks/reports.ts. */
+/** Earlier releases noted this after a repair. */
 const REPAIRED = /^Repaired\. [\w -]+ done: (.+)/
+/** What lib/runbooks/reports.ts notes when the problem is still there. */
 const NOT_REPAIRED = /^[^:]+: (.+ \(job \d+\))$/
 
 /** The row of an action, with what a note says of its result. Undefined for any other note. */

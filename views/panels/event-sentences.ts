@@ -8,7 +8,6 @@ import { wordingOf } from '../../lib/base/tools/declared.ts'
 import type { EventKind, Events } from '../../lib/events/types.ts'
 import { shown } from '../components/safe-text.ts'
 import { taskTypeWords } from '../components/task-types.ts'
-import { endSentence } from '../incidents/story.ts'
 
 type Words = { [K in EventKind]: (payload: Events[K]) => string }
 
@@ -68,7 +67,7 @@ export const eventWords: Words = {
   'incident.repaired': (e) => `Repaired: ${shown(e.before)} ${shown(e.after)}`,
   'incident.escalated': (e) => `Repair failed: ${shown(e.text)}`,
   'incident.changed': (e) => `Ongoing: ${shown(e.text)}`,
-  'incident.ended': (e) => `${endSentence(e.by || undefined).slice(0, -1)}: ${shown(e.text)}`,
+  'incident.ended': (e) => `Resolved: ${shown(e.text)}`,
   'approval.requested': (e) => `${shown(e.by)} requests the ${actionWords(e)}: approval required.`,
   'approval.ended': (e) =>
     `The request for the ${actionWords(e)} is ${e.state === 'void' ? 'closed' : shown(e.state)} (${shown(e.by)}).`,

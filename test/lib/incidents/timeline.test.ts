@@ -25,7 +25,7 @@ test('the start of a crashed guest is one row', async () => {
   await stage.pass(minutes(3))
   assert.equal(textsOf(stage.incidents.entries(id)), [
     'Detected: 303 homeassistant ran out of memory and crashed.',
-    'Jarvis started 303 homeassistant: it is running.',
+    'Jarvis started 303 homeassistant.',
     'Resolved.',
   ])
 })
@@ -100,6 +100,17 @@ test('a failed action has its reason, and the note of a person is unchanged', ()
       'alice acknowledged the incident.',
       'alice is shutting down 303 ha.',
     ],
+  )
+})
+
+test('the note of an earlier release joins its action', () => {
+  assert.equal(
+    told(
+      ['action', 'Start 303 ha', 'Jarvis'],
+      ['action', 'Start 303 ha: done', 'Jarvis'],
+      ['note', 'Repaired. Start done: 303 ha is running.', 'Jarvis'],
+    ),
+    ['Jarvis started 303 ha: it is running.'],
   )
 })
 
