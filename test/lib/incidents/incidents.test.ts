@@ -57,7 +57,7 @@ incidents('a lost node is one incident, not one for each of its guests', async (
       jarvis.news.some((n) => n.kind === 'incident.opened' && n.payload.target === 'node/agent'),
     )
     const [entry] = jarvis.incidents.entries(problem.incident)
-    assert.equal([entry!.what, entry!.text], ['opened', problem.says])
+    assert.equal([entry!.what, entry!.text], ['opened', `agent ${problem.says}`])
   })
   await poll(jarvis, () => about(jarvis, 'node/agent') === undefined)
   assert.is(about(jarvis, 'node/agent'), undefined, 'all say at once that it is back')
