@@ -1,5 +1,5 @@
 /** The texts of the messages about an incident. Pure. */
-import { BY_ITSELF } from '../base/incident-ends.ts'
+import { BY_ITSELF, endText } from '../base/incident-ends.ts'
 import { harmless } from '../base/sanitize.ts'
 import type { KeptNote } from '../incidents/kept-notes.ts'
 import type { Incident } from '../incidents/store.ts'
@@ -86,8 +86,8 @@ export const recoveryMessage = (incident: Incident, repair: string | undefined):
 const resolutionOf = (incident: Incident, repair: string | undefined): string => {
   if (repair) return harmless(repair, LONGEST_REASON)
   return isEndedByAction(incident)
-    ? `Resolved by ${incident.endedBy}.`
-    : 'Resolved without a repair.'
+    ? `It was ${endText(incident.endedBy)}.`
+    : 'Jarvis made no repair.'
 }
 
 export const isEndedByAction = ({ endedBy = BY_ITSELF }: Incident): boolean => endedBy !== BY_ITSELF

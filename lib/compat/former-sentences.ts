@@ -25,18 +25,30 @@ const FORMER: Readonly<Record<string, string>> = {
   'are available on': 'wait on',
 }
 
-type Said = { says: string; detail?: string | undefined; evidence: readonly { label: string }[] }
+type Said = {
+  says: string
+  detail?: string | undefined
+  evidence?: readonly { label: string; value: string }[]
+}
 
 /** Whether the sentence of a problem has these words, today or in its former wording. */
-export const saysOrSaid = ({ says, detail = '', evidence }: Said, words: string): boolean => {
+export const saysOrSaid = ({ says, detail = '', evidence = [] }: Said, words: string): boolean => {
   const sentence = `${says} ${detail}`
   // A sensor had the name of the kernel, which the evidence keeps.
   const withSensor = sentence.replace(
     /(?<=^is too hot: ).*(?= at )/,
     () => evidence[0]?.label ?? '',
   )
+  // The sentence of a failed check named the guest and the unit or container.
+  const [, owner, guest] =
+    /^(\S+) in (.+)$/.exec(evidence.find(({ label }) => label === 'Runs as')?.value ?? '') ?? []
+  const withOwner = sentence.replace(
+    /(?: \(.*\))?\. (?:Its|Their|The) (service|container) (?:\S+ )??(?=has |is )/,
+    (_, noun) => `: in ${guest}, ${noun === 'container' ? 'the container ' : ''}${owner} `,
+  )
   return (
     sentence.includes(words) ||
+    withOwner.includes(words) ||
     Object.entries(FORMER)
       .reduce((text, [today, former]) => text.replace(today, former), withSensor)
       .includes(words)

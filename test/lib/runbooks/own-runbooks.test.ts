@@ -61,6 +61,11 @@ own('`contains` finds a problem by the words that a release used for it', ({ jar
   assert.equal(['hardly any memory', 'low on memory', 'swap'].map(low), [1, 1, undefined])
   const hot = stepsFor({ says: 'is too hot: CPU at 96 °C', evidence: [{ label: 'k10temp_Tctl' }] })
   assert.equal(['k10temp', 'CPU', 'coretemp'].map(hot), [1, 1, undefined])
+  const down = stepsFor({
+    says: 'is down (DNS, web). Its service has failed',
+    evidence: [{ label: 'Runs as', value: 'nginx.service in 303 web' }],
+  })
+  assert.equal(['in 303 web, nginx.service has failed', 'caddy'].map(down), [1, undefined])
 })
 
 own.run()
