@@ -9,6 +9,8 @@ export type Check = CheckDefinition & {
   port: number | undefined
   /** Only those that were `added` can be changed on the page. */
   origin: 'file' | 'added' | 'environment'
+  /** It comes from a backup without secrets, which has left out its query, headers, body or login. */
+  lacksSecrets?: boolean | undefined
 }
 
 export type ResultCode =
@@ -38,6 +40,8 @@ export type Result = {
   /** The HTTP status. */
   status?: number | undefined
   certificate?: { from: number; until: number } | undefined
+  /** With `cannot-run`: what the owner has to do before the check can tell anything. */
+  advice?: string | undefined
 }
 
 /** What survives a restart. */

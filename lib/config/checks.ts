@@ -8,9 +8,12 @@ import { DEFAULT_SITE, GUEST_REF } from '../base/sites.ts'
 
 export const checkTypes = ['http', 'tcp', 'ping', 'dns', 'certificate', 'push'] as const
 export type CheckType = (typeof checkTypes)[number]
+export const WITH_ADDRESS = checkTypes.filter((type) => type !== 'push')
 export const recordTypes = ['A', 'AAAA', 'CNAME', 'MX', 'NS', 'PTR', 'SOA', 'SRV', 'TXT'] as const
 
 export const MOST_CHECKS = 2000
+/** Enough for a monthly job. */
+export const LONGEST_S = 35 * 86_400
 
 /** `host`, `host:port` or `[v6]:port`; undefined also if neither it nor `port` gives a port. */
 export const placeOf = (typed: string, port?: number): Place | undefined => {
@@ -100,9 +103,12 @@ const fields = z.strictObject(
       .optional()
       .meta({ example: 'immich_server' }),
     dependsOn: name.optional().meta({ example: 'the name of another check' }),
-    everySeconds: inUnit('seconds', whole(5, 35 * 86_400)).default(60),
+    everySeconds: inUnit('seconds', whole(5, LONGEST_S)).default(60),
     timeoutSeconds: inUnit('seconds', whole(1, 60)).default(10),
-    graceSeconds: inUnit('seconds', whole(0, 86_400)).optional().meta({ example: '600' }),
+    graceSeconds: inUnit('seconds', whole(0, LONGEST_S)).optional().meta({ example: '600' }),
+    retries: whole(0, 10_000).optional().meta({ example: '3' }),
+    retrySeconds: inUnit('seconds', whole(5, LONGEST_S)).optional().meta({ example: '20' }),
+    statusPage: yesOrNo().optional().meta({ example: 'true' }),
   },
   { error: 'expected a check: its name, and what it asks' },
 )
@@ -118,6 +124,8 @@ export const ONLY_FOR: Partial<Record<keyof CheckDefinition, readonly CheckType[
   server: ['dns'],
   record: ['dns'],
   graceSeconds: ['push'],
+  retries: WITH_ADDRESS,
+  retrySeconds: WITH_ADDRESS,
 }
 
 export const typeOf = (definition: CheckDefinition): CheckType =>
