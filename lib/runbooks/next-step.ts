@@ -86,7 +86,7 @@ export const stepIn = (course: Course, situation: Situation): NextStep => {
     return { text: tried ? sentences(tried, problem.nextStep) : undefined, button }
   const milder = skipped && `"${actionOf(skipped)}" was not tried. ${skipped.whyAsk}`
   return {
-    text: sentences(tried, next.words.why, next.whyAsk, `Next step: ${actionOf(next)}.`, milder),
+    text: sentences(`Next step: ${actionOf(next)}.`, next.words.why, next.whyAsk, tried, milder),
     button,
     otherButton: buttonOf(skipped),
   }

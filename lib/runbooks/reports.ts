@@ -8,7 +8,7 @@ import type { Incident } from '../incidents/store.ts'
 import type { Jobs } from '../jobs/jobs.ts'
 import type { Job } from '../jobs/types.ts'
 import { kindInfo } from '../problems/registry.ts'
-import { stateAfter } from '../tools/outcome.ts'
+import { doubtIn, stateAfter } from '../tools/outcome.ts'
 import { type AttemptReader, hasOnlyPersisted, inputOf, isExhausted } from './attempts.ts'
 import { hasActed, RUNBOOK_CALLER } from './tool-step.ts'
 
@@ -34,6 +34,9 @@ type Ending = {
   isVeto?: boolean
 }
 
+const doubtOf = ({ steps }: Job): string | undefined =>
+  steps.map(({ text }) => doubtIn(text ?? '')).findLast(Boolean)
+
 const isOver = ({ state }: Incident): boolean => state === 'resolved' || state === 'dismissed'
 
 export const createReports = (options: ReportOptions, { attempts, isAtPerson }: Needs) => {
@@ -50,7 +53,8 @@ export const createReports = (options: ReportOptions, { attempts, isAtPerson }: 
   const reportRepair = (job: Job): void => {
     const { incident, object, text, title, action = title } = inputOf(job)
     const changes = job.steps.filter((step) => hasActed(jobs.saved(job.id, step.name)))
-    if (changes.length === 0) return
+    // The problem has ended, but not through this repair.
+    if (changes.length === 0 || doubtOf(job)) return
     const states = changes.map((step) => stateAfter(step.text ?? '')).join(' ')
     const after = `${job.by.name} ran "${action}". ${states}`
     // The action of a repair may have another target than its incident: a service of the node.
@@ -73,7 +77,7 @@ export const createReports = (options: ReportOptions, { attempts, isAtPerson }: 
     incidents.note(id, text, RUNBOOK_CALLER.name)
     const isVeto = isVetoed(job, code)
     const isError = job.state !== 'done' && !hasOnlyPersisted(job)
-    const failure = isError ? `${title}: ${result ?? job.state}` : undefined
+    const failure = isError ? `${title}: ${result ?? job.state}` : doubtOf(job)
     const own = attempts.on({ id: problem, object }, incident).of(runbook)
     if (
       isVeto ||

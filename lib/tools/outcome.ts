@@ -20,6 +20,8 @@ type Observed = {
   stop: AbortSignal
 }
 
+const DOUBT = 'The task succeeded, but:'
+
 export const describeEnding = ({ tool, action, outcome, back, stop }: Observed): Ending => {
   const what = `${tool.words.noun} of ${action.label}`
   const state = back?.text ?? ''
@@ -32,14 +34,15 @@ export const describeEnding = ({ tool, action, outcome, back, stop }: Observed):
       text: `${back.goesOn ? '' : `${tool.words.noun} done: `}${state}${warnings}`,
     }
   // The task succeeded but the target is not in the expected state: report both.
-  const doubt = back
-    ? `The task succeeded, but: ${state}`
-    : 'The state of the target could not be read.'
+  const doubt = back ? `${DOUBT} ${state}` : 'The state of the target could not be read.'
   return { state: 'warnings', text: `${what}: ${doubt}${warnings}` }
 }
 
 /** The text of a successful ending without its opening: `302 adguard is running.` */
 export const stateAfter = (text: string): string => text.replace(/^[\w -]+ done: /, '')
+
+/** What was read back, if a task has ended well without the expected effect. */
+export const doubtIn = (text: string): string | undefined => text.split(`: ${DOUBT} `)[1]
 
 type FailureContext = { what: string; next: string | undefined; state: string; stop: AbortSignal }
 

@@ -65,7 +65,10 @@ export const eventWords: Words = {
     `${shown(e.text)} Requested by ${shown(e.by)}, ended after ${duration(e.tookS)}.`,
   'incident.opened': (e) => shown(e.text),
   'incident.repaired': (e) => `Repaired: ${shown(e.before)} ${shown(e.after)}`,
-  'incident.escalated': (e) => `Repair failed: ${shown(e.text)}`,
+  'incident.escalated': (e) =>
+    e.decision && !e.failure
+      ? `A decision is needed: ${shown(e.decision)}.`
+      : `Repair failed: ${shown(e.text)}`,
   'incident.changed': (e) => `Ongoing: ${shown(e.text)}`,
   'incident.ended': (e) => `Resolved: ${shown(e.text)}`,
   'approval.requested': (e) => `${shown(e.by)} requests the ${actionWords(e)}: approval required.`,

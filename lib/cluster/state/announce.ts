@@ -107,10 +107,12 @@ const guestEvents = ({ memory, emit, isFirst }: Comparison, guest: GuestState) =
     return
   }
   if (known.node !== node) emit('guest.moved', { vmid, name, from: known.node, to: node })
-  if (known.name !== name && !isPlaceholder(known.name, vmid))
+  // During a restore, a guest has no name for a while.
+  const isNamed = !isPlaceholder(name, vmid)
+  if (isNamed && known.name !== name && !isPlaceholder(known.name, vmid))
     emit('guest.renamed', { vmid, from: known.name, to: name })
   known.node = node
-  known.name = name
+  if (isNamed) known.name = name
   if (guest.condition === 'unknown' || guest.condition === known.condition) return
   if (known.condition !== 'unknown')
     emit('guest.condition', { vmid, node, name, from: known.condition, to: guest.condition })

@@ -145,6 +145,17 @@ news(
   },
 )
 
+news('a guest that has no name while it is restored is not renamed', async () => {
+  const s = await stage()
+  const [guest] = s.w.resources.guests
+  for (const name of [guest.name, `CT${guest.vmid}`, guest.name]) {
+    guest.name = name
+    await s.clock.advance(5000)
+  }
+  assert.equal(s.told('guest.renamed'), [])
+  await s.end()
+})
+
 news('quorum lost and back are told once each', async () => {
   const s = await stage()
   s.w.status.cluster!.quorate = false

@@ -173,6 +173,20 @@ test('"Check again" offers a failed repair once more', async () => {
   assert.is(offered()?.path, path)
 })
 
+test('a scan that cannot read its storage is no repair, and the alert names the reason', async () => {
+  for (const isPluggedIn of [true, false]) {
+    const { stage } = await openDemo()
+    const news = []
+    stage.bus.on('incident.escalated', ({ failure }) => news.push(failure))
+    stage.bus.on('incident.repaired', ({ after }) => news.push(after))
+    stage.scenarios.on('storage-unplugged')
+    await until(stage, () => called(stage, 'storage_scan')[0]?.state === 'warnings')
+    if (isPluggedIn) stage.scenarios.off('storage-unplugged')
+    await until(stage, () => !incidentOf(stage, 'storage.away') || news.length > 0)
+    assert.match(String(news), isPluggedIn ? /^$/ : /^Cannot read usb-storage/)
+  }
+})
+
 test('no level reboots a guest unasked while another of its checks passes', async () => {
   for (const level of [3, 5]) {
     const { stage, alice } = await openDemo({ level })
