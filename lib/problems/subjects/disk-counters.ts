@@ -2,8 +2,9 @@
 import { days, isWithin } from '../../base/clock.ts'
 import { count } from '../../base/format.ts'
 import { nameOf } from '../../base/sanitize.ts'
+import type { SmartDisk } from '../../cluster/probes/commands/smart.ts'
 import type { VdevErrors } from '../../proxmox/health.ts'
-import { advice, FACT, failure, subject } from '../define.ts'
+import { advice, FACT, failure, ONE_OFF, subject } from '../define.ts'
 import { nodeFactRule } from '../fact-rules.ts'
 import { type Reasoned, sh } from '../manual.ts'
 import type { Assessment, Evidence } from '../types.ts'
@@ -42,43 +43,64 @@ const poolErrors = nodeFactRule('zfsErrors', (pools) =>
   }),
 )
 
-/** A total that has stood still for so long is history. */
-const GROWING_MS = days(7)
+const smartEvidence = (disk: SmartDisk): Evidence[] => [
+  { label: 'SMART', value: 'passed' },
+  ...(disk.serial ? [{ label: 'Serial number', value: disk.serial }] : []),
+  ...counted({
+    'Pending sectors': disk.pending,
+    'Uncorrectable sectors': disk.uncorrectable,
+    'Reallocated sectors': disk.reallocated,
+    'Failed reads': disk.readErrors,
+    'Media errors': disk.mediaErrors,
+  }),
+]
 
-const smartErrors = nodeFactRule('smart', (disks, _, { now }) =>
+const unreadableOf = (disk: SmartDisk): number => Math.max(disk.pending, disk.uncorrectable)
+
+const worstErrorsOf = (disk: SmartDisk): string | undefined => {
+  if (unreadableOf(disk) > 0) return count(unreadableOf(disk), 'unreadable sector')
+  if (disk.readErrors > 0) return count(disk.readErrors, 'failed read')
+  if (disk.mediaErrors > 0) return count(disk.mediaErrors, 'media error')
+  return disk.reallocated > 0 ? count(disk.reallocated, 'reallocated sector') : undefined
+}
+
+const PLAN_REPLACEMENT = 'Check that its data is backed up, and plan to replace the disk.'
+
+const smartErrors = nodeFactRule('smart', (disks) =>
   disks.flatMap((disk): Assessment | [] => {
-    const { name, state, pending, uncorrectable, mediaErrors, grewAt } = disk
-    const unreadable = Math.max(pending, uncorrectable)
-    const isGrowing = grewAt !== undefined && isWithin(grewAt, GROWING_MS, now)
-    if (state !== 'ok' || (unreadable === 0 && !isGrowing && mediaErrors === 0)) return []
-    const isUrgent = unreadable > 0 || isGrowing
-    const what =
-      unreadable > 0
-        ? count(unreadable, 'unreadable sector')
-        : isGrowing
-          ? 'a growing number of errors'
-          : count(mediaErrors, 'past media error')
+    const errors = worstErrorsOf(disk)
+    if (disk.state !== 'ok' || !errors) return []
     return {
-      says: `has a disk with ${what} (${name})`,
-      severity: isUrgent ? 'warn' : 'info',
-      evidence: [
-        { label: 'SMART', value: 'passed' },
-        ...(disk.serial ? [{ label: 'Serial number', value: disk.serial }] : []),
-        ...counted({
-          'Pending sectors': pending,
-          'Uncorrectable sectors': uncorrectable,
-          'Reallocated sectors': disk.reallocated,
-          'Failed reads': disk.readErrors,
-          'Media errors': mediaErrors,
-        }),
-      ],
-      nextStep: isUrgent
-        ? 'Check that its data is backed up, and plan to replace the disk.'
-        : 'Check that its data is backed up. Jarvis warns if the number grows.',
-      detail: name,
+      says: `has a disk with ${errors} (${disk.name})`,
+      evidence: smartEvidence(disk),
+      nextStep:
+        unreadableOf(disk) > 0
+          ? PLAN_REPLACEMENT
+          : 'Check that its data is backed up, then acknowledge this. Jarvis warns again if the errors grow.',
+      detail: disk.name,
     }
   }),
 )
+
+/** A total that has stood still for so long is history. */
+const GROWING_MS = days(7)
+
+const smartGrowth = nodeFactRule('smart', (disks, _, { now }) =>
+  disks.flatMap((disk): Assessment | [] => {
+    const { name, state, grewAt } = disk
+    if (state !== 'ok' || grewAt === undefined || !isWithin(grewAt, GROWING_MS, now)) return []
+    return {
+      says: `has a disk with a growing number of errors (${name})`,
+      evidence: smartEvidence(disk),
+      nextStep: PLAN_REPLACEMENT,
+      // Each day with new errors is a new incident, so that an acknowledgement hides no later ones.
+      detail: `${name}/${Math.floor(grewAt / days(1))}`,
+    }
+  }),
+)
+
+const replaceGrowing: Reasoned = (target) =>
+  replaceDisk({ ...target, detail: target.detail.replace(/\/.*/, '') })
 
 const scrub: Reasoned = ({ detail }) => {
   const [pool = '', disk] = detail.split('/')
@@ -96,5 +118,8 @@ const scrub: Reasoned = ({ detail }) => {
 
 export const diskCounterProblems = subject({
   'pool.errors': failure('ZFS errors', poolErrors, FACT, { manual: scrub }),
+  'disk.counters-grew': failure('SMART errors grew', smartGrowth, ONE_OFF, {
+    manual: replaceGrowing,
+  }),
   'disk.counters': advice('SMART errors', smartErrors, FACT, { manual: replaceDisk }),
 })

@@ -51,17 +51,44 @@ const recordedDisks = smart.parse(recorded('smartctl/three-disks'))
 const [sick, asleep, healthy] = recordedDisks as [SmartDisk, SmartDisk, SmartDisk]
 const old = { ...healthy, reallocated: 8 }
 
-test('unreadable sectors warn at once, totals only while they grow', () => {
-  const after = (disk: SmartDisk, earlier: SmartDisk, at = now) =>
-    told({ smart: withEarlier([disk], [earlier], at) }, 'disk.counters')
-  assert.equal(after(sick, sick), ['warn has a disk with 8 unreadable sectors (sda)'])
-  assert.equal(after(old, old), [])
-  assert.equal(after(old, healthy), ['warn has a disk with a growing number of errors (sdc)'])
-  assert.equal(after(old, healthy, now - days(8)), [])
-  assert.equal(after(old, { ...healthy, serial: 'OTHER' }), [], 'another disk had this name')
-  const nvme = { ...healthy, mediaErrors: 2 }
-  assert.equal(after(nvme, nvme), ['info has a disk with 2 past media errors (sdc)'])
-  assert.is(after({ ...asleep, name: 'sda' }, sick).length, 1, 'sleep does not end it')
+test('errors that a disk has counted are one warning, which sleep does not end', () => {
+  const of = (disk: SmartDisk) => told({ smart: withEarlier([disk], [sick], now) }, 'disk.counters')
+  assert.equal(of(healthy), [])
+  assert.equal(of(sick), ['warn has a disk with 8 unreadable sectors (sda)'])
+  assert.equal(of(old), ['warn has a disk with 8 reallocated sectors (sdc)'])
+  assert.equal(of({ ...healthy, readErrors: 1 }), ['warn has a disk with 1 failed read (sdc)'])
+  assert.equal(of({ ...healthy, mediaErrors: 2 }), ['warn has a disk with 2 media errors (sdc)'])
+  assert.equal(of({ ...asleep, name: 'sda' }), of(sick))
+})
+
+test('errors that grow are another warning, at most one a day', () => {
+  const idAfter = (disk: SmartDisk, earlier: SmartDisk, at = now) =>
+    problemsIn(snapshot, { probes: probed({ smart: withEarlier([disk], [earlier], at) }) }).find(
+      ({ kind }) => kind === 'disk.counters-grew',
+    )?.id
+  const worse = { ...old, reallocated: 9 }
+  assert.ok(idAfter(worse, old))
+  assert.ok(idAfter({ ...sick, pending: 9 }, sick))
+  assert.is(idAfter({ ...old, reallocated: 10 }, worse), idAfter(worse, old))
+  assert.is.not(idAfter(worse, old, now - days(1)), idAfter(worse, old))
+  assert.not(idAfter(old, old))
+  assert.not(idAfter(old, healthy), 'the first errors have their own warning')
+  assert.not(idAfter(worse, old, now - days(8)))
+  assert.not(idAfter(worse, { ...old, serial: 'OTHER' }), 'another disk had this name')
+})
+
+test('attributes are read by number, unless their name gives them another meaning', () => {
+  const read = (id: number, name: string, raw: string) => {
+    const row = `${String(id).padStart(3)} ${name} 0x0032   099   099   000    Old_age   Always       -       ${raw}`
+    const [disk] = smart.parse(`disk sda 0\n${row}\n== end\n`)
+    return [disk!.reallocated, disk!.readErrors, disk!.pending, disk!.uncorrectable]
+  }
+  assert.equal(read(187, 'Uncorrectable_Error_Cnt', '12'), [0, 12, 0, 0])
+  assert.equal(read(5, 'Retired_Block_Count', '3 (0 1)'), [3, 0, 0, 0])
+  assert.equal(read(197, 'Pending_Sector_Count', '2'), [0, 0, 2, 0])
+  assert.equal(read(198, 'Uncorrectable_Sector_Ct', '4/90210'), [0, 0, 0, 4])
+  assert.equal(read(198, 'Host_Reads_GiB', '5120'), [0, 0, 0, 0])
+  assert.equal(read(197, 'Current_Pending_ECC_Cnt', '1'), [0, 0, 0, 0])
 })
 
 test('the API, which wakes disks, is not asked while one sleeps', async () => {

@@ -14,28 +14,41 @@ export type SmartDisk = {
   reallocated: number
   readErrors: number
   mediaErrors: number
-  /** When Jarvis last saw one of these totals rise (ms). */
+  /** When Jarvis last saw a counter rise on a disk that had errors already (ms). */
   grewAt?: number | undefined
 }
 
-/** By name, because the makers of SSDs use the same numbers for other things (drivedb.h). */
-const counters = {
-  pending: 'Current_Pending_Sector',
-  uncorrectable: 'Offline_Uncorrectable',
-  reallocated: 'Reallocated_Sector_Ct|Reallocate_NAND_Blk_Cnt|Elements in grown defect list',
-  readErrors: 'Reported_Uncorrect',
-  mediaErrors: 'Media and Data Integrity Errors',
-}
-const WANTED = [...Object.values(counters), '^Serial [Nn]umber', 'test result:|Health Status:']
+/** ATA attributes by number, because each maker has its own names for them. */
+const ATTRIBUTES = { reallocated: 5, readErrors: 187, pending: 197, uncorrectable: 198 }
+/**
+ * The names that drivedb.h of smartmontools gives these numbers where they count no errors.
+ * On a healthy Crucial MX500, `Current_Pending_ECC_Cnt` flips between 0 and 1.
+ */
+const NO_ERRORS =
+  /^(?:Not_In_Use|Host_Reads_GiB|Read_Sectors_Tot_Ct|Unknown_JMF_Attribute|Current_Pending_ECC_Cnt|ECC_Error_Count)$/
+const SAS_DEFECTS = 'Elements in grown defect list'
+const NVME_ERRORS = 'Media and Data Integrity Errors'
+
+const WANTED = [
+  `^ *(${Object.values(ATTRIBUTES).join('|')}) `,
+  SAS_DEFECTS,
+  NVME_ERRORS,
+  '^Serial [Nn]umber',
+  'test result:|Health Status:',
+]
 
 /** The exit code that `-n standby,3,5` sets for a disk that sleeps; 5 if the disk cannot tell. */
 const ASLEEP = '3'
 
-/** The value follows a colon, or is the last of the ten columns of an ATA attribute. */
-const counterIn = (text: string, names: string): number => {
-  const pattern = new RegExp(`(?:${names})(?::|(?: +\\S+){7}) +([\\d,]+)`)
-  return Number(pattern.exec(text)?.[1]?.replaceAll(',', '') ?? 0)
+/** The raw value begins the last of ten columns. */
+const attributeIn = (text: string, id: number): number => {
+  const [, name = '', raw = 0] =
+    new RegExp(`^ *${id} (\\S+)(?: +\\S+){7} +(\\d+)`, 'm').exec(text) ?? []
+  return NO_ERRORS.test(name) ? 0 : Number(raw)
 }
+
+const counterIn = (text: string, label: string): number =>
+  Number(new RegExp(`${label}: +([\\d,]+)`).exec(text)?.[1]?.replaceAll(',', '') ?? 0)
 
 const diskIn = (text: string): SmartDisk => {
   const [name = '', code] = text.split(/\s/)
@@ -46,11 +59,11 @@ const diskIn = (text: string): SmartDisk => {
     serial: serial && plainName(serial),
     isAsleep: code === ASLEEP,
     state: !health ? 'unknown' : /^(?:PASSED|OK)$/.test(health) ? 'ok' : 'failing',
-    pending: counterIn(text, counters.pending),
-    uncorrectable: counterIn(text, counters.uncorrectable),
-    reallocated: counterIn(text, counters.reallocated),
-    readErrors: counterIn(text, counters.readErrors),
-    mediaErrors: counterIn(text, counters.mediaErrors),
+    pending: attributeIn(text, ATTRIBUTES.pending),
+    uncorrectable: attributeIn(text, ATTRIBUTES.uncorrectable),
+    reallocated: attributeIn(text, ATTRIBUTES.reallocated) + counterIn(text, SAS_DEFECTS),
+    readErrors: attributeIn(text, ATTRIBUTES.readErrors),
+    mediaErrors: counterIn(text, NVME_ERRORS),
   }
 }
 
@@ -74,7 +87,10 @@ done`,
       .map(diskIn),
 })
 
-const totalOf = (disk: SmartDisk): number => disk.reallocated + disk.readErrors + disk.mediaErrors
+const COUNTERS = ['pending', 'uncorrectable', 'reallocated', 'readErrors', 'mediaErrors'] as const
+
+const hasGrown = (disk: SmartDisk, before: SmartDisk): boolean =>
+  COUNTERS.some((name) => before[name] > 0) && COUNTERS.some((name) => disk[name] > before[name])
 
 /** Adds what only two readings tell. Disks are compared by serial number, because a boot can swap names. */
 export const withEarlier = (disks: SmartDisk[], earlier: SmartDisk[], now: number): SmartDisk[] =>
@@ -83,5 +99,5 @@ export const withEarlier = (disks: SmartDisk[], earlier: SmartDisk[], now: numbe
     if (disk.state === 'unknown')
       return { ...(earlier.find((other) => other.name === name) ?? disk), isAsleep }
     const before = earlier.find((other) => serial && other.serial === serial)
-    return { ...disk, grewAt: before && totalOf(disk) > totalOf(before) ? now : before?.grewAt }
+    return { ...disk, grewAt: before && hasGrown(disk, before) ? now : before?.grewAt }
   })
