@@ -63,13 +63,15 @@ export type CheckMemory = {
 
 export type CheckState = Omit<CheckMemory, 'token' | 'downSince' | 'lateAfterMs'> & {
   check: Check
-  /** `pending`: no result yet, or it cannot run. A single failure leaves it as it was. */
+  /** `pending`: no result yet, it cannot run, or it is retrying. Without `retries`, a single failure leaves it as it was. */
   status: 'up' | 'down' | 'pending'
   /** For `down`: the first failure. */
   since: number
   last: (Result & { at: number }) | undefined
   /** It goes down and comes back by itself, again and again. */
   isFlapping: boolean
+  /** It fails, but not yet for as long as its `retries` allow. */
+  isRetrying?: boolean | undefined
 }
 
 /** `up` and `down` in seconds; `ms` is the sum over the good `answers`. */

@@ -18,8 +18,8 @@ type Options = {
 
 export type Watch = ReturnType<typeof createWatch>
 
-/** A first failure is confirmed this much later. */
-const RETRY_MS = seconds(2)
+/** Without `retries`, a first failure is confirmed this much later. */
+const CONFIRM_MS = seconds(2)
 /** In the first minutes of an outage it runs more often, so that a repair is proven soon. */
 const OUTAGE = { every: seconds(5), lasts: minutes(5) }
 const PAUSED: Result = { code: 'cannot-run', text: 'paused' }
@@ -31,11 +31,15 @@ export const FREQUENT_S = 300
 
 export const createWatch = ({ check, memory, day, clock, run, findOwner, onChange }: Options) => {
   const every = seconds(check.everySeconds)
+  const retryMs = seconds(check.retrySeconds ?? check.everySeconds)
+  /** How long it may fail before it is down. Judged by time, so that extra runs use up no retries. */
+  const toleratedMs = (check.retries ?? 0) * retryMs
   const flapMs = Math.max(minutes(10), 10 * every)
   let status: CheckState['status'] = 'pending'
   let since = clock.now()
   let last: CheckState['last']
   let failedAt = memory.downSince
+  let failingMs = stopwatch(clock, failedAt ?? since)
   let recoveries: number[] = []
   let running: Promise<void> | undefined
   let cancel: (() => void) | undefined
@@ -52,25 +56,29 @@ export const createWatch = ({ check, memory, day, clock, run, findOwner, onChang
       ? undefined
       : { kind: 'unit', name: check.unit.replace(/(\.service)?$/, '.service') }
 
+  const isRetrying = (): boolean =>
+    toleratedMs > 0 && failedAt !== undefined && memory.downSince === undefined
+
   const stateNow = (): CheckState => {
     const { hasPassed, owner, pushedAt, isPaused } = memory
     const isFlapping = recoveries.length >= FLAPS
     const known = { hasPassed, pushedAt, isPaused, owner: named ?? owner }
-    return { check, status, since, last, isFlapping, ...known }
+    return { check, status, since, last, isFlapping, isRetrying: isRetrying(), ...known }
   }
   let state = stateNow()
 
   const interval = () => (check.type === 'push' ? Math.min(every, seconds(10)) : every)
 
-  /** The time since the last result counts for the status that held in it. */
+  /** The time since the last result counts for the status that held in it. Retrying counts as down, as in Uptime Kuma. */
   const count = ({ ms }: Result, now: number) => {
     const at = now - (now % hours(1))
     if (day.at(-1)?.at !== at) day.push({ at, up: 0, down: 0, answers: 0, ms: 0 })
     day.splice(0, day.length - DAY_HOURS)
     const hour = day.at(-1)!
-    const most = interval() + seconds(check.timeoutSeconds)
-    if (last && status !== 'pending')
-      hour[status] += Math.max(0, Math.min(now - last.at, most)) / 1000
+    const most = (isRetrying() ? retryMs : interval()) + seconds(check.timeoutSeconds)
+    const counted = isRetrying() ? 'down' : status
+    if (last && counted !== 'pending')
+      hour[counted] += Math.max(0, Math.min(now - last.at, most)) / 1000
     if (ms === undefined) return
     hour.answers += 1
     hour.ms += ms
@@ -79,13 +87,16 @@ export const createWatch = ({ check, memory, day, clock, run, findOwner, onChang
   const statusAfter = ({ code }: Result): CheckState['status'] => {
     if (code === 'ok') return 'up'
     if (code === 'cannot-run') return 'pending'
-    return failedAt !== undefined || check.type === 'push' ? 'down' : status
+    if (check.type === 'push' || memory.downSince !== undefined) return 'down'
+    if (toleratedMs === 0) return failedAt === undefined ? status : 'down'
+    return failedAt !== undefined && failingMs() >= toleratedMs ? 'down' : 'pending'
   }
 
   const record = (given: Result) => {
     const result = memory.isPaused ? PAUSED : given
     const [before, now, next] = [state, clock.now(), statusAfter(result)]
     count(result, now)
+    if (failedAt === undefined) failingMs = stopwatch(clock, now)
     failedAt = result.code === 'ok' || result.code === 'cannot-run' ? undefined : (failedAt ?? now)
     recoveries = recoveries.filter((at) => isWithin(at, flapMs, now))
     if (status === 'down' && next === 'up' && check.type !== 'push') recoveries.push(now)
@@ -120,10 +131,9 @@ export const createWatch = ({ check, memory, day, clock, run, findOwner, onChang
 
   const pause = (): number => {
     if (failedAt === undefined) return interval()
-    if (status !== 'down') return RETRY_MS
-    return isWithin(failedAt, OUTAGE.lasts, clock.now())
-      ? Math.min(every, OUTAGE.every)
-      : interval()
+    if (isRetrying()) return Math.min(retryMs, Math.max(0, Math.ceil(toleratedMs - failingMs())))
+    if (status !== 'down') return CONFIRM_MS
+    return failingMs() < toleratedMs + OUTAGE.lasts ? Math.min(every, OUTAGE.every) : interval()
   }
 
   /** A timer cannot wait for more than 24 days. */

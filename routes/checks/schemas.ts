@@ -11,7 +11,7 @@ export const checkRow = () =>
     guest: z.string().nullable(),
     origin: z.enum(['file', 'added', 'environment']),
     everySeconds: z.number(),
-    status: z.enum(['up', 'down', 'flapping', 'pending', 'maintenance', 'paused']),
+    status: z.enum(['up', 'down', 'flapping', 'retrying', 'pending', 'maintenance', 'paused']),
     since: moment(),
     checked: moment().nullable(),
     result: z.string().nullable().meta({ description: 'ok, refused, timeout, keyword …' }),

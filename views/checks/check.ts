@@ -3,7 +3,7 @@ import { html } from 'hono/html'
 import { days, hours } from '../../lib/base/clock.ts'
 import { dateTime, duration } from '../../lib/base/format.ts'
 import { paths } from '../../lib/base/urls.ts'
-import type { Hour } from '../../lib/checks/types.ts'
+import type { Check, Hour } from '../../lib/checks/types.ts'
 import { curveBody, graphAssets } from '../cluster/graphs.ts'
 import { head, type PageBody, pairLines, pairs } from '../cluster/page-header.ts'
 import { whenOf } from '../cluster/time-range.ts'
@@ -41,6 +41,12 @@ const ORIGINS = {
   environment: 'the file of its environment',
 }
 
+const retriesText = ({ retries, retrySeconds, everySeconds }: Check): string | undefined => {
+  if (!retries) return undefined
+  const every = retrySeconds ?? everySeconds
+  return `${retries}, every ${duration(every)}; down after ${duration(retries * every)}`
+}
+
 const factsOf = (m: CheckPage): [string, string][] => {
   const { check, last, owner, pushedAt, hasPassed } = m
   const facts: [string, string | undefined][] = [
@@ -54,6 +60,7 @@ const factsOf = (m: CheckPage): [string, string][] => {
     ],
     ['Last call', hasPassed && pushedAt ? whenOf(pushedAt, m) : undefined],
     ['Interval', duration(check.everySeconds)],
+    ['Retries', retriesText(check)],
     [
       'Certificate expires',
       last?.certificate && dateTime(last.certificate.until, m.timeZone).slice(0, 10),

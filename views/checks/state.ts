@@ -11,7 +11,7 @@ import { uptimeOf } from './uptime.ts'
 
 export type ShownCheck = CheckState & { day: readonly Hour[] }
 
-export type Status = 'up' | 'down' | 'flapping' | 'pending' | 'maintenance' | 'paused'
+export type Status = 'up' | 'down' | 'flapping' | 'retrying' | 'pending' | 'maintenance' | 'paused'
 export type JudgedCheck = ShownCheck & {
   is: Status
   guest: GuestState | undefined
@@ -22,6 +22,7 @@ export type JudgedCheck = ShownCheck & {
 export const signs: Record<Status, State> = {
   down: 'failed',
   flapping: 'attention',
+  retrying: 'attention',
   pending: 'unknown',
   maintenance: 'off',
   paused: 'off',
@@ -41,10 +42,10 @@ export const typeWords: Record<Check['type'], string> = {
 /** A check that has not passed since its guest went down or out of sight is not up. */
 const overruledBy = (
   { condition, why, since }: GuestState,
-  { check, status, last }: CheckState,
+  { check, status, last, isRetrying }: CheckState,
 ): { status: 'down' | 'pending'; reason: string } | undefined => {
   const hasPassedSince = last?.code === 'ok' && last.at > since
-  if (status !== 'up' || check.type === 'push' || hasPassedSince) return undefined
+  if ((status !== 'up' && !isRetrying) || check.type === 'push' || hasPassedSince) return undefined
   if (condition === 'stopped' || condition === 'paused')
     return { status: 'down', reason: `guest is ${condition}` }
   return why === 'node lost' ? { status: 'pending', reason: 'node is offline' } : undefined
@@ -68,6 +69,7 @@ export const judged = ({ guests }: ClusterSnapshot, extra: PanelData): JudgedChe
       const status = overruled?.status ?? state.status
       const is = status === 'down' && isIntended ? 'maintenance' : status
       if (overruled) return { ...state, guest, is, since: guest.since, reason: overruled.reason }
+      if (state.isRetrying) return { ...state, guest, is: 'retrying' }
       return { ...state, guest, is: is === 'up' && state.isFlapping ? 'flapping' : is }
     })
     .filter(({ guest }) => guest || !extra.asked?.site)

@@ -151,6 +151,7 @@ const checkSigns: Record<CheckRow['is'], WallSign> = {
   up: 'well',
   down: 'failed',
   flapping: 'attention',
+  retrying: 'attention',
   pending: 'unknown',
   maintenance: 'off',
   paused: 'off',

@@ -25,7 +25,7 @@ const open = async (definitions, given = {}) => {
   const w = {
     clock,
     db,
-    answers: {},
+    answers: { all: given.answer },
     snapshot: { ...calmEvening(), tasks: [] },
     more: {},
     opened: [],
@@ -512,6 +512,47 @@ outages('a job gets a full interval after a pause', async () => {
   await w.clock.advance(minutes(61))
   await w.pass(minutes(1))
   assert.is(w.opened.length, 1)
+})
+
+const patient = { ...photos, everySeconds: 300, retries: 10, retrySeconds: 60 }
+
+outages('a check is not down within its retries, however often it runs', async () => {
+  const w = await open([patient], { owner: NGINX })
+  const state = () => w.checks.find('photos')
+  w.answers.photos = REFUSED
+  w.inside = { units: [{ name: 'nginx.service', state: 'failed' }] }
+  await w.checks.runNow('photos')
+  const firstFailure = w.clock.now()
+  await w.pass(seconds(25))
+  for (let run = 0; run < 20; run++) await w.checks.runNow('photos')
+  await w.pass(seconds(570))
+  assert.equal([state().status, state().isRetrying, w.opened, w.looks], ['pending', true, [], []])
+  assert.ok(w.clock.now() - state().last.at <= seconds(60))
+  await w.pass(seconds(5))
+  assert.equal([state().status, state().since, w.opened.length], ['down', firstFailure, 1])
+  w.answers.photos = OK
+  await w.pass(seconds(5))
+  assert.is(state().status, 'up')
+})
+
+outages('a good answer renews the retries, and setting the clock uses up none', async () => {
+  const w = await open([patient])
+  for (const answer of [REFUSED, OK, REFUSED]) {
+    w.answers.photos = answer
+    await w.checks.runNow('photos')
+    w.clock.jump(hours(1))
+    await w.pass(minutes(6))
+  }
+  assert.equal([w.checks.find('photos').isRetrying, w.opened], [true, []])
+})
+
+outages('a check that was down gets no new retries from a restart', async () => {
+  const first = await open([patient])
+  first.answers.photos = REFUSED
+  await first.pass(minutes(16))
+  first.checks.close()
+  const w = await open([patient], { db: first.db, clock: first.clock, answer: REFUSED })
+  assert.is(w.checks.find('photos').status, 'down')
 })
 
 outages.run()
