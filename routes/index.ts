@@ -12,6 +12,7 @@ import { compress } from './compress.ts'
 import type { App, AppContext, Env } from './context.ts'
 import { createFailures } from './http/errors.ts'
 import { guard } from './http/guard.ts'
+import { withoutPushSlash } from './http/push-path.ts'
 import { type AllRoutes, bindRoutes, type Route } from './http/route.ts'
 import { endpointMeant } from './http/suggest-links.ts'
 import { taintReaders } from './safety/taint-token.ts'
@@ -78,7 +79,7 @@ export const routesFor = (path: string): Promise<Route[]> => {
   return routesOf(areas.filter(({ under }) => word !== undefined && under.includes(word)))
 }
 
-const pathOf = (request: Request): string => todaysPath(getPath(request))
+const pathOf = (request: Request): string => withoutPushSlash(todaysPath(getPath(request)))
 
 /** Passes each request to the router for the first word of its path. All routers share the middleware. */
 export const createSite = (app: AppContext): App => {

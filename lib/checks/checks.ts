@@ -1,5 +1,5 @@
 /** All service checks: those of jarvis.yaml, those that admins add, and those of environments. */
-import { createHash, randomBytes, timingSafeEqual } from 'node:crypto'
+import { createHash, randomBytes } from 'node:crypto'
 import { isIP } from 'node:net'
 import { type Clock, days, hours, isWithin, seconds } from '../base/clock.ts'
 import { AppError, messageOf } from '../base/errors.ts'
@@ -9,7 +9,7 @@ import { type CheckDefinition, MOST_CHECKS } from '../config/checks.ts'
 import type { Db } from '../db/db.ts'
 import { checkOf, idOf } from './define.ts'
 import { createCheckStore } from './store.ts'
-import type { Check, CheckMemory, CheckState, Hour, RunCheck } from './types.ts'
+import type { Check, CheckMemory, CheckState, Hour, Report, RunCheck } from './types.ts'
 import { createWatch, DAY_HOURS, FREQUENT_S, type Watch } from './watch.ts'
 
 /** `token`: of a push check that keeps its URL. */
@@ -40,8 +40,10 @@ export type Checks = {
   /** Runs the checks of a guest, by its ref, after an action on it. */
   afterAction(guest: string): void
   tokenOf(name: string): string | undefined
+  /** It also accepts a URL from before a restore, which cannot be shown any more. */
+  hasFormerToken(name: string): boolean
   /** False for an unknown token. */
-  push(token: string, isUp: boolean): boolean
+  push(token: string, report: Report): boolean
   start(): void
   /** Writes hours and memory. Never throws. */
   save(): void
@@ -68,7 +70,9 @@ const EARLY_MS = seconds(10)
 /** At the start, checks are spread over their interval, at this distance at most. */
 const SPREAD_MS = 200
 
-const digestOf = (token: string): Buffer => createHash('sha256').update(token).digest()
+const digestOf = (token: string): string => createHash('sha256').update(token).digest('hex')
+const digestsOf = ({ token, formerDigests = [] }: CheckMemory): string[] =>
+  token === undefined ? formerDigests : [digestOf(token), ...formerDigests]
 const isByName = ({ host }: Check): boolean => host !== undefined && !isIP(host)
 
 export const createChecks = (options: ChecksOptions): Checks => {
@@ -78,6 +82,8 @@ export const createChecks = (options: ChecksOptions): Checks => {
   /** What the database holds of each. */
   const saved = new WeakMap<Watch, { memory: string | undefined; at: number }>()
   let sorted: Watch[] | undefined
+  /** Push checks by the digests of their tokens, so that the time of a search tells nothing about a token. */
+  let byDigest: Map<string, Watch> | undefined
   let isStarted = false
   /** How the checks of environments run. */
   let runs = new Map<string, RunCheck>()
@@ -132,12 +138,17 @@ export const createChecks = (options: ChecksOptions): Checks => {
     const stored = store.memoryOf(check.name)
     const memory: CheckMemory = { ...JSON.parse(stored ?? '{}'), ...given }
     if (check.type === 'push') {
+      // The next backup without secrets overwrites `tokenDigest`.
+      if (memory.tokenDigest)
+        memory.formerDigests = [...(memory.formerDigests ?? []), memory.tokenDigest]
+      memory.tokenDigest = undefined
       memory.token ??= randomBytes(24).toString('base64url')
       memory.pushedAt ??= clock.now()
     }
     const day = store.hours(check.name, clock.now() - hours(DAY_HOURS))
     const watch = createWatch({ check, memory, day, clock, run, findOwner, onChange })
     watches.set(idOf(check.name), watch)
+    byDigest = undefined
     saved.set(watch, { memory: stored, at: 0 })
     sorted = undefined
     return watch
@@ -152,6 +163,7 @@ export const createChecks = (options: ChecksOptions): Checks => {
   const drop = (watch: Watch): void => {
     watch.stop()
     watches.delete(idOf(watch.check.name))
+    byDigest = undefined
     sorted = undefined
     options.onChange()
   }
@@ -160,6 +172,14 @@ export const createChecks = (options: ChecksOptions): Checks => {
     const watch = watches.get(idOf(name))
     if (watch) return watch
     throw new AppError('not-found', 'There is no check of this name.')
+  }
+  const pushWatchOf = (token: string): Watch | undefined => {
+    byDigest ??= new Map(
+      all()
+        .filter(({ check }) => check.type === 'push')
+        .flatMap((watch) => digestsOf(watch.memory).map((digest) => [digest, watch] as const)),
+    )
+    return byDigest.get(digestOf(token))
   }
   const addedWatch = (name: string): Watch => {
     const watch = watchOf(name)
@@ -205,18 +225,15 @@ export const createChecks = (options: ChecksOptions): Checks => {
       const watch = addedWatch(name)
       if ((watches.get(idOf(definition.name)) ?? watch) !== watch) throw taken(definition.name)
       save([watch])
-      db.tx(() => store.change(watch.check.name, definition))
-      drop(watch)
       const check = checkOf(definition, 'added')
       // What was learnt holds for the old question only.
       const isKept = check.type === 'push' && watch.check.type === 'push'
-      const forgotten = { hasPassed: undefined, owner: undefined, downSince: undefined }
-      const changed = open(
-        check,
-        isKept
-          ? {}
-          : { ...forgotten, token: undefined, pushedAt: undefined, lateAfterMs: undefined },
-      )
+      db.tx(() => {
+        store.change(watch.check.name, definition)
+        if (!isKept) store.remember(check.name, { isPaused: watch.memory.isPaused })
+      })
+      drop(watch)
+      const changed = open(check)
       save([changed])
       begin([changed])
     },
@@ -253,14 +270,12 @@ export const createChecks = (options: ChecksOptions): Checks => {
       }
     },
     tokenOf: (name) => watchOf(name).memory.token,
-    push(token, isUp) {
-      const digest = digestOf(token)
-      const watch = all().find(
-        ({ check, memory }) =>
-          check.type === 'push' && timingSafeEqual(digestOf(memory.token ?? ''), digest),
-      )
+    hasFormerToken: (name) => watchOf(name).memory.formerDigests !== undefined,
+    push(token, report) {
+      const watch = pushWatchOf(token)
       if (!watch) return false
-      watch.push(isUp)
+      if (report === 'progress') return true
+      watch.push(report === 'success')
       // A job that runs rarely cannot make up for a call that a power cut has lost.
       if (
         watch.check.everySeconds > FREQUENT_S &&

@@ -56,12 +56,16 @@ export type CheckMemory = {
   /** Of a push check: the secret part of its URL, and the last call, or else its creation. */
   token?: string | undefined
   pushedAt?: number | undefined
+  /** SHA-256 in hex, which a backup without secrets holds in place of `token`. */
+  tokenDigest?: string | undefined
+  /** Each `tokenDigest` that a restore has brought. Their URLs keep working. */
+  formerDigests?: string[] | undefined
   /** Of a push check that is late: how long it had been silent when it became so. */
   lateAfterMs?: number | undefined
   hasReportedFailure?: boolean | undefined
 }
 
-export type CheckState = Omit<CheckMemory, 'token' | 'downSince' | 'lateAfterMs'> & {
+export type CheckState = Pick<CheckMemory, 'hasPassed' | 'isPaused' | 'owner' | 'pushedAt'> & {
   check: Check
   /** `pending`: no result yet, it cannot run, or it is retrying. Without `retries`, a single failure leaves it as it was. */
   status: 'up' | 'down' | 'pending'
@@ -76,6 +80,9 @@ export type CheckState = Omit<CheckMemory, 'token' | 'downSince' | 'lateAfterMs'
 
 /** `up` and `down` in seconds; `ms` is the sum over the good `answers`. */
 export type Hour = { at: number; up: number; down: number; answers: number; ms: number }
+
+/** What a job tells its push check. `progress` says only that it is at work. */
+export type Report = 'success' | 'failure' | 'progress'
 
 /** Never rejects. */
 export type RunCheck = (check: Check) => Promise<Result>

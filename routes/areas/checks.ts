@@ -1,5 +1,6 @@
 import * as changes from '../checks/changes.ts'
 import * as checks from '../checks/checks.ts'
+import { push, pushWithResult } from '../checks/push.ts'
 import type { Route } from '../http/route.ts'
 
 /** Service checks. */
@@ -14,5 +15,6 @@ export const routes = (): Route[] => [
   checks.run,
   changes.pause,
   changes.remove,
-  checks.push,
+  push,
+  pushWithResult,
 ]

@@ -1,7 +1,5 @@
-/** `/services` and `/checks/:name`: the pages of service checks, and the URL that push checks are called at. */
-import * as z from 'zod'
+/** `/services` and `/checks/:name`: the pages of service checks. */
 import { covers } from '../../lib/auth/auth.ts'
-import { AppError } from '../../lib/base/errors.ts'
 import { guestRef } from '../../lib/base/sites.ts'
 import { paths } from '../../lib/base/urls.ts'
 import { idOf } from '../../lib/checks/define.ts'
@@ -17,7 +15,7 @@ import type { AppContext } from '../context.ts'
 import { noFields } from '../http/fields.ts'
 import { baseForOtherDevices, baseOf } from '../http/public-url.ts'
 import { callerIn } from '../http/request.ts'
-import { type Ctx, sendJson } from '../http/respond.ts'
+import type { Ctx } from '../http/respond.ts'
 import { pageTypes, route } from '../http/route.ts'
 import { addressOf, formFor } from './form.ts'
 import { briefly } from './patience.ts'
@@ -90,6 +88,7 @@ export const pageOf = (c: Ctx, app: AppContext, name: string): CheckPage => {
       .some(({ check }) => idOf(check.name) === idOf(state.check.dependsOn ?? '')),
     mayRun: covers(callerIn(c).scope, 'operate'),
     form: isAdmin(c) ? formFor(app, state.check) : undefined,
+    hasFormerUrl: checks.hasFormerToken(name),
     pushUrl: token
       ? `${baseForOtherDevices(c, app) ?? baseOf(c, app)}${paths.checkPush(token)}`
       : undefined,
@@ -133,31 +132,5 @@ export const run = route(
   async ({ c, params: { name }, done }, app) => {
     await app.checks.runNow(name)
     return done(paths.check(name), { json: () => checkPageJson(pageOf(c, app, name)) })
-  },
-)
-
-export const push = route(
-  {
-    method: ['get', 'post'],
-    path: paths.checkPush(':token'),
-    scope: 'none',
-    onHttp: true,
-    taints: false,
-    params: { token: 'From the page of the check.' },
-    summary: 'A job reports to its push check that it has run.',
-    query: () =>
-      z.object({
-        status: z
-          .string()
-          .max(20)
-          .default('up')
-          .meta({ description: 'up or 0; anything else is a failure.' }),
-      }),
-    response: schemas.pushed,
-    outcomes: { 404: 'No push check has this URL.' },
-  },
-  ({ c, params: { token }, query: { status } }, { checks }) => {
-    if (checks.push(token, status === 'up' || status === '0')) return sendJson(c, { ok: true })
-    throw new AppError('not-found', 'No push check has this URL.')
   },
 )

@@ -12,6 +12,7 @@ import { openAiError } from '../chat/openai-error.ts'
 import { isWall, wallError } from '../cluster/wall.ts'
 import type { AppContext } from '../context.ts'
 import { retryAfter } from './form-errors.ts'
+import { withoutPushToken } from './push-path.ts'
 import {
   type Ctx,
   formOf,
@@ -71,7 +72,7 @@ export const createFailures = (
     answer,
     missing(c) {
       const meant = endpointMeant(c.req.path)
-      const nothing = `There is nothing at ${shown(c.req.path).slice(0, 200)}.`
+      const nothing = `There is nothing at ${shown(withoutPushToken(c.req.path)).slice(0, 200)}.`
       // In the message, because clients of the OpenAI API show nothing else.
       return answer(
         c,
@@ -88,7 +89,7 @@ export const createFailures = (
       app.log.error('site: a request broke', {
         error,
         method: c.req.method,
-        path: c.req.path,
+        path: withoutPushToken(c.req.path),
         stack: cause.stack ?? cause.message,
       })
       return answer(

@@ -14,7 +14,7 @@ import { callerIn } from './request.ts'
 import { type Ctx, formOf, type JsonOf, sendJson, sendText, varies } from './respond.ts'
 import { checkBody, checkQuery, type Fields, readBody, textsOf } from './validate.ts'
 
-export type Method = 'get' | 'post' | 'delete'
+export type Method = 'get' | 'post' | 'put' | 'delete'
 
 export type MediaType =
   | 'text/html'

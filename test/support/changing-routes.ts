@@ -119,7 +119,7 @@ export const exceptions: Record<string, string> = {
     /incidents/:id/check /incidents/:id/dismiss /incidents/:id/note /incidents/:id/keep /incidents/notes/:id/delete
     /incidents/:id/hold /incidents/:id/investigation/conversation /chat/:id/summary /chat/:id/name
     /chat/:id/delete /memory /memory/:id /memory/:id/pin /memory/:id/verify /memory/:id/forget
-    /memory/:id/restore /api/push/:token`,
+    /memory/:id/restore /api/push/:token /api/push/:token/:result`,
   'only reads, checks or plans': `
     /checks/:name/run /settings/ssh/test /settings/models/test /settings/alerts/:id/test /guests/bulk/review
     /api/tools/plan /environments/:name/file/check /audit/check /voice/speech /voice/transcript`,

@@ -30,6 +30,8 @@ export type CheckPage = JudgedCheck & {
   /** The check that it depends on exists. */
   hasParent: boolean
   mayRun: boolean
+  /** It also accepts a push URL from before a restore. */
+  hasFormerUrl: boolean
   /** Both for admins only. */
   form: CheckForm | undefined
   pushUrl: string | undefined
@@ -93,9 +95,11 @@ ${m.form && m.check.origin === 'added' ? storedPanel('edit', 'Edit', editPart(m,
   }
 }
 
-const pushPart = ({ pushUrl }: CheckPage): Html | '' =>
+const formerUrlNote = html`<p class="note">This URL is new, because the check was restored from a backup without secrets. The old one keeps working.</p>`
+
+const pushPart = ({ pushUrl, hasFormerUrl }: CheckPage): Html | '' =>
   pushUrl
-    ? html`<p class="note">Call this at the end of the job. To report a failure, add <code>?status=down</code>.</p><p><code>curl -fsS ${pushUrl}</code></p>`
+    ? html`<p class="note">Call this at the end of the job. To report a failure, add <code>/fail</code>, or the exit code as <code>/$?</code>.</p><p><code>curl -fsS ${pushUrl}</code></p>${hasFormerUrl ? formerUrlNote : ''}`
     : ''
 
 const buttonsOf = ({ check, guest, mayRun, isPaused, form }: CheckPage): Html => {

@@ -1,4 +1,5 @@
 /** From failing checks to incidents: real checks, rules and tracking, with a clock and answers that the test sets. */
+import { createHash } from 'node:crypto'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { days, hours, minutes, seconds } from '../../../lib/base/clock.ts'
@@ -395,7 +396,10 @@ outages(
     const job = { name: 'nightly', push: true, everySeconds: 600 }
     const first = await open([job])
     const token = first.checks.tokenOf('nightly')
-    assert.equal([first.checks.push('wrong', true), first.checks.push(token, true)], [false, true])
+    assert.equal(
+      [first.checks.push('wrong', 'success'), first.checks.push(token, 'success')],
+      [false, true],
+    )
     await first.pass(minutes(6))
     first.checks.close()
     const w = await open([job], { db: first.db, clock: first.clock })
@@ -403,7 +407,7 @@ outages(
     assert.equal(w.opened, [])
     await w.pass(minutes(2))
     assert.equal(w.sentences(), ['nightly is down: no call within 10 min'])
-    assert.ok(w.checks.push(token, true))
+    assert.ok(w.checks.push(token, 'success'))
     assert.is(w.checks.find('nightly').status, 'up')
   },
 )
@@ -411,7 +415,7 @@ outages(
 outages('setting the clock neither ends nor begins the silence of a push check', async () => {
   const job = { name: 'nightly', push: true, everySeconds: 600 }
   const first = await open([job])
-  first.checks.push(first.checks.tokenOf('nightly'), true)
+  first.checks.push(first.checks.tokenOf('nightly'), 'success')
   first.clock.jump(hours(1))
   await first.pass(minutes(1))
   assert.is(first.checks.find('nightly').status, 'up')
@@ -553,6 +557,24 @@ outages('a check that was down gets no new retries from a restart', async () => 
   first.checks.close()
   const w = await open([patient], { db: first.db, clock: first.clock, answer: REFUSED })
   assert.is(w.checks.find('photos').status, 'down')
+})
+
+outages('a push URL survives two restores from backups without secrets', async () => {
+  const job = { name: 'nightly', push: true }
+  let w = await open([job])
+  const tokens = [w.checks.tokenOf('nightly')]
+  for (let restore = 0; restore < 2; restore++) {
+    w.checks.close()
+    w.db.run(
+      `update check_memory set memory = json_set(json_remove(memory, '$.token'), '$.tokenDigest', ?)`,
+      [createHash('sha256').update(tokens.at(-1)).digest('hex')],
+    )
+    w = await open([job], { db: w.db, clock: w.clock })
+    tokens.push(w.checks.tokenOf('nightly'))
+  }
+  assert.is(new Set(tokens).size, 3)
+  for (const token of tokens) assert.ok(w.checks.push(token, 'success'))
+  assert.not.ok(w.checks.push('', 'success'))
 })
 
 outages.run()

@@ -227,6 +227,39 @@ routes('a job calls its push URL without a login, which only admins see', async 
   await send('/checks/nightly/delete', {})
 })
 
+routes('a push URL takes the forms of Uptime Kuma and Healthchecks', async () => {
+  const { checks } = jarvis.services
+  await send('/services', { name: 'job', type: 'push', everySeconds: '1 day' })
+  const token = checks.tokenOf('job')
+  const report = async (ending, method = 'GET', body?, type = 'application/json') => {
+    const init = { method, body, headers: { 'content-type': type } }
+    const answer = await jarvis.app.request(`http://localhost/api/push/${token}${ending}`, init)
+    assert.not.match(await answer.text(), token)
+    return `${answer.status} ${checks.find('job').status}`
+  }
+  for (const [expected, ...request] of [
+    ['200 pending', '/start'],
+    ['200 up', '/0'],
+    ['200 down', '/1', 'HEAD'],
+    ['200 down', '/log', 'POST', 'not JSON'],
+    ['200 down', '/start/'],
+    ['200 up', '/', 'PUT', Buffer.alloc(3_000_000)],
+    ['200 down', '/fail', 'POST', '--', 'multipart/form-data'],
+    ['200 up', '/?status=up&msg=OK&ping=', 'HEAD'],
+    ['404 up', '/256'],
+    ['404 up', '/failed'],
+    ['200 down', '/255/', 'PUT'],
+    ['200 up', '?status=&ping=12.5'],
+    ['200 down', '/0?status=down'],
+  ])
+    assert.is(await report(...request), expected, request[0])
+  assert.not.match(await read(`/api/push/${token}/0/more`), token)
+  await send('/checks/job', { name: 'job', type: 'tcp', target: place })
+  assert.match(await report('/0'), '404')
+  await send('/checks/job/delete', {})
+  assert.not.match(JSON.stringify([jarvis.audit(), jarvis.news]), token)
+})
+
 routes('an upload of monitors adds checks, and lists the others with the reason', async () => {
   const { accounts, sessions } = jarvis.auth
   const { secret } = sessions.open({
