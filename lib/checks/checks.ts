@@ -8,6 +8,7 @@ import type { Owner } from '../cluster/inside/types.ts'
 import { type CheckDefinition, MOST_CHECKS } from '../config/checks.ts'
 import type { Db } from '../db/db.ts'
 import { checkOf, idOf } from './define.ts'
+import { type CheckHolds, createMaintenance } from './maintenance.ts'
 import { createCheckStore } from './store.ts'
 import type { Check, CheckMemory, CheckState, Hour, Report, RunCheck } from './types.ts'
 import { createWatch, DAY_HOURS, FREQUENT_S, type Watch } from './watch.ts'
@@ -32,6 +33,8 @@ export type Checks = {
   remove(name: string): void
   /** Throws `not-found`. The pause survives a restart. */
   setPaused(name: string, isPaused: boolean): void
+  /** From now on, a check is in maintenance while it has a hold. */
+  followHolds(holds: CheckHolds): void
   /** Replaces the checks of environments. */
   provide(checks: readonly ProvidedCheck[]): void
   runNow(name: string): Promise<void>
@@ -95,6 +98,10 @@ export const createChecks = (options: ChecksOptions): Checks => {
     return sorted
   }
 
+  const maintenance = createMaintenance(clock, () => {
+    for (const watch of all()) watch.setMaintenance(maintenance.covers(watch.check.name))
+  })
+
   const saveOne = (watch: Watch): void => {
     const { check, memory, day } = watch
     const before = saved.get(watch)!
@@ -154,6 +161,7 @@ export const createChecks = (options: ChecksOptions): Checks => {
     return watch
   }
   const begin = (some: readonly Watch[]): void => {
+    for (const watch of some) watch.setMaintenance(maintenance.covers(watch.check.name))
     save(some.filter(({ check }) => check.type === 'push'))
     if (isStarted)
       for (const [i, watch] of some.entries())
@@ -233,6 +241,7 @@ export const createChecks = (options: ChecksOptions): Checks => {
         if (!isKept) store.remember(check.name, { isPaused: watch.memory.isPaused })
       })
       drop(watch)
+      maintenance.rename(watch.check.name, check.name)
       const changed = open(check)
       save([changed])
       begin([changed])
@@ -241,6 +250,7 @@ export const createChecks = (options: ChecksOptions): Checks => {
       const watch = addedWatch(name)
       db.tx(() => store.remove(watch.check.name))
       drop(watch)
+      maintenance.forget(watch.check.name)
     },
     setPaused(name, isPaused) {
       const watch = watchOf(name)
@@ -248,6 +258,7 @@ export const createChecks = (options: ChecksOptions): Checks => {
       save([watch])
       options.onChange()
     },
+    followHolds: maintenance.follow,
     provide(checks) {
       runs = new Map(checks.map(({ definition, run }) => [idOf(definition.name), run]))
       const wanted = new Set(
@@ -295,6 +306,7 @@ export const createChecks = (options: ChecksOptions): Checks => {
       return store.sweep(clock.now() - days(KEEP_DAYS))
     },
     close() {
+      maintenance.stop()
       for (const watch of all()) watch.stop()
       save(all())
     },

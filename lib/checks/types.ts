@@ -49,6 +49,8 @@ export type CheckMemory = {
   /** Only a check that has ever passed can cause a repair: its address may be a typing error. */
   hasPassed?: boolean | undefined
   downSince?: number | undefined
+  /** It was down when a maintenance began, and has not passed since. */
+  wasDown?: boolean | undefined
   /** By an admin. It does not run, and is `pending`. */
   isPaused?: boolean | undefined
   /** What listened on its port when the guest was last looked into. */
@@ -63,11 +65,16 @@ export type CheckMemory = {
   /** Of a push check that is late: how long it had been silent when it became so. */
   lateAfterMs?: number | undefined
   hasReportedFailure?: boolean | undefined
+  /** Of a push check: the end of the first maintenance since its last success. */
+  excusedAt?: number | undefined
 }
 
-export type CheckState = Pick<CheckMemory, 'hasPassed' | 'isPaused' | 'owner' | 'pushedAt'> & {
+export type CheckState = Pick<
+  CheckMemory,
+  'hasPassed' | 'isPaused' | 'owner' | 'pushedAt' | 'wasDown'
+> & {
   check: Check
-  /** `pending`: no result yet, it cannot run, or it is retrying. Without `retries`, a single failure leaves it as it was. */
+  /** `pending`: no result yet, it cannot run, is retrying, or is in maintenance. Without `retries`, a single failure leaves it as it was. */
   status: 'up' | 'down' | 'pending'
   /** For `down`: the first failure. */
   since: number
@@ -76,6 +83,8 @@ export type CheckState = Pick<CheckMemory, 'hasPassed' | 'isPaused' | 'owner' | 
   isFlapping: boolean
   /** It fails, but not yet for as long as its `retries` allow. */
   isRetrying?: boolean | undefined
+  /** It is muted or in its window. It still runs, because updates and restores are judged by `last`. */
+  isInMaintenance?: boolean | undefined
 }
 
 /** `up` and `down` in seconds; `ms` is the sum over the good `answers`. */

@@ -44,9 +44,14 @@ export const createWatch = ({ check, memory, day, clock, run, findOwner, onChang
   let running: Promise<void> | undefined
   let cancel: (() => void) | undefined
   let isStopped = false
+  let isInMaintenance = false
+  const deadlineMs = every + seconds(check.graceSeconds ?? GRACE_S)
   const getsFullInterval = check.everySeconds <= FREQUENT_S && failedAt === undefined
   // If the clock was set back, the last call looks more recent than it is.
-  const silentSince = Math.min(memory.pushedAt ?? 0, since - (memory.lateAfterMs ?? 0))
+  const silentSince = Math.min(
+    Math.max(memory.pushedAt ?? 0, memory.excusedAt ?? 0),
+    since - (memory.lateAfterMs ?? 0),
+  )
   /** How long a push check has had no call. */
   let silentMs = stopwatch(clock, getsFullInterval ? since : silentSince)
 
@@ -60,17 +65,26 @@ export const createWatch = ({ check, memory, day, clock, run, findOwner, onChang
     toleratedMs > 0 && failedAt !== undefined && memory.downSince === undefined
 
   const stateNow = (): CheckState => {
-    const { hasPassed, owner, pushedAt, isPaused } = memory
+    const { hasPassed, owner, pushedAt, isPaused, wasDown } = memory
     const isFlapping = recoveries.length >= FLAPS
-    const known = { hasPassed, pushedAt, isPaused, owner: named ?? owner }
-    return { check, status, since, last, isFlapping, isRetrying: isRetrying(), ...known }
+    const known = { hasPassed, pushedAt, isPaused, wasDown, owner: named ?? owner }
+    return {
+      check,
+      status,
+      since,
+      last,
+      isFlapping,
+      isRetrying: isRetrying(),
+      isInMaintenance,
+      ...known,
+    }
   }
   let state = stateNow()
 
   const interval = () => (check.type === 'push' ? Math.min(every, seconds(10)) : every)
 
   /** The time since the last result counts for the status that held in it. Retrying counts as down, as in Uptime Kuma. */
-  const count = ({ ms }: Result, now: number) => {
+  const count = ({ ms }: Pick<Result, 'ms'>, now: number) => {
     const at = now - (now % hours(1))
     if (day.at(-1)?.at !== at) day.push({ at, up: 0, down: 0, answers: 0, ms: 0 })
     day.splice(0, day.length - DAY_HOURS)
@@ -79,14 +93,14 @@ export const createWatch = ({ check, memory, day, clock, run, findOwner, onChang
     const counted = isRetrying() ? 'down' : status
     if (last && counted !== 'pending')
       hour[counted] += Math.max(0, Math.min(now - last.at, most)) / 1000
-    if (ms === undefined) return
+    if (ms === undefined || isInMaintenance) return
     hour.answers += 1
     hour.ms += ms
   }
 
   const statusAfter = ({ code }: Result): CheckState['status'] => {
+    if (code === 'cannot-run' || isInMaintenance) return 'pending'
     if (code === 'ok') return 'up'
-    if (code === 'cannot-run') return 'pending'
     if (check.type === 'push' || memory.downSince !== undefined) return 'down'
     if (toleratedMs === 0) return failedAt === undefined ? status : 'down'
     return failedAt !== undefined && failingMs() >= toleratedMs ? 'down' : 'pending'
@@ -97,7 +111,8 @@ export const createWatch = ({ check, memory, day, clock, run, findOwner, onChang
     const [before, now, next] = [state, clock.now(), statusAfter(result)]
     count(result, now)
     if (failedAt === undefined) failingMs = stopwatch(clock, now)
-    failedAt = result.code === 'ok' || result.code === 'cannot-run' ? undefined : (failedAt ?? now)
+    const isFailure = result.code !== 'ok' && result.code !== 'cannot-run' && !isInMaintenance
+    failedAt = isFailure ? (failedAt ?? now) : undefined
     recoveries = recoveries.filter((at) => isWithin(at, flapMs, now))
     if (status === 'down' && next === 'up' && check.type !== 'push') recoveries.push(now)
     if (next !== status) since = failedAt ?? now
@@ -105,6 +120,7 @@ export const createWatch = ({ check, memory, day, clock, run, findOwner, onChang
     last = { ...result, at: now }
     memory.downSince = status === 'down' ? since : undefined
     memory.hasPassed ||= result.code === 'ok' || undefined
+    if (result.code === 'ok') memory.wasDown = undefined
     memory.owner = findOwner(check) ?? memory.owner
     state = stateNow()
     const isOtherReason = status !== 'up' && before.last?.code !== result.code
@@ -113,9 +129,13 @@ export const createWatch = ({ check, memory, day, clock, run, findOwner, onChang
   }
 
   const pushResult = (): Result => {
-    const { hasPassed, hasReportedFailure } = memory
+    const { hasPassed, hasReportedFailure, pushedAt = 0, excusedAt = 0 } = memory
+    const isLate = silentMs() > deadlineMs
+    const wasInTrouble = hasReportedFailure || excusedAt - pushedAt > deadlineMs
+    if (excusedAt >= pushedAt && wasInTrouble && !isLate)
+      return { code: 'cannot-run', text: 'waiting for the next call' }
     if (hasReportedFailure) return { code: 'reported', text: 'the job reported a failure' }
-    if (silentMs() > every + seconds(check.graceSeconds ?? GRACE_S)) {
+    if (isLate) {
       memory.lateAfterMs ??= Math.ceil(silentMs())
       return { code: 'late', text: `no call within ${duration(check.everySeconds)}` }
     }
@@ -164,6 +184,7 @@ export const createWatch = ({ check, memory, day, clock, run, findOwner, onChang
     push(isUp: boolean): void {
       Object.assign(memory, { pushedAt: clock.now(), hasReportedFailure: !isUp || undefined })
       memory.hasPassed ||= isUp
+      if (isUp) memory.excusedAt = undefined
       awaitAnew()
       record(pushResult())
     },
@@ -177,6 +198,30 @@ export const createWatch = ({ check, memory, day, clock, run, findOwner, onChang
       if (!isPaused) last = undefined
       state = stateNow()
       void runNow()
+    },
+    /**
+     * A job gets a full interval afterwards, but only once until it succeeds again. Otherwise a nightly
+     * window would excuse a daily job for ever.
+     */
+    setMaintenance(isOn: boolean): void {
+      if (isOn === isInMaintenance) return
+      count({}, clock.now())
+      isInMaintenance = isOn
+      status = 'pending'
+      since = clock.now()
+      recoveries = []
+      last = undefined
+      failedAt = undefined
+      if (memory.downSince !== undefined) memory.wasDown = true
+      memory.downSince = undefined
+      if (!isOn && check.type === 'push' && memory.excusedAt === undefined) {
+        memory.excusedAt = clock.now()
+        awaitAnew()
+      }
+      const before = state
+      state = stateNow()
+      onChange(before, state)
+      if (!isOn) void runNow()
     },
     /** Somebody has acted on its guest: what follows is no flapping. */
     expectChange(): void {

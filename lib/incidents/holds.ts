@@ -1,5 +1,6 @@
 /** Holds: objects whose problems are not reported for a while, because people work on them. */
 import type { Clock } from '../base/clock.ts'
+import { isKeyOf } from '../base/keys.ts'
 import { minutesLeft, type TimeWindow } from '../base/time-window.ts'
 import type { Db } from '../db/db.ts'
 import type { Problem } from '../problems/problems.ts'
@@ -26,8 +27,18 @@ export type Holds = {
   remove(id: number): boolean
   /** The hold that covers a problem. `node`: where its object is. */
   covering(problem: Pick<Problem, 'kind' | 'object'>, node?: string): Hold | undefined
+  /** The mutes and windows of single checks, and whether each counts now. */
+  ofChecks(): (Hold & { isActive: boolean })[]
+  /** Gives all holds of an object to another. */
+  move(from: string, to: string): void
+  /** Removes all holds of an object. */
+  clear(object: string): void
+  onChange(listener: () => void): void
   sweep(): void
 }
+
+/** The `reason` of a hold that was set on the page of an incident, followed by its number. */
+export const FOR_INCIDENT = 'incident '
 
 type Row = Omit<Hold, 'kind' | 'until' | 'repeats'> & {
   repeats: string | null
@@ -52,6 +63,13 @@ export const createHolds = ({ db, clock, timeZone = 'UTC' }: Options): Holds => 
       }))
   let holds = read()
   const list = () => holds.filter(({ until }) => until === undefined || until > clock.now())
+  const listeners: (() => void)[] = []
+  const reload = (): void => {
+    holds = read()
+    for (const listener of listeners) listener()
+  }
+  const isActive = ({ repeats }: Hold): boolean =>
+    !repeats || minutesLeft(repeats, clock.now(), timeZone) > 0
 
   return {
     list,
@@ -62,12 +80,12 @@ export const createHolds = ({ db, clock, timeZone = 'UTC' }: Options): Holds => 
          values (?, ?, ?, ?, ?, ?, ?)`,
         [object, kind, until, repeats && JSON.stringify(repeats), reason, madeBy, madeAt],
       )
-      holds = read()
+      reload()
       return { id, object, kind, until, repeats, reason, madeBy, madeAt }
     },
     remove(id) {
       const { changes } = db.run('delete from incident_holds where id = ?', [id])
-      holds = read()
+      reload()
       return changes > 0
     },
     covering: ({ kind, object }, node) =>
@@ -75,8 +93,24 @@ export const createHolds = ({ db, clock, timeZone = 'UTC' }: Options): Holds => 
         (hold) =>
           (hold.object === object || hold.object === node) &&
           (hold.kind ?? kind) === kind &&
-          (!hold.repeats || minutesLeft(hold.repeats, clock.now(), timeZone) > 0),
+          isActive(hold),
       ),
+    // The object of an incident can have the name of a check. Muting that incident must not end it.
+    ofChecks: () =>
+      list()
+        .filter(
+          ({ object, reason }) => isKeyOf('check', object) && !reason.startsWith(FOR_INCIDENT),
+        )
+        .map((hold) => ({ ...hold, isActive: isActive(hold) })),
+    move(from, to) {
+      db.run('update incident_holds set object = ? where object = ?', [to, from])
+      reload()
+    },
+    clear(object) {
+      db.run('delete from incident_holds where object = ?', [object])
+      reload()
+    },
+    onChange: (listener) => void listeners.push(listener),
     sweep() {
       db.run('delete from incident_holds where until <= ?', [clock.now()])
       holds = read()

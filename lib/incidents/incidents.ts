@@ -20,6 +20,7 @@ import type { Events } from '../events/types.ts'
 import { lookForProblems, type NextStep, type Problem } from '../problems/problems.ts'
 import { kindInfo } from '../problems/registry.ts'
 import type { FailedJob, OwnFailure, Scene } from '../problems/types.ts'
+import { isOutageInMaintenance } from './check-maintenance.ts'
 import type { GuestEnds } from './guest-ends.ts'
 import { createHolds, type Holds } from './holds.ts'
 import { asItsSiteSees, problemIn } from './in-site.ts'
@@ -274,7 +275,10 @@ export const createIncidents = (options: IncidentsOptions): Incidents => {
   const isOnHold: Incidents['isOnHold'] = (problem) => {
     if (holds.list().length === 0) return false
     const watch = watchOf(problem.object)
-    const node = watch && nodeOf(watch.snapshot(), splitKey(problem.object).key)
+    const { key } = splitKey(problem.object)
+    if (watch && problem.kind === 'check.down' && isOutageInMaintenance(sceneOf(watch), key))
+      return true
+    const node = watch && nodeOf(watch.snapshot(), key)
     return holds.covering(problem, node && keyIn(watch?.id, node)) !== undefined
   }
   const isQuiet = ({ problem }: Tracked): boolean =>

@@ -64,7 +64,8 @@ export const openChecks = (needs: ForChecks, onStop: OnStop): Checks => {
 /** As the rules of a site see them. The first site also gets those whose failure concerns no guest. */
 export const checksIn = (needs: Needs<'sites' | 'checks'>, site: Site): CheckState[] =>
   needs.checks.list().flatMap((state) => {
-    if (state.isPaused) return []
+    // An outage from before the maintenance has not ended, so its incident must not be resolved.
+    if (state.isPaused || (state.isInMaintenance && !state.wasDown)) return []
     const found = state.last?.code === 'no-resolver' ? undefined : locate(needs, state.check)
     if ((found?.site ?? needs.sites.all[0]) !== site) return []
     const guest = found && String(found.vmid)

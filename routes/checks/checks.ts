@@ -17,7 +17,9 @@ import { baseForOtherDevices, baseOf } from '../http/public-url.ts'
 import { callerIn } from '../http/request.ts'
 import type { Ctx } from '../http/respond.ts'
 import { pageTypes, route } from '../http/route.ts'
+import { mayAct } from '../incidents/incidents.ts'
 import { addressOf, formFor } from './form.ts'
+import { maintenanceOf } from './maintenance.ts'
 import { briefly } from './patience.ts'
 import * as schemas from './schemas.ts'
 
@@ -87,6 +89,8 @@ export const pageOf = (c: Ctx, app: AppContext, name: string): CheckPage => {
       .list()
       .some(({ check }) => idOf(check.name) === idOf(state.check.dependsOn ?? '')),
     mayRun: covers(callerIn(c).scope, 'operate'),
+    maintenance: maintenanceOf(app, state.check.name),
+    mayHold: mayAct(c),
     form: isAdmin(c) ? formFor(app, state.check) : undefined,
     hasFormerUrl: checks.hasFormerToken(name),
     pushUrl: token

@@ -1,9 +1,11 @@
 /** `/incidents`: what is wrong, what was, and what a person says about it. */
+
 import * as z from 'zod'
 import { covers } from '../../lib/auth/auth.ts'
 import { days, hours } from '../../lib/base/clock.ts'
 import { AppError } from '../../lib/base/errors.ts'
 import { paths } from '../../lib/base/urls.ts'
+import { FOR_INCIDENT } from '../../lib/incidents/holds.ts'
 import type { Incident } from '../../lib/incidents/store.ts'
 import { kindInfo } from '../../lib/problems/registry.ts'
 import {
@@ -253,7 +255,12 @@ export const hold = route(
     const until = app.clock.now() + hours(body.hours)
     for (const old of holdsOn(app, object)) app.incidents.holds.remove(old.id)
     if (body.hours > 0)
-      app.incidents.holds.add({ object, until, reason: `incident ${incident}`, madeBy: nameOf(c) })
+      app.incidents.holds.add({
+        object,
+        until,
+        reason: `${FOR_INCIDENT}${incident}`,
+        madeBy: nameOf(c),
+      })
     return done(...changed(c, app, params.id))
   },
 )

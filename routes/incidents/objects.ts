@@ -1,17 +1,19 @@
-/** What a person says about all problems of one guest, node or storage: silence, and own limits. */
+/** What a person says about all problems of one guest, node, storage or check: silence, and own limits. */
 
 import * as z from 'zod'
 import { hours } from '../../lib/base/clock.ts'
 import { AppError } from '../../lib/base/errors.ts'
 import { parseTimeOfDay } from '../../lib/base/input/values.ts'
-import { parseKey } from '../../lib/base/keys.ts'
+import { isKeyOf, keyOf, parseKey } from '../../lib/base/keys.ts'
 import { paths } from '../../lib/base/urls.ts'
+import { idOf } from '../../lib/checks/define.ts'
 import type { Thresholds } from '../../lib/incidents/thresholds.ts'
 import { ALL, DEFAULTS, isThreshold } from '../../lib/incidents/thresholds.ts'
 import { thresholds as definitions, type ThresholdName } from '../../lib/problems/registry.ts'
 import { incidentsJson } from '../../views/incidents/incidents.ts'
 import type { ObjectProblems } from '../../views/incidents/object-problems.ts'
 import { objectPage } from '../../views/incidents/remedy.ts'
+import { maintenanceOf as maintenanceOfCheck } from '../checks/maintenance.ts'
 import type { AppContext } from '../context.ts'
 import { maybe, maybeWhole, maybeWholeIn, text, wholeIn } from '../http/fields.ts'
 import { idFrom } from '../http/request.ts'
@@ -75,6 +77,19 @@ const key = () =>
     .pipe(z.string().regex(/^(?:guest|node|storage)\/./, 'expected a key such as guest/303'))
     .meta({ description: 'guest/303, node/pve, storage/pve/local' })
 
+const keyToHold = () =>
+  text(200)
+    .pipe(
+      z
+        .string()
+        .regex(/^(?:guest|node|storage|check)\/./, 'expected a key such as guest/303 or check/nas'),
+    )
+    .meta({ description: 'guest/303, node/pve, storage/pve/local, check/NAME' })
+
+/** Names of checks ignore case, so their holds are stored under one spelling. */
+const storedKey = (app: AppContext, object: string): string =>
+  isKeyOf('check', object) ? maintenanceOfCheck(app, parseKey(object).ref).object : object
+
 const change = {
   method: 'post',
   scope: 'operate',
@@ -87,20 +102,21 @@ export const quiet = route(
     ...change,
     path: paths.quiet(),
     summary: 'Says nothing about an object for some hours; 0 ends the silence.',
-    body: () => z.strictObject({ object: key(), hours: wholeIn('hours', 0, 24 * 31) }),
+    body: () => z.strictObject({ object: keyToHold(), hours: wholeIn('hours', 0, 24 * 31) }),
   },
   ({ c, body, done }, app) => {
     const { holds } = app.incidents
-    for (const { id, object, repeats } of holds.list())
-      if (object === body.object && !repeats) holds.remove(id)
+    const object = storedKey(app, body.object)
+    const old = holds.list().filter((hold) => hold.object === object && !hold.repeats)
     if (body.hours > 0)
       holds.add({
-        object: body.object,
+        object,
         until: app.clock.now() + hours(body.hours),
         reason: 'asked on its page',
         madeBy: nameOf(c),
       })
-    return done(...changed(c, app, body.object))
+    for (const { id } of old) holds.remove(id)
+    return done(...changed(c, app, object))
   },
 )
 
@@ -112,13 +128,15 @@ export const maintenance = route(
       'Sets the hours of each day, or of one weekday (0 = Sunday), in which an object is on hold.',
     body: () =>
       z.strictObject({
-        object: key(),
+        object: keyToHold(),
         from: maybe(10),
         until: maybe(10),
         weekday: maybeWhole(0, 6),
       }),
   },
-  ({ c, body: { object, from = '', until = '', weekday }, done }, app) => {
+  ({ c, body, done }, app) => {
+    const { from = '', until = '', weekday } = body
+    const object = storedKey(app, body.object)
     const { holds } = app.incidents
     const old = maintenanceOf(app.incidents, object)
     if (from || until) {
@@ -186,6 +204,11 @@ export const deleteNote = route(
   },
 )
 
+const pageOf = ({ checks }: AppContext, object: string): string => {
+  const held = checks.list().find(({ check }) => idOf(keyOf('check', check.name)) === idOf(object))
+  return held ? paths.check(held.check.name) : (objectPage(object) ?? paths.incidents())
+}
+
 /** Back to the page of the object. */
 const changed = (c: Ctx, app: AppContext, object: string) =>
-  [objectPage(object) ?? paths.incidents(), { json: () => incidentsJson(listOf(c, app)) }] as const
+  [pageOf(app, object), { json: () => incidentsJson(listOf(c, app)) }] as const

@@ -12,6 +12,7 @@ import { iso } from '../components/panel-frame.ts'
 import { shown } from '../components/safe-text.ts'
 import type { Html } from '../layout.ts'
 import { type CheckForm, checkForm, storedPanel } from './form.ts'
+import { type CheckMaintenance, maintenanceFacts, maintenanceForms } from './maintenance.ts'
 import {
   checkJson,
   type JudgedCheck,
@@ -30,6 +31,9 @@ export type CheckPage = JudgedCheck & {
   /** The check that it depends on exists. */
   hasParent: boolean
   mayRun: boolean
+  maintenance: CheckMaintenance
+  /** The viewer may mute it, and set its window. */
+  mayHold: boolean
   /** It also accepts a push URL from before a restore. */
   hasFormerUrl: boolean
   /** Both for admins only. */
@@ -70,6 +74,7 @@ const factsOf = (m: CheckPage): [string, string][] => {
     ['Guest', check.guest && `${check.guest} ${m.guest?.name ?? '(not found)'}`],
     [owner?.kind === 'container' ? 'Docker container' : 'systemd unit', owner?.name],
     ['Depends on', check.dependsOn && `${check.dependsOn}${m.hasParent ? '' : ' (not found)'}`],
+    ...maintenanceFacts(m.maintenance, m.timeZone),
     ['Defined in', ORIGINS[check.origin]],
   ]
   return facts.flatMap(([what, is]) => (is ? [[what, shown(is)] as [string, string]] : []))
@@ -89,7 +94,7 @@ export const checkPage = (m: CheckPage): PageBody => {
       title,
       sign: { state: signs[m.is], label: m.is },
     })}
-<div class="columns"><div>${storedPanel('check', 'Check', html`${pairs(factsOf(m))}${pushPart(m)}${buttonsOf(m)}`)}</div>
+<div class="columns"><div>${storedPanel('check', 'Check', html`${pairs(factsOf(m))}${pushPart(m)}${buttonsOf(m)}${m.mayHold ? maintenanceForms(m.maintenance, m) : ''}`)}</div>
 <div>${storedPanel('history', 'Uptime', historyOf(m))}</div></div>
 ${m.form && m.check.origin === 'added' ? storedPanel('edit', 'Edit', editPart(m, m.form)) : ''}`,
   }

@@ -61,6 +61,7 @@ export const judged = ({ guests }: ClusterSnapshot, extra: PanelData): JudgedChe
     .map((state): JudgedCheck => {
       const guest = byRef.get(state.check.guest ?? '')
       if (state.isPaused) return { ...state, guest, is: 'paused' }
+      if (state.isInMaintenance) return { ...state, guest, is: 'maintenance' }
       const isIntended =
         guest &&
         (guest.condition === 'stopped' || guest.lock) &&
@@ -77,7 +78,8 @@ export const judged = ({ guests }: ClusterSnapshot, extra: PanelData): JudgedChe
 }
 
 /** `up`, `down: connection refused`, `guest is stopped`. */
-export const statusText = ({ is, last, guest, reason }: JudgedCheck): string => {
+export const statusText = ({ is, last, guest, reason, isInMaintenance }: JudgedCheck): string => {
+  if (is === 'maintenance' && isInMaintenance) return 'in maintenance'
   if (is === 'maintenance')
     return guest?.lock ? `guest is locked (${shown(guest.lock)})` : 'guest is stopped'
   if (is === 'up' || is === 'flapping' || is === 'paused') return is

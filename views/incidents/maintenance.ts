@@ -1,4 +1,4 @@
-/** The maintenance window of a guest, node or storage. */
+/** The maintenance window of a guest, node, storage or check. */
 import { html } from 'hono/html'
 import { minuteText, type TimeWindow } from '../../lib/base/time-window.ts'
 import { paths } from '../../lib/base/urls.ts'

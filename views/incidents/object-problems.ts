@@ -105,7 +105,10 @@ const lineOf = (i: Incident, { mayAct, approval, repairOf }: ObjectProblems, m: 
 `
 }
 
-const quietForm = ({ object, hold }: ObjectProblems, m: Now): Html => {
+export const quietForm = (
+  { object, hold }: Pick<ObjectProblems, 'object' | 'hold'>,
+  m: Now,
+): Html => {
   const about = html`<input type="hidden" name="object" value="${object}">`
   return hold ? speakAgainForm(hold, paths.quiet(), m, about) : muteForm(paths.quiet(), about)
 }

@@ -157,9 +157,11 @@ const rowOf = (
 
 const checksOf = (states: readonly CheckState[]): GuestRow['checks'] => {
   const up = states.filter(({ status }) => status === 'up').length
+  const wordOf = ({ status, isRetrying, isInMaintenance }: CheckState): string =>
+    isInMaintenance ? 'maintenance' : isRetrying ? 'retrying' : status
   return {
     text: `${up}/${states.length} up`,
-    all: states.map(({ check, status }) => `${shown(check.name)}: ${status}`).join(', '),
+    all: states.map((state) => `${shown(state.check.name)}: ${wordOf(state)}`).join(', '),
     isDown: states.some(({ status }) => status === 'down'),
   }
 }

@@ -41,7 +41,7 @@ const stateOf = (one: JudgedCheck, now: number): string => {
   const lasted = is === 'down' ? `, for ${age(since, now)}` : ''
   const time = last?.ms === undefined ? '' : ` in ${responseText(last.ms).replace('<', 'under')}`
   return [
-    is === 'maintenance'
+    is === 'maintenance' && !one.isInMaintenance
       ? `The check ${name} fails, because its ${status}.`
       : `The check ${name} is ${status}${lasted}.`,
     is === 'up' && last && `Last result: ${plainText(last.text)}${time}, ${age(last.at, now)} ago.`,

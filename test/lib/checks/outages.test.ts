@@ -6,6 +6,7 @@ import { days, hours, minutes, seconds } from '../../../lib/base/clock.ts'
 import { silentLog } from '../../../lib/base/log.ts'
 import { createChecks } from '../../../lib/checks/checks.ts'
 import { checkShape } from '../../../lib/config/checks.ts'
+import { createHolds } from '../../../lib/incidents/holds.ts'
 import { track } from '../../../lib/incidents/track.ts'
 import { lookForProblems, sentenceOf } from '../../../lib/problems/problems.ts'
 import { kindInfo } from '../../../lib/problems/registry.ts'
@@ -42,6 +43,8 @@ const open = async (definitions, given = {}) => {
     run: async ({ name }) => w.answers[name] ?? w.answers.all ?? OK,
     findOwner: () => given.owner,
   })
+  w.holds = createHolds({ db, clock })
+  w.checks.followHolds(w.holds)
   w.checks.start()
   const look = () => {
     const now = clock.now()
@@ -575,6 +578,48 @@ outages('a push URL survives two restores from backups without secrets', async (
   assert.is(new Set(tokens).size, 3)
   for (const token of tokens) assert.ok(w.checks.push(token, 'success'))
   assert.not.ok(w.checks.push('', 'success'))
+})
+
+/** Each day, from `from` to `until` minutes after the present minute. */
+const addWindow = ({ holds, clock }, object, from, until) => {
+  const minute = (after) => (Math.floor(clock.now() / minutes(1)) + after) % (24 * 60)
+  const repeats = { from: minute(from), until: minute(until) }
+  holds.add({ object, repeats, reason: 'maintenance window', madeBy: 'alice' })
+}
+
+outages('in its window a check raises nothing, and the time does not count', async () => {
+  const w = await open([{ name: 'My NAS', ping: '192.0.2.9' }])
+  addWindow(w, 'check/my nas', 2, 12)
+  await w.pass(minutes(2))
+  w.answers.all = SILENT
+  await w.pass(minutes(9))
+  const [{ up, down }] = w.checks.day('My NAS')
+  assert.equal([w.opened, w.checks.find('My NAS').isInMaintenance, down], [[], true, 0])
+  assert.ok(up > 60 && up < 180, `${up} s up`)
+  await w.pass(minutes(2))
+  assert.is(w.opened.length, 1)
+})
+
+outages('a job gets a full interval after a window, but not after each one', async () => {
+  for (const report of ['success', 'failure']) {
+    const w = await open([{ name: 'job', push: true, everySeconds: 300 }])
+    const status = () => w.checks.find('job').status
+    addWindow(w, 'check/job', 0, 2)
+    addWindow(w, 'check/job', 6, 7)
+    w.checks.push(w.checks.tokenOf('job'), report)
+    await w.clock.advance(seconds(450))
+    assert.is(status(), report === 'success' ? 'up' : 'pending')
+    await w.clock.advance(minutes(1))
+    assert.is(status(), 'down')
+  }
+})
+
+outages('muting the incident of a job leaves its check down', async () => {
+  const w = await open([{ name: 'job', push: true }])
+  w.checks.push(w.checks.tokenOf('job'), 'failure')
+  w.holds.add({ object: 'check/job', reason: 'incident 7', madeBy: 'alice' })
+  await w.pass(minutes(1))
+  assert.is(w.checks.find('job').status, 'down')
 })
 
 outages.run()

@@ -189,6 +189,46 @@ routes('a paused check sends nothing and is not down, also after an edit', async
   }
 })
 
+routes('a check is muted and gets a window, which follow its name and end with it', async () => {
+  const { checks, incidents } = jarvis.services
+  const form = { name: 'My NAS', type: 'http', target: place, keyword: 'Bye' }
+  const status = async (name) => (await (await jarvis.get(`/checks/${name}`)).json()).status
+  const held = () => incidents.holds.list().map(({ object }) => object)
+  await send('/services', form)
+  assert.is((await send('/incidents/quiet', { object: 'check/other', hours: '1' })).status, 404)
+  const muted = await send('/incidents/quiet', { object: 'check/my nas', hours: '1' })
+  assert.is(muted.headers.get('location'), '/checks/My%20NAS')
+  await send('/incidents/maintenance', { object: 'check/My NAS', from: '01:00', until: '01:01' })
+  await send('/checks/My%20NAS', { ...form, name: 'nas' })
+  await checks.runNow('nas')
+  assert.equal([await status('nas'), held()], ['maintenance', ['check/nas', 'check/nas']])
+  assert.match(await read('/checks/nas'), /Maintenance window +each day from 01:00 to 01:01/)
+  assert.match(await read('/checks/nas', 'alice', 'text/html'), /Unmute.*Set window/s)
+  await send('/incidents/maintenance', { object: 'check/nas' })
+  await send('/incidents/quiet', { object: 'check/nas', hours: '0' })
+  await checks.runNow('nas')
+  await checks.runNow('nas')
+  assert.is(await status('nas'), 'down')
+  await send('/incidents/quiet', { object: 'check/nas', hours: '1' })
+  await send('/checks/nas/delete', {})
+  assert.equal(held(), [])
+})
+
+routes('an outage that began before the maintenance is silent, but not resolved', async () => {
+  const { checks, incidents } = jarvis.services
+  await send('/services', { name: 'Night job', type: 'push', everySeconds: '1 day' })
+  checks.push(checks.tokenOf('Night job'), 'failure')
+  await until(() => incidents.problemsOf('check/night_job')[0])
+  const [{ incident }] = incidents.problemsOf('check/night_job')
+  await send('/incidents/quiet', { object: 'check/Night job', hours: '1' })
+  incidents.check()
+  assert.equal(
+    [incidents.problemsOf('check/night_job'), incidents.find(incident).phase],
+    [[], 'uncertain'],
+  )
+  await send('/checks/Night%20job/delete', {})
+})
+
 routes('the page of a guest proposes its own checks to an admin, and is returned to', async () => {
   await until(() => jarvis.services.sites.home.insides.of(303) && jarvis.inventory.of(303))
   const page = await read('/guests/303', 'alice', 'text/html')
