@@ -4,6 +4,7 @@ import { configOf } from '../proxmox/endpoints/guests.ts'
 import { type Answer, type Command, columns, failure, lines } from '../world/place.ts'
 import { configPath, type Guest, haltOf, isRunning, type Kind } from '../world/types.ts'
 import type { World } from '../world/world.ts'
+import { agentAnswer, whyNoScript } from './agent-commands.ts'
 import { changeSize, trimGuest, updateCertificates } from './cure-commands.ts'
 
 const MiB = 1024 ** 2
@@ -36,7 +37,8 @@ const guestTool =
       guest.own.features = words.at(-1)!
     if (verb === 'set' || verb === 'resize') return changeSize(guest, verb, words, world.random)
     if (kind === 'lxc' && verb === 'exec') return execIn(guest, words, world, runInGuest)
-    if (kind === 'qemu' && verb === 'agent') return whyNoAgent(guest, world) ?? {}
+    if (kind === 'qemu' && verb === 'agent')
+      return whyNoAgent(guest, world) ?? agentAnswer(guest, words[1])
     if (kind === 'qemu' && verb === 'guest' && rest[0] === 'exec')
       return agentExec(guest, words, world, runInGuest)
     return failure(`The lab's ${kind === 'qemu' ? 'qm' : 'pct'} does not know ${verb}.`, 255)
@@ -118,7 +120,7 @@ const whyNoAgent = (guest: Guest, world: World): Answer | undefined => {
 
 /** The fields are as recorded with qemu-guest-agent 10.0. */
 const agentExec = (guest: Guest, words: string[], world: World, runInGuest: RunInGuest): Answer => {
-  const refusal = whyNoAgent(guest, world)
+  const refusal = whyNoAgent(guest, world) ?? whyNoScript(guest)
   if (refusal) return refusal
   const { out, err, code, takes } = runInGuest(commandIn(words), guest, world)
   const result = {

@@ -96,6 +96,8 @@ export type GuestData = {
   hasApk?: boolean
   /** How long after the start of a virtual machine its guest agent begins to answer. */
   agentAfterMs?: number
+  /** A virtual machine whose agent cannot run Jarvis' scripts. */
+  system?: 'windows' | 'rocky' | 'freebsd'
 }
 
 export type Guest = {

@@ -114,7 +114,9 @@ const phasesOf = (services: JobServices): [name: string, run: Phase][] => {
         const tried = await tryOut(site, step, copy(step, backup), checks, original)
         const { proof, watchedMs } = tried
         const why =
-          proof === 'boot' && whyUnchecked(site, step.input.original.vmid, step.input.skip)
+          proof === 'boot' &&
+          !tried.isBlind &&
+          whyUnchecked(site, step.input.original.vmid, step.input.skip)
         const found = why ? `${tried.text}, because ${why}` : tried.text
         const { began, plan } = planned()
         const tookMs = Math.max(0, services.clock.now() - watchedMs - began)

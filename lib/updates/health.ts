@@ -70,7 +70,13 @@ export const describeHealth = ({ checks, units, containers, ports }: Health): st
 type Fault = { text: string; isFinal?: boolean; isUnknown?: boolean }
 
 /** A unit that is merely inactive may wait for its socket, and a container may have done its work. */
-const faultsIn = ({ units = [], containers, incomplete }: Inside, before: Health): Fault[] => [
+const faultsIn = (
+  { units = [], stoppedUnits = [], containers, incomplete }: Inside,
+  before: Health,
+): Fault[] => [
+  ...stoppedUnits
+    .filter((name) => before.units.includes(name))
+    .map((name) => ({ text: `${nameOf(name)} does not run` })),
   ...units
     .filter(({ name, state }) => state !== 'active' && before.units.includes(name))
     .map(({ name, state }) => ({

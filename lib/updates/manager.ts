@@ -63,7 +63,9 @@ export const readWaiting = async (
   if (code === NO_MANAGER) throw new AppError('conflict', `${label} has neither apt nor apk.`)
   const needsAgent = !manager && !isNode && machine.kind === 'qemu'
   throw new AppError('conflict', `The packages of ${label} cannot be read: ${causeIn(stderr)}`, {
-    ...(needsAgent && { next: 'A virtual machine needs Linux and a running QEMU guest agent.' }),
+    ...(needsAgent && {
+      next: 'A virtual machine needs Linux and a running QEMU guest agent that allows commands.',
+    }),
   })
 }
 

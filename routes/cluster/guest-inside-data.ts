@@ -2,6 +2,8 @@ import type { Caller } from '../../lib/auth/auth.ts'
 import { seconds } from '../../lib/base/clock.ts'
 import { keyOf } from '../../lib/base/keys.ts'
 import { guestRef } from '../../lib/base/sites.ts'
+import { downUnitsOf, missingMountsOf } from '../../lib/cluster/inside/faults.ts'
+import { OBSTACLES } from '../../lib/cluster/inside/obstacles.ts'
 import type { GuestState } from '../../lib/cluster/state/types.ts'
 import type { InsideView } from '../../views/cluster/guest-inside.ts'
 import type { AppContext } from '../context.ts'
@@ -24,5 +26,15 @@ export const insideOf = async (
       void insides.look(guest.vmid).then(cancel).then(resolve)
     })
   const source = insides ? 'on' : hasSsh ? 'off' : 'no SSH'
-  return { guest, source, look: insides?.of(guest.vmid), mayAct: scope !== 'view' }
+  const look = insides?.of(guest.vmid)
+  const code = insides?.obstacleOf(guest.vmid)
+  return {
+    guest,
+    source,
+    look,
+    downUnits: look ? downUnitsOf(look) : [],
+    missingMounts: look ? missingMountsOf(look, guest.kind) : [],
+    obstacle: code && { code, reason: OBSTACLES[code] },
+    mayAct: scope !== 'view',
+  }
 }

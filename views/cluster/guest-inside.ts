@@ -1,10 +1,16 @@
-/** What a look into a guest found: failed units, Docker containers and file systems. */
+/** What a look into a guest found: failed units, Docker containers, mounts and file systems. */
 
 import { html } from 'hono/html'
 import { percent } from '../../lib/base/format.ts'
 import { guestRef } from '../../lib/base/sites.ts'
 import { paths } from '../../lib/base/urls.ts'
-import type { FileSystem, GuestContainer, Inside } from '../../lib/cluster/inside/types.ts'
+import type { Obstacle } from '../../lib/cluster/inside/obstacles.ts'
+import type {
+  FileSystem,
+  GuestContainer,
+  GuestUnit,
+  Inside,
+} from '../../lib/cluster/inside/types.ts'
 import type { GuestState } from '../../lib/cluster/state/types.ts'
 import type { Thresholds } from '../../lib/incidents/thresholds.ts'
 import { iconButton, linkButton } from '../components/button.ts'
@@ -22,23 +28,39 @@ export type InsideView = {
   guest: GuestState
   source: 'on' | 'off' | 'no SSH'
   look: Inside | undefined
+  downUnits: readonly GuestUnit[]
+  missingMounts: readonly string[]
+  obstacle: { code: Obstacle; reason: string } | undefined
   mayAct: boolean
 }
 
 /** Three missed looks at the usual interval. */
 const LOOK_LIMIT_MS = 900_000
 
-const whyNoLook = ({ guest, source }: InsideView): Html => {
+const REMEDIES: Partial<Record<Obstacle, string>> = {
+  'no-agent': ' Install qemu-guest-agent in the VM, and turn it on in its options.',
+  'agent-silent': ' Install qemu-guest-agent in the VM, and start it.',
+  'exec-disabled':
+    ' The Red Hat family ships it that way; allow guest-exec and guest-exec-status in /etc/sysconfig/qemu-ga to change that.',
+}
+
+/** Undefined if the last look is a whole one, or none was tried yet. */
+const obstacleWords = ({ obstacle, look }: InsideView): string | undefined => {
+  if (!obstacle || (look && !look.isFromAgent)) return undefined
+  const sees = look?.fileSystems ? 'sees only the file systems of' : 'cannot look into'
+  return `Jarvis ${sees} this guest, because ${obstacle.reason}.${REMEDIES[obstacle.code] ?? ''}`
+}
+
+const whyNoLook = (view: InsideView): Html => {
+  const { guest, source } = view
   if (source === 'no SSH')
     return html`Services and file systems need <a href="${paths.sshSettings()}">SSH to its node</a>.`
   if (source === 'off') return html`Turned off by <code>poll.insideMinutes</code>.`
   if (guest.lock) return html`Not read while the guest is locked.`
-  return guest.kind === 'qemu'
-    ? html`No reading yet. It needs Linux with qemu-guest-agent, turned on in the options of the VM.`
-    : html`No reading yet.`
+  return html`${obstacleWords(view) ?? 'No reading yet.'}`
 }
 
-const failedUnits = ({ units = [] }: Inside) => units.filter(({ state }) => state === 'failed')
+const unitWords = ({ end }: GuestUnit): string => (end?.result === 'stopped' ? 'stopped' : 'failed')
 
 export const insidePanels = (
   view: InsideView | undefined,
@@ -47,10 +69,11 @@ export const insidePanels = (
 ): Html | '' => {
   if (view?.guest.condition !== 'running') return ''
   const { look } = view
-  if (!look) {
+  const explain = () => {
     const body = html`<p class="empty">${whyNoLook(view)}</p>`
     return panel({ id: 'inside', title: 'Inside', state: 'empty', now, limit: LOOK_LIMIT_MS, body })
   }
+  if (!look) return explain()
   const list = (id: string, title: string, rows: Html[], isCut = false) =>
     rows.length === 0 && !isCut
       ? ''
@@ -63,27 +86,32 @@ export const insidePanels = (
           }`,
         })
   const { containers = [], fileSystems = [], incomplete = [] } = look
-  const units = failedUnits(look).map(({ name }) => unitRow(name, view))
+  const units = view.downUnits.map((unit) => unitRow(unit, view))
   const docker = containers.map((container) => containerRow(container, view))
-  const mounts = fileSystems.map((fileSystem) => fileSystemRow(fileSystem, diskWarn))
+  const mounts = [
+    ...view.missingMounts.map((path) => row(glyph('failed'), path, 'not mounted', '')),
+    ...fileSystems.map((fileSystem) => fileSystemRow(fileSystem, diskWarn)),
+  ]
   return html`${list('failed-units', 'Failed services', units, incomplete.includes('units'))}${list(
     'docker',
     'Docker containers',
     docker,
     incomplete.includes('containers'),
-  )}${list('file-systems', 'File systems', mounts, incomplete.includes('fileSystems'))}`
+  )}${list('file-systems', 'File systems', mounts, incomplete.includes('fileSystems'))}${
+    look.isFromAgent && view.obstacle ? explain() : ''
+  }`
 }
 
 const row = (sign: Html | '', name: string, words: string, right: Html | '') =>
   html`<li>${sign}<div><b>${shown(name)}</b> <span>${words}</span></div>${right}</li>`
 
-const unitRow = (name: string, { guest, mayAct }: InsideView) =>
+const unitRow = (unit: GuestUnit, { guest, mayAct }: InsideView) =>
   row(
     glyph('failed'),
-    name,
-    'failed',
+    unit.name,
+    unitWords(unit),
     mayAct
-      ? html`<form method="post" action="${paths.guestUnitRestart(guestRef(guest))}">${iconButton('restart', `Restart ${name}`, { name: 'unit', value: name })}</form>`
+      ? html`<form method="post" action="${paths.guestUnitRestart(guestRef(guest))}">${iconButton('restart', `Restart ${unit.name}`, { name: 'unit', value: unit.name })}</form>`
       : '',
   )
 
@@ -122,16 +150,20 @@ const fileSystemRow = (fileSystem: FileSystem, limit: number) => {
 }
 
 export const insideBlocks = (view: InsideView | undefined): string[] => {
-  if (!view?.look) return []
+  const why = view && obstacleWords(view)
+  const note = why ? [block('Inside', { value: why }, (text) => [text])] : []
+  if (!view?.look) return note
   const { containers = [], fileSystems = [] } = view.look
   const lists: Record<string, [string, string][]> = {
-    'Failed services': failedUnits(view.look).map(({ name }) => [name, 'failed']),
+    'Failed services': view.downUnits.map((unit) => [unit.name, unitWords(unit)]),
+    'Missing mounts': view.missingMounts.map((path) => [path, 'not mounted']),
     'Docker containers': containers.map((one) => [one.name, containerWords(one)]),
     'File systems': fileSystems.map((one) => [one.mount, fileSystemWords(one)]),
   }
-  return Object.entries(lists).flatMap(([title, value]) =>
+  const blocks = Object.entries(lists).flatMap(([title, value]) =>
     value.length > 0 ? [block(title, { value }, pairLines)] : [],
   )
+  return [...blocks, ...note]
 }
 
 /** Null without a look, and for a part that the guest lacks. */
@@ -149,7 +181,10 @@ export const insideJson = (view: InsideView | undefined) => {
         health: health ?? null,
       })) ?? null,
     fileSystems: fileSystems?.map((one) => ({ ...one, inodes: one.inodes ?? null })) ?? null,
+    stoppedUnits: view.look.stoppedUnits ?? [],
+    missingMounts: view.missingMounts,
     incomplete,
+    whyLimited: obstacleWords(view) ?? null,
   }
 }
 

@@ -1,5 +1,5 @@
 /** Looks into each running guest at intervals, soon after its start, and on request. */
-import { type Clock, hours, isWithin, minutes, seconds } from '../../base/clock.ts'
+import { type Clock, hours, isWithin, minutes } from '../../base/clock.ts'
 import { messageOf } from '../../base/errors.ts'
 import type { Bus } from '../../base/event-bus.ts'
 import { parseKey } from '../../base/keys.ts'
@@ -7,13 +7,15 @@ import type { Log } from '../../base/log.ts'
 import { type SiteId, splitKey } from '../../base/sites.ts'
 import type { Events } from '../../events/types.ts'
 import type { Proxmox } from '../../proxmox/client.ts'
+import type { GuestRef } from '../../proxmox/guests.ts'
 import type { Vmid } from '../../proxmox/types.ts'
 import type { Ssh } from '../../ssh/ssh.ts'
 import { findGuest } from '../state/find-guest.ts'
 import type { ClusterSnapshot, GuestState } from '../state/types.ts'
-import { parseLook } from './parse.ts'
-import { runInside } from './run.ts'
-import { LOOK } from './script.ts'
+import { askAgent, parseAgentLook } from './agent.ts'
+import { downUnitsOf } from './faults.ts'
+import { lookInto } from './look.ts'
+import { isRefusal, type Obstacle } from './obstacles.ts'
 import { FULL, type Inside, type Insides } from './types.ts'
 
 export type InsidesOptions = {
@@ -32,7 +34,6 @@ export type InsidesOptions = {
   onRead(): void
 }
 
-const TIME_LIMIT_MS = seconds(25)
 /** Of the five commands that SSH runs on a node at once, two stay free for everything else. */
 const PER_NODE = 3
 /** Services need a moment after the start. Until `BOOT_S`, a guest is looked at every minute. */
@@ -51,6 +52,9 @@ type Entry = {
   last?: Inside
   tried?: { at: number; pauseMs: number }
   failures: number
+  obstacle?: Obstacle | undefined
+  /** When the guest refused the script for the second time in a row, or later (ms). */
+  refusedAt?: number | undefined
 }
 
 const canBeAsked = (guest: GuestState | undefined): guest is GuestState =>
@@ -58,11 +62,10 @@ const canBeAsked = (guest: GuestState | undefined): guest is GuestState =>
 
 const failuresIn = (inside: Inside | undefined): string =>
   [
-    ...(inside?.units ?? []).filter(({ state }) => state === 'failed'),
-    ...(inside?.containers ?? []).filter(({ isLooping }) => isLooping),
-  ]
-    .map(({ name }) => name)
-    .join()
+    ...(inside ? downUnitsOf(inside) : []).map(({ name }) => name),
+    ...(inside?.containers ?? []).filter(({ isLooping }) => isLooping).map(({ name }) => name),
+    ...(inside?.missingMounts ?? []).map(({ path }) => path),
+  ].join()
 
 /** A container counts as looping until it has run for a while. */
 const mayHaveRecovered = ({ containers = [] }: Inside): boolean =>
@@ -84,18 +87,31 @@ export const createInsides = (options: InsidesOptions): Insides & { close(): voi
     if (!entries.has(vmid)) entries.set(vmid, { node, uptime, failures: 0 })
     return entries.get(vmid)!
   }
-  const read = async ({ vmid, node, kind }: GuestState, at: number): Promise<Inside> => {
+  const runScript = async (ref: GuestRef, entry: Entry, at: number) => {
+    // Each call of qm loads Perl on the node, so a VM that refuses is asked again only once an hour.
+    if (entry.refusedAt !== undefined && isWithin(entry.refusedAt, MAX_PAUSE_MS, at))
+      return entry.obstacle!
+    if (ref.kind === 'qemu' && !(await source.status(ref)).agent) return 'no-agent'
+    const found = await lookInto(ssh, ref, at, closing.signal)
+    if (found === entry.obstacle && isRefusal(found)) entry.refusedAt = at
+    return found
+  }
+  const read = async ({ vmid, node, kind }: GuestState, entry: Entry, at: number) => {
     const ref = { vmid, node, kind }
-    if (kind === 'qemu' && !(await source.status(ref)).agent) throw new Error('no guest agent')
-    const call = { script: LOOK, timeoutMs: TIME_LIMIT_MS, signal: closing.signal }
-    return parseLook((await runInside(ssh, ref, call)).stdout, at)
+    const found: Inside | Obstacle = await runScript(ref, entry, at)
+    entry.obstacle = typeof found === 'string' ? found : undefined
+    if (typeof found !== 'string') return found
+    const canAsk = kind === 'qemu' && isRefusal(found)
+    const answer = canAsk && (await askAgent(ssh, ref, 'get-fsinfo', closing.signal))
+    if (!answer) throw new Error(found)
+    return parseAgentLook(answer, at)
   }
   const update = async (guest: GuestState): Promise<void> => {
     const entry = entryOf(guest)
     const at = clock.now()
     let isSoon = entry.uptime < BOOT_S
     try {
-      const inside = await read(guest, at)
+      const inside = await read(guest, entry, at)
       // A second look confirms what is new before it counts as a problem.
       isSoon ||= failuresIn(inside) !== failuresIn(entry.last)
       isSoon ||= mayHaveRecovered(inside) || hasFullFileSystem(inside)
@@ -176,6 +192,7 @@ export const createInsides = (options: InsidesOptions): Insides & { close(): voi
       const isRunning = findGuest(snapshot(), vmid)?.condition === 'running'
       return last && isRunning && isWithin(last.at, 3 * everyMs, clock.now()) ? last : undefined
     },
+    obstacleOf: (vmid) => entries.get(vmid)?.obstacle,
     look,
     close() {
       closing.abort()

@@ -1,5 +1,6 @@
 /** Reduces what a guest prints to numbers, states and names. Lines in any other format are dropped. */
 import { END, unreadable } from '../probes/command.ts'
+import { parseOpenRcUnits, parseStoppedUnits } from './openrc.ts'
 import type {
   FileSystem,
   GuestContainer,
@@ -7,10 +8,11 @@ import type {
   Inside,
   InsidePart,
   ListeningPort,
+  MissingMount,
   Owner,
 } from './types.ts'
 
-const MAX = { units: 500, containers: 200, fileSystems: 100, ports: 200 }
+export const MAX = { units: 500, containers: 200, fileSystems: 100, mounts: 50, ports: 200 }
 
 /** Neither can be a flag. */
 const UNIT_NAME = /^[a-zA-Z0-9][\w@.:-]{0,119}\.service$/
@@ -41,10 +43,18 @@ export const parseLook = (output: string, at: number): Inside => {
     return isWhole || rows.length > 0 ? rows.slice(0, MAX[name]) : undefined
   }
   const docker = read('containers', parseContainers)
+  const units = parts.get('units') ?? ''
+  const hasOpenRc = units.startsWith('units\nopenrc\n')
+  const mounts = [...parseFailedMounts(units), ...(read('mounts', parseFstab) ?? [])]
   return {
     at,
     ports: parsePorts(parts.get('ports') ?? '', docker ?? []),
-    units: read('units', parseUnits),
+    units: read('units', (text) =>
+      uniqueBy(hasOpenRc ? parseOpenRcUnits(text) : parseUnits(text), ({ name }) => name),
+    ),
+    hasOpenRc,
+    stoppedUnits: [...new Set(parseStoppedUnits(units))].slice(0, MAX.units),
+    missingMounts: uniqueBy(mounts, ({ path }) => path),
     containers: docker?.map(({ published: _, ...container }) => container),
     fileSystems: read('fileSystems', parseFileSystems),
     hasLink: /^carrier 1$/m.test(parts.get('links')!),
@@ -76,14 +86,34 @@ const UNIT_STATES: Record<string, GuestUnit['state']> = {
 const parseUnits = (text: string): GuestUnit[] => {
   const ends = new Map(text.split('\n\n').map((block) => [propertiesOf(block).Id, block]))
   const rows = [...text.matchAll(/^(\S{1,128}) ([a-z-]{1,20}) ([a-z]{1,20})$/gm)]
-  const units = rows.flatMap(([, name = '', load, word = '']): GuestUnit[] => {
+  return rows.flatMap(([, name = '', load, word = '']): GuestUnit[] => {
     const state = Object.hasOwn(UNIT_STATES, word) ? UNIT_STATES[word] : undefined
     if (!state || !UNIT_NAME.test(name)) return []
     if (state !== 'failed') return [{ name, state }]
     return load === 'loaded' ? [{ name, state, end: endOf(ends.get(name)) }] : []
   })
-  return uniqueBy(units, ({ name }) => name)
 }
+
+export const plainPath = (path: string): string => path.slice(0, 100).replace(/[^\w./@-]/g, '_')
+
+/** `mnt-my\x2dmedia.mount` is /mnt/my-media (man systemd.unit, "String escaping"). */
+const parseFailedMounts = (text: string): MissingMount[] =>
+  [...text.matchAll(/^(\S{1,250})\.mount loaded failed$/gm)]
+    .slice(0, MAX.mounts)
+    .map(([, name = '']) => {
+      const path = `/${name}`
+        .replaceAll('-', '/')
+        .replace(/(?:\\x[0-9a-f]{2})+/g, (bytes) =>
+          Buffer.from(bytes.replaceAll('\\x', ''), 'hex').toString(),
+        )
+      return { path: plainPath(path), isDevice: false }
+    })
+
+const parseFstab = (text: string): MissingMount[] =>
+  [...text.matchAll(/^(device|other) (\/.*)$/gm)].map(([, source, path = '']) => ({
+    path: plainPath(path.replaceAll('\\040', ' ')),
+    isDevice: source === 'device',
+  }))
 
 /** The lines of `systemctl show`. */
 export const propertiesOf = (text: string): Record<string, string | undefined> =>
@@ -189,7 +219,9 @@ const ownerOf = (cgroup: string, containers: Listed[]): Owner | undefined => {
   const container = containers.find((one) => one.id === id)
   if (id) return container && { kind: 'container', name: container.name }
   const steps = cgroup.split('/')
-  const name = steps.includes('system.slice') && steps.find((step) => UNIT_NAME.test(step))
+  const ofOpenRc = /^0::\/openrc\.([^/]+)/.exec(cgroup)?.[1]
+  const names = ofOpenRc ? [`${ofOpenRc}.service`] : steps.includes('system.slice') ? steps : []
+  const name = names.find((step) => UNIT_NAME.test(step))
   return name && !/^(?:docker|snap\.docker\.dockerd)\.service$/.test(name)
     ? { kind: 'unit', name }
     : undefined
@@ -208,7 +240,7 @@ const parseFileSystems = (text: string): FileSystem[] => {
     const hasInodes = files > 0 && freeFiles <= files
     return [
       {
-        mount: path.slice(0, 100).replace(/[^\w./@-]/g, '_'),
+        mount: plainPath(path),
         bytes: { used, total },
         inodes: hasInodes ? { used: files - freeFiles, total: files } : undefined,
       },

@@ -4,6 +4,10 @@
  */
 import { guestScript } from './run.ts'
 
+/** Exit codes: an earlier look still runs; the guest is not Linux, or has no awk. */
+export const BUSY = 75
+export const UNSUITED = 69
+
 /** A client would start a socket-activated dockerd. The daemon of a user (rootless) does not count. */
 export const HAS_DOCKERD = `has_dockerd() {
   for comm in $(grep -lsx dockerd /proc/[0-9]*/comm); do [ -O "$comm" ] && return; done
@@ -24,10 +28,37 @@ export const CONTAINERS = `containers() {
 }`
 
 const UNITS = `units() {
-  all=$($limit systemctl list-units --type=service --plain --no-legend --no-pager --full) || return
-  printf '%s\\n' "$all" | awk '{ print $1, $2, $3 }'
-  failed=$(printf '%s\\n' "$all" | awk '$3 == "failed" && n++ < 50 { print $1 }')
+  all=$($limit systemctl list-units --type=service,mount --plain --no-legend --no-pager --full) || return
+  printf '%s\\n' "$all" | awk '$1 !~ /[.]mount$/ || $3 == "failed" { print $1, $2, $3 }'
+  failed=$(printf '%s\\n' "$all" | awk '$1 ~ /[.]service$/ && $3 == "failed" && n++ < 50 { print $1 }')
   [ -z "$failed" ] || $limit systemctl show --property=Id,Type,Result,ExecMainStatus,UnitFileState -- $failed
+}`
+
+export const HAS_OPENRC = '[ ! -d /run/systemd/system ] && [ -e /run/openrc/softlevel ]'
+
+/** During a boot or a shutdown, services are stopped for good reason. */
+const OPENRC_UNITS = `units() {
+  echo openrc
+  read -r level </run/openrc/softlevel
+  [ "$level" != default ] || [ -e /run/openrc/rc.starting ] || [ -e /run/openrc/rc.stopping ] || echo booted
+  $limit rc-status --all --format ini
+}`
+
+/**
+ * Prints the lines of fstab that are not mounted, without their source and options, which may hold a
+ * password. Only their paths are touched, because a symbolic link may lead to a mount.
+ */
+const MOUNTS = `mounts() {
+  missing=$(awk '
+    FILENAME == "/proc/mounts" { mounted[$2] = 1; next }
+    $1 ~ /^#/ || $2 !~ "^/" || $3 ~ /^(swap|ignore)$/ || $4 ~ /(^|,)noauto(,|$)/ { next }
+    { path = $2; gsub("/+", "/", path); if (path != "/") sub("/$", "", path) }
+    !(path in mounted) && n++ < 51 { print ($1 ~ "^(/dev/|[A-Z]+=)" ? "device" : "other"), path }
+  ' /proc/mounts /etc/fstab) || return
+  [ -z "$missing" ] || printf '%s\\n' "$missing" | while read -r source path; do
+    target=$($limit readlink -f "$path") || [ $? -lt 124 ] || exit
+    grep -qF " $target " /proc/mounts || printf '%s %s\\n' "$source" "$path"
+  done
 }`
 
 /**
@@ -61,6 +92,8 @@ const PORTS = `ports() {
     }'
 }`
 
+export const LOCAL_TYPES = 'ext[234]|xfs|btrfs|zfs|f2fs|bcachefs|jfs|vfat|exfat|ntfs3'
+
 /**
  * Asks only local file systems, which answer statfs from memory and wake no disk; once per device,
  * and none at or below a network or FUSE mount, whose path may block.
@@ -69,7 +102,7 @@ const FILE_SYSTEMS = `fileSystems() {
   mounts=$(awk '
     $3 ~ /^(nfs4?|cifs|smb3|ceph|9p|virtiofs|fuse|fuseblk|fuse[.].*)$/ { remote[$2 "/"] = 1 }
     $4 !~ /^rw/ || $2 ~ /^.var.lib.(docker|containers|kubelet).(zfs|btrfs|storage|pods)/ { next }
-    ($3 ~ /^(ext[234]|xfs|btrfs|zfs|f2fs|bcachefs|jfs|vfat|exfat|ntfs3)$/ || $2 $3 == "/overlay") && !seen[$1]++ { all[++n] = $2 }
+    ($3 ~ /^(${LOCAL_TYPES})$/ || $2 $3 == "/overlay") && !seen[$1]++ { all[++n] = $2 }
     END {
       for (i = 1; i <= n; i++) {
         mount = all[i]
@@ -98,12 +131,20 @@ const LINKS = `links() {
 /** A process that cannot be killed keeps the lock, so that later looks add no more of them. */
 export const LOOK = guestScript(
   'look',
-  `exec 9</proc/1
-if command -v flock >/dev/null; then flock -n 9 || exit 75; fi
-${[PARTS, HAS_DOCKERD, UNITS, PORTS, FILE_SYSTEMS, CONTAINERS, LINKS].join('\n')}
-[ -d /run/systemd/system ] && part units
+  `[ -e /proc/net/tcp ] && command -v awk >/dev/null || exit ${UNSUITED}
+exec 9</proc/1
+if command -v flock >/dev/null; then flock -n 9 || exit ${BUSY}; fi
+${[PARTS, HAS_DOCKERD, PORTS, FILE_SYSTEMS, MOUNTS, CONTAINERS, LINKS].join('\n')}
+if [ -d /run/systemd/system ]; then
+${UNITS}
+part units
+elif ${HAS_OPENRC}; then
+${OPENRC_UNITS}
+part units
+fi
 part ports
 part fileSystems
+[ -r /etc/fstab ] && part mounts
 has_dockerd && part containers
 part links
 printf '\\n== end\\n'`,

@@ -1,8 +1,9 @@
-/** What a look inside guests finds: failed units, Docker restart loops, full file systems. */
+/** What a look inside guests finds: failed units, missing mounts, Docker restart loops, full file systems. */
 import { minutes, seconds } from '../../base/clock.ts'
 import { count, percent } from '../../base/format.ts'
 import { keyOf, parseKey } from '../../base/keys.ts'
 import { harmless, nameOf } from '../../base/sanitize.ts'
+import { downUnitsOf, missingMountsOf } from '../../cluster/inside/faults.ts'
 import {
   type FileSystem,
   FULL,
@@ -46,12 +47,18 @@ const insideRule = (parts: readonly InsidePart[], judge: Judge): Rule => ({
     // Services end with their guest, while a disk stays full.
     if (guest.condition === 'stopped') return !parts.includes('fileSystems')
     const inside = scene.inside(guest.vmid)
+    if (inside?.isFromAgent && !(inside.fileSystems && parts.includes('fileSystems'))) return false
     return inside !== undefined && !parts.some((part) => inside.incomplete?.includes(part))
   },
 })
 
 /** A kind of problem that a guest can have many times. `plural` names its findings. */
-type Repeated = { kind: string; part: InsidePart; plural: string; judge: Judge }
+type Repeated = {
+  kind: string
+  parts: readonly [InsidePart, ...InsidePart[]]
+  plural: string
+  judge: Judge
+}
 
 const isOpen = (scene: Scene, ...id: string[]): boolean =>
   scene.sinceOf?.(id.join(' ')) !== undefined
@@ -69,7 +76,7 @@ const inOrder =
   }
 
 const limitedRule = (repeated: Repeated): Rule =>
-  insideRule([repeated.part], (...look) => inOrder(repeated)(...look).slice(0, MAX_PER_GUEST))
+  insideRule(repeated.parts, (...look) => inOrder(repeated)(...look).slice(0, MAX_PER_GUEST))
 
 const namesOf = (names: readonly string[]): string => {
   const shown = names.slice(0, MOST_NAMED).map((name) => harmless(name))
@@ -80,11 +87,11 @@ const namesOf = (names: readonly string[]): string => {
 
 /** Waits for a network, consoles, sessions, one-off commands, news, and drivers of absent hardware. */
 const HARMLESS =
-  /^(?:.*-wait-online|(?:console-|container-|serial-)?getty|user(?:-runtime-dir)?|run-[a-z]\w*\d[\w-]*|motd-news|fwupd(?:-refresh)?|plymouth[\w-]*|openipmi|nvmf-autoconnect|smartd|smartmontools)(?:@.*)?\.service$|^[^@]+@\d+-.*:\d+/
+  /^(?:.*-wait-online|(?:console-|container-|serial-)?getty|agetty[\w.]*|user(?:-runtime-dir)?|run-[a-z]\w*\d[\w-]*|motd-news|fwupd(?:-refresh)?|plymouth[\w-]*|openipmi|nvmf-autoconnect|smartd|smartmontools)(?:@.*)?\.service$|^[^@]+@\d+-.*:\d+/
 
 /** They need the kernel, the clock or devices, which belong to the node. */
 const NOT_IN_CONTAINERS =
-  /^(?:systemd-(?:modules-load|sysctl|remount-fs|binfmt|timesyncd|oomd|pstore|udev[\w-]*)|kmod[\w-]*|(?:snapd\.)?apparmor|auditd|audit-rules|chronyd?|ntpd?|ntpsec|e2scrub\w*|fstrim|(?:console|keyboard)-setup|setvtrgb|multipathd|irqbalance|lm-sensors|rpc-gssd|auth-rpcgss-module)\.service$/
+  /^(?:systemd-(?:modules-load|sysctl|remount-fs|binfmt|timesyncd|oomd|pstore|udev[\w-]*)|kmod[\w-]*|(?:snapd\.)?apparmor|auditd|audit-rules|chronyd?|ntpd?|ntpsec|e2scrub\w*|fstrim|(?:console|keyboard)-setup|setvtrgb|acpid|hwclock|klogd|multipathd|irqbalance|lm-sensors|rpc-gssd|auth-rpcgss-module)\.service$/
 
 /** Without the feature `nesting`, these cannot set up their sandbox, and nobody misses them. */
 const SANDBOXED = /^(?:systemd-(?:logind|hostnamed|timedated|localed)|man-db)\.service$/
@@ -98,8 +105,8 @@ const isByDesign = (unit: GuestUnit, { kind }: GuestState): boolean =>
   (kind === 'lxc' &&
     (NOT_IN_CONTAINERS.test(unit.name) || (SANDBOXED.test(unit.name) && hasNoSandbox(unit))))
 
-const failedUnits = ({ units = [] }: Inside, guest: GuestState): GuestUnit[] =>
-  units.filter((unit) => unit.state === 'failed' && !isByDesign(unit, guest))
+const failedUnits = (inside: Inside, guest: GuestState): GuestUnit[] =>
+  downUnitsOf(inside).filter((unit) => !isByDesign(unit, guest))
 
 /** The configuration shows the feature at once, but it only works after a reboot. */
 const lacksNesting = (guest: GuestState, scene: Scene): boolean =>
@@ -129,7 +136,9 @@ const noNesting = insideRule(['units'], (inside, guest, scene) => {
 
 /** `systemctl stop` leaves a unit failed if it is too slow, or exits with 128 + SIGINT or SIGTERM. */
 const mayBeStopped = ({ result, status }: NonNullable<GuestUnit['end']>): boolean =>
-  result === 'timeout' || (result === 'exit-code' && (status === 130 || status === 143))
+  result === 'stopped' ||
+  result === 'timeout' ||
+  (result === 'exit-code' && (status === 130 || status === 143))
 
 const endEvidence = ({ end }: GuestUnit) => {
   if (!end) return []
@@ -143,17 +152,31 @@ const judgeUnits: Judge = (inside, guest, scene) =>
     const needsNesting = hasNoSandbox(unit) && lacksNesting(guest, scene)
     const isListed = needsNesting && isOfSystemd(unit)
     if (isListed && !isOpen(scene, 'guest.unit-failed', guestKey(guest), name)) return []
-    const shouldRun = end?.isEnabled && !end.isOneShot && !mayBeStopped(end) && !needsNesting
+    // Without its supervisor, the program itself may still run.
+    const isDown = end && !mayBeStopped(end) && end.result !== 'unsupervised'
+    const shouldRun = isDown && end.isEnabled && !end.isOneShot && !needsNesting
+    const what =
+      end?.result === 'stopped' ? 'service that should run, but is stopped' : 'failed service'
     return {
-      says: `has a failed service (${nameOf(name)})`,
+      says: `has a ${what} (${nameOf(name)})`,
       evidence: [{ label: 'Service', value: nameOf(name) }, ...endEvidence(unit)],
       nextStep: needsNesting
         ? `It could not set up its sandbox. ${ENABLE_NESTING}`
         : 'Read its log in the guest, then restart it.',
       detail: name,
+      cause: inside.hasOpenRc ? 'openrc' : undefined,
       mayRepair: shouldRun ? undefined : false,
     }
   })
+
+const judgeMounts: Judge = (inside, { kind }) =>
+  missingMountsOf(inside, kind).map((path) => ({
+    says: `has a file system that is not mounted (${path})`,
+    evidence: [{ label: 'Mount point', value: path }],
+    nextStep:
+      'Check that its server or disk is there, then mount it. Until then, files written to this folder land on the disk below it.',
+    detail: path,
+  }))
 
 const loopOf = ({ exitCode }: GuestContainer) => ({
   // Docker tells the code only while the container waits for its next start.
@@ -213,6 +236,7 @@ const judgeFileSystem = (
   { mount, bytes, inodes }: FileSystem,
   guest: GuestState,
   warnAt: number,
+  isFromAgent = false,
 ): Assessment[] => {
   const [space = 0, files = 0] = [shareOf(bytes), shareOf(inodes)]
   // A full ZFS dataset reports no free inodes either.
@@ -233,7 +257,7 @@ const judgeFileSystem = (
         }
       : {
           ...common,
-          cause: 'space',
+          cause: isFromAgent ? 'space-by-agent' : 'space',
           says: `has a file system that is ${percent(share)} full (${mount})`,
           evidence,
           nextStep: 'Delete files in it, or make its disk larger.',
@@ -241,32 +265,40 @@ const judgeFileSystem = (
   ]
 }
 
-const judgeFileSystems: Judge = ({ fileSystems = [] }, guest, { thresholds }) => {
+const judgeFileSystems: Judge = ({ fileSystems = [], isFromAgent }, guest, { thresholds }) => {
   const { diskWarn } = thresholds(guestKey(guest))
-  return fileSystems.flatMap((fileSystem) => judgeFileSystem(fileSystem, guest, diskWarn))
+  return fileSystems.flatMap((fileSystem) =>
+    judgeFileSystem(fileSystem, guest, diskWarn, isFromAgent),
+  )
 }
 
 const UNITS: Repeated = {
   kind: 'guest.unit-failed',
-  part: 'units',
+  parts: ['units'],
   plural: 'failed services',
   judge: judgeUnits,
 }
+const MOUNTS: Repeated = {
+  kind: 'guest.mount-missing',
+  parts: ['mounts', 'units'],
+  plural: 'file systems that are not mounted',
+  judge: judgeMounts,
+}
 const LOOPS: Repeated = {
   kind: 'guest.docker-loop',
-  part: 'containers',
+  parts: ['containers'],
   plural: 'Docker containers in a restart loop',
   judge: judgeContainers,
 }
 const FILE_SYSTEMS: Repeated = {
   kind: 'guest.filesystem',
-  part: 'fileSystems',
+  parts: ['fileSystems'],
   plural: 'full file systems',
   judge: judgeFileSystems,
 }
 
-const manyProblems = insideRule(['units', 'containers', 'fileSystems'], (...look) =>
-  [UNITS, LOOPS, FILE_SYSTEMS].flatMap((repeated): Assessment | [] => {
+const manyProblems = insideRule(['units', 'mounts', 'containers', 'fileSystems'], (...look) =>
+  [UNITS, MOUNTS, LOOPS, FILE_SYSTEMS].flatMap((repeated): Assessment | [] => {
     const rest = inOrder(repeated)(...look).slice(MAX_PER_GUEST)
     if (rest.length === 0) return []
     return {
@@ -274,7 +306,7 @@ const manyProblems = insideRule(['units', 'containers', 'fileSystems'], (...look
       severity: rest.some(({ severity }) => severity === 'crit') ? 'crit' : 'warn',
       evidence: [{ label: 'Also affected', value: namesOf(rest.map(({ detail = '' }) => detail)) }],
       nextStep: 'Look for a common cause, such as a full disk or too little memory.',
-      detail: repeated.part,
+      detail: repeated.parts[0],
     }
   }),
 )
@@ -296,6 +328,17 @@ const enter = ({ cli, vmid }: Target): string =>
 
 const unitCommands: ManualFor = (target) => {
   const inGuest = (line: string) => `${enter(target)} ${line}`
+  if (target.problem.cause === 'openrc') {
+    const name = target.detail.replace(/\.service$/, '')
+    return {
+      commands: [
+        ['See why it failed', inGuest('tail -n 50 /var/log/messages')],
+        ['Start it', inGuest(sh`rc-service ${name} restart`)],
+        ['Or take it out of the runlevel', inGuest(sh`rc-update del ${name} default`)],
+      ],
+      tab: 'guest/console',
+    }
+  }
   return {
     commands: [
       ['See why it failed', inGuest(sh`journalctl --no-pager -n 50 --unit=${target.detail}`)],
@@ -305,6 +348,15 @@ const unitCommands: ManualFor = (target) => {
     tab: 'guest/console',
   }
 }
+
+const mountCommands: Reasoned = (target) => ({
+  why: 'A mount hides the files that were written to its folder in the meantime, so look at them first.',
+  commands: [
+    ['See what is in the folder', `${enter(target)} ${sh`ls -la ${target.detail}`}`],
+    ['Mount all of fstab, and see why that fails', `${enter(target)} mount -av`],
+  ],
+  tab: 'guest/console',
+})
 
 const loopCommands = (name: string, prefix = '') => ({
   why: 'Docker restarts it already, and it crashes again. Its log tells what to change.',
@@ -333,7 +385,9 @@ const makeRoom: Reasoned = (target) => {
   return {
     why: 'Only you know which files can go, and which disk of the guest holds this file system.',
     commands: [
-      [what, `${enter(target)} ${du}`],
+      problem.cause === 'space-by-agent'
+        ? ['See its file systems', sh`qm guest cmd ${vmid} get-fsinfo`]
+        : [what, `${enter(target)} ${du}`],
       ['Find its disk', sh`${cli} config ${vmid}`],
       [
         'Enlarge it',
@@ -374,6 +428,9 @@ export const insideProblems = subject({
   'guest.unit-failed': failure('Service in a guest failed', limitedRule(UNITS), FACT, {
     repair: restartUnit,
     manual: unitCommands,
+  }),
+  'guest.mount-missing': failure('Mount in a guest missing', limitedRule(MOUNTS), CONFIRMED, {
+    manual: mountCommands,
   }),
   'guest.docker-loop': failure('Docker restart loop in a guest', limitedRule(LOOPS), CONFIRMED, {
     manual: loopInGuest,

@@ -5,9 +5,10 @@ import { AppError } from '../../base/errors.ts'
 import { count } from '../../base/format.ts'
 import { harmless, nameOf } from '../../base/sanitize.ts'
 import type { CheckState } from '../../checks/types.ts'
-import { parseLook } from '../../cluster/inside/parse.ts'
+import { askAgent } from '../../cluster/inside/agent.ts'
+import { lookInto } from '../../cluster/inside/look.ts'
+import { isRefusal, OBSTACLES, type Obstacle } from '../../cluster/inside/obstacles.ts'
 import { guestScript, runInside } from '../../cluster/inside/run.ts'
-import { LOOK } from '../../cluster/inside/script.ts'
 import type { Inside, Owner } from '../../cluster/inside/types.ts'
 import { isRunning } from '../../job-steps/power.ts'
 import { readSettings } from '../../job-steps/settings.ts'
@@ -117,8 +118,8 @@ const judge = async (asking: Asking, state: CheckState, inside: Inside) => {
   return text === undefined ? undefined : { text }
 }
 
-/** `watchedMs`: for how long it has worked already. */
-export type Tried = { proof: RestoreTest['proof']; text: string; watchedMs: number }
+/** `watchedMs`: for how long it has worked already. `isBlind`: the text says why nothing was checked. */
+export type Tried = { proof: RestoreTest['proof']; text: string; watchedMs: number; isBlind?: true }
 
 const broken = (text: string): AppError =>
   new AppError('failed', text, {
@@ -138,7 +139,7 @@ const lacksAgent = async (site: JobSite, ssh: Asking['ssh'], vm: GuestRef): Prom
 
 /**
  * Waits for the copy to boot and its checks to pass. Throws with the code `bad-backup` if they do not.
- * Without checks, no answer is demanded of a VM whose running `original` gives none either.
+ * No answer is demanded of a VM whose running `original` gives none either.
  */
 export const tryOut = async (
   site: JobSite,
@@ -156,9 +157,9 @@ export const tryOut = async (
   const whyBlind = async (): Promise<string | undefined> => {
     if (!ssh) return 'Jarvis has no SSH'
     if (copy.kind === 'lxc') return undefined
-    if (!/^(?:enabled=)?1\b|,enabled=1/.test(agent)) return 'it has no guest agent'
-    const isMute = original && checks.length === 0 && (await lacksAgent(site, ssh, original))
-    return isMute ? 'its guest agent does not run' : undefined
+    if (!/^(?:enabled=)?1\b|,enabled=1/.test(agent)) return OBSTACLES['no-agent']
+    const isMute = original && (await lacksAgent(site, ssh, original))
+    return isMute ? OBSTACLES['agent-silent'] : undefined
   }
   const why = await whyBlind()
   if (!ssh || why) {
@@ -171,44 +172,49 @@ export const tryOut = async (
     }
   }
   let upAt: number | undefined
+  let hasLooked = false
+  const unchecked = (obstacle: Obstacle): Tried => {
+    // Only the agent of a VM proves a boot; a container that refuses the script merely runs.
+    const proof = copy.kind === 'qemu' ? 'boot' : 'start'
+    return {
+      proof,
+      isBlind: true,
+      watchedMs: clock.monotonic() - (upAt ?? clock.monotonic()),
+      text: `it ${proof}s; nothing inside was checked, because ${OBSTACLES[obstacle]}`,
+    }
+  }
   for (;;) {
-    const look = await runInside(ssh, copy, { script: LOOK, timeoutMs: COMMAND_MS, signal })
+    const found = await lookInto(ssh, copy, clock.now(), signal)
     signal.throwIfAborted()
-    const inside = look.code === 0 ? parseLook(look.stdout, clock.now()) : undefined
-    // A Windows guest has an agent and no sh.
-    const answers =
-      inside ??
-      (copy.kind === 'qemu' && (await agentAnswers(ssh, copy, signal)) ? 'agent' : undefined)
+    const inside = typeof found === 'string' ? undefined : found
+    hasLooked ||= inside !== undefined
+    // A copy that has shown its inside once must pass its checks.
+    const refusal = typeof found === 'string' && isRefusal(found) && !hasLooked ? found : undefined
+    const answers = inside ?? refusal
     const failures: { text: string; isFinal?: boolean }[] = answers
       ? []
       : [{ text: 'it does not answer' }]
     for (const state of inside ? checks : []) {
-      const found = await judge({ site, ssh, copy, signal }, state, inside!)
-      if (found) failures.push({ ...found, text: `${harmless(state.check.name)}: ${found.text}` })
+      const fault = await judge({ site, ssh, copy, signal }, state, inside!)
+      if (fault) failures.push({ ...fault, text: `${harmless(state.check.name)}: ${fault.text}` })
     }
     if (answers) upAt ??= clock.monotonic()
-    const isChecked = inside !== undefined && checks.length > 0
-    const isSettled = isChecked || clock.monotonic() - began >= STAYS_UP_MS
-    if (failures.length === 0 && isSettled)
-      return isChecked
-        ? { proof: 'checks', watchedMs: 0, text: `${count(checks.length, 'check')} passed` }
-        : {
-            proof: 'boot',
-            watchedMs: clock.monotonic() - (upAt ?? began),
-            text: 'it boots; no service was checked',
-          }
+    if (failures.length === 0 && inside && checks.length > 0)
+      return { proof: 'checks', watchedMs: 0, text: `${count(checks.length, 'check')} passed` }
+    if (answers && failures.length === 0 && clock.monotonic() - began >= STAYS_UP_MS) {
+      if (refusal) return unchecked(refusal)
+      const watchedMs = clock.monotonic() - (upAt ?? began)
+      return { proof: 'boot', watchedMs, text: 'it boots; no service was checked' }
+    }
     const text = failures.map((failure) => failure.text).join('; ')
-    if (failures.some(({ isFinal }) => isFinal) || clock.monotonic() - began > BOOT_MS)
-      throw broken(`In the copy, ${text}.`)
+    const isLate = clock.monotonic() - began > BOOT_MS
+    const mayBeSlow = isLate && !hasLooked && copy.kind === 'qemu'
+    if (mayBeSlow && (await askAgent(ssh, copy, 'ping', signal)) !== undefined)
+      return unchecked('no-answer')
+    if (isLate || failures.some(({ isFinal }) => isFinal)) throw broken(`In the copy, ${text}.`)
     if (!answers) await demandRunning()
     report(text ? `waits: ${text}` : 'watches whether it stays up')
     const isEager = text && clock.monotonic() - began < seconds(15)
     await sleep(clock, isEager ? 300 : seconds(3), signal)
   }
-}
-
-const agentAnswers = async (ssh: Asking['ssh'], { node, vmid }: Copy, signal: AbortSignal) => {
-  const exec = (words: string[]) => ssh.exec(node, words, { timeoutMs: COMMAND_MS, signal })
-  const { code, stdout } = await exec(['qm', 'agent', `${vmid}`, 'get-osinfo'])
-  return code === 0 && /mswindows/.test(stdout)
 }

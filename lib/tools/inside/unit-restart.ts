@@ -1,10 +1,11 @@
-/** Restarts a systemd service inside a guest. */
+/** Restarts a service of systemd or OpenRC inside a guest. */
 import * as z from 'zod'
 import { seconds } from '../../base/clock.ts'
 import { AppError } from '../../base/errors.ts'
 import { keyOf } from '../../base/keys.ts'
 import { isEnabled, propertiesOf } from '../../cluster/inside/parse.ts'
 import { guestScript } from '../../cluster/inside/run.ts'
+import { HAS_OPENRC } from '../../cluster/inside/script.ts'
 import type { TierRule } from '../../safety/tiers.ts'
 import { outcomeAfterRestart, outcomeOf } from '../containers/engine.ts'
 import { defineActionTool, type PreparedAction } from '../define-tool.ts'
@@ -16,12 +17,39 @@ import { type ReachedGuest, reachGuest } from './reach.ts'
 const unitInput = z
   .string()
   .regex(/^[a-zA-Z0-9][\w@.:-]{0,127}$/, 'expected the name of a service')
-  .meta({ description: 'Name of the systemd service, such as nginx.' })
+  .meta({ description: 'Name of the service, such as nginx.' })
+
+/**
+ * Tells the state in the words of systemd. What sets up or shuts down the system counts as a one-shot.
+ * The exit codes of `status` are those of sh/supervise-daemon.sh in OpenRC; 64 is unsupervised.
+ */
+const OPENRC_STATE = `name=\${1%.service}
+echo Init=openrc
+rc-service --exists "$name" || { echo LoadState=not-found; echo ActiveState=inactive; exit; }
+rc-service "$name" status >/dev/null 2>&1
+case $? in 0|64) state=active ;; 3) state=inactive ;; 4) state=deactivating ;; 8|16) state=activating ;; *) state=failed ;; esac
+echo LoadState=loaded; echo "ActiveState=$state"
+[ -e "/etc/runlevels/default/$name" ] && echo UnitFileState=enabled
+for level in sysinit boot shutdown; do [ -e "/etc/runlevels/$level/$name" ] && echo Type=oneshot; done
+case $name in local|netmount|networking) echo Type=oneshot ;; esac
+stat -c InvocationID=%Y.%i "/run/openrc/started/$name" 2>/dev/null`
 
 export const UNIT_STATE = guestScript(
   'unit-state',
-  'systemctl show --property=LoadState,ActiveState,UnitFileState,Type,Result,InvocationID -- "$1"',
+  `if ${HAS_OPENRC}; then\n${OPENRC_STATE}\nexit 0; fi
+systemctl show --property=LoadState,ActiveState,UnitFileState,Type,Result,InvocationID -- "$1"`,
 )
+
+/**
+ * A daemon would inherit the output and keep the command open. A service that has crashed (32) may
+ * fail to stop; `zap` then resets its state.
+ */
+const OPENRC_RESTART = `name=\${1%.service}
+exec </dev/null >/dev/null 2>&1
+rc-service "$name" restart || {
+  rc-service "$name" status
+  [ $? = 32 ] && rc-service "$name" zap && rc-service "$name" start
+} && sleep 1`
 
 /**
  * A stopped process (SIGSTOP) would let ExecStop= wait for its whole time limit. The pause at the end
@@ -29,7 +57,8 @@ export const UNIT_STATE = guestScript(
  */
 export const UNIT_RESTART = guestScript(
   'unit-restart',
-  `systemctl reset-failed -- "$1" 2>/dev/null
+  `if ${HAS_OPENRC}; then\n${OPENRC_RESTART}\nexit; fi
+systemctl reset-failed -- "$1" 2>/dev/null
 systemctl kill --signal=CONT -- "$1" 2>/dev/null
 systemctl restart -- "$1" && sleep 1`,
 )
@@ -45,7 +74,7 @@ const readUnit = async ({ run, label }: ReachedGuest, name: string): Promise<Uni
   const { stdout } = await run({ script: UNIT_STATE, args: [name], timeoutMs: seconds(15) })
   const unit = propertiesOf(stdout)
   if (STATES.test(unit.ActiveState ?? '')) return unit
-  throw new AppError('failed', `systemd in ${label} does not answer, or the guest has none.`)
+  throw new AppError('failed', `Neither systemd nor OpenRC answers in ${label}.`)
 }
 
 const whyNot = ({ LoadState }: Unit, name: string, label: string): string | undefined => {
@@ -76,14 +105,19 @@ const hasRestarted = (now: Unit, before: Unit): boolean =>
     ? !now.InvocationID || now.InvocationID !== before.InvocationID
     : now.Type === 'oneshot' && now.ActiveState === 'inactive' && now.Result === 'success'
 
+const commandsFor = ({ Init }: Unit, name: string): string[] =>
+  Init === 'openrc'
+    ? [`rc-service ${name.replace(/\.service$/, '')} restart`]
+    : ['reset-failed', 'kill --signal=CONT', 'restart'].map((verb) => `systemctl ${verb} ${name}`)
+
 export const guestUnitRestart = defineActionTool({
   name: 'guest_unit_restart',
   title: 'Restart a service in a guest',
   description:
-    'Restarts a systemd service inside a running guest, or starts it if it has failed or is off. Refuses a masked one.',
+    'Restarts a service inside a running guest, or starts it if it has failed or is off. Refuses a masked one.',
   topic: 'guests',
   hidden: true,
-  proof: 'systemd reports a new run of the service as active',
+  proof: 'systemd or OpenRC reports a new run of the service as active',
   rules: {
     tier: {
       lowest: 'YELLOW',
@@ -130,9 +164,7 @@ export const guestUnitRestart = defineActionTool({
       fingerprint: `${guest.fingerprint}|${before.ActiveState === 'active'}`,
       plan: {
         before: describe(before),
-        calls: ['reset-failed', 'kill --signal=CONT', 'restart'].map(
-          (verb) => `${guest.via} systemctl ${verb} ${name}`,
-        ),
+        calls: commandsFor(before, name).map((command) => `${guest.via} ${command}`),
         expected: `${name} in ${label} is active.`,
         undo: 'none; it runs as before',
         goes: 'Brief downtime; open connections drop',

@@ -87,7 +87,7 @@ looks('odd names are dropped, and long lists are cut and marked', () => {
   assert.equal([containers, incomplete], [[], ['units']])
 })
 
-const open = (changes: Partial<GuestState>[]) => {
+const open = (changes: Partial<GuestState>[], hasAgent = false) => {
   const guests = changes.map(
     (more, i) =>
       ({
@@ -113,6 +113,9 @@ const open = (changes: Partial<GuestState>[]) => {
   const exec = (_: string, words: string[]) => {
     const vmid = Number(words.find((word) => /^\d+$/.test(word)))
     world.asked.push(vmid)
+    if (words.includes('get-fsinfo')) return Promise.resolve({ stdout: '[]', code: 0 })
+    if (words[0] === 'qm')
+      return Promise.resolve({ stdout: '', stderr: 'guest-exec has been disabled', code: 255 })
     return world.hanging.has(vmid)
       ? new Promise(() => {})
       : Promise.resolve({ stdout: world.stdout, code: 0 })
@@ -120,7 +123,7 @@ const open = (changes: Partial<GuestState>[]) => {
   const insides = createInsides({
     ...{ clock: { now: () => world.now }, log: { debug() {} }, everyMs: minutes(5), onRead() {} },
     ...{ bus: { on: listen }, actions: { on: () => () => {} }, ssh: { exec } },
-    source: { status: async () => ({ agent: false }) },
+    source: { status: async () => ({ agent: hasAgent }) },
     snapshot: () => ({ guests }),
   } as unknown as InsidesOptions)
   /** The guests that a poll after so many minutes asks. */
@@ -136,6 +139,13 @@ const open = (changes: Partial<GuestState>[]) => {
 looks('locked and stopped guests, and VMs without an agent, are not asked', async () => {
   const { after } = open([{}, { lock: 'backup' }, { condition: 'stopped' }, { kind: 'qemu' }])
   assert.equal([await after(0), await after(4), await after(2)], [[100], [], [100]])
+})
+
+looks('a VM that refuses commands costs one call a look, and a second once an hour', async () => {
+  const { after } = open([{ kind: 'qemu' }], true)
+  const calls = []
+  for (const passed of [0, 6, 6, 6, 50, 6]) calls.push((await after(passed)).length)
+  assert.equal(calls, [2, 2, 1, 1, 2, 1])
 })
 
 looks('a guest that hangs is asked once, and the others go on', async () => {

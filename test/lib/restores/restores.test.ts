@@ -229,6 +229,15 @@ restores('a VM whose agent is set but does not run is not blamed for its silence
   )
 })
 
+restores('a VM whose agent runs no commands boots, and the test says so', async (t) => {
+  t.smallVm().data = { system: 'rocky' }
+  await approveCall(t.jarvis, 'guest_backup', { vmid: 103 })
+  assert.match(
+    (await runJob(t.jarvis, 'backup_test', { vmid: 103 })).text,
+    'works: it boots; nothing inside was checked, because its guest agent does not allow commands.',
+  )
+})
+
 restores('the silence of a paused VM does not weaken the test of its backup', async (t) => {
   const vm = t.smallVm()
   await approveCall(t.jarvis, 'guest_backup', { vmid: 103 })

@@ -1,6 +1,7 @@
 /** What the page of a guest shows of its inside, and its buttons. */
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
+import type { GuestData } from '../../../lab/world/types.ts'
 import { openTestJarvis, type TestJarvis } from '../../support/test-jarvis.ts'
 import { until } from '../../support/until.ts'
 
@@ -61,6 +62,26 @@ page('a failed service leaves the page with its restart', async ({ jarvis }) => 
   assert.is((await jarvis.post('/guests/303/units/restart', { as: 'alice', form })).status, 303)
   await until(() => jarvis.tools.running().length === 0)
   assert.not.match(await read(jarvis, '/guests/303'), 'id="failed-units"')
+})
+
+page('a VM that runs no commands shows what its agent tells, and why', async ({ jarvis }) => {
+  const pageWith = async (data: GuestData) => {
+    jarvis.lab.world.guest(103)!.data = data
+    await jarvis.services.sites.home.insides!.look(103)
+    return read(jarvis, '/guests/103')
+  }
+  const windows = await pageWith({ system: 'windows' })
+  assert.match(windows, 'sees only the file systems of this guest, because it runs Windows.')
+  assert.match(windows, '<b>C:\\</b>')
+  assert.not.match(windows, 'D:\\')
+  assert.match(await pageWith({ system: 'rocky' }), '/etc/sysconfig/qemu-ga')
+  assert.match(
+    await pageWith({ system: 'freebsd' }),
+    'cannot look into this guest, because it runs BSD.',
+  )
+  const text = await (await jarvis.get('/guests/103', 'view', 'text/plain')).text()
+  assert.match(text, 'because it runs BSD.')
+  assert.not.match(await pageWith({}), 'this guest, because')
 })
 
 page.run()

@@ -1,0 +1,115 @@
+/** Guests that are not Debian: OpenRC, mounts, and VMs whose agent runs no commands. */
+import { test } from 'uvu'
+import * as assert from 'uvu/assert'
+import { parseAgentLook } from '../../../lib/cluster/inside/agent.ts'
+import { lookInto } from '../../../lib/cluster/inside/look.ts'
+import { parseLook } from '../../../lib/cluster/inside/parse.ts'
+import type { Inside } from '../../../lib/cluster/inside/types.ts'
+import { lookForProblems } from '../../../lib/problems/problems.ts'
+import type { GuestRef } from '../../../lib/proxmox/guests.ts'
+import type { Ssh } from '../../../lib/ssh/ssh.ts'
+import { sceneOf } from '../../support/incidents.ts'
+import { recorded } from '../../support/recordings.ts'
+import { calmEvening } from '../../support/snapshots.ts'
+
+const [CONTAINER, VM] = [303, 103]
+
+const judge = (look: Inside, vmid: number) =>
+  lookForProblems(sceneOf(calmEvening(), { inside: (id) => (id === vmid ? look : undefined) }))
+const found = (kind: string, look: Inside, vmid = VM) =>
+  judge(look, vmid).problems.filter((problem) => problem.kind === kind)
+
+const openRc = recorded('inside/openrc')
+
+test('OpenRC: what has crashed is restarted, and what is stopped waits for a click', () => {
+  const repairsIn = (output: string) =>
+    Object.fromEntries(
+      found('guest.unit-failed', parseLook(output, 0)).map((p) => [p.detail, p.mayRepair ?? true]),
+    )
+  const failed = { 'gives-up.service': true, 'vaultwarden.service': true, 'orphan.service': false }
+  const stopped = { 'nginx.service': false, 'stopped-by-hand.service': false }
+  assert.equal(repairsIn(openRc.replace(/^needs-nginx.*\n/m, '')), { ...failed, ...stopped })
+  assert.equal(repairsIn(openRc.replace('booted\n', '')), failed, 'while it boots')
+})
+
+test('a line of fstab that is not mounted is a warning; a container has no devices', () => {
+  const missing = (vmid: number) =>
+    found('guest.mount-missing', parseLook(openRc, 0), vmid).map((p) => `${p.severity} ${p.detail}`)
+  assert.equal(missing(VM).sort(), ['warn /mnt/media', 'warn /mnt/my_photos', 'warn /srv/data'])
+  assert.equal(missing(CONTAINER).sort(), ['warn /mnt/media', 'warn /mnt/my_photos'])
+})
+
+test('a failed mount unit is one warning with its line of fstab, unless it is of the system', () => {
+  // The first name is what systemd-escape makes of the path.
+  const units = [
+    'mnt-my\\x2dm\\xc3\\xa9dia\\x20x',
+    'srv-nas',
+    'sys-kernel-debug',
+    'dev-mqueue',
+    'tmp',
+  ]
+  const output = [
+    '== units',
+    ...units.map((name) => `${name}.mount loaded failed`),
+    'mnt-removed.mount not-found failed',
+    'ok\n== mounts\nother /mnt/my-média\\040x\nok\n== links\nok\n== end\n',
+  ].join('\n')
+  const look = parseLook(output, 0)
+  assert.equal(
+    found('guest.mount-missing', look, CONTAINER).map(({ detail }) => detail),
+    ['/mnt/my-m_dia_x', '/srv/nas'],
+  )
+  assert.equal(found('guest.unit-failed', look, CONTAINER), [])
+})
+
+const volume = (mountpoint: string, type: string, used = 1000, name = mountpoint) => ({
+  name,
+  mountpoint,
+  type,
+  'total-bytes': 1000,
+  'used-bytes': used,
+})
+const fullIn = (...volumes: unknown[]) =>
+  found('guest.filesystem', parseAgentLook(JSON.stringify(volumes), 0)).map(
+    ({ severity, detail }) => `${severity} ${detail}`,
+  )
+
+test('a full disk that the agent reports is an incident, but no disc, image or bind mount', () => {
+  const discs = [volume('D:\\', 'CDFS'), volume('E:\\', 'UDF'), volume('System Reserved', 'NTFS')]
+  assert.equal(fullIn(volume('C:\\', 'NTFS', 995), ...discs), ['crit C:\\'])
+  const images = [volume('/', 'erofs'), volume('/snap/a', 'squashfs'), volume('/dev', 'devfs')]
+  const data = ['/var/lib/docker', '/mnt/data'].map((path) => volume(path, 'ext4', 1000, 'sda8'))
+  assert.equal(fullIn(...images, ...data), ['crit /mnt/data'])
+  assert.equal(fullIn(null, 3, { mountpoint: '/', type: 'xfs' }, volume('/a', 'xfs', 2000)), [])
+  assert.equal(fullIn(volume('C:\\<b> x', 'NTFS')), ['crit C:\\_b__x'])
+})
+
+test('what the agent cannot tell is unknown, and ends no incident', () => {
+  const isOver = (answer: string, kind: string) =>
+    judge(parseAgentLook(answer, 0), VM).isOver({ kind, object: `guest/${VM}` })
+  assert.ok(isOver('[]', 'guest.filesystem'))
+  assert.not(isOver('[]', 'guest.unit-failed'))
+  assert.not(isOver('{"error":{}}', 'guest.filesystem'))
+})
+
+test('a look tells a guest that refuses from one that is busy or silent', async () => {
+  const obstacleOf = (kind: GuestRef['kind'], ran: object, system = { code: 0, stdout: '{}' }) => {
+    const exec = async (_: string, words: string[]) =>
+      words.includes('get-osinfo') ? system : { code: 255, stdout: '', stderr: '', ...ran }
+    const guest = { kind, vmid: 100, node: 'pve' }
+    return lookInto({ exec } as unknown as Ssh, guest, 0, new AbortController().signal)
+  }
+  const disabled = 'Agent error: Command guest-exec has been disabled'
+  const exit = (exitcode: number) => ({ code: 0, stdout: JSON.stringify({ exited: 1, exitcode }) })
+  assert.is(await obstacleOf('qemu', { stderr: disabled }), 'exec-disabled')
+  const frozen = `${disabled}: the agent is in frozen state`
+  assert.is(await obstacleOf('qemu', { stderr: frozen }), 'no-answer')
+  assert.is(await obstacleOf('qemu', { stderr: 'QEMU guest agent is not running' }), 'agent-silent')
+  assert.is(await obstacleOf('qemu', exit(75)), 'no-answer')
+  assert.is(await obstacleOf('qemu', exit(1)), 'cannot-run')
+  assert.is(await obstacleOf('qemu', exit(1), { code: 255, stdout: '' }), 'no-answer')
+  assert.is(await obstacleOf('lxc', { code: 127 }), 'cannot-run')
+  assert.is(await obstacleOf('lxc', { code: 1 }), 'no-answer')
+})
+
+test.run()
