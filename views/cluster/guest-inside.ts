@@ -60,7 +60,10 @@ const whyNoLook = (view: InsideView): Html => {
   return html`${obstacleWords(view) ?? 'No reading yet.'}`
 }
 
-const unitWords = ({ end }: GuestUnit): string => (end?.result === 'stopped' ? 'stopped' : 'failed')
+const unitWords = ({ state, end }: GuestUnit): string => {
+  if (state === 'activating') return 'restart loop'
+  return end?.result === 'stopped' ? 'stopped' : 'failed'
+}
 
 export const insidePanels = (
   view: InsideView | undefined,

@@ -5,7 +5,7 @@ import type { GuestUnit, Inside } from './types.ts'
 const STOPPED = { result: 'stopped', status: 0, isOneShot: false, isEnabled: true }
 
 export const downUnitsOf = ({ units = [], stoppedUnits = [] }: Inside): GuestUnit[] => [
-  ...units.filter(({ state }) => state === 'failed'),
+  ...units.filter(({ state, end }) => state === 'failed' || end),
   ...stoppedUnits.map((name): GuestUnit => ({ name, state: 'failed', end: STOPPED })),
 ]
 

@@ -82,6 +82,14 @@ const UNIT_STATES: Record<string, GuestUnit['state']> = {
   failed: 'failed',
 }
 
+const LOOP_RESTARTS = 3
+
+/** With a `RestartSec` of some seconds, a unit never reaches its start limit, and so never fails. */
+const isRestartLoop = (block = ''): boolean => {
+  const { Result, NRestarts } = propertiesOf(block)
+  return Result !== 'success' && Number(NRestarts) >= LOOP_RESTARTS
+}
+
 /** A unit that was masked or removed after it failed is not meant to run. */
 const parseUnits = (text: string): GuestUnit[] => {
   const ends = new Map(text.split('\n\n').map((block) => [propertiesOf(block).Id, block]))
@@ -89,7 +97,7 @@ const parseUnits = (text: string): GuestUnit[] => {
   return rows.flatMap(([, name = '', load, word = '']): GuestUnit[] => {
     const state = Object.hasOwn(UNIT_STATES, word) ? UNIT_STATES[word] : undefined
     if (!state || !UNIT_NAME.test(name)) return []
-    if (state !== 'failed') return [{ name, state }]
+    if (state !== 'failed' && !isRestartLoop(ends.get(name))) return [{ name, state }]
     return load === 'loaded' ? [{ name, state, end: endOf(ends.get(name)) }] : []
   })
 }
@@ -138,8 +146,6 @@ export const isEnabled = (unitFileState = ''): boolean =>
   /^(?:enabled|generated)/.test(unitFileState)
 
 type Listed = GuestContainer & { id: string; published: ListeningPort[] }
-
-const LOOP_RESTARTS = 3
 
 const parseContainers = (text: string): Listed[] => {
   const restarts = new Map(

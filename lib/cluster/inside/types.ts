@@ -18,7 +18,7 @@ export type ListeningPort = {
 export type GuestUnit = {
   name: string
   state: 'active' | 'activating' | 'failed'
-  /** Only of a failed unit. `result` as systemd or OpenRC names it: exit-code, oom-kill, crashed. */
+  /** Only of a unit that has failed, or is activating in a restart loop. `result` as systemd or OpenRC names it: exit-code, oom-kill, crashed. */
   end?: { result: string; status: number; isOneShot: boolean; isEnabled: boolean } | undefined
 }
 

@@ -146,26 +146,34 @@ const endEvidence = ({ end }: GuestUnit) => {
   return [{ label: label ?? 'Result', value: label ? String(end.status) : end.result }]
 }
 
+/** systemd restarts a unit in a loop already. Without its supervisor, a program may still run. */
+const shouldRestart = ({ state, end }: GuestUnit): boolean =>
+  state === 'failed' &&
+  end?.isEnabled === true &&
+  !end.isOneShot &&
+  !mayBeStopped(end) &&
+  end.result !== 'unsupervised'
+
+const nounOf = ({ state, end }: GuestUnit): string => {
+  if (state === 'activating') return 'service in a restart loop'
+  return end?.result === 'stopped' ? 'service that should run, but is stopped' : 'failed service'
+}
+
 const judgeUnits: Judge = (inside, guest, scene) =>
   failedUnits(inside, guest).flatMap((unit): Assessment | [] => {
-    const { name, end } = unit
+    const { name } = unit
     const needsNesting = hasNoSandbox(unit) && lacksNesting(guest, scene)
     const isListed = needsNesting && isOfSystemd(unit)
     if (isListed && !isOpen(scene, 'guest.unit-failed', guestKey(guest), name)) return []
-    // Without its supervisor, the program itself may still run.
-    const isDown = end && !mayBeStopped(end) && end.result !== 'unsupervised'
-    const shouldRun = isDown && end.isEnabled && !end.isOneShot && !needsNesting
-    const what =
-      end?.result === 'stopped' ? 'service that should run, but is stopped' : 'failed service'
     return {
-      says: `has a ${what} (${nameOf(name)})`,
+      says: `has a ${nounOf(unit)} (${nameOf(name)})`,
       evidence: [{ label: 'Service', value: nameOf(name) }, ...endEvidence(unit)],
       nextStep: needsNesting
         ? `It could not set up its sandbox. ${ENABLE_NESTING}`
         : 'Read its log in the guest, then restart it.',
       detail: name,
       cause: inside.hasOpenRc ? 'openrc' : undefined,
-      mayRepair: shouldRun ? undefined : false,
+      mayRepair: shouldRestart(unit) && !needsNesting ? undefined : false,
     }
   })
 

@@ -62,6 +62,25 @@ test('a failed mount unit is one warning with its line of fstab, unless it is of
   assert.equal(found('guest.unit-failed', look, CONTAINER), [])
 })
 
+test('a unit that systemd restarts forever is a problem, unless its runs end well', () => {
+  const waiting = (result: string, restarts: number) => {
+    const output = `== units
+sonarr.service loaded activating
+Type=simple
+Result=${result}
+NRestarts=${restarts}
+ExecMainStatus=1
+Id=sonarr.service
+UnitFileState=enabled
+ok\n== links\nok\n== end\n`
+    return found('guest.unit-failed', parseLook(output, 0)).map((p) => [p.says, p.mayRepair])
+  }
+  assert.equal(waiting('exit-code', 40), [
+    ['has a service in a restart loop (sonarr.service)', false],
+  ])
+  assert.equal([waiting('exit-code', 1), waiting('success', 40)], [[], []])
+})
+
 const volume = (mountpoint: string, type: string, used = 1000, name = mountpoint) => ({
   name,
   mountpoint,
