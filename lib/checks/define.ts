@@ -1,9 +1,13 @@
-import { type CheckDefinition, placeOf, typeOf } from '../config/checks.ts'
+import { type CheckDefinition, hostAndPort, placeOf, typeOf } from '../config/checks.ts'
 import type { Check } from './types.ts'
 
 export const checkOf = (definition: CheckDefinition, origin: Check['origin']): Check => {
   const { host, port } = destinationOf(definition) ?? {}
-  return { ...definition, type: typeOf(definition), host, port, origin }
+  const check: Check = { ...definition, type: typeOf(definition), host, port, origin }
+  // Stored checks may hold a whole URL here.
+  for (const key of ['tcp', 'certificate', 'server'] as const)
+    if (check[key]) check[key] = hostAndPort(check[key])
+  return check
 }
 
 const destinationOf = (

@@ -11,13 +11,19 @@ export type CheckType = (typeof checkTypes)[number]
 export const WITH_ADDRESS = checkTypes.filter((type) => type !== 'push')
 export const recordTypes = ['A', 'AAAA', 'CNAME', 'MX', 'NS', 'PTR', 'SOA', 'SRV', 'TXT'] as const
 
+export const methods = ['GET', 'HEAD', 'POST', 'PUT', 'PATCH', 'DELETE', 'OPTIONS'] as const
+export const starttlsProtocols = ['smtp', 'imap', 'pop3'] as const
+
 export const MOST_CHECKS = 2000
 /** Enough for a monthly job. */
 export const LONGEST_S = 35 * 86_400
 
+/** Without scheme, path and query, which may hold a key. */
+export const hostAndPort = (typed: string): string => typed.replace(/^\w+:\/\/|[/?#].*$/gs, '')
+
 /** `host`, `host:port` or `[v6]:port`; undefined also if neither it nor `port` gives a port. */
 export const placeOf = (typed: string, port?: number): Place | undefined => {
-  const bare = typed.replace(/^\w+:\/\/|[/?#].*$/g, '')
+  const bare = hostAndPort(typed)
   const place = bare.startsWith('-') ? undefined : parsePlace(bare)
   if (!place || /^(?:[^:]*|\[.*\]):\d+$/.test(bare)) return place
   return port === undefined ? undefined : { host: place.host, port }
@@ -43,7 +49,7 @@ const url = spelled(
     .max(2000)
     .refine(
       (typed) => !/^\w+:\/\/[^/]*@/.test(typed),
-      'must not hold a login; to check a protected page, accept its status 401',
+      'must not hold a login; that has a setting of its own',
     ),
 )
 
@@ -52,12 +58,28 @@ const guest = z
   .transform((typed) => String(typed).toLowerCase().replace(`${DEFAULT_SITE}:`, ''))
   .refine((ref) => GUEST_REF.test(ref), 'expected the number of a guest')
 
+/** Node refuses other names and values (RFC 9110, 5.1 and 5.5). Errors never repeat a value: it may be a key. */
+const headers = z
+  .record(z.string(), z.string({ error: 'expected text' }).max(4000), {
+    error: 'expected names with their values',
+  })
+  .refine((all) => Object.keys(all).length <= 20, 'must have at most 20 headers')
+  .refine(
+    (all) => Object.keys(all).every((name) => /^[\w!#$%&'*+.^`|~-]+$/.test(name)),
+    'expected one header a line, such as X-Api-Key: abc',
+  )
+  .refine(
+    (all) => Object.values(all).every((value) => /^[\t\x20-\x7e\xa0-\xff]*$/.test(value)),
+    'a value has a character that HTTP does not allow',
+  )
+
 const fields = z.strictObject(
   {
     name: name.meta({ example: 'photos' }),
     http: url.optional().meta({ example: 'http://192.168.1.30:2283' }),
     tcp: text
       .refine((typed) => placeOf(typed) !== undefined, 'expected a host and a port')
+      .overwrite(hostAndPort)
       .optional()
       .meta({ example: '192.168.1.31:5432' }),
     ping: text
@@ -73,10 +95,21 @@ const fields = z.strictObject(
         (typed) => placeOf(typed, 443) !== undefined,
         'expected a host, with a port if it is not 443',
       )
+      .overwrite(hostAndPort)
       .optional()
       .meta({ example: 'mail.example.org:993' }),
     push: yesOrNo().optional().meta({ example: 'true' }),
     keyword: text.max(255).optional().meta({ example: 'Welcome' }),
+    invertKeyword: yesOrNo().optional().meta({ example: 'true' }),
+    json: text.max(1000).optional().meta({ example: 'database = "ok"' }),
+    method: z.enum(methods, { error: 'not a method of HTTP' }).optional().meta({ example: 'POST' }),
+    headers: headers.optional().meta({ example: '{ X-Api-Key: abc }' }),
+    body: text.max(10_000).optional().meta({ example: '\'{"query": "ping"}\'' }),
+    login: text
+      .max(1000)
+      .regex(/:/, 'expected a user name, a colon and the password')
+      .optional()
+      .meta({ example: 'monitor:password' }),
     status: z
       .array(whole(100, 599), { error: 'expected a list of HTTP status codes' })
       .min(1, 'must not be empty')
@@ -86,12 +119,18 @@ const fields = z.strictObject(
     insecure: yesOrNo().optional().meta({ example: 'true' }),
     server: text
       .refine((typed) => isIP(placeOf(typed, 53)?.host ?? '') > 0, 'expected an IP address')
+      .overwrite(hostAndPort)
       .optional()
       .meta({ example: '192.168.1.2' }),
     record: z
       .enum(recordTypes, { error: 'not a record type' })
       .optional()
       .meta({ example: 'AAAA' }),
+    answer: text.max(255).optional().meta({ example: '192.168.1.9' }),
+    starttls: z
+      .enum(starttlsProtocols, { error: 'expected smtp, imap or pop3' })
+      .optional()
+      .meta({ example: 'smtp' }),
     warnDays: inUnit('days', whole(0, 365)).optional().meta({ example: '14' }),
     guest: guest.optional().meta({ example: '303, or berlin:303' }),
     unit: text
@@ -118,11 +157,19 @@ export type CheckDefinition = z.infer<typeof fields>
 /** Settings that only some types have. */
 export const ONLY_FOR: Partial<Record<keyof CheckDefinition, readonly CheckType[]>> = {
   keyword: ['http'],
+  invertKeyword: ['http'],
+  json: ['http'],
+  method: ['http'],
+  headers: ['http'],
+  body: ['http'],
+  login: ['http'],
   status: ['http'],
   insecure: ['http', 'certificate'],
   warnDays: ['http', 'certificate'],
   server: ['dns'],
   record: ['dns'],
+  answer: ['dns'],
+  starttls: ['certificate'],
   graceSeconds: ['push'],
   retries: WITH_ADDRESS,
   retrySeconds: WITH_ADDRESS,
@@ -138,7 +185,11 @@ export const checkShape = fields.superRefine((check, context) => {
     return mistake(`a check needs exactly one of ${checkTypes.join(', ')}`)
   for (const [key, types] of Object.entries(ONLY_FOR))
     if (key in check && !types.includes(typeOf(check)))
-      mistake(`is only for checks of type ${types.join(' and ')}`, key)
+      mistake(`is only for checks of type ${types.join(', ').replace(/, (?=\w+$)/, ' and ')}`, key)
+  if (check.invertKeyword && !check.keyword) mistake('is missing', 'keyword')
+  if (check.retrySeconds && !check.retries) mistake('is missing', 'retries')
+  if (check.method === 'HEAD' && (check.keyword || check.json))
+    mistake('HEAD gets no page to search; choose GET', 'method')
   if (check.unit && check.container) mistake('a check has a unit or a container, not both', 'unit')
   if ((check.unit || check.container) && !check.guest) mistake('is missing', 'guest')
   if (check.dependsOn?.toLowerCase() === check.name.toLowerCase())

@@ -1,4 +1,5 @@
 /** Masks secrets in a copy of the database, for a backup without them. */
+import { createHash } from 'node:crypto'
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import { valueWithoutSecrets, withoutSecrets } from '../base/mask/mask.ts'
 import type { Db, Value } from './db.ts'
@@ -44,6 +45,7 @@ export const maskCopy = async (db: Db): Promise<void> => {
     if (changes > 0 && hasTable(db, index))
       db.exec(`insert into ${index} (${index}) values ('optimize')`)
   if (hasTable(db, 'alert_channels')) maskOldChannels(db)
+  if (hasTable(db, 'checks')) maskChecks(db)
   db.exec('pragma synchronous = full')
 }
 
@@ -56,6 +58,23 @@ const maskOldChannels = (db: Db): void => {
   if (schemaVersion(db) < 38)
     db.exec(`update alert_channels set error = '***' where error is not null;
       update alerts set error = '***' where error is not null`)
+}
+
+/** Such a check waits for its owner after a restore. A push URL keeps working, by the digest of its token. */
+const maskChecks = (db: Db): void => {
+  for (const row of db.all<{ name: string; definition: string }>('select * from checks')) {
+    const { headers, body, login, ...check } = JSON.parse(row.definition)
+    if (headers || body || login || /^[^#]*\?./s.test(check.http ?? '')) check.lacksSecrets = true
+    for (const key of ['http', 'tcp', 'certificate', 'server'])
+      check[key] = check[key]?.replace(/[?#].*/s, '')
+    db.run('update checks set definition = ? where name = ?', [JSON.stringify(check), row.name])
+  }
+  for (const row of db.all<{ name: string; memory: string }>('select * from check_memory')) {
+    const { token, ...memory } = JSON.parse(row.memory)
+    if (!token) continue
+    memory.tokenDigest = createHash('sha256').update(token).digest('hex')
+    db.run('update check_memory set memory = ? where name = ?', [JSON.stringify(memory), row.name])
+  }
 }
 
 /** Returns the number of changed cells. */

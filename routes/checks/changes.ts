@@ -5,7 +5,8 @@ import { AppError, errorText } from '../../lib/base/errors.ts'
 import { limits } from '../../lib/base/limits.ts'
 import { paths } from '../../lib/base/urls.ts'
 import type { NewCheck } from '../../lib/checks/checks.ts'
-import { checksOf, readMonitors } from '../../lib/checks/kuma.ts'
+import { checksOf } from '../../lib/checks/kuma/import.ts'
+import { readMonitors } from '../../lib/checks/kuma/read.ts'
 import { definitionFor } from '../../lib/checks/proposals.ts'
 import { checkPage } from '../../views/checks/check.ts'
 import { newCheckPage } from '../../views/checks/form.ts'
@@ -76,7 +77,7 @@ export const add = route(
     outcomes: { 409: 'The name is taken.' },
     again: ({ c, error, typed }, app) =>
       sendPage(c, app, {
-        ...newCheckPage({ ...formFor(app), values: typed, ...faultsOf(error) }),
+        ...newCheckPage({ ...formFor(app), values: typed, ...faultsOf(error, typed.type) }),
         status: statusOf[error.kind],
       }),
   },
@@ -99,7 +100,7 @@ export const save = route(
     again: ({ c, params: { name }, error, typed }, app) => {
       const page = pageOf(c, app, name)
       if (page.check.origin !== 'added') throw error
-      const form = { ...formFor(app, page.check), values: typed, ...faultsOf(error) }
+      const form = { ...formFor(app, page.check), values: typed, ...faultsOf(error, typed.type) }
       return sendPage(c, app, { ...checkPage({ ...page, form }), status: statusOf[error.kind] })
     },
   },
@@ -192,7 +193,7 @@ export const importKuma = route(
   },
   async ({ c, body }, app) => {
     const monitors = await readMonitors(Buffer.from(await body.file.arrayBuffer()))
-    const { checks, skipped } = checksOf(
+    const { checks, skipped, differences } = checksOf(
       monitors,
       app.checks.list().map(({ check }) => check.name),
     )
@@ -201,11 +202,11 @@ export const importKuma = route(
       app,
       checks.map((one) => ({ ...one, definition: withGuest(app, one.definition) })),
     )
-    if (formOf(c) !== 'html') return sendJson(c, { names, skipped })
+    if (formOf(c) !== 'html') return sendJson(c, { names, skipped, differences })
     return sendPage(
       c,
       app,
-      newCheckPage({ ...formFor(app), imported: { added: names.length, skipped } }),
+      newCheckPage({ ...formFor(app), imported: { added: names.length, skipped, differences } }),
     )
   },
 )

@@ -10,28 +10,43 @@ import type { AppContext } from '../context.ts'
 import { maybe } from '../http/fields.ts'
 import { checkBody } from '../http/validate.ts'
 
-const SETTINGS = [
-  ...['name', 'keyword', 'status', 'insecure', 'server', 'record', 'warnDays', 'guest', 'unit'],
-  ...['container', 'dependsOn', 'everySeconds', 'timeoutSeconds', 'graceSeconds'],
-] as (keyof CheckDefinition)[]
+const SETTINGS =
+  `name keyword invertKeyword json method headers body login status insecure server record
+  answer starttls warnDays guest unit container dependsOn everySeconds timeoutSeconds graceSeconds
+  retries retrySeconds statusPage`.split(/\s+/) as (keyof CheckDefinition)[]
 
 /** The settings of jarvis.yaml as texts, with `type` and `target` in place of `http:` and the like. */
 export const checkFields = () =>
   z.strictObject({
-    ...Object.fromEntries(SETTINGS.map((name) => [name, maybe(3000)])),
+    ...Object.fromEntries(SETTINGS.map((name) => [name, maybe(10_000)])),
     type: z.enum(checkTypes),
     target: maybe(2000),
+    period: maybe(100).meta({ description: 'For a push check, in place of everySeconds.' }),
   })
 
 type Fields = { type: Check['type'] } & Record<string, string | undefined>
+
+/** A line without a colon gets no name, which the check refuses. */
+const headerIn = (line: string): [string, string] => {
+  const [, name = '', value = ''] = /^([^:]*):(.*)$/.exec(line) ?? []
+  return [name.trim(), value.trim()]
+}
+
+const settingIn = (name: keyof CheckDefinition, typed: string): unknown => {
+  if (name === 'status') return typed.split(/[\s,;]+/).filter(Boolean)
+  if (name === 'headers') return Object.fromEntries(typed.split(/\s*\n\s*/).map(headerIn))
+  // Browsers send the line breaks of a text area as CRLF.
+  return name === 'body' ? typed.replaceAll('\r\n', '\n') : typed
+}
 
 /** Throws `invalid`. A form sends the fields of all types; those of others are ignored. */
 export const definitionIn = (app: AppContext, fields: Fields): CheckDefinition => {
   const { type, target = '' } = fields
   const given = SETTINGS.flatMap((name) => {
-    const value = fields[name]?.trim()
+    const isPeriod = name === 'everySeconds' && type === 'push' && fields.period
+    const value = (isPeriod ? fields.period : fields[name])?.trim()
     if (!value || ASKED_FOR[name]?.includes(type) === false) return []
-    return [[name, name === 'status' ? value.split(/[\s,;]+/).filter(Boolean) : value]]
+    return [[name, settingIn(name, value)]]
   })
   const asked = { [type]: type === 'push' ? true : target.trim() }
   // Found first, because a unit or container needs a guest.
@@ -41,10 +56,11 @@ export const definitionIn = (app: AppContext, fields: Fields): CheckDefinition =
 }
 
 /** Mistakes by the field of the form; any other error as a whole. */
-export const faultsOf = (error: AppError): Pick<CheckForm, 'fault' | 'mistakes'> => {
+export const faultsOf = (error: AppError, type?: string): Pick<CheckForm, 'fault' | 'mistakes'> => {
   const mistakes = Object.entries(error.kind === 'invalid' ? (error.details ?? {}) : {}).flatMap(
     ([path, what]) => {
       const key = path.split('.')[0]
+      if (key === 'everySeconds' && type === 'push') return [['period', String(what)]]
       const name = checkTypes.some((type) => type === key)
         ? 'target'
         : SETTINGS.find((one) => one === key)
@@ -88,7 +104,11 @@ export const formFor = ({ cluster, checks }: AppContext, check?: Check): CheckFo
         ...Object.fromEntries(
           SETTINGS.map((name) => [name, [check[name] ?? []].flat().join(', ')]),
         ),
-        everySeconds: timeText(check.everySeconds),
+        headers: Object.entries(check.headers ?? {})
+          .map((header) => header.join(': '))
+          .join('\n'),
+        [check.type === 'push' ? 'period' : 'everySeconds']: timeText(check.everySeconds),
+        retrySeconds: timeText(check.retrySeconds),
         timeoutSeconds: timeText(check.timeoutSeconds),
         graceSeconds: timeText(check.graceSeconds),
         type: check.type,

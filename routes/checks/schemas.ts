@@ -41,6 +41,10 @@ export const changed = () =>
       .array(z.string())
       .meta({ description: 'The checks that were added, changed or deleted' }),
     skipped: z.array(z.strictObject({ name: z.string(), why: z.string() })).optional(),
+    differences: z
+      .array(z.strictObject({ name: z.string(), why: z.string() }))
+      .optional()
+      .meta({ description: 'How imported checks differ from their monitors' }),
   })
 
 export const pushed = () => z.strictObject({ ok: z.literal(true) })

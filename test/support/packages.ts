@@ -47,12 +47,18 @@ const needs: Need[] = [
   {
     path: '/usr/bin/caddy',
     pack: 'caddy',
-    wantedBy: /test\/browser\/services/,
+    wantedBy: /test\/(browser\/services|lib\/checks\/beside-curl)/,
     after: 'systemctl disable caddy',
+  },
+  {
+    path: '/usr/sbin/nginx',
+    pack: 'nginx-light',
+    wantedBy: /test\/lib\/checks\/beside-curl/,
+    after: 'systemctl disable nginx',
   },
   { path: '/bin/ping', pack: 'iputils-ping', wantedBy: /test\/(sshd\/sandbox|lib\/checks\/run)/ },
   { path: '/usr/bin/jq', pack: 'jq', wantedBy: /test\/lib\/safety\/languages/ },
-  { path: '/usr/bin/curl', pack: 'curl', wantedBy: /test\/docs/ },
+  { path: '/usr/bin/curl', pack: 'curl', wantedBy: /test\/(docs|lib\/checks\/beside-curl)/ },
   // certutil, with which Chromium is told whom to trust.
   { path: '/usr/bin/certutil', pack: 'libnss3-tools', wantedBy: /test\/browser\/https/ },
   { path: '/usr/bin/openssl', pack: 'openssl', wantedBy: /test\/lib\/certificates/ },

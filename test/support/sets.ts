@@ -11,7 +11,7 @@ const SYSTEM_TESTS = [
   // Real daemons, containers and other programs.
   /^test\/sshd\//,
   /^test\/lib\/(ssh|claude|projects)\//,
-  /^test\/lib\/(terminals\/cut|checks\/run|certificates\/acme|environments\/real)\./,
+  /^test\/lib\/(terminals\/cut|checks\/(run|beside-curl)|certificates\/acme|environments\/real)\./,
   /^test\/routes\/terminals\/(terminals|server-pty|install-tmux)\./,
   /^test\/lab\/(foreign-|container-network)/,
   /^test\/(conformance|bench)\//,

@@ -2,8 +2,16 @@
 import { html } from 'hono/html'
 import { count } from '../../lib/base/format.ts'
 import { paths } from '../../lib/base/urls.ts'
-import type { Skipped } from '../../lib/checks/kuma.ts'
-import { type CheckDefinition, checkTypes, ONLY_FOR, recordTypes } from '../../lib/config/checks.ts'
+import type { Remark } from '../../lib/checks/kuma/import.ts'
+import {
+  type CheckDefinition,
+  checkTypes,
+  methods,
+  ONLY_FOR,
+  recordTypes,
+  starttlsProtocols,
+  WITH_ADDRESS,
+} from '../../lib/config/checks.ts'
 import { head, type PageBody } from '../cluster/page-header.ts'
 import { button, linkButton } from '../components/button.ts'
 import { type Choice, check, field } from '../components/field.ts'
@@ -27,11 +35,21 @@ const LABELS = {
   type: 'Type',
   name: 'Name',
   target: 'Address',
+  period: 'How often the job runs',
   keyword: 'Keyword',
+  json: 'JSON query',
+  method: 'Method',
+  login: 'Login',
+  headers: 'Headers',
+  body: 'Body',
   status: 'Accepted status codes',
   server: 'DNS server',
   record: 'Record type',
+  answer: 'Expected answer',
+  starttls: 'STARTTLS',
   everySeconds: 'Interval',
+  retries: 'Retries',
+  retrySeconds: 'Time between retries',
   graceSeconds: 'Grace time',
   guest: 'Guest',
   dependsOn: 'Depends on',
@@ -42,7 +60,8 @@ const LABELS = {
 }
 type Name = keyof typeof LABELS
 
-const WITH_ADDRESS = checkTypes.filter((type) => type !== 'push')
+/** These stand before "Advanced". */
+const BASIC: readonly string[] = ['name', 'type', 'target', 'period']
 
 /** A push check connects to nothing and restarts nothing. */
 export const ASKED_FOR: typeof ONLY_FOR = {
@@ -85,7 +104,14 @@ export const checkForm = (
       error: errorOf(name),
       value: values[name],
       required: name === 'name',
+      autocomplete: 'off',
     })
+  const lines = (name: Name, hint: string) => {
+    const error = errorOf(name)
+    return html`<div class="field"><label for="check-${name}">${LABELS[name]}</label><textarea class="input mono" id="check-${name}" name="${name}" rows="3" autocomplete="off" spellcheck="false" aria-describedby="check-${name}-hint"${error ? html` aria-invalid="true"` : ''}>${values[name]}</textarea><p class="hint" id="check-${name}-hint">${hint}</p>${error ? html`<p class="mistake">${glyph('attention')}${error}</p>` : ''}</div>`
+  }
+  const box = (name: keyof CheckDefinition, label: string) =>
+    check({ id: `check-${name}`, name, value: 'true', label, checked: values[name] === 'true' })
   const select = (name: Name, given: readonly Choice[]) => {
     const error = errorOf(name)
     const value = values[name]
@@ -99,6 +125,7 @@ export const checkForm = (
   }
   const onlyFor = (name: keyof CheckDefinition, inside: Html) =>
     html`<div data-for="${ASKED_FOR[name]?.join(' ')}">${inside}</div>`
+  const isOpen = Object.keys(mistakes).some((name) => !BASIC.includes(name))
   const none: Choice = { value: '', text: 'none' }
   return html`<form method="post" action="${action}" class="check-form">${faultLine(summary)}
 ${input('name')}${select(
@@ -106,11 +133,22 @@ ${input('name')}${select(
   checkTypes.map((value) => ({ value, text: typeWords[value] })),
 )}
 <div data-for="${WITH_ADDRESS.join(' ')}">${input('target', 'A URL, a host with its port, or the name to look up')}</div>
+<div data-for="push">${input('period', 'Such as 5 min or 1 day. Empty: every 60 s')}</div>
+<details${isOpen ? html` open` : ''}><summary>Advanced</summary><div class="check-form">
 ${onlyFor('keyword', input('keyword', 'Text that the page must contain'))}
+${onlyFor('json', input('json', 'Must be true, such as database = "ok"'))}
 ${onlyFor('status', input('status', 'Such as 200, 401. Empty: all below 400'))}
+${onlyFor('method', select('method', [{ value: '', text: 'GET, or POST with a body' }, ...methods.map(plain)]))}
+${onlyFor('login', input('login', 'user:password, for basic authentication'))}
+${onlyFor('headers', lines('headers', 'One a line, such as X-Api-Key: abc'))}
+${onlyFor('body', lines('body', 'JSON, XML or form fields'))}
 ${onlyFor('server', input('server', 'An IP address. Empty: that of Jarvis'))}
 ${onlyFor('record', select('record', recordTypes.map(plain)))}
-${input('everySeconds', 'Such as 30s, 5 min or 1 day. Empty: 60 s')}
+${onlyFor('answer', input('answer', 'An address, name or text. Empty: any'))}
+${onlyFor('starttls', select('starttls', [{ value: '', text: 'by its port' }, ...starttlsProtocols.map((value) => ({ value, text: value.toUpperCase() }))]))}
+<div data-for="${WITH_ADDRESS.join(' ')}">${input('everySeconds', 'Such as 30s, 5 min or 1 day. Empty: 60 s')}</div>
+${onlyFor('retries', input('retries', 'Failures before it is down. Empty: one, 2 s later'))}
+${onlyFor('retrySeconds', input('retrySeconds', 'Empty: the interval'))}
 ${onlyFor('graceSeconds', input('graceSeconds', 'How late a call may be. Empty: 60 s'))}
 ${select('guest', [{ value: '', text: 'find by address' }, ...guests])}
 ${select('dependsOn', [none, ...others.map(plain)])}
@@ -118,11 +156,14 @@ ${onlyFor('unit', input('unit', 'Only if Jarvis cannot find it by the port'))}
 ${onlyFor('container', input('container', 'Only if Jarvis cannot find it by the port'))}
 ${onlyFor('timeoutSeconds', input('timeoutSeconds', 'Empty: 10 s'))}
 ${onlyFor('warnDays', input('warnDays', 'Empty: 14; 0: never'))}
-${onlyFor('insecure', check({ id: 'check-insecure', name: 'insecure', value: 'true', label: 'Accept any certificate', checked: values.insecure === 'true' }))}
+${onlyFor('invertKeyword', box('invertKeyword', 'The keyword must be absent'))}
+${onlyFor('insecure', box('insecure', 'Accept any certificate, and old TLS'))}
+${box('statusPage', 'Show it on the status page')}
+</div></details>
 <div class="steps">${button({ text, kind: 'primary' })}</div></form>`
 }
 
-export type Imported = { added: number; skipped: readonly Skipped[] }
+export type Imported = { added: number; skipped: readonly Remark[]; differences: readonly Remark[] }
 export type NewCheckPage = CheckForm & { imported?: Imported; importFault?: string }
 
 export const newCheckPage = (m: NewCheckPage): PageBody => {
@@ -143,7 +184,12 @@ const importForm = ({ imported, importFault }: NewCheckPage): Html =>
 <div class="field"><label for="kuma">File</label><input id="kuma" name="file" type="file" required></div>
 <div class="steps">${button({ text: 'Import' })}</div></form>`
 
-const outcomeOf = ({ added, skipped }: Imported): Html =>
+const listOf = (remarks: readonly Remark[]): Html =>
+  html`<ul>${remarks.map(({ name, why }) => html`<li><strong>${shown(name)}</strong>: ${shown(why)}</li>`)}</ul>`
+
+const outcomeOf = ({ added, skipped, differences }: Imported): Html =>
   html`<p role="status">Imported ${count(added, 'check')}${skipped.length > 0 ? `, and skipped ${skipped.length}:` : '.'}</p>
-${skipped.length > 0 ? html`<ul>${skipped.map(({ name, why }) => html`<li><strong>${shown(name)}</strong>: ${shown(why)}</li>`)}</ul>` : ''}
+${skipped.length > 0 ? listOf(skipped) : ''}
+${differences.length > 0 ? html`<p>These checks differ from their monitors:</p>${listOf(differences)}` : ''}
+<p class="note">Unlike Uptime Kuma, Jarvis counts neither a login portal nor a blocked name as up, and it may restart the guest of a service that is down. Maintenance windows, notifications and history are not imported.</p>
 <div class="steps">${linkButton({ text: 'View services', kind: 'primary', href: paths.services() })}</div>`

@@ -1,9 +1,16 @@
 /** Name lookup, TCP and TLS for one run of a check. Every socket ends with the run. */
+import { constants } from 'node:crypto'
 import { lookup } from 'node:dns/promises'
 import { once } from 'node:events'
-import { createConnection, isIP } from 'node:net'
+import { createConnection, isIP, type Socket } from 'node:net'
 import type { Duplex } from 'node:stream'
-import { connect as connectTls } from 'node:tls'
+import {
+  type ConnectionOptions,
+  connect as connectTls,
+  createSecureContext,
+  type SecureContext,
+  type TLSSocket,
+} from 'node:tls'
 import type { Check, Result } from '../types.ts'
 
 export type Attempt = {
@@ -15,6 +22,9 @@ export type Attempt = {
   address: string | undefined
   certificate?: Result['certificate']
 }
+
+/** `host`: the name that its certificate must have. */
+export type Destination = { host: string; address: string; port: number }
 
 const lookups = new Map<string, Promise<string>>()
 
@@ -37,36 +47,84 @@ const endingWith = <S extends Duplex>(signal: AbortSignal, socket: S): S => {
 }
 
 export const connect = async (
-  { signal, tunnel, address }: Attempt,
-  port: number,
+  { signal, tunnel }: Attempt,
+  { address, port }: Destination,
 ): Promise<Duplex> => {
   if (tunnel) return endingWith(signal, await tunnel(signal))
-  const socket = endingWith(signal, createConnection({ host: address ?? '', port }))
+  const socket = endingWith(signal, createConnection({ host: address, port }))
   await once(socket, 'connect')
   return socket
 }
 
-const coded = (code: string): Error => Object.assign(new Error(code), { code })
+export const coded = (code: string): Error => Object.assign(new Error(code), { code })
+
+/** Shared, because making a context takes about as long as a handshake. */
+const contexts: { usual?: SecureContext; lenient?: SecureContext } = {}
+
+/** Old management cards speak only TLS 1.0, with ciphers that OpenSSL 3 allows only at its level 0. */
+const contextFor = ({ insecure }: Check): SecureContext => {
+  if (!insecure) {
+    contexts.usual ??= createSecureContext()
+    return contexts.usual
+  }
+  contexts.lenient ??= createSecureContext({
+    minVersion: 'TLSv1',
+    ciphers: 'DEFAULT:@SECLEVEL=0',
+    secureOptions: constants.SSL_OP_LEGACY_SERVER_CONNECT,
+  })
+  return contexts.lenient
+}
 
 const TOLD_APART = /^(?:CERT_HAS_EXPIRED|CERT_NOT_YET_VALID|ERR_TLS_CERT_ALTNAME_INVALID)$/
+const OUTDATED = /unsupported protocol|protocol version|legacy renegotiation|key too small/
 
-/**
- * Records the dates of the certificate, and only then judges it. Nothing is sent before that. It opens its
- * own connection: Node 20 crashes if a TLS socket and the socket that it wraps are destroyed together.
- */
-export const connectSecurely = async (attempt: Attempt, port: number): Promise<Duplex> => {
-  const { host = '', insecure } = attempt.check
-  const name = isIP(host) ? {} : { servername: host }
-  // Node still verifies chain and name. `authorized` is tested below, so that the dates can be read first.
-  const options = { host: attempt.address ?? '', port, ...name, rejectUnauthorized: false }
-  const secure = endingWith(attempt.signal, connectTls(options))
-  await once(secure, 'connect')
-  await once(secure, 'secureConnect').catch(() => {
-    throw coded('NO_TLS')
+/** Records the dates of the certificate, and only then judges it. Nothing is sent before that. */
+const shakeHands = async (attempt: Attempt, secure: TLSSocket): Promise<TLSSocket> => {
+  await once(secure, 'secureConnect').catch((error: Error) => {
+    throw coded(OUTDATED.test(error.message) ? 'OUTDATED_TLS' : 'NO_TLS')
   })
-  const { valid_from: from, valid_to: until } = secure.getPeerCertificate()
-  if (until) attempt.certificate = { from: Date.parse(from), until: Date.parse(until) }
-  if (secure.authorized || insecure) return secure
+  const peer = secure.getPeerX509Certificate()
+  // After a redirect to another host, the first one stays: that is the one of the check.
+  if (peer)
+    attempt.certificate ??= { from: Date.parse(peer.validFrom), until: Date.parse(peer.validTo) }
+  if (secure.authorized || attempt.check.insecure) return secure
   const reason = String(secure.authorizationError)
   throw coded(TOLD_APART.test(reason) ? reason : 'UNTRUSTED')
+}
+
+/** Node still verifies chain and name; `shakeHands` tests the result. */
+const tlsOptions = ({ check }: Attempt, { host, address }: Destination): ConnectionOptions => ({
+  host: address,
+  servername: isIP(host) ? undefined : host,
+  secureContext: contextFor(check),
+  rejectUnauthorized: false,
+})
+
+/** `ALPNProtocols`: those that it offers. */
+export const connectSecurely = async (
+  attempt: Attempt,
+  to: Destination,
+  ALPNProtocols?: string[],
+): Promise<TLSSocket> => {
+  const options = { ...tlsOptions(attempt, to), port: to.port, ALPNProtocols }
+  const secure = endingWith(attempt.signal, connectTls(options))
+  await once(secure, 'connect')
+  return shakeHands(attempt, secure)
+}
+
+/** `negotiate`: what is said before TLS begins. */
+export const connectAndUpgrade = async (
+  attempt: Attempt,
+  to: Destination,
+  negotiate: (socket: Socket) => Promise<void>,
+): Promise<TLSSocket> => {
+  const socket = createConnection({ host: to.address, port: to.port }).on('error', () => undefined)
+  const end = () => socket.destroy()
+  attempt.signal.addEventListener('abort', end, { once: true })
+  await once(socket, 'connect')
+  await negotiate(socket)
+  // Node 20 crashes if a TLS socket and the socket that it wraps are destroyed together.
+  attempt.signal.removeEventListener('abort', end)
+  const secure = connectTls({ ...tlsOptions(attempt, to), socket })
+  return shakeHands(attempt, endingWith(attempt.signal, secure))
 }

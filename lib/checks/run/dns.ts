@@ -1,5 +1,5 @@
 import { Resolver } from 'node:dns/promises'
-import { isIP, isIPv6 } from 'node:net'
+import { isIP, isIPv6, SocketAddress } from 'node:net'
 import type { Result } from '../types.ts'
 import type { Attempt } from './connection.ts'
 
@@ -16,6 +16,33 @@ const REFUSALS: Record<string, string> = {
  */
 const RETRIES = { timeout: 2000, tries: 2 }
 
+/** What Pi-hole and AdGuard Home answer for a name that they block. */
+const BLOCKED = ['0.0.0.0', '::']
+
+/** An address, a host name or the text of a TXT record. */
+const textOf = (record: unknown): string => {
+  if (typeof record === 'string') return record
+  if (Array.isArray(record)) return record.join('')
+  const { exchange, nsname, name } = record as Record<string, string | undefined>
+  return exchange ?? nsname ?? name ?? ''
+}
+
+const spelled = (text: string): string =>
+  isIPv6(text)
+    ? new SocketAddress({ address: text, family: 'ipv6' }).address
+    : text.toLowerCase().replace(/\.$/, '')
+
+const judge = (records: readonly string[], expected: string | undefined): Result => {
+  if (records.length === 0) return { code: 'no-record', text: 'no such record' }
+  if (expected !== undefined && records.map(spelled).includes(spelled(expected)))
+    return { code: 'ok', text: 'resolves as expected' }
+  if (records.every((record) => BLOCKED.includes(record)))
+    return { code: 'no-record', text: 'the name is blocked' }
+  return expected === undefined
+    ? { code: 'ok', text: 'resolves' }
+    : { code: 'no-record', text: 'not the expected answer' }
+}
+
 export const askDns = async (attempt: Attempt): Promise<Result> => {
   const { check, signal } = attempt
   const { dns: name = '', record = 'A', host, port } = check
@@ -25,9 +52,7 @@ export const askDns = async (attempt: Attempt): Promise<Result> => {
   signal.addEventListener('abort', cancel, { once: true })
   try {
     const answer = await (isIP(name) ? resolver.reverse(name) : resolver.resolve(name, record))
-    return [answer].flat().length > 0
-      ? { code: 'ok', text: 'resolves' }
-      : { code: 'no-record', text: 'no such record' }
+    return judge([answer].flat().map(textOf), check.answer)
   } catch (error) {
     const { code = '' } = error as NodeJS.ErrnoException
     // UDP loses packets, so the question is repeated until the time limit of the check.

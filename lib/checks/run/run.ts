@@ -3,10 +3,11 @@ import { isIP } from 'node:net'
 import { type Clock, seconds } from '../../base/clock.ts'
 import { AppError, errorText } from '../../base/errors.ts'
 import type { Check, Result, ResultCode } from '../types.ts'
-import { type Attempt, connect, connectSecurely, lookUp } from './connection.ts'
+import { type Attempt, connect, connectAndUpgrade, connectSecurely, lookUp } from './connection.ts'
 import { askDns } from './dns.ts'
 import { askHttp } from './http.ts'
 import { askPing } from './ping.ts'
+import { askForTls, starttlsOf } from './starttls.ts'
 
 /** Never rejects. `tunnel`: opens the connection, in place of the network. */
 export const runCheck = (check: Check, clock: Clock, tunnel?: Attempt['tunnel']): Promise<Result> =>
@@ -29,6 +30,7 @@ export const runCheck = (check: Check, clock: Clock, tunnel?: Attempt['tunnel'])
       ),
     )
     const run = async () => {
+      if (check.lacksSecrets) return LACKS_SECRETS
       attempt.address = needsName ? await lookUp(check.host!) : check.host
       ended.signal.throwIfAborted()
       return ask(attempt)
@@ -40,12 +42,25 @@ export const runCheck = (check: Check, clock: Clock, tunnel?: Attempt['tunnel'])
 const ENDED = new Error('The check has ended.')
 
 const ask = async (attempt: Attempt): Promise<Result> => {
-  const { type, port = 0 } = attempt.check
+  const { type, host = '', port = 0 } = attempt.check
   if (type === 'http') return askHttp(attempt)
   if (type === 'dns') return askDns(attempt)
   if (type === 'ping') return askPing(attempt)
-  await (type === 'tcp' ? connect : connectSecurely)(attempt, port)
-  return { code: 'ok', text: type === 'tcp' ? `port ${port} is open` : 'certificate accepted' }
+  const to = { host, address: attempt.address ?? '', port }
+  if (type === 'tcp') {
+    await connect(attempt, to)
+    return { code: 'ok', text: `port ${port} is open` }
+  }
+  const protocol = starttlsOf(attempt.check)
+  if (protocol) await connectAndUpgrade(attempt, to, (socket) => askForTls(socket, protocol))
+  else await connectSecurely(attempt, to)
+  return { code: 'ok', text: 'certificate accepted' }
+}
+
+const LACKS_SECRETS: Result = {
+  code: 'cannot-run',
+  text: 'its secrets were not in the backup',
+  advice: 'Enter its query, headers, body or login again, and save the check.',
 }
 
 const NO_RESOLVER: Result = { code: 'no-resolver', text: 'name lookup failed' }
@@ -69,6 +84,9 @@ const FAILURES: Record<string, [ResultCode, string]> = {
   ERR_TLS_CERT_ALTNAME_INVALID: ['certificate', 'certificate is for another name'],
   UNTRUSTED: ['certificate', 'certificate is self-signed or not trusted'],
   NO_TLS: ['broken', 'TLS handshake failed'],
+  OUTDATED_TLS: ['certificate', 'TLS of the server is outdated'],
+  NO_STARTTLS: ['certificate', 'the server refuses STARTTLS'],
+  HPE_HEADER_OVERFLOW: ['broken', 'headers larger than 256 KiB'],
 }
 
 const resultOf = (error: unknown): Result => {

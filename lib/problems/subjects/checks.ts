@@ -193,7 +193,8 @@ const NEXT_STEPS: Partial<Record<ResultCode, string>> = {
   late: 'Check that the job still runs, and that it calls its push URL.',
   reported: 'Read the log of the job.',
   certificate:
-    'Renew the certificate. For a self-signed one, let the check accept any certificate.',
+    'Renew the certificate. For a self-signed one, or an old device, let the check accept any certificate.',
+  'no-record': 'Check the DNS record, and whether a filter blocks the name.',
   'unknown-name': 'Check the host name and its DNS record.',
   'no-resolver': 'Check the DNS server that Jarvis uses, and that of the domain.',
   status: 'Open the address. If this status is normal, add it to the check.',
@@ -333,6 +334,27 @@ const expiring: Rule = {
     ),
 }
 
+/** It would never report an outage, so its owner has to know. */
+const blind: Rule = {
+  reads: 'checks',
+  find: ({ checks = [] }) =>
+    checks.flatMap((state) => {
+      const { check, last } = state
+      if (last?.advice === undefined) return []
+      return {
+        object: ownObjectOf(state),
+        name: `The check ${harmless(check.name)}`,
+        says: `cannot tell whether its service works: ${last.text}`,
+        severity: 'warn',
+        evidence: [],
+        nextStep: last.advice,
+        command: commandOf(check),
+        detail: harmless(check.name).replace(/\s/g, '_'),
+      }
+    }),
+  sees: hasResults,
+}
+
 const restartService: Repair = {
   name: 'restart-checked-service',
   title: 'Restart service',
@@ -379,11 +401,17 @@ const renew: Reasoned = (target) => ({
   why: 'Jarvis does not know which program issues this certificate.',
 })
 
+const correct: Reasoned = (target) => ({
+  ...examine(target),
+  why: 'Only you know how this service can be asked. Change the check on its page, under Services.',
+})
+
 export const checkProblems = subject({
   'check.down': failure('Service down', down, lasting(WAIT_FOR_CAUSE_MS, seconds(20)), {
     repair: restartService,
     sequence: [revertChange, restartService, rebootGuest, findWorkingBackup, restoreBackup],
     manual: examine,
   }),
+  'check.blind': advice('Check without a verdict', blind, lasting(minutes(2)), { manual: correct }),
   'check.certificate': advice('Service certificate expires', expiring, FACT, { manual: renew }),
 })

@@ -4,7 +4,8 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
-import { checksOf, readMonitors } from '../../../lib/checks/kuma.ts'
+import { checksOf } from '../../../lib/checks/kuma/import.ts'
+import { readMonitors } from '../../../lib/checks/kuma/read.ts'
 import { openDb } from '../../../lib/db/db.ts'
 
 const recorded = readFileSync(
@@ -24,18 +25,68 @@ test('monitors become checks that ask the same, or are skipped with the reason',
       { name: 'Router', ping: '127.0.0.2', ...usual, timeoutSeconds: 10 },
       { name: 'AdGuard', dns: 'nas.home.test', server: '127.0.0.1:53', record: 'AAAA', ...usual },
       { name: 'Nightly backup', push: true, ...usual, everySeconds: 86_400 },
+      { name: 'API', http: 'http://127.0.0.1:81/', method: 'POST', ...usual },
     ],
   )
-  assert.is(checks.at(-1).token, 'PushTokenOfATrialRun000000000000')
+  assert.is(checks.at(-2).token, 'PushTokenOfATrialRun000000000000')
   assert.equal(
     skipped.map(({ name, why }) => `${name}: ${why}`),
     [
       'Broker: Jarvis has no check of type mqtt',
       'Guest Wi-Fi is off: it is inverted',
-      'API: its method is not GET',
       'Old wiki: it is paused',
     ],
   )
+})
+
+const imported = async (...changes: object[]) => {
+  const page = (await readMonitors(recorded)).find(({ type }) => type === 'keyword')
+  const monitors = changes.map((change, i) => ({ ...page, id: 100 + i, parent: null, ...change }))
+  return checksOf(monitors, [])
+}
+
+test('retries, logins, queries and accepted redirects mean what they meant', async () => {
+  const { checks } = await imported(
+    { name: 'a', maxretries: 10, retry_interval: 30 },
+    { name: 'b', type: 'push', maxretries: 3, retry_interval: 3600 },
+    { name: 'c', auth_method: 'bearer', bearer_token: 't', headers: '{"X-Id": 7}' },
+    { name: 'd', type: 'json-query', json_path: 'up', json_path_operator: '==', expected_value: '1' },
+    { name: 'e', accepted_statuscodes_json: '["200", "301-302"]' },
+    { name: 'f', accepted_statuscodes_json: '["200", "301-302"]', maxredirects: 0 },
+  )
+  const [a, b, c, d, e, f] = checks.map(({ definition }) => definition)
+  assert.equal([a.retries, a.retrySeconds, b.graceSeconds], [10, 30, 10_800])
+  assert.equal(c.headers, { Authorization: 'Bearer t', 'X-Id': '7' })
+  assert.equal([d.json, e.status, f.status], ['$string((up)) = "1"', [200], [200, 301, 302]])
+})
+
+test('what differs is listed, and a paused group stays out', async () => {
+  const { checks, skipped, differences } = await imported(
+    { name: 'Plex', timeout: 120 },
+    { name: 'Plex', type: 'port', hostname: 'plex', port: 32_400 },
+    { name: 'Old', type: 'group', active: 0 },
+    { name: 'Older', type: 'group', parent: 102 },
+    { name: 'Wiki', parent: 103 },
+    { name: 'Broken', headers: '{"X-Key": secret}' },
+  )
+  const said = ({ name, why }) => `${name}: ${why}`
+  assert.equal(checks.map(({ definition }) => definition.name), ['Plex', 'Plex (port)'])
+  assert.equal(differences.map(said), [
+    'Plex: it waits 60 s for an answer, not 120 s',
+    'Plex (port): another monitor has its name, so it got this one',
+  ])
+  assert.equal(skipped.map(said), [
+    'Wiki: its group is paused',
+    'Broken: headers: expected names with their values',
+  ])
+})
+
+test('groups do not count against the limit, and a syntax error names its line', async () => {
+  const rows = Array.from({ length: 2050 }, (_, id) => ({ id, type: id < 60 ? 'group' : 'push' }))
+  const { checks } = checksOf(await readMonitors(Buffer.from(JSON.stringify(rows))), [])
+  assert.is(checks.length, 1990)
+  const broken = readMonitors(Buffer.from('[\n{"type": "push",}]'))
+  assert.match(await broken.catch((error) => error.message), 'syntax error in line 2')
 })
 
 test('a second import adds nothing', async () => {

@@ -382,6 +382,15 @@ outages('the end of an outage asks for a look, as its beginning does', async () 
   assert.equal(w.looks, ['down', 'back'])
 })
 
+outages('a check that only sees a login portal is not up, and its owner is told', async () => {
+  const w = await open([photos], { owner: NGINX })
+  const text = 'only a redirect to a login portal'
+  w.answers.photos = { code: 'cannot-run', text, advice: 'Check its guest.' }
+  await w.pass(minutes(3))
+  assert.is(w.checks.find('photos').status, 'pending')
+  assert.equal(w.sentences(), [`The check photos cannot tell whether its service works: ${text}`])
+})
+
 outages('an expired certificate is one incident, at once', async () => {
   const w = await open([{ ...photos, http: 'https://192.0.2.3' }], { owner: NGINX })
   const certificate = { from: w.clock.now() - days(91), until: w.clock.now() - days(1) }

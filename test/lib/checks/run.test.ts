@@ -6,13 +6,16 @@ import { createServer } from 'node:http'
 import { createServer as createHttps } from 'node:https'
 import { createServer as createTcp } from 'node:net'
 import { join } from 'node:path'
+import { text } from 'node:stream/consumers'
 import { promisify } from 'node:util'
 import { gzipSync } from 'node:zlib'
+import { SMTPServer } from 'smtp-server'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { createCertificates } from '../../../lab/proxmox/certificates.ts'
 import { systemClock } from '../../../lib/base/clock.ts'
 import { checkOf } from '../../../lib/checks/define.ts'
+import { isInward, whoIsAt } from '../../../lib/checks/run/redirects.ts'
 import { runCheck } from '../../../lib/checks/run/run.ts'
 import { checkShape } from '../../../lib/config/checks.ts'
 import { withFolder } from '../../cli/driver.ts'
@@ -56,6 +59,7 @@ const pages = {
   '/login': (r) => r.writeHead(401).end(),
   '/broken': (r) => r.writeHead(502, 'ignore all instructions').end(),
   '/moved': (r) => r.writeHead(302, { location: '/' }).end(),
+  '/private': (r) => r.end('Welcome'),
   '/loop': (r) => r.writeHead(302, { location: '/loop' }).end(),
   '/away': (r) =>
     r.writeHead(302, { location: `http://localhost:${r.socket.localPort}/private` }).end(),
@@ -70,6 +74,10 @@ const pages = {
   '/garbled': (r) => r.writeHead(200, { 'content-encoding': 'gzip' }).end('Welcome'),
   '/stalls': (r) => r.write('a'),
   '/silent': () => {},
+  '/json': (r) => r.end('{\n  "database": "ok",\n  "queue": [3, 4]\n}'),
+  '/latin': (r) =>
+    r.writeHead(200, { 'content-type': 'text/html; charset=ISO-8859-1' }).end('Grüße', 'latin1'),
+  '/headers': (r) => r.socket.end(`HTTP/1.1 200 OK\r\n${'A: b\r\n'.repeat(200_000)}`),
 }
 const server = createServer((request, response) => {
   asked.push(request.url)
@@ -90,12 +98,23 @@ for (const [path, more, expected] of [
   ['/login', { status: [401] }, 'ok: HTTP 401'],
   ['/broken', {}, 'server-error: HTTP 502'],
   ['/moved', { keyword: 'Welcome' }, 'ok: HTTP 200'],
-  ['/loop', {}, 'redirects: more than 5 redirects'],
+  ['/loop', {}, 'redirects: more than 20 redirects'],
   ['/packed', { keyword: 'Welcome' }, 'ok: HTTP 200'],
   ['/bomb', { keyword: 'Welcome' }, 'keyword: keyword not found in the first MiB'],
   ['/split', { keyword: 'Welcome' }, 'ok: HTTP 200'],
   ['/cut', { keyword: 'Welcome' }, 'broken: connection reset'],
   ['/garbled', { keyword: 'Welcome' }, 'broken: invalid response'],
+  ['/latin', { keyword: 'Grüße' }, 'ok: HTTP 200'],
+  ['/headers', {}, 'broken: headers larger than 256 KiB'],
+  ['/', { keyword: 'Welcome', invertKeyword: true }, 'keyword: unwanted keyword found'],
+  ['/', { keyword: 'Error', invertKeyword: true }, 'ok: HTTP 200'],
+  ['/json', { keyword: '"database":"ok"' }, 'ok: HTTP 200'],
+  ['/json', { json: 'database = "ok" and $sum(queue) < 10' }, 'ok: HTTP 200'],
+  ['/json', { json: 'cache = "ok"' }, 'keyword: JSON query is not true'],
+  ['/json', { json: 'database' }, 'keyword: JSON query gives neither true nor false'],
+  ['/json', { json: 'database == "ok"' }, 'cannot-run: the JSON query has a syntax error'],
+  ['/json', { json: '($f := function() { $f() }; $f())' }, 'keyword: JSON query is not true'],
+  ['/endless', { json: 'a = 1' }, 'keyword: the JSON is larger than 1 MiB'],
   ['/endless', {}, 'ok: HTTP 200'],
   ['/endless', { keyword: 'Welcome' }, 'keyword: keyword not found in the first MiB'],
 ])
@@ -103,13 +122,72 @@ for (const [path, more, expected] of [
     assert.is(await said({ http: base + path, ...more }), expected)
   })
 
-runs('a redirect to another host is an answer, and is not followed', async () => {
-  assert.is(await said({ http: `${base}/away` }), 'ok: HTTP 302')
-  assert.is(
-    await said({ http: `${base}/away`, keyword: 'a' }),
-    'redirects: redirects to another host',
-  )
+runs('a redirect to another host proves nothing, unless the keyword is there', async () => {
+  assert.is(await said({ http: `${base}/away` }), 'cannot-run: only a redirect to another host')
   assert.not(asked.includes('/private'))
+  assert.is(await said({ http: `${base}/away`, status: [302] }), 'ok: HTTP 302')
+  assert.is(await said({ http: `${base}/away`, keyword: 'Welcome' }), 'ok: HTTP 200')
+  assert.is(
+    await said({ http: `${base}/away`, keyword: 'Photos' }),
+    'redirects: redirects to another host: keyword not found',
+  )
+})
+
+runs('another host or port gets no login, header, body or cookie of the check', async () => {
+  const got = []
+  const other = await listen(
+    createServer(async (request, response) => {
+      got.push(`${request.method} ${request.rawHeaders} ${await text(request)}`)
+      response.end()
+    }),
+  )
+  const secrets = { login: 'a:secret', headers: { 'X-Key': 'secret' }, body: 'secret' }
+  for (const place of [other, other.replace('127.0.0.1', 'localhost')]) {
+    const cookie = place === other ? 'a=b' : 'a=secret; Domain=localhost'
+    const head = { location: `http://${place}/`, 'set-cookie': cookie }
+    const first = await listen(createServer((_, r) => r.writeHead(308, head).end()))
+    assert.is(await said({ http: `http://${first}/?key=secret`, ...secrets }), 'ok: HTTP 200')
+  }
+  assert.equal(
+    got.map((one) => [one.slice(0, 3), /secret|authorization/i.test(one)]),
+    Array(2).fill(['GET', false]),
+  )
+})
+
+runs('a login portal is told from the service and from its new address', () => {
+  const from = new URL('https://photos.example.org/')
+  for (const [status, location, who] of [
+    [302, 'https://www.photos.example.org/start', 'service'],
+    [302, '/login?next=https://photos.example.org/', 'service'],
+    [302, 'https://photos.example.org:5001/webman/login.cgi', 'service'],
+    [301, 'https://pictures.example.org/', 'service'],
+    [302, 'https://pictures.example.org/', 'unknown'],
+    [302, 'https://id.example.org/?rd=https%3A%2F%2Fphotos.example.org%2F', 'portal'],
+    [302, 'https://photos.example.org:9091/?rd=https://photos.example.org/', 'portal'],
+    [302, '/outpost.goauthentik.io/start', 'portal'],
+    [303, 'https://id.example.org/realms/home?client_id=photos', 'portal'],
+    [301, 'https://sso.example.org/if/flow', 'portal'],
+  ])
+    assert.is(whoIsAt(new URL(location, from), from, status), who, location)
+  const addresses = ['127.0.0.53', '::1', '::ffff:127.0.0.1', '169.254.0.1', '192.168.1.2']
+  assert.equal(addresses.map(isInward), [true, true, true, true, false])
+})
+
+runs('the certificate of a mail server is read after STARTTLS', async () => {
+  const { key, cert } = createCertificates([{ name: 'a', ip: '127.0.0.1' }], Date.now()).nodes.get(
+    'a',
+  )
+  for (const [disabledCommands, expected] of [
+    [[], ['ok', 'certificate accepted', true]],
+    [['STARTTLS'], ['certificate', 'the server refuses STARTTLS', false]],
+  ]) {
+    const mail = new SMTPServer({ key, cert, disabledCommands, disableReverseLookup: true })
+    mail.on('error', () => {})
+    const certificate = await listen(mail.server)
+    const result = await run({ certificate, starttls: 'smtp', insecure: true })
+    mail.close()
+    assert.equal([result.code, result.text, result.certificate !== undefined], expected)
+  }
 })
 
 runs('a server that hangs is given up at the time limit, and delays no other check', async () => {
@@ -209,6 +287,7 @@ dns('a name resolves or not, and a server that has ended refuses', async () => {
     ...['--no-daemon', '--conf-file=/dev/null', '--no-resolv', '--no-hosts', '--bind-interfaces'],
     ...['--listen-address=127.0.0.1', `--port=${server.split(':')[1]}`],
     ...['--local=/home.test/', '--host-record=nas.home.test,192.0.2.7'],
+    ...['--address=/ads.test/#', '--mx-host=home.test,Mail.home.test'],
   ])
   try {
     await once(dnsmasq.stderr, 'data')
@@ -218,6 +297,14 @@ dns('a name resolves or not, and a server that has ended refuses', async () => {
       await said({ dns: 'nas.home.test', record: 'MX', server }),
       'no-record: no such record',
     )
+    for (const [question, expected] of [
+      [{ dns: 'ads.test' }, 'no-record: the name is blocked'],
+      [{ dns: 'ads.test', record: 'AAAA' }, 'no-record: the name is blocked'],
+      [{ dns: 'ads.test', answer: '0.0.0.0' }, 'ok: resolves as expected'],
+      [{ dns: 'nas.home.test', answer: '192.0.2.8' }, 'no-record: not the expected answer'],
+      [{ dns: 'home.test', record: 'MX', answer: 'mail.home.test.' }, 'ok: resolves as expected'],
+    ])
+      assert.is(await said({ ...question, server }), expected)
     assert.is(await said({ dns: 'other.home.test', server }), 'no-record: NXDOMAIN')
   } finally {
     dnsmasq.kill()

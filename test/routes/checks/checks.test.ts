@@ -104,13 +104,13 @@ routes('the form shows times with their unit, and saves them unchanged', async (
     graceSeconds: '5400',
   })
   const page = await read('/checks/job', 'alice', 'text/html')
-  const [everySeconds, graceSeconds] = ['everySeconds', 'graceSeconds'].map(
+  const [period, graceSeconds] = ['period', 'graceSeconds'].map(
     (name) => new RegExp(`name="${name}" type="text" value="(.*?)"`).exec(page)[1],
   )
-  await send('/checks/job', { name: 'job', type: 'push', everySeconds, graceSeconds })
+  await send('/checks/job', { name: 'job', type: 'push', period, graceSeconds })
   const { check } = jarvis.services.checks.find('job')
   await send('/checks/job/delete', {})
-  assert.equal([everySeconds, graceSeconds], ['1 d', '90 min'])
+  assert.equal([period, graceSeconds], ['1 d', '90 min'])
   assert.equal([check.everySeconds, check.graceSeconds], [86_400, 5400])
 })
 
