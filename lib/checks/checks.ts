@@ -10,7 +10,16 @@ import type { Db } from '../db/db.ts'
 import { checkOf, idOf } from './define.ts'
 import { type CheckHolds, createMaintenance } from './maintenance.ts'
 import { createCheckStore } from './store.ts'
-import type { Check, CheckMemory, CheckState, Hour, Report, RunCheck } from './types.ts'
+import type {
+  Check,
+  CheckMemory,
+  CheckState,
+  Hour,
+  Outage,
+  PastResult,
+  Report,
+  RunCheck,
+} from './types.ts'
 import { createWatch, DAY_HOURS, FREQUENT_S, type Watch } from './watch.ts'
 
 /** `token`: of a push check that keeps its URL. */
@@ -26,6 +35,10 @@ export type Checks = {
   day(name: string): readonly Hour[]
   /** The same for all that is kept. */
   history(name: string): Hour[]
+  /** The last 50, the oldest first. */
+  results(name: string): readonly PastResult[]
+  /** The newest first, with the one that lasts. */
+  outages(name: string): Outage[]
   /** Adds all or none. Throws `conflict`. */
   add(checks: readonly NewCheck[], by: string): void
   /** Both throw `not-found`, and `conflict` for a check that was not added. */
@@ -73,6 +86,12 @@ const EARLY_MS = seconds(10)
 /** At the start, checks are spread over their interval, at this distance at most. */
 const SPREAD_MS = 200
 
+/** Outages that begin or end within this time share one write, because hundreds can come at once. */
+const COLLECT_MS = seconds(1)
+const MOST_OUTAGES = 500
+
+/** What is worth a write. The last results change with every run, and go along with the rest. */
+const essenceOf = (memory: CheckMemory): string => JSON.stringify({ ...memory, results: undefined })
 const digestOf = (token: string): string => createHash('sha256').update(token).digest('hex')
 const digestsOf = ({ token, formerDigests = [] }: CheckMemory): string[] =>
   token === undefined ? formerDigests : [digestOf(token), ...formerDigests]
@@ -87,6 +106,8 @@ export const createChecks = (options: ChecksOptions): Checks => {
   let sorted: Watch[] | undefined
   /** Push checks by the digests of their tokens, so that the time of a search tells nothing about a token. */
   let byDigest: Map<string, Watch> | undefined
+  const unsaved = new Set<Watch>()
+  let cancelSave: (() => void) | undefined
   let isStarted = false
   /** How the checks of environments run. */
   let runs = new Map<string, RunCheck>()
@@ -105,19 +126,35 @@ export const createChecks = (options: ChecksOptions): Checks => {
   const saveOne = (watch: Watch): void => {
     const { check, memory, day } = watch
     const before = saved.get(watch)!
-    const now = { memory: JSON.stringify(memory), at: watch.state().last?.at ?? 0 }
+    const now = { memory: essenceOf(memory), at: watch.state().last?.at ?? 0 }
     if (now.memory !== before.memory) store.remember(check.name, memory)
     if (now.at !== before.at)
       for (const hour of day) if (hour.at + hours(1) > before.at) store.saveHour(check.name, hour)
+    for (const outage of watch.endedOutages) store.saveOutage(check.name, outage)
     saved.set(watch, now)
   }
   const save = (some: readonly Watch[]): void => {
     try {
       if (some.length > 0) db.tx(() => some.forEach(saveOne))
+      for (const { endedOutages } of some) endedOutages.length = 0
     } catch (error) {
       for (const watch of some) saved.set(watch, { memory: undefined, at: 0 })
       log.warn('checks: results could not be stored', { why: messageOf(error) })
     }
+  }
+
+  const saveSoon = (watch: Watch): void => {
+    unsaved.add(watch)
+    cancelSave ??= clock.after(COLLECT_MS, () => {
+      cancelSave = undefined
+      save([...unsaved])
+      unsaved.clear()
+    })
+  }
+  /** Also writes the last results. */
+  const saveAtEnd = (some: readonly Watch[]): void => {
+    for (const watch of some) saved.get(watch)!.memory = undefined
+    save(some)
   }
 
   const runRelated = ({ check, last }: CheckState): void => {
@@ -133,6 +170,8 @@ export const createChecks = (options: ChecksOptions): Checks => {
   }
 
   const onChange = (before: CheckState, now: CheckState): void => {
+    const watch = watches.get(idOf(now.check.name))
+    if (watch && (now.status === 'down' || watch.endedOutages.length > 0)) saveSoon(watch)
     if (now.status === 'down' && before.status !== 'down') {
       options.onDown(now.check)
       runRelated(now)
@@ -142,8 +181,8 @@ export const createChecks = (options: ChecksOptions): Checks => {
   }
 
   const open = (check: Check, given: CheckMemory = {}): Watch => {
-    const stored = store.memoryOf(check.name)
-    const memory: CheckMemory = { ...JSON.parse(stored ?? '{}'), ...given }
+    const stored: CheckMemory = JSON.parse(store.memoryOf(check.name) ?? '{}')
+    const memory: CheckMemory = { ...stored, ...given }
     if (check.type === 'push') {
       // The next backup without secrets overwrites `tokenDigest`.
       if (memory.tokenDigest)
@@ -156,7 +195,7 @@ export const createChecks = (options: ChecksOptions): Checks => {
     const watch = createWatch({ check, memory, day, clock, run, findOwner, onChange })
     watches.set(idOf(check.name), watch)
     byDigest = undefined
-    saved.set(watch, { memory: stored, at: 0 })
+    saved.set(watch, { memory: essenceOf(stored), at: 0 })
     sorted = undefined
     return watch
   }
@@ -170,6 +209,7 @@ export const createChecks = (options: ChecksOptions): Checks => {
   }
   const drop = (watch: Watch): void => {
     watch.stop()
+    unsaved.delete(watch)
     watches.delete(idOf(watch.check.name))
     byDigest = undefined
     sorted = undefined
@@ -215,6 +255,13 @@ export const createChecks = (options: ChecksOptions): Checks => {
       const stored = store.hours(check.name, clock.now() - days(KEEP_DAYS))
       return [...stored.filter(({ at }) => at < (day[0]?.at ?? Number.POSITIVE_INFINITY)), ...day]
     },
+    results: (name) => watchOf(name).memory.results ?? [],
+    outages(name) {
+      const { check, memory, endedOutages } = watchOf(name)
+      const { downSince: from, downReason: reason = 'unknown' } = memory
+      const lasting = from === undefined ? [] : [{ from, until: undefined, reason }]
+      return [...lasting, ...endedOutages.toReversed(), ...store.outages(check.name, MOST_OUTAGES)]
+    },
     add(checks, by) {
       if (watches.size + checks.length > MOST_CHECKS)
         throw new AppError('conflict', `There can be at most ${MOST_CHECKS} checks.`)
@@ -232,13 +279,15 @@ export const createChecks = (options: ChecksOptions): Checks => {
     change(name, definition) {
       const watch = addedWatch(name)
       if ((watches.get(idOf(definition.name)) ?? watch) !== watch) throw taken(definition.name)
-      save([watch])
       const check = checkOf(definition, 'added')
       // What was learnt holds for the old question only.
       const isKept = check.type === 'push' && watch.check.type === 'push'
+      if (!isKept) watch.endOutage()
+      saveAtEnd([watch])
+      const { isPaused, results } = watch.memory
       db.tx(() => {
         store.change(watch.check.name, definition)
-        if (!isKept) store.remember(check.name, { isPaused: watch.memory.isPaused })
+        if (!isKept) store.remember(check.name, { isPaused, results })
       })
       drop(watch)
       maintenance.rename(watch.check.name, check.name)
@@ -267,7 +316,7 @@ export const createChecks = (options: ChecksOptions): Checks => {
       const gone = all().filter(
         ({ check }) => check.origin === 'environment' && !wanted.has(JSON.stringify(check)),
       )
-      save(gone)
+      saveAtEnd(gone)
       gone.forEach(drop)
       const fresh = checks.filter(({ definition }) => !watches.has(idOf(definition.name)))
       begin(fresh.map(({ definition }) => open(checkOf(definition, 'environment'))))
@@ -308,7 +357,8 @@ export const createChecks = (options: ChecksOptions): Checks => {
     close() {
       maintenance.stop()
       for (const watch of all()) watch.stop()
-      save(all())
+      cancelSave?.()
+      saveAtEnd(all())
     },
   }
 }

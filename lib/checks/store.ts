@@ -1,7 +1,7 @@
-/** Added checks, what is learnt about each check, and its hours. */
+/** Added checks, what is learnt about each check, its hours and its outages. */
 import type { CheckDefinition } from '../config/checks.ts'
 import type { Db } from '../db/db.ts'
-import type { CheckMemory, Hour } from './types.ts'
+import type { CheckMemory, Hour, Outage } from './types.ts'
 
 export const createCheckStore = (db: Db) => ({
   definitions: (): CheckDefinition[] =>
@@ -16,7 +16,7 @@ export const createCheckStore = (db: Db) => ({
       at,
     ])
   },
-  /** Under a new name it keeps its hours. */
+  /** Under a new name it keeps its history. */
   change(name: string, definition: CheckDefinition): void {
     const json = JSON.stringify(definition)
     db.run('update checks set name = ?, definition = ? where name = ?', [
@@ -24,11 +24,11 @@ export const createCheckStore = (db: Db) => ({
       json,
       name,
     ])
-    for (const table of ['check_memory', 'check_hours'])
+    for (const table of ['check_memory', 'check_hours', 'check_outages'])
       db.run(`update or replace ${table} set name = ? where name = ?`, [definition.name, name])
   },
   remove(name: string): void {
-    for (const table of ['checks', 'check_memory', 'check_hours'])
+    for (const table of ['checks', 'check_memory', 'check_hours', 'check_outages'])
       db.run(`delete from ${table} where name = ?`, [name])
   },
   memoryOf: (name: string): string | undefined =>
@@ -47,7 +47,23 @@ export const createCheckStore = (db: Db) => ({
       ...[name, at, up, down, answers, ms],
     ])
   },
+  /** The newest first. */
+  outages: (name: string, most: number): Outage[] =>
+    db.all<Outage>(
+      `select began_at as "from", ended_at as until, reason from check_outages
+       where name = ? order by began_at desc limit ?`,
+      [name, most],
+    ),
+  saveOutage(name: string, { from, until, reason }: Outage): void {
+    db.run('replace into check_outages (name, began_at, ended_at, reason) values (?, ?, ?, ?)', [
+      name,
+      from,
+      until,
+      reason,
+    ])
+  },
   sweep(before: number): number {
+    db.run('delete from check_outages where ended_at < ?', [before])
     const { changes } = db.run('delete from check_hours where at < ?', [before])
     db.run(`delete from check_memory where name not in (select name from check_hours)
             and name not in (select name from checks) and json_extract(memory, '$.isPaused') is null`)

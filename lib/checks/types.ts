@@ -44,11 +44,24 @@ export type Result = {
   advice?: string | undefined
 }
 
+export type PastResult = Pick<Result, 'code' | 'text' | 'ms'> & {
+  at: number
+  /** `retrying`: a failure with which it was not down yet. */
+  status: 'up' | 'down' | 'retrying' | 'pending' | 'maintenance'
+}
+
+/** From the first failure; `until` is undefined while it lasts. */
+export type Outage = { from: number; until: number | undefined; reason: string }
+
 /** What survives a restart. */
 export type CheckMemory = {
   /** Only a check that has ever passed can cause a repair: its address may be a typing error. */
   hasPassed?: boolean | undefined
   downSince?: number | undefined
+  /** The text of the result with which it went down. */
+  downReason?: string | undefined
+  /** The oldest first. They are written with any other change, and when Jarvis stops. */
+  results?: PastResult[] | undefined
   /** It was down when a maintenance began, and has not passed since. */
   wasDown?: boolean | undefined
   /** By an admin. It does not run, and is `pending`. */

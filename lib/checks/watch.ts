@@ -2,7 +2,8 @@
 import { type Clock, hours, isWithin, minutes, seconds, stopwatch } from '../base/clock.ts'
 import { duration } from '../base/format.ts'
 import type { Owner } from '../cluster/inside/types.ts'
-import type { Check, CheckMemory, CheckState, Hour, Result, RunCheck } from './types.ts'
+import { keepResult } from './recent.ts'
+import type { Check, CheckMemory, CheckState, Hour, Outage, Result, RunCheck } from './types.ts'
 
 type Options = {
   check: Check
@@ -43,6 +44,7 @@ export const createWatch = ({ check, memory, day, clock, run, findOwner, onChang
   let recoveries: number[] = []
   let running: Promise<void> | undefined
   let cancel: (() => void) | undefined
+  const endedOutages: Outage[] = []
   let isStopped = false
   let isInMaintenance = false
   const deadlineMs = every + seconds(check.graceSeconds ?? GRACE_S)
@@ -106,7 +108,15 @@ export const createWatch = ({ check, memory, day, clock, run, findOwner, onChang
     return failedAt !== undefined && failingMs() >= toleratedMs ? 'down' : 'pending'
   }
 
-  const record = (given: Result) => {
+  const endOutage = (): void => {
+    const { downSince: from, downReason: reason = 'unknown' } = memory
+    if (from !== undefined) endedOutages.push({ from, until: clock.now(), reason })
+    memory.downSince = undefined
+    memory.downReason = undefined
+  }
+
+  /** A push check looks at its deadline every few seconds; only calls and changes are its results. */
+  const record = (given: Result, isCall = false) => {
     const result = memory.isPaused ? PAUSED : given
     const [before, now, next] = [state, clock.now(), statusAfter(result)]
     count(result, now)
@@ -118,11 +128,17 @@ export const createWatch = ({ check, memory, day, clock, run, findOwner, onChang
     if (next !== status) since = failedAt ?? now
     status = next
     last = { ...result, at: now }
-    memory.downSince = status === 'down' ? since : undefined
+    if (status === 'down') {
+      memory.downSince ??= since
+      memory.downReason ??= result.text
+    } else endOutage()
     memory.hasPassed ||= result.code === 'ok' || undefined
     if (result.code === 'ok') memory.wasDown = undefined
     memory.owner = findOwner(check) ?? memory.owner
     state = stateNow()
+    const isNews =
+      check.type !== 'push' || isCall || (status === 'down' && before.status !== 'down')
+    if (isNews && !memory.isPaused) keepResult(memory, state)
     const isOtherReason = status !== 'up' && before.last?.code !== result.code
     if (status !== before.status || state.isFlapping !== before.isFlapping || isOtherReason)
       onChange(before, state)
@@ -177,6 +193,9 @@ export const createWatch = ({ check, memory, day, clock, run, findOwner, onChang
     check,
     memory,
     day: day as readonly Hour[],
+    /** Those that are not stored yet, the oldest first. Whoever stores them empties the list. */
+    endedOutages,
+    endOutage,
     state: (): CheckState => state,
     runIn,
     /** Joins a run that is under way. */
@@ -186,7 +205,7 @@ export const createWatch = ({ check, memory, day, clock, run, findOwner, onChang
       memory.hasPassed ||= isUp
       if (isUp) memory.excusedAt = undefined
       awaitAnew()
-      record(pushResult())
+      record(pushResult(), true)
     },
     /** A job gets a full interval after the pause. */
     setPaused(isPaused: boolean): void {
@@ -213,7 +232,7 @@ export const createWatch = ({ check, memory, day, clock, run, findOwner, onChang
       last = undefined
       failedAt = undefined
       if (memory.downSince !== undefined) memory.wasDown = true
-      memory.downSince = undefined
+      endOutage()
       if (!isOn && check.type === 'push' && memory.excusedAt === undefined) {
         memory.excusedAt = clock.now()
         awaitAnew()

@@ -80,11 +80,16 @@ export const pageOf = (c: Ctx, app: AppContext, name: string): CheckPage => {
   const state = { ...checks.find(name), day: checks.day(name) }
   const extra = { ...extraOf(app, false), checks: () => [state] }
   const token = isAdmin(c) && state.check.type === 'push' && checks.tokenOf(name)
+  const shown = judged(cluster.snapshot(), extra)[0]!
+  const { guest, last } = shown
   return {
-    ...judged(cluster.snapshot(), extra)[0]!,
+    ...shown,
     now: clock.now(),
     timeZone: config.timeZone,
     history: checks.history(name),
+    results: checks.results(name),
+    outages: checks.outages(name),
+    proposals: isAdmin(c) && guest && last?.advice ? proposalsOf(app, [guest]) : [],
     hasParent: checks
       .list()
       .some(({ check }) => idOf(check.name) === idOf(state.check.dependsOn ?? '')),
@@ -105,7 +110,8 @@ export const show = route(
     path: paths.check(':name'),
     scope: 'view',
     params,
-    summary: 'One check, with its uptime and response time by the hour.',
+    summary:
+      'One check, with its uptime and response time by the hour, its last results and its outages.',
     response: schemas.check,
     types: pageTypes,
     outcomes: { 404: 'There is no such check.' },

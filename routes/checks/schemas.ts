@@ -25,6 +25,28 @@ export const checkRow = () =>
 export const check = () =>
   checkRow().extend({
     pushUrl: z.string().nullable().meta({ description: 'For admins only' }),
+    advice: z.string().nullable().meta({ description: 'What the owner has to do' }),
+    results: z
+      .array(
+        z.strictObject({
+          at: moment(),
+          status: z.enum(['up', 'down', 'retrying', 'pending', 'maintenance']),
+          result: z.string(),
+          text: z.string(),
+          responseS: z.number().nullable(),
+        }),
+      )
+      .meta({ description: 'The last 50, the oldest first' }),
+    outages: z
+      .array(
+        z.strictObject({
+          start: moment(),
+          end: moment().nullable(),
+          lengthS: z.number(),
+          reason: z.string(),
+        }),
+      )
+      .meta({ description: 'The last 500 within 90 days, the newest first' }),
     hours: z.array(
       z.strictObject({
         at: moment(),

@@ -3,7 +3,8 @@ import { html } from 'hono/html'
 import { days, hours } from '../../lib/base/clock.ts'
 import { dateTime, duration } from '../../lib/base/format.ts'
 import { paths } from '../../lib/base/urls.ts'
-import type { Check, Hour } from '../../lib/checks/types.ts'
+import type { Proposal } from '../../lib/checks/proposals.ts'
+import type { Check, Hour, Outage, PastResult } from '../../lib/checks/types.ts'
 import { curveBody, graphAssets } from '../cluster/graphs.ts'
 import { head, type PageBody, pairLines, pairs } from '../cluster/page-header.ts'
 import { whenOf } from '../cluster/time-range.ts'
@@ -11,8 +12,11 @@ import { button, linkButton } from '../components/button.ts'
 import { iso } from '../components/panel-frame.ts'
 import { shown } from '../components/safe-text.ts'
 import type { Html } from '../layout.ts'
+import { advicePanel } from './advice.ts'
 import { type CheckForm, checkForm, storedPanel } from './form.ts'
 import { type CheckMaintenance, maintenanceFacts, maintenanceForms } from './maintenance.ts'
+import { outageJson, outageLines, outagesPart } from './outages.ts'
+import { resultJson, resultLines, resultsBar } from './results.ts'
 import {
   checkJson,
   type JudgedCheck,
@@ -28,6 +32,10 @@ export type CheckPage = JudgedCheck & {
   now: number
   timeZone: string
   history: readonly Hour[]
+  results: readonly PastResult[]
+  outages: readonly Outage[]
+  /** For its guest, if its last result has advice and the viewer is an admin. */
+  proposals: readonly Proposal[]
   /** The check that it depends on exists. */
   hasParent: boolean
   mayRun: boolean
@@ -94,8 +102,8 @@ export const checkPage = (m: CheckPage): PageBody => {
       title,
       sign: { state: signs[m.is], label: m.is },
     })}
-<div class="columns"><div>${storedPanel('check', 'Check', html`${pairs(factsOf(m))}${pushPart(m)}${buttonsOf(m)}${m.mayHold ? maintenanceForms(m.maintenance, m) : ''}`)}</div>
-<div>${storedPanel('history', 'Uptime', historyOf(m))}</div></div>
+${m.last?.advice ? advicePanel(m.last.advice, m.proposals, paths.check(m.check.name)) : ''}<div class="columns"><div>${storedPanel('check', 'Check', html`${pairs(factsOf(m))}${pushPart(m)}${buttonsOf(m)}${m.mayHold ? maintenanceForms(m.maintenance, m) : ''}`)}</div>
+<div>${storedPanel('history', 'Uptime', historyOf(m))}${storedPanel('outages', 'Outages', outagesPart(m.outages, m))}</div></div>
 ${m.form && m.check.origin === 'added' ? storedPanel('edit', 'Edit', editPart(m, m.form)) : ''}`,
   }
 }
@@ -142,7 +150,7 @@ const historyOf = (m: CheckPage): Html => {
     isNow: true,
   } as const
   const series = [{ key: 'load' as const, words: 'ms response time, mean of the hour' }]
-  return html`${periods.map(({ words, spans }) => {
+  return html`${resultsBar(m.results, m.timeZone)}${periods.map(({ words, spans }) => {
     const text = `${words}: ${uptimeText(uptimeOf(spans.flat()))}`
     return html`<p>${text}</p>${uptimeBars(lettersOf(spans), text)}`
   })}${means.some((mean) => mean !== null) ? curveBody(past, { id: 'response', title: 'Response time', kind: 'number', series }, [], m) : ''}`
@@ -151,6 +159,7 @@ const historyOf = (m: CheckPage): Html => {
 export const checkText = (m: CheckPage): string =>
   [
     shown(m.check.name),
+    ...(m.last?.advice ? [shown(m.last.advice)] : []),
     ...pairLines([
       ...factsOf(m),
       ...periodsOf(m).map(({ words, spans }): [string, string] => [
@@ -158,11 +167,18 @@ export const checkText = (m: CheckPage): string =>
         uptimeText(uptimeOf(spans.flat())),
       ]),
     ]),
+    '',
+    ...outageLines(m.outages, m),
+    '',
+    ...resultLines(m.results, m.timeZone),
   ].join('\n')
 
 export const checkPageJson = (m: CheckPage) => ({
   ...checkJson(m),
   pushUrl: m.pushUrl ?? null,
+  advice: m.last?.advice ? shown(m.last.advice) : null,
+  results: m.results.map(resultJson),
+  outages: m.outages.map((outage) => outageJson(outage, m.now)),
   hours: m.history.map((hour) => {
     const mean = meanOf([hour])
     return {

@@ -7,7 +7,7 @@ import type { State } from '../components/icons.ts'
 import { iso, isoOr } from '../components/panel-frame.ts'
 import { shown } from '../components/safe-text.ts'
 import type { PanelData } from '../panels/types.ts'
-import { uptimeOf } from './uptime.ts'
+import { responseSeconds, uptimeOf } from './uptime.ts'
 
 export type ShownCheck = CheckState & { day: readonly Hour[] }
 
@@ -118,7 +118,7 @@ export const checkJson = ({ check, is, since, last, day, owner }: JudgedCheck) =
   checked: isoOr(last?.at),
   result: last?.code ?? null,
   text: last ? shown(last.text) : null,
-  responseS: last?.ms === undefined ? null : Math.round(last.ms * 10) / 10_000,
+  responseS: responseSeconds(last?.ms),
   uptime24h: uptimeOf(day) ?? null,
   certificateExpires: isoOr(last?.certificate?.until),
   runBy: owner ?? null,

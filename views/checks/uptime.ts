@@ -20,6 +20,9 @@ export const uptimeText = (share: number | undefined): string =>
 export const responseText = (ms: number | undefined): string =>
   ms === undefined ? DASH : `${ms < 1 ? '<\u20091' : Math.round(ms)}\u2009ms`
 
+export const responseSeconds = (ms: number | undefined): number | null =>
+  ms === undefined ? null : Math.round(ms * 10) / 10_000
+
 /** `count` spans of `stepMs`, the last of which holds `now`. */
 export const spansOf = (
   hours: readonly Hour[],

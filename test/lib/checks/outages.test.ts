@@ -631,4 +631,47 @@ outages('muting the incident of a job leaves its check down', async () => {
   assert.is(w.checks.find('job').status, 'down')
 })
 
+outages('outages survive a crash and a new name, for 90 days', async () => {
+  const definition = checkShape.parse(photos)
+  const first = await open([])
+  first.checks.add([{ definition }], 'alice')
+  const expected = []
+  for (const answer of [REFUSED, SILENT]) {
+    first.answers.photos = OK
+    await first.checks.runNow('photos')
+    if (expected[0]) expected[0].until = first.clock.now()
+    first.answers.photos = answer
+    await first.checks.runNow('photos')
+    expected.unshift({ from: first.clock.now(), until: undefined, reason: answer.text })
+    await first.pass(seconds(20))
+  }
+  const clock = fakeClock(first.clock.now())
+  const w = await open([], { db: first.db, clock, answer: SILENT })
+  assert.equal(w.checks.outages('photos'), expected)
+  w.checks.change('photos', { ...definition, name: 'pictures' })
+  expected[0].until = clock.now()
+  assert.equal(w.checks.outages('pictures'), expected)
+  clock.jump(days(91))
+  w.checks.sweep()
+  assert.equal(w.checks.outages('pictures'), [])
+})
+
+outages('the last 50 results cost no write, and survive a restart', async () => {
+  const first = await open([photos, { name: 'job', push: true, everySeconds: 600 }])
+  const stored = () => first.db.all('select * from check_memory')
+  first.checks.push(first.checks.tokenOf('job'), 'success')
+  first.checks.save()
+  const before = stored()
+  await first.pass(minutes(5))
+  first.answers.photos = SILENT
+  await first.checks.runNow('photos')
+  first.checks.save()
+  assert.equal(stored(), before)
+  first.checks.close()
+  const { checks } = await open([photos, { name: 'job', push: true }], first)
+  const statuses = checks.results('photos').map(({ status }) => status)
+  assert.equal([statuses.length, statuses.filter((one) => one !== 'up')], [50, ['retrying']])
+  assert.is(checks.results('job').length, 1)
+})
+
 outages.run()

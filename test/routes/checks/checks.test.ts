@@ -5,6 +5,8 @@ import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { applyConfig, configOf } from '../../../lab/proxmox/endpoints/guests.ts'
 import { insideOf } from '../../../lab/world/insides.ts'
+import { checkShape } from '../../../lib/config/checks.ts'
+import * as schemas from '../../../routes/checks/schemas.ts'
 import { allow, call } from '../../support/actions.ts'
 import { openTestJarvis, type TestJarvis } from '../../support/test-jarvis.ts'
 import { until } from '../../support/until.ts'
@@ -212,6 +214,38 @@ routes('a check is muted and gets a window, which follow its name and end with i
   await send('/incidents/quiet', { object: 'check/nas', hours: '1' })
   await send('/checks/nas/delete', {})
   assert.equal(held(), [])
+})
+
+routes('the page shows results and outages in every format', async () => {
+  await send('/services', { name: 'shop', type: 'http', target: place, keyword: 'Bye' })
+  await jarvis.services.checks.runNow('shop')
+  await jarvis.services.checks.runNow('shop')
+  const { results, outages } = schemas
+    .check()
+    .parse(await (await jarvis.get('/checks/shop')).json())
+  const [page, text] = [await read('/checks/shop', 'view', 'text/html'), await read('/checks/shop')]
+  await send('/checks/shop/delete', {})
+  assert.equal([results[0].status, results.at(-1).status], ['retrying', 'down'])
+  assert.equal([outages.length, outages[0].end, outages[0].reason], [1, null, 'keyword not found'])
+  assert.match(page, /<title>[\d-]+ [\d:]+ down: keyword not found.*so far<\/td><td>keyword/s)
+  assert.match(text, /so far +keyword not found.*down: keyword not found/s)
+})
+
+routes('advice comes first, and offers an admin the address of the guest', async () => {
+  const { checks, sites } = jarvis.services
+  await until(() => sites.home.insides.of(303) && jarvis.inventory.of(303))
+  const definition = checkShape.parse({ name: 'portal', http: 'https://app.test', guest: 303 })
+  const advice = 'It only sees a login portal.'
+  checks.provide([
+    { definition, run: async () => ({ code: 'cannot-run', text: 'portal', advice }) },
+  ])
+  await checks.runNow('portal')
+  const forAdmin = await read('/checks/portal', 'alice', 'text/html')
+  const forOthers = await read('/checks/portal', 'operate', 'text/html')
+  checks.provide([])
+  assert.match(forAdmin, /login portal.*name="id" value="303 \S+ 8123".*Add this check/s)
+  assert.match(forOthers, advice)
+  assert.not.match(forOthers, 'Add this check')
 })
 
 routes('an outage that began before the maintenance is silent, but not resolved', async () => {
