@@ -8,7 +8,7 @@ type Settings = Record<string, unknown>
 export const isHttp = ({ type }: Monitor): boolean =>
   type === 'http' || type === 'keyword' || type === 'json-query'
 
-/** A text that is no JSON stays as it is, and the check refuses it. */
+/** A text that is no JSON is returned unchanged, and the check refuses it. */
 const parsed = (value: unknown): unknown => {
   try {
     return typeof value === 'string' ? JSON.parse(value) : value

@@ -17,7 +17,7 @@ const tidy = (head: string): string => {
   return `${kept.join('\r\n')}\r\n\r\n`
 }
 
-/** A head that does not end within `mostBytes` is passed on as it is. */
+/** A head that does not end within `mostBytes` is passed on unchanged. */
 async function* tidied(socket: Duplex, mostBytes: number): AsyncGenerator<Buffer> {
   let head: string | undefined = ''
   for await (const chunk of socket as AsyncIterable<Buffer>) {
