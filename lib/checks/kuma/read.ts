@@ -62,11 +62,15 @@ const fromDatabase = async (file: Buffer): Promise<unknown> => {
   }
 }
 
+/** Exports from MariaDB write numbers as text, and "0" would count as true. */
+const NUMBERS =
+  /^(?:id|parent|active|upside_down|invert_keyword|ignore_tls|maxredirects|expiry_notification|cache_bust|retry_\w+)$/
+
 /** The backup spells some columns in camel case. */
 const withColumnNames = (monitor: Monitor): Monitor =>
   Object.fromEntries(
-    Object.entries(monitor).map(([key, value]) => [
-      key.replace(/[A-Z]/g, (letter) => `_${letter.toLowerCase()}`),
-      value,
-    ]),
+    Object.entries(monitor).map(([key, value]) => {
+      const column = key.replace(/[A-Z]/g, (letter) => `_${letter.toLowerCase()}`)
+      return [column, typeof value === 'string' && NUMBERS.test(column) ? Number(value) : value]
+    }),
   )

@@ -79,7 +79,7 @@ const TOLD_APART = /^(?:CERT_HAS_EXPIRED|CERT_NOT_YET_VALID|ERR_TLS_CERT_ALTNAME
 const OUTDATED = /unsupported protocol|protocol version|legacy renegotiation|key too small/
 
 /** Records the dates of the certificate, and only then judges it. Nothing is sent before that. */
-const shakeHands = async (attempt: Attempt, secure: TLSSocket): Promise<TLSSocket> => {
+const handshake = async (attempt: Attempt, secure: TLSSocket): Promise<TLSSocket> => {
   await once(secure, 'secureConnect').catch((error: Error) => {
     throw coded(OUTDATED.test(error.message) ? 'OUTDATED_TLS' : 'NO_TLS')
   })
@@ -92,7 +92,7 @@ const shakeHands = async (attempt: Attempt, secure: TLSSocket): Promise<TLSSocke
   throw coded(TOLD_APART.test(reason) ? reason : 'UNTRUSTED')
 }
 
-/** Node still verifies chain and name; `shakeHands` tests the result. */
+/** Node still verifies chain and name; `handshake` tests the result. */
 const tlsOptions = ({ check }: Attempt, { host, address }: Destination): ConnectionOptions => ({
   host: address,
   servername: isIP(host) ? undefined : host,
@@ -109,7 +109,7 @@ export const connectSecurely = async (
   const options = { ...tlsOptions(attempt, to), port: to.port, ALPNProtocols }
   const secure = endingWith(attempt.signal, connectTls(options))
   await once(secure, 'connect')
-  return shakeHands(attempt, secure)
+  return handshake(attempt, secure)
 }
 
 /** `negotiate`: what is said before TLS begins. */
@@ -126,5 +126,5 @@ export const connectAndUpgrade = async (
   // Node 20 crashes if a TLS socket and the socket that it wraps are destroyed together.
   attempt.signal.removeEventListener('abort', end)
   const secure = connectTls({ ...tlsOptions(attempt, to), socket })
-  return shakeHands(attempt, endingWith(attempt.signal, secure))
+  return handshake(attempt, endingWith(attempt.signal, secure))
 }

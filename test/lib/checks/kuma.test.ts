@@ -50,7 +50,13 @@ test('retries, logins, queries and accepted redirects mean what they meant', asy
     { name: 'a', maxretries: 10, retry_interval: 30 },
     { name: 'b', type: 'push', maxretries: 3, retry_interval: 3600 },
     { name: 'c', auth_method: 'bearer', bearer_token: 't', headers: '{"X-Id": 7}' },
-    { name: 'd', type: 'json-query', json_path: 'up', json_path_operator: '==', expected_value: '1' },
+    {
+      name: 'd',
+      type: 'json-query',
+      json_path: 'up',
+      json_path_operator: '==',
+      expected_value: '1',
+    },
     { name: 'e', accepted_statuscodes_json: '["200", "301-302"]' },
     { name: 'f', accepted_statuscodes_json: '["200", "301-302"]', maxredirects: 0 },
   )
@@ -70,7 +76,10 @@ test('what differs is listed, and a paused group stays out', async () => {
     { name: 'Broken', headers: '{"X-Key": secret}' },
   )
   const said = ({ name, why }) => `${name}: ${why}`
-  assert.equal(checks.map(({ definition }) => definition.name), ['Plex', 'Plex (port)'])
+  assert.equal(
+    checks.map(({ definition }) => definition.name),
+    ['Plex', 'Plex (port)'],
+  )
   assert.equal(differences.map(said), [
     'Plex: it waits 60 s for an answer, not 120 s',
     'Plex (port): another monitor has its name, so it got this one',
@@ -106,7 +115,8 @@ test('a database and the spellings of Windows give the same rows', async () => {
   const database = readFileSync(join(folder, 'kuma.db'))
   rmSync(folder, { recursive: true })
   const marked = `\ufeff${String(recorded).replaceAll('\n', '\r\n')}`
-  for (const file of [database, Buffer.from(marked), Buffer.from(marked, 'utf16le')])
+  const quoted = Buffer.from(String(recorded).replace(/:(\d[\d.]*)(?=,")/g, ':"$1"'))
+  for (const file of [database, quoted, Buffer.from(marked), Buffer.from(marked, 'utf16le')])
     assert.equal(checksOf(await readMonitors(file), []), checksOf(rows, []))
   for (const file of [database.subarray(0, 200), '', 'null', '[]', '[1]', '{"monitorList":5}'])
     assert.match(
