@@ -4,7 +4,7 @@
  */
 ;(function () {
   var page = document.getElementById('page')
-  if (!page || !page.getAttribute('data-stream')) return
+  if (!page || !page.getAttribute('data-part')) return
   if (!window.JSON || !window.XMLHttpRequest || !document.getElementsByClassName) {
     setTimeout(function () {
       location.reload()
@@ -234,11 +234,11 @@
   read()
   tick()
   if (page.getAttribute('data-end')) toEnd()
-  else {
+  else if (!page.getAttribute('data-fluid')) {
     fit()
     window.onresize = fit
   }
   setInterval(tick, 1000)
-  if (window.EventSource) listen()
+  if (window.EventSource && page.getAttribute('data-stream')) listen()
   else poll()
 })()

@@ -34,6 +34,8 @@ export type Key = {
    * `command line`. Null: it has its own.
    */
   family: string | null
+  /** 1 for a wall key that opens only the status page. */
+  statusOnly: 0 | 1
   expiresAt: number | null
   usedAt: number | null
   usedFrom: string | null
@@ -48,6 +50,7 @@ export type NewKey = {
   /** `person` unless said. */
   byKind?: RequesterKind | undefined
   family?: string | undefined
+  statusOnly?: boolean | undefined
   /** For whom a machine makes it. It gets no more rights and no longer life than they have. */
   owner?: Pick<Caller, 'kind' | 'name' | 'token'> | undefined
   /** Milliseconds since 1970; undefined = never expires. */
@@ -89,7 +92,7 @@ const KEEP_REVOKED = days(90)
 const SCOPE = `case (select role from accounts where name = keys.account)
   when 'view' then 'view' when 'operate' then iif(scope = 'admin', 'operate', scope) else scope end`
 const COLUMNS = `id, name, ${SCOPE} as scope, scope as grantedScope, account, parent, made_at as madeAt, made_by as madeBy, maker_kind as makerKind,
-  family, expires_at as expiresAt, used_at as usedAt, used_from as usedFrom, revoked_at as revokedAt, revoked_by as revokedBy`
+  family, status_only as statusOnly, expires_at as expiresAt, used_at as usedAt, used_from as usedFrom, revoked_at as revokedAt, revoked_by as revokedBy`
 const GOOD = 'kind = :kind and revoked_at is null and (expires_at is null or expires_at > :now)'
 
 export const createKeys = ({ db, clock, bus, random, kind }: Options): Keys => {
@@ -213,11 +216,11 @@ type KeyRow = NewKey & {
 const insertKey = (db: Db, { id, kind, name, hash, scope, now, ...more }: KeyRow) =>
   db.run(
     `insert into keys
-       (id, kind, name, hash, scope, made_at, made_by, maker_kind, family, expires_at, account, parent)
-     values (?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?)`,
+       (id, kind, name, hash, scope, made_at, made_by, maker_kind, family, expires_at, account, parent, status_only)
+     values (?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?)`,
     [
       ...[id, kind, name, hash, scope, now, more.by, more.byKind, more.family, more.expiresAt],
-      ...[more.account, more.parent],
+      ...[more.account, more.parent, more.statusOnly ? 1 : 0],
     ],
   )
 

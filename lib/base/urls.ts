@@ -247,6 +247,7 @@ export const paths = {
   consoleTicket: (vmid: number | string) => `/guests/${part(String(vmid))}/console/ticket`,
   consoleSocket: (vmid: number | string) => `/ws/console/${part(String(vmid))}`,
   tmuxInstall: () => '/terminals/tmux',
+  statusPage: () => '/wall/status',
   wall: (name?: WallPanel) => (name ? `/wall/${name}` : '/wall'),
   /** The stream for the script of the wall. */
   wallStream: (name?: WallPanel) => `/live?panels=${name ? `wall-${name}` : 'wall'}&as=wall`,

@@ -3,7 +3,7 @@ import * as z from 'zod'
 import type { Caller } from '../../lib/auth/auth.ts'
 import { qrCode } from '../../lib/auth/factors/qr-code.ts'
 import { parseLifetime } from '../../lib/auth/parse-expiry.ts'
-import type { Keys } from '../../lib/auth/tokens.ts'
+import type { Key, Keys } from '../../lib/auth/tokens.ts'
 import { AppError } from '../../lib/base/errors.ts'
 import { requesterKind } from '../../lib/base/requester.ts'
 import { paths } from '../../lib/base/urls.ts'
@@ -28,7 +28,7 @@ type Kind = {
   word: string
   made: Action
   revoked: Action
-  fresh(c: Ctx, app: AppContext, secret: string): Promise<Omit<Fresh, 'name' | 'secret'>>
+  fresh(c: Ctx, app: AppContext, secret: string, key: Key): Promise<Omit<Fresh, 'name' | 'secret'>>
 }
 
 const tokens: Kind = {
@@ -48,9 +48,9 @@ const wallKeys: Kind = {
   word: 'wall key',
   made: 'wall-key.create',
   revoked: 'wall-key.revoke',
-  async fresh(c, app, secret) {
+  async fresh(c, app, secret, { statusOnly }) {
     const base = baseForOtherDevices(c, app)
-    const url = `${base ?? baseOf(c, app)}${paths.wall()}?key=${secret}`
+    const url = `${base ?? baseOf(c, app)}${statusOnly ? paths.statusPage() : paths.wall()}?key=${secret}`
     return { kind: 'wall', url, qr: base ? await qrCode(url) : undefined }
   },
 }
@@ -69,6 +69,10 @@ const makeKey = (kind: Kind) =>
           expires: maybe(100).meta({
             description: '12h, 30d, 8w, 1y or never; at most as long as the token that makes it',
           }),
+          statusOnly: z
+            .boolean()
+            .default(false)
+            .meta({ description: 'For wall keys: it opens only the status page' }),
           ...ownPassword(),
         }),
       response: schemas.freshKey,
@@ -90,6 +94,7 @@ const makeKey = (kind: Kind) =>
       const { key, secret } = kind.keys(app).create({
         name,
         scope,
+        statusOnly: kind === wallKeys && asked.statusOnly,
         expiresAt: lives === undefined ? undefined : app.clock.now() + lives,
         by: caller.name,
         byKind: requesterKind(caller),
@@ -97,7 +102,7 @@ const makeKey = (kind: Kind) =>
         owner: caller,
       })
       record(c, app, kind.made, 'done', { name: key.name, scope: key.scope })
-      const fresh = { name: key.name, secret, ...(await kind.fresh(c, app, secret)) }
+      const fresh = { name: key.name, secret, ...(await kind.fresh(c, app, secret, key)) }
       if (formOf(c) === 'html') return showSettings(c, app, { tab: kind.section, fresh }, 201)
       const { id, expiresAt } = key
       const made = { id, name: key.name, scope: key.scope, expiresAt, secret, url: fresh.url }

@@ -1,3 +1,4 @@
+import { showStatusPage } from '../checks/status-page.ts'
 import { showEventLog } from '../cluster/events.ts'
 import { compareGuests, showGuest } from '../cluster/guest.ts'
 import { showGuests, showNodes, showStorages } from '../cluster/guests.ts'
@@ -27,5 +28,6 @@ export const routes = (): Route[] => [
   showEventLog,
   live.panelStream,
   showWall,
+  showStatusPage,
   showWallPanel,
 ]

@@ -69,4 +69,10 @@ export const changed = () =>
       .meta({ description: 'How imported checks differ from their monitors' }),
   })
 
+export const statusPage = () =>
+  z.strictObject({
+    headline: z.string(),
+    services: z.array(checkRow().pick({ name: true, status: true })),
+  })
+
 export const pushed = () => z.strictObject({ ok: z.literal(true) })

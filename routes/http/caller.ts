@@ -54,7 +54,8 @@ export const callerOf = (
     return { by: 'rivals', caller: undefined }
   if (session) return { by: 'session', caller: ofSession(session, from) }
   const key = firstOf(readCookies(c, 'wall'), (v) => auth.wallKeys.find(v, from))
-  return key
+  // On any other path, a key for the household counts as none, so that no error page shows it more.
+  return key && (!key.statusOnly || c.req.path === paths.statusPage())
     ? { by: 'wall', caller: ofKey('wall', key, from) }
     : { by: 'nothing', caller: undefined }
 }

@@ -88,7 +88,7 @@ const cluster: Screen[] = [
     '/checks/:name',
     steps('/services', ({ page }) => page.click('table.checks tbody th a'), see('#edit')),
   ),
-  ...plain('/services/new'),
+  ...plain('/services/new', '/wall/status'),
   ...plain('/backup-servers'),
   ...plain('/backups'),
   screen('guest-backups', '/backups/:vmid', '/backups/302'),

@@ -199,6 +199,17 @@ walls('it says when the server does not answer, and reconnects by itself', async
   assert.match((await t.page.getAttribute('#wall', 'class'))!, /^red/)
 })
 
+walls('the status page polls, and says when it is out of date', async (t) => {
+  await stopClock(t.page, NOON)
+  await look(t, '/wall/status')
+  await t.server.close()
+  await t.page.clock.runFor(31_000)
+  assert.match((await text(t.page, 'says'))!, 'I have not heard from Jarvis')
+  assert.match((await t.page.getAttribute('#wall', 'class'))!, /^grey/)
+  await t.server.back()
+  await runsUntil(t.page, 'No services are listed here yet.')
+})
+
 walls('when its key is revoked the screen says how to get a new one', async (t) => {
   await look(t)
   await isStreaming(t)

@@ -105,13 +105,14 @@ walls('the script is ES5, and the style sheet as old', () => {
     /\b(fetch|Promise|Map|Set|classList|dataset|closest)\b|\.(forEach|includes|remove)\(/,
   )
   const css = file('wall.css').replace(/\/\*.*?\*\//gs, '')
+  const both = css + file('status.css')
   assert.not.match(
-    css,
+    both,
     /var\(|--\w|flex|grid|gradient|gap\s*:|calc\(|rgba?\(|hsl|@media|@supports|object-fit|transform|animation|\brem\b|\bv[wh]\b|::|:is|:not|inset/,
   )
   const sizes = [...css.matchAll(/font-size: (\d+)px/g)].map(([, px]) => Number(px))
   assert.ok(Math.min(...sizes) >= 34, 'nothing is smaller than what is read from 3 m')
-  for (const [, colour] of css.matchAll(/(?:color|background): ([^;]+);/g))
+  for (const [, colour] of both.matchAll(/(?:color|background): ([^;]+);/g))
     assert.match(colour!, /^#[0-9a-f]{6}$/)
 })
 

@@ -3,6 +3,7 @@ import { html } from 'hono/html'
 import type { QrCode } from '../../lib/auth/factors/qr-code.ts'
 import { paths } from '../../lib/base/urls.ts'
 import { button } from '../components/button.ts'
+import { check } from '../components/field.ts'
 import { shown } from '../components/safe-text.ts'
 import type { Html } from '../layout.ts'
 import { block, ending, moment, ownPasswordField } from './block.ts'
@@ -15,6 +16,7 @@ export type KeyRow = {
   name: string
   scope: string
   grantedScope?: string
+  statusOnly?: 0 | 1
   account?: string | null
   madeAt: number
   madeBy: string
@@ -95,6 +97,7 @@ const wallForm =
   () => html`<form class="new-wall-key fields" method="post" action="${paths.wallKeys()}">
 ${nameField('wall', 'hall tablet')}
 ${expiryField('wall', 'never')}
+${check({ id: 'wall-status-only', name: 'statusOnly', value: 'true', label: 'Only the status page, for the household' })}
 <div class="steps">${button({ text: 'Create wall key' })}</div>
 </form>`
 
@@ -139,7 +142,7 @@ const keyRow = (m: SettingsPage, k: KeyRow, path: (id: string) => string) => {
     ? html` (made as ${k.grantedScope}; limited by the role of ${shown(k.account)})`
     : ''
   return html`<tr id="key-${k.id}" data-state="${isGood ? 'good' : 'over'}"><th scope="row">${shown(k.name)}</th>
-<td data-label="Access">${k.scope}${limit}</td><td data-label="Created">${moment(k.madeAt, m)} by ${makerOf(k)}</td>
+<td data-label="Access">${k.statusOnly ? 'status page' : k.scope}${limit}</td><td data-label="Created">${moment(k.madeAt, m)} by ${makerOf(k)}</td>
 <td data-label="Last used">${k.usedAt === null ? 'never' : html`${moment(k.usedAt, m)} from ${shown(k.usedFrom)}`}</td><td data-label="Expires">${end}</td>
 <td class="right">${isGood ? ending(path(k.id), 'Revoke', k.name) : ''}</td></tr>
 `

@@ -24,9 +24,11 @@ export const servicesPage = (
   live: ['checks'],
   body: html`${head([{ text: 'Services' }], {
     title: 'Services',
-    right:
-      proposals &&
-      linkButton({ text: 'Add or import checks', icon: 'plus', href: paths.newCheck() }),
+    right: html`${linkButton({ text: 'Status page', href: paths.statusPage() })}${
+      proposals
+        ? linkButton({ text: 'Add or import checks', icon: 'plus', href: paths.newCheck() })
+        : ''
+    }`,
   })}
 ${shownPanels.checks.html(snapshot, extra)}${proposals?.length ? proposalsPanel(proposals, extra.now) : ''}
 ${formLinks([

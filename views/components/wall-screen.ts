@@ -206,10 +206,12 @@ export type WallPage = {
   device: WallDevice
   /** It is read from near by, in any window, from its last line up. */
   reads?: boolean | undefined
+  /** It takes the width of any window, and is not zoomed. */
+  isFluid?: boolean | undefined
   /** Seconds after which a page without a script reloads itself. */
   refreshS: number
-  /** What the script needs; a page without one (a refusal) has none. */
-  live?: { script: string; stream: string; part: string } | undefined
+  /** What the script needs; a page without one (a refusal) has none. Without `stream`, it polls. */
+  live?: { script: string; stream?: string; part: string } | undefined
   /** For a screen that reads problems aloud. `headline`: its URL as sound, if a server makes it. */
   voice?: { script: string; headline: string | undefined } | undefined
 }
@@ -236,12 +238,12 @@ const pageClass = (d: WallDevice) =>
 export const wallPage = (p: WallPage): Html => {
   const refresh = html`<meta http-equiv="refresh" content="${p.refreshS}">`
   const { night } = p.device
-  const data = html`${p.live ? html` data-stream="${p.live.stream}" data-part="${p.live.part}"` : ''}${
+  const data = html`${p.live?.stream ? html` data-stream="${p.live.stream}"` : ''}${p.live ? html` data-part="${p.live.part}"` : ''}${p.isFluid ? html` data-fluid="1"` : ''}${
     p.reads ? html` data-end="1"` : ''
   }${night ? html` data-night="${night.from}-${night.to}"` : ''}`
   return html`<!doctype html>
 <html lang="en"><head><meta charset="utf-8">
-<meta name="viewport" content="${p.reads ? 'width=device-width, initial-scale=1' : 'width=1024'}">
+<meta name="viewport" content="${p.reads || p.isFluid ? 'width=device-width, initial-scale=1' : 'width=1024'}">
 <meta name="apple-mobile-web-app-capable" content="yes">
 ${p.live ? html`<noscript>${refresh}</noscript>` : p.refreshS > 0 ? refresh : ''}
 <title>${p.title}</title><link rel="icon" href="data:,"><link rel="stylesheet" href="${p.css}"></head>

@@ -147,7 +147,7 @@ const costRow = ({ what, figure, words, isWarn }: CostRow): WallRow => ({
   figures: [figure],
 })
 
-const checkSigns: Record<CheckRow['is'], WallSign> = {
+export const checkSigns: Record<CheckRow['is'], WallSign> = {
   up: 'well',
   down: 'failed',
   flapping: 'attention',

@@ -10,6 +10,7 @@ import * as schemas from '../../../routes/checks/schemas.ts'
 import { allow, call } from '../../support/actions.ts'
 import { openTestJarvis, type TestJarvis } from '../../support/test-jarvis.ts'
 import { until } from '../../support/until.ts'
+import { mistakesOf } from '../../views/old-html.ts'
 
 const routes = suite('service checks')
 const server = createServer((_, response) => response.end('Welcome'))
@@ -246,6 +247,35 @@ routes('advice comes first, and offers an admin the address of the guest', async
   assert.match(forAdmin, /login portal.*name="id" value="303 \S+ 8123".*Add this check/s)
   assert.match(forOthers, advice)
   assert.not.match(forOthers, 'Add this check')
+})
+
+routes('a key for the household opens names and states, and nothing else', async () => {
+  const { checks } = jarvis.services
+  const definitions = [
+    { name: 'Films & <b>', http: `http://${place}`, keyword: 'Bye', guest: 303, statusPage: true },
+    { name: 'private', tcp: place },
+  ].map((one) => checkShape.parse(one))
+  checks.add(
+    definitions.map((definition) => ({ definition })),
+    'alice',
+  )
+  await checks.runNow('Films & <b>')
+  await checks.runNow('Films & <b>')
+  const made = await send('/settings/wall-keys', { name: 'family', statusOnly: 'true' })
+  const [url] = /\/wall\/status\?key=[\w-]+/.exec(await made.text())
+  const [cookie] = (await jarvis.get(url, null)).headers.get('set-cookie').split(';')
+  const look = (path, accept = 'text/html') =>
+    jarvis.app.request(`http://localhost${path}`, { headers: { cookie, accept } })
+  const page = await (await look('/wall/status')).text()
+  const json = await (await look('/wall/status', 'application/json')).json()
+  for (const { name } of definitions) checks.remove(name)
+  assert.equal(mistakesOf(page), [])
+  assert.match(page, /<noscript><meta http-equiv="refresh".*Films &amp; &lt;b&gt; is down/s)
+  assert.not.match(page, /private|keyword|127\.0|homeassistant|<a /)
+  assert.equal(json.services, [{ name: 'Films & <b>', status: 'down' }])
+  for (const path of ['/wall', '/wall/checks', '/f/checks.json', '/live?panels=wall&as=wall'])
+    assert.is((await look(path, 'text/plain')).status, 401, path)
+  assert.is((await jarvis.get('/wall/status', null)).status, 401)
 })
 
 routes('an outage that began before the maintenance is silent, but not resolved', async () => {
