@@ -207,6 +207,14 @@ export const createWorld = (options: WorldOptions) => {
     docker: createDocker({ now: () => clock.now(), host: () => byVmid.get(103) }),
     /** The guests in the nightly backup job, by vmid; deleted guests stay unless purged. */
     nightly: [103, 300, 302],
+    /** Settings of that job that differ from the usual ones, as `/cluster/backup` lists them. */
+    nightlySettings: {} as {
+      enabled?: 0 | 1
+      schedule?: string
+      storage?: string
+      node?: string
+      pool?: string
+    },
     sdn: { zones: [], vnets: [] } as Sdn,
     lose,
     boot,

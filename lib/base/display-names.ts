@@ -17,6 +17,7 @@ const REASONS = new Map([
   ['node just back', 'node just came online'],
   ['no answer', 'no response'],
   ['no report yet', 'no data yet'],
+  ['asleep', 'its server is asleep'],
   ['not active', 'inactive'],
 ])
 

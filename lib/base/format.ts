@@ -62,6 +62,15 @@ export const duration = (seconds: number | null | undefined): string => {
 export const age = (at: number | null | undefined, now: number): string =>
   at === null || at === undefined ? DASH : duration((now - at) / 1000)
 
+/** Whether this machine knows a time zone of that name. */
+export const isTimeZone = (name: string): boolean => {
+  try {
+    return Boolean(timeOfDay(0, name))
+  } catch {
+    return false
+  }
+}
+
 /** `14:32` in the given time zone. */
 export const timeOfDay = (at: number, timeZone: string): string =>
   dated(at, timeZone, { hour: '2-digit', minute: '2-digit', hourCycle: 'h23' })

@@ -1,8 +1,8 @@
 /** Summarises the cluster for the prompt of a model, with the most important objects first. */
 
+import { areBackupsListed, isNeverBackedUp } from '../base/backups/condition.ts'
 import { isFresh } from '../base/clock.ts'
 import { age, bytes, percent } from '../base/format.ts'
-import { areBackupsListed, isNeverBackedUp } from '../base/missing-backups.ts'
 import { harmless, nameOf } from '../base/sanitize.ts'
 import { DEFAULT_SITE, refIn } from '../base/sites.ts'
 import type {

@@ -12,17 +12,20 @@ import type { SiteId } from '../base/sites.ts'
 import type { Db } from '../db/db.ts'
 import type { WriteBuffer } from '../db/write-buffer.ts'
 import type { Events } from '../events/types.ts'
+import type { BackupServerState } from '../pbs/types.ts'
 import type { Vmid } from '../proxmox/types.ts'
 import type { Ssh } from '../ssh/ssh.ts'
 import { createHints } from './hints/hints.ts'
 import { createJournalStreams } from './hints/journal-streams.ts'
 import { createHistory, type History } from './history/history.ts'
+import { noteBackupStarts } from './poll/backup-starts.ts'
 import { addDirectState } from './poll/direct-states.ts'
 import { createPoll } from './poll/poll.ts'
 import { createPollTimer, type PollResult } from './poll/poll-timer.ts'
 import type { ProxmoxSource } from './poll/proxmox-source.ts'
 import { createRates } from './poll/rates.ts'
 import { emptyReadings, failed, type KnownNode } from './poll/readings.ts'
+import { createSleepWatch } from './poll/sleeping-storages.ts'
 import { clockOffsets } from './probes/clocks.ts'
 import type { OwnProbe, SshAccess } from './probes/command.ts'
 import { containerProbe } from './probes/containers.ts'
@@ -33,6 +36,7 @@ import { snapshotReads } from './probes/snapshot-reads.ts'
 import { noSshError, temperatureProbe } from './probes/temperatures.ts'
 import type { NodeFacts } from './probes/topics.ts'
 import { emitEvents, type StorageLimit } from './state/announce.ts'
+import { rememberJobs } from './state/backup-jobs.ts'
 import { emptySnapshot, readSnapshot } from './state/build.ts'
 import { findGuest } from './state/find-guest.ts'
 import { createLastKnownWriter, expectDown, loadLastKnown } from './state/last-known.ts'
@@ -110,6 +114,8 @@ export type Cluster = {
   lookAgain(): void
   /** Thresholds are created after the cluster. Until this call, no storage is reported as filling up. */
   reportStoragesFrom(limit: StorageLimit): void
+  /** They are created after the cluster too. A storage on one that sleeps is unknown while it is off. */
+  knowBackupServers(list: () => readonly BackupServerState[]): void
 }
 
 const PROBE_OF: Record<string, string> = { backupLists: 'backups', storageStates: 'storage' }
@@ -128,14 +134,26 @@ export const createCluster = (options: ClusterOptions): Cluster => {
   let stopped = false
   let backupChanges = 0
   let storageLimit: StorageLimit = () => Number.POSITIVE_INFINITY
+  let backupServers = (): readonly BackupServerState[] => []
+  const findAsleep = createSleepWatch()
 
   /** Builds a new snapshot from the readings and emits what changed. */
   const updateSnapshot = () => {
     // A reply may arrive after the stop, when the database is closed.
     if (stopped) return
     readings.clocks = clockOffsets(readings.clocks, results, online())
+    const configs = results.cluster('storageConfigs')
+    if (configs.isKnown)
+      readings.asleep = findAsleep({
+        servers: backupServers(),
+        configs: configs.value,
+        storage: readings.storage,
+        now: clock.now(),
+      })
+    noteBackupStarts(readings, clock.now())
     current = readSnapshot(current, readings, clock.now())
     emitEvents(memory, current, bus.emit, storageLimit)
+    rememberJobs(memory, current.backups, current.now)
     try {
       saveMemory(memory)
     } catch (error) {
@@ -316,6 +334,9 @@ export const createCluster = (options: ClusterOptions): Cluster => {
     lookAgain: readAgain,
     reportStoragesFrom(limit) {
       storageLimit = limit
+    },
+    knowBackupServers(list) {
+      backupServers = list
     },
   }
 }

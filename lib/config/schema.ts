@@ -8,6 +8,7 @@ import {
   parseNetwork,
   parsePlace,
 } from '../base/address.ts'
+import { isTimeZone } from '../base/format.ts'
 import { anyCase, inUnit, spelled } from '../base/input/fit.ts'
 import { parseBoolean, parseTimeOfDay, parseTimeRange, withScheme } from '../base/input/values.ts'
 import { withSmallKind } from '../base/keys.ts'
@@ -18,13 +19,6 @@ import { exampleFor as exampleIn } from '../base/yaml/schema-hints.ts'
 import { checkList } from './checks.ts'
 
 const ZONE_MESSAGE = 'not a time zone that this machine knows'
-const isZone = (name: string) => {
-  try {
-    return Boolean(new Intl.DateTimeFormat('en', { timeZone: name }))
-  } catch {
-    return false
-  }
-}
 
 const NAME = /^[a-zA-Z0-9]([\w.-]{0,252})$/
 const text = z.string({ error: 'expected text' }).min(1, 'must not be empty')
@@ -533,7 +527,7 @@ export const fileShape = z.strictObject(
       .default([])
       .meta({ example: 'a list like "- { name: pbs, address: …, fingerprint: …, token: … }"' }),
     poll: poll.prefault({}),
-    timeZone: text.refine(isZone, ZONE_MESSAGE).optional().meta({ example: 'Europe/Berlin' }),
+    timeZone: text.refine(isTimeZone, ZONE_MESSAGE).optional().meta({ example: 'Europe/Berlin' }),
     sessions: sessions.prefault({}),
     login: login.prefault({}),
     keep: keep.prefault({}),

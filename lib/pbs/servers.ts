@@ -26,23 +26,30 @@ export type BackupServers = {
 type Options = { clock: Clock; everyMs: number; onPolled(): void }
 
 const watch = (config: BackupServerConfig, { clock, everyMs, onPolled }: Options) => {
-  const { name, place, token, sleeps } = config
+  const { name, place, token, sleeps, fingerprint } = config
   const pbs = createPbs(config, tokenHeader(token), clock)
   const poll = createPoll({ pbs, clock, sleeps })
-  const fixed = { name, address: formatPlace(place), tokenId: token.id }
+  const fixed = { name, address: formatPlace(place), tokenId: token.id, sleeps, fingerprint }
   let state: BackupServerState = { ...fixed, condition: 'unread' }
   let queue = Promise.resolve(state)
   let cancel: (() => void) | undefined
   let isClosed = false
 
+  const awakeNow = (): BackupServerState['awake'] => ({
+    since: state.awake?.since ?? clock.now(),
+    until: clock.now(),
+  })
+
   const pollOnce = async (): Promise<BackupServerState> => {
     if (isClosed) return state
     try {
-      state = { ...fixed, condition: 'online', reading: await poll() }
+      state = { ...fixed, condition: 'online', reading: await poll(), awake: awakeNow() }
     } catch (thrown) {
       const { kind, message, next } = toAppError(thrown)
-      const condition = sleeps && kind === 'unreachable' ? 'asleep' : 'failing'
-      state = { ...state, condition, failure: { kind, text: harmless(message, 400), next } }
+      const isSilent = kind === 'unreachable'
+      const condition = sleeps && isSilent ? 'asleep' : 'failing'
+      const awake = isSilent ? undefined : awakeNow()
+      state = { ...state, condition, awake, failure: { kind, text: harmless(message, 400), next } }
     }
     if (!isClosed) onPolled()
     return state

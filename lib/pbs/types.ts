@@ -82,6 +82,10 @@ export type BackupServerState = {
   name: string
   address: string
   tokenId: string
+  fingerprint?: string | undefined
+  sleeps?: boolean
+  /** It has answered each poll in this time (ms), if only with an error. Undefined while it is silent. */
+  awake?: { since: number; until: number } | undefined
   condition: 'unread' | 'online' | 'asleep' | 'failing'
   /** Of the last poll. */
   failure?: Failure | undefined

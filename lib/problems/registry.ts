@@ -3,6 +3,7 @@ import type { OwnProbe } from '../cluster/probes/command.ts'
 import { sharedCommands } from '../cluster/probes/topics.ts'
 import type { Definition } from './define.ts'
 import { accessProblems } from './subjects/access.ts'
+import { backupJobProblems } from './subjects/backup-jobs.ts'
 import { backupServerProblems } from './subjects/backup-servers.ts'
 import { backupProblems } from './subjects/backups.ts'
 import { cephProblems } from './subjects/ceph.ts'
@@ -46,6 +47,7 @@ export const subjects = [
   insideProblems,
   stalledBackupProblems,
   backupProblems,
+  backupJobProblems,
   backupServerProblems,
   restoreTestProblems,
   taskProblems,

@@ -3,6 +3,7 @@
  * for history and wake-on-LAN.
  */
 
+import { isTimeZone } from '../base/format.ts'
 import { filled, flag, number, row, rows, sorted, text } from './decode.ts'
 import type { Failover } from './failover.ts'
 import { type ReplicationState, replicationStates } from './health.ts'
@@ -55,6 +56,8 @@ export type Nodes = Storages & {
   list(options?: CallOptions): Promise<NodeResource[]>
   status(node: string, options?: CallOptions): Promise<NodeStatus>
   config(node: string, options?: CallOptions): Promise<NodeConfig>
+  /** Such as `Europe/Berlin`; undefined if it is not one that this program knows. */
+  timeZone(node: string, options?: CallOptions): Promise<string | undefined>
   /** Any node can answer, even for a dead one. */
   rrd(node: string, timeframe: Timeframe, options?: CallOptions): Promise<Sample[]>
   services(node: string, options?: CallOptions): Promise<Service[]>
@@ -104,6 +107,10 @@ export const createNodes = (
       const r = row(await read(path`/nodes/${node}/config`, {}, options))
       // Proxmox adds a newline to the description.
       return { description: filled(r.description), wakeonlan: filled(r.wakeonlan) }
+    },
+    async timeZone(node, options) {
+      const zone = filled(row(await read(path`/nodes/${node}/time`, {}, options)).timezone)
+      return zone && isTimeZone(zone) ? zone : undefined
     },
     rrd: async (node, timeframe, options) =>
       samples(await read(path`/nodes/${node}/rrddata`, { timeframe, cf: 'AVERAGE' }, options)),

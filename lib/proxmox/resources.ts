@@ -95,6 +95,7 @@ export const guestRow = (r: Row): GuestResource | undefined => {
     tags: tags(r.tags),
     lock: filled(r.lock),
     hastate: filled(r.hastate),
+    pool: filled(r.pool),
     cpu: number(r.cpu),
     maxcpu: number(r.maxcpu ?? r.cpus),
     mem: number(r.mem),

@@ -42,6 +42,8 @@ export type StorageConfig = {
   server?: string | undefined
   /** Of a storage on a backup server. */
   datastore?: string | undefined
+  /** Of the certificate of that server. */
+  fingerprint?: string | undefined
   /** ZFS reserves no room for the disks of a VM. */
   isSparse?: boolean | undefined
   retention?: Retention | undefined
@@ -225,6 +227,7 @@ export const storageConfigs = (data: unknown): StorageConfig[] =>
       thinPool: r.type === 'lvmthin' ? `${text(r.vgname)}/${text(r.thinpool)}` : undefined,
       server: filled(r.server),
       datastore: filled(r.datastore),
+      fingerprint: filled(r.fingerprint),
       isSparse: flag(r.sparse),
       retention: retentionIn(r['prune-backups']),
       mostProtected: number(r['max-protected-backups']),

@@ -52,6 +52,7 @@ export type GuestResource = {
   tags: string[]
   lock?: string | undefined
   hastate?: string | undefined
+  pool?: string | undefined
   cpu?: number | undefined
   maxcpu?: number | undefined
   mem?: number | undefined

@@ -19,6 +19,7 @@ export const openBackupServers = (
     everyMs: seconds(config.mode === 'lab' ? 15 : 60),
     onPolled: () => sites.all[0]?.cluster.lookAgain(),
   })
+  for (const { cluster } of sites.all) cluster.knowBackupServers(servers.list)
   onStop(() => servers.close())
   return servers
 }

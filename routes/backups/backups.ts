@@ -1,13 +1,14 @@
 /** `/backups` and `/backups/:vmid`. */
 import * as z from 'zod'
 import { covers } from '../../lib/auth/auth.ts'
+import { areBackupsListed } from '../../lib/base/backups/condition.ts'
 import { AppError } from '../../lib/base/errors.ts'
 import { keyOf } from '../../lib/base/keys.ts'
 import { partsOf } from '../../lib/base/site-rows.ts'
 import { guestRef } from '../../lib/base/sites.ts'
 import { paths } from '../../lib/base/urls.ts'
 import type { GuestState } from '../../lib/cluster/state/types.ts'
-import { canTake, includes } from '../../lib/proxmox/backup-jobs.ts'
+import { canTake } from '../../lib/proxmox/backup-jobs.ts'
 import { isUnfinished } from '../../lib/proxmox/storage.ts'
 import type { BackupJob } from '../../lib/proxmox/types.ts'
 import type { Refused } from '../../views/backups/forms.ts'
@@ -26,17 +27,16 @@ import {
   backupsText,
 } from '../../views/backups/overview.ts'
 import type { BackupFile } from '../../views/cluster/guest.ts'
-import { hasAllBackups } from '../../views/panels/backups.ts'
 import { guestArgs } from '../cluster/actions.ts'
 import { backupsOf } from '../cluster/guest.ts'
 import { createReader } from '../cluster/live-reads.ts'
-import { extraOf } from '../cluster/panel-data.ts'
 import type { AppContext } from '../context.ts'
 import { maybe, maybeWhole } from '../http/fields.ts'
 import { known } from '../http/form-errors.ts'
 import { callerIn } from '../http/request.ts'
 import { type Ctx, formOf } from '../http/respond.ts'
 import { pageTypes, route } from '../http/route.ts'
+import { createJudge } from './judge.ts'
 import * as schemas from './schemas.ts'
 
 type Site = AppContext['sites']['home']
@@ -55,18 +55,11 @@ const runningIn = ({ tools }: AppContext): Set<string> =>
 const scheduledOf = (
   running: Set<string>,
   site: Site,
-  jobs: readonly BackupJob[],
   guest: GuestState | undefined,
-): Scheduled => {
-  const runs = jobs.flatMap((job) =>
-    guest && job.nextRun && includes(job, guest) ? job.nextRun * 1000 : [],
-  )
-  return {
-    nextRun: runs.length > 0 ? Math.min(...runs) : undefined,
-    isRunning: guest !== undefined && running.has(keyOf('guest', guestRef(guest))),
-    leftOut: guest && site.inventory.of(guest.vmid)?.leftOut,
-  }
-}
+): Scheduled => ({
+  isRunning: guest !== undefined && running.has(keyOf('guest', guestRef(guest))),
+  leftOut: guest && site.inventory.of(guest.vmid)?.leftOut,
+})
 
 const diskStoragesIn = ({ cluster }: Site): string[] => [
   ...new Set(
@@ -81,35 +74,24 @@ const may = (c: Ctx, scope: 'operate' | 'admin'): boolean => covers(callerIn(c).
 
 export const overviewOf = async (c: Ctx, app: AppContext, from = 0): Promise<BackupsPage> => {
   const { sites, records, clock } = app
-  const jobs = new Map(
-    await Promise.all(sites.all.map(async (site) => [site.id, await jobsIn(app, site)] as const)),
-  )
   const snapshot = app.cluster.snapshot()
-  const { isEnvironment, thresholds } = extraOf(app, false)
+  const judge = createJudge(app)
   const running = runningIn(app)
   const guests = new Map(snapshot.guests.map((guest) => [guestRef(guest), guest]))
-  // On a backup server the name of a backup does not tell which storage of which site holds it.
-  const identity = ({ vmid, last }: (typeof snapshot.backups)[number]) =>
-    last && `${vmid} ${last.at} ${last.size}`
-  const owners = new Map<string | undefined, number>()
-  for (const state of snapshot.backups)
-    owners.set(identity(state), (owners.get(identity(state)) ?? 0) + 1)
   return {
     now: clock.now(),
     mayAct: may(c, 'operate'),
     from,
-    thresholds,
     guests: snapshot.backups
       .filter(({ site, vmid }) => !records.copies.has(site, vmid))
       .map((state) => {
         const guest = guests.get(guestRef(state))
         return {
-          ...scheduledOf(running, sites.of(state.site), jobs.get(state.site) ?? [], guest),
+          ...scheduledOf(running, sites.of(state.site), guest),
           state,
-          isSure: hasAllBackups({ parts: partsOf(snapshot, state.site) }),
+          isSure: areBackupsListed(partsOf(snapshot, state.site).backups),
           test: records.tests.latest(state.site).get(state.vmid),
-          isShared: state.last !== undefined && owners.get(identity(state))! > 1,
-          isEnvironment: Boolean(guest && isEnvironment?.(guest)),
+          restorable: judge(state),
         }
       }),
     schedules: sites.all.map((site) => ({
@@ -190,10 +172,12 @@ export const pageOf = async (c: Ctx, app: AppContext, ref: string): Promise<Gues
   const [jobs, backups] = await Promise.all([jobsIn(app, site), readBackups(app, site, vmid)])
   if (!guest && backups.value?.found.length === 0 && backups.value.unread.length === 0)
     throw new AppError('not-found', `There is no guest ${ref}, and no backup of one.`)
+  const state = app.cluster.snapshot().backups.find((one) => one.site === id && one.vmid === vmid)
   return {
     ...{ now: app.clock.now(), timeZone: app.config.timeZone, ref, name: guest?.name, backups },
-    ...scheduledOf(runningIn(app), site, jobs, guest),
-    isUncovered: guest !== undefined && !jobs.some((job) => includes(job, guest)),
+    ...scheduledOf(runningIn(app), site, guest),
+    state,
+    restorable: state && createJudge(app)(state),
     tests: app.records.tests.of(id, vmid),
     jobs: jobs.filter((job) => guest && canTake(job, guest)),
     storages: diskStoragesIn(site),

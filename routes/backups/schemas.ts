@@ -1,5 +1,6 @@
 /** JSON responses of the routes for backups. */
 import * as z from 'zod'
+import { backupJobStatus } from '../cluster/schemas.ts'
 import { moment } from '../http/schemas.ts'
 
 const test = () =>
@@ -15,6 +16,12 @@ const test = () =>
     })
     .nullable()
 
+const restorable = () =>
+  z.strictObject({
+    text: z.string().meta({ description: 'Yes, from 02:00; a newer backup failed its test.' }),
+    from: moment().nullable().meta({ description: 'The backup that the answer relies on' }),
+  })
+
 export const overview = () =>
   z.strictObject({
     guests: z.array(
@@ -24,7 +31,9 @@ export const overview = () =>
         name: z.string(),
         answer: z
           .string()
-          .meta({ description: 'tested, untested, partly, old, corrupt, failed, none …' }),
+          .meta({ description: 'tested, untested, older, partly, old, corrupt, failed, none …' }),
+        restorable: restorable(),
+        job: backupJobStatus(),
         last: z
           .strictObject({ at: moment(), storage: z.string(), size: z.number().nullable() })
           .nullable(),
@@ -50,6 +59,9 @@ export const ofGuest = () =>
   z.strictObject({
     guest: z.string(),
     name: z.string().nullable().meta({ description: 'null for a deleted guest' }),
+    restorable: restorable().nullable(),
+    job: backupJobStatus().nullable(),
+    nextRun: moment().nullable(),
     error: z.string().nullable(),
     unread: z.array(z.string()).meta({ description: 'Storages that could not be read' }),
     backups: z.array(

@@ -108,6 +108,11 @@ export const task = () =>
     text: orNull(z.string()),
   })
 
+export const backupJobStatus = () =>
+  z
+    .enum(['scheduled', 'missed', 'off', 'none', 'unknown'])
+    .meta({ description: 'missed: a run made no backup; off: all its jobs are switched off' })
+
 export const backup = () =>
   z.strictObject({
     site: site(),
@@ -121,6 +126,7 @@ export const backup = () =>
     jobUnknown: z
       .boolean()
       .meta({ description: 'The guest is newer than the last reading of the jobs' }),
+    job: backupJobStatus(),
   })
 
 export const event = () =>

@@ -22,8 +22,16 @@ const configOf = (data: string, models, off: string[]) => {
   return { ...base, mode: 'lab', repairs: { ...base.repairs, off }, llm: { ...base.llm, claude } }
 }
 
-/** `isDemo`: the cluster of demo mode. `marks`: in place of the roles that protect its guests. */
-type Options = Partial<StageOptions> & { isDemo?: boolean; marks?: object }
+/**
+ * `isDemo`: the cluster of demo mode. `marks`: in place of the roles that protect its guests.
+ * `sleeps`: the setting of its backup server. `prepare`: changes the cluster before Jarvis sees it.
+ */
+type Options = Partial<StageOptions> & {
+  isDemo?: boolean
+  marks?: object
+  sleeps?: boolean
+  prepare?(world): void
+}
 
 export const openStage = async (options: Options = {}) => {
   const { seed = 7, model, safety, isIdle, isDemo, off = [] } = options
@@ -40,6 +48,7 @@ export const openStage = async (options: Options = {}) => {
     isDemo,
     network: inMemory,
   })
+  options.prepare?.(machines.world)
   const wire = watchWire(clock.now)
   const adapt = (connected: Connected) => {
     const exec = (host, command, more) => {
@@ -53,6 +62,10 @@ export const openStage = async (options: Options = {}) => {
     clock,
     machines: {
       ...machines,
+      backupServers: machines.backupServers.map((one) => ({
+        ...one,
+        sleeps: options.sleeps === true,
+      })),
       marks: options.marks ?? machines.marks,
       safetyDefaults: { ...machines.safetyDefaults, ...safety },
     },

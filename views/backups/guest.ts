@@ -1,7 +1,10 @@
 /** `/backups/:vmid`: the backups of one guest, and what can be done with them. */
 import { html } from 'hono/html'
+import { jobStatus } from '../../lib/base/backups/condition.ts'
+import type { Restorable } from '../../lib/base/backups/restorable.ts'
 import { bytes, DASH } from '../../lib/base/format.ts'
 import { type BackupAction, paths } from '../../lib/base/urls.ts'
+import type { BackupState } from '../../lib/cluster/state/types.ts'
 import type { RestoreTest } from '../../lib/problems/history.ts'
 import type { BackupJob } from '../../lib/proxmox/types.ts'
 import { storedPanel } from '../checks/form.ts'
@@ -10,7 +13,7 @@ import { head, type PageBody, pairLines, pairs } from '../cluster/page-header.ts
 import { whenOf } from '../cluster/time-range.ts'
 import { button, linkButton } from '../components/button.ts'
 import { field } from '../components/field.ts'
-import { iso } from '../components/panel-frame.ts'
+import { iso, isoOr } from '../components/panel-frame.ts'
 import { shown } from '../components/safe-text.ts'
 import { createTable } from '../components/table.ts'
 import type { Html } from '../layout.ts'
@@ -26,7 +29,14 @@ import {
   SKIP_HINT,
   select,
 } from './forms.ts'
-import { nextWords, SAVED_STATE, type Scheduled, testJson, testWords } from './model.ts'
+import {
+  nextWords,
+  restorableJson,
+  SAVED_STATE,
+  type Scheduled,
+  testJson,
+  testWords,
+} from './model.ts'
 
 export type ListedBackup = {
   volid: string
@@ -48,7 +58,9 @@ export type GuestBackupsPage = Scheduled & {
   ref: string
   /** Undefined if the guest was deleted. */
   name: string | undefined
-  isUncovered: boolean
+  /** Both are undefined for a deleted guest, and until the backups were listed. */
+  state: BackupState | undefined
+  restorable: Restorable | undefined
   /** The newest first, and the storages that could not be read. */
   backups: Got<{ found: ListedBackup[]; unread: string[] }>
   tests: readonly RestoreTest[]
@@ -117,7 +129,8 @@ const factsOf = (m: GuestBackupsPage): [string, string][] => {
   // After a search it is not the newest backup.
   const which = last?.backupAt ? ` (backup of ${whenOf(last.backupAt, m)})` : ''
   return [
-    ['Next run', m.name === undefined ? DASH : nextWords(m, m.isUncovered, m.now)],
+    ['Restorable', m.restorable?.text ?? DASH],
+    ['Next run', m.name === undefined ? DASH : nextWords(m.state, m.now)],
     ['Left out', m.leftOut ? m.leftOut.join(', ') || 'nothing' : DASH],
     [
       'Last restore test',
@@ -142,7 +155,9 @@ const restoreForm = (m: GuestBackupsPage, found: readonly ListedBackup[]): Html 
     ].join(', '),
   }))
   const own = found.filter((one) => !one.isSavedState)
-  const good = own.find((one) => one.state !== 'corrupt' && testOf(m, one)?.outcome !== 'failed')
+  const good =
+    own.find(({ at }) => at === m.restorable?.from) ??
+    own.find((one) => one.state !== 'corrupt' && testOf(m, one)?.outcome !== 'failed')
   const chosen = typed.backup || (good ?? own[0])?.volid
   // A browser would choose the first.
   if (!chosen) choices.unshift({ value: '', text: 'Choose one' })
@@ -213,7 +228,9 @@ export const guestBackupsPage = (m: GuestBackupsPage): PageBody => {
     assets: ['backups.css'],
     body: html`${head([{ text: 'Backups', href: paths.backups() }, { text: title }], { title })}
 ${exists ? storedPanel('state', 'State', html`${pairs(factsOf(m))}${faultOf(m.refused, 'find')}${steps}`) : ''}${
-  exists && mayAct && (m.isUncovered || m.refused?.form === 'add-to-job')
+  exists &&
+  mayAct &&
+  (m.state?.uncovered || m.state?.job?.isOff || m.refused?.form === 'add-to-job')
     ? storedPanel('schedule', 'Schedule', jobForm(m))
     : ''
 }${canUse ? storedPanel('restore', 'Restore', restoreForm(m, found)) : faultOf(m.refused, 'restore', 'test', 'restore-over', 'prune')}${list}${
@@ -233,6 +250,9 @@ export const guestBackupsText = (m: GuestBackupsPage): string => {
 export const guestBackupsJson = (m: GuestBackupsPage) => ({
   guest: m.ref,
   name: m.name ?? null,
+  restorable: m.restorable ? restorableJson(m.restorable) : null,
+  job: m.state ? jobStatus(m.state) : null,
+  nextRun: isoOr(m.state?.job?.nextRun),
   error: m.backups.error?.message ?? null,
   unread: m.backups.value?.unread ?? [],
   backups: (m.backups.value?.found ?? []).map((one) => ({

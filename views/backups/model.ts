@@ -1,11 +1,12 @@
 /** What the pages of backups show, and the words that they share. */
+import { jobStatus, jobWords } from '../../lib/base/backups/condition.ts'
+import type { Restorable } from '../../lib/base/backups/restorable.ts'
 import { age, duration } from '../../lib/base/format.ts'
+import type { BackupState } from '../../lib/cluster/state/types.ts'
 import type { RestoreTest } from '../../lib/problems/history.ts'
 import { isoOr } from '../components/panel-frame.ts'
 
 export type Scheduled = {
-  /** The next run of a job that includes the guest (ms). Undefined: none, or not known. */
-  nextRun: number | undefined
   /** Somebody has asked Jarvis for a backup, which has not ended. */
   isRunning: boolean
   /** Keys of volumes that no backup holds. Undefined until its configuration was read. */
@@ -38,11 +39,14 @@ export const testJson = (test: RestoreTest | undefined) =>
       }
     : null
 
-export const nextWords = ({ nextRun }: Scheduled, isUncovered: boolean, now: number): string =>
-  nextRun === undefined
-    ? isUncovered
-      ? 'in no job'
-      : 'not known'
-    : `in ${duration(Math.max(0, nextRun - now) / 1000)}`
+export const nextWords = (state: BackupState | undefined, now: number): string => {
+  if (!state) return 'not known'
+  const nextRun = state.job?.nextRun
+  if (nextRun === undefined) return jobWords(state)
+  const next = `in ${duration(Math.max(0, nextRun - now) / 1000)}`
+  return jobStatus(state) === 'missed' ? `${next}; ${jobWords(state)}` : next
+}
+
+export const restorableJson = ({ text, from }: Restorable) => ({ text, from: isoOr(from) })
 
 export const SAVED_STATE = 'saved before a restore'

@@ -1,11 +1,11 @@
 /** `/backups`: for each guest, whether it can be got back. */
 
 import { html } from 'hono/html'
+import type { Answer, Restorable } from '../../lib/base/backups/restorable.ts'
 import { age, count, DASH } from '../../lib/base/format.ts'
 import { guestRef } from '../../lib/base/sites.ts'
 import { paths } from '../../lib/base/urls.ts'
 import type { BackupState } from '../../lib/cluster/state/types.ts'
-import type { ThresholdsOf } from '../../lib/incidents/thresholds.ts'
 import type { RestoreTest } from '../../lib/problems/history.ts'
 import type { TestPlan } from '../../lib/restores/test-store.ts'
 import { storedPanel } from '../checks/form.ts'
@@ -19,7 +19,7 @@ import { shown } from '../components/safe-text.ts'
 import { createTable } from '../components/table.ts'
 import type { Html } from '../layout.ts'
 import { updating } from '../live/updating.ts'
-import { backupCondition, backupJson } from '../panels/backups.ts'
+import { backupJson } from '../panels/backups.ts'
 import {
   actionForm,
   backingUp,
@@ -31,16 +31,14 @@ import {
   SKIP_HINT,
   select,
 } from './forms.ts'
-import { nextWords, type Scheduled, testJson, testWords } from './model.ts'
+import { nextWords, restorableJson, type Scheduled, testJson, testWords } from './model.ts'
 
 export type GuestBackups = Scheduled & {
   state: BackupState
   /** All backup storages of its site were read. */
   isSure: boolean
   test: RestoreTest | undefined
-  /** A guest of another site has the same number and the same newest backup. */
-  isShared: boolean
-  isEnvironment: boolean
+  restorable: Restorable
 }
 
 export type SiteSchedule = {
@@ -53,7 +51,6 @@ export type SiteSchedule = {
 export type BackupsPage = {
   now: number
   guests: GuestBackups[]
-  thresholds: ThresholdsOf
   schedules: SiteSchedule[]
   mayAct: boolean
   /** Rows from this one on are on the page. */
@@ -62,32 +59,18 @@ export type BackupsPage = {
 }
 
 /** The worst first. */
-const ANSWERS = {
-  none: ['failed', 'no backup'],
-  failed: ['failed', 'its test failed'],
-  corrupt: ['attention', 'the newest is corrupt'],
-  shared: ['attention', 'owner unknown'],
-  old: ['attention', 'only an old state'],
-  unknown: ['unknown', 'not known'],
-  partly: ['attention', 'not all volumes'],
-  untested: ['unknown', 'probably; untested'],
-  tested: ['well', 'yes, tested'],
-  exempt: ['off', 'from its file'],
-} as const satisfies Record<string, [State, string]>
-type Answer = keyof typeof ANSWERS
-
-const answerOf = (guest: GuestBackups, m: BackupsPage): Answer => {
-  const { state, isSure, test, leftOut } = guest
-  const is = backupCondition(state, m, isSure)
-  if (guest.isEnvironment && is !== 'kept') return 'exempt'
-  if (is === 'unknown') return is
-  if (is === 'never') return 'none'
-  if (test?.outcome === 'failed') return 'failed'
-  if (state.isNewestCorrupt) return 'corrupt'
-  if (guest.isShared) return 'shared'
-  if (is === 'old') return is
-  if (leftOut?.length) return 'partly'
-  return test?.outcome === 'passed' ? 'tested' : 'untested'
+const SIGNS: Record<Answer, State> = {
+  none: 'failed',
+  failed: 'failed',
+  corrupt: 'attention',
+  shared: 'attention',
+  older: 'attention',
+  old: 'attention',
+  unknown: 'unknown',
+  partly: 'attention',
+  untested: 'unknown',
+  tested: 'well',
+  exempt: 'off',
 }
 
 /** Without an `id`: live.js would send the forms of such a row itself, and replace the row. */
@@ -102,12 +85,12 @@ type Row = {
 
 const rowsOf = (m: BackupsPage): Row[] => {
   const { guests, now, mayAct } = m
-  const order = Object.keys(ANSWERS)
+  const order = Object.keys(SIGNS)
   return guests
     .map((guest): Row => {
       const ref = guestRef(guest.state)
       const name = `${ref} ${shown(guest.state.name, '')}`.trim()
-      return { ref, name, answer: answerOf(guest, m), guest, now, mayAct }
+      return { ref, name, answer: guest.restorable.answer, guest, now, mayAct }
     })
     .sort((a, b) => order.indexOf(a.answer) - order.indexOf(b.answer))
 }
@@ -123,7 +106,7 @@ const fixOf = ({
 }): Html | '' => {
   if (isRunning) return backingUp()
   if (!mayAct || answer === 'exempt') return ''
-  const first = ['none', 'failed', 'corrupt', 'old', 'unknown'].includes(answer)
+  const first = ['none', 'failed', 'corrupt', 'older', 'old', 'unknown'].includes(answer)
     ? backUpForm(ref, name, paths.backups())
     : actionForm(ref, 'test', { text: 'Test', label: `Test the backup: ${name}` })
   const add = {
@@ -136,7 +119,10 @@ const fixOf = ({
 
 /** On a phone each cell carries its head. */
 const labelled = (key: string, title: string, text: (row: Row) => string) => ({
-  ...{ key, head: title, text },
+  key,
+  head: title,
+  text,
+  most: 200,
   html: (row: unknown) =>
     html`<span class="label" aria-hidden="true">${title}</span>${text(row as Row)}`,
 })
@@ -148,9 +134,9 @@ const table = createTable<Row>({
     {
       ...{ key: 'guest', head: 'Guest', isRowHead: true, text: (row: Row) => row.name },
       html: ({ answer, ref, name }) =>
-        html`${glyph(ANSWERS[answer][0])} <a href="${paths.guestBackups(ref)}">${name}</a>`,
+        html`${glyph(SIGNS[answer])} <a href="${paths.guestBackups(ref)}">${name}</a>`,
     },
-    labelled('answer', 'Restorable', ({ answer }) => ANSWERS[answer][1]),
+    labelled('answer', 'Restorable', ({ guest }) => guest.restorable.text),
     labelled('last', 'Last complete', ({ guest: { state }, now }) =>
       state.last ? `${age(state.last.at, now)} ago` : DASH,
     ),
@@ -161,7 +147,7 @@ const table = createTable<Row>({
     labelled('left', 'Left out', ({ guest: { leftOut } }) =>
       leftOut ? leftOut.join(', ') || 'nothing' : DASH,
     ),
-    labelled('next', 'Next run', ({ guest, now }) => nextWords(guest, guest.state.uncovered, now)),
+    labelled('next', 'Next run', ({ guest, now }) => nextWords(guest.state, now)),
     { key: 'fix', head: 'Actions', isHeadHidden: true, class: 'fix', html: fixOf },
   ],
 })
@@ -244,13 +230,21 @@ export const backupsText = (m: BackupsPage): string => {
 
 export const backupsJson = (m: BackupsPage) => ({
   guests: rowsOf(m).map(({ guest, answer }) => {
-    const { vmid, name, last, count: kept, uncovered } = backupJson(guest.state)
+    const { vmid, name, last, count: kept, uncovered, job } = backupJson(guest.state)
     return {
-      ...{ guest: guestRef(guest.state), vmid, name, last, kept, uncovered, answer },
+      guest: guestRef(guest.state),
+      vmid,
+      name,
+      last,
+      kept,
+      uncovered,
+      job,
+      answer,
+      restorable: restorableJson(guest.restorable),
       verified: guest.state.last?.isVerified === true,
       test: testJson(guest.test),
       leftOut: guest.leftOut ? [...guest.leftOut] : null,
-      nextRun: isoOr(guest.nextRun),
+      nextRun: isoOr(guest.state.job?.nextRun),
     }
   }),
   schedules: m.schedules.flatMap(({ site, plan }) =>

@@ -1,6 +1,7 @@
 /** The page of a guest: state, graphs, actions, settings, snapshots and backups. */
 
 import { html } from 'hono/html'
+import { jobWords } from '../../lib/base/backups/condition.ts'
 import { age, bytes, count, duration } from '../../lib/base/format.ts'
 import { keyOf } from '../../lib/base/keys.ts'
 import { guestRef } from '../../lib/base/sites.ts'
@@ -270,4 +271,4 @@ ${files.slice(0, 12).map(
   })
 
 export const neverWords = ({ guest, backup }: Pick<GuestPage, 'guest' | 'backup'>): string =>
-  `${guestRef(guest)} has no backup on the storages that could be read${backup?.uncovered ? ', and is in no backup job' : ''}.`
+  `${guestRef(guest)} has no backup on the storages that could be read${backup?.uncovered ? ', and is in no backup job' : ''}${backup?.job?.isOff ? `, and ${jobWords(backup)}` : ''}.`

@@ -1,7 +1,16 @@
 /** The newest backup of each guest, and guests without one. */
 
 import { html } from 'hono/html'
-import { days } from '../../lib/base/clock.ts'
+import {
+  areBackupsListed,
+  type BackupCondition,
+  backupCondition,
+  isNeverBackedUp,
+  type JobStatus,
+  jobStatus,
+  jobWords,
+  type Standard,
+} from '../../lib/base/backups/condition.ts'
 import { age, bytes, count, DASH } from '../../lib/base/format.ts'
 import { keyOf } from '../../lib/base/keys.ts'
 import { partsOf } from '../../lib/base/site-rows.ts'
@@ -21,7 +30,7 @@ export type BackupRow = {
   vmid: string
   name: string
   node: string
-  is: 'kept' | 'old' | 'never' | 'unknown' | 'exempt'
+  is: BackupCondition | 'exempt'
   last: string
   iso: string
   storage: string
@@ -38,16 +47,16 @@ export type BackupsModel = Model<BackupRow> & { mention: string | undefined }
 const model = (snapshot: ClusterSnapshot, extra: PanelData): BackupsModel => {
   const { backups: part } = snapshot.parts
   const sure =
-    (snapshot.sites ?? [snapshot]).every(hasAllBackups) &&
+    (snapshot.sites ?? [snapshot]).every(({ parts }) => areBackupsListed(parts.backups)) &&
     !part.failure &&
     !snapshot.backups.some((b) => b.isIncomplete && !b.last)
   // Environments are rebuilt from their file, so they need no backup.
   const disposable = new Set(snapshot.guests.filter((g) => extra.isEnvironment?.(g)).map(guestRef))
   const rows = snapshot.backups
-    .map((b) => rowOf(b, extra, hasAllBackups({ parts: partsOf(snapshot, b.site) })))
+    .map((b) => rowOf(b, standardOf(snapshot, b, extra)))
     .map((row) => (disposable.has(row.vmid) && row.is !== 'kept' ? exempted(row) : row))
     .sort((a, b) => urgency.indexOf(a.is) - urgency.indexOf(b.is))
-  const bare = rows.filter((r) => r.is === 'never' || r.is === 'old').length
+  const bare = rows.filter((r) => ['never', 'missed', 'old'].includes(r.is)).length
   const never = rows.filter((r) => r.is === 'never').map((r) => r.vmid)
   const mention =
     never.length > 0
@@ -65,7 +74,7 @@ const model = (snapshot: ClusterSnapshot, extra: PanelData): BackupsModel => {
       count:
         bare > 0
           ? `${bare} of ${count(rows.length, 'guest')} without a recent one`
-          : `${count(rows.length, 'guest')}${sure && rows.length > 0 ? `, each has a recent one${disposable.size > 0 ? ' or needs none' : ''}` : ''}`,
+          : `${count(rows.length, 'guest')}${sure && rows.length > 0 && rows.every((r) => r.is !== 'unknown') ? `, each has a recent one${disposable.size > 0 ? ' or needs none' : ''}` : ''}`,
       empty: 'No guests.',
       notes: [
         mention,
@@ -77,24 +86,18 @@ const model = (snapshot: ClusterSnapshot, extra: PanelData): BackupsModel => {
   }
 }
 
-/** "Never" needs a reading of the backup storages. */
-export const hasAllBackups = ({ parts }: Pick<ClusterSnapshot, 'parts'>): boolean => {
-  const { at, failure } = parts.backups
-  return at !== undefined && (!failure || failure.storages !== undefined)
-}
-
-/** `sure`: the backup storages were read, except for guests that are `isIncomplete`. */
-export const backupCondition = (
+/** What the backups of this guest are measured by. */
+export const standardOf = (
+  snapshot: ClusterSnapshot,
   state: BackupState,
   { now, thresholds }: Pick<PanelData, 'now' | 'thresholds'>,
-  sure: boolean,
-): Exclude<BackupRow['is'], 'exempt'> => {
-  if (!state.last) return sure && !state.isIncomplete ? 'never' : 'unknown'
-  const { backupDays } = thresholds(keyOf('guest', guestRef(state)))
-  return now - state.last.at > days(backupDays) ? 'old' : 'kept'
-}
+): Standard => ({
+  now,
+  backupDays: thresholds(keyOf('guest', guestRef(state))).backupDays,
+  part: partsOf(snapshot, state.site).backups,
+})
 
-const urgency: BackupRow['is'][] = ['never', 'old', 'unknown', 'kept', 'exempt']
+const urgency: BackupRow['is'][] = ['never', 'missed', 'old', 'unknown', 'kept', 'exempt']
 
 const exempted = (row: BackupRow): BackupRow => ({
   ...row,
@@ -103,28 +106,36 @@ const exempted = (row: BackupRow): BackupRow => ({
   isUncovered: false,
 })
 
-const rowOf = (b: BackupState, extra: PanelData, sure: boolean): BackupRow => ({
+/** The column is narrow, and its head says what these are about. */
+const SHORT_JOB_WORDS: Partial<Record<JobStatus, string>> = {
+  scheduled: 'scheduled',
+  none: 'not scheduled',
+  unknown: 'unknown',
+}
+
+const rowOf = (b: BackupState, standard: Standard): BackupRow => ({
   id: domId('backup', guestRef(b)),
   vmid: guestRef(b),
   name: shown(b.name, guestRef(b)),
   node: shown(b.node),
-  is: backupCondition(b, extra, sure),
+  is: backupCondition(b, standard),
   last: b.last
-    ? `${age(b.last.at, extra.now)} ago`
-    : sure && !b.isIncomplete
+    ? `${age(b.last.at, standard.now)} ago`
+    : isNeverBackedUp(standard.part, b)
       ? 'never'
       : 'none found',
   iso: b.last ? iso(b.last.at) : '',
   storage: b.last ? shown(b.last.storage) : DASH,
   size: bytes(b.last?.size),
-  count: sure || b.count > 0 ? String(b.count) : DASH,
-  job: b.isJobUnknown ? 'unknown' : b.uncovered ? 'not scheduled' : 'scheduled',
-  isUncovered: b.uncovered,
+  count: areBackupsListed(standard.part) || b.count > 0 ? String(b.count) : DASH,
+  job: SHORT_JOB_WORDS[jobStatus(b)] ?? jobWords(b),
+  isUncovered: b.uncovered || jobStatus(b) === 'off',
   source: b,
 })
 
 const signs: Record<BackupRow['is'], [State, string]> = {
   kept: ['well', 'recent'],
+  missed: ['attention', 'missed a run'],
   old: ['attention', 'old'],
   never: ['attention', 'none'],
   unknown: ['unknown', 'not known'],
@@ -195,6 +206,7 @@ export const backupJson = (b: BackupState) => ({
   count: b.count,
   uncovered: b.uncovered,
   jobUnknown: b.isJobUnknown === true,
+  job: jobStatus(b),
 })
 
 export const backups = {

@@ -1,8 +1,8 @@
 /** What the row of a guest shows, as plain values. */
 
+import { backupCondition } from '../../lib/base/backups/condition.ts'
 import { DASH, duration, percent } from '../../lib/base/format.ts'
 import { keyOf } from '../../lib/base/keys.ts'
-import { partsOf } from '../../lib/base/site-rows.ts'
 import { guestRef } from '../../lib/base/sites.ts'
 import type { CheckState } from '../../lib/checks/types.ts'
 import type { BackupState, ClusterSnapshot, GuestState } from '../../lib/cluster/state/types.ts'
@@ -18,7 +18,7 @@ import {
   wholePercent,
 } from '../components/labels.ts'
 import { cut, domId, shown } from '../components/safe-text.ts'
-import { backupCondition, hasAllBackups } from './backups.ts'
+import { standardOf } from './backups.ts'
 import { signOfProblem, worstOf } from './problem-signs.ts'
 import type { ActiveAction, Curve, GuestVerb, PanelData } from './types.ts'
 
@@ -86,8 +86,7 @@ export const createRows = (snapshot: ClusterSnapshot, extra: PanelData, small: b
   return (g: GuestState): GuestRow => {
     const key = keyOf('guest', guestRef(g))
     const isWaiting = waiting.has(key)
-    const sure = hasAllBackups({ parts: partsOf(snapshot, g.site) })
-    const backup = backupOf(backups.get(guestRef(g)), extra, sure)
+    const backup = backupOf(backups.get(guestRef(g)), extra, snapshot)
     return rowOf(g, extra, {
       backup,
       checks: g.condition === 'running' ? checks.get(guestRef(g)) : undefined,
@@ -169,13 +168,17 @@ const checksOf = (states: readonly CheckState[]): GuestRow['checks'] => {
 type BackupAge = { text: string; isDue: boolean }
 
 /** In whole hours or days, so that the row seldom changes. */
-const backupOf = (state: BackupState | undefined, extra: PanelData, sure: boolean): BackupAge => {
+const backupOf = (
+  state: BackupState | undefined,
+  extra: PanelData,
+  snapshot: ClusterSnapshot,
+): BackupAge => {
   if (!state) return { text: DASH, isDue: false }
-  const is = backupCondition(state, extra, sure)
+  const is = backupCondition(state, standardOf(snapshot, state, extra))
   if (!state.last) return { text: is, isDue: is === 'never' }
   const hours = Math.max(0, Math.floor((extra.now - state.last.at) / 3_600_000))
   const text = hours < 48 ? `${hours || '<1'}\u2009h` : `${Math.floor(hours / 24)}\u2009d`
-  return { text, isDue: is === 'old' }
+  return { text, isDue: is === 'old' || is === 'missed' }
 }
 
 const usageOf = ({ memory }: GuestState): GuestRow['usage'] => {

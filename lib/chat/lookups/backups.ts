@@ -1,6 +1,7 @@
 /** The backups of guests, and the tasks that made them. */
+
+import { isNeverBackedUp, type JobStatus, jobStatus } from '../../base/backups/condition.ts'
 import { age, bytes } from '../../base/format.ts'
-import { isNeverBackedUp } from '../../base/missing-backups.ts'
 import { guestRef } from '../../base/sites.ts'
 import { paths } from '../../base/urls.ts'
 import type { BackupState, GuestState } from '../../cluster/state/types.ts'
@@ -18,16 +19,26 @@ const withBackupAge = ({ snapshot: { parts, now } }: Asked, says: string): strin
 
 const labelOf = (b: BackupState): string => `${guestRef(b)} ${plainText(b.name)}`
 
+const JOB_SENTENCES: Record<JobStatus, string> = {
+  scheduled: 'It is in a backup job.',
+  missed: 'Its job missed a run.',
+  off: 'Its job is switched off.',
+  none: 'It is in no backup job.',
+  unknown: 'Whether it is in a backup job is not known yet.',
+}
+
+const JOB_HEADS: [JobStatus, string][] = [
+  ['none', 'In no backup job'],
+  ['off', 'In a job that is switched off'],
+  ['missed', 'In a job that missed a run'],
+]
+
 const ofGuest = (asked: Asked, guest: GuestState): string => {
   const { backups, now } = asked.snapshot
   const backup = backups.find((b) => guestRef(b) === guestRef(guest))
   if (!backup) return `The backups of ${guestLabel(guest)} are not known.`
-  const { last, count, uncovered, isJobUnknown } = backup
-  const job = uncovered
-    ? 'It is in no backup job.'
-    : isJobUnknown
-      ? 'Whether it is in a backup job is not known yet.'
-      : 'It is in a backup job.'
+  const { last, count } = backup
+  const job = JOB_SENTENCES[jobStatus(backup)]
   if (!last)
     return `${labelOf(backup)} ${isNever(asked, backup) ? 'has never been backed up' : 'has no backup that I can find'}. ${job}`
   const size = last.size === undefined ? '' : `${bytes(last.size)}, `
@@ -39,8 +50,10 @@ const ofAll = (asked: Asked): string => {
   const meant = new Set(guests.map(guestRef))
   const backups = asked.snapshot.backups.filter((b) => meant.has(guestRef(b)))
   backups.sort((a, b) => (a.last?.at ?? 0) - (b.last?.at ?? 0))
-  const uncovered = backups.filter((b) => b.uncovered).map(labelOf)
-  const jobs = uncovered.length > 0 ? ` In no backup job: ${joinNames(uncovered)}.` : ''
+  const jobs = JOB_HEADS.map(([status, head]) => {
+    const labels = backups.filter((b) => jobStatus(b) === status).map(labelOf)
+    return labels.length > 0 ? ` ${head}: ${joinNames(labels)}.` : ''
+  }).join('')
   if (backups.length === 0) return 'I see no guest to back up.'
   if (asked.has('not') && !asked.span && !asked.says('recent old current')) {
     const none = backups.filter(({ last }) => !last)

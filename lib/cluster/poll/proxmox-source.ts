@@ -1,6 +1,7 @@
 /** The read-only part of the Proxmox client that the snapshot needs. */
 import type { Health } from '../../proxmox/health.ts'
 import type {
+  BackupJob,
   ClusterStatus,
   GuestKind,
   GuestStatus,
@@ -22,12 +23,14 @@ export type ProxmoxSource = {
     resources(): Promise<Resources>
     status(): Promise<ClusterStatus>
     tasks(): Promise<TaskRow[]>
+    backupJobs(): Promise<BackupJob[]>
     notBackedUp(): Promise<NotBackedUp[]>
     votes(): Promise<Map<string, number>>
     quorumDevice(): Promise<QuorumDevice | undefined>
   }
   nodes: {
     rrd(node: string, timeframe: Timeframe): Promise<Sample[]>
+    timeZone(node: string): Promise<string | undefined>
     storages(node: string): Promise<StorageRow[]>
     storageRrd(node: string, storage: string, timeframe: Timeframe): Promise<Sample[]>
     storageContent(

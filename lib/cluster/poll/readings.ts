@@ -4,6 +4,7 @@
  */
 import { errorText, toAppError } from '../../base/errors.ts'
 import type {
+  BackupJob,
   ClusterStatus,
   NotBackedUp,
   Permissions,
@@ -17,6 +18,7 @@ import type {
 import type { ClockOffsets } from '../probes/clocks.ts'
 import type { LastKnown } from '../state/last-known.ts'
 import type { Failure, Temperatures, Use } from '../state/types.ts'
+import type { OffVms } from './backup-starts.ts'
 import type { DirectStates } from './direct-states.ts'
 import type { NodeReport } from './node-reports.ts'
 
@@ -32,6 +34,11 @@ export type Reading<T> = {
 export type BackupReading = {
   /** Backup files by `storage` (shared) or `node/storage`. */
   files: Map<string, StorageContent[]>
+  /** By the same keys: when the list was last known to be current (ms). */
+  listedAt?: Map<string, number>
+  jobs?: BackupJob[] | undefined
+  /** By node. Schedules are in its local time. */
+  timeZones?: Map<string, string>
   /** Guests without a backup job; undefined = not readable. */
   uncovered?: NotBackedUp[] | undefined
   /** The guests that existed at the reading. */
@@ -84,6 +91,11 @@ export type Readings = {
   /** By storage id. */
   fullInDays: Map<string, number>
   directStates: DirectStates
+  offVms: OffVms
+  /** `offVms` was filled from a list of guests. */
+  hasSeenVms: boolean
+  /** The names of the storages whose backup server sleeps. */
+  asleep: ReadonlySet<string>
   memory: LastKnown
   entry?: string | undefined
 }
@@ -110,6 +122,9 @@ export const emptyReadings = (nodes: KnownNode[], limits: Limits, memory: LastKn
   guestNet: new Map(),
   fullInDays: new Map(),
   directStates: new Map(),
+  offVms: new Map(),
+  hasSeenVms: false,
+  asleep: new Set(),
   memory,
 })
 

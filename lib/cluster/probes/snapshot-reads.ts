@@ -38,8 +38,7 @@ export type SnapshotReadsOptions = {
 
 export const snapshotReads = (options: SnapshotReadsOptions): Probe[] => {
   const { poll, onRead } = options
-  const { permissions, storage, backups, rates, votes, haveStoragesChanged } =
-    createReaders(options)
+  const { permissions, storage, backups, rates, votes, mayHaveChanged } = createReaders(options)
   const shared = { needsApi: true, onRead }
   return [
     { name: 'permissions', every: minutes(10), read: permissions, ...shared },
@@ -48,7 +47,7 @@ export const snapshotReads = (options: SnapshotReadsOptions): Probe[] => {
       name: 'backups',
       every: minutes(poll.backupMinutes),
       read: backups,
-      sooner: () => retryAfter(options, haveStoragesChanged),
+      sooner: () => (mayHaveChanged() ? 0 : retryAfter(options)),
       ...shared,
     },
     { name: 'rates', every: minutes(1), read: rates, ...shared },
@@ -57,13 +56,9 @@ export const snapshotReads = (options: SnapshotReadsOptions): Probe[] => {
 }
 
 /** The wait grows with the age of the failure, because a listing wakes disks. */
-const retryAfter = (
-  { readings, clock }: SnapshotReadsOptions,
-  haveStoragesChanged: () => boolean,
-): number | undefined => {
+const retryAfter = ({ readings, clock }: SnapshotReadsOptions): number | undefined => {
   const { failure } = readings.backups
-  if (!failure) return undefined
-  return haveStoragesChanged() ? 0 : Math.max(seconds(30), (clock.now() - failure.since) / 2)
+  return failure && Math.max(seconds(30), (clock.now() - failure.since) / 2)
 }
 
 /** The backup storages that their nodes cannot use, as a text to compare. */
@@ -88,10 +83,32 @@ const createReaders = (options: SnapshotReadsOptions) => {
   /** Nodes whose next failure may be a new outage: they have answered, or may have been repaired since. */
   const watched = new Set<string>()
   let inactiveAtListing = ''
+  let changesAtListing = 0
+  let listableAtListing = ''
+  const listableStorages = (): string =>
+    backupStorages(readings, online())
+      .map(({ id }) => id)
+      .join()
+
+  /** A node that does not tell keeps the zone that it had. */
+  const readTimeZones = async (): Promise<Map<string, string>> => {
+    const zones = new Map(readings.backups.value?.timeZones)
+    await Promise.all(
+      online().map(async (node) => {
+        const zone = await source.nodes.timeZone(node).catch(() => undefined)
+        if (zone) zones.set(node, zone)
+      }),
+    )
+    return zones
+  }
 
   return {
     /** Since the last listing of backups began. */
-    haveStoragesChanged: (): boolean => inactiveStorages(readings) !== inactiveAtListing,
+    mayHaveChanged: (): boolean =>
+      backupChanges() !== changesAtListing ||
+      inactiveStorages(readings) !== inactiveAtListing ||
+      // A server that is on for half an hour a night must be listed in that time.
+      listableStorages() !== listableAtListing,
 
     async permissions() {
       const own = await source.permissions()
@@ -131,7 +148,11 @@ const createReaders = (options: SnapshotReadsOptions) => {
 
     async backups() {
       inactiveAtListing = inactiveStorages(readings)
+      changesAtListing = backupChanges()
+      listableAtListing = listableStorages()
+      const began = clock.now()
       const files = new Map(readings.backups.value?.files)
+      const listedAt = new Map(readings.backups.value?.listedAt)
       let failure: unknown
       let read = 0
       let unlisted: string[] | undefined = []
@@ -147,6 +168,7 @@ const createReaders = (options: SnapshotReadsOptions) => {
             files.set(id, await source.nodes.storageContent(node, storage, 'backup', patient))
             listed.set(id, { at: clock.now(), signs })
           }
+          listedAt.set(id, began)
           read += 1
         } catch (error) {
           failure ??= error
@@ -154,14 +176,18 @@ const createReaders = (options: SnapshotReadsOptions) => {
         }
       const guests = readings.resources.value?.guests
       const vmids = guests && new Set(guests.map(({ vmid }) => vmid))
-      const uncovered = await source.cluster.notBackedUp().catch((error: unknown) => {
+      const [jobs, uncovered] = await Promise.all([
+        source.cluster.backupJobs(),
+        source.cluster.notBackedUp(),
+      ]).catch((error: unknown) => {
         failure ??= error
         unlisted = undefined
-        return readings.backups.value?.uncovered
+        return [readings.backups.value?.jobs, readings.backups.value?.uncovered] as const
       })
+      const timeZones = await readTimeZones()
       removeDeleted(files, readings)
       const now = clock.now()
-      const value = { files, uncovered, vmids }
+      const value = { files, listedAt, jobs, timeZones, uncovered, vmids }
       if (failure === undefined) readings.backups = succeeded(readings.backups, value, now)
       else if (read === 0) readings.backups = failed(readings.backups, failure, now)
       else {
@@ -215,10 +241,11 @@ const ratesIn = (samples: Sample[]): Omit<NodeRates, 'at'> | undefined => {
 const maySeeBackups = (own: Permissions) => held(own, '/vms', 'VM.Backup') !== 'no'
 
 /** Storages that hold backups and are available; a shared one is read through one node. */
-const backupStorages = ({ resources }: Readings, online: string[]) => {
+const backupStorages = ({ resources, asleep }: Readings, online: string[]) => {
   const storages = new Map<string, StorageResource & { id: string }>()
   for (const row of resources.value?.storages ?? []) {
-    if (!row.content.includes('backup') || row.status !== 'available') continue
+    if (!row.content.includes('backup') || row.status !== 'available' || asleep.has(row.storage))
+      continue
     const id = storageId(row)
     if (online.includes(row.node) && !storages.has(id)) storages.set(id, { ...row, id })
   }

@@ -7,10 +7,11 @@ import { grantInstruction } from '../../proxmox/grants.ts'
 import { held, holds } from '../../proxmox/rights.ts'
 import type { Permissions } from '../../proxmox/types.ts'
 import type { Reading, Readings } from '../poll/readings.ts'
+import { backupStates } from './backups.ts'
 import { guestStates } from './guests.ts'
 import { nodeStates } from './nodes.ts'
 import { storageStates } from './storages.ts'
-import { backupStates, taskStates } from './tasks.ts'
+import { taskStates } from './tasks.ts'
 import type { ClusterSnapshot, ClusterState, Part } from './types.ts'
 import { countVotes } from './votes.ts'
 
@@ -38,6 +39,7 @@ export const readSnapshot = (
 ): ClusterSnapshot => {
   const nodes = nodeStates(previous, readings, now)
   const guests = guestStates(previous, readings, nodes, now)
+  const tasks = taskStates(previous, readings)
   return {
     version: previous.version + 1,
     now,
@@ -46,8 +48,8 @@ export const readSnapshot = (
     nodes,
     guests,
     storages: storageStates(readings, nodes, now),
-    tasks: taskStates(previous, readings),
-    backups: backupStates(previous, readings, guests),
+    tasks,
+    backups: backupStates(previous, readings, guests, tasks, now),
   }
 }
 

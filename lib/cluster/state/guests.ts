@@ -45,7 +45,9 @@ const guestState = (
   now: number,
 ): GuestState => {
   const reach = node?.reach
-  const word = statusOf(row, readings.directStates, now)
+  const word = readings.offVms.get(row.vmid)?.isStarted
+    ? 'stopped'
+    : statusOf(row, readings.directStates, now)
   const why = whyUnknown(word, node)
   const condition = why ? 'unknown' : conditionOf(word)
   // A row without a name also lacks its tags and template flag.
@@ -68,6 +70,7 @@ const guestState = (
     tags: isIncomplete && row.tags.length === 0 ? (before?.tags ?? []) : row.tags,
     lock: row.lock,
     ha: row.hastate,
+    pool: row.pool,
     cpu: current?.cpu,
     cores: current?.maxcpu,
     memory: useOf(current?.mem, current?.maxmem),

@@ -17,6 +17,16 @@ export type KnownGuest = {
   name: string
   node: string
   atLeast?: true | undefined
+  jobs?: KnownJobs
+}
+/** Its enabled backup jobs. Times in ms. */
+export type KnownJobs = {
+  /** When they were first read. */
+  seenAt: number
+  /** By the key of the job: since when it includes the guest. */
+  since: Record<string, number>
+  /** When the guest left the last of them. */
+  leftAt?: number | undefined
 }
 export type KnownReach = {
   reach: 'online' | 'offline'

@@ -8,7 +8,12 @@ import type { Readings } from '../poll/readings.ts'
 import { useOf } from './nodes.ts'
 import type { NodeState, Reach, StorageState } from './types.ts'
 
-type StorageOnNode = { row: StorageResource; detail: StorageRow | undefined; reach: Reach }
+type StorageOnNode = {
+  row: StorageResource
+  detail: StorageRow | undefined
+  reach: Reach
+  isAsleep: boolean
+}
 
 /** `Home/local` for the storage `local` of node Home; only the name for shared storages. */
 export const storageId = (s: { storage: string; node: string; shared: boolean }): string =>
@@ -28,6 +33,7 @@ export const storageStates = (
       row,
       detail: detailOf(row, readings, now),
       reach: reach.get(row.node) ?? ('unknown' as const),
+      isAsleep: readings.asleep.has(row.storage),
     }
     const group = groups.get(id)
     if (group) group.push(seen)
@@ -86,10 +92,12 @@ const conditionOf = ({
   row,
   detail,
   reach,
+  isAsleep,
 }: StorageOnNode): Pick<StorageState, 'condition' | 'why'> => {
   if (reach === 'offline') return { condition: 'unknown', why: 'node lost' }
   if (reach !== 'online') return { condition: 'unknown', why: 'no answer' }
   if (detail && !detail.enabled) return { condition: 'inactive', why: 'disabled' }
+  if (isAsleep) return { condition: 'unknown', why: 'asleep' }
   if (detail && !detail.active) return { condition: 'inactive', why: 'not active' }
   if (row.status === 'available' || detail?.active) return { condition: 'available' }
   return { condition: 'unknown', why: 'no report yet' }

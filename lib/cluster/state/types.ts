@@ -171,6 +171,8 @@ export type GuestState = InSite & {
   tags: string[]
   lock?: string | undefined
   ha?: string | undefined
+  /** Also undefined if the token lacks Pool.Audit. */
+  pool?: string | undefined
   cpu?: number | undefined
   cores?: number | undefined
   memory?: Use | undefined
@@ -189,7 +191,14 @@ export type StorageState = InSite & {
   plugin: string
   content: string[]
   condition: 'available' | 'inactive' | 'unknown'
-  why?: 'disabled' | 'not active' | 'node lost' | 'no answer' | 'no report yet' | undefined
+  why?:
+    | 'disabled'
+    | 'not active'
+    | 'asleep'
+    | 'node lost'
+    | 'no answer'
+    | 'no report yet'
+    | undefined
   use?: Use | undefined
   /** Days until full at the current rate; undefined = steady or unknown. */
   fullInDays?: number | undefined
@@ -210,18 +219,48 @@ export type TaskState = InSite & {
   text?: string | undefined
 }
 
+export type RestorePoint = {
+  volid: string
+  storage: string
+  at: number
+  /** It has failed its verification. */
+  isCorrupt: boolean
+  isByJarvis: boolean
+}
+
+/** What the backup jobs of Proxmox do for one guest. */
+export type JobState = {
+  /** One for each enabled job that includes it. */
+  keys: string[]
+  /** The ids of the other jobs that include it. */
+  switchedOff: string[]
+  /** It has jobs, and all are switched off. */
+  isOff: boolean
+  nextRun?: number
+  /** The schedules of its jobs are known, and no run since its last backup is overdue. */
+  isOnSchedule: boolean
+  /** The first run that should have backed it up, and has not. */
+  missed?: { at: number; job: string; storage: string | undefined }
+  /**
+   * It was backed up regularly and is in no job now. `isLate`: a backup is missing already. `jobNode`:
+   * a job would include it on that node.
+   */
+  dropout?: { isLate: boolean; jobNode: string | undefined } | undefined
+}
+
 export type BackupState = InSite & {
   vmid: Vmid
   name: string
   node: string
   /** The newest complete one that is not known to be corrupt, on the readable storages; undefined = none. */
   last?: { at: number; storage: string; size?: number | undefined; isVerified?: true } | undefined
-  /** A newer one has failed its verification. */
-  isNewestCorrupt?: true
+  /** The complete ones, the newest first, without states saved before a restore. */
+  points?: readonly RestorePoint[]
   count: number
   /** Not part of any backup job. */
   uncovered: boolean
-  /** The guest is newer than the last reading of the backup jobs. */
+  job?: JobState
+  /** The guest is newer than the last reading of the backup jobs, or its pool is hidden. */
   isJobUnknown?: true
   /** A backup storage of its node could not be listed, so there may be more. */
   isIncomplete?: true

@@ -1,10 +1,15 @@
 /** Backups and copies of guests: missing, old, failed. Templates are not counted. */
 
+import {
+  areBackupsListed,
+  backupCondition,
+  hasMissedRun,
+  USUAL_BACKUP_DAYS,
+} from '../../base/backups/condition.ts'
 import { days, isFresh } from '../../base/clock.ts'
 import type { Reason } from '../../base/failure-reasons.ts'
-import { age } from '../../base/format.ts'
+import { age, dateTime } from '../../base/format.ts'
 import { isKeyOf, keyOf, parseKey } from '../../base/keys.ts'
-import { areBackupsListed } from '../../base/missing-backups.ts'
 import { harmless, nameOf } from '../../base/sanitize.ts'
 import { paths } from '../../base/urls.ts'
 import { findGuest } from '../../cluster/state/find-guest.ts'
@@ -33,7 +38,7 @@ const seesBackups: Rule['sees'] = ({ snapshot: { parts, backups }, now }, object
   areBackupsListed(parts.backups) &&
   !backups.some((b) => b.isIncomplete && keyOf('guest', b.vmid) === object)
 
-/** A new guest has this long until its first backup. */
+/** No threshold makes a younger backup an incident. */
 const GRACE_MS = days(2)
 
 const find = (
@@ -68,19 +73,47 @@ const missing: Rule = {
 
 const old: Rule<'backupDays'> = {
   reads: 'backupLists',
-  find: (scene) =>
-    find(scene, ({ vmid, last, uncovered }) => {
-      const limit = days(scene.thresholds(keyOf('guest', vmid)).backupDays)
-      // Without a job nobody expects new backups.
-      if (!last || uncovered || scene.now - last.at < Math.max(limit, GRACE_MS)) return undefined
+  find(scene) {
+    if (!seesBackups(scene, '')) return []
+    const { snapshot, now, timeZone = 'UTC' } = scene
+    return snapshot.backups.flatMap((state): Finding | [] => {
+      const { vmid, last, job } = state
+      // Without a job that runs nobody expects new backups, and that has a problem of its own.
+      if (state.uncovered || job?.isOff || findGuest(snapshot, vmid)?.template) return []
+      const object = keyOf('guest', vmid)
+      const { backupDays } = scene.thresholds(object)
+      const standard = { now, backupDays, part: snapshot.parts.backups }
+      const missed = hasMissedRun(state, standard) ? job?.missed : undefined
+      const isOld = last && now - last.at >= GRACE_MS && backupCondition(state, standard) === 'old'
+      if (missed ? isExplained(scene, state, missed.at) : !isOld) return []
+      const evidence = [{ label: 'Newest', value: last ? `${age(last.at, now)} old` : 'none' }]
+      if (missed)
+        evidence.push(
+          { label: 'Was due', value: dateTime(missed.at, timeZone).slice(0, 16) },
+          { label: 'Job', value: `${nameOf(missed.job)}, to ${nameOf(missed.storage) || 'local'}` },
+        )
       return {
-        says: 'has no recent backup',
+        object,
+        name: guestName(state),
+        says: missed ? 'has missed a scheduled backup' : 'has no recent backup',
         severity: 'warn',
-        evidence: [{ label: 'Newest', value: `${age(last.at, scene.now)} old` }],
+        evidence,
         nextStep: 'Check its backup job, or back it up now.',
       }
-    }),
-  sees: seesBackups,
+    })
+  },
+  sees(scene, object) {
+    const state = scene.snapshot.backups.find(({ vmid }) => keyOf('guest', vmid) === object)
+    return seesGuest(scene, object) && seesBackups(scene, state?.job?.isOnSchedule ? '' : object)
+  },
+}
+
+/** A run that has failed is reported as such. An open incident stays: it would count as resolved. */
+const isExplained = (scene: Scene, { vmid, node }: BackupState, due: number): boolean => {
+  if (scene.sinceOf?.(`guest.old-backup ${keyOf('guest', vmid)}`)) return false
+  const results = lastResults(scene)
+  if (!results) return true
+  return [results.get(vmid), results.get(node)].some((one) => one?.reason && one.run.endedAt >= due)
 }
 
 const nameIn = ({ snapshot }: Scene, vmid: Vmid): string => {
@@ -294,6 +327,11 @@ export const backupProblems = subject(
     'guest.old-backup': failure('Backup too old', old, FACT, withoutBackup),
     'guest.no-backup': advice('Guest without a backup', missing, FACT, withoutBackup),
   },
-  // A weekly job and a day of grace.
-  { backupDays: { unit: 'days', usual: 8, labels: { guest: 'Age of the last backup' } } },
+  {
+    backupDays: {
+      unit: 'days',
+      usual: USUAL_BACKUP_DAYS,
+      labels: { guest: 'Age of the last backup' },
+    },
+  },
 )

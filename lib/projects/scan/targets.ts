@@ -1,5 +1,5 @@
 /** Which hosts are scanned, how each is reached, and what its backups hold. */
-import { isNeverBackedUp } from '../../base/missing-backups.ts'
+import { isNeverBackedUp } from '../../base/backups/condition.ts'
 import type { ClusterSnapshot, GuestState } from '../../cluster/state/types.ts'
 import type { SshHost } from '../../ssh/hosts.ts'
 import { isInFolder } from '../paths.ts'

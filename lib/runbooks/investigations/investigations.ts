@@ -50,7 +50,7 @@ const SETTLE_MS = minutes(2)
 const LOOK_EVERY_MS = minutes(1)
 /** Their cause is known, or no tool can read anything about it. */
 const NOT_INVESTIGATED =
-  /^(?:cluster|jarvis|job|updates|firewall|ssh)\.|^samba\.open$|^guest\.(?:no-backup|old-backup|stopped)$/
+  /^(?:cluster|jarvis|job|updates|firewall|ssh)\.|^samba\.open$|^backup\.no-job$|^guest\.(?:no-backup|old-backup|stopped)$/
 
 const targetOf = (incident: number) => `incident/${incident}`
 

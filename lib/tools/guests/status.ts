@@ -3,9 +3,9 @@
  * this tool must not taint its caller.
  */
 import * as z from 'zod'
+import { isNeverBackedUp, jobWords } from '../../base/backups/condition.ts'
 import { seconds } from '../../base/clock.ts'
 import { age, bytes, count, duration, rate } from '../../base/format.ts'
-import { isNeverBackedUp } from '../../base/missing-backups.ts'
 import { harmless, nameOf } from '../../base/sanitize.ts'
 import type { ClusterSnapshot, GuestState } from '../../cluster/state/types.ts'
 import type { GuestConfig } from '../../proxmox/guest-decode.ts'
@@ -118,11 +118,7 @@ const describeBackup = (
 ): string | false => {
   const b = snapshot.backups.find((row) => row.vmid === vmid)
   if (!b) return false
-  const job = b.isJobUnknown
-    ? 'backup job unknown'
-    : b.uncovered
-      ? 'in no backup job'
-      : 'in a backup job'
+  const job = jobWords(b)
   if (b.last)
     return `Last backup ${age(b.last.at, now)} ago on ${nameOf(b.last.storage)} (${b.count} kept, ${job})`
   return isNeverBackedUp(snapshot.parts.backups, b)

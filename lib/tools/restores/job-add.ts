@@ -85,6 +85,8 @@ export const backupJobAdd = defineActionTool({
         : `${name} ${isIn ? `includes ${label} already` : 'is for a pool, or for another node'}.`,
       run: () => writerOf(site, { node: row.node, asRoot }, 'backups')('PUT', at, params),
       async readBack() {
+        // The pages show the jobs of the snapshot.
+        await site.cluster.readNow('backups')
         const asExpected = (await read()).some((one) => one.id === job.id && includes(one, row))
         return { asExpected, text: `${name} ${asExpected ? 'includes' : 'lacks'} ${label}.` }
       },

@@ -61,12 +61,12 @@ export const backupJobs = defineReadOnlyTool({
 const scheduleOf = (text = ''): string => text.replace(/[^\w .,:*/-]/g, '').slice(0, 60)
 
 const lineOf = (
-  { enabled, schedule, storage, vmids, all, nextRun }: BackupJob,
+  { enabled, schedule, storage, vmids, all, pool, node, nextRun }: BackupJob,
   now: number,
 ): string => {
   const guests = all
     ? 'all guests that are not excluded'
-    : vmids.slice(0, 40).join(', ') || 'the guests of a pool'
+    : vmids.slice(0, 40).join(', ') || `the guests of the pool ${nameOf(pool)}`
   const next = nextRun === undefined ? '' : `, next in ${duration(nextRun - now / 1000)}`
-  return `${scheduleOf(schedule)}${enabled ? next : ', disabled'}: ${guests} to ${nameOf(storage) || 'the default storage'}`
+  return `${scheduleOf(schedule)}${enabled ? next : ', switched off'}: ${guests}${node ? ` on ${nameOf(node)}` : ''} to ${nameOf(storage) || 'the default storage'}`
 }

@@ -1,8 +1,12 @@
 import * as z from 'zod'
+import {
+  areBackupsListed,
+  isNeverBackedUp,
+  jobStatus,
+  jobWords,
+} from '../../base/backups/condition.ts'
 import { age, bytes, count } from '../../base/format.ts'
-import { areBackupsListed, isNeverBackedUp } from '../../base/missing-backups.ts'
 import { nameOf } from '../../base/sanitize.ts'
-import { paths } from '../../base/urls.ts'
 import type { BackupState } from '../../cluster/state/types.ts'
 import { defineReadOnlyTool } from '../define-tool.ts'
 import { unknownName } from '../find-target.ts'
@@ -19,15 +23,6 @@ export const backupStatus = defineReadOnlyTool({
     tier: { lowest: 'GREEN', highest: 'GREEN', reason: 'reads the list of backups' },
     taint: 'if suspicious',
   },
-  asked: [
-    {
-      title: 'Restore tests',
-      words: 'restore restorable restore_test',
-      beside: 'backup test tested last',
-      of: ['site', 'guest'],
-      page: paths.backups(),
-    },
-  ],
   input: () => z.strictObject({ vmid: vmidInput.optional() }),
   read: async (context, { vmid }) => {
     const now = context.clock.now()
@@ -61,7 +56,7 @@ export const backupStatus = defineReadOnlyTool({
         nameOf(b.last?.storage) || '–',
         bytes(b.last?.size),
         String(b.count),
-        b.isJobUnknown ? 'unknown' : b.uncovered ? 'in no job' : 'in a job',
+        jobWords(b),
         tests?.has(b.vmid)
           ? `${tests.get(b.vmid)!.outcome} ${age(tests.get(b.vmid)!.at, now)} ago`
           : 'never',
@@ -78,5 +73,6 @@ const summaryOf = (b: BackupState) => ({
   size: b.last?.size ?? null,
   count: b.count,
   inJob: !b.uncovered && !b.isJobUnknown,
+  job: jobStatus(b),
   jobUnknown: b.isJobUnknown === true,
 })

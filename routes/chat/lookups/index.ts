@@ -1,6 +1,7 @@
 /** The look-ups that need more than the snapshot. */
 import type { Lookup } from '../../../lib/chat/lookups/lookup.ts'
 import type { RouteServices } from '../../context.ts'
+import { backupLookups } from './backups.ts'
 import { panelLookups, toolLookups } from './declared.ts'
 import { guestLookups } from './guests.ts'
 import { historyLookups } from './history.ts'
@@ -21,4 +22,5 @@ export const lookupsOf = (app: Omit<RouteServices, 'chat' | 'sessions'>): Lookup
     safetyLookups,
     panelLookups,
     toolLookups,
+    backupLookups,
   ].flatMap((of) => of(app))

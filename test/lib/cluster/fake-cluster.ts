@@ -156,9 +156,11 @@ export const fakeSource = (w: World): ProxmoxSource => {
       tasks: () => asked('tasks', '', () => w.tasks),
       votes: () => asked('votes', '', () => w.votes),
       quorumDevice: () => asked('quorumDevice', '', () => w.quorumDevice),
+      backupJobs: () => asked('backupJobs', '', () => []),
       notBackedUp: () => asked('notBackedUp', '', () => [{ vmid: 303, type: 'lxc' as const }]),
     },
     nodes: {
+      timeZone: (node) => asked('timeZone', node, () => 'UTC'),
       rrd: (node, timeframe) =>
         asked('rrd', `node/${node} ${timeframe}`, () => w.rrd(`node/${node}`, timeframe)),
       storageRrd: (node, storage, timeframe) =>

@@ -183,7 +183,12 @@ state('the newest backup of each guest is found on any storage', () => {
   ])
   const uncovered = [{ vmid: 303, type: 'lxc' as const }]
   const { backups } = snapshotOf(w, { backups: succeeded(empty, { files, uncovered }, NOON) })
-  assert.equal(backups[0], {
+  const { points, ...state } = backups[0]!
+  assert.equal(
+    points?.map(({ at }) => at),
+    [3_000_000, 2_000_000, 1_000_000],
+  )
+  assert.equal(state, {
     vmid: 100,
     name: 'guest-100',
     node: 'Home',

@@ -1,7 +1,8 @@
 /** The pages of backups and their fixes, over the simulated cluster. */
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import { backupStates } from '../../../lib/cluster/state/tasks.ts'
+import { paths } from '../../../lib/base/urls.ts'
+import { backupStates } from '../../../lib/cluster/state/backups.ts'
 import { contentRows, SAVED_STATE_NOTE } from '../../../lib/proxmox/storage.ts'
 import { person } from '../../support/actions.ts'
 import { approveCall, runJob } from '../../support/run-job.ts'
@@ -67,8 +68,8 @@ backups('an unfinished or corrupt backup is not the last one', () => {
     row(3, { size: 1 }),
   ])
   const readings = { backups: { value: { files: new Map([['pbs', files]]) } } }
-  const [{ last, count, isNewestCorrupt }] = backupStates({}, readings, [{ vmid: 100 }])
-  assert.equal([last.at, last.isVerified, count, isNewestCorrupt], [1000, true, 1, true])
+  const [{ last, count, points }] = backupStates({}, readings, [{ vmid: 100 }])
+  assert.equal([last.at, last.isVerified, count, points[0].isCorrupt], [1000, true, 1, true])
 })
 
 backups('both pages say that a backup runs; an approval leads to its job', async (t) => {
@@ -102,6 +103,22 @@ backups('the page answers for each guest, and a job takes a new one', async (t) 
   assert.is((await t.rows())[302].answer, 'failed')
   const page = await (await t.jarvis.get('/backups/302', 'alice', 'text/html')).text()
   assert.match(page, `value="${t.volumes()[1].volid}" selected`)
+
+  await runJob(t.jarvis, 'backup_test', { vmid: 302, backup: t.volumes()[1].volid })
+  const { answer, restorable } = (await t.rows())[302]
+  assert.is(answer, 'older')
+  assert.match(restorable.text, /^Yes, from [\d-]+ \d\d:00; a newer backup failed its test\.$/)
+  assert.equal((await (await t.jarvis.get('/backups/302')).json()).restorable, restorable)
+})
+
+backups('all pages say that a job is switched off', async (t) => {
+  t.jarvis.lab.world.nightlySettings.enabled = 0
+  await t.jarvis.cluster.readNow('backupLists')
+  for (const path of ['/backups', '/backups/302', paths.panel('backups', 'txt')]) {
+    const text = await (await t.jarvis.get(path, 'alice', 'text/plain')).text()
+    assert.match(text, 'its job is switched off', path)
+  }
+  assert.is((await t.rows())[302].job, 'off')
 })
 
 backups('a prune spares the last good backup, and deletes only what its card listed', async (t) => {

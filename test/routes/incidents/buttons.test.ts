@@ -101,6 +101,10 @@ const failedBackup: Cause = async ({ scenarios, proxmox, world }) => {
 const oldBackups: Cause = (stage) => {
   for (const backup of backupsOf(stage, 302)) backup.at -= days(30)
 }
+const droppedOut: Cause = (stage) => {
+  stage.world.nightly.splice(stage.world.nightly.indexOf(300), 1)
+  for (const backup of backupsOf(stage, 300)) backup.at -= days(30)
+}
 const failedTest = all(
   fault('backup-truncated', '300'),
   call('backup_test', { vmid: 300 }),
@@ -250,6 +254,7 @@ const groups: Record<string, Case[]> = {
     offers('backup.test-not-run', testWithoutRoom, 'backup_test', { byHand: undo('storage-full') }),
     offers('backup.test-failed', failedTest, 'page'),
     offers('guest.old-backup', oldBackups, 'guest_backup', { of: '302' }),
+    offers('backup.no-job', droppedOut, 'page'),
     runs('backup.stalled', fault('backup-hangs', '103'), 'cancel-backup', ['cancel_task']),
   ],
   'a failed restore': [

@@ -1,6 +1,7 @@
 /** `/cluster/backup`: the nightly job, and the guests that it does not cover. */
 
 import { groupOf, prunedBy, ruleOf } from '../../../world/retention.ts'
+import type { Guest } from '../../../world/types.ts'
 import { storageOn } from '../../../world/volumes.ts'
 import type { World } from '../../../world/world.ts'
 import { items, oneOf, text, vmid } from '../../parameters.ts'
@@ -11,9 +12,11 @@ const audit = ['/', ['Sys.Audit']] as const
 
 export const backupJobRoutes = ({ world, access }: Kit): Route[] => {
   const notBackedUp = () => {
-    const covered = new Set(backupJobs(world).flatMap((job) => items(job.vmid).map(Number)))
+    const { node, pool } = world.nightlySettings
+    const isCovered = (g: Guest): boolean =>
+      (node ?? g.node) === g.node && (pool ? g.pool === pool : world.nightly.includes(g.vmid))
     return world.guests
-      .filter((g) => !covered.has(g.vmid))
+      .filter((g) => !isCovered(g))
       .map((g) => ({ vmid: g.vmid, type: g.kind, name: g.name }))
   }
   const job = ({ values }: Call) => {
@@ -68,7 +71,7 @@ const pruneMarks = (world: World, { values, node }: Call) => {
 }
 
 /** The nightly job; homeassistant (303) is missing in it on purpose. */
-const backupJobs = ({ now, nightly }: World) => {
+const backupJobs = ({ now, nightly, nightlySettings }: World) => {
   const day = 86_400_000
   const at = now()
   const tonight = at - (at % day) + 2 * 3_600_000
@@ -78,13 +81,17 @@ const backupJobs = ({ now, nightly }: World) => {
       type: 'vzdump',
       enabled: 1,
       schedule: '02:00',
-      'next-run': Math.floor((tonight > at ? tonight : tonight + day) / 1000),
+      // The lab computes no other schedule.
+      'next-run': nightlySettings.schedule
+        ? undefined
+        : Math.floor((tonight > at ? tonight : tonight + day) / 1000),
       storage: 'cluster-backup',
-      vmid: nightly.join(','),
+      vmid: nightlySettings.pool ? undefined : nightly.join(','),
       mode: 'snapshot',
       compress: 'zstd',
       'notes-template': '{{guestname}}',
       'prune-backups': { 'keep-daily': '7', 'keep-weekly': '4' },
+      ...nightlySettings,
     },
   ]
 }

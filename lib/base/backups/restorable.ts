@@ -1,0 +1,106 @@
+/** The answer to "Can I get it back?" for one guest. Pure. */
+import type { BackupState, RestorePoint } from '../../cluster/state/types.ts'
+import type { RestoreTest } from '../../problems/history.ts'
+import { dateTime, timeOfDay } from '../format.ts'
+import { backupCondition, type Standard } from './condition.ts'
+
+/** Released as `answer` in the JSON of `/backups`. */
+export type Answer =
+  | 'none'
+  | 'failed'
+  | 'corrupt'
+  | 'shared'
+  | 'older'
+  | 'old'
+  | 'unknown'
+  | 'partly'
+  | 'untested'
+  | 'tested'
+  | 'exempt'
+
+/** `from`: when the backup that the answer relies on was made (ms). */
+export type Restorable = { answer: Answer; text: string; from?: number }
+
+export type Evidence = Standard & {
+  timeZone: string
+  /** The newest first. */
+  tests: readonly RestoreTest[]
+  /** Keys of volumes that no backup holds. */
+  leftOut?: readonly string[] | undefined
+  /** A guest of another site has the same number and the same newest backup. */
+  isShared?: boolean
+  isEnvironment?: boolean
+}
+
+type Judged = RestorePoint & { outcome: RestoreTest['outcome'] | undefined }
+
+const isBad = ({ isCorrupt, outcome }: Judged): boolean => isCorrupt || outcome === 'failed'
+
+export const restorable = (state: BackupState, evidence: Evidence): Restorable => {
+  const condition = backupCondition(state, evidence)
+  if (evidence.isEnvironment && condition !== 'kept')
+    return { answer: 'exempt', text: 'Yes, from its file.' }
+  const tests = evidence.tests.filter(({ outcome }) => outcome !== 'not-run')
+  const points = (state.points ?? []).map(
+    (point): Judged => ({
+      ...point,
+      outcome: tests.find(({ backup }) => backup === point.volid)?.outcome,
+    }),
+  )
+  const [newest] = points
+  const usable = points.filter((point) => !isBad(point))
+  // After a failure, only a test shows how far back the fault reaches.
+  const proven = newest?.outcome === 'failed' && usable.find(({ outcome }) => outcome === 'passed')
+  const best = proven || usable[0]
+  if (!newest || !best) return withoutGoodBackup(state, condition === 'never', newest)
+
+  const lastTest = best.outcome ?? tests.find(({ backupAt = 0 }) => backupAt <= best.at)?.outcome
+  const isTested = best.outcome === 'passed' || (best === newest && lastTest === 'passed')
+  const caveats: [Answer, string][] = []
+  if (newest.outcome === 'failed')
+    caveats.push([isTested ? 'older' : 'failed', 'a newer backup failed its test'])
+  else if (newest.isCorrupt) caveats.push(['corrupt', 'a newer backup is corrupt'])
+  if (evidence.isShared) caveats.push(['shared', 'it may belong to a guest of another site'])
+  if (condition === 'missed') caveats.push(['old', 'its job missed a run'])
+  if (condition === 'old') caveats.push(['old', 'there is no recent backup'])
+  if (condition === 'unknown') caveats.push(['unknown', 'a storage could not be read'])
+  if (evidence.leftOut?.length) caveats.push(['partly', 'not all volumes are in it'])
+  if (!best.outcome)
+    caveats.push([isTested ? 'tested' : 'untested', UNTESTED[lastTest ?? 'not-run']])
+
+  const start = `${isTested ? 'Yes' : 'Probably'}, from ${when(best.at, evidence)}`
+  return {
+    answer: caveats[0]?.[0] ?? 'tested',
+    text: `${[start, ...caveats.map(([, words]) => words)].join('; ')}.`,
+    from: best.at,
+  }
+}
+
+/** By the last test of an earlier backup. */
+const UNTESTED: Record<RestoreTest['outcome'], string> = {
+  passed: 'an earlier backup passed its test',
+  failed: 'an earlier backup failed its test',
+  'not-run': 'this one is untested',
+}
+
+const withoutGoodBackup = (state: BackupState, isNever: boolean, newest?: Judged): Restorable => {
+  if (newest && !state.isIncomplete)
+    return newest.isCorrupt
+      ? { answer: state.last ? 'corrupt' : 'none', text: 'No; no backup is intact.' }
+      : { answer: 'failed', text: 'No; its backup failed its test.' }
+  if (newest)
+    return {
+      answer: newest.isCorrupt ? 'corrupt' : 'failed',
+      text: 'Not known; no backup that could be read is good.',
+    }
+  return isNever
+    ? { answer: 'none', text: 'No; it has no backup.' }
+    : { answer: 'unknown', text: 'Not known; a storage could not be read.' }
+}
+
+/** A time alone means today. */
+const when = (at: number, { now, timeZone }: Evidence): string => {
+  const made = dateTime(at, timeZone)
+  const isToday = made.slice(0, 10) === dateTime(now, timeZone).slice(0, 10)
+  return isToday ? timeOfDay(at, timeZone) : made.slice(0, 16)
+}

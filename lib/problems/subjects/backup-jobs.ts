@@ -1,0 +1,123 @@
+/** Guests that no job backs up any more. */
+import { areBackupsListed } from '../../base/backups/condition.ts'
+import { isFresh, minutes } from '../../base/clock.ts'
+import { age } from '../../base/format.ts'
+import { keyOf } from '../../base/keys.ts'
+import { nameOf } from '../../base/sanitize.ts'
+import { paths } from '../../base/urls.ts'
+import { findGuest } from '../../cluster/state/find-guest.ts'
+import type { BackupState } from '../../cluster/state/types.ts'
+import { FACT, failure, lasting, subject } from '../define.ts'
+import { list } from '../fact-rules.ts'
+import { type Reasoned, sh } from '../manual.ts'
+import { guestName } from '../scene.ts'
+import type { Finding, Rule, Scene } from '../types.ts'
+
+const seesJobs: Rule['sees'] = ({ snapshot: { parts, backups }, now }, object) =>
+  isFresh(parts.backups, now) &&
+  areBackupsListed(parts.backups) &&
+  !backups.some(
+    ({ vmid, job, isIncomplete, last }) =>
+      keyOf('guest', vmid) === object && (!job || (job.keys.length === 0 && isIncomplete && !last)),
+  )
+
+/** Templates do not change, and environments (tag `jarvis`) are rebuilt from their file. */
+const needsBackups = ({ snapshot, isCopy }: Scene, { vmid }: BackupState): boolean => {
+  const guest = findGuest(snapshot, vmid)
+  return guest !== undefined && !guest.template && !guest.tags.includes('jarvis') && !isCopy?.(vmid)
+}
+
+const droppedOut: Rule = {
+  reads: 'backupLists',
+  find: (scene) =>
+    scene.snapshot.backups.flatMap((state): Finding | [] => {
+      const dropout = state.job?.dropout
+      if (!dropout || !needsBackups(scene, state)) return []
+      const evidence = [{ label: 'Last backup', value: `${age(state.last?.at, scene.now)} ago` }]
+      if (dropout.jobNode)
+        evidence.push({
+          label: 'Cause',
+          value: `its job runs only on ${nameOf(dropout.jobNode)}, and the guest is on ${nameOf(state.node)}`,
+        })
+      return {
+        object: keyOf('guest', state.vmid),
+        name: guestName(state),
+        says: 'was backed up regularly, but is in no backup job now',
+        severity: 'warn',
+        evidence,
+        nextStep: 'Add it to a backup job. If it needs no more backups, acknowledge this.',
+        isCertain: dropout.isLate,
+      }
+    }),
+  sees: seesJobs,
+}
+
+const MOST_NAMED = 5
+
+const namesOf = (states: readonly BackupState[]): string => {
+  const more = states.length - MOST_NAMED
+  return list([
+    ...states.slice(0, MOST_NAMED).map(guestName),
+    ...(more > 0 ? [`${more} more`] : []),
+  ])
+}
+
+/** One incident for the job. It is only worth knowing while other jobs take all its guests. */
+const switchedOff: Rule = {
+  reads: 'backupLists',
+  find(scene) {
+    const states = scene.snapshot.backups.filter(
+      (state) => state.job?.switchedOff.length && needsBackups(scene, state),
+    )
+    const ids = new Set(states.flatMap(({ job }) => job?.switchedOff ?? []))
+    return [...ids].map((id): Finding => {
+      const own = states.filter(({ job }) => job?.switchedOff.includes(id))
+      const bare = own.filter(({ job }) => job?.isOff)
+      return {
+        object: 'cluster',
+        name: `The backup job ${nameOf(id)}`,
+        says: `is switched off${bare.length > 0 ? `, so nothing backs up ${namesOf(bare)}` : ''}`,
+        severity: bare.length > 0 ? 'warn' : 'info',
+        evidence: [{ label: 'Its guests', value: namesOf(own) }],
+        nextStep:
+          'Enable it in Proxmox under Datacenter, Backup. If it is off on purpose, acknowledge this.',
+        detail: nameOf(id),
+      }
+    })
+  },
+  sees: seesJobs,
+}
+
+const LIST_JOBS = ['List the backup jobs', 'pvesh get /cluster/backup'] as const
+
+const addToJob: Reasoned = ({ vmid }) => ({
+  why: 'Only you know whether it still needs backups, and which job should make them.',
+  commands: [
+    LIST_JOBS,
+    [
+      'Back it up every night',
+      sh`pvesh create /cluster/backup --vmid ${vmid} --schedule 02:00 --storage STORAGE`,
+    ],
+  ],
+  tab: 'dc/backup',
+})
+
+const enable: Reasoned = ({ detail }) => ({
+  why: 'Somebody has switched it off, and only you know whether the reason still holds.',
+  commands: [LIST_JOBS, ['Enable it', sh`pvesh set ${`/cluster/backup/${detail}`} --enabled 1`]],
+  tab: 'dc/backup',
+})
+
+export const backupJobProblems = subject({
+  // A guest may leave the node of its job for a while, as during an update of that node.
+  'backup.no-job': failure(
+    'Guest dropped out of its backup job',
+    droppedOut,
+    lasting(minutes(30)),
+    {
+      manual: addToJob,
+      button: (ref) => ({ text: 'Add to a job', path: paths.guestBackups(ref), isPage: true }),
+    },
+  ),
+  'backup.job-off': failure('Backup job switched off', switchedOff, FACT, { manual: enable }),
+})
