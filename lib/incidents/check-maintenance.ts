@@ -7,7 +7,7 @@ import type { Scene } from '../problems/types.ts'
  */
 export const isOutageInMaintenance = (scene: Scene, object: string): boolean => {
   const checks = (scene.checks ?? []).map((state) =>
-    state.isInMaintenance ? { ...state, status: 'down' as const } : state,
+    state.isInMaintenance && state.wasDown ? { ...state, status: 'down' as const } : state,
   )
   const states = outagesIn({ ...scene, checks }).get(object)
   return states?.every(({ isInMaintenance }) => isInMaintenance) ?? false

@@ -61,11 +61,20 @@ export const openChecks = (needs: ForChecks, onStop: OnStop): Checks => {
   return checks
 }
 
+/**
+ * In maintenance a check raises nothing, and resolves nothing. Rules keep an outage open while a result
+ * is awaited, so only a check that was down awaits one.
+ */
+const withoutResult = (state: CheckState): CheckState => ({
+  ...state,
+  last: state.wasDown ? undefined : { code: 'cannot-run', text: 'in maintenance', at: state.since },
+})
+
 /** As the rules of a site see them. The first site also gets those whose failure concerns no guest. */
 export const checksIn = (needs: Needs<'sites' | 'checks'>, site: Site): CheckState[] =>
-  needs.checks.list().flatMap((state) => {
-    // An outage from before the maintenance has not ended, so its incident must not be resolved.
-    if (state.isPaused || (state.isInMaintenance && !state.wasDown)) return []
+  needs.checks.list().flatMap((known) => {
+    if (known.isPaused) return []
+    const state = known.isInMaintenance ? withoutResult(known) : known
     const found = state.last?.code === 'no-resolver' ? undefined : locate(needs, state.check)
     if ((found?.site ?? needs.sites.all[0]) !== site) return []
     const guest = found && String(found.vmid)
