@@ -102,8 +102,8 @@ export const checkPage = (m: CheckPage): PageBody => {
       title,
       sign: { state: signs[m.is], label: m.is },
     })}
-${m.last?.advice ? advicePanel(m.last.advice, m.proposals, paths.check(m.check.name)) : ''}<div class="columns"><div>${storedPanel('check', 'Check', html`${pairs(factsOf(m))}${pushPart(m)}${buttonsOf(m)}${m.mayHold ? maintenanceForms(m.maintenance, m) : ''}`)}</div>
-<div>${storedPanel('history', 'Uptime', historyOf(m))}${storedPanel('outages', 'Outages', outagesPart(m.outages, m))}</div></div>
+${m.last?.advice ? advicePanel(m.last.advice, m.proposals, paths.check(m.check.name)) : ''}<div class="columns"><div>${storedPanel('check', 'Check', html`${pairs(factsOf(m))}${pushPart(m)}${buttonsOf(m)}${m.mayHold ? maintenanceForms(m.maintenance, m) : ''}`)}${storedPanel('outages', 'Outages', outagesPart(m.outages, m))}</div>
+<div>${storedPanel('history', 'Uptime', historyOf(m))}</div></div>
 ${m.form && m.check.origin === 'added' ? storedPanel('edit', 'Edit', editPart(m, m.form)) : ''}`,
   }
 }
@@ -153,7 +153,7 @@ const historyOf = (m: CheckPage): Html => {
   return html`${resultsBar(m.results, m.timeZone)}${periods.map(({ words, spans }) => {
     const text = `${words}: ${uptimeText(uptimeOf(spans.flat()))}`
     return html`<p>${text}</p>${uptimeBars(lettersOf(spans), text)}`
-  })}${means.some((mean) => mean !== null) ? curveBody(past, { id: 'response', title: 'Response time', kind: 'number', series }, [], m) : ''}`
+  })}${means.filter((mean) => mean !== null).length > 1 ? curveBody(past, { id: 'response', title: 'Response time', kind: 'number', series }, [], m) : ''}`
 }
 
 export const checkText = (m: CheckPage): string =>
