@@ -147,8 +147,8 @@ export const createWatch = ({ check, memory, day, clock, run, findOwner, onChang
   const pushResult = (): Result => {
     const { hasPassed, hasReportedFailure, pushedAt = 0, excusedAt = 0 } = memory
     const isLate = silentMs() > deadlineMs
-    const wasInTrouble = hasReportedFailure || excusedAt - pushedAt > deadlineMs
-    if (excusedAt >= pushedAt && wasInTrouble && !isLate)
+    const hadFailed = hasReportedFailure || excusedAt - pushedAt > deadlineMs
+    if (excusedAt >= pushedAt && hadFailed && !isLate)
       return { code: 'cannot-run', text: 'waiting for the next call' }
     if (hasReportedFailure) return { code: 'reported', text: 'the job reported a failure' }
     if (isLate) {
@@ -193,7 +193,7 @@ export const createWatch = ({ check, memory, day, clock, run, findOwner, onChang
     check,
     memory,
     day: day as readonly Hour[],
-    /** Those that are not stored yet, the oldest first. Whoever stores them empties the list. */
+    /** Those that are not stored yet, the oldest first. The list is emptied when they are. */
     endedOutages,
     endOutage,
     state: (): CheckState => state,

@@ -648,12 +648,12 @@ outages('outages survive a crash and a new name, for 90 days', async () => {
   const clock = fakeClock(first.clock.now())
   const w = await open([], { db: first.db, clock, answer: SILENT })
   assert.equal(w.checks.outages('photos'), expected)
-  w.checks.change('photos', { ...definition, name: 'pictures' })
+  w.checks.change('photos', { ...definition, name: 'gallery' })
   expected[0].until = clock.now()
-  assert.equal(w.checks.outages('pictures'), expected)
+  assert.equal(w.checks.outages('gallery'), expected)
   clock.jump(days(91))
   w.checks.sweep()
-  assert.equal(w.checks.outages('pictures'), [])
+  assert.equal(w.checks.outages('gallery'), [])
 })
 
 outages('the last 50 results cost no write, and survive a restart', async () => {

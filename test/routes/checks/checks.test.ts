@@ -228,7 +228,8 @@ routes('the page shows results and outages in every format', async () => {
   await send('/checks/shop/delete', {})
   assert.equal([results[0].status, results.at(-1).status], ['retrying', 'down'])
   assert.equal([outages.length, outages[0].end, outages[0].reason], [1, null, 'keyword not found'])
-  assert.match(page, /<title>[\d-]+ [\d:]+ down: keyword not found.*so far<\/td><td>keyword/s)
+  assert.match(page, /<title>[\d-]+ [\d:]+ down: keyword not found/)
+  assert.match(page, 'so far</td><td>keyword not found')
   assert.match(text, /so far +keyword not found.*down: keyword not found/s)
 })
 
