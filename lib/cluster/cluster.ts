@@ -193,7 +193,6 @@ export const createCluster = (options: ClusterOptions): Cluster => {
       ...factProbes({
         health: background.health,
         ssh: options.ssh,
-        clock,
         ownProbes: options.ownProbes,
         store,
         results,

@@ -192,6 +192,11 @@ export const createIncidents = (options: IncidentsOptions): Incidents => {
       return entry?.problem.since ?? entry?.since
     },
     severityOf: (id) => openIn(watch, id)?.problem.severity,
+    openOn: (kind, object) =>
+      [...watch.tracked.values()]
+        .filter(({ phase, problem }) => phase !== 'pending' && problem.kind === kind)
+        .map(({ problem }) => problem)
+        .filter((problem) => problem.object === keyIn(watch.id, object)),
     hadIncident: (kind, object, endedSince) =>
       openIn(watch, `${kind} ${object}`) !== undefined ||
       store.ended({ object: keyIn(watch.id, object), endedSince }).some((one) => one.kind === kind),

@@ -100,6 +100,8 @@ export type Scene<Own extends string = never> = {
   sinceOf?: ((problem: string) => number | undefined) | undefined
   /** Of the open incident of the problem with this id. */
   severityOf?: ((problem: string) => ProblemSeverity | undefined) | undefined
+  /** The open incidents of this kind on the object, as the last look or, after a restart, the database has them. */
+  openOn?(kind: string, object: string): { id: string; evidence: Evidence[] }[]
   /** Whether the object has had an incident of this kind that was still open at this time (ms), or later. */
   hadIncident?(kind: string, object: string, since: number): boolean
   /** Whether a hold covers the problem. */

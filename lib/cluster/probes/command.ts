@@ -67,12 +67,7 @@ type Schedule = {
 }
 
 /** A command that runs on each node again and again. `name`: in camel case, shown by `jarvis doctor`. */
-export type OwnProbe<T> = ProbeCommand<T> &
-  Schedule & {
-    name: string
-    /** Completes a reading with the one before it, which is kept until Jarvis restarts. */
-    withEarlier?(value: T, earlier: T, now: number): T
-  }
+export type OwnProbe<T> = ProbeCommand<T> & Schedule & { name: string }
 
 export const defineProbe = <T>(probe: Definition<T> & OwnProbe<T>): OwnProbe<T> => ({
   ...probe,

@@ -1,5 +1,5 @@
 /** Makes a probe of every topic. */
-import { type Clock, minutes, seconds } from '../../base/clock.ts'
+import { minutes, seconds } from '../../base/clock.ts'
 import { toAppError } from '../../base/errors.ts'
 import type { DiskHealth, Health } from '../../proxmox/health.ts'
 import { type OwnProbe, runOnNode, type SshAccess } from './command.ts'
@@ -10,7 +10,6 @@ import { clusterTopics, nodeTopics, sharedCommands, type Timing } from './topics
 
 export type FactProbesOptions = {
   health: Health
-  clock: Pick<Clock, 'now'>
   /** Without it, nothing is read by commands. */
   ssh?: SshAccess | undefined
   /** Commands beside the shared ones. */
@@ -30,7 +29,7 @@ const OF_PROXMOX =
   /^((?:pve|proxmox-)[\w-]+|chrony|corosync|cron|ksmtuned|lxcfs|postfix|qmeventd|spiceproxy|sshd?|systemd-(?:journald|timesyncd))(?:\.service)?$/
 
 export const factProbes = (options: FactProbesOptions): Probe[] => {
-  const { health, clock, ssh, ownProbes = [], store, results, online } = options
+  const { health, ssh, ownProbes = [], store, results, online } = options
   const commands = [...sharedCommands, ...ownProbes].sort((a, b) => a.every - b.every)
   const probe = (
     [name, { every }]: [string, Timing],
@@ -89,16 +88,10 @@ export const factProbes = (options: FactProbesOptions): Probe[] => {
       return pools
     })
   }
-  const command = (own: OwnProbe<unknown>): Probe => {
-    const { name, every, limit = seconds(15), script, parse, withEarlier } = own
-    const earlier = new Map<string, unknown>()
-    return probe([name, { every, limit }], bySsh, async (node) => {
-      const value = parse(await runOnNode(ssh!, node, script, limit))
-      if (!withEarlier) return value
-      earlier.set(node, withEarlier(value, earlier.get(node) ?? value, clock.now()))
-      return earlier.get(node)
-    })
-  }
+  const command = ({ name, every, limit = seconds(15), script, parse }: OwnProbe<unknown>): Probe =>
+    probe([name, { every, limit }], bySsh, async (node) =>
+      parse(await runOnNode(ssh!, node, script, limit)),
+    )
   return [
     ...entriesOf(clusterTopics).map(([name, timing]) =>
       probe([name, timing], byApi, () => health.cluster[name]({ timeout: timing.limit })),

@@ -11,7 +11,7 @@ import { journal } from './commands/journal.ts'
 import { kernel } from './commands/kernel.ts'
 import { largeFolders } from './commands/large-folders.ts'
 import { samba } from './commands/samba.ts'
-import { smart, withEarlier } from './commands/smart.ts'
+import { smart } from './commands/smart.ts'
 import type { HostContainers, UnhealthyContainers } from './containers.ts'
 import { crashEvidence } from './crash-evidence.ts'
 
@@ -49,7 +49,7 @@ const commandTopics = {
   journal: { ...journal, every: minutes(5), readsLog: true },
   largeFolders: { ...largeFolders, every: minutes(15), limit: seconds(30), readsLog: false },
   kernel: { ...kernel, every: minutes(15), readsLog: false },
-  smart: { ...smart, withEarlier, every: hours(1), limit: seconds(60), readsLog: false },
+  smart: { ...smart, every: hours(1), limit: seconds(60), readsLog: false },
   samba: { ...samba, every: hours(1), readsLog: true },
   crashEvidence: { ...crashEvidence, every: hours(6), readsLog: false },
 }

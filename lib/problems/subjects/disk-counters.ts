@@ -1,13 +1,15 @@
 /** Errors that pools and disks count while they call themselves healthy. */
-import { days, isWithin } from '../../base/clock.ts'
+import { days } from '../../base/clock.ts'
 import { count } from '../../base/format.ts'
 import { nameOf } from '../../base/sanitize.ts'
 import type { SmartDisk } from '../../cluster/probes/commands/smart.ts'
+import type { NodeState } from '../../cluster/state/types.ts'
 import type { VdevErrors } from '../../proxmox/health.ts'
 import { advice, FACT, failure, ONE_OFF, subject } from '../define.ts'
-import { nodeFactRule } from '../fact-rules.ts'
+import { list, nodeFactRule } from '../fact-rules.ts'
 import { type Reasoned, sh } from '../manual.ts'
-import type { Assessment, Evidence } from '../types.ts'
+import { nodeKey } from '../scene.ts'
+import type { Assessment, Evidence, Scene } from '../types.ts'
 import { replaceDisk } from './disks.ts'
 
 /** ZFS corrects single checksum errors. Its own daemon gives up a disk at 10 (man 7 vdevprops, checksum_n). */
@@ -43,38 +45,58 @@ const poolErrors = nodeFactRule('zfsErrors', (pools) =>
   }),
 )
 
+/** The labels are stored with the incident, which is all that remembers the last reading. */
+const COUNTERS = [
+  { key: 'pending', label: 'Pending sectors', noun: 'unreadable sector' },
+  { key: 'uncorrectable', label: 'Uncorrectable sectors', noun: 'uncorrectable sector' },
+  { key: 'readErrors', label: 'Failed reads', noun: 'failed read' },
+  { key: 'mediaErrors', label: 'Media errors', noun: 'media error' },
+  { key: 'reallocated', label: 'Reallocated sectors', noun: 'reallocated sector' },
+] as const
+const SERIAL = 'Serial number'
+
 const smartEvidence = (disk: SmartDisk): Evidence[] => [
   { label: 'SMART', value: 'passed' },
-  ...(disk.serial ? [{ label: 'Serial number', value: disk.serial }] : []),
-  ...counted({
-    'Pending sectors': disk.pending,
-    'Uncorrectable sectors': disk.uncorrectable,
-    'Reallocated sectors': disk.reallocated,
-    'Failed reads': disk.readErrors,
-    'Media errors': disk.mediaErrors,
-  }),
+  ...(disk.serial ? [{ label: SERIAL, value: disk.serial }] : []),
+  ...counted(Object.fromEntries(COUNTERS.map(({ key, label }) => [label, disk[key]]))),
 ]
 
-const unreadableOf = (disk: SmartDisk): number => Math.max(disk.pending, disk.uncorrectable)
+/** A disk as an open incident has it. `day`: of the growth that the incident tells, since 1970. */
+type Reported = SmartDisk & { day: number }
 
-const worstErrorsOf = (disk: SmartDisk): string | undefined => {
-  if (unreadableOf(disk) > 0) return count(unreadableOf(disk), 'unreadable sector')
-  if (disk.readErrors > 0) return count(disk.readErrors, 'failed read')
-  if (disk.mediaErrors > 0) return count(disk.mediaErrors, 'media error')
-  return disk.reallocated > 0 ? count(disk.reallocated, 'reallocated sector') : undefined
-}
+const reported = (scene: Scene, kind: string, node: NodeState): Reported[] =>
+  (scene.openOn?.(kind, nodeKey(node)) ?? []).map(({ id, evidence }) => {
+    const valueAt = (label: string) => evidence.find((one) => one.label === label)?.value
+    const [name = '', day] = id.slice(id.lastIndexOf(' ') + 1).split('/')
+    const counters = COUNTERS.map(({ key, label }) => [key, Number(valueAt(label) ?? 0)])
+    const disk = { name, serial: valueAt(SERIAL), state: 'ok', isAsleep: false, day: Number(day) }
+    return { ...disk, ...Object.fromEntries(counters) }
+  })
+
+/** A disk that sleeps or cannot be read keeps its last values. */
+const withLastValues = (disks: SmartDisk[], last: SmartDisk[]): SmartDisk[] =>
+  disks
+    .map(
+      (disk) => (disk.state === 'unknown' && last.find(({ name }) => name === disk.name)) || disk,
+    )
+    .filter(({ state }) => state === 'ok')
+
+/** A boot can swap the names of disks. */
+const isSameDisk = (a: SmartDisk, b: SmartDisk): boolean =>
+  a.serial === b.serial && (a.serial !== undefined || a.name === b.name)
 
 const PLAN_REPLACEMENT = 'Check that its data is backed up, and plan to replace the disk.'
 
-const smartErrors = nodeFactRule('smart', (disks) =>
-  disks.flatMap((disk): Assessment | [] => {
-    const errors = worstErrorsOf(disk)
-    if (disk.state !== 'ok' || !errors) return []
+const smartErrors = nodeFactRule('smart', (disks, node, scene) =>
+  withLastValues(disks, reported(scene, 'disk.counters', node)).flatMap((disk): Assessment | [] => {
+    const errors = COUNTERS.filter(({ key }) => disk[key] > 0)
+    if (errors.length === 0) return []
     return {
-      says: `has a disk with ${errors} (${disk.name})`,
+      // It names every counter, because evidence is stored anew only when these words change.
+      says: `has a disk with ${list(errors.map(({ key, noun }) => count(disk[key], noun)))} (${disk.name})`,
       evidence: smartEvidence(disk),
       nextStep:
-        unreadableOf(disk) > 0
+        disk.pending + disk.uncorrectable > 0
           ? PLAN_REPLACEMENT
           : 'Check that its data is backed up, then acknowledge this. Jarvis warns again if the errors grow.',
       detail: disk.name,
@@ -83,21 +105,26 @@ const smartErrors = nodeFactRule('smart', (disks) =>
 )
 
 /** A total that has stood still for so long is history. */
-const GROWING_MS = days(7)
+const GROWING_DAYS = 7
 
-const smartGrowth = nodeFactRule('smart', (disks, _, { now }) =>
-  disks.flatMap((disk): Assessment | [] => {
-    const { name, state, grewAt } = disk
-    if (state !== 'ok' || grewAt === undefined || !isWithin(grewAt, GROWING_MS, now)) return []
+const smartGrowth = nodeFactRule('smart', (disks, node, scene) => {
+  const last = reported(scene, 'disk.counters', node)
+  const growing = reported(scene, 'disk.counters-grew', node)
+  const today = Math.floor(scene.now / days(1))
+  return withLastValues(disks, last).flatMap((disk): Assessment | [] => {
+    const before = last.find((one) => isSameDisk(one, disk))
+    const hasGrown = before && COUNTERS.some(({ key }) => disk[key] > before[key])
+    const day = hasGrown ? today : growing.find((one) => isSameDisk(one, disk))?.day
+    if (day === undefined || today - day > GROWING_DAYS) return []
     return {
-      says: `has a disk with a growing number of errors (${name})`,
+      says: `has a disk with a growing number of errors (${disk.name})`,
       evidence: smartEvidence(disk),
       nextStep: PLAN_REPLACEMENT,
       // Each day with new errors is a new incident, so that an acknowledgement hides no later ones.
-      detail: `${name}/${Math.floor(grewAt / days(1))}`,
+      detail: `${disk.name}/${day}`,
     }
-  }),
-)
+  })
+})
 
 const replaceGrowing: Reasoned = (target) =>
   replaceDisk({ ...target, detail: target.detail.replace(/\/.*/, '') })

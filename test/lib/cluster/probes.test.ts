@@ -203,7 +203,7 @@ probing('an API that answers again is noticed within a minute', async () => {
     return []
   }
   const health = { node: { thinPools } } as Health
-  const probes = factProbes({ health, clock, store, results, online: () => ['Home', 'pve'] })
+  const probes = factProbes({ health, store, results, online: () => ['Home', 'pve'] })
   const scheduler = createScheduler({
     probes: probes.filter(({ name }) => name === 'thinPools'),
     clock,

@@ -2,11 +2,13 @@
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { days, hours, minutes } from '../../../lib/base/clock.ts'
-import { type SmartDisk, smart, withEarlier } from '../../../lib/cluster/probes/commands/smart.ts'
+import { type SmartDisk, smart } from '../../../lib/cluster/probes/commands/smart.ts'
 import { factProbes } from '../../../lib/cluster/probes/fact-probes.ts'
 import { createProbeResults } from '../../../lib/cluster/probes/results.ts'
+import { createIncidents, type IncidentsOptions } from '../../../lib/incidents/incidents.ts'
 import { createHealth, zfsErrors } from '../../../lib/proxmox/health.ts'
 import { fakeClock } from '../../support/clock.ts'
+import { openTestDb } from '../../support/database.ts'
 import { type Facts, probed, problemsIn } from '../../support/incidents.ts'
 import { recorded } from '../../support/recordings.ts'
 import { calmEvening } from '../../support/snapshots.ts'
@@ -51,30 +53,86 @@ const recordedDisks = smart.parse(recorded('smartctl/three-disks'))
 const [sick, asleep, healthy] = recordedDisks as [SmartDisk, SmartDisk, SmartDisk]
 const old = { ...healthy, reallocated: 8 }
 
-test('errors that a disk has counted are one warning, which sleep does not end', () => {
-  const of = (disk: SmartDisk) => told({ smart: withEarlier([disk], [sick], now) }, 'disk.counters')
-  assert.equal(of(healthy), [])
-  assert.equal(of(sick), ['warn has a disk with 8 unreadable sectors (sda)'])
-  assert.equal(of(old), ['warn has a disk with 8 reallocated sectors (sdc)'])
-  assert.equal(of({ ...healthy, readErrors: 1 }), ['warn has a disk with 1 failed read (sdc)'])
-  assert.equal(of({ ...healthy, mediaErrors: 2 }), ['warn has a disk with 2 media errors (sdc)'])
-  assert.equal(of({ ...asleep, name: 'sda' }), of(sick))
+/** The incidents of one node, over a database that outlasts a restart. */
+const watchDisks = async () => {
+  const [db, clock, facts] = [await openTestDb(), fakeClock(now), {} as Facts]
+  const site = {
+    snapshot: () => ({
+      ...snapshot,
+      parts: { ...snapshot.parts, resources: { ...snapshot.parts.resources, at: clock.now() } },
+      nodes: snapshot.nodes.slice(0, 1),
+    }),
+    probes: probed(facts),
+    ends: { all: () => new Map(), crashes: () => new Map(), accept: () => {} },
+  }
+  const bus = { on: () => () => {}, emit: () => {} }
+  const options = { db, clock, log: console, bus, sites: [site], own: () => [] }
+  const start = () => createIncidents(options as unknown as IncidentsOptions)
+  let incidents = start()
+  const shown = () => incidents.problems().filter(({ kind }) => kind.startsWith('disk.counters'))
+  return {
+    clock,
+    restart() {
+      incidents.close()
+      incidents = start()
+    },
+    acknowledge: () => shown().map(({ incident }) => incidents.dismiss(incident, 'alice')),
+    /** What is shown after this reading, and one more poll. */
+    read(disk: SmartDisk): string[] {
+      facts.smart = [disk]
+      incidents.check()
+      incidents.check()
+      return shown().map(({ says }) => says.replace('has a disk with ', ''))
+    },
+  }
+}
+
+const GROWING = 'a growing number of errors (sdc)'
+
+test('errors that a disk has counted are one warning, which sleep does not end', async () => {
+  const { read, restart } = await watchDisks()
+  assert.equal(read(healthy), [])
+  assert.equal(read(old), ['8 reallocated sectors (sdc)'])
+  const all = [
+    '8 unreadable sectors, 2 uncorrectable sectors, 3 failed reads and 24 reallocated sectors (sda)',
+  ]
+  assert.equal(read(sick), all)
+  restart()
+  assert.equal(read({ ...asleep, name: 'sda' }), all)
+  assert.equal(read({ ...healthy, mediaErrors: 2 }), ['2 media errors (sdc)'])
 })
 
-test('errors that grow are another warning, at most one a day', () => {
-  const idAfter = (disk: SmartDisk, earlier: SmartDisk, at = now) =>
-    problemsIn(snapshot, { probes: probed({ smart: withEarlier([disk], [earlier], at) }) }).find(
-      ({ kind }) => kind === 'disk.counters-grew',
-    )?.id
-  const worse = { ...old, reallocated: 9 }
-  assert.ok(idAfter(worse, old))
-  assert.ok(idAfter({ ...sick, pending: 9 }, sick))
-  assert.is(idAfter({ ...old, reallocated: 10 }, worse), idAfter(worse, old))
-  assert.is.not(idAfter(worse, old, now - days(1)), idAfter(worse, old))
-  assert.not(idAfter(old, old))
-  assert.not(idAfter(old, healthy), 'the first errors have their own warning')
-  assert.not(idAfter(worse, old, now - days(8)))
-  assert.not(idAfter(worse, { ...old, serial: 'OTHER' }), 'another disk had this name')
+test('errors that grow are another warning, at most one a day', async () => {
+  const { read, acknowledge, clock } = await watchDisks()
+  read(old)
+  acknowledge()
+  assert.equal(read({ ...old, reallocated: 9 }), [GROWING])
+  acknowledge()
+  assert.equal(read({ ...old, reallocated: 10 }), [])
+  clock.jump(days(1))
+  assert.equal(read({ ...old, reallocated: 11 }), [GROWING])
+  clock.jump(days(8))
+  assert.equal(read({ ...old, reallocated: 11 }), [])
+  assert.equal(read({ ...old, reallocated: 12, serial: 'OTHER' }), [], 'another disk has this name')
+})
+
+test('errors that grow while Jarvis is stopped are a warning, once', async () => {
+  const { read, acknowledge, restart, clock } = await watchDisks()
+  const worse = { ...old, pending: 1, reallocated: 9 }
+  read({ ...old, pending: 1 })
+  acknowledge()
+  restart()
+  assert.equal(read({ ...asleep, name: 'sdc' }), [])
+  assert.equal(read(worse), [GROWING])
+  restart()
+  assert.equal(read(worse), [GROWING])
+  acknowledge()
+  clock.jump(days(2))
+  restart()
+  assert.equal(read(worse), [])
+  restart()
+  const renamed = read({ ...worse, name: 'sdd', reallocated: 10 })
+  assert.ok(renamed.includes('a growing number of errors (sdd)'))
 })
 
 test('attributes are read by number, unless their name gives them another meaning', () => {
@@ -98,7 +156,7 @@ test('the API, which wakes disks, is not asked while one sleeps', async () => {
   const health = createHealth({ read: async (path) => asked.push(path) && [], clock })
   let stdout = recorded('smartctl/three-disks')
   const ssh = { exec: async () => ({ stdout, code: 0, lost: false, timedOut: false }) }
-  const probes = factProbes({ health, clock, ssh, store, results, online: () => ['pve'] })
+  const probes = factProbes({ health, ssh, store, results, online: () => ['pve'] })
   const disks = probes.find(({ name }) => name === 'disks')!
   await disks.read('pve')
   assert.equal(asked, [])

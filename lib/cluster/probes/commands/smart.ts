@@ -4,7 +4,7 @@ import { giveUp, plainName, probeCommand } from '../command.ts'
 export type SmartDisk = {
   name: string
   serial?: string | undefined
-  /** It was not asked. Its other values are those of the last reading. */
+  /** It was not asked, so its state is unknown. */
   isAsleep: boolean
   state: 'ok' | 'failing' | 'unknown'
   /** Sectors that cannot be read now. */
@@ -14,8 +14,6 @@ export type SmartDisk = {
   reallocated: number
   readErrors: number
   mediaErrors: number
-  /** When Jarvis last saw a counter rise on a disk that had errors already (ms). */
-  grewAt?: number | undefined
 }
 
 /** ATA attributes by number, because each maker has its own names for them. */
@@ -86,18 +84,3 @@ done`,
       .slice(1)
       .map(diskIn),
 })
-
-const COUNTERS = ['pending', 'uncorrectable', 'reallocated', 'readErrors', 'mediaErrors'] as const
-
-const hasGrown = (disk: SmartDisk, before: SmartDisk): boolean =>
-  COUNTERS.some((name) => before[name] > 0) && COUNTERS.some((name) => disk[name] > before[name])
-
-/** Adds what only two readings tell. Disks are compared by serial number, because a boot can swap names. */
-export const withEarlier = (disks: SmartDisk[], earlier: SmartDisk[], now: number): SmartDisk[] =>
-  disks.map((disk) => {
-    const { name, serial, isAsleep } = disk
-    if (disk.state === 'unknown')
-      return { ...(earlier.find((other) => other.name === name) ?? disk), isAsleep }
-    const before = earlier.find((other) => serial && other.serial === serial)
-    return { ...disk, grewAt: before && hasGrown(disk, before) ? now : before?.grewAt }
-  })
