@@ -65,6 +65,7 @@ const failuresIn = (inside: Inside | undefined): string =>
     ...(inside ? downUnitsOf(inside) : []).map(({ name }) => name),
     ...(inside?.containers ?? []).filter(({ isLooping }) => isLooping).map(({ name }) => name),
     ...(inside?.missingMounts ?? []).map(({ path }) => path),
+    ...(inside?.silentShares ?? []),
   ].join()
 
 /** A container counts as looping until it has run for a while. */

@@ -55,6 +55,7 @@ export const parseLook = (output: string, at: number): Inside => {
     hasOpenRc,
     stoppedUnits: [...new Set(parseStoppedUnits(units))].slice(0, MAX.units),
     missingMounts: uniqueBy(mounts, ({ path }) => path),
+    silentShares: parseShares(parts.get('shares') ?? ''),
     containers: docker?.map(({ published: _, ...container }) => container),
     fileSystems: read('fileSystems', parseFileSystems),
     hasLink: /^carrier 1$/m.test(parts.get('links')!),
@@ -122,6 +123,9 @@ const parseFstab = (text: string): MissingMount[] =>
     path: plainPath(path.replaceAll('\\040', ' ')),
     isDevice: source === 'device',
   }))
+
+const parseShares = (text: string): string[] =>
+  [...new Set(text.match(/^\/.*$/gm)?.map(plainPath))].sort().slice(0, MAX.mounts)
 
 /** The lines of `systemctl show`. */
 export const propertiesOf = (text: string): Record<string, string | undefined> =>

@@ -62,6 +62,27 @@ const MOUNTS = `mounts() {
 }`
 
 /**
+ * Prints the shares that do not answer, asking all at once. The kernel lets a process be killed while
+ * it waits for these types, but not while it waits for a FUSE daemon. The first call gets no pipe,
+ * which would keep the look waiting if it could not be killed after all.
+ */
+const SHARES = `shares() {
+  [ -n "$limit" ] || return 0
+  awk '$3 ~ /^(nfs4?|cifs|smb3|ceph)$/ && !seen[$1]++ && n++ < 20 {
+    gsub(/[\\\\]040/, " ", $2); print $2
+  }' /proc/mounts | {
+    while read -r path; do
+      {
+        $limit stat -f "$path" >/dev/null && exit
+        [ $? -ge 124 ] || $limit stat -f "$path" 2>&1 | grep -qiE 'stale|is down|timed out|(output|I/O) error' || exit
+        printf '%s\\n' "$path"
+      } &
+    done
+    wait
+  }
+}`
+
+/**
  * Prints `tcp 00000000:0050 CGROUP`. The kernel lists listening sockets (0A) first, so the
  * connections are not read. Process 1 holds the sockets of the units that it activates.
  */
@@ -134,7 +155,7 @@ export const LOOK = guestScript(
   `[ -e /proc/net/tcp ] && command -v awk >/dev/null || exit ${UNSUITED}
 exec 9</proc/1
 if command -v flock >/dev/null; then flock -n 9 || exit ${BUSY}; fi
-${[PARTS, HAS_DOCKERD, PORTS, FILE_SYSTEMS, MOUNTS, CONTAINERS, LINKS].join('\n')}
+${[PARTS, HAS_DOCKERD, PORTS, FILE_SYSTEMS, MOUNTS, SHARES, CONTAINERS, LINKS].join('\n')}
 if [ -d /run/systemd/system ]; then
 ${UNITS}
 part units
@@ -145,6 +166,7 @@ fi
 part ports
 part fileSystems
 [ -r /etc/fstab ] && part mounts
+part shares
 has_dockerd && part containers
 part links
 printf '\\n== end\\n'`,

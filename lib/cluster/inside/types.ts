@@ -58,6 +58,8 @@ export type Inside = {
   stoppedUnits?: readonly string[] | undefined
   /** Lines of fstab that are not mounted, and mount units that have failed. */
   missingMounts?: readonly MissingMount[] | undefined
+  /** Mount points of network shares that hang or are stale. */
+  silentShares?: readonly string[] | undefined
   /** Undefined without a running Docker. */
   containers?: readonly GuestContainer[] | undefined
   /** Local and writable ones. */

@@ -177,14 +177,27 @@ const judgeUnits: Judge = (inside, guest, scene) =>
     }
   })
 
-const judgeMounts: Judge = (inside, { kind }) =>
-  missingMountsOf(inside, kind).map((path) => ({
-    says: `has a file system that is not mounted (${path})`,
-    evidence: [{ label: 'Mount point', value: path }],
-    nextStep:
-      'Check that its server or disk is there, then mount it. Until then, files written to this folder land on the disk below it.',
-    detail: path,
-  }))
+const silentShare = (path: string): Assessment => ({
+  says: `has a share that does not answer (${path})`,
+  evidence: [{ label: 'Mount point', value: path }],
+  nextStep: 'Check its server and the network. If the share stays silent, mount it again.',
+  detail: path,
+  cause: 'silent',
+})
+
+const judgeMounts: Judge = (inside, { kind }) => {
+  const silent = inside.silentShares ?? []
+  const missing = missingMountsOf(inside, kind).filter((path) => !silent.includes(path))
+  return [...silent.map(silentShare), ...missing.map(missingMount)]
+}
+
+const missingMount = (path: string): Assessment => ({
+  says: `has a file system that is not mounted (${path})`,
+  evidence: [{ label: 'Mount point', value: path }],
+  nextStep:
+    'Check that its server or disk is there, then mount it. Until then, files written to this folder land on the disk below it.',
+  detail: path,
+})
 
 const loopOf = ({ exitCode }: GuestContainer) => ({
   // Docker tells the code only while the container waits for its next start.
@@ -289,7 +302,7 @@ const UNITS: Repeated = {
 const MOUNTS: Repeated = {
   kind: 'guest.mount-missing',
   parts: ['mounts', 'units'],
-  plural: 'file systems that are not mounted',
+  plural: 'file systems that are not mounted or do not answer',
   judge: judgeMounts,
 }
 const LOOPS: Repeated = {
@@ -356,6 +369,12 @@ const unitCommands: ManualFor = (target) => {
     tab: 'guest/console',
   }
 }
+
+const shareCommands: Reasoned = (target) => ({
+  why: 'The cause is on its server or in the network, and a forced unmount can lose what is not written yet.',
+  commands: [['See its server', `${enter(target)} ${sh`grep -F ${target.detail} /proc/mounts`}`]],
+  tab: 'guest/console',
+})
 
 const mountCommands: Reasoned = (target) => ({
   why: 'A mount hides the files that were written to its folder in the meantime, so look at them first.',
@@ -438,7 +457,7 @@ export const insideProblems = subject({
     manual: unitCommands,
   }),
   'guest.mount-missing': failure('Mount in a guest missing', limitedRule(MOUNTS), CONFIRMED, {
-    manual: mountCommands,
+    manual: (target) => (target.problem.cause === 'silent' ? shareCommands : mountCommands)(target),
   }),
   'guest.docker-loop': failure('Docker restart loop in a guest', limitedRule(LOOPS), CONFIRMED, {
     manual: loopInGuest,

@@ -1,9 +1,13 @@
 /** Guests that are not Debian: OpenRC, mounts, and VMs whose agent runs no commands. */
+import { execFileSync } from 'node:child_process'
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { parseAgentLook } from '../../../lib/cluster/inside/agent.ts'
 import { lookInto } from '../../../lib/cluster/inside/look.ts'
 import { parseLook } from '../../../lib/cluster/inside/parse.ts'
+import { LOOK } from '../../../lib/cluster/inside/script.ts'
 import type { Inside } from '../../../lib/cluster/inside/types.ts'
 import { lookForProblems } from '../../../lib/problems/problems.ts'
 import type { GuestRef } from '../../../lib/proxmox/guests.ts'
@@ -60,6 +64,35 @@ test('a failed mount unit is one warning with its line of fstab, unless it is of
     ['/mnt/my-m_dia_x', '/srv/nas'],
   )
   assert.equal(found('guest.unit-failed', look, CONTAINER), [])
+})
+
+test('a share that hangs or is stale is a warning, and the look ends', () => {
+  const folder = mkdtempSync(`${tmpdir()}/shares-`)
+  const shares = ['well nfs4', 'hangs\\040too cifs', 'hangs nfs', 'stale nfs4', 'denied nfs4']
+  const mounts = [...shares, 'hangs-unasked fuse.sshfs'].map((one, i) => `nas:/${i} /mnt/${one} rw`)
+  writeFileSync(`${folder}/mounts`, `${mounts.join('\n')}\n`)
+  const stat = `#!/bin/sh
+case $2 in
+  /mnt/hangs*) exec tail -f /dev/null ;;
+  /mnt/stale) echo 'stat: Stale file handle' >&2; exit 1 ;;
+  /mnt/denied) echo 'stat: Permission denied' >&2; exit 1 ;;
+esac`
+  writeFileSync(`${folder}/stat`, stat, { mode: 0o755 })
+  const script = LOOK.replace('PATH=', `PATH=${folder}:`)
+    .replace('</proc/1', `<${folder}`)
+    .replaceAll('/proc/mounts', `${folder}/mounts`)
+    .replace('KILL 5', 'KILL 1')
+    .replace(/^.*part (units|ports|mounts|containers)$/gm, ':')
+  const output = execFileSync('sh', ['-c', script], { encoding: 'utf8', timeout: 20_000 })
+  rmSync(folder, { recursive: true })
+  assert.equal(
+    found('guest.mount-missing', parseLook(output, 0), CONTAINER)
+      .map((p) => `${p.severity} ${p.says}`)
+      .sort(),
+    ['hangs', 'hangs_too', 'stale'].map(
+      (name) => `warn has a share that does not answer (/mnt/${name})`,
+    ),
+  )
 })
 
 test('a unit that systemd restarts forever is a problem, unless its runs end well', () => {
