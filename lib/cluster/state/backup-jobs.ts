@@ -1,9 +1,9 @@
 /** Judges the backups of a guest by the jobs that include it. Times in ms. */
-import { days, hours, minutes } from '../../base/clock.ts'
+import { days, hours, isWithin, minutes } from '../../base/clock.ts'
 import { includes } from '../../proxmox/backup-jobs.ts'
 import { type CalendarEvent, parseCalendarEvent } from '../../proxmox/calendar-event.ts'
 import { held } from '../../proxmox/rights.ts'
-import type { BackupJob } from '../../proxmox/types.ts'
+import type { BackupJob, Vmid } from '../../proxmox/types.ts'
 import type { BackupReading, Readings } from '../poll/readings.ts'
 import type { KnownJobs, LastKnown } from './last-known.ts'
 import type { BackupState, GuestState, JobState, RestorePoint, TaskState } from './types.ts'
@@ -18,8 +18,43 @@ export type JobScene = Pick<Readings, 'memory' | 'clocks' | 'backupPermissions'>
   now: number
 }
 
+type Verdict = {
+  guest: GuestState
+  known: KnownJobs | undefined
+  at: number
+  state: JobState | undefined
+}
+const verdicts = new WeakMap<BackupReading, Map<Vmid, Verdict>>()
+/** Judging 800 guests takes over 1 ms, too much for each poll. */
+const VERDICT_MS = minutes(1)
+
 /** Undefined if the jobs were not read, or if it is not known which of them include the guest. */
 export const jobState = (
+  guest: GuestState,
+  points: readonly RestorePoint[],
+  scene: JobScene,
+): JobState | undefined => {
+  const { reading, memory, now } = scene
+  const ofReading = verdicts.get(reading) ?? new Map<Vmid, Verdict>()
+  verdicts.set(reading, ofReading)
+  const known = memory.guests.get(guest.vmid)?.jobs
+  const last = ofReading.get(guest.vmid)
+  if (
+    last &&
+    last.known === known &&
+    isWithin(last.at, VERDICT_MS, now) &&
+    isAlike(last.guest, guest)
+  )
+    return last.state
+  const state = judge(guest, points, scene)
+  ofReading.set(guest.vmid, { guest, known, at: now, state })
+  return state
+}
+
+const isAlike = (a: GuestState, b: GuestState): boolean =>
+  a.node === b.node && a.pool === b.pool && a.condition === b.condition
+
+const judge = (
   guest: GuestState,
   points: readonly RestorePoint[],
   scene: JobScene,
@@ -180,7 +215,8 @@ export const rememberJobs = (
     if (!guest || !job) continue
     const known: KnownJobs = guest.jobs ?? { seenAt: now, since: {} }
     const before = Object.keys(known.since)
-    if (guest.jobs && before.join() === job.keys.join()) continue
+    const isSame = before.length === job.keys.length && job.keys.every((key) => key in known.since)
+    if (guest.jobs && isSame) continue
     guest.jobs = {
       seenAt: known.seenAt,
       since: Object.fromEntries(job.keys.map((key) => [key, known.since[key] ?? now])),

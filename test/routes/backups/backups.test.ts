@@ -3,11 +3,17 @@ import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { paths } from '../../../lib/base/urls.ts'
 import { backupStates } from '../../../lib/cluster/state/backups.ts'
+import { emptyLastKnown } from '../../../lib/cluster/state/last-known.ts'
 import { contentRows, SAVED_STATE_NOTE } from '../../../lib/proxmox/storage.ts'
 import { person } from '../../support/actions.ts'
 import { approveCall, runJob } from '../../support/run-job.ts'
 import { openTestJarvis } from '../../support/test-jarvis.ts'
 import { until } from '../../support/until.ts'
+
+const readingsWith = (storage, files) => ({
+  backups: { value: { files: new Map([[storage, files]]) } },
+  memory: emptyLastKnown(),
+})
 
 const backups = suite('pages of backups')
 backups.before.each(async (t) => {
@@ -41,7 +47,7 @@ backups('a state saved before a restore is labelled, and is never the default', 
   const files = await t.jarvis.proxmox.nodes.storageContent('pve', 'cluster-backup', 'backup', {
     role: 'operate',
   })
-  const readings = { backups: { value: { files: new Map([['cluster-backup', files]]) } } }
+  const readings = readingsWith('cluster-backup', files)
   const [{ last }] = backupStates({}, readings, [{ vmid: 302 }])
   assert.is(last.at, Math.floor(good.at / 1000) * 1000)
   const { plan } = await t.jarvis.tools.dryRun({
@@ -67,7 +73,7 @@ backups('an unfinished or corrupt backup is not the last one', () => {
     row(2, { verification: { state: 'failed' } }),
     row(3, { size: 1 }),
   ])
-  const readings = { backups: { value: { files: new Map([['pbs', files]]) } } }
+  const readings = readingsWith('pbs', files)
   const [{ last, count, points }] = backupStates({}, readings, [{ vmid: 100 }])
   assert.equal([last.at, last.isVerified, count, points[0].isCorrupt], [1000, true, 1, true])
 })
@@ -232,6 +238,7 @@ backups('a restore passes over a backup that failed its test', async (t) => {
 backups('a storage that was never listed leaves only the guests of its node unknown', () => {
   const storages = ['pve1', 'pve2'].map((node) => ({ node, storage: 'local', content: ['backup'] }))
   const readings = {
+    memory: emptyLastKnown(),
     backups: { value: { files: new Map([['pve1/local', []]]) } },
     resources: { value: { storages } },
   }
