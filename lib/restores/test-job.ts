@@ -109,8 +109,12 @@ const phasesOf = (services: JobServices): [name: string, run: Phase][] => {
       async (step, backup, planned) => {
         const site = siteOf(step)
         const checks = insideChecks(site, step.input.original.vmid, step.input.skip)
-        // A search begins with a broken original, whose silence excuses no backup.
-        const original = 'backups' in step.input ? undefined : step.input.original
+        const { original: ref } = step.input
+        const lastPassed = services.tests
+          .of(step.input.site, ref.vmid)
+          .find(({ outcome }) => outcome === 'passed')
+        const hasAnswered = lastPassed !== undefined && lastPassed.proof !== 'start'
+        const original = { ref, isBroken: 'backups' in step.input, hasAnswered }
         const tried = await tryOut(site, step, copy(step, backup), checks, original)
         const { proof, watchedMs } = tried
         const why =

@@ -137,16 +137,29 @@ const lacksAgent = async (site: JobSite, ssh: Asking['ssh'], vm: GuestRef): Prom
   return /guest agent is not running/i.test(stderr)
 }
 
+/** `isBroken`: its silence now proves nothing. `hasAnswered`: its agent did in the last test that passed. */
+export type Original = { ref: GuestRef; isBroken: boolean; hasAnswered: boolean }
+
+/** A check learns which service owns its port only from a look into the guest. */
+const isKnownToAnswer = async (
+  { ssh, signal }: Pick<Asking, 'ssh' | 'signal'>,
+  { ref, hasAnswered }: Original,
+  checks: readonly CheckState[],
+): Promise<boolean> =>
+  hasAnswered ||
+  checks.some((one) => one.owner && !namedOwner(one)) ||
+  (await askAgent(ssh, ref, 'ping', signal)) !== undefined
+
 /**
  * Waits for the copy to boot and its checks to pass. Throws with the code `bad-backup` if they do not.
- * No answer is demanded of a VM whose running `original` gives none either.
+ * No answer is demanded of a VM unless the agent of its `original` is known to give one.
  */
 export const tryOut = async (
   site: JobSite,
   { signal, report }: Step,
   copy: Copy,
   checks: readonly CheckState[],
-  original?: GuestRef,
+  original?: Original,
 ): Promise<Tried> => {
   const { ssh, clock } = site
   const demandRunning = async (): Promise<void> => {
@@ -158,7 +171,7 @@ export const tryOut = async (
     if (!ssh) return 'Jarvis has no SSH'
     if (copy.kind === 'lxc') return undefined
     if (!/^(?:enabled=)?1\b|,enabled=1/.test(agent)) return OBSTACLES['no-agent']
-    const isMute = original && (await lacksAgent(site, ssh, original))
+    const isMute = original && !original.isBroken && (await lacksAgent(site, ssh, original.ref))
     return isMute ? OBSTACLES['agent-silent'] : undefined
   }
   const why = await whyBlind()
@@ -175,11 +188,14 @@ export const tryOut = async (
   let hasLooked = false
   const unchecked = (obstacle: Obstacle): Tried => {
     // Only the agent of a VM proves a boot; a container that refuses the script merely runs.
-    const proof = copy.kind === 'qemu' ? 'boot' : 'start'
+    const proof = copy.kind === 'qemu' && obstacle !== 'agent-silent' ? 'boot' : 'start'
     return {
       proof,
       isBlind: true,
-      watchedMs: clock.monotonic() - (upAt ?? clock.monotonic()),
+      watchedMs:
+        obstacle === 'agent-silent'
+          ? clock.monotonic() - began
+          : clock.monotonic() - (upAt ?? clock.monotonic()),
       text: `it ${proof}s; nothing inside was checked, because ${OBSTACLES[obstacle]}`,
     }
   }
@@ -211,6 +227,11 @@ export const tryOut = async (
     const mayBeSlow = isLate && !hasLooked && copy.kind === 'qemu'
     if (mayBeSlow && (await askAgent(ssh, copy, 'ping', signal)) !== undefined)
       return unchecked('no-answer')
+    const mayLackAgent = mayBeSlow && found === 'agent-silent' && original
+    if (mayLackAgent && !(await isKnownToAnswer({ ssh, signal }, original, checks))) {
+      await demandRunning()
+      return unchecked('agent-silent')
+    }
     if (isLate || failures.some(({ isFinal }) => isFinal)) throw broken(`In the copy, ${text}.`)
     if (!answers) await demandRunning()
     report(text ? `waits: ${text}` : 'watches whether it stays up')

@@ -31,8 +31,8 @@ restores.before.each(async (t) => {
     t.jarvis.incidents.check()
     return t.jarvis.incidents.problems().filter(({ kind }) => kind.startsWith('backup.test'))
   }
-  t.addCheck = async () => {
-    const definition = { name: 'web', http: `http://${t.guest.net.ip}/`, guest: `${VMID}` }
+  t.addCheck = async (more = {}) => {
+    const definition = { name: 'web', http: `http://${t.guest.net.ip}/`, guest: `${VMID}`, ...more }
     services.checks.add(
       [{ definition: { ...definition, everySeconds: 60, timeoutSeconds: 10 } }],
       'test',
@@ -227,6 +227,40 @@ restores('a VM whose agent is set but does not run is not blamed for its silence
     job.text,
     /it starts; nothing inside was checked, because its guest agent does not run/,
   )
+})
+
+restores('nor is it in a search, or while the original is off', async (t) => {
+  const vm = t.smallVm()
+  await t.addCheck({ guest: '103', unit: 'docker.service' })
+  vm.data = { agentAfterMs: Infinity }
+  await approveCall(t.jarvis, 'guest_backup', { vmid: 103 })
+  const unchecked = 'it starts; nothing inside was checked, because its guest agent does not run'
+  assert.match((await runJob(t.jarvis, 'backup_find_working', { vmid: 103 })).text, unchecked)
+  t.world.become(vm, 'stopped')
+  assert.match((await runJob(t.jarvis, 'backup_test', { vmid: 103 })).text, unchecked)
+})
+
+restores('a silent copy fails if the agent answers in the original, or in a test', async (t) => {
+  const vm = t.smallVm()
+  const test = async () => (await runJob(t.jarvis, 'backup_test', { vmid: 103 })).state
+  vm.data = { agentAfterMs: Infinity }
+  await approveCall(t.jarvis, 'guest_backup', { vmid: 103 })
+  vm.data = {}
+  assert.is(await test(), 'failed')
+  const passed = { at: 0, outcome: 'passed', proof: 'boot', text: 'it boots' }
+  t.jarvis.services.records.tests.add(undefined, 103, passed)
+  t.world.become(vm, 'stopped')
+  assert.is(await test(), 'failed')
+})
+
+restores('a search trusts no silent copy of a VM that Jarvis has looked into', async (t) => {
+  const vm = t.smallVm()
+  await t.jarvis.services.sites.home.insides.look(103)
+  await t.addCheck({ guest: '103', http: `http://${vm.net.ip}:3000/` })
+  vm.data = { agentAfterMs: Infinity }
+  await approveCall(t.jarvis, 'guest_backup', { vmid: 103 })
+  const { steps } = await runJob(t.jarvis, 'backup_find_working', { vmid: 103 })
+  assert.match(steps[0].text, 'failed: In the copy, it does not answer')
 })
 
 restores('a VM whose agent runs no commands boots, and the test says so', async (t) => {
