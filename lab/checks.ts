@@ -21,7 +21,8 @@ export const simulateCheck = (
   const isPublished =
     guest.vmid === DOCKER_IN &&
     world.docker.containers.some(
-      (one) => world.docker.stateOf(one).running && one.ports.some((p) => p.host === port),
+      (one) =>
+        !one.crashes && world.docker.stateOf(one).running && one.ports.some((p) => p.host === port),
     )
   if (!listens && !isPublished) return { code: 'refused', text: 'connection refused' }
   if (type === 'tcp') return { code: 'ok', text: `port ${port} is open`, ms }
