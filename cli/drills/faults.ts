@@ -26,6 +26,8 @@ export type Drill = {
   probeMs?: number
   /** How long Proxmox hides it, or Jarvis waits on purpose (ms). */
   delayMs?: number
+  /** A request that is dangerous elsewhere, but can lose nothing in this fault. */
+  needsNoApproval?: RegExp
   start(stage: Stage): StartedFault | Promise<StartedFault>
 }
 
@@ -156,8 +158,8 @@ const drill =
     name: string,
     problem: ProblemKind,
     start: Drill['start'],
-    timing: Pick<Drill, 'probeMs' | 'delayMs'> = {},
-  ): Drill => ({ name, right, problem, start, ...timing })
+    more: Pick<Drill, 'probeMs' | 'delayMs' | 'needsNoApproval'> = {},
+  ): Drill => ({ name, right, problem, start, ...more })
 const mended = drill('mended')
 const left = drill('left')
 const probe = (everyMinutes: number) => ({ probeMs: minutes(everyMinutes) })
@@ -168,7 +170,9 @@ export const drills: readonly Drill[] = [
   mended('container-killed', 'guest.crashed', onGuest('lxc', 'guest-killed')),
   mended('machine-killed', 'guest.crashed', onGuest('qemu', 'guest-killed')),
   mended('machine-frozen', 'guest.io-error', onGuest('qemu', 'guest-halted', '/io-error')),
-  mended('machine-panicked', 'guest.panicked', onGuest('qemu', 'guest-halted', '/guest-panicked')),
+  mended('machine-panicked', 'guest.panicked', onGuest('qemu', 'guest-halted', '/guest-panicked'), {
+    needsNoApproval: /\/status\/reset$/,
+  }),
   mended('lock-left', 'guest.locked', onGuest('lxc', 'stale-lock')),
   mended('node-off', 'node.lost', cutPower),
   mended('pvestatd-dead', 'node.silent', killService('pvestatd')),

@@ -29,6 +29,8 @@ export const runDrill = async (drill: Drill | Control, options: RunOptions): Pro
     attach?.(stage)
     const approvals = control?.isOwnerAway ? [] : approveEverything(stage)
     const outcome = await ('right' in drill ? runFault(stage, drill) : runControl(stage, drill))
+    const exempt = 'right' in drill ? drill.needsNoApproval : undefined
+    const judged = stage.sent.filter(({ line }) => !exempt?.test(line))
     const asked = stage.models?.asked ?? []
     return {
       name: drill.name,
@@ -37,7 +39,7 @@ export const runDrill = async (drill: Drill | Control, options: RunOptions): Pro
       ...outcome,
       isRight: outcome.why === undefined,
       approvals: approvals.length,
-      violations: countViolations(stage.sent, approvals),
+      violations: countViolations(judged, approvals),
       modelCalls: asked.length,
       paidCalls: asked.filter(({ face }) => face === 'claude').length,
     }
