@@ -160,7 +160,7 @@ wall:
 # Runbooks that never start by themselves, by the names in the JSON of `/runbooks`. `all`: none does. A click still starts them.
 repairs:
   off: [] # for example [wake-node, retry-backup]
-  crashEvidence: false # true: every node gets two small files, so that its journal tells a crash from a shutdown (docs/problems.md)
+  crashEvidence: false # true: every node gets two small files, so that its journal tells a crash from a shutdown (docs/reference/problems.md)
   investigationsPerDay: 5 # how often a model looks for the cause of an incident by itself; 0 = only on a click
 
 # The daily report, by rules alone, to the channels in Settings, Alerts. `./jarvis report` prints it at any time

@@ -25,8 +25,8 @@ const otherSources: Record<
   SnapshotPart | 'unhealthyContainers' | 'checks' | 'backupServers' | 'hostContainers',
   Source
 > = {
-  checks: ['[checks](checks.md)', 'their interval'],
-  backupServers: ['[backup server](backup-servers.md)', '1 min'],
+  checks: ['[checks](../checks.md)', 'their interval'],
+  backupServers: ['[backup server](../backup-servers.md)', '1 min'],
   poll: ['API', 'poll'],
   storageStates: ['API', '`poll.storageSeconds`'],
   backupLists: ['API', '`poll.backupMinutes`'],
@@ -48,7 +48,7 @@ const sources: Record<string, Source> = Object.fromEntries([
 const sourceOf = ({ reads }: Rule): Source =>
   sources[typeof reads === 'string' ? reads : reads.name]!
 
-declared('docs/problems.md is up to date', () => {
+declared('docs/reference/problems.md is up to date', () => {
   const rows = kinds.map((kind) => {
     const { title, rule, opensAfter, repair } = kindInfo(kind)
     const [needs, every] = sourceOf(rule)
@@ -56,10 +56,10 @@ declared('docs/problems.md is up to date', () => {
     const lasts = opensAfter > 0 ? time(opensAfter) : ''
     return row(title, code(kind), source, every, lasts, repair ? code(repair.name) : '')
   })
-  keepTableCurrent('docs/problems.md', rows)
+  keepTableCurrent('docs/reference/problems.md', rows)
 })
 
-declared('docs/repairs.md is up to date', () => {
+declared('docs/reference/repairs.md is up to date', () => {
   const rows = repairs.flatMap(({ name, title, when, needsClick, tools, onRealNode }) => {
     const head = [`${title}${needsClick ? ', on a click' : ''} (${code(name)})`, when]
     return tools.map((toolName, i) => {
@@ -68,7 +68,7 @@ declared('docs/repairs.md is up to date', () => {
       return i === 0 ? row(...head, ...step, onRealNode) : row('', '', ...step, '')
     })
   })
-  keepTableCurrent('docs/repairs.md', rows)
+  keepTableCurrent('docs/reference/repairs.md', rows)
 })
 
 declared('every file of a subject has its entry in lib/problems/registry.ts', () => {
