@@ -130,7 +130,7 @@ safety:
 checks: []
 #  - { name: photos, http: "http://192.168.1.30:2283", keyword: Welcome, guest: 303, everySeconds: 60 }
 
-# Proxmox Backup Servers (docs/backup-servers.md); ./jarvis setup --add backup-server writes this. Without fingerprint and
+# Proxmox Backup Servers (docs/reference/backup-servers.md); ./jarvis setup --add backup-server writes this. Without fingerprint and
 # ca, the CAs of the system verify the server. sleeps: true is for one that is often off.
 backupServers: []
 #  - name: pbs

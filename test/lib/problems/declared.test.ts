@@ -26,7 +26,7 @@ const otherSources: Record<
   Source
 > = {
   checks: ['[checks](../checks.md)', 'their interval'],
-  backupServers: ['[backup server](../backup-servers.md)', '1 min'],
+  backupServers: ['[backup server](backup-servers.md)', '1 min'],
   poll: ['API', 'poll'],
   storageStates: ['API', '`poll.storageSeconds`'],
   backupLists: ['API', '`poll.backupMinutes`'],
