@@ -82,7 +82,7 @@ sessions:
   idleHours: 12
   absoluteDays: 30
 
-# Logins besides the password: docs/login.md
+# Logins besides the password: docs/reference/login.md
 # login:
 #   # An OpenID Connect provider, such as Authelia, Authentik, Keycloak or Pocket ID. Its redirect URI is
 #   # https://ADDRESS OF JARVIS/login/provider/answer
