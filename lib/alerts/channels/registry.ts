@@ -1,4 +1,4 @@
-/** Every kind of channel. Forms, the API, masking, doctor and docs/alerts.md follow from this list. */
+/** Every kind of channel. Forms, the API, masking, doctor and the manual follow from this list. */
 import type { ChannelSettings, ChannelType, Topic } from '../types.ts'
 import { apprise } from './apprise.ts'
 import { gotify } from './gotify.ts'

@@ -217,8 +217,8 @@ const rowOf = ({ kind, title, hint, fields, secret }: ChannelType): string => {
   return `| ${title} | \`${kind}\` | ${hint} | ${cell(false)} | ${cell(true)} |\n`
 }
 
-channels('the table in docs/alerts.md is up to date', () => {
-  const page = join(import.meta.dirname, '../../../docs/alerts.md')
+channels('the table in docs/reference/alerts.md is up to date', () => {
+  const page = join(import.meta.dirname, '../../../docs/reference/alerts.md')
   const text = readFileSync(page, 'utf8')
   const [rows = ''] = /(?<=\| channel \|.*\n\|-.*\n)(\|.*\n)+/.exec(text) ?? []
   const expected = channelTypes.map(rowOf).join('')
