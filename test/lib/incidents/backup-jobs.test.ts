@@ -2,6 +2,7 @@
 import * as assert from 'uvu/assert'
 import { jobStatus } from '../../../lib/base/backups/condition.ts'
 import { days, hours, minutes, seconds } from '../../../lib/base/clock.ts'
+import { jobState } from '../../../lib/cluster/state/backup-jobs.ts'
 import { type Stage, stageSuite } from '../../support/stage.ts'
 
 const { test, open } = stageSuite('backup jobs')
@@ -120,6 +121,64 @@ test('a storage on a server that sleeps is unknown, and broken only while the se
   stage.scenarios.off('pbs-down')
   await stage.pass(minutes(4), () => said(stage).length > 0)
   assert.equal(said(stage), ['Storage pbs is not available'])
+})
+
+test('a backup that fails because its server sleeps is reported', async () => {
+  const stage = await open({ isIdle: true, isDemo: true, sleeps: true })
+  stage.backupServers.start()
+  stage.world.storage('pbs')!.unpluggedAt = stage.clock.now()
+  stage.scenarios.on('pbs-down')
+  await stage.pass(minutes(3))
+  stage.scenarios.on('task-fails', 'vzdump')
+  const guest = { node: 'pve', kind: 'lxc', vmid: 302 } as const
+  await (await stage.proxmox.guests.backup(guest, { storage: 'pbs' })).outcome
+  await stage.pass(seconds(30))
+  assert.match(said(stage).join('\n'), /^Backup of 302 adguard (?:has )?failed[^\n]*$/)
+})
+
+test('of two jobs, each is judged by the backups on its own storage', () => {
+  const now = Date.UTC(2026, 10, 20, 12)
+  const guest = { vmid: 302, node: 'pve', condition: 'running' }
+  const jobs = [
+    {
+      id: 'nightly',
+      enabled: true,
+      all: true,
+      exclude: [],
+      vmids: [],
+      schedule: '02:00',
+      storage: 'nas',
+    },
+    {
+      id: 'weekly',
+      enabled: true,
+      all: true,
+      exclude: [],
+      vmids: [],
+      schedule: 'sun 03:00',
+      storage: 'far',
+    },
+  ]
+  const missedBy = (farAt: number) => {
+    const since = { 'nightly 02:00': 0, 'weekly sun 03:00': 0 }
+    const points = [
+      { storage: 'nas', at: now - hours(10) },
+      { storage: 'far', at: farAt },
+    ]
+    return jobState(guest, points, {
+      reading: {
+        jobs,
+        timeZones: new Map([['pve', 'UTC']]),
+        listedAt: new Map(jobs.map(({ storage }) => [storage, now])),
+      },
+      memory: { guests: new Map([[302, { jobs: { seenAt: 0, since } }]]) },
+      clocks: new Map(),
+      runs: [],
+      now,
+    }).missed?.job
+  }
+  const sundays = [15, 8].map((day) => Date.UTC(2026, 10, day, 3, 5))
+  assert.equal(sundays.map(missedBy), [undefined, 'weekly'])
 })
 
 for (const isLocked of [true, false])
