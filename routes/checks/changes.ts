@@ -82,7 +82,7 @@ export const add = route(
       }),
   },
   async ({ c, body, done }, app) => {
-    const definition = definitionIn(app, body)
+    const definition = await definitionIn(app, body)
     const names = addAll(c, app, [{ definition }])
     await tryOut(app, names)
     return done(paths.check(definition.name), { json: () => ({ names }) })
@@ -105,7 +105,7 @@ export const save = route(
     },
   },
   async ({ c, params: { name }, body, done }, app) => {
-    const definition = definitionIn(app, body)
+    const definition = await definitionIn(app, body)
     app.checks.change(name, definition)
     audit(c, app, 'change', definition.name)
     await tryOut(app, [definition.name])

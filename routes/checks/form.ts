@@ -1,8 +1,10 @@
 /** Turns the form of a check into its definition, and back. */
+import { isIP } from 'node:net'
 import * as z from 'zod'
-import { type AppError, errorText } from '../../lib/base/errors.ts'
+import { AppError, errorText } from '../../lib/base/errors.ts'
 import { guestRef } from '../../lib/base/sites.ts'
 import { checkOf } from '../../lib/checks/define.ts'
+import { mistakeInQuery } from '../../lib/checks/run/content.ts'
 import type { Check } from '../../lib/checks/types.ts'
 import { type CheckDefinition, checkShape, checkTypes, placeOf } from '../../lib/config/checks.ts'
 import { ASKED_FOR, type CheckForm } from '../../views/checks/form.ts'
@@ -32,15 +34,30 @@ const headerIn = (line: string): [string, string] => {
   return [name.trim(), value.trim()]
 }
 
+/** One a line, or JSON as in Uptime Kuma. */
+const headersIn = (typed: string): unknown => {
+  try {
+    return JSON.parse(typed)
+  } catch {
+    return Object.fromEntries(typed.split(/\s*\n\s*/).map(headerIn))
+  }
+}
+
+/** `200-299` stands for each of its codes. */
+const codesIn = (word: string): unknown[] => {
+  const [, from = 1, to = 0] = /^(\d{3})-(\d{3})$/.exec(word)?.map(Number) ?? []
+  return from <= to ? Array.from({ length: to - from + 1 }, (_, i) => from + i) : [word]
+}
+
 const settingIn = (name: keyof CheckDefinition, typed: string): unknown => {
-  if (name === 'status') return typed.split(/[\s,;]+/).filter(Boolean)
-  if (name === 'headers') return Object.fromEntries(typed.split(/\s*\n\s*/).map(headerIn))
+  if (name === 'status') return (typed.match(/[^\s,;]+/g) ?? []).flatMap(codesIn)
+  if (name === 'headers') return headersIn(typed)
   // Browsers send the line breaks of a text area as CRLF.
   return name === 'body' ? typed.replaceAll('\r\n', '\n') : typed
 }
 
 /** Throws `invalid`. A form sends the fields of all types; those of others are ignored. */
-export const definitionIn = (app: AppContext, fields: Fields): CheckDefinition => {
+export const definitionIn = async (app: AppContext, fields: Fields): Promise<CheckDefinition> => {
   const { type, target = '' } = fields
   const given = SETTINGS.flatMap((name) => {
     const isPeriod = name === 'everySeconds' && type === 'push' && fields.period
@@ -52,8 +69,21 @@ export const definitionIn = (app: AppContext, fields: Fields): CheckDefinition =
   // Found first, because a unit or container needs a guest.
   const address = type === 'dns' ? fields.server : type === 'push' ? undefined : target
   const guest = guestAt(app, placeOf(address?.trim() ?? '', 0)?.host)
-  return checkBody(checkShape, { ...(guest && { guest }), ...Object.fromEntries(given), ...asked })
+  const settings = { ...(guest && { guest }), ...Object.fromEntries(given), ...asked }
+  const definition = checkBody(checkShape, settings)
+  const mistake = definition.json && (await mistakeInQuery(definition.json))
+  if (mistake) throw invalid('json', mistake)
+  // Many mean the server by it, but the check would ask another one for the name of that address.
+  if (isIP(definition.dns ?? '') && !definition.server && definition.record !== 'PTR')
+    throw invalid(
+      'dns',
+      'expected the name to look up. Enter the DNS server under Advanced, or choose PTR there',
+    )
+  return definition
 }
+
+const invalid = (field: string, what: string): AppError =>
+  new AppError('invalid', `${field}: ${what}.`, { details: { [field]: what } })
 
 /** Mistakes by the field of the form; any other error as a whole. */
 export const faultsOf = (error: AppError, type?: string): Pick<CheckForm, 'fault' | 'mistakes'> => {

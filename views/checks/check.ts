@@ -63,16 +63,21 @@ const retriesText = ({ retries, retrySeconds, everySeconds }: Check): string | u
 
 const factsOf = (m: CheckPage): [string, string][] => {
   const { check, last, owner, pushedAt, hasPassed } = m
+  // A push check has no runs, so its result has no time.
+  const lastAt = last && check.type !== 'push' ? `, at ${whenOf(last.at, m)}` : ''
   const facts: [string, string | undefined][] = [
     ['Status', `${statusText(m)}, since ${whenOf(m.since, m)}`],
     [typeWords[check.type], targetOf(check)],
     [
       'Last result',
       last && !m.isPaused
-        ? `${last.text}${last.ms === undefined ? '' : `, ${responseText(last.ms)}`}, at ${whenOf(last.at, m)}`
+        ? `${last.text}${last.ms === undefined ? '' : `, ${responseText(last.ms)}`}${lastAt}`
         : undefined,
     ],
-    ['Last call', hasPassed && pushedAt ? whenOf(pushedAt, m) : undefined],
+    [
+      'Last call',
+      (hasPassed || last?.code === 'reported') && pushedAt ? whenOf(pushedAt, m) : undefined,
+    ],
     ['Interval', duration(check.everySeconds)],
     ['Retries', retriesText(check)],
     [

@@ -137,7 +137,7 @@ ${input('name')}${select(
 <details${isOpen ? html` open` : ''}><summary>Advanced</summary><div class="check-form">
 ${onlyFor('keyword', input('keyword', 'Text that the page must contain'))}
 ${onlyFor('json', input('json', 'Must be true, such as database = "ok"'))}
-${onlyFor('status', input('status', 'Such as 200, 401. Empty: all below 400'))}
+${onlyFor('status', input('status', 'Such as 200-299, 401. Empty: all below 400'))}
 ${onlyFor('method', select('method', [{ value: '', text: 'GET, or POST with a body' }, ...methods.map(plain)]))}
 ${onlyFor('login', input('login', 'user:password, for basic authentication'))}
 ${onlyFor('headers', lines('headers', 'One a line, such as X-Api-Key: abc'))}
@@ -147,7 +147,7 @@ ${onlyFor('record', select('record', recordTypes.map(plain)))}
 ${onlyFor('answer', input('answer', 'An address, name or text. Empty: any'))}
 ${onlyFor('starttls', select('starttls', [{ value: '', text: 'by its port' }, ...starttlsProtocols.map((value) => ({ value, text: value.toUpperCase() }))]))}
 <div data-for="${WITH_ADDRESS.join(' ')}">${input('everySeconds', 'Such as 30s, 5 min or 1 day. Empty: 60 s')}</div>
-${onlyFor('retries', input('retries', 'Failures before it is down. Empty: one, 2 s later'))}
+${onlyFor('retries', input('retries', 'How often it may fail before it counts as down'))}
 ${onlyFor('retrySeconds', input('retrySeconds', 'Empty: the interval'))}
 ${onlyFor('graceSeconds', input('graceSeconds', 'How late a call may be. Empty: 60 s'))}
 ${select('guest', [{ value: '', text: 'find by address' }, ...guests])}

@@ -32,7 +32,7 @@ const noteBlock = (note: KeptNote, { timeZone, incident }: Page): Html => {
 ${incident ? html`<input type="hidden" name="incident" value="${incident.id}">` : ''}${button({ text: 'Delete', label: `Delete the note: ${note.text.slice(0, 40)}` })}</form>`
 }
 
-const keepForm = ({ id, name }: Incident): Html =>
+const keepForm = ({ id }: Incident): Html =>
   html`<form class="stack" method="post" action="${paths.incidentAction(id, 'keep')}"><div class="field"><label for="kept-note">What was the cause, and what helped?</label><input id="kept-note" name="text" maxlength="500" required autocomplete="off"></div>
-<p class="note">Shown here and in the alert when it happens to ${shown(name)} again.</p>
+<p class="note">Shown here and in the alert when this happens again.</p>
 <div class="steps">${button({ text: 'Save note' })}</div></form>`

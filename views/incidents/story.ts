@@ -118,7 +118,7 @@ type Point = { at: number; text: string; way: Moment['way']; proven?: boolean }
 
 /** `Start` for `Start 303 homeassistant`, and `done` for its end. */
 const shortened = (action: string, { name }: Incident): string =>
-  shown(/: (\w+)$/.exec(action)?.[1] ?? action.replace(` ${name}`, ''))
+  shown(/: (\w+)$/.exec(action)?.[1] ?? action.replace(` ${name}`, '').replace(/ \d{3,} .*/, ''))
 
 /** The first sight, the newest events, and the end or now. */
 const pointsOf = (i: Incident, log: readonly LogEntry[], now: number): Point[] => {
@@ -138,7 +138,7 @@ const pointsOf = (i: Incident, log: readonly LogEntry[], now: number): Point[] =
     ...told.slice(-(MOST_MOMENTS - 2)).map(
       ({ at, what, text }): Point => ({
         at,
-        text: what === 'returned' ? 'reopened' : cut(shortened(text, i), 18),
+        text: what === 'returned' ? 'reopened' : cut(shortened(text, i), 12),
         way: what === 'action' && hasActed(at) ? 'back' : 'down',
       }),
     ),

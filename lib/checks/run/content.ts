@@ -54,14 +54,19 @@ const contains = (response: Response, { bytes }: Page, keyword: string): boolean
 
 const fails = (text: string): Result => ({ code: 'keyword', text })
 
+const compile = async (query: string) => (await import('jsonata')).default(query, QUERY_LIMITS)
+
+export const mistakeInQuery = (query: string): Promise<string | undefined> =>
+  compile(query).then(
+    () => undefined,
+    ({ position = 0 }: { position?: number }) =>
+      `has a syntax error near character ${position}; a good one is status = "ok"`,
+  )
+
 const askQuery = async (query: string, text: string): Promise<Result | undefined> => {
-  const { default: jsonata } = await import('jsonata')
-  let expression: ReturnType<typeof jsonata>
-  try {
-    expression = jsonata(query, QUERY_LIMITS)
-  } catch (error) {
-    const { position = 0 } = error as { position?: number }
-    const advice = `Correct the JSON query near character ${position}. A good one is: status = "ok"`
+  const expression = await compile(query).catch(() => undefined)
+  if (!expression) {
+    const advice = `Correct its query, which ${await mistakeInQuery(query)}.`
     return { code: 'cannot-run', text: 'the JSON query has a syntax error', advice }
   }
   const value = await expression.evaluate(parsed(text) ?? text).catch(() => undefined)

@@ -212,7 +212,8 @@ const commandOf = (check: Check): string => {
     ping: sh`ping -c 3 ${host}`,
     dns: host ? sh`dig ${`@${host}`} -p ${port} ${dns} ${record}` : sh`dig ${dns} ${record}`,
     certificate: certificateCommand(check),
-    push: 'curl -fsS PUSH_URL',
+    // Calling its URL would report a success.
+    push: 'crontab -l; systemctl list-timers',
   }
   return commands[type]
 }
@@ -379,6 +380,13 @@ const restartService: Repair = {
 }
 
 const examine: Reasoned = ({ problem: { object, cause, command }, vmid, cli }) => {
+  if (cause === 'late' || cause === 'reported')
+    return {
+      why: 'Jarvis only hears from this job, and cannot start it.',
+      commands: [['Find the job', command ?? '']],
+      on: 'the machine of the job',
+      tab: undefined,
+    }
   const isInGuest = isKeyOf('guest', object)
   const inGuest = cli === 'pct' ? sh`pct exec ${vmid} --` : sh`qm guest exec ${vmid} --`
   return {

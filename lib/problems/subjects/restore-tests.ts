@@ -16,8 +16,13 @@ const ruleFor = (outcome: RestoreTest['outcome'], says: string, nextStep: string
       const guest = test.outcome === outcome && findGuest(snapshot, vmid)
       if (!guest) return []
       const { at, text, backup, backupAt, job } = test
+      const newest = snapshot.backups.find((state) => state.vmid === vmid)?.last
+      const isReplaced = outcome === 'failed' && newest !== undefined && newest.at > at
       return {
-        ...{ object: guestKey(guest), name: `The backup of ${guestName(guest)}`, says, nextStep },
+        object: guestKey(guest),
+        name: `The backup of ${guestName(guest)}`,
+        says,
+        nextStep: isReplaced ? 'There is a newer backup. Test it.' : nextStep,
         // The search of a repair has tried it, and that incident has told the owner.
         severity: test.hasWorkingOlder ? 'info' : 'warn',
         since: at,

@@ -85,6 +85,8 @@ routes('a mistake names its field, and keeps what was typed', async () => {
     [{ target: `http://me:pw@${place}` }, 'Must not hold a login'],
     [{ everySeconds: '4' }, /everySeconds-error">.*Must be at least 5/],
     [{ status: '200, 99' }, /status-error">.*Must be at least 100/],
+    [{ json: 'a == 1' }, /json-error">.*Has a syntax error near character/],
+    [{ type: 'dns', target: '192.0.2.53' }, /target-error">.*Expected the name to look up/],
     [{ unit: 'nginx' }, /guest-error">.*Choose the guest/],
     [
       { target: '', status: 'ok', everySeconds: '1', timeoutSeconds: '900' },
@@ -115,6 +117,14 @@ routes('the form shows times with their unit, and saves them unchanged', async (
   await send('/checks/job/delete', {})
   assert.equal([period, graceSeconds], ['1 d', '90 min'])
   assert.equal([check.everySeconds, check.graceSeconds], [86_400, 5400])
+})
+
+routes('the form takes ranges and headers as Uptime Kuma spells them', async () => {
+  const typed = { status: '200-202, 401', headers: '{\r\n"X-Key": "a"\r\n}' }
+  await send('/services', { name: 'kuma', type: 'http', target: place, ...typed })
+  const { status, headers } = jarvis.services.checks.find('kuma').check
+  await send('/checks/kuma/delete', {})
+  assert.equal([status, headers], [[200, 201, 202, 401], { 'X-Key': 'a' }])
 })
 
 routes('a check with a unit finds its guest by the address', async () => {
