@@ -14,6 +14,7 @@ import type { Scene } from './types.ts'
 /** A problem that is older than this when a check fails was reported without it, and may be acknowledged. */
 const SAME_OUTAGE_MS = minutes(10)
 const GUEST_DOWN = ['guest.crashed', 'guest.stopped', 'guest.io-error', 'guest.panicked']
+const DOWN = [...GUEST_DOWN, 'node.lost', 'node.down', 'storage.away']
 const SILENCE = new Set<ResultCode | undefined>(['timeout', 'unreachable', 'no-resolver'])
 
 const isSilent = ({ status, last }: CheckState): boolean =>
@@ -26,7 +27,9 @@ export const withOneCause = (problems: Problem[], scene: Scene): Problem[] => {
   const isCutOff = isOwnNetworkDown(checks, scene)
   const causeOf = createCauses(problems, scene, outages, isCutOff)
   const affected = new Map<Problem, CheckState[]>()
-  for (const state of checks) {
+  // While every check passes, only something that is down can affect one.
+  const isCalm = outages.size === 0 && !problems.some(({ kind }) => DOWN.includes(kind))
+  for (const state of isCalm ? [] : checks) {
     const cause = causeOf(state)
     if (cause) affected.set(cause, [...(affected.get(cause) ?? []), state])
   }
