@@ -1,5 +1,4 @@
 /** Runs the service checks of a guest inside its copy, which has no network. */
-import { isIPv4 } from 'node:net'
 import { minutes, seconds, sleep } from '../../base/clock.ts'
 import { AppError } from '../../base/errors.ts'
 import { count } from '../../base/format.ts'
@@ -8,7 +7,6 @@ import type { CheckState } from '../../checks/types.ts'
 import { askAgent } from '../../cluster/inside/agent.ts'
 import { lookInto } from '../../cluster/inside/look.ts'
 import { isRefusal, OBSTACLES, type Obstacle } from '../../cluster/inside/obstacles.ts'
-import { guestScript, runInside } from '../../cluster/inside/run.ts'
 import type { Inside, Owner } from '../../cluster/inside/types.ts'
 import { isRunning } from '../../job-steps/power.ts'
 import { readSettings } from '../../job-steps/settings.ts'
@@ -16,6 +14,7 @@ import type { JobSite, Step } from '../../job-steps/types.ts'
 import type { RestoreTest } from '../../problems/history.ts'
 import type { GuestRef } from '../../proxmox/guests.ts'
 import type { Vmid } from '../../proxmox/types.ts'
+import { askHttp } from './ask-http.ts'
 import type { Copy } from './store.ts'
 
 /** Without a network, a guest can wait two minutes for DHCP. */
@@ -55,50 +54,11 @@ export const whyUnchecked = (
     : 'Jarvis does not know the address of the guest'
 }
 
-/**
- * `$1`: the VMID of a container, whose network the node's curl enters; empty in a virtual machine.
- * `$2`: URL. `$3`: keyword. `$4`: seconds. Then the addresses to try: one from DHCP is missing here.
- */
-const ASK_HTTP = guestScript(
-  'ask-http',
-  `command -v curl >/dev/null || exit 69
-enter=; [ -n "$1" ] && { pid=$(lxc-info -n "$1" -pH) && [ -n "$pid" ] || exit 1; enter="nsenter -t $pid -n"; }
-url=$2 keyword=$3 limit=$4; shift 4
-for to; do
-  page=$($enter curl -q -gskL --noproxy '*' --max-redirs 5 --proto =http,https -m "$limit" \\
-    --connect-to "::$to:" -w '\\n%{http_code}' --url "$url" | tail -c 1048576 | tr -d '\\000')
-  status=$(printf %s "$page" | tail -n 1)
-  [ "$status" = 000 ] || break
-done
-case $page in *"$keyword"*) echo "$status found" ;; *) echo "$status missing" ;; esac`,
-)
-
 type Asking = {
   site: JobSite
   ssh: NonNullable<JobSite['ssh']>
   copy: Copy
   signal: AbortSignal
-}
-
-/** Undefined: it passes, or the virtual machine has no curl and its open port must do. */
-const askHttp = async ({ ssh, copy, signal }: Asking, { check }: CheckState) => {
-  const { http = '', keyword = '', host = '', timeoutSeconds, status: accepted } = check
-  const args = [
-    http,
-    keyword,
-    `${Math.min(timeoutSeconds, 10)}`,
-    ...[host].filter(isIPv4),
-    '127.0.0.1',
-  ]
-  const options = { timeoutMs: COMMAND_MS, signal }
-  const { code, stdout } = await (copy.kind === 'lxc'
-    ? ssh.exec(copy.node, ['sh', '-c', ASK_HTTP, 'sh', `${copy.vmid}`, ...args], options)
-    : runInside(ssh, copy, { script: ASK_HTTP, args: ['', ...args], ...options }))
-  if (code === 69) return undefined
-  const [, status, word] = /^([1-5]\d\d) (found|missing)$/m.exec(stdout) ?? []
-  if (!status) return 'no answer'
-  if (!(accepted?.includes(Number(status)) ?? Number(status) < 400)) return `HTTP ${status}`
-  return word === 'found' ? undefined : 'keyword not found'
 }
 
 const stateOf = ({ kind, name }: Owner, { units, containers }: Inside): string | undefined =>
@@ -114,7 +74,7 @@ const judge = async (asking: Asking, state: CheckState, inside: Inside) => {
   if (!isUp && owner && stateOf(owner, inside) === 'failed')
     return { text: `${nameOf(owner.name)} has failed`, isFinal: true }
   if (!isUp) return { text: named ? `${nameOf(named.name)} does not run` : 'its port is closed' }
-  const text = !named && check.type === 'http' ? await askHttp(asking, state) : undefined
+  const text = !named && check.type === 'http' ? await askHttp(asking, check) : undefined
   return text === undefined ? undefined : { text }
 }
 

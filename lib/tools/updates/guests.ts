@@ -121,7 +121,9 @@ const listingOf = ({ label, packages, rehearsal }: Planned): Listing[] => {
 
 const factsOf = (context: ToolContext, guest: Planned): string[] => {
   const { label, ref, saveTo, rehearsal, settings } = guest
-  const checks = clusterJobsOf(context).site.checksOf(ref.vmid)
+  const checks = clusterJobsOf(context)
+    .site.checksOf(ref.vmid)
+    .filter(({ last }) => last?.code !== 'cannot-run')
   const unsaved = disksIn(settings).filter((disk) => !disk.isCdrom && !disk.isBackedUp)
   return [
     rehearsal

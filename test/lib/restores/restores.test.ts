@@ -63,6 +63,12 @@ restores('a test starts only a disconnected copy, runs its checks and deletes it
   )
 })
 
+restores('a restore does not wait for a check that has no verdict', async (t) => {
+  await t.addCheck({ http: 'http://127.0.0.1/', lacksSecrets: true })
+  const job = await runJob(t.jarvis, 'guest_restore_over', { vmid: VMID })
+  assert.is(job.state, 'done', job.text)
+})
+
 restores('the event log has the test, and nothing about its copy', async (t) => {
   const { events, bus } = t.jarvis.services
   await runJob(t.jarvis, 'backup_test', { vmid: VMID })
