@@ -66,7 +66,7 @@ const headers = z
   .refine((all) => Object.keys(all).length <= 20, 'must have at most 20 headers')
   .refine(
     (all) => Object.keys(all).every((name) => /^[\w!#$%&'*+.^`|~-]+$/.test(name)),
-    'expected one header a line, such as X-Api-Key: abc',
+    'each header needs a name without blanks, a colon and its value',
   )
   .refine(
     (all) => Object.values(all).every((value) => /^[\t\x20-\x7e\xa0-\xff]*$/.test(value)),
