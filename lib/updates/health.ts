@@ -9,7 +9,7 @@ import type { Inside } from '../cluster/inside/types.ts'
 import { isRunning } from '../job-steps/power.ts'
 import type { JobSite, Step } from '../job-steps/types.ts'
 import type { GuestRef } from '../proxmox/guests.ts'
-import { runOn } from './manager.ts'
+import { runOn } from './detached.ts'
 
 /** Names of passing checks, active units and running Docker containers, and open TCP ports. */
 export type Health = { checks: string[]; units: string[]; containers: string[]; ports: number[] }

@@ -1,10 +1,9 @@
 /** The shell scripts that drive apt and apk, the same in a guest and on a node. */
 import { guestScript } from '../cluster/inside/run.ts'
+import { detachedScript, UNCHANGED } from './detached.ts'
 
-/** Exit codes of sysexits.h. */
+/** An exit code of sysexits.h. */
 export const NO_MANAGER = 69
-export const CANNOT_WRITE = 73
-export const UNCHANGED = 75
 
 const APK_DB = '/lib/apk/db/installed'
 
@@ -77,30 +76,5 @@ if command -v apt-get >/dev/null; then manager=apt; else manager=apk; fi
 echo $? >"$dir/exit"`,
 )
 
-export const FOLDER = '/var/log/jarvis-updates'
-export const LOG_BYTES = 60_000
-
-/**
- * `$1`: the name of the run. `$2`: the bytes of its log that are known. `$3`: `download` or `install`.
- * Then the packages. Starts the run unless it has begun, in a unit or session of its own.
- * Prints `running`, `died` or `exit CODE`, then more of the log in base64, then the plan of a download.
- */
-export const RUN = guestScript(
-  'updates-run',
-  `dir=${FOLDER}/$1 known=$2; shift 2
-if [ ! -d "$dir" ]; then
-  mkdir -p ${FOLDER} && cat >"$dir.$$" <<'END' && mv "$dir.$$" "$dir.sh" || exit ${CANNOT_WRITE}
-${WORK}
-END
-  find ${FOLDER} -mindepth 1 -maxdepth 1 -mtime +30 -exec rm -r {} +
-  systemd-run -q -p KillMode=process /bin/sh "$dir.sh" "$dir" "$@" 2>/dev/null ||
-    { setsid sh "$dir.sh" "$dir" "$@" >/dev/null 2>&1 </dev/null & }
-fi
-tries=0; until [ -s "$dir/pid" ]; do [ $((tries += 1)) -le 100 ] || exit ${CANNOT_WRITE}; sleep 0.1; done
-case $(cat "/proc/$(cat "$dir/pid")/cmdline" 2>/dev/null | tr '\\000' ' ') in *"$dir"*) state=running ;; *) state=died ;; esac
-[ -s "$dir/exit" ] && state="exit $(cat "$dir/exit")"
-echo "$state"
-tail -c +$((known + 1)) "$dir/log" 2>/dev/null | head -c ${LOG_BYTES} | base64 | tr -d '\\n'; echo
-[ "$state" != 'exit 0' ] || [ ! -e "$dir/plan" ] || grep -v '^Conf ' "$dir/plan"
-exit 0`,
-)
+/** Its arguments are `download` or `install`, and then the packages. */
+export const RUN = detachedScript('updates-run', WORK)

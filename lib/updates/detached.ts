@@ -1,0 +1,153 @@
+/** Runs the work of an update in a guest or on a node. It is detached, so nothing here can interrupt it. */
+import { randomBytes } from 'node:crypto'
+import { minutes, seconds, sleep } from '../base/clock.ts'
+import { AppError, toAppError } from '../base/errors.ts'
+import { harmless } from '../base/sanitize.ts'
+import { guestScript, runInside } from '../cluster/inside/run.ts'
+import { isRunning } from '../job-steps/power.ts'
+import { memoryOf } from '../job-steps/step.ts'
+import type { JobSite, Step } from '../job-steps/types.ts'
+import type { GuestRef } from '../proxmox/guests.ts'
+import type { ExecResult } from '../ssh/exec.ts'
+
+/** Exit codes of sysexits.h. */
+const CANNOT_WRITE = 73
+export const UNCHANGED = 75
+
+export const FOLDER = '/var/log/jarvis-updates'
+export const LOG_BYTES = 60_000
+
+/**
+ * `$1`: the name of the run. `$2`: the bytes of its log that are known. The other arguments are for
+ * `work`, which gets the folder of the run before them, and leaves `pid`, `log`, `exit` and `plan` there.
+ * Starts the run unless it has begun, in a unit or session of its own.
+ * Prints `running`, `died` or `exit CODE`, then more of the log in base64, then the plan of a download.
+ */
+export const detachedScript = (name: string, work: string): string =>
+  guestScript(
+    name,
+    `dir=${FOLDER}/$1 known=$2; shift 2
+if [ ! -d "$dir" ]; then
+  mkdir -p ${FOLDER} && cat >"$dir.$$" <<'END' && mv "$dir.$$" "$dir.sh" || exit ${CANNOT_WRITE}
+${work}
+END
+  find ${FOLDER} -mindepth 1 -maxdepth 1 -mtime +30 -exec rm -r {} +
+  systemd-run -q -p KillMode=process /bin/sh "$dir.sh" "$dir" "$@" 2>/dev/null ||
+    { setsid sh "$dir.sh" "$dir" "$@" >/dev/null 2>&1 </dev/null & }
+fi
+tries=0; until [ -s "$dir/pid" ]; do [ $((tries += 1)) -le 100 ] || exit ${CANNOT_WRITE}; sleep 0.1; done
+case $(cat "/proc/$(cat "$dir/pid")/cmdline" 2>/dev/null | tr '\\000' ' ') in *"$dir"*) state=running ;; *) state=died ;; esac
+[ -s "$dir/exit" ] && state="exit $(cat "$dir/exit")"
+echo "$state"
+tail -c +$((known + 1)) "$dir/log" 2>/dev/null | head -c ${LOG_BYTES} | base64 | tr -d '\\n'; echo
+[ "$state" != 'exit 0' ] || [ ! -e "$dir/plan" ] || grep -v '^Conf ' "$dir/plan"
+exit 0`,
+  )
+
+/** A guest, or a node by its name. */
+export type Machine = GuestRef | string
+
+const COMMAND_MS = seconds(45)
+/** An update of sshd, of the guest agent or of the network can cut the connection this long. */
+const SILENCE_MS = minutes(10)
+
+export const newRunName = (): string => randomBytes(8).toString('hex')
+
+export const runOn = (
+  { ssh }: JobSite,
+  machine: Machine,
+  script: string,
+  args: readonly string[],
+  signal?: AbortSignal,
+): Promise<ExecResult> => {
+  if (!ssh)
+    throw new AppError('conflict', 'Updates need SSH, and no SSH key is configured.', {
+      next: 'Connect SSH at /settings/ssh.',
+    })
+  const options = { timeoutMs: COMMAND_MS, ...(signal && { signal }) }
+  return typeof machine === 'string'
+    ? ssh.exec(machine, ['sh', '-c', script, 'sh', ...args], options)
+    : runInside(ssh, machine, { script, args, ...options })
+}
+
+/** The lines that name the cause. */
+export const causeIn = (log: string): string => {
+  const lines = log.split('\n').filter((line) => line.trim())
+  const errors = lines.filter((line) =>
+    /^(?:E: |ERROR: |WARNING: updating |dpkg: error)/.test(line),
+  )
+  const cause = errors.length > 0 ? errors.slice(0, 2) : lines.slice(-1)
+  return cause.map((line) => harmless(line, 200)).join(' ') || 'no answer'
+}
+
+/** `script`: from `detachedScript`. A `name` runs only once. */
+export type Run = { script: string; name: string; args: string[] }
+
+/** No `code`: it died, as in a reboot. */
+type Ended = { code: number | undefined; cause: string; plan: string }
+
+/** Starts the run unless it has begun, and copies its log to that of the job until it ends. */
+export const follow = async (
+  site: JobSite,
+  step: Step,
+  machine: Machine,
+  { script, name, args }: Run,
+  onAnswer?: () => void,
+): Promise<Ended> => {
+  const { clock } = site
+  const began = clock.monotonic()
+  let [known, heardAt, end] = [0, began, '']
+  for (;;) {
+    const ran = await runOn(site, machine, script, [name, `${known}`, ...args], step.signal).catch(
+      (thrown) => ({ code: null, stdout: '', stderr: toAppError(thrown).message }),
+    )
+    step.signal.throwIfAborted()
+    const [head, state, code, more = ''] =
+      /^(running|died|exit (\d+))\n(\S*)\n/.exec(ran.stdout) ?? []
+    if (ran.code === CANNOT_WRITE)
+      return { code: UNCHANGED, cause: `${FOLDER} cannot be written. Is the disk full?`, plan: '' }
+    if (ran.code === 0 && head) {
+      onAnswer?.()
+      const bytes = Buffer.from(more, 'base64')
+      if (bytes.length > 0) step.log(bytes.toString())
+      end = (end + bytes.toString()).slice(-LOG_BYTES)
+      known += bytes.length
+      heardAt = clock.monotonic()
+      if (bytes.length === LOG_BYTES) continue
+      if (state === 'died') return { code: undefined, cause: 'it was killed', plan: '' }
+      if (code) return { code: +code, cause: causeIn(end), plan: ran.stdout.slice(head.length) }
+    } else if (typeof machine !== 'string' && !(await isRunning(site, machine).catch(() => true)))
+      return { code: undefined, cause: 'the guest has stopped', plan: '' }
+    else if (clock.monotonic() - heardAt > SILENCE_MS)
+      throw new AppError('failed', `It no longer answers: ${causeIn(ran.stderr)}`, {
+        next: `The package manager may still run; its log is ${FOLDER}/${name}/log. Retry this step to follow it again.`,
+      })
+    await sleep(clock, clock.monotonic() - began < seconds(10) ? 500 : seconds(2), step.signal)
+  }
+}
+
+export type Failure = { text: string; isUnchanged: boolean }
+
+/**
+ * Once per name, however often it is called. `prove` throws if it must not begin; it is called again
+ * until the machine has confirmed the begin. Undefined: it worked.
+ */
+export const installOnce = async (
+  site: JobSite,
+  step: Step,
+  machine: Machine,
+  run: Run,
+  prove: () => Promise<void>,
+): Promise<Failure | undefined> => {
+  const isConfirmed = memoryOf<boolean>(step, 'is confirmed')
+  if (!isConfirmed.get()) {
+    await prove()
+    isConfirmed.set(false)
+  }
+  const confirm = (): void => {
+    if (!isConfirmed.get()) isConfirmed.set(true)
+  }
+  const { code, cause } = await follow(site, step, machine, run, confirm)
+  if (code === 0) return undefined
+  return { text: `the installation failed (${cause})`, isUnchanged: code === UNCHANGED }
+}
