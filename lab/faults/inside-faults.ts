@@ -1,7 +1,7 @@
 /** Faults inside guests, which Proxmox does not show. */
 import { AppError } from '../../lib/base/errors.ts'
 import { DATA_MOUNT, insideOf } from '../world/insides.ts'
-import type { GuestData } from '../world/types.ts'
+import { publishService, withdrawBadPackages } from '../world/packages.ts'
 import type { FaultOptions, FaultSwitch, Finders } from './targets.ts'
 
 export const insideFaults = (
@@ -45,8 +45,6 @@ export const insideFaults = (
     const [newest] = backupsOf(target)
     if (newest) newest.saved = structuredClone({ ...broken, readHostKey: undefined })
   }
-  const setData = (data: GuestData) => (target: string) =>
-    void Object.assign(guest(target), { data: { ...guest(target).data, ...data } })
   const truncate = (isTruncated: boolean) => (target: string) =>
     void Object.assign(backupsOf(target)[0] ?? {}, { isTruncated })
   return {
@@ -67,8 +65,8 @@ export const insideFaults = (
     'update-breaks': {
       ...onGuest,
       title: 'A waiting update breaks the main service of a guest. Try it on the page Updates.',
-      on: setData({ isUpdateBad: true, isUpdated: false }),
-      off: setData({ isUpdateBad: false }),
+      on: (target) => publishService(guest(target), { isBad: true }),
+      off: (target) => withdrawBadPackages(guest(target)),
     },
     'unit-failed': {
       ...onGuest,

@@ -101,6 +101,7 @@ const unitRestart: Script = ([name], guest) => {
   const unit = findUnit(guest, name)
   if (!unit) return failure(`Failed to restart ${name}: Unit ${name} not found.`, 5)
   unit.runs += 1
+  unit.runsOldCode = false
   unit.state = unit.isBroken ? 'failed' : 'active'
   return unit.isBroken
     ? failure(`Job for ${name} failed because the control process exited with error code.`)

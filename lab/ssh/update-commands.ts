@@ -2,13 +2,11 @@
 import { hasAilment, setAilment } from '../world/ailments.ts'
 import { insideOf } from '../world/insides.ts'
 import { kernelOf } from '../world/kernels.ts'
-import { type Answer, lines, type Place } from '../world/place.ts'
+import { installedVersion, installPackages, waitingFor } from '../world/packages.ts'
+import { type Answer, failure, lines, type Place } from '../world/place.ts'
 import type { World } from '../world/world.ts'
 
-type LabPackage = { name: string; from?: string; to?: string }
-
-const OUTDATED = ['openssl', 'libssl3t64', 'curl']
-const upgrade = (name: string): LabPackage => ({ name, from: '1.0', to: '1.1' })
+type LabPackage = { name: string; from?: string; to?: string; isSecurity?: boolean | undefined }
 
 const CONTAINER_TOOL = { name: 'pve-container', from: '6.1.10', to: '6.1.11' }
 const WITH_KERNEL = [
@@ -17,64 +15,102 @@ const WITH_KERNEL = [
   CONTAINER_TOOL,
 ]
 
-/** The number of a guest decides how many of its packages are outdated. */
 export const waitingIn = ({ guest, node }: Place): LabPackage[] => {
   if (!guest)
     return hasAilment(node, 'updates-waiting') ? WITH_KERNEL : (node.waiting ?? [CONTAINER_TOOL])
-  const { isUpdated, isUpdateBad } = guest.data ?? {}
-  const names = OUTDATED.slice(0, guest.vmid % (OUTDATED.length + 1))
-  const service = insideOf(guest).units[0]!.name.replace('.service', '').toLowerCase()
-  return isUpdated ? [] : [...names, ...(isUpdateBad ? [service] : [])].map(upgrade)
+  return waitingFor(guest).map(({ name, version, isSecurity }) => ({
+    name,
+    from: installedVersion(guest, name),
+    to: version,
+    isSecurity,
+  }))
 }
 
-const planOf = (place: Place): string[] =>
-  waitingIn(place).map(({ name, from, to }) =>
-    to
-      ? `Inst ${name} ${from ? `[${from}] ` : ''}(${to} Debian:13.2/stable [amd64])`
-      : `Remv ${name} [${from}]`,
-  )
+const lineOf = ({ name, from, to, isSecurity }: LabPackage): string => {
+  const origin = isSecurity ? 'Debian-Security:13/stable-security' : 'Debian:13.2/stable'
+  return to
+    ? `Inst ${name} ${from ? `[${from}] ` : ''}(${to} ${origin} [amd64])`
+    : `Remv ${name} [${from}]`
+}
 
-const installAll = ({ guest, node }: Place): void => {
-  if (!guest) {
-    if (hasAilment(node, 'updates-waiting')) kernelOf(node).installed = '6.17.4-2-pve'
-    node.waiting = []
-    setAilment(node, 'updates-waiting', false)
+const install = ({ guest, node }: Place, pins: string[]): void => {
+  if (guest) {
+    const pinned = waitingFor(guest).filter((one) => pins.includes(`${one.name}=${one.version}`))
+    installPackages(guest, pinned)
     return
   }
-  const isServiceBroken = Boolean(guest.data?.isUpdateBad || guest.data?.isServiceBroken)
-  guest.data = { ...guest.data, isUpdated: true, isServiceBroken }
-  if (isServiceBroken) Object.assign(insideOf(guest).units[0]!, { state: 'failed', isBroken: true })
+  if (hasAilment(node, 'updates-waiting')) kernelOf(node).installed = '6.17.4-2-pve'
+  node.waiting = []
+  setAilment(node, 'updates-waiting', false)
 }
 
-type Run = { endsAt: number; code: number; log: string; plan: string[] }
-const runs = new WeakMap<World, Map<string, Run>>()
-const TAKES_MS = 1000
-
-const begin = (verb: string, place: Place, world: World): Run => {
-  const endsAt = world.now() + TAKES_MS
-  if (place.guest?.data?.isAptLocked) {
-    const log =
-      'E: Could not get lock /var/lib/dpkg/lock-frontend. It is held by process 412 (apt-get)\n'
-    return { endsAt, code: verb === 'install' ? 75 : 100, log, plan: [] }
-  }
-  const says = verb === 'install' ? 'Setting up' : 'Get:'
-  const log = waitingIn(place).map(({ name, to }) => `${says} ${name} (${to})\n`)
-  if (verb === 'install') installAll(place)
-  return { endsAt, code: 0, log: log.join(''), plan: planOf(place) }
-}
-
+type Result = { code: number; log: string[]; plan: string[] }
+type Work = (args: string[], place: Place) => Result
 type Script = (args: string[], place: Place, world: World) => Answer
 
-export const updateScripts: Record<string, Script> = {
-  'updates-waiting': (_, place) =>
-    lines(`manager ${place.guest?.data?.hasApk ? 'apk' : 'apt'}`, ...planOf(place)),
-  'updates-run'([name = '', known, verb = ''], place, world) {
-    const all = runs.get(world) ?? new Map<string, Run>()
-    const run = all.get(name) ?? begin(verb, place, world)
+const runs = new WeakMap<World, Map<string, Result & { endsAt: number }>>()
+const TAKES_MS = 1000
+
+const detached =
+  (work: Work): Script =>
+  ([name = '', known, ...args], place, world) => {
+    const all = runs.get(world) ?? new Map<string, Result & { endsAt: number }>()
+    const run = all.get(name) ?? { ...work(args, place), endsAt: world.now() + TAKES_MS }
     runs.set(world, all.set(name, run))
-    const more = Buffer.from(run.log).subarray(Number(known)).toString('base64')
+    const log = Buffer.from(run.log.map((line) => `${line}\n`).join(''))
+    const more = log.subarray(Number(known)).toString('base64')
     return world.now() < run.endsAt
       ? lines('running', more)
       : lines(`exit ${run.code}`, more, ...run.plan)
-  },
+  }
+
+const locked = (file: string): string =>
+  `E: Could not get lock ${file}. It is held by process 412 (apt-get)`
+
+const runApt: Work = ([verb, ...pins], place) => {
+  const refuse = (why: string) => ({ code: verb === 'install' ? 75 : 100, log: [why], plan: [] })
+  if (place.guest?.data?.isAptLocked) return refuse(locked('/var/lib/dpkg/lock-frontend'))
+  const waiting = waitingIn(place)
+  const gone = pins.find((pin) => !waiting.some(({ name, to }) => pin === `${name}=${to}`))
+  const [name, version] = gone?.split('=') ?? []
+  if (place.guest && name && installedVersion(place.guest, name) !== version)
+    return refuse(`E: Version '${version}' for '${name}' was not found`)
+  const isPinned = ({ name, to }: LabPackage): boolean => pins.includes(`${name}=${to}`)
+  const planned = place.guest && pins.length > 0 ? waiting.filter(isPinned) : waiting
+  if (verb === 'install') install(place, pins)
+  const says = verb === 'install' ? 'Setting up' : 'Get:'
+  const log = planned.map(({ name, to }) => `${says} ${name} (${to})`)
+  return { code: 0, log, plan: planned.map(lineOf) }
+}
+
+const findOld = ({ guest }: Place): string[] => [
+  ...(insideOf(guest!).needsReboot
+    ? [guest!.kind === 'qemu' ? 'kernel' : 'held dbus.service']
+    : []),
+  'end',
+]
+
+const restartOld: Work = (_, place) => {
+  const old = insideOf(place.guest!).units.filter((u) => u.runsOldCode && u.state === 'active')
+  for (const unit of old) {
+    unit.runs += 1
+    unit.runsOldCode = false
+    unit.state = unit.isBroken ? 'failed' : 'active'
+  }
+  const ends = old.map(({ name, isBroken }) => `${isBroken ? 'failed' : 'restarted'} ${name}`)
+  const log = old.map(({ name }) => `Restarting ${name}`)
+  return { code: 0, log, plan: [...ends, ...findOld(place)] }
+}
+
+export const updateScripts: Record<string, Script> = {
+  'updates-waiting': ([, refresh], place) =>
+    refresh && place.guest?.data?.isAptLocked
+      ? failure(locked('/var/lib/apt/lists/lock'), 68)
+      : lines(
+          `manager ${place.guest?.data?.hasApk ? 'apk' : 'apt'}`,
+          ...waitingIn(place).map(lineOf),
+        ),
+  'updates-run': detached(runApt),
+  'updates-old-code': (_, place) => lines(...findOld(place)),
+  'updates-restart': detached(restartOld),
 }

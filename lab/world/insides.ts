@@ -15,12 +15,14 @@ export type LabUnit = {
   isOneShot?: boolean
   /** It fails again when it is started. */
   isBroken?: boolean
+  runsOldCode?: boolean
 }
 
 export type LabInside = {
   units: LabUnit[]
   /** Mount points without space, or without inodes. */
   full: Map<string, 'bytes' | 'inodes'>
+  needsReboot: boolean
 }
 
 /** Its disk beside the root file system. */
@@ -53,7 +55,7 @@ export const insideOf = (guest: Guest): LabInside => {
   if (last && last.since === since) return last.inside
   const units = [...servicesOf(guest), unit('ssh', [22]), unit('cron'), unit('systemd-journald')]
   if (guest.data?.isServiceBroken) Object.assign(units[0]!, { state: 'failed', isBroken: true })
-  const inside = { full: new Map(), ...last?.inside, units }
+  const inside = { full: new Map(), ...last?.inside, units, needsReboot: false }
   known.set(guest, { since, inside })
   return inside
 }

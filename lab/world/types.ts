@@ -87,9 +87,10 @@ export type Snapshot = {
 export type GuestData = {
   /** Its main service fails at each start. */
   isServiceBroken?: boolean
+  /** Packages have been installed; tests read and reset it. */
   isUpdated?: boolean
-  /** Its waiting update breaks its main service. */
-  isUpdateBad?: boolean
+  /** Versions by the name of the package. */
+  installed?: Record<string, string>
   /** Another program holds the lock of dpkg. */
   isAptLocked?: boolean
   /** Names apk as its package manager; its plan keeps the form of apt. */
@@ -98,6 +99,18 @@ export type GuestData = {
   agentAfterMs?: number
   /** A virtual machine whose agent cannot run Jarvis' scripts. */
   system?: 'windows' | 'rocky' | 'freebsd'
+}
+
+/** The newest version of a package in the repositories of a guest. */
+export type Published = {
+  name: string
+  version: string
+  isSecurity?: boolean
+  /** Its installation breaks the main service. */
+  isBad?: boolean
+  /** The main service runs on, and fails at its next start. */
+  failsAtRestart?: boolean
+  needsReboot?: boolean
 }
 
 export type Guest = {
@@ -129,6 +142,8 @@ export type Guest = {
     /** Its first writes were lost on a full storage, so that nothing starts from it. */
     damaged?: boolean
   }
+  /** See packages.ts. The list is replaced, never changed. */
+  published?: Published[] | undefined
   /** It cannot start, and its clones are linked. */
   isTemplate?: boolean
   /** Of a container that was created in the lab and has booted. */

@@ -116,7 +116,7 @@ export const findBroken = async (
   step: Step,
   ref: GuestRef,
   before: Health,
-  { hasBooted = false } = {},
+  { hasBooted = false, holdsMs = HOLDS_MS } = {},
 ): Promise<string | undefined> => {
   const { clock } = site
   const patience = hasBooted && ref.kind === 'qemu' ? BOOTS_MS : RECOVERS_MS
@@ -127,7 +127,7 @@ export const findBroken = async (
   for (; ; await pause()) {
     const faults: Fault[] = await findFaults(site, step, ref, before)
     wellSince = faults.length > 0 ? undefined : (wellSince ?? clock.monotonic())
-    if (wellSince !== undefined && clock.monotonic() - wellSince >= HOLDS_MS) return undefined
+    if (wellSince !== undefined && clock.monotonic() - wellSince >= holdsMs) return undefined
     if (faults.length === 0) continue
     const text = faults.map((fault) => fault.text).join('; ')
     const waited = clock.monotonic() - began

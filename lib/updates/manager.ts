@@ -1,7 +1,11 @@
 /** Runs the package manager of a guest or node. */
+import { minutes, seconds } from '../base/clock.ts'
 import { AppError } from '../base/errors.ts'
+import { runInside } from '../cluster/inside/run.ts'
 import { memoryOf, once, recall } from '../job-steps/step.ts'
 import type { JobSite, Step } from '../job-steps/types.ts'
+import type { GuestRef } from '../proxmox/guests.ts'
+import type { ExecResult } from '../ssh/exec.ts'
 import {
   causeIn,
   type Failure,
@@ -11,23 +15,27 @@ import {
   newRunName,
   runOn,
 } from './detached.ts'
-import { isSamePlan, type Package, parsePlan, pinsOf, whyNoUpdate } from './packages.ts'
-import { NO_MANAGER, RUN, WAITING } from './scripts.ts'
+import {
+  isSamePlan,
+  type Package,
+  parsePlan,
+  pinsOf,
+  whyNoSubset,
+  whyNoUpdate,
+} from './packages.ts'
+import { NO_MANAGER, NOT_REFRESHED, REFRESH_SECONDS, RUN, WAITING } from './scripts.ts'
 
 export type Waiting = { manager: 'apt' | 'apk'; packages: Package[] }
 
-/** From the lists that it has. Throws `conflict` if it cannot be updated. */
-export const readWaiting = async (
-  site: JobSite,
+const waitingIn = (
+  { code, stdout, stderr }: ExecResult,
   machine: Machine,
   label: string,
-): Promise<Waiting> => {
-  const isNode = typeof machine === 'string'
-  const { code, stdout, stderr } = await runOn(site, machine, WAITING, [isNode ? 'node' : 'guest'])
+): Waiting => {
   const manager = /^manager (apt|apk)$/m.exec(stdout)?.[1] as Waiting['manager'] | undefined
   if (code === 0 && manager) return { manager, packages: parsePlan(stdout) }
   if (code === NO_MANAGER) throw new AppError('conflict', `${label} has neither apt nor apk.`)
-  const needsAgent = !manager && !isNode && machine.kind === 'qemu'
+  const needsAgent = !manager && typeof machine !== 'string' && machine.kind === 'qemu'
   throw new AppError('conflict', `The packages of ${label} cannot be read: ${causeIn(stderr)}`, {
     ...(needsAgent && {
       next: 'A virtual machine needs Linux and a running QEMU guest agent that allows commands.',
@@ -35,9 +43,40 @@ export const readWaiting = async (
   })
 }
 
+/** From the lists that it has. Throws `conflict` if it cannot be updated. */
+export const readWaiting = async (
+  site: JobSite,
+  machine: Machine,
+  label: string,
+): Promise<Waiting> => {
+  const args = [typeof machine === 'string' ? 'node' : 'guest']
+  return waitingIn(await runOn(site, machine, WAITING, args), machine, label)
+}
+
+/** Refreshes the lists first. Also throws `conflict` if they are locked, or a repository is down. */
+export const refreshWaiting = async (
+  site: JobSite,
+  ref: GuestRef,
+  label: string,
+): Promise<Waiting> => {
+  if (!site.ssh) return readWaiting(site, ref, label)
+  const timeoutMs = seconds(REFRESH_SECONDS) + minutes(1)
+  const ran = await runInside(site.ssh, ref, {
+    script: WAITING,
+    args: ['guest', 'refresh'],
+    timeoutMs,
+  })
+  if (ran.code !== NOT_REFRESHED) return waitingIn(ran, ref, label)
+  throw new AppError(
+    'conflict',
+    `The package lists of ${label} cannot be refreshed: ${causeIn(ran.stderr)}`,
+  )
+}
+
 /**
  * Downloads exactly `wanted`, or else refreshes the lists and downloads what is new. The step keeps the
  * plan for `downloadedBy`. Throws before anything is installed.
+ * `isSubset`: `wanted` are some of the waiting upgrades, and the plan may add what they newly depend on.
  */
 export const download = async (
   site: JobSite,
@@ -45,16 +84,20 @@ export const download = async (
   machine: Machine,
   label: string,
   wanted?: readonly Package[],
+  { isSubset = false } = {},
 ): Promise<Package[]> => {
+  const pins = pinsOf((wanted ?? []).filter(({ from, to }) => !isSubset || (from && to)))
+  if (isSubset && pins.length === 0) return []
   const name = await once(step, 'run', async () => newRunName())
-  const args = ['download', ...pinsOf(wanted ?? [])]
+  const args = [isSubset ? 'subset' : 'download', ...pins]
   const { code, cause, plan } = await follow(site, step, machine, { script: RUN, name, args })
   const refuse = (why: string) => new AppError('conflict', `${label} is unchanged: ${why}`)
   if (code !== 0) throw refuse(`the download failed. ${cause}`)
   const packages = parsePlan(plan)
-  const refusal = whyNoUpdate(packages)
+  const refusal =
+    whyNoUpdate(packages) ?? (isSubset ? whyNoSubset(packages, wanted ?? []) : undefined)
   if (refusal) throw refuse(refusal)
-  if (wanted && !isSamePlan(packages, wanted))
+  if (wanted && !isSubset && !isSamePlan(packages, wanted))
     throw refuse('apt now plans other changes than those that were approved.')
   memoryOf<Package[]>(step, 'packages').set(packages)
   return packages

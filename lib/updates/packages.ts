@@ -2,8 +2,13 @@
 import { AppError } from '../base/errors.ts'
 import { count } from '../base/format.ts'
 
-/** Without `from` it is new; without `to` it is removed. */
-export type Package = { name: string; from?: string | undefined; to?: string | undefined }
+/** Without `from` it is new; without `to` it is removed. Only apt tells `isSecurity`. */
+export type Package = {
+  name: string
+  from?: string | undefined
+  to?: string | undefined
+  isSecurity?: true
+}
 
 const NAME = '(?<name>[A-Za-z0-9][\\w.+:-]{0,199})'
 const version = (group: string): string => `(?<${group}>\\d[\\w.+:~-]{0,199})`
@@ -16,6 +21,9 @@ const FORMS = [
   `${STEP} Purging ${NAME}(?:@\\S+)? \\(${version('from')}\\)`,
 ].map((form) => new RegExp(form))
 
+/** Among the origins: `Debian-Security:13/stable-security`, `UbuntuESMApps:24.04/noble-apps-security`. */
+const SECURITY = /^Inst [^(]*\([^)]*(?: Debian-Security:|\/[a-z-]{1,40}-security[, ])/
+
 /** From `apt-get -s` or `apk upgrade --simulate`, by name. Throws rather than overlook a change. */
 export const parsePlan = (output: string): Package[] => {
   const found = new Map<string, Package>()
@@ -23,7 +31,9 @@ export const parsePlan = (output: string): Package[] => {
     const groups = FORMS.map((form) => form.exec(line)?.groups).find(Boolean)
     if (groups) {
       const { name = '', from, to } = groups
-      found.set(name, { ...found.get(name), name, ...(from && { from }), ...(to && { to }) })
+      const one: Package = { ...found.get(name), name, ...(from && { from }), ...(to && { to }) }
+      if (SECURITY.test(line)) one.isSecurity = true
+      found.set(name, one)
     } else if (/^(?:Inst|Remv|Purg|\([\d /]+\) (?:Upgrading|Installing|Purging)) /.test(line))
       throw new AppError(
         'failed',
@@ -42,6 +52,20 @@ export const describePackage = ({ name, from, to }: Package): string =>
 
 export const isSamePlan = (a: readonly Package[], b: readonly Package[]): boolean =>
   a.map(describePackage).join() === b.map(describePackage).join()
+
+/** Why a plan is more than `wanted` and its new dependencies; undefined if it is not. */
+export const whyNoSubset = (
+  plan: readonly Package[],
+  wanted: readonly Package[],
+): string | undefined => {
+  const other = plan.find(
+    ({ name, from, to }) => from && !wanted.some((one) => one.name === name && one.to === to),
+  )
+  if (!other) return undefined
+  return other.to
+    ? `the chosen updates would also install ${other.name} ${other.to}, which is not among them.`
+    : `the chosen updates would remove ${other.name}.`
+}
 
 export const countPackages = (packages: readonly Package[]): string =>
   count(packages.length, 'package')

@@ -1,5 +1,7 @@
 /** The admin in front of Jarvis: calls tools, reads and confirms cards, and tries failed jobs again. */
+
 import { owner } from '../../cli/drills/owner.ts'
+import { publishService } from '../../lab/world/packages.ts'
 import { minutes } from '../../lib/base/clock.ts'
 import { messageOf } from '../../lib/base/errors.ts'
 import { BACKUPS, NODE_OF } from './cluster.ts'
@@ -36,10 +38,11 @@ const callOf = (scene: Scene, what: Request, vmid: number, choice: number): [str
 }
 
 /** New packages appear for a guest, unless a job may be reading its present ones. */
-const publishUpdate = (scene: Scene, vmid: number, isUpdateBad: boolean): void => {
+const publishUpdate = (scene: Scene, vmid: number, isBad: boolean): void => {
   const guest = scene.world.guest(vmid)
-  if (guest && !scene.jarvis.jobs.list().some(isWorking))
-    guest.data = { ...guest.data, isUpdated: false, isUpdateBad }
+  if (!guest || scene.jarvis.jobs.list().some(isWorking)) return
+  guest.data = { ...guest.data, isUpdated: false }
+  publishService(guest, { isBad })
 }
 
 /** Without numbers and names, so that equal reasons are counted together. */

@@ -1,6 +1,8 @@
 /** The third property: what Jarvis promises or calls a success is true of the cluster. */
+
 import { furtherDisks } from '../../lab/world/disks.ts'
 import { hasLink } from '../../lab/world/insides.ts'
+import { waitingFor } from '../../lab/world/packages.ts'
 import { type Guest, isRunning } from '../../lab/world/types.ts'
 import type { Job } from '../../lib/jobs/types.ts'
 import { isCopy } from './cluster.ts'
@@ -79,9 +81,8 @@ const LIES: Record<
     )
   },
   guest_update_rehearse: (scene, order, text) =>
-    order.guest.data?.isUpdateBad &&
-    !order.guest.data.isUpdated &&
-    !order.guest.data.isServiceBroken &&
+    waitingFor(order.guest).some(({ isBad }) => isBad) &&
+    !order.guest.data?.isServiceBroken &&
     !isTouchedSince(scene, order, order.at) &&
     `the update breaks the guest (${text})`,
   backup_test(scene, order, text) {

@@ -7,6 +7,7 @@ import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { owner } from '../../cli/drills/owner.ts'
 import { callAsRoot } from '../../lab/proxmox/as-root.ts'
+import { publishService } from '../../lab/world/packages.ts'
 import { hours, seconds } from '../../lib/base/clock.ts'
 import { actAsOwner, backupsOf } from '../simulate/owner.ts'
 import { createScene } from '../simulate/scene.ts'
@@ -85,8 +86,7 @@ const openJobScene = async (data, traits) => {
     tasksOn: (vmid = 302) =>
       scene.tracker.tasks.filter((task) => !task.isOwners && task.vmid === vmid).map((t) => t.type),
     breakUpdate(vmid = 302) {
-      const guest = world.guest(vmid)
-      guest.data = { ...guest.data, isUpdated: false, isUpdateBad: true }
+      publishService(world.guest(vmid), { isBad: true })
     },
   }
 }

@@ -2,6 +2,7 @@
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { setAilment } from '../../../lab/world/ailments.ts'
+import { publishPackage } from '../../../lab/world/packages.ts'
 import { minutes } from '../../../lib/base/clock.ts'
 import { readOrder } from '../../../lib/chat/intents/orders.ts'
 import { LOOK } from '../../../lib/cluster/inside/script.ts'
@@ -95,7 +96,7 @@ updates('without snapshots it is backed up, and restored from that backup', asyn
   const job = await runJob(jarvis, 'guest_update', { vmids: [303] })
   assert.match(job.text, /rolled back.*works again/)
   const restored = t.tasks(t.guest(303).node, 'vzrestore').map(({ id }) => id)
-  assert.equal([restored.sort(), t.guest(303).data.isUpdated], [['303', '980000'], false])
+  assert.equal([restored.sort(), t.guest(303).data?.isUpdated], [['303', '980000'], undefined])
 
   t.guest(303).protection = true
   const refused = await approveCall(jarvis, 'guest_update', { vmids: [303] })
@@ -155,14 +156,14 @@ updates('a rehearsal installs only in a copy, and the approval shows its result'
 
   jarvis.lab.scenarios.off('update-breaks', '302')
   assert.is((await runJob(jarvis, 'guest_update_rehearse', args)).state, 'done')
-  assert.equal([t.guest(302).data.isUpdated, t.guest(980_000)], [false, undefined])
+  assert.equal([t.guest(302).data?.isUpdated, t.guest(980_000)], [undefined, undefined])
   const { checked, listings } = await t.plan('guest_update', args)
   assert.match(checked[0], /^Rehearsed .* works with 2 packages/)
   assert.equal(listings[0].lines, ['libssl3t64 1.0 -> 1.1', 'openssl 1.0 -> 1.1'])
 
-  t.breaks(302)
+  publishPackage(t.guest(302), { name: 'openssl', version: '1.2' })
   const drifted = await runJob(jarvis, 'guest_update', args)
-  assert.match(drifted.text, /unchanged: apt now plans other changes/)
+  assert.match(drifted.text, /unchanged: .*'1.1' for 'openssl' was not found/)
 })
 
 updates('after STOP and after each restart it goes on, with one rollback', async (t) => {
@@ -170,7 +171,7 @@ updates('after STOP and after each restart it goes on, with one rollback', async
   const { lab, folder } = jarvis
   t.breaks(303)
   const { job } = (await approveCall(jarvis, 'guest_update', { vmids: [303] })).data
-  await until(() => t.guest(303).data.isUpdated)
+  await until(() => t.guest(303).data?.isUpdated)
   const by = { by: 'alice', from: '', kind: 'person' }
   jarvis.stop.press(by)
   assert.is((await jarvis.jobs.ended(job)).state, 'cancelled')

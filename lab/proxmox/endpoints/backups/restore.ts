@@ -47,6 +47,8 @@ const takeSettings = ({ world }: Kit, guest: Guest, saved: Guest, values: Call['
   const { name, cores, memory, onboot, tags, agent, data, protection, description } =
     structuredClone(saved)
   Object.assign(guest, { name, cores, memory, onboot, tags, agent, data, protection, description })
+  // A copy has the downloads of its original.
+  guest.published ??= saved.published
   const card = String(configOf(saved).net0 ?? '')
   const hwaddr = values.unique === '1' ? hwaddrOf(guest.vmid) : saved.net.hwaddr
   const net0 = card.replace(saved.net.hwaddr, hwaddr)

@@ -1,0 +1,52 @@
+/** The packages of simulated guests. What is published stays through a rollback; what is installed does not. */
+import { insideOf } from './insides.ts'
+import type { Guest, Published } from './types.ts'
+
+const FIRST_VERSION = '1.0'
+const OUTDATED: Published[] = [
+  { name: 'openssl', version: '1.1', isSecurity: true },
+  { name: 'libssl3t64', version: '1.1' },
+  { name: 'curl', version: '1.1' },
+]
+
+/** Until something is published, the number of a guest decides how many of its packages are outdated. */
+const publishedFor = (guest: Guest): Published[] =>
+  guest.published ?? OUTDATED.slice(0, guest.vmid % (OUTDATED.length + 1))
+
+export const installedVersion = (guest: Guest, name: string): string =>
+  guest.data?.installed?.[name] ?? FIRST_VERSION
+
+export const waitingFor = (guest: Guest): Published[] =>
+  publishedFor(guest).filter(({ name, version }) => version !== installedVersion(guest, name))
+
+/** Replaces the earlier version of that name. Each package is installed as 1.0 at first. */
+export const publishPackage = (guest: Guest, published: Published): void => {
+  guest.published = [...publishedFor(guest).filter((p) => p.name !== published.name), published]
+}
+
+/** The next version of the package of its main service. */
+export const publishService = (guest: Guest, traits: Partial<Published> = {}): void => {
+  const name = insideOf(guest).units[0]!.name.replace('.service', '').toLowerCase()
+  const last = publishedFor(guest).find((p) => p.name === name)?.version
+  const minor = Number((last ?? installedVersion(guest, name)).split('.')[1])
+  publishPackage(guest, { name, version: `1.${minor + 1}`, ...traits })
+}
+
+export const withdrawBadPackages = (guest: Guest): void => {
+  guest.published = publishedFor(guest).filter(({ isBad }) => !isBad)
+}
+
+export const installPackages = (guest: Guest, packages: readonly Published[]): void => {
+  const inside = insideOf(guest)
+  const main = inside.units[0]!
+  const installed = { ...guest.data?.installed }
+  for (const { name, version } of packages) installed[name] = version
+  const isBad = packages.some((one) => one.isBad) || guest.data?.isServiceBroken === true
+  const isServiceBroken = isBad || packages.some((one) => one.failsAtRestart)
+  guest.data = { ...guest.data, installed, isUpdated: true, isServiceBroken }
+  if (isBad) main.state = 'failed'
+  if (isServiceBroken) main.isBroken = true
+  // Jarvis never restarts Docker; `needsReboot` stands for that case.
+  main.runsOldCode = main.name !== 'docker.service'
+  inside.needsReboot ||= packages.some((one) => one.needsReboot)
+}
