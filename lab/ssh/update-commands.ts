@@ -111,6 +111,12 @@ export const updateScripts: Record<string, Script> = {
           ...waitingIn(place).map(lineOf),
         ),
   'updates-run': detached(runApt),
+  'updates-containers': (ids, _, { docker }) =>
+    lines(
+      ...docker.containers
+        .filter(({ id }) => ids.includes(id))
+        .map((c) => `${c.id} ${c.restarts} policy=${c.restart} false`),
+    ),
   'updates-old-code': (_, place) => lines(...findOld(place)),
   'updates-restart': detached(restartOld),
 }

@@ -9,14 +9,30 @@ import type { Inside } from '../cluster/inside/types.ts'
 import { isRunning } from '../job-steps/power.ts'
 import type { JobSite, Step } from '../job-steps/types.ts'
 import type { GuestRef } from '../proxmox/guests.ts'
+import {
+  type ContainerFault,
+  INSPECT,
+  type Inspected,
+  watchContainers,
+  withDetails,
+} from './container-health.ts'
 import { runOn } from './detached.ts'
 
 /** Names of passing checks, active units and running Docker containers, and open TCP ports. */
-export type Health = { checks: string[]; units: string[]; containers: string[]; ports: number[] }
+export type Health = {
+  checks: string[]
+  units: string[]
+  containers: string[]
+  ports: number[]
+  /** Those containers in detail. Jobs of earlier releases lack it. */
+  inspected?: Inspected[]
+}
 
 const RECOVERS_MS = minutes(2)
 /** A virtual machine must first boot, and check its file systems. */
 const BOOTS_MS = minutes(5)
+/** The longest wait for a container whose health check has a long start period. */
+const STARTS_MS = minutes(15)
 /** A service that crashes right after its start must not pass. */
 const HOLDS_MS = seconds(4)
 /** Started by timers or logins, and no service of the guest. */
@@ -43,18 +59,34 @@ const look = async (site: JobSite, { signal }: Step, ref: GuestRef) => {
   return undefined
 }
 
+const inspect = async (
+  site: JobSite,
+  { signal }: Step,
+  ref: GuestRef,
+  { containers = [] }: Inside,
+): Promise<Inspected[]> => {
+  const ids = containers.flatMap(({ id }) => id ?? [])
+  if (ids.length === 0) return []
+  const ran = await runOn(site, ref, INSPECT, ids, signal).catch(() => undefined)
+  return withDetails(containers, ran?.stdout ?? '')
+}
+
 /** A copy has no checks of its own. */
 export const readHealth = async (site: JobSite, step: Step, ref: GuestRef): Promise<Health> => {
   const [inside, checks] = await Promise.all([look(site, step, ref), site.runChecks(ref.vmid)])
   if (!inside) throw new AppError('unreachable', `Jarvis cannot look into ${ref.vmid}.`)
-  const { units = [], containers = [] } = inside
+  const { units = [] } = inside
+  const inspected = (await inspect(site, step, ref, inside)).filter(
+    ({ state, isLooping, isPassing }) => state === 'running' && !isLooping && !isPassing,
+  )
   return {
     checks: checks
       .filter(({ check, last }) => check.type !== 'push' && last?.code === 'ok')
       .map(({ check }) => check.name),
     ports: portsIn(inside),
     units: units.filter((u) => u.state === 'active' && !TRANSIENT.test(u.name)).map((u) => u.name),
-    containers: containers.filter((c) => c.state === 'running').map((c) => c.name),
+    containers: inspected.map((c) => c.name),
+    inspected,
   }
 }
 
@@ -67,9 +99,9 @@ export const describeHealth = ({ checks, units, containers, ports }: Health): st
   ].join(', ')
 
 /** `isFinal`: systemd has given up. `isUnknown`: it says nothing about the guest. */
-type Fault = { text: string; isFinal?: boolean; isUnknown?: boolean }
+type Fault = ContainerFault & { isFinal?: boolean; isUnknown?: boolean }
 
-/** A unit that is merely inactive may wait for its socket, and a container may have done its work. */
+/** A unit that is merely inactive may wait for its socket. */
 const faultsIn = (
   { units = [], stoppedUnits = [], containers, incomplete }: Inside,
   before: Health,
@@ -83,15 +115,18 @@ const faultsIn = (
       text: `${nameOf(name)} ${state === 'failed' ? 'has failed' : 'does not start'}`,
       isFinal: state === 'failed',
     })),
-  ...(containers ?? [])
-    .filter((c) => before.containers.includes(c.name) && c.state !== 'running' && c.exitCode !== 0)
-    .map(({ name }) => ({ text: `the container ${nameOf(name)} does not run` })),
   ...(!containers && before.containers.length > 0
     ? [{ text: 'Docker does not answer', isUnknown: incomplete?.includes('containers') === true }]
     : []),
 ]
 
-const findFaults = async (site: JobSite, step: Step, ref: GuestRef, before: Health) => {
+const findFaults = async (
+  site: JobSite,
+  step: Step,
+  ref: GuestRef,
+  before: Health,
+  judge: ReturnType<typeof watchContainers>,
+) => {
   const [inside, checks] = await Promise.all([look(site, step, ref), site.runChecks(ref.vmid)])
   const faults: Fault[] = checks
     .filter(({ check, last }) => before.checks.includes(check.name) && last?.code !== 'ok')
@@ -102,7 +137,12 @@ const findFaults = async (site: JobSite, step: Step, ref: GuestRef, before: Heal
   if (inside) {
     const closed = before.ports.filter((port) => !portsIn(inside).includes(port))
     const ports = closed.map((port) => ({ text: `port ${port} is closed` }))
-    return [...faultsIn(inside, before), ...ports, ...faults]
+    const inspected = inside.containers && (await inspect(site, step, ref, inside))
+    const containers = (inspected ? judge(inspected, site.clock.monotonic()) : []).map((fault) => ({
+      ...fault,
+      isUnknown: inside.incomplete?.includes('containers') || (fault.needsMs ?? 0) > STARTS_MS,
+    }))
+    return [...faultsIn(inside, before), ...containers, ...ports, ...faults]
   }
   // If the node does not answer either, the failing checks may be Jarvis' own network.
   const runs = await isRunning(site, ref).catch(() => undefined)
@@ -110,7 +150,7 @@ const findFaults = async (site: JobSite, step: Step, ref: GuestRef, before: Heal
   return [...(runs ? faults : []), { text: 'Jarvis cannot look into it', isUnknown: true }]
 }
 
-/** What no longer works; undefined if all does. Throws `unreachable` if that cannot be told. */
+/** What no longer works; undefined once all has worked for `holdsMs`. Throws `unreachable` if that cannot be told. */
 export const findBroken = async (
   site: JobSite,
   step: Step,
@@ -119,18 +159,20 @@ export const findBroken = async (
   { hasBooted = false, holdsMs = HOLDS_MS } = {},
 ): Promise<string | undefined> => {
   const { clock } = site
-  const patience = hasBooted && ref.kind === 'qemu' ? BOOTS_MS : RECOVERS_MS
+  let patience = hasBooted && ref.kind === 'qemu' ? BOOTS_MS : RECOVERS_MS
   const began = clock.monotonic()
+  const judge = watchContainers(before.containers, before.inspected)
   let wellSince: number | undefined
   const pause = () =>
     sleep(clock, seconds(clock.monotonic() - began < 2 * HOLDS_MS ? 1 : 3), step.signal)
   for (; ; await pause()) {
-    const faults: Fault[] = await findFaults(site, step, ref, before)
+    const faults: Fault[] = await findFaults(site, step, ref, before, judge)
     wellSince = faults.length > 0 ? undefined : (wellSince ?? clock.monotonic())
     if (wellSince !== undefined && clock.monotonic() - wellSince >= holdsMs) return undefined
     if (faults.length === 0) continue
     const text = faults.map((fault) => fault.text).join('; ')
     const waited = clock.monotonic() - began
+    patience = Math.max(patience, ...faults.map(({ needsMs = 0 }) => Math.min(needsMs, STARTS_MS)))
     step.report(`waits: ${text}`)
     if (waited < (faults.some(({ isFinal }) => isFinal) ? HOLDS_MS : patience)) continue
     // A backup may have stopped or frozen it.

@@ -39,8 +39,8 @@ is_newer() {
   return 1
 }
 programs_of() { cat "/proc/$1/cmdline" 2>/dev/null | tr '\\000' '\\n' | grep -E '^/(usr/)?(s?bin|lib|libexec|share)/[[:alnum:]_./+@-]+$'; }
-is_passing() { case $1 in ${PASSING}) return; esac; return 1; }
-is_held() { for one; do case $one in ${HELD}) return; esac; done; return 1; }`
+is_passing() { case $1 in ${PASSING}) return 0; esac; return 1; }
+is_held() { for one; do case $one in ${HELD}) return 0; esac; done; return 1; }`
 
 /**
  * With KillMode=process, as for ssh and cron, the other processes are sessions that outlive a restart.
@@ -155,7 +155,7 @@ const whyReboot = (output: string): string | undefined => {
   if (/^kernel$/m.test(output)) return 'its kernel is new'
   const held = unitsIn(output, 'held')
   if (held.length > 0) return `${listOf(held)} still ${held.length > 1 ? 'run' : 'runs'} old code`
-  return /^asked$/m.test(output) ? 'one of its packages asks for it' : undefined
+  return /^asked$/m.test(output) ? 'one of its packages asks for a reboot' : undefined
 }
 
 /** `failure` and `needsReboot` are clauses: "nginx.service did not start again", "its kernel is new". */

@@ -22,7 +22,7 @@ const FORMS = [
 ].map((form) => new RegExp(form))
 
 /** Among the origins: `Debian-Security:13/stable-security`, `UbuntuESMApps:24.04/noble-apps-security`. */
-const SECURITY = /^Inst [^(]*\([^)]*(?: Debian-Security:|\/[a-z-]{1,40}-security[, ])/
+const SECURITY = /^Inst [^(]*\([^)]*(?: Debian-Security:|[ :/][a-z-]{1,40}-security[, ])/
 
 /** From `apt-get -s` or `apk upgrade --simulate`, by name. Throws rather than overlook a change. */
 export const parsePlan = (output: string): Package[] => {
