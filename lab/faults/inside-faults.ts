@@ -1,6 +1,7 @@
 /** Faults inside guests, which Proxmox does not show. */
 import { AppError } from '../../lib/base/errors.ts'
-import { DATA_MOUNT, insideOf } from '../world/insides.ts'
+import { publishImage } from '../world/images.ts'
+import { DATA_MOUNT, DOCKER_IN, insideOf } from '../world/insides.ts'
 import { publishService, withdrawBadPackages } from '../world/packages.ts'
 import type { FaultOptions, FaultSwitch, Finders } from './targets.ts'
 
@@ -67,6 +68,14 @@ export const insideFaults = (
       title: 'A waiting update breaks the main service of a guest. Try it on the page Updates.',
       on: (target) => publishService(guest(target), { isBad: true }),
       off: (target) => withdrawBadPackages(guest(target)),
+    },
+    'image-breaks': {
+      title: 'A new image of a Docker container crashes at its start. Try it on the page Updates.',
+      targets: () =>
+        world.docker.containers.filter((c) => c.project && c.state.running).map((c) => c.name),
+      check: container,
+      on: (target) => void publishImage(world, DOCKER_IN, container(target).image, { isBad: true }),
+      off: (target) => void publishImage(world, DOCKER_IN, container(target).image),
     },
     'unit-failed': {
       ...onGuest,

@@ -145,9 +145,10 @@ export const createDocker = ({
   })
 
   /** The current state; no container runs while the VM is off. */
-  const stateOf = ({ state }: Container) => {
+  const stateOf = ({ state, image }: Container) => {
     const vm = host()?.states.at(-1)
     if (vm?.status !== 'running') return { running: false, since: vm?.since ?? 0, code: 137 }
+    if (host()?.data?.images?.[image]?.isBad) return { ...state, running: false, code: 1 }
     return { ...state, since: state.running ? Math.max(state.since, vm.since) : state.since }
   }
 

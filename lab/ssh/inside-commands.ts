@@ -8,6 +8,7 @@ import type { Guest } from '../world/types.ts'
 import type { World } from '../world/world.ts'
 import { dockerCommands } from './docker-cli.ts'
 import { portsOf, statusOf } from './docker-text.ts'
+import { imageScripts, ownContainerRows } from './image-commands.ts'
 import { updateScripts } from './update-commands.ts'
 
 type Script = (args: string[], guest: Guest, place: Place, world: World) => Answer
@@ -71,11 +72,13 @@ const hasDockerd = (guest: Guest): boolean =>
 
 const look: Script = (_, guest, place, world) => {
   const { units } = insideOf(guest)
+  const own = ownContainerRows(world, guest)
   return lines(
     ...(guest.busybox ? [] : part('units', unitRows(units))),
     ...part('ports', units.filter((u) => u.state === 'active').flatMap(portRows)),
     ...part('fileSystems', fileSystemRows(guest, place, world)),
     ...(hasDockerd(guest) ? containerPart(world) : []),
+    ...(own.length > 0 ? part('containers', own) : []),
     ...part('links', [`carrier ${Number(hasLink(guest))}`]),
     '',
     '== end',
@@ -121,6 +124,7 @@ const scripts = new Map<string | undefined, Script>([
   ['unit-restart', unitRestart],
   ['docker', docker],
   ['ask-http', askHttp],
+  ...Object.entries(imageScripts),
   ...Object.entries(updateScripts).map(([name, run]): [string, Script] => [
     name,
     (args, _, place, world) => run(args, place, world),

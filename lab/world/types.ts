@@ -91,6 +91,8 @@ export type GuestData = {
   isUpdated?: boolean
   /** Versions by the name of the package. */
   installed?: Record<string, string>
+  /** By image, the version that an update has installed. */
+  images?: Record<string, { digest: string; isBad: boolean }>
   /** Another program holds the lock of dpkg. */
   isAptLocked?: boolean
   /** Names apk as its package manager; its plan keeps the form of apt. */

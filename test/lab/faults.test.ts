@@ -124,6 +124,7 @@ scenarios('the remote control works for scripts, not for browsers', async ({ lab
     'service-corrupt',
     'backup-truncated',
     'update-breaks',
+    'image-breaks',
     'unit-failed',
     'data-disk-full',
     'no-inodes',

@@ -4,6 +4,15 @@
  * missing.
  */
 import { harmless, nameOf } from '../../base/sanitize.ts'
+import {
+  type ComposeStart,
+  composeWords,
+  type Labels,
+  PREFIX,
+  parseHashes,
+  startOf,
+  unusualPathIn,
+} from '../../cluster/inside/compose.ts'
 import { refusal, type ToolContext } from '../define-tool.ts'
 import { joinNames, unknownName } from '../find-target.ts'
 import {
@@ -14,19 +23,12 @@ import {
   runEngine,
 } from './engine.ts'
 
-export type ComposeProject = {
+export type ComposeProject = ComposeStart & {
   name: string
   containers: ContainerState[]
-  /** Absolute paths. */
-  files: string[]
-  directory: string
-  envFiles: string[]
   /** By service, the hash of the configuration that its containers have. */
   hashes: ReadonlyMap<string, string>
 }
-
-type Labels = Record<string, string>
-const PREFIX = 'com.docker.compose.'
 
 /** Throws `not-found`, or `conflict` if the project cannot be started again in the same way. */
 export const findProject = async (
@@ -44,8 +46,7 @@ export const findProject = async (
   const [start] = starts
   if (!start || starts.some((s) => JSON.stringify(s) !== JSON.stringify(start)))
     throw notRepeatable(wanted, host, 'its containers were started with different files')
-  const paths = [...start.files, start.directory, ...start.envFiles]
-  const unusual = paths.find((path) => !/^\/[\w./@+ -]+$/.test(path) || path.includes('..'))
+  const unusual = unusualPathIn(start)
   if (start.files.length === 0 || unusual !== undefined)
     throw notRepeatable(
       wanted,
@@ -82,34 +83,6 @@ const labelsOf = async (
     .filter((labels) => labels[`${PREFIX}oneoff`] !== 'True')
 }
 
-/** Older versions of compose wrote paths relative to the directory; `-` is standard input. */
-const startOf = (labels: Labels) => {
-  const directory = labels[`${PREFIX}project.working_dir`] ?? ''
-  const pathsIn = (label: string) =>
-    (labels[`${PREFIX}project.${label}`] ?? '')
-      .split(',')
-      .filter(Boolean)
-      .map((path) => (/^[/-]/.test(path) ? path : `${directory}/${path}`))
-  const files = pathsIn('config_files')
-  return {
-    files,
-    directory: directory || folderOf(files[0] ?? ''),
-    envFiles: pathsIn('environment_file'),
-  }
-}
-
-const folderOf = (file: string) => file.slice(0, Math.max(1, file.lastIndexOf('/')))
-
-/** The beginning of every compose command for the project. */
-export const composeWords = ({ name, files, directory, envFiles }: ComposeProject): string[] => [
-  'compose',
-  '-p',
-  name,
-  ...(directory === folderOf(files[0]!) ? [] : ['--project-directory', directory]),
-  ...envFiles.flatMap((file) => ['--env-file', file]),
-  ...files.flatMap((file) => ['-f', file]),
-]
-
 export type ProjectChange = {
   /** Services whose containers will be recreated, because their configuration has changed. */
   recreated: string[]
@@ -134,11 +107,7 @@ export const changeOf = async (
       whyNot: `Compose cannot read the configuration of ${project.name} on ${host}. Try it there: docker ${words.slice(0, -2).join(' ')}`,
       fingerprint: '',
     }
-  const current = done.stdout.split('\n').flatMap((line) => {
-    const [service = '', hash] = line.trim().split(/\s+/)
-    return hash ? [[service, hash] as const] : []
-  })
-  const recreated = current
+  const recreated = parseHashes(done.stdout)
     .filter(([service, hash]) => {
       const before = project.hashes.get(service)
       return before !== undefined && before !== hash

@@ -4,6 +4,7 @@
  */
 import * as z from 'zod'
 import { minutes } from '../../base/clock.ts'
+import { composeWords } from '../../cluster/inside/compose.ts'
 import {
   defineActionTool,
   type PreparedAction,
@@ -12,7 +13,7 @@ import {
 } from '../define-tool.ts'
 import { joinNames } from '../find-target.ts'
 import { readUntilExpected } from '../verify.ts'
-import { changeOf, composeWords, findProject } from './compose-project.ts'
+import { changeOf, findProject } from './compose-project.ts'
 import {
   containersOn,
   describeState,

@@ -53,6 +53,7 @@ const QUIET = [
   'api-flaps',
   'backup-truncated',
   'update-breaks',
+  'image-breaks',
 ]
 /** Their targets are different faults. */
 const EACH_TARGET: Record<string, RegExp> = { 'service-dead': /^agent\//, 'guest-halted': /^103\// }

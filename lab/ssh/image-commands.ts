@@ -1,0 +1,104 @@
+/** Docker images in the simulated guests, as the scripts of lib/updates/images/ show them. */
+import { digestOf, type RegistryFault, registryOf } from '../world/images.ts'
+import { DOCKER_IN, insideOf } from '../world/insides.ts'
+import { type Answer, lines, type Place } from '../world/place.ts'
+import type { Guest } from '../world/types.ts'
+import type { World } from '../world/world.ts'
+import type { Container } from './docker.ts'
+
+type Service = Pick<Container, 'id' | 'name' | 'image' | 'project' | 'service'> & { runs: boolean }
+
+const servicesIn = (world: World, { vmid, data }: Guest): Service[] =>
+  vmid === DOCKER_IN
+    ? world.docker.containers.map((c) => ({ ...c, runs: world.docker.stateOf(c).running }))
+    : [...registryOf(world, vmid).published.keys()].map((image, n) => ({
+        id: digestOf(image).slice(7),
+        name: `app-service${n}-1`,
+        image,
+        project: 'app',
+        service: `service${n}`,
+        runs: !data?.images?.[image]?.isBad,
+      }))
+
+/** For the look into a guest other than the management VM. */
+export const ownContainerRows = (world: World, guest: Guest): string[] =>
+  (guest.vmid === DOCKER_IN ? [] : servicesIn(world, guest)).map(
+    ({ id, name, runs }) => `${id}|${name}|${runs ? 'Up 2 hours' : 'Exited (1) 2 seconds ago'}|`,
+  )
+
+const ERRORS: Record<RegistryFault, string> = {
+  down: 'dial tcp 192.0.2.1:443: connect: connection refused',
+  'rate-limit': 'toomanyrequests: You have reached your pull rate limit.',
+  login: 'unauthorized: authentication required',
+  'no-room': 'failed to register layer: write /usr/bin/app: no space left on device',
+}
+const HASH = 'c0ffee'
+const row = (kind: string, ...fields: unknown[]): string => `${kind} ${JSON.stringify(fields)}`
+
+const rowsOf = (guest: Guest, { id, name, image, project, service, runs }: Service): string[] => {
+  const digest = guest.data?.images?.[image]?.digest ?? digestOf(image)
+  const folder = `/opt/stacks/${project}`
+  const labels = project ? [project, service, HASH, 'False', folder, `${folder}/compose.yaml`] : []
+  return [
+    row('container', id, `/${name}`, image, digest, runs ? 'running' : 'exited', 'bridge', labels),
+    row('image', digest, [`${image.replace(/:[^/]*$/, '')}@${digest}`], 'amd64'),
+    `mount ${id} 8:1 /var/lib/docker/volumes/${name}/_data /data ext4`,
+  ]
+}
+
+/** Returns the log and the exit code. `words`: the arguments of the run. */
+const work = ([verb, ...words]: string[], guest: Guest, world: World): [string, number] => {
+  const { published, fault } = registryOf(world, guest.vmid)
+  if (verb === 'pull')
+    return fault ? [`E: ${words[0]?.split(' ')[0]}: ${ERRORS[fault]}\n`, 1] : ['Pulled.\n', 0]
+  const images = { ...guest.data?.images }
+  for (const [image, versions] of published)
+    for (const version of versions)
+      if (words.some((word) => word.includes(`@${version.digest} ${image}`)))
+        images[image] = version
+  guest.data = { ...guest.data, images }
+  // The check of such a guest asks its main service.
+  if (guest.vmid !== DOCKER_IN && Object.values(images).some(({ isBad }) => isBad)) {
+    guest.data.isServiceBroken = true
+    Object.assign(insideOf(guest).units[0]!, { state: 'failed', isBroken: true })
+  }
+  return ['Recreated.\n', 0]
+}
+
+const runs = new WeakMap<World, Map<string, [string, number]>>()
+
+type Script = (args: string[], guest: Guest, place: Place, world: World) => Answer
+
+export const imageScripts: Record<string, Script> = {
+  'images-list'(_, guest, __, world) {
+    const rows = servicesIn(world, guest).flatMap((one) => rowsOf(guest, one))
+    const hasDockerd = guest.vmid !== DOCKER_IN || insideOf(guest).units[0]?.state === 'active'
+    return rows.length > 0 && hasDockerd
+      ? lines(...rows, 'mount guest 8:1 / / ext4', 'end')
+      : { code: 69 }
+  },
+  'images-projects': (args, guest, _, world) =>
+    lines(
+      ...args
+        .filter((_, i) => i % 3 === 0)
+        .flatMap((key) => [
+          ...servicesIn(world, guest).map(({ service }) => `${key} hash ${service} ${HASH}`),
+          `${key} sum ${HASH}`,
+        ]),
+    ),
+  'images-ask'(args, guest, _, world) {
+    const { published, fault } = registryOf(world, guest.vmid)
+    const answer = (image: string): string =>
+      fault && fault !== 'no-room'
+        ? `error ${ERRORS[fault]}`
+        : (published.get(image)?.at(-1)?.digest ?? digestOf(image))
+    return lines(...args.map((arg) => arg.split(' ')[0]!).map((one) => `${one} ${answer(one)}`))
+  },
+  'images-run'([name = '', known, ...words], guest, _, world) {
+    const all = runs.get(world) ?? new Map<string, [string, number]>()
+    const [log, code] = all.get(name) ?? work(words, guest, world)
+    runs.set(world, all.set(name, [log, code]))
+    return lines(`exit ${code}`, Buffer.from(log).subarray(Number(known)).toString('base64'))
+  },
+  'images-remove': () => lines(),
+}

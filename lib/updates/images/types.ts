@@ -1,0 +1,60 @@
+import type { Labels } from '../../cluster/inside/compose.ts'
+import type { Package } from '../packages.ts'
+
+/** With these, it is not known whether the image is current. */
+export type Unasked = 'registry-down' | 'rate-limit' | 'login' | 'not-found'
+
+/** `name`: of the image. `text`: a whole sentence. */
+export type LeftImage = {
+  name: string
+  reason:
+    | Unasked
+    | 'pinned'
+    | 'built'
+    | 'labelled'
+    | 'no-compose'
+    | 'stopped'
+    | 'project'
+    | 'shared'
+  text: string
+}
+
+/** A project writes to `path`, which lies on the guest's mount point `mount` with the file system `type`. */
+export type ProjectData = {
+  project: string
+  images: string[]
+  path: string
+  mount: string
+  type: string
+}
+
+/** `waiting`: `name` is the image as its containers name it, `from` and `to` are digests. */
+export type ImageLook = {
+  hasDocker: boolean
+  waiting: Package[]
+  current: number
+  left: LeftImage[]
+  data: ProjectData[]
+}
+
+/** As in /proc/PID/mountinfo: `root` is the folder of the device that appears at `point`. */
+export type Mount = { device: string; root: string; point: string; type: string }
+
+export type Container = {
+  id: string
+  name: string
+  image: string
+  /** Under which the registry has served the image that it runs. */
+  digests: string[]
+  architecture: string
+  runs: boolean
+  /** The name or id of the container whose network it shares. */
+  networkOf: string | undefined
+  /** Empty without Compose. */
+  project: string
+  service: string
+  labels: Labels
+  mounts: Mount[]
+}
+
+export type Inventory = { containers: Container[]; mounts: Mount[] }

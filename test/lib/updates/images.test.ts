@@ -1,0 +1,106 @@
+/** Image updates in the simulated cluster. images-real.test.ts runs the same against real Docker. */
+import { suite } from 'uvu'
+import * as assert from 'uvu/assert'
+import { publishImage, setRegistryFault } from '../../../lab/world/images.ts'
+import { systemClock } from '../../../lib/base/clock.ts'
+import { newRunName } from '../../../lib/updates/detached.ts'
+import { dataOutside } from '../../../lib/updates/images/data.ts'
+import { pullImages, readImages, recreate } from '../../../lib/updates/images/images.ts'
+import { partsOf } from '../../../lib/updates/images/registry.ts'
+import { loneStep } from '../../support/job-step.ts'
+import { openTestJarvis } from '../../support/test-jarvis.ts'
+
+const images = suite('image updates')
+
+const open = async (t, vmid) => {
+  t.jarvis = await openTestJarvis({ ssh: true, inside: true })
+  const { world, scenarios } = t.jarvis.lab
+  const guest = world.guest(`${vmid}`)
+  const ref = { vmid, kind: guest.kind, node: guest.node }
+  const site = { ssh: t.jarvis.services.ssh, clock: systemClock }
+  const pull = () => pullImages(site, loneStep(), ref, 'it')
+  const update = async () =>
+    recreate(site, loneStep(), ref, { run: newRunName(), packages: await pull() }, async () => {})
+  return { world, scenarios, guest, pull, update, read: () => readImages(site, ref, 'it') }
+}
+
+images.after.each(async (t) => {
+  await t.jarvis?.close()
+  t.jarvis = undefined
+})
+
+images('the demo has a good image, and a bad one that the old data undoes', async (t) => {
+  const { world, scenarios, guest, read, update } = await open(t, 103)
+  const { waiting, current, left } = await read()
+  assert.equal([waiting.map(({ name }) => name), current], [['prom/prometheus:v3.6.0'], 2])
+  assert.equal(
+    left.map(({ reason }) => reason),
+    ['stopped', 'no-compose', 'no-compose'],
+  )
+  assert.is(await update(), undefined)
+  assert.equal((await read()).waiting, [])
+
+  const before = structuredClone(guest.data)
+  const runs = () => world.docker.stateOf(world.docker.find('ai-open-webui-1')).running
+  scenarios.on('image-breaks', 'ai-open-webui-1')
+  await update()
+  assert.not.ok(runs())
+  guest.data = before
+  assert.ok(runs())
+  assert.is((await read()).waiting.length, 1)
+})
+
+images('any guest can get images, and each fault of its registry has a sentence', async (t) => {
+  const { world, read, pull } = await open(t, 302)
+  assert.not.ok((await read()).hasDocker)
+  const to = publishImage(world, 302, 'wiki:1')
+  assert.is((await read()).waiting[0].to, to)
+  const said = {
+    down: 'does not answer',
+    'rate-limit': 'limits requests',
+    login: 'wants a login',
+    'no-room': 'no room',
+  }
+  for (const [fault, words] of Object.entries(said)) {
+    setRegistryFault(world, 302, fault)
+    assert.match(
+      await pull().catch(({ message }) => message),
+      new RegExp(`^it is unchanged: .*${words}`),
+    )
+  }
+})
+
+images('all spellings of an image have one repository', () => {
+  for (const name of [
+    'nginx',
+    'nginx:1',
+    'library/nginx',
+    'docker.io/nginx',
+    'index.docker.io/library/nginx:1',
+  ])
+    assert.is(partsOf(name).repository, 'docker.io/library/nginx')
+  assert.equal(Object.values(partsOf('nas:5000/a/b')), [
+    'nas:5000',
+    'a/b',
+    'latest',
+    'nas:5000/a/b',
+  ])
+})
+
+images('data outside the snapshot is named, for projects with a waiting image', () => {
+  const outside = (kind, mount, type, settings = {}, name = 'app') => {
+    const data = [{ project: 'shop', images: ['app'], path: `${mount}/db`, mount, type }]
+    return dataOutside({ waiting: [{ name }], data }, settings, kind).join()
+  }
+  assert.match(
+    outside('qemu', '/nas', 'nfs4'),
+    'what shop writes to /nas/db: it is on a network share',
+  )
+  assert.is(outside('qemu', '/nas', 'nfs4', {}, 'other'), '')
+  assert.is(outside('qemu', '/srv', 'ext4', { scsi1: 'local-lvm:vm-1-disk-1' }), '')
+  assert.match(outside('qemu', '/srv', 'ext4', { scsi1: '/dev/sdb,backup=0' }), 'passed through')
+  assert.is(outside('lxc', '/srv', 'zfs', { mp0: 'tank:subvol-1-disk-1,mp=/srv/,size=8G' }), '')
+  assert.match(outside('lxc', '/srv', 'zfs', { mp0: '/tank/srv,mp=/srv' }), 'bind mount')
+})
+
+images.run()
