@@ -9,6 +9,7 @@ import { systemClock } from '../../lib/base/clock.ts'
 import { errorText, toAppError } from '../../lib/base/errors.ts'
 import { createLog } from '../../lib/base/log.ts'
 import { CACHE, noContainers } from './containers.ts'
+import { unpackDocker } from './real-docker.ts'
 import { BROWSES } from './sets.ts'
 
 /** A program, the Debian package that brings it, and the test files that need it. */
@@ -16,6 +17,8 @@ type Need = { path: string; pack: string; wantedBy: RegExp; after?: string }
 
 /** Test files that boot the Debian system of the lab. */
 const BOOTS = /test\/(lib\/environments\/real|package)/
+
+const RUNS_DOCKER = /test\/lib\/updates\/images-real/
 
 const needs: Need[] = [
   { path: '/usr/bin/chromium-headless-shell', pack: 'chromium-headless-shell', wantedBy: BROWSES },
@@ -58,7 +61,11 @@ const needs: Need[] = [
   },
   { path: '/bin/ping', pack: 'iputils-ping', wantedBy: /test\/(sshd\/sandbox|lib\/checks\/run)/ },
   { path: '/usr/bin/jq', pack: 'jq', wantedBy: /test\/lib\/safety\/languages/ },
-  { path: '/usr/bin/curl', pack: 'curl', wantedBy: /test\/(docs|lib\/checks\/beside-curl)/ },
+  {
+    path: '/usr/bin/curl',
+    pack: 'curl',
+    wantedBy: /test\/(docs|lib\/checks\/beside-curl|lib\/updates\/images-real)/,
+  },
   // certutil, with which Chromium is told whom to trust.
   { path: '/usr/bin/certutil', pack: 'libnss3-tools', wantedBy: /test\/browser\/https/ },
   { path: '/usr/bin/openssl', pack: 'openssl', wantedBy: /test\/lib\/certificates/ },
@@ -73,6 +80,7 @@ const needs: Need[] = [
 
 export const prepareMachine = async (files: string[]): Promise<void> => {
   installPackages(files)
+  if (files.some((file) => RUNS_DOCKER.test(file))) unpackDocker()
   if (files.some((file) => BOOTS.test(file)) && !noContainers()) {
     const log = createLog(systemClock, { write: (line) => console.log(line) })
     await prepareSystem(CACHE, log).catch((error) => console.log(errorText(toAppError(error))))

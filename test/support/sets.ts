@@ -12,6 +12,7 @@ const SYSTEM_TESTS = [
   /^test\/sshd\//,
   /^test\/lib\/(ssh|claude|projects)\//,
   /^test\/lib\/(terminals\/cut|checks\/(run|beside-curl)|certificates\/acme|environments\/real)\./,
+  /^test\/lib\/updates\/images-real\./,
   /^test\/routes\/terminals\/(terminals|server-pty|install-tmux)\./,
   /^test\/lab\/(foreign-|container-network)/,
   /^test\/(conformance|bench)\//,

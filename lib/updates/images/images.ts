@@ -21,42 +21,77 @@ import type { Container, ImageLook, Inventory, LeftImage } from './types.ts'
 
 type Survey = Inventory & { chosen: Container[]; left: LeftImage[]; proof: string[] }
 
+/** A guest, with its name for messages. */
+type Target = { site: JobSite; ref: GuestRef; label: string }
+
+const unreadable = (label: string, why: string): AppError =>
+  new AppError('conflict', `The Docker images of ${label} cannot be read: ${why}`)
+
 /** Undefined: no Docker runs. */
-const survey = async (site: JobSite, ref: GuestRef, label: string): Promise<Survey | undefined> => {
-  const unreadable = (why: string) =>
-    new AppError('conflict', `The Docker images of ${label} cannot be read: ${why}`)
+const list = async ({ site, ref, label }: Target): Promise<Inventory | undefined> => {
   const { code, stdout, stderr } = await runOn(site, ref, LIST, [])
   if (code === NO_DOCKER) return undefined
-  if (code !== 0 || !stdout.endsWith('end\n')) throw unreadable(causeIn(stderr))
-  const inventory = parseInventory(stdout)
-  if (!inventory) throw unreadable('Docker has answered in an unknown format.')
-  const args = projectArgs(inventory.containers)
-  const proven = args.length > 0 ? await runOn(site, ref, PROJECTS, args) : undefined
-  if (proven && proven.code !== 0) throw unreadable(causeIn(proven.stderr))
-  const proof = proven?.stdout.split('\n') ?? []
-  return { ...inventory, ...selectContainers(inventory.containers, proof), proof }
+  if (code !== 0) throw unreadable(label, causeIn(stderr))
+  const inventory = stdout.endsWith('end\n') && parseInventory(stdout)
+  if (inventory) return inventory
+  throw unreadable(label, 'Docker has answered in an unknown format.')
 }
+
+/** Reads the files of only those projects that have a container of `concerned`, because Compose is slow. */
+const survey = async (
+  { site, ref, label }: Target,
+  inventory: Inventory,
+  concerned: readonly Container[],
+): Promise<Survey> => {
+  const projects = new Set(concerned.map(({ project }) => project))
+  const args = projectArgs(inventory.containers, projects)
+  const proven = args.length > 0 ? await runOn(site, ref, PROJECTS, args) : undefined
+  if (proven && proven.code !== 0) throw unreadable(label, causeIn(proven.stderr))
+  const proof = proven?.stdout.split('\n') ?? []
+  return { ...inventory, ...selectContainers(inventory.containers, projects, proof), proof }
+}
+
+const surveyFor = (
+  target: Target,
+  inventory: Inventory,
+  packages: readonly Package[],
+): Promise<Survey> =>
+  survey(
+    target,
+    inventory,
+    packages.flatMap((one) => outdatedBy(inventory.containers, one)),
+  )
 
 const outdatedBy = (chosen: readonly Container[], { name, to = '' }: Package): Container[] =>
   chosen.filter(({ image, digests }) => image === name && !digests.includes(to))
 
 const sourceOf = (name: string, digest = ''): string => `${partsOf(name).repository}@${digest}`
 
-const askRegistries = async (site: JobSite, ref: GuestRef, found: Survey): Promise<ImageLook> => {
-  const names = [...new Set(found.chosen.map(({ image }) => image))].sort()
-  const asked = names.length > 0 ? await runOn(site, ref, ASK, names.map(questionOf)) : undefined
+const askRegistries = async (target: Target, inventory: Inventory): Promise<ImageLook> => {
+  const namesIn = (containers: readonly Container[]): string[] =>
+    [...new Set(containers.map(({ image }) => image))].sort()
+  const names = namesIn(selectContainers(inventory.containers).chosen)
+  const asked =
+    names.length > 0 ? await runOn(target.site, target.ref, ASK, names.map(questionOf)) : undefined
   const lines = asked?.stdout.split('\n') ?? []
+  const answerFor = (name: string): string =>
+    lines.find((line) => line.startsWith(`${name} `))?.slice(name.length + 1) ?? ''
+  const { chosen, left } = await surveyFor(
+    target,
+    inventory,
+    names.map((name) => ({ name, to: answerFor(name) })),
+  )
   const look: ImageLook = {
     hasDocker: true,
     waiting: [],
     current: 0,
-    left: [...found.left],
-    data: dataOf(found),
+    left,
+    data: dataOf(inventory),
   }
-  for (const name of names) {
-    const to = lines.find((line) => line.startsWith(`${name} `))?.slice(name.length + 1) ?? ''
-    const [outdated] = outdatedBy(found.chosen, { name, to })
-    if (!isDigest(to)) look.left.push(refusalOf(name, to.replace(/^error /, '')))
+  for (const name of namesIn(chosen)) {
+    const to = answerFor(name)
+    const [outdated] = outdatedBy(chosen, { name, to })
+    if (!isDigest(to)) left.push(refusalOf(name, to.replace(/^error /, '')))
     else if (outdated) look.waiting.push({ name, from: outdated.digests[0], to })
     else look.current += 1
   }
@@ -69,9 +104,10 @@ export const readImages = async (
   ref: GuestRef,
   label: string,
 ): Promise<ImageLook> => {
-  const found = await survey(site, ref, label)
-  return found
-    ? askRegistries(site, ref, found)
+  const target = { site, ref, label }
+  const inventory = await list(target)
+  return inventory
+    ? askRegistries(target, inventory)
     : { hasDocker: false, waiting: [], current: 0, left: [], data: [] }
 }
 
@@ -90,6 +126,41 @@ const whyNotPulled = (cause: string): string => {
     : refusalOf(name, error).text
 }
 
+const refusal = (label: string, why: string): AppError =>
+  new AppError(
+    'conflict',
+    `${label} is unchanged: ${why.replace(/^(?:The|No) /, (word) => word.toLowerCase())}`,
+  )
+
+/** `name`: of the run. */
+type Pull = { name: string; images: Package[]; args: string[] }
+
+const planPull = async (target: Target, step: Step, wanted?: readonly Package[]): Promise<Pull> => {
+  const { label } = target
+  const inventory = await list(target)
+  if (!inventory) throw refusal(label, 'Docker does not run in it.')
+  const { waiting, left } = wanted
+    ? { waiting: wanted, left: [] }
+    : await askRegistries(target, inventory)
+  const unasked = left.find(({ reason }) => UNASKED.includes(reason))
+  if (unasked && waiting.length === 0) throw refusal(label, unasked.text)
+  for (const { text } of left) step.log(`${text}\n`)
+  const found = await surveyFor(target, inventory, waiting)
+  const pull: Pull = { name: newRunName(), images: [], args: ['pull'] }
+  for (const image of waiting) {
+    const { name, from = '', to } = image
+    const gone = whyGone(found, image)
+    if (gone) throw refusal(label, gone)
+    const outdated = outdatedBy(found.chosen, image)
+    if (outdated.length === 0) continue
+    if (!isDigest(to) || !outdated.some(({ digests }) => digests.includes(from)))
+      throw refusal(label, `${name} has been changed since the approval.`)
+    pull.images.push(image)
+    pull.args.push(`${name} ${sourceOf(name, to)} ${outdated[0]!.architecture}`)
+  }
+  return pull
+}
+
 /**
  * Pulls exactly `wanted`, or else all that wait, and moves no tag. The step keeps for `downloadedBy`
  * those that differ from what runs. Throws before anything is changed.
@@ -101,57 +172,20 @@ export const pullImages = async (
   label: string,
   wanted?: readonly Package[],
 ): Promise<Package[]> => {
-  const refuse = (why: string) =>
-    new AppError(
-      'conflict',
-      `${label} is unchanged: ${why.replace(/^(?:The|No) /, (word) => word.toLowerCase())}`,
-    )
-  const read = async (): Promise<Survey> => {
-    const found = await survey(site, ref, label)
-    if (found) return found
-    throw refuse('Docker does not run in it.')
+  const target = { site, ref, label }
+  const { name, images, args } = await once(step, 'pull', () => planPull(target, step, wanted))
+  let packages = images
+  if (images.length > 0) {
+    const { code, cause } = await follow(site, step, ref, { script: RUN, name, args })
+    if (code !== 0) {
+      // A retry needs a run of its own.
+      memoryOf(step, 'pull').set(undefined)
+      throw refusal(label, whyNotPulled(cause))
+    }
+    // An index that changed only for another platform has given the running image one more digest.
+    const after = await list(target)
+    if (after) packages = images.filter((one) => outdatedBy(after.containers, one).length > 0)
   }
-  const planned = memoryOf<{ name: string; images: Package[]; args: string[] } | undefined>(
-    step,
-    'pull',
-  )
-  if (!planned.get()) {
-    const found = await read()
-    const { waiting, left } = wanted
-      ? { waiting: wanted, left: [] }
-      : await askRegistries(site, ref, found)
-    const unasked = left.find(({ reason }) => UNASKED.includes(reason))
-    if (unasked && waiting.length === 0) throw refuse(unasked.text)
-    for (const { text } of left) step.log(`${text}\n`)
-    const gone = waiting.map((one) => whyGone(found, one)).find(Boolean)
-    if (gone) throw refuse(gone)
-    const images = waiting.filter(
-      (one) => isDigest(one.to) && outdatedBy(found.chosen, one).length > 0,
-    )
-    const moved = images.find(
-      ({ name, from = '' }) =>
-        !found.chosen.some((one) => one.image === name && one.digests.includes(from)),
-    )
-    if (moved) throw refuse(`${moved.name} has been changed since the approval.`)
-    const args = images.map(
-      (one) =>
-        `${one.name} ${sourceOf(one.name, one.to)} ${outdatedBy(found.chosen, one)[0]!.architecture}`,
-    )
-    planned.set({ name: newRunName(), images, args: ['pull', ...args] })
-  }
-  const { name, images, args } = planned.get()!
-  if (images.length === 0) {
-    memoryOf<Package[]>(step, 'packages').set([])
-    return []
-  }
-  const { code, cause } = await follow(site, step, ref, { script: RUN, name, args })
-  if (code !== 0) {
-    planned.set(undefined)
-    throw refuse(whyNotPulled(cause))
-  }
-  // An index that changed only for another platform has given the running image one more digest.
-  const { chosen } = await read()
-  const packages = images.filter((one) => outdatedBy(chosen, one).length > 0)
   memoryOf<Package[]>(step, 'packages').set(packages)
   return packages
 }
@@ -178,6 +212,17 @@ const recreateArgs = (
   ]
 }
 
+/** The arguments of the run, or why there is none. */
+const planRecreation = async (
+  target: Target,
+  packages: readonly Package[],
+): Promise<string[] | string> => {
+  const inventory = await list(target)
+  if (!inventory) return 'Docker does not run'
+  const found = await surveyFor(target, inventory, packages)
+  return packages.map((one) => whyGone(found, one)).find(Boolean) ?? recreateArgs(found, packages)
+}
+
 /** Moves the tags and recreates the running services that use them. See `installOnce`. */
 export const recreate = async (
   site: JobSite,
@@ -186,13 +231,13 @@ export const recreate = async (
   { run, packages }: { run: string; packages: readonly Package[] },
   prove: () => Promise<void>,
 ): Promise<Failure | undefined> => {
-  const plan = await once(step, 'recreate', async (): Promise<string[] | string> => {
-    const found = await survey(site, ref, `${ref.vmid}`)
-    if (!found) return 'Docker does not run'
-    return packages.map((one) => whyGone(found, one)).find(Boolean) ?? recreateArgs(found, packages)
+  const begun = memoryOf<string[]>(step, 'recreate')
+  const args = begun.get() ?? (await planRecreation({ site, ref, label: `${ref.vmid}` }, packages))
+  if (typeof args === 'string') return { text: args.replace(/\.$/, ''), isUnchanged: true }
+  return installOnce(site, step, ref, { script: RUN, name: run, args }, async () => {
+    await prove()
+    begun.set(args)
   })
-  if (typeof plan === 'string') return { text: plan.replace(/\.$/, ''), isUnchanged: true }
-  return installOnce(site, step, ref, { script: RUN, name: run, args: plan }, prove)
 }
 
 /** The replaced images or the pulled ones, unless they have a tag or a container. Never throws. */

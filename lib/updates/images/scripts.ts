@@ -18,6 +18,7 @@ export const SKIP_LABELS: Record<string, string> = {
 export const LABELS = [
   ...['project', 'service', 'config-hash', 'oneoff'].map((name) => PREFIX + name),
   ...['working_dir', 'config_files', 'environment_file'].map((name) => `${PREFIX}project.${name}`),
+  `${PREFIX}depends_on`,
   ...Object.keys(SKIP_LABELS),
 ]
 
@@ -67,21 +68,46 @@ const COMPOSE = `compose() (
 )
 sum() { compose "$1" config 2>/dev/null | md5sum | cut -c1-32; }`
 
+/** For awk: the service that a line of `compose config` belongs to. */
+const SERVICE = `/^[^ ]/ { part = $1; service = "" }
+    part == "services:" && /^  [^ ]/ { service = $1; gsub(/[":]/, "", service) }`
+
 /**
- * Three arguments for each project: its name, its words, and a file to add for a second set of hashes.
+ * `config --hash` differs from what `up` hashes: Compose 2.26 skips `env_file` in it, and `up` first
+ * replaces `service:x` with an id and drops from `depends_on` the services that it leaves out.
+ * `$1`: the words `SERVICE=ID` and `SERVICE>DEPENDENCY`.
+ */
+const AS_STARTED = `as_started() {
+  awk -v facts=" $1 " '${SERVICE}
+    /^ ? ? ? ?[^ ]/ { inside = 0 }
+    service && /^    depends_on:$/ { inside = 1; head = $0 "\\n"; next }
+    inside && /^      [^ ]/ { name = $1; gsub(/[":]/, "", name); kept = index(facts, " " service ">" name " ") }
+    inside { if (kept) { print head $0; head = "" } next }
+    service && /^    network_mode: service:/ && (at = index(facts, " " service "=")) {
+      split(substr(facts, at), id, "[ =]"); $0 = "    network_mode: container:" id[3]
+    }
+    { print }'
+}`
+
+/**
+ * Three arguments for each project: its name, its words, and those of `as_started`.
  * The configuration holds secrets, so only hashes of it are printed.
  */
 export const PROJECTS = guestScript(
   'images-projects',
   `${PRELUDE}
 ${COMPOSE}
+${AS_STARTED}
 patience=10 end=$(($(date +%s) + 12))
 within 5 docker compose version >/dev/null 2>&1 || { echo 'no compose'; exit; }
 prove() {
   config=$(compose "$2" config) || return
-  { compose "$2" config --hash '*'; [ -z "$3" ] || printf '%s' "$3" | compose "$2" -f - config --hash '*'; } | sed "s/^/$1 hash /"
-  printf '%s\\n' "$config" | awk -v project="$1" '/^[^ ]/ { part = $1 } /^  [^ ]/ { service = $1; gsub(/[":]/, "", service) }
-    part == "services:" && /^    (build:|pull_policy: (never|build))/ { print project, "built", service }'
+  { compose "$2" config --hash '*'
+    printf '%s\\n' "$config" | as_started "$3" | within 5 docker compose -f - --profile '*' config --hash '*'
+  } | sed "s/^/$1 hash /"
+  printf '%s\\n' "$config" | awk -v project="$1" '${SERVICE}
+    service && /^    (build:|pull_policy: (never|build))/ { print project, "built", service }
+    service && /^    network_mode: service:/ { print project, "joins", service }'
   echo "$1 sum $(printf '%s\\n' "$config" | md5sum | cut -c1-32)"
 }
 while [ $# -gt 0 ] && [ "$(date +%s)" -lt $end ]; do

@@ -29,16 +29,26 @@ export const groupsOf = (containers: readonly Container[]): [string, Container[]
     return [`${members[0]!.project}.${i}`, members]
   })
 
-/** Compose hashes `network_mode: service:x` after it has put in the id of that container. */
-export const projectArgs = (containers: readonly Container[]): string[] =>
-  groupsOf(containers).flatMap(([key, members]) => {
-    const services = members
-      .filter(({ networkOf }) => networkOf)
-      .map(({ service, networkOf }) => [service, { network_mode: `container:${networkOf}` }])
-    const file =
-      services.length > 0 ? JSON.stringify({ services: Object.fromEntries(services) }) : ''
-    return [key, wordsOf(members[0]!)!, file]
-  })
+/** For the script `PROJECTS`. */
+export const projectArgs = (
+  containers: readonly Container[],
+  projects: ReadonlySet<string>,
+): string[] =>
+  groupsOf(containers)
+    .filter(([, members]) => projects.has(members[0]!.project))
+    .flatMap(([key, members]) => {
+      const facts = members.flatMap(({ service, networkOf, labels }) => [
+        `${service}=${networkOf ?? ''}`,
+        ...labels[`${PREFIX}depends_on`]!.split(',').map(
+          (one) => `${service}>${one.split(':')[0]}`,
+        ),
+      ])
+      return [
+        key,
+        wordsOf(members[0]!)!,
+        facts.filter((fact) => /^[\w.-]+[=>][\w.-]+$/.test(fact)).join(' '),
+      ]
+    })
 
 export const sumIn = (proof: readonly string[], key: string): string | undefined =>
   proof.find((line) => line.startsWith(`${key} sum `))?.split(' ')[2]
@@ -57,14 +67,18 @@ const hasSameTag = (a: Container, b: Container): boolean =>
 
 type Why = [LeftImage['reason'], string] | undefined
 
-/** `proof`: the lines of the script `PROJECTS`. */
+/** `proof`: the lines of the script `PROJECTS` for `projects`. The files of the others are not judged. */
 export const selectContainers = (
   all: readonly Container[],
-  proof: readonly string[],
+  projects: ReadonlySet<string> = new Set(),
+  proof: readonly string[] = [],
 ): { chosen: Container[]; left: LeftImage[] } => {
   const keys = new Map(
     groupsOf(all).flatMap(([key, members]) => members.map((one) => [one, key] as const)),
   )
+
+  const has = (one: Container, trait: string): boolean =>
+    proof.includes(`${keys.get(one)} ${trait} ${one.service}`)
 
   const whyNotRecreated = (one: Container): Why => {
     const { project, service, labels } = one
@@ -74,6 +88,7 @@ export const selectContainers = (
     if (!one.runs) return ['stopped', 'does not run, so Jarvis could not test an update.']
     if (all.some((other) => other.project === project && other.service === service && !other.runs))
       return ['stopped', 'has a stopped replica, which an update would start.']
+    if (!projects.has(project)) return undefined
     if (proof.includes('no compose'))
       return ['project', 'cannot be recreated, because the guest lacks the plugin docker compose.']
     const belongs = `belongs to the project ${nameOf(project)}, whose files`
@@ -95,14 +110,16 @@ export const selectContainers = (
     if (!isImageName(one.image) || /^(?:sha256:)?[0-9a-f]{12,64}$/.test(one.image))
       return ['pinned', 'is pinned to a digest.']
     if (why && why[0] !== 'project') return why
-    if (one.digests.length === 0 || proof.includes(`${keys.get(one)} built ${one.service}`))
+    const isBuilt = one.image === `${one.project}-${one.service}` || has(one, 'built')
+    if (isBuilt || one.digests.length === 0)
       return ['built', 'runs an image that was built or loaded in the guest.']
-    if (why) return why
+    if (why || !projects.has(one.project)) return why
     const twin = all.find((other) => skipLabelOf(other) && hasSameTag(one, other))
     if (twin)
       return ['shared', `shares its image with ${twin.name}, which is labelled to be skipped.`]
     const stuck = dependentsOf(all, one).find(
-      (other) => whyNotRecreated(other) || keys.get(other) !== keys.get(one),
+      (other) =>
+        whyNotRecreated(other) || keys.get(other) !== keys.get(one) || !has(other, 'joins'),
     )
     return (
       stuck && ['shared', `shares its network with ${stuck.name}, which Jarvis cannot recreate.`]
