@@ -88,6 +88,7 @@ const OPENRC = `old_services() {
     pids=$({ sed -n 's/^pidfile=//p' "/run/openrc/daemons/$name"/*; cat "/run/openrc/options/$name/pidfile"; echo; } 2>/dev/null |
       while read -r file; do [ -f "$file" ] && awk 'NR == 1 { print $1 + 0 }' "$file"; done)
     [ -n "$pids" ] || pids=$(sed -n 's,^exec=.*/,,p' "/run/openrc/daemons/$name"/* 2>/dev/null | xargs -r pidof)
+    pids=$(for pid in $pids; do [ -d "/proc/$pid" ] && echo "$pid"; done)
     [ -n "$pids" ] || continue
     pids="$pids $(cat "/run/openrc/options/$name/child_pid" 2>/dev/null)"
     if printf '%s\\n' $pids | grep -qxF "$old"; then
