@@ -16,7 +16,7 @@ const HELD = [
   'dbus*|systemd-logind.*|elogind.*|rc-local.*|local.*',
   'display-manager.*|gdm*|[kwx]dm.*|nodm.*|sddm.*|slim.*|lightdm.*|lxdm.*|greetd.*|xrdp*|*vnc*',
   'network*|net.*|systemd-networkd.*|NetworkManager*|ModemManager.*|ifup*|dhcpcd*|wpa_supplicant*|iwd.*',
-  'openvpn*|tinc*|*swan*|ipsec.*|bird*|frr.*|quagga.*|bluetooth.*',
+  'openvpn*|tinc*|*swan*|ipsec.*|bird.*|bird6.*|frr.*|quagga.*|bluetooth.*',
   'docker*|snap.docker.*|containerd.*|podman*|k3s*|kubelet.*|lxc*|*lxd*|incus*|libvirt*|virtlo*|xendomains.*',
   '*fuse*|rclone*|mergerfs*|iscsid.*|multipathd.*|mythtv-backend.*',
 ].join('|')

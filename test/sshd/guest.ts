@@ -20,7 +20,8 @@ mount -t tmpfs tmpfs "$1"; cd "$1"; mkdir changes work root
 mount -t overlay overlay -o lowerdir=/,upperdir=changes,workdir=work root; cd root
 for folder in ${EMPTIED.replace('\n', '')}; do mkdir -p ".$folder"; mount -t tmpfs -o mode=755 tmpfs ".$folder"; done
 mount -t proc proc proc; mount --bind -o ro proc/sys proc/sys
-mount --rbind /sys sys; mount -o remount,bind,ro sys
+mount --rbind /sys sys
+for below in $(findmnt -Rlno TARGET sys); do mount -o remount,bind,ro "$below"; done
 for node in null:3 zero:5 random:8 urandom:9; do mknod -m 666 dev/\${node%:*} c 1 \${node#*:}; done
 mkdir -p etc/apt/apt.conf.d etc/apt/preferences.d var/lib/dpkg/info var/lib/dpkg/updates; : >var/lib/dpkg/status
 printf '[Unit]\\n' >usr/lib/systemd/system/sysinit.target
