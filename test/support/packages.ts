@@ -60,6 +60,7 @@ const needs: Need[] = [
     after: 'systemctl disable nginx',
   },
   { path: '/bin/ping', pack: 'iputils-ping', wantedBy: /test\/(sshd\/sandbox|lib\/checks\/run)/ },
+  { path: '/sbin/mkfs.ext4', pack: 'e2fsprogs', wantedBy: RUNS_DOCKER },
   { path: '/usr/bin/jq', pack: 'jq', wantedBy: /test\/lib\/safety\/languages/ },
   {
     path: '/usr/bin/curl',

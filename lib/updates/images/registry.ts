@@ -101,7 +101,7 @@ const REFUSALS: [Unasked, RegExp, string][] = [
 
 /** `error`: what Docker has said. */
 export const refusalOf = (name: string, error: string): LeftImage => {
-  const said = error ? ` (${harmless(error, 160)})` : ''
+  const said = error ? ` (${harmless(error.replaceAll('\\"', ''), 160)})` : ''
   const known = REFUSALS.find(([, pattern]) => pattern.test(error))
   const text = `The registry of ${name} ${known?.[2] ?? `does not answer${said}.`}`
   return { name, reason: known?.[0] ?? 'registry-down', text }

@@ -99,9 +99,8 @@ export const PROJECTS = guestScript(
 ${COMPOSE}
 ${AS_STARTED}
 patience=10 end=$(($(date +%s) + 12))
-within 5 docker compose version >/dev/null 2>&1 || { echo 'no compose'; exit; }
 prove() {
-  config=$(compose "$2" config) || return
+  config=$(compose "$2" config) || { within 5 docker compose version >/dev/null || [ $? -gt 125 ] || echo 'no compose'; return; }
   { compose "$2" config --hash '*'
     printf '%s\\n' "$config" | as_started "$3" | within 5 docker compose -f - --profile '*' config --hash '*'
   } | sed "s/^/$1 hash /"
@@ -132,7 +131,7 @@ export const REMOVE = guestScript(
 /** In KiB: what the containers need to go on writing. */
 const RESERVE = 100 * 1024
 
-/** For each image `IMAGE REPOSITORY@DIGEST ARCHITECTURE`. The error is written once there is room for it. */
+/** For each image `IMAGE REPOSITORY@DIGEST ARCHITECTURE`. `causeIn` keeps only a short line. */
 const PULL = `pull() {
   new= root=$(docker info --format '{{.DockerRootDir}}')
   for one; do
@@ -161,13 +160,14 @@ recreate() {
   done
 }`
 
+/** After a pull that has filled the disk, containerd frees it only some seconds later. */
 const WORK = guestScript(
   'images-work',
   `dir=$1 verb=$2; shift 2
 mkdir "$dir" || exit; echo $$ >"$dir/pid"
 ( ${[PRELUDE.replace(`exit ${NO_DOCKER}`, `{ echo 'E: Docker does not run.'; exit ${UNCHANGED}; }`), COMPOSE, REMOVE_IMAGE, PULL, RECREATE].join('\n')}
 "$verb" "$@" ) >"$dir/log" 2>&1 </dev/null
-echo $? >"$dir/exit"`,
+code=$?; for try in 1 2 3 4 5 6 7 8 9; do echo $code >"$dir/exit" && break; sleep 1; done`,
 )
 
 /** Its first argument is `pull` or `recreate`. */

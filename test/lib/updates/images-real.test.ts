@@ -183,8 +183,8 @@ real('an image without room is removed again', async () => {
 real('an index that changes only for another platform does not wait for ever', async () => {
   await docker.sh(`at=127.0.0.1:5000/v2/app/manifests type=application/vnd.docker.distribution.manifest
 entry() {
-  curl -fsH "Accept: $type.v2+json" $at/$1 >manifest
-  echo '{"mediaType":"'$type'.v2+json","size":'$(wc -c <manifest)',"digest":"sha256:'$(sha256sum <manifest | cut -c1-64)'","platform":{"os":"linux","architecture":"'$2'"}}'
+  served=$(curl -fsH "Accept: $type.v2+json,application/vnd.oci.image.manifest.v1+json" -o manifest -w '%{content_type}' $at/$1)
+  echo '{"mediaType":"'$served'","size":'$(wc -c <manifest)',"digest":"sha256:'$(sha256sum <manifest | cut -c1-64)'","platform":{"os":"linux","architecture":"'$2'"}}'
 }
 runs=$(docker image inspect --format '{{index .RepoDigests 0}}' ${APP})
 curl -fsX PUT -H "Content-Type: $type.list.v2+json" $at/1 -d '{"schemaVersion":2,"mediaType":"'$type'.list.v2+json","manifests":['"$(entry "\${runs#*@}" "$(dpkg --print-architecture)"),$(entry skipped s390x)]}"`)
