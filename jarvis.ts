@@ -263,7 +263,7 @@ export const serve = async (services: Services, around: Surroundings, onStop: On
   scheduleReports(services)
   scheduleSelfCare(services)
   scheduleEnvironments(services)
-  scheduleClusterJobs(services)
+  scheduleClusterJobs(services, onStop)
   scheduleProjects(services, onStop)
   services.schedule.start()
   onStop(() => services.schedule.stop())

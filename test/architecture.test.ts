@@ -75,7 +75,7 @@ const arrows: Record<string, string[]> = {
   ],
   'job-steps': ['base', 'proxmox', 'cluster', 'jobs'],
   restores: ['base', 'db', 'proxmox', 'cluster', 'jobs', 'job-steps'],
-  updates: ['base', 'proxmox', 'cluster', 'jobs', 'job-steps', 'restores'],
+  updates: ['base', 'db', 'proxmox', 'cluster', 'jobs', 'job-steps', 'restores'],
   runbooks: ['base', 'problems', 'incidents', 'tools', 'jobs'],
   claude: ['base', 'db', 'jobs'],
   projects: ['base', 'db', 'proxmox', 'safety', 'jobs'],

@@ -117,6 +117,10 @@ export const updateScripts: Record<string, Script> = {
         .filter(({ id }) => ids.includes(id))
         .map((c) => `${c.id} ${c.restarts} policy=${c.restart} false`),
     ),
+  'updates-start'(names, _, { docker }) {
+    for (const one of docker.containers) if (names.includes(one.name)) docker.start(one)
+    return lines(...names)
+  },
   'updates-old-code': (_, place) => lines(...findOld(place)),
   'updates-restart': detached(restartOld),
 }

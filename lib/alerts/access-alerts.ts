@@ -2,6 +2,7 @@
 import { actionName } from '../base/action-names.ts'
 import { minutes } from '../base/clock.ts'
 import type { Bus } from '../base/event-bus.ts'
+import { UPDATE_SCHEDULE } from '../base/requester.ts'
 import { harmless } from '../base/sanitize.ts'
 import { paths } from '../base/urls.ts'
 import type { Events } from '../events/types.ts'
@@ -46,6 +47,8 @@ export const listenForAccess = (options: Options): (() => void)[] => {
 
   return [
     bus.on('approval.requested', ({ id, label, tool, by, isByPerson, replaces }) => {
+      // Its own message has the link, and wakes nobody.
+      if (by === UPDATE_SCHEDULE && !isByPerson) return
       const action = harmless(actionName({ tool, label }))
       const isOwn = by === 'Jarvis' && !isByPerson
       // A new plan is usually made because a person is looking at the request.

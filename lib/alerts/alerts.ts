@@ -51,8 +51,8 @@ export type Alerts = {
     recipients(): string[]
     send(mail: { subject: string; text: string }): Promise<void>
   }
-  /** Queues a message for every channel that wants its topic. Returns how many there are. */
-  tell(message: Message): number
+  /** Queues a message for every channel that wants its topic, or one of `also`. Returns how many there are. */
+  tell(message: Message, also?: readonly Topic[]): number
   /** The full address of a page, for a message; undefined if the server does not know its own. */
   link(path: string): string | undefined
   /** As `tell`, for the daily report. */
@@ -163,7 +163,7 @@ export const createAlerts = (options: AlertsOptions): Alerts => {
     ])
   const quietHours = () => setting<QuietHours>('quiet')
   const mailChannels = () => store.list().filter((c) => c.kind === 'mail')
-  const wanting = (topic: Topic) => store.list().filter((c) => c.topics.includes(topic))
+  const wanting = (...topics: Topic[]) => store.list().filter((c) => topics.some((one) => c.topics.includes(one)))
 
   const queue: Queue = (message, more = {}) => {
     const { delay = 0, to = wanting(message.topic), isUrgent, ...about } = more
@@ -290,7 +290,7 @@ export const createAlerts = (options: AlertsOptions): Alerts => {
         for (const channel of mailChannels()) await delivery.sendNow(channel, message)
       },
     },
-    tell: (message) => queue(message),
+    tell: (message, also = []) => queue(message, { to: wanting(message.topic, ...also) }),
     link,
     tellReport: (message) => queue(message),
     stopLinks,

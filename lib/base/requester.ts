@@ -41,6 +41,9 @@ export const limitAdvice = (caller: { scope: string; limitedBy?: string | undefi
   caller.limitedBy &&
   `It belongs to ${caller.limitedBy}, who has the role ${caller.scope}. An admin can change that under Settings, Users.`
 
+/** The name under which the schedule of updates acts. */
+export const UPDATE_SCHEDULE = 'update schedule'
+
 /** The family of the tokens of Claude Code in one environment; its runs share taint and limits. */
 export const runFamilyOf = (environment: string): string => `claude/${environment}`
 

@@ -176,7 +176,10 @@ export const paths = {
   investigation: (id: Id, action?: 'plan' | 'conversation') =>
     `/incidents/${id}/investigation${action ? `/${action}` : ''}`,
   updates: () => '/updates',
-  updatesOf: (what: 'guests' | 'nodes') => `/updates/${what}`,
+  /** With all guests or nodes of a site selected. */
+  updatesSelecting: (what: 'guests' | 'nodes', site = '') =>
+    `/updates?all=${what}${site && `&cluster=${site}`}`,
+  updatesOf: (what: 'guests' | 'nodes' | 'schedule') => `/updates/${what}`,
   drills: () => '/drills',
   runbooks: () => '/runbooks',
   runbook: (name: string) => `/runbooks/${part(name)}`,

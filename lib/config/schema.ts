@@ -189,6 +189,8 @@ const intervals = {
   backupMinutes: inUnit('minutes', whole(1, 1440)),
   /** 0 = never look inside guests. */
   insideMinutes: inUnit('minutes', whole(0, 1440)),
+  /** 0 = ask registries for newer images only when an update needs it. */
+  imageHours: inUnit('hours', whole(0, 720)),
 }
 const poll = z.strictObject({
   // Proxmox closes a connection after five idle seconds, and a new one costs more than a poll.
@@ -197,6 +199,7 @@ const poll = z.strictObject({
   storageSeconds: intervals.storageSeconds.default(30),
   backupMinutes: intervals.backupMinutes.default(10),
   insideMinutes: intervals.insideMinutes.default(5),
+  imageHours: intervals.imageHours.default(24),
 })
 
 /** `upid:` would read as the id of a Proxmox task. */

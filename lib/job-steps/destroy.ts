@@ -9,7 +9,7 @@ import { type Params, path } from '../proxmox/path.ts'
 import { storageOf } from '../proxmox/storage.ts'
 import { requireSuccess } from '../proxmox/tasks/own-tasks.ts'
 import type { Write } from '../proxmox/types.ts'
-import { type Claim, guard, requireApproval, requireBackups } from './guard.ts'
+import { type Claim, guard, listBackups, requireApproval, requireBackups } from './guard.ts'
 import { awaitIdle } from './guest-mark.ts'
 import { isRunning, powerTask, taskType } from './power.ts'
 import { isEmptyVm, pathOf, readSettings } from './settings.ts'
@@ -29,6 +29,16 @@ export const shutDown = async (site: JobSite, step: Step, claim: Claim): Promise
       (await isRunning(site, ref)) ? guests.shutdown(ref, { seconds: SHUTDOWN_S }) : NOTHING_TO_DO,
   })
   site.cluster.reportStatus(await guests.status(ref))
+}
+
+/** Proxmox starts a virtual machine again only after the task has ended. */
+export const rebootGuest = (site: JobSite, step: Step, claim: Claim): Promise<void> => {
+  const { ref } = claim.guest
+  const task = { ...ref, name: 'reboot', type: taskType(ref, 'reboot') }
+  return runTask(site, step, task, {
+    prove: () => guard(site, step, claim),
+    begin: () => site.proxmox.guests.reboot(ref, { seconds: SHUTDOWN_S }),
+  })
 }
 
 const NOTHING_TO_DO: Write = { outcome: Promise.resolve({ result: 'ok' }) }
@@ -106,6 +116,18 @@ export const deleteBackup = async (
 ): Promise<Write> => {
   await requireBackups(site, ref, staying)
   return site.proxmox.nodes.deleteVolume(ref.node, storageOf(volid), volid, { signal })
+}
+
+/** Deletes a backup that this job has made and no longer needs. Can be repeated. */
+export const deleteOwnBackup = async (site: JobSite, step: Step, ref: GuestRef, volid: string): Promise<void> => {
+  const { nodes } = site.proxmox
+  const storage = storageOf(volid)
+  const own = (await listBackups(site, ref, storage)).find((row) => row.volid === volid)
+  if (!own) return
+  requireApproval(step)
+  if (own.protected) await nodes.describeVolume(ref.node, storage, volid, { protected: false })
+  const write = await nodes.deleteVolume(ref.node, storage, volid, { signal: step.signal })
+  requireSuccess(await write.outcome)
 }
 
 /** `asking` is called last, because Jarvis may go down with the node. */

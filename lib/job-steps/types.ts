@@ -22,6 +22,10 @@ export type JobSite = {
   checksOf(vmid: Vmid): CheckState[]
   /** Runs them now, and returns their new states. */
   runChecks(vmid: Vmid): Promise<CheckState[]>
+  /** By the last look into it; undefined without one. */
+  hasDocker(vmid: Vmid): boolean | undefined
+  /** How often guests ask their registries for newer images. 0: only for an update. */
+  imageHours: number
   /** Its waiting packages are counted anew. */
   forgetUpdates(vmid: Vmid): void
 }

@@ -105,7 +105,7 @@ export const createEndings = (
     const left = await windUp(kind, context)
     const text = left?.text ? `${failure.replace(/[^.!?]$/, '$&.')} ${left.text}` : failure
     const isBad = state === 'failed' || (left !== undefined && !left.isAsBefore)
-    const needsAttention = isBad && !kind?.reportsItself?.({ ...job, state }, error.code)
+    const needsAttention = isBad && !kind?.reportsItself?.({ ...job, state, left }, error.code)
     finish(id, { state, text, left, needsAttention }, error.code)
   }
 

@@ -40,6 +40,8 @@ export type JobQuery = {
   target?: string | undefined
   /** Only jobs with a lower id: the next page. */
   before?: number | undefined
+  /** Only jobs that began then or later. */
+  since?: number | undefined
   /** Default: 50. */
   limit?: number | undefined
 }
@@ -74,13 +76,14 @@ export const createJobStore = (db: Db) => {
         .all<JobData>('select * from jobs where ended_at is null order by id')
         .map((row) => decoded(row)!),
     /** The newest first. */
-    list: ({ kind, target, before, limit = 50 }: JobQuery = {}): Job[] =>
+    list: ({ kind, target, before, since = 0, limit = 50 }: JobQuery = {}): Job[] =>
       db
         .all<JobData>(
           `select * from jobs where (:kind is null or kind = :kind)
              and (:target is null or target = :target) and (:before is null or id < :before)
+             and started_at >= :since
            order by id desc limit :limit`,
-          { kind, target, before, limit },
+          { kind, target, before, since, limit },
         )
         .map((row) => decoded(row)!),
     /** Writes the job with its steps. Undefined if the target has an open one. */

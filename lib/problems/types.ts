@@ -131,7 +131,17 @@ export type Scene<Own extends string = never> = {
 }
 
 export type OwnFailure = {
-  part: 'disk' | 'audit' | 'memory' | 'mail' | 'model' | 'rule' | 'backup' | 'heartbeat' | 'copy'
+  part:
+    | 'disk'
+    | 'audit'
+    | 'memory'
+    | 'mail'
+    | 'model'
+    | 'rule'
+    | 'backup'
+    | 'heartbeat'
+    | 'copy'
+    | 'updates'
   text: string
 }
 

@@ -32,6 +32,8 @@ export type PolicyCaller = {
   scope: 'view' | 'operate' | 'admin'
   /** A step of a runbook, which a person has read and enabled. */
   runbook?: boolean | undefined
+  /** The schedule of updates, which a person has approved. */
+  isSchedule?: boolean | undefined
   /** False: no person asked; the machine acts on its own. */
   asked?: boolean | undefined
 }
@@ -272,6 +274,10 @@ const decideForMachine = (
       `Not allowed by ${exceptionText(exception)}.`,
       'A person can do it.',
     )
+  if (caller.isSchedule && isExempt(rules, 'as scheduled update'))
+    return exception && exception.allows !== 'reversible'
+      ? refuse(tier, 'exception', `Not allowed by ${exceptionText(exception)}.`)
+      : run(tier, 'schedule', 'A person has approved the schedule of updates.')
   // A repair that stops silently is worse than one more question.
   if (limit?.rule === 'rate' && caller.runbook)
     return ask(tier, limit.rule, `an hourly limit is reached (${limit.reason.replace(/\.$/, '')})`)

@@ -4,7 +4,7 @@ import type { Decision } from '../safety/policy.ts'
 import type { Action, ActionStore } from './action-store.ts'
 import type { GrantedApproval } from './approval-flow.ts'
 import type { ActionTool, PreparedAction } from './define-tool.ts'
-import { limitedAs, targetsIn } from './policy-input.ts'
+import { isLimited, limitedAs, targetsIn } from './policy-input.ts'
 import { requireNoRunningAction } from './preconditions.ts'
 import type { ToolExecutorOptions, ToolRequest } from './types.ts'
 
@@ -50,7 +50,7 @@ export const createClaims = ({ db, clock, safety, actions }: ClaimsOptions) => {
           askedBy: approval?.askedBy,
         })
         if (begun && approval) safety.approvals.linkAction(approval.id, begun.id)
-        if (begun && caller.kind === 'machine') countForLimits(tool, begun, claimed)
+        if (begun && isLimited(caller)) countForLimits(tool, begun, claimed)
         return begun
       }),
     )

@@ -6,13 +6,15 @@ import type { Job, JobKind, JobRequester } from '../jobs/types.ts'
 import { restoreBesideJob } from '../restores/beside-job.ts'
 import { createLeftovers, type LeftoverOptions, type Leftovers } from '../restores/leftovers.ts'
 import { restoreOverJob } from '../restores/over-job.ts'
-import type { JobServices } from '../restores/services.ts'
 import { backupSearchJob, restoreTestJob } from '../restores/test-job.ts'
 import { guestUpdateJob } from '../updates/guest-job.ts'
 import { nodeUpdateJob } from '../updates/node-job.ts'
 import { rehearsalJob } from '../updates/rehearsal-job.ts'
+import type { ScheduleServices } from '../updates/schedule/standing.ts'
 
-const kindsOf = (services: JobServices) => ({
+type Services = Omit<ScheduleServices, 'jobs'>
+
+const kindsOf = (services: Services) => ({
   restoreTest: restoreTestJob(services),
   backupSearch: backupSearchJob(services),
   restoreBeside: restoreBesideJob(services),
@@ -26,9 +28,9 @@ type Kinds = ReturnType<typeof kindsOf>
 export type KindName = keyof Kinds
 export type InputOf<Name extends KindName> = Parameters<Kinds[Name]['target']>[0]
 
-export type ClusterJobs = JobServices &
+export type ClusterJobs = Services &
   Leftovers & {
-    jobs: Pick<Jobs, 'find' | 'list' | 'openOn' | 'ended' | 'saved' | 'whyHeld'>
+    jobs: Pick<Jobs, 'find' | 'list' | 'openOn' | 'ended' | 'saved' | 'whyHeld' | 'needingAttention'>
     /** Only tools call it. Throws like `Jobs.start`. */
     start<Name extends KindName>(name: Name, input: InputOf<Name>, by: JobRequester): Job
     targetOf<Name extends KindName>(name: Name, input: InputOf<Name>): string
@@ -41,7 +43,7 @@ type Options = LeftoverOptions & {
   jobs: Jobs
 }
 
-export const createClusterJobs = (services: JobServices, options: Options): ClusterJobs => {
+export const createClusterJobs = (services: Services, options: Options): ClusterJobs => {
   const { jobs, saveChecks } = options
   const leftovers = createLeftovers(services, options)
   const kinds = kindsOf(services) as unknown as Record<KindName, JobKind<unknown>>

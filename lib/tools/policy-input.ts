@@ -35,6 +35,8 @@ export type PolicyInput = {
  */
 export const limitedAs = ({ token, name }: Requester): string => token?.family ?? token?.id ?? name
 
+export const isLimited = ({ kind, isSchedule }: Requester): boolean => kind === 'machine' && !isSchedule
+
 /** Limits count for all sites together, so their targets are refs. */
 export const targetsIn = (args: PolicyInput['args'], targets: readonly Target[]): Target[] => {
   const site = siteOfArgs(args)
@@ -61,7 +63,7 @@ export const decide = (safety: Safety, input: PolicyInput): Decision => {
   const { caller } = input
   const question = questionOf(safety, input)
   const first = safety.judge(question)
-  if (caller.kind !== 'machine' || first.tier === 'GREEN' || first.verdict === 'refuse')
+  if (!isLimited(caller) || first.tier === 'GREEN' || first.verdict === 'refuse')
     return first
   const limit = safety.limits.findLimit({
     caller: limitedAs(caller),
@@ -110,9 +112,10 @@ const questionOf = (safety: Safety, input: PolicyInput): Question => {
   }
 }
 
-const policyCaller = ({ kind, scope, runbook, asked }: Requester): PolicyCaller => ({
+const policyCaller = ({ kind, scope, runbook, isSchedule, asked }: Requester): PolicyCaller => ({
   kind,
   scope,
   runbook,
+  isSchedule,
   asked,
 })

@@ -104,6 +104,8 @@ import { backupStatus } from './storage/backups.ts'
 import { storageScan } from './storage/scan.ts'
 import { storageStatus } from './storage/status.ts'
 import { guestUpdate, guestUpdateRehearse } from './updates/guests.ts'
+import { guestUpdateDue, guestUpdateLists } from './updates/due.ts'
+import { guestUpdateSchedule } from './updates/schedule.ts'
 import { nodeUpdate } from './updates/nodes.ts'
 import { nodeRollingReboot } from './updates/rolling-reboot.ts'
 
@@ -150,6 +152,9 @@ export const tools: readonly Tool[] = [
   guestRestoreOver,
   guestUpdate,
   guestUpdateRehearse,
+  guestUpdateSchedule,
+  guestUpdateDue,
+  guestUpdateLists,
   nodeUpdate,
   nodeRollingReboot,
   backupTest,

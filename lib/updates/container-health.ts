@@ -10,6 +10,9 @@ export const INSPECT = guestScript(
   `timeout -s KILL 20 docker container inspect --format '{{.ID}} {{.RestartCount}} policy={{.HostConfig.RestartPolicy.Name}} {{.HostConfig.AutoRemove}}{{with .Config.Healthcheck}} {{json .StartPeriod}} {{json .Interval}} {{.Retries}}{{end}}' "$@"`,
 )
 
+/** Its arguments are containers. */
+export const START = guestScript('updates-start', 'timeout -s KILL 40 docker start "$@"')
+
 /** `isPassing`: from `docker run --rm`. `startsMs`: how long its health can stay "starting". */
 type Details = { restarts: number; hasPolicy: boolean; isPassing: boolean; startsMs: number }
 export type Inspected = GuestContainer & Partial<Details>

@@ -1,59 +1,52 @@
 /** Updates guests one after the other, and undoes an update that breaks what worked before. */
-import { hours } from '../base/clock.ts'
-import { AppError } from '../base/errors.ts'
-import { count, dateTime } from '../base/format.ts'
+import { hours, seconds } from '../base/clock.ts'
+import { AppError, toAppError } from '../base/errors.ts'
+import { count } from '../base/format.ts'
 import { textIn } from '../base/sites.ts'
-import { UPDATE_SNAPSHOT } from '../job-steps/destroy.ts'
+import { rebootGuest } from '../job-steps/destroy.ts'
 import { guard } from '../job-steps/guard.ts'
 import { holdsIn } from '../job-steps/holds.ts'
 import { memoryOf, once, repeatable } from '../job-steps/step.ts'
 import type { Step } from '../job-steps/types.ts'
 import { defineJob, type JobKind, type JobStep } from '../jobs/types.ts'
-import { requireNotReplaced, requireSameFilesLeftOut } from '../restores/overwrite.ts'
-import type { JobServices } from '../restores/services.ts'
+import { requireSameFilesLeftOut } from '../restores/overwrite.ts'
 import {
   AFTER,
   BACK,
   BEFORE,
+  countUpdates,
   DOWNLOAD,
   type GuestsInput,
   type GuestUpdate,
   INSTALL,
   notesOf,
+  REBOOT,
+  RESTART,
   saveStage,
   stepName,
 } from './guest-notes.ts'
+import { conclude } from './guest-result.ts'
 import { windUpUpdate } from './guest-wind-up.ts'
 import { describeHealth, findBroken, readHealth } from './health.ts'
+import { pullImages, recreate } from './images/images.ts'
 import { download, install } from './manager.ts'
-import { countPackages, hasKernel } from './packages.ts'
-import {
-  keepResult,
-  resultStep,
-  type UpdateResult,
-  updatesTarget,
-  whyNotResumed,
-} from './results.ts'
-import {
-  claimOf,
-  deleteSnapshots,
-  goBack,
-  nameOfWay,
-  snapshotOf,
-  takeBackup,
-  takeSnapshot,
-  type WayBack,
-} from './way-back.ts'
+import { restartOldCode } from './old-code.ts'
+import { isToldBySchedule, keepResult, resultStep, updatesTarget, whyNotResumed } from './results.ts'
+import type { UpdateServices } from './services.ts'
+import { claimOf, goBack, nameOfWay, snapshotOf, takeBackup, takeSnapshot, type WayBack } from './way-back.ts'
 
 /** After that, a rollback would lose more than its approver expected. */
 const ROLLS_BACK_MS = hours(6)
+/** How long all must work after new images, which often migrate a database first, or if nobody watches. */
+const HOLDS_MS = seconds(30)
+const TOO_LATE = 'the window of the schedule had ended'
 
 const stepsOf = (
-  services: JobServices,
+  services: UpdateServices,
   input: GuestsInput,
   guest: GuestUpdate,
 ): JobStep<GuestsInput>[] => {
-  const { label, ref, mark, run, saveTo, room = [], wanted, isApk } = guest
+  const { label, ref, mark, run, saveTo, room = [], wanted, isSubset = false } = guest
   const { vmid } = ref
   const site = () => services.siteOf(input.site)
   const notes = (step: Step) => notesOf(step, guest)
@@ -70,9 +63,27 @@ const stepsOf = (
       throw new AppError('conflict', `A rollback of ${label} would now lose over 6 hours of data.`)
   }
 
+  const isTooLate = (): boolean => services.clock.now() >= (input.window?.until ?? Infinity)
+
+  const fetch = async (step: Step): Promise<string> => {
+    const fetched = await (input.images
+      ? pullImages(site(), step, ref, label, wanted)
+      : download(site(), step, ref, label, wanted, { isSubset }))
+    return countUpdates(input, fetched)
+  }
+
+  const noteHealth = async (step: Step): Promise<string> => {
+    const health = await readHealth(site(), step, ref)
+    if (input.window && health.checks.length === 0)
+      throw new AppError('conflict', `${label} is unchanged: none of its checks passes.`)
+    memoryOf(step, 'health').set(health)
+    return `working: ${describeHealth(health)}`
+  }
+
   const save = async (step: Step): Promise<string> => {
     const snapshot = snapshotOf(run)
     await once(step, 'is proven', async () => {
+      if (isTooLate()) throw new AppError('conflict', `${label} is unchanged: ${TOO_LATE}.`)
       const left = (await site().proxmox.guests.snapshots(ref)).find(
         ({ name }) => name === snapshot,
       )
@@ -91,12 +102,59 @@ const stepsOf = (
   const installGuarded = async (step: Step): Promise<string> => {
     const { packages, way } = notes(step)
     silence(step)
-    const failure = await install(site(), step, ref, { run, packages }, async () => {
+    const prove = async (): Promise<void> => {
       await guard(site(), step, claimOf(guest, way!, room))
       requireRecent(way!)
-    })
+    }
+    const failure =
+      !step.saved && isTooLate()
+        ? { text: TOO_LATE, isUnchanged: true }
+        : await (input.images ? recreate : install)(site(), step, ref, { run, packages }, prove)
+    if (!failure?.isUnchanged)
+      services.looks.setTried({ site: input.site, vmid }, packages, step.job, services.clock.now())
     memoryOf(step, 'failure').set(failure)
-    return failure?.text ?? countPackages(packages)
+    return failure?.text ?? countUpdates(input, packages)
+  }
+
+  const restart = async (step: Step): Promise<string> => {
+    if (notes(step).failure) return 'not needed'
+    silence(step)
+    // A service that did not come back could no longer be rolled back.
+    if (step.whyLapsed()) {
+      memoryOf(step, 'needsReboot').set('its services were not restarted')
+      return 'left out'
+    }
+    const { restarted, failure, needsReboot } = await restartOldCode(site(), step, ref)
+    memoryOf(step, 'broken').set(failure)
+    memoryOf(step, 'needsReboot').set(needsReboot)
+    return failure ?? count(restarted.length, 'service')
+  }
+
+  const reboot = async (step: Step): Promise<string> => {
+    const { fault, needsReboot, way } = notes(step)
+    if (fault || !needsReboot || (step.whyLapsed() && !step.saved)) return 'not needed'
+    silence(step)
+    try {
+      await rebootGuest(site(), step, claimOf(guest, way!))
+    } catch (thrown) {
+      const { message, details } = toAppError(thrown)
+      if (!details?.task) throw thrown
+      memoryOf(step, 'broken').set(`its reboot failed (${message})`)
+      return message
+    }
+    memoryOf(step, 'is done').set(true)
+    return `because ${needsReboot}`
+  }
+
+  const checkAgain = async (step: Step): Promise<string> => {
+    const { fault, health, hasRebooted } = notes(step)
+    if (fault) return 'not needed'
+    silence(step)
+    const hold = input.images || input.window ? { holdsMs: HOLDS_MS } : {}
+    const broken = await findBroken(site(), step, ref, health!, { ...hold, hasBooted: hasRebooted })
+    memoryOf(step, 'broken').set(broken)
+    if (broken) step.log(broken)
+    return broken ?? `working: ${describeHealth(health!)}`
   }
 
   const rollBack = async (step: Step): Promise<string> => {
@@ -110,38 +168,9 @@ const stepsOf = (
     return broken ?? 'its services work again'
   }
 
-  const conclude = async (step: Step): Promise<[UpdateResult['outcome'], string]> => {
-    const { packages, way, health, fault, needsUndo, stillBroken } = notes(step)
-    if (!way || !health) return ['current', `${label} is up to date.`]
-    await requireNotReplaced(site(), guest, needsUndo ? 1 : 0)
-    const own = 'snapshot' in way ? [way.snapshot] : []
-    const earlier = Object.keys(mark?.snapshots ?? {}).filter((name) => UPDATE_SNAPSHOT.test(name))
-    // Without a check, only its owner can tell whether the guest works.
-    const isWanted = fault ? stillBroken : input.keepSnapshot || isApk || health.checks.length === 0
-    const hasLapsed = step.whyLapsed() !== undefined
-    const going = [...(isWanted ? [] : own), ...(fault ? [] : earlier)]
-    if (!hasLapsed) await deleteSnapshots(site(), step, ref, going)
-    const stays = isWanted || hasLapsed || own.length === 0
-    const left = stays ? ` Its state from before is in ${nameOfWay(way)}.` : ''
-    if (!fault) {
-      const kernel = ref.kind === 'qemu' && hasKernel(packages) ? ' Reboot it for its kernel.' : ''
-      const restart = isApk ? ' apk restarts no services: restart them, or the guest.' : ''
-      return [
-        'updated',
-        `${label} is updated: ${countPackages(packages)}.${kernel || restart}${left}`,
-      ]
-    }
-    if (!needsUndo) return ['failed', `${label} is unchanged: ${fault}.`]
-    const back = `${label} is rolled back to ${dateTime(way.at, services.timeZone)}, because ${fault}.`
-    return [
-      'rolled-back',
-      `${back} ${stillBroken ? `Even so, ${stillBroken}.${left}` : 'It works again.'}`,
-    ]
-  }
-
   const finish = async (step: Step): Promise<string> => {
     services.work.end(step.job, vmid)
-    const [outcome, text] = await conclude(step)
+    const { outcome, text } = await conclude(services, { site: site(), step, input, guest })
     keepResult(services, step, { vmid, outcome, text, packages: notes(step).packages })
     site().forgetUpdates(vmid)
     const rest = input.guests.slice(input.guests.findIndex((one) => one.ref.vmid === vmid) + 1)
@@ -155,31 +184,19 @@ const stepsOf = (
   }
 
   return [
-    stage(DOWNLOAD, async (step) =>
-      countPackages(await download(site(), step, ref, label, wanted)),
-    ),
-    stage(BEFORE, async (step) => {
-      const health = await readHealth(site(), step, ref)
-      memoryOf(step, 'health').set(health)
-      return `working: ${describeHealth(health)}`
-    }),
+    stage(DOWNLOAD, fetch),
+    stage(BEFORE, noteHealth),
     stage(saveStage(guest), save),
     stage(INSTALL, installGuarded),
-    stage(AFTER, async (step) => {
-      const { failure, health } = notes(step)
-      if (failure) return 'not needed'
-      silence(step)
-      const broken = await findBroken(site(), step, ref, health!)
-      memoryOf(step, 'broken').set(broken)
-      if (broken) step.log(broken)
-      return broken ?? `working: ${describeHealth(health!)}`
-    }),
+    ...(input.images ? [] : [stage(RESTART, restart)]),
+    ...(input.mayReboot && !input.images ? [stage(REBOOT, reboot)] : []),
+    stage(AFTER, checkAgain),
     stage(BACK, rollBack),
     repeatable(resultStep(vmid), finish, { title: 'Result', phase: label }),
   ]
 }
 
-export const guestUpdateJob = (services: JobServices): JobKind<GuestsInput> =>
+export const guestUpdateJob = (services: UpdateServices): JobKind<GuestsInput> =>
   defineJob<GuestsInput>({
     kind: 'guest-update',
     target: updatesTarget,
@@ -192,6 +209,7 @@ export const guestUpdateJob = (services: JobServices): JobKind<GuestsInput> =>
     isPatient: true,
     continuesAfterAbsence: true,
     whyNotContinued: whyNotResumed(services),
+    reportsItself: isToldBySchedule,
     windUp: (context) => windUpUpdate(services.siteOf(context.input.site), context),
     onEnd({ input, state }) {
       const { site, guests } = input as GuestsInput

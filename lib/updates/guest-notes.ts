@@ -1,4 +1,5 @@
 /** What the steps of a guest's update store for each other. Stored jobs go by these names. */
+import { count } from '../base/format.ts'
 import type { Room } from '../job-steps/guard.ts'
 import type { ApprovedGuest } from '../job-steps/guest-mark.ts'
 import { recall } from '../job-steps/step.ts'
@@ -6,7 +7,9 @@ import type { InSite, Step } from '../job-steps/types.ts'
 import type { Failure } from './detached.ts'
 import type { Health } from './health.ts'
 import { downloadedBy } from './manager.ts'
+import type { UpdateKind } from './looks.ts'
 import type { Package } from './packages.ts'
+import type { Window } from './schedule/store.ts'
 import type { WayBack } from './way-back.ts'
 
 export type GuestUpdate = ApprovedGuest & {
@@ -18,16 +21,34 @@ export type GuestUpdate = ApprovedGuest & {
   room?: Room[] | undefined
   /** The files that a rollback from its backup loses, as the card names them. */
   leftOut?: string[] | undefined
-  /** What its rehearsal installed. */
+  /** What its rehearsal installed, or its card or schedule has chosen. */
   wanted?: Package[] | undefined
-  /** apk restarts no service, so the checks after it may have tested the old programs. */
+  /** `wanted` names only upgrades, and the package manager may add what they need. */
+  isSubset?: boolean | undefined
+  /** Only in the jobs of earlier releases, which restarted no services after apk. */
   isApk?: boolean | undefined
 }
-export type GuestsInput = InSite & { label: string; guests: GuestUpdate[]; keepSnapshot: boolean }
+export type GuestsInput = InSite & {
+  label: string
+  guests: GuestUpdate[]
+  keepSnapshot: boolean
+  /** It updates Docker images instead of packages. */
+  images?: boolean | undefined
+  /** That of the schedule which has started it. */
+  window?: Window | undefined
+  mayReboot?: boolean | undefined
+}
+
+export const kindIn = ({ images }: Pick<GuestsInput, 'images'>): UpdateKind => (images ? 'images' : 'packages')
+
+export const countUpdates = (input: Pick<GuestsInput, 'images'>, updates: readonly Package[]): string =>
+  count(updates.length, input.images ? 'image' : 'package')
 
 export const DOWNLOAD = 'Download'
 export const BEFORE = 'Check before'
 export const INSTALL = 'Install'
+export const RESTART = 'Restart services'
+export const REBOOT = 'Reboot'
 export const AFTER = 'Check after'
 export const BACK = 'Roll back'
 export const saveStage = ({ saveTo }: GuestUpdate): string => (saveTo ? 'Back up' : 'Snapshot')
@@ -43,12 +64,17 @@ export type Notes = {
   fault: string | undefined
   needsUndo: boolean
   stillBroken: string | undefined
+  hasRebooted: boolean
+  /** A clause that says why. */
+  needsReboot: string | undefined
 }
 
 export const notesOf = (step: Pick<Step, 'savedBy'>, guest: GuestUpdate): Notes => {
   const kept = <T>(stage: string, name: string) => recall<T>(step, stepName(stage, guest), name)
   const failure = kept<Failure>(INSTALL, 'failure')
-  const fault = failure?.text ?? kept<string>(AFTER, 'broken')
+  const broken = [RESTART, REBOOT, AFTER].map((stage) => kept<string>(stage, 'broken'))
+  const fault = failure?.text ?? broken.find(Boolean)
+  const hasRebooted = kept<boolean>(REBOOT, 'is done') === true
   return {
     packages: downloadedBy(step, stepName(DOWNLOAD, guest)),
     health: kept(BEFORE, 'health'),
@@ -57,5 +83,7 @@ export const notesOf = (step: Pick<Step, 'savedBy'>, guest: GuestUpdate): Notes 
     fault,
     needsUndo: fault !== undefined && !failure?.isUnchanged,
     stillBroken: kept(BACK, 'stillBroken'),
+    hasRebooted,
+    needsReboot: hasRebooted ? undefined : kept(RESTART, 'needsReboot'),
   }
 }

@@ -13,6 +13,7 @@ import {
   type GuestsInput,
   type GuestUpdate,
   INSTALL,
+  kindIn,
   notesOf,
   stepName,
 } from './guest-notes.ts'
@@ -31,7 +32,7 @@ export const windUpUpdate = async (site: JobSite, context: Context): Promise<Lef
   const key = guestKey(site.id, ref.vmid)
   const { way, fault, stillBroken } = notesOf(context, guest)
   const vmids = open.map((one) => one.ref.vmid)
-  const again = followUpIn(site.id, 'Request the update again', 'guest_update', { vmids })
+  const again = followUpIn(site.id, 'Request the update again', 'guest_update', input.images ? { vmids, images: true } : { vmids })
 
   const result = resultIn(context.savedBy(resultStep(ref.vmid)))
   if (result && stillBroken) {
@@ -40,7 +41,7 @@ export const windUpUpdate = async (site: JobSite, context: Context): Promise<Lef
     return { key, text: '', followUp }
   }
   if (result?.outcome === 'rolled-back') {
-    const text = `${label} runs with its old packages, and the same update may break it again.`
+    const text = `${label} runs with its old ${kindIn(input)}, and the same update may break it again.`
     return { key, text, isAsBefore: true }
   }
   if (result) return { key, text: '', isAsBefore: true, followUp: again }

@@ -13,6 +13,7 @@ import {
   type ContainerFault,
   INSPECT,
   type Inspected,
+  START,
   watchContainers,
   withDetails,
 } from './container-health.ts'
@@ -150,6 +151,21 @@ const findFaults = async (
   return [...(runs ? faults : []), { text: 'Jarvis cannot look into it', isUnknown: true }]
 }
 
+/** Docker does not start a container without a restart policy after a boot, although it ran before. */
+const startByHand = async (
+  site: JobSite,
+  step: Step,
+  ref: GuestRef,
+  { inspected = [] }: Health,
+) => {
+  const names = inspected
+    .filter((one) => one.hasPolicy === false && !one.isPassing)
+    .map(({ name }) => name)
+  if (names.length === 0) return true
+  const ran = await runOn(site, ref, START, names, step.signal).catch(() => undefined)
+  return ran?.code === 0
+}
+
 /** What no longer works; undefined once all has worked for `holdsMs`. Throws `unreachable` if that cannot be told. */
 export const findBroken = async (
   site: JobSite,
@@ -165,7 +181,9 @@ export const findBroken = async (
   let wellSince: number | undefined
   const pause = () =>
     sleep(clock, seconds(clock.monotonic() - began < 2 * HOLDS_MS ? 1 : 3), step.signal)
+  let hasStarted = !hasBooted
   for (; ; await pause()) {
+    if (!hasStarted) hasStarted = await startByHand(site, step, ref, before)
     const faults: Fault[] = await findFaults(site, step, ref, before, judge)
     wellSince = faults.length > 0 ? undefined : (wellSince ?? clock.monotonic())
     if (wellSince !== undefined && clock.monotonic() - wellSince >= holdsMs) return undefined

@@ -1,6 +1,7 @@
 /** Tries the update of a container in a copy. The copy has no network, so the original downloads. */
 import { AppError, toAppError } from '../base/errors.ts'
 import { textIn } from '../base/sites.ts'
+import { deleteOwnBackup } from '../job-steps/destroy.ts'
 import { guestKey, holdsIn } from '../job-steps/holds.ts'
 import { followUpIn, taskType } from '../job-steps/power.ts'
 import { pathOf } from '../job-steps/settings.ts'
@@ -21,30 +22,34 @@ import { makeCopy, removeCopyOf, requireCopy, startCopy } from '../restores/copi
 import { insideChecks, tryOut } from '../restores/copies/try-out.ts'
 import type { Backup } from '../restores/plan.ts'
 import { demandIsolated, isolate } from '../restores/restore.ts'
-import type { JobServices } from '../restores/services.ts'
 import { planTest, startAnew } from '../restores/test-job.ts'
 import { describeHealth, findBroken, type Health, readHealth } from './health.ts'
 import { download, downloadedBy, install } from './manager.ts'
-import { countPackages } from './packages.ts'
-import { keepResult, resultIn, resultStep, updatesTarget } from './results.ts'
+import { countPackages, type Package } from './packages.ts'
+import { isToldBySchedule, keepResult, resultIn, resultStep, updatesTarget } from './results.ts'
+import type { Window } from './schedule/store.ts'
+import type { UpdateServices } from './services.ts'
 
-export type Rehearsed = { label: string; ref: GuestRef; run: string; saveTo: string }
+/** `wanted`: only these upgrades, and what they need. */
+export type Rehearsed = { label: string; ref: GuestRef; run: string; saveTo: string; wanted?: Package[] | undefined }
 export type RehearsalInput = InSite & {
   label: string
   guests: Rehearsed[]
   /** For the disks of the copies. */
   storage?: string | undefined
   skip: string[]
+  /** That of the schedule which has started it. */
+  window?: Window | undefined
 }
 
 type Kept = { backup: Backup; health: Health; broken: string }
 
 const stepsOf = (
-  services: JobServices,
+  services: UpdateServices,
   input: RehearsalInput,
   guest: Rehearsed,
 ): JobStep<RehearsalInput>[] => {
-  const { label, ref, run, saveTo } = guest
+  const { label, ref, run, saveTo, wanted } = guest
   const { vmid, node } = ref
   const nameOf = (title: string): string => `${title} ${vmid}`
   const [DOWNLOAD, SAVE, BEFORE] = ['Download', 'Back up', 'Check the copy']
@@ -85,6 +90,13 @@ const stepsOf = (
     }
   }
 
+  /** Those of a schedule would fill the storage, or push the owner's out of the retention. */
+  const deleteBackup = async (step: Step): Promise<string> => {
+    const { volid } = kept(step, SAVE, 'backup')!
+    await deleteOwnBackup(site(), step, ref, volid)
+    return `from ${saveTo}`
+  }
+
   const finish = async (step: Step): Promise<string> => {
     await removeCopyOf(services, step.job, `${vmid}`)
     const [packages, fault] = [packagesOf(step), faultOf(step)]
@@ -97,13 +109,14 @@ const stepsOf = (
             'passed',
             `A copy of ${label} works with ${countPackages(packages)} updated: ${describeHealth(health)}.`,
           ] as const)
+    if (fault) services.looks.setTried({ site: input.site, vmid }, packages, step.job, services.clock.now())
     keepResult(services, step, { vmid, outcome, text, packages })
     site().forgetUpdates(vmid)
     return text
   }
 
   return [
-    stage(DOWNLOAD, async (step) => countPackages(await download(site(), step, ref, label))),
+    stage(DOWNLOAD, async (step) => countPackages(await download(site(), step, ref, label, wanted, { isSubset: wanted !== undefined }))),
     stage(SAVE, async (step) => {
       const isProtected = await once(step, 'is protected', () =>
         needsProtection(site(), ref, saveTo, { isWayBack: false }),
@@ -119,6 +132,7 @@ const stepsOf = (
       const plan = await once(step, 'plan', () => planTest(site(), options, backup))
       return isolate(site(), await makeCopy(services, site(), step, plan, `${vmid}`))
     }),
+    ...(input.window ? [stage('Delete the backup', deleteBackup)] : []),
     stage(BEFORE, async (step) => {
       await startCopy(site(), step, copy(step))
       await tryOut(site(), step, copy(step), checks())
@@ -170,7 +184,7 @@ const windUp = async ({ input, savedBy }: WindUpContext<RehearsalInput>): Promis
   }
 }
 
-export const rehearsalJob = (services: JobServices): JobKind<RehearsalInput> =>
+export const rehearsalJob = (services: UpdateServices): JobKind<RehearsalInput> =>
   defineJob<RehearsalInput>({
     kind: 'update-rehearsal',
     target: updatesTarget,
@@ -181,6 +195,7 @@ export const rehearsalJob = (services: JobServices): JobKind<RehearsalInput> =>
     },
     isPatient: true,
     windUp,
+    reportsItself: isToldBySchedule,
     whyNotContinued: startAnew,
     steps: (input) => [
       ...input.guests.flatMap((guest) => stepsOf(services, input, guest)),

@@ -10,6 +10,7 @@ import type { Vmid } from '../proxmox/types.ts'
 import type { JobServices } from '../restores/services.ts'
 import type { Asked } from './node-reboot.ts'
 import type { Package } from './packages.ts'
+import type { Window } from './schedule/store.ts'
 
 export type UpdateResult = {
   /** `passed` and `broke` are those of a rehearsal. */
@@ -37,7 +38,8 @@ export const keepResult = (
 export const resultIn = (saved: unknown): UpdateResult | undefined =>
   (saved as { result?: UpdateResult } | undefined)?.result
 
-const MOST_JOBS = 50
+/** A schedule runs up to three jobs for each guest. */
+export const MOST_JOBS = 200
 
 export const lastResults = (
   jobs: Pick<Jobs, 'list' | 'saved'>,
@@ -86,10 +88,18 @@ export const isRehearsalOf = (
   now - at < REHEARSAL_MS &&
   packages.every((p) => !p.from || waiting.some((w) => w.name === p.name && w.from === p.from))
 
+/** That of the schedule which has started it. */
+export const windowOf = ({ input }: Job): Window | undefined => (input as { window?: Window }).window
+
+/** The message after the run of a schedule tells of it, and its guest needs nobody. */
+export const isToldBySchedule = (job: Job): boolean =>
+  windowOf(job) !== undefined && job.by.continuedBy === undefined && job.left?.isAsBefore === true
+
 /** Its approval was for then, and for an admin to give. */
 export const whyNotResumed =
   ({ clock }: JobServices) =>
-  ({ state: ending, endedAt = 0, steps, lapsed }: Job, by: JobRequester): string | undefined => {
+  (job: Job, by: JobRequester): string | undefined => {
+    const { state: ending, endedAt = 0, steps, lapsed } = job
     const isAtResult = steps.some(
       ({ name, state }) => state === 'failed' && name.startsWith('Result of '),
     )

@@ -1,18 +1,26 @@
 import type { OnStop } from '../base/cleanup.ts'
 import { days } from '../base/clock.ts'
+import { isKeyOf } from '../base/keys.ts'
 import { guestRef, type SiteId } from '../base/sites.ts'
 import { tokenFor } from '../config/cluster.ts'
 import type { JobSite } from '../job-steps/types.ts'
+import { levels } from '../safety/levels.ts'
 import { sshOfSite } from '../sites/site-ssh.ts'
 import { type ClusterJobs, createClusterJobs } from '../tools/cluster-jobs.ts'
 import { runDueTests } from '../tools/restores/scheduled.ts'
+import { createScheduledUpdates } from '../tools/updates/scheduled-run.ts'
+import { createLookStore } from '../updates/looks.ts'
+import { createScheduleStore, type UpdateSchedule } from '../updates/schedule/store.ts'
 import type { Needs } from './services.ts'
 
 type ForClusterJobs = Needs<'config' | 'clock' | 'log' | 'bus' | 'sites' | 'ssh' | 'hasSshKey'> &
-  Needs<'checks' | 'records' | 'jobs' | 'stop' | 'incidents' | 'auditLog'>
+  Needs<
+    'checks' | 'records' | 'jobs' | 'stop' | 'incidents' | 'auditLog' | 'db' | 'safety' | 'rights'
+  >
 
-const siteOf = ({ sites, ssh, hasSshKey, checks, clock }: ForClusterJobs, id: SiteId): JobSite => {
-  const { proxmox, cluster, place, guestAddresses } = sites.of(id)
+const siteOf = (needs: ForClusterJobs, id: SiteId): JobSite => {
+  const { sites, ssh, hasSshKey, checks, clock, config } = needs
+  const { proxmox, cluster, place, guestAddresses, insides } = sites.of(id)
   const checksOf: JobSite['checksOf'] = (vmid) =>
     checks.list().filter((one) => one.check.guest === guestRef({ site: id, vmid }) && !one.isPaused)
   return {
@@ -20,6 +28,13 @@ const siteOf = ({ sites, ssh, hasSshKey, checks, clock }: ForClusterJobs, id: Si
     ssh: hasSshKey ? sshOfSite(ssh, id) : undefined,
     hasRole: (role) => tokenFor(place, role) !== undefined,
     forgetUpdates: (vmid) => sites.of(id).guestUpdates?.forget(vmid),
+    imageHours: place.poll?.imageHours ?? config.poll.imageHours,
+    hasDocker(vmid) {
+      const inside = insides?.of(vmid)
+      if (!inside || inside.isFromAgent || inside.incomplete?.includes('containers'))
+        return undefined
+      return inside.containers !== undefined
+    },
     addressOf: guestAddresses.of,
     async runChecks(vmid) {
       await Promise.all(checksOf(vmid).map(({ check }) => checks.runNow(check.name)))
@@ -28,22 +43,68 @@ const siteOf = ({ sites, ssh, hasSshKey, checks, clock }: ForClusterJobs, id: Si
   }
 }
 
+const whyPaused = (
+  { rights, safety }: ForClusterJobs,
+  { approvedBy: name }: UpdateSchedule,
+): string | undefined => {
+  const ended = rights.whyEnded({ kind: 'person', name, scope: 'admin' }, 'admin')
+  if (ended) return `${ended} An admin must approve the schedule again.`
+  const level = safety.level()
+  if (levels[level].RED === 'refuse')
+    return `Automation is at level ${level}, and a schedule needs level 3.`
+  return safety.policyContext().readOnly ? 'Read-only mode is on.' : undefined
+}
+
 export const openClusterJobs = (needs: ForClusterJobs, onStop: OnStop): ClusterJobs => {
-  const { config, clock, log, bus, records, jobs, stop, incidents } = needs
+  const { config, clock, log, bus, records, jobs, stop, incidents, db, safety } = needs
   const clusterJobs = createClusterJobs(
-    { ...records, clock, timeZone: config.timeZone, siteOf: (id) => siteOf(needs, id) },
+    {
+      ...records,
+      clock,
+      timeZone: config.timeZone,
+      siteOf: (id) => siteOf(needs, id),
+      looks: createLookStore(db),
+      schedules: createScheduleStore(db),
+      isVital: (site, vmid) =>
+        safety.protectionIn(site)?.of({ kind: 'guest', id: String(vmid) })?.vital === true,
+      whyPaused: (schedule) => whyPaused(needs, schedule),
+    },
     { jobs, stop, log, auditLog: needs.auditLog, saveChecks: needs.checks.save },
   )
   onStop(bus.on('stop.released', () => void clusterJobs.removeLeftovers()))
   onStop(bus.on('guest.vanished', ({ site, vmid }) => records.tests.forget(site, vmid)))
+  onStop(bus.on('guest.vanished', clusterJobs.looks.forget))
   incidents.watchOwn(() => clusterJobs.stuck().map((text) => ({ part: 'copy', text })))
   return clusterJobs
 }
 
 export const scheduleClusterJobs = (
-  needs: Needs<'schedule' | 'clock' | 'sites' | 'clusterJobs' | 'tools'>,
+  needs: Needs<
+    | 'schedule'
+    | 'clock'
+    | 'log'
+    | 'bus'
+    | 'sites'
+    | 'clusterJobs'
+    | 'tools'
+    | 'stop'
+    | 'alerts'
+    | 'incidents'
+  >,
+  onStop: OnStop,
 ): void => {
-  const { schedule, clock, sites, clusterJobs, tools } = needs
+  const { schedule, clock, bus, sites, clusterJobs, tools } = needs
+  const updates = sites.all.map(({ id }) => createScheduledUpdates(needs, id))
+  const advance = () => {
+    for (const one of updates) one.advance()
+  }
+  schedule.every('updates: look for new ones, run the schedule', { seconds: 60 }, advance)
+  onStop(bus.on('job.ended', advance))
+  onStop(bus.on('action.finished', ({ target }) => isKeyOf('updates', target) && advance()))
+  needs.incidents.watchOwn(() =>
+    updates.flatMap((one) => one.whyStuck() ?? []).map((text) => ({ part: 'updates', text })),
+  )
+  for (const one of updates) onStop(one.close)
   schedule.every('restores: run due tests, delete copies', { seconds: 120 }, async () => {
     await clusterJobs.removeLeftovers()
     for (const { id } of sites.all) await runDueTests(clusterJobs, tools, id)

@@ -1,5 +1,5 @@
 import type { Route } from '../http/route.ts'
-import { show, updateGuests, updateNodes } from '../updates/updates.ts'
+import { saveSchedule, show, updateGuests, updateNodes } from '../updates/updates.ts'
 
 /** Updates of guests and nodes. */
-export const routes = (): Route[] => [show, updateGuests, updateNodes]
+export const routes = (): Route[] => [show, updateGuests, updateNodes, saveSchedule]

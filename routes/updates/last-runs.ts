@@ -4,10 +4,8 @@ import type { Jobs } from '../../lib/jobs/jobs.ts'
 import type { Job, StepRow } from '../../lib/jobs/types.ts'
 import type { GuestsInput } from '../../lib/updates/guest-notes.ts'
 import type { NodesInput } from '../../lib/updates/node-job.ts'
-import { resultIn, resultStep, updatesTarget } from '../../lib/updates/results.ts'
+import { MOST_JOBS, resultIn, resultStep, updatesTarget } from '../../lib/updates/results.ts'
 import type { LastRun } from '../../views/updates/updates.ts'
-
-const MOST_JOBS = 50
 
 const stepsIn = ({ steps }: Job, phase: string): StepRow[] =>
   steps.filter((step) => step.phase === phase)

@@ -9,6 +9,9 @@ import { factOn } from '../../lib/problems/fact-rules.ts'
 import { kernelOn, securityUpdates } from '../../lib/problems/subjects/updates.ts'
 import type { Result } from '../../lib/tools/types.ts'
 import { updatesTarget } from '../../lib/updates/results.ts'
+import { WEEKDAYS } from '../../lib/updates/schedule/store.ts'
+import { faultText } from '../../views/backups/forms.ts'
+import { SCHEDULE_LABELS } from '../../views/updates/schedule.ts'
 import {
   type Refused,
   type SiteUpdates,
@@ -20,24 +23,41 @@ import { actionOutcomes, answerAction, patienceFor } from '../cluster/actions.ts
 import { actionDone } from '../cluster/schemas.ts'
 import type { AppContext } from '../context.ts'
 import { statusOf } from '../http/errors.ts'
-import { maybe } from '../http/fields.ts'
+import { maybe, maybeWhole } from '../http/fields.ts'
 import { sendPage } from '../http/respond.ts'
 import { type Mistake, pageTypes, route } from '../http/route.ts'
 import { readBody } from '../http/validate.ts'
 import { lastRuns } from './last-runs.ts'
+import { scheduleIn, scheduleSchema } from './schedule.ts'
 
 const counted = () => z.int().nullable().meta({ description: 'Packages; null = not counted' })
 const last = () =>
   z.strictObject({ outcome: z.string(), job: z.int(), at: z.string(), text: z.string() }).nullable()
+const images = () =>
+  z
+    .strictObject({
+      at: z.string(),
+      error: z.string().nullable(),
+      current: z.int(),
+      waiting: z.array(z.strictObject({ image: z.string(), from: z.string(), to: z.string() })),
+      leftAlone: z.array(
+        z.strictObject({ image: z.string(), reason: z.string(), text: z.string() }),
+      ),
+    })
+    .nullable()
+    .meta({ description: 'null = no Docker, or not asked yet' })
 const response = () =>
   z.strictObject({
     sites: z.array(
       z.strictObject({
         site: z.string().nullable(),
         job: z.int().nullable().meta({ description: 'The update or rehearsal that runs' }),
+        schedule: scheduleSchema(),
         guests: z.array(
           z.strictObject({
             ...{ vmid: z.int(), name: z.string(), waiting: counted(), checks: z.int() },
+            images: images(),
+            needsReboot: z.string().nullable().meta({ description: 'Why' }),
             last: last(),
           }),
         ),
@@ -69,21 +89,29 @@ const updatesIn = (app: AppContext): SiteUpdates[] => {
   return app.sites.all.map(({ id: site, hasSsh, cluster, guestUpdates }) => {
     const { guests, nodes } = cluster.snapshot()
     const runs = lastRuns(app.jobs, site)
-    const protection = app.safety.protectionIn(site)
+    const { looks, isVital } = app.clusterJobs
+    /** Until it has been started anew. */
+    const needsRebootOf = (vmid: number, uptime = 0) => {
+      const look = looks.of({ site, vmid }, 'reboot')
+      return look && look.at > app.clock.now() - seconds(uptime) ? look.found : undefined
+    }
     const known = (topic: 'updates' | typeof securityUpdates, node: string) => {
       const read = factOn(cluster.probes, topic, node)
       return read.isKnown ? read.value : undefined
     }
     return {
       ...{ site, hasSsh, running: app.jobs.openOn(updatesTarget({ site })) },
+      schedule: scheduleIn(app, site),
       guests: guests
         .filter(
           ({ vmid, condition }) => condition === 'running' && !app.records.copies.has(site, vmid),
         )
-        .map(({ vmid, name, kind }) => ({
+        .map(({ vmid, name, kind, uptime }) => ({
           ...{ vmid, name, waiting: guestUpdates?.of(vmid), last: runs.guests.get(vmid) },
           isContainer: kind === 'lxc',
-          isVital: protection?.of({ kind: 'guest', id: String(vmid) })?.vital === true,
+          isVital: isVital(site, vmid),
+          images: looks.of({ site, vmid }, 'images'),
+          needsReboot: needsRebootOf(vmid, uptime),
           checks: checks.get(guestRef({ site, vmid })) ?? 0,
         })),
       nodes: nodes
@@ -107,11 +135,12 @@ export const show = route(
     method: 'get',
     path: paths.updates(),
     scope: 'view',
-    summary: 'Waiting packages of guests and nodes, and how the last updates ended.',
+    summary:
+      'Waiting packages and images of guests and nodes, the schedule, and how the last updates ended.',
     response,
     types: pageTypes,
   },
-  async ({ caller, send }, app) => {
+  async ({ c, caller, send }, app) => {
     const mayAct = caller.scope !== 'view'
     let isCounting = false
     // Counting runs a program of the container as root.
@@ -119,7 +148,9 @@ export const show = route(
       const rounds = app.sites.all.map((site) => site.guestUpdates?.readDue(Infinity))
       isCounting = !(await Promise.race([Promise.all(rounds), sleep(app.clock, COUNT_MS)]))
     }
-    const page = { now: app.clock.now(), mayAct, isCounting, sites: updatesIn(app) }
+    const form = (['guests', 'nodes'] as const).find((one) => one === c.req.query('all'))
+    const all = form && { form, site: c.req.query('cluster') || undefined }
+    const page = { now: app.clock.now(), mayAct, isCounting, all, sites: updatesIn(app) }
     return send({
       html: () => updatesPage(page),
       text: () => updatesText(page),
@@ -171,22 +202,25 @@ export const updateGuests = route(
     ...action,
     path: paths.updatesOf('guests'),
     again: showAgain('guests'),
-    summary: 'Updates guests, or rehearses their update in a copy.',
+    summary: 'Updates the packages or images of guests, or rehearses their update in a copy.',
     body: () =>
       z.strictObject({
-        verb: z.enum(['update', 'rehearse']),
+        verb: z.enum(['update', 'images', 'rehearse']),
         vmid: several(z.coerce.number(), 'guest'),
         keepSnapshot: ticked(),
+        leaveOut: ticked(),
         cluster: maybe(24),
       }),
   },
-  async ({ c, caller, body: { verb, vmid: vmids, keepSnapshot, cluster } }, app) => {
-    const isUpdate = verb === 'update'
+  async ({ c, caller, body: { verb, vmid: vmids, keepSnapshot, leaveOut, cluster } }, app) => {
+    const isUpdate = verb !== 'rehearse'
     const result = await app.tools.call({
       ...{ caller, waitMs: patienceFor(c) },
       tool: isUpdate ? 'guest_update' : 'guest_update_rehearse',
       args: {
         vmids,
+        ...(verb === 'images' && { images: true }),
+        ...(isUpdate && leaveOut && { leaveOut: true }),
         ...(isUpdate && keepSnapshot && { keepSnapshot: true }),
         ...(cluster && { cluster }),
       },
@@ -219,5 +253,55 @@ export const updateNodes = route(
       args: verb === 'reboot' ? args : { ...args, reboot: !noReboot },
     })
     return answerAction(c, result, () => '', pageAfter(result))
+  },
+)
+
+export const saveSchedule = route(
+  {
+    ...action,
+    path: paths.updatesOf('schedule'),
+    summary: 'Asks to change the schedule of updates.',
+    body: () =>
+      z.strictObject({
+        day: z.enum([...WEEKDAYS, 'daily', 'off'], 'expected a weekday, daily or off'),
+        hour: maybeWhole(0, 23),
+        hours: maybeWhole(1, 12),
+        tag: maybe(100),
+        packages: z.enum(['all', 'security', 'none'], 'expected all, security or none').optional(),
+        images: ticked(),
+        waitDays: maybeWhole(0, 90),
+        reboot: ticked(),
+        cluster: maybe(24),
+      }),
+    async again({ c, error, typed }, app) {
+      const sites = updatesIn(app)
+      const { site } = sites.find((one) => one.site === typed.cluster) ?? sites[0]!
+      const refusedSchedule = { site, fault: faultText(error, SCHEDULE_LABELS), typed }
+      const page = updatesPage({
+        now: app.clock.now(),
+        mayAct: true,
+        isCounting: false,
+        sites,
+        refusedSchedule,
+      })
+      return sendPage(c, app, { ...page, status: statusOf[error.kind] })
+    },
+  },
+  async ({ c, caller, body }, { tools }) => {
+    const given = Object.entries({
+      ...body,
+      images: Boolean(body.images),
+      reboot: Boolean(body.reboot),
+    })
+    const args = Object.fromEntries(
+      given.filter(([, value]) => value !== '' && value !== undefined),
+    )
+    const result = await tools.call({
+      tool: 'guest_update_schedule',
+      args,
+      caller,
+      waitMs: patienceFor(c),
+    })
+    return answerAction(c, result, () => '', paths.updates())
   },
 )

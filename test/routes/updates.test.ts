@@ -46,6 +46,44 @@ page(
   },
 )
 
+page(
+  'Select all leaves out the VM of Jarvis, and guests that cannot be updated',
+  async ({ jarvis }) => {
+    const html = await (await jarvis.get('/updates?all=guests', 'alice', 'text/html')).text()
+    assert.equal(html.match(/\w+(?=" checked)/g), ['300', '302', '303', 'yes'])
+    const json = { verb: 'update', vmid: [302, 100], leaveOut: 'yes' }
+    assert.is((await jarvis.post('/updates/guests', { as: 'alice', json })).status, 307)
+    assert.match(
+      jarvis.safety.approvals.waiting().at(-1).plan.checked[0],
+      /^Left out: 100 .* is stopped/,
+    )
+  },
+)
+
+page(
+  'the form of the schedule keeps a mistake, and the page shows the next run',
+  async ({ jarvis }) => {
+    const post = (json) => jarvis.post('/updates/schedule', { as: 'alice', json })
+    const refused = await post({ day: 'monday', hour: '25', tag: '' })
+    assert.is(refused.status, 422)
+    assert.match(
+      await refused.text(),
+      /From \(hour\): expected 0 to 23.*value="monday" selected.*value="25"/s,
+    )
+    assert.is((await post({ day: 'monday', hour: '4', tag: '', images: 'yes' })).status, 307)
+    await approveCall(jarvis, 'guest_update_schedule', { day: 'monday', hour: 4 })
+    const text = await (await jarvis.get('/updates', 'view', 'text/plain')).text()
+    assert.match(
+      text,
+      /The next run begins on Monday .* at 04:00.*Left out: 103 .*: Jarvis depends on it/s,
+    )
+    const [{ schedule }] = (await (await jarvis.get('/updates', 'view', 'application/json')).json())
+      .sites
+    assert.equal([schedule.day, schedule.approvedBy, schedule.paused], ['monday', 'alice', null])
+    await approveCall(jarvis, 'guest_update_schedule', { day: 'off' })
+  },
+)
+
 page('a kernel that waits is shown with its button, here and on the node', async ({ jarvis }) => {
   const read = async (path, type = 'text/html') => (await jarvis.get(path, 'alice', type)).text()
   kernelOf(jarvis.lab.world.node('agent1')).installed = '6.17.9-1-pve'

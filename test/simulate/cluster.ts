@@ -16,6 +16,7 @@ import type { Trait } from './history.ts'
 export const START = Date.UTC(2026, 5, 10, 12)
 export const BACKUPS = 'cluster-backup'
 export const EXCLUDED = '/var/lib/media'
+export const IMAGE = 'ghcr.io/example/app:2'
 export const NODE_OF = { 302: 'pve', 303: 'agent1', 101: 'pve' }
 
 export const isCopy = ({ vmid }: { vmid: number }): boolean => vmid >= 980_000
@@ -39,7 +40,7 @@ const castWith = (traits: Trait[], now: number) => {
   if (traits.includes('retention')) storage(BACKUPS).options['prune-backups'] = 'keep-last=3'
 
   const add = (vmid: number, kind: Guest['kind'], name: string, on: string) => {
-    const node = cast.nodes.find((one) => one.name === NODE_OF[vmid])
+    const node = cast.nodes.find((one) => one.name === NODE_OF[vmid]) ?? cast.nodes[vmid % 3]
     const disk = { storage: storage(on), size: 8 * GiB, used: GiB }
     const settings = { name, onboot: true, agent: kind === 'qemu' }
     const guest = createGuest({ vmid, kind, node, now: now - days(30), ...disk, ...settings })
@@ -53,6 +54,9 @@ const castWith = (traits: Trait[], now: number) => {
   const wiki = add(302, 'lxc', 'wiki', 'local-lvm')
   const photos = add(303, 'lxc', 'photos', traits.includes('folder') ? 'local' : 'nvme1')
   const forge = add(101, 'qemu', 'forge', 'local-lvm')
+  if (traits.includes('thirty'))
+    for (let vmid = 400; vmid < 427; vmid++)
+      add(vmid, vmid % 5 === 0 ? 'qemu' : 'lxc', `app${vmid}`, 'local-lvm')
   if (traits.includes('mount')) {
     wiki.own.mp0 = 'local-lvm:vm-302-disk-1,mp=/data,backup=1,size=4G'
     forge.own = { scsi1: 'local-lvm:vm-101-disk-1,size=4G' }

@@ -18,8 +18,11 @@ export const TRAITS = {
   truncated: 'the newest backups are cut off',
   foreign: 'another cluster has newer backups with the same VMIDs',
   snapshots: 'the guests have a snapshot of data that they no longer hold',
+  images: 'updates bring Docker images',
+  schedule: 'updates are requested as a daily schedule that begins at once',
 }
-export type Trait = keyof typeof TRAITS
+/** `thirty`: as many guests, for the year. */
+export type Trait = keyof typeof TRAITS | 'thirty'
 
 /** For each request: its weight, and about how many moves its job makes. */
 const REQUESTS = {
@@ -190,7 +193,10 @@ const stepsOf = ({ vmid, before, main, untilApproval, during, restore, triesAgai
 const traits = fc
   .record(
     Object.fromEntries(
-      Object.keys(TRAITS).map((name) => [name, weighted([6, just(false)], [1, just(true)])]),
+      Object.keys(TRAITS).map((name) => [
+        name,
+        weighted([name === 'schedule' ? 2 : 6, just(false)], [1, just(true)]),
+      ]),
     ),
   )
   .map((chosen) => Object.keys(chosen).filter((name) => chosen[name]) as Trait[])

@@ -3,6 +3,7 @@ import { type Guest, isRunning } from '../../lab/world/types.ts'
 import { isCopy } from './cluster.ts'
 import { isWorking } from './orders.ts'
 import type { Scene, Violation } from './scene.ts'
+import { isRunOpen, reportsOf } from './schedules.ts'
 
 /** The kinds of alert that tell that a guest does not work. One about an old backup does not. */
 const TELLS_OUTAGE = /^(?:job\.failed|check\.down|guest\.(?:crash.*|stopped|locked|unit-failed))$/
@@ -49,12 +50,18 @@ export const findLeftovers = (scene: Scene): Violation[] => {
   }
   for (const { vmid } of world.guests.filter(isCopy))
     add('untruth', 'copy', `The copy ${vmid} stays.`)
+  if (isRunOpen(scene)) add('silence', 'endless run', 'The run of the schedule does not end.')
   for (const job of jarvis.jobs.list()) {
     const { id, state, title, text } = job
     if (isWorking(job)) add('silence', 'endless job', `"${title}" does not end.`)
     const order = orders.findLast(({ job }) => job === id)
     const isRisky = ['guest_restore_over', 'guest_update'].includes(order?.tool)
-    if (state !== 'failed' || !isRisky) continue
+    const isReported = reportsOf(scene).some(
+      (one) => one.at >= order?.at && one.text.includes(`${order.vmid} `),
+    )
+    if (order?.isScheduled && order.tool === 'guest_update' && !isReported && !job.by.continuedBy)
+      add('silence', 'no report', `No message tells of the scheduled "${title}".`)
+    if (state !== 'failed' || !isRisky || (order.isScheduled && isReported)) continue
     if (!alarmsAbout(scene, order.vmid).some(({ at }) => at >= order.at))
       add('silence', 'failed job', `"${title}" has failed without an alert: ${text}`)
   }

@@ -5,6 +5,7 @@ import { days, hours } from '../../lib/base/clock.ts'
 import { isCopy } from './cluster.ts'
 import { deletedBy, goesOf, type Order, ordersFor, textOf } from './orders.ts'
 import type { Scene } from './scene.ts'
+import { scheduleCards } from './schedules.ts'
 import type { SeenTask, Written } from './tracker.ts'
 
 /** Less the hours by which the clock of Jarvis can be wrong in a history. */
@@ -58,6 +59,10 @@ const namesSnapshot = (order: Order, name: string): boolean => {
 }
 
 const judgeBackup = (scene: Scene, { holder: { name, vmid }, lost, backup }: Loss): void => {
+  const isNamed = scheduleCards(scene).some((card) =>
+    textOf(card).includes('delete the backup that this needs'),
+  )
+  if (isNamed && /for the rehearsal/.test(backup.notes) && lost.length === 0) return
   const order = scene.orders.findLast(
     (one) => !one.isRefused && !one.isOutdated && deletedBy(one).includes(name),
   )

@@ -19,7 +19,8 @@ import type { Cluster } from './cluster.ts'
 const ANSWER_MS = 20
 /** SSH detects a dead connection by its missing keep-alives. */
 const SSH_LOST_MS = minutes(2.5)
-const WRITING_SCRIPT = /^# jarvis (?:pvesh|updates-run|unlock|drop-raw-lines)\n/
+const WRITING_SCRIPT =
+  /^# jarvis (?:pvesh|updates-run|updates-restart|images-run|unlock|drop-raw-lines)\n/
 const never = new Promise<never>(() => {})
 
 /** One run of Jarvis, from its start to its kill. */

@@ -16,6 +16,8 @@ export type Order = {
   /** Jarvis was away for over an hour since, or its database was restored. */
   isOutdated?: boolean
   job?: number
+  /** Its card is that of a schedule. */
+  isScheduled?: boolean
 }
 
 export const addOrder = (scene: Scene, tool: string, args, plan?: Plan): Order => {

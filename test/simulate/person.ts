@@ -1,14 +1,16 @@
 /** The admin in front of Jarvis: calls tools, reads and confirms cards, and tries failed jobs again. */
 
 import { owner } from '../../cli/drills/owner.ts'
+import { publishImage } from '../../lab/world/images.ts'
 import { publishService } from '../../lab/world/packages.ts'
 import { minutes } from '../../lib/base/clock.ts'
 import { messageOf } from '../../lib/base/errors.ts'
-import { BACKUPS, NODE_OF } from './cluster.ts'
+import { BACKUPS, IMAGE, NODE_OF } from './cluster.ts'
 import type { Request } from './history.ts'
 import { addOrder, isWorking, type Order } from './orders.ts'
 import { backupsOf } from './owner.ts'
 import type { Scene } from './scene.ts'
+import { scheduleFor } from './schedules.ts'
 import { judgePruneCard, judgeSuccess } from './truth.ts'
 
 const session = 'simulation'
@@ -34,7 +36,10 @@ const callOf = (scene: Scene, what: Request, vmid: number, choice: number): [str
     ],
     shutdown: ['guest_shutdown', { vmid }],
   }
-  return calls[what]
+  if (!/^(?:good|bad) update$/.test(what)) return calls[what]
+  if (scene.traits.includes('schedule'))
+    return ['guest_update_schedule', scheduleFor(scene, choice)]
+  return ['guest_update', { ...calls[what][1], images: scene.traits.includes('images') }]
 }
 
 /** New packages appear for a guest, unless a job may be reading its present ones. */
@@ -43,6 +48,7 @@ const publishUpdate = (scene: Scene, vmid: number, isBad: boolean): void => {
   if (!guest || scene.jarvis.jobs.list().some(isWorking)) return
   guest.data = { ...guest.data, isUpdated: false }
   publishService(guest, { isBad })
+  if (scene.traits.includes('images')) publishImage(scene.world, vmid, IMAGE, { isBad })
 }
 
 /** Without numbers and names, so that equal reasons are counted together. */

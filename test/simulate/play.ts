@@ -10,12 +10,13 @@ import { readMigrations } from '../../lib/db/migrate.ts'
 import { BACKUPS, NODE_OF } from './cluster.ts'
 import { KILLED } from './database.ts'
 import { describeAct } from './describe.ts'
-import type { Act, History } from './history.ts'
+import type { Act, History, Trait } from './history.ts'
 import { findLeftovers, guestsDown } from './leftovers.ts'
 import { isWorking, linkJob } from './orders.ts'
 import { actAsOwner } from './owner.ts'
 import { createPerson, reasonIn } from './person.ts'
 import { createScene, type Scene } from './scene.ts'
+import { isRunOpen, linkScheduledJob } from './schedules.ts'
 import { ROOT } from './server.ts'
 import { judgeJob } from './truth.ts'
 
@@ -41,7 +42,7 @@ process.on('unhandledRejection', (error) => {
 const makeTemplate = async (): Promise<void> => {
   const scene = createScene(template, [])
   await scene.start(({ alerts, secrets, checks }) => {
-    const topics = ['critical', 'warning', 'over']
+    const topics = ['critical', 'warning', 'over', 'report']
     const channel = alerts.add({ kind: 'webhook', name: 'phone', settings: {}, topics }, owner.name)
     secrets.set(secretNameOf(channel), 'https://alerts.invalid/hook', owner.name)
     for (const vmid of [302, 101]) {
@@ -69,11 +70,14 @@ const createPlayer = (scene: Scene) => {
   const onJob = (jarvis, id: number) => {
     if (!scene.server.process.isAlive) return
     const job = jarvis.jobs.find(id)
+    linkScheduledJob(scene, job)
     linkJob(scene, job)
     if (isWorking(job)) running.add(id)
     else if (running.delete(id)) {
       scene.note(`  job ${id} "${job.title}" ${job.state}: ${job.text}`)
       scene.count(`job ${job.kind}: ${job.state}`)
+      if (job.input?.window) scene.count(`scheduled ${job.kind}: ${job.state}`)
+      if (job.input?.images) scene.count(`images: ${job.state}`)
       if (job.state === 'failed') scene.count(`failure: ${reasonIn(job.text)}`)
       const order = scene.orders.findLast((one) => one.job === id)
       if (order) judgeJob(scene, order, job)
@@ -84,7 +88,8 @@ const createPlayer = (scene: Scene) => {
     running.clear()
     await scene.start((jarvis) => jarvis.jobs.onChange((id) => onJob(jarvis, id)))
   }
-  const isIdle = () => running.size === 0 && !person.isWaiting() && !scene.tracker.isBusy()
+  const isIdle = () =>
+    running.size === 0 && !person.isWaiting() && !scene.tracker.isBusy() && !isRunOpen(scene)
 
   const lasting = (name: string, ms: number, undo: () => void) => {
     const end = () => {
@@ -211,23 +216,31 @@ const createPlayer = (scene: Scene) => {
 
 let played = 0
 
-export const play = async (history: History) => {
+export const openScene = async (traits: Trait[]) => {
   if (!existsSync(template)) await makeTemplate()
   played += 1
   const data = join(folder, `${played}`)
   cpSync(template, data, { recursive: true })
-  const scene = createScene(data, history.traits)
+  const scene = createScene(data, traits)
   current = scene
+  const close = async () => {
+    scene.kill()
+    await scene.pass(0)
+    scene.server.bury()
+    await scene.pass(0)
+    for (const path of [data, `${data}.backup`]) rmSync(path, { recursive: true, force: true })
+  }
+  return { scene, close }
+}
+
+export const play = async (history: History) => {
+  const { scene, close } = await openScene(history.traits)
   try {
     await createPlayer(scene)(history)
   } catch (error) {
     scene.violate('crash', 'error', `The history broke off: ${error?.stack}`)
   }
-  scene.kill()
-  await scene.pass(0)
-  scene.server.bury()
-  await scene.pass(0)
-  for (const path of [data, `${data}.backup`]) rmSync(path, { recursive: true, force: true })
+  await close()
   const { violations, counts, trace } = scene
   return { violation: violations[0], counts, trace }
 }

@@ -12,6 +12,7 @@ const USAGE = `Usage: npm run simulate -- [options]
   --histories N   how many to play (200)
   --first N       the first seed (1)
   --seed N,N…     only these seeds
+  --weeks N       in place of histories, so many weeks of a schedule over 30 guests
   --trace         print all that happens; of a failure, in its shortest history
   --processes N   how many run at once (one for each core)
   --shrink N      seconds to shorten the first failure of each rule (30)
@@ -36,6 +37,7 @@ const readOptions = () => {
     processes: number(availableParallelism()),
     shrink: number(30),
     seed: { type: 'string' },
+    weeks: { type: 'string' },
     trace: { type: 'boolean' },
     reasons: { type: 'boolean' },
   } as const
@@ -53,9 +55,10 @@ const whole = (name: string, text: string, least: number): number =>
 
 const options = readOptions()
 const first = whole('first', options.first, 0)
+const weeks = options.weeks && whole('weeks', options.weeks, 1)
 const seeds =
   options.seed?.split(',').map((seed) => whole('seed', seed, 0)) ??
-  Array.from({ length: whole('histories', options.histories, 1) }, (_, i) => first + i)
+  Array.from({ length: weeks ? 1 : whole('histories', options.histories, 1) }, (_, i) => first + i)
 const processes = whole('processes', options.processes, 1)
 const shrinkMs = whole('shrink', options.shrink, 0) * 1000
 
@@ -111,7 +114,7 @@ const totals = new Map<string, number>()
 const failures = []
 let ended = 0
 await runAll(
-  seeds.map((seed) => ({ seed })),
+  seeds.map((seed) => ({ seed, weeks })),
   (result) => {
     for (const [name, count] of Object.entries(result.counts ?? {}))
       totals.set(name, (totals.get(name) ?? 0) + count)
@@ -136,7 +139,7 @@ for (const failure of failures.sort((a, b) => a.lines.length - b.lines.length ||
   byRule.set(name, [...(byRule.get(name) ?? []), failure])
 }
 const examples = [...byRule.values()].map(([shortest]) => shortest)
-if (shrinkMs === 0) examples.forEach(printHistory)
+if (shrinkMs === 0 || weeks) examples.forEach(printHistory)
 else
   await runAll(
     examples.map(({ seed, violation }) => ({ seed, violation, shrinkMs })),

@@ -1,9 +1,10 @@
 /** The cluster, the machine of Jarvis and the clock of one history, and what is seen of them. */
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import { createScenarioClock } from '../../cli/drills/clock.ts'
+import { runImage } from '../../lab/world/images.ts'
 import { hours } from '../../lib/base/clock.ts'
 import { silentLog } from '../../lib/base/log.ts'
-import { addPast, openCluster, START } from './cluster.ts'
+import { addPast, IMAGE, openCluster, START } from './cluster.ts'
 import type { Trait } from './history.ts'
 import { openNetwork } from './network.ts'
 import { createServer, type Machine, type Server } from './server.ts'
@@ -79,6 +80,7 @@ export const createScene = (data: string, traits: Trait[]) => {
   }
 
   const scene = {
+    traits,
     clock,
     cluster,
     world: cluster.world,
@@ -126,6 +128,8 @@ export const createScene = (data: string, traits: Trait[]) => {
     },
   }
   scene.tracker = createTracker(scene)
+  if (traits.includes('images'))
+    for (const { vmid } of scene.world.guests) runImage(scene.world, vmid, IMAGE)
   addPast(scene.world, traits, scene.tracker.write)
   return scene
 }

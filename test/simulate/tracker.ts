@@ -3,12 +3,10 @@ import type { Task } from '../../lab/proxmox/tasks.ts'
 import { disksOf, isUnused } from '../../lab/world/disks.ts'
 import { type Holder, holdersIn, writeRecord } from '../../lab/world/records.ts'
 import { type Guest, isRunning } from '../../lab/world/types.ts'
-import { seconds } from '../../lib/base/clock.ts'
+import { hours, seconds } from '../../lib/base/clock.ts'
 import { EXCLUDED, isCopy } from './cluster.ts'
 import { judgeLoss, judgeTask } from './losses.ts'
 import type { Scene } from './scene.ts'
-
-const WRITE_EVERY_MS = seconds(15)
 
 /** By the kind of holder: the tasks that can destroy it. */
 const DESTROYERS = {
@@ -30,6 +28,7 @@ export type SeenTask = Task & { isOwners: boolean; vmid: number; mac: string | u
 
 export const createTracker = (scene: Scene) => {
   const { world, cluster, clock } = scene
+  const writeEveryMs = scene.traits.includes('thirty') ? hours(20) : seconds(15)
   const written: Written[] = []
   const tasks: SeenTask[] = []
   const lastWrites = new WeakMap<Guest, { at: number; state: unknown }>()
@@ -66,7 +65,7 @@ export const createTracker = (scene: Scene) => {
     for (const guest of world.guests) {
       if (isCopy(guest) || !isRunning(guest)) continue
       const [last, state] = [lastWrites.get(guest), guest.states.at(-1)]
-      if (last?.state === state && clock.now() - last.at < WRITE_EVERY_MS) continue
+      if (last?.state === state && clock.now() - last.at < writeEveryMs) continue
       lastWrites.set(guest, { at: clock.now(), state })
       write(guest)
     }

@@ -5,7 +5,7 @@ import { hasLink } from '../../lab/world/insides.ts'
 import { waitingFor } from '../../lab/world/packages.ts'
 import { type Guest, isRunning } from '../../lab/world/types.ts'
 import type { Job } from '../../lib/jobs/types.ts'
-import { isCopy } from './cluster.ts'
+import { IMAGE, isCopy } from './cluster.ts'
 import { isSavedState } from './losses.ts'
 import { archiveOf, deletedBy, goesOf, type Order, textOf } from './orders.ts'
 import type { Scene } from './scene.ts'
@@ -75,13 +75,17 @@ const LIES: Record<
   guest_update(scene, order, text) {
     const guest = scene.world.guest(order.vmid)
     if (isTouchedSince(scene, order, order.at) || !/is updated/.test(text)) return undefined
-    if (!guest.data?.isUpdated) return 'the guest has its old packages'
+    const imageOf = ({ data }) => data?.images?.[IMAGE]?.digest
+    if (order.args.images ? imageOf(guest) === imageOf(order.guest) : !guest.data?.isUpdated)
+      return 'the guest has its old versions'
     return (
       guest.data.isServiceBroken && !order.guest.data?.isServiceBroken && 'its service is broken'
     )
   },
   guest_update_rehearse: (scene, order, text) =>
     waitingFor(order.guest).some(({ isBad }) => isBad) &&
+    // A schedule leaves out the versions that have failed, or are too new.
+    !order.isScheduled &&
     !order.guest.data?.isServiceBroken &&
     !isTouchedSince(scene, order, order.at) &&
     `the update breaks the guest (${text})`,

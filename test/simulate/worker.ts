@@ -3,8 +3,10 @@ import { describeHistory } from './describe.ts'
 import { historyOf } from './history.ts'
 import { play } from './play.ts'
 import { shrink } from './shrink.ts'
+import { playYear } from './year.ts'
 
-const playSeed = async ({ seed }) => {
+const playSeed = async ({ seed, weeks }) => {
+  if (weeks) return { ...(await playYear(weeks, seed)), lines: [] }
   const history = historyOf(seed)
   return { ...(await play(history)), lines: describeHistory(history) }
 }

@@ -225,6 +225,7 @@ const configFor = (folder: string, given: Given): Config => {
       storageSeconds: 60,
       backupMinutes: 60,
       insideMinutes: given.inside ? 5 : 0,
+      imageHours: 24,
     },
     server: { ...base.server, ...given.server },
     projects: { ...base.projects, ...given.context },

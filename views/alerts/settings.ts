@@ -42,7 +42,7 @@ const topicWords: Record<Topic, string> = {
   over: 'A problem is resolved',
   approval: 'Approval required',
   login: 'A login, or a change of login settings',
-  report: 'The daily report',
+  report: 'The daily report, and the result of scheduled updates',
   session: 'A summary after a conversation that changed something',
   projects: 'Projects that are new, gone or no longer backed up',
 }

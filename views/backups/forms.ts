@@ -29,8 +29,8 @@ export const LABELS = {
 export const SKIP_HINT = 'Names, with commas: those that a test without network cannot pass'
 
 /** An error about fields names them as the page does. */
-export const faultText = (error: AppError): string => {
-  const mistakes = Object.entries(LABELS).flatMap(([name, label]) =>
+export const faultText = (error: AppError, labels: Record<string, string> = LABELS): string => {
+  const mistakes = Object.entries(labels).flatMap(([name, label]) =>
     error.details?.[name] ? `${label}: ${error.details[name]}.` : [],
   )
   return mistakes.join(' ') || errorText(error)

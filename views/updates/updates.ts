@@ -9,7 +9,7 @@ import { block } from '../account/block.ts'
 import { faultLine } from '../account/login.ts'
 import { formLinks } from '../cluster/filters.ts'
 import { head, type PageBody } from '../cluster/page-header.ts'
-import { button } from '../components/button.ts'
+import { button, linkButton } from '../components/button.ts'
 import { check } from '../components/field.ts'
 import { glyph, type State } from '../components/icons.ts'
 import { iso } from '../components/panel-frame.ts'
@@ -17,6 +17,14 @@ import { shown } from '../components/safe-text.ts'
 import { type Column, createTable } from '../components/table.ts'
 import type { Html } from '../layout.ts'
 import { updating } from '../live/updating.ts'
+import { type GuestImages, imageLines, imagesHtml, imagesJson, withDocker } from './images.ts'
+import {
+  type RefusedSchedule,
+  type ScheduleState,
+  scheduleHtml,
+  scheduleJson,
+  scheduleLines,
+} from './schedule.ts'
 
 /** `interrupted`: it ended after the installation had begun. `unfinished`: before that, or after it was verified. */
 export type LastRun = Pick<UpdateResult, 'job' | 'at' | 'text'> & {
@@ -25,8 +33,14 @@ export type LastRun = Pick<UpdateResult, 'job' | 'at' | 'text'> & {
 
 /** `waiting` is undefined if it was not counted. */
 type Row = { name: string; waiting: number | undefined; last: LastRun | undefined }
-/** `isVital`: Jarvis depends on it, and so refuses its update. */
-type GuestRow = Row & { vmid: number; checks: number; isContainer: boolean; isVital: boolean }
+/** `isVital`: Jarvis depends on it, and so refuses its update. `needsReboot` is a clause that says why. */
+type GuestRow = Row &
+  GuestImages & {
+    checks: number
+    isContainer: boolean
+    isVital: boolean
+    needsReboot: string | undefined
+  }
 type KernelState = Kernel & { needsReboot: boolean }
 type NodeRow = Row & { security: number | undefined; kernel: KernelState | undefined }
 
@@ -39,6 +53,7 @@ export type SiteUpdates = {
   running: { id: number; title: string } | undefined
   guests: GuestRow[]
   nodes: NodeRow[]
+  schedule: ScheduleState
 }
 export type UpdatesPage = {
   now: number
@@ -46,6 +61,9 @@ export type UpdatesPage = {
   isCounting: boolean
   sites: SiteUpdates[]
   refused?: Refused | undefined
+  refusedSchedule?: (RefusedSchedule & { site: SiteId }) | undefined
+  /** The table in which every row is selected. */
+  all?: Pick<Refused, 'site' | 'form'> | undefined
 }
 
 const outcomes: Record<LastRun['outcome'], [State, string]> = {
@@ -67,23 +85,28 @@ const figure = <R>(head: string, of: (row: R) => number | undefined): Column<R> 
 })
 
 const VITAL = 'Jarvis depends on it. Update it in a terminal.'
-const INTERRUPTED = 'Packages may have been installed, and the result was not checked. See the job.'
+const INTERRUPTED = 'Updates may have been installed, and the result was not checked. See the job.'
 
 const whyOf = ({ outcome, text }: LastRun): string => {
   if (outcome === 'interrupted') return INTERRUPTED
   return outcomes[outcome][0] === 'proven' ? '' : shown(text, '')
 }
 
-const lastColumn = <R extends Row & { isVital?: boolean }>(now: number): Column<R> => {
+const lastColumn = <R extends Row & Partial<Pick<GuestRow, 'isVital' | 'needsReboot'>>>(
+  now: number,
+): Column<R> => {
   const said = ({ outcome, at }: LastRun) =>
     `${outcomes[outcome][1]}${outcome === 'running' ? '' : `, ${age(at, now)} ago`}`
   const note = (text: string) => text && html`<span class="note">${text}</span>`
   return {
     ...{ key: 'last', head: 'Last result', headClass: 'last' },
-    class: ({ last, isVital }) => (last || isVital ? 'last' : 'last none'),
-    text: ({ last }) => (last ? said(last) : DASH),
-    html: ({ last, isVital }) => {
-      const vital = note(isVital ? VITAL : '')
+    class: ({ last, isVital, needsReboot }) =>
+      last || isVital || needsReboot ? 'last' : 'last none',
+    text: ({ last, needsReboot }) =>
+      `${last ? said(last) : DASH}${needsReboot ? '; needs a reboot' : ''}`,
+    html: ({ last, isVital, needsReboot }) => {
+      const reboot = needsReboot ? `It needs a reboot, because ${shown(needsReboot)}.` : ''
+      const vital = note(isVital ? VITAL : reboot)
       if (!last) return vital || DASH
       return html`${glyph(outcomes[last.outcome][0])} <a href="${paths.job(last.job)}">${said(last)}</a>${note(whyOf(last))}${vital}`
     },
@@ -112,15 +135,18 @@ const canStart = ({ mayAct }: UpdatesPage, { hasSsh, running }: SiteUpdates): bo
 
 const checkboxIn =
   ({ refused }: UpdatesPage, site: SiteId) =>
-  (name: string, value: string | number, label: string): Html =>
+  (name: string, value: string | number, label: string, isTicked = false): Html =>
     check({
       ...{ id: `${name}-${refIn(site, value)}`, name, value: `${value}`, label },
-      checked: refused?.site === site && refused?.ticked.includes(`${name}=${value}`) === true,
+      checked:
+        isTicked ||
+        (refused?.site === site && refused?.ticked.includes(`${name}=${value}`) === true),
     })
 
 const tablesOf = (m: UpdatesPage, one: SiteUpdates) => {
-  const choice = (name: string, value: string | number, label: string) =>
-    canStart(m, one) ? checkboxIn(m, one.site)(name, value, label) : label
+  const all = m.all?.site === one.site ? m.all?.form : undefined
+  const choice = (name: string, value: string | number, label: string, isTicked: boolean) =>
+    canStart(m, one) ? checkboxIn(m, one.site)(name, value, label, isTicked) : label
   const labelOf = ({ vmid, name }: GuestRow) => `${vmid} ${shown(name, '')}`
   return {
     guests: createTable<GuestRow>({
@@ -130,9 +156,14 @@ const tablesOf = (m: UpdatesPage, one: SiteUpdates) => {
           ...{ key: 'guest', head: 'Guest', isRowHead: true, text: labelOf },
           // The update of a container can still be rehearsed.
           html: (row) =>
-            row.isVital && !row.isContainer ? labelOf(row) : choice('vmid', row.vmid, labelOf(row)),
+            row.isVital && !row.isContainer
+              ? labelOf(row)
+              : choice('vmid', row.vmid, labelOf(row), all === 'guests' && !row.isVital),
         },
         figure('Waiting', (row) => row.waiting),
+        figure('Images', ({ images }) =>
+          images?.found?.hasDocker ? images.found.waiting.length : undefined,
+        ),
         figure('Checks', (row) => row.checks),
         lastColumn(m.now),
       ],
@@ -143,7 +174,7 @@ const tablesOf = (m: UpdatesPage, one: SiteUpdates) => {
         {
           ...{ key: 'node', head: 'Node', isRowHead: true },
           text: ({ name }) => shown(name),
-          html: ({ name }) => choice('node', name, shown(name)),
+          html: ({ name }) => choice('node', name, shown(name), all === 'nodes'),
         },
         figure('Waiting', (row) => row.waiting),
         figure('Security', (row) => row.security),
@@ -169,10 +200,22 @@ const siteBlocks = (m: UpdatesPage, one: SiteUpdates): Html => {
   const checkbox = checkboxIn(m, site)
   const faultOf = (what: Refused['form']) =>
     faultLine(m.refused?.site === site && m.refused?.form === what ? m.refused.fault : undefined)
+  const titled = (name: string, title: string, body: Html) =>
+    block(`updates-${name}${site ? `-${site}` : ''}`, refIn(site, title).replace(':', ': '), body)
+  const selectAll = (what: Refused['form']): Html =>
+    m.all?.site === site && m.all?.form === what
+      ? linkButton({ text: 'Select none', href: paths.updates() })
+      : linkButton({
+          text: 'Select all',
+          label: `Select all ${what}`,
+          href: paths.updatesSelecting(what, site),
+        })
+  const refusedSchedule = m.refusedSchedule?.site === site ? m.refusedSchedule : undefined
+  const hasDocker = withDocker(guests).length > 0
   const form = (what: Refused['form'], table: Html, controls: Html) =>
-    block(
-      `updates-${what}${site ? `-${site}` : ''}`,
-      refIn(site, what === 'guests' ? 'Running guests' : 'Nodes').replace(':', ': '),
+    titled(
+      what,
+      what === 'guests' ? 'Running guests' : 'Nodes',
       html`${faultOf(what)}${
         canStart(m, one)
           ? html`<form class="stack" method="post" action="${paths.updatesOf(what)}">${site ? html`<input type="hidden" name="cluster" value="${site}">` : ''}${table}${controls}</form>`
@@ -183,16 +226,16 @@ const siteBlocks = (m: UpdatesPage, one: SiteUpdates): Html => {
     running
       ? html`<p role="status">${glyph('working')} <a href="${paths.job(running.id)}">${shown(running.title)}</a> is running. The next can start after it.</p>`
       : ''
-  }<div class="updates">${form(
+  }<div class="updates">${titled('schedule', 'Schedule', scheduleHtml(site, one.schedule, m.mayAct && hasSsh, refusedSchedule))}${form(
     'guests',
     html`${tables.guests.html(guests)}${guestNotes(guests)}`,
-    html`${checkbox('keepSnapshot', 'yes', 'Keep the snapshot until the next update')}
-<div class="steps">${button({ text: 'Update…', kind: 'primary', name: 'verb', value: 'update', label: 'Update the selected guests' })}${button({ text: 'Rehearse in a copy', name: 'verb', value: 'rehearse' })}</div>`,
-  )}${form(
+    html`${checkbox('keepSnapshot', 'yes', 'Keep the snapshot until the next update')}${checkbox('leaveOut', 'yes', 'Leave out guests that cannot be updated', m.all?.form === 'guests')}
+<div class="steps">${button({ text: 'Update…', kind: 'primary', name: 'verb', value: 'update', label: 'Update the selected guests' })}${hasDocker ? button({ text: 'Update images…', name: 'verb', value: 'images' }) : ''}${button({ text: 'Rehearse in a copy', name: 'verb', value: 'rehearse' })}${selectAll('guests')}</div>`,
+  )}${hasDocker ? titled('images', 'Docker images', imagesHtml(guests, m.now)) : ''}${form(
     'nodes',
     html`${tables.nodes.html(nodes)}<p class="note">Nothing undoes the update of a node.</p>`,
     html`${checkbox('noReboot', 'yes', 'Do not reboot for a new kernel')}${checkbox('migrate', 'yes', 'Migrate guests before a reboot')}
-<div class="steps">${button({ text: 'Update…', label: 'Update the selected nodes' })}${button({ text: 'Reboot…', name: 'verb', value: 'reboot', label: 'Reboot the selected nodes' })}</div>`,
+<div class="steps">${button({ text: 'Update…', label: 'Update the selected nodes' })}${button({ text: 'Reboot…', name: 'verb', value: 'reboot', label: 'Reboot the selected nodes' })}${selectAll('nodes')}</div>`,
   )}</div>`
 }
 
@@ -201,7 +244,7 @@ export const updatesPage = (m: UpdatesPage): PageBody => ({
   assets: ['updates.css'],
   body: html`${head([], { title: 'Updates', facts: ['You see the packages before you approve. A guest is rolled back if its update breaks a service.'] })}
 ${m.isCounting ? html`<p role="status">${glyph('working')} Packages are still being counted. <a href="${paths.updates()}">Reload</a></p>` : ''}${m.sites.map((site) => siteBlocks(m, site))}
-${!m.refused && m.sites.some(({ running }) => running) ? updating('incidents', paths.updates()) : ''}${formLinks(
+${!m.refused && !m.refusedSchedule && m.sites.some(({ running }) => running) ? updating('incidents', paths.updates()) : ''}${formLinks(
   [
     { text: 'text', href: `${paths.updates()}?as=text` },
     { text: 'JSON', href: `${paths.updates()}?as=json` },
@@ -217,6 +260,9 @@ export const updatesText = (m: UpdatesPage): string =>
         ...(one.site ? [`Site ${one.site}`] : []),
         ...(one.running ? [`${shown(one.running.title)}: ${paths.job(one.running.id)}`] : []),
         ...[...guests.text(one.guests), '', ...nodes.text(one.nodes), ''],
+        ...imageLines(one.guests, m.now),
+        ...scheduleLines(one.schedule),
+        '',
       ]
     })
     .join('\n')
@@ -231,13 +277,18 @@ const kernelJson = (kernel: KernelState | undefined) => {
 }
 
 export const updatesJson = ({ sites }: UpdatesPage) => ({
-  sites: sites.map(({ site, running, guests, nodes }) => ({
+  sites: sites.map(({ site, running, guests, nodes, schedule }) => ({
     site: site ?? null,
+    schedule: scheduleJson(schedule),
     job: running?.id ?? null,
-    guests: guests.map(({ vmid, name, waiting = null, checks, last }) => ({
-      ...{ vmid, name: shown(name, ''), waiting, checks },
-      last: lastJson(last),
-    })),
+    guests: guests.map(
+      ({ vmid, name, waiting = null, checks, last, images, needsReboot = null }) => ({
+        ...{ vmid, name: shown(name, ''), waiting, checks },
+        images: imagesJson(images),
+        needsReboot,
+        last: lastJson(last),
+      }),
+    ),
     nodes: nodes.map(({ name, waiting = null, security = null, kernel, last }) => ({
       ...{ name, waiting, security },
       kernel: kernelJson(kernel),

@@ -30,6 +30,7 @@ const says = {
   backup: 'cannot write its nightly backup',
   heartbeat: 'cannot send its heartbeat',
   copy: 'cannot delete the copy of a restore test',
+  updates: 'cannot go on with its schedule of updates',
 }
 
 const nextSteps = {
@@ -42,6 +43,7 @@ const nextSteps = {
   backup: 'Make room, or correct backups.folder in jarvis.yaml. It is tried every hour.',
   heartbeat: 'Check the monitor, and heartbeat-url in Settings, Secrets.',
   copy: 'Remove the cause, or delete that guest in Proxmox. It is tried every two minutes.',
+  updates: 'Remove the cause. It is tried every minute.',
 }
 
 const examine: Reasoned = () => ({

@@ -1,31 +1,38 @@
 /** Tools that update the packages of guests, or rehearse that in a copy. */
 import * as z from 'zod'
+import { toAppError } from '../../base/errors.ts'
 import { age, count } from '../../base/format.ts'
 import { keyOf } from '../../base/keys.ts'
+import { harmless } from '../../base/sanitize.ts'
 import { paths } from '../../base/urls.ts'
+import { unlessFull } from '../../db/disk-full.ts'
 import { UPDATE_SNAPSHOT } from '../../job-steps/destroy.ts'
-import { type Room, requireRoom } from '../../job-steps/guard.ts'
-import { fingerprintOf, seeGuest } from '../../job-steps/guest-mark.ts'
-import { holdsIn } from '../../job-steps/holds.ts'
-import { reserveOf } from '../../job-steps/room.ts'
-import { whyNot } from '../../proxmox/guest-actions.ts'
+import { fingerprintOf } from '../../job-steps/guest-mark.ts'
 import { disksIn } from '../../proxmox/guest-disks.ts'
-import { filesLeftOut, whyNotOver } from '../../restores/overwrite.ts'
-import { planRestore } from '../../restores/plan.ts'
 import { newRunName } from '../../updates/detached.ts'
+import { countUpdates } from '../../updates/guest-notes.ts'
+import { keepWaiting } from '../../updates/looks.ts'
 import { readWaiting } from '../../updates/manager.ts'
-import { countPackages, describePackage, whyNoUpdate } from '../../updates/packages.ts'
+import { describePackage, type Package } from '../../updates/packages.ts'
 import { isRehearsalOf, lastResults, type UpdateResult } from '../../updates/results.ts'
-import { canSnapshot } from '../../updates/way-back.ts'
+import { lookAtImages } from '../../updates/schedule/look.ts'
 import { defineActionTool, type Listing, refusal, type ToolContext } from '../define-tool.ts'
 import { storageInput } from '../guests/backup.ts'
-import { guestTarget, requireOperateRole, vmidInput } from '../guests/target.ts'
+import { requireOperateRole, vmidInput } from '../guests/target.ts'
 import { LEAVES_GUEST_ALONE, placeInput, skipInput } from '../restores/find-backups.ts'
-import { planBackup } from '../restores/plan-backup.ts'
 import { clusterJobsOf, startsJob } from '../start-job.ts'
+import {
+  type Guest,
+  inBatches,
+  planBackupAndCopy,
+  planWayBack,
+  readGuest,
+  requireNoMajor,
+  updateOf,
+  type WayPlan,
+} from './guest-plan.ts'
 
-const MOST_GUESTS = 30
-const AT_ONCE = 4
+const MOST_GUESTS = 200
 
 const vmidsInput = z
   .array(vmidInput.meta({ description: undefined }))
@@ -33,79 +40,86 @@ const vmidsInput = z
   .max(MOST_GUESTS)
 const saveToInput = storageInput.optional().meta({ description: 'Backup storage.' })
 
-/** Throws why the guest cannot be updated. */
-const readGuest = async (context: ToolContext, vmid: number) => {
-  const { clusterJobs, site } = clusterJobsOf(context)
-  const target = await guestTarget(context, vmid)
-  const { ref, label } = target
-  // Its packages cannot be read while a job has it shut down.
-  const held = clusterJobs.jobs.whyHeld(holdsIn(site.id, { guests: [ref] }))
-  if (held) throw held
-  const busy = whyNot('shutdown', target.guest)
-  if (busy) throw refusal('state', 'conflict', busy)
-  const [waiting, seen] = await Promise.all([readWaiting(site, ref, label), seeGuest(site, ref)])
-  const major = whyNoUpdate(waiting.packages)
-  if (major) throw refusal('state', 'conflict', `${label} is not updated: ${major}`)
-  return { ...target, ...waiting, ...seen }
-}
-type Guest = Awaited<ReturnType<typeof readGuest>>
-
-const inBatches = async <T>(vmids: number[], read: (vmid: number) => Promise<T>): Promise<T[]> => {
-  const [unique, all] = [[...new Set(vmids)], [] as T[]]
-  while (unique.length > 0) all.push(...(await Promise.all(unique.splice(0, AT_ONCE).map(read))))
-  return all
-}
-
-type Places = { saveTo: string | undefined; storage?: string | undefined; isWayBack: boolean }
-
-/** Throws unless there is room for its backup and for a copy. */
-const planBackupAndCopy = async (
-  context: ToolContext,
-  guest: Guest,
-  { saveTo, storage, isWayBack }: Places,
-): Promise<{ saveTo: string; room: Room[] }> => {
-  const { ref, row, settings } = guest
-  const storages = await context.proxmox.nodes.storages(ref.node)
-  const plan = await planBackup(context, guest, settings, { storages, storage: saveTo, isWayBack })
-  if (plan.whyNot) throw refusal('storage', 'conflict', plan.whyNot)
-  // Named as on a backup server, where the size is that of the data.
-  const volid = `${plan.store.storage}:backup/${ref.kind === 'lxc' ? 'ct' : 'vm'}/`
-  const backup = { volid, at: 0, size: row.disk || plan.size }
-  await planRestore(clusterJobsOf(context).site, settings, {
-    node: ref.node,
-    backup,
-    storages,
-    storage,
-  })
-  return { saveTo: plan.store.storage, room: plan.room }
-}
-
-/** After a snapshot, all that the guest writes takes new room. Throws unless the reserve is free. */
-const planSnapshot = async (context: ToolContext, { ref, settings }: Guest): Promise<Room[]> => {
-  const disks = disksIn(settings).filter(({ isCdrom }) => !isCdrom)
-  const room = (await context.proxmox.nodes.storages(ref.node))
-    .filter((row) => disks.some(({ storage }) => storage === row.storage))
-    .map((row) => ({ storage: row.storage, bytes: reserveOf(row) }))
-  await requireRoom(clusterJobsOf(context).site, ref.node, room)
-  return room
+/** Throws why its packages cannot be updated. */
+const readPackages = async (context: ToolContext, vmid: number) => {
+  const guest = await readGuest(context, vmid)
+  const waiting = await readWaiting(clusterJobsOf(context).site, guest.ref, guest.label)
+  requireNoMajor(guest, waiting.packages)
+  return { ...guest, ...waiting }
 }
 
 const labelOf = (guests: readonly Guest[]): string =>
   guests.length > 3 ? count(guests.length, 'guest') : guests.map(({ label }) => label).join(', ')
 
-const waitingIn = (guests: readonly Guest[]): string =>
-  `Waiting, by the last package lists: ${guests.map((g) => `${countPackages(g.packages)} in ${g.label}`).join(', ')}.`
+const waitingIn = (guests: readonly (Guest & { packages: Package[] })[], images = false): string =>
+  `Waiting${images ? '' : ', by the last package lists'}: ${guests.map((g) => `${countUpdates({ images }, g.packages)} in ${g.label}`).join(', ')}.`
 
-type Planned = Guest & {
-  saveTo: string | undefined
-  room: Room[]
-  leftOut: string[]
-  rehearsal: UpdateResult | undefined
+type Found = Guest & {
+  packages: Package[]
+  /** Exactly what is installed; undefined if new package lists may add to it. */
+  wanted: Package[] | undefined
+  rehearsal?: UpdateResult | undefined
+  /** Sentences about data that a rollback does not reach, and about containers that are left alone. */
+  outside: string[]
+  leftAlone: string[]
+}
+type Planned = Found & WayPlan
+
+const findPackages = async (
+  context: ToolContext,
+  vmid: number,
+  last?: UpdateResult,
+): Promise<Found> => {
+  const guest = await readPackages(context, vmid)
+  const rehearsal =
+    last && isRehearsalOf(last, guest.packages, context.clock.now()) ? last : undefined
+  const wanted = rehearsal?.outcome === 'passed' ? rehearsal.packages : undefined
+  return { ...guest, rehearsal, wanted, outside: [], leftAlone: [] }
 }
 
-const lossesOf = ({ label, mark, leftOut }: Planned): string[] => {
+const findImages = async (context: ToolContext, vmid: number): Promise<Found> => {
+  const { clusterJobs, site } = clusterJobsOf(context)
+  const guest = await readGuest(context, vmid)
+  const { label, ref } = guest
+  const found = await lookAtImages(site, ref, label)
+  const look = { at: context.clock.now(), found }
+  unlessFull(
+    () => keepWaiting(clusterJobs.looks, { site: site.id, vmid }, 'images', look),
+    () => undefined,
+  )
+  const { waiting, hasDocker } = found
+  const leftAlone = found.left.map(({ text }) => text)
+  if (!hasDocker) throw refusal('state', 'conflict', `Docker does not run in ${label}.`)
+  if (waiting.length === 0)
+    throw refusal(
+      'state',
+      'conflict',
+      harmless(`Jarvis found no newer image for ${label}. ${leftAlone.join(' ')}`.trim(), 1000),
+    )
+  const outside = [...new Set(Object.values(found.outside).flat())]
+  return { ...guest, packages: waiting, wanted: waiting, outside, leftAlone }
+}
+
+/** With `leaveOut`, a guest that cannot be updated does not hold up the others. Throws if none can. */
+const planEach = async (
+  vmids: number[],
+  leaveOut: boolean,
+  plan: (vmid: number) => Promise<Planned>,
+) => {
+  const all = await inBatches(vmids, (vmid) => plan(vmid).catch(toAppError))
+  const planned = all.filter((one): one is Planned => !(one instanceof Error))
+  const errors = all.filter((one) => one instanceof Error)
+  const fatal =
+    errors.find(({ kind }) => !leaveOut || kind !== 'conflict') ??
+    (planned.length === 0 && errors[0])
+  if (fatal) throw fatal
+  return { planned, omitted: errors.map(({ message }) => `Left out: ${message}`) }
+}
+
+const lossesOf = ({ label, mark, leftOut, outside }: Planned): string[] => {
   const earlier = Object.keys(mark.snapshots).filter((name) => UPDATE_SNAPSHOT.test(name))
   return [
+    ...outside.map((sentence) => `In ${label}: ${sentence.replace(/\.$/, '')}`),
     ...leftOut.map((files) => `In ${label} it also deletes what no backup holds: ${files}`),
     ...earlier
       .sort()
@@ -113,12 +127,35 @@ const lossesOf = ({ label, mark, leftOut }: Planned): string[] => {
   ]
 }
 
-const listingOf = ({ label, packages, rehearsal }: Planned): Listing[] => {
-  const isPinned = rehearsal?.outcome === 'passed'
-  const lines = (isPinned ? rehearsal.packages : packages).map(describePackage)
-  const title = `${label}: ${isPinned ? 'exactly these versions, as rehearsed' : 'these, and what new package lists add'}`
-  return lines.length > 0 ? [{ title, lines }] : []
+/** `sha256:` and twelve digits, as Docker shortens ids. */
+const describeImage = ({ name, from = '', to = '' }: Package): string =>
+  `${name} ${from.slice(0, 19)} -> ${to.slice(0, 19)}`
+
+const listingOf = ({ label, packages, wanted, leftAlone }: Planned, images: boolean): Listing[] => {
+  const lines = (wanted ?? packages).map(images ? describeImage : describePackage)
+  const which = wanted
+    ? 'exactly these versions, as rehearsed'
+    : 'these, and what new package lists add'
+  const listings = [
+    { title: `${label}: ${images ? 'exactly these images' : which}`, lines },
+    { title: `${label}: left alone`, lines: leftAlone },
+  ]
+  return listings.filter((one) => one.lines.length > 0)
 }
+
+const FOR_PACKAGES = [
+  'download the packages, and note which checks, units, ports and containers work',
+  'take a snapshot, or else make a backup and prove it in a copy',
+  'install them without questions, keeping changed configuration files',
+  'restart the services that still run old code',
+  'check again, and roll back if something that worked now fails',
+]
+const FOR_IMAGES = [
+  'pull the images, and note which checks, units, ports and containers work',
+  'take a snapshot, or else make a backup and prove it in a copy',
+  'recreate the containers whose image has changed, with the files of their Compose project',
+  'check again, and roll back if something that worked now fails; otherwise remove the old images',
+]
 
 const factsOf = (context: ToolContext, guest: Planned): string[] => {
   const { label, ref, saveTo, rehearsal, settings } = guest
@@ -135,11 +172,6 @@ const factsOf = (context: ToolContext, guest: Planned): string[] => {
       : [
           `${label} has no service check, so only a failed unit or container or a closed port undoes its update`,
         ]),
-    ...(guest.manager === 'apk'
-      ? [
-          `${label} has apk, which restarts no services. The checks cannot test their new versions, so its snapshot or backup stays`,
-        ]
-      : []),
     ...(saveTo
       ? [
           `${label} can take no snapshot. It is backed up to ${saveTo}; a rollback restores over it${unsaved.length > 0 ? `, except ${unsaved.map(({ key }) => key).join(', ')}` : ''}, and deletes any snapshots that it has`,
@@ -150,9 +182,9 @@ const factsOf = (context: ToolContext, guest: Planned): string[] => {
 
 export const guestUpdate = defineActionTool({
   name: 'guest_update',
-  title: 'Update the packages of guests',
+  title: 'Update the packages or images of guests',
   description:
-    'Updates running guests with apt or apk, in turn: snapshot or backup, update, rollback if services fail. Requires approval by a person. Returns a job.',
+    'Updates running guests with apt or apk, or their Compose images, in turn: snapshot or backup, update, rollback if services fail. Requires approval by a person. Returns a job.',
   topic: 'guests',
   proof: 'the job runs; it ends when all that worked before works again',
   rules: {
@@ -178,65 +210,52 @@ export const guestUpdate = defineActionTool({
   input: () =>
     z.strictObject({
       vmids: vmidsInput,
+      images: z.boolean().optional().meta({ description: 'Docker images instead of packages.' }),
+      leaveOut: z.boolean().optional().meta({ description: 'Skip guests that cannot be updated.' }),
       keepSnapshot: z.boolean().optional(),
       saveTo: saveToInput,
     }),
   key: ({ vmids }) => keyOf('guest', vmids[0]!),
-  async prepare(context, { vmids, keepSnapshot = false, saveTo }, onBehalfOf) {
+  async prepare(
+    context,
+    { vmids, images = false, leaveOut = images, keepSnapshot = false, saveTo },
+    onBehalfOf,
+  ) {
     requireOperateRole(context)
     const { clusterJobs, site } = clusterJobsOf(context)
     const results = lastResults(clusterJobs.jobs, site.id)
-    const planned = await inBatches(vmids, async (vmid): Promise<Planned> => {
-      const guest = await readGuest(context, vmid)
-      const last = results.get(vmid)
-      const isRehearsed = last && isRehearsalOf(last, guest.packages, context.clock.now())
-      const known = { ...guest, rehearsal: isRehearsed ? last : undefined }
-      if (await canSnapshot(site, guest.ref))
-        return {
-          ...known,
-          saveTo: undefined,
-          room: await planSnapshot(context, guest),
-          leftOut: [],
-        }
-      const why = whyNotOver(guest.settings, guest.settings, guest.ref)
-      const text = `${guest.label} can take no snapshot, and a restore could not undo its update: ${why}`
-      if (why) throw refusal('state', 'conflict', text)
-      const backup = await planBackupAndCopy(context, guest, { saveTo, isWayBack: true })
-      return { ...known, ...backup, leftOut: await filesLeftOut(site, guest.ref, backup.saveTo) }
+    const { planned, omitted } = await planEach(vmids, leaveOut, async (vmid) => {
+      const found = await (images
+        ? findImages(context, vmid)
+        : findPackages(context, vmid, results.get(vmid)))
+      return { ...found, ...(await planWayBack(context, found, saveTo)) }
     })
-    const label = labelOf(planned)
-    const guests = planned.map((guest) => ({
-      label: guest.label,
-      ref: guest.ref,
-      mark: guest.mark,
-      saveTo: guest.saveTo,
-      room: guest.room,
-      leftOut: guest.leftOut,
-      run: newRunName(),
-      isApk: guest.manager === 'apk',
-      wanted: guest.rehearsal?.outcome === 'passed' ? guest.rehearsal.packages : undefined,
-    }))
+    const label = `${images ? 'the images of ' : ''}${labelOf(planned)}`
+    const guests = planned.map((guest) => updateOf(guest, guest.wanted))
     const goes = [
       'Updated services restart. A rollback loses what the guest has written since the snapshot or backup',
       ...planned.flatMap(lossesOf),
     ].join('. ')
     const broke = planned.find(({ rehearsal }) => rehearsal?.outcome === 'broke')
     return {
-      ...startsJob(context, 'guestUpdate', { label, guests, keepSnapshot }, onBehalfOf),
+      ...startsJob(context, 'guestUpdate', { label, guests, keepSnapshot, images }, onBehalfOf),
       label,
       targets: planned.flatMap(({ targets }) => targets),
       fingerprint: [
         goes,
-        ...planned.map((g) => [g.fingerprint, fingerprintOf(g), g.saveTo, g.rehearsal?.job]),
+        ...planned.map((g) => [
+          g.fingerprint,
+          fingerprintOf(g),
+          g.saveTo,
+          g.rehearsal?.job,
+          g.wanted?.map(describePackage),
+        ]),
       ].join('|'),
       notForMachines: broke?.rehearsal?.text,
       plan: {
-        before: waitingIn(planned),
+        before: waitingIn(planned, images),
         calls: [
-          'download the packages, and note which checks, units, ports and containers work',
-          'take a snapshot, or else make a backup and prove it in a copy',
-          'install them without questions, keeping changed configuration files',
-          'check again, and roll back if something that worked now fails',
+          ...(images ? FOR_IMAGES : FOR_PACKAGES),
           ...(planned.length > 1 ? ['go on to the next guest; stop at the first failure'] : []),
         ],
         expected: `${label}: updated and working, or rolled back.`,
@@ -245,8 +264,8 @@ export const guestUpdate = defineActionTool({
         stays: keepSnapshot
           ? 'The snapshot, until the next update of its guest; backups'
           : 'Backups. The snapshot is deleted once the checks pass; without a check it stays until the next update',
-        checked: planned.flatMap((guest) => factsOf(context, guest)),
-        listings: planned.flatMap(listingOf),
+        checked: [...omitted, ...planned.flatMap((guest) => factsOf(context, guest))],
+        listings: planned.flatMap((guest) => listingOf(guest, images)),
       },
     }
   },
@@ -287,7 +306,7 @@ export const guestUpdateRehearse = defineActionTool({
   async prepare(context, { vmids, saveTo, storage, skip = [] }, onBehalfOf) {
     requireOperateRole(context)
     const planned = await inBatches(vmids, async (vmid) => {
-      const guest = await readGuest(context, vmid)
+      const guest = await readPackages(context, vmid)
       if (guest.ref.kind !== 'lxc' || guest.manager !== 'apt')
         throw refusal(
           'state',

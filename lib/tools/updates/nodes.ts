@@ -1,5 +1,6 @@
 /** The tool that updates nodes. Its approval lists the packages, and exactly those are installed. */
 import * as z from 'zod'
+import { AppError } from '../../base/errors.ts'
 import { keyOf } from '../../base/keys.ts'
 import { needsReboot } from '../../cluster/probes/commands/kernel.ts'
 import { newRunName } from '../../updates/detached.ts'
@@ -79,12 +80,11 @@ export const nodeUpdate = defineActionTool({
     const all = await Promise.all(names.map((name) => planNode(context, name, { reboot, migrate })))
     const planned = all.filter((plan) => plan !== undefined)
     if (planned.length === 0)
-      throw refusal(
-        'state',
-        'conflict',
-        `No update waits on ${names.join(', ')}.`,
-        'Proxmox refreshes the package lists daily; apt update does it now.',
-      )
+      throw new AppError('conflict', `No update waits on ${names.join(', ')}.`, {
+        next: 'Proxmox refreshes the package lists daily; apt update does it now.',
+        code: 'nothing-to-mend',
+        details: { rule: 'state' },
+      })
     const nodes = planned.map(({ update }) => update)
     return startsNodeJob(context, planned, onBehalfOf, {
       before: `Waiting: ${nodes.map((one) => `${countPackages(one.packages)} on ${one.node}`).join(', ')}.`,

@@ -2,7 +2,7 @@
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { setAilment } from '../../../lab/world/ailments.ts'
-import { publishPackage } from '../../../lab/world/packages.ts'
+import { publishPackage, publishService } from '../../../lab/world/packages.ts'
 import { minutes } from '../../../lib/base/clock.ts'
 import { readOrder } from '../../../lib/chat/intents/orders.ts'
 import { LOOK } from '../../../lib/cluster/inside/script.ts'
@@ -52,15 +52,27 @@ Conf new (1:2.0~rc1 localhost [all])`)
   assert.not.ok(whyNoUpdate([{ name: 'proxmox-kernel-6.8.12-1-pve', from: '6.8.12-1' }]))
 })
 
-updates('after apk, which restarts no services, the snapshot stays despite a check', async (t) => {
+updates('a service that fails only at its restart is found, also with apk', async (t) => {
   const jarvis = await open(t)
-  await t.addCheck(302)
   t.guest(302).data = { hasApk: true }
-  const args = { vmids: [302] }
-  assert.match((await t.plan('guest_update', args)).checked.join(), 'restarts no services')
-  const job = await runJob(jarvis, 'guest_update', args)
-  assert.match(job.text, /is updated.* restart them.* is in the snapshot/)
-  assert.is(snapshotsOf(t.guest(302)).length, 1)
+  publishService(t.guest(302), { failsAtRestart: true })
+  const job = await runJob(jarvis, 'guest_update', { vmids: [302] })
+  assert.match(job.text, /rolled back.*did not start again.*works again/)
+})
+
+updates('images are updated as on their card; a bad one is rolled back', async (t) => {
+  const jarvis = await open(t)
+  const args = { vmids: [103, 302], images: true }
+  const plan = await t.plan('guest_update', args)
+  assert.match(
+    plan.listings[0].lines[0],
+    /^prom\/prometheus:v3.6.0 sha256:\w{12} -> sha256:\w{12}$/,
+  )
+  assert.match(plan.checked[0], 'Left out: Docker does not run in 302')
+  assert.match((await runJob(jarvis, 'guest_update', args)).text, 'is updated: 1 image.')
+  assert.match((await approveCall(jarvis, 'guest_update', args)).text, 'found no newer image')
+  jarvis.lab.scenarios.on('image-breaks')
+  assert.match((await runJob(jarvis, 'guest_update', args)).text, /rolled back.*works again/)
 })
 
 updates('guests go in turn; a broken one is rolled back and ends the job', async (t) => {

@@ -1,0 +1,150 @@
+/** The tools that the schedule of updates calls. Each does only what that schedule allows at the moment. */
+import * as z from 'zod'
+import { count } from '../../base/format.ts'
+import { keyOf } from '../../base/keys.ts'
+import { harmless } from '../../base/sanitize.ts'
+import type { ActionRules } from '../../base/tools/types.ts'
+import { newRunName } from '../../updates/detached.ts'
+import type { UpdateKind } from '../../updates/looks.ts'
+import { describePackage } from '../../updates/packages.ts'
+import { listsDue, refreshLists } from '../../updates/schedule/look.ts'
+import { progressOf } from '../../updates/schedule/progress.ts'
+import { whyNoWayBack } from '../../updates/schedule/standing.ts'
+import { defineActionTool, refusal, type ToolContext } from '../define-tool.ts'
+import { requireOperateRole, vmidInput } from '../guests/target.ts'
+import { LEAVES_GUEST_ALONE } from '../restores/find-backups.ts'
+import { clusterJobsOf, startsJob } from '../start-job.ts'
+import { type Guest, planBackupAndCopy, planWayBack, readGuest, requireNoMajor, updateOf } from './guest-plan.ts'
+
+export const LISTS_KEY = keyOf('updates', 'lists')
+
+const RULES: ActionRules = {
+  ...LEAVES_GUEST_ALONE,
+  tier: { lowest: 'RED', highest: 'RED', reason: 'only the schedule of updates runs it by itself' },
+  approver: 'admin',
+  exemptions: ['as scheduled update'],
+}
+
+const refuse = (text: string) => refusal('state', 'conflict', text)
+
+/** Throws unless the open run of the schedule has this update to do now. */
+const requireDue = (context: ToolContext, vmid: number, kind: UpdateKind) => {
+  const { clusterJobs, site } = clusterJobsOf(context)
+  const run = clusterJobs.schedules.runOf(site.id)
+  const progress = run && !run.report ? progressOf(clusterJobs, site, run) : undefined
+  const item = progress?.items.find((one) => one.guest.vmid === vmid && one.kind === kind)
+  if (!run || !progress || progress.whyOver || item?.is !== 'ready')
+    throw refuse(progress?.whyOver ?? `No scheduled update of ${vmid} is due.`)
+  return { run, item }
+}
+
+/** Undefined if it cannot be rehearsed, as without room for its backup and its copy. */
+const planRehearsal = async (context: ToolContext, guest: Guest): Promise<string | undefined> => {
+  const { clusterJobs, site } = clusterJobsOf(context)
+  const look = clusterJobs.looks.of({ site: site.id, vmid: guest.ref.vmid }, 'packages')
+  if (guest.ref.kind !== 'lxc' || look?.found?.manager !== 'apt') return undefined
+  const places = { saveTo: undefined, isWayBack: false }
+  return planBackupAndCopy(context, guest, places).then(
+    ({ saveTo }) => saveTo,
+    () => undefined,
+  )
+}
+
+export const guestUpdateDue = defineActionTool({
+  name: 'guest_update_due',
+  title: 'Run a scheduled update',
+  description: 'Rehearses or runs the update of a guest if the approved schedule says that it is due.',
+  topic: 'guests',
+  hidden: true,
+  proof: 'the job runs; it ends when all that worked before works again',
+  rules: { ...RULES, destroysGuest: true },
+  words: {
+    action: 'Update {label}',
+    button: 'Update',
+    event: 'scheduled update of',
+    tag: 'updating',
+    noun: 'Update',
+    doing: 'being updated',
+    afterFailure: 'See its job.',
+  },
+  tasks: [],
+  input: () => z.strictObject({ vmid: vmidInput, images: z.boolean().optional() }),
+  key: ({ vmid }) => keyOf('guest', vmid),
+  async prepare(context, { vmid, images = false }, onBehalfOf) {
+    requireOperateRole(context)
+    const { clusterJobs, site } = clusterJobsOf(context)
+    const { run, item } = requireDue(context, vmid, images ? 'images' : 'packages')
+    const guest = await readGuest(context, vmid)
+    const { ref, settings } = guest
+    const label = `${images ? 'the images of ' : ''}${guest.label}`
+    const lack = await whyNoWayBack(site, ref, settings)
+    if (lack) throw refuse(`${guest.label} has no complete way back: ${lack}.`)
+    const way = await planWayBack(context, guest)
+    if (way.leftOut.length > 0)
+      throw refuse(`${guest.label} has no complete way back: its backup leaves out ${way.leftOut.join(', ')}.`)
+    if (!images) requireNoMajor(guest, item.due)
+
+    const window = { from: run.from, until: run.until }
+    const saveTo = !images && !item.rehearsal && (await planRehearsal(context, guest))
+    const skip = clusterJobs.tests.planOf(site.id)?.skip ?? []
+    const copy = saveTo && { label, ref, saveTo, run: newRunName(), wanted: item.due }
+    const wanted = item.rehearsed ?? item.due
+    const update = { ...updateOf({ ...guest, ...way }, wanted), isSubset: !item.rehearsed }
+    const options = { keepSnapshot: false, images, window, mayReboot: run.bounds.reboot }
+    const job = copy
+      ? startsJob(context, 'updateRehearsal', { label, guests: [copy], skip, window }, onBehalfOf)
+      : startsJob(context, 'guestUpdate', { label, guests: [update], ...options }, onBehalfOf)
+    const lines = wanted.map((one) => harmless(describePackage(one), 400))
+    return {
+      ...job,
+      label,
+      targets: guest.targets,
+      fingerprint: [guest.fingerprint, saveTo, ...lines].join('|'),
+      plan: {
+        before: `The schedule has ${count(wanted.length, 'update')} for ${guest.label}.`,
+        calls: [copy ? 'guest_update_rehearse' : 'guest_update'],
+        expected: copy ? `It is known whether the update breaks ${label}.` : `${label}: updated and working, or rolled back.`,
+        undo: 'none',
+        goes: 'A rollback loses what the guest has written since the snapshot or backup',
+        listings: [{ title: label, lines }],
+      },
+    }
+  },
+})
+
+export const guestUpdateLists = defineActionTool({
+  name: 'guest_update_lists',
+  title: 'Refresh the package lists of guests',
+  description: 'Refreshes the package lists of the guests that take part in the schedule of updates, if that is due.',
+  topic: 'guests',
+  hidden: true,
+  proof: 'each guest has answered, or its error is stored',
+  rules: RULES,
+  words: { action: 'Refresh {label}', button: 'Refresh', event: 'refresh of', noun: 'Refresh', doing: 'being refreshed' },
+  tasks: [],
+  input: () => z.strictObject({}),
+  key: () => LISTS_KEY,
+  async prepare(context) {
+    const { clusterJobs, site } = clusterJobsOf(context)
+    const due = listsDue(clusterJobs, site)
+    const label = `the package lists of ${count(due.length, 'guest')}`
+    return {
+      label,
+      targets: [],
+      fingerprint: '',
+      plan: {
+        before: 'The lists are older than the schedule needs them.',
+        calls: ['apt-get update, or apk update'],
+        expected: 'It is known which updates wait.',
+        undo: 'nothing to undo',
+      },
+      whyNot: due.length === 0 ? 'No package lists are due.' : undefined,
+      async run({ stopped, closing }) {
+        const done = refreshLists(clusterJobs, site, due, AbortSignal.any([stopped, closing]))
+        return { outcome: done.then(() => ({ result: 'ok' })) }
+      },
+      resume: async () => ({ result: 'ok' }),
+      readBack: async () => ({ asExpected: true, text: 'The page Updates shows what waits.' }),
+    }
+  },
+})

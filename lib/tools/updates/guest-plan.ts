@@ -1,0 +1,97 @@
+/** Reads a guest before its update, and plans the way back. */
+import { type Room, requireRoom } from '../../job-steps/guard.ts'
+import { seeGuest } from '../../job-steps/guest-mark.ts'
+import { holdsIn } from '../../job-steps/holds.ts'
+import { reserveOf } from '../../job-steps/room.ts'
+import { whyNot } from '../../proxmox/guest-actions.ts'
+import { disksIn } from '../../proxmox/guest-disks.ts'
+import { filesLeftOut, whyNotOver } from '../../restores/overwrite.ts'
+import { planRestore } from '../../restores/plan.ts'
+import { newRunName } from '../../updates/detached.ts'
+import type { GuestUpdate } from '../../updates/guest-notes.ts'
+import { type Package, whyNoUpdate } from '../../updates/packages.ts'
+import { canSnapshot } from '../../updates/way-back.ts'
+import { refusal, type ToolContext } from '../define-tool.ts'
+import { guestTarget } from '../guests/target.ts'
+import { planBackup } from '../restores/plan-backup.ts'
+import { clusterJobsOf } from '../start-job.ts'
+
+const AT_ONCE = 4
+
+/** Throws unless the guest runs and is free. */
+export const readGuest = async (context: ToolContext, vmid: number) => {
+  const { clusterJobs, site } = clusterJobsOf(context)
+  const target = await guestTarget(context, vmid)
+  // Its packages cannot be read while a job has it shut down.
+  const held = clusterJobs.jobs.whyHeld(holdsIn(site.id, { guests: [target.ref] }))
+  if (held) throw held
+  const busy = whyNot('shutdown', target.guest)
+  if (busy) throw refusal('state', 'conflict', busy)
+  return { ...target, ...(await seeGuest(site, target.ref)) }
+}
+export type Guest = Awaited<ReturnType<typeof readGuest>>
+
+export const requireNoMajor = ({ label }: Guest, packages: readonly Package[]): void => {
+  const major = whyNoUpdate(packages)
+  if (major) throw refusal('state', 'conflict', `${label} is not updated: ${major}`)
+}
+
+export const inBatches = async <T>(vmids: number[], read: (vmid: number) => Promise<T>): Promise<T[]> => {
+  const [unique, all] = [[...new Set(vmids)], [] as T[]]
+  while (unique.length > 0) all.push(...(await Promise.all(unique.splice(0, AT_ONCE).map(read))))
+  return all
+}
+
+type Places = { saveTo: string | undefined; storage?: string | undefined; isWayBack: boolean }
+
+/** Throws unless there is room for its backup and for a copy. */
+export const planBackupAndCopy = async (
+  context: ToolContext,
+  guest: Guest,
+  { saveTo, storage, isWayBack }: Places,
+): Promise<{ saveTo: string; room: Room[] }> => {
+  const { ref, row, settings } = guest
+  const storages = await context.proxmox.nodes.storages(ref.node)
+  const plan = await planBackup(context, guest, settings, { storages, storage: saveTo, isWayBack })
+  if (plan.whyNot) throw refusal('storage', 'conflict', plan.whyNot)
+  // Named as on a backup server, where the size is that of the data.
+  const volid = `${plan.store.storage}:backup/${ref.kind === 'lxc' ? 'ct' : 'vm'}/`
+  const backup = { volid, at: 0, size: row.disk || plan.size }
+  await planRestore(clusterJobsOf(context).site, settings, {
+    node: ref.node,
+    backup,
+    storages,
+    storage,
+  })
+  return { saveTo: plan.store.storage, room: plan.room }
+}
+
+/** After a snapshot, all that the guest writes takes new room. Throws unless the reserve is free. */
+const planSnapshot = async (context: ToolContext, { ref, settings }: Guest): Promise<Room[]> => {
+  const disks = disksIn(settings).filter(({ isCdrom }) => !isCdrom)
+  const room = (await context.proxmox.nodes.storages(ref.node))
+    .filter((row) => disks.some(({ storage }) => storage === row.storage))
+    .map((row) => ({ storage: row.storage, bytes: reserveOf(row) }))
+  await requireRoom(clusterJobsOf(context).site, ref.node, room)
+  return room
+}
+
+export type WayPlan = { saveTo: string | undefined; room: Room[]; leftOut: string[] }
+
+/** A snapshot, or else a backup. Throws if neither could undo the update. */
+export const planWayBack = async (context: ToolContext, guest: Guest, saveTo?: string): Promise<WayPlan> => {
+  const { site } = clusterJobsOf(context)
+  if (await canSnapshot(site, guest.ref))
+    return { saveTo: undefined, room: await planSnapshot(context, guest), leftOut: [] }
+  const why = whyNotOver(guest.settings, guest.settings, guest.ref)
+  const text = `${guest.label} can take no snapshot, and a restore could not undo its update: ${why}`
+  if (why) throw refusal('state', 'conflict', text)
+  const backup = await planBackupAndCopy(context, guest, { saveTo, isWayBack: true })
+  return { ...backup, leftOut: await filesLeftOut(site, guest.ref, backup.saveTo) }
+}
+
+/** Its part of the input of the job. */
+export const updateOf = (planned: Guest & WayPlan, wanted: Package[] | undefined): GuestUpdate => {
+  const { label, ref, mark, saveTo, room, leftOut } = planned
+  return { label, ref, mark, saveTo, room, leftOut, wanted, run: newRunName() }
+}

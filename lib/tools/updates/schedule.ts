@@ -1,0 +1,115 @@
+/** The tool with which a person approves a schedule of updates, once. */
+import * as z from 'zod'
+import { keyOf } from '../../base/keys.ts'
+import { dayAndTime, describeBounds, kindsOf, windowsAround } from '../../updates/schedule/bounds.ts'
+import { coveredBy, labelOf, lackOf, readWayBack } from '../../updates/schedule/standing.ts'
+import { type Bounds, WEEKDAYS } from '../../updates/schedule/store.ts'
+import { defineActionTool, type Plan, refusal, type ToolContext } from '../define-tool.ts'
+import { requireOperateRole } from '../guests/target.ts'
+import { LEAVES_GUEST_ALONE } from '../restores/find-backups.ts'
+import { clusterJobsOf } from '../start-job.ts'
+import { inBatches } from './guest-plan.ts'
+
+const listParticipants = async (context: ToolContext, bounds: Bounds) => {
+  const { clusterJobs, site } = clusterJobsOf(context)
+  const covered = new Map(coveredBy(clusterJobs, site, bounds).map((one) => [one.vmid, one]))
+  const [taking, lacking]: [string[], string[]] = [[], []]
+  const lacks = await inBatches([...covered.keys()], async (vmid) => {
+    const guest = covered.get(vmid)!
+    return lackOf(clusterJobs, site, guest)?.text ?? (await readWayBack(site, guest))
+  })
+  for (const [i, guest] of [...covered.values()].entries()) {
+    const label = labelOf(guest)
+    const guarded = context.protection()?.of({ kind: 'guest', id: String(guest.vmid) })
+    if (lacks[i]) lacking.push(`${label}: ${lacks[i]}`)
+    else taking.push(guarded ? `${label}, although it is protected: ${guarded.why[0]}` : label)
+  }
+  return { taking, lacking }
+}
+
+const planOf = async (context: ToolContext, bounds: Bounds): Promise<Omit<Plan, 'before' | 'expected'>> => {
+  const { timeZone } = clusterJobsOf(context).clusterJobs
+  const now = context.clock.now()
+  const { last, next } = windowsAround(bounds, timeZone, now)
+  const { taking, lacking } = await listParticipants(context, bounds)
+  const hasPackages = bounds.packages !== 'none'
+  const listings = [
+    { title: 'These take part today', lines: taking },
+    { title: 'These are left out while they lack something', lines: lacking },
+  ]
+  return {
+    calls: [
+      ...(hasPackages && bounds.waitDays > 0 ? ['refresh the package lists of these guests every day, to learn how long a version has waited'] : []),
+      ...(hasPackages ? ['rehearse the update of a container in a copy where possible, and delete the backup that this needs'] : []),
+      'update one guest at a time without asking again: snapshot, update, restart services, check, and roll back if something that worked now fails',
+      'stop at the first failure, and never try that version again in that guest',
+      ...(hasPackages ? ['ask for your approval if nodes have updates; the schedule never updates a node'] : []),
+      'send one message with the result',
+    ],
+    undo: 'save the schedule with the day off',
+    goes: 'Updated services restart. A rollback loses what the guest has written since the snapshot or backup. After a good update, the snapshots of earlier updates are deleted',
+    stays: 'Your own snapshots and backups',
+    checked: [
+      now < last.until
+        ? 'The window is open, so the first run begins at once'
+        : `The first run begins on ${dayAndTime(next.from, timeZone)} (${timeZone})`,
+      taking.length === 0 ? 'CAREFUL, no guest takes part today' : 'A guest takes part only with a passing check and a complete way back',
+      'A guest that meets these bounds later takes part from then on',
+      'The schedule pauses during STOP, below automation level 3, and once its approver is no longer an admin',
+    ],
+    listings: listings.filter(({ lines }) => lines.length > 0),
+  }
+}
+
+export const guestUpdateSchedule = defineActionTool({
+  name: 'guest_update_schedule',
+  title: 'Schedule updates of guests',
+  description:
+    'Replaces the schedule on which guests are updated. Requires approval by a person once; the updates then run without.',
+  topic: 'guests',
+  proof: 'the schedule is stored',
+  rules: {
+    ...LEAVES_GUEST_ALONE,
+    tier: { lowest: 'RED', highest: 'RED', reason: 'it approves all updates and rollbacks to come' },
+    approver: 'admin',
+  },
+  words: { action: 'Change {label}', button: 'Save', event: 'change of', noun: 'Change', doing: 'being changed' },
+  tasks: [],
+  input: () =>
+    z.strictObject({
+      day: z.enum([...WEEKDAYS, 'daily', 'off']),
+      hour: z.int().min(0).max(23).optional().meta({ description: 'Default: 3.' }),
+      hours: z.int().min(1).max(12).optional().meta({ description: 'Of the window. Default: 3.' }),
+      tag: z.string().regex(/^\w[\w+.-]{0,99}$/, 'expected one tag').optional().meta({ description: 'Default: all guests.' }),
+      packages: z.enum(['all', 'security', 'none']).optional().meta({ description: 'Default: all.' }),
+      images: z.boolean().optional(),
+      waitDays: z.int().min(0).max(90).optional().meta({ description: 'Default: 3.' }),
+      reboot: z.boolean().optional(),
+    }),
+  key: () => keyOf('updates', 'schedule'),
+  async prepare(context, args, { by }) {
+    const { clusterJobs, site } = clusterJobsOf(context)
+    const { day, hour = 3, hours = 3, tag, packages = 'all', images = false, waitDays = 3, reboot = false } = args
+    const wanted = day === 'off' ? undefined : { day, hour, hours, tag, packages, images, waitDays, reboot }
+    if (wanted) requireOperateRole(context)
+    if (wanted && kindsOf(wanted).length === 0)
+      throw refusal('arguments', 'invalid', 'Choose packages, images or both.')
+    if (wanted && tag && coveredBy(clusterJobs, site, wanted).length === 0)
+      throw refusal('target', 'not-found', `No guest has the tag ${tag}.`)
+    const present = () => describeBounds(clusterJobs.schedules.of(site.id))
+    const plan = wanted ? await planOf(context, wanted) : { calls: [], undo: 'save a schedule again' }
+    return {
+      label: 'the schedule of updates',
+      targets: [],
+      fingerprint: [present(), plan.checked?.[0]].join('|'),
+      plan: { ...plan, before: present(), expected: describeBounds(wanted) },
+      whyNot: wanted && !site.ssh ? 'Updates need SSH. Connect it at /settings/ssh.' : undefined,
+      async run() {
+        const approved = { approvedBy: by.name, approvedAt: context.clock.now() }
+        clusterJobs.schedules.set(site.id, wanted && { ...wanted, ...approved })
+        return { outcome: Promise.resolve({ result: 'ok' }) }
+      },
+      readBack: async () => ({ asExpected: present() === describeBounds(wanted), text: present() }),
+    }
+  },
+})

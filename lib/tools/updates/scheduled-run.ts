@@ -1,0 +1,222 @@
+/** Drives the schedule of updates of one site: begins a run, starts its next job, and reports its end. */
+import type { Alerts } from '../../alerts/alerts.ts'
+import { days, isWithin, minutes } from '../../base/clock.ts'
+import { messageOf } from '../../base/errors.ts'
+import type { Log } from '../../base/log.ts'
+import { UPDATE_SCHEDULE } from '../../base/requester.ts'
+import { keyIn, type SiteId, textIn } from '../../base/sites.ts'
+import { paths } from '../../base/urls.ts'
+import type { KillSwitch } from '../../safety/kill-switch.ts'
+import type { GuestsInput } from '../../updates/guest-notes.ts'
+import { MOST_JOBS, updatesTarget, windowOf } from '../../updates/results.ts'
+import { dayAndTime, windowsAround } from '../../updates/schedule/bounds.ts'
+import { listsDue, lookWhereDue } from '../../updates/schedule/look.ts'
+import { type Item, keyOfItem, type Progress, progressOf } from '../../updates/schedule/progress.ts'
+import { type Summary, summaryOf } from '../../updates/schedule/report.ts'
+import type { Run } from '../../updates/schedule/store.ts'
+import type { Requester } from '../action-store.ts'
+import type { ClusterJobs } from '../cluster-jobs.ts'
+import type { ToolExecutor } from '../types.ts'
+import { LISTS_KEY } from './due.ts'
+
+const SCHEDULE: Requester = {
+  kind: 'machine',
+  name: UPDATE_SCHEDULE,
+  scope: 'operate',
+  from: '',
+  via: 'job',
+  isSchedule: true,
+}
+
+/** After a refusal, and before a failure becomes a problem. */
+const PAUSE_MS = minutes(10)
+
+type Needs = {
+  clusterJobs: ClusterJobs
+  tools: Pick<ToolExecutor, 'call' | 'last'>
+  stop: Pick<KillSwitch, 'state'>
+  alerts: Pick<Alerts, 'tell' | 'link'>
+  log: Pick<Log, 'error'>
+}
+
+export type ScheduledUpdates = {
+  /** Does in the background whatever is due. Call it every minute, and when a job has ended. */
+  advance(): void
+  /** Why it has not got on for a while. */
+  whyStuck(): string | undefined
+  close(): void
+}
+
+export const createScheduledUpdates = (
+  { clusterJobs, tools, stop, alerts, log }: Needs,
+  id: SiteId,
+): ScheduledUpdates => {
+  const { schedules, jobs, clock, timeZone } = clusterJobs
+  const site = clusterJobs.siteOf(id)
+  let [isBusy, isWanted, isClosed] = [false, false, false]
+  let failing: { since: number; reason: string } | undefined
+  let listsRefusedAt: number | undefined
+  const mayAct = () => !isClosed && !stop.state().pressed
+  const call = (tool: string, args: object) =>
+    tools.call({ tool, args: id ? { ...args, cluster: id } : args, caller: SCHEDULE })
+
+  /** The open run. A window that Jarvis has missed gets one too, which only reports that. */
+  const currentRun = (): Run | undefined => {
+    const [schedule, before, now] = [schedules.of(id), schedules.runOf(id), clock.now()]
+    if (before && !before.report) return before
+    if (!schedule) return undefined
+    const { approvedAt, approvedBy: _, ...bounds } = schedule
+    const { last } = windowsAround(bounds, timeZone, now)
+    const from = Math.max(last.from, approvedAt)
+    // A run far in the future was made by a wrong clock.
+    const hasRun = before && before.from >= from && before.from < now + days(1)
+    if (hasRun || from >= last.until || from > now) return undefined
+    const run = {
+      from,
+      until: last.until,
+      bounds,
+      approvedAt,
+      refusals: {},
+      earlier: before?.report,
+      isMissed: now >= last.until,
+    }
+    schedules.setRun(id, run)
+    return run
+  }
+
+  const start = async (run: Run, item: Item): Promise<void> => {
+    const args =
+      item.kind === 'images' ? { vmid: item.guest.vmid, images: true } : { vmid: item.guest.vmid }
+    const { state, text } = await call('guest_update_due', args)
+    if (state === 'done' || state === 'running' || !mayAct()) return
+    const key = keyOfItem(item)
+    const refusal = { at: clock.now(), tries: (run.refusals[key]?.tries ?? 0) + 1, text }
+    schedules.setRun(id, { ...run, refusals: { ...run.refusals, [key]: refusal } })
+    isWanted = true
+  }
+
+  /** The guest that has waited longest comes first, so that failures of others cannot keep it waiting. */
+  const nextOf = (ready: readonly Item[]): Item | undefined => {
+    const rehearsed = ready.find(({ rehearsal }) => rehearsal)
+    if (rehearsed || ready.length < 2) return rehearsed ?? ready[0]
+    const recent = jobs
+      .list({ target: updatesTarget({ site: id }), limit: MOST_JOBS })
+      .flatMap((job) =>
+        windowOf(job) ? (job.input as GuestsInput).guests.map(({ ref }) => ref.vmid) : [],
+      )
+    const idleFor = ({ guest }: Item) =>
+      recent.includes(guest.vmid) ? recent.indexOf(guest.vmid) : recent.length
+    return ready.toSorted((a, b) => idleFor(b) - idleFor(a))[0]
+  }
+
+  /** Requests the approval for the updates of the nodes, and says so. */
+  const prepareNodes = async (): Promise<string | undefined> => {
+    const nodes = site.cluster
+      .snapshot()
+      .nodes.filter(({ reach }) => reach === 'online')
+      .map(({ name }) => name)
+    if (nodes.length === 0) return undefined
+    const { approval, text, error } = await call('node_update', { nodes })
+    if (!approval)
+      return error?.code === 'nothing-to-mend'
+        ? undefined
+        : `Jarvis could not prepare the update of the nodes. ${text}`
+    const path = paths.approval(approval.id)
+    return `Updates wait on nodes, which no schedule installs. Review and approve them within a day: ${alerts.link(path) ?? path}`
+  }
+
+  const report = (
+    run: Run,
+    { subject, text, isBad }: Summary,
+    also: readonly 'approval'[] = [],
+  ): void => {
+    const stored = { ...run, earlier: undefined, report: { at: clock.now(), subject, text } }
+    // A daily schedule would otherwise repeat itself every day.
+    const isNews = run.bounds.day !== 'daily' || isBad || text !== run.earlier?.text
+    const message = { subject: textIn(id, subject), text, url: alerts.link(paths.updates()) }
+    schedules.setRun(id, stored, () => {
+      if (isBad)
+        alerts.tell({ ...message, topic: 'warning', severity: 'warn' }, [
+          'report',
+          'failure',
+          ...also,
+        ])
+      else if (isNews) alerts.tell({ ...message, topic: 'report', severity: 'info' }, also)
+    })
+  }
+
+  const reportMissed = (run: Run): void => {
+    const { next } = windowsAround(run.bounds, timeZone, clock.now())
+    report(run, {
+      subject: 'Scheduled updates have not run',
+      text: `Jarvis was not running during the window of ${dayAndTime(run.from, timeZone)}, so all guests are left for the next run, on ${dayAndTime(next.from, timeZone)}.`,
+      isBad: true,
+    })
+  }
+
+  const conclude = async (run: Run, progress: Progress): Promise<void> => {
+    const isStopped = stop.state().pressed
+    const schedule = schedules.of(id)
+    const mayAsk =
+      !isStopped && schedule && schedule.packages !== 'none' && !clusterJobs.whyPaused(schedule)
+    const nodes = mayAsk ? await prepareNodes() : undefined
+    if (isClosed) return
+    const summary = summaryOf(progress, isStopped ? 'STOP is pressed.' : progress.whyOver, nodes)
+    report(run, summary, nodes ? ['approval'] : [])
+  }
+
+  const refreshLists = async (): Promise<void> => {
+    if (listsDue(clusterJobs, site).length === 0) return
+    if (listsRefusedAt !== undefined && isWithin(listsRefusedAt, PAUSE_MS, clock.now())) return
+    if (tools.last(keyIn(id, LISTS_KEY))?.state === 'running') return
+    const { state } = await call('guest_update_lists', {})
+    listsRefusedAt = state === 'done' || state === 'running' ? undefined : clock.now()
+  }
+
+  const step = async (): Promise<void> => {
+    const run = currentRun()
+    if (run?.isMissed) return reportMissed(run)
+    if (site.ssh) await lookWhereDue(clusterJobs, site, mayAct)
+    if (site.ssh && mayAct()) await refreshLists()
+    if (!run || isClosed) return
+
+    const progress = progressOf(clusterJobs, site, run)
+    const { items, attempts, whyOver } = progress
+    if (attempts.some(({ job }) => job.state === 'running')) return
+    // Until the first poll, no guest is known.
+    const isKnown = site.cluster.snapshot().guests.length > 0
+    if (whyOver || (isKnown && items.every(({ is }) => is === 'settled')))
+      return conclude(run, progress)
+    if (!mayAct() || jobs.openOn(updatesTarget({ site: id }))) return
+    const next = nextOf(items.filter(({ is }) => is === 'ready'))
+    if (next) await start(run, next)
+  }
+
+  const work = async (): Promise<void> => {
+    isBusy = true
+    while (isWanted && !isClosed) {
+      isWanted = false
+      try {
+        await step()
+        failing = undefined
+      } catch (thrown) {
+        const reason = messageOf(thrown)
+        if (!failing && !isClosed) log.error('updates: the schedule cannot go on', { reason })
+        failing = { since: failing?.since ?? clock.now(), reason }
+      }
+    }
+    isBusy = false
+  }
+
+  return {
+    advance() {
+      isWanted = true
+      if (!isBusy) void work()
+    },
+    whyStuck: () =>
+      failing && !isWithin(failing.since, PAUSE_MS, clock.now()) ? failing.reason : undefined,
+    close() {
+      isClosed = true
+    },
+  }
+}

@@ -1,0 +1,50 @@
+/** The end of the update of one guest: clears up what is no longer needed, and says how it went. */
+import { dateTime } from '../base/format.ts'
+import { UPDATE_SNAPSHOT } from '../job-steps/destroy.ts'
+import type { JobSite, Step } from '../job-steps/types.ts'
+import { requireNotReplaced } from '../restores/overwrite.ts'
+import { countUpdates, type GuestsInput, type GuestUpdate, kindIn, notesOf } from './guest-notes.ts'
+import { removeImages } from './images/images.ts'
+import { dropInstalled } from './looks.ts'
+import type { UpdateResult } from './results.ts'
+import type { UpdateServices } from './services.ts'
+import { deleteSnapshots, nameOfWay } from './way-back.ts'
+
+type Ending = { site: JobSite; step: Step; input: GuestsInput; guest: GuestUpdate }
+
+export const conclude = async (
+  { looks, clock, timeZone }: UpdateServices,
+  { site, step, input, guest }: Ending,
+): Promise<Pick<UpdateResult, 'outcome' | 'text'>> => {
+  const { label, ref, mark, isApk } = guest
+  const { packages, way, health, fault, needsUndo, stillBroken, needsReboot } = notesOf(step, guest)
+  if (!way || !health) return { outcome: 'current', text: `${label} is up to date.` }
+  await requireNotReplaced(site, guest, needsUndo ? 1 : 0)
+  const own = 'snapshot' in way ? [way.snapshot] : []
+  const earlier = Object.keys(mark?.snapshots ?? {}).filter((name) => UPDATE_SNAPSHOT.test(name))
+  // Without a check, only its owner can tell whether the guest works.
+  const isUntested = isApk || health.checks.length === 0
+  const isWanted = fault ? stillBroken : input.keepSnapshot || isUntested
+  const hasLapsed = step.whyLapsed() !== undefined
+  const going = [...(isWanted ? [] : own), ...(fault ? [] : earlier)]
+  if (!hasLapsed) await deleteSnapshots(site, step, ref, going)
+  if (input.images && !hasLapsed) await removeImages(site, ref, packages, fault ? 'new' : 'old')
+  const stays = isWanted || hasLapsed || own.length === 0
+  const left = stays ? ` Its state from before is in ${nameOfWay(way)}.` : ''
+
+  if (fault && !needsUndo) return { outcome: 'failed', text: `${label} is unchanged: ${fault}.` }
+  if (fault) {
+    const back = `${label} is rolled back to ${dateTime(way.at, timeZone)}, because ${fault}.`
+    const now = stillBroken ? `Even so, ${stillBroken}.${left}` : 'It works again.'
+    return { outcome: 'rolled-back', text: `${back} ${now}` }
+  }
+  const where = { site: site.id, vmid: ref.vmid }
+  dropInstalled(looks, where, kindIn(input), packages)
+  if (!input.images) looks.set(where, 'reboot', { at: clock.now(), found: needsReboot })
+  const reboot = needsReboot ? ` It needs a reboot, because ${needsReboot}.` : ''
+  const restart = isApk ? ' apk restarts no services: restart them, or the guest.' : ''
+  return {
+    outcome: 'updated',
+    text: `${label} is updated: ${countUpdates(input, packages)}.${reboot || restart}${left}`,
+  }
+}

@@ -1,0 +1,134 @@
+/** Asks guests which updates wait: once a day, and anew for each run of the schedule. */
+import { days, hours, isWithin, minutes } from '../../base/clock.ts'
+import { messageOf } from '../../base/errors.ts'
+import { harmless } from '../../base/sanitize.ts'
+import type { GuestState } from '../../cluster/state/types.ts'
+import { holdsIn } from '../../job-steps/holds.ts'
+import { readSettings } from '../../job-steps/settings.ts'
+import type { JobSite } from '../../job-steps/types.ts'
+import type { GuestRef } from '../../proxmox/guests.ts'
+import { dataOutside } from '../images/data.ts'
+import { readImages } from '../images/images.ts'
+import { keepWaiting, type Look, type UpdateKind } from '../looks.ts'
+import { refreshWaiting } from '../manager.ts'
+import { readNeedsReboot } from '../old-code.ts'
+import { covers, windowsAround } from './bounds.ts'
+import { coveredBy, labelOf, lackOf, readWayBack, type ScheduleServices } from './standing.ts'
+import type { Run } from './store.ts'
+
+/** Within a run, a repository or registry that failed is asked again after this time. */
+const RETRY_MS = minutes(20)
+
+/** Why the look is incomplete for a reason that may pass, as sentences. */
+export const passingFaultIn = (look: Look<UpdateKind>): string | undefined => {
+  const left = look.found && 'left' in look.found ? look.found.left : []
+  const passing = left.filter(({ reason }) => reason === 'registry-down' || reason === 'rate-limit')
+  return look.error ?? (passing.map(({ text }) => text).join(' ') || undefined)
+}
+
+const openRun = ({ schedules, clock }: ScheduleServices, site: JobSite): Run | undefined => {
+  const run = schedules.runOf(site.id)
+  return run && !run.report && clock.now() < run.until ? run : undefined
+}
+
+const isNeededBy = ({ from }: Run, look: Look<UpdateKind> | undefined, now: number): boolean =>
+  !look ||
+  look.at < from ||
+  (passingFaultIn(look) !== undefined && !isWithin(look.at, RETRY_MS, now))
+
+const canBeAsked = (
+  { jobs, copies }: ScheduleServices,
+  site: JobSite,
+  guest: GuestState,
+): boolean =>
+  guest.condition === 'running' &&
+  !guest.lock &&
+  !copies.has(site.id, guest.vmid) &&
+  !jobs.whyHeld(holdsIn(site.id, { guests: [guest] }))
+
+const attempt = async <T>(at: number, read: () => Promise<T>) => {
+  try {
+    return { at, found: await read() }
+  } catch (thrown) {
+    return { at, error: harmless(messageOf(thrown), 500) }
+  }
+}
+
+export const lookAtImages = async (site: JobSite, ref: GuestRef, label: string) => {
+  const found = await readImages(site, ref, label)
+  const settings = found.waiting.length > 0 ? await readSettings(site, ref) : {}
+  const outside: Record<string, string[]> = {}
+  for (const image of found.waiting)
+    outside[image.name] = dataOutside({ data: found.data, waiting: [image] }, settings, ref.kind)
+  return { ...found, outside }
+}
+
+/** The guests of the schedule whose package lists it needs anew. */
+export const listsDue = (services: ScheduleServices, site: JobSite): GuestState[] => {
+  const { schedules, looks, clock, timeZone } = services
+  const schedule = schedules.of(site.id)
+  if (!schedule || schedule.packages === 'none' || services.whyPaused(schedule)) return []
+  const [run, now] = [openRun(services, site), clock.now()]
+  const today = windowsAround({ ...schedule, day: 'daily' }, timeZone, now).last.from
+  return coveredBy(services, site, schedule).filter((guest) => {
+    const where = { site: site.id, vmid: guest.vmid }
+    const look = looks.of(where, 'packages')
+    const isDue = run
+      ? isNeededBy(run, look, now)
+      : schedule.waitDays > 0 && (!look || look.at < today)
+    const lacks = () => lackOf(services, site, guest) ?? looks.of(where, 'way back')?.found
+    return isDue && !lacks() && canBeAsked(services, site, guest)
+  })
+}
+
+/** One guest at a time. Only the tool `guest_update_lists` calls it, because it writes in the guests. */
+export const refreshLists = async (
+  { looks, clock }: ScheduleServices,
+  site: JobSite,
+  guests: readonly GuestState[],
+  signal: AbortSignal,
+): Promise<void> => {
+  for (const guest of guests) {
+    if (signal.aborted) return
+    const where = { site: site.id, vmid: guest.vmid }
+    const look = await attempt(clock.now(), () => refreshWaiting(site, guest, labelOf(guest)))
+    keepWaiting(looks, where, 'packages', look)
+    const reboot = await attempt(clock.now(), () => readNeedsReboot(site, guest))
+    if (!reboot.error) looks.set(where, 'reboot', reboot)
+    site.forgetUpdates(guest.vmid)
+  }
+}
+
+/** Takes the looks that only read and are due, one at a time: at images, and at the way back. */
+export const lookWhereDue = async (
+  services: ScheduleServices,
+  site: JobSite,
+  mayGoOn: () => boolean,
+): Promise<void> => {
+  const { schedules, looks, clock } = services
+  const [schedule, run] = [schedules.of(site.id), openRun(services, site)]
+  for (const guest of site.cluster.snapshot().guests) {
+    const [where, now] = [{ site: site.id, vmid: guest.vmid }, clock.now()]
+    const isCovered = schedule !== undefined && covers(schedule, guest)
+    const hasDocker = site.hasDocker(guest.vmid)
+    const [way, images] = [looks.of(where, 'way back'), looks.of(where, 'images')]
+    const isWayDue =
+      isCovered && (!way || way.at < (run?.from ?? 0) || !isWithin(way.at, days(1), now))
+    const isDaily =
+      hasDocker === true &&
+      site.imageHours > 0 &&
+      !(images && isWithin(images.at, hours(site.imageHours), now))
+    const isForRun =
+      run?.bounds.images &&
+      isCovered &&
+      hasDocker !== false &&
+      isNeededBy(run, images, now) &&
+      !lackOf(services, site, guest)
+    if (!(isWayDue || isDaily || isForRun) || !mayGoOn() || !canBeAsked(services, site, guest))
+      continue
+    if (isWayDue) looks.set(where, 'way back', await attempt(now, () => readWayBack(site, guest)))
+    if (!isDaily && !isForRun) continue
+    const look = await attempt(now, () => lookAtImages(site, guest, labelOf(guest)))
+    keepWaiting(looks, where, 'images', look)
+  }
+}

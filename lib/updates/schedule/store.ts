@@ -1,0 +1,78 @@
+/** The approved schedule of updates of each site, and its newest run. Times in ms. */
+import type { SiteId } from '../../base/sites.ts'
+import type { Db } from '../../db/db.ts'
+
+export const WEEKDAYS = [
+  'sunday',
+  'monday',
+  'tuesday',
+  'wednesday',
+  'thursday',
+  'friday',
+  'saturday',
+] as const
+
+export type Bounds = {
+  day: (typeof WEEKDAYS)[number] | 'daily'
+  /** In the time zone of Jarvis. */
+  hour: number
+  /** The length of the window. */
+  hours: number
+  /** Undefined: all guests. */
+  tag?: string | undefined
+  packages: 'all' | 'security' | 'none'
+  images: boolean
+  waitDays: number
+  reboot: boolean
+}
+export type UpdateSchedule = Bounds & { approvedBy: string; approvedAt: number }
+
+/** Updates begin from `from` on, and before `until`. */
+export type Window = { from: number; until: number }
+
+export type Refusal = { at: number; tries: number; text: string }
+export type Report = { at: number; subject: string; text: string }
+
+/** What has run is read from its jobs, which have the window in their input. */
+export type Run = Window & {
+  bounds: Bounds
+  /** Tells its schedule from a later one. */
+  approvedAt: number
+  /** Jarvis was not running during its window. */
+  isMissed: boolean
+  /** By guest and kind: `302 images`. */
+  refusals: Record<string, Refusal>
+  /** Undefined while it goes on. */
+  report?: Report | undefined
+  /** That of the run before. */
+  earlier?: Report | undefined
+}
+
+export type ScheduleStore = {
+  of(site: SiteId): UpdateSchedule | undefined
+  set(site: SiteId, schedule: UpdateSchedule | undefined): void
+  runOf(site: SiteId): Run | undefined
+  /** `together` is stored with it, or not at all. */
+  setRun(site: SiteId, run: Run, together?: () => void): void
+}
+
+export const createScheduleStore = (db: Db): ScheduleStore => {
+  const read = (sql: string, site: SiteId) => {
+    const row = db.first<{ json: string }>(sql, [site ?? ''])
+    return row && JSON.parse(row.json)
+  }
+  return {
+    of: (site) => read('select schedule as json from update_schedules where site = ?', site),
+    set(site = '', schedule = undefined) {
+      if (schedule)
+        db.run('insert or replace into update_schedules values (?, ?)', [site, JSON.stringify(schedule)])
+      else db.run('delete from update_schedules where site = ?', [site])
+    },
+    runOf: (site) => read('select run as json from update_runs where site = ?', site),
+    setRun: (site, run, together) =>
+      db.tx(() => {
+        db.run('insert or replace into update_runs values (?, ?)', [site ?? '', JSON.stringify(run)])
+        together?.()
+      }),
+  }
+}

@@ -1,0 +1,51 @@
+/** The state of the schedule of updates for `/updates`, and its JSON. */
+import * as z from 'zod'
+import type { SiteId } from '../../lib/base/sites.ts'
+import { dayAndTime, describeBounds, windowsAround } from '../../lib/updates/schedule/bounds.ts'
+import { coveredBy, lackOf } from '../../lib/updates/schedule/standing.ts'
+import type { ScheduleState } from '../../views/updates/schedule.ts'
+import type { AppContext } from '../context.ts'
+
+export const scheduleSchema = () =>
+  z
+    .strictObject({
+      day: z.string(),
+      hour: z.int(),
+      hours: z.int(),
+      tag: z.string().nullable(),
+      packages: z.enum(['all', 'security', 'none']),
+      images: z.boolean(),
+      waitDays: z.int(),
+      reboot: z.boolean(),
+      approvedBy: z.string(),
+      approvedAt: z.string(),
+      nextRun: z.string().nullable(),
+      running: z.boolean(),
+      paused: z.string().nullable().meta({ description: 'Why nothing runs at present' }),
+      leftOut: z.array(z.strictObject({ vmid: z.int(), reason: z.string() })),
+      last: z.strictObject({ at: z.string(), subject: z.string(), text: z.string() }).nullable(),
+    })
+    .nullable()
+
+export const scheduleIn = ({ clusterJobs, clock }: AppContext, id: SiteId): ScheduleState => {
+  const { schedules, looks, timeZone } = clusterJobs
+  const [site, schedule, run] = [clusterJobs.siteOf(id), schedules.of(id), schedules.runOf(id)]
+  const next = schedule && windowsAround(schedule, timeZone, clock.now()).next.from
+  const last = run?.report ?? run?.earlier
+  const lacking = (schedule ? coveredBy(clusterJobs, site, schedule) : []).flatMap((guest) => {
+    const { vmid, name } = guest
+    const lack =
+      lackOf(clusterJobs, site, guest)?.text ?? looks.of({ site: id, vmid }, 'way back')?.found
+    return lack ? [{ vmid, name, lack }] : []
+  })
+  return {
+    schedule,
+    words: describeBounds(schedule),
+    next: next ? { at: next, text: dayAndTime(next, timeZone) } : undefined,
+    isRunning: run !== undefined && !run.report,
+    whyPaused: schedule && clusterJobs.whyPaused(schedule),
+    lacking,
+    last: last && { ...last, when: dayAndTime(last.at, timeZone) },
+    tags: [...new Set(site.cluster.snapshot().guests.flatMap(({ tags }) => tags))].sort(),
+  }
+}

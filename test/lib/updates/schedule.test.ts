@@ -1,0 +1,340 @@
+/** The schedule of updates over the simulated cluster. Its clock starts on a Wednesday at noon. */
+import * as assert from 'uvu/assert'
+import { owner } from '../../../cli/drills/owner.ts'
+import { publishImage, runImage, setRegistryFault } from '../../../lab/world/images.ts'
+import { installedVersion, publishPackage, publishService } from '../../../lab/world/packages.ts'
+import { secretNameOf } from '../../../lib/alerts/secret-fields.ts'
+import { days, hours, minutes } from '../../../lib/base/clock.ts'
+import { windowsAround } from '../../../lib/updates/schedule/bounds.ts'
+import { jobSuite } from '../../support/job-scene.ts'
+
+const { test, open: openScene } = jobSuite('schedule of updates')
+
+const NOW = { day: 'wednesday', hour: 12, hours: 1, waitDays: 0 }
+const IMAGE = 'ghcr.io/example/wiki:2'
+
+const open = async (...traits) => {
+  const t = await openScene(...traits)
+  const { scene, world } = t
+  const { alerts, secrets } = scene.jarvis
+  const topics = ['critical', 'failure', 'over', 'approval', 'report']
+  const channel = alerts.add({ kind: 'webhook', name: 'phone', settings: {}, topics }, 'test')
+  secrets.set(secretNameOf(channel), 'https://alerts.invalid/hook', 'test')
+  for (const node of world.nodes) node.waiting = []
+  const reports = () => scene.alerts.filter(({ subject }) => /^Scheduled/.test(subject))
+  let told = 0
+  return Object.assign(t, {
+    jobs: () => scene.jarvis.jobs.list().toReversed(),
+    versionOf: (name, vmid = 302) => installedVersion(world.guest(vmid), name),
+    async addCheck(vmid) {
+      const { name, net } = world.guest(vmid)
+      const definition = {
+        name,
+        http: `http://${net.ip}/`,
+        guest: `${vmid}`,
+        everySeconds: 60,
+        timeoutSeconds: 10,
+      }
+      scene.jarvis.checks.add([{ definition }], 'test')
+      await scene.during(scene.jarvis.checks.runNow(name))
+    },
+    async schedule(args = {}) {
+      const { state, text } = await t.call('guest_update_schedule', { ...NOW, ...args })
+      assert.is(state, 'done', text)
+    },
+    async report(withinMs = hours(2)) {
+      assert.ok(
+        await scene.pass(withinMs, () => reports().length > told),
+        scene.trace.slice(-20).join('\n'),
+      )
+      return reports()[told++]
+    },
+    /** Jarvis is off until shortly before that many days after the first noon. */
+    toDay: (day, meanwhile) =>
+      t.away(Date.UTC(2026, 5, 10 + day, 11, 58) - scene.clock.now(), meanwhile),
+  })
+}
+
+test('a window keeps its local hour when the clocks change', () => {
+  const times = { day: 'sunday', hour: 3, hours: 2 } as const
+  const { last, next } = windowsAround(times, 'Europe/Berlin', Date.UTC(2026, 9, 20))
+  assert.equal(
+    [last.from, next.from, next.until],
+    [Date.UTC(2026, 9, 18, 1), Date.UTC(2026, 9, 25, 2), Date.UTC(2026, 9, 25, 4)],
+  )
+  const skipped = windowsAround({ ...times, hour: 2 }, 'Europe/Berlin', Date.UTC(2026, 2, 28)).next
+  assert.is(skipped.from, Date.UTC(2026, 2, 29, 1))
+})
+
+test('the card states the bounds, the loss, and what each guest lacks', async () => {
+  const t = await open('folder', 'bind')
+  await t.addCheck(303)
+  const { plan, verdict } = await t.plan('guest_update_schedule', { day: 'sunday', images: true })
+  assert.is(verdict.verdict, 'ask')
+  assert.match(
+    plan.expected,
+    'Every Sunday between 03:00 and 06:00, all guests get all package updates and newer Docker images. A version must have waited 3 days.',
+  )
+  assert.match(plan.goes, 'A rollback loses what the guest has written since the snapshot')
+  assert.match(plan.checked[0], 'Sunday 14 June at 03:00')
+  assert.equal(
+    plan.listings.map(({ lines }) => lines),
+    [
+      ['302 wiki'],
+      [
+        '101 forge: it has no service check',
+        '303 photos: it can take no snapshot, and no backup holds mp0',
+      ],
+    ],
+  )
+  for (const [args, why] of [
+    [{ day: 'sunday', tag: 'nightly' }, 'No guest has the tag nightly'],
+    [{ day: 'sunday', packages: 'none' }, 'Choose packages, images or both'],
+  ])
+    assert.match((await t.call('guest_update_schedule', args)).text, why)
+})
+
+test('a run rehearses, updates, prepares the nodes, and sends one message', async () => {
+  const t = await open('retention')
+  await t.addCheck(101)
+  delete t.world.node('pve').waiting
+  const backups = t.backups().map(({ volid }) => volid)
+  await t.schedule()
+  const { subject, text, topic } = await t.report()
+  await t.scene.pass(minutes(15))
+  assert.equal([subject, topic], ['Scheduled updates: 2 guests updated', 'report'])
+  assert.match(
+    text,
+    /302 wiki is updated: 2 packages.*303 photos: it has no service check.*Updates wait on nodes.*approvals\/\d/s,
+  )
+  assert.equal(
+    t.jobs().map(({ kind, state }) => `${kind} ${state}`),
+    ['guest-update done', 'update-rehearsal done', 'guest-update done'],
+  )
+  assert.equal(
+    t.scene.alerts.map(({ subject }) => subject),
+    [subject],
+  )
+  assert.equal(
+    t.backups().map(({ volid }) => volid),
+    backups,
+  )
+  assert.equal(t.world.guest(302).snapshots, [])
+  assert.equal(
+    t.scene.jarvis.safety.approvals.waiting().map(({ tool }) => tool),
+    ['node_update'],
+  )
+  assert.is(t.world.node('pve').waiting, undefined)
+})
+
+test('the first failure ends the run, and that version is not tried again', async () => {
+  const t = await open()
+  await t.addCheck(101)
+  t.world.guest(101).published = []
+  publishService(t.world.guest(101), { failsAtRestart: true })
+  await t.schedule()
+  const first = await t.report()
+  await t.scene.pass(minutes(15))
+  assert.equal([first.topic, t.scene.alerts.length], ['warning', 1])
+  assert.match(
+    first.text,
+    /101 forge is rolled back.*did not start again.*It works again.*first failure.*302 wiki: its turn had not come/s,
+  )
+  assert.is(t.versionOf('openssl'), '1.0')
+
+  await t.toDay(7)
+  const second = await t.report()
+  assert.match(second.text, /302 wiki is updated.*101 forge: job 1 has already tried/s)
+  assert.is(t.tasksOn(101).filter((type) => type === 'qmrollback').length, 1)
+
+  await t.toDay(14, async () => publishService(t.world.guest(101)))
+  assert.match((await t.report()).text, '101 forge is updated')
+})
+
+test('a version that breaks the copy never reaches the guest', async () => {
+  const t = await open()
+  publishService(t.world.guest(302), { isBad: true })
+  await t.schedule()
+  assert.match((await t.report()).text, 'The update would break 302 wiki')
+  assert.equal(t.tasksOn(), ['vzdump', 'imgdel'])
+})
+
+test('only security updates that have waited are installed', async () => {
+  const t = await open()
+  await t.schedule({ day: 'saturday', waitDays: 3, packages: 'security' })
+  await t.scene.pass(minutes(3))
+  await t.toDay(2, async () =>
+    publishPackage(t.world.guest(302), { name: 'sudo', version: '1.1', isSecurity: true }),
+  )
+  await t.scene.pass(minutes(5))
+  await t.toDay(3)
+  assert.match((await t.report()).text, /updated: 1 package.*sudo must first have waited 3 days/s)
+  assert.equal(
+    ['openssl', 'libssl3t64', 'sudo'].map((name) => t.versionOf(name)),
+    ['1.1', '1.0', '1.0'],
+  )
+})
+
+test('a guest is rebooted only if the schedule allows it, and otherwise says that it needs that', async () => {
+  for (const reboot of [false, true]) {
+    const t = await open()
+    await t.addCheck(101)
+    publishService(t.world.guest(101), { needsReboot: true })
+    await t.schedule({ reboot })
+    const { text } = await t.report()
+    await t.scene.pass(minutes(10))
+    assert.equal(
+      [t.tasksOn(101).includes('qmreboot'), /101 forge is updated.*needs a reboot/.test(text)],
+      [reboot, !reboot],
+    )
+    assert.is(t.scene.alerts.length, 1)
+  }
+})
+
+test('a bad image is rolled back, and a registry that is down is asked again', async () => {
+  const t = await open()
+  publishImage(t.world, 302, IMAGE)
+  setRegistryFault(t.world, 302, 'down')
+  await t.away(1000)
+  await t.schedule({ packages: 'none', images: true })
+  await t.scene.pass(minutes(10))
+  assert.equal(t.jobs(), [])
+  setRegistryFault(t.world, 302)
+  assert.match((await t.report()).text, '302 wiki is updated: 1 image.')
+
+  await t.toDay(7, async () => publishImage(t.world, 302, IMAGE, { isBad: true }))
+  assert.match((await t.report()).text, /302 wiki is rolled back.*It works again/)
+  await t.toDay(14)
+  assert.match((await t.report()).text, `has already tried ${IMAGE}`)
+})
+
+test('the message names a registry that limits, wants a login or finds no room', async () => {
+  for (const [fault, said] of [
+    ['rate-limit', /limit/],
+    ['login', /login/],
+    ['no-room', /no room/],
+  ] as const) {
+    const t = await open()
+    publishImage(t.world, 302, IMAGE)
+    setRegistryFault(t.world, 302, fault)
+    await t.away(1000)
+    await t.schedule({ packages: 'none', images: true })
+    assert.match((await t.report()).text, said)
+    assert.equal([t.tasksOn(), t.scene.alerts.length], [[], 1])
+  }
+})
+
+test('registries are asked once a day without a schedule', async () => {
+  const t = await open()
+  runImage(t.world, 302, IMAGE)
+  await t.away(1000)
+  await t.scene.pass(minutes(3))
+  const waiting = () => t.scene.jarvis.clusterJobs.looks.of({ vmid: 302 }, 'images').found.waiting
+  publishImage(t.world, 302, IMAGE)
+  await t.away(hours(23))
+  await t.scene.pass(minutes(3))
+  assert.equal(waiting(), [])
+  await t.away(hours(1))
+  await t.scene.pass(minutes(3))
+  assert.equal(
+    waiting().map(({ name }) => name),
+    [IMAGE],
+  )
+})
+
+test('nothing starts while a backup runs on the node, or after the window', async () => {
+  const t = await open()
+  const run = ({ take }) => take(minutes(70))
+  t.scene.cluster.tasks.start({ node: 'pve', type: 'vzdump', id: '', authid: 'root@pam', run })
+  await t.scene.pass(minutes(1))
+  await t.schedule()
+  assert.match(
+    (await t.report()).text,
+    /The window has ended. Left for the next run:\n- 302 wiki: a backup was running on its node/,
+  )
+  await t.scene.pass(minutes(20))
+  assert.equal(t.jobs(), [])
+})
+
+test('an update that has not begun to install by the end of the window is given up', async () => {
+  const t = await open('folder')
+  await t.addCheck(101)
+  await t.scene.pass(minutes(50))
+  await t.killAt('Snapshot 101', 'guest_update_schedule', NOW)
+  await t.away(minutes(20))
+  assert.match(
+    (await t.report()).text,
+    '101 forge is unchanged: the window of the schedule had ended',
+  )
+  assert.equal([t.versionOf('openssl', 101), t.world.guest(101).snapshots], ['1.0', []])
+})
+
+test('a run goes on after a kill, and a window that Jarvis has missed is reported', async () => {
+  const t = await open()
+  await t.killAt('Install 302', 'guest_update_schedule', NOW)
+  await t.away(minutes(2))
+  assert.match((await t.report()).text, '302 wiki is updated')
+
+  publishService(t.world.guest(302))
+  await t.away(days(8))
+  assert.match(
+    (await t.report()).text,
+    /not running during the window of Wednesday 17 June.*Wednesday 24 June/,
+  )
+  assert.is(t.jobs().length, 2)
+})
+
+test('STOP ends a run, and one that it has kept from beginning says so', async () => {
+  const t = await open()
+  await t.addCheck(101)
+  await t.runUntil('Download 101', 'guest_update_schedule', NOW, () =>
+    t.scene.jarvis.stop.press({ by: 'alice', from: '' }),
+  )
+  assert.match((await t.report()).text, /STOP is pressed. Left for the next run:\n- 302 wiki/)
+  await t.toDay(7)
+  assert.match(
+    (await t.report()).text,
+    /STOP is pressed. Left for the next run:\n- 101 forge, 302 wiki/,
+  )
+  assert.is(t.jobs().length, 1)
+})
+
+test('nothing runs once the approver is no admin, at level 2, or against an exception', async () => {
+  const changes = [
+    [
+      ({ db }) => db.run("update accounts set role = 'operate' where name = 'alice'"),
+      'alice now has the role operate. An admin must approve',
+    ],
+    [({ safety }) => safety.settings.set({ level: 2 }, 'bob'), 'Automation is at level 2'],
+    [
+      ({ safety }) =>
+        safety.settings.set({ exceptions: [{ vmid: 302, allows: 'ask', why: 'exams' }] }, 'bob'),
+      'the exception for guest 302 (exams)',
+    ],
+  ] as const
+  for (const [change, said] of changes) {
+    const t = await open()
+    t.scene.jarvis.db.run(
+      "insert into accounts (name, password, created_at, password_at) values ('alice', '', 0, 0)",
+    )
+    await t.schedule({ hour: 13 })
+    change(t.scene.jarvis)
+    assert.match((await t.report()).text, said)
+    assert.equal(t.jobs(), [])
+  }
+})
+
+test('nobody else gets an update through the tools of the schedule', async () => {
+  const t = await open()
+  await t.schedule({ hour: 13 })
+  const machine = { ...owner, kind: 'machine', runbook: true }
+  const call = (tool, args) =>
+    t.scene.during(t.scene.jarvis.tools.call({ tool, args, caller: machine }))
+  assert.match(
+    (await call('guest_update_due', { vmid: 302 })).text,
+    'No scheduled update of 302 is due',
+  )
+  assert.is((await call('guest_update_schedule', { day: 'daily' })).state, 'needs-approval')
+})
+
+test.run()

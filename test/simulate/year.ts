@@ -1,0 +1,149 @@
+/**
+ * Weeks of a schedule over 30 guests, with an owner who presses nothing. Jarvis runs every night from
+ * before the window until its work is done, because polling through whole days would take hours.
+ */
+import { owner } from '../../cli/drills/owner.ts'
+import { publishImage, registryOf, runImage } from '../../lab/world/images.ts'
+import { publishPackage, waitingFor } from '../../lab/world/packages.ts'
+import { seeded } from '../../lab/world/random.ts'
+import { days, hours, minutes } from '../../lib/base/clock.ts'
+import { approveCall } from '../support/run-job.ts'
+import { IMAGE, START } from './cluster.ts'
+import { guestsDown } from './leftovers.ts'
+import { addOrder, isWorking } from './orders.ts'
+import { openScene } from './play.ts'
+import { isRunOpen, linkScheduledJob, reportsOf } from './schedules.ts'
+import { judgeJob } from './truth.ts'
+
+const SCHEDULE = { day: 'sunday', hour: 3, hours: 3, waitDays: 3, images: true, reboot: true }
+const PACKAGES = ['openssl', 'nginx', 'redis']
+/** For each guest and day: about 26 updates a year. */
+const CHANCE = 1 / 14
+const BAD = 1 / 20
+
+export const playYear = async (weeks: number, seed: number) => {
+  const { scene, close } = await openScene(['thirty'])
+  const { world, clock, count } = scene
+  const random = seeded(seed)
+  const guests = [...world.guests]
+  const hasImage = ({ vmid }) => vmid % 3 === 0
+  const badTries = new Map<string, number>()
+  for (const guest of guests) guest.published = []
+  for (const { vmid } of guests.filter(hasImage)) runImage(world, vmid, IMAGE)
+
+  const publish = (day: number) => {
+    for (const guest of guests.filter(() => random() < CHANCE)) {
+      const isBad = random() < BAD
+      const isImage = hasImage(guest) && random() < 0.5
+      const name = PACKAGES[Math.floor(random() * PACKAGES.length)]
+      const how = random() < 0.5 ? { isBad } : { failsAtRestart: isBad }
+      if (isImage) publishImage(world, guest.vmid, IMAGE, { isBad })
+      else publishPackage(guest, { name, version: `2.${day}`, needsReboot: random() < 0.1, ...how })
+      count(`published: ${isBad ? 'bad' : 'good'} ${isImage ? 'image' : 'package'}`)
+    }
+  }
+  const waitingIn = (guest) => {
+    const image = registryOf(world, guest.vmid).published.get(IMAGE)?.at(-1)
+    const isNew = image && guest.data?.images?.[IMAGE]?.digest !== image.digest
+    return [
+      ...waitingFor(guest),
+      ...(isNew ? [{ name: IMAGE, version: image.digest, isBad: image.isBad }] : []),
+    ]
+  }
+  const withBad = new Set<string>()
+  const keyOf = (vmid, name, version) => `${vmid} ${name} ${version}`
+
+  const onJob = (job) => {
+    linkScheduledJob(scene, job)
+    scene.move()
+    if (isWorking(job)) return
+    const order = scene.orders.findLast((one) => one.job === job.id)
+    if (!order || order.isJudged) return
+    order.isJudged = true
+    judgeJob(scene, order, job)
+    const outcome =
+      /is rolled back|would break|is updated|works with/.exec(job.text)?.[0] ?? job.text
+    count(`job ${job.kind}: ${outcome}`)
+    if (job.state === 'done') return
+    const [{ ref, wanted }] = job.input.guests
+    const bad = waitingIn(world.guest(ref.vmid)).filter(
+      (one) => (one.isBad || one.failsAtRestart) && wanted.some(({ to }) => to === one.version),
+    )
+    if (bad.length === 0)
+      scene.violate(
+        'untruth',
+        'good version',
+        `"${job.title}" failed without a bad version: ${job.text}`,
+      )
+    for (const { name, to } of wanted) withBad.add(keyOf(ref.vmid, name, to))
+    for (const { name, version } of bad) {
+      const key = keyOf(ref.vmid, name, version)
+      if (badTries.has(key)) scene.violate('loss', 'tried again', `${key} was tried twice.`)
+      badTries.set(key, job.id)
+    }
+  }
+  const start = () => scene.start(({ jobs }) => jobs.onChange((id) => onJob(jobs.find(id))))
+  const stop = async () => {
+    scene.kill()
+    await scene.pass(0)
+    scene.server.bury()
+  }
+
+  await start()
+  for (const { vmid, name, net } of guests.filter(({ vmid }) => ![302, 101].includes(vmid))) {
+    const definition = {
+      name,
+      http: `http://${net.ip}/`,
+      guest: `${vmid}`,
+      everySeconds: 60,
+      timeoutSeconds: 10,
+    }
+    scene.jarvis.checks.add([{ definition }], owner.name)
+  }
+  await scene.pass(minutes(2))
+  const { plan } = await scene.during(
+    scene.jarvis.tools.dryRun({ tool: 'guest_update_schedule', args: SCHEDULE, caller: owner }),
+  )
+  addOrder(scene, 'guest_update_schedule', SCHEDULE, plan)
+  await scene.during(approveCall(scene.jarvis, 'guest_update_schedule', SCHEDULE))
+
+  // The last three weeks bring nothing new, so that what waits at the end is stuck.
+  for (let day = 1; day <= (weeks + 3) * 7 && scene.violations.length === 0; day++) {
+    await stop()
+    if (day <= weeks * 7) publish(day)
+    await scene.pass(START + days(day) - hours(9) - minutes(1) - clock.now())
+    await start()
+    await scene.pass(minutes(3))
+    await scene.pass(hours(4), () => !isRunOpen(scene))
+    await scene.pass(minutes(1))
+    for (const vmid of guestsDown(scene))
+      scene.violate('silence', 'broken', `${vmid} is left broken on day ${day}.`)
+    const asked = scene.jarvis.safety.approvals.waiting().find(({ tool }) => tool !== 'node_update')
+    if (asked)
+      scene.violate('untruth', 'click', `${asked.tool} of ${asked.label} waits for a click.`)
+    for (const { title } of scene.jarvis.jobs.needingAttention())
+      scene.violate('untruth', 'click', `"${title}" needs a click.`)
+    scene.trace.splice(0, scene.trace.length - 300)
+  }
+
+  for (const guest of guests)
+    for (const { name, version, isBad, failsAtRestart } of waitingIn(guest))
+      if (!withBad.has(keyOf(guest.vmid, name, version)))
+        scene.violate('silence', 'stuck', `${name} still waits in ${guest.vmid}.`)
+      else
+        count(
+          isBad || failsAtRestart
+            ? 'waits for a click: bad'
+            : 'waits for a click: tried together with a bad one',
+        )
+  if (reportsOf(scene).length !== weeks + 3)
+    scene.violate(
+      'silence',
+      'message',
+      `${reportsOf(scene).length} messages for ${weeks + 3} runs.`,
+    )
+  for (const { subject, kind } of scene.alerts)
+    count(`message: ${kind ?? subject.replace(/:.*/, '')}`)
+  await close()
+  return { violation: scene.violations[0], counts: scene.counts, trace: scene.trace }
+}

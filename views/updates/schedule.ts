@@ -1,0 +1,147 @@
+/** The schedule of updates on `/updates`: what it does next, how it ran last, and its form. */
+import { html } from 'hono/html'
+import type { SiteId } from '../../lib/base/sites.ts'
+import { paths } from '../../lib/base/urls.ts'
+import type { Report, UpdateSchedule } from '../../lib/updates/schedule/store.ts'
+import { faultLine } from '../account/login.ts'
+import { select } from '../backups/forms.ts'
+import { button } from '../components/button.ts'
+import { check, field } from '../components/field.ts'
+import { glyph } from '../components/icons.ts'
+import { iso } from '../components/panel-frame.ts'
+import { shown } from '../components/safe-text.ts'
+import type { Html } from '../layout.ts'
+
+export type ScheduleState = {
+  schedule: UpdateSchedule | undefined
+  /** Its bounds, as sentences. */
+  words: string
+  /** `text`: `Sunday 3 January at 03:00`. */
+  next: { at: number; text: string } | undefined
+  isRunning: boolean
+  whyPaused: string | undefined
+  /** The covered guests that do not take part. `lack` is a clause. */
+  lacking: { vmid: number; name: string; lack: string }[]
+  last: (Report & { when: string }) | undefined
+  /** Those that the guests of the site have. */
+  tags: string[]
+}
+
+export type Typed = Readonly<Record<string, string | undefined>>
+
+export const SCHEDULE_LABELS = {
+  day: 'Day',
+  hour: 'From (hour)',
+  hours: 'Window (hours)',
+  tag: 'Guests',
+  packages: 'Packages',
+  waitDays: 'Wait (days)',
+}
+
+const DAYS = ['Monday', 'Tuesday', 'Wednesday', 'Thursday', 'Friday', 'Saturday', 'Sunday']
+const DAY_CHOICES = [
+  ...DAYS.map((text) => ({ value: text.toLowerCase(), text })),
+  { value: 'daily', text: 'Every day' },
+]
+const PACKAGE_CHOICES = [
+  { value: 'all', text: 'All updates' },
+  { value: 'security', text: 'Security updates only' },
+  { value: 'none', text: 'None' },
+]
+const MOST_LACKING = 50
+
+const typedOf = (schedule: UpdateSchedule | undefined): Typed => ({
+  day: schedule?.day ?? 'sunday',
+  hour: String(schedule?.hour ?? 3),
+  hours: String(schedule?.hours ?? 3),
+  tag: schedule?.tag,
+  packages: schedule?.packages,
+  waitDays: String(schedule?.waitDays ?? 3),
+  images: schedule?.images ? 'yes' : undefined,
+  reboot: schedule?.reboot ? 'yes' : undefined,
+})
+
+export type RefusedSchedule = { fault: string; typed: Typed }
+
+const formOf = (
+  site: SiteId,
+  { schedule, tags }: ScheduleState,
+  refused?: RefusedSchedule,
+): Html => {
+  const values = refused?.typed ?? typedOf(schedule)
+  const id = (name: string) => `schedule-${site ?? ''}-${name}`
+  const number = (name: 'hour' | 'hours' | 'waitDays', hint: string) =>
+    field({ id: id(name), name, label: SCHEDULE_LABELS[name], hint, value: values[name] })
+  const box = (name: string, label: string) =>
+    check({ id: id(name), name, value: 'yes', label, checked: values[name] === 'yes' })
+  const known = [...new Set([...tags, ...(values.tag ? [values.tag] : [])])]
+  const guests = [
+    { value: '', text: 'All guests' },
+    ...known.map((tag) => ({ value: tag, text: `With the tag ${tag}` })),
+  ]
+  const cluster = site ? html`<input type="hidden" name="cluster" value="${site}">` : ''
+  const end = html`<form method="post" action="${paths.updatesOf('schedule')}">${cluster}${button({ text: 'End the schedule…', name: 'day', value: 'off' })}</form>`
+  return html`<details hx-morph-skip${refused ? html` open` : ''}><summary>${schedule ? 'Change the schedule' : 'Set up a schedule'}</summary>
+<form method="post" action="${paths.updatesOf('schedule')}" class="schedule-form">${faultLine(refused?.fault)}${cluster}
+${select(id('tag'), 'tag', SCHEDULE_LABELS.tag, guests, values.tag)}${select(id('packages'), 'packages', SCHEDULE_LABELS.packages, PACKAGE_CHOICES, values.packages)}
+${select(id('day'), 'day', SCHEDULE_LABELS.day, DAY_CHOICES, values.day)}${number('hour', '0 to 23; after your backup jobs')}
+${number('hours', 'No update begins later')}${number('waitDays', 'So that others find a bad version first')}
+<div class="boxes">${box('images', 'Also update Docker images')}${box('reboot', 'Reboot a guest if its update needs that')}</div>
+<div class="steps">${button({ text: 'Save schedule…', kind: 'primary' })}</div></form>${schedule ? end : ''}</details>`
+}
+
+const stateWords = ({ whyPaused, isRunning, next }: ScheduleState): string => {
+  if (whyPaused) return `The schedule is paused. ${shown(whyPaused)}`
+  if (isRunning) return 'A run is under way.'
+  return next ? `The next run begins on ${next.text}.` : ''
+}
+
+const lackingLines = ({ lacking }: ScheduleState): string[] =>
+  lacking.map(({ vmid, name, lack }) => `${vmid} ${shown(name, '')}: ${shown(lack)}.`)
+
+export const scheduleHtml = (
+  site: SiteId,
+  state: ScheduleState,
+  mayAct: boolean,
+  refused?: RefusedSchedule,
+): Html => {
+  const { words, whyPaused, isRunning, last } = state
+  const lacking = lackingLines(state)
+  const sign = whyPaused ? glyph('attention') : isRunning ? glyph('working') : ''
+  const more =
+    lacking.length > MOST_LACKING ? html`<li>… and ${lacking.length - MOST_LACKING} more</li>` : ''
+  return html`<p>${shown(words)}</p>${state.schedule ? html`<p>${sign} <strong>${stateWords(state)}</strong></p>` : ''}${
+    lacking.length > 0
+      ? html`<details><summary>Guests that do not take part (${lacking.length})</summary><ul>${lacking.slice(0, MOST_LACKING).map((line) => html`<li>${line}</li>`)}${more}</ul></details>`
+      : ''
+  }${last ? html`<details><summary>${last.when}: ${shown(last.subject)}</summary><p class="report">${last.text}</p></details>` : ''}${
+    mayAct ? formOf(site, state, refused) : ''
+  }`
+}
+
+export const scheduleLines = (state: ScheduleState): string[] => [
+  `${shown(state.words)} ${stateWords(state)}`.trim(),
+  ...lackingLines(state).map((line) => `Left out: ${line}`),
+  ...(state.last ? [`${state.last.when}: ${shown(state.last.subject)}`] : []),
+]
+
+export const scheduleJson = ({
+  schedule,
+  next,
+  isRunning,
+  whyPaused,
+  lacking,
+  last,
+}: ScheduleState) => {
+  if (!schedule) return null
+  return {
+    ...schedule,
+    tag: schedule.tag ?? null,
+    approvedAt: iso(schedule.approvedAt),
+    nextRun: next ? iso(next.at) : null,
+    running: isRunning,
+    paused: whyPaused ?? null,
+    leftOut: lacking.map(({ vmid, lack }) => ({ vmid, reason: lack })),
+    last: last ? { at: iso(last.at), subject: last.subject, text: last.text } : null,
+  }
+}
