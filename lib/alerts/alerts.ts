@@ -163,7 +163,8 @@ export const createAlerts = (options: AlertsOptions): Alerts => {
     ])
   const quietHours = () => setting<QuietHours>('quiet')
   const mailChannels = () => store.list().filter((c) => c.kind === 'mail')
-  const wanting = (...topics: Topic[]) => store.list().filter((c) => topics.some((one) => c.topics.includes(one)))
+  const wanting = (...topics: Topic[]) =>
+    store.list().filter((c) => topics.some((one) => c.topics.includes(one)))
 
   const queue: Queue = (message, more = {}) => {
     const { delay = 0, to = wanting(message.topic), isUrgent, ...about } = more

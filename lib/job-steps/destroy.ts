@@ -119,7 +119,12 @@ export const deleteBackup = async (
 }
 
 /** Deletes a backup that this job has made and no longer needs. Can be repeated. */
-export const deleteOwnBackup = async (site: JobSite, step: Step, ref: GuestRef, volid: string): Promise<void> => {
+export const deleteOwnBackup = async (
+  site: JobSite,
+  step: Step,
+  ref: GuestRef,
+  volid: string,
+): Promise<void> => {
   const { nodes } = site.proxmox
   const storage = storageOf(volid)
   const own = (await listBackups(site, ref, storage)).find((row) => row.volid === volid)

@@ -30,7 +30,10 @@ export type InputOf<Name extends KindName> = Parameters<Kinds[Name]['target']>[0
 
 export type ClusterJobs = Services &
   Leftovers & {
-    jobs: Pick<Jobs, 'find' | 'list' | 'openOn' | 'ended' | 'saved' | 'whyHeld' | 'needingAttention'>
+    jobs: Pick<
+      Jobs,
+      'find' | 'list' | 'openOn' | 'ended' | 'saved' | 'whyHeld' | 'needingAttention'
+    >
     /** Only tools call it. Throws like `Jobs.start`. */
     start<Name extends KindName>(name: Name, input: InputOf<Name>, by: JobRequester): Job
     targetOf<Name extends KindName>(name: Name, input: InputOf<Name>): string

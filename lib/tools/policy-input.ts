@@ -35,7 +35,8 @@ export type PolicyInput = {
  */
 export const limitedAs = ({ token, name }: Requester): string => token?.family ?? token?.id ?? name
 
-export const isLimited = ({ kind, isSchedule }: Requester): boolean => kind === 'machine' && !isSchedule
+export const isLimited = ({ kind, isSchedule }: Requester): boolean =>
+  kind === 'machine' && !isSchedule
 
 /** Limits count for all sites together, so their targets are refs. */
 export const targetsIn = (args: PolicyInput['args'], targets: readonly Target[]): Target[] => {
@@ -63,8 +64,7 @@ export const decide = (safety: Safety, input: PolicyInput): Decision => {
   const { caller } = input
   const question = questionOf(safety, input)
   const first = safety.judge(question)
-  if (!isLimited(caller) || first.tier === 'GREEN' || first.verdict === 'refuse')
-    return first
+  if (!isLimited(caller) || first.tier === 'GREEN' || first.verdict === 'refuse') return first
   const limit = safety.limits.findLimit({
     caller: limitedAs(caller),
     name: caller.name,

@@ -103,11 +103,11 @@ import { backupJobs } from './storage/backup-jobs.ts'
 import { backupStatus } from './storage/backups.ts'
 import { storageScan } from './storage/scan.ts'
 import { storageStatus } from './storage/status.ts'
-import { guestUpdate, guestUpdateRehearse } from './updates/guests.ts'
 import { guestUpdateDue, guestUpdateLists } from './updates/due.ts'
-import { guestUpdateSchedule } from './updates/schedule.ts'
+import { guestUpdate, guestUpdateRehearse } from './updates/guests.ts'
 import { nodeUpdate } from './updates/nodes.ts'
 import { nodeRollingReboot } from './updates/rolling-reboot.ts'
+import { guestUpdateSchedule } from './updates/schedule.ts'
 
 const findTools = defineFindTools(() => tools)
 

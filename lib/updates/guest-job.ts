@@ -31,9 +31,23 @@ import { describeHealth, findBroken, readHealth } from './health.ts'
 import { pullImages, recreate } from './images/images.ts'
 import { download, install } from './manager.ts'
 import { restartOldCode } from './old-code.ts'
-import { isToldBySchedule, keepResult, resultStep, updatesTarget, whyNotResumed } from './results.ts'
+import {
+  isToldBySchedule,
+  keepResult,
+  resultStep,
+  updatesTarget,
+  whyNotResumed,
+} from './results.ts'
 import type { UpdateServices } from './services.ts'
-import { claimOf, goBack, nameOfWay, snapshotOf, takeBackup, takeSnapshot, type WayBack } from './way-back.ts'
+import {
+  claimOf,
+  goBack,
+  nameOfWay,
+  snapshotOf,
+  takeBackup,
+  takeSnapshot,
+  type WayBack,
+} from './way-back.ts'
 
 /** After that, a rollback would lose more than its approver expected. */
 const ROLLS_BACK_MS = hours(6)

@@ -6,8 +6,8 @@ import { recall } from '../job-steps/step.ts'
 import type { InSite, Step } from '../job-steps/types.ts'
 import type { Failure } from './detached.ts'
 import type { Health } from './health.ts'
-import { downloadedBy } from './manager.ts'
 import type { UpdateKind } from './looks.ts'
+import { downloadedBy } from './manager.ts'
 import type { Package } from './packages.ts'
 import type { Window } from './schedule/store.ts'
 import type { WayBack } from './way-back.ts'
@@ -39,10 +39,13 @@ export type GuestsInput = InSite & {
   mayReboot?: boolean | undefined
 }
 
-export const kindIn = ({ images }: Pick<GuestsInput, 'images'>): UpdateKind => (images ? 'images' : 'packages')
+export const kindIn = ({ images }: Pick<GuestsInput, 'images'>): UpdateKind =>
+  images ? 'images' : 'packages'
 
-export const countUpdates = (input: Pick<GuestsInput, 'images'>, updates: readonly Package[]): string =>
-  count(updates.length, input.images ? 'image' : 'package')
+export const countUpdates = (
+  input: Pick<GuestsInput, 'images'>,
+  updates: readonly Package[],
+): string => count(updates.length, input.images ? 'image' : 'package')
 
 export const DOWNLOAD = 'Download'
 export const BEFORE = 'Check before'

@@ -32,7 +32,12 @@ export const windUpUpdate = async (site: JobSite, context: Context): Promise<Lef
   const key = guestKey(site.id, ref.vmid)
   const { way, fault, stillBroken } = notesOf(context, guest)
   const vmids = open.map((one) => one.ref.vmid)
-  const again = followUpIn(site.id, 'Request the update again', 'guest_update', input.images ? { vmids, images: true } : { vmids })
+  const again = followUpIn(
+    site.id,
+    'Request the update again',
+    'guest_update',
+    input.images ? { vmids, images: true } : { vmids },
+  )
 
   const result = resultIn(context.savedBy(resultStep(ref.vmid)))
   if (result && stillBroken) {

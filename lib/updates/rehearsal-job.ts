@@ -31,7 +31,13 @@ import type { Window } from './schedule/store.ts'
 import type { UpdateServices } from './services.ts'
 
 /** `wanted`: only these upgrades, and what they need. */
-export type Rehearsed = { label: string; ref: GuestRef; run: string; saveTo: string; wanted?: Package[] | undefined }
+export type Rehearsed = {
+  label: string
+  ref: GuestRef
+  run: string
+  saveTo: string
+  wanted?: Package[] | undefined
+}
 export type RehearsalInput = InSite & {
   label: string
   guests: Rehearsed[]
@@ -109,14 +115,19 @@ const stepsOf = (
             'passed',
             `A copy of ${label} works with ${countPackages(packages)} updated: ${describeHealth(health)}.`,
           ] as const)
-    if (fault) services.looks.setTried({ site: input.site, vmid }, packages, step.job, services.clock.now())
+    if (fault)
+      services.looks.setTried({ site: input.site, vmid }, packages, step.job, services.clock.now())
     keepResult(services, step, { vmid, outcome, text, packages })
     site().forgetUpdates(vmid)
     return text
   }
 
   return [
-    stage(DOWNLOAD, async (step) => countPackages(await download(site(), step, ref, label, wanted, { isSubset: wanted !== undefined }))),
+    stage(DOWNLOAD, async (step) =>
+      countPackages(
+        await download(site(), step, ref, label, wanted, { isSubset: wanted !== undefined }),
+      ),
+    ),
     stage(SAVE, async (step) => {
       const isProtected = await once(step, 'is protected', () =>
         needsProtection(site(), ref, saveTo, { isWayBack: false }),

@@ -89,7 +89,8 @@ export const isRehearsalOf = (
   packages.every((p) => !p.from || waiting.some((w) => w.name === p.name && w.from === p.from))
 
 /** That of the schedule which has started it. */
-export const windowOf = ({ input }: Job): Window | undefined => (input as { window?: Window }).window
+export const windowOf = ({ input }: Job): Window | undefined =>
+  (input as { window?: Window }).window
 
 /** The message after the run of a schedule tells of it, and its guest needs nobody. */
 export const isToldBySchedule = (job: Job): boolean =>

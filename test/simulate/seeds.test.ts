@@ -1,12 +1,12 @@
-/** Twenty histories of `npm run simulate`, chosen to cover every kind of job and disturbance. */
+/** Some histories of `npm run simulate`, chosen to cover every kind of job and disturbance. */
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { historyOf } from './history.ts'
 import { play } from './play.ts'
 
 const SEEDS = [
-  1003, 1004, 1006, 1009, 1016, 1020, 1031, 1033, 1037, 1046, 1048, 1051, 1054, 1055, 1061, 1065,
-  1066, 1072, 1073, 1078,
+  122, 1003, 1004, 1006, 1009, 1016, 1020, 1031, 1033, 1037, 1046, 1048, 1051, 1054, 1055, 1061,
+  1065, 1066, 1072, 1073, 1078,
 ]
 const JOBS = [
   'restore-over',
@@ -43,6 +43,7 @@ seeds('the seeds still reach every kind of job and disturbance', () => {
     ...JOBS.map((kind) => `job ${kind}: done`),
     ...DISTURBANCES.map((name) => `step ${name}, inside a job`),
     'action backup_prune: done',
+    'scheduled guest-update: done',
     'late approval: new plan',
     'owner: recreate',
     'restored database',

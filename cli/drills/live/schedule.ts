@@ -3,6 +3,7 @@ import { AppError, messageOf } from '../../../lib/base/errors.ts'
 import { backupDrills } from './backups.ts'
 import { clusterDrills } from './cluster-faults.ts'
 import { guestFaults } from './guest-faults.ts'
+import { imageDrills } from './images.ts'
 import { intendedDrills } from './intended.ts'
 import type { LiveResult } from './judge.ts'
 import { nodeDrills } from './node-faults.ts'
@@ -19,6 +20,7 @@ export const liveDrills: readonly LiveDrill[] = [
   ...serviceDrills,
   ...restoreDrills,
   ...updateDrills,
+  ...imageDrills,
   ...pruneDrills,
   ...backupDrills,
   ...intendedDrills,

@@ -26,7 +26,8 @@ rm -rf /var/lib/apt/lists/*; apt-get -q update`,
     ),
   )
 
-const begin = async (t: Trial, first: string, second: string): Promise<void> => {
+/** Installs version 1 and publishes version 2. `first` and `second` run when they are installed. */
+export const publishPackage = async (t: Trial, first: string, second: string): Promise<void> => {
   await publish(t, 1, first)
   await t.sh(inside(t, `dpkg -i ${REPOSITORY}/drill.deb`))
   await t.cause(() => publish(t, 2, second))
@@ -53,7 +54,7 @@ const withNginx = (name: string, run: LiveDrill['run']): LiveDrill => ({
   async run(t) {
     await upWithChecks(t, serviceGuest(0))
     const since = t.clock.now()
-    await begin(t, ':', `echo nonsense > ${BAD_CONFIG}; systemctl restart nginx`)
+    await publishPackage(t, ':', `echo nonsense > ${BAD_CONFIG}; systemctl restart nginx`)
     await leavingNothing(t, () => run(t))
     await t.sh(inside(t, `test ! -e ${BAD_CONFIG}; systemctl is-active nginx`))
     const alarm = findAlarm(t.seen, [t.object], since, true)
@@ -66,7 +67,7 @@ const RECORDS = '/srv/drill-records'
 
 /** The update deletes a file and kills a service. Only the snapshot brings that file back. */
 export const rollBackToSnapshot = async (t: Trial, killsJarvis: boolean): Promise<void> => {
-  await begin(t, UNIT, `rm ${RECORDS}; sleep 8; systemctl kill -s KILL drill-app`)
+  await publishPackage(t, UNIT, `rm ${RECORDS}; sleep 8; systemctl kill -s KILL drill-app`)
   const checksum = inside(t, `sha256sum ${RECORDS}`)
   await t.sh(inside(t, `head -c 1000000 /dev/urandom > ${RECORDS}`))
   const before = await t.sh(checksum)

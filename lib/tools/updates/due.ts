@@ -14,7 +14,14 @@ import { defineActionTool, refusal, type ToolContext } from '../define-tool.ts'
 import { requireOperateRole, vmidInput } from '../guests/target.ts'
 import { LEAVES_GUEST_ALONE } from '../restores/find-backups.ts'
 import { clusterJobsOf, startsJob } from '../start-job.ts'
-import { type Guest, planBackupAndCopy, planWayBack, readGuest, requireNoMajor, updateOf } from './guest-plan.ts'
+import {
+  type Guest,
+  planBackupAndCopy,
+  planWayBack,
+  readGuest,
+  requireNoMajor,
+  updateOf,
+} from './guest-plan.ts'
 
 export const LISTS_KEY = keyOf('updates', 'lists')
 
@@ -53,7 +60,8 @@ const planRehearsal = async (context: ToolContext, guest: Guest): Promise<string
 export const guestUpdateDue = defineActionTool({
   name: 'guest_update_due',
   title: 'Run a scheduled update',
-  description: 'Rehearses or runs the update of a guest if the approved schedule says that it is due.',
+  description:
+    'Rehearses or runs the update of a guest if the approved schedule says that it is due.',
   topic: 'guests',
   hidden: true,
   proof: 'the job runs; it ends when all that worked before works again',
@@ -81,7 +89,9 @@ export const guestUpdateDue = defineActionTool({
     if (lack) throw refuse(`${guest.label} has no complete way back: ${lack}.`)
     const way = await planWayBack(context, guest)
     if (way.leftOut.length > 0)
-      throw refuse(`${guest.label} has no complete way back: its backup leaves out ${way.leftOut.join(', ')}.`)
+      throw refuse(
+        `${guest.label} has no complete way back: its backup leaves out ${way.leftOut.join(', ')}.`,
+      )
     if (!images) requireNoMajor(guest, item.due)
 
     const window = { from: run.from, until: run.until }
@@ -103,7 +113,9 @@ export const guestUpdateDue = defineActionTool({
       plan: {
         before: `The schedule has ${count(wanted.length, 'update')} for ${guest.label}.`,
         calls: [copy ? 'guest_update_rehearse' : 'guest_update'],
-        expected: copy ? `It is known whether the update breaks ${label}.` : `${label}: updated and working, or rolled back.`,
+        expected: copy
+          ? `It is known whether the update breaks ${label}.`
+          : `${label}: updated and working, or rolled back.`,
         undo: 'none',
         goes: 'A rollback loses what the guest has written since the snapshot or backup',
         listings: [{ title: label, lines }],
@@ -115,12 +127,19 @@ export const guestUpdateDue = defineActionTool({
 export const guestUpdateLists = defineActionTool({
   name: 'guest_update_lists',
   title: 'Refresh the package lists of guests',
-  description: 'Refreshes the package lists of the guests that take part in the schedule of updates, if that is due.',
+  description:
+    'Refreshes the package lists of the guests that take part in the schedule of updates, if that is due.',
   topic: 'guests',
   hidden: true,
   proof: 'each guest has answered, or its error is stored',
   rules: RULES,
-  words: { action: 'Refresh {label}', button: 'Refresh', event: 'refresh of', noun: 'Refresh', doing: 'being refreshed' },
+  words: {
+    action: 'Refresh {label}',
+    button: 'Refresh',
+    event: 'refresh of',
+    noun: 'Refresh',
+    doing: 'being refreshed',
+  },
   tasks: [],
   input: () => z.strictObject({}),
   key: () => LISTS_KEY,

@@ -36,7 +36,10 @@ export const requireNoMajor = ({ label }: Guest, packages: readonly Package[]): 
   if (major) throw refusal('state', 'conflict', `${label} is not updated: ${major}`)
 }
 
-export const inBatches = async <T>(vmids: number[], read: (vmid: number) => Promise<T>): Promise<T[]> => {
+export const inBatches = async <T>(
+  vmids: number[],
+  read: (vmid: number) => Promise<T>,
+): Promise<T[]> => {
   const [unique, all] = [[...new Set(vmids)], [] as T[]]
   while (unique.length > 0) all.push(...(await Promise.all(unique.splice(0, AT_ONCE).map(read))))
   return all
@@ -79,7 +82,11 @@ const planSnapshot = async (context: ToolContext, { ref, settings }: Guest): Pro
 export type WayPlan = { saveTo: string | undefined; room: Room[]; leftOut: string[] }
 
 /** A snapshot, or else a backup. Throws if neither could undo the update. */
-export const planWayBack = async (context: ToolContext, guest: Guest, saveTo?: string): Promise<WayPlan> => {
+export const planWayBack = async (
+  context: ToolContext,
+  guest: Guest,
+  saveTo?: string,
+): Promise<WayPlan> => {
   const { site } = clusterJobsOf(context)
   if (await canSnapshot(site, guest.ref))
     return { saveTo: undefined, room: await planSnapshot(context, guest), leftOut: [] }

@@ -1,7 +1,12 @@
 /** The tool with which a person approves a schedule of updates, once. */
 import * as z from 'zod'
 import { keyOf } from '../../base/keys.ts'
-import { dayAndTime, describeBounds, kindsOf, windowsAround } from '../../updates/schedule/bounds.ts'
+import {
+  dayAndTime,
+  describeBounds,
+  kindsOf,
+  windowsAround,
+} from '../../updates/schedule/bounds.ts'
 import { coveredBy, labelOf, lackOf, readWayBack } from '../../updates/schedule/standing.ts'
 import { type Bounds, WEEKDAYS } from '../../updates/schedule/store.ts'
 import { defineActionTool, type Plan, refusal, type ToolContext } from '../define-tool.ts'
@@ -27,7 +32,10 @@ const listParticipants = async (context: ToolContext, bounds: Bounds) => {
   return { taking, lacking }
 }
 
-const planOf = async (context: ToolContext, bounds: Bounds): Promise<Omit<Plan, 'before' | 'expected'>> => {
+const planOf = async (
+  context: ToolContext,
+  bounds: Bounds,
+): Promise<Omit<Plan, 'before' | 'expected'>> => {
   const { timeZone } = clusterJobsOf(context).clusterJobs
   const now = context.clock.now()
   const { last, next } = windowsAround(bounds, timeZone, now)
@@ -39,11 +47,21 @@ const planOf = async (context: ToolContext, bounds: Bounds): Promise<Omit<Plan, 
   ]
   return {
     calls: [
-      ...(hasPackages && bounds.waitDays > 0 ? ['refresh the package lists of these guests every day, to learn how long a version has waited'] : []),
-      ...(hasPackages ? ['rehearse the update of a container in a copy where possible, and delete the backup that this needs'] : []),
+      ...(hasPackages && bounds.waitDays > 0
+        ? [
+            'refresh the package lists of these guests every day, to learn how long a version has waited',
+          ]
+        : []),
+      ...(hasPackages
+        ? [
+            'rehearse the update of a container in a copy where possible, and delete the backup that this needs',
+          ]
+        : []),
       'update one guest at a time without asking again: snapshot, update, restart services, check, and roll back if something that worked now fails',
       'stop at the first failure, and never try that version again in that guest',
-      ...(hasPackages ? ['ask for your approval if nodes have updates; the schedule never updates a node'] : []),
+      ...(hasPackages
+        ? ['ask for your approval if nodes have updates; the schedule never updates a node']
+        : []),
       'send one message with the result',
     ],
     undo: 'save the schedule with the day off',
@@ -53,7 +71,9 @@ const planOf = async (context: ToolContext, bounds: Bounds): Promise<Omit<Plan, 
       now < last.until
         ? 'The window is open, so the first run begins at once'
         : `The first run begins on ${dayAndTime(next.from, timeZone)} (${timeZone})`,
-      taking.length === 0 ? 'CAREFUL, no guest takes part today' : 'A guest takes part only with a passing check and a complete way back',
+      taking.length === 0
+        ? 'CAREFUL, no guest takes part today'
+        : 'A guest takes part only with a passing check and a complete way back',
       'A guest that meets these bounds later takes part from then on',
       'The schedule pauses during STOP, below automation level 3, and once its approver is no longer an admin',
     ],
@@ -70,18 +90,35 @@ export const guestUpdateSchedule = defineActionTool({
   proof: 'the schedule is stored',
   rules: {
     ...LEAVES_GUEST_ALONE,
-    tier: { lowest: 'RED', highest: 'RED', reason: 'it approves all updates and rollbacks to come' },
+    tier: {
+      lowest: 'RED',
+      highest: 'RED',
+      reason: 'it approves all updates and rollbacks to come',
+    },
     approver: 'admin',
   },
-  words: { action: 'Change {label}', button: 'Save', event: 'change of', noun: 'Change', doing: 'being changed' },
+  words: {
+    action: 'Change {label}',
+    button: 'Save',
+    event: 'change of',
+    noun: 'Change',
+    doing: 'being changed',
+  },
   tasks: [],
   input: () =>
     z.strictObject({
       day: z.enum([...WEEKDAYS, 'daily', 'off']),
       hour: z.int().min(0).max(23).optional().meta({ description: 'Default: 3.' }),
       hours: z.int().min(1).max(12).optional().meta({ description: 'Of the window. Default: 3.' }),
-      tag: z.string().regex(/^\w[\w+.-]{0,99}$/, 'expected one tag').optional().meta({ description: 'Default: all guests.' }),
-      packages: z.enum(['all', 'security', 'none']).optional().meta({ description: 'Default: all.' }),
+      tag: z
+        .string()
+        .regex(/^\w[\w+.-]{0,99}$/, 'expected one tag')
+        .optional()
+        .meta({ description: 'Default: all guests.' }),
+      packages: z
+        .enum(['all', 'security', 'none'])
+        .optional()
+        .meta({ description: 'Default: all.' }),
       images: z.boolean().optional(),
       waitDays: z.int().min(0).max(90).optional().meta({ description: 'Default: 3.' }),
       reboot: z.boolean().optional(),
@@ -89,15 +126,27 @@ export const guestUpdateSchedule = defineActionTool({
   key: () => keyOf('updates', 'schedule'),
   async prepare(context, args, { by }) {
     const { clusterJobs, site } = clusterJobsOf(context)
-    const { day, hour = 3, hours = 3, tag, packages = 'all', images = false, waitDays = 3, reboot = false } = args
-    const wanted = day === 'off' ? undefined : { day, hour, hours, tag, packages, images, waitDays, reboot }
+    const {
+      day,
+      hour = 3,
+      hours = 3,
+      tag,
+      packages = 'all',
+      images = false,
+      waitDays = 3,
+      reboot = false,
+    } = args
+    const wanted =
+      day === 'off' ? undefined : { day, hour, hours, tag, packages, images, waitDays, reboot }
     if (wanted) requireOperateRole(context)
     if (wanted && kindsOf(wanted).length === 0)
       throw refusal('arguments', 'invalid', 'Choose packages, images or both.')
     if (wanted && tag && coveredBy(clusterJobs, site, wanted).length === 0)
       throw refusal('target', 'not-found', `No guest has the tag ${tag}.`)
     const present = () => describeBounds(clusterJobs.schedules.of(site.id))
-    const plan = wanted ? await planOf(context, wanted) : { calls: [], undo: 'save a schedule again' }
+    const plan = wanted
+      ? await planOf(context, wanted)
+      : { calls: [], undo: 'save a schedule again' }
     return {
       label: 'the schedule of updates',
       targets: [],

@@ -55,6 +55,8 @@ export const describeBounds = (bounds: Bounds | undefined): string => {
   return [
     `Every ${when} between ${clockTime(hour)} and ${clockTime(hour + bounds.hours)}, ${who} get ${what.join(' and ')}.`,
     ...(waitDays > 0 ? [`A version must have waited ${count(waitDays, 'day')}.`] : []),
-    bounds.reboot ? 'A guest is rebooted if its update needs that.' : 'No guest is rebooted for its update.',
+    bounds.reboot
+      ? 'A guest is rebooted if its update needs that.'
+      : 'No guest is rebooted for its update.',
   ].join(' ')
 }

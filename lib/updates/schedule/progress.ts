@@ -13,7 +13,13 @@ import { coveredBy, lackOf, type ScheduleServices, selectionOf } from './standin
 import type { Run } from './store.ts'
 
 /** A job of the run. Each is for one guest. */
-export type Attempt = { job: Job; vmid: number; kind: UpdateKind; isRehearsal: boolean; result: UpdateResult | undefined }
+export type Attempt = {
+  job: Job
+  vmid: number
+  kind: UpdateKind
+  isRehearsal: boolean
+  result: UpdateResult | undefined
+}
 
 /**
  * `settled`: nothing more happens to it in this run. `waits`: it may still become ready.
@@ -39,18 +45,29 @@ const MOST_JOBS = 5000
 /** The clock may have been set back during the run. */
 const EARLY_MS = minutes(120)
 
-export const keyOfItem = ({ guest, kind }: Pick<Item, 'guest' | 'kind'>): string => `${guest.vmid} ${kind}`
+export const keyOfItem = ({ guest, kind }: Pick<Item, 'guest' | 'kind'>): string =>
+  `${guest.vmid} ${kind}`
 
 const attemptsOf = ({ jobs }: ScheduleServices, site: JobSite, run: Run): Attempt[] =>
   jobs
-    .list({ target: updatesTarget({ site: site.id }), since: run.from - EARLY_MS, limit: MOST_JOBS })
+    .list({
+      target: updatesTarget({ site: site.id }),
+      since: run.from - EARLY_MS,
+      limit: MOST_JOBS,
+    })
     .filter((job) => windowOf(job)?.from === run.from)
     .reverse()
     .map((job) => {
       const input = job.input as GuestsInput
       const { vmid } = input.guests[0]!.ref
       const result = resultIn(jobs.saved(job.id, resultStep(vmid)))
-      return { job, vmid, kind: kindIn(input), isRehearsal: job.kind === 'update-rehearsal', result }
+      return {
+        job,
+        vmid,
+        kind: kindIn(input),
+        isRehearsal: job.kind === 'update-rehearsal',
+        result,
+      }
     })
 
 /** An attempt that has changed nothing and has proven nothing bad does not hold up the other guests. */
@@ -60,16 +77,31 @@ export const isFailure = ({ job, result }: Attempt): boolean =>
   job.state === 'cancelled' ||
   (job.state === 'failed' && !job.left?.isAsBefore)
 
-const whyOver = (services: ScheduleServices, site: JobSite, run: Run, attempts: readonly Attempt[]) => {
+const whyOver = (
+  services: ScheduleServices,
+  site: JobSite,
+  run: Run,
+  attempts: readonly Attempt[],
+) => {
   const schedule = services.schedules.of(site.id)
   const failure = attempts.find(isFailure)
-  if (failure) return failure.job.state === 'cancelled' ? 'The run was stopped.' : 'The run ended at the first failure.'
-  if (!schedule || schedule.approvedAt !== run.approvedAt) return 'The schedule was changed during the run.'
+  if (failure)
+    return failure.job.state === 'cancelled'
+      ? 'The run was stopped.'
+      : 'The run ended at the first failure.'
+  if (!schedule || schedule.approvedAt !== run.approvedAt)
+    return 'The schedule was changed during the run.'
   const now = services.clock.now()
-  return services.whyPaused(schedule) ?? (now >= run.until || now < run.from - EARLY_MS ? 'The window has ended.' : undefined)
+  if (now < run.from) return 'The clock was set back.'
+  return services.whyPaused(schedule) ?? (now >= run.until ? 'The window has ended.' : undefined)
 }
 
-const stateOf = (services: ScheduleServices, site: JobSite, run: Run, { guest, kind }: Pick<Item, 'guest' | 'kind'>): State => {
+const stateOf = (
+  services: ScheduleServices,
+  site: JobSite,
+  run: Run,
+  { guest, kind }: Pick<Item, 'guest' | 'kind'>,
+): State => {
   const { looks, clock } = services
   const where = { site: site.id, vmid: guest.vmid }
   const waits = (reason: string): State => ({ is: 'waits', reasons: [reason] })
@@ -89,7 +121,10 @@ const stateOf = (services: ScheduleServices, site: JobSite, run: Run, { guest, k
   // The backup would lock the guest when it comes to it, and a rollback would have to wait.
   const isBackingUp = site.cluster
     .snapshot()
-    .tasks.some(({ node, type, outcome }) => node === guest.node && type === 'vzdump' && outcome === 'running')
+    .tasks.some(
+      ({ node, type, outcome }) =>
+        node === guest.node && type === 'vzdump' && outcome === 'running',
+    )
   return isBackingUp ? waits('a backup was running on its node') : { is: 'ready', due, reasons }
 }
 
@@ -101,10 +136,16 @@ export const progressOf = (services: ScheduleServices, site: JobSite, run: Run):
       const own = attempts.filter((one) => one.vmid === guest.vmid && one.kind === kind)
       if (kind === 'images' && own.length === 0 && site.hasDocker(guest.vmid) === false) continue
       const rehearsal = own.find(({ isRehearsal }) => isRehearsal)
-      const rehearsed = rehearsal?.result?.outcome === 'passed' ? rehearsal.result.packages : undefined
+      const rehearsed =
+        rehearsal?.result?.outcome === 'passed' ? rehearsal.result.packages : undefined
       const isDone = own.some((one) => !one.isRehearsal || isFailure(one))
       const state: State = isDone
-        ? { is: 'settled', reasons: own.some(isFailure) ? [] : selectionOf(services, site, { guest, kind }, run.bounds).held }
+        ? {
+            is: 'settled',
+            reasons: own.some(isFailure)
+              ? []
+              : selectionOf(services, site, { guest, kind }, run.bounds).held,
+          }
         : stateOf(services, site, run, { guest, kind })
       items.push({ ...state, guest, kind, rehearsal, rehearsed })
     }

@@ -16,7 +16,9 @@ const section = (title: string, lines: readonly string[]): string[] => {
 }
 
 const textOf = ({ job, result }: Attempt): string =>
-  sentence(job.state === 'failed' || job.state === 'cancelled' ? `${job.text}` : (result?.text ?? ''))
+  sentence(
+    job.state === 'failed' || job.state === 'cancelled' ? `${job.text}` : (result?.text ?? ''),
+  )
 
 const isUpdated = (attempt: Attempt): boolean => attempt.result?.outcome === 'updated'
 
@@ -35,17 +37,31 @@ const linesOf = (items: readonly Item[], reasonsOf: (item: Item) => string[]): s
 export type Summary = { subject: string; text: string; isBad: boolean }
 
 /** `whyOver`: why it has ended early. `nodes`: sentences about the updates of nodes. */
-export const summaryOf = ({ attempts, items }: Progress, whyOver: string | undefined, nodes: string | undefined): Summary => {
+export const summaryOf = (
+  { attempts, items }: Progress,
+  whyOver: string | undefined,
+  nodes: string | undefined,
+): Summary => {
   const updated = attempts.filter(isUpdated)
   const failed = attempts.filter(isFailure)
-  const unchanged = attempts.filter((one) => one.job.state === 'failed' && !one.isRehearsal && !isFailure(one) && !isUpdated(one))
+  const unchanged = attempts.filter(
+    (one) => one.job.state === 'failed' && !one.isRehearsal && !isFailure(one) && !isUpdated(one),
+  )
   const unrehearsed = attempts.filter(
-    (one) => one.isRehearsal && one.job.state === 'failed' && updated.some(({ vmid, kind }) => vmid === one.vmid && kind === one.kind),
+    (one) =>
+      one.isRehearsal &&
+      one.job.state === 'failed' &&
+      updated.some(({ vmid, kind }) => vmid === one.vmid && kind === one.kind),
   )
   const open = items.filter(({ is }) => is !== 'settled')
   const settled = items.filter(({ is }) => is === 'settled')
-  const skipped = [...unchanged.map((one) => `${one.job.title}: ${textOf(one)}`), ...linesOf(settled, ({ reasons }) => reasons)]
-  const left = linesOf(open, ({ is, reasons }) => (is === 'ready' ? ['its turn had not come'] : reasons))
+  const skipped = [
+    ...unchanged.map((one) => `${one.job.title}: ${textOf(one)}`),
+    ...linesOf(settled, ({ reasons }) => reasons),
+  ]
+  const left = linesOf(open, ({ is, reasons }) =>
+    is === 'ready' ? ['its turn had not come'] : reasons,
+  )
 
   const guestsIn = (vmids: readonly number[]): number => new Set(vmids).size
   const rolledBack = failed.some(({ result }) => result?.outcome === 'rolled-back')
@@ -57,7 +73,10 @@ export const summaryOf = ({ attempts, items }: Progress, whyOver: string | undef
   const paragraphs = [
     ...section(rolledBack ? 'Rolled back:' : 'Failed:', failed.map(textOf)),
     ...section('Updated:', updated.map(textOf)),
-    ...section('Updated without a rehearsal, which could not run:', unrehearsed.map((one) => `${one.job.title}: ${textOf(one)}`)),
+    ...section(
+      'Updated without a rehearsal, which could not run:',
+      unrehearsed.map((one) => `${one.job.title}: ${textOf(one)}`),
+    ),
     ...section(`${whyOver ?? ''} Left for the next run:`.trim(), left),
     ...section('Skipped:', skipped),
     ...(nodes ? [nodes] : []),

@@ -65,13 +65,19 @@ export const createScheduleStore = (db: Db): ScheduleStore => {
     of: (site) => read('select schedule as json from update_schedules where site = ?', site),
     set(site = '', schedule = undefined) {
       if (schedule)
-        db.run('insert or replace into update_schedules values (?, ?)', [site, JSON.stringify(schedule)])
+        db.run('insert or replace into update_schedules values (?, ?)', [
+          site,
+          JSON.stringify(schedule),
+        ])
       else db.run('delete from update_schedules where site = ?', [site])
     },
     runOf: (site) => read('select run as json from update_runs where site = ?', site),
     setRun: (site, run, together) =>
       db.tx(() => {
-        db.run('insert or replace into update_runs values (?, ?)', [site ?? '', JSON.stringify(run)])
+        db.run('insert or replace into update_runs values (?, ?)', [
+          site ?? '',
+          JSON.stringify(run),
+        ])
         together?.()
       }),
   }
