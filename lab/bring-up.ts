@@ -14,6 +14,7 @@ import { createDemoAnthropic } from './claude/anthropic.ts'
 import { type Lab, type LabOptions, startLab } from './lab.ts'
 import { startPbs } from './pbs/server.ts'
 import { addPbsStorage } from './pbs/storage.ts'
+import { DEMO_IMAGE, publishImage } from './world/images.ts'
 import { GiB } from './world/types.ts'
 import { backupVolume } from './world/volumes.ts'
 
@@ -48,6 +49,8 @@ export const bringUpLab = async ({
   const pbs = isDemo ? await startPbs({ clock }) : undefined
   if (pbs) addPbsStorage(lab.world, pbs.world)
   if (isDemo) shrinkManagement(lab.world)
+  // Jarvis runs in the guest with most containers, and so cannot update that one.
+  if (isDemo) publishImage(lab.world, 303, DEMO_IMAGE)
   const boardOf = (name: string) => (name.startsWith('pbs-') && pbs?.scenarios) || lab.scenarios
   const control: LabControl = {
     list: () => [...lab.scenarios.list(), ...(pbs?.scenarios.list() ?? [])],

@@ -1,6 +1,6 @@
 /** Faults inside guests, which Proxmox does not show. */
 import { AppError } from '../../lib/base/errors.ts'
-import { publishImage } from '../world/images.ts'
+import { DEMO_IMAGE, publishImage } from '../world/images.ts'
 import { DATA_MOUNT, DOCKER_IN, insideOf } from '../world/insides.ts'
 import { publishService, withdrawBadPackages } from '../world/packages.ts'
 import type { FaultOptions, FaultSwitch, Finders } from './targets.ts'
@@ -24,6 +24,8 @@ export const insideFaults = (
     if (found) return found
     throw new AppError('invalid', `There is no Docker container "${name}" in the lab.`)
   }
+  const imageIn = (vmid: string) =>
+    vmid === `${DOCKER_IN}` ? 'prom/prometheus:v3.6.0' : DEMO_IMAGE
   const backupsOf = (vmid: string) =>
     world.storages
       .flatMap(({ volumes }) => volumes.filter((volume) => String(volume.vmid) === vmid))
@@ -70,12 +72,11 @@ export const insideFaults = (
       off: (target) => withdrawBadPackages(guest(target)),
     },
     'image-breaks': {
-      title: 'A new image of a Docker container crashes at its start. Try it on the page Updates.',
-      targets: () =>
-        world.docker.containers.filter((c) => c.project && c.state.running).map((c) => c.name),
-      check: container,
-      on: (target) => void publishImage(world, DOCKER_IN, container(target).image, { isBad: true }),
-      off: (target) => void publishImage(world, DOCKER_IN, container(target).image),
+      ...onGuest,
+      title: 'A new Docker image in a guest crashes at its start. Try it on the page Updates.',
+      on: (target) =>
+        void publishImage(world, guest(target).vmid, imageIn(target), { isBad: true }),
+      off: (target) => void publishImage(world, guest(target).vmid, imageIn(target)),
     },
     'unit-failed': {
       ...onGuest,

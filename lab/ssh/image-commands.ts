@@ -8,15 +8,17 @@ import type { Container } from './docker.ts'
 
 type Service = Pick<Container, 'id' | 'name' | 'image' | 'project' | 'service'> & { runs: boolean }
 
+const serviceOf = (image: string): string => image.replace(/^.*\/|:.*$/g, '')
+
 const servicesIn = (world: World, { vmid, data }: Guest): Service[] =>
   vmid === DOCKER_IN
     ? world.docker.containers.map((c) => ({ ...c, runs: world.docker.stateOf(c).running }))
-    : [...registryOf(world, vmid).published.keys()].map((image, n) => ({
+    : [...registryOf(world, vmid).published.keys()].map((image) => ({
         id: digestOf(image).slice(7),
-        name: `app-service${n}-1`,
+        name: `app-${serviceOf(image)}-1`,
         image,
         project: 'app',
-        service: `service${n}`,
+        service: serviceOf(image),
         runs: !data?.images?.[image]?.isBad,
       }))
 

@@ -11,6 +11,8 @@ type Registry = {
   fault?: RegistryFault | undefined
 }
 
+export const DEMO_IMAGE = 'ghcr.io/koenkk/zigbee2mqtt:latest'
+
 /** Version 0 is the one that a guest runs at first. */
 export const digestOf = (image: string, version = 0): string =>
   `sha256:${createHash('sha256').update(`${image} ${version}`).digest('hex')}`

@@ -22,6 +22,8 @@ export type JobSite = {
   checksOf(vmid: Vmid): CheckState[]
   /** Runs them now, and returns their new states. */
   runChecks(vmid: Vmid): Promise<CheckState[]>
+  /** Replaces what incidents know of its inside. Never rejects. */
+  lookAgain(vmid: Vmid): Promise<void>
   /** By the last look into it; undefined without one. */
   hasDocker(vmid: Vmid): boolean | undefined
   /** How often guests ask their registries for newer images. 0: only for an update. */

@@ -183,6 +183,7 @@ const stepsOf = (
   }
 
   const finish = async (step: Step): Promise<string> => {
+    if (notes(step).way) await site().lookAgain(vmid)
     services.work.end(step.job, vmid)
     const { outcome, text } = await conclude(services, { site: site(), step, input, guest })
     keepResult(services, step, { vmid, outcome, text, packages: notes(step).packages })

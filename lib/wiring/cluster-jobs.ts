@@ -29,6 +29,7 @@ const siteOf = (needs: ForClusterJobs, id: SiteId): JobSite => {
     hasRole: (role) => tokenFor(place, role) !== undefined,
     forgetUpdates: (vmid) => sites.of(id).guestUpdates?.forget(vmid),
     imageHours: place.poll?.imageHours ?? config.poll.imageHours,
+    lookAgain: async (vmid) => insides?.look(vmid),
     hasDocker(vmid) {
       const inside = insides?.of(vmid)
       if (!inside || inside.isFromAgent || inside.incomplete?.includes('containers'))

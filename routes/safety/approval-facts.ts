@@ -81,8 +81,8 @@ const kindAndId = (target: string): [string, string] => {
 const leaningOn = (safety: Pick<Safety, 'protectionIn'>, { target }: Approval): string[] => {
   const { site, key } = splitKey(target)
   const [kind, id] = kindAndId(key)
-  // The graph has no files, so it does not know those that extend this one.
-  if (kind === 'environment-file') return []
+  // The graph has no files, so it does not know those that extend this one. Nor has it schedules.
+  if (kind === 'environment-file' || id === 'schedule') return []
   const protection = safety.protectionIn(site)
   if (!protection) return ['its dependants are not known now']
   const protectedObject = protection.of({ kind: kind as 'guest', id })

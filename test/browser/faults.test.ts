@@ -49,7 +49,7 @@ const OTHERS: Fault[] = [
   ['token-revoked', 'all', 'outside'],
   ['backup-truncated', '302', 'no fault'],
   ['update-breaks', '303', 'no fault'],
-  ['image-breaks', 'ai-open-webui-1', 'no fault'],
+  ['image-breaks', '303', 'no fault'],
   ['task-fails', 'all', 'no fault'],
   ['slow-node', 'agent', 'no fault'],
   ['api-flaps', undefined, 'no fault'],

@@ -83,7 +83,8 @@ day('a node that needs a reboot fits the page of updates', async ({ page, jarvis
   const kernel = { running: '6.17.4-1-pve', next: '6.17.9-1-pve', needsReboot: true }
   const last = { job: 1, at: 0, text: '', outcome: 'interrupted' }
   const nodes = [{ name: 'agent1', waiting: 1, security: 0, kernel, last }]
-  const sites = [{ hasSsh: true, guests: [], nodes }]
+  const schedule = { words: '', lacking: [], tags: [] }
+  const sites = [{ hasSsh: true, guests: [], nodes, schedule }]
   const { body } = updatesPage({ now: 0, mayAct: true, sites })
   await page.goto(jarvis.url + paths.updates())
   await page.locator('main').evaluate((main, html) => (main.innerHTML = html), String(body))

@@ -110,7 +110,7 @@ const ROLLED_BACK = /rolled back.*drill-app-1.*works again/
 const runSchedule = async (t: Trial): Promise<string> => {
   const since = t.clock.now()
   const bounds = {
-    hour: new Date(since).getHours(),
+    hour: new Date(since).getUTCHours(),
     waitDays: 0,
     tag: NAME,
     images: true,

@@ -30,7 +30,8 @@ const insideRule = (parts: readonly InsidePart[], judge: Judge): Rule => ({
   reads: 'inside',
   find: (scene) =>
     scene.snapshot.guests.flatMap((guest) => {
-      const inside = scene.inside?.(guest.vmid)
+      // The job judges the guest itself, and rolls back what it has broken.
+      const inside = scene.isWorkedOn?.(guest.vmid) ? undefined : scene.inside?.(guest.vmid)
       return (inside ? judge(inside, guest, scene) : []).map(
         (one): Finding => ({
           object: guestKey(guest),
@@ -44,6 +45,7 @@ const insideRule = (parts: readonly InsidePart[], judge: Judge): Rule => ({
     if (!seesGuest(scene, object)) return false
     const guest = findGuest(scene.snapshot, Number(parseKey(object).ref))
     if (!guest || !scene.inside) return true
+    if (scene.isWorkedOn?.(guest.vmid)) return false
     // Services end with their guest, while a disk stays full.
     if (guest.condition === 'stopped') return !parts.includes('fileSystems')
     const inside = scene.inside(guest.vmid)

@@ -42,6 +42,7 @@ const planOf = async (
   const { taking, lacking } = await listParticipants(context, bounds)
   const hasPackages = bounds.packages !== 'none'
   const listings = [
+    { title: 'The schedule', lines: describeBounds(bounds).split(/(?<=\.) /) },
     { title: 'These take part today', lines: taking },
     { title: 'These are left out while they lack something', lines: lacking },
   ]

@@ -41,8 +41,8 @@ images('the demo has a good image, and a bad one that the old data undoes', asyn
   assert.equal((await read()).waiting, [])
 
   const before = structuredClone(guest.data)
-  const runs = () => world.docker.stateOf(world.docker.find('ai-open-webui-1')).running
-  scenarios.on('image-breaks', 'ai-open-webui-1')
+  const runs = () => world.docker.stateOf(world.docker.find('monitoring-prometheus-1')).running
+  scenarios.on('image-breaks', '103')
   await update()
   assert.not.ok(runs())
   guest.data = before

@@ -2,6 +2,7 @@
 import * as assert from 'uvu/assert'
 import { owner } from '../../../cli/drills/owner.ts'
 import { publishImage, runImage, setRegistryFault } from '../../../lab/world/images.ts'
+import { insideOf } from '../../../lab/world/insides.ts'
 import { installedVersion, publishPackage, publishService } from '../../../lab/world/packages.ts'
 import { secretNameOf } from '../../../lib/alerts/secret-fields.ts'
 import { days, hours, minutes } from '../../../lib/base/clock.ts'
@@ -72,13 +73,13 @@ test('the card states the bounds, the loss, and what each guest lacks', async ()
   const { plan, verdict } = await t.plan('guest_update_schedule', { day: 'sunday', images: true })
   assert.is(verdict.verdict, 'ask')
   assert.match(
-    plan.expected,
+    plan.listings[0].lines.join(' '),
     'Every Sunday between 03:00 and 06:00, all guests get all package updates and newer Docker images. A version must have waited 3 days.',
   )
   assert.match(plan.goes, 'A rollback loses what the guest has written since the snapshot')
   assert.match(plan.checked[0], 'Sunday 14 June at 03:00')
   assert.equal(
-    plan.listings.map(({ lines }) => lines),
+    plan.listings.slice(1).map(({ lines }) => lines),
     [
       ['302 wiki'],
       [
@@ -149,6 +150,18 @@ test('the first failure ends the run, and that version is not tried again', asyn
 
   await t.toDay(14, async () => publishService(t.world.guest(101)))
   assert.match((await t.report()).text, '101 forge is updated')
+})
+
+test('what fails in a guest while a job works on it is no problem until the job has ended', async () => {
+  const t = await open()
+  const { incidents, sites, records } = t.scene.jarvis
+  const isShown = () => incidents.problems().some(({ kind }) => kind === 'guest.unit-failed')
+  records.work.begin(1, undefined, 303)
+  insideOf(t.world.guest(303)).units[0].state = 'failed'
+  await t.scene.during(sites.home.insides.look(303))
+  assert.not.ok(await t.scene.pass(minutes(3), isShown))
+  records.work.end(1)
+  assert.ok(await t.scene.pass(minutes(1), isShown))
 })
 
 test('a version that breaks the copy never reaches the guest', async () => {

@@ -71,7 +71,7 @@ updates('images are updated as on their card; a bad one is rolled back', async (
   assert.match(plan.checked[0], 'Left out: Docker does not run in 302')
   assert.match((await runJob(jarvis, 'guest_update', args)).text, 'is updated: 1 image.')
   assert.match((await approveCall(jarvis, 'guest_update', args)).text, 'found no newer image')
-  jarvis.lab.scenarios.on('image-breaks')
+  jarvis.lab.scenarios.on('image-breaks', '103')
   assert.match((await runJob(jarvis, 'guest_update', args)).text, /rolled back.*works again/)
 })
 
