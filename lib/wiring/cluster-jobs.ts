@@ -1,5 +1,5 @@
 import type { OnStop } from '../base/cleanup.ts'
-import { days } from '../base/clock.ts'
+import { days, seconds } from '../base/clock.ts'
 import { isKeyOf } from '../base/keys.ts'
 import { guestRef, type SiteId } from '../base/sites.ts'
 import { tokenFor } from '../config/cluster.ts'
@@ -101,6 +101,8 @@ export const scheduleClusterJobs = (
   }
   schedule.every('updates: look for new ones, run the schedule', { seconds: 60 }, advance)
   onStop(bus.on('job.ended', advance))
+  // The last poll may still show the lock of the job that has ended.
+  onStop(bus.on('job.ended', () => void clock.after(seconds(15), advance)))
   onStop(bus.on('action.finished', ({ target }) => isKeyOf('updates', target) && advance()))
   needs.incidents.watchOwn(() =>
     updates.flatMap((one) => one.whyStuck() ?? []).map((text) => ({ part: 'updates', text })),

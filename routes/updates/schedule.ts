@@ -33,7 +33,9 @@ export const scheduleIn = ({ clusterJobs, clock }: AppContext, id: SiteId): Sche
   const next = schedule && windowsAround(schedule, timeZone, clock.now()).next.from
   const last = run?.report ?? run?.earlier
   const lacking = (schedule ? coveredBy(clusterJobs, site, schedule) : []).flatMap((guest) => {
-    const { vmid, name } = guest
+    const { vmid, name, lock } = guest
+    // A lock usually passes, and is often that of the update itself.
+    if (lock) return []
     const lack =
       lackOf(clusterJobs, site, guest)?.text ?? looks.of({ site: id, vmid }, 'way back')?.found
     return lack ? [{ vmid, name, lack }] : []
