@@ -26,6 +26,7 @@ import { openChecks } from './lib/wiring/checks.ts'
 import { createClaudeFor } from './lib/wiring/claude.ts'
 import { openClusterJobs, scheduleClusterJobs } from './lib/wiring/cluster-jobs.ts'
 import { openContextFiles, publishAfterScans } from './lib/wiring/context-files.ts'
+import { storeDemoPast } from './lib/wiring/demo.ts'
 import { openEnvironments, scheduleEnvironments } from './lib/wiring/environments.ts'
 import { watchFailedJobs } from './lib/wiring/failed-jobs.ts'
 import { watchForIncidents } from './lib/wiring/incidents.ts'
@@ -154,6 +155,7 @@ const startOnce = async (options: Options, onStop: OnStop, restart: Surroundings
   const lab = config.mode === 'lab' ? await import('./lab/bring-up.ts') : undefined
   const simulated = await lab?.bringUpLab({ data: config.data, clock, log, isDemo: true })
   if (simulated) onStop(simulated.stop)
+  if (simulated) storeDemoPast(storage, simulated.past())
   const machines = simulated ?? configuredMachines(config, clock)
   const cluster = connectCluster(storage, machines, onStop)
   const services = createServices(cluster, onStop)

@@ -12,6 +12,7 @@ import type { LabControl } from '../routes/context.ts'
 import { simulateCheck } from './checks.ts'
 import { createDemoAnthropic } from './claude/anthropic.ts'
 import { type Lab, type LabOptions, startLab } from './lab.ts'
+import { pastOf } from './past.ts'
 import { startPbs } from './pbs/server.ts'
 import { addPbsStorage } from './pbs/storage.ts'
 import { DEMO_IMAGE, publishImage } from './world/images.ts'
@@ -73,6 +74,7 @@ export const bringUpLab = async ({
     anthropic: anthropic.upstream,
     cluster,
     control,
+    past: () => pastOf(lab.world, clock.now()),
     backupServers: pbs ? [pbs.config] : [],
     /** For drills, which judge the state and not what tools say. */
     world: lab.world,

@@ -5,7 +5,8 @@ import { paths } from '../../lib/base/urls.ts'
 import { shown } from '../../views/components/safe-text.ts'
 import { labPage } from '../../views/setup/lab.ts'
 import type { AppContext, LabControl } from '../context.ts'
-import { maybe } from '../http/fields.ts'
+import { maybe, next } from '../http/fields.ts'
+import { backTo } from '../http/request.ts'
 import { formOf, sendJson, sendPage, varies } from '../http/respond.ts'
 import { route } from '../http/route.ts'
 
@@ -36,7 +37,8 @@ export const showLab = route(
     const lab = labOf(app)
     varies(c)
     if (formOf(c) !== 'html') return sendJson(c, { scenarios: lab.list() })
-    return sendPage(c, app, { title: 'Demo mode', body: labPage(lab.list()) })
+    const names = new Map(app.cluster.snapshot().guests.map(({ vmid, name }) => [`${vmid}`, name]))
+    return sendPage(c, app, { title: 'Demo mode', body: labPage(lab.list(), names) })
   },
 )
 
@@ -51,10 +53,11 @@ export const switchScenario = route(
       z.strictObject({
         on: z.enum(['1', '0'], 'expected 1 or 0'),
         target: maybe(300).meta({ description: 'Where, for faults that ask it' }),
+        next: next(),
       }),
     response: scenarios,
   },
-  ({ params: { name }, body: { on, target }, done }, app) => {
+  ({ c, params: { name }, body: { on, target, next }, done }, app) => {
     const lab = labOf(app)
     const { targets } = scenarioIn(lab, name)
     if (target && !targets.includes(target))
@@ -63,7 +66,7 @@ export const switchScenario = route(
       })
     if (on === '1') lab.on(name, target || undefined)
     else lab.off(name)
-    return done(paths.lab(), { json: () => ({ scenarios: lab.list() }) })
+    return done(backTo(c, next ?? paths.lab()), { json: () => ({ scenarios: lab.list() }) })
   },
 )
 

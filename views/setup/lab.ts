@@ -2,9 +2,9 @@
 import { html } from 'hono/html'
 import { paths } from '../../lib/base/urls.ts'
 import { head } from '../cluster/page-header.ts'
-import { button } from '../components/button.ts'
+import { button, linkButton } from '../components/button.ts'
 import { glyph } from '../components/icons.ts'
-import { domId } from '../components/safe-text.ts'
+import { domId, shown } from '../components/safe-text.ts'
 import type { Html } from '../layout.ts'
 
 export type Switch = {
@@ -15,25 +15,102 @@ export type Switch = {
   targets: string[]
 }
 
-export const labPage = (switches: Switch[]): Html => html`${head([{ text: 'Demo mode' }], {
-  title: 'Demo mode',
-  facts: ['Faults of the simulated cluster. Switch one on and watch what happens.'],
-})}
-<ul class="scenarios">
-${switches.map(one)}</ul>`
+/** The names of guests by their VMID. */
+type Names = ReadonlyMap<string, string>
 
-const one = (s: Switch) => {
-  const id = domId('target', s.name)
-  return html`<li data-is="${s.on ? 'on' : 'off'}"><form method="post" action="${paths.labScenario(s.name)}">
-<h2>${glyph(s.on ? 'attention' : 'off')} ${s.title}</h2>
-<p>The fault <code>${s.name}</code> is ${s.on ? 'active' : 'not active'}${s.on && s.target ? ` for ${s.target}` : ''}.</p>
-<div class="steps">${
-    s.on || s.targets.length === 0
-      ? ''
-      : html`<div class="field"><label for="${id}">Where</label><select id="${id}" name="target">${s.targets.map(
-          (t) => html`<option value="${t}">${t}</option>`,
-        )}</select></div>`
-  }${button({ text: s.on ? 'Switch off' : 'Switch on', name: 'on', value: s.on ? '0' : '1', label: `Switch ${s.on ? 'off' : 'on'}: ${s.title}` })}</div>
-</form></li>
-`
+type Guided = { name: string; target: string; title: string; steps: string; watch: string }
+
+const GUIDED: Guided[] = [
+  {
+    name: 'guest-crashed',
+    target: '303',
+    title: 'A guest crashes',
+    steps:
+      'Home Assistant dies. Within seconds Jarvis opens an incident, starts the guest again and checks its service. You do nothing.',
+    watch: paths.hud(),
+  },
+  {
+    name: 'service-corrupt',
+    target: '302',
+    title: 'A service is broken, and so is its newest backup',
+    steps:
+      'Restarting AdGuard does not help. Follow the button of the incident: Jarvis tests the backups in copies, and offers to restore the newest one that works.',
+    watch: paths.hud(),
+  },
+  {
+    name: 'image-breaks',
+    target: '303',
+    title: 'An update goes wrong',
+    steps:
+      'A new Docker image crashes at its start. Select homeassistant and press "Update images". After about two minutes of checks, Jarvis rolls the guest back.',
+    watch: paths.updates(),
+  },
+  {
+    name: 'wrong-bridge',
+    target: '300',
+    title: 'A change keeps a guest from starting',
+    steps:
+      'Somebody has given the VPN a bridge that does not exist. The incident shows that change, and its button reverts it.',
+    watch: paths.hud(),
+  },
+]
+
+const formOf = ({ name }: Pick<Switch, 'name'>, body: Html): Html =>
+  html`<form method="post" action="${paths.labScenario(name)}">${body}</form>`
+
+const guided = ({ target, title, steps, watch }: Guided, one: Switch): Html => {
+  const start = html`<input type="hidden" name="target" value="${target}"><input type="hidden" name="next" value="${watch}">${button({ text: 'Try it', kind: 'primary', name: 'on', value: '1', label: `Try it: ${title}` })}`
+  const active = html`${linkButton({ text: 'Watch it', href: watch })}${button({ text: 'Switch off', name: 'on', value: '0', label: `Switch off: ${title}` })}`
+  return html`<li data-is="${one.on ? 'on' : 'off'}">${formOf(one, html`<h3>${title}</h3><p>${steps}</p><div class="steps">${one.on ? active : start}</div>`)}</li>`
 }
+
+const item = (one: Switch, names: Names): Html => {
+  const id = domId('target', one.name)
+  const label = (target: string): string => `${target} ${shown(names.get(target), '')}`.trim()
+  const choice = html`<div class="field"><label for="${id}">Where</label><select id="${id}" name="target">${one.targets.map(
+    (target) => html`<option value="${target}">${label(target)}</option>`,
+  )}</select></div>`
+  const verb = one.on ? 'Switch off' : 'Switch on'
+  return html`<li data-is="${one.on ? 'on' : 'off'}">${formOf(
+    one,
+    html`<h3>${glyph(one.on ? 'attention' : 'off')} ${one.title}</h3>
+<p>The fault <code>${one.name}</code> is ${one.on ? 'active' : 'not active'}${one.on && one.target ? ` for ${label(one.target)}` : ''}.${one.on ? html` <a href="${paths.incidents()}">See the incidents</a>` : ''}</p>
+<div class="steps">${one.on || one.targets.length === 0 ? '' : choice}${button({ text: verb, name: 'on', value: one.on ? '0' : '1', label: `${verb}: ${one.title}` })}</div>`,
+  )}</li>`
+}
+
+const GROUPS = [
+  'Guests and their services',
+  'Storage and backups',
+  'Nodes and the cluster',
+] as const
+
+const groupOf = ({ name, targets }: Switch, names: Names): (typeof GROUPS)[number] => {
+  if (/^(?:pbs|backup|storage)-/.test(name)) return GROUPS[1]
+  return names.has(targets[0] ?? '') || /^(?:docker|container)-/.test(name) ? GROUPS[0] : GROUPS[2]
+}
+
+const group = (title: string, switches: Switch[], names: Names): Html | '' => {
+  if (switches.length === 0) return ''
+  const active = switches.filter(({ on }) => on).length
+  return html`<details class="fault-group"${active > 0 ? html` open` : ''}><summary>${title} (${switches.length}${active > 0 ? `, ${active} active` : ''})</summary>
+<ul class="scenarios">${switches.map((one) => item(one, names))}</ul></details>`
+}
+
+export const labPage = (switches: Switch[], names: Names = new Map()): Html => html`${head(
+  [{ text: 'Demo mode' }],
+  {
+    title: 'Demo mode',
+    facts: ['Break the simulated cluster, and watch what Jarvis does.'],
+  },
+)}
+<h2 class="faults-title">Try these first</h2>
+<ul class="scenarios guided">${GUIDED.flatMap((one) => switches.filter(({ name }) => name === one.name).map((found) => guided(one, found)))}</ul>
+<h2 class="faults-title">All faults</h2>
+${GROUPS.map((title) =>
+  group(
+    title,
+    switches.filter((one) => groupOf(one, names) === title),
+    names,
+  ),
+)}`

@@ -1,0 +1,56 @@
+/** What Jarvis would have learnt in a week with the demo cluster: checks, their history, and a restore test. */
+import { days, hours, minutes } from '../lib/base/clock.ts'
+import type { Hour } from '../lib/checks/types.ts'
+import type { DemoPast } from '../lib/wiring/demo.ts'
+import type { World } from './world/world.ts'
+
+/** As Jarvis proposes them. Two more ports of 103 are left for the visitor. */
+const WEB_SERVICES = [
+  ['AdGuard Home (web)', 302, 80],
+  ['Home Assistant', 303, 8123],
+  ['Open WebUI', 103, 3000],
+  ['Prometheus', 103, 9090],
+] as const
+const TESTED = 303
+const OUTAGE_S = 240
+
+const weekUntil = (now: number, ms: number, outageAt?: number): Hour[] => {
+  const week: Hour[] = []
+  for (let at = now - (now % hours(1)) - days(7); at + hours(1) <= now; at += hours(1)) {
+    const down = outageAt !== undefined && outageAt >= at && outageAt < at + hours(1) ? OUTAGE_S : 0
+    const answers = (3600 - down) / 60
+    const daytime = 1 + Math.sin((2 * Math.PI * at) / days(1)) / 5
+    week.push({ at, up: 3600 - down, down, answers, ms: Math.round(answers * ms * daytime) })
+  }
+  return week
+}
+
+export const pastOf = (world: World, now: number): DemoPast => {
+  const ipOf = (vmid: number): string => world.guest(vmid)!.net.ip
+  const timing = { everySeconds: 60, timeoutSeconds: 10 }
+  const from = now - (now % hours(1)) - days(2) + minutes(12)
+  const outage = { from, until: from + OUTAGE_S * 1000, reason: 'connection refused' }
+  const checks: DemoPast['checks'] = WEB_SERVICES.map(([name, vmid, port]) => ({
+    definition: { name, guest: `${vmid}`, http: `http://${ipOf(vmid)}:${port}/`, ...timing },
+    hours: weekUntil(now, 5 * (2 + (vmid % 7)), vmid === TESTED ? from : undefined),
+    outages: vmid === TESTED ? [outage] : [],
+  }))
+  checks.push({
+    definition: {
+      name: 'AdGuard Home (DNS)',
+      guest: '302',
+      dns: 'localhost',
+      server: ipOf(302),
+      ...timing,
+    },
+    hours: weekUntil(now, 3),
+    outages: [],
+  })
+  const backups = world.storages
+    .flatMap(({ volumes }) => volumes)
+    .filter(({ vmid }) => vmid === TESTED)
+  const { volid, at } = backups.sort((a, b) => b.at - a.at)[0]!
+  const text = '1 check passed'
+  const test = { backup: volid, backupAt: at, at: Math.min(now, at + hours(3)), text, recoverS: 48 }
+  return { checks, tested: { vmid: TESTED, test: { ...test, outcome: 'passed', proof: 'checks' } } }
+}
