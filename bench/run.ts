@@ -6,7 +6,7 @@ import { here, type Result, root } from './frame.ts'
 import { type Outcome, runPass, summarise } from './passes.ts'
 import { spreadOf, tableIn, withFailure, withResults } from './table.ts'
 
-const FIGURES = join(root, 'docs', 'figures.md')
+const FIGURES = join(root, 'docs', 'development', 'benchmarks.md')
 
 const { values, positionals } = parseArgs({
   allowPositionals: true,

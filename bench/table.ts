@@ -1,4 +1,4 @@
-/** The table of docs/figures.md: `| id | what | now | target | met |`. */
+/** The table of docs/development/benchmarks.md: `| id | what | now | target | met |`. */
 import type { Summary } from './passes.ts'
 
 const TABLE = /^(\| id \| what .*\n.*\n)((?:\|.*\n)*)/m

@@ -4,14 +4,15 @@ import type { Hour } from '../lib/checks/types.ts'
 import type { DemoPast } from '../lib/wiring/demo.ts'
 import type { World } from './world/world.ts'
 
-/** As Jarvis proposes them. Two more ports of 103 are left for the visitor. */
+/** As Jarvis proposes them. Three more ports are left for the visitor. */
 const WEB_SERVICES = [
   ['AdGuard Home (web)', 302, 80],
   ['Home Assistant', 303, 8123],
   ['Open WebUI', 103, 3000],
   ['Prometheus', 103, 9090],
 ] as const
-const TESTED = 303
+const TESTED = 103
+const ONCE_DOWN = 303
 const OUTAGE_S = 240
 
 const weekUntil = (now: number, ms: number, outageAt?: number): Hour[] => {
@@ -32,8 +33,8 @@ export const pastOf = (world: World, now: number): DemoPast => {
   const outage = { from, until: from + OUTAGE_S * 1000, reason: 'connection refused' }
   const checks: DemoPast['checks'] = WEB_SERVICES.map(([name, vmid, port]) => ({
     definition: { name, guest: `${vmid}`, http: `http://${ipOf(vmid)}:${port}/`, ...timing },
-    hours: weekUntil(now, 5 * (2 + (vmid % 7)), vmid === TESTED ? from : undefined),
-    outages: vmid === TESTED ? [outage] : [],
+    hours: weekUntil(now, 5 * (2 + (vmid % 7)), vmid === ONCE_DOWN ? from : undefined),
+    outages: vmid === ONCE_DOWN ? [outage] : [],
   }))
   checks.push({
     definition: {
@@ -50,7 +51,7 @@ export const pastOf = (world: World, now: number): DemoPast => {
     .flatMap(({ volumes }) => volumes)
     .filter(({ vmid }) => vmid === TESTED)
   const { volid, at } = backups.sort((a, b) => b.at - a.at)[0]!
-  const text = '1 check passed'
+  const text = '2 checks passed'
   const test = { backup: volid, backupAt: at, at: Math.min(now, at + hours(3)), text, recoverS: 48 }
   return { checks, tested: { vmid: TESTED, test: { ...test, outcome: 'passed', proof: 'checks' } } }
 }

@@ -213,13 +213,25 @@ pagesTest('every reason for an example that does not run is still needed', () =>
     )
 })
 
+const anchorsIn = (page: string): string[] =>
+  [...textOf(page).matchAll(/^#+ (.+)/gm)].map(([, title]) =>
+    title
+      .toLowerCase()
+      .replace(/[^\w -]/g, '')
+      .replaceAll(' ', '-'),
+  )
+
 pagesTest('commands, links and paths exist', () => {
   for (const page of [...pages, 'CHANGELOG.md']) {
     const text = textOf(page)
     for (const [, command] of text.matchAll(/`(?:\.\/)?jarvis ([a-z]+)/g))
       assert.ok(command! in commands, `${page}: there is no command ${command}`)
-    for (const [, link] of text.matchAll(/\]\((?!https?:)([^)#]+)/g))
-      assert.ok(existsSync(join(root, dirname(page), link!)), `${page}: ${link} is missing`)
+    for (const [, link, anchor] of text.matchAll(/\]\((?!https?:)([^)#]*)(?:#([^)]+))?\)/g)) {
+      const target = link ? join(dirname(page), link) : page
+      assert.ok(existsSync(join(root, target)), `${page}: ${link} is missing`)
+      if (anchor)
+        assert.ok(anchorsIn(target).includes(anchor), `${page}: ${link}#${anchor} is missing`)
+    }
     for (const [, path] of text.matchAll(
       /`((?:lib|routes|views|static|cli|lab|test|bench|docs)\/[\w./-]*)`/g,
     ))
@@ -227,8 +239,15 @@ pagesTest('commands, links and paths exist', () => {
   }
 })
 
-pagesTest('the README fits on 150 lines', () => {
-  assert.ok(textOf('README.md').trimEnd().split('\n').length <= 150)
+const wordsIn = (page: string): number =>
+  textOf(page)
+    .split(/\s+/)
+    .filter((word) => /\w/.test(word)).length
+
+pagesTest('the README has at most 700 words, and the manual 25,000', () => {
+  const manual = pages.filter((page) => /^docs\/[^/]+$/.test(page))
+  assert.ok(wordsIn('README.md') <= 700)
+  assert.ok(manual.reduce((sum, page) => sum + wordsIn(page), 0) <= 25_000)
 })
 
 pagesTest.run()

@@ -1,4 +1,4 @@
-/** Measures Jarvis beside Pulse and PegaProx. docs/figures.md describes the method. */
+/** Measures Jarvis beside Pulse and PegaProx. docs/development/benchmarks.md describes the method. */
 import { execFileSync } from 'node:child_process'
 import { writeFileSync } from 'node:fs'
 import { cpus } from 'node:os'

@@ -101,8 +101,10 @@ export const scheduleClusterJobs = (
   }
   schedule.every('updates: look for new ones, run the schedule', { seconds: 60 }, advance)
   onStop(bus.on('job.ended', advance))
-  // The last poll may still show the lock of the job that has ended.
-  onStop(bus.on('job.ended', () => void clock.after(seconds(15), advance)))
+  // The last poll may still show the lock of a job that has ended, and at the start there is none.
+  const advanceSoon = () => clock.after(seconds(15), advance)
+  onStop(advanceSoon())
+  onStop(bus.on('job.ended', advanceSoon))
   onStop(bus.on('action.finished', ({ target }) => isKeyOf('updates', target) && advance()))
   needs.incidents.watchOwn(() =>
     updates.flatMap((one) => one.whyStuck() ?? []).map((text) => ({ part: 'updates', text })),

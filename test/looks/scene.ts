@@ -52,7 +52,7 @@ const startWith = async (mode: Record<string, string>, onStop: OnStop): Promise<
   return { url, welcomeCode, data: config.data }
 }
 
-const servers = {
+export const servers = {
   /** With SSH, environments and Claude Code. */
   async demo(onStop: OnStop): Promise<Server> {
     const server = await startWith({ JARVIS_LAB: '1' }, onStop)

@@ -34,6 +34,11 @@ lab('a fault can be switched on and off, and redirects back to the page', async 
   await turn(site, 'node-down', { on: '0' })
   assert.is(site.needs.lab!.list()[0]?.on, false)
 })
+lab('a guided fault leads to the page on which it shows', async ({ site }) => {
+  const to = async (next: string) =>
+    (await turn(site, 'node-down', { on: '1', next })).headers.get('location')
+  assert.equal([await to('/updates'), await to('https://example.org/')], ['/updates', '/'])
+})
 lab('a script gets the faults as JSON', async ({ site }) => {
   const r = await turn(site, 'no-quorum', { on: '1' }, { accept: 'application/json' })
   assert.is(r.status, 200)
