@@ -34,7 +34,7 @@ const VERBS = `add:added adopt:adopted allow:allowed answer:answered back:backed
   disable:disabled discard:discarded dismiss:dismissed edit:edited empty:emptied/emptying end:ended
   enlarge:enlarged extend:extended find:found/finding force-stop:force-stopped forget:forgot/forgetting give:gave/giving
   install:installed keep:kept/keeping leave:left/leaving migrate:migrated pause:paused prepare:prepared
-  prune:pruned reboot:rebooted reconnect:reconnected rehearse:rehearsed release:released
+  prune:pruned reboot:rebooted reconnect:reconnected refresh:refreshed rehearse:rehearsed release:released
   remember:remembered remove:removed rename:renamed renew:renewed replace:replaced reset:reset/resetting
   restart:restarted restore:restored resume:resumed revert:reverted roll:rolled run:ran/running save:saved
   scan:scanned send:sent/sending set:set/setting shut:shut/shutting start:started stop:stopped

@@ -70,8 +70,10 @@ rules('a rollback drops later records, and leaves a newer volume unused', async 
   writeRecord(t.guest, { id: 3 }, 'mp0')
   await t.call('POST', `${CT}/snapshot/before/rollback`)
   assert.equal([idsIn(t.guest.records), t.guest.own.unused0], [[1, 3], 'local-lvm:vm-302-disk-1'])
-  const { data } = await ask(t.lab, 'GET', '/nodes/pve/tasks?vmid=302&source=all&limit=2')
-  assert.equal(data.map(({ type, user }) => `${type} ${user}`).sort(), [
+  const { data } = await ask(t.lab, 'GET', '/nodes/pve/tasks?vmid=302&source=all&limit=3')
+  // Shortly after 02:00, the nightly backup is among the newest tasks.
+  const own = data.filter(({ type }) => type !== 'vzdump').slice(0, 2)
+  assert.equal(own.map(({ type, user }) => `${type} ${user}`).sort(), [
     'vzrollback root@pam',
     'vzsnapshot root@pam',
   ])

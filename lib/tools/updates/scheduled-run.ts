@@ -87,8 +87,9 @@ export const createScheduledUpdates = (
   const start = async (run: Run, item: Item): Promise<void> => {
     const args =
       item.kind === 'images' ? { vmid: item.guest.vmid, images: true } : { vmid: item.guest.vmid }
-    const { state, text } = await call('guest_update_due', args)
-    if (state === 'done' || state === 'running' || !mayAct()) return
+    const { state, text, data } = await call('guest_update_due', args)
+    // A job that has failed at once is an attempt like any other.
+    if (state === 'done' || state === 'running' || data?.job || !mayAct()) return
     const key = keyOfItem(item)
     const refusal = { at: clock.now(), tries: (run.refusals[key]?.tries ?? 0) + 1, text }
     schedules.setRun(id, { ...run, refusals: { ...run.refusals, [key]: refusal } })

@@ -2,11 +2,8 @@
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { AppError } from '../../../lib/base/errors.ts'
-import {
-  changeOf,
-  composeWords,
-  findProject,
-} from '../../../lib/tools/containers/compose-project.ts'
+import { composeWords } from '../../../lib/cluster/inside/compose.ts'
+import { changeOf, findProject } from '../../../lib/tools/containers/compose-project.ts'
 import type { ToolContext } from '../../../lib/tools/define-tool.ts'
 
 type Labels = Record<string, string>
