@@ -152,6 +152,10 @@ export const imageDrills: LiveDrill[] = [
     const pid = await t.sh(`echo ${t.pid}`)
     const subject = await runSchedule(t)
     t.demand(subject.endsWith(': 1 guest updated'), subject)
+    // The message can come before the next poll of the jobs.
+    await t.until('the jobs end', () =>
+      [...t.seen.jobs.values()].every(({ state }) => state !== 'running'),
+    )
     const jobs = [...t.seen.jobs.values()].sort((a, b) => a.id - b.id).slice(-3)
     const texts = jobs.map(({ text }) => text).join(' ')
     t.demand(/A copy .* works.*is updated: 1 package\..*is updated: 1 image/.test(texts), texts)
