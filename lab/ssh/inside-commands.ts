@@ -9,6 +9,7 @@ import type { World } from '../world/world.ts'
 import { dockerCommands } from './docker-cli.ts'
 import { portsOf, statusOf } from './docker-text.ts'
 import { imageScripts, ownContainerRows } from './image-commands.ts'
+import { journalctl } from './systemctl.ts'
 import { updateScripts } from './update-commands.ts'
 
 type Script = (args: string[], guest: Guest, place: Place, world: World) => Answer
@@ -118,11 +119,15 @@ const docker: Script = ([, ...words], guest, place, world) =>
 const askHttp: Script = (_, guest) =>
   lines(insideOf(guest).full.size > 0 ? '500 missing' : '200 found')
 
+const log: Script = ([count = ''], guest, place, world) =>
+  guest.busybox ? { code: 69 } : journalctl(['-n', count], place, world, '')
+
 const scripts = new Map<string | undefined, Script>([
   ['look', look],
   ['unit-state', unitState],
   ['unit-restart', unitRestart],
   ['docker', docker],
+  ['log', log],
   ['ask-http', askHttp],
   ...Object.entries(imageScripts),
   ...Object.entries(updateScripts).map(([name, run]): [string, Script] => [

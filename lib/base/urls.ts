@@ -207,6 +207,8 @@ export const paths = {
     asked(`/guests/${part(String(vmid))}/compare`, query),
   guestUnitRestart: (vmid: number | string) => `/guests/${part(String(vmid))}/units/restart`,
   guestDocker: (vmid: number | string) => `/guests/${part(String(vmid))}/docker`,
+  guestLog: (vmid: number | string, query: { lines?: string } = {}) =>
+    asked(`/guests/${part(String(vmid))}/log`, query),
   guestDockerLog: (vmid: number | string, query: { container?: string } = {}) =>
     asked(`/guests/${part(String(vmid))}/docker/log`, query),
   guestsTogetherReview: () => '/guests/bulk/review',

@@ -78,6 +78,7 @@ import {
   guestDockerStart,
   guestDockerStop,
 } from './inside/docker.ts'
+import { guestLog } from './inside/log.ts'
 import { guestUnitRestart } from './inside/unit-restart.ts'
 import { forget } from './memory/forget.ts'
 import { remember } from './memory/remember.ts'
@@ -203,6 +204,7 @@ export const tools: readonly Tool[] = [
   guestDockerStart,
   guestDockerStop,
   guestDockerLogs,
+  guestLog,
   guestResume,
   guestReset,
   guestUnlock,

@@ -16,6 +16,7 @@ export const routes = (): Route[] => [
   inside.restartUnit,
   inside.actOnContainer,
   inside.showLog,
+  inside.showGuestLog,
   recovery.showPolicy,
   recovery.setPolicy,
   recovery.unlock,

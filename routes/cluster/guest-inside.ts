@@ -1,9 +1,10 @@
-/** The buttons for units and Docker containers on the page of a guest, and the log of a container. */
+/** The buttons for units and Docker containers on the page of a guest, and their logs. */
 import * as z from 'zod'
 import { paths } from '../../lib/base/urls.ts'
-import { dockerLogPage } from '../../views/cluster/guest-inside.ts'
+import { logPage } from '../../views/cluster/guest-log.ts'
 import { next } from '../http/fields.ts'
 import { guestIn } from '../http/find-or-404.ts'
+import { formIn } from '../http/page-formats.ts'
 import { pageTypes, route } from '../http/route.ts'
 import { actionOutcomes, answerAction, asFailure, guestArgs, patienceFor } from './actions.ts'
 import * as schemas from './schemas.ts'
@@ -73,9 +74,49 @@ export const showLog = route(
     if (result.error) throw asFailure(result)
     const lines = result.data?.lines as string[]
     return send({
-      html: () => dockerLogPage({ guest, container, lines, now: app.clock.now() }),
+      html: () => logPage({ guest, container, lines: { value: lines }, now: app.clock.now() }),
       text: () => lines.join('\n'),
       json: () => ({ container, lines }),
+    })
+  },
+)
+
+export const showGuestLog = route(
+  {
+    method: 'get',
+    path: paths.guestLog(':vmid'),
+    scope: 'operate',
+    summary: 'The newest lines of the journal or syslog inside a guest.',
+    params,
+    query: () =>
+      z.object({
+        lines: z.coerce
+          .number()
+          .int()
+          .min(1)
+          .max(LOG_LINES)
+          .default(LOG_LINES)
+          .meta({ description: 'How many lines.' }),
+      }),
+    response: () => z.strictObject({ lines: z.array(z.string()) }),
+    types: pageTypes,
+    outcomes: {
+      404: 'There is no such guest.',
+      409: 'The guest is off or locked, cannot be reached, or has no log.',
+    },
+  },
+  async ({ c, caller, params: { vmid }, query, send }, app) => {
+    const guest = guestIn(app.cluster.snapshot(), vmid)
+    const args = { ...guestArgs(vmid), lines: query.lines }
+    const result = await app.tools.call({ tool: 'guest_log', args, caller })
+    // The page of the guest shows the reason in place of the lines.
+    if (result.error && formIn(c) !== 'html') throw asFailure(result)
+    const lines = result.data?.lines as string[]
+    const got = result.error ? { error: asFailure(result) } : { value: lines }
+    return send({
+      html: () => logPage({ guest, lines: got, now: app.clock.now() }),
+      text: () => lines.join('\n'),
+      json: () => ({ lines }),
     })
   },
 )

@@ -37,6 +37,26 @@ pages('on a phone a stopped guest has Start in sight, and its gap is not filled'
   assert.is(await page.evaluate('getComputedStyle(document.querySelector(".gap")).fill'), 'none')
 })
 
+pages(
+  'a guest’s page begins with power buttons and problems, and has no empty panel',
+  async (t) => {
+    const { page, said } = await sitDown(t.browser, t.jarvis, paths.guest(303), { viewport: PHONE })
+      const ids = 'action-reboot problems checks cpu log backups actions settings edit monitoring'
+    const tops: number[] = []
+    for (const id of ids.split(' ')) tops.push((await page.locator(`#${id}`).boundingBox())!.y)
+    assert.equal(
+      tops,
+      tops.toSorted((a, b) => a - b),
+    )
+    assert.ok(tops[1]! < PHONE.height / 2)
+    assert.is(await page.locator('#settings #edit').count(), 1)
+    assert.is(await page.locator('#snapshots, #changes, .head .compare').count(), 0)
+  await page.locator('#log').scrollIntoViewIfNeeded()
+  await page.waitForSelector('#log :text("no SSH key is configured")')
+    assert.equal(said, [])
+  },
+)
+
 pages('on a phone the chip for backups shows their age', async (t) => {
   const { page } = await sitDown(t.browser, t.jarvis, paths.guests(), { viewport: PHONE })
   await page.click('[data-only="no-backup"]')

@@ -53,6 +53,7 @@ const cluster: Screen[] = [
     '/guests/:vmid/docker/log',
     '/guests/103/docker/log?container=ai-llama-1',
   ),
+  screen('guest-log', '/guests/:vmid/log', '/guests/303/log'),
   screen('guest-stopped', '/guests/:vmid', '/guests/100?span=month'),
   screen('guests-compared', '/guests/:vmid/compare', '/guests/303/compare?with=103'),
   screen('node', '/nodes/:node', '/nodes/pve'),

@@ -29,16 +29,17 @@ export type ActionStore = {
 type Labels = {
   text: string
   icon: Icon
-  words: string
+  /** The power buttons need no explanation. */
+  words?: string
   /** The form field that a script has to send. */
   field?: string
   danger?: boolean
 }
 
 const labels: Record<GuestAction, Labels> = {
-  reboot: { text: 'Restart', icon: 'restart', words: 'Shuts down cleanly, then starts again.' },
-  shutdown: { text: 'Shut down', icon: 'power', words: 'Shuts down cleanly and stays off.' },
-  start: { text: 'Start', icon: 'play', words: 'Starts on its node.' },
+  reboot: { text: 'Restart', icon: 'restart' },
+  shutdown: { text: 'Shut down', icon: 'power' },
+  start: { text: 'Start', icon: 'play' },
   snapshot: {
     text: 'Snapshot',
     icon: 'camera',
@@ -85,6 +86,31 @@ const order: GuestAction[] = [
 
 type Moment = { now: number; timeZone: string }
 
+type Offer = ActionStore['offers'][number]
+
+const POWER: GuestAction[] = ['reboot', 'shutdown', 'start']
+const OTHERS = order.filter((verb) => !POWER.includes(verb))
+
+const offersOf = (d: ActionStore, verbs: GuestAction[]): Offer[] =>
+  verbs.flatMap((verb) => d.offers.filter((offer) => offer.verb === verb))
+
+/** For the head of the page. */
+export const powerButtons = (d: ActionStore): Html[] =>
+  offersOf(d, POWER).map(({ verb, whyNot }) =>
+    whyNot === undefined
+      ? formOf(d, verb)
+      : html`${disabledButton(verb)}<span hidden id="action-${verb}-why">${shown(whyNot)}</span>`,
+  )
+
+/** The running action, or why none of the power buttons works. */
+export const powerNote = (d: ActionStore): Html | '' => {
+  if (d.busy) return underWay(d.vmid, d.busy)
+  const offers = offersOf(d, POWER)
+  if (offers.length === 0 || offers.some(({ whyNot }) => whyNot === undefined)) return ''
+  const reasons = new Set(offers.map(({ whyNot }) => shown(whyNot)))
+  return html`<p class="note">${[...reasons].join(' ')}</p>`
+}
+
 export const actionsPanel = (d: ActionStore, m: Moment): Html =>
   panel({
     id: 'actions',
@@ -93,32 +119,27 @@ export const actionsPanel = (d: ActionStore, m: Moment): Html =>
     at: m.now,
     now: m.now,
     limit: PAGE_LIMIT_MS,
-    body: html`${d.busy ? underWay(d.vmid, d.busy) : ''}<ul class="actions">${order.flatMap(
-      (verb) => {
-        const offer = d.offers.find((o) => o.verb === verb)
-        return offer ? [action(d, offer, m)] : []
-      },
-    )}</ul>`,
+    body: html`<ul class="actions">${offersOf(d, OTHERS).map((offer) => action(d, offer, m))}</ul>`,
   })
 
 /** The page updates itself while an action runs. */
 const underWay = (vmid: string, busy: string) =>
   html`<p class="under-way" role="status">${glyph('working')} It is ${shown(busy)}.</p>${updating('actions', paths.guest(vmid))}`
 
-const action = (
-  d: ActionStore,
-  { verb, tier, whyNot }: ActionStore['offers'][number],
-  m: Moment,
-) => {
-  const { text, icon: name, words, danger } = labels[verb]
-  const id = `action-${verb}`
+const formOf = ({ vmid }: ActionStore, verb: GuestAction): Html => {
+  const { text, icon: name, danger } = labels[verb]
+  return html`<form id="action-${verb}" method="post" action="${paths.guestAction(vmid, verb)}"><input type="hidden" name="next"
+  value="${paths.guest(vmid)}">${button({ text, icon: name, kind: danger ? 'danger' : 'plain' })}</form>`
+}
+
+const disabledButton = (verb: GuestAction): Html =>
+  html`<button class="btn" id="action-${verb}" disabled aria-describedby="action-${verb}-why">${icon(labels[verb].icon)}${labels[verb].text}</button>`
+
+const action = (d: ActionStore, { verb, tier, whyNot }: Offer, m: Moment): Html => {
   const against = whyNot ?? nowhere(d, verb)
-  const kind = danger ? 'danger' : 'plain'
   return against === undefined
-    ? html`<li><form id="${id}" method="post" action="${paths.guestAction(d.vmid, verb)}"><input type="hidden" name="next"
-  value="${paths.guest(d.vmid)}">${button({ text, icon: name, kind })}</form><span>${fieldOf(d, verb, m)}${tier === 'YELLOW' ? '' : tierBadge(tier)}${words}</span></li>`
-    : html`<li><button class="btn" id="${id}" disabled aria-describedby="${id}-why">${icon(name)}${text}</button><span
-  id="${id}-why">${shown(against)}</span></li>`
+    ? html`<li>${formOf(d, verb)}<span>${fieldOf(d, verb, m)}${tier === 'YELLOW' ? '' : tierBadge(tier)}${labels[verb].words}</span></li>`
+    : html`<li>${disabledButton(verb)}<span id="action-${verb}-why">${shown(against)}</span></li>`
 }
 
 /** Why there is nothing to choose from. */

@@ -46,13 +46,8 @@ ${check({ id: 'edit-onboot', name: 'onboot', label: 'Start at boot', checked: va
 const editFrame = (now: number, body: Html): Html =>
   panel({ id: 'edit', title: 'Edit', state: 'fresh', now, limit: Number.POSITIVE_INFINITY, body })
 
-export const editPanel = (edit: GuestEdit | undefined, now: number): Html | '' =>
-  edit
-    ? editFrame(
-        now,
-        html`<details><summary>Cores, memory, disk size, tags, start at boot</summary>${editForm(edit)}</details>`,
-      )
-    : ''
+export const foldedEditForm = (edit: GuestEdit): Html =>
+  html`<details id="edit"><summary>Edit cores, memory, disk size, tags or start at boot</summary>${editForm(edit)}</details>`
 
 export const editPage = (edit: GuestEdit, mistake: string, now: number): PageBody => ({
   title: `Edit ${edit.vmid}`,

@@ -13,7 +13,7 @@ import type {
 } from '../../lib/cluster/inside/types.ts'
 import type { GuestState } from '../../lib/cluster/state/types.ts'
 import type { Thresholds } from '../../lib/incidents/thresholds.ts'
-import { iconButton, linkButton } from '../components/button.ts'
+import { iconButton } from '../components/button.ts'
 import { glyph, type State } from '../components/icons.ts'
 import { use } from '../components/labels.ts'
 import { meter } from '../components/meter.ts'
@@ -21,8 +21,8 @@ import { panel } from '../components/panel.ts'
 import { iso } from '../components/panel-frame.ts'
 import { shown } from '../components/safe-text.ts'
 import type { Html } from '../layout.ts'
-import { block, nothing, PAGE_LIMIT_MS } from './loaded.ts'
-import { head, type PageBody, pairLines } from './page-header.ts'
+import { block } from './loaded.ts'
+import { pairLines } from './page-header.ts'
 
 export type InsideView = {
   guest: GuestState
@@ -188,26 +188,5 @@ export const insideJson = (view: InsideView | undefined) => {
     missingMounts: view.missingMounts,
     incomplete,
     whyLimited: obstacleWords(view) ?? null,
-  }
-}
-
-type DockerLog = { guest: GuestState; container: string; lines: string[]; now: number }
-
-export const dockerLogPage = ({ guest, container, lines, now }: DockerLog): PageBody => {
-  const ref = guestRef(guest)
-  const title = `Log of ${shown(container)}`
-  const path = [
-    { text: 'Guests', href: paths.guests() },
-    { text: `${ref} ${shown(guest.name, '')}`, href: paths.guest(ref) },
-    { text: shown(container) },
-  ]
-  const right = linkButton({ text: 'Refresh', href: paths.guestDockerLog(ref, { container }) })
-  return {
-    title,
-    assets: ['guest.css'],
-    body: html`${head(path, { title, facts: ['newest last, times in UTC'], right })}${panel({
-      ...{ id: 'docker-log', title: 'Output', state: 'fresh', at: now, now, limit: PAGE_LIMIT_MS },
-      body: lines.length > 0 ? html`<pre>${lines.join('\n')}</pre>` : nothing('The log is empty.'),
-    })}`,
   }
 }

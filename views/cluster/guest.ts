@@ -1,4 +1,4 @@
-/** The page of a guest: state, graphs, actions, settings, snapshots and backups. */
+/** The page of a guest: power buttons and problems first, then services, load, log and settings. */
 
 import { html } from 'hono/html'
 import { jobWords } from '../../lib/base/backups/condition.ts'
@@ -28,17 +28,23 @@ import { iso } from '../components/panel-frame.ts'
 import { shown } from '../components/safe-text.ts'
 import { type ChangeList, changesPanel } from '../incidents/changes.ts'
 import { keptNotesPanel } from '../incidents/kept-notes.ts'
-import { type ObjectProblems, problemsPanel, worstSign } from '../incidents/object-problems.ts'
+import {
+  monitoringPanel,
+  type ObjectProblems,
+  openProblemsPanel,
+  worstSign,
+} from '../incidents/object-problems.ts'
 import type { Html } from '../layout.ts'
 import type { EventLine } from '../panels/types.ts'
 import { feedOf, marksOf } from './event-list.ts'
 import { type Curve, curvePanel, graphAssets, networkCurve, type Past } from './graphs.ts'
-import { type ActionStore, actionsPanel } from './guest-actions.ts'
+import { type ActionStore, actionsPanel, powerButtons, powerNote } from './guest-actions.ts'
 import { compareForm } from './guest-comparison.ts'
 import { configPairs } from './guest-config.ts'
 import { dependenciesPanel } from './guest-dependencies.ts'
-import { editPanel, type GuestEdit } from './guest-edit.ts'
+import { foldedEditForm, type GuestEdit } from './guest-edit.ts'
 import { type InsideView, insidePanels } from './guest-inside.ts'
+import { logPanel } from './guest-log.ts'
 import { type Got, gotPanel, nothing, PAGE_LIMIT_MS, withDeferred } from './loaded.ts'
 import { head, type PageBody, type Pair, pairs } from './page-header.ts'
 import { type Guarded, guardedFact } from './protected-badge.ts'
@@ -108,10 +114,8 @@ export const guestCurves = ({ guest: g, thresholds }: GuestPage): Curve[] => [
 ]
 
 export const guestPage = (m: GuestPage): PageBody => {
-  const { guest: g, past } = m
+  const { guest: g } = m
   const name = shown(g.name, guestRef(g))
-  const marks = marksOf(m.events, m.timeZone)
-  const [cpu, memory, disk, network] = guestCurves(m).map((c) => curvePanel(past, c, marks, m))
   const page = {
     title: `${guestRef(g)} ${name}`,
     assets: [...graphAssets, 'guest.css', 'changes.css'],
@@ -126,16 +130,42 @@ export const guestPage = (m: GuestPage): PageBody => {
         number: guestRef(g),
         title: name,
         facts: factsOf(m),
-        right: html`${terminalLink(m)}${consoleLink(m)}${compareForm(guestRef(g), m.guests ?? [], past.range)}${rangeSwitch(past.range, (range) => paths.guest(guestRef(g), range))}`,
+        right: html`${powerButtons(m.actions)}${terminalLink(m)}${consoleLink(m)}`,
       },
     )}
-<div class="columns three${g.condition === 'stopped' ? ' stopped-guest' : ''}">
-<div>${cpu}${disk}${checksPanel(guestRef(g), m.checks, m.proposals)}${insidePanels(m.inside, m.thresholds, m.now)}${dependenciesPanel(m)}${eventsPanel(m)}</div>
-<div>${memory}${network}${snapshotsPanel(m)}${backupsPanel(m)}${changesPanel(m.changes, m)}</div>
-<div>${problemsPanel(m.problems, m)}${keptNotesPanel(m.problems.notes, m)}${actionsPanel(m.actions, m)}${settingsPanel(m)}${editPanel(m.edit, m.now)}</div>
-</div>`,
+${powerNote(m.actions)}${openProblemsPanel(m.problems, m)}${keptNotesPanel(m.problems.notes, m)}
+<div class="guest-columns"><div>${stateColumn(m)}</div><div>${settingsColumn(m)}</div></div>`,
   }
-  return withDeferred(page, { backups: m.backups, settings: m.addresses, addresses: m.addresses })
+  return withDeferred(page, {
+    backups: m.backups,
+    configuration: m.addresses,
+    addresses: m.addresses,
+  })
+}
+
+const stateColumn = (m: GuestPage): (Html | '')[] => [
+  html`<div class="halves">${checksPanel(guestRef(m.guest), m.checks, m.proposals)}${insidePanels(m.inside, m.thresholds, m.now)}</div>`,
+  graphsOf(m),
+  m.inside?.mayAct && !m.guest.template ? logPanel(m.guest, m.now) : '',
+  m.events.length > 0 ? eventsPanel(m) : '',
+  m.changes?.changes.length ? changesPanel(m.changes, m) : '',
+]
+
+const settingsColumn = (m: GuestPage): (Html | '')[] => [
+  backupsPanel(m),
+  m.snapshots.value?.length === 0 ? '' : snapshotsPanel(m),
+  actionsPanel(m.actions, m),
+  settingsPanel(m),
+  monitoringPanel(m.problems, m),
+  dependenciesPanel(m),
+]
+
+const graphsOf = (m: GuestPage): Html => {
+  const ref = guestRef(m.guest)
+  const { range } = m.past
+  const marks = marksOf(m.events, m.timeZone)
+  return html`<div class="graph-tools">${rangeSwitch(range, (span) => paths.guest(ref, span))}${compareForm(ref, m.guests ?? [], range)}</div>
+<div class="halves">${guestCurves(m).map((curve) => curvePanel(m.past, curve, marks, m))}</div>`
 }
 
 const consoleLink = ({ guest, mayOpenConsole }: GuestPage) =>
@@ -207,11 +237,10 @@ const snapshotsPanel = (m: GuestPage) =>
     id: 'snapshots',
     title: 'Snapshots',
     now: m.now,
-    count: (list) => (list.length ? String(list.length) : undefined),
-    body: (list) =>
-      list.length === 0
-        ? nothing('No snapshots.')
-        : html`<table class="plain"><thead class="unseen"><tr><th scope="col">Name</th><th scope="col">Taken</th>
+    count: (list) => String(list.length),
+    body: (
+      list,
+    ) => html`<table class="plain"><thead class="unseen"><tr><th scope="col">Name</th><th scope="col">Taken</th>
 <th scope="col">With memory</th></tr></thead><tbody>
 ${list.toReversed().map(
   (s) => html`<tr><th scope="row" title="${shown(s.description, s.name)}">${shown(s.name)}</th>
@@ -228,7 +257,8 @@ const settingsPanel = (m: GuestPage) =>
     now: m.now,
     body: (config) => {
       const rows: Pair[] = configPairs(m.guest.kind, config)
-      return pairs([...rows, ...addressPair(m)])
+      // The addresses arrive later, and must not replace what is being typed into the form.
+      return html`<div id="configuration">${pairs([...rows, ...addressPair(m)])}</div>${m.edit ? foldedEditForm(m.edit) : ''}`
     },
   })
 

@@ -69,26 +69,50 @@ export const problemLines = ({ open }: ObjectProblems, m: Now): string[] =>
     `  ${shown(i.says)}, since ${whenOf(i.seenSince, m)}. ${shown(i.nextStep, '')}`.trimEnd(),
   )
 
-export const problemsPanel = (p: ObjectProblems, m: Now): Html => {
+const linesOf = (p: ObjectProblems, m: Now): Html[] => {
   const hasLockIncident = p.open.some(({ kind }) => kind === 'guest.locked')
-  const lines = [
+  return [
     ...p.open.map((i) => lineOf(i, p, m)),
     ...(p.guest?.staleLock && !hasLockIncident ? [staleLockLine(p.guest, p.mayAct)] : []),
   ]
-  return panel({
+}
+
+const panelOf = (lines: Html[], forms: Html | '', { now }: Now): Html =>
+  panel({
     id: 'problems',
     title: 'Problems',
     state: lines.length === 0 ? 'empty' : 'fresh',
-    now: m.now,
+    now,
     limit: Number.POSITIVE_INFINITY,
     count: lines.length === 0 ? undefined : String(lines.length),
-    body: html`${lines.length === 0 ? nothing('No open incidents.') : html`<ul class="problems">${lines}</ul>`}${
-      p.mayAct
-        ? html`${quietForm(p, m)}${maintenanceForm(p.object, p.maintenance, m.timeZone)}${p.guest ? restartPolicyForm(p.guest) : ''}${limitsForm(p)}`
-        : ''
-    }`,
+    body: html`${lines.length === 0 ? nothing('No open incidents.') : html`<ul class="problems">${lines}</ul>`}${forms}`,
   })
+
+const formsOf = (p: ObjectProblems, m: Now): Html =>
+  html`${quietForm(p, m)}${maintenanceForm(p.object, p.maintenance, m.timeZone)}${p.guest ? restartPolicyForm(p.guest) : ''}${limitsForm(p)}`
+
+/** The problems and the forms for alerts in one panel. */
+export const problemsPanel = (p: ObjectProblems, m: Now): Html =>
+  panelOf(linesOf(p, m), p.mayAct ? formsOf(p, m) : '', m)
+
+/** The problems alone; nothing if there are none. */
+export const openProblemsPanel = (p: ObjectProblems, m: Now): Html | '' => {
+  const lines = linesOf(p, m)
+  return lines.length > 0 ? panelOf(lines, '', m) : ''
 }
+
+/** The forms alone. */
+export const monitoringPanel = (p: ObjectProblems, m: Now): Html | '' =>
+  p.mayAct
+    ? panel({
+        id: 'monitoring',
+        title: 'Monitoring',
+        state: 'fresh',
+        now: m.now,
+        limit: Number.POSITIVE_INFINITY,
+        body: formsOf(p, m),
+      })
+    : ''
 
 const lineOf = (i: Incident, { mayAct, approval, repairOf }: ObjectProblems, m: Now): Html => {
   const awaited = approval(i.id)

@@ -35,6 +35,23 @@ page('containers have buttons and a log, but not for viewers', async ({ jarvis }
   assert.is((await jarvis.get(`${log}x`, 'operate')).status, 404)
 })
 
+page('the log of a guest is read after its page, and not by viewers', async ({ jarvis }) => {
+  assert.match(await read(jarvis, '/guests/303'), 'hx-get="/guests/303/log?lines=30"')
+  assert.match(await read(jarvis, '/guests/303/log'), 'Server listening')
+  const { lines } = await (await jarvis.get('/guests/103/log?lines=1', 'operate')).json()
+  assert.is(lines.length, 1)
+  assert.not.match(await read(jarvis, '/guests/303', 'view'), 'id="log"')
+  assert.is((await jarvis.get('/guests/303/log', 'view')).status, 403)
+  assert.is((await jarvis.get('/guests/303/log?lines=0', 'operate')).status, 422)
+})
+
+page('a log that cannot be read says why', async ({ jarvis }) => {
+  assert.match(await read(jarvis, '/guests/100/log'), 'Ubuntu-Desktop is stopped.')
+  assert.is((await jarvis.get('/guests/100/log', 'operate')).status, 409)
+  jarvis.lab.world.guest(302)!.busybox = true
+  assert.match(await read(jarvis, '/guests/302/log'), 'has neither a journal nor a syslog file.')
+})
+
 page('an action on a container of a protected guest asks first', async ({ jarvis }) => {
   const json = { container: 'uptime-kuma', action: 'stop' }
   assert.is((await jarvis.post('/guests/103/docker', { json })).status, 202)
@@ -74,6 +91,7 @@ page('a VM that runs no commands shows what its agent tells, and why', async ({ 
   assert.match(windows, 'sees only the file systems of this guest, because it runs Windows.')
   assert.match(windows, '<b>C:\\</b>')
   assert.not.match(windows, 'D:\\')
+  assert.match(await read(jarvis, '/guests/103/log'), 'This needs Linux')
   assert.match(await pageWith({ system: 'rocky' }), '/etc/sysconfig/qemu-ga')
   assert.match(
     await pageWith({ system: 'freebsd' }),

@@ -1,0 +1,53 @@
+import * as z from 'zod'
+import { seconds } from '../../base/clock.ts'
+import { AppError } from '../../base/errors.ts'
+import { count } from '../../base/format.ts'
+import { guestScript } from '../../cluster/inside/run.ts'
+import { defineReadOnlyTool, refusal } from '../define-tool.ts'
+import { DEFAULT_LINES, linesInput } from '../find-target.ts'
+import { vmidInput } from '../guests/target.ts'
+import { renderLog } from '../text-table.ts'
+import { reachGuest } from './reach.ts'
+
+const NO_LOG = 69
+
+/** Alpine and Devuan have no journal. */
+const LOG = guestScript(
+  'log',
+  `command -v journalctl >/dev/null && exec journalctl --quiet --no-pager --no-hostname -n "$1"
+for file in /var/log/syslog /var/log/messages; do [ -f "$file" ] && exec tail -n "$1" "$file"; done
+exit ${NO_LOG}`,
+)
+
+export const guestLog = defineReadOnlyTool({
+  name: 'guest_log',
+  title: 'Log of a guest',
+  description: 'Reads the newest lines of the journal or syslog inside a running guest.',
+  topic: 'guests',
+  hidden: true,
+  // Logs of applications can hold passwords.
+  scope: 'operate',
+  rules: {
+    tier: { lowest: 'GREEN', highest: 'GREEN', reason: 'reads the log of a guest' },
+    taint: 'always',
+  },
+  input: () => z.strictObject({ vmid: vmidInput, lines: linesInput.optional() }),
+  async read(context, { vmid, lines = DEFAULT_LINES }) {
+    const { run, label } = await reachGuest(context, vmid)
+    const done = await run({ script: LOG, args: [String(lines)], timeoutMs: seconds(15) })
+    if (done.timedOut) throw new AppError('timeout', `${label} did not send its log in time.`)
+    if (done.code === NO_LOG)
+      throw refusal('state', 'conflict', `${label} has neither a journal nor a syslog file.`)
+    if (done.code !== 0 && !done.truncated)
+      throw refusal(
+        'state',
+        'conflict',
+        `${label} did not run the command that reads its log.`,
+        'This needs Linux, and in a VM a guest agent that may run commands.',
+      )
+    const newest = done.stdout.split('\n').filter(Boolean).slice(-lines)
+    return renderLog(`Log of ${label}: ${count(newest.length, 'line')}, newest last.`, newest, {
+      vmid,
+    })
+  },
+})
