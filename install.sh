@@ -226,7 +226,7 @@ connect() {
         -o "UserKnownHostsFile=/etc/pve/nodes/$name/ssh_known_hosts" "root@$at" \
         ssh-keygen -lf /etc/ssh/ssh_host_ed25519_key.pub 2>/dev/null 9>&- | grep -o 'SHA256:[^ ]*'); then
         options+=(--ssh-fingerprint "$name=$key")
-      else say "  The host key of $name could not be read. Confirm it later in Settings, SSH."; fi
+      else say "  The host key of $name could not be read. Confirm it later in Settings, Cluster, SSH."; fi
     done <<<"$members"
   else authorize; fi
   drop_login

@@ -94,7 +94,7 @@ sessions:
 #     clientSecretFile: secrets/oidc # or JARVIS_OIDC_SECRET_FILE, or ./jarvis secret set oidc-secret
 #     claim: groups # where the provider lists the groups of a person
 #     # Members of these groups get an account with this role. Everybody else stays out, except people who have
-#     # connected their own account under Settings, Login.
+#     # connected their own account under Settings, Account, Login.
 #     roles: { admin: [admins], operate: [family], view: [] }
 
 # SSH access to the nodes, for terminals, commands, environments, temperatures and most repairs of nodes.

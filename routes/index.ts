@@ -47,6 +47,7 @@ const areas: readonly Area[] = [
   { under: ['projects'], load: () => import('./areas/projects.ts') },
   { under: ['jobs', 'environments'], load: () => import('./areas/environments.ts') },
   { under: ['approvals'], load: () => import('./areas/approvals.ts') },
+  { under: ['activity'], load: () => import('./cluster/activity.ts') },
   { under: ['audit'], load: () => import('./areas/audit.ts') },
   { under: ['chat', 'costs', 'voice', 'memory'], load: () => import('./areas/chat.ts') },
   { under: ['terminals', 'ws', 'guests'], load: () => import('./areas/terminals.ts') },

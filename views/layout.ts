@@ -16,11 +16,12 @@ import {
   type Mode,
   modeSwitch,
   type Place,
+  tabRow,
 } from './components/navigation.ts'
 import { shown } from './components/safe-text.ts'
 import { palette } from './help/palette.ts'
 import { tourStrip } from './help/tour.ts'
-import { grouped, type MenuPage, placesOf, type Whereabouts } from './places.ts'
+import { grouped, placesOf, tabsAt, type Whereabouts } from './places.ts'
 import { keepingSite, type SiteFilter, siteFilter } from './sites/filter.ts'
 
 export type Html = ReturnType<typeof html>
@@ -57,10 +58,8 @@ export type Surroundings = Whereabouts & {
     may: boolean
     proof?: string | undefined
   }
-  /** The caller may only read. */
-  isViewer?: boolean
-  /** The caller may act, but opens neither terminals nor consoles. */
-  isOperator?: boolean
+  /** How many requests wait for approval. */
+  waiting?: number | undefined
   /** What Jarvis may do; undefined where it is not shown. */
   safety?: Safety | undefined
   /** Addresses with their hash. */
@@ -116,7 +115,9 @@ ${assets.filter(isSheet).map(sheetTag)}</head>
 ${sprite()}<a class="skip" href="#main">Skip to content</a>
 ${isLogin ? '' : topBar(around)}
 ${warnings(around)}${around.siteFilter ? siteFilter(around.siteFilter, around.here) : ''}${tourStrip(around.here, around.tourStep)}${
-  whole || isLogin ? body : html`<main id="main" class="place" tabindex="-1">\n${body}\n</main>`
+  whole || isLogin
+    ? body
+    : html`<main id="main" class="place" tabindex="-1">\n${relatedPages(around)}${body}\n</main>`
 }
 ${isLogin ? corner(around) : ''}${around.who === undefined || isLogin ? '' : footBar(thumb(around))}<div id="toasts" class="toasts"></div>
 <p id="say" class="unseen" role="status"></p><p id="alarm" class="unseen" role="alert"></p>
@@ -137,21 +138,34 @@ const warnings = ({ banner, unconfirmed = [] }: Surroundings) =>
 const corner = ({ mode, look }: Surroundings) =>
   html`<div class="corner">${mode === 'lab' ? html`<span class="tag lab">DEMO</span>` : ''}${modeSwitch(paths.look(), look ?? 'hud')}</div>`
 
+const relatedPages = (around: Surroundings) => {
+  const tabs =
+    around.who === undefined ? [] : keepingSite(tabsAt(around), around.siteFilter?.chosen)
+  return tabs.length > 0 ? tabRow('Related pages', 'related', tabs) : ''
+}
+
+/** Both bars always have it; the style sheet hides it while nothing waits. */
+const approvals = ({ waiting = 0, here }: Surroundings): Place => ({
+  text: 'Approvals',
+  href: paths.approvals(),
+  here: here.startsWith(paths.approvals()),
+  waits: waiting,
+})
+
 const topBar = (around: Surroundings) => {
   const known = around.who !== undefined
-  const places = keepingSite(placesOf(around), around.siteFilter?.chosen).map((p) => ({
-    ...p,
-    icon: undefined,
-  }))
-  const isSeldom = ({ group }: MenuPage) => around.mode !== 'setup' && group !== undefined
+  const places = known ? keepingSite(placesOf(around), around.siteFilter?.chosen) : []
+  const hasMenu = known && around.mode !== 'setup'
+  const daily = places.filter(({ group, parent }) => !group && !parent)
   return bar({
     home: paths.hud(),
     cluster: known ? around.cluster : undefined,
     lab: around.mode === 'lab',
-    places: known ? places.filter((p) => !isSeldom(p)) : [],
-    more: known ? grouped(places.filter(isSeldom)) : [],
-    search: known && around.mode !== 'setup' ? palette() : undefined,
-    live: known && around.mode !== 'setup' ? freshness(around) : undefined,
+    places: hasMenu ? [...daily, approvals(around)] : places,
+    more: hasMenu ? grouped(places) : [],
+    shortcuts: places.filter(({ key }) => key),
+    search: hasMenu ? palette() : undefined,
+    live: hasMenu ? freshness(around) : undefined,
     may: known && around.safety ? may(around.safety) : undefined,
     modes: modeSwitch(paths.look(), around.look ?? 'hud'),
     stop: known ? killSwitch(around) : undefined,
@@ -164,6 +178,7 @@ const thumb = (around: Surroundings): Place[] => {
   if (around.mode === 'setup') return places
   return [
     ...places.filter((p) => p.icon),
+    { ...approvals(around), icon: 'hand' },
     { text: 'More', href: paths.more(), icon: 'more', here: around.here === paths.more() },
   ]
 }

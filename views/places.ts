@@ -1,4 +1,4 @@
-/** The pages of the menu, each with its tile on the page "More" and the words that find it. */
+/** Every page, with its place in the menu, its tile on the page "More" and the words that find it. */
 import { type PanelName, paths } from '../lib/base/urls.ts'
 import type { Icon } from './components/icons.ts'
 import type { Place } from './components/navigation.ts'
@@ -12,21 +12,26 @@ export type Tile = {
 }
 
 /** The columns of the menu "More", in their order. */
-const menuGroups = ['Cluster', 'Automation', 'Development', 'System'] as const
+const menuGroups = ['Cluster', 'Jarvis'] as const
 
-/** With an `icon` it is in the foot bar of a phone; otherwise it has a tile. */
+/** It is in the top bar unless it has a `group` or a `parent`, and with an `icon` in the foot bar too. */
 export type MenuPage = Omit<Place, 'here' | 'waits'> & {
-  /** Its column behind "More"; without one it is in the top bar itself. */
+  /** Its column behind "More". */
   group?: (typeof menuGroups)[number]
+  /** The link of the page that it is a tab of. */
+  parent?: string
+  /** The scope of its route, if viewers may not open it. */
+  needs?: 'operate' | 'admin'
   /** Only with the simulated cluster. */
   isDemo?: true
+  /** On the page "More". */
   tile?: Tile
   /** Words that people try for it in the search. */
   keywords?: string
 }
 
-/** In the order of the menu. */
-const pages: readonly MenuPage[] = [
+/** In the order of the menu, each page followed by its tabs. */
+export const pages: readonly MenuPage[] = [
   { text: 'Dashboard', key: 'h', href: paths.hud(), icon: 'grid', keywords: 'overview hud' },
   {
     text: 'Guests',
@@ -35,24 +40,34 @@ const pages: readonly MenuPage[] = [
     icon: 'rack',
     keywords: 'virtual machines vms containers lxc updates',
   },
-  { text: 'Incidents', key: 'i', href: paths.incidents(), icon: 'eye', keywords: 'problems' },
-  { text: 'Approvals', href: paths.approvals(), icon: 'hand' },
-  {
-    text: 'Chat',
-    key: 'j',
-    href: paths.lastConversation(),
-    at: paths.chat(),
-    icon: 'speech',
-    keywords: 'jarvis conversation',
-  },
-  { text: 'Terminals', href: paths.terminals(), tile: { icon: 'terminal' }, keywords: 'shell ssh' },
   {
     text: 'Services',
-    group: 'Cluster',
     href: paths.services(),
-    tile: { icon: 'check', panel: 'checks', objects: /^check\// },
+    icon: 'check',
     keywords: 'checks uptime monitors http ping kuma',
   },
+  {
+    text: 'Backups',
+    href: paths.backups(),
+    icon: 'box',
+    tile: { icon: 'box' },
+    keywords: 'restore tests prune vzdump single files deleted',
+  },
+  {
+    text: 'Backup servers',
+    parent: paths.backups(),
+    href: paths.backupServers(),
+    keywords: 'pbs datastores verify verification garbage collection gc sync prune',
+  },
+  {
+    text: 'Updates',
+    href: paths.updates(),
+    tile: { icon: 'down' },
+    keywords: 'upgrade patch packages apt rehearse',
+  },
+  { text: 'Incidents', key: 'i', href: paths.incidents(), icon: 'eye', keywords: 'problems' },
+  { text: 'Repairs', parent: paths.incidents(), href: paths.runbooks(), keywords: 'runbooks' },
+  { text: 'Report', parent: paths.incidents(), href: paths.report() },
   {
     text: 'Nodes',
     group: 'Cluster',
@@ -60,6 +75,7 @@ const pages: readonly MenuPage[] = [
     href: paths.nodes(),
     tile: { icon: 'rack', panel: 'nodes', objects: /^node\// },
   },
+  { text: 'Power', parent: paths.nodes(), href: paths.power(), keywords: 'wake temperatures' },
   {
     text: 'Storage',
     group: 'Cluster',
@@ -68,82 +84,67 @@ const pages: readonly MenuPage[] = [
     tile: { icon: 'box', panel: 'storage', objects: /^storage\// },
   },
   {
-    text: 'Backups',
+    text: 'Activity',
     group: 'Cluster',
-    href: paths.backups(),
-    tile: { icon: 'box' },
-    keywords: 'restore tests prune vzdump single files',
-  },
-  {
-    text: 'Backup servers',
-    group: 'Cluster',
-    href: paths.backupServers(),
-    tile: { icon: 'rack' },
-    keywords: 'pbs datastores verify verification garbage collection gc sync prune',
-  },
-  {
-    text: 'Updates',
-    group: 'Cluster',
-    href: paths.updates(),
-    tile: { icon: 'down' },
-    keywords: 'upgrade patch packages apt rehearse',
-  },
-  {
-    text: 'Tasks',
-    group: 'Cluster',
-    key: 't',
-    href: paths.tasks(),
+    href: paths.activity(),
     tile: { icon: 'clock', panel: 'tasks' },
+    keywords: 'history',
   },
+  { text: 'Tasks', parent: paths.activity(), key: 't', href: paths.tasks() },
+  { text: 'Jobs', parent: paths.activity(), href: paths.jobs() },
+  { text: 'Event log', parent: paths.activity(), key: 'e', href: paths.eventLog() },
+  { text: 'Audit log', parent: paths.activity(), needs: 'operate', href: paths.audit() },
   {
-    text: 'Power',
+    text: 'Terminals',
     group: 'Cluster',
-    href: paths.power(),
-    tile: { icon: 'power', panel: 'power' },
-    keywords: 'wake temperatures',
-  },
-  {
-    text: 'Event log',
-    group: 'Cluster',
-    key: 'e',
-    href: paths.eventLog(),
-    tile: { icon: 'record' },
-  },
-  {
-    text: 'Repairs',
-    group: 'Automation',
-    href: paths.runbooks(),
-    tile: { icon: 'restart' },
-    keywords: 'runbooks',
-  },
-  { text: 'Report', group: 'Automation', href: paths.report(), tile: { icon: 'letter' } },
-  { text: 'Assistant memory', group: 'Automation', href: paths.memory(), tile: { icon: 'record' } },
-  {
-    text: 'Costs',
-    group: 'Automation',
-    href: paths.costs(),
-    tile: { icon: 'arrows', panel: 'costs' },
+    needs: 'admin',
+    href: paths.terminals(),
+    tile: { icon: 'terminal' },
+    keywords: 'shell ssh',
   },
   {
     text: 'Environments',
-    group: 'Development',
+    group: 'Cluster',
     key: 'v',
     href: paths.environments(),
     tile: { icon: 'grid', panel: 'environments' },
   },
-  { text: 'Claude Code', group: 'Development', href: paths.claude(), tile: { icon: 'speech' } },
-  { text: 'Projects', group: 'Development', href: paths.projects(), tile: { icon: 'box' } },
+  { text: 'Claude Code', parent: paths.environments(), href: paths.claude() },
+  { text: 'Projects', parent: paths.environments(), href: paths.projects() },
+  {
+    text: 'Chat',
+    group: 'Jarvis',
+    needs: 'operate',
+    key: 'j',
+    href: paths.lastConversation(),
+    at: paths.chat(),
+    tile: { icon: 'speech' },
+    keywords: 'jarvis conversation',
+  },
+  {
+    text: 'Assistant memory',
+    needs: 'operate',
+    parent: paths.lastConversation(),
+    href: paths.memory(),
+  },
+  { text: 'Costs', parent: paths.lastConversation(), href: paths.costs() },
+  { text: 'Approvals', group: 'Jarvis', href: paths.approvals(), tile: { icon: 'hand' } },
   {
     text: 'Settings',
-    group: 'System',
+    group: 'Jarvis',
     href: paths.settings(),
     tile: { icon: 'key' },
     keywords: 'profile password sessions logout',
   },
-  { text: 'Audit log', group: 'System', href: paths.audit(), tile: { icon: 'lock' } },
-  { text: 'Demo', group: 'System', href: paths.lab(), isDemo: true, tile: { icon: 'play' } },
-  { text: 'Help', group: 'System', href: paths.help(), keywords: 'legend signs tour shortcuts' },
-  { text: 'Search', group: 'System', href: paths.search() },
+  { text: 'Demo', group: 'Jarvis', href: paths.lab(), isDemo: true, tile: { icon: 'play' } },
+  {
+    text: 'Help',
+    group: 'Jarvis',
+    href: paths.help(),
+    tile: { icon: 'record' },
+    keywords: 'legend signs tour shortcuts',
+  },
+  { text: 'Search', group: 'Jarvis', href: paths.search() },
 ]
 
 /** The places by group; groups without places are left out. */
@@ -156,21 +157,42 @@ export type Whereabouts = {
   mode: 'real' | 'lab' | 'setup'
   /** The path of the page, for the place that is marked. */
   here: string
-  /** How many requests wait for approval. */
-  waiting?: number | undefined
+  /** The caller may only read. */
+  isViewer?: boolean
+  /** The caller may act, but opens neither terminals nor consoles. */
+  isOperator?: boolean
 }
 
-/** The pages of the menu in this mode, in its order. */
-export const placesOf = ({ mode, here, waiting = 0 }: Whereabouts): (MenuPage & Place)[] =>
-  pages
+/** The pages of this mode and role, in the order of the menu. A page is `here` on its tabs too. */
+export const placesOf = ({
+  mode,
+  here,
+  isViewer,
+  isOperator,
+}: Whereabouts): (MenuPage & Place)[] => {
+  const current = pageAt(here)
+  return pages
     .filter(({ href, isDemo }) =>
       mode === 'setup' ? href === paths.settings() : !isDemo || mode === 'lab',
     )
-    .map((page) => ({
-      here: isHere(page.at ?? page.href, here),
-      waits: page.href === paths.approvals() ? waiting : undefined,
-      ...page,
-    }))
+    .filter(({ needs }) => !needs || !(isViewer || (isOperator && needs === 'admin')))
+    .map((page) => ({ ...page, here: page === current || page.href === current?.parent }))
+}
+
+/** The row of tabs of a page and those that belong to it; empty on pages further down. */
+export const tabsAt = (where: Whereabouts): Place[] => {
+  // Activity opens with its first list.
+  const here = where.here === paths.activity() ? paths.tasks() : where.here
+  const current = pageAt(here)
+  if (!current || (current.href !== here && !current.at)) return []
+  const first = current.parent ?? current.href
+  const tabs = placesOf(where)
+    .filter(({ href, parent }) => (parent ?? href) === first && href !== paths.activity())
+    .map(({ text, href }) => ({ text, href, here: href === current.href }))
+  return tabs.length > 1 ? tabs : []
+}
+
+const pageAt = (here: string) => pages.find(({ at, href }) => isHere(at ?? href, here))
 
 const isHere = (href: string, here: string) =>
   href === paths.hud() ? here === href : here === href || here.startsWith(`${href}/`)

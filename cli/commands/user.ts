@@ -30,7 +30,7 @@ export const command: Command = {
   words: 2,
   notes: [
     'Asks for the password of an existing account. Without it, or without a terminal, a new login can view',
-    'and act, but approves nothing for 24 hours, unless a person confirms it under Settings, Users.',
+    'and act, but approves nothing for 24 hours, unless a person confirms it under Settings, Access, Users.',
   ].join('\n'),
   async run(args, io) {
     const [verb, name] = args.words
@@ -84,7 +84,7 @@ const remove = async (name: string, args: Args, io: Io) => {
   const proof = await askProof(args, io, await accountNames(io))
   if (!proof)
     throw new AppError('forbidden', 'Removing an account needs the password of an admin.', {
-      next: 'Run it on a terminal, or use the page Settings, Users.',
+      next: 'Run it on a terminal, or use the page Settings, Access, Users.',
     })
   const account = await withAdmin(io, 'user remove', (admin) =>
     admin.removeAccount({ name, proof }),

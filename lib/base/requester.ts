@@ -39,7 +39,7 @@ export const accountOf = ({
 /** The next step for a token that lacks a scope because of its owner's role; else undefined. */
 export const limitAdvice = (caller: { scope: string; limitedBy?: string | undefined }) =>
   caller.limitedBy &&
-  `It belongs to ${caller.limitedBy}, who has the role ${caller.scope}. An admin can change that under Settings, Users.`
+  `It belongs to ${caller.limitedBy}, who has the role ${caller.scope}. An admin can change that under Settings, Access, Users.`
 
 /** The name under which the schedule of updates acts. */
 export const UPDATE_SCHEDULE = 'update schedule'

@@ -121,6 +121,6 @@ export const createAccess = (options: Options): Access => {
 
 const WITHOUT_LOGIN = {
   none: 'Set claude.auth to relay, env or login in its file.',
-  env: `Store ${SETUP_TOKEN} or ${API_KEY} in Settings, Secrets.`,
-  relay: `Store ${API_KEY} in Settings, Secrets.`,
+  env: `Store ${SETUP_TOKEN} or ${API_KEY} in Settings, Server, Secrets.`,
+  relay: `Store ${API_KEY} in Settings, Server, Secrets.`,
 }

@@ -59,7 +59,7 @@ export const createProjects = (options: Options) => {
     scan(by: JobRequester, { isScanOnly = false } = {}): Job {
       if (!options.hasSshKey)
         throw new AppError('conflict', 'The scan needs SSH.', {
-          next: 'Set it up in Settings, SSH.',
+          next: 'Set it up in Settings, Cluster, SSH.',
         })
       return jobs.openOn(TARGET) ?? jobs.start(job, { since: clock.now(), isScanOnly }, by)
     },

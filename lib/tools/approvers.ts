@@ -17,7 +17,7 @@ export const requireDecider = ({ kind, name, scope }: Requester): void => {
       'scope',
       'forbidden',
       `${name} has the role view and can only look.`,
-      'An admin can change the role under Settings, Users.',
+      'An admin can change the role under Settings, Access, Users.',
     )
 }
 

@@ -60,7 +60,7 @@ const readAtMost = async ({ body }: Response, maxBytes: number): Promise<Bytes> 
 const refused = (status: number) =>
   new AppError('failed', `The speech server answered with HTTP ${status}.`, {
     next: [401, 403].includes(status)
-      ? 'Set its key under Settings, Secrets.'
+      ? 'Set its key under Settings, Server, Secrets.'
       : 'Check its address, model and voice in jarvis.yaml.',
   })
 

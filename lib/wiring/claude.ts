@@ -68,7 +68,7 @@ const upstreamOf = ({ config, secrets }: ForClaude, { environment }: Run) => {
   const key = secrets.read(API_KEY, { usedBy: `claude: ${environment}` })
   if (key && config.llm.claude) return { baseUrl: config.llm.claude.baseUrl, key }
   throw new AppError('unauthorized', 'There is no key for Claude.', {
-    next: `Store ${API_KEY} in Settings, Secrets.`,
+    next: `Store ${API_KEY} in Settings, Server, Secrets.`,
   })
 }
 

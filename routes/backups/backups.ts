@@ -11,7 +11,8 @@ import type { GuestState } from '../../lib/cluster/state/types.ts'
 import { canTake } from '../../lib/proxmox/backup-jobs.ts'
 import { isUnfinished } from '../../lib/proxmox/storage.ts'
 import type { BackupJob } from '../../lib/proxmox/types.ts'
-import type { Refused } from '../../views/backups/forms.ts'
+import { FIRST_VMID } from '../../lib/restores/copies/copies.ts'
+import type { DeletedRow } from '../../views/backups/deleted.ts'
 import {
   type GuestBackupsPage,
   guestBackupsJson,
@@ -32,9 +33,8 @@ import { backupsOf } from '../cluster/guest.ts'
 import { createReader } from '../cluster/live-reads.ts'
 import type { AppContext } from '../context.ts'
 import { maybe, maybeWhole } from '../http/fields.ts'
-import { known } from '../http/form-errors.ts'
 import { callerIn } from '../http/request.ts'
-import { type Ctx, formOf } from '../http/respond.ts'
+import type { Ctx } from '../http/respond.ts'
 import { pageTypes, route } from '../http/route.ts'
 import { createJudge } from './judge.ts'
 import * as schemas from './schemas.ts'
@@ -70,6 +70,18 @@ const diskStoragesIn = ({ cluster }: Site): string[] => [
   ),
 ]
 
+/** Restore tests and drills number their guests from FIRST_VMID, and stay below a million. */
+const isTemporary = (vmid: number): boolean => vmid >= FIRST_VMID && vmid < 1_000_000
+
+const deletedIn = ({ id: site, cluster }: Site): DeletedRow[] => {
+  const { parts, deletedGuests = [] } = cluster.snapshot()
+  // A guest that cannot be read is not deleted.
+  if (parts.guests.failure || parts.guests.at === undefined) return []
+  return deletedGuests
+    .filter(({ vmid }) => !isTemporary(vmid))
+    .map((guest) => ({ ...guest, ref: guestRef({ site, vmid: guest.vmid }) }))
+}
+
 const may = (c: Ctx, scope: 'operate' | 'admin'): boolean => covers(callerIn(c).scope, scope)
 
 export const overviewOf = async (c: Ctx, app: AppContext, from = 0): Promise<BackupsPage> => {
@@ -94,6 +106,10 @@ export const overviewOf = async (c: Ctx, app: AppContext, from = 0): Promise<Bac
           restorable: judge(state),
         }
       }),
+    deleted: sites.all
+      .filter(({ id }) => snapshot.sites?.some((shown) => shown.id === id) ?? true)
+      .flatMap(deletedIn)
+      .sort((a, b) => b.last.at - a.last.at),
     schedules: sites.all.map((site) => ({
       ...{ site: site.id, name: site.name },
       plan: records.tests.planOf(site.id),
@@ -119,13 +135,8 @@ export const list = route(
     types: pageTypes,
   },
   async ({ c, query: { from, guest }, send }, app) => {
-    let refused: Refused | undefined
-    if (guest?.trim()) {
-      const { error } = formOf(c) === 'html' ? await known(pageOf(c, app, guest.trim())) : {}
-      if (!error) return c.redirect(paths.guestBackups(guest.trim()), 303)
-      refused = { form: 'deleted', fault: error.message, typed: { guest } }
-    }
-    const page = { ...(await overviewOf(c, app, from)), refused }
+    if (guest?.trim()) return c.redirect(paths.guestBackups(guest.trim()), 303)
+    const page = await overviewOf(c, app, from)
     return send({
       html: () => backupsPage(page),
       text: () => backupsText(page),

@@ -45,6 +45,15 @@ export const overview = () =>
         nextRun: moment().nullable(),
       }),
     ),
+    deleted: z.array(
+      z.strictObject({
+        guest: z.string(),
+        vmid: z.number(),
+        name: z.string().nullable().meta({ description: 'From the notes of the newest backup' }),
+        last: z.strictObject({ at: moment(), storage: z.string(), size: z.number().nullable() }),
+        kept: z.number(),
+      }),
+    ),
     schedules: z.array(
       z.strictObject({
         site: z.string().nullable(),

@@ -1,6 +1,7 @@
 /** `GET /events`: the event log with filters and pages; also as CSV. */
 
 import * as z from 'zod'
+import type { Caller } from '../../lib/auth/auth.ts'
 import { paths } from '../../lib/base/urls.ts'
 import { withKindsAsAsked } from '../../lib/compat/former-names.ts'
 import {
@@ -11,6 +12,7 @@ import {
   eventsText,
 } from '../../views/cluster/events.ts'
 import { eventKinds } from '../../views/panels/event-sentences.ts'
+import type { AppContext } from '../context.ts'
 import { type Ctx, sendFile, varies } from '../http/respond.ts'
 import { route } from '../http/route.ts'
 import { eventFilters, wantedEvents } from './events-query.ts'
@@ -40,18 +42,7 @@ export const showEventLog = route(
         ([name, values]) => name !== 'as' && values.some((v) => v !== ''),
       ),
     )
-    const wanted = wantedEvents(query)
-    const events = app.events.query({ ...wanted, openOnly: caller.scope === 'view' })
-    const page: EventsPage = {
-      now: app.clock.now(),
-      timeZone: app.config.timeZone,
-      request: Object.fromEntries(
-        Object.entries(query).map(([name, values]) => [name, values.join()]),
-      ),
-      events,
-      next: events.length === wanted.limit ? events.at(-1)?.id : undefined,
-      kinds: [...new Set(eventKinds.map((kind) => kind.slice(0, kind.indexOf('.'))))].sort(),
-    }
+    const page = eventsOf(app, caller, query)
     if (c.req.query('as') === 'csv') return asCsv(c, page)
     return send({
       html: () => eventsPage(page),
@@ -60,6 +51,25 @@ export const showEventLog = route(
     })
   },
 )
+
+export const eventsOf = (
+  app: AppContext,
+  caller: Caller,
+  query: Record<string, string[]> = {},
+): EventsPage => {
+  const wanted = wantedEvents(query)
+  const events = app.events.query({ ...wanted, openOnly: caller.scope === 'view' })
+  return {
+    now: app.clock.now(),
+    timeZone: app.config.timeZone,
+    request: Object.fromEntries(
+      Object.entries(query).map(([name, values]) => [name, values.join()]),
+    ),
+    events,
+    next: events.length === wanted.limit ? events.at(-1)?.id : undefined,
+    kinds: [...new Set(eventKinds.map((kind) => kind.slice(0, kind.indexOf('.'))))].sort(),
+  }
+}
 
 const asCsv = (c: Ctx, page: EventsPage) => {
   varies(c)

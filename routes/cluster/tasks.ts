@@ -65,23 +65,8 @@ export const showTasks = route(
     outcomes: { 404: 'There is no such node; the response suggests the most similar.' },
   },
   async ({ c, query, send }, app) => {
-    const read = createReader(app)
-    const snapshot = app.cluster.snapshot()
-    const request = requestOf(query, snapshot)
     formIn(c)
-    const older = await olderOf(app, read, snapshot, request)
-    const all = merged(snapshot.tasks, older?.value ?? [])
-    const part = snapshot.parts.tasks
-    const page: TasksPage = {
-      now: app.clock.now(),
-      timeZone: app.config.timeZone,
-      at: part.at,
-      request,
-      tasks: all.filter((t) => fits(t, request)),
-      nodes: snapshot.nodes.map((n) => n.name).filter(isPlain),
-      types: [...new Set(all.map((t) => t.type))].filter(isPlain).sort(),
-      failure: failureOf(older) ?? part.failure?.text,
-    }
+    const page = await tasksOf(app, query)
     return send({
       html: () => tasksPage(page),
       text: () => tasksText(page),
@@ -89,6 +74,28 @@ export const showTasks = route(
     })
   },
 )
+
+export const tasksOf = async (
+  app: AppContext,
+  query: z.infer<ReturnType<typeof filters>> = {},
+): Promise<TasksPage> => {
+  const read = createReader(app)
+  const snapshot = app.cluster.snapshot()
+  const request = requestOf(query, snapshot)
+  const older = await olderOf(app, read, snapshot, request)
+  const all = merged(snapshot.tasks, older?.value ?? [])
+  const part = snapshot.parts.tasks
+  return {
+    now: app.clock.now(),
+    timeZone: app.config.timeZone,
+    at: part.at,
+    request,
+    tasks: all.filter((t) => fits(t, request)),
+    nodes: snapshot.nodes.map((n) => n.name).filter(isPlain),
+    types: [...new Set(all.map((t) => t.type))].filter(isPlain).sort(),
+    failure: failureOf(older) ?? part.failure?.text,
+  }
+}
 
 /** Only values that survive the round trip through the URL are offered as filters. */
 const isPlain = (word: string) => /^[\w.:-]{1,90}$/.test(word)

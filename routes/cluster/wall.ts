@@ -209,7 +209,7 @@ export const wallError = (c: Ctx, app: AppContext, error: AppError, code: number
 }
 
 const howToGetIn = (c: Ctx): (string | Html)[] => [
-  'On a device where you are logged in: Settings, Wall keys. Make one for this screen.',
+  'On a device where you are logged in: Settings, Access, Wall keys. Make one for this screen.',
   html`Open its address here: <span class="n">${new URL(c.req.url).protocol}//${shown(c.get('client').host)}${paths.wall()}?key=jw_…</span>`,
   html`Or <a href="${paths.login(paths.wall())}">log in on this screen</a>.`,
 ]

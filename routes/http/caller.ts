@@ -107,5 +107,5 @@ export const exchangeWallKey = (c: Ctx, { auth }: Pick<AppContext, 'auth'>, clie
 
 const unknownKey = () =>
   new AppError('unauthorized', 'This wall key is unknown, revoked or expired.', {
-    next: 'Make a new one under Settings, Wall keys.',
+    next: 'Make a new one under Settings, Access, Wall keys.',
   })

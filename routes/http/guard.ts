@@ -144,7 +144,7 @@ const tooFewRights = (caller: Caller, needed: Scope): AppError => {
   const has = `${name} has ${rights[scope]}`
   return kind === 'person'
     ? new AppError('forbidden', `${has}; this needs the role "${needed}".`, {
-        next: 'An admin can change the role under Settings, Users.',
+        next: 'An admin can change the role under Settings, Access, Users.',
       })
     : new AppError('forbidden', `${has}; this needs the scope "${needed}".`, {
         next:

@@ -8,7 +8,7 @@ import { paths } from '../../lib/base/urls.ts'
 import { leftOut } from '../../lib/jobs/job-log.ts'
 import type { Job } from '../../lib/jobs/types.ts'
 import { jobJson, jobPage, jobText, type ShownLog } from '../../views/jobs/job.ts'
-import { jobsJson, jobsPage, jobsText } from '../../views/jobs/jobs.ts'
+import { type JobsPage, jobsJson, jobsPage, jobsText } from '../../views/jobs/jobs.ts'
 import type { JobView } from '../../views/jobs/steps.ts'
 import { actionOutcomes, answerAction, patienceFor } from '../cluster/actions.ts'
 import { actionDone } from '../cluster/schemas.ts'
@@ -24,6 +24,12 @@ const LOG_ON_PAGE = 64_000
 const BEGINNING_ON_PAGE = 8000
 const MOST_JOBS = 100
 
+export const jobsOf = ({ jobs, clock, config }: AppContext, target?: string): JobsPage => ({
+  now: clock.now(),
+  timeZone: config.timeZone,
+  jobs: jobs.list({ target, limit: MOST_JOBS }),
+})
+
 export const list = route(
   {
     method: 'get',
@@ -34,9 +40,8 @@ export const list = route(
     response: schemas.jobs,
     types: pageTypes,
   },
-  ({ query, send }, { jobs, clock, config }) => {
-    const found = jobs.list({ target: query.target, limit: MOST_JOBS })
-    const page = { now: clock.now(), timeZone: config.timeZone, jobs: found }
+  ({ query, send }, app) => {
+    const page = jobsOf(app, query.target)
     return send({
       html: () => jobsPage(page),
       text: () => jobsText(page),

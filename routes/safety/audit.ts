@@ -55,7 +55,7 @@ export const showText = route(
     query: auditPaging,
     types: ['text/plain'],
   },
-  ({ c }, app) => sendText(c, auditText(pageOf(c, app))),
+  ({ c }, app) => sendText(c, auditText(auditOf(app, c.req.queries()))),
 )
 
 export const showJson = route(
@@ -70,8 +70,8 @@ export const showJson = route(
   ({ c }, app) => show(c, app, 'json'),
 )
 
-const pageOf = (c: Ctx, app: AppContext): AuditPage => {
-  const request = wantedAudit(c.req.queries())
+export const auditOf = (app: AppContext, query: Record<string, string[]> = {}): AuditPage => {
+  const request = wantedAudit(query)
   const { auditLog } = app
   return {
     now: app.clock.now(),
@@ -85,7 +85,7 @@ const pageOf = (c: Ctx, app: AppContext): AuditPage => {
 }
 
 const show = (c: Ctx<JsonOf<typeof schemas.auditPage>>, app: AppContext, form: Form) => {
-  const page = pageOf(c, app)
+  const page = auditOf(app, c.req.queries())
   if (form === 'text') return sendText(c, auditText(page))
   if (form === 'json') return sendJson(c, auditJson(page))
   const choices = Object.fromEntries(facets.map((name) => [name, app.auditLog.values(name)]))

@@ -11,7 +11,7 @@ pages('without JavaScript time spans, filters and tabs are links and forms', asy
   await page.click('text="7 d"')
   assert.match(page.url(), 'span=week')
   await page.click('.places summary')
-  await page.click('.places >> text="Tasks"')
+  await page.click('.places >> text="Activity"')
   await page.selectOption('#filter-type', 'vzdump')
   await page.click('text="Show"')
   assert.match(page.url(), 'type=vzdump')

@@ -12,7 +12,7 @@ export const tapEveryPlace = async (page: Page): Promise<{ taps: number; faults:
   const openMenu = () => follow(page.locator(`nav.foot a[href="${paths.more()}"]`))
   await openMenu()
   await page.waitForSelector('.tiles a')
-  const places = await page.locator('nav.foot a, .tiles a').all()
+  const places = await page.locator('nav.foot a:visible, .tiles a').all()
   const faults: string[] = []
   for (const place of places) {
     const href = await place.getAttribute('href')

@@ -45,7 +45,7 @@ const cluster: Screen[] = [
     '/lab',
     steps(post('/lab/scenarios/guest-crashed', { on: '1', target: '302' }), '/lab'),
   ),
-  ...plain('/guests', '/nodes', '/storage', '/tasks', '/power', '/help', '/more'),
+  ...plain('/guests', '/nodes', '/storage', '/activity', '/tasks', '/power', '/help', '/more'),
   screen('guest', '/guests/:vmid', '/guests/303'),
   screen('guest-docker', '/guests/:vmid', '/guests/103'),
   screen(

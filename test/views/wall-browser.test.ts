@@ -216,7 +216,7 @@ walls('when its key is revoked the screen says how to get a new one', async (t) 
   for (const { id } of t.site.needs.auth.wallKeys.list())
     t.site.needs.auth.wallKeys.revoke(id, 'alice')
   await becomes(t.page, 'says', 'Who is asking?')
-  assert.match((await t.page.textContent('.says'))!, 'Settings, Wall keys')
+  assert.match((await t.page.textContent('.says'))!, 'Settings, Access, Wall keys')
 })
 
 walls.run()

@@ -4,6 +4,7 @@ import { paths } from '../../lib/base/urls.ts'
 import { type PageBody, subject } from '../cluster/page-header.ts'
 import { button } from '../components/button.ts'
 import { glyph } from '../components/icons.ts'
+import { tabRow } from '../components/navigation.ts'
 import { shown } from '../components/safe-text.ts'
 import type { Html } from '../layout.ts'
 import { type Appearance, appearanceTab } from './appearance.ts'
@@ -92,26 +93,29 @@ ${tabOf(m)}`,
 /** Tabs for everybody; the others need the role admin. */
 const forAll: ReadonlySet<string> = new Set(['profile', 'appearance'] satisfies AnyTab[])
 
+/** The upper row of tabs; each opens with its first page. */
 const GROUPS: Record<string, readonly AnyTab[]> = {
-  Jarvis: ['machines', 'models', 'alerts', 'schedule'],
-  You: ['profile', 'login', 'appearance'],
-  Others: ['users', 'tokens', 'wall-keys'],
+  Account: ['profile', 'login', 'appearance'],
+  Alerts: ['alerts'],
+  Automation: ['machines', 'protection', 'schedule', 'models'],
+  Cluster: ['sites', 'ssh'],
+  Access: ['users', 'tokens', 'wall-keys'],
+  Server: ['https', 'secrets'],
 }
 
-const groupOf = (tab: AnyTab): string =>
-  Object.keys(GROUPS).find((group) => GROUPS[group]!.includes(tab)) ?? 'System'
-
-/** A list at the side; on narrow screens a row of tabs without the headings. */
-const tabList = (current: AnyTab, isAdmin: boolean): Html => {
-  const allowed = (Object.keys(tabs) as AnyTab[]).filter((tab) => isAdmin || forAll.has(tab))
-  const link = (tab: AnyTab) =>
-    html`<li><a href="${tabs[tab].href}"${tab === current ? html` aria-current="page"` : ''}>${tabs[tab].text}</a></li>`
-  return html`<nav class="tabs settings-list" aria-label="Settings"><ul>${[
-    ...new Set(allowed.map(groupOf)),
-  ].map(
-    (group) =>
-      html`<li class="heading">${group}</li>${allowed.filter((tab) => groupOf(tab) === group).map(link)}`,
-  )}</ul></nav>`
+const tabRows = (current: AnyTab, isAdmin: boolean): Html => {
+  const groups = Object.entries(GROUPS).map(([text, own]) => ({
+    text,
+    href: tabs[own[0]!].href,
+    here: own.includes(current),
+    own,
+  }))
+  const pages = groups
+    .flatMap(({ here, own }) => (here ? own : []))
+    .filter((tab) => isAdmin || forAll.has(tab))
+    .map((tab) => ({ text: tabs[tab].text, href: tabs[tab].href, here: tab === current }))
+  if (!isAdmin) return tabRow('Settings', 'settings-list', pages)
+  return html`${tabRow('Settings', 'settings-list', groups)}${pages.length > 1 ? tabRow('Pages of this tab', 'settings-pages', pages) : ''}`
 }
 
 /** The head of every tab; `done` = the result of the last form. */
@@ -120,7 +124,7 @@ export const settingsTop = (
   done: string | undefined,
   isAdmin = true,
 ): Html => html`${subject({ title: tabs[tab].text, facts: ['Settings'] })}
-${tabList(tab, isAdmin)}
+${tabRows(tab, isAdmin)}
 ${done ? html`<p class="done" role="status">${glyph('proven')} ${done}</p>` : ''}`
 
 const tabOf = (m: SettingsPage): Html => {

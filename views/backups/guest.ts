@@ -91,16 +91,7 @@ const tableOf = (m: GuestBackupsPage) =>
   createTable<ListedBackup>({
     class: 'plain backup-list',
     columns: [
-      {
-        key: 'taken',
-        head: 'Taken',
-        isRowHead: true,
-        text: ({ at }) => whenOf(at, m),
-        html: ({ at, volid, hasFiles, state }) =>
-          hasFiles && m.isAdmin && state !== 'unfinished'
-            ? html`${whenOf(at, m)} <a href="${paths.backupFiles(m.ref, volid)}" aria-label="Files of ${whenOf(at, m)}">Files</a>`
-            : whenOf(at, m),
-      },
+      { key: 'taken', head: 'Taken', isRowHead: true, text: ({ at }) => whenOf(at, m) },
       { key: 'storage', head: 'Storage', ...MINOR, text: ({ storage }) => shown(storage) },
       {
         key: 'size',
@@ -119,6 +110,20 @@ const tableOf = (m: GuestBackupsPage) =>
         head: 'Restore test',
         most: 50,
         text: (one) => testWords(testOf(m, one), m.now),
+      },
+      {
+        key: 'files',
+        head: 'Files',
+        isHeadHidden: true,
+        align: 'right',
+        html: ({ at, volid, hasFiles, state }) =>
+          hasFiles && m.isAdmin && state !== 'unfinished'
+            ? linkButton({
+                text: 'Files',
+                label: `Files of ${whenOf(at, m)}`,
+                href: paths.backupFiles(m.ref, volid),
+              })
+            : '',
       },
       { key: 'volume', head: 'Volume', most: 200, text: ({ volid }) => shown(volid), html: false },
     ],

@@ -20,6 +20,7 @@ import { createTable } from '../components/table.ts'
 import type { Html } from '../layout.ts'
 import { updating } from '../live/updating.ts'
 import { backupJson } from '../panels/backups.ts'
+import { type DeletedRow, deletedJson, deletedLines, deletedPanel } from './deleted.ts'
 import {
   actionForm,
   backingUp,
@@ -51,6 +52,7 @@ export type SiteSchedule = {
 export type BackupsPage = {
   now: number
   guests: GuestBackups[]
+  deleted: DeletedRow[]
   schedules: SiteSchedule[]
   mayAct: boolean
   /** Rows from this one on are on the page. */
@@ -192,9 +194,6 @@ const schedulesOf = ({ schedules, mayAct, refused }: BackupsPage): Html =>
   html`<p class="note">A test restores the newest backup into a copy without network, runs the checks of the guest in it, and deletes it.</p>
 ${schedules.map((one) => html`<p>${schedules.length > 1 ? `${shown(one.name)}: ` : ''}${planWords(one.plan)}</p>${mayAct ? scheduleForm(one, refused) : ''}`)}`
 
-const deletedForm = (refused: Refused | undefined): Html =>
-  html`<form method="get" action="${paths.backups()}#deleted" class="backup-form">${field({ id: 'deleted-guest', name: 'guest', label: 'Its VMID', required: true, value: refused?.typed.guest, error: refused?.fault })}<div class="steps">${button({ text: 'Show its backups' })}</div></form>`
-
 export const backupsPage = (m: BackupsPage): PageBody => {
   const rows = rowsOf(m)
   const next = m.from + ROWS_ON_PAGE
@@ -209,8 +208,8 @@ export const backupsPage = (m: BackupsPage): PageBody => {
   return {
     title: 'Backups',
     assets: ['backups.css'],
-    body: html`${head([{ text: 'Backups' }], { title: 'Backups', right: linkButton({ text: 'Backup servers', href: paths.backupServers() }) })}
-${storedPanel('restorable', 'Can I get it back?', list)}${storedPanel('tests', 'Restore tests', schedulesOf(m))}${storedPanel('deleted', 'A deleted guest', deletedForm(m.refused?.form === 'deleted' ? m.refused : undefined))}
+    body: html`${head([], { title: 'Backups' })}
+${storedPanel('restorable', 'Can I get it back?', list)}${deletedPanel(m)}${storedPanel('tests', 'Restore tests', schedulesOf(m))}
 ${updating('backups', `${paths.backups()}?from=${m.from}`, '#restorable')}${formLinks([
   { text: 'text', href: `${paths.backups()}?as=text` },
   { text: 'JSON', href: `${paths.backups()}?as=json` },
@@ -225,6 +224,7 @@ export const backupsText = (m: BackupsPage): string => {
     ...table.text(rows),
     '',
     ...m.schedules.map(({ plan }) => `Restore tests: ${planWords(plan)}`),
+    ...deletedLines(m),
   ].join('\n')
 }
 
@@ -247,6 +247,7 @@ export const backupsJson = (m: BackupsPage) => ({
       nextRun: isoOr(guest.state.job?.nextRun),
     }
   }),
+  deleted: m.deleted.map(deletedJson),
   schedules: m.schedules.flatMap(({ site, plan }) =>
     plan
       ? {

@@ -46,7 +46,7 @@ export const eventsPage = (m: EventsPage): PageBody => {
   return {
     title: 'Event log',
     assets: ['lists.css'],
-    body: html`${head([{ text: 'Event log' }], { title: 'Event log', facts: [countWords(m)] })}
+    body: html`${head([], { title: 'Activity', facts: [countWords(m)] })}
 ${listLayout({ filters: filtersOf(m), isFiltered: isFiltered(request), list: html`${listPanel(m)}${pagerOf(m)}`, aside: talliesOf(m) })}
 ${formLinks([
   { text: 'CSV', href: paths.eventLog({ ...query, as: 'csv' }) },

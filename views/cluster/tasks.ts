@@ -49,7 +49,7 @@ const isFiltered = (w: TaskRequest) => Object.values(w).some((v) => v !== undefi
 export const tasksPage = (m: TasksPage): PageBody => ({
   title: 'Tasks',
   assets: ['lists.css'],
-  body: html`${head([{ text: 'Tasks' }], { title: 'Tasks', facts: [countWords(m)] })}
+  body: html`${head([], { title: 'Activity', facts: [countWords(m)] })}
 ${listLayout({ filters: filtersOf(m), isFiltered: isFiltered(m.request), list: listPanel(m), aside: talliesOf(m) })}
 ${formLinks(
   (['text', 'json'] as const).map((as) => ({

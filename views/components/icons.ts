@@ -12,7 +12,7 @@ const states = {
   failed: html`<path d="M4.6 1h4.8L13 4.6v4.8L9.4 13H4.6L1 9.4V4.6z" fill="currentColor"/>`,
   off: html`<circle cx="7" cy="7" r="4.2" fill="none" stroke="currentColor" stroke-width="1.6"/>`,
   old: html`<circle cx="7" cy="7" r="4.8" fill="none" stroke="currentColor" stroke-width="1.8" stroke-dasharray="2.1 1.67"/>`,
-  unknown: html`<path d="M2.5 2.5h9v9h-9z" fill="none" stroke="currentColor" stroke-width="1.5"/>`,
+  unknown: html`<path d="M4.2 4.6a2.8 2.8 0 1 1 4.3 2.3C7.5 7.5 7 8 7 9M7 12.2v.01" fill="none" stroke="currentColor" stroke-width="1.8" stroke-linecap="round"/>`,
   working: html`<path d="M7 2.2A4.8 4.8 0 1 1 2.6 5.1" fill="none" stroke="currentColor" stroke-width="2"/>`,
   proven: html`<path d="m2 7.4 3.4 3.4L12.2 3.6" fill="none" stroke="currentColor" stroke-width="2"/>`,
 }

@@ -40,6 +40,8 @@ export type Bar = {
   places: readonly Place[]
   /** Further places, behind one word. */
   more?: readonly PlaceGroup[] | undefined
+  /** The places that have a key, also those outside the menu. */
+  shortcuts?: readonly Place[] | undefined
   search?: Html | undefined
   live?: Html | undefined
   /** What Jarvis may do. */
@@ -58,19 +60,17 @@ export const bar = (
   b.more?.length ? html`<li>${furtherPlaces(b.more)}</li>` : ''
 }</ul></nav>
 <div class="right">${b.search ?? ''}${b.live ?? ''}${b.may ?? ''}${b.modes ?? ''}${b.stop ?? ''}</div>
-${shortcutHelp([...b.places, ...(b.more ?? []).flatMap((group) => group.places)])}</header>
+${shortcutHelp(b.shortcuts ?? [])}</header>
 `
 
-/** The list of shortcuts, opened by `?`. */
+/** The list of shortcuts, opened by `?`. The page's script follows its links. */
 const shortcutHelp = (places: readonly Place[]) =>
   html`<dialog class="shortcuts" aria-label="Keyboard shortcuts" closedby="any"
-  x-ref="help"><p>Ctrl+K searches</p><p>/ opens the message field</p>${places.map((p) => (p.key ? html`<p>g ${p.key} ${p.text}</p>` : ''))}<p
+  x-ref="help"><p>Ctrl+K searches</p><p>/ opens the message field</p>${places.map((p) => html`<p>g ${p.key} ${p.text}<a href="${p.href}" data-key="${p.key}" hidden></a></p>`)}<p
   class="note">You can turn single keys off in the settings.</p></dialog>`
 
-const place = (p: Place) =>
-  html`<a href="${p.href}"${p.key ? html` data-key="${p.key}"` : ''}${p.here ? html` aria-current="page"` : ''}>${
-    p.icon ? icon(p.icon) : ''
-  }<span>${p.text}${
+const place = (p: Place, sign: Html | '' = '') =>
+  html`<a href="${p.href}"${p.here ? html` aria-current="page"` : ''}>${sign}<span>${p.text}${
     p.waits === undefined
       ? ''
       : html` <span class="waits"${p.waits === 0 ? ' hidden' : ''}><b>${p.waits}</b><span class="unseen"> waiting</span></span>`
@@ -81,6 +81,12 @@ const placeGroup = ({ title, places }: PlaceGroup) =>
 
 const furtherPlaces = (groups: readonly PlaceGroup[]) =>
   html`<details class="more"><summary>More ${icon('down')}</summary><ul>${groups.map(placeGroup)}</ul></details>`
+
+export const tabRow = (label: string, kind: string, tabs: readonly Place[]): Html =>
+  html`<nav class="tabs ${kind}" aria-label="${label}"><ul>${tabs.map(
+    ({ href, here, text }) =>
+      html`<li><a href="${href}"${here ? html` aria-current="page"` : ''}>${text}</a></li>`,
+  )}</ul></nav>`
 
 /** `● live 2 s`. The page's script counts on from `at`; `at` and `limit` are milliseconds. */
 export const live = (l: {
@@ -105,7 +111,7 @@ export const modeSwitch = (action: string, chosen: Mode): Html =>
 
 /** The navigation of phones and tablets. */
 export const footBar = (places: readonly Place[]): Html =>
-  html`<nav class="foot" aria-label="Places, short">${places.map(place)}</nav>
+  html`<nav class="foot" aria-label="Places, short">${places.map((p) => place(p, p.icon ? icon(p.icon) : ''))}</nav>
 `
 
 /** What the headline begins with: the name of the worst problem. */

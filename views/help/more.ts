@@ -36,11 +36,8 @@ ${tileGroups(m)}
 <form class="device" method="post" action="${paths.logout()}"><p>Logged in as <b>${shown(m.who)}</b></p>${button({ text: 'Log out' })}</form>`,
 })
 
-/** Places with an icon are in the foot bar. */
-const needsTile = (place: MenuPage) => !place.icon && place.href !== paths.search()
-
 const tileGroups = (m: MorePage): Html => {
-  const places = m.places.filter(needsTile)
+  const places = m.places.filter(({ tile }) => tile)
   const tiles = (some: readonly MenuPage[]) =>
     some.length > 0 ? html`<ul class="tiles">${some.map((place) => tileOf(place, m))}</ul>` : ''
   return html`${tiles(places.filter(({ group }) => !group))}${grouped(places).map(

@@ -18,7 +18,7 @@ export type JobsPage = { now: number; timeZone: string; jobs: readonly Job[] }
 
 export const jobsPage = (m: JobsPage): PageBody => ({
   title: 'Jobs',
-  body: html`${head([{ text: 'Jobs' }], { title: 'Jobs', facts: ['Restores, updates, repairs, builds and runs of Claude Code: work in steps that survives a restart.'] })}
+  body: html`${head([], { title: 'Activity', facts: ['Restores, updates, repairs, builds and runs of Claude Code: work in steps that survives a restart.'] })}
 ${panel({
   id: 'jobs',
   title: 'All jobs',

@@ -42,7 +42,7 @@ export const auditPage = (m: AuditPage, choices: Choices): PageBody => {
   return {
     title: 'Audit log',
     assets: ['lists.css', 'audit.css'],
-    body: html`${head([{ text: 'Audit log' }], { title: 'Audit log', facts: [actionsText(m)] })}
+    body: html`${head([], { title: 'Activity', facts: [actionsText(m)] })}
 ${isBroken ? chainPanel(m) : ''}
 ${listLayout({ filters: filtersOf(m, choices), isFiltered, list: html`${listPanel(m, isFiltered)}${pagerOf(m)}`, aside: isBroken ? '' : chainPanel(m) })}
 ${formLinks([

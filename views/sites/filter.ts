@@ -22,6 +22,7 @@ const FILTERED: readonly string[] = [
   paths.guests,
   paths.nodes,
   paths.storages,
+  paths.activity,
   paths.tasks,
   paths.power,
   paths.incidents,

@@ -37,7 +37,7 @@ export const createRecentPasswords = ({ clock, logins }: Options): RecentPasswor
     demand(session) {
       if (isEntered(session)) return
       throw new AppError('unauthorized', 'Enter your password first.', {
-        next: 'The page Settings, Login asks for it.',
+        next: 'The page Settings, Account, Login asks for it.',
       })
     },
   }

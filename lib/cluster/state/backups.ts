@@ -4,9 +4,19 @@ import type { StorageContent, Vmid } from '../../proxmox/types.ts'
 import type { Readings } from '../poll/readings.ts'
 import { type JobScene, jobState } from './backup-jobs.ts'
 import { storageId } from './storages.ts'
-import type { BackupState, ClusterSnapshot, GuestState, RestorePoint, TaskState } from './types.ts'
+import type {
+  BackupState,
+  ClusterSnapshot,
+  DeletedGuest,
+  GuestState,
+  RestorePoint,
+  TaskState,
+} from './types.ts'
 
-type GuestBackups = Pick<BackupState, 'last' | 'count'> & { points: RestorePoint[] }
+type GuestBackups = Pick<BackupState, 'last' | 'count'> & {
+  points: RestorePoint[]
+  notes?: string | undefined
+}
 
 /** One row per guest, and per template that has a backup; empty until the storages were read. */
 export const backupStates = (
@@ -51,6 +61,14 @@ export const backupStates = (
   return guests.filter(({ vmid, template }) => !template || found.has(vmid)).map(stateOf)
 }
 
+export const deletedGuests = ({ backups }: Readings, guests: GuestState[]): DeletedGuest[] => {
+  if (!backups.value) return []
+  const present = new Set(guests.map(({ vmid }) => vmid))
+  return [...byGuest(backups.value.files)].flatMap(([vmid, { last, count, notes }]) =>
+    last && !present.has(vmid) ? { vmid, notes, last, count } : [],
+  )
+}
+
 const byGuest = (files: Map<string, StorageContent[]>): Map<Vmid, GuestBackups> => {
   const known = cache.get(files)
   if (known) return known
@@ -68,8 +86,9 @@ const byGuest = (files: Map<string, StorageContent[]>): Map<Vmid, GuestBackups> 
       own.points.push({ volid: row.volid, storage, at, isCorrupt, isByJarvis })
       if (isCorrupt) continue
       own.count += 1
-      if (!own.last || own.last.at < at)
-        own.last = { at, storage: where, size: row.size, ...(row.verified && { isVerified: true }) }
+      if (own.last && own.last.at >= at) continue
+      own.notes = row.notes
+      own.last = { at, storage: where, size: row.size, ...(row.verified && { isVerified: true }) }
     }
   }
   for (const { points } of found.values()) points.sort((a, b) => b.at - a.at)

@@ -7,7 +7,7 @@ import { grantInstruction } from '../../proxmox/grants.ts'
 import { held, holds } from '../../proxmox/rights.ts'
 import type { Permissions } from '../../proxmox/types.ts'
 import type { Reading, Readings } from '../poll/readings.ts'
-import { backupStates } from './backups.ts'
+import { backupStates, deletedGuests } from './backups.ts'
 import { guestStates } from './guests.ts'
 import { nodeStates } from './nodes.ts'
 import { storageStates } from './storages.ts'
@@ -50,6 +50,7 @@ export const readSnapshot = (
     storages: storageStates(readings, nodes, now),
     tasks,
     backups: backupStates(previous, readings, guests, tasks, now),
+    deletedGuests: deletedGuests(readings, guests),
   }
 }
 

@@ -48,6 +48,8 @@ export type ClusterSnapshot = {
   storages: StorageState[]
   tasks: TaskState[]
   backups: BackupState[]
+  /** Only in the snapshot of one site. */
+  deletedGuests?: DeletedGuest[]
 }
 
 export type SiteState = Pick<ClusterSnapshot, 'cluster' | 'parts'> & { id: SiteId; name: string }
@@ -246,6 +248,15 @@ export type JobState = {
    * a job would include it on that node.
    */
   dropout?: { isLate: boolean; jobNode: string | undefined } | undefined
+}
+
+/** A VMID that has a usable backup and no guest. */
+export type DeletedGuest = {
+  vmid: Vmid
+  /** Those of the newest backup. */
+  notes: string | undefined
+  last: NonNullable<BackupState['last']>
+  count: number
 }
 
 export type BackupState = InSite & {

@@ -41,7 +41,7 @@ const nextSteps = {
   model: 'Check the address and the key of the model.',
   rule: 'This is a bug in Jarvis. Please report it.',
   backup: 'Make room, or correct backups.folder in jarvis.yaml. It is tried every hour.',
-  heartbeat: 'Check the monitor, and heartbeat-url in Settings, Secrets.',
+  heartbeat: 'Check the monitor, and heartbeat-url in Settings, Server, Secrets.',
   copy: 'Remove the cause, or delete that guest in Proxmox. It is tried every two minutes.',
   updates: 'Remove the cause. It is tried every minute.',
 }

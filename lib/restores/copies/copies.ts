@@ -14,7 +14,7 @@ import type { JobServices } from '../services.ts'
 import type { Copy } from './store.ts'
 
 /** Far from the numbers that Proxmox suggests, so that the owner's next guest takes none of them. */
-const FIRST_VMID = 980_000
+export const FIRST_VMID = 980_000
 /** A container rarely fills its limit, while a virtual machine does. */
 const CONTAINER_SHARE = 0.25
 

@@ -31,7 +31,7 @@ const withoutHttps = ({ mode, server: { host, url } }: Config): Finding => {
   return warn(
     'https',
     'It is off, so others in your network can read passwords.',
-    'In the browser: Settings, HTTPS, Enable',
+    'In the browser: Settings, Server, HTTPS, Enable',
   )
 }
 
@@ -46,7 +46,8 @@ const certificate = (
   // The server renews its own certificate at the start and adds new names.
   if (kind === 'own') return ok('https', text)
   const problems = problemsOf(cert, configuredHosts(server), now)
-  const mend = kind === 'acme' ? 'In the browser: Settings, HTTPS' : 'Renew the files of server.tls'
+  const mend =
+    kind === 'acme' ? 'In the browser: Settings, Server, HTTPS' : 'Renew the files of server.tls'
   if (problems.length > 0) return bad('https', problems.join(' '), mend)
   return validTo - now < SOON_MS ? warn('https', text, mend) : ok('https', text)
 }
@@ -56,7 +57,7 @@ const authority = (cert: string, now: number): Finding => {
   const { fingerprint, validTo } = factsOf(cert)
   const text = `Jarvis’ own authority, valid until ${day(validTo)}, has the SHA-256 fingerprint ${fingerprint}.`
   return validTo - now < AUTHORITY_SOON_MS
-    ? warn('authority', text, 'In the browser: Settings, HTTPS, Create a new CA')
+    ? warn('authority', text, 'In the browser: Settings, Server, HTTPS, Create a new CA')
     : ok('authority', text)
 }
 

@@ -59,7 +59,7 @@ const demandRightCluster = (state: WizardState, found: FoundCluster): void => {
   const before = sites.find((site) => id !== undefined && site.id === id)
   if (before && !isSameCluster(before, found))
     throw new AppError('conflict', `This is another cluster than the site ${id}.`, {
-      next: 'Add it as a site of its own under Settings, Sites.',
+      next: 'Add it as a site of its own under Settings, Cluster, Sites.',
     })
 }
 

@@ -198,13 +198,26 @@ backups('a mistake names its field as the page does, and keeps the value', async
     assert.match(alertIn(page), fault)
     assert.match(page, 'value="abc"')
   }
-  for (const guest of ['abc', '999'])
-    assert.match(
-      await pageAt(t, `/backups?guest=${guest}`),
-      new RegExp(`name="guest"[^>]* value="${guest}"[^>]* aria-invalid`),
-    )
   const found = await t.jarvis.get('/backups?guest=302', 'alice', 'text/html')
   assert.is(found.headers.get('location'), '/backups/302')
+})
+
+backups('deleted guests are listed by the name in their notes, without test copies', async (t) => {
+  assert.not.match(await pageAt(t, '/backups'), 'Deleted guests')
+  const { world } = t.jarvis.lab
+  world.remove(world.guest('302'))
+  await t.jarvis.cluster.refresh()
+  const { deleted } = await (await t.jarvis.get('/backups')).json()
+  assert.equal(
+    deleted.map(({ guest, name, kept }) => [guest, name, kept]),
+    [['302', 'adguard', 3]],
+  )
+  assert.match(await pageAt(t, '/backups'), 'href="/backups/302#restore"')
+  assert.match(await pageAt(t, '/backups?as=text'), /Deleted guests:.*302 adguard/s)
+
+  const { deletedGuests } = t.jarvis.cluster.snapshot()
+  deletedGuests.push({ ...deletedGuests[0], vmid: 980_000 })
+  assert.is((await (await t.jarvis.get('/backups')).json()).deleted.length, 1)
 })
 
 backups('the approval of a schedule shows that schedule', async (t) => {

@@ -58,7 +58,7 @@ guarded('a wall screen without a key is told how to get one', async (t) => {
     const refused = await t.ask(path, { headers: { 'user-agent': oldTablet } })
     assert.is(refused.status, 401, path)
     const page = await refused.text()
-    assert.match(page, 'Settings, Wall keys')
+    assert.match(page, 'Settings, Access, Wall keys')
     assert.match(page, 'http://127.0.0.1:4000/wall?key=jw_…')
     assert.match(page, '<meta http-equiv="refresh" content="60">')
     assert.not.match(page, 'jw_wrong')
