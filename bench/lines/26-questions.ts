@@ -17,7 +17,7 @@ export const line: Line = {
       return [
         atLeast(40, {
           id: '26',
-          what: 'everyday questions answered without a model, wrong ones twice off',
+          what: 'points for everyday questions answered without a model',
           unit: 'of 100',
           value: worst.score,
           note: `${worst.right} right, ${worst.wrong} wrong, ${100 - worst.right - worst.wrong} left to a model`,

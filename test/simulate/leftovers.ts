@@ -59,7 +59,13 @@ export const findLeftovers = (scene: Scene): Violation[] => {
     const isReported = reportsOf(scene).some(
       (one) => one.at >= order?.at && one.text.includes(`${order.vmid} `),
     )
-    if (order?.isScheduled && order.tool === 'guest_update' && !isReported && !job.by.continuedBy)
+    if (
+      order?.isScheduled &&
+      order.tool === 'guest_update' &&
+      !/is up to date/.test(text) &&
+      !isReported &&
+      !job.by.continuedBy
+    )
       add('silence', 'no report', `No message tells of the scheduled "${title}".`)
     if (state !== 'failed' || !isRisky || (order.isScheduled && isReported)) continue
     if (!alarmsAbout(scene, order.vmid).some(({ at }) => at >= order.at))
