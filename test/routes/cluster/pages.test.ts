@@ -60,7 +60,7 @@ for (const { path, html, text, json } of [
   },
   {
     path: '/events',
-    html: /<h1 class="display">Event log<\/h1>/,
+    html: /<h1 class="display">Activity<\/h1>/,
     text: /^EVENTS {2}\d+/,
     json: 'events',
   },
