@@ -13,6 +13,7 @@ export type SchedulePage = { timeZone: string; tasks: readonly ScheduledTaskStat
 
 export const schedulePage = (m: SchedulePage): PageBody => ({
   title: 'Settings: Schedule',
+  assets: ['settings.css'],
   body: html`${settingsTop('schedule', undefined)}
 ${block(
   'periodic',

@@ -28,6 +28,7 @@ const kinds: Record<CertificateKind, string> = {
 
 export const httpsPage = (m: HttpsPage): PageBody => ({
   title: 'Settings: HTTPS',
+  assets: ['settings.css'],
   body: html`${settingsTop('https', m.done)}
 <div class="columns aside">
 <div>${block('https', 'HTTPS', html`${faultLine(m.fault)}${state(m)}${problems(m)}${facts(m)}`)}</div>

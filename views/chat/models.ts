@@ -36,6 +36,7 @@ const NONE = 'No model is connected. Jarvis understands simple commands and ques
 
 export const modelsPage = (m: ModelsPage): PageBody => ({
   title: 'Settings: Models',
+  assets: ['settings.css'],
   body: html`${settingsTop('models', m.done)}
 <div class="columns aside">
 <div>${block('connect-model', 'Connect a model', html`${presetLinks(m)}${form(m)}`)}</div>
