@@ -46,28 +46,11 @@
     else write(time, ms < due ? `<\u2009${age(due)}` : age(ms))
   }
 
-  /** The feed does not send the dial just because a minute has passed. */
-  const updateDial = (dial, now) => {
-    const local = new Date(Math.max(0, now - Number(dial.dataset.midnight)))
-    const time = local.toISOString().slice(11, 16)
-    const shown = dial.querySelector('.time')
-    if (shown.textContent === time) return
-    dial.setAttribute(
-      'aria-label',
-      dial.getAttribute('aria-label').replace(shown.textContent, time),
-    )
-    dial
-      .querySelector('.hand')
-      .setAttribute('transform', `rotate(${(Math.floor(local / 60000) % 1440) / 4} 120 120)`)
-    write(shown, time)
-  }
-
   const updateAges = () => {
     if (document.hidden) return
     // Each heartbeat measures the lead again.
     const now = Date.now() - Number(root.dataset.lead ?? lead)
     for (const block of document.querySelectorAll('[data-at][data-limit]')) updateAge(block, now)
-    for (const dial of document.querySelectorAll('[data-midnight]')) updateDial(dial, now)
     for (const element of document.querySelectorAll('[data-since]'))
       write(element, age(now - Number(element.dataset.since)))
   }

@@ -5,10 +5,10 @@ import { type Caller, covers } from '../../lib/auth/auth.ts'
 import { days } from '../../lib/base/clock.ts'
 import { paths } from '../../lib/base/urls.ts'
 import { hudBlocks, hudPage, hudText, narrowedBlocks } from '../../views/cluster/hud.ts'
-import { type MissingPart, sshToConnect } from '../../views/cluster/still-to-connect.ts'
 import { terminalStrip } from '../../views/components/terminal-strip.ts'
 import { filterNames } from '../../views/panels/guest-filters.ts'
 import { hudGuests, isNarrowed } from '../../views/panels/hud-guests.ts'
+import type { MissingPart } from '../../views/panels/still-to-connect.ts'
 import { stateOf } from '../api/state.ts'
 import { conversationOf } from '../chat/latest.ts'
 import type { AppContext } from '../context.ts'
@@ -115,7 +115,7 @@ const conversationFor = (c: Ctx, app: AppContext) => {
 const stripFor = (c: Ctx, { terminals, config, hasSshKey }: AppContext) => {
   const caller = c.get('caller')
   if (caller?.kind !== 'person' || !covers(caller.scope, 'admin')) return
-  if (!hasSshKey) return sshToConnect
-  if (terminals.targets().length === 0) return
-  return terminalStrip({ files: terminalFiles(config.root), tabs: terminals.list() })
+  if (!hasSshKey || terminals.targets().length === 0) return
+  const tabs = terminals.list()
+  return tabs.length > 0 ? terminalStrip({ files: terminalFiles(config.root), tabs }) : 'closed'
 }

@@ -1,11 +1,11 @@
-/** The events of the current day in the configured time zone, for the dial on the HUD. */
+/** The events of the current day in the configured time zone, for the panel of Jarvis. */
 import { hours } from '../../lib/base/clock.ts'
 import { dateTime } from '../../lib/base/format.ts'
 import { isOpenEvent } from '../../lib/events/open-events.ts'
 import type { Today } from '../../views/panels/types.ts'
 import type { AppContext } from '../context.ts'
 
-/** Most events on the dial. Events below the severity `good` are left out. */
+/** Most events that are read. Events below the severity `good` are left out. */
 const MOST_EVENTS = 60
 
 export const todayOf = (
@@ -16,8 +16,6 @@ export const todayOf = (
   const midnight = midnightOf(now, config.timeZone)
   const openWarnings = events.count({ since: midnight, severity: 'warn', openOnly: true })
   return {
-    midnight,
-    minute: Math.floor((now - midnight) / 60_000),
     actions: events.count({ since: midnight, severity: 'good', kinds: ['action.finished'] }),
     warnings: openOnly ? openWarnings : events.count({ since: midnight, severity: 'warn' }),
     openWarnings,
@@ -32,7 +30,7 @@ export const todayForEverybody = (today: Today): Today => ({
   events: today.events.filter(isOpenEvent),
 })
 
-/** The last midnight. On days with a clock change, the dial shows the local time. */
+/** The last midnight. On days with a clock change, it is off by an hour. */
 export const midnightOf = (now: number, timeZone: string): number => {
   const [h = 0, m = 0, s = 0] = dateTime(now, timeZone).slice(11).split(':').map(Number)
   return now - hours(h) - m * 60_000 - s * 1000 - (now % 1000)

@@ -12,7 +12,7 @@ import { isAboutCopy } from '../../lib/events/severity.ts'
 import { createHub, type Hub } from '../../lib/live/hub.ts'
 import { checksSummary } from '../../views/checks/summary.ts'
 import { listRevision } from '../../views/cluster/guest-list.ts'
-import { headlineOf } from '../../views/cluster/headline.ts'
+import { headlineOf, sentenceOf } from '../../views/cluster/headline.ts'
 import { headline } from '../../views/components/navigation.ts'
 import { approvals } from '../../views/panels/approvals.ts'
 import { backups } from '../../views/panels/backups.ts'
@@ -90,10 +90,10 @@ const sourcesOf = (): Record<
   'open-events': forEverybody('events', livePanel(events)),
   'open-approvals': forEverybody('approvals', livePanel(approvals)),
   'open-jarvis': forEverybody('jarvis', livePanel(jarvis)),
-  sentence: liveWords('sentence', (snapshot, extra) => {
-    const said = headlineOf(snapshot, extra)
-    return { html: headline(said), text: said.sentence }
-  }),
+  sentence: liveWords('sentence', (snapshot, extra) => ({
+    html: headline(headlineOf(snapshot, extra)),
+    text: sentenceOf(snapshot, extra).first,
+  })),
   noticed: liveWords('noticed', (_, extra) => ({
     html: noticed(extra),
     text: noticedText(extra),

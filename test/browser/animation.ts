@@ -10,11 +10,12 @@ import { simpleParser } from 'mailparser'
 import type { Page } from 'playwright-core'
 import { SMTPServer } from 'smtp-server'
 import * as assert from 'uvu/assert'
+import { createCleanup } from '../../lib/base/cleanup.ts'
+import { silentLog } from '../../lib/base/log.ts'
 import { paths } from '../../lib/base/urls.ts'
 import { alice } from '../support/cast.ts'
-import { serveTestJarvis } from '../support/served-jarvis.ts'
-import { isLive, openChromium, pause, sitDown } from './browser.ts'
-import { ask, crashGuest, hasCurves, post } from './demo.ts'
+import { isLive, openChromium, pause } from './browser.ts'
+import { ask, crashGuest, hasCurves, post, startDemo } from './demo.ts'
 
 const file = join(import.meta.dirname, '../../docs/screens/demo.webp')
 const MOST_BYTES = 3_000_000
@@ -38,11 +39,12 @@ const smtp = new SMTPServer({
 })
 await new Promise<void>((done) => smtp.listen(0, '127.0.0.1', done))
 const browser = await openChromium()
-const jarvis = await serveTestJarvis({ mode: 'lab', repairs: true })
+const cleanup = createCleanup(silentLog)
+const demo = await startDemo(browser, cleanup.add)
 const frames: { path: string; ms: number }[] = []
 
 const addFrame = async (page: Page, ms: number) => {
-  const path = join(jarvis.data, `frame-${frames.length}.png`)
+  const path = join(demo.data, `frame-${frames.length}.png`)
   await page.screenshot({ path })
   frames.push({ path, ms })
 }
@@ -78,7 +80,7 @@ const recordRepair = async (page: Page) => {
 
 try {
   const viewport = { width: 1440, height: 900 }
-  const { page } = await sitDown(browser, jarvis, paths.hud(), { viewport })
+  const { page } = await demo.open(paths.hud(), { viewport })
   await prepare(page)
   await recordRepair(page)
   const inbox = await browser.newPage({
@@ -94,6 +96,6 @@ try {
   assert.ok(size <= MOST_BYTES)
 } finally {
   await browser.close()
-  await jarvis.close()
+  await cleanup.run()
   smtp.close()
 }

@@ -61,7 +61,7 @@ const isInView = async (what: Locator, { width, height }: Size) => {
 bad('without JavaScript the first incident and its button are in view', async (t) => {
   const { page } = await openTab(t.browser, t.jarvis, { javaScriptEnabled: false })
   for (const [path, incident, button] of [
-    ['/', '#panel-incidents tbody tr', '#sentence .btn'],
+    ['/', '#panel-incidents tbody tr', '#panel-incidents .btn'],
     ['/incidents', '.problems h3', '.problems .btn'],
   ] as const) {
     await page.goto(t.jarvis.url + path)

@@ -74,18 +74,9 @@ dashboard('an outage, its fix and the chat field are visible without scrolling',
   const fix = '#panel-incidents [data-is=failed] .advice'
   await showsWithin(t.jarvis, seconds(30), page, page.locator(fix).first())
   for (const [width, height, ...selectors] of [
-    [
-      1440,
-      900,
-      fix,
-      '#panel-incidents .btn',
-      '#sentence .btn',
-      '.ask',
-      '.waiting',
-      '#panel-storage',
-    ],
-    [1280, 800, fix, '#sentence .btn', '.ask', '.waiting'],
-    [390, 844, fix, '#panel-incidents .btn', '#sentence .btn'],
+    [1440, 900, fix, '#panel-incidents .btn', '.ask', '.waiting', '#panel-storage'],
+    [1280, 800, fix, '#panel-incidents .btn', '.ask', '.waiting'],
+    [390, 844, fix, '#panel-incidents .btn', '.guest-box tr[id]'],
   ] as const) {
     await page.setViewportSize({ width, height })
     for (const selector of selectors) {

@@ -1,8 +1,25 @@
 /** What a visitor does in demo mode, for the screenshots of the README. */
-import type { Page } from 'playwright-core'
+import type { Browser, BrowserContextOptions, Page } from 'playwright-core'
 import * as assert from 'uvu/assert'
+import type { OnStop } from '../../lib/base/cleanup.ts'
 import { paths } from '../../lib/base/urls.ts'
-import { holds, isLive } from './browser.ts'
+import { servers } from '../looks/scene.ts'
+import { holds, isLive, listenTo } from './browser.ts'
+
+/** The demo as a visitor gets it, with its checks and its past. `said` collects what the console says. */
+export const startDemo = async (browser: Browser, onStop: OnStop) => {
+  const { url, data, session } = await servers.demo(onStop)
+  const open = async (path: string, options: BrowserContextOptions) => {
+    const page = await browser.newPage(options)
+    const said = listenTo(page)
+    await page.context().addCookies([{ name: 'jv_session', value: session!, url }])
+    await page.goto(url + path)
+    return { page, said }
+  }
+  return { data, open }
+}
+
+export type Demo = Awaited<ReturnType<typeof startDemo>>
 
 /** Sends a form without leaving the page. */
 export const post = async (page: Page, path: string, form: Record<string, string> = {}) => {
@@ -42,6 +59,10 @@ export const hasCurves = (page: Page) =>
 export const crashGuest = (page: Page) =>
   post(page, paths.labScenario('guest-crashed'), { on: '1', target: '303' })
 
-/** Demo mode runs in real time, so this takes most of a minute. */
-export const isRepaired = (page: Page) =>
-  page.waitForSelector('#panel-incidents .timeline .proven', { timeout: 180_000 })
+/** A fault that lasts, because no restart repairs it. Demo mode runs in real time, so this takes a minute or two. */
+export const breakService = async (page: Page) => {
+  await post(page, paths.labScenario('service-corrupt'), { on: '1', target: '302' })
+  await page.waitForSelector('#panel-incidents [data-is=failed] .btn:has-text("Restore")', {
+    timeout: 240_000,
+  })
+}

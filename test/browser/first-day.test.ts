@@ -69,7 +69,9 @@ day('on a phone a sign stays beside its words, and the next step comes first', a
   jarvis.lab.scenarios.on('guest-crashed', '303')
   await showsWithin(jarvis, NEXT_POLL, page, page.locator('#sentence a.failed'))
   assert.ok((await boxOf(page, 'h1 a')).x > (await boxOf(page, 'h1 .glyph')).x)
-  await page.goto(jarvis.url + (await page.getAttribute('h1 a', 'href')))
+  await page.goto(
+    jarvis.url + (await page.getAttribute('#panel-incidents [data-is=failed] a', 'href')),
+  )
   assert.ok((await boxOf(page, 'h1')).x > (await boxOf(page, '.subject .glyph')).x)
   assert.ok((await boxOf(page, '#next')).y < (await boxOf(page, '#evidence')).y)
 })

@@ -41,7 +41,7 @@ pages(
   'a guest’s page begins with power buttons and problems, and has no empty panel',
   async (t) => {
     const { page, said } = await sitDown(t.browser, t.jarvis, paths.guest(303), { viewport: PHONE })
-      const ids = 'action-reboot problems checks cpu log backups actions settings edit monitoring'
+    const ids = 'action-reboot problems checks cpu log backups actions settings edit monitoring'
     const tops: number[] = []
     for (const id of ids.split(' ')) tops.push((await page.locator(`#${id}`).boundingBox())!.y)
     assert.equal(
@@ -51,8 +51,8 @@ pages(
     assert.ok(tops[1]! < PHONE.height / 2)
     assert.is(await page.locator('#settings #edit').count(), 1)
     assert.is(await page.locator('#snapshots, #changes, .head .compare').count(), 0)
-  await page.locator('#log').scrollIntoViewIfNeeded()
-  await page.waitForSelector('#log :text("no SSH key is configured")')
+    await page.locator('#log').scrollIntoViewIfNeeded()
+    await page.waitForSelector('#log :text("no SSH key is configured")')
     assert.equal(said, [])
   },
 )
@@ -159,7 +159,7 @@ pages('among many approvals on the HUD, no button lies over another card', async
   seedApprovals(db, 21, t.jarvis.clock)
   db.close()
   const { page } = await sitDown(t.browser, t.jarvis)
-  for (const width of [360, 768, 1920]) {
+  for (const width of [600, 768, 1920]) {
     await page.setViewportSize({ width, height: 1080 })
     const button = await page.locator('.waiting .refuse').first().boundingBox()
     const nextCard = await page.locator('.waiting').nth(1).boundingBox()

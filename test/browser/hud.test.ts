@@ -1,6 +1,8 @@
 import * as assert from 'uvu/assert'
 import { minutes } from '../../lib/base/clock.ts'
+import { paths } from '../../lib/base/urls.ts'
 import { holds, isLive, NEXT_POLL, showsWithin, sitDown } from './browser.ts'
+import { post } from './demo.ts'
 import { pagesSuite } from './pages-suite.ts'
 
 const hud = pagesSuite('the HUD in a browser')
@@ -41,6 +43,36 @@ hud('without JavaScript a reload shows the same', async (t) => {
   await page.reload()
   assert.is(await page.locator('#guest-303[data-is="crashed"]').count(), 1)
   jarvis.lab.scenarios.off('guest-crashed')
+})
+
+/** The parts that are not whole between the bars of the window, or that a scroll area hides. */
+const outOfSight = (selectors: string[]) => `${JSON.stringify(selectors)}.filter((selector) => {
+  const part = document.querySelector(selector)
+  const { x, width, top, bottom } = part.getBoundingClientRect()
+  return [top + 2, bottom - 2].some((y) => !part.contains(document.elementFromPoint(x + width / 2, y)))
+})`
+
+hud('the first screen has the problems, services and guests, calm and in an outage', async (t) => {
+  const { page } = await sitDown(t.browser, t.jarvis)
+  for (const name of ['a', 'b', 'c', 'd', 'e', 'f', 'long-name-'.repeat(6)])
+    await post(page, paths.services(), { name, type: 'push', everySeconds: '3600' })
+  await page.reload()
+  await isLive(page)
+  const guests = t.jarvis.lab.world.guests.map(({ vmid }) => `#guest-${vmid}`)
+  const assertInSight = async (...more: string[]) => {
+    const parts = ['h1', '.service-tiles', ...guests, ...more]
+    await page.setViewportSize({ width: 1440, height: 900 })
+    assert.equal(await page.evaluate(outOfSight([...parts, '.ask'])), [])
+    await page.setViewportSize({ width: 390, height: 844 })
+    assert.equal(await page.evaluate(outOfSight(parts)), [])
+    assert.ok((await page.evaluate<number>('document.body.scrollHeight')) < 2200)
+  }
+  await assertInSight()
+  t.jarvis.lab.scenarios.on('guest-crashed', '303')
+  await showsWithin(t.jarvis, NEXT_POLL, page, page.locator('h1 .failed'))
+  await assertInSight('#panel-incidents tbody tr:nth-child(2)')
+  assert.not.match(await page.innerText('h1'), 'homeassistant')
+  t.jarvis.lab.scenarios.off('guest-crashed')
 })
 
 /** The links of the menu "More" that cannot be tapped, also after scrolling. */

@@ -94,20 +94,6 @@ updates('parts of rows and the count arrive in their places', async ({ browser, 
   assert.equal(said, [])
 })
 
-updates('the clock of the dial runs without the stream', async ({ browser, jarvis }) => {
-  const { page } = await openTab(browser, jarvis, { isApart: true })
-  await page.route('**/live?*', (route) => route.abort())
-  await page.clock.install()
-  await page.goto(jarvis.url)
-  const before = await page.textContent('.day-dial .time')
-  await page.clock.fastForward(120_000)
-  const time = (await page.textContent('.day-dial .time'))!
-  assert.is.not(time, before)
-  assert.match((await page.getAttribute('.day-dial', 'aria-label'))!, time)
-  const degrees = Number(time.slice(0, 2)) * 15 + Number(time.slice(3)) / 4
-  assert.is(await page.getAttribute('.day-dial .hand', 'transform'), `rotate(${degrees} 120 120)`)
-})
-
 updates('a change of state appears although the menu is open, and leaves it open', async (t) => {
   const { browser, jarvis } = t
   const { page } = await sitDown(browser, jarvis)

@@ -60,7 +60,7 @@ sites('one dashboard shows all sites, and a button acts in its own', async ({ br
     await isLive(page)
     jarvis.lab.scenarios.on('node-down', 'agent1')
     berlin.scenarios.on('node-down', 'agent')
-    const lost = page.locator('#sentence').getByText('berlin:agent', { exact: true })
+    const lost = page.locator('#panel-incidents').getByText('berlin:agent', { exact: true }).first()
     await showsWithin(jarvis, seconds(30), page, lost)
     assert.not.match(await page.locator('#panel-nodes').innerText(), 'shop:')
 

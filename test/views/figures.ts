@@ -27,10 +27,3 @@ export const withPeak = (points: number[], at: number, height: number): number[]
 /** The same with a hole in it. */
 export const withGap = (points: number[], from: number, to: number): Points =>
   points.map((v, i) => (i >= from && i < to ? null : v))
-
-export const dayLoads = (): (number | null)[] =>
-  Array.from({ length: 96 }, (_, i) => {
-    if (i > 58) return null
-    if (i >= 8 && i <= 12) return 0.9 - Math.abs(i - 10) * 0.12
-    return i === 58 ? 0.62 : 0.34 + 0.2 * Math.sin(i / 9) * noise(3) + 0.12 * noise(i)
-  })

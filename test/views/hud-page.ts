@@ -2,7 +2,6 @@
 import { html } from 'hono/html'
 import { tag, tierBadge } from '../../views/components/badge.ts'
 import { iconButton, stopSwitch } from '../../views/components/button.ts'
-import { dayDial } from '../../views/components/day-dial.ts'
 import { glyph, type Icon, icon, type State } from '../../views/components/icons.ts'
 import { meter, shares } from '../../views/components/meter.ts'
 import {
@@ -21,7 +20,7 @@ import { panel } from '../../views/components/panel.ts'
 import { type Points, sparkline } from '../../views/components/sparkline.ts'
 import { timeline } from '../../views/components/timeline.ts'
 import type { Html } from '../../views/layout.ts'
-import { dayLoads, MINUTE, NOW, wave, withGap, withPeak } from './figures.ts'
+import { NOW, wave, withGap, withPeak } from './figures.ts'
 
 const places = (here: string): Place[] =>
   ['HUD', 'Guests', 'Incidents', 'Approvals', 'Environments', 'Terminals', 'Power', 'Costs'].map(
@@ -67,7 +66,6 @@ ${hud({
   middle: [guestsPanel, [storagePanel, tasksPanel], incidentsPanel],
   side: [jarvisPanel, activityPanel],
   conversation: conversationPanel,
-  terminal: terminalPanel,
 })}
 ${footBar(thumb)}`
 
@@ -303,32 +301,14 @@ const jarvisPanel = panel({
   id: 'panel-jarvis',
   title: 'Jarvis',
   action: html`watching, no action running`,
-  body: html`<div class="jarvis-now">${dayDial({
-    minute: MINUTE,
-    loads: dayLoads(),
-    level: 4,
-    time: '14:32',
-    label:
-      '14:32. Load of the day below 60 percent, one peak at half past two; three events open, one incident closed.',
-    events: [
-      { minute: 125, kind: 'event' },
-      { minute: 190, kind: 'event' },
-      { minute: 390, kind: 'event' },
-      { minute: 475, kind: 'open' },
-      { minute: 570, kind: 'event' },
-      { minute: 725, kind: 'event' },
-      { minute: 838, kind: 'event' },
-      { minute: 858, kind: 'closed' },
-      { minute: 871, kind: 'open' },
-    ],
-  })}<dl class="pairs">${[
+  body: html`<dl class="pairs">${[
     ['May', 'restart, prune, wake'],
     ['Asks', 'before any loss'],
     ['Repaired', '3 today, 3 verified'],
     ['Last drill', '16 Nov, passed'],
   ].map(
     ([what, is]) => html`<div><dt>${what}</dt><dd>${is}</dd></div>`,
-  )}<div><dt>Answers</dt><dd>${shares([91, 8, 1])}rules 91, local 8, Claude 1 <span class="unit">%</span></dd></div><div><dt>Spent</dt><dd><span class="fig">$0.02</span> <span class="unit">of $1.00 a day</span></dd></div></dl></div>`,
+  )}<div><dt>Answers</dt><dd>${shares([91, 8, 1])}rules 91, local 8, Claude 1 <span class="unit">%</span></dd></div><div><dt>Spent</dt><dd><span class="fig">$0.02</span> <span class="unit">of $1.00 a day</span></dd></div></dl>`,
 })
 
 type Line = [time: string, sign: Html, text: string, who: string]
@@ -358,17 +338,3 @@ const said = (by: 'you' | 'Jarvis', words: Html) =>
 const conversationPanel = html`<section class="panel conversation" id="panel-conversation" data-state="fresh" aria-labelledby="panel-conversation-title"><header><h2 id="panel-conversation-title">Conversation</h2><p class="action">local qwen first</p></header><div class="body"><div class="log" role="log" tabindex="0" aria-label="Conversation">${said('you', html`Is anything still using Ubuntu-Desktop? I want the space back.`)}${said('Jarvis', html`<p class="calls"><span class="call">${tierBadge('GREEN')} guest_status 100</span> <span class="call">${tierBadge('GREEN')} backup_status 100</span></p><p>Not since 9 October, sir. It holds 64 GiB of nvme1 and, one suspects, ninety browser tabs.</p><p class="model">local qwen, 412 tokens, $0.00</p>`)}${said('you', html`Then delete it.`)}${said('Jarvis', html`This cannot be undone. You have to confirm it yourself. Mine are tied, quite deliberately.`)}</div>
 <section class="approval" id="approval" aria-label="Decision: delete 100 Ubuntu-Desktop"><header>${tierBadge('RED')}<strong class="name">Delete 100 Ubuntu-Desktop</strong><span class="left-time">1:33 left</span></header><svg class="time" aria-hidden="true"><rect class="track" width="100%" height="2"/><rect class="value" width="77.5%" height="2"/></svg><dl><div><dt>Goes</dt><dd>disk <code>vm-100-disk-0</code>, 64 GiB on nvme1, and its 2 snapshots</dd></div><div><dt>Stays</dt><dd>backup of 12 Nov 02:14, read back and intact</dd></div><div><dt>Checked</dt><dd>stopped 42 d; nothing depends on it; 4 of 4 votes</dd></div></dl><form method="post" action="#approve"><label for="typed">Type <b class="fig">100</b></label><input class="input mono" id="typed" name="typed" value="10" autocomplete="off"><button class="btn danger" disabled>Delete for good</button><button class="btn refuse" name="refuse" value="yes">Refuse</button></form></section>
 <form class="ask" method="post" action="#chat"><input class="input" name="q" aria-label="Ask a question, or say what to fix" placeholder="Ask a question, or say what to fix"><kbd aria-hidden="true">/</kbd><button class="btn" aria-label="Send">${icon('send')}</button></form></div></section>`
-
-const terminalPanel = html`<section class="panel terminal" id="panel-terminal" aria-label="Terminal"><nav class="tabs" aria-label="Terminals"><a href="#t0" aria-current="page">${icon('terminal')}agent1 <span class="fig">0:ha</span></a><a href="#t1">pve <span class="fig">1:journal</span></a><a href="#t2">302 adguard <span class="fig">0:sh</span></a><a href="#t3"><span class="warn" aria-hidden="true">•</span>dev-blog <span class="fig">claude, asks</span></a><a href="#new" aria-label="New terminal">${icon('plus')}</a><p>stays alive when you leave <span class="fig">120×10</span> 2 viewers</p></nav><div class="body"><div class="screens"><pre tabindex="0" aria-label="agent1"><span class="ok">root@agent1</span>:~# pct status 303 --verbose | head -4
-cpus: 4
-maxmem: 4294967296
-mem: 1825361920
-status: <span class="ok">running</span>
-<span class="ok">root@agent1</span>:~# curl -so /dev/null -w '%{http_code} %{time_total}\\n' 192.168.1.70:8123
-<span class="ok">200</span> 0.041
-<span class="ok">root@agent1</span>:~#</pre><pre tabindex="0" aria-label="pve"><span class="dim">Nov 20 14:18:31</span> agent1 kernel: <span class="crit">cgroup out of memory: killed python3</span>
-<span class="dim">Nov 20 14:18:31</span> agent1 systemd[1]: 303.service: <span class="warn">main process exited</span>
-<span class="dim">Nov 20 14:18:35</span> agent1 pvedaemon[1190]: starting CT 303
-<span class="dim">Nov 20 14:18:40</span> agent1 systemd[1]: Started pve-container@303.service
-<span class="dim">Nov 20 14:18:40</span> agent1 pvedaemon[1190]: <span class="ok">end task vzstart 303: OK</span>
-<span class="dim">-- following, 1 line a minute --</span></pre></div></div></section>`

@@ -10,7 +10,6 @@ import type { PresentProblem } from '../../lib/incidents/incidents.ts'
 import { moment } from '../components/labels.ts'
 import type { Lead } from '../components/navigation.ts'
 import { shown } from '../components/safe-text.ts'
-import { remedyFor } from '../incidents/remedy.ts'
 import { signOfProblem } from '../panels/problem-signs.ts'
 
 /** The overall state; `unseen` = there is no current reading. */
@@ -20,7 +19,7 @@ export type Sentence = {
   first: string
   rest: string
   tone: Tone
-  /** The problem that `first` begins with; its name carries the colour. */
+  /** The problem that `first` begins with. */
   problem?: PresentProblem | undefined
 }
 
@@ -35,6 +34,8 @@ export type Besides = {
   /** Requests that wait for approval. */
   waiting?: readonly unknown[] | undefined
 }
+
+type Headline = { sentence: string; rest: string; lead?: Lead }
 
 /** Sentences of the second line. */
 const MOST = 3
@@ -61,19 +62,16 @@ export const sentenceOf = (snapshot: ClusterSnapshot, besides: Besides): Sentenc
   }
 }
 
-/** The sentence for the top of a page. */
-export const headlineOf = (snapshot: ClusterSnapshot, besides: Besides) => {
+/** For the dashboard, whose incidents name the problems right below: it only counts them. */
+export const headlineOf = (snapshot: ClusterSnapshot, besides: Besides): Headline => {
   const { first, rest, problem } = sentenceOf(snapshot, besides)
-  return { sentence: first, rest, lead: problem && leadOf(problem) }
-}
-
-const leadOf = (problem: PresentProblem): Lead => {
-  const href = paths.incident(problem.incident)
+  if (!problem) return { sentence: first, rest }
+  const { length } = besides.problems!.filter(({ severity }) => severity !== 'info')
+  const name = `${numberWord(length)} open ${length === 1 ? 'problem' : 'problems'}`
   return {
-    name: shown(problem.name),
-    sign: signOfProblem(problem),
-    href,
-    step: remedyFor(problem, href, problem.step?.button),
+    sentence: joined([`${name}.`, stopped(besides), waitingFor(besides)]),
+    rest: joined([stoppedBy(besides), stateOf(snapshot), running(snapshot)]),
+    lead: { name, sign: signOfProblem(problem), href: paths.incidents() },
   }
 }
 

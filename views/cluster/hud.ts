@@ -11,11 +11,11 @@ import type { Html } from '../layout.ts'
 import { hudGuests, isNarrowed } from '../panels/hud-guests.ts'
 import { shownPanels } from '../panels/index.ts'
 import { noticed } from '../panels/noticed.ts'
+import { type MissingPart, stillToConnect } from '../panels/still-to-connect.ts'
 import type { PanelData } from '../panels/types.ts'
 import { workspaces } from '../panels/workspaces.ts'
 import { listRevision } from './guest-list.ts'
 import { headlineOf, sentenceOf, stepWords } from './headline.ts'
-import { type MissingPart, stillToConnect } from './still-to-connect.ts'
 
 /** The panels of the page, which update live. */
 export const hudPanels = [
@@ -51,11 +51,14 @@ export const narrowedBlocks = [
 export type Broken = (name: PanelName, error: unknown) => string
 
 export type Besides = {
-  terminal?: Html | undefined
+  /** The strip of the open terminals, or `closed` if the viewer could open one. */
+  terminal?: Html | 'closed' | undefined
   missing?: readonly MissingPart[]
   /** The viewer's newest conversation. */
   conversation?: LogView | undefined
 }
+
+const terminalButton = linkButton({ text: 'Terminal', icon: 'terminal', href: paths.terminals() })
 
 export const hudPage = (
   snapshot: ClusterSnapshot,
@@ -90,7 +93,8 @@ export const hudPage = (
     ],
     side: [draw('jarvis'), ...toConnect, noticed(extra), draw('events')],
     conversation: conversation && conversationPanel(conversation, extra.now),
-    terminal,
+    terminal: terminal === 'closed' ? undefined : terminal,
+    button: terminal === 'closed' ? terminalButton : undefined,
   })
 }
 

@@ -114,13 +114,11 @@ export const footBar = (places: readonly Place[]): Html =>
   html`<nav class="foot" aria-label="Places, short">${places.map((p) => place(p, p.icon ? icon(p.icon) : ''))}</nav>
 `
 
-/** What the headline begins with: the name of the worst problem. */
+/** What the headline begins with: the number of problems, in the colour of the worst. */
 export type Lead = {
   name: string
   sign: 'failed' | 'attention'
   href: string
-  /** The button that helps. */
-  step?: Html | '' | undefined
 }
 
 export type Hud = {
@@ -129,6 +127,8 @@ export type Hud = {
   rest?: string | undefined
   lead?: Lead | undefined
   quorum?: Html | undefined
+  /** Beside the headline. */
+  button?: Html | undefined
   incidents?: Html | undefined
   /** The pending approvals. */
   decision?: Html | undefined
@@ -144,7 +144,7 @@ export type Hud = {
 
 /** Wide pages place the blocks by area; a phone shows the approvals right after the incidents. */
 export const hud = (h: Hud): Html => html`<main id="main" class="hud" tabindex="-1">
-<div class="sentence">${headline(h)}${h.quorum ?? ''}</div>
+<div class="sentence">${headline(h)}${h.quorum ?? ''}${h.button ?? ''}</div>
 ${h.incidents ? html`<div class="problems-first">${h.incidents}</div>` : ''}
 <div class="left">${h.nodes}</div>
 <div class="middle">${h.middle.map((block) => (Array.isArray(block) ? html`<div class="pair">${block}</div>` : block))}</div>
@@ -157,7 +157,7 @@ ${h.terminal ? html`<div class="strip">${h.terminal}</div>` : ''}
 
 /** An element of its own, which the live stream replaces. */
 export const headline = ({ sentence, rest, lead }: Pick<Hud, 'sentence' | 'rest' | 'lead'>): Html =>
-  html`<div id="sentence"><div><h1>${sentences(sentence, lead)}</h1>${rest ? html`<p>${rest}</p>` : ''}</div>${lead?.step ?? ''}</div>`
+  html`<div id="sentence"><div><h1>${sentences(sentence, lead)}</h1>${rest ? html`<p>${rest}</p>` : ''}</div></div>`
 
 /** Each sentence may start a line of its own where there is little room. */
 const sentences = (text: string, lead: Lead | undefined) =>

@@ -9,7 +9,7 @@ const steps = [
   {
     path: paths.hud(),
     title: 'See what needs you',
-    text: 'The headline names the most urgent problem. Panels update by themselves and show how old their figures are.',
+    text: 'The most urgent problem comes first. Panels update by themselves and show how old their figures are.',
   },
   {
     path: paths.guests(),

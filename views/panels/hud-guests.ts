@@ -23,8 +23,8 @@ import { worstOf } from './problem-signs.ts'
 import type { GuestQuery, Panel, PanelData } from './types.ts'
 
 const PAGE_SIZE = 30
-/** With more guests than this, storage and tasks give up their height. */
-const FEW = 6
+/** Up to so many guests are one plain list, without groups, search or a scroll area. */
+const FEW = 8
 
 export type HudGuestsModel = GuestsModel & {
   /** How many guests match, on all pages. */
@@ -41,8 +41,11 @@ const model = (snapshot: ClusterSnapshot, extra: PanelData): HudGuestsModel => {
   const isOf = (g: GuestState) => conditionOf(g, worst.get(keyOf('guest', guestRef(g))))
   const found = byUrgency(matching(snapshot, extra, query), snapshot, extra)
   const { page, rows } = pageOf(found, query.page, PAGE_SIZE)
+  const drawn = rows.map(createRows(snapshot, extra, false))
+  const list = snapshot.guests.length > FEW ? groupedByNode(drawn, []) : undefined
   return {
-    ...groupedByNode(rows.map(createRows(snapshot, extra, false)), []),
+    rows: list?.rows ?? drawn,
+    groups: list?.groups,
     asked: { ...query, page },
     found: found.length,
     total: snapshot.guests.length,
@@ -84,8 +87,10 @@ const byUrgency = (
     .map(({ guest }) => guest)
 }
 
+const isSearchable = (m: HudGuestsModel): boolean => m.total > FEW || isNarrowed(m.asked)
+
 const listOf = (m: HudGuestsModel): Html =>
-  html`${quickFilters(m.asked)}${
+  html`${isSearchable(m) ? quickFilters(m.asked) : ''}${
     m.found === 0
       ? ''
       : html`<div class="guest-box${m.total > FEW ? ' long' : ''}"><div><table class="guests"><thead>${guestHead()}</thead>${bodies(m)}</table></div></div>`
@@ -98,7 +103,7 @@ export const hudGuests: Panel<HudGuestsModel> = {
   row: guestRow,
   parts: guestParts,
   model,
-  html: (m) => section(m.frame, listOf(m), m.total > 0 ? { tools: searchForm(m.asked) } : {}),
+  html: (m) => section(m.frame, listOf(m), isSearchable(m) ? { tools: searchForm(m.asked) } : {}),
   text: guests.text,
   json: guests.json,
 }

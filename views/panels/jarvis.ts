@@ -1,10 +1,9 @@
-/** Jarvis himself: the day as a dial, his level, his actions, and his costs. */
+/** What Jarvis is doing: its level, its actions and its costs. */
 import { html } from 'hono/html'
 import { count, dollars, percent, timeOfDay } from '../../lib/base/format.ts'
 import type { ClusterSnapshot } from '../../lib/cluster/state/types.ts'
 import type { Events } from '../../lib/events/types.ts'
 import { levelWords, type Safety } from '../components/automation-badge.ts'
-import { type DayEvent, dayDial } from '../components/day-dial.ts'
 import { jsonOf, section, textOf } from '../components/panel-frame.ts'
 import { frameOf } from '../components/panel-state.ts'
 import { shown } from '../components/safe-text.ts'
@@ -17,22 +16,18 @@ export type JarvisRow = { id: string; what: string; is: string }
 export type JarvisModel = Model<JarvisRow> & {
   now: string
   day: Curve
-  today: Today | undefined
-  time: string
   stopped: boolean
   safety: Safety | undefined
 }
 
 const model = (_: ClusterSnapshot, extra: PanelData): JarvisModel => {
-  const { underWay = [], stopped, today, past } = extra
+  const { underWay = [], stopped, past } = extra
   const day = past?.day ?? []
   const rows = rowsOf(extra, day)
   return {
     rows,
     now: nowWords(extra),
     day,
-    today,
-    time: timeOfDay(extra.now, extra.timeZone),
     stopped: stopped !== undefined,
     safety: extra.safety,
     frame: frameOf({
@@ -106,36 +101,6 @@ const loadOf = (day: Curve): string | undefined => {
   return `mean ${percent(mean)}, peak ${percent(Math.max(...seen))}`
 }
 
-const dialOf = ({ day, today, time, safety, rows }: JarvisModel): Html | '' =>
-  today
-    ? dayDial({
-        minute: today.minute,
-        midnight: today.midnight,
-        loads: day,
-        events: marksOf(today),
-        time,
-        level: safety?.level,
-        label: [
-          `${time}.`,
-          ...(safety ? [`Level ${safety.level} of 5.`] : []),
-          `Load of the day: ${rows.find((r) => r.id === 'jarvis-load')?.is ?? 'no reading'};`,
-          `${count(today.events.length, 'event')} marked.`,
-        ].join(' '),
-      })
-    : ''
-
-/** One mark per quarter of an hour at most, the most severe event. */
-const marksOf = ({ events, midnight }: Today): DayEvent[] => {
-  const marks = new Map<number, DayEvent>()
-  for (const { at, severity } of events) {
-    const minute = Math.min(1439, Math.max(0, Math.floor((at - midnight) / 60_000)))
-    const kind = severity === 'good' || severity === 'info' ? 'event' : 'open'
-    const quarter = Math.floor(minute / 15)
-    if (marks.get(quarter)?.kind !== 'open') marks.set(quarter, { minute, kind })
-  }
-  return [...marks.values()]
-}
-
 const jarvisRow = (r: JarvisRow): Html =>
   html`<div id="${r.id}"><dt>${r.what}</dt><dd>${r.is}</dd></div>
 `
@@ -151,18 +116,12 @@ export const jarvis = {
   topic: false,
   model,
   html: (m) =>
-    section(
-      m.frame,
-      html`<div class="jarvis-now">${dialOf(m)}<dl class="pairs">${m.rows.map(jarvisRow)}</dl></div>`,
-      { action: html`${m.now}` },
-    ),
+    section(m.frame, html`<dl class="pairs">${m.rows.map(jarvisRow)}</dl>`, {
+      action: html`${m.now}`,
+    }),
   row: jarvisRow,
-  // The browser runs the clock; the bars move on each quarter of an hour.
-  compared: (m) => ({
-    ...m,
-    time: '',
-    today: m.today && { ...m.today, minute: m.today.minute - (m.today.minute % 15) },
-  }),
+  // The curve is in the JSON alone.
+  compared: (m) => ({ ...m, day: [] }),
   text: (m) => textOf(m.frame, columns, m.rows),
   json: (m) => ({
     ...jsonOf(

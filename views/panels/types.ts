@@ -135,9 +135,6 @@ export type PanelData = Moment & {
 }
 
 export type Today = {
-  /** Minute of the day now, in the configured time zone. */
-  minute: number
-  midnight: number
   actions: number
   /** Warnings and critical events, and those of them that everybody may see. */
   warnings: number
@@ -169,7 +166,7 @@ export type Panel<M extends Model<PanelRow>, Json = object> = {
   row: (row: Drawn<M['rows'][number]>) => Html
   /** What changes often in a row. With them, the count in the head is sent alone too. */
   parts?: readonly RowPart<Drawn<M['rows'][number]>>[]
-  /** The model without what the browser keeps current by itself. */
+  /** The model without what its HTML does not show. */
   compared?(model: M): M
   /** Aligned columns, ends with a newline. */
   text(model: M): string

@@ -37,16 +37,15 @@ today('events before midnight are left out', async () => {
   site.bus.emit('node.lost', { node: 'agent1' })
   await site.clock.advance(13 * 3_600_000)
   site.bus.emit('node.back', { node: 'agent1' })
-  const { events, minute } = todayOf(site.needs, site.clock.now())
+  const { events } = todayOf(site.needs, site.clock.now())
   assert.equal(
     events.map((e) => e.kind),
     ['node.back'],
   )
-  assert.is(minute, 60)
   await site.close()
 })
 today(
-  'warnings are counted beyond the events on the dial, for viewers without logins',
+  'warnings are counted beyond the events that are read, for viewers without logins',
   async () => {
     const site = await openSite()
     const counts = (openOnly = false) => todayOf(site.needs, site.clock.now(), openOnly)

@@ -131,15 +131,15 @@ source(
   },
 )
 
-source('the dial is sent again each quarter of an hour, not each minute', () => {
+source('the panel of Jarvis is not sent again just because time has passed', () => {
   const live = livePanel(jarvis)
   const after = (minutes: number) =>
     live.look(cast.calmEvening(), {
       ...extra,
       now: NOON + minutes * 60_000,
-      today: { minute: 720 + minutes, midnight: 0, actions: 0, warnings: 0, events: [] },
+      today: { actions: 0, warnings: 0, events: [] },
     })
-  assert.equal([0, 1, 14, 15].filter(after), [0, 15])
+  assert.equal([0, 1, 14, 15].filter(after), [0])
 })
 
 source('the guests of the dashboard get their figures in turn, and a new state at once', () => {

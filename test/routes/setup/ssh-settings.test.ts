@@ -93,7 +93,7 @@ ssh('connecting keeps the comments of the file, pins the key and brings terminal
   await restarted
   assert.match(readFileSync(file, 'utf8'), /^# The rack in the cellar.*keyFile: secrets\/ssh_key/s)
   assert.match(await post(t, '/test', {}), 'The login works.')
-  assert.match(await ask(t, '/'), 'No terminal is open')
+  assert.match(await ask(t, '/'), /href="\/terminals">.*Terminal<\/a>/)
 })
 
 ssh('the form does not replace a pinned host key', async (t) => {

@@ -2,7 +2,6 @@
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { reasoned, stopSwitch } from '../../../views/components/button.ts'
-import { dayDial } from '../../../views/components/day-dial.ts'
 import { field } from '../../../views/components/field.ts'
 import { edge, left } from '../../../views/components/freshness-edge.ts'
 import { graph } from '../../../views/components/line-chart.ts'
@@ -137,20 +136,6 @@ parts('STOP needs no confirmation; afterwards one button releases it', () => {
     text(stopSwitch({ action: '/x', pressed: { by: 'alice', at: NOW - 42_000, now: NOW } })),
     /STOPPED.*42.s.*Release STOP/s,
   )
-})
-
-parts('the dial shows past readings, dots for the future, and no level without data', () => {
-  const dial = text(
-    dayDial({
-      minute: 60,
-      loads: [0.5, null, 0.5, 0.5, 0.2],
-      time: '01:00',
-      label: 'l',
-    }),
-  )
-  assert.is(/class="bars" d="([^"]*)"/.exec(dial)?.[1]?.match(/M/g)?.length, 3)
-  assert.is(/class="future" d="([^"]*)"/.exec(dial)?.[1]?.match(/M/g)?.length, 91)
-  assert.not.match(dial, /LEVEL|class="arc/)
 })
 
 parts('hostile text stays text in every component', () => {

@@ -32,7 +32,3 @@ const lineOf = (part: MissingPart): Html => {
   const { lack, ...link } = parts[part]
   return html`<li>${lack}${linkButton(link)}</li>`
 }
-
-/** Stands in place of the terminals. */
-export const sshToConnect: Html = html`<section id="no-ssh" class="panel" aria-label="Terminal"><p class="idle note"><strong>No terminal yet.</strong>
-An SSH key brings terminals, temperatures and commands.</p>${linkButton({ text: 'Connect SSH', href: paths.sshSettings() })}</section>`
