@@ -25,6 +25,7 @@ const LIMIT_MS = 120_000
 /** Examples that cannot run here, with the reason. Each pattern must match an example. */
 const elsewhere: [RegExp, string][] = [
   [/^npm ci/, 'installs the packages that this test uses'],
+  [/^npm start$/, 'is `./jarvis serve`, which this test runs'],
   [/^npm run bench/, 'measures for minutes'],
   [/^(podman|sudo|ssh-keygen) /, 'needs a container engine or root'],
   [
