@@ -118,7 +118,7 @@ const lineOf = (i: Incident, { mayAct, approval, repairOf }: ObjectProblems, m: 
   const awaited = approval(i.id)
   const [state, label] = i.severity === 'info' ? (['off', 'recommendation'] as const) : signOf(i)
   const about = stateOf(i)
-  return html`<li data-severity="${i.severity}">${glyph(state, label)}<div><h3><a href="${paths.incident(i.id)}">${shown(i.says)}</a></h3>
+  return html`<li data-severity="${i.severity}">${glyph(state, label)}<div><h3><a href="${paths.incident(i.id)}">${shown(i.name)} ${shown(i.says)}</a></h3>
 <p class="note">Since <time datetime="${iso(i.seenSince)}">${whenOf(i.seenSince, m)}</time>${about ? `, ${about}` : ''}. ${shown(i.nextStep, '')}</p>${
     awaited
       ? approvalForm(awaited, paths.incident(i.id), mayAct)

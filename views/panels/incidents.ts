@@ -47,9 +47,10 @@ const model = (_: ClusterSnapshot, extra: PanelData): Model<IncidentRow> => {
   const urgent = open.filter(({ severity }) => severity !== 'info')
   const past = [...(extra.clearing ?? []).filter(isHandled), ...ended]
   const logOf = ({ id }: Incident) => extra.incidentLog?.(id) ?? []
-  // One timeline: that of the first incident that somebody acted on.
-  const told = [...urgent.filter(isHandled), ...past].find((incident) =>
-    logOf(incident).some(({ what }) => what === 'action'),
+  // One timeline: that of the first incident that somebody acted on. An escalated one needs the room for its advice.
+  const told = [...urgent.filter(isHandled), ...past].find(
+    (incident) =>
+      incident.state !== 'escalated' && logOf(incident).some(({ what }) => what === 'action'),
   )
   const rows = [...urgent, ...past].map((incident) => ({
     ...rowOf(incident, extra),
@@ -151,8 +152,13 @@ const sentenceCell = ({
   nextStep,
   state,
   story,
+  fix,
 }: Drawn<IncidentRow>): Html => {
-  const note = story ? [state, nextStep].filter(Boolean).join('. ') : nextStep
+  // Its button names the step already.
+  const advice = fix?.repair
+    ? nextStep.replace(`Next step: ${fix.repair.text}.`, '').trim()
+    : nextStep
+  const note = story ? [state, advice].filter(Boolean).join('. ') : advice
   return html`<a href="${paths.incident(incident)}"><strong>${name}</strong> ${cut(says, 90)}</a>${note ? html`<p class="note advice">${note}</p>` : ''}`
 }
 

@@ -7,6 +7,11 @@ import type { Html } from '../layout.ts'
 
 const parts = {
   alerts: { lack: 'No alerts configured.', text: 'Set up alerts', href: paths.alerts() },
+  ssh: {
+    lack: 'No SSH key for terminals and logs.',
+    text: 'Connect SSH',
+    href: paths.sshSettings(),
+  },
   model: {
     lack: 'No language model connected.',
     text: 'Connect a model',

@@ -36,9 +36,9 @@ pages('the list and the incident answer as page, text and JSON', async ({ jarvis
   assert.match(await textOf(jarvis.get('/f/incidents.txt')), 'agent is offline')
 })
 
-pages('the headline leads to the incident, the page offers what helps', async ({ jarvis, id }) => {
+pages('the dashboard leads to the incident, the page offers what helps', async ({ jarvis, id }) => {
   const hud = await textOf(jarvis.get('/', 'alice', 'text/html'))
-  assert.match(hud, `href="/incidents/${id}">agent</a> is offline`)
+  assert.match(hud, `href="/incidents/${id}"><strong>agent</strong> is offline`)
   const page = await textOf(jarvis.get('/incidents', 'alice', 'text/html'))
   assert.match(page, 'action="/power/wake/agent"')
   assert.not.match(
