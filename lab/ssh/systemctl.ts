@@ -160,5 +160,7 @@ const journalOf = ({ node, guest, name }: Place, world: World): LogLine[] => {
       tag: 'systemd[1]',
       text: 'Finished systemd-tmpfiles-clean.service.',
     },
-  ].filter((l) => l.at <= world.now())
+  ]
+    .filter((l) => l.at <= world.now())
+    .sort((a, b) => a.at - b.at)
 }
