@@ -21,6 +21,8 @@ export type ToolTopic = TopicWords & {
   of: readonly ('node' | 'guest' | 'site' | 'jarvis')[]
   /** Where it is shown for all objects. */
   page: string
+  /** Further arguments of the call. */
+  args?: Readonly<Record<string, string>>
   /** The field of the result's data that is the answer; by default its whole text. */
   field?: string
 }

@@ -20,7 +20,7 @@ import { auditEntry, type Requester } from '../tools/action-store.ts'
 import { taintContextOf } from '../tools/policy-input.ts'
 import type { Reader, ToolExecutor } from '../tools/types.ts'
 import type { Evidence } from './evidence.ts'
-import type { IntentAnswer } from './intents.ts'
+import type { IntentAnswer } from './intents/answer.ts'
 import { createLiveTurns, type TurnNews } from './live-turns.ts'
 import { createRequests } from './model-request.ts'
 import { createOrderTurns } from './order-turn.ts'
@@ -273,7 +273,7 @@ export const createChat = (options: ChatOptions): Chat => {
     const answer = options.rules?.answer(typed, asking)
     // A document could pretend that it has ended and that an order follows.
     if (answer?.call && typed === turn.question) {
-      orders.prepare(answer.call, turn)
+      orders.prepare(answer.call, turn, answer.perform)
       return run(turn)
     }
     if (answer && !answer.call) {

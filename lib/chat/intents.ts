@@ -2,40 +2,27 @@
  * Answers without a model. Questions are matched loosely, by topic and object, and only read. An order runs
  * only if the whole message is that order.
  */
+import { answered, combined, type IntentAnswer } from './intents/answer.ts'
+import { readBulkOrder } from './intents/bulk-orders.ts'
 import { readEnvironmentOrder } from './intents/environment-orders.ts'
 import { en } from './intents/languages/en.ts'
+import { COMPLAINT, CONSIDERED, questionsOf, YES } from './intents/languages/en-messages.ts'
 import type { Language } from './intents/languages/language.ts'
-import { asksForNoChange, looseOrders } from './intents/loose-orders.ts'
+import { asksForNoChange, plainOf } from './intents/loose-orders.ts'
 import { readMemoryOrder } from './intents/memory-orders.ts'
-import { thingAskedIn } from './intents/named-things.ts'
-import { type OrderCall, type OrderReading, readOrder } from './intents/orders.ts'
+import { NOT_PLANNED, UNCHANGED } from './intents/order-replies.ts'
+import { type OrderReading, readOrder } from './intents/orders.ts'
+import { type Page, pageNamedIn } from './intents/pages.ts'
 import { isOnly, type Question, questionBefore, questionsIn } from './intents/question.ts'
-import { createReader, hasTag, joined, type Reading } from './intents/reading.ts'
-import { describeAbilities, type Page, pageNamedIn, topicOf } from './intents/suggestions.ts'
+import { createReader, hasTag, joined } from './intents/reading.ts'
+import { describeAbilities, topicOf } from './intents/suggestions.ts'
 import { answerOf, choose, fitsOf, strangerIn } from './intents/topics.ts'
 import { translate } from './intents/translate.ts'
 import { foldCase } from './intents/vocabulary.ts'
+import { createAnswerer } from './intents/without-model.ts'
 import { snapshotLookups } from './lookups/index.ts'
-import { type Lookup, type NamedThing, type Said, together } from './lookups/lookup.ts'
+import type { Lookup } from './lookups/lookup.ts'
 import { type IntentContext, plainText } from './lookups/saying.ts'
-import type { PageLink } from './text.ts'
-
-export type IntentAnswer = {
-  /** The topic, such as `cpu`, or the kind of answer, such as `order`. */
-  intent: string
-  /** Markdown without links or HTML. Empty if there is a `call` or `read`. */
-  text: string
-  /** Contains text written by others, such as task errors or events. */
-  tainted: boolean
-  /** The message is this order. It has not run yet. */
-  call?: OrderCall | undefined
-  /** Reads the answer from the cluster. */
-  read?: (() => Promise<string>) | undefined
-  /** Orders and questions that would work, for buttons. */
-  offers?: readonly string[] | undefined
-  /** The topic that was understood, and the page that shows it. */
-  page?: PageLink | undefined
-}
 
 export type Intents = {
   /** The tool call that an order asks for, or similar orders. Undefined if it is no order. */
@@ -90,18 +77,27 @@ export const createIntents = (
     return offering('topics', 'Which do you mean?', topics, language)
   }
 
+  const answerOne = createAnswerer({ lookups, pages, read, answerTo })
+
   const intents: Intents = {
     order(message, world) {
       const { snapshot, environments, earlier } = world
       const call =
-        readMemoryOrder(message) ?? (environments && readEnvironmentOrder(message, environments))
+        readMemoryOrder(message) ??
+        readBulkOrder(message, snapshot) ??
+        (environments && readEnvironmentOrder(message, environments))
       if (call) return { intent: 'order', text: '', tainted: false, call }
-      const order = readOrder(message, snapshot)
+      const order = readOrder(message, snapshot, world.services)
       if (order) return answerOrder(order)
       if (YES.test(message) && earlier?.length) {
         const [last, then] = [earlier.at(-1)!.question, { ...world, earlier: earlier.slice(0, -1) }]
         const offer = intents.order(last, then) ?? intents.answer(last, then)
-        if (offer?.intent === 'offer') return { ...offer, text: CONFIRM }
+        const considered =
+          /\b(do|go)\b/i.test(message) &&
+          readOrder(CONSIDERED.exec(last)?.[1] ?? '', snapshot, world.services)
+        if (considered && considered.offers.length > 0)
+          return offering('offer', CONFIRM, considered.offers)
+        if (offer?.intent === 'offer' && offer.offers?.length) return { ...offer, text: CONFIRM }
       }
       // The site that an order was asked back for.
       const [reading] = snapshot.sites ? read(message, world) : []
@@ -117,19 +113,22 @@ export const createIntents = (
       return offers && offers.length > 0 ? offering('offer', UNCHANGED, offers) : undefined
     },
     answer(message, world) {
-      const readings = read(message, world)
-      const before = readings.length > 0 ? questionBefore(world, read) : undefined
-      const things = readings.length > 0 ? lookups.flatMap((one) => one.things?.(world) ?? []) : []
-      const thing = thingAskedIn(message, things, (rest) => read(rest, world))
-      for (const question of readings.flatMap((reading) => questionsIn(reading, before))) {
-        const answer = answerTo(message.trim(), question, world)
-        if (answer && !thing) return answer
-        // Its name is also that of a guest, node or topic: both may be meant.
-        const isShared = thing && question.unknown.length === 0 && !thing.name.includes(' ')
-        if (answer && isShared && !answer.offers) return withThing(answer, thing)
-      }
-      if (thing) return { intent: 'status', text: thing.say(), tainted: false, page: thing.page }
-      return world.isAlone && readings[0] ? offerOrders(readings[0], before, world) : undefined
+      const parts = world.isAlone ? questionsOf(message) : []
+      const earlier = [...(world.earlier ?? [])]
+      const answers = (parts.length > 1 && read(message, world).length > 0 ? parts : []).map(
+        (question) => {
+          const answer = answerOne(question, { ...world, earlier: [...earlier] })
+          earlier.push({ question, answer: answer?.text ?? '' })
+          return answer
+        },
+      )
+      const known = answers.filter((one): one is IntentAnswer => one !== undefined)
+      const whole = known.length > 1 ? undefined : answerOne(message, world)
+      if (whole || known.length === 0) return whole
+      return combined(
+        known,
+        parts.filter((_, at) => !answers[at]),
+      )
     },
     asksForNoChange: (message, world) => read(message, world).slice(0, 1).some(asksForNoChange),
     suggest(message, world) {
@@ -149,11 +148,15 @@ export const createIntents = (
         topics.length > 0 ? topics : language.examples.questions.slice(0, 1),
         language,
       )
-      const stranger = near.length > 0 && strangerIn(question)
+      const stranger =
+        (near.length > 0 || isAboutChange || COMPLAINT.test(plainOf(message))) &&
+        strangerIn(question)
       const text = stranger
-        ? `I see no guest, node or storage called "${plainText(stranger)}".`
+        ? `I see no guest, node, check, Docker container or storage called "${plainText(stranger)}".`
         : `${isAboutChange ? `${translate('Nothing was changed.', language)} ` : ''}${answer.text}`
-      const page = near[0] ? { ...near[0], text: 'Open the page' } : pageNamedIn(message, pages)
+      const page = near[0]
+        ? { ...near[0], text: 'Open the page' }
+        : pageNamedIn(message, pages)?.page
       return { ...answer, text, page }
     },
   }
@@ -162,8 +165,6 @@ export const createIntents = (
 
 const BESIDE_A_NAME = `what how is are about show me tell check look at looking doing going it and with on in of
   please jarvis hey now right today info detail guest vm container node host server box machine site`
-const UNCHANGED = 'Nothing was changed. Do you mean this?'
-const YES = /^(y|yes|yeah|yep|ok|sure|do it|ja|s[ií]|oui)\W*( please)?\W*$/i
 const CONFIRM = 'Nothing was changed yet. To confirm, press the button or send its words:'
 const NOT_UNDERSTOOD = 'I did not understand that. These would work:'
 
@@ -179,45 +180,12 @@ const offering = (
   offers,
 })
 
-const withThing = (answer: IntentAnswer, { say }: NamedThing): IntentAnswer => {
-  const { text, read } = answer
-  return read
-    ? { ...answer, read: async () => `${await read()}\n\n${say()}` }
-    : { ...answer, text: `${text}\n\n${say()}` }
-}
-
 const answerOrder = ({ call, offers, why, language }: OrderReading): IntentAnswer => {
   if (call) return { intent: 'order', text: '', tainted: false, call }
-  const later = 'I cannot plan that. Name an exact time, such as 23:30, or do it now:'
-  return offering('offer', why === 'later' ? later : UNCHANGED, offers, language)
-}
-
-const offerOrders = (
-  reading: Reading,
-  before: Question | undefined,
-  world: IntentContext,
-): IntentAnswer | undefined => {
-  const offers = looseOrders(reading, before, world)
-  return offers.length > 0 ? offering('offer', UNCHANGED, offers, reading.language) : undefined
-}
-
-const answered = (
-  fits: readonly { lookup: Lookup; said: Said }[],
-  question: Question,
-): IntentAnswer => {
-  const { lookup } = fits[0]!
-  const tainted = fits.some((fit) => fit.lookup.tainted)
-  const title = fits.map((fit) => fit.lookup.title).join(', ')
-  const said = together(fits.map((fit) => fit.said))!
-  const answer = {
-    intent: title.toLowerCase(),
-    tainted,
-    page: topicOf({ ...lookup, title }, question),
-  }
-  if (typeof said !== 'string') return { ...answer, text: '', read: said }
-  // Text written by others stays English, and so do aligned tables.
-  return {
-    ...answer,
-    text: tainted || said.includes('```') ? said : translate(said, question.language),
-  }
+  return offering(
+    'offer',
+    why === 'later' && offers.length === 0 ? NOT_PLANNED : UNCHANGED,
+    offers,
+    language,
+  )
 }

@@ -5,7 +5,7 @@
 import type { Bus } from '../base/event-bus.ts'
 import type { Events } from '../events/types.ts'
 import type { Requester } from '../tools/action-store.ts'
-import type { OrderCall } from './intents/orders.ts'
+import type { OrderCall } from './intents/order-calls.ts'
 import { createPlannedOrders, type PlanOptions } from './planned-orders.ts'
 import type { Turn } from './store.ts'
 import { type CallOptions, runCall } from './tool-call.ts'
@@ -88,10 +88,12 @@ export const createOrderTurns = (
       requesters.delete(turn.id)
       plans.remove(turn.id)
     },
-    prepare: ({ timing, ...call }: OrderCall, turn: Turn) =>
+    /** `perform`: carries out an order that is no tool, and says what it has done. */
+    prepare: ({ timing, ...call }: OrderCall, turn: Turn, perform?: (by: Requester) => string) =>
       db.tx(() => {
         store.model(turn.id, 'rules', 0)
         const caller = requesters.get(turn.id)
+        if (perform) return say(turn, caller ? perform(caller) : TOO_LATE)
         if (!timing) return addCall(turn, call)
         if (caller?.kind !== 'person' || caller.scope === 'view') return say(turn, ONLY_PEOPLE)
         if (options.stop.signal().aborted) return say(turn, STOP_IS_PRESSED)

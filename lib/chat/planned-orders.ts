@@ -10,7 +10,7 @@ import type { ClusterSnapshot } from '../cluster/state/types.ts'
 import type { Db } from '../db/db.ts'
 import type { Requester } from '../tools/action-store.ts'
 import { toolNamed } from '../tools/registry.ts'
-import type { OrderCall } from './intents/orders.ts'
+import type { OrderCall } from './intents/order-calls.ts'
 import { dueAtOf } from './intents/timing.ts'
 
 export type PlanOptions = {
@@ -41,9 +41,19 @@ export const createPlannedOrders = (options: PlanOptions, onDue: (turn: number) 
   const { db, clock, timeZone } = options
   const { accounts } = options.auth
   const timers = new Map<number, () => void>()
-  const labelOf = ({ vmid, node, cluster }: OrderCall['args']) => {
-    const ref = refIn(siteNamed(cluster as SiteId), String(vmid))
-    return harmless(String(node ?? `${ref} ${guestByRef(options.snapshot(), ref)?.name}`), 80)
+  const labelOf = ({
+    vmid,
+    vmids,
+    node,
+    nodes,
+    container,
+    unit,
+    service,
+    cluster,
+  }: OrderCall['args']) => {
+    const ref = refIn(siteNamed(cluster as SiteId), String(vmid ?? vmids))
+    const host = node ?? nodes ?? `${ref} ${guestByRef(options.snapshot(), ref)?.name}`
+    return harmless([container ?? unit ?? service ?? [], host].flat().join(' in '), 80)
   }
   const wait = (turn: number, dueAt: number) => {
     timers.get(turn)?.()

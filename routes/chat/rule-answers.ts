@@ -1,20 +1,25 @@
 /** Answers without a model: slash commands, orders, and questions by topic and object. */
 
 import type { Scope } from '../../lib/auth/auth.ts'
+import { minutes } from '../../lib/base/clock.ts'
 import { lazy } from '../../lib/base/lazy.ts'
 import type { RuleRequest, Rules } from '../../lib/chat/chat.ts'
 import { createCommands } from '../../lib/chat/commands.ts'
 import { createIntents } from '../../lib/chat/intents.ts'
 import { listProjects } from '../../lib/chat/lookups/projects.ts'
 import { asTable, type IntentContext } from '../../lib/chat/lookups/saying.ts'
+import type { ClusterSnapshot, GuestState } from '../../lib/cluster/state/types.ts'
 import { brief, briefText } from '../../views/cluster/brief.ts'
-import { pageEntries } from '../../views/help/search-entries.ts'
 import { wordsOf } from '../../views/panels/event-sentences.ts'
 import { shownPanels } from '../../views/panels/index.ts'
 import { extraOf } from '../cluster/panel-data.ts'
 import type { RouteServices } from '../context.ts'
 import { briefSafety } from '../safety/status.ts'
+import { describeService, describeServicesIn } from './lookups/checks.ts'
 import { lookupsOf } from './lookups/index.ts'
+import { ownOrderOf } from './own-orders.ts'
+import { pagesOf } from './page-notes.ts'
+import { servicesOf } from './services.ts'
 
 type RulesContext = Omit<RouteServices, 'chat' | 'sessions'>
 
@@ -25,7 +30,7 @@ const MOST_EVENTS = 1000
 
 export const createRules = (app: RulesContext): Rules => {
   const { cluster, clock, config, events, memory } = app
-  const intents = lazy(() => createIntents(lookupsOf(app), pageEntries(config.mode)))
+  const intents = lazy(() => createIntents(lookupsOf(app), pagesOf(config.mode)))
   const panel = (scope: Scope, name: keyof typeof shownPanels, q = '') => {
     const extra = { ...extraOf(app, name === 'events', { scope }), asked: { q, sort: '' } }
     return shownPanels[name].text(cluster.snapshot(), extra)
@@ -43,8 +48,15 @@ export const createRules = (app: RulesContext): Rules => {
     reader,
     earlier,
     isAlone,
+    services: servicesOf(app),
+    describeService: (asked, service) => describeService(app, asked, service),
+    describeServicesIn: (asked, guest) => describeServicesIn(app, asked, guest),
+    requesterOf({ upid, start }) {
+      const action = app.tools.since(start - minutes(10)).find((one) => one.upid === upid)
+      return action && `${action.askedBy ?? action.who} through Jarvis`
+    },
     listProjects: (risk) => listProjects(app.projects, clock.now(), risk),
-    snapshot: cluster.snapshot(),
+    snapshot: withoutCopies(app),
     thresholds: app.incidents.thresholds.of,
     problems: app.incidents.problems(),
     events: (wanted) =>
@@ -60,7 +72,8 @@ export const createRules = (app: RulesContext): Rules => {
       const command = commandsFor(request.reader.caller.scope).run(question)
       if (!command) {
         const now = world(request)
-        return intents().order(question, now) ?? intents().answer(question, now)
+        const answer = intents().order(question, now) ?? intents().answer(question, now)
+        return answer?.call ? { ...answer, perform: ownOrderOf(app, answer.call) } : answer
       }
       const { form, text } = command
       const shown = form === 'table' ? asTable(text) : text
@@ -73,6 +86,18 @@ export const createRules = (app: RulesContext): Rules => {
         timeZone: config.timeZone,
       }),
     suggest: (question, request) => intents().suggest(question, world(request)),
+  }
+}
+
+/** The copy in a restore test has the name of its original. */
+const withoutCopies = ({ cluster, records }: RulesContext): ClusterSnapshot => {
+  const snapshot = cluster.snapshot()
+  const isOwn = ({ site, vmid }: Pick<GuestState, 'site' | 'vmid'>) =>
+    !records.copies.has(site, vmid)
+  return {
+    ...snapshot,
+    guests: snapshot.guests.filter(isOwn),
+    backups: snapshot.backups.filter(isOwn),
   }
 }
 

@@ -10,7 +10,6 @@ import { readMonitors } from '../../lib/checks/kuma/read.ts'
 import { definitionFor } from '../../lib/checks/proposals.ts'
 import { checkPage } from '../../views/checks/check.ts'
 import { newCheckPage } from '../../views/checks/form.ts'
-import { targetOf } from '../../views/checks/state.ts'
 import type { AppContext } from '../context.ts'
 import { record } from '../http/audit-log.ts'
 import { statusOf } from '../http/errors.ts'
@@ -18,6 +17,7 @@ import { maybe, next, noFields } from '../http/fields.ts'
 import { backTo, callerIn } from '../http/request.ts'
 import { type Ctx, formOf, sendJson, sendPage } from '../http/respond.ts'
 import { route } from '../http/route.ts'
+import { auditDetailsOf } from './audit-details.ts'
 import { MOST_PROPOSALS, pageOf, params, proposalsOf } from './checks.ts'
 import { checkFields, definitionIn, faultsOf, formFor, withGuest } from './form.ts'
 import { briefly } from './patience.ts'
@@ -37,13 +37,7 @@ const audit = (
   what: 'add' | 'change' | 'remove' | 'pause' | 'resume',
   name: string,
 ): void => {
-  const { check } = app.checks.find(name)
-  record(c, app, `check.${what}`, 'done', {
-    name,
-    type: check.type,
-    address: targetOf(check),
-    guest: check.guest,
-  })
+  record(c, app, `check.${what}`, 'done', auditDetailsOf(app.checks.find(name).check))
 }
 
 const addAll = (c: Ctx, app: AppContext, checks: readonly NewCheck[]): string[] => {

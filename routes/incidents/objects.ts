@@ -4,7 +4,7 @@ import * as z from 'zod'
 import { hours } from '../../lib/base/clock.ts'
 import { AppError } from '../../lib/base/errors.ts'
 import { parseTimeOfDay } from '../../lib/base/input/values.ts'
-import { isKeyOf, keyOf, parseKey } from '../../lib/base/keys.ts'
+import { keyOf, parseKey } from '../../lib/base/keys.ts'
 import { paths } from '../../lib/base/urls.ts'
 import { idOf } from '../../lib/checks/define.ts'
 import type { Thresholds } from '../../lib/incidents/thresholds.ts'
@@ -13,7 +13,6 @@ import { thresholds as definitions, type ThresholdName } from '../../lib/problem
 import { incidentsJson } from '../../views/incidents/incidents.ts'
 import type { ObjectProblems } from '../../views/incidents/object-problems.ts'
 import { objectPage } from '../../views/incidents/remedy.ts'
-import { maintenanceOf as maintenanceOfCheck } from '../checks/maintenance.ts'
 import type { AppContext } from '../context.ts'
 import { maybe, maybeWhole, maybeWholeIn, text, wholeIn } from '../http/fields.ts'
 import { idFrom } from '../http/request.ts'
@@ -23,6 +22,7 @@ import { awaitedApproval } from './awaited-approval.ts'
 import { repairOffers } from './fixes.ts'
 import { recoveryOf } from './guest-recovery.ts'
 import { listOf, mayAct, nameOf } from './incidents.ts'
+import { setMute, storedKey } from './mute.ts'
 import * as schemas from './schemas.ts'
 
 /** For the page of the object. */
@@ -86,10 +86,6 @@ const keyToHold = () =>
     )
     .meta({ description: 'guest/303, node/pve, storage/pve/local, check/NAME' })
 
-/** Names of checks ignore case, so their holds are stored under one spelling. */
-const storedKey = (app: AppContext, object: string): string =>
-  isKeyOf('check', object) ? maintenanceOfCheck(app, parseKey(object).ref).object : object
-
 const change = {
   method: 'post',
   scope: 'operate',
@@ -105,17 +101,8 @@ export const quiet = route(
     body: () => z.strictObject({ object: keyToHold(), hours: wholeIn('hours', 0, 24 * 31) }),
   },
   ({ c, body, done }, app) => {
-    const { holds } = app.incidents
     const object = storedKey(app, body.object)
-    const old = holds.list().filter((hold) => hold.object === object && !hold.repeats)
-    if (body.hours > 0)
-      holds.add({
-        object,
-        until: app.clock.now() + hours(body.hours),
-        reason: 'asked on its page',
-        madeBy: nameOf(c),
-      })
-    for (const { id } of old) holds.remove(id)
+    setMute(app, object, { ms: hours(body.hours), reason: 'asked on its page', madeBy: nameOf(c) })
     return done(...changed(c, app, object))
   },
 )

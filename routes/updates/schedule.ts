@@ -27,7 +27,10 @@ export const scheduleSchema = () =>
     })
     .nullable()
 
-export const scheduleIn = ({ clusterJobs, clock }: AppContext, id: SiteId): ScheduleState => {
+export const scheduleIn = (
+  { clusterJobs, clock }: Pick<AppContext, 'clusterJobs' | 'clock'>,
+  id: SiteId,
+): ScheduleState => {
   const { schedules, looks, timeZone } = clusterJobs
   const [site, schedule, run] = [clusterJobs.siteOf(id), schedules.of(id), schedules.runOf(id)]
   const next = schedule && windowsAround(schedule, timeZone, clock.now()).next.from

@@ -162,7 +162,7 @@ const summaryOf = (rows: readonly Row[]): string => {
   return `${count(rows.length, 'guest')}: ${having('tested')} tested, ${having('none')} without a backup${unknown}.`
 }
 
-const planWords = (plan: TestPlan | undefined): string =>
+export const planWords = (plan: TestPlan | undefined): string =>
   plan
     ? `Every ${count(plan.everyDays, 'day')} from ${plan.hour}:00: ${plan.vmids?.join(', ') ?? 'every guest with a backup'}. Approved by ${shown(plan.approvedBy)}.`
     : 'No schedule.'

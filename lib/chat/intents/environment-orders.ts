@@ -2,7 +2,7 @@
  * Reads orders for environments, such as "give me a Debian box for two hours". As with other orders, the
  * whole message must be the order.
  */
-import type { OrderCall } from './orders.ts'
+import type { OrderCall } from './order-calls.ts'
 
 /** What environments are made from, and which names are taken. */
 export type EnvironmentChoice = {

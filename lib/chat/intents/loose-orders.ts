@@ -1,66 +1,273 @@
 /** Finds an order among other words. It never runs: it comes back as a button that names its target. */
+import { timeOfDay } from '../../base/format.ts'
+import { parseKey } from '../../base/keys.ts'
 import { guestRef } from '../../base/sites.ts'
 import type { IntentContext } from '../lookups/saying.ts'
-import { en, looseVerbs } from './languages/en.ts'
+import { en } from './languages/en.ts'
+import {
+  ASKING,
+  clausesOf,
+  LATER,
+  looseVerbs,
+  NOT_MEANT,
+  OTHER_OBJECT,
+  PAST,
+  POLITE,
+  REPEATED,
+  WITHDRAWN,
+} from './languages/en-orders.ts'
+import type { Verb } from './languages/language.ts'
 import type { Subject } from './names.ts'
-import { readOrder } from './orders.ts'
+import { MOST_OFFERS, readOrder, wordsFor } from './orders.ts'
 import { type Question, subjectsOf } from './question.ts'
-import { type Clause, hasTag, isQuestion, joined, type Reading, withoutLead } from './reading.ts'
+import { type Clause, hasTag, joined, type Reading, withoutLead } from './reading.ts'
+import { serviceName } from './service-targets.ts'
 import { uniqueName } from './site-names.ts'
+import { readTiming } from './timing.ts'
+import { foldCase } from './vocabulary.ts'
 
-type LooseVerb = keyof typeof looseVerbs
+export type LooseOrder = {
+  verb: Verb
+  /** `unmeant`: withdrawn, negated, hypothetical, quoted or past. */
+  mood: 'now' | 'later' | 'repeated' | 'unmeant'
+  subjects: Subject[]
+  offers: string[]
+}
 
-const MOST_OFFERS = 4
-/** With these words the order is about something in a guest, or about more than its verb. */
-const OTHER_OBJECT =
-  /\b(at boot|on boot|autostart|service|roll|rollback|restore|job|snapshot .*(call|called|name|named)|(delete|remove) .*(snapshot|backup))\b/
+/** Lower case, with "do not" spelt out. */
+export const plainOf = (message: string): string =>
+  foldCase(message)
+    .replace(/\b(do|did|does)n'?t\b/g, '$1 not')
+    .replace(/\s+/g, ' ')
+    .trim()
 
-/** Not in "shut adguard off, the site will not load", where the comma is often missing. */
-const isNegated = (text: string, verb: LooseVerb): boolean =>
-  new RegExp(
-    `\\bnot\\b.*${looseVerbs[verb].source}|${looseVerbs[verb].source}( \\S+){0,2} not\\b`,
-  ).test(text)
+export const verbIn = (clause: string): Verb | undefined =>
+  looseVerbs.find(([, words]) => words.test(clause))?.[0]
 
-export const looseOrders = (
+/** Not in "shut adguard off the site will not load", where the comma is missing. */
+const isNegated = (clause: string, verb: Verb): boolean => {
+  const at = clause.search(looseVerbs.find(([one]) => one === verb)![1])
+  if (verb !== 'noOnboot' && verb !== 'mute' && /^(do not|never)\b/.test(clause)) return true
+  return (
+    verb !== 'noOnboot' &&
+    !/^i do not need .* any ?more/.test(clause) &&
+    /\b(not|never|no need|without|avoid)\b/.test(clause.slice(0, at))
+  )
+}
+
+/** The value for `Y` in the form of the verb. */
+const valueFor = (verb: Verb, text: string, target: Subject): string | undefined => {
+  const guest = target.kind === 'guest' ? target.guest : undefined
+  const isAdded = /\b(add|another|extra|by)\b|\d ?\w* more\b/.test(text)
+  const sign = /\b(lower|reduce|cut|drop|shrink)\b/.test(text) ? -1 : 1
+  const changed = (amount: number, now = NaN) => (isAdded ? now + sign * amount : amount)
+  const [, amount, unit] =
+    [
+      ...text
+        .replace(/\bto (256|512|768|\d{4,5})$/, '$1mb')
+        .matchAll(/\b(\d[\d.]*) ?([mg])(?:i?b|igs?)?\b/g),
+    ].at(-1) ?? []
+  if (verb === 'memory') {
+    const now = guest?.memory && guest.memory.total / 2 ** 20
+    const mib = /\bdouble\b/.test(text)
+      ? 2 * Number(now)
+      : changed(Number(amount) * (unit === 'g' ? 1024 : 1), now)
+    return mib % 1024 === 0 ? `${mib / 1024}gb` : `${mib}mb`
+  }
+  if (verb === 'disk' || verb === 'diskBy') return `${amount}${unit}b`
+  if (verb === 'cores') {
+    const [, given, to] =
+      /\b(\d\d?) ?(?:more |extra )?(?:cores?|v?cpus?)|\b(?:to|by) (\d\d?)\b/.exec(text) ?? []
+    return String(changed(Number(given ?? to ?? (isAdded ? 1 : NaN)), guest?.cores))
+  }
+  const named = {
+    snapshot: /\b(?:called|named|call it|name it|as) ([\w-]+)/,
+    rollback: /\bto (?:the |snapshot )*([\w-]+)(?: snap\w*)?\W*$/,
+    tag: /\b(?:as|with) (\S+)$|\btag (\S+) (?:to|on)\b|(\S+) tag (?:to|on)\b|\btag \S+ (\S+)$/,
+    untag: /\btag (?!from|off)(\S+) (?:from|off)|(\S+) tag\b/,
+  }[verb as string]
+  return named?.exec(text.replace(/["']/g, ''))?.slice(1).find(Boolean)
+}
+
+const TIME = new RegExp(en.orders.later.source.replace(/\$$/, '\\b'), 'g')
+
+/** The time as an order spells it, empty for now. Undefined if it cannot be planned. */
+const timeOf = (
+  said: string,
+  verb: Verb,
+  { snapshot, timeZone }: IntentContext,
+): string | undefined => {
+  const text = said.replace(/\bat midnight\b/, 'at 00:00').replace(/\bat noon\b/, 'at 12pm')
+  const time =
+    text.match(TIME)?.findLast((one) => /\d|\ban? /.test(one)) ?? text.match(TIME)?.[0] ?? ''
+  if (verb === 'mute') {
+    if (/\b(at|from|starting) (\d|tonight|tomorrow)/.test(text)) return undefined
+    if (time.startsWith('for ')) return time
+    if (/\b(next|one) hour\b/.test(text)) return 'for an hour'
+    const isLong = /\b(tomorrow|morning|night|tonight|today|day)\b/.test(text)
+    return /\bweek\b/.test(text)
+      ? 'for 7 days'
+      : /\bweekend\b/.test(text)
+        ? 'for 3 days'
+        : isLong
+          ? 'for 12 hours'
+          : 'for 2 hours'
+  }
+  const timing = time.startsWith('at ') ? readTiming(time, en) : undefined
+  // The next such time is tomorrow if it has passed today.
+  const day =
+    timing?.kind === 'at' && timing.time <= timeOfDay(snapshot.now, timeZone)
+      ? /\b(tonight|tomorrow( morning)?)\b/
+      : /\btonight\b/
+  return LATER.test(text.replace(time, '').replace(time ? day : '', '')) ? undefined : time
+}
+
+/** What people call a problem, and a word of its sentence. */
+const PROBLEM_WORDS = [
+  [/\b(storage|disk|space|full)\b/, /full/],
+  [/\b(temp\w*|hot|heat)\b/, /hot/],
+  [/\bbackup (alert|warning)/, /back/],
+] as const
+
+const updatesOfAll = (words: string[]): string[] => {
+  const [ofNodes, ofGuests] = [hasTag(words, 'node'), hasTag(words, 'guest', 'ct', 'vm')]
+  return [
+    ...(ofGuests || !ofNodes ? ['update all guests'] : []),
+    ...(ofNodes || !ofGuests ? ['update all nodes'] : []),
+  ]
+}
+
+export const looseOrder = (
+  message: string,
   reading: Reading,
   before: Question | undefined,
-  { snapshot }: IntentContext,
-): string[] => {
-  const whole = joined(reading.clauses)
-  if (hasTag(whole.words, 'doubt')) return []
-  const nameOf = (s: Subject): string[] =>
-    s.kind === 'store'
-      ? []
-      : s.kind === 'node'
-        ? [uniqueName(snapshot, s.node.site, s.node.name)]
-        : [uniqueName(snapshot, s.guest.site, guestRef(s.guest))]
-  const offers = reading.clauses.flatMap((clause) => {
-    const text = clause.words.join(' ')
-    const verb = (Object.keys(looseVerbs) as LooseVerb[]).find((one) => looseVerbs[one].test(text))
-    if (!verb || isQuestion(clause) || isNegated(text, verb) || OTHER_OBJECT.test(text)) return []
-    const meant = [
-      clause.subjects,
-      whole.subjects,
-      hasTag(clause.words, 'it') ? before?.subjects : [],
-    ]
-    const subjects = meant.find((some) => some?.length) ?? []
-    const to =
-      subjects
-        .filter(({ kind }) => kind === 'node')
-        .flatMap(nameOf)
-        .at(-1) ?? ''
-    const form = en.orders.forms[verb].split(' | ')[0]!
-    return subjectsOf({ subjects, site: reading.site })
-      .flatMap(nameOf)
-      .flatMap(
-        (name) =>
-          readOrder(
-            form.replace(/[XY]/g, (slot) => (slot === 'X' ? name : to)),
-            snapshot,
-          )?.offers ?? [],
-      )
+  world: IntentContext,
+  read: (clause: string) => Reading | undefined,
+): LooseOrder | undefined => {
+  const { snapshot, services } = world
+  const text = plainOf(message).replace(
+    /\b(called|named|as|with|tag|it) ["“]([\w-]+)["”]/g,
+    '$1 $2',
+  )
+  const orders = clausesOf(text).flatMap((clause) => {
+    const own = joined(read(clause)?.clauses ?? [])
+    // The second try has typing mistakes corrected.
+    const isOfUpdates =
+      /^(do|run) (it|that|them|those)\b/.test(clause) && before?.words.includes('update')
+    const said =
+      (isOfUpdates ? 'update' : undefined) ??
+      verbIn(clause) ??
+      (own.unknown.length === 0
+        ? verbIn(
+            own.words
+              .slice(0, 1)
+              .join()
+              .replace(/^(backup|snapshot|update|upgrade|patch)$/, ''),
+          )
+        : undefined)
+    const isOfDisk =
+      said === 'memory' &&
+      !/\b(ram|mem|memory)\b/.test(clause) &&
+      /\b(disk|space|storage|full)\b/.test(`${text} ${before?.words.join(' ')}`)
+    const verb = isOfDisk ? (/\b(to|it) \d/.test(clause) ? 'disk' : 'diskBy') : said
+    const isAsking =
+      !WITHDRAWN.test(clause) &&
+      ASKING.test(clause.replace(/^(and|so|btw|also) /, '')) &&
+      !/^when \S+ .* (is|are) (done|finished|over)/.test(clause)
+    return verb &&
+      !isAsking &&
+      !OTHER_OBJECT.test(verb === 'pause' || verb === 'mute' ? '' : clause)
+      ? [{ clause, verb, own }]
+      : []
   })
-  return [...new Set(offers)].slice(0, MOST_OFFERS)
+  const meant = orders.filter(
+    ({ clause, verb }) =>
+      !isNegated(clause, verb) &&
+      !PAST.test(
+        verb === 'restoreOver' || verb === 'rollback'
+          ? clause.replace(/ (from|to) .*/, '')
+          : clause,
+      ),
+  )
+  const first = meant[0] ?? orders[0]
+  if (!first || reading.language !== en) return undefined
+  const whole = joined(reading.clauses)
+  const targetsOf = ({ subjects, words }: Clause): Subject[] => {
+    const isEarlier = hasTag(words, 'it') || words.includes('that') || !hasTag(words, 'all')
+    return (
+      [subjects, whole.subjects, isEarlier ? before?.subjects : []].find((some) => some?.length) ??
+      []
+    )
+  }
+  const found = { verb: first.verb, subjects: targetsOf(first.own), offers: [] }
+  if (meant.length === 0 || WITHDRAWN.test(text) || NOT_MEANT.test(text.replace(POLITE, ' ')))
+    return { ...found, mood: 'unmeant' }
+  if (REPEATED.test(first.clause) || clausesOf(text).some((one) => REPEATED.exec(one)?.index === 0))
+    return { ...found, mood: 'repeated' }
+
+  const nameOf = (s: Subject, verb: Verb): string[] => {
+    // "restart the adguard service" does not mean the whole guest.
+    if (
+      s.kind === 'guest' &&
+      verb === 'reboot' &&
+      /\b(service|unit|daemon|process)\b/.test(first.clause)
+    )
+      return (services ?? [])
+        .filter(
+          ({ guest, checks, owner }) =>
+            guest?.vmid === s.guest.vmid &&
+            guest.site === s.guest.site &&
+            checks.length > 0 &&
+            owner,
+        )
+        .map((one) => serviceName(snapshot, one, true))
+    if (s.kind === 'store') return s.stores.map(({ id }) => id)
+    if (s.kind === 'service')
+      return [serviceName(snapshot, s.service, /^(start|shutdown|reboot|force)$/.test(verb))]
+    return [
+      s.kind === 'node'
+        ? uniqueName(snapshot, s.node.site, s.node.name)
+        : uniqueName(snapshot, s.guest.site, guestRef(s.guest)),
+    ]
+  }
+  const isNow = (verb: Verb) =>
+    /^(onboot|noOnboot|restoreOver|rollback)$/.test(verb) &&
+    !/\b(tonight|tomorrow|later|at \d)/.test(text)
+  const offers = meant.flatMap(({ clause, verb, own }) => {
+    const time = isNow(verb) ? '' : timeOf(text, verb, world)
+    if (time === undefined) return []
+    const isOfAll = own.subjects.length === 0 && hasTag(own.words, 'all', 'node', 'guest')
+    if (verb === 'update' && isOfAll) return time || snapshot.sites ? [] : updatesOfAll(own.words)
+    if (verb === 'reboot' && isOfAll && hasTag(own.words, 'all') && hasTag(own.words, 'node'))
+      return time || snapshot.sites ? [] : ['reboot all nodes']
+    if (verb === 'mute' && targetsOf(own).length === 0)
+      return (world.problems ?? [])
+        .filter(({ says }) =>
+          PROBLEM_WORDS.every(([typed, said]) => !typed.test(clause) || said.test(says)),
+        )
+        .map(({ object }) => parseKey(object))
+        .flatMap(({ ref }) => readOrder(`mute ${ref} ${time}`, snapshot, services)?.offers ?? [])
+    const subjects = targetsOf(own)
+    const [node] = subjects
+      .filter(({ kind }) => kind === 'node')
+      .slice(-1)
+      .flatMap((s) => nameOf(s, verb))
+    return subjectsOf({ subjects, site: reading.site }).flatMap((target) => {
+      const value =
+        verb === 'migrate' ? node : valueFor(verb, verb === 'snapshot' ? text : clause, target)
+      return nameOf(target, verb)
+        .map((name) =>
+          verb === 'restoreOver' ? `restore ${name}` : wordsFor(verb, name, value, en),
+        )
+        .flatMap((order) => readOrder(`${order} ${time}`, snapshot, services)?.offers ?? [])
+    })
+  })
+  const isLater = LATER.test(text) && first.verb !== 'mute' && !isNow(first.verb)
+  return {
+    ...found,
+    mood: isLater ? 'later' : 'now',
+    offers: [...new Set(offers)].slice(0, MOST_OFFERS),
+  }
 }
 
 /** Whether the message only negates an order or asks about one, so that no model may carry it out. */

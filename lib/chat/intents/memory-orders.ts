@@ -1,5 +1,5 @@
 /** Reads "remember that …". The rest of the message is stored in the person's own words. */
-import type { OrderCall } from './orders.ts'
+import type { OrderCall } from './order-calls.ts'
 import { languages } from './vocabulary.ts'
 
 const MAX_LENGTH = 1000

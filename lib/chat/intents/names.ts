@@ -1,9 +1,10 @@
-/** Finds the nodes, guests and storages that a question names. */
+/** Finds the nodes, guests, storages and services that a question names. */
 
 import { keyOf } from '../../base/keys.ts'
 import { guestRef } from '../../base/sites.ts'
+import { edits } from '../../base/suggest.ts'
 import type { GuestState, NodeState, StorageState } from '../../cluster/state/types.ts'
-import type { IntentContext } from '../lookups/saying.ts'
+import type { IntentContext, Service } from '../lookups/saying.ts'
 import { namesInSite } from './site-names.ts'
 import { foldCase, isOtherWord, isTypingMistake } from './vocabulary.ts'
 
@@ -12,6 +13,7 @@ export type Subject =
   | { kind: 'node'; key: string; node: NodeState }
   | { kind: 'guest'; key: string; guest: GuestState }
   | { kind: 'store'; key: string; stores: StorageState[] }
+  | { kind: 'service'; key: string; service: Service }
 
 export type Names = {
   /** Exact matches. */
@@ -20,8 +22,10 @@ export type Names = {
   similar(words: string[]): Subject[]
 }
 
-const normalise = (text: string) => foldCase(text).replace(/[^\p{L}\p{N}]/gu, '')
+export const normalise = (text: string) => foldCase(text).replace(/[^\p{L}\p{N}]/gu, '')
 const MIN_LENGTH = 5
+/** It may have two typing mistakes. */
+const LONG_NAME = 10
 
 /** "agent one", as speech recognition writes `agent1`. */
 const asDigit = (word: string, at: number): string => {
@@ -31,7 +35,7 @@ const asDigit = (word: string, at: number): string => {
 
 const HOME_ASSISTANT = /^(homeassistant|haos|hass)/
 
-type World = Pick<IntentContext, 'snapshot' | 'addressOf'>
+type World = Pick<IntentContext, 'snapshot' | 'addressOf' | 'services'>
 
 /** Each earlier message is read again for "it", and a cluster can have thousands of names. */
 const made = new WeakMap<World, Names>()
@@ -41,7 +45,7 @@ export const namesOf = (world: World): Names => {
   return made.get(world)!
 }
 
-const createNames = ({ snapshot, addressOf }: World): Names => {
+const createNames = ({ snapshot, addressOf, services = [] }: World): Names => {
   const known = new Map<string, Subject[]>()
   const loose = new Map<string, Subject[]>()
   const add = (name: string, subject: Subject, to = known) => {
@@ -75,15 +79,30 @@ const createNames = ({ snapshot, addressOf }: World): Names => {
     if (store.id !== store.storage)
       add(store.id, { kind: 'store', key: `store/${store.id}`, stores: [store] })
   }
+  const taken = new Set(known.keys())
+  for (const [at, service] of services.entries()) {
+    const subject: Subject = { kind: 'service', key: `service/${at}`, service }
+    for (const name of service.names.filter((one) => !taken.has(normalise(one)))) {
+      add(name, subject)
+      for (const part of foldCase(name).match(/(?<=[ -])\p{L}{4,}$/u) ?? [])
+        if (loose.get(part)?.[0]?.kind !== 'guest') add(part, subject, loose)
+    }
+  }
 
-  // One mistake keeps the first letter, and changes the length by one at most.
+  // Mistakes keep the first letter, and each changes the length by one at most.
   const byShape = new Map<string, [string, Subject[]][]>()
   for (const entry of known) {
     const shape = `${entry[0][0]}${entry[0].length}`
     if (!byShape.get(shape)?.push(entry)) byShape.set(shape, [entry])
   }
+  // `zigbee` for `zigbee2mqtt`.
+  const ofServices = [...known].filter(
+    ([, [one]]) =>
+      one!.kind === 'service' &&
+      (one!.service.checks.length > 0 || one!.service.owner?.kind === 'container'),
+  )
   const nearLength = (typed: string) =>
-    [-1, 0, 1].flatMap((more) => byShape.get(`${typed[0]}${typed.length + more}`) ?? [])
+    [-2, -1, 0, 1, 2].flatMap((more) => byShape.get(`${typed[0]}${typed.length + more}`) ?? [])
 
   return {
     exact: (words) =>
@@ -91,15 +110,20 @@ const createNames = ({ snapshot, addressOf }: World): Names => {
       known.get(normalise(words.map(asDigit).join(''))) ??
       [],
     similar(words) {
-      const called = loose.get(words.join(' '))
+      const called =
+        loose.get(words.join(' ')) ?? loose.get(words.join(' ').replace(/(?<=\w{5})s$/, ''))
       if (called) return called.length === 1 ? called : []
       const typed = normalise(words.join(''))
-      if (typed.length < MIN_LENGTH || words.some(isOtherWord)) return []
+      if (typed.length < MIN_LENGTH - 1 || words.some(isOtherWord)) return []
+      const begun = words.length === 1 ? ofServices.filter(([name]) => name.startsWith(typed)) : []
+      if (new Set(begun.map(([, [first]]) => first!.key)).size === 1) return begun[0]![1]
+      if (typed.length < MIN_LENGTH) return []
       // "agents" is a plural, and "homeassistants" only lacks its apostrophe.
       return nearLength(typed).flatMap(([name, subjects]) =>
         name.length >= MIN_LENGTH &&
         (typed !== `${name}s` || name.length > MIN_LENGTH + 1) &&
-        isTypingMistake(typed, name)
+        (isTypingMistake(typed, name) ||
+          (name.length >= LONG_NAME && !/\d/.test(typed + name) && edits(typed, name) <= 2))
           ? subjects
           : [],
       )

@@ -2,18 +2,20 @@
  * Reads orders such as "restart homeassistant". The whole message must be the order: one more word
  * ("don't", "if", "yesterday") means that nothing runs.
  */
+import { keyOf } from '../../base/keys.ts'
 import { onlySite } from '../../base/site-rows.ts'
 import { guestRef } from '../../base/sites.ts'
-import type { ClusterSnapshot } from '../../cluster/state/types.ts'
+import type { ClusterSnapshot, GuestState } from '../../cluster/state/types.ts'
 import { snapshotLookups } from '../lookups/index.ts'
+import type { Service } from '../lookups/saying.ts'
+import { en } from './languages/en.ts'
 import type { Language, TargetKind, Verb } from './languages/language.ts'
+import { callOf, type OrderCall, serviceCallOf } from './order-calls.ts'
+import { findServices, serviceName } from './service-targets.ts'
 import { siteArgument, uniqueName } from './site-names.ts'
 import { findTarget, namesOtherGuest, type OrderTarget } from './targets.ts'
-import { readTiming, type Timing } from './timing.ts'
+import { readTiming } from './timing.ts'
 import { covered, foldCase, languages } from './vocabulary.ts'
-
-/** A tool call that an order asks for. */
-export type OrderCall = { tool: string; args: Record<string, unknown>; timing?: Timing }
 
 export type OrderReading = {
   language: Language
@@ -40,12 +42,16 @@ const formsOf = ({ orders }: Language): Form[] =>
 const grammars = languages.map((language) => ({ language, forms: formsOf(language) }))
 
 /** Undefined if the message is not an order. */
-export const readOrder = (message: string, snapshot: ClusterSnapshot): OrderReading | undefined => {
+export const readOrder = (
+  message: string,
+  snapshot: ClusterSnapshot,
+  services: readonly Service[] = [],
+): OrderReading | undefined => {
   const text = message.trim().normalize()
   if (text.length > MAX_LENGTH || text.includes('\n')) return undefined
   for (const mistakes of [false, true])
     for (const { language, forms } of grammars) {
-      const found = readIn(text, { language, forms, mistakes, snapshot })
+      const found = readIn(text, { language, forms, mistakes, snapshot, services })
       if (found) return found
     }
   return undefined
@@ -57,6 +63,7 @@ type Grammar = {
   /** Also accepts verbs with two swapped letters: "restrat". */
   mistakes: boolean
   snapshot: ClusterSnapshot
+  services: readonly Service[]
 }
 
 const readIn = (message: string, grammar: Grammar): OrderReading | undefined => {
@@ -67,6 +74,7 @@ const readIn = (message: string, grammar: Grammar): OrderReading | undefined => 
   const folded = foldCase(message)
     .replace(/[\s,]+/g, ' ')
     .replace(/\s*[.!?]+$/, '')
+    .replace(/(?<=\d) (?=([mg]i?b|gigs?)\b)/g, '')
   const bare = without(folded, polite)
   // "stop adguard?" asks for an opinion, "can you stop adguard?" for an action.
   if (isQuestion && bare === folded) return undefined
@@ -87,9 +95,14 @@ const isExclamation = (message: string, bare: string): boolean =>
 
 const withTime = ({ language, call, offers }: OrderReading, time: string): OrderReading => {
   const timing = readTiming(time, language)
-  // Only the shutdown of a guest can be undone without any risk.
-  if (!timing || (timing.kind === 'for' && call && call.tool !== 'guest_shutdown'))
-    return { language, offers, why: 'later' }
+  // A shutdown can be undone without any risk, and a mute ends by itself.
+  const mayLast = call?.tool === 'guest_shutdown' || call?.tool === 'mute'
+  const isNowOnly = call !== undefined && !call.tool.includes('_')
+  if (!timing || (timing.kind === 'for' ? call && !mayLast : isNowOnly)) {
+    const times = /^at ([1-9]|1[01])([:.]\d\d)?$/.test(time) && !isNowOnly ? ['am', 'pm'] : []
+    const timed = offers.flatMap((offer) => times.map((half) => `${offer} ${time}${half}`))
+    return { language, offers: timed, why: 'later' }
+  }
   return {
     language,
     call: call && { ...call, timing },
@@ -115,6 +128,9 @@ const matchForms = (message: string, grammar: Grammar): OrderReading | undefined
     const found = typed && readTargets(typed, form, grammar)
     if (!found) continue
     if (found.call) return found
+    // "restore X" can mean two orders.
+    if (unclear && form.isUnclear)
+      unclear.offers = [...new Set([...unclear.offers, ...found.offers])]
     unclear ??= found
   }
   return unclear
@@ -166,14 +182,18 @@ const hasSwap = (word: string, meant: string): boolean => {
 const readTargets = (
   { X, Y }: { X: string[]; Y: string[] },
   { verb, isUnclear }: Form,
-  { language, snapshot }: Grammar,
+  grammar: Grammar,
 ): OrderReading | undefined => {
+  const { language, snapshot } = grammar
   // "homeassistant nicht" would pass for a misspelt name.
   if (X.some((word) => `not ${language.words.not}`.split(' ').includes(word))) return undefined
   const { name, kind, hasArticle } = nameIn(X, language)
   const split = verb === 'backup' ? splitDestination(name, language) : undefined
   const { exact, partial, similar } = findTarget(snapshot, split?.name ?? name, kind)
   const to = split?.to ?? (Y.length > 0 ? nameIn(Y, language).name : undefined)
+  const isOfCheck = verb === 'pause' || verb === 'resume'
+  const ofService = (exact.length === 0 || isOfCheck) && readService(name, verb, grammar)
+  if (ofService) return isUnclear ? { ...ofService, call: undefined } : ofService
   const callFor = (target: OrderTarget): OrderCall | undefined => {
     const { site } = target.kind === 'node' ? target.node : target.guest
     const call = callOf(verb, target, to, onlySite(snapshot, site))
@@ -182,7 +202,7 @@ const readTargets = (
   const nameOf = (target: OrderTarget): string =>
     target.kind === 'node'
       ? uniqueName(snapshot, target.node.site, target.node.name)
-      : `${uniqueName(snapshot, target.guest.site, guestRef(target.guest))} (${target.guest.name})`
+      : nameOfGuest(snapshot, target.guest)
   // "the desktop": starting the wrong guest does no harm, so this is enough for a start.
   const isPartEnough = verb === 'start' && hasArticle && !hasMeaning(name, language)
   const only = exact.length === 1 ? exact[0] : isPartEnough ? partial : undefined
@@ -195,6 +215,62 @@ const readTargets = (
   )
   return offers.length > 0 ? { language, offers, why: 'unsure' } : undefined
 }
+
+/** What a service cannot do itself is offered for its guest. */
+const OF_ITS_GUEST = /^(backup|snapshot|test|update|images|rehearse|mute|unmute)$/
+
+const readService = (
+  name: string,
+  verb: Verb,
+  { language, snapshot, services }: Grammar,
+): OrderReading | undefined => {
+  const [, service, where = ''] =
+    /^(pve[a-z-]+|cron|chrony|sshd|postfix|corosync) on (.+)$/.exec(name) ?? []
+  const [on, other] = verb === 'reboot' && service ? findTarget(snapshot, where, 'node').exact : []
+  if (on?.kind === 'node' && !other) {
+    const args = { node: on.node.name, service, ...siteArgument(snapshot, on.node.site) }
+    return {
+      language,
+      call: { tool: 'service_restart', args },
+      offers: [wordsFor(verb, name, undefined, language)],
+    }
+  }
+  const store = /mute$/.test(verb) && snapshot.storages.find(({ id }) => foldCase(id) === name)
+  if (store) {
+    const call = { tool: verb, args: { objects: [keyOf('storage', store.id)] } }
+    return { language, call, offers: [wordsFor(verb, store.id, undefined, language)] }
+  }
+  const found = findServices(snapshot, services, name).flatMap(
+    (one): { call: OrderCall | undefined; offer: string }[] => {
+      const { guest, owner } = one
+      const own = serviceCallOf(verb, one)
+      const call = own && { ...own, args: { ...own.args, ...siteArgument(snapshot, guest?.site) } }
+      if (call)
+        return [
+          {
+            call,
+            offer: wordsFor(
+              verb,
+              serviceName(snapshot, one, 'vmid' in call.args),
+              undefined,
+              language,
+            ),
+          },
+        ]
+      if (!guest || !OF_ITS_GUEST.test(verb)) return []
+      const meant = verb === 'update' && owner?.kind === 'container' ? 'images' : verb
+      return [{ call, offer: wordsFor(meant, nameOfGuest(snapshot, guest), undefined, language) }]
+    },
+  )
+  if (found.length === 0) return undefined
+  const offers = [...new Set(found.map(({ offer }) => offer))].slice(0, MOST_OFFERS)
+  return { language, offers, call: found.length === 1 ? found[0]!.call : undefined }
+}
+
+export const MOST_OFFERS = 4
+
+const nameOfGuest = (snapshot: ClusterSnapshot, guest: GuestState): string =>
+  `${uniqueName(snapshot, guest.site, guestRef(guest))} (${guest.name})`
 
 /** "start the backup" is not about the guest `backup-server`. */
 const hasMeaning = (word: string, { words }: Language): boolean =>
@@ -228,72 +304,14 @@ const splitDestination = (name: string, { orders }: Language) => {
   return from && to ? { name: from, to } : undefined
 }
 
-const nodeTools: Partial<Record<Verb, string>> = {
-  start: 'wake_node',
-  wake: 'wake_node',
-  shutdown: 'node_shutdown',
-  reboot: 'node_reboot',
-}
-const guestTools: Partial<Record<Verb, string>> = {
-  start: 'guest_start',
-  shutdown: 'guest_shutdown',
-  reboot: 'guest_reboot',
-  force: 'guest_stop',
-  backup: 'guest_backup',
-  test: 'backup_test',
-  restore: 'guest_restore',
-  snapshot: 'guest_snapshot',
-  migrate: 'guest_migrate',
-  delete: 'guest_delete',
-}
-
-/** Undefined if the verb does not fit the target, or if the destination does not exist. */
-const callOf = (
-  verb: Verb,
-  target: OrderTarget,
-  to: string | undefined,
-  snapshot: ClusterSnapshot,
-): OrderCall | undefined => {
-  if (verb === 'update')
-    return target.kind === 'node'
-      ? { tool: 'node_update', args: { nodes: [target.node.name] } }
-      : { tool: 'guest_update', args: { vmids: [target.guest.vmid] } }
-  if (target.kind === 'node') {
-    const tool = nodeTools[verb]
-    return tool && to === undefined ? { tool, args: { node: target.node.name } } : undefined
-  }
-  const tool = guestTools[verb]
-  const { vmid } = target.guest
-  if (!tool) return undefined
-  if (verb === 'migrate') {
-    const [node, other] = findTarget(snapshot, to ?? '', 'node').exact
-    return node?.kind === 'node' && !other
-      ? { tool, args: { vmid, target: node.node.name } }
-      : undefined
-  }
-  if (verb === 'snapshot') {
-    const name = to ?? snapshotName(snapshot.now)
-    return name.includes(' ') ? undefined : { tool, args: { vmid, name } }
-  }
-  if (to === undefined) return { tool, args: { vmid } }
-  const storage = snapshot.storages.find((s) => s.storage.toLowerCase() === to)
-  return verb === 'backup' && storage
-    ? { tool, args: { vmid, storage: storage.storage } }
-    : undefined
-}
-
-/** `manual-20261221-0448`, in UTC. */
-const snapshotName = (now: number) =>
-  `manual-${new Date(now).toISOString().slice(0, 16).replace(/[-:]/g, '').replace('T', '-')}`
-
 /** The order as the first form of its language: "restart 302 (adguard)". */
-const wordsFor = (
+export const wordsFor = (
   verb: Verb,
   name: string,
   to: string | undefined,
   { orders }: Language,
 ): string => {
-  const form = orders.forms[verb]
+  const form = (orders.forms[verb] ?? en.orders.forms[verb]!)
     .split(' | ')[0]!
     .replace(/[XY]/g, (slot) => (slot === 'X' ? name : (to ?? '')))
   if (verb === 'snapshot' && to) return `${form} as ${to}`

@@ -1,5 +1,5 @@
 /** Finds the question in a message, and completes it from the messages before: "it", "and pve?". */
-import type { SiteId } from '../../base/sites.ts'
+import { guestRef, type SiteId } from '../../base/sites.ts'
 import type { IntentContext } from '../lookups/saying.ts'
 import { tags } from './languages/en.ts'
 import type { Subject } from './names.ts'
@@ -59,16 +59,29 @@ export const questionsIn = (
 const followingUp = (question: Question, before: Question): Question[] => {
   const { words, subjects, site, span, isAsked } = question
   const isAgain = hasTag(words.slice(0, 2), 'again') || words.at(-1) === 'also'
-  const isSameTopic = isOnly(words, isAgain ? `${tags.again} ${tags.fill} if you` : 'please')
+  const kinds = words.filter((word) => hasTag([word], 'node', 'guest', 'vm', 'ct'))
+  const isSameTopic = isOnly(
+    words,
+    isAgain ? `${tags.again} ${tags.fill} if you node host guest vm container` : 'please',
+  )
   const isOneWord = isAsked && words.length === 1
   const isSameObject =
     subjects.length === 0 &&
+    !(isSameTopic && kinds.length > 0) &&
     (!site || isSameTopic) &&
     !hasTag(words, 'all') &&
     (hasTag(words, 'it') || isAgain || isOneWord || isOnly(words, 'since when how long where why'))
   const completed = {
     ...question,
-    words: isSameTopic ? before.words.filter((word) => word !== 'it') : words,
+    words: isSameTopic
+      ? [
+          ...before.words.filter(
+            (word) =>
+              word !== 'it' && !(kinds.length > 0 && hasTag([word], 'node', 'guest', 'vm', 'ct')),
+          ),
+          ...kinds,
+        ]
+      : words,
     subjects: isSameObject ? before.subjects : subjects,
     site: site ?? (isSameObject ? before.site : undefined),
     span: span ?? (isSameTopic ? before.span : undefined),
@@ -99,14 +112,21 @@ const SENTENCE = 200
 const namedIn = (answer: string, world: IntentContext, read: Read): Subject[] =>
   joined(read(answer.slice(0, SENTENCE).replaceAll('\n', ' '), world)[0]?.clauses ?? []).subjects
 
-export const siteOf = (subject: Subject): { id: SiteId } | undefined =>
-  subject.kind === 'store'
-    ? undefined
-    : { id: (subject.kind === 'node' ? subject.node : subject.guest).site }
+export const siteOf = (subject: Subject): { id: SiteId } | undefined => {
+  if (subject.kind === 'store') return undefined
+  if (subject.kind === 'service') return subject.service.guest && { id: subject.service.guest.site }
+  return { id: (subject.kind === 'node' ? subject.node : subject.guest).site }
+}
 
-/** Of a node and its guest or storage, the node only says where: "local on pve". */
+/** Of a node and its guest or storage, the node only says where: "local on pve". So does the guest of a service. */
 export const subjectsOf = ({ subjects, site }: Pick<Question, 'subjects' | 'site'>): Subject[] => {
-  const inSite = subjects.filter((s) => !site || s.kind === 'store' || siteOf(s)!.id === site.id)
+  const hosts = subjects.flatMap((s) => (s.kind === 'guest' ? [guestRef(s.guest)] : []))
+  const hostOf = (s: Subject) =>
+    s.kind === 'service' && s.service.guest ? guestRef(s.service.guest) : ''
+  const hosted = subjects.filter((s) => hosts.includes(hostOf(s)))
+  const inSite = (hosted.length > 0 ? hosted : subjects).filter(
+    (s) => !site || (siteOf(s) ?? site).id === site.id,
+  )
   const nodes = inSite.flatMap((s) => (s.kind === 'node' ? [s.node.name] : []))
   const others = inSite.filter(({ kind }) => kind !== 'node')
   return (others.length > 0 ? others : inSite).flatMap((s): Subject[] => {

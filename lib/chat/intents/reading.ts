@@ -56,8 +56,8 @@ export const joined = (clauses: readonly Clause[]): Clause => ({
 })
 
 /** Longer messages need a model. */
-const MAX_LENGTH = 240
-const MAX_NAME_WORDS = 3
+const MAX_LENGTH = 320
+const MAX_NAME_WORDS = 5
 const LOG_LINE = /\b(error|err|info|warn|warning|kernel|log|fatal|systemd):\s|\[\w+ ?\]|\n/i
 /** Before a word that is also a name, they make it a word: "the backup". */
 const DETERMINER = /^(the|an?|my|our|not|last|latest|any|which|next|all)$/
@@ -156,6 +156,9 @@ const nameAt = (
     if (some.includes(',') || some.includes('?') || (length === 1 && isWord)) continue
     const exact = names.exact(some)
     const subjects = exact.length > 0 || !unknown[length - 1] ? exact : names.similar(some)
+    // Units have names such as `cron` and `docker`.
+    const isUnit = (s: Subject) => s.kind === 'service' && s.service.checks.length === 0
+    if (length === 1 && !unknown[0] && subjects.every(isUnit)) continue
     if (subjects.length > 0) return [length, subjects]
   }
   return []

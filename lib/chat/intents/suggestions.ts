@@ -5,20 +5,21 @@ import { guestLabel } from '../lookups/guests.ts'
 import type { Lookup } from '../lookups/lookup.ts'
 import { plainText } from '../lookups/saying.ts'
 import type { PageLink } from '../text.ts'
-import type { Language } from './languages/language.ts'
+import type { Language, Verb } from './languages/language.ts'
 import type { Subject } from './names.ts'
 import { type Question, subjectsOf } from './question.ts'
 import { translate } from './translate.ts'
-import { foldCase } from './vocabulary.ts'
 
-/** A page of the menu or the settings, with the words that find it in the search. */
-export type Page = { title: string; href: string; keywords?: string | undefined }
-
-const linkOf = (subject: Subject): PageLink => {
+export const linkOf = (subject: Subject): PageLink => {
   if (subject.kind === 'guest')
     return { text: guestLabel(subject.guest), href: paths.guest(guestRef(subject.guest)) }
   if (subject.kind === 'node')
     return { text: plainText(subject.node.name), href: paths.node(subject.node.name) }
+  if (subject.kind === 'service') {
+    const { name, checks, guest } = subject.service
+    const ofGuest = guest ? paths.guest(guestRef(guest)) : paths.services()
+    return { text: plainText(name), href: checks.length === 1 ? paths.check(checks[0]!) : ofGuest }
+  }
   const [first, second] = subject.stores
   const text = plainText(second ? first!.storage : first!.id)
   return { text, href: second ? paths.storages() : paths.storage(first!.id) }
@@ -36,23 +37,25 @@ export const topicOf = (
   return { text: `${lookup.title}${of}${site}`, href }
 }
 
-export const pageNamedIn = (message: string, pages: readonly Page[]): PageLink | undefined => {
-  const stems = (text: string) =>
-    foldCase(text)
-      .match(/[a-z0-9]{3,}/g)
-      ?.map((word) => word.replace(/s$/, '')) ?? []
-  const typed = stems(message).filter((word) => !/^(what|may|jarvi)$/.test(word))
-  const page = pages.find(({ title, keywords }) =>
-    stems(`${title} ${keywords ?? ''}`).some((word) => typed.includes(word)),
-  )
-  return page && { text: page.title, href: page.href }
+const VALUES: Partial<Record<Verb, string>> = {
+  migrate: 'pve',
+  memory: '4gb',
+  cores: '2',
+  disk: '40gb',
+  diskBy: '10gb',
+  tag: 'media',
+  untag: 'media',
+  rollback: 'SNAPSHOT',
 }
+
+export const exampleOf = (verb: Verb, forms: string, name: string): string =>
+  forms.split(' | ')[0]!.replace(/[XY]/g, (slot) => (slot === 'X' ? name : (VALUES[verb] ?? '')))
 
 /** "what can you do?": the orders of the language. */
 export const describeAbilities = (language: Language): string =>
   [
     translate('You can ask how things are, or give an order in one sentence:', language),
-    ...Object.values(language.orders.forms).map(
-      (list) => `- ${list.split(' | ')[0]!.replace('X', '302').replace('Y', 'pve')}`,
+    ...Object.entries(language.orders.forms).map(
+      ([verb, list]) => `- ${exampleOf(verb as Verb, list, '302')}`,
     ),
   ].join('\n')

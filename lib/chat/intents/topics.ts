@@ -1,9 +1,9 @@
 /** Chooses the look-ups that fit a question, by the words that they declare. */
 import { onlySite } from '../../base/site-rows.ts'
 import { siteOfKey } from '../../base/sites.ts'
-import { realGuests } from '../lookups/guests.ts'
+import { guestLabel, realGuests } from '../lookups/guests.ts'
 import { type Asked, forEach, type Lookup, type Said, together } from '../lookups/lookup.ts'
-import type { IntentContext } from '../lookups/saying.ts'
+import { type IntentContext, plainText, type Service } from '../lookups/saying.ts'
 import { tags } from './languages/en.ts'
 import type { Subject } from './names.ts'
 import { type Question, siteOf, subjectsOf } from './question.ts'
@@ -81,9 +81,15 @@ export const choose = (
   const each = required.map((word) => fits.find(({ at, own }) => own >= 1 && at.has(word)))
   if (each.length === 0 || each.includes(undefined)) return undefined
   const either = !hasTag(words, 'and')
+  if (world.isAlone && new Set(each).size === 2 && !hasTag(words, 'or'))
+    return { fits: [...new Set(each)] as Fit[], either: false }
   // "the log of the last task" is neither of its two topics, and a model can read it.
   return either && !world.isAlone ? undefined : { fits: [...new Set(each)] as Fit[], either }
 }
+
+/** Ordinary words, which are unknown but not the name of something missing. */
+const NO_NAME =
+  /(\w{3}(ing|ed|ly|est|ful|less|ous|ive|tion|ness)|days?)$|^(\w{1,2}|life|stuff|course|sure|anyone|everybody|him|her|those|such|most|fire|hold|track|top|fun|once|twice|two|three|four|five|ages|while|good|bad|worse|safe|ready|done|due|low|high|soon|risk|danger|earth|hell|heck|average|purpose|schedule|order|shape|sync|point|case|fact|general|particular|family|kids|wife|husband|vacation|holiday|week|month|year|hour|minute)s?$/
 
 /** An unknown word where a name would stand: "is plex running", "status of 304". */
 export const strangerIn = (question: Question): string | undefined => {
@@ -93,8 +99,9 @@ export const strangerIn = (question: Question): string | undefined => {
     .slice(-unknown.length)
   return unknown.find(
     (typed, i) =>
-      /^\d{3,}$|^[a-z-]+\d+$/.test(typed) ||
+      (/^\d{3,}$|^[a-z-]+\d+$/.test(typed) && !(subjects.length > 0 && /^[45]0\d$/.test(typed))) ||
       (subjects.length === 0 &&
+        !NO_NAME.test(typed) &&
         (/^(is|does|did|has|of|for|on|about|was)$/.test(words[positions[i]! - 1] ?? '') ||
           (words.length <= 2 && !isQuestion(question)))),
   )
@@ -125,7 +132,9 @@ const askedOf = (question: Question, world: IntentContext, subject?: Subject): A
   const whole = site ? onlySite(world.snapshot, site.id) : world.snapshot
   const node = subject?.kind === 'node' ? subject.node : undefined
   const [isVm, isContainer] = [hasTag(words, 'vm'), hasTag(words, 'ct')]
-  const kind = isVm === isContainer || subject?.kind === 'guest' ? undefined : isVm ? 'qemu' : 'lxc'
+  const isDocker = covered(words, 'docker unhealthy exited image').length > 0
+  const kind =
+    isVm === isContainer || isDocker || (subject && !node) ? undefined : isVm ? 'qemu' : 'lxc'
   const guests = whole.guests.filter(
     (g) => (!kind || g.kind === kind) && (!node || g.node === node.name),
   )
@@ -141,6 +150,16 @@ const askedOf = (question: Question, world: IntentContext, subject?: Subject): A
     node,
     kind,
   }
+}
+
+const ofService = (lookup: Lookup, asked: Asked, service: Service): Said => {
+  const { name, guest } = service
+  const own = lookup.service?.(asked, service)
+  if (own) return own
+  const said = guest && lookup.guest?.(asked, guest)
+  const about = (texts: string[]) =>
+    `${plainText(name)} is in ${guestLabel(guest!)}, so this is about that guest.\n\n${texts[0]}`
+  return together([said], about)
 }
 
 export const answerOf = (lookup: Lookup, question: Question, world: IntentContext): Said => {
@@ -160,6 +179,7 @@ export const answerOf = (lookup: Lookup, question: Question, world: IntentContex
       const one = askedOf(question, world, subject)
       if (subject.kind === 'store') return lookup.store?.(one, subject.stores)
       if (subject.kind === 'guest') return lookup.guest?.(one, subject.guest)
+      if (subject.kind === 'service') return ofService(lookup, one, subject.service)
       const isOfGuests =
         lookup.guest && (!lookup.node || one.has('guest', 'vm', 'ct', 'most', 'least'))
       return isOfGuests ? ofAll(one) : lookup.node?.(one, subject.node)

@@ -35,7 +35,10 @@ const dictionaries = new Map(
     const words = Object.entries(language.words).flatMap(([english, list]) =>
       listOf(list).map((word) => [word, english] as const),
     )
-    const ownVerbs = verbs?.filter((verb) => !/^(backup|snapshot)$/.test(verb)) ?? []
+    const ownVerbs =
+      verbs?.filter(
+        (verb) => !/^(backup|snapshot|arbeitsspeicher|kerne|stumm|sourdine)$/.test(verb),
+      ) ?? []
     return [language, new Map([...ownVerbs.map((verb) => [verb, 'change'] as const), ...words])]
   }),
 )

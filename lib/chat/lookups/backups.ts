@@ -88,8 +88,8 @@ const runsOf = (asked: Asked, guest?: GuestState): string => {
   const said = (some: typeof runs) =>
     some
       .slice(0, 4)
-      .map((t) => describeTask(t, now))
-      .join('. ')
+      .map((t) => describeTask(t, asked))
+      .join('. ') + (some.length > 4 ? `. These are the last 4 of ${some.length}` : '')
   const running = runs.filter(({ outcome }) => outcome === 'running')
   if (asked.says('running in_progress') && !asked.has('past'))
     return running.length > 0 ? `Running: ${said(running)}. ` : 'No backup is running now. '
@@ -101,9 +101,10 @@ const runsOf = (asked: Asked, guest?: GuestState): string => {
 export const backupLookups: Lookup[] = [
   {
     title: 'Backups',
+    covers: ['backup_status'],
     words: 'backup backed_up back_up vzdump unbacked nightly_job',
     weak: 'unprotected covered',
-    beside: 'backup_job job size big status storage included stored outdated',
+    beside: 'backup_job job size big status storage included stored outdated protected',
     page: paths.backups(),
     all: (asked) => (asked.has('failed') ? undefined : withBackupAge(asked, ofAll(asked))),
     guest: (asked, guest) =>

@@ -133,7 +133,7 @@ const figures: Figure[] = [
     title: 'Traffic',
     words:
       'traffic bandwidth throughput network_usage network_load net_in netin netout download upload',
-    weak: 'network net usage',
+    weak: 'network net usage most_network',
     value: ({ net }) => net && net.in + net.out,
     long: (machine) => `traffic ${traffic(machine)}`,
     short: traffic,
@@ -155,7 +155,15 @@ const rootDisk = lookupOf({
 })
 
 export const figureLookups: Lookup[] = [
-  ...figures.map(lookupOf),
+  ...figures.map(
+    (figure): Lookup => ({
+      ...lookupOf(figure),
+      service: (asked, service) =>
+        figure.knowsPast || asked.says('slow')
+          ? asked.describeService?.(asked, service)
+          : undefined,
+    }),
+  ),
   {
     ...rootDisk,
     guest: (asked, g) =>

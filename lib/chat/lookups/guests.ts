@@ -95,6 +95,7 @@ const WHAT_IS_ON = 'what_is_on what_is_running_on what_running_on what_live_on h
 export const guestLookups: Lookup[] = [
   {
     title: 'Guests',
+    covers: ['guest_list'],
     words: WHAT_IS_ON,
     weak: 'guest vm container machine running up down stopped paused inside',
     beside: 'status ok all what doing',
@@ -112,8 +113,10 @@ export const guestLookups: Lookup[] = [
   {
     title: 'Location',
     words: 'location located hosted',
-    weak: 'where live which_node what_node which_host what_host which_server what_server which_box',
+    weak: 'where live which_node what_node which_host what_host which_server what_server which_box which_vm what_vm which_guest which_container',
     beside: 'running up run',
+    service: (_, { name, guest: g }) =>
+      g && `${plainText(name)} is in ${guestLabel(g)}, on ${plainText(g.node)}.`,
     ...fact((g) => `on ${plainText(g.node)}, ${stateOf(g)}`, ''),
     all: (asked) =>
       asked.says('location located hosted where') && asked.has('guest', 'vm', 'ct', 'all')

@@ -3,8 +3,7 @@ import type { TopicWords } from '../../base/topic-words.ts'
 import type { GuestState, NodeState, StorageState } from '../../cluster/state/types.ts'
 import type { Tag } from '../intents/languages/en.ts'
 import type { Span } from '../intents/spans.ts'
-import type { PageLink } from '../text.ts'
-import type { IntentContext } from './saying.ts'
+import type { IntentContext, Service } from './saying.ts'
 
 /** A question, with only the site, node and kind of guests that it names in its snapshot. */
 export type Asked = IntentContext & {
@@ -22,9 +21,6 @@ export type Asked = IntentContext & {
 /** Markdown, or a function that reads it from the cluster. Undefined if the question does not fit. */
 export type Said = string | (() => Promise<string>) | undefined
 
-/** Something with a name that is not in the snapshot. `say` tells its state, as Markdown. */
-export type NamedThing = { name: string; page: PageLink; say(): string }
-
 export type Lookup = TopicWords & {
   /** Where it is shown for all objects. The answer about one object links the page of that object. */
   page: string
@@ -36,11 +32,16 @@ export type Lookup = TopicWords & {
   knowsPast?: true
   /** The answer has text written by others, such as errors of tasks. */
   tainted?: true
+  /** Without a model, it answers each message that matches, in lower case, also one with a condition. */
+  claims?: RegExp
+  /** The read-only tools whose facts it tells. */
+  covers?: readonly string[]
   /** By default the answers of `node` or `guest` for each of them. */
   all?(asked: Asked): Said
   node?(asked: Asked, node: NodeState): Said
   guest?(asked: Asked, guest: GuestState): Said
-  things?(world: IntentContext): NamedThing[]
+  /** By default the answer for its guest. */
+  service?(asked: Asked, service: Service): Said
   /** Storages of one name, on several nodes. */
   store?(asked: Asked, stores: StorageState[]): Said
 }

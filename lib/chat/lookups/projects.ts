@@ -40,6 +40,7 @@ export const listProjects = (store: ProjectStore, now: number, risk?: Risk): str
 
 export const projectLookup: Lookup = {
   title: 'Projects',
+  covers: ['project_search'],
   words: 'project repo repository repositories git unpushed uncommitted',
   beside: 'backup backed_up commit changes branch pushed',
   page: paths.projects(),

@@ -12,11 +12,11 @@ import { asLines, joinNames, plainText, withAge } from './saying.ts'
 const nameOf = (t: TaskState): string =>
   `${plainText(t.type)}${t.object ? ` ${plainText(t.object)}` : ''} on ${plainText(t.node)}`
 
-export const describeTask = (t: TaskState, now: number): string => {
+export const describeTask = (t: TaskState, { snapshot: { now }, requesterOf }: Asked): string => {
   if (t.outcome === 'running') return `${nameOf(t)} for ${duration((now - t.start) / 1000)}`
   const took = t.end === undefined ? '' : ` after ${duration((t.end - t.start) / 1000)}`
   const why = t.text ? `: ${plainText(t.text).replace(/\.$/, '')}` : ''
-  return `${nameOf(t)} by ${plainText(t.user)}, ${age(t.end ?? t.start, now)} ago, ${t.outcome}${took}${why}`
+  return `${nameOf(t)} by ${plainText(requesterOf?.(t) ?? t.user)}, ${age(t.end ?? t.start, now)} ago, ${t.outcome}${took}${why}`
 }
 
 export const isOfGuest = (t: TaskState, g: GuestState): boolean =>
@@ -33,13 +33,13 @@ const listTasks = (asked: Asked, isMeant: (task: TaskState) => boolean): string 
   const { tasks, parts, now } = asked.snapshot
   const [, type = /./] = TYPES.find(([words]) => asked.says(words)) ?? []
   const all = tasks.filter((t) => isMeant(t) && type.test(t.type) && isIn(asked.span, t.end ?? now))
-  const lines = (some: TaskState[]) => some.map((t) => describeTask(t, now))
+  const lines = (some: TaskState[]) => some.map((t) => describeTask(t, asked))
   const failed = lines(all.filter(({ outcome }) => outcome === 'failed'))
   const running = lines(all.filter(({ outcome }) => outcome === 'running'))
   const text = (): string => {
     if (asked.has('failed') && !asked.has('not'))
       return failed.length > 0
-        ? `Failed: ${failed.slice(0, 8).join('. ')}.`
+        ? `Failed${failed.length > 8 ? `, the last 8 of ${failed.length}` : ''}: ${failed.slice(0, 8).join('. ')}.`
         : 'Of the tasks that I know, none has failed.'
     if (asked.says('running active busy in_progress going_on') && !asked.span)
       return running.length > 0
@@ -70,13 +70,14 @@ const listEvents = (asked: Asked, subject?: string): string | undefined => {
   if (some.length === 0) return `${span.name}: no ${severity ? 'warnings' : 'events'}.${unknown}`
   const when = now - span.from > days(1) && span.to - span.from > hours(13) ? dateTime : timeOfDay
   const lines = some.slice(-MAX_EVENTS).map((e) => `${when(e.at, timeZone)} ${plainText(e.text)}`)
-  const more = some.length > MAX_EVENTS ? `, the last ${MAX_EVENTS}` : ''
+  const more = some.length > MAX_EVENTS ? `, the last ${MAX_EVENTS} of ${some.length} events` : ''
   return `${asLines(span.name + more, lines)}${unknown}`
 }
 
 export const recordLookups: Lookup[] = [
   {
     title: 'Tasks',
+    covers: ['recent_tasks'],
     words: 'task migration in_progress busy_with',
     weak: 'job failed finish finished migrated moved who_stopped who_shut who_started who_restarted who_rebooted',
     beside: 'running active busy update how_long history error why',
@@ -90,6 +91,7 @@ export const recordLookups: Lookup[] = [
   },
   {
     title: 'Events',
+    covers: ['query_events'],
     words:
       'event event_log happened happen did_i_miss have_i_missed what_is_new anything_new news recap timeline catch_me_up',
     weak: 'changed activity error history',

@@ -5,7 +5,14 @@
 import { isFresh } from '../../base/clock.ts'
 import { age, bytes, percent } from '../../base/format.ts'
 import { clean } from '../../base/log.ts'
-import type { ClusterSnapshot, GuestState, Part, Use } from '../../cluster/state/types.ts'
+import type { Owner } from '../../cluster/inside/types.ts'
+import type {
+  ClusterSnapshot,
+  GuestState,
+  Part,
+  TaskState,
+  Use,
+} from '../../cluster/state/types.ts'
 import type { PresentProblem } from '../../incidents/incidents.ts'
 import type { ThresholdsOf } from '../../incidents/thresholds.ts'
 import type { Risk } from '../../projects/types.ts'
@@ -22,7 +29,23 @@ type FindEvents = (wanted: {
   severity: 'warn' | undefined
 }) => readonly EventText[]
 
+/** A check, a Docker container or a unit, or those of one application together. */
+export type Service = {
+  name: string
+  /** What people may call it, including `name`. */
+  names: string[]
+  checks: string[]
+  guest?: GuestState | undefined
+  owner?: Owner | undefined
+}
+
 export type IntentContext = {
+  services?: readonly Service[] | undefined
+  /** As Markdown: the checks and the state of a service. */
+  describeService?(world: IntentContext, service: Service): string
+  describeServicesIn?(world: IntentContext, guest: GuestState): string[]
+  /** The person or script for whom Jarvis has started a task. */
+  requesterOf?(task: TaskState): string | undefined
   /** As Markdown: all projects, or those with this risk. */
   listProjects?(risk?: Risk): string | undefined
   snapshot: ClusterSnapshot

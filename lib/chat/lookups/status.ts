@@ -88,8 +88,9 @@ const STATES = 'up down running stopped ok status'
 export const statusLookups: Lookup[] = [
   {
     title: 'Status',
+    covers: ['cluster_status', 'node_status', 'guest_status'],
     words: '',
-    weak: `${ABOUT_ALL} ${STATES} paused back doing going_on`,
+    weak: `${ABOUT_ALL} ${STATES} paused back doing going_on work`,
     page: paths.hud(),
     beside: 'all everything',
     isGeneral: true,
@@ -106,8 +107,10 @@ export const statusLookups: Lookup[] = [
     guest(asked, g) {
       const { parts, now } = asked.snapshot
       const problems = problemsOf(asked, [keyOf('guest', guestRef(g))])
-      return withAge(parts.guests, now, describeGuest(g, now) + problems)
+      const own = withAge(parts.guests, now, describeGuest(g, now) + problems)
+      return [own, ...(asked.describeServicesIn?.(asked, g) ?? [])].join('\n\n')
     },
+    service: (asked, service) => asked.describeService?.(asked, service),
     store(asked, stores) {
       const { parts, now } = asked.snapshot
       const keys = stores.map(({ id }) => keyOf('storage', id))

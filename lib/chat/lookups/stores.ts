@@ -100,6 +100,7 @@ const BACKUP_STORAGE =
 export const storeLookups: Lookup[] = [
   {
     title: 'Storage',
+    covers: ['storage_status'],
     words: `storage datastore capacity df ${BACKUP_STORAGE}`,
     weak: `space disk disk_space disk_usage full fullest free usage room there_room filling running_out
       running_low size big pool volume nas mounted`,

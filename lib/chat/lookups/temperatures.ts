@@ -63,6 +63,7 @@ const PARTS = 'nvme ssd disk disks drive hdd sensor'
 
 export const temperatureLookup: Lookup = {
   title: 'Temperature',
+  covers: ['temperatures'],
   words: `temperature hot hotter hottest warm warmest heat overheat overheating coolest coldest thermal
     degree celsius sensor cooking toasty`,
   beside: `cpu core processor running ${PARTS}`,

@@ -1,6 +1,5 @@
 import * as z from 'zod'
 import { count } from '../../base/format.ts'
-import { paths } from '../../base/urls.ts'
 import { defineReadOnlyTool } from '../define-tool.ts'
 import { renderTable } from '../text-table.ts'
 import {
@@ -24,15 +23,6 @@ export const dockerList = defineReadOnlyTool({
     tier: { lowest: 'GREEN', highest: 'GREEN', reason: 'reads the list of containers' },
     taint: 'if suspicious',
   },
-  asked: [
-    {
-      title: 'Docker containers',
-      words: 'docker podman',
-      beside: 'container running up stopped',
-      of: ['site'],
-      page: paths.hud(),
-    },
-  ],
   input: () => z.strictObject({ host: hostInput.optional() }),
   read: async (context, { host: wanted }) => {
     requireSsh(context)

@@ -6,6 +6,7 @@ import { isIP } from 'node:net'
 import * as z from 'zod'
 import { seconds } from '../../base/clock.ts'
 import { nameOf } from '../../base/sanitize.ts'
+import { paths } from '../../base/urls.ts'
 import { servicesOf } from '../../environments/services/hosted-services.ts'
 import { argumentType } from '../../safety/commands/argument-types.ts'
 import { defineReadOnlyTool, refusal, type ToolContext } from '../define-tool.ts'
@@ -32,6 +33,16 @@ export const networkCheck = defineReadOnlyTool({
     taint: 'if suspicious',
   },
   scope: 'operate',
+  asked: [
+    {
+      title: 'Internet',
+      words: 'internet wan',
+      beside: 'up down ok connection problem reach',
+      of: ['node'],
+      args: { to: 'internet' },
+      page: paths.nodes(),
+    },
+  ],
   input: () =>
     z.strictObject({
       node: nodeInput,

@@ -41,25 +41,13 @@ export const nodeHealth = defineReadOnlyTool({
     part('thinPools', 'Thin pools', 'thin thinpool thin_pool', 'usage full metadata'),
     part(topicName(degradedArrays), 'Degraded RAID arrays', 'raid mdadm', 'degraded array status'),
     part(
-      'updates',
-      'Waiting updates',
-      'update upgrade patch patching patched outdated package apt',
-      'pending waiting install',
-    ),
-    part(
-      topicName(securityUpdates),
-      'Security updates',
-      'security_update security_patch security_fix',
-      'pending waiting',
-    ),
-    part(
       'certificates',
       'Certificates',
       'certificate cert ssl tls',
       'expire expiring expiry valid run_out until',
     ),
     part('replication', 'Replication', 'replication replicate replica', 'job task failed status'),
-    part('clockAhead', 'Clock', 'clock ntp time_sync', 'drift sync'),
+    part('clockAhead', 'Clock', 'clock ntp time_sync time_in_sync', 'drift sync'),
   ],
   input: () => z.strictObject({ node: nodeInput }),
   read: async ({ snapshot, probes, clock }, { node }) => {

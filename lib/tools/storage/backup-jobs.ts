@@ -26,7 +26,7 @@ export const backupJobs = defineReadOnlyTool({
     {
       title: 'Backup jobs',
       words:
-        'next_backup backup_schedule backup_plan how_often when_do_backup when_does_backup when_is_backup',
+        'next_backup backup_schedule backup_plan how_often when_do_backup when_does_backup when_is_backup where_do_backup where_are_backup',
       weak: 'backup_job schedule scheduled',
       beside: 'backup backed_up job run',
       of: ['site', 'guest'],

@@ -1,9 +1,11 @@
 /** For look-ups of records, which name their object by its key. */
-import { keyOf } from '../../../lib/base/keys.ts'
+import { keyOf, parseKey } from '../../../lib/base/keys.ts'
+import { guestByRef } from '../../../lib/base/site-rows.ts'
 import { guestRef } from '../../../lib/base/sites.ts'
 import { guestLabel } from '../../../lib/chat/lookups/guests.ts'
 import type { Asked, Lookup, Said } from '../../../lib/chat/lookups/lookup.ts'
 import { plainText } from '../../../lib/chat/lookups/saying.ts'
+import type { ClusterSnapshot } from '../../../lib/cluster/state/types.ts'
 import type { Moment } from '../../../views/components/panel-state.ts'
 
 export const momentOf = ({ snapshot, timeZone }: Asked): Moment => ({ now: snapshot.now, timeZone })
@@ -15,3 +17,9 @@ export const byKey = (
   node: (asked, { name }) => say(asked, keyOf('node', name), plainText(name)),
   guest: (asked, guest) => say(asked, keyOf('guest', guestRef(guest)), guestLabel(guest)),
 })
+
+export const labelOfKey = (snapshot: ClusterSnapshot, key: string): string => {
+  const { kind, ref } = parseKey(key)
+  const guest = kind === 'guest' && guestByRef(snapshot, ref)
+  return guest ? guestLabel(guest) : `the ${kind} ${plainText(ref)}`
+}

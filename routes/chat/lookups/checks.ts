@@ -3,19 +3,16 @@ import { age } from '../../../lib/base/format.ts'
 import { guestRef } from '../../../lib/base/sites.ts'
 import { paths } from '../../../lib/base/urls.ts'
 import { guestLabel } from '../../../lib/chat/lookups/guests.ts'
-import {
-  type Asked,
-  forEach,
-  type Lookup,
-  type NamedThing,
-  together,
-} from '../../../lib/chat/lookups/lookup.ts'
-import { plainText } from '../../../lib/chat/lookups/saying.ts'
-import type { PageLink } from '../../../lib/chat/text.ts'
-import { byApplication, withParts } from '../../../lib/checks/names.ts'
+import { type Asked, forEach, type Lookup, together } from '../../../lib/chat/lookups/lookup.ts'
+import { type IntentContext, plainText, type Service } from '../../../lib/chat/lookups/saying.ts'
+import type { GuestState } from '../../../lib/cluster/state/types.ts'
 import { type JudgedCheck, judged, statusText, summaryOf } from '../../../views/checks/state.ts'
 import { responseText, uptimeOf, uptimeText } from '../../../views/checks/uptime.ts'
 import { extraOf, type PanelContext } from '../../cluster/panel-data.ts'
+import type { RouteServices } from '../../context.ts'
+import { describeOwner, faultsIn, listInside } from './inside.ts'
+
+export type ServiceContext = PanelContext & Pick<RouteServices, 'sites'>
 
 const MOST = 24
 
@@ -26,13 +23,15 @@ const listOf = (checks: readonly JudgedCheck[], hidesUp = false): string =>
         `Service checks: ${summaryOf(checks)}.\n`,
         ...checks
           .filter(({ is }) => !hidesUp || is !== 'up')
-          .slice(0, MOST)
-          .map((one) => `- ${plainText(`${one.check.name} is ${statusText(one)}`)}`),
+          .map((one) => `- ${plainText(`${one.check.name} is ${statusText(one)}`)}`)
+          .flatMap((line, at, { length }) =>
+            at < MOST ? [line] : at === MOST ? [`- ${length - MOST} more are on the page.`] : [],
+          ),
       ]
         .join('\n')
         .trim()
 
-const stateOf = (one: JudgedCheck, now: number): string => {
+const describeCheck = (one: JudgedCheck, now: number): string => {
   const { check, is, since, last, day } = one
   const uptime = uptimeOf(day)
   const name = plainText(check.name)
@@ -51,50 +50,65 @@ const stateOf = (one: JudgedCheck, now: number): string => {
     .join(' ')
 }
 
+const describeChecks = (
+  app: ServiceContext,
+  { snapshot }: IntentContext,
+  isMeant: (one: JudgedCheck) => boolean,
+): string[] =>
+  judged(snapshot, extraOf(app, false))
+    .filter(isMeant)
+    .map((one) => describeCheck(one, app.clock.now()))
+
+export const describeService = (
+  app: ServiceContext,
+  world: IntentContext,
+  service: Service,
+): string =>
+  [
+    ...describeChecks(app, world, ({ check }) => service.checks.includes(check.name)),
+    ...describeOwner(app, service),
+  ].join('\n\n') || 'This check was deleted.'
+
+/** For the status of a guest: its checks, and what has failed in it. */
+export const describeServicesIn = (
+  app: ServiceContext,
+  world: IntentContext,
+  guest: GuestState,
+): string[] => [
+  ...describeChecks(
+    app,
+    world,
+    ({ check }) =>
+      check.guest === guestRef(guest) || check.name.toLowerCase() === guest.name.toLowerCase(),
+  ),
+  ...faultsIn(app, guest),
+]
+
 /** Adds the checks to the look-up of the services of nodes: "which services are down?" means both. */
-export const withChecks = (app: PanelContext, ofNodes: Lookup): Lookup => {
+export const withChecks = (app: ServiceContext, ofNodes: Lookup): Lookup => {
   const checksIn = ({ snapshot }: Pick<Asked, 'snapshot'>) => judged(snapshot, extraOf(app, false))
-  const words = 'service_check uptime_check health_check which_check any_check list_check website'
+  const words =
+    'response_time latency service_check uptime_check which_check any_check list_check website checks monitors monitored apps'
   return {
     ...ofNodes,
     words: `${ofNodes.words} ${words}`,
     beside: `${ofNodes.beside} responding answering reachable online offline working flapping`,
     page: paths.services(),
+    covers: ['check_list'],
+    service: (asked, service) => describeService(app, asked, service),
     all(asked) {
       const checks = checksIn(asked)
       const list = listOf(checks, asked.says('down offline failed failing broken'))
       if (asked.says(words)) return list
       const nodes = forEach(asked.snapshot.nodes, (node) => ofNodes.node?.(asked, node))
-      return checks.length > 0 && asked.says('service') ? together([list, nodes]) : nodes
-    },
-    things(world) {
-      const names = app.checks.list().map(({ check }) => check.name)
-      const about = (name: string, own: readonly string[], page: PageLink): NamedThing => ({
-        name,
-        page,
-        say: () =>
-          checksIn(world)
-            .filter(({ check }) => own.includes(check.name))
-            .map((one) => stateOf(one, app.clock.now()))
-            .join('\n\n') || 'This check was deleted.',
-      })
-      const checks = names.map((name) =>
-        about(name, [name], { text: `Check ${plainText(name)}`, href: paths.check(name) }),
-      )
-      const applications = [...byApplication(names)]
-        .filter(([, parts]) => parts.length > 0)
-        .map(([name, parts]) =>
-          about(
-            name,
-            parts.map((part) => withParts(name, [part])),
-            { text: 'Services', href: paths.services() },
-          ),
-        )
-      return [...checks, ...applications]
+      const faults = asked.snapshot.guests.flatMap((guest) => faultsIn(app, guest))
+      return asked.says('service') && !asked.has('node')
+        ? together([list, ...faults, nodes], (texts) => texts.join('\n\n'))
+        : nodes
     },
     guest(asked, guest) {
       const own = checksIn(asked).filter(({ check }) => check.guest === guestRef(guest))
-      return `${guestLabel(guest)}. ${listOf(own)}`
+      return [`${guestLabel(guest)}. ${listOf(own)}`, ...listInside(app, guest)].join('\n\n')
     },
   }
 }

@@ -35,7 +35,7 @@ export const toolLookups = (app: Pick<PanelContext, 'tools'>): Lookup[] => {
         const { state, text, data } = await app.tools.call({
           ...reader!,
           tool,
-          args: { ...args, ...cluster },
+          args: { ...args, ...topic.args, ...cluster },
         })
         if (state !== 'done') return `${label}${plainText(text)}`
         return topic.field

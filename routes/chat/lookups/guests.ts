@@ -1,5 +1,5 @@
 /** What the page of a guest reads when it is opened. */
-import { age, count } from '../../../lib/base/format.ts'
+import { age } from '../../../lib/base/format.ts'
 import { paths } from '../../../lib/base/urls.ts'
 import { guestLabel } from '../../../lib/chat/lookups/guests.ts'
 import { type Asked, forEach, type Lookup, type Said } from '../../../lib/chat/lookups/lookup.ts'
@@ -7,7 +7,6 @@ import { joinNames, plainText } from '../../../lib/chat/lookups/saying.ts'
 import type { GuestState } from '../../../lib/cluster/state/types.ts'
 import type { GuestConfig } from '../../../lib/proxmox/guest-decode.ts'
 import { configPairs, disksOf, netsOf } from '../../../views/cluster/guest-config.ts'
-import type { RouteServices } from '../../context.ts'
 import { createLive, inWords, type LiveContext, type Options } from './live.ts'
 
 const MAC = /\b(?:[\da-f]{2}:){5}[\da-f]{2}\b/gi
@@ -20,10 +19,9 @@ const networkOf = ({ all }: GuestConfig): string => {
     : 'no network card'
 }
 
-const UPDATES = 'update upgrade patch patching patched outdated package'
 const DEVICE = /^(usb|hostpci|dev)\d+$/
 
-export const guestLookups = (app: LiveContext & Pick<RouteServices, 'sites'>): Lookup[] => {
+export const guestLookups = (app: LiveContext): Lookup[] => {
   const live = createLive(app)
   const { guests } = app.proxmox
   const onGuest =
@@ -41,18 +39,10 @@ export const guestLookups = (app: LiveContext & Pick<RouteServices, 'sites'>): L
   const ofConfig = (say: (config: GuestConfig, guest: GuestState) => string | string[]) =>
     onGuest((guest, o) => guests.config(guest, o), say)
 
-  const updatesIn = (_: Asked, guest: GuestState): string => {
-    const waiting = app.sites.find(guest.site)?.guestUpdates?.of(guest.vmid)
-    const said =
-      waiting === undefined
-        ? 'not known; I count them only in running containers with apt'
-        : count(waiting, 'waiting update')
-    return `${guestLabel(guest)}: ${said}.`
-  }
-
   return [
     {
       title: 'Configuration',
+      covers: ['guest_config'],
       words:
         'config configuration conf unprivileged privileged guest_agent qemu_agent nesting os operating_system distro notes',
       weak: 'setting spec hardware',
@@ -101,17 +91,6 @@ export const guestLookups = (app: LiveContext & Pick<RouteServices, 'sites'>): L
           inWords(Object.entries(all).filter(([key]) => DEVICE.test(key))).join('; ') ||
           'no USB or PCI device',
       ),
-    },
-    {
-      title: 'Updates in guests',
-      words: UPDATES,
-      beside: 'pending waiting',
-      page: paths.updates(),
-      guest: updatesIn,
-      all: (asked) =>
-        asked.has('guest', 'vm', 'ct')
-          ? forEach(asked.snapshot.guests, (g) => updatesIn(asked, g))
-          : undefined,
     },
     {
       title: 'Snapshots',

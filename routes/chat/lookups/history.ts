@@ -56,6 +56,7 @@ export const historyLookups = (app: Pick<RouteServices, 'cluster'>): Lookup[] =>
   return [
     {
       title: 'History',
+      covers: ['load_history'],
       words: HISTORY,
       weak: `${CURVE_WORDS} history usage`,
       page: paths.nodes(),

@@ -77,6 +77,7 @@ export const incidentLookups = (app: Pick<RouteServices, 'incidents' | 'jobs'>):
   return [
     {
       title: 'Incidents',
+      covers: ['incident_list'],
       words: INCIDENT,
       weak: 'down out stopped problem failed why',
       beside:
@@ -87,6 +88,20 @@ export const incidentLookups = (app: Pick<RouteServices, 'incidents' | 'jobs'>):
       tainted: true,
       all: (asked) => incidentsOf(asked),
       ...byKey(incidentsOf),
+      service(asked, service) {
+        const said = service.checks.map((name) =>
+          incidentsOf(asked, keyOf('check', name), plainText(name)),
+        )
+        const isAsked =
+          said.length > 0 ? !said.includes(undefined) : asked.has('past') || asked.says(INCIDENT)
+        const hint =
+          service.owner && asked.has('why')
+            ? [`Its log may tell why: ask for "log of ${plainText(service.name)}".`]
+            : []
+        return isAsked
+          ? [asked.describeService?.(asked, service), ...said, ...hint].join('\n\n')
+          : undefined
+      },
       guest(asked, guest) {
         const said = incidentsOf(asked, keyOf('guest', guestRef(guest)), guestLabel(guest))
         return said && `${describeGuest(guest, asked.snapshot.now)}\n\n${said}`

@@ -5,11 +5,14 @@ import { backupLookups } from './backups.ts'
 import { panelLookups, toolLookups } from './declared.ts'
 import { guestLookups } from './guests.ts'
 import { historyLookups } from './history.ts'
+import { impactLookups } from './impact.ts'
 import { incidentLookups } from './incidents.ts'
+import { insideLookups } from './inside.ts'
 import { nodeLookups } from './nodes.ts'
 import { recordLookups } from './records.ts'
 import { safetyLookups } from './safety.ts'
 import { storageLookups } from './storages.ts'
+import { updateLookups } from './updates.ts'
 
 export const lookupsOf = (app: Omit<RouteServices, 'chat' | 'sessions'>): Lookup[] =>
   [
@@ -23,4 +26,7 @@ export const lookupsOf = (app: Omit<RouteServices, 'chat' | 'sessions'>): Lookup
     panelLookups,
     toolLookups,
     backupLookups,
+    insideLookups,
+    updateLookups,
+    impactLookups,
   ].flatMap((of) => of(app))

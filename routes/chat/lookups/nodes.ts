@@ -6,15 +6,14 @@ import { formatUsage, plainText } from '../../../lib/chat/lookups/saying.ts'
 import type { NodeState } from '../../../lib/cluster/state/types.ts'
 import type { NodeStatus } from '../../../lib/proxmox/types.ts'
 import { diskWords, isFailing, machinePairs } from '../../../views/cluster/node.ts'
-import type { PanelContext } from '../../cluster/panel-data.ts'
-import { withChecks } from './checks.ts'
+import { type ServiceContext, withChecks } from './checks.ts'
 import { createLive, inWords, type LiveContext, type Options } from './live.ts'
 
 /** `6.17.4-1-pve` and `9.2.11` */
 const versionsOf = ({ pveversion, kernel }: NodeStatus): string =>
   `Proxmox VE ${plainText(pveversion.split('/')[1] ?? pveversion)}, kernel ${plainText(kernel)}`
 
-export const nodeLookups = (app: LiveContext & PanelContext): Lookup[] => {
+export const nodeLookups = (app: LiveContext & ServiceContext): Lookup[] => {
   const live = createLive(app)
   const { nodes } = app.proxmox
   const onNode =
@@ -67,7 +66,7 @@ export const nodeLookups = (app: LiveContext & PanelContext): Lookup[] => {
     withChecks(app, {
       title: 'Services',
       words:
-        'service daemon pveproxy pvedaemon pvestatd pvescheduler corosync chrony sshd postfix cron',
+        'service unit systemd daemon pveproxy pvedaemon pvestatd pvescheduler corosync chrony sshd postfix cron',
       beside: 'running up down stopped failed status ok',
       page: paths.nodes(),
       node: onNode(

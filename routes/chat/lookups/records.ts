@@ -9,7 +9,7 @@ import { type ReportContext, reportNow } from '../../report/report.ts'
 import { byKey, momentOf } from './by-key.ts'
 
 export const recordLookups = (
-  app: ReportContext & Pick<RouteServices, 'auditLog' | 'memory'>,
+  app: ReportContext & Pick<RouteServices, 'auditLog' | 'memory' | 'jobs' | 'version'>,
 ): Lookup[] => {
   const auditOf = (asked: Asked, target?: string): string => {
     if (asked.reader?.caller.scope === 'view') return 'The audit log needs the right to operate.'
@@ -20,7 +20,7 @@ export const recordLookups = (
       return `${whenOf(head.at, momentOf(asked))} ${plainText(`${head.who}: ${head.what} ${head.target ?? ''}`)}, ${plainText(outcome)}`
     })
     return lines.length > 0
-      ? asLines('The newest entries', lines)
+      ? asLines(`The newest entries (the page has all)`, lines)
       : 'The audit log has no such entry.'
   }
 
@@ -39,6 +39,31 @@ export const recordLookups = (
       ...byKey(auditOf),
     },
     {
+      title: 'Version of Jarvis',
+      words: 'jarvis_version version_of_jarvis your_version version_are_you',
+      page: paths.help(),
+      all: () => `I am Jarvis ${app.version}.`,
+    },
+    {
+      title: 'Jobs',
+      words: 'your_job',
+      claims:
+        /\bwhat (are|r) (you|u) (doing|working on|up to|busy)|\b(any|which|what) jobs? (are |is )?(running|going)/,
+      page: paths.jobs(),
+      tainted: true,
+      all(asked) {
+        const lines = app.jobs
+          .list({ limit: 8 })
+          .map(
+            (job) =>
+              `${whenOf(job.startedAt, momentOf(asked))}, ${job.state}. ${plainText(job.title)}`,
+          )
+        return lines.length > 0
+          ? asLines('My newest jobs (the page has all)', lines)
+          : 'I have not run a job yet.'
+      },
+    },
+    {
       title: 'Report',
       words: 'daily_report morning_report briefing digest',
       page: paths.report(),
@@ -47,6 +72,7 @@ export const recordLookups = (
     },
     {
       title: 'Assistant memory',
+      covers: ['memory_search'],
       words: 'you_remember you_remembered you_learned your_memory',
       page: paths.memory(),
       tainted: true,

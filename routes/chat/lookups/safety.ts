@@ -9,6 +9,7 @@ import { asLines, plainText, sentence } from '../../../lib/chat/lookups/saying.t
 import { levels } from '../../../lib/safety/levels.ts'
 import type { RouteServices } from '../../context.ts'
 import { protectedObjectOf } from '../../http/find-or-404.ts'
+import { labelOfKey } from './by-key.ts'
 
 type App = Pick<RouteServices, 'stop' | 'safety' | 'incidents'>
 
@@ -20,14 +21,14 @@ export const safetyLookups = (app: App): Lookup[] => {
       ? `${label} is protected. ${sentence(found.why[0] ?? '')}`
       : `${label} is not protected.`
   }
-  const mutes = ({ timeZone }: Asked, ...keys: string[]): string => {
+  const mutes = ({ timeZone, snapshot }: Asked, ...keys: string[]): string => {
     const lines = app.incidents.holds
       .list()
       .filter(({ object }) => keys.length === 0 || keys.includes(object))
       .map(({ object, until, repeats, madeBy }) => {
         const end =
           until === undefined ? 'until somebody ends it' : `until ${dateTime(until, timeZone)}`
-        return `${plainText(object)}: ${repeats ? 'in its maintenance window' : end}, by ${plainText(madeBy)}`
+        return `${labelOfKey(snapshot, object)}: ${repeats ? 'in its maintenance window' : end}, by ${plainText(madeBy)}`
       })
     return lines.length > 0 ? asLines('Muted', lines) : 'Nothing is muted.'
   }
@@ -76,6 +77,12 @@ export const safetyLookups = (app: App): Lookup[] => {
       page: paths.incidents(),
       tainted: true,
       all: (asked) => mutes(asked),
+      service: (asked, { checks, guest }) =>
+        mutes(
+          asked,
+          ...checks.map((name) => keyOf('check', name)),
+          keyOf('guest', guest ? guestRef(guest) : ''),
+        ),
       node: (asked, { name }) => mutes(asked, keyOf('node', name)),
       guest: (asked, g) => mutes(asked, keyOf('guest', guestRef(g)), keyOf('node', g.node)),
     },

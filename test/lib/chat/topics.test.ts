@@ -103,7 +103,7 @@ topics('two topics come back as buttons, and an answer links its page', async (t
 })
 
 topics('a refusal names the nearest topic, the unknown name or the page', async (t) => {
-  const advice = await lastTurn(t.jarvis.services, 'how much ram should homeassistant have')
+  const advice = await lastTurn(t.jarvis.services, 'how much ram should homeassistant have ideally')
   assert.is(extras(advice).offers?.[0], 'Memory of 303 homeassistant')
   assert.match(said(await lastTurn(t.jarvis.services, 'is plex running')), 'storage called "plex"')
   assert.is(

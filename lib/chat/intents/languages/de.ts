@@ -121,6 +121,9 @@ export const de: Language = {
         'verschiebe X nach Y | verschieb X nach Y | migriere X nach Y | X nach Y verschieben | X nach Y migrieren | verschiebe X auf Y | verschieb X auf Y | zieh X auf Y um',
       delete: 'loesche X | losche X | X loeschen | entferne X',
       update: 'aktualisiere X | X aktualisieren | X updaten',
+      mute: 'schalte X stumm | X stummschalten | X stumm schalten',
+      memory: 'gib X Y ram | gib X Y arbeitsspeicher',
+      cores: 'gib X Y kerne',
       wake: 'wecke X | weck X | wecke X auf | weck X auf | X aufwecken | X wecken',
     },
     polite: [
@@ -162,8 +165,8 @@ export const de: Language = {
     'Which do you mean?': 'Was davon meinst du?',
     'Nothing was changed.': 'Nichts wurde geändert.',
     'Do you mean this?': 'Meinst du das?',
-    'I cannot plan that. Name an exact time, such as 23:30, or do it now:':
-      'Das kann ich nicht planen. Es geht zu einer genauen Zeit wie 23:30, oder sofort:',
+    'I cannot plan that, so nothing was changed. Name an exact time, such as 23:30.':
+      'Das kann ich nicht planen. Nichts wurde geändert. Nenne eine genaue Zeit wie 23:30.',
     'I did not understand that. These would work:': 'Das habe ich nicht verstanden. Das ginge:',
     'You can ask how things are, or give an order in one sentence:':
       'Frag, wie es steht, oder gib einen Auftrag in einem Satz:',

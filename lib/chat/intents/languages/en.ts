@@ -1,5 +1,5 @@
 /** English. Questions in other languages are translated into its words. */
-import type { Language, Verb } from './language.ts'
+import type { Language } from './language.ts'
 
 /** What a word does in a question, whatever its topic. `_` joins the words of a phrase. */
 export const tags = {
@@ -25,14 +25,18 @@ export const tags = {
   /** Asks for advice, an explanation or a condition, or is about something else. Only a model answers it. */
   doubt: `should would could might maybe if unless how_to how_do_i how_do_you how_do_we how_does_it_work how_can can_i
     explain difference mean meaning recommend suggest best better ideally safe worth will_happen
-    what_do_i_do pending_reboot need_reboot reboot_required notify remind write joke command ignore said says told going_to thinking outside weather at_home
+    what_do_i_do notify remind write joke command ignore said says told going_to thinking outside weather at_home
     phone laptop buy`,
+  /** Even a lenient reading leaves the message to a model. */
+  elsewhere: `explain difference mean meaning recommend best ideally should_have write joke command ignore outside weather
+    phone laptop buy remind what_do_i_do`,
   /** Only look-ups that list such a word answer a question with it. Outside a question it is an order. */
   change: `change start restart reboot boot bounce kick stop shut shutdown halt kill delete remove destroy
-    move migrate wake restore roll rollback resize install approve reject unmute fix clone`,
+    move migrate wake restore roll rollback resize install approve reject unmute fix clone silence snooze
+    pause unpause resume rehearse revert bump enlarge expand resize nuke recover`,
   /** An order at the start of a clause. */
   weakChange:
-    'make create take give set put turn switch power add increase lower enable disable free_up clean run bring fire spin',
+    'make create take give set put turn switch power add increase lower enable disable free_up clean run bring fire spin test grow raise reduce double',
   /** An order in front of a name. */
   nounChange: 'backup back_up snapshot update upgrade patch tag mute lock unlock',
   node: 'node host hypervisor server',
@@ -52,6 +56,7 @@ export const tags = {
   why: 'why',
   you: 'you',
   and: 'and',
+  or: 'or',
   /** The object of the last message. */
   it: 'it',
   /** Continues the last question. */
@@ -59,22 +64,6 @@ export const tags = {
 } as const
 
 export type Tag = keyof typeof tags
-
-/** Finds an order among other words. It is then offered as a button. */
-export const looseVerbs: Readonly<Record<Exclude<Verb, 'test' | 'restore'>, RegExp>> = {
-  reboot: /\b(restart|reboot|bounce|kick|cycle)\b/,
-  force: /\b(kill|force)\b/,
-  shutdown:
-    /\b(stop|shut(?! up)|shutdown|halt|(turn|switch|power|take|bring)\b.* (down|stopped))\b/,
-  wake: /\bwake\b/,
-  snapshot: /(^(please |just |now )*|\b(take|make|create|need|want)\b.* )snapshot\b/,
-  backup:
-    /(^(please |just |now )*|\b(take|make|create|run|start|need|want)\b.* )backup\b|\bback\b.* up\b/,
-  start: /\b(start|boot|(turn|switch|power|fire|spin|bring)\b.* (on|up|running))\b/,
-  migrate: /\b(move|migrate)\b/,
-  delete: /\b(delete|destroy)\b/,
-  update: /^(please |just |now )*(update|upgrade|patch)\b(?! me\b| on\b)/,
-}
 
 export const en: Language = {
   code: 'en',
@@ -104,7 +93,7 @@ export const en: Language = {
     problem: 'trouble wrong broken broke break issue issues odd weird strange unusual',
     failed: 'fail fails failing failure failures',
     status: 'state condition situation',
-    overview: 'summary rundown sitrep sup',
+    overview: 'summary rundown sitrep sup tldr lowdown gist',
     up: 'online alive awake kicking',
     running: 'runs',
     down: 'off offline dead asleep sleeping unreachable',
@@ -122,9 +111,26 @@ export const en: Language = {
     [/\b(is|are|was|were|do|does|did|has|have|should|would|could)n'?t\b/g, '$1 not'],
     [/\b(what|how|where|who|when|there|that)'?s\b/g, '$1 is'],
     [/\bi'?m\b/g, 'i am'],
+    [
+      /\b(got|get|back|came|coming|heading|am|from|leave|left) home\b(?! ?assist)|\b(my|the) home (?=server|lab|network|setup)/g,
+      '',
+    ],
+    [/\brestore points?\b/g, 'backup'],
+    [/\bdocker ps\b/g, 'docker'],
+    [
+      /\bwhat (is|are) (that|this|the) (\S+ )?(thing|warning|alert|red \w+) about\b/g,
+      'any incident',
+    ],
+    [/\b(what is|is anything|anything) (on fire|burning)\b/g, 'any problem'],
+    [
+      /\b(where|which node|what node) (should|can|do|would) i (put|place|host|run) .*/g,
+      'which node has most free memory',
+    ],
+    [/\bwhat can i (delete|remove|clean( up)?)\b/g, 'what is stored'],
+    [/^why not\W*$/g, 'why is it down'],
     [/\bit's\b/g, 'it is'],
     [
-      /\bwhat (all )?can (you|i) (do|ask|say)( here| for me)?(?= ?([,?]|$))|^help( me)?\W*$/g,
+      /\bwhat (all )?can (you|i) (do|ask|say)( here| for me)?(?= ?([,?]|$))|^help( me)?\W*$|^(who|what) are (you|u)\W*$/g,
       'askabilities',
     ],
     [/\bwhat (may you|can you) do (by yourself|alone|on your own)\b/g, 'autonomy'],
@@ -191,14 +197,42 @@ export const en: Language = {
       force: 'force stop X | force X off | force off X | hard stop X | kill X',
       backup:
         'back up X | back X up | backup X | make a backup of X | take a backup of X | create a backup of X | do a backup of X',
-      test: 'test the backup of X | test the last backup of X | run a restore test of X | run a restore test for X',
+      test: 'test the backup of X | test the last backup of X | test the latest backup of X | run a restore test of X | run a restore test for X | run a restore test on X | do a restore test of X | do a restore test on X | do a restore test for X | test X backup',
       restore: 'restore X as a new guest | restore a copy of X',
+      restoreOver: 'restore X over the original',
+      findWorking: 'find a working backup of X',
+      addToJob: 'add X to the backup job | add X to a backup job',
+      rollback: 'roll X back to Y | roll back X to Y | rollback X to Y | revert X to Y',
+      images:
+        'update the images of X | update the docker images of X | update the docker images on X | update the docker images in X | update the images on X | update the images in X | update docker images on X',
+      rehearse:
+        'rehearse the update of X | rehearse the update on X | rehearse the update for X | rehearse X update | rehearse updating X | rehearse X',
+      memory:
+        'set the memory of X to Y | give X Y ram | give X Y of ram | give X Y memory | give X Y of memory | set X memory to Y | set X ram to Y | set X to Y ram',
+      cores: 'give X Y cores | set X to Y cores | set X cores to Y | set the cores of X to Y',
+      disk: 'grow the disk of X to Y | grow X disk to Y | resize X disk to Y',
+      diskBy: 'grow the disk of X by Y | grow X disk by Y',
+      tag: 'tag X as Y | tag X with Y | add the tag Y to X | add tag Y to X',
+      untag: 'remove the tag Y from X | remove tag Y from X | remove the Y tag from X',
+      onboot:
+        'make X start at boot | make X start on boot | enable autostart for X | enable autostart on X',
+      noOnboot: 'disable autostart for X | disable autostart on X',
+      unlock: 'unlock X',
+      mute: 'mute X | silence X | snooze X | mute alerts for X | mute the alerts for X | mute X alerts',
+      unmute: 'unmute X | unsilence X | unmute alerts for X',
+      pause: 'pause the check X | pause X check | pause the check for X | pause X checks',
+      resume: 'resume the check X | resume X check | unpause X check | resume X checks | unpause X',
       snapshot:
         'snapshot X | snapshot X as Y | snapshot X called Y | snapshot X named Y | snapshot X and call it Y | take a snapshot of X called Y | take a snapshot of X named Y | take a snapshot of X | make a snapshot of X | create a snapshot of X',
       migrate: 'move X to Y | migrate X to Y | move X over to Y | X to Y migrate',
       delete: 'delete X | destroy X | remove X',
       update: 'update X | upgrade X | patch X | install updates on X | install updates in X',
       wake: 'wake X | wake up X | wake X up',
+    },
+    unclear: {
+      test: 'restore test X | test restore X',
+      restoreOver: 'restore X | restore X from backup',
+      restore: 'restore X | restore X from backup',
     },
     polite: [
       'please',
@@ -223,6 +257,8 @@ export const en: Language = {
       'for me',
       'can you',
       'could you',
+      'can u',
+      'could u',
       'i want you to',
       'go ahead and',
     ],
@@ -238,7 +274,7 @@ export const en: Language = {
     preference: /\b(never|always|only|prefers?|want|must|should|do not|don.t)\b/i,
     times: { tonight: 'tonight', at: 'at', for: 'for' },
     later:
-      /\b(tonight|tomorrow|later|(in|for|after) (a|an|\d+|half an) ?(s|sec|seconds?|m|mins?|minutes?|h|hours?|days?)|at \d+([:.]\d+)? ?(am|pm)?)$/,
+      /\b(tonight|tomorrow|later|(in|for|after) (a|an|\d+|half an) ?(s|sec|seconds?|m|mins?|minutes?|h|hrs?|hours?|d|days?)|at \d+([:.]\d+)? ?(am|pm)?)$/,
     past: /\s(ok|okay|just restart|just reboot)[.!]*$|\s(restart|reboot) at \d/i,
   },
   texts: {},

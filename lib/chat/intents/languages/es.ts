@@ -107,6 +107,8 @@ export const es: Language = {
       migrate: 'mueve X a Y | migra X a Y | mover X a Y | migrar X a Y',
       delete: 'borra X | elimina X | borrar X | eliminar X',
       update: 'actualiza X | actualizar X',
+      mute: 'silencia X | silenciar X',
+      memory: 'dale Y de ram a X',
       wake: 'despierta X | despierta a X | despertar X',
     },
     // "para" also means "for", so that "para adguard" can be the answer to a question.
@@ -144,8 +146,8 @@ export const es: Language = {
     'Which do you mean?': '¿A cuál te refieres?',
     'Nothing was changed.': 'No se ha cambiado nada.',
     'Do you mean this?': '¿Quieres decir esto?',
-    'I cannot plan that. Name an exact time, such as 23:30, or do it now:':
-      'No puedo planificarlo. Indica una hora exacta, como 23:30, o hazlo ahora:',
+    'I cannot plan that, so nothing was changed. Name an exact time, such as 23:30.':
+      'No puedo planificarlo. No se ha cambiado nada. Indica una hora exacta, como 23:30.',
     'I did not understand that. These would work:': 'No lo he entendido. Esto funcionaría:',
     'You can ask how things are, or give an order in one sentence:':
       'Pregunta cómo está algo, o da una orden en una frase:',

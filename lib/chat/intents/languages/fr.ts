@@ -107,6 +107,8 @@ export const fr: Language = {
         'deplace X vers Y | migre X vers Y | deplacer X vers Y | migrer X vers Y | deplace X sur Y',
       delete: 'supprime X | efface X | supprimer X | effacer X',
       update: 'mets X a jour | mets a jour X | mettre a jour X',
+      mute: 'mets X en sourdine',
+      memory: 'donne Y de ram a X',
       wake: 'reveille X | reveiller X',
     },
     polite: [
@@ -147,8 +149,8 @@ export const fr: Language = {
     'Which do you mean?': 'Lequel veux-tu dire ?',
     'Nothing was changed.': "Rien n'a été modifié.",
     'Do you mean this?': 'Voulez-vous dire ceci ?',
-    'I cannot plan that. Name an exact time, such as 23:30, or do it now:':
-      'Je ne peux pas le planifier. Indiquez une heure exacte, comme 23h30, ou faites-le maintenant :',
+    'I cannot plan that, so nothing was changed. Name an exact time, such as 23:30.':
+      'Je ne peux pas le planifier. Rien n’a été modifié. Indiquez une heure exacte, comme 23h30.',
     'I did not understand that. These would work:': "Je n'ai pas compris. Ceci fonctionnerait :",
     'You can ask how things are, or give an order in one sentence:':
       'Demandez comment va quelque chose, ou donnez un ordre en une phrase :',

@@ -7,8 +7,11 @@ export type Examples = {
 
 export type LanguageCode = 'en' | 'de' | 'es' | 'fr'
 
-/** What an order asks for. `lib/chat/intents/orders.ts` maps it to a tool by the kind of its target. */
-export type Verb =
+/** What an order asks for. `lib/chat/intents/order-calls.ts` maps it to a tool by the kind of its target. */
+export type Verb = BasicVerb | FurtherVerb
+
+/** Every language has them. */
+type BasicVerb =
   | 'start'
   | 'shutdown'
   | 'reboot'
@@ -21,6 +24,27 @@ export type Verb =
   | 'delete'
   | 'wake'
   | 'update'
+
+type FurtherVerb =
+  | 'images'
+  | 'rehearse'
+  | 'restoreOver'
+  | 'findWorking'
+  | 'addToJob'
+  | 'rollback'
+  | 'unlock'
+  | 'memory'
+  | 'cores'
+  | 'disk'
+  | 'diskBy'
+  | 'tag'
+  | 'untag'
+  | 'onboot'
+  | 'noOnboot'
+  | 'mute'
+  | 'unmute'
+  | 'pause'
+  | 'resume'
 
 export type Language = {
   code: LanguageCode
@@ -42,7 +66,7 @@ export type Orders = {
    * the one that buttons use. Only imperatives and infinitives: no form may also be a statement
    * ("adguard shut down") or the past.
    */
-  forms: Readonly<Record<Verb, string>>
+  forms: Readonly<Record<BasicVerb, string> & Partial<Record<FurtherVerb, string>>>
   /** Like `forms`, but the words can mean something else. They are offered as a button, never run. */
   unclear?: Partial<Record<Verb, string>>
   /** Words and phrases that change nothing: "please", "can you". Removed everywhere. */

@@ -1,0 +1,72 @@
+/** What the rules answer, and how the texts of look-ups become one answer. */
+import type { Requester } from '../../tools/action-store.ts'
+import { type Lookup, type Said, together } from '../lookups/lookup.ts'
+import { plainText } from '../lookups/saying.ts'
+import type { PageLink } from '../text.ts'
+import type { OrderCall } from './order-calls.ts'
+import type { Question } from './question.ts'
+import { topicOf } from './suggestions.ts'
+import { translate } from './translate.ts'
+
+export type IntentAnswer = {
+  /** The topic, such as `cpu`, or the kind of answer, such as `order`. */
+  intent: string
+  /** Markdown without links or HTML. Empty if there is a `call` or `read`. */
+  text: string
+  /** Contains text written by others, such as task errors or events. */
+  tainted: boolean
+  /** The message is this order. It has not run yet. */
+  call?: OrderCall | undefined
+  /** Carries out a `call` that is no tool, and says what it has done. */
+  perform?: ((by: Requester) => string) | undefined
+  /** Reads the answer from the cluster. */
+  read?: (() => Promise<string>) | undefined
+  /** Orders and questions that would work, for buttons. */
+  offers?: readonly string[] | undefined
+  /** The topic that was understood, and the page that shows it. */
+  page?: PageLink | undefined
+}
+
+export const answered = (
+  fits: readonly { lookup: Lookup; said: Said }[],
+  question: Question,
+): IntentAnswer => {
+  const { lookup } = fits[0]!
+  const tainted = fits.some((fit) => fit.lookup.tainted)
+  const title = fits.map((fit) => fit.lookup.title).join(', ')
+  const said = together(fits.map((fit) => fit.said))!
+  const answer = {
+    intent: title.toLowerCase(),
+    tainted,
+    page: topicOf({ ...lookup, title }, question),
+  }
+  if (typeof said !== 'string') return { ...answer, text: '', read: said }
+  // Text written by others stays English, and so do aligned tables.
+  return {
+    ...answer,
+    text: tainted || said.includes('```') ? said : translate(said, question.language),
+  }
+}
+
+/** The answers to several questions of one message. `left`: those without an answer. */
+export const combined = (
+  answers: readonly IntentAnswer[],
+  left: readonly string[],
+): IntentAnswer => {
+  const notes = left.map((question) => `I did not understand "${plainText(question)}".`)
+  const said = together([...answers.map(({ read, text }) => read ?? text), ...notes], (texts) =>
+    [...new Set(texts)].join('\n\n'),
+  )!
+  const links = answers.flatMap(({ page }) => page ?? [])
+  return {
+    intent: answers.map(({ intent }) => intent).join(', '),
+    tainted: answers.some(({ tainted }) => tainted),
+    text: typeof said === 'string' ? said : '',
+    read: typeof said === 'string' ? undefined : said,
+    offers: answers.flatMap(({ offers }) => offers ?? []),
+    page: links[0] && {
+      href: links[0].href,
+      text: [...new Set(links.map(({ text }) => text))].join(', '),
+    },
+  }
+}

@@ -1,0 +1,43 @@
+/** Finds the services that an order names. As with guests, only exact names count. */
+import { guestRef } from '../../base/sites.ts'
+import type { ClusterSnapshot } from '../../cluster/state/types.ts'
+import type { Service } from '../lookups/saying.ts'
+import { normalise } from './names.ts'
+import { uniqueName } from './site-names.ts'
+import { findTarget } from './targets.ts'
+
+const KIND =
+  /^(docker container|docker|container|service|unit) | (docker container|docker|container|service|unit)$/
+
+/** `said`: `grafana`, `nginx service in 302`, or a guest, which stands for its checked services. */
+export const findServices = (
+  snapshot: ClusterSnapshot,
+  services: readonly Service[],
+  said: string,
+): Service[] => {
+  const called = (name: string) =>
+    services.filter(({ names }) =>
+      names.some((one) => [name, name.replace(KIND, '')].map(normalise).includes(normalise(one))),
+    )
+  const isIn = (where: string) => {
+    const refs = findTarget(snapshot, where, 'guest').exact.map(
+      (one) => one.kind === 'guest' && guestRef(one.guest),
+    )
+    return ({ guest }: Service) => guest !== undefined && refs.includes(guestRef(guest))
+  }
+  const [, name, where] = /^(.+) (?:in|on|inside) (.+)$/.exec(said) ?? []
+  const found = called(said)
+  if (found.length > 0) return found
+  if (name && where) return called(name).filter(isIn(where))
+  return services.filter(({ checks }) => checks.length > 0).filter(isIn(said))
+}
+
+/** For a button. `isInGuest`: the order acts on its container or unit. */
+export const serviceName = (
+  snapshot: ClusterSnapshot,
+  { name, guest, owner }: Service,
+  isInGuest: boolean,
+): string =>
+  isInGuest && guest && owner
+    ? `${owner.name} in ${uniqueName(snapshot, guest.site, guestRef(guest))}`
+    : name

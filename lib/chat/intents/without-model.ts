@@ -1,0 +1,158 @@
+/** Reads an English message that no model will get: loose orders, pages, and wordy questions. None of it acts. */
+import type { Lookup } from '../lookups/lookup.ts'
+import type { IntentContext } from '../lookups/saying.ts'
+import { answered, type IntentAnswer } from './answer.ts'
+import { en, tags } from './languages/en.ts'
+import { COMPLAINT, HOW_TO, PLEASANTRIES, WHERE_IS, WORRY, YES } from './languages/en-messages.ts'
+import { looseOrder, plainOf, verbIn } from './loose-orders.ts'
+import { explainOrder, type Reply, replyTo } from './order-replies.ts'
+import { type Page, pageNamedIn, pageNotedIn } from './pages.ts'
+import { type Question, questionBefore, questionsIn } from './question.ts'
+import { hasTag, isQuestion, joined, NAME, type Reading, UNKNOWN, withoutLead } from './reading.ts'
+import { answerOf, strangerIn } from './topics.ts'
+import { covered } from './vocabulary.ts'
+
+type Options = {
+  lookups: readonly Lookup[]
+  pages: readonly Page[]
+  read(message: string, world: IntentContext): Reading[]
+  /** The answer of the topic that explains all words of the question. */
+  answerTo(message: string, question: Question, world: IntentContext): IntentAnswer | undefined
+}
+
+const replying = (intent: string, reply: Reply): IntentAnswer => ({
+  intent,
+  tainted: false,
+  ...reply,
+})
+
+const hasQuestion = ({ clauses }: Reading): boolean =>
+  clauses.some((one) => isQuestion(one) || one.hasQuestionMark)
+
+/** With a model, and in other languages, only `answerTo` answers. */
+export const createAnswerer = ({ lookups, pages, read, answerTo }: Options) => {
+  /** A look-up whose pattern the message has, however it is worded otherwise. */
+  const claimed = (text: string, whole: Question, world: IntentContext) => {
+    // "will dns go down if i restart pve" is about pve.
+    const { subjects } = joined(read(/\bif .*/.exec(text)?.[0] ?? '', world)[0]?.clauses ?? [])
+    const question = subjects.length > 0 ? { ...whole, subjects } : whole
+    if (strangerIn(question)) return undefined
+    for (const lookup of lookups.filter(({ claims }) => claims?.test(text))) {
+      const said = answerOf(
+        lookup,
+        lookup.knowsPast ? question : { ...question, span: undefined },
+        world,
+      )
+      if (said) return answered([{ lookup, said }], question)
+    }
+    return undefined
+  }
+
+  const answerOne = (message: string, world: IntentContext): IntentAnswer | undefined => {
+    const readings = read(message, world)
+    const [reading] = readings
+    if (!reading) return undefined
+    const before = questionBefore(world, read)
+    const questions = readings.flatMap((one) => questionsIn(one, before))
+    const strictly = () =>
+      questions.reduce<IntentAnswer | undefined>(
+        (found, one) => found ?? answerTo(message.trim(), one, world),
+        undefined,
+      )
+    const isButton = lookups.some(({ title }) => message.startsWith(title))
+    if (!world.isAlone || reading.language !== en) return strictly()
+
+    const text = plainOf(message)
+    const all = joined(reading.clauses)
+    const isAboutIt = all.subjects.length === 0 && hasTag(all.words, 'it')
+    const whole = {
+      ...questions[0]!,
+      ...all,
+      subjects: isAboutIt ? (before?.subjects ?? []) : all.subjects,
+    }
+    const order = looseOrder(message, reading, before, world, (clause) => read(clause, world)[0])
+    const noted = pageNotedIn(text, pages)
+    const howTo = HOW_TO.exec(text)?.[1]
+    const verb = howTo && verbIn(howTo)
+    const mayI = verbIn(/^can (?:i|we) (.*)/.exec(text)?.[1] ?? '')
+    const isOrder =
+      order && order.mood !== 'unmeant' && order.subjects.length + order.offers.length > 0
+    const chat = PLEASANTRIES.find(([words]) => words.test(text))?.[1]
+    return (
+      (isButton ? strictly() : undefined) ??
+      (chat ? replying('greeting', { text: chat }) : undefined) ??
+      (noted && !(isOrder && order.offers.length > 0) && order?.mood !== 'unmeant'
+        ? replying('page', noted)
+        : undefined) ??
+      (verb ? replying('how to', explainOrder(verb, whole.subjects)) : undefined) ??
+      (isOrder ? replying('offer', replyTo(order)) : undefined) ??
+      claimed(text, whole, world) ??
+      strictly() ??
+      (order && (order.mood !== 'unmeant' || !hasQuestion(reading)) && !strangerIn(whole)
+        ? replying('offer', replyTo(order))
+        : undefined) ??
+      (howTo ? undefined : leniently(whole, text, world)) ??
+      (WHERE_IS.test(text) || howTo || (all.words.length <= 2 && !isAboutIt)
+        ? pageFor(message)
+        : undefined) ??
+      (order?.mood === 'unmeant' ? replying('offer', replyTo(order)) : undefined) ??
+      (mayI ? replying('how to', explainOrder(mayI, whole.subjects)) : undefined) ??
+      (howTo ? undefined : statusInstead(whole, text, world))
+    )
+  }
+
+  /** The last resort. It says that it is one. */
+  const statusInstead = (question: Question, text: string, world: IntentContext) => {
+    const { subjects, words } = question
+    if (
+      hasTag(words, 'elsewhere', 'change') ||
+      lookups.some((lookup) => covered(words, lookup.words).length > 0) ||
+      (subjects.length > 0 ? strangerIn(question) || !isQuestion(question) : !WORRY.test(text))
+    )
+      return undefined
+    const answer = answerTo(
+      '',
+      { ...question, words: ['status'], unknown: [], span: undefined },
+      world,
+    )
+    return answer && subjects.length > 0
+      ? {
+          ...answer,
+          text: `I did not understand all of that, but this is the present state.\n\n${answer.text}`,
+        }
+      : answer
+  }
+
+  const pageFor = (message: string) => {
+    const found = pageNamedIn(message, pages)
+    return found && replying('page', found)
+  }
+
+  /** Wordy messages and complaints: only the known words count, and a name alone gets its status. */
+  const leniently = (question: Question, text: string, world: IntentContext) => {
+    const isUnknownOrder = /^\? (@|it) (to|amount)\b/.test(withoutLead(question.words).join(' '))
+    if (isUnknownOrder || strangerIn(question) || hasTag(question.words, 'elsewhere'))
+      return undefined
+    const main = lookups.map(({ words }) => words).join(' ')
+    const inTopic = covered(question.words, main)
+    const dropped = covered(question.words, `${tags.doubt} ${tags.change} ${tags.why} ${UNKNOWN}`)
+    const words = question.words.filter((_, at) => inTopic.includes(at) || !dropped.includes(at))
+    const known = { ...question, words: ['show', ...words], unknown: [], isAsked: true }
+    const isComplaint =
+      COMPLAINT.test(text) &&
+      !YES.test(text) &&
+      !hasTag(withoutLead(question.words).slice(0, 1), 'change', 'weakChange')
+    if (inTopic.length === 0 && question.subjects.length > 0 && isComplaint)
+      return answerTo(
+        '',
+        { ...known, words: ['status', ...words.filter((word) => word === NAME)], span: undefined },
+        world,
+      )
+    const isWeak =
+      inTopic.length === 0 &&
+      (question.unknown.length > 2 || hasTag(question.words, 'change', 'doubt'))
+    return isWeak ? undefined : answerTo('', known, world)
+  }
+
+  return answerOne
+}

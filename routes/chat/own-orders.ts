@@ -1,0 +1,69 @@
+/** The orders that are no tools: mutes, and pauses of checks. Their rules are those of their routes. */
+import { covers, type Scope } from '../../lib/auth/auth.ts'
+import { hours } from '../../lib/base/clock.ts'
+import { dateTime } from '../../lib/base/format.ts'
+import type { OrderCall } from '../../lib/chat/intents/order-calls.ts'
+import { joinNames, plainText } from '../../lib/chat/lookups/saying.ts'
+import type { Requester } from '../../lib/tools/action-store.ts'
+import { auditDetailsOf } from '../checks/audit-details.ts'
+import type { RouteServices } from '../context.ts'
+import { setMute } from '../incidents/mute.ts'
+import { labelOfKey } from './lookups/by-key.ts'
+
+type App = Pick<RouteServices, 'incidents' | 'checks' | 'clock' | 'config' | 'auditLog' | 'cluster'>
+type Perform = (by: Requester) => string
+
+const USUAL_MUTE_MS = hours(1)
+
+const only =
+  (scope: Scope, perform: Perform): Perform =>
+  (by) =>
+    by.kind === 'person' && by.session && covers(by.scope, scope)
+      ? perform(by)
+      : `Nothing was changed. Only ${scope === 'admin' ? 'an admin' : 'a person who may operate'} can give this order, typed on the page of Jarvis.`
+
+const mute = (app: App, { tool, args, timing }: OrderCall, { name }: Requester): string => {
+  const objects = args.objects as string[]
+  const names = joinNames(objects.map((key) => labelOfKey(app.cluster.snapshot(), key)))
+  const ms = tool === 'unmute' ? 0 : timing?.kind === 'for' ? timing.ms : USUAL_MUTE_MS
+  const ended = objects.map((object) =>
+    setMute(app, object, { ms, reason: 'asked in the chat', madeBy: name }),
+  )
+  if (ms > 0)
+    return `I have muted ${names} until ${dateTime(app.clock.now() + ms, app.config.timeZone).slice(0, 16)}.`
+  return ended.includes(true)
+    ? `I have ended the mute of ${names}.`
+    : `Nothing was changed: there is no mute of ${names}.`
+}
+
+const pause = (
+  { checks, auditLog }: App,
+  { tool, args }: OrderCall,
+  { name: who, kind, from }: Requester,
+): string => {
+  const names = args.checks as string[]
+  for (const name of names) {
+    checks.setPaused(name, tool === 'pause')
+    const details = auditDetailsOf(checks.find(name).check)
+    auditLog.write({
+      who,
+      kind,
+      from,
+      what: `check.${tool}`,
+      args: details,
+      verdict: 'run',
+      outcome: 'done',
+    })
+    void checks.runNow(name)
+  }
+  return `I have ${tool}d the ${names.length > 1 ? 'checks' : 'check'} ${joinNames(names.map(plainText))}.`
+}
+
+/** Undefined for the call of a tool. */
+export const ownOrderOf = (app: App, call: OrderCall): Perform | undefined => {
+  if (call.tool === 'mute' || call.tool === 'unmute')
+    return only('operate', (by) => mute(app, call, by))
+  if (call.tool === 'pause' || call.tool === 'resume')
+    return only('admin', (by) => pause(app, call, by))
+  return undefined
+}

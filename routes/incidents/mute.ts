@@ -1,0 +1,24 @@
+/** Sets and ends the mute of an object, for its page and for the chat. */
+import { isKeyOf, parseKey } from '../../lib/base/keys.ts'
+import { maintenanceOf } from '../checks/maintenance.ts'
+import type { AppContext } from '../context.ts'
+
+type App = Pick<AppContext, 'incidents' | 'checks' | 'clock'>
+
+/** Names of checks ignore case, so their holds are stored under one spelling. */
+export const storedKey = (app: App, object: string): string =>
+  isKeyOf('check', object) ? maintenanceOf(app, parseKey(object).ref).object : object
+
+/** Replaces earlier mutes, and returns whether there were any. With `ms` 0 it only ends them. */
+export const setMute = (
+  app: App,
+  key: string,
+  { ms, ...by }: { ms: number; reason: string; madeBy: string },
+): boolean => {
+  const { holds } = app.incidents
+  const object = storedKey(app, key)
+  const old = holds.list().filter((hold) => hold.object === object && !hold.repeats)
+  if (ms > 0) holds.add({ object, until: app.clock.now() + ms, ...by })
+  for (const { id } of old) holds.remove(id)
+  return old.length > 0
+}
