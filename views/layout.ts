@@ -192,10 +192,11 @@ const freshness = ({ heard, now }: Surroundings) => {
   return lifeSign({ word: well ? 'live' : 'stale', age, at, limit, well })
 }
 
-const killSwitch = ({ stop: { pressed, may, proof }, now }: Surroundings) =>
+const killSwitch = ({ stop: { pressed, may, proof }, now, isPosted }: Surroundings) =>
   stopSwitch({
     action: pressed ? paths.stopRelease() : paths.stop(),
     may,
     proof,
+    next: isPosted ? paths.hud() : undefined,
     pressed: pressed && { by: shown(pressed.by), at: pressed.at, now },
   })

@@ -112,8 +112,12 @@ const unitRestart: Script = ([name], guest) => {
     : { takes: 1000 }
 }
 
-const docker: Script = ([, ...words], guest, place, world) =>
-  hasDockerd(guest) ? dockerCommands.docker!(words, place, world, '') : { code: 69 }
+const docker: Script = ([, ...words], guest, place, world) => {
+  if (hasDockerd(guest)) return dockerCommands.docker!(words, place, world, '')
+  return ownContainerRows(world, guest).length > 0
+    ? failure('The demo simulates only the updates of this container.')
+    : { code: 69 }
+}
 
 /** Whatever listens answers with the keyword. */
 const askHttp: Script = (_, guest) =>

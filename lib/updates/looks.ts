@@ -131,6 +131,9 @@ export const dropInstalled = (
   const look = looks.of(guest, kind)
   if (!look?.found) return
   const rest = waitingIn(look).filter(({ name }) => !installed.some((one) => one.name === name))
-  const list = kind === 'images' ? 'waiting' : 'packages'
-  looks.set(guest, kind, { ...look, found: { ...look.found, [list]: rest } })
+  const found =
+    'packages' in look.found
+      ? { ...look.found, packages: rest }
+      : { ...look.found, waiting: rest, current: look.found.current + installed.length }
+  looks.set(guest, kind, { ...look, found })
 }

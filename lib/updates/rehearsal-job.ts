@@ -1,5 +1,6 @@
 /** Tries the update of a container in a copy. The copy has no network, so the original downloads. */
 import { AppError, toAppError } from '../base/errors.ts'
+import { harmless } from '../base/sanitize.ts'
 import { textIn } from '../base/sites.ts'
 import { deleteOwnBackup } from '../job-steps/destroy.ts'
 import { guestKey, holdsIn } from '../job-steps/holds.ts'
@@ -48,6 +49,9 @@ export type RehearsalInput = InSite & {
   window?: Window | undefined
 }
 
+const SAVE = 'Back up'
+const DELETE = 'Delete the backup'
+
 type Kept = { backup: Backup; health: Health; broken: string }
 
 const stepsOf = (
@@ -58,7 +62,7 @@ const stepsOf = (
   const { label, ref, run, saveTo, wanted } = guest
   const { vmid, node } = ref
   const nameOf = (title: string): string => `${title} ${vmid}`
-  const [DOWNLOAD, SAVE, BEFORE] = ['Download', 'Back up', 'Check the copy']
+  const [DOWNLOAD, BEFORE] = ['Download', 'Check the copy']
   const [INSTALL, AFTER, REBOOT] = ['Install in the copy', 'Check it again', 'Reboot and check it']
   const site = () => services.siteOf(input.site)
   const copy = ({ job }: Step) => requireCopy(services, job, `${vmid}`)
@@ -143,7 +147,7 @@ const stepsOf = (
       const plan = await once(step, 'plan', () => planTest(site(), options, backup))
       return isolate(site(), await makeCopy(services, site(), step, plan, `${vmid}`))
     }),
-    ...(input.window ? [stage('Delete the backup', deleteBackup)] : []),
+    ...(input.window ? [stage(DELETE, deleteBackup)] : []),
     stage(BEFORE, async (step) => {
       await startCopy(site(), step, copy(step))
       await tryOut(site(), step, copy(step), checks())
@@ -176,16 +180,22 @@ const stepsOf = (
   ]
 }
 
-const windUp = async ({ input, savedBy }: WindUpContext<RehearsalInput>): Promise<Left> => {
+const windUp = async (context: WindUpContext<RehearsalInput>): Promise<Left> => {
+  const { job, input, savedBy } = context
   const { site, guests, storage, skip } = input
   const resultOf = ({ ref }: Rehearsed) => resultIn(savedBy(resultStep(ref.vmid)))
   const vmids = guests.filter((guest) => !resultOf(guest)).map(({ ref }) => ref.vmid)
   const vmid = vmids[0] ?? guests.find((guest) => resultOf(guest)?.outcome === 'broke')?.ref.vmid
   const key = vmid === undefined ? undefined : guestKey(site, vmid)
   if (vmids.length === 0) return { key, text: '', isAsBefore: true }
+  const isDeleted = job.steps.some(
+    ({ name, state }) => name === `${DELETE} ${vmid}` && state === 'done',
+  )
+  const volid = isDeleted ? undefined : recall<string>(context, `${SAVE} ${vmid}`, 'volid')
+  const stays = volid ? ` Its backup ${harmless(volid, 200)} stays.` : ''
   return {
     key,
-    text: `Nothing was installed in ${input.label}.`,
+    text: `Nothing was installed in ${input.label}.${stays}`,
     isAsBefore: true,
     followUp: followUpIn(site, 'Rehearse it again', 'guest_update_rehearse', {
       vmids,

@@ -46,10 +46,12 @@ const siteOf = (needs: ForClusterJobs, id: SiteId): JobSite => {
 
 const whyPaused = (
   { rights, safety }: ForClusterJobs,
-  { approvedBy: name }: UpdateSchedule,
+  { approvedBy: name }: Pick<UpdateSchedule, 'approvedBy'>,
 ): string | undefined => {
   const ended = rights.whyEnded({ kind: 'person', name, scope: 'admin' }, 'admin')
   if (ended) return `${ended} An admin must approve the schedule again.`
+  if (safety.limits.breaker())
+    return 'The circuit breaker has tripped. Reset it under Settings, Automation.'
   const level = safety.level()
   if (levels[level].RED === 'refuse')
     return `Automation is at level ${level}, and a schedule needs level 3.`

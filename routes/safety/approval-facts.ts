@@ -34,7 +34,9 @@ export const factsOf = (app: ApprovalContext, a: Approval): CardFacts => {
     stays,
     checked: [
       ...(plan.checked ?? [plan.before ?? '']).map((line) => shown(line, '')).filter(Boolean),
-      ...(dependants.test(plan.checked?.join() ?? '') ? [] : leaningOn(app.safety, a)),
+      ...(isForSeveral(a) || dependants.test(plan.checked?.join() ?? '')
+        ? []
+        : leaningOn(app.safety, a)),
       ...lastBackup(app, a, `${goes} ${stays} ${plan.checked?.join(' ') ?? ''}`),
     ].map((line) => line.replace(/\.$/, '')),
     exact: `${a.tool} ${oneLine(a.args)}`,
@@ -49,6 +51,10 @@ export const factsOf = (app: ApprovalContext, a: Approval): CardFacts => {
     replaces: a.replaces,
   }
 }
+
+/** Its target is only the first of them, which may even be left out. */
+export const isForSeveral = ({ args }: Pick<Approval, 'args'>): boolean =>
+  Array.isArray(args.vmids) && args.vmids.length > 1
 
 /** Requests of earlier releases have no reason, and viewers see none for a command. */
 const whyAsked = ({ plan, tier }: Approval): string => {

@@ -39,7 +39,7 @@ import { approverIn, backTo, callerIn, idFrom, isPerson } from '../http/request.
 import { type Ctx, formOf, sendJson, sendPage, sendText } from '../http/respond.ts'
 import { pageTypes, route } from '../http/route.ts'
 import { evidenceOf, loadEvidence } from './approval-evidence.ts'
-import { factsOf } from './approval-facts.ts'
+import { factsOf, isForSeveral } from './approval-facts.ts'
 import * as schemas from './schemas.ts'
 
 /** Most decided approvals in the list. */
@@ -417,7 +417,7 @@ const pageOf = (c: Ctx, app: AppContext, approval: Approval): ApprovalPage => {
     until: dateTime(a.expiresAt, config.timeZone),
     may: isPerson(c),
     ...(isOpen
-      ? { evidence: evidenceOf(app, a.target, callerIn(c)) }
+      ? { evidence: isForSeveral(a) ? undefined : evidenceOf(app, a.target, callerIn(c)) }
       : { outcome: outcomeOf(c, app, a) }),
     ended: a.endedAt === undefined ? undefined : { by: a.endedBy, at: a.endedAt },
     others: safety.approvals

@@ -28,7 +28,7 @@ export const scheduleSchema = () =>
     .nullable()
 
 export const scheduleIn = (
-  { clusterJobs, clock }: Pick<AppContext, 'clusterJobs' | 'clock'>,
+  { clusterJobs, clock, stop }: Pick<AppContext, 'clusterJobs' | 'clock' | 'stop'>,
   id: SiteId,
 ): ScheduleState => {
   const { schedules, looks, timeZone } = clusterJobs
@@ -48,7 +48,8 @@ export const scheduleIn = (
     words: describeBounds(schedule),
     next: next ? { at: next, text: dayAndTime(next, timeZone) } : undefined,
     isRunning: run !== undefined && !run.report,
-    whyPaused: schedule && clusterJobs.whyPaused(schedule),
+    whyPaused:
+      schedule && (stop.state().pressed ? 'STOP is pressed.' : clusterJobs.whyPaused(schedule)),
     lacking,
     last: last && { ...last, when: dayAndTime(last.at, timeZone) },
     tags: [...new Set(site.cluster.snapshot().guests.flatMap(({ tags }) => tags))].sort(),

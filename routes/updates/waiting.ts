@@ -13,7 +13,7 @@ import { scheduleIn } from './schedule.ts'
 
 export type UpdatesContext = Pick<
   AppContext,
-  'checks' | 'sites' | 'jobs' | 'clusterJobs' | 'clock' | 'records'
+  'checks' | 'sites' | 'jobs' | 'clusterJobs' | 'clock' | 'records' | 'stop'
 >
 
 export const updatesIn = (app: UpdatesContext): SiteUpdates[] => {

@@ -95,6 +95,13 @@ page('a kernel that waits is shown with its button, here and on the node', async
   assert.ok(jarvis.safety.approvals.waiting().some(({ tool }) => tool === 'node_rolling_reboot'))
 })
 
+page('Release STOP on a refused form leads to a page that exists', async ({ jarvis }) => {
+  jarvis.stop.press({ by: 'alice', from: '' })
+  const refused = await jarvis.post('/updates/schedule', { as: 'alice', json: { day: 'off' } })
+  jarvis.stop.release({ by: 'alice', from: '', kind: 'person' })
+  assert.match(await refused.text(), /class="stop pressed".*?name="next" value="\/"/s)
+})
+
 page('shows what runs, what STOP has interrupted, and the result of a node', async ({ jarvis }) => {
   const read = async () => (await jarvis.get('/updates', 'view', 'text/plain')).text()
   await runJob(jarvis, 'node_update', { nodes: ['agent'] })

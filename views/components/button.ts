@@ -63,19 +63,21 @@ export type Stop = {
   may?: boolean
   /** Lets a script press it without cookies. */
   proof?: string | undefined
+  /** Where releasing it leads, if the page cannot be opened again. */
+  next?: string | undefined
   /** By whom and since when all is stopped, milliseconds since 1970; undefined = not stopped. */
   pressed?: { by: string; at: number; now: number } | undefined
 }
 
 /** The kill switch: same place and same word on every page, without a confirmation. */
-export const stopSwitch = ({ action, may = true, proof, pressed }: Stop): Html => {
+export const stopSwitch = ({ action, may = true, proof, next, pressed }: Stop): Html => {
   const word = html`${glyph('failed')}STOP`
   if (!pressed && !may)
     return html`<p class="stop"><button class="btn danger" disabled title="You have read-only access.">${word}</button></p>`
   if (!pressed)
     return html`<form class="stop" method="post" action="${action}"${proof ? html` data-proof="${proof}"` : ''}><button class="btn danger">${word}</button></form>`
   const { by, at, now } = pressed
-  return html`<form class="stop pressed" method="post" action="${action}"><p class="halted" role="status"
+  return html`<form class="stop pressed" method="post" action="${action}">${next ? html`<input type="hidden" name="next" value="${next}">` : ''}<p class="halted" role="status"
   title="by ${by}">${icon('pause')}STOPPED <span class="fig" data-since="${at}">${age(at, now)}</span></p>${
     may
       ? html`<button

@@ -34,7 +34,7 @@ const GUIDED: Guided[] = [
     target: '302',
     title: 'A service is broken, and so is its newest backup',
     steps:
-      'Restarting AdGuard does not help. Follow the button of the incident: Jarvis tests the backups in copies, and offers to restore the newest one that works.',
+      'Restarting AdGuard does not help. Jarvis then tests the backups in copies, and its incident offers to restore the newest one that works.',
     watch: paths.hud(),
   },
   {
@@ -42,7 +42,7 @@ const GUIDED: Guided[] = [
     target: '303',
     title: 'An update goes wrong',
     steps:
-      'A new Docker image crashes at its start. Select homeassistant and press "Update images". After about two minutes of checks, Jarvis rolls the guest back.',
+      'A new Docker image crashes at its start. Select homeassistant and press "Update images". Jarvis finds the crash and rolls the guest back.',
     watch: paths.updates(),
   },
   {

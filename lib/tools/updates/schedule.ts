@@ -36,7 +36,9 @@ const planOf = async (
   context: ToolContext,
   bounds: Bounds,
 ): Promise<Omit<Plan, 'before' | 'expected'>> => {
-  const { timeZone } = clusterJobsOf(context).clusterJobs
+  const { timeZone, whyPaused } = clusterJobsOf(context).clusterJobs
+  // Its approver will be an admin, so only the settings can pause it.
+  const paused = whyPaused({ approvedBy: '' })
   const now = context.clock.now()
   const { last, next } = windowsAround(bounds, timeZone, now)
   const { taking, lacking } = await listParticipants(context, bounds)
@@ -69,6 +71,7 @@ const planOf = async (
     goes: 'Updated services restart. A rollback loses what the guest has written since the snapshot or backup. After a good update, the snapshots of earlier updates are deleted',
     stays: 'Your own snapshots and backups',
     checked: [
+      ...(paused ? [`CAREFUL, nothing runs at present. ${paused}`] : []),
       now < last.until
         ? 'The window is open, so the first run begins at once'
         : `The first run begins on ${dayAndTime(next.from, timeZone)} (${timeZone})`,
@@ -94,12 +97,13 @@ export const guestUpdateSchedule = defineActionTool({
     tier: {
       lowest: 'RED',
       highest: 'RED',
-      reason: 'it approves all updates and rollbacks to come',
+      reason: 'it decides which updates and rollbacks run without a question',
     },
     approver: 'admin',
   },
   words: {
     action: 'Change {label}',
+    variant: { argument: 'day', is: 'off', action: 'End {label}' },
     button: 'Save',
     event: 'change of',
     noun: 'Change',

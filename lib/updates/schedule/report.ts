@@ -65,13 +65,15 @@ export const summaryOf = (
 
   const guestsIn = (vmids: readonly number[]): number => new Set(vmids).size
   const rolledBack = failed.some(({ result }) => result?.outcome === 'rolled-back')
+  const isStopped = failed.some(({ job }) => job.state === 'cancelled')
+  const ending = rolledBack ? 'Rolled back' : isStopped ? 'Stopped' : 'Failed'
   const parts = [
     `${count(guestsIn(updated.map(({ vmid }) => vmid)), 'guest')} updated`,
-    ...(failed.length > 0 ? [rolledBack ? '1 rolled back' : '1 failed'] : []),
+    ...(failed.length > 0 ? [`1 ${ending.toLowerCase()}`] : []),
     ...(open.length > 0 ? [`${guestsIn(open.map(({ guest }) => guest.vmid))} left`] : []),
   ]
   const paragraphs = [
-    ...section(rolledBack ? 'Rolled back:' : 'Failed:', failed.map(textOf)),
+    ...section(`${ending}:`, failed.map(textOf)),
     ...section('Updated:', updated.map(textOf)),
     ...section(
       'Updated without a rehearsal, which could not run:',

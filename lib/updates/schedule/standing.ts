@@ -22,7 +22,7 @@ export type ScheduleServices = UpdateServices & {
   /** Jarvis depends on it, and so could not finish its rollback. */
   isVital(site: JobSite['id'], vmid: Vmid): boolean
   /** Why its approval does not count at present, as sentences. */
-  whyPaused(schedule: UpdateSchedule): string | undefined
+  whyPaused(schedule: Pick<UpdateSchedule, 'approvedBy'>): string | undefined
 }
 
 /** `text` is a clause about the guest: `it has no service check`. `mayPass`: perhaps within minutes. */

@@ -337,6 +337,25 @@ test('nothing runs once the approver is no admin, at level 2, or against an exce
   }
 })
 
+test('the circuit breaker sends an alert, and the schedule names it', async () => {
+  const t = await open()
+  await t.schedule({ hour: 13 })
+  for (const _ of [1, 2]) t.scene.jarvis.safety.limits.triedForbidden('script', 'run_command')
+  assert.ok(await t.scene.pass(minutes(1), () => t.scene.alerts.length > 0))
+  assert.match(t.scene.alerts[0].subject, 'stopped its repairs')
+  const { plan } = await t.plan('guest_update_schedule', NOW)
+  assert.match(plan.checked[0], /^CAREFUL.*circuit breaker/)
+})
+
+test('STOP in a rehearsal names the backup that stays', async () => {
+  const t = await open()
+  const stop = () => t.scene.jarvis.stop.press({ by: 'alice', from: '' })
+  await t.runUntil('Restore a copy', 'guest_update_schedule', NOW, stop)
+  const { subject, text } = await t.report()
+  assert.match(subject, '1 stopped')
+  assert.match(text, /Its backup cluster-backup:backup\S+ stays/)
+})
+
 test('nobody else gets an update through the tools of the schedule', async () => {
   const t = await open()
   await t.schedule({ hour: 13 })
