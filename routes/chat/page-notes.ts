@@ -27,7 +27,7 @@ const notes: [href: string, words: string, says: string][] = [
   ],
   [
     paths.users(),
-    `users|accounts?|invite|(add|new|create) (an? |another )?(user|admin|viewer)|(has|have|give|gets?) .*access|read.only|(get|own|separate|another) (a )?login`,
+    `users|accounts?|invite|(add|new|create) (an? |another )?(user|admin|viewer)|(has|have|give|gets?) .*(?<!internet |network )access|read.only|(get|own|separate|another) (a )?login`,
     'lists the accounts with their roles, and invites people',
   ],
   [

@@ -2,6 +2,7 @@
 import type { Lookup } from '../lookups/lookup.ts'
 import type { IntentContext } from '../lookups/saying.ts'
 import { answered, type IntentAnswer } from './answer.ts'
+import { ONLY_STATE, withGaps } from './gaps.ts'
 import { en, tags } from './languages/en.ts'
 import { COMPLAINT, HOW_TO, PLEASANTRIES, WHERE_IS, WORRY, YES } from './languages/en-messages.ts'
 import { looseOrder, plainOf, verbIn } from './loose-orders.ts'
@@ -78,8 +79,10 @@ export const createAnswerer = ({ lookups, pages, read, answerTo }: Options) => {
     const isOrder =
       order && order.mood !== 'unmeant' && order.subjects.length + order.offers.length > 0
     const chat = PLEASANTRIES.find(([words]) => words.test(text))?.[1]
-    return (
-      (isButton ? strictly() : undefined) ??
+    const pressed = isButton ? strictly() : undefined
+    if (pressed && pressed.page?.text === message.trim()) return pressed
+    const answer =
+      pressed ??
       (chat ? replying('greeting', { text: chat }) : undefined) ??
       (noted && !(isOrder && order.offers.length > 0) && order?.mood !== 'unmeant'
         ? replying('page', noted)
@@ -87,6 +90,7 @@ export const createAnswerer = ({ lookups, pages, read, answerTo }: Options) => {
       (verb ? replying('how to', explainOrder(verb, whole.subjects)) : undefined) ??
       (isOrder ? replying('offer', replyTo(order)) : undefined) ??
       claimed(text, whole, world) ??
+      (/\b(they|them|those|these)\b/.test(text) ? sameTopic(whole, before, world) : undefined) ??
       strictly() ??
       (order && (order.mood !== 'unmeant' || !hasQuestion(reading)) && !strangerIn(whole)
         ? replying('offer', replyTo(order))
@@ -97,8 +101,27 @@ export const createAnswerer = ({ lookups, pages, read, answerTo }: Options) => {
         : undefined) ??
       (order?.mood === 'unmeant' ? replying('offer', replyTo(order)) : undefined) ??
       (mayI ? replying('how to', explainOrder(mayI, whole.subjects)) : undefined) ??
+      (/^(why|how come|is (that|this|it) (bad|normal|high|too|a lot))\b/.test(text)
+        ? sameTopic(whole, before, world)
+        : undefined) ??
       (howTo ? undefined : statusInstead(whole, text, world))
+    return answer && withGaps(answer, text, reading, lookups)
+  }
+
+  /** "how big are they" after a question about backups is about the backups. */
+  const sameTopic = (question: Question, before: Question | undefined, world: IntentContext) => {
+    const main = lookups.map(({ words }) => words).join(' ')
+    const { words } = question
+    if (!before || covered(before.words, main).length === 0) return undefined
+    if (
+      covered(words, `${main} ${NAME}`).length > 0 ||
+      hasTag(words, 'change', 'on', 'off', 'failed')
     )
+      return undefined
+    const isAboutSameThing =
+      covered(words, `${tags.why} ${tags.doubt} big large old size is_that is_this is_it`).length >
+      0
+    return isAboutSameThing && isQuestion(question) ? answerTo('', before, world) : undefined
   }
 
   /** The last resort. It says that it is one. */
@@ -118,7 +141,7 @@ export const createAnswerer = ({ lookups, pages, read, answerTo }: Options) => {
     return answer && subjects.length > 0
       ? {
           ...answer,
-          text: `I did not understand all of that, but this is the present state.\n\n${answer.text}`,
+          text: ONLY_STATE + answer.text,
         }
       : answer
   }

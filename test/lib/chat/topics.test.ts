@@ -153,6 +153,20 @@ topics('totals and running backups are said, not left to the reader', () => {
   assert.match(ask('which one has the oldest backup'), /first: 100 Ubuntu-Desktop never, 303/)
 })
 
+topics('an answer begins with the part of the question that it leaves out', () => {
+  const ask = (question: string) =>
+    createIntents().answer(question, { ...household(), isAlone: true })!.text
+  for (const [question, start] of [
+    ['is memory overcommitted on pve', /^I did not understand "overcommitted".*\n\npve: memory/],
+    ['why is pve using so much ram', /^I cannot work out the reason/],
+    ['which guests have more than 4gb ram', /^I cannot filter by "more than 4gb"/],
+    ['was the cpu high on pve', /^These figures are of the present/],
+    ['is the ram ecc', /^I did not understand "ecc". Do you mean this\?$/],
+    ['my wife is streaming, hows the ram on pve', /^pve: memory/],
+  ] as const)
+    assert.match(ask(question), start)
+})
+
 topics('no mix of words makes a question act or throw', ({ jarvis }) => {
   const lookups = lookupsOf(jarvis.services)
   const intents = createIntents(lookups)
