@@ -21,7 +21,7 @@ export const recordLookups = (
     })
     return lines.length > 0
       ? asLines(`The newest entries (the page has all)`, lines)
-      : 'The audit log has no such entry.'
+      : `The audit log has no such entry.${text ? ' A first visit or an invitation is not listed as a login.' : ''}`
   }
 
   return [

@@ -160,6 +160,7 @@ topics('an answer begins with the part of the question that it leaves out', () =
     ['is memory overcommitted on pve', /^I did not understand "overcommitted".*\n\npve: memory/],
     ['why is pve using so much ram', /^I cannot work out the reason/],
     ['which guests have more than 4gb ram', /^I cannot filter by "more than 4gb"/],
+    ['how full is /srv/data on homeassistant', /^I know only the root disk, and not "\/srv\/data"/],
     ['was the cpu high on pve', /^These figures are of the present/],
     ['is the ram ecc', /^I did not understand "ecc". Do you mean this\?$/],
     ['my wife is streaming, hows the ram on pve', /^pve: memory/],

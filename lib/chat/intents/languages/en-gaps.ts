@@ -34,6 +34,16 @@ export type Gap = {
 
 export const GAPS: readonly Gap[] = [
   {
+    asks: /(?<=^|\s)(\/[\w.-]+)+/,
+    only: /^Root disk/,
+    note: 'I know only the root disk, and not "$&"; the page of a guest lists its file systems.',
+  },
+  {
+    asks: /\b(what|which) packages\b/,
+    only: /^Waiting updates/,
+    note: 'I can only count the packages; the approval of an update names them.',
+  },
+  {
     asks: /\b(except|excluding|apart from|other than|besides|aside from) \S+/,
     note: 'I cannot leave things out as in "$&".',
     misleads: true,

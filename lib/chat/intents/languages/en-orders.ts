@@ -102,7 +102,7 @@ export const WITHDRAWN =
   /\b(nvm|never ?mind|forget (it|that)|scratch that|(was|were) (gonna|going to|about to|thinking)|changed my mind|actually,? (no|nah|do not)|cancel that|second thought|no,? wait|wait,? no|jk|just kidding|not anymore|leave it|do not bother|hold off|not yet|not now)\b|\b(no|nah|nope|do not)\W*$/
 
 export const NOT_MEANT =
-  /\b(should|would|could(?! use)|might|maybe|if|unless|said|says|told|suggested|thinking|considering|wonder\w*|planning|imagine|suppose|hypothetically|someday|(i|we)('ll| will| am going to| am gonna)|myself)\b|["“”]/
+  /\b(should|would|could(?! use)|might|maybe|if|unless|said|says|say(?=:)|notes?:|told|suggested|thinking|considering|wonder\w*|planning|imagine|suppose|hypothetically|someday|(i|we)('ll| will| am going to| am gonna)|myself)\b|["“”]/
 
 export const PAST =
   /\b(had to|used to|tried|yesterday|earlier|ago|last (week|time)|(i|we|he|she|they|someone|somebody) (just |already |accidentally )?(did|shut|took|set|put|gave|ran|made|had|have|\w+ed))\b(?<!need)/
