@@ -1,7 +1,7 @@
 /**
  * Every fault of the demo, from its first alert until it is resolved. Prints the clicks, approvals and
- * alerts of each. By default it plays level 3 with protected guests, where Jarvis asks most often.
- * `npm run faults` plays level 4 and unprotected guests too. FAULTS is a pattern for the titles, and
+ * alerts of each. By default it plays the faults of protected guests at level 3, where Jarvis asks most
+ * often. `npm run faults` plays all, also at level 4 and without protection. FAULTS is a pattern for the titles, and
  * ALERTS=1 prints the messages.
  */
 import * as assert from 'uvu/assert'
@@ -166,8 +166,9 @@ const mostAlerts = ([name, , fix]: Fault): number => {
 const add = (fault: Fault, level: number, isProtected: boolean) => {
   const [name, target = '', fix] = fault
   const title = `level ${level}, ${`${name} ${target}`.trim()}${isProtected ? '' : ', unprotected'}`
-  const { FAULTS = '^level 3(?!.*unprotected)', ALERTS } = process.env
-  if (!new RegExp(FAULTS).test(title)) return
+  const { FAULTS, ALERTS } = process.env
+  const isUsual = level === 3 && isProtected && OF_GUESTS.includes(fault)
+  if (FAULTS ? !new RegExp(FAULTS).test(title) : !isUsual) return
   test(title, async ({ owner }) => {
     const demo = await openCheckedDemo({ level, isProtected })
     const result = await play(demo, owner, fault).finally(demo.close)

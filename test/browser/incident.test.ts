@@ -55,7 +55,9 @@ incident('a crash is told in the same words everywhere, and so is its end', asyn
       status: await print('status'),
       chat: await print('chat', 'are there any problems?'),
     })
-  const inHeadline = `document.getElementById('sentence').textContent.includes('${SENTENCE}')`
+  const isListed = `document.getElementById('panel-incidents').textContent.includes('${SENTENCE}')`
+  const counts = (problems: string) =>
+    `document.getElementById('sentence').textContent.includes('${problems} open')`
   await isLive(page)
 
   jarvis.lab.scenarios.on('guest-crashed', '303')
@@ -63,7 +65,7 @@ incident('a crash is told in the same words everywhere, and so is its end', asyn
     jarvis,
     NEXT_POLL,
     page,
-    `${inHeadline} && document.querySelector('#guest-303[data-is="crashed"]')`,
+    `${isListed} && ${counts('Two')} && document.querySelector('#guest-303[data-is="crashed"]')`,
   )
   for (const [place, text] of await places()) assert.match(text, SENTENCE, `${place}: ${text}`)
   assert.match(await print('report'), SENTENCE)
@@ -76,7 +78,7 @@ incident('a crash is told in the same words everywhere, and so is its end', asyn
     jarvis,
     NEXT_POLL,
     page,
-    `!${inHeadline} && document.querySelector('#guest-303[data-is="running"]')`,
+    `${counts('One')} && document.querySelector('#guest-303[data-is="running"]')`,
   )
   for (const [place, text] of await places()) assert.not.match(text, SENTENCE, `${place}: ${text}`)
   const isResolved = `document.body.textContent.includes('Resolved: ${SENTENCE}')`

@@ -1,4 +1,4 @@
-/** Every page once, size and mode rotating, and on a phone. `npm run looks` tries all combinations. */
+/** Every page once, on a phone or at another size, with the mode rotating. `npm run looks` tries all combinations. */
 import type { Browser } from 'playwright-core'
 import * as assert from 'uvu/assert'
 import { modes } from '../../views/components/navigation.ts'
@@ -9,7 +9,7 @@ import { browserSuite, openChromium } from './browser.ts'
 
 const viewsOf = (turn: number): View[] => {
   const [size, mode] = [sizes[turn % sizes.length]!, modes[turn % modes.length]!]
-  return [...new Set([size, PHONE])].map((size) => ({ size, mode }))
+  return [{ size: turn % 2 === 0 ? PHONE : size, mode }]
 }
 
 /** A suite with a test for each screen of these scenes. */

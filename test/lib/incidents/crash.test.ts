@@ -29,7 +29,9 @@ const places = async (jarvis: TestJarvis) => {
     json: { tool: 'cluster_status', args: {} },
   })
   return {
-    headline: (await text('/', 'alice', 'text/html')).split('id="sentence"')[1]!.slice(0, 600),
+    dashboard: /id="panel-incidents".*?<\/section>/s.exec(
+      await text('/', 'alice', 'text/html'),
+    )![0],
     wall: await text('/wall'),
     report: await text('/report'),
     incidents: await text('/incidents'),
@@ -49,8 +51,8 @@ crash('all places say that it crashed, and later that it runs', async ({ jarvis 
   })
   assert.is(start.status, 200)
   await poll(jarvis, () => of303(jarvis) === undefined)
-  const { headline, wall } = await places(jarvis)
-  assert.not.match(headline, 'crashed')
+  const { dashboard, wall } = await places(jarvis)
+  assert.not.match(dashboard, /Start the guest/)
   assert.not.match(wall, 'crashed')
   const entries = jarvis.incidents.entries(problem.incident)
   assert.ok(entries.some((e) => e.what === 'action'))
