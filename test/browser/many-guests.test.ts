@@ -172,4 +172,13 @@ many(
   },
 )
 
+many('on a phone, a guest of the dashboard is laid out as in a short list', async (t) => {
+  const { page } = await sitDown(t.browser, t.jarvis)
+  await page.setViewportSize(PHONE)
+  const layout = `(row => [getComputedStyle(row).display, row.offsetHeight])(document.querySelector('.guest-box tr[id]'))`
+  const ofMany = await page.evaluate(layout)
+  await page.evaluate(`document.querySelector('.guest-box').className = 'guest-box'`)
+  assert.equal(ofMany, await page.evaluate(layout))
+})
+
 many.run()

@@ -93,7 +93,7 @@ const listOf = (m: HudGuestsModel): Html =>
   html`${isSearchable(m) ? quickFilters(m.asked) : ''}${
     m.found === 0
       ? ''
-      : html`<div class="guest-box${m.total > FEW ? ' long' : ''}"><div><table class="guests"><thead>${guestHead()}</thead>${bodies(m)}</table></div></div>`
+      : html`<div class="guest-box${m.total > FEW ? ' many' : ''}"><div><table class="guests"><thead>${guestHead()}</thead>${bodies(m)}</table></div></div>`
   }${pager(m.asked, m.found, PAGE_SIZE)}`
 
 export const hudGuests: Panel<HudGuestsModel> = {
