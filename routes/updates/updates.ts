@@ -2,6 +2,7 @@
 import * as z from 'zod'
 import { seconds, sleep } from '../../lib/base/clock.ts'
 import { errorText } from '../../lib/base/errors.ts'
+import { siteNamed } from '../../lib/base/sites.ts'
 import { paths } from '../../lib/base/urls.ts'
 import type { Result } from '../../lib/tools/types.ts'
 import { WEEKDAYS } from '../../lib/updates/schedule/store.ts'
@@ -13,6 +14,7 @@ import { actionDone } from '../cluster/schemas.ts'
 import type { AppContext } from '../context.ts'
 import { statusOf } from '../http/errors.ts'
 import { maybe, maybeWhole } from '../http/fields.ts'
+import { siteIn } from '../http/request.ts'
 import { sendPage } from '../http/respond.ts'
 import { type Mistake, pageTypes, route } from '../http/route.ts'
 import { readBody } from '../http/validate.ts'
@@ -75,6 +77,7 @@ export const show = route(
   {
     method: 'get',
     path: paths.updates(),
+    bySite: true,
     scope: 'view',
     summary:
       'Waiting packages and images of guests and nodes, the schedule, and how the last updates ended.',
@@ -91,7 +94,9 @@ export const show = route(
     }
     const form = (['guests', 'nodes'] as const).find((one) => one === c.req.query('all'))
     const all = form && { form, site: c.req.query('cluster') || undefined }
-    const page = { now: app.clock.now(), mayAct, isCounting, all, sites: updatesIn(app) }
+    const chosen = siteIn(c)
+    const sites = updatesIn(app).filter(({ site }) => !chosen || site === siteNamed(chosen))
+    const page = { now: app.clock.now(), mayAct, isCounting, all, sites }
     return send({
       html: () => updatesPage(page),
       text: () => updatesText(page),

@@ -35,6 +35,15 @@ const objectLinks = (html: string) =>
     .map(([, url]) => url!.replaceAll('&amp;', '&'))
     .filter((url) => OBJECT.test(url))
 
+pages('the page of updates shows the chosen site alone', async ({ jarvis }) => {
+  const sitesOf = async (query: string) =>
+    (await (await jarvis.get(`/updates?as=json${query}`)).json()).sites.map(({ site }) => site)
+  assert.equal(await sitesOf(''), [null, 'berlin'])
+  assert.equal(await sitesOf('&site=berlin'), ['berlin'])
+  assert.equal(await sitesOf('&site=default'), [null])
+  assert.match(await htmlOf(jarvis, '/updates'), 'href="/updates?site=berlin"')
+})
+
 pages('no link or form on a page of one site leads into another', async ({ jarvis }) => {
   const lists = ['/', '/guests', '/nodes', '/storage', '/power', '/tasks', '/incidents', '/events']
   const queue = new Set(lists.map((path) => `${path}?site=berlin`))
