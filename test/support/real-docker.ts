@@ -14,10 +14,12 @@ import { createLocalShell } from './local-shell.ts'
 /** The variable DOCKER_PROGRAMS names a folder with other versions. */
 const PROGRAMS = process.env.DOCKER_PROGRAMS ?? '/var/cache/jarvis/docker'
 
-/** Debian 12 has only Compose 1, and runs the program of Debian 13. */
+/** From the machine's own Debian mirror. Debian 12 has only Compose 1, and runs the program of Debian 13. */
 const UNPACK = `set -e; mkdir -p "$1.$$/lists/partial" "$1.$$/bin"; cd "$1.$$"; trap 'rm -rf "$1.$$"' EXIT
+. /etc/os-release
+mirror=$(apt-get indextargets --no-release-info --format '$(REPO_URI)' "Release: $VERSION_CODENAME" 'Component: main' | head -n 1)
 from() {
-  echo "deb [signed-by=/usr/share/keyrings/debian-archive-keyring.gpg] http://deb.debian.org/debian $1 main" >sources.list; shift
+  echo "deb [signed-by=/usr/share/keyrings/debian-archive-keyring.gpg] $mirror $1 main" >sources.list; shift
   own="-o Dir::Etc::sourcelist=$PWD/sources.list -o Dir::Etc::sourceparts=- -o Dir::State::lists=$PWD/lists -o Dir::Cache=$PWD"
   apt-get $own update; apt-get $own download "$@"
 }
