@@ -34,14 +34,19 @@ export const updatesIn = (app: UpdatesContext): SiteUpdates[] => {
       return read.isKnown ? read.value : undefined
     }
     return {
-      ...{ site, hasSsh, running: app.jobs.openOn(updatesTarget({ site })) },
+      site,
+      hasSsh,
+      running: app.jobs.openOn(updatesTarget({ site })),
       schedule: scheduleIn(app, site),
       guests: guests
         .filter(
           ({ vmid, condition }) => condition === 'running' && !app.records.copies.has(site, vmid),
         )
         .map(({ vmid, name, kind, uptime }) => ({
-          ...{ vmid, name, waiting: guestUpdates?.of(vmid), last: runs.guests.get(vmid) },
+          vmid,
+          name,
+          waiting: guestUpdates?.of(vmid),
+          last: runs.guests.get(vmid),
           isContainer: kind === 'lxc',
           isVital: isVital(site, vmid),
           images: looks.of({ site, vmid }, 'images'),

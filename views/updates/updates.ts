@@ -283,7 +283,10 @@ export const updatesJson = ({ sites }: UpdatesPage) => ({
     job: running?.id ?? null,
     guests: guests.map(
       ({ vmid, name, waiting = null, checks, last, images, needsReboot = null }) => ({
-        ...{ vmid, name: shown(name, ''), waiting, checks },
+        vmid,
+        name: shown(name, ''),
+        waiting,
+        checks,
         images: imagesJson(images),
         needsReboot,
         last: lastJson(last),
