@@ -92,11 +92,11 @@ const handshake = async (attempt: Attempt, secure: TLSSocket): Promise<TLSSocket
   throw coded(TOLD_APART.test(reason) ? reason : 'UNTRUSTED')
 }
 
-/** Node still verifies chain and name; `handshake` tests the result. */
 const tlsOptions = ({ check }: Attempt, { host, address }: Destination): ConnectionOptions => ({
   host: address,
   servername: isIP(host) ? undefined : host,
   secureContext: contextFor(check),
+  // Node still verifies chain and name. `handshake` judges the result before anything is sent.
   rejectUnauthorized: false,
 })
 

@@ -1,4 +1,4 @@
-/** Mends the headers that curl and browsers read past, but that even the lenient parser of Node refuses. */
+/** Repairs the headers that curl and browsers read past, but that even the lenient parser of Node refuses. */
 import { Duplex } from 'node:stream'
 
 const HEADER = /^([\w!#$%&'*+.^`|~-]+)[ \t]*:(.*)$/s

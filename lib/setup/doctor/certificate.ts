@@ -46,10 +46,10 @@ const certificate = (
   // The server renews its own certificate at the start and adds new names.
   if (kind === 'own') return ok('https', text)
   const problems = problemsOf(cert, configuredHosts(server), now)
-  const mend =
+  const fix =
     kind === 'acme' ? 'In the browser: Settings, Server, HTTPS' : 'Renew the files of server.tls'
-  if (problems.length > 0) return bad('https', problems.join(' '), mend)
-  return validTo - now < SOON_MS ? warn('https', text, mend) : ok('https', text)
+  if (problems.length > 0) return bad('https', problems.join(' '), fix)
+  return validTo - now < SOON_MS ? warn('https', text, fix) : ok('https', text)
 }
 
 /** People compare the fingerprint before they trust the authority. */
