@@ -118,21 +118,23 @@ export const deleteBackup = async (
   return site.proxmox.nodes.deleteVolume(ref.node, storageOf(volid), volid, { signal })
 }
 
-/** Deletes a backup that this job has made and no longer needs. Can be repeated. */
+/** Deletes a backup that this job has made. False if it stays because the owner has protected it. Can be repeated. */
 export const deleteOwnBackup = async (
   site: JobSite,
   step: Step,
   ref: GuestRef,
-  volid: string,
-): Promise<void> => {
+  { volid, isProtectedByJob }: { volid: string; isProtectedByJob: boolean },
+): Promise<boolean> => {
   const { nodes } = site.proxmox
   const storage = storageOf(volid)
   const own = (await listBackups(site, ref, storage)).find((row) => row.volid === volid)
-  if (!own) return
+  if (!own) return true
+  if (own.protected && !isProtectedByJob) return false
   requireApproval(step)
   if (own.protected) await nodes.describeVolume(ref.node, storage, volid, { protected: false })
   const write = await nodes.deleteVolume(ref.node, storage, volid, { signal: step.signal })
   requireSuccess(await write.outcome)
+  return true
 }
 
 /** `asking` is called last, because Jarvis may go down with the node. */

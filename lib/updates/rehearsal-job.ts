@@ -103,8 +103,9 @@ const stepsOf = (
   /** Those of a schedule would fill the storage, or push the owner's out of the retention. */
   const deleteBackup = async (step: Step): Promise<string> => {
     const { volid } = kept(step, SAVE, 'backup')!
-    await deleteOwnBackup(site(), step, ref, volid)
-    return `from ${saveTo}`
+    const isProtectedByJob = recall<boolean>(step, nameOf(SAVE), 'is protected') === true
+    const isGone = await deleteOwnBackup(site(), step, ref, { volid, isProtectedByJob })
+    return isGone ? `from ${saveTo}` : 'It stays, because someone has protected it.'
   }
 
   const finish = async (step: Step): Promise<string> => {

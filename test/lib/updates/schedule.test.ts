@@ -356,6 +356,20 @@ test('STOP in a rehearsal names the backup that stays', async () => {
   assert.match(text, /Its backup cluster-backup:backup\S+ stays/)
 })
 
+test('the backup of a rehearsal stays if the owner protects it meanwhile', async () => {
+  const t = await open()
+  const before = t.backups().map(({ volid }) => volid)
+  const made = () => t.backups().filter(({ volid }) => !before.includes(volid))
+  await t.runUntil('Restore a copy', 'guest_update_schedule', NOW, () => {
+    made()[0].protected = true
+  })
+  await t.report()
+  assert.equal(
+    made().map((backup) => backup.protected),
+    [true],
+  )
+})
+
 test('nobody else gets an update through the tools of the schedule', async () => {
   const t = await open()
   await t.schedule({ hour: 13 })
