@@ -178,8 +178,17 @@ export const paths = {
     `/incidents/${id}/investigation${action ? `/${action}` : ''}`,
   updates: () => '/updates',
   /** With all guests or nodes of a site selected. */
-  updatesSelecting: (what: 'guests' | 'nodes', site = '') =>
-    `/updates?all=${what}${site && `&cluster=${site}`}`,
+  /** `all`: the table of `cluster` in which every row is selected. */
+  updatesAt: (where: {
+    all?: 'guests' | 'nodes'
+    cluster?: string
+    site?: string
+    page?: number
+  }) => {
+    const given = Object.entries(where).filter(([, value]) => value !== undefined)
+    const query = given.map(([name, value]) => `${name}=${part(String(value))}`).join('&')
+    return query ? `/updates?${query}` : '/updates'
+  },
   updatesOf: (what: 'guests' | 'nodes' | 'schedule') => `/updates/${what}`,
   drills: () => '/drills',
   runbooks: () => '/runbooks',

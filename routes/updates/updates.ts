@@ -8,7 +8,14 @@ import type { Result } from '../../lib/tools/types.ts'
 import { WEEKDAYS } from '../../lib/updates/schedule/store.ts'
 import { faultText } from '../../views/backups/forms.ts'
 import { SCHEDULE_LABELS } from '../../views/updates/schedule.ts'
-import { type Refused, updatesJson, updatesPage, updatesText } from '../../views/updates/updates.ts'
+import { pageWith } from '../../views/updates/selection.ts'
+import {
+  type Refused,
+  type SiteUpdates,
+  updatesJson,
+  updatesPage,
+  updatesText,
+} from '../../views/updates/updates.ts'
 import { actionOutcomes, answerAction, patienceFor } from '../cluster/actions.ts'
 import { actionDone } from '../cluster/schemas.ts'
 import type { AppContext } from '../context.ts'
@@ -94,9 +101,10 @@ export const show = route(
     }
     const form = (['guests', 'nodes'] as const).find((one) => one === c.req.query('all'))
     const all = form && { form, site: c.req.query('cluster') || undefined }
-    const chosen = siteIn(c)
-    const sites = updatesIn(app).filter(({ site }) => !chosen || site === siteNamed(chosen))
-    const page = { now: app.clock.now(), mayAct, isCounting, all, sites }
+    const chosenSite = siteIn(c)
+    const sites = updatesIn(app).filter(({ site }) => !chosenSite || site === siteNamed(chosenSite))
+    const wanted = Number.parseInt(c.req.query('page') ?? '', 10) || undefined
+    const page = { now: app.clock.now(), mayAct, isCounting, all, sites, chosenSite, page: wanted }
     return send({
       html: () => updatesPage(page),
       text: () => updatesText(page),
@@ -122,6 +130,12 @@ const action = {
   againAtStop: true,
 } as const
 
+/** A refused form is shown with its site alone, so that the reason is in sight. */
+const siteOfForm = (app: AppContext, typed: Mistake['typed']): SiteUpdates => {
+  const sites = updatesIn(app)
+  return sites.find(({ site }) => site === typed.cluster) ?? sites[0]!
+}
+
 const showAgain =
   (form: Refused['form']) =>
   async ({ c, error, typed }: Mistake, app: AppContext): Promise<Response> => {
@@ -131,11 +145,15 @@ const showAgain =
     )
     const unselected = error.kind === 'invalid' && !ticked.some((one) => /^(vmid|node)=/.test(one))
     const fault = unselected ? `Select one or more ${form} first.` : errorText(error)
-    const sites = updatesIn(app)
-    const { site } = sites.find((one) => one.site === typed.cluster) ?? sites[0]!
+    const one = siteOfForm(app, typed)
+    const vmid = Number(ticked.find((field) => field.startsWith('vmid='))?.slice('vmid='.length))
     const page = updatesPage({
-      ...{ now: app.clock.now(), mayAct: true, isCounting: false, sites },
-      refused: { site, form, fault, ticked },
+      now: app.clock.now(),
+      mayAct: true,
+      isCounting: false,
+      sites: [one],
+      page: pageWith(one.guests, vmid),
+      refused: { site: one.site, form, fault, ticked },
     })
     return sendPage(c, app, { ...page, status: statusOf[error.kind] })
   }
@@ -220,14 +238,13 @@ export const saveSchedule = route(
         cluster: maybe(24),
       }),
     async again({ c, error, typed }, app) {
-      const sites = updatesIn(app)
-      const { site } = sites.find((one) => one.site === typed.cluster) ?? sites[0]!
-      const refusedSchedule = { site, fault: faultText(error, SCHEDULE_LABELS), typed }
+      const one = siteOfForm(app, typed)
+      const refusedSchedule = { site: one.site, fault: faultText(error, SCHEDULE_LABELS), typed }
       const page = updatesPage({
         now: app.clock.now(),
         mayAct: true,
         isCounting: false,
-        sites,
+        sites: [one],
         refusedSchedule,
       })
       return sendPage(c, app, { ...page, status: statusOf[error.kind] })

@@ -3,6 +3,7 @@ import * as assert from 'uvu/assert'
 import { kernelOf } from '../../lab/world/kernels.ts'
 import { approveCall, runJob } from '../support/run-job.ts'
 import { openTestJarvis, type TestJarvis } from '../support/test-jarvis.ts'
+import { openLab } from '../support/test-lab.ts'
 import { until } from '../support/until.ts'
 
 const page = suite<{ jarvis: TestJarvis }>('the page of updates')
@@ -83,6 +84,30 @@ page(
     await approveCall(jarvis, 'guest_update_schedule', { day: 'off' })
   },
 )
+
+page('hundreds of guests come in pages, which Select all and a refusal keep', async () => {
+  const lab = await openLab({ ssh: true, guests: 300 })
+  const jarvis = await openTestJarvis({ lab, ssh: true })
+  const read = async (path) => (await jarvis.get(path, 'alice', 'text/html')).text()
+  const linkIn = (html, text) =>
+    new RegExp(`href="([^"]*)"[^>]*>${text}<`).exec(html)[1].replaceAll('&amp;', '&')
+  const tickedIn = (html) => html.match(/\d+(?=" checked)/g)
+  try {
+    const [{ guests }] = (await (await jarvis.get('/updates')).json()).sites
+    const vmids = guests.map(({ vmid }) => String(vmid))
+    assert.ok(vmids.length > 200)
+    const first = await read('/updates?page=nonsense')
+    assert.equal(tickedIn(await read(linkIn(first, 'Select all'))), vmids.slice(0, 200))
+    const selectAll = linkIn(await read(linkIn(first, 'Next')), 'Select all')
+    assert.match(selectAll, 'site=')
+    assert.equal(tickedIn(await read(selectAll)), vmids.slice(200))
+    const json = { verb: 'update', vmid: [vmids.at(-1), 99999] }
+    const refused = await jarvis.post('/updates/guests', { as: 'alice', json })
+    assert.equal(tickedIn(await refused.text()), vmids.slice(-1))
+  } finally {
+    await jarvis.close()
+  }
+})
 
 page('a kernel that waits is shown with its button, here and on the node', async ({ jarvis }) => {
   const read = async (path, type = 'text/html') => (await jarvis.get(path, 'alice', type)).text()

@@ -9,7 +9,7 @@ import { block } from '../account/block.ts'
 import { faultLine } from '../account/login.ts'
 import { formLinks } from '../cluster/filters.ts'
 import { head, type PageBody } from '../cluster/page-header.ts'
-import { button, linkButton } from '../components/button.ts'
+import { button } from '../components/button.ts'
 import { check } from '../components/field.ts'
 import { glyph, type State } from '../components/icons.ts'
 import { iso } from '../components/panel-frame.ts'
@@ -25,6 +25,7 @@ import {
   scheduleJson,
   scheduleLines,
 } from './schedule.ts'
+import { type Form, guestPager, guestsOnPage, type Selection, selectAll } from './selection.ts'
 
 /** `interrupted`: it ended after the installation had begun. `unfinished`: before that, or after it was verified. */
 export type LastRun = Pick<UpdateResult, 'job' | 'at' | 'text'> & {
@@ -45,7 +46,7 @@ type KernelState = Kernel & { needsReboot: boolean }
 type NodeRow = Row & { security: number | undefined; kernel: KernelState | undefined }
 
 /** A form that was refused. `ticked` has `name=value` of its checkboxes. */
-export type Refused = { site: SiteId; form: 'guests' | 'nodes'; fault: string; ticked: string[] }
+export type Refused = { site: SiteId; form: Form; fault: string; ticked: string[] }
 
 export type SiteUpdates = {
   site: SiteId
@@ -55,15 +56,13 @@ export type SiteUpdates = {
   nodes: NodeRow[]
   schedule: ScheduleState
 }
-export type UpdatesPage = {
+export type UpdatesPage = Selection & {
   now: number
   mayAct: boolean
   isCounting: boolean
   sites: SiteUpdates[]
   refused?: Refused | undefined
   refusedSchedule?: (RefusedSchedule & { site: SiteId }) | undefined
-  /** The table in which every row is selected. */
-  all?: Pick<Refused, 'site' | 'form'> | undefined
 }
 
 const outcomes: Record<LastRun['outcome'], [State, string]> = {
@@ -202,16 +201,9 @@ const siteBlocks = (m: UpdatesPage, one: SiteUpdates): Html => {
     faultLine(m.refused?.site === site && m.refused?.form === what ? m.refused.fault : undefined)
   const titled = (name: string, title: string, body: Html) =>
     block(`updates-${name}${site ? `-${site}` : ''}`, refIn(site, title).replace(':', ': '), body)
-  const selectAll = (what: Refused['form']): Html =>
-    m.all?.site === site && m.all?.form === what
-      ? linkButton({ text: 'Select none', href: paths.updates() })
-      : linkButton({
-          text: 'Select all',
-          label: `Select all ${what}`,
-          href: paths.updatesSelecting(what, site),
-        })
+  const onPage = guestsOnPage(guests, m).rows
   const refusedSchedule = m.refusedSchedule?.site === site ? m.refusedSchedule : undefined
-  const hasDocker = withDocker(guests).length > 0
+  const hasDocker = withDocker(onPage).length > 0
   const form = (what: Refused['form'], table: Html, controls: Html) =>
     titled(
       what,
@@ -228,23 +220,26 @@ const siteBlocks = (m: UpdatesPage, one: SiteUpdates): Html => {
       : ''
   }<div class="updates">${titled('schedule', 'Schedule', scheduleHtml(site, one.schedule, m.mayAct && hasSsh, refusedSchedule))}${form(
     'guests',
-    html`${tables.guests.html(guests)}${guestNotes(guests)}`,
+    html`${guestPager(site, guests, m)}${tables.guests.html(onPage)}${guestNotes(onPage)}`,
     html`${checkbox('keepSnapshot', 'yes', 'Keep the snapshot until the next update')}${checkbox('leaveOut', 'yes', 'Leave out guests that cannot be updated', m.all?.form === 'guests')}
-<div class="steps">${button({ text: 'Update…', kind: 'primary', name: 'verb', value: 'update', label: 'Update the selected guests' })}${hasDocker ? button({ text: 'Update images…', name: 'verb', value: 'images' }) : ''}${button({ text: 'Rehearse in a copy', name: 'verb', value: 'rehearse' })}${selectAll('guests')}</div>`,
-  )}${hasDocker ? titled('images', 'Docker images', imagesHtml(guests, m.now)) : ''}${form(
+<div class="steps">${button({ text: 'Update…', kind: 'primary', name: 'verb', value: 'update', label: 'Update the selected guests' })}${hasDocker ? button({ text: 'Update images…', name: 'verb', value: 'images' }) : ''}${button({ text: 'Rehearse in a copy', name: 'verb', value: 'rehearse' })}${selectAll(site, 'guests', m)}</div>`,
+  )}${hasDocker ? titled('images', 'Docker images', imagesHtml(onPage, m.now)) : ''}${form(
     'nodes',
     html`${tables.nodes.html(nodes)}<p class="note">Nothing undoes the update of a node.</p>`,
     html`${checkbox('noReboot', 'yes', 'Do not reboot for a new kernel')}${checkbox('migrate', 'yes', 'Migrate guests before a reboot')}
-<div class="steps">${button({ text: 'Update…', label: 'Update the selected nodes' })}${button({ text: 'Reboot…', name: 'verb', value: 'reboot', label: 'Reboot the selected nodes' })}${selectAll('nodes')}</div>`,
+<div class="steps">${button({ text: 'Update…', label: 'Update the selected nodes' })}${button({ text: 'Reboot…', name: 'verb', value: 'reboot', label: 'Reboot the selected nodes' })}${selectAll(site, 'nodes', m)}</div>`,
   )}</div>`
 }
+
+const here = ({ chosenSite, page }: Selection): string =>
+  paths.updatesAt({ site: chosenSite, page })
 
 export const updatesPage = (m: UpdatesPage): PageBody => ({
   title: 'Updates',
   assets: ['updates.css'],
   body: html`${head([], { title: 'Updates', facts: ['You see the packages before you approve. A guest is rolled back if its update breaks a service.'] })}
-${m.isCounting ? html`<p role="status">${glyph('working')} Packages are still being counted. <a href="${paths.updates()}">Reload</a></p>` : ''}${m.sites.map((site) => siteBlocks(m, site))}
-${!m.refused && !m.refusedSchedule && m.sites.some(({ running }) => running) ? updating('incidents', paths.updates()) : ''}${formLinks(
+${m.isCounting ? html`<p role="status">${glyph('working')} Packages are still being counted. <a href="${here(m)}">Reload</a></p>` : ''}${m.sites.map((site) => siteBlocks(m, site))}
+${!m.refused && !m.refusedSchedule && m.sites.some(({ running }) => running) ? updating('incidents', here(m)) : ''}${formLinks(
   [
     { text: 'text', href: `${paths.updates()}?as=text` },
     { text: 'JSON', href: `${paths.updates()}?as=json` },

@@ -4,6 +4,7 @@ import { toAppError } from '../../base/errors.ts'
 import { age, count } from '../../base/format.ts'
 import { keyOf } from '../../base/keys.ts'
 import { harmless } from '../../base/sanitize.ts'
+import { MOST_UPDATED } from '../../base/tools/limits.ts'
 import { paths } from '../../base/urls.ts'
 import { unlessFull } from '../../db/disk-full.ts'
 import { UPDATE_SNAPSHOT } from '../../job-steps/destroy.ts'
@@ -32,12 +33,10 @@ import {
   type WayPlan,
 } from './guest-plan.ts'
 
-const MOST_GUESTS = 200
-
 const vmidsInput = z
   .array(vmidInput.meta({ description: undefined }))
   .min(1)
-  .max(MOST_GUESTS)
+  .max(MOST_UPDATED)
 const saveToInput = storageInput.optional().meta({ description: 'Backup storage.' })
 
 /** Throws why its packages cannot be updated. */
