@@ -60,7 +60,10 @@ const withDetails = (error: AppError, tool: string): AppError => {
   const mistakes = Object.entries(details).filter(([name]) => name !== 'rule')
   return new AppError(
     kind,
-    [message, ...mistakes.map(([name, why]) => `${name}: ${why}`)].join(' '),
+    [
+      message,
+      ...mistakes.map(([name, why]) => `${name}: ${String(why).replace(/\.?$/, '.')}`),
+    ].join(' '),
     {
       next: `To see its arguments: jarvis tool ${tool} --help`,
       details,

@@ -5,6 +5,7 @@
 import * as z from 'zod'
 import type { Clock } from '../base/clock.ts'
 import { AppError, type AppErrorKind, type OutcomeCode } from '../base/errors.ts'
+import { describeIssue } from '../base/input/issues.ts'
 import { lazy } from '../base/lazy.ts'
 import { clean } from '../base/log.ts'
 import { keyIn, type SiteId } from '../base/sites.ts'
@@ -383,7 +384,7 @@ const schemaOf = (input: z.ZodType): object => {
 }
 
 const validate = <Args>(name: string, input: z.ZodType<Args>, raw: unknown): Args => {
-  const { data, error } = input.safeParse(raw ?? {})
+  const { data, error } = input.safeParse(raw ?? {}, { error: describeIssue })
   if (error) throw invalidArguments(name, error)
   return data
 }

@@ -3,6 +3,7 @@
 import type * as z from 'zod'
 import { AppError } from '../../lib/base/errors.ts'
 import { fit } from '../../lib/base/input/fit.ts'
+import { describeIssue } from '../../lib/base/input/issues.ts'
 import { shown } from '../../views/components/safe-text.ts'
 import type { Ctx } from './respond.ts'
 
@@ -75,18 +76,8 @@ const check = <T>(schema: z.ZodType<T>, value: unknown, noun: 'field' | 'paramet
   throw new AppError('invalid', `${all.slice(0, 3).join('; ')}${more}.`, { details })
 }
 
-/** Messages for issues whose schema has none. */
+/** A field that a form repeats arrives as an array. */
 const describe = (issue: z.core.$ZodRawIssue): string | undefined => {
-  if (issue.code === 'invalid_type' || issue.code === 'invalid_value') {
-    if (issue.input === undefined) return 'missing'
-    if (Array.isArray(issue.input)) return 'expected once'
-  }
-  const unit = issue.origin === 'string' ? ' characters' : ''
-  if (issue.code === 'too_big') return `expected at most ${issue.maximum}${unit}`
-  if (issue.code === 'too_small')
-    return issue.input === '' ? 'missing' : `expected at least ${issue.minimum}${unit}`
-  if (issue.code === 'invalid_value')
-    return `expected ${(issue.values as string[]).filter((value) => value !== '').join(', ')}`
-  if (issue.code === 'invalid_type') return `expected ${issue.expected}`
-  return undefined
+  const isWrongValue = issue.code === 'invalid_type' || issue.code === 'invalid_value'
+  return isWrongValue && Array.isArray(issue.input) ? 'expected once' : describeIssue(issue)
 }

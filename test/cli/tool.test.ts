@@ -76,6 +76,8 @@ tool('it plans, runs, is refused, waits for an approval; a password makes it a p
       const wrong = await use('guest_shutdown', '--vmid=adguard')
       assert.is(wrong.code, 2, wrong.err)
       assert.match(wrong.err, /vmid/)
+      const { err } = await use('guest_update_schedule', '--hour=25')
+      assert.match(err, 'day: missing. hour: expected at most 23. To see its arguments')
       const asked = await use('guest_shutdown', '--vmid=302')
       assert.is(asked.code, 1)
       assert.match(asked.out, /is waiting for approval\..*\nReview at \/approvals\/\d+/)
