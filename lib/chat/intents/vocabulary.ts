@@ -57,13 +57,13 @@ export const phrasesOf = (list = ''): string[][] => {
 
 /** The positions in `words` that phrases of a list cover. */
 export const covered = (words: readonly string[], list?: string, leastWords = 1): number[] =>
-  phrasesOf(list).flatMap((phrase) =>
-    words.flatMap((_, at) =>
-      phrase.length >= leastWords && phrase.every((word, i) => words[at + i] === word)
-        ? phrase.map((_, i) => at + i)
-        : [],
-    ),
-  )
+  phrasesOf(list)
+    .filter((phrase) => phrase.length >= leastWords && words.includes(phrase[0]!))
+    .flatMap((phrase) =>
+      words.flatMap((_, at) =>
+        phrase.every((word, i) => words[at + i] === word) ? phrase.map((_, i) => at + i) : [],
+      ),
+    )
 
 /** Real words that look like a typing mistake of a word with a meaning. */
 const OTHER_WORDS = new Set(
