@@ -57,7 +57,7 @@ export const openChromium = async ({
   browser.newContext = async (options) => {
     const context = await newContext(options)
     context.setDefaultTimeout(LIMIT_MS)
-    return closesSurely(collectClues(context))
+    return closesSurely(collectClues(context.on('page', loadsWhole)))
   }
   return browser
 }
@@ -82,6 +82,22 @@ const closesSurely = (context: BrowserContext): BrowserContext => {
       await closePage(options).finally(() => clearTimeout(again))
     }
   })
+}
+
+/**
+ * These return as soon as the next page has begun to arrive, and a test would then read half of it.
+ * Pages and locators click and press through their frame.
+ */
+const loadsWhole = (page: Page): void => {
+  const frame = page.mainFrame()
+  for (const name of ['click', 'tap', 'press', 'waitForSelector'] as const) {
+    const act = frame[name]
+    frame[name] = async (...args: unknown[]) => {
+      const result = await Reflect.apply(act, frame, args)
+      await frame.waitForLoadState()
+      return result
+    }
+  }
 }
 
 const collectClues = (context: BrowserContext): BrowserContext =>

@@ -27,6 +27,13 @@ const type = async (page: Page, label: string, text: string) => {
   await page.keyboard.press('Enter')
 }
 
+/** The browser gives a field its automatic focus only some time after the page has loaded. */
+const enter = async (page: Page, text: string) => {
+  await page.waitForSelector('input:focus')
+  await page.keyboard.type(text)
+  await page.keyboard.press('Enter')
+}
+
 const press = async (page: Page, text: string) => {
   await tabTo(page, text)
   await page.keyboard.press('Enter')
@@ -47,11 +54,9 @@ pages('with the keyboard, from the settings to the next login', async (t) => {
 
   await page.context().clearCookies()
   await page.goto(t.jarvis.url + paths.login(paths.nodes()))
-  await page.keyboard.type(alice.password)
-  await page.keyboard.press('Enter')
+  await enter(page, alice.password)
   await page.waitForSelector('text=Use a recovery code')
-  await page.keyboard.type('000000')
-  await page.keyboard.press('Enter')
+  await enter(page, '000000')
   await page.waitForSelector('text=The code is wrong')
   await press(page, 'Use a recovery code')
   await type(page, 'Recovery code', code)
