@@ -17,6 +17,7 @@ import { promisify } from 'node:util'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { skipping } from './support/requirements.ts'
+import { isWhole } from './support/sweeps.ts'
 import { bootSystem, noSystemd } from './support/systemd.ts'
 
 const root = join(import.meta.dirname ?? '.', '..')
@@ -65,15 +66,17 @@ packaged('it holds no tests and no sources, and unpacks to less than 80 MB', asy
   assert.match(await sh('grep -A3 "==== hono" package/dist/LICENCES.txt'), 'MIT')
 })
 
-packaged('npm installs it from a git URL', async () => {
-  // Another prefix would hide the settings of this machine, such as its registry.
-  const settings = `--globalconfig "$(npm config get globalconfig)" --prefix ${folder}/from-git`
-  await sh(
-    `npm install -g --prefer-offline --no-audit --no-fund ${settings} git+file://${folder}/repo.git`,
-  )
-  assert.match(await sh('from-git/bin/jarvis --version'), version)
-  assert.equal(await sh('ls from-git/lib/node_modules/jarvis'), await sh('ls package'))
-})
+// It downloads and builds everything once more.
+if (isWhole)
+  packaged('npm installs it from a git URL', async () => {
+    // Another prefix would hide the settings of this machine, such as its registry.
+    const settings = `--globalconfig "$(npm config get globalconfig)" --prefix ${folder}/from-git`
+    await sh(
+      `npm install -g --prefer-offline --no-audit --no-fund ${settings} git+file://${folder}/repo.git`,
+    )
+    assert.match(await sh('from-git/bin/jarvis --version'), version)
+    assert.equal(await sh('ls from-git/lib/node_modules/jarvis'), await sh('ls package'))
+  })
 
 packaged(
   'a user installs it without a registry; it serves, and its data outlives a new installation',

@@ -4,8 +4,8 @@
  * uvu by itself exits 0 for a file without `.run()` and hangs on an open handle.
  */
 import { spawnSync } from 'node:child_process'
-import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, statSync } from 'node:fs'
-import { join, relative } from 'node:path'
+import { mkdirSync, mkdtempSync, readFileSync, rmSync, statSync } from 'node:fs'
+import { join } from 'node:path'
 import { parseArgs } from 'node:util'
 import { buildTests, withSourcePositions } from './support/build.ts'
 import { openDurations } from './support/durations.ts'
@@ -14,7 +14,8 @@ import { inLanes } from './support/lanes.ts'
 import { prepareMachine } from './support/packages.ts'
 import { BUILT, outputOf, programs } from './support/programs.ts'
 import { CHROMIUM, missing } from './support/requirements.ts'
-import { BROWSES, isSystemTest } from './support/sets.ts'
+import { BROWSES, isLongTest, isSystemTest, testFiles } from './support/sets.ts'
+import { WHOLE_SWEEPS } from './support/sweeps.ts'
 import { createWorkers } from './support/workers.ts'
 
 /** Only against hangs: a busy machine takes three times as long as a quiet one. */
@@ -43,8 +44,8 @@ type Outcome = {
 const durations = openDurations(join(here, 'durations.json'), join(output, 'durations.json'))
 const USAGE = `Usage: npm test -- [--all | --system] [--expected-skips PATTERN] [WORD…]
   WORD              only the files whose path contains it
-  --all             also the system tests; installs what they need
-  --system          only those
+  --all             also the system tests and the long ones; installs what they need
+  --system          only the system tests, without the long ones
   --expected-skips  a skip whose reason does not match the pattern is a failure`
 
 const refuse = (why: string): never => {
@@ -70,16 +71,11 @@ const { values: flags, positionals: words } = readArguments()
 
 const isWanted = (file: string): boolean => {
   if (words.length > 0) return words.some((word) => file.includes(word))
-  return flags.all || isSystemTest(file) === Boolean(flags.system)
+  if (flags.all) return true
+  return !isLongTest(file) && isSystemTest(file) === Boolean(flags.system)
 }
 
-const files = durations.longestFirst(
-  readdirSync(here, { recursive: true, encoding: 'utf8' })
-    .filter((name) => name.endsWith('.test.ts') && !name.includes('node_modules'))
-    .map((name) => relative(root, join(here, name)))
-    .filter(isWanted)
-    .sort(),
-)
+const files = durations.longestFirst(testFiles().filter(isWanted))
 
 /** A folder of this run alone: another one may be under way. */
 const buildAll = async (): Promise<string> => {
@@ -140,7 +136,8 @@ const unexpectedSkips = (text: string, skipped: number): string[] => {
 const runFile = async (file: string): Promise<Outcome> => {
   const isAlone = needsOwnProcess(file)
   const started = performance.now()
-  let { text, code, isLate } = await workers.run(join(built, outputOf(file)), { isAlone })
+  const pool = BROWSES.test(file) ? browserWorkers : workers
+  let { text, code, isLate } = await pool.run(join(built, outputOf(file)), { isAlone })
   const total = count(text, 'Total')
   const passed = count(text, 'Passed')
   const skipped = count(text, 'Skipped')
@@ -170,7 +167,7 @@ if (process.env.CHROMIUM && missing(CHROMIUM)) refuse(`CHROMIUM names no program
 if (flags.all || flags.system) await prepareMachine(files)
 const built = await buildAll()
 if (files.some(mayStartProgram) && !isBundleFresh()) buildProgram()
-const workers = createWorkers({
+const workerOptions = {
   args: [...V8_FLAGS, join(built, outputOf('test/support/worker.ts'))],
   cwd: root,
   env: {
@@ -180,9 +177,13 @@ const workers = createWorkers({
     // No test leaves this machine, and each start of Node would parse them.
     NODE_EXTRA_CA_CERTS: undefined,
     [BUILT]: built,
+    [WHOLE_SWEEPS]: flags.all ? '1' : undefined,
   },
   limitMs: LIMIT_MS,
-})
+}
+const workers = createWorkers(workerOptions)
+/** Playwright switches on the promise hooks of its process, which slow down every later file. */
+const browserWorkers = createWorkers(workerOptions)
 const outcomes: Outcome[] = []
 const runAndReport = async (file: string) => {
   const outcome = await runFile(file)
@@ -200,6 +201,7 @@ await inLanes(
 )
 await networkSettled
 await workers.close()
+await browserWorkers.close()
 durations.save(Object.fromEntries(outcomes.map((o) => [o.file, Math.round(o.ms / 100) / 10])))
 
 const sum = (pick: (o: Outcome) => number) => outcomes.reduce((n, o) => n + pick(o), 0)

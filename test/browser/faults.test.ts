@@ -1,6 +1,6 @@
 /**
  * Every fault of the demo, from its first alert until it is resolved. Prints the clicks, approvals and
- * alerts of each. By default it plays the faults of protected guests at level 3, where Jarvis asks most
+ * alerts of each. By default it plays faults of protected guests at level 3, where Jarvis asks most
  * often. `npm run faults` plays all, also at level 4 and without protection. FAULTS is a pattern for the titles, and
  * ALERTS=1 prints the messages.
  */
@@ -9,6 +9,7 @@ import { ailments } from '../../lab/world/ailments.ts'
 import { hours, minutes, seconds } from '../../lib/base/clock.ts'
 import { paths } from '../../lib/base/urls.ts'
 import { type CheckedDemo, openCheckedDemo } from '../support/checked-demo.ts'
+import { partOf } from '../support/sweeps.ts'
 import { browserSuite } from './browser.ts'
 import { type Effort, type Owner, openOwner } from './faults-owner.ts'
 
@@ -167,7 +168,7 @@ const add = (fault: Fault, level: number, isProtected: boolean) => {
   const [name, target = '', fix] = fault
   const title = `level ${level}, ${`${name} ${target}`.trim()}${isProtected ? '' : ', unprotected'}`
   const { FAULTS, ALERTS } = process.env
-  const isUsual = level === 3 && isProtected && OF_GUESTS.includes(fault)
+  const isUsual = level === 3 && isProtected && partOf(OF_GUESTS, 4).includes(fault)
   if (FAULTS ? !new RegExp(FAULTS).test(title) : !isUsual) return
   test(title, async ({ owner }) => {
     const demo = await openCheckedDemo({ level, isProtected })

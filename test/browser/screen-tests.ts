@@ -5,6 +5,7 @@ import { modes } from '../../views/components/navigation.ts'
 import { PHONE, sizes, type View } from '../looks/inspect.ts'
 import { type OpenScene, openScene } from '../looks/scene.ts'
 import { scenes } from '../looks/screens.ts'
+import { partOf } from '../support/sweeps.ts'
 import { browserSuite, openChromium } from './browser.ts'
 
 const viewsOf = (turn: number): View[] => {
@@ -25,6 +26,8 @@ export const screenSuite = (...names: string[]) => {
   })
 
   const all = scenes.flatMap(({ screens }) => screens)
+  // A step that is prime to the numbers of sizes and modes.
+  const audited = partOf(all, 7)
   for (const { server, screens } of scenes.filter(({ name }) => names.includes(name)))
     for (const screen of screens)
       pages(screen.name, async ({ browser }) => {
@@ -33,7 +36,8 @@ export const screenSuite = (...names: string[]) => {
           scene = await openScene(browser, server)
         }
         await scene!.show(screen)
-        assert.equal(await scene!.inspect(viewsOf(all.indexOf(screen))), [])
+        const isAudited = audited.includes(screen)
+        assert.equal(await scene!.inspect(viewsOf(all.indexOf(screen)), { isAudited }), [])
       })
 
   return pages

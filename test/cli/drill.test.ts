@@ -1,6 +1,9 @@
 /** The drills, with a fixed seed: without one, each run draws other targets and moments. */
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
+import { controls } from '../../cli/drills/controls.ts'
+import { drills } from '../../cli/drills/faults.ts'
+import { isWhole, partOf } from '../support/sweeps.ts'
 import { run, withFolder } from './driver.ts'
 
 const drill = suite('drill')
@@ -11,15 +14,19 @@ drill('it lists 27 faults and 13 controls', async () => {
   assert.equal([count('mended'), count('left'), count('untouched')], [21, 6, 13])
 })
 
-drill('every fault and control ends as it should', () =>
+const play = (which: string, runs: number) =>
   withFolder(async (folder) => {
     const env = { JARVIS_DATA: folder }
-    const { code, out } = await run(['drill', '--all', '--seed', '7'], { env })
+    const { code, out } = await run(['drill', which, '--seed', '7'], { env })
     assert.is(code, 0, out)
-    assert.is(out.match(/^right /gm)?.length, 40)
+    assert.is(out.match(/^right /gm)?.length, runs)
     assert.match(out, /Tier violations +0/)
-  }),
-)
+  })
+
+if (isWhole) drill('every fault and control ends as it should', () => play('--all', 40))
+else
+  for (const { name } of partOf([...drills, ...controls], 4))
+    drill(`${name} ends as it should`, () => play(name, 1))
 
 drill('without anybody who mends, the fault stays, and the drill says so', async () => {
   const { code, out } = await run([

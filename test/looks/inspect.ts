@@ -4,6 +4,7 @@ import { join } from 'node:path'
 import type { Page } from 'playwright-core'
 import type { Mode } from '../../views/components/navigation.ts'
 import { violations } from '../browser/accessibility.ts'
+import { holds } from '../browser/browser.ts'
 import { tableFaults } from '../browser/table-faults.ts'
 
 export type Size = { width: number; height: number; isTouch?: boolean }
@@ -42,6 +43,11 @@ const geometry = readFileSync(join(import.meta.dirname, 'geometry.js'), 'utf8')
 /** Scripts follow a new size in the next frame. */
 const SETTLED = `document.fonts.ready.then(() =>
   new Promise((done) => requestAnimationFrame(() => requestAnimationFrame(done))))`
+/** A terminal follows later. Until then, axe takes it for the background of what lies beside it. */
+const TERMINALS_FIT = `[...document.querySelectorAll('.screen-host .xterm-screen')].every((screen) => {
+  const host = screen.closest('.screen-host')
+  return screen.offsetWidth <= host.clientWidth && screen.offsetHeight <= host.clientHeight
+})`
 
 /** The wall declares a width, which narrower devices scale down to their screen. */
 const FIXED_WIDTH = `Number(document.querySelector('[name=viewport]')?.content.split('=')[1]) || 0`
@@ -87,8 +93,12 @@ export const createInspector = async (page: Page) => {
   /**
    * Lists each fault once, with the views that have it, and what the console has said since the last
    * call, violations of the content security policy included. `screenshots`: how their paths begin.
+   * `isAudited`: also by axe.
    */
-  const inspect = async (views: readonly View[], screenshots?: string): Promise<string[]> => {
+  const inspect = async (
+    views: readonly View[],
+    { screenshots = '', isAudited = true } = {},
+  ): Promise<string[]> => {
     const found = new Map<string, string[]>()
     const note = (where: string, faults: string[]) => {
       for (const fault of new Set(faults)) found.set(fault, [...(found.get(fault) ?? []), where])
@@ -97,7 +107,8 @@ export const createInspector = async (page: Page) => {
       const [name, before] = [`${view.size.width}-${view.mode}`, views[i - 1]]
       await page.evaluate(`document.documentElement.dataset.mode = '${view.mode}'`)
       note(name, await layoutFaults(view.size))
-      note(name, await violations(page, before && rulesAfter(before, view)))
+      await holds(page, TERMINALS_FIT)
+      if (isAudited) note(name, await violations(page, before && rulesAfter(before, view)))
       if (screenshots) await photograph(view.size, `${screenshots}-${name}.png`)
     }
     await resize(ZOOMED)

@@ -50,7 +50,7 @@ const checkScene = async ({ server, screens }: Scene) => {
     try {
       // Later screens build on the steps of earlier ones.
       if (isWanted(name) || typeof open === 'function') await show(screen)
-      if (isWanted(name)) report(name, await inspect(views, screenshots))
+      if (isWanted(name)) report(name, await inspect(views, { screenshots }))
     } catch (error) {
       report(name, [messageOf(error)])
     }

@@ -88,7 +88,7 @@ export const prepareMachine = async (files: string[]): Promise<void> => {
   }
 }
 
-const installPackages = (files: string[]): void => {
+export const installPackages = (files: string[]): void => {
   const missing = needs.filter((n) => !existsSync(n.path) && files.some((f) => n.wantedBy.test(f)))
   if (missing.length === 0) return
   const packs = missing.map((n) => n.pack)

@@ -1,4 +1,13 @@
-/** Which test files `npm test` leaves to `npm run test:all`. */
+/** The test files, and which of them `npm test` leaves to `npm run test:all`. */
+import { readdirSync } from 'node:fs'
+import { join } from 'node:path'
+
+/** As paths from the root. */
+export const testFiles = (): string[] =>
+  readdirSync(join(import.meta.dirname, '..'), { recursive: true, encoding: 'utf8' })
+    .filter((name) => name.endsWith('.test.ts') && !name.includes('node_modules'))
+    .map((name) => join('test', name))
+    .sort()
 
 /** The one browser test of `npm test`. */
 const FIRST_REPAIR = 'test/browser/first-repair.test.ts'
@@ -15,7 +24,6 @@ const SYSTEM_TESTS = [
   /^test\/lib\/updates\/images-real\./,
   /^test\/routes\/terminals\/(terminals|server-pty|install-tmux)\./,
   /^test\/lab\/(foreign-|container-network)/,
-  /^test\/(conformance|bench)\//,
   // The package, the manual and most commands, which start the program again and again.
   /^test\/(package|container|docs|launcher)\./,
   /^test\/cli\/(?!(run|control|tool-args|judge|status|stop|chat)\.)/,
@@ -27,6 +35,19 @@ const SYSTEM_TESTS = [
   /^test\/lab\/(series|schema|recordings|second-recordings)\./,
   /^test\/lib\/(proxmox\/(replay|schema)|safety\/recorded)\./,
 ]
+
+/** Only `npm run test:all` has time for these. See sweeps.ts. */
+const LONG_TESTS = [
+  // The looks of pages, but for those of the demo; `npm run looks` checks them too.
+  /^test\/browser\/(pages|pages-of-assistant|pages-of-environments|terminal-screens)\./,
+  /^test\/browser\/(many-guests|unusual-clusters)\./,
+  /^test\/views\/(hud-accessibility|page-layout)\./,
+  // The first is `npm run conformance`; the second tests the benchmarks, not the product.
+  /^test\/(conformance|bench)\//,
+]
+
+export const isLongTest = (file: string): boolean =>
+  LONG_TESTS.some((pattern) => pattern.test(file))
 
 export const isSystemTest = (file: string): boolean =>
   file !== FIRST_REPAIR && SYSTEM_TESTS.some((pattern) => pattern.test(file))

@@ -11,6 +11,7 @@ import { loadSsh2 } from '../../../lib/ssh/ssh2.ts'
 import { listenForAlerts } from '../../support/alerts-on-stage.ts'
 import type { Stage } from '../../support/stage.ts'
 import { stageSuite } from '../../support/stage.ts'
+import { isWhole } from '../../support/sweeps.ts'
 
 const { test, open } = stageSuite('floods')
 
@@ -113,32 +114,35 @@ test('500 guests that fail together are explained by node, and delay no alert el
   assert.is(stage.incidents.active().filter(({ kind }) => kind === 'guest.crashed').length, 501)
 })
 
-test('the repairs of 500 guests are paced, and a guest of another node goes first', async () => {
-  const stage = await openCluster(4, 800, [])
-  killHundreds(stage)
-  await stage.pass(seconds(12))
-  const guest = runningOn(stage, ['pve']).at(-1)!
-  endGuest(stage.world, guest, 'killed')
-  const isHandled = () =>
-    stage.jobs.list({ kind: 'runbook', target: `guest/${guest.vmid}` }).length > 0
-  assert.ok(await stage.pass(USUAL_ALERT_MS + seconds(5), isHandled))
-  await stage.pass(seconds(15))
-  const { requests, commands } = await traffic(stage, seconds(15))
-  atMost(requests.length, 60, 'requests')
-  atMost(commands, 20, 'commands')
-})
+if (isWhole)
+  test('the repairs of 500 guests are paced, and a guest of another node goes first', async () => {
+    const stage = await openCluster(4, 800, [])
+    killHundreds(stage)
+    await stage.pass(seconds(12))
+    const guest = runningOn(stage, ['pve']).at(-1)!
+    endGuest(stage.world, guest, 'killed')
+    const isHandled = () =>
+      stage.jobs.list({ kind: 'runbook', target: `guest/${guest.vmid}` }).length > 0
+    assert.ok(await stage.pass(USUAL_ALERT_MS + seconds(5), isHandled))
+    await stage.pass(seconds(15))
+    const { requests, commands } = await traffic(stage, seconds(15))
+    atMost(requests.length, 60, 'requests')
+    atMost(commands, 20, 'commands')
+  })
 
-test('at 800 guests, repairs that lack the token for them read nothing', async () => {
-  const stage = await openCluster(4, 800, [])
-  stage.proxmox.tokenId = (role) => (role === 'operate' ? undefined : 'jarvis@pve!audit')
-  await stage.pass(seconds(10))
-  const dryRuns: unknown[] = []
-  stage.tools.dryRun = (request) => Promise.reject(dryRuns.push(request))
-  for (const guest of runningOn(stage, ['pve']).slice(0, 30)) endGuest(stage.world, guest, 'killed')
-  const { requests } = await traffic(stage, seconds(30))
-  assert.is(stage.incidents.active().filter(({ kind }) => kind === 'guest.crashed').length, 30)
-  assert.equal(dryRuns, [])
-  atMost(requests.filter(isList).length, 7, 'lists of the cluster, which only the poll reads')
-})
+if (isWhole)
+  test('at 800 guests, repairs that lack the token for them read nothing', async () => {
+    const stage = await openCluster(4, 800, [])
+    stage.proxmox.tokenId = (role) => (role === 'operate' ? undefined : 'jarvis@pve!audit')
+    await stage.pass(seconds(10))
+    const dryRuns: unknown[] = []
+    stage.tools.dryRun = (request) => Promise.reject(dryRuns.push(request))
+    for (const guest of runningOn(stage, ['pve']).slice(0, 30))
+      endGuest(stage.world, guest, 'killed')
+    const { requests } = await traffic(stage, seconds(30))
+    assert.is(stage.incidents.active().filter(({ kind }) => kind === 'guest.crashed').length, 30)
+    assert.equal(dryRuns, [])
+    atMost(requests.filter(isList).length, 7, 'lists of the cluster, which only the poll reads')
+  })
 
 test.run()
