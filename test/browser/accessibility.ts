@@ -20,6 +20,10 @@ const loadAxe = async (page: Page) => {
   await sessions.get(page)!.send('Runtime.evaluate', { expression: axe })
 }
 
+/** No colour is to be measured halfway. An inherited colour starts another transition in a child. */
+const END_ANIMATIONS = `for (let running; (running = document.getAnimations()).length > 0; )
+  for (const animation of running) animation.cancel()`
+
 /** Lists violations of the standard, or of some axe rules: rule, element and reason. `within`: a selector. */
 export const violations = async (
   page: Page,
@@ -27,6 +31,7 @@ export const violations = async (
   within?: string,
 ): Promise<string[]> => {
   if (!(await page.evaluate('Boolean(window.axe)'))) await loadAxe(page)
+  await page.evaluate(END_ANIMATIONS)
   const runOnly = rules ? { type: 'rule', values: [rules].flat() } : STANDARD
   // Only violations are described: describing what passes takes most of the time.
   const options = { runOnly, resultTypes: ['violations'] }

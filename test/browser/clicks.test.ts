@@ -20,7 +20,7 @@ clicks('after a click on a link, the whole next page can be read', async () => {
     const page = await browser.newPage()
     await page.goto(`http://127.0.0.1:${server.address().port}/`)
     const read = page.click('a').then(() => page.locator('#late').innerText())
-    await page.waitForSelector('#late', { state: 'attached' })
+    await page.locator('#late').waitFor({ state: 'attached' })
     // Many round trips, in which a read that came too early has long been answered.
     for (let trip = 0; trip < 20; trip++) await page.title()
     sendRest()
