@@ -1,4 +1,4 @@
-/** The steps after the first repair of a guest: a revert, a reboot, and the way back to a backup. */
+/** The steps after the first repair of a guest: a revert, a reboot, and the ways back. */
 import { hours, minutes } from '../base/clock.ts'
 import type { ReasonCode } from '../base/failure-reasons.ts'
 import { dateTime, dayName, timeOfDay } from '../base/format.ts'
@@ -79,6 +79,27 @@ export const rebootGuest: Repair = {
   overWithinMs: minutes(2),
   isTriedOnce: true,
   onRealNode: 'yes, for containers',
+}
+
+export const rollBackUpdate: Repair = {
+  name: 'roll-back-update',
+  title: 'Roll back the update',
+  when: 'A service went down during an update that was interrupted, or within an hour after it.',
+  tools: ['guest_rollback'],
+  steps(problem, { guest }) {
+    const snapshot = guest?.snapshotOfUpdate()
+    return snapshot && snapshot.ageMs <= SUSPECT_MS
+      ? [{ tool: 'guest_rollback', args: { vmid: vmidOf(problem), snapshot: snapshot.name } }]
+      : undefined
+  },
+  words: (problem, scene) => ({
+    action: 'Roll back the update',
+    why: `An update of ${nameIn(problem, scene)} was interrupted. A rollback loses what the guest has written since it began.`,
+  }),
+  overWithinMs: minutes(5),
+  needsClick: true,
+  isTriedOnce: true,
+  onRealNode: 'no',
 }
 
 export const findWorkingBackup: Repair = {

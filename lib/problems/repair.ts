@@ -19,6 +19,8 @@ export type GuestFacts = {
   changes(): readonly GuestChange[]
   /** The checks have passed in a copy of it since the problem came. */
   workingBackup(): { volid: string; at: number } | undefined
+  /** From before an update that ended unchecked, and `ageMs` before the problem came. */
+  snapshotOfUpdate(): { name: string; ageMs: number } | undefined
   /** Also while that is unknown. */
   isProtected(): boolean
 }

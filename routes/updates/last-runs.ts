@@ -21,7 +21,9 @@ const withoutResult = (job: Job, steps: readonly StepRow[]): LastRun | undefined
     job.kind !== 'update-rehearsal' &&
     !(job.kind === 'node-update' && isVerified) &&
     begun.some(({ name }) => name.startsWith('Install '))
-  return { ...run, outcome: mayHaveInstalled ? 'interrupted' : 'unfinished' }
+  // Jobs of earlier releases have no `left`, and never asked for attention.
+  const isSettled = job.left !== undefined && !job.needsAttention
+  return { ...run, outcome: mayHaveInstalled ? 'interrupted' : 'unfinished', isSettled }
 }
 
 const ofNode = (job: Job, node: string): LastRun | undefined => {

@@ -140,6 +140,14 @@ page('shows what runs, what STOP has interrupted, and the result of a node', asy
   await jarvis.jobs.ended(job)
   assert.match(await read(), /^303 .* Interrupted, /m)
   assert.match(await read(), /^300 .* –$/m)
+
+  const html = async () => (await jarvis.get('/updates', 'view', 'text/html')).text()
+  assert.match(await html(), 'the result was not checked')
+  jarvis.stop.release({ by: 'alice', from: '', kind: 'person' })
+  const { tool, args } = jarvis.jobs.followUp(jarvis.jobs.find(job))
+  await approveCall(jarvis, tool, args)
+  await until(() => jarvis.jobs.needingAttention().length === 0)
+  assert.not.match(await html(), 'the result was not checked')
 })
 
 page.run()

@@ -30,6 +30,8 @@ import { type Form, guestPager, guestsOnPage, type Selection, selectAll } from '
 /** `interrupted`: it ended after the installation had begun. `unfinished`: before that, or after it was verified. */
 export type LastRun = Pick<UpdateResult, 'job' | 'at' | 'text'> & {
   outcome: UpdateResult['outcome'] | 'rebooted' | 'running' | 'interrupted' | 'unfinished'
+  /** Nothing is left to do about it, for example because it was rolled back since. */
+  isSettled?: boolean
 }
 
 /** `waiting` is undefined if it was not counted. */
@@ -86,8 +88,11 @@ const figure = <R>(head: string, of: (row: R) => number | undefined): Column<R> 
 const VITAL = 'Jarvis depends on it. Update it in a terminal.'
 const INTERRUPTED = 'Updates may have been installed, and the result was not checked. See the job.'
 
-const whyOf = ({ outcome, text }: LastRun): string => {
-  if (outcome === 'interrupted') return INTERRUPTED
+const stateOf = ({ outcome, isSettled }: LastRun): State =>
+  isSettled ? 'off' : outcomes[outcome][0]
+
+const whyOf = ({ outcome, text, isSettled }: LastRun): string => {
+  if (outcome === 'interrupted') return isSettled ? '' : INTERRUPTED
   return outcomes[outcome][0] === 'proven' ? '' : shown(text, '')
 }
 
@@ -107,7 +112,7 @@ const lastColumn = <R extends Row & Partial<Pick<GuestRow, 'isVital' | 'needsReb
       const reboot = needsReboot ? `It needs a reboot, because ${shown(needsReboot)}.` : ''
       const vital = note(isVital ? VITAL : reboot)
       if (!last) return vital || DASH
-      return html`${glyph(outcomes[last.outcome][0])} <a href="${paths.job(last.job)}">${said(last)}</a>${note(whyOf(last))}${vital}`
+      return html`${glyph(stateOf(last))} <a href="${paths.job(last.job)}">${said(last)}</a>${note(whyOf(last))}${vital}`
     },
   }
 }

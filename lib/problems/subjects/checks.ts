@@ -12,7 +12,13 @@ import { hasStaleLock } from '../../cluster/state/locks.ts'
 import type { GuestState } from '../../cluster/state/types.ts'
 import { advice, FACT, failure, lasting, subject } from '../define.ts'
 import { list } from '../fact-rules.ts'
-import { findWorkingBackup, rebootGuest, restoreBackup, revertChange } from '../guest-repairs.ts'
+import {
+  findWorkingBackup,
+  rebootGuest,
+  restoreBackup,
+  revertChange,
+  rollBackUpdate,
+} from '../guest-repairs.ts'
 import { type Reasoned, sh } from '../manual.ts'
 import { type Repair, vmidOf } from '../repair.ts'
 import { guestName } from '../scene.ts'
@@ -417,7 +423,14 @@ const correct: Reasoned = (target) => ({
 export const checkProblems = subject({
   'check.down': failure('Service down', down, lasting(WAIT_FOR_CAUSE_MS, seconds(20)), {
     repair: restartService,
-    sequence: [revertChange, restartService, rebootGuest, findWorkingBackup, restoreBackup],
+    sequence: [
+      revertChange,
+      restartService,
+      rebootGuest,
+      rollBackUpdate,
+      findWorkingBackup,
+      restoreBackup,
+    ],
     manual: examine,
   }),
   'check.blind': advice('Check without a verdict', blind, lasting(minutes(2)), { manual: correct }),

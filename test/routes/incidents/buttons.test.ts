@@ -123,6 +123,16 @@ const failedRestore = all(
   pause(minutes(1)),
   undo('task-fails'),
 )
+const cancelledUpdate = all(
+  checked(303, 8123),
+  fault('update-breaks', '303'),
+  call('guest_update', { vmids: [303] }),
+  async ({ pass, world, jobs }) => {
+    await pass(minutes(5), () => world.guest(303)!.data?.isUpdated)
+    const [{ id, by }] = jobs.open()
+    jobs.cancel(id, by)
+  },
+)
 const wrongBridge = all(
   fault('wrong-bridge', '303'),
   pause(seconds(30)),
@@ -194,6 +204,18 @@ const groups: Record<string, Case[]> = {
         'find-working-backup': ['backup_find_working'],
         'reboot-guest': ['guest_reboot'],
         'restore-backup': ['guest_restore_over'],
+      },
+      inVain: 'guest_unit_restart',
+    },
+  ],
+  'services after an update': [
+    {
+      kind: 'check.down',
+      cause: cancelledUpdate,
+      runs: {
+        'restart-checked-service': ['guest_unit_restart'],
+        'reboot-guest': ['guest_reboot'],
+        'roll-back-update': ['guest_rollback'],
       },
       inVain: 'guest_unit_restart',
     },

@@ -1,11 +1,12 @@
 /** The next step of an incident under bad input: two people, old pages, failures, flapping and tokens. */
 import * as assert from 'uvu/assert'
 import { insideOf } from '../../../lab/world/insides.ts'
-import { minutes, seconds } from '../../../lib/base/clock.ts'
+import { hours, minutes, seconds } from '../../../lib/base/clock.ts'
 import { paths } from '../../../lib/base/urls.ts'
 import { butler } from '../../support/actions.ts'
 import { listenForAlerts } from '../../support/alerts-on-stage.ts'
 import { addChecks, approveIn, browserOf } from '../../support/people-on-stage.ts'
+import { approveCall } from '../../support/run-job.ts'
 import { incidentOf, type Stage, stageSuite } from '../../support/stage.ts'
 
 const { test, open } = stageSuite('next step')
@@ -198,6 +199,28 @@ test('no level reboots a guest unasked while another of its checks passes', asyn
     await alice.post(stepOf(stage)!.button!.path)
     await until(stage, () => !incidentOf(stage, 'check.down'))
     assert.is(called(stage, 'guest_reboot').length, 1)
+  }
+})
+
+test('a cancelled update is blamed for a service that fails soon, and not hours later', async () => {
+  for (const [later, runbook] of [
+    [minutes(1), 'roll-back-update'],
+    [hours(3), 'restore-backup'],
+  ] as const) {
+    const { stage } = await openDemo()
+    const { job } = (await approveCall(stage, 'guest_update', { vmids: [302] })).data
+    const isChecking = () =>
+      stage.jobs
+        .find(job)
+        .steps.some(({ name, state }) => name === 'Check after 302' && state === 'running')
+    await until(stage, isChecking)
+    stage.jobs.cancel(job, stage.jobs.find(job).by)
+    await stage.skip(later)
+    assert.is(stage.jobs.find(job).left.followUp.tool, 'guest_rollback')
+    stage.scenarios.on('service-corrupt', '302')
+    await until(stage, () => offers(stage, runbook))
+    await stage.pass(minutes(1))
+    assert.equal(called(stage, 'guest_rollback'), [])
   }
 })
 
