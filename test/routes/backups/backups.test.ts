@@ -8,6 +8,7 @@ import { contentRows, SAVED_STATE_NOTE } from '../../../lib/proxmox/storage.ts'
 import { person } from '../../support/actions.ts'
 import { approveCall, runJob } from '../../support/run-job.ts'
 import { openTestJarvis } from '../../support/test-jarvis.ts'
+import { openLab } from '../../support/test-lab.ts'
 import { until } from '../../support/until.ts'
 
 const readingsWith = (storage, files) => ({
@@ -218,6 +219,25 @@ backups('deleted guests are listed by the name in their notes, without test copi
   const { deletedGuests } = t.jarvis.cluster.snapshot()
   deletedGuests.push({ ...deletedGuests[0], vmid: 980_000 })
   assert.is((await (await t.jarvis.get('/backups')).json()).deleted.length, 1)
+})
+
+backups('a guest is deleted only in its own site, although another has its number', async () => {
+  const berlin = await openLab()
+  const jarvis = await openTestJarvis({ sites: { berlin } })
+  const deletedAt = async (path) =>
+    (await (await jarvis.get(path)).json()).deleted.map(({ guest }) => guest)
+  try {
+    berlin.world.remove(berlin.world.guest('302'))
+    await jarvis.services.sites.find('berlin').cluster.refresh()
+    await until(async () => (await deletedAt('/backups')).length > 0)
+    assert.equal(await deletedAt('/backups'), ['berlin:302'])
+    assert.equal(await deletedAt('/backups?site=berlin'), ['berlin:302'])
+    assert.equal(await deletedAt('/backups?site=default'), [])
+    assert.is((await jarvis.get('/backups/berlin:302')).status, 200)
+  } finally {
+    await jarvis.close()
+    await berlin.stop()
+  }
 })
 
 backups('the approval of a schedule shows that schedule', async (t) => {
