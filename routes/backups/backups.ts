@@ -90,10 +90,14 @@ export const overviewOf = async (c: Ctx, app: AppContext, from = 0): Promise<Bac
   const judge = createJudge(app)
   const running = runningIn(app)
   const guests = new Map(snapshot.guests.map((guest) => [guestRef(guest), guest]))
+  const shownSites = sites.all.filter(
+    ({ id }) => snapshot.sites?.some((shown) => shown.id === id) ?? true,
+  )
   return {
     now: clock.now(),
     mayAct: may(c, 'operate'),
     from,
+    isUnread: shownSites.some(({ cluster }) => cluster.snapshot().parts.backups.at === undefined),
     guests: snapshot.backups
       .filter(({ site, vmid }) => !records.copies.has(site, vmid))
       .map((state) => {
@@ -106,10 +110,7 @@ export const overviewOf = async (c: Ctx, app: AppContext, from = 0): Promise<Bac
           restorable: judge(state),
         }
       }),
-    deleted: sites.all
-      .filter(({ id }) => snapshot.sites?.some((shown) => shown.id === id) ?? true)
-      .flatMap(deletedIn)
-      .sort((a, b) => b.last.at - a.last.at),
+    deleted: shownSites.flatMap(deletedIn).sort((a, b) => b.last.at - a.last.at),
     schedules: sites.all.map((site) => ({
       ...{ site: site.id, name: site.name },
       plan: records.tests.planOf(site.id),

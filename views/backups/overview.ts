@@ -50,6 +50,8 @@ export type SiteSchedule = {
 }
 
 export type BackupsPage = {
+  /** The backups of a site have never been read, so its guests are missing. */
+  isUnread: boolean
   now: number
   guests: GuestBackups[]
   deleted: DeletedRow[]
@@ -156,10 +158,12 @@ const table = createTable<Row>({
 
 export const ROWS_ON_PAGE = 100
 
-const summaryOf = (rows: readonly Row[]): string => {
+const summaryOf = ({ isUnread, guests }: BackupsPage, rows: readonly Row[]): string => {
+  const isUnsure = isUnread || guests.some(({ isSure, state }) => !isSure || state.isIncomplete)
+  const unsure = isUnsure ? ' Not every backup storage has been read.' : ''
   const having = (answer: Answer) => rows.filter((row) => row.answer === answer).length
   const unknown = having('unknown') > 0 ? `, ${having('unknown')} not known` : ''
-  return `${count(rows.length, 'guest')}: ${having('tested')} tested, ${having('none')} without a backup${unknown}.`
+  return `${count(rows.length, 'guest')}: ${having('tested')} tested, ${having('none')} without a backup${unknown}.${unsure}`
 }
 
 export const planWords = (plan: TestPlan | undefined): string =>
@@ -197,10 +201,7 @@ ${schedules.map((one) => html`<p>${schedules.length > 1 ? `${shown(one.name)}: `
 export const backupsPage = (m: BackupsPage): PageBody => {
   const rows = rowsOf(m)
   const next = m.from + ROWS_ON_PAGE
-  const unsure = m.guests.some(({ isSure, state }) => !isSure || state.isIncomplete)
-    ? ' Not every backup storage has been read.'
-    : ''
-  const list = html`<p class="note">${summaryOf(rows)}${unsure}</p>${table.html(rows.slice(m.from, next))}${
+  const list = html`<p class="note">${summaryOf(m, rows)}</p>${table.html(rows.slice(m.from, next))}${
     next < rows.length
       ? html`<div class="steps">${linkButton({ text: `${rows.length - next} more`, href: `${paths.backups()}?from=${next}` })}</div>`
       : ''
@@ -220,7 +221,7 @@ ${updating('backups', `${paths.backups()}?from=${m.from}`, '#restorable')}${form
 export const backupsText = (m: BackupsPage): string => {
   const rows = rowsOf(m)
   return [
-    summaryOf(rows),
+    summaryOf(m, rows),
     ...table.text(rows),
     '',
     ...m.schedules.map(({ plan }) => `Restore tests: ${planWords(plan)}`),

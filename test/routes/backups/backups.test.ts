@@ -240,6 +240,21 @@ backups('a guest is deleted only in its own site, although another has its numbe
   }
 })
 
+backups('a site that has never answered is not passed off as one without guests', async (t) => {
+  const UNREAD = 'Not every backup storage has been read'
+  assert.not.match(await pageAt(t, '/backups'), UNREAD)
+  const berlin = await openLab()
+  berlin.scenarios.on('token-revoked', 'all')
+  const jarvis = await openTestJarvis({ sites: { berlin } })
+  try {
+    for (const form of ['html', 'text'])
+      assert.match(await pageAt({ jarvis }, `/backups?site=berlin&as=${form}`), UNREAD, form)
+  } finally {
+    await jarvis.close()
+    await berlin.stop()
+  }
+})
+
 backups('the approval of a schedule shows that schedule', async (t) => {
   const caller = { kind: 'person', name: 'alice', scope: 'admin', from: '', session: 's' }
   const args = { everyDays: 7 }
