@@ -99,6 +99,8 @@ export const rollBackUpdate: Repair = {
   overWithinMs: minutes(5),
   needsClick: true,
   isTriedOnce: true,
+  // The owner may have deleted the snapshot, and the search that follows changes nothing.
+  yieldsIfRefused: true,
   onRealNode: 'no',
 }
 

@@ -67,6 +67,8 @@ export type Repair = {
   whyAsk?(problem: Found, scene: RepairScene): string | undefined
   /** Once it has run in vain, the next repair takes its place. */
   isTriedOnce?: boolean | undefined
+  /** The next repair also takes its place if its tool has refused it. */
+  yieldsIfRefused?: boolean | undefined
   /** It leaves its object alone, and finds what the next repair needs. */
   isPreparation?: boolean | undefined
   /** Its tool starts a job, and its step ends with that job. */

@@ -81,9 +81,13 @@ export const createPlanner = (options: PlanOptions, attempts: AttemptReader) => 
     // The owner knows best, so what they wrote takes the place of everything else.
     const [first] = fitting(owners)
     const plans = first ? [first] : fitting(builtIn)
-    const left = plans.filter(
-      (plan) => !(plan.runbook.isTriedOnce && tried.inVain.some((job) => isOf(job, plan))),
-    )
+    const isUsedUp = (plan: RunbookPlan): boolean => {
+      const jobs = plan.runbook.yieldsIfRefused
+        ? tried.lately.filter((job) => job.state === 'failed' && !attempts.wasNotApproved(job))
+        : tried.inVain
+      return plan.runbook.isTriedOnce === true && jobs.some((job) => isOf(job, plan))
+    }
+    const left = plans.filter((plan) => !isUsedUp(plan))
     const next = left.find(({ whyAsk }) => !whyAsk) ?? left[0]
     const skipped = left[0] === next ? undefined : left[0]
     return { problem, incident, attempts: tried, plans, next, skipped }

@@ -202,19 +202,26 @@ test('no level reboots a guest unasked while another of its checks passes', asyn
   }
 })
 
+/** Cancels an update of 302 after its installation. Returns its job. */
+const cancelUpdate = async (stage: Stage): Promise<number> => {
+  const { job } = (await approveCall(stage, 'guest_update', { vmids: [302] })).data
+  const isChecking = () =>
+    stage.jobs
+      .find(job)
+      .steps.some(({ name, state }) => name === 'Check after 302' && state === 'running')
+  await until(stage, isChecking)
+  stage.jobs.cancel(job, stage.jobs.find(job).by)
+  return job
+}
+
 test('a cancelled update is blamed for a service that fails soon, and not hours later', async () => {
   for (const [later, runbook] of [
     [minutes(1), 'roll-back-update'],
     [hours(3), 'restore-backup'],
   ] as const) {
     const { stage } = await openDemo()
-    const { job } = (await approveCall(stage, 'guest_update', { vmids: [302] })).data
-    const isChecking = () =>
-      stage.jobs
-        .find(job)
-        .steps.some(({ name, state }) => name === 'Check after 302' && state === 'running')
-    await until(stage, isChecking)
-    stage.jobs.cancel(job, stage.jobs.find(job).by)
+    const job = await cancelUpdate(stage)
+    // Moves the clock on; it skips no test.
     await stage.skip(later)
     assert.is(stage.jobs.find(job).left.followUp.tool, 'guest_rollback')
     stage.scenarios.on('service-corrupt', '302')
@@ -222,6 +229,17 @@ test('a cancelled update is blamed for a service that fails soon, and not hours 
     await stage.pass(minutes(1))
     assert.equal(called(stage, 'guest_rollback'), [])
   }
+})
+
+test('if the owner has deleted the snapshot of that update, the search for a backup follows', async () => {
+  const { stage, alice } = await openDemo()
+  await cancelUpdate(stage)
+  stage.scenarios.on('service-corrupt', '302')
+  await until(stage, () => offers(stage, 'roll-back-update'))
+  stage.world.guest(302)!.snapshots.length = 0
+  await alice.post(stepOf(stage)!.button!.path)
+  await until(stage, () => offers(stage, 'restore-backup'))
+  assert.equal(stage.safety.approvals.waiting(), [])
 })
 
 test('a second service that fails on one address is sent, and a reminder names what is down now', async () => {
