@@ -4,9 +4,13 @@ import { inTense } from './action-names.ts'
 /** Stored as `endedBy` of an incident that no action has ended; released in JSON, so it never changes. */
 export const BY_ITSELF = 'by itself'
 
+/** Begins `endedBy` of an incident whose problem goes on in another one; that one's number follows. */
+export const MERGED_INTO = 'merged into incident #'
+
 /** `resolved by itself`, `resolved after alice started 303 web`. Not cleaned. */
 export const endText = (endedBy: string = BY_ITSELF): string => {
   if (endedBy === BY_ITSELF) return 'resolved by itself'
+  if (endedBy.startsWith(MERGED_INTO)) return endedBy
   const [, who, action] = /^(.+?): (.+)$/.exec(endedBy) ?? []
   if (!action) return `resolved because ${endedBy}`
   const done = action.includes(': ') ? undefined : inTense(action, 'past')

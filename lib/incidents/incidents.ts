@@ -8,7 +8,7 @@ import { type Clock, days, seconds } from '../base/clock.ts'
 import { messageOf } from '../base/errors.ts'
 import type { Bus } from '../base/event-bus.ts'
 import { repeatsCommand } from '../base/hidden-commands.ts'
-import type { Progress } from '../base/incident-ends.ts'
+import { MERGED_INTO, type Progress } from '../base/incident-ends.ts'
 import { isKeyOf, keyOf, parseKey } from '../base/keys.ts'
 import type { Log } from '../base/log.ts'
 import { keyIn, type SiteId, splitKey } from '../base/sites.ts'
@@ -236,7 +236,22 @@ export const createIncidents = (options: IncidentsOptions): Incidents => {
     const opened = recorder.record(watch.tracked, isOwn)
     // A button needs the number of its incident.
     for (const { id } of opened) reviewStep(id)
+    for (const problem of look.problems) merge(watch, problem)
     recheck(watch)
+  }
+
+  /** A repair that is under way would take the end of its incident for its success. */
+  const merge = (watch: Watch, { id, partOf }: Problem): void => {
+    const whole = partOf ? active().get(idIn(watch, partOf)) : undefined
+    const part = whole && active().get(idIn(watch, id))
+    if (!part || part.state === 'acting' || part.state === 'verifying') return
+    try {
+      recorder.endAll((one) => one === part, `${MERGED_INTO}${whole.id}`)
+      watch.tracked.delete(part.problem)
+      index = undefined
+    } catch (error) {
+      log.error('incidents: not merged', { problem: id, why: messageOf(error) })
+    }
   }
 
   /** Entries are changed in place, so the index stays valid. */
@@ -419,8 +434,11 @@ type Watch = WatchedSite & {
 type Index = ReturnType<typeof indexOf>
 
 /** `id`: as the site itself names the problem. */
+const idIn = (watch: Watch, id: string): string =>
+  id.replace(/ (\S+)/, (_, key) => ` ${keyIn(watch.id, key)}`)
+
 const openIn = (watch: Watch, id: string): Tracked | undefined => {
-  const entry = watch.tracked.get(id.replace(/ (\S+)/, (_, key) => ` ${keyIn(watch.id, key)}`))
+  const entry = watch.tracked.get(idIn(watch, id))
   return entry?.phase === 'pending' ? undefined : entry
 }
 

@@ -27,6 +27,8 @@ export type Problem = Finding & {
   kind: ProblemKind
   /** How many checked services it takes down. */
   services?: number | undefined
+  /** The id of the problem that explains it. Its open incident is merged into that one's. */
+  partOf?: string | undefined
   /** Set by its incident, which also puts its text into `nextStep`. `advice`: what the rule had there. */
   step?: (NextStep & { advice: string | undefined }) | undefined
 }
