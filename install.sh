@@ -20,8 +20,9 @@ Usage, as root on a Proxmox VE node:
   --restore FILE     begin with a backup of Jarvis
   --ha               put the container under Proxmox HA
   --no-ssh           give Jarvis no SSH key for the nodes
+  --crash-evidence   let the nodes log whether a guest crashed or was shut down
   --dry-run          only show the plan
-  --yes              ask nothing
+  --yes              ask nothing; crash evidence then needs its option
 END
 }
 say() { printf '%s\n' "$@"; }
@@ -65,7 +66,7 @@ drop_login() {
 
 read_options() {
   package='' vmid='' hostname='' storage='' bridge='' vlan='' ip='' gateway='' template='' restore=''
-  ha='' ssh=1 dry='' yes='' remove='' id=''
+  ha='' ssh=1 evidence='' dry='' yes='' remove='' id=''
   while (($#)); do
     case $1 in
     --*=*) set -- "${1%%=*}" "${1#*=}" "${@:2}" && continue ;;
@@ -75,6 +76,7 @@ read_options() {
       ;;
     --ha) ha=1 ;;
     --no-ssh) ssh='' ;;
+    --crash-evidence) evidence=1 ;;
     --dry-run) dry=1 ;;
     --yes | -y) yes=1 ;;
     --remove) remove=1 ;;
@@ -86,8 +88,9 @@ read_options() {
   done
   local v4='((25[0-5]|2[0-4][0-9]|1[0-9]{2}|[1-9]?[0-9])\.){3}(25[0-5]|2[0-4][0-9]|1[0-9]{2}|[1-9]?[0-9])'
   [[ $package || $remove ]] || wrong 'Name the package: a file from npm pack, or its URL.'
-  [[ ! $remove || ! $package$hostname$storage$bridge$vlan$ip$template$restore$ha && $ssh ]] ||
+  [[ ! $remove || ! $package$hostname$storage$bridge$vlan$ip$template$restore$ha$evidence && $ssh ]] ||
     wrong '--remove deletes the whole container. It takes only --vmid, --dry-run and --yes.'
+  [[ $ssh || ! $evidence ]] || wrong '--crash-evidence needs the SSH key, so it cannot be used with --no-ssh.'
   [[ $vmid =~ ^([1-9][0-9]{2,8})?$ ]] || wrong "--vmid is a number from 100 on, not $vmid."
   [[ $hostname =~ ^([[:alnum:]]([[:alnum:].-]*[[:alnum:]])?)?$ ]] || wrong "$hostname is not a host name."
   [[ ! $vlan || $vlan =~ ^[1-9][0-9]{0,3}$ && $vlan -le 4094 ]] || wrong "--vlan is a number from 1 to 4094, not $vlan."
@@ -219,7 +222,7 @@ connect() {
     inside 'jarvis setup --reconnect --ssh-line'
     key=$(grep -Eom1 '^restrict,pty [a-z0-9-]+ [A-Za-z0-9+/=]+' "$log")
     authorize "$key"
-    options=(--ssh-key new)
+    options=(--ssh-key new ${evidence:+--crash-evidence})
     # Each host key comes over the SSH connection that the nodes already trust (PVE::SSHInfo).
     while read -r name at; do
       if key=$(ssh -n -o BatchMode=yes -o ConnectTimeout=10 -o StrictHostKeyChecking=yes -o "HostKeyAlias=$name" \
@@ -269,6 +272,12 @@ install_jarvis() {
       '  The set-up logs in with a token of root that is deleted afterwards. Tokens of another Jarvis stay.'
     [[ ! $ssh ]] || say '- Let it log in as root on all nodes with an SSH key, for temperatures, commands and terminals.'
   fi
+  if [[ ! $unfinished ]]; then
+    [[ ! $evidence ]] || say '  --crash-evidence changes nothing now. Enable it in Jarvis, on the page of each node.'
+  elif [[ $evidence || $ssh && ! $yes ]]; then
+    say '- Enable crash evidence over SSH: Jarvis adds two small files to each node and restarts its qmeventd. Guests keep running.' \
+      '  Without them, Proxmox logs the same for a crash and a shutdown, so most crashed guests are reported but not restarted.'
+  elif [[ $ssh ]]; then say '  To have crashed guests restarted, add --crash-evidence. It puts two small files on each node.'; fi
   if [[ $ha ]]; then
     say '- Put the container under HA.'
     [[ -e /etc/pve/corosync.conf ]] || say '  Warning: this node is in no cluster, so no other node can take over.'
@@ -277,6 +286,8 @@ install_jarvis() {
   fi
   [[ ! $dry ]] || exit 0
   if [[ $unfinished && $ssh ]]; then ask 'Add the SSH key?' yes || ssh=''; fi
+  # --yes is no consent to files on the nodes, as in `jarvis setup`.
+  if [[ $unfinished && $ssh && ! $yes$evidence ]] && ask 'Enable crash evidence?' yes; then evidence=1; fi
   ask 'Go on?' yes || die 'Nothing was changed.'
 
   if [[ ! $id ]]; then create; elif [[ $unfinished && $net_options ]]; then

@@ -1,4 +1,4 @@
-/** What install.sh does before it needs Proxmox. docs/tested.md lists what ran on a real node. */
+/** What install.sh does without Proxmox. docs/tested.md lists what ran on a real node. */
 import { execFileSync, spawnSync } from 'node:child_process'
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -10,6 +10,8 @@ const script = suiteNeeding('install.sh', missing('bash') ?? missing('tar') ?? m
 const elsewhere = existsSync('/usr/sbin/pct')
   ? skipping(script, 'the refusal', 'this machine is a Proxmox node')
   : script
+const noTerminal = process.platform === 'linux' ? missing('script') : 'it needs Linux'
+const onTerminal = noTerminal ? skipping(script, 'the questions', noTerminal) : script
 
 const install = (line: string, cwd = root) => {
   const words = line.split(' ').filter(Boolean)
@@ -25,6 +27,30 @@ const writePackages = (cwd: string) => {
   execFileSync('tar', ['czf', 'other.tgz', '-C', 'package', 'dist'], { cwd })
   writeFileSync(join(cwd, 'cut.tgz'), readFileSync(join(cwd, 'good.tgz')).subarray(0, -6))
 }
+
+/** The script without its last line, which calls `main`, and with stand-ins for all that needs a node. */
+const WITHOUT_NODE = `
+source <(sed '$d' "$SCRIPT")
+read_options jarvis.tgz "$@"
+for name in choose check_version create is_running install_program authorize drop_login \\
+  run rows setting ip ssh pveum perl openssl; do eval "$name() { :; }"; done
+inside() { say "inside: $*" && say 'restrict,pty ssh-ed25519 AAAA' http://jarvis:4000 >"$log"; }
+mkdir bridge
+node=pve arch=amd64 vmid=101 files=@libsql/linux-x64-gnu/ log=log bridge=../../..$PWD
+install_jarvis
+`
+
+/** What a terminal shows during an installation in which `answers` are typed. */
+const dialogue = (options: string, answers: readonly string[] = []): Promise<string> =>
+  withFolder((cwd) => {
+    writeFileSync(join(cwd, 'run.sh'), WITHOUT_NODE)
+    return execFileSync('script', ['-qec', `bash run.sh ${options}`, '/dev/null'], {
+      cwd,
+      env: { PATH: process.env.PATH, SCRIPT: join(root, 'install.sh') },
+      input: answers.map((answer) => `${answer}\n`).join(''),
+      encoding: 'utf8',
+    })
+  })
 
 script('the manual has every option of the help', () => {
   const help = install('--help')
@@ -53,6 +79,8 @@ script('wrong arguments are named, with exit code 2', () => {
     ['a.tgz --ip 192.168.1.20/24', 'fixed address'],
     ['--remove a.tgz', 'takes only'],
     ['--remove --ha', 'takes only'],
+    ['--remove --crash-evidence', 'takes only'],
+    ['a.tgz --crash-evidence --no-ssh', '--crash-evidence needs the SSH key'],
   ] as const)
     assert.match(install(line), new RegExp(`^2 install.sh: .*${said}`), line)
 })
@@ -77,5 +105,34 @@ elsewhere('another machine is told what to use instead', () =>
       assert.match(install(line, folder), /^1 .*not a Proxmox VE node.*service install/s)
   }),
 )
+
+onTerminal('crash evidence is enabled only by its option or by a yes to its question', async () => {
+  for (const [options, answers, isAsked, isEnabled] of [
+    ['', ['yes', 'yes', 'yes'], true, true],
+    ['', ['', '', ''], true, true],
+    ['', ['yes', 'no', 'yes'], true, false],
+    ['', ['no', 'yes'], false, false],
+    ['--no-ssh', ['yes'], false, false],
+    ['--crash-evidence', ['yes', 'yes'], false, true],
+    ['--crash-evidence', ['no', 'yes'], false, false],
+    ['--yes', [], false, false],
+    ['--yes --crash-evidence', [], false, true],
+  ] as const) {
+    const shown = await dialogue(options, answers)
+    const setup = /inside: jarvis setup .*--login-token.*/.exec(shown)![0]
+    assert.is(shown.includes('Enable crash evidence?'), isAsked, `asked: ${options} ${answers}`)
+    assert.is(setup.includes('--crash-evidence'), isEnabled, `enabled: ${options} ${answers}`)
+  }
+})
+
+onTerminal('the plan says what becomes of crash evidence', async () => {
+  const planned = /- Enable crash evidence.*two small files/
+  assert.match(await dialogue('--dry-run'), planned)
+  assert.match(await dialogue('--dry-run --yes --crash-evidence'), planned)
+  assert.not.match(await dialogue('--dry-run --no-ssh'), planned)
+  const unattended = await dialogue('--dry-run --yes')
+  assert.not.match(unattended, planned)
+  assert.match(unattended, 'add --crash-evidence')
+})
 
 script.run()
