@@ -6,15 +6,19 @@ import type { Message } from './types.ts'
 /** A message, and the alerts that are settled when it has arrived. */
 export type Bundle = { message: Message; alerts: readonly Alert[] }
 
-/** From this many on, alerts of one class are sent as one digest. */
-const DIGEST_FROM = { widespread: 20, guests: 5, others: 5 }
+/**
+ * From this many on, alerts of one class are sent as one digest. A node, a storage or the quorum is
+ * the cause of much else, so its alert stands alone unless there is a flood of them.
+ */
+const DIGEST_FROM = { widespread: 20, guests: 3, checks: 3, others: 5 }
 const DIGEST_LINES = 30
 
 type Class = keyof typeof DIGEST_FROM
 
 const classOf = ({ topic, object = '' }: Alert): Class => {
   if (topic !== 'critical') return 'others'
-  return isKeyOf('guest', object) ? 'guests' : 'widespread'
+  if (isKeyOf('guest', object)) return 'guests'
+  return isKeyOf('check', object) ? 'checks' : 'widespread'
 }
 
 /** The most urgent first. A critical alert never shares a message with one that is not. */

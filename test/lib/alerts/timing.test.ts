@@ -35,6 +35,16 @@ const other = (kind: Problem['kind'], says: string, severity: Problem['severity'
   ...{ id: `${kind} node/pve`, kind, object: 'node/pve', name: 'pve', says, severity },
 })
 
+const hostDown = (host: string): Problem => ({
+  id: `check.down check/${host}`,
+  kind: 'check.down',
+  object: `check/${host}`,
+  name: host,
+  says: 'is down',
+  severity: 'crit',
+  evidence: [],
+})
+
 const openWorld = async () => {
   const clock = fakeClock()
   const db = await openTestDb()
@@ -268,6 +278,25 @@ timing('an offline node has its own message, ahead of all digests', async (t) =>
     '0 40 messages: pve was not backed up',
   ])
   assert.is(t.got[1]!.parts!.length, 40)
+})
+
+timing('three hosts or three guests are one message, with a line for each', async (t) => {
+  for (const host of ['nas', 'printer', 'router']) t.open(hostDown(host))
+  for (const vmid of [100, 101, 102]) t.open(crash(vmid))
+  assert.equal(await t.pass(seconds(5)), [
+    '0 3 messages: 100 web crashed',
+    '0 3 messages: nas is down',
+  ])
+  assert.is(t.got[0]!.text, '- 100 web crashed\n- 101 web crashed\n- 102 web crashed')
+  assert.is(t.got[1]!.text, '- nas is down\n- printer is down\n- router is down')
+})
+
+timing('two hosts, two guests and three nodes each have their own message', async (t) => {
+  for (const host of ['nas', 'printer']) t.open(hostDown(host))
+  for (const vmid of [100, 101]) t.open(crash(vmid))
+  for (const name of ['pve1', 'pve2', 'pve3'])
+    t.open({ ...other('node.lost', 'is offline', 'crit'), id: name, object: `node/${name}`, name })
+  assert.is((await t.pass(seconds(5))).length, 7)
 })
 
 timing('the recovery follows a critical alarm in the quiet hours too', async (t) => {
