@@ -244,7 +244,9 @@ export const createIncidents = (options: IncidentsOptions): Incidents => {
   const merge = (watch: Watch, { id, partOf }: Problem): void => {
     const whole = partOf ? active().get(idIn(watch, partOf)) : undefined
     const part = whole && active().get(idIn(watch, id))
-    if (!part || part.state === 'acting' || part.state === 'verifying') return
+    const isBusy = part?.state === 'acting' || part?.state === 'verifying'
+    // A wake-up proves itself, and takes longer than its alert waits.
+    if (!part || (isBusy && part.kind !== 'node.lost')) return
     try {
       recorder.endAll((one) => one === part, `${MERGED_INTO}${whole.id}`)
       watch.tracked.delete(part.problem)

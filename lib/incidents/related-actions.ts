@@ -33,6 +33,7 @@ export const isRelated = (call: Call, found: Found, scene: Layout): boolean => {
   const isSamePart = partOf(target) === partOf(found.problem)
   const isRepair = kindInfo(found.kind).repair?.tools.some((one) => one === tool) === true
   const isNear = placeOf(target) === placeOf(found.object)
+  if (found.kind === 'quorum.lost') return isRepair
   if (isKeyOf('task', target)) return isSamePart
   if (isNear && isKeyOf('service', target)) return isSamePart || isRepair
   // One tool runs all jobs of a backup server, so the datastore decides.

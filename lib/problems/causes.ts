@@ -14,7 +14,7 @@ import type { Scene } from './types.ts'
 /** A problem that is older than this when a check fails was reported without it, and may be acknowledged. */
 const SAME_OUTAGE_MS = minutes(10)
 const GUEST_DOWN = ['guest.crashed', 'guest.stopped', 'guest.io-error', 'guest.panicked']
-const DOWN = [...GUEST_DOWN, 'node.lost', 'node.down', 'storage.away']
+const DOWN = [...GUEST_DOWN, 'quorum.lost', 'node.lost', 'node.down', 'storage.away']
 const SILENCE = new Set<ResultCode | undefined>(['timeout', 'unreachable', 'no-resolver'])
 
 const isSilent = ({ status, last }: CheckState): boolean =>
@@ -100,7 +100,10 @@ const createCauses = (
   }
   const on = (object: string, ...kinds: string[]): Problem[] =>
     kinds.flatMap((kind) => byKey.get(`${kind} ${object}`) ?? [])
-  const ofNode = (name: string) => on(keyOf('node', name), 'node.lost', 'node.down')
+  const ofNode = (name: string) => [
+    ...on(keyOf('node', name), 'node.lost', 'node.down').filter(({ partOf }) => !partOf),
+    ...on('cluster', 'quorum.lost').filter(({ nodes }) => nodes?.includes(name)),
+  ]
   const away = snapshot.storages.filter((storage) =>
     byKey.has(`storage.away ${storageKey(storage)}`),
   )

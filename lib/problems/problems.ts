@@ -7,6 +7,7 @@ import { messageOf } from '../base/errors.ts'
 import { withoutHarmfulAdvice } from './backup-advice.ts'
 import { withOneCause } from './causes.ts'
 import { list } from './fact-rules.ts'
+import { withLostVotes } from './lost-votes.ts'
 import { type ProblemKind, rules } from './registry.ts'
 import { withSharedCauses } from './shared-causes.ts'
 import type { Finding, FindingButton, ProblemSeverity, Rule, Scene } from './types.ts'
@@ -58,7 +59,7 @@ export const lookForProblems = (scene: Scene, all = rules): Look => {
     }
   }
   return {
-    problems: withSharedCauses(withOneCause(problems, scene), scene)
+    problems: withSharedCauses(withOneCause(withLostVotes(problems, scene), scene), scene)
       .map((problem) => withoutHarmfulAdvice(problem, scene))
       .sort(byUrgency),
     // Without the list of nodes, most rules find nothing.

@@ -6,7 +6,12 @@ import type { ClusterSnapshot } from '../cluster/state/types.ts'
 import type { Finding } from './types.ts'
 
 type Found = Finding & { kind: string }
-type Step = { tool: ToolName; args: Record<string, unknown> }
+type Step = {
+  tool: ToolName
+  args: Record<string, unknown>
+  /** The next step does not wait for it. Needs `overWithinMs`, because only the end of the problem proves it. */
+  isDetached?: boolean
+}
 
 /** Settings that can be set back. `ageMs`: how long before the problem they were changed. */
 export type GuestChange = { id: number; ageMs: number; settings: readonly SettingChange[] }
@@ -60,7 +65,7 @@ export type Repair = {
    */
   overWithinMs?: number | undefined
   /** `action` names its result, on its button; `why` is a sentence. Without them, the rule advises. */
-  words?(problem: Found, scene: RepairScene): RepairWords
+  words?(problem: Found, scene: RepairScene): RepairWords | undefined
   /** It never starts by itself. */
   needsClick?: boolean | undefined
   /** Why it must not start by itself now, as a sentence. The repairs after it then go first. */

@@ -261,6 +261,8 @@ export const createRunbooks = (options: RunbooksOptions): Runbooks => {
     }
     // What stands in the way of a preparation is its result, and the owner has to hear it.
     if (due.runbook.isPreparation) return void run(problem, due, RUNBOOK_CALLER)
+    // What stands in the way of one detached step says nothing about the others.
+    if (due.steps[0]!.isDetached) return void run(problem, due, RUNBOOK_CALLER)
     const obstacle = await preconditions.check(problem, due.steps[0]!)
     // Anything may have changed during the check.
     const present = !isClosed && incidents.problemsOf(object).find((p) => p.id === id)

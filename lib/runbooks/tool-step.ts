@@ -43,6 +43,9 @@ const STEP_MS = hours(25)
 /** How long a call is repeated that fails on a read, or on a node that does not answer. */
 const PATIENCE_MS = minutes(10)
 
+/** Refusals that a detached step passes over: another action works on its target, or has done so. */
+const NEEDLESS_CALL = new Set<unknown>(['one-at-a-time', 'state'])
+
 /** What a step has begun; stored so that it goes on after a restart. */
 type Begun = {
   since: number
@@ -97,13 +100,16 @@ export const createToolSteps = (
     if (!isNeeded(context)) return { since }
     context.save({ since } satisfies Begun)
     const result = await tools.call({
-      ...step,
+      tool: step.tool,
+      args: step.args,
+      waitMs: step.isDetached ? 0 : undefined,
       caller: callerOf(context.by),
       context: `job/${context.job}`,
       reason: context.input.text,
     })
     const { state, text, error = new AppError('failed', text) } = result
     if (error.code === 'held') context.save({ since, wasHeld: true } satisfies Begun)
+    if (step.isDetached && NEEDLESS_CALL.has(error.details?.rule)) return { since }
     const hasNotRun = state === 'refused' || (state === 'failed' && mayPass(error))
     if (hasNotRun && isNeeded(context) && error.code !== 'nothing-to-mend')
       // An hourly limit does not pass within minutes.
@@ -196,6 +202,7 @@ export const createToolSteps = (
         action = await waitForApproval(approval, context).finally(() => awaited.delete(context.job))
       if (!action) return 'not needed'
       context.save({ ...begun, action } satisfies Begun)
+      if (step.isDetached) return 'started'
       const text = await follow(action, context.signal)
       const job = context.input.startsJob ? jobStartedBy({ text }) : undefined
       return job === undefined ? text : followJob(job, context)

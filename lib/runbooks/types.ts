@@ -4,7 +4,7 @@ import type { Problem } from '../problems/problems.ts'
 import type { ProblemKind } from '../problems/registry.ts'
 import type { Repair, RepairScene, RepairWords } from '../problems/repair.ts'
 
-export type ToolStep = { tool: string; args: Record<string, unknown> }
+export type ToolStep = { tool: string; args: Record<string, unknown>; isDetached?: boolean }
 
 export type RunbookScene = RepairScene<Problem>
 

@@ -158,11 +158,7 @@ test.before(async (t) => {
 })
 test.after((t) => t.owner.close())
 
-const mostAlerts = ([name, , fix]: Fault): number => {
-  // Three problems: the lost quorum, and each of the two lost nodes.
-  if (name === 'no-quorum') return 6
-  return fix === 'itself' ? 2 : 3
-}
+const mostAlerts = ([, , fix]: Fault): number => (fix === 'itself' ? 2 : 3)
 
 const add = (fault: Fault, level: number, isProtected: boolean) => {
   const [name, target = '', fix] = fault

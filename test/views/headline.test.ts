@@ -172,9 +172,9 @@ headline('a node without readings is not called lost', () => {
   }))
   assert.match(say(snapshot).first, /^Home is in the cluster, but sends no readings\./)
 })
-headline('lost quorum comes before a lost node, an unreachable cluster before both', () => {
-  assert.match(say(cast.noQuorum()).first, 'has lost its quorum: nothing can be changed.')
-  assert.match(say(cast.noQuorum()).rest, /agent1 is offline/)
+headline('lost quorum stands for its lost node, and an unreachable cluster comes before it', () => {
+  assert.match(say(cast.noQuorum()).first, 'lost its quorum when agent1 went offline.')
+  assert.not.match(say(cast.noQuorum()).rest, /agent1 is offline/)
   const old = { ...cast.noQuorum(), parts: cast.staleEvening().parts }
   assert.is(say(old).first, 'The cluster is not responding.')
 })

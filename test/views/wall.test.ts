@@ -148,7 +148,7 @@ walls('a lost node: red band, its tile red with its age, its guests hollow squar
 walls('lost quorum is reported before the node that caused it', () => {
   const page = pageOf(snapshots.noQuorum())
   assert.match(page, '<div id="wall" class="red"')
-  assert.match(textOf(page, 'says'), 'has lost its quorum: nothing can be changed.')
+  assert.match(textOf(page, 'says'), 'lost its quorum when agent1 went offline.')
 })
 
 walls('an unreachable cluster: since when, and nothing on the screen is shown as current', () => {

@@ -75,10 +75,13 @@ const byUrgency = (
   const worst = worstOf(extra.problems)
   const waiting = new Set(extra.waiting?.map((w) => w.target))
   const places = new Map(nodes.map(({ name }, i) => [name, i]))
+  const offline = new Set(
+    nodes.filter((n) => n.reach === 'offline' && !n.planned).map((n) => n.name),
+  )
   const rank = (g: GuestState): number => {
     const key = keyOf('guest', guestRef(g))
     if (worst.get(key)?.severity === 'crit') return 0
-    if (worst.get(keyOf('node', g.node))?.kind === 'node.lost') return 1
+    if (offline.has(g.node)) return 1
     return waiting.has(key) || worst.has(key) ? 2 : 3
   }
   return all

@@ -33,6 +33,8 @@ const loseQuorum = async (t: Trial): Promise<void> => {
   await t.cause(() => corosync('stop'))
   await t.noticed('quorum.lost', { on: ['cluster'] })
   await t.alerted()
+  const isApart = t.seen.open.some(({ kind }) => kind === 'node.lost')
+  t.demand(!isApart, 'a node that cost the quorum has an incident of its own')
   const answer = await t.child.json(paths.guestAction(t.vmid, 'reboot'), {}).catch(String)
   t.demand(/quorum/.test(String(answer)), `a reboot was not refused: ${JSON.stringify(answer)}`)
   await regain()

@@ -5,10 +5,13 @@ import { keyOf } from '../../base/keys.ts'
 import { harmless, nameOf } from '../../base/sanitize.ts'
 import type { ClusterState } from '../../cluster/state/types.ts'
 import { advice, failure, lasting, STATE, subject } from '../define.ts'
-import type { Reasoned } from '../manual.ts'
+import { list } from '../fact-rules.ts'
+import { lostNodes, nodesOfQuorum, QUORUM_LOST } from '../lost-votes.ts'
+import { onlineNode, type Reasoned } from '../manual.ts'
 import { hasNoSpareVote } from '../scene.ts'
 import type { Rule } from '../types.ts'
 import { DOCTOR, JARVIS_HOST, restartApi, startApi } from './access.ts'
+import { waitingGuests, wakeNode } from './nodes.ts'
 
 const named = ({ name }: ClusterState) => (name ? `Cluster ${nameOf(name)}` : 'The cluster')
 
@@ -107,23 +110,44 @@ const quorumUnknown: Rule = {
 const seesQuorum: Rule['sees'] = ({ snapshot: { parts, cluster }, now }) =>
   isFresh(parts.status, now) && cluster.quorate !== undefined
 
+/** It stays open for the nodes that come back a little after the quorum. */
 const quorumLost: Rule = {
   reads: 'poll',
-  find({ snapshot: { cluster } }) {
-    if (cluster.quorate !== false) return []
+  find(scene) {
+    const { cluster, nodes } = scene.snapshot
+    const missing = nodesOfQuorum(scene)
+    if (cluster.quorate !== false && missing.length === 0) return []
+    const names = lostNodes(scene).map(({ name }) => nameOf(name))
     return [
       {
         object: 'cluster',
         name: named(cluster),
-        says: 'has lost its quorum: nothing can be changed',
+        says:
+          names.length > 0
+            ? `lost its quorum when ${list(names.sort())} went offline`
+            : 'has lost its quorum: nothing can be changed',
         severity: 'crit',
-        evidence: votesOf(cluster),
-        nextStep: 'Bring more nodes back. Running guests keep running.',
+        evidence: [...votesOf(cluster), ...waitingGuests(scene, missing)],
+        nextStep: quorumAdvice(cluster, names),
+        nodes: missing.map(({ name }) => name),
+        isCertain: nodes.some(({ reach }) => reach === 'offline'),
+        keepsWords:
+          scene.sinceOf?.(QUORUM_LOST) !== undefined &&
+          (cluster.quorate !== false || names.length === 0),
       },
     ]
   },
   sees: seesQuorum,
 }
+
+const quorumAdvice = ({ quorate }: ClusterState, offline: readonly string[]): string => {
+  if (quorate) return `The quorum is back. Jarvis still waits for ${list(offline)}.`
+  if (offline.length === 0) return 'Bring more nodes back. Running guests keep running.'
+  return `Check the power and network of ${list(offline)}. Without quorum nothing can be changed, but running guests keep running.`
+}
+
+/** Quorum and members are read by two calls, so the nodes that cost it may show one poll later. */
+const AFTER_ITS_NODES = lasting(seconds(5), STATE.closesAfter)
 
 /** One more lost vote would stop every change. */
 const quorumThin: Rule = {
@@ -152,12 +176,13 @@ const votesOf = ({ votes }: ClusterState) =>
     ? [{ label: 'Votes', value: `${votes.online} of ${votes.total}, ${votes.needed} needed` }]
     : []
 
-const regainVotes: Reasoned = () => ({
+const regainVotes: Reasoned = ({ snapshot }) => ({
   why: 'The missing nodes must come back. Lowering the expected votes can start a guest twice.',
   commands: [
     ['See which votes are missing', 'pvecm status'],
     ['Check the links to the other nodes', 'corosync-cfgtool -s'],
   ],
+  on: onlineNode(snapshot),
   tab: 'dc/cluster',
 })
 
@@ -173,7 +198,10 @@ export const clusterProblems = subject({
     repair: startApi,
     manual: restartApi,
   }),
-  'quorum.lost': failure('Quorum lost', quorumLost, STATE, { manual: regainVotes }),
+  'quorum.lost': failure('Quorum lost', quorumLost, AFTER_ITS_NODES, {
+    repair: wakeNode,
+    manual: regainVotes,
+  }),
   'quorum.thin': advice('Quorum at risk', quorumThin, STATE, { manual: regainVotes }),
   'quorum.unknown': failure('Quorum unknown', quorumUnknown, lasting(seconds(20)), {
     manual: grant,

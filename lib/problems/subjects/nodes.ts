@@ -8,9 +8,10 @@ import { nameOf } from '../../base/sanitize.ts'
 import { paths } from '../../base/urls.ts'
 import type { GuestState, NodeState, Sensor } from '../../cluster/state/types.ts'
 import { advice, FACT, failure, lasting, ONE_OFF, STATE, subject } from '../define.ts'
-import { about, judgeNodes, nodeFactRule } from '../fact-rules.ts'
+import { about, judgeNodes, list, nodeFactRule } from '../fact-rules.ts'
+import { lostNodes } from '../lost-votes.ts'
 import { type ManualFor, onlineNode, type Reasoned, sh } from '../manual.ts'
-import { nodeOf, onNode, type Repair } from '../repair.ts'
+import { nodeOf, onNode, type Repair, type RepairScene } from '../repair.ts'
 import {
   guestName,
   hasNoSpareVote,
@@ -22,7 +23,7 @@ import {
   shareOf,
   usage,
 } from '../scene.ts'
-import type { Evidence, Rule, Scene } from '../types.ts'
+import type { Evidence, Finding, Rule, Scene } from '../types.ts'
 import { JARVIS_HOST } from './access.ts'
 import { unwantedEnd } from './guests-down.ts'
 
@@ -32,16 +33,14 @@ const titleOf = (node: NodeState) => ({ object: nodeKey(node), name: nameOf(node
 const lost: Rule = {
   reads: 'poll',
   find: (scene) =>
-    scene.snapshot.nodes
-      .filter((n) => n.reach === 'offline' && !n.planned)
-      .map((node) => ({
-        ...titleOf(node),
-        since: node.since,
-        says: `is offline${guestsOn(scene, node)}`,
-        severity: 'crit',
-        evidence: [...waitingGuests(scene, node), ...quorumAtRisk(scene)],
-        nextStep: 'Wake the node, or check its power and network.',
-      })),
+    lostNodes(scene).map((node) => ({
+      ...titleOf(node),
+      since: node.since,
+      says: `is offline${guestsOn(scene, node)}`,
+      severity: 'crit',
+      evidence: [...waitingGuests(scene, [node]), ...quorumAtRisk(scene)],
+      nextStep: 'Wake the node, or check its power and network.',
+    })),
   sees: ({ snapshot: { parts }, now }) => isFresh(parts.status, now) && !parts.status.failure,
 }
 
@@ -79,7 +78,10 @@ const restarted: Rule = {
       const down = guests.filter((guest) => unwantedEnd(guest, scene)?.isPending === false)
       const time = dateTime(at, scene.timeZone ?? 'UTC').slice(0, 16)
       // Its owner has heard of the outage already, and has nothing left to do.
-      const isOldNews = down.length === 0 && scene.hadIncident?.('node.lost', nodeKey(node), at)
+      const wasReported =
+        scene.hadIncident?.('node.lost', nodeKey(node), at) ||
+        scene.hadIncident?.('quorum.lost', 'cluster', at)
+      const isOldNews = down.length === 0 && wasReported
       return about(node, {
         since: at,
         severity: isOldNews ? 'info' : 'warn',
@@ -132,10 +134,10 @@ const named = (label: string, guests: readonly GuestState[]): Evidence[] => {
 }
 
 /** The node may run on without its network, so only HA, which fences it, starts its guests elsewhere. */
-const waitingGuests = (scene: Scene, node: NodeState) =>
+export const waitingGuests = (scene: Scene, nodes: readonly NodeState[]): Evidence[] =>
   named(
     'Guests that wait for it',
-    realGuestsOn(scene, node.name).filter((g) => !g.ha),
+    nodes.flatMap(({ name }) => realGuestsOn(scene, name)).filter((g) => !g.ha),
   )
 
 const quorumAtRisk = ({ snapshot: { cluster } }: Scene): Evidence[] =>
@@ -236,17 +238,32 @@ const noEvidence = nodeFactRule('crashEvidence', (state) =>
       ],
 )
 
-const wakeNode: Repair = {
+/** The nodes of the problem whose MAC address is known. */
+const nodesToWake = (problem: Finding, { snapshot, macOf }: RepairScene): string[] =>
+  snapshot.nodes
+    .filter(({ name }) => name === nodeOf(problem) || problem.nodes?.includes(name))
+    .filter(({ name, mac }) => mac ?? macOf?.(name))
+    .map(({ name }) => name)
+    .sort()
+
+export const wakeNode: Repair = {
   name: 'wake-node',
   title: 'Wake node',
-  when: 'A node is offline. Its guests are started elsewhere only by HA.',
+  when: 'A node is offline, or several have cost the quorum. Guests are started elsewhere only by HA.',
   tools: ['wake_node'],
-  steps: (problem, { snapshot, macOf }) => {
-    const node = snapshot.nodes.find((n) => n.name === nodeOf(problem))
-    return node && (node.mac ?? macOf?.(node.name))
-      ? [{ tool: 'wake_node', args: { node: node.name } }]
-      : undefined
+  steps(problem, scene) {
+    const nodes = nodesToWake(problem, scene)
+    if (nodes.length === 0) return undefined
+    // A node that stays off must not hold up the others.
+    return problem.nodes
+      ? nodes.map((node) => ({ tool: 'wake_node', args: { node }, isDetached: true }))
+      : [{ tool: 'wake_node', args: { node: nodes[0] } }]
   },
+  words: (problem, scene) =>
+    problem.nodes && {
+      action: `Wake ${list(nodesToWake(problem, scene).map((name) => nameOf(name)))}`,
+      why: problem.nextStep,
+    },
   overWithinMs: minutes(5),
   onRealNode: 'no',
 }

@@ -24,6 +24,7 @@ const OUTAGES: readonly ProblemKind[] = [
   ...(['guest.crashed', 'guest.crash-loop', 'guest.stopped', 'guest.panicked'] as const),
   ...(['guest.io-error', 'guest.ha-error', 'guest.orphaned', 'cluster.unreachable'] as const),
   ...(['node.lost', 'node.down', 'node.restarted', 'node.out-of-memory'] as const),
+  'quorum.lost',
   'check.down',
 ]
 const WEEK_HOURS = 168

@@ -1,0 +1,118 @@
+/** Nodes and the quorum that they cost are one incident, in whatever order they go and come back. */
+import { suite } from 'uvu'
+import * as assert from 'uvu/assert'
+import { minutes, seconds } from '../../../lib/base/clock.ts'
+import type { Scene } from '../../../lib/problems/types.ts'
+import { type CheckedDemo, openCheckedDemo } from '../../support/checked-demo.ts'
+import { problemsIn } from '../../support/incidents.ts'
+import { calmEvening } from '../../support/snapshots.ts'
+
+const test = suite<{ demo?: CheckedDemo }>('nodes and their quorum')
+test.after.each(async (t) => {
+  await t.demo?.close()
+  t.demo = undefined
+})
+
+/** A node of the demo runs hot after its boot. */
+const subjectsOf = ({ received }: CheckedDemo): string[] =>
+  received.map(({ subject }) => subject).filter((subject) => !subject.includes('too hot'))
+const outagesOf = ({ incidents }: CheckedDemo): string[] =>
+  incidents
+    .problems()
+    .filter(({ kind }) => ['quorum.lost', 'node.lost', 'check.down'].includes(kind))
+    .map(({ id }) => id)
+const LOST = /^Cluster \S+ lost its quorum when agent and agent1 went offline$/
+
+const assertOneOutage = (demo: CheckedDemo): void => {
+  const [alarm, recovery] = demo.received.filter(({ subject }) => subject.includes('quorum'))
+  assert.is(subjectsOf(demo).length, 2, subjectsOf(demo).join('\n'))
+  assert.match(alarm!.subject, LOST)
+  assert.not.match(alarm!.text, /Bring more nodes back|No automatic repair/)
+  assert.is(recovery!.subject, `Resolved: ${alarm!.subject}`)
+  assert.match(recovery!.text, /Jarvis (?:ran "Wake agent and agent1"|woke)/)
+  assert.equal(outagesOf(demo), [])
+}
+
+test('two nodes that fail together send one alert, which lists their services', async (t) => {
+  const demo = await openCheckedDemo()
+  t.demo = demo
+  demo.scenarios.on('no-quorum')
+  await demo.pass(minutes(6))
+  assertOneOutage(demo)
+  assert.match(demo.received[0]!.text, /Affected services: Home Assistant/)
+  const wakes = demo.tools.since(0).filter(({ tool }) => tool === 'wake_node')
+  assert.equal(wakes.map(({ label, state }) => `${label} ${state}`).sort(), [
+    'agent done',
+    'agent1 done',
+  ])
+  assert.ok(Math.abs(wakes[0]!.startedAt - wakes[1]!.startedAt) < seconds(5))
+})
+
+test('a node that is being woken when the quorum goes is merged into that incident', async (t) => {
+  const demo = await openCheckedDemo()
+  t.demo = demo
+  demo.world.lose(demo.world.node('agent1')!)
+  await demo.pass(minutes(1), () => demo.tools.since(0).length > 0)
+  const [first] = demo.incidents.problemsOf('node/agent1')
+  demo.world.lose(demo.world.node('agent')!)
+  await demo.pass(minutes(6))
+  assertOneOutage(demo)
+  assert.match(demo.incidents.find(first!.incident)!.endedBy!, 'merged into')
+})
+
+test('a node that stays off keeps no other from waking, and then has its own incident', async (t) => {
+  const demo = await openCheckedDemo()
+  t.demo = demo
+  demo.world.node('agent')!.mac = '00:00:00:00:00:00'
+  demo.scenarios.on('no-quorum')
+  await demo.pass(minutes(2))
+  assert.is(demo.cluster.snapshot().cluster.quorate, true)
+  assert.equal(outagesOf(demo), ['quorum.lost cluster'])
+  await demo.pass(minutes(4))
+  assert.equal(outagesOf(demo), ['node.lost node/agent'])
+  assert.equal(
+    subjectsOf(demo).map((subject) => subject.replace(/ (?:\S+ lost|is offline).*/, '')),
+    ['Cluster', 'Resolved: Cluster', 'agent'],
+  )
+  assert.not.match(demo.received[1]!.text, 'made no repair')
+})
+
+const judge = (offline: string[], quorate: boolean | undefined, more: Partial<Scene> = {}) => {
+  const snapshot = calmEvening()
+  snapshot.cluster = { ...snapshot.cluster, quorate }
+  snapshot.nodes = snapshot.nodes.map((node) =>
+    offline.includes(node.name) ? { ...node, reach: 'offline', since: snapshot.now } : node,
+  )
+  return problemsIn(snapshot, more).filter(({ kind }) => /^(?:quorum|node)\.lost/.test(kind))
+}
+const idsOf = (...given: Parameters<typeof judge>): string[] => judge(...given).map(({ id }) => id)
+const BOTH = ['agent', 'agent1']
+const openFor = (problem: string, ms: number): Partial<Scene> => ({
+  sinceOf: (id) => (id === problem ? calmEvening().now - ms : undefined),
+})
+
+test('a quorum that goes before its nodes waits for them, and keeps their names afterwards', () => {
+  assert.not.ok(judge([], false)[0]!.isCertain)
+  assert.ok(judge(BOTH, false)[0]!.isCertain)
+  assert.ok(judge([], false, openFor('quorum.lost cluster', 0))[0]!.keepsWords)
+})
+
+test('a quorum that becomes unknown does not release its nodes', () => {
+  assert.equal(idsOf(BOTH, undefined, openFor('quorum.lost cluster', 0)), ['quorum.lost cluster'])
+})
+
+test('a node that is muted, or was reported long before, is neither merged nor woken', () => {
+  const muted: Partial<Scene> = { isMuted: ({ object }) => object === 'node/agent' }
+  for (const more of [muted, openFor('node.lost node/agent', minutes(60))]) {
+    const [quorum, node] = judge(BOTH, false, more)
+    assert.equal(quorum!.nodes, ['agent1'])
+    assert.match(quorum!.says, /agent and agent1/)
+    assert.equal([node!.id, node!.partOf], ['node.lost node/agent', undefined])
+  }
+})
+
+test('a muted quorum hides no node', () => {
+  assert.is(judge(BOTH, false, { isMuted: ({ object }) => object === 'cluster' }).length, 3)
+})
+
+test.run()
