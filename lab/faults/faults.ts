@@ -6,6 +6,7 @@
 import { AppError } from '../../lib/base/errors.ts'
 import { ailmentFaults } from './ailment-faults.ts'
 import { backupHangs } from './backup-hangs.ts'
+import { deviceFaults } from './device-faults.ts'
 import { guestFaults } from './guest-faults.ts'
 import { insideFaults } from './inside-faults.ts'
 import { nodeFaults } from './node-faults.ts'
@@ -15,6 +16,7 @@ export const faults = (options: FaultOptions): Record<string, FaultSwitch> => {
   const finders = findersOf(options.world)
   return {
     ...nodeFaults(options, finders),
+    ...deviceFaults(options, finders),
     ...guestFaults(options, finders),
     ...insideFaults(options, finders),
     ...storageFaults(options, finders),

@@ -4,6 +4,7 @@
  */
 import { type Ailment, hasAilment } from '../world/ailments.ts'
 import { kernelOf } from '../world/kernels.ts'
+import { hasFailedMount, SHARE } from '../world/node-devices.ts'
 import type { Place } from '../world/place.ts'
 import { isRunning, type Node } from '../world/types.ts'
 import type { World } from '../world/world.ts'
@@ -49,8 +50,20 @@ const journal: Answer = (node) =>
     .filter(Boolean)
     .join('\n')
 
-const failedUnit =
-  '[{"unit":"smbd.service","load":"loaded","active":"failed","sub":"failed","description":"Samba SMB Daemon"}]\n'
+const failedUnits: Answer = (node) => {
+  const units = []
+  if (hasAilment(node, 'service-failed')) units.push(['smbd.service', 'Samba SMB Daemon'])
+  if (hasFailedMount(node)) units.push([SHARE.unit, SHARE.path])
+  const rows = units.map(([unit, description]) => ({
+    unit,
+    load: 'loaded',
+    active: 'failed',
+    sub: 'failed',
+    description,
+  }))
+  return `${JSON.stringify(rows)}\n`
+}
+
 const usb = 'devices/2-1:1.0/bInterfaceClass\n'
 const nfsd = '/proc/2041/status:Name:\tnfsd\n/proc/2041/status:voluntary_ctxt_switches:\t7\n'
 const array = (disks: string) =>
@@ -143,7 +156,7 @@ const thinPools: Answer = (node, world) =>
     .join('')
 
 const answers: [part: string, answer: Answer][] = [
-  ['systemctl list-units --state=failed', either('service-failed', failedUnit, '[]\n')],
+  ['systemctl list-units --state=failed', failedUnits],
   ['journalctl --disk-usage', journal],
   ['smartctl -n $mode', smart],
   ['du -xk -d 4', either('root-full', largeFolders)],

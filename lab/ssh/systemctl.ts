@@ -1,6 +1,7 @@
 /** `systemctl` and `journalctl` of a node or guest. */
 import { lineOf } from '../proxmox/endpoints/node-logs.ts'
 import { hasAilment, setAilment } from '../world/ailments.ts'
+import { SHARE } from '../world/node-devices.ts'
 import {
   type Answer,
   type Command,
@@ -47,6 +48,8 @@ export const systemctl: Command = (words, place, world) => {
   if (verb === 'daemon-reload') return {}
   const name = (rest[0] ?? '').replace(/\.service$/, '')
   if (name.startsWith('jarvis-') && !place.guest) return ownUnit(place.node, verb, name)
+  if (name === SHARE.path && !place.guest && place.node.share)
+    return mountUnit(place.node.share, verb, world)
   if (name === 'ssh' && verb === 'try-restart') return { takes: 300 }
   // Samba is installed here, and listed only while it fails.
   if (name === 'smbd' && !place.guest) return failedSamba(place.node, verb)
@@ -87,6 +90,13 @@ const failedSamba = (node: Node, verb: string): Answer => {
     return hasAilment(node, 'service-failed') ? { out: 'failed\n', code: 3 } : lines('active')
   if (verb === 'restart' || verb === 'start') setAilment(node, 'service-failed', false)
   return { takes: 300 }
+}
+
+const mountUnit = (share: NonNullable<Node['share']>, verb: string, world: World): Answer => {
+  if (verb !== 'start') return show('loaded', share.mountedAt === undefined ? 'failed' : 'active')
+  if (share.isServerOff) return failure('Job failed. See "journalctl -xe" for details.')
+  share.mountedAt ??= world.now()
+  return { takes: 500 }
 }
 
 const listUnits = (all: Service[]): Answer =>

@@ -37,6 +37,10 @@ export type Node = {
   reports: Reporting[]
   /** How far its clock is ahead (ms): in its time, its history and its tasks. */
   clockOff?: number
+  /** A share in its fstab. Without `mountedAt` (ms) its mount has failed. */
+  share?: { mountedAt?: number; isServerOff?: boolean }
+  /** It has a second bridge, whose card has got another name. */
+  isCardRenamed?: boolean
   /** Only pveproxy is stopped: connections are refused, but the guests go on. */
   mute: boolean
   services: Service[]

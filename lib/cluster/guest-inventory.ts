@@ -23,6 +23,10 @@ export type Hardware = {
   addresses: string[]
   /** Storages of the disks, without CD images and bind mounts. */
   storages: string[]
+  /** The bridges that its cards are plugged into. */
+  bridges?: string[]
+  /** The folders of its node that a container mounts. */
+  bindMounts?: string[]
   /** Keys of the disks and mounts that no backup holds. */
   leftOut?: string[]
   /** Proxmox starts it when its node boots. */
@@ -185,6 +189,8 @@ export const hardwareOf = (kind: GuestKind, all: Record<string, string>): Hardwa
         .filter((disk) => !/(?:^|,)media=cdrom(?:,|$)/.test(disk))
         .map((disk) => /^(?:file=|volume=)?([A-Za-z][\w.-]*):/.exec(disk)?.[1]),
     ),
+    bridges: unique(networkCards.map((card) => /(?:^|,)bridge=([^,]+)/.exec(card)?.[1])),
+    bindMounts: unique(values(/^mp\d+$/).map((mp) => /(?:^|,)(?:volume=)?(\/[^,]*)/.exec(mp)?.[1])),
     leftOut: disksIn(all)
       .filter(({ isCdrom, isBackedUp }) => !isCdrom && !isBackedUp)
       .map(({ key }) => key),

@@ -103,6 +103,7 @@ export type WatchedSite = {
   reportOf?: Scene['reportOf']
   inside?: Scene['inside']
   storagesOf?: Scene['storagesOf']
+  hardwareOf?: Scene['hardwareOf']
   hasNesting?: Scene['hasNesting']
   checks?(): Scene['checks']
   restoreTests?(): Scene['restoreTests']
@@ -180,6 +181,7 @@ export const createIncidents = (options: IncidentsOptions): Incidents => {
     reportOf: watch.reportOf,
     inside: watch.inside,
     storagesOf: watch.storagesOf,
+    hardwareOf: watch.hardwareOf,
     hasNesting: watch.hasNesting,
     checks: watch.checks?.(),
     backupServers: watch === watches[0] ? options.backupServers?.() : undefined,

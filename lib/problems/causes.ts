@@ -112,6 +112,8 @@ const createCauses = (
     ({ cause }) => cause === 'unreachable',
   )
 
+  const depriving = problems.filter(({ guests }) => guests?.length)
+
   const behindGuest = (guest: GuestState, state: CheckState): Problem[] => {
     const key = guestKey(guest)
     const used = scene.storagesOf?.(guest.vmid) ?? []
@@ -126,6 +128,12 @@ const createCauses = (
     if (!isTroubled(state)) return outside
     return [
       ...outside,
+      ...depriving
+        .filter(
+          ({ object, guests }) =>
+            object === keyOf('node', guest.node) && guests?.includes(guest.vmid),
+        )
+        .filter(({ kind }) => kind !== 'bridge.no-port' || isSilent(state)),
       ...((shareOf(guest.disk) ?? 0) >= 0.99 ? on(key, 'guest.disk') : []),
       ...on(key, 'guest.filesystem').filter(({ severity }) => severity === 'crit'),
       ...on(key, 'guest.docker-loop').filter(({ detail }) => detail === state.owner?.name),

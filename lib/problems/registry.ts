@@ -6,6 +6,7 @@ import { accessProblems } from './subjects/access.ts'
 import { backupJobProblems } from './subjects/backup-jobs.ts'
 import { backupServerProblems } from './subjects/backup-servers.ts'
 import { backupProblems } from './subjects/backups.ts'
+import { bridgeProblems } from './subjects/bridges.ts'
 import { cephProblems } from './subjects/ceph.ts'
 import { certificateProblems } from './subjects/certificates.ts'
 import { checkProblems } from './subjects/checks.ts'
@@ -17,6 +18,7 @@ import { guestDownProblems } from './subjects/guests-down.ts'
 import { insideProblems } from './subjects/inside.ts'
 import { jobProblems } from './subjects/jobs.ts'
 import { loadProblems } from './subjects/loads.ts'
+import { mountProblems } from './subjects/mounts.ts'
 import { networkProblems } from './subjects/network.ts'
 import { nodeProblems } from './subjects/nodes.ts'
 import { ownProblems } from './subjects/own.ts'
@@ -42,6 +44,8 @@ export const subjects = [
   diskProblems,
   diskCounterProblems,
   storageProblems,
+  mountProblems,
+  bridgeProblems,
   networkProblems,
   serviceProblems,
   insideProblems,

@@ -5,6 +5,7 @@
 
 import type { Reason } from '../base/failure-reasons.ts'
 import type { CheckState } from '../checks/types.ts'
+import type { Inventory } from '../cluster/guest-inventory.ts'
 import type { Insides, Owner } from '../cluster/inside/types.ts'
 import type { OwnProbe } from '../cluster/probes/command.ts'
 import type { ProbeResults } from '../cluster/probes/results.ts'
@@ -41,6 +42,8 @@ export type Finding = {
   cause?: string | undefined
   /** Of one finding for several nodes: their names. */
   nodes?: readonly string[] | undefined
+  /** The guests that it cuts off or deprives. */
+  guests?: readonly Vmid[] | undefined
   /** False: its runbook runs only when a person starts it. */
   mayRepair?: boolean | undefined
   /** It is confirmed, so it counts at once, without the wait of its kind. */
@@ -116,6 +119,8 @@ export type Scene<Own extends string = never> = {
   failedJobs?: readonly FailedJob[] | undefined
   /** The storages that hold the disks of a guest. */
   storagesOf?: ((vmid: Vmid) => readonly string[] | undefined) | undefined
+  /** From the configuration of a guest; undefined until that is read. */
+  hardwareOf?: Inventory['of'] | undefined
   /** Whether a container has the feature `nesting`. */
   hasNesting?: ((vmid: Vmid) => boolean) | undefined
   /** The result that counts for each guest. */

@@ -7,6 +7,7 @@ import { AppError, toAppError } from '../base/errors.ts'
 import { type Reason, reasonIn } from '../base/failure-reasons.ts'
 import { createBackupProgress, type RunningBackup } from './backup-progress.ts'
 import { filled, flag, number, present, type Row, row, text } from './decode.ts'
+import { type BridgePorts, bridgePorts } from './network/bridge-ports.ts'
 import { path } from './path.ts'
 import type { CallOptions, Calls } from './request.ts'
 import { type StorageConfig, storageConfigs } from './storage.ts'
@@ -73,6 +74,7 @@ export type NodeHealth = {
   /** Runs smartctl for each disk, which can wake sleeping ones. */
   disks: NodeCall<DiskHealth[]>
   replication: NodeCall<ReplicationJob[]>
+  bridgePorts: NodeCall<BridgePorts>
   backups: NodeCall<BackupRun[]>
   runningBackups: NodeCall<RunningBackup[]>
   certificates: NodeCall<Certificate[]>
@@ -135,6 +137,7 @@ const nodeHealth = ({ read, clock }: Options): NodeHealth => {
     },
     disks: async (node, o) => diskHealth(await get(path`/nodes/${node}/disks/list`, o)),
     replication: async (node, o) => replication(await get(path`/nodes/${node}/replication`, o)),
+    bridgePorts: async (node, o) => bridgePorts(listOf(await get(path`/nodes/${node}/network`, o))),
     backups: async (node, o) =>
       backupRuns(await read(path`/nodes/${node}/tasks`, { typefilter: 'vzdump', limit: 50 }, o)),
     async certificates(node, o) {

@@ -30,6 +30,7 @@ import { guestDiskGrow, guestMemoryRaise } from './cures/guest-size.ts'
 import { guestUnlock } from './cures/guest-unlock.ts'
 import { journalTrim } from './cures/journal-trim.ts'
 import { linkReset } from './cures/link-reset.ts'
+import { mountStart } from './cures/mount-start.ts'
 import { bridgeAllow, offloadOff } from './cures/network.ts'
 import { bridgePersist, offloadPersist } from './cures/network-persist.ts'
 import { replicationRun } from './cures/replication-run.ts'
@@ -230,6 +231,7 @@ export const tools: readonly Tool[] = [
   bridgeAllow,
   usbReset,
   shareRelease,
+  mountStart,
   claudeDispatch,
   claudeAnswer,
   claudeStop,

@@ -27,6 +27,10 @@ export const openChecks = (needs: ForChecks, onStop: OnStop): Checks => {
   const lookInside = (check: Check): void => {
     const { site, vmid = 0 } = locate(needs, check) ?? {}
     if (check.type !== 'push') void site?.insides?.look(vmid)
+    // A mount or a bridge of its node may be the cause, and their regular readings are minutes apart.
+    const node = site?.cluster.guest(vmid)?.node
+    if (node)
+      for (const topic of ['failedUnits', 'bridgePorts']) void site.cluster.readNow(topic, node)
   }
   const checks = createChecks({
     ...{ db, clock, log, configured: config.checks },

@@ -76,6 +76,7 @@ const watchSite = (watched: Watched, site: Site, onStop: OnStop): WatchedSite =>
     isWorkedOn: (vmid: number) => records.work.isOn(id, vmid),
     isCopy: (vmid: number) => records.copies.has(id, vmid),
     storagesOf: (vmid: number) => inventory.of(vmid)?.storages,
+    hardwareOf: inventory.of,
     hasNesting: (vmid: number) => inventory.of(vmid)?.hasNesting === true,
   }
   return { id, snapshot: shared.snapshot, probes, probeAgain, ends, boots, ...reads }

@@ -45,6 +45,8 @@ const OTHERS: Fault[] = [
   ['service-dead', 'agent/pvedaemon', 'itself'],
   ['service-dead', 'agent/pveproxy', 'itself'],
   ['pvestatd-hangs', 'agent', 'itself'],
+  ['mount-failed', '303', 'button'],
+  ['card-renamed', 'pve', 'outside'],
   ['storage-full', 'usb-storage', 'outside'],
   ['storage-unplugged', 'usb-storage', 'outside'],
   ['token-revoked', 'all', 'outside'],

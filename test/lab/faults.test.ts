@@ -114,6 +114,8 @@ scenarios('the remote control works for scripts, not for browsers', async ({ lab
     'no-quorum',
     'service-dead',
     'pvestatd-hangs',
+    'mount-failed',
+    'card-renamed',
     'guest-crashed',
     'guest-killed',
     'guest-vanished',

@@ -1,5 +1,6 @@
-/** `/nodes/{node}/network`: one network card in one bridge. */
+/** `/nodes/{node}/network`: one network card in one bridge, and what the fault `card-renamed` adds. */
 
+import { SECOND_BRIDGE } from '../../world/node-devices.ts'
 import type { Node } from '../../world/types.ts'
 import { oneOf } from '../parameters.ts'
 import { type Call, type Route, remote } from '../routing.ts'
@@ -9,7 +10,7 @@ export const nodeNetworkRoutes = (): Route[] => [
 ]
 
 const interfaces = ({ node, values }: Call) =>
-  [card, bridgeOf(node)].filter(
+  [card, bridgeOf(node), ...(node.isCardRenamed ? afterRename : [])].filter(
     (r) => !values.type || r.type === values.type || values.type.startsWith('any'),
   )
 
@@ -23,6 +24,23 @@ const card = {
   active: 1,
   exists: 1,
 }
+
+const manual = { method: 'manual', method6: 'manual', families: ['inet'] }
+
+/** The old name stays in the list, because it is configured (pve-common, PVE/Network/Interfaces.pm). */
+const afterRename = [
+  { ...manual, iface: 'enp4s0', type: 'eth', priority: 5 },
+  { ...manual, iface: 'enp5s0', type: 'eth', priority: 6, exists: 1 },
+  {
+    ...manual,
+    iface: SECOND_BRIDGE,
+    type: 'bridge',
+    priority: 7,
+    autostart: 1,
+    active: 1,
+    bridge_ports: 'enp4s0',
+  },
+]
 
 const bridgeOf = (node: Node) => ({
   iface: 'vmbr0',

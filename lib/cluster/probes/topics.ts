@@ -26,6 +26,8 @@ export const nodeTopics: Record<keyof NodeHealth, Timing> = {
   runningBackups: { every: minutes(5), limit: seconds(10) },
   zfsErrors: { every: minutes(15), limit: seconds(10) },
   backups: { every: minutes(10), limit: seconds(10) },
+  // Also read when a node returns, and when a check of one of its guests fails.
+  bridgePorts: { every: minutes(10), limit: seconds(10) },
   // Took 1 to 17 s; with SSH the failed units tell more.
   failedServices: { every: minutes(30), limit: seconds(20) },
   updates: { every: hours(1), limit: seconds(20) },

@@ -126,7 +126,7 @@ const isBooting = ({ now }: Scene, { since, isSilent }: NodeState): boolean =>
 
 const MOST_NAMED = 12
 
-const named = (label: string, guests: readonly GuestState[]): Evidence[] => {
+export const named = (label: string, guests: readonly GuestState[]): Evidence[] => {
   const names = guests.map(guestName)
   if (names.length === 0) return []
   const more = names.length > MOST_NAMED ? ` and ${names.length - MOST_NAMED} more` : ''

@@ -5,6 +5,7 @@ import { duration } from '../../base/format.ts'
 import { keyOf, parseKey } from '../../base/keys.ts'
 import { nameOf } from '../../base/sanitize.ts'
 import { defineProbe, plainName, unreadable } from '../../cluster/probes/command.ts'
+import { mountPathOf } from '../../cluster/probes/commands/failed-units.ts'
 import { FACT, failure, lasting, RECHECKED, subject } from '../define.ts'
 import { about, isKnownOn, nodeFactRule } from '../fact-rules.ts'
 import { type ManualFor, type Reasoned, sh } from '../manual.ts'
@@ -90,7 +91,7 @@ const processesIn = (text: string): Map<string, Process> => {
 /** Commands tell of every unit; without SSH the API tells at least of those that Proxmox needs. */
 const failedOn = ({ probes }: Scene, node: string): string[] => {
   const units = probes.node('failedUnits', node)
-  if (units.isKnown) return units.value
+  if (units.isKnown) return units.value.filter((unit) => mountPathOf(unit) === undefined)
   const services = probes.node('failedServices', node)
   return services.isKnown ? services.value : []
 }

@@ -99,6 +99,7 @@ const ARGS: Record<string, Record<string, unknown>> = {
   bridge_allow: { node: 'agent1' },
   usb_reset: { node: 'agent1', port: '2-1' },
   share_release: { node: 'agent1', path: '/mnt/share' },
+  mount_start: { node: 'agent1', path: '/mnt/nas' },
   environment_create: { file: 'small' },
   environment_prepare: { file: 'small' },
   environment_retry: { name: 'half' },

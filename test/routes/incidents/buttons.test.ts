@@ -256,6 +256,10 @@ const groups: Record<string, Case[]> = {
     }),
     runs('disk.hidden', ails('usb-hidden'), 'reset-usb', ['usb_reset']),
     runs('share.silent', ails('share-silent'), 'release-share', ['share_release']),
+    runs('mount.failed', all(fault('mount-failed', '303'), pause(seconds(45))), 'mount-again', [
+      'mount_start',
+      'guest_reboot',
+    ]),
     runs('node.no-evidence', ails('no-evidence'), 'crash-evidence', ['crash_evidence']),
     runs('ssh.passwords', ails('ssh-passwords'), 'disable-ssh-passwords', ['ssh_passwords_off']),
     runs('replication.failed', ails('replication-fails'), 'run-replication', ['replication_run']),

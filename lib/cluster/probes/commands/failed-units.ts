@@ -1,6 +1,19 @@
 import { AppError } from '../../../base/errors.ts'
 import { plainName, probeCommand, unreadable } from '../command.ts'
 
+/** Its name holds its path, so it is kept whole. systemd escapes all other characters. */
+const MOUNT_UNIT = /^((?:[\w.:-]|\\x[0-9a-f]{2}){1,249})\.mount$/
+
+/** `/mnt/my-nas` for `mnt-my\x2dnas.mount` (man systemd.unit); undefined for other kinds of units. */
+export const mountPathOf = (unit: string): string | undefined => {
+  const name = MOUNT_UNIT.exec(unit)?.[1]
+  if (name === undefined) return undefined
+  const bytes = name
+    .replaceAll('-', '/')
+    .replace(/\\x(..)/g, (_, hex: string) => String.fromCharCode(Number.parseInt(hex, 16)))
+  return `/${Buffer.from(bytes, 'latin1').toString()}`
+}
+
 /** Names of systemd units that have failed. The end of a guest is judged elsewhere. Some units fail at every shutdown. */
 export const failedUnits = probeCommand<string[]>({
   program: 'systemctl',
@@ -10,7 +23,7 @@ export const failedUnits = probeCommand<string[]>({
     if (output === 'stopping\n') throw new AppError('conflict', 'The node is shutting down.')
     return unitsIn(output)
       .filter((name) => !/^(?:pve-container(?:-debug)?@\d+\.service|\d+\.scope)$/.test(name))
-      .map(plainName)
+      .map((name) => (MOUNT_UNIT.test(name) ? name : plainName(name)))
   },
 })
 

@@ -1,0 +1,167 @@
+/** A failed mount or a bridge without a port is one incident, with the guests that it affects. */
+import { suite } from 'uvu'
+import * as assert from 'uvu/assert'
+import { minutes, seconds } from '../../../lib/base/clock.ts'
+import { paths } from '../../../lib/base/urls.ts'
+import { hardwareOf } from '../../../lib/cluster/guest-inventory.ts'
+import { END } from '../../../lib/cluster/probes/command.ts'
+import { failedUnits } from '../../../lib/cluster/probes/commands/failed-units.ts'
+import { lookForProblems } from '../../../lib/problems/problems.ts'
+import { bridgePorts } from '../../../lib/proxmox/network/bridge-ports.ts'
+import { type CheckedDemo, openCheckedDemo } from '../../support/checked-demo.ts'
+import { type Facts, probed, problemsIn, sceneOf } from '../../support/incidents.ts'
+import { calmEvening } from '../../support/snapshots.ts'
+
+const test = suite<{ demo?: CheckedDemo }>('mounts and bridges of nodes')
+test.after.each(async (t) => {
+  await t.demo?.close()
+  t.demo = undefined
+})
+
+const KINDS = ['mount.failed', 'bridge.no-port', 'service.failed', 'check.down']
+const openIn = ({ incidents }: CheckedDemo) =>
+  incidents.problems().filter(({ kind }) => KINDS.includes(kind))
+/** A node of the demo runs hot now and then. */
+const alertsOf = ({ received }: CheckedDemo) =>
+  received.filter(({ subject }) => !subject.includes('too hot'))
+const actionsIn = ({ tools }: CheckedDemo): string[] =>
+  tools.since(0).map(({ tool, state }) => `${tool} ${state}`)
+
+test('a failed mount names its container, and one click mounts it and reboots that', async (t) => {
+  const demo = await openCheckedDemo({ level: 4, isProtected: false })
+  t.demo = demo
+  demo.scenarios.on('mount-failed', '303')
+  await demo.pass(minutes(4))
+  const [problem, ...others] = openIn(demo)
+  assert.equal([problem?.id, others], ['mount.failed node/agent1 /mnt/nas', []])
+  assert.equal(
+    alertsOf(demo).map(({ subject }) => subject),
+    ['agent1 has not mounted /mnt/nas, which 303 homeassistant uses'],
+  )
+  assert.match(alertsOf(demo)[0]!.text, 'Affected services: Home Assistant')
+  assert.is(problem!.step?.button?.text, 'Mount /mnt/nas and reboot 303 homeassistant')
+  assert.equal(actionsIn(demo), [])
+
+  await demo.ask(paths.incidentRepair(problem!.incident, 'mount-again'), 'POST')
+  await demo.pass(minutes(3))
+  assert.equal(actionsIn(demo).sort(), ['guest_reboot done', 'mount_start done'])
+  assert.equal(openIn(demo), [])
+  assert.ok(demo.checks.list().every(({ status }) => status === 'up'))
+  assert.is(alertsOf(demo).length, 2)
+})
+
+test('no container is rebooted if the mount fails again', async (t) => {
+  const demo = await openCheckedDemo({ isProtected: false })
+  t.demo = demo
+  demo.scenarios.on('mount-failed', '303')
+  demo.world.node('agent1')!.share!.isServerOff = true
+  await demo.pass(minutes(4))
+  await demo.ask(paths.incidentRepair(openIn(demo)[0]!.incident, 'mount-again'), 'POST')
+  await demo.pass(minutes(2))
+  assert.equal(actionsIn(demo), ['mount_start failed'])
+  assert.is(openIn(demo)[0]?.kind, 'mount.failed')
+})
+
+test('a renamed card is one incident at once, and no guest is restarted', async (t) => {
+  const demo = await openCheckedDemo({ level: 4, isProtected: false })
+  t.demo = demo
+  demo.scenarios.on('card-renamed', 'pve')
+  await demo.pass(minutes(3))
+  const [problem, ...others] = openIn(demo)
+  assert.equal([problem?.id, problem?.severity, others], ['bridge.no-port node/pve', 'crit', []])
+  assert.is(alertsOf(demo).length, 1)
+  assert.match(alertsOf(demo)[0]!.text, /probably.* enp5s0/)
+  assert.match(alertsOf(demo)[0]!.text, /Affected services: .*AdGuard/i)
+  assert.equal(actionsIn(demo), [])
+  demo.scenarios.off('card-renamed')
+  assert.ok(await demo.pass(seconds(100), () => openIn(demo).length === 0))
+})
+
+const mountsOf = (units: string[], mp0: string) => {
+  const output = `${JSON.stringify(units.map((unit) => ({ unit })))}\n${END}`
+  const snapshot = calmEvening()
+  const { node } = snapshot.guests.find(({ vmid }) => vmid === 303)!
+  return problemsIn(snapshot, {
+    probes: probed({ failedUnits: failedUnits.parse(output) }),
+    hardwareOf: (vmid) => hardwareOf('lxc', vmid === 303 ? { mp0 } : {}),
+  })
+    .filter(({ kind, name }) => KINDS.includes(kind) && name === node)
+    .map(({ kind, detail, severity, guests }) => [kind, detail, severity, guests])
+}
+
+test('a mount is critical only for a bind mount at or below it', () => {
+  const used = [['mount.failed', '/mnt/nas', 'crit', [303]]]
+  for (const mp0 of ['/mnt/nas,mp=/a', '/mnt/nas/photos/,mp=/a', 'mp=/a,volume=/mnt/nas/a'])
+    assert.equal(mountsOf(['mnt-nas.mount'], mp0), used)
+  for (const mp0 of ['/mnt/nas2,mp=/a', 'local-lvm:vm-303-disk-1,mp=/mnt/nas'])
+    assert.equal(mountsOf(['mnt-nas.mount'], mp0), [['mount.failed', '/mnt/nas', 'warn', []]])
+})
+
+test('the path of a mount is read as systemd escapes it', () => {
+  assert.equal(mountsOf(['mnt-my\\x2dnas-B\\xc3\\xbccher.mount'], '/mnt/my-nas/Bücher,mp=/a'), [
+    ['mount.failed', '/mnt/my-nas/Bücher', 'crit', [303]],
+  ])
+})
+
+const bridge = (ports: string) => ({ iface: 'vmbr1', type: 'bridge', bridge_ports: ports })
+const card = (iface: string, more = {}) => ({ iface, type: 'eth', ...more })
+const bond = { iface: 'bond0', type: 'bond', active: 1, slaves: 'enp4s0 enp6s0' }
+const missingIn = (...rows: Record<string, unknown>[]): string[] =>
+  bridgePorts(rows).withoutPort.flatMap(({ missing }) => missing)
+
+test('a bridge has lost its port when none of the cards behind it exists', () => {
+  assert.equal(missingIn(bridge('enp4s0'), card('enp4s0')), ['enp4s0'])
+  assert.equal(missingIn(bridge('enp4s0')), ['enp4s0'])
+  assert.equal(missingIn(bridge('enp4s0.20'), card('enp4s0')), ['enp4s0'])
+  assert.equal(missingIn(bridge('bond0'), bond), ['enp4s0', 'enp6s0'])
+  assert.equal(missingIn(bridge('bond0'), bond, card('enp6s0', { exists: 1 })), [])
+  assert.equal(missingIn(bridge('bond0'), { ...bond, slaves: 'bond0' }), [])
+})
+
+test('a bridge without ports, or with a virtual or renamed one that works, is fine', () => {
+  for (const ports of ['', 'none', 'tap0', 'regex eth.*'])
+    assert.equal(missingIn(bridge(ports)), [])
+  assert.equal(missingIn(bridge('eth0'), card('eth0', { active: 1 })), [])
+  assert.equal(missingIn(bridge('enp4s0'), card('nic0', { exists: 1, altnames: ['enp4s0'] })), [])
+})
+
+test('only a card that exists and is not used is a guess', () => {
+  const { unusedCards } = bridgePorts([
+    bridge('enp4s0 eno1.5'),
+    card('eno1', { exists: 1 }),
+    card('eno2', { exists: 1, active: 1 }),
+    card('enp4s0'),
+    card('enp5s0', { exists: 1 }),
+    card('wlp3s0', { exists: 1 }),
+  ])
+  assert.equal(unusedCards, ['enp5s0'])
+})
+
+test('without a reading, neither is over', () => {
+  const isOver = (kind: 'mount.failed' | 'bridge.no-port', facts: Facts): boolean =>
+    lookForProblems(sceneOf(calmEvening(), { probes: probed(facts) })).isOver({
+      kind,
+      object: 'node/pve',
+    })
+  assert.not.ok(isOver('mount.failed', { failedServices: [] }))
+  assert.not.ok(isOver('bridge.no-port', {}))
+  assert.ok(isOver('mount.failed', { failedUnits: [] }))
+})
+
+test('a bridge explains no check that gets an answer', async (t) => {
+  const demo = await openCheckedDemo({ off: ['all'] })
+  t.demo = demo
+  demo.scenarios.on('card-renamed', 'pve')
+  await demo.pass(minutes(3))
+  const [problem] = openIn(demo)
+  const state = demo.checks.list().find(({ check }) => check.guest === '302')!
+  const servicesAt = (code: 'timeout' | 'refused') =>
+    problemsIn(demo.cluster.snapshot(), {
+      probes: demo.sites.home.cluster.probes,
+      hardwareOf: demo.sites.home.inventory.of,
+      checks: [{ ...state, last: { ...state.last!, code } }],
+    }).find(({ id }) => id === problem!.id)!.services
+  assert.equal([servicesAt('timeout'), servicesAt('refused')], [1, undefined])
+})
+
+test.run()
