@@ -3,7 +3,8 @@
  * problem whose object cannot be seen stays as it was. Pure.
  */
 
-import { isKeyOf } from '../base/keys.ts'
+import { isKeyOf, keyOf } from '../base/keys.ts'
+import { keyIn, siteOfKey } from '../base/sites.ts'
 import { byUrgency, type Look, type Problem } from '../problems/problems.ts'
 import { kindInfo, type ProblemKind } from '../problems/registry.ts'
 
@@ -103,31 +104,33 @@ export const presentProblems = (
       ({ entry: a, rank: rankOfA }, { entry: b, rank: rankOfB }) =>
         byUrgency(a.problem, b.problem) ||
         rankOfA - rankOfB ||
-        (b.problem.services ?? 0) - (a.problem.services ?? 0) ||
+        reachOf(b.problem) - reachOf(a.problem) ||
         a.since - b.since,
     )
     .map(({ entry }) => entry)
 
 /** What is down and takes much with it, the worst first. */
-const OUTAGES: readonly ProblemKind[] = [
-  'cluster.unreachable',
-  'quorum.lost',
-  'node.lost',
-  'storage.away',
-]
+const OUTAGES: readonly ProblemKind[] = ['cluster.unreachable', 'quorum.lost', 'node.lost']
+
+/** How much it interrupts. A guest without a check counts as one service. */
+const reachOf = ({ services = 0, guests }: Problem): number =>
+  Math.max(services, guests?.length ?? 0)
 
 /**
- * Within a severity: outages, failures of protected guests, whatever takes services down, critical
- * problems that concern many guests, and the rest.
+ * Within a severity: outages, what hits protected guests, whatever takes services or guests down, critical
+ * problems that may concern many guests, the rest, and last what is known to affect no guest.
  */
 const rankOf = (problem: Problem, isProtected: (object: string) => boolean): number => {
-  const { severity, kind, object, services = 0 } = problem
+  const { severity, kind, object, services = 0, guests } = problem
   if (severity === 'info') return 0
   const outage = OUTAGES.indexOf(kind)
   if (outage >= 0) return outage
   const isGuest = isKeyOf('guest', object)
   const hasFailed = services > 0 || !kindInfo(kind).isAdvice
   if (isGuest && hasFailed && isProtected(object)) return OUTAGES.length
-  if (services > 0) return OUTAGES.length + 1
+  if (guests?.some((vmid) => isProtected(keyIn(siteOfKey(object), keyOf('guest', vmid)))))
+    return OUTAGES.length
+  if (reachOf(problem) > 0) return OUTAGES.length + 1
+  if (guests) return OUTAGES.length + 4
   return OUTAGES.length + (severity === 'crit' && !isGuest ? 2 : 3)
 }

@@ -40,7 +40,12 @@ type Headline = { sentence: string; rest: string; lead?: Lead }
 /** Sentences of the second line. */
 const MOST = 3
 
-export const sentenceOf = (snapshot: ClusterSnapshot, besides: Besides): Sentence => {
+/** `named`: how many problems the second line names, before it counts the others. */
+export const sentenceOf = (
+  snapshot: ClusterSnapshot,
+  besides: Besides,
+  named = MOST - 1,
+): Sentence => {
   const unseen = unseenOf(snapshot, besides)
   if (unseen) return withOwn(unseen, besides)
   const [worst, ...others] = (besides.problems ?? []).filter((p) => p.severity !== 'info')
@@ -50,8 +55,8 @@ export const sentenceOf = (snapshot: ClusterSnapshot, besides: Besides): Sentenc
     : [stateOf(snapshot), ...(said.length > 0 ? said : ['No pending approvals.'])]
   const rest = [
     stoppedBy(besides),
-    ...others.slice(0, MOST - 1).map(saidOf),
-    others.length >= MOST ? `${count(others.length - MOST + 1, 'more problem')}.` : '',
+    ...others.slice(0, named).map(saidOf),
+    others.length > named ? `${count(others.length - named, 'more problem')}.` : '',
     worst ? `${stateOf(snapshot)} ${running(snapshot)}` : running(snapshot),
   ]
   return {

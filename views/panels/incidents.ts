@@ -42,7 +42,9 @@ export type IncidentRow = {
   source: Incident
 }
 
-const model = (_: ClusterSnapshot, extra: PanelData): Model<IncidentRow> => {
+type IncidentsModel = Model<IncidentRow> & { open: number }
+
+const model = (_: ClusterSnapshot, extra: PanelData): IncidentsModel => {
   const { open, ended } = extra.incidents ?? { open: [], ended: [] }
   const urgent = open.filter(({ severity }) => severity !== 'info')
   const past = [...(extra.clearing ?? []).filter(isHandled), ...ended]
@@ -58,6 +60,7 @@ const model = (_: ClusterSnapshot, extra: PanelData): Model<IncidentRow> => {
   }))
   return {
     rows,
+    open: urgent.length,
     frame: frameOf({
       name: 'incidents',
       title: 'Incidents',
@@ -217,13 +220,19 @@ export const incidentJson = (i: Incident) => ({
   url: paths.incident(i.id),
 })
 
+/** The dashboard has room for three or four rows; overview.css shows the line that fits. */
+const beyond = (rows: number, { open }: IncidentsModel): Html | '' =>
+  open > rows
+    ? html`<p class="note" data-beyond="${rows}" hidden><a href="${paths.incidents()}">${open - rows} more</a></p>`
+    : ''
+
 export const incidents = {
   name: 'incidents',
   title: 'Incidents',
   topic: false,
   model,
   html: (m) =>
-    section(m.frame, table.html(m.rows), {
+    section(m.frame, html`${table.html(m.rows)}${beyond(3, m)}${beyond(4, m)}`, {
       action: html`<a class="quiet dim" href="${paths.incidents()}">all incidents</a>`,
     }),
   row: table.row,
@@ -233,4 +242,4 @@ export const incidents = {
       m.frame,
       m.rows.map((r) => incidentJson(r.source)),
     ),
-} satisfies Panel<Model<IncidentRow>>
+} satisfies Panel<IncidentsModel>

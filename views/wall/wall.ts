@@ -61,8 +61,16 @@ const bands: Record<Tone, Band> = { well: 'well', attention: 'amber', lost: 'red
 
 /** The headline of the HUD, cut to a sentence that can be read from across the room, and a line below. */
 export const headOf = (snapshot: ClusterSnapshot, extra: PanelData): WallHead => {
+  const [, ...others] = (extra.problems ?? []).filter(({ severity }) => severity !== 'info')
+  const head = headNaming(1, snapshot, extra)
+  // The line has room for one more problem at most, and leaves out a sentence that is too long.
+  const isComplete = others.length <= 1 && others.every(({ says }) => head.rest.includes(says))
+  return isComplete ? head : headNaming(0, snapshot, extra)
+}
+
+const headNaming = (named: number, snapshot: ClusterSnapshot, extra: PanelData): WallHead => {
   const { now, timeZone, stopped, problems } = extra
-  const sentence = sentenceOf(snapshot, { now, timeZone, stopped, problems })
+  const sentence = sentenceOf(snapshot, { now, timeZone, stopped, problems }, named)
   const { headline, left } = splitOf(sentence)
   // A time of day stays true without a script that updates it; an age does not.
   const since = isSilent(snapshot, now)

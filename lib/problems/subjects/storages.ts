@@ -6,11 +6,19 @@ import { keyOf, parseKey } from '../../base/keys.ts'
 import { nameOf } from '../../base/sanitize.ts'
 import type { StorageState } from '../../cluster/state/types.ts'
 import type { StorageConfig } from '../../proxmox/storage.ts'
+import type { Vmid } from '../../proxmox/types.ts'
 import { advice, FACT, failure, lasting, subject } from '../define.ts'
 import { clusterFactRule, list } from '../fact-rules.ts'
 import { type ManualFor, type Reasoned, sh } from '../manual.ts'
 import type { Repair } from '../repair.ts'
-import { onlineNodes, seesStorage, shareOf, storageConfigOf, storageKey } from '../scene.ts'
+import {
+  onlineNodes,
+  realGuestsOn,
+  seesStorage,
+  shareOf,
+  storageConfigOf,
+  storageKey,
+} from '../scene.ts'
 import type { Rule, Scene } from '../types.ts'
 import { trimPools } from './disks.ts'
 
@@ -77,9 +85,20 @@ const away: Rule = {
         severity: 'crit',
         evidence: [{ label: 'On', value: storage.nodes.map((n) => nameOf(n)).join(', ') }],
         nextStep: 'Check whether its disk or its server is there.',
+        guests: guestsOn(storage, scene),
       })),
   sees: seesStorage,
 }
+
+/** The guests that are not stopped, and have a disk on it. */
+const guestsOn = ({ storage, nodes }: StorageState, scene: Scene): Vmid[] =>
+  nodes
+    .flatMap((node) => realGuestsOn(scene, node))
+    .filter(
+      ({ vmid, condition }) =>
+        condition !== 'stopped' && scene.storagesOf?.(vmid)?.includes(storage),
+    )
+    .map(({ vmid }) => vmid)
 
 /**
  * The nodes on which an enabled storage has no thin pool below it. Pools and configuration are minutes

@@ -120,13 +120,7 @@ tracking('only problems that count are shown, the most urgent first', () => {
 })
 
 tracking('an outage leads, however old the other critical problems are', () => {
-  const kinds: ProblemKind[] = [
-    'guest.crashed',
-    'storage.full',
-    'storage.away',
-    'node.lost',
-    'quorum.lost',
-  ]
+  const kinds: ProblemKind[] = ['guest.crashed', 'storage.full', 'node.lost', 'quorum.lost']
   const all = kinds.map((kind, since): [string, Tracked] => {
     const object = kind === 'guest.crashed' ? 'guest/303' : 'cluster'
     return [kind, { problem: { ...problem(kind), object }, phase: 'present', since, phaseSince: 0 }]
@@ -154,6 +148,28 @@ tracking('protected guests lead, then the number of services that are down', () 
       { problem: { ...problem(kind), object, services }, phase: 'present', since, phaseSince: 0 },
     ])
   const isProtected = (object: string) => object === 'guest/103' || object === 'guest/300'
+  assert.equal(
+    presentProblems(new Map(all), isProtected).map((t) => t.problem.object),
+    worstFirst.map(([, object]) => object),
+  )
+})
+
+tracking('a lost storage ranks by the guests and services on it', () => {
+  const worstFirst: [ProblemKind, string, Partial<Problem>][] = [
+    ['storage.away', 'storage/berlin:nas', { guests: [100, 300], services: 2 }],
+    ['check.down', 'guest/300', { services: 1 }],
+    ['storage.away', 'storage/tank', { guests: [100, 101, 102] }],
+    ['check.down', 'check/dns', { services: 1 }],
+    ['guest.stopped', 'guest/303', {}],
+    ['storage.away', 'storage/usb', { guests: [] }],
+  ]
+  const all = worstFirst
+    .toReversed()
+    .map(([kind, object, more], since): [string, Tracked] => [
+      object,
+      { problem: { ...problem(kind), object, ...more }, phase: 'present', since, phaseSince: 0 },
+    ])
+  const isProtected = (object: string) => ['guest/300', 'guest/berlin:300'].includes(object)
   assert.equal(
     presentProblems(new Map(all), isProtected).map((t) => t.problem.object),
     worstFirst.map(([, object]) => object),
