@@ -1,35 +1,35 @@
 /** Answers the service checks of simulated guests, which have an address but no servers. */
 import type { Check, Result } from '../lib/checks/types.ts'
-import { DOCKER_IN, hasLink, insideOf } from './world/insides.ts'
-import { isCutOff, seesEmptyShare } from './world/node-devices.ts'
-import { isRunning, isUp } from './world/types.ts'
+import { hasLink, insideOf } from './world/insides.ts'
+import { answerOn } from './world/listeners.ts'
+import { isCutOff } from './world/node-devices.ts'
+import { type Guest, isRunning, isUp } from './world/types.ts'
 import type { World } from './world/world.ts'
 
-/** Undefined for other addresses. */
-export const simulateCheck = (
-  world: World,
-  { host, port, type, http }: Check,
-): Result | undefined => {
-  const guest = world.guests.find(({ net }) => net.ip === host)
-  if (!guest) return undefined
+const resultIn = (guest: Guest, world: World, check: Check): Result => {
+  const { port = 0, type, http, timeoutSeconds } = check
   const node = world.node(guest.node)
-  const { units, full } = insideOf(guest)
   if (!node || !isUp(node) || !isRunning(guest) || !hasLink(guest) || isCutOff(guest, node))
     return { code: 'unreachable', text: 'host unreachable' }
+  const silence: Result = { code: 'timeout', text: `no answer within ${timeoutSeconds} s` }
+  if (insideOf(guest).firewall) return silence
   const ms = 2 + (guest.vmid % 7)
   if (type === 'ping') return { code: 'ok', text: 'replies', ms }
-  const listens = units.some(({ state, tcp }) => state === 'active' && tcp.includes(port ?? 0))
-  const isPublished =
-    guest.vmid === DOCKER_IN &&
-    world.docker.containers.some(
-      (one) =>
-        !one.crashes && world.docker.stateOf(one).running && one.ports.some((p) => p.host === port),
-    )
-  if (!listens && !isPublished) return { code: 'refused', text: 'connection refused' }
+  const answer = answerOn(guest, port, world)
+  if (answer === 'closed') return { code: 'refused', text: 'connection refused' }
+  // The kernel accepts a connection also for a process that hangs.
   if (type === 'tcp') return { code: 'ok', text: `port ${port} is open`, ms }
+  if (answer === 'silent' || answer === 'slow') return silence
   if (type === 'dns') return { code: 'ok', text: 'resolves', ms }
   if (!http?.startsWith('http:')) return { code: 'broken', text: 'TLS handshake failed' }
-  return full.size > 0 || seesEmptyShare(guest, node)
-    ? { code: 'server-error', text: 'HTTP 500', status: 500 }
-    : { code: 'ok', text: 'HTTP 200', status: 200, ms: 5 * ms }
+  const text = `HTTP ${answer}`
+  return answer >= 500
+    ? { code: 'server-error', text, status: answer }
+    : { code: 'ok', text, status: answer, ms: 5 * ms }
+}
+
+/** Undefined for other addresses. */
+export const simulateCheck = (world: World, check: Check): Result | undefined => {
+  const guest = world.guests.find(({ net }) => net.ip === check.host)
+  return guest && { ...resultIn(guest, world, check), address: check.host }
 }

@@ -1,5 +1,6 @@
 /** Faults inside guests, which Proxmox does not show. */
 import { AppError } from '../../lib/base/errors.ts'
+import { CONDUCTS, type Conduct } from '../world/conduct.ts'
 import { DEMO_IMAGE, publishImage } from '../world/images.ts'
 import { DATA_MOUNT, DOCKER_IN, insideOf } from '../world/insides.ts'
 import { publishService, withdrawBadPackages } from '../world/packages.ts'
@@ -18,6 +19,18 @@ export const insideFaults = (
     ...{ ...onGuest, title },
     on: (target) => void insideOf(guest(target)).full.set(mount, of),
     off: (target) => void insideOf(guest(target)).full.delete(mount),
+  })
+  const acts = (title: string, conduct: Conduct, isNewRun = false): FaultSwitch => ({
+    ...onGuest,
+    title,
+    on(target) {
+      mainUnit(target).conduct = conduct
+      if (isNewRun) mainUnit(target).startedAt = world.now()
+    },
+    off(target) {
+      mainUnit(target).conduct = undefined
+    },
+    holds: (target) => mainUnit(target).conduct === conduct,
   })
   const container = (name: string) => {
     const found = world.docker.find(name)
@@ -89,12 +102,50 @@ export const insideFaults = (
       },
       holds: (target) => mainUnit(target).state === 'failed',
     },
+    'service-hangs': acts(
+      'The main service of a guest hangs. It needs a check of HTTP.',
+      CONDUCTS.frozen,
+    ),
+    'service-migrates': acts(
+      'The main service of a guest migrates its database after a start, and fails its check meanwhile.',
+      CONDUCTS.migrating,
+      true,
+    ),
+    'firewall-drops': {
+      ...onGuest,
+      title:
+        'A firewall drops the packets for a guest, whose services keep working. It needs a check of HTTP.',
+      on(target) {
+        insideOf(guest(target)).firewall = 'outside'
+      },
+      off(target) {
+        insideOf(guest(target)).firewall = undefined
+      },
+    },
+    'disk-read-only': {
+      ...onGuest,
+      title: 'The root file system of a guest turns read-only after a disk error.',
+      on: (target) => void insideOf(guest(target)).readOnly.add('/'),
+      off: (target) => void insideOf(guest(target)).readOnly.delete('/'),
+    },
     'data-disk-full': full(
       'The data disk of a guest is full; its root is not.',
       DATA_MOUNT,
       'bytes',
     ),
     'no-inodes': full('A guest has no inodes left on a root disk with free space.', '/', 'inodes'),
+    'docker-crashed': {
+      title: 'A Docker container in the management VM exits with an error, and stays off.',
+      targets: () => world.docker.containers.filter((c) => c.state.running).map((c) => c.name),
+      check: container,
+      on(target) {
+        const crashed = container(target)
+        crashed.state = { running: false, since: world.now(), code: 1 }
+        crashed.log.push({ at: world.now(), text: 'fatal: database is locked' })
+      },
+      off: (target) => void world.docker.start(container(target)),
+      holds: (target) => !container(target).state.running,
+    },
     'docker-loop': {
       title: 'A Docker container in the management VM crashes after each start.',
       targets: () => world.docker.containers.filter((c) => c.state.running).map((c) => c.name),

@@ -3,9 +3,10 @@
  * stop with the VM and start with it according to their restart policy.
  */
 import { days, hours } from '../../lib/base/clock.ts'
+import { begin, type Running } from '../world/conduct.ts'
 import type { Guest } from '../world/types.ts'
 
-export type Container = {
+export type Container = Running & {
   /** 64 hex digits. */
   id: string
   name: string
@@ -22,7 +23,15 @@ export type Container = {
   crashes?: boolean
   /** Memory in use, in bytes. */
   memory: number
-  state: { running: boolean; since: number; code: number }
+  state: {
+    running: boolean
+    since: number
+    code: number
+    isByHand?: boolean
+    isOutOfMemory?: boolean
+  }
+  /** Of its last run (ms). */
+  startedAt?: number
   log: { at: number; text: string }[]
 }
 
@@ -91,7 +100,7 @@ const requests: ToolRequest[] = [
     command: '/run.sh',
     ports: [{ host: 3001, inside: 3000 }],
     memory: 150 * MiB,
-    stopped: { ago: hours(9), code: 1 },
+    stopped: { ago: hours(9), code: 0 },
     restarts: 4,
     says: [
       'logger=server msg="HTTP Server Listen"',
@@ -138,7 +147,12 @@ export const createDocker = ({
       restart: 'unless-stopped',
       restarts: 0,
       createdAt: began - days(20) - hours(i),
-      state: { running: !stopped, since, code: stopped?.code ?? 0 },
+      state: {
+        running: !stopped,
+        since,
+        code: stopped?.code ?? 0,
+        isByHand: rest.project !== undefined,
+      },
       log: says.map((text, n) => ({ at: since - 5000 + n * 1000, text })),
       ...rest,
     }
@@ -153,7 +167,8 @@ export const createDocker = ({
   }
 
   const set = (c: Container, running: boolean, code = 0) => {
-    c.state = { running, since: now(), code }
+    c.state = { running, since: now(), code, isByHand: !running }
+    if (running) c.startedAt = now()
     c.log.push({
       at: now(),
       text: running ? (c.log[0]?.text ?? 'started') : 'received SIGTERM, exiting',
@@ -161,6 +176,7 @@ export const createDocker = ({
     if (c.log.length > 500) c.log.splice(0, 100)
     if (running && c.health) c.health = 'healthy'
     if (running && c.image.startsWith('grafana/')) delete c.health
+    if (running) begin(c)
   }
 
   const stacks = new Map<string, Stack>()

@@ -2,12 +2,14 @@
  * Output of the scripts that Jarvis runs inside guests, each recognised by the name in its first line.
  * The formats are those of test/recordings/inside/.
  */
+import { begin } from '../world/conduct.ts'
 import { DATA_MOUNT, DOCKER_IN, hasLink, insideOf, type LabUnit } from '../world/insides.ts'
 import { type Answer, failure, figuresOf, lines, type Place } from '../world/place.ts'
 import type { Guest } from '../world/types.ts'
 import type { World } from '../world/world.ts'
 import { dockerCommands } from './docker-cli.ts'
 import { portsOf, statusOf } from './docker-text.ts'
+import { askHttp, askPort, endedRows, serviceRows, unitLog } from './examine-commands.ts'
 import { imageScripts, ownContainerRows } from './image-commands.ts'
 import { journalctl } from './systemctl.ts'
 import { updateScripts } from './update-commands.ts'
@@ -71,15 +73,26 @@ export const containerPart = ({ docker, now }: World): string[] =>
 const hasDockerd = (guest: Guest): boolean =>
   guest.vmid === DOCKER_IN && insideOf(guest).units[0]?.state === 'active'
 
-const look: Script = (_, guest, place, world) => {
-  const { units } = insideOf(guest)
+const listens = ({ state, conduct }: LabUnit): boolean =>
+  state === 'active' && conduct?.answers !== 'closed'
+
+const look: Script = (suspects, guest, place, world) => {
+  const { units, readOnly, unmounted } = insideOf(guest)
   const own = ownContainerRows(world, guest)
   return lines(
     ...(guest.busybox ? [] : part('units', unitRows(units))),
-    ...part('ports', units.filter((u) => u.state === 'active').flatMap(portRows)),
+    ...part('ports', units.filter(listens).flatMap(portRows)),
     ...part('fileSystems', fileSystemRows(guest, place, world)),
-    ...(hasDockerd(guest) ? containerPart(world) : []),
+    ...part(
+      'mounts',
+      [...unmounted].map((path) => `other ${path}`),
+    ),
+    ...part('readOnly', [...readOnly]),
+    ...(hasDockerd(guest)
+      ? [...containerPart(world), ...part('ended', endedRows(guest, world))]
+      : []),
     ...(own.length > 0 ? part('containers', own) : []),
+    ...(suspects.length > 0 ? part('services', serviceRows(suspects, guest, world)) : []),
     ...part('links', [`carrier ${Number(hasLink(guest))}`]),
     '',
     '== end',
@@ -101,13 +114,15 @@ const unitState: Script = ([name], guest) => {
   )
 }
 
-const unitRestart: Script = ([name], guest) => {
+const unitRestart: Script = ([name], guest, _, world) => {
   const unit = findUnit(guest, name)
   if (!unit) return failure(`Failed to restart ${name}: Unit ${name} not found.`, 5)
   unit.runs += 1
   unit.runsOldCode = false
+  unit.startedAt = world.now()
   unit.state = unit.isBroken ? 'failed' : 'active'
-  return unit.isBroken
+  begin(unit)
+  return unit.state === 'failed'
     ? failure(`Job for ${name} failed because the control process exited with error code.`)
     : { takes: 1000 }
 }
@@ -119,12 +134,11 @@ const docker: Script = ([, ...words], guest, place, world) => {
     : { code: 69 }
 }
 
-/** Whatever listens answers with the keyword. */
-const askHttp: Script = (_, guest) =>
-  lines(insideOf(guest).full.size > 0 ? '500 missing' : '200 found')
-
-const log: Script = ([count = ''], guest, place, world) =>
-  guest.busybox ? { code: 69 } : journalctl(['-n', count], place, world, '')
+const log: Script = ([count = '', name], guest, place, world) => {
+  if (guest.busybox) return { code: 69 }
+  const unit = findUnit(guest, name)
+  return name ? lines(...(unit ? unitLog(unit) : [])) : journalctl(['-n', count], place, world, '')
+}
 
 const scripts = new Map<string | undefined, Script>([
   ['look', look],
@@ -132,7 +146,8 @@ const scripts = new Map<string | undefined, Script>([
   ['unit-restart', unitRestart],
   ['docker', docker],
   ['log', log],
-  ['ask-http', askHttp],
+  ['ask-http', (args, guest, _, world) => askHttp(args, guest, world)],
+  ['ask-port', (args, guest, _, world) => askPort(args, guest, world)],
   ...Object.entries(imageScripts),
   ...Object.entries(updateScripts).map(([name, run]): [string, Script] => [
     name,

@@ -25,15 +25,18 @@ const pvesh: Script = async ([verb = '', path = '', ...options], _, world) => {
   }
 }
 
+const inNetworkOfGuest: Script = (args, _, world, text) => {
+  const guest = world.guest(args[0] ?? '')
+  return (guest && answerInside(text, args, inGuest(guest, world), world)) ?? { code: 1 }
+}
+
 const scripts: Record<string, Script> = {
   pvesh,
   'ha-maintenance': haMaintenance,
   ...updateScripts,
   unlock: ([cli = '', vmid = ''], place, world) => answerTo([cli, 'unlock', vmid], place, world),
-  'ask-http'(args, _, world, text) {
-    const guest = world.guest(args[0] ?? '')
-    return (guest && answerInside(text, args, inGuest(guest, world), world)) ?? { code: 1 }
-  },
+  'ask-http': inNetworkOfGuest,
+  'ask-port': inNetworkOfGuest,
 }
 
 /** `words`: `sh -c SCRIPT sh ARGUMENTS…`. Undefined: it is none of them. */

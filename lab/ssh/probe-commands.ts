@@ -13,7 +13,7 @@ import { containerPart } from './inside-commands.ts'
 /** Undefined: the script is none of them. */
 export const answerToProbe = (script: string, place: Place, world: World): string | undefined => {
   if (script.endsWith('\npart containers')) return `${containerPart(world).join('\n')}\n`
-  if (script.includes('/var/log/dpkg.log') && !script.startsWith('qm '))
+  if (script.includes('/var/log/dpkg.log') && !/^qm |# jarvis look\n/.test(script))
     return dpkgLog(script, world)
   if (place.guest || /^(?:pct exec|lxc-attach|qm guest exec) /.test(script)) return undefined
   const found = answers.find(([part]) => script.includes(part))

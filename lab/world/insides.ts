@@ -1,16 +1,21 @@
 /** What runs inside the simulated guests: services with their ports, and file systems. */
+import { begin, type Running } from './conduct.ts'
 import type { Guest } from './types.ts'
 
 /** The management VM. */
 export const DOCKER_IN = 103
 
-export type LabUnit = {
+export type LabUnit = Running & {
   name: string
   tcp: number[]
   udp: number[]
-  state: 'active' | 'inactive' | 'failed'
+  state: 'active' | 'activating' | 'inactive' | 'failed'
   /** Counts its starts. */
   runs: number
+  /** Unless that was at the boot (ms). */
+  startedAt?: number | undefined
+  /** A mount or device unit that it requires, and that is gone. */
+  lacks?: string | undefined
   isMasked?: boolean
   isOneShot?: boolean
   /** It fails again when it is started. */
@@ -23,6 +28,14 @@ export type LabInside = {
   /** Mount points without space, or without inodes. */
   full: Map<string, 'bytes' | 'inodes'>
   needsReboot: boolean
+  readOnly: Set<string>
+  /** Lines of fstab that are not mounted. */
+  unmounted: Set<string>
+  /** It drops the packets of clients; `inside`: also those from the guest itself. */
+  firewall?: 'outside' | 'inside' | undefined
+  /** When dpkg last wrote its log (ms). */
+  updatedAt?: number | undefined
+  isInstalling?: boolean | undefined
 }
 
 /** Its disk beside the root file system. */
@@ -55,7 +68,18 @@ export const insideOf = (guest: Guest): LabInside => {
   if (last && last.since === since) return last.inside
   const units = [...servicesOf(guest), unit('ssh', [22]), unit('cron'), unit('systemd-journald')]
   if (guest.data?.isServiceBroken) Object.assign(units[0]!, { state: 'failed', isBroken: true })
-  const inside = { full: new Map(), ...last?.inside, units, needsReboot: false }
+  const fresh: LabInside = {
+    units,
+    full: new Map(),
+    readOnly: new Set(),
+    unmounted: new Set(),
+    needsReboot: false,
+  }
+  const inside = { ...fresh, ...last?.inside, units, needsReboot: false }
   known.set(guest, { since, inside })
+  for (const one of units) {
+    one.onStart = last?.inside.units.find(({ name }) => name === one.name)?.onStart
+    begin(one)
+  }
   return inside
 }

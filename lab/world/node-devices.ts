@@ -1,4 +1,4 @@
-/** The share and the second bridge that faults give a node, and what guests notice of them. */
+/** The share and the second bridge that faults give a node, and what they mean for guests. */
 import type { Guest, Node } from './types.ts'
 
 export const SHARE = { path: '/mnt/nas', unit: 'mnt-nas.mount' }

@@ -73,7 +73,13 @@ export type Alerts = {
 
 export type AlertsOptions = Pick<
   IncidentAlertsOptions,
-  'findIncident' | 'activeIncidents' | 'repairStatus' | 'notesAbout' | 'isOnHold'
+  | 'findIncident'
+  | 'activeIncidents'
+  | 'repairStatus'
+  | 'notesAbout'
+  | 'isOnHold'
+  | 'logLinesOf'
+  | 'triedFor'
 > & {
   db: Db
   clock: Clock

@@ -45,6 +45,9 @@ export type IncidentAlertsOptions = {
   repairStatus?: ((incident: number) => RepairStatus | undefined) | undefined
   isOnHold?(incident: Incident): boolean
   notesAbout?: ((incident: Incident) => readonly KeptNote[]) | undefined
+  logLinesOf?: ((incident: Incident) => readonly string[]) | undefined
+  /** The actions of repairs since its problem last came. */
+  triedFor?: ((incident: Incident) => readonly string[]) | undefined
   /** The address of a page. */
   link(path: string): string | undefined
 }
@@ -77,12 +80,24 @@ export const createIncidentAlerts = (options: IncidentAlertsOptions) => {
   const repairs = new Map<number, string>()
   /** Incidents that were handed to people, who wait for the end. */
   const escalations = new Set<number>()
+  /** Those of the last alarm of each open incident. */
+  const logLines = new Map<number, readonly string[]>()
   let cancelWatch: (() => void) | undefined
 
   const wanting = (topics: readonly Topic[]) =>
     channels().filter((channel) => topics.some((topic) => channel.topics.includes(topic)))
-  const alarmOf = (incident: Incident, status?: RepairStatus) =>
-    alarmMessage(incident, options.notesAbout?.(incident) ?? [], status)
+  const alarmOf = (incident: Incident, status?: RepairStatus) => {
+    const lines = options.logLinesOf?.(incident) ?? []
+    // After a repair, the log ends with the new start.
+    if (lines.length > 0 && !(status?.is === 'repairing' && logLines.has(incident.id)))
+      logLines.set(incident.id, lines)
+    return alarmMessage(
+      incident,
+      options.notesAbout?.(incident) ?? [],
+      status,
+      logLines.get(incident.id),
+    )
+  }
 
   /** Queues an alarm and its reminders. */
   const send = (incident: Incident, message: Message, { to, delay = 0, url }: Send) => {
@@ -214,8 +229,11 @@ export const createIncidentAlerts = (options: IncidentAlertsOptions) => {
       const isNews = isAlarmed(channel) || (isRepair && !last.has(channel.id))
       return isNews && channel.topics.includes('over')
     }
-    const message = { ...recoveryMessage(incident, repair), url: link(paths.incident(id)) }
+    const tried = options.triedFor?.(incident) ?? []
     for (const channel of channels().filter(isTold)) {
+      const lines = isAlarmed(channel) ? [] : (logLines.get(id) ?? [])
+      const recovery = recoveryMessage(incident, { repair, tried, logLines: lines })
+      const message = { ...recovery, url: link(paths.incident(id)) }
       // A channel that got the alarm at night gets the recovery at night too.
       const isUrgent = last.get(channel.id) === 'critical'
       queue(message, { incident: id, delay, to: [channel], isUrgent })
@@ -234,6 +252,7 @@ export const createIncidentAlerts = (options: IncidentAlertsOptions) => {
   return {
     opened(incident: Incident) {
       repairs.delete(incident.id)
+      logLines.delete(incident.id)
       alarm(incident)
     },
     changed(incident: Incident, isWorse = false, victims: readonly string[] = []) {
@@ -267,6 +286,7 @@ export const createIncidentAlerts = (options: IncidentAlertsOptions) => {
       if (outbox.lastTopic(incident.id) !== 'over') resolve(incident, recoveryDelay(incident))
       repairs.delete(incident.id)
       escalations.delete(incident.id)
+      logLines.delete(incident.id)
     },
     close: () => cancelWatch?.(),
   }

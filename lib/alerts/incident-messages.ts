@@ -14,6 +14,9 @@ const evidenceOf = ({ evidence }: Incident): string[] =>
   evidence.map(({ label, value }) => `${label}: ${value}`)
 const linesOf = (...lines: (string | undefined)[]): string => lines.filter(Boolean).join('\n')
 
+const quoteOf = (logLines: readonly string[]): string[] =>
+  logLines.length > 0 ? ['Last log lines:', ...logLines.map((line) => `| ${line}`)] : []
+
 const statusLine = (status: RepairStatus | undefined): string | undefined => {
   // The next step names a repair that is running.
   if (status?.is === 'repairing') return undefined
@@ -25,6 +28,7 @@ export const alarmMessage = (
   incident: Incident,
   notes: readonly KeptNote[],
   status?: RepairStatus,
+  logLines: readonly string[] = [],
 ): Message => ({
   topic: incident.severity === 'crit' ? 'critical' : 'warning',
   severity: incident.severity,
@@ -34,6 +38,7 @@ export const alarmMessage = (
     statusLine(status),
     incident.nextStep,
     ...notes.map(({ text, madeBy }) => `Note by ${madeBy}: ${text}`),
+    ...quoteOf(logLines),
   ),
 })
 
@@ -71,22 +76,32 @@ export const escalationMessage = (alarm: Message, why?: string, decision?: strin
   ),
 })
 
-/** It names the cause too, because it may be the only message. `repair`: what a runbook did. */
-export const recoveryMessage = (incident: Incident, repair: string | undefined): Message => ({
+/** `repair`: what a runbook did. `tried`: the actions of Jarvis that had not ended it. */
+export type Recovery = {
+  repair: string | undefined
+  tried: readonly string[]
+  logLines: readonly string[]
+}
+
+/** It names the cause too, because it may be the only message. */
+export const recoveryMessage = (incident: Incident, recovery: Recovery): Message => ({
   topic: 'over',
   severity: 'info',
   subject: `Resolved: ${causeOf(incident)}`,
   text: linesOf(
-    resolutionOf(incident, repair),
+    resolutionOf(incident, recovery),
     ...(incident.evidence.length > 0 ? ['During the incident:'] : []),
     ...evidenceOf(incident),
+    ...quoteOf(recovery.logLines),
   ),
 })
 
-const resolutionOf = (incident: Incident, repair: string | undefined): string => {
+const resolutionOf = (incident: Incident, { repair, tried }: Recovery): string => {
+  const before = `Before that, Jarvis had tried: ${tried.map((action) => harmless(action)).join('; ')}.`
   if (repair) return harmless(repair, LONGEST_REASON)
-  return isEndedByAction(incident)
-    ? `It was ${endText(incident.endedBy)}.`
+  if (isEndedByAction(incident)) return `It was ${endText(incident.endedBy)}.`
+  return tried.length > 0
+    ? `It has recovered, but not right after a repair. ${before}`
     : 'Jarvis made no repair.'
 }
 

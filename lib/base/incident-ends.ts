@@ -7,10 +7,12 @@ export const BY_ITSELF = 'by itself'
 /** Begins `endedBy` of an incident whose problem goes on in another one; that one's number follows. */
 export const MERGED_INTO = 'merged into incident #'
 
+export const isMerged = (endedBy = ''): boolean => endedBy.startsWith(MERGED_INTO)
+
 /** `resolved by itself`, `resolved after alice started 303 web`. Not cleaned. */
 export const endText = (endedBy: string = BY_ITSELF): string => {
   if (endedBy === BY_ITSELF) return 'resolved by itself'
-  if (endedBy.startsWith(MERGED_INTO)) return endedBy
+  if (isMerged(endedBy)) return endedBy
   const [, who, action] = /^(.+?): (.+)$/.exec(endedBy) ?? []
   if (!action) return `resolved because ${endedBy}`
   const done = action.includes(': ') ? undefined : inTense(action, 'past')

@@ -4,7 +4,6 @@ import { isIP } from 'node:net'
 import { type Clock, days, hours, isWithin, seconds } from '../base/clock.ts'
 import { AppError, messageOf } from '../base/errors.ts'
 import type { Log } from '../base/log.ts'
-import type { Owner } from '../cluster/inside/types.ts'
 import { type CheckDefinition, MOST_CHECKS } from '../config/checks.ts'
 import type { Db } from '../db/db.ts'
 import { checkOf, idOf } from './define.ts'
@@ -14,6 +13,7 @@ import type {
   Check,
   CheckMemory,
   CheckState,
+  GuestSighting,
   Hour,
   Outage,
   PastResult,
@@ -73,10 +73,10 @@ export type ChecksOptions = {
   log: Pick<Log, 'warn'>
   configured: readonly CheckDefinition[]
   run: RunCheck
-  findOwner(check: Check): Owner | undefined
-  onDown(check: Check): void
+  guestOf(check: Check): GuestSighting
+  onDown(state: CheckState): void
   /** It was down, and passes again. */
-  onBack(check: Check): void
+  onBack(state: CheckState): void
   onChange(): void
 }
 
@@ -96,9 +96,19 @@ const digestOf = (token: string): string => createHash('sha256').update(token).d
 const digestsOf = ({ token, formerDigests = [] }: CheckMemory): string[] =>
   token === undefined ? formerDigests : [digestOf(token), ...formerDigests]
 const isByName = ({ host }: Check): boolean => host !== undefined && !isIP(host)
+const isSilent = ({ last }: CheckState): boolean =>
+  last?.code === 'timeout' || last?.code === 'unreachable'
+
+/** Silence may come from a firewall, a bridge or a line that all hosts share. */
+const mayShareCause = (failed: CheckState, { check, last }: CheckState): boolean =>
+  (failed.check.guest !== undefined && check.guest === failed.check.guest) ||
+  (failed.check.host !== undefined && check.host === failed.check.host) ||
+  (failed.last?.address !== undefined && last?.address === failed.last.address) ||
+  (isSilent(failed) && check.host !== undefined) ||
+  (failed.last?.code === 'no-resolver' && (check.type === 'dns' || isByName(check)))
 
 export const createChecks = (options: ChecksOptions): Checks => {
-  const { db, clock, log, findOwner } = options
+  const { db, clock, log, guestOf } = options
   const store = createCheckStore(db)
   const watches = new Map<string, Watch>()
   /** What the database holds of each. */
@@ -157,15 +167,21 @@ export const createChecks = (options: ChecksOptions): Checks => {
     save(some)
   }
 
-  const runRelated = ({ check, last }: CheckState): void => {
-    const isRelated = (other: Check) =>
-      (check.guest !== undefined && other.guest === check.guest) ||
-      (check.host !== undefined && other.host === check.host) ||
-      idOf(other.name) === idOf(check.dependsOn ?? '') ||
-      (last?.code === 'no-resolver' && (other.type === 'dns' || isByName(other)))
+  const runRelated = (failed: CheckState): void => {
     for (const watch of all()) {
-      const isRecent = isWithin(watch.state().last?.at ?? 0, EARLY_MS, clock.now())
-      if (!isRecent && isRelated(watch.check)) void watch.runNow()
+      const other = watch.state()
+      const isRecent = isWithin(other.last?.at ?? 0, EARLY_MS, clock.now())
+      // The failure is not reported before the check that it depends on has run again.
+      const isParent = idOf(other.check.name) === idOf(failed.check.dependsOn ?? '')
+      if (isParent || (!isRecent && mayShareCause(failed, other))) void watch.runNow()
+    }
+  }
+  /** Otherwise those that run rarely would outlast their cause, and get an incident of their own. */
+  const runFailing = (): void => {
+    for (const watch of all()) {
+      const other = watch.state()
+      const isRecent = isWithin(other.last?.at ?? 0, EARLY_MS, clock.now())
+      if (other.status === 'down' && !isRecent) void watch.runNow()
     }
   }
 
@@ -173,10 +189,13 @@ export const createChecks = (options: ChecksOptions): Checks => {
     const watch = watches.get(idOf(now.check.name))
     if (watch && (now.status === 'down' || watch.endedOutages.length > 0)) saveSoon(watch)
     if (now.status === 'down' && before.status !== 'down') {
-      options.onDown(now.check)
+      options.onDown(now)
       runRelated(now)
     }
-    if (now.status === 'up' && before.status === 'down') options.onBack(now.check)
+    if (now.status === 'up' && before.status === 'down') {
+      options.onBack(now)
+      runFailing()
+    }
     options.onChange()
   }
 
@@ -192,7 +211,7 @@ export const createChecks = (options: ChecksOptions): Checks => {
       memory.pushedAt ??= clock.now()
     }
     const day = store.hours(check.name, clock.now() - hours(DAY_HOURS))
-    const watch = createWatch({ check, memory, day, clock, run, findOwner, onChange })
+    const watch = createWatch({ check, memory, day, clock, run, guestOf, onChange })
     watches.set(idOf(check.name), watch)
     byDigest = undefined
     saved.set(watch, { memory: essenceOf(stored), at: 0 })

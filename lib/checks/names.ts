@@ -13,6 +13,12 @@ const APPLICATIONS = [
 /** They serve another application, after which their guest is usually named. */
 const WEB_SERVER = /^(?:nginx|apache2|httpd|caddy|lighttpd|openresty|docker)$/
 
+/** It may pass requests on to an application, and wait for that. */
+export const isWebServer = ({ name }: Owner): boolean =>
+  name
+    .split(/[^a-z\d]+/)
+    .some((word) => WEB_SERVER.test(word) || /^(?:traefik|haproxy|proxy)$/.test(word))
+
 const PARTS: Record<number, string> = {
   ...{ 53: 'DNS', 80: 'web', 8080: 'web', 443: 'HTTPS', 8443: 'HTTPS', 853: 'DNS over TLS' },
   ...{ 25: 'SMTP', 143: 'IMAP', 993: 'IMAPS', 445: 'SMB', 2049: 'NFS', 1883: 'MQTT' },

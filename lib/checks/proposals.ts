@@ -29,7 +29,7 @@ const NOT_HTTP = new Set([
 ])
 const MOST_PER_GUEST = 20
 
-const isService = ({ port, protocol, isLocal }: ListeningPort): boolean =>
+export const isService = ({ port, protocol, isLocal }: ListeningPort): boolean =>
   !isLocal && port < EPHEMERAL && !BACKGROUND.has(port) && (protocol === 'tcp' || port === 53)
 
 export const proposalsFor = (

@@ -39,6 +39,8 @@ export type Result = {
   ms?: number | undefined
   /** The HTTP status. */
   status?: number | undefined
+  /** The IP address that it asked. */
+  address?: string | undefined
   certificate?: { from: number; until: number } | undefined
   /** With `cannot-run`: what the owner has to do before the check can tell anything. */
   advice?: string | undefined
@@ -53,11 +55,26 @@ export type PastResult = Pick<Result, 'code' | 'text' | 'ms'> & {
 /** From the first failure; `until` is undefined while it lasts. */
 export type Outage = { from: number; until: number | undefined; reason: string }
 
+/** What tells a guest from a later one with the same VMID. */
+export type GuestIdentity = { name: string; macs: readonly string[] }
+
+/** What is known now about the guest of a check. */
+export type GuestSighting = Pick<CheckMemory, 'owner' | 'likelyOwner'> & {
+  identity?: GuestIdentity | undefined
+  address?: string | undefined
+  /** There is a look into it. */
+  isSeen?: boolean | undefined
+}
+
 /** What survives a restart. */
 export type CheckMemory = {
   /** Only a check that has ever passed can cause a repair: its address may be a typing error. */
   hasPassed?: boolean | undefined
   downSince?: number | undefined
+  /** Its last success before the latest failure. */
+  passedAt?: number | undefined
+  /** The guest that it last passed with. */
+  guestIdentity?: GuestIdentity | undefined
   /** The text of the result with which it went down. */
   downReason?: string | undefined
   /** The oldest first. They are written with any other change, and when Jarvis stops. */
@@ -68,6 +85,8 @@ export type CheckMemory = {
   isPaused?: boolean | undefined
   /** What listened on its port when the guest was last looked into. */
   owner?: Owner | undefined
+  /** The only service of its guest, for a check that goes through a proxy. */
+  likelyOwner?: Owner | undefined
   /** Of a push check: the secret part of its URL, and the last call, or else its creation. */
   token?: string | undefined
   pushedAt?: number | undefined
@@ -84,7 +103,7 @@ export type CheckMemory = {
 
 export type CheckState = Pick<
   CheckMemory,
-  'hasPassed' | 'isPaused' | 'owner' | 'pushedAt' | 'wasDown'
+  'hasPassed' | 'isPaused' | 'owner' | 'likelyOwner' | 'passedAt' | 'pushedAt' | 'wasDown'
 > & {
   check: Check
   /** `pending`: no result yet, it cannot run, is retrying, or is in maintenance. Without `retries`, a single failure leaves it as it was. */
@@ -94,6 +113,8 @@ export type CheckState = Pick<
   last: (Result & { at: number }) | undefined
   /** It goes down and comes back by itself, again and again. */
   isFlapping: boolean
+  /** Another guest has its VMID now. */
+  isOfEarlierGuest?: boolean | undefined
   /** It fails, but not yet for as long as its `retries` allow. */
   isRetrying?: boolean | undefined
   /** It is muted or in its window. It still runs, because updates and restores are judged by `last`. */

@@ -2,8 +2,18 @@
 import { type Clock, hours, isWithin, minutes, seconds, stopwatch } from '../base/clock.ts'
 import { duration } from '../base/format.ts'
 import type { Owner } from '../cluster/inside/types.ts'
+import { learnGuest } from './guest-binding.ts'
 import { keepResult } from './recent.ts'
-import type { Check, CheckMemory, CheckState, Hour, Outage, Result, RunCheck } from './types.ts'
+import type {
+  Check,
+  CheckMemory,
+  CheckState,
+  GuestSighting,
+  Hour,
+  Outage,
+  Result,
+  RunCheck,
+} from './types.ts'
 
 type Options = {
   check: Check
@@ -12,7 +22,7 @@ type Options = {
   day: Hour[]
   clock: Clock
   run: RunCheck
-  findOwner(check: Check): Owner | undefined
+  guestOf(check: Check): GuestSighting
   /** Its status or its reason has changed. */
   onChange(before: CheckState, now: CheckState): void
 }
@@ -30,7 +40,7 @@ export const DAY_HOURS = 24
 /** Jobs that call this often get a full interval after a start of Jarvis, which may have missed calls. */
 export const FREQUENT_S = 300
 
-export const createWatch = ({ check, memory, day, clock, run, findOwner, onChange }: Options) => {
+export const createWatch = ({ check, memory, day, clock, run, guestOf, onChange }: Options) => {
   const every = seconds(check.everySeconds)
   const retryMs = seconds(check.retrySeconds ?? check.everySeconds)
   /** How long it may fail before it is down. Judged by time, so that extra runs use up no retries. */
@@ -47,6 +57,7 @@ export const createWatch = ({ check, memory, day, clock, run, findOwner, onChang
   const endedOutages: Outage[] = []
   let isStopped = false
   let isInMaintenance = false
+  let isOfEarlierGuest = false
   const deadlineMs = every + seconds(check.graceSeconds ?? GRACE_S)
   const getsFullInterval = check.everySeconds <= FREQUENT_S && failedAt === undefined
   // If the clock was set back, the last call looks more recent than it is.
@@ -67,9 +78,9 @@ export const createWatch = ({ check, memory, day, clock, run, findOwner, onChang
     toleratedMs > 0 && failedAt !== undefined && memory.downSince === undefined
 
   const stateNow = (): CheckState => {
-    const { hasPassed, owner, pushedAt, isPaused, wasDown } = memory
+    const { hasPassed, owner, passedAt, pushedAt, isPaused, wasDown } = memory
     const isFlapping = recoveries.length >= FLAPS
-    const known = { hasPassed, pushedAt, isPaused, wasDown, owner: named ?? owner }
+    const known = { hasPassed, passedAt, pushedAt, isPaused, wasDown, owner: named ?? owner }
     return {
       check,
       status,
@@ -78,6 +89,8 @@ export const createWatch = ({ check, memory, day, clock, run, findOwner, onChang
       isFlapping,
       isRetrying: isRetrying(),
       isInMaintenance,
+      isOfEarlierGuest,
+      likelyOwner: memory.likelyOwner,
       ...known,
     }
   }
@@ -134,7 +147,10 @@ export const createWatch = ({ check, memory, day, clock, run, findOwner, onChang
     } else endOutage()
     memory.hasPassed ||= result.code === 'ok' || undefined
     if (result.code === 'ok') memory.wasDown = undefined
-    memory.owner = findOwner(check) ?? memory.owner
+    // Not with each success, because a change of the memory costs a write.
+    if (status === 'down')
+      memory.passedAt = memory.results?.findLast(({ code }) => code === 'ok')?.at ?? memory.passedAt
+    isOfEarlierGuest = !learnGuest(memory, guestOf(check), result)
     state = stateNow()
     const isNews =
       check.type !== 'push' || isCall || (status === 'down' && before.status !== 'down')

@@ -141,6 +141,7 @@ const fields = z.strictObject(
       .regex(/^[a-zA-Z0-9][\w.-]{0,127}$/, 'expected the name of a Docker container')
       .optional()
       .meta({ example: 'immich_server' }),
+    mayReboot: yesOrNo().optional().meta({ example: 'true' }),
     dependsOn: name.optional().meta({ example: 'the name of another check' }),
     everySeconds: inUnit('seconds', whole(5, LONGEST_S)).default(60),
     timeoutSeconds: inUnit('seconds', whole(1, 60)).default(10),
@@ -171,6 +172,7 @@ export const ONLY_FOR: Partial<Record<keyof CheckDefinition, readonly CheckType[
   answer: ['dns'],
   starttls: ['certificate'],
   graceSeconds: ['push'],
+  mayReboot: WITH_ADDRESS,
   retries: WITH_ADDRESS,
   retrySeconds: WITH_ADDRESS,
 }
@@ -191,7 +193,8 @@ export const checkShape = fields.superRefine((check, context) => {
   if (check.method === 'HEAD' && (check.keyword || check.json))
     mistake('HEAD gets no page to search; choose GET', 'method')
   if (check.unit && check.container) mistake('a check has a unit or a container, not both', 'unit')
-  if ((check.unit || check.container) && !check.guest) mistake('is missing', 'guest')
+  if ((check.unit || check.container || check.mayReboot) && !check.guest)
+    mistake('is missing', 'guest')
   if (check.dependsOn?.toLowerCase() === check.name.toLowerCase())
     mistake('must name another check', 'dependsOn')
 })

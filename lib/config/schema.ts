@@ -353,6 +353,7 @@ const repairs = z.strictObject({
     .array(anyCase(z.string().regex(/^[a-z0-9][a-z0-9-]*$/, 'expected the name of a runbook')))
     .default([]),
   crashEvidence: z.boolean().default(false),
+  logLinesInAlerts: z.int().min(0).max(8).default(5).meta({ example: '5' }),
   investigationsPerDay: z.int().min(0).max(100).default(5).meta({ example: '5' }),
 })
 

@@ -1,4 +1,4 @@
-import { outagesIn } from '../problems/subjects/checks.ts'
+import { outagesIn } from '../problems/outages.ts'
 import type { Scene } from '../problems/types.ts'
 
 /**

@@ -102,6 +102,7 @@ export type WatchedSite = {
   boots?: Pick<NodeBoots, 'all'>
   reportOf?: Scene['reportOf']
   inside?: Scene['inside']
+  diagnosis?: Pick<Scene, 'addressOf' | 'examinationOf' | 'wasAskedToStop' | 'whyUnseen'>
   storagesOf?: Scene['storagesOf']
   hardwareOf?: Scene['hardwareOf']
   hasNesting?: Scene['hasNesting']
@@ -180,6 +181,7 @@ export const createIncidents = (options: IncidentsOptions): Incidents => {
     restartPolicy: (vmid) => restartPolicies.of(vmid, watch.id),
     reportOf: watch.reportOf,
     inside: watch.inside,
+    ...watch.diagnosis,
     storagesOf: watch.storagesOf,
     hardwareOf: watch.hardwareOf,
     hasNesting: watch.hasNesting,

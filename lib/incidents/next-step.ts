@@ -14,7 +14,11 @@ export const withNextStep = (
 ): Problem => {
   const advice = found.step ? found.step.advice : found.nextStep
   const problem = { ...found, nextStep: advice }
-  if (found.keepsWords && incident?.name === found.name) {
+  // What a repair has just started again is only on its way back.
+  const isRepaired = incident?.state === 'acting' || incident?.state === 'verifying'
+  const isOnItsWay =
+    isRepaired && ['starting', 'unknown'].includes(found.diagnoses?.[0]?.cause ?? '')
+  if ((found.keepsWords || isOnItsWay) && incident?.name === found.name) {
     problem.says = incident.says
     problem.evidence = incident.evidence
   }

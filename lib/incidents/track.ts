@@ -74,12 +74,9 @@ const whenSeen = (
   const since = before && before.since <= now ? before.since : now
   const isOpen = before && before.phase !== 'pending'
   const pendingSince = Math.min(before?.phaseSince ?? monotonic, monotonic)
-  const phase =
-    isOpen ||
-    problem.isCertain ||
-    hasLasted(pendingSince, kindInfo(problem.kind).opensAfter, monotonic)
-      ? 'present'
-      : 'pending'
+  const counts =
+    problem.isCertain || hasLasted(pendingSince, kindInfo(problem.kind).opensAfter, monotonic)
+  const phase = isOpen || (counts && !problem.isWaiting) ? 'present' : 'pending'
   return { problem, phase, since, phaseSince: before?.phase === phase ? pendingSince : monotonic }
 }
 

@@ -2,17 +2,27 @@
  * One cause, one incident: follows each check to its unit or container, guest, storage and node. A failed
  * check that another problem explains is listed there, and has no problem of its own. Pure.
  */
-import { minutes } from '../base/clock.ts'
 import { keyOf } from '../base/keys.ts'
 import type { CheckState, ResultCode } from '../checks/types.ts'
 import type { GuestState } from '../cluster/state/types.ts'
+import { serviceOf } from '../diagnosis/target.ts'
+import { withOneBrokenWay } from './broken-way.ts'
+import {
+  checksOf,
+  checksThrough,
+  diagnosisOf,
+  evidenceFor,
+  failedServicesIn,
+  isOfSameOutage,
+  problemOfService,
+  proxyGuestOf,
+} from './evidence.ts'
+import { guestOf, isTroubled, namesOf, outagesIn } from './outages.ts'
+import { asPartOf } from './part-of.ts'
 import type { Problem } from './problems.ts'
 import { guestKey, shareOf, storageKey } from './scene.ts'
-import { guestOf, isTroubled, namesOf, outagesIn } from './subjects/checks.ts'
 import type { Scene } from './types.ts'
 
-/** A problem that is older than this when a check fails was reported without it, and may be acknowledged. */
-const SAME_OUTAGE_MS = minutes(10)
 const GUEST_DOWN = ['guest.crashed', 'guest.stopped', 'guest.io-error', 'guest.panicked']
 const DOWN = [...GUEST_DOWN, 'quorum.lost', 'node.lost', 'node.down', 'storage.away']
 const SILENCE = new Set<ResultCode | undefined>(['timeout', 'unreachable', 'no-resolver'])
@@ -33,26 +43,54 @@ export const withOneCause = (problems: Problem[], scene: Scene): Problem[] => {
     const cause = causeOf(state)
     if (cause) affected.set(cause, [...(affected.get(cause) ?? []), state])
   }
-  // The check of a unit reports and repairs it, with a better proof.
+  // The check of a unit or container reports and repairs it, with a better proof.
   const watched = new Set(
-    checks.flatMap(({ check, owner }) =>
-      owner && check.origin !== 'environment'
-        ? `guest.unit-failed guest/${check.guest} ${owner.name}`
-        : [],
-    ),
+    checks.flatMap((state) => {
+      const service = state.status === 'down' ? serviceOf(state) : state.owner
+      const isWatching = state.check.origin !== 'environment' && !state.isOfEarlierGuest
+      const guest = service && isWatching ? guestOf(state, scene) : undefined
+      return service && guest ? problemOfService(service, guest) : []
+    }),
   )
-  return problems.flatMap((problem) => {
-    const isExplained =
-      problem.kind === 'check.down' &&
-      outages.get(problem.object)?.every((state) => (causeOf(state) ?? problem) !== problem)
-    if (isExplained || watched.has(problem.id))
-      return scene.sinceOf?.(problem.id) === undefined ? [] : { ...problem, mayRepair: false }
-    const states = affected.get(problem)
+  const judged = problems.flatMap((problem) => {
+    if (watched.has(problem.id)) {
+      const outage = problems.find(({ id }) => id === `check.down ${problem.object}`)
+      if (outage) return asPartOf(problem, outage, scene)
+      // A passing check says nothing about Docker's own test, which may ask for more.
+      if (problem.cause !== 'unhealthy')
+        return scene.sinceOf?.(problem.id) === undefined ? [] : { ...problem, mayRepair: false }
+    }
     const own = problem.kind === 'check.down' ? outages.get(problem.object) : undefined
+    const deeper = own?.map(causeOf)
+    if (deeper?.[0] && deeper.every(Boolean)) return asPartOf(problem, deeper[0], scene)
+    const states = affected.get(problem)
     if (!states && !own) return problem
     const services = countServices([...(own ?? []), ...(states ?? [])])
-    return { ...(states ? listing(problem, states, isCutOff) : problem), services }
+    const isWaiting =
+      problem.isWaiting || own?.every((state) => awaitsParent(state, problem, checks))
+    return { ...(states ? listing(problem, states, isCutOff) : problem), services, isWaiting }
   })
+  return outages.size === 0 ? judged : withOneBrokenWay(judged, outages, scene)
+}
+
+const parentIn = (
+  checks: readonly CheckState[],
+  { check: { dependsOn } }: CheckState,
+): CheckState | undefined =>
+  dependsOn === undefined
+    ? undefined
+    : checks.find(({ check }) => check.name.toLowerCase() === dependsOn.toLowerCase())
+
+/** The check that it depends on has failed and is not down yet, or has not run since. */
+const awaitsParent = (
+  state: CheckState,
+  { isCertain }: Problem,
+  checks: readonly CheckState[],
+): boolean => {
+  const { last, status, check } = parentIn(checks, state) ?? {}
+  if (!last || status === 'down' || last.code === 'cannot-run' || check?.type === 'push')
+    return false
+  return last.code !== 'ok' || (last.at < state.since && !isCertain)
 }
 
 /** Environments are for trying things, so nobody misses their services. */
@@ -98,6 +136,7 @@ const createCauses = (
     const key = `${problem.kind} ${problem.object}`
     byKey.set(key, [...(byKey.get(key) ?? []), problem])
   }
+  const byId = new Map(problems.map((problem) => [problem.id, problem]))
   const on = (object: string, ...kinds: string[]): Problem[] =>
     kinds.flatMap((kind) => byKey.get(`${kind} ${object}`) ?? [])
   const ofNode = (name: string) => [
@@ -126,18 +165,62 @@ const createCauses = (
       ...on(key, ...GUEST_DOWN),
     ]
     if (!isTroubled(state)) return outside
-    return [
-      ...outside,
+    outside.push(
       ...depriving
         .filter(
           ({ object, guests }) =>
             object === keyOf('node', guest.node) && guests?.includes(guest.vmid),
         )
-        .filter(({ kind }) => kind !== 'bridge.no-port' || isSilent(state)),
+        .filter(({ kind }) => (kind === 'bridge.no-port' ? isSilent(state) : !worksInside(state))),
+    )
+    const diagnosis = diagnosisOf(state, scene)
+    // It works inside, or fails for a reason of its own.
+    if (
+      diagnosis &&
+      diagnosis.cause !== 'dependency' &&
+      diagnosis.cause !== 'unknown' &&
+      diagnosis.reason !== 'crash-loop'
+    )
+      return outside
+    const isForNeighbour = diagnosis?.cause === 'dependency' && diagnosis.reason !== 'disk-failed'
+    return [
+      ...outside,
+      ...withIds(evidenceFor(state, scene).diskFaults.map(({ problem }) => problem)),
       ...((shareOf(guest.disk) ?? 0) >= 0.99 ? on(key, 'guest.disk') : []),
       ...on(key, 'guest.filesystem').filter(({ severity }) => severity === 'crit'),
-      ...on(key, 'guest.docker-loop').filter(({ detail }) => detail === state.owner?.name),
+      ...on(key, 'guest.docker-loop').filter(({ detail }) => detail === serviceOf(state)?.name),
+      ...(isForNeighbour ? failedIn(guest, state) : []),
     ]
+  }
+
+  const withIds = (ids: readonly string[]): Problem[] => ids.flatMap((id) => byId.get(id) ?? [])
+  const failedIn = (guest: GuestState, state: CheckState): Problem[] =>
+    withIds(
+      failedServicesIn(guest, state, scene).map((service) => problemOfService(service, guest)),
+    )
+
+  const worksInside = (state: CheckState): boolean => diagnosisOf(state, scene)?.cause === 'blocked'
+  /** Its own service is not seen to be at fault. */
+  const mayBeInnocent = (state: CheckState): boolean => {
+    const cause = diagnosisOf(state, scene)?.cause
+    return cause === 'blocked' || cause === 'unknown'
+  }
+
+  const behindProxy = (state: CheckState): Problem[] => {
+    const proxy = mayBeInnocent(state) ? proxyGuestOf(state, scene) : undefined
+    if (!proxy) return []
+    const failed = diagnosisOf(state, scene)?.reason === 'proxy-dead' ? failedIn(proxy, state) : []
+    return [...ofNode(proxy.node), ...on(guestKey(proxy), ...GUEST_DOWN), ...failed]
+  }
+
+  /** The check of the proxy itself, if that is down for a reason of its own. */
+  const proxyCheckOf = (state: CheckState): CheckState | undefined => {
+    if (diagnosisOf(state, scene)?.reason !== 'proxy-dead') return undefined
+    const proxy = proxyGuestOf(state, scene)
+    const candidates = proxy
+      ? checksOf(proxy, scene)
+      : checksThrough(state, scene).filter(({ owner }) => owner)
+    return candidates.find((one) => one.status === 'down' && !mayBeInnocent(one))
   }
 
   /** The host of the check is a node, or the server of a storage. */
@@ -158,15 +241,13 @@ const createCauses = (
   }
 
   const directCause = (state: CheckState): Problem | undefined => {
-    const guest = guestOf(state, scene)
+    const guest = state.isOfEarlierGuest ? undefined : guestOf(state, scene)
     const isInCluster = guest || snapshot.nodes.some(({ address }) => address === state.check.host)
     return [
       ...(isSilent(state) && (isInCluster || isCutOff) ? unreachable : []),
       ...(guest ? behindGuest(guest, state) : behindHost(state)),
-    ].find(
-      ({ id }) =>
-        !isTroubled(state) || (scene.sinceOf?.(id) ?? scene.now) > state.since - SAME_OUTAGE_MS,
-    )
+      ...behindProxy(state),
+    ].find(({ id }) => !isTroubled(state) || isOfSameOutage(id, state, scene))
   }
 
   const problemOf = new Map(
@@ -178,9 +259,10 @@ const createCauses = (
   const deadResolver = checks.find(
     ({ check, status }) => check.type === 'dns' && check.host && status === 'down',
   )
-  const parentOf = ({ check, last }: CheckState): CheckState | undefined =>
-    (last?.code === 'no-resolver' ? deadResolver : undefined) ??
-    byName.get(check.dependsOn?.toLowerCase() ?? '')
+  const parentOf = (state: CheckState): CheckState | undefined =>
+    (state.last?.code === 'no-resolver' ? deadResolver : undefined) ??
+    proxyCheckOf(state) ??
+    byName.get(state.check.dependsOn?.toLowerCase() ?? '')
 
   return (state: CheckState): Problem | undefined => {
     const chain = [state]

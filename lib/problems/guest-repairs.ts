@@ -2,10 +2,13 @@
 import { hours, minutes } from '../base/clock.ts'
 import type { ReasonCode } from '../base/failure-reasons.ts'
 import { dateTime, dayName, timeOfDay } from '../base/format.ts'
+import { isKeyOf } from '../base/keys.ts'
 import { findGuest } from '../cluster/state/find-guest.ts'
+import { meaningOf } from '../diagnosis/reasons.ts'
 import { list } from './fact-rules.ts'
 import { type GuestChange, type Repair, type RepairScene, vmidOf } from './repair.ts'
 import { guestName } from './scene.ts'
+import { outcomeOf } from './service-repairs.ts'
 import type { Finding } from './types.ts'
 
 const NETWORK = /^(?:net|ipconfig)\d+$/
@@ -16,9 +19,28 @@ const BEHIND_START: Partial<Record<ReasonCode | 'unknown', RegExp>> = {
   'no-memory': MEMORY,
   'cpu-too-small': /^(?:cores|sockets|vcpus|cpu)$/,
 }
-const CUT_OFF = ['unreachable', 'timeout', 'no-link']
+const SILENCE = ['unreachable', 'timeout']
 /** A service that has worked for longer than this after a change does not fail because of it. */
 const SUSPECT_MS = hours(1)
+
+/** Its service may be well, and only out of reach. */
+const mayBeCutOff = ({ diagnoses = [], cause = '' }: Finding): boolean =>
+  diagnoses.some(
+    ({ cause: found, reason }) =>
+      reason === 'no-link' ||
+      ((found === 'blocked' || reason === 'unseen') && SILENCE.includes(cause)),
+  )
+
+/** A service is seen to fail inside, and none is at work that would be interrupted. */
+const isBrokenInside = ({ diagnoses = [] }: Finding): boolean =>
+  diagnoses.some(({ reason }) => meaningOf(reason).isBroken) &&
+  !diagnoses.some(({ cause }) => cause === 'starting' || cause === 'busy')
+
+/** Nothing but the data of the guest can be at fault, as far as Jarvis sees. */
+const mayNeedWayBack = (problem: Finding): boolean =>
+  isBrokenInside(problem) &&
+  !problem.hasDiskFault &&
+  !problem.diagnoses?.some(({ cause }) => cause === 'blocked')
 
 const suspectOf = (problem: Finding, { guest, hasTried }: RepairScene): GuestChange | undefined => {
   const newest = (keys: RegExp, withinMs = Number.POSITIVE_INFINITY) =>
@@ -30,8 +52,8 @@ const suspectOf = (problem: Finding, { guest, hasTried }: RepairScene): GuestCha
     const keys = BEHIND_START[problem.failedStart.code]
     return keys && newest(keys)
   }
-  const cutOff = CUT_OFF.includes(problem.cause ?? '') ? newest(NETWORK, SUSPECT_MS) : undefined
-  return cutOff ?? (problem.restarts && hasTried ? newest(MEMORY, SUSPECT_MS) : undefined)
+  const cutOff = mayBeCutOff(problem) ? newest(NETWORK, SUSPECT_MS) : undefined
+  return cutOff ?? (isBrokenInside(problem) && hasTried ? newest(MEMORY, SUSPECT_MS) : undefined)
 }
 
 const nameIn = (problem: Finding, { snapshot }: RepairScene): string => {
@@ -67,15 +89,31 @@ export const revertChange: Repair = {
 export const rebootGuest: Repair = {
   name: 'reboot-guest',
   title: 'Reboot guest',
-  when: 'A restart of the service has not helped, or Jarvis does not know its unit. It waits for a click if the guest is protected, or if another of its checks passes.',
+  when: 'A restart of the service has not helped, or Jarvis cannot examine it. It waits for a click, unless the check has `mayReboot`, the guest is not protected, and none of its checks passes.',
   tools: ['guest_reboot'],
-  steps: (problem) =>
-    problem.restarts && [{ tool: 'guest_reboot', args: { vmid: vmidOf(problem) } }],
-  words: (problem, scene) => ({ action: `Reboot ${nameIn(problem, scene)}` }),
-  whyAsk({ stillWorking = [] }, { guest }) {
-    if (stillWorking.length > 0) return `A reboot would interrupt ${list(stillWorking)}.`
-    return guest?.isProtected() ? 'Jarvis does not reboot a protected guest by itself.' : undefined
+  steps(problem) {
+    const isUnseen =
+      isKeyOf('guest', problem.object) &&
+      problem.diagnoses?.every(({ reason }) => reason === 'unseen')
+    return isBrokenInside(problem) || isUnseen
+      ? [{ tool: 'guest_reboot', args: { vmid: vmidOf(problem) } }]
+      : undefined
   },
+  words: (problem, scene) => ({ action: `Reboot ${nameIn(problem, scene)}` }),
+  stance(problem, { guest }) {
+    const { stillWorking = [], mayReboot } = problem
+    const why = guest?.whyProtected()
+    const objections = [
+      why && `The guest is protected: ${why}.`,
+      stillWorking.length > 0 && `A reboot would interrupt ${list(stillWorking)}.`,
+      !mayReboot &&
+        !isBrokenInside(problem) &&
+        'Jarvis cannot tell whether the service is at fault.',
+    ].filter(Boolean)
+    if (objections.length > 0) return { whyAsk: objections.join(' ') }
+    return mayReboot ? {} : { whyAsk: 'Jarvis does not reboot a guest by itself.' }
+  },
+  outcome: outcomeOf,
   overWithinMs: minutes(2),
   isTriedOnce: true,
   onRealNode: 'yes, for containers',
@@ -88,7 +126,7 @@ export const rollBackUpdate: Repair = {
   tools: ['guest_rollback'],
   steps(problem, { guest }) {
     const snapshot = guest?.snapshotOfUpdate()
-    return snapshot && snapshot.ageMs <= SUSPECT_MS
+    return snapshot && snapshot.ageMs <= SUSPECT_MS && mayNeedWayBack(problem)
       ? [{ tool: 'guest_rollback', args: { vmid: vmidOf(problem), snapshot: snapshot.name } }]
       : undefined
   },
@@ -99,18 +137,16 @@ export const rollBackUpdate: Repair = {
   overWithinMs: minutes(5),
   needsClick: true,
   isTriedOnce: true,
-  // The owner may have deleted the snapshot, and the search that follows changes nothing.
-  yieldsIfRefused: true,
   onRealNode: 'no',
 }
 
 export const findWorkingBackup: Repair = {
   name: 'find-working-backup',
   title: 'Find a working backup',
-  when: 'No restart has helped a service. Backups are tried in a copy without a network, the newest first.',
+  when: 'A service fails inside its guest, and neither a restart nor a reboot has helped. Backups are tried in a copy without a network, the newest first.',
   tools: ['backup_find_working'],
-  steps: (problem, { guest, hasTried }) =>
-    problem.restarts && hasTried && guest && !guest.workingBackup()
+  steps: (problem, { guest }) =>
+    mayNeedWayBack(problem) && guest && !guest.workingBackup()
       ? [{ tool: 'backup_find_working', args: { vmid: vmidOf(problem) } }]
       : undefined,
   words: () => ({ action: 'Find the newest backup that works' }),
@@ -126,7 +162,7 @@ export const restoreBackup: Repair = {
   when: 'The checks of the guest have passed in a copy of a backup since its service went down.',
   tools: ['guest_restore_over'],
   steps(problem, { guest }) {
-    const backup = problem.restarts && guest?.workingBackup()?.volid
+    const backup = mayNeedWayBack(problem) && guest?.workingBackup()?.volid
     return backup
       ? [{ tool: 'guest_restore_over', args: { vmid: vmidOf(problem), backup } }]
       : undefined

@@ -8,6 +8,7 @@ import { withoutHarmfulAdvice } from './backup-advice.ts'
 import { withOneCause } from './causes.ts'
 import { list } from './fact-rules.ts'
 import { withLostVotes } from './lost-votes.ts'
+import { withReadOnlyCause } from './read-only-cause.ts'
 import { type ProblemKind, rules } from './registry.ts'
 import { withSharedCauses } from './shared-causes.ts'
 import type { Finding, FindingButton, ProblemSeverity, Rule, Scene } from './types.ts'
@@ -18,7 +19,7 @@ export type NextStep = {
   text?: string | undefined
   /** None while a repair runs, and when nothing is left that has not just failed. */
   button?: FindingButton | undefined
-  /** A milder repair that Jarvis has left to a person. */
+  /** A repair that Jarvis advises against. */
   otherButton?: FindingButton | undefined
 }
 
@@ -45,6 +46,9 @@ export type Look = {
   broken: { kind: ProblemKind; why: string }[]
 }
 
+/** Each folds problems into the one that explains them. */
+const MERGES = [withLostVotes, withReadOnlyCause, withOneCause, withSharedCauses]
+
 /** Pure: the same scene gives the same problems. */
 export const lookForProblems = (scene: Scene, all = rules): Look => {
   const problems: Problem[] = []
@@ -59,7 +63,7 @@ export const lookForProblems = (scene: Scene, all = rules): Look => {
     }
   }
   return {
-    problems: withSharedCauses(withOneCause(withLostVotes(problems, scene), scene), scene)
+    problems: MERGES.reduce((found, merge) => merge(found, scene), problems)
       .map((problem) => withoutHarmfulAdvice(problem, scene))
       .sort(byUrgency),
     // Without the list of nodes, most rules find nothing.

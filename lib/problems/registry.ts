@@ -16,6 +16,8 @@ import { diskProblems } from './subjects/disks.ts'
 import { guestProblems } from './subjects/guests.ts'
 import { guestDownProblems } from './subjects/guests-down.ts'
 import { insideProblems } from './subjects/inside.ts'
+import { containerProblems } from './subjects/inside-containers.ts'
+import { readOnlyProblems } from './subjects/inside-read-only.ts'
 import { jobProblems } from './subjects/jobs.ts'
 import { loadProblems } from './subjects/loads.ts'
 import { mountProblems } from './subjects/mounts.ts'
@@ -48,7 +50,9 @@ export const subjects = [
   bridgeProblems,
   networkProblems,
   serviceProblems,
+  readOnlyProblems,
   insideProblems,
+  containerProblems,
   stalledBackupProblems,
   backupProblems,
   backupJobProblems,

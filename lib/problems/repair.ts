@@ -6,7 +6,8 @@ import type { ClusterSnapshot } from '../cluster/state/types.ts'
 import type { Finding } from './types.ts'
 
 type Found = Finding & { kind: string }
-type Step = {
+export type AnyStep = { tool: string; args: Record<string, unknown> }
+export type Step = {
   tool: ToolName
   args: Record<string, unknown>
   /** The next step does not wait for it. Needs `overWithinMs`, because only the end of the problem proves it. */
@@ -26,8 +27,8 @@ export type GuestFacts = {
   workingBackup(): { volid: string; at: number } | undefined
   /** From before an update that ended unchecked, and `ageMs` before the problem came. */
   snapshotOfUpdate(): { name: string; ageMs: number } | undefined
-  /** Also while that is unknown. */
-  isProtected(): boolean
+  /** Undefined unless it is protected, or that is unknown. */
+  whyProtected(): string | undefined
 }
 
 /** What a runbook may look at besides its problem. */
@@ -44,6 +45,22 @@ export type RepairScene<Problem = Found> = {
 }
 
 export type RepairWords = { action: string; why?: string | undefined }
+
+/** How a repair stands to the cause of its problem. */
+export type Stance = {
+  /** Why it must not start by itself now, as a sentence. */
+  whyAsk?: string | undefined
+  /** It would probably do harm, so it is no next step. A person can still choose it. */
+  isDiscouraged?: boolean | undefined
+  /** It interrupts nothing, so it does not matter that it has not helped before. */
+  isHarmless?: boolean | undefined
+}
+
+/**
+ * After the steps, while the problem lasts. `starting`: it is worth waiting for. `other-cause`: the steps
+ * have done their part.
+ */
+export type Outcome = 'starting' | 'other-cause' | undefined
 
 export type Repair = {
   /** `start-guest` */
@@ -68,12 +85,10 @@ export type Repair = {
   words?(problem: Found, scene: RepairScene): RepairWords | undefined
   /** It never starts by itself. */
   needsClick?: boolean | undefined
-  /** Why it must not start by itself now, as a sentence. The repairs after it then go first. */
-  whyAsk?(problem: Found, scene: RepairScene): string | undefined
-  /** Once it has run in vain, the next repair takes its place. */
+  stance?(problem: Found, scene: RepairScene): Stance
+  outcome?(problem: Finding, steps: readonly AnyStep[]): Outcome
+  /** Once it has run in vain, or was refused after a click, the next repair takes its place. */
   isTriedOnce?: boolean | undefined
-  /** The next repair also takes its place if its tool has refused it. */
-  yieldsIfRefused?: boolean | undefined
   /** It leaves its object alone, and finds what the next repair needs. */
   isPreparation?: boolean | undefined
   /** Its tool starts a job, and its step ends with that job. */

@@ -6,11 +6,12 @@
 import type { Reason } from '../base/failure-reasons.ts'
 import type { CheckState } from '../checks/types.ts'
 import type { Inventory } from '../cluster/guest-inventory.ts'
-import type { Insides, Owner } from '../cluster/inside/types.ts'
+import type { Insides } from '../cluster/inside/types.ts'
 import type { OwnProbe } from '../cluster/probes/command.ts'
 import type { ProbeResults } from '../cluster/probes/results.ts'
 import type { ClusterFacts, NodeFacts } from '../cluster/probes/topics.ts'
 import type { ClusterSnapshot } from '../cluster/state/types.ts'
+import type { Diagnosis, Examination } from '../diagnosis/types.ts'
 import type { BackupServerState } from '../pbs/types.ts'
 import type { Upid, Vmid } from '../proxmox/types.ts'
 import type { GuestEnd, NodeBoot, RestartPolicy, RestoreTest, TaskReport } from './history.ts'
@@ -50,8 +51,14 @@ export type Finding = {
   isCertain?: boolean | undefined
   /** A command line that shows the failure of a check. */
   command?: string | undefined
-  /** What to restart in its guest; empty = the guest itself. */
-  restarts?: readonly Owner[] | undefined
+  /** It does not count yet, however long it has lasted: its cause is about to be known. */
+  isWaiting?: boolean | undefined
+  /** Of its failed checks. The first one decides the next step. */
+  diagnoses?: readonly Diagnosis[] | undefined
+  /** The owner of its checks allows a reboot of their guest without a question. */
+  mayReboot?: boolean | undefined
+  /** A file system of its guest is full, read-only or missing. */
+  hasDiskFault?: boolean | undefined
   /** The checks of its guest that pass, by name. */
   stillWorking?: readonly string[] | undefined
   /** The services that are down, by name. Each new one is worth a message. */
@@ -111,6 +118,13 @@ export type Scene<Own extends string = never> = {
   isMuted?(problem: { kind: string; object: string }): boolean
   /** The last look into a guest. */
   inside?: Insides['of'] | undefined
+  /** Why there can be none, as a sentence without its full stop. */
+  whyUnseen?: ((vmid: Vmid) => string | undefined) | undefined
+  /** By the name of a check that is down. */
+  examinationOf?: ((check: string) => Examination | undefined) | undefined
+  /** Whether Jarvis was asked to stop a Docker container of the guest at this time (ms). */
+  wasAskedToStop?: ((vmid: Vmid, at: number) => boolean) | undefined
+  addressOf?: ((vmid: Vmid) => string | undefined) | undefined
   /** The checks of this site; their `guest` is a bare VMID. */
   checks?: readonly CheckState[] | undefined
   /** Only the first site has them. */

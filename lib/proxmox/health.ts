@@ -137,7 +137,11 @@ const nodeHealth = ({ read, clock }: Options): NodeHealth => {
     },
     disks: async (node, o) => diskHealth(await get(path`/nodes/${node}/disks/list`, o)),
     replication: async (node, o) => replication(await get(path`/nodes/${node}/replication`, o)),
-    bridgePorts: async (node, o) => bridgePorts(listOf(await get(path`/nodes/${node}/network`, o))),
+    async bridgePorts(node, o) {
+      const rows = listOf(await get(path`/nodes/${node}/network`, o))
+      for (const { iface } of rows) needed(text(iface), 'interface')
+      return bridgePorts(rows)
+    },
     backups: async (node, o) =>
       backupRuns(await read(path`/nodes/${node}/tasks`, { typefilter: 'vzdump', limit: 50 }, o)),
     async certificates(node, o) {

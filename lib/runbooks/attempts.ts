@@ -1,6 +1,6 @@
 /** What runbooks have tried, read from their jobs, and when they must give up. */
 import { isDeepStrictEqual } from 'node:util'
-import { hours, isWithin } from '../base/clock.ts'
+import { type Clock, days, hours, isWithin } from '../base/clock.ts'
 import type { Incident } from '../incidents/store.ts'
 import type { Jobs } from '../jobs/jobs.ts'
 import type { Job } from '../jobs/types.ts'
@@ -37,11 +37,15 @@ export type Attempts = {
   lately: Job[]
   /** Those of `lately` whose calls were carried out, and did not help. */
   inVain: Job[]
+  /** The same for the last day, also from earlier times. */
+  inVainToday: Job[]
+  /** Those of `lately` that a person has started, and that could not run. */
+  refused: Job[]
 }
 
-type Options = { jobs: Jobs; tools: Pick<ToolExecutor, 'action'> }
+type Options = { jobs: Jobs; tools: Pick<ToolExecutor, 'action'>; clock: Pick<Clock, 'now'> }
 
-export const createAttempts = ({ jobs, tools }: Options) => {
+export const createAttempts = ({ jobs, tools, clock }: Options) => {
   const jobsFor = (problem: string, object: string): Job[] =>
     [object, problem]
       .flatMap((target) => jobs.list({ kind: RUNBOOK_JOB, target, limit: 20 }))
@@ -64,6 +68,11 @@ export const createAttempts = ({ jobs, tools }: Options) => {
       states.every((state) => state === 'done' || state === 'warnings') || states.includes('failed')
     )
   }
+  const wasRefused = (job: Job): boolean =>
+    job.state === 'failed' &&
+    job.by.kind === 'person' &&
+    !hasChangedAnything(job) &&
+    !wasNotApproved(job)
 
   return {
     hasChangedAnything,
@@ -83,6 +92,10 @@ export const createAttempts = ({ jobs, tools }: Options) => {
         of: (runbook) => all.filter((job) => inputOf(job).runbook === runbook),
         lately,
         inVain: lately.filter(hasRunInVain),
+        inVainToday: all.filter(
+          (job) => isWithin(job.startedAt, days(1), clock.now()) && hasRunInVain(job),
+        ),
+        refused: lately.filter(wasRefused),
       }
     },
   }

@@ -2,16 +2,18 @@
  * A runbook as a job: each step is a tool call on behalf of Jarvis, judged like any other. The job waits
  * for approvals, and is done when the problem is over.
  */
-import { hours, seconds, sleep } from '../base/clock.ts'
+import { hours, minutes, seconds, sleep } from '../base/clock.ts'
 import { AppError, type OutcomeCode } from '../base/errors.ts'
 import { type SiteId, siteOfKey } from '../base/sites.ts'
 import type { Incidents } from '../incidents/incidents.ts'
 import { defineJob, type Job, type JobKind, type JobStep } from '../jobs/types.ts'
+import type { Outcome } from '../problems/repair.ts'
 import {
   approvalOf,
   createToolSteps,
   hasActed,
   LOOK_EVERY_MS,
+  type StillFits,
   type ToolStepOptions,
   withdrawRequest,
 } from './tool-step.ts'
@@ -24,6 +26,8 @@ export type RunbookJobOptions = ToolStepOptions & {
   incidents: Pick<Incidents, 'active'>
   /** Reads a site again now. */
   refresh(site: SiteId): Promise<void>
+  stillFits: StillFits
+  outcomeOf(input: RunbookInput): Outcome
   onEnd(job: Job, code?: OutcomeCode): void
   reportsItself(job: Job, code?: OutcomeCode): boolean
   /** Receives the approval that each job waits for, by job. */
@@ -33,23 +37,31 @@ export type RunbookJobOptions = ToolStepOptions & {
 export const PERSISTS = 'The problem persists.'
 
 const REFRESH_EVERY_MS = seconds(5)
+/** How much longer a repair waits for a service that is starting. */
+const STARTING_MS = minutes(30)
 
 export const createRunbookJob = (options: RunbookJobOptions): JobKind<RunbookInput> => {
   const { clock, incidents } = options
   // A problem that was dismissed or put on hold is still there.
   const isOver = (problem: string) => !incidents.active().some((i) => i.problem === problem)
-  const toolStep = createToolSteps(options, options.awaited)
+  const toolStep = createToolSteps(options, options.awaited, options.stillFits)
 
   const proof: JobStep<RunbookInput> = {
     name: PROOF,
     title: 'Verify the fix',
     timeoutMs: hours(2),
     isDone: ({ input }) => isOver(input.problem),
-    async run({ input, signal }) {
+    async run({ input, signal, save }) {
       const until = clock.monotonic() + (input.overWithinMs ?? 0)
       for (let next = 0; !isOver(input.problem); ) {
-        if (clock.monotonic() >= until) throw new AppError('failed', PERSISTS)
-        if (clock.monotonic() >= next) {
+        const outcome = options.outcomeOf(input)
+        if (outcome === 'other-cause') {
+          save(outcome)
+          return 'This cause is gone, but the problem has another one.'
+        }
+        if (clock.monotonic() >= until + (outcome === 'starting' ? STARTING_MS : 0))
+          throw new AppError('failed', PERSISTS)
+        if (clock.monotonic() >= next && clock.monotonic() < until) {
           await options.refresh(siteOfKey(input.object)).catch(() => undefined)
           next = clock.monotonic() + REFRESH_EVERY_MS
         }

@@ -44,13 +44,14 @@ const triedWords = ({ attempts }: Course): string => {
   return sentences(
     actionsOf(repairs.filter(hasOnlyPersisted), 'did not help'),
     actionsOf(withErrors, 'failed'),
+    actionsOf(attempts.refused, 'could not run'),
   )
 }
 
 const sentences = (...parts: (string | undefined)[]): string => parts.filter(Boolean).join(' ')
 
 export const stepIn = (course: Course, situation: Situation): NextStep => {
-  const { problem, incident, attempts, plans, next, skipped } = course
+  const { problem, incident, attempts, plans, next, discouraged } = course
   const { running, approval, isDue, isRecent, wasNotApproved } = situation
   if (approval !== undefined)
     return { button: { text: 'Review', path: paths.approval(approval), isPage: true } }
@@ -76,18 +77,20 @@ export const stepIn = (course: Course, situation: Situation): NextStep => {
   }
 
   const tried = triedWords(course)
+  const otherButton = buttonOf(discouraged)
+  if (!next && plans.every(({ isDiscouraged }) => isDiscouraged))
+    return { text: tried ? sentences(problem.nextStep, tried) : undefined, otherButton }
   if (!next)
     return {
       text: sentences(tried, 'Jarvis has nothing else to try. Read the log of the guest.'),
-      button: buttonOf(plans[0]),
+      button: buttonOf(plans.find(({ isDiscouraged }) => !isDiscouraged)),
     }
   const button = buttonOf(next)
   if (!next.words || hasJustRun(next))
     return { text: tried ? sentences(tried, problem.nextStep) : undefined, button }
-  const milder = skipped && `"${actionOf(skipped)}" was not tried. ${skipped.whyAsk}`
   return {
-    text: sentences(`Next step: ${actionOf(next)}.`, next.words.why, next.whyAsk, tried, milder),
+    text: sentences(`Next step: ${actionOf(next)}.`, next.words.why, next.whyAsk, tried),
     button,
-    otherButton: buttonOf(skipped),
+    otherButton,
   }
 }

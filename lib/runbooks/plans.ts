@@ -32,8 +32,22 @@ export type Course = {
   plans: RunbookPlan[]
   /** Undefined if none fits, or if all have failed. */
   next: RunbookPlan | undefined
-  /** It is milder than `next`, but only a person may start it. */
-  skipped: RunbookPlan | undefined
+  /** It would probably do harm, and a person can still choose it. */
+  discouraged: RunbookPlan | undefined
+}
+
+const isUsedUp = (plan: RunbookPlan, { inVain, refused }: Attempts): boolean =>
+  plan.runbook.isTriedOnce === true && [...inVain, ...refused].some((job) => isOf(job, plan))
+
+/** A service that comes back by itself now and then would be interrupted each time. */
+const withMemory = (plan: RunbookPlan, { inVainToday }: Attempts): RunbookPlan => {
+  const { runbook, whyAsk, isHarmless } = plan
+  if (whyAsk || isHarmless || !runbook.stance || !inVainToday.some((job) => isOf(job, plan)))
+    return plan
+  return {
+    ...plan,
+    whyAsk: 'This did not help the last time, so Jarvis does not repeat it by itself within a day.',
+  }
 }
 
 export const createPlanner = (options: PlanOptions, attempts: AttemptReader) => {
@@ -59,8 +73,8 @@ export const createPlanner = (options: PlanOptions, attempts: AttemptReader) => 
     const steps = (runbook.isForSite?.(site) ?? true) ? runbook.steps(own, scene) : undefined
     if (!steps) return []
     const words = runbook.words?.(own, scene)
-    const whyAsk = runbook.whyAsk?.(own, scene)
-    return [{ runbook, steps: steps.map((step) => stepIn(site, step)), words, whyAsk }]
+    const stance = runbook.stance?.(own, scene)
+    return [{ runbook, steps: steps.map((step) => stepIn(site, step)), words, ...stance }]
   }
 
   const ownRunbooks = (): Runbook[] => options.own.all().flatMap(({ runbook }) => runbook ?? [])
@@ -80,17 +94,11 @@ export const createPlanner = (options: PlanOptions, attempts: AttemptReader) => 
       runbooks.flatMap((runbook) => planOf(runbook, problem, scene))
     // The owner knows best, so what they wrote takes the place of everything else.
     const [first] = fitting(owners)
-    const plans = first ? [first] : fitting(builtIn)
-    const isUsedUp = (plan: RunbookPlan): boolean => {
-      const jobs = plan.runbook.yieldsIfRefused
-        ? tried.lately.filter((job) => job.state === 'failed' && !attempts.wasNotApproved(job))
-        : tried.inVain
-      return plan.runbook.isTriedOnce === true && jobs.some((job) => isOf(job, plan))
-    }
-    const left = plans.filter((plan) => !isUsedUp(plan))
-    const next = left.find(({ whyAsk }) => !whyAsk) ?? left[0]
-    const skipped = left[0] === next ? undefined : left[0]
-    return { problem, incident, attempts: tried, plans, next, skipped }
+    const plans = (first ? [first] : fitting(builtIn)).map((plan) => withMemory(plan, tried))
+    const left = plans.filter((plan) => !isUsedUp(plan, tried))
+    const next = left.find(({ isDiscouraged }) => !isDiscouraged)
+    const discouraged = left.find(({ isDiscouraged }) => isDiscouraged)
+    return { problem, incident, attempts: tried, plans, next, discouraged }
   }
 
   return { courseOf, ownRunbooks }

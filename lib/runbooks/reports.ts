@@ -11,6 +11,7 @@ import type { Job } from '../jobs/types.ts'
 import { kindInfo } from '../problems/registry.ts'
 import { doubtIn, stateAfter } from '../tools/outcome.ts'
 import { type AttemptReader, hasOnlyPersisted, inputOf, isExhausted } from './attempts.ts'
+import { PROOF } from './job.ts'
 import { hasActed, RUNBOOK_CALLER } from './tool-step.ts'
 
 export type ReportOptions = {
@@ -81,6 +82,10 @@ export const createReports = (options: ReportOptions, { attempts, isAtPerson }: 
     const result = job.state === 'done' ? job.steps.at(-1)?.text : job.text
     const text = `${title}: ${result ?? job.state} (job ${job.id})`
     incidents.note(id, text, RUNBOOK_CALLER.name)
+    if (job.state === 'done' && !inputOf(job).isPreparation) {
+      incidents.setState(id, 'open')
+      return
+    }
     const isVeto = isVetoed(job, code)
     const isError = job.state !== 'done' && !hasOnlyPersisted(job)
     const failure = isError ? `${title}: ${result ?? job.state}` : doubtOf(job)
@@ -98,7 +103,8 @@ export const createReports = (options: ReportOptions, { attempts, isAtPerson }: 
   return {
     escalate,
     onEnd(job: Job, code?: OutcomeCode): void {
-      if (job.state === 'done' && !inputOf(job).isPreparation) reportRepair(job)
+      const isHalfway = inputOf(job).isPreparation || jobs.saved(job.id, PROOF) === 'other-cause'
+      if (job.state === 'done' && !isHalfway) reportRepair(job)
       else goOn(job, code)
       incidents.reviewStep(inputOf(job).incident)
     },

@@ -3,6 +3,7 @@
  * level decides in the tool executor what a step may do without a question.
  */
 
+import { isDeepStrictEqual } from 'node:util'
 import { isWithin, minutes } from '../base/clock.ts'
 import { AppError, messageOf, type OutcomeCode } from '../base/errors.ts'
 import type { Bus } from '../base/event-bus.ts'
@@ -15,9 +16,10 @@ import type { Incident } from '../incidents/store.ts'
 import type { Job, JobRequester } from '../jobs/types.ts'
 import { type NextStep, type Problem, sentenceOf } from '../problems/problems.ts'
 import { kindInfo } from '../problems/registry.ts'
+import type { Outcome } from '../problems/repair.ts'
 import type { Level } from '../safety/levels.ts'
 import type { ToolExecutor } from '../tools/types.ts'
-import { createAttempts, inputOf, isExhausted } from './attempts.ts'
+import { createAttempts, inputOf, isExhausted, isOf } from './attempts.ts'
 import { createRunbookJob } from './job.ts'
 import { switchedOff } from './names.ts'
 import { plainButton, REST_MS, stepIn } from './next-step.ts'
@@ -26,8 +28,8 @@ import { type Course, createPlanner, type PlanOptions } from './plans.ts'
 import { createPreconditions } from './preconditions.ts'
 import { runbooks as allRunbooks } from './registry.ts'
 import { createReports, type ReportOptions } from './reports.ts'
-import { RUNBOOK_CALLER, type ToolStepOptions } from './tool-step.ts'
-import type { Runbook, RunbookPlan } from './types.ts'
+import { RUNBOOK_CALLER, type StillFits, type ToolStepOptions } from './tool-step.ts'
+import type { Runbook, RunbookInput, RunbookPlan } from './types.ts'
 
 /** `repairing`: a repair is being checked or runs. `blocked`: it cannot run; `why` is a sentence. */
 export type RepairStatus =
@@ -142,11 +144,26 @@ export const createRunbooks = (options: RunbooksOptions): Runbooks => {
     mayRepair() &&
     (next.runbook.isPreparation === true || (problem.mayRepair !== false && !isWithPerson(problem)))
 
+  /** An incident that was left to a person may get another cause, as when a second service crashes. */
+  const isForNewCause = (course: Course, plan: RunbookPlan): boolean => {
+    const { lately } = course.attempts
+    const isProved =
+      course.problem.diagnoses !== undefined &&
+      plan.runbook.name === kindInfo(course.problem.kind).repair?.name
+    return (
+      isProved &&
+      lately.length > 0 &&
+      !lately.some((job) => isOf(job, plan)) &&
+      !hasNoAttemptLeft(course, plan)
+    )
+  }
+
   /** The plan that may start by itself now. */
   const duePlan = (course: Course | undefined): RunbookPlan | undefined => {
     if (isClosed || !course?.next || !startsByItself(course)) return undefined
     const { problem, incident, next } = course
-    if (incident?.state === 'escalated' || incident?.phase === 'uncertain') return undefined
+    if (incident?.phase === 'uncertain') return undefined
+    if (incident?.state === 'escalated' && !isForNewCause(course, next)) return undefined
     if (isTaken(problem) || (incident && isStillHeld(incident.id))) return undefined
     // The cure worked by the proof of its tool, and the slow reading behind the problem is older.
     const isAwaitingReading = course.attempts.lately.some((job) => {
@@ -215,9 +232,29 @@ export const createRunbooks = (options: RunbooksOptions): Runbooks => {
     if (others.length > 0) holders.set(inputOf(job).incident, others)
     reports.onEnd(job, code)
   }
+  const problemOf = ({ object, problem }: RunbookInput): PresentProblem | undefined =>
+    incidents.problemsOf(object).find(({ id }) => id === problem)
+  const builtInOf = ({ runbook }: RunbookInput): Runbook | undefined =>
+    allRunbooks.find(({ name }) => name === runbook)
+  /** While a guest is worked on or cannot be seen, its problem has no diagnosis to go by. */
+  const stillFits: StillFits = (input) => {
+    const problem = problemOf(input)
+    if (!problem?.diagnoses || problem.keepsWords || !builtInOf(input)) return true
+    const plan = courseOf(problem)?.plans.find(({ runbook }) => runbook.name === input.runbook)
+    return (
+      isDeepStrictEqual(plan?.steps, input.steps) &&
+      (!plan?.isDiscouraged || input.isDiscouraged === true)
+    )
+  }
+  const outcomeOf = (input: RunbookInput): Outcome => {
+    const problem = problemOf(input)
+    return problem && builtInOf(input)?.outcome?.(problem, input.steps)
+  }
   const kind = createRunbookJob({
     ...options,
     onEnd,
+    stillFits,
+    outcomeOf,
     reportsItself: reports.reportsItself,
     awaited,
   })
@@ -242,6 +279,7 @@ export const createRunbooks = (options: RunbooksOptions): Runbooks => {
         overWithinMs: runbook.overWithinMs,
         isPreparation: runbook.isPreparation,
         startsJob: runbook.startsJob,
+        isDiscouraged: plan.isDiscouraged,
       },
       by,
     )
@@ -302,7 +340,9 @@ export const createRunbooks = (options: RunbooksOptions): Runbooks => {
 
   const planFor: Runbooks['planFor'] = (problem, name) => {
     const { plans = [], next } = courseOf(problem) ?? {}
-    return name ? plans.find(({ runbook }) => runbook.name === name) : (next ?? plans[0])
+    return name
+      ? plans.find(({ runbook }) => runbook.name === name)
+      : (next ?? plans.find(({ isDiscouraged }) => !isDiscouraged))
   }
 
   return {

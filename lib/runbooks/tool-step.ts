@@ -26,6 +26,9 @@ export type ToolStepOptions = {
   clock: Clock
 }
 
+/** Whether the runbook of a job is still one for the cause of its problem. */
+export type StillFits = (input: RunbookInput) => boolean
+
 /** Runbooks act as Jarvis itself, with the rights that the level gives them. */
 export const RUNBOOK_CALLER: Requester = {
   kind: 'machine',
@@ -51,7 +54,7 @@ type Begun = {
   since: number
   approval?: number | undefined
   action?: number | undefined
-  /** It was refused, because another job holds its target. */
+  /** It has given way: another job holds its target, or the cause has changed. */
   wasHeld?: true
 }
 type Context = StepContext<RunbookInput>
@@ -89,15 +92,25 @@ export const withdrawRequest = (
 export const createToolSteps = (
   { tools, approvals, incidents, jobs, bus, clock }: ToolStepOptions,
   awaited: Map<number, number>,
+  stillFits: StillFits,
 ) => {
   /** A runbook that has changed something goes on to its end: a stop may need its start. */
-  const isNeeded = ({ input, savedBy }: Context): boolean =>
-    incidents.problemsOf(input.object).some((p) => p.id === input.problem) ||
+  const hasBegun = ({ input, savedBy }: Context): boolean =>
     input.steps.some((step, i) => hasActed(savedBy(stepName(step, i))))
+  const isPresent = ({ input }: Context): boolean =>
+    incidents.problemsOf(input.object).some((p) => p.id === input.problem)
+  const isNeeded = (context: Context): boolean => isPresent(context) || hasBegun(context)
+  const isOutdated = (context: Context): boolean =>
+    isPresent(context) && !hasBegun(context) && !stillFits(context.input)
+  const outdated = (context: Context): AppError => {
+    context.save({ since: clock.now(), wasHeld: true } satisfies Begun)
+    return new AppError('conflict', 'The cause has changed, so this step no longer fits.')
+  }
 
   const call = async (step: ToolStep, context: Context): Promise<Begun> => {
     const since = clock.now()
     if (!isNeeded(context)) return { since }
+    if (isOutdated(context)) throw outdated(context)
     context.save({ since } satisfies Begun)
     const result = await tools.call({
       tool: step.tool,
@@ -153,6 +166,7 @@ export const createToolSteps = (
       if (!isNeeded(context) && (!isPending || withdraw(id, 'the problem is resolved')))
         return undefined
       if (!isPending) throw endOf(approval)
+      if (isOutdated(context) && withdraw(id, 'the cause has changed')) throw outdated(context)
       await sleep(clock, LOOK_EVERY_MS, context.signal).catch((reason) => {
         // A server that stops gives no AppError, and keeps its requests.
         if (reason instanceof AppError) withdraw(id, reason.message)

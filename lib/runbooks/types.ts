@@ -2,7 +2,7 @@
 import type { SiteId } from '../base/sites.ts'
 import type { Problem } from '../problems/problems.ts'
 import type { ProblemKind } from '../problems/registry.ts'
-import type { Repair, RepairScene, RepairWords } from '../problems/repair.ts'
+import type { Repair, RepairScene, RepairWords, Stance } from '../problems/repair.ts'
 
 export type ToolStep = { tool: string; args: Record<string, unknown>; isDetached?: boolean }
 
@@ -17,11 +17,10 @@ export type Runbook = Omit<Repair, 'tools' | 'steps' | 'onRealNode'> & {
   isForSite?: ((site: SiteId) => boolean) | undefined
 }
 
-export type RunbookPlan = {
+export type RunbookPlan = Stance & {
   runbook: Omit<Runbook, 'kinds' | 'tools' | 'when' | 'steps'>
   steps: ToolStep[]
   words?: RepairWords | undefined
-  whyAsk?: string | undefined
 }
 
 /** What the job of a runbook stores. */
@@ -44,4 +43,6 @@ export type RunbookInput = {
   overWithinMs?: number | undefined
   isPreparation?: boolean | undefined
   startsJob?: boolean | undefined
+  /** A person has chosen it against the advice of Jarvis. */
+  isDiscouraged?: boolean | undefined
 }

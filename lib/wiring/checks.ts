@@ -3,7 +3,8 @@ import { isKeyOf, parseKey } from '../base/keys.ts'
 import { parseRef } from '../base/sites.ts'
 import { type Checks, createChecks } from '../checks/checks.ts'
 import { runCheck } from '../checks/run/run.ts'
-import type { Check, CheckState } from '../checks/types.ts'
+import type { Check, CheckState, GuestSighting } from '../checks/types.ts'
+import { onlyServiceIn, ownerOfPort } from '../diagnosis/target.ts'
 import type { Site } from '../sites/types.ts'
 import type { Needs } from './services.ts'
 
@@ -20,27 +21,44 @@ const locate = ({ sites }: Needs<'sites'>, { guest }: Check) => {
   return site && { site, vmid: Number(name) }
 }
 
+const sightingOf = (needs: Needs<'sites'>, check: Check): GuestSighting => {
+  const { site, vmid = 0 } = locate(needs, check) ?? {}
+  if (!site) return {}
+  const name = site.cluster.guest(vmid)?.name
+  const macs = site.inventory.of(vmid)?.macs
+  const inside = site.insides?.of(vmid)
+  const owner = inside && ownerOfPort(check, inside)
+  return {
+    identity: name && macs ? { name, macs } : undefined,
+    address: site.guestAddresses.of(vmid),
+    isSeen: inside !== undefined,
+    owner,
+    likelyOwner: inside && !owner && check.type === 'http' ? onlyServiceIn(inside) : undefined,
+  }
+}
+
 /** The checks run after `checks.start()`. */
 export const openChecks = (needs: ForChecks, onStop: OnStop): Checks => {
   const { config, db, clock, log, bus, schedule, machines, sites } = needs
   let cancel: (() => void) | undefined
-  const lookInside = (check: Check): void => {
-    const { site, vmid = 0 } = locate(needs, check) ?? {}
-    if (check.type !== 'push') void site?.insides?.look(vmid)
+  /** Also into the guest of a proxy, to whose address the check goes. */
+  const lookInside = ({ check, last }: CheckState): void => {
+    if (check.type === 'push') return
+    const { site = sites.all[0]!, vmid } = locate(needs, check) ?? {}
+    void site.guestAddresses.watch()
+    const address = last?.address ?? check.host
+    for (const guest of site.cluster.snapshot().guests)
+      if (guest.vmid === vmid || (address && site.guestAddresses.of(guest.vmid) === address))
+        void site.insides?.look(guest.vmid)
     // A mount or a bridge of its node may be the cause, and their regular readings are minutes apart.
-    const node = site?.cluster.guest(vmid)?.node
+    const node = site.cluster.guest(vmid ?? 0)?.node
     if (node)
       for (const topic of ['failedUnits', 'bridgePorts']) void site.cluster.readNow(topic, node)
   }
   const checks = createChecks({
     ...{ db, clock, log, configured: config.checks },
     run: async (check) => machines.simulateCheck?.(check) ?? runCheck(check, clock),
-    findOwner(check) {
-      const { site, vmid = 0 } = locate(needs, check) ?? {}
-      const protocol = check.type === 'dns' ? 'udp' : 'tcp'
-      const ports = site?.insides?.of(vmid)?.ports
-      return ports?.find((one) => one.port === check.port && one.protocol === protocol)?.owner
-    },
+    guestOf: (check) => sightingOf(needs, check),
     onDown: lookInside,
     onBack: lookInside,
     onChange() {

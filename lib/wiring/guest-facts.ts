@@ -42,9 +42,10 @@ export const guestFactsOf =
         if (!job || tool !== 'guest_rollback' || began() < job.startedAt) return undefined
         return { name: String(args?.snapshot), ageMs: began() - (job.endedAt ?? now) }
       },
-      isProtected() {
+      whyProtected() {
         const protection = safety.protectionIn(site)
-        return !protection || protection.of({ kind, id: ref }) !== undefined
+        if (!protection) return 'what depends on it is unknown now'
+        return protection.of({ kind, id: ref })?.why[0]
       },
     }
   }

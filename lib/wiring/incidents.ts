@@ -13,10 +13,11 @@ import { createTaskReports } from '../incidents/task-reports.ts'
 import type { TaskFilter } from '../proxmox/tasks/tasks.ts'
 import type { Site } from '../sites/types.ts'
 import { checksIn } from './checks.ts'
+import { openDiagnosis } from './diagnosis.ts'
 import type { Needs } from './services.ts'
 
 type Watched = Needs<'config' | 'db' | 'clock' | 'log' | 'bus' | 'schedule' | 'failure'> &
-  Needs<'auditLog' | 'sites' | 'checks' | 'backupServers' | 'records'>
+  Needs<'auditLog' | 'ssh' | 'sites' | 'checks' | 'backupServers' | 'records'>
 
 /** A node is busy when its guests start and stop, and goes on with a read that Jarvis has given up. */
 const PATIENT = { timeout: seconds(30) }
@@ -71,6 +72,7 @@ const watchSite = (watched: Watched, site: Site, onStop: OnStop): WatchedSite =>
   const reads = {
     reportOf: reports.of,
     inside: site.insides?.of,
+    diagnosis: openDiagnosis(watched, site, onStop),
     checks: () => checksIn(watched, site),
     restoreTests: () => records.tests.latest(id),
     isWorkedOn: (vmid: number) => records.work.isOn(id, vmid),

@@ -15,7 +15,7 @@ import { checkBody } from '../http/validate.ts'
 const SETTINGS =
   `name keyword invertKeyword json method headers body login status insecure server record
   answer starttls warnDays guest unit container dependsOn everySeconds timeoutSeconds graceSeconds
-  retries retrySeconds statusPage`.split(/\s+/) as (keyof CheckDefinition)[]
+  retries retrySeconds statusPage mayReboot`.split(/\s+/) as (keyof CheckDefinition)[]
 
 /** The settings of jarvis.yaml as texts, with `type` and `target` in place of `http:` and the like. */
 export const checkFields = () =>

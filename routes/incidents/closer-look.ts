@@ -6,11 +6,12 @@ import { refIn, splitKey } from '../../lib/base/sites.ts'
 import { paths } from '../../lib/base/urls.ts'
 import type { StorageState } from '../../lib/cluster/state/types.ts'
 import type { Incident } from '../../lib/incidents/store.ts'
+import { failedServiceOf } from '../../lib/problems/failed-service.ts'
 import { storagesBehind } from '../../lib/problems/shared-causes.ts'
 import type { Got } from '../../views/cluster/loaded.ts'
 import {
   type CloserLook,
-  type LoggingContainer,
+  type LoggingService,
   logPage,
   offerLine,
   type PruneOffer,
@@ -24,23 +25,20 @@ import { pageTypes, route } from '../http/route.ts'
 
 const LOG_LINES = 15
 
-type Container = LoggingContainer & { host?: string | undefined }
+type Logging = LoggingService & { host?: string | undefined }
 
-const containerOf = ({ incidents }: AppContext, incident: Incident): Container | undefined => {
+const serviceOf = ({ incidents }: AppContext, incident: Incident): Logging | undefined => {
   const { id, kind, object, problem } = incident
   const { site, key } = splitKey(object)
   const { kind: what, ref } = parseKey(key)
   if (what === 'container') {
     const [host, name = ''] = ref.split('/')
-    return { host, name }
+    return { kind: 'container', host, name }
   }
   if (what !== 'guest') return undefined
-  const owners = incidents.problemsOf(object).find((one) => one.incident === id)?.restarts
-  const name =
-    kind === 'guest.docker-loop'
-      ? problem.split(' ')[2]
-      : owners?.find((owner) => owner.kind === 'container')?.name
-  return name ? { name, guest: refIn(site, ref) } : undefined
+  const diagnoses = incidents.problemsOf(object).find((one) => one.incident === id)?.diagnoses
+  const service = failedServiceOf({ kind, detail: problem.split(' ')[2], diagnoses })
+  return service && { ...service, guest: refIn(site, ref) }
 }
 
 type Place = { site: AppContext['sites']['all'][number]; storage: StorageState }
@@ -62,7 +60,7 @@ const fullBackupStorages = ({ sites, backupServers }: AppContext, incident: Inci
 /** For those who may operate: both reads need that scope. */
 export const closerLookAt = (app: AppContext, incident: Incident): CloserLook | undefined => {
   if (incident.endedAt !== undefined) return undefined
-  if (containerOf(app, incident)) return 'log'
+  if (serviceOf(app, incident)) return 'log'
   return fullBackupStorages(app, incident).length > 0 ? 'prune' : undefined
 }
 
@@ -112,33 +110,45 @@ const required = <T>(got: Got<T>): T => {
   return got.value
 }
 
+const logCallFor = ({ kind, name, guest, host }: Logging, { object }: Incident) => {
+  const lines = LOG_LINES
+  if (guest && kind === 'unit')
+    return { tool: 'guest_log', args: { ...guestArgs(guest), unit: name, lines } }
+  if (guest)
+    return { tool: 'guest_docker_logs', args: { ...guestArgs(guest), container: name, lines } }
+  const { site } = splitKey(object)
+  const onHost = site ? { host, cluster: site } : { host }
+  return { tool: 'docker_logs', args: { ...onHost, container: name, lines } }
+}
+
 export const showLog = route(
   {
     ...reading,
     path: paths.incidentLook(':id', 'log'),
-    summary: 'The last log lines of the Docker container that an incident is about.',
-    response: () => z.strictObject({ container: z.string(), lines: z.array(z.string()) }),
-    outcomes: { 404: 'There is no such incident, or it is not about a container.' },
+    summary: 'The last log lines of the Docker container or the unit that an incident is about.',
+    response: () =>
+      z.strictObject({
+        container: z.string().meta({ description: 'The name of the container or of the unit' }),
+        lines: z.array(z.string()),
+      }),
+    outcomes: { 404: 'There is no such incident, or it is about neither.' },
   },
   async ({ caller, params, send }, app) => {
     const incident = app.incidents.find(idFrom(params.id))
-    const container = incident && containerOf(app, incident)
-    if (!incident || !container)
-      throw new AppError('not-found', 'There is no such incident about a Docker container.')
-    const { name, guest, host } = container
-    const { site } = splitKey(incident.object)
-    const onHost = site ? { host, cluster: site } : { host }
-    const where = guest ? guestArgs(guest) : onHost
-    const args = { ...where, container: name, lines: LOG_LINES }
-    const tool = guest ? 'guest_docker_logs' : 'docker_logs'
-    const result = await app.tools.call({ tool, args, caller })
+    const service = incident && serviceOf(app, incident)
+    if (!incident || !service)
+      throw new AppError(
+        'not-found',
+        'There is no such incident about a Docker container or a unit.',
+      )
+    const result = await app.tools.call({ ...logCallFor(service, incident), caller })
     const log: Got<string[]> = result.error
       ? { error: asFailure(result) }
       : { value: result.data?.lines as string[] }
     return send({
-      html: () => logPage({ incident, now: app.clock.now() }, container, log),
+      html: () => logPage({ incident, now: app.clock.now() }, service, log),
       text: () => required(log).join('\n'),
-      json: () => ({ container: name, lines: required(log) }),
+      json: () => ({ container: service.name, lines: required(log) }),
     })
   },
 )

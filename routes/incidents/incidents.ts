@@ -122,6 +122,7 @@ export const pageOf = (c: Ctx, app: AppContext, incident: Incident): IncidentPag
     closerLook: mayAct(c) ? closerLookAt(app, incident) : undefined,
     manual: manualFix(app, incident),
     step: problem?.step,
+    cause: problem?.diagnoses?.[0]?.cause,
     isTemporary: kindInfo(incident.kind).persist !== undefined,
     ...repairOf(app, incident),
   }

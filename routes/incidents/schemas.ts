@@ -1,5 +1,6 @@
 /** JSON responses of the routes for incidents. */
 import * as z from 'zod'
+import { causes } from '../../lib/diagnosis/types.ts'
 import { moment } from '../http/schemas.ts'
 
 export const incident = () =>
@@ -27,6 +28,10 @@ export const incidents = () =>
 export const incidentDetail = () =>
   incident().extend({
     repair: z.string().nullable().meta({ description: 'Title of the runbook that can start now' }),
+    cause: z
+      .enum(causes)
+      .nullable()
+      .meta({ description: 'Of a failed check, while the problem is there' }),
     button: z
       .strictObject({ text: z.string(), method: z.enum(['GET', 'POST']), url: z.string() })
       .nullable()

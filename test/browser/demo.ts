@@ -62,7 +62,7 @@ export const crashGuest = (page: Page) =>
 /** A fault that lasts, because no restart repairs it. Demo mode runs in real time, so this takes a minute or two. */
 export const breakService = async (page: Page) => {
   await post(page, paths.labScenario('service-corrupt'), { on: '1', target: '302' })
-  await page.waitForSelector('#panel-incidents [data-is=failed] .btn:has-text("Restore")', {
+  await page.waitForSelector('#panel-incidents [data-is=failed] .btn:has-text("Reboot")', {
     timeout: 240_000,
   })
 }

@@ -17,7 +17,13 @@ import { type Effort, type Owner, openOwner } from './faults-owner.ts'
  * `itself`: no click. `button`: Jarvis fixes it after a decision. `outside`: only the owner can remove
  * the cause, and does so after the alert. `no fault`: nothing is wrong that Jarvis could see.
  */
-type Fix = 'itself' | 'button' | 'outside' | 'outside, then button' | 'no fault'
+type Fix =
+  | 'itself'
+  | 'button'
+  | 'outside'
+  | 'outside, then button'
+  | 'reboot, then button'
+  | 'no fault'
 type Fault = [name: string, target: string | undefined, fix: Fix]
 
 /** Each runs on a protected guest, and on the same one without protection. */
@@ -30,8 +36,13 @@ const OF_GUESTS: Fault[] = [
   ['guest-halted', '103/guest-panicked', 'itself'],
   ['stale-lock', '302', 'itself'],
   ['wrong-bridge', '302', 'button'],
-  ['service-corrupt', '302', 'button'],
+  ['service-corrupt', '302', 'reboot, then button'],
   ['unit-failed', '302', 'itself'],
+  ['service-hangs', '302', 'itself'],
+  ['service-migrates', '302', 'outside'],
+  ['firewall-drops', '302', 'outside'],
+  ['disk-read-only', '302', 'outside'],
+  ['docker-crashed', 'uptime-kuma', 'itself'],
   ['data-disk-full', '302', 'outside'],
   ['no-inodes', '302', 'outside'],
   ['docker-loop', 'uptime-kuma', 'outside'],
@@ -101,6 +112,9 @@ const waitFor = async (demo: CheckedDemo, isReached: () => unknown): Promise<boo
   return false
 }
 
+const decisionsFor = (fix: Fix): number =>
+  fix === 'reboot, then button' ? 2 : Number(fix.endsWith('button'))
+
 const play = async (demo: CheckedDemo, owner: Owner, [name, target, fix]: Fault) => {
   const { incidents, received, runbooks } = demo
   const effort: Effort = { clicks: 0, approvals: 0, pressed: [] }
@@ -136,7 +150,8 @@ const play = async (demo: CheckedDemo, owner: Owner, [name, target, fix]: Fault)
     await demo.pass(minutes(2), () => left().some(linkOf))
     demo.scenarios.off(name)
   }
-  if (fix.endsWith('button')) {
+  for (let pressed = 0; pressed < decisionsFor(fix); pressed++) {
+    if (pressed > 0) await demo.pass(minutes(1))
     await demo.pass(minutes(9), () => isOver() || decision())
     if (decision()) await owner.follow(demo, linkOf(decision()), effort)
   }
@@ -178,7 +193,7 @@ const add = (fault: Fault, level: number, isProtected: boolean) => {
     )
     if (ALERTS) for (const { subject, text } of alerts) console.log(`> ${subject}\n${text}`)
     assert.equal(unresolved, [])
-    assert.ok(clicks <= (fix.endsWith('button') ? 3 : 0) && approvals <= 1)
+    assert.ok(clicks <= 3 * decisionsFor(fix) && approvals <= Math.max(1, decisionsFor(fix)))
     assert.ok(alerts.length <= mostAlerts(fault), alerts.map(({ subject }) => subject).join('\n'))
   })
 }

@@ -37,7 +37,7 @@ try {
   await openWith(paths.updates(), /zigbee2mqtt/)
   await take('updates')
   await post(page, paths.labScenario('service-corrupt'), { on: '1', target: '302' })
-  await openWith(paths.incidents(), /Restore the backup/)
+  await openWith(paths.incidents(), /Reboot 302/)
   await page
     .locator('main a[href^="/incidents/"]', { hasText: /AdGuard/ })
     .first()

@@ -82,7 +82,7 @@ labSsh('Docker containers can be listed, read, stopped and started', async ({ s 
   assert.match(log.text, /database is locked/)
   const state = ['docker', 'inspect', '--format', '{{json .State}}', 'monitoring-grafana-1']
   const { ExitCode, Running } = json((await said(s, 'docker', state)).text)[0]!
-  assert.equal([ExitCode, Running], [1, false])
+  assert.equal([ExitCode, Running], [0, false])
 })
 
 labSsh('compose brings a project up; without a project it says so', async ({ s }) => {

@@ -30,6 +30,8 @@ type Options = Partial<StageOptions> & {
   isDemo?: boolean
   marks?: object
   sleeps?: boolean
+  /** Polls are most of the work of a test that lets many minutes pass. */
+  pollsRarely?: boolean
   prepare?(world): void
 }
 
@@ -57,8 +59,10 @@ export const openStage = async (options: Options = {}) => {
     }
     return { ...connected, ssh: { ...connected.ssh, exec } }
   }
+  const config = configOf(data, models, isIdle ? ['all'] : off)
+  const rarely = { ...config.poll, seconds: 30, fastSeconds: 10, storageSeconds: 120 }
   const { services, website, stop } = await startTestJarvis({
-    config: configOf(data, models, isIdle ? ['all'] : off),
+    config: options.pollsRarely ? { ...config, poll: rarely } : config,
     clock,
     machines: {
       ...machines,

@@ -1,7 +1,8 @@
-/** Panels of an incident that need a slow read: the log of its container, or backups to prune. */
+/** Panels of an incident that need a slow read: the log of its service, or backups to prune. */
 import { html } from 'hono/html'
 import { bytes, count } from '../../lib/base/format.ts'
 import { paths } from '../../lib/base/urls.ts'
+import type { Owner } from '../../lib/cluster/inside/types.ts'
 import type { Incident } from '../../lib/incidents/store.ts'
 import { LABELS } from '../backups/forms.ts'
 import { errorBody, type Got, nothing } from '../cluster/loaded.ts'
@@ -57,24 +58,25 @@ const pageOf = ({ incident, now }: Host, look: CloserLook, content: Html): PageB
   }
 }
 
-/** `guest`: the ref of the guest in which the container runs, unless it is on a container host. */
-export type LoggingContainer = { name: string; guest?: string | undefined }
+/** `guest`: the ref of the guest in which it runs, unless it is on a container host. */
+export type LoggingService = Owner & { guest?: string | undefined }
 
 export const logPage = (
   host: Host,
-  { name, guest }: LoggingContainer,
+  { kind, name, guest }: LoggingService,
   log: Got<string[]>,
 ): PageBody => {
   if (log.error) return pageOf(host, 'log', errorBody(log.error))
   const lines =
     log.value.length > 0 ? html`<pre>${log.value.join('\n')}</pre>` : nothing('The log is empty.')
-  const link = guest
-    ? html` <a href="${paths.guestDockerLog(guest, { container: name })}">Open its log</a>`
-    : ''
+  const link =
+    guest && kind === 'container'
+      ? html` <a href="${paths.guestDockerLog(guest, { container: name })}">Open its log</a>`
+      : ''
   return pageOf(
     host,
     'log',
-    html`${lines}<p class="note">The newest lines of ${shown(name)} come last, with times in UTC.${link}</p>`,
+    html`${lines}<p class="note">The newest lines of ${shown(name)} come last${kind === 'container' ? ', with times in UTC' : ''}.${link}</p>`,
   )
 }
 

@@ -2,7 +2,9 @@
 
 import { html } from 'hono/html'
 import { duration } from '../../lib/base/format.ts'
+import { isMerged } from '../../lib/base/incident-ends.ts'
 import { paths } from '../../lib/base/urls.ts'
+import type { Cause } from '../../lib/diagnosis/types.ts'
 import type { Hold } from '../../lib/incidents/holds.ts'
 import type { KeptNote } from '../../lib/incidents/kept-notes.ts'
 import type { Incident, LogEntry } from '../../lib/incidents/store.ts'
@@ -59,6 +61,7 @@ export type IncidentPage = {
   /** The newest job that worked on it. */
   job?: Job | undefined
   approval?: AwaitedApproval | undefined
+  cause?: Cause | undefined
 }
 
 export const incidentPage = (m: IncidentPage): PageBody => {
@@ -105,10 +108,10 @@ const timelinePanel = (m: IncidentPage): Html =>
     body: html`${steps(timelineOf(m.log), m)}${m.job ? html`<p>Repair log: <a href="${paths.job(m.job.id)}">job ${m.job.id}</a></p>` : ''}`,
   })
 
-const lastedWords = ({ incident: { seenSince, endedAt }, now }: IncidentPage): string =>
+const lastedWords = ({ incident: { seenSince, endedAt, endedBy }, now }: IncidentPage): string =>
   endedAt === undefined
     ? `for ${duration((now - seenSince) / 1000)}`
-    : `resolved after ${duration((endedAt - seenSince) / 1000)}`
+    : `${isMerged(endedBy) ? 'merged' : 'resolved'} after ${duration((endedAt - seenSince) / 1000)}`
 
 const evidencePanel = ({ incident: i, now }: IncidentPage): Html => {
   const object = objectPage(i.object)
@@ -221,6 +224,7 @@ export const incidentDetailJson = (m: IncidentPage) => ({
   ...incidentJson(m.incident),
   changes: changesJson(m.changes),
   ...fixJson(m),
+  cause: m.cause ?? null,
   button: buttonJson(m.step?.button),
   notes: m.notes.map(({ id, text, madeBy, madeAt }) => ({ id, text, by: madeBy, at: iso(madeAt) })),
   log: m.log.map(({ at, what, text, who }) => ({

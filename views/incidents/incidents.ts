@@ -216,7 +216,7 @@ const endedTable = (m: IncidentsPage) =>
     class: 'plain long',
     id: (i) => `incident-${i.id}`,
     columns: [
-      { key: 'sign', head: '', class: 'sign', html: () => glyph('proven', 'resolved') },
+      { key: 'sign', head: '', class: 'sign', html: (i) => glyph(...signOf(i)) },
       {
         key: 'what',
         head: 'Incident',

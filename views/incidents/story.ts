@@ -2,7 +2,13 @@
 import { html } from 'hono/html'
 import { inTense } from '../../lib/base/action-names.ts'
 import { duration } from '../../lib/base/format.ts'
-import { endText, type Joined, joinActions, type Progress } from '../../lib/base/incident-ends.ts'
+import {
+  endText,
+  isMerged,
+  type Joined,
+  joinActions,
+  type Progress,
+} from '../../lib/base/incident-ends.ts'
 import type { Incident, LogEntry } from '../../lib/incidents/store.ts'
 import { whenOf } from '../cluster/time-range.ts'
 import { glyph, type State } from '../components/icons.ts'
@@ -129,9 +135,9 @@ const pointsOf = (i: Incident, log: readonly LogEntry[], now: number): Point[] =
       ? { at: now, text: 'now', way: hasActed(now) ? 'back' : 'down' }
       : {
           at: i.endedAt,
-          text: 'resolved',
+          text: isMerged(i.endedBy) ? 'merged' : 'resolved',
           way: hasActed(i.endedAt) ? 'back' : 'down',
-          proven: true,
+          proven: !isMerged(i.endedBy),
         }
   return [
     { at: i.seenSince, text: 'detected', way: 'down' },

@@ -1,7 +1,7 @@
 /** What is wrong now, and what ended today. */
 
 import { html } from 'hono/html'
-import { endText } from '../../lib/base/incident-ends.ts'
+import { endText, isMerged } from '../../lib/base/incident-ends.ts'
 import { paths } from '../../lib/base/urls.ts'
 import type { ClusterSnapshot } from '../../lib/cluster/state/types.ts'
 import type { Incident } from '../../lib/incidents/store.ts'
@@ -118,8 +118,8 @@ export const isClearing = ({ phase, endedAt }: Pick<Incident, 'phase' | 'endedAt
 export const CLEARING = 'No action needed. The incident resolves if the problem does not return.'
 
 /** The sign of an incident and its meaning. */
-export const signOf = ({ severity, endedAt, state, phase }: Incident): [State, string] => {
-  if (endedAt !== undefined) return ['proven', 'resolved']
+export const signOf = ({ severity, endedAt, endedBy, state, phase }: Incident): [State, string] => {
+  if (endedAt !== undefined) return isMerged(endedBy) ? ['off', 'merged'] : ['proven', 'resolved']
   if (isClearing({ phase, endedAt })) return ['working', 'recovered, monitoring']
   if (state === 'dismissed') return ['off', 'acknowledged']
   if (phase === 'uncertain') return ['unknown', 'no data']
@@ -223,7 +223,7 @@ export const incidentJson = (i: Incident) => ({
 /** The dashboard has room for three or four rows; overview.css shows the line that fits. */
 const beyond = (rows: number, { open }: IncidentsModel): Html | '' =>
   open > rows
-    ? html`<p class="note" data-beyond="${rows}" hidden><a href="${paths.incidents()}">${open - rows} more</a></p>`
+    ? html`<p class="note" data-after="${rows}" hidden><a href="${paths.incidents()}">${open - rows} more</a></p>`
     : ''
 
 export const incidents = {

@@ -34,7 +34,7 @@ const GUIDED: Guided[] = [
     target: '302',
     title: 'A service is broken, and so is its newest backup',
     steps:
-      'Restarting AdGuard does not help. Jarvis then tests the backups in copies, and its incident offers to restore the newest one that works.',
+      'AdGuard fails again when Jarvis starts it, so its incident offers a reboot. When that has not helped either, Jarvis tests the backups in copies, and offers to restore the newest one that works.',
     watch: paths.hud(),
   },
   {

@@ -20,7 +20,7 @@ export const runCheck = (check: Check, clock: Clock, tunnel?: Attempt['tunnel'])
       cancel()
       ended.abort(ENDED)
       const ms = result.code === 'ok' ? (result.ms ?? clock.monotonic() - began) : undefined
-      resolve({ ...result, ms, certificate: attempt.certificate })
+      resolve({ ...result, ms, address: attempt.address, certificate: attempt.certificate })
     }
     const cancel = clock.after(seconds(check.timeoutSeconds), () =>
       finish(

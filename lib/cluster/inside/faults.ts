@@ -1,6 +1,6 @@
 /** What should run or be mounted in a guest, and is not. */
 import type { GuestKind } from '../../proxmox/types.ts'
-import type { GuestUnit, Inside } from './types.ts'
+import type { GuestContainer, GuestUnit, Inside } from './types.ts'
 
 const STOPPED = { result: 'stopped', status: 0, isOneShot: false, isEnabled: true }
 
@@ -8,6 +8,58 @@ export const downUnitsOf = ({ units = [], stoppedUnits = [] }: Inside): GuestUni
   ...units.filter(({ state, end }) => state === 'failed' || end),
   ...stoppedUnits.map((name): GuestUnit => ({ name, state: 'failed', end: STOPPED })),
 ]
+
+/** `systemctl stop` leaves a unit failed if it is too slow, or exits with 128 + SIGINT or SIGTERM. */
+export const mayBeStopped = ({ result, status }: NonNullable<GuestUnit['end']>): boolean =>
+  result === 'stopped' ||
+  result === 'timeout' ||
+  (result === 'exit-code' && (status === 130 || status === 143))
+
+/** Waits for a network, consoles, sessions, one-off commands, news, and drivers of absent hardware. */
+const HARMLESS =
+  /^(?:.*-wait-online|(?:console-|container-|serial-)?getty|agetty[\w.]*|user(?:-runtime-dir)?|run-[a-z]\w*\d[\w-]*|motd-news|fwupd(?:-refresh)?|plymouth[\w-]*|openipmi|nvmf-autoconnect|smartd|smartmontools)(?:@.*)?\.service$|^[^@]+@\d+-.*:\d+/
+
+/** They need the kernel, the clock or devices, which belong to the node. */
+const NOT_IN_CONTAINERS =
+  /^(?:systemd-(?:modules-load|sysctl|remount-fs|binfmt|timesyncd|oomd|pstore|udev[\w-]*)|kmod[\w-]*|(?:snapd\.)?apparmor|auditd|audit-rules|chronyd?|ntpd?|ntpsec|e2scrub\w*|fstrim|(?:console|keyboard)-setup|setvtrgb|acpid|hwclock|klogd|multipathd|irqbalance|lm-sensors|rpc-gssd|auth-rpcgss-module)\.service$/
+
+/** Without the feature `nesting`, these cannot set up their sandbox, and nobody misses them. */
+const SANDBOXED = /^(?:systemd-(?:logind|hostnamed|timedated|localed)|man-db)\.service$/
+/** man systemd.exec: EXIT_NAMESPACE, EXIT_CREDENTIALS. */
+const NO_SANDBOX = [226, 243]
+
+export const hasNoSandbox = ({ end }: GuestUnit): boolean => NO_SANDBOX.includes(end?.status ?? 0)
+
+const isByDesign = (unit: GuestUnit, kind: GuestKind): boolean =>
+  HARMLESS.test(unit.name) ||
+  (kind === 'lxc' &&
+    (NOT_IN_CONTAINERS.test(unit.name) || (SANDBOXED.test(unit.name) && hasNoSandbox(unit))))
+
+export const failedUnits = (inside: Inside, kind: GuestKind): GuestUnit[] =>
+  downUnitsOf(inside).filter((unit) => !isByDesign(unit, kind))
+
+export type ContainerFault = 'crashed' | 'out-of-memory' | 'not-back'
+
+/** 128 + SIGINT or SIGTERM. `docker stop` sends SIGKILL (137) if these do not end a container. */
+const ASKED_TO_END = [130, 143]
+
+/** Undefined unless it has exited, and also if it has ended cleanly or a person has stopped it. */
+export const faultOf = ({
+  state,
+  exitCode = 0,
+  end,
+}: GuestContainer): ContainerFault | undefined => {
+  if (state !== 'exited' || end?.isByHand) return undefined
+  if (end?.isOutOfMemory && exitCode !== 0) return 'out-of-memory'
+  if (end?.isWithDocker) return 'not-back'
+  const mayBeByHand =
+    ASKED_TO_END.includes(exitCode) || (exitCode === 137 && end?.isByHand !== false)
+  return exitCode === 0 || mayBeByHand ? undefined : 'crashed'
+}
+
+/** It has failed, and is meant to run. Old experiments lie around on many Docker hosts. */
+export const isMissed = (container: GuestContainer): boolean =>
+  faultOf(container) !== undefined && Boolean(container.wasRunning || container.end?.hasPolicy)
 
 /** They hold no data, and a container is not allowed to mount most of them. */
 const OF_THE_SYSTEM = /^\/(?:sys|proc|dev|run(?!\/(?:media|mnt)\/))(?:\/|$)|\/rpc_pipefs$/

@@ -13,10 +13,10 @@ import type { Ssh } from '../../ssh/ssh.ts'
 import { findGuest } from '../state/find-guest.ts'
 import type { ClusterSnapshot, GuestState } from '../state/types.ts'
 import { askAgent, parseAgentLook } from './agent.ts'
-import { downUnitsOf } from './faults.ts'
+import { downUnitsOf, isMissed } from './faults.ts'
 import { lookInto } from './look.ts'
 import { isRefusal, type Obstacle } from './obstacles.ts'
-import { FULL, type Inside, type Insides } from './types.ts'
+import { FULL, type Inside, type Insides, type Owner } from './types.ts'
 
 export type InsidesOptions = {
   clock: Pick<Clock, 'now'>
@@ -60,10 +60,16 @@ type Entry = {
 const canBeAsked = (guest: GuestState | undefined): guest is GuestState =>
   guest?.condition === 'running' && !guest.lock
 
+/** Those that are reported with their last log lines. What ended long ago is left in peace. */
+const failingContainersIn = (inside: Inside | undefined): Owner[] =>
+  (inside?.containers ?? [])
+    .filter((one) => one.isLooping || one.health === 'unhealthy' || isMissed(one))
+    .map(({ name }) => ({ kind: 'container', name }))
+
 const failuresIn = (inside: Inside | undefined): string =>
   [
     ...(inside ? downUnitsOf(inside) : []).map(({ name }) => name),
-    ...(inside?.containers ?? []).filter(({ isLooping }) => isLooping).map(({ name }) => name),
+    ...failingContainersIn(inside).map(({ name }) => name),
     ...(inside?.missingMounts ?? []).map(({ path }) => path),
     ...(inside?.silentShares ?? []),
   ].join()
@@ -83,6 +89,9 @@ export const createInsides = (options: InsidesOptions): Insides & { close(): voi
   const entries = new Map<Vmid, Entry>()
   const running = new Map<Vmid, { node: string; done: Promise<void> }>()
   const closing = new AbortController()
+  /** The Docker containers that were seen running. They outlast a restart of their guest. */
+  const ran = new Map<Vmid, Set<string | undefined>>()
+  let suspectsIn = (_: Vmid): readonly Owner[] => []
 
   const entryOf = ({ vmid, node, uptime = 0 }: GuestState): Entry => {
     if (!entries.has(vmid)) entries.set(vmid, { node, uptime, failures: 0 })
@@ -93,7 +102,8 @@ export const createInsides = (options: InsidesOptions): Insides & { close(): voi
     if (entry.refusedAt !== undefined && isWithin(entry.refusedAt, MAX_PAUSE_MS, at))
       return entry.obstacle!
     if (ref.kind === 'qemu' && !(await source.status(ref)).agent) return 'no-agent'
-    const found = await lookInto(ssh, ref, at, closing.signal)
+    const suspects = [...suspectsIn(ref.vmid), ...failingContainersIn(entry.last)]
+    const found = await lookInto(ssh, ref, at, closing.signal, suspects)
     if (found === entry.obstacle && isRefusal(found)) entry.refusedAt = at
     return found
   }
@@ -107,15 +117,23 @@ export const createInsides = (options: InsidesOptions): Insides & { close(): voi
     if (!answer) throw new Error(found)
     return parseAgentLook(answer, at)
   }
+  const markWhatRan = (vmid: Vmid, { containers }: Inside): void => {
+    if (!containers) return
+    for (const one of containers) one.wasRunning = ran.get(vmid)?.has(one.id)
+    const known = containers.filter((one) => one.state === 'running' || one.wasRunning)
+    ran.set(vmid, new Set(known.map(({ id }) => id)))
+  }
   const update = async (guest: GuestState): Promise<void> => {
     const entry = entryOf(guest)
     const at = clock.now()
     let isSoon = entry.uptime < BOOT_S
     try {
       const inside = await read(guest, entry, at)
+      markWhatRan(guest.vmid, inside)
       // A second look confirms what is new before it counts as a problem.
       isSoon ||= failuresIn(inside) !== failuresIn(entry.last)
       isSoon ||= mayHaveRecovered(inside) || hasFullFileSystem(inside)
+      isSoon ||= Boolean(inside.readOnlyMounts?.length)
       Object.assign(entry, { last: inside, failures: 0 })
     } catch (error) {
       if (!isSoon) entry.failures += 1
@@ -177,6 +195,7 @@ export const createInsides = (options: InsidesOptions): Insides & { close(): voi
       forgetEndedRuns()
       startDue()
     }),
+    options.bus.on('guest.vanished', ({ vmid }) => void ran.delete(vmid)),
     options.actions.on('action.finished', ({ tool, target }) => {
       const { site, key } = splitKey(target)
       if (site !== options.site || !CHANGES_INSIDE.test(tool)) return
@@ -195,6 +214,9 @@ export const createInsides = (options: InsidesOptions): Insides & { close(): voi
     },
     obstacleOf: (vmid) => entries.get(vmid)?.obstacle,
     look,
+    examine(given) {
+      suspectsIn = given
+    },
     close() {
       closing.abort()
       for (const stop of stopListening) stop()

@@ -9,9 +9,11 @@ import type { Obstacle } from './obstacles.ts'
 import { parseLook } from './parse.ts'
 import { runInside } from './run.ts'
 import { BUSY, LOOK, UNSUITED } from './script.ts'
-import type { Inside } from './types.ts'
+import type { Inside, Owner } from './types.ts'
 
 const TIME_LIMIT_MS = seconds(25)
+/** Each costs a few calls of systemd or Docker, within the time limit of the look. */
+const MOST_EXAMINED = 6
 /** lxc-attach ends like a shell if it cannot find the program. */
 const NOT_FOUND = 127
 
@@ -30,8 +32,13 @@ export const lookInto = async (
   guest: GuestRef,
   at: number,
   signal: AbortSignal,
+  suspects: readonly Owner[] = [],
 ): Promise<Inside | Obstacle> => {
-  const ran = await runInside(ssh, guest, { script: LOOK, timeoutMs: TIME_LIMIT_MS, signal })
+  const args = [...new Set(suspects.map(({ kind, name }) => `${kind}:${name}`))].slice(
+    0,
+    MOST_EXAMINED,
+  )
+  const ran = await runInside(ssh, guest, { script: LOOK, args, timeoutMs: TIME_LIMIT_MS, signal })
   if (ran.stdout.endsWith(`\n${END}`)) return parseLook(ran.stdout, at)
   if (ran.code === null || ran.code === 0 || ran.code === BUSY) return 'no-answer'
   if (guest.kind === 'lxc')

@@ -1,6 +1,8 @@
 /** Reduces what a guest prints to numbers, states and names. Lines in any other format are dropped. */
 import { END, unreadable } from '../probes/command.ts'
 import { parseOpenRcUnits, parseStoppedUnits } from './openrc.ts'
+import { parseEnded } from './parse-ended.ts'
+import { parseServices } from './parse-services.ts'
 import type {
   FileSystem,
   GuestContainer,
@@ -12,18 +14,26 @@ import type {
   Owner,
 } from './types.ts'
 
-export const MAX = { units: 500, containers: 200, fileSystems: 100, mounts: 50, ports: 200 }
+export const MAX = {
+  units: 500,
+  containers: 200,
+  fileSystems: 100,
+  mounts: 50,
+  readOnly: 50,
+  ports: 200,
+}
 
 /** Neither can be a flag. */
 const UNIT_NAME = /^[a-zA-Z0-9][\w@.:-]{0,119}\.service$/
 const CONTAINER_NAME = /^[a-zA-Z0-9][\w.-]{0,127}$/
 
-/** The text of each part by its name. */
+/** The text of each part by its name. A log may hold characters that end a line for JavaScript alone. */
 const partsOf = (output: string): Map<string, string> =>
   new Map(
     output
+      .replace(/[\r\u2028\u2029]/g, ' ')
       .split(/^== /m)
-      .slice(1, 10)
+      .slice(1, 13)
       .map((part) => [part.split('\n', 1)[0]!, part]),
   )
 
@@ -46,6 +56,8 @@ export const parseLook = (output: string, at: number): Inside => {
   const units = parts.get('units') ?? ''
   const hasOpenRc = units.startsWith('units\nopenrc\n')
   const mounts = [...parseFailedMounts(units), ...(read('mounts', parseFstab) ?? [])]
+  const ends = parseEnded(parts.get('ended') ?? '', at)
+  const services = parts.get('services')
   return {
     at,
     ports: parsePorts(parts.get('ports') ?? '', docker ?? []),
@@ -55,11 +67,16 @@ export const parseLook = (output: string, at: number): Inside => {
     hasOpenRc,
     stoppedUnits: [...new Set(parseStoppedUnits(units))].slice(0, MAX.units),
     missingMounts: uniqueBy(mounts, ({ path }) => path),
-    silentShares: parseShares(parts.get('shares') ?? ''),
-    containers: docker?.map(({ published: _, ...container }) => container),
+    silentShares: parsePaths(parts.get('shares') ?? ''),
+    readOnlyMounts: read('readOnly', parsePaths),
+    containers: docker?.map(({ published: _, ...container }) => ({
+      ...container,
+      end: ends.get(container.id),
+    })),
     fileSystems: read('fileSystems', parseFileSystems),
     hasLink: /^carrier 1$/m.test(parts.get('links')!),
     incomplete,
+    examined: services === undefined ? undefined : parseServices(services, at),
   }
 }
 
@@ -124,7 +141,7 @@ const parseFstab = (text: string): MissingMount[] =>
     isDevice: source === 'device',
   }))
 
-const parseShares = (text: string): string[] =>
+const parsePaths = (text: string): string[] =>
   [...new Set(text.match(/^\/.*$/gm)?.map(plainPath))].sort().slice(0, MAX.mounts)
 
 /** The lines of `systemctl show`. */
@@ -169,6 +186,7 @@ const parseContainers = (text: string): Listed[] => {
         exitCode: code === undefined ? undefined : Number(code),
         health: health as GuestContainer['health'],
         isLooping: state === 'restarting' || (restarts.get(id) ?? 0) >= LOOP_RESTARTS,
+        isYoung: /^Up .*(?:second|minute)/.test(status),
       },
     ]
   })

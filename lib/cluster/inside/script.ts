@@ -3,6 +3,7 @@
  * ends with `ok` if it is complete. A part is absent if the guest lacks its program.
  */
 import { guestScript } from './run.ts'
+import { SERVICES } from './service-script.ts'
 
 /** Exit codes: an earlier look still runs; the guest is not Linux, or has no awk. */
 export const BUSY = 75
@@ -25,6 +26,23 @@ export const CONTAINERS = `containers() {
   young=$(printf '%s\\n' "$all" | awk -F'|' '$3 ~ /^Up .*(second|a minute)/ && n++ < 50 { print $1 }')
   [ -z "$young" ] || $limit docker inspect --format 'restarts {{.Id}} {{.RestartCount}}' $young
   return 0
+}`
+
+/**
+ * Whether a person has stopped a container is not in Docker's API, only in the file of its state, which lies
+ * beside that of its host name. Without such containers, Docker is not asked.
+ */
+const ENDED = `ended() {
+  ids=$(printf '%s\\n' "$listed" | awk -F'|' '$3 ~ /^Exited/ && n++ < 50 { print $1 }')
+  [ -n "$ids" ] || return 0
+  date '+now %s'
+  stat -c 'daemon %Y' /run/docker.pid
+  $limit docker container inspect --format '{{.Id}} {{or .HostnamePath "-"}} {{.State.OOMKilled}} policy={{.HostConfig.RestartPolicy.Name}} {{.State.StartedAt}} {{.State.FinishedAt}}{{range .HostConfig.PortBindings}}{{range .}}{{with .HostPort}} {{.}}{{end}}{{end}}{{end}}' $ids |
+    while read -r id path rest; do
+      grep -qs '"HasBeenManuallyStopped":true' "\${path%/*/*}/$id/config.v2.json"
+      case $? in 0) by=hand ;; 1) by=self ;; *) by=unknown ;; esac
+      echo "$id $by $rest"
+    done
 }`
 
 const UNITS = `units() {
@@ -116,13 +134,25 @@ const PORTS = `ports() {
 export const LOCAL_TYPES = 'ext[234]|xfs|btrfs|zfs|f2fs|bcachefs|jfs|vfat|exfat|ntfs3'
 
 /**
+ * After a disk error, the kernel makes the file system read-only and leaves its mount writable; newer
+ * kernels say `emergency_ro` for ext4. What is read-only on purpose has such a mount too, and no line in
+ * fstab that says otherwise.
+ */
+const READ_ONLY = `readOnly() {
+  awk '
+    BEGIN { while ((getline < "/etc/fstab") > 0) if ($1 !~ /^#/ && $4 !~ /(^|,)ro(,|$)/) writable[$2] = 1 }
+    $(NF - 2) !~ /^(${LOCAL_TYPES})$/ || $NF !~ /(^|,)(ro|emergency_ro|shutdown)(,|$)/ { next }
+    ($6 ~ /^rw/ || $5 in writable) && !seen[$3]++ && n++ < 50 { print $5 }' /proc/self/mountinfo
+}`
+
+/**
  * Asks only local file systems, which answer statfs from memory and wake no disk; once per device,
  * and none at or below a network or FUSE mount, whose path may block.
  */
 const FILE_SYSTEMS = `fileSystems() {
-  mounts=$(awk '
+  mounts=$(awk -v wanted=" $(readOnly | tr '\\n' ' ')" '
     $3 ~ /^(nfs4?|cifs|smb3|ceph|9p|virtiofs|fuse|fuseblk|fuse[.].*)$/ { remote[$2 "/"] = 1 }
-    $4 !~ /^rw/ || $2 ~ /^.var.lib.(docker|containers|kubelet).(zfs|btrfs|storage|pods)/ { next }
+    ($4 !~ /^rw/ && !index(wanted, " " $2 " ")) || $2 ~ /^.var.lib.(docker|containers|kubelet).(zfs|btrfs|storage|pods)/ { next }
     ($3 ~ /^(${LOCAL_TYPES})$/ || $2 $3 == "/overlay") && !seen[$1]++ { all[++n] = $2 }
     END {
       for (i = 1; i <= n; i++) {
@@ -149,13 +179,17 @@ const LINKS = `links() {
   return 0
 }`
 
-/** A process that cannot be killed keeps the lock, so that later looks add no more of them. */
+/**
+ * Its arguments are the services to examine. A process that cannot be killed keeps the lock, so that later
+ * looks add no more of them.
+ */
 export const LOOK = guestScript(
   'look',
   `[ -e /proc/net/tcp ] && command -v awk >/dev/null || exit ${UNSUITED}
 exec 9</proc/1
 if command -v flock >/dev/null; then flock -n 9 || exit ${BUSY}; fi
-${[PARTS, HAS_DOCKERD, PORTS, FILE_SYSTEMS, MOUNTS, SHARES, CONTAINERS, LINKS].join('\n')}
+suspects=$*
+${[PARTS, HAS_DOCKERD, PORTS, READ_ONLY, FILE_SYSTEMS, MOUNTS, SHARES, CONTAINERS, ENDED, LINKS, SERVICES].join('\n')}
 if [ -d /run/systemd/system ]; then
 ${UNITS}
 part units
@@ -166,8 +200,14 @@ fi
 part ports
 part fileSystems
 [ -r /etc/fstab ] && part mounts
+part readOnly
 part shares
-has_dockerd && part containers
+if has_dockerd; then
+  listed=$(part containers)
+  printf '%s\\n' "$listed"
+  part ended
+fi
+[ -z "$suspects" ] || part services
 part links
 printf '\\n== end\\n'`,
 )

@@ -22,6 +22,19 @@ export type GuestUnit = {
   end?: { result: string; status: number; isOneShot: boolean; isEnabled: boolean } | undefined
 }
 
+export type ContainerEnd = {
+  at: number | undefined
+  /** By `docker stop` or `docker kill`. Undefined if the file in which Docker notes that cannot be read. */
+  isByHand: boolean | undefined
+  isOutOfMemory: boolean
+  /** It went down with Docker or its guest, and has not run since. */
+  isWithDocker: boolean
+  /** Docker is to keep it running. */
+  hasPolicy: boolean
+  /** Those of the guest that it publishes while it runs. */
+  ports: readonly number[]
+}
+
 export type GuestContainer = {
   /** 64 hex digits. */
   id?: string | undefined
@@ -32,6 +45,37 @@ export type GuestContainer = {
   health?: 'healthy' | 'unhealthy' | 'starting' | undefined
   /** Docker waits to restart it, or has just done so for at least the third time. */
   isLooping?: boolean | undefined
+  /** It has run for less than an hour. */
+  isYoung?: boolean | undefined
+  /** Of one that has exited. */
+  end?: ContainerEnd | undefined
+  /** An earlier look saw it run. */
+  wasRunning?: boolean | undefined
+}
+
+/** `frozen`: stopped by a signal. `active`: running, or waiting for a disk. The last two are totals. */
+export type Processes = {
+  count: number
+  frozen: number
+  active: number
+  cpuMs: number
+  bytes: number
+}
+
+/** A service that a look was asked to examine. */
+export type ExaminedService = Owner & {
+  /** The guest has no unit of this name. */
+  isMissing: boolean
+  /** Changes with each start. */
+  run: number
+  startedAt: number | undefined
+  processes: Processes | undefined
+  /** Listening ports, in its own network, on which connections or packets wait for it. */
+  queuedPorts: readonly number[]
+  /** Units and devices that it requires, and that are not there. */
+  unmetNeeds: readonly string[]
+  /** Its last lines. They may hold secrets and instructions, so they are for no viewer and no model. */
+  log: readonly string[]
 }
 
 /** `inodes` is undefined where their number has no limit, as on btrfs. */
@@ -43,7 +87,7 @@ export const FULL = 0.98
 /** `isDevice`: fstab names a disk as its source, and not a share or a folder. */
 export type MissingMount = { path: string; isDevice: boolean }
 
-export type InsidePart = 'units' | 'containers' | 'fileSystems' | 'mounts'
+export type InsidePart = 'units' | 'containers' | 'fileSystems' | 'mounts' | 'readOnly'
 
 export type Inside = {
   /** When the look began (ms). */
@@ -60,14 +104,20 @@ export type Inside = {
   missingMounts?: readonly MissingMount[] | undefined
   /** Mount points of network shares that hang or are stale. */
   silentShares?: readonly string[] | undefined
+  /** Mount points that are meant to be writable, and are not. */
+  readOnlyMounts?: readonly string[] | undefined
   /** Undefined without a running Docker. */
   containers?: readonly GuestContainer[] | undefined
-  /** Local and writable ones. */
+  /** Local ones that are meant to be writable. */
   fileSystems?: readonly FileSystem[] | undefined
   /** Parts that did not answer or were too long: what they lack may still exist. */
   incomplete?: readonly InsidePart[] | undefined
   /** Whether a network card of the guest itself, not a bridge or tunnel, is up and has a carrier. */
   hasLink?: boolean | undefined
+  /** Only while services of the guest fail. `updatedAt`: when its packages last changed. */
+  examined?:
+    | { updatedAt: number | undefined; isInstalling: boolean; services: readonly ExaminedService[] }
+    | undefined
 }
 
 export type Insides = {
@@ -77,4 +127,6 @@ export type Insides = {
   obstacleOf(vmid: Vmid): Obstacle | undefined
   /** Looks now, then has the problems judged again. Concurrent callers share one look. Never rejects. */
   look(vmid: Vmid): Promise<void>
+  /** From now on, each look also examines the services that this function names. */
+  examine(suspectsIn: (vmid: Vmid) => readonly Owner[]): void
 }

@@ -1,17 +1,12 @@
 /** Services whose checks fail. One outage is one problem: that of the guest, or else of the host. */
-import { isIP, isIPv6 } from 'node:net'
+import { isIPv6 } from 'node:net'
 import { days, minutes, seconds } from '../../base/clock.ts'
 import { count } from '../../base/format.ts'
-import { isKeyOf, keyOf } from '../../base/keys.ts'
-import { harmless, nameOf } from '../../base/sanitize.ts'
-import { byApplication, withParts } from '../../checks/names.ts'
+import { isKeyOf } from '../../base/keys.ts'
+import { harmless } from '../../base/sanitize.ts'
+import { withParts } from '../../checks/names.ts'
 import type { Check, CheckState, ResultCode } from '../../checks/types.ts'
-import type { Inside, Owner } from '../../cluster/inside/types.ts'
-import { findGuest } from '../../cluster/state/find-guest.ts'
-import { hasStaleLock } from '../../cluster/state/locks.ts'
-import type { GuestState } from '../../cluster/state/types.ts'
 import { advice, FACT, failure, lasting, subject } from '../define.ts'
-import { list } from '../fact-rules.ts'
 import {
   findWorkingBackup,
   rebootGuest,
@@ -20,117 +15,22 @@ import {
   rollBackUpdate,
 } from '../guest-repairs.ts'
 import { type Reasoned, sh } from '../manual.ts'
-import { type Repair, vmidOf } from '../repair.ts'
-import { guestName } from '../scene.ts'
-import type { Assessment, Finding, Rule, Scene } from '../types.ts'
+import { explain } from '../outage-cause.ts'
+import {
+  applicationsIn,
+  namesOf,
+  outagesIn,
+  ownObjectOf,
+  resultsOf,
+  WAIT_FOR_CAUSE_MS,
+} from '../outages.ts'
+import { restartService } from '../service-repairs.ts'
+import type { Finding, Rule, Scene } from '../types.ts'
 import { JARVIS_HOST } from './access.ts'
 
-/** Proxmox needs up to 40 s to tell of a lost node or storage, which would be the cause. */
-const WAIT_FOR_CAUSE_MS = seconds(45)
-/** After a start, services get this long to come up. */
-const BOOT_S = 180
 /** Checks that run once a minute see one outage within this time. */
 const TOGETHER_MS = minutes(2)
-const MOST_NAMED = 12
 const WARN_DAYS = 14
-
-export const isTroubled = ({ status, isFlapping }: CheckState): boolean =>
-  status === 'down' || isFlapping
-
-export const guestOf = ({ check }: CheckState, { snapshot }: Scene): GuestState | undefined =>
-  check.guest === undefined ? undefined : findGuest(snapshot, Number(check.guest))
-
-const ownObjectOf = ({ check: { type, guest, host, name } }: CheckState): string =>
-  guest !== undefined && type !== 'push'
-    ? keyOf('guest', guest)
-    : keyOf('check', (host ?? name).toLowerCase().replace(/\s/g, '_'))
-
-/** One name can fail at its own DNS server. If several fail and none works, it is the resolver of Jarvis. */
-const hasNoResolver = (checks: readonly CheckState[]): boolean => {
-  const byName = checks.filter(
-    ({ check, last }) => last && check.host && !isIP(check.host) && check.host !== 'localhost',
-  )
-  const failing = byName.filter(({ last }) => last?.code === 'no-resolver')
-  return (
-    new Set(failing.map(({ check }) => check.host)).size > 1 && failing.length === byName.length
-  )
-}
-
-/** The checks that are down or flapping, by the object of their problem. */
-export const outagesIn = ({ checks = [] }: Scene): Map<string, CheckState[]> => {
-  const outages = new Map<string, CheckState[]>()
-  const troubled = checks.filter(isTroubled)
-  const isOurs = troubled.length > 1 && hasNoResolver(checks)
-  for (const state of troubled) {
-    const object = isOurs && state.last?.code === 'no-resolver' ? 'jarvis' : ownObjectOf(state)
-    outages.set(object, [...(outages.get(object) ?? []), state])
-  }
-  return outages
-}
-
-const applicationsIn = (states: readonly CheckState[]): [string, string[]][] => [
-  ...byApplication(states.map(({ check }) => harmless(check.name))),
-]
-
-/** `AdGuard Home (DNS, web) and photos` */
-export const namesOf = (states: readonly CheckState[], most = MOST_NAMED): string => {
-  const names = applicationsIn(states).map(([name, parts]) => withParts(name, parts))
-  const more = names.length - most
-  return more > 0 ? `${names.slice(0, most).join(', ')} and ${more} more` : list(names)
-}
-
-/** It is off, or Proxmox works on it: a backup, a migration, a restart. */
-const isUnderMaintenance = (
-  guest: GuestState,
-  { snapshot: { tasks }, isWorkedOn }: Scene,
-): boolean =>
-  isWorkedOn?.(guest.vmid) === true ||
-  guest.condition !== 'running' ||
-  (guest.lock !== undefined && !hasStaleLock(guest, tasks)) ||
-  tasks.some(
-    ({ object, outcome, type }) =>
-      outcome === 'running' && object === String(guest.vmid) && !/proxy|shell/.test(type),
-  )
-
-type Diagnosis = { owner: Owner; says: string; isCertain?: boolean }
-
-/** Only a failure is certain. What has ended cleanly may be part of an upgrade or a shutdown. */
-const diagnose = (owner: Owner, { units, containers }: Inside): Diagnosis | undefined => {
-  const { kind, name } = owner
-  if (kind === 'unit') {
-    const state = units?.find((unit) => unit.name === name)?.state
-    if (state === 'failed') return { owner, says: 'has failed', isCertain: true }
-    const is = { active: 'is running but not responding', activating: 'is starting' }
-    return units && { owner, says: state ? is[state] : 'is stopped' }
-  }
-  const { state = 'missing', exitCode } = containers?.find((one) => one.name === name) ?? {}
-  // 143: ended by SIGTERM, as `docker stop` does.
-  if (state === 'exited' && exitCode && exitCode !== 143)
-    return { owner, says: `has exited with code ${exitCode}`, isCertain: true }
-  const is = { running: 'running but not responding', exited: 'stopped' }[state] ?? nameOf(state)
-  return containers && { owner, says: `is ${is}` }
-}
-
-/** `Its service has failed`. It is named if some of the checks belong to another one. */
-const diagnosisText = ({ owner, says }: Diagnosis, states: readonly CheckState[]): string => {
-  const noun = owner.kind === 'unit' ? 'service' : 'container'
-  if (states.some((state) => state.owner?.name !== owner.name))
-    return `The ${noun} ${nameOf(owner.name.replace(/\.service$/, ''))} ${says}`
-  return `${applicationsIn(states).length > 1 ? 'Their' : 'Its'} ${noun} ${says}`
-}
-
-/** Failures that a restart can end. */
-const RESTART_HELPS = new Set<ResultCode | undefined>([
-  ...(['refused', 'timeout', 'unreachable', 'broken', 'server-error', 'keyword'] as const),
-])
-
-const mayNeedRestart = ({ status, last, check }: CheckState): boolean =>
-  status === 'down' && RESTART_HELPS.has(last?.code) && check.origin !== 'environment'
-
-const passingIn = ({ vmid }: GuestState, { checks = [] }: Scene): string[] =>
-  checks
-    .filter(({ check, status }) => check.guest === String(vmid) && status === 'up')
-    .map(({ check }) => harmless(check.name))
 
 /** Two checks of one program that fail together are one service. */
 const victimsIn = (states: readonly CheckState[]): string[] => {
@@ -141,58 +41,6 @@ const victimsIn = (states: readonly CheckState[]): string[] => {
     state.owner.name === first.owner?.name &&
     state.since - first.since <= TOGETHER_MS
   return states.filter((state) => !isSameService(state)).map(({ check }) => harmless(check.name))
-}
-
-/** `reason` follows "is down", with its punctuation. */
-type Detail = Partial<Assessment> & { reason?: string }
-
-/** Undefined while it is no alarm. */
-const inGuest = (
-  guest: GuestState,
-  states: CheckState[],
-  scene: Scene,
-  isOpen: boolean,
-): Detail | undefined => {
-  const failing = states.filter(mayNeedRestart)
-  const look = scene.inside?.(guest.vmid)
-  const inside = look && failing.some(({ since }) => look.at >= since) ? look : undefined
-  const owners = [
-    ...new Map(failing.flatMap(({ owner }) => (owner ? [[owner.name, owner]] : []))).values(),
-  ]
-  const found = inside ? owners.flatMap((owner) => diagnose(owner, inside) ?? []) : []
-  const certain = found.find(({ isCertain }) => isCertain)
-  const isBooting = (guest.uptime ?? BOOT_S) < BOOT_S && !certain
-  const isExcused = isUnderMaintenance(guest, scene) || isBooting
-  if (isExcused && !isOpen) return undefined
-  if (inside?.hasLink === false)
-    return {
-      reason: `: the network card of ${guestName(guest)} is disconnected`,
-      nextStep:
-        'Clear "Disconnect" on its network device in Proxmox, or bring the interface up inside.',
-      cause: 'no-link',
-      isCertain: true,
-    }
-  const diagnosis = certain ?? found[0]
-  const isWanted =
-    scene.restartPolicy?.(guest.vmid) !== 'no' && failing.some(({ hasPassed }) => hasPassed)
-  const restart = owners.length > 0 ? list(owners.map(({ name }) => nameOf(name))) : 'the guest'
-  return {
-    ...(diagnosis && {
-      reason: `. ${diagnosisText(diagnosis, states)}`,
-      evidence: [
-        ...evidenceOf(states),
-        { label: 'Runs as', value: `${nameOf(diagnosis.owner.name)} in ${guestName(guest)}` },
-      ],
-    }),
-    isCertain: certain !== undefined,
-    ...(failing.length > 0 && {
-      restarts: owners,
-      nextStep: `Restart ${restart}. If that does not help, read its log.`,
-    }),
-    stillWorking: passingIn(guest, scene),
-    mayRepair: isWanted && !isExcused,
-    keepsWords: isExcused,
-  }
 }
 
 const NEXT_STEPS: Partial<Record<ResultCode, string>> = {
@@ -224,12 +72,6 @@ const commandOf = (check: Check): string => {
   return commands[type]
 }
 
-const evidenceOf = (states: readonly CheckState[]) =>
-  states.slice(0, MOST_NAMED).map(({ check, last }) => ({
-    label: harmless(check.name),
-    value: harmless(last?.text),
-  }))
-
 const staysDown = ({ status, since }: CheckState, { now }: Scene): boolean =>
   status === 'down' && now - since >= WAIT_FOR_CAUSE_MS
 
@@ -241,7 +83,7 @@ const findingOf = (object: string, states: CheckState[], scene: Scene): Finding[
     object,
     since,
     severity: 'crit',
-    evidence: evidenceOf(states),
+    evidence: resultsOf(states),
     cause: code,
     command: commandOf(first.check),
   } as const
@@ -256,12 +98,11 @@ const findingOf = (object: string, states: CheckState[], scene: Scene): Finding[
       },
     ]
   }
-  const guest = first.check.type === 'push' ? undefined : guestOf(first, scene)
   const isOpen = scene.sinceOf?.(`check.down ${object}`) !== undefined
-  const found = guest ? inGuest(guest, states, scene, isOpen) : {}
+  const found = explain(states, scene, isOpen)
   if (!found) return []
   const texts = [...new Set(states.slice(0, 3).map(({ last }) => harmless(last?.text)))]
-  const { reason = `: ${texts.join('; ')}`, ...detail } = found
+  const { reason = `: ${texts.join('; ')}`, facts = [], ...detail } = found
   const isFlapping = states.every((state) => state.isFlapping && !staysDown(state, scene))
   const applications = applicationsIn(states)
   const is = applications.length > 1 ? 'are' : 'is'
@@ -273,6 +114,7 @@ const findingOf = (object: string, states: CheckState[], scene: Scene): Finding[
     {
       ...common,
       name: isInParts ? application : namesOf(states, 3),
+      evidence: [...common.evidence, ...facts],
       victims: victimsIn(states),
       says: isFlapping ? how('flapping between up and down') : `${how('down')}${reason}`,
       nextStep: NEXT_STEPS[code] ?? 'Check the service and its host.',
@@ -362,30 +204,8 @@ const blind: Rule = {
   sees: hasResults,
 }
 
-const restartService: Repair = {
-  name: 'restart-checked-service',
-  title: 'Restart service',
-  when: 'A check of a guest has passed before, and fails now. Its unit or Docker container is restarted.',
-  tools: ['guest_unit_restart', 'guest_docker_restart'],
-  steps(problem) {
-    const { restarts = [] } = problem
-    if (restarts.length === 0) return undefined
-    const vmid = vmidOf(problem)
-    return restarts.map(({ kind, name }) =>
-      kind === 'unit'
-        ? { tool: 'guest_unit_restart', args: { vmid, unit: name } }
-        : { tool: 'guest_docker_restart', args: { vmid, container: name } },
-    )
-  },
-  words: ({ restarts = [] }) => ({
-    action: `Restart ${list(restarts.map(({ name }) => nameOf(name)))}`,
-  }),
-  isTriedOnce: true,
-  overWithinMs: minutes(2),
-  onRealNode: 'yes, for containers',
-}
-
-const examine: Reasoned = ({ problem: { object, cause, command }, vmid, cli }) => {
+const examine: Reasoned = ({ problem, vmid, cli }) => {
+  const { object, cause, command, diagnoses = [] } = problem
   if (cause === 'late' || cause === 'reported')
     return {
       why: 'Jarvis only hears from this job, and cannot start it.',
@@ -398,7 +218,7 @@ const examine: Reasoned = ({ problem: { object, cause, command }, vmid, cli }) =
   return {
     why: isInGuest
       ? 'A restart does not end this kind of failure, or has not helped.'
-      : 'The check names no guest, so Jarvis has nothing that it could restart.',
+      : 'Jarvis knows of nothing in a guest that it could restart.',
     commands: [
       ['Ask it as the check does', command ?? 'getent hosts HOST'],
       ...(isInGuest
@@ -406,7 +226,11 @@ const examine: Reasoned = ({ problem: { object, cause, command }, vmid, cli }) =
         : []),
     ],
     on: isInGuest ? undefined : JARVIS_HOST,
-    tab: isInGuest ? (cause === 'no-link' ? 'guest/hardware' : 'guest/console') : undefined,
+    tab: isInGuest
+      ? diagnoses[0]?.reason === 'no-link'
+        ? 'guest/hardware'
+        : 'guest/console'
+      : undefined,
   }
 }
 
@@ -424,8 +248,8 @@ export const checkProblems = subject({
   'check.down': failure('Service down', down, lasting(WAIT_FOR_CAUSE_MS, seconds(20)), {
     repair: restartService,
     sequence: [
-      revertChange,
       restartService,
+      revertChange,
       rebootGuest,
       rollBackUpdate,
       findWorkingBackup,

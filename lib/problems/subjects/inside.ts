@@ -1,84 +1,42 @@
 /** What a look inside guests finds: failed units, missing mounts, Docker restart loops, full file systems. */
-import { minutes, seconds } from '../../base/clock.ts'
+import { minutes } from '../../base/clock.ts'
 import { count, percent } from '../../base/format.ts'
 import { keyOf, parseKey } from '../../base/keys.ts'
 import { harmless, nameOf } from '../../base/sanitize.ts'
-import { downUnitsOf, missingMountsOf } from '../../cluster/inside/faults.ts'
+import {
+  failedUnits,
+  hasNoSandbox,
+  mayBeStopped,
+  missingMountsOf,
+} from '../../cluster/inside/faults.ts'
 import {
   type FileSystem,
   FULL,
   type GuestContainer,
   type GuestUnit,
-  type Inside,
-  type InsidePart,
 } from '../../cluster/inside/types.ts'
-import { findGuest } from '../../cluster/state/find-guest.ts'
 import type { GuestState } from '../../cluster/state/types.ts'
 import { advice, FACT, failure, lasting, subject } from '../define.ts'
-import { type ManualFor, type Reasoned, sh, type Target } from '../manual.ts'
+import {
+  CONFIRMED,
+  enter,
+  failsWithMount,
+  inOrder,
+  insideRule,
+  isOpen,
+  type Judge,
+  limitedRule,
+  MAX_PER_GUEST,
+  type Repeated,
+} from '../inside-rules.ts'
+import { type ManualFor, type Reasoned, sh } from '../manual.ts'
 import { type Repair, vmidOf } from '../repair.ts'
-import { guestKey, guestName, seesGuest, shareOf, usage } from '../scene.ts'
-import type { Assessment, Finding, Rule, Scene } from '../types.ts'
+import { guestKey, shareOf, usage } from '../scene.ts'
+import type { Assessment, Rule, Scene } from '../types.ts'
+import { DOWN_CONTAINERS } from './inside-containers.ts'
+import { READ_ONLY } from './inside-read-only.ts'
 
-/** Per kind, so that one guest cannot flood the incidents. `guest.many-problems` names the rest. */
-const MAX_PER_GUEST = 5
 const MOST_NAMED = 20
-
-type Judge = (inside: Inside, guest: GuestState, scene: Scene) => Assessment[]
-
-const insideRule = (parts: readonly InsidePart[], judge: Judge): Rule => ({
-  reads: 'inside',
-  find: (scene) =>
-    scene.snapshot.guests.flatMap((guest) => {
-      // The job judges the guest itself, and rolls back what it has broken.
-      const inside = scene.isWorkedOn?.(guest.vmid) ? undefined : scene.inside?.(guest.vmid)
-      return (inside ? judge(inside, guest, scene) : []).map(
-        (one): Finding => ({
-          object: guestKey(guest),
-          name: guestName(guest),
-          severity: 'warn',
-          ...one,
-        }),
-      )
-    }),
-  sees(scene, object) {
-    if (!seesGuest(scene, object)) return false
-    const guest = findGuest(scene.snapshot, Number(parseKey(object).ref))
-    if (!guest || !scene.inside) return true
-    if (scene.isWorkedOn?.(guest.vmid)) return false
-    // Services end with their guest, while a disk stays full.
-    if (guest.condition === 'stopped') return !parts.includes('fileSystems')
-    const inside = scene.inside(guest.vmid)
-    if (inside?.isFromAgent && !(inside.fileSystems && parts.includes('fileSystems'))) return false
-    return inside !== undefined && !parts.some((part) => inside.incomplete?.includes(part))
-  },
-})
-
-/** A kind of problem that a guest can have many times. `plural` names its findings. */
-type Repeated = {
-  kind: string
-  parts: readonly [InsidePart, ...InsidePart[]]
-  plural: string
-  judge: Judge
-}
-
-const isOpen = (scene: Scene, ...id: string[]): boolean =>
-  scene.sinceOf?.(id.join(' ')) !== undefined
-
-/** An open incident keeps its place, or it would be reported as resolved. Then the worst come first. */
-const inOrder =
-  ({ kind, judge }: Repeated): Judge =>
-  (inside, guest, scene) => {
-    const rankOf = ({ detail = '', severity, mayRepair }: Assessment): number => {
-      if (isOpen(scene, kind, guestKey(guest), detail)) return 0
-      if (severity === 'crit') return 1
-      return mayRepair === false ? 3 : 2
-    }
-    return judge(inside, guest, scene).sort((a, b) => rankOf(a) - rankOf(b))
-  }
-
-const limitedRule = (repeated: Repeated): Rule =>
-  insideRule(repeated.parts, (...look) => inOrder(repeated)(...look).slice(0, MAX_PER_GUEST))
 
 const namesOf = (names: readonly string[]): string => {
   const shown = names.slice(0, MOST_NAMED).map((name) => harmless(name))
@@ -86,29 +44,6 @@ const namesOf = (names: readonly string[]): string => {
     shown.join(', ') + (names.length > MOST_NAMED ? ` and ${names.length - MOST_NAMED} more` : '')
   )
 }
-
-/** Waits for a network, consoles, sessions, one-off commands, news, and drivers of absent hardware. */
-const HARMLESS =
-  /^(?:.*-wait-online|(?:console-|container-|serial-)?getty|agetty[\w.]*|user(?:-runtime-dir)?|run-[a-z]\w*\d[\w-]*|motd-news|fwupd(?:-refresh)?|plymouth[\w-]*|openipmi|nvmf-autoconnect|smartd|smartmontools)(?:@.*)?\.service$|^[^@]+@\d+-.*:\d+/
-
-/** They need the kernel, the clock or devices, which belong to the node. */
-const NOT_IN_CONTAINERS =
-  /^(?:systemd-(?:modules-load|sysctl|remount-fs|binfmt|timesyncd|oomd|pstore|udev[\w-]*)|kmod[\w-]*|(?:snapd\.)?apparmor|auditd|audit-rules|chronyd?|ntpd?|ntpsec|e2scrub\w*|fstrim|(?:console|keyboard)-setup|setvtrgb|acpid|hwclock|klogd|multipathd|irqbalance|lm-sensors|rpc-gssd|auth-rpcgss-module)\.service$/
-
-/** Without the feature `nesting`, these cannot set up their sandbox, and nobody misses them. */
-const SANDBOXED = /^(?:systemd-(?:logind|hostnamed|timedated|localed)|man-db)\.service$/
-/** man systemd.exec: EXIT_NAMESPACE, EXIT_CREDENTIALS. */
-const NO_SANDBOX = [226, 243]
-
-const hasNoSandbox = ({ end }: GuestUnit): boolean => NO_SANDBOX.includes(end?.status ?? 0)
-
-const isByDesign = (unit: GuestUnit, { kind }: GuestState): boolean =>
-  HARMLESS.test(unit.name) ||
-  (kind === 'lxc' &&
-    (NOT_IN_CONTAINERS.test(unit.name) || (SANDBOXED.test(unit.name) && hasNoSandbox(unit))))
-
-const failedUnits = (inside: Inside, guest: GuestState): GuestUnit[] =>
-  downUnitsOf(inside).filter((unit) => !isByDesign(unit, guest))
 
 /** The configuration shows the feature at once, but it only works after a reboot. */
 const lacksNesting = (guest: GuestState, scene: Scene): boolean =>
@@ -121,7 +56,9 @@ const ENABLE_NESTING =
   'Enable nesting under Options, Features in Proxmox, then reboot the container.'
 
 const noNesting = insideRule(['units'], (inside, guest, scene) => {
-  const units = failedUnits(inside, guest).filter((unit) => isOfSystemd(unit) && hasNoSandbox(unit))
+  const units = failedUnits(inside, guest.kind).filter(
+    (unit) => isOfSystemd(unit) && hasNoSandbox(unit),
+  )
   if (units.length === 0 || !lacksNesting(guest, scene)) return []
   const codes = new Set(units.map(({ end }) => end?.status))
   return [
@@ -135,12 +72,6 @@ const noNesting = insideRule(['units'], (inside, guest, scene) => {
     },
   ]
 })
-
-/** `systemctl stop` leaves a unit failed if it is too slow, or exits with 128 + SIGINT or SIGTERM. */
-const mayBeStopped = ({ result, status }: NonNullable<GuestUnit['end']>): boolean =>
-  result === 'stopped' ||
-  result === 'timeout' ||
-  (result === 'exit-code' && (status === 130 || status === 143))
 
 const endEvidence = ({ end }: GuestUnit) => {
   if (!end) return []
@@ -162,9 +93,15 @@ const nounOf = ({ state, end }: GuestUnit): string => {
 }
 
 const judgeUnits: Judge = (inside, guest, scene) =>
-  failedUnits(inside, guest).flatMap((unit): Assessment | [] => {
+  failedUnits(inside, guest.kind).flatMap((unit): Assessment | [] => {
     const { name } = unit
     const needsNesting = hasNoSandbox(unit) && lacksNesting(guest, scene)
+    const lacksMount = failsWithMount(
+      `guest.unit-failed ${guestKey(guest)} ${name}`,
+      inside,
+      guest,
+      scene,
+    )
     const isListed = needsNesting && isOfSystemd(unit)
     if (isListed && !isOpen(scene, 'guest.unit-failed', guestKey(guest), name)) return []
     return {
@@ -175,7 +112,7 @@ const judgeUnits: Judge = (inside, guest, scene) =>
         : 'Read its log in the guest, then restart it.',
       detail: name,
       cause: inside.hasOpenRc ? 'openrc' : undefined,
-      mayRepair: shouldRestart(unit) && !needsNesting ? undefined : false,
+      mayRepair: shouldRestart(unit) && !needsNesting && !lacksMount ? undefined : false,
     }
   })
 
@@ -321,17 +258,21 @@ const FILE_SYSTEMS: Repeated = {
 }
 
 const manyProblems = insideRule(['units', 'mounts', 'containers', 'fileSystems'], (...look) =>
-  [UNITS, MOUNTS, LOOPS, FILE_SYSTEMS].flatMap((repeated): Assessment | [] => {
-    const rest = inOrder(repeated)(...look).slice(MAX_PER_GUEST)
-    if (rest.length === 0) return []
-    return {
-      says: `has more than ${MAX_PER_GUEST} ${repeated.plural}`,
-      severity: rest.some(({ severity }) => severity === 'crit') ? 'crit' : 'warn',
-      evidence: [{ label: 'Also affected', value: namesOf(rest.map(({ detail = '' }) => detail)) }],
-      nextStep: 'Look for a common cause, such as a full disk or too little memory.',
-      detail: repeated.parts[0],
-    }
-  }),
+  [UNITS, MOUNTS, LOOPS, DOWN_CONTAINERS, FILE_SYSTEMS, READ_ONLY].flatMap(
+    (repeated): Assessment | [] => {
+      const rest = inOrder(repeated)(...look).slice(MAX_PER_GUEST)
+      if (rest.length === 0) return []
+      return {
+        says: `has more than ${MAX_PER_GUEST} ${repeated.plural}`,
+        severity: rest.some(({ severity }) => severity === 'crit') ? 'crit' : 'warn',
+        evidence: [
+          { label: 'Also affected', value: namesOf(rest.map(({ detail = '' }) => detail)) },
+        ],
+        nextStep: 'Look for a common cause, such as a full disk or too little memory.',
+        detail: repeated === DOWN_CONTAINERS ? 'down' : repeated.parts[0],
+      }
+    },
+  ),
 )
 
 const restartUnit: Repair = {
@@ -339,15 +280,19 @@ const restartUnit: Repair = {
   title: 'Restart service',
   when: 'An enabled service inside a guest has failed. A one-shot unit, and one that may have been stopped on purpose, waits for a click.',
   tools: ['guest_unit_restart'],
-  steps: (problem) => [
-    { tool: 'guest_unit_restart', args: { vmid: vmidOf(problem), unit: problem.detail } },
-  ],
+  steps(problem) {
+    const args = { vmid: vmidOf(problem), unit: problem.detail }
+    // Unasked, it must not interrupt what somebody has started since the last look.
+    return [
+      {
+        tool: 'guest_unit_restart',
+        args: problem.mayRepair === false ? args : { ...args, ifDown: true },
+      },
+    ]
+  },
   overWithinMs: minutes(2),
   onRealNode: 'in part: in a real LXC container, without Proxmox',
 }
-
-const enter = ({ cli, vmid }: Target): string =>
-  cli === 'pct' ? sh`pct exec ${vmid} --` : sh`qm guest exec ${vmid} --`
 
 const unitCommands: ManualFor = (target) => {
   const inGuest = (line: string) => `${enter(target)} ${line}`
@@ -446,9 +391,6 @@ const findCommonCause: Reasoned = (target) => ({
   ],
   tab: 'guest/console',
 })
-
-/** The look that confirms a new finding follows after a minute. */
-const CONFIRMED = lasting(seconds(90), minutes(2))
 
 export const insideProblems = subject({
   'guest.no-nesting': failure('Container needs nesting', noNesting, FACT, {

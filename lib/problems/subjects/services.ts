@@ -146,6 +146,12 @@ const unhealthyContainers = ({ probes }: Scene) => {
   return read.isKnown ? Object.entries(read.value) : []
 }
 
+/** One that migrates its database after an update fails its health check too. */
+const mayBeStarting = ({ probes }: Scene, host: string, name: string): boolean => {
+  const read = probes.cluster('hostContainers')
+  return read.isKnown && read.value[host]?.find((one) => one.name === name)?.isYoung === true
+}
+
 const unhealthy: Rule = {
   reads: 'unhealthyContainers',
   find: (scene) =>
@@ -157,6 +163,7 @@ const unhealthy: Rule = {
         severity: 'warn',
         evidence: [{ label: 'Health', value: 'unhealthy' }],
         nextStep: `See why, then restart it: docker logs ${nameOf(name)}`,
+        mayRepair: mayBeStarting(scene, host, name) ? false : undefined,
       })),
     ),
   sees: (scene, object) =>
@@ -233,7 +240,7 @@ const startService: Repair = {
 const restartContainer: Repair = {
   name: 'restart-container',
   title: 'Restart container',
-  when: 'Docker reports a running container as unhealthy. A stopped container stays off.',
+  when: 'Docker reports a running container as unhealthy. In its first hour, that waits for a click. A stopped container stays off.',
   tools: ['docker_restart'],
   steps: ({ object }) => {
     const [host, container] = parseKey(object).ref.split('/')

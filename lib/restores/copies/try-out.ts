@@ -3,18 +3,18 @@ import { minutes, seconds, sleep } from '../../base/clock.ts'
 import { AppError } from '../../base/errors.ts'
 import { count } from '../../base/format.ts'
 import { harmless, nameOf } from '../../base/sanitize.ts'
-import type { CheckState } from '../../checks/types.ts'
+import type { Check, CheckState } from '../../checks/types.ts'
 import { askAgent } from '../../cluster/inside/agent.ts'
 import { lookInto } from '../../cluster/inside/look.ts'
 import { isRefusal, OBSTACLES, type Obstacle } from '../../cluster/inside/obstacles.ts'
 import type { Inside, Owner } from '../../cluster/inside/types.ts'
+import { askInside, sendsSecrets } from '../../diagnosis/ask-inside.ts'
 import { isRunning } from '../../job-steps/power.ts'
 import { readSettings } from '../../job-steps/settings.ts'
 import type { JobSite, Step } from '../../job-steps/types.ts'
 import type { RestoreTest } from '../../problems/history.ts'
 import type { GuestRef } from '../../proxmox/guests.ts'
 import type { Vmid } from '../../proxmox/types.ts'
-import { askHttp } from './ask-http.ts'
 import type { Copy } from './store.ts'
 
 /** Without a network, a guest can wait two minutes for DHCP. */
@@ -63,6 +63,24 @@ type Asking = {
 
 const stateOf = ({ kind, name }: Owner, { units, containers }: Inside): string | undefined =>
   (kind === 'unit' ? units : containers)?.find((one) => one.name === name)?.state
+
+/** What a proxy answers for an application that is dead. */
+const GATEWAY_ERRORS = [502, 503, 504]
+
+/** Undefined: it passes, or the virtual machine has no curl and its open port must do. */
+const askHttp = async (
+  { ssh, copy, signal }: Asking,
+  check: Check,
+): Promise<string | undefined> => {
+  const question = { check, address: check.host, limitS: Math.min(check.timeoutSeconds, 10) }
+  const answer = await askInside({ ssh, guest: copy, signal }, question)
+  if (answer === 'no-program') return undefined
+  const { is, status = 0 } = answer ?? {}
+  if (is === 'passes' || is === 'slow') return undefined
+  if (is === 'no-keyword') return 'keyword not found'
+  if (is !== 'error') return 'no answer'
+  return sendsSecrets(check) && !GATEWAY_ERRORS.includes(status) ? undefined : `HTTP ${status}`
+}
 
 /** `isFinal`: systemd has given up. A DNS server cannot resolve here, so its open port counts. */
 const judge = async (asking: Asking, state: CheckState, inside: Inside) => {

@@ -16,7 +16,7 @@ import {
 } from '../define-tool.ts'
 import { linesInput } from '../find-target.ts'
 import { vmidInput } from '../guests/target.ts'
-import { failsAllChecks } from './failing-checks.ts'
+import { isProvedToHang } from './hanging.ts'
 import { type ReachedGuest, reachGuest } from './reach.ts'
 
 const NO_DAEMON = 69
@@ -76,10 +76,11 @@ const inGuest = (
         ...prepared,
         label,
         targets,
+        code: verb === 'start' && prepared.whyNot ? 'nothing-to-mend' : prepared.code,
         interruptsNothing:
           prepared.interruptsNothing ||
           (verb === 'restart' &&
-            failsAllChecks(context, vmid, { kind: 'container', name: container })),
+            isProvedToHang(context, vmid, { kind: 'container', name: container })),
         fingerprint: `${guest.fingerprint}|${prepared.fingerprint}`,
         plan: { ...prepared.plan, undo, calls: [`${via} docker ${verb} ${container}`] },
       }

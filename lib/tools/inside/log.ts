@@ -8,21 +8,27 @@ import { DEFAULT_LINES, linesInput } from '../find-target.ts'
 import { vmidInput } from '../guests/target.ts'
 import { renderLog } from '../text-table.ts'
 import { reachGuest } from './reach.ts'
+import { unitInput } from './unit-restart.ts'
 
 const NO_LOG = 69
 
 /** Alpine and Devuan have no journal. */
 const LOG = guestScript(
   'log',
-  `command -v journalctl >/dev/null && exec journalctl --quiet --no-pager --no-hostname -n "$1"
-for file in /var/log/syslog /var/log/messages; do [ -f "$file" ] && exec tail -n "$1" "$file"; done
+  `command -v journalctl >/dev/null && exec journalctl --quiet --no-pager --no-hostname -n "$1" \${2:+--unit="$2"}
+for file in /var/log/syslog /var/log/messages; do
+  [ -f "$file" ] || continue
+  grep -F -- " \${2%.service}" "$file" | tail -n "$1"
+  exit
+done
 exit ${NO_LOG}`,
 )
 
 export const guestLog = defineReadOnlyTool({
   name: 'guest_log',
   title: 'Log of a guest',
-  description: 'Reads the newest lines of the journal or syslog inside a running guest.',
+  description:
+    'Reads the newest lines of the journal or syslog inside a running guest, or those of one unit.',
   topic: 'guests',
   hidden: true,
   // Logs of applications can hold passwords.
@@ -31,10 +37,12 @@ export const guestLog = defineReadOnlyTool({
     tier: { lowest: 'GREEN', highest: 'GREEN', reason: 'reads the log of a guest' },
     taint: 'always',
   },
-  input: () => z.strictObject({ vmid: vmidInput, lines: linesInput.optional() }),
-  async read(context, { vmid, lines = DEFAULT_LINES }) {
+  input: () =>
+    z.strictObject({ vmid: vmidInput, lines: linesInput.optional(), unit: unitInput.optional() }),
+  async read(context, { vmid, lines = DEFAULT_LINES, unit }) {
     const { run, label } = await reachGuest(context, vmid)
-    const done = await run({ script: LOG, args: [String(lines)], timeoutMs: seconds(15) })
+    const args = unit ? [String(lines), unit] : [String(lines)]
+    const done = await run({ script: LOG, args, timeoutMs: seconds(15) })
     if (done.timedOut) throw new AppError('timeout', `${label} did not send its log in time.`)
     if (done.code === NO_LOG)
       throw refusal('state', 'conflict', `${label} has neither a journal nor a syslog file.`)

@@ -11,10 +11,10 @@ import { outcomeAfterRestart, outcomeOf } from '../containers/engine.ts'
 import { defineActionTool, type PreparedAction } from '../define-tool.ts'
 import { vmidInput } from '../guests/target.ts'
 import { readUntilExpected } from '../verify.ts'
-import { failsAllChecks } from './failing-checks.ts'
+import { isProvedToHang } from './hanging.ts'
 import { type ReachedGuest, reachGuest } from './reach.ts'
 
-const unitInput = z
+export const unitInput = z
   .string()
   .regex(/^[a-zA-Z0-9][\w@.:-]{0,127}$/, 'expected the name of a service')
   .meta({ description: 'Name of the service, such as nginx.' })
@@ -143,13 +143,19 @@ export const guestUnitRestart = defineActionTool({
     afterFailure: 'Read its log in the guest: journalctl -u NAME',
   },
   tasks: [],
-  input: () => z.strictObject({ vmid: vmidInput, unit: unitInput }),
+  input: () =>
+    z.strictObject({
+      vmid: vmidInput,
+      unit: unitInput,
+      ifDown: z.boolean().optional().meta({ description: 'Refuse if it runs or is starting.' }),
+    }),
   key: ({ vmid }) => keyOf('guest', vmid),
-  async prepare(context, { vmid, unit }): Promise<PreparedAction> {
+  async prepare(context, { vmid, unit, ifDown }): Promise<PreparedAction> {
     const guest = await reachGuest(context, vmid)
     const { label } = guest
     const name = unit.endsWith('.service') ? unit : `${unit}.service`
     const before = await readUnit(guest, name)
+    const isUpAgain = ifDown && !isDown(before)
     const describe = ({ ActiveState }: Unit) => `${name} in ${label} is ${ActiveState}.`
     const readBack = (retry: boolean) =>
       readUntilExpected({ clock: context.clock, label, retry, everyMs: 1000 }, async () => {
@@ -170,8 +176,9 @@ export const guestUnitRestart = defineActionTool({
         goes: 'Brief downtime; open connections drop',
         stays: 'The guest and its data',
       },
-      whyNot: whyNot(before, name, label),
-      interruptsNothing: isDown(before) || failsAllChecks(context, vmid, { kind: 'unit', name }),
+      whyNot: isUpAgain ? `${describe(before)} It needs no start.` : whyNot(before, name, label),
+      code: isUpAgain ? 'nothing-to-mend' : undefined,
+      interruptsNothing: isDown(before) || isProvedToHang(context, vmid, { kind: 'unit', name }),
       minimum: before.LoadState === 'loaded' ? minimumFor(before) : undefined,
       run: async ({ stopped: signal }) => ({
         outcome: guest

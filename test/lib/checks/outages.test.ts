@@ -41,7 +41,7 @@ const open = async (definitions, given = {}) => {
     onBack: () => w.looks.push('back'),
     configured: definitions.map((one) => checkShape.parse(one)),
     run: async ({ name }) => w.answers[name] ?? w.answers.all ?? OK,
-    findOwner: () => given.owner,
+    guestOf: () => ({ owner: given.owner }),
   })
   w.holds = createHolds({ db, clock })
   w.checks.followHolds(w.holds)
@@ -123,7 +123,10 @@ outages(
     await w.pass(minutes(5))
     const [problem, second] = w.opened
     assert.equal([problem.mayRepair, second], [true, undefined])
-    assert.equal(stepsFor(problem), ['guest_unit_restart 303 nginx.service', 'guest_reboot 303'])
+    assert.equal(stepsFor(problem), [
+      'guest_unit_restart 303 nginx.service true',
+      'guest_reboot 303',
+    ])
   },
 )
 
@@ -154,17 +157,17 @@ outages('checks of one host that fail differently each keep their reason', async
   assert.equal(w.sentences(), ['shop and wiki are down: connection refused; keyword not found'])
 })
 
-outages('a unit that hangs or was stopped waits for a deeper cause first', async () => {
+outages('a unit that is silent or was stopped waits for a deeper cause first', async () => {
   for (const [units, is] of [
-    [[{ name: 'nginx.service', state: 'active' }], 'is running but not responding'],
-    [[], 'is stopped'],
+    [[{ name: 'nginx.service', state: 'active' }], '. Its service runs, but does not answer'],
+    [[], '. Its service has been stopped'],
   ]) {
     const w = await open([photos], { owner: NGINX })
     Object.assign(w, { answers: { photos: SILENT }, inside: { units } })
     await w.pass(seconds(40))
     assert.equal(w.opened, [])
     await w.pass(seconds(20))
-    assert.equal(w.sentences(), [`photos is down. Its service ${is}`])
+    assert.equal(w.sentences(), [`photos is down${is}`])
   }
 })
 
@@ -175,7 +178,7 @@ outages(
     Object.assign(card, { answers: { photos: SILENT }, inside: { hasLink: false } })
     await card.pass(seconds(10))
     assert.equal(card.sentences(), [
-      'photos is down: the network card of 303 homeassistant is disconnected',
+      'photos is down. The network card of the guest is disconnected',
     ])
     assert.is(stepsFor(card.opened[0]).length, 0)
 

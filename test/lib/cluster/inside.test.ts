@@ -106,8 +106,8 @@ const open = (changes: Partial<GuestState>[], hasAgent = false) => {
     stdout: recorded('inside/debian-calm'),
   }
   let onPoll = () => {}
-  const listen = (_: string, listener: () => void) => {
-    onPoll = listener
+  const listen = (event: string, listener: () => void) => {
+    if (event === 'cluster.polled') onPoll = listener
     return () => {}
   }
   const exec = (_: string, words: string[]) => {

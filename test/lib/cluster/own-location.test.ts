@@ -42,6 +42,8 @@ self('cards and disks are read out of both kinds of configuration', () => {
       startsAtBoot: true,
       hasNesting: true,
       leftOut: ['mp0', 'mp1'],
+      bridges: ['vmbr0', 'vmbr1'],
+      bindMounts: ['/mnt/media'],
     },
   )
   assert.equal(
@@ -59,6 +61,8 @@ self('cards and disks are read out of both kinds of configuration', () => {
       addresses: ['10.0.0.5'],
       storages: ['local-lvm', 'nvme1'],
       leftOut: [],
+      bridges: ['vmbr0'],
+      bindMounts: [],
       startsAtBoot: false,
       hasNesting: false,
     },

@@ -28,12 +28,20 @@ const openRc = recorded('inside/openrc')
 test('OpenRC: what has crashed is restarted, and what is stopped waits for a click', () => {
   const repairsIn = (output: string) =>
     Object.fromEntries(
-      found('guest.unit-failed', parseLook(output, 0)).map((p) => [p.detail, p.mayRepair ?? true]),
+      found('guest.unit-failed', { ...parseLook(output, 0), missingMounts: [] }).map((p) => [
+        p.detail,
+        p.mayRepair ?? true,
+      ]),
     )
   const failed = { 'gives-up.service': true, 'vaultwarden.service': true, 'orphan.service': false }
   const stopped = { 'nginx.service': false, 'stopped-by-hand.service': false }
   assert.equal(repairsIn(openRc.replace(/^needs-nginx.*\n/m, '')), { ...failed, ...stopped })
   assert.equal(repairsIn(openRc.replace('booted\n', '')), failed, 'while it boots')
+})
+
+test('a service that fails together with a mount waits for a click', () => {
+  const failed = found('guest.unit-failed', parseLook(openRc, 0))
+  assert.equal([...new Set(failed.map(({ mayRepair }) => mayRepair))], [false])
 })
 
 test('a line of fstab that is not mounted is a warning; a container has no devices', () => {

@@ -16,7 +16,7 @@ const HELD = new AppError('conflict', 'An update holds it.', {
 })
 
 /** The service of 303 fails. Calls of runbooks are refused while `refusal` returns an error. */
-const breakService = async (refusal: () => AppError | undefined) => {
+const breakService = async (refusal: () => AppError | undefined, mayReboot = false) => {
   const stage = await open({ safety: { level: 5 } })
   const { checks, tools, world } = stage
   approveEverything(stage)
@@ -27,6 +27,7 @@ const breakService = async (refusal: () => AppError | undefined) => {
     tcp: `${guest.net.ip}:8123`,
     guest: 303,
     unit: unit.name,
+    mayReboot,
   })
   checks.add([{ definition }], 'alice')
   checks.start()
@@ -52,7 +53,10 @@ test('a restart that fails on a read is repeated, and the guest is not rebooted'
 })
 
 test('a restart that is refused for good is not followed by a reboot', async () => {
-  const { stage, called } = await breakService(() => new AppError('conflict', 'It is locked.'))
+  const { stage, called } = await breakService(
+    () => new AppError('conflict', 'It is locked.'),
+    true,
+  )
   await stage.pass(minutes(1))
   assert.equal(called, ['guest_unit_restart', 'guest_unit_restart'])
 })
@@ -84,8 +88,8 @@ test('a guest that a job holds costs no attempt, and is repaired after that job'
   assert.is.not(unit.state, 'failed')
 })
 
-test('the reboot follows a restart that ran and did not help', async () => {
-  const { stage, called, unit } = await breakService(() => undefined)
+test('the reboot follows a restart that ran and did not help, if its owner allows that', async () => {
+  const { stage, called, unit } = await breakService(() => undefined, true)
   Object.defineProperty(unit, 'state', { get: () => 'failed', set() {} })
   assert.ok(await stage.pass(minutes(4), () => called.includes('guest_reboot')))
   assert.equal(called, ['guest_unit_restart', 'guest_reboot'])

@@ -79,7 +79,7 @@ containers(
     assert.equal(plan?.calls, [
       'ssh docker docker compose -p monitoring -f /opt/stacks/monitoring/compose.yaml up -d',
     ])
-    assert.match(plan?.before ?? '', /monitoring-grafana-1 exited \(1\)/)
+    assert.match(plan?.before ?? '', /monitoring-grafana-1 exited \(0\)/)
     assert.is((await call(jarvis, 'compose_up', args)).state, 'needs-approval')
     const done = await callAllowed(jarvis, 'compose_up', args)
     assert.is(done.state, 'done', done.text)

@@ -125,7 +125,7 @@ logs(
     assert.match(text, /^6 containers, 2 not running/)
     assert.match(
       text.split('\n')[2] ?? '',
-      /monitoring-grafana-1 +exited \(1\) 9 hours +grafana\/grafana/,
+      /monitoring-grafana-1 +exited \(0\) 9 hours +grafana\/grafana/,
     )
     assert.match(text, /ai-llama-1 +running 5 days, healthy .*8080->8080\/tcp/)
     assert.equal([data.total, tainted], [6, undefined])

@@ -2,9 +2,9 @@
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { insideOf } from '../../../lab/world/insides.ts'
-import type { CheckState } from '../../../lib/checks/types.ts'
+import { causes } from '../../../lib/diagnosis/types.ts'
 import type { Requester } from '../../../lib/tools/action-store.ts'
-import { failsAllChecks } from '../../../lib/tools/inside/failing-checks.ts'
+import { isProvedToHang } from '../../../lib/tools/inside/hanging.ts'
 import { allow, butler, call, person } from '../../support/actions.ts'
 import { openTestJarvis, type TestJarvis } from '../../support/test-jarvis.ts'
 
@@ -67,20 +67,19 @@ protection('a person edits, snapshots and backs up without approval', async ({ j
   assert.is(await verdicts(jarvis, 'guest_backup', { vmid: 103 }), 'ask run ask')
 })
 
-protection('a service counts as down when none of its checks gets an answer', () => {
-  const owner = { kind: 'unit', name: 'dns.service' } as const
-  const check = (status: string, code: string, guest = '302') =>
-    ({ check: { guest, port: 53 }, owner, status, last: { code }, hasPassed: true }) as CheckState
-  const isDown = (...list: CheckState[]) =>
-    failsAllChecks({ checks: { list: () => list } }, DNS, owner)
-  const refused = check('down', 'refused')
-  assert.ok(isDown(refused, check('down', 'timeout'), check('up', 'ok', 'berlin:302')))
-  assert.not(isDown())
-  assert.not(isDown(refused, check('up', 'ok')))
-  assert.not(isDown(refused, check('pending', 'cannot-run')))
-  assert.not(isDown(refused, { ...check('up', 'ok'), owner: undefined }))
-  assert.not(isDown(check('down', 'certificate')))
-  assert.not(isDown({ ...refused, hasPassed: false }))
+protection('a running service counts as down only if it is proved to hang', () => {
+  const service = { kind: 'unit', name: 'dns.service' } as const
+  const isDown = (cause: string, object = 'guest/302', name = service.name) =>
+    isProvedToHang({ problems: () => [{ object, diagnoses: [{ cause, service }] }] }, DNS, {
+      ...service,
+      name,
+    })
+  assert.equal(
+    causes.filter((cause) => isDown(cause)),
+    ['crashed', 'hangs'],
+  )
+  assert.not(isDown('hangs', 'guest/303'))
+  assert.not(isDown('hangs', 'guest/302', 'web.service'))
 })
 
 protection.run()

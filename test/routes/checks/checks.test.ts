@@ -457,7 +457,7 @@ routes(
     const change = () => sites.home.changes.of('guest/302').find(({ kind }) => kind !== 'packages')
     await until(() => down() && change())
     const { incident, says } = down()
-    assert.is(says, 'is down: the network card of 302 adguard is disconnected')
+    assert.is(says, 'is down. The network card of the guest is disconnected')
     assert.match(
       await read(`/incidents/${incident}`, 'alice', 'text/html'),
       'net0: link_down=1 added',

@@ -95,7 +95,7 @@ test('after a backup without them, a push URL works on, and the check asks for i
       log: console,
       configured: [],
       run: (check) => runCheck(check, systemClock),
-      findOwner: nothing,
+      guestOf: () => ({}),
       onDown: nothing,
       onBack: nothing,
       onChange: nothing,

@@ -4,9 +4,11 @@
  */
 import * as assert from 'uvu/assert'
 import { type Ailment, setAilment } from '../../../lab/world/ailments.ts'
+import { CONDUCTS } from '../../../lab/world/conduct.ts'
 import { kernelOf } from '../../../lab/world/kernels.ts'
 import { days, minutes, seconds } from '../../../lib/base/clock.ts'
 import { paths } from '../../../lib/base/urls.ts'
+import { checkShape } from '../../../lib/config/checks.ts'
 import type { PresentProblem } from '../../../lib/incidents/incidents.ts'
 import { kindInfo, kinds, type ProblemKind } from '../../../lib/problems/registry.ts'
 import { inputOf } from '../../../lib/runbooks/attempts.ts'
@@ -123,6 +125,24 @@ const failedRestore = all(
   pause(minutes(1)),
   undo('task-fails'),
 )
+const hungContainer: Cause = async ({ checks, world, pass }) => {
+  const http = `http://${world.guest(103)!.net.ip}:3000/`
+  const definition = checkShape.parse({
+    name: 'chat',
+    http,
+    guest: 103,
+    container: 'ai-open-webui-1',
+  })
+  checks.add([{ definition }], person.name)
+  await checks.runNow('chat')
+  world.docker.find('ai-open-webui-1')!.conduct = CONDUCTS.frozen
+  await pass(minutes(3))
+}
+const noContainerHost: Cause = ({ sites }) => {
+  const { cluster: read } = sites.home.cluster.probes
+  sites.home.cluster.probes.cluster = (topic) =>
+    /Containers$/.test(topic) ? { isKnown: false } : read(topic)
+}
 const cancelledUpdate = all(
   checked(303, 8123),
   fault('update-breaks', '303'),
@@ -191,7 +211,11 @@ const groups: Record<string, Case[]> = {
     runs('guest.unit-failed', failedUnit, 'restart-guest-unit', ['guest_unit_restart']),
     runs('container.unhealthy', sickContainer, 'restart-container', ['docker_restart']),
     runs('check.down', all(checked(103, 9090), stoppedContainer), 'restart-checked-service', [
-      'guest_docker_restart',
+      'guest_docker_start',
+    ]),
+    runs('check.down', hungContainer, 'restart-checked-service', ['guest_docker_restart']),
+    runs('guest.docker-down', fault('docker-crashed', 'uptime-kuma'), 'start-guest-container', [
+      'guest_docker_start',
     ]),
     runs('check.down', all(checked(303, 8123), failedUnit), 'restart-checked-service', [
       'guest_unit_restart',
@@ -201,12 +225,17 @@ const groups: Record<string, Case[]> = {
       cause: all(checked(302, 80), fault('service-corrupt', '302')),
       runs: {
         'restart-checked-service': ['guest_unit_restart'],
-        'find-working-backup': ['backup_find_working'],
         'reboot-guest': ['guest_reboot'],
+        'find-working-backup': ['backup_find_working'],
         'restore-backup': ['guest_restore_over'],
       },
       inVain: 'guest_unit_restart',
     },
+  ],
+  'containers of a guest that is no container host': [
+    runs('guest.docker-down', all(noContainerHost, sickContainer), 'start-guest-container', [
+      'guest_docker_restart',
+    ]),
   ],
   'services after an update': [
     {

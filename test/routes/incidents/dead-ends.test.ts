@@ -54,6 +54,9 @@ const QUIET = [
   'backup-truncated',
   'update-breaks',
   'image-breaks',
+  'service-hangs',
+  'service-migrates',
+  'firewall-drops',
 ]
 /** Their targets are different faults. */
 const EACH_TARGET: Record<string, RegExp> = { 'service-dead': /^agent\//, 'guest-halted': /^103\// }

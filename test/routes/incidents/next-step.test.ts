@@ -5,7 +5,7 @@ import { hours, minutes, seconds } from '../../../lib/base/clock.ts'
 import { paths } from '../../../lib/base/urls.ts'
 import { butler } from '../../support/actions.ts'
 import { listenForAlerts } from '../../support/alerts-on-stage.ts'
-import { addChecks, approveIn, browserOf } from '../../support/people-on-stage.ts'
+import { addChecks, approveIn, type Browser, browserOf } from '../../support/people-on-stage.ts'
 import { approveCall } from '../../support/run-job.ts'
 import { incidentOf, type Stage, stageSuite } from '../../support/stage.ts'
 
@@ -15,7 +15,12 @@ const JSON_ANSWER = { accept: 'application/json' }
 
 /** The demo, where 302 is protected and 303 is not, with a check for each of their main services. */
 const openDemo = async (safety = {}, more = {}) => {
-  const stage = await open({ isDemo: true, safety: { level: 3, ...safety }, ...more })
+  const stage = await open({
+    isDemo: true,
+    pollsRarely: true,
+    safety: { level: 3, ...safety },
+    ...more,
+  })
   const { site } = stage.website()
   await addChecks(stage, 302, { adguard: 80 })
   await addChecks(stage, 303, { home: 8123, broker: 1883 })
@@ -31,11 +36,19 @@ const offers = (stage: Stage, runbook: string): boolean =>
 const until = async (stage: Stage, isReached: () => unknown, ms = minutes(10)) =>
   assert.ok(await stage.pass(ms, isReached), `${isReached}: ${JSON.stringify(stepOf(stage))}`)
 
-/** Jarvis has restarted the corrupt service in vain, has found a backup, and waits for a person. */
+const rebootInVain = async (stage: Stage, { post }: Browser) => {
+  await until(stage, () => offers(stage, 'reboot-guest'))
+  await post(stepOf(stage)!.button!.path)
+  await until(stage, () => stage.safety.approvals.waiting().length > 0)
+  await approveIn(stage, { post }, stage.safety.approvals.waiting()[0].id)
+}
+
+/** Neither a start nor a reboot has helped the corrupt service. Jarvis has found a backup, and waits for a person. */
 const openAtRestore = async (safety = {}) => {
   const demo = await openDemo(safety)
   const { stage } = demo
   stage.scenarios.on('service-corrupt', '302')
+  await rebootInVain(stage, demo.alice)
   await until(stage, () => offers(stage, 'restore-backup'))
   return { ...demo, id: incidentOf(stage, 'check.down')!.id, button: stepOf(stage)!.button! }
 }
@@ -219,12 +232,13 @@ test('a cancelled update is blamed for a service that fails soon, and not hours 
     [minutes(1), 'roll-back-update'],
     [hours(3), 'restore-backup'],
   ] as const) {
-    const { stage } = await openDemo()
+    const { stage, alice } = await openDemo()
     const job = await cancelUpdate(stage)
     // Moves the clock on; it skips no test.
     await stage.skip(later)
     assert.is(stage.jobs.find(job).left.followUp.tool, 'guest_rollback')
     stage.scenarios.on('service-corrupt', '302')
+    await rebootInVain(stage, alice)
     await until(stage, () => offers(stage, runbook))
     await stage.pass(minutes(1))
     assert.equal(called(stage, 'guest_rollback'), [])
@@ -235,6 +249,7 @@ test('if the owner has deleted the snapshot of that update, the search for a bac
   const { stage, alice } = await openDemo()
   await cancelUpdate(stage)
   stage.scenarios.on('service-corrupt', '302')
+  await rebootInVain(stage, alice)
   await until(stage, () => offers(stage, 'roll-back-update'))
   stage.world.guest(302)!.snapshots.length = 0
   await alice.post(stepOf(stage)!.button!.path)
@@ -275,9 +290,8 @@ test('a token can neither press the buttons of an incident nor call their tools 
     const headers = { ...JSON_ANSWER, authorization: `Bearer ${secret}` }
     return (await site.request(`http://localhost${path}`, { method: 'POST', headers })).status
   }
-  const own = [button.path, stepOf(stage)!.otherButton!.path]
   for (const path of [
-    ...own,
+    button.path,
     paths.incidentAction(id, 'repair'),
     paths.incidentAction(id, 'check'),
   ])
@@ -288,12 +302,13 @@ test('a token can neither press the buttons of an incident nor call their tools 
   assert.is(await post(`/approvals/${approval.id}/approve`), 403)
   await alice.post(paths.approvalDeny(approval.id))
   await until(stage, () => stage.jobs.open().length === 0)
+  const before = stage.tools.since(0).length
   for (const [tool, args] of [
     [approval.tool, approval.args],
     ['guest_reboot', { vmid: 302 }],
   ]) {
     assert.ok((await stage.tools.call({ tool, args, caller: butler })).approval, tool)
-    assert.equal(called(stage, tool), [])
+    assert.is(stage.tools.since(0).length, before)
   }
 })
 

@@ -181,7 +181,7 @@ local('as text it has an age, a line per node, no control characters, and what i
   const problems = presentIn(sick, { own: [{ part: 'disk', text: 'The disk is full.' }] })
   const told = brief({ ...input, snapshot: sick, problems }).failure
   assert.match(told.join('\n'), 'Jarvis cannot save anything: The disk is full.')
-  assert.match(told.join('\n'), 'pve is offline.')
+  assert.match(told.join('\n'), 'when pve went offline.')
   assert.match(briefText(brief({ ...input, snapshot: sick })), 'NO QUORUM')
 })
 

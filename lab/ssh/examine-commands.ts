@@ -1,0 +1,122 @@
+/** What the simulated guests show when their services are examined. Formats: test/recordings/inside/. */
+import { type Running, ticksOf } from '../world/conduct.ts'
+import { DOCKER_IN, insideOf } from '../world/insides.ts'
+import { answerOn } from '../world/listeners.ts'
+import { type Answer, lines } from '../world/place.ts'
+import type { Guest } from '../world/types.ts'
+import type { World } from '../world/world.ts'
+
+const unix = (ms: number): number => Math.floor(ms / 1000)
+const iso = (ms: number): string => new Date(ms).toISOString()
+const bootOf = (guest: Guest): number => guest.states.at(-1)?.since ?? 0
+
+export const endedRows = (guest: Guest, { docker, now }: World): string[] => [
+  `now ${unix(now())}`,
+  `daemon ${unix(bootOf(guest))}`,
+  ...docker.containers.flatMap((one) => {
+    const { running, since } = docker.stateOf(one)
+    const { isByHand, isOutOfMemory = false } = one.state
+    const ports = one.ports.map(({ host }) => ` ${host}`).join('')
+    const times = `${iso(Math.min(since, one.startedAt ?? since))} ${iso(since)}`
+    return running
+      ? []
+      : `${one.id} ${isByHand ? 'hand' : 'self'} ${isOutOfMemory} policy=${one.restart} ${times}${ports}`
+  }),
+]
+
+const processRows = (service: Running, ports: readonly number[], now: number): string[] => {
+  const { answers, isFrozen, isAccepting } = service.conduct ?? {}
+  const queued = answers === 'silent' && !isAccepting ? ports : []
+  return [
+    `processes 2 ${isFrozen ? 2 : 0} 0 ${ticksOf(service, now)} 0`,
+    ...queued.map((port) => `queued ${port.toString(16).toUpperCase().padStart(4, '0')}`),
+  ]
+}
+
+const NO_PROCESSES = 'processes 0 0 0 0 0'
+
+const unitRows = (name: string, guest: Guest, { now }: World): string[] => {
+  const unit = insideOf(guest).units.find((one) => one.name === name)
+  if (!unit) return ['missing', NO_PROCESSES]
+  const runs = unit.state === 'active' || unit.state === 'activating'
+  return [
+    `started ${iso(unit.startedAt ?? bootOf(guest)).replace(/\.\d+/, '')}`,
+    ...(unit.lacks ? [`needs ${unit.lacks} inactive`] : []),
+    ...(runs ? processRows(unit, unit.tcp, now()) : [NO_PROCESSES]),
+    ...unitLog(unit).map((line) => `log ${line}`),
+  ]
+}
+
+export const unitLog = ({
+  name,
+  state,
+  isBroken,
+}: {
+  name: string
+  state: string
+  isBroken?: boolean
+}): string[] => [
+  `Started ${name}.`,
+  ...(isBroken ? ['fatal: cannot parse its configuration: unexpected end of file'] : []),
+  ...(state === 'failed' ? [`${name}: Failed with result 'exit-code'.`] : []),
+  ...(state === 'inactive' ? [`Stopped ${name}.`] : []),
+]
+
+const containerRows = (name: string, guest: Guest, { docker, now }: World): string[] => {
+  const container = guest.vmid === DOCKER_IN ? docker.find(name) : undefined
+  if (!container) return []
+  const { running, since } = docker.stateOf(container)
+  const ports = container.ports.map(({ inside }) => inside)
+  return [
+    `started ${iso(running ? since : (container.startedAt ?? since))}`,
+    ...(running ? processRows(container, ports, now()) : [NO_PROCESSES]),
+    ...container.log.slice(-8).map(({ text }) => `log ${text}`),
+  ]
+}
+
+/** `suspects`: `unit:NAME` or `container:NAME`. */
+export const serviceRows = (suspects: readonly string[], guest: Guest, world: World): string[] => {
+  const { updatedAt, isInstalling } = insideOf(guest)
+  return [
+    `now ${unix(world.now())}`,
+    ...(updatedAt ? [`updated ${unix(updatedAt)}`] : []),
+    ...(isInstalling ? ['installing'] : []),
+    ...suspects.flatMap((suspect) => {
+      const name = suspect.slice(suspect.indexOf(':') + 1)
+      const rowsOf = suspect.startsWith('unit:') ? unitRows : containerRows
+      return [`service ${suspect}`, ...rowsOf(name, guest, world)]
+    }),
+  ]
+}
+
+const SLOW_S = 20
+
+/** Whatever answers has the keyword. The first argument is the VMID. */
+export const askHttp = (
+  [, url = '', , limit, other]: string[],
+  guest: Guest,
+  world: World,
+): Answer => {
+  const { port, protocol } = new URL(url)
+  const answer = answerOn(guest, Number(other || port || (protocol === 'https:' ? 443 : 80)), world)
+  const after = (s: number, line: string): Answer => ({ ...lines(line), takes: s * 1000 })
+  const limitS = Number(limit)
+  if (insideOf(guest).firewall === 'inside')
+    return after(limitS, `missing 000 0.000000 ${limitS}.001 28`)
+  if (answer === 'closed') return lines('missing 000 0.000000 0.000100 7')
+  if (answer === 'slow' && limitS > SLOW_S)
+    return after(SLOW_S, `found 200 0.000100 ${SLOW_S}.001 0`)
+  if (answer === 'silent' || answer === 'slow')
+    return after(limitS, `missing 000 0.000100 ${limitS}.001 28`)
+  return lines(`${answer < 500 ? 'found' : 'missing'} ${answer} 0.000100 0.004000 0`)
+}
+
+export const askPort = ([, port, query, limit]: string[], guest: Guest, world: World): Answer => {
+  const answer = answerOn(guest, Number(port), world)
+  const isDropped = insideOf(guest).firewall === 'inside'
+  if (answer === 'closed' || (isDropped && !query)) return { out: 'refused' }
+  if (!query) return { out: 'open', takes: 1000 }
+  return isDropped || typeof answer === 'string'
+    ? { out: 'silent', takes: Number(limit) * 1000 }
+    : { out: 'rcode 0' }
+}

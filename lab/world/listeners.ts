@@ -1,0 +1,24 @@
+/** Who answers on a port of a simulated guest, and how. */
+import type { Conduct } from './conduct.ts'
+import { DOCKER_IN, insideOf } from './insides.ts'
+import { seesEmptyShare } from './node-devices.ts'
+import type { Guest } from './types.ts'
+import type { World } from './world.ts'
+
+/** As seen from inside the guest. */
+export const answerOn = (guest: Guest, port: number, world: World): Conduct['answers'] => {
+  const { docker } = world
+  const { units, full } = insideOf(guest)
+  const containers = guest.vmid === DOCKER_IN ? docker.containers : []
+  const service =
+    units.find(({ state, tcp }) => state === 'active' && tcp.includes(port)) ??
+    containers.find(
+      (one) =>
+        !one.crashes && docker.stateOf(one).running && one.ports.some(({ host }) => host === port),
+    )
+  if (!service) return 'closed'
+  return (
+    service.conduct?.answers ??
+    (full.size > 0 || seesEmptyShare(guest, world.node(guest.node)!) ? 500 : 200)
+  )
+}

@@ -1,0 +1,22 @@
+/** Binds a check to its guest. Proxmox gives the VMID of a deleted guest to the next new one. */
+import type { CheckMemory, GuestIdentity, GuestSighting, Result } from './types.ts'
+
+/** A guest keeps its cards when it is renamed, and its name when it is rebuilt. */
+const isSameGuest = (a: GuestIdentity, b: GuestIdentity): boolean =>
+  a.name === b.name || a.macs.some((mac) => b.macs.includes(mac))
+
+/** Updates the memory of a check after a result. Returns false if another guest has its VMID now. */
+export const learnGuest = (memory: CheckMemory, guest: GuestSighting, result: Result): boolean => {
+  const { guestIdentity: known } = memory
+  const hasPassed = result.code === 'ok'
+  const isOther = known && guest.identity && !isSameGuest(known, guest.identity)
+  const isAnsweredByIt =
+    hasPassed && guest.address !== undefined && result.address === guest.address
+  if (isOther && !isAnsweredByIt) return false
+  if (isOther) memory.owner = undefined
+  if (hasPassed) memory.guestIdentity = guest.identity ?? known
+  if (hasPassed && guest.isSeen) memory.likelyOwner = guest.likelyOwner
+  // While the service is down, another program may hold its port, such as the stub of systemd-resolved.
+  memory.owner = hasPassed ? (guest.owner ?? memory.owner) : (memory.owner ?? guest.owner)
+  return true
+}

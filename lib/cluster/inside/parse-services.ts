@@ -1,0 +1,70 @@
+/** Reads the part `services` of a look. The clock of a guest may be wrong, so only ages are taken from it. */
+import { harmless, nameOf } from '../../base/sanitize.ts'
+import type { ExaminedService, Inside, Owner } from './types.ts'
+
+/** USER_HZ is 100 on every architecture that Proxmox runs on. */
+const TICK_MS = 10
+
+/** Turns a time of the guest (ms) into one of Jarvis; undefined if either is unknown. */
+export type ToOwnTime = (ms: number) => number | undefined
+
+/** `at`: when the look began (ms). The line `now` has the time of the guest. */
+export const clockIn = (text: string, at: number): ToOwnTime => {
+  const now = Number(/^now (\d{1,11})$/m.exec(text)?.[1]) * 1000
+  return (ms) => (ms > 0 && now > 0 ? at - Math.max(0, now - ms) : undefined)
+}
+
+const newest = (times: readonly number[]): number => Math.max(0, ...times.filter(Number.isFinite))
+
+const valuesOf = (text: string, word: string): string[] =>
+  [...text.matchAll(new RegExp(`^${word} (.*)$`, 'gm'))].map(([, value = '']) => value)
+
+const processesIn = (block: string): ExaminedService['processes'] => {
+  const figures = /^processes((?: \d{1,20}){5})$/m.exec(block)?.[1]
+  if (!figures) return undefined
+  const [count = 0, frozen = 0, active = 0, ticks = 0, bytes = 0] = figures
+    .trim()
+    .split(' ')
+    .map(Number)
+  return { count, frozen, active, cpuMs: ticks * TICK_MS, bytes }
+}
+
+/** A service that is merely inactive may be a job that has done its work. */
+const unmetNeedsIn = (block: string): string[] =>
+  valuesOf(block, 'needs').flatMap((line) => {
+    const [name = '', state] = line.split(' ')
+    const isUnmet = state === 'failed' || (state === 'inactive' && !name.endsWith('.service'))
+    return isUnmet ? nameOf(name.replaceAll('\\x2d', '-')) : []
+  })
+
+const serviceIn = (block: string, toOwnTime: ToOwnTime): ExaminedService[] => {
+  const [, kind, name] = /^(unit|container):([\w@.:-]{1,128})\n/.exec(block) ?? []
+  if (!name) return []
+  const run = newest(valuesOf(block, 'started').map(Date.parse))
+  return [
+    {
+      kind: kind as Owner['kind'],
+      name,
+      isMissing: /^missing$/m.test(block),
+      run,
+      startedAt: toOwnTime(run),
+      processes: processesIn(block),
+      queuedPorts: valuesOf(block, 'queued').map((port) => Number.parseInt(port, 16)),
+      unmetNeeds: unmetNeedsIn(block).slice(0, 5),
+      log: valuesOf(block, 'log')
+        .slice(-8)
+        .map((line) => harmless(line, 300))
+        .filter(Boolean),
+    },
+  ]
+}
+
+export const parseServices = (text: string, at: number): NonNullable<Inside['examined']> => {
+  const [head = '', ...blocks] = text.split(/^service /m)
+  const toOwnTime = clockIn(head, at)
+  return {
+    updatedAt: toOwnTime(newest(valuesOf(head, 'updated').map(Number)) * 1000),
+    isInstalling: /^installing$/m.test(head),
+    services: blocks.slice(0, 20).flatMap((block) => serviceIn(block, toOwnTime)),
+  }
+}

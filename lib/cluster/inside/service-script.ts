@@ -1,0 +1,67 @@
+/** The part of a look that examines single services. Its arguments are `unit:NAME` or `container:NAME`. */
+
+/** One sample of all processes whose control group has `$1` in its path, and of their listening sockets. */
+const PROCESSES = `processes() {
+  set -- $(grep -lsF -- "$1" /proc/[0-9]*/cgroup | sed 's,/cgroup$,,' | head -n 500)
+  [ $# = 0 ] && { echo 'processes 0 0 0 0 0'; return; }
+  $limit cat $(printf '%s/stat\\n' "$@") $(printf '%s/io\\n' "$@") | awk '
+    /^[rw]char: / { bytes += $2 }
+    /^[0-9]+ [(]/ {
+      sub(/.*[)] /, "")
+      all++; frozen += $1 == "T"; active += $1 == "R" || $1 == "D"; ticks += $12 + $13 + $14 + $15
+    }
+    END { printf "processes %d %d %d %.0f %.0f\\n", all, frozen, active, ticks, bytes }'
+  for kind in tcp tcp6 udp udp6; do
+    awk -v kind=$kind '
+      kind ~ /^tcp/ && $4 != "0A" && $4 != "st" { exit }
+      $4 ~ /^0[A7]$/ && $5 !~ /:0+$/ && n++ < 20 { sub(/.*:/, "", $2); print "queued", $2 }' "$1/net/$kind"
+  done
+}`
+
+const OF_SYSTEMD = `of_systemd() {
+  shown=$(TZ=UTC $limit systemctl show --property=LoadState,InactiveExitTimestamp,ExecMainStartTimestamp,Requires,BindsTo -- "$1") || return
+  printf '%s\\n' "$shown" | sed -n 's/^LoadState=not-found$/missing/p; s/^.*Timestamp=[A-Za-z]* \\([0-9-]*\\) \\([0-9:]*\\) UTC$/started \\1T\\2Z/p'
+  needs=$(printf '%s\\n' "$shown" | sed -n 's/^Requires=//p; s/^BindsTo=//p' | tr -d '"' | sed 's/\\\\\\\\/\\\\/g' | tr ' ' '\\n' | grep -E '[.](service|mount|device)$' | head -n 20)
+  [ -z "$needs" ] || $limit systemctl show --property=Id,ActiveState -- $needs | awk -F= '
+    { value[$1] = $2 }
+    ("Id" in value) && ("ActiveState" in value) { print "needs", value["Id"], value["ActiveState"]; split("", value) }'
+  processes "/$1"
+  $limit journalctl --quiet --no-pager --output=cat --lines=8 --unit="$1" | log
+}`
+
+const OF_OPENRC = `of_openrc() {
+  [ -e "/etc/init.d/$1" ] || echo missing
+  date -u -d "@$(stat -c %Y "/run/openrc/started/$1")" '+started %Y-%m-%dT%H:%M:%SZ'
+  processes "/openrc.$1"
+  tail -n 500 /var/log/messages | grep -F " $1" | tail -n 8 | log
+}`
+
+const OF_DOCKER = `of_docker() {
+  has_dockerd || return
+  found=$($limit docker container inspect --format '{{.Id}} {{.State.StartedAt}}{{range .HostConfig.Devices}} {{.PathOnHost}}{{end}}' "$1") || return
+  set -- $found
+  id=$1; echo "started $2"; shift 2
+  for device; do [ -e "$device" ] || echo "needs $device inactive"; done
+  processes "$id"
+  $limit docker logs --tail 8 "$id" 2>&1 | log
+}`
+
+/** Each line of a log gets a prefix, so that none can pass for a line of the script. */
+export const SERVICES = `${[PROCESSES, OF_SYSTEMD, OF_OPENRC, OF_DOCKER].join('\n')}
+log() { tail -n 8 | awk '{ print "log", substr($0, 1, 300) }'; }
+services() {
+  date '+now %s'
+  for file in /var/log/dpkg.log /var/log/dnf.rpm.log /lib/apk/db/installed; do
+    [ -s $file ] && stat -c 'updated %Y' $file
+  done
+  grep -qsxE 'dpkg|apk|rpm|dnf' /proc/[0-9]*/comm && echo installing
+  for service in $suspects; do
+    echo "service $service"
+    name=\${service#*:}
+    if [ "$service" = "container:$name" ]; then of_docker "$name"
+    elif [ -d /run/systemd/system ]; then of_systemd "$name"
+    else of_openrc "\${name%.service}"
+    fi
+  done
+  return 0
+}`

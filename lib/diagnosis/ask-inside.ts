@@ -1,0 +1,160 @@
+/** Asks a service from inside the network of its guest, where no proxy, bridge or firewall of a node is in the way. */
+import { isIPv4 } from 'node:net'
+import { seconds } from '../base/clock.ts'
+import type { Check } from '../checks/types.ts'
+import { guestScript, runInside } from '../cluster/inside/run.ts'
+import type { GuestRef } from '../proxmox/guests.ts'
+import type { Ssh } from '../ssh/ssh.ts'
+import type { Answer } from './types.ts'
+
+const NO_PROGRAM = 69
+
+/** `$1`: the VMID of a container, whose network the node's program enters; empty in a virtual machine. */
+const entering = (
+  program: string,
+): string => `command -v ${program} >/dev/null || exit ${NO_PROGRAM}
+enter=; [ -n "$1" ] && { pid=$(lxc-info -n "$1" -pH) && [ -n "$pid" ] || exit 1; enter="nsenter -t $pid -n"; }
+shift`
+
+/**
+ * Takes the URL, the keyword, the seconds, a port in place of that of the URL, and the addresses to try.
+ * Prints the status, whether the keyword is there, the seconds until it was connected and in all, and the
+ * exit code of curl. Blanks are ignored, because a keyword may be written for the compact form of JSON.
+ */
+export const ASK_HTTP = guestScript(
+  'ask-http',
+  `${entering('curl')}
+url=$1 keyword=$2 limit=$3 port=$4; shift 4
+for to; do
+  page=$({ $enter curl -q -gskL -b '' --noproxy '*' --max-redirs 20 --proto =http,https -m "$limit" \\
+    --connect-to "::$to:$port" -w '\\n%{http_code} %{time_connect} %{time_total}' --url "$url"; echo " $?"; } |
+    tail -c 1048576 | tr -d '\\000')
+  result=$(printf %s "$page" | tail -n 1)
+  case $result in '000 '*' 7') ;; *) break ;; esac
+done
+compact() { printf %s "$1" | tr -d ' \\t\\r\\n'; }
+case $(compact "$page") in *"$(compact "$keyword")"*) echo "found $result" ;; *) echo "missing $result" ;; esac`,
+)
+
+/**
+ * Takes the port, a DNS query in hex or nothing for TCP, the seconds, and the addresses to try. Docker's
+ * proxy accepts a connection for a dead container too, and closes it at once.
+ */
+export const ASK_PORT = guestScript(
+  'ask-port',
+  `${entering('perl')}
+$enter perl -MIO::Socket::INET -e '
+  my ($port, $query, $limit, @addresses) = @ARGV;
+  for my $to (@addresses) {
+    my $socket = IO::Socket::INET->new(PeerAddr => $to, PeerPort => $port, Proto => $query ? "udp" : "tcp", Timeout => 3) or next;
+    $socket->send(pack "H*", $query) if $query;
+    vec(my $ready = "", fileno $socket, 1) = 1;
+    print($query ? "silent" : "open"), exit unless select $ready, undef, undef, $query ? $limit : 1;
+    my $length = sysread $socket, my $reply, 512;
+    next if $query && !$length;
+    print $query ? "rcode " . (ord(substr $reply, 3, 1) & 15) : $length ? "open" : "closed";
+    exit;
+  }
+  print "refused";' "$@"`,
+)
+
+export type Question = {
+  check: Check
+  /** In place of that of the check, as for a service behind a proxy. */
+  port?: number | undefined
+  /** Of the guest itself, for a service that does not listen on loopback. */
+  address: string | undefined
+  limitS: number
+}
+
+/** `no-program`: a VM has no curl or Perl. Undefined: the guest could not be entered. */
+type Reply = Answer | 'no-program' | undefined
+
+type Asking = { ssh: Pick<Ssh, 'exec'>; guest: GuestRef; signal: AbortSignal }
+
+const run = async (
+  { ssh, guest, signal }: Asking,
+  script: string,
+  args: string[],
+  limitS: number,
+) => {
+  const timeoutMs = seconds(limitS + 15)
+  const { code, stdout } = await (guest.kind === 'lxc'
+    ? ssh.exec(guest.node, ['sh', '-c', script, 'sh', `${guest.vmid}`, ...args], {
+        timeoutMs,
+        signal,
+      })
+    : runInside(ssh, guest, { script, args: ['', ...args], timeoutMs, signal }))
+  return code === NO_PROGRAM ? undefined : stdout
+}
+
+const addressesFor = ({ address }: Question): string[] =>
+  address && isIPv4(address) ? [address, '127.0.0.1'] : ['127.0.0.1']
+
+/** What a check sends stays off the command line of a node, so a refusal is an answer too. */
+export const sendsSecrets = ({
+  method = 'GET',
+  headers,
+  login,
+  body,
+  lacksSecrets,
+}: Check): boolean => method !== 'GET' || Boolean(headers ?? login ?? body ?? lacksSecrets)
+
+/** man curl, "Exit codes". */
+const CURL = { refused: 7, timedOut: 28 }
+
+const askHttp = async (asking: Asking, question: Question): Promise<Reply> => {
+  const { check, port, limitS } = question
+  const isPlain = sendsSecrets(check) || port !== undefined
+  const keyword = isPlain || check.invertKeyword ? '' : (check.keyword ?? '')
+  // A proxy usually ends TLS, and speaks plain HTTP with what is behind it.
+  const url =
+    port === undefined ? (check.http ?? '') : (check.http ?? '').replace(/^https/i, 'http')
+  const args = [url, keyword, `${limitS}`, `${port ?? ''}`, ...addressesFor(question)]
+  const output = await run(asking, ASK_HTTP, args, limitS)
+  if (output === undefined) return 'no-program'
+  const [, word, figures] = /^(found|missing) (\d{3} [\d.]+ [\d.]+ \d+)$/m.exec(output) ?? []
+  if (!figures) return undefined
+  const [status = 0, connectedS, tookS = 0, code] = figures.split(' ').map(Number)
+  if (code === CURL.timedOut && connectedS) return { is: 'silent' }
+  if (status === 0)
+    return { is: code === CURL.refused || code === CURL.timedOut ? 'closed' : 'broken' }
+  const isAccepted = check.status?.includes(status) ?? status < 400
+  if (!isAccepted && !(isPlain && status < 500)) return { is: 'error', status }
+  if (word === 'missing') return { is: 'no-keyword', status }
+  return { is: tookS > check.timeoutSeconds ? 'slow' : 'passes', status }
+}
+
+/** RFC 1035, 4.1: a header that asks for recursion, then one question for the address of a name. */
+const dnsQuery = (name: string): string => {
+  const labels = name.split('.').filter(Boolean)
+  const encoded = labels.map((label) => String.fromCharCode(label.length) + label).join('')
+  return `4a5601000001000000000000${Buffer.from(encoded, 'latin1').toString('hex')}0000010001`
+}
+
+const PORT_ANSWERS = new Map<string, Answer['is']>([
+  ['open', 'passes'],
+  ['rcode 0', 'passes'],
+  ['silent', 'silent'],
+  ['refused', 'closed'],
+  ['closed', 'broken'],
+])
+
+const askPort = async (asking: Asking, question: Question): Promise<Reply> => {
+  const { check, port = check.port } = question
+  const limitS = Math.min(question.limitS, 5)
+  const args = [
+    `${port}`,
+    check.dns ? dnsQuery(check.dns) : '',
+    `${limitS}`,
+    ...addressesFor(question),
+  ]
+  const output = await run(asking, ASK_PORT, args, limitS)
+  if (output === undefined) return 'no-program'
+  const is = PORT_ANSWERS.get(output) ?? (/^rcode \d+$/.test(output) ? 'error' : undefined)
+  return is && { is }
+}
+
+/** Throws like `Ssh.exec`. */
+export const askInside = (asking: Asking, question: Question): Promise<Reply> =>
+  (question.check.type === 'http' ? askHttp : askPort)(asking, question)

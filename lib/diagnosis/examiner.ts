@@ -1,0 +1,211 @@
+/** Gathers evidence about the checks of one site that are down. While all pass, it does nothing. */
+import { type Clock, isWithin, minutes, seconds } from '../base/clock.ts'
+import { messageOf } from '../base/errors.ts'
+import type { Log } from '../base/log.ts'
+import type { CheckState } from '../checks/types.ts'
+import type { Inside, Insides } from '../cluster/inside/types.ts'
+import { findGuest } from '../cluster/state/find-guest.ts'
+import type { ClusterSnapshot, GuestState } from '../cluster/state/types.ts'
+import type { Vmid } from '../proxmox/types.ts'
+import type { Ssh } from '../ssh/ssh.ts'
+import { askInside, sendsSecrets } from './ask-inside.ts'
+import { examinedIn } from './diagnose.ts'
+import { portsToAsk, serviceOf } from './target.ts'
+import type { Answer, Examination, Sample } from './types.ts'
+
+export type Examiner = {
+  /** By the name of the check. Undefined until its present outage has been examined. */
+  of(check: string): Examination | undefined
+  /** Examines the guests that are due, and goes on until no check is down. */
+  wake(): void
+  close(): void
+}
+
+export type ExaminerOptions = {
+  clock: Clock
+  log: Pick<Log, 'debug'>
+  ssh: Pick<Ssh, 'exec'>
+  insides: Pick<Insides, 'of' | 'look' | 'examine'>
+  snapshot(): Pick<ClusterSnapshot, 'guests'>
+  /** Their `guest` is a bare VMID. */
+  checks(): readonly CheckState[]
+  addressOf(vmid: Vmid): string | undefined
+  onSample(): void
+}
+
+const TICK_MS = seconds(5)
+/** While the evidence is new or changes; after that, and for a check that has never passed. */
+const PAUSE_MS = { new: seconds(15), settled: minutes(1), neverPassed: minutes(5) }
+const NEW_MS = minutes(4)
+/** Of the five commands that SSH runs on a node at once, some stay free for repairs. */
+const PER_NODE = 3
+const MOST_CHECKS = 6
+const MOST_SAMPLES = 20
+/** Longer than most checks wait, so that a slow service is not taken for a silent one. */
+const PATIENCE_S = 30
+const FROZEN_PATIENCE_S = 5
+const GATEWAY_ERRORS: readonly (number | undefined)[] = [502, 503, 504]
+
+type Entry = Examination & { since: number; changedAt: number }
+
+/** The question inside lacks the secrets of the check, its query of JSON or its port, and so is easier. */
+const isEasier = ({ check }: CheckState, port: number): boolean =>
+  port !== check.port ||
+  sendsSecrets(check) ||
+  Boolean(check.json ?? check.invertKeyword ?? check.answer)
+
+/** Then a pass inside explains nothing, unless the check got no answer of the service at all. */
+const wasAnswered = ({ last }: CheckState): boolean =>
+  last?.code === 'no-record' ||
+  last?.code === 'keyword' ||
+  (last?.status !== undefined && !GATEWAY_ERRORS.includes(last.status))
+
+export const createExaminer = (options: ExaminerOptions): Examiner => {
+  const { clock, log, ssh, insides, snapshot } = options
+  const records = new Map<string, Entry>()
+  const triedAt = new Map<Vmid, number>()
+  const running = new Map<Vmid, string>()
+  const closing = new AbortController()
+  let cancel: (() => void) | undefined
+
+  const failing = (): CheckState[] =>
+    options
+      .checks()
+      .filter(({ status, isOfEarlierGuest }) => status === 'down' && !isOfEarlierGuest)
+      .filter(({ check }) => check.guest && check.type !== 'push' && check.origin !== 'environment')
+  const failingIn = (vmid: Vmid): CheckState[] =>
+    failing()
+      .filter(({ check }) => check.guest === String(vmid))
+      .sort((a, b) => b.since - a.since)
+      .slice(0, MOST_CHECKS)
+
+  insides.examine((vmid) => failingIn(vmid).flatMap((state) => serviceOf(state) ?? []))
+
+  /** The best answer of its ports. One that speaks no HTTP ends the connection, which says nothing. */
+  const ask = async (
+    guest: GuestState,
+    state: CheckState,
+    ports: readonly number[],
+    limitS: number,
+  ) => {
+    const { check } = state
+    const asking = { ssh, guest, signal: closing.signal }
+    let best: { port: number | undefined; answer: Answer | undefined } = {
+      port: undefined,
+      answer: undefined,
+    }
+    for (const port of ports) {
+      const other = port === check.port ? undefined : port
+      const answer = await askInside(asking, {
+        check,
+        port: other,
+        address: options.addressOf(guest.vmid),
+        limitS,
+      })
+      if (answer === 'no-program') break
+      if (answer?.is === 'passes')
+        return { port, answer: isEasier(state, port) && wasAnswered(state) ? undefined : answer }
+      if (!best.answer && !(other && answer?.is === 'broken')) best = { port, answer }
+    }
+    return best
+  }
+
+  const sampleOf = async (
+    guest: GuestState,
+    state: CheckState,
+    inside: Inside,
+  ): Promise<Sample> => {
+    const service = serviceOf(state)
+    const examined = examinedIn(inside, service)
+    const sample = { at: inside.at, service: examined, port: undefined, answer: undefined }
+    // A guest that runs commands would answer a ping.
+    if (state.check.type === 'ping') return { ...sample, answer: { is: 'passes' } }
+    if (state.last?.code === 'certificate') return sample
+    const limitS = examined?.processes?.frozen
+      ? FROZEN_PATIENCE_S
+      : Math.max(PATIENCE_S, state.check.timeoutSeconds)
+    const ports = portsToAsk(state, inside)
+    // The look has shown that nothing listens, and a repair may be waiting for this node.
+    if (ports.length === 1 && !inside.ports.some(({ port }) => port === ports[0]))
+      return { ...sample, port: ports[0], answer: service ? { is: 'closed' } : undefined }
+    return { ...sample, ...(await ask(guest, state, ports, limitS)) }
+  }
+
+  const record = (state: CheckState, sample: Sample): void => {
+    const known = records.get(state.check.name)
+    const before = known?.since === state.since ? known : undefined
+    const last = before?.samples.at(-1)
+    const isNewRun =
+      Boolean(last?.service?.run && sample.service?.run) &&
+      last?.service?.run !== sample.service?.run
+    const passes = sample.answer?.is === 'passes'
+    const isSame = before && !isNewRun && last?.answer?.is === sample.answer?.is
+    records.set(state.check.name, {
+      since: state.since,
+      samples: [...(before?.samples ?? []), sample].slice(-MOST_SAMPLES),
+      workedAt: passes ? sample.at : before?.workedAt,
+      restarts: passes ? 0 : (before?.restarts ?? 0) + Number(isNewRun),
+      changedAt: isSame ? before.changedAt : sample.at,
+    })
+  }
+
+  const examine = async (guest: GuestState): Promise<void> => {
+    await insides.look(guest.vmid)
+    const inside = insides.of(guest.vmid)
+    if (!inside || inside.isFromAgent) return
+    for (const state of failingIn(guest.vmid)) {
+      const lastAt = records.get(state.check.name)?.samples.at(-1)?.at
+      if (inside.at < state.since || inside.at === lastAt) continue
+      record(state, await sampleOf(guest, state, inside))
+    }
+  }
+
+  const pauseOf = (state: CheckState): number => {
+    const { changedAt = state.since } = records.get(state.check.name) ?? {}
+    if (isWithin(changedAt, NEW_MS, clock.now())) return PAUSE_MS.new
+    return state.hasPassed ? PAUSE_MS.settled : PAUSE_MS.neverPassed
+  }
+
+  const start = async (guest: GuestState): Promise<void> => {
+    running.set(guest.vmid, guest.node)
+    triedAt.set(guest.vmid, clock.now())
+    await examine(guest).catch((error: unknown) =>
+      log.debug('diagnosis: a guest was not examined', {
+        vmid: guest.vmid,
+        reason: messageOf(error),
+      }),
+    )
+    running.delete(guest.vmid)
+    if (!closing.signal.aborted) options.onSample()
+  }
+
+  const wake = (): void => {
+    cancel?.()
+    if (closing.signal.aborted) return
+    const states = failing()
+    const sinceOf = new Map(states.map(({ check, since }) => [check.name, since]))
+    for (const [name, { since }] of records) if (sinceOf.get(name) !== since) records.delete(name)
+    if (states.length === 0) return
+    const lastTry = ({ check }: CheckState): number => triedAt.get(Number(check.guest)) ?? 0
+    const due = states.filter(
+      (state) =>
+        lastTry(state) < state.since || !isWithin(lastTry(state), pauseOf(state), clock.now()),
+    )
+    for (const state of due.sort((a, b) => lastTry(a) - lastTry(b))) {
+      const guest = findGuest(snapshot(), Number(state.check.guest))
+      if (guest?.condition !== 'running' || running.has(guest.vmid)) continue
+      const onNode = [...running.values()].filter((node) => node === guest.node)
+      if (onNode.length < PER_NODE) void start(guest)
+    }
+    cancel = clock.after(TICK_MS, wake)
+  }
+
+  return {
+    of: (check) => records.get(check),
+    wake,
+    close() {
+      closing.abort()
+      cancel?.()
+    },
+  }
+}

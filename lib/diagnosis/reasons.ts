@@ -1,0 +1,224 @@
+/** Every reason that a diagnosis can give: its cause, its words, and what may be done about it. */
+import type { Cause } from './types.ts'
+
+type Meaning = {
+  cause: Cause
+  /** A sentence without its full stop. `{service}` is "Its service", `{detail}` that of the diagnosis. */
+  says: string
+  /** For the owner, where no repair is offered. */
+  advice: string
+  /** What would bring its service back. */
+  step?: 'start' | 'restart'
+  /** `unasked`: the evidence proves that the step interrupts nothing. `anyway`: it would probably do harm. */
+  when?: 'unasked' | 'anyway'
+  /** It is seen to fail inside its guest, so a reboot may help, and after that a way back. */
+  isBroken?: true
+  /** No lost node or storage that is still to be reported could explain it better. */
+  isCertain?: true
+}
+
+const READ_LOG = 'Read its log.'
+const WAIT = 'Wait for it. A restart would interrupt its work, and can damage its data.'
+
+const crashed = (says: string): Meaning => ({
+  cause: 'crashed',
+  says,
+  advice: READ_LOG,
+  step: 'start',
+  when: 'unasked',
+  isBroken: true,
+  isCertain: true,
+})
+const hangs = (says: string): Meaning => ({
+  cause: 'hangs',
+  says,
+  advice: READ_LOG,
+  step: 'restart',
+  when: 'unasked',
+  isBroken: true,
+})
+const atWork = (cause: 'starting' | 'busy', says: string): Meaning => ({
+  cause,
+  says,
+  advice: WAIT,
+  step: 'restart',
+  when: 'anyway',
+})
+const unexplained = (says: string): Meaning => ({
+  cause: 'unknown',
+  says,
+  advice: READ_LOG,
+  step: 'restart',
+  isBroken: true,
+})
+
+const meanings = {
+  failed: crashed('{service} has failed'),
+  exited: crashed('{service} has exited with code {detail}'),
+  'out-of-memory': crashed('{service} was killed for lack of memory'),
+  'not-back': crashed('{service} has not come back after a restart of Docker or its guest'),
+  'no-process': {
+    ...crashed('{service} counts as active, but has no process left'),
+    step: 'restart',
+  },
+  'crash-loop': {
+    cause: 'crashed',
+    says: '{service} crashes again after each start',
+    advice: READ_LOG,
+    isBroken: true,
+  },
+
+  frozen: hangs('{service} hangs: a signal has stopped its processes'),
+  deadlocked: hangs('{service} hangs: it answers nothing inside its guest, and does no work'),
+
+  starting: atWork('starting', '{service} is starting'),
+  'just-started': atWork('starting', '{service} was started lately, and is not ready yet'),
+  'just-updated': atWork(
+    'starting',
+    'The guest was updated lately, and the service is not ready yet',
+  ),
+  installing: { cause: 'starting', says: 'The guest is installing packages', advice: WAIT },
+  working: atWork('busy', '{service} is busy'),
+  slow: atWork('busy', '{service} answers, but too slowly'),
+  unavailable: atWork('busy', '{service} says that it is unavailable for now'),
+  'guest-overloaded': atWork('busy', 'The guest has no processor time left'),
+
+  stopped: {
+    cause: 'stopped',
+    says: '{service} has been stopped',
+    advice: 'Start it, or pause the check if it is meant to be off.',
+    step: 'start',
+  },
+  paused: {
+    cause: 'stopped',
+    says: '{service} has been paused',
+    advice: 'Resume it with docker unpause, or pause the check.',
+  },
+  removed: {
+    cause: 'stopped',
+    says: '{service} has been removed',
+    advice: 'Create it again, or delete the check.',
+  },
+
+  'works-inside': {
+    cause: 'blocked',
+    says: 'The service works inside its guest, so the way to it is broken',
+    advice: 'Check what lies between Jarvis and the service: a proxy, a firewall or a bridge.',
+  },
+  'local-only': {
+    cause: 'blocked',
+    says: 'The service works inside its guest, but listens on loopback only',
+    advice: 'Let it listen on the address of its guest, or check the proxy in front of it.',
+  },
+  filtered: {
+    cause: 'blocked',
+    says: '{service} listens, but no connection reaches it inside its guest either',
+    advice: 'Check the firewall inside the guest, and the address on which the service listens.',
+  },
+  'no-link': {
+    cause: 'blocked',
+    says: 'The network card of the guest is disconnected',
+    advice:
+      'Clear "Disconnect" on its network device in Proxmox, or bring the interface up inside.',
+    isCertain: true,
+  },
+  'proxy-dead': {
+    cause: 'blocked',
+    says: 'The proxy {detail} does not answer',
+    advice: 'Check the proxy.',
+  },
+  'no-name': {
+    cause: 'blocked',
+    says: 'The host name does not resolve',
+    advice: 'Check its DNS record, and the DNS server that Jarvis uses.',
+  },
+
+  'disk-failed': {
+    cause: 'dependency',
+    says: 'In the guest, {detail}',
+    advice: 'Repair that first. Until then, a restart does not help.',
+  },
+  'needs-failed': {
+    cause: 'dependency',
+    says: '{service} needs {detail}, which is not available',
+    advice: 'Bring that back first.',
+  },
+  'neighbour-failed': {
+    cause: 'dependency',
+    says: 'In the guest, {detail} has failed at the same time',
+    advice: 'Bring that back first.',
+  },
+  'no-docker': {
+    cause: 'dependency',
+    says: 'Docker does not run in the guest',
+    advice: 'Start Docker.',
+  },
+  'behind-it': {
+    cause: 'dependency',
+    says: '{service} runs, but gets no answer from the application behind it',
+    advice: 'Check that application. If the check names its unit or container, Jarvis examines it.',
+  },
+
+  'never-passed': {
+    cause: 'wrong-check',
+    says: 'The check has never passed',
+    advice: 'Compare its address and port with those of the service.',
+  },
+  'no-such-unit': {
+    cause: 'wrong-check',
+    says: 'The guest has no service {detail}',
+    advice: 'Correct the unit of the check.',
+  },
+  'earlier-guest': {
+    cause: 'wrong-check',
+    says: 'The check belongs to an earlier guest with the VMID {detail}',
+    advice: 'Delete the check, or give it its new guest.',
+  },
+  'guest-gone': {
+    cause: 'wrong-check',
+    says: 'The guest {detail} no longer exists',
+    advice: 'Delete the check, or give it its new guest.',
+  },
+
+  'timed-out': {
+    cause: 'unknown',
+    says: '{service} took too long to start or to stop, and systemd has ended it',
+    advice: READ_LOG,
+    step: 'start',
+    isBroken: true,
+  },
+  watching: {
+    cause: 'unknown',
+    says: '{service} runs, but does not answer',
+    advice: 'Jarvis is watching whether it hangs, and restarts it only then.',
+    step: 'restart',
+    when: 'anyway',
+  },
+  'fails-inside': unexplained('{service} runs, but fails inside its guest too'),
+  unproven: {
+    cause: 'unknown',
+    says: '{service} runs, but Jarvis could not find out whether it works',
+    advice: READ_LOG,
+    step: 'restart',
+  },
+  // For these two, the result of the check says all that is known.
+  'wrong-answer': { cause: 'unknown', says: '', advice: '' },
+  unseen: { cause: 'unknown', says: '', advice: '' },
+} satisfies Record<string, Meaning>
+
+export type Reason = keyof typeof meanings
+
+export const meaningOf = (reason: Reason): Meaning => meanings[reason]
+
+/** For the line "Cause" of an incident. */
+export const CAUSE_WORDS: Record<Cause, string> = {
+  crashed: 'It has crashed',
+  hangs: 'It hangs',
+  starting: 'It is starting',
+  busy: 'It is busy',
+  stopped: 'It has been stopped',
+  blocked: 'The way to it is broken',
+  dependency: 'Something that it needs has failed',
+  'wrong-check': 'The check seems to be wrong',
+  unknown: 'Unknown',
+}

@@ -1,0 +1,44 @@
+/** Which service of a guest stands behind a check, and on which port it can be asked. Pure. */
+import { isService } from '../checks/proposals.ts'
+import type { Check, CheckState } from '../checks/types.ts'
+import type { Inside, ListeningPort, Owner } from '../cluster/inside/types.ts'
+
+export const isSameService = (a: Owner | undefined, b: Owner | undefined): boolean =>
+  a !== undefined && a.kind === b?.kind && a.name === b.name
+
+export const serviceOf = ({ owner, likelyOwner }: CheckState): Owner | undefined =>
+  owner ?? likelyOwner
+
+const listenerFor = ({ type, port }: Check, { ports }: Inside): ListeningPort | undefined =>
+  ports.find((one) => one.port === port && one.protocol === (type === 'dns' ? 'udp' : 'tcp'))
+
+/** What listens on the port of the check, or else the one container that would if it ran. */
+export const ownerOfPort = (check: Check, inside: Inside): Owner | undefined => {
+  const listener = listenerFor(check, inside)
+  if (listener) return listener.owner
+  const ended = (inside.containers ?? []).filter(({ end }) => end?.ports.includes(check.port ?? 0))
+  const [latest] = ended.sort((a, b) => (b.end?.at ?? 0) - (a.end?.at ?? 0))
+  return latest && { kind: 'container', name: latest.name }
+}
+
+/** Behind a proxy the port tells nothing, but many guests have only one service. */
+export const onlyServiceIn = ({ ports }: Inside): Owner | undefined => {
+  const [first, ...others] = ports.filter(isService).map(({ owner }) => owner)
+  return others.every((owner) => isSameService(owner, first)) ? first : undefined
+}
+
+/**
+ * The ports on which to ask, the most likely first. That of the check is taken unless it belongs to
+ * another service than the one that the check is about.
+ */
+export const portsToAsk = (state: CheckState, inside: Inside): number[] => {
+  const { check } = state
+  const service = serviceOf(state)
+  if (check.port === undefined) return []
+  const isOwn = isSameService(listenerFor(check, inside)?.owner, service)
+  const others = inside.ports.filter(
+    ({ owner, protocol }) => protocol === 'tcp' && isSameService(owner, service),
+  )
+  const isBehindProxy = check.type === 'http' && !isOwn && others.length > 0
+  return isBehindProxy ? others.map(({ port }) => port).slice(0, 3) : [check.port]
+}

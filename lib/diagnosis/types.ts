@@ -1,0 +1,80 @@
+/** What is known about a check that fails, and what follows from it. Times in ms since 1970. */
+import type { CheckState } from '../checks/types.ts'
+import type { ExaminedService, Inside, Owner } from '../cluster/inside/types.ts'
+import type { GuestState } from '../cluster/state/types.ts'
+import type { Reason } from './reasons.ts'
+
+export const causes = [
+  'crashed',
+  'hangs',
+  'starting',
+  'busy',
+  'stopped',
+  'blocked',
+  'dependency',
+  'wrong-check',
+  'unknown',
+] as const
+
+/** `blocked`: the way to the service is broken. `dependency`: something that it needs has failed. */
+export type Cause = (typeof causes)[number]
+
+/**
+ * From inside the guest. `silent`: it takes the request, and says nothing. `closed`: no connection comes
+ * about. `broken`: it ends the connection without an answer.
+ */
+export type Answer = {
+  is: 'passes' | 'slow' | 'error' | 'no-keyword' | 'silent' | 'closed' | 'broken'
+  /** Of HTTP. */
+  status?: number | undefined
+}
+
+/** One examination of a check. */
+export type Sample = {
+  at: number
+  /** The port that was asked, and the answer; undefined if it could not be asked. */
+  port: number | undefined
+  answer: Answer | undefined
+  service: ExaminedService | undefined
+}
+
+/** The examinations of one outage. */
+export type Examination = {
+  /** The newest ones, the oldest first. */
+  samples: readonly Sample[]
+  /** When it last passed inside. */
+  workedAt: number | undefined
+  /** How often its service has started anew in between. */
+  restarts: number
+}
+
+/** The address of a check leads to a proxy. `isDead`: nothing that goes through it gets an answer. */
+export type ReverseProxy = { name: string; isDead: boolean }
+
+/** `text`: `/data is full`. `problem`: the id of its own problem. `isNew`: it came with the outage. */
+export type DiskFault = { text: string; problem: string; isNew: boolean }
+
+export type Evidence = {
+  now: number
+  state: CheckState
+  /** Undefined if the check names none, or its guest is gone. */
+  guest: GuestState | undefined
+  isGuestGone: boolean
+  /** From a look after the failure. */
+  inside: Inside | undefined
+  examination: Examination | undefined
+  proxy: ReverseProxy | undefined
+  /** Another check of the same unit or container passes. */
+  servesOthers: boolean
+  diskFaults: readonly DiskFault[]
+  /** Those of the guest that have failed at about the same time. */
+  failedServices: readonly Owner[]
+}
+
+export type Diagnosis = {
+  cause: Cause
+  reason: Reason
+  service: Owner | undefined
+  /** What the words of its reason need: a name, a code or a path. */
+  detail?: string | undefined
+}

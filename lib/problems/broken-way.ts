@@ -1,0 +1,96 @@
+/** Services of several guests or hosts that work, and cannot be reached, are one problem. Pure. */
+import { minutes } from '../base/clock.ts'
+import { harmless } from '../base/sanitize.ts'
+import type { CheckState } from '../checks/types.ts'
+import { CAUSE_WORDS, meaningOf, type Reason } from '../diagnosis/reasons.ts'
+import { diagnosisOf } from './evidence.ts'
+import { applicationsIn, namesOf, resultsOf, WAIT_FOR_CAUSE_MS } from './outages.ts'
+import { asPartOf } from './part-of.ts'
+import type { Problem } from './problems.ts'
+import type { Scene } from './types.ts'
+
+const ID = 'check.down jarvis way'
+/** The others of this cause lie in a single guest. */
+const SHARED: readonly (Reason | undefined)[] = ['works-inside', 'proxy-dead', 'no-name']
+/** One that is examined first waits this long at most for those that have failed with it. */
+const TOGETHER_MS = minutes(2)
+
+const problemOf = (
+  parts: readonly Problem[],
+  states: readonly CheckState[],
+  scene: Scene,
+): Problem => {
+  const diagnoses = parts.flatMap((part) => part.diagnoses ?? [])
+  const [first] = diagnoses
+  const isAlike = diagnoses.every(
+    ({ reason, detail }) => reason === first?.reason && detail === first.detail,
+  )
+  const { says, advice } = meaningOf(isAlike && first ? first.reason : 'works-inside')
+  const isOne = applicationsIn(states).length === 1
+  const how =
+    isAlike && first?.reason === 'proxy-dead'
+      ? says.replace('{detail}', () => first.detail ?? '')
+      : undefined
+  const since = Math.min(...states.map((state) => state.since))
+  const inside = states.filter(
+    (state) => scene.examinationOf?.(state.check.name)?.samples.at(-1)?.answer?.is === 'passes',
+  )
+  return {
+    id: ID,
+    kind: 'check.down',
+    object: 'jarvis',
+    detail: 'way',
+    name: namesOf(states, 3),
+    says: `cannot be reached. ${how ?? `The way to ${isOne ? 'it' : 'them'} is broken`}`,
+    severity: 'crit',
+    since,
+    evidence: [
+      ...resultsOf(states),
+      { label: 'Cause', value: CAUSE_WORDS.blocked },
+      ...(inside.length > 0 ? [{ label: 'Answers inside its guest', value: namesOf(inside) }] : []),
+    ],
+    nextStep: advice,
+    command: parts[0]?.command,
+    diagnoses,
+    victims: states.map(({ check }) => harmless(check.name)),
+    services: parts.reduce((sum, { services = 0 }) => sum + services, 0),
+    isCertain: scene.now - since >= WAIT_FOR_CAUSE_MS,
+  }
+}
+
+/** `outages`: the failing checks by the object of their problem. */
+export const withOneBrokenWay = (
+  problems: Problem[],
+  outages: ReadonlyMap<string, CheckState[]>,
+  scene: Scene,
+): Problem[] => {
+  const parts = problems.filter(
+    (problem) =>
+      problem.diagnoses?.every(({ reason }) => SHARED.includes(reason)) &&
+      problem.severity === 'crit' &&
+      problem.object !== 'jarvis' &&
+      !problem.partOf &&
+      !scene.isMuted?.(problem),
+  )
+  const [first] = parts
+  if (!first) return problems
+  if (parts.length === 1 && scene.sinceOf?.(ID) === undefined) {
+    const isUndecided = (state: CheckState): boolean =>
+      state.check.guest !== undefined &&
+      diagnosisOf(state, scene)?.cause === 'unknown' &&
+      scene.now - Math.min(state.since, first.since ?? 0) < TOGETHER_MS
+    const isWaiting = [...outages.values()].flat().some(isUndecided)
+    return problems.map((problem) => (problem === first ? { ...problem, isWaiting } : problem))
+  }
+  const whole = problemOf(
+    parts,
+    parts.flatMap(({ object }) => outages.get(object) ?? []),
+    scene,
+  )
+  return [
+    whole,
+    ...problems.flatMap((problem) =>
+      parts.includes(problem) ? asPartOf(problem, whole, scene) : problem,
+    ),
+  ]
+}

@@ -1,0 +1,186 @@
+/** Collects from a scene what the diagnosis of a failed check goes by. Pure. */
+import { isIP, isIPv6 } from 'node:net'
+import { minutes } from '../base/clock.ts'
+import { nameOf } from '../base/sanitize.ts'
+import type { CheckState } from '../checks/types.ts'
+import { failedUnits, isMissed, mayBeStopped, missingMountsOf } from '../cluster/inside/faults.ts'
+import { FULL, type Inside, type Owner } from '../cluster/inside/types.ts'
+import type { GuestState, Use } from '../cluster/state/types.ts'
+import { diagnose } from '../diagnosis/diagnose.ts'
+import { isSameService, serviceOf } from '../diagnosis/target.ts'
+import type { Diagnosis, DiskFault, Evidence, ReverseProxy } from '../diagnosis/types.ts'
+import { guestOf, ownObjectOf } from './outages.ts'
+import { guestKey, guestName, seesGuest, shareOf } from './scene.ts'
+import type { Scene } from './types.ts'
+
+/** A problem that is older than this when a check fails was reported without it, and may be acknowledged. */
+export const SAME_OUTAGE_MS = minutes(10)
+
+/** Whether a problem may have begun with the failure of a check, or after it. */
+export const isOfSameOutage = (id: string, { since }: CheckState, scene: Scene): boolean =>
+  (scene.sinceOf?.(id) ?? scene.now) > since - SAME_OUTAGE_MS
+
+const addressOf = ({ check, last }: CheckState): string | undefined => last?.address ?? check.host
+
+/** The address and port that a check connects to. */
+export const gateOf = (state: CheckState): string | undefined => {
+  const [address, { port }] = [addressOf(state), state.check]
+  return address && port ? `${isIPv6(address) ? `[${address}]` : address}:${port}` : undefined
+}
+
+type Index = {
+  byGate: Map<string | undefined, CheckState[]>
+  byGuest: Map<string | undefined, CheckState[]>
+  guestAt: Map<string | undefined, GuestState>
+  diagnoses: Map<CheckState, Diagnosis>
+}
+const indexes = new WeakMap<Scene, Index>()
+
+const add = (groups: Index['byGate'], key: string | undefined, state: CheckState): void => {
+  if (key !== undefined && !groups.get(key)?.push(state)) groups.set(key, [state])
+}
+
+/** Built once for each scene in which a check fails. */
+const indexOf = (scene: Scene): Index => {
+  const known = indexes.get(scene)
+  if (known) return known
+  const index: Index = {
+    byGate: new Map(),
+    byGuest: new Map(),
+    guestAt: new Map(),
+    diagnoses: new Map(),
+  }
+  for (const state of scene.checks ?? []) {
+    add(index.byGate, gateOf(state), state)
+    add(index.byGuest, state.check.guest, state)
+  }
+  for (const guest of scene.snapshot.guests) index.guestAt.set(scene.addressOf?.(guest.vmid), guest)
+  index.guestAt.delete(undefined)
+  indexes.set(scene, index)
+  return index
+}
+
+export const checksOf = ({ vmid }: GuestState, scene: Scene): CheckState[] =>
+  indexOf(scene).byGuest.get(String(vmid)) ?? []
+
+export const checksThrough = (state: CheckState, scene: Scene): CheckState[] =>
+  indexOf(scene).byGate.get(gateOf(state)) ?? []
+
+/** The other guest to whose address a check goes. */
+export const proxyGuestOf = (state: CheckState, scene: Scene): GuestState | undefined => {
+  const guest = indexOf(scene).guestAt.get(addressOf(state))
+  const isOwn = state.check.guest
+    ? String(guest?.vmid) === state.check.guest
+    : isIP(state.check.host ?? '')
+  return isOwn ? undefined : guest
+}
+
+/** An address is that of a proxy if it belongs to another guest, or if services of several share it. */
+const proxyOf = (state: CheckState, scene: Scene): ReverseProxy | undefined => {
+  const { check, last } = state
+  const gate = gateOf(state)
+  const isOwn = check.guest && scene.addressOf?.(Number(check.guest)) === addressOf(state)
+  if (!gate || isOwn || check.type === 'dns') return undefined
+  const peers = checksThrough(state, scene)
+  const isShared = peers.some((peer) => ownObjectOf(peer) !== ownObjectOf(state))
+  const guest = proxyGuestOf(state, scene)
+  if (!isShared && !(guest && check.guest)) return undefined
+  // A proxy that works is silent too, while it waits for one application.
+  const isSilent = isShared && peers.every((peer) => peer.last?.code === 'timeout')
+  return {
+    name: guest ? guestName(guest) : nameOf(gate),
+    isDead: last?.code === 'refused' || last?.code === 'unreachable' || isSilent,
+  }
+}
+
+const diskFaultsIn = (
+  inside: Inside,
+  guest: GuestState,
+  state: CheckState,
+  scene: Scene,
+): DiskFault[] => {
+  const key = guestKey(guest)
+  const fault = (problem: string, text: string): DiskFault => ({
+    problem,
+    text,
+    isNew: isOfSameOutage(problem, state, scene),
+  })
+  const isFull = (use: Use | undefined): boolean => (shareOf(use) ?? 0) >= FULL
+  const isRootFull = guest.kind === 'lxc' && isFull(guest.disk)
+  const full = (inside.fileSystems ?? [])
+    .filter(
+      ({ mount, bytes, inodes }) =>
+        (isFull(bytes) || isFull(inodes)) && !(mount === '/' && isRootFull),
+    )
+    .map(({ mount }) => fault(`guest.filesystem ${key} ${mount}`, `${mount} is full`))
+  return [
+    ...(inside.readOnlyMounts ?? []).map((path) =>
+      fault(`guest.read-only ${key} ${path}`, `${path} has turned read-only`),
+    ),
+    ...(inside.silentShares ?? []).map((path) =>
+      fault(`guest.mount-missing ${key} ${path}`, `the share at ${path} does not answer`),
+    ),
+    ...missingMountsOf(inside, guest.kind).map((path) =>
+      fault(`guest.mount-missing ${key} ${path}`, `${path} is not mounted`),
+    ),
+    ...(isRootFull ? [fault(`guest.disk ${key}`, '/ is full')] : []),
+    ...full,
+  ]
+}
+
+/** The id of the problem that a failed unit or container has if no check watches it. */
+export const problemOfService = ({ kind, name }: Owner, guest: GuestState): string =>
+  `${kind === 'unit' ? 'guest.unit-failed' : 'guest.docker-down'} ${guestKey(guest)} ${name}`
+
+/** The units and containers of a guest that have failed at about the time at which a check did. */
+export const failedServicesIn = (guest: GuestState, state: CheckState, scene: Scene): Owner[] => {
+  const inside = scene.inside?.(guest.vmid)
+  if (!inside) return []
+  const units = failedUnits(inside, guest.kind).filter(
+    ({ end }) => !end || !(end.isOneShot || mayBeStopped(end)),
+  )
+  const failed: Owner[] = [
+    ...units.map(({ name }) => ({ kind: 'unit' as const, name })),
+    ...(inside.containers ?? [])
+      .filter(isMissed)
+      .map(({ name }) => ({ kind: 'container' as const, name })),
+  ]
+  return failed.filter((service) => {
+    const watcher = checksOf(guest, scene).find((one) => isSameService(serviceOf(one), service))
+    return watcher?.status === 'down'
+      ? watcher.since > state.since - SAME_OUTAGE_MS
+      : isOfSameOutage(problemOfService(service, guest), state, scene)
+  })
+}
+
+export const evidenceFor = (state: CheckState, scene: Scene): Evidence => {
+  const guest = guestOf(state, scene)
+  const look = guest && scene.inside?.(guest.vmid)
+  const inside = look && !look.isFromAgent && look.at >= state.since ? look : undefined
+  const others = guest ? checksOf(guest, scene) : []
+  return {
+    now: scene.now,
+    state,
+    guest,
+    isGuestGone: !guest && state.check.guest !== undefined && seesGuest(scene, ownObjectOf(state)),
+    inside,
+    examination: scene.examinationOf?.(state.check.name),
+    proxy: proxyOf(state, scene),
+    servesOthers: others.some(
+      (one) =>
+        one.status === 'up' &&
+        one.check.type === state.check.type &&
+        isSameService(serviceOf(one), serviceOf(state)),
+    ),
+    diskFaults: guest && inside ? diskFaultsIn(inside, guest, state, scene) : [],
+    failedServices: guest && inside ? failedServicesIn(guest, state, scene) : [],
+  }
+}
+
+/** Undefined for a check that is not down, and for a job: Jarvis only hears from it. */
+export const diagnosisOf = (state: CheckState, scene: Scene): Diagnosis | undefined => {
+  if (state.status !== 'down' || state.check.type === 'push') return undefined
+  const { diagnoses } = indexOf(scene)
+  if (!diagnoses.has(state)) diagnoses.set(state, diagnose(evidenceFor(state, scene)))
+  return diagnoses.get(state)
+}

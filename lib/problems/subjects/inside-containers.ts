@@ -1,0 +1,126 @@
+/** Docker containers in guests that have worked and no longer do. What has ended cleanly stays quiet. */
+import { minutes } from '../../base/clock.ts'
+import { nameOf } from '../../base/sanitize.ts'
+import { type ContainerFault, faultOf, isMissed } from '../../cluster/inside/faults.ts'
+import type { GuestContainer } from '../../cluster/inside/types.ts'
+import { failure, subject } from '../define.ts'
+import {
+  CONFIRMED,
+  enter,
+  failsWithMount,
+  isOpen,
+  type Judge,
+  limitedRule,
+  type Repeated,
+} from '../inside-rules.ts'
+import { type ManualFor, sh } from '../manual.ts'
+import { type Repair, vmidOf } from '../repair.ts'
+import { guestKey } from '../scene.ts'
+import type { Assessment, Scene } from '../types.ts'
+
+const KIND = 'guest.docker-down'
+
+const WORDS: Record<ContainerFault, { says: string; advice: string }> = {
+  crashed: { says: 'has crashed', advice: 'Read its log, then start it or remove it.' },
+  'out-of-memory': {
+    says: 'was killed for lack of memory',
+    advice: 'Raise its memory limit or that of its guest, then start it.',
+  },
+  'not-back': {
+    says: 'has not come back after a restart',
+    advice: 'Start it. With the restart policy unless-stopped, Docker does that itself.',
+  },
+}
+
+/** A container without a restart policy or a port may be a job, which must not run twice. */
+const isService = ({ wasRunning, end }: GuestContainer): boolean =>
+  wasRunning === true && end?.isByHand === false && (end.hasPolicy || end.ports.length > 0)
+
+const ended = (
+  container: GuestContainer,
+  fault: ContainerFault,
+  mayStart: boolean,
+): Assessment => ({
+  says: `has a Docker container that ${WORDS[fault].says} (${nameOf(container.name)})`,
+  evidence: [{ label: 'Exit code', value: String(container.exitCode) }],
+  nextStep: WORDS[fault].advice,
+  detail: container.name,
+  cause: fault,
+  mayRepair: mayStart && fault !== 'not-back' && isService(container) ? undefined : false,
+})
+
+/** A migration of its database makes it unhealthy too, so only a person restarts it. */
+const unhealthy = ({ name }: GuestContainer): Assessment => ({
+  says: `has a Docker container that fails its health check (${nameOf(name)})`,
+  evidence: [{ label: 'Health', value: 'unhealthy' }],
+  nextStep: 'Read its log. Restart it unless it is at work, as after an update.',
+  detail: name,
+  cause: 'unhealthy',
+  mayRepair: false,
+})
+
+/** `container.unhealthy` reports those. */
+const isOnHost = ({ id }: GuestContainer, { probes }: Scene): boolean => {
+  const hosts = probes.cluster('hostContainers')
+  return hosts.isKnown && Object.values(hosts.value).some((all) => all.some((one) => one.id === id))
+}
+
+const judge: Judge = (inside, guest, scene) =>
+  (inside.containers ?? []).flatMap((container): Assessment | [] => {
+    const fault = faultOf(container)
+    // After its own restart, Jarvis no longer knows that the container has run.
+    if (fault && (isMissed(container) || isOpen(scene, KIND, guestKey(guest), container.name)))
+      return ended(
+        container,
+        fault,
+        !failsWithMount(`${KIND} ${guestKey(guest)} ${container.name}`, inside, guest, scene),
+      )
+    const isUnhealthy = container.health === 'unhealthy' && container.state === 'running'
+    return isUnhealthy && !container.isLooping && !isOnHost(container, scene)
+      ? unhealthy(container)
+      : []
+  })
+
+export const DOWN_CONTAINERS: Repeated = {
+  kind: KIND,
+  parts: ['containers'],
+  plural: 'Docker containers that do not work',
+  judge,
+}
+
+const startContainer: Repair = {
+  name: 'start-guest-container',
+  title: 'Start container',
+  when: 'A Docker container in a guest has crashed. It waits for a click if the container is unhealthy, may be a job, or was not seen running.',
+  tools: ['guest_docker_start', 'guest_docker_restart'],
+  steps: (problem) => [
+    {
+      tool: problem.cause === 'unhealthy' ? 'guest_docker_restart' : 'guest_docker_start',
+      args: { vmid: vmidOf(problem), container: problem.detail },
+    },
+  ],
+  words: ({ cause, detail }) => ({
+    action: `${cause === 'unhealthy' ? 'Restart' : 'Start'} ${nameOf(detail)}`,
+    why:
+      cause === 'unhealthy'
+        ? 'Read its log first: it may be at work, as after an update.'
+        : undefined,
+  }),
+  overWithinMs: minutes(2),
+  onRealNode: 'yes',
+}
+
+const containerCommands: ManualFor = (target) => ({
+  commands: [
+    ['Read its log', `${enter(target)} ${sh`docker logs --tail 100 ${target.detail}`}`],
+    ['Start it anew', `${enter(target)} ${sh`docker restart ${target.detail}`}`],
+  ],
+  tab: 'guest/console',
+})
+
+export const containerProblems = subject({
+  [KIND]: failure('Docker container in a guest down', limitedRule(DOWN_CONTAINERS), CONFIRMED, {
+    repair: startContainer,
+    manual: containerCommands,
+  }),
+})

@@ -1,0 +1,41 @@
+/** File systems in guests that have turned read-only, as they do after a disk error. */
+import { FACT, failure, subject } from '../define.ts'
+import { enter, limitedRule, type Repeated } from '../inside-rules.ts'
+import { type Reasoned, sh } from '../manual.ts'
+
+export const READ_ONLY: Repeated = {
+  kind: 'guest.read-only',
+  parts: ['readOnly'],
+  plural: 'file systems that have turned read-only',
+  judge: ({ readOnlyMounts = [] }) =>
+    readOnlyMounts.map((path) => ({
+      says: `has a file system that has turned read-only (${path})`,
+      severity: 'crit',
+      evidence: [{ label: 'Mount point', value: path }],
+      nextStep:
+        'This usually follows a disk error. Read the kernel log and check the storage, then check the file system. Nothing can be saved there until then.',
+      detail: path,
+    })),
+}
+
+const checkFileSystem: Reasoned = (target) => ({
+  why: 'Writing to a damaged file system can lose more data, so find the cause first.',
+  commands:
+    target.cli === 'pct'
+      ? [
+          ['See what the kernel says', 'journalctl -k -p err -e'],
+          ['Shut the container down', sh`pct shutdown ${target.vmid}`],
+          ['Check the volume: rootfs, mp0 …', sh`pct fsck ${target.vmid} --device VOLUME`],
+        ]
+      : [
+          ['See what its kernel says', `${enter(target)} dmesg --level=err,crit`],
+          ['Reboot it, which checks its file systems', sh`qm reboot ${target.vmid}`],
+        ],
+  tab: 'guest/console',
+})
+
+export const readOnlyProblems = subject({
+  'guest.read-only': failure('File system in a guest read-only', limitedRule(READ_ONLY), FACT, {
+    manual: checkFileSystem,
+  }),
+})

@@ -1,0 +1,67 @@
+/** What the rules of one site get for the diagnosis of its failed checks. */
+import type { OnStop } from '../base/cleanup.ts'
+import { seconds } from '../base/clock.ts'
+import { keyOf } from '../base/keys.ts'
+import { keyIn } from '../base/sites.ts'
+import { OBSTACLES } from '../cluster/inside/obstacles.ts'
+import { createExaminer } from '../diagnosis/examiner.ts'
+import type { Scene } from '../problems/types.ts'
+import { sshOfSite } from '../sites/site-ssh.ts'
+import type { Site } from '../sites/types.ts'
+import { checksIn } from './checks.ts'
+import type { Needs } from './services.ts'
+
+type ForDiagnosis = Needs<'clock' | 'log' | 'bus' | 'ssh' | 'sites' | 'checks'>
+type Readers = Pick<Scene, 'addressOf' | 'examinationOf' | 'wasAskedToStop' | 'whyUnseen'>
+
+/** The end of a container is known only as exactly as a look takes. */
+const STOP_MS = seconds(30)
+const MOST_STOPS = 50
+
+export const openDiagnosis = (needs: ForDiagnosis, site: Site, onStop: OnStop): Readers => {
+  const { clock, log, bus } = needs
+  const { id, insides, cluster } = site
+  const addressOf = site.guestAddresses.of
+  if (!insides) {
+    const why = site.hasSsh ? 'Looking into guests is switched off' : 'Jarvis has no SSH'
+    return { addressOf, whyUnseen: () => why }
+  }
+  const examiner = createExaminer({
+    clock,
+    log,
+    ssh: sshOfSite(needs.ssh, id),
+    insides,
+    snapshot: () => cluster.snapshot(),
+    checks: () => checksIn(needs, site),
+    addressOf,
+    onSample: cluster.lookAgain,
+  })
+  onStop(examiner.close)
+  onStop(bus.on('checks.changed', examiner.wake))
+
+  const stops: { target: string; from: number; until: number }[] = []
+  onStop(
+    bus.on('action.finished', ({ tool, target, state, tookS }) => {
+      if (tool !== 'guest_docker_stop' || state !== 'done') return
+      stops.push({
+        target,
+        from: clock.now() - seconds(tookS) - STOP_MS,
+        until: clock.now() + STOP_MS,
+      })
+      stops.splice(0, stops.length - MOST_STOPS)
+    }),
+  )
+  return {
+    addressOf,
+    examinationOf: examiner.of,
+    wasAskedToStop: (vmid, at) =>
+      stops.some(
+        ({ target, from, until }) =>
+          target === keyIn(id, keyOf('guest', vmid)) && at >= from && at <= until,
+      ),
+    whyUnseen(vmid) {
+      const obstacle = insides.obstacleOf(vmid)
+      return obstacle && `Jarvis cannot look into the guest, because ${OBSTACLES[obstacle]}`
+    },
+  }
+}

@@ -1,0 +1,259 @@
+/** From a failed check to its cause and its step, through the whole server. */
+import * as assert from 'uvu/assert'
+import { CONDUCTS } from '../../../lab/world/conduct.ts'
+import { insideOf } from '../../../lab/world/insides.ts'
+import { hours, minutes, seconds } from '../../../lib/base/clock.ts'
+import { paths } from '../../../lib/base/urls.ts'
+import { checkShape } from '../../../lib/config/checks.ts'
+import { butler } from '../../support/actions.ts'
+import { listenForAlerts } from '../../support/alerts-on-stage.ts'
+import { approveIn, browserOf } from '../../support/people-on-stage.ts'
+import { approveCall } from '../../support/run-job.ts'
+import { stageSuite } from '../../support/stage.ts'
+
+const { test, open } = stageSuite('causes of outages')
+
+const PORTS = { home: [303, 8123], adguard: [302, 80], metrics: [103, 9090] }
+
+/** The demo with a check of HTTP for each of these services, which has passed and has found its owner. */
+const openWith = async (names, { level = 4, ...settings } = {}) => {
+  const stage = await open({ isDemo: true, pollsRarely: true, safety: { level } })
+  const { checks, world, sites, incidents } = stage
+  const add = async (name, vmid, port, more = {}) => {
+    const http = `http://${world.guest(vmid).net.ip}:${port}/`
+    await sites.home.insides.look(vmid)
+    checks.add([{ definition: checkShape.parse({ name, http, guest: vmid, ...more }) }], 'alice')
+    await checks.runNow(name)
+  }
+  await stage.pass(seconds(5))
+  checks.start()
+  for (const name of names) await add(name, ...PORTS[name], settings)
+  const sent = await listenForAlerts(stage)
+  const outages = () => incidents.problems().filter(({ kind }) => kind === 'check.down')
+  return {
+    stage,
+    add,
+    outages,
+    alice: await browserOf(stage, stage.website().site),
+    unit: () => insideOf(world.guest(303)).units[0],
+    actions: () => stage.tools.since(0).map(({ tool }) => tool),
+    alerts: () =>
+      sent().filter(
+        ({ state, subject }) => state === 'sent' && !/^Ongoing|usb-|backup|too hot/.test(subject),
+      ),
+    cause: () => outages()[0]?.diagnoses?.[0].cause,
+    step: () => outages()[0]?.step,
+    async until(isReached, ms = minutes(6)) {
+      assert.ok(await stage.pass(ms, isReached), `${isReached}: ${JSON.stringify(outages())}`)
+    },
+  }
+}
+
+test('services behind a firewall are one incident, and nothing is interrupted', async () => {
+  const { stage, outages, actions, alerts, step, until } = await openWith(
+    ['home', 'adguard', 'metrics'],
+    { mayReboot: true },
+  )
+  const insides = [303, 302, 103].map((vmid) => insideOf(stage.world.guest(vmid)))
+  for (const inside of insides) inside.firewall = 'outside'
+  await stage.pass(minutes(8))
+  assert.equal(
+    alerts().map(({ subject }) => subject),
+    ['adguard, home and metrics cannot be reached. The way to them is broken'],
+  )
+  assert.equal([outages().length, actions(), step().button], [1, [], undefined])
+  for (const inside of insides) inside.firewall = undefined
+  await until(() => alerts().length === 2)
+  assert.match(alerts()[1].subject, /^Resolved: adguard, home and metrics/)
+})
+
+test('a service that migrates is left alone, and can be restarted only against advice', async () => {
+  const { stage, alice, outages, actions, alerts, cause, step } = await openWith(['home'], {
+    mayReboot: true,
+  })
+  stage.scenarios.on('service-migrates', '303')
+  await stage.pass(minutes(4))
+  await stage.skip(hours(2))
+  await stage.pass(minutes(2))
+  assert.equal([cause(), actions(), step().button], ['starting', [], undefined])
+  assert.is(step().otherButton.text, 'Restart homeassistant.service anyway')
+  assert.is(alerts()[0].subject, 'home is down. Its service is starting')
+  const page = await alice.read(`${paths.incident(outages()[0].incident)}?as=json`)
+  assert.is(JSON.parse(page).cause, 'starting')
+})
+
+test('a service that fails after an update of its guest gets half an hour, also if it is silent', async () => {
+  const { stage, unit, actions, until } = await openWith(['home'])
+  insideOf(stage.world.guest(303)).updatedAt = stage.clock.now()
+  unit().conduct = CONDUCTS.deadlocked
+  await stage.pass(minutes(8))
+  assert.equal(actions(), [])
+  await stage.skip(minutes(23))
+  await until(() => unit().conduct === undefined)
+})
+
+test('a hang is restarted once it is proved; work in the meantime is no hang', async () => {
+  for (const [conduct, expected] of [
+    [CONDUCTS.frozen, ['guest_unit_restart']],
+    [CONDUCTS.deadlocked, ['guest_unit_restart']],
+    [CONDUCTS.busy, []],
+    [{ answers: 'slow' }, []],
+    [{ answers: 500 }, []],
+  ]) {
+    const { stage, unit, actions } = await openWith(['home'], { level: 3 })
+    unit().conduct = conduct
+    await stage.pass(minutes(6))
+    assert.equal(actions(), expected, JSON.stringify(conduct))
+  }
+})
+
+test('a restart that did not help is not repeated within a day, and the recovery names it', async () => {
+  const { stage, unit, actions, alerts, step, until } = await openWith(['home'])
+  const stall = async () => {
+    unit().conduct = CONDUCTS.deadlocked
+    unit().onStart = () => Object.assign(unit(), { conduct: CONDUCTS.deadlocked })
+    await stage.pass(minutes(8))
+    const offered = step()
+    unit().conduct = undefined
+    await until(() => alerts().at(-1).subject.startsWith('Resolved'))
+    await stage.skip(hours(2))
+    await stage.pass(minutes(1))
+    return offered
+  }
+  await stall()
+  assert.match(alerts().at(-1).text, /Jarvis had tried: Restart service/)
+  assert.match((await stall()).text, 'does not repeat it by itself within a day')
+  assert.equal(actions(), ['guest_unit_restart'])
+})
+
+test('what a person has stopped stays stopped: with an alert, or without one if Jarvis was asked', async () => {
+  const { stage, alice, unit, outages, actions, alerts, until } = await openWith([
+    'home',
+    'metrics',
+  ])
+  unit().state = 'inactive'
+  await approveCall(stage, 'guest_docker_stop', { vmid: 103, container: 'monitoring-prometheus-1' })
+  await stage.pass(minutes(8))
+  assert.equal(actions(), ['guest_docker_stop'])
+  assert.equal(
+    alerts()
+      .map(({ subject }) => subject)
+      .filter((subject) => subject.includes('is down')),
+    ['home is down. Its service has been stopped'],
+  )
+  const buttons = outages().map(({ step }) => step.button)
+  assert.equal(
+    buttons.map(({ text }) => text),
+    ['Start homeassistant.service', 'Start monitoring-prometheus-1'],
+  )
+  for (const { path } of buttons) await alice.post(path)
+  await until(() => outages().length === 0)
+})
+
+test('a failed start leads to the reboot on a click, and the log is in the alert and on the page', async () => {
+  const { stage, alice, unit, outages, actions, alerts, step } = await openWith(['home'], {
+    level: 5,
+  })
+  Object.assign(unit(), { state: 'failed', isBroken: true })
+  await stage.pass(minutes(5))
+  assert.equal(
+    [actions(), step().button.text],
+    [['guest_unit_restart'], 'Reboot 303 homeassistant'],
+  )
+  assert.match(
+    alerts().at(-1).text,
+    /Cause: It has crashed.*Last log lines:.*\| fatal: cannot parse/s,
+  )
+  const { incident } = outages()[0]
+  assert.match(await alice.read(paths.incidentLook(incident, 'log')), 'fatal: cannot parse')
+  const { text } = await stage.tools.call({ tool: 'incident_list', args: {}, caller: butler })
+  const stored = JSON.stringify([text, stage.incidents.find(incident), outages()])
+  assert.not.match(stored, 'fatal', 'viewers and models read these')
+})
+
+test('a new check finds its stopped container, and a wrong port is named as such', async () => {
+  const { stage, add, outages, actions } = await openWith([])
+  await add('grafana', 103, 3001)
+  await add('typo', 303, 8132)
+  await stage.pass(minutes(3))
+  assert.equal(
+    outages()
+      .map(({ step }) => step.button.text)
+      .sort(),
+    ['Edit the check', 'Start monitoring-grafana-1'],
+  )
+  assert.equal(actions(), [])
+})
+
+test('the check of a deleted guest leaves the next guest with its VMID alone', async () => {
+  const { stage, outages, actions } = await openWith(['home'], { mayReboot: true })
+  const guest = stage.world.guest(303)
+  guest.name = 'shop'
+  guest.net = { ...guest.net, ip: '192.168.1.77', hwaddr: 'BC:24:11:00:77:77' }
+  guest.own = {
+    ...guest.own,
+    net0: 'name=eth0,bridge=vmbr0,hwaddr=BC:24:11:00:77:77,ip=192.168.1.77/24',
+  }
+  stage.world.guest(302).net.ip = new URL(stage.checks.find('home').check.http).hostname
+  await stage.pass(minutes(6))
+  assert.is(outages()[0].says, 'is down. The check belongs to an earlier guest with the VMID 303')
+  assert.equal(actions(), [])
+})
+
+test('checks that fail before the one that they depend on end up in its incident', async () => {
+  const { stage, add, outages, alerts } = await openWith([])
+  await add('db', 302, 80, { everySeconds: 600 })
+  await add('home', 303, 8123, { dependsOn: 'db', everySeconds: 5 })
+  insideOf(stage.world.guest(303)).units[0].conduct = { answers: 500 }
+  await stage.pass(minutes(2))
+  const [{ incident }] = outages()
+  insideOf(stage.world.guest(302)).units[0].state = 'inactive'
+  await stage.checks.runNow('db')
+  await stage.pass(minutes(2))
+  assert.equal(
+    outages().map(({ name }) => name),
+    ['db'],
+  )
+  assert.is(
+    stage.incidents.find(incident).endedBy,
+    `merged into incident #${outages()[0].incident}`,
+  )
+  assert.equal(
+    alerts().filter(({ subject }) => subject.startsWith('Resolved')),
+    [],
+  )
+})
+
+test('a card ends when the cause changes while it is open', async () => {
+  const { stage, alice, unit, actions, until } = await openWith(['home'], { level: 2 })
+  unit().conduct = CONDUCTS.frozen
+  await until(() => stage.safety.approvals.waiting().length > 0)
+  const [{ id }] = stage.safety.approvals.waiting()
+  stage.scenarios.on('service-migrates', '303')
+  await until(() => stage.safety.approvals.waiting().length === 0, minutes(1))
+  assert.is((await approveIn(stage, alice, id)).status, 409)
+  assert.equal(actions(), [])
+})
+
+test('a start is not run on a service that somebody has started meanwhile', async () => {
+  const { stage, unit } = await openWith([])
+  const args = { vmid: 303, unit: unit().name, ifDown: true }
+  const { whyNot } = await stage.tools.dryRun({ tool: 'guest_unit_restart', args, caller: butler })
+  assert.match(whyNot, 'It needs no start')
+})
+
+test('without a check, a crashed container is started, and a read-only disk is one critical incident', async () => {
+  const { stage, unit, actions, until } = await openWith([])
+  for (const vmid of [103, 303]) await stage.sites.home.insides.look(vmid)
+  stage.scenarios.on('docker-crashed', 'uptime-kuma')
+  stage.scenarios.on('disk-read-only', '303')
+  unit().state = 'failed'
+  await until(() => stage.world.docker.find('uptime-kuma').state.running, minutes(9))
+  assert.equal(actions(), ['guest_docker_start'])
+  const [first, ...others] = stage.incidents
+    .problemsOf('guest/303')
+    .filter(({ severity }) => severity !== 'info')
+  assert.equal([first.kind, first.severity, others], ['guest.read-only', 'crit', []])
+})
+
+test.run()
