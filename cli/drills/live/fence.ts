@@ -13,6 +13,7 @@ const FOR_GUESTS = [
   'retry-backup',
   'restart-checked-service',
   'restart-guest-unit',
+  'start-guest-container',
 ]
 const FOR_NODES = ['restart-pvestatd', 'start-api', 'start-service']
 

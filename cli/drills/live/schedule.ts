@@ -1,6 +1,7 @@
 /** Chooses live drills, and runs them in phases: those side by side, the timed ones, those alone. */
 import { AppError, messageOf } from '../../../lib/base/errors.ts'
 import { backupDrills } from './backups.ts'
+import { causeDrills } from './cause-faults.ts'
 import { clusterDrills } from './cluster-faults.ts'
 import { guestFaults } from './guest-faults.ts'
 import { imageDrills } from './images.ts'
@@ -18,6 +19,7 @@ import { updateDrills } from './updates.ts'
 /** The guests with the most to do come first. */
 export const liveDrills: readonly LiveDrill[] = [
   ...serviceDrills,
+  ...causeDrills,
   ...restoreDrills,
   ...updateDrills,
   ...imageDrills,

@@ -23,7 +23,7 @@ const UNIT_FAILED = /service (?:\S+ )?has failed/
 
 const storageKeyOf = (t: Trial): string => `storage/${t.target.node}/${storageOf(t)}`
 
-const drill = (name: string, index: 0 | 1 | 2, run: Run, mostAlerts = 1): LiveDrill => ({
+export const drill = (name: string, index: 0 | 1 | 2, run: Run, mostAlerts = 1): LiveDrill => ({
   name,
   is: 'fault',
   guest: serviceGuest(index),
@@ -57,16 +57,20 @@ const killed =
   }
 
 /** No runbook may act; after `end` the incident is resolved. */
-const leftToOwner = async (t: Trial, end: string): Promise<void> => {
-  await t.alerted()
+export const leftToOwner = async (
+  t: Trial,
+  end: string | (() => Promise<unknown>),
   // Longer than a check waits for a cause, after which it would have an incident of its own.
-  await t.pause(seconds(50))
+  watchMs = seconds(50),
+): Promise<void> => {
+  await t.alerted()
+  await t.pause(watchMs)
   t.demand(!t.repairBegun(), `false repair: ${t.repairBegun()}`)
-  await t.sh(end)
+  await (typeof end === 'string' ? t.sh(end) : end())
   await t.resolved(minutes(8))
 }
 
-const listsAffected = async (t: Trial, id: number, name: string): Promise<unknown> =>
+export const listsAffected = async (t: Trial, id: number, name: string): Promise<unknown> =>
   t.until(`the incident lists ${name}`, () =>
     t.seen.open
       .find((incident) => incident.id === id)
@@ -95,16 +99,18 @@ export const serviceDrills: LiveDrill[] = [
     1,
     killed('dns', 'kill -KILL $(pidof dnsmasq)', UNIT_FAILED, 'systemctl restart dnsmasq'),
   ),
-  drill(
-    'docker-killed',
-    2,
-    killed('app', 'docker kill app', /app has exited with code 137/, 'docker restart -t 0 app'),
-  ),
+  drill('docker-killed', 2, async (t, services) => {
+    // With its restart policy, Docker would start it itself.
+    await t.sh(inside(t, 'docker update --restart no app'))
+    t.undo.push(() => t.sh(inside(t, 'docker update --restart unless-stopped app')))
+    const script = 'kill -KILL $(docker inspect -f {{.State.Pid}} app)'
+    await killed('app', script, /has exited with code 137/, 'docker restart -t 0 app')(t, services)
+  }),
 
   drill('nginx-hung', 0, async (t, { passes }) => {
     const faultAt = t.clock.now()
     await t.cause(inside(t, 'kill -STOP $(pidof nginx)'))
-    await t.noticed('check.down', { says: /nginx.service is running but not responding/ })
+    await t.noticed('check.down', { says: /hangs: a signal has stopped/ })
     await t.repaired(t.isRunning)
     await passes('web', faultAt)
     await t.resolved()

@@ -66,48 +66,57 @@ export type Service = 'web' | 'dns' | 'app'
 type Shown = { status: string; since: string; runBy: object | null }
 
 export type Services = {
+  address: string
   nameOf(service: Service): string
   /** Resolves with the time (ms) since which the check passes, once that is after `after`. */
   passes(service: Service, after?: number): Promise<number>
 }
 
-/** Returns once the three checks pass, and Jarvis knows what runs them. They end with the drill. */
+/** Returns the address of the guest. */
+export const upWithServices = async (t: Trial, guest: GuestSpec): Promise<string> => {
+  if (!installed.has(t.guest)) await install(t, t.site.cards![NAMES.indexOf(guest.name)]!)
+  await t.up()
+  return t.sh(inside(t, `hostname -I | cut -d ' ' -f 1`))
+}
+
+const nameIn = (t: Trial, service: string): string => `${t.result.name}-${service}`
+const shownIn = (t: Trial, service: string): Promise<Shown> =>
+  t.child.json<Shown>(paths.check(nameIn(t, service)))
+
+const passesIn = (t: Trial, service: string, after = 0): Promise<number> =>
+  t.until(`the check ${service} passes`, async () => {
+    const { status, since } = await shownIn(t, service)
+    return status === 'up' && Date.parse(since) > after && Date.parse(since)
+  })
+
+/** Returns once it passes, and Jarvis knows what runs it. It ends with the drill. */
+export const addCheck = async (t: Trial, service: string, settings: object): Promise<void> => {
+  const name = nameIn(t, service)
+  const timing = { everySeconds: `${EVERY_S}`, timeoutSeconds: '3' }
+  await t.child.json(paths.services(), { name, guest: `${t.vmid}`, ...timing, ...settings })
+  t.undo.push(() => t.child.json(paths.checkAction(name, 'delete'), {}))
+  await passesIn(t, service)
+  await t.until(`Jarvis knows what runs ${service}`, async () => (await shownIn(t, service)).runBy)
+}
+
 export const upWithChecks = async (
   t: Trial,
   guest: GuestSpec,
   { isForAlarms = true } = {},
 ): Promise<Services> => {
-  if (!installed.has(t.guest)) await install(t, t.site.cards![NAMES.indexOf(guest.name)]!)
-  await t.up()
-  const address = await t.sh(inside(t, `hostname -I | cut -d ' ' -f 1`))
-  const nameOf = (service: Service): string => `${t.result.name}-${service}`
-  const shown = (service: Service) => t.child.json<Shown>(paths.check(nameOf(service)))
-  const checks: Record<Service, object> = {
-    web: { type: 'http', target: `http://${address}/`, keyword: 'nginx' },
-    dns: { type: 'dns', target: 'drill.test', server: address },
-    app: { type: 'http', target: `http://${address}:8080/cgi-bin/app` },
-  }
-  const services = Object.keys(checks) as Service[]
+  const address = await upWithServices(t, guest)
   // In its first 3 minutes a guest is excused.
   const uptime = async () =>
     (await t.target.get<{ uptime: number }>(`${t.guest.path}/status/current`)).uptime
   if (isForAlarms) await t.pause(Math.max(0, minutes(3) + seconds(15) - seconds(await uptime())))
-  for (const service of services) {
-    const timing = { everySeconds: `${EVERY_S}`, timeoutSeconds: '3' }
-    const fields = { name: nameOf(service), guest: `${t.vmid}`, ...timing, ...checks[service] }
-    await t.child.json(paths.services(), fields)
-    t.undo.push(() => t.child.json(paths.checkAction(nameOf(service), 'delete'), {}))
-  }
-  const passes = (service: Service, after = 0): Promise<number> =>
-    t.until(`the check ${service} passes`, async () => {
-      const { status, since } = await shown(service)
-      return status === 'up' && Date.parse(since) > after && Date.parse(since)
-    })
-  for (const service of services) {
-    await passes(service)
-    await t.until(`Jarvis knows what runs ${service}`, async () => (await shown(service)).runBy)
-  }
+  await addCheck(t, 'web', { type: 'http', target: `http://${address}/`, keyword: 'nginx' })
+  await addCheck(t, 'dns', { type: 'dns', target: 'drill.test', server: address })
+  await addCheck(t, 'app', { type: 'http', target: `http://${address}:8080/cgi-bin/app` })
   // Anywhere between two runs of a check.
   await t.pause(Math.random() * seconds(EVERY_S))
-  return { nameOf, passes }
+  return {
+    address,
+    nameOf: (service) => nameIn(t, service),
+    passes: (service, after) => passesIn(t, service, after),
+  }
 }

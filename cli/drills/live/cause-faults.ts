@@ -1,0 +1,141 @@
+/** Failed checks whose service must be left alone, and faults that no check sees. */
+import { minutes, seconds } from '../../../lib/base/clock.ts'
+import { paths } from '../../../lib/base/urls.ts'
+import { addGuest, removeGuests, removeStorages } from './pool.ts'
+import { drill, leftToOwner, listsAffected } from './service-faults.ts'
+import { addCheck, DATA, inside, serviceGuest, storageOf, upWithServices } from './service-guest.ts'
+import { createTrial, type LiveDrill, type Trial } from './trial.ts'
+
+const aptFor = (program: string, name: string): string =>
+  `command -v ${program} >/dev/null || { apt-get -q update; DEBIAN_FRONTEND=noninteractive apt-get -qy install ${name}; }`
+
+/** An application on port 8081 that answers 503 until its database accepts connections. Prints its unit. */
+const WITH_POSTGRES = `{ ${aptFor('pg_lsclusters', 'postgresql')}; } >&2
+mkdir -p /srv/shop/cgi-bin
+cat > /srv/shop/cgi-bin/app <<'END'
+#!/bin/sh
+pg_isready -q && status='200 OK' || status='503 No database'
+printf 'HTTP/1.0 %s\\r\\n\\r\\n' "$status"
+END
+chmod +x /srv/shop/cgi-bin/app
+systemd-run --quiet --unit shop --setenv PATH=/usr/bin:/bin busybox httpd -f -p 8081 -h /srv/shop
+unit=postgresql@$(ls /etc/postgresql)-main
+systemctl start $unit
+echo $unit`
+
+const ARCHIVE_IS_SLOW = '/var/lib/postgresql/slow'
+
+/** A recovery from an archive that takes its time. PostgreSQL uses no processor meanwhile, like a hang. */
+const recover = (unit: string): string => `touch ${ARCHIVE_IS_SLOW}
+cd /var/lib/postgresql/*/main
+echo "restore_command = 'while [ -e ${ARCHIVE_IS_SLOW} ]; do sleep 5; done; false'" >> postgresql.auto.conf
+echo 'hot_standby = off' >> postgresql.auto.conf
+install -o postgres /dev/null recovery.signal
+systemctl restart --no-block ${unit}`
+
+const proxyFor = (address: string): string => `cat > /etc/nginx/conf.d/proxy.conf <<'END'
+server { listen 8000; location / { proxy_pass http://${address}:80; } }
+END
+systemctl reload nginx`
+
+const throughProxy = async (t: Trial): Promise<void> => {
+  const address = await upWithServices(t, serviceGuest(0))
+  const guest = await t.heavy(() => addGuest(t.target, t.site, serviceGuest(2), t.takeVmid()))
+  const proxy = createTrial(t, guest, t.result)
+  t.undo.push(async () => {
+    await removeGuests(t.target, [guest.vmid])
+    await removeStorages(t.target, storageOf(proxy))
+  })
+  const gate = await upWithServices(proxy, serviceGuest(2))
+  await t.sh(inside(proxy, proxyFor(address)))
+  await addCheck(t, 'proxied', { type: 'http', target: `http://${gate}:8000/`, unit: 'nginx' })
+  await t.pause(minutes(3))
+
+  await t.cause(inside(proxy, 'systemctl stop nginx'))
+  await t.noticed('check.down', { says: /The proxy .* does not answer/ })
+  await leftToOwner(t, inside(proxy, 'systemctl start nginx'), minutes(3))
+  await t.pause(seconds(30))
+
+  await t.cause(inside(proxy, 'kill -KILL $(pidof nginx)'))
+  const on = [proxy.object]
+  await t.noticed('guest.unit-failed', { says: /nginx/, on })
+  await t.repaired(inside(proxy, 'systemctl is-active nginx'), { on })
+  t.demand(!t.repairBegun(), `false repair: ${t.repairBegun()}`)
+}
+
+const firewall = (match: string): string => `${aptFor('nft', 'nftables')}
+nft add table inet drill
+nft add chain inet drill input '{ type filter hook input priority 0; }'
+nft add rule inet drill input ${match} tcp dport 80 drop`
+const NO_FIREWALL = 'nft delete table inet drill'
+
+export const causeDrills: LiveDrill[] = [
+  drill('postgres-recovers', 0, async (t, { address }) => {
+    const unit = await t.sh(inside(t, WITH_POSTGRES))
+    await addCheck(t, 'shop', { type: 'http', target: `http://${address}:8081/cgi-bin/app`, unit })
+    await t.cause(inside(t, recover(unit)))
+    await t.noticed('check.down', { says: /is starting|was started lately/ })
+    await leftToOwner(t, inside(t, `rm ${ARCHIVE_IS_SLOW}`), minutes(4))
+  }),
+
+  drill('firewall-rule', 1, async (t) => {
+    await t.cause(inside(t, firewall('iifname eth0')), 'end')
+    await t.noticed('check.down', { says: /works inside its guest/ })
+    await leftToOwner(t, inside(t, NO_FIREWALL), minutes(3))
+  }),
+  drill('firewall-rule-on-loopback', 1, async (t) => {
+    await t.cause(inside(t, firewall('')), 'end')
+    await t.noticed('check.down', { says: /no connection reaches it/ })
+    await leftToOwner(t, inside(t, NO_FIREWALL), minutes(3))
+  }),
+
+  drill('docker-stopped', 2, async (t) => {
+    // It ignores SIGTERM, so it ends with the same exit code as one that was killed.
+    await t.cause(inside(t, 'docker stop -t 1 app'))
+    const { id } = await t.noticed('check.down', { says: /container (?:app )?has been stopped/ })
+    const pressStart = () => t.child.json(paths.incidentRepair(id, 'restart-checked-service'), {})
+    await leftToOwner(t, pressStart, minutes(2))
+  }),
+  drill('docker-crashed-unchecked', 2, async (t) => {
+    await t.sh(inside(t, 'docker run -d --name spare --network host drill httpd -f -p 8090'))
+    t.undo.push(() => t.sh(inside(t, 'docker rm -f spare')))
+    await t.until(
+      'Jarvis sees the container',
+      async () => (await t.child.html(paths.guest(t.vmid))).includes('spare'),
+      minutes(6),
+    )
+    await t.cause(inside(t, 'kill -KILL $(docker inspect -f {{.State.Pid}} spare)'))
+    const { id } = await t.noticed('guest.docker-down', {
+      says: /has crashed \(spare\)/,
+      withinMs: minutes(8),
+    })
+    // Without a restart policy or a published port it may be a job, so it waits for a click.
+    await leftToOwner(t, () => t.child.json(paths.incidentRepair(id, 'start-guest-container'), {}))
+  }),
+
+  drill('disk-read-only', 1, async (t, { nameOf }) => {
+    const device = await t.sh(`awk '$2 == "${DATA}" { print $1 }' /proc/${t.pid}/mounts`)
+    // As Debian mounts its root. The kernel then treats the error like a real one.
+    await t.cause(
+      `folder=$(mktemp -d); mount ${device} $folder; mount -o remount,errors=remount-ro $folder
+      umount $folder; rmdir $folder; echo drill > /sys/fs/ext4/$(basename ${device})/trigger_fs_error`,
+      'end',
+    )
+    const { id } = await t.noticed('guest.read-only', { says: /read-only \(\/srv\/data\)/ })
+    await listsAffected(t, id, nameOf('app'))
+    await leftToOwner(
+      t,
+      `pct shutdown ${t.vmid}; pct fsck ${t.vmid} --device mp0 || true; pct start ${t.vmid}`,
+    )
+  }),
+
+  {
+    name: 'proxy-down',
+    is: 'fault',
+    guest: serviceGuest(0),
+    // Its proxy takes the address of the third guest with services.
+    runs: 'alone',
+    whyNot: ({ cards }) => !cards && 'needs --network',
+    run: throughProxy,
+  },
+]
