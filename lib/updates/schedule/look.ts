@@ -26,9 +26,11 @@ export const passingFaultIn = (look: Look<UpdateKind>): string | undefined => {
   return look.error ?? (passing.map(({ text }) => text).join(' ') || undefined)
 }
 
+/** If the clock was set back to before its start, no look could be new enough for it. */
 const openRun = ({ schedules, clock }: ScheduleServices, site: JobSite): Run | undefined => {
   const run = schedules.runOf(site.id)
-  return run && !run.report && clock.now() < run.until ? run : undefined
+  const now = clock.now()
+  return run && !run.report && now >= run.from && now < run.until ? run : undefined
 }
 
 const isNeededBy = ({ from }: Run, look: Look<UpdateKind> | undefined, now: number): boolean =>

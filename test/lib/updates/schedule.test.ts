@@ -7,6 +7,7 @@ import { installedVersion, publishPackage, publishService } from '../../../lab/w
 import { secretNameOf } from '../../../lib/alerts/secret-fields.ts'
 import { days, hours, minutes } from '../../../lib/base/clock.ts'
 import { windowsAround } from '../../../lib/updates/schedule/bounds.ts'
+import { listsDue } from '../../../lib/updates/schedule/look.ts'
 import { jobSuite } from '../../support/job-scene.ts'
 
 const { test, open: openScene } = jobSuite('schedule of updates')
@@ -368,6 +369,20 @@ test('the backup of a rehearsal stays if the owner protects it meanwhile', async
     made().map((backup) => backup.protected),
     [true],
   )
+})
+
+test('a run whose start lies in the future asks no guest', async () => {
+  const t = await open()
+  await t.runUntil('Restore a copy', 'guest_update_schedule', NOW)
+  const { clusterJobs, sites } = t.scene.jarvis
+  const site = clusterJobs.siteOf(sites.all[0].id)
+  await t.addCheck(101)
+  assert.equal(
+    listsDue(clusterJobs, site).map(({ vmid }) => vmid),
+    [101],
+  )
+  t.scene.machine.clockOffMs -= minutes(10)
+  assert.equal(listsDue(clusterJobs, site), [])
 })
 
 test('nobody else gets an update through the tools of the schedule', async () => {
