@@ -18,9 +18,14 @@ type Script = (args: string[], guest: Guest, place: Place, world: World) => Answ
 
 const part = (name: string, rows: string[]): string[] => ['', `== ${name}`, ...rows, 'ok']
 
+const resultOf = ({ state, isOutOfMemory }: LabUnit): string => {
+  if (state !== 'failed') return 'success'
+  return isOutOfMemory ? 'oom-kill' : 'exit-code'
+}
+
 const properties = (unit: LabUnit): string[] => [
   `Type=${unit.isOneShot ? 'oneshot' : 'simple'}`,
-  `Result=${unit.state === 'failed' ? 'exit-code' : 'success'}`,
+  `Result=${resultOf(unit)}`,
   `ExecMainStatus=${unit.state === 'failed' ? 1 : 0}`,
   `Id=${unit.name}`,
   `UnitFileState=${unit.isMasked ? 'masked' : 'enabled'}`,
@@ -119,6 +124,7 @@ const unitRestart: Script = ([name], guest, _, world) => {
   if (!unit) return failure(`Failed to restart ${name}: Unit ${name} not found.`, 5)
   unit.runs += 1
   unit.runsOldCode = false
+  unit.isOutOfMemory = false
   unit.startedAt = world.now()
   unit.state = unit.isBroken ? 'failed' : 'active'
   begin(unit)

@@ -21,6 +21,8 @@ export type LabUnit = Running & {
   /** It fails again when it is started. */
   isBroken?: boolean
   runsOldCode?: boolean
+  /** The kernel has killed its last run. */
+  isOutOfMemory?: boolean
 }
 
 export type LabInside = {
@@ -48,7 +50,8 @@ const unit = (name: string, tcp: number[] = [], udp: number[] = []): LabUnit => 
 })
 
 /** The main service comes first. */
-const servicesOf = ({ vmid, name }: Guest): LabUnit[] => {
+const servicesOf = ({ vmid, name, data }: Guest): LabUnit[] => {
+  if (data?.services) return data.services.map((one) => unit(one.name, one.tcp))
   if (vmid === DOCKER_IN) return [unit('docker'), unit('containerd'), unit('qemu-guest-agent')]
   if (name === 'adguard') return [unit('AdGuardHome', [53, 80], [53])]
   if (name === 'homeassistant') return [unit('homeassistant', [8123]), unit('mosquitto', [1883])]

@@ -39,7 +39,7 @@ export type Node = {
   clockOff?: number
   /** A share in its fstab. Without `mountedAt` (ms) its mount has failed. */
   share?: { mountedAt?: number; isServerOff?: boolean }
-  /** It has a second bridge, whose card has got another name. */
+  /** Whether the card of its second bridge has got another name. Undefined: it has no such bridge. */
   isCardRenamed?: boolean
   /** Only pveproxy is stopped: connections are refused, but the guests go on. */
   mute: boolean
@@ -89,6 +89,8 @@ export type Snapshot = {
 
 /** What is on the disk of a guest, and so goes into its snapshots and backups. Plain data. */
 export type GuestData = {
+  /** In place of those that its name suggests. The main service comes first. */
+  services?: { name: string; tcp: number[] }[]
   /** Its main service fails at each start. */
   isServiceBroken?: boolean
   /** Packages have been installed; tests read and reset it. */

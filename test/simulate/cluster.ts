@@ -2,8 +2,8 @@
 import { createCluster } from '../../lab/cluster.ts'
 import { createCertificates } from '../../lab/proxmox/certificates.ts'
 import { defaultsOf } from '../../lab/proxmox/endpoints/guests.ts'
-import { createCast } from '../../lab/world/default-cluster.ts'
-import { createGuest } from '../../lab/world/new-guests.ts'
+import { type Cast, createCast } from '../../lab/world/default-cluster.ts'
+import { createGuest, type NewGuest } from '../../lab/world/new-guests.ts'
 import { seeded } from '../../lab/world/random.ts'
 import { recordsForBackup } from '../../lab/world/records.ts'
 import { GiB, type Guest } from '../../lab/world/types.ts'
@@ -21,15 +21,31 @@ export const NODE_OF = { 302: 'pve', 303: 'agent1', 101: 'pve' }
 
 export const isCopy = ({ vmid }: { vmid: number }): boolean => vmid >= 980_000
 
-const castWith = (traits: Trait[], now: number) => {
+/** Three nodes with nothing to complain about. */
+export const emptyCast = (now: number): Cast => {
   const cast = createCast({ nodes: 3, guests: 0, now, seed: 1 })
-  const storage = (name: string) => cast.storages.find((one) => one.name === name)
   for (const one of cast.storages)
     Object.assign(one, { growth: 0, used: one.used && one.total / 4 })
-  for (const node of cast.nodes) {
-    Object.assign(node.load, { cpu: 0.1, mem: 0.2, celsius: 45 })
-    if (traits.includes('excluded')) node.excludePaths = [EXCLUDED]
-  }
+  for (const node of cast.nodes) Object.assign(node.load, { cpu: 0.1, mem: 0.2, celsius: 45 })
+  return cast
+}
+
+/** It has been running for 20 days. */
+export const oldGuest = (wanted: Omit<NewGuest, 'size' | 'used'>): Guest => {
+  const { kind, now } = wanted
+  const usual = { size: 8 * GiB, used: GiB, onboot: true, agent: kind === 'qemu' }
+  const guest = createGuest({ ...usual, ...wanted, now: now - days(30) })
+  delete guest.lock
+  delete guest.completedAt
+  guest.states.push({ at: now - days(20), status: 'running', since: now - days(20) })
+  if (kind === 'lxc') guest.own = defaultsOf(guest)
+  return guest
+}
+
+export const castWith = (traits: Trait[], now: number): Cast => {
+  const cast = emptyCast(now)
+  const storage = (name: string) => cast.storages.find((one) => one.name === name)
+  if (traits.includes('excluded')) for (const node of cast.nodes) node.excludePaths = [EXCLUDED]
   if (traits.includes('thick'))
     Object.assign(storage('nvme1'), {
       type: 'lvm',
@@ -41,13 +57,7 @@ const castWith = (traits: Trait[], now: number) => {
 
   const add = (vmid: number, kind: Guest['kind'], name: string, on: string) => {
     const node = cast.nodes.find((one) => one.name === NODE_OF[vmid]) ?? cast.nodes[vmid % 3]
-    const disk = { storage: storage(on), size: 8 * GiB, used: GiB }
-    const settings = { name, onboot: true, agent: kind === 'qemu' }
-    const guest = createGuest({ vmid, kind, node, now: now - days(30), ...disk, ...settings })
-    delete guest.lock
-    delete guest.completedAt
-    guest.states.push({ at: now - days(20), status: 'running', since: now - days(20) })
-    if (kind === 'lxc') guest.own = defaultsOf(guest)
+    const guest = oldGuest({ vmid, kind, name, node, now, storage: storage(on) })
     cast.guests.push(guest)
     return guest
   }
@@ -115,7 +125,7 @@ let certificates: ReturnType<typeof createCertificates> | undefined
 
 export type Cluster = ReturnType<typeof createCluster>
 
-export const openCluster = (clock: Clock, traits: Trait[]): Cluster => {
+export const openCluster = (clock: Clock, cast: (now: number) => Cast): Cluster => {
   const cluster = createCluster({
     clock,
     random: seeded(1),
@@ -123,7 +133,7 @@ export const openCluster = (clock: Clock, traits: Trait[]): Cluster => {
     guests: 0,
     pace: 1,
     quorum: {},
-    cast: (now) => castWith(traits, now),
+    cast,
     log: silentLog,
     signal: new AbortController().signal,
     keepsConnections: true,

@@ -41,7 +41,15 @@ export type Network = ReturnType<typeof openNetwork>
 /** Replaces `https.request` and `fetch` of the process, so only one network can be open. */
 export const openNetwork = ({ cluster, clock, sender, onWrite, onAnswer, onAlert }: Options) => {
   const { world } = cluster
-  const faults = { delays: new Map<string, number>(), answersToLose: 0, lostAnswers: 0 }
+  const faults = {
+    delays: new Map<string, number>(),
+    /** By VMID: how long (ms) a script takes to begin in that guest. */
+    guestDelays: new Map<string, number>(),
+    answersToLose: 0,
+    lostAnswers: 0,
+    /** Jarvis reaches no node. Its alerts still leave, so that they can be judged. */
+    isCutOff: false,
+  }
   const shellJobs = createJobs()
 
   /** A write takes effect at once, and a read after the delay. Undefined: the answer is lost. */
@@ -79,6 +87,8 @@ export const openNetwork = ({ cluster, clock, sender, onWrite, onAnswer, onAlert
     const end = (body?: string) => {
       if (!from?.isAlive) return
       const node = world.nodes.find(({ ip }) => ip === host)
+      if (faults.isCutOff)
+        return outgoing.emit('error', Object.assign(new Error('no route'), { code: 'ENETUNREACH' }))
       if (!node || !isUp(node) || node.mute)
         return outgoing.emit('error', Object.assign(new Error('refused'), { code: 'ECONNREFUSED' }))
       outgoing.emit('socket')
@@ -95,7 +105,8 @@ export const openNetwork = ({ cluster, clock, sender, onWrite, onAnswer, onAlert
     async (host, command, { timeoutMs = seconds(30), signal } = {}) => {
       if (!from.isAlive) return never
       const node = world.node(host)
-      if (!node || !isUp(node)) throw new AppError('unreachable', `${host} refuses the connection.`)
+      if (!node || !isUp(node) || faults.isCutOff)
+        throw new AppError('unreachable', `${host} refuses the connection.`)
       const words = typeof command === 'string' ? ['sh', '-c', command] : [...command]
       const script = WRITING_SCRIPT.exec(words[2] ?? '')?.[0].slice(9, -1)
       const write =
@@ -126,8 +137,10 @@ export const openNetwork = ({ cluster, clock, sender, onWrite, onAnswer, onAlert
         const cancel = from.clock.after(timeoutMs, () => end({ timedOut: true }))
         if (signal?.aborted) return abort()
         signal?.addEventListener('abort', abort)
-        void carry([host], write, () => runCommand(words, scene)).then((said) =>
-          said ? end(said) : from.clock.after(SSH_LOST_MS, () => end({ lost: true })),
+        const delay = Math.max(...words.map((word) => faults.guestDelays.get(word) ?? 0))
+        const run = () => runCommand(words, scene)
+        void carry([host], write, delay > 0 ? () => sleep(clock, delay).then(run) : run).then(
+          (said) => (said ? end(said) : from.clock.after(SSH_LOST_MS, () => end({ lost: true }))),
         )
       })
     }

@@ -29,7 +29,6 @@ const ALERT_HOLDS_MS = minutes(5)
 
 const folder = mkdtempSync(join(existsSync('/dev/shm') ? '/dev/shm' : tmpdir(), 'jarvis-simulate-'))
 process.once('exit', () => rmSync(folder, { recursive: true, force: true }))
-const template = join(folder, 'template')
 
 let current: Scene | undefined
 const isOfKilled = (error): boolean =>
@@ -38,14 +37,14 @@ process.on('unhandledRejection', (error) => {
   if (!isOfKilled(error)) current?.violate('crash', 'rejection', `Nothing handles: ${error?.stack}`)
 })
 
-/** A data folder with a migrated database, a channel for alerts, and checks of 302 and 101. */
-const makeTemplate = async (): Promise<void> => {
+/** A data folder with a migrated database, a channel for alerts, and a check of each of these guests. */
+const makeTemplate = async (template: string, checked: number[]): Promise<void> => {
   const scene = createScene(template, [])
   await scene.start(({ alerts, secrets, checks }) => {
     const topics = ['critical', 'warning', 'over', 'report']
     const channel = alerts.add({ kind: 'webhook', name: 'phone', settings: {}, topics }, owner.name)
     secrets.set(secretNameOf(channel), 'https://alerts.invalid/hook', owner.name)
-    for (const vmid of [302, 101]) {
+    for (const vmid of checked) {
       const { name, net } = scene.world.guest(vmid)
       const timing = { everySeconds: 60, timeoutSeconds: 10 }
       checks.add(
@@ -216,12 +215,14 @@ const createPlayer = (scene: Scene) => {
 
 let played = 0
 
-export const openScene = async (traits: Trait[]) => {
-  if (!existsSync(template)) await makeTemplate()
+/** A stage brings its own checks. */
+export const openScene = async (traits: Trait[], stage?) => {
+  const template = join(folder, stage ? 'bare' : 'template')
+  if (!existsSync(template)) await makeTemplate(template, stage ? [] : [302, 101])
   played += 1
   const data = join(folder, `${played}`)
   cpSync(template, data, { recursive: true })
-  const scene = createScene(data, traits)
+  const scene = createScene(data, traits, stage)
   current = scene
   const close = async () => {
     scene.kill()

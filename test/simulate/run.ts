@@ -7,12 +7,15 @@ import { join } from 'node:path'
 import { parseArgs } from 'node:util'
 import { buildTests } from '../support/build.ts'
 import { outputOf } from '../support/programs.ts'
+import { summaryOf } from './outages/summary.ts'
 
 const USAGE = `Usage: npm run simulate -- [options]
   --histories N   how many to play (200)
   --first N       the first seed (1)
   --seed N,N…     only these seeds
   --weeks N       in place of histories, so many weeks of a schedule over 30 guests
+  --outages       histories of outages, in place of those of restores and updates
+  --limit N       seconds after which a history counts as endless (60; 60 for each week)
   --trace         print all that happens; of a failure, in its shortest history
   --processes N   how many run at once (one for each core)
   --shrink N      seconds to shorten the first failure of each rule (30)
@@ -36,6 +39,8 @@ const readOptions = () => {
     first: number(1),
     processes: number(availableParallelism()),
     shrink: number(30),
+    limit: number(60),
+    outages: { type: 'boolean' },
     seed: { type: 'string' },
     weeks: { type: 'string' },
     trace: { type: 'boolean' },
@@ -61,6 +66,8 @@ const seeds =
   Array.from({ length: weeks ? 1 : whole('histories', options.histories, 1) }, (_, i) => first + i)
 const processes = whole('processes', options.processes, 1)
 const shrinkMs = whole('shrink', options.shrink, 0) * 1000
+const limitMs = whole('limit', options.limit, 1) * 1000 * (weeks || 1)
+if (weeks && options.outages) fail('--weeks and --outages exclude each other.')
 
 /** A bundle starts and runs faster than the sources, and does not change while they are edited. */
 const buildWorker = async (): Promise<string> => {
@@ -74,15 +81,28 @@ const buildWorker = async (): Promise<string> => {
 }
 const program = await buildWorker()
 
+const crashOf = (rule: string, text: string) => ({
+  violation: { property: 'crash', rule, text },
+  lines: [],
+  trace: [],
+})
+
 const startWorker = async () => {
   const child = fork(program, { execArgv: V8_FLAGS })
-  const died = once(child, 'exit').then(([code, signal]) => {
-    const text = `The process ended with ${code ?? signal}.`
-    return [{ violation: { property: 'crash', rule: 'exit', text }, lines: [], trace: [] }]
-  })
+  const died = once(child, 'exit').then(([code, signal]) => [
+    child.killed
+      ? crashOf('endless', 'The history does not end.')
+      : crashOf('exit', `The process ended with ${code ?? signal}.`),
+  ])
   const answer = async () => (await Promise.race([once(child, 'message'), died]))[0]
   if ((await answer()) !== 'ready') process.exit(2)
-  return { child, answer, played: 0 }
+  // A worker in an endless loop runs no timer, so the limit is kept here.
+  const play = (task) => {
+    const timer = setTimeout(() => child.kill('SIGKILL'), limitMs + (task.shrinkMs ?? 0))
+    child.send({ ...task, hasTrace: options.trace })
+    return answer().finally(() => clearTimeout(timer))
+  }
+  return { child, play, played: 0 }
 }
 
 /** Calls `onResult` for each task, in the order of their ends. */
@@ -91,9 +111,8 @@ const runAll = (tasks, onResult) => {
   const lane = async () => {
     let worker: Awaited<ReturnType<typeof startWorker>> | undefined
     for (let task = waiting.shift(); task; task = waiting.shift()) {
-      if (!worker?.child.connected) worker = await startWorker()
-      worker.child.send({ ...task, hasTrace: options.trace })
-      onResult({ seed: task.seed, ...(await worker.answer()) })
+      if (!worker?.child.connected || worker.child.killed) worker = await startWorker()
+      onResult({ seed: task.seed, ...(await worker.play(task)) })
       worker.played += 1
       const isDone = worker.played >= HISTORIES_A_PROCESS || waiting.length === 0
       if (isDone && worker.child.connected) worker.child.disconnect()
@@ -114,13 +133,14 @@ const totals = new Map<string, number>()
 const failures = []
 let ended = 0
 await runAll(
-  seeds.map((seed) => ({ seed, weeks })),
+  seeds.map((seed) => ({ seed, weeks, isOutage: options.outages })),
   (result) => {
     for (const [name, count] of Object.entries(result.counts ?? {}))
       totals.set(name, (totals.get(name) ?? 0) + count)
     if (result.violation) {
       failures.push(result)
       console.log(`Seed ${result.seed} fails: ${result.violation.text}`)
+      if (options.trace && options.outages) printHistory(result)
     } else if (options.trace) printHistory(result)
     ended += 1
     if (ended % 100 === 0) console.log(`${ended} histories, ${failures.length} with a violation`)
@@ -130,7 +150,7 @@ const took = Math.round((performance.now() - began) / 1000)
 
 console.log('\nCoverage')
 for (const name of [...totals.keys()].sort())
-  if (options.reasons || !/^(?:refusal|failure): /.test(name))
+  if (options.reasons || !/^(?:refusal|failure|named|first alert): /.test(name))
     console.log(`${String(totals.get(name)).padStart(7)}  ${name}`)
 
 const byRule = new Map<string, typeof failures>()
@@ -139,12 +159,16 @@ for (const failure of failures.sort((a, b) => a.lines.length - b.lines.length ||
   byRule.set(name, [...(byRule.get(name) ?? []), failure])
 }
 const examples = [...byRule.values()].map(([shortest]) => shortest)
-if (shrinkMs === 0 || weeks) examples.forEach(printHistory)
-else
-  await runAll(
-    examples.map(({ seed, violation }) => ({ seed, violation, shrinkMs })),
-    printHistory,
-  )
+const canShrink = ({ violation }) =>
+  shrinkMs > 0 && !weeks && !options.outages && violation.rule !== 'endless'
+if (!(options.trace && options.outages))
+  examples.filter((one) => !canShrink(one)).forEach(printHistory)
+await runAll(
+  examples.filter(canShrink).map(({ seed, violation }) => ({ seed, violation, shrinkMs })),
+  printHistory,
+)
+const summary = options.outages ? summaryOf(totals) : undefined
+if (summary) console.log(`\n${summary.text}`)
 
 console.log()
 for (const [name, all] of byRule)
@@ -155,4 +179,4 @@ for (const [name, all] of byRule)
       .join(',')}`,
   )
 console.log(`${seeds.length} histories in ${took} s, ${failures.length} with a violation.`)
-process.exitCode = failures.length > 0 ? 1 : 0
+process.exitCode = failures.length > 0 || summary?.hasTooManyUnknowns ? 1 : 0

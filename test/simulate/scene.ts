@@ -1,30 +1,40 @@
 /** The cluster, the machine of Jarvis and the clock of one history, and what is seen of them. */
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import { createScenarioClock } from '../../cli/drills/clock.ts'
+import { simulateCheck } from '../../lab/checks.ts'
 import { runImage } from '../../lab/world/images.ts'
 import { hours } from '../../lib/base/clock.ts'
 import { silentLog } from '../../lib/base/log.ts'
-import { addPast, IMAGE, openCluster, START } from './cluster.ts'
+import { addPast, castWith, IMAGE, openCluster, START } from './cluster.ts'
 import type { Trait } from './history.ts'
 import { openNetwork } from './network.ts'
 import { createServer, type Machine, type Server } from './server.ts'
 import { createTracker } from './tracker.ts'
 
 export type Violation = {
-  property: 'loss' | 'silence' | 'untruth' | 'crash'
+  property: 'loss' | 'silence' | 'untruth' | 'harm' | 'crash'
   rule: string
   text: string
 }
 export type Scene = ReturnType<typeof createScene>
 
-export const createScene = (data: string, traits: Trait[]) => {
+/** `stage`: other guests than the usual ones, and what follows them after every step of the clock. */
+export const createScene = (
+  data: string,
+  traits: Trait[],
+  stage = { cast: (now: number) => castWith(traits, now), createTracker },
+) => {
   const clock = createScenarioClock(START)
-  const cluster = openCluster(clock, traits)
+  const cluster = openCluster(clock, stage.cast)
   const machine: Machine = {
     data,
     isFull: false,
     clockOffMs: 0,
     hasRestoreToken: traits.includes('token'),
+    hasSshKey: true,
+    roles: {},
+    runCheck: (check) =>
+      simulateCheck(cluster.world, check) ?? { code: 'unreachable', text: 'host unreachable' },
   }
   const trace: string[] = []
   const counts: Record<string, number> = {}
@@ -127,7 +137,7 @@ export const createScene = (data: string, traits: Trait[]) => {
       scene.jarvis = undefined
     },
   }
-  scene.tracker = createTracker(scene)
+  scene.tracker = stage.createTracker(scene)
   if (traits.includes('images'))
     for (const { vmid } of scene.world.guests) runImage(scene.world, vmid, IMAGE)
   addPast(scene.world, traits, scene.tracker.write)

@@ -1,9 +1,9 @@
 /** Starts the whole of Jarvis over the cluster of a history, and kills it. */
 import { join } from 'node:path'
 import { connectCluster, createServices, openStorage, serve } from '../../jarvis.ts'
-import { simulateCheck } from '../../lab/checks.ts'
 import type { Clock } from '../../lib/base/clock.ts'
 import type { Log } from '../../lib/base/log.ts'
+import type { Check, Result } from '../../lib/checks/types.ts'
 import { loadConfig } from '../../lib/config/config.ts'
 import type { Cluster } from './cluster.ts'
 import { interceptDatabase } from './database.ts'
@@ -17,6 +17,10 @@ export type Machine = {
   isFull: boolean
   clockOffMs: number
   hasRestoreToken: boolean
+  hasSshKey: boolean
+  /** `safety.roles` of its configuration, which protect guests. */
+  roles: Record<string, string[]>
+  runCheck(check: Check): Result
 }
 
 const base = loadConfig({ root: ROOT, env: { JARVIS_LAB: '1' } })
@@ -34,7 +38,7 @@ const configOf = ({ data }: Machine) => ({
   report: { ...base.report, at: 'off' },
 })
 
-const machinesOf = ({ world, tokens, certificates }: Cluster, { hasRestoreToken }: Machine) => ({
+const machinesOf = ({ world, tokens, certificates }: Cluster, machine: Machine) => ({
   cluster: {
     nodes: world.nodes.map(({ name, ip, mac }) => ({
       name,
@@ -48,7 +52,7 @@ const machinesOf = ({ world, tokens, certificates }: Cluster, { hasRestoreToken 
         ...tokens[role],
         roles: [role],
       })),
-      ...(hasRestoreToken ? [{ ...tokens.root, roles: ['restore'] }] : []),
+      ...(machine.hasRestoreToken ? [{ ...tokens.root, roles: ['restore'] }] : []),
     ],
   },
   ssh: {
@@ -59,16 +63,15 @@ const machinesOf = ({ world, tokens, certificates }: Cluster, { hasRestoreToken 
       port: 22,
       user: 'root',
     })),
-    identity: { keyFile: 'unused' },
+    identity: machine.hasSshKey ? { keyFile: 'unused' } : {},
   },
   hostKeys: world.nodes.map(({ name }) => ({ name, fingerprint: `SHA256:${'A'.repeat(43)}` })),
   containerHosts: [],
-  marks: { roles: {} },
+  marks: { roles: machine.roles },
   wol: { wake: async () => ({ to: 'nobody', port: 9 }) },
   networkCards: () => ({}),
   neighbours: () => '',
-  simulateCheck: (check) =>
-    simulateCheck(world, check) ?? { code: 'unreachable', text: 'host unreachable' },
+  simulateCheck: machine.runCheck,
 })
 
 type Options = { cluster: Cluster; network: Network; machine: Machine; clock: Clock; log: Log }

@@ -1,11 +1,17 @@
 /** Plays the seeds that its parent sends, one at a time. */
 import { describeHistory } from './describe.ts'
 import { historyOf } from './history.ts'
+import { describeOutages, outageHistoryOf } from './outages/history.ts'
+import { playOutages } from './outages/play.ts'
 import { play } from './play.ts'
 import { shrink } from './shrink.ts'
 import { playYear } from './year.ts'
 
-const playSeed = async ({ seed, weeks }) => {
+const playSeed = async ({ seed, weeks, isOutage }) => {
+  if (isOutage) {
+    const history = outageHistoryOf(seed)
+    return { ...(await playOutages(history)), lines: describeOutages(history) }
+  }
   if (weeks) return { ...(await playYear(weeks, seed)), lines: [] }
   const history = historyOf(seed)
   return { ...(await play(history)), lines: describeHistory(history) }

@@ -18,7 +18,7 @@ export const startGuest = async (world: World, guest: Guest, { take }: Work): Pr
     throw new Error(`storage '${disk.storage}' is not online`)
   const { bridge } = pairs(String(guest.own?.net0 ?? ''))
   const bridges = [...BRIDGES, ...world.sdn.vnets.map(({ vnet }) => vnet)]
-  if (world.node(guest.node)?.isCardRenamed) bridges.push(SECOND_BRIDGE)
+  if (world.node(guest.node)?.isCardRenamed !== undefined) bridges.push(SECOND_BRIDGE)
   if (bridge && !bridges.includes(bridge)) throw new Error(`bridge '${bridge}' does not exist`)
   await take(STARTING[kind])
   if (disk.damaged || (kind === 'lxc' && !world.hasMajority())) throw notRunning(guest)

@@ -1,0 +1,35 @@
+/** An owner who presses the blue button of each incident without thinking, and approves what it asks. */
+import { approve, owner } from '../../../cli/drills/owner.ts'
+
+export const createPerson = (scene) => {
+  /** The objects of the jobs that were started or approved by a click. */
+  const asked = new Map<number, string>()
+
+  const press = async (jarvis, problem) => {
+    const { text, path = '' } = problem.step?.button ?? {}
+    const approval = /^\/approvals\/(\d+)/.exec(path)?.[1]
+    if (!approval && !path.includes('/repair')) return
+    scene.note(`the owner presses "${text}"`)
+    const name = /runbook=([\w-]+)/.exec(path)?.[1]
+    const { runbooks } = jarvis
+    const job = approval
+      ? runbooks.jobOf(problem.incident)
+      : runbooks.start(problem.incident, owner, runbooks.planFor(problem, name))
+    scene.count(`pressed: ${job.input.runbook}`)
+    asked.set(job.id, problem.object)
+    if (approval) await approve(jarvis, Number(approval))
+  }
+
+  return {
+    pressAll() {
+      for (const problem of scene.jarvis?.incidents.problems() ?? [])
+        if (problem.severity !== 'info')
+          press(scene.jarvis, problem).catch(({ message }) => scene.note(`  refused: ${message}`))
+    },
+    hasAskedFor(vmid: number): boolean {
+      const objects = [`guest/${vmid}`, `node/${scene.world.guest(vmid)?.node}`]
+      const isOpen = (id: number) => !scene.jarvis || scene.jarvis.jobs.find(id).state === 'running'
+      return [...asked].some(([id, object]) => objects.includes(object) && isOpen(id))
+    },
+  }
+}
