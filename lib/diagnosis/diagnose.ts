@@ -135,6 +135,15 @@ const samplesOf = (
 const isSeenTwice = (samples: readonly Sample[], holds: (sample: Sample) => boolean): boolean =>
   streakOf(samples, holds).length > 1
 
+/** A service that has just recovered passes inside too, until its check runs again. */
+const worksOnlyInside = (samples: readonly Sample[], { state }: Evidence): boolean => {
+  const passing = streakOf(samples, (one) => one.answer?.is === 'passes')
+  const [first, second] = passing
+  if (!first || !second) return false
+  const askedAt = (state.last?.at ?? 0) - seconds(state.check.timeoutSeconds)
+  return passing.length === samples.length || askedAt > first.at
+}
+
 /** A container has ports of its own, whose numbers may differ from those that it publishes. */
 const isQueued = ({ service, port }: Sample): boolean =>
   service?.queuedPorts.some((queued) => service.kind === 'container' || queued === port) ?? false
@@ -156,7 +165,7 @@ const ofRunning = (evidence: Evidence, inside: Inside, service: Owner | undefine
   const listener = inside.ports.find((one) => one.port === port)
   const isOutage = OUTAGES.includes(state.last?.code)
 
-  if (isSeenTwice(samples, (one) => one.answer?.is === 'passes'))
+  if (worksOnlyInside(samples, evidence))
     return fromOutside(evidence) ?? { reason: listener?.isLocal ? 'local-only' : 'works-inside' }
   if (isSeenTwice(samples, isFrozen) && !servesOthers) return { reason: 'frozen' }
   if (!answer || answer.is === 'passes') {
@@ -164,9 +173,10 @@ const ofRunning = (evidence: Evidence, inside: Inside, service: Owner | undefine
     if (outside) return outside
   }
   if (!state.hasPassed) return { reason: isOutage ? 'never-passed' : 'wrong-answer' }
+  if (answer?.is === 'passes') return { reason: 'recovering' }
   if (listener && isSeenTwice(samples, (one) => one.answer?.is === 'closed' && !isQueued(one)))
     return { reason: 'filtered' }
-  if (answer ? answer.is !== 'passes' : !service || samples.length > 0) {
+  if (answer || !service || samples.length > 0) {
     const disk = diskFaults.find(({ isNew }) => isNew)
     const neighbour = failedServices.find((one) => !isSameService(one, service))
     if (disk) return { reason: 'disk-failed', detail: disk.text }
@@ -204,7 +214,7 @@ const ofUnready = (
       ? ERRS_WITHIN_MS
       : STARTS_WITHIN_MS
   if (now - startedAt < graceMs) return { reason: 'just-started' }
-  return { reason: answer && answer.is !== 'passes' ? 'fails-inside' : 'unproven' }
+  return { reason: answer ? 'fails-inside' : 'unproven' }
 }
 
 const isAtWork = (samples: readonly Sample[]): boolean => {
@@ -224,7 +234,7 @@ const ofUnresponsive = (
   const isNew = (at: number | undefined): boolean => at !== undefined && now - at < STARTS_WITHIN_MS
   if (answer?.is === 'slow') return { reason: 'slow' }
   if (BAD_GATEWAY.includes(answer?.status)) return { reason: 'behind-it' }
-  if (!newest || answer?.is === 'passes') return { reason: 'watching' }
+  if (!newest) return { reason: 'watching' }
   const isUpdated = isNew(inside?.examined?.updatedAt)
   if (TRY_LATER.includes(answer?.status))
     return { reason: isUpdated ? 'just-updated' : 'unavailable' }

@@ -194,6 +194,11 @@ const meanings = {
     step: 'restart',
     when: 'anyway',
   },
+  recovering: {
+    cause: 'unknown',
+    says: 'The service answers inside its guest',
+    advice: 'Wait for the next run of the check.',
+  },
   'fails-inside': unexplained('{service} runs, but fails inside its guest too'),
   unproven: {
     cause: 'unknown',

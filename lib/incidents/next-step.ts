@@ -18,7 +18,8 @@ export const withNextStep = (
   const isRepaired = incident?.state === 'acting' || incident?.state === 'verifying'
   const isOnItsWay =
     isRepaired && ['starting', 'unknown'].includes(found.diagnoses?.[0]?.cause ?? '')
-  if ((found.keepsWords || isOnItsWay) && incident?.name === found.name) {
+  const isRecovering = found.diagnoses?.[0]?.reason === 'recovering'
+  if ((found.keepsWords || isOnItsWay || isRecovering) && incident?.name === found.name) {
     problem.says = incident.says
     problem.evidence = incident.evidence
   }
