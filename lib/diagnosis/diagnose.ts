@@ -157,6 +157,18 @@ const isFrozen = (sample: Sample): boolean => {
   return frozen > 0 && (isSilent(sample) || (!sample.answer && frozen === count))
 }
 
+/** Docker holds the port of a container also before that listens, but drops no packets. */
+const isFiltered = (
+  samples: readonly Sample[],
+  { state }: Evidence,
+  service: Owner | undefined,
+): boolean =>
+  (service?.kind !== 'container' || state.last?.code === 'timeout') &&
+  isSeenTwice(
+    samples,
+    (one) => one.isListening === true && one.answer?.is === 'closed' && !isQueued(one),
+  )
+
 const ofRunning = (evidence: Evidence, inside: Inside, service: Owner | undefined): Found => {
   const { state, diskFaults, failedServices, servesOthers } = evidence
   const examined = examinedIn(inside, service)
@@ -174,8 +186,7 @@ const ofRunning = (evidence: Evidence, inside: Inside, service: Owner | undefine
   }
   if (!state.hasPassed) return { reason: isOutage ? 'never-passed' : 'wrong-answer' }
   if (answer?.is === 'passes') return { reason: 'recovering' }
-  if (listener && isSeenTwice(samples, (one) => one.answer?.is === 'closed' && !isQueued(one)))
-    return { reason: 'filtered' }
+  if (isFiltered(samples, evidence, service)) return { reason: 'filtered' }
   if (answer || !service || samples.length > 0) {
     const disk = diskFaults.find(({ isNew }) => isNew)
     const neighbour = failedServices.find((one) => !isSameService(one, service))

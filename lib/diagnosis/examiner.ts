@@ -128,7 +128,7 @@ export const createExaminer = (options: ExaminerOptions): Examiner => {
     // The look has shown that nothing listens, and a repair may be waiting for this node.
     if (ports.length === 1 && !inside.ports.some(({ port }) => port === ports[0]))
       return { ...sample, port: ports[0], answer: service ? { is: 'closed' } : undefined }
-    return { ...sample, ...(await ask(guest, state, ports, limitS)) }
+    return { ...sample, isListening: true, ...(await ask(guest, state, ports, limitS)) }
   }
 
   const record = (state: CheckState, sample: Sample): void => {

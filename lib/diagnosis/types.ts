@@ -35,6 +35,8 @@ export type Sample = {
   /** The port that was asked, and the answer; undefined if it could not be asked. */
   port: number | undefined
   answer: Answer | undefined
+  /** The look has shown a socket on that port. */
+  isListening?: boolean | undefined
   service: ExaminedService | undefined
 }
 
