@@ -189,7 +189,9 @@ const ofRunning = (evidence: Evidence, inside: Inside, service: Owner | undefine
   if (isFiltered(samples, evidence, service)) return { reason: 'filtered' }
   if (answer || !service || samples.length > 0) {
     const disk = diskFaults.find(({ isNew }) => isNew)
-    const neighbour = failedServices.find((one) => !isSameService(one, service))
+    // One that takes no connections, or is at work, does not fail for want of another.
+    const isItsOwn = samples.slice(-1).some(isQueued) || isAtWork(samples)
+    const neighbour = !isItsOwn && failedServices.find((one) => !isSameService(one, service))
     if (disk) return { reason: 'disk-failed', detail: disk.text }
     if (neighbour) return { reason: 'neighbour-failed', detail: nameOf(neighbour.name) }
   }
@@ -257,6 +259,8 @@ const ofUnresponsive = (
 
   // A server that takes its requests may be waiting for another one: an application, or an upstream resolver.
   const isWaiting = !isQueued(newest)
+  const [stalled] = evidence.stalledServices
+  if (isWaiting && stalled) return { reason: 'waits-for', detail: nameOf(stalled.name) }
   if (isWaiting && isWebServer(examined)) return { reason: 'behind-it' }
   if (servesOthers || (isWaiting && state.check.type === 'dns')) return { reason: 'fails-inside' }
   const silentMs = Math.min(spanOf(streakOf(samples, isSilent)), activityIn(samples).idleMs)

@@ -3,14 +3,14 @@ import { type Clock, isWithin, minutes, seconds } from '../base/clock.ts'
 import { messageOf } from '../base/errors.ts'
 import type { Log } from '../base/log.ts'
 import type { CheckState } from '../checks/types.ts'
-import type { Inside, Insides } from '../cluster/inside/types.ts'
+import type { Inside, Insides, Owner } from '../cluster/inside/types.ts'
 import { findGuest } from '../cluster/state/find-guest.ts'
 import type { ClusterSnapshot, GuestState } from '../cluster/state/types.ts'
 import type { Vmid } from '../proxmox/types.ts'
 import type { Ssh } from '../ssh/ssh.ts'
 import { askInside, sendsSecrets } from './ask-inside.ts'
 import { examinedIn } from './diagnose.ts'
-import { portsToAsk, serviceOf } from './target.ts'
+import { isSameService, parentIn, portsToAsk, serviceOf, servicesIn } from './target.ts'
 import type { Answer, Examination, Sample } from './types.ts'
 
 export type Examiner = {
@@ -40,6 +40,7 @@ const NEW_MS = minutes(4)
 /** Of the five commands that SSH runs on a node at once, some stay free for repairs. */
 const PER_NODE = 3
 const MOST_CHECKS = 6
+const MOST_NEIGHBOURS = 6
 const MOST_SAMPLES = 20
 /** Longer than most checks wait, so that a slow service is not taken for a silent one. */
 const PATIENCE_S = 30
@@ -60,6 +61,8 @@ const wasAnswered = ({ last }: CheckState): boolean =>
   last?.code === 'keyword' ||
   (last?.status !== undefined && !GATEWAY_ERRORS.includes(last.status))
 
+const isTimedOut = ({ last }: CheckState): boolean => last?.code === 'timeout'
+
 export const createExaminer = (options: ExaminerOptions): Examiner => {
   const { clock, log, ssh, insides, snapshot } = options
   const records = new Map<string, Entry>()
@@ -79,7 +82,22 @@ export const createExaminer = (options: ExaminerOptions): Examiner => {
       .sort((a, b) => b.since - a.since)
       .slice(0, MOST_CHECKS)
 
-  insides.examine((vmid) => failingIn(vmid).flatMap((state) => serviceOf(state) ?? []))
+  /** A check of a port passes also while its service hangs, and keeps those waiting that depend on it. */
+  const parentsOf = (states: readonly CheckState[]): CheckState[] =>
+    states.filter(isTimedOut).flatMap((state) => parentIn(options.checks(), state) ?? [])
+
+  /** The services of its failing checks, and those for which a silent service may be waiting. */
+  const suspectsIn = (vmid: Vmid): Owner[] => {
+    const states = failingIn(vmid)
+    const parents = parentsOf(failing()).filter(({ check }) => check.guest === String(vmid))
+    const inside = states.some(isTimedOut) ? insides.of(vmid) : undefined
+    const checked = [...states, ...parents].flatMap((state) => serviceOf(state) ?? [])
+    const others = (inside ? servicesIn(inside) : []).filter(
+      (service) => !checked.some((one) => isSameService(one, service)),
+    )
+    return [...checked, ...others.slice(0, MOST_NEIGHBOURS)]
+  }
+  insides.examine(suspectsIn)
 
   /** The best answer of its ports. One that speaks no HTTP ends the connection, which says nothing. */
   const ask = async (
@@ -150,6 +168,7 @@ export const createExaminer = (options: ExaminerOptions): Examiner => {
   }
 
   const examine = async (guest: GuestState): Promise<void> => {
+    for (const { check } of parentsOf(failingIn(guest.vmid))) void insides.look(Number(check.guest))
     await insides.look(guest.vmid)
     const inside = insides.of(guest.vmid)
     if (!inside || inside.isFromAgent) return

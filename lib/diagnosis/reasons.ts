@@ -148,6 +148,13 @@ const meanings = {
     says: 'In the guest, {detail} has failed at the same time',
     advice: 'Bring that back first.',
   },
+  'waits-for': {
+    cause: 'dependency',
+    says: '{service} is idle, and seems to wait for {detail}, which does not answer',
+    advice: 'Check that service first.',
+    step: 'restart',
+    when: 'anyway',
+  },
   'no-docker': {
     cause: 'dependency',
     says: 'Docker does not run in the guest',

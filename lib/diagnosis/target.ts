@@ -27,6 +27,26 @@ export const onlyServiceIn = ({ ports }: Inside): Owner | undefined => {
   return others.every((owner) => isSameService(owner, first)) ? first : undefined
 }
 
+/** The services of a guest that listen for clients. */
+export const servicesIn = ({ ports }: Inside): Owner[] => {
+  const owners = ports.filter(isService).flatMap(({ owner }) => owner ?? [])
+  return owners.filter((owner, i) => owners.findIndex((one) => isSameService(one, owner)) === i)
+}
+
+/** The examined services whose clients wait, for whatever reason. */
+export const stalledIn = (inside: Inside | undefined): Owner[] =>
+  (inside?.examined?.services ?? [])
+    .filter(({ processes, queuedPorts }) => processes?.frozen || queuedPorts.length > 0)
+    .map(({ kind, name }) => ({ kind, name }))
+
+export const parentIn = (
+  checks: readonly CheckState[],
+  { check: { dependsOn } }: CheckState,
+): CheckState | undefined =>
+  dependsOn === undefined
+    ? undefined
+    : checks.find(({ check }) => check.name.toLowerCase() === dependsOn.toLowerCase())
+
 /**
  * The ports on which to ask, the most likely first. That of the check is taken unless it belongs to
  * another service than the one that the check is about.

@@ -71,6 +71,8 @@ export type Evidence = {
   diskFaults: readonly DiskFault[]
   /** Those of the guest that have failed at about the same time. */
   failedServices: readonly Owner[]
+  /** The others of the guest, and that of the check it depends on, whose clients wait. */
+  stalledServices: readonly Owner[]
 }
 
 export type Diagnosis = {

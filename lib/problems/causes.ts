@@ -5,7 +5,7 @@
 import { keyOf } from '../base/keys.ts'
 import type { CheckState, ResultCode } from '../checks/types.ts'
 import type { GuestState } from '../cluster/state/types.ts'
-import { serviceOf } from '../diagnosis/target.ts'
+import { parentIn, serviceOf } from '../diagnosis/target.ts'
 import { withOneBrokenWay } from './broken-way.ts'
 import {
   checksOf,
@@ -72,14 +72,6 @@ export const withOneCause = (problems: Problem[], scene: Scene): Problem[] => {
   })
   return outages.size === 0 ? judged : withOneBrokenWay(judged, outages, scene)
 }
-
-const parentIn = (
-  checks: readonly CheckState[],
-  { check: { dependsOn } }: CheckState,
-): CheckState | undefined =>
-  dependsOn === undefined
-    ? undefined
-    : checks.find(({ check }) => check.name.toLowerCase() === dependsOn.toLowerCase())
 
 /** The check that it depends on has failed and is not down yet, or has not run since. */
 const awaitsParent = (

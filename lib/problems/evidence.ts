@@ -7,7 +7,7 @@ import { failedUnits, isMissed, mayBeStopped, missingMountsOf } from '../cluster
 import { FULL, type Inside, type Owner } from '../cluster/inside/types.ts'
 import type { GuestState, Use } from '../cluster/state/types.ts'
 import { diagnose } from '../diagnosis/diagnose.ts'
-import { isSameService, serviceOf } from '../diagnosis/target.ts'
+import { isSameService, parentIn, serviceOf, stalledIn } from '../diagnosis/target.ts'
 import type { Diagnosis, DiskFault, Evidence, ReverseProxy } from '../diagnosis/types.ts'
 import { guestOf, ownObjectOf } from './outages.ts'
 import { guestKey, guestName, seesGuest, shareOf } from './scene.ts'
@@ -153,6 +153,12 @@ export const failedServicesIn = (guest: GuestState, state: CheckState, scene: Sc
   })
 }
 
+const stalledParentOf = (state: CheckState, scene: Scene): Owner[] => {
+  const parent = parentIn(scene.checks ?? [], state)
+  const inside = parent && scene.inside?.(Number(parent.check.guest))
+  return parent ? stalledIn(inside).filter((one) => isSameService(one, serviceOf(parent))) : []
+}
+
 export const evidenceFor = (state: CheckState, scene: Scene): Evidence => {
   const guest = guestOf(state, scene)
   const look = guest && scene.inside?.(guest.vmid)
@@ -174,6 +180,10 @@ export const evidenceFor = (state: CheckState, scene: Scene): Evidence => {
     ),
     diskFaults: guest && inside ? diskFaultsIn(inside, guest, state, scene) : [],
     failedServices: guest && inside ? failedServicesIn(guest, state, scene) : [],
+    stalledServices: [
+      ...stalledParentOf(state, scene),
+      ...stalledIn(inside).filter((one) => !isSameService(one, serviceOf(state))),
+    ],
   }
 }
 
