@@ -5,6 +5,10 @@ import type { CheckMemory, GuestIdentity, GuestSighting, Result } from './types.
 const isSameGuest = (a: GuestIdentity, b: GuestIdentity): boolean =>
   a.name === b.name || a.macs.some((mac) => b.macs.includes(mac))
 
+/** As a proxy shows it for a service that is silent or gone. */
+const getsNoAnswer = ({ code, status }: Result): boolean =>
+  code === 'timeout' || status === 502 || status === 504
+
 /** Updates the memory of a check after a result. Returns false if another guest has its VMID now. */
 export const learnGuest = (memory: CheckMemory, guest: GuestSighting, result: Result): boolean => {
   const { guestIdentity: known } = memory
@@ -16,6 +20,7 @@ export const learnGuest = (memory: CheckMemory, guest: GuestSighting, result: Re
   if (isOther) memory.owner = undefined
   if (hasPassed) memory.guestIdentity = guest.identity ?? known
   if (hasPassed && guest.isSeen) memory.likelyOwner = guest.likelyOwner
+  if (memory.hasPassed && getsNoAnswer(result)) memory.likelyOwner ??= guest.suspect
   // While the service is down, another program may hold its port, such as the stub of systemd-resolved.
   memory.owner = hasPassed ? (guest.owner ?? memory.owner) : (memory.owner ?? guest.owner)
   return true

@@ -62,6 +62,8 @@ export type GuestIdentity = { name: string; macs: readonly string[] }
 export type GuestSighting = Pick<CheckMemory, 'owner' | 'likelyOwner'> & {
   identity?: GuestIdentity | undefined
   address?: string | undefined
+  /** The only one of its services that is unwell, and that no other check watches. */
+  suspect?: Owner | undefined
   /** There is a look into it. */
   isSeen?: boolean | undefined
 }
@@ -85,7 +87,7 @@ export type CheckMemory = {
   isPaused?: boolean | undefined
   /** What listened on its port when the guest was last looked into. */
   owner?: Owner | undefined
-  /** The only service of its guest, for a check that goes through a proxy. */
+  /** For a check that goes through a proxy: the only service of its guest, or the only one that fails with it. */
   likelyOwner?: Owner | undefined
   /** Of a push check: the secret part of its URL, and the last call, or else its creation. */
   token?: string | undefined

@@ -1,7 +1,11 @@
 /** Which service of a guest stands behind a check, and on which port it can be asked. Pure. */
+import { minutes } from '../base/clock.ts'
 import { isService } from '../checks/proposals.ts'
 import type { Check, CheckState } from '../checks/types.ts'
 import type { Inside, ListeningPort, Owner } from '../cluster/inside/types.ts'
+
+/** A check notices the end of its service within this time. */
+const LATELY_MS = minutes(3)
 
 export const isSameService = (a: Owner | undefined, b: Owner | undefined): boolean =>
   a !== undefined && a.kind === b?.kind && a.name === b.name
@@ -38,6 +42,18 @@ export const stalledIn = (inside: Inside | undefined): Owner[] =>
   (inside?.examined?.services ?? [])
     .filter(({ processes, queuedPorts }) => processes?.frozen || queuedPorts.length > 0)
     .map(({ kind, name }) => ({ kind, name }))
+
+/** For a check behind a proxy, in a guest with several services: those that are seen to be unwell. */
+export const ailingIn = (inside: Inside): Owner[] => {
+  const containers = (inside.containers ?? []).filter(
+    ({ isLooping, wasRunning, end }) =>
+      isLooping || (wasRunning && end?.ports.length && inside.at - (end.at ?? 0) < LATELY_MS),
+  )
+  return [
+    ...stalledIn(inside),
+    ...containers.map(({ name }): Owner => ({ kind: 'container', name })),
+  ]
+}
 
 export const parentIn = (
   checks: readonly CheckState[],

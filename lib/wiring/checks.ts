@@ -4,7 +4,8 @@ import { parseRef } from '../base/sites.ts'
 import { type Checks, createChecks } from '../checks/checks.ts'
 import { runCheck } from '../checks/run/run.ts'
 import type { Check, CheckState, GuestSighting } from '../checks/types.ts'
-import { onlyServiceIn, ownerOfPort } from '../diagnosis/target.ts'
+import type { Inside, Owner } from '../cluster/inside/types.ts'
+import { ailingIn, isSameService, onlyServiceIn, ownerOfPort } from '../diagnosis/target.ts'
 import type { Site } from '../sites/types.ts'
 import type { Needs } from './services.ts'
 
@@ -21,19 +22,28 @@ const locate = ({ sites }: Needs<'sites'>, { guest }: Check) => {
   return site && { site, vmid: Number(name) }
 }
 
-const sightingOf = (needs: Needs<'sites'>, check: Check): GuestSighting => {
+const suspectIn = (inside: Inside, { guest }: Check, checks: Checks): Owner | undefined => {
+  const isWatched = (service: Owner): boolean =>
+    checks.list().some(({ check, owner }) => check.guest === guest && isSameService(owner, service))
+  const [first, ...others] = ailingIn(inside).filter((service) => !isWatched(service))
+  return others.length === 0 ? first : undefined
+}
+
+const sightingOf = (needs: Needs<'sites'>, check: Check, checks: Checks): GuestSighting => {
   const { site, vmid = 0 } = locate(needs, check) ?? {}
   if (!site) return {}
   const name = site.cluster.guest(vmid)?.name
   const macs = site.inventory.of(vmid)?.macs
   const inside = site.insides?.of(vmid)
   const owner = inside && ownerOfPort(check, inside)
+  const isProxied = inside && !owner && check.type === 'http'
   return {
     identity: name && macs ? { name, macs } : undefined,
     address: site.guestAddresses.of(vmid),
     isSeen: inside !== undefined,
     owner,
-    likelyOwner: inside && !owner && check.type === 'http' ? onlyServiceIn(inside) : undefined,
+    likelyOwner: isProxied ? onlyServiceIn(inside) : undefined,
+    suspect: isProxied ? suspectIn(inside, check, checks) : undefined,
   }
 }
 
@@ -55,10 +65,10 @@ export const openChecks = (needs: ForChecks, onStop: OnStop): Checks => {
     if (node)
       for (const topic of ['failedUnits', 'bridgePorts']) void site.cluster.readNow(topic, node)
   }
-  const checks = createChecks({
+  const checks: Checks = createChecks({
     ...{ db, clock, log, configured: config.checks },
     run: async (check) => machines.simulateCheck?.(check) ?? runCheck(check, clock),
-    guestOf: (check) => sightingOf(needs, check),
+    guestOf: (check) => sightingOf(needs, check, checks),
     onDown: lookInside,
     onBack: lookInside,
     onChange() {
