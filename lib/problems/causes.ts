@@ -201,8 +201,12 @@ const createCauses = (
   const behindProxy = (state: CheckState): Problem[] => {
     const proxy = mayBeInnocent(state) ? proxyGuestOf(state, scene) : undefined
     if (!proxy) return []
-    const failed = diagnosisOf(state, scene)?.reason === 'proxy-dead' ? failedIn(proxy, state) : []
-    return [...ofNode(proxy.node), ...on(guestKey(proxy), ...GUEST_DOWN), ...failed]
+    const key = guestKey(proxy)
+    const full = on(key, 'guest.filesystem').filter(({ severity }) => severity === 'crit')
+    const disks = [...full, ...on(key, 'guest.read-only', 'guest.mount-missing')]
+    const isDead = diagnosisOf(state, scene)?.reason === 'proxy-dead'
+    const failed = isDead ? [...failedIn(proxy, state), ...disks] : []
+    return [...ofNode(proxy.node), ...on(key, ...GUEST_DOWN), ...failed]
   }
 
   /** The check of the proxy itself, if that is down for a reason of its own. */
@@ -212,7 +216,10 @@ const createCauses = (
     const candidates = proxy
       ? checksOf(proxy, scene)
       : checksThrough(state, scene).filter(({ owner }) => owner)
-    return candidates.find((one) => one.status === 'down' && !mayBeInnocent(one))
+    // Where the address is known to be that of the proxy, its own check needs no proof.
+    return candidates.find(
+      (one) => one.status === 'down' && (proxy ? !worksInside(one) : !mayBeInnocent(one)),
+    )
   }
 
   /** The host of the check is a node, or the server of a storage. */

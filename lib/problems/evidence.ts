@@ -75,6 +75,9 @@ export const proxyGuestOf = (state: CheckState, scene: Scene): GuestState | unde
   return isOwn ? undefined : guest
 }
 
+/** Unlike 502 and 504, these do not blame what is behind a proxy. */
+const OWN_ERRORS: readonly (number | undefined)[] = [500, 503]
+
 /** An address is that of a proxy if it belongs to another guest, or if services of several share it. */
 const proxyOf = (state: CheckState, scene: Scene): ReverseProxy | undefined => {
   const { check, last } = state
@@ -87,9 +90,13 @@ const proxyOf = (state: CheckState, scene: Scene): ReverseProxy | undefined => {
   if (!isShared && !(guest && check.guest)) return undefined
   // A proxy that works is silent too, while it waits for one application.
   const isSilent = isShared && peers.every((peer) => peer.last?.code === 'timeout')
+  const isErring =
+    isShared &&
+    OWN_ERRORS.includes(last?.status) &&
+    peers.every((peer) => peer.last?.status === last?.status)
   return {
     name: guest ? guestName(guest) : nameOf(gate),
-    isDead: last?.code === 'refused' || last?.code === 'unreachable' || isSilent,
+    isDead: last?.code === 'refused' || last?.code === 'unreachable' || isSilent || isErring,
   }
 }
 
