@@ -58,11 +58,25 @@ const problemOf = (
   }
 }
 
+/** It has not recovered while its checks fail for another cause, so it becomes a part of that. */
+const handedOver = (scene: Scene, problemBehind: ProblemBehind): Problem[] => {
+  const { evidence = [] } = scene.openOn?.('check.down', 'jarvis').find(({ id }) => id === ID) ?? {}
+  const states = (scene.checks ?? []).filter(
+    ({ check, status }) =>
+      status === 'down' && evidence.some(({ label }) => label === harmless(check.name)),
+  )
+  const cause = states.map(problemBehind).find(Boolean)
+  return cause ? asPartOf({ ...problemOf([], states, scene), keepsWords: true }, cause, scene) : []
+}
+
+type ProblemBehind = (state: CheckState) => Problem | undefined
+
 /** `outages`: the failing checks by the object of their problem. */
 export const withOneBrokenWay = (
   problems: Problem[],
   outages: ReadonlyMap<string, CheckState[]>,
   scene: Scene,
+  problemBehind: ProblemBehind,
 ): Problem[] => {
   const parts = problems.filter(
     (problem) =>
@@ -73,7 +87,7 @@ export const withOneBrokenWay = (
       !scene.isMuted?.(problem),
   )
   const [first] = parts
-  if (!first) return problems
+  if (!first) return [...problems, ...handedOver(scene, problemBehind)]
   if (parts.length === 1 && scene.sinceOf?.(ID) === undefined) {
     const isUndecided = (state: CheckState): boolean =>
       state.check.guest !== undefined &&

@@ -17,7 +17,7 @@ import {
   problemOfService,
   proxyGuestOf,
 } from './evidence.ts'
-import { guestOf, isTroubled, namesOf, outagesIn } from './outages.ts'
+import { guestOf, isTroubled, namesOf, outagesIn, ownObjectOf } from './outages.ts'
 import { asPartOf } from './part-of.ts'
 import type { Problem } from './problems.ts'
 import { guestKey, shareOf, storageKey } from './scene.ts'
@@ -70,7 +70,9 @@ export const withOneCause = (problems: Problem[], scene: Scene): Problem[] => {
       problem.isWaiting || own?.every((state) => awaitsParent(state, problem, checks))
     return { ...(states ? listing(problem, states, isCutOff) : problem), services, isWaiting }
   })
-  return outages.size === 0 ? judged : withOneBrokenWay(judged, outages, scene)
+  const problemBehind = (state: CheckState): Problem | undefined =>
+    causeOf(state) ?? judged.find(({ id }) => id === `check.down ${ownObjectOf(state)}`)
+  return outages.size === 0 ? judged : withOneBrokenWay(judged, outages, scene, problemBehind)
 }
 
 /** The check that it depends on has failed and is not down yet, or has not run since. */
