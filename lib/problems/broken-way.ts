@@ -1,5 +1,6 @@
 /** Services of several guests or hosts that work, and cannot be reached, are one problem. Pure. */
 import { minutes } from '../base/clock.ts'
+import { isKeyOf } from '../base/keys.ts'
 import { harmless } from '../base/sanitize.ts'
 import type { CheckState } from '../checks/types.ts'
 import { CAUSE_WORDS, meaningOf, type Reason } from '../diagnosis/reasons.ts'
@@ -7,6 +8,7 @@ import { diagnosisOf } from './evidence.ts'
 import { applicationsIn, namesOf, resultsOf, WAIT_FOR_CAUSE_MS } from './outages.ts'
 import { asPartOf } from './part-of.ts'
 import type { Problem } from './problems.ts'
+import { vmidOf } from './repair.ts'
 import type { Scene } from './types.ts'
 
 const ID = 'check.down jarvis way'
@@ -14,6 +16,25 @@ const ID = 'check.down jarvis way'
 const SHARED: readonly (Reason | undefined)[] = ['works-inside', 'proxy-dead', 'no-name']
 /** One that is examined first waits this long at most for those that have failed with it. */
 const TOGETHER_MS = minutes(2)
+
+const isShared = ({ diagnoses }: Problem): boolean =>
+  diagnoses?.every(({ reason }) => SHARED.includes(reason)) ?? false
+
+const isSilentAndUnseen = (problem: Problem, scene: Scene): boolean =>
+  (problem.cause === 'timeout' || problem.cause === 'unreachable') &&
+  problem.diagnoses?.every(({ reason }) => reason === 'unseen') === true &&
+  isKeyOf('guest', problem.object) &&
+  scene.whyUnseen?.(vmidOf(problem)) !== undefined
+
+/** Where Jarvis cannot look inside, only the coincidence tells of a common cause. */
+const fellSilentWithOthers = (problem: Problem, all: readonly Problem[], scene: Scene): boolean =>
+  isSilentAndUnseen(problem, scene) &&
+  all.some(
+    (other) =>
+      other !== problem &&
+      (isShared(other) || isSilentAndUnseen(other, scene)) &&
+      Math.abs((other.since ?? 0) - (problem.since ?? 0)) < TOGETHER_MS,
+  )
 
 const problemOf = (
   parts: readonly Problem[],
@@ -25,12 +46,18 @@ const problemOf = (
   const isAlike = diagnoses.every(
     ({ reason, detail }) => reason === first?.reason && detail === first.detail,
   )
-  const { says, advice } = meaningOf(isAlike && first ? first.reason : 'works-inside')
+  const { says, advice } = meaningOf(
+    isAlike && first?.cause === 'blocked' ? first.reason : 'works-inside',
+  )
   const isOne = applicationsIn(states).length === 1
   const how =
     isAlike && first?.reason === 'proxy-dead'
       ? says.replace('{detail}', () => first.detail ?? '')
       : undefined
+  const isProved = parts.length === 0 || parts.some(isShared)
+  const broken = isProved
+    ? `The way to ${isOne ? 'it' : 'them'} is broken`
+    : 'They fell silent together'
   const since = Math.min(...states.map((state) => state.since))
   const inside = states.filter(
     (state) => scene.examinationOf?.(state.check.name)?.samples.at(-1)?.answer?.is === 'passes',
@@ -41,12 +68,12 @@ const problemOf = (
     object: 'jarvis',
     detail: 'way',
     name: namesOf(states, 3),
-    says: `cannot be reached. ${how ?? `The way to ${isOne ? 'it' : 'them'} is broken`}`,
+    says: `cannot be reached. ${how ?? broken}`,
     severity: 'crit',
     since,
     evidence: [
       ...resultsOf(states),
-      { label: 'Cause', value: CAUSE_WORDS.blocked },
+      { label: 'Cause', value: CAUSE_WORDS[isProved ? 'blocked' : 'unknown'] },
       ...(inside.length > 0 ? [{ label: 'Answers inside its guest', value: namesOf(inside) }] : []),
     ],
     nextStep: advice,
@@ -80,7 +107,7 @@ export const withOneBrokenWay = (
 ): Problem[] => {
   const parts = problems.filter(
     (problem) =>
-      problem.diagnoses?.every(({ reason }) => SHARED.includes(reason)) &&
+      (isShared(problem) || fellSilentWithOthers(problem, problems, scene)) &&
       problem.severity === 'crit' &&
       problem.object !== 'jarvis' &&
       !problem.partOf &&
