@@ -187,7 +187,9 @@ export const createChecks = (options: ChecksOptions): Checks => {
 
   const onChange = (before: CheckState, now: CheckState): void => {
     const watch = watches.get(idOf(now.check.name))
-    if (watch && (now.status === 'down' || watch.endedOutages.length > 0)) saveSoon(watch)
+    const isFirstPass = now.hasPassed && !before.hasPassed
+    if (watch && (isFirstPass || now.status === 'down' || watch.endedOutages.length > 0))
+      saveSoon(watch)
     if (now.status === 'down' && before.status !== 'down') {
       options.onDown(now)
       runRelated(now)
