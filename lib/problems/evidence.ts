@@ -1,6 +1,6 @@
 /** Collects from a scene what the diagnosis of a failed check goes by. Pure. */
 import { isIP, isIPv6 } from 'node:net'
-import { minutes } from '../base/clock.ts'
+import { minutes, seconds } from '../base/clock.ts'
 import { nameOf } from '../base/sanitize.ts'
 import type { CheckState } from '../checks/types.ts'
 import { failedUnits, isMissed, mayBeStopped, missingMountsOf } from '../cluster/inside/faults.ts'
@@ -139,6 +139,9 @@ const diskFaultsIn = (
 export const problemOfService = ({ kind, name }: Owner, guest: GuestState): string =>
   `${kind === 'unit' ? 'guest.unit-failed' : 'guest.docker-down'} ${guestKey(guest)} ${name}`
 
+/** The end of a container is known only as exactly as a look takes. */
+const END_KNOWN_MS = seconds(30)
+
 /** The units and containers of a guest that have failed at about the time at which a check did. */
 export const failedServicesIn = (guest: GuestState, state: CheckState, scene: Scene): Owner[] => {
   const inside = scene.inside?.(guest.vmid)
@@ -149,7 +152,7 @@ export const failedServicesIn = (guest: GuestState, state: CheckState, scene: Sc
   const failed: Owner[] = [
     ...units.map(({ name }) => ({ kind: 'unit' as const, name })),
     ...(inside.containers ?? [])
-      .filter(isMissed)
+      .filter((one) => isMissed(one) && (one.end?.at ?? 0) <= state.since + END_KNOWN_MS)
       .map(({ name }) => ({ kind: 'container' as const, name })),
   ]
   return failed.filter((service) => {
