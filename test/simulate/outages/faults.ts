@@ -138,7 +138,7 @@ const loads = {
   'busy now and then': ofService('busy', {
     conduct: CONDUCTS.busy,
     atStart: 'lasts',
-    recurs: { ms: minutes(6), periodMs: minutes(30), times: 3 },
+    recurs: { ms: minutes(6), periodMs: minutes(30), times: 2 },
   }),
 }
 

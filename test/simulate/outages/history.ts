@@ -9,9 +9,9 @@ import { type CheckPlan, SERVICES, type Service, serviceNamed } from './services
 export type FaultPlan = { kind: string; service: Service; atMs: number; ms: number }
 export type OutageHistory = ReturnType<typeof outageHistoryOf>
 
-const DURATIONS = [seconds(15), seconds(50), ...[2, 4, 7, 7, 12, 12, 12, 20, 35].map(minutes)]
+const DURATIONS = [seconds(15), seconds(50), ...[2, 2, 4, 4, 7, 7, 12, 12, 15].map(minutes)]
 /** They cost the most time to play. */
-const LONG = { ms: hours(2), share: 0.03 }
+const LONG = { durations: [minutes(35), minutes(35), hours(2)], share: 0.03 }
 const CAUSES = [...new Set(Object.values(FAULTS).map(({ cause }) => cause))]
 
 const createDice = (seed: number) => {
@@ -48,7 +48,7 @@ const drawFault = ({ chance, pick }, among: Service[], atMs: number): FaultPlan 
     Object.keys(FAULTS).filter((kind) => FAULTS[kind].cause === cause && fitsAny(kind))
   const kind = pick(kindsOf(pick(CAUSES.filter((cause) => kindsOf(cause).length > 0))))
   const service = pick(among.filter((one) => FAULTS[kind].fits?.(one) ?? true))
-  return { kind, service, atMs, ms: chance(LONG.share) ? LONG.ms : pick(DURATIONS) }
+  return { kind, service, atMs, ms: pick(chance(LONG.share) ? LONG.durations : DURATIONS) }
 }
 
 export const outageHistoryOf = (seed: number) => {

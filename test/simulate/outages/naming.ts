@@ -82,6 +82,7 @@ export const createNamingJudge = (scene, truth: Truth, deeds) => {
   /** Nothing tells these from what they look like, not even inside the guest. */
   const lookOf = ({ fault, cause }: Reason): Cause => {
     if (fault.kind === 'slow' && cause === 'dependency') return 'busy'
+    if (truth.seemsToWait(fault)) return 'dependency'
     const hasNotServed = fault.from - truth.startedAt(fault.service) <= LAG_MS
     return fault.kind.startsWith('deadlock') && hasNotServed ? 'starting' : cause
   }

@@ -14,7 +14,7 @@ import { createTruth } from './truth.ts'
 /** Every check has passed, and Jarvis has looked into the guests. */
 const SETTLED_MS = minutes(3)
 /** For the recovery to be sent. */
-const AFTERMATH_MS = minutes(4)
+const AFTERMATH_MS = minutes(2.5)
 /** An interrupted migration begins anew, so a history could go on for ever. */
 const OVERTIME_MS = minutes(45)
 const LOOK_MS = seconds(5)

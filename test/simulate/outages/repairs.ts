@@ -2,6 +2,7 @@
 import { minutes } from '../../../lib/base/clock.ts'
 import type { OutageHistory } from './history.ts'
 import { LAG_MS } from './naming.ts'
+import { SERVICES } from './services.ts'
 import type { Fault, Truth } from './truth.ts'
 
 /** The slowest check, the proof of a hang and the repair, with time to spare. */
@@ -46,6 +47,11 @@ export const createRepairJudge = (scene, history: OutageHistory, truth: Truth, p
     const renewedAt = Math.max(truth.startedAt(fault.service), truth.updatedAt(fault.service))
     if (fault.kind.startsWith('deadlock') && clock.now() - renewedAt < MIGRATION_MS)
       return 'it may be migrating'
+    if (truth.seemsToWait(fault)) return 'it may be waiting for its neighbour'
+    const { isProxied, namesProgram } = truth.checks.find((check) => check.name === name) ?? {}
+    const hasNeighbours = SERVICES.some((one) => one.vmid === vmid && one.name !== name)
+    if (fault.kind === 'deadlock of its workers' && isProxied && !namesProgram && hasNeighbours)
+      return 'nothing ties its check to it'
     const fails = (check) =>
       check.service?.name === name && check.name !== 'typo' && truth.resultOf(check).code !== 'ok'
     const isSeen =

@@ -161,6 +161,13 @@ export const createTruth = (scene, history: OutageHistory) => {
         world.guest(service.vmid)?.states.at(-1).since ?? 0,
       ),
     updatedAt: ({ vmid }: Service): number => insideOf(world.guest(vmid)).updatedAt ?? 0,
+    /** It takes requests and idles, while another service of its guest has failed, which it might need. */
+    seemsToWait: ({ kind, service }: Fault): boolean =>
+      kind === 'deadlock of its workers' &&
+      active().some(
+        (one) =>
+          one.strikes === 'service' && one.service.vmid === service.vmid && one.service !== service,
+      ),
     /** All faults that stand between a check and its success. */
     reasonsFor(check: CheckPlan): Reason[] {
       const { service, isProxied } = check
