@@ -17,8 +17,11 @@ const SHARED: readonly (Reason | undefined)[] = ['works-inside', 'proxy-dead', '
 /** One that is examined first waits this long at most for those that have failed with it. */
 const TOGETHER_MS = minutes(2)
 
-const isShared = ({ diagnoses }: Problem): boolean =>
-  diagnoses?.every(({ reason }) => SHARED.includes(reason)) ?? false
+/** A check whose service is unknown follows the others of its guest. */
+const isShared = ({ diagnoses = [] }: Problem): boolean => {
+  const seen = diagnoses.filter(({ reason }) => reason !== 'unseen')
+  return seen.length > 0 && seen.every(({ reason }) => SHARED.includes(reason))
+}
 
 const isSilentAndUnseen = (problem: Problem, scene: Scene): boolean =>
   (problem.cause === 'timeout' || problem.cause === 'unreachable') &&
