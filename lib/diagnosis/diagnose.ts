@@ -197,7 +197,21 @@ const ofRunning = (evidence: Evidence, inside: Inside, service: Owner | undefine
   }
   if (!isOutage) return { reason: 'wrong-answer' }
   if (!examined) return { reason: service ? 'watching' : 'unseen' }
-  return ofUnready(evidence, examined, samples) ?? ofUnresponsive(evidence, examined, samples)
+  return (
+    ofWaiting(evidence, samples) ??
+    ofUnready(evidence, examined, samples) ??
+    ofUnresponsive(evidence, examined, samples)
+  )
+}
+
+/** It takes requests and idles, while the clients of another service wait. */
+const ofWaiting = (
+  { stalledServices: [stalled] }: Evidence,
+  samples: readonly Sample[],
+): Found | undefined => {
+  const newest = samples.at(-1)
+  const isWaiting = newest && isSilent(newest) && !isQueued(newest) && !isAtWork(samples)
+  return stalled && isWaiting ? { reason: 'waits-for', detail: nameOf(stalled.name) } : undefined
 }
 
 /** It has not worked since its start. Like a startup probe of Kubernetes, this rules out a hang. */
@@ -259,8 +273,6 @@ const ofUnresponsive = (
 
   // A server that takes its requests may be waiting for another one: an application, or an upstream resolver.
   const isWaiting = !isQueued(newest)
-  const [stalled] = evidence.stalledServices
-  if (isWaiting && stalled) return { reason: 'waits-for', detail: nameOf(stalled.name) }
   if (isWaiting && isWebServer(examined)) return { reason: 'behind-it' }
   if (servesOthers || (isWaiting && state.check.type === 'dns')) return { reason: 'fails-inside' }
   const silentMs = Math.min(spanOf(streakOf(samples, isSilent)), activityIn(samples).idleMs)
