@@ -138,10 +138,11 @@ const isSeenTwice = (samples: readonly Sample[], holds: (sample: Sample) => bool
 /** A service that has just recovered passes inside too, until its check runs again. */
 const worksOnlyInside = (samples: readonly Sample[], { state }: Evidence): boolean => {
   const passing = streakOf(samples, (one) => one.answer?.is === 'passes')
-  const [first, second] = passing
-  if (!first || !second) return false
+  // A sample has the time of its look, and its answer may have come much later.
+  const [, second] = passing
+  if (!second) return false
   const askedAt = (state.last?.at ?? 0) - seconds(state.check.timeoutSeconds)
-  return passing.length === samples.length || askedAt > first.at
+  return passing.length === samples.length || askedAt > second.at
 }
 
 /** A container has ports of its own, whose numbers may differ from those that it publishes. */
