@@ -220,7 +220,9 @@ const createCauses = (
       : checksThrough(state, scene).filter(({ owner }) => owner)
     // Where the address is known to be that of the proxy, its own check needs no proof.
     return candidates.find(
-      (one) => one.status === 'down' && (proxy ? !worksInside(one) : !mayBeInnocent(one)),
+      (one) =>
+        one.status === 'down' &&
+        (proxy ? diagnosisOf(one, scene)?.reason !== 'works-inside' : !mayBeInnocent(one)),
     )
   }
 
