@@ -5,9 +5,9 @@ import type { CheckMemory, GuestIdentity, GuestSighting, Result } from './types.
 const isSameGuest = (a: GuestIdentity, b: GuestIdentity): boolean =>
   a.name === b.name || a.macs.some((mac) => b.macs.includes(mac))
 
-/** As a proxy shows it for a service that is silent or gone. */
-const getsNoAnswer = ({ code, status }: Result): boolean =>
-  code === 'timeout' || status === 502 || status === 504
+/** As a proxy shows it for a service that is silent, gone or not ready. */
+const getsNoAnswer = ({ code, status = 0 }: Result): boolean =>
+  code === 'timeout' || [502, 503, 504].includes(status)
 
 /** Updates the memory of a check after a result. Returns false if another guest has its VMID now. */
 export const learnGuest = (memory: CheckMemory, guest: GuestSighting, result: Result): boolean => {

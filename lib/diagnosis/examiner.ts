@@ -86,11 +86,13 @@ export const createExaminer = (options: ExaminerOptions): Examiner => {
   const parentsOf = (states: readonly CheckState[]): CheckState[] =>
     states.filter(isTimedOut).flatMap((state) => parentIn(options.checks(), state) ?? [])
 
-  /** The services of its failing checks, and those for which a silent service may be waiting. */
+  /** The services of its failing checks, and those that may be behind one, or for which a silent one may wait. */
   const suspectsIn = (vmid: Vmid): Owner[] => {
     const states = failingIn(vmid)
     const parents = parentsOf(failing()).filter(({ check }) => check.guest === String(vmid))
-    const inside = states.some(isTimedOut) ? insides.of(vmid) : undefined
+    const inside = states.some((state) => isTimedOut(state) || !serviceOf(state))
+      ? insides.of(vmid)
+      : undefined
     const checked = [...states, ...parents].flatMap((state) => serviceOf(state) ?? [])
     const others = (inside ? servicesIn(inside) : []).filter(
       (service) => !checked.some((one) => isSameService(one, service)),

@@ -4,7 +4,7 @@ import { isService } from '../checks/proposals.ts'
 import type { Check, CheckState } from '../checks/types.ts'
 import type { Inside, ListeningPort, Owner } from '../cluster/inside/types.ts'
 
-/** A check notices the end of its service within this time. */
+/** A check notices the end or the start of its service within this time. */
 const LATELY_MS = minutes(3)
 
 export const isSameService = (a: Owner | undefined, b: Owner | undefined): boolean =>
@@ -31,11 +31,12 @@ export const onlyServiceIn = ({ ports }: Inside): Owner | undefined => {
   return others.every((owner) => isSameService(owner, first)) ? first : undefined
 }
 
+const distinct = (owners: readonly Owner[]): Owner[] =>
+  owners.filter((owner, i) => owners.findIndex((one) => isSameService(one, owner)) === i)
+
 /** The services of a guest that listen for clients. */
-export const servicesIn = ({ ports }: Inside): Owner[] => {
-  const owners = ports.filter(isService).flatMap(({ owner }) => owner ?? [])
-  return owners.filter((owner, i) => owners.findIndex((one) => isSameService(one, owner)) === i)
-}
+export const servicesIn = ({ ports }: Inside): Owner[] =>
+  distinct(ports.filter(isService).flatMap(({ owner }) => owner ?? []))
 
 /** The examined services whose clients wait, for whatever reason. */
 export const stalledIn = (inside: Inside | undefined): Owner[] =>
@@ -49,10 +50,14 @@ export const ailingIn = (inside: Inside): Owner[] => {
     ({ isLooping, wasRunning, end }) =>
       isLooping || (wasRunning && end?.ports.length && inside.at - (end.at ?? 0) < LATELY_MS),
   )
-  return [
+  const started = (inside.examined?.services ?? []).filter(
+    ({ startedAt = 0 }) => inside.at - startedAt < LATELY_MS,
+  )
+  return distinct([
     ...stalledIn(inside),
+    ...started.map(({ kind, name }) => ({ kind, name })),
     ...containers.map(({ name }): Owner => ({ kind: 'container', name })),
-  ]
+  ])
 }
 
 export const parentIn = (

@@ -5,7 +5,13 @@ import { type Checks, createChecks } from '../checks/checks.ts'
 import { runCheck } from '../checks/run/run.ts'
 import type { Check, CheckState, GuestSighting } from '../checks/types.ts'
 import type { Inside, Owner } from '../cluster/inside/types.ts'
-import { ailingIn, isSameService, onlyServiceIn, ownerOfPort } from '../diagnosis/target.ts'
+import {
+  ailingIn,
+  isSameService,
+  onlyServiceIn,
+  ownerOfPort,
+  serviceOf,
+} from '../diagnosis/target.ts'
 import type { Site } from '../sites/types.ts'
 import type { Needs } from './services.ts'
 
@@ -24,7 +30,7 @@ const locate = ({ sites }: Needs<'sites'>, { guest }: Check) => {
 
 const suspectIn = (inside: Inside, { guest }: Check, checks: Checks): Owner | undefined => {
   const isWatched = (service: Owner): boolean =>
-    checks.list().some(({ check, owner }) => check.guest === guest && isSameService(owner, service))
+    checks.list().some((one) => one.check.guest === guest && isSameService(serviceOf(one), service))
   const [first, ...others] = ailingIn(inside).filter((service) => !isWatched(service))
   return others.length === 0 ? first : undefined
 }
