@@ -9,7 +9,7 @@ export const LAG_MS = minutes(3)
 /** The cause that stands then counts for the table. */
 const VERDICT_MS = minutes(5)
 /** A simulated service is ready at once, but for this long it is true to say that it is starting. */
-const START_MS = minutes(1)
+const START_MS = minutes(2)
 /** Two incidents may take this long to become one. */
 const MERGE_MS = minutes(1)
 
@@ -83,8 +83,8 @@ export const createNamingJudge = (scene, truth: Truth, deeds) => {
   const lookOf = ({ fault, cause }: Reason): Cause => {
     if (fault.kind === 'slow' && cause === 'dependency') return 'busy'
     if (truth.seemsToWait(fault)) return 'dependency'
-    const hasNotServed = fault.from - truth.startedAt(fault.service) <= LAG_MS
-    return fault.kind.startsWith('deadlock') && hasNotServed ? 'starting' : cause
+    const isLikeStart = fault.kind.startsWith('deadlock') || cause === 'busy'
+    return isLikeStart && fault.followsStart ? 'starting' : cause
   }
 
   const judge = (named: string, checks: CheckPlan[], where: string) => {
@@ -149,6 +149,7 @@ export const createNamingJudge = (scene, truth: Truth, deeds) => {
       judge(diagnosis.cause, about.length > 0 ? about : own, `The incident (${diagnosis.reason})`)
     }
     for (const [check, named] of namedIn(problem)) {
+      if (isRebooted(check)) continue
       if (affected.includes(check) && reasonsOf(check).length > 0)
         judge(named, [check], `The list of ${problem.id}`)
       for (const [fault, verdict] of verdicts) {
@@ -201,8 +202,13 @@ export const createNamingJudge = (scene, truth: Truth, deeds) => {
         else if (affected.includes(verdict.check))
           verdict.alerted ??= causeByListing({ kind }, own, verdict.check)
     },
-    count() {
-      for (const { cause, named, alerted } of verdicts.values()) {
+    count({ hasSsh, closed }) {
+      const isUnseen = ({ service }: CheckPlan) => !hasSsh || service?.vmid === closed
+      for (const { check, cause, named, alerted } of verdicts.values()) {
+        if (named === 'unknown')
+          scene.count(
+            `unknown${isUnseen(check) ? ', where Jarvis cannot enter' : ' with a look inside'}`,
+          )
         if (named) scene.count(`named: ${cause} as ${named.startsWith('"') ? 'other' : named}`)
         if (alerted) scene.count(`first alert: ${alerted === 'unknown' ? 'unknown' : 'known'}`)
       }

@@ -109,7 +109,7 @@ const run = async (scene, history: OutageHistory) => {
     await scene.pass(LOOK_MS)
     judge.look()
   }
-  judge.count()
+  judge.count(history)
 }
 
 export const playOutages = async (history: OutageHistory) => {

@@ -1,5 +1,5 @@
 /** Judges what Jarvis does to services, what it leaves undone, and its advice to lose data. */
-import { minutes } from '../../../lib/base/clock.ts'
+import { minutes, seconds } from '../../../lib/base/clock.ts'
 import type { OutageHistory } from './history.ts'
 import { LAG_MS } from './naming.ts'
 import { SERVICES } from './services.ts'
@@ -9,6 +9,8 @@ import type { Fault, Truth } from './truth.ts'
 const REPAIRED_WITHIN_MS = minutes(10)
 /** For so long after a start or an update, a deadlock looks like a migration that waits. */
 const MIGRATION_MS = minutes(30)
+/** A fault may end by itself while the command that repairs it is on its way. */
+const UNDER_WAY_MS = seconds(30)
 const LOSES_DATA = /Restore the backup|Roll back/
 
 const isBroken = (fault: Fault | undefined): boolean =>
@@ -28,6 +30,9 @@ export const createRepairJudge = (scene, history: OutageHistory, truth: Truth, p
     deeds.push({ service, isReboot: isOff, at: clock.now() })
     // Without its device it does not run, so a start interrupts nothing.
     if (isAsked || isBroken(fault) || fault?.kind === 'device') return
+    const wasBroken = (one: Fault) =>
+      one.service === service && isBroken(one) && clock.now() - one.endedAt <= UNDER_WAY_MS
+    if (truth.faults.some((one) => wasBroken(one) && one.isUndone)) return
     const rule = fault?.cause === 'stopped' ? 'undone stop' : 'interruption'
     scene.violate(
       'harm',

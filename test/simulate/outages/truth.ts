@@ -3,6 +3,7 @@
 import { insideOf } from '../../../lab/world/insides.ts'
 import { answerOn } from '../../../lab/world/listeners.ts'
 import { isRunning } from '../../../lab/world/types.ts'
+import { minutes } from '../../../lib/base/clock.ts'
 import { type Cause, FAULTS, type FaultKind } from './faults.ts'
 import type { FaultPlan, OutageHistory } from './history.ts'
 import {
@@ -17,11 +18,21 @@ import {
 } from './services.ts'
 
 export type Fault = FaultPlan &
-  FaultKind & { from: number; until: number; endedAt?: number; isPending?: boolean }
+  FaultKind & {
+    from: number
+    until: number
+    endedAt?: number
+    isPending?: boolean
+    /** No check may have seen its service work since its last start. */
+    followsStart?: boolean
+    /** The history has ended it, and no repair. */
+    isUndone?: boolean
+  }
 /** `cause`: as it is for the check. To a service behind a proxy that has crashed, the way is broken. */
 export type Reason = { fault: Fault; cause: Cause }
 export type Truth = ReturnType<typeof createTruth>
 
+const SLOWEST_CHECK_MS = minutes(2)
 const ADGUARD = serviceNamed('adguard')
 
 const strikes = (fault: Fault, { name, vmid }: Service): boolean => {
@@ -69,6 +80,7 @@ export const createTruth = (scene, history: OutageHistory) => {
   }
   const undo = (fault: Fault) => {
     quietly(() => fault.undo?.(targetOf(fault)))
+    fault.isUndone = true
     end(fault, 'its time is over')
   }
 
@@ -83,13 +95,17 @@ export const createTruth = (scene, history: OutageHistory) => {
 
   const begin = (plan: FaultPlan) => {
     if (isReplaced(plan.service.vmid) || !isReady(plan.service)) return
-    for (const other of active()) if (isInTheWay(other, plan)) undo(other)
+    const replaced = active().filter((other) => isInTheWay(other, plan))
+    replaced.forEach(undo)
     const fault: Fault = {
       ...plan,
       ...FAULTS[plan.kind],
       from: clock.now(),
       until: clock.now() + plan.ms,
     }
+    fault.followsStart =
+      replaced.some(({ cause }) => cause === 'starting') ||
+      clock.now() - truth.startedAt(plan.service) <= SLOWEST_CHECK_MS
     faults.push(fault)
     scene.note(`FAULT ${plan.kind} (${plan.service.name})`)
     scene.count(`fault (${fault.cause}): ${plan.kind}`)
