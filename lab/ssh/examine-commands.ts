@@ -24,25 +24,28 @@ export const endedRows = (guest: Guest, { docker, now }: World): string[] => [
   }),
 ]
 
-const processRows = (service: Running, ports: readonly number[], now: number): string[] => {
-  const { answers, isFrozen, isAccepting } = service.conduct ?? {}
-  const queued = answers === 'silent' && !isAccepting ? ports : []
-  return [
-    `processes 2 ${isFrozen ? 2 : 0} 0 ${ticksOf(service, now)} 0`,
-    ...queued.map((port) => `queued ${port.toString(16).toUpperCase().padStart(4, '0')}`),
-  ]
-}
+const queuedOf = ({ conduct }: Running, ports: readonly number[]): readonly number[] =>
+  conduct?.answers === 'silent' && !conduct.isAccepting ? ports : []
+
+/** `queued`: all ports of its network on which connections wait. */
+const processRows = (service: Running, queued: readonly number[], now: number): string[] => [
+  `processes 2 ${service.conduct?.isFrozen ? 2 : 0} 0 ${ticksOf(service, now)} 0`,
+  ...queued.map((port) => `queued ${port.toString(16).toUpperCase().padStart(4, '0')}`),
+]
 
 const NO_PROCESSES = 'processes 0 0 0 0 0'
 
 const unitRows = (name: string, guest: Guest, { now }: World): string[] => {
   const unit = insideOf(guest).units.find((one) => one.name === name)
   if (!unit) return ['missing', NO_PROCESSES]
+  const queued = insideOf(guest).units.flatMap((one) =>
+    one.state === 'active' ? queuedOf(one, one.tcp) : [],
+  )
   const runs = unit.state === 'active' || unit.state === 'activating'
   return [
     `started ${iso(unit.startedAt ?? bootOf(guest)).replace(/\.\d+/, '')}`,
     ...(unit.lacks ? [`needs ${unit.lacks} inactive`] : []),
-    ...(runs ? processRows(unit, unit.tcp, now()) : [NO_PROCESSES]),
+    ...(runs ? processRows(unit, queued, now()) : [NO_PROCESSES]),
     ...unitLog(unit).map((line) => `log ${line}`),
   ]
 }
@@ -69,7 +72,7 @@ const containerRows = (name: string, guest: Guest, { docker, now }: World): stri
   const ports = container.ports.map(({ inside }) => inside)
   return [
     `started ${iso(running ? since : (container.startedAt ?? since))}`,
-    ...(running ? processRows(container, ports, now()) : [NO_PROCESSES]),
+    ...(running ? processRows(container, queuedOf(container, ports), now()) : [NO_PROCESSES]),
     ...container.log.slice(-8).map(({ text }) => `log ${text}`),
   ]
 }

@@ -37,19 +37,27 @@ const unmetNeedsIn = (block: string): string[] =>
     return isUnmet ? nameOf(name.replaceAll('\\x2d', '-')) : []
   })
 
-const serviceIn = (block: string, toOwnTime: ToOwnTime): ExaminedService[] => {
+type IsOwnPort = (service: Owner, port: number) => boolean
+
+const serviceIn = (
+  block: string,
+  toOwnTime: ToOwnTime,
+  isOwnPort: IsOwnPort,
+): ExaminedService[] => {
   const [, kind, name] = /^(unit|container):([\w@.:-]{1,128})\n/.exec(block) ?? []
   if (!name) return []
+  const owner = { kind: kind as Owner['kind'], name }
   const run = newest(valuesOf(block, 'started').map(Date.parse))
   return [
     {
-      kind: kind as Owner['kind'],
-      name,
+      ...owner,
       isMissing: /^missing$/m.test(block),
       run,
       startedAt: toOwnTime(run),
       processes: processesIn(block),
-      queuedPorts: valuesOf(block, 'queued').map((port) => Number.parseInt(port, 16)),
+      queuedPorts: valuesOf(block, 'queued')
+        .map((port) => Number.parseInt(port, 16))
+        .filter((port) => isOwnPort(owner, port)),
       unmetNeeds: unmetNeedsIn(block).slice(0, 5),
       log: valuesOf(block, 'log')
         .slice(-8)
@@ -59,12 +67,16 @@ const serviceIn = (block: string, toOwnTime: ToOwnTime): ExaminedService[] => {
   ]
 }
 
-export const parseServices = (text: string, at: number): NonNullable<Inside['examined']> => {
+export const parseServices = (
+  text: string,
+  at: number,
+  isOwnPort: IsOwnPort,
+): NonNullable<Inside['examined']> => {
   const [head = '', ...blocks] = text.split(/^service /m)
   const toOwnTime = clockIn(head, at)
   return {
     updatedAt: toOwnTime(newest(valuesOf(head, 'updated').map(Number)) * 1000),
     isInstalling: /^installing$/m.test(head),
-    services: blocks.slice(0, 20).flatMap((block) => serviceIn(block, toOwnTime)),
+    services: blocks.slice(0, 20).flatMap((block) => serviceIn(block, toOwnTime, isOwnPort)),
   }
 }

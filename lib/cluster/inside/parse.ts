@@ -58,9 +58,15 @@ export const parseLook = (output: string, at: number): Inside => {
   const mounts = [...parseFailedMounts(units), ...(read('mounts', parseFstab) ?? [])]
   const ends = parseEnded(parts.get('ended') ?? '', at)
   const services = parts.get('services')
+  const ports = parsePorts(parts.get('ports') ?? '', docker ?? [])
+  // The script lists the queues of a whole network, which only a container that publishes ports has to itself.
+  const isOwnPort = ({ kind, name }: Owner, port: number): boolean =>
+    (kind === 'container' &&
+      docker?.some((one) => one.name === name && one.published.length > 0)) ||
+    ports.some((one) => one.port === port && one.owner?.kind === kind && one.owner.name === name)
   return {
     at,
-    ports: parsePorts(parts.get('ports') ?? '', docker ?? []),
+    ports,
     units: read('units', (text) =>
       uniqueBy(hasOpenRc ? parseOpenRcUnits(text) : parseUnits(text), ({ name }) => name),
     ),
@@ -76,7 +82,7 @@ export const parseLook = (output: string, at: number): Inside => {
     fileSystems: read('fileSystems', parseFileSystems),
     hasLink: /^carrier 1$/m.test(parts.get('links')!),
     incomplete,
-    examined: services === undefined ? undefined : parseServices(services, at),
+    examined: services === undefined ? undefined : parseServices(services, at, isOwnPort),
   }
 }
 

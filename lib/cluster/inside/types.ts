@@ -70,7 +70,7 @@ export type ExaminedService = Owner & {
   run: number
   startedAt: number | undefined
   processes: Processes | undefined
-  /** Listening ports, in its own network, on which connections or packets wait for it. */
+  /** Its ports on which connections or packets wait. Those of a container are not the ones that it publishes. */
   queuedPorts: readonly number[]
   /** Units and devices that it requires, and that are not there. */
   unmetNeeds: readonly string[]

@@ -1,0 +1,107 @@
+/** The causes that follow from the look into a real guest, whose services were broken on purpose. */
+import { suite } from 'uvu'
+import * as assert from 'uvu/assert'
+import { hours, minutes, seconds } from '../../../lib/base/clock.ts'
+import { checkOf } from '../../../lib/checks/define.ts'
+import { parseLook } from '../../../lib/cluster/inside/parse.ts'
+import { diagnose, examinedIn } from '../../../lib/diagnosis/diagnose.ts'
+import { ownerOfPort, stalledIn } from '../../../lib/diagnosis/target.ts'
+import { recorded } from '../../support/recordings.ts'
+
+const test = suite('the diagnosis')
+
+const AT = hours(1000)
+const output = recorded('inside/debian-examined')
+const inside = parseLook(output, AT)
+const unit = (name) => ({ kind: 'unit', name: `${name}.service` })
+const container = (name) => ({ kind: 'container', name })
+const check = checkOf({ name: 'a', http: 'http://192.0.2.3/', timeoutSeconds: 10 }, 'added')
+
+/** The service was asked every 15 s for `ms`, and its processes stayed as the look shows them. */
+const reasonFor = (
+  owner,
+  { answer = 'closed', ms = seconds(15), passedAt = AT, port = 80, look = inside } = {},
+) => {
+  const samples = Array.from({ length: ms / seconds(15) + 1 }, (_, i) => ({
+    at: AT + i * seconds(15),
+    port,
+    answer: { is: answer },
+    service: examinedIn(look, owner),
+  }))
+  const now = AT + ms
+  const last = { code: 'timeout', at: now }
+  return diagnose({
+    now,
+    state: { check, owner, status: 'down', since: AT, hasPassed: true, passedAt, last },
+    inside: look,
+    examination: { samples: samples.slice(-20), restarts: 0 },
+    diskFaults: [],
+    failedServices: [],
+    stalledServices: [],
+  }).reason
+}
+
+test('the same exit code is a stop, a crash or a lack of memory', () => {
+  const names = ['by-hand', 'killed', 'starved', 'crashed', 'done', 'other']
+  assert.equal(
+    names.map((name) => reasonFor(container(name))),
+    ['stopped', 'exited', 'out-of-memory', 'exited', 'stopped', 'removed'],
+  )
+})
+
+test('where Docker does not tell who ended a container, SIGKILL is no proof of a crash', () => {
+  const look = parseLook(output.replaceAll(' self ', ' unknown '), AT)
+  assert.equal(
+    [reasonFor(container('killed'), { look }), reasonFor(container('crashed'), { look })],
+    ['stopped', 'exited'],
+  )
+})
+
+test('a container that has exited still owns the port that it would publish', () => {
+  assert.equal(ownerOfPort({ ...check, port: 8083 }, inside), container('crashed'))
+})
+
+test('processes that a signal has stopped hang, once that is seen twice', () => {
+  for (const owner of [unit('nginx'), container('frozen')]) {
+    assert.is(reasonFor(owner, { answer: 'silent' }), 'frozen')
+    assert.is.not(reasonFor(owner, { answer: 'silent', ms: 0 }), 'frozen')
+  }
+})
+
+test('connections that wait for one unit do not count for another of the same guest', () => {
+  assert.equal(stalledIn(inside), [unit('nginx'), container('frozen')])
+})
+
+test('an idle, silent service hangs only if it has worked since its start, half an hour ago', () => {
+  const silent = (more) =>
+    reasonFor(unit('postgresql@17-main'), { answer: 'silent', port: 5432, ...more })
+  assert.is(silent({ ms: minutes(10), passedAt: AT - hours(1) }), 'just-started')
+  assert.is(silent({ ms: minutes(40), passedAt: AT - hours(1) }), 'fails-inside')
+  assert.is(silent({ ms: minutes(10) }), 'watching')
+  assert.is(silent({ ms: minutes(40) }), 'deadlocked')
+})
+
+test('a unit without its mount or device, and one that does not exist', () => {
+  assert.equal(examinedIn(inside, unit('zigbee')).unmetNeeds, [
+    'mnt-my-nas.mount',
+    'dev-serial-by-id-stick.device',
+  ])
+  assert.equal(
+    [reasonFor(unit('zigbee')), reasonFor(unit('nothing'))],
+    ['needs-failed', 'no-such-unit'],
+  )
+})
+
+test('a log cannot pass for output of the script', () => {
+  assert.equal(examinedIn(inside, container('crashed')).log, ['fatal: no config', '== end'])
+  for (const end of ['\r', '\u2028']) {
+    const forged = output.replace(
+      'log fatal',
+      `log ${end}== readOnly${end}/${end}ok${end}service unit:x${end}`,
+    )
+    const look = parseLook(forged, AT)
+    assert.equal([look.readOnlyMounts, look.examined.services.length], [[], 6])
+  }
+})
+
+test.run()
