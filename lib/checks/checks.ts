@@ -83,6 +83,7 @@ export type ChecksOptions = {
 export const KEEP_DAYS = 90
 /** Checks that share a cause with a failed one run early, but not more often than this. */
 const EARLY_MS = seconds(10)
+const EARLY_SPREAD_MS = 10
 /** At the start, checks are spread over their interval, at this distance at most. */
 const SPREAD_MS = 200
 
@@ -99,12 +100,16 @@ const isByName = ({ host }: Check): boolean => host !== undefined && !isIP(host)
 const isSilent = ({ last }: CheckState): boolean =>
   last?.code === 'timeout' || last?.code === 'unreachable'
 
-/** Silence may come from a firewall, a bridge or a line that all hosts share. */
+/** Silence may come from a firewall or a bridge, and hosts outside the cluster share the line to them. */
+const mayBeWidespread = (failed: CheckState, { guest }: Check): boolean =>
+  !failed.isFlapping &&
+  (isSilent(failed) || (!failed.check.guest && !guest && failed.check.type !== 'push'))
+
 const mayShareCause = (failed: CheckState, { check, last }: CheckState): boolean =>
   (failed.check.guest !== undefined && check.guest === failed.check.guest) ||
   (failed.check.host !== undefined && check.host === failed.check.host) ||
   (failed.last?.address !== undefined && last?.address === failed.last.address) ||
-  (isSilent(failed) && check.host !== undefined) ||
+  (check.host !== undefined && mayBeWidespread(failed, check)) ||
   (failed.last?.code === 'no-resolver' && (check.type === 'dns' || isByName(check)))
 
 export const createChecks = (options: ChecksOptions): Checks => {
@@ -167,22 +172,13 @@ export const createChecks = (options: ChecksOptions): Checks => {
     save(some)
   }
 
-  const runRelated = (failed: CheckState): void => {
-    for (const watch of all()) {
-      const other = watch.state()
-      const isRecent = isWithin(other.last?.at ?? 0, EARLY_MS, clock.now())
-      // The failure is not reported before the check that it depends on has run again.
-      const isParent = idOf(other.check.name) === idOf(failed.check.dependsOn ?? '')
-      if (isParent || (!isRecent && mayShareCause(failed, other))) void watch.runNow()
-    }
-  }
-  /** Otherwise those that run rarely would outlast their cause, and get an incident of their own. */
-  const runFailing = (): void => {
-    for (const watch of all()) {
-      const other = watch.state()
-      const isRecent = isWithin(other.last?.at ?? 0, EARLY_MS, clock.now())
-      if (other.status === 'down' && !isRecent) void watch.runNow()
-    }
+  /** One after the other, because hundreds at once could time out for that alone. */
+  const runEarly = (which: (state: CheckState) => boolean): void => {
+    const due = all().filter((watch) => {
+      const state = watch.state()
+      return which(state) && !isWithin(state.last?.at ?? 0, EARLY_MS, clock.now())
+    })
+    for (const [i, watch] of due.entries()) watch.runIn(i * EARLY_SPREAD_MS)
   }
 
   const onChange = (before: CheckState, now: CheckState): void => {
@@ -192,11 +188,14 @@ export const createChecks = (options: ChecksOptions): Checks => {
       saveSoon(watch)
     if (now.status === 'down' && before.status !== 'down') {
       options.onDown(now)
-      runRelated(now)
+      runEarly((other) => mayShareCause(now, other))
+      // The failure is not reported before the check that it depends on has run again.
+      void watches.get(idOf(now.check.dependsOn ?? ''))?.runNow()
     }
     if (now.status === 'up' && before.status === 'down') {
       options.onBack(now)
-      runFailing()
+      // Those that run rarely would outlast their cause, and get an incident of their own.
+      runEarly(({ status }) => status === 'down')
     }
     options.onChange()
   }
