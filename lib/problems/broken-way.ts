@@ -101,7 +101,7 @@ const handedOver = (scene: Scene, problemBehind: ProblemBehind): Problem[] => {
 
 type ProblemBehind = (state: CheckState) => Problem | undefined
 
-/** `outages`: the failing checks by the object of their problem. */
+/** `outages`: the failing checks that nothing else explains, by the object of their problem. */
 export const withOneBrokenWay = (
   problems: Problem[],
   outages: ReadonlyMap<string, CheckState[]>,

@@ -21,7 +21,8 @@ import { guestOf, isTroubled, namesOf, outagesIn, ownObjectOf } from './outages.
 import { asPartOf } from './part-of.ts'
 import type { Problem } from './problems.ts'
 import { guestKey, shareOf, storageKey } from './scene.ts'
-import type { Scene } from './types.ts'
+import { findingOf } from './subjects/checks.ts'
+import type { Finding, Scene } from './types.ts'
 
 const GUEST_DOWN = ['guest.crashed', 'guest.stopped', 'guest.io-error', 'guest.panicked']
 const DOWN = [...GUEST_DOWN, 'quorum.lost', 'node.lost', 'node.down', 'storage.away']
@@ -35,50 +36,68 @@ export const withOneCause = (problems: Problem[], scene: Scene): Problem[] => {
   if (checks.length === 0) return problems
   const outages = outagesIn(scene)
   const isCutOff = isOwnNetworkDown(checks, scene)
-  const causeOf = createCauses(problems, scene, outages, isCutOff)
-  const affected = new Map<Problem, CheckState[]>()
+  const watched = watchedIn(scene)
+  const candidates = problems.filter(({ id }) => !watched.has(id))
+  const causeOf = createCauses(candidates, scene, outages, isCutOff)
+  const affected = new Map<string, CheckState[]>()
   // While every check passes, only something that is down can affect one.
   const isCalm = outages.size === 0 && !problems.some(({ kind }) => DOWN.includes(kind))
   for (const state of isCalm ? [] : checks) {
-    const cause = causeOf(state)
-    if (cause) affected.set(cause, [...(affected.get(cause) ?? []), state])
+    const id = causeOf(state)?.id
+    if (id) affected.set(id, [...(affected.get(id) ?? []), state])
   }
-  // The check of a unit or container reports and repairs it, with a better proof.
-  const watched = new Set(
-    checks.flatMap((state) => {
+  const unexplained = new Map(
+    [...outages].map(([object, states]) => [object, states.filter((state) => !causeOf(state))]),
+  )
+
+  const withAffected = (problem: Problem, own: readonly CheckState[] = []): Problem => {
+    const states = affected.get(problem.id)
+    if (!states && own.length === 0) return problem
+    const services = countServices([...own, ...(states ?? [])])
+    return { ...(states ? listing(problem, states, isCutOff) : problem), services }
+  }
+  /** It keeps only the checks that nothing else explains, so that only they decide its step. */
+  const judgeOutage = (problem: Problem): Problem[] => {
+    const [all, own] = [outages.get(problem.object)!, unexplained.get(problem.object)!]
+    if (own.length === 0) return asPartOf(problem, causeOf(all[0]!)!, scene)
+    const { id, kind } = problem
+    const found = own.length < all.length ? findingOf(problem.object, own, scene) : [problem]
+    return found.map((finding) => ({
+      ...withAffected({ ...finding, id, kind }, own),
+      isWaiting: finding.isWaiting || own.every((state) => awaitsParent(state, finding, checks)),
+    }))
+  }
+  const judgeWatched = (problem: Problem): Problem[] => {
+    const outage = problems.find(({ id }) => id === `check.down ${problem.object}`)
+    if (outage) return asPartOf(problem, outage, scene)
+    // A passing check says nothing about Docker's own test, which may ask for more.
+    if (problem.cause === 'unhealthy') return [problem]
+    return scene.sinceOf?.(problem.id) === undefined ? [] : [{ ...problem, mayRepair: false }]
+  }
+  const judged = problems.flatMap((problem) => {
+    if (watched.has(problem.id)) return judgeWatched(problem)
+    return problem.kind === 'check.down' ? judgeOutage(problem) : withAffected(problem)
+  })
+  const problemBehind = (state: CheckState): Problem | undefined =>
+    causeOf(state) ?? judged.find(({ id }) => id === `check.down ${ownObjectOf(state)}`)
+  return outages.size === 0 ? judged : withOneBrokenWay(judged, unexplained, scene, problemBehind)
+}
+
+/** The problems of units and containers that a check reports and repairs, with a better proof. */
+const watchedIn = (scene: Scene): Set<string> =>
+  new Set(
+    (scene.checks ?? []).flatMap((state) => {
       const service = state.status === 'down' ? serviceOf(state) : state.owner
       const isWatching = state.check.origin !== 'environment' && !state.isOfEarlierGuest
       const guest = service && isWatching ? guestOf(state, scene) : undefined
       return service && guest ? problemOfService(service, guest) : []
     }),
   )
-  const judged = problems.flatMap((problem) => {
-    if (watched.has(problem.id)) {
-      const outage = problems.find(({ id }) => id === `check.down ${problem.object}`)
-      if (outage) return asPartOf(problem, outage, scene)
-      // A passing check says nothing about Docker's own test, which may ask for more.
-      if (problem.cause !== 'unhealthy')
-        return scene.sinceOf?.(problem.id) === undefined ? [] : { ...problem, mayRepair: false }
-    }
-    const own = problem.kind === 'check.down' ? outages.get(problem.object) : undefined
-    const deeper = own?.map(causeOf)
-    if (deeper?.[0] && deeper.every(Boolean)) return asPartOf(problem, deeper[0], scene)
-    const states = affected.get(problem)
-    if (!states && !own) return problem
-    const services = countServices([...(own ?? []), ...(states ?? [])])
-    const isWaiting =
-      problem.isWaiting || own?.every((state) => awaitsParent(state, problem, checks))
-    return { ...(states ? listing(problem, states, isCutOff) : problem), services, isWaiting }
-  })
-  const problemBehind = (state: CheckState): Problem | undefined =>
-    causeOf(state) ?? judged.find(({ id }) => id === `check.down ${ownObjectOf(state)}`)
-  return outages.size === 0 ? judged : withOneBrokenWay(judged, outages, scene, problemBehind)
-}
 
 /** The check that it depends on has failed and is not down yet, or has not run since. */
 const awaitsParent = (
   state: CheckState,
-  { isCertain }: Problem,
+  { isCertain }: Finding,
   checks: readonly CheckState[],
 ): boolean => {
   const { last, status, check } = parentIn(checks, state) ?? {}

@@ -75,7 +75,7 @@ const commandOf = (check: Check): string => {
 const staysDown = ({ status, since }: CheckState, { now }: Scene): boolean =>
   status === 'down' && now - since >= WAIT_FOR_CAUSE_MS
 
-const findingOf = (object: string, states: CheckState[], scene: Scene): Finding[] => {
+export const findingOf = (object: string, states: CheckState[], scene: Scene): Finding[] => {
   const [first] = states as [CheckState]
   const { code = 'ok' } = first.last ?? {}
   const since = Math.min(...states.map((state) => state.since))
