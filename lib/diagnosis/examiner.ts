@@ -181,6 +181,16 @@ export const createExaminer = (options: ExaminerOptions): Examiner => {
     }
   }
 
+  /** A fault of the proxy, and its end, would otherwise be seen only with its next regular look. */
+  const lookIntoProxies = async ({ vmid }: GuestState): Promise<void> => {
+    const addresses = failingIn(vmid).flatMap(({ last }) => last?.address ?? [])
+    for (const proxy of snapshot().guests) {
+      const isProxy = proxy.vmid !== vmid && addresses.includes(options.addressOf(proxy.vmid) ?? '')
+      const seenAt = isProxy ? insides.of(proxy.vmid)?.at : undefined
+      if (seenAt && !isWithin(seenAt, PAUSE_MS.settled, clock.now())) await insides.look(proxy.vmid)
+    }
+  }
+
   const pauseOf = (state: CheckState): number => {
     const { changedAt = state.since } = records.get(state.check.name) ?? {}
     if (isWithin(changedAt, NEW_MS, clock.now())) return PAUSE_MS.new
@@ -197,6 +207,7 @@ export const createExaminer = (options: ExaminerOptions): Examiner => {
       }),
     )
     running.delete(guest.vmid)
+    void lookIntoProxies(guest)
     if (!closing.signal.aborted) options.onSample()
   }
 

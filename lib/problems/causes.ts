@@ -225,7 +225,8 @@ const createCauses = (
     const key = guestKey(proxy)
     const full = on(key, 'guest.filesystem').filter(({ severity }) => severity === 'crit')
     const disks = [...full, ...on(key, 'guest.read-only', 'guest.mount-missing')]
-    const isDead = diagnosisOf(state, scene)?.reason === 'proxy-dead'
+    // A guest whose service has failed still answers, if only with a refusal.
+    const isDead = diagnosisOf(state, scene)?.reason === 'proxy-dead' && !isSilent(state)
     const failed = isDead ? [...failedIn(proxy, state), ...disks] : []
     return [...ofNode(proxy.node), ...on(key, ...GUEST_DOWN), ...failed]
   }

@@ -174,6 +174,9 @@ export const evidenceFor = (state: CheckState, scene: Scene): Evidence => {
   const look = guest && scene.inside?.(guest.vmid)
   const inside = look && !look.isFromAgent && look.at >= state.since ? look : undefined
   const others = guest ? checksOf(guest, scene) : []
+  // What has a page of its own is rarely something that a neighbour waits for.
+  const isApplication = (service: Owner): boolean =>
+    others.some((one) => one.check.type === 'http' && isSameService(serviceOf(one), service))
   return {
     now: scene.now,
     state,
@@ -192,7 +195,9 @@ export const evidenceFor = (state: CheckState, scene: Scene): Evidence => {
     failedServices: guest && inside ? failedServicesIn(guest, state, scene) : [],
     stalledServices: [
       ...stalledParentOf(state, scene),
-      ...stalledIn(inside).filter((one) => !isSameService(one, serviceOf(state))),
+      ...stalledIn(inside).filter(
+        (one) => !isSameService(one, serviceOf(state)) && !isApplication(one),
+      ),
     ],
   }
 }
