@@ -77,6 +77,8 @@ export type ChecksOptions = {
   onDown(state: CheckState): void
   /** It was down, and passes again. */
   onBack(state: CheckState): void
+  /** It passes for the first time, and what runs its service is unknown. */
+  onNew(state: CheckState): void
   onChange(): void
 }
 
@@ -192,6 +194,7 @@ export const createChecks = (options: ChecksOptions): Checks => {
       // The failure is not reported before the check that it depends on has run again.
       void watches.get(idOf(now.check.dependsOn ?? ''))?.runNow()
     }
+    if (isFirstPass && now.check.guest && !now.owner) options.onNew(now)
     if (now.status === 'up' && before.status === 'down') {
       options.onBack(now)
       // Those that run rarely would outlast their cause, and get an incident of their own.

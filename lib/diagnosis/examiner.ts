@@ -9,8 +9,7 @@ import type { ClusterSnapshot, GuestState } from '../cluster/state/types.ts'
 import type { Vmid } from '../proxmox/types.ts'
 import type { Ssh } from '../ssh/ssh.ts'
 import { askInside, sendsSecrets } from './ask-inside.ts'
-import { examinedIn } from './diagnose.ts'
-import { isSameService, parentIn, portsToAsk, serviceOf, servicesIn } from './target.ts'
+import { examinedIn, isSameService, parentIn, portsToAsk, serviceOf, servicesIn } from './target.ts'
 import type { Answer, Examination, Sample } from './types.ts'
 
 export type Examiner = {

@@ -2,13 +2,19 @@
 import { minutes } from '../base/clock.ts'
 import { isService } from '../checks/proposals.ts'
 import type { Check, CheckState } from '../checks/types.ts'
-import type { Inside, ListeningPort, Owner } from '../cluster/inside/types.ts'
+import type { ExaminedService, Inside, ListeningPort, Owner } from '../cluster/inside/types.ts'
 
 /** A check notices the end or the start of its service within this time. */
 const LATELY_MS = minutes(3)
 
 export const isSameService = (a: Owner | undefined, b: Owner | undefined): boolean =>
   a !== undefined && a.kind === b?.kind && a.name === b.name
+
+export const examinedIn = (
+  inside: Inside | undefined,
+  service: Owner | undefined,
+): ExaminedService | undefined =>
+  inside?.examined?.services.find((one) => isSameService(one, service))
 
 export const serviceOf = ({ owner, likelyOwner }: CheckState): Owner | undefined =>
   owner ?? likelyOwner

@@ -75,10 +75,7 @@ export type Evidence = {
   stalledServices: readonly Owner[]
 }
 
-export type Diagnosis = {
-  cause: Cause
-  reason: Reason
-  service: Owner | undefined
-  /** What the words of its reason need: a name, a code or a path. */
-  detail?: string | undefined
-}
+/** `detail`: what the words of its reason need, such as a name, a code or a path. */
+export type Found = { reason: Reason; detail?: string | undefined }
+
+export type Diagnosis = Found & { cause: Cause; service: Owner | undefined }

@@ -25,7 +25,7 @@ export type Situation = {
   wasNotApproved(job: Job): boolean
 }
 
-export const actionOf = ({ runbook, words }: RunbookPlan): string => words?.action ?? runbook.title
+const buttonTextOf = ({ runbook, words }: RunbookPlan): string => words?.action ?? runbook.title
 
 /** The button of a problem that needs no runbook for it. */
 export const plainButton = ({ kind, object, button }: Problem): FindingButton | undefined =>
@@ -50,13 +50,13 @@ const triedWords = ({ attempts }: Course): string => {
 
 const sentences = (...parts: (string | undefined)[]): string => parts.filter(Boolean).join(' ')
 
-export const stepIn = (course: Course, situation: Situation): NextStep => {
+export const nextStepIn = (course: Course, situation: Situation): NextStep => {
   const { problem, incident, attempts, plans, next, discouraged } = course
   const { running, approval, isDue, isRecent, wasNotApproved } = situation
   if (approval !== undefined)
     return { button: { text: 'Review', path: paths.approval(approval), isPage: true } }
   if (running) return atWork(inputOf(running).action ?? inputOf(running).title)
-  if (next && isDue) return atWork(actionOf(next))
+  if (next && isDue) return atWork(buttonTextOf(next))
   if (problem.button || plans.length === 0) return { button: plainButton(problem) }
 
   const isUsual = (plan: RunbookPlan): boolean =>
@@ -73,7 +73,7 @@ export const stepIn = (course: Course, situation: Situation): NextStep => {
   const buttonOf = (plan: RunbookPlan | undefined): FindingButton | undefined => {
     if (!plan || !incident || hasJustRun(plan)) return undefined
     const path = paths.incidentRepair(incident.id, plan.runbook.name)
-    return (isUsual(plan) ? plainButton(problem) : undefined) ?? { text: actionOf(plan), path }
+    return (isUsual(plan) ? plainButton(problem) : undefined) ?? { text: buttonTextOf(plan), path }
   }
 
   const tried = triedWords(course)
@@ -89,7 +89,7 @@ export const stepIn = (course: Course, situation: Situation): NextStep => {
   if (!next.words || hasJustRun(next))
     return { text: tried ? sentences(tried, problem.nextStep) : undefined, button }
   return {
-    text: sentences(`Next step: ${actionOf(next)}.`, next.words.why, next.whyAsk, tried),
+    text: sentences(`Next step: ${buttonTextOf(next)}.`, next.words.why, next.whyAsk, tried),
     button,
     otherButton,
   }

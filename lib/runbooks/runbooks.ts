@@ -22,7 +22,7 @@ import type { ToolExecutor } from '../tools/types.ts'
 import { createAttempts, inputOf, isExhausted, isOf } from './attempts.ts'
 import { createRunbookJob } from './job.ts'
 import { switchedOff } from './names.ts'
-import { plainButton, REST_MS, stepIn } from './next-step.ts'
+import { nextStepIn, plainButton, REST_MS } from './next-step.ts'
 import type { OwnRunbook } from './own-runbooks.ts'
 import { type Course, createPlanner, type PlanOptions } from './plans.ts'
 import { createPreconditions } from './preconditions.ts'
@@ -205,7 +205,7 @@ export const createRunbooks = (options: RunbooksOptions): Runbooks => {
     if (!course) return { button: plainButton(problem) }
     const running = course.attempts.lately.find(({ state }) => state === 'running')
     const isQuiet = incident?.state === 'dismissed' || incidents.isOnHold(problem)
-    return stepIn(course, {
+    return nextStepIn(course, {
       running,
       approval: running && awaited.get(running.id),
       isDue: !isQuiet && statusIn(course)?.is === 'repairing',

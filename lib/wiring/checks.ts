@@ -77,6 +77,10 @@ export const openChecks = (needs: ForChecks, onStop: OnStop): Checks => {
     guestOf: (check) => sightingOf(needs, check, checks),
     onDown: lookInside,
     onBack: lookInside,
+    onNew({ check }) {
+      const { site, vmid = 0 } = locate(needs, check) ?? {}
+      void site?.insides?.look(vmid)
+    },
     onChange() {
       cancel ??= clock.after(COLLECT_MS, () => {
         cancel = undefined

@@ -153,17 +153,32 @@ const parsePaths = (text: string): string[] =>
 /** The lines of `systemctl show`. */
 export const propertiesOf = (text: string): Record<string, string | undefined> =>
   Object.fromEntries(
-    [...text.matchAll(/^([A-Z]\w{1,30})=([\w@.:-]{0,128})$/gm)].map(([, ...pair]) => pair),
+    [...text.matchAll(/^([A-Z]\w{1,40})=([\w@.:-]{0,128})$/gm)].map(([, ...pair]) => pair),
   )
 
 /** man systemd.exec, $SERVICE_RESULT. */
 const RESULT =
   /^(?:exit-code|signal|core-dump|timeout|watchdog|oom-kill|start-limit-hit|resources|protocol)$/
 
+/**
+ * Many programs exit with an error when they are stopped. Such a unit has ceased to be active before its
+ * process ended, while after a crash it is the other way round. The watchdog and OOMPolicy= stop units too.
+ */
+const wasStopped = (unit: Record<string, string | undefined>): boolean => {
+  const began = Number(unit.InactiveExitTimestampMonotonic)
+  const stopped = Number(unit.ActiveExitTimestampMonotonic)
+  const ended = Number(unit.ExecMainExitTimestampMonotonic)
+  return (
+    began < stopped && stopped < ended && unit.Result !== 'watchdog' && unit.Result !== 'oom-kill'
+  )
+}
+
 const endOf = (block = ''): GuestUnit['end'] => {
-  const { Type, Result = '', ExecMainStatus = '', UnitFileState } = propertiesOf(block)
+  const properties = propertiesOf(block)
+  const { Type, Result = '', ExecMainStatus = '', UnitFileState } = properties
   if (!Type || !/^\d{1,3}$/.test(ExecMainStatus)) return undefined
-  const result = RESULT.test(Result) ? Result : 'unknown'
+  const known = RESULT.test(Result) ? Result : 'unknown'
+  const result = wasStopped(properties) ? 'stopped' : known
   const kind = { isOneShot: Type === 'oneshot', isEnabled: isEnabled(UnitFileState) }
   return { result, status: Number(ExecMainStatus), ...kind }
 }

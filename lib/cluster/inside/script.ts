@@ -49,7 +49,7 @@ const UNITS = `units() {
   all=$($limit systemctl list-units --type=service,mount --plain --no-legend --no-pager --full) || return
   printf '%s\\n' "$all" | awk '$1 !~ /[.]mount$/ || $3 == "failed" { print $1, $2, $3 }'
   failed=$(printf '%s\\n' "$all" | awk '$1 ~ /[.]service$/ && ($3 == "failed" || $4 ~ /^auto-restart/) && n++ < 50 { print $1 }')
-  [ -z "$failed" ] || $limit systemctl show --property=Id,Type,Result,ExecMainStatus,NRestarts,UnitFileState -- $failed
+  [ -z "$failed" ] || $limit systemctl show --property=Id,Type,Result,ExecMainStatus,NRestarts,UnitFileState,InactiveExitTimestampMonotonic,ActiveExitTimestampMonotonic,ExecMainExitTimestampMonotonic -- $failed
 }`
 
 export const HAS_OPENRC = '[ ! -d /run/systemd/system ] && [ -e /run/openrc/softlevel ]'

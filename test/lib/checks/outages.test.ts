@@ -38,6 +38,7 @@ const open = async (definitions, given = {}) => {
   w.checks = createChecks({
     ...{ db, clock, log: silentLog, onChange() {} },
     onDown: () => w.looks.push('down'),
+    onNew() {},
     onBack: () => w.looks.push('back'),
     configured: definitions.map((one) => checkShape.parse(one)),
     run: async ({ name }) => w.answers[name] ?? w.answers.all ?? OK,

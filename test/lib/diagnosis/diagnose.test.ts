@@ -4,8 +4,8 @@ import * as assert from 'uvu/assert'
 import { hours, minutes, seconds } from '../../../lib/base/clock.ts'
 import { checkOf } from '../../../lib/checks/define.ts'
 import { parseLook } from '../../../lib/cluster/inside/parse.ts'
-import { diagnose, examinedIn } from '../../../lib/diagnosis/diagnose.ts'
-import { ownerOfPort, stalledIn } from '../../../lib/diagnosis/target.ts'
+import { diagnose } from '../../../lib/diagnosis/diagnose.ts'
+import { examinedIn, ownerOfPort, stalledIn } from '../../../lib/diagnosis/target.ts'
 import { recorded } from '../../support/recordings.ts'
 
 const test = suite('the diagnosis')
@@ -55,6 +55,25 @@ test('where Docker does not tell who ended a container, SIGKILL is no proof of a
     [reasonFor(container('killed'), { look }), reasonFor(container('crashed'), { look })],
     ['stopped', 'exited'],
   )
+})
+
+test('a unit that exits with an error when it is stopped has not crashed', () => {
+  // Result, and the monotonic times of its start, its stop and the end of its process, from systemd 257.
+  for (const [result, began, stopped, ended, expected] of [
+    ['exit-code', 1055393954, 1060675972, 1060732006, 'stopped'],
+    ['timeout', 1056324408, 1060673728, 1061913922, 'stopped'],
+    ['exit-code', 1056224395, 1059438557, 1059416193, 'failed'],
+    ['signal', 1056261871, 1062313177, 1062311670, 'failed'],
+    ['timeout', 1056282516, 0, 1057401806, 'timed-out'],
+  ]) {
+    const lines = [
+      '== units\napp.service loaded failed\nId=app.service\nType=simple\nExecMainStatus=1',
+      `Result=${result}\nInactiveExitTimestampMonotonic=${began}`,
+      `ActiveExitTimestampMonotonic=${stopped}\nExecMainExitTimestampMonotonic=${ended}`,
+    ]
+    const look = parseLook(output.replace('== units', lines.join('\n')), AT)
+    assert.is(reasonFor(unit('app'), { look }), expected, `${result} ${stopped}`)
+  }
 })
 
 test('a container that has exited still owns the port that it would publish', () => {

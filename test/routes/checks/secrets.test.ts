@@ -98,6 +98,7 @@ test('after a backup without them, a push URL works on, and the check asks for i
       guestOf: () => ({}),
       onDown: nothing,
       onBack: nothing,
+      onNew: nothing,
       onChange: nothing,
     })
     await Promise.all(['api', 'redis'].map(restored.runNow))

@@ -171,6 +171,21 @@ test('a failed start leads to the reboot on a click, and the log is in the alert
   assert.not.match(stored, 'fatal', 'viewers and models read these')
 })
 
+test('a new check learns at once what runs a service that is newer than the last look', async () => {
+  const { stage } = await openWith(['home'])
+  const guest = stage.world.guest(303)
+  insideOf(guest).units.push({ name: 'shop.service', tcp: [81], udp: [], state: 'active', runs: 1 })
+  const definition = checkShape.parse({
+    name: 'shop',
+    tcp: `${guest.net.ip}:81`,
+    guest: 303,
+    everySeconds: 5,
+  })
+  stage.checks.add([{ definition }], 'alice')
+  await stage.pass(seconds(15))
+  assert.is(stage.checks.find('shop').owner?.name, 'shop.service')
+})
+
 test('a new check finds its stopped container, and a wrong port is named as such', async () => {
   const { stage, add, outages, actions } = await openWith([])
   await add('grafana', 103, 3001)

@@ -1,0 +1,70 @@
+/** What the samples of a service tell about its answers and its work. Pure. */
+import { minutes } from '../base/clock.ts'
+import type { Examination, Sample } from './types.ts'
+
+/** A service hangs once it has been silent and idle for this long. */
+export const HANGS_AFTER_MS = minutes(2)
+const LOOP_RESTARTS = 3
+/** An idle runtime stays below these with its timers and its garbage collector. */
+const BUSY_CPU = 0.02
+const BUSY_BYTES_PER_S = 20_000
+
+/** The newest samples for which a condition holds without a break, all of one run of the service. */
+export const streakOf = (
+  samples: readonly Sample[],
+  holds: (sample: Sample) => boolean,
+): Sample[] => {
+  const run = samples.at(-1)?.service?.run
+  const start = samples.findLastIndex((one) => one.service?.run !== run || !holds(one)) + 1
+  return samples.slice(start)
+}
+
+export const spanOf = (samples: readonly Sample[]): number =>
+  (samples.at(-1)?.at ?? 0) - (samples[0]?.at ?? 0)
+
+/** The totals also fall, when a process ends that has done work. */
+const hasWorkedBetween = (before: Sample, after: Sample): boolean => {
+  const [was, is] = [before.service?.processes, after.service?.processes]
+  if (!was || !is) return false
+  const ms = after.at - before.at
+  return (
+    (was.active > 0 && is.active > 0) ||
+    Math.abs(is.cpuMs - was.cpuMs) > ms * BUSY_CPU ||
+    Math.abs(is.bytes - was.bytes) > (ms / 1000) * BUSY_BYTES_PER_S
+  )
+}
+
+/** For how long (ms) the samples show no work of the present run, and whether they show any before that. */
+export const activityIn = (samples: readonly Sample[]): { idleMs: number; hasWorked: boolean } => {
+  const measured = streakOf(samples, ({ service }) => service?.processes !== undefined)
+  const last = measured.findLastIndex((one, i) => i > 0 && hasWorkedBetween(measured[i - 1]!, one))
+  return { idleMs: spanOf(measured.slice(Math.max(last, 0))), hasWorked: last > 0 }
+}
+
+export const isAtWork = (samples: readonly Sample[]): boolean => {
+  const { idleMs, hasWorked } = activityIn(samples)
+  return hasWorked && idleMs < HANGS_AFTER_MS
+}
+
+/** A single sample may catch a service in the moment of its change. */
+export const isSeenTwice = (
+  samples: readonly Sample[],
+  holds: (sample: Sample) => boolean,
+): boolean => streakOf(samples, holds).length > 1
+
+/** A container has ports of its own, whose numbers may differ from those that it publishes. */
+export const isQueued = ({ service, port }: Sample): boolean =>
+  service?.queuedPorts.some((queued) => service.kind === 'container' || queued === port) ?? false
+
+/** A full queue refuses further connections. */
+export const isSilent = (sample: Sample): boolean =>
+  sample.answer?.is === 'silent' || (sample.answer?.is === 'closed' && isQueued(sample))
+
+export const isFrozen = (sample: Sample): boolean => {
+  const { frozen = 0, count = 0 } = sample.service?.processes ?? {}
+  return frozen > 0 && (isSilent(sample) || (!sample.answer && frozen === count))
+}
+
+/** systemd or Docker starts it again after each crash, and each run takes a while to fail. */
+export const keepsRestarting = (examination: Examination | undefined): boolean =>
+  (examination?.restarts ?? 0) >= LOOP_RESTARTS
