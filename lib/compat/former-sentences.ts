@@ -23,16 +23,44 @@ const FORMER: Readonly<Record<string, string>> = {
   'has Samba errors': 'has errors of Samba',
   'is disabled, so': 'is switched off, so',
   'are available on': 'wait on',
+  'lost its quorum when': 'has lost its quorum: nothing can be changed, since',
 }
 
 type Said = {
   says: string
   detail?: string | undefined
   evidence?: readonly { label: string; value: string }[]
+  diagnoses?:
+    | readonly { cause: string; reason: string; service?: { kind: string } | undefined }[]
+    | undefined
+}
+
+/** Before failed checks had a cause, their sentence had their results, or the state of their service. */
+const beforeCauses = ({ evidence = [], diagnoses: [first] = [] }: Said): string[] => {
+  if (!first) return []
+  const { cause, reason, service } = first
+  const results = evidence.slice(
+    0,
+    Math.max(
+      0,
+      evidence.findIndex(({ label }) => label === 'Cause'),
+    ),
+  )
+  const said = [`is down: ${results.map(({ value }) => value).join('; ')}`]
+  if (reason === 'no-link')
+    return [...said, 'is down: the network card of its guest is disconnected']
+  if (!service) return said
+  const its = `is down. Its ${service.kind === 'unit' ? 'service' : 'container'}`
+  if (cause === 'crashed')
+    return [...said, `${its} ${service.kind === 'unit' ? 'has failed' : 'has exited with code'}`]
+  return [...said, `${its} is ${cause === 'stopped' ? 'stopped' : 'running but not responding'}`]
 }
 
 /** Whether the sentence of a problem has these words, today or in its former wording. */
-export const saysOrSaid = ({ says, detail = '', evidence = [] }: Said, words: string): boolean => {
+export const saysOrSaid = (problem: Said, words: string): boolean =>
+  [problem.says, ...beforeCauses(problem)].some((says) => hasWords({ ...problem, says }, words))
+
+const hasWords = ({ says, detail = '', evidence = [] }: Said, words: string): boolean => {
   const sentence = `${says} ${detail}`
   // A sensor had the name of the kernel, which the evidence keeps.
   const withSensor = sentence.replace(

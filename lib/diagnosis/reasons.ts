@@ -102,7 +102,7 @@ const meanings = {
 
   'works-inside': {
     cause: 'blocked',
-    says: 'The service works inside its guest, so the way to it is broken',
+    says: 'The check passes inside the guest, so the way there is broken',
     advice: 'Check what lies between Jarvis and the service: a proxy, a firewall or a bridge.',
   },
   'local-only': {

@@ -53,6 +53,8 @@ export type Incidents = {
   beganAt(incident: Incident): number
   /** Runbooks are created later. They name the next step of each problem, after each poll. */
   takeStepsFrom(source: StepSource): void
+  /** They also tell which problems the owner has written a runbook for. */
+  watchOwnRunbooks(fits: (problem: Problem) => boolean): void
   /** Names the next step of one incident again, between two polls. */
   reviewStep(id: number): NextStep | undefined
   /** Looks again now, for example after an action. */
@@ -145,6 +147,7 @@ export const createIncidents = (options: IncidentsOptions): Incidents => {
   const { active, reload } = recorder
   const ownParts = [options.own]
   let stepSource: StepSource | undefined
+  let hasOwnRunbook = (_: Problem): boolean => false
   let failedJobs = (): readonly FailedJob[] => []
   /** Undefined for an object of a site that was removed. */
   const watchOf = (object: string): Watch | undefined =>
@@ -205,6 +208,7 @@ export const createIncidents = (options: IncidentsOptions): Incidents => {
       openIn(watch, `${kind} ${object}`) !== undefined ||
       store.ended({ object: keyIn(watch.id, object), endedSince }).some((one) => one.kind === kind),
     isMuted: ({ kind, object }: Problem) => isOnHold({ kind, object: keyIn(watch.id, object) }),
+    hasOwnRunbook: (problem: Problem) => hasOwnRunbook(problemIn(watch.id, problem, false)),
     timeZone: options.timeZone,
     own: watch === watches[0] ? ownFailures() : [],
   })
@@ -371,6 +375,9 @@ export const createIncidents = (options: IncidentsOptions): Incidents => {
       store.entries(id).findLast(({ what }) => what === 'returned')?.at ?? seenSince,
     takeStepsFrom(source) {
       stepSource = source
+    },
+    watchOwnRunbooks(fits) {
+      hasOwnRunbook = fits
     },
     reviewStep,
     check,

@@ -19,7 +19,7 @@ export const withoutHarmfulAdvice = (problem: Problem, { checks = [] }: Scene): 
   return {
     ...problem,
     nextStep:
-      'Its checks fail, so a new backup would keep the fault. Repair or restore the guest first.',
+      'Its checks fail, so a new backup would keep the fault. Bring its services back first.',
     // A backup from after the outage began fails its test for the same reason.
     severity: problem.kind === 'backup.test-failed' ? 'info' : problem.severity,
     mayRepair: false,

@@ -114,7 +114,8 @@ export const withOneBrokenWay = (
       problem.severity === 'crit' &&
       problem.object !== 'jarvis' &&
       !problem.partOf &&
-      !scene.isMuted?.(problem),
+      !scene.isMuted?.(problem) &&
+      !scene.hasOwnRunbook?.(problem),
   )
   const [first] = parts
   if (!first) return [...problems, ...handedOver(scene, problemBehind)]

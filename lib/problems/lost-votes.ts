@@ -38,7 +38,9 @@ export const withLostVotes = (problems: Problem[], scene: Scene): Problem[] => {
   if (!quorum?.nodes || scene.isMuted?.(quorum)) return problems
   const objects = quorum.nodes.map((name) => keyOf('node', name))
   return problems.flatMap((problem) =>
-    problem.kind === 'node.lost' && objects.includes(problem.object)
+    problem.kind === 'node.lost' &&
+    objects.includes(problem.object) &&
+    !scene.hasOwnRunbook?.(problem)
       ? asPartOf(problem, quorum, scene)
       : problem,
   )

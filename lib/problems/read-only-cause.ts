@@ -15,7 +15,7 @@ export const withReadOnlyCause = (problems: Problem[], scene: Scene): Problem[] 
   if (causes.length === 0) return problems
   const sinceOf = ({ id }: Problem): number => scene.sinceOf?.(id) ?? scene.now
   const causeOf = (problem: Problem): Problem | undefined =>
-    FOLLOWS.includes(problem.kind)
+    FOLLOWS.includes(problem.kind) && !scene.hasOwnRunbook?.(problem)
       ? causes.find(
           (cause) => cause.object === problem.object && sinceOf(cause) <= sinceOf(problem),
         )

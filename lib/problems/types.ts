@@ -116,6 +116,8 @@ export type Scene<Own extends string = never> = {
   hadIncident?(kind: string, object: string, since: number): boolean
   /** Whether a hold covers the problem. */
   isMuted?(problem: { kind: string; object: string }): boolean
+  /** Whether the owner has written a runbook for the problem. It must then keep an incident of its own. */
+  hasOwnRunbook?(problem: Finding & { id: string; kind: string }): boolean
   /** The last look into a guest. */
   inside?: Insides['of'] | undefined
   /** Why there can be none, as a sentence without its full stop. */

@@ -89,7 +89,7 @@ export const nextStepIn = (course: Course, situation: Situation): NextStep => {
   if (!next.words || hasJustRun(next))
     return { text: tried ? sentences(tried, problem.nextStep) : undefined, button }
   return {
-    text: sentences(`Next step: ${buttonTextOf(next)}.`, next.words.why, next.whyAsk, tried),
+    text: sentences(`Next step: ${buttonTextOf(next)}.`, next.words.why, tried, next.whyAsk),
     button,
     otherButton,
   }

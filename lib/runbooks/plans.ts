@@ -101,5 +101,14 @@ export const createPlanner = (options: PlanOptions, attempts: AttemptReader) => 
     return { problem, incident, attempts: tried, plans, next, discouraged }
   }
 
-  return { courseOf, ownRunbooks }
+  const hasOwnRunbook = (problem: Problem): boolean =>
+    ownRunbooks()
+      .filter(({ kinds }) => kinds.includes(problem.kind))
+      .some(
+        (runbook) =>
+          planOf(runbook, problem, { snapshot: snapshot(siteOfKey(problem.object)), problems: [] })
+            .length > 0,
+      )
+
+  return { courseOf, ownRunbooks, hasOwnRunbook }
 }

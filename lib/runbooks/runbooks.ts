@@ -60,7 +60,10 @@ export type Runbooks = {
 export type RunbooksOptions = ToolStepOptions &
   PlanOptions &
   ReportOptions & {
-    incidents: Pick<Incidents, 'problems' | 'active' | 'isOnHold' | 'takeStepsFrom'>
+    incidents: Pick<
+      Incidents,
+      'problems' | 'active' | 'isOnHold' | 'takeStepsFrom' | 'watchOwnRunbooks'
+    >
     tools: Pick<ToolExecutor, 'dryRun' | 'last'>
     log: Log
     bus: Pick<Bus<Events>, 'on'>
@@ -214,6 +217,7 @@ export const createRunbooks = (options: RunbooksOptions): Runbooks => {
       wasNotApproved: attempts.wasNotApproved,
     })
   }
+  incidents.watchOwnRunbooks(planner.hasOwnRunbook)
   incidents.takeStepsFrom(() => {
     const written = planner.ownRunbooks()
     return (problem, incident) => stepOf(problem, incident, written)

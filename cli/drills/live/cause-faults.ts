@@ -80,7 +80,7 @@ export const causeDrills: LiveDrill[] = [
 
   drill('firewall-rule', 1, async (t) => {
     await t.cause(inside(t, firewall('iifname eth0')), 'end')
-    await t.noticed('check.down', { says: /works inside its guest/ })
+    await t.noticed('check.down', { says: /the way there is broken/ })
     await leftToOwner(t, inside(t, NO_FIREWALL), minutes(3))
   }),
   drill('firewall-rule-on-loopback', 1, async (t) => {

@@ -102,7 +102,11 @@ export const createInsides = (options: InsidesOptions): Insides & { close(): voi
     if (entry.refusedAt !== undefined && isWithin(entry.refusedAt, MAX_PAUSE_MS, at))
       return entry.obstacle!
     if (ref.kind === 'qemu' && !(await source.status(ref)).agent) return 'no-agent'
-    const suspects = [...suspectsIn(ref.vmid), ...failingContainersIn(entry.last)]
+    // A slow guest may manage the look only without them.
+    const suspects =
+      entry.obstacle === 'no-answer'
+        ? []
+        : [...suspectsIn(ref.vmid), ...failingContainersIn(entry.last)]
     const found = await lookInto(ssh, ref, at, closing.signal, suspects)
     if (found === entry.obstacle && isRefusal(found)) entry.refusedAt = at
     return found

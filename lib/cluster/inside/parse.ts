@@ -148,7 +148,16 @@ const parseFstab = (text: string): MissingMount[] =>
   }))
 
 const parsePaths = (text: string): string[] =>
-  [...new Set(text.match(/^\/.*$/gm)?.map(plainPath))].sort().slice(0, MAX.mounts)
+  [
+    ...new Set(
+      text
+        .replaceAll('\\040', ' ')
+        .match(/^\/.*$/gm)
+        ?.map(plainPath),
+    ),
+  ]
+    .sort()
+    .slice(0, MAX.mounts)
 
 /** The lines of `systemctl show`. */
 export const propertiesOf = (text: string): Record<string, string | undefined> =>

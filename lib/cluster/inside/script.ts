@@ -189,6 +189,7 @@ export const LOOK = guestScript(
 exec 9</proc/1
 if command -v flock >/dev/null; then flock -n 9 || exit ${BUSY}; fi
 suspects=$*
+[ -z "$suspects" ] || began=$(date +%s)
 ${[PARTS, HAS_DOCKERD, PORTS, READ_ONLY, FILE_SYSTEMS, MOUNTS, SHARES, CONTAINERS, ENDED, LINKS, SERVICES].join('\n')}
 if [ -d /run/systemd/system ]; then
 ${UNITS}

@@ -1,5 +1,8 @@
 /** The part of a look that examines single services. Its arguments are `unit:NAME` or `container:NAME`. */
 
+/** After this time, counted from the start of the look, no further service is examined. */
+const EXAMINES_S = 12
+
 /** One sample of all processes whose control group has `$1` in its path, and of their listening sockets. */
 const PROCESSES = `processes() {
   set -- $(grep -lsF -- "$1" /proc/[0-9]*/cgroup | sed 's,/cgroup$,,' | head -n 500)
@@ -56,6 +59,7 @@ services() {
   done
   grep -qsxE 'dpkg|apk|rpm|dnf' /proc/[0-9]*/comm && echo installing
   for service in $suspects; do
+    [ $(($(date +%s) - began)) -lt ${EXAMINES_S} ] || break
     echo "service $service"
     name=\${service#*:}
     if [ "$service" = "container:$name" ]; then of_docker "$name"

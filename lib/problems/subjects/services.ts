@@ -91,7 +91,7 @@ const processesIn = (text: string): Map<string, Process> => {
 /** Commands tell of every unit; without SSH the API tells at least of those that Proxmox needs. */
 const failedOn = ({ probes }: Scene, node: string): string[] => {
   const units = probes.node('failedUnits', node)
-  if (units.isKnown) return units.value.filter((unit) => mountPathOf(unit) === undefined)
+  if (units.isKnown) return units.value
   const services = probes.node('failedServices', node)
   return services.isKnown ? services.value : []
 }
@@ -100,14 +100,19 @@ const failed: Rule = {
   reads: 'failedUnits',
   find: (scene) =>
     onlineNodes(scene).flatMap((node) =>
-      failedOn(scene, node.name).map((unit) =>
-        about(node, {
+      failedOn(scene, node.name).flatMap((unit) => {
+        const finding = about(node, {
           says: `has a failed service (${nameOf(unit)})`,
           evidence: [{ label: 'Service', value: nameOf(unit) }],
           nextStep: `See why, then start it again: systemctl status ${nameOf(unit)}`,
           detail: nameOf(unit),
-        }),
-      ),
+        })
+        // A mount has a problem of its own kind.
+        const isMount = mountPathOf(unit) !== undefined
+        return isMount && !scene.hasOwnRunbook?.({ ...finding, id: '', kind: 'service.failed' })
+          ? []
+          : finding
+      }),
     ),
   sees: (scene, object) =>
     seesNode(scene, object) &&

@@ -452,7 +452,7 @@ outages('no new backup is advised of a guest whose checks fail', async () => {
   assert.match(advice(), 'Back it up again')
   w.answers.photos = REFUSED
   await w.pass(seconds(20))
-  assert.match(advice(), 'Repair or restore the guest first.')
+  assert.match(advice(), 'Bring its services back first.')
 })
 
 outages('uptime counts time, not runs, and survives a restart with what was learnt', async () => {

@@ -1,4 +1,6 @@
 /** From a failed check to its cause and its step, through the whole server. */
+import { mkdirSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
 import * as assert from 'uvu/assert'
 import { CONDUCTS } from '../../../lab/world/conduct.ts'
 import { insideOf } from '../../../lab/world/insides.ts'
@@ -237,6 +239,36 @@ test('checks that fail before the one that they depend on end up in its incident
     alerts().filter(({ subject }) => subject.startsWith('Resolved')),
     [],
   )
+})
+
+test('a runbook of the owner keeps its incident and its former words', async () => {
+  for (const [problem, contains, cause] of [
+    ['node.lost', 'is offline', ({ scenarios }) => scenarios.on('no-quorum')],
+    ['service.failed', 'mnt-nas.mount', ({ scenarios }) => scenarios.on('mount-failed')],
+    [
+      'check.down',
+      'running but not responding',
+      ({ world }) =>
+        [302, 303].map((vmid) =>
+          Object.assign(insideOf(world.guest(vmid)), { firewall: 'outside' }),
+        ),
+    ],
+  ]) {
+    const { stage, until } = await openWith(['home', 'adguard'], { level: 1 })
+    const steps = [{ tool: 'guest_start', args: { vmid: 300 } }]
+    mkdirSync(join(stage.config.data, 'runbooks'))
+    writeFileSync(
+      join(stage.config.data, 'runbooks/mine.yaml'),
+      JSON.stringify({ title: 'Mine', problem, contains, steps }),
+    )
+    cause(stage)
+    await stage.pass(minutes(2))
+    await until(() =>
+      stage.incidents
+        .problems()
+        .some((one) => stage.runbooks.planFor(one)?.runbook.title === 'Mine'),
+    )
+  }
 })
 
 test('a card ends when the cause changes while it is open', async () => {
