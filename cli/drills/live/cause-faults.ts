@@ -49,7 +49,7 @@ const throughProxy = async (t: Trial): Promise<void> => {
   const gate = await upWithServices(proxy, serviceGuest(2))
   await t.sh(inside(proxy, proxyFor(address)))
   await addCheck(t, 'proxied', { type: 'http', target: `http://${gate}:8000/`, unit: 'nginx' })
-  await t.pause(minutes(3))
+  await t.pause(minutes(1))
 
   await t.cause(inside(proxy, 'systemctl stop nginx'))
   await t.noticed('check.down', { says: /The proxy .* does not answer/ })
@@ -72,7 +72,8 @@ const NO_FIREWALL = 'nft delete table inet drill'
 export const causeDrills: LiveDrill[] = [
   drill('postgres-recovers', 0, async (t, { address }) => {
     const unit = await t.sh(inside(t, WITH_POSTGRES))
-    await addCheck(t, 'shop', { type: 'http', target: `http://${address}:8081/cgi-bin/app`, unit })
+    const target = `http://${address}:8081/cgi-bin/app`
+    await addCheck(t, 'shop', { type: 'http', target, unit, timeoutSeconds: '10' })
     await t.cause(inside(t, recover(unit)))
     await t.noticed('check.down', { says: /is starting|was started lately/ })
     await leftToOwner(t, inside(t, `rm ${ARCHIVE_IS_SLOW}`), minutes(4))
@@ -89,14 +90,14 @@ export const causeDrills: LiveDrill[] = [
     await leftToOwner(t, inside(t, NO_FIREWALL), minutes(3))
   }),
 
-  drill('docker-stopped', 2, async (t) => {
+  drill('docker-stopped', 1, async (t) => {
     // It ignores SIGTERM, so it ends with the same exit code as one that was killed.
     await t.cause(inside(t, 'docker stop -t 1 app'))
     const { id } = await t.noticed('check.down', { says: /container (?:app )?has been stopped/ })
     const pressStart = () => t.child.json(paths.incidentRepair(id, 'restart-checked-service'), {})
     await leftToOwner(t, pressStart, minutes(2))
   }),
-  drill('docker-crashed-unchecked', 2, async (t) => {
+  drill('docker-crashed-unchecked', 0, async (t) => {
     await t.sh(inside(t, 'docker run -d --name spare --network host drill httpd -f -p 8090'))
     t.undo.push(() => t.sh(inside(t, 'docker rm -f spare')))
     await t.until(
