@@ -32,7 +32,10 @@ export type Changes = {
    * What can be set back of the changes of a guest in the week before `at` (ms), the newest first. A change
    * that undid the one before it is left out: its revert would bring the first one back.
    */
-  suspects(vmid: number, at: number): { id: number; ageMs: number; settings: SettingChange[] }[]
+  suspects(
+    vmid: number,
+    at: number,
+  ): { id: number; at: number; ageMs: number; settings: SettingChange[] }[]
   /** Deletes what is too old, of all sites. Returns the number of rows. */
   sweep(): number
   close(): void
@@ -141,7 +144,9 @@ export const createChanges = (options: ChangesOptions): Changes => {
         const last = earlier.find((setting) => setting.key === key)
         return !last || last.before !== after
       })
-      return settings.length > 0 ? { id, ageMs: Math.max(0, at - latest), settings } : []
+      return settings.length > 0
+        ? { id, at: latest, ageMs: Math.max(0, at - latest), settings }
+        : []
     })
   }
 

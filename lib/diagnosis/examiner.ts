@@ -36,6 +36,8 @@ const TICK_MS = seconds(5)
 /** While the evidence is new or changes; after that, and for a check that has never passed. */
 const PAUSE_MS = { new: seconds(15), settled: minutes(1), neverPassed: minutes(5) }
 const NEW_MS = minutes(4)
+/** Looks would add to the load of a slow node, so they take a third of the time at most, up to this pause. */
+const LONGEST_REST_MS = seconds(90)
 /** Of the five commands that SSH runs on a node at once, some stay free for repairs. */
 const PER_NODE = 3
 const MOST_CHECKS = 6
@@ -66,6 +68,7 @@ export const createExaminer = (options: ExaminerOptions): Examiner => {
   const { clock, log, ssh, insides, snapshot } = options
   const records = new Map<string, Entry>()
   const triedAt = new Map<Vmid, number>()
+  const lookMs = new Map<Vmid, number>()
   const running = new Map<Vmid, string>()
   const closing = new AbortController()
   let cancel: (() => void) | undefined
@@ -170,7 +173,9 @@ export const createExaminer = (options: ExaminerOptions): Examiner => {
 
   const examine = async (guest: GuestState): Promise<void> => {
     for (const { check } of parentsOf(failingIn(guest.vmid))) void insides.look(Number(check.guest))
+    const began = clock.now()
     await insides.look(guest.vmid)
+    lookMs.set(guest.vmid, clock.now() - began)
     const inside = insides.of(guest.vmid)
     if (!inside || inside.isFromAgent) return
     for (const state of failingIn(guest.vmid)) {
@@ -192,7 +197,8 @@ export const createExaminer = (options: ExaminerOptions): Examiner => {
 
   const pauseOf = (state: CheckState): number => {
     const { changedAt = state.since } = records.get(state.check.name) ?? {}
-    if (isWithin(changedAt, NEW_MS, clock.now())) return PAUSE_MS.new
+    const restMs = Math.min(3 * (lookMs.get(Number(state.check.guest)) ?? 0), LONGEST_REST_MS)
+    if (isWithin(changedAt, NEW_MS, clock.now())) return Math.max(PAUSE_MS.new, restMs)
     return state.hasPassed ? PAUSE_MS.settled : PAUSE_MS.neverPassed
   }
 

@@ -19,7 +19,7 @@ import type { Db } from '../db/db.ts'
 import type { Events } from '../events/types.ts'
 import { lookForProblems, type NextStep, type Problem } from '../problems/problems.ts'
 import { kindInfo } from '../problems/registry.ts'
-import type { FailedJob, OwnFailure, Scene } from '../problems/types.ts'
+import type { DiagnosisReaders, FailedJob, OwnFailure, Scene } from '../problems/types.ts'
 import { isOutageInMaintenance } from './check-maintenance.ts'
 import type { GuestEnds } from './guest-ends.ts'
 import { createHolds, type Holds } from './holds.ts'
@@ -104,7 +104,7 @@ export type WatchedSite = {
   boots?: Pick<NodeBoots, 'all'>
   reportOf?: Scene['reportOf']
   inside?: Scene['inside']
-  diagnosis?: Pick<Scene, 'addressOf' | 'examinationOf' | 'wasAskedToStop' | 'whyUnseen'>
+  diagnosis?: DiagnosisReaders
   storagesOf?: Scene['storagesOf']
   hardwareOf?: Scene['hardwareOf']
   hasNesting?: Scene['hasNesting']

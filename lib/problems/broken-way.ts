@@ -23,11 +23,13 @@ const isShared = ({ diagnoses = [] }: Problem): boolean => {
   return seen.length > 0 && seen.every(({ reason }) => SHARED.includes(reason))
 }
 
+/** A guest that does not answer its own node in time may be at fault itself. */
 const isSilentAndUnseen = (problem: Problem, scene: Scene): boolean =>
   (problem.cause === 'timeout' || problem.cause === 'unreachable') &&
   problem.diagnoses?.every(({ reason }) => reason === 'unseen') === true &&
   isKeyOf('guest', problem.object) &&
-  scene.whyUnseen?.(vmidOf(problem)) !== undefined
+  scene.whyUnseen?.(vmidOf(problem)) !== undefined &&
+  !scene.isSluggish?.(vmidOf(problem))
 
 /** Where Jarvis cannot look inside, only the coincidence tells of a common cause. */
 const fellSilentWithOthers = (problem: Problem, all: readonly Problem[], scene: Scene): boolean =>

@@ -1,5 +1,5 @@
 /** The steps after the first repair of a guest: a revert, a reboot, and the ways back. */
-import { hours, minutes } from '../base/clock.ts'
+import { hours, minutes, seconds } from '../base/clock.ts'
 import type { ReasonCode } from '../base/failure-reasons.ts'
 import { dateTime, dayName, timeOfDay } from '../base/format.ts'
 import { isKeyOf } from '../base/keys.ts'
@@ -22,6 +22,8 @@ const BEHIND_START: Partial<Record<ReasonCode | 'unknown', RegExp>> = {
 const SILENCE = ['unreachable', 'timeout']
 /** A service that has worked for longer than this after a change does not fail because of it. */
 const SUSPECT_MS = hours(1)
+/** Proxmox writes a setting before it applies it, and connections that are open may outlast it. */
+const TAKES_EFFECT_MS = seconds(30)
 
 /** Its service may be well, and only out of reach. */
 const mayBeCutOff = ({ diagnoses = [], cause = '' }: Finding): boolean =>
@@ -42,7 +44,15 @@ const mayNeedWayBack = (problem: Finding): boolean =>
   !problem.hasDiskFault &&
   !problem.diagnoses?.some(({ cause }) => cause === 'blocked')
 
-const suspectOf = (problem: Finding, { guest, hasTried }: RepairScene): GuestChange | undefined => {
+/** A change of the network takes effect at once, or with the next start. */
+const hasWorkedWith = (change: GuestChange, problem: Finding, scene: RepairScene): boolean => {
+  const { uptime = 0 } = findGuest(scene.snapshot, vmidOf(problem)) ?? {}
+  const startedAt = scene.guest!.now - seconds(uptime)
+  return (problem.passedAt ?? 0) > Math.max(change.at, startedAt) + TAKES_EFFECT_MS
+}
+
+const suspectOf = (problem: Finding, scene: RepairScene): GuestChange | undefined => {
+  const { guest, hasTried } = scene
   const newest = (keys: RegExp, withinMs = Number.POSITIVE_INFINITY) =>
     guest?.changes().find(({ ageMs, settings }) => {
       return ageMs <= withinMs && settings.some(({ key }) => keys.test(key))
@@ -53,7 +63,8 @@ const suspectOf = (problem: Finding, { guest, hasTried }: RepairScene): GuestCha
     return keys && newest(keys)
   }
   const cutOff = mayBeCutOff(problem) ? newest(NETWORK, SUSPECT_MS) : undefined
-  return cutOff ?? (isBrokenInside(problem) && hasTried ? newest(MEMORY, SUSPECT_MS) : undefined)
+  if (cutOff && !hasWorkedWith(cutOff, problem, scene)) return cutOff
+  return isBrokenInside(problem) && hasTried ? newest(MEMORY, SUSPECT_MS) : undefined
 }
 
 const nameIn = (problem: Finding, { snapshot }: RepairScene): string => {

@@ -47,6 +47,15 @@ const rankOf = ({ diagnosis }: Diagnosed): number => {
   return says ? 2 : 3
 }
 
+/** That it is still starting is only presumed, and another check of its service may have seen more. */
+const corrected = (one: Diagnosed, _: number, all: readonly Diagnosed[]): Diagnosed => {
+  const { reason, service } = one.diagnosis
+  const filtered = all.find(
+    ({ diagnosis }) => diagnosis.reason === 'filtered' && isSameService(diagnosis.service, service),
+  )
+  return filtered && reason === 'just-started' ? { ...one, diagnosis: filtered.diagnosis } : one
+}
+
 /** `Its service has failed`. The service is named if some of the checks belong to another one. */
 const sentenceOf = (
   { reason, service, detail = '' }: Diagnosis,
@@ -128,6 +137,7 @@ export const explain = (
       const diagnosis = diagnosisOf(state, scene)
       return diagnosis ? { state, diagnosis } : []
     })
+    .map(corrected)
     .sort((a, b) => rankOf(a) - rankOf(b) || b.state.since - a.state.since)
   const facts = evidenceFor(all[0]?.state ?? states[0]!, scene)
   const guest = facts.state.check.type === 'push' ? undefined : facts.guest
@@ -182,6 +192,7 @@ export const explain = (
       .filter(({ status }) => status === 'up')
       .map((one) => harmless(one.check.name)),
     mayReboot: states.every((state) => state.check.mayReboot) && (meaning.isBroken || isLongUnseen),
+    passedAt: facts.state.passedAt,
     hasDiskFault: facts.diskFaults.length > 0,
     mayRepair: isWanted && !isExcused && !mayBeWaiting,
   }

@@ -15,7 +15,13 @@ export type Step = {
 }
 
 /** Settings that can be set back. `ageMs`: how long before the problem they were changed. */
-export type GuestChange = { id: number; ageMs: number; settings: readonly SettingChange[] }
+export type GuestChange = {
+  id: number
+  /** At the latest. */
+  at: number
+  ageMs: number
+  settings: readonly SettingChange[]
+}
 
 /** What is known about the guest of a problem. Times in ms. */
 export type GuestFacts = {

@@ -55,6 +55,8 @@ export type Finding = {
   isWaiting?: boolean | undefined
   /** Of its failed checks. The first one decides the next step. */
   diagnoses?: readonly Diagnosis[] | undefined
+  /** When the check of the first one last passed, if that was since the start of Jarvis. */
+  passedAt?: number | undefined
   /** The owner of its checks allows a reboot of their guest without a question. */
   mayReboot?: boolean | undefined
   /** A file system of its guest is full, read-only or missing. */
@@ -122,6 +124,8 @@ export type Scene<Own extends string = never> = {
   inside?: Insides['of'] | undefined
   /** Why there can be none, as a sentence without its full stop. */
   whyUnseen?: ((vmid: Vmid) => string | undefined) | undefined
+  /** The last look into it got no answer in time. */
+  isSluggish?: ((vmid: Vmid) => boolean) | undefined
   /** By the name of a check that is down. */
   examinationOf?: ((check: string) => Examination | undefined) | undefined
   /** Whether Jarvis was asked to stop a Docker container of the guest at this time (ms). */
@@ -192,3 +196,8 @@ export type Rule<Own extends string = never> = {
    */
   sees(scene: Scene, object: string): boolean
 }
+
+export type DiagnosisReaders = Pick<
+  Scene,
+  'addressOf' | 'examinationOf' | 'isSluggish' | 'wasAskedToStop' | 'whyUnseen'
+>

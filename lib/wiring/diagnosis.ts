@@ -5,20 +5,23 @@ import { keyOf } from '../base/keys.ts'
 import { keyIn } from '../base/sites.ts'
 import { OBSTACLES } from '../cluster/inside/obstacles.ts'
 import { createExaminer } from '../diagnosis/examiner.ts'
-import type { Scene } from '../problems/types.ts'
+import type { DiagnosisReaders } from '../problems/types.ts'
 import { sshOfSite } from '../sites/site-ssh.ts'
 import type { Site } from '../sites/types.ts'
 import { checksIn } from './checks.ts'
 import type { Needs } from './services.ts'
 
 type ForDiagnosis = Needs<'clock' | 'log' | 'bus' | 'ssh' | 'sites' | 'checks'>
-type Readers = Pick<Scene, 'addressOf' | 'examinationOf' | 'wasAskedToStop' | 'whyUnseen'>
 
 /** The end of a container is known only as exactly as a look takes. */
 const STOP_MS = seconds(30)
 const MOST_STOPS = 50
 
-export const openDiagnosis = (needs: ForDiagnosis, site: Site, onStop: OnStop): Readers => {
+export const openDiagnosis = (
+  needs: ForDiagnosis,
+  site: Site,
+  onStop: OnStop,
+): DiagnosisReaders => {
   const { clock, log, bus } = needs
   const { id, insides, cluster } = site
   const addressOf = site.guestAddresses.of
@@ -59,6 +62,7 @@ export const openDiagnosis = (needs: ForDiagnosis, site: Site, onStop: OnStop): 
         ({ target, from, until }) =>
           target === keyIn(id, keyOf('guest', vmid)) && at >= from && at <= until,
       ),
+    isSluggish: (vmid) => insides.obstacleOf(vmid) === 'no-answer',
     whyUnseen(vmid) {
       const obstacle = insides.obstacleOf(vmid)
       return obstacle && `Jarvis cannot look into the guest, because ${OBSTACLES[obstacle]}`

@@ -2,6 +2,7 @@
 import { mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import * as assert from 'uvu/assert'
+import { applyConfig, configOf } from '../../../lab/proxmox/endpoints/guests.ts'
 import { CONDUCTS } from '../../../lab/world/conduct.ts'
 import { insideOf } from '../../../lab/world/insides.ts'
 import { hours, minutes, seconds } from '../../../lib/base/clock.ts'
@@ -67,6 +68,26 @@ test('services behind a firewall are one incident, and nothing is interrupted', 
   for (const inside of insides) inside.firewall = undefined
   await until(() => alerts().length === 2)
   assert.match(alerts()[1].subject, /^Resolved: adguard, home and metrics/)
+})
+
+test('a change of the network is suspected only if the check has not passed with it', async () => {
+  for (const [hasWorked, expected] of [
+    [false, 'Revert the change of net0'],
+    [true, undefined],
+  ]) {
+    const { stage, step } = await openWith(['adguard'], { level: 3 })
+    const guest = stage.world.guest(302)
+    await stage.pass(minutes(1))
+    applyConfig(guest, { net0: `${configOf(guest).net0},tag=30` }, stage.random)
+    if (hasWorked) {
+      // Settings are read once an hour.
+      await stage.skip(hours(1))
+      await stage.pass(minutes(4))
+    }
+    insideOf(guest).firewall = 'outside'
+    await stage.pass(minutes(6))
+    assert.is(step().button?.text, expected, JSON.stringify(step()))
+  }
 })
 
 test('a service that migrates is left alone, and can be restarted only against advice', async () => {
