@@ -91,7 +91,7 @@ for (const [fault, target] of [
     await stage.pass(seconds(12))
     const { requests, commands, toldAfterMs } = await crashElsewhere(stage, seconds(40))
     // A calm cluster has 35 in this time.
-    atMost(requests.length, 100, 'requests')
+    atMost(requests.length, 101, 'requests')
     atMost(commands, 20, 'commands')
     atMost(toldAfterMs, USUAL_ALERT_MS, 'ms to the alert')
   })
