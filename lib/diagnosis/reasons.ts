@@ -1,5 +1,19 @@
 /** Every reason that a diagnosis can give: its cause, its words, and what may be done about it. */
-import type { Cause } from './types.ts'
+
+export const causes = [
+  'crashed',
+  'hangs',
+  'starting',
+  'busy',
+  'stopped',
+  'blocked',
+  'dependency',
+  'wrong-check',
+  'unknown',
+] as const
+
+/** `blocked`: the way to the service is broken. `dependency`: something that it needs has failed. */
+export type Cause = (typeof causes)[number]
 
 type Meaning = {
   cause: Cause

@@ -2,22 +2,7 @@
 import type { CheckState } from '../checks/types.ts'
 import type { ExaminedService, Inside, Owner } from '../cluster/inside/types.ts'
 import type { GuestState } from '../cluster/state/types.ts'
-import type { Reason } from './reasons.ts'
-
-export const causes = [
-  'crashed',
-  'hangs',
-  'starting',
-  'busy',
-  'stopped',
-  'blocked',
-  'dependency',
-  'wrong-check',
-  'unknown',
-] as const
-
-/** `blocked`: the way to the service is broken. `dependency`: something that it needs has failed. */
-export type Cause = (typeof causes)[number]
+import type { Cause, Reason } from './reasons.ts'
 
 /**
  * From inside the guest. `silent`: it takes the request, and says nothing. `closed`: no connection comes

@@ -1,6 +1,6 @@
 /** JSON responses of the routes for incidents. */
 import * as z from 'zod'
-import { causes } from '../../lib/diagnosis/types.ts'
+import { causes } from '../../lib/diagnosis/reasons.ts'
 import { moment } from '../http/schemas.ts'
 
 export const incident = () =>
