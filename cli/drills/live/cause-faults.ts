@@ -38,17 +38,21 @@ server { listen 8000; location / { proxy_pass http://${address}:80; } }
 END
 systemctl reload nginx`
 
-const throughProxy = async (t: Trial): Promise<void> => {
-  const address = await upWithServices(t, serviceGuest(0))
-  const guest = await t.heavy(() => addGuest(t.target, t.site, serviceGuest(2), t.takeVmid()))
-  const proxy = createTrial(t, guest, t.result)
-  t.undo.push(async () => {
-    await removeGuests(t.target, [guest.vmid])
-    await removeStorages(t.target, storageOf(proxy))
+/** The service gets a new guest: after the outages of other drills, its recovery would count as flapping. */
+const throughProxy = async (proxy: Trial): Promise<void> => {
+  const { target, site } = proxy
+  const gate = await upWithServices(proxy, serviceGuest(0))
+  const guest = await proxy.heavy(() => addGuest(target, site, serviceGuest(2), proxy.takeVmid()))
+  const t = createTrial(proxy, guest, proxy.result)
+  proxy.undo.push(async () => {
+    await removeGuests(target, [guest.vmid])
+    await removeStorages(target, storageOf(t))
   })
-  const gate = await upWithServices(proxy, serviceGuest(2))
+  const address = await upWithServices(t, serviceGuest(2))
   await t.sh(inside(proxy, proxyFor(address)))
   await addCheck(t, 'proxied', { type: 'http', target: `http://${gate}:8000/`, unit: 'nginx' })
+  // Only the steps of the first trial are undone, and the last one deletes the check.
+  proxy.undo.push(...t.undo.splice(-1))
   await t.pause(minutes(1))
 
   await t.cause(inside(proxy, 'systemctl stop nginx'))
@@ -134,7 +138,7 @@ export const causeDrills: LiveDrill[] = [
     name: 'proxy-down',
     is: 'fault',
     guest: serviceGuest(0),
-    // Its proxy takes the address of the third guest with services.
+    // Its service takes the address of the third guest with services.
     runs: 'alone',
     whyNot: ({ cards }) => !cards && 'needs --network',
     run: throughProxy,
