@@ -9,7 +9,15 @@ import type { ClusterSnapshot, GuestState } from '../cluster/state/types.ts'
 import type { Vmid } from '../proxmox/types.ts'
 import type { Ssh } from '../ssh/ssh.ts'
 import { askInside, sendsSecrets } from './ask-inside.ts'
-import { examinedIn, isSameService, parentIn, portsToAsk, serviceOf, servicesIn } from './target.ts'
+import {
+  examinedIn,
+  isSameService,
+  parentIn,
+  portsToAsk,
+  serviceOf,
+  servicesIn,
+  stalledIn,
+} from './target.ts'
 import type { Answer, Examination, Sample } from './types.ts'
 
 export type Examiner = {
@@ -139,7 +147,15 @@ export const createExaminer = (options: ExaminerOptions): Examiner => {
   ): Promise<Sample> => {
     const service = serviceOf(state)
     const examined = examinedIn(inside, service)
-    const sample = { at: inside.at, service: examined, port: undefined, answer: undefined }
+    const stalled = [
+      ...stalledIn(inside),
+      ...parentsOf([state]).flatMap((parent) =>
+        stalledIn(insides.of(Number(parent.check.guest))).filter((one) =>
+          isSameService(one, serviceOf(parent)),
+        ),
+      ),
+    ].filter((one) => !isSameService(one, service))
+    const sample = { at: inside.at, service: examined, stalled, port: undefined, answer: undefined }
     // A guest that runs commands would answer a ping.
     if (state.check.type === 'ping') return { ...sample, answer: { is: 'passes' } }
     if (state.last?.code === 'certificate') return sample

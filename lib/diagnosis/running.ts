@@ -16,7 +16,7 @@ import {
   spanOf,
   streakOf,
 } from './samples.ts'
-import { examinedIn, isSameService } from './target.ts'
+import { examinedIn, isSameService, stalledIn } from './target.ts'
 import type { Evidence, Found, Sample } from './types.ts'
 
 /** Owners report database migrations of 5 to 30 minutes after an update. */
@@ -27,6 +27,8 @@ const ERRS_WITHIN_MS = minutes(5)
 const FRESH_MS = minutes(3)
 /** The time of a start is known only as exactly as a look takes. */
 const LOOK_MS = seconds(30)
+/** Shorter than the proof of a hang, because nothing is interrupted for it. */
+const WAITS_AFTER_MS = seconds(45)
 const OVERLOADED = 0.9
 
 /** RFC 9110, 15.6, and RFC 6585, 4. */
@@ -111,7 +113,9 @@ const ofWaiting = (
   samples: readonly Sample[],
 ): Found | undefined => {
   const newest = samples.at(-1)
-  const isWaiting = newest && isSilent(newest) && !isQueued(newest) && !isAtWork(samples)
+  const { hasWorked, idleMs } = activityIn(samples)
+  const isIdle = !hasWorked || idleMs >= WAITS_AFTER_MS
+  const isWaiting = newest && isSilent(newest) && !isQueued(newest) && isIdle
   return stalled && isWaiting ? { reason: 'waits-for', detail: nameOf(stalled.name) } : undefined
 }
 
@@ -171,7 +175,13 @@ const ofUnresponsive = (
   const isWaiting = !isQueued(newest)
   if (isWaiting && isWebServer(examined)) return { reason: 'behind-it' }
   if (servesOthers || (isWaiting && state.check.type === 'dns')) return { reason: 'fails-inside' }
-  const silentMs = Math.min(spanOf(streakOf(samples, isSilent)), activityIn(samples).idleMs)
+  // Its silence proves nothing for the time in which it may have waited for one that has recovered since.
+  const stalledNow = [...stalledIn(inside), ...evidence.stalledServices]
+  const isSilentByItself = (sample: Sample): boolean =>
+    isSilent(sample) &&
+    (sample.stalled ?? []).every((was) => stalledNow.some((one) => isSameService(one, was)))
+  const silence = streakOf(samples, isSilentByItself)
+  const silentMs = Math.min(spanOf(silence), activityIn(samples).idleMs)
   const isProved = silentMs >= HANGS_AFTER_MS && examined.startedAt !== undefined
   return {
     reason: isProved && !isUpdated && !isNew(examined.startedAt) ? 'deadlocked' : 'watching',

@@ -1,6 +1,6 @@
 /** Which service of a guest stands behind a check, and on which port it can be asked. Pure. */
 import { minutes } from '../base/clock.ts'
-import { isService } from '../checks/proposals.ts'
+import { isService, mayBeHttp } from '../checks/proposals.ts'
 import type { Check, CheckState } from '../checks/types.ts'
 import type { ExaminedService, Inside, ListeningPort, Owner } from '../cluster/inside/types.ts'
 
@@ -31,9 +31,12 @@ export const ownerOfPort = (check: Check, inside: Inside): Owner | undefined => 
   return latest && { kind: 'container', name: latest.name }
 }
 
-/** Behind a proxy the port tells nothing, but many guests have only one service. */
+/** Behind a proxy the port tells nothing, but many guests have only one service that may serve pages. */
 export const onlyServiceIn = ({ ports }: Inside): Owner | undefined => {
-  const [first, ...others] = ports.filter(isService).map(({ owner }) => owner)
+  const [first, ...others] = ports
+    .filter(isService)
+    .filter(mayBeHttp)
+    .map(({ owner }) => owner)
   return others.every((owner) => isSameService(owner, first)) ? first : undefined
 }
 
@@ -63,7 +66,10 @@ export const ailingIn = (inside: Inside): Owner[] => {
     ...stalledIn(inside),
     ...started.map(({ kind, name }) => ({ kind, name })),
     ...containers.map(({ name }): Owner => ({ kind: 'container', name })),
-  ])
+  ]).filter((service) => {
+    const ports = inside.ports.filter(({ owner }) => isSameService(owner, service))
+    return ports.length === 0 || ports.some(mayBeHttp)
+  })
 }
 
 export const parentIn = (

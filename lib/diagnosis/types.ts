@@ -23,6 +23,8 @@ export type Sample = {
   /** The look has shown a socket on that port. */
   isListening?: boolean | undefined
   service: ExaminedService | undefined
+  /** Those of its guest, and that of the check it depends on, whose clients were waiting. */
+  stalled?: readonly Owner[] | undefined
 }
 
 /** The examinations of one outage. */

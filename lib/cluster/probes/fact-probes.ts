@@ -88,9 +88,17 @@ export const factProbes = (options: FactProbesOptions): Probe[] => {
       return pools
     })
   }
+  /** Outages of services are put down to a failed mount, so its return must be seen soon. */
+  const whileMountFails = (node: string): number | undefined => {
+    const units = results?.node('failedUnits', node)
+    const hasFailed = units?.isKnown && units.value.some((unit) => unit.endsWith('.mount'))
+    return hasFailed ? minutes(1) : undefined
+  }
   const command = ({ name, every, limit = seconds(15), script, parse }: OwnProbe<unknown>): Probe =>
-    probe([name, { every, limit }], bySsh, async (node) =>
-      parse(await runOnNode(ssh!, node, script, limit)),
+    probe(
+      [name, { every, limit }],
+      name === 'failedUnits' ? { ...bySsh, sooner: whileMountFails } : bySsh,
+      async (node) => parse(await runOnNode(ssh!, node, script, limit)),
     )
   return [
     ...entriesOf(clusterTopics).map(([name, timing]) =>

@@ -33,6 +33,8 @@ export type Reason = { fault: Fault; cause: Cause }
 export type Truth = ReturnType<typeof createTruth>
 
 const SLOWEST_CHECK_MS = minutes(2)
+/** A stop through Jarvis that has not arrived yet cannot be undone. */
+const SLOWEST_STOP_MS = minutes(1)
 const ADGUARD = serviceNamed('adguard')
 
 const strikes = (fault: Fault, { name, vmid }: Service): boolean => {
@@ -206,7 +208,7 @@ export const createTruth = (scene, history: OutageHistory) => {
       }
       for (const fault of active().filter(({ service, isFinal }) => !isFinal && isReady(service)))
         if (fault.isOver?.(targetOf(fault))) end(fault, 'it was repaired')
-        else if (clock.now() >= fault.until) undo(fault)
+        else if (clock.now() >= fault.until + (fault.isPending ? SLOWEST_STOP_MS : 0)) undo(fault)
       if (faults.length > 0) setConducts()
     },
   }
