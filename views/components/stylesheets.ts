@@ -46,4 +46,5 @@ export const joined = (texts: readonly string[], url: (file: string) => string):
     .join('\n')
     .replace(/\/\*.*?\*\//gs, '')
     .replace(/\n\s*/g, '\n')
+    .replace(/([{};,])\n/g, '$1')
     .replace(/url\(\/static\/([\w.-]+)\)/g, (_, file: string) => `url(${url(file)})`)

@@ -87,7 +87,7 @@ sheets('joining style sheets replaces the addresses of fonts', () => {
     ['a{}', '@font-face{src:url(/static/mono-400.woff2)}'],
     (f) => `/static/h.${f}`,
   )
-  assert.is(sheet, 'a{}\n@font-face{src:url(/static/h.mono-400.woff2)}')
+  assert.is(sheet, 'a{}@font-face{src:url(/static/h.mono-400.woff2)}')
 })
 
 sheets('no endless animation, no blur, no glow', () => {
