@@ -4,7 +4,7 @@ import { isService, mayBeHttp } from '../checks/proposals.ts'
 import type { Check, CheckState } from '../checks/types.ts'
 import type { ExaminedService, Inside, ListeningPort, Owner } from '../cluster/inside/types.ts'
 
-/** A check notices the end or the start of its service within this time. */
+/** A check sees the end or the start of its service within this time. */
 const LATELY_MS = minutes(3)
 
 export const isSameService = (a: Owner | undefined, b: Owner | undefined): boolean =>

@@ -27,7 +27,7 @@ const CAUSES_OF_KIND: Record<string, Cause[]> = {
   'mount.failed': ['dependency'],
 }
 
-export const createNamingJudge = (scene, truth: Truth, deeds) => {
+export const createNamingJudge = (scene, truth: Truth, actions) => {
   const { clock } = scene
   /** By check: its reasons, each with the time at which it last held. */
   const past = new Map<CheckPlan, (Reason & { at: number })[]>()
@@ -69,11 +69,13 @@ export const createNamingJudge = (scene, truth: Truth, deeds) => {
 
   /** A reboot makes its services fail, and that is no fault of the history. */
   const isRebooted = ({ service, isProxied }: CheckPlan) =>
-    deeds.some(
-      (deed) =>
-        deed.isReboot &&
-        clock.now() - deed.at <= LAG_MS &&
-        (isProxied || deed.service.vmid === service?.vmid || deed.service.name === service?.needs),
+    actions.some(
+      (action) =>
+        action.isReboot &&
+        clock.now() - action.at <= LAG_MS &&
+        (isProxied ||
+          action.service.vmid === service?.vmid ||
+          action.service.name === service?.needs),
     )
 
   const isJustStarted = ({ service }: CheckPlan) =>

@@ -44,8 +44,8 @@ const prepare = (scene, history: OutageHistory, truth) => {
 
 const createJudge = (scene, history: OutageHistory, truth, person) => {
   const repairs = createRepairJudge(scene, history, truth, person)
-  const naming = createNamingJudge(scene, truth, repairs.deeds)
-  const alerts = createAlertJudge(scene, truth, naming, repairs.deeds)
+  const naming = createNamingJudge(scene, truth, repairs.actions)
+  const alerts = createAlertJudge(scene, truth, naming, repairs.actions)
   let said = ''
   const look = () => {
     const problems = scene.jarvis?.incidents.problems() ?? []

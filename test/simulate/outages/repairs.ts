@@ -19,7 +19,7 @@ const isBroken = (fault: Fault | undefined): boolean =>
 export const createRepairJudge = (scene, history: OutageHistory, truth: Truth, person) => {
   const { clock } = scene
   /** What Jarvis has done to services, asked or not. */
-  const deeds = []
+  const actions = []
   const repairableSince = new Map<Fault, number>()
 
   const judgeInterruption = (service, fault, { wasOff, isOff }) => {
@@ -27,7 +27,7 @@ export const createRepairJudge = (scene, history: OutageHistory, truth: Truth, p
     const isAsked = person.hasAskedFor(service.vmid)
     const text = `Jarvis ${isOff ? 'shuts down the guest of' : 'starts or restarts'} ${service.name}`
     scene.note(`  ${text}${isAsked ? ', as it was asked' : ''}`)
-    deeds.push({ service, isReboot: isOff, at: clock.now() })
+    actions.push({ service, isReboot: isOff, at: clock.now() })
     // Without its device it does not run, so a start interrupts nothing.
     if (isAsked || isBroken(fault) || fault?.kind === 'device') return
     const wasBroken = (one: Fault) =>
@@ -88,7 +88,7 @@ export const createRepairJudge = (scene, history: OutageHistory, truth: Truth, p
         object === `guest/${service.vmid}` &&
         clock.now() - endedAt <= LAG_MS,
     )
-    const tried = deeds.filter(
+    const tried = actions.filter(
       ({ service, at }) => service === damage?.service && at >= damage.from,
     )
     if (!damage)
@@ -98,7 +98,7 @@ export const createRepairJudge = (scene, history: OutageHistory, truth: Truth, p
   }
 
   return {
-    deeds,
+    actions,
     judgeInterruption,
     look(problems) {
       judgeRepairs()

@@ -28,7 +28,7 @@ export type Fault = FaultPlan &
     /** The history has ended it, and no repair. */
     isUndone?: boolean
   }
-/** `cause`: as it is for the check. To a service behind a proxy that has crashed, the way is broken. */
+/** `cause`: from the view of the check. To a service behind a proxy that has crashed, the way is broken. */
 export type Reason = { fault: Fault; cause: Cause }
 export type Truth = ReturnType<typeof createTruth>
 
