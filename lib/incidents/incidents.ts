@@ -248,13 +248,12 @@ export const createIncidents = (options: IncidentsOptions): Incidents => {
     recheck(watch)
   }
 
-  /** A repair that is under way would take the end of its incident for its success. */
+  /** An action that is under way keeps its incident until it has ended. */
   const merge = (watch: Watch, { id, partOf }: Problem): void => {
     const whole = partOf ? active().get(idIn(watch, partOf)) : undefined
     const part = whole && active().get(idIn(watch, id))
-    const isBusy = part?.state === 'acting' || part?.state === 'verifying'
     // A wake-up proves itself, and takes longer than its alert waits.
-    if (!part || (isBusy && part.kind !== 'node.lost')) return
+    if (!part || (part.state === 'acting' && part.kind !== 'node.lost')) return
     try {
       recorder.endAll((one) => one === part, `${MERGED_INTO}${whole.id}`)
       watch.tracked.delete(part.problem)

@@ -4,6 +4,7 @@
  */
 import { hours, minutes, seconds, sleep } from '../base/clock.ts'
 import { AppError, type OutcomeCode } from '../base/errors.ts'
+import { isMerged } from '../base/incident-ends.ts'
 import { type SiteId, siteOfKey } from '../base/sites.ts'
 import type { Incidents } from '../incidents/incidents.ts'
 import { defineJob, type Job, type JobKind, type JobStep } from '../jobs/types.ts'
@@ -23,7 +24,7 @@ export const RUNBOOK_JOB = 'runbook'
 export const PROOF = 'Check that the problem is over'
 
 export type RunbookJobOptions = ToolStepOptions & {
-  incidents: Pick<Incidents, 'active'>
+  incidents: Pick<Incidents, 'active' | 'find'>
   /** Reads a site again now. */
   refresh(site: SiteId): Promise<void>
   stillFits: StillFits
@@ -67,7 +68,9 @@ export const createRunbookJob = (options: RunbookJobOptions): JobKind<RunbookInp
         }
         await sleep(clock, LOOK_EVERY_MS, signal)
       }
-      return 'The problem is resolved.'
+      return isMerged(incidents.find(input.incident)?.endedBy)
+        ? 'The problem goes on as part of another incident.'
+        : 'The problem is resolved.'
     },
   }
 

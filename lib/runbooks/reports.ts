@@ -2,7 +2,7 @@
 import type { Clock } from '../base/clock.ts'
 import type { OutcomeCode } from '../base/errors.ts'
 import type { Bus } from '../base/event-bus.ts'
-import { MERGED_INTO } from '../base/incident-ends.ts'
+import { isMerged } from '../base/incident-ends.ts'
 import type { Events } from '../events/types.ts'
 import type { Incidents } from '../incidents/incidents.ts'
 import type { Incident } from '../incidents/store.ts'
@@ -41,10 +41,6 @@ const doubtOf = ({ steps }: Job): string | undefined =>
 
 const isOver = ({ state }: Incident): boolean => state === 'resolved' || state === 'dismissed'
 
-/** The incident that it has become part of reports how the problem ends. */
-const isMerged = (incident: Incident | undefined): boolean =>
-  incident?.endedBy?.startsWith(MERGED_INTO) === true
-
 export const createReports = (options: ReportOptions, { attempts, isAtPerson }: Needs) => {
   const { jobs, incidents, bus, clock } = options
 
@@ -60,7 +56,7 @@ export const createReports = (options: ReportOptions, { attempts, isAtPerson }: 
     const { incident, object, text, title, steps, action = title } = inputOf(job)
     const changes = job.steps.filter((step) => hasActed(jobs.saved(job.id, step.name)))
     // The problem has ended, but not through this repair.
-    if (changes.length === 0 || doubtOf(job) || isMerged(incidents.find(incident))) return
+    if (changes.length === 0 || doubtOf(job) || isMerged(incidents.find(incident)?.endedBy)) return
     const verified = changes.filter((step) => !steps[job.steps.indexOf(step)]?.isDetached)
     const states = verified.map((step) => stateAfter(step.text ?? ''))
     const after = [`${job.by.name} ran "${action}".`, ...states].join(' ')
@@ -111,7 +107,7 @@ export const createReports = (options: ReportOptions, { attempts, isAtPerson }: 
     /** Its incident has the failure in its timeline, and sends the alerts. */
     reportsItself(job: Job, code?: OutcomeCode): boolean {
       const incident = incidents.find(inputOf(job).incident)
-      if (isMerged(incident)) return true
+      if (isMerged(incident?.endedBy)) return true
       // The problem is gone or accepted, but a half-done repair may have left another one.
       if (!incident || isOver(incident))
         return inputOf(job).isPreparation === true || !attempts.hasChangedAnything(job)

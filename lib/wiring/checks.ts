@@ -68,8 +68,10 @@ export const openChecks = (needs: ForChecks, onStop: OnStop): Checks => {
         void site.insides?.look(guest.vmid)
     // A mount or a bridge of its node may be the cause, and their regular readings are minutes apart.
     const node = site.cluster.guest(vmid ?? 0)?.node
-    if (node)
-      for (const topic of ['failedUnits', 'bridgePorts']) void site.cluster.readNow(topic, node)
+    if (!node) return
+    void site.cluster.readNow('failedUnits', node)
+    // A refusal has come over the bridge. Reading that costs the node seconds, for which a repair would wait.
+    if (last?.code !== 'refused') void site.cluster.readNow('bridgePorts', node)
   }
   const checks: Checks = createChecks({
     ...{ db, clock, log, configured: config.checks },

@@ -303,6 +303,27 @@ test('a card ends when the cause changes while it is open', async () => {
   assert.equal(actions(), [])
 })
 
+test('the bridges of a node are read for a silent service, but not for one that refuses', async () => {
+  const { stage, unit, outages, until } = await openWith(['home'], { level: 1 })
+  const { cluster } = stage.sites.home
+  const { readNow } = cluster
+  const topics = []
+  cluster.readNow = (topic, node) => {
+    topics.push(topic)
+    return readNow(topic, node)
+  }
+  unit().state = 'failed'
+  await until(() => outages().length > 0)
+  assert.equal(topics, ['failedUnits'])
+
+  unit().state = 'active'
+  await until(() => outages().length === 0)
+  topics.length = 0
+  insideOf(stage.world.guest(303)).firewall = 'outside'
+  await until(() => outages().length > 0)
+  assert.equal(topics, ['failedUnits', 'bridgePorts'])
+})
+
 test('a start is not run on a service that somebody has started meanwhile', async () => {
   const { stage, unit } = await openWith([])
   const args = { vmid: 303, unit: unit().name, ifDown: true }
