@@ -44,7 +44,7 @@ export type Changes = {
 export type ChangesOptions = {
   site: SiteId
   db: Db
-  clock: Pick<Clock, 'now'>
+  clock: Pick<Clock, 'now' | 'after'>
   log: Pick<Log, 'debug' | 'warn'>
   bus: Pick<Bus<Events>, 'on'>
   inventory: Pick<Inventory, 'onRead'>

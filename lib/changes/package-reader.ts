@@ -11,7 +11,7 @@ import { dpkgScript, parseDpkg } from './dpkg-log.ts'
 import type { PackageRun } from './types.ts'
 
 type Options = {
-  clock: Pick<Clock, 'now'>
+  clock: Pick<Clock, 'now' | 'after'>
   log: Pick<Log, 'debug'>
   ssh: Pick<Ssh, 'exec'>
   snapshot(): Pick<ClusterSnapshot, 'guests' | 'nodes'>
@@ -25,12 +25,15 @@ const LIMIT_MS = seconds(10)
 /** Incidents come in bursts, and each would read the log of the same node. */
 const AGAIN_MS = minutes(1)
 const MOST_WAITING = 50
+/** A repair begins when its incident opens, and on a slow node it would have to wait for these readings. */
+const HEAD_START_MS = seconds(5)
 
 export const createPackageReader = (options: Options): PackageReader => {
   const { clock, log, ssh, snapshot, onRead } = options
   const waiting = new Set<string>()
   const readAt = new Map<string, number>()
   let isClosed = false
+  let cancel: (() => void) | undefined
 
   const guestOf = (object: string) =>
     snapshot().guests.find(({ vmid }) => keyOf('guest', vmid) === object)
@@ -70,7 +73,7 @@ export const createPackageReader = (options: Options): PackageReader => {
     if (readAt.has(object) || waiting.has(object)) return
     if (waiting.size >= MOST_WAITING) return onRead(object, undefined)
     waiting.add(object)
-    if (waiting.size === 1) void readWaiting()
+    if (waiting.size === 1) cancel = clock.after(HEAD_START_MS, () => void readWaiting())
   }
 
   return {
@@ -82,6 +85,7 @@ export const createPackageReader = (options: Options): PackageReader => {
     },
     close() {
       isClosed = true
+      cancel?.()
     },
   }
 }
