@@ -10,10 +10,15 @@ export type BridgePorts = {
   withoutPort: { bridge: string; missing: string[] }[]
   /** Wired cards that exist, are down, and belong to nothing. */
   unusedCards: string[]
+  /** The cards behind its bridges that are named by their place, which a new kernel may see differently. */
+  unpinnedCards: string[]
 }
 
 /** Names that the kernel, systemd or the pinning tool of Proxmox give to wired cards. */
 const CARD_NAME = /^(?:en[a-z0-9]+|eth\d+|nic\d+)$/
+
+/** `enx…` is named by its MAC address, and the pinning tool gives `nic0` (man systemd.net-naming-scheme). */
+const BY_PLACE = /^(?:en[ops]\d|enP\d|eth\d)/
 
 const namesOf = ({ iface, altnames }: Row): unknown[] =>
   Array.isArray(altnames) ? [iface, ...altnames] : [iface]
@@ -39,13 +44,16 @@ export const bridgePorts = (rows: readonly Row[]): BridgePorts => {
     flag(row.exists) &&
     !flag(row.active) &&
     !namesOf(row).some((name) => used.has(name))
+  const bridges = rows
+    .filter((row) => row.type === 'bridge' && portsOf(row).length > 0)
+    .map(({ iface }) => text(iface) ?? '')
+    .sort()
+  const cards = new Set(bridges.flatMap((bridge) => cardsBehind(bridge, [])))
   return {
-    withoutPort: rows
-      .filter((row) => row.type === 'bridge' && portsOf(row).length > 0)
-      .map(({ iface }) => text(iface) ?? '')
-      .sort()
+    withoutPort: bridges
       .map((bridge) => ({ bridge, missing: cardsBehind(bridge, []) }))
       .filter(({ missing }) => missing.every(isGone)),
+    unpinnedCards: [...cards].filter((name) => BY_PLACE.test(name) && !isGone(name)),
     unusedCards: rows
       .filter(isUnused)
       .map(({ iface }) => text(iface) ?? '')

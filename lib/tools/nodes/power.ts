@@ -16,6 +16,7 @@ import {
 } from '../define-tool.ts'
 import { findNode, nodeInput } from '../find-target.ts'
 import { requireOperateRole } from '../guests/target.ts'
+import { describeUnpinnedCards } from './card-names.ts'
 import {
   describeMargin,
   describeRunningGuests,
@@ -77,7 +78,11 @@ const nodePowerTool = ({ command, byHand, undo, ...tool }: NodePowerTool) =>
           undo,
           goes: [guests, ...own].join('; '),
           stays: 'The disks of its guests',
-          checked: [describeMargin(votes), ...hazards.map((h) => `CAREFUL: ${h}`)],
+          checked: [
+            describeMargin(votes),
+            ...describeUnpinnedCards(context, node),
+            ...hazards.map((h) => `CAREFUL: ${h}`),
+          ],
         },
         whyNot: votes.isOnline ? undefined : `${node} is already offline.`,
         notForMachines:

@@ -12,6 +12,7 @@ import type { NodeUpdate } from '../../updates/node-job.ts'
 import { planMoves } from '../../updates/node-moves.ts'
 import { type OnBehalfOf, type PreparedAction, refusal, type ToolContext } from '../define-tool.ts'
 import { findNode, nodeInput } from '../find-target.ts'
+import { describeUnpinnedCards } from '../nodes/card-names.ts'
 import {
   describeMargin,
   findHazards,
@@ -99,6 +100,7 @@ export const withReboot = async (
     facts: [
       ...facts,
       `${node}: ${describeMargin(votes)}`,
+      ...describeUnpinnedCards(context, node),
       ...moves.map(({ vmid, to }) => `${vmid} migrates to ${to} and back`),
       ...movedByHa.map(({ vmid }) => `HA moves ${vmid} while ${node} is in maintenance mode`),
       ...staying.map(({ vmid, why }) => `${vmid} goes down with ${node}: ${why}`),

@@ -137,6 +137,15 @@ test('only a card that exists and is not used is a guess', () => {
   assert.equal(unusedCards, ['enp5s0'])
 })
 
+test('a card behind a bridge is unpinned if it is named by its place', () => {
+  const names = ['enp4s0', 'eno1', 'eth0', 'nic0', 'enx0050b6123456', 'lan0']
+  const rows = [
+    bridge(names.join(' ')),
+    ...[...names, 'eno2'].map((name) => card(name, { exists: 1 })),
+  ]
+  assert.equal(bridgePorts(rows).unpinnedCards, ['enp4s0', 'eno1', 'eth0'])
+})
+
 test('without a reading, neither is over', () => {
   const isOver = (kind: 'mount.failed' | 'bridge.no-port', facts: Facts): boolean =>
     lookForProblems(sceneOf(calmEvening(), { probes: probed(facts) })).isOver({

@@ -53,6 +53,14 @@ test('a guest with a snapshot on LVM-thin is planned to stay, and is not migrate
   }
 })
 
+test('the card of a reboot names the network card that a new kernel could rename', async () => {
+  const s = await withKernel()
+  await s.scene.jarvis.sites.home.cluster.readNow('bridgePorts', 'pve')
+  assert.match(await checked(s, 'node_update', MIGRATING), 'can rename eno1 and so cut pve off')
+  assert.match(await checked(s, 'node_reboot', { node: 'pve' }), 'can rename eno1')
+  assert.not.match(await checked(s, 'node_update', { nodes: ['pve'], reboot: false }), 'eno1')
+})
+
 test('a snapshot is named before the right that a move to another storage needs', async () => {
   const s = await open('snapshots')
   const { whyNot } = await s.plan('guest_migrate', { vmid: 302, target: 'agent1' })
