@@ -71,7 +71,7 @@ const containerRows = (name: string, guest: Guest, { docker, now }: World): stri
   const { running, since } = docker.stateOf(container)
   const ports = container.ports.map(({ inside }) => inside)
   return [
-    `started ${iso(running ? since : (container.startedAt ?? since))}`,
+    `started ${iso(running ? since : (container.startedAt ?? Math.min(since, bootOf(guest))))}`,
     ...(running ? processRows(container, queuedOf(container, ports), now()) : [NO_PROCESSES]),
     ...container.log.slice(-8).map(({ text }) => `log ${text}`),
   ]

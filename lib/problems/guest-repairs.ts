@@ -100,7 +100,7 @@ export const revertChange: Repair = {
 export const rebootGuest: Repair = {
   name: 'reboot-guest',
   title: 'Reboot guest',
-  when: 'A restart of the service has not helped, or Jarvis cannot examine it. It waits for a click, unless the check has `mayReboot`, the guest is not protected, and none of its checks passes.',
+  when: 'A restart of the service has not helped, or Jarvis cannot examine it. It waits for a click, unless the check allows a reboot, the guest is not protected, and none of its checks passes.',
   tools: ['guest_reboot'],
   steps(problem) {
     const isUnseen =

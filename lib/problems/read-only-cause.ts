@@ -27,7 +27,7 @@ export const withReadOnlyCause = (problems: Problem[], scene: Scene): Problem[] 
     if (names.length === 0) return problem
     return {
       ...problem,
-      evidence: [...problem.evidence, { label: 'Failed since', value: names.join(', ') }],
+      evidence: [...problem.evidence, { label: 'Failed with it', value: names.join(', ') }],
     }
   })
 }

@@ -48,6 +48,10 @@ const triedWords = ({ attempts }: Course): string => {
   )
 }
 
+/** Its proof has passed, so the same failure is a new one. */
+const hasHelped = (job: Job): boolean =>
+  job.state === 'done' && inputOf(job).overWithinMs !== undefined
+
 const sentences = (...parts: (string | undefined)[]): string => parts.filter(Boolean).join(' ')
 
 export const nextStepIn = (course: Course, situation: Situation): NextStep => {
@@ -67,6 +71,7 @@ export const nextStepIn = (course: Course, situation: Situation): NextStep => {
       (job) =>
         isOf(job, plan) &&
         job.state !== 'cancelled' &&
+        !hasHelped(job) &&
         isRecent(job.endedAt ?? 0) &&
         !wasNotApproved(job),
     )

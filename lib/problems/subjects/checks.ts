@@ -217,7 +217,7 @@ const examine: Reasoned = ({ problem, vmid, cli }) => {
   const inGuest = cli === 'pct' ? sh`pct exec ${vmid} --` : sh`qm guest exec ${vmid} --`
   return {
     why: isInGuest
-      ? 'A restart does not end this kind of failure, or has not helped.'
+      ? 'Jarvis restarts a service only where that is likely to help.'
       : 'Jarvis knows of nothing in a guest that it could restart.',
     commands: [
       ['Ask it as the check does', command ?? 'getent hosts HOST'],

@@ -324,6 +324,19 @@ test('the bridges of a node are read for a silent service, but not for one that 
   assert.equal(topics, ['failedUnits', 'bridgePorts'])
 })
 
+test('a service that crashes again gets its button again, although a wrong check keeps the incident open', async () => {
+  const { stage, add, alice, unit, outages, step, until } = await openWith(['home'], { level: 1 })
+  await add('mistyped', 303, 3999)
+  const crash = async () => {
+    unit().state = 'failed'
+    await until(() => step()?.button?.text === 'Start homeassistant.service', minutes(3))
+  }
+  await crash()
+  await alice.post(paths.incidentRepair(outages()[0].incident, 'restart-checked-service'))
+  await until(() => stage.jobs.list().some(({ state }) => state === 'done'))
+  await crash()
+})
+
 test('a start is not run on a service that somebody has started meanwhile', async () => {
   const { stage, unit } = await openWith([])
   const args = { vmid: 303, unit: unit().name, ifDown: true }
