@@ -1,8 +1,9 @@
 /** Whether Ceph can do without a node. */
 import { count } from '../base/format.ts'
+import { NO_CEPH } from './ceph-health.ts'
 import type { Proxmox } from './client.ts'
 import { flag, number, type Row, row, rows, text } from './decode.ts'
-import { NO_CEPH, unlessMissing } from './health.ts'
+import { unlessMissing } from './decode-strictly.ts'
 import { path } from './path.ts'
 
 type Daemon = { service: 'osd' | 'mon'; id: string }

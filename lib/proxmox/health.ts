@@ -3,10 +3,11 @@
  * of Proxmox are left out, because others can write into them.
  */
 import type { Clock } from '../base/clock.ts'
-import { AppError, toAppError } from '../base/errors.ts'
 import { type Reason, reasonIn } from '../base/failure-reasons.ts'
 import { createBackupProgress, type RunningBackup } from './backup-progress.ts'
+import { type CephHealth, cephHealthReader } from './ceph-health.ts'
 import { filled, flag, number, present, type Row, row, text } from './decode.ts'
+import { listOf, needed, objectOf, unlessMissing } from './decode-strictly.ts'
 import { type BridgePorts, bridgePorts } from './network/bridge-ports.ts'
 import { path } from './path.ts'
 import type { CallOptions, Calls } from './request.ts'
@@ -59,7 +60,6 @@ export type BackupRun = {
   endedAt: number
   hasFailed: boolean
 }
-export type CephHealth = { state: 'ok' | 'warning' | 'error'; osds: number }
 
 type NodeCall<T> = (node: string, options?: CallOptions) => Promise<T>
 type ClusterCall<T> = (options?: CallOptions) => Promise<T>
@@ -165,8 +165,7 @@ const nodeHealth = ({ read, clock }: Options): NodeHealth => {
 
 const clusterHealth = ({ read }: Options): ClusterHealth => ({
   maintenance: async (o) => maintenance(await read('/cluster/ha/status/current', {}, o)),
-  ceph: (o) =>
-    unlessMissing(NO_CEPH, undefined, async () => ceph(await read('/cluster/ceph/status', {}, o))),
+  ceph: cephHealthReader(read),
   storageConfigs: async (o) =>
     storageConfigs(
       listOf(await read('/storage', {}, o)).filter((r) => needed(r.storage, 'storage')),
@@ -174,38 +173,10 @@ const clusterHealth = ({ read }: Options): ClusterHealth => ({
   hasFirewall: async (o) => flag(objectOf(await read('/cluster/firewall/options', {}, o)).enable),
 })
 
-/** A missing value must not pass for a good one. */
-const needed = <T>(value: T | undefined, name: string): T => {
-  if (value !== undefined) return value
-  throw new AppError('failed', `Could not read the answer of Proxmox: it has no ${name}.`)
-}
-
-const objectOf = (data: unknown): Row =>
-  needed(row(data) === data ? row(data) : undefined, 'object')
-
-const listOf = (data: unknown): Row[] =>
-  needed(Array.isArray(data) ? data : undefined, 'list').map(objectOf)
-
 /** The certificate that replaces the one of the cluster's own CA. */
 const CUSTOM = 'pveproxy-ssl.pem'
 /** Recorded on PVE 9.2.11. */
 const NO_ZFS = /zfsutils-linux not installed/
-/** PVE/Ceph/Tools.pm, check_ceph_inited. */
-export const NO_CEPH = /binary not installed|configuration not initialized/
-
-/** Proxmox answers with an error where a program is not installed. */
-export const unlessMissing = async <T>(
-  missing: RegExp,
-  value: T,
-  call: () => Promise<T>,
-): Promise<T> => {
-  try {
-    return await call()
-  } catch (error) {
-    if (missing.test(toAppError(error).message)) return value
-    throw error
-  }
-}
 
 export const diskHealth = (data: unknown): DiskHealth[] =>
   listOf(data).map((r) => {
@@ -343,19 +314,3 @@ export const maintenance = (data: unknown): string[] =>
         : undefined,
     ),
   )
-
-const cephStates: Record<string, CephHealth['state']> = {
-  HEALTH_OK: 'ok',
-  HEALTH_WARN: 'warning',
-  HEALTH_ERR: 'error',
-}
-
-/** The map of OSDs is nested once more before Ceph 15 (Octopus). */
-export const ceph = (data: unknown): CephHealth => {
-  const { health, osdmap } = row(data)
-  const osds = row(osdmap)
-  return {
-    state: needed(cephStates[text(row(health).status) ?? ''], 'health'),
-    osds: number(osds.num_osds) ?? number(row(osds.osdmap).num_osds) ?? 0,
-  }
-}

@@ -1,4 +1,4 @@
-/** Pools, repositories, firewall and Ceph. All is well unless a fault is switched on. */
+/** Pools, repositories and firewall. All is well unless a fault is switched on. */
 import { hasAilment } from '../../world/ailments.ts'
 import type { World } from '../../world/world.ts'
 import { died } from '../response.ts'
@@ -72,13 +72,6 @@ export const healthRoutes = ({ world }: Kit): Route[] => {
     }
   }
 
-  const ofCeph = (part: string, answer: object): Route =>
-    route('GET', `/cluster/ceph/${part}`, root, () => {
-      // PVE/Ceph/Tools.pm, check_ceph_inited.
-      if (!isAnywhere(world, 'ceph-empty')) throw died('binary not installed: /usr/bin/ceph-mon')
-      return answer
-    })
-
   return [
     remote('disks/lvmthin', root, thinPools, disks),
     remote('disks/zfs', root, zfsPools, disks),
@@ -87,8 +80,6 @@ export const healthRoutes = ({ world }: Kit): Route[] => {
     route('GET', '/cluster/firewall/options', root, () => ({
       enable: isAnywhere(world, 'firewall-off') ? 0 : 1,
     })),
-    ofCeph('status', { health: { status: 'HEALTH_WARN', checks: {} }, osdmap: { num_osds: 0 } }),
-    ofCeph('metadata', { node: {}, mon: {}, mgr: {}, mds: {}, osd: [] }),
   ]
 }
 

@@ -7,6 +7,7 @@ import { backupJobRoutes } from './backups/backup-jobs.ts'
 import { fileRestoreRoutes } from './backups/file-restore.ts'
 import { restoreRoutes } from './backups/restore.ts'
 import { vzdumpRoutes } from './backups/vzdump.ts'
+import { cephRoutes } from './ceph.ts'
 import { cloneRoutes } from './clone.ts'
 import { clusterRoutes } from './cluster.ts'
 import { contentRoutes } from './content.ts'
@@ -48,6 +49,7 @@ export const allRoutes = (kit: Kit): Route[] => [
   ...nodeLogRoutes(),
   ...nodeDiskRoutes(),
   ...healthRoutes(kit),
+  ...cephRoutes(kit),
   ...nodeChangeRoutes(kit),
   ...serviceRoutes(kit),
   ...taskRoutes(kit),

@@ -5,9 +5,9 @@
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { UNKNOWN_REASON } from '../../../lib/base/failure-reasons.ts'
+import { ceph } from '../../../lib/proxmox/ceph-health.ts'
 import {
   backupRuns,
-  ceph,
   certificates,
   createHealth,
   diskHealth,
