@@ -38,6 +38,8 @@ export type StorageConfig = {
   nodes: string[]
   /** Of an LVM thin storage: `pve/data`. */
   thinPool?: string | undefined
+  /** Of a ZFS storage: `rpool/data`. */
+  dataset?: string | undefined
   /** Address or name of the server of a network storage. */
   server?: string | undefined
   /** Of a storage on a backup server. */
@@ -225,6 +227,7 @@ export const storageConfigs = (data: unknown): StorageConfig[] =>
       disabled: flag(r.disable),
       nodes: commas(r.nodes),
       thinPool: r.type === 'lvmthin' ? `${text(r.vgname)}/${text(r.thinpool)}` : undefined,
+      dataset: r.type === 'zfspool' ? filled(r.pool) : undefined,
       server: filled(r.server),
       datastore: filled(r.datastore),
       fingerprint: filled(r.fingerprint),
