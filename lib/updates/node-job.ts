@@ -7,7 +7,7 @@ import { textIn } from '../base/sites.ts'
 import type { NodeFacts } from '../cluster/probes/topics.ts'
 import { requireApproval } from '../job-steps/guard.ts'
 import { holdsIn } from '../job-steps/holds.ts'
-import { repeatable } from '../job-steps/step.ts'
+import { memoryOf, repeatable } from '../job-steps/step.ts'
 import type { InSite, Step } from '../job-steps/types.ts'
 import { defineJob, type JobKind, type JobStep } from '../jobs/types.ts'
 import type { JobServices } from '../restores/services.ts'
@@ -45,24 +45,25 @@ const stepsOf = (
       for (const { vmid } of guests) services.work.begin(job, input.site, vmid)
     }
 
-  const updating = [
-    stage('Download', async (step) => {
-      await awaitNode(site(), step, minutes(1), () => whyUnwell(site(), node))
-      return countPackages(await download(site(), step, node, node, packages))
-    }),
-    stage('Install', async (step) => {
+  const downloading = stage(STEPS.download, async (step) => {
+    await awaitNode(site(), step, minutes(1), () => whyUnwell(site(), node))
+    return countPackages(await download(site(), step, node, node, packages))
+  })
+  const installing = [
+    stage(STEPS.install, async (step) => {
       const failure = await install(site(), step, node, { run, packages }, async () => {
         await awaitNode(site(), step, BOOT_MS, () => whyBusy(site(), node))
         requireApproval(step)
       })
       if (!failure) return countPackages(packages)
+      memoryOf<boolean>(step, 'is unchanged').set(failure.isUnchanged)
       throw new AppError('failed', `On ${node}, ${failure.text}.`, {
         next: failure.isUnchanged
           ? 'Nothing was changed. Start a new update.'
           : 'Do not reboot it. On the node, run: dpkg --configure -a && apt-get -f install',
       })
     }),
-    stage('Verify', async (step) => {
+    stage(STEPS.verify, async (step) => {
       await awaitNode(site(), step, minutes(3), () => whyUnwell(site(), node))
       site().cluster.probeAgain(node, 'updates', 'kernel', 'securityUpdates' as keyof NodeFacts)
       return `${node} is updated: ${countPackages(packages)}. Its services run.`
@@ -79,9 +80,12 @@ const stepsOf = (
       return `${node} is ${updated}rebooted. It runs kernel ${harmless(kernel, 60)}, and ${count(back, 'guest is', 'guests are')} back.`
     }),
   ]
+  // Proxmox migrates reliably only to a node with the same or newer packages, so the guests leave first.
+  // A stored job keeps the order in which it was started.
   return [
-    ...(packages.length > 0 ? updating : []),
+    ...(packages.length > 0 ? [downloading] : []),
     ...(moves.length + movedByHa.length > 0 ? [leaving] : []),
+    ...(packages.length > 0 ? installing : []),
     ...(reboots ? rebooting : []),
   ]
 }

@@ -44,7 +44,10 @@ export type Asked = {
 export type Silence = (guests: readonly { vmid: Vmid }[]) => void
 
 export const STEPS = {
+  download: 'Download',
   leave: 'Migrate its guests',
+  install: 'Install',
+  verify: 'Verify',
   reboot: 'Reboot',
   back: 'Bring its guests back',
 }

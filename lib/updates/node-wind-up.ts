@@ -11,10 +11,24 @@ import { type Asked, beganMaintenance, findAbsent, STEPS } from './node-reboot.t
 
 type Context = WindUpContext<NodesInput>
 
+const howToEnd = (node: string): string =>
+  `end that mode with "ha-manager crm-command node-maintenance disable ${node}".`
+
+/** Whether no package has changed. Trying a step again erases what it has saved. */
+const isUntouched = (context: Context, node: string): boolean => {
+  const { job, savedBy } = context
+  const install = `${STEPS.install} ${node}`
+  if (job.steps.some(({ name, attempt }) => name === install && attempt === 0)) return true
+  if (job.by.continuedBy) return false
+  return (
+    savedBy(install) === undefined || recall<boolean>(context, install, 'is unchanged') === true
+  )
+}
+
 /** Returns what is left to say. */
 const endMaintenance = async (site: JobSite, context: Context, node: string): Promise<string[]> => {
   if (!beganMaintenance(context, node)) return []
-  const stays = `${node} may still be in the maintenance mode of HA.`
+  const stays = `${node} may still be in the maintenance mode of HA. If so, ${howToEnd(node)}`
   if (!context.mayAct()) return [stays]
   return setMaintenance(site, node, 'disable').then(
     () => [],
@@ -26,6 +40,8 @@ const windUpGuests = async (site: JobSite, context: Context, update: NodeUpdate,
   const sentences: string[] = []
   const starts: FollowUp[] = []
   const returns: FollowUp[] = []
+  const leave = context.job.steps.find(({ name }) => name === `${STEPS.leave} ${update.node}`)
+  if (!asked && !leave?.attempt) return { sentences, followUp: undefined }
   for (const { ref, is } of await findAbsent(site, update, asked?.guests ?? [])) {
     const { vmid, node } = ref
     if (is === 'unknown') sentences.push(`${vmid} is on ${node}, which does not answer.`)
@@ -59,11 +75,34 @@ export const windUpNodes = async (site: JobSite, context: Context): Promise<Left
   const again = (text: string, tool: string, nodes: readonly NodeUpdate[]) =>
     followUpIn(site.id, text, tool, { nodes: nodes.map((one) => one.node), migrate })
   const installs = packages.length > 0
-  if (installs && context.savedBy(`Install ${node}`) === undefined && !job.by.continuedBy) {
-    const followUp = again('Request the update again', 'node_update', open)
-    return { key, text: `Nothing was installed on ${node}.`, isAsBefore: true, followUp }
+  if (installs && isUntouched(context, node)) {
+    const sentences = await endMaintenance(site, context, node)
+    const guests = await windUpGuests(site, context, update)
+    sentences.push(...guests.sentences)
+    return {
+      key,
+      text: [`Nothing was installed on ${node}.`, ...sentences].join(' '),
+      isAsBefore: sentences.length === 0,
+      followUp: guests.followUp ?? again('Request the update again', 'node_update', open),
+    }
   }
-  if (installs && !isDone(`Install ${node}`)) return { key, text: `${node} may be partly updated.` }
+  // No guest is sent back to a node that may be broken.
+  if (installs && !isDone(`${STEPS.verify} ${node}`)) {
+    const isInstalled = isDone(`${STEPS.install} ${node}`)
+    const sentences = [
+      isInstalled
+        ? `${node} is updated${reboots ? ', and still needs its reboot' : ''}.`
+        : `${node} may be partly updated.`,
+    ]
+    if (beganMaintenance(context, node))
+      sentences.push(`It stays in the maintenance mode of HA. Once it works, ${howToEnd(node)}`)
+    const guests = await windUpGuests(site, context, update)
+    const followUp =
+      isInstalled && reboots
+        ? again('Request the reboot', 'node_rolling_reboot', [update])
+        : undefined
+    return { key, text: [...sentences, ...guests.sentences].join(' '), followUp }
+  }
 
   const asked = recall<Asked>(context, `${STEPS.reboot} ${node}`, 'asked')
   const isPending = reboots && !asked

@@ -42,7 +42,19 @@ const planNode = async (
     facts.push(`kernel ${kernel.next} is pinned on ${node}, so it does not boot the new one`)
   if (isNeeded && reboot) return withReboot(context, { update, facts }, migrate)
   if (isNeeded) facts.push(`${node} uses its new kernel only after a reboot`)
+  if (packages.some(({ name }) => /^ceph-(?:osd|mon|mgr|mds)$/.test(name)))
+    facts.push(`the daemons of Ceph on ${node} keep running their old code until you restart them`)
+  if (packages.some(({ name }) => name === 'pve-qemu-kvm'))
+    facts.push(
+      `running VMs on ${node} keep the old QEMU until they are migrated, or shut down and started`,
+    )
   return { update, facts, hazards: [], goes: [] }
+}
+
+const describeCalls = ({ node, reboots, moves, movedByHa = [] }: NodeUpdate): string => {
+  const before = moves.length + movedByHa.length > 0 ? `migrate the guests of ${node}; ` : ''
+  const after = reboots ? '; reboot it; bring its guests back' : ''
+  return `${before}ssh ${node} apt-get install, with the listed versions; verify its services${after}`
 }
 
 export const nodeUpdate = defineActionTool({
@@ -88,13 +100,10 @@ export const nodeUpdate = defineActionTool({
     const nodes = planned.map(({ update }) => update)
     return startsNodeJob(context, planned, onBehalfOf, {
       before: `Waiting: ${nodes.map((one) => `${countPackages(one.packages)} on ${one.node}`).join(', ')}.`,
-      calls: nodes.map(
-        ({ node, reboots }) =>
-          `ssh ${node} apt-get install, with the listed versions; verify its services${reboots ? '; reboot it; bring its guests back' : ''}`,
-      ),
+      calls: nodes.map(describeCalls),
       expected: `${nodes.map(({ node }) => node).join(', ')}: updated, one at a time. The first failure ends the job.`,
       undo: 'none; a node has no snapshot',
-      goes: 'Updated services restart',
+      goes: 'Updated services restart, except for Ceph and running VMs',
       stays: 'Configuration files that you have changed',
       checked: ['no package of Proxmox is removed, and the major release stays'],
       listings: nodes.map(({ node, packages }) => ({

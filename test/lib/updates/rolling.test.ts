@@ -1,10 +1,11 @@
 /** Rolling updates and reboots over the simulated cluster: 302 and the VM 101 run on pve. */
 import * as assert from 'uvu/assert'
+import { owner } from '../../../cli/drills/owner.ts'
 import { setAilment } from '../../../lab/world/ailments.ts'
 import { addToHa } from '../../../lab/world/ha.ts'
 import { kernelOf } from '../../../lab/world/kernels.ts'
 import { GiB } from '../../../lab/world/types.ts'
-import { minutes, seconds } from '../../../lib/base/clock.ts'
+import { hours, minutes, seconds } from '../../../lib/base/clock.ts'
 import { jobSuite } from '../../support/job-scene.ts'
 
 const { test, open } = jobSuite('rolling updates')
@@ -41,6 +42,39 @@ test('guests leave for the reboot and come back, and the new kernel runs', async
     ],
   )
   assert.equal(places(s), AT_HOME)
+})
+
+test('guests have left before the first package is installed', async () => {
+  const s = await withKernel()
+  addToHa(s.world.guest(101))
+  const id = await s.runUntil('Install', 'node_update', MIGRATING)
+  assert.not.match(places(s).join(), 'pve')
+  assert.equal([(await s.ended(id)).state, places(s)], ['done', AT_HOME])
+})
+
+test('a job that ends between the migrations and the installation names the guests that are away', async () => {
+  const s = await withKernel()
+  addToHa(s.world.guest(101))
+  const id = await s.killAt('Install', 'node_update', MIGRATING)
+  await s.away(hours(30))
+  const job = await s.ended(id)
+  assert.match(job.text, /Nothing was installed on pve\. 302 is still on \w+\./)
+  assert.equal(
+    [job.needsAttention, job.left.followUp.text, s.world.node('pve').isInMaintenance],
+    [true, 'Migrate 302 back', false],
+  )
+})
+
+test('no guest returns to a node whose installation has not ended', async () => {
+  const s = await withKernel()
+  addToHa(s.world.guest(101))
+  const id = await s.runUntil('Install', 'node_update', MIGRATING)
+  const { jobs } = s.scene.jarvis
+  assert.ok(await s.scene.pass(minutes(1), () => jobs.saved(id, 'Install pve') !== undefined))
+  jobs.cancel(id, owner)
+  const job = await s.ended(id)
+  assert.match(job.text, /may be partly updated.*node-maintenance disable pve.*302 is still on/)
+  assert.equal([job.left.followUp, s.world.node('pve').isInMaintenance], [undefined, true])
 })
 
 test('a guest with a snapshot on LVM-thin is planned to stay, and is not migrated', async () => {
@@ -83,7 +117,7 @@ test('a card warns of the nodes that a job has rebooted or will reboot, and of n
 test('a snapshot after the approval leaves the guest on its node, and the job ends well', async () => {
   const s = await withKernel()
   const job = await s.ended(
-    await s.runUntil('Install', 'node_update', MIGRATING, () => snapshot(s)),
+    await s.runUntil('Download', 'node_update', MIGRATING, () => snapshot(s)),
   )
   assert.is(job.state, 'done', job.text)
   const moving = job.steps.find(({ name }) => name.startsWith('Migrate'))
@@ -189,6 +223,17 @@ test('Jarvis may die at the begin of each step of a reboot', async () => {
       text,
     )
   }
+})
+
+test('a card says that Ceph and running VMs go on with their old code', async () => {
+  const s = await open()
+  s.world.node('pve').waiting = ['ceph-osd', 'pve-qemu-kvm'].map((name) => ({
+    name,
+    from: '19.2.2-pve1',
+    to: '19.2.3-pve1',
+  }))
+  const card = await checked(s, 'node_update', { nodes: ['pve'] })
+  assert.match(card, /Ceph on pve keep running their old code.*\n.*VMs on pve keep the old QEMU/)
 })
 
 test('a pinned kernel is named, and causes no reboot', async () => {
