@@ -192,11 +192,15 @@ export type PreparedAction = {
    */
   read?(signals: Signals): Promise<ReadResult>
   run(signals: Signals): Promise<Write>
-  /** For actions without a Proxmox task: waits for one that started before the server restarted. */
+  /**
+   * For actions without a Proxmox task: waits for one that started before the server restarted. After
+   * `ok`, `readBack` alone decides, so leave it out if that can hold before the action.
+   */
   resume?(since: number, signals: Signals): Promise<Outcome>
   /**
    * `since`: when the action started (milliseconds since 1970). `retry`: retry for some seconds
-   * until the expected state is reached.
+   * until the expected state is reached. It must not be `asExpected` before the action has run; the
+   * exceptions are in test/lib/tools/proofs.test.ts.
    */
   readBack(since: number, retry: boolean): Promise<ReadBack>
 }

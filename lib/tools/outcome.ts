@@ -18,15 +18,27 @@ type Observed = {
   /** Undefined if the target could not be found again. */
   back: ReadBack | undefined
   stop: AbortSignal
+  /** The server has restarted, and no task tells how the action ended. */
+  isUnwitnessed: boolean
+}
+
+/** The outcome of an action whose end nobody has seen. */
+export const INTERRUPTED: Outcome = {
+  result: 'failed',
+  unknown: true,
+  text: 'The server stopped before the action ended.',
 }
 
 const DOUBT = 'The task succeeded, but:'
 
-export const describeEnding = ({ tool, action, outcome, back, stop }: Observed): Ending => {
+export const describeEnding = (observed: Observed): Ending => {
+  const { tool, action, back, stop, isUnwitnessed } = observed
+  const isUnproved = isUnwitnessed && observed.outcome.result !== 'failed' && !back?.asExpected
+  const outcome = isUnproved ? INTERRUPTED : observed.outcome
   const what = `${tool.words.noun} of ${action.label}`
   const state = back?.text ?? ''
   if (outcome.result === 'failed')
-    return describeFailure({ what, next: tool.words.afterFailure, state, stop }, outcome)
+    return describeFailure({ what, next: tool.words.afterFailure, back, stop }, outcome)
   const warnings = outcome.result === 'warnings' ? ` Warnings: ${clean(outcome.text)}.` : ''
   if (back?.asExpected)
     return {
@@ -44,13 +56,18 @@ export const stateAfter = (text: string): string => text.replace(/^[\w -]+ done:
 /** What was read back, if a task has ended well without the expected effect. */
 export const doubtIn = (text: string): string | undefined => text.split(`: ${DOUBT} `)[1]
 
-type FailureContext = { what: string; next: string | undefined; state: string; stop: AbortSignal }
+/** A proof that holds after a failure is not the work of the action, and would read as its success. */
+const failureText = (what: string, reason: string, back: ReadBack | undefined): string =>
+  `${what} failed: ${reason} ${back?.asExpected === false ? back.text : ''}`.trim()
+
+type FailureContext = Pick<Observed, 'back' | 'stop'> & { what: string; next: string | undefined }
 
 const describeFailure = (
-  { what, next = 'See the task log.', state, stop }: FailureContext,
+  { what, next = 'See the task log.', back, stop }: FailureContext,
   { text: reason, unknown }: Extract<Outcome, { result: 'failed' }>,
 ): Ending => {
   const sentence = clean(reason).replace(/\.?$/, '.')
+  const state = back?.text ?? ''
   if (unknown) {
     const text = `${what}: outcome unknown. ${sentence} ${state}`.trim()
     return {
@@ -63,7 +80,7 @@ const describeFailure = (
     const text = `${what}: cancelled by STOP. ${state}`.trim()
     return { state: 'stopped', text, error: haltedError(stop, text) }
   }
-  const text = `${what} failed: ${sentence} ${state}`.trim()
+  const text = failureText(what, sentence, back)
   return { state: 'failed', text, error: failedError(text, next) }
 }
 
@@ -80,7 +97,7 @@ export const describeFailedStart = (
     const text = `${what}: outcome unknown. ${why.message} ${back.text}`
     return { state: 'unknown', text, error: failedError(text, why.next) }
   }
-  const text = `${what} failed: ${why.message} ${back.text}`
+  const text = failureText(what, why.message, back)
   // A 401 from Proxmox concerns the API token of Jarvis, not the caller.
   const kind = why.kind === 'unauthorized' || why.kind === 'invalid' ? 'failed' : why.kind
   const { rule: _, ...details } = why.details ?? {}

@@ -3,7 +3,7 @@
  * outcome. Also finishes actions that were running when the server restarted.
  */
 
-import { sleep } from '../base/clock.ts'
+import { minutes, sleep } from '../base/clock.ts'
 import { type AppError, errorText, messageOf, toAppError } from '../base/errors.ts'
 import { parseKey } from '../base/keys.ts'
 import { splitKey, textIn } from '../base/sites.ts'
@@ -12,7 +12,7 @@ import type { Outcome, Upid, Write } from '../proxmox/types.ts'
 import type { Action, ActionStore } from './action-store.ts'
 import { runningResult } from './approval-flow.ts'
 import type { ActionTool, PreparedAction, ReadBack } from './define-tool.ts'
-import { describeEnding, describeFailedStart, type Ending } from './outcome.ts'
+import { describeEnding, describeFailedStart, type Ending, INTERRUPTED } from './outcome.ts'
 import { toolNamed } from './registry.ts'
 import { siteOfArgs } from './site-arguments.ts'
 import type { SiteScopes } from './site-scopes.ts'
@@ -30,6 +30,8 @@ const CANCEL_TRIES = 3
 const CANCEL_RETRY_MS = 500
 /** Retry interval while the database cannot be written, such as on a full disk. */
 const WRITE_RETRY_MS = 5000
+/** The task of an action this much earlier can look like a lost one, because clocks differ. */
+const EARLIER_MS = minutes(5)
 
 export const createRunner = (options: Options) => {
   const { scopes, stop, actions, clock, log, bus } = options
@@ -119,6 +121,7 @@ export const createRunner = (options: Options) => {
     prepared: PreparedAction | undefined,
     write: Write,
     signal: AbortSignal,
+    isUnwitnessed = false,
   ) => {
     const outcome = await followTask(scopes.of(tool, action.args), write, signal)
     if (closing.signal.aborted) return runningResult(tool, action, clock.now())
@@ -126,7 +129,7 @@ export const createRunner = (options: Options) => {
     return finishAction(
       action,
       tool,
-      describeEnding({ tool, action, outcome, back, stop: signal }),
+      describeEnding({ tool, action, outcome, back, stop: signal, isUnwitnessed }),
       back?.data,
     )
   }
@@ -178,7 +181,7 @@ export const createRunner = (options: Options) => {
       endFastPolling = site.cluster.pollFast()
       const prepared = await site.prepare(tool, action.args).catch(() => undefined)
       const write = await findRunningWrite(tool, action, prepared)
-      await followToEnd(tool, action, prepared, write, stop.signal())
+      await followToEnd(tool, action, prepared, write, stop.signal(), write.upid === undefined)
     } catch (thrown) {
       finishAction(action, tool, internalError(tool, action, toAppError(thrown)), undefined)
     } finally {
@@ -197,8 +200,8 @@ export const createRunner = (options: Options) => {
       return { outcome: prepared.resume(action.startedAt, signals) }
     }
     const site = scopes.of(tool, action.args)
-    const upid = action.upid ?? (await findLostTask(site, tool, action))
-    if (!upid) return { outcome: Promise.resolve(NO_RESPONSE) }
+    const upid = action.upid ?? (await findLostTask(site, tool, action, actions))
+    if (!upid) return { outcome: Promise.resolve(INTERRUPTED) }
     writeWithRetry(action.id, () => actions.setUpid(action.id, upid))
     return {
       upid,
@@ -213,12 +216,6 @@ export const createRunner = (options: Options) => {
     recover: async () => void (await Promise.all(actions.running().map(resume))),
     close: () => closing.abort(),
   }
-}
-
-const NO_RESPONSE: Outcome = {
-  result: 'failed',
-  unknown: true,
-  text: 'The server stopped before Proxmox answered.',
 }
 
 const internalError = (tool: ActionTool, action: Action, appError: AppError): Ending => ({
@@ -251,13 +248,15 @@ const findLostTask = async (
   { proxmox, ownToken }: ToolSite,
   tool: ActionTool,
   action: Action,
+  actions: ActionStore,
 ): Promise<Upid | undefined> => {
   // `guest/303`, or with a node: `service/pve/pveproxy`.
   const place = parseKey(splitKey(action.target).key).ref.split('/')
   const node = place.length > 1 ? place[0] : undefined
   const rows = await proxmox.cluster.tasks().catch(() => [])
+  const taken = actions.startedSince(action.startedAt - EARLIER_MS).map(({ upid }) => upid)
   return findOwnTask(
-    rows.filter((row) => node === undefined || row.node === node),
+    rows.filter((row) => (node === undefined || row.node === node) && !taken.includes(row.upid)),
     { types: tool.tasks, id: place.at(-1), starters: [ownToken()], after: action.startedAt },
   )
 }

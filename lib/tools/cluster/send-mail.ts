@@ -72,7 +72,7 @@ export const sendMail = defineActionTool({
       },
       readBack: async () => ({
         asExpected: taken,
-        text: taken ? `The mail server took "${title}".` : 'The mail was not sent.',
+        text: taken ? `The mail server took "${title}".` : 'The mail server has not confirmed it.',
       }),
     }
   },

@@ -19,7 +19,6 @@ import {
   describeState,
   findHost,
   hostInput,
-  outcomeAfterRestart,
   outcomeOf,
   runEngine,
   steadyState,
@@ -73,7 +72,6 @@ export const composeUp = defineActionTool({
     const { recreated, whyNot, fingerprint } = await changeOf(context, host, found)
     const words = composeWords(found)
     const label = `${project} on ${host}`
-    const back = (retry: boolean) => readBack(context, { host, project, label }, retry)
     return {
       label,
       targets: [{ kind: 'container', id: `${host}/${project}` }],
@@ -102,8 +100,7 @@ export const composeUp = defineActionTool({
           signal: stopped,
         }).then(outcomeOf),
       }),
-      resume: async () => outcomeAfterRestart(await back(true)),
-      readBack: (_since, retry) => back(retry),
+      readBack: (_since, retry) => readBack(context, { host, project, label }, retry),
     }
   },
 })

@@ -9,7 +9,7 @@ import { harmless, nameOf } from '../../base/sanitize.ts'
 import { stateIn } from '../../cluster/inside/parse.ts'
 import type { Outcome } from '../../proxmox/types.ts'
 import type { ExecResult } from '../../ssh/exec.ts'
-import { type ReadBack, refusal, type ToolContext } from '../define-tool.ts'
+import { refusal, type ToolContext } from '../define-tool.ts'
 import { joinNames, unknownName } from '../find-target.ts'
 
 export const hostInput = z
@@ -248,12 +248,6 @@ export const outcomeOf = ({ code, stderr, lost, timedOut, cancelled }: ExecResul
   const last = harmless(stderr.trim().split('\n').at(-1), 160)
   return { result: 'failed', text: last || `Exit code ${code}` }
 }
-
-/** The outcome after a restart of the server, which only the current state can show. */
-export const outcomeAfterRestart = ({ asExpected }: ReadBack): Outcome =>
-  asExpected
-    ? { result: 'ok' }
-    : { result: 'failed', unknown: true, text: 'The server stopped before the command finished' }
 
 /** For fingerprints: a container that keeps crashing changes between running and restarting. */
 export const steadyState = (state: string): string => (state === 'restarting' ? 'running' : state)

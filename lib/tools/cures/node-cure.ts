@@ -124,6 +124,7 @@ export const nodeCure = <Args extends { node: string }, Read extends Reading = R
       const now = await look(async (...call) => requireAnswer(await read(...call), node), args)
       const planned = commands(args, now)
       const label = `${part(args)} on ${clean(node)}`
+      let hasRun = false
       return {
         label,
         withoutQuorum,
@@ -140,13 +141,16 @@ export const nodeCure = <Args extends { node: string }, Read extends Reading = R
         },
         ...(now.isWell ? nothingToMend(now.says) : { whyNot: now.whyNot }),
         run: async (signals) => ({
-          outcome: runAll(ssh, host, planned, signals, rollback),
+          outcome: runAll(ssh, host, planned, signals, rollback).then((outcome) => {
+            hasRun = outcome.result !== 'failed'
+            return outcome
+          }),
         }),
         readBack: (_since, retry) =>
           readUntilExpected(
             { clock, label, retry, timeoutMs: PROOF_MS, everyMs: 1000 },
             async () => {
-              const { isWell, says } = await look(read, args, true, now)
+              const { isWell, says } = await look(read, args, hasRun, hasRun ? now : undefined)
               return { asExpected: isWell, text: says }
             },
           ),

@@ -123,6 +123,8 @@ export const environmentDestroy = defineActionTool({
     const deleted = choice === 'delete' ? own.filter((backup) => !backup.isProtected) : []
     const backups = own.filter((backup) => !deleted.includes(backup))
     const volumes = found ? disksOf(found.config).volumes : []
+    const destroy = () => environments.destroy(environment, jobRequester(onBehalfOf), deleted)
+    const follow = followJob(context, name, destroy, minutes(1))
     return {
       label,
       targets: targetsOf(environment),
@@ -154,25 +156,15 @@ export const environmentDestroy = defineActionTool({
       whyNot: found?.config.protection
         ? `${label} has the protection flag set in its configuration.`
         : undefined,
-      ...followJob(
-        context,
-        name,
-        () => environments.destroy(environment, jobRequester(onBehalfOf), deleted),
-        minutes(1),
-      ),
-      async readBack() {
-        const job = environments.job(environment)
-        const left = environments.list().some((e) => e.id === environment.id)
-        return left
-          ? {
-              asExpected: job?.state === 'running',
-              text: `${label}: ${job?.text ?? 'is being deleted'}`,
-            }
-          : {
-              asExpected: true,
-              text: `${label} and its disk are gone.`,
-              data: { vmid, gone: true },
-            }
+      ...follow,
+      async readBack(since, retry) {
+        if (environments.list().some((e) => e.id === environment.id))
+          return follow.readBack(since, retry)
+        return {
+          asExpected: true,
+          text: `${label} and its disk are gone.`,
+          data: { vmid, gone: true },
+        }
       },
     }
   },

@@ -74,20 +74,24 @@ export const followJob = (
       ? { result: 'failed', text: job.text ?? job.state }
       : { result: 'ok' }
   }
+  let started: number | undefined
   return {
     async run(signals): Promise<Write> {
-      const { id } = await start()
-      return { outcome: wait(id, signals) }
+      started = (await start()).id
+      return { outcome: wait(started, signals) }
     },
     resume: async () => ({ result: 'ok' }),
-    readBack: async () => describeJob(environments, name),
+    async readBack(since) {
+      const job = environments.job({ name })
+      // A job that is continued keeps the time of its first start.
+      return job && (job.id === started || job.startedAt >= since)
+        ? describeJob(job, name)
+        : { asExpected: false, text: `No new job works on ${name}.` }
+    },
   }
 }
 
-const describeJob = (environments: Environments, name: string): ReadBack => {
-  const job = environments.job({ name })
-  if (!job) return { asExpected: false, text: `No job works on ${name}.` }
-  const { id, title, state, text, steps } = job
+const describeJob = ({ id, title, state, text, steps }: Job, name: string): ReadBack => {
   const step = steps.find((s) => s.state === 'running')?.name
   const now = state === 'running' ? `is running${step ? ` (${step})` : ''}` : `is ${state}`
   return {

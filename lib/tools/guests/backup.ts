@@ -4,7 +4,7 @@ import { keyOf } from '../../base/keys.ts'
 import { clean } from '../../base/log.ts'
 import { whyNot } from '../../proxmox/guest-actions.ts'
 import type { GuestRef } from '../../proxmox/guests.ts'
-import type { StorageRow, Write } from '../../proxmox/types.ts'
+import type { StorageContent, StorageRow, Write } from '../../proxmox/types.ts'
 import { beginBackup, needsProtection } from '../../restores/back-up.ts'
 import {
   defineActionTool,
@@ -67,6 +67,7 @@ export const guestBackup = defineActionTool({
     const backups = await backupsOf(context, { ...ref, storages })
     const size = estimateSize(backups, row.disk)
     const { store, whyNot: full } = chooseStorage(storages, wanted, size, ref.node)
+    let before: Backups | undefined
     return {
       label,
       targets: target.targets,
@@ -84,11 +85,14 @@ export const guestBackup = defineActionTool({
         checked: [`${store.storage}: ${freeSpace(store.avail)}`],
       },
       whyNot: whyNot('backup', guest) ?? full,
-      run: ({ closing }) => begin(context, ref, store.storage, closing),
+      run({ closing }) {
+        if (!backups.unread.includes(store.storage)) before = backups
+        return begin(context, ref, store.storage, closing)
+      },
       readBack: (since, retry) =>
         readBack(
           context,
-          { node: ref.node, vmid, label, storage: store.storage, backups },
+          { node: ref.node, vmid, label, storage: store.storage, before },
           since,
           retry,
         ),
@@ -175,22 +179,29 @@ const noStorage = (message: string, usable: StorageRow[]) =>
       : 'Enable backups on a storage, or bring the storage back online.',
   )
 
-type NewBackup = { node: string; vmid: number; label: string; storage: string; backups: Backups }
+type NewBackup = {
+  node: string
+  vmid: number
+  label: string
+  storage: string
+  /** Undefined if the list could not be read, or was lost in a restart. Then only the time tells. */
+  before: Backups | undefined
+}
 
 const readBack = (
   { proxmox, clock }: ToolContext,
-  { node, vmid, label, storage, backups }: NewBackup,
+  { node, vmid, label, storage, before }: NewBackup,
   since: number,
   retry: boolean,
 ): Promise<ReadBack> =>
   readUntilExpected({ clock, label, retry }, async () => {
     const rows = await proxmox.nodes.storageContent(node, storage, 'backup', { role: 'operate' })
-    const isUnseen = (volid: string): boolean =>
-      !backups.unread.includes(storage) && !backups.found.some((known) => known.volid === volid)
-    // After a restart, the list from before is lost, and only the time tells.
-    const isRecent = (ctime = 0): boolean => ctime >= since / 1000 - MAX_CLOCK_DIFFERENCE_S
+    const isNew = ({ volid, ctime = 0 }: StorageContent): boolean =>
+      before
+        ? !before.found.some((known) => known.volid === volid)
+        : ctime >= since / 1000 - MAX_CLOCK_DIFFERENCE_S
     const made = rows
-      .filter((b) => b.vmid === vmid && (isUnseen(b.volid) || isRecent(b.ctime)))
+      .filter((b) => b.vmid === vmid && isNew(b))
       .sort((a, b) => (b.ctime ?? 0) - (a.ctime ?? 0))[0]
     if (!made)
       return { asExpected: false, text: `There is no new backup of ${label} on ${storage}.` }

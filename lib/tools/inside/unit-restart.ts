@@ -7,7 +7,7 @@ import { isEnabled, propertiesOf } from '../../cluster/inside/parse.ts'
 import { guestScript } from '../../cluster/inside/run.ts'
 import { HAS_OPENRC } from '../../cluster/inside/script.ts'
 import type { TierRule } from '../../safety/tiers.ts'
-import { outcomeAfterRestart, outcomeOf } from '../containers/engine.ts'
+import { outcomeOf } from '../containers/engine.ts'
 import { defineActionTool, type PreparedAction } from '../define-tool.ts'
 import { vmidInput } from '../guests/target.ts'
 import { readUntilExpected } from '../verify.ts'
@@ -100,10 +100,14 @@ const isDown = ({ ActiveState, Result = 'success' }: Unit): boolean =>
   ActiveState === 'inactive' ||
   (ActiveState === 'activating' && Result !== 'success')
 
-const hasRestarted = (now: Unit, before: Unit): boolean =>
-  now.ActiveState === 'active'
-    ? !now.InvocationID || now.InvocationID !== before.InvocationID
-    : now.Type === 'oneshot' && now.ActiveState === 'inactive' && now.Result === 'success'
+/** A unit that has no id of its run, or has finished, looks as before: only the command tells. */
+const hasRestarted = (now: Unit, before: Unit, hasRun: boolean): boolean => {
+  if (now.ActiveState === 'active')
+    return now.InvocationID ? now.InvocationID !== before.InvocationID : hasRun
+  return (
+    hasRun && now.Type === 'oneshot' && now.ActiveState === 'inactive' && now.Result === 'success'
+  )
+}
 
 const commandsFor = ({ Init }: Unit, name: string): string[] =>
   Init === 'openrc'
@@ -157,12 +161,7 @@ export const guestUnitRestart = defineActionTool({
     const before = await readUnit(guest, name)
     const isUpAgain = ifDown && !isDown(before)
     const describe = ({ ActiveState }: Unit) => `${name} in ${label} is ${ActiveState}.`
-    const readBack = (retry: boolean) =>
-      readUntilExpected({ clock: context.clock, label, retry, everyMs: 1000 }, async () => {
-        const now = await readUnit(guest, name)
-        const data = { vmid, unit: name, state: now.ActiveState }
-        return { asExpected: hasRestarted(now, before), text: describe(now), data }
-      })
+    let hasRun = false
     return {
       label,
       targets: guest.targets,
@@ -183,11 +182,19 @@ export const guestUnitRestart = defineActionTool({
       run: async ({ stopped: signal }) => ({
         outcome: guest
           .run({ script: UNIT_RESTART, args: [name], timeoutMs: TIME_LIMIT_MS, signal })
-          // The error text comes from the guest, and would reach alerts and models.
-          .then((done) => outcomeOf({ ...done, stderr: '' })),
+          .then((done) => {
+            hasRun = done.code === 0
+            // The error text comes from the guest, and would reach alerts and models.
+            return outcomeOf({ ...done, stderr: '' })
+          }),
       }),
-      resume: async () => outcomeAfterRestart(await readBack(true)),
-      readBack: (_since, retry) => readBack(retry),
+      resume: async () => ({ result: 'ok' }),
+      readBack: (_since, retry) =>
+        readUntilExpected({ clock: context.clock, label, retry, everyMs: 1000 }, async () => {
+          const now = await readUnit(guest, name)
+          const data = { vmid, unit: name, state: now.ActiveState }
+          return { asExpected: hasRestarted(now, before, hasRun), text: describe(now), data }
+        }),
     }
   },
 })

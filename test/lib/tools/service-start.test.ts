@@ -32,6 +32,9 @@ units('a one-shot unit that has failed is repaired when it has run', async () =>
   const prepared = await prepare(node)
   assert.is(prepared.whyNot, undefined)
   node.show = recorded('oneshot-done')
+  assert.not((await prepared.readBack(0, false)).asExpected, 'it looks the same if it never ran')
+  const { signal } = new AbortController()
+  await (await prepared.run({ stopped: signal, closing: signal })).outcome
   assert.equal(await prepared.readBack(0, false), {
     asExpected: true,
     text: 'backup on pve has finished successfully.',
