@@ -164,7 +164,7 @@ const answers: [part: string, answer: Answer][] = [
   ['/boot/vmlinuz-*', bootKernels],
   ['lv_attr,lv_name,lv_size', thinPools],
   ['voluntary_ctxt_switches', either('nfs-stuck', `${nfsd}==\n${nfsd}`, '==\n')],
-  ['/proc/mdstat', either('raid-degraded', array('[2/1] [U_]'))],
+  ['/proc/mdstat', either('raid-degraded', array('[2/1] [U_]'), array('[2/2] [UU]'))],
   ['/proc/mounts', mounts],
   [
     'ps -C qmeventd',

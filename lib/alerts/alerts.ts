@@ -226,9 +226,7 @@ export const createAlerts = (options: AlertsOptions): Alerts => {
   const listen = () => [
     bus.on('cluster.polled', () => unlessFull(sendMissedAlarms, () => undefined)),
     onIncident('incident.opened', incidentAlerts.opened),
-    onIncident('incident.changed', (found, { isWorse, victims }) =>
-      incidentAlerts.changed(found, isWorse, victims),
-    ),
+    onIncident('incident.changed', (found, change) => incidentAlerts.changed(found, change)),
     onIncident('incident.escalated', (found, { failure, decision }) =>
       incidentAlerts.escalated(found, failure, decision),
     ),

@@ -3,6 +3,7 @@
 import { type Clock, minutes, seconds } from '../base/clock.ts'
 import { paths } from '../base/urls.ts'
 import type { Db } from '../db/db.ts'
+import type { Events } from '../events/types.ts'
 import type { KeptNote } from '../incidents/kept-notes.ts'
 import type { Incident } from '../incidents/store.ts'
 import { kindInfo } from '../problems/registry.ts'
@@ -67,6 +68,7 @@ const REMINDERS_MS = [minutes(10), minutes(30)]
 const FLAPS_FROM = 3
 const FLAP_MS = minutes(31)
 
+type Change = Pick<Events['incident.changed'], 'isWorse' | 'victims' | 'faults'>
 type Send = { to: readonly Channel[]; delay?: number; url?: string | undefined }
 
 export const createIncidentAlerts = (options: IncidentAlertsOptions) => {
@@ -255,13 +257,14 @@ export const createIncidentAlerts = (options: IncidentAlertsOptions) => {
       logLines.delete(incident.id)
       alarm(incident)
     },
-    changed(incident: Incident, isWorse = false, victims: readonly string[] = []) {
+    changed(incident: Incident, { isWorse, victims = [], faults = [] }: Change) {
       const { id, phase, severity, state } = incident
       const last = outbox.lastTopic(id)
       if (phase === 'clearing' && repairs.has(id) && last !== 'over') resolve(incident)
       if (phase !== 'present' || state === 'dismissed') return
       // It is back although its repair was reported.
       if (last === 'over' && repairs.delete(id)) alarm(incident)
+      else if (faults.length > 0) alarm(incident, true)
       else if (severity === 'crit' ? last !== 'critical' : isWorse && !last) alarm(incident, true)
       else update(incident, victims)
     },

@@ -147,7 +147,7 @@ export const paths = {
   incidentLook: (id: Id, look: 'log' | 'prune') => `/incidents/${id}/${look}`,
   incidentAction: (
     id: Id,
-    action: 'dismiss' | 'note' | 'keep' | 'hold' | 'off' | 'repair' | 'check',
+    action: 'dismiss' | 'note' | 'keep' | 'hold' | 'off' | 'removed' | 'repair' | 'check',
   ) => `/incidents/${id}/${action}`,
   incidentRepair: (id: Id, runbook: string) => asked(`/incidents/${id}/repair`, { runbook }),
   incidentFix: (id: Id) => `/incidents/${id}/fix`,

@@ -77,12 +77,16 @@ export type Events = { [Kind in keyof SiteEvents]: SiteEvents[Kind] & { site?: S
     text: string
     severity: 'info' | 'warn' | 'crit'
   }
-  /** `isWorse`: its severity has risen. `victims`: the services that are down since the last change. */
+  /**
+   * `isWorse`: its severity has risen, or it has new `faults`. `victims`: the services that are down since
+   * the last change.
+   */
   'incident.changed': {
     incident: number
     target: string
     text: string
     isWorse?: boolean
+    faults?: string[]
     victims?: string[]
   }
   /** A runbook has mended it by itself, and proven it. */

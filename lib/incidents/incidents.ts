@@ -17,7 +17,7 @@ import { findGuest } from '../cluster/state/find-guest.ts'
 import type { ClusterSnapshot } from '../cluster/state/types.ts'
 import type { Db } from '../db/db.ts'
 import type { Events } from '../events/types.ts'
-import { lookForProblems, type NextStep, type Problem } from '../problems/problems.ts'
+import { detailOf, lookForProblems, type NextStep, type Problem } from '../problems/problems.ts'
 import { kindInfo } from '../problems/registry.ts'
 import type { DiagnosisReaders, FailedJob, OwnFailure, Scene } from '../problems/types.ts'
 import { isOutageInMaintenance } from './check-maintenance.ts'
@@ -29,6 +29,7 @@ import { type StepSource, withNextStep } from './next-step.ts'
 import type { NodeBoots } from './node-boots.ts'
 import { createRecorder } from './recorder.ts'
 import { isRelated } from './related-actions.ts'
+import { mayBeRemoved } from './removal.ts'
 import { createRestartPolicies, type RestartPolicies } from './restart-policies.ts'
 import { createIncidentStore, type Incident, type IncidentStore } from './store.ts'
 import { createThresholds, type ThresholdSettings } from './thresholds.ts'
@@ -63,6 +64,8 @@ export type Incidents = {
   dismiss(id: number, by: string): boolean
   /** A person says that the guest of the incident is meant to be off. Returns false for others. */
   acceptOff(id: number, by: string): boolean
+  /** A person says that its object was removed on purpose. Returns false while Jarvis still sees that. */
+  acceptRemoval(id: number, by: string): boolean
   /** Adds a line to the timeline. */
   note(id: number, text: string, by: string): void
   setState: IncidentStore['setState']
@@ -235,7 +238,7 @@ export const createIncidents = (options: IncidentsOptions): Incidents => {
         )
         .map((problem) => problemIn(watch.id, problem, sites.length > 1))
         .filter(isOwn),
-      isOver: ({ kind, object }) => look.isOver({ kind, object: splitKey(object).key }),
+      isOver: (problem) => look.isOver(identityOf(problem)),
     }
     watch.tracked = track(watch.tracked, seen, clock.now(), clock.monotonic()).tracked
     index = undefined
@@ -245,11 +248,17 @@ export const createIncidents = (options: IncidentsOptions): Incidents => {
     // A button needs the number of its incident.
     for (const { id } of opened) reviewStep(id)
     for (const problem of look.problems) merge(watch, problem)
+    for (const { problem, phase } of [...watch.tracked.values()])
+      if (phase === 'uncertain')
+        merge(watch, {
+          id: asItsSiteSees(problem).id,
+          partOf: look.successorOf(identityOf(problem)),
+        })
     recheck(watch)
   }
 
   /** An action that is under way keeps its incident until it has ended. */
-  const merge = (watch: Watch, { id, partOf }: Problem): void => {
+  const merge = (watch: Watch, { id, partOf }: Pick<Problem, 'id' | 'partOf'>): void => {
     const whole = partOf ? active().get(idIn(watch, partOf)) : undefined
     const part = whole && active().get(idIn(watch, id))
     // A wake-up proves itself, and takes longer than its alert waits.
@@ -328,7 +337,7 @@ export const createIncidents = (options: IncidentsOptions): Incidents => {
   const follow = (action: Events['action.started'], state: Progress): void => {
     const { id, tool, target, label, by } = action
     const { site, key } = splitKey(target)
-    recorder.follow({ id, target, name: publicName(tool, label), by, state }, (incident) => {
+    recorder.follow({ id, tool, target, name: publicName(tool, label), by, state }, (incident) => {
       const watch = watchOf(incident.object)
       // A backup server serves all sites.
       if (!watch || (watch.id !== site && !isKeyOf('backup-server', target))) return false
@@ -397,10 +406,21 @@ export const createIncidents = (options: IncidentsOptions): Incidents => {
       const { kind, ref } = parseKey(splitKey(object).key)
       if (kind !== 'guest' || !watch?.ends.all().has(Number(ref))) return false
       store.log(id, { at: clock.now(), what: 'action', text: 'Leave it off: done', who: by })
+      recorder.credit(id, `${by}: Leave it off`)
       watch.ends.accept(Number(ref), by)
       // Nothing is left to watch, so it ends at once.
       for (const down of ['guest.crashed', 'guest.stopped'])
         watch.tracked.delete(`${down} ${object}`)
+      checkSite(watch)
+      return true
+    },
+    acceptRemoval(id, by) {
+      const incident = store.find(id)
+      const watch = incident && watchOf(incident.object)
+      if (!incident || !watch || !mayBeRemoved(incident)) return false
+      // Nothing has recovered, so nobody is told that it is resolved.
+      recorder.endAll((one) => one.id === id, `${by} said that it was removed on purpose`)
+      watch.tracked.delete(incident.problem)
       checkSite(watch)
       return true
     },
@@ -448,6 +468,13 @@ type Index = ReturnType<typeof indexOf>
 /** `id`: as the site itself names the problem. */
 const idIn = (watch: Watch, id: string): string =>
   id.replace(/ (\S+)/, (_, key) => ` ${keyIn(watch.id, key)}`)
+
+/** In the names of its site. */
+const identityOf = (problem: Problem): Pick<Problem, 'kind' | 'object' | 'detail'> => ({
+  kind: problem.kind,
+  object: splitKey(problem.object).key,
+  detail: detailOf(problem),
+})
 
 const openIn = (watch: Watch, id: string): Tracked | undefined => {
   const entry = watch.tracked.get(idIn(watch, id))

@@ -11,13 +11,21 @@ import type { Log } from '../base/log.ts'
 import type { Db } from '../db/db.ts'
 import type { Events } from '../events/types.ts'
 import { byUrgency, downToo, sentenceOf } from '../problems/problems.ts'
+import { canEnd } from './related-actions.ts'
 import type { Incident, IncidentStore } from './store.ts'
 import type { Tracked } from './track.ts'
 
 type Filter = (incident: Incident) => boolean
 
 /** `name`: `Start 303 web`. */
-type FollowedAction = { id: number; target: string; name: string; by: string; state: Progress }
+type FollowedAction = {
+  id: number
+  tool: string
+  target: string
+  name: string
+  by: string
+  state: Progress
+}
 
 export type Recorder = {
   /** Incidents that are not over, by the id of their problem. */
@@ -58,7 +66,7 @@ const STATE_AFTER: Partial<Record<Progress, 'acting' | 'open'>> = {
 
 type Changes = {
   opened: Incident[]
-  changed: { incident: Incident; isWorse: boolean; victims: string[] }[]
+  changed: { incident: Incident; isWorse: boolean; victims: string[]; faults: string[] }[]
   ended: Incident[]
 }
 
@@ -72,6 +80,9 @@ export const createRecorder = ({ db, clock, log, bus, store }: Options): Recorde
   const credits = new Map<number, string>()
   /** By running action: the incidents that have its start. They get its end, even after their own. */
   const followers = new Map<number, number[]>()
+
+  /** By incident: the names of the actions that could end it. After a restart, only repairs are credited. */
+  const remedies = new Map<number, Set<string>>()
 
   /** By incident: its victims at the last look. */
   const victimsOf = new Map<number, Set<string>>()
@@ -104,18 +115,19 @@ export const createRecorder = ({ db, clock, log, bus, store }: Options): Recorde
         changes.opened.push(store.open(entry, now, now - RETURN_MS))
         continue
       }
-      const isWorse = byUrgency(entry.problem, incident) < 0
+      const faults = newFaults(incident, entry)
+      const isWorse = byUrgency(entry.problem, incident) < 0 || faults.length > 0
       const victims = newVictims(incident, entry)
       // A person has accepted the problem as it was.
       const isOpenAgain =
         incident.state === 'dismissed'
           ? isWorse || victims.length > 0
           : hasOutlastedAction(incident, entry)
-      const isNews = victims.length > 0 || hasChanged(incident, entry)
+      const isNews = isWorse || victims.length > 0 || hasChanged(incident, entry)
       if (!isOpenAgain && !isNews && !hasOtherAdvice(incident, entry)) continue
       store.update(incident.id, entry.problem, entry.phase)
       if (isOpenAgain) store.setState(incident.id, 'open')
-      if (isOpenAgain && isWorse)
+      if ((isOpenAgain && isWorse) || faults.length > 0)
         store.log(incident.id, {
           at: now,
           what: 'worse',
@@ -123,11 +135,13 @@ export const createRecorder = ({ db, clock, log, bus, store }: Options): Recorde
         })
       if (victims.length > 0)
         store.log(incident.id, { at: now, what: 'worse', text: downToo(victims) })
-      changes.changed.push({ incident: store.find(incident.id)!, isWorse, victims })
+      changes.changed.push({ incident: store.find(incident.id)!, isWorse, victims, faults })
     }
     for (const [id, incident] of active) {
       if (tracked.has(id) || !isOwn(incident)) continue
-      store.end(incident.id, now, endedBy(store, incident) ?? credits.get(incident.id) ?? BY_ITSELF)
+      const action = endedBy(store, incident, remedies.get(incident.id))
+      store.end(incident.id, now, action ?? credits.get(incident.id) ?? BY_ITSELF)
+      remedies.delete(incident.id)
       credits.delete(incident.id)
       victimsOf.delete(incident.id)
       changes.ended.push(incident)
@@ -144,8 +158,8 @@ export const createRecorder = ({ db, clock, log, bus, store }: Options): Recorde
   const emit = ({ opened, changed, ended }: Changes) => {
     for (const incident of opened)
       bus.emit('incident.opened', { ...about(incident), severity: incident.severity })
-    for (const { incident, isWorse, victims } of changed)
-      bus.emit('incident.changed', { ...about(incident), isWorse, victims })
+    for (const { incident, isWorse, victims, faults } of changed)
+      bus.emit('incident.changed', { ...about(incident), isWorse, victims, faults })
     for (const incident of ended)
       bus.emit('incident.ended', { ...about(incident), by: store.find(incident.id)?.endedBy ?? '' })
   }
@@ -169,11 +183,12 @@ export const createRecorder = ({ db, clock, log, bus, store }: Options): Recorde
       for (const { id, problem } of [...active.values()].filter(which)) {
         store.end(id, clock.now(), why)
         active.delete(problem)
+        remedies.delete(id)
       }
     },
     record,
     recordOne: (entry) => void record(new Map([[entry.problem.id, entry]]), () => false),
-    follow({ id: action, target, name, by, state }, isRelated) {
+    follow({ id: action, tool, target, name, by, state }, isRelated) {
       const open = [...active.values()].filter((i) => i.state !== 'dismissed')
       const onTarget = open.filter(({ object }) => object === target)
       // Beside a fault, an action is not meant for advice such as a missing backup.
@@ -181,6 +196,8 @@ export const createRecorder = ({ db, clock, log, bus, store }: Options): Recorde
       const own = faults.length > 0 ? faults : onTarget
       const related = open.filter((one) => one.object !== target && isRelated(one))
       const ids = [...own, ...related].map(({ id }) => id)
+      for (const { id } of [...own.filter(({ kind }) => canEnd(tool, kind)), ...related])
+        remedies.set(id, (remedies.get(id) ?? new Set<string>()).add(name))
       const text = state === 'running' ? name : `${name}: ${state}`
       for (const id of new Set([...ids, ...(followers.get(action) ?? [])]))
         store.log(id, { at: clock.now(), what: 'action', text, who: by })
@@ -199,6 +216,9 @@ export const createRecorder = ({ db, clock, log, bus, store }: Options): Recorde
     reload,
   }
 }
+
+const newFaults = ({ evidence }: Incident, { problem }: Tracked): string[] =>
+  problem.faults?.filter((name) => !evidence.some(({ label }) => label === name)) ?? []
 
 const hasChanged = (
   { name, says, severity, phase }: Incident,
@@ -221,12 +241,19 @@ const about = ({ id, object, name, says }: Incident) => ({
 /** A poll may see the effect of an action before that has ended. */
 const MAY_HAVE_HELPED = new Set<Progress | undefined>(['running', 'begun', 'done', 'warnings'])
 
-/** The last action that went well since the problem came, or nobody. */
-const endedBy = (store: IncidentStore, incident: Incident): string | undefined => {
+/** The last repair or remedy that went well since the problem came, or nobody. */
+const endedBy = (
+  store: IncidentStore,
+  incident: Incident,
+  remedies: ReadonlySet<string> | undefined,
+): string | undefined => {
   const entries = store.entries(incident.id)
   const last = joinActions(
     entries.slice(entries.findLastIndex(({ what }) => what === 'returned') + 1),
-  ).findLast(({ outcome }) => MAY_HAVE_HELPED.has(outcome))
+  ).findLast(
+    ({ outcome, who, text }) =>
+      MAY_HAVE_HELPED.has(outcome) && (who === 'Jarvis' || remedies?.has(text)),
+  )
   const isGivenUp = incident.state === 'escalated' && last?.who === 'Jarvis'
   return last && !isGivenUp ? `${last.who}: ${last.text}` : undefined
 }

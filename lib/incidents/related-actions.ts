@@ -1,6 +1,6 @@
-/** Actions that work on a problem although their target is another object. Pure. */
+/** Which actions work on a problem. Pure. */
 import { isKeyOf, keyOf, parseKey } from '../base/keys.ts'
-import { kindInfo } from '../problems/registry.ts'
+import { kindInfo, type ProblemKind } from '../problems/registry.ts'
 import { datastoreOf } from '../problems/scene.ts'
 import { storagesBehind } from '../problems/shared-causes.ts'
 import type { Scene } from '../problems/types.ts'
@@ -39,4 +39,30 @@ export const isRelated = (call: Call, found: Found, scene: Layout): boolean => {
   // One tool runs all jobs of a backup server, so the datastore decides.
   if (isNear && isSamePart && isRepair) return true
   return freesRoom(call, found, scene)
+}
+
+/** Tools that can change anything on their target. */
+const FAR_REACHING = [
+  'run_command',
+  'guest_command',
+  'guest_configure',
+  'guest_revert_change',
+  'guest_rollback',
+  'guest_restore_over',
+  'guest_migrate',
+  'guest_delete',
+  'cancel_task',
+]
+/** Tools that start or end what runs on their target. */
+const POWER = /_(?:start|restart|stop|shutdown|reboot|reset|resume)$|^(?:wake_node|compose_up)$/
+/** Problems of stored data and of hardware, which outlast a restart. */
+const LASTING = /^(?:backups?|restore|updates|disk|raid|storage|pool)[.-]|\.(?:disk|filesystem)$/
+
+/** Whether an action on the object of a problem can be what ends it. A backup starts no guest. */
+export const canEnd = (tool: string, kind: ProblemKind): boolean => {
+  const { repair, sequence = [] } = kindInfo(kind)
+  if ([repair, ...sequence].some((one) => one?.tools.some((name) => name === tool))) return true
+  if (tool.includes('backup')) return kind.startsWith('backup')
+  if (tool.endsWith('_update')) return kind.startsWith('updates.')
+  return FAR_REACHING.includes(tool) || (POWER.test(tool) && !LASTING.test(kind))
 }

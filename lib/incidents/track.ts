@@ -5,7 +5,7 @@
 
 import { isKeyOf, keyOf } from '../base/keys.ts'
 import { keyIn, siteOfKey } from '../base/sites.ts'
-import { byUrgency, type Look, type Problem } from '../problems/problems.ts'
+import { byUrgency, type Problem } from '../problems/problems.ts'
 import { kindInfo, type ProblemKind } from '../problems/registry.ts'
 
 /**
@@ -34,7 +34,7 @@ export type Progress = {
 /** Takes the problems that are seen at `now` (ms) and the ones known so far. Waits go by `monotonic`. */
 export const track = (
   known: ReadonlyMap<string, Tracked>,
-  look: Pick<Look, 'problems' | 'isOver'>,
+  look: { problems: readonly Problem[]; isOver(problem: Problem): boolean },
   now: number,
   monotonic: number = now,
 ): Progress => {

@@ -42,6 +42,8 @@ type More = Fixes & {
   button?: (ref: string) => FindingButton
   /** Its repair ends with a reboot. This tool keeps it or undoes it, by its argument `state`. */
   persist?: (detail: string) => { tool: ToolName; args: Record<string, unknown> }
+  /** The kinds that take its place when the same object, or part of it, gets worse. */
+  worsensTo?: readonly string[]
   /** Its probe reads a log, but the rule judges only what was measured beside it. */
   isMeasured?: true
 }

@@ -30,6 +30,21 @@ export const nodeFactRule = <K extends NodeTopic, Own extends string = never>(
   sees: (scene, object) => seesNode(scene, object) && isKnownOn(scene, topic, object),
 })
 
+/** A rule about the parts of each node that a fact lists. `isJudged`: see `Rule.seesPart`. */
+export const partRule = <K extends NodeTopic>(
+  topic: K,
+  judge: (value: Fact<K>, node: NodeState, scene: Scene) => Assessment[],
+  isJudged: (value: Fact<K>, detail: string, node: NodeState, scene: Scene) => boolean,
+): Rule => ({
+  ...nodeFactRule(topic, judge),
+  seesPart(scene, object, detail) {
+    const node = scene.snapshot.nodes.find((one) => nodeKey(one) === object)
+    if (!node) return false
+    const read = factOn(scene.probes, topic, node.name)
+    return read.isKnown && isJudged(read.value, detail, node, scene)
+  },
+})
+
 export const about = (node: NodeState, found: Assessment): Finding => ({
   object: nodeKey(node),
   name: nameOf(node.name),

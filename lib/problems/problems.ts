@@ -9,7 +9,7 @@ import { withOneCause } from './causes.ts'
 import { list } from './fact-rules.ts'
 import { withLostVotes } from './lost-votes.ts'
 import { withReadOnlyCause } from './read-only-cause.ts'
-import { type ProblemKind, rules } from './registry.ts'
+import { kindInfo, type ProblemKind, rules } from './registry.ts'
 import { withSharedCauses } from './shared-causes.ts'
 import type { Finding, FindingButton, ProblemSeverity, Rule, Scene } from './types.ts'
 
@@ -35,13 +35,17 @@ export type Problem = Finding & {
   step?: (NextStep & { advice: string | undefined }) | undefined
 }
 
+type Identity = Pick<Problem, 'kind' | 'object' | 'detail'>
+
 export type Look = {
   /** The most urgent first. */
   problems: Problem[]
   /**
    * Whether a problem that is not in the list is over: `false` = its object cannot be judged now.
    */
-  isOver(problem: Pick<Problem, 'kind' | 'object'>): boolean
+  isOver(problem: Identity): boolean
+  /** The id of the worse problem that has taken its place. */
+  successorOf(problem: Identity): string | undefined
   /** Rules that threw, with the reason. */
   broken: { kind: ProblemKind; why: string }[]
 }
@@ -62,27 +66,45 @@ export const lookForProblems = (scene: Scene, all = rules): Look => {
       broken.push({ kind: rule.kind, why: messageOf(error) })
     }
   }
+  const found = new Set(problems.map(({ id }) => id))
+  const successorOf: Look['successorOf'] = (problem) =>
+    kindInfo(problem.kind)
+      .worsensTo?.map((kind) => idOf(kind, problem))
+      .find((id) => found.has(id))
+  const isSeen = ({ kind, object, detail = '' }: Identity): boolean => {
+    const rule = working.get(kind)
+    return rule?.sees(scene, object) === true && rule.seesPart?.(scene, object, detail) !== false
+  }
   return {
     problems: MERGES.reduce((found, merge) => merge(found, scene), problems)
       .map((problem) => withoutHarmfulAdvice(problem, scene))
       .sort(byUrgency),
-    // Without the list of nodes, most rules find nothing.
-    isOver: ({ kind, object }) =>
-      (object === 'jarvis' ||
-        kind.startsWith('job.') ||
-        kind.startsWith('check.') ||
-        kind.startsWith('pbs.') ||
-        isFresh(scene.snapshot.parts.resources, scene.now)) &&
-      (working.get(kind)?.sees(scene, object) ?? false),
+    isOver: (problem) => canJudge(problem, scene) && isSeen(problem) && !successorOf(problem),
+    successorOf,
     broken,
   }
 }
+
+/** Without the list of nodes, most rules find nothing. */
+const canJudge = ({ kind, object }: Identity, { snapshot, now }: Scene): boolean =>
+  object === 'jarvis' ||
+  kind.startsWith('job.') ||
+  kind.startsWith('check.') ||
+  kind.startsWith('pbs.') ||
+  isFresh(snapshot.parts.resources, now)
+
+const idOf = (kind: string, { object, detail }: Pick<Finding, 'object' | 'detail'>): string =>
+  `${kind} ${object}${detail ? ` ${detail}` : ''}`
+
+/** Incidents store only the id of their problem, which ends with the detail. */
+export const detailOf = ({ id, kind, object }: Pick<Problem, 'id' | 'kind' | 'object'>): string =>
+  id.slice(`${kind} ${object} `.length)
 
 /** Mails, terminals and models get ordinary spaces between figures and units. */
 const plain = (text: string) => text.replaceAll('\u2009', ' ')
 
 const problemOf = (kind: ProblemKind, finding: Finding): Problem => ({
-  id: `${kind} ${finding.object}${finding.detail ? ` ${finding.detail}` : ''}`,
+  id: idOf(kind, finding),
   kind,
   ...finding,
   says: plain(finding.says),

@@ -80,12 +80,10 @@ export const seesLoad = (scene: Scene, object: string): boolean => {
   return seesNode(scene, object) && (!node || node.memory !== undefined)
 }
 
-/** A storage that a reachable node reported, or one that no longer exists. */
-export const seesStorage = (scene: Scene, object: string): boolean => {
-  if (!hasLists(scene)) return false
-  const storage = scene.snapshot.storages.find((s) => s.id === parseKey(object).ref)
-  return storage ? storage.condition !== 'unknown' : !scene.snapshot.parts.storages.failure
-}
+/** Only a storage that works proves anything: not one that is offline, disabled or removed. */
+export const seesStorage = (scene: Scene, object: string): boolean =>
+  hasLists(scene) &&
+  scene.snapshot.storages.some((one) => storageKey(one) === object && one.condition === 'available')
 
 export const storageConfigOf = (
   { storage }: StorageState,

@@ -65,6 +65,11 @@ export type Finding = {
   stillWorking?: readonly string[] | undefined
   /** The services that are down, by name. Each new one is worth a message. */
   victims?: readonly string[] | undefined
+  /**
+   * The parts that have failed, such as the disks of a pool. A new one makes the problem worse. Each must
+   * be a label of `evidence`, which is how the incident remembers it.
+   */
+  faults?: readonly string[] | undefined
   /** The last start of its guest failed, and its reason still holds. */
   failedStart?: { at: number; code: Reason['code'] } | undefined
   /** Its object is being worked on, so what was said of it before is closer to the cause. */
@@ -195,6 +200,11 @@ export type Rule<Own extends string = never> = {
    * node is lost: silence is not health.
    */
   sees(scene: Scene, object: string): boolean
+  /**
+   * For a rule about parts that can vanish, such as disks: whether the reading still has the part with
+   * this `detail`, and could judge it.
+   */
+  seesPart?: ((scene: Scene, object: string, detail: string) => boolean) | undefined
 }
 
 export type DiagnosisReaders = Pick<

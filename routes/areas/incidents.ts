@@ -16,6 +16,7 @@ export const routes = (): Route[] => [
   incidents.show,
   incidents.acceptNoticed,
   incidents.acceptOff,
+  incidents.acceptRemoval,
   objects.quiet,
   objects.limits,
   objects.maintenance,

@@ -6,6 +6,7 @@ import { days, hours } from '../../lib/base/clock.ts'
 import { AppError } from '../../lib/base/errors.ts'
 import { paths } from '../../lib/base/urls.ts'
 import { FOR_INCIDENT } from '../../lib/incidents/holds.ts'
+import { mayBeRemoved } from '../../lib/incidents/removal.ts'
 import type { Incident } from '../../lib/incidents/store.ts'
 import { kindInfo } from '../../lib/problems/registry.ts'
 import {
@@ -107,6 +108,7 @@ export const pageOf = (c: Ctx, app: AppContext, incident: Incident): IncidentPag
     // The stored evidence is renewed only with the sentence; the largest folders are read later.
     incident: { ...incident, evidence: problem?.evidence ?? incident.evidence },
     readings: readingsFor(app, incident),
+    mayBeRemoved: mayBeRemoved(incident),
     log: incidents.entries(incident.id),
     changes: changesBefore(app, incident, mayAct(c)),
     notes: mayAct(c) ? incidents.keptNotes.about(incident) : [],
@@ -185,6 +187,22 @@ export const dismiss = route(
     const incident = find(app, params.id)
     if (!app.incidents.dismiss(incident.id, nameOf(c)))
       throw new AppError('conflict', 'This incident is already resolved.')
+    return done(...changed(c, app, params.id))
+  },
+)
+
+export const acceptRemoval = route(
+  {
+    ...change('removed'),
+    summary:
+      'Ends the incident of something that was removed on purpose, such as a disk or a pool.',
+  },
+  ({ c, params, done }, app) => {
+    if (!app.incidents.acceptRemoval(find(app, params.id).id, nameOf(c)))
+      throw new AppError(
+        'conflict',
+        'Jarvis still sees what this incident is about, or it is already resolved.',
+      )
     return done(...changed(c, app, params.id))
   },
 )

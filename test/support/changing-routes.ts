@@ -116,7 +116,7 @@ export const exceptions: Record<string, string> = {
     /services /services/proposals /services/import /checks/:name /checks/:name/delete /checks/:name/pause
     /incidents/limits /settings/sites/:site/remove`,
   'a record in Jarvis that runs nothing': `
-    /incidents/noticed /incidents/:id/off /incidents/quiet /incidents/maintenance
+    /incidents/noticed /incidents/:id/off /incidents/:id/removed /incidents/quiet /incidents/maintenance
     /incidents/:id/check /incidents/:id/dismiss /incidents/:id/note /incidents/:id/keep /incidents/notes/:id/delete
     /incidents/:id/hold /incidents/:id/investigation/conversation /chat/:id/summary /chat/:id/name
     /chat/:id/delete /memory /memory/:id /memory/:id/pin /memory/:id/verify /memory/:id/forget

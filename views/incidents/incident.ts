@@ -56,6 +56,8 @@ export type IncidentPage = {
   /** Its repair ends with a reboot of the node. */
   isTemporary?: boolean | undefined
   /** A language model can look for the reason. */
+  /** A person can end it by saying that its object was removed on purpose. */
+  mayBeRemoved?: boolean
   canAsk: boolean
   investigation?: Investigation | undefined
   /** The newest job that worked on it. */
@@ -168,10 +170,13 @@ const answersToJob = ({ incident: i, step }: IncidentPage): Html => {
 const answersTo = (m: IncidentPage): Html => {
   const { incident: i, canAsk } = m
   if (i.kind === 'job.failed') return answersToJob(m)
-  return html`<div class="steps">${mainButtons(m)}${checkForm(i)}${canAsk && m.investigation?.job.state !== 'running' ? reasonForm(i) : ''}${offForm(i)}
+  return html`<div class="steps">${mainButtons(m)}${checkForm(i)}${canAsk && m.investigation?.job.state !== 'running' ? reasonForm(i) : ''}${offForm(i)}${m.mayBeRemoved ? removalForm(i) : ''}
 <form method="post" action="${paths.incidentAction(i.id, 'dismiss')}">${button({ text: 'Acknowledge', label: 'Acknowledge: no more alerts until it is resolved' })}</form></div>
 ${holdForm(m)}`
 }
+
+const removalForm = (incident: Incident): Html =>
+  html`<form method="post" action="${paths.incidentAction(incident.id, 'removed')}">${button({ text: 'Removed on purpose', label: 'Removed on purpose: close this incident' })}</form>`
 
 const holdForm = (m: IncidentPage): Html => {
   const action = paths.incidentAction(m.incident.id, 'hold')

@@ -6,7 +6,7 @@ import type { SmartDisk } from '../../cluster/probes/commands/smart.ts'
 import type { NodeState } from '../../cluster/state/types.ts'
 import type { VdevErrors } from '../../proxmox/health.ts'
 import { advice, FACT, failure, ONE_OFF, subject } from '../define.ts'
-import { list, nodeFactRule } from '../fact-rules.ts'
+import { list, nodeFactRule, partRule } from '../fact-rules.ts'
 import { type Reasoned, sh } from '../manual.ts'
 import { nodeKey } from '../scene.ts'
 import type { Assessment, Evidence, Scene } from '../types.ts'
@@ -87,21 +87,36 @@ const isSameDisk = (a: SmartDisk, b: SmartDisk): boolean =>
 
 const PLAN_REPLACEMENT = 'Check that its data is backed up, and plan to replace the disk.'
 
-const smartErrors = nodeFactRule('smart', (disks, node, scene) =>
-  withLastValues(disks, reported(scene, 'disk.counters', node)).flatMap((disk): Assessment | [] => {
-    const errors = COUNTERS.filter(({ key }) => disk[key] > 0)
-    if (errors.length === 0) return []
-    return {
-      // It names every counter, because evidence is stored anew only when these words change.
-      says: `has a disk with ${list(errors.map(({ key, noun }) => count(disk[key], noun)))} (${disk.name})`,
-      evidence: smartEvidence(disk),
-      nextStep:
-        disk.pending + disk.uncorrectable > 0
-          ? PLAN_REPLACEMENT
-          : 'Check that its data is backed up, then acknowledge this. Jarvis warns again if the errors grow.',
-      detail: disk.name,
-    }
-  }),
+/** Under its name, which may be that of its replacement now, or under its serial number. */
+const isRead = (disks: SmartDisk[], name: string, node: NodeState, scene: Scene): boolean => {
+  const before = reported(scene, 'disk.counters', node).find((one) => one.name === name)
+  return disks.some(
+    (disk) =>
+      disk.state === 'ok' &&
+      (disk.name === name || (before !== undefined && isSameDisk(before, disk))),
+  )
+}
+
+const smartErrors = partRule(
+  'smart',
+  (disks, node, scene) =>
+    withLastValues(disks, reported(scene, 'disk.counters', node)).flatMap(
+      (disk): Assessment | [] => {
+        const errors = COUNTERS.filter(({ key }) => disk[key] > 0)
+        if (errors.length === 0) return []
+        return {
+          // It names every counter, because evidence is stored anew only when these words change.
+          says: `has a disk with ${list(errors.map(({ key, noun }) => count(disk[key], noun)))} (${disk.name})`,
+          evidence: smartEvidence(disk),
+          nextStep:
+            disk.pending + disk.uncorrectable > 0
+              ? PLAN_REPLACEMENT
+              : 'Check that its data is backed up, then acknowledge this. Jarvis warns again if the errors grow.',
+          detail: disk.name,
+        }
+      },
+    ),
+  isRead,
 )
 
 /** A total that has stood still for so long is history. */
@@ -148,5 +163,8 @@ export const diskCounterProblems = subject({
   'disk.counters-grew': failure('SMART errors grew', smartGrowth, ONE_OFF, {
     manual: replaceGrowing,
   }),
-  'disk.counters': advice('SMART errors', smartErrors, FACT, { manual: replaceDisk }),
+  'disk.counters': advice('SMART errors', smartErrors, FACT, {
+    manual: replaceDisk,
+    worsensTo: ['disk.failing'],
+  }),
 })

@@ -12,18 +12,24 @@ import {
   probeCommand,
   unreadable,
 } from '../../cluster/probes/command.ts'
+import type { NodeState } from '../../cluster/state/types.ts'
 import { advice, FACT, failure, subject, twice } from '../define.ts'
-import { nodeFactRule } from '../fact-rules.ts'
+import { nodeFactRule, partRule } from '../fact-rules.ts'
 import { type ManualFor, type Reasoned, sh } from '../manual.ts'
 import { onNode, type Repair } from '../repair.ts'
 import { nodeKey, storageKey } from '../scene.ts'
 import type { Assessment, Scene } from '../types.ts'
 
+/** `missing`: the places without a disk, counted from 1. `isDown`: it is broken or inactive. */
+export type RaidArray = { name: string; missing: number[]; isDown: boolean }
+
+export const isDegraded = ({ missing, isDown }: RaidArray): boolean => isDown || missing.length > 0
+
 /**
- * Arrays of mdadm that lack a disk (`[2/1] [U_]`), are broken or inactive (md_seq_show in
- * drivers/md/md.c). Without the driver there is no file, and no array.
+ * All arrays of mdadm; one that lacks a disk shows `[2/1] [U_]` (md_seq_show in drivers/md/md.c).
+ * Without the driver there is no file, and no array.
  */
-export const degradedArrays = defineProbe<string[]>({
+export const degradedArrays = defineProbe<RaidArray[]>({
   name: 'degradedArrays',
   every: minutes(5),
   readsLog: false,
@@ -34,10 +40,12 @@ export const degradedArrays = defineProbe<string[]>({
     if (output !== '' && !/^Personalities :.*^unused devices:/ms.test(output))
       throw unreadable('mdstat')
     return [...output.matchAll(/^(md[\w.-]+) : (\w+).*\n(.*)/gm)]
-      .filter(([, , state, details = '']) =>
-        state === 'active' ? /\[U*_[U_]*\]/.test(details) : !CONTAINER.test(details),
-      )
-      .map(([, name = '']) => name)
+      .filter(([, , state, details = '']) => state === 'active' || !CONTAINER.test(details))
+      .map(([, name = '', state, details = '']) => {
+        const places = [...(/\[([U_]+)\]/.exec(details)?.[1] ?? '')]
+        const missing = places.flatMap((place, i) => (place === '_' ? i + 1 : []))
+        return { name, missing, isDown: state !== 'active' }
+      })
   },
 })
 
@@ -79,40 +87,60 @@ export const hiddenUsbDisks: OwnProbe<string[]> = {
 
 const COPY_AND_REPLACE = 'Check that its data is backed up, then replace the disk.'
 
-const failing = nodeFactRule('disks', (disks) =>
-  disks
-    .filter((disk) => disk.state === 'failing')
-    .map(({ name }) => ({
-      says: `has a disk that is about to fail (${nameOf(name)})`,
-      severity: 'crit',
-      evidence: [{ label: 'SMART', value: 'failed' }],
-      nextStep: COPY_AND_REPLACE,
-      detail: nameOf(name),
-    })),
+const failing = partRule(
+  'disks',
+  (disks) =>
+    disks
+      .filter((disk) => disk.state === 'failing')
+      .map(({ name }) => ({
+        says: `has a disk that is about to fail (${nameOf(name)})`,
+        severity: 'crit',
+        evidence: [{ label: 'SMART', value: 'failed' }],
+        nextStep: COPY_AND_REPLACE,
+        detail: nameOf(name),
+      })),
+  (disks, detail) => disks.some(({ name, state }) => nameOf(name) === detail && state === 'ok'),
 )
 
 /** Fraction of life from which on a new disk should be ordered. */
 const WORN = 0.1
 
-const worn = nodeFactRule('disks', (disks) =>
-  disks
-    .filter(({ state, lifeLeft = 1 }) => state !== 'failing' && lifeLeft <= WORN)
-    .map(({ name, lifeLeft }) => ({
-      says: `has an SSD that is nearly worn out (${nameOf(name)})`,
-      evidence: [{ label: 'Life left', value: percent(lifeLeft) }],
-      nextStep: 'Plan to replace it.',
-      detail: nameOf(name),
-    })),
+const worn = partRule(
+  'disks',
+  (disks) =>
+    disks
+      .filter(({ state, lifeLeft = 1 }) => state !== 'failing' && lifeLeft <= WORN)
+      .map(({ name, lifeLeft }) => ({
+        says: `has an SSD that is nearly worn out (${nameOf(name)})`,
+        evidence: [{ label: 'Life left', value: percent(lifeLeft) }],
+        nextStep: 'Plan to replace it.',
+        detail: nameOf(name),
+      })),
+  (disks, detail) =>
+    disks.some(({ name, lifeLeft }) => nameOf(name) === detail && lifeLeft !== undefined),
 )
 
-const broken = nodeFactRule('journal', ({ brokenDisks }) =>
-  brokenDisks.map((name) => ({
-    says: `could not read or write a disk in the last hour (${name})`,
-    severity: 'crit',
-    evidence: [{ label: 'Kernel log', value: `Read or write error on ${name}` }],
-    nextStep: `Check its cable. ${COPY_AND_REPLACE}`,
-    detail: name,
-  })),
+/** A disk that has dropped out causes no more errors, so a later list of disks must still have it. */
+const isStillThere = (device: string, node: NodeState, { probes, sinceOf }: Scene): boolean => {
+  const disk = /^(?:sd[a-z]+|nvme\d+n\d+)/.exec(device)?.[0]
+  if (!disk) return true
+  const since = sinceOf?.(`disk.errors ${nodeKey(node)} ${device}`) ?? 0
+  return [probes.node('smart', node.name), probes.node('disks', node.name)].some(
+    (read) => read.isKnown && read.at > since && read.value.some(({ name }) => name === disk),
+  )
+}
+
+const broken = partRule(
+  'journal',
+  ({ brokenDisks }) =>
+    brokenDisks.map((name) => ({
+      says: `could not read or write a disk in the last hour (${name})`,
+      severity: 'crit',
+      evidence: [{ label: 'Kernel log', value: `Read or write error on ${name}` }],
+      nextStep: `Check its cable. ${COPY_AND_REPLACE}`,
+      detail: name,
+    })),
+  (_, device, node, scene) => isStillThere(device, node, scene),
 )
 
 const hiddenUsb = nodeFactRule(hiddenUsbDisks, (ports) =>
@@ -140,30 +168,50 @@ const zfs = nodeFactRule('zfsPools', (pools) =>
     ),
 )
 
-const raid = nodeFactRule(degradedArrays, (arrays) =>
-  arrays.map((name) => degraded(name, 'degraded', `mdadm --detail /dev/${name}`)),
+const assessArray = ({ name, missing, isDown }: RaidArray): Assessment => {
+  const faults = missing.map((place) => ({ label: `Disk ${place}`, value: 'missing' }))
+  if (isDown) faults.push({ label: 'Array', value: 'not running' })
+  return {
+    says: isDown
+      ? `has a RAID array that has stopped (${name})`
+      : `has a degraded disk pool (${name})`,
+    severity: 'crit',
+    evidence: faults,
+    faults: faults.map(({ label }) => label),
+    nextStep: `See which disk is missing, and replace it: mdadm --detail /dev/${name}`,
+    detail: name,
+  }
+}
+
+const raid = partRule(
+  degradedArrays,
+  (arrays) => arrays.filter(isDegraded).map(assessArray),
+  (arrays, detail) => arrays.some(({ name }) => name === detail),
 )
 
 /** Data is judged with its storage; a full pool of metadata stops every guest, and no storage shows it. */
-const thinPoolFull = nodeFactRule('thinPools', (pools, node, scene) =>
-  pools.flatMap(({ name, data, metadata }) => {
-    const { storageWarn, storageCrit } = scene.thresholds(nodeKey(node))
-    const share = Math.max(metadata, isStorage(scene, name, nodeKey(node)) ? 0 : data)
-    if (share < storageWarn) return []
-    return {
-      says: `has a thin pool that is ${percent(share)} full (${nameOf(name)})`,
-      severity: share >= storageCrit ? 'crit' : 'warn',
-      evidence: [
-        { label: 'Data', value: percent(data) },
-        { label: 'Metadata', value: percent(metadata) },
-      ],
-      nextStep:
-        metadata === share
-          ? `Make its metadata larger: lvextend --poolmetadatasize +1G ${nameOf(name)}`
-          : 'Delete disks that are no longer needed.',
-      detail: nameOf(name),
-    } as const
-  }),
+const thinPoolFull = partRule(
+  'thinPools',
+  (pools, node, scene) =>
+    pools.flatMap(({ name, data, metadata }) => {
+      const { storageWarn, storageCrit } = scene.thresholds(nodeKey(node))
+      const share = Math.max(metadata, isStorage(scene, name, nodeKey(node)) ? 0 : data)
+      if (share < storageWarn) return []
+      return {
+        says: `has a thin pool that is ${percent(share)} full (${nameOf(name)})`,
+        severity: share >= storageCrit ? 'crit' : 'warn',
+        evidence: [
+          { label: 'Data', value: percent(data) },
+          { label: 'Metadata', value: percent(metadata) },
+        ],
+        nextStep:
+          metadata === share
+            ? `Make its metadata larger: lvextend --poolmetadatasize +1G ${nameOf(name)}`
+            : 'Delete disks that are no longer needed.',
+        detail: nameOf(name),
+      } as const
+    }),
+  (pools, detail) => pools.some(({ name }) => nameOf(name) === detail),
 )
 
 const isStorage = ({ probes, sinceOf }: Scene, pool: string, node: string): boolean => {
@@ -249,7 +297,10 @@ export const diskProblems = subject({
     repair: trimPools,
     manual: growPool,
   }),
-  'disk.worn': advice('SSD worn out', worn, FACT, { manual: replaceDisk }),
+  'disk.worn': advice('SSD worn out', worn, FACT, {
+    manual: replaceDisk,
+    worsensTo: ['disk.failing'],
+  }),
   'disk.hidden': failure('USB disk not recognised', hiddenUsb, twice(15), {
     repair: resetUsb,
     manual: replug,

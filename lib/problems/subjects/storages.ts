@@ -27,12 +27,6 @@ const titleOf = (storage: StorageState) => ({
   name: `Storage ${nameOf(storage.id)}`,
 })
 
-/** A storage that has gone offline is as full as it was. One that was disabled no longer matters. */
-const seesUse: Rule['sees'] = (scene, object) => {
-  const storage = scene.snapshot.storages.find((s) => storageKey(s) === object)
-  return seesStorage(scene, object) && storage?.why !== 'not active'
-}
-
 const full: Rule = {
   reads: 'poll',
   find: ({ snapshot, thresholds }) =>
@@ -48,7 +42,7 @@ const full: Rule = {
         nextStep: 'Delete what is no longer needed: old backups, images, unused disks.',
       }
     }),
-  sees: seesUse,
+  sees: seesStorage,
 }
 
 /** By the trend of the last days; a storage that is full already is reported as such. */
@@ -69,7 +63,7 @@ const filling: Rule<'fullInDays'> = {
         nextStep: 'Make room, or move disks to another storage.',
       }
     }),
-  sees: seesUse,
+  sees: seesStorage,
 }
 
 /** Enabled storages that their online nodes cannot use. */
@@ -144,6 +138,17 @@ const poolMissing = clusterFactRule('storageConfigs', (configs, scene) =>
     }
   }),
 )
+
+/** A node whose pools cannot be read may still lack one. */
+const seesThinPools: Rule['seesPart'] = (scene, object) => {
+  const configs = scene.probes.cluster('storageConfigs')
+  const config =
+    configs.isKnown && configs.value.find(({ storage }) => keyOf('storage', storage) === object)
+  if (!config) return false
+  return scene.snapshot.nodes
+    .filter(({ name }) => config.nodes.length === 0 || config.nodes.includes(name))
+    .every(({ name, reach }) => reach === 'online' && scene.probes.node('thinPools', name).isKnown)
+}
 
 const switchedOff = clusterFactRule('storageConfigs', (configs, scene) =>
   configs.flatMap(({ storage, thinPool, disabled }) => {
@@ -233,10 +238,16 @@ export const storageProblems = subject(
       manual: makeRoom,
     }),
     'storage.filling': advice('Storage filling up', filling, lasting(minutes(5), minutes(30)), {
+      worsensTo: ['storage.full'],
       repair: trimPools,
       manual: makeRoom,
     }),
-    'storage.no-pool': failure('Thin pool missing', poolMissing, FACT, { manual: limitNodes }),
+    'storage.no-pool': failure(
+      'Thin pool missing',
+      { ...poolMissing, seesPart: seesThinPools },
+      FACT,
+      { manual: limitNodes },
+    ),
     'storage.disabled': advice('Storage disabled', switchedOff, FACT, { manual: enable }),
   },
   { fullInDays: { unit: 'days', usual: 14, labels: { storage: 'Full within' } } },

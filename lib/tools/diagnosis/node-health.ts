@@ -6,7 +6,7 @@ import type { ToolTopic } from '../../base/topic-words.ts'
 import { paths } from '../../base/urls.ts'
 import type { ProbeResults } from '../../cluster/probes/results.ts'
 import { type Fact, factOn, topicName } from '../../problems/fact-rules.ts'
-import { degradedArrays } from '../../problems/subjects/disks.ts'
+import { degradedArrays, isDegraded } from '../../problems/subjects/disks.ts'
 import { securityUpdates } from '../../problems/subjects/updates.ts'
 import type { NodeTopic } from '../../problems/types.ts'
 import type { Certificate, DiskHealth, ThinPool } from '../../proxmox/health.ts'
@@ -111,7 +111,9 @@ const facts = [
     each((pool) => `${nameOf(pool.name)} ${nameOf(pool.health)}`),
   ),
   fact('thinPools', 'Thin pools', each(describeThinPool)),
-  fact(degradedArrays, 'Degraded RAID arrays', joinNames),
+  fact(degradedArrays, 'Degraded RAID arrays', (arrays) =>
+    joinNames(arrays.filter(isDegraded).map(({ name }) => name)),
+  ),
   fact('updates', 'Waiting updates', String),
   fact(securityUpdates, 'Security updates', String),
   fact('certificates', 'Certificates', each(describeCertificate)),

@@ -9,7 +9,7 @@ import { END } from '../../../lib/cluster/probes/command.ts'
 import { failedUnits } from '../../../lib/cluster/probes/commands/failed-units.ts'
 import { journal } from '../../../lib/cluster/probes/commands/journal.ts'
 import { samba } from '../../../lib/cluster/probes/commands/samba.ts'
-import { degradedArrays, hiddenUsbDisks } from '../../../lib/problems/subjects/disks.ts'
+import { degradedArrays, hiddenUsbDisks, isDegraded } from '../../../lib/problems/subjects/disks.ts'
 import { strayMachines } from '../../../lib/problems/subjects/guests.ts'
 import { networkMounts } from '../../../lib/problems/subjects/network.ts'
 import { acceptsPasswords } from '../../../lib/problems/subjects/security.ts'
@@ -53,7 +53,13 @@ output('stuck processes: one that gets on, or has just begun to wait, is not stu
 
 output('software RAID: source (drivers/md/md.c); a RAID 0 without a disk is broken', () => {
   const broken = recorded('mdstat/firmware-raid').replace('md126 : active', 'md126 : broken')
-  assert.equal(degradedArrays.parse(broken), ['md126'])
+  assert.equal(
+    degradedArrays
+      .parse(broken)
+      .filter(isDegraded)
+      .map(({ name }) => name),
+    ['md126'],
+  )
 })
 
 output('Docker blocks nothing if bridges are not filtered, or forwarding is accepted', () => {

@@ -41,10 +41,10 @@ const cases: Record<keyof typeof commands, Record<string, unknown>> = {
   },
   degradedArrays: {
     'mdstat/no-arrays': [],
-    'mdstat/healthy': [],
-    'mdstat/firmware-raid': [],
-    'mdstat/degraded': ['md0'],
-    'mdstat/inactive': ['md0'],
+    'mdstat/healthy': [{ name: 'md0', missing: [], isDown: false }],
+    'mdstat/firmware-raid': [{ name: 'md126', missing: [], isDown: false }],
+    'mdstat/degraded': [{ name: 'md0', missing: [2], isDown: false }],
+    'mdstat/inactive': [{ name: 'md0', missing: [], isDown: true }],
   },
   stuckProcesses: { 'proc/none-stuck': {}, 'proc/frozen-disk': { tar: 1, other: 1 } },
   networkMounts: {

@@ -46,11 +46,16 @@ facts('what is not known makes no finding, and ends none', () => {
 })
 
 facts('a fact of a node that is lost proves nothing', () => {
-  const healthy = { disks: [], failedUnits: [], acceptsPasswords: false }
+  const healthy = {
+    disks: [{ name: 'sda', state: 'ok' }],
+    failedUnits: [],
+    acceptsPasswords: false,
+  }
   const over = (snapshot: ClusterSnapshot) =>
     lookForProblems(sceneOf(snapshot, { probes: probed(healthy) })).isOver({
       kind: 'disk.failing',
       object: 'node/agent1',
+      detail: 'sda',
     })
   assert.equal([over(calmEvening()), over(oneNodeOff())], [true, false])
 })
@@ -82,7 +87,7 @@ facts('disks and pools', () => {
         { name: 'rpool', health: 'ONLINE' },
         { name: 'tank', health: 'DEGRADED' },
       ],
-      degradedArrays: ['md0'],
+      degradedArrays: [{ name: 'md0', missing: [2], isDown: false }],
       thinPools: [{ name: 'pve/data', data: 0.5, metadata: 0.97 }],
     }),
     [

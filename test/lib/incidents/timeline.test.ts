@@ -3,7 +3,7 @@ import * as assert from 'uvu/assert'
 import { inTense } from '../../../lib/base/action-names.ts'
 import { minutes } from '../../../lib/base/clock.ts'
 import { endText } from '../../../lib/base/incident-ends.ts'
-import { isRelated } from '../../../lib/incidents/related-actions.ts'
+import { canEnd, isRelated } from '../../../lib/incidents/related-actions.ts'
 import { storageKey } from '../../../lib/problems/scene.ts'
 import { tools } from '../../../lib/tools/registry.ts'
 import { timelineOf } from '../../../views/incidents/story.ts'
@@ -45,6 +45,23 @@ test('an action that is still running when the problem ends gets the credit', as
     'alice started 303 ha, with warnings.',
     'Resolved.',
   ])
+})
+
+test('an action that cannot have helped gets no credit', async () => {
+  const stage = await open({ isIdle: true })
+  stage.scenarios.on('guest-crashed', '303')
+  await stage.pass(minutes(2), () => incidentOf(stage, 'guest.crashed') !== undefined)
+  const { id } = incidentOf(stage, 'guest.crashed')!
+  for (const tool of ['guest_backup', 'guest_update', 'guest_snapshot']) {
+    const action = { id: 9, tool, target: 'guest/303', label: '303 ha', by: 'alice' }
+    stage.bus.emit('action.started', action)
+    stage.bus.emit('action.finished', { ...action, state: 'done', text: '', tookS: 1 })
+  }
+  stage.scenarios.off('guest-crashed')
+  await stage.pass(minutes(3), () => stage.incidents.find(id)?.endedAt !== undefined)
+  assert.is(endText(stage.incidents.find(id)!.endedBy), 'resolved by itself')
+  assert.not.ok(canEnd('guest_update', 'guest.filesystem'))
+  assert.not.ok(canEnd('guest_reboot', 'guest.disk'))
 })
 
 test('an action that starts a job has only begun', async () => {

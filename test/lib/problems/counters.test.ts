@@ -93,13 +93,14 @@ test('errors that a disk has counted are one warning, which sleep does not end',
   const { read, restart } = await watchDisks()
   assert.equal(read(healthy), [])
   assert.equal(read(old), ['8 reallocated sectors (sdc)'])
+  assert.equal(read(healthy), [])
   const all = [
     '8 unreadable sectors, 2 uncorrectable sectors, 3 failed reads and 24 reallocated sectors (sda)',
   ]
   assert.equal(read(sick), all)
   restart()
   assert.equal(read({ ...asleep, name: 'sda' }), all)
-  assert.equal(read({ ...healthy, mediaErrors: 2 }), ['2 media errors (sdc)'])
+  assert.equal(read({ ...healthy, mediaErrors: 2 }), ['2 media errors (sdc)', ...all])
 })
 
 test('errors that grow are another warning, at most one a day', async () => {
