@@ -1,6 +1,8 @@
 /** Commands that mend what ails a simulated node. Each ends the fault that the real one would end. */
 import { applyConfig, configOf } from '../proxmox/endpoints/guests.ts'
+import { enlarge } from '../proxmox/endpoints/resize.ts'
 import { hasAilment, marksOf, setAilment } from '../world/ailments.ts'
+import { disksOf } from '../world/disks.ts'
 import { type Answer, type Command, columns, failure, lines } from '../world/place.ts'
 import { replicationOn } from '../world/replication.ts'
 import type { Guest, Node } from '../world/types.ts'
@@ -128,7 +130,9 @@ export const changeSize = (
     return failure('detected modified configuration - file changed by other user? Try again.', 255)
   if (verb === 'set') applyConfig(guest, values, random)
   const [, plus, size] = /^(\+?)(\d+)G$/.exec(words[2] ?? '') ?? []
-  if (verb === 'resize' && size) guest.disk.size = (plus ? guest.disk.size : 0) + Number(size) * GiB
+  const disk = disksOf(guest).find(({ key }) => key === words[1])
+  if (verb === 'resize' && size && disk)
+    enlarge(guest, disk, (plus ? disk.size : 0) + Number(size) * GiB)
   return {}
 }
 

@@ -13,6 +13,7 @@ import type { Events } from '../events/types.ts'
 import type { Proxmox } from '../proxmox/client.ts'
 import type { GuestConfig } from '../proxmox/guest-decode.ts'
 import { disksIn } from '../proxmox/guest-disks.ts'
+import { type GrowableDisk, growableDisks } from '../proxmox/guest-sizes.ts'
 import type { GuestKind, Vmid } from '../proxmox/types.ts'
 import type { ClusterSnapshot, GuestState } from './state/types.ts'
 
@@ -27,6 +28,8 @@ export type Hardware = {
   bridges?: string[]
   /** The folders of its node that a container mounts. */
   bindMounts?: string[]
+  /** The disks that Proxmox can enlarge. */
+  disks?: GrowableDisk[]
   /** Keys of the disks and mounts that no backup holds. */
   leftOut?: string[]
   /** Proxmox starts it when its node boots. */
@@ -34,6 +37,12 @@ export type Hardware = {
   /** The feature of a container. */
   hasNesting?: boolean
 }
+
+/**
+ * On ZFS, the file system of a container is as large as what it uses plus what the pool has free, up to
+ * the `size` in its configuration. Only ask this for ZFS: ext4 keeps a share for itself.
+ */
+export const isCutShortByPool = (total: number, size: number): boolean => total < size * 0.9
 
 /** `askedAt`: when the request was sent (ms). */
 export type ConfigReading = { vmid: Vmid; config: GuestConfig; askedAt: number }
@@ -191,6 +200,7 @@ export const hardwareOf = (kind: GuestKind, all: Record<string, string>): Hardwa
     ),
     bridges: unique(networkCards.map((card) => /(?:^|,)bridge=([^,]+)/.exec(card)?.[1])),
     bindMounts: unique(values(/^mp\d+$/).map((mp) => /(?:^|,)(?:volume=)?(\/[^,]*)/.exec(mp)?.[1])),
+    disks: growableDisks({ all }),
     leftOut: disksIn(all)
       .filter(({ isCdrom, isBackedUp }) => !isCdrom && !isBackedUp)
       .map(({ key }) => key),

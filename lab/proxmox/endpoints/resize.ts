@@ -1,6 +1,8 @@
 /** Enlarges disks; shrinking is refused before the task starts. */
 
-import { configPath, inBrief, type Kind } from '../../world/types.ts'
+import { disksOf, type LabDisk, printDisk } from '../../world/disks.ts'
+import { insideOf } from '../../world/insides.ts'
+import { configPath, type Guest, inBrief, type Kind } from '../../world/types.ts'
 import { needed, oneOf, type Rule, text } from '../parameters.ts'
 import { died, wrongParameters } from '../response.ts'
 import { type Call, type Kit, type Route, route } from '../routing.ts'
@@ -8,9 +10,14 @@ import { guestIn } from './guests.ts'
 
 const factor: Record<string, number> = { K: 1024, M: 1024 ** 2, G: 1024 ** 3, T: 1024 ** 4 }
 
+export const enlarge = (guest: Guest, disk: LabDisk, size: number): void => {
+  if (disk.volid === guest.disk.volid) guest.disk.size = size
+  else guest.own = { ...guest.own, [disk.key]: printDisk({ ...disk, size }) }
+  insideOf(guest).full.delete(disk.path)
+}
+
 export const resizeRoutes = (kit: Kit, kind: Kind): Route[] => {
   const { tasks, writeFile } = kit
-  const own = kind === 'lxc' ? 'rootfs' : 'scsi0'
 
   const resize = (call: Call) => {
     const guest = guestIn(kit, kind, call)
@@ -18,11 +25,12 @@ export const resizeRoutes = (kit: Kit, kind: Kind): Route[] => {
     const [, plus, number = '', unit = ''] =
       /^(\+?)(\d+(?:\.\d+)?)([KMGT]?)$/.exec(values.size!) ?? []
     if (!number) throw wrongParameters({ size: `value does not match the regex pattern` })
-    if (values.disk !== own) throw died(`disk '${values.disk}' does not exist`)
+    const disk = disksOf(guest).find(({ key }) => key === values.disk)
+    if (!disk) throw died(`disk '${values.disk}' does not exist`)
     if (guest.lock) throw died(`${inBrief(kind)} is locked (${guest.lock})`)
     const given = Number(number) * (factor[unit] ?? 1)
-    const size = Math.round(plus ? guest.disk.size + given : given)
-    if (size < guest.disk.size) throw died('unable to shrink disk size')
+    const size = Math.round(plus ? disk.size + given : given)
+    if (size < disk.size) throw died('unable to shrink disk size')
     return tasks.start({
       node: node.name,
       type: 'resize',
@@ -32,7 +40,7 @@ export const resizeRoutes = (kit: Kit, kind: Kind): Route[] => {
         work.locked(guest, async () => {
           await work.take(600)
           await writeFile(configPath(kind, node.name, guest.vmid), work.task.pid)
-          guest.disk.size = size
+          enlarge(guest, disk, size)
         }),
     })
   }

@@ -3,6 +3,7 @@ import { minutes } from '../../base/clock.ts'
 import { count, percent } from '../../base/format.ts'
 import { keyOf, parseKey } from '../../base/keys.ts'
 import { harmless, nameOf } from '../../base/sanitize.ts'
+import { isCutShortByPool } from '../../cluster/guest-inventory.ts'
 import {
   failedUnits,
   hasNoSandbox,
@@ -192,10 +193,29 @@ const hostLoop: Rule = {
     ),
 }
 
+/** Only a volume of a container can be enlarged from outside, and only while its pool has room. */
+const remedyFor = (
+  { mount, bytes }: FileSystem,
+  { vmid }: GuestState,
+  { hardwareOf, snapshot }: Scene,
+): Pick<Assessment, 'cause' | 'nextStep'> => {
+  const nextStep = 'Delete files in it, or make its disk larger.'
+  const volume = hardwareOf?.(vmid)?.disks?.find((disk) => disk.mount === mount)
+  if (!volume) return { cause: 'space', nextStep }
+  const isZfs = snapshot.storages.some(
+    (s) => s.storage === volume.storage && s.plugin === 'zfspool',
+  )
+  if (!isZfs || !isCutShortByPool(bytes.total, volume.size)) return { cause: 'volume', nextStep }
+  return {
+    cause: 'pool-full',
+    nextStep: `Make room in the ZFS pool of ${nameOf(volume.storage)}. A larger disk would not help.`,
+  }
+}
+
 const judgeFileSystem = (
   { mount, bytes, inodes }: FileSystem,
   guest: GuestState,
-  warnAt: number,
+  scene: Scene,
   isFromAgent = false,
 ): Assessment[] => {
   const [space = 0, files = 0] = [shareOf(bytes), shareOf(inodes)]
@@ -203,9 +223,10 @@ const judgeFileSystem = (
   const isInodes = inodes !== undefined && files > space && space < FULL
   const share = isInodes ? files : space
   const isGuestDisk = !isInodes && mount === '/' && guest.kind === 'lxc'
-  if (share < warnAt || isGuestDisk) return []
+  if (share < scene.thresholds(guestKey(guest)).diskWarn || isGuestDisk) return []
   const common = { detail: mount, severity: share >= FULL ? ('crit' as const) : ('warn' as const) }
   const evidence = [{ label: 'Mount point', value: mount }, usage('Space', bytes)]
+  const { cause, nextStep } = remedyFor({ mount, bytes }, guest, scene)
   return [
     isInodes
       ? {
@@ -217,20 +238,16 @@ const judgeFileSystem = (
         }
       : {
           ...common,
-          cause: isFromAgent ? 'space-by-agent' : 'space',
+          cause: isFromAgent ? 'space-by-agent' : cause,
           says: `has a file system that is ${percent(share)} full (${mount})`,
           evidence,
-          nextStep: 'Delete files in it, or make its disk larger.',
+          nextStep,
         },
   ]
 }
 
-const judgeFileSystems: Judge = ({ fileSystems = [], isFromAgent }, guest, { thresholds }) => {
-  const { diskWarn } = thresholds(guestKey(guest))
-  return fileSystems.flatMap((fileSystem) =>
-    judgeFileSystem(fileSystem, guest, diskWarn, isFromAgent),
-  )
-}
+const judgeFileSystems: Judge = ({ fileSystems = [], isFromAgent }, guest, scene) =>
+  fileSystems.flatMap((fileSystem) => judgeFileSystem(fileSystem, guest, scene, isFromAgent))
 
 const UNITS: Repeated = {
   kind: 'guest.unit-failed',
@@ -294,6 +311,19 @@ const restartUnit: Repair = {
   onRealNode: 'in part: in a real LXC container, without Proxmox',
 }
 
+const growVolume: Repair = {
+  name: 'grow-volume',
+  title: 'Resize volume',
+  when: 'A mount point of a container is full, and its ZFS pool is not the cause.',
+  tools: ['guest_disk_grow'],
+  steps: (problem) =>
+    problem.cause === 'volume'
+      ? [{ tool: 'guest_disk_grow', args: { vmid: vmidOf(problem), mount: problem.detail } }]
+      : undefined,
+  overWithinMs: minutes(3),
+  onRealNode: 'no',
+}
+
 const unitCommands: ManualFor = (target) => {
   const inGuest = (line: string) => `${enter(target)} ${line}`
   if (target.problem.cause === 'openrc') {
@@ -352,6 +382,12 @@ const loopOnHost: Reasoned = ({ problem }) => {
 
 const makeRoom: Reasoned = (target) => {
   const { cli, vmid, detail, problem } = target
+  if (problem.cause === 'pool-full')
+    return {
+      why: 'Only you know which snapshots or datasets can go.',
+      commands: [['See what fills the pool', 'zfs list -o space']],
+      tab: 'node/jsconsole',
+    }
   const [what, du] =
     problem.cause === 'inodes'
       ? ['See where the files are', sh`du -x --inodes -d 3 -t 5000 ${detail}`]
@@ -415,6 +451,7 @@ export const insideProblems = subject({
     limitedRule(FILE_SYSTEMS),
     lasting(0, minutes(1)),
     {
+      repair: growVolume,
       manual: makeRoom,
     },
   ),

@@ -2,9 +2,11 @@
 import * as z from 'zod'
 import { bytes } from '../../base/format.ts'
 import { keyOf } from '../../base/keys.ts'
+import { harmless } from '../../base/sanitize.ts'
 import type { GuestConfig } from '../../proxmox/guest-decode.ts'
-import { diskIn, GiB, MiB, memoryIn } from '../../proxmox/guest-sizes.ts'
+import { diskIn, GiB, growableDisks, MiB, memoryIn } from '../../proxmox/guest-sizes.ts'
 import { defineActionTool, type PreparedAction, type ToolContext } from '../define-tool.ts'
+import { roomToGrow } from '../guests/disk-room.ts'
 import { type GuestTarget, guestTarget, vmidInput } from '../guests/target.ts'
 import { readUntilExpected } from '../verify.ts'
 import { requireSsh, runAll } from './node-cure.ts'
@@ -17,10 +19,11 @@ type Growth = {
   words: string[]
   undo: string
   whyNot?: string | undefined
+  checked?: string[] | undefined
   /** Reads the size from the configuration, in bytes. */
   read(config: GuestConfig): number
   /** Why the guest gets nothing from the new size. */
-  whyUnused?(): Promise<string | undefined>
+  whyUnused?: (() => Promise<string | undefined>) | undefined
 }
 
 /** Half as much again, in steps of 256 MiB. */
@@ -42,13 +45,13 @@ export const whyFileSystemIsSmall = async (
 const growth = async (
   context: ToolContext,
   vmid: number,
-  plan: (config: GuestConfig, target: GuestTarget) => Growth,
+  plan: (config: GuestConfig, target: GuestTarget) => Growth | Promise<Growth>,
 ): Promise<PreparedAction> => {
   const ssh = requireSsh(context)
   const { proxmox, clock } = context
   const target = await guestTarget(context, vmid)
   const { ref, label } = target
-  const { what, from, to, words, undo, whyNot, read, whyUnused } = plan(
+  const { what, from, to, words, undo, whyNot, checked, read, whyUnused } = await plan(
     await proxmox.guests.config(ref),
     target,
   )
@@ -64,6 +67,7 @@ const growth = async (
       calls: [`ssh ${ref.node} ${words.join(' ')}`],
       expected: says(to),
       undo,
+      checked: checked && [`${what} of ${label}: ${bytes(from)}`, ...checked],
       stays: 'The guest keeps running, with all of its data',
     },
     whyNot: whyNot ?? (from > 0 ? undefined : `${what} of ${label}: the size cannot be read.`),
@@ -135,10 +139,11 @@ export const guestDiskGrow = defineActionTool({
   name: 'guest_disk_grow',
   title: 'Resize the disk of a container',
   description:
-    'Grows the root disk and file system of a container by 25 %, at least 2 GiB. It cannot be shrunk again. Requires approval by a person.',
+    'Grows the root disk or a mount point of a container by 25 %, at least 2 GiB. It cannot be shrunk again. Requires approval by a person.',
   topic: 'guests',
   hidden: true,
-  proof: 'the disk has the new size, and the file system of a running container has grown',
+  proof:
+    'the disk has the new size, and the root file system of a running container has grown with it',
   rules: {
     tier: { lowest: 'RED', highest: 'RED', reason: 'a disk cannot be shrunk again' },
     taint: 'if suspicious',
@@ -156,24 +161,43 @@ export const guestDiskGrow = defineActionTool({
     doing: 'being given a larger disk',
   },
   tasks: ['resize'],
-  input: () => z.strictObject({ vmid: vmidInput }),
+  input: () =>
+    z.strictObject({
+      vmid: vmidInput,
+      mount: z
+        .string()
+        .max(1024)
+        .optional()
+        .meta({ description: 'Path of a mount point, such as /srv. Default: the root disk.' }),
+    }),
   key: ({ vmid }) => keyOf('guest', vmid),
-  prepare(context, { vmid }) {
-    return growth(context, vmid, (config, target) => {
-      const from = diskIn(config)
+  prepare(context, { vmid, mount = '/' }) {
+    return growth(context, vmid, async (config, target) => {
+      const { ref, label } = target
+      const isRoot = mount === '/'
+      const found = growableDisks(config).find((one) =>
+        isRoot ? one.disk === 'rootfs' : one.mount === mount,
+      )
+      const disk = found?.disk ?? 'rootfs'
+      const from = found?.size ?? 0
       const more = Math.max(2, Math.ceil(from / 4 / GiB))
+      const room = found && (await roomToGrow(context, target, found, more * GiB))
+      const missing = `${label} has no volume at ${harmless(mount)} that Proxmox can enlarge.`
       return {
-        what: 'Disk',
+        what: isRoot ? 'Disk' : `Volume ${harmless(mount)}`,
         from,
         to: from + more * GiB,
-        words: ['pct', 'resize', String(vmid), 'rootfs', `+${more}G`],
+        words: ['pct', 'resize', String(vmid), disk, `+${more}G`],
         undo: 'none; a disk cannot be made smaller',
+        checked: room?.checked,
         whyNot:
-          target.ref.kind === 'qemu'
-            ? `${target.label} is a virtual machine; its file system has to be enlarged inside.`
-            : undefined,
-        read: diskIn,
-        whyUnused: () => whyFileSystemIsSmall(context, target),
+          ref.kind === 'qemu'
+            ? `${label} is a virtual machine; its file system has to be enlarged inside.`
+            : found
+              ? room?.whyNot
+              : missing,
+        read: (now) => diskIn(now, disk),
+        whyUnused: isRoot ? () => whyFileSystemIsSmall(context, target) : undefined,
       }
     })
   },

@@ -23,6 +23,7 @@ import {
   runInTurn,
   whyUnchangeable,
 } from './config-writer.ts'
+import { roomToGrow } from './disk-room.ts'
 import { type GuestTarget, guestTarget, vmidInput } from './target.ts'
 
 /** `$PVE_TAG_RE` of PVE/JSONSchema.pm. */
@@ -118,6 +119,8 @@ export const guestConfigure = defineActionTool({
             },
           ]
         : []
+    const room =
+      grow && disk && (await roomToGrow(context, target, disk, grow.toGiB * GiB - disk.size))
     const waits =
       ref.kind === 'qemu' && state !== 'stopped' && settings.some((s) => SIZES.includes(s.key))
     const minimum = minimumFor(edit, target, config)
@@ -134,6 +137,7 @@ export const guestConfigure = defineActionTool({
         undo: grow ? 'edit it again; a disk cannot be made smaller' : 'edit it again',
         goes: lossBy(target, settings),
         stays: 'Its data. It is not restarted',
+        checked: room?.checked,
         listings: [differenceOf([...settings, ...sizes])],
       },
       whyNot:
@@ -142,6 +146,7 @@ export const guestConfigure = defineActionTool({
         whyNotTags(edit, config) ??
         whyTooLarge(context, target, config, settings) ??
         whyNotGrown(edit, disk?.size) ??
+        room?.whyNot ??
         (calls.length === 0 ? `${label} has these settings already.` : undefined),
       run: (signals) => runInTurn(calls, signals),
       readBack: (_since, retry) =>

@@ -44,6 +44,7 @@ self('cards and disks are read out of both kinds of configuration', () => {
       leftOut: ['mp0', 'mp1'],
       bridges: ['vmbr0', 'vmbr1'],
       bindMounts: ['/mnt/media'],
+      disks: [{ disk: 'rootfs', storage: 'local-lvm', size: 8 * 2 ** 30, mount: undefined }],
     },
   )
   assert.equal(
@@ -63,6 +64,7 @@ self('cards and disks are read out of both kinds of configuration', () => {
       leftOut: [],
       bridges: ['vmbr0'],
       bindMounts: [],
+      disks: [{ disk: 'scsi0', storage: 'nvme1', size: 64 * 2 ** 30, mount: undefined }],
       startsAtBoot: false,
       hasNesting: false,
     },

@@ -2,6 +2,7 @@
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { insideOf } from '../../../lab/world/insides.ts'
+import { hardwareOf } from '../../../lib/cluster/guest-inventory.ts'
 import { parseLook } from '../../../lib/cluster/inside/parse.ts'
 import type { Inside } from '../../../lib/cluster/inside/types.ts'
 import { lookForProblems } from '../../../lib/problems/problems.ts'
@@ -155,6 +156,26 @@ inside('the space of a root counts only in a VM, its inodes also in a container'
     [[], ['space'], ['inodes']],
   )
 })
+
+inside(
+  'a full volume can be enlarged, but not a folder of the node or a volume on a full pool',
+  () => {
+    const total = 7 * 2 ** 30
+    const look = {
+      ...read('busybox'),
+      fileSystems: [{ mount: '/srv', bytes: { used: total, total } }],
+    }
+    const snapshot = calmEvening()
+    snapshot.storages.push({ ...snapshot.storages[0]!, storage: 'tank', plugin: 'zfspool' })
+    const causeWith = (mp0: string) =>
+      judge(look, CONTAINER, {}, { snapshot, hardwareOf: () => hardwareOf('lxc', { mp0 }) })
+        .found[0]?.cause
+    assert.is(causeWith('tank:subvol-303-disk-1,mp=/srv/,size=7G'), 'volume')
+    assert.is(causeWith('local-lvm:vm-303-disk-1,mp=/srv,size=8G'), 'volume')
+    assert.is(causeWith('tank:subvol-303-disk-1,mp=/srv,size=8G'), 'pool-full')
+    assert.is(causeWith('/tank/share,mp=/srv'), 'space')
+  },
+)
 
 inside('no answer does not end a loop', () => {
   const isOver = (look?: Inside) =>

@@ -160,6 +160,14 @@ const wrongBridge = all(
   pause(seconds(30)),
 )
 const fullDisk = inGuest(({ disk }) => Object.assign(disk, { used: disk.size * 0.96 }))
+const fullVolume = all(
+  inGuest((guest) => {
+    guest.own = { ...guest.own, mp0: 'nvme1:subvol-303-disk-1,mp=/srv/data,size=64G' }
+  }),
+  fault('data-disk-full', '303'),
+  ({ sites }) => sites.home.insides.look(303),
+  pause(seconds(30)),
+)
 const failedUnit = all(fault('unit-failed', '303'), ({ sites }) => sites.home.insides.look(303))
 const stoppedContainer: Cause = ({ world: { docker } }) =>
   docker.stop(docker.find('monitoring-prometheus-1')!)
@@ -203,6 +211,7 @@ const groups: Record<string, Case[]> = {
     runs('guest.locked', fault('stale-lock', '302'), 'unlock-guest', ['guest_unlock']),
     offers('guest.locked', fault('stale-lock', '300'), 'guest_unlock'),
     runs('guest.disk', fullDisk, 'grow-disk', ['guest_disk_grow']),
+    runs('guest.filesystem', fullVolume, 'grow-volume', ['guest_disk_grow']),
     runs('guest.crash-loop', crashLoop, 'raise-memory', ['guest_memory_raise', 'guest_start'], {
       stays: true,
     }),
