@@ -52,6 +52,8 @@ export type ReplicationState = ReplicationJob & {
   isRunning: boolean
   /** Start of its last run in seconds since 1970; 0 before the first, and after `schedule-now`. */
   lastTry: number
+  /** Whether a run has ever succeeded. */
+  hasSynced: boolean
 }
 /** A backup task for a guest, or for several (`guest` undefined). Times in ms. */
 export type BackupRun = {
@@ -283,6 +285,7 @@ export const replicationStates = (data: unknown): ReplicationState[] =>
     isDisabled: flag(r.disable),
     isRunning: r.pid !== undefined,
     lastTry: number(r.last_try) ?? 0,
+    hasSynced: (number(r.last_sync) ?? 0) > 0,
   }))
 
 /** Stopped by a person: during the backup of a guest, or between two. */
