@@ -1,6 +1,6 @@
-/** Replication of guests between nodes: one job on each node. */
+/** Replication of guests between nodes: one job on each node, unless a test adds its own. */
 import { hasAilment } from './ailments.ts'
-import type { Node } from './types.ts'
+import type { Guest, Node } from './types.ts'
 import type { World } from './world.ts'
 
 /** The replication job of the first container of a node, as listed by the API. */
@@ -24,4 +24,41 @@ export const replicationOn = (node: Node, world: World) => {
       error: `command '/usr/bin/ssh -e none -o 'BatchMode=yes' -o 'HostKeyAlias=${target}' root@${target} -- pvesr prepare-local-job ${guest.vmid}-0 --last_sync 0' failed: exit code 255`,
     }),
   }
+}
+
+type Job = { target: string; hasSynced: boolean }
+
+const added = new WeakMap<Guest, Job[]>()
+
+export const replicationsOf = (guest: Guest): Job[] => added.get(guest) ?? []
+
+export const replicate = (guest: Guest, target: string): Job => {
+  const job = { target, hasSynced: true }
+  added.set(guest, [...replicationsOf(guest), job])
+  return job
+}
+
+/** A migration to the target of a job turns that job around. */
+export const reverseReplication = (guest: Guest, from: Node, to: Node): void => {
+  for (const job of replicationsOf(guest)) if (job.target === to.name) job.target = from.name
+}
+
+export const replicationJobsOn = (node: Node, world: World): object[] => {
+  const usual = replicationOn(node, world)
+  if (!world.guests.some((guest) => added.has(guest))) return usual ? [usual] : []
+  const lastTry = Math.floor(world.now() / 1000) - 1
+  return world.guestsOn(node.name).flatMap((guest) =>
+    replicationsOf(guest).map(({ target, hasSynced }, jobnum) => ({
+      id: `${guest.vmid}-${jobnum}`,
+      guest: guest.vmid,
+      jobnum,
+      type: 'local',
+      source: node.name,
+      target,
+      vmtype: guest.kind,
+      last_try: hasSynced ? lastTry : 0,
+      last_sync: hasSynced ? lastTry : 0,
+      fail_count: 0,
+    })),
+  )
 }

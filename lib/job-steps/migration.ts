@@ -32,7 +32,9 @@ export type Mover = MigrationConditions & {
   settings: Settings
   /** It has `lxc.` lines, which can mount anything of its node. */
   hasRawLines: boolean
-  /** The nodes that have a copy of its disks. */
+  /** The targets of its replication jobs. */
+  targets: string[]
+  /** Those of them that have a recent copy of its replicated disks. */
   replicas: string[]
 }
 
@@ -80,19 +82,48 @@ export const readMover = async (proxmox: Api, ref: GuestRef, from: Place): Promi
   const { all: settings, rawHash } = await proxmox.guests.config(ref)
   const seen = { ref, from, status, settings, hasRawLines: rawHash !== undefined }
   // Proxmox tells nothing about a VM that is locked.
-  if (status.lock) return { ...seen, volumes: [], replicas: [], devices: [], barred: [] }
+  if (status.lock)
+    return { ...seen, volumes: [], targets: [], replicas: [], devices: [], barred: [] }
   const conditions = await (ref.kind === 'qemu'
     ? proxmox.guests.migrationConditions(ref)
     : conditionsOfContainer(proxmox, ref, settings))
   const hasZfs = from.storages.some(({ type }) => type === 'zfspool')
-  const jobs = hasZfs ? await proxmox.nodes.replication(ref.node) : []
-  const replicas = jobs.filter((job) => job.guest === ref.vmid && job.failures === 0)
-  return { ...seen, ...conditions, replicas: replicas.map(({ target }) => target) }
+  const all = hasZfs ? await proxmox.nodes.replication(ref.node) : []
+  const jobs = all.filter((job) => job.guest === ref.vmid)
+  // Proxmox binds a VM to any job. A container has no replica to lose before its first sync.
+  const isBound = ref.kind === 'qemu' || jobs.some((job) => job.hasSynced)
+  const working = jobs.filter((job) => job.hasSynced && job.failures === 0 && !job.isDisabled)
+  return {
+    ...seen,
+    ...conditions,
+    targets: isBound ? jobs.map(({ target }) => target) : [],
+    replicas: working.map(({ target }) => target),
+  }
 }
 
 const storageName = (volid: string): string => /^([A-Za-z][\w.-]*):/.exec(volid)?.[1] ?? ''
 const storageIn = ({ storages }: Place, name: string) => storages.find((s) => s.storage === name)
 const isRunning = ({ status }: Mover): boolean => status.status === 'running'
+
+const isLive = (mover: Mover): boolean => mover.ref.kind === 'qemu' && isRunning(mover)
+
+/** Replication leaves out disks with `replicate=0` and those of other guests (`get_replicatable_volumes`). */
+const hasReplica = (mover: Mover, { volid }: GuestVolume, node: string): boolean => {
+  const options = disksIn(mover.settings).find(({ volume }) => volume === volid)?.options ?? []
+  return (
+    mover.replicas.includes(node) &&
+    storageIn(mover.from, storageName(volid))?.type === 'zfspool' &&
+    volid.includes(`-${mover.ref.vmid}-`) &&
+    !options.some((option) => /^replicate=(?:0|no|off|false)$/i.test(option))
+  )
+}
+
+/** Whether the guest is replicated, but not to that node. */
+export const isOffTarget = ({ targets }: Mover, node: string): boolean =>
+  targets.length > 0 && !targets.includes(node)
+
+const describeTargets = ({ targets }: Mover): string =>
+  `it is replicated only to ${harmless(targets.join(', '), 80)}`
 
 const MOVABLE = ['dir', 'btrfs', 'zfspool', 'lvmthin', 'lvm']
 
@@ -107,9 +138,8 @@ const whyVolumeStays = (mover: Mover, volume: GuestVolume, to: string): string |
   if (!MOVABLE.includes(storage.type)) return `Proxmox cannot move disks from ${storage.storage}`
   if (/[:/]base(?:vol)?-\d+-[^/]*\//.test(volume.volid)) return 'it is a linked clone'
   if (!volume.hasSnapshots) return undefined
-  const isLive = mover.ref.kind === 'qemu' && isRunning(mover)
-  const canTakeThem = isLive
-    ? storage.type === 'zfspool' && mover.replicas.includes(to)
+  const canTakeThem = isLive(mover)
+    ? hasReplica(mover, volume, to)
     : ['zfspool', 'btrfs'].includes(storage.type) || volume.volid.endsWith('.qcow2')
   return canTakeThem ? undefined : `it has a snapshot on ${storage.storage}`
 }
@@ -126,10 +156,12 @@ export type Route = {
 const sizesOn = (mover: Mover, { to, storage: instead }: Route): Sizes => {
   const sizes: Sizes = {}
   for (const source of mover.from.storages) {
-    const volumes = mover.volumes.filter(({ volid }) => storageName(volid) === source.storage)
+    const volumes = mover.volumes.filter(
+      (volume) =>
+        storageName(volume.volid) === source.storage && !hasReplica(mover, volume, to.node),
+    )
     const target = storageIn(to, instead ?? source.storage)
-    const isThere = source.type === 'zfspool' && mover.replicas.includes(to.node)
-    if (source.shared || isThere || !target || volumes.length === 0) continue
+    if (source.shared || !target || volumes.length === 0) continue
     const declared = volumes.reduce((sum, { size }) => sum + size, 0)
     const held = Math.min(declared || Infinity, source.used ?? Infinity)
     const size = isThick(target, target.isSparse, mover.ref.kind) ? declared : held
@@ -163,6 +195,8 @@ export const whyNoMigration = (mover: Mover, route: Route): string | undefined =
   if (status.lock) return `it is locked (${harmless(status.lock, 20)})`
   if (devices.length > 0) return `it uses ${harmless(devices.join(', '), 80)} of its node`
   if (mover.barred.includes(to.node)) return `Proxmox does not allow it on ${to.node}`
+  // `prepare` of QemuMigrate.pm refuses this, although the preconditions do not say so.
+  if (isLive(mover) && isOffTarget(mover, to.node)) return describeTargets(mover)
   const stays = volumes.map((volume) => whyVolumeStays(mover, volume, to.node)).find(Boolean)
   if (stays) return stays
   const [storage] = route.storage ? [] : storagesMissing(mover, to)
@@ -176,7 +210,9 @@ export const whyNoMigration = (mover: Mover, route: Route): string | undefined =
 }
 
 /** Why the guest may fail on that node, although Proxmox would move it. Only a person may risk that. */
-export const whyTied = ({ settings, hasRawLines, from }: Mover, to: Place): string | undefined => {
+export const whyTied = (mover: Mover, to: Place): string | undefined => {
+  const { settings, hasRawLines, from } = mover
+  if (isOffTarget(mover, to.node)) return describeTargets(mover)
   if (hasRawLines) return 'its lxc settings may depend on its node'
   const [key] = hostKeysIn(settings)
   if (key) return `its setting ${harmless(key, 40)} may depend on its node`

@@ -22,9 +22,13 @@ export type ClusterOptions = {
   description: string
   allowedTags: string[]
   macPrefix?: string | undefined
+  /** Of HA: `conditional` unless it is set. */
+  shutdownPolicy: string
 }
 export type HaStatus = {
   quorate?: boolean | undefined
+  /** After `disarm-ha`, which PVE has since 9.2. */
+  isDisarmed: boolean
   /** Guests managed by HA: `ct:101`, `vm:200`. */
   services: { sid: string; state: string; node?: string | undefined; status: string }[]
 }
@@ -78,6 +82,7 @@ export const createClusterCalls = (
       description: text(r.description) ?? '',
       allowedTags: tags(allowed),
       macPrefix: filled(r.mac_prefix),
+      shutdownPolicy: text(row(r.ha).shutdown_policy) ?? 'conditional',
     }
   },
   backupJobs: async (options) => backupJobs(await read('/cluster/backup', {}, options)),
@@ -166,6 +171,9 @@ export const haStatus = (data: unknown): HaStatus => {
   const quorum = all.find((r) => r.type === 'quorum')
   return {
     quorate: quorum && flag(quorum.quorate),
+    isDisarmed: all.some(
+      (r) => r['armed-state'] === 'disarming' || r['armed-state'] === 'disarmed',
+    ),
     services: sorted(
       all
         .filter((r) => r.type === 'service')

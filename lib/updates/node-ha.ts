@@ -41,8 +41,20 @@ const whyRestless = (guests: readonly HaGuest[]): string | undefined => {
   return busy && `HA is not done with ${busy.vmid} (${harmless(busy.state, 20)}).`
 }
 
+/** It would neither move its guests nor start them after a reboot. */
+export const whyDisarmed = async ({ proxmox }: JobSite): Promise<string | undefined> => {
+  const { isDisarmed, services } = await proxmox.cluster.haStatus()
+  return isDisarmed && services.length > 0
+    ? 'HA is disarmed, so it would not look after its guests during a reboot.'
+    : undefined
+}
+
 export const whyHaIsBusy = async (site: JobSite): Promise<string | undefined> =>
-  whyRestless(await haGuests(site))
+  (await whyDisarmed(site)) ?? whyRestless(await haGuests(site))
+
+/** With this policy, a node shuts down only once HA has migrated its guests (pve-ha-manager, LRM.pm). */
+export const migratesAtShutdown = async ({ proxmox }: JobSite): Promise<boolean> =>
+  (await proxmox.cluster.options()).shutdownPolicy === 'migrate'
 
 /** HA acts in rounds of 10 s, and needs several of them to begin a move. */
 const QUIET_MS = minutes(2)

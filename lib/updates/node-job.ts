@@ -12,6 +12,7 @@ import type { InSite, Step } from '../job-steps/types.ts'
 import { defineJob, type JobKind, type JobStep } from '../jobs/types.ts'
 import type { JobServices } from '../restores/services.ts'
 import { download, install } from './manager.ts'
+import { whyDisarmed } from './node-ha.ts'
 import {
   BOOT_MS,
   bringBack,
@@ -52,6 +53,7 @@ const stepsOf = (
   const installing = [
     stage(STEPS.install, async (step) => {
       const failure = await install(site(), step, node, { run, packages }, async () => {
+        if (reboots) await awaitNode(site(), step, BOOT_MS, () => whyDisarmed(site()))
         await awaitNode(site(), step, BOOT_MS, () => whyBusy(site(), node))
         requireApproval(step)
       })

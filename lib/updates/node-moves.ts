@@ -1,9 +1,11 @@
 /** Plans where the running guests of a node go for its reboot. */
-import { type Mover, occupy, readMover, readPlace } from '../job-steps/migration.ts'
+import { AppError } from '../base/errors.ts'
+import { isOffTarget, type Mover, occupy, readMover, readPlace } from '../job-steps/migration.ts'
 import type { JobSite } from '../job-steps/types.ts'
 import type { GuestRef } from '../proxmox/guests.ts'
 import type { Vmid } from '../proxmox/types.ts'
 import { guestsOn, type Move, whyStays } from './node-guests.ts'
+import { migratesAtShutdown } from './node-ha.ts'
 
 const survey = async (site: JobSite, node: string) => {
   const { proxmox } = site
@@ -40,45 +42,90 @@ const isHa = ({ status }: Mover): boolean => status.ha?.managed === true
 const OWN = 'Jarvis runs in it'
 const ALONE = 'no other node is online'
 
+/** A rule of HA often keeps a replicated guest on the targets of its replication. */
+const choicesOfHa = (mover: Mover, targets: readonly Target[]): Target[] =>
+  targets.filter(
+    ({ place: { node } }) => !(isOffTarget(mover, node) && mover.barred.includes(node)),
+  )
+
 /** HA moves all of its guests, chooses their nodes itself, and repeats a failed migration without end. */
 const placeForHa = ({ movers, targets }: Survey, own?: Vmid): string | undefined => {
-  if (targets.length === 0) return ALONE
-  for (const mover of movers.filter(isHa))
-    for (const target of targets) {
-      const why = mover.ref.vmid === own ? OWN : whyStays(mover, target.place, target.free)
-      if (why) return `HA moves all of its guests or none, and ${mover.ref.vmid} must stay: ${why}`
+  for (const mover of movers.filter(isHa)) {
+    const { vmid } = mover.ref
+    const choices = choicesOfHa(mover, targets)
+    if (choices.length === 0) return `${vmid} must stay: no other node can take it`
+    // HA migrates with `force`, with which Proxmox also takes a node that is no target of a replication.
+    const forced = { ...mover, targets: [] }
+    for (const target of choices) {
+      const why = vmid === own ? OWN : whyStays(forced, target.place, target.free)
+      if (why) return `HA moves all of its guests or none, and ${vmid} must stay: ${why}`
       settle(mover, target)
     }
+  }
   return undefined
 }
 
 export const whyHaStays = async (site: JobSite, node: string): Promise<string | undefined> =>
   placeForHa(await survey(site, node))
 
+/** Continues a sentence. */
+export const whyShutdownHangs = async (
+  site: JobSite,
+  node: string,
+): Promise<string | undefined> => {
+  const why = (await migratesAtShutdown(site)) ? await whyHaStays(site, node) : undefined
+  return (
+    why &&
+    `${node} would hang in its shutdown or overload another node, because HA has the shutdown policy migrate: ${why}`
+  )
+}
+
+export const requireShutdown = async (site: JobSite, node: string): Promise<void> => {
+  const why = await whyShutdownHangs(site, node)
+  if (why)
+    throw new AppError('conflict', `${why}.`, {
+      next: 'Shut that guest down first, or choose another shutdown policy in the options of the datacenter.',
+      details: { rule: 'state' },
+    })
+}
+
 export type MovePlan = {
   moves: Move[]
   movedByHa: GuestRef[]
   /** The reason continues a sentence. */
   staying: { vmid: Vmid; why: string }[]
+  /** Replicated guests of HA, with the nodes that HA may choose although they are no targets. */
+  strays: { vmid: Vmid; nodes: string[] }[]
 }
 
 /**
  * Of the nodes on which a guest fits, it takes the one with the most memory that no running guest may
  * claim. Free memory changes by the second, and another target would void the approval.
  */
-export const planMoves = async (site: JobSite, node: string, own?: Vmid): Promise<MovePlan> => {
+export const planMoves = async (
+  site: JobSite,
+  node: string,
+  { migrate, own }: { migrate: boolean; own: Vmid | undefined },
+): Promise<MovePlan> => {
+  const plan: MovePlan = { moves: [], movedByHa: [], staying: [], strays: [] }
+  // By that policy HA moves its guests in any case, also the one with Jarvis.
+  const isByPolicy = await migratesAtShutdown(site)
+  if (!migrate && !isByPolicy) return plan
   const seen = await survey(site, node)
   const withHa = structuredClone(seen)
-  const whyNotHa = placeForHa(withHa, own)
+  const whyNotHa = placeForHa(withHa, isByPolicy ? undefined : own)
   const { targets } = whyNotHa ? seen : withHa
-  const plan: MovePlan = { moves: [], movedByHa: [], staying: [] }
   for (const mover of seen.movers) {
     const { ref } = mover
     if (isHa(mover)) {
       if (whyNotHa) plan.staying.push({ vmid: ref.vmid, why: whyNotHa })
       else plan.movedByHa.push(ref)
+      const choices = choicesOfHa(mover, targets).map(({ place }) => place.node)
+      const nodes = choices.filter((name) => isOffTarget(mover, name)).sort()
+      if (!whyNotHa && nodes.length > 0) plan.strays.push({ vmid: ref.vmid, nodes })
       continue
     }
+    if (!migrate) continue
     targets.sort((a, b) => b.unclaimed - a.unclaimed || a.place.node.localeCompare(b.place.node))
     const reasons = targets.map((t) => (ref.vmid === own ? OWN : whyStays(mover, t.place, t.free)))
     const target = targets[reasons.indexOf(undefined)]

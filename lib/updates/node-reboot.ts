@@ -20,7 +20,7 @@ import {
   wasShutDown,
 } from './node-guests.ts'
 import { awaitHa, haGuests, setMaintenance, whyHaIsBusy } from './node-ha.ts'
-import { whyHaStays } from './node-moves.ts'
+import { requireShutdown, whyHaStays } from './node-moves.ts'
 import { awaitNode, whyBusy, whyNeeded, whyUnwell } from './node-safety.ts'
 
 export type NodeReboot = {
@@ -55,13 +55,15 @@ export const STEPS = {
 /** Its guests shut down one after the other, and a server with much memory boots slowly. */
 export const BOOT_MS = minutes(30)
 
-const awaitSafe = (site: JobSite, step: Step, node: string): Promise<void> =>
-  awaitNode(
+const awaitSafe = async (site: JobSite, step: Step, node: string): Promise<void> => {
+  await awaitNode(
     site,
     step,
     BOOT_MS,
     async () => (await whyNeeded(site, node)) ?? (await whyBusy(site, node)) ?? whyHaIsBusy(site),
   )
+  await requireShutdown(site, node)
+}
 
 /** Whether the job has switched the mode on, and so must switch it off. */
 export const beganMaintenance = (step: Pick<Step, 'savedBy'>, node: string): boolean =>

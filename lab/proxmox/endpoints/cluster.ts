@@ -1,5 +1,6 @@
 /** Cluster-wide reads, which any node can answer. */
 
+import { haSettingsOf } from '../../world/ha.ts'
 import { integer, oneOf, vmid } from '../parameters.ts'
 import { wrongParameters } from '../response.ts'
 import { type Call, type Kit, type Route, route } from '../routing.ts'
@@ -9,6 +10,11 @@ import { taskRow } from './tasks.ts'
 /** `/cluster/tasks` contains at most 25 tasks per node (pve-common RESTEnvironment.pm). */
 const TASKS_A_NODE = 25
 const audit = ['/', ['Sys.Audit']] as const
+
+const haOptions = ({ world }: Kit) => {
+  const { shutdownPolicy } = haSettingsOf(world)
+  return shutdownPolicy ? { ha: { shutdown_policy: shutdownPolicy } } : {}
+}
 
 export const clusterRoutes = (kit: Kit): Route[] => {
   const { world } = kit
@@ -26,6 +32,7 @@ export const clusterRoutes = (kit: Kit): Route[] => {
       description: '',
       'allowed-tags': [...new Set(world.guests.flatMap((g) => g.tags))].sort(),
       mac_prefix: 'BC:24:11',
+      ...haOptions(kit),
     })),
     route('GET', '/cluster/config/nodes', audit, members(kit)),
     route('GET', '/cluster/config/qdevice', audit, () => qdevice(world.quorum.device === true), {

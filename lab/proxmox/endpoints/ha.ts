@@ -1,5 +1,5 @@
 /** `/cluster/ha`, and the tasks with which HA fulfils requests. */
-import { isHaManaged, isMovedByHa } from '../../world/ha.ts'
+import { haSettingsOf, isHaManaged, isMovedByHa } from '../../world/ha.ts'
 import { type Guest, isRunning } from '../../world/types.ts'
 import { type Call, type Kit, type Route, route } from '../routing.ts'
 import type { ToolRequest } from '../tasks.ts'
@@ -39,6 +39,12 @@ export const requestOfHa = (
 }
 
 export const haRoutes = ({ world }: Kit): Route[] => {
+  const fencing = () => {
+    const mode = haSettingsOf(world).disarmed
+    if (!mode) return { 'armed-state': 'standby', status: 'standby (CRM watchdog standby)' }
+    const status = `disarmed, resource mode: ${mode} (CRM watchdog released)`
+    return { 'armed-state': 'disarmed', resource_mode: mode, status }
+  }
   const haStatus = ({ entry }: Call) => [
     {
       id: 'quorum',
@@ -51,8 +57,7 @@ export const haRoutes = ({ world }: Kit): Route[] => {
       id: 'fencing',
       type: 'fencing',
       node: entry.name,
-      'armed-state': 'standby',
-      status: 'standby (CRM watchdog standby)',
+      ...fencing(),
     },
     ...world.nodes
       .filter(({ isInMaintenance }) => isInMaintenance)
@@ -64,7 +69,8 @@ export const haRoutes = ({ world }: Kit): Route[] => {
       })),
     ...world.guests.filter(isHaManaged).map((guest) => {
       const sid = `${guest.kind === 'lxc' ? 'ct' : 'vm'}:${guest.vmid}`
-      const state = isMovedByHa(guest) ? 'relocate' : haStateOf(guest)
+      const state =
+        haSettingsOf(world).disarmed ?? (isMovedByHa(guest) ? 'relocate' : haStateOf(guest))
       const status = `${sid} (${guest.node}, ${state})`
       return { id: `service:${sid}`, type: 'service', sid, node: guest.node, state, status }
     }),

@@ -6,6 +6,7 @@
 import { seconds } from '../../../lib/base/clock.ts'
 import { messageOf } from '../../../lib/base/errors.ts'
 import { isHaManaged } from '../../world/ha.ts'
+import { replicationsOf, reverseReplication } from '../../world/replication.ts'
 import {
   type Guest,
   inBrief,
@@ -131,6 +132,11 @@ export const migrateRoutes = (kit: Kit, kind: Kind): Route[] => {
     if (kind === 'lxc' && runs && online)
       // The message of Proxmox (pve-container src/PVE/LXC/Migrate.pm).
       throw new Error('lxc live migration is currently not implemented')
+    const targets = replicationsOf(guest).map(({ target }) => target)
+    const isStray = targets.length > 0 && !targets.includes(to.name)
+    // HA migrates with `force`.
+    if (kind === 'qemu' && runs && isStray && !isHaManaged(guest))
+      throw new Error(`Cannot live-migrate replicated VM to node '${to.name}'`)
     const source = world.storage(guest.disk.storage)!
     const target = source.shared ? source : storageOn(world, wanted ?? source.name, to)
     if (!isUp(to)) throw new Error("Can't connect to destination address using public key")
@@ -185,6 +191,7 @@ export const migrateRoutes = (kit: Kit, kind: Kind): Route[] => {
       }
       Object.assign(guest.disk, { storage: target.name, volid: there })
     }
+    reverseReplication(guest, from, to)
     world.move(guest, to)
   }
 

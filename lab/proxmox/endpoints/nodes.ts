@@ -2,7 +2,7 @@
 import { createHash } from 'node:crypto'
 import { days } from '../../../lib/base/clock.ts'
 import { hasAilment } from '../../world/ailments.ts'
-import { replicationOn } from '../../world/replication.ts'
+import { replicationJobsOn } from '../../world/replication.ts'
 import { integer } from '../parameters.ts'
 import { type Call, type Kit, type Route, remote, route } from '../routing.ts'
 import { version } from './cluster.ts'
@@ -65,7 +65,7 @@ export const nodeRoutes = (kit: Kit): Route[] => {
     remote('hardware/pci', ['/', ['Sys.Audit', 'Sys.Modify'], 'any'], () => pciDevices, {
       privileged: true,
     }),
-    remote('replication', 'all', ({ node }) => [replicationOn(node, world)].filter(Boolean), {
+    remote('replication', 'all', ({ node }) => replicationJobsOn(node, world), {
       privileged: true,
       rules: { guest: integer(100) },
     }),

@@ -6,6 +6,7 @@ import { toAppError } from '../../base/errors.ts'
 import { duration } from '../../base/format.ts'
 import { keyOf } from '../../base/keys.ts'
 import type { Outcome } from '../../proxmox/types.ts'
+import { whyShutdownHangs } from '../../updates/node-moves.ts'
 import {
   type ActionTool,
   defineActionTool,
@@ -53,10 +54,12 @@ const nodePowerTool = ({ command, byHand, undo, ...tool }: NodePowerTool) =>
       const { name: node } = findNode(context.snapshot(), wanted)
       const votes = await readVotes(context, node)
       requireQuorumWithout(votes, node, byHand)
-      const [hazards, guests] = await Promise.all([
+      const [ofCluster, ofNode, guests] = await Promise.all([
         findHazards(context, votes),
+        votes.isOnline ? findObjections(context, node) : [],
         describeRunningGuests(context, node),
       ])
+      const hazards = [...ofCluster, ...ofNode]
       const own = warningForJarvis(context, node)
       const state = votes.isOnline ? 'online' : 'offline'
       const wait = (since: number, signals: Signals) =>
@@ -98,6 +101,19 @@ const nodePowerTool = ({ command, byHand, undo, ...tool }: NodePowerTool) =>
       }
     },
   })
+
+/** What HA has against it. A node that cannot be read must remain rebootable by a person. */
+const findObjections = async (
+  { clusterJobs, site }: ToolContext,
+  node: string,
+): Promise<string[]> => {
+  const jobSite = clusterJobs?.siteOf(site)
+  if (!jobSite) return []
+  const ofHa = await whyShutdownHangs(jobSite, node).catch(
+    () => `whether HA lets ${node} shut down is not known`,
+  )
+  return ofHa ? [ofHa] : []
+}
 
 /** A warning if Jarvis runs on the node. */
 const warningForJarvis = ({ protection }: ToolContext, node: string): string[] => {

@@ -8,8 +8,9 @@ import { readSettings } from '../../job-steps/settings.ts'
 import type { JobSite } from '../../job-steps/types.ts'
 import { whyCephNeeds } from '../../proxmox/ceph.ts'
 import type { GuestResource } from '../../proxmox/types.ts'
+import { whyDisarmed } from '../../updates/node-ha.ts'
 import type { NodeUpdate } from '../../updates/node-job.ts'
-import { planMoves } from '../../updates/node-moves.ts'
+import { planMoves, requireShutdown } from '../../updates/node-moves.ts'
 import { type OnBehalfOf, type PreparedAction, refusal, type ToolContext } from '../define-tool.ts'
 import { findNode, nodeInput } from '../find-target.ts'
 import { describeUnpinnedCards } from '../nodes/card-names.ts'
@@ -77,10 +78,15 @@ export const withReboot = async (
   const running = guests.filter((guest) => guest.node === node && guest.status === 'running')
   const own = running.find(({ vmid }) => isOwn(context, 'guest', vmid))
   if (own) await requireReturn(site, own)
-  const { moves, movedByHa, staying } = migrate
-    ? await planMoves(site, node, own?.vmid)
-    : { moves: [], movedByHa: [], staying: [] }
-  if (movedByHa.length > 0 && !site.ssh)
+  const disarmed = await whyDisarmed(site)
+  if (disarmed)
+    throw refusal('state', 'conflict', disarmed, 'Arm it first: ha-manager crm-command arm-ha')
+  await requireShutdown(site, node)
+  const { moves, movedByHa, staying, strays } = await planMoves(site, node, {
+    migrate,
+    own: own?.vmid,
+  })
+  if (migrate && movedByHa.length > 0 && !site.ssh)
     throw refusal(
       'state',
       'conflict',
@@ -92,10 +98,15 @@ export const withReboot = async (
   const restarted = leaving.filter(({ kind }) => kind === 'lxc').map(({ vmid }) => vmid)
   const ceph = votes.standalone ? undefined : await whyCephNeeds(site.proxmox, node)
   return {
-    update: { ...update, reboots: true, moves, movedByHa },
+    // Without SSH, the shutdown policy of HA starts the maintenance mode.
+    update: { ...update, reboots: true, moves, movedByHa: site.ssh ? movedByHa : [] },
     hazards: [
       ...(await findHazards(context, votes)),
       ...(ceph ? [`${ceph}, so ${node} waits`] : []),
+      ...strays.map(
+        ({ vmid, nodes }) =>
+          `HA may move ${vmid} to ${nodes.join(' or ')}, where it has no replica, unless a rule of HA prevents that`,
+      ),
     ],
     facts: [
       ...facts,

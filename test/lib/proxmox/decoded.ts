@@ -136,7 +136,8 @@ const checks: [RegExp, (m: string[]) => Check][] = [
   [/^\/cluster\/backup$/, () => async (px) => assert.equal(await px.cluster.backupJobs(), [])],
   [
     /^\/cluster\/ha\/status\/current$/,
-    () => async (px) => assert.equal(await px.cluster.haStatus(), { quorate: true, services: [] }),
+    () => async (px) =>
+      assert.equal(await px.cluster.haStatus(), { quorate: true, isDisarmed: false, services: [] }),
   ],
   [
     /^\/access\/permissions$/,
