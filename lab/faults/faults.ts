@@ -10,6 +10,7 @@ import { deviceFaults } from './device-faults.ts'
 import { guestFaults } from './guest-faults.ts'
 import { insideFaults } from './inside-faults.ts'
 import { nodeFaults } from './node-faults.ts'
+import { poolFault } from './pool-fault.ts'
 import { type FaultOptions, type FaultSwitch, type Finders, findersOf, nothing } from './targets.ts'
 
 export const faults = (options: FaultOptions): Record<string, FaultSwitch> => {
@@ -22,6 +23,7 @@ export const faults = (options: FaultOptions): Record<string, FaultSwitch> => {
     ...storageFaults(options, finders),
     ...callFaults(options, finders),
     ...ailmentFaults(finders),
+    'pool-ails': poolFault(options, finders),
     'backup-hangs': backupHangs(options, finders),
   }
 }

@@ -5,6 +5,7 @@
 
 import { days, hours, minutes, seconds } from '../../lib/base/clock.ts'
 import { hasAilment, rootUsed } from '../world/ailments.ts'
+import { isOnPool, poolFaultsOf, poolOf } from '../world/pool-faults.ts'
 import { noise } from '../world/random.ts'
 import { type Guest, type Node, runAt, type Storage, stateAt } from '../world/types.ts'
 
@@ -24,7 +25,11 @@ const MAX_OFFSET = swing.reduce((sum, [share, period]) => sum + share * period, 
  */
 export const reservedOf = (total: number): number => Math.round(total * 0.0526)
 
-export const createFigures = (seed: number, start: number) => {
+export const createFigures = (
+  seed: number,
+  start: number,
+  storagesOn: (node: string) => Storage[],
+) => {
   const wave = (key: string, at: number) =>
     0.5 * noise(seed, key, at, seconds(40)) +
     0.3 * noise(seed, `${key}/slow`, at, minutes(11)) +
@@ -98,7 +103,7 @@ export const createFigures = (seed: number, start: number) => {
   }
 
   /** Bytes. A directory on the root disk also depends on the node. */
-  const storage = (s: Storage, n: Node, at: number) => {
+  const alone = (s: Storage, n: Node, at: number) => {
     const total = s.total ?? n.root.total
     const usable = total - (s.type === 'dir' ? reservedOf(total) : 0)
     const base = s.used === undefined ? n.root.used : s.used
@@ -108,5 +113,39 @@ export const createFigures = (seed: number, start: number) => {
     return { total, used, avail: usable - used }
   }
 
-  return { node, guest, storage }
+  /** A pool is as large as the largest of its ZFS storages. Other datasets fill it in the fault `full`. */
+  const pool = (name: string, n: Node, at: number) => {
+    const members = storagesOn(n.name).filter((s) => isOnPool(s, name))
+    const size = Math.max(...members.filter(poolOf).map((s) => s.total ?? n.root.total))
+    const isFull = poolFaultsOf(n).has('full') || members.some((s) => s.full)
+    const used = isFull
+      ? size
+      : Math.min(
+          size,
+          members.reduce((sum, s) => sum + alone(s, n, at).used, 0),
+        )
+    return { used, avail: size - used }
+  }
+
+  /** Storages on one pool share its free room, so the total of each shrinks as the others grow. */
+  const storage = (s: Storage, n: Node, at: number) => {
+    const own = alone(s, n, at)
+    const name = storagesOn(n.name)
+      .map(poolOf)
+      .find((one) => one && isOnPool(s, one))
+    if (!name) return own
+    const { avail } = pool(name, n, at)
+    return { total: own.used + avail, used: own.used, avail }
+  }
+
+  /** `maxdisk`. On ZFS, a running container has what it uses plus what its pool has free, up to its size. */
+  const diskSize = (g: Guest, n: Node, used: number | undefined, at: number): number => {
+    if (g.kind !== 'lxc' || used === undefined) return g.disk.size
+    const s = storagesOn(n.name).find(({ name }) => name === g.disk.storage)
+    return s?.type === 'zfspool'
+      ? Math.min(g.disk.size, used + storage(s, n, at).avail)
+      : g.disk.size
+  }
+
+  return { node, guest, storage, pool, diskSize }
 }

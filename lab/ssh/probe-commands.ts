@@ -8,6 +8,7 @@ import { hasFailedMount, SHARE } from '../world/node-devices.ts'
 import type { Place } from '../world/place.ts'
 import { isRunning, type Node } from '../world/types.ts'
 import type { World } from '../world/world.ts'
+import { poolsOn } from '../world/zfs-pools.ts'
 import { containerPart } from './inside-commands.ts'
 
 /** Undefined: the script is none of them. */
@@ -16,6 +17,8 @@ export const answerToProbe = (script: string, place: Place, world: World): strin
   if (script.includes('/var/log/dpkg.log') && !/^qm |# jarvis look\n/.test(script))
     return dpkgLog(script, world)
   if (place.guest || /^(?:pct exec|lxc-attach|qm guest exec) /.test(script)) return undefined
+  const pool = /zfs list -Hp -o used,avail '(.+)'$/.exec(script)?.[1]
+  if (pool) return poolSpace(pool, place.node, world)
   const found = answers.find(([part]) => script.includes(part))
   return found?.[1](place.node, world)
 }
@@ -155,6 +158,17 @@ const thinPools: Answer = (node, world) =>
     })
     .join('')
 
+const poolStates: Answer = (node, world) =>
+  poolsOn(node, world)
+    .map(({ name, health }) => `${health} ${name}\n`)
+    .join('')
+
+const poolSpace = (pool: string, node: Node, world: World): string =>
+  poolsOn(node, world)
+    .filter(({ name }) => name === pool)
+    .map(({ used, avail }) => `${used}\t${avail}\n`)
+    .join('')
+
 const answers: [part: string, answer: Answer][] = [
   ['systemctl list-units --state=failed', failedUnits],
   ['journalctl --disk-usage', journal],
@@ -165,6 +179,7 @@ const answers: [part: string, answer: Answer][] = [
   ['lv_attr,lv_name,lv_size', thinPools],
   ['voluntary_ctxt_switches', either('nfs-stuck', `${nfsd}==\n${nfsd}`, '==\n')],
   ['/proc/mdstat', either('raid-degraded', array('[2/1] [U_]'), array('[2/2] [UU]'))],
+  ['/proc/spl/kstat/zfs/*/state', poolStates],
   ['/proc/mounts', mounts],
   [
     'ps -C qmeventd',

@@ -186,7 +186,7 @@ export const createWorld = (options: WorldOptions) => {
     random,
     start,
     clusterName: 'HomeCluster',
-    figures: createFigures(seed, start),
+    figures: createFigures(seed, start, storagesOn),
     node,
     guest,
     guestOn,

@@ -14,6 +14,7 @@ import type { Log } from '../base/log.ts'
 import { keyIn, type SiteId, splitKey } from '../base/sites.ts'
 import type { ProbeResults } from '../cluster/probes/results.ts'
 import { findGuest } from '../cluster/state/find-guest.ts'
+import { createKnownPools, type KnownPools } from '../cluster/state/known-pools.ts'
 import type { ClusterSnapshot } from '../cluster/state/types.ts'
 import type { Db } from '../db/db.ts'
 import type { Events } from '../events/types.ts'
@@ -29,7 +30,7 @@ import { type StepSource, withNextStep } from './next-step.ts'
 import type { NodeBoots } from './node-boots.ts'
 import { createRecorder } from './recorder.ts'
 import { isRelated } from './related-actions.ts'
-import { mayBeRemoved } from './removal.ts'
+import { goesWith, mayBeRemoved } from './removal.ts'
 import { createRestartPolicies, type RestartPolicies } from './restart-policies.ts'
 import { createIncidentStore, type Incident, type IncidentStore } from './store.ts'
 import { createThresholds, type ThresholdSettings } from './thresholds.ts'
@@ -158,7 +159,13 @@ export const createIncidents = (options: IncidentsOptions): Incidents => {
       ? watches[0]
       : watches.find(({ id }) => id === splitKey(object).site)
   const watches = sites.map(
-    (site): Watch => ({ ...site, tracked: new Map(), broken: '', rechecked: new Set() }),
+    (site): Watch => ({
+      ...site,
+      pools: createKnownPools(db, site.id),
+      tracked: new Map(),
+      broken: '',
+      rechecked: new Set(),
+    }),
   )
   for (const [id, incident] of active())
     watchOf(incident.object)?.tracked.set(id, trackedOf(incident, clock.monotonic()))
@@ -191,6 +198,7 @@ export const createIncidents = (options: IncidentsOptions): Incidents => {
     storagesOf: watch.storagesOf,
     hardwareOf: watch.hardwareOf,
     hasNesting: watch.hasNesting,
+    poolsOf: watch.pools.on,
     checks: watch.checks?.(),
     backupServers: watch === watches[0] ? options.backupServers?.() : undefined,
     failedJobs: watch === watches[0] ? failedJobs() : undefined,
@@ -225,6 +233,11 @@ export const createIncidents = (options: IncidentsOptions): Incidents => {
   }
 
   const checkSite = (watch: Watch): void => {
+    try {
+      watch.pools.learn(watch.snapshot().nodes, watch.probes)
+    } catch (error) {
+      log.error('incidents: pools could not be stored', { why: messageOf(error) })
+    }
     const look = lookForProblems(sceneOf(watch))
     const why = look.broken.map((b) => `${b.kind}: ${b.why}`).join('; ')
     if (why && why !== watch.broken) log.error('incidents: a rule failed', { why })
@@ -418,9 +431,12 @@ export const createIncidents = (options: IncidentsOptions): Incidents => {
       const incident = store.find(id)
       const watch = incident && watchOf(incident.object)
       if (!incident || !watch || !mayBeRemoved(incident)) return false
+      const { object, detail = '' } = identityOf({ ...incident, id: incident.problem })
+      if (incident.kind === 'pool.missing') watch.pools.forget(parseKey(object).ref, detail)
+      const gone = [...active().values()].filter((one) => goesWith(one, incident))
       // Nothing has recovered, so nobody is told that it is resolved.
-      recorder.endAll((one) => one.id === id, `${by} said that it was removed on purpose`)
-      watch.tracked.delete(incident.problem)
+      recorder.endAll((one) => gone.includes(one), `${by} said that it was removed on purpose`)
+      for (const { problem } of gone) watch.tracked.delete(problem)
       checkSite(watch)
       return true
     },
@@ -457,6 +473,7 @@ export const createIncidents = (options: IncidentsOptions): Incidents => {
 }
 
 type Watch = WatchedSite & {
+  pools: KnownPools
   /** By the ids of its problems, which have refs. */
   tracked: Map<string, Tracked>
   /** Why rules have thrown. */
@@ -470,7 +487,9 @@ const idIn = (watch: Watch, id: string): string =>
   id.replace(/ (\S+)/, (_, key) => ` ${keyIn(watch.id, key)}`)
 
 /** In the names of its site. */
-const identityOf = (problem: Problem): Pick<Problem, 'kind' | 'object' | 'detail'> => ({
+const identityOf = (
+  problem: Pick<Problem, 'id' | 'kind' | 'object'>,
+): Pick<Problem, 'kind' | 'object' | 'detail'> => ({
   kind: problem.kind,
   object: splitKey(problem.object).key,
   detail: detailOf(problem),

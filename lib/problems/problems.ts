@@ -8,6 +8,7 @@ import { withoutHarmfulAdvice } from './backup-advice.ts'
 import { withOneCause } from './causes.ts'
 import { list } from './fact-rules.ts'
 import { withLostVotes } from './lost-votes.ts'
+import { withPoolCauses } from './pool-causes.ts'
 import { withReadOnlyCause } from './read-only-cause.ts'
 import { kindInfo, type ProblemKind, rules } from './registry.ts'
 import { withSharedCauses } from './shared-causes.ts'
@@ -51,7 +52,7 @@ export type Look = {
 }
 
 /** Each folds problems into the one that explains them. */
-const MERGES = [withLostVotes, withReadOnlyCause, withOneCause, withSharedCauses]
+const MERGES = [withLostVotes, withReadOnlyCause, withOneCause, withPoolCauses, withSharedCauses]
 
 /** Pure: the same scene gives the same problems. */
 export const lookForProblems = (scene: Scene, all = rules): Look => {

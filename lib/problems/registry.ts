@@ -24,6 +24,7 @@ import { mountProblems } from './subjects/mounts.ts'
 import { networkProblems } from './subjects/network.ts'
 import { nodeProblems } from './subjects/nodes.ts'
 import { ownProblems } from './subjects/own.ts'
+import { poolProblems } from './subjects/pools.ts'
 import { restoreTestProblems } from './subjects/restore-tests.ts'
 import { securityProblems } from './subjects/security.ts'
 import { serviceProblems } from './subjects/services.ts'
@@ -43,6 +44,7 @@ export const subjects = [
   guestDownProblems,
   guestProblems,
   checkProblems,
+  poolProblems,
   diskProblems,
   diskCounterProblems,
   storageProblems,

@@ -146,6 +146,8 @@ export type Scene<Own extends string = never> = {
   storagesOf?: ((vmid: Vmid) => readonly string[] | undefined) | undefined
   /** From the configuration of a guest; undefined until that is read. */
   hardwareOf?: Inventory['of'] | undefined
+  /** The names of the ZFS pools that a node has or had. */
+  poolsOf?: ((node: string) => readonly string[]) | undefined
   /** Whether a container has the feature `nesting`. */
   hasNesting?: ((vmid: Vmid) => boolean) | undefined
   /** The result that counts for each guest. */

@@ -6,13 +6,14 @@ import type { Clock } from '../base/clock.ts'
 import { type Reason, reasonIn } from '../base/failure-reasons.ts'
 import { createBackupProgress, type RunningBackup } from './backup-progress.ts'
 import { type CephHealth, cephHealthReader } from './ceph-health.ts'
-import { filled, flag, number, present, type Row, row, text } from './decode.ts'
+import { filled, flag, number, present, row, text } from './decode.ts'
 import { listOf, needed, objectOf, unlessMissing } from './decode-strictly.ts'
 import { type BridgePorts, bridgePorts } from './network/bridge-ports.ts'
 import { path } from './path.ts'
 import type { CallOptions, Calls } from './request.ts'
 import { type StorageConfig, storageConfigs } from './storage.ts'
 import type { Upid, Vmid } from './types.ts'
+import { type ZfsPool, type ZfsStatus, zfsPools, zfsStatus } from './zfs/pools.ts'
 
 export type DiskHealth = {
   /** `sda`, `nvme0n1`. */
@@ -24,12 +25,6 @@ export type DiskHealth = {
 }
 /** Used fractions of data and metadata; `name` is `pve/data`. */
 export type ThinPool = { name: string; data: number; metadata: number }
-/** Every health except ONLINE means that disks or data are missing (man zpoolconcepts). */
-export type ZfsPool = { name: string; health: string }
-/** `name`: the path of a disk. Proxmox reads a count of `1.2K` as 1.2, which becomes 1200 here. */
-export type VdevErrors = { name: string; read: number; write: number; checksum: number }
-/** Only disks that have errors are listed. `dataErrors`: what ZFS could not repair. */
-export type ZfsErrors = { name: string; vdevs: VdevErrors[]; dataErrors: number }
 export type Certificate = {
   file: string
   /** Milliseconds since 1970. */
@@ -71,8 +66,6 @@ export type NodeHealth = {
   clockAhead: NodeCall<number>
   thinPools: NodeCall<ThinPool[]>
   zfsPools: NodeCall<ZfsPool[]>
-  /** Of the pools that are ONLINE. */
-  zfsErrors: NodeCall<ZfsErrors[]>
   /** Runs smartctl for each disk, which can wake sleeping ones. */
   disks: NodeCall<DiskHealth[]>
   replication: NodeCall<ReplicationJob[]>
@@ -97,20 +90,24 @@ export type ClusterHealth = {
   hasFirewall: ClusterCall<boolean>
 }
 
-export type Health = { node: NodeHealth; cluster: ClusterHealth }
+export type Health = {
+  node: NodeHealth
+  cluster: ClusterHealth
+  zfsStatus(node: string, pool: string, options?: CallOptions): Promise<ZfsStatus>
+}
 
 type Options = { read: Calls['read']; clock: Pick<Clock, 'now'> }
 
 export const createHealth = (options: Options): Health => ({
   node: nodeHealth(options),
   cluster: clusterHealth(options),
+  zfsStatus: async (node, pool, o) =>
+    zfsStatus(await options.read(path`/nodes/${node}/disks/zfs/${pool}`, {}, o)),
 })
 
 const nodeHealth = ({ read, clock }: Options): NodeHealth => {
   const get = (path: string, options?: CallOptions) => read(path, {}, options)
   const progressOf = createBackupProgress(read, clock)
-  const poolsOn: NodeCall<ZfsPool[]> = (node, o) =>
-    unlessMissing(NO_ZFS, [], async () => zfsPools(await get(path`/nodes/${node}/disks/zfs`, o)))
   return {
     async clockAhead(node, o) {
       const askedAt = clock.now()
@@ -120,14 +117,8 @@ const nodeHealth = ({ read, clock }: Options): NodeHealth => {
       return time * 1000 - nearest
     },
     thinPools: async (node, o) => thinPools(await get(path`/nodes/${node}/disks/lvmthin`, o)),
-    zfsPools: poolsOn,
-    async zfsErrors(node, o) {
-      const all: ZfsErrors[] = []
-      for (const { name, health } of await poolsOn(node, o))
-        if (health === 'ONLINE' && POOL_NAME.test(name))
-          all.push(zfsErrors(await get(path`/nodes/${node}/disks/zfs/${name}`, o)))
-      return all
-    },
+    zfsPools: (node, o) =>
+      unlessMissing(NO_ZFS, [], async () => zfsPools(await get(path`/nodes/${node}/disks/zfs`, o))),
     async runningBackups(node, o) {
       const active = { typefilter: 'vzdump', source: 'active' }
       const tasks = listOf(await read(path`/nodes/${node}/tasks`, active, o))
@@ -205,41 +196,6 @@ export const thinPools = (data: unknown): ThinPool[] =>
 
 const share = (used: unknown, size: unknown) =>
   needed(number(used), 'usage') / (needed(number(size), 'size') || 1)
-
-export const zfsPools = (data: unknown): ZfsPool[] =>
-  listOf(data).map((r) => ({
-    name: needed(filled(r.name), 'name'),
-    health: needed(filled(r.health), 'health'),
-  }))
-
-/** The API tells details only of pools whose name could be that of a storage (`pve-storage-id`). */
-const POOL_NAME = /^[a-z][\w.-]*[a-z\d]$/i
-
-const leavesOf = (vdev: Row): Row[] =>
-  vdev.children === undefined ? [vdev] : listOf(vdev.children).flatMap(leavesOf)
-
-const errorCount = (value: unknown): number => {
-  const given = number(value) ?? 0
-  return Number.isInteger(given) ? given : Math.round(given * 1000)
-}
-
-/** The tree of `zpool status -P` (pve-storage, PVE/API2/Disks/ZFS.pm). Spares have no counters. */
-export const zfsErrors = (data: unknown): ZfsErrors => {
-  const pool = objectOf(data)
-  return {
-    name: needed(filled(pool.name), 'name'),
-    dataErrors: Number(/^(\d+) data errors/.exec(needed(text(pool.errors), 'errors'))?.[1] ?? 0),
-    vdevs: listOf(pool.children)
-      .flatMap(leavesOf)
-      .map((r) => ({
-        name: needed(filled(r.name), 'name'),
-        read: errorCount(r.read),
-        write: errorCount(r.write),
-        checksum: errorCount(r.cksum),
-      }))
-      .filter(({ read, write, checksum }) => read + write + checksum > 0),
-  }
-}
 
 export const certificates = (data: unknown): Certificate[] =>
   present(

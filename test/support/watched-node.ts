@@ -23,7 +23,14 @@ export const watchNode = async () => {
     ends: { all: () => new Map(), crashes: () => new Map(), accept: () => {} },
   }
   const bus = { on: () => () => {}, emit: (type, event) => events.push({ type, ...event }) }
-  const options = { db, clock, log: console, bus, sites: [site], own: () => [] }
+  const options = {
+    db,
+    clock: { now: clock.now, monotonic: clock.now },
+    log: console,
+    bus,
+    sites: [site],
+    own: () => [],
+  }
   const start = () => createIncidents(options as unknown as IncidentsOptions)
   const watch = {
     db,

@@ -1,6 +1,9 @@
 /** Pools, repositories and firewall. All is well unless a fault is switched on. */
 import { hasAilment } from '../../world/ailments.ts'
+import { poolFaultsOf } from '../../world/pool-faults.ts'
+import type { Node } from '../../world/types.ts'
 import type { World } from '../../world/world.ts'
+import { type LabPool, poolsOn } from '../../world/zfs-pools.ts'
 import { died } from '../response.ts'
 import { type Call, type Kit, type Route, remote, route } from '../routing.ts'
 
@@ -27,49 +30,17 @@ export const healthRoutes = ({ world }: Kit): Route[] => {
       metadata_used: Math.round(1024 ** 3 * (hasAilment(call.node, 'metadata-full') ? 0.98 : 0.2)),
     }))
 
-  /** A node without a ZFS storage gets a pool for the faults that need one. */
-  const poolsOf = (call: Call) => {
-    const own = storagesOf(call, 'zfspool')
-    const isNeeded = hasAilment(call.node, 'pool-degraded') || hasAilment(call.node, 'pool-errors')
-    const spare = { options: { pool: 'tank' }, total: 1024 ** 4, used: 1024 ** 3 }
-    return own.length === 0 && isNeeded ? [spare] : own
-  }
-
-  const zfsPools = (call: Call) =>
-    poolsOf(call).map(({ options, total, used }) => ({
-      name: options.pool,
-      size: total,
-      alloc: Math.round(used),
-      free: Math.round(total - used),
-      frag: 7,
-      dedup: 1,
-      health: hasAilment(call.node, 'pool-degraded') ? 'DEGRADED' : 'ONLINE',
-    }))
-
-  const zfsPool = (call: Call) => {
-    const pool = zfsPools(call).find(({ name }) => name === call.values.name)
-    if (!pool) throw died(`command '/sbin/zpool status -P ${call.values.name}' failed: exit code 1`)
-    const vdev = (name: unknown, more: object) => ({
-      name,
-      state: 'ONLINE',
-      read: 0,
-      write: 0,
-      cksum: 0,
-      msg: '',
-      leaf: 0,
-      ...more,
+  const zfsPools = ({ node }: Call) =>
+    poolsOn(node, world).map(({ name, health, used, avail }) => {
+      // ZFS keeps 1/32 of a pool for itself, so a full one still has free room here.
+      const size = Math.round(((used + avail) * 32) / 31)
+      return { name, size, alloc: used, free: size - used, frag: 7, dedup: 1, health }
     })
-    const disks = [0, hasAilment(call.node, 'pool-errors') ? 33 : 0].map((cksum, i) =>
-      vdev(`/dev/disk/by-id/ata-LAB_DISK_${i + 1}-part1`, { cksum, leaf: 1 }),
-    )
-    const children = [vdev(pool.name, { children: [vdev('mirror-0', { children: disks })] })]
-    return {
-      name: pool.name,
-      state: pool.health,
-      errors: 'No known data errors',
-      leaf: 0,
-      children,
-    }
+
+  const zfsPool = ({ node, values }: Call) => {
+    const pool = poolsOn(node, world).find(({ name }) => name === values.name)
+    if (!pool) throw died(`command '/sbin/zpool status -P ${values.name}' failed: exit code 1`)
+    return statusOf(pool, node)
   }
 
   return [
@@ -81,6 +52,44 @@ export const healthRoutes = ({ world }: Kit): Route[] => {
       enable: isAnywhere(world, 'firewall-off') ? 0 : 1,
     })),
   ]
+}
+
+const vdev = (name: string, state: string, more: object) => ({
+  name,
+  state,
+  read: 0,
+  write: 0,
+  cksum: 0,
+  msg: '',
+  leaf: 0,
+  ...more,
+})
+
+const disk = (number: number, state: string, more = {}) =>
+  vdev(`/dev/disk/by-id/ata-LAB_DISK_${number}-part1`, state, { leaf: 1, ...more })
+
+/** A mirror, whose second disk has the faults. */
+const statusOf = ({ name, health }: LabPool, node: Node) => {
+  const faults = poolFaultsOf(node)
+  const state = health === 'ONLINE' ? 'ONLINE' : 'DEGRADED'
+  const second = disk(2, state === 'ONLINE' ? 'ONLINE' : 'FAULTED', {
+    cksum: hasAilment(node, 'pool-errors') ? 33 : 0,
+  })
+  const side = faults.has('resilvering')
+    ? vdev('replacing-1', state, { children: [second, disk(3, 'ONLINE')] })
+    : second
+  const mirror = vdev('mirror-0', state, { children: [disk(1, 'ONLINE'), side] })
+  const damaged = faults.has('damaged') ? 1 : 0
+  return {
+    name,
+    state: health,
+    errors: damaged ? "1 data errors, use '-v' for a list" : 'No known data errors',
+    scan: faults.has('resilvering')
+      ? 'resilver in progress since Tue Dec 29 08:43:16 2026 428G / 428G scanned, 180G / 428G issued 180G resilvered, 42.06% done, 00:21:10 to go'
+      : `scrub repaired 0B in 00:14:02 with ${damaged} errors on Sun Dec 13 00:38:03 2026`,
+    leaf: 0,
+    children: [vdev(name, state, { children: [mirror] })],
+  }
 }
 
 const isAnywhere = ({ nodes }: World, ailment: Parameters<typeof hasAilment>[1]): boolean =>

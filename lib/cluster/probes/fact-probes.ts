@@ -7,6 +7,7 @@ import { smart } from './commands/smart.ts'
 import type { createProbeResults, ProbeResults } from './results.ts'
 import type { Probe } from './scheduler.ts'
 import { clusterTopics, nodeTopics, sharedCommands, type Timing } from './topics.ts'
+import { createPoolReader, isSuspended } from './zfs-pools.ts'
 
 export type FactProbesOptions = {
   health: Health
@@ -67,6 +68,19 @@ export const factProbes = (options: FactProbesOptions): Probe[] => {
         if (state !== 'unknown') all.set(name, { ...all.get(name), name, state })
       return [...all.values()]
     })
+  /** The nodes on which another list of pools may hang. */
+  const withHangingZfs = new Set<string>()
+  const zfsPools = (timing: Timing): Probe => {
+    const readPools = createPoolReader({ health, ssh, limit: timing.limit })
+    return probe(['zfsPools', timing], { ...byApi, nodes: online }, async (node) => {
+      const pools = await readPools(node).catch((error: unknown) => {
+        if (toAppError(error).kind === 'timeout') withHangingZfs.add(node)
+        throw error
+      })
+      withHangingZfs[pools.some(isSuspended) ? 'add' : 'delete'](node)
+      return pools
+    })
+  }
   /**
    * `lvs` reads the label of every disk, which pvestatd does only for an LVM storage. A node without
    * storage and pool gets another call to pvedaemon, because this probe also tells whether that runs.
@@ -78,7 +92,8 @@ export const factProbes = (options: FactProbesOptions): Probe[] => {
     return probe(['thinPools', timing], { ...byApi, nodes: online, sooner }, async (node) => {
       const patience = { timeout: timing.limit }
       if (withoutPool.has(node) && options.hasLvmStorage?.(node) === false) {
-        await health.node.zfsPools(node, patience).catch((error: unknown) => {
+        const call = withHangingZfs.has(node) ? health.node.replication : health.node.zfsPools
+        await call(node, patience).catch((error: unknown) => {
           if (toAppError(error).kind !== 'failed') throw error
         })
         return []
@@ -108,6 +123,7 @@ export const factProbes = (options: FactProbesOptions): Probe[] => {
       if (name === 'failedServices') return failedServices(timing)
       if (name === 'thinPools') return thinPools(timing)
       if (name === 'disks') return disks(timing)
+      if (name === 'zfsPools') return zfsPools(timing)
       return probe([name, timing], { ...byApi, nodes: online }, async (node) =>
         name === 'runningBackups' && !options.isBackingUp?.(node)
           ? []

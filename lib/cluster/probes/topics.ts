@@ -24,7 +24,6 @@ export const nodeTopics: Record<keyof NodeHealth, Timing> = {
   zfsPools: { every: minutes(5), limit: seconds(10) },
   replication: { every: minutes(5), limit: seconds(10) },
   runningBackups: { every: minutes(5), limit: seconds(10) },
-  zfsErrors: { every: minutes(15), limit: seconds(10) },
   backups: { every: minutes(10), limit: seconds(10) },
   // Also read when a node returns, and when a check of one of its guests fails.
   bridgePorts: { every: minutes(10), limit: seconds(10) },

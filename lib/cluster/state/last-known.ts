@@ -134,7 +134,10 @@ export const loadLastKnown = (db: Db, site?: SiteId): LastKnown => {
   }
 }
 
-const readMark = <T>(db: Db, name: string): T | undefined => {
+export const WRITE_MARK = `insert into cluster_marks (name, value) values (?, ?)
+  on conflict (name) do update set value = excluded.value`
+
+export const readMark = <T>(db: Db, name: string): T | undefined => {
   const row = db.first<{ value: string }>('select value from cluster_marks where name = ?', [name])
   return row && (JSON.parse(row.value) as T)
 }
@@ -153,10 +156,8 @@ export const createLastKnownWriter = (
   const write = (name: string, value: unknown) => {
     const text = JSON.stringify(value)
     if (text === last.get(name)) return
-    const sql = `insert into cluster_marks (name, value) values (?, ?)
-      on conflict (name) do update set value = excluded.value`
-    if (buffer) buffer.add(sql, [name, text])
-    else db.run(sql, [name, text])
+    if (buffer) buffer.add(WRITE_MARK, [name, text])
+    else db.run(WRITE_MARK, [name, text])
     last.set(name, text)
   }
   return (memory: LastKnown): void => {

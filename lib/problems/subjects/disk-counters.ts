@@ -1,49 +1,19 @@
-/** Errors that pools and disks count while they call themselves healthy. */
+/** Errors that disks count while they call themselves healthy. */
 import { days } from '../../base/clock.ts'
 import { count } from '../../base/format.ts'
-import { nameOf } from '../../base/sanitize.ts'
 import type { SmartDisk } from '../../cluster/probes/commands/smart.ts'
 import type { NodeState } from '../../cluster/state/types.ts'
-import type { VdevErrors } from '../../proxmox/health.ts'
 import { advice, FACT, failure, ONE_OFF, subject } from '../define.ts'
 import { list, nodeFactRule, partRule } from '../fact-rules.ts'
-import { type Reasoned, sh } from '../manual.ts'
+import type { Reasoned } from '../manual.ts'
 import { nodeKey } from '../scene.ts'
 import type { Assessment, Evidence, Scene } from '../types.ts'
 import { replaceDisk } from './disks.ts'
 
-/** ZFS corrects single checksum errors. Its own daemon gives up a disk at 10 (man 7 vdevprops, checksum_n). */
-const FEW_CHECKSUMS = 10
-
-const counted = (counters: Record<string, number>): Evidence[] =>
+export const counted = (counters: Record<string, number>): Evidence[] =>
   Object.entries(counters)
     .filter(([, value]) => value > 0)
     .map(([label, value]) => ({ label, value: String(value) }))
-
-const assessVdev = (pool: string, { name, read, write, checksum }: VdevErrors): Assessment => {
-  const disk = nameOf(name.replace(/^.*\//, ''), 128)
-  return {
-    says: `has errors on a disk of ZFS pool ${pool} (${disk})`,
-    severity: read + write === 0 && checksum < FEW_CHECKSUMS ? 'info' : 'warn',
-    evidence: counted({ 'Read errors': read, 'Write errors': write, 'Checksum errors': checksum }),
-    nextStep: 'Check its cable and scrub the pool. Replace the disk if the errors return.',
-    detail: `${pool}/${disk}`,
-  }
-}
-
-const poolErrors = nodeFactRule('zfsErrors', (pools) =>
-  pools.flatMap(({ name, vdevs, dataErrors }): Assessment[] => {
-    const pool = nameOf(name)
-    const damaged: Assessment = {
-      says: `has damaged data in ZFS pool ${pool}`,
-      severity: 'crit',
-      evidence: counted({ 'Data errors': dataErrors }),
-      nextStep: 'Restore the files that zpool status -v names from a backup.',
-      detail: pool,
-    }
-    return [...(dataErrors > 0 ? [damaged] : []), ...vdevs.map((vdev) => assessVdev(pool, vdev))]
-  }),
-)
 
 /** The labels are stored with the incident, which is all that remembers the last reading. */
 const COUNTERS = [
@@ -144,22 +114,7 @@ const smartGrowth = nodeFactRule('smart', (disks, node, scene) => {
 const replaceGrowing: Reasoned = (target) =>
   replaceDisk({ ...target, detail: target.detail.replace(/\/.*/, '') })
 
-const scrub: Reasoned = ({ detail }) => {
-  const [pool = '', disk] = detail.split('/')
-  return {
-    why: 'Somebody has to find the cause: a cable, the memory or the disk. Clearing the counters only hides it.',
-    commands: [
-      ['See the errors and the damaged files', sh`zpool status -v ${pool}`],
-      ['Check all data', sh`zpool scrub ${pool}`],
-      ...(disk ? [['Replace the disk', sh`zpool replace ${pool} ${disk} NEW_DISK`] as const] : []),
-      ['Reset the counters once the cause is gone', sh`zpool clear ${pool}`],
-    ],
-    tab: 'node/zfs',
-  }
-}
-
 export const diskCounterProblems = subject({
-  'pool.errors': failure('ZFS errors', poolErrors, FACT, { manual: scrub }),
   'disk.counters-grew': failure('SMART errors grew', smartGrowth, ONE_OFF, {
     manual: replaceGrowing,
   }),

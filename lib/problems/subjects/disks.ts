@@ -1,4 +1,4 @@
-/** Disks and the pools on them. */
+/** Disks, and the arrays and thin pools on them. */
 
 import { minutes } from '../../base/clock.ts'
 import { percent } from '../../base/format.ts'
@@ -152,22 +152,6 @@ const hiddenUsb = nodeFactRule(hiddenUsbDisks, (ports) =>
   })),
 )
 
-const degraded = (name: string, state: string, command: string): Assessment => ({
-  says: `has a degraded disk pool (${name})`,
-  severity: 'crit',
-  evidence: [{ label: 'State', value: state }],
-  nextStep: `See which disk is missing, and replace it: ${command}`,
-  detail: name,
-})
-
-const zfs = nodeFactRule('zfsPools', (pools) =>
-  pools
-    .filter(({ health }) => health !== 'ONLINE')
-    .map(({ name, health }) =>
-      degraded(nameOf(name), nameOf(health), `zpool status ${nameOf(name)}`),
-    ),
-)
-
 const assessArray = ({ name, missing, isDown }: RaidArray): Assessment => {
   const faults = missing.map((place) => ({ label: `Disk ${place}`, value: 'missing' }))
   if (isDown) faults.push({ label: 'Array', value: 'not running' })
@@ -256,15 +240,6 @@ export const replaceDisk: Reasoned = ({ detail }) => ({
   tab: 'node/storage',
 })
 
-const replaceInPool: Reasoned = ({ detail }) => ({
-  why: `${HARDWARE} A boot disk also needs its partitions and proxmox-boot-tool.`,
-  commands: [
-    ['See which disk it is', sh`zpool status -Pv ${detail}`],
-    ['Replace it', sh`zpool replace ${detail} OLD_DISK NEW_DISK`],
-  ],
-  tab: 'node/zfs',
-})
-
 const replaceInArray: Reasoned = ({ detail }) => ({
   why: HARDWARE,
   commands: [
@@ -291,7 +266,6 @@ const replug: ManualFor = ({ detail }) => ({
 export const diskProblems = subject({
   'disk.failing': failure('Disk about to fail', failing, FACT, { manual: replaceDisk }),
   'disk.errors': failure('Disk I/O errors', broken, FACT, { manual: replaceDisk }),
-  'pool.degraded': failure('ZFS pool degraded', zfs, FACT, { manual: replaceInPool }),
   'raid.degraded': failure('RAID degraded', raid, FACT, { manual: replaceInArray }),
   'pool.full': advice('Thin pool full', thinPoolFull, FACT, {
     repair: trimPools,

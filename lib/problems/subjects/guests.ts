@@ -23,6 +23,7 @@ import {
   shareOf,
 } from '../scene.ts'
 import type { Rule, Scene } from '../types.ts'
+import { MAKE_ROOM, makeRoomInPool, storageLimiting } from '../zfs.ts'
 import { raiseMemory, unwantedEnd } from './guests-down.ts'
 
 /**
@@ -106,15 +107,19 @@ const whileMeasured = (rule: Rule, isOver: (guest: GuestState, scene: Scene) => 
   },
 })
 
-const disk = guestRule((guest, { thresholds }) => {
+const disk = guestRule((guest, scene) => {
   const share = shareOf(guest.disk)
-  const { diskWarn, diskCrit } = thresholds(guestKey(guest))
+  const { diskWarn, diskCrit } = scene.thresholds(guestKey(guest))
   if (guest.condition !== 'running' || share === undefined || share < diskWarn) return undefined
+  const isPool = storageLimiting(guest, scene) !== undefined
   return {
     says: `has a disk that is ${percent(share)} full`,
     severity: share >= diskCrit ? 'crit' : 'warn',
     evidence: [{ label: 'Disk', value: percent(share) }],
-    nextStep: 'Delete files in it, or make its disk larger.',
+    nextStep: isPool
+      ? `Its ZFS pool is short of room. ${MAKE_ROOM}`
+      : 'Delete files in it, or make its disk larger.',
+    cause: isPool ? 'pool-full' : undefined,
   }
 })
 
@@ -188,7 +193,9 @@ const growDisk: Repair = {
   steps: (problem, { snapshot }) => {
     const vmid = vmidOf(problem)
     const isContainer = snapshot.guests.find((g) => g.vmid === vmid)?.kind === 'lxc'
-    return isContainer ? [{ tool: 'guest_disk_grow', args: { vmid } }] : undefined
+    return isContainer && problem.cause !== 'pool-full'
+      ? [{ tool: 'guest_disk_grow', args: { vmid } }]
+      : undefined
   },
   onRealNode: 'yes',
 }
@@ -295,7 +302,11 @@ export const guestProblems = subject({
     'Guest disk full',
     whileMeasured(disk, (guest) => guest.condition === 'running' && guest.disk !== undefined),
     lasting(minutes(2), minutes(1)),
-    { repair: growDisk, manual: resize },
+    {
+      repair: growDisk,
+      manual: (target) =>
+        target.problem.cause === 'pool-full' ? makeRoomInPool() : resize(target),
+    },
   ),
   'guest.locked': failure('Guest locked', locked, lasting(seconds(30)), {
     repair: unlockGuest,

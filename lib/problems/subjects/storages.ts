@@ -20,6 +20,7 @@ import {
   storageKey,
 } from '../scene.ts'
 import type { Rule, Scene } from '../types.ts'
+import { MAKE_ROOM, makeRoomInPool } from '../zfs.ts'
 import { trimPools } from './disks.ts'
 
 const titleOf = (storage: StorageState) => ({
@@ -39,7 +40,10 @@ const full: Rule = {
         says: `is ${percent(share)} full`,
         severity: share >= storageCrit ? ('crit' as const) : ('warn' as const),
         evidence: [useOf(storage)],
-        nextStep: 'Delete what is no longer needed: old backups, images, unused disks.',
+        nextStep:
+          storage.plugin === 'zfspool'
+            ? MAKE_ROOM
+            : 'Delete what is no longer needed: old backups, images, unused disks.',
       }
     }),
   sees: seesStorage,
@@ -195,7 +199,10 @@ const reconnect: ManualFor = ({ storage }) => ({
 })
 
 const makeRoom: Reasoned = ({ storage, problem, snapshot }) => {
-  const { content = [] } = snapshot.storages.find((s) => storageKey(s) === problem.object) ?? {}
+  const { content = [], plugin } =
+    snapshot.storages.find((s) => storageKey(s) === problem.object) ?? {}
+  // Proxmox lists neither the snapshots of other tools nor other datasets.
+  if (plugin === 'zfspool') return makeRoomInPool()
   const prune = sh`pvesm prune-backups ${storage} --keep-last 3 --dry-run 1`
   return {
     why: 'Only you know which backups, images and disks are no longer needed.',

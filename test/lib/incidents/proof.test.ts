@@ -49,12 +49,7 @@ test('every kind about a disk, pool or array asks for its part', () => {
   const without = kinds.filter(
     (kind) => /^(?:disk|pool|raid)\./.test(kind) && !kindInfo(kind).rule.seesPart,
   )
-  assert.equal(without.sort(), [
-    'disk.counters-grew',
-    'disk.hidden',
-    'pool.degraded',
-    'pool.errors',
-  ])
+  assert.equal(without.sort(), ['disk.counters-grew', 'disk.hidden'])
 })
 
 test('no kind is over while a worse one has taken its place', () => {

@@ -6,7 +6,8 @@ import { type SmartDisk, smart } from '../../../lib/cluster/probes/commands/smar
 import { factProbes } from '../../../lib/cluster/probes/fact-probes.ts'
 import { createProbeResults } from '../../../lib/cluster/probes/results.ts'
 import { createIncidents, type IncidentsOptions } from '../../../lib/incidents/incidents.ts'
-import { createHealth, zfsErrors } from '../../../lib/proxmox/health.ts'
+import { createHealth } from '../../../lib/proxmox/health.ts'
+import { zfsStatus } from '../../../lib/proxmox/zfs/pools.ts'
 import { fakeClock } from '../../support/clock.ts'
 import { openTestDb } from '../../support/database.ts'
 import { type Facts, probed, problemsIn } from '../../support/incidents.ts'
@@ -35,7 +36,7 @@ const pool = (counters: object, errors = 'No known data errors') => {
     { name: 'tank', ...calm, children: [{ name: 'mirror-0', ...calm, children: disks }] },
     { name: 'spares', msg: '', children: [{ name: '/dev/sdc1', state: 'AVAIL', msg: '' }] },
   ]
-  return { zfsErrors: [zfsErrors({ name: 'tank', state: 'ONLINE', errors, children })] }
+  return { zfsPools: [{ name: 'tank', health: 'ONLINE', status: zfsStatus({ errors, children }) }] }
 }
 
 test('errors in an online pool name the pool and the disk', () => {

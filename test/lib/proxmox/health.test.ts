@@ -15,8 +15,8 @@ import {
   maintenance,
   replication,
   thinPools,
-  zfsPools,
 } from '../../../lib/proxmox/health.ts'
+import { zfsPools } from '../../../lib/proxmox/zfs/pools.ts'
 import { clientOf, members, serverFor } from './client.ts'
 import { data, type Said, say } from './server.ts'
 
@@ -65,7 +65,10 @@ decoding('thin pools: source (PVE/API2/Disks/LVMThin.pm)', () => {
 
 decoding('ZFS pools: source (PVE/API2/Disks/ZFS.pm)', () => {
   const pool = { name: 'tank', size: 10, alloc: 5, free: 5, frag: 3, dedup: 1, health: 'DEGRADED' }
-  assert.equal(zfsPools([pool]), [{ name: 'tank', health: 'DEGRADED' }])
+  assert.equal(
+    zfsPools([pool]).map(({ name, health }) => [name, health]),
+    [['tank', 'DEGRADED']],
+  )
 })
 
 decoding('certificates: recorded', () => {

@@ -1,0 +1,91 @@
+/** A ZFS pool that is full or missing is one incident, which lists its storages and guests. Pure. */
+import type { GuestState, NodeState, StorageState, Use } from '../cluster/state/types.ts'
+import { asPartOf } from './part-of.ts'
+import type { Problem } from './problems.ts'
+import { guestKey, nodeKey, onlineNodes, realGuestsOn, storageKey } from './scene.ts'
+import type { Evidence, Scene } from './types.ts'
+import { freeOf, poolBelow, poolName, storageLimiting, storagesOnPool } from './zfs.ts'
+
+/** The first of `causes` that has an incident leads, or else the first. `effects` never lead. */
+type Group = { causes: Problem[]; effects: Problem[] }
+
+const MiB = 1024 ** 2
+
+/** Proxmox does not tell on which pool a directory is, but all datasets of one have the same free room. */
+const sharesRoom = (use: Use | undefined, others: readonly (Use | undefined)[]): boolean =>
+  use !== undefined &&
+  others.some(
+    (other) => other && Math.abs(freeOf(use) - freeOf(other)) <= Math.max(MiB, freeOf(other) / 100),
+  )
+
+const groupsOf = (node: NodeState, pool: string, problems: Problem[], scene: Scene): Group[] => {
+  const on = (object: string, kind: string): Problem[] =>
+    problems.filter((one) => one.object === object && one.kind === kind)
+  const ofPool = (kind: string): Problem[] =>
+    on(nodeKey(node), kind).filter(({ detail }) => detail === poolName(pool))
+  const ofStorages = (storages: StorageState[], kind: string): Problem[] =>
+    storages.flatMap((storage) => on(storageKey(storage), kind))
+
+  const own = storagesOnPool(node.name, pool, scene)
+  const read = scene.probes.node('zfsPools', node.name)
+  const space = read.isKnown ? read.value.find(({ name }) => name === pool)?.space : undefined
+  const rooms = [space, ...own.map(({ use }) => use)]
+  const folders = scene.snapshot.storages.filter(
+    ({ plugin, nodes, use }) =>
+      plugin === 'dir' && nodes.includes(node.name) && sharesRoom(use, rooms),
+  )
+  const causes = [...ofPool('pool.space'), ...ofStorages(own, 'storage.full')]
+  const isFull = causes.some(({ severity }) => severity === 'crit')
+
+  const ofGuest = (guest: GuestState): Problem[] => {
+    const limit = storageLimiting(guest, scene)
+    const disk = limit && poolBelow(limit, scene) === pool ? on(guestKey(guest), 'guest.disk') : []
+    const { storages = [], bindMounts = [] } = scene.hardwareOf?.(guest.vmid) ?? {}
+    const usesPool =
+      own.some(({ storage }) => storages.includes(storage)) ||
+      bindMounts.some((path) => `${path}/`.startsWith(`/${pool}/`))
+    // The file systems of a VM have sizes of their own.
+    const hasNoRoom = isFull && usesPool && guest.kind === 'lxc'
+    return hasNoRoom ? [...disk, ...on(guestKey(guest), 'guest.filesystem')] : disk
+  }
+  const effectsOfFull = (): Problem[] => [
+    ...ofStorages(folders, 'storage.full'),
+    ...ofStorages([...own, ...folders], 'storage.filling'),
+    ...(sharesRoom(node.root, rooms) ? on(nodeKey(node), 'node.disk') : []),
+    ...realGuestsOn(scene, node.name).flatMap(ofGuest),
+  ]
+  return [
+    { causes, effects: causes.length > 0 ? effectsOfFull() : [] },
+    // The storage leads, because its incident has the rescan that imports the pool.
+    { causes: ofStorages(own, 'storage.away').slice(0, 1), effects: ofPool('pool.missing') },
+  ]
+}
+
+const linesOf = ({ name, says, evidence }: Problem): Evidence[] => [
+  { label: 'Same cause', value: `${name} ${says}.` },
+  ...evidence.filter(({ label }) => label === 'Affected services'),
+]
+
+const listing = (leader: Problem, parts: readonly Problem[]): Problem => ({
+  ...leader,
+  severity: parts.some(({ severity }) => severity === 'crit') ? 'crit' : leader.severity,
+  evidence: [...leader.evidence, ...parts.flatMap(linesOf)],
+  services: parts.reduce((sum, { services = 0 }) => sum + services, leader.services ?? 0),
+})
+
+export const withPoolCauses = (problems: Problem[], scene: Scene): Problem[] => {
+  if (!problems.some(({ kind }) => /^(?:pool\.(?:space|missing)|storage\.full)$/.test(kind)))
+    return problems
+  const replaced = new Map<Problem, Problem[]>()
+  for (const node of onlineNodes(scene))
+    for (const pool of scene.poolsOf?.(node.name) ?? [])
+      for (const { causes, effects } of groupsOf(node, pool, problems, scene)) {
+        const heard = causes.filter((one) => !scene.isMuted?.(one))
+        const leader = heard.find(({ id }) => scene.sinceOf?.(id) !== undefined) ?? heard[0]
+        const parts = [...heard, ...effects].filter((one) => one !== leader && !replaced.has(one))
+        if (!leader || parts.length === 0) continue
+        replaced.set(leader, [listing(leader, parts)])
+        for (const part of parts) replaced.set(part, asPartOf(part, leader, scene))
+      }
+  return problems.flatMap((problem) => replaced.get(problem) ?? problem)
+}

@@ -1,0 +1,68 @@
+/** Faults of a pool in the simulated cluster, and what the owner hears of them. */
+import * as assert from 'uvu/assert'
+import { poolFaultsOf } from '../../../lab/world/pool-faults.ts'
+import { minutes } from '../../../lib/base/clock.ts'
+import { kindInfo } from '../../../lib/problems/registry.ts'
+import { listenForAlerts } from '../../support/alerts-on-stage.ts'
+import { stageSuite } from '../../support/stage.ts'
+
+const { test, open } = stageSuite('pools in the simulated cluster')
+
+const openWithPool = async () => {
+  const stage = await open({
+    isDemo: true,
+    pollsRarely: true,
+    prepare(world) {
+      for (const guest of world.guestsOn('agent1')) guest.disk.storage = 'nvme1'
+      for (const guest of world.guestsOn('agent1'))
+        guest.disk.volid = `nvme1:subvol-${guest.vmid}-disk-0`
+    },
+  })
+  await stage.pass(minutes(1))
+  const alerts = await listenForAlerts(stage, ['critical', 'warning', 'approval', 'over'])
+  const heard = new Set()
+  /** The new alerts about pools, storages and disks. */
+  const after = async (turn: 'on' | 'off', fault: string) => {
+    // A switch has one target at a time, while these faults add up.
+    if (fault === 'damaged' || fault === 'suspended')
+      poolFaultsOf(stage.world.node('agent1')).add(fault)
+    else stage.scenarios[turn]('pool-ails', `agent1/${fault}`)
+    await stage.skip(minutes(5))
+    await stage.pass(minutes(3))
+    const news = alerts().filter(({ id }) => !heard.has(id))
+    for (const { id } of news) heard.add(id)
+    return news
+      .map(({ subject }) => subject)
+      .filter((subject) => /nvme1|disk/.test(subject) && !subject.startsWith('Ongoing'))
+  }
+  return { stage, after }
+}
+
+test('each worse state is an alert of its own', async () => {
+  const { after } = await openWithPool()
+  assert.equal(await after('on', 'degraded'), [
+    'agent1 has a degraded disk pool (nvme1): ata-LAB_DISK_2-part1 is not online',
+  ])
+  assert.equal(await after('on', 'damaged'), ['agent1 has damaged data in ZFS pool nvme1'])
+  assert.equal(await after('on', 'suspended'), ['agent1 has a suspended ZFS pool (nvme1)'])
+  const news = await after('on', 'missing')
+  assert.ok(news.length > 0)
+  assert.not.match(news.join(), 'Resolved')
+})
+
+test('a full pool is one incident that lists its guests, and enlarges none', async () => {
+  const { stage, after } = await openWithPool()
+  assert.is((await after('on', 'full')).length, 1)
+  const full = stage.incidents
+    .problems()
+    .filter(({ name, says }) => /100 % full/.test(`${name} ${says}`))
+  assert.is(full.length, 1)
+  const [{ evidence, nextStep, kind }] = full
+  assert.match(evidence.map(({ value }) => value).join(), /has a disk that is 100 % full/)
+  assert.match(nextStep, 'zfs list -o space')
+  assert.not.ok(kindInfo(kind).repair?.tools.includes('guest_disk_grow'))
+  assert.equal(stage.safety.approvals.waiting(), [])
+  assert.match((await after('off', 'full')).join('\n'), /^Resolved: [^\n]*$/)
+})
+
+test.run()
